@@ -46,7 +46,7 @@ tests_chaos_crew_LDFLAGS = -no-install
 .PHONY: check-sim check-asan check-cluster
 check-sim: tests/sim/sim
 	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/sim/run --seeds 1-1000
-	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/sim/long-mutants
+	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/sim/long-mutants-found
 check-asan:
 	$(MKDIR_P) asan
 	test -f asan/Makefile || \
