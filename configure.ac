@@ -43,6 +43,9 @@ dnl older packages of bzip2 have no .pc file
 AC_CHECK_HEADER([bzlib.h], [], [AC_MSG_ERROR([bzlib.h is missing (Debian: libbz2-dev)])])
 AC_CHECK_LIB([bz2], [BZ2_bzDecompress], [BZ2_LIBS=-lbz2], [AC_MSG_ERROR([libbz2 is missing (Debian: libbz2-dev)])])
 AC_SUBST([BZ2_LIBS])
+dnl libdlm_lt.pc of Debian 12 names the library with threads
+AC_CHECK_LIB([dlm_lt], [dlm_new_lockspace], [DLM_LIBS=-ldlm_lt], [AC_MSG_ERROR([libdlm is missing (Debian: libdlm-dev)])])
+AC_SUBST([DLM_LIBS])
 PKG_CHECK_MODULES([JSON], [json-c])
 PKG_CHECK_MODULES([SODIUM], [libsodium >= 1.0.18])
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1], [have_cmocka=yes], [have_cmocka=no])

@@ -110,18 +110,18 @@ static void lock_param(struct migrate_writer *w, struct migrate_primitive *p)
 	}
 	if (file == NULL)
 		abort();
-	if (*file == '/')
+	if (file[*file == '!'] == '/')
 		migrate_param(w, p, i, "recovery_lock", file);
-	else if (*file != '\0' && *file != '!')
+	else if (*file == '!')
+		migrate_problem(w->c, i->file, i->line,
+				"'%.200s' needs the whole path of the helper", file);
+	else if (*file != '\0')
 		migrate_problem(w->c, i->file, i->line,
 				"'%.200s' is no path of a file, as /clusterfs/.ctdb.lock", file);
 	else
 		migrate_comment(w,
-				"%s Add 'recovery_lock=FILE', an empty file on the cluster "
-				"filesystem: it proves that the "
-				"nodes see one filesystem.",
-				*file == '!' ? "A helper cannot hold cotdb's lock."
-					     : "ctdbd had no lock.");
+				"ctdbd had no lock. Add 'recovery_lock=FILE', an empty file on the "
+				"cluster filesystem: it proves that the nodes see one filesystem.");
 	free(file);
 }
 

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "daemon/common/reclock_spec.h"
 
 #define DEFAULT_TIMEOUT_MS 20000U /* of an operation, Pacemaker's */
 #define START_MARGIN_MS	   10000U /* processes, corosync, TDB files; the agent's own 3 s */
@@ -185,6 +186,7 @@ static void check_operations(const struct check *c, const struct cib_primitive *
 	const uint64_t *ms = c->options->number;
 	const struct cib_op *stop = op_of(p, "stop");
 	struct cib_value v = cib_op_value(c->cib, p, stop, "stop", "on-fail");
+	uint64_t tidy_ms = 2 * ms[OPTION_retire_timeout];
 
 	check_monitors(c, p);
 	check_start_retry(c, p);
@@ -199,9 +201,13 @@ static void check_operations(const struct check *c, const struct cib_primitive *
 	check_timeout(c, p, "start", CIB_RULE_START_TIMEOUT,
 		      2 * ms[OPTION_retire_timeout] + ms[OPTION_state_timeout] +
 			  2 * ms[OPTION_lock_timeout] + START_MARGIN_MS);
+	/* A DLM's lockspace is left while the files are retired */
+	if (reclock_spec_needs_leave(c->options->text[OPTION_recovery_lock]) &&
+	    ms[OPTION_lock_timeout] > tidy_ms)
+		tidy_ms = ms[OPTION_lock_timeout];
 	check_timeout(c, p, "stop", CIB_RULE_STOP_TIMEOUT,
-		      ms[OPTION_drain_timeout] + ms[OPTION_stop_timeout] +
-			  2 * ms[OPTION_retire_timeout] + STOP_MARGIN_MS);
+		      ms[OPTION_drain_timeout] + ms[OPTION_stop_timeout] + tidy_ms +
+			  STOP_MARGIN_MS);
 }
 
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p)

@@ -16,10 +16,11 @@
 #include <string.h>
 #include <strings.h>
 #include "cib_graph.h"
+#include "daemon/common/reclock_spec.h"
 
 enum role {
 	ROLE_OTHER,
-	ROLE_FILESYSTEM,
+	ROLE_LOCK, /* what the recovery lock needs */
 	ROLE_COTDB,
 	ROLE_SMBD,
 	ROLE_BESIDE_SMBD,
@@ -47,18 +48,23 @@ static bool is_fencing(const struct cib_primitive *p)
 	return p->cls != NULL && strcmp(p->cls, "stonith") == 0;
 }
 
-/* Whether the recovery lock is below the folder that this resource mounts */
+/* Whether the recovery lock is in the DLM that this resource runs, or below the folder that it mounts */
 static bool has_lock(const struct cib_primitive *p, const char *lock)
 {
 	const char *folder = cib_param(p, "directory").text;
+	struct reclock_spec spec;
 	size_t len;
 
-	if (!is_agent(p, "heartbeat", "Filesystem") || folder == NULL || lock == NULL)
+	if (lock == NULL || reclock_spec_parse(lock, &spec) != NULL)
+		return false;
+	if (spec.kind == RECLOCK_DLM)
+		return is_agent(p, "pacemaker", "controld");
+	if (!is_agent(p, "heartbeat", "Filesystem") || folder == NULL)
 		return false;
 	len = strlen(folder);
 	while (len > 1 && folder[len - 1] == '/')
 		len--;
-	return len > 1 && strncmp(lock, folder, len) == 0 && lock[len] == '/';
+	return len > 1 && strncmp(spec.target, folder, len) == 0 && spec.target[len] == '/';
 }
 
 static enum role role_of(const struct cib_primitive *p, const char *lock)
@@ -73,7 +79,7 @@ static enum role role_of(const struct cib_primitive *p, const char *lock)
 		return ROLE_BESIDE_SMBD;
 	if (cib_is_address(p))
 		return ROLE_ADDRESS;
-	return has_lock(p, lock) ? ROLE_FILESYSTEM : ROLE_OTHER;
+	return has_lock(p, lock) ? ROLE_LOCK : ROLE_OTHER;
 }
 
 /* What constraints are about: the whole that a primitive is in */
@@ -313,7 +319,7 @@ void check_service(const struct check *c)
 	if (is_ready) {
 		for (size_t i = 0; i < s.n; i++)
 			s.role[i] = role_of(&c->cib->primitives[i], lock);
-		check_pair(&s, ROLE_FILESYSTEM, ROLE_COTDB);
+		check_pair(&s, ROLE_LOCK, ROLE_COTDB);
 		check_pair(&s, ROLE_COTDB, ROLE_SMBD);
 		/* With clustering they, too, end when the daemon does (cluster_fatal() of Samba's ctdbd_conn.c) */
 		check_pair(&s, ROLE_COTDB, ROLE_BESIDE_SMBD);

@@ -14,6 +14,7 @@ libcommon_a_SOURCES = \
 	daemon/common/log_qb.c \
 	daemon/common/loop.c daemon/common/loop.h \
 	daemon/common/options.c daemon/common/options.def daemon/common/options.h \
+	daemon/common/reclock_spec.c daemon/common/reclock_spec.h \
 	daemon/common/space.c daemon/common/space.h \
 	daemon/common/state_file.c daemon/common/state_file.h \
 	daemon/common/tdb_header.h \

@@ -11,6 +11,7 @@
 #include <string.h>
 #include "lib/duration.h"
 #include "lib/text.h"
+#include "reclock_spec.h"
 
 #define COUNT_MAX 1000000U
 #define VALUE_MAX 4095U
@@ -57,6 +58,7 @@ static int bool_parse(const char *text, uint64_t *number)
 static const char *value_complaint(const struct option_row *row, const char *value,
 				   uint64_t *number)
 {
+	struct reclock_spec spec;
 	unsigned int ms;
 
 	*number = 0;
@@ -92,6 +94,8 @@ static const char *value_complaint(const struct option_row *row, const char *val
 		if (number_parse(value, COUNT_MAX, number))
 			return NULL;
 		return "a number from 0 to 1000000";
+	case OPTION_LOCK:
+		return reclock_spec_parse(value, &spec);
 	}
 	return "a value of a known type";
 }

@@ -7,7 +7,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum option_type { OPTION_PATH, OPTION_TEXT, OPTION_PORT, OPTION_BOOL, OPTION_MS, OPTION_COUNT };
+enum option_type {
+	OPTION_PATH,
+	OPTION_TEXT,
+	OPTION_PORT,
+	OPTION_BOOL,
+	OPTION_MS,
+	OPTION_COUNT,
+	OPTION_LOCK
+};
 
 enum option_id {
 #define OPTION(name, type, dflt, metavar, text) OPTION_##name,

@@ -66,7 +66,8 @@ enum core_reclock_result {
 	CORE_RECLOCK_HELD,
 	CORE_RECLOCK_REFUSED,
 	CORE_RECLOCK_ERROR,
-	CORE_RECLOCK_NOT_EMPTY
+	CORE_RECLOCK_NOT_EMPTY,
+	CORE_RECLOCK_TIMEOUT /* the backend has given up waiting */
 };
 struct core_reclock_id {
 	uint64_t dev, ino, size;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * reclock_main.c: libexec/cotdb/cotdb-reclock. One request after the other (ipc.h), each answered
- * once, with how long it took. Waiting for the file system is all it is for.
+ * once, with how long it took. Waiting for the file system or the lock manager is all it is for.
  */
 #include <stdio.h>
 #include <string.h>
@@ -15,11 +15,12 @@
 
 static int request_answer(struct reclock *r, int type)
 {
-	static const char *const names[] = { "held", "refused", "error", "not-empty" };
+	static const char *const names[] = { "held", "refused", "error", "not-empty", "timeout" };
 	enum core_reclock_result result = CORE_RECLOCK_REFUSED;
 	uint64_t start = monotonic_us(), took;
 	uint8_t buf[IPC_MAX];
 	struct writer w;
+	int level = LOG_INFO;
 
 	switch (type) {
 	case IPC_LOCK_TRY:
@@ -38,9 +39,11 @@ static int request_answer(struct reclock *r, int type)
 		return -1;
 	}
 	took = monotonic_us() - start;
-	log_at(took >= SLOW_US ? LOG_WARNING : LOG_INFO,
-	       "recovery lock: %s | request=%d result=%s took_us=%llu file=%s", r->text, type,
-	       names[result], (unsigned long long)took, r->path);
+	if (type == IPC_LOCK_CHECK && result == CORE_RECLOCK_HELD)
+		level = LOG_DEBUG; /* once a second: not for the flight recorder */
+	log_at(took >= SLOW_US ? LOG_WARNING : level,
+	       "recovery lock: %s | request=%d result=%s took_us=%llu lock=%s", r->text, type,
+	       names[result], (unsigned long long)took, r->options->text[OPTION_recovery_lock]);
 	w = ipc_begin(buf, IPC_LOCK_RESULT);
 	writer_u32(&w, (uint32_t)result);
 	writer_u64(&w, r->id.dev);
@@ -51,15 +54,39 @@ static int request_answer(struct reclock *r, int type)
 	return ipc_send(IPC_FD, &w);
 }
 
+/* For the supervisor, when an engine has ended */
+static int leave_only(char **option)
+{
+	struct options o;
+	struct reclock r;
+	char error[512];
+
+	options_init(&o);
+	for (; *option != NULL; option++) {
+		if (options_parse(&o, *option, error, sizeof(error)) != 0) {
+			fprintf(stderr, "cotdb-reclock: %s\n", error);
+			return 2;
+		}
+	}
+	if (reclock_init(&r, &o))
+		reclock_leave(&r);
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
 	struct options o;
 	struct reclock r;
-	int rc = helper_begin(argc, argv, "cotdb-reclock", &o);
+	int rc;
 
+	if (argc > 1 && strcmp(argv[1], RECLOCK_LEAVE) == 0)
+		return leave_only(argv + 2);
+	rc = helper_begin(argc, argv, "cotdb-reclock", &o);
 	if (rc != 0)
 		return rc;
-	reclock_init(&r, o.text[OPTION_recovery_lock]);
+	if (!reclock_init(&r, &o))
+		return 2;
+	reclock_leave(&r); /* the process before this one may have been killed */
 	for (;;) {
 		uint8_t buf[IPC_MAX];
 		struct cursor c;

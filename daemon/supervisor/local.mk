@@ -5,6 +5,7 @@ cotdbd_SOURCES = \
 	daemon/supervisor/supervisor_engine.c \
 	daemon/supervisor/supervisor_group.c \
 	daemon/supervisor/supervisor_main.c \
+	daemon/supervisor/supervisor_reclock.c \
 	daemon/supervisor/supervisor_roster.c \
 	daemon/supervisor/supervisor_socket.c \
 	daemon/supervisor/supervisor_start.c

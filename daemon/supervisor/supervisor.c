@@ -167,7 +167,7 @@ static bool work_do(struct supervisor *s)
 		supervise_retired(s->machine, rc > 0);
 		return true;
 	}
-	if (s->is_engine_wanted && group_is_quiet(s)) {
+	if (s->is_engine_wanted && group_is_quiet(s) && !reclock_is_leaving(s)) {
 		s->is_engine_wanted = false;
 		engine_launch(s);
 		return true;
@@ -208,7 +208,9 @@ static void timer_arm(struct supervisor *s)
 		at = past_deadline_ms(&s->past);
 	if (s->group.outbox_n > 0 && s->group.retry_ms < at)
 		at = s->group.retry_ms;
-	if (s->is_exiting) {
+	if (reclock_is_leaving(s)) {
+		at = s->leave.deadline_ms < at ? s->leave.deadline_ms : at;
+	} else if (s->is_exiting) {
 		uint64_t end =
 		    supervisor_lingers(s) ? s->exit_begin_ms + LINGER_MS : exit_deadline_ms(s);
 
@@ -224,18 +226,21 @@ static void timer_arm(struct supervisor *s)
 
 static bool exit_is_due(const struct supervisor *s)
 {
-	if (!s->is_exiting)
+	if (!s->is_exiting || reclock_is_leaving(s))
 		return false;
+	if (group_is_quiet(s) && past_is_written(&s->past) && !supervisor_lingers(s))
+		return true;
 	if (monotonic_ms() >= exit_deadline_ms(s)) {
 		log_warning("corosync did not deliver what was announced, or the disk did not "
 			    "write, in time");
 		return true;
 	}
-	return group_is_quiet(s) && past_is_written(&s->past) && !supervisor_lingers(s);
+	return false;
 }
 
 void supervisor_after_event(struct supervisor *s)
 {
+	reclock_leave_progress(s);
 	while (work_do(s)) {
 	}
 	supervisor_persist(s);

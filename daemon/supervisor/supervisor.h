@@ -10,6 +10,7 @@
  *   supervisor_engine.c   the engine: start, channel, end, reaping
  *   supervisor_group.c    the CPG group of the supervisors: LEFT and REVOKED
  *   supervisor_roster.c   ... and what each of them runs
+ *   supervisor_reclock.c  what an engine leaves behind of the recovery lock
  *   supervisor_socket.c   the socket for the OCF agent and the admin
  */
 #ifndef COTDB_SUPERVISOR_H
@@ -77,6 +78,12 @@ struct supervisor_group {
 	uint64_t sent, delivered; /* of our own messages */
 };
 
+struct reclock_leave {
+	pid_t engine_group;   /* has to be gone first */
+	pid_t pid;	      /* of the process that does it; 0: not started yet */
+	uint64_t deadline_ms; /* 0: there is nothing to wait for */
+};
+
 struct supervisor_client;
 
 struct supervisor {
@@ -94,6 +101,7 @@ struct supervisor {
 	struct supervisor_group group;
 	struct past past;
 	struct persist_writer writer;
+	struct reclock_leave leave;
 
 	int socket_fd;
 	struct supervisor_client *clients;
@@ -168,6 +176,11 @@ void group_leave(struct supervisor *s, bool is_clean);
 /* supervisor_roster.c */
 void supervisor_roster_begin(struct supervisor *s, cmap_handle_t map);
 void supervisor_roster_ring(struct supervisor *s, const uint32_t *nodeid, size_t n);
+
+/* supervisor_reclock.c */
+void reclock_leave_begin(struct supervisor *s, pid_t engine_group);
+void reclock_leave_progress(struct supervisor *s); /* after every event */
+bool reclock_is_leaving(const struct supervisor *s);
 
 /* supervisor_socket.c */
 int supervisor_socket_open(struct supervisor *s, struct start_error *e);

@@ -439,6 +439,7 @@ void engine_check_ended(struct supervisor *s)
 	if (waitid(P_PGID, (id_t)en->pid, &(siginfo_t){ 0 }, WEXITED | WNOHANG | WNOWAIT) == 0 &&
 	    has_worker(en->pid))
 		return;
+	reclock_leave_begin(s, en->pid);
 	en->pid = 0;
 	s->is_engine_ended = true;
 }

@@ -451,6 +451,7 @@ static void reclock_tried(struct core *c, uint64_t digest, uint32_t holder,
 		[CORE_RECLOCK_REFUSED] = REASON_NONE,
 		[CORE_RECLOCK_ERROR] = REASON_LOCK_ERROR,
 		[CORE_RECLOCK_NOT_EMPTY] = REASON_LOCK_NOT_EMPTY,
+		[CORE_RECLOCK_TIMEOUT] = REASON_LOCK_HUNG,
 	};
 
 	mcast_send_tried(c, digest, holder, verdict[r], ino);

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* reclock_spec.h: the value of the option recovery_lock: which backend, and which lock of it */
+#ifndef COTDB_RECLOCK_SPEC_H
+#define COTDB_RECLOCK_SPEC_H
+
+#include <stdbool.h>
+
+/* DLM_LOCKSPACE_LEN and DLM_RESNAME_MAXLEN of libdlm.h, and GROUP_NAME_MAX of Linux's OCFS2, less a NUL */
+#define RECLOCK_NAME_MAX 63
+/* The argument with which cotdb-reclock only removes what a killed one has left in the kernel */
+#define RECLOCK_LEAVE "--leave"
+
+enum reclock_kind {
+	RECLOCK_NONE,
+	RECLOCK_FCNTL, /* /path, file:/path */
+	RECLOCK_OFD,   /* ofd:/path */
+	RECLOCK_FLOCK, /* flock:/path */
+	RECLOCK_DLM,   /* dlm:LOCKSPACE/RESOURCE */
+	RECLOCK_DLMFS, /* dlmfs:/dlm/DOMAIN/NAME */
+	RECLOCK_MUTEX, /* !/path/helper arguments */
+};
+
+struct reclock_spec {
+	enum reclock_kind kind;
+	const char *target; /* the value behind its prefix; points into it */
+};
+
+/* NULL; or what the value would have to be, and the kind is RECLOCK_NONE, as it is for "" */
+const char *reclock_spec_parse(const char *value, struct reclock_spec *spec);
+/* Whether the kernel keeps something of this lock, so that RECLOCK_LEAVE has to follow each engine */
+bool reclock_spec_needs_leave(const char *value);
+
+#endif

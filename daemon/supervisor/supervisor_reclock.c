@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * supervisor_reclock.c: what the kernel keeps of the recovery lock when the engine's processes are gone. With dlm: that
+ * is the lockspace, which would keep dlm_controld from stopping; with dlmfs: the lock itself, which no other node would
+ * get. `cotdb-reclock --leave` removes both.
+ *
+ * It runs beside the retiring of the databases, as soon as the last holder is dead. The next engine, and the daemon's
+ * end, wait for it, but no longer than lock_timeout: a DLM stands still until a lost node is fenced.
+ */
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "daemon/common/child.h"
+#include "daemon/common/log.h"
+#include "daemon/common/reclock_spec.h"
+#include "supervisor.h"
+
+static pid_t leave_start(const struct supervisor *s)
+{
+	char path[sizeof(s->engine_path) + 16], lock[4200], run_dir[4200], leave[] = RECLOCK_LEAVE;
+	char *argv[] = { path, leave, lock, run_dir, NULL };
+
+	snprintf(path, sizeof(path), "%.*s/cotdb-reclock",
+		 (int)(strrchr(s->engine_path, '/') - s->engine_path), s->engine_path);
+	snprintf(lock, sizeof(lock), "--recovery_lock=%s", s->options.text[OPTION_recovery_lock]);
+	snprintf(run_dir, sizeof(run_dir), "--run_dir=%s", s->options.text[OPTION_run_dir]);
+	return child_exec(path, argv, STDERR_FILENO, "0");
+}
+
+static bool has_child(idtype_t type, pid_t id)
+{
+	return waitid(type, (id_t)id, &(siginfo_t){ 0 }, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
+void reclock_leave_begin(struct supervisor *s, pid_t engine_group)
+{
+	if (!reclock_spec_needs_leave(s->options.text[OPTION_recovery_lock]))
+		return;
+	s->leave = (struct reclock_leave){
+		.engine_group = engine_group,
+		.deadline_ms = monotonic_ms() + s->options.number[OPTION_lock_timeout],
+	};
+}
+
+void reclock_leave_progress(struct supervisor *s)
+{
+	struct reclock_leave *l = &s->leave;
+
+	if (!reclock_is_leaving(s))
+		return;
+	if (l->pid == 0 && !has_child(P_PGID, l->engine_group))
+		l->pid = leave_start(s);
+	if (l->pid > 0 && !has_child(P_PID, l->pid)) {
+		l->deadline_ms = 0;
+	} else if (l->pid < 0 || monotonic_ms() >= l->deadline_ms) {
+		log_warning(
+		    "this node may still be in the lockspace or domain of the recovery lock | "
+		    "lock=%s error=%s",
+		    s->options.text[OPTION_recovery_lock],
+		    l->pid < 0 ? strerror(-l->pid) : "no answer within lock_timeout");
+		if (l->pid > 0) /* it must not go on beside the next engine */
+			(void)kill(l->pid, SIGKILL);
+		l->deadline_ms = 0;
+	}
+}
+
+bool reclock_is_leaving(const struct supervisor *s)
+{
+	return s->leave.deadline_ms != 0;
+}
