@@ -77,6 +77,8 @@ struct core_reclock_id {
 void core_reclock_result(struct core *c, enum core_reclock_result r, struct core_reclock_id id,
 			 const char *text);
 void core_reclock_lost(struct core *c, const char *text);
+/* An admin wants another member to lead, and to take the lock over. NULL, or why this node cannot step down */
+const char *core_step_down(struct core *c);
 /* This node's own check of corosync against the CIB: REASON_NONE, or why it must stay out */
 void core_topology(struct core *c, enum reason verdict, const char *text);
 void core_frozen(struct core *c);

@@ -15,6 +15,7 @@ libcore_a_SOURCES = \
 	daemon/core/databases/wipe.c \
 	daemon/core/history_note.c daemon/core/history_note.h \
 	daemon/core/internal.h \
+	daemon/core/membership/admission.c \
 	daemon/core/membership/awaited.c \
 	daemon/core/membership/mcast.c \
 	daemon/core/membership/fact.c \
@@ -30,6 +31,7 @@ libcore_a_SOURCES = \
 	daemon/core/membership/progress.c \
 	daemon/core/membership/silent.c \
 	daemon/core/membership/slot.c \
+	daemon/core/membership/step_down.c \
 	daemon/core/membership/view.c \
 	daemon/core/parts.c daemon/core/parts.h \
 	daemon/core/records/crowd.c \

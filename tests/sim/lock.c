@@ -33,7 +33,11 @@ static void vlock_on_answer(struct sim *s, void *object, void *data, uint64_t nu
 		e->lock_request[i] = e->lock_request[i + 1];
 	if (e->node->corosync.is_quorate)
 		e->has_stale_lock = false;
-	if (e->node->is_local_lock) {
+	if (e->node->is_lock_broken) {
+		result = CORE_RECLOCK_ERROR;
+		if (s->lock_owner == e)
+			s->lock_owner = NULL;
+	} else if (e->node->is_local_lock) {
 		id.dev = id.ino = 100 + e->node->pnn;
 		result = CORE_RECLOCK_HELD;
 	} else if (what == VLOCK_CHECK) {

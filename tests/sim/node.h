@@ -49,6 +49,7 @@ struct vnode {
 	uint64_t stalled_us; /* when the node or its engine stood still last, 0: never */
 	bool is_local_lock;  /* its recovery lock is a local file */
 	bool is_lock_hung;
+	bool is_lock_broken; /* its file system is unmounted: every request fails */
 	bool is_slow;
 	bool is_unclean; /* Pacemaker means to fence it */
 	bool is_failed;	 /* ... although it is there: a stop has failed */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * scenario_lasting.c: what goes wrong alone and for long, in some runs, when all other faults are over:
- * links that are cut, a lock that stays with a dead node, a node that has a lock file of its own
+ * links that are cut, a lock that stays with a dead node or is broken, a node that has a lock file of its own
  */
 #include "scenario.h"
 
@@ -90,6 +90,63 @@ static void sim_outlast_lock(struct sim *s)
 		check_is_whole(s, &why);
 		sim_fail(s, "liveness", "not whole when the lock is free: %s", why);
 	}
+}
+
+static struct core_status sim_status(const struct sim *s)
+{
+	struct core_status status;
+
+	core_status(s->node[0].engine->core, &status);
+	return status;
+}
+
+static bool sim_leader_has_lock(struct sim *s)
+{
+	return s->lock_owner != NULL && sim_is_whole(s) &&
+	       s->lock_owner->node->pnn == sim_status(s).leader;
+}
+
+static bool sim_last_leads(struct sim *s)
+{
+	return sim_is_whole(s) && sim_status(s).leader == s->n - 1;
+}
+
+/* The lock fails or hangs on all nodes but the last, which comes to lead. Then it does there, too: no engine ends,
+ * and generations do not follow each other for ever. When it is mended the leader takes it. */
+static void sim_outlast_broken_lock(struct sim *s)
+{
+	uint64_t timeout_us = (uint64_t)s->timeout_ms * 1000;
+	/* A node may have stepped down before; each one notices within two checks and lock_timeout */
+	uint64_t limit_us = 200 * timeout_us + s->n * (2000000 + 2 * timeout_us);
+	bool is_hung = random_next(&s->locks) % 4 == 0;
+	uint32_t engines, generation;
+
+	sim_hurry(s);
+	sim_run_until(s, s->now_us + SIM_SLOW_WRITE_US, sim_is_never);
+	if (!sim_run_until(s, s->now_us + limit_us, sim_leader_has_lock))
+		sim_fail(s, "lock", "the leader does not hold the lock");
+	engines = s->engines_n;
+	sim_trace(s, "the lock %s on all nodes but the last", is_hung ? "hangs" : "fails");
+	for (uint32_t i = 0; i + 1 < s->n; i++) {
+		s->node[i].is_lock_hung = is_hung;
+		s->node[i].is_lock_broken = !is_hung;
+	}
+	if (!sim_run_until(s, s->now_us + limit_us, sim_last_leads))
+		sim_fail(s, "lock", "the only node that can use the lock does not come to lead");
+	if (s->has_failed)
+		return;
+	generation = sim_status(s).generation;
+	s->node[s->n - 1].is_lock_broken = true;
+	sim_run_until(s, s->now_us + 10 * timeout_us, sim_is_never);
+	for (uint32_t i = 0; i < s->n; i++)
+		s->node[i].is_lock_hung = s->node[i].is_lock_broken = false;
+	if (!sim_run_until(s, s->now_us + limit_us, sim_leader_has_lock))
+		sim_fail(s, "lock", "the lock is mended, and the leader does not take it");
+	else if (s->engines_n != engines)
+		sim_fail(s, "eviction", "an engine ends because of a broken lock");
+	else if (sim_status(s).generation > generation + s->n + 1)
+		sim_fail(s, "lock", "%u generations begin because of a broken lock",
+			 sim_status(s).generation - generation);
 }
 
 /* The end of an earlier fault may want a daemon back */
@@ -210,6 +267,8 @@ void sim_outlast_rest(struct sim *s)
 {
 	if (s->has_lasting_lock && s->lock_owner != NULL)
 		sim_outlast_lock(s);
+	if (!s->has_failed && s->has_broken_lock)
+		sim_outlast_broken_lock(s);
 	if (!s->has_failed && s->has_odd_lock)
 		sim_start_with_odd(s);
 	if (!s->has_failed && s->has_cold_cut)

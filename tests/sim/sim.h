@@ -138,6 +138,7 @@ struct sim {
 	bool is_healing, is_quiet, is_emptying;
 	uint64_t heal_us;
 	bool has_lasting_cut;  /* one that outlives the other faults */
+	bool has_broken_lock;  /* in the end it fails or hangs, on some nodes or on all */
 	bool has_lasting_lock; /* the leader dies in the end, and its lock stays for long */
 	bool has_cold_cut;     /* ... and some exchange no data from the start */
 	bool has_odd_lock;     /* all start again in the end, and one has a lock file of its own */

@@ -7,11 +7,12 @@
  *   topology  a joiner whose corosync and CIB disagree about it is kept out; no other node is
  *   fencing   what was active and is gone can write no more (fencing.c)
  *   link      a joiner has a link to each active member (link.c), or is kept out
- *   lock      the leader holds the recovery lock, and every joiner's try was refused (reclock.c)
+ *   lock      the leader holds the recovery lock, and every joiner's try was refused (admission.c)
  */
 #include <stdarg.h>
 #include <stdio.h>
 #include "daemon/core/internal.h"
+#include "lib/text.h"
 
 void gate_set(struct core *c, enum core_gate which, bool is_open, enum reason why,
 	      const char *format, ...)
@@ -23,6 +24,7 @@ void gate_set(struct core *c, enum core_gate which, bool is_open, enum reason wh
 	va_start(ap, format);
 	vsnprintf(text, sizeof(text), format, ap);
 	va_end(ap);
+	text_end(text);
 	if (g->is_open != is_open || g->reason != why || g->since_ms == 0)
 		g->since_ms = core_now(c);
 	else if (strcmp(g->text, text) == 0)
@@ -118,7 +120,8 @@ void gate_observe(struct core *c)
 	else if (c->config.has_lock) /* this node among them: its own reason may have a cure */
 		gate_set(c, CORE_GATE_LOCK, false,
 			 c->reclock.failure != REASON_NONE ? c->reclock.failure : REASON_LOCK_BUSY,
-			 "every member has failed");
+			 "every member has failed%s%s", c->reclock.error_text[0] ? ", here: " : "",
+			 c->reclock.error_text);
 }
 
 uint64_t gate_deadline(const struct core *c)

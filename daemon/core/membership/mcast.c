@@ -15,7 +15,7 @@
  *   HELD         u64 dev, u64 ino: the sender holds the recovery lock; joiners, try it
  *   TRIED        u32 holder, u32 reason: NONE (refused, as it should be) or why to keep me out, u64 ino of
  *                the file that was tried (not of the first releases, which pass over it)
- *   LOCK_FAILED  u32 reason: the sender cannot take the lock; the next one may lead
+ *   LOCK_FAILED  u32 reason: the sender cannot take the lock, or has stepped down; the next one may lead
  *   ACTIVATE     u32 generation, INCS, u32 n, n x (u32 pnn, u32 reason) kept out: the plan
  *   ACCEPT       u32 generation: the sender has the plan
  *   FACT         u32 pnn, u64 boot id, u8 kind
@@ -419,7 +419,9 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 	if (type == MCAST_HELD) {
 		struct member *self = view_member(c, c->self);
 
-		if (from->pnn != c->self && self != NULL && self->is_joiner)
+		/* A second round is for those that were refused in the first */
+		if (from->pnn != c->self && self != NULL && self->is_joiner &&
+		    (!self->has_tried || self->kept_out == REASON_NONE))
 			gate_reclock_probe(c, c->view.digest, from->pnn);
 		return 0;
 	}
@@ -431,9 +433,8 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 		 * nothing about the one that holds the lock now, whose HELD asks for another */
 		if (!from->is_joiner || holder != c->view.candidate)
 			return 0;
-		/* Kept out for something else, which the lock does not change */
-		if (!from->has_tried && from->kept_out != REASON_NONE &&
-		    from->kept_out != REASON_ADMISSION_NO_ANSWER)
+		/* Kept out by an earlier answer, or for something else */
+		if (from->kept_out != REASON_NONE && from->kept_out != REASON_ADMISSION_NO_ANSWER)
 			return 0;
 		/* Too late for the plan, which has kept it out for want of an answer: another
 		 * round, whatever the result, for the lock may have been lost meanwhile */
@@ -445,7 +446,7 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 			from->lock_ino = 0;
 	} else {
 		from->has_failed_lock = true;
-		core_log(c, CORE_LOG_WARNING,
+		core_log(c, why == STEP_DOWN_ASKED ? CORE_LOG_INFO : CORE_LOG_WARNING,
 			 "a member cannot take the recovery lock, %s | node=%s(%u) reason=%s",
 			 c->view.plan_generation == 0 ? "the next one may lead"
 						      : "but its plan is here already",

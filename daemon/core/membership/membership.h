@@ -112,7 +112,7 @@ enum reclock_state {
 struct reclock {
 	enum reclock_state state;
 	/* What the helper was asked and has not answered yet, oldest first */
-	struct {
+	struct reclock_asked {
 		enum reclock_question what;
 		uint64_t digest, asked_ms;
 		uint32_t holder; /* whose HELD a PROBE answers */
@@ -125,7 +125,13 @@ struct reclock {
 	struct core_reclock_id id;
 	enum reason error;   /* what the last try found wrong with the file; REASON_NONE: nothing */
 	enum reason failure; /* why no node has got it in this wait */
-	char text[CORE_NAME_SIZE]; /* of a joiner that got it: where the fault is */
+	char error_text[CORE_NAME_SIZE]; /* the backend's words, if its last answer was an error */
+	char text[CORE_NAME_SIZE];	 /* of a joiner that is kept out: where the fault is */
+	uint64_t active_ms, look_ms; /* since when the view is active; when the next check is due */
+	/* step_down.c */
+	enum reason declined; /* why this node does not want to lead; REASON_NONE: it does */
+	uint64_t pause_end_ms;
+	unsigned int doublings;
 };
 
 struct view {
@@ -140,6 +146,7 @@ struct view {
 	uint32_t restarts;
 	uint32_t candidate; /* pnn of the node that is to lead, or CORE_UNKNOWN_PNN */
 	bool is_held_sent, is_activate_sent, is_lock_failed_sent;
+	size_t got_lock_n;    /* joiners that had got the lock before the last HELD */
 	bool is_without_lock; /* this leader keeps joiners out until it has the recovery lock */
 	uint32_t plan_generation, plan_leader; /* ACTIVATE was delivered; 0: not yet */
 	bool owes_accept;		       /* until the plan is on disk */
@@ -315,12 +322,27 @@ uint64_t link_deadline(const struct core *c);
 /* reclock.c */
 void reclock_drop(struct core *c);   /* if it is held */
 void reclock_gather(struct core *c); /* a view begins */
+void reclock_activate(struct core *c);
+void reclock_tick(struct core *c); /* the leader of an active view takes it, or checks it */
 bool gate_reclock(struct core *c);
-enum reason reclock_verdict(struct core *c,
-			    enum reason why); /* of this joiner, which is kept out */
+bool reclock_is_spared(const struct core *c); /* members that were active go on without it */
+bool reclock_may_another(const struct core *c, enum reason why);
+void reclock_give_up(struct core *c, enum reason why);
 void gate_reclock_probe(struct core *c, uint64_t digest,
 			uint32_t holder); /* the leader has sent HELD */
 uint64_t reclock_deadline(const struct core *c);
+
+/* admission.c */
+bool admission_is_early(const struct core *c);
+bool admission_is_over(struct core *c);
+bool admission_step_aside(struct core *c);
+enum reason admission_verdict(struct core *c, enum reason why);
+uint64_t admission_deadline(const struct core *c);
+
+/* step_down.c */
+#define STEP_DOWN_ASKED REASON_LOCK_PENDING /* by an admin; nothing is wrong with the lock */
+void step_down_for(struct core *c, enum reason why); /* if this node leads, and may */
+bool step_down_declines(struct core *c); /* it is this node's turn to lead: does it pass? */
 
 /* known.c */
 void known_replace(struct core *c, uint32_t generation, const struct incarnation *list, size_t n);

@@ -1,25 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * reclock.c: the recovery lock: one byte of one file on the cluster file system, held by the leader
- * (I7), and the refused try. The leader takes it after fencing (its last holder may be the one that
- * had to be fenced) and multicasts HELD; each joiner tries once and has to be refused. One that
- * gets it sees another file system than the leader does, and stays out; so does one that does not
- * answer in lock_timeout. Then the leader makes sure that it holds the lock still, else the
- * refusals prove nothing. A joiner that was admitted once does not try again.
+ * reclock.c: the recovery lock, which the leader holds (I7). It takes it after fencing, since its last
+ * holder may be the node that had to be fenced. Joiners then have to be refused it (admission.c).
  *
  * So the lock is for joiners. Members that were active go on without it: fencing has made that
  * safe, and many a cluster filesystem keeps the lock of a dead holder for a minute or longer. The
  * leader goes on trying; joiners wait, and all begin again when it has the lock. In a cold start
- * all are joiners, and where no node is fenced (allow_unfenced) the lock is the last witness: there
- * nothing goes on without it.
+ * all are joiners, and where a lost node is not fenced (allow_unfenced) the lock is the last witness:
+ * there nothing goes on without it.
  *
- * Which side is right when a joiner gets the lock? The larger one: a leader steps aside when more
- * joiners that got it share one other file than nodes share its own, and is kept out by the next
- * one. No node may lead alone before others had the time to come, for the first node to start may
- * be the one whose file system is not mounted. If it is active already it has to go, unless
- * something was committed that only these nodes have. Whether they share a file is seen from its
- * inode number, which a cluster file system gives it on all nodes; where none is mounted each node
- * has a file of its own, and the one that serves is to stay.
+ * The leader of an active view checks the lock every second. If it is lost, fails or hangs, another
+ * member gets its turn (step_down.c).
  *
  * The helper may hang for as long as the file system does; it answers in the order of the
  * questions.
@@ -29,7 +20,7 @@
 
 #define RECLOCK_RETRY_MS      250
 #define RECLOCK_RETRY_LATE_MS 1000 /* only joiners wait for it */
-#define RECLOCK_COMPANY_MS    1000 /* that other nodes have to come in a cold start */
+#define RECLOCK_LOOK_MS	      1000 /* between two checks in an active view */
 
 static const struct fsm_state reclock_states[] = {
 	[RECLOCK_FREE] = { "free", FSM_TO(RECLOCK_FREE) | FSM_TO(RECLOCK_HELD) },
@@ -72,10 +63,20 @@ static bool reclock_ask_helper(struct core *c, enum reclock_question what, uint6
 	return true;
 }
 
+/* A DLM stands still until a lost node is fenced, as the view does. So in an active view only the time since its
+ * beginning counts. */
+static uint64_t reclock_hung_ms(const struct core *c)
+{
+	uint64_t since_ms = c->reclock.asked[0].asked_ms;
+
+	if (c->view.fsm.state == CORE_VIEW_ACTIVE && since_ms < c->reclock.active_ms)
+		since_ms = c->reclock.active_ms;
+	return since_ms + c->config.lock_timeout_ms;
+}
+
 static bool reclock_is_hung(struct core *c)
 {
-	return c->reclock.asked_n > 0 &&
-	       core_now(c) - c->reclock.asked[0].asked_ms >= c->config.lock_timeout_ms;
+	return c->reclock.asked_n > 0 && core_now(c) >= reclock_hung_ms(c);
 }
 
 void reclock_drop(struct core *c)
@@ -101,6 +102,19 @@ void reclock_gather(struct core *c)
 		reclock_drop(c);
 }
 
+void reclock_activate(struct core *c)
+{
+	struct reclock *l = &c->reclock;
+
+	l->active_ms = l->look_ms = core_now(c);
+	if (l->declined == STEP_DOWN_ASKED)
+		l->declined = REASON_NONE;
+	if (c->leader == c->self)
+		return;
+	l->failure = REASON_NONE;
+	reclock_drop(c);
+}
+
 static void reclock_wait(struct core *c, enum reason why)
 {
 	/* What it was found to wait for in an earlier try of this wait is still the reason */
@@ -108,11 +122,12 @@ static void reclock_wait(struct core *c, enum reason why)
 		why = c->reclock.failure != REASON_NONE ? c->reclock.failure : REASON_LOCK_PENDING;
 	else
 		c->reclock.failure = why;
-	gate_set(c, CORE_GATE_LOCK, false, why, "node=%s(%u)", node_name(c, c->self), c->self);
+	gate_set(c, CORE_GATE_LOCK, false, why, "node=%s(%u)%s%s", node_name(c, c->self), c->self,
+		 c->reclock.error_text[0] ? " error=" : "", c->reclock.error_text);
 }
 
 /* This node cannot take it: another may lead, or, in an active view, all begin again */
-static void reclock_give_up(struct core *c, enum reason why)
+void reclock_give_up(struct core *c, enum reason why)
 {
 	reclock_wait(c, why);
 	if (c->view.is_lock_failed_sent)
@@ -144,15 +159,26 @@ static enum reason reclock_take(struct core *c)
 	return is_late ? REASON_LOCK_BUSY : REASON_NONE;
 }
 
-/* Do members that were active go on without it? */
-static bool reclock_is_spared(const struct core *c)
+/* Most nodes of the cluster were active, and all of those are here: no others can be active elsewhere */
+static bool view_has_lost_none(const struct core *c)
 {
-	return !c->config.allow_unfenced &&
+	size_t here = 0;
+
+	for (size_t i = 0; i < c->view.n; i++)
+		here += !c->view.member[i].is_joiner;
+	return c->config.nodes > 0 && 2 * c->active_n > c->config.nodes &&
+	       (c->view.fsm.state == CORE_VIEW_ACTIVE ||
+		(here == c->active_n && c->generation == c->active_generation));
+}
+
+bool reclock_is_spared(const struct core *c)
+{
+	return (!c->config.allow_unfenced || view_has_lost_none(c)) &&
 	       (c->view.fsm.state == CORE_VIEW_ACTIVE || !view_member(c, c->self)->is_joiner);
 }
 
 /* A busy lock is busy for every node; any other fault may be one of this node only */
-static bool reclock_may_another(const struct core *c, enum reason why)
+bool reclock_may_another(const struct core *c, enum reason why)
 {
 	for (size_t i = 0; i < c->view.n && why != REASON_LOCK_BUSY; i++) {
 		const struct member *m = &c->view.member[i];
@@ -163,6 +189,17 @@ static bool reclock_may_another(const struct core *c, enum reason why)
 	return false;
 }
 
+/* Active members wait for an answer that comes at once. Joiners wait for lock_timeout, unless the lock has been busy
+ * for that long before, and still is. */
+static bool reclock_is_awaited(struct core *c, size_t joiners)
+{
+	const struct reclock *l = &c->reclock;
+
+	if (joiners == 0)
+		return !l->was_refused && core_now(c) < l->since_ms + RECLOCK_RETRY_MS;
+	return !l->was_refused || l->failure != REASON_LOCK_BUSY;
+}
+
 /* The gate without the lock: may the generation begin all the same? */
 static bool reclock_go_without(struct core *c, enum reason why)
 {
@@ -171,9 +208,7 @@ static bool reclock_go_without(struct core *c, enum reason why)
 
 	for (size_t i = 0; i < v->n; i++)
 		joiners += v->member[i].is_joiner && v->member[i].kept_out == REASON_NONE;
-	/* What was busy for long, and still is, need not be waited for again */
-	if (why == REASON_NONE &&
-	    (!c->reclock.was_refused || (joiners > 0 && c->reclock.failure != REASON_LOCK_BUSY))) {
+	if (why == REASON_NONE && reclock_is_awaited(c, joiners)) {
 		reclock_wait(c, why);
 		return false;
 	}
@@ -197,10 +232,11 @@ static void reclock_take_late(struct core *c)
 {
 	enum reason why = reclock_take(c);
 
+	reclock_wait(c, why);
 	if (why != REASON_NONE && !reclock_is_spared(c))
 		reclock_give_up(c, why);
-	else
-		reclock_wait(c, why);
+	else if (why != REASON_NONE && why != REASON_LOCK_BUSY) /* it is busy for every node */
+		step_down_for(c, why);
 }
 
 static void reclock_got(struct core *c)
@@ -213,165 +249,31 @@ static void reclock_got(struct core *c)
 	mcast_send_restart(c);
 }
 
-/* Every joiner but ourselves has answered, or is late and stays out */
-static bool reclock_joiners_tried(struct core *c)
+static bool reclock_is_kept_here(const struct core *c)
 {
-	struct view *v = &c->view;
-	bool is_late = v->is_held_sent && core_now(c) - v->held_ms >= c->config.lock_timeout_ms;
-	size_t joiners = 0, missing = 0;
-	uint32_t who = CORE_UNKNOWN_PNN;
-
-	for (size_t i = 0; i < v->n; i++) {
-		struct member *m = &v->member[i];
-
-		if (!m->is_joiner || m->pnn == c->self ||
-		    (m->kept_out != REASON_NONE && !m->has_tried))
-			continue;
-		joiners++;
-		if (m->has_tried)
-			continue;
-		if (is_late) {
-			m->kept_out = REASON_ADMISSION_NO_ANSWER;
-			continue;
-		}
-		missing++;
-		who = m->pnn;
-	}
-	if (joiners == 0) {
-		reclock_move(c, RECLOCK_CHECKED);
-		return true;
-	}
-	if (!v->is_held_sent) {
-		v->is_held_sent = true;
-		v->held_ms = core_now(c);
-		mcast_send_held(c);
-	}
-	if (missing > 0)
-		gate_set(c, CORE_GATE_LOCK, false, REASON_ADMISSION_PENDING,
-			 "node=%s(%u) and %zu more", node_name(c, who), who, missing - 1);
-	return missing == 0;
+	return c->view.fsm.state == CORE_VIEW_ACTIVE && c->leader == c->self && !c->is_retired;
 }
 
-/* A cold start in which nodes of the ring are not here yet */
-static bool reclock_is_early(const struct core *c)
+void reclock_tick(struct core *c)
 {
-	if (!view_member(c, c->self)->is_joiner ||
-	    c->ops->now_ms(c->world) >= view_company_ms(c) + RECLOCK_COMPANY_MS)
-		return false;
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
-		if (c->node[i] != NULL && c->node[i]->is_in_ring && view_member(c, i) == NULL)
-			return true;
-	return false;
-}
+	struct reclock *l = &c->reclock;
+	bool is_due;
 
-static bool reclock_was_got(const struct member *m)
-{
-	return m->is_joiner && m->kept_out == REASON_LOCK_NOT_SHARED;
-}
-
-/* May it lead, with another file than this leader's? Where no node is active yet it may find out.
- * An active leader would stop for it, and needs a proof: with the same file the locks may be local
- * on all nodes. */
-static bool reclock_is_elsewhere(const struct core *c, const struct member *m)
-{
-	return reclock_was_got(m) && !m->has_failed_lock &&
-	       (view_member(c, c->self)->is_joiner ||
-		(m->lock_ino != 0 && m->lock_ino != c->reclock.id.ino));
-}
-
-/* Do more nodes that may lead share another file than share this leader's? */
-static bool reclock_is_odd(const struct core *c)
-{
-	const struct view *v = &c->view;
-	size_t here = 0, most = 0;
-
-	for (size_t i = 0; i < v->n; i++) {
-		size_t sharing = 0;
-
-		here += v->member[i].kept_out == REASON_NONE;
-		for (size_t k = 0; k < v->n && reclock_is_elsewhere(c, &v->member[i]); k++)
-			sharing += reclock_is_elsewhere(c, &v->member[k]) &&
-				   v->member[k].lock_ino == v->member[i].lock_ino;
-		most = sharing > most ? sharing : most;
+	if (!c->config.has_lock || !reclock_is_kept_here(c) || c->view.is_lock_failed_sent)
+		return;
+	is_due = core_now(c) >= l->look_ms;
+	if (is_due)
+		l->look_ms = core_now(c) + RECLOCK_LOOK_MS;
+	if (l->state == RECLOCK_FREE) {
+		reclock_take_late(c);
+	} else if (reclock_is_hung(c)) {
+		reclock_wait(c, REASON_LOCK_HUNG);
+		step_down_for(c, REASON_LOCK_HUNG);
+	} else {
+		reclock_got(c);
+		if (is_due && l->asked_n == 0)
+			reclock_ask_helper(c, RECLOCK_Q_CHECK, c->view.digest);
 	}
-	return most > here;
-}
-
-static bool content_is_elsewhere(const struct core *c, const struct db *db)
-{
-	static const struct core_history none;
-
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
-
-		for (size_t k = 0; k < m->dbs_n && reclock_was_got(m); k++) {
-			const struct db_told *t = &m->dbs[k];
-
-			if (t->db_id == db->db_id && !t->content.is_damaged &&
-			    content_covers(&t->content, t->past != NULL ? t->past : &none,
-					   &db->replica.content))
-				return true;
-		}
-	}
-	return false;
-}
-
-/* Nothing was committed here that the nodes which would go on lack */
-static bool reclock_may_go(const struct core *c)
-{
-	for (size_t i = 0; i < c->db_n; i++) {
-		const struct db *db = c->db[i];
-
-		if (db_is_replicated(db) && content_is_named(&db->replica.content) &&
-		    !content_is_elsewhere(c, db))
-			return false;
-	}
-	return true;
-}
-
-/* Another one is to lead, and finds out that this node is to be kept out. False: this one stays */
-static bool reclock_step_aside(struct core *c)
-{
-	static const char *const odd =
-	    "most nodes see another recovery lock than this one: its file is not on "
-	    "the shared cluster file system here, or its locks are local to the node";
-
-	if (!reclock_is_odd(c))
-		return false;
-	if (view_member(c, c->self)->is_joiner) {
-		if (!c->view.is_lock_failed_sent)
-			core_log(c, CORE_LOG_ERROR, "%s; another node leads", odd);
-		reclock_give_up(c, REASON_LOCK_NOT_SHARED);
-		return true;
-	}
-	if (!reclock_may_go(c)) {
-		core_log(c, CORE_LOG_ERROR,
-			 "%s; it goes on, because what was committed here is on no other node",
-			 odd);
-		return false;
-	}
-	core_log(c, CORE_LOG_ERROR, "%s; it makes way for them", odd);
-	c->is_retired = true;
-	c->ops->retire(c->world, REASON_EVICTED, odd);
-	return true;
-}
-
-/* Of a joiner that is kept out. If it got the lock: is it this node that is wrong? */
-enum reason reclock_verdict(struct core *c, enum reason why)
-{
-	const struct view *v = &c->view;
-	size_t here = 0, there = 0;
-
-	for (size_t i = 0; i < v->n; i++) {
-		here += reclock_was_got(&v->member[i]);
-		there += v->member[i].is_planned;
-	}
-	c->reclock.text[0] = '\0';
-	if (why != REASON_LOCK_NOT_SHARED || there > here)
-		return why;
-	snprintf(c->reclock.text, sizeof(c->reclock.text), "here or on %.200s",
-		 node_name(c, v->plan_leader));
-	return v->n < c->config.nodes ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
 }
 
 bool gate_reclock(struct core *c)
@@ -380,13 +282,8 @@ bool gate_reclock(struct core *c)
 		gate_set(c, CORE_GATE_LOCK, true, REASON_NONE, "%s", "");
 		return true;
 	}
-	if (c->view.fsm.state == CORE_VIEW_ACTIVE) {
-		if (c->reclock.state != RECLOCK_FREE)
-			reclock_got(c);
-		else
-			reclock_take_late(c);
-		return c->reclock.state != RECLOCK_FREE;
-	}
+	if (step_down_declines(c))
+		return false;
 	if (c->reclock.state == RECLOCK_FREE) {
 		enum reason why = reclock_take(c);
 
@@ -398,20 +295,21 @@ bool gate_reclock(struct core *c)
 			reclock_wait(c, why);
 		return false;
 	}
-	if (reclock_is_early(c)) {
+	if (admission_is_early(c)) {
 		reclock_wait(c, REASON_NONE);
 		return false;
 	}
-	if (!reclock_joiners_tried(c))
+	if (!admission_is_over(c))
 		return false;
-	if (c->reclock.state != RECLOCK_CHECKED) { /* STILL HELD: else the refusals prove nothing */
+	/* Is it still held? Else the refusals prove nothing */
+	if (c->view.is_held_sent && c->reclock.state != RECLOCK_CHECKED) {
 		if (reclock_is_hung(c))
 			reclock_give_up(c, REASON_LOCK_HUNG);
 		else if (!reclock_is_asked(c, RECLOCK_Q_CHECK))
 			reclock_ask_helper(c, RECLOCK_Q_CHECK, c->view.digest);
 		return false;
 	}
-	if (reclock_step_aside(c))
+	if (admission_step_aside(c))
 		return false;
 	gate_set(c, CORE_GATE_LOCK, true, REASON_NONE, "%s", "");
 	return true;
@@ -443,79 +341,97 @@ static void reclock_probe_owed(struct core *c)
 		gate_reclock_probe(c, digest, c->reclock.owed_holder);
 }
 
-static void reclock_tried(struct core *c, uint64_t digest, uint32_t holder,
-			  enum core_reclock_result r, uint64_t ino)
+static enum reason reclock_error_of(enum core_reclock_result r)
 {
-	static const enum reason verdict[] = {
-		[CORE_RECLOCK_HELD] = REASON_LOCK_NOT_SHARED,
+	static const enum reason error[] = {
+		[CORE_RECLOCK_HELD] = REASON_NONE,
 		[CORE_RECLOCK_REFUSED] = REASON_NONE,
 		[CORE_RECLOCK_ERROR] = REASON_LOCK_ERROR,
 		[CORE_RECLOCK_NOT_EMPTY] = REASON_LOCK_NOT_EMPTY,
 		[CORE_RECLOCK_TIMEOUT] = REASON_LOCK_HUNG,
 	};
 
-	mcast_send_tried(c, digest, holder, verdict[r], ino);
+	return error[r];
+}
+
+static void reclock_lose(struct core *c, const char *text)
+{
+	core_log(c, CORE_LOG_ERROR, "the recovery lock is lost | error=%s", text);
+	reclock_move(c, RECLOCK_FREE);
+	c->reclock.retry_ms = core_now(c) + RECLOCK_RETRY_MS;
+	if (view_is_leading(c) && c->view.is_held_sent)
+		mcast_send_restart(c); /* the refusals of joiners prove nothing */
+	step_down_for(c, REASON_LOCK_ERROR);
 }
 
 /* digest: of the view that it was asked in; a CHECK of an older one was done before the joiners of
  * this one tried, so it proves nothing about them */
-static void reclock_leader_answered(struct core *c, enum reclock_question what, uint64_t digest,
-				    enum core_reclock_result r, struct core_reclock_id id)
+static void reclock_checked(struct core *c, uint64_t digest, enum core_reclock_result r,
+			    const char *text)
+{
+	if (c->reclock.state == RECLOCK_FREE)
+		return; /* it was let go meanwhile */
+	if (r != CORE_RECLOCK_HELD)
+		reclock_lose(c, text);
+	else if (digest == c->view.digest)
+		reclock_move(c, RECLOCK_CHECKED);
+}
+
+static void reclock_taken(struct core *c, enum core_reclock_result r, struct core_reclock_id id)
 {
 	struct reclock *l = &c->reclock;
 
-	if (r == CORE_RECLOCK_HELD) {
-		if (l->state == RECLOCK_FREE)
-			reclock_move(c, RECLOCK_HELD);
-		l->since_ms = 0;
-		l->error = REASON_NONE;
-		l->id = id;
-		if (what == RECLOCK_Q_CHECK && digest == c->view.digest)
-			reclock_move(c, RECLOCK_CHECKED);
-		if (c->view.fsm.state == CORE_VIEW_ACTIVE)
-			reclock_got(c);
+	l->error = reclock_error_of(r);
+	if (r != CORE_RECLOCK_HELD) {
+		l->was_refused = true;
+		l->retry_ms =
+		    core_now(c) + (c->view.fsm.state == CORE_VIEW_ACTIVE ? RECLOCK_RETRY_LATE_MS
+									 : RECLOCK_RETRY_MS);
 		return;
 	}
-	reclock_move(c, RECLOCK_FREE);
-	l->was_refused = true;
-	l->retry_ms = core_now(c) + (c->view.fsm.state == CORE_VIEW_ACTIVE ? RECLOCK_RETRY_LATE_MS
-									   : RECLOCK_RETRY_MS);
-	if (what == RECLOCK_Q_CHECK) { /* lost while joiners tried: begin again */
-		mcast_send_restart(c);
-		return;
-	}
-	l->error = r == CORE_RECLOCK_ERROR	 ? REASON_LOCK_ERROR
-		   : r == CORE_RECLOCK_NOT_EMPTY ? REASON_LOCK_NOT_EMPTY
-						 : REASON_NONE;
-	if (c->view.fsm.state == CORE_VIEW_ACTIVE)
-		gate_reclock(c);
+	reclock_move(c, RECLOCK_HELD);
+	l->since_ms = 0;
+	l->declined = REASON_NONE;
+	l->id = id;
+}
+
+/* Logs what is wrong once, however often it is tried */
+static void reclock_note_error(struct core *c, enum core_reclock_result r, const char *text)
+{
+	char *known = c->reclock.error_text;
+
+	if (reclock_error_of(r) == REASON_NONE)
+		text = "";
+	else if (strcmp(known, text) != 0)
+		core_log(c, CORE_LOG_ERROR, "the recovery lock cannot be used | error=%s", text);
+	snprintf(known, sizeof(c->reclock.error_text), "%s", text);
 }
 
 void core_reclock_result(struct core *c, enum core_reclock_result r, struct core_reclock_id id,
 			 const char *text)
 {
 	struct reclock *l = &c->reclock;
-	enum reclock_question what;
-	uint64_t digest;
-	uint32_t holder;
+	struct reclock_asked asked = l->asked[0];
 
 	if (c->is_retired || l->asked_n == 0)
 		return;
-	what = l->asked[0].what;
-	digest = l->asked[0].digest;
-	holder = l->asked[0].holder;
 	memmove(&l->asked[0], &l->asked[1], --l->asked_n * sizeof(l->asked[0]));
-	if (r == CORE_RECLOCK_ERROR || r == CORE_RECLOCK_NOT_EMPTY)
-		core_log(c, CORE_LOG_ERROR, "the recovery lock cannot be used | error=%s", text);
+	reclock_note_error(c, r, text);
 	reclock_probe_owed(c);
-	if (what == RECLOCK_Q_PROBE)
-		reclock_tried(c, digest, holder, r, id.ino);
+	if (asked.what == RECLOCK_Q_PROBE)
+		mcast_send_tried(
+		    c, asked.digest, asked.holder,
+		    r == CORE_RECLOCK_HELD ? REASON_LOCK_NOT_SHARED : reclock_error_of(r), id.ino);
+	else if (asked.what == RECLOCK_Q_CHECK)
+		reclock_checked(c, asked.digest, r, text);
 	else if (view_is_leading(c) || c->leader == c->self)
-		reclock_leader_answered(c, what, digest, r, id);
+		reclock_taken(c, r, id);
 	else if (r == CORE_RECLOCK_HELD)
 		c->ops->reclock_release(c->world); /* the view has changed, another leads */
+	reclock_tick(c);
 	view_lead(c);
-	c->ops->status_changed(c->world);
+	if (asked.what != RECLOCK_Q_CHECK || r != CORE_RECLOCK_HELD)
+		c->ops->status_changed(c->world);
 	core_run(c);
 }
 
@@ -526,44 +442,45 @@ void core_reclock_lost(struct core *c, const char *text)
 
 	if (c->is_retired)
 		return;
-	if (l->state != RECLOCK_FREE)
-		core_log(c, CORE_LOG_ERROR, "the recovery lock is lost | error=%s", text);
-	reclock_move(c, RECLOCK_FREE);
 	l->asked_n = 0;
 	l->owed_digest = 0; /* what was_probing asks again */
 	l->retry_ms = core_now(c) + RECLOCK_RETRY_MS;
+	if (l->state != RECLOCK_FREE)
+		reclock_lose(c, text);
 	if (was_probing)
 		gate_reclock_probe(c, c->view.digest, c->view.candidate);
-	if (c->view.fsm.state == CORE_VIEW_GATED && c->view.is_held_sent && view_is_leading(c))
-		mcast_send_restart(c);
 	view_tick(c);
 	c->ops->status_changed(c->world);
 	core_run(c);
 }
 
+/* The earlier of the two, unless the second is over */
+static uint64_t sooner(uint64_t t, uint64_t other, uint64_t now)
+{
+	return other > now && other < t ? other : t;
+}
+
 uint64_t reclock_deadline(const struct core *c)
 {
 	const struct reclock *l = &c->reclock;
-	bool is_free = l->state == RECLOCK_FREE;
-	bool is_lost = c->view.fsm.state == CORE_VIEW_ACTIVE && c->leader == c->self && is_free;
-	uint64_t t = UINT64_MAX, timeout = c->config.lock_timeout_ms,
-		 now = c->ops->now_ms(c->world);
+	bool is_free = l->state == RECLOCK_FREE, is_leading = view_is_leading(c);
+	uint64_t t, now;
 
-	if (!c->config.has_lock || (!view_is_leading(c) && !is_lost))
-		return t;
-	if (c->view.is_held_sent && view_is_leading(c))
-		t = c->view.held_ms + timeout;
-	if (c->view.fsm.state == CORE_VIEW_GATED && reclock_is_early(c) &&
-	    view_company_ms(c) + RECLOCK_COMPANY_MS < t)
-		t = view_company_ms(c) + RECLOCK_COMPANY_MS;
+	if (!c->config.has_lock || (!is_leading && !reclock_is_kept_here(c)))
+		return UINT64_MAX;
+	t = is_leading ? admission_deadline(c) : UINT64_MAX;
 	if (c->view.is_lock_failed_sent)
 		return t;
-	if (l->asked_n > 0 && l->asked[0].asked_ms + timeout > now &&
-	    l->asked[0].asked_ms + timeout < t)
-		t = l->asked[0].asked_ms + timeout;
-	if (is_free && l->asked_n == 0 && l->retry_ms < t)
+	if (!is_leading)
+		return is_free && l->asked_n == 0 && l->retry_ms < l->look_ms ? l->retry_ms
+									      : l->look_ms;
+	now = c->ops->now_ms(c->world);
+	if (l->asked_n > 0)
+		t = sooner(t, reclock_hung_ms(c), now);
+	else if (is_free && l->retry_ms < t)
 		t = l->retry_ms;
-	if (is_free && l->since_ms != 0 && l->since_ms + timeout > now && l->since_ms + timeout < t)
-		t = l->since_ms + timeout;
+	if (is_free && l->since_ms != 0)
+		t = sooner(sooner(t, l->since_ms + RECLOCK_RETRY_MS, now),
+			   l->since_ms + c->config.lock_timeout_ms, now);
 	return t;
 }

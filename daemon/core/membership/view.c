@@ -283,6 +283,7 @@ static void view_plan(struct core *c)
 		if (member_leads(c, m, best))
 			best = m;
 	}
+	v->got_lock_n = 0;
 	v->candidate = best != NULL ? best->pnn : CORE_UNKNOWN_PNN;
 	if (v->candidate != c->self) /* the node that is to lead now needs it */
 		reclock_drop(c);
@@ -395,7 +396,7 @@ static void view_activate(struct core *c)
 	 * time, or all begin again */
 	v->is_lock_failed_sent = false;
 	if (!self->is_planned) {
-		c->reason = link_verdict(c, reclock_verdict(c, self->kept_out));
+		c->reason = link_verdict(c, admission_verdict(c, self->kept_out));
 		core_log(c, CORE_LOG_ERROR,
 			 "this node is kept out: %s%s%s | leader=%s(%u) generation=%u",
 			 reason_row(c->reason)->text, c->reclock.text[0] ? ": " : "",
@@ -434,13 +435,12 @@ static void view_activate(struct core *c)
 		 generation, c->node[leader]->name, leader, n,
 		 (unsigned long long)(core_now(c) - v->begin_ms));
 	link_activate(c);
+	reclock_activate(c);
 	slot_assign(c);
 	c->count.last_recovery_start_ms = self->is_joiner ? v->gather_ms : v->begin_ms;
 	progress_active(c);
 	if (!parts_activate(c))
 		return;
-	if (leader != c->self)
-		reclock_drop(c);
 	/* R1: what waited for this generation can be had now */
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
 		if (c->node[i] != NULL && c->node[i]->is_held)
@@ -526,8 +526,7 @@ void view_tick(struct core *c)
 		c->ops->status_changed(c->world);
 	}
 	silent_tick(c);
-	if (v->fsm.state == CORE_VIEW_ACTIVE && c->leader == c->self)
-		gate_reclock(c); /* lost perhaps */
+	reclock_tick(c);
 	view_lead(c);
 }
 

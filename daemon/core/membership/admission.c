@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * admission.c: the refused try. The leader holds the recovery lock and multicasts HELD; each joiner
+ * tries it and has to be refused. One that gets it sees another lock than the leader does, and stays
+ * out; so does one that does not answer in lock_timeout. Then the leader makes sure that it holds the
+ * lock still (reclock.c), else the refusals prove nothing. A joiner that was admitted once does not try
+ * again.
+ *
+ * Which side is right when a joiner gets the lock? The larger one: a leader steps aside when more
+ * joiners that got it share one other file than nodes share its own, and is kept out by the next
+ * one. No node may lead alone before others had the time to come, for the first node to start may
+ * be the one whose file system is not mounted. If it is active already it has to go, unless
+ * something was committed that only these nodes have. Whether they share a file is seen from its
+ * inode number, which a cluster file system gives it on all nodes; where none is mounted each node
+ * has a file of its own, and the one that serves is to stay.
+ */
+#include <stdio.h>
+#include "daemon/core/internal.h"
+
+#define COMPANY_MS 1000 /* that other nodes have to come in a cold start */
+
+static bool member_got_lock(const struct member *m)
+{
+	return m->is_joiner && m->kept_out == REASON_LOCK_NOT_SHARED;
+}
+
+static void admission_ask(struct core *c)
+{
+	c->view.is_held_sent = true;
+	c->view.held_ms = core_now(c);
+	mcast_send_held(c);
+}
+
+/* A mutex helper has no shared locks, so a joiner may have been refused by one that got the lock in the same moment.
+ * Those that were refused try again, without the others, until a round finds no more. Whether any has to. */
+static bool admission_ask_again(struct core *c)
+{
+	struct view *v = &c->view;
+	size_t got = 0, again = 0;
+
+	for (size_t i = 0; i < v->n; i++)
+		got += member_got_lock(&v->member[i]);
+	for (size_t i = 0; i < v->n && got > v->got_lock_n; i++) {
+		if (v->member[i].has_tried && v->member[i].kept_out == REASON_NONE) {
+			v->member[i].has_tried = false;
+			again++;
+		}
+	}
+	v->got_lock_n = got;
+	if (again > 0)
+		admission_ask(c);
+	return again > 0;
+}
+
+/* Every joiner but ourselves has answered, or is late and stays out */
+bool admission_is_over(struct core *c)
+{
+	struct view *v = &c->view;
+	bool is_late = v->is_held_sent && core_now(c) - v->held_ms >= c->config.lock_timeout_ms;
+	size_t joiners = 0, missing = 0;
+	uint32_t who = CORE_UNKNOWN_PNN;
+
+	for (size_t i = 0; i < v->n; i++) {
+		struct member *m = &v->member[i];
+
+		if (!m->is_joiner || m->pnn == c->self ||
+		    (m->kept_out != REASON_NONE && !m->has_tried))
+			continue;
+		joiners++;
+		if (m->has_tried)
+			continue;
+		if (is_late) {
+			m->kept_out = REASON_ADMISSION_NO_ANSWER;
+			continue;
+		}
+		missing++;
+		who = m->pnn;
+	}
+	if (joiners > 0 && !v->is_held_sent)
+		admission_ask(c);
+	if (missing > 0)
+		gate_set(c, CORE_GATE_LOCK, false, REASON_ADMISSION_PENDING,
+			 "node=%s(%u) and %zu more", node_name(c, who), who, missing - 1);
+	return missing == 0 && !admission_ask_again(c);
+}
+
+/* A cold start in which nodes of the ring are not here yet */
+bool admission_is_early(const struct core *c)
+{
+	if (!view_member(c, c->self)->is_joiner ||
+	    c->ops->now_ms(c->world) >= view_company_ms(c) + COMPANY_MS)
+		return false;
+	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
+		if (c->node[i] != NULL && c->node[i]->is_in_ring && view_member(c, i) == NULL)
+			return true;
+	return false;
+}
+
+/* May it lead, with another file than this leader's? Where no node is active yet it may find out.
+ * An active leader would stop for it, and needs a proof: with the same file the locks may be local
+ * on all nodes. */
+static bool member_is_elsewhere(const struct core *c, const struct member *m)
+{
+	return member_got_lock(m) && !m->has_failed_lock &&
+	       (view_member(c, c->self)->is_joiner ||
+		(m->lock_ino != 0 && m->lock_ino != c->reclock.id.ino));
+}
+
+/* Do more nodes that may lead share another file than share this leader's? */
+static bool leader_is_odd(const struct core *c)
+{
+	const struct view *v = &c->view;
+	size_t here = 0, most = 0;
+
+	for (size_t i = 0; i < v->n; i++) {
+		size_t sharing = 0;
+
+		here += v->member[i].kept_out == REASON_NONE;
+		for (size_t k = 0; k < v->n && member_is_elsewhere(c, &v->member[i]); k++)
+			sharing += member_is_elsewhere(c, &v->member[k]) &&
+				   v->member[k].lock_ino == v->member[i].lock_ino;
+		most = sharing > most ? sharing : most;
+	}
+	return most > here;
+}
+
+static bool content_is_elsewhere(const struct core *c, const struct db *db)
+{
+	static const struct core_history none;
+
+	for (size_t i = 0; i < c->view.n; i++) {
+		const struct member *m = &c->view.member[i];
+
+		for (size_t k = 0; k < m->dbs_n && member_got_lock(m); k++) {
+			const struct db_told *t = &m->dbs[k];
+
+			if (t->db_id == db->db_id && !t->content.is_damaged &&
+			    content_covers(&t->content, t->past != NULL ? t->past : &none,
+					   &db->replica.content))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Nothing was committed here that the nodes which would go on lack */
+static bool leader_may_go(const struct core *c)
+{
+	for (size_t i = 0; i < c->db_n; i++) {
+		const struct db *db = c->db[i];
+
+		if (db_is_replicated(db) && content_is_named(&db->replica.content) &&
+		    !content_is_elsewhere(c, db))
+			return false;
+	}
+	return true;
+}
+
+/* Another one is to lead, and finds out that this node is to be kept out. False: this one stays */
+bool admission_step_aside(struct core *c)
+{
+	static const char *const odd =
+	    "most nodes see another recovery lock than this one: its file is not on "
+	    "the shared cluster file system here, or its locks are local to the node";
+
+	if (!leader_is_odd(c))
+		return false;
+	if (view_member(c, c->self)->is_joiner) {
+		if (!c->view.is_lock_failed_sent)
+			core_log(c, CORE_LOG_ERROR, "%s; another node leads", odd);
+		reclock_give_up(c, REASON_LOCK_NOT_SHARED);
+		return true;
+	}
+	if (!leader_may_go(c)) {
+		core_log(c, CORE_LOG_ERROR,
+			 "%s; it goes on, because what was committed here is on no other node",
+			 odd);
+		return false;
+	}
+	core_log(c, CORE_LOG_ERROR, "%s; it makes way for them", odd);
+	c->is_retired = true;
+	c->ops->retire(c->world, REASON_EVICTED, odd);
+	return true;
+}
+
+/* Of a joiner that is kept out. If it got the lock: is it this node that is wrong? */
+enum reason admission_verdict(struct core *c, enum reason why)
+{
+	const struct view *v = &c->view;
+	size_t here = 0, there = 0;
+
+	for (size_t i = 0; i < v->n; i++) {
+		here += member_got_lock(&v->member[i]);
+		there += v->member[i].is_planned;
+	}
+	snprintf(c->reclock.text, sizeof(c->reclock.text), "%s",
+		 why == REASON_LOCK_ERROR || why == REASON_LOCK_HUNG ? c->reclock.error_text : "");
+	if (why != REASON_LOCK_NOT_SHARED || there > here)
+		return why;
+	snprintf(c->reclock.text, sizeof(c->reclock.text), "here or on %.200s",
+		 node_name(c, v->plan_leader));
+	return v->n < c->config.nodes ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
+}
+
+uint64_t admission_deadline(const struct core *c)
+{
+	if (admission_is_early(c))
+		return view_company_ms(c) + COMPANY_MS;
+	return c->view.is_held_sent ? c->view.held_ms + c->config.lock_timeout_ms : UINT64_MAX;
+}

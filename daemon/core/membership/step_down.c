@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * step_down.c: a leader whose recovery lock is lost, fails or hangs has another active member lead. It lets the lock
+ * go and multicasts RESTART; in the new view it declines to lead, by LOCK_FAILED. It stays an active member, and
+ * clients are served all the time. No node is evicted for its lock: the fault may be that of all.
+ *
+ * For a while it declines in every view, so that the turn reaches a healthy node behind several that are not. The last
+ * member whose turn it is cannot decline: it leads without the lock, and goes on trying. Since each step costs a
+ * recovery, a node makes one at most within that while, which doubles for as long as the fault lasts.
+ */
+#include "daemon/core/internal.h"
+
+#define PAUSE_TIMEOUTS	   12 /* of lock_timeout */
+#define PAUSE_DOUBLINGS	   4
+#define STEP_DOWN_PROTOCOL 6 /* a leader before it activates no view without the lock */
+
+/* NULL: it can */
+static const char *step_down_obstacle(const struct core *c)
+{
+	if (c->is_retired || c->view.fsm.state != CORE_VIEW_ACTIVE || c->leader != c->self ||
+	    c->is_frozen || c->view.is_lock_failed_sent)
+		return "it does not lead an active generation";
+	if (c->active_n < 2)
+		return "no other node is active";
+	if (!view_speaks(c, STEP_DOWN_PROTOCOL))
+		return "a node of release 0.1 is in the cluster";
+	if (!reclock_is_spared(c))
+		return "with allow_unfenced most nodes have to be active for that";
+	return NULL;
+}
+
+static void step_down(struct core *c, enum reason why)
+{
+	c->reclock.declined = why;
+	reclock_drop(c);
+	reclock_give_up(c, why);
+}
+
+void step_down_for(struct core *c, enum reason why)
+{
+	struct reclock *l = &c->reclock;
+	uint64_t now = core_now(c), pause_ms = (uint64_t)PAUSE_TIMEOUTS * c->config.lock_timeout_ms;
+
+	if (now < l->pause_end_ms || step_down_obstacle(c) != NULL)
+		return;
+	if (l->pause_end_ms == 0 || now - l->pause_end_ms > pause_ms << l->doublings)
+		l->doublings = 0;
+	else if (l->doublings < PAUSE_DOUBLINGS)
+		l->doublings++;
+	l->pause_end_ms = now + (pause_ms << l->doublings);
+	core_log(c, CORE_LOG_WARNING,
+		 "this node steps down as the leader: %s | reason=%s not_again_for_ms=%llu",
+		 reason_row(why)->text, reason_row(why)->name,
+		 (unsigned long long)(l->pause_end_ms - now));
+	step_down(c, why);
+}
+
+const char *core_step_down(struct core *c)
+{
+	const char *obstacle = step_down_obstacle(c);
+
+	if (obstacle != NULL)
+		return obstacle;
+	if (c->reclock.state == RECLOCK_FREE)
+		return "it does not hold the recovery lock";
+	core_log(c, CORE_LOG_NOTICE,
+		 "this node steps down as the leader, as was asked for | generation=%u",
+		 c->generation);
+	step_down(c, STEP_DOWN_ASKED);
+	core_run(c);
+	return NULL;
+}
+
+bool step_down_declines(struct core *c)
+{
+	const struct reclock *l = &c->reclock;
+
+	if (l->declined == REASON_NONE ||
+	    (l->declined != STEP_DOWN_ASKED && core_now(c) >= l->pause_end_ms) ||
+	    !reclock_is_spared(c) || !view_speaks(c, STEP_DOWN_PROTOCOL) ||
+	    !reclock_may_another(c, l->declined))
+		return false;
+	reclock_give_up(c, l->declined);
+	return true;
+}
