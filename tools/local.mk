@@ -17,6 +17,7 @@ cotdb_SOURCES = \
 	tools/command_metrics.c tools/metrics.def \
 	tools/command_ping.c \
 	tools/command_reasons.c \
+	tools/command_reclock.c \
 	tools/command_recovery.c \
 	tools/command_status.c \
 	tools/command_supervisor.c \

@@ -209,6 +209,12 @@ void helpers_persist(struct engine *e, const struct core_past *past)
 	world.persisted[e->pnn] = past->generation;
 }
 
+int helpers_reclock_test(struct engine *e)
+{
+	(void)e;
+	return -ENOTCONN;
+}
+
 void helpers_reclock_status(const struct engine *e, struct helper_status *s)
 {
 	(void)e;

@@ -257,6 +257,12 @@ void engine_leave(struct engine *e, enum reason why, const char *text)
 		loop_stop(e->loop);
 }
 
+int helpers_reclock_test(struct engine *e)
+{
+	(void)e;
+	return -ENOTCONN;
+}
+
 void helpers_reclock_status(const struct engine *e, struct helper_status *s)
 {
 	(void)e;

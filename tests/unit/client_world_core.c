@@ -272,6 +272,12 @@ bool core_recover(struct core *c)
 	return true;
 }
 
+const char *core_step_down(struct core *c)
+{
+	(void)c;
+	return "no other node is active";
+}
+
 void core_begin(struct core *c)
 {
 	c->is_active = true;

@@ -53,12 +53,23 @@ void helpers_fence_watch(struct engine *e, struct incarnation inc);
 void helpers_fence_request(struct engine *e, struct incarnation inc);
 void helpers_persist(struct engine *e, const struct core_past *past);
 
+/* The last try of the recovery lock that an admin has asked for */
+struct reclock_test {
+	bool is_pending, has_result;
+	enum core_reclock_result result;
+	uint64_t latency_us;
+	char text[256];
+};
+/* Begins one, as a joiner's, unless one is pending. 0, or -ENOTCONN: there is no helper */
+int helpers_reclock_test(struct engine *e);
+
 /* For `cotdb status` */
 struct helper_status {
 	bool is_configured, is_alive;
 	uint32_t pid, restarts;
 	uint64_t last_latency_us; /* reclock: of its last answer */
 	uint64_t waiting_ms;	  /* reclock: the oldest request without an answer; 0: none */
+	struct reclock_test test; /* reclock */
 	bool is_connected;	  /* Pacemaker: CIB and fencer answer */
 	char text[256];		  /* its last words about itself */
 };

@@ -32,6 +32,7 @@ void helper_status(const struct helper *h, struct helper_status *s);
 struct reclock_request {
 	enum ipc_type type;
 	uint64_t sent_ms;
+	bool is_test; /* the core has not asked */
 };
 enum { RECLOCK_REQUESTS = 16 };
 
@@ -41,6 +42,7 @@ struct reclock {
 	size_t requests_n;
 	bool is_holding;
 	uint64_t last_latency_us;
+	struct reclock_test test;
 };
 
 /* What the Pacemaker helper was sent about a node */

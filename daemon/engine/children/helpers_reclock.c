@@ -14,6 +14,7 @@
 #include "helpers_private.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include "daemon/common/log.h"
 
@@ -22,7 +23,33 @@ static struct reclock *reclock_of(struct engine *e)
 	return &e->helpers->reclock;
 }
 
-static void reclock_ask(struct engine *e, enum ipc_type type)
+/* What the helper held, or was asked, has ended with it */
+static void reclock_forget(struct reclock *r)
+{
+	r->is_holding = false;
+	r->requests_n = 0;
+	if (r->test.is_pending)
+		r->test = (struct reclock_test){ .has_result = true,
+						 .result = CORE_RECLOCK_ERROR,
+						 .text = "cotdb-reclock has ended" };
+}
+
+static void reclock_kill(struct reclock *r, const char *why)
+{
+	log_warning("the recovery lock's helper is killed | waiting=%zu error=%s", r->requests_n,
+		    why);
+	channel_close(&r->helper.channel);
+	reclock_forget(r);
+	helper_ended(&r->helper);
+}
+
+static uint64_t reclock_waiting_ms(const struct reclock *r)
+{
+	return r->requests_n > 0 ? monotonic_ms() - r->request[0].sent_ms : 0;
+}
+
+/* Whether it is on its way */
+static bool reclock_ask(struct engine *e, enum ipc_type type)
 {
 	struct reclock *r = reclock_of(e);
 	uint8_t buf[IPC_MAX];
@@ -30,45 +57,45 @@ static void reclock_ask(struct engine *e, enum ipc_type type)
 	int rc;
 
 	if (!r->helper.is_configured)
-		return;
+		return false;
 	if (!channel_is_open(&r->helper.channel))
-		return; /* being started again: reclock_started() puts it right */
+		return false; /* being started again: reclock_started() puts it right */
 	rc = r->requests_n == RECLOCK_REQUESTS ? -EAGAIN : channel_send(&r->helper.channel, &w);
 	if (rc != 0) {
-		log_warning("the recovery lock's helper takes no requests and is killed | "
-			    "waiting=%zu error=%s",
-			    r->requests_n, strerror(-rc));
-		channel_close(&r->helper.channel);
-		r->is_holding = false;
-		r->requests_n = 0;
-		helper_ended(&r->helper);
-		return;
+		reclock_kill(r, strerror(-rc));
+		return false;
 	}
 	r->request[r->requests_n++] = (struct reclock_request){
 		.type = type,
 		.sent_ms = monotonic_ms(),
 	};
+	return true;
 }
 
 static void reclock_answered(struct reclock *r, enum core_reclock_result result,
 			     struct core_reclock_id id, const char *text)
 {
 	struct engine *e = r->helper.engine;
-	enum ipc_type type;
+	enum ipc_type type = r->request[0].type;
+	bool is_test = r->request[0].is_test;
 
 	if (r->requests_n == 0) {
 		log_error("the recovery lock's helper answers what nobody asked");
 		return;
 	}
-	type = r->request[0].type;
 	memmove(&r->request[0], &r->request[1], --r->requests_n * sizeof(r->request[0]));
 	if (type == IPC_LOCK_TRY || type == IPC_LOCK_CHECK)
 		r->is_holding = result == CORE_RECLOCK_HELD;
 	else if (type == IPC_LOCK_RELEASE)
 		r->is_holding = false;
-	if (type == IPC_LOCK_RELEASE)
-		return;
-	core_reclock_result(e->core, result, id, text);
+	if (is_test) {
+		r->test = (struct reclock_test){ .has_result = true,
+						 .result = result,
+						 .latency_us = r->last_latency_us };
+		snprintf(r->test.text, sizeof(r->test.text), "%s", text);
+	} else if (type != IPC_LOCK_RELEASE) {
+		core_reclock_result(e->core, result, id, text);
+	}
 }
 
 static void reclock_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
@@ -95,9 +122,7 @@ static void reclock_ended(struct channel *ch)
 	struct reclock *r = reclock_of(h->engine);
 	bool was_holding = r->is_holding;
 
-	r->is_holding = false;
-	/* A try that was under way may have got the lock, but did not keep it */
-	r->requests_n = 0;
+	reclock_forget(r);
 	if (was_holding)
 		core_reclock_lost(h->engine->core,
 				  "the process that held the recovery lock has ended");
@@ -108,10 +133,6 @@ static void reclock_ended(struct channel *ch)
  */
 static void reclock_started(struct helper *h)
 {
-	struct reclock *r = reclock_of(h->engine);
-
-	r->requests_n = 0;
-	r->is_holding = false;
 	if (h->restarts > 0)
 		core_reclock_lost(h->engine->core, "its helper was started again");
 }
@@ -151,9 +172,29 @@ void helpers_reclock_check(struct engine *e)
 	reclock_ask(e, IPC_LOCK_CHECK);
 }
 
+/* A helper that hangs would not read the request. Its end frees the lock, if the kernel lets it end. */
 void helpers_reclock_release(struct engine *e)
 {
-	reclock_ask(e, IPC_LOCK_RELEASE);
+	struct reclock *r = reclock_of(e);
+
+	if (r->is_holding && r->requests_n > 0 && r->request[0].type == IPC_LOCK_CHECK &&
+	    reclock_waiting_ms(r) >= e->options->number[OPTION_lock_timeout] / 2)
+		reclock_kill(r, "it hangs, and another node needs the lock");
+	else
+		reclock_ask(e, IPC_LOCK_RELEASE);
+}
+
+int helpers_reclock_test(struct engine *e)
+{
+	struct reclock *r = reclock_of(e);
+
+	if (r->test.is_pending)
+		return 0;
+	if (!reclock_ask(e, IPC_LOCK_PROBE))
+		return -ENOTCONN;
+	r->request[r->requests_n - 1].is_test = true;
+	r->test = (struct reclock_test){ .is_pending = true };
+	return 0;
 }
 
 void helpers_reclock_status(const struct engine *e, struct helper_status *s)
@@ -163,6 +204,6 @@ void helpers_reclock_status(const struct engine *e, struct helper_status *s)
 	helper_status(&r->helper, s);
 	s->is_connected = s->is_alive;
 	s->last_latency_us = r->last_latency_us;
-	if (r->requests_n > 0)
-		s->waiting_ms = monotonic_ms() - r->request[0].sent_ms;
+	s->waiting_ms = reclock_waiting_ms(r);
+	s->test = r->test;
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/time.h>
 #include <unistd.h>
+#include "daemon/engine/children/helpers.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/common/log.h"
 
@@ -209,6 +210,22 @@ int32_t control_uptime(struct control_request *r, struct control_answer *a)
 
 /* ---- settings
  * ---------------------------------------------------------------------------------------- */
+
+int32_t control_reclock_try(struct control_request *r, struct control_answer *a)
+{
+	if (r->engine->options->text[OPTION_recovery_lock][0] == '\0')
+		return control_refuse(a, "no recovery lock is configured");
+	if (helpers_reclock_test(r->engine) != 0)
+		return control_refuse(a, "cotdb-reclock does not run");
+	return 0;
+}
+
+int32_t control_step_down(struct control_request *r, struct control_answer *a)
+{
+	const char *obstacle = core_step_down(r->engine->core);
+
+	return obstacle != NULL ? control_refuse(a, "%s", obstacle) : 0;
+}
 
 int32_t control_get_reclock_file(struct control_request *r, struct control_answer *a)
 {

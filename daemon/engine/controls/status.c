@@ -21,8 +21,10 @@
  *    "leader": { "pnn": 0, "name": "node1" },  (null: none is known)
  *    "gates": [ { "name": "quorum" | "fencing" | "link" | "recovery-lock" | "topology", "is_open": true,
  *                 "reason": "none", "sentence": "active", "text": "", "waiting_ms": 0 }, ... ],
- *    "recovery_lock": { "path": "/clusterfs/.cotdb.lock" (null: none is configured),
- *                       "is_held_here": true, HELPER },
+ *    "recovery_lock": { "path": "/clusterfs/.cotdb.lock" (the option, of any backend; null: none),
+ *                       "is_held_here": true, "timeout_ms": 5000, HELPER,
+ *                       "test": { "result": "pending" | "refused" | "granted" | "error" | "timeout",
+ *                                 "latency_us": 90, "text": "" } (of the last RECLOCK_TRY; null: none) },
  *    "pacemaker": { "is_connected": true, HELPER },
  *       (HELPER: "is_alive": true, "pid": 124, "restarts": 0, "waiting_ms": 0, "latency_us": 90,
  *        "text": "")

@@ -15,6 +15,24 @@ static void add_helper(json *to, const struct helper_status *h)
 	add_text(to, "text", h->text);
 }
 
+static json *lock_test_json(const struct reclock_test *test)
+{
+	static const char *const results[] = {
+		[CORE_RECLOCK_HELD] = "granted",    [CORE_RECLOCK_REFUSED] = "refused",
+		[CORE_RECLOCK_ERROR] = "error",	    [CORE_RECLOCK_NOT_EMPTY] = "error",
+		[CORE_RECLOCK_TIMEOUT] = "timeout",
+	};
+	json *to;
+
+	if (!test->is_pending && !test->has_result)
+		return NULL;
+	to = json_object_new_object();
+	add_text(to, "result", test->is_pending ? "pending" : results[test->result]);
+	add_number(to, "latency_us", test->latency_us);
+	add_text(to, "text", test->text);
+	return to;
+}
+
 json *status_lock_json(struct engine *e, const struct core_status *c)
 {
 	const char *path = e->options->text[OPTION_recovery_lock];
@@ -24,6 +42,8 @@ json *status_lock_json(struct engine *e, const struct core_status *c)
 	helpers_reclock_status(e, &h);
 	add_text(to, "path", path[0] ? path : NULL);
 	add_bool(to, "is_held_here", c->has_lock_held);
+	add_number(to, "timeout_ms", e->options->number[OPTION_lock_timeout]);
+	json_object_object_add(to, "test", lock_test_json(&h.test));
 	add_helper(to, &h);
 	return to;
 }
