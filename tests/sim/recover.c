@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * recover.c: an admin has the cluster begin new generations (`ctdb recover`), in a third of the seeds: on any node,
- * now and then several times at once. Nothing else may come of that.
+ * recover.c: an admin has the cluster begin new generations (`ctdb recover`, `cotdb reclock test`), in a third of the
+ * seeds: on any node, now and then several times at once. Nothing else may come of that.
  *
  * Its own generator, so that the story of a seed without that stays as it is.
  */
@@ -21,8 +21,11 @@ static void vrecover_on_turn(struct sim *s, void *object, void *data, uint64_t n
 
 		if (n->engine == NULL || !vengine_serves(n->engine))
 			continue;
-		sim_trace(s, "node %u: a new generation is asked for: %d", n->pnn,
-			  core_recover(n->engine->core));
+		if (k == 2 && core_step_down(n->engine->core) == NULL)
+			sim_trace(s, "node %u: the leader is asked to step down", n->pnn);
+		else
+			sim_trace(s, "node %u: a new generation is asked for: %d", n->pnn,
+				  core_recover(n->engine->core));
 		vengine_after(n->engine);
 	}
 }

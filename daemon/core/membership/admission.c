@@ -24,6 +24,15 @@ static bool member_got_lock(const struct member *m)
 	return m->is_joiner && m->kept_out == REASON_LOCK_NOT_SHARED;
 }
 
+size_t admission_joiners(const struct core *c)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < c->view.n; i++)
+		n += c->view.member[i].is_joiner && c->view.member[i].kept_out == REASON_NONE;
+	return n;
+}
+
 static void admission_ask(struct core *c)
 {
 	c->view.is_held_sent = true;

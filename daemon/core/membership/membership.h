@@ -130,6 +130,7 @@ struct reclock {
 	uint64_t active_ms, look_ms; /* since when the view is active; when the next check is due */
 	/* step_down.c */
 	enum reason declined; /* why this node does not want to lead; REASON_NONE: it does */
+	uint32_t declined_generation; /* the one that it led */
 	uint64_t pause_end_ms;
 	unsigned int doublings;
 };
@@ -333,6 +334,7 @@ void gate_reclock_probe(struct core *c, uint64_t digest,
 uint64_t reclock_deadline(const struct core *c);
 
 /* admission.c */
+size_t admission_joiners(const struct core *c); /* that are not kept out */
 bool admission_is_early(const struct core *c);
 bool admission_is_over(struct core *c);
 bool admission_step_aside(struct core *c);

@@ -107,8 +107,6 @@ void reclock_activate(struct core *c)
 	struct reclock *l = &c->reclock;
 
 	l->active_ms = l->look_ms = core_now(c);
-	if (l->declined == STEP_DOWN_ASKED)
-		l->declined = REASON_NONE;
 	if (c->leader == c->self)
 		return;
 	l->failure = REASON_NONE;
@@ -204,10 +202,8 @@ static bool reclock_is_awaited(struct core *c, size_t joiners)
 static bool reclock_go_without(struct core *c, enum reason why)
 {
 	struct view *v = &c->view;
-	size_t joiners = 0;
+	size_t joiners = admission_joiners(c);
 
-	for (size_t i = 0; i < v->n; i++)
-		joiners += v->member[i].is_joiner && v->member[i].kept_out == REASON_NONE;
 	if (why == REASON_NONE && reclock_is_awaited(c, joiners)) {
 		reclock_wait(c, why);
 		return false;

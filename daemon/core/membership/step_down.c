@@ -4,7 +4,7 @@
  * go and multicasts RESTART; in the new view it declines to lead, by LOCK_FAILED. It stays an active member, and
  * clients are served all the time. No node is evicted for its lock: the fault may be that of all.
  *
- * For a while it declines in every view, so that the turn reaches a healthy node behind several that are not. The last
+ * For a while it goes on declining, so that the turn reaches a healthy node behind several that are not. The last
  * member whose turn it is cannot decline: it leads without the lock, and goes on trying. Since each step costs a
  * recovery, a node makes one at most within that while, which doubles for as long as the fault lasts.
  */
@@ -32,6 +32,7 @@ static const char *step_down_obstacle(const struct core *c)
 static void step_down(struct core *c, enum reason why)
 {
 	c->reclock.declined = why;
+	c->reclock.declined_generation = c->active_generation;
 	reclock_drop(c);
 	reclock_give_up(c, why);
 }
@@ -71,15 +72,24 @@ const char *core_step_down(struct core *c)
 	return NULL;
 }
 
-bool step_down_declines(struct core *c)
+/* Where joiners wait for the lock, every member tries it: its fault may be over */
+static bool step_down_lasts(struct core *c)
 {
 	const struct reclock *l = &c->reclock;
 
-	if (l->declined == REASON_NONE ||
-	    (l->declined != STEP_DOWN_ASKED && core_now(c) >= l->pause_end_ms) ||
-	    !reclock_is_spared(c) || !view_speaks(c, STEP_DOWN_PROTOCOL) ||
-	    !reclock_may_another(c, l->declined))
+	if (l->declined_generation == c->active_generation)
+		return true;
+	return l->declined != STEP_DOWN_ASKED && core_now(c) < l->pause_end_ms &&
+	       admission_joiners(c) == 0;
+}
+
+bool step_down_declines(struct core *c)
+{
+	enum reason why = c->reclock.declined;
+
+	if (why == REASON_NONE || !step_down_lasts(c) || !reclock_is_spared(c) ||
+	    !view_speaks(c, STEP_DOWN_PROTOCOL) || !reclock_may_another(c, why))
 		return false;
-	reclock_give_up(c, l->declined);
+	reclock_give_up(c, why);
 	return true;
 }

@@ -222,7 +222,7 @@ int status_json(struct clients *s, struct writer *w)
 	add_bool(to, "allow_unfenced", e->options->number[OPTION_allow_unfenced] != 0);
 	add_bool(to, "encrypt", e->options->number[OPTION_encrypt] != 0);
 	json_object_object_add(to, "corosync", status_corosync_json(e));
-	json_object_object_add(to, "warnings", status_warnings_json(e));
+	json_object_object_add(to, "warnings", status_warnings_json(e, &c));
 	json_object_object_add(to, "space", status_space_json(e));
 	status_kept_add(to, e, json_object_object_get(to, "warnings"));
 	json_object_object_add(to, "nodes", status_nodes_json(e));

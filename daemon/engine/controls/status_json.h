@@ -45,7 +45,7 @@ static inline uint64_t since(uint64_t now_ms, uint64_t then_ms)
 json *status_lock_json(struct engine *e, const struct core_status *c); /* "recovery_lock" */
 json *status_pacemaker_json(struct engine *e);
 json *status_corosync_json(struct engine *e);
-json *status_warnings_json(struct engine *e);
+json *status_warnings_json(struct engine *e, const struct core_status *c);
 /* status_nodes.c */
 json *status_nodes_json(struct engine *e);
 /* status_addresses.c */

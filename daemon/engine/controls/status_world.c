@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* status_world.c: what the engine depends on: its helpers, Pacemaker, corosync; and warnings of it, for status.c */
+#include <stdio.h>
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/clients/client_private.h"
 #include "daemon/engine/cluster/cluster.h"
@@ -74,7 +75,20 @@ json *status_corosync_json(struct engine *e)
 	return to;
 }
 
-json *status_warnings_json(struct engine *e)
+/* The node is active all the same, so nothing else would draw an admin's eye to it */
+static void lock_warn(json *list, const struct core_status *c)
+{
+	enum reason why = c->gate[CORE_GATE_LOCK].reason;
+	char text[640];
+
+	if (c->view != CORE_VIEW_ACTIVE || why == REASON_NONE || why == REASON_LOCK_PENDING)
+		return;
+	snprintf(text, sizeof(text), "no node can join: %s (%s)", reason_row(why)->text,
+		 c->gate[CORE_GATE_LOCK].text);
+	json_object_array_add(list, json_object_new_string(text));
+}
+
+json *status_warnings_json(struct engine *e, const struct core_status *c)
 {
 	json *list = json_object_new_array();
 
@@ -95,6 +109,7 @@ json *status_warnings_json(struct engine *e)
 		    json_object_new_string(
 			"no recovery lock is configured: a node whose cluster file system is not "
 			"shared is not noticed"));
+	lock_warn(list, c);
 	status_space_warn(list, e);
 	if (e->clients->refused_elsewhere > 0)
 		json_object_array_add(
