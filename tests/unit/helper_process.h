@@ -24,8 +24,13 @@ struct helper_process {
 static inline bool helper_process_start(struct helper_process *h, const char *program,
 					const char *option)
 {
-	char *argv[] = { (char *)program, (char *)option, (char[]){ "--log_file=-" },
-			 (char[]){ "--boot_id=1" }, NULL };
+	char *argv[] = { (char *)program,
+			 (char *)option,
+			 (char[]){ "--log_file=-" },
+			 (char[]){ "--run_dir=/nonexistent" },
+			 (char[]){ "--lock_timeout=2s" },
+			 (char[]){ "--boot_id=1" },
+			 NULL };
 	int fds[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)

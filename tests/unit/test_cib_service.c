@@ -92,6 +92,29 @@ static void expect_found(struct cib *cib, const char *found, size_t row)
 	cib_free(cib);
 }
 
+#define LOCKED_BY(lock)                                                                            \
+	CLONE("c_fs", FS)                                                                          \
+	CLONE("c_dlm", OCF("p_dlm", "pacemaker", "controld", ""))                                  \
+	CLONE("c_cotdb", OCF("p_cotdb", "cotdb", "cotdbd", WITH(V("recovery_lock", lock))))
+
+static void what_the_lock_needs_comes_first(void **state)
+{
+	static const struct row rows[] = {
+		{ LOCKED_BY("flock:/shared/lock"), "", NULL,
+		  "not-ordered c_cotdb after c_fs;not-placed c_cotdb with c_fs;" },
+		{ LOCKED_BY("dlm:cotdb/lock"), "", NULL,
+		  "not-ordered c_cotdb after c_dlm;not-placed c_cotdb with c_dlm;" },
+		{ LOCKED_BY("dlm:cotdb/lock"), BOTH("c_dlm", "c_fs") BOTH("c_fs", "c_cotdb"), NULL,
+		  "" },
+		{ LOCKED_BY("!/usr/libexec/ctdb/ctdb_etcd_lock"), "", NULL, "" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		expect_found(read_cib(rows[i].resources, rows[i].constraints, NULL, ""),
+			     rows[i].found, i);
+}
+
 static void orders_and_places(void **state)
 {
 	static const struct row rows[] = {
@@ -577,6 +600,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(orders_and_places),
+		cmocka_unit_test(what_the_lock_needs_comes_first),
 		cmocka_unit_test(sets_and_tags),
 		cmocka_unit_test(addresses),
 		cmocka_unit_test(movable),

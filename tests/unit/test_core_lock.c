@@ -148,12 +148,105 @@ static void test_lock_hangs_long(void **state)
 	core_free(c);
 }
 
+static void tried_in(struct world *w, uint32_t pnn, enum reason result)
+{
+	mcast_send_tried(w->core, w->core->view.digest, 0, result, 0);
+	core_multicast(w->core, pnn, 9, slice_of(w->sent, w->sent_len));
+}
+
+/* Two joiners share a wrong lock that has no shared mode: one gets it, and so the other is refused */
+static void test_refused_by_a_joiner(void **state)
+{
+	const struct core_member three[] = { both[0], both[1], { .pnn = 2, .pid = 9 } };
+	struct states s;
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	c->config.has_lock = true;
+	core_membership(c, three, 3, ring);
+	states_of(&s, &w, REASON_NONE);
+	core_multicast(c, 0, 1, slice_of(s.mine, s.len));
+	core_multicast(c, 1, 9, slice_of(s.theirs, s.len));
+	core_multicast(c, 2, 9, slice_of(s.theirs, s.len));
+	assert_false(admission_is_over(c));
+	tried_in(&w, 1, REASON_LOCK_NOT_SHARED);
+	tried_in(&w, 2, REASON_NONE);
+	assert_false(admission_is_over(c));
+	assert_int_equal(w.sent[0], MCAST_HELD);
+	tried_in(&w, 1, REASON_NONE); /* release 0.1 tries again, too */
+	tried_in(&w, 2, REASON_LOCK_NOT_SHARED);
+	assert_true(admission_is_over(c));
+	assert_int_equal(view_member(c, 1)->kept_out, REASON_LOCK_NOT_SHARED);
+	assert_int_equal(view_member(c, 2)->kept_out, REASON_LOCK_NOT_SHARED);
+	core_free(c);
+}
+
+/* Of two active nodes it leads, holds the lock, and has just asked whether it still does */
+static struct core *leader_that_checks(struct world *w)
+{
+	struct core *c = node_with_peer(w);
+
+	view_member(c, 1)->protocol_max = CORE_PROTOCOL_MAX;
+	c->config.has_lock = true;
+	core_tick(c);
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	w->now += 1000;
+	core_tick(c);
+	assert_int_equal(c->reclock.asked_n, 1);
+	return c;
+}
+
+/* Also with allow_unfenced, where no node is missing */
+static void test_steps_down_in_time(void **state)
+{
+	(void)state;
+	for (int is_unfenced = 0; is_unfenced < 2; is_unfenced++) {
+		struct world w;
+		struct core *c = leader_that_checks(&w);
+
+		c->config.allow_unfenced = is_unfenced;
+		c->config.nodes = 2;
+		w.now += c->config.lock_timeout_ms - 1;
+		core_tick(c);
+		assert_int_not_equal(w.sent[0], MCAST_RESTART);
+		w.now = reclock_deadline(c);
+		core_tick(c);
+		assert_int_equal(w.sent[0], MCAST_RESTART);
+		/* The late answer is older than the release */
+		core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+		assert_int_equal(c->reclock.state, RECLOCK_FREE);
+		assert_int_equal(reason_of(c), REASON_NONE);
+		core_free(c);
+	}
+}
+
+/* As the leader that one would keep all waiting for a lock that may be broken everywhere */
+static void test_leads_on_beside_release_0_1(void **state)
+{
+	struct world w;
+	struct core *c = leader_that_checks(&w);
+
+	(void)state;
+	view_member(c, 1)->protocol_max = 5;
+	assert_non_null(core_step_down(c));
+	core_reclock_result(c, CORE_RECLOCK_ERROR, (struct core_reclock_id){ 0 }, "unmounted");
+	assert_int_not_equal(w.sent[0], MCAST_RESTART);
+	assert_non_null(strstr(c->gate[CORE_GATE_LOCK].text, "unmounted"));
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lock_fails_late), cmocka_unit_test(test_lock_never_comes),
-		cmocka_unit_test(test_lock_is_busy),	cmocka_unit_test(test_lock_of_a_past_view),
+		cmocka_unit_test(test_lock_fails_late),
+		cmocka_unit_test(test_lock_never_comes),
+		cmocka_unit_test(test_lock_is_busy),
+		cmocka_unit_test(test_lock_of_a_past_view),
 		cmocka_unit_test(test_lock_hangs_long),
+		cmocka_unit_test(test_refused_by_a_joiner),
+		cmocka_unit_test(test_steps_down_in_time),
+		cmocka_unit_test(test_leads_on_beside_release_0_1),
 	};
 
 	return cmocka_run_group_tests_name("core_lock", tests, NULL, NULL);

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <cmocka.h>
 #include "daemon/common/options.h"
+#include "daemon/common/reclock_spec.h"
 
 static char error[512];
 
@@ -89,6 +90,65 @@ static void wrong_values_are_named(void **state)
 	assert_int_equal(o.number[OPTION_port], 4379);
 }
 
+static void recovery_locks_have_backends(void **state)
+{
+	static const struct {
+		const char *value, *target;
+		enum reclock_kind kind;
+	} good[] = {
+		{ "", "", RECLOCK_NONE },
+		{ "/a b/flock:!c", "/a b/flock:!c", RECLOCK_FCNTL },
+		{ "file:/a", "/a", RECLOCK_FCNTL },
+		{ "ofd:/a", "/a", RECLOCK_OFD },
+		{ "flock:/a", "/a", RECLOCK_FLOCK },
+		{ "dlm:cotdb-1/.a_b", "cotdb-1/.a_b", RECLOCK_DLM },
+		{ "dlmfs:/mnt/dlm/d/n", "/mnt/dlm/d/n", RECLOCK_DLMFS },
+		{ "!/bin/helper a b", "/bin/helper a b", RECLOCK_MUTEX },
+	};
+	static const char *const bad[] = {
+		"lock",
+		"nfs:/a",
+		"file:",
+		"flock:a",
+		"!",
+		"!helper",
+		"dlm:",
+		"dlm:a",
+		"dlm:a/",
+		"dlm:/b",
+		"dlm:a/b/c",
+		"dlm:a b/c",
+		"dlmfs:/",
+		"dlmfs:/d/n",
+		"dlmfs:dlm/d/n",
+		"dlmfs:/dlm/d/",
+		"dlmfs:/dlm//n",
+		"dlmfs:/dlm/../n",
+		"dlmfs:/dlm/d/$n",
+	};
+	struct reclock_spec spec;
+	struct options o;
+	char arg[200];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+		assert_null(reclock_spec_parse(good[i].value, &spec));
+		assert_int_equal(spec.kind, good[i].kind);
+		assert_string_equal(spec.target, good[i].target);
+	}
+	options_init(&o);
+	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+		snprintf(arg, sizeof(arg), "--recovery_lock=%s", bad[i]);
+		assert_int_equal(parse(&o, arg), -EINVAL);
+	}
+	for (int more = 0; more < 2; more++) {
+		snprintf(arg, sizeof(arg), "--recovery_lock=dlm:%0*d/r", 63 + more, 0);
+		assert_int_equal(parse(&o, arg), more ? -EINVAL : 0);
+		snprintf(arg, sizeof(arg), "--recovery_lock=dlmfs:/dlm/d/%0*d", 31 + more, 0);
+		assert_int_equal(parse(&o, arg), more ? -EINVAL : 0);
+	}
+}
+
 /* What is cut of a long value is no half character, which neither JSON nor Pacemaker's XML can have */
 static void long_values_are_cut_between_characters(void **state)
 {
@@ -161,6 +221,7 @@ int main(void)
 		cmocka_unit_test(every_default_is_valid),
 		cmocka_unit_test(times_have_units),
 		cmocka_unit_test(wrong_values_are_named),
+		cmocka_unit_test(recovery_locks_have_backends),
 		cmocka_unit_test(long_values_are_cut_between_characters),
 		cmocka_unit_test(unknown_options_are_refused),
 		cmocka_unit_test(dash_and_underscore_are_alike),

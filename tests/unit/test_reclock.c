@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * test_reclock.c: the recovery lock, with two real helper processes as two nodes of a cluster file
- * system would be.
+ * system would be. The backends of a DLM need a kernel that has one: tests/vm.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,13 +12,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <syslog.h>
 #include <cmocka.h>
 #include "daemon/core/core.h"
 #include "helper_process.h"
+#include "lib/monotonic.h"
 
-static char path[128], option[256];
+static const char *backend = "";
+static char path[128], option[1400], text[256];
 static struct helper_process a, b;
 
 static void start(struct helper_process *h)
@@ -33,10 +36,13 @@ static uint32_t ask_id(struct helper_process *h, enum ipc_type type, struct core
 	struct cursor c;
 	uint32_t result = 99;
 	uint64_t took_us = 0;
-	char text[256];
+	int answer;
 
 	assert_int_equal(ipc_send(h->fd, &w), 0);
-	assert_int_equal(helper_process_next(h, &c, HELPER_BOUND_MS), IPC_LOCK_RESULT);
+	do
+		answer = helper_process_next(h, &c, HELPER_BOUND_MS);
+	while (answer == IPC_LOG);
+	assert_int_equal(answer, IPC_LOCK_RESULT);
 	assert_int_equal(cursor_u32(&c, &result) || cursor_u64(&c, &id->dev) ||
 			     cursor_u64(&c, &id->ino) || cursor_u64(&c, &id->size) ||
 			     cursor_u64(&c, &took_us) || cursor_text(&c, text, sizeof(text)) ||
@@ -64,7 +70,8 @@ static int set_up(void **state)
 	if (mkdtemp(dir) == NULL || getcwd(here, sizeof(here)) == NULL)
 		return -1;
 	snprintf(path, sizeof(path), "%s/lock", dir);
-	snprintf(option, sizeof(option), "--recovery_lock=%.100s/%.64s/lock", here, dir);
+	snprintf(option, sizeof(option), "--recovery_lock=%s%s/%s/lock%s", backend, here, dir,
+		 backend[0] == '!' ? " one  $two" : "");
 	start(&a);
 	start(&b);
 	return 0;
@@ -113,7 +120,7 @@ static void exactly_one_byte_is_locked(void **state)
 	assert_true(fd >= 0);
 	assert_int_equal(fcntl(fd, F_GETLK, &lock), 0);
 	assert_int_equal(lock.l_type, F_WRLCK);
-	assert_int_equal(lock.l_pid, a.pid);
+	assert_int_equal(lock.l_pid, strcmp(backend, "ofd:") == 0 ? -1 : a.pid);
 	assert_int_equal(lock.l_start, 0);
 	assert_int_equal(lock.l_len, 1);
 	close(fd);
@@ -134,6 +141,7 @@ static void probes_do_not_refuse_each_other(void **state)
 
 	(void)state;
 	assert_int_equal(fcntl(fd, F_SETLK, &other), 0); /* as a joiner that probes now */
+	assert_int_equal(flock(fd, LOCK_SH), 0);
 	assert_int_equal(ask(&a, IPC_LOCK_PROBE), CORE_RECLOCK_HELD);
 	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_REFUSED);
 	close(fd);
@@ -214,24 +222,149 @@ static void it_ends_with_its_channel_and_on_nonsense(void **state)
 	start(&a);
 }
 
-int main(void)
+/* `cotdb reclock test` may ask a node that has just become the leader */
+static void a_probe_of_the_holder_keeps_it(void **state)
 {
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(one_holds_it_and_the_other_is_refused, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(exactly_one_byte_is_locked, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_probe_lets_go_at_once, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(probes_do_not_refuse_each_other, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(it_is_free_when_released_or_its_holder_is_killed,
-						set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_file_that_is_not_empty_is_refused, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(a_file_that_was_replaced_is_noticed, set_up,
-						tear_down),
-		cmocka_unit_test_setup_teardown(what_is_no_file_is_an_error, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(it_ends_with_its_channel_and_on_nonsense, set_up,
-						tear_down),
+	(void)state;
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
+	assert_int_equal(ask(&a, IPC_LOCK_PROBE), CORE_RECLOCK_HELD);
+	assert_int_equal(ask(&b, IPC_LOCK_TRY), CORE_RECLOCK_REFUSED);
+}
+
+static void flock_is_no_record_lock(void **state)
+{
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	(void)state;
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
+	assert_int_equal(flock(fd, LOCK_SH | LOCK_NB), -1);
+	assert_int_equal(lockf(fd, F_TEST, 1), 0);
+	close(fd);
+}
+
+/* In a plain folder every open() would succeed, and the release would delete somebody's file */
+static void dlmfs_touches_no_other_filesystem(void **state)
+{
+	(void)state;
+	assert_int_equal(mknod(path, S_IFREG | 0600, 0), 0);
+	(void)helper_process_end(&a, true);
+	start(&a);
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_ERROR);
+	assert_non_null(strstr(text, "no ocfs2_dlmfs is mounted"));
+	assert_int_equal(access(path, F_OK), 0);
+}
+
+/* ---- mutex helpers: path is a script. Those of the package ctdb are in tests/cluster. ---- */
+
+static void script(const char *body)
+{
+	FILE *f = fopen(path, "we");
+
+	assert_non_null(f);
+	fprintf(f, "#!/bin/sh\n%s\n", body);
+	assert_int_equal(fclose(f) || chmod(path, 0700), 0);
+}
+
+static void each_answer_of_a_helper_has_its_result(void **state)
+{
+	static const struct {
+		const char *script, *text;
+		enum core_reclock_result result;
+	} rows[] = {
+		{ "echo 0; sleep 60", "got it", CORE_RECLOCK_HELD },
+		{ "trap '' TERM; printf 0; sleep 60", "got it", CORE_RECLOCK_HELD },
+		{ "printf 1", "somebody else", CORE_RECLOCK_REFUSED },
+		{ "printf 1; sleep 60", "somebody else", CORE_RECLOCK_REFUSED },
+		{ "printf 2", "timed out", CORE_RECLOCK_TIMEOUT },
+		{ "yes >&2", "lock_timeout", CORE_RECLOCK_TIMEOUT },
+		{ "echo \"$#:$1:$2\" >&2; printf 3", "failed: 2:one:$two", CORE_RECLOCK_ERROR },
+		{ "printf 'a\\33\\377' >&2", "ended: a??", CORE_RECLOCK_ERROR },
+		{ "yes", "something else", CORE_RECLOCK_ERROR },
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	(void)state;
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_ERROR);
+	assert_non_null(strstr(text, "No such file"));
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		script(rows[i].script);
+		if (ask(&a, IPC_LOCK_PROBE) != rows[i].result || strstr(text, rows[i].text) == NULL)
+			fail_msg("%s: %s", rows[i].script, text);
+	}
+}
+
+static void wait_until(bool (*is_so)(void))
+{
+	uint64_t end_ms = monotonic_ms() + HELPER_BOUND_MS;
+
+	while (!is_so()) {
+		assert_true(monotonic_ms() < end_ms);
+		(void)poll(NULL, 0, 5);
+	}
+}
+
+static bool is_lost(void)
+{
+	return ask(&a, IPC_LOCK_CHECK) == CORE_RECLOCK_ERROR;
+}
+
+static void a_helper_that_ends_or_reports_a_loss_has_lost_it(void **state)
+{
+	static const char *const scripts[] = {
+		"while [ -e \"$0\" ]; do printf 0; sleep 0.01; done",
+		"while [ -e \"$0\" ]; do printf 0; sleep 0.01; done; printf 1; sleep 60",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++) {
+		script(scripts[i]);
+		assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
+		assert_int_equal(ask(&a, IPC_LOCK_CHECK), CORE_RECLOCK_HELD);
+		assert_int_equal(unlink(path), 0);
+		wait_until(is_lost);
+	}
+}
+
+static bool is_script_gone(void)
+{
+	return access(path, F_OK) != 0;
+}
+
+static void a_helper_may_release_when_the_engines_group_is_killed(void **state)
+{
+	(void)state;
+	script("trap 'rm \"$0\"; kill $!' TERM; sleep 60 & printf 0; wait");
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
+	assert_int_equal(kill(-a.pid, SIGKILL), 0);
+	wait_until(is_script_gone);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define RUN(prefix, tests)                                                                         \
+	(backend = (prefix), cmocka_run_group_tests_name(prefix, tests, NULL, NULL))
+
+int main(void)
+{
+	const struct CMUnitTest file[] = {
+		TEST(one_holds_it_and_the_other_is_refused),
+		TEST(a_probe_lets_go_at_once),
+		TEST(a_probe_of_the_holder_keeps_it),
+		TEST(probes_do_not_refuse_each_other),
+		TEST(it_is_free_when_released_or_its_holder_is_killed),
+		TEST(a_file_that_is_not_empty_is_refused),
+		TEST(a_file_that_was_replaced_is_noticed),
+		TEST(what_is_no_file_is_an_error),
+		TEST(it_ends_with_its_channel_and_on_nonsense),
+	};
+	const struct CMUnitTest byte[] = { TEST(exactly_one_byte_is_locked) };
+	const struct CMUnitTest whole[] = { TEST(flock_is_no_record_lock) };
+	const struct CMUnitTest dlmfs[] = { TEST(dlmfs_touches_no_other_filesystem) };
+	const struct CMUnitTest mutex[] = {
+		TEST(each_answer_of_a_helper_has_its_result),
+		TEST(a_helper_that_ends_or_reports_a_loss_has_lost_it),
+		TEST(a_helper_may_release_when_the_engines_group_is_killed),
+	};
+
+	return RUN("", file) || RUN("", byte) || RUN("file:", byte) || RUN("ofd:", file) ||
+	       RUN("ofd:", byte) || RUN("flock:", file) || RUN("flock:", whole) ||
+	       RUN("dlmfs:", dlmfs) || RUN("!", mutex);
 }
