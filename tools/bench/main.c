@@ -191,50 +191,51 @@ static double seconds(const char *text)
 	return v;
 }
 
+enum {
+	SOCKET = 256,
+	SECONDS,
+	JSON,
+	PROGRESS,
+	DB,
+	NAME,
+	NODES,
+	TOKENS,
+	KEEP_GOING,
+	TOKEN_TIMEOUT,
+	RECORDS,
+	DEPTH,
+	LOCAL,
+	ONCE,
+	CLIENTS,
+	SIZE
+};
+static const struct option long_options[] = {
+	{ "socket", required_argument, NULL, SOCKET },
+	{ "seconds", required_argument, NULL, SECONDS },
+	{ "json", no_argument, NULL, JSON },
+	{ "progress", no_argument, NULL, PROGRESS },
+	{ "db", required_argument, NULL, DB },
+	{ "name", required_argument, NULL, NAME },
+	{ "nodes", required_argument, NULL, NODES },
+	{ "tokens", required_argument, NULL, TOKENS },
+	{ "keep-going", no_argument, NULL, KEEP_GOING },
+	{ "token-timeout", required_argument, NULL, TOKEN_TIMEOUT },
+	{ "records", required_argument, NULL, RECORDS },
+	{ "depth", required_argument, NULL, DEPTH },
+	{ "local", no_argument, NULL, LOCAL },
+	{ "once", no_argument, NULL, ONCE },
+	{ "clients", required_argument, NULL, CLIENTS },
+	{ "size", required_argument, NULL, SIZE },
+	{ "help", no_argument, NULL, 'h' },
+	{ "version", no_argument, NULL, 'V' },
+	{ NULL, 0, NULL, 0 },
+};
+
 static void options_parse(struct bench_options *o, int argc, char **argv)
 {
-	enum {
-		SOCKET = 256,
-		SECONDS,
-		JSON,
-		PROGRESS,
-		DB,
-		NAME,
-		NODES,
-		TOKENS,
-		KEEP_GOING,
-		TOKEN_TIMEOUT,
-		RECORDS,
-		DEPTH,
-		LOCAL,
-		ONCE,
-		CLIENTS,
-		SIZE
-	};
-	static const struct option table[] = {
-		{ "socket", required_argument, NULL, SOCKET },
-		{ "seconds", required_argument, NULL, SECONDS },
-		{ "json", no_argument, NULL, JSON },
-		{ "progress", no_argument, NULL, PROGRESS },
-		{ "db", required_argument, NULL, DB },
-		{ "name", required_argument, NULL, NAME },
-		{ "nodes", required_argument, NULL, NODES },
-		{ "tokens", required_argument, NULL, TOKENS },
-		{ "keep-going", no_argument, NULL, KEEP_GOING },
-		{ "token-timeout", required_argument, NULL, TOKEN_TIMEOUT },
-		{ "records", required_argument, NULL, RECORDS },
-		{ "depth", required_argument, NULL, DEPTH },
-		{ "local", no_argument, NULL, LOCAL },
-		{ "once", no_argument, NULL, ONCE },
-		{ "clients", required_argument, NULL, CLIENTS },
-		{ "size", required_argument, NULL, SIZE },
-		{ "help", no_argument, NULL, 'h' },
-		{ "version", no_argument, NULL, 'V' },
-		{ NULL, 0, NULL, 0 },
-	};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "hV", table, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "hV", long_options, NULL)) != -1) {
 		switch (c) {
 		case SOCKET:
 			if (o->sockets_n == BENCH_MAX_SOCKETS) {
