@@ -8,41 +8,44 @@
 #include "status_text.h"
 #include "table.h"
 
+static bool is_silent(struct json_object *node)
+{
+	return strcmp(field_text(node, "state", "absent"), "absent") != 0 &&
+	       !field_bool(node, "tells_addresses", false);
+}
+
 /* A node that does not say what it has may have an address that nobody else has */
 static const char *nowhere(struct json_object *status)
 {
-	for (size_t i = 0; i < field_count(status, "nodes"); i++) {
-		struct json_object *node = field_at(status, "nodes", i);
-
-		if (strcmp(field_text(node, "state", "absent"), "absent") != 0 &&
-		    !field_bool(node, "tells_addresses", false))
+	for (size_t i = 0; i < field_count(status, "nodes"); i++)
+		if (is_silent(field_at(status, "nodes", i)))
 			return "unknown";
-	}
 	return "nowhere";
 }
 
-static void print_silent(struct json_object *status)
+static void print_silent(struct json_object *status, FILE *out)
 {
 	for (size_t i = 0; i < field_count(status, "nodes"); i++) {
 		struct json_object *node = field_at(status, "nodes", i);
 
-		if (strcmp(field_text(node, "state", "absent"), "absent") != 0 &&
-		    !field_bool(node, "tells_addresses", false))
-			print_line(stdout,
+		if (is_silent(node))
+			print_line(out,
 				   "%s does not say which addresses it has: its daemon has only "
 				   "just started, or is of release 0.1.",
 				   field_text(node, "name", "?"));
 	}
 }
 
-static void print_addresses(struct json_object *status)
+static void print_addresses(struct json_object *status, FILE *out, const char *indent)
 {
 	size_t n = field_count(status, "addresses");
 	struct table t;
 
 	if (n == 0) {
-		puts("No addresses move with smbd: Pacemaker's configuration ties none to it, and "
-		     "service_addresses names none.");
+		print_line(
+		    out,
+		    "No addresses move with smbd: Pacemaker's configuration ties none to it, and "
+		    "service_addresses names none.");
 		return;
 	}
 	table_init(&t, 5);
@@ -62,29 +65,11 @@ static void print_addresses(struct json_object *status)
 		table_add(&t, field_text(a, "interface", "-"));
 		table_add(&t, field_text(a, "connections", "?"));
 	}
-	table_print(&t, stdout, "");
-	print_silent(status);
+	table_print(&t, out, indent);
+	print_silent(status, out);
 }
 
 int command_addresses(struct tool *t, int argc, char **argv)
 {
-	struct json_object *status = NULL, *answer;
-	int code;
-
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
-	code = ask_status_or_fail(t, &status);
-	if (code != TOOL_EXIT_OK)
-		return code;
-	if (t->is_json) {
-		answer = json_object_new_object();
-		json_object_object_add(answer, "addresses",
-				       json_object_get(field(status, "addresses")));
-		code = tool_print_json(t, answer, TOOL_EXIT_OK);
-	} else {
-		print_addresses(status);
-		code = fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
-	}
-	json_object_put(status);
-	return code;
+	return command_part(t, argc, argv, "addresses", print_addresses);
 }

@@ -16,8 +16,8 @@ static int print_member(struct tool *t, struct json_object *status, const char *
 	return tool_print_json(t, answer, code);
 }
 
-static int command_part(struct tool *t, int argc, char **argv, const char *name,
-			void (*print)(struct json_object *, FILE *, const char *))
+int command_part(struct tool *t, int argc, char **argv, const char *name,
+		 void (*print)(struct json_object *, FILE *, const char *))
 {
 	struct json_object *status = NULL;
 	int code;
