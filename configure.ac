@@ -9,6 +9,9 @@ AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz -Wall -Wno-portability])
 AM_SILENT_RULES([yes])
 AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
+dnl the defaults of automake and libtool have a "u", of which ar warns
+: "${ARFLAGS=cr}" "${AR_FLAGS=cr}"
+AC_SUBST([ARFLAGS])
 AM_PROG_AR
 AC_SYS_LARGEFILE
 LT_INIT([disable-static])
