@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* DLM_LOCKSPACE_LEN and DLM_RESNAME_MAXLEN of libdlm.h, and GROUP_NAME_MAX of Linux's OCFS2, less a NUL */
+/* DLM_LOCKSPACE_LEN and DLM_RESNAME_MAXLEN of libdlm, and GROUP_NAME_MAX of Linux's OCFS2, less a NUL */
 #define RECLOCK_NAME_MAX 63
 /* The argument with which cotdb-reclock only removes what a killed one has left in the kernel */
 #define RECLOCK_LEAVE "--leave"

@@ -7,7 +7,7 @@
  * somebody else, and stays.
  *
  * This is libdlm_lt, which has no threads. Unlike libdlm, its calls that wait fail with the lock's status in errno
- * (sync_write_v6() in libdlm.c).
+ * (its sync_write_v6()).
  */
 #include <errno.h>
 #include <stdint.h>
@@ -44,10 +44,14 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	if (rc != 0)
 		return backend_fail(r, -rc, "run_dir cannot be written");
 	lockspace = dlm_new_lockspace(name, 0600, DLM_LSFL_NEWEXCL);
+	rc = errno;
+	if (lockspace == NULL &&
+	    rc == EEXIST) /* a process before this one was killed while it joined */
+		lockspace = dlm_open_lockspace(name);
 	if (lockspace != NULL)
 		return CORE_RECLOCK_HELD;
-	if (errno != EEXIST)
-		return backend_fail(r, errno, "cannot join lockspace %s (does dlm_controld run?)",
+	if (rc != EEXIST)
+		return backend_fail(r, rc, "cannot join lockspace %s (does dlm_controld run?)",
 				    name);
 	(void)backend_note_write(r, "");
 	return backend_fail(r, 0, "lockspace %s belongs to a filesystem: name another one", name);
@@ -105,8 +109,9 @@ static void lockspace_leave(struct reclock *r)
 	if (strcmp(name, joined) != 0)
 		return;
 	handle = dlm_open_lockspace(name);
-	if (handle != NULL)
-		(void)dlm_release_lockspace(name, handle, 1);
+	if (handle == NULL)
+		return; /* the note stays: the join may still wait for a fencing */
+	(void)dlm_release_lockspace(name, handle, 1);
 	(void)backend_note_write(r, "");
 }
 

@@ -10,14 +10,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 #include "backend.h"
+#include "lib/monotonic.h"
 
-#define DLMFS_MAGIC 0x76a9f425 /* userdlm.h there; in no header for programs */
+#define DLMFS_MAGIC	0x76a9f425 /* in no header for programs */
+#define UNLINK_AGAIN_MS 10
 
 static int domain = -1, lock = -1;
 
@@ -82,11 +85,14 @@ static void dlmfs_release(struct reclock *r)
 /* A domain keeps o2cb's heartbeat from stopping. It stays if somebody else has a lock in it. */
 static void dlmfs_leave(struct reclock *r)
 {
+	uint64_t end_ms = monotonic_ms() + r->options->number[OPTION_lock_timeout];
 	char path[PATH_MAX];
 
 	if (!domain_find(r, path))
 		return;
-	(void)unlink(r->spec.target);
+	/* A process that was just killed may still have it open, and nothing reports when that is over */
+	while (unlink(r->spec.target) != 0 && errno == EBUSY && monotonic_ms() < end_ms)
+		(void)poll(NULL, 0, UNLINK_AGAIN_MS);
 	(void)rmdir(path);
 }
 

@@ -22,6 +22,7 @@
 #include <unistd.h>
 #include "backend.h"
 #include "daemon/common/child.h"
+#include "daemon/common/ipc.h"
 #include "daemon/common/log.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
@@ -63,10 +64,12 @@ static void __attribute__((noreturn)) helper_exec(const struct reclock *r, int o
 	snprintf(line, sizeof(line), "%s", r->spec.target);
 	for (char *at = line; (argv[n] = strtok_r(at, " ", &rest)) != NULL; at = NULL)
 		n++;
+	/* It keeps the reading ends, too: else a last word after the end of this process would be its own end */
+	(void)fcntl(helper.out, F_SETFD, 0);
+	(void)fcntl(helper.err, F_SETFD, 0);
 	/* ctdb_etcd_lock runs `ctdb pnn` */
 	if (setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 &&
-	    dup2(out, STDOUT_FILENO) >= 0 && dup2(err, STDERR_FILENO) >= 0 &&
-	    close_range(STDERR_FILENO + 1, ~0U, 0) == 0 &&
+	    dup2(out, STDOUT_FILENO) >= 0 && dup2(err, STDERR_FILENO) >= 0 && close(IPC_FD) == 0 &&
 	    setenv("CTDB_SOCKET", r->options->text[OPTION_socket], 1) == 0)
 		execv(line, argv);
 	fprintf(stderr, "%s: %s\n", line, strerror(errno));
@@ -79,12 +82,12 @@ static int helper_start(const struct reclock *r)
 	pid_t pid =
 	    pipe2(out, O_CLOEXEC) == 0 && pipe2(err, O_CLOEXEC) == 0 ? child_fork() : -errno;
 
+	helper.out = out[0];
+	helper.err = err[0];
 	if (pid == 0)
 		helper_exec(r, out[1], err[1]);
 	close(out[1]);
 	close(err[1]);
-	helper.out = out[0];
-	helper.err = err[0];
 	helper.last_line[0] = '\0';
 	if (pid < 0)
 		return pid;

@@ -332,7 +332,7 @@ static bool is_script_gone(void)
 static void a_helper_may_release_when_the_engines_group_is_killed(void **state)
 {
 	(void)state;
-	script("trap 'rm \"$0\"; kill $!' TERM; sleep 60 & printf 0; wait");
+	script("trap 'echo bye >&2; rm \"$0\"; kill $!' TERM; sleep 60 & printf 0; wait");
 	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
 	assert_int_equal(kill(-a.pid, SIGKILL), 0);
 	wait_until(is_script_gone);
