@@ -57,7 +57,7 @@ tests_unit_test_cotdbd_LDADD = libsupervisor.a libcommon.a libcotdb-base.a $(CMO
 check_PROGRAMS += tests/unit/test_supervisor_engine
 TESTS += tests/unit/test_supervisor_engine
 tests_unit_test_supervisor_engine_SOURCES = tests/unit/test_supervisor_engine.c \
-	daemon/supervisor/supervisor_engine.c
+	daemon/supervisor/supervisor_engine.c daemon/supervisor/supervisor_reclock.c
 tests_unit_test_supervisor_engine_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(CMAP_CFLAGS) \
 	$(CMOCKA_CFLAGS)
 tests_unit_test_supervisor_engine_LDADD = libsupervisor.a libcore.a libcommon.a libcotdb-base.a \

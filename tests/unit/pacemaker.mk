@@ -45,7 +45,7 @@ tests_unit_test_cib_read_SOURCES = tests/unit/test_cib_read.c
 tests_unit_test_cib_read_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
 tests_unit_test_cib_read_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_cib_service_SOURCES = tests/unit/test_cib_service.c
+tests_unit_test_cib_service_SOURCES = tests/unit/test_cib_service.c tests/unit/cib_rows.h
 tests_unit_test_cib_service_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_cib_service_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 

@@ -33,6 +33,7 @@ static void parameters_are_the_options(void **state)
 	static const char *const content[] = {
 		[OPTION_PATH] = "string",  [OPTION_TEXT] = "string", [OPTION_PORT] = "integer",
 		[OPTION_BOOL] = "boolean", [OPTION_MS] = "string",   [OPTION_COUNT] = "integer",
+		[OPTION_LOCK] = "string",
 	};
 	char text[65536];
 	FILE *agent = popen("sh agent/cotdbd meta-data", "r");

@@ -148,6 +148,18 @@ static void test_lock_hangs_long(void **state)
 	core_free(c);
 }
 
+static void two_joiners_in(struct world *w)
+{
+	const struct core_member three[] = { both[0], both[1], { .pnn = 2, .pid = 9 } };
+	struct states s;
+
+	w->core->config.has_lock = true;
+	core_membership(w->core, three, 3, ring);
+	states_of(&s, w, REASON_NONE);
+	states_in(w->core, &s);
+	core_multicast(w->core, 2, 9, slice_of(s.theirs, s.len));
+}
+
 static void tried_in(struct world *w, uint32_t pnn, enum reason result)
 {
 	mcast_send_tried(w->core, w->core->view.digest, 0, result, 0);
@@ -157,18 +169,11 @@ static void tried_in(struct world *w, uint32_t pnn, enum reason result)
 /* Two joiners share a wrong lock that has no shared mode: one gets it, and so the other is refused */
 static void test_refused_by_a_joiner(void **state)
 {
-	const struct core_member three[] = { both[0], both[1], { .pnn = 2, .pid = 9 } };
-	struct states s;
 	struct world w;
 	struct core *c = node_alone(&w);
 
 	(void)state;
-	c->config.has_lock = true;
-	core_membership(c, three, 3, ring);
-	states_of(&s, &w, REASON_NONE);
-	core_multicast(c, 0, 1, slice_of(s.mine, s.len));
-	core_multicast(c, 1, 9, slice_of(s.theirs, s.len));
-	core_multicast(c, 2, 9, slice_of(s.theirs, s.len));
+	two_joiners_in(&w);
 	assert_false(admission_is_over(c));
 	tried_in(&w, 1, REASON_LOCK_NOT_SHARED);
 	tried_in(&w, 2, REASON_NONE);
@@ -179,6 +184,43 @@ static void test_refused_by_a_joiner(void **state)
 	assert_true(admission_is_over(c));
 	assert_int_equal(view_member(c, 1)->kept_out, REASON_LOCK_NOT_SHARED);
 	assert_int_equal(view_member(c, 2)->kept_out, REASON_LOCK_NOT_SHARED);
+	core_free(c);
+}
+
+/* A joiner that got the lock came to lead when the check of the only active member hung, and let itself in */
+static void test_check_hangs_beside_a_joiner(void **state)
+{
+	struct states s;
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	c->config.has_lock = true;
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	states_in(c, &s);
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	tried_in(&w, 1, REASON_LOCK_NOT_SHARED);
+	w.now += c->config.lock_timeout_ms;
+	core_tick(c);
+	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+	assert_int_equal(view_member(c, 1)->kept_out, REASON_LOCK_NOT_SHARED);
+	core_free(c);
+}
+
+/* A lock that has been busy for long is so for every node: no other active member gets a turn to wait for it */
+static void test_busy_lock_is_not_passed_on(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	two_joiners_in(&w);
+	view_member(c, 1)->is_joiner = false;
+	c->reclock.failure = REASON_LOCK_BUSY;
+	core_reclock_result(c, CORE_RECLOCK_REFUSED, (struct core_reclock_id){ 0 }, "");
+	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+	assert_int_equal(view_member(c, 2)->kept_out, REASON_LOCK_BUSY);
 	core_free(c);
 }
 
@@ -207,7 +249,7 @@ static void test_steps_down_in_time(void **state)
 
 		c->config.allow_unfenced = is_unfenced;
 		c->config.nodes = 2;
-		w.now += c->config.lock_timeout_ms - 1;
+		w.now += c->config.peer_timeout_ms - 1; /* corosync may be about to report a loss */
 		core_tick(c);
 		assert_int_not_equal(w.sent[0], MCAST_RESTART);
 		w.now = reclock_deadline(c);
@@ -245,6 +287,8 @@ int main(void)
 		cmocka_unit_test(test_lock_of_a_past_view),
 		cmocka_unit_test(test_lock_hangs_long),
 		cmocka_unit_test(test_refused_by_a_joiner),
+		cmocka_unit_test(test_check_hangs_beside_a_joiner),
+		cmocka_unit_test(test_busy_lock_is_not_passed_on),
 		cmocka_unit_test(test_steps_down_in_time),
 		cmocka_unit_test(test_leads_on_beside_release_0_1),
 	};

@@ -108,7 +108,7 @@ static void it_tells_about_itself(void **state)
 {
 	(void)state;
 	assert_int_equal(run(OPTIONS("--help")), 0);
-	assert_non_null(strstr(said, "--recovery_lock=FILE"));
+	assert_non_null(strstr(said, "--recovery_lock=LOCK"));
 	assert_int_equal(run(OPTIONS("--version")), 0);
 	assert_int_equal(strncmp(said, "cotdbd ", 7), 0);
 }

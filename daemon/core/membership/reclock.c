@@ -63,15 +63,19 @@ static bool reclock_ask_helper(struct core *c, enum reclock_question what, uint6
 	return true;
 }
 
-/* A DLM stands still until a lost node is fenced, as the view does. So in an active view only the time since its
- * beginning counts. */
+/* When the oldest question counts as hung. A DLM stands still from the loss of any node until its fencing, which is no
+ * fault of this leader's. So in an active view the time before its beginning does not count, and a check may take as
+ * long as corosync needs to notice a loss: peer_timeout is above that. */
 static uint64_t reclock_hung_ms(const struct core *c)
 {
-	uint64_t since_ms = c->reclock.asked[0].asked_ms;
+	const struct reclock *l = &c->reclock;
+	uint64_t since_ms = l->asked[0].asked_ms, limit_ms = c->config.lock_timeout_ms;
 
-	if (c->view.fsm.state == CORE_VIEW_ACTIVE && since_ms < c->reclock.active_ms)
-		since_ms = c->reclock.active_ms;
-	return since_ms + c->config.lock_timeout_ms;
+	if (c->view.fsm.state != CORE_VIEW_ACTIVE)
+		return since_ms + limit_ms;
+	if (l->asked[0].what == RECLOCK_Q_CHECK && c->config.peer_timeout_ms > limit_ms)
+		limit_ms = c->config.peer_timeout_ms;
+	return (since_ms > l->active_ms ? since_ms : l->active_ms) + limit_ms;
 }
 
 static bool reclock_is_hung(struct core *c)
@@ -208,6 +212,8 @@ static bool reclock_go_without(struct core *c, enum reason why)
 		reclock_wait(c, why);
 		return false;
 	}
+	if (why == REASON_NONE)
+		why = c->reclock.was_refused ? REASON_LOCK_BUSY : REASON_LOCK_PENDING;
 	if (joiners > 0 && reclock_may_another(c, why)) {
 		reclock_give_up(c, why);
 		return false;
@@ -219,7 +225,7 @@ static bool reclock_go_without(struct core *c, enum reason why)
 	core_log(c, CORE_LOG_WARNING,
 		 "the nodes that were active go on, and joining ones wait for the recovery lock | "
 		 "joining=%zu reason=%s",
-		 joiners, reason_row(why != REASON_NONE ? why : REASON_LOCK_BUSY)->name);
+		 joiners, reason_row(why)->name);
 	return true;
 }
 
@@ -265,9 +271,9 @@ void reclock_tick(struct core *c)
 	} else if (reclock_is_hung(c)) {
 		reclock_wait(c, REASON_LOCK_HUNG);
 		step_down_for(c, REASON_LOCK_HUNG);
-	} else {
+	} else if (l->asked_n == 0) {
 		reclock_got(c);
-		if (is_due && l->asked_n == 0)
+		if (is_due)
 			reclock_ask_helper(c, RECLOCK_Q_CHECK, c->view.digest);
 	}
 }
@@ -299,6 +305,9 @@ bool gate_reclock(struct core *c)
 		return false;
 	/* Is it still held? Else the refusals prove nothing */
 	if (c->view.is_held_sent && c->reclock.state != RECLOCK_CHECKED) {
+		/* An active member never leaves the lead to a joiner, which would admit itself */
+		if (reclock_is_hung(c) && reclock_is_spared(c))
+			return reclock_go_without(c, REASON_LOCK_HUNG);
 		if (reclock_is_hung(c))
 			reclock_give_up(c, REASON_LOCK_HUNG);
 		else if (!reclock_is_asked(c, RECLOCK_Q_CHECK))
