@@ -136,7 +136,8 @@ class Machines:
         kernel = [self.folder + "/packages/usr/bin/linux.uml", f"mem={MEMORY_MB}M", "con=null", "con0=null,fd:1",
                   "root=/dev/root", "rootfstype=hostfs", "ro", f"init={HERE}/guest/init", f"uml_dir={memory}",
                   f"LAB={self.folder}", f"NUMBER={k}",
-                  *(f"vec{i}:transport=tap,ifname=net{i}-{k},mac=02:00:00:77:0{i}:0{k}" for i in (0, 1)),
+                  # without gro the driver drops the large frames that the host and the other machines send
+                  *(f"vec{i}:transport=tap,gro=1,ifname=net{i}-{k},mac=02:00:00:77:0{i}:0{k}" for i in (0, 1)),
                   *(f"ubd{i}c=/proc/self/fd/{fd}" for i, fd in enumerate(self.disks[k]))]
         # Each system call switches between two of the host's processes, which is fastest on one processor
         processors = sorted(os.sched_getaffinity(0))
