@@ -3,7 +3,6 @@
 
     with lab_up(3, "gfs2") as lab:          # corosync, Pacemaker with fencing, dlm_controld, /mnt/gfs2
         lab.cotdb_start("/mnt/gfs2/lock")
-        lab.wait_active()
         lab.kill(lab.wait_holder())
 
 Nodes are numbered from 1. The configuration and the fence agent are those of the sandbox. A process can have one lab.
@@ -13,12 +12,14 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import shlex
 import shutil
 import sys
 import tempfile
 import time
 from typing import Any, Callable, Iterable, Iterator
+from xml.etree import ElementTree
 from xml.sax.saxutils import quoteattr
 
 import machines
@@ -108,17 +109,23 @@ class Lab:
     def run(self, k: int, command: str, timeout: float = 120) -> Any:
         return machines.run(k, command, timeout)
 
+    def spawn(self, k: int, name: str, command: str) -> None:
+        """Start a shell command and go on; log(k, name) is its output."""
+        self.sh(k, f"setsid -f sh -c {shlex.quote(command)} >>/var/log/{name} 2>&1")
+
     def wait(self, what: str, test: Callable[[], Any], seconds: float, step: float = 0.5) -> Any:
         return Cluster.wait(self, what, test, seconds, step)    # type: ignore[arg-type]
 
     def wait_sh(self, k: int, what: str, command: str) -> None:
-        self.wait(f"node{k}: {what}", lambda: self.run(k, command).returncode == 0, 40)
+        self.wait(f"node{k}: {what}", lambda: self.run(k, command).returncode == 0, 40, 1)
 
     def others(self, k: int) -> list[int]:
         return [other for other in self.numbers if other != k]
 
     def log(self, k: int, name: str = "cotdb.log") -> str:
-        return base.read(f"{self.folder}/node{k}/{name}")
+        """A file of the node's /var/log; empty if there is none yet."""
+        path = f"{self.folder}/node{k}/{name}"
+        return base.read(path) if os.path.exists(path) else ""
 
     # ---- nodes -----------------------------------------------------------------------------------
 
@@ -145,9 +152,13 @@ class Lab:
             self.sh(k, MOUNT[name])
 
     def pacemaker_start(self, k: int) -> None:
+        """Watches the log: to start one of Pacemaker's tools again and again would take half of the node's time."""
+        def joins() -> int:
+            return len(re.findall(r"State transition \w+ -> S_(IDLE|NOT_DC)", self.log(k, "pacemaker/pacemaker.log")))
+        before = joins()
         variables = " ".join(f"{name}={value}" for name, value in PCMK_ENV.items())
-        self.sh(k, f"{variables} setsid -f pacemakerd >>/var/log/pacemakerd.out 2>&1")
-        self.wait_sh(k, "Pacemaker runs", f"crmadmin -S node{k} | grep -qE 'S_IDLE|S_NOT_DC'")
+        self.spawn(k, "pacemakerd.out", f"{variables} exec pacemakerd")
+        self.wait(f"node{k}: Pacemaker runs", lambda: joins() > before, 80)
 
     def start(self) -> None:
         at_once(self.power_on, self.numbers)
@@ -155,12 +166,15 @@ class Lab:
             self.sh(1, FORMAT[name])
         at_once(self.cluster_join, self.numbers)
         at_once(self.pacemaker_start, self.numbers)
+        # The agent's start waits only seconds for other nodes, which on a busy host can be too short
+        self.sh(1, "crm_attribute -n start-failure-is-fatal -v false")
 
     def boot(self, k: int) -> None:
         """Bring back a node that is off. Pacemaker starts cotdb there."""
         self.power_on(k)
         self.cluster_join(k)
         self.pacemaker_start(k)
+        self.settle(k)
 
     def kill(self, k: int) -> None:
         machines.power("kill", k)
@@ -169,6 +183,11 @@ class Lab:
     def fenced(self) -> set[int]:
         return {k for k, _ in self.fencings}
 
+    def fencing_delay(self, seconds: int) -> None:
+        """How long fence_sandbox waits before it acts, even if it is waiting already."""
+        # A node may be fenced as soon as another one has the new value, and then it does not answer
+        at_once(lambda k: self.run(k, f"cd /run/sandbox && echo {seconds} >new && mv new fencing", 15), self.numbers)
+
     # ---- cotdb -----------------------------------------------------------------------------------
 
     def clone_add(self, agent: str, **params: str) -> None:
@@ -176,17 +195,36 @@ class Lab:
                         for name, value in params.items())
         self.sh(1, "cibadmin --create -o resources -X " + shlex.quote(CLONE.format(name=agent, params=pairs)))
 
-    def cotdb_start(self, lock: str, **params: str) -> None:
+    def cotdb_add(self, lock: str, **params: str) -> None:
         """Configure cotdb in Pacemaker, and return at once."""
         say(f"recovery_lock={lock}")
         self.clone_add("cotdbd", **{"recovery_lock": lock, "log_file": "/var/log/cotdb.log", **params})
+
+    def cotdb_start(self, lock: str, **params: str) -> None:
+        """The same, but return when all nodes are active."""
+        self.cotdb_add(lock, **params)
+        self.settle()
+        self.wait_active()
 
     def cotdb_remove(self) -> None:
         """Pacemaker stops a resource that is no longer configured; then it is made to forget its failures."""
         self.sh(1, """cibadmin --delete -X '<clone id="c_cotdbd"/>'""")
         for k in self.numbers:
             self.wait_sh(k, "cotdb has stopped", "! pidof cotdbd")
-        self.sh(1, "crm_resource --cleanup && crm_resource --wait", 180)
+        self.sh(1, "crm_resource --cleanup")
+        self.settle()
+
+    def settle(self, k: int = 1) -> None:
+        """Wait until Pacemaker has nothing left to do, as node k sees it."""
+        self.sh(k, "crm_resource --wait", 300)
+
+    def failures(self) -> dict[int, str]:
+        """The nodes on which an action of Pacemaker has failed, each with the agent's reason."""
+        found = ElementTree.fromstring(self.sh(1, "crm_mon -1 --output-as=xml")).iter("failure")
+        return {int(f.attrib["node"].removeprefix("node")): f.attrib["exitreason"] for f in found}
+
+    def generations_begun(self, k: int) -> int:
+        return self.log(k).count("generation is active")
 
     def status(self, k: int) -> dict:
         """`cotdb status`; empty if the daemon does not answer."""
@@ -196,7 +234,7 @@ class Lab:
         def are_active() -> bool:
             found = at_once(self.status, numbers or self.numbers)
             return all(s.get("is_active") for s in found) and len({s["generation"] for s in found}) == 1
-        self.wait(f"nodes {list(numbers or self.numbers)} active in one generation", are_active, 60)
+        self.wait(f"nodes {list(numbers or self.numbers)} active in one generation", are_active, 60, 2)
 
     def holders(self, *numbers: int) -> list[int]:
         return [k for k in numbers or self.numbers if self.status(k).get("recovery_lock", {}).get("is_held_here")]
@@ -212,8 +250,7 @@ def logs_keep(lab: Lab) -> None:
     for k in lab.numbers:
         shutil.copytree(f"{lab.folder}/node{k}", f"{kept}/node{k}")
         for name in "console", "cotdb.log":
-            with contextlib.suppress(FileNotFoundError):
-                print(f"--- node{k}/{name}", *lab.log(k, name).splitlines()[-10:], sep="\n")
+            print(f"--- node{k}/{name}", *lab.log(k, name).splitlines()[-10:], sep="\n")
     print(f"the nodes' logs are in {kept}", flush=True)
 
 

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""share.py: smbd on two nodes of a lab, with a share on a cluster filesystem, through the loss of a node."""
+import os
+import subprocess
+
+from samba import NTSTATUSError
+from samba.credentials import DONT_USE_KERBEROS, Credentials
+from samba.dcerpc.security import SEC_FILE_ALL
+from samba.ntstatus import NT_STATUS_SHARING_VIOLATION
+from samba.samba3 import libsmb_samba_internal as libsmb
+from samba.samba3 import param
+
+from vmlab import CLUSTER_NET, Lab, expect, expect_equal, smbd
+
+OPEN_OR_CREATE = 3      # FILE_OPEN_IF of [MS-SMB2]
+
+
+def serve(lab: Lab, mount_point: str) -> None:
+    """The sandbox's smb.conf, but with Samba's default of POSIX locks, which here go to the cluster filesystem."""
+    for k in lab.numbers:
+        lab.sh(k, f"sed -i -e 's|/clusterfs|{mount_point}|' -e '/^posix locking/d' /etc/samba/smb.conf")
+    lab.sh(1, f"install -d -o {smbd.USER} {mount_point}/{smbd.SHARE}")
+    lab.sh(1, f"yes {smbd.PASSWORD} | smbpasswd -s -a {smbd.USER}")
+    lab.clone_add("smbd")
+    for k in lab.numbers:
+        lab.wait_sh(k, "smbd listens", "ss -Hltn sport = 445 | grep -q .")
+    lab.settle()
+
+
+def connect(lab: Lab, k: int) -> libsmb.Conn:
+    settings, user = param.get_context(), Credentials()
+    settings.load(smbd.write_client(lab.folder))
+    user.guess(settings)
+    user.set_kerberos_state(DONT_USE_KERBEROS)
+    user.parse_string(smbd.CREDENTIALS)
+    connection = libsmb.Conn(f"{CLUSTER_NET}.{k}", smbd.SHARE, settings, user)
+    connection.settimeout(120_000)
+    return connection
+
+
+def open_alone(connection: libsmb.Conn, name: str) -> int | None:
+    """A handle that shares the file with nobody; None if somebody has it open."""
+    try:
+        return connection.create(name, DesiredAccess=SEC_FILE_ALL, ShareAccess=0, CreateDisposition=OPEN_OR_CREATE)
+    except NTSTATUSError as e:
+        if e.args[0] & 0xFFFFFFFF != NT_STATUS_SHARING_VIOLATION:
+            raise
+        return None
+
+
+def expect_serves_through_loss(lab: Lab, mount_point: str) -> None:
+    serve(lab, mount_point)
+    lost = lab.wait_holder()
+    left, = lab.others(lost)
+    there, here = connect(lab, lost), connect(lab, left)
+    data = os.urandom(256 << 10)
+    for writer, reader, name in (there, here, "theirs"), (here, there, "ours"):
+        writer.savefile(name, data)
+        expect(reader.loadfile(name) == data, f"the file '{name}' is written on one node, and read on the other")
+    expect(open_alone(there, "theirs") is not None, f"a client of node{lost} opens a file for itself")
+    expect(open_alone(here, "theirs") is None, f"node{left} refuses to open it")
+    ours = open_alone(here, "ours")
+
+    lab.kill(lost)
+    # Samba's module holds Python's lock while it waits, which would stop the power switch; and smbclient gives a
+    # login only 20 s
+    lab.wait("it is fenced", lab.fenced, 40)
+    subprocess.run(["smbclient", "-s", smbd.write_client(lab.folder), "-U", smbd.CREDENTIALS, "-t", "120",
+                    f"//{CLUSTER_NET}.{left}/{smbd.SHARE}", "-c", "put - meanwhile"],
+                   input=data, check=True, timeout=180)
+    lab.wait_holder(left)
+    theirs = lab.wait("the lost client's file can be opened", lambda: open_alone(here, "theirs"), 40)
+    expect(here.read(theirs, 0, len(data)) == data, "it has its content")
+    expect(open_alone(connect(lab, left), "ours") is None, "the surviving client still has its file for itself")
+    here.write(ours, b"more", len(data))
+    here.close(ours)
+    expect(here.loadfile("ours") == data + b"more", "and writes to it by the handle that it had")
+    expect(here.loadfile("meanwhile") == data, "the file that was written during the recovery is whole")
+    expect_equal(lab.fenced(), {lost}, "only the lost node was fenced")
