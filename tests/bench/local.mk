@@ -21,3 +21,9 @@ noinst_PROGRAMS += tests/bench/idle
 tests_bench_idle_SOURCES = tests/bench/idle.c
 tests_bench_idle_LDADD = libcotdb.la
 tests_bench_idle_LDFLAGS = -no-install
+
+dist_noinst_SCRIPTS += tests/bench/dlm
+noinst_PROGRAMS += tests/bench/dlm-moves
+tests_bench_dlm_moves_SOURCES = tests/bench/dlm-moves.c
+tests_bench_dlm_moves_LDADD = libcotdb.la $(DLM_LIBS)
+tests_bench_dlm_moves_LDFLAGS = -no-install
