@@ -61,6 +61,7 @@ def expect_serves_through_loss(lab: Lab, mount_point: str) -> None:
     expect(open_alone(here, "theirs") is None, f"node{left} refuses to open it")
     ours = open_alone(here, "ours")
 
+    there.settimeout(100)   # the module logs off when a connection is freed, and nobody will answer
     lab.kill(lost)
     # Samba's module holds Python's lock while it waits, which would stop the power switch; and smbclient gives a
     # login only 20 s

@@ -15,6 +15,7 @@ import os
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
@@ -258,8 +259,8 @@ def logs_keep(lab: Lab) -> None:
 def lab_up(n: int, *filesystems: str) -> Iterator[Lab]:
     """A running cluster without cotdb. The process ends with 77 on a host that cannot run the machines."""
     try:
-        if os.getuid():
-            raise CannotStart("this needs root")
+        if subprocess.call(["unshare", "--pid", "--fork", "--mount-proc", "true"], stderr=subprocess.DEVNULL):
+            raise CannotStart("this needs root, with the right to make namespaces")
         build.packages("sandbox", "samba", "vm")
         os.umask(0o022)     # Pacemaker's and Samba's users read the files that are made here
         with tempfile.TemporaryDirectory(prefix="cotdb-lab-") as folder:
