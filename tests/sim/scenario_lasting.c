@@ -74,7 +74,9 @@ static void sim_outlast_lock(struct sim *s)
 	 * disk is writing still. */
 	sim_hurry(s);
 	sim_run_until(s, s->now_us + SIM_SLOW_WRITE_US, sim_is_never);
-	if (s->has_failed || s->lock_owner == NULL || s->lock_owner->node->pnn != dead)
+	/* A node that is joining just now would wait for the lock, too */
+	if (s->has_failed || !sim_is_whole(s) || s->lock_owner == NULL ||
+	    s->lock_owner->node->pnn != dead)
 		return;
 	s->is_orderly = false; /* it is fenced */
 	s->is_lock_kept = true;
