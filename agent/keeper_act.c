@@ -232,7 +232,9 @@ static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err
 		}
 		if (error != 0)
 			return say_errno(o, error);
-		if (a.result == SMB_PROBE_ANSWERS && keeper_has_rival(o, &f, text, sizeof(text)))
+		/* The socket of an smbd that is ending has no owner for a moment, like that of a stranger */
+		if (a.result == SMB_PROBE_ANSWERS && keeper_has_rival(o, &f, text, sizeof(text)) &&
+		    keeper_ask(&f, PROBE_MS, &a) == 0 && a.result == SMB_PROBE_ANSWERS)
 			return say(o, KEEPER_PORT_BUSY, text);
 		if (a.result == SMB_PROBE_ANSWERS && are_others_ready(o, &f, &seen) &&
 		    hand_over(o, keeper_pidfd, f.is_older))
