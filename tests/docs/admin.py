@@ -146,7 +146,7 @@ def change_example(c, host, name):
     path = c.path(host, "/tmp/" + name)
     text = base.read(path)
     dlm = re.search(r"^(?:primitive|configure resource create) p_dlm .*?[^\\]\n", text, re.M | re.S).group()
-    policy = re.search(r"^.*property .*no-quorum-policy=freeze\n", text, re.M).group()
+    policy = re.search(r"^.*property .*no-quorum-policy=freeze\n| \\\n\tno-quorum-policy=freeze", text, re.M).group()
     for old, new in ((policy, ""), (dlm, ""), ("g_fs p_dlm p_fs", "g_fs p_fs"), NETWORK,
                      ("device=/dev/shared/files directory=/clusterfs fstype=gfs2",
                       f"device={smbd.STORE} directory=/clusterfs fstype=none options=bind")):
