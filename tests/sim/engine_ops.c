@@ -143,6 +143,10 @@ static void op_persist(void *world, const struct core_past *past)
 {
 	struct vengine *e = world;
 
+	/* It was in an earlier plan, which others may have activated: that is a generation to remember */
+	for (size_t i = 0; i < e->plan_n && past->generation > e->plan_generation; i++)
+		if (e->plan[i].pnn == e->node->pnn && e->plan[i].boot_id == e->boot_id)
+			e->node->is_new = false;
 	vsupervisor_persist(e->sim, e->node, past);
 	e->plan_generation = past->generation;
 	e->plan_n = past->n < SIM_NODES ? past->n : SIM_NODES;

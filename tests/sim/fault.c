@@ -410,6 +410,9 @@ void fault_end(struct sim *s)
 	/* scenario.c has made it long */
 	if (s->options.focus == SIM_FOCUS_LOSSES || s->options.focus == SIM_FOCUS_SOURCES)
 		s->latency_us /= 10;
+	/* and this so short that a chain may never be free */
+	if (s->options.focus == SIM_FOCUS_LOSSES)
+		s->think_us *= 8;
 	vdrain_end(s);
 	s->fencing = VFENCING_PROMPT;
 	s->is_lock_alien = s->is_lock_hung_without_quorum = false;

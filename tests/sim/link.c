@@ -9,6 +9,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include "daemon/core/wire/packet.h"
 #include "sim.h"
 
 enum { RETRY_US = 10000, STALL_US = 15000, WINDOW_BYTES = 16384 };
@@ -322,6 +323,10 @@ static void vconn_deliver_later(struct sim *s, struct vconn *c, int from)
 	c->is_delivering[from] = true;
 	delay_us =
 	    sim_delay(s, c->end[1 - from]->node->is_slow ? 8 * s->latency_us : s->latency_us);
+	/* A record comes so late that its new owner looks whether it is lost. Byte 4 is a packet's type. */
+	if (s->options.focus == SIM_FOCUS_LOSSES && !s->is_healing && c->pipe[from].len > 4 &&
+	    c->pipe[from].p[4] == PACKET_GRANT && sim_chance(s, 10))
+		delay_us += 750ULL * s->timeout_ms;
 	/* some of these in a row, and the link is as good as blocked */
 	if (delay_us > s->timeout_ms * 1000 / 16)
 		s->blocked_us[a][b] = s->blocked_us[b][a] = s->now_us + delay_us;

@@ -25,5 +25,7 @@ void sim_finish(struct sim *s);
 void sim_outlast_cut(struct sim *s);
 /* All is whole: the other lasting faults of this run, one after the other */
 void sim_outlast_rest(struct sim *s);
+/* With some focuses a packet may take longer than peer_timeout. Those under way can still have nodes evicted. */
+void sim_outlast_slow_links(struct sim *s);
 
 #endif

@@ -248,6 +248,7 @@ void sim_finish(struct sim *s)
 	uint32_t detached;
 
 	fault_end(s);
+	sim_outlast_slow_links(s);
 	if (s->has_lasting_cut)
 		sim_outlast_cut(s);
 	if (!sim_becomes_whole(s))

@@ -18,6 +18,12 @@ static bool sim_is_whole_but_cut(struct sim *s)
 	return check_is_whole_but_cut(s, &why);
 }
 
+void sim_outlast_slow_links(struct sim *s)
+{
+	if (s->options.focus == SIM_FOCUS_LOSSES || s->options.focus == SIM_FOCUS_SOURCES)
+		sim_run_until(s, s->now_us + 6000ULL * s->timeout_ms, sim_is_never);
+}
+
 void sim_outlast_cut(struct sim *s)
 {
 	uint64_t limit_us = (uint64_t)SIM_HEAL_TIMEOUTS * s->timeout_ms * 1000;
