@@ -30,7 +30,7 @@ static void lockspace_name(const struct reclock *r, char name[RECLOCK_NAME_MAX +
 /* HELD: it is open */
 static enum core_reclock_result lockspace_open(struct reclock *r)
 {
-	char name[RECLOCK_NAME_MAX + 1];
+	char name[RECLOCK_NAME_MAX + 1], noted[RECLOCK_NAME_MAX + 1];
 	uint32_t version[3];
 	int rc;
 
@@ -40,20 +40,22 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	lockspace = dlm_open_lockspace(name);
 	if (lockspace != NULL)
 		return CORE_RECLOCK_HELD;
+	backend_note_read(r, noted, sizeof(noted));
 	rc = backend_note_write(r, name);
 	if (rc != 0)
 		return backend_fail(r, -rc, "run_dir cannot be written");
 	lockspace = dlm_new_lockspace(name, 0600, DLM_LSFL_NEWEXCL);
 	rc = errno;
-	if (lockspace == NULL &&
-	    rc == EEXIST) /* a process before this one was killed while it joined */
+	/* A process before this one was killed while it joined */
+	if (lockspace == NULL && rc == EEXIST)
 		lockspace = dlm_open_lockspace(name);
 	if (lockspace != NULL)
 		return CORE_RECLOCK_HELD;
+	/* This join has failed, but one that was noted before may still be waiting */
+	(void)backend_note_write(r, rc == EEXIST ? "" : noted);
 	if (rc != EEXIST)
 		return backend_fail(r, rc, "cannot join lockspace %s (does dlm_controld run?)",
 				    name);
-	(void)backend_note_write(r, "");
 	return backend_fail(r, 0, "lockspace %s belongs to a filesystem: name another one", name);
 }
 

@@ -64,7 +64,7 @@ static void __attribute__((noreturn)) helper_exec(const struct reclock *r, int o
 	snprintf(line, sizeof(line), "%s", r->spec.target);
 	for (char *at = line; (argv[n] = strtok_r(at, " ", &rest)) != NULL; at = NULL)
 		n++;
-	/* It keeps the reading ends, too: else a last word after the end of this process would be its own end */
+	/* It keeps the reading ends, too: otherwise a write after this process has ended would raise SIGPIPE */
 	(void)fcntl(helper.out, F_SETFD, 0);
 	(void)fcntl(helper.err, F_SETFD, 0);
 	/* ctdb_etcd_lock runs `ctdb pnn` */
