@@ -213,6 +213,13 @@ static int say_ended(const struct keeper_options *o, const struct seen *seen, co
 	return is_refused ? KEEPER_TRY_AGAIN : keeper_table[KEEPER_NOT_STARTED].ocf;
 }
 
+static unsigned int probe_timeout_ms(uint64_t deadline_ms)
+{
+	uint64_t now = monotonic_ms(), until = keeper_earlier(deadline_ms, now + PROBE_MS);
+
+	return until > now ? (unsigned int)(until - now) : 0;
+}
+
 /* Until smbd answers, the keeper is gone, or the time is up */
 static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err,
 		       uint64_t deadline_ms)
@@ -223,19 +230,21 @@ static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err
 	char text[PATH_MAX + 256];
 
 	for (;;) {
-		uint64_t now = monotonic_ms(), until = keeper_earlier(deadline_ms, now + PROBE_MS);
 		int error = keeper_file_read(o, &f);
 
 		if (error == 0) {
 			see_logs(&f, &seen);
-			error = keeper_ask(&f, until > now ? (unsigned int)(until - now) : 0, &a);
+			error = keeper_ask(&f, probe_timeout_ms(deadline_ms), &a);
 		}
 		if (error != 0)
 			return say_errno(o, error);
 		/* The socket of an smbd that is ending has no owner for a moment, like that of a stranger */
-		if (a.result == SMB_PROBE_ANSWERS && keeper_has_rival(o, &f, text, sizeof(text)) &&
-		    keeper_ask(&f, PROBE_MS, &a) == 0 && a.result == SMB_PROBE_ANSWERS)
-			return say(o, KEEPER_PORT_BUSY, text);
+		if (a.result == SMB_PROBE_ANSWERS && keeper_has_rival(o, &f, text, sizeof(text))) {
+			error = keeper_ask(&f, probe_timeout_ms(deadline_ms), &a);
+			if (a.result == SMB_PROBE_ANSWERS)
+				return error != 0 ? say_errno(o, error)
+						  : say(o, KEEPER_PORT_BUSY, text);
+		}
 		if (a.result == SMB_PROBE_ANSWERS && are_others_ready(o, &f, &seen) &&
 		    hand_over(o, keeper_pidfd, f.is_older))
 			return say(o, KEEPER_RUNS, a.text);
