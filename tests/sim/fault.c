@@ -410,7 +410,7 @@ void fault_end(struct sim *s)
 	/* scenario.c has made it long */
 	if (s->options.focus == SIM_FOCUS_LOSSES || s->options.focus == SIM_FOCUS_SOURCES)
 		s->latency_us /= 10;
-	/* and this so short that a chain may never be free */
+	/* scenario.c has made it so short that a chain may never be free */
 	if (s->options.focus == SIM_FOCUS_LOSSES)
 		s->think_us *= 8;
 	vdrain_end(s);

@@ -19,7 +19,8 @@ EXTRA_DIST += tests/sim/README
 dist_noinst_SCRIPTS += tests/sim/run
 # What it has to find
 TESTS += tests/sim/test-mutants
-EXTRA_DIST += tests/sim/long-mutants-found tests/sim/mutants tests/sim/mutate tests/sim/test-mutants
+EXTRA_DIST += tests/sim/long-focuses tests/sim/long-mutants-found tests/sim/mutants tests/sim/mutate \
+	tests/sim/test-mutants
 
 noinst_PROGRAMS += tests/sim/grow
 tests_sim_grow_SOURCES = tests/sim/grow.c tests/sim/grow.h tests/sim/grow_file.c tests/sim/grow_node.c \
