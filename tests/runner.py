@@ -133,6 +133,10 @@ def clean_up(env, log, keep):
             f.flush()
             subprocess.run([SOURCE + "/tools/sandbox", "down"], env={**env, "SANDBOX_DIR": sandbox}, stdin=-3,
                            stdout=f, stderr=f)
+        # The virtual machines of a test that was killed
+        for node in glob.glob(env["TMPDIR"] + "/cotdb-lab-*/node[0-9]") if keep else ():
+            os.makedirs(keep, exist_ok=True)
+            subprocess.run(["cp", "-a", node, keep], stdout=f, stderr=f)
 
 
 def save_logs(sandbox, keep):

@@ -11,6 +11,7 @@ import fcntl
 import glob
 import json
 import os
+import platform
 import shutil
 import signal
 import socket
@@ -19,6 +20,7 @@ import sys
 import tempfile
 import threading
 import time
+import zlib
 from typing import Any
 
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -42,7 +44,8 @@ class CannotStart(Exception):
 
 def packages_unpacked() -> str:
     """The folder with the files of PACKAGES. They use the host's libraries, so each Debian release has its own."""
-    folder = f"{CACHE}/vm-{base.read('/etc/debian_version').strip().replace('/', '-')}"
+    release = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    folder = f"{CACHE}/vm-{release}-{zlib.crc32(' '.join(PACKAGES).encode()):08x}"
     os.makedirs(CACHE, exist_ok=True)
     with open(folder + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

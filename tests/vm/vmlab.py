@@ -238,7 +238,9 @@ class Lab:
         self.wait(f"nodes {list(numbers or self.numbers)} active in one generation", are_active, 60, 2)
 
     def holders(self, *numbers: int) -> list[int]:
-        return [k for k in numbers or self.numbers if self.status(k).get("recovery_lock", {}).get("is_held_here")]
+        """Empty unless all of these daemons answer: a silent one may hold the lock, too."""
+        locks = {k: self.status(k).get("recovery_lock", {}) for k in numbers or self.numbers}
+        return [k for k, lock in locks.items() if lock.get("is_held_here")] if all(locks.values()) else []
 
     def wait_holder(self, *numbers: int) -> int:
         found = self.wait("a holder of the recovery lock", lambda: self.holders(*numbers), 40)
