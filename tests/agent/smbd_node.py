@@ -173,7 +173,7 @@ def serve_under_pacemaker(*victims):
                      "Pacemaker did not have to be told")
     expect_equal(c.boots(1), 1, "and nobody was fenced")
     begin = time.monotonic()
-    c.sh(1, "crm --wait resource stop c_smbd")
+    c.sh(1, "crm resource stop c_smbd && crm_resource --wait")
     nothing_left("stopped by Pacemaker")
     out = c.sh(1, "crm_mon -1f")
     expect("p_smbd stop" not in out, "no stop has failed")

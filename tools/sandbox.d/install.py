@@ -60,7 +60,8 @@ def install(name: str, inst: str) -> str:
         die(f"no cotdb is installed below {inst} (make install DESTDIR={inst})")
     running = programs(node["cgroup"]) if node["state"] != "off" else set()
     if running:
-        die(f"{name} runs {', '.join(sorted(running))}: stop it first (crm --wait node standby {node['name']})")
+        die(f"{name} runs {', '.join(sorted(running))}: stop it first "
+            f"(crm node standby {node['name']} && crm_resource --wait)")
     write(folder(node["number"]) + "/installed", inst)
     if node["state"] == "on":
         replace_usr(node["number"], node["init"])
