@@ -187,7 +187,8 @@ static void test_refused_by_a_joiner(void **state)
 	core_free(c);
 }
 
-/* A joiner that got the lock came to lead when the check of the only active member hung, and let itself in */
+/* The check of the only active member hangs, and a joiner has got the lock. It must not lead and let itself in. Nor is
+ * it banned, for the leader may have lost the lock: it is asked again when the check answers. */
 static void test_check_hangs_beside_a_joiner(void **state)
 {
 	struct states s;
@@ -204,7 +205,27 @@ static void test_check_hangs_beside_a_joiner(void **state)
 	w.now += c->config.lock_timeout_ms;
 	core_tick(c);
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
-	assert_int_equal(view_member(c, 1)->kept_out, REASON_LOCK_NOT_SHARED);
+	assert_int_equal(view_member(c, 1)->kept_out, REASON_LOCK_BUSY);
+	plan_in(&w, both[0].pid);
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	assert_int_equal(w.sent[0], MCAST_RESTART);
+	core_free(c);
+}
+
+/* The same with a second active member, which can find out who is right */
+static void test_check_hangs_and_another_leads(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	two_joiners_in(&w);
+	view_member(c, 1)->is_joiner = false;
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	tried_in(&w, 2, REASON_LOCK_NOT_SHARED);
+	w.now += c->config.lock_timeout_ms;
+	core_tick(c);
+	assert_int_equal(w.sent[0], MCAST_LOCK_FAILED);
 	core_free(c);
 }
 
@@ -288,6 +309,7 @@ int main(void)
 		cmocka_unit_test(test_lock_hangs_long),
 		cmocka_unit_test(test_refused_by_a_joiner),
 		cmocka_unit_test(test_check_hangs_beside_a_joiner),
+		cmocka_unit_test(test_check_hangs_and_another_leads),
 		cmocka_unit_test(test_busy_lock_is_not_passed_on),
 		cmocka_unit_test(test_steps_down_in_time),
 		cmocka_unit_test(test_leads_on_beside_release_0_1),

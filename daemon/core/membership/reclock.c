@@ -202,12 +202,21 @@ static bool reclock_is_awaited(struct core *c, size_t joiners)
 	return !l->was_refused || l->failure != REASON_LOCK_BUSY;
 }
 
+/* A joiner that has got the lock may have been right: the leader has not confirmed that it still held it */
+static bool member_awaits_lock(const struct member *m)
+{
+	return m->is_joiner &&
+	       (m->kept_out == REASON_NONE || m->kept_out == REASON_LOCK_NOT_SHARED);
+}
+
 /* The gate without the lock: may the generation begin all the same? */
 static bool reclock_go_without(struct core *c, enum reason why)
 {
 	struct view *v = &c->view;
-	size_t joiners = admission_joiners(c);
+	size_t joiners = 0;
 
+	for (size_t i = 0; i < v->n; i++)
+		joiners += member_awaits_lock(&v->member[i]);
 	if (why == REASON_NONE && reclock_is_awaited(c, joiners)) {
 		reclock_wait(c, why);
 		return false;
@@ -219,7 +228,7 @@ static bool reclock_go_without(struct core *c, enum reason why)
 		return false;
 	}
 	for (size_t i = 0; i < v->n; i++)
-		if (v->member[i].is_joiner && v->member[i].kept_out == REASON_NONE)
+		if (member_awaits_lock(&v->member[i]))
 			v->member[i].kept_out = REASON_LOCK_BUSY;
 	v->is_without_lock |= joiners > 0;
 	core_log(c, CORE_LOG_WARNING,
