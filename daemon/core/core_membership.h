@@ -67,7 +67,8 @@ enum core_reclock_result {
 	CORE_RECLOCK_REFUSED,
 	CORE_RECLOCK_ERROR,
 	CORE_RECLOCK_NOT_EMPTY,
-	CORE_RECLOCK_TIMEOUT /* the backend has given up waiting */
+	CORE_RECLOCK_TIMEOUT, /* the backend has given up waiting */
+	CORE_RECLOCK_DOWN     /* its lock manager or server is not up, but may come */
 };
 struct core_reclock_id {
 	uint64_t dev, ino, size;

@@ -10,19 +10,36 @@
 #include <unistd.h>
 #include "lib/text.h"
 
-enum core_reclock_result backend_fail(struct reclock *r, int error, const char *format, ...)
+static void __attribute__((format(printf, 3, 0)))
+text_set(struct reclock *r, int error, const char *format, va_list ap)
 {
-	va_list ap;
 	size_t len;
 
-	va_start(ap, format);
 	vsnprintf(r->text, sizeof(r->text), format, ap);
-	va_end(ap);
 	len = strlen(r->text);
 	if (error != 0)
 		snprintf(r->text + len, sizeof(r->text) - len, ": %s", strerror(error));
 	text_end(r->text);
+}
+
+enum core_reclock_result backend_fail(struct reclock *r, int error, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	text_set(r, error, format, ap);
+	va_end(ap);
 	return CORE_RECLOCK_ERROR;
+}
+
+enum core_reclock_result backend_down(struct reclock *r, int error, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	text_set(r, error, format, ap);
+	va_end(ap);
+	return CORE_RECLOCK_DOWN;
 }
 
 /* The note is a symbolic link, which is there whole or not at all whenever its writer is killed */

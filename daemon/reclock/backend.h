@@ -37,6 +37,9 @@ extern const struct backend backend_fcntl, backend_flock, backend_dlm, backend_d
 /* Sets the text, with that of error unless it is 0; returns CORE_RECLOCK_ERROR */
 enum core_reclock_result backend_fail(struct reclock *r, int error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* The same for a fault that may pass by itself, so that the node is not given up; returns CORE_RECLOCK_DOWN */
+enum core_reclock_result backend_down(struct reclock *r, int error, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* A line for the process that follows this one, kept in run_dir; "" removes it. 0 or -errno */
 int backend_note_write(const struct reclock *r, const char *text);

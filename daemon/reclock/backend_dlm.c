@@ -35,7 +35,7 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	int rc;
 
 	if (dlm_kernel_version(&version[0], &version[1], &version[2]) != 0)
-		return backend_fail(r, 0, "this node has no DLM: start dlm_controld before cotdb");
+		return backend_down(r, 0, "this node has no DLM: start dlm_controld before cotdb");
 	lockspace_name(r, name);
 	lockspace = dlm_open_lockspace(name);
 	if (lockspace != NULL)
@@ -54,7 +54,7 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	/* This join has failed, but one that was noted before may still be waiting */
 	(void)backend_note_write(r, rc == EEXIST ? "" : noted);
 	if (rc != EEXIST)
-		return backend_fail(r, rc, "cannot join lockspace %s (does dlm_controld run?)",
+		return backend_down(r, rc, "cannot join lockspace %s (does dlm_controld run?)",
 				    name);
 	return backend_fail(r, 0, "lockspace %s belongs to a filesystem: name another one", name);
 }
@@ -69,8 +69,10 @@ static int resource_lock(const struct reclock *r, uint32_t mode, uint32_t flags)
 
 static enum core_reclock_result resource_take(struct reclock *r, bool is_probe)
 {
-	if (lockspace_open(r) != CORE_RECLOCK_HELD)
-		return CORE_RECLOCK_ERROR;
+	enum core_reclock_result opened = lockspace_open(r);
+
+	if (opened != CORE_RECLOCK_HELD)
+		return opened;
 	is_granted = resource_lock(r, is_probe ? LKM_PRMODE : LKM_EXMODE, 0) == 0;
 	if (is_granted)
 		return CORE_RECLOCK_HELD;

@@ -45,9 +45,9 @@ static enum core_reclock_result dlmfs_take(struct reclock *r, bool is_probe)
 	char path[PATH_MAX];
 
 	if (!domain_find(r, path))
-		return backend_fail(r, 0, "no ocfs2_dlmfs is mounted above %.200s", path);
+		return backend_down(r, 0, "no ocfs2_dlmfs is mounted above %.200s", path);
 	if (mkdir(path, 0700) != 0 && errno != EEXIST)
-		return backend_fail(r, errno,
+		return backend_down(r, errno,
 				    "cannot join the domain (does o2cb's heartbeat run?)");
 	domain = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (domain >= 0)

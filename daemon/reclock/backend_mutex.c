@@ -34,6 +34,8 @@ enum {
 	EAGER_AGAIN_MS = 60000,
 	TURN_S = 12,
 	TURN_OPEN_S = 2,
+	EXIT_NOT_EXECUTABLE = 126, /* both as with a shell */
+	EXIT_NOT_FOUND = 127,
 };
 
 static struct {
@@ -73,7 +75,7 @@ static void __attribute__((noreturn)) helper_exec(const struct reclock *r, int o
 	    setenv("CTDB_SOCKET", r->options->text[OPTION_socket], 1) == 0)
 		execv(line, argv);
 	fprintf(stderr, "%s: %s\n", line, strerror(errno));
-	_exit(127);
+	_exit(EXIT_NOT_FOUND);
 }
 
 static int helper_start(const struct reclock *r)
@@ -152,10 +154,22 @@ static int helper_poll(int timeout_ms)
 	return strchr(out, '0') != NULL ? '0' : SILENT;
 }
 
-static enum core_reclock_result helper_failed(struct reclock *r, const char *what)
+static enum core_reclock_result helper_failed(struct reclock *r, enum core_reclock_result result,
+					      const char *what)
 {
-	return backend_fail(r, 0, "the helper %s%s%s", what, helper.last_line[0] ? ": " : "",
-			    helper.last_line);
+	(void)backend_fail(r, 0, "the helper %s%s%s", what, helper.last_line[0] ? ": " : "",
+			   helper.last_line);
+	return result;
+}
+
+/* Of one that has ended: whether its program, a library, or a command of its script cannot be run */
+static bool helper_is_missing(void)
+{
+	siginfo_t end = { 0 };
+
+	(void)waitid(P_PID, (id_t)helper.pid, &end, WEXITED | WNOHANG | WNOWAIT);
+	return end.si_code == CLD_EXITED &&
+	       (end.si_status == EXIT_NOT_EXECUTABLE || end.si_status == EXIT_NOT_FOUND);
 }
 
 static enum core_reclock_result helper_answer(struct reclock *r)
@@ -171,16 +185,19 @@ static enum core_reclock_result helper_answer(struct reclock *r)
 	case '1':
 		return CORE_RECLOCK_REFUSED;
 	case '2':
+		return helper_failed(r, CORE_RECLOCK_TIMEOUT, "has timed out");
 	case SILENT:
-		(void)helper_failed(r, status == '2' ? "has timed out"
-						     : "has not answered within lock_timeout");
-		return CORE_RECLOCK_TIMEOUT;
-	case '3':
-		return helper_failed(r, "has failed");
+		return helper_failed(r, CORE_RECLOCK_TIMEOUT,
+				     "has not answered within lock_timeout");
+	case '3': /* it has no other way to report that its server is down */
+		return helper_failed(r, CORE_RECLOCK_DOWN, "has failed");
 	case ENDED:
-		return helper_failed(r, "has ended");
+		if (helper_is_missing())
+			return helper_failed(r, CORE_RECLOCK_ERROR, "cannot be run");
+		return helper_failed(r, CORE_RECLOCK_DOWN, "has ended");
 	default:
-		return helper_failed(r, "writes something else than a status from 0 to 3");
+		return helper_failed(r, CORE_RECLOCK_ERROR,
+				     "writes something else than a status from 0 to 3");
 	}
 }
 
@@ -195,7 +212,7 @@ static enum core_reclock_result mutex_take(struct reclock *r, bool is_probe)
 		return CORE_RECLOCK_REFUSED;
 	rc = helper_start(r);
 	if (rc != 0)
-		return backend_fail(r, -rc, "the helper cannot be started");
+		return backend_down(r, -rc, "the helper cannot be started");
 	result = helper_answer(r);
 	if (!is_probe) {
 		refusals = result == CORE_RECLOCK_REFUSED ? refusals + 1 : 0;
@@ -212,7 +229,7 @@ static enum core_reclock_result mutex_check(struct reclock *r)
 	status = helper_poll(0);
 	if (status == SILENT || status == '0')
 		return CORE_RECLOCK_HELD;
-	return helper_failed(r, status == ENDED ? "has ended" : "has lost it");
+	return helper_failed(r, CORE_RECLOCK_ERROR, status == ENDED ? "has ended" : "has lost it");
 }
 
 /* One that hangs in the kernel is waited for, like a filesystem: no second one is started beside it */

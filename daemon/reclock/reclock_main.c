@@ -15,7 +15,8 @@
 
 static int request_answer(struct reclock *r, int type)
 {
-	static const char *const names[] = { "held", "refused", "error", "not-empty", "timeout" };
+	static const char *const names[] = { "held",	  "refused", "error",
+					     "not-empty", "timeout", "down" };
 	enum core_reclock_result result = CORE_RECLOCK_REFUSED;
 	uint64_t start = monotonic_us(), took;
 	uint8_t buf[IPC_MAX];

@@ -249,9 +249,22 @@ static void dlmfs_touches_no_other_filesystem(void **state)
 	assert_int_equal(mknod(path, S_IFREG | 0600, 0), 0);
 	(void)helper_process_end(&a, true);
 	start(&a);
-	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_ERROR);
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_DOWN);
 	assert_non_null(strstr(text, "no ocfs2_dlmfs is mounted"));
 	assert_int_equal(access(path, F_OK), 0);
+}
+
+/* dlm_controld may be about to start */
+static void a_node_without_a_dlm_may_get_one(void **state)
+{
+	(void)state;
+	if (access("/dev/misc/dlm-control", F_OK) == 0)
+		skip();
+	(void)helper_process_end(&a, true);
+	strcpy(option, "--recovery_lock=dlm:cotdb/lock");
+	start(&a);
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_DOWN);
+	assert_non_null(strstr(text, "dlm_controld"));
 }
 
 /* ---- mutex helpers: path is a script. Those of the package ctdb are in tests/cluster. ---- */
@@ -277,8 +290,9 @@ static void each_answer_of_a_helper_has_its_result(void **state)
 		{ "printf 1; sleep 60", "somebody else", CORE_RECLOCK_REFUSED },
 		{ "printf 2", "timed out", CORE_RECLOCK_TIMEOUT },
 		{ "yes >&2", "lock_timeout", CORE_RECLOCK_TIMEOUT },
-		{ "echo \"$#:$1:$2\" >&2; printf 3", "failed: 2:one:$two", CORE_RECLOCK_ERROR },
-		{ "printf 'a\\33\\377' >&2", "ended: a??", CORE_RECLOCK_ERROR },
+		{ "echo \"$#:$1:$2\" >&2; printf 3", "failed: 2:one:$two", CORE_RECLOCK_DOWN },
+		{ "printf 'a\\33\\377' >&2", "ended: a??", CORE_RECLOCK_DOWN },
+		{ "/nonexistent", "cannot be run", CORE_RECLOCK_ERROR },
 		{ "yes", "something else", CORE_RECLOCK_ERROR },
 	};
 
@@ -357,7 +371,10 @@ int main(void)
 	};
 	const struct CMUnitTest byte[] = { TEST(exactly_one_byte_is_locked) };
 	const struct CMUnitTest whole[] = { TEST(flock_is_no_record_lock) };
-	const struct CMUnitTest dlmfs[] = { TEST(dlmfs_touches_no_other_filesystem) };
+	const struct CMUnitTest dlm[] = {
+		TEST(dlmfs_touches_no_other_filesystem),
+		TEST(a_node_without_a_dlm_may_get_one),
+	};
 	const struct CMUnitTest mutex[] = {
 		TEST(each_answer_of_a_helper_has_its_result),
 		TEST(a_helper_that_ends_or_reports_a_loss_has_lost_it),
@@ -366,5 +383,5 @@ int main(void)
 
 	return RUN("", file) || RUN("", byte) || RUN("file:", byte) || RUN("ofd:", file) ||
 	       RUN("ofd:", byte) || RUN("flock:", file) || RUN("flock:", whole) ||
-	       RUN("dlmfs:", dlmfs) || RUN("!", mutex);
+	       RUN("dlmfs:", dlm) || RUN("!", mutex);
 }

@@ -108,7 +108,7 @@ static void reclock_packet(struct channel *ch, enum ipc_type type, struct cursor
 	if (type != IPC_LOCK_RESULT || cursor_u32(c, &result) || cursor_u64(c, &id.dev) ||
 	    cursor_u64(c, &id.ino) || cursor_u64(c, &id.size) ||
 	    cursor_u64(c, &r->last_latency_us) || cursor_text(c, h->text, sizeof(h->text)) ||
-	    result > CORE_RECLOCK_TIMEOUT) {
+	    result > CORE_RECLOCK_DOWN) {
 		log_error("packet of the recovery lock's helper is not understood | type=%d",
 			  (int)type);
 		return;

@@ -21,7 +21,7 @@ static json *lock_test_json(const struct reclock_test *test)
 	static const char *const results[] = {
 		[CORE_RECLOCK_HELD] = "granted",    [CORE_RECLOCK_REFUSED] = "refused",
 		[CORE_RECLOCK_ERROR] = "error",	    [CORE_RECLOCK_NOT_EMPTY] = "error",
-		[CORE_RECLOCK_TIMEOUT] = "timeout",
+		[CORE_RECLOCK_TIMEOUT] = "timeout", [CORE_RECLOCK_DOWN] = "error",
 	};
 	json *to;
 
