@@ -221,12 +221,23 @@ static enum core_reclock_result mutex_take(struct reclock *r, bool is_probe)
 	return result;
 }
 
+/* The contract has no heartbeat, so this is the only hang that can be seen */
+static bool helper_is_stopped(void)
+{
+	siginfo_t stop = { 0 };
+
+	(void)waitid(P_PID, (id_t)helper.pid, &stop, WSTOPPED | WNOHANG | WNOWAIT);
+	return stop.si_pid != 0;
+}
+
 static enum core_reclock_result mutex_check(struct reclock *r)
 {
 	int status;
 
 	helper.lines = 0;
 	status = helper_poll(0);
+	if (helper_is_stopped())
+		return helper_failed(r, CORE_RECLOCK_ERROR, "was stopped by a signal");
 	if (status == SILENT || status == '0')
 		return CORE_RECLOCK_HELD;
 	return helper_failed(r, CORE_RECLOCK_ERROR, status == ENDED ? "has ended" : "has lost it");
@@ -237,6 +248,7 @@ static void mutex_release(struct reclock *r)
 {
 	if (helper.pid != 0) {
 		(void)kill(helper.pid, SIGTERM);
+		(void)kill(-helper.pid, SIGCONT);
 		if (fd_wait(helper.pidfd, POLLIN,
 			    monotonic_ms() + r->options->number[OPTION_lock_timeout] / 2) != 0)
 			log_warning(

@@ -343,6 +343,17 @@ static bool is_script_gone(void)
 	return access(path, F_OK) != 0;
 }
 
+/* It renews no lease any more */
+static void a_helper_that_is_stopped_has_lost_it_and_may_release(void **state)
+{
+	(void)state;
+	script("trap 'rm \"$0\"; exit' TERM; printf 0; kill -STOP $$; sleep 60 & wait");
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
+	wait_until(is_lost);
+	assert_non_null(strstr(text, "stopped"));
+	assert_true(is_script_gone());
+}
+
 static void a_helper_may_release_when_the_engines_group_is_killed(void **state)
 {
 	(void)state;
@@ -378,6 +389,7 @@ int main(void)
 	const struct CMUnitTest mutex[] = {
 		TEST(each_answer_of_a_helper_has_its_result),
 		TEST(a_helper_that_ends_or_reports_a_loss_has_lost_it),
+		TEST(a_helper_that_is_stopped_has_lost_it_and_may_release),
 		TEST(a_helper_may_release_when_the_engines_group_is_killed),
 	};
 
