@@ -5,7 +5,8 @@
  * 0 held, 1 busy, 2 timed out, 3 failed. It holds the lock until SIGTERM. Its standard error goes to the log.
  *
  * It has a process group of its own, and gets SIGTERM when this process ends. If it were killed with the engine's
- * group, its lease in RADOS or etcd would have to run out first.
+ * group, its lease in RADOS or etcd would have to run out first. That signal does not reach the children of a script,
+ * and this process ends by SIGKILL at every stop. So a guard waits in the helper's group, and kills what is left of it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -39,7 +40,7 @@ enum {
 };
 
 static struct {
-	pid_t pid; /* 0: none runs */
+	pid_t pid, guard; /* 0: none runs */
 	int pidfd, out, err;
 	unsigned int lines; /* logged during this request */
 	char last_line[160];
@@ -78,6 +79,47 @@ static void __attribute__((noreturn)) helper_exec(const struct reclock *r, int o
 	_exit(EXIT_NOT_FOUND);
 }
 
+/* It has had SIGTERM. Whether it ends in time */
+static bool helper_ends(const struct reclock *r)
+{
+	(void)kill(-helper.pid, SIGCONT);
+	return fd_wait(helper.pidfd, POLLIN,
+		       monotonic_ms() + r->options->number[OPTION_lock_timeout] / 2) == 0;
+}
+
+/* In the child. As a member of the group it keeps the group's number from being used again. */
+static void __attribute__((noreturn)) guard_run(const struct reclock *r, int parent_pidfd)
+{
+	struct pollfd parent = { .fd = parent_pidfd, .events = POLLIN };
+	sigset_t all;
+
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, NULL); /* a script may signal its whole group */
+	close(IPC_FD);
+	(void)prctl(PR_SET_NAME, "cotdb-guard");
+	if (setpgid(0, helper.pid) == 0 && poll(&parent, 1, -1) == 1) {
+		(void)helper_ends(r);
+		(void)kill(-helper.pid, SIGKILL);
+	}
+	_exit(0);
+}
+
+static int guard_start(const struct reclock *r)
+{
+	int self = pidfd_open(getpid(), 0);
+	pid_t pid = self >= 0 ? fork() : -1;
+	int rc = pid < 0 ? -errno : 0;
+
+	if (pid == 0)
+		guard_run(r, self);
+	close(self);
+	if (pid > 0) {
+		(void)setpgid(pid, helper.pid);
+		helper.guard = pid;
+	}
+	return rc;
+}
+
 static int helper_start(const struct reclock *r)
 {
 	int out[2] = { -1, -1 }, err[2] = { -1, -1 };
@@ -96,7 +138,7 @@ static int helper_start(const struct reclock *r)
 	(void)setpgid(pid, pid); /* both sides do it: whoever comes first */
 	helper.pid = pid;
 	helper.pidfd = pidfd_open(pid, 0);
-	return helper.pidfd >= 0 ? 0 : -errno;
+	return helper.pidfd >= 0 ? guard_start(r) : -errno;
 }
 
 /* What a pipe that is ready has, as text; at its end it is closed */
@@ -248,17 +290,17 @@ static void mutex_release(struct reclock *r)
 {
 	if (helper.pid != 0) {
 		(void)kill(helper.pid, SIGTERM);
-		(void)kill(-helper.pid, SIGCONT);
-		if (fd_wait(helper.pidfd, POLLIN,
-			    monotonic_ms() + r->options->number[OPTION_lock_timeout] / 2) != 0)
+		if (!helper_ends(r))
 			log_warning(
 			    "the recovery lock's mutex helper does not end, and is killed | "
 			    "pid=%d",
 			    (int)helper.pid);
-		(void)kill(-helper.pid, SIGKILL); /* with the children of a script */
+		(void)kill(-helper.pid, SIGKILL); /* with the guard, and a script's children */
 		(void)helper_poll(0);
 		(void)waitpid(helper.pid, NULL, 0);
-		helper.pid = 0;
+		if (helper.guard != 0)
+			(void)waitpid(helper.guard, NULL, 0);
+		helper.pid = helper.guard = 0;
 	}
 	close(helper.pidfd);
 	close(helper.out);

@@ -363,6 +363,35 @@ static void a_helper_may_release_when_the_engines_group_is_killed(void **state)
 	wait_until(is_script_gone);
 }
 
+static bool is_script_unlocked(void)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool is_free = flock(fd, LOCK_EX | LOCK_NB) == 0;
+
+	close(fd);
+	return is_free;
+}
+
+/* The parent's death signals the script alone, and its child kept the lock */
+static void nothing_of_a_helper_outlives_the_engines_group(void **state)
+{
+	static const char *const scripts[] = {
+		"flock \"$0\" sh -c 'printf 0; sleep 60'; exit",
+		"trap '' TERM; flock \"$0\" sh -c 'printf 0; sleep 60'; exit",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++) {
+		script(scripts[i]);
+		assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
+		assert_false(is_script_unlocked());
+		assert_int_equal(kill(-a.pid, SIGKILL), 0);
+		wait_until(is_script_unlocked);
+		(void)helper_process_end(&a, true);
+		start(&a);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define RUN(prefix, tests)                                                                         \
 	(backend = (prefix), cmocka_run_group_tests_name(prefix, tests, NULL, NULL))
@@ -391,6 +420,7 @@ int main(void)
 		TEST(a_helper_that_ends_or_reports_a_loss_has_lost_it),
 		TEST(a_helper_that_is_stopped_has_lost_it_and_may_release),
 		TEST(a_helper_may_release_when_the_engines_group_is_killed),
+		TEST(nothing_of_a_helper_outlives_the_engines_group),
 	};
 
 	return RUN("", file) || RUN("", byte) || RUN("file:", byte) || RUN("ofd:", file) ||
