@@ -177,6 +177,7 @@ static void supervisor_heartbeat(void *data)
 	helpers_alive(e);
 	store_watch(e, e->options->number[OPTION_hang_timeout]);
 	channel_watch(&e->helpers->pacemaker.helper.channel, e->options->number[OPTION_hang_timeout]);
+	reclock_watch(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
 			   &e->helpers->heartbeat_timer) != 0)
 		fatal(REASON_ENGINE_RESTARTING, "no timer for the heartbeat");

@@ -41,7 +41,7 @@ struct reclock {
 	struct reclock_request request[RECLOCK_REQUESTS];
 	size_t requests_n;
 	bool is_holding;
-	uint64_t last_latency_us;
+	uint64_t answered_ms, last_latency_us;
 	struct reclock_test test;
 };
 
@@ -77,6 +77,8 @@ struct helpers {
 };
 
 void reclock_open(struct engine *e);
+/* Every second: kills a helper that hangs with a lock that it is to release */
+void reclock_watch(struct engine *e);
 void pacemaker_open(struct engine *e);
 void pacemaker_status_changed(struct engine *e, const struct core_status *s);
 

@@ -84,6 +84,7 @@ static void reclock_answered(struct reclock *r, enum core_reclock_result result,
 		return;
 	}
 	memmove(&r->request[0], &r->request[1], --r->requests_n * sizeof(r->request[0]));
+	r->answered_ms = monotonic_ms();
 	if (type == IPC_LOCK_TRY || type == IPC_LOCK_CHECK)
 		r->is_holding = result == CORE_RECLOCK_HELD;
 	else if (type == IPC_LOCK_RELEASE)
@@ -172,16 +173,29 @@ void helpers_reclock_check(struct engine *e)
 	reclock_ask(e, IPC_LOCK_CHECK);
 }
 
-/* A helper that hangs would not read the request. Its end frees the lock, if the kernel lets it end. */
-void helpers_reclock_release(struct engine *e)
+static bool reclock_is_releasing(const struct reclock *r)
+{
+	for (size_t i = 0; i < r->requests_n; i++)
+		if (r->request[i].type == IPC_LOCK_RELEASE)
+			return r->is_holding;
+	return false;
+}
+
+/* Its end frees the lock, if the kernel lets it end. One that works off old requests does not hang. */
+void reclock_watch(struct engine *e)
 {
 	struct reclock *r = reclock_of(e);
+	uint64_t limit_ms = e->options->number[OPTION_lock_timeout] / 2;
 
-	if (r->is_holding && r->requests_n > 0 && r->request[0].type == IPC_LOCK_CHECK &&
-	    reclock_waiting_ms(r) >= e->options->number[OPTION_lock_timeout] / 2)
+	if (reclock_is_releasing(r) && reclock_waiting_ms(r) >= limit_ms &&
+	    monotonic_ms() - r->answered_ms >= limit_ms)
 		reclock_kill(r, "it hangs, and another node needs the lock");
-	else
-		reclock_ask(e, IPC_LOCK_RELEASE);
+}
+
+void helpers_reclock_release(struct engine *e)
+{
+	reclock_ask(e, IPC_LOCK_RELEASE);
+	reclock_watch(e);
 }
 
 int helpers_reclock_test(struct engine *e)
