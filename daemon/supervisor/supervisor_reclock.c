@@ -5,7 +5,9 @@
  * get. `cotdb-reclock --leave` removes both.
  *
  * It runs beside the retiring of the databases, as soon as the last holder is dead. The next engine, and the daemon's
- * end, wait for it, but no longer than lock_timeout: a DLM stands still until a lost node is fenced.
+ * end, wait for it, but no longer than lock_timeout: a DLM stands still until a lost node is fenced. What is
+ * not done by then is left to the next cotdb-reclock, or to the admin: a process that did it later might take the
+ * lockspace from under a new engine.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -34,6 +36,21 @@ static bool has_child(idtype_t type, pid_t id)
 	return waitid(type, (id_t)id, &(siginfo_t){ 0 }, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
+static void leave_warn(const struct supervisor *s, const char *error)
+{
+	struct reclock_spec spec;
+
+	(void)reclock_spec_parse(s->options.text[OPTION_recovery_lock], &spec);
+	if (spec.kind == RECLOCK_DLM)
+		log_warning("this node may still be in the lockspace of the recovery lock; if "
+			    "dlm_controld does not stop, run `dlm_tool leave %.*s` here | error=%s",
+			    (int)strcspn(spec.target, "/"), spec.target, error);
+	else
+		log_warning("this node may still hold the recovery lock; if no other node gets it, "
+			    "run `rm %s` here | error=%s",
+			    spec.target, error);
+}
+
 void reclock_leave_begin(struct supervisor *s, pid_t engine_group)
 {
 	if (!reclock_spec_needs_leave(s->options.text[OPTION_recovery_lock]))
@@ -55,11 +72,7 @@ void reclock_leave_progress(struct supervisor *s)
 	if (l->pid > 0 && !has_child(P_PID, l->pid)) {
 		l->deadline_ms = 0;
 	} else if (l->pid < 0 || monotonic_ms() >= l->deadline_ms) {
-		log_warning(
-		    "this node may still be in the lockspace or domain of the recovery lock | "
-		    "lock=%s error=%s",
-		    s->options.text[OPTION_recovery_lock],
-		    l->pid < 0 ? strerror(-l->pid) : "no answer within lock_timeout");
+		leave_warn(s, l->pid < 0 ? strerror(-l->pid) : "no answer within lock_timeout");
 		if (l->pid > 0) /* it must not go on beside the next engine */
 			(void)kill(l->pid, SIGKILL);
 		l->deadline_ms = 0;
