@@ -6,7 +6,7 @@
  * So the lock is for joiners. Members that were active go on without it: fencing has made that
  * safe, and many a cluster filesystem keeps the lock of a dead holder for a minute or longer. The
  * leader goes on trying; joiners wait, and all begin again when it has the lock. In a cold start
- * all are joiners, and where a lost node is not fenced (allow_unfenced) the lock is the last witness:
+ * all are joiners, and where a lost node is not fenced (allow_unfenced) the lock is the only proof:
  * there nothing goes on without it.
  *
  * The leader of an active view checks the lock every second. If it is lost, fails or hangs, another
