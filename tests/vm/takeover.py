@@ -4,6 +4,8 @@ import time
 
 from vmlab import Lab, expect, expect_equal, say
 
+OCF_ERR_INSTALLED = 5
+
 
 def start_proven(lab: Lab, lock: str) -> None:
     """Start cotdb with this lock, and have it prove that the lock excludes."""
@@ -58,3 +60,17 @@ def after_power_loss(lab: Lab) -> int:
     say(f"measured: {before['recovery_lock']['path']}: fenced after {fenced - begin:.1f} s, "
         f"active after {active - begin:.1f} s, held after {held - begin:.1f} s")
     return old
+
+
+def other_lock_is_kept_out(lab: Lab, other: str) -> None:
+    """node2 is started by hand with a lock that is not the cluster's. Then it joins again with the right one."""
+    lab.sh(1, "crm_resource --ban --resource c_cotdbd --node node2")
+    lab.settle()
+    lab.wait_holder(1)
+    start = lab.run(2, f"cotdb --timeout=60s supervisor start -- --recovery_lock={other} --log_file=/var/log/cotdb.log")
+    expect(start.returncode == OCF_ERR_INSTALLED and "not shared" in start.stdout,
+           f"node2 is kept out with {other}: {start.returncode} {start.stdout}")
+    lab.sh(2, "cotdb --timeout=60s supervisor stop")
+    lab.sh(1, "crm_resource --clear --resource c_cotdbd")
+    lab.settle()
+    lab.wait_active()
