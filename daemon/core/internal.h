@@ -123,6 +123,7 @@ struct core {
 	uint32_t refused_n;	 /* ... since the last that was */
 	uint64_t lost_log_ms;	 /* the same for lost records */
 	struct traverses *traverses;
+	struct pass *passes; /* those that are reading (pass.h) */
 	struct vacuum *vacuum;
 	struct drain *drain;
 	uint32_t drain_questions; /* of others, that are not answered yet */

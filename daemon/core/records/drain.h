@@ -66,9 +66,6 @@ void drain_pass_activate(struct core *c);
 void drain_db_closed(struct core *c, const struct db *db);
 /* A record was given away because a pass has asked for that */
 void drain_given(struct core *c);
-/* What was read for a pass, if cookie is a pass's */
-bool drain_records(struct core *c, uint64_t cookie, const struct core_traverse_entry *e, size_t n);
-bool drain_read_end(struct core *c, uint64_t cookie, uint32_t next_chain, int status);
 /* Whether a record may go to that node */
 bool drain_is_target(const struct core *c, uint32_t pnn);
 /* Whether there is any such node, with a link or without */

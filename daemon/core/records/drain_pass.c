@@ -102,31 +102,22 @@ static void drain_record(struct core *c, uint32_t db_id, struct slice key)
 	packet_send(c, c->self, &p);
 }
 
-bool drain_records(struct core *c, uint64_t cookie, const struct core_traverse_entry *e, size_t n)
+static void drain_records(struct core *c, uint32_t db_id, const struct core_traverse_entry *e,
+			  size_t n)
 {
-	struct drain *d = c->drain;
-	uint32_t db_id;
-
-	if (d == NULL || !pass_is_read(&d->pass, cookie))
-		return false;
-	db_id = pass_db_id(c, &d->pass);
 	for (size_t i = 0; i < n; i++)
 		drain_record(c, db_id, e[i].key);
 	core_run(c);
-	return true;
 }
 
-bool drain_read_end(struct core *c, uint64_t cookie, uint32_t next_chain, int status)
+static void drain_read_end(struct core *c, int status)
 {
-	struct drain *d = c->drain;
-
-	if (d == NULL || !pass_is_read(&d->pass, cookie))
-		return false;
-	d->unread += status != 0;
-	pass_read_end(c, &d->pass, next_chain);
+	c->drain->unread += status != 0;
 	drain_tick(c);
-	return true;
 }
+
+static const struct pass_reader drain_reader = { .records = drain_records,
+						 .read_end = drain_read_end };
 
 /* ---- the pass ---- */
 
@@ -199,7 +190,7 @@ void drain_pass_go_on(struct core *c)
 	if (pass_is_at_end(c, &d->pass))
 		drain_pass_end(c);
 	else
-		pass_read(c, &d->pass, r, READ_MS);
+		pass_read(c, &d->pass, &drain_reader, r, READ_MS);
 }
 
 /* What has come in the last generation was not to come in this one */

@@ -42,12 +42,16 @@ uint32_t pass_db_id(const struct core *c, const struct pass *p)
 	return c->db[p->db]->db_id;
 }
 
-void pass_read(struct core *c, struct pass *p, struct core_traverse_read r, uint32_t timeout_ms)
+void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
+	       struct core_traverse_read r, uint32_t timeout_ms)
 {
 	if (p->chain >= p->kept_end)
 		p->chains = PASS_CHAINS;
 	p->cookie = ++traverses_get(c)->last_cookie;
 	p->is_reading = true;
+	p->reader = reader;
+	p->next = c->passes;
+	c->passes = p;
 	p->due_ms = core_now(c) + timeout_ms;
 	r.db_id = pass_db_id(c, p);
 	r.chain = p->chain;
@@ -56,19 +60,35 @@ void pass_read(struct core *c, struct pass *p, struct core_traverse_read r, uint
 	c->ops->traverse_read(c->world, &r);
 }
 
-bool pass_is_read(const struct pass *p, uint64_t cookie)
+struct pass *pass_find(const struct core *c, uint64_t cookie)
 {
-	return p->is_reading && p->cookie == cookie;
+	struct pass *p = c->passes;
+
+	while (p != NULL && p->cookie != cookie)
+		p = p->next;
+	return p;
 }
 
-void pass_read_end(struct core *c, struct pass *p, uint32_t next_chain)
+static void pass_stop_reading(struct core *c, struct pass *p)
 {
+	struct pass **at = &c->passes;
+
+	while (*at != p)
+		at = &(*at)->next;
+	*at = p->next;
 	p->is_reading = false;
+}
+
+void pass_read_end(struct core *c, struct pass *p, uint32_t next_chain, int status)
+{
+	pass_stop_reading(c, p);
 	p->due_ms = core_now(c);
 	if (next_chain == CORE_CHAIN_END)
 		pass_skip_db(p);
 	else
 		p->chain = next_chain;
+	if (p->reader->read_end != NULL)
+		p->reader->read_end(c, status);
 }
 
 bool pass_cancel(struct core *c, struct pass *p)
@@ -76,7 +96,7 @@ bool pass_cancel(struct core *c, struct pass *p)
 	if (!p->is_reading)
 		return false;
 	c->ops->traverse_cancel(c->world, p->cookie);
-	p->is_reading = false;
+	pass_stop_reading(c, p);
 	return true;
 }
 

@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* pass.h: a walk over the files of all volatile databases, some hash chains at a time. What is read
- * arrives in core_traverse_records() (scan.c), which gives it to whose cookie it has. */
+ * arrives in scan.c, which gives it to the reader of the pass that has asked for it. */
 #ifndef COTDB_CORE_PASS_H
 #define COTDB_CORE_PASS_H
 
 #include "daemon/core/internal.h"
+
+/* What the owner of a pass does with what is read */
+struct pass_reader {
+	/* e is lent until return */
+	void (*records)(struct core *c, uint32_t db_id, const struct core_traverse_entry *e,
+			size_t n);
+	/* One pass_read() is over, and the pass has moved on. status: 0 or -errno. May be NULL. */
+	void (*read_end)(struct core *c, int status);
+};
 
 /* All 0: at the beginning */
 struct pass {
@@ -15,6 +24,9 @@ struct pass {
 	uint64_t due_ms;   /* when it goes on, or is given up while it is reading */
 	uint64_t cookie;
 	bool is_reading;
+	/* While it is reading */
+	const struct pass_reader *reader;
+	struct pass *next; /* in c->passes */
 };
 
 void pass_rewind(struct pass *p);
@@ -22,10 +34,12 @@ bool pass_is_at_begin(const struct pass *p); /* and is not reading */
 bool pass_is_at_end(const struct core *c, struct pass *p);
 uint32_t pass_db_id(const struct core *c, const struct pass *p);
 void pass_skip_db(struct pass *p);
-/* r says which records. They come with p's cookie, then the end, within timeout_ms or never. */
-void pass_read(struct core *c, struct pass *p, struct core_traverse_read r, uint32_t timeout_ms);
-bool pass_is_read(const struct pass *p, uint64_t cookie); /* what comes with it was asked for */
-void pass_read_end(struct core *c, struct pass *p, uint32_t next_chain);
+/* r says which records. They come to the reader, then the end, within timeout_ms or never. The core
+ * points to p until that end or pass_cancel(). */
+void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
+	       struct core_traverse_read r, uint32_t timeout_ms);
+struct pass *pass_find(const struct core *c, uint64_t cookie); /* NULL: none waits for it */
+void pass_read_end(struct core *c, struct pass *p, uint32_t next_chain, int status);
 /* What is being read is wanted no more. False: nothing is */
 bool pass_cancel(struct core *c, struct pass *p);
 /* That took too long: goes on with fewer chains at a time. True: it was a single one, which is left out */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * scan.c: the batches of records that other nodes' traverses, and this node's own, want from this
- * node's files (traverse.c). The store reads; what it finds is sent on at once.
+ * node's files (traverse.c). The store reads; what it finds is sent on at once. What it
+ * has read for a pass (pass.h) arrives here, too.
  */
 #include <stdlib.h>
-#include "drain.h"
+#include "pass.h"
 #include "traverse.h"
-#include "vacuum.h"
 
 #define SCAN_MAX 4096U
 
@@ -128,9 +128,12 @@ void core_traverse_records(struct core *c, uint64_t cookie, const struct core_tr
 			   size_t n)
 {
 	struct scan **at = scan_of(c, cookie);
+	const struct pass *p = pass_find(c, cookie);
 
-	if (vacuum_records(c, cookie, e, n) || drain_records(c, cookie, e, n))
+	if (p != NULL) {
+		p->reader->records(c, pass_db_id(c, p), e, n);
 		return;
+	}
 	for (size_t done = 0; at != NULL && done < n;)
 		done += records_send(c, *at, e + done, n - done);
 	core_run(c);
@@ -139,12 +142,12 @@ void core_traverse_records(struct core *c, uint64_t cookie, const struct core_tr
 void core_traverse_read_end(struct core *c, uint64_t cookie, uint32_t next_chain, int status)
 {
 	struct scan **at = scan_of(c, cookie);
+	struct pass *p = pass_find(c, cookie);
 
-	if (at == NULL) {
-		if (!vacuum_read_end(c, cookie, next_chain))
-			drain_read_end(c, cookie, next_chain, status);
+	if (p != NULL)
+		pass_read_end(c, p, next_chain, status);
+	if (at == NULL)
 		return;
-	}
 	scan_end(c, *at, next_chain, status != 0);
 	scan_remove(c->traverses, at);
 	core_run(c);

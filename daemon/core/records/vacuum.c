@@ -210,6 +210,24 @@ static void vacuum_slice(struct core *c)
 
 /* ---- the pass over the files ---- */
 
+static void vacuum_records(struct core *c, uint32_t db_id, const struct core_traverse_entry *e,
+			   size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct cursor s = cursor_of(e[i].value.p, e[i].value.len);
+		uint64_t rsn;
+		uint32_t dmaster;
+
+		if (e[i].value.len != RECORD_HEADER_SIZE || cursor_u64(&s, &rsn) ||
+		    cursor_u32(&s, &dmaster))
+			continue;
+		vacuum_schedule(c, core_hash(db_id, e[i].key), db_id, e[i].key, false,
+				dmaster != c->self);
+	}
+}
+
+static const struct pass_reader vacuum_reader = { .records = vacuum_records };
+
 static void vacuum_pass_end(struct core *c)
 {
 	struct vacuum *v = c->vacuum;
@@ -239,39 +257,7 @@ static void vacuum_pass_go_on(struct core *c)
 	else if (pass_is_at_end(c, &v->pass))
 		vacuum_pass_end(c);
 	else
-		pass_read(c, &v->pass, r, PASS_READ_MS);
-}
-
-bool vacuum_records(struct core *c, uint64_t cookie, const struct core_traverse_entry *e, size_t n)
-{
-	struct vacuum *v = c->vacuum;
-	uint32_t db_id;
-
-	if (v == NULL || !pass_is_read(&v->pass, cookie))
-		return false;
-	db_id = pass_db_id(c, &v->pass);
-	for (size_t i = 0; i < n; i++) {
-		struct cursor s = cursor_of(e[i].value.p, e[i].value.len);
-		uint64_t rsn;
-		uint32_t dmaster;
-
-		if (e[i].value.len != RECORD_HEADER_SIZE || cursor_u64(&s, &rsn) ||
-		    cursor_u32(&s, &dmaster))
-			continue;
-		vacuum_schedule(c, core_hash(db_id, e[i].key), db_id, e[i].key, false,
-				dmaster != c->self);
-	}
-	return true;
-}
-
-bool vacuum_read_end(struct core *c, uint64_t cookie, uint32_t next_chain)
-{
-	struct vacuum *v = c->vacuum;
-
-	if (v == NULL || !pass_is_read(&v->pass, cookie))
-		return false;
-	pass_read_end(c, &v->pass, next_chain);
-	return true;
+		pass_read(c, &v->pass, &vacuum_reader, r, PASS_READ_MS);
 }
 
 /* ---- its life ---- */

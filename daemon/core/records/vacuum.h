@@ -72,9 +72,6 @@ void vacuum_db_closed(struct core *c, const struct db *db);
 void vacuum_tick(struct core *c);
 uint64_t vacuum_deadline(const struct core *c);
 void vacuum_free(struct core *c);
-/* What was read for a pass, if cookie is a pass's */
-bool vacuum_records(struct core *c, uint64_t cookie, const struct core_traverse_entry *e, size_t n);
-bool vacuum_read_end(struct core *c, uint64_t cookie, uint32_t next_chain);
 
 /* ---- erase.c ---- */
 
