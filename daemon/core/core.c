@@ -62,7 +62,6 @@ void core_free(struct core *c)
 	for (size_t i = 0; i < c->db_n; i++)
 		free(c->db[i]);
 	view_free(c);
-	message_free(c);
 	free(c->loop.buf);
 	free(c->looping.buf);
 	free(c->active);
@@ -81,27 +80,16 @@ void core_tick(struct core *c)
 		return;
 	c->tick_ms = core_now(c);
 	parts_tick(c);
-	crowd_tick(c);
 	core_run(c);
 }
 
 uint64_t core_deadline_ms(const struct core *c)
 {
-	uint64_t t;
-
-	if (c->is_retired)
-		return UINT64_MAX;
-	t = parts_deadline(c);
-	if (t != UINT64_MAX && t < c->tick_ms + 10)
-		t = c->tick_ms + 10;
-	/* crowd.c waits for single milliseconds, and is not put off like the rest */
-	return crowd_deadline(c) < t ? crowd_deadline(c) : t;
+	return c->is_retired ? UINT64_MAX : parts_deadline(c);
 }
 
 void core_client_gone(struct core *c, uint64_t client)
 {
 	parts_client_gone(c, client);
-	if (!core_is_committing(c, client)) /* else its srvids go with its commit */
-		message_client_gone(c, client);
 	core_run(c);
 }

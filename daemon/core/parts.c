@@ -24,8 +24,18 @@ struct part {
 	void (*client_gone)(struct core *c, uint64_t client);
 	void (*tick)(struct core *c);
 	uint64_t (*deadline)(const struct core *c);
+	bool is_prompt; /* its deadline is not put off to TICK_MS after the last tick */
 	void (*free)(struct core *c);
 };
+
+#define TICK_MS 10 /* the least time between two ticks */
+
+/* The srvids of a client whose commit goes on stay until that ends */
+static void srvids_client_gone(struct core *c, uint64_t client)
+{
+	if (!core_is_committing(c, client))
+		message_client_gone(c, client);
+}
 
 static const struct part parts[] = {
 	/* Membership first: all other parts depend on it */
@@ -70,6 +80,8 @@ static const struct part parts[] = {
 	  .tick = commit_tick,
 	  .deadline = commit_deadline,
 	  .free = commit_free },
+	/* By now the client's commit has ended, unless it goes on without the client */
+	{ .client_gone = srvids_client_gone, .free = message_free },
 	{ .tick = parked_tick, .deadline = parked_deadline },
 	{ .activate = vacuum_activate,
 	  .db_closed = vacuum_db_closed,
@@ -89,6 +101,8 @@ static const struct part parts[] = {
 	  .tick = drain_tick,
 	  .deadline = drain_deadline,
 	  .free = drain_free },
+	/* Waits for single milliseconds */
+	{ .tick = crowd_tick, .deadline = crowd_deadline, .is_prompt = true },
 };
 
 #define EACH(column, ...)                                                                          \
@@ -163,11 +177,16 @@ bool parts_activate(struct core *c)
 
 uint64_t parts_deadline(const struct core *c)
 {
+	const uint64_t next_ms = c->tick_ms + TICK_MS;
 	uint64_t first = UINT64_MAX;
 
 	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
 		uint64_t t = parts[i].deadline != NULL ? parts[i].deadline(c) : UINT64_MAX;
 
+		if (t >= first)
+			continue;
+		if (t < next_ms && !parts[i].is_prompt)
+			t = next_ms;
 		if (t < first)
 			first = t;
 	}
