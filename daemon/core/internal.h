@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * internal.h: the inside of struct core, for the files of this folder only. The folders in it are layers, the lowest
- * first: each calls only those listed before it. What happens there and concerns a higher layer, parts.c reports to it:
+ * first. A layer calls only those listed before it, and uses only their part of struct core and its own. It reaches a
+ * higher layer through parts.h. tests/lint/layers checks both, by the headings in struct core.
  *
  *   base.c, content.c   memory, log, time; which of two contents counts
  *   wire/               packets, and the streams that carry them; clients' messages
  *   membership/         which nodes are here and may be active: views, gates, fencing, links, the recovery lock
+ *   supervisor/         the decisions of cotdbd, which has no struct core: restarts, the roster, what is kept on disk
  *   databases/          which there are: attach, detach, wipe
  *   records/            where a record is, and its way from node to node
  *   replicas/           databases of which every node has all, and their commits
@@ -94,6 +96,7 @@ struct core {
 	uint32_t active_generation; /* of this incarnation, 0: never active */
 	bool is_active;		    /* a member of active_generation, which is the newest known */
 	bool is_frozen;
+	bool is_recovering; /* from its beginning until all members have swept (sweep.c) */
 	uint32_t leader;
 	struct incarnation *active;
 	size_t active_n;
@@ -131,8 +134,7 @@ struct core {
 	/* sweep.c */
 	uint64_t done[CORE_MAX_NODES / 64]; /* whose reports are all in */
 	size_t done_n;
-	bool is_swept; /* own sweep ended */
-	bool is_recovering;
+	bool is_swept;	   /* own sweep ended */
 	uint64_t copies_n; /* that the sweep has found, and that can still be read */
 
 	/* push.c, push_queue.c */
@@ -161,14 +163,12 @@ const char *node_name(const struct core *c, uint32_t pnn); /* "?" if unknown */
 /* input.c */
 void core_run(struct core *c); /* handles the packets to this node; at the end of every event */
 
-/* progress.c: for status only */
+/* membership/progress.c: for status only */
 void progress_gather(struct core *c);
 void progress_gated(struct core *c);
 void progress_fencing(struct core *c, bool is_open);
 void progress_active(struct core *c);
 void progress_swept(struct core *c);
-void progress_status(const struct core *c, struct core_status *s);
-enum core_owes progress_owes(const struct core *c, const struct node *n);
 
 /* message.c */
 void message_deliver(struct core *c, uint64_t srvid, struct slice data);

@@ -10,7 +10,6 @@ libcore_a_SOURCES = \
 	daemon/core/core_types.h \
 	daemon/core/databases/ballot.c \
 	daemon/core/databases/db.c daemon/core/databases/db.h \
-	daemon/core/databases/db_mcast.c \
 	daemon/core/databases/detach.c \
 	daemon/core/databases/wipe.c \
 	daemon/core/history_note.c daemon/core/history_note.h \
@@ -61,6 +60,7 @@ libcore_a_SOURCES = \
 	daemon/core/records/waiting.c \
 	daemon/core/replicas/choose.c \
 	daemon/core/replicas/commit.c \
+	daemon/core/replicas/db_state.c \
 	daemon/core/replicas/replica.c daemon/core/replicas/replica.h \
 	daemon/core/replicas/restore.c \
 	daemon/core/status.c \

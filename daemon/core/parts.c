@@ -3,6 +3,9 @@
  * parts.c: what each part of the core does when something happens that concerns several (parts.h). In each column
  * the parts are called from the top to the bottom. Where one has to come behind another, a comment
  * gives the reason.
+ *
+ * A layer does not read the state of a higher one either: it asks here. The one exception is wire/, which reads that
+ * of membership/: each session lives in the struct node of its peer, and packets carry the active generation.
  */
 #include "parts.h"
 
@@ -191,6 +194,18 @@ uint64_t parts_deadline(const struct core *c)
 			first = t;
 	}
 	return first;
+}
+
+/* ---- questions ---- */
+
+bool parts_may_step_aside(const struct core *c)
+{
+	return choose_is_all_elsewhere(c);
+}
+
+int parts_attach_status(const struct db *db)
+{
+	return replica_attach_status(db);
 }
 
 /* ---- multicast messages ---- */

@@ -32,6 +32,11 @@ void parts_tick(struct core *c);
 uint64_t parts_deadline(const struct core *c);
 void parts_free(struct core *c);
 
+/* Questions to a higher layer */
+bool parts_may_step_aside(const struct core *c); /* as the leader, and lose no commit */
+/* 0: clients may use it; -EINPROGRESS: its content is being fetched; -EUCLEAN: no member has one */
+int parts_attach_status(const struct db *db);
+
 /* Multicast messages: what reads one behind its type and the name of its view. 0 or -EBADMSG */
 struct mcast_kind {
 	bool is_of_view; /* names its view, and counts in no other */

@@ -86,6 +86,62 @@ static void drain_status(const struct core *c, struct core_status *s)
 			 (unsigned long long)d->total, (unsigned long long)d->left);
 }
 
+static enum core_phase progress_phase(const struct core *c, uint32_t fetching)
+{
+	const struct member *self = view_member(c, c->self);
+
+	switch (c->view.fsm.state) {
+	case CORE_VIEW_OUT:
+		return CORE_PHASE_OUT;
+	case CORE_VIEW_GATHER:
+		return CORE_PHASE_GATHER;
+	case CORE_VIEW_GATED:
+		return c->view.plan_generation != 0 && self != NULL && self->is_planned
+			   ? CORE_PHASE_ACTIVATION
+			   : CORE_PHASE_GATES;
+	default:
+		return c->is_recovering		  ? CORE_PHASE_SWEEP
+		       : c->locations.orphans > 0 ? CORE_PHASE_ADOPTION
+		       : fetching > 0		  ? CORE_PHASE_CONTENT
+						  : CORE_PHASE_OVER;
+	}
+}
+
+static void progress_status(const struct core *c, struct core_status *s)
+{
+	s->resolutions_now = c->resolutions_n;
+	s->sweep_dbs = s->sweep_dbs_done = s->fetching = s->writing = 0;
+	for (size_t i = 0; i < c->db_n; i++) {
+		const struct db *db = c->db[i];
+
+		if (!db_is_replicated(db)) {
+			s->sweep_dbs++;
+			s->sweep_dbs_done += db->is_swept;
+			continue;
+		}
+		s->fetching += db->replica.is_behind && !db->replica.is_lost;
+		s->writing += db->replica.is_writing;
+	}
+	s->phase = progress_phase(c, s->fetching);
+}
+
+static enum core_owes progress_owes(const struct core *c, const struct node *n)
+{
+	const struct member *m = view_member(c, n->pnn);
+
+	if (m == NULL)
+		return CORE_OWES_NOTHING;
+	if (c->view.fsm.state == CORE_VIEW_GATHER)
+		return m->has_state ? CORE_OWES_NOTHING : CORE_OWES_STATE;
+	if (c->view.fsm.state == CORE_VIEW_GATED)
+		return c->view.plan_generation != 0 && m->is_planned && !m->has_accepted
+			   ? CORE_OWES_ACCEPT
+			   : CORE_OWES_NOTHING;
+	return c->is_recovering && n->is_active && (c->done[n->pnn / 64] & 1ULL << n->pnn % 64) == 0
+		   ? CORE_OWES_REPORT
+		   : CORE_OWES_NOTHING;
+}
+
 void core_status(const struct core *c, struct core_status *s)
 {
 	const char *text;
@@ -183,4 +239,40 @@ bool core_may_live(const struct core *c, uint32_t pnn)
 uint32_t core_generation(const struct core *c)
 {
 	return c->active_generation;
+}
+
+int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
+{
+	const struct replica *r;
+
+	if (i >= c->db_n)
+		return -ENOENT;
+	r = &c->db[i]->replica;
+	info->content = r->content;
+	info->is_behind = r->is_behind;
+	info->is_lost = r->is_lost;
+	info->source = r->source;
+	info->awaited = r->awaited;
+	info->copies_out = c->db[i]->copies_out;
+	info->revokes = c->db[i]->revokes;
+	info->db_id = c->db[i]->db_id;
+	info->flags = c->db[i]->flags;
+	memcpy(info->name, c->db[i]->name, sizeof(info->name));
+	return 0;
+}
+
+void core_commit_waits(const struct core *c, uint64_t client, struct core_waiters *w)
+{
+	const struct commit *m = c->commits;
+
+	*w = (struct core_waiters){ 0 };
+	while (m != NULL && m->client != client)
+		m = m->next;
+	for (size_t i = 0; m != NULL && m->state != COMMIT_WAITING && i < c->active_n; i++) {
+		uint32_t pnn = c->active[i].pnn;
+
+		if ((m->has_answered[pnn / 64] & 1ULL << pnn % 64) == 0 &&
+		    w->node_n < CORE_WAITERS_TOLD)
+			w->node[w->node_n++] = pnn;
+	}
 }

@@ -196,8 +196,8 @@ int core_attach(struct core *c, const char *name, uint32_t flags)
 	missing = db != NULL ? flags & ~db->flags : 0;
 	if ((missing & ~DB_PROPERTIES) != 0 || (missing != 0 && db_is_replicated(db)))
 		return -EINVAL;
-	if (db != NULL && db->replica.is_behind)
-		return db->replica.is_lost ? -EUCLEAN : -EINPROGRESS;
+	if (db != NULL && parts_attach_status(db) != 0)
+		return parts_attach_status(db);
 	/* while it is being detached, this ends that, or makes it anew */
 	if (db != NULL && missing == 0 && !db->detach.is_open)
 		return 0;
@@ -210,29 +210,38 @@ int core_attach(struct core *c, const char *name, uint32_t flags)
 	return -EINPROGRESS;
 }
 
+int db_told_read(struct cursor *s, struct db_told *db)
+{
+	if (cursor_u32(s, &db->flags) || cursor_text(s, db->name, sizeof(db->name)) ||
+	    db->name[0] == '\0' || strchr(db->name, '/') != NULL)
+		return -EBADMSG;
+	db->db_id = jenkins_db_id(db->name);
+	return 0;
+}
+
+int db_attach_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
+{
+	struct db_told db;
+	int rc;
+
+	(void)type;
+	if (db_told_read(s, &db) != 0)
+		return -EBADMSG;
+	rc = db_learn(c, db.name, db.flags);
+	if (rc == 0)
+		detach_attach_in(c, db_get(c, db.db_id), from->pnn);
+	if (rc != 0 || parts_attach_status(db_get(c, db.db_id)) == 0)
+		c->ops->attached(c->world, db.db_id, rc);
+	/* An id that is taken, or too many databases: it is so on every node, so none has this one. Any other
+	 * error is of this node alone. */
+	if (rc != 0 && rc != -EEXIST && c->db_n < CORE_MAX_DBS)
+		db_missing(c, rc);
+	return 0;
+}
+
 int core_db_found(struct core *c, const char *name, uint32_t flags)
 {
 	return c->is_retired || c->view.n > 0 ? -EBUSY : db_learn(c, name, flags);
-}
-
-int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
-{
-	const struct replica *r;
-
-	if (i >= c->db_n)
-		return -ENOENT;
-	r = &c->db[i]->replica;
-	info->content = r->content;
-	info->is_behind = r->is_behind;
-	info->is_lost = r->is_lost;
-	info->source = r->source;
-	info->awaited = r->awaited;
-	info->copies_out = c->db[i]->copies_out;
-	info->revokes = c->db[i]->revokes;
-	info->db_id = c->db[i]->db_id;
-	info->flags = c->db[i]->flags;
-	memcpy(info->name, c->db[i]->name, sizeof(info->name));
-	return 0;
 }
 
 uint32_t core_lmaster(const struct core *c, uint32_t db_id, struct slice key)

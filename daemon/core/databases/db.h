@@ -6,7 +6,7 @@
 #include "daemon/core/membership/membership.h"
 #include "daemon/core/wire/packet.h"
 
-/* ---- a database of which every member has all (replicas/) ---- */
+/* ---- a database of which every member has all (only replicas/ looks inside) ---- */
 
 /* A commit that this member was asked to hold, or does. One for each database. replica.c has the moves. */
 enum prepared_state {
@@ -115,13 +115,8 @@ void db_missing(struct core *c,
  * same name (struct member, has_other_db). False: not with what they have told, or not on this
  * node, which retires; the view begins anew. */
 bool db_settle(struct core *c);
-
-/* db_mcast.c */
-void db_history_send(struct core *c);
-size_t db_state_size(const struct core *c);
-void db_state_write(const struct core *c, struct writer *w);
-int db_state_read(struct member *m, struct cursor *s);
-int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
+/* Flags and name, as ATTACH and STATE have them: 0 or -EBADMSG */
+int db_told_read(struct cursor *s, struct db_told *db);
 int db_attach_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 
 /* ballot.c */

@@ -19,11 +19,6 @@
 
 #define COMPANY_MS 1000 /* that other nodes have to come in a cold start */
 
-static bool member_got_lock(const struct member *m)
-{
-	return m->is_joiner && m->kept_out == REASON_LOCK_NOT_SHARED;
-}
-
 size_t admission_joiners(const struct core *c)
 {
 	size_t n = 0;
@@ -133,38 +128,6 @@ static bool leader_is_odd(const struct core *c)
 	return most > here;
 }
 
-static bool content_is_elsewhere(const struct core *c, const struct db *db)
-{
-	static const struct core_history none;
-
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
-
-		for (size_t k = 0; k < m->dbs_n && member_got_lock(m); k++) {
-			const struct db_told *t = &m->dbs[k];
-
-			if (t->db_id == db->db_id && !t->content.is_damaged &&
-			    content_covers(&t->content, t->past != NULL ? t->past : &none,
-					   &db->replica.content))
-				return true;
-		}
-	}
-	return false;
-}
-
-/* Nothing was committed here that the nodes which would go on lack */
-static bool leader_may_go(const struct core *c)
-{
-	for (size_t i = 0; i < c->db_n; i++) {
-		const struct db *db = c->db[i];
-
-		if (db_is_replicated(db) && content_is_named(&db->replica.content) &&
-		    !content_is_elsewhere(c, db))
-			return false;
-	}
-	return true;
-}
-
 /* Another one is to lead, and finds out that this node is to be kept out. False: this one stays */
 bool admission_step_aside(struct core *c)
 {
@@ -180,7 +143,7 @@ bool admission_step_aside(struct core *c)
 		reclock_give_up(c, REASON_LOCK_NOT_SHARED);
 		return true;
 	}
-	if (!leader_may_go(c)) {
+	if (!parts_may_step_aside(c)) {
 		core_log(c, CORE_LOG_ERROR,
 			 "%s; it goes on, because what was committed here is on no other node",
 			 odd);

@@ -102,6 +102,11 @@ struct member {
 	bool is_planned, has_accepted; /* in the leader's plan; it promised to take part */
 	enum reason kept_out;
 };
+/* A joiner that was not refused the recovery lock */
+static inline bool member_got_lock(const struct member *m)
+{
+	return m->is_joiner && m->kept_out == REASON_LOCK_NOT_SHARED;
+}
 
 enum reclock_question { RECLOCK_Q_TRY, RECLOCK_Q_PROBE, RECLOCK_Q_CHECK };
 enum reclock_state {

@@ -105,22 +105,6 @@ void core_waiting_each(const struct core *c, uint64_t since_ms,
 	}
 }
 
-void core_commit_waits(const struct core *c, uint64_t client, struct core_waiters *w)
-{
-	const struct commit *m = c->commits;
-
-	*w = (struct core_waiters){ 0 };
-	while (m != NULL && m->client != client)
-		m = m->next;
-	for (size_t i = 0; m != NULL && m->state != COMMIT_WAITING && i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
-
-		if ((m->has_answered[pnn / 64] & 1ULL << pnn % 64) == 0 &&
-		    w->node_n < CORE_WAITERS_TOLD)
-			w->node[w->node_n++] = pnn;
-	}
-}
-
 /* ---- the end of those that wait for too long ---- */
 
 static void ops_fail(struct core *c, struct keystate *k, uint64_t since_ms, const char *why)

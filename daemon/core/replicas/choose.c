@@ -230,3 +230,36 @@ bool choose_is_told(const struct core *c, const struct db *db)
 {
 	return member_told(view_member(c, c->self), db->db_id) != NULL;
 }
+
+/* ---- a leader that is to make way for the joiners that got its lock (admission.c) ---- */
+
+static bool content_is_elsewhere(const struct core *c, const struct db *db)
+{
+	static const struct core_history none;
+
+	for (size_t i = 0; i < c->view.n; i++) {
+		const struct member *m = &c->view.member[i];
+
+		for (size_t k = 0; k < m->dbs_n && member_got_lock(m); k++) {
+			const struct db_told *t = &m->dbs[k];
+
+			if (t->db_id == db->db_id && !t->content.is_damaged &&
+			    content_covers(&t->content, t->past != NULL ? t->past : &none,
+					   &db->replica.content))
+				return true;
+		}
+	}
+	return false;
+}
+
+bool choose_is_all_elsewhere(const struct core *c)
+{
+	for (size_t i = 0; i < c->db_n; i++) {
+		const struct db *db = c->db[i];
+
+		if (db_is_replicated(db) && content_is_named(&db->replica.content) &&
+		    !content_is_elsewhere(c, db))
+			return false;
+	}
+	return true;
+}

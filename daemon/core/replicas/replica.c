@@ -40,6 +40,13 @@ static void prepared_move(struct prepared *w, enum prepared_state to)
 
 static void replica_is_in(struct core *c, struct db *db);
 
+int replica_attach_status(const struct db *db)
+{
+	if (!db->replica.is_behind)
+		return 0;
+	return db->replica.is_lost ? -EUCLEAN : -EINPROGRESS;
+}
+
 void replica_opened(struct core *c, struct db *db)
 {
 	const struct core_content none = { 0 };

@@ -46,8 +46,18 @@ bool choose(struct core *c, const struct db *db, uint32_t newest, struct choice 
 uint64_t choose_highest_seq(const struct core *c, const struct db *db);
 /* This node's STATE has told of the database */
 bool choose_is_told(const struct core *c, const struct db *db);
+/* The joiners that got the recovery lock have everything that was committed here */
+bool choose_is_all_elsewhere(const struct core *c);
+
+/* db_state.c */
+void db_history_send(struct core *c);
+size_t db_state_size(const struct core *c);
+void db_state_write(const struct core *c, struct writer *w);
+int db_state_read(struct member *m, struct cursor *s);
+int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
 
 /* replica.c */
+int replica_attach_status(const struct db *db); /* as parts_attach_status() */
 void replica_opened(struct core *c, struct db *db);
 void replica_activate(struct core *c); /* who has what is known: fetches what differs */
 void replica_packet(struct core *c, uint32_t from, const struct packet *p);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* db_mcast.c: what members multicast of databases (mcast.c has the messages): each message there and back */
+/*
+ * db_state.c: what a member reports of its databases when a view begins: their names and contents in STATE, and their
+ * pasts in HISTORY before it. mcast.c has the fields of the messages; choose.c decides by them.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include "daemon/core/internal.h"
-#include "lib/jenkins.h"
-
-/* ---- in STATE, and before it ---- */
 
 /* Corosync takes up to 1 MiB in one piece */
 #define HISTORY_BYTES 262144
@@ -62,15 +62,6 @@ void db_state_write(const struct core *c, struct writer *w)
 		writer_u8(w, (uint8_t)(r->content.is_damaged | r->is_behind << 1 |
 				       wipe_is_told(c->db[i]) << 2));
 	}
-}
-
-static int db_read(struct cursor *s, struct db_told *db)
-{
-	if (cursor_u32(s, &db->flags) || cursor_text(s, db->name, sizeof(db->name)) ||
-	    db->name[0] == '\0' || strchr(db->name, '/') != NULL)
-		return -EBADMSG;
-	db->db_id = jenkins_db_id(db->name);
-	return 0;
 }
 
 int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor *s)
@@ -136,7 +127,7 @@ int db_state_read(struct member *m, struct cursor *s)
 		struct db_told *t = &m->dbs[m->dbs_n];
 		uint8_t is;
 
-		if (db_read(s, t) != 0 || cursor_u32(s, &t->content.generation) ||
+		if (db_told_read(s, t) != 0 || cursor_u32(s, &t->content.generation) ||
 		    cursor_u32(s, &t->content.tag) || cursor_u64(s, &t->content.seq) ||
 		    cursor_u8(s, &is))
 			return -EBADMSG;
@@ -145,27 +136,5 @@ int db_state_read(struct member *m, struct cursor *s)
 		t->is_wiping = (is & 4) != 0;
 		state_read_past(m, t, &past);
 	}
-	return 0;
-}
-
-/* ---- attach ---- */
-
-int db_attach_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
-{
-	struct db_told db;
-	int rc;
-
-	(void)type;
-	if (db_read(s, &db) != 0)
-		return -EBADMSG;
-	rc = db_learn(c, db.name, db.flags);
-	if (rc == 0)
-		detach_attach_in(c, db_get(c, db.db_id), from->pnn);
-	if (rc != 0 || !db_get(c, db.db_id)->replica.is_behind)
-		c->ops->attached(c->world, db.db_id, rc);
-	/* An id that is taken, or too many databases: it is so on every node, so none has this one. Any other
-	 * error is of this node alone. */
-	if (rc != 0 && rc != -EEXIST && c->db_n < CORE_MAX_DBS)
-		db_missing(c, rc);
 	return 0;
 }
