@@ -309,13 +309,13 @@ static void erased_fields(struct writer *w, void *arg)
 	writer_u8(w, e->bits);
 }
 
-static struct report_entry entry_of(const struct packet *p)
+static struct packet_entry entry_of(const struct packet *p)
 {
 	struct cursor s = cursor_of(p->data.p, p->data.len);
-	struct report_entry e;
+	struct packet_entry e;
 
 	assert_int_equal(p->n, 1);
-	assert_int_equal(packet_report_next(&s, &e), 0);
+	assert_int_equal(packet_entry_next(&s, &e), 0);
 	return e;
 }
 
@@ -326,7 +326,7 @@ static void test_erase(void **state)
 	struct grant g = { .call = &p->mine, .rsn = 50, .body = "" };
 	struct erased e = { .db_id = p->mine.db_id, .n = 1, .bits = 1 };
 	struct packet ask, gone;
-	struct report_entry entry;
+	struct packet_entry entry;
 
 	(void)state;
 	peer_say(p, PACKET_GRANT, grant_fields, &g);

@@ -223,7 +223,7 @@ static void erase_begin(struct core *c, const struct batch *b)
 }
 
 /* Step 3 for one of them; false: not now */
-static bool record_erased(struct core *c, uint32_t db_id, const struct report_entry *e)
+static bool record_erased(struct core *c, uint32_t db_id, const struct packet_entry *e)
 {
 	uint64_t hash = core_hash(db_id, e->key);
 	struct record_header h = { 0 };
@@ -247,9 +247,9 @@ static bool record_erased(struct core *c, uint32_t db_id, const struct report_en
 static void erase_finish(struct core *c, struct erase *x)
 {
 	struct cursor s = cursor_of(x->entries, x->len);
-	struct report_entry e;
+	struct packet_entry e;
 
-	for (uint32_t i = 0; i < x->n && packet_report_next(&s, &e) == 0; i++) {
+	for (uint32_t i = 0; i < x->n && packet_entry_next(&s, &e) == 0; i++) {
 		bool is_refused = (x->is_refused[i / 64] & 1ULL << i % 64) != 0;
 
 		if (is_refused || !record_erased(c, x->db_id, &e))
@@ -282,7 +282,7 @@ static void erased_in(struct core *c, uint32_t from, const struct packet *p)
 }
 
 /* A record comes home. If it never was anywhere else, that was its end. */
-static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const struct report_entry *e)
+static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const struct packet_entry *e)
 {
 	uint64_t hash = core_hash(db_id, e->key);
 	bool is_sole = false;
@@ -296,7 +296,7 @@ static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const str
 		struct packet p = { .type = PACKET_GRANT,
 				    .db_id = db_id,
 				    .rsn = e->rsn,
-				    .flags = e->is_owner | FLAG_WAS_MIGRATED,
+				    .flags = e->flags | FLAG_WAS_MIGRATED,
 				    .key = e->key };
 
 		packet_send(c, c->self, &p);
@@ -305,7 +305,7 @@ static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const str
 	}
 }
 
-static void orphan_in(struct core *c, uint32_t from, uint32_t db_id, const struct report_entry *e)
+static void orphan_in(struct core *c, uint32_t from, uint32_t db_id, const struct packet_entry *e)
 {
 	if (!c->is_recovering && location_orphan(c, db_id, e->key, from, e->rsn))
 		batch_add(c, &c->vacuum->deletes, from, db_id, e->rsn, 0, e->key);
@@ -315,7 +315,7 @@ static void orphan_in(struct core *c, uint32_t from, uint32_t db_id, const struc
 
 /* False: not now */
 static bool copy_erase(struct core *c, uint32_t lmaster, uint32_t db_id,
-		       const struct report_entry *e)
+		       const struct packet_entry *e)
 {
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
@@ -347,18 +347,18 @@ static void erase_in(struct core *c, uint32_t from, const struct packet *p)
 				 .ticket = p->ticket,
 				 .n = p->n,
 				 .data = slice_of(refused, (p->n + 7) / 8) };
-	struct report_entry e;
+	struct packet_entry e;
 
 	if (p->n > VACUUM_SLICE)
 		return;
 	for (uint32_t i = 0; i < p->n; i++)
-		if (packet_report_next(&s, &e) != 0 || !copy_erase(c, from, p->db_id, &e))
+		if (packet_entry_next(&s, &e) != 0 || !copy_erase(c, from, p->db_id, &e))
 			refused[i / 8] |= (uint8_t)(1U << i % 8);
 	packet_send(c, from, &answer);
 }
 
 /* An empty copy that is not newer */
-static void copy_delete(struct core *c, uint32_t db_id, const struct report_entry *e)
+static void copy_delete(struct core *c, uint32_t db_id, const struct packet_entry *e)
 {
 	uint64_t hash = core_hash(db_id, e->key);
 	const struct keystate *k = keystate_find(c, hash, db_id, e->key);
@@ -380,10 +380,10 @@ static void copy_delete(struct core *c, uint32_t db_id, const struct report_entr
 static void entries_in(struct core *c, uint32_t from, const struct packet *p)
 {
 	struct cursor s = cursor_of(p->data.p, p->data.len);
-	struct report_entry e;
+	struct packet_entry e;
 
 	for (uint32_t i = 0; i < p->n; i++) {
-		if (packet_report_next(&s, &e) != 0) {
+		if (packet_entry_next(&s, &e) != 0) {
 			core_log(c, CORE_LOG_ERROR,
 				 "a malformed packet about deleted records is dropped | node=%u",
 				 from);

@@ -142,10 +142,10 @@ void core_sweep_end(struct core *c, uint32_t db_id, uint64_t cookie)
 void sweep_report(struct core *c, uint32_t from, const struct packet *p)
 {
 	struct cursor s = cursor_of(p->data.p, p->data.len);
-	struct report_entry e;
+	struct packet_entry e;
 
 	for (uint32_t i = 0; i < p->n; i++) {
-		if (packet_report_next(&s, &e) != 0) {
+		if (packet_entry_next(&s, &e) != 0) {
 			core_log(c, CORE_LOG_ERROR, "a malformed sweep report is dropped | node=%u",
 				 from);
 			return;

@@ -22,7 +22,7 @@ struct candidate_queue {
 	struct candidate *first, *last;
 };
 
-/* Entries (packet_report_next) for one node, or for all others, being collected */
+/* Entries (packet_entry_next) for one node, or for all others, being collected */
 struct batch {
 	uint8_t type;
 	uint32_t pnn, db_id, n; /* CORE_UNKNOWN_PNN: all others */

@@ -62,9 +62,9 @@ int packet_decode(struct slice raw, struct packet *p)
 	return fields_decode(&c, p) || cursor_end(&c) ? -EBADMSG : 0;
 }
 
-int packet_report_next(struct cursor *c, struct report_entry *e)
+int packet_entry_next(struct cursor *c, struct packet_entry *e)
 {
-	return cursor_u64(c, &e->rsn) || cursor_u8(c, &e->is_owner) ||
+	return cursor_u64(c, &e->rsn) || cursor_u8(c, &e->flags) ||
 		       cursor_block(c, CORE_MAX_KEY, &e->key)
 		   ? -EBADMSG
 		   : 0;

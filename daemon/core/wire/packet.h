@@ -79,12 +79,16 @@ struct packet {
 	struct slice key, data, raw; /* raw: the whole packet */
 };
 int packet_decode(struct slice raw, struct packet *p);
-struct report_entry {
+/* One of the ENTRIES of REPORT, or of the packets of erase.c */
+struct packet_entry {
 	uint64_t rsn;
-	uint8_t is_owner;
+	union {
+		uint8_t is_owner; /* in REPORT */
+		uint8_t flags;	  /* in the others: the low byte of the record's flags */
+	};
 	struct slice key;
 };
-int packet_report_next(struct cursor *entries, struct report_entry *e);
+int packet_entry_next(struct cursor *entries, struct packet_entry *e);
 /* For a caller that has something to do between the copying of p's slices and its sending: the
  * packet stands in *w until session_commit(); nothing else may be sent to this node between */
 void packet_prepare(struct core *c, struct node *n, const struct packet *p, struct writer *w);
