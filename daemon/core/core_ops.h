@@ -9,7 +9,7 @@ struct core_ops {
 	uint64_t (*now_ms)(void *world);
 	void (*log)(void *world, enum core_log level, const char *text);
 
-	/* Control plane: to every member of the group, this node included, in one order */
+	/* Over CPG: to every member of the group, this node included, in one order */
 	void (*multicast)(void *world, const void *msg, size_t len);
 
 	/* Data plane. peer_set: this peer exists now (a link to it is wanted), or, with NULL, no

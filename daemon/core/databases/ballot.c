@@ -3,7 +3,7 @@
  * ballot.c: a question about a volatile database, on which all members vote: may it be closed (detach.c), is it
  * frozen (wipe.c)? There is one question at a time about each.
  *
- * Question and votes go over the control plane, so every member counts the same votes in the same order. With the
+ * Question and votes go over CPG, so every member counts the same votes in the same order. With the
  * last yes of those that are active each knows, at the same place among all messages, that all agree. A single no ends
  * it; so does a change of the view. A vote names the question by its asker's number of it: the answer to one that has
  * ended may come when the next is asked.

@@ -10,7 +10,7 @@
  *   DECIDED    all have prepared: COMMIT was multicast. On its delivery each member stores the
  *              records, and answers APPLIED when they are on its disk. Then the client is told.
  *
- * The decision is a message of the control plane because that is what all agree on: COMMIT counts
+ * The decision is a multicast message because all members get those in one order: COMMIT counts
  * only when it is delivered in the generation in which it was sent, and before any change of the
  * view. All members that go on together have the same before such a change, so either all of them
  * apply it or none.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cluster.c: the control plane. The engines are one closed process group of corosync, "cotdb":
+ * cluster.c: CPG and quorum. The engines are one closed process group of corosync, "cotdb":
  * messages and changes of its membership reach all members in one order. Quorum comes from its
  * own service; both name the ring that they speak of, and the core acts when they agree.
  *

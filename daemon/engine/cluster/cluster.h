@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cluster.h: corosync. The CPG group of the engines (control plane, ring ids), quorum, and what
+ * cluster.h: corosync. The CPG group of the engines (multicasts, ring ids), quorum, and what
  * cmap knows: the nodelist with names and addresses, and the settings that matter to us.
  */
 #ifndef COTDB_CLUSTER_H

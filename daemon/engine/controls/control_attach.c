@@ -2,7 +2,7 @@
 /*
  * control_attach.c: DB_ATTACH and its kin, and what a database becomes later (SET_DB_READONLY).
  *
- * Attaching is agreed on by all nodes, so the answer takes a round over the control plane; before
+ * Attaching is agreed on by all nodes, so the answer takes a round over CPG; before
  * the first view there are no others to agree with, and the request waits, at most
  * DeferredAttachTO. When the answer goes out the file is there, and held open by the store.
  *
