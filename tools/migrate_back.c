@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include "ask.h"
 #include "clean.h"
+#include "daemon/common/folder.h"
 #include "db_source.h"
 #include "field.h"
 #include "json_print.h"
@@ -289,7 +290,7 @@ static int back_end(struct back *b)
 int migrate_back(struct tool *t, const char *folder)
 {
 	struct back b = { .t = t, .folder = folder };
-	int code;
+	int code, rc;
 
 	if (folder == NULL || *folder == '\0')
 		return tool_fail(t, TOOL_EXIT_USAGE, "--back needs a folder for the files");
@@ -299,8 +300,9 @@ int migrate_back(struct tool *t, const char *folder)
 		return code;
 	b.databases = json_object_new_array();
 	b.failed = json_object_new_array();
-	if (mkdir(b.folder, 0700) != 0 && errno != EEXIST)
-		code = tool_fail(t, TOOL_EXIT_FAILED, "%s: %s", b.folder, strerror(errno));
+	rc = folder_make(b.folder, 0700);
+	if (rc != 0)
+		code = tool_fail(t, TOOL_EXIT_FAILED, "%s: %s", b.folder, strerror(-rc));
 	for (size_t i = 0; i < field_count(b.status, "databases") && code == 0; i++) {
 		struct json_object *database = field_at(b.status, "databases", i);
 
