@@ -12,12 +12,12 @@
 #define CORE_RESTORES_MAX 8
 
 enum core_restore_state {
-	CORE_RESTORE_NONE,
-	CORE_RESTORE_FROZEN, /* no client commits */
-	CORE_RESTORE_BEGUN,
-	CORE_RESTORE_WIPED,   /* it has a whole content: nothing, or the records that have come */
-	CORE_RESTORE_PUSHING, /* records come */
-	CORE_RESTORE_WAITING, /* for the end of core_wipe() */
+	CORE_RESTORE_NONE,    /* no command is at work */
+	CORE_RESTORE_FROZEN,  /* commits of clients are refused */
+	CORE_RESTORE_BEGUN,   /* the command has started its transaction */
+	CORE_RESTORE_WIPED,   /* there is a whole content: nothing, or the records so far */
+	CORE_RESTORE_PUSHING, /* records arrive */
+	CORE_RESTORE_WAITING, /* for the end of the wipe of a volatile database */
 };
 struct core_restore {
 	enum core_restore_state state;

@@ -5,7 +5,12 @@
 
 #include "core_types.h"
 
-enum core_view { CORE_VIEW_OUT, CORE_VIEW_GATHER, CORE_VIEW_GATED, CORE_VIEW_ACTIVE };
+enum core_view {
+	CORE_VIEW_OUT,	  /* this node is not in the group */
+	CORE_VIEW_GATHER, /* waits for STATE of all members */
+	CORE_VIEW_GATED,  /* waits for the gates, ACTIVATE, and ACCEPT of all in the plan */
+	CORE_VIEW_ACTIVE, /* the generation has begun */
+};
 enum core_gate {
 	CORE_GATE_QUORUM,
 	CORE_GATE_FENCING,

@@ -10,11 +10,11 @@
 
 /* A commit that this member was asked to hold, or does. One for each database. replica.c has the moves. */
 enum prepared_state {
-	PREPARED_NONE,
-	PREPARED_WAITING,  /* until this node has the database itself */
-	PREPARED_CHECKING, /* by the store */
-	PREPARED_HELD,	   /* it was promised */
-	PREPARED_APPLYING, /* COMMIT was delivered */
+	PREPARED_NONE,	   /* the member holds no commit */
+	PREPARED_WAITING,  /* PREPARE has come; waits until this node has the database itself */
+	PREPARED_CHECKING, /* a worker compares the records with the file */
+	PREPARED_HELD,	   /* the member has answered PREPARED */
+	PREPARED_APPLYING, /* COMMIT was delivered; a worker stores the records */
 };
 struct prepared {
 	enum prepared_state state;
@@ -60,12 +60,12 @@ struct question {
 /* ---- wipe.c: it is about to lose all of its records on all nodes ---- */
 
 enum wipe_state {
-	WIPE_NONE,
+	WIPE_NONE,     /* no wipe is under way */
 	WIPE_WATCHED,  /* others vote; this node has no vote, or has said no */
 	WIPE_FREEZING, /* this node's file is being frozen */
-	WIPE_VOTED,    /* ... and it has told the others whether it is frozen */
-	WIPE_FROZEN,   /* on all nodes */
-	WIPE_OWED, /* a plan that brings the wipe was delivered: done with the next activation */
+	WIPE_VOTED,    /* this node has voted */
+	WIPE_FROZEN,   /* the file is frozen on all nodes */
+	WIPE_OWED,     /* a plan with the wipe was delivered; the next activation wipes */
 };
 struct wipe {
 	enum wipe_state state;

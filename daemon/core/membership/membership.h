@@ -110,9 +110,9 @@ static inline bool member_got_lock(const struct member *m)
 
 enum reclock_question { RECLOCK_Q_TRY, RECLOCK_Q_PROBE, RECLOCK_Q_CHECK };
 enum reclock_state {
-	RECLOCK_FREE,
-	RECLOCK_HELD,	/* by this node, as far as it knows */
-	RECLOCK_CHECKED /* ... and after the joiners of this view were refused */
+	RECLOCK_FREE,	 /* this node does not hold the lock */
+	RECLOCK_HELD,	 /* it does, as far as it knows */
+	RECLOCK_CHECKED, /* it still did after the joiners of this view were refused */
 };
 struct reclock {
 	enum reclock_state state;

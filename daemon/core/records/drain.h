@@ -7,13 +7,17 @@
 #include "pass.h"
 
 /* This node's drain; that of a peer is in struct node */
-/* SHORT: nothing is handed over yet; the others know that this node wants to leave */
-enum drain_mode { DRAIN_OFF, DRAIN_STAYING, DRAIN_LEAVING, DRAIN_SHORT };
+enum drain_mode {
+	DRAIN_OFF,     /* the node keeps its records */
+	DRAIN_STAYING, /* it hands them over, and stays in the cluster */
+	DRAIN_LEAVING, /* it hands them over, and then ends */
+	DRAIN_SHORT,   /* it has reported that it is short of room; nothing is handed over yet */
+};
 enum drain_pass_state {
-	DRAIN_PASS_RESTS,  /* until the next one */
-	DRAIN_PASS_UNSURE, /* under way */
-	DRAIN_PASS_SURE,   /* ... and it began when nothing could come here any more */
-	DRAIN_PASS_CLEAN,  /* one that was sure has found nothing: it was the last */
+	DRAIN_PASS_RESTS,  /* between two passes */
+	DRAIN_PASS_UNSURE, /* a pass is under way, and records may still arrive */
+	DRAIN_PASS_SURE,   /* a pass is under way that began when nothing could arrive any more */
+	DRAIN_PASS_CLEAN,  /* such a pass has found nothing */
 };
 struct drain {
 	enum drain_mode mode;

@@ -7,7 +7,11 @@
 
 /* ---- commit.c: commits of this node's clients ---- */
 
-enum commit_state { COMMIT_WAITING, COMMIT_PREPARING, COMMIT_DECIDED };
+enum commit_state {
+	COMMIT_WAITING,	  /* for an active view, or for the next attempt */
+	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED of all */
+	COMMIT_DECIDED,	  /* COMMIT was multicast; waits for APPLIED of all */
+};
 /* What it is for; each goes through all states */
 enum commit_aim {
 	COMMIT_STORES,	/* the client's records */

@@ -17,13 +17,13 @@
 struct supervise;
 
 enum supervise_state {
-	SUPERVISE_RETIRING_LEFTOVERS, /* files found at start */
-	SUPERVISE_RUNNING,
-	SUPERVISE_STOPPING, /* the engine was asked to end */
-	SUPERVISE_ENDING,   /* it is being killed and reaped */
-	SUPERVISE_RETIRING,
-	SUPERVISE_EXITING,
-	SUPERVISE_RESTARTING, /* retired and announced; the next engine waits for its back-off */
+	SUPERVISE_RETIRING_LEFTOVERS, /* files found at the start are being retired */
+	SUPERVISE_RUNNING,	      /* an engine runs */
+	SUPERVISE_STOPPING,	      /* the engine was asked to end */
+	SUPERVISE_ENDING,	      /* it is being killed and reaped */
+	SUPERVISE_RETIRING,	      /* its files are being retired; then LEFT or REVOKED */
+	SUPERVISE_EXITING,	      /* after a stop, or a failure that no restart cures */
+	SUPERVISE_RESTARTING,	      /* a pause before the next engine */
 };
 
 struct supervise_ops {
