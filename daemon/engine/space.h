@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* space.h: the engine watches how much room there is, and leaves while it still can */
-#ifndef COTDB_IO_SPACE_H
-#define COTDB_IO_SPACE_H
+#ifndef COTDB_ENGINE_SPACE_H
+#define COTDB_ENGINE_SPACE_H
 
 #include "daemon/common/space.h"
 #include "engine.h"

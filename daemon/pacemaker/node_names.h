@@ -19,9 +19,9 @@ struct node_names {
 bool node_names_learn(struct node_names *t, uint32_t nodeid, const char *name);
 /* The name that the CIB has for a nodeid, or NULL, also for no CIB; lent from it */
 const char *node_names_in_cib(const struct cib *cib, uint32_t nodeid);
-/* That one; else the one that was learnt, unless somebody else has it now: what is done
- * to him proves nothing about this node. "": not known. cib may be NULL. Lent until either changes.
- */
+/* That one; else the one that was learnt, unless another node has it now: what is done
+ * to that node proves nothing about this one. "": not known. cib may be NULL. Lent until either
+ * changes. */
 const char *node_names_find(const struct node_names *t, uint32_t nodeid, const struct cib *cib,
 			    const struct cib_corosync *corosync);
 /* Into an empty one. 0, also when there is no file; -EBADMSG: it is damaged; -errno */

@@ -19,7 +19,7 @@ enum address_change {
 struct book_address {
 	struct ctdb_address ip;
 	char resource[ADDRESS_RESOURCE_SIZE]; /* ""; it is one of the option service_addresses */
-	uint32_t pnn;	/* who has it; CORE_UNKNOWN_PNN: nobody says that he has */
+	uint32_t pnn;			      /* who has it; CORE_UNKNOWN_PNN: no node reports it */
 	uint32_t rival; /* who says so, too; CORE_UNKNOWN_PNN: nobody, as it should be */
 	char interface[KERNEL_NAME_SIZE]; /* of the node that has it */
 	bool is_here;			  /* also if a rival counts as the one that has it */

@@ -44,7 +44,7 @@
  *                 "is_fencing_pending": false, "is_draining": false, "queued_bytes": 0,
  *                 "tells_addresses": true (it has said which addresses it has; release 0.1 does not) }, ... ],
  *    "addresses": [ { "address": "192.0.2.10", "resource": "p_ip1" (null: only service_addresses names it),
- *                     "node": { "pnn": 0, "name": "node1" } (that has it; null: nobody says that he has),
+ *                     "node": { "pnn": 0, "name": "node1" } (that has it; null: no node reports it),
  *                     "interface": "eth0" (there; null), "also_on": null (or another node that has it, which
  *                     should not be), "connections": 0 (of clients, on all nodes) }, ... ],
  *    "databases": [ { "name": "locking.tdb", "db_id": "0x7132c184",
