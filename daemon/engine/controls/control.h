@@ -26,6 +26,9 @@
  *   counters.c         statistics
  *   tunable.c          CTDB's tunables
  *   status.c           COTDB_CONTROL_STATUS, with status_*.c
+ *
+ * The handler of one of cotdb's own controls goes into the file for its subject, too: control_drain() is in
+ * control_node.c. Its row in lib/control_own.def declares it and calls it, so it needs no row in control_table.c.
  */
 #ifndef COTDB_CONTROL_H
 #define COTDB_CONTROL_H
