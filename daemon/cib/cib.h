@@ -166,7 +166,7 @@ struct cib_standby {
 };
 void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct cib_standby *s);
 /* The constraint that bans the node of that id and name; the caller frees it. NULL: no memory */
-char *cib_ban_xml(uint32_t nodeid, const char *name, int64_t end_s);
+char *cib_ban_xml(const struct cib *cib, uint32_t nodeid, const char *name, int64_t end_s);
 
 /* Whether the configuration lets cib->primitives[i] never run on the node of that name, or cotdb (cib_places.c) */
 bool cib_keeps_off(const struct cib *cib, size_t i, const char *node);

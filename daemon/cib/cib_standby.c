@@ -4,18 +4,23 @@
  *
  *   standby=on               a permanent attribute of the node, as `crm node standby` sets it
  *   cotdb-standby=disabled   another one, beside it: which of ctdb's words was used
- *   cotdb-ban-NODEID         a location constraint that keeps all resources off the node until a time
+ *   cotdb-ban-NODEID         a location constraint that keeps resources off the node until a time
  *
  * So a ban ends by Pacemaker's own clock, also when cotdb runs nowhere; crm_resource --ban --lifetime
  * writes the same kind of rule for one resource (cli_resource_ban() in its source).
  * It is no standby with a rule, for an admin who puts the node on standby during a ban means it to
  * stay there.
+ *
+ * Fencing devices are left out of a ban. A node on standby still fences, but the fencer does not use a
+ * device on a node where its score is negative (cib_device_update() of Pacemaker 2.1.5,
+ * register_if_fencing_device() of 3.0).
  */
 #include "config.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <time.h>
 #include "cib_private.h"
 
@@ -97,21 +102,49 @@ void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct c
 		s->is = STANDBY_BANNED;
 }
 
-char *cib_ban_xml(uint32_t nodeid, const char *name, int64_t end_s)
+/* All resources but those with a fencing device in them. Pacemaker matches the ids of the outermost
+ * resources with an extended regular expression, and '!' turns it around (unpack_simple_location()). Of
+ * the characters of an XML id only '.' is special there. The caller frees it; NULL: no memory. */
+static char *ban_pattern(const struct cib *cib)
+{
+	char *pattern = NULL;
+	size_t len, devices = 0;
+	FILE *f = open_memstream(&pattern, &len);
+
+	if (f == NULL)
+		return NULL;
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		const struct cib_primitive *p = &cib->primitives[i];
+		const char *id = attr_of(p->xml, "id");
+
+		if (id == NULL || p->cls == NULL || strcasecmp(p->cls, "stonith") != 0)
+			continue;
+		(void)fputs(devices++ == 0 ? "!^(" : "|", f);
+		for (; *id != '\0'; id++)
+			(void)fprintf(f, *id == '.' ? "[%c]" : "%c", *id);
+	}
+	(void)fputs(devices > 0 ? ")$" : ".*", f);
+	if (fclose(f) == 0)
+		return pattern;
+	free(pattern);
+	return NULL;
+}
+
+char *cib_ban_xml(const struct cib *cib, uint32_t nodeid, const char *name, int64_t end_s)
 {
 	xmlNode *ban = xmlNewNode(NULL, BAD_CAST "rsc_location"), *rule, *e;
 	xmlBuffer *buffer = xmlBufferCreate();
 	time_t end = (time_t)end_s;
 	char id[64], text[64];
-	char *xml = NULL;
+	char *pattern = ban_pattern(cib), *xml = NULL;
 	struct tm tm;
 
-	if (ban == NULL || buffer == NULL || gmtime_r(&end, &tm) == NULL)
+	if (ban == NULL || buffer == NULL || pattern == NULL || gmtime_r(&end, &tm) == NULL)
 		goto out;
 #define SET(node, name, value) (void)xmlNewProp(node, BAD_CAST name, BAD_CAST(value))
 	(void)snprintf(id, sizeof(id), CIB_BAN_ID "%u", nodeid);
 	SET(ban, "id", id);
-	SET(ban, "rsc-pattern", ".*");
+	SET(ban, "rsc-pattern", pattern);
 	rule = xmlNewChild(ban, NULL, BAD_CAST "rule", NULL);
 	(void)snprintf(id, sizeof(id), CIB_BAN_ID "%u-rule", nodeid);
 	SET(rule, "id", id);
@@ -133,6 +166,7 @@ char *cib_ban_xml(uint32_t nodeid, const char *name, int64_t end_s)
 	if (xmlNodeDump(buffer, NULL, ban, 0, 0) > 0)
 		xml = strdup((const char *)xmlBufferContent(buffer));
 out:
+	free(pattern);
 	xmlFreeNode(ban);
 	if (buffer != NULL)
 		xmlBufferFree(buffer);

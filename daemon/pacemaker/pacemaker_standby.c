@@ -141,10 +141,10 @@ static void ban_delete(struct standby_request *r)
 	g_free(xml);
 }
 
-static void ban_set(struct standby_request *r)
+static void ban_set(const struct pacemaker *p, struct standby_request *r)
 {
 	int64_t end_s = g_get_real_time() / G_USEC_PER_SEC + r->seconds;
-	char *xml = cib_ban_xml(r->nodeid, r->name, end_s);
+	char *xml = cib_ban_xml(p->topology.cib, r->nodeid, r->name, end_s);
 
 	if (xml != NULL)
 		step_add(r, "cibadmin", "--modify", "--allow-create", "--scope", "constraints",
@@ -162,7 +162,7 @@ static void steps_make(struct pacemaker *p, struct standby_request *r)
 	if (r->is_ban_only) {
 		ban_delete(r);
 	} else if (r->wanted == STANDBY_BANNED) {
-		ban_set(r);
+		ban_set(p, r);
 	} else if (r->wanted == STANDBY_OFF) {
 		if (s.has_attribute)
 			attribute_delete(r, "standby");

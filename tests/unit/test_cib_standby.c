@@ -74,10 +74,26 @@ static void words(void **state)
 	}
 }
 
+/* The ban of node 2 in a cluster with these resources; the caller frees it */
+static char *ban_of(const char *resources, const char *name)
+{
+	char text[4096], error[CIB_TEXT_SIZE], *xml;
+	struct cib *cib = NULL;
+
+	(void)snprintf(text, sizeof(text),
+		       "<cib><configuration><resources>%s</resources></configuration></cib>",
+		       resources);
+	if (cib_of_text(text, strlen(text), &cib, error, sizeof(error)) != 0)
+		fail_msg("%s", error);
+	xml = cib_ban_xml(cib, 2, name, NOW_S + 60);
+	cib_free(cib);
+	return xml;
+}
+
 /* What is written is read */
 static void ban(void **state)
 {
-	char *xml = cib_ban_xml(2, "a\"<&'b", NOW_S + 60);
+	char *xml = ban_of("", "a\"<&'b");
 	struct cib_standby s;
 
 	(void)state;
@@ -88,9 +104,36 @@ static void ban(void **state)
 	free(xml);
 }
 
+#define DEVICE(id) "<primitive id=\"" id "\" class=\"stonith\"/>"
+#define OTHER(id)  "<primitive id=\"" id "\" class=\"ocf\"/>"
+
+/* A banned node has to be able to fence the others */
+static void ban_spares_devices(void **state)
+{
+	static const struct {
+		const char *resources, *pattern;
+	} rows[] = {
+		{ OTHER("ip"), "\".*\"" },
+		{ DEVICE("a.b") OTHER("ip") DEVICE("c"), "\"!^(a[.]b|c)$\"" },
+		{ "<clone id=\"c\"><group id=\"g\">" DEVICE("d") "</group></clone>", "\"!^(c)$\"" },
+		{ "<template id=\"t\" class=\"stonith\"/><primitive id=\"d\" template=\"t\"/>",
+		  "\"!^(d)$\"" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		char *xml = ban_of(rows[i].resources, "two");
+
+		if (xml == NULL || strstr(xml, rows[i].pattern) == NULL)
+			fail_msg("row %zu: %s", i, xml != NULL ? xml : "no memory");
+		free(xml);
+	}
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(words), cmocka_unit_test(ban) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(words), cmocka_unit_test(ban),
+					    cmocka_unit_test(ban_spares_devices) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
