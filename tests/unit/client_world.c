@@ -134,9 +134,13 @@ void store_stats(const struct engine *e, struct store_stats *s)
 	*s = (struct store_stats){ 0 };
 }
 
+bool world_is_ctdb;
+
 void store_process(pid_t pid, struct store_holder *h)
 {
 	*h = (struct store_holder){ .pid = pid, .state = 'S', .program = "program" };
+	if (world_is_ctdb)
+		strcpy(h->program, "ctdb");
 }
 
 void store_key_holder(struct engine *e, uint32_t db_id, struct slice key, struct store_holder *h)
@@ -221,6 +225,8 @@ struct standby_asked {
 	uint64_t ticket;
 	int error;
 	helpers_standby_done done;
+	uint32_t pnn;
+	enum standby is;
 };
 
 static void standby_answered(void *data)
@@ -228,11 +234,14 @@ static void standby_answered(void *data)
 	struct standby_asked asked = *(struct standby_asked *)data;
 
 	free(data);
+	if (asked.error == 0)
+		asked.engine->standby[asked.pnn] = (uint8_t)asked.is;
 	asked.done(asked.engine, asked.ticket, asked.error, asked.error ? "it has failed" : "");
 	engine_after_event(asked.engine);
 }
 
-/* Pacemaker does one after the other, and at once; a ban of 13 seconds fails, one of 14 takes longer */
+/* Pacemaker does one after the other, and at once; a ban of 13 seconds fails, one of 14 takes longer, and
+ * one of 1 is over by then */
 int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_t seconds,
 		    uint64_t ticket, helpers_standby_done done)
 {
@@ -241,10 +250,10 @@ int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_
 	uint64_t now_ms = monotonic_ms();
 	loop_timer timer;
 
-	(void)pnn, (void)wanted;
 	if (asked == NULL)
 		return -ENOMEM;
-	*asked = (struct standby_asked){ e, ticket, seconds == 13 ? EIO : 0, done };
+	*asked = (struct standby_asked){ e,    ticket, seconds == 13 ? EIO : 0,
+					 done, pnn,    seconds == 1 ? STANDBY_OFF : wanted };
 	done_ms = (done_ms > now_ms ? done_ms : now_ms) + (seconds == 14 ? 100 : 1);
 	return loop_timer_add(e->loop, done_ms - now_ms, asked, standby_answered, &timer);
 }

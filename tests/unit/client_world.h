@@ -26,6 +26,7 @@ enum world_command {
 	WORLD_ADDRESS_GONE,
 	WORLD_LEAVE,	      /* the supervisor wants the engine to end */
 	WORLD_CTDB_MOVES,     /* the option */
+	WORLD_CTDB_ASKS,      /* from now on the clients' program is the ctdb command */
 	WORLD_NODE_2_STANDBY, /* by an admin */
 	WORLD_NO_QUORUM,      /* for long, and found.tdb, which is empty, is on this node's disk */
 };

@@ -111,6 +111,9 @@ static void world_command(struct core *c, struct slice data)
 	case WORLD_CTDB_MOVES:
 		world_options.number[OPTION_ctdb_moves] = 1;
 		break;
+	case WORLD_CTDB_ASKS:
+		world_is_ctdb = true;
+		break;
 	case WORLD_NODE_2_STANDBY:
 		c->engine->standby[2] = STANDBY_ADMIN;
 		break;

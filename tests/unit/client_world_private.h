@@ -35,6 +35,7 @@ struct core {
 
 /* client_world.c */
 extern struct options world_options;
+extern bool world_is_ctdb;
 
 /* client_world_core.c: answers the client that has asked core_detach() or core_wipe() */
 void world_detach(struct core *c);

@@ -85,14 +85,17 @@ static void test_words(void **state)
 
 	(void)state;
 	for (uint32_t pnn = 0; pnn < 3; pnn++) {
-		struct peer *p = peer_open();
+		struct peer *p = peer_open(), *other = peer_open();
 
 		peer_command(p, WORLD_CTDB_MOVES);
+		peer_command(p, WORLD_CTDB_ASKS);
 		for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 			assert_int_equal(move(p, pnn, rows[i].opcode, rows[i].seconds),
 					 rows[i].status);
 			assert_int_equal(flags_of(p, 0, pnn), rows[i].flags);
+			assert_int_equal(flags_of(other, 0, pnn), rows[i].flags);
 		}
+		peer_close(other);
 		peer_close(p);
 	}
 }
@@ -183,7 +186,7 @@ static void test_absent(void **state)
 static void test_own(void **state)
 {
 	struct ctdb_srvid_request run = { .pnn = 0, .srvid = 0xCE78 };
-	struct peer *p = peer_open();
+	struct peer *p = peer_open(), *later;
 	struct answer a;
 	uint8_t buf[64];
 	struct writer w = writer_of(buf, sizeof(buf));
@@ -192,6 +195,10 @@ static void test_own(void **state)
 	peer_command(p, WORLD_CTDB_MOVES);
 	assert_int_equal(move(p, 0, BAN, 60), 0);
 	assert_int_equal(flags_of(p, 1, 0), BANNED);
+	later = peer_open();
+	peer_command(later, WORLD_CTDB_ASKS);
+	assert_int_equal(flags_of(later, 2, 0), BANNED); /* node 2 would not answer */
+	peer_close(later);
 	peer_command(p, WORLD_INACTIVE); /* no leader */
 	peer_ask(p, 0, CTDB_CONTROL_REGISTER_SRVID, run.srvid, 0, NULL, 0);
 	peer_receive(p, &a);
@@ -199,6 +206,39 @@ static void test_own(void **state)
 	peer_message(p, CTDB_BROADCAST_CONNECTED, CTDB_SRVID_TAKEOVER_RUN, w.p, w.len);
 	peer_receive(p, &a);
 	assert_int_equal(a.message.srvid, run.srvid);
+	peer_close(p);
+}
+
+/* A ban that is over before it is reported: the command sees its flag, and the node does not keep it */
+static void test_short_ban(void **state)
+{
+	struct peer *p = peer_open(), *other = peer_open();
+
+	(void)state;
+	peer_command(p, WORLD_CTDB_MOVES);
+	peer_command(p, WORLD_CTDB_ASKS);
+	for (uint32_t pnn = 0; pnn < 2; pnn++) {
+		assert_int_equal(move(p, pnn, BAN, 1), 0);
+		assert_int_equal(flags_of(p, 0, pnn), BANNED);
+		assert_int_equal(flags_of(other, 0, pnn), 0);
+	}
+	peer_close(other);
+	peer_close(p);
+}
+
+/* Samba's processes would not start on a node that they see as stopped */
+static void test_samba_goes_on(void **state)
+{
+	struct peer *p = peer_open(), *other = peer_open();
+
+	(void)state;
+	peer_command(p, WORLD_CTDB_MOVES);
+	assert_int_equal(move(p, 0, CTDB_CONTROL_STOP_NODE, 0), 0);
+	assert_int_equal(flags_of(p, 0, 0), STOPPED);
+	assert_int_equal(flags_of(other, 0, 0), 0);
+	peer_command(other, WORLD_CTDB_ASKS);
+	assert_int_equal(flags_of(other, 0, 0), STOPPED);
+	peer_close(other);
 	peer_close(p);
 }
 
@@ -211,7 +251,7 @@ static void test_leave(void **state)
 	peer_command(p, WORLD_CTDB_MOVES);
 	assert_int_equal(move(p, 0, CTDB_CONTROL_STOP_NODE, 0), 0);
 	peer_command(other, WORLD_LEAVE);
-	assert_int_equal(flags_of(other, 0, 0), STOPPED);
+	assert_int_equal(flags_of(other, 0, 1), 0);
 	assert_int_equal(flags_of(p, 0, 0), STOPPED);
 	peer_close(p);
 	peer_expect_end(other);
@@ -221,9 +261,9 @@ static void test_leave(void **state)
 static int tests(void)
 {
 	const struct CMUnitTest all[] = {
-		ACTIVE(test_not_allowed), ACTIVE(test_words),  ACTIVE(test_refused),
-		ACTIVE(test_at_once),	  ACTIVE(test_absent), ACTIVE(test_own),
-		ACTIVE(test_leave),
+		ACTIVE(test_not_allowed), ACTIVE(test_words),	      ACTIVE(test_refused),
+		ACTIVE(test_at_once),	  ACTIVE(test_absent),	      ACTIVE(test_own),
+		ACTIVE(test_short_ban),	  ACTIVE(test_samba_goes_on), ACTIVE(test_leave),
 	};
 
 	return cmocka_run_group_tests(all, NULL, NULL);

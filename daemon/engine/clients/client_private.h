@@ -93,7 +93,10 @@ struct client {
 	unsigned int asked_next;
 	uint64_t packets_in, packets_out;
 	uint64_t since_ms;
-	bool has_moved; /* it is a ctdb command that puts nodes on or off standby */
+	bool has_moved;	   /* it is a ctdb command that puts nodes on or off standby */
+	bool is_move_done; /* Pacemaker has taken its last request, which was: */
+	uint32_t moved_pnn;
+	enum standby moved_to;
 };
 
 struct clients {
@@ -146,9 +149,8 @@ struct clients {
 	/* control_standby.c */
 	struct standby_wait *standby_waits;
 	uint64_t standby_ticket;
-	enum standby own_standby; /* what this node was put on by a client here */
-	uint32_t movers;	  /* clients that has_moved is true of */
-	loop_timer leave_timer;	  /* 0: engine_leave() is not put off */
+	uint32_t movers;	/* clients that has_moved is true of */
+	loop_timer leave_timer; /* 0: engine_leave() is not put off */
 	bool is_leave_due;
 	enum reason leave_why;
 	char leave_text[128];

@@ -105,7 +105,7 @@ bool clients_service_for_absent(struct clients *s, uint32_t pnn, uint64_t srvid,
 
 	if ((srvid != CTDB_SRVID_DISABLE_TAKEOVER_RUNS && srvid != CTDB_SRVID_DISABLE_RECOVERIES) ||
 	    pnn >= CORE_MAX_NODES || member_boot_id(s->engine, pnn) != 0 ||
-	    control_standby_flags(s, pnn, 0) == 0)
+	    control_standby_flags(s->engine, NULL, pnn, 0) == 0)
 		return false;
 	if (ctdb_disable_request_decode(&c, &disable) == 0 && c.left == 0)
 		service_number(s, pnn, disable.pnn, disable.srvid);

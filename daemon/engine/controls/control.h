@@ -152,8 +152,10 @@ void control_process_answered(struct clients *s, uint32_t pnn);
 void control_process_close(struct clients *s);
 
 /* control_standby.c */
-/* Flags of a node in the node map, for those that it would have without Pacemaker's standby */
-uint32_t control_standby_flags(const struct clients *s, uint32_t pnn, uint32_t flags);
+/* Flags of a node in the node map, for those that it would have without Pacemaker's standby. cl: who
+ * asks; NULL: a client of another node. */
+uint32_t control_standby_flags(const struct engine *e, const struct client *cl, uint32_t pnn,
+			       uint32_t flags);
 /* Whether this node handles this control of a client's, whatever node it is for */
 bool control_standby_is_here(const struct client *cl, uint32_t opcode);
 /* Ends a `ctdb shutdown` of this node, which would wait for the daemon's end */

@@ -150,7 +150,7 @@ static int32_t nodemap_answer(struct control_request *r, struct control_answer *
 		const struct node_entry *one = entry[pnn].is_there ? &entry[pnn] : &deleted;
 		struct ctdb_node node = { .pnn = pnn, .flags = one->flags };
 		if (entry[pnn].is_there)
-			node.flags = control_standby_flags(r->clients, pnn, one->flags);
+			node.flags = control_standby_flags(r->engine, r->client, pnn, one->flags);
 		node.address = entry[pnn].is_there ? one->address : none;
 		if (!has_flags)
 			node.flags &= CTDB_NODE_DELETED;

@@ -40,7 +40,33 @@ struct standby_wait {
 /* ---- what the command sees ------------------------------------------------------------------------
  */
 
-uint32_t control_standby_flags(const struct clients *s, uint32_t pnn, uint32_t flags)
+static bool client_is_ctdb(const struct client *cl)
+{
+	struct store_holder process = { 0 };
+
+	if (cl->pid > 0)
+		store_process(cl->pid, &process);
+	return strcmp(process.program, "ctdb") == 0;
+}
+
+/* What a client is to see of a node; cl is NULL for one of another node */
+static enum standby standby_seen(const struct engine *e, const struct client *cl, uint32_t pnn)
+{
+	enum standby is = (enum standby)e->standby[pnn];
+
+	/* The command waits for the flag that it has asked for (wait_for_flags()), and a short ban may be over
+	 * before it looks */
+	if (cl != NULL && cl->is_move_done && cl->moved_pnn == pnn)
+		return cl->moved_to;
+	/* A process of Samba does not start where its own node is stopped or banned (ctdbd_working()). But it
+	 * has work to do until Pacemaker stops it, which in maintenance mode is never. */
+	if (is != STANDBY_OFF && pnn == e->pnn && cl != NULL && !client_is_ctdb(cl))
+		return STANDBY_OFF;
+	return is;
+}
+
+uint32_t control_standby_flags(const struct engine *e, const struct client *cl, uint32_t pnn,
+			       uint32_t flags)
 {
 	static const uint32_t flags_of[] = {
 		[STANDBY_ADMIN] = CTDB_NODE_STOPPED,
@@ -48,17 +74,17 @@ uint32_t control_standby_flags(const struct clients *s, uint32_t pnn, uint32_t f
 		[STANDBY_DISABLED] = CTDB_NODE_STOPPED | CTDB_NODE_PERMANENTLY_DISABLED,
 		[STANDBY_BANNED] = CTDB_NODE_BANNED,
 	};
-	const struct engine *e = s->engine;
-	/* Samba does not start where its own node is stopped. If this one is started, then not because of
-	 * what the CIB says here: a ban may be over by the clock of the node that decides. */
-	enum standby is = pnn == e->pnn ? s->own_standby : (enum standby)e->standby[pnn];
+	enum standby is =
+	    e->options->number[OPTION_ctdb_moves] != 0 ? standby_seen(e, cl, pnn) : STANDBY_OFF;
 
-	return is == STANDBY_OFF || e->options->number[OPTION_ctdb_moves] == 0 ? flags
-									       : flags_of[is];
+	return is == STANDBY_OFF ? flags : flags_of[is];
 }
 
 bool control_standby_is_here(const struct client *cl, uint32_t opcode)
 {
+	const struct engine *e = cl->owner->engine;
+	bool is_allowed = e->options->number[OPTION_ctdb_moves] != 0;
+
 	switch (opcode) {
 	case CTDB_CONTROL_STOP_NODE:
 	case CTDB_CONTROL_CONTINUE_NODE:
@@ -66,10 +92,11 @@ bool control_standby_is_here(const struct client *cl, uint32_t opcode)
 	case CTDB_CONTROL_ENABLE_NODE:
 	case CTDB_CONTROL_SET_BAN_STATE:
 	case CTDB_CONTROL_SHUTDOWN:
-		return cl->owner->engine->options->number[OPTION_ctdb_moves] != 0;
+		return is_allowed;
 	case CTDB_CONTROL_GET_NODEMAP:
-		/* The command asks another node when its own one is banned, and that may not know yet */
-		return cl->has_moved;
+		/* The command asks another node when its own one is banned, and that may not know yet,
+		 * or be on standby */
+		return cl->has_moved || (is_allowed && e->standby[e->pnn] == STANDBY_BANNED);
 	default:
 		return false;
 	}
@@ -135,33 +162,30 @@ static void client_moves(struct client *cl)
 {
 	cl->owner->movers += cl->has_moved ? 0 : 1;
 	cl->has_moved = true;
+	cl->is_move_done = false;
 }
 
 void control_shutdown_refused(const struct client *cl)
 {
-	struct store_holder process = { 0 };
-
-	if (cl->pid > 0)
-		store_process(cl->pid, &process);
-	if (strcmp(process.program, "ctdb") == 0)
+	if (client_is_ctdb(cl))
 		(void)kill(cl->pid, SIGTERM);
 }
 
-/* Reports to a command what became of it; takes the wait */
+/* Reports to a command what became of it; takes the wait. What the node is now, the helper has reported. */
 static void wait_end(struct clients *s, struct standby_wait *wait, int error, const char *text)
 {
 	struct engine *e = s->engine;
 	const char *name = core_node_name(e->core, wait->pnn);
-	const struct client *cl = client_find(s, wait->client);
+	struct client *cl = client_find(s, wait->client);
 
-	if (error == 0) {
-		e->standby[wait->pnn] = (uint8_t)wait->wanted;
-		if (wait->pnn == e->pnn)
-			s->own_standby = wait->wanted;
-	} else {
+	if (error != 0) {
 		log_warning("a node could not be put on or off standby for the ctdb command: %s | "
 			    "node=%s(%" PRIu32 ")",
 			    text, name, wait->pnn);
+	} else if (cl != NULL) {
+		cl->is_move_done = true;
+		cl->moved_pnn = wait->pnn;
+		cl->moved_to = wait->wanted;
 	}
 	if (wait->opcode != CTDB_CONTROL_SHUTDOWN)
 		control_answer_later(s, wait->client, wait->reqid, error == 0 ? 0 : -1,
@@ -254,8 +278,6 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 	is = standby_next(r->clients, pnn);
 	switch (change_of(r->opcode, seconds, is, &wanted)) {
 	case CHANGE_NONE:
-		if (pnn == e->pnn)
-			r->clients->own_standby = is;
 		return 0;
 	case CHANGE_REFUSED:
 		return control_refuse(a, "a node on standby is not banned: it would come back when "
@@ -314,8 +336,6 @@ void control_standby_client_gone(struct clients *s, const struct client *cl)
 
 void control_standby_second(struct clients *s, uint64_t now_ms)
 {
-	if (s->engine->standby[s->engine->pnn] == STANDBY_OFF)
-		s->own_standby = STANDBY_OFF; /* taken back from another node */
 	waits_end(s, 0, now_ms, ETIMEDOUT, "Pacemaker takes too long");
 }
 
