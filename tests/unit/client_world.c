@@ -241,7 +241,7 @@ static void standby_answered(void *data)
 }
 
 /* Pacemaker does one after the other, and at once; a ban of 13 seconds fails, one of 14 takes longer, and
- * one of 1 is over by then */
+ * one of 1 is over by then. It does not know node 4. */
 int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_t seconds,
 		    uint64_t ticket, helpers_standby_done done)
 {
@@ -252,7 +252,7 @@ int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_
 
 	if (asked == NULL)
 		return -ENOMEM;
-	*asked = (struct standby_asked){ e,    ticket, seconds == 13 ? EIO : 0,
+	*asked = (struct standby_asked){ e,    ticket, seconds == 13 || pnn == 4 ? EIO : 0,
 					 done, pnn,    seconds == 1 ? STANDBY_OFF : wanted };
 	done_ms = (done_ms > now_ms ? done_ms : now_ms) + (seconds == 14 ? 100 : 1);
 	return loop_timer_add(e->loop, done_ms - now_ms, asked, standby_answered, &timer);

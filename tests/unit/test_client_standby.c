@@ -115,6 +115,19 @@ static void test_refused(void **state)
 	peer_close(p);
 }
 
+/* `ctdb shutdown` gets no answer, so only the status has the reason */
+static void test_shutdown_fails(void **state)
+{
+	struct peer *p = peer_open();
+
+	(void)state;
+	peer_command(p, WORLD_CTDB_MOVES);
+	peer_ask(p, 4, CTDB_CONTROL_SHUTDOWN, 0, CTDB_CONTROL_NOREPLY, NULL, 0);
+	assert_int_equal(move(p, 1, BAN, 60), 0); /* which is done after it */
+	assert_true(status_says(p, "\"command\":\"shutdown\",\"text\":\"it has failed"));
+	peer_close(p);
+}
+
 /* Several commands at once: what is under way counts for the next one */
 static void test_at_once(void **state)
 {
@@ -261,9 +274,10 @@ static void test_leave(void **state)
 static int tests(void)
 {
 	const struct CMUnitTest all[] = {
-		ACTIVE(test_not_allowed), ACTIVE(test_words),	      ACTIVE(test_refused),
-		ACTIVE(test_at_once),	  ACTIVE(test_absent),	      ACTIVE(test_own),
-		ACTIVE(test_short_ban),	  ACTIVE(test_samba_goes_on), ACTIVE(test_leave),
+		ACTIVE(test_not_allowed),    ACTIVE(test_words),	 ACTIVE(test_refused),
+		ACTIVE(test_at_once),	     ACTIVE(test_absent),	 ACTIVE(test_own),
+		ACTIVE(test_short_ban),	     ACTIVE(test_samba_goes_on), ACTIVE(test_leave),
+		ACTIVE(test_shutdown_fails),
 	};
 
 	return cmocka_run_group_tests(all, NULL, NULL);

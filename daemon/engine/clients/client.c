@@ -146,7 +146,7 @@ static void packet_message(struct client *cl, const struct packet_header *h, str
 		log_info("a malformed message was dropped | pid=%d", (int)cl->pid);
 		return;
 	}
-	if (clients_service_for_absent(s, h->destnode, m.srvid, m.data))
+	if (clients_service_in_place(cl, h->destnode, m.srvid, m.data))
 		return;
 	if (core_message(s->engine->core, h->destnode, m.srvid, m.data) == 1)
 		client_pause_congested(cl);

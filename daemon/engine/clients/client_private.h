@@ -217,8 +217,9 @@ void clients_drained(struct clients *s);
 void clients_service_open(struct clients *s);
 /* A message to the daemon itself; called within the core's op */
 void clients_service_message(struct clients *s, uint64_t srvid, struct slice data);
-/* Answers one to a node on standby, whose daemon does not run, in its place; false: it is none */
-bool clients_service_for_absent(struct clients *s, uint32_t pnn, uint64_t srvid, struct slice data);
+/* Answers one in the place of a node on standby, or of a leader that there is not; false: it is to be sent */
+bool clients_service_in_place(const struct client *cl, uint32_t pnn, uint64_t srvid,
+			      struct slice data);
 /* Sends what is to be answered */
 void clients_service_answer(struct clients *s);
 /* A new generation is served: RECONFIGURE, and IPREALLOCATED after it */

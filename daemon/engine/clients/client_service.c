@@ -89,8 +89,6 @@ void clients_service_message(struct clients *s, uint64_t srvid, struct slice dat
 		else if (s->leader == s->engine->pnn ||
 			 (s->movers > 0 && ask.pnn == s->engine->pnn))
 			service_number(s, s->engine->pnn, ask.pnn, ask.srvid);
-		else if (s->leader == CORE_UNKNOWN_PNN && ask.pnn == s->engine->pnn)
-			service_number(s, UINT32_MAX, ask.pnn, ask.srvid); /* nobody else would */
 		return;
 	}
 	if (ctdb_disable_request_decode(&c, &disable) == 0 && c.left == 0)
@@ -98,7 +96,7 @@ void clients_service_message(struct clients *s, uint64_t srvid, struct slice dat
 }
 
 /* The command waits for an answer of each node that the node map does not call disconnected */
-bool clients_service_for_absent(struct clients *s, uint32_t pnn, uint64_t srvid, struct slice data)
+static bool service_for_absent(struct clients *s, uint32_t pnn, uint64_t srvid, struct slice data)
 {
 	struct cursor c = cursor_of(data.p, data.len);
 	struct ctdb_disable_request disable;
@@ -110,6 +108,29 @@ bool clients_service_for_absent(struct clients *s, uint32_t pnn, uint64_t srvid,
 	if (ctdb_disable_request_decode(&c, &disable) == 0 && c.left == 0)
 		service_number(s, pnn, disable.pnn, disable.srvid);
 	return true;
+}
+
+/* Without a leader nobody would answer */
+static bool service_refuse_run(const struct client *cl, struct slice data)
+{
+	struct clients *s = cl->owner;
+	struct cursor c = cursor_of(data.p, data.len);
+	struct ctdb_srvid_request ask;
+	uint32_t pnn = s->engine->pnn;
+
+	if (s->leader != CORE_UNKNOWN_PNN || cl->has_moved ||
+	    ctdb_srvid_request_decode(&c, &ask) != 0 || c.left > 0 || ask.pnn != pnn)
+		return false;
+	refusal_note(s, cl->pid, pnn, pnn, CONTROL_TAKEOVER_RUN, "this node knows no leader");
+	service_number(s, UINT32_MAX, pnn, ask.srvid);
+	return true;
+}
+
+bool clients_service_in_place(const struct client *cl, uint32_t pnn, uint64_t srvid,
+			      struct slice data)
+{
+	return srvid == CTDB_SRVID_TAKEOVER_RUN ? service_refuse_run(cl, data)
+						: service_for_absent(cl->owner, pnn, srvid, data);
 }
 
 void clients_service_answer(struct clients *s)

@@ -46,7 +46,7 @@ static void control_refused(struct client *cl, uint32_t reqid, const char *text)
 			break;
 		}
 	}
-	refusal_note(cl->owner, cl, cl->owner->engine->pnn, asked->pnn, asked->opcode, text);
+	refusal_note(cl->owner, cl->pid, cl->owner->engine->pnn, asked->pnn, asked->opcode, text);
 }
 
 void control_reply(struct client *cl, uint32_t reqid, int32_t status, struct slice data,

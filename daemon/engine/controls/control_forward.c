@@ -243,7 +243,7 @@ static void forwarded_ask(struct clients *s, uint32_t from_pnn, struct cursor *c
 	if (ticket != 0)
 		forward_answer(s, from_pnn, ticket, status, &a);
 	else if (status < 0)
-		refusal_note(s, NULL, from_pnn, s->engine->pnn, r.opcode, a.text);
+		refusal_note(s, 0, from_pnn, s->engine->pnn, r.opcode, a.text);
 }
 
 static void forwarded_answer(struct clients *s, uint32_t from_pnn, struct cursor *c)

@@ -13,7 +13,7 @@
  *
  * `ctdb shutdown` is `ctdb stop` without an answer. It waits for the end of its connection, and takes that
  * for success whatever the reason (wait_for_shutdown() of the command, 4.17 and 4.22). So when it is refused
- * its process has to end first.
+ * its process has to end first. About another node it waits for nothing, and cannot be made to fail.
  */
 #include "control_handlers.h"
 
@@ -22,6 +22,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "control_forward.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/cluster/cluster.h"
@@ -34,6 +35,7 @@ struct standby_wait {
 	struct standby_wait *next;
 	uint64_t ticket, client, deadline_ms;
 	uint32_t reqid, pnn, opcode;
+	pid_t pid;
 	enum standby wanted;
 };
 
@@ -187,11 +189,13 @@ static void wait_end(struct clients *s, struct standby_wait *wait, int error, co
 		cl->moved_pnn = wait->pnn;
 		cl->moved_to = wait->wanted;
 	}
-	if (wait->opcode != CTDB_CONTROL_SHUTDOWN)
-		control_answer_later(s, wait->client, wait->reqid, error == 0 ? 0 : -1,
-				     slice_of(NULL, 0), text);
-	else if (error != 0 && cl != NULL)
-		control_shutdown_refused(cl);
+	if (cl != NULL && wait->opcode != CTDB_CONTROL_SHUTDOWN) {
+		control_reply(cl, wait->reqid, error == 0 ? 0 : -1, slice_of(NULL, 0), text);
+	} else if (error != 0) { /* there is no reply that would note it */
+		refusal_note(s, wait->pid, e->pnn, wait->pnn, wait->opcode, text);
+		if (cl != NULL && wait->pnn == e->pnn)
+			control_shutdown_refused(cl);
+	}
 	free(wait);
 }
 
@@ -232,6 +236,7 @@ static int32_t standby_ask(struct control_request *r, struct control_answer *a, 
 		.ticket = ++s->standby_ticket,
 		.client = r->client->id,
 		.deadline_ms = monotonic_ms() + ANSWER_MS,
+		.pid = r->client->pid,
 		.reqid = r->reqid,
 		.pnn = r->about_pnn,
 		.opcode = r->opcode,

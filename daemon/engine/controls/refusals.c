@@ -45,6 +45,7 @@ static const char *command_of(uint32_t opcode)
 		{ CTDB_CONTROL_TAKEOVER_IP, "moveip" },
 		{ CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, "addtickle" },
 		{ CTDB_CONTROL_TCP_REMOVE, "deltickle" },
+		{ CONTROL_TAKEOVER_RUN, "ipreallocate" },
 	};
 
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
@@ -66,7 +67,8 @@ static bool is_routine(uint32_t opcode)
 	case CTDB_CONTROL_LIST_TUNABLES:
 		return true;
 	default: /* cotdb's own: the command cotdb prints the text */
-		return opcode >= COTDB_CONTROL_STATUS && opcode != CONTROL_MALFORMED;
+		return opcode >= COTDB_CONTROL_STATUS && opcode != CONTROL_MALFORMED &&
+		       opcode != CONTROL_TAKEOVER_RUN;
 	}
 }
 
@@ -124,8 +126,8 @@ static void refusal_log(struct refusals *all, struct refusal *r, uint64_t now_ms
 		   r->client_pnn);
 }
 
-void refusal_note(struct clients *s, const struct client *cl, uint32_t client_pnn, uint32_t pnn,
-		  uint32_t opcode, const char *text)
+void refusal_note(struct clients *s, pid_t pid, uint32_t client_pnn, uint32_t pnn, uint32_t opcode,
+		  const char *text)
 {
 	struct refusals *all = &s->control->refusals;
 	struct refusal now = { .opcode = opcode, .pnn = pnn, .client_pnn = client_pnn };
@@ -133,12 +135,12 @@ void refusal_note(struct clients *s, const struct client *cl, uint32_t client_pn
 
 	if (is_routine(opcode))
 		return;
-	if (cl)
-		store_process(cl->pid, &process);
+	if (pid > 0)
+		store_process(pid, &process);
 	text_copy(now.program, sizeof(now.program), process.program);
 	text_copy(now.text, sizeof(now.text), text);
 	struct refusal *r = refusal_place(all, &now);
-	r->pid = cl ? cl->pid : 0;
+	r->pid = pid;
 	r->serial = ++all->serial;
 	r->last_ms = monotonic_ms();
 	r->times++;

@@ -33,11 +33,13 @@ struct refusals {
 
 /* In place of an opcode, when only the header could be read */
 #define CONTROL_MALFORMED UINT32_MAX
+/* In place of an opcode, for the message that asks for a takeover run */
+#define CONTROL_TAKEOVER_RUN (UINT32_MAX - 1)
 
-/* A client of this node was refused (cl), or one of another node that wants no answer (NULL). Remembers it and logs it,
+/* A client of this node was refused, or one of another node that wants no answer (pid 0). Remembers it and logs it,
  * unless Samba's normal work has such refusals. text is borrowed until return. */
-void refusal_note(struct clients *s, const struct client *cl, uint32_t client_pnn, uint32_t pnn,
-		  uint32_t opcode, const char *text);
+void refusal_note(struct clients *s, pid_t pid, uint32_t client_pnn, uint32_t pnn, uint32_t opcode,
+		  const char *text);
 /* "refused" of status.c: the last ones first */
 struct json_object *refusals_json(const struct clients *s, uint64_t now_ms);
 
