@@ -157,6 +157,7 @@ bool cib_is_address(const struct cib_primitive *p);
 int cib_movable(const struct cib *cib, bool *is_movable);
 
 /* What keeps a node from running resources (cib_standby.c) */
+#define CIB_STANDBY_OURS "yes" /* the value of "standby" beside which the word counts */
 #define CIB_STANDBY_WORD "cotdb-standby"
 #define CIB_BAN_ID	 "cotdb-ban-"
 struct cib_standby {

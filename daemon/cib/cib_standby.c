@@ -3,10 +3,14 @@
  * cib_standby.c: what keeps a node from running resources, and what the ctdb command calls it.
  *
  *   standby=on               a permanent attribute of the node, as `crm node standby` sets it
- *   cotdb-standby=disabled   another one, beside it: which of ctdb's words was used
+ *   standby=yes              the same to Pacemaker (crm_str_to_boolean()), as it is set for ctdb
+ *   cotdb-standby=disabled   another one, beside that: which of ctdb's words was used
  *   cotdb-ban-NODEID         a location constraint that keeps resources off the node until a time
  *
- * So a ban ends by Pacemaker's own clock, also when cotdb runs nowhere; crm_resource --ban --lifetime
+ * An admin who brings a node back leaves the word behind, so it counts only beside standby=yes. crmsh and
+ * pcs write "on", also over another value (do_standby() of crmsh, _create_standby_unstandby_dict() of pcs).
+ *
+ * A ban ends by Pacemaker's own clock, also when cotdb runs nowhere; crm_resource --ban --lifetime
  * writes the same kind of rule for one resource (cli_resource_ban() in its source).
  * It is no standby with a rule, for an admin who puts the node on standby during a ban means it to
  * stay there.
@@ -80,24 +84,25 @@ void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct c
 {
 	const xmlNode *configuration = cib_configuration(cib), *node, *ban;
 	char id[64];
-	const char *word;
+	const char *standby, *word;
 
 	(void)snprintf(id, sizeof(id), "%u", nodeid);
 	node = with_id(child_of(configuration, "nodes"), "node", id);
 	(void)snprintf(id, sizeof(id), CIB_BAN_ID "%u", nodeid);
 	ban = with_id(child_of(configuration, "constraints"), "rsc_location", id);
+	standby = node != NULL ? node_attribute(node, "standby") : NULL;
 	word = node != NULL ? node_attribute(node, CIB_STANDBY_WORD) : NULL;
 	*s = (struct cib_standby){
-		.has_attribute = node != NULL && node_attribute(node, "standby") != NULL,
+		.has_attribute = standby != NULL,
 		.has_word = word != NULL,
 		.has_ban = ban != NULL,
 		.ban_end_s = ban != NULL ? ban_end(ban) : 0,
 	};
-	if (node != NULL && cib_is_true(node_attribute(node, "standby"), false))
-		s->is = word == NULL			? STANDBY_ADMIN
-			: strcmp(word, "disabled") == 0 ? STANDBY_DISABLED
-			: strcmp(word, "stopped") == 0	? STANDBY_STOPPED
-							: STANDBY_ADMIN;
+	if (standby != NULL && cib_is_true(standby, false))
+		s->is = word == NULL || strcmp(standby, CIB_STANDBY_OURS) != 0 ? STANDBY_ADMIN
+			: strcmp(word, "disabled") == 0			       ? STANDBY_DISABLED
+			: strcmp(word, "stopped") == 0			       ? STANDBY_STOPPED
+									       : STANDBY_ADMIN;
 	else if (s->ban_end_s > now_s)
 		s->is = STANDBY_BANNED;
 }

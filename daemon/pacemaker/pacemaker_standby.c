@@ -170,10 +170,10 @@ static void steps_make(struct pacemaker *p, struct standby_request *r)
 			attribute_delete(r, CIB_STANDBY_WORD);
 		if (s.has_ban)
 			ban_delete(r);
-	} else {
+	} else if (s.is != STANDBY_ADMIN) { /* which `ctdb enable` must not end */
 		attribute_set(r, CIB_STANDBY_WORD,
 			      r->wanted == STANDBY_DISABLED ? "disabled" : "stopped");
-		attribute_set(r, "standby", "on");
+		attribute_set(r, "standby", CIB_STANDBY_OURS);
 	}
 }
 

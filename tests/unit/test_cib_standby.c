@@ -13,6 +13,7 @@
 #define V(name, value)	 "<nvpair name=\"" name "\" value=\"" value "\"/>"
 #define SET(more, pairs) "<instance_attributes" more ">" pairs "</instance_attributes>"
 #define ON		 V("standby", "on")
+#define YES		 V("standby", "yes")
 #define WORD(word)	 V("cotdb-standby", word)
 #define BAN(nodeid, end)                                                                           \
 	"<rsc_location id=\"cotdb-ban-" nodeid "\"><rule><expression/><date_expression end=\"" end \
@@ -49,11 +50,13 @@ static void words(void **state)
 	} rows[] = {
 		{ "", "", STANDBY_OFF },
 		{ SET("", ON), "", STANDBY_ADMIN },
-		{ SET("", ON WORD("stopped")), "", STANDBY_STOPPED },
-		{ SET("", WORD("disabled") V("standby", "true")), "", STANDBY_DISABLED },
-		{ SET("", ON WORD("?")), "", STANDBY_ADMIN },
+		{ SET("", YES WORD("stopped")), "", STANDBY_STOPPED },
+		{ SET("", WORD("disabled") YES), "", STANDBY_DISABLED },
+		{ SET("", YES WORD("?")), "", STANDBY_ADMIN },
+		{ SET("", YES), "", STANDBY_ADMIN },
 		/* taken back by an admin, who knows nothing of the word */
 		{ SET("", V("standby", "off") WORD("stopped")), "", STANDBY_OFF },
+		{ SET("", ON WORD("disabled")), "", STANDBY_ADMIN },
 		/* of two sets the higher one counts; one that comes and goes is left out */
 		{ SET("", ON) SET(" score=\"5\"", V("standby", "off")), "", STANDBY_OFF },
 		{ SET("", "<rule/>" ON), "", STANDBY_OFF },
