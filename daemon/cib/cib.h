@@ -159,10 +159,12 @@ int cib_movable(const struct cib *cib, bool *is_movable);
 /* What keeps a node from running resources (cib_standby.c) */
 #define CIB_STANDBY_OURS "yes" /* the value of "standby" beside which the word counts */
 #define CIB_STANDBY_WORD "cotdb-standby"
+#define CIB_LEAVING	 "cotdb-leaving"
 #define CIB_BAN_ID	 "cotdb-ban-"
 struct cib_standby {
 	enum standby is;
 	bool has_attribute, has_word, has_ban; /* what is there, also when it does not count */
+	bool is_leaving;		       /* a command is about to take it out of service */
 	int64_t ban_end_s;		       /* since 1970; 0: no ban */
 };
 void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct cib_standby *s);

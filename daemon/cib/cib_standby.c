@@ -5,6 +5,7 @@
  *   standby=on               a permanent attribute of the node, as `crm node standby` sets it
  *   standby=yes              the same to Pacemaker (crm_str_to_boolean()), as it is set for ctdb
  *   cotdb-standby=disabled   another one, beside that: which of ctdb's words was used
+ *   cotdb-leaving=TIME       a third: a command is at work on the node, until then at most (since 1970)
  *   cotdb-ban-NODEID         a location constraint that keeps resources off the node until a time
  *
  * An admin who brings a node back leaves the word behind, so it counts only beside standby=yes. crmsh and
@@ -84,7 +85,7 @@ void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct c
 {
 	const xmlNode *configuration = cib_configuration(cib), *node, *ban;
 	char id[64];
-	const char *standby, *word;
+	const char *standby, *word, *leaving;
 
 	(void)snprintf(id, sizeof(id), "%u", nodeid);
 	node = with_id(child_of(configuration, "nodes"), "node", id);
@@ -92,10 +93,12 @@ void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct c
 	ban = with_id(child_of(configuration, "constraints"), "rsc_location", id);
 	standby = node != NULL ? node_attribute(node, "standby") : NULL;
 	word = node != NULL ? node_attribute(node, CIB_STANDBY_WORD) : NULL;
+	leaving = node != NULL ? node_attribute(node, CIB_LEAVING) : NULL;
 	*s = (struct cib_standby){
 		.has_attribute = standby != NULL,
 		.has_word = word != NULL,
 		.has_ban = ban != NULL,
+		.is_leaving = leaving != NULL && strtoll(leaving, NULL, 10) > now_s,
 		.ban_end_s = ban != NULL ? ban_end(ban) : 0,
 	};
 	if (standby != NULL && cib_is_true(standby, false))

@@ -71,7 +71,8 @@ enum ipc_type {
 	IPC_ADDRESSES_WANTED, /* (none): this engine understands IPC_ADDRESSES and IPC_NODE_STANDBY,
 				 which are not sent without */
 	IPC_STANDBY, /* u64 ticket, u32 nodeid, text node name, u32 enum standby, u32 seconds (of a
-			ban): answered by IPC_STANDBY_DONE */
+			ban), to the end u32 nodeids (if any, one of them has to stay in service):
+			answered by IPC_STANDBY_DONE */
 	/* Pacemaker helper -> engine */
 	IPC_FENCED =
 	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began */

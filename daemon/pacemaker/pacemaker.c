@@ -173,14 +173,19 @@ static int on_attributes(struct pacemaker *p, struct cursor *c)
 static int on_standby(struct pacemaker *p, struct cursor *c)
 {
 	char name[CIB_NAME_SIZE];
-	uint32_t nodeid, wanted, seconds;
+	uint32_t nodeid, wanted, seconds, other;
 	uint64_t ticket;
+	GArray *others;
 
 	if (cursor_u64(c, &ticket) || cursor_u32(c, &nodeid) ||
 	    cursor_text(c, name, sizeof(name)) || cursor_u32(c, &wanted) ||
-	    cursor_u32(c, &seconds) || cursor_end(c) || wanted > STANDBY_BANNED)
+	    cursor_u32(c, &seconds) || c->left % sizeof(other) != 0 || wanted > STANDBY_BANNED)
 		return -EBADMSG;
-	standby_want(p, ticket, nodeid, name, (enum standby)wanted, seconds);
+	others = g_array_new(FALSE, FALSE, sizeof(other));
+	while (cursor_u32(c, &other) == 0)
+		g_array_append_val(others, other);
+	standby_want(p, ticket, nodeid, name, (enum standby)wanted, seconds, others);
+	g_array_unref(others);
 	return 0;
 }
 

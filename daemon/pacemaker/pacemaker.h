@@ -182,9 +182,9 @@ bool program_run(struct program *r, char **argv, guint limit_ms);
 void standby_open(struct pacemaker *p);
 /* The CIB was read, or the time has changed what it means */
 void standby_tell(struct pacemaker *p);
-/* Answered by IPC_STANDBY_DONE */
+/* Answered by IPC_STANDBY_DONE. others: the nodeids of IPC_STANDBY; a reference is kept */
 void standby_want(struct pacemaker *p, uint64_t ticket, uint32_t nodeid, const char *name,
-		  enum standby wanted, uint32_t seconds);
+		  enum standby wanted, uint32_t seconds, GArray *others);
 
 /* pacemaker_attribute.c */
 void attributes_want(struct pacemaker *p, const char *state, uint32_t generation,

@@ -5,6 +5,12 @@
  *
  * What is in the CIB, and where, is cib_standby.c's. Pacemaker's own programs write it, one after the
  * other. Whatever comes between them, or ends this process there, leaves a word too many at most.
+ *
+ * The last active node has to stay, also when commands run on several nodes at once. So a node is first
+ * marked as leaving, then the CIB is read again, and it goes only if another one is neither marked nor out of
+ * service. Each change goes through corosync to all CIB managers, the own one too, before it is answered
+ * (parse_local_options() of Pacemaker 2.1.5 and 3.0). So of two commands at least one sees the other's mark,
+ * and perhaps both are refused. A mark ends by itself, for this process may end before it is deleted.
  */
 #include "config.h"
 #include "pacemaker.h"
@@ -18,6 +24,7 @@
 
 #define REQUEST_LIMIT_MS 8000 /* the ctdb command waits for 10 s */
 #define REQUESTS_MAX	 64U
+#define LEAVING_S	 20 /* longer than a request, also by another node's clock */
 #define LOOK_AGAIN_S	 60 /* at the latest, for a clock may be set */
 
 struct standby_request {
@@ -26,6 +33,8 @@ struct standby_request {
 	enum standby wanted;
 	bool is_ban_only; /* a ban that is over is taken out of the CIB, and nothing else */
 	char name[CIB_NAME_SIZE];
+	GArray *others; /* nodeids, of which one has to stay in service; NULL: none has to */
+	bool is_undecided, is_last;
 	gint64 deadline_us;
 	GPtrArray *steps; /* char **; NULL: not begun */
 	guint step;
@@ -153,12 +162,11 @@ static void ban_set(const struct pacemaker *p, struct standby_request *r)
 }
 
 /* The word comes before the standby that it is about, and goes after it */
-static void steps_make(struct pacemaker *p, struct standby_request *r)
+static void steps_change(const struct pacemaker *p, struct standby_request *r)
 {
 	struct cib_standby s;
 
 	cib_standby(p->topology.cib, r->nodeid, 0, &s);
-	r->steps = g_ptr_array_new_with_free_func((GDestroyNotify)g_strfreev);
 	if (r->is_ban_only) {
 		ban_delete(r);
 	} else if (r->wanted == STANDBY_BANNED) {
@@ -175,6 +183,48 @@ static void steps_make(struct pacemaker *p, struct standby_request *r)
 			      r->wanted == STANDBY_DISABLED ? "disabled" : "stopped");
 		attribute_set(r, "standby", CIB_STANDBY_OURS);
 	}
+}
+
+static void steps_make(const struct pacemaker *p, struct standby_request *r)
+{
+	char end[32];
+
+	r->steps = g_ptr_array_new_with_free_func((GDestroyNotify)g_strfreev);
+	r->is_undecided = r->others != NULL;
+	if (!r->is_undecided) {
+		steps_change(p, r);
+		return;
+	}
+	(void)g_snprintf(end, sizeof(end), "%" G_GINT64_FORMAT,
+			 g_get_real_time() / G_USEC_PER_SEC + LEAVING_S);
+	attribute_set(r, CIB_LEAVING, end);
+}
+
+static bool does_other_stay(const struct pacemaker *p, const struct standby_request *r)
+{
+	for (guint i = 0; i < r->others->len; i++) {
+		struct cib_standby s;
+
+		cib_standby(p->topology.cib, g_array_index(r->others, uint32_t, i),
+			    g_get_real_time() / G_USEC_PER_SEC, &s);
+		if (s.is == STANDBY_OFF && !s.is_leaving)
+			return true;
+	}
+	return false;
+}
+
+/* The node is marked: the other steps. False: the CIB cannot be read. */
+static bool steps_decide(struct pacemaker *p, struct standby_request *r)
+{
+	topology_read(p);
+	if (!p->is_up || p->is_losing)
+		return false;
+	r->is_undecided = false;
+	r->is_last = !does_other_stay(p, r);
+	if (!r->is_last)
+		steps_change(p, r);
+	attribute_delete(r, CIB_LEAVING);
+	return true;
 }
 
 static void tell_done(struct pacemaker *p, uint64_t ticket, int error, const char *text)
@@ -195,6 +245,8 @@ static void request_end(struct pacemaker *p, int error, const char *text)
 		tell_done(p, r->ticket, error, text);
 	if (r->steps != NULL)
 		g_ptr_array_free(r->steps, TRUE);
+	if (r->others != NULL)
+		g_array_unref(r->others);
 	g_free(r);
 }
 
@@ -205,10 +257,18 @@ static void request_go_on(struct pacemaker *p)
 	gint64 left_ms = (r->deadline_us - g_get_monotonic_time()) / 1000;
 	char **argv;
 
+	if (r->step == r->steps->len && r->is_undecided && !steps_decide(p, r)) {
+		request_end(p, ENOTCONN, "Pacemaker does not answer");
+		return;
+	}
 	if (r->step == r->steps->len) {
 		/* The engine is to know what is so before it hears that it is done */
 		topology_read(p);
-		request_end(p, 0, "");
+		if (r->is_last)
+			request_end(p, EBUSY,
+				    "all other nodes are being taken out of service, too");
+		else
+			request_end(p, 0, "");
 		return;
 	}
 	argv = g_ptr_array_index(r->steps, r->step);
@@ -259,7 +319,7 @@ static void request_begin(struct pacemaker *p)
 }
 
 void standby_want(struct pacemaker *p, uint64_t ticket, uint32_t nodeid, const char *name,
-		  enum standby wanted, uint32_t seconds)
+		  enum standby wanted, uint32_t seconds, GArray *others)
 {
 	struct standby_request *r;
 
@@ -273,6 +333,7 @@ void standby_want(struct pacemaker *p, uint64_t ticket, uint32_t nodeid, const c
 		.nodeid = nodeid,
 		.seconds = seconds,
 		.wanted = wanted,
+		.others = others->len > 0 ? g_array_ref(others) : NULL,
 		.deadline_us = g_get_monotonic_time() + REQUEST_LIMIT_MS * 1000LL,
 	};
 	(void)g_strlcpy(r->name, name, sizeof(r->name));

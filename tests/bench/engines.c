@@ -241,9 +241,11 @@ NOTHING(helpers_reclock_check)
 NOTHING(helpers_reclock_release)
 
 int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_t seconds,
-		    uint64_t ticket, helpers_standby_done done)
+		    const uint32_t *others, size_t n_others, uint64_t ticket,
+		    helpers_standby_done done)
 {
-	(void)e, (void)pnn, (void)wanted, (void)seconds, (void)ticket, (void)done;
+	(void)e, (void)pnn, (void)wanted, (void)seconds, (void)others, (void)n_others, (void)ticket,
+	    (void)done;
 	return -ENOTCONN;
 }
 

@@ -243,13 +243,15 @@ static void standby_answered(void *data)
 /* Pacemaker does one after the other, and at once; a ban of 13 seconds fails, one of 14 takes longer, and
  * one of 1 is over by then. It does not know node 4. */
 int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_t seconds,
-		    uint64_t ticket, helpers_standby_done done)
+		    const uint32_t *others, size_t n_others, uint64_t ticket,
+		    helpers_standby_done done)
 {
 	static uint64_t done_ms;
 	struct standby_asked *asked = malloc(sizeof(*asked));
 	uint64_t now_ms = monotonic_ms();
 	loop_timer timer;
 
+	(void)others, (void)n_others;
 	if (asked == NULL)
 		return -ENOMEM;
 	*asked = (struct standby_asked){ e,    ticket, seconds == 13 || pnn == 4 ? EIO : 0,

@@ -77,6 +77,15 @@ static void words(void **state)
 	}
 }
 
+/* What a command that was interrupted has left does not count for long */
+static void leaving(void **state)
+{
+	(void)state;
+	assert_false(standby_of("", "").is_leaving);
+	assert_true(standby_of(SET("", V("cotdb-leaving", "1798012801")), "").is_leaving);
+	assert_false(standby_of(SET("", V("cotdb-leaving", "1798012800")), "").is_leaving);
+}
+
 /* The ban of node 2 in a cluster with these resources; the caller frees it */
 static char *ban_of(const char *resources, const char *name)
 {
@@ -135,7 +144,8 @@ static void ban_spares_devices(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(words), cmocka_unit_test(ban),
+	const struct CMUnitTest tests[] = { cmocka_unit_test(words), cmocka_unit_test(leaving),
+					    cmocka_unit_test(ban),
 					    cmocka_unit_test(ban_spares_devices) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

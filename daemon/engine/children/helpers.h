@@ -39,10 +39,11 @@ void helpers_nodes_changed(struct engine *e);
  * has ended. */
 typedef void (*helpers_standby_done)(struct engine *e, uint64_t ticket, int error,
 				     const char *text);
-/* Puts a node on standby in Pacemaker, or takes it back; seconds: of a ban. 0: done() follows, later;
- * -ENOTCONN: there is no helper. */
+/* Puts a node on standby in Pacemaker, or takes it back; seconds: of a ban; others: pnns, of which one has
+ * to stay in service if there are any. 0: done() follows, later; -ENOTCONN: there is no helper. */
 int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_t seconds,
-		    uint64_t ticket, helpers_standby_done done);
+		    const uint32_t *others, size_t n_others, uint64_t ticket,
+		    helpers_standby_done done);
 
 /* The core's ops (core_ops.h has what they mean) */
 void helpers_reclock_try(struct engine *e);

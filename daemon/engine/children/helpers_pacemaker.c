@@ -375,7 +375,8 @@ void helpers_fence_request(struct engine *e, struct incarnation inc)
 }
 
 int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_t seconds,
-		    uint64_t ticket, helpers_standby_done done)
+		    const uint32_t *others, size_t n_others, uint64_t ticket,
+		    helpers_standby_done done)
 {
 	struct pacemaker *p = pacemaker_of(e);
 	uint8_t buf[IPC_MAX];
@@ -389,6 +390,8 @@ int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_
 	writer_text(&w, core_node_name(e->core, pnn));
 	writer_u32(&w, wanted);
 	writer_u32(&w, seconds);
+	for (size_t i = 0; i < n_others; i++)
+		writer_u32(&w, others[i] + 1);
 	return channel_send(&p->helper.channel, &w) == 0 ? 0 : -ENOTCONN;
 }
 

@@ -147,16 +147,17 @@ static enum standby standby_next(const struct clients *s, uint32_t pnn)
 	return wait != NULL ? wait->wanted : (enum standby)s->engine->standby[pnn];
 }
 
-/* Whether another node is active, and stays it */
-static bool has_other(const struct clients *s, uint32_t pnn)
+/* The other nodes that are active, and stay it as far as this one knows; how many */
+static size_t others_staying(const struct clients *s, uint32_t pnn, uint32_t others[CORE_MAX_NODES])
 {
 	struct core_node_status n;
+	size_t count = 0;
 
 	for (size_t i = 0; core_node_status(s->engine->core, i, &n) == 0; i++)
 		if (n.pnn != pnn && n.state == CORE_NODE_ACTIVE &&
 		    standby_next(s, n.pnn) == STANDBY_OFF)
-			return true;
-	return false;
+			others[count++] = n.pnn;
+	return count;
 }
 
 /* From now on the end of this node waits for it: Pacemaker may want that before the answer is here */
@@ -224,7 +225,7 @@ static void standby_done(struct engine *e, uint64_t ticket, int error, const cha
 }
 
 static int32_t standby_ask(struct control_request *r, struct control_answer *a, enum standby wanted,
-			   uint32_t seconds)
+			   uint32_t seconds, const uint32_t *others, size_t n_others)
 {
 	struct clients *s = r->clients;
 	struct standby_wait *wait = calloc(1, sizeof(*wait));
@@ -242,8 +243,8 @@ static int32_t standby_ask(struct control_request *r, struct control_answer *a, 
 		.opcode = r->opcode,
 		.wanted = wanted,
 	};
-	if (helpers_standby(r->engine, r->about_pnn, wanted, seconds, wait->ticket, standby_done) !=
-	    0) {
+	if (helpers_standby(r->engine, r->about_pnn, wanted, seconds, others, n_others,
+			    wait->ticket, standby_done) != 0) {
 		free(wait);
 		return control_refuse(a, "the process that talks to Pacemaker does not run");
 	}
@@ -261,7 +262,8 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 	};
 	struct engine *e = r->engine;
 	struct cursor c = cursor_of(r->data.p, r->data.len);
-	uint32_t pnn = r->about_pnn, seconds = 0;
+	uint32_t pnn = r->about_pnn, seconds = 0, others[CORE_MAX_NODES];
+	size_t n_others = 0;
 	enum standby is, wanted;
 
 	if (e->options->number[OPTION_ctdb_moves] == 0)
@@ -290,12 +292,15 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 	case CHANGE_TO:
 		break;
 	}
-	if (wanted != STANDBY_OFF && is == STANDBY_OFF && !has_other(r->clients, pnn))
-		return control_refuse(a, "no other node is active: crm node standby stops the last "
-					 "one, too");
+	if (wanted != STANDBY_OFF && is == STANDBY_OFF) {
+		n_others = others_staying(r->clients, pnn, others);
+		if (n_others == 0)
+			return control_refuse(a, "no other node is active: crm node standby stops "
+						 "the last one, too");
+	}
 	log_notice("the ctdb command puts a node %s | node=%s(%" PRIu32 ") pid=%d", words[wanted],
 		   core_node_name(e->core, pnn), pnn, (int)r->client->pid);
-	return standby_ask(r, a, wanted, seconds);
+	return standby_ask(r, a, wanted, seconds, others, n_others);
 }
 
 /* ---- the end of this node --------------------------------------------------------------------------
