@@ -5,7 +5,7 @@ A file of answers has, for each try of commands.py and each different answer to 
 the arguments, the exit code, and what is printed. "late": the command ended only because its time (-T) was up, or
 failed when it had tried for long.
 """
-import functools, re, subprocess
+import functools, re, subprocess, textwrap
 from typing import NamedTuple
 
 import clusters, commands
@@ -108,14 +108,31 @@ def judge(theirs, ours):
 
 # ---- the page ----
 
-HEAD = """# The ctdb command on cotdb
+def listed(tries):
+    names = sorted({f"`{arguments.split()[0]}`" for arguments in tries})
+    return textwrap.fill(", ".join(names), 116, subsequent_indent="  ")
 
-Debian's `ctdb` works with cotdb as it is. `tests/ctdb/long-answers` runs each of its subcommands on ctdbd and on
-cotdb, with Samba 4.17 and 4.22, in five states of a cluster, and `tests/ctdb/test-subcommands` writes this page. Exit
-code and output are the same except for what the third column says.
 
-`ctdb` does not print why a command was refused. The reason is in the daemon's log, and under `REFUSED` in
-`cotdb status`.
+HEAD = f"""# The ctdb command on cotdb
+
+Debian's `ctdb` works with cotdb as it is. `tests/ctdb/long-answers` runs its subcommands on ctdbd and on cotdb, with
+Samba 4.17 and 4.22, and `tests/ctdb/test-subcommands` writes this page. In these runs, exit code and standard output
+are the same except for what the third column says. Not every subcommand is tried in each of the five states below:
+
+* healthy, off: all.
+* frozen, starting: all but these:
+  {listed(commands.IN_TURN)}.
+* away: only these:
+  {listed(commands.AWAY)}.
+
+`ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
+`cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave nothing there.
+
+`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which the runs have and cotdb does not write. Without that file
+both fail with exit code 1. `ctdb status` prints the nodes' addresses without it.
+
+`shutdown` gets no answer from the daemon. If it is refused, the daemon ends it with SIGTERM. With `-n` and another node
+it exits with 0 even then; without `ctdb_moves=true` the reason is on that node.
 
 A command that waits for something ends after 120 s at the latest, or after `-T SECONDS`.
 
