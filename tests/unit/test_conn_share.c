@@ -287,6 +287,85 @@ static void test_fixed_again(void **state)
 	assert_int_equal(node[0].tickles, 0);
 }
 
+/* Clients come and go at an address of node pnn that does not move: nothing is sent, and nothing is kept */
+static void expect_private(uint32_t pnn)
+{
+	struct ctdb_address a = address(FIXED);
+	size_t before = conns_count(node[pnn].conns, &a);
+
+	bytes_sent = 0;
+	opened(pnn, 9, FIXED, 2000);
+	arrive();
+	ended(pnn, 9, FIXED, 2000);
+	for (uint32_t i = 0; i < NODES; i++)
+		conns_look(node[i].conns);
+	arrive();
+	assert_int_equal(bytes_sent, 0);
+	assert_int_equal(conns_count(node[pnn].conns, &a), before);
+}
+
+static void take_off_list(void)
+{
+	is_fixed_movable = false;
+	for (uint32_t i = 0; i < NODES; i++) {
+		conns_look(node[i].conns);
+		arrive();
+	}
+}
+
+/* It stays up. If its connections counted as old, they would fill the tables of all nodes. */
+static void test_off_the_list(void **state)
+{
+	(void)state;
+	is_fixed_movable = true;
+	settle(0, FIXED);
+	opened(0, 1, FIXED, 1000);
+	opened(0, 2, FIXED, 1001);
+	take_off_list();
+	expect_private(0);
+	node_off(2);
+	node_on(2);
+	expect_private(0);
+	ended(0, 1, FIXED, 1000);
+	assert_string_equal(known(0, FIXED), "1 0 0");
+	for (int i = 0; i < 7200; i++)
+		conns_look(node[1].conns);
+	assert_int_equal(node[1].conns->table.places_n, 0);
+	is_fixed_movable = true; /* and on the list again */
+	settle(0, FIXED);
+	expect_known(FIXED, "1 0 0");
+}
+
+/* It is taken off the list while it is on another node, and then becomes a fixed address of any node */
+static void test_off_the_list_elsewhere(void **state)
+{
+	(void)state;
+	is_fixed_movable = true;
+	settle(0, FIXED);
+	left(0, FIXED);
+	settle(1, FIXED);
+	take_off_list();
+	expect_private(0);
+	expect_private(2);
+}
+
+/* A node that has just started hears of an address before it has read the list */
+static void test_list_comes_late(void **state)
+{
+	(void)state;
+	came(0, FIXED);
+	arrive();
+	conns_look(node[1].conns);
+	opened(0, 1, FIXED, 1000);
+	arrive();
+	is_fixed_movable = true;
+	conns_look(node[1].conns);
+	assert_int_equal(node[1].conns->table.places->holder, 0);
+	arrive();
+	ended(0, 1, FIXED, 1000);
+	expect_known(FIXED, "0 0 0");
+}
+
 /* Others may know first that an address moves */
 static void test_fixed_here(void **state)
 {
@@ -422,13 +501,28 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 	const struct CMUnitTest tests[] = {
-		TEST(test_open_and_end),   TEST(test_moves),	    TEST(test_moves_fast),
-		TEST(test_knows_the_next), TEST(test_late_arrival), TEST(test_two_holders),
-		TEST(test_fixed_here),	   TEST(test_fixed_again),  TEST(test_node_dies),
-		TEST(test_engine_dies),	   TEST(test_comes_back),   TEST(test_passed),
-		TEST(test_added),	   TEST(test_fixed),	    TEST(test_moves_on),
-		TEST(test_comes_nowhere),  TEST(test_many),	    TEST(test_malformed),
+		TEST(test_open_and_end),
+		TEST(test_moves),
+		TEST(test_moves_fast),
+		TEST(test_knows_the_next),
+		TEST(test_late_arrival),
+		TEST(test_two_holders),
+		TEST(test_fixed_here),
+		TEST(test_fixed_again),
+		TEST(test_node_dies),
+		TEST(test_engine_dies),
+		TEST(test_comes_back),
+		TEST(test_passed),
+		TEST(test_added),
+		TEST(test_fixed),
+		TEST(test_moves_on),
+		TEST(test_comes_nowhere),
+		TEST(test_many),
+		TEST(test_malformed),
 		TEST(test_places),
+		TEST(test_off_the_list),
+		TEST(test_off_the_list_elsewhere),
+		TEST(test_list_comes_late),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,9 @@
  *
  * Which node came last is seen differently while the address moves quickly, or when two nodes have it. So when the
  * holder has lost it, a node that still has it is the holder again, and tickles the clients of the other one.
+ *
+ * The nodes' lists of addresses that move change at different moments. So a node reports its own connections only at
+ * addresses of its own list, and keeps what others report whatever its list says.
  */
 #include "conn_share.h"
 
@@ -99,20 +102,15 @@ static bool is_holder(const struct conns *s, const struct conn_place *p)
 	return p->holder == s->self;
 }
 
-/* Others know of it, or are to: until now they have not heard of the connections here */
-static void place_share(struct conns *s, struct conn_place *p)
+/* It may have come on the list: until now the others have not heard of the connections here */
+static void place_look(struct conns *s, struct conn_place *p)
 {
-	if (p->is_shared)
+	if (p->is_shared || !s->ops->is_movable(s->world, &p->ip))
 		return;
 	p->is_shared = true;
 	for (const struct conn *x = p->first; x != NULL; x = x->next)
-		tell(s, change_of(x), p, x);
-}
-
-static void place_look(struct conns *s, struct conn_place *p)
-{
-	if (!p->is_shared && s->ops->is_movable(s->world, &p->ip))
-		place_share(s, p);
+		if (x->from == s->self)
+			tell(s, change_of(x), p, x);
 }
 
 static struct conn_place *place_of(struct conns *s, struct ctdb_connection *c, bool make)
@@ -337,12 +335,10 @@ void conns_node_back(struct conns *s, uint32_t pnn)
 	news_send(s);
 	a.w = writer_of(s->news, sizeof(s->news)); /* it is empty, and nobody adds to it here */
 	for (const struct conn_place *p = s->table.places; p != NULL; p = p->next) {
-		if (!p->is_shared)
-			continue;
 		if (is_holder(s, p))
 			snapshot_add(&a, CONN_SAYS_CAME, p, NULL);
 		for (const struct conn *x = p->first; x != NULL; x = x->next)
-			if (x->state != CONN_OPEN || x->from == s->self)
+			if (x->state != CONN_OPEN || (x->from == s->self && p->is_shared))
 				snapshot_add(&a, change_of(x), p, x);
 	}
 	if (a.w.len > 0)
@@ -436,7 +432,7 @@ int conns_received(struct conns *s, uint32_t from, struct slice message)
 		p = conn_place_find(&s->table, &t.dst, true);
 		if (p == NULL)
 			continue;
-		place_share(s, p);
+		place_look(s, p);
 		if (change == CONN_SAYS_CAME)
 			take_came(s, from, p);
 		else if (change == CONN_SAYS_LEFT)
@@ -451,13 +447,20 @@ int conns_received(struct conns *s, uint32_t from, struct slice message)
 
 /* ---- each second ---- */
 
+/* It is off the list. Nobody will say when it leaves, and this node must not announce it then. The others will not hear
+ * when its connections end: for them these are old, and are forgotten in time. */
+static void place_unshare(struct conns *s, struct conn_place *p)
+{
+	place_leave(s, p);
+	p->is_shared = false;
+}
+
 void conns_look(struct conns *s)
 {
 	for (struct conn_place *p = s->table.places; p != NULL; p = p->next) {
 		place_look(s, p);
-		/* nobody will say when it leaves, and this node must not announce it then */
-		if (p->is_here && !s->ops->is_movable(s->world, &p->ip))
-			place_leave(s, p);
+		if (p->is_shared && !s->ops->is_movable(s->world, &p->ip))
+			place_unshare(s, p);
 		if (++p->quiet_s == OLD_MAX_S)
 			forget_old(s, p);
 	}

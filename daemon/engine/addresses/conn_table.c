@@ -71,7 +71,7 @@ void conn_places_tidy(struct conn_table *t)
 	for (struct conn_place **at = &t->places; *at != NULL;) {
 		struct conn_place *p = *at;
 
-		if (p->is_shared || p->n > 0) {
+		if (p->is_shared || p->n > 0 || p->holder != CONN_NO_NODE) {
 			at = &p->next;
 			continue;
 		}

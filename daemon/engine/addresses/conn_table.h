@@ -41,7 +41,7 @@ struct conn_place {
 	struct conn *first;
 	size_t n;
 	uint32_t holder;   /* the node that said last that it came there */
-	bool is_shared;	   /* it moves: other nodes know of its connections */
+	bool is_shared;	   /* it is on this node's list: others know of its connections here */
 	bool is_here;	   /* this node has it, also if another one counts as the holder */
 	bool has_left;	   /* this node */
 	bool needs_tickle; /* it is here, and some are old */
@@ -68,7 +68,7 @@ bool conn_normal(struct ctdb_connection *c);
 /* NULL: none is known; make: then it is made, NULL: there are too many */
 struct conn_place *conn_place_find(struct conn_table *t, const struct ctdb_address *ip, bool make);
 
-/* Forgets addresses that do not move and have no connections */
+/* Forgets addresses that do not move, and have neither connections nor a holder */
 void conn_places_tidy(struct conn_table *t);
 
 /* c is normal, and its server is the place's address. NULL: none, or too many */
