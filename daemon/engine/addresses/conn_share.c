@@ -113,11 +113,6 @@ static void place_look(struct conns *s, struct conn_place *p)
 			tell(s, change_of(x), p, x);
 }
 
-static struct conn_place *place_of(struct conns *s, struct ctdb_connection *c, bool make)
-{
-	return conn_normal(c) ? conn_place_find(&s->table, &c->dst, make) : NULL;
-}
-
 static void make_old(struct conns *s, struct conn *x)
 {
 	x->state = CONN_OLD;
@@ -163,32 +158,38 @@ static void place_lost(struct conns *s, struct conn_place *p, uint32_t pnn)
 
 /* ---- connections of this node ---- */
 
-void conns_opened(struct conns *s, uint64_t owner, const struct ctdb_connection *told)
+/* The one that a client of the engine names. NULL: it is not known; make: then it is made, NULL: it cannot be kept */
+static struct conn *conn_of(struct conns *s, const struct ctdb_connection *told, bool make)
 {
 	struct ctdb_connection c = *told;
-	struct conn_place *p = place_of(s, &c, true);
-	struct conn *x = p != NULL ? conn_find(&s->table, p, &c) : NULL;
-	bool is_known = x != NULL && x->state == CONN_OPEN && x->from == s->self;
+	struct conn_place *p = conn_normal(&c) ? conn_place_find(&s->table, &c.dst, make) : NULL;
+	struct conn *x;
 
 	if (p == NULL)
-		return;
+		return NULL;
 	place_look(s, p);
-	if (x == NULL)
-		x = conn_make(&s->table, p, &c);
+	x = conn_find(&s->table, p, &c);
+	return x == NULL && make ? conn_make(&s->table, p, &c) : x;
+}
+
+void conns_opened(struct conns *s, uint64_t owner, const struct ctdb_connection *c)
+{
+	struct conn *x = conn_of(s, c, true);
+	bool is_known;
+
 	if (x == NULL)
 		return;
+	is_known = x->state == CONN_OPEN && x->from == s->self;
 	x->state = CONN_OPEN;
 	x->owner = owner;
 	x->from = s->self;
 	if (!is_known)
-		tell(s, change_of(x), p, x);
+		tell(s, change_of(x), x->place, x);
 }
 
-static struct conn *find_owned(struct conns *s, uint64_t owner, const struct ctdb_connection *told)
+static struct conn *find_owned(struct conns *s, uint64_t owner, const struct ctdb_connection *c)
 {
-	struct ctdb_connection c = *told;
-	struct conn_place *p = place_of(s, &c, false);
-	struct conn *x = p != NULL ? conn_find(&s->table, p, &c) : NULL;
+	struct conn *x = conn_of(s, c, false);
 
 	return x != NULL && x->state == CONN_OPEN && x->owner == owner ? x : NULL;
 }
@@ -215,33 +216,24 @@ void conns_passed(struct conns *s, uint64_t owner, const struct ctdb_connection 
 		x->owner = 0;
 }
 
-void conns_added(struct conns *s, const struct ctdb_connection *told)
+void conns_added(struct conns *s, const struct ctdb_connection *c)
 {
-	struct ctdb_connection c = *told;
-	struct conn_place *p = place_of(s, &c, true);
-	struct conn *x = p != NULL ? conn_find(&s->table, p, &c) : NULL;
+	struct conn *x = conn_of(s, c, true);
 
-	/* an old one: NFS connects again from the same port */
-	if (p == NULL || (x != NULL && x->state != CONN_OLD))
-		return;
-	place_look(s, p);
-	if (x == NULL)
-		x = conn_make(&s->table, p, &c);
-	if (x == NULL)
+	/* one that is just made, or was known as old: NFS connects again from the same port */
+	if (x == NULL || x->state != CONN_OLD)
 		return;
 	x->state = CONN_ADDED;
-	tell(s, CONN_SAYS_ADDED, p, x);
+	tell(s, CONN_SAYS_ADDED, x->place, x);
 }
 
-void conns_removed(struct conns *s, const struct ctdb_connection *told)
+void conns_removed(struct conns *s, const struct ctdb_connection *c)
 {
-	struct ctdb_connection c = *told;
-	struct conn_place *p = place_of(s, &c, false);
-	struct conn *x = p != NULL ? conn_find(&s->table, p, &c) : NULL;
+	struct conn *x = conn_of(s, c, false);
 
 	if (x == NULL)
 		return;
-	tell(s, CONN_SAYS_REMOVED, p, x);
+	tell(s, CONN_SAYS_REMOVED, x->place, x);
 	conn_free(&s->table, x);
 }
 
@@ -391,7 +383,7 @@ static void take_change(struct conns *s, uint32_t from, enum conn_change change,
 		return;
 	if (change == CONN_SAYS_OPEN)
 		take_open(s, from, x);
-	else if (change == CONN_SAYS_ADDED && (is_new || x->state == CONN_OLD))
+	else if (change == CONN_SAYS_ADDED && x->state == CONN_OLD)
 		x->state = CONN_ADDED;
 	else if (change == CONN_SAYS_OLD && (is_new || x->from == from))
 		make_old(s, x);

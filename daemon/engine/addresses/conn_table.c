@@ -126,6 +126,7 @@ struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct 
 	}
 	*x = (struct conn){ .place = p,
 			    .from = CONN_NO_NODE,
+			    .state = CONN_OLD,
 			    .client_port = c->src.port,
 			    .port = c->dst.port,
 			    .next = p->first };

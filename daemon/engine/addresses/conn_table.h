@@ -71,7 +71,7 @@ struct conn_place *conn_place_find(struct conn_table *t, const struct ctdb_addre
 /* Forgets addresses that do not move, and have neither connections nor a holder */
 void conn_places_tidy(struct conn_table *t);
 
-/* c is normal, and its server is the place's address. NULL: none, or too many */
+/* c is normal, and its server is the place's address. One that is made is old. NULL: none, or too many */
 struct conn *conn_find(const struct conn_table *t, const struct conn_place *p,
 		       const struct ctdb_connection *c);
 struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct ctdb_connection *c);
