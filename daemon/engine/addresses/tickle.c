@@ -21,6 +21,11 @@
  *
  * Before each round the neighbours are told the address's place, so that the answers come here: by an ARP request and
  * an ARP reply, because some systems take only one of them, or an IPv6 neighbour advertisement.
+ *
+ * A packet counts against its socket's buffer until it has left, and the buffer holds about 300. One for a machine on the
+ * link that is switched off stays for 3 s, until the kernel gives up asking for its MAC address: longer than all rounds.
+ * So nobody waits for room. A full socket is closed, which takes none of its packets back, and a new one goes on. The
+ * pause after that is for a link that is merely slow: 100 Mbit/s carry a buffer's packets in that time.
  */
 #include "tickle.h"
 
@@ -41,11 +46,10 @@
 #include "tickle_packet.h"
 
 static const uint16_t round_ms[] = { 0, 100, 300, 520, 620, 820, 1040, 1560, 2080 };
-#define ROUNDS	    (sizeof(round_ms) / sizeof(round_ms[0]))
-#define A_TURN	    256U  /* of the loop: less than a millisecond */
-#define FULL_MS	    2U	  /* the network takes no more now */
-#define FULL_MAX_MS 1000U /* and this round goes no further */
-#define SEQ_OTHER   0x80000000U
+#define ROUNDS	  (sizeof(round_ms) / sizeof(round_ms[0]))
+#define A_TURN	  256U /* of the loop: less than a millisecond */
+#define FULL_MS	  2U   /* the pause after a socket was full */
+#define SEQ_OTHER 0x80000000U
 
 struct job {
 	struct job *next;
@@ -182,25 +186,39 @@ out:
 
 /* ---- rounds ---- */
 
-/* The clients from job->at on, as many as have their turn; false: the network is full */
-static bool job_send(struct job *job)
+/* To the client at job->at */
+static int job_send_one(const struct job *job)
+{
+	const struct ctdb_connection *c = &job->list[job->at];
+	uint8_t p[PACKET_TICKLE_MAX];
+	size_t len = packet_tickle(p, c, job->round % 2 ? SEQ_OTHER : 0);
+	struct sockaddr_storage to;
+	socklen_t to_len = address_of(&to, &c->src, job->interface);
+
+	if (sendto(job->fd, p, len, MSG_DONTWAIT, (struct sockaddr *)&to, to_len) < 0)
+		return -errno;
+	return 0;
+}
+
+/* The clients from job->at on, as many as have their turn; how long to wait before the next ones */
+static uint32_t job_send(struct job *job)
 {
 	size_t end = job->n - job->at > A_TURN ? job->at + A_TURN : job->n;
+	bool was_full = false;
 
-	for (; job->at < end; job->at++) {
-		const struct ctdb_connection *c = &job->list[job->at];
-		uint8_t p[PACKET_TICKLE_MAX];
-		size_t len = packet_tickle(p, c, job->round % 2 ? SEQ_OTHER : 0);
-		struct sockaddr_storage to;
-		socklen_t to_len = address_of(&to, &c->src, job->interface);
+	for (; job->at < end && !was_full; job->at++) {
+		int rc = job_send_one(job);
 
-		if (sendto(job->fd, p, len, MSG_DONTWAIT, (struct sockaddr *)&to, to_len) >= 0)
-			continue;
-		if (errno == EAGAIN || errno == ENOBUFS)
-			return false;
-		job->failed++; /* no route to this one */
+		was_full = rc == -EAGAIN;
+		if (was_full) {
+			close(job->fd);
+			job->fd = tickle_socket(job->owner, &job->ip, job->interface);
+			rc = job_send_one(job);
+		}
+		if (rc != 0)
+			job->failed++; /* no route to this one */
 	}
-	return true;
+	return was_full ? FULL_MS : 0;
 }
 
 static void job_free(struct tickle *t, struct job *job)
@@ -240,16 +258,12 @@ static int64_t job_turn(struct job *job)
 	if (!job->is_announced)
 		announce(job->owner, &job->ip, job->interface);
 	job->is_announced = true;
-	if (job->fd < 0)
-		job->at = job->n;
-	else if (!job_send(job)) {
-		if (monotonic_ms() < job->begin_ms + round_ms[job->round] + FULL_MAX_MS)
-			return FULL_MS;
-		job->failed += job->n - job->at;
-		job->at = job->n;
+	if (job->fd >= 0) {
+		uint32_t pause_ms = job_send(job);
+
+		if (job->at < job->n)
+			return pause_ms;
 	}
-	if (job->at < job->n)
-		return 0;
 	job->at = 0;
 	job->is_announced = false;
 	if (++job->round == ROUNDS)
