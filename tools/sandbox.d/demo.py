@@ -221,15 +221,16 @@ TRY_NEXT = """  sudo tools/sandbox exec node1 cotdb status
 def demo(args):
     is_down = cluster.option(args, "--down", False)
     with_samba = cluster.option(args, "--samba", False)
+    with_tickles = not (with_samba and cluster.option(args, "--no-tickles", False))
     if args:
-        die("demo [--samba] [--down]")
+        die("demo [--samba [--no-tickles]] [--down]")
     begin = time.monotonic()
     heading(f"{NODES} nodes with corosync, Pacemaker and fencing")
     cluster.up([str(NODES), "--bare", "--install", *["--samba"] * with_samba])
     try:
         if with_samba:
             import demo_samba
-            next_steps = demo_samba.steps()
+            next_steps = demo_samba.steps(with_tickles)
         else:
             configure()
             moves()

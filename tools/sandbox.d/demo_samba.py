@@ -5,10 +5,10 @@ the addresses, another one is idle, and the address moves: its node dies, or an 
 import os
 
 import cluster, smbd
-from base import SANDBOX, die, find, load_conf, request, stamp, until
+from base import SANDBOX, die, find, load_conf, request, stamp
 from clients import Client
 from demo import heading, put_under_pacemaker, say, seconds, type_in
-from moves import ADDRESS, PAUSE, RESOURCE, STEPS, watch
+from moves import ADDRESS, PAUSE, RESOURCE, STEPS, drop_tickles, watch
 
 PATIENCE = 30       # seconds until a client has to work again
 
@@ -72,26 +72,36 @@ def move(copier, idle, what, act, *undo):
     return row
 
 
+def move_resource(copier: Client, idle: Client) -> dict[str, float | None]:
+    return move(copier, idle, "crm resource move",
+                lambda node, other: type_in(node, "crm", "resource", "move", RESOURCE, other),
+                "resource", "clear", RESOURCE)
+
+
+def put_on_standby(copier: Client, idle: Client) -> dict[str, float | None]:
+    return move(copier, idle, "crm node standby",
+                lambda node, other: type_in(other, "crm", "node", "standby", node), "node", "online")
+
+
 def copy_and_move():
     folder = SANDBOX + "/client"
     os.makedirs(folder, exist_ok=True)
     conf = smbd.write_client(folder)
-    copier, idle = Client(conf, ADDRESS), Client(conf, ADDRESS, is_idle=True)
-    until(lambda: copier.count() >= 10 and idle.count(), 60, "copied files")
-    rows = {"power off": lose_power(copier, idle),
-            "resource move": move(copier, idle, "crm resource move",
-                                  lambda node, other: type_in(node, "crm", "resource", "move", RESOURCE, other),
-                                  "resource", "clear", RESOURCE),
-            "node standby": move(copier, idle, "crm node standby",
-                                 lambda node, other: type_in(other, "crm", "node", "standby", node), "node", "online")}
-    idle.end()
+    copier, rows = Client(conf, ADDRESS), {}
+    copier.wait_works(0, 60, 10)
+    for name, cause in ("power off", lose_power), ("resource move", move_resource), ("node standby", put_on_standby):
+        idle = Client(conf, ADDRESS, is_idle=True)      # a new one: without tickles the last one has not noticed yet
+        idle.wait_works(0, 60)
+        rows[name] = cause(copier, idle)
+        idle.end()
     (files, differ), copied = copier.end(), copier.count()
     heading("What the clients saw")
     say(f"{'':55} " + " ".join(f"{name:>13}" for name in rows))
     idle_again = [minus(row["idle looked"], row["there"]) for row in rows.values()]
     for text, times in (PAUSE, [row["pause"] for row in rows.values()]), \
             ("the idle client works again, after the move", idle_again):
-        say(f"{text:55} " + " ".join(f"{seconds(t):>13}" for t in times))
+        cells = [f"not in {PATIENCE} s" if t is None else seconds(t) for t in times]
+        say(f"{text:55} " + " ".join(f"{cell:>13}" for cell in cells))
     say(f"{copied} files copied to the share, read back and compared, the last {files} once more at the end: "
         f"{differ} differ.")
     if differ or not files:
@@ -110,8 +120,13 @@ TRY_NEXT = f"""  sudo tools/sandbox client smbclient -U {smbd.CREDENTIALS} //{sm
 """
 
 
-def steps():
+def steps(with_tickles: bool) -> str:
     """After `up --bare --samba`; what to try next."""
     configure()
+    if not with_tickles:
+        heading("Without tickles")
+        say("From now on the clients' network drops the ACKs by which the node that gets an address makes\n"
+            f"its clients connect again. They have to notice by themselves; each is given {PATIENCE} s for that.")
+        drop_tickles()
     copy_and_move()
     return TRY_NEXT

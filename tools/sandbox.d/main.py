@@ -21,9 +21,11 @@
                             start the daemon on a cluster made with --bare --install
   sandbox install NODE DIR  have the cotdb that is installed below DIR in NODE, where its daemon is
                             stopped (crm node standby): so releases meet in one cluster
-  sandbox demo [--samba] [--down]
+  sandbox demo [--samba [--no-tickles]] [--down]
                             the tour: start, work, a node killed, fenced, back; --samba: of smbd on
                             cotdb, with addresses that move; --down: and the end
+      --no-tickles            for comparison: the clients' network drops the ACKs by which cotdb makes
+                              them reconnect; the idle client is given up after 30 s each time
   sandbox status            nodes: state, boots, memory, CPU time used, daemon, cut peers
   sandbox wait [NODE...] [--boots K] [--timeout S] [--no-daemon]
                             wait until the NODEs (default: all that are not off) are online, with

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 
 import smbd
-from base import SANDBOX, find, request, until
+from base import SANDBOX, SELF, find, request, until
 from clients import Client
 from demo import first_after
 
@@ -46,6 +46,13 @@ class Watch:
                     when = datetime.datetime.fromisoformat(stamp[1]).timestamp()
                     found.append((when, name, "Deleted" not in line))
         return sorted(found)
+
+
+def drop_tickles() -> None:
+    """From now on the clients get none. A tickle is an ACK without TCP options, 40 bytes long with its IP header; the
+    ACKs of a connection have time stamps."""
+    rule = "INPUT -p tcp --tcp-flags ALL ACK -m length --length 40 -j DROP"
+    subprocess.run([*SELF, "client", "iptables", "-I", *rule.split()], check=True)
 
 
 def works_again(client: Client, since: float, seconds: float) -> None:
