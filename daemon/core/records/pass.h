@@ -8,7 +8,8 @@
 
 /* What the owner of a pass does with what is read */
 struct pass_reader {
-	/* e is lent until return */
+	/* e is lent until return. Those of a cancelled read may come again, so a count of them is
+	 * final only in read_end. */
 	void (*records)(struct core *c, uint32_t db_id, const struct core_traverse_entry *e,
 			size_t n);
 	/* One pass_read() is over, and the pass has moved on. status: 0 or -errno. May be NULL. */
