@@ -148,6 +148,38 @@ static void test_lock_hangs_long(void **state)
 	core_free(c);
 }
 
+/* node2 leads, and keeps this node out, whose lock's server is down. That costs no view until the server is back. */
+static void test_server_comes_back(void **state)
+{
+	static const struct core_reclock_id none = { 0 };
+	struct states s;
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	c->config.has_lock = true;
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	states_in(c, &s);
+	core_reclock_result(c, CORE_RECLOCK_DOWN, none, "no server");
+	c->view.candidate = c->leader = 1;
+	c->view.is_plan_active = true;
+	view_member(c, 0)->kept_out = REASON_LOCK_HUNG;
+	for (unsigned int tries = 1; tries <= 3; tries++) {
+		core_tick(c);
+		assert_int_equal(w.probes, tries);
+		core_reclock_result(c, CORE_RECLOCK_DOWN, none, "no server");
+		assert_int_not_equal(w.sent[0], MCAST_RESTART);
+		assert_int_equal(reclock_deadline(c), w.now + 1000);
+		w.now += 1000;
+	}
+	core_tick(c);
+	core_reclock_result(c, CORE_RECLOCK_REFUSED, none, "");
+	assert_int_equal(w.sent[0], MCAST_RESTART);
+	assert_int_equal(reclock_deadline(c), UINT64_MAX);
+	core_free(c);
+}
+
 static void two_joiners_in(struct world *w)
 {
 	const struct core_member three[] = { both[0], both[1], { .pnn = 2, .pid = 9 } };
@@ -307,6 +339,7 @@ int main(void)
 		cmocka_unit_test(test_lock_is_busy),
 		cmocka_unit_test(test_lock_of_a_past_view),
 		cmocka_unit_test(test_lock_hangs_long),
+		cmocka_unit_test(test_server_comes_back),
 		cmocka_unit_test(test_refused_by_a_joiner),
 		cmocka_unit_test(test_check_hangs_beside_a_joiner),
 		cmocka_unit_test(test_check_hangs_and_another_leads),

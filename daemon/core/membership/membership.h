@@ -108,7 +108,12 @@ static inline bool member_got_lock(const struct member *m)
 	return m->is_joiner && m->kept_out == REASON_LOCK_NOT_SHARED;
 }
 
-enum reclock_question { RECLOCK_Q_TRY, RECLOCK_Q_PROBE, RECLOCK_Q_CHECK };
+enum reclock_question {
+	RECLOCK_Q_TRY,
+	RECLOCK_Q_PROBE,
+	RECLOCK_Q_CHECK,
+	RECLOCK_Q_IS_UP, /* a probe that no leader has asked for, and that proves nothing */
+};
 enum reclock_state {
 	RECLOCK_FREE,	 /* this node does not hold the lock */
 	RECLOCK_HELD,	 /* it does, as far as it knows */
@@ -133,6 +138,9 @@ struct reclock {
 	char error_text[CORE_NAME_SIZE]; /* the backend's words, if its last answer was an error */
 	char text[CORE_NAME_SIZE];	 /* of a joiner that is kept out: where the fault is */
 	uint64_t active_ms, look_ms; /* since when the view is active; when the next check is due */
+	/* Of a joiner whose lock manager or server is down: its next try; the views it has asked for */
+	uint64_t probe_ms;
+	unsigned int rounds_asked;
 	/* step_down.c */
 	enum reason declined; /* why this node does not want to lead; REASON_NONE: it does */
 	uint32_t declined_generation; /* the one that it led */
@@ -329,7 +337,8 @@ uint64_t link_deadline(const struct core *c);
 void reclock_drop(struct core *c);   /* if it is held */
 void reclock_gather(struct core *c); /* a view begins */
 void reclock_activate(struct core *c);
-void reclock_tick(struct core *c); /* the leader of an active view takes it, or checks it */
+/* The leader of an active view takes it, or checks it; a joiner looks whether its server is back */
+void reclock_tick(struct core *c);
 bool gate_reclock(struct core *c);
 bool reclock_is_spared(const struct core *c); /* members that were active go on without it */
 bool reclock_may_another(const struct core *c, enum reason why);

@@ -21,6 +21,7 @@
 #define RECLOCK_RETRY_MS      250
 #define RECLOCK_RETRY_LATE_MS 1000 /* only joiners wait for it */
 #define RECLOCK_LOOK_MS	      1000 /* between two checks in an active view */
+#define RECLOCK_DOUBLINGS     5
 
 static const struct fsm_state reclock_states[] = {
 	[RECLOCK_FREE] = { "free", FSM_TO(RECLOCK_FREE) | FSM_TO(RECLOCK_HELD) },
@@ -56,10 +57,10 @@ static bool reclock_ask_helper(struct core *c, enum reclock_question what, uint6
 	l->asked_n++;
 	if (what == RECLOCK_Q_TRY)
 		c->ops->reclock_try(c->world);
-	else if (what == RECLOCK_Q_PROBE)
-		c->ops->reclock_probe(c->world);
-	else
+	else if (what == RECLOCK_Q_CHECK)
 		c->ops->reclock_check(c->world);
+	else
+		c->ops->reclock_probe(c->world);
 	return true;
 }
 
@@ -265,11 +266,38 @@ static bool reclock_is_kept_here(const struct core *c)
 	return c->view.fsm.state == CORE_VIEW_ACTIVE && c->leader == c->self && !c->is_retired;
 }
 
+/* This joiner is kept out because its lock manager or server was down, and has nothing under way about that */
+static bool reclock_awaits_server(const struct core *c)
+{
+	const struct view *v = &c->view;
+
+	return v->fsm.state == CORE_VIEW_GATED && v->is_plan_active && !c->is_retired &&
+	       view_member(c, c->self)->kept_out == REASON_LOCK_HUNG && !v->has_asked_again &&
+	       c->reclock.asked_n == 0;
+}
+
+/* Another round costs the active members a recovery. So a joiner asks for one only when its server has answered, and
+ * waits longer each time that this was in vain. */
+static void reclock_probed(struct core *c, enum reclock_question what, enum reason error)
+{
+	struct reclock *l = &c->reclock;
+
+	if (error == REASON_LOCK_HUNG) {
+		l->probe_ms = core_now(c) + ((uint64_t)RECLOCK_RETRY_LATE_MS << l->rounds_asked);
+	} else if (what == RECLOCK_Q_IS_UP && reclock_awaits_server(c)) {
+		l->rounds_asked += l->rounds_asked < RECLOCK_DOUBLINGS;
+		c->view.has_asked_again = true;
+		mcast_send_restart(c);
+	}
+}
+
 void reclock_tick(struct core *c)
 {
 	struct reclock *l = &c->reclock;
 	bool is_due;
 
+	if (reclock_awaits_server(c) && core_now(c) >= l->probe_ms)
+		reclock_ask_helper(c, RECLOCK_Q_IS_UP, c->view.digest);
 	if (!c->config.has_lock || !reclock_is_kept_here(c) || c->view.is_lock_failed_sent)
 		return;
 	is_due = core_now(c) >= l->look_ms;
@@ -437,6 +465,8 @@ void core_reclock_result(struct core *c, enum core_reclock_result r, struct core
 		mcast_send_tried(
 		    c, asked.digest, asked.holder,
 		    r == CORE_RECLOCK_HELD ? REASON_LOCK_NOT_SHARED : reclock_error_of(r), id.ino);
+	if (asked.what == RECLOCK_Q_PROBE || asked.what == RECLOCK_Q_IS_UP)
+		reclock_probed(c, asked.what, reclock_error_of(r));
 	else if (asked.what == RECLOCK_Q_CHECK)
 		reclock_checked(c, asked.digest, r, text);
 	else if (view_is_leading(c) || c->leader == c->self)
@@ -459,7 +489,7 @@ void core_reclock_lost(struct core *c, const char *text)
 		return;
 	l->asked_n = 0;
 	l->owed_digest = 0; /* what was_probing asks again */
-	l->retry_ms = core_now(c) + RECLOCK_RETRY_MS;
+	l->retry_ms = l->probe_ms = core_now(c) + RECLOCK_RETRY_MS;
 	if (l->state != RECLOCK_FREE)
 		reclock_lose(c, text);
 	if (was_probing)
@@ -481,6 +511,8 @@ uint64_t reclock_deadline(const struct core *c)
 	bool is_free = l->state == RECLOCK_FREE, is_leading = view_is_leading(c);
 	uint64_t t, now;
 
+	if (reclock_awaits_server(c))
+		return l->probe_ms;
 	if (!c->config.has_lock || (!is_leading && !reclock_is_kept_here(c)))
 		return UINT64_MAX;
 	t = is_leading ? admission_deadline(c) : UINT64_MAX;
