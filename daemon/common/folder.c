@@ -15,6 +15,8 @@ int folder_make_above(const char *path)
 	if (len >= sizeof(part))
 		return -ENAMETOOLONG;
 	memcpy(part, path, len + 1);
+	while (len > 0 && path[len - 1] == '/') /* a/b/ is b, too */
+		len--;
 	for (size_t i = 1; i < len; i++) {
 		if (part[i] != '/')
 			continue;
