@@ -163,7 +163,9 @@ class Limit(Samba):
         super().__enter__()
         self.sandbox("daemon")
         self.copy_program("tests/bench/limit", 1, "/limit")
-        self.limit = self.start(1, f"exec /limit /run/limit {self.SOCKET}")
+        # With cotdbd's priority, which decides whether a daemon that is woken has to wait for a processor
+        self.limit = self.start(1, "exec setsid --wait sh -c 'echo -15 >/proc/self/autogroup; "
+                                   f"exec nice -n -15 /limit /run/limit {self.SOCKET}'")
         self.wait("it listens", lambda: self.run(1, "[ -S /run/limit ]").returncode == 0, 10)
         conf = f"{base.SANDBOX}/nodes/node1/root/etc/samba/smb.conf"
         base.write(conf, base.read(conf).replace(self.SOCKET, "/run/limit"))
