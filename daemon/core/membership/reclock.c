@@ -206,8 +206,7 @@ static bool reclock_is_awaited(struct core *c, size_t joiners)
 /* A joiner that has got the lock may have been right: the leader has not confirmed that it still held it */
 static bool member_awaits_lock(const struct member *m)
 {
-	return m->is_joiner &&
-	       (m->kept_out == REASON_NONE || m->kept_out == REASON_LOCK_NOT_SHARED);
+	return (m->is_joiner && m->kept_out == REASON_NONE) || member_got_lock(m);
 }
 
 /* The gate without the lock: may the generation begin all the same? */
