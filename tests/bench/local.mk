@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 dist_noinst_SCRIPTS += tests/bench/ctdbd-cluster tests/bench/growth tests/bench/recovery tests/bench/records \
 	tests/bench/smb-plain tests/bench/test-instructions tests/bench/transports
-EXTRA_DIST += tests/bench/growth_clients.py tests/bench/growth_model.py tests/bench/growth_nodes.py \
+EXTRA_DIST += tests/bench/budget.py \
+	tests/bench/growth_clients.py tests/bench/growth_model.py tests/bench/growth_nodes.py \
 	tests/bench/growth_records.py tests/bench/growth_sessions.py tests/bench/instructions tests/bench/meter.py
 noinst_PROGRAMS += tests/bench/limit
 tests_bench_limit_SOURCES = tests/bench/limit.c
