@@ -36,8 +36,9 @@ struct core_config {
 	bool allow_unfenced; /* departed nodes are taken for fenced */
 	bool fences_at_once; /* a lost node's fencing is asked for now, not after fence_grace */
 	bool has_two_node; /* both of two nodes have quorum when they are cut off from each other */
-	uint32_t told_first; /* calls answered first when a record comes (crowd.c); 0: all */
-	uint32_t nodes;	     /* in corosync's nodelist, whatever runs there; 0: not known */
+	uint32_t told_first;	   /* calls answered first when a record comes (crowd.c); 0: all */
+	uint32_t thrashing_misses; /* in a row, and a record is kept (thrash.c); 0: never */
+	uint32_t nodes;		   /* in corosync's nodelist, whatever runs there; 0: not known */
 	uint32_t state_timeout_ms, peer_timeout_ms, lock_timeout_ms, fence_grace_ms,
 	    revoke_timeout_ms;
 	uint32_t recover_pause_ms; /* between recoveries that are only asked for: core_recover() */

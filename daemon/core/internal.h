@@ -120,6 +120,7 @@ struct core {
 	struct readers readers[READERS_COUNT];
 	struct core_sticky sticky;
 	struct moves moves[MOVES_COUNT];
+	struct visit visit[VISITS_COUNT];
 	struct keylist keys_due[KEYS_DUE_COUNT];
 	uint64_t parked_due_ms;	 /* when parked_tick() has to look, UINT64_MAX: none is parked */
 	uint64_t refused_log_ms; /* requests that were refused: not to be logged before */

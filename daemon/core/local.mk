@@ -55,6 +55,7 @@ libcore_a_SOURCES = \
 	daemon/core/records/scan.c \
 	daemon/core/records/sticky.c \
 	daemon/core/records/sweep.c \
+	daemon/core/records/thrash.c \
 	daemon/core/records/traverse.c daemon/core/records/traverse.h \
 	daemon/core/records/vacuum.c daemon/core/records/vacuum.h \
 	daemon/core/records/waiting.c \

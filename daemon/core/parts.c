@@ -91,7 +91,6 @@ static const struct part parts[] = {
 	  .tick = vacuum_tick,
 	  .deadline = vacuum_deadline,
 	  .free = vacuum_free },
-	{ .tick = sticky_tick, .deadline = sticky_deadline },
 	{ .tick = location_tick,
 	  .db_closed = location_db_closed,
 	  .deadline = location_deadline,
@@ -104,7 +103,9 @@ static const struct part parts[] = {
 	  .tick = drain_tick,
 	  .deadline = drain_deadline,
 	  .free = drain_free },
-	/* Waits for single milliseconds */
+	/* These wait for single milliseconds */
+	{ .tick = sticky_tick, .deadline = sticky_deadline, .is_prompt = true },
+	{ .tick = thrash_tick, .deadline = thrash_deadline, .is_prompt = true },
 	{ .tick = crowd_tick, .deadline = crowd_deadline, .is_prompt = true },
 };
 

@@ -39,6 +39,7 @@
 #define ENGINE_VERDICT_MS 3000
 #define RECOVER_PAUSE_MS  5000
 #define ENGINE_TOLD_FIRST 8 /* clients: more take longer than another node waits for the record */
+#define THRASHING_MISSES  6 /* with 3, byte-range locks over SMB lose a tenth of their rate */
 
 /* ---- the core's time, and its output -----------------------------------------------------------
  */
@@ -227,6 +228,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 		.has_two_node = cluster_settings(e)->has_two_node,
 		.nodes = engine_nodes(e),
 		.told_first = ENGINE_TOLD_FIRST,
+		.thrashing_misses = THRASHING_MISSES,
 		.state_timeout_ms = (uint32_t)o->number[OPTION_state_timeout],
 		.peer_timeout_ms = (uint32_t)o->number[OPTION_peer_timeout],
 		.lock_timeout_ms = (uint32_t)o->number[OPTION_lock_timeout],

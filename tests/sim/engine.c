@@ -166,6 +166,7 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->fences_at_once = s->seed % 2 == 0;
 	config->has_two_node = s->is_two_node;
 	config->told_first = s->seed % 4 == 1;
+	config->thrashing_misses = s->seed % 3 == 1;
 	config->nodes = s->n;
 	config->past =
 	    (struct core_past){ disk->generation, disk->is_outside, disk->active, disk->n };

@@ -109,11 +109,11 @@ static void test_messages(void **state)
 	core_free(c);
 }
 
-/* A record of this node's, from the peer: its packet number 1 */
-static void record_comes(struct core *c, const struct core_call *call)
+/* A record of this node's, from the peer: its packet of that number */
+static void record_comes_as(struct core *c, const struct core_call *call, uint64_t seq)
 {
 	uint8_t buf[256];
-	struct writer p = peer_packet(buf, sizeof(buf), PACKET_GRANT, core_generation(c), 1);
+	struct writer p = peer_packet(buf, sizeof(buf), PACKET_GRANT, core_generation(c), seq);
 
 	writer_u32(&p, call->db_id);
 	writer_u64(&p, 9);
@@ -121,6 +121,11 @@ static void record_comes(struct core *c, const struct core_call *call)
 	writer_block(&p, call->key.p, call->key.len);
 	writer_block(&p, "body", 4);
 	assert_int_equal(peer_input(c, &p), CORE_TAKEN);
+}
+
+static void record_comes(struct core *c, const struct core_call *call)
+{
+	record_comes_as(c, call, 1);
 }
 
 /* The peer asks for it; the last packet that it is sent then */
@@ -194,6 +199,94 @@ static void test_crowd(void **state)
 	assert_true(
 	    keystate_find(c, core_hash(call.db_id, call.key), call.db_id, call.key)->waiter_first !=
 	    NULL);
+	core_free(c);
+}
+
+/* The record comes for so many clients, and the peer asks for it after ms. Whether it has left then */
+static bool visit(struct world *w, uint32_t clients, bool is_used, uint64_t ms)
+{
+	struct core *c = w->core;
+	struct core_call call = call_of(c, "k");
+
+	for (uint32_t i = 0; i < clients; i++)
+		core_call(c, i + 1, 1, &call);
+	record_comes_as(c, &call, core_peer_received(c, 1) + 1);
+	w->record[w->record_len - 1] += is_used;
+	later(w, ms);
+	(void)peer_asks(c, &call, core_peer_received(c, 1) + 1);
+	return w->header.dmaster == 1;
+}
+
+static void make_thrash(struct world *w)
+{
+	w->core->config.thrashing_misses = 6;
+	for (int i = 0; i < 7; i++) /* the first visit is not watched */
+		assert_true(visit(w, 1, false, 0));
+}
+
+/* A record that its client misses again and again stays for a millisecond, for a while */
+static void test_thrashing_record_is_kept(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	make_thrash(&w);
+	assert_false(visit(&w, 1, true, 0));
+	assert_int_equal(core_deadline_ms(c), w.now + 1);
+	later(&w, 1);
+	assert_int_equal(w.header.dmaster, 1);
+	assert_int_equal(c->keys.n, 0);
+	later(&w, 200);
+	assert_true(visit(&w, 1, true, 0));
+	core_free(c);
+}
+
+static void test_thrashing_record_waits_for_a_crowd(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	c->config.told_first = 2;
+	make_thrash(&w);
+	assert_false(visit(&w, 100, true, 0));
+	for (int ms = 1; ms <= 4; ms++) {
+		later(&w, 1);
+		assert_int_equal(w.header.dmaster, ms == 4);
+	}
+	core_free(c);
+}
+
+/* Neither a record that is used, nor one that stays long enough to be read */
+static void test_other_records_are_not_kept(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	c->config.thrashing_misses = 6;
+	for (int i = 0; i < 30; i++)
+		assert_true(visit(&w, 1, i % 6 == 0, 0));
+	for (int i = 0; i < 10; i++)
+		assert_true(visit(&w, 1, false, 2));
+	assert_true(visit(&w, 1, false, 0));
+	core_free(c);
+}
+
+/* StickyPindown may be less than the time between two ticks */
+static void test_sticky_record_stays_as_long_as_set(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	db_get(c, call_of(c, "k").db_id)->flags |= DB_STICKY;
+	core_sticky(c, &(struct core_sticky){ .moves = 0, .duration_ms = 1000, .pindown_ms = 2 });
+	assert_false(visit(&w, 1, true, 0));
+	assert_int_equal(core_deadline_ms(c), w.now + 2);
+	later(&w, 2);
+	assert_int_equal(w.header.dmaster, 1);
 	core_free(c);
 }
 
@@ -444,6 +537,10 @@ int main(void)
 		cmocka_unit_test(test_no_room_for_new),
 		cmocka_unit_test(test_lends),
 		cmocka_unit_test(test_crowd),
+		cmocka_unit_test(test_thrashing_record_is_kept),
+		cmocka_unit_test(test_thrashing_record_waits_for_a_crowd),
+		cmocka_unit_test(test_other_records_are_not_kept),
+		cmocka_unit_test(test_sticky_record_stays_as_long_as_set),
 		cmocka_unit_test(test_orphans),
 		cmocka_unit_test(test_is_refused),
 		cmocka_unit_test(test_grant_without_lock),

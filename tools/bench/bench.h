@@ -73,6 +73,7 @@ struct bench_result {
 	uint64_t local_hits, migrations;
 	bool has_fairness;
 	double fairness;
+	uint64_t calls, misses, longest_calls; /* the last: during the longest wait */
 	bool has_counter;
 	uint64_t counter, increments;
 	bool is_ok; /* what was counted is what is in the records */

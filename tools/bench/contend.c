@@ -4,8 +4,10 @@
  *
  * Each locks it, increments it and lets it go, again and again, with a pause as short as a process
  * of Samba has between two requests. What matters is not the rate but who gets the record: the
- * longest that a client waited, and how evenly the nodes had it.
+ * longest that a client waited, and how evenly the nodes had it. A miss is a call after whose answer
+ * the record had already gone to another node.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -19,6 +21,31 @@ static void turn_count(struct crew_client *node, uint64_t rsn)
 {
 	node->turns += rsn != node->rsn;
 	node->rsn = rsn;
+}
+
+/* What cotdb_fetch_lock() does; *calls: how often the daemon had to bring the record */
+static int lock_counting(struct cotdb_db *db, struct cotdb_key k, struct cotdb_record *r,
+			 uint64_t *calls)
+{
+	int error;
+
+	for (*calls = 0; (error = cotdb_try_lock(db, k, r)) == -EAGAIN; ++*calls) {
+		struct cotdb_reply reply;
+
+		error = cotdb_call(db, k, COTDB_CALL_NULL, COTDB_CALL_IMMEDIATE_MIGRATION, &reply);
+		if (error != 0 || reply.status != 0)
+			return error != 0 ? error : -EREMOTEIO;
+	}
+	return error;
+}
+
+static void wait_count(struct crew_client *c, uint64_t ns, uint64_t calls)
+{
+	if (ns > c->latency.max_ns)
+		c->longest_calls = calls;
+	histogram_add(&c->latency, ns);
+	c->calls += calls;
+	c->misses += calls > 0 ? calls - 1 : 0;
 }
 
 static bool contend_work(struct crew_client *c)
@@ -37,13 +64,13 @@ static bool contend_work(struct crew_client *c)
 	if (!crew_start(c))
 		return false;
 	while (!crew_is_over(c)) {
-		uint64_t begin_ns = monotonic_ns();
+		uint64_t begin_ns = monotonic_ns(), calls;
 		struct cotdb_record r;
 
-		error = cotdb_fetch_lock(db, k, &r);
+		error = lock_counting(db, k, &r, &calls);
 		if (error != 0)
 			return bench_fail(c->h, "cannot lock the record", error);
-		histogram_add(&c->latency, monotonic_ns() - begin_ns);
+		wait_count(c, monotonic_ns() - begin_ns, calls);
 		turn_count(c->node, r.rsn);
 		tally_read(&tally, slice_of(r.data, r.len_bytes));
 		error = tally_increment(&tally, cotdb_pnn(c->h));
@@ -119,6 +146,10 @@ int bench_contend(const struct bench_options *o)
 	if (is_ok) {
 		for (size_t i = 0; i < n; i++) {
 			result.operations += clients[i].operations;
+			result.calls += clients[i].calls;
+			result.misses += clients[i].misses;
+			if (clients[i].latency.max_ns > latency.max_ns)
+				result.longest_calls = clients[i].longest_calls;
 			histogram_merge(&latency, &clients[i].latency);
 		}
 		result.nodes = (uint32_t)o->sockets_n;

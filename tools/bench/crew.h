@@ -17,6 +17,7 @@ struct crew_client {
 	uint64_t operations;
 	struct histogram latency;
 	bool is_ok;
+	uint64_t calls, misses, longest_calls; /* contend.c */
 	/* contend.c: of the first client of a node, for all there */
 	uint64_t rsn, turns;
 	struct crew_client *node;

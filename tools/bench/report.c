@@ -37,7 +37,9 @@ static void print_json(const struct bench_result *r)
 		printf(",\"local_hits\":%" PRIu64 ",\"migrations\":%" PRIu64, r->local_hits,
 		       r->migrations);
 	if (r->has_fairness)
-		printf(",\"fairness\":%.3f", r->fairness);
+		printf(",\"fairness\":%.3f,\"calls\":%" PRIu64 ",\"misses\":%" PRIu64
+		       ",\"longest_calls\":%" PRIu64,
+		       r->fairness, r->calls, r->misses, r->longest_calls);
 	if (r->has_counter)
 		printf(",\"counter\":%" PRIu64 ",\"increments\":%" PRIu64, r->counter,
 		       r->increments);
@@ -58,7 +60,9 @@ static void print_text(const struct bench_result *r)
 		printf("local hits: %" PRIu64 ", migrations: %" PRIu64 "\n", r->local_hits,
 		       r->migrations);
 	if (r->has_fairness)
-		printf("fairness over the nodes: %.3f\n", r->fairness);
+		printf("fairness over the nodes: %.3f\ncalls: %" PRIu64 ", misses: %" PRIu64
+		       ", calls during the longest wait: %" PRIu64 "\n",
+		       r->fairness, r->calls, r->misses, r->longest_calls);
 	if (r->has_counter)
 		printf("check: %s, the records count %" PRIu64 ", increments made: %" PRIu64 "\n",
 		       r->is_ok ? "ok" : "FAILED", r->counter, r->increments);

@@ -6,10 +6,6 @@
  * leave it to chance which of them are served. So only the first are answered, and each millisecond twice
  * as many, for as long as it is here. The others wait on, in order, and the record comes for them with the
  * next request.
- *
- * It is not kept until the client that it came for has used it: the core receives no message about that,
- * and a millisecond, the shortest time that the core knows, is ten times as long as a client of Samba
- * needs.
  */
 #include "daemon/core/internal.h"
 

@@ -9,7 +9,7 @@
  *           owner until the copies are called in
  *   revoke  the nodes that have not confirmed yet that they have no copy
  *   push    those that have not confirmed yet that they have one (push.c), or will be asked (push_queue.c)
- *   held    it stays here for a while (sticky.c)
+ *   held    it stays here for a while (sticky.c, thrash.c)
  *   missing the nodes that are asked for a record that should be here (lost.c)
  *   crowd   more of its waiting calls are answered soon (crowd.c)
  *
@@ -118,7 +118,7 @@ void keystate_drop_if_idle(struct core *c, struct keystate *k)
 
 	if (k->op_first != NULL || k->waiter_first != NULL || k->parked_n > 0 || k->is_blocked ||
 	    k->revoke != NULL || k->push != NULL || k->is_push_due || k->missing != NULL ||
-	    k->due[KEYS_HELD].at_ms != 0 || k->due[KEYS_CROWD].at_ms != 0)
+	    keystate_is_held(k) || k->due[KEYS_CROWD].at_ms != 0)
 		return;
 	for (p = &c->keys.bucket[k->hash & (c->keys.buckets - 1)]; *p != k; p = &(*p)->next)
 		;

@@ -53,6 +53,13 @@ void record_forward_parked(struct core *c, struct keystate *k, uint32_t to, uint
 	k->parked_n = 0;
 }
 
+void record_release(struct core *c, struct keystate *k)
+{
+	if (!k->is_absent) /* else it was lost meanwhile (lost.c) */
+		record_forward_parked(c, k, c->self, 0);
+	keystate_drop_if_idle(c, k);
+}
+
 /* Reports to orig, which would wait for ever otherwise, that the record cannot be given to it. Its clients may ask
  * again at once, and will: so only some refusals are logged. */
 static void record_refuse(struct core *c, const struct packet *f, const char *why, int rc)
@@ -141,6 +148,7 @@ static void record_give(struct core *c, const struct packet *f, struct record_he
 		record_refuse(c, f, "its rsn cannot be raised", -ERANGE);
 		return;
 	}
+	thrash_leaves(c, hash, body);
 	h.rsn++;
 	h.dmaster = f->orig;
 	h.flags &= ~RECORD_READONLY_FLAGS;
@@ -242,6 +250,7 @@ void record_arrived(struct core *c, const struct packet *p, const struct record_
 	lost_forget(k);
 	k->is_absent = false;
 	crowd_arrived(c, k);
+	thrash_arrived(c, k, body);
 	request_answer(c, k, h, body);
 	/* The first of the parked gets it through our own queue, and the others follow it */
 	if (!keystate_is_held(k))

@@ -48,6 +48,7 @@ struct missing {
 };
 enum keys_due {
 	KEYS_HELD,  /* sticky.c: until then */
+	KEYS_KEPT,  /* thrash.c: until then, or a little longer */
 	KEYS_CROWD, /* crowd.c: more calls are answered then */
 	KEYS_DUE_COUNT
 };
@@ -190,6 +191,17 @@ struct moves {
 };
 #define MOVES_COUNT 1024
 
+/* ---- thrash.c: whether the clients that a record came for have used it ---- */
+
+struct visit {
+	uint64_t hash;
+	uint64_t came_ms, body_hash; /* of its last arrival */
+	uint64_t until_ms;	     /* it is thrashing */
+	uint32_t misses;	     /* in a row */
+	bool is_here;
+};
+#define VISITS_COUNT 256
+
 /* keystate.c */
 struct keystate *keystate_find(struct core *c, uint64_t hash, uint32_t db_id, struct slice key);
 struct keystate *keystate_make(struct core *c, uint64_t hash, uint32_t db_id, struct slice key);
@@ -218,7 +230,7 @@ static inline struct slice keystate_key(const struct keystate *k)
 }
 static inline bool keystate_is_held(const struct keystate *k)
 {
-	return k->due[KEYS_HELD].at_ms != 0;
+	return k->due[KEYS_HELD].at_ms != 0 || k->due[KEYS_KEPT].at_ms != 0;
 }
 
 /* keys_due.c */
@@ -263,6 +275,8 @@ int record_read(struct core *c, const struct packet *p, struct record_header *h,
 		struct slice *body);
 /* Those parked at k follow the record to its owner */
 void record_forward_parked(struct core *c, struct keystate *k, uint32_t to, uint64_t rsn);
+/* The time is over for which the record was to stay here. May end k. */
+void record_release(struct core *c, struct keystate *k);
 
 /* readonly.c; all but the last two with the chain lock held */
 /* Lends a copy of this node's record to f->orig */
@@ -303,6 +317,13 @@ bool push_queue_is_pending(const struct core *c, uint64_t number);
 void push_queue_activate(struct core *c);
 void push_queue_db_closed(struct core *c, uint32_t db_id);
 void push_queue_free_all(struct core *c);
+
+/* thrash.c */
+/* Before the calls that wait at k are answered */
+void thrash_arrived(struct core *c, struct keystate *k, struct slice body);
+void thrash_leaves(struct core *c, uint64_t hash, struct slice body);
+void thrash_tick(struct core *c);
+uint64_t thrash_deadline(const struct core *c);
 
 /* sticky.c */
 void sticky_arrived(struct core *c, const struct packet *p); /* by GRANT */

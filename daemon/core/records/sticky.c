@@ -53,11 +53,8 @@ void sticky_tick(struct core *c)
 {
 	struct keystate *k;
 
-	while ((k = keys_due_take(c, KEYS_HELD)) != NULL) {
-		if (!k->is_absent) /* else it was lost meanwhile (lost.c) */
-			record_forward_parked(c, k, c->self, 0);
-		keystate_drop_if_idle(c, k);
-	}
+	while ((k = keys_due_take(c, KEYS_HELD)) != NULL)
+		record_release(c, k);
 }
 
 uint64_t sticky_deadline(const struct core *c)
