@@ -150,6 +150,16 @@ static int32_t status_unasked(const struct req_control *m)
 	return control_is_about_process(m->opcode) ? 0 : -1;
 }
 
+/* The ctdb command asks the leader before recover, wipedb and restoredb, also if it has not heard of one */
+static void forward_refuse_absent(struct client *cl, const struct packet_header *h)
+{
+	struct control_answer a = { .text = "node is disconnected" };
+
+	if (h->destnode == CORE_UNKNOWN_PNN && !cl->owner->is_active)
+		(void)control_refuse_inactive(cl->owner, &a);
+	control_reply(cl, h->reqid, -1, slice_of(NULL, 0), a.text);
+}
+
 void control_forward(struct client *cl, const struct packet_header *h, const struct req_control *m)
 {
 	struct clients *s = cl->owner;
@@ -160,7 +170,7 @@ void control_forward(struct client *cl, const struct packet_header *h, const str
 
 	if (boot_id == 0 && !(has_reply && control_is_about_process(m->opcode))) {
 		if (has_reply)
-			control_reply(cl, h->reqid, -1, slice_of(NULL, 0), "node is disconnected");
+			forward_refuse_absent(cl, h);
 		return;
 	}
 	if (has_reply) {
