@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """clusters.py: three nodes of ctdbd, or of cotdb, that are put into each state of commands.py in turn.
 
-    ask("ctdbd") or ask("cotdb", "moved")  ->  {state: {arguments: [exit code, output, errors, seconds]}}"""
+    ask("ctdbd") or ask("cotdb", "moved")  ->  {state: {arguments: [exit code, output, errors, seconds, said]}}"""
 import json, os, subprocess, sys, tempfile
 
 HERE = os.path.dirname(os.path.realpath(__file__))

@@ -39,6 +39,7 @@ MOVES_ONLY = "fails without `ctdb_moves=true`"
 NOT_HERE = "the interface is known only while the node has the address"
 
 A, P = "volatile.tdb", "persistent.tdb"
+BACKUP = "/tmp/healthy/backup"      # the tries of a state run in /tmp/STATE
 ROWS = [
     Row("version", ["version"], "prints the release of the command"),
     Row("attach", [f"attach {A}", f"attach {P} persistent", "attach replicated.tdb replicated", "attach gone.tdb"],
@@ -87,9 +88,11 @@ ROWS = [
     Row("dbstatistics", [f"dbstatistics {A}"], "prints counters of a database"),
     Row("setdbreadonly", [f"setdbreadonly {A}"], "lets nodes have read-only copies of records"),
     Row("setdbsticky", [f"setdbsticky {A}"], "lets busy records rest on a node for a while"),
-    Row("backupdb", [f"backupdb {P} /tmp/backup"], "writes a database into a file"),
-    Row("dumpdbbackup", ["dumpdbbackup /tmp/backup"], "prints what `backupdb` has written"),
-    Row("restoredb", ["restoredb /tmp/backup"], "replaces a database by what `backupdb` has written", changes=True),
+    Row("backupdb", [f"backupdb {P} backup"], "writes a database into a file",
+        {"frozen": READS}),
+    Row("dumpdbbackup", [f"dumpdbbackup {BACKUP}"], "prints what `backupdb` has written"),
+    Row("restoredb", [f"restoredb {BACKUP}"], "replaces a database by what `backupdb` has written",
+        {"frozen starting": STEP}, changes=True),
     Row("wipedb", [f"wipedb {P}", f"wipedb {A}"],
         "deletes all records of a database, but for the sequence number of a persistent one",
         {"frozen starting": STEP}, changes=True),
@@ -98,8 +101,6 @@ ROWS = [
     Row("tfetch", ["tfetch /tmp/none.tdb key"], "reads a TDB file, without the daemon"),
     Row("getcapabilities", ["getcapabilities", "getcapabilities -Y"],
         "prints the node's roles: cotdb's nodes have all"),
-    Row("setlmasterrole", ["setlmasterrole on"], "cannot take the role away: every active node has it", changes=True),
-    Row("setleaderrole", ["setleaderrole on"], "cannot take the role away: every node may lead", changes=True),
     Row("pnn", ["pnn"], "prints the node's number: its nodeid in corosync - 1"),
     Row("leader", ["leader"], "prints the pnn of the leader",
         {"frozen starting": NO_VIEW}),
@@ -131,9 +132,10 @@ ROWS = [
     Row("deltickle", [f"deltickle {CLIENT}:1 {MOVES}:445"], "takes away what `addtickle` has added"),
     Row("checktcpport", ["checktcpport 1"], "says whether a port is in use, without the daemon"),
     Row("addip", [f"addip {ADDRESS}/24 eth0"], "fails: addresses are resources of Pacemaker",
-        {"healthy": REFUSED}, changes=True),
+        {"healthy frozen starting": REFUSED}, changes=True),
     Row("moveip", [f"moveip {MOVES} 1"], "fails: Pacemaker moves addresses", changes=True),
-    Row("delip", [f"delip {ADDRESS}"], "fails: addresses are resources of Pacemaker", changes=True),
+    Row("delip", [f"delip {ADDRESS}", f"delip {MOVES}"], "fails: addresses are resources of Pacemaker",
+        {f"healthy frozen starting: delip {MOVES}": REFUSED}, changes=True),
     Row("reloadips", ["reloadips"],
         "prints an error and changes nothing, but exits with 0: addresses are resources of Pacemaker",
         {"frozen starting": AT_ONCE}, changes=True),
@@ -156,6 +158,12 @@ ROWS = [
         {"healthy": MOVES_ONLY, "frozen starting": AT_ONCE}, changes=True),
     Row("unban", ["unban"], "does what `enable` does",
         {"frozen starting": NOTHING_TO_END}, changes=True),
+    # Late, since ctdbd may begin a recovery or an election for them
+    Row("setlmasterrole", ["setlmasterrole off", "setlmasterrole on"],
+        "cannot take the role away: every active node has it",
+        {"healthy frozen starting: setlmasterrole off": "`off` fails"}, changes=True),
+    Row("setleaderrole", ["setleaderrole off", "setleaderrole on"], "cannot take the role away: every node may lead",
+        {"healthy frozen starting: setleaderrole off": "`off` fails"}, changes=True),
     Row("shutdown", ["shutdown"], "does what `stop` does",
         {"healthy": MOVES_ONLY, "frozen starting": AT_ONCE}, changes=True),
 ]
@@ -169,20 +177,34 @@ AWAY = ["disable -n 1", "nodestatus all", "enable -n 1", BACK,
         "ban 60 -n 1", "nodestatus all -Y", "unban -n 1"]
 
 
-# Not where others go side by side: one is about what the one before has done; and two try for long to no avail
-IN_TURN = "addtickle", "gettickles", "deltickle", "backupdb", "dumpdbbackup", "restoredb", "addip", "moveip", "delip"
+# Where many tries wait, they go side by side. Those of one chain go in order: each is about what the one before did.
+CHAINS = [("addtickle", "gettickles", "deltickle")]
+# Of those that change something, these notice no other chain
+CHANGING_CHAINS = [("restoredb", "wipedb"), ("addip", "delip"), ("moveip",)]
 
 
-def tries(state):
-    """The arguments of all tries in this state, in order; and how many of them may go side by side, since many wait."""
+def chain(names):
+    return [text for row in ROWS if row.name in names for text in row.tries]
+
+
+def stages(state):
+    """The arguments of all tries in this state. Stages follow each other, and the chains of a stage go side by side."""
     if state == "away":
-        return AWAY, 0
+        return [[AWAY]]
     if state in ("healthy", "off"):
-        return [text for row in ROWS for text in row.tries], 0
-    side, after = ([text for row in ROWS if row.name not in IN_TURN and row.changes == is_after for text in row.tries]
-                   for is_after in (False, True))
-    return side + after, len(side)
+        return [[chain([row.name for row in ROWS])]]
+    others = [row for row in ROWS if not any(row.name in names for names in CHAINS + CHANGING_CHAINS)]
+    return [[*map(chain, CHAINS), *([text] for row in others if not row.changes for text in row.tries)],
+            [*map(chain, CHANGING_CHAINS)],
+            [chain([row.name for row in others if row.changes])]]
 
+
+# Failures that are no refusals of the daemon: the command finds out by itself, and prints why
+OWN_REASONS = re.compile("|".join([
+    "No such tunable", "No database matching", "does not know about IP", r"PID \d+ does not exist",
+    "not in required run state", r"Node \d+ has status", "not configured on node", "Database access is still active",
+    "cannot be detached when recovery is active", "Failed to open TDB file", "nodes file .* not found",
+    "Failed to initialize event client"]))
 
 LINES = [(re.compile(a), b) for a, b in [
     (r"\d{4}/\d\d/\d\d [\d:.]+", "DATE"),

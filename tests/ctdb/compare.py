@@ -5,7 +5,7 @@ A file of answers has, for each try of commands.py and each different answer to 
 the arguments, the exit code, and what is printed. "late": the command ended only because its time (-T) was up, or
 failed when it had tried for long.
 """
-import functools, re, subprocess, textwrap
+import errno, functools, re, signal, subprocess, textwrap
 from typing import NamedTuple
 
 import clusters, commands
@@ -40,7 +40,7 @@ def reduced(asked):
     """{(state, arguments): Answer} of what clusters.ask() gives"""
     return {(state, arguments): Answer(code, code != 0 and took >= clusters.LIMIT_S,
                                        tuple(commands.same(arguments, out)))
-            for state, tried in asked.items() for arguments, (code, out, _, took) in tried.items()}
+            for state, tried in asked.items() for arguments, (code, out, _, took, _) in tried.items()}
 
 
 def write_answers(path, answers):
@@ -106,27 +106,44 @@ def judge(theirs, ours):
     return faults
 
 
+def has_said_why(name, code, printed, said):
+    """Of a command that has failed"""
+    return (name == "nodestatus"        # its exit code is the nodes' state
+            or commands.OWN_REASONS.search(printed) or any(said["refused"])
+            or code == errno.ETIMEDOUT and said["reason"] != "none")        # it has waited for the node to serve
+
+
+def judge_ends(asked):
+    """Faults of cotdb: a command has not ended by itself, or has failed and an admin cannot see why"""
+    faults = []
+    for state, tried in asked.items():
+        for arguments, (code, out, err, _, said) in tried.items():
+            if code == -signal.SIGKILL:
+                faults.append(f"{state}: ctdb {arguments}: it hangs, and was killed")
+            elif code and state != "off" and not has_said_why(arguments.split()[0], code, out + err, said):
+                faults.append(f"{state}: ctdb {arguments}: exit code {code}, and cotdb status has no reason:\n{err}")
+    return faults
+
+
 # ---- the page ----
 
 def listed(tries):
     names = sorted({f"`{arguments.split()[0]}`" for arguments in tries})
-    return textwrap.fill(", ".join(names), 116, subsequent_indent="  ")
+    return textwrap.fill(", ".join(names), 116)
 
 
 HEAD = f"""# The ctdb command on cotdb
 
 Debian's `ctdb` works with cotdb as it is. `tests/ctdb/long-answers` runs its subcommands on ctdbd and on cotdb, with
 Samba 4.17 and 4.22, and `tests/ctdb/test-subcommands` writes this page. In these runs, exit code and standard output
-are the same except for what the third column says. Not every subcommand is tried in each of the five states below:
-
-* healthy, off: all.
-* frozen, starting: all but these:
-  {listed(commands.IN_TURN)}.
-* away: only these:
-  {listed(commands.AWAY)}.
+are the same except for what the third column says. Every subcommand is tried in each of the states below, except in
+the state away, which has only these:
+{listed(commands.AWAY)}.
 
 `ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
 `cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave nothing there.
+A command that waits for a frozen or starting node is not refused: it fails with exit code 110 when its time (`-t`) is
+up, and `cotdb status` says why the node does not serve.
 
 `listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which the runs have and cotdb does not write. Without that file
 both fail with exit code 1. `ctdb status` prints the nodes' addresses without it.
@@ -158,8 +175,10 @@ def page(ours):
 def check(theirs, is_writing=False):
     """Run cotdb, and compare; the faults"""
     missing = subcommands() ^ {row.name for row in commands.ROWS}
-    ours = reduced(clusters.ask("cotdb", "moved"))
+    asked = clusters.ask("cotdb", "moved")
+    ours = reduced(asked)
     faults = [f"commands.py and the usage of ctdb do not agree about {name}" for name in missing] + judge(theirs, ours)
+    faults += judge_ends(asked)
     text = page(ours)
     if is_writing:
         clusters.base.write(PAGE, text)
