@@ -217,13 +217,6 @@ static bool visit(struct world *w, uint32_t clients, bool is_used, uint64_t ms)
 	return w->header.dmaster == 1;
 }
 
-static void make_thrash(struct world *w)
-{
-	w->core->config.thrashing_misses = 6;
-	for (int i = 0; i < 7; i++) /* the first visit is not watched */
-		assert_true(visit(w, 1, false, 0));
-}
-
 /* A record that its client misses again and again stays for a millisecond, for a while */
 static void test_thrashing_record_is_kept(void **state)
 {
@@ -231,25 +224,32 @@ static void test_thrashing_record_is_kept(void **state)
 	struct core *c = node_with_peer(&w);
 
 	(void)state;
-	make_thrash(&w);
+	c->config.thrashing_misses = 6;
+	for (int i = 0; i < 7; i++) /* the first visit is not watched */
+		assert_true(visit(&w, 1, false, 0));
 	assert_false(visit(&w, 1, true, 0));
 	assert_int_equal(core_deadline_ms(c), w.now + 1);
 	later(&w, 1);
 	assert_int_equal(w.header.dmaster, 1);
 	assert_int_equal(c->keys.n, 0);
-	later(&w, 200);
-	assert_true(visit(&w, 1, true, 0));
+	for (int ms = 1; ms < 200; ms++) { /* that it is only read does not prolong it */
+		assert_false(visit(&w, 1, false, 0));
+		later(&w, 1);
+	}
+	assert_true(visit(&w, 1, false, 0));
 	core_free(c);
 }
 
-static void test_thrashing_record_waits_for_a_crowd(void **state)
+static void test_record_is_kept_for_a_crowd(void **state)
 {
 	struct world w;
 	struct core *c = node_with_peer(&w);
 
 	(void)state;
 	c->config.told_first = 2;
-	make_thrash(&w);
+	c->config.thrashing_misses = 6;
+	assert_true(visit(&w, 2, true, 0));
+	assert_true(visit(&w, 2, true, 0));
 	assert_false(visit(&w, 100, true, 0));
 	for (int ms = 1; ms <= 4; ms++) {
 		later(&w, 1);
@@ -538,7 +538,7 @@ int main(void)
 		cmocka_unit_test(test_lends),
 		cmocka_unit_test(test_crowd),
 		cmocka_unit_test(test_thrashing_record_is_kept),
-		cmocka_unit_test(test_thrashing_record_waits_for_a_crowd),
+		cmocka_unit_test(test_record_is_kept_for_a_crowd),
 		cmocka_unit_test(test_other_records_are_not_kept),
 		cmocka_unit_test(test_sticky_record_stays_as_long_as_set),
 		cmocka_unit_test(test_orphans),

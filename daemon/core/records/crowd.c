@@ -11,6 +11,15 @@
 
 #define CROWD_MS 1
 
+bool crowd_waits(const struct core *c, const struct keystate *k)
+{
+	const struct waiter *w = k->waiter_first;
+
+	for (uint32_t i = 0; i < c->config.told_first && w != NULL; i++)
+		w = w->next;
+	return w != NULL && c->config.told_first != 0;
+}
+
 /* The record is here, for the calls that wait */
 void crowd_arrived(const struct core *c, struct keystate *k)
 {

@@ -198,7 +198,7 @@ struct visit {
 	uint64_t came_ms, body_hash; /* of its last arrival */
 	uint64_t until_ms;	     /* it is thrashing */
 	uint32_t misses;	     /* in a row */
-	bool is_here;
+	bool is_watched;	     /* it is here, and not kept */
 };
 #define VISITS_COUNT 256
 
@@ -331,6 +331,7 @@ void sticky_tick(struct core *c);
 uint64_t sticky_deadline(const struct core *c);
 
 /* crowd.c */
+bool crowd_waits(const struct core *c, const struct keystate *k); /* more than are answered first */
 void crowd_arrived(const struct core *c, struct keystate *k);
 void crowd_wait(struct core *c, struct keystate *k);
 void crowd_tick(struct core *c);

@@ -2,9 +2,9 @@
 /*
  * thrash.c: a record that leaves again before the client that it came for has used it. The answer to a call only
  * says "look again", so after such a miss the client asks anew, and under contention it may do so hundreds of times.
- * A record that was missed several times in a row is thrashing on this node. For a while it is kept for a millisecond
- * whenever it comes, and for a few while more clients wait than were answered (crowd.c). Requests of other nodes are
- * parked meanwhile, as for a sticky record.
+ * A record that was missed several times in a row is thrashing on this node. For a while it is kept for up to a
+ * millisecond whenever it comes. One that comes again for more clients than are answered at once (crowd.c) is kept for
+ * a few, while they wait. Requests of other nodes are parked meanwhile, as for a sticky record.
  *
  * It is not kept from the start: a millisecond, the shortest time that the core knows, is ten times as long as a client
  * of Samba needs. doc/performance.md has the price.
@@ -16,7 +16,7 @@
 
 #define THRASHING_MS   200
 #define KEEP_MS	       1
-#define KEEP_MAX_MS    4
+#define KEEP_MAX_MS    4    /* two batches of crowd.c, and time for the second to use it */
 #define COMPARED_BYTES 1024 /* and the length */
 
 static struct visit *visit_of(struct core *c, uint64_t hash)
@@ -35,16 +35,18 @@ void thrash_arrived(struct core *c, struct keystate *k, struct slice body)
 	struct visit *v = visit_of(c, k->hash);
 
 	/* Other calls get the data with their answer */
-	if (k->waiter_first == NULL || k->waiter_first->callid != CALL_NULL)
+	if (k->waiter_first == NULL || k->waiter_first->callid != CALL_NULL ||
+	    c->config.thrashing_misses == 0)
 		return;
 	if (v->hash != k->hash) { /* most records come only once */
 		*v = (struct visit){ .hash = k->hash };
 		return;
 	}
-	v->is_here = true;
 	v->came_ms = core_now(c);
-	v->body_hash = body_hash(body);
-	if (v->came_ms < v->until_ms)
+	v->is_watched = v->came_ms >= v->until_ms && !crowd_waits(c, k);
+	if (v->is_watched)
+		v->body_hash = body_hash(body);
+	else
 		keys_due_add(c, KEYS_KEPT, k, KEEP_MS);
 }
 
@@ -52,13 +54,15 @@ void thrash_leaves(struct core *c, uint64_t hash, struct slice body)
 {
 	struct visit *v = visit_of(c, hash);
 
-	if (v->hash != hash || !v->is_here)
+	if (v->hash != hash || !v->is_watched)
 		return;
-	v->is_here = false;
-	if (body_hash(body) != v->body_hash || core_now(c) > v->came_ms + KEEP_MS)
+	v->is_watched = false;
+	if (body_hash(body) != v->body_hash || core_now(c) > v->came_ms + KEEP_MS) {
 		v->misses = 0;
-	else if (c->config.thrashing_misses != 0 && ++v->misses >= c->config.thrashing_misses)
+	} else if (++v->misses == c->config.thrashing_misses) {
+		v->misses = 0;
 		v->until_ms = core_now(c) + THRASHING_MS;
+	}
 }
 
 static bool stays_longer(struct core *c, const struct keystate *k)
