@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """budget.py: where the processors' time goes while a benchmark runs: microseconds for each operation, by program and by
-cause. perf samples the whole machine (tools/install-packages bench)."""
+cause. perf samples all that runs on this process's processors (tools/install-packages bench); corosync is among the
+"others"."""
 import bisect
 import collections
 import contextlib
@@ -26,7 +27,7 @@ IN_KERNEL = {
     "faults, interrupts": "",
 }
 IN_PROGRAM = {
-    "libtdb": r"/libtdb\.|^\w*pthread_mutex",
+    "libtdb": r"/libtdb\.",
     "libtalloc": r"/libtalloc\.",
     "libc": r"/libc\.",
     "other code": "",
@@ -41,10 +42,8 @@ class Sample(NamedTuple):
 
 
 def cause_of(frames):
-    if frames and frames[0].endswith("([kernel.kallsyms])"):
-        causes, text = IN_KERNEL, "\n".join(frames)
-    else:
-        causes, text = IN_PROGRAM, "".join(frames[:1])
+    kernel = "\n".join(frame for frame in frames if frame.endswith("([kernel.kallsyms])"))
+    causes, text = (IN_KERNEL, kernel) if kernel else (IN_PROGRAM, "".join(frames[:1]))
     return next(cause for cause, pattern in causes.items() if re.search(pattern, text, re.M))
 
 
@@ -69,9 +68,10 @@ def sampling(programs):
     with tempfile.TemporaryDirectory(prefix="budget-") as folder:
         data = os.path.join(folder, "perf.data")
         events = f"cpu-clock/freq={HERTZ}/,context-switches/period={SWITCHES_PER_SAMPLE}/"
+        processors = ",".join(map(str, os.sched_getaffinity(0)))
         # perf starts its command when it has begun to sample, and ends with it
-        with subprocess.Popen(["perf", "record", "-qagBN", "-e", events, "-o", data, "sh", "-c", "echo; read -r _"],
-                              stdin=-1, stdout=-1) as perf:
+        with subprocess.Popen(["perf", "record", "-qgBN", "-m", "8M", "-C", processors, "-e", events, "-o", data,
+                               "sh", "-c", "echo; read -r _"], stdin=-1, stdout=-1) as perf:
             if not perf.stdout.readline():
                 sys.exit("perf cannot sample this machine")
             yield samples
@@ -98,4 +98,7 @@ def show(title, samples, programs, operations):
     for cause in (*IN_PROGRAM, *IN_KERNEL, "all", SWITCHES):
         columns = (*programs, OTHERS, IDLE) if cause == "all" else programs
         print(f"      {cause:20}" + "".join(f"{table[cause][program] / operations:9.1f}" for program in columns))
+    expected = (max(s.time for s in samples) - min(s.time for s in samples)) * 1e6 * len(os.sched_getaffinity(0))
+    if table["all"].total() < 0.95 * expected:
+        print(f"      unreliable: the samples cover {table['all'].total() / expected:.0%} of the time")
     sys.stdout.flush()
