@@ -177,6 +177,11 @@ static void test_server_comes_back(void **state)
 	core_reclock_result(c, CORE_RECLOCK_REFUSED, none, "");
 	assert_int_equal(w.sent[0], MCAST_RESTART);
 	assert_int_equal(reclock_deadline(c), UINT64_MAX);
+
+	c->view.has_asked_again = false; /* that round was in vain */
+	core_tick(c);
+	core_reclock_result(c, CORE_RECLOCK_DOWN, none, "no server");
+	assert_int_equal(reclock_deadline(c), w.now + 2000);
 	core_free(c);
 }
 
