@@ -35,7 +35,7 @@ IN_PROGRAM = {
 
 
 class Sample(NamedTuple):
-    time: float
+    time: float         # as time.monotonic()
     program: str
     cause: str
     amount: float       # microseconds, or switches
@@ -70,8 +70,8 @@ def sampling(programs):
         events = f"cpu-clock/freq={HERTZ}/,context-switches/period={SWITCHES_PER_SAMPLE}/"
         processors = ",".join(map(str, os.sched_getaffinity(0)))
         # perf starts its command when it has begun to sample, and ends with it
-        with subprocess.Popen(["perf", "record", "-qgBN", "-m", "8M", "-C", processors, "-e", events, "-o", data,
-                               "sh", "-c", "echo; read -r _"], stdin=-1, stdout=-1) as perf:
+        with subprocess.Popen(["perf", "record", "-qgBN", "-k", "monotonic", "-m", "8M", "-C", processors, "-e", events,
+                               "-o", data, "sh", "-c", "echo; read -r _"], stdin=-1, stdout=-1) as perf:
             if not perf.stdout.readline():
                 sys.exit("perf cannot sample this machine")
             yield samples
@@ -87,7 +87,7 @@ def busiest(samples, program, seconds):
     return [s for s in samples if begin <= s.time <= begin + seconds]
 
 
-def show(title, samples, programs, operations):
+def show(title, samples, programs, operations, seconds):
     table = collections.defaultdict(collections.Counter)
     for s in samples:
         if s.cause != SWITCHES:
@@ -98,7 +98,7 @@ def show(title, samples, programs, operations):
     for cause in (*IN_PROGRAM, *IN_KERNEL, "all", SWITCHES):
         columns = (*programs, OTHERS, IDLE) if cause == "all" else programs
         print(f"      {cause:20}" + "".join(f"{table[cause][program] / operations:9.1f}" for program in columns))
-    expected = (max(s.time for s in samples) - min(s.time for s in samples)) * 1e6 * len(os.sched_getaffinity(0))
+    expected = seconds * 1e6 * len(os.sched_getaffinity(0))
     if table["all"].total() < 0.95 * expected:
         print(f"      unreliable: the samples cover {table['all'].total() / expected:.0%} of the time")
     sys.stdout.flush()
