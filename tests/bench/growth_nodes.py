@@ -1,23 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""growth_nodes.py: what an operation of two nodes costs all, and what doing nothing costs, by the number of nodes"""
+"""growth_nodes.py: what an operation of two nodes costs all, and what doing nothing costs, by the number of nodes.
+Each larger cluster is measured in turns with the smallest, since the machine's speed drifts."""
+import contextlib
 import json
+import os
 import statistics
 import subprocess
+import tempfile
 import time
 
 from harness import Cluster, base, build
 from meter import Used
 
-SIZES = 3, 5, 8, 16
+SMALLEST, SIZES = 3, (5, 8, 16)
 THIRD_US = 5    # a node that takes part in an operation uses more for it than one that does not
 
 
-def ring(c, name, seconds):
-    """A record goes to and fro between clients of node1 and node2: how often"""
-    sockets = [f"--socket={c.host_run(k)}/ctdb/ctdbd.socket" for k in (1, 2)]
-    done = subprocess.run([f"{build.BUILD}/cotdb-bench", "ring", "--json", f"--name={name}", f"--seconds={seconds}",
-                           *sockets], stdin=-3, stdout=-1, text=True, check=True)
-    return json.loads(done.stdout)["operations"]
+def medians(rows):
+    return [statistics.median(column) for column in zip(*rows)]
 
 
 def measured(nodes, work):
@@ -28,31 +28,60 @@ def measured(nodes, work):
     return [[x / took for x in u.end()] for u in used], result / took
 
 
-def one_size(n, rounds, seconds):
-    """Medians: idle (µs of cotdb, of corosync, bytes) of a node in a second, and the same for each operation of two
-    nodes on a record that a third one is the lmaster of, without what all nodes use when idle"""
-    with Cluster(n, "--no-pacemaker", "--token", "5000") as c:
-        nodes = base.request("status")
-        ring(c, "first", 1)             # makes the database
+class Size:
+    """A cluster that is up. Figures are as Used has them: µs of cotdb, of corosync, bytes"""
+
+    def __init__(self, c, args):
+        self.nodes, self.seconds, self.number = base.request("status"), args.seconds, 0
+        self.sockets = [f"--socket={c.host_run(k)}/ctdb/ctdbd.socket" for k in (1, 2)]
+        self.ring()                     # makes the database
         time.sleep(3)                   # what follows a start is over
-        idle = [statistics.median(column) for column in zip(*(
-            row for _ in range(rounds) for row in measured(nodes, lambda: time.sleep(seconds) or 0)[0]))]
-        busy, number = [], 0
-        while len(busy) < rounds:
-            number += 1
-            rows, rate = measured(nodes, lambda: ring(c, f"record{number}", seconds))
-            if max(row[0] for row in rows[2:]) - idle[0] > rate * THIRD_US:
-                busy.append([(sum(column) - n * rest) / rate for column, rest in zip(zip(*rows), idle)])
-        return idle, [statistics.median(column) for column in zip(*busy)]
+        # Of a node in a second
+        self.idle = medians(row for _ in range(args.rounds)
+                            for row in measured(self.nodes, lambda: time.sleep(self.seconds) or 0)[0])
+
+    def ring(self):
+        """A record goes to and fro between clients of node1 and node2: how often"""
+        done = subprocess.run([f"{build.BUILD}/cotdb-bench", "ring", "--json", f"--name=record{self.number}",
+                               f"--seconds={self.seconds}", *self.sockets], stdin=-3, stdout=-1, text=True, check=True)
+        return json.loads(done.stdout)["operations"]
+
+    def operation(self):
+        """Of all nodes, for a record that a third one is the lmaster of, without what they use when idle; and last
+        the µs of cotdb on the nodes that take no part"""
+        while True:
+            rows, rate = measured(self.nodes, self.ring)
+            *bystanders, third = sorted((row[0] - self.idle[0]) / rate for row in rows[2:])
+            if third > THIRD_US:
+                used = [(sum(column) - len(rows) * rest) / rate for column, rest in zip(zip(*rows), self.idle)]
+                return [*used, sum(bystanders)]
+            self.number += 1
+
+    def print_idle(self):
+        print(f"{len(self.nodes)} nodes: an idle one in a second: {self.idle[0] / 1000:.1f} ms of the daemon, "
+              f"{self.idle[1] / 1000:.1f} ms of corosync, {self.idle[2]:.0f} bytes", flush=True)
+
+
+@contextlib.contextmanager
+def cluster_of(n, args):
+    with tempfile.TemporaryDirectory(prefix="growth-") as folder:
+        os.environ["SANDBOX_DIR"] = base.SANDBOX = folder + "/sandbox"
+        with Cluster(n, "--no-pacemaker", "--token", "5000") as c:
+            try:
+                yield Size(c, args)
+            finally:                    # another one was made meanwhile
+                os.environ["SANDBOX_DIR"] = base.SANDBOX = folder + "/sandbox"
 
 
 def main(args):
-    first = None
-    for n in SIZES:
-        idle, busy = one_size(n, args.rounds, args.seconds)
-        first = first or (idle, busy)
-        print(f"{n} nodes: a record that goes from one to another: {busy[0]:.0f} µs of the daemons "
-              f"({busy[0] / first[1][0]:.2f} of {SIZES[0]} nodes'), {busy[2]:.0f} bytes ({busy[2] / first[1][2]:.2f})",
-              flush=True)
-        print(f"{n} nodes: an idle one in a second: {idle[0] / 1000:.1f} ms of the daemon "
-              f"({idle[0] / first[0][0]:.2f}), {idle[1] / 1000:.1f} ms of corosync, {idle[2]:.0f} bytes", flush=True)
+    with cluster_of(SMALLEST, args) as smallest:
+        smallest.print_idle()
+        for n in SIZES:
+            with cluster_of(n, args) as larger:
+                larger.print_idle()
+                pairs = [(larger.operation(), smallest.operation()) for _ in range(args.rounds)]
+            used, _, sent, bystanders = medians(own for own, _ in pairs)
+            of_used, of_sent = medians((own[0] / other[0], own[2] / other[2]) for own, other in pairs)
+            print(f"{n} nodes: a record that goes from one to another: {used:.0f} µs of the daemons "
+                  f"({of_used:.2f} of {SMALLEST} nodes'), {bystanders:.1f} of them on nodes that take no part, "
+                  f"{sent:.0f} bytes ({of_sent:.2f})", flush=True)
