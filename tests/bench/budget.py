@@ -49,9 +49,10 @@ def cause_of(frames):
 
 def samples_of(script, programs):
     """What `perf script` has printed. programs: {what to call it: how the names of its processes begin}"""
+    names = {**programs, IDLE: "swapper"}
     for name, time, period, event, stack in re.findall(r"^(\S.*?) +([\d.]+): +(\d+) +([\w-]+).*\n((?:\t.*\n)*)",
                                                        script, re.M):
-        program = next((p for p, begin in {**programs, IDLE: "swapper"}.items() if name.startswith(begin)), OTHERS)
+        program = next((p for p, begin in names.items() if name.startswith(begin)), OTHERS)
         if event == "cpu-clock":
             frames = [line.split(None, 1)[1] for line in stack.splitlines()]
             yield Sample(float(time), program, cause_of(frames), int(period) / 1000)
