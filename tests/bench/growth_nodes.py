@@ -73,15 +73,22 @@ def cluster_of(n, args):
                 os.environ["SANDBOX_DIR"] = base.SANDBOX = folder + "/sandbox"
 
 
+def pair(one, other, number):
+    """The operation of each; neither is always the first"""
+    step = -1 if number % 2 else 1
+    return [size.operation() for size in (one, other)[::step]][::step]
+
+
 def main(args):
     with cluster_of(SMALLEST, args) as smallest:
         smallest.print_idle()
         for n in SIZES:
             with cluster_of(n, args) as larger:
                 larger.print_idle()
-                pairs = [(larger.operation(), smallest.operation()) for _ in range(args.rounds)]
+                pairs = [pair(larger, smallest, i) for i in range(args.rounds)]
             used, _, sent, bystanders = medians(own for own, _ in pairs)
+            few_used, _, few_sent, _ = medians(other for _, other in pairs)
             of_used, of_sent = medians((own[0] / other[0], own[2] / other[2]) for own, other in pairs)
             print(f"{n} nodes: a record that goes from one to another: {used:.0f} µs of the daemons "
-                  f"({of_used:.2f} of {SMALLEST} nodes'), {bystanders:.1f} of them on nodes that take no part, "
-                  f"{sent:.0f} bytes ({of_sent:.2f})", flush=True)
+                  f"({of_used:.2f} of {SMALLEST} nodes' {few_used:.0f}), {bystanders:.1f} of them on nodes that take "
+                  f"no part, {sent:.0f} bytes ({of_sent:.2f} of {few_sent:.0f})", flush=True)

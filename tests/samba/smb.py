@@ -5,9 +5,9 @@
     with Samba(3, "--no-pacemaker") as c:   # smbd and winbindd on cotdb
     with Ctdbd(3) as c:                     # the same on Debian's ctdbd, to compare with
 
-Clients run outside the nodes, on their network: c.client(...). As a program, so that two clusters
+Clients run outside the nodes, on their network: c.client(...). As a program for the benchmarks, so that two clusters
 can be up at once, each in its SANDBOX_DIR: smb.py plain|limit|ctdbd|cotdb N: makes one, prints "serving", and
-ends it when its input ends."""
+ends it when its input ends. There ctdbd has its real-time priority."""
 import os
 import shutil
 import subprocess
@@ -137,6 +137,17 @@ class Ctdbd(Samba):
             subprocess.run(["tail", "-n", "15", f"{base.SANDBOX}/nodes/node{k}/var/log/ctdb.log"], stderr=-3)
 
 
+class RealtimeCtdbd(Ctdbd):
+    """With the priority that ctdbd has by default, where the machine grants it: without it ctdbd would not start."""
+
+    def start_daemons(self):
+        if self.run(1, "chrt --fifo 1 true").returncode == 0:
+            self.CONF = self.CONF.replace("realtime scheduling = false", "realtime scheduling = true")
+        else:
+            print("    unreliable: this machine denies ctdbd its real-time priority", file=sys.stderr)
+        super().start_daemons()
+
+
 class Plain(Samba):
     """Debian's Samba as it is without a cluster, on one node"""
 
@@ -176,6 +187,6 @@ class Limit(Samba):
 CLUSTERS = {"plain": Plain, "limit": Limit, "ctdbd": Ctdbd, "cotdb": lambda n: Samba(n, "--no-pacemaker")}
 
 if __name__ == "__main__":
-    with CLUSTERS[sys.argv[1]](int(sys.argv[2])):
+    with {**CLUSTERS, "ctdbd": RealtimeCtdbd}[sys.argv[1]](int(sys.argv[2])):
         print("serving", flush=True)
         sys.stdin.read()
