@@ -3,11 +3,11 @@
 """clusters.py: three nodes of ctdbd, or of cotdb, that are put into each state of commands.py in turn.
 
     ask("ctdbd") or ask("cotdb", "moved")  ->  {state: {arguments: [exit code, output, errors, seconds, said]}}"""
-import json, os, subprocess, sys, tempfile
+import fcntl, json, os, subprocess, sys, tempfile
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [HERE, HERE + "/../cluster"]
-from harness import Cluster, say                                                # noqa: E402
+from harness import LOCK_FILE, Cluster, say                                     # noqa: E402
 import base, commands, daemon                                                             # noqa: E402
 
 N = 3
@@ -151,10 +151,16 @@ class Cotdb(Cluster):
         self.wait("no quorum", lambda: "FROZEN" in self.run(1, "cotdb status").stdout, 30)
         yield "frozen"
         self.sh(1, f"ip address del {commands.MOVES}/24 dev eth0")       # as Pacemaker does
-        self.end(1)
-        self.begin(1)
-        self.wait("the socket is there", lambda: self.run(1, "ctdb runstate").returncode == 0, 30)
-        yield "starting"
+        for k in range(1, N + 1):
+            self.end(k)
+        # With quorum: without it a node waits for 3 s only, and then attaches databases by itself (control_attach.c)
+        self.sandbox("heal")
+        self.wait("quorum", lambda: self.run(1, "corosync-quorumtool -s").returncode == 0, 30)
+        with open(base.load_conf()["fs"] + "/" + os.path.basename(LOCK_FILE), "r+") as held:
+            fcntl.lockf(held, fcntl.LOCK_EX, 1, 0)
+            self.begin(1)
+            self.wait("it waits for the lock", lambda: (self.daemon(1) or {}).get("reason") == "lock-busy", 30)
+            yield "starting"
 
 
 SIDES = {"ctdbd": Ctdbd, "cotdb": Cotdb, "moved": Moved}

@@ -12,7 +12,7 @@ STATES = {
     "healthy": "all nodes are active",
     "away": "another node is taken out of service by `ctdb disable`, `stop` or `ban`; cotdb has `ctdb_moves=true`",
     "frozen": "recovery is going on, and the databases are frozen; on cotdb: no quorum",
-    "starting": "the daemon has started, and its first recovery is not over",
+    "starting": "the daemon has started, and its first recovery is not over; on cotdb: the recovery lock is busy",
     "off": "no daemon runs on the node",
 }
 # In the network of the test's own nodes: of none of them; one that moves with smbd, and the first node has; a client's
@@ -28,7 +28,7 @@ class Row(NamedTuple):
 
 
 # Why some answers are others
-NO_VIEW = "a node without quorum is UNHEALTHY, and knows no leader"
+NO_VIEW = "a node that is not active is UNHEALTHY, and knows no leader"
 READS = "works, since persistent databases can be read"
 AT_ONCE = "fails at once; ctdbd waits"
 NOTHING_TO_END = "succeeds, since there is nothing to end; ctdbd waits"
@@ -92,10 +92,10 @@ ROWS = [
         {"frozen": READS}),
     Row("dumpdbbackup", [f"dumpdbbackup {BACKUP}"], "prints what `backupdb` has written"),
     Row("restoredb", [f"restoredb {BACKUP}"], "replaces a database by what `backupdb` has written",
-        {"frozen starting": STEP}, changes=True),
+        {"frozen": STEP}, changes=True),
     Row("wipedb", [f"wipedb {P}", f"wipedb {A}"],
         "deletes all records of a database, but for the sequence number of a persistent one",
-        {"frozen starting": STEP}, changes=True),
+        {"frozen": STEP}, changes=True),
     Row("detach", ["detach gone.tdb"], "detaches a database that nobody uses, on all nodes"),
     Row("tstore", ["tstore /tmp/none.tdb key value"], "writes into a TDB file, without the daemon"),
     Row("tfetch", ["tfetch /tmp/none.tdb key"], "reads a TDB file, without the daemon"),
@@ -128,7 +128,7 @@ ROWS = [
     Row("addtickle", [f"addtickle {CLIENT}:1 {MOVES}:445"],
         "adds a connection that is to be ended when its address moves"),
     Row("gettickles", [f"gettickles {MOVES}", f"gettickles {MOVES} 445 -Y", f"gettickles {ADDRESS}"],
-        "prints these connections, and those of smbd's clients"),
+        "prints the connections that `addtickle` has added, and those of smbd's clients"),
     Row("deltickle", [f"deltickle {CLIENT}:1 {MOVES}:445"], "takes away what `addtickle` has added"),
     Row("checktcpport", ["checktcpport 1"], "says whether a port is in use, without the daemon"),
     Row("addip", [f"addip {ADDRESS}/24 eth0"], "fails: addresses are resources of Pacemaker",

@@ -143,7 +143,8 @@ the state away, which has only these:
 `ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
 `cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave nothing there.
 A command that waits for a frozen or starting node is not refused: it fails with exit code 110 when its time (`-t`) is
-up, and `cotdb status` says why the node does not serve.
+up, and `cotdb status` says why the node does not serve. A node that starts without quorum attaches databases by itself
+after 3 s, so that persistent ones can be read there as on a frozen node.
 
 `listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which the runs have and cotdb does not write. Without that file
 both fail with exit code 1. `ctdb status` prints the nodes' addresses without it.
@@ -151,7 +152,8 @@ both fail with exit code 1. `ctdb status` prints the nodes' addresses without it
 `shutdown` gets no answer from the daemon. If it is refused, the daemon ends it with SIGTERM. With `-n` and another node
 it exits with 0 even then; without `ctdb_moves=true` the reason is on that node.
 
-A command that waits for something ends after 120 s at the latest, or after `-T SECONDS`.
+The last column has the states in which a command waits or retries before it fails. It ends after 120 s at the latest,
+or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused, and give up after 15 s.
 
 | state | |
 |---|---|
