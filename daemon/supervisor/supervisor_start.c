@@ -247,7 +247,14 @@ static cs_error_t local_nodeid(cmap_handle_t map, uint32_t *nodeid, char *name, 
 	return err;
 }
 
-/* corosync may have been started a moment ago, with us: a few tries, and never more */
+/* corosync may have been started a moment ago, with us: a few tries. One that answers "try again"
+ * runs, and is waited for as long as for the CPG group: many nodes that start together keep it
+ * busy for longer than these few tries. */
+static unsigned int corosync_tries(cs_error_t last)
+{
+	return last == CS_ERR_TRY_AGAIN ? GROUP_SYNC_MS / COROSYNC_PAUSE_MS : COROSYNC_TRIES;
+}
+
 int start_corosync(struct supervisor *s, struct start_error *e)
 {
 	const struct timespec pause = { .tv_nsec = COROSYNC_PAUSE_MS * 1000000L };
@@ -256,7 +263,7 @@ int start_corosync(struct supervisor *s, struct start_error *e)
 
 	if (gethostname(s->node_name, sizeof(s->node_name) - 1) != 0)
 		s->node_name[0] = '\0';
-	for (int i = 0; i < COROSYNC_TRIES && err != CS_OK; i++) {
+	for (unsigned int i = 0; err != CS_OK && i < corosync_tries(err); i++) {
 		if (i > 0)
 			nanosleep(&pause, NULL);
 		err = cmap_initialize(&map);
