@@ -75,8 +75,10 @@ def cluster_of(n, args):
 
 def pair(one, other, number):
     """The operation of each; neither is always the first"""
-    step = -1 if number % 2 else 1
-    return [size.operation() for size in (one, other)[::step]][::step]
+    if number % 2:
+        first = other.operation()
+        return one.operation(), first
+    return one.operation(), other.operation()
 
 
 def main(args):

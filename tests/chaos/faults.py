@@ -4,7 +4,7 @@ passed over, and said so; so a schedule always goes on."""
 import os, re, signal, subprocess
 
 import schedule
-from harness import LOCK_FILE, base
+from harness import base, lock_on_host
 import disk        # of the sandbox, which harness.py knows the way to
 
 SUPERVISOR, ENGINE, WORKER, LOCK_HELPER = "cotdbd", "cotdb-engine", "cotdb-tdb-worker", "cotdb-reclock"
@@ -347,7 +347,7 @@ class Faults:
         """Somebody else takes the recovery lock when he can get it (it is taken by no node of the cluster)"""
         if self.held:
             raise NotNow("it is held")
-        path = base.load_conf()["fs"] + "/" + os.path.basename(LOCK_FILE)
+        path = lock_on_host()
         code = ("import fcntl, sys\n"
                 "with open(sys.argv[1], 'r+') as f:\n"
                 "    fcntl.lockf(f, fcntl.LOCK_EX, 1, 0)\n"

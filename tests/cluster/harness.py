@@ -39,6 +39,11 @@ NAMES = ("fs20 fs3 fs11 store.b fs1 archive fs02 nas-7 fs100 backup fs9 fs31 Gam
 PATIENCE = 3    # the bounds of waits are those of an idle machine; a busy one may take this many times as long
 
 
+def lock_on_host():
+    """The recovery lock's file, as a test sees it from outside the nodes"""
+    return base.load_conf()["fs"] + "/" + os.path.basename(LOCK_FILE)
+
+
 def say(text):
     print(f"[{time.monotonic() - BEGIN:6.2f}] {text}", flush=True)
 

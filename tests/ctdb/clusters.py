@@ -7,7 +7,7 @@ import fcntl, json, os, subprocess, sys, tempfile
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [HERE, HERE + "/../cluster"]
-from harness import LOCK_FILE, Cluster, say                                     # noqa: E402
+from harness import Cluster, lock_on_host, say                                  # noqa: E402
 import base, commands, daemon                                                             # noqa: E402
 
 N = 3
@@ -156,7 +156,7 @@ class Cotdb(Cluster):
         # With quorum: without it a node waits for 3 s only, and then attaches databases by itself (control_attach.c)
         self.sandbox("heal")
         self.wait("quorum", lambda: self.run(1, "corosync-quorumtool -s").returncode == 0, 30)
-        with open(base.load_conf()["fs"] + "/" + os.path.basename(LOCK_FILE), "r+") as held:
+        with open(lock_on_host(), "r+") as held:
             fcntl.lockf(held, fcntl.LOCK_EX, 1, 0)
             self.begin(1)
             self.wait("it waits for the lock", lambda: (self.daemon(1) or {}).get("reason") == "lock-busy", 30)
