@@ -163,7 +163,9 @@ uint64_t engine_boot_id_make(void);
 void engine_forget_clients(struct supervisor *s);
 
 /* supervisor_group.c */
-int group_join(struct supervisor *s, struct start_error *e);
+/* Whether a start that began at begin_ms asks corosync again after this answer; if so, pauses */
+bool group_pause_for_retry(uint64_t begin_ms, cs_error_t err);
+int group_join(struct supervisor *s, uint64_t begin_ms, struct start_error *e);
 int group_watch(struct supervisor *s);
 void group_tell_roster(struct supervisor *s, const void *msg, size_t len);
 void group_announce(struct supervisor *s, struct incarnation inc, bool is_left);

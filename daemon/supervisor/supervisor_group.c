@@ -17,13 +17,16 @@
 #include "supervisor.h"
 #include "daemon/common/log.h"
 
-#define GROUP_NAME	"cotdb-supervisor"
-#define GROUP_VERSION	1U
-#define GROUP_RETRY_MS	50U
-#define JOIN_PAUSE_MS	250U
-#define JOIN_TRIES	40U
-#define JOIN_SYNC_TRIES (GROUP_SYNC_MS / JOIN_PAUSE_MS)
-#define MESSAGE_BYTES	(20 + ROSTER_MESSAGE)
+#define GROUP_NAME     "cotdb-supervisor"
+#define GROUP_VERSION  1U
+#define GROUP_RETRY_MS 50U
+#define MESSAGE_BYTES  (20 + ROSTER_MESSAGE)
+
+/* A start waits so long for a corosync that may have been started a moment ago, and so long for one
+ * that is busy: all its steps together, well within the 60 s that the agent advertises */
+#define START_ABSENT_MS 5000U
+#define START_BUSY_MS	(START_ABSENT_MS + GROUP_SYNC_MS)
+#define START_PAUSE_MS	250U
 
 enum group_type { GROUP_HELLO = 1, GROUP_LEFT, GROUP_REVOKED, GROUP_ROSTER };
 
@@ -137,7 +140,17 @@ static void pause_ms(long ms)
 	nanosleep(&t, NULL);
 }
 
-int group_join(struct supervisor *s, struct start_error *e)
+bool group_pause_for_retry(uint64_t begin_ms, cs_error_t err)
+{
+	uint64_t limit_ms = err == CS_ERR_TRY_AGAIN ? START_BUSY_MS : START_ABSENT_MS;
+
+	if (err == CS_OK || monotonic_ms() - begin_ms >= limit_ms)
+		return false;
+	pause_ms(START_PAUSE_MS);
+	return true;
+}
+
+int group_join(struct supervisor *s, uint64_t begin_ms, struct start_error *e)
 {
 	cpg_model_v1_data_t model = {
 		.model = CPG_MODEL_V1,
@@ -150,17 +163,14 @@ int group_join(struct supervisor *s, struct start_error *e)
 	cs_error_t err = CS_ERR_TRY_AGAIN;
 	bool is_connected = false;
 
-	for (unsigned int i = 0;
-	     err != CS_OK && i < (err == CS_ERR_TRY_AGAIN ? JOIN_SYNC_TRIES : JOIN_TRIES); i++) {
-		if (i > 0)
-			pause_ms(JOIN_PAUSE_MS);
+	do {
 		if (!is_connected)
 			err = cpg_model_initialize(&s->group.handle, CPG_MODEL_V1,
 						   (cpg_model_data_t *)&model, s);
 		is_connected = is_connected || err == CS_OK;
 		if (is_connected)
 			err = cpg_join(s->group.handle, &name);
-	}
+	} while (group_pause_for_retry(begin_ms, err));
 	if (err == CS_OK)
 		err = cpg_fd_get(s->group.handle, &s->group.fd);
 	if (err == CS_OK)

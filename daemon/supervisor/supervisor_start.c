@@ -18,7 +18,6 @@
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 #include "supervisor.h"
 #include "daemon/common/child.h"
@@ -30,8 +29,6 @@
 /* A database file of the usual hash size takes 4.3 MB before the first record, and Samba has about
  * a dozen */
 #define VOLATILE_MIN_BYTES (64ULL << 20)
-#define COROSYNC_TRIES	   20
-#define COROSYNC_PAUSE_MS  250
 #define PID_NAME	   "cotdbd.pid"
 #define PRIORITY_NICE	   (-15)
 
@@ -247,41 +244,41 @@ static cs_error_t local_nodeid(cmap_handle_t map, uint32_t *nodeid, char *name, 
 	return err;
 }
 
-/* corosync may have been started a moment ago, with us: a few tries. One that answers "try again"
- * runs, and is waited for as long as for the CPG group: many nodes that start together keep it
- * busy for longer than these few tries. */
-static unsigned int corosync_tries(cs_error_t last)
+/* corosync answers each connection with "try again" until it has synchronised for the first time,
+ * which takes long when many nodes start together; after that cmap never does, so the engine need
+ * not wait (ipc_allow_connections in its exec/ipc_glue.c, flow_control in exec/cmap.c; 3.1.7). */
+static cs_error_t map_read(struct supervisor *s)
 {
-	return last == CS_ERR_TRY_AGAIN ? GROUP_SYNC_MS / COROSYNC_PAUSE_MS : COROSYNC_TRIES;
+	cmap_handle_t map;
+	cs_error_t err = cmap_initialize(&map);
+
+	if (err != CS_OK)
+		return err;
+	err = local_nodeid(map, &s->nodeid, s->node_name, sizeof(s->node_name));
+	if (err == CS_OK && s->nodeid != 0 && s->nodeid <= CORE_MAX_NODES) {
+		s->pnn = s->nodeid - 1;
+		supervisor_roster_begin(s, map);
+	}
+	cmap_finalize(map);
+	return err;
 }
 
 int start_corosync(struct supervisor *s, struct start_error *e)
 {
-	const struct timespec pause = { .tv_nsec = COROSYNC_PAUSE_MS * 1000000L };
-	cs_error_t err = CS_ERR_TRY_AGAIN;
-	cmap_handle_t map;
+	const uint64_t begin_ms = monotonic_ms();
+	cs_error_t err;
 
 	if (gethostname(s->node_name, sizeof(s->node_name) - 1) != 0)
 		s->node_name[0] = '\0';
-	for (unsigned int i = 0; err != CS_OK && i < corosync_tries(err); i++) {
-		if (i > 0)
-			nanosleep(&pause, NULL);
-		err = cmap_initialize(&map);
-		if (err != CS_OK)
-			continue;
-		err = local_nodeid(map, &s->nodeid, s->node_name, sizeof(s->node_name));
-		if (err == CS_OK && s->nodeid != 0 && s->nodeid <= CORE_MAX_NODES) {
-			s->pnn = s->nodeid - 1;
-			supervisor_roster_begin(s, map);
-		}
-		cmap_finalize(map);
-	}
+	do
+		err = map_read(s);
+	while (group_pause_for_retry(begin_ms, err));
 	if (err != CS_OK)
 		return refuse(e, REASON_NO_COROSYNC, "its configuration map: %s", cs_strerror(err));
 	if (s->nodeid == 0 || s->nodeid > CORE_MAX_NODES)
 		return refuse(e, REASON_NODEID_TOO_HIGH, "the nodeid of this node is %u",
 			      s->nodeid);
-	return group_join(s, e);
+	return group_join(s, begin_ms, e);
 }
 
 /* Clients that keep all processors busy must not be what a recovery waits for: a fair share would

@@ -63,6 +63,15 @@ tests_unit_test_supervisor_engine_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAG
 tests_unit_test_supervisor_engine_LDADD = libsupervisor.a libcore.a libcommon.a libcotdb-base.a \
 	$(QB_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_supervisor_start
+TESTS += tests/unit/test_supervisor_start
+tests_unit_test_supervisor_start_SOURCES = tests/unit/test_supervisor_start.c \
+	daemon/supervisor/supervisor_group.c daemon/supervisor/supervisor_start.c
+tests_unit_test_supervisor_start_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(CMAP_CFLAGS) \
+	$(CMOCKA_CFLAGS)
+tests_unit_test_supervisor_start_LDADD = libsupervisor.a libcore.a libcommon.a libcotdb-base.a \
+	$(QB_LIBS) $(CPG_LIBS) -lcorosync_common $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_log
 TESTS += tests/unit/test_log
 tests_unit_test_log_SOURCES = tests/unit/test_log.c
