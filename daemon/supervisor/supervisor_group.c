@@ -22,8 +22,8 @@
 #define GROUP_RETRY_MS 50U
 #define MESSAGE_BYTES  (20 + ROSTER_MESSAGE)
 
-/* A start waits so long for a corosync that may have been started a moment ago, and so long for one
- * that is busy: all its steps together, well within the 60 s that the agent advertises */
+/* For how long a start asks again, all its steps together: when corosync may have been started a
+ * moment ago, and when it is busy. The agent advertises 60 s. A call that blocks is not cut short. */
 #define START_ABSENT_MS 5000U
 #define START_BUSY_MS	(START_ABSENT_MS + GROUP_SYNC_MS)
 #define START_PAUSE_MS	250U
