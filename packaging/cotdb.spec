@@ -9,7 +9,7 @@
 %endif
 
 Name:           cotdb
-Version:        0.2.0~dev
+Version:        0.3.0~dev
 Release:        1%{?dist}
 Summary:        Samba's clustered database on corosync and Pacemaker
 License:        GPL-3.0-or-later
@@ -119,5 +119,5 @@ fi
 %{_libdir}/pkgconfig/libcotdb.pc
 
 %changelog
-* Sun Dec 20 2026 cotdb developers <cotdb@example.org> - 0.2.0~dev-1
+* Sat Dec 26 2026 cotdb developers <cotdb@example.org> - 0.3.0~dev-1
 - In development; NEWS tells what is new.
