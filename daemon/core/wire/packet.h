@@ -10,7 +10,7 @@ struct node;
 
 /* Between nodes. 1 was what came before the first release. */
 #define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 7
+#define CORE_PROTOCOL_MAX 8
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
