@@ -256,6 +256,8 @@ static void test_status_json(void **state)
 		assert_non_null(text);
 		assert_non_null(strstr(text, "\"path\":\"/clusterfs/.cotdb.lock\""));
 		assert_non_null(strstr(text, "\"name\":\"node5\""));
+		assert_non_null(strstr(text, "\"options\":{\"recovery_lock\":\"/clusterfs/.cotdb"));
+		assert_non_null(strstr(text, "\"port\":\"4379\""));
 		assert_non_null(strstr(text, "\"generation\":17"));
 		assert_non_null(strstr(text, "\"databases\":[],\"databases_count\":0,"));
 	}

@@ -44,6 +44,7 @@ static inline uint64_t since(uint64_t now_ms, uint64_t then_ms)
 /* Each function makes the member that it is called after, or those that are named here. status_world.c: */
 json *status_lock_json(struct engine *e, const struct core_status *c); /* "recovery_lock" */
 json *status_pacemaker_json(struct engine *e);
+json *status_options_json(const struct engine *e);
 json *status_corosync_json(struct engine *e);
 json *status_warnings_json(struct engine *e, const struct core_status *c);
 /* status_nodes.c */

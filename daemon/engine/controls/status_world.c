@@ -60,6 +60,15 @@ json *status_pacemaker_json(struct engine *e)
 	return to;
 }
 
+json *status_options_json(const struct engine *e)
+{
+	json *to = json_object_new_object();
+
+	for (size_t i = 0; i < OPTION_COUNT_OF; i++)
+		add_text(to, option_table[i].name, e->options->text[i]);
+	return to;
+}
+
 json *status_corosync_json(struct engine *e)
 {
 	const struct cluster_settings *c = cluster_settings(e);
