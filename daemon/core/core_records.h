@@ -81,8 +81,6 @@ void core_waiting_each(const struct core *c, uint64_t since_ms,
 		       void (*f)(void *arg, uint32_t db_id, struct slice key,
 				 const struct core_waiters *w),
 		       void *arg);
-/* Answers those that wait since that time or longer with an error */
-void core_waiting_fail(struct core *c, uint64_t since_ms, const char *why);
 /* 0, or 1: taken, but a peer has much of it to take yet; give no more, of no database, until
  * core_sweep_is_ahead() is false */
 int core_sweep_batch(struct core *c, uint32_t db_id, uint64_t cookie,

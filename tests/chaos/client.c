@@ -18,7 +18,7 @@
 #include <unistd.h>
 #include "chaos.h"
 
-#define TIMEOUT_MS	150000 /* above RecoveryDropAllIPs: the daemon has the last word */
+#define TIMEOUT_MS	150000 /* longer than any fault of a schedule keeps a node from serving */
 #define ONCE_TIMEOUT_MS 60000
 #define PAUSE_US	40000 /* at most, between two things */
 #define RECONNECT_US	50000

@@ -2,7 +2,7 @@
 # The client socket and the controls
 if HAVE_CMOCKA
 client_tests = tests/unit/test_client tests/unit/test_client_calls tests/unit/test_client_flow \
-	tests/unit/test_client_messages tests/unit/test_client_standby tests/unit/test_client_traverse tests/unit/test_client_waits \
+	tests/unit/test_client_messages tests/unit/test_client_standby tests/unit/test_client_traverse \
 	tests/unit/test_controls tests/unit/test_controls_addresses tests/unit/test_controls_db tests/unit/test_address_book \
 	tests/unit/test_conn_share tests/unit/test_tickle_packet
 client_test_cflags = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(QB_CFLAGS) $(TDB_CFLAGS)
@@ -36,9 +36,6 @@ tests_unit_test_client_standby_LDADD = tests/unit/libclient_world.a $(client_tes
 
 tests_unit_test_client_traverse_CFLAGS = $(client_test_cflags)
 tests_unit_test_client_traverse_LDADD = tests/unit/libclient_world.a $(client_test_libs)
-
-tests_unit_test_client_waits_CFLAGS = $(client_test_cflags)
-tests_unit_test_client_waits_LDADD = $(client_test_libs)
 
 tests_unit_test_controls_CFLAGS = $(client_test_cflags)
 tests_unit_test_controls_LDADD = tests/unit/libclient_world.a $(client_test_libs)

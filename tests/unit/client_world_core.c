@@ -427,11 +427,6 @@ void core_waiting(const struct core *c, struct core_waiting *w)
 	*w = (struct core_waiting){ 0 };
 }
 
-void core_waiting_fail(struct core *c, uint64_t since_ms, const char *why)
-{
-	(void)c, (void)since_ms, (void)why;
-}
-
 void core_waiters(struct core *c, uint32_t db_id, struct slice key, struct core_waiters *w)
 {
 	(void)c, (void)db_id, (void)key;

@@ -319,15 +319,11 @@ static void test_waiting(void **state)
 	assert_int_equal(waiting.n, 2);
 	assert_int_equal(waiting.oldest_ms, 5000);
 	assert_int_equal(w.replies + w.errors, 0);
-	core_waiting_fail(c, 4999, "too long");
-	assert_int_equal(w.errors, 0);
-	core_waiting_fail(c, 5000, "too long");
-	assert_int_equal(w.errors, 1);
 	w.is_locked_outside = false;
 	w.has_record = true;
 	w.header = (struct record_header){ .dmaster = 0 };
 	core_key_unlocked(c, a_id(), call.key);
-	assert_int_equal(w.replies, 1);
+	assert_int_equal(w.replies, 2);
 	core_waiting(c, &waiting);
 	assert_int_equal(waiting.n, 0);
 	core_free(c);

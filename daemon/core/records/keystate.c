@@ -127,22 +127,16 @@ void keystate_drop_if_idle(struct core *c, struct keystate *k)
 	keystate_free(c, k);
 }
 
-void keystate_fail_waiters(struct core *c, struct keystate *k, uint64_t since_ms, const char *why)
+void keystate_fail_waiters(struct core *c, struct keystate *k, const char *why)
 {
-	struct waiter **at = &k->waiter_first;
+	struct waiter *w;
 
-	while (*at != NULL) {
-		struct waiter *w = *at;
-
-		if (w->since_ms > since_ms) {
-			at = &w->next;
-			continue;
-		}
-		*at = w->next;
+	while ((w = k->waiter_first) != NULL) {
+		k->waiter_first = w->next;
 		c->ops->call_error(c->world, w->client, w->reqid, why);
 		keystate_free_waiter(c, w);
 	}
-	k->waiter_last = at;
+	k->waiter_last = &k->waiter_first;
 }
 
 /* Every call that waits is answered with this error, and nothing is awaited any more: may end k */
@@ -150,7 +144,7 @@ static void keystate_fail(struct core *c, struct keystate *k, const char *why)
 {
 	struct op *o;
 
-	keystate_fail_waiters(c, k, UINT64_MAX, why);
+	keystate_fail_waiters(c, k, why);
 	while ((o = k->op_first) != NULL) {
 		k->op_first = o->next;
 		if (o->is_call)

@@ -106,7 +106,7 @@ void request_refused(struct core *c, uint32_t from, const struct packet *p)
 	(void)from;
 	if (k == NULL)
 		return;
-	keystate_fail_waiters(c, k, UINT64_MAX, "the node that has the record cannot give it away");
+	keystate_fail_waiters(c, k, "the node that has the record cannot give it away");
 	k->asked_generation = 0;
 	lost_forget(k);
 	keystate_drop_if_idle(c, k);

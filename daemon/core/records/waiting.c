@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * waiting.c: calls of this node's clients that are not answered yet: those that wait for a record,
- * and those that wait for a chain lock (which a freeze holds, too). How many, since when, and the
- * end of those for which the world finds that it takes too long. And which other nodes wait for
- * this one: what keeps them waiting is known here only.
+ * and those that wait for a chain lock (which a freeze holds, too). How many, and since when. And
+ * which other nodes wait for this one: what keeps them waiting is known here only.
  */
-#include <stdlib.h>
 #include "daemon/core/internal.h"
 
 static void waiting_add(struct core_waiting *w, uint64_t since_ms)
@@ -101,40 +99,6 @@ void core_waiting_each(const struct core *c, uint64_t since_ms,
 			waiters_of(c, k, &w);
 			if (w.calls > 0 && w.oldest_ms <= since_ms)
 				f(arg, k->db_id, keystate_key(k), &w);
-		}
-	}
-}
-
-/* ---- the end of those that wait for too long ---- */
-
-static void ops_fail(struct core *c, struct keystate *k, uint64_t since_ms, const char *why)
-{
-	struct op **at = &k->op_first;
-
-	while (*at != NULL) {
-		struct op *o = *at;
-
-		if (!o->is_call || o->since_ms > since_ms) {
-			at = &o->next;
-			continue;
-		}
-		*at = o->next;
-		c->ops->call_error(c->world, o->client, o->reqid, why);
-		free(o);
-	}
-	k->op_last = at;
-}
-
-void core_waiting_fail(struct core *c, uint64_t since_ms, const char *why)
-{
-	for (size_t i = 0; i < c->keys.buckets && !c->is_retired; i++) {
-		struct keystate *k, *next;
-
-		for (k = c->keys.bucket[i]; k != NULL; k = next) {
-			next = k->next;
-			keystate_fail_waiters(c, k, since_ms, why);
-			ops_fail(c, k, since_ms, why);
-			keystate_drop_if_idle(c, k);
 		}
 	}
 }

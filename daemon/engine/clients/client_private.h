@@ -143,7 +143,6 @@ struct clients {
 	struct waits *waits;		  /* waits.c */
 	struct health_wait *health_waits; /* control_health.c */
 	size_t health_waits_n;
-	uint64_t inactive_since_ms; /* 0: the node is active */
 	struct control_late *late;  /* control_late.c */
 	uint32_t lates;
 	/* control_standby.c */
@@ -229,9 +228,7 @@ void clients_tell_addresses(struct clients *s);
 /* ---- client_waits.c ----------------------------------------------------------------------------
  */
 
-/* Called each time that it may have changed */
-void client_waits_status(struct clients *s, bool is_active, uint64_t now_ms);
-/* Each second: logs that calls wait, and ends those that have waited for too long */
+/* Each second: logs that calls wait */
 void client_waits_second(struct clients *s, uint64_t now_ms);
 /* Calls that were kept before the first view */
 size_t client_waits_held(const struct clients *s);

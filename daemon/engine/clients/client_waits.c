@@ -5,12 +5,9 @@
  * (a member's answer, quorum, a fencing, the recovery lock) has time-outs of its own, and cotdb
  * status names it; here it is logged, after 1, 2, 4 ... seconds.
  *
- * The last bound is the tunable RecoveryDropAllIPs (seconds, 120; 0: none), by which CTDB gives up
- * the addresses of a node that does not recover: a call that has waited for so long on a node that
- * is not active is answered with an error. Samba's process then fails what it was asked, instead of
- * being stuck with its client. On an active node a call waits as long as others have the record
- * locked, as with CTDB; so the time counts from when the node ceased to be active, or from the call
- * if that came later.
+ * Nothing here ends the wait. Samba takes an error for "there is no such record" (smbd then writes
+ * through another client's lock), and a disconnect would end processes, with their clients' open
+ * files, that can go on when the cluster does.
  */
 #include "client_private.h"
 
@@ -45,17 +42,8 @@ static void waits_log(struct clients *s, const struct core_status *status,
 		    w->n, waited);
 }
 
-void client_waits_status(struct clients *s, bool is_active, uint64_t now_ms)
-{
-	if (is_active)
-		s->inactive_since_ms = 0;
-	else if (s->inactive_since_ms == 0)
-		s->inactive_since_ms = now_ms;
-}
-
 void client_waits_second(struct clients *s, uint64_t now_ms)
 {
-	uint64_t limit_ms = tunable_get(&s->tunables, TUNABLE_RecoveryDropAllIPs) * 1000ULL;
 	struct core *core = s->engine->core;
 	struct core_status status;
 	struct core_waiting w;
@@ -66,16 +54,6 @@ void client_waits_second(struct clients *s, uint64_t now_ms)
 		return;
 	}
 	core_status(core, &status);
-	if (status.is_active)
-		return; /* another process has the record locked */
-	waits_log(s, &status, &w, now_ms);
-	client_waits_status(s, false, now_ms);
-	if (limit_ms == 0 || w.oldest_ms + limit_ms > now_ms ||
-	    s->inactive_since_ms + limit_ms > now_ms)
-		return;
-	log_error("calls of clients are given up: the node was not able to serve them for the time "
-		  "of RecoveryDropAllIPs | calls=%" PRIu64,
-		  w.n);
-	core_waiting_fail(core, now_ms - limit_ms,
-			  "this node cannot serve now: it waits for the cluster for too long");
+	if (!status.is_active) /* else another process has the record locked: waits.c */
+		waits_log(s, &status, &w, now_ms);
 }

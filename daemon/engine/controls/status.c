@@ -75,7 +75,7 @@
  *    "vacuuming": { "scheduled": 0, "waiting": 0, "given_back": 0, "deleted": 0 (as the lmaster),
  *                   "overflows": 0 (found later, by a pass), "passes": 0 },
  *    "waiting": { "calls": 0, "waited_ms": 0 (of the oldest), "kept": 0 (clients whose calls wait for
- *                 the first view), "limit_ms": 120000 (RecoveryDropAllIPs; 0: none),
+ *                 the first view), "limit_ms": 0 (calls have no time limit),
  *                 "processes": 0 (that wait by themselves, inside libtdb),
  *                 "list": [ what has lasted for some seconds: waits.c ], "more": 0 (that it has no room
  *                 for) },

@@ -85,6 +85,6 @@ json *status_waiting_json(struct clients *s, uint64_t now_ms)
 	add_number(to, "processes", waits_processes(s));
 	json_object_object_add(to, "list", waits_json(s, now_ms));
 	add_number(to, "more", s->waits->more);
-	add_number(to, "limit_ms", tunable_get(&s->tunables, TUNABLE_RecoveryDropAllIPs) * 1000ULL);
+	add_number(to, "limit_ms", 0);
 	return to;
 }
