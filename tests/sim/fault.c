@@ -42,6 +42,8 @@ static void fault_on_resume(struct sim *s, void *object, void *data, uint64_t nu
 	struct vnode *n = object;
 
 	(void)data;
+	if (s->is_healing)
+		return; /* fault_end() has undone it, and what is wrong now has to last */
 	switch (number) {
 	case FAULT_PAUSE:
 		vnode_pause(s, n, false);

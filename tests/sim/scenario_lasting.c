@@ -157,7 +157,7 @@ static void sim_outlast_broken_lock(struct sim *s)
 			 sim_status(s).generation - generation);
 }
 
-/* The end of an earlier fault may want a daemon back */
+/* Stops the daemons that run */
 static bool sim_is_stopped(struct sim *s)
 {
 	bool is_stopped = true;
