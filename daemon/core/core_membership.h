@@ -77,6 +77,7 @@ struct core_reclock_id {
  * noticed by the core itself (lock_timeout_ms). */
 void core_reclock_result(struct core *c, enum core_reclock_result r, struct core_reclock_id id,
 			 const char *text);
+/* The helper has ended, and with it the lock: nothing that it was asked may be answered any more */
 void core_reclock_lost(struct core *c, const char *text);
 /* An admin wants another member to lead, and to take the lock over. NULL, or why this node cannot step down */
 const char *core_step_down(struct core *c);

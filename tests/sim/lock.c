@@ -94,6 +94,7 @@ static void vlock_on_lost(struct sim *s, void *object, void *data, uint64_t numb
 	if (!vengine_can_run(e))
 		return;
 	sim_trace(s, "node %u: recovery lock is lost", e->node->pnn);
+	vlock_engine_gone(s, e); /* a new helper answers nothing that the old one was asked */
 	core_reclock_lost(e->core, "the file system took it back");
 	vengine_after(e);
 }
