@@ -179,9 +179,50 @@ static void test_server_comes_back(void **state)
 	assert_int_equal(reclock_deadline(c), UINT64_MAX);
 
 	c->view.has_asked_again = false; /* that round was in vain */
+	w.now = reclock_deadline(c);
 	core_tick(c);
 	core_reclock_result(c, CORE_RECLOCK_DOWN, none, "no server");
 	assert_int_equal(reclock_deadline(c), w.now + 2000);
+	core_free(c);
+}
+
+/* node2 leads a view in which this node joins, and has asked nothing yet */
+static struct core *joiner_of_node2(struct world *w)
+{
+	struct core *c = node_alone(w);
+	struct states s;
+
+	c->config.has_lock = true;
+	core_membership(c, both, 2, ring);
+	states_of(&s, w, REASON_NONE);
+	states_in(c, &s);
+	c->view.candidate = c->leader = 1;
+	core_reclock_result(c, CORE_RECLOCK_REFUSED, (struct core_reclock_id){ 0 }, "");
+	return c;
+}
+
+/* The backend gives up after lock_timeout, as the leader does. A late TRIED would begin a view, and so for ever. */
+static void test_server_is_silent(void **state)
+{
+	static const struct core_reclock_id none = { 0 };
+	struct world w;
+	struct core *c = joiner_of_node2(&w);
+	unsigned int multicasts = w.multicasts;
+
+	(void)state;
+	gate_reclock_probe(c, c->view.digest, 1);
+	c->view.is_plan_active = true;
+	view_member(c, 0)->kept_out = REASON_ADMISSION_NO_ANSWER;
+	for (unsigned int tries = 2; tries <= 3; tries++) {
+		w.now += c->config.lock_timeout_ms;
+		core_reclock_result(c, CORE_RECLOCK_TIMEOUT, none, "no server");
+		assert_int_equal(w.multicasts, multicasts);
+		w.now += 1000;
+		core_tick(c);
+		assert_int_equal(w.probes, tries);
+	}
+	core_reclock_result(c, CORE_RECLOCK_REFUSED, none, "");
+	assert_int_equal(w.sent[0], MCAST_RESTART);
 	core_free(c);
 }
 
@@ -345,6 +386,7 @@ int main(void)
 		cmocka_unit_test(test_lock_of_a_past_view),
 		cmocka_unit_test(test_lock_hangs_long),
 		cmocka_unit_test(test_server_comes_back),
+		cmocka_unit_test(test_server_is_silent),
 		cmocka_unit_test(test_refused_by_a_joiner),
 		cmocka_unit_test(test_check_hangs_beside_a_joiner),
 		cmocka_unit_test(test_check_hangs_and_another_leads),

@@ -166,7 +166,8 @@ enum reason admission_verdict(struct core *c, enum reason why)
 		there += v->member[i].is_planned;
 	}
 	snprintf(c->reclock.text, sizeof(c->reclock.text), "%s",
-		 why == REASON_LOCK_ERROR || why == REASON_LOCK_HUNG ? c->reclock.error_text : "");
+		 why == REASON_LOCK_ERROR || admission_is_unanswered(why) ? c->reclock.error_text
+									  : "");
 	if (why != REASON_LOCK_NOT_SHARED || there > here)
 		return why;
 	snprintf(c->reclock.text, sizeof(c->reclock.text), "here or on %.200s",

@@ -348,6 +348,11 @@ void gate_reclock_probe(struct core *c, uint64_t digest,
 uint64_t reclock_deadline(const struct core *c);
 
 /* admission.c */
+/* A joiner that is kept out for this has learned nothing about its lock */
+static inline bool admission_is_unanswered(enum reason why)
+{
+	return why == REASON_LOCK_HUNG || why == REASON_ADMISSION_NO_ANSWER;
+}
 size_t admission_joiners(const struct core *c); /* that are not kept out */
 bool admission_is_early(const struct core *c);
 bool admission_is_over(struct core *c);

@@ -265,13 +265,13 @@ static bool reclock_is_kept_here(const struct core *c)
 	return c->view.fsm.state == CORE_VIEW_ACTIVE && c->leader == c->self && !c->is_retired;
 }
 
-/* This joiner is kept out because its lock manager or server was down, and has nothing under way about that */
+/* This joiner is kept out because its lock manager or server was down or silent, and has nothing under way about that */
 static bool reclock_awaits_server(const struct core *c)
 {
 	const struct view *v = &c->view;
 
 	return v->fsm.state == CORE_VIEW_GATED && v->is_plan_active && !c->is_retired &&
-	       view_member(c, c->self)->kept_out == REASON_LOCK_HUNG && !v->has_asked_again &&
+	       admission_is_unanswered(view_member(c, c->self)->kept_out) && !v->has_asked_again &&
 	       c->reclock.asked_n == 0;
 }
 
@@ -281,9 +281,8 @@ static void reclock_probed(struct core *c, enum reclock_question what, enum reas
 {
 	struct reclock *l = &c->reclock;
 
-	if (error == REASON_LOCK_HUNG) {
-		l->probe_ms = core_now(c) + ((uint64_t)RECLOCK_RETRY_LATE_MS << l->rounds_asked);
-	} else if (what == RECLOCK_Q_IS_UP && reclock_awaits_server(c)) {
+	l->probe_ms = core_now(c) + ((uint64_t)RECLOCK_RETRY_LATE_MS << l->rounds_asked);
+	if (error != REASON_LOCK_HUNG && what == RECLOCK_Q_IS_UP && reclock_awaits_server(c)) {
 		l->rounds_asked += l->rounds_asked < RECLOCK_DOUBLINGS;
 		c->view.has_asked_again = true;
 		mcast_send_restart(c);
@@ -396,6 +395,18 @@ static enum reason reclock_error_of(enum core_reclock_result r)
 	return error[r];
 }
 
+/* The leader takes a late answer for a reason to begin again. A server that is silent gives none, though its backend
+ * reports that after each lock_timeout. */
+static void reclock_report(struct core *c, const struct reclock_asked *probe,
+			   enum core_reclock_result r, uint64_t ino)
+{
+	enum reason why = r == CORE_RECLOCK_HELD ? REASON_LOCK_NOT_SHARED : reclock_error_of(r);
+	bool is_late = core_now(c) - probe->asked_ms >= c->config.lock_timeout_ms;
+
+	if (why != REASON_LOCK_HUNG || !is_late)
+		mcast_send_tried(c, probe->digest, probe->holder, why, ino);
+}
+
 static void reclock_lose(struct core *c, const char *text)
 {
 	core_log(c, CORE_LOG_ERROR, "the recovery lock is lost | error=%s", text);
@@ -461,9 +472,7 @@ void core_reclock_result(struct core *c, enum core_reclock_result r, struct core
 	reclock_note_error(c, r, text);
 	reclock_probe_owed(c);
 	if (asked.what == RECLOCK_Q_PROBE)
-		mcast_send_tried(
-		    c, asked.digest, asked.holder,
-		    r == CORE_RECLOCK_HELD ? REASON_LOCK_NOT_SHARED : reclock_error_of(r), id.ino);
+		reclock_report(c, &asked, r, id.ino);
 	if (asked.what == RECLOCK_Q_PROBE || asked.what == RECLOCK_Q_IS_UP)
 		reclock_probed(c, asked.what, reclock_error_of(r));
 	else if (asked.what == RECLOCK_Q_CHECK)
