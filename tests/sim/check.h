@@ -45,6 +45,8 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 		    const struct incarnation *active, size_t n);
 void check_multicast(struct sim *s, struct vengine *e, bool is_activate);
 void check_freeze(struct sim *s, struct vengine *e);
+/* A joiner is kept out for good: not for a lock that all nodes share */
+void check_start_fails(struct sim *s, const struct vnode *n, enum reason why);
 
 /* ---- check_evicted.c ------------------------------------------------------------------------- */
 
@@ -59,8 +61,8 @@ void check_evicted(struct sim *s, struct vengine *e);
 bool check_is_whole(struct sim *s, const char **why);
 /* As whole as it can be while links are blocked: who is not active is kept out for that */
 bool check_is_whole_but_cut(struct sim *s, const char **why);
-/* All but one are active in a generation without it */
-bool check_is_whole_but_one(struct sim *s, uint32_t one, const char **why);
+/* All but a set of nodes are active in a generation without those */
+bool check_is_whole_but(struct sim *s, uint32_t out, const char **why);
 /* Somebody owns each record of which there are copies */
 bool check_is_owned(struct sim *s, const char **why);
 /* No file has anything left of the records that are empty */

@@ -104,6 +104,10 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 					 v->node->pnn);
 		}
 	}
+	if (s->has_lock && !e->has_tried_lock)
+		sim_fail(s, "admission",
+			 "node %u is active, and has neither taken the lock nor been refused it",
+			 e->node->pnn);
 	if (e->first_generation == 0)
 		e->first_generation = generation;
 }
@@ -120,4 +124,11 @@ void check_freeze(struct sim *s, struct vengine *e)
 	if (e->generation != 0 && !e->is_quorate && !e->file.is_freezing)
 		sim_fail(s, "I4 (quorum)", "node %u has no quorum and does not stop its clients",
 			 e->node->pnn);
+}
+
+void check_start_fails(struct sim *s, const struct vnode *n, enum reason why)
+{
+	if ((why == REASON_LOCK_NOT_SHARED || why == REASON_LOCK_UNCLEAR) && !s->was_lock_local)
+		sim_fail(s, "admission", "node %u is kept out as %s, and all have the same lock",
+			 n->pnn, reason_row(why)->name);
 }

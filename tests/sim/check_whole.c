@@ -101,7 +101,7 @@ bool check_is_whole_but_cut(struct sim *s, const char **why)
 	return true;
 }
 
-bool check_is_whole_but_one(struct sim *s, uint32_t one, const char **why)
+bool check_is_whole_but(struct sim *s, uint32_t out, const char **why)
 {
 	struct core_status status;
 	uint32_t generation = 0;
@@ -109,16 +109,19 @@ bool check_is_whole_but_one(struct sim *s, uint32_t one, const char **why)
 	for (uint32_t i = 0; i < s->n; i++) {
 		struct vengine *e = s->node[i].engine;
 
-		if (i == one)
+		if ((out & 1U << i) != 0)
 			continue;
 		*why = "an engine does not run";
 		if (e == NULL || !vengine_can_run(e))
 			return false;
 		core_status(e->core, &status);
 		*why = "a node is not active, or has not recovered";
-		if (!status.is_active || status.view != CORE_VIEW_ACTIVE || status.is_recovering ||
-		    core_node_is_active(e->core, one))
+		if (!status.is_active || status.view != CORE_VIEW_ACTIVE || status.is_recovering)
 			return false;
+		*why = "a node counts as active that has to be out";
+		for (uint32_t k = 0; k < s->n; k++)
+			if ((out & 1U << k) != 0 && core_node_is_active(e->core, k))
+				return false;
 		*why = "generations differ";
 		if (generation != 0 && status.generation != generation)
 			return false;

@@ -79,6 +79,10 @@ struct vengine {
 	bool is_reading_ipc, is_reading_quorum;
 	enum vlock_request lock_request[16]; /* what the helper has not answered, oldest first */
 	uint32_t lock_requests;
+	uint32_t lock_helper; /* how many have ended */
+	bool is_lock_helper_gone;
+	uint64_t lock_begun_us; /* since when it works on the oldest */
+	bool has_tried_lock;	/* it took it, or was refused it as a joiner */
 	bool has_stale_lock; /* its node was cut off: the lock is another's, and it does not know */
 	uint16_t seen[SIM_FILES][SIM_KEYS][SIM_WRITERS]; /* what its clients made or saw */
 };

@@ -23,6 +23,7 @@ enum fault_kind {
 	FAULT_LOCK_ALIEN,
 	FAULT_LOCK_LOST,
 	FAULT_LOCK_LOCAL,
+	FAULT_LOCK_SERVER,
 	FAULT_FENCING,
 	FAULT_OLD_NEWS,
 	FAULT_SLOW,
@@ -57,6 +58,9 @@ static void fault_on_resume(struct sim *s, void *object, void *data, uint64_t nu
 		break;
 	case FAULT_LOCK_HANGS:
 		n->is_lock_hung = false;
+		break;
+	case FAULT_LOCK_SERVER:
+		n->lock_server = VLOCK_SERVER_UP;
 		break;
 	case FAULT_SLOW:
 		n->is_slow = false;
@@ -267,6 +271,22 @@ static void fault_stop_all(struct sim *s)
 			    FAULT_STOP_ALL);
 }
 
+/* For this node, or for all */
+static void fault_lock_server(struct sim *s, const struct vnode *n)
+{
+	enum vlock_server how = vlock_draw_outage(s);
+	uint64_t length_us = fault_length_us(s);
+	bool is_all = sim_chance(s, 50);
+
+	for (uint32_t i = 0; i < s->n; i++) {
+		if (i != n->pnn && !is_all)
+			continue;
+		sim_trace(s, "fault: node %u has no lock server", i);
+		s->node[i].lock_server = how;
+		event_after(s, length_us, fault_on_resume, &s->node[i], NULL, FAULT_LOCK_SERVER);
+	}
+}
+
 /* What fault_on_resume() undoes */
 static void fault_do_for_a_while(struct sim *s, struct vnode *n, enum fault_kind kind)
 {
@@ -324,7 +344,10 @@ static void fault_do(struct sim *s, enum fault_kind kind)
 		fault_stop_all(s);
 		break;
 	case FAULT_LOCK_LOST:
-		vlock_lose(s);
+		vlock_lose(sim_chance(s, 50) ? s->lock_owner : n->engine);
+		break;
+	case FAULT_LOCK_SERVER:
+		fault_lock_server(s, n);
 		break;
 	case FAULT_LOCK_LOCAL:
 		if (!vnode_has_daemon(n))
@@ -425,6 +448,7 @@ void fault_end(struct sim *s)
 		vnode_pause_engine(s, n, false);
 		corosync_stall(s, n, false);
 		n->is_lock_hung = n->is_slow = false;
+		n->lock_server = VLOCK_SERVER_UP;
 		n->is_wanted = true;
 		n->corosync.part = 0;
 		for (uint32_t k = 0; k < s->n; k++)

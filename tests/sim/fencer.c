@@ -338,6 +338,7 @@ static void vfencer_monitor(struct sim *s, struct vnode *n)
 	if (!status.is_active && status.reason != REASON_NONE &&
 	    reason_row(status.reason)->cure == REASON_CURE_FINAL && sim_chance(s, 20)) {
 		sim_trace(s, "node %u: start fails: %s", n->pnn, status.text);
+		check_start_fails(s, n, status.reason);
 		vnode_stop_daemon(s, n);
 	}
 }

@@ -39,6 +39,9 @@ void vsupervisor_engine_ended(struct sim *s, struct vnode *n, enum reason why);
 
 /* ---- node.c: a host has power or not, and may stand still ------------------------------------ */
 
+/* What a node finds of a lock manager or server: it fails at once, or after lock_timeout */
+enum vlock_server { VLOCK_SERVER_UP, VLOCK_SERVER_DOWN, VLOCK_SERVER_SILENT };
+
 struct vnode {
 	bool is_short, is_out; /* it has too little room, and has left for that */
 	struct sim *sim;
@@ -50,6 +53,7 @@ struct vnode {
 	bool is_local_lock;  /* its recovery lock is a local file */
 	bool is_lock_hung;
 	bool is_lock_broken; /* its file system is unmounted: every request fails */
+	enum vlock_server lock_server;
 	bool is_slow;
 	bool is_unclean; /* Pacemaker means to fence it */
 	bool is_failed;	 /* ... although it is there: a stop has failed */
@@ -78,7 +82,8 @@ bool vnode_has_daemon(const struct vnode *n);
 
 void vlock_ask(struct vengine *e, enum vlock_request what);
 void vlock_engine_gone(struct sim *s, struct vengine *e);
-void vlock_lose(struct sim *s);
+void vlock_lose(struct vengine *e); /* its helper ends, and is started again; e may be NULL */
+enum vlock_server vlock_draw_outage(struct sim *s);
 void vlock_move(struct sim *s); /* the file system takes the lock from a node it has lost */
 
 /* ---- fencer.c: Pacemaker --------------------------------------------------------------------- */

@@ -132,6 +132,7 @@ int sim_run(struct sim *s, uint64_t seed, const struct sim_options *options)
 	    random_next(&s->locks) % 4 == 0 && s->n > 2 && s->has_lock && !s->is_rolling;
 	s->has_broken_lock =
 	    random_next(&s->locks) % 8 == 0 && s->n > 1 && s->has_lock && !s->is_rolling;
+	s->has_server_down = random_next(&s->locks) % 4 == 0 && s->has_lock && !s->is_rolling;
 	s->has_lasting_cut =
 	    (random_next(&s->links) % 4 == 0 || options->focus == SIM_FOCUS_LINKS) && s->n > 1 &&
 	    !s->is_rolling;

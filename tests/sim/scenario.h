@@ -7,6 +7,8 @@
 
 /* In time-outs of the daemon: until all is whole after a fault, and until all is answered then */
 enum { SIM_HEAL_TIMEOUTS = 60, SIM_QUIET_TIMEOUTS = 20 };
+/* What a fault has left behind may begin a generation when all is whole: a leader whose lock is gone */
+enum { SIM_LATE_GENERATIONS = 2 };
 
 /* Runs until is_done() or until a time; false: the time came first */
 bool sim_run_until(struct sim *s, uint64_t until_us, bool (*is_done)(struct sim *s));
@@ -21,11 +23,22 @@ void sim_finish(struct sim *s);
 
 /* ---- scenario_lasting.c ---- */
 
+bool sim_is_never(struct sim *s);
+/* All is whole, too */
+bool sim_leader_has_lock(struct sim *s);
+/* From now on the rare message that takes 30 times as long comes before state_timeout, too */
+void sim_hurry(struct sim *s);
+/* Of a set of nodes; returns when they have ended. They start again when they are wanted. */
+void sim_stop_daemons(struct sim *s, uint32_t nodes);
 /* All faults are over but one: some nodes exchange no data. Who cannot be here is out, and stays out. */
 void sim_outlast_cut(struct sim *s);
 /* All is whole: the other lasting faults of this run, one after the other */
 void sim_outlast_rest(struct sim *s);
 /* With some focuses a packet may take longer than peer_timeout. Those under way can still have nodes evicted. */
 void sim_outlast_slow_links(struct sim *s);
+
+/* ---- scenario_server.c ---- */
+
+void sim_outlast_server(struct sim *s);
 
 #endif

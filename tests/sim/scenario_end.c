@@ -6,9 +6,6 @@
  */
 #include "scenario.h"
 
-/* What a fault has left behind may begin a generation when all is whole: a leader whose lock is gone */
-enum { SIM_LATE_GENERATIONS = 2 };
-
 bool sim_is_whole(struct sim *s)
 {
 	const char *why;

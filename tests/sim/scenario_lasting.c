@@ -5,7 +5,7 @@
  */
 #include "scenario.h"
 
-static bool sim_is_never(struct sim *s)
+bool sim_is_never(struct sim *s)
 {
 	(void)s;
 	return false;
@@ -51,7 +51,7 @@ static bool sim_goes_on_without(struct sim *s, uint32_t one, uint64_t limit_us, 
 {
 	uint64_t end_us = s->now_us + limit_us;
 
-	while (!s->has_failed && !check_is_whole_but_one(s, one, why)) {
+	while (!s->has_failed && !check_is_whole_but(s, 1U << one, why)) {
 		if (s->now_us >= end_us)
 			return false;
 		sim_run_until(s, s->now_us + (uint64_t)s->timeout_ms * 250, sim_is_never);
@@ -59,8 +59,7 @@ static bool sim_goes_on_without(struct sim *s, uint32_t one, uint64_t limit_us, 
 	return true;
 }
 
-/* The rare message that takes 30 times as long comes before state_timeout, too */
-static void sim_hurry(struct sim *s)
+void sim_hurry(struct sim *s)
 {
 	uint64_t most_us = (uint64_t)s->timeout_ms * 1000 / 120;
 
@@ -108,7 +107,7 @@ static struct core_status sim_status(const struct sim *s)
 	return status;
 }
 
-static bool sim_leader_has_lock(struct sim *s)
+bool sim_leader_has_lock(struct sim *s)
 {
 	return s->lock_owner != NULL && sim_is_whole(s) &&
 	       s->lock_owner->node->pnn == sim_status(s).leader;
@@ -157,19 +156,29 @@ static void sim_outlast_broken_lock(struct sim *s)
 			 sim_status(s).generation - generation);
 }
 
-/* Stops the daemons that run */
+/* Stops the daemons that are not wanted */
 static bool sim_is_stopped(struct sim *s)
 {
 	bool is_stopped = true;
 
 	for (uint32_t i = 0; i < s->n; i++) {
-		s->node[i].is_wanted = false;
-		if (!vnode_has_daemon(&s->node[i]))
+		if (s->node[i].is_wanted || !vnode_has_daemon(&s->node[i]))
 			continue;
 		vnode_stop_daemon(s, &s->node[i]);
 		is_stopped = false;
 	}
 	return is_stopped;
+}
+
+void sim_stop_daemons(struct sim *s, uint32_t nodes)
+{
+	uint64_t limit_us = (uint64_t)SIM_HEAL_TIMEOUTS * s->timeout_ms * 1000;
+
+	s->is_orderly = false;
+	for (uint32_t i = 0; i < s->n; i++)
+		s->node[i].is_wanted = (nodes & 1U << i) == 0;
+	if (!sim_run_until(s, s->now_us + limit_us, sim_is_stopped))
+		sim_fail(s, "liveness", "daemons do not stop");
 }
 
 /* All daemons are stopped, the shared file system is not mounted on one node, and all start again:
@@ -183,9 +192,7 @@ static void sim_start_with_odd(struct sim *s)
 	uint32_t commits;
 
 	sim_hurry(s);
-	s->is_orderly = false;
-	if (!sim_run_until(s, s->now_us + limit_us, sim_is_stopped))
-		sim_fail(s, "liveness", "daemons do not stop");
+	sim_stop_daemons(s, UINT32_MAX);
 	sim_trace(s, "node %u has a lock file of its own, and all start", odd->pnn);
 	odd->is_local_lock = true;
 	commits = s->next_commit;
@@ -249,9 +256,7 @@ static void sim_start_cut(struct sim *s)
 	uint32_t evictions = s->evictions;
 	const char *why = "";
 
-	s->is_orderly = false;
-	if (!sim_run_until(s, s->now_us + limit_us, sim_is_stopped))
-		sim_fail(s, "liveness", "daemons do not stop");
+	sim_stop_daemons(s, UINT32_MAX);
 	fault_cut_links(s);
 	s->cut_off = NULL; /* nobody is to be evicted */
 	for (uint32_t i = 0; i < s->n; i++)
@@ -282,6 +287,8 @@ void sim_outlast_rest(struct sim *s)
 	if (!s->has_failed && s->has_cold_cut)
 		sim_start_cut(s);
 	s->is_quiet = true;
+	if (!s->has_failed && s->has_server_down && s->engines_n < SIM_WRITERS / 2)
+		sim_outlast_server(s);
 	/* who is kept out for good is started again and again here */
 	if (!s->has_failed && s->has_odd_lock && s->engines_n < SIM_WRITERS / 2)
 		sim_start_unmounted(s);

@@ -9,6 +9,7 @@
  *   scenario.c          one run: its temper, then faults
  *   scenario_end.c      then all has to become whole, and to work
  *   scenario_lasting.c  what goes wrong at that time
+ *   scenario_server.c   a lock server that is down at that time
  * event.h: what a virtual world is made of
  *   event.c             what happens when
  *   random.c            the generator
@@ -142,6 +143,8 @@ struct sim {
 	bool has_lasting_lock; /* the leader dies in the end, and its lock stays for long */
 	bool has_cold_cut;     /* ... and some exchange no data from the start */
 	bool has_odd_lock;     /* all start again in the end, and one has a lock file of its own */
+	bool has_server_down;  /* the lock's, for some nodes or for all */
+	uint32_t waiting_for_server; /* set of the nodes that have started without it */
 
 	/* nodes and engines */
 	uint32_t n; /* nodes */
@@ -172,6 +175,7 @@ struct sim {
 	bool is_lock_alien; /* somebody else has it */
 	bool is_lock_kept;  /* the file system keeps it for a dead holder */
 	bool is_lock_hung_without_quorum;
+	bool was_lock_local; /* some node has used a file of its own */
 
 	/* fencer */
 	enum vfencing fencing;
