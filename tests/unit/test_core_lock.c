@@ -226,6 +226,25 @@ static void test_server_is_silent(void **state)
 	core_free(c);
 }
 
+/* A probe that ends with the helper is asked again for the leader that wanted it. Another one may not hold the lock
+ * yet, so that the joiner would get it, and be kept out for good. */
+static void test_helper_ends_in_a_probe(void **state)
+{
+	struct world w;
+	struct core *c = joiner_of_node2(&w);
+
+	(void)state;
+	gate_reclock_probe(c, c->view.digest + 1, 1); /* in an earlier view */
+	core_reclock_lost(c, "killed");
+	assert_int_equal(w.probes, 1);
+
+	gate_reclock_probe(c, c->view.digest, 2); /* for a leader that has failed since */
+	core_reclock_lost(c, "killed");
+	assert_int_equal(w.probes, 3);
+	assert_int_equal(c->reclock.asked[0].holder, 2);
+	core_free(c);
+}
+
 static void two_joiners_in(struct world *w)
 {
 	const struct core_member three[] = { both[0], both[1], { .pnn = 2, .pid = 9 } };
@@ -304,6 +323,21 @@ static void test_check_hangs_and_another_leads(void **state)
 	w.now += c->config.lock_timeout_ms;
 	core_tick(c);
 	assert_int_equal(w.sent[0], MCAST_LOCK_FAILED);
+	core_free(c);
+}
+
+/* The leader's try hangs, and another member gets its turn. If it succeeds after all, that one needs the lock. */
+static void test_taken_too_late(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	two_joiners_in(&w);
+	assert_int_equal(c->reclock.asked[0].what, RECLOCK_Q_TRY);
+	c->view.candidate = 1;
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	assert_int_equal(c->reclock.state, RECLOCK_FREE);
 	core_free(c);
 }
 
@@ -387,9 +421,11 @@ int main(void)
 		cmocka_unit_test(test_lock_hangs_long),
 		cmocka_unit_test(test_server_comes_back),
 		cmocka_unit_test(test_server_is_silent),
+		cmocka_unit_test(test_helper_ends_in_a_probe),
 		cmocka_unit_test(test_refused_by_a_joiner),
 		cmocka_unit_test(test_check_hangs_beside_a_joiner),
 		cmocka_unit_test(test_check_hangs_and_another_leads),
+		cmocka_unit_test(test_taken_too_late),
 		cmocka_unit_test(test_busy_lock_is_not_passed_on),
 		cmocka_unit_test(test_steps_down_in_time),
 		cmocka_unit_test(test_leads_on_beside_release_0_1),

@@ -460,6 +460,12 @@ static void reclock_note_error(struct core *c, enum core_reclock_result r, const
 	snprintf(known, sizeof(c->reclock.error_text), "%s", text);
 }
 
+/* The leader of the last generation keeps it until the members have chosen who leads next */
+static bool reclock_is_wanted(const struct core *c)
+{
+	return (c->view.fsm.state == CORE_VIEW_GATED ? c->view.candidate : c->leader) == c->self;
+}
+
 void core_reclock_result(struct core *c, enum core_reclock_result r, struct core_reclock_id id,
 			 const char *text)
 {
@@ -477,7 +483,7 @@ void core_reclock_result(struct core *c, enum core_reclock_result r, struct core
 		reclock_probed(c, asked.what, reclock_error_of(r));
 	else if (asked.what == RECLOCK_Q_CHECK)
 		reclock_checked(c, asked.digest, r, text);
-	else if (view_is_leading(c) || c->leader == c->self)
+	else if (reclock_is_wanted(c))
 		reclock_taken(c, r, id);
 	else if (r == CORE_RECLOCK_HELD)
 		c->ops->reclock_release(c->world); /* the view has changed, another leads */
@@ -488,20 +494,32 @@ void core_reclock_result(struct core *c, enum core_reclock_result r, struct core
 	core_run(c);
 }
 
+/* The helper has ended. Only the newest probe is asked again, and only in its own view and for its own holder: a try
+ * before a leader's HELD proves nothing. */
+static void reclock_forget_asked(struct core *c)
+{
+	struct reclock *l = &c->reclock;
+
+	for (size_t i = l->asked_n; i-- > 0 && l->owed_digest == 0;) {
+		if (l->asked[i].what == RECLOCK_Q_PROBE) {
+			l->owed_digest = l->asked[i].digest;
+			l->owed_holder = l->asked[i].holder;
+		}
+	}
+	l->asked_n = 0;
+}
+
 void core_reclock_lost(struct core *c, const char *text)
 {
 	struct reclock *l = &c->reclock;
-	bool was_probing = reclock_is_asked(c, RECLOCK_Q_PROBE);
 
 	if (c->is_retired)
 		return;
-	l->asked_n = 0;
-	l->owed_digest = 0; /* what was_probing asks again */
+	reclock_forget_asked(c);
 	l->retry_ms = l->probe_ms = core_now(c) + RECLOCK_RETRY_MS;
 	if (l->state != RECLOCK_FREE)
 		reclock_lose(c, text);
-	if (was_probing)
-		gate_reclock_probe(c, c->view.digest, c->view.candidate);
+	reclock_probe_owed(c);
 	view_tick(c);
 	c->ops->status_changed(c->world);
 	core_run(c);
