@@ -39,7 +39,7 @@ sys.path[:0] = [HERE, SOURCE + "/tools/sandbox.d"]
 SECONDS, NOT_RUN, ENDED = 300, 77, 130
 ALONE = ["unit", "bench/ring", "samba/kill", "vm"]    # they want all processors, or measure
 # What a folder's `run` is given: in the quick tier, and with --all
-ARGUMENTS = {"sim": (["--seeds", "1-1000"], ["--seeds", "1-10000"])}
+ARGUMENTS = {"sim": (["--seeds", "1-1000"], ["--new", "20000"])}
 
 
 class Test:
