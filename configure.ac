@@ -33,6 +33,8 @@ AC_ARG_ENABLE([fatal-warnings],
 	[], [enable_fatal_warnings=no])
 
 PKG_CHECK_MODULES([QB], [libqb >= 2.0])
+dnl corosync_cfg_trackstart()
+PKG_CHECK_MODULES([CFG], [libcfg >= 3.1.1])
 PKG_CHECK_MODULES([CPG], [libcpg])
 PKG_CHECK_MODULES([QUORUM], [libquorum])
 PKG_CHECK_MODULES([CMAP], [libcmap])

@@ -7,11 +7,12 @@ cotdbd_SOURCES = \
 	daemon/supervisor/supervisor_main.c \
 	daemon/supervisor/supervisor_reclock.c \
 	daemon/supervisor/supervisor_roster.c \
+	daemon/supervisor/supervisor_shutdown.c \
 	daemon/supervisor/supervisor_socket.c \
 	daemon/supervisor/supervisor_start.c
-cotdbd_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(CMAP_CFLAGS) $(JSON_CFLAGS)
+cotdbd_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CFG_CFLAGS) $(CPG_CFLAGS) $(CMAP_CFLAGS) $(JSON_CFLAGS)
 cotdbd_LDADD = libsupervisor.a libcore.a libcommon.a libcotdb-base.a \
-	$(QB_LIBS) $(CPG_LIBS) $(CMAP_LIBS) $(JSON_LIBS) $(TDB_LIBS) -lcorosync_common
+	$(QB_LIBS) $(CFG_LIBS) $(CPG_LIBS) $(CMAP_LIBS) $(JSON_LIBS) $(TDB_LIBS) -lcorosync_common
 
 # Its parts that are tested by themselves
 noinst_LIBRARIES += libsupervisor.a

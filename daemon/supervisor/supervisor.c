@@ -185,16 +185,22 @@ static void supervisor_timer(void *data)
 	supervisor_after_event(s);
 }
 
+static uint64_t linger_deadline_ms(const struct supervisor *s)
+{
+	return shutdown_limit_ms(s, s->exit_begin_ms + LINGER_MS);
+}
+
 static bool supervisor_lingers(const struct supervisor *s)
 {
-	return monotonic_ms() < s->exit_begin_ms + LINGER_MS && s->group.fd >= 0 &&
+	return monotonic_ms() < linger_deadline_ms(s) && s->group.fd >= 0 &&
 	       past_lingers(&s->past, s->exit_reason);
 }
 
 /* Without the word that nothing is left here, the others have this node fenced */
 static uint64_t exit_deadline_ms(const struct supervisor *s)
 {
-	return s->exit_begin_ms + (group_is_quiet(s) ? EXIT_DISK_MS : GROUP_SYNC_MS);
+	return group_is_quiet(s) ? shutdown_limit_ms(s, s->exit_begin_ms + EXIT_DISK_MS)
+				 : s->exit_begin_ms + GROUP_SYNC_MS;
 }
 
 static void timer_arm(struct supervisor *s)
@@ -211,8 +217,7 @@ static void timer_arm(struct supervisor *s)
 	if (reclock_is_leaving(s)) {
 		at = s->leave.deadline_ms < at ? s->leave.deadline_ms : at;
 	} else if (s->is_exiting) {
-		uint64_t end =
-		    supervisor_lingers(s) ? s->exit_begin_ms + LINGER_MS : exit_deadline_ms(s);
+		uint64_t end = supervisor_lingers(s) ? linger_deadline_ms(s) : exit_deadline_ms(s);
 
 		at = end < at ? end : at;
 	}
@@ -340,7 +345,7 @@ int supervisor_begin(struct supervisor *s, struct start_error *e)
 	s->loop = loop_new();
 	s->machine = supervise_new(&config, &supervisor_ops, s);
 	if (s->loop == NULL || s->machine == NULL || signals_watch(s) != 0 ||
-	    supervisor_socket_watch(s) != 0 || group_watch(s) != 0) {
+	    supervisor_socket_watch(s) != 0 || group_watch(s) != 0 || shutdown_watch(s) != 0) {
 		snprintf(e->text, sizeof(e->text), "out of memory or descriptors");
 		s->exit_begin_ms = monotonic_ms();
 		group_leave(s, true);
@@ -376,6 +381,7 @@ int supervisor_run(struct supervisor *s)
 	snprintf(path, sizeof(path), "%s/cotdbd.pid", s->options.text[OPTION_run_dir]);
 	(void)unlink(path);
 	supervisor_socket_close(s);
+	shutdown_allow(s);
 	supervise_free(s->machine);
 	return s->exit_reason == REASON_NONE ? 0 : row->ocf != 0 ? row->ocf : 1;
 }

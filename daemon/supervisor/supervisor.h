@@ -11,6 +11,7 @@
  *   supervisor_group.c    the CPG group of the supervisors: LEFT and REVOKED
  *   supervisor_roster.c   ... and what each of them runs
  *   supervisor_reclock.c  what an engine leaves behind of the recovery lock
+ *   supervisor_shutdown.c corosync announces its shutdown
  *   supervisor_socket.c   the socket for the OCF agent and the admin
  */
 #ifndef COTDB_SUPERVISOR_H
@@ -19,6 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include <corosync/cfg.h>
 #include <corosync/cmap.h>
 #include <corosync/cpg.h>
 #include "daemon/core/supervisor/past.h"
@@ -84,6 +86,12 @@ struct reclock_leave {
 	uint64_t deadline_ms; /* 0: there is nothing to wait for */
 };
 
+struct supervisor_shutdown {
+	corosync_cfg_handle_t handle;
+	int fd;
+	uint64_t deadline_ms; /* corosync waits no longer for the daemon's end; 0: it stays */
+};
+
 struct supervisor_client;
 
 struct supervisor {
@@ -102,6 +110,7 @@ struct supervisor {
 	struct past past;
 	struct persist_writer writer;
 	struct reclock_leave leave;
+	struct supervisor_shutdown shutdown;
 
 	int socket_fd;
 	struct supervisor_client *clients;
@@ -183,6 +192,19 @@ void supervisor_roster_ring(struct supervisor *s, const uint32_t *nodeid, size_t
 void reclock_leave_begin(struct supervisor *s, pid_t engine_group);
 void reclock_leave_progress(struct supervisor *s); /* after every event */
 bool reclock_is_leaving(const struct supervisor *s);
+
+/* supervisor_shutdown.c */
+int shutdown_track(struct supervisor *s, uint64_t begin_ms, struct start_error *e);
+int shutdown_watch(struct supervisor *s);
+/* The last thing that the daemon does: corosync may end now */
+void shutdown_allow(struct supervisor *s);
+/* That deadline, or corosync's if it shuts down earlier */
+static inline uint64_t shutdown_limit_ms(const struct supervisor *s, uint64_t deadline_ms)
+{
+	uint64_t limit_ms = s->shutdown.deadline_ms;
+
+	return limit_ms != 0 && limit_ms < deadline_ms ? limit_ms : deadline_ms;
+}
 
 /* supervisor_socket.c */
 int supervisor_socket_open(struct supervisor *s, struct start_error *e);

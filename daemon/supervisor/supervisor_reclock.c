@@ -67,12 +67,13 @@ void reclock_leave_progress(struct supervisor *s)
 
 	if (!reclock_is_leaving(s))
 		return;
+	l->deadline_ms = shutdown_limit_ms(s, l->deadline_ms);
 	if (l->pid == 0 && !has_child(P_PGID, l->engine_group))
 		l->pid = leave_start(s);
 	if (l->pid > 0 && !has_child(P_PID, l->pid)) {
 		l->deadline_ms = 0;
 	} else if (l->pid < 0 || monotonic_ms() >= l->deadline_ms) {
-		leave_warn(s, l->pid < 0 ? strerror(-l->pid) : "no answer within lock_timeout");
+		leave_warn(s, l->pid < 0 ? strerror(-l->pid) : "no answer in time");
 		if (l->pid > 0) /* it must not go on beside the next engine */
 			(void)kill(l->pid, SIGKILL);
 		l->deadline_ms = 0;

@@ -278,6 +278,8 @@ int start_corosync(struct supervisor *s, struct start_error *e)
 	if (s->nodeid == 0 || s->nodeid > CORE_MAX_NODES)
 		return refuse(e, REASON_NODEID_TOO_HIGH, "the nodeid of this node is %u",
 			      s->nodeid);
+	if (shutdown_track(s, begin_ms, e) != REASON_NONE)
+		return e->why;
 	return group_join(s, begin_ms, e);
 }
 

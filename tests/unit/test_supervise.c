@@ -173,6 +173,43 @@ static void a_clean_stop_announces_left(void **state)
 	end(&f, "RSARLXnone");
 }
 
+/* The engine does not get its records away, and a client keeps a lock; a stop may have begun before */
+static void a_stop_within_a_time_shortens_each_step(void **state)
+{
+	(void)state;
+	for (int was_stopping = 0; was_stopping < 2; was_stopping++) {
+		struct fake f;
+
+		begin_running(&f);
+		if (was_stopping)
+			supervise_stop(f.s);
+		supervise_stop_within(f.s, 4000);
+		wait_deadline(&f);
+		assert_int_equal(f.now, 1000 + 2000);
+		supervise_engine_ended(f.s, REASON_NONE);
+		wait_deadline(&f);
+		assert_int_equal(f.now, 1000 + 3000);
+		/* giving up early would help nobody */
+		assert_int_equal(supervise_deadline_ms(f.s), f.now + 3000);
+		supervise_retired(f.s, true);
+		end(&f, "RSAKRHLXnone");
+	}
+}
+
+static void a_stop_within_a_time_hurries_the_retiring_of_a_dead_engine(void **state)
+{
+	struct fake f;
+
+	(void)state;
+	begin_running(&f);
+	supervise_engine_ended(f.s, REASON_NONE);
+	supervise_stop_within(f.s, 2000);
+	wait_deadline(&f);
+	assert_int_equal(f.now, 1000 + 1500);
+	supervise_retired(f.s, true);
+	end(&f, "RSRHVXnone");
+}
+
 static void a_dead_engine_is_revoked_and_started_again_at_once(void **state)
 {
 	struct fake f;
@@ -485,6 +522,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_clean_stop_announces_left),
+		cmocka_unit_test(a_stop_within_a_time_shortens_each_step),
+		cmocka_unit_test(a_stop_within_a_time_hurries_the_retiring_of_a_dead_engine),
 		cmocka_unit_test(a_dead_engine_is_revoked_and_started_again_at_once),
 		cmocka_unit_test(restarts_are_limited_and_pause_longer_each_time),
 		cmocka_unit_test(evictions_pause_longer_each_time),

@@ -63,6 +63,12 @@ cs_error_t cmap_get_string(cmap_handle_t map, const char *key, char **value)
 	return CS_ERR_NOT_EXIST;
 }
 
+int shutdown_track(struct supervisor *sv, uint64_t begin_ms, struct start_error *e)
+{
+	(void)sv, (void)begin_ms, (void)e;
+	return REASON_NONE;
+}
+
 cs_error_t cmap_finalize(cmap_handle_t map)
 {
 	(void)map;

@@ -46,8 +46,9 @@ struct supervise {
 	bool has_killed_holders;
 	enum reason exit_reason; /* once it is clear that we end */
 	bool is_exit_decided;
-	uint64_t deadline_ms;  /* of the state */
-	uint64_t heartbeat_ms; /* last one */
+	uint64_t deadline_ms;			  /* of the state */
+	uint64_t heartbeat_ms;			  /* last one */
+	uint64_t kill_engine_ms, kill_holders_ms; /* at the latest: supervise_stop_within() */
 	uint64_t restart_ms[RESTARTS_MAX];
 	uint32_t restarts;
 	bool is_evicted; /* the engine that ended was */
@@ -74,6 +75,11 @@ static const struct fsm_state supervise_states[] = {
 static uint64_t now_ms(struct supervise *s)
 {
 	return s->ops->now_ms(s->world);
+}
+
+static uint64_t earlier_ms(uint64_t a_ms, uint64_t b_ms)
+{
+	return a_ms < b_ms ? a_ms : b_ms;
 }
 
 static void supervise_log(struct supervise *s, enum core_log level, const char *format, ...)
@@ -258,7 +264,7 @@ struct supervise *supervise_new(const struct supervise_config *config,
 	s->config = *config;
 	s->ops = ops;
 	s->world = world;
-	s->deadline_ms = NEVER;
+	s->deadline_ms = s->kill_engine_ms = s->kill_holders_ms = NEVER;
 	fsm_init(&s->fsm, "supervisor", supervise_states,
 		 sizeof(supervise_states) / sizeof(supervise_states[0]),
 		 SUPERVISE_RETIRING_LEFTOVERS, ops->log, world);
@@ -349,6 +355,13 @@ void supervise_stop(struct supervise *s)
 	}
 }
 
+void supervise_stop_within(struct supervise *s, uint32_t within_ms)
+{
+	s->kill_engine_ms = now_ms(s) + within_ms / 2;
+	s->kill_holders_ms = s->kill_engine_ms + within_ms / 4;
+	supervise_stop(s);
+}
+
 void supervise_fail(struct supervise *s, enum reason why)
 {
 	s->is_wanted_stopped = true;
@@ -362,12 +375,20 @@ void supervise_fail(struct supervise *s, enum reason why)
 
 uint64_t supervise_deadline_ms(const struct supervise *s)
 {
-	if (s->fsm.state == SUPERVISE_RUNNING)
-		return s->has_engine ? s->heartbeat_ms + s->config.hang_timeout_ms : NEVER;
-	if (s->fsm.state == SUPERVISE_STOPPING && /* it drains, and turns meanwhile */
-	    s->heartbeat_ms + s->config.hang_timeout_ms < s->deadline_ms)
-		return s->heartbeat_ms + s->config.hang_timeout_ms;
-	return s->deadline_ms;
+	uint64_t hang_ms = s->heartbeat_ms + s->config.hang_timeout_ms;
+
+	switch (s->fsm.state) {
+	case SUPERVISE_RUNNING:
+		return s->has_engine ? hang_ms : NEVER;
+	case SUPERVISE_STOPPING: /* it drains, and turns meanwhile */
+		return earlier_ms(hang_ms, earlier_ms(s->deadline_ms, s->kill_engine_ms));
+	case SUPERVISE_RETIRING_LEFTOVERS:
+	case SUPERVISE_RETIRING:
+		return s->has_killed_holders ? s->deadline_ms
+					     : earlier_ms(s->deadline_ms, s->kill_holders_ms);
+	default:
+		return s->deadline_ms;
+	}
 }
 
 void supervise_tick(struct supervise *s)
@@ -384,7 +405,7 @@ void supervise_tick(struct supervise *s)
 	case SUPERVISE_STOPPING:
 		supervise_log(s, CORE_LOG_WARNING,
 			      "the engine does not stop and is killed | is_hanging=%d",
-			      now_ms(s) < s->deadline_ms);
+			      now_ms(s) < earlier_ms(s->deadline_ms, s->kill_engine_ms));
 		engine_end(s, "the engine does not stop");
 		break;
 	case SUPERVISE_ENDING:

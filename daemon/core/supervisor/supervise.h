@@ -74,6 +74,9 @@ void supervise_engine_heartbeat(struct supervise *s);
 void supervise_engine_ended(struct supervise *s, enum reason why);
 void supervise_retired(struct supervise *s, bool is_done);
 void supervise_stop(struct supervise *s);
+/* The same, but LEFT has to go out within that time, whatever was begun before: the engine has half of it for its
+ * records, and clients that still hold locks after three quarters are killed */
+void supervise_stop_within(struct supervise *s, uint32_t within_ms);
 /* The daemon cannot go on (corosync is gone): kill the engine, retire, exit with why */
 void supervise_fail(struct supervise *s, enum reason why);
 
