@@ -36,6 +36,8 @@ void check_hold(struct sim *s, struct vclient *c);
 void check_read(struct sim *s, struct vclient *c);
 /* A client of e, which holds the record, writes it */
 void check_write(struct sim *s, struct vengine *e, uint32_t db, uint32_t key, bool is_emptied);
+/* After each event: a node that leaves announces that at once, and again in each generation */
+void check_leaving(struct sim *s, struct vengine *e);
 /* Whether the core does something with the chain lock that it waits for */
 bool check_is_awaited(struct vengine *e, uint32_t db, uint32_t key);
 

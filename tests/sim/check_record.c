@@ -109,19 +109,27 @@ static void check_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32
 	memcpy(e->seen[db][key], r->body, sizeof(r->body));
 }
 
-/* Where daemons are stopped and little else happens, the others know of it long before that; in a new generation
- * they have to be told anew */
-static void check_leaver(struct sim *s, uint32_t from, uint32_t to)
+void check_leaving(struct sim *s, struct vengine *e)
+{
+	if (!e->is_leaving || e->leaving_generation == e->generation)
+		return;
+	e->leaving_generation = e->generation;
+	for (uint32_t i = 0; i < s->n; i++)
+		if (e->core->node[i] != NULL)
+			e->leaving_seq[i] = e->core->node[i]->session.next_seq - 1;
+}
+
+/* No record goes there from a node that has received that, however long it took */
+static void check_leaver(struct sim *s, const struct vengine *from, uint32_t to)
 {
 	const struct vengine *e = s->node[to].engine;
-	struct core_status giver;
+	uint32_t own = from->node->pnn;
 
-	core_status(s->node[from].engine->core, &giver);
-	if (s->is_rolling && e != NULL && e->is_leaving &&
-	    s->now_us - e->leaves_us > 8000ULL * s->timeout_ms &&
-	    s->now_us / 1000 - giver.since_ms > 8ULL * s->timeout_ms)
+	if (e != NULL && e->is_running && !e->is_quitting &&
+	    e->leaving_generation == core_generation(from->core) && (e->nodes & 1U << own) != 0 &&
+	    core_peer_received(from->core, to) >= e->leaving_seq[own])
 		sim_fail(s, "drain", "node %u gives a record to node %u, which is about to leave",
-			 from, to);
+			 own, to);
 }
 
 void check_put(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
@@ -161,7 +169,7 @@ void check_put(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
 		g->to = is_owner ? UINT32_MAX : r->header.dmaster; /* a copy, to anybody */
 		memcpy(g->content, r->body, sizeof(g->content));
 		if (!is_owner)
-			check_leaver(s, own, r->header.dmaster);
+			check_leaver(s, e, r->header.dmaster);
 		return;
 	}
 	if (r->n == 0)

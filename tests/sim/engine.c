@@ -69,6 +69,7 @@ void vengine_after(struct vengine *e)
 	if (e->is_quitting || !e->is_running)
 		return;
 	check_freeze(s, e);
+	check_leaving(s, e);
 	deadline_ms = core_deadline_ms(e->core);
 	if (deadline_ms == UINT64_MAX || deadline_ms == e->tick_at_ms ||
 	    (e->tick_at_ms != UINT64_MAX && e->tick_at_ms < deadline_ms))
@@ -264,7 +265,6 @@ void vengine_leave(struct sim *s, struct vengine *e)
 		return;
 	sim_trace(s, "node %u: engine is to end", e->node->pnn);
 	e->is_leaving = true;
-	e->leaves_us = s->now_us;
 	vclient_engine_leaves(s, e);
 	vtraverse_engine_leaves(e);
 	vcommit_engine_leaves(s, e);

@@ -39,11 +39,13 @@ struct vengine {
 	uint64_t boot_id;
 	uint32_t pid, number;
 	struct core *core;
-	bool is_running;    /* the process exists */
-	bool is_quitting;   /* nothing is called any more */
-	bool is_leaving;    /* asked to end: its clients are gone, and it drains */
-	uint64_t leaves_us; /* since then */
-	bool is_drained;    /* it has said so */
+	bool is_running;  /* the process exists */
+	bool is_quitting; /* nothing is called any more */
+	bool is_leaving;  /* asked to end: its clients are gone, and it drains */
+	bool is_drained;  /* it has said so */
+	/* in which it has announced last that it leaves; its last packet to each node then */
+	uint32_t leaving_generation;
+	uint64_t leaving_seq[SIM_NODES];
 	bool is_joined;
 	bool has_ring;
 	bool was_sweeping;
