@@ -17,7 +17,8 @@ cotdb_base_sources = \
 	lib/protocol.c lib/protocol.h \
 	lib/reason.c lib/reason.def lib/reason.h \
 	lib/slice.h \
-	lib/text.h
+	lib/text.h \
+	lib/veto.c lib/veto.def lib/veto.h
 libcotdb_base_a_SOURCES = $(cotdb_base_sources)
 
 # libcotdb-client: the client library in our own programs. Pacemaker fences a node whose monitor fails, and while packages

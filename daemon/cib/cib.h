@@ -139,6 +139,11 @@ bool cib_has_fencing_device(const struct cib *cib);
 bool cib_has_watchdog_fencing(const struct cib *cib);
 /* Whether a device, or a watchdog, can have a node of this name fenced, as far as the CIB tells */
 bool cib_may_fence(const struct cib *cib, const char *name);
+/* Sets of lib/veto.h: what forbids the fencing of every node, and of this one besides (cib_vetoes.c) */
+uint16_t cib_cluster_vetoes(const struct cib *cib);
+uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid);
+/* Its id in corosync, from 1 to CIB_MAX_NODES; 0: it has no such id */
+uint32_t cib_node_id(const struct cib_node *n);
 /* "off" or "reboot" */
 const char *cib_fence_action(const struct cib *cib);
 uint64_t cib_fence_timeout_ms(const struct cib *cib);

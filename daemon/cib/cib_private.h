@@ -37,6 +37,12 @@ static inline const xmlNode *cib_configuration(const struct cib *cib)
 	return is_element(root, "cib") ? child_of(root, "configuration") : root;
 }
 
+/* cib_node.c; NULL: there is none */
+const xmlNode *cib_status(const struct cib *cib);
+const xmlNode *cib_node_state(const struct cib *cib, uint32_t nodeid);
+/* A transient attribute counts before a permanent one (unpack_transient_attributes() of Pacemaker) */
+const char *cib_node_attribute(const struct cib *cib, uint32_t nodeid, const char *name);
+
 /* What a <rule> says where not all is known that it asks for */
 enum truth { NO, MAYBE, YES };
 

@@ -14,6 +14,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_findings.c \
 	daemon/cib/cib_graph.c daemon/cib/cib_graph.h \
 	daemon/cib/cib_movable.c \
+	daemon/cib/cib_node.c \
 	daemon/cib/cib_places.c \
 	daemon/cib/cib_private.h \
 	daemon/cib/cib_read.c \
@@ -24,6 +25,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_standby.c \
 	daemon/cib/cib_status.c \
 	daemon/cib/cib_text.c \
-	daemon/cib/cib_value.c
+	daemon/cib/cib_value.c \
+	daemon/cib/cib_vetoes.c
 libcotdb_cib_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS) $(PACEMAKER_CFLAGS) $(GLIB_CFLAGS)
 libcotdb_cib_libs = $(PACEMAKER_LIBS) $(GLIB_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)

@@ -63,7 +63,7 @@ enum ipc_type {
 	/* engine -> Pacemaker helper */
 	/* A node's name is "" where the engine knows none; Pacemaker's own counts before it */
 	IPC_FENCE_WATCH = 128, /* u32 nodeid, text node name, u64 boot id */
-	IPC_FENCE_REQUEST,     /* u32 nodeid, text node name, u64 boot id */
+	IPC_FENCE_REQUEST,     /* the same, and u32: the node is in corosync's ring */
 	IPC_TOPOLOGY_CHECK,    /* u32 n, n x (u32 nodeid, text node name): corosync's nodelist */
 	IPC_NODE_ATTRIBUTES,   /* text state, u32 generation, text leader's name */
 	IPC_FENCE_RESUME, /* u32 nodeid, text node name, u64 boot id, bytes of IPC_FENCE_BASED: a
@@ -73,6 +73,7 @@ enum ipc_type {
 	IPC_STANDBY, /* u64 ticket, u32 nodeid, text node name, u32 enum standby, u32 seconds (of a
 			ban), to the end u32 nodeids (if any, one of them has to stay in service):
 			answered by IPC_STANDBY_DONE */
+	IPC_VETOES_WANTED, /* (none): this engine understands IPC_FENCING_VETOES */
 	/* Pacemaker helper -> engine */
 	IPC_FENCED =
 	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began */
@@ -88,8 +89,9 @@ enum ipc_type {
 	IPC_NODE_KEPT_OFF, /* u32 nodeid, u32: cotdb never runs on it (1), or may (0) */
 	IPC_ADDRESSES, /* u32 n, n x (text address, text id of its resource): all addresses of the
 			      CIB that move with smbd, now and when they change */
-	IPC_NODE_STANDBY, /* u32 nodeid, u32 enum standby: now, and when it changes */
-	IPC_STANDBY_DONE, /* u64 ticket, u32 errno, text why not */
+	IPC_NODE_STANDBY,   /* u32 nodeid, u32 enum standby: now, and when it changes */
+	IPC_STANDBY_DONE,   /* u64 ticket, u32 errno, text why not */
+	IPC_FENCING_VETOES, /* 1024 x u16: by nodeid, a set of lib/veto.h; now, and when it changes */
 	/* engine -> TDB worker */
 	IPC_WORK_LOCK =
 	    192, /* u64 cookie, text path, u32 tdb flags, bytes key: wait for the chain lock */

@@ -37,6 +37,9 @@ void core_supervisor(struct core *c, uint32_t pnn, bool is_present, bool has_tol
 void core_node_named(struct core *c, uint32_t pnn, const char *name);
 /* It is in corosync's nodelist: named to the admin when it is missing */
 void core_node_listed(struct core *c, uint32_t pnn, bool is_listed);
+/* Pacemaker's configuration never lets the daemon run there: a cold start does not wait for it */
+void core_node_kept_off(struct core *c, uint32_t pnn, bool is_kept_off);
+bool core_node_is_in_ring(const struct core *c, uint32_t pnn);
 /* "": not known; lent until the next event */
 const char *core_node_name(const struct core *c, uint32_t pnn);
 /* An admin confirms that this node, which cannot be fenced, is off. 0; -ENOENT: nothing waits for
@@ -47,7 +50,12 @@ int core_confirm_off(struct core *c, uint32_t pnn);
  * reported what it runs. The fencing gate waits for it until one of the events here or its node's
  * STATE ends that. */
 void core_started(struct core *c, struct incarnation inc);
+/* Its node was fenced after it had started. If it still runs, it is evicted. */
 void core_fenced(struct core *c, struct incarnation inc);
+/* Whether this node reaches Pacemaker's fencer; it does until this is called */
+void core_fencer(struct core *c, bool is_there);
+/* By pnn, what in Pacemaker's configuration forbids a fencing (lib/veto.h); borrowed until return */
+void core_fencing_vetoes(struct core *c, const uint16_t vetoes[CORE_MAX_NODES]);
 /* An admin confirms that the absent nodes have nothing that has to be kept: the nodes that are
  * here, and remember nothing, begin without them (REASON_FIRST_START) */
 void core_begin(struct core *c);

@@ -27,6 +27,8 @@ struct incarnation {
 	uint32_t pnn;
 	uint64_t boot_id;
 };
+/* In the boot ids that supervisors make up for unknown incarnations, and in no other */
+#define BOOT_ID_MADE_UP (1ULL << 63)
 
 static inline bool incarnation_equal(struct incarnation a, struct incarnation b)
 {

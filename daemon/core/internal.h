@@ -66,6 +66,9 @@ struct core {
 	char topology_text[256];
 	enum reason reason;			 /* why kept out by the last ACTIVATE */
 	uint64_t is_listed[CORE_MAX_NODES / 64]; /* core_node_listed() */
+	bool is_kept_off[CORE_MAX_NODES];	 /* core_node_kept_off() */
+	uint16_t vetoes[CORE_MAX_NODES];	 /* core_fencing_vetoes() */
+	bool lacks_fencer;			 /* core_fencer() */
 	char *named[CORE_MAX_NODES];		 /* core_node_named(); NULL: never */
 	struct fact fact[FACT_COUNT];
 	size_t fact_n;

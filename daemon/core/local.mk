@@ -15,6 +15,7 @@ libcore_a_SOURCES = \
 	daemon/core/history_note.c daemon/core/history_note.h \
 	daemon/core/internal.h \
 	daemon/core/membership/admission.c \
+	daemon/core/membership/asker.c \
 	daemon/core/membership/awaited.c \
 	daemon/core/membership/mcast.c \
 	daemon/core/membership/fact.c \

@@ -44,6 +44,7 @@ static const struct part parts[] = {
 	/* Membership first: all other parts depend on it */
 	{ .tick = peers_tick, .deadline = peers_deadline },
 	{ .tick = link_tick, .deadline = link_deadline },
+	{ .gather = asker_gather },
 	{ .tick = view_tick, .deadline = view_deadline },
 	{ .gather = recover_gather,
 	  .swept = recover_swept,
@@ -229,6 +230,7 @@ static const struct mcast_kind mcast_kinds[] = {
 	[MCAST_WIPE_VOTE] = { false, ballot_in },
 	[MCAST_HISTORY] = { true, db_history_in },
 	[MCAST_BEGIN] = { false, mcast_begin_in },
+	[MCAST_FENCER] = { false, mcast_fencer_in },
 };
 
 const struct mcast_kind *parts_mcast(uint8_t type)

@@ -39,6 +39,11 @@ static enum reason status_reason(const struct core *c, const char **text)
 						  : c->topology_text;
 		return c->reason; /* kept out */
 	}
+	if (c->view.silent_text[0] != '\0' && c->view.is_quorate &&
+	    silent_deadline(c) != UINT64_MAX) {
+		*text = c->view.silent_text;
+		return REASON_STATE_MISSING;
+	}
 	if (c->view.fsm.state == CORE_VIEW_GATHER) {
 		for (size_t i = 0; i < c->view.n; i++)
 			if (!c->view.member[i].has_state && c->node[c->view.member[i].pnn] != NULL)

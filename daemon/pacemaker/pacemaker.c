@@ -113,7 +113,7 @@ static int on_incarnation(struct pacemaker *p, enum ipc_type type, struct cursor
 	struct cursor base = { 0 };
 	struct slice bytes;
 	uint64_t boot_id;
-	uint32_t nodeid;
+	uint32_t nodeid, is_in_ring = 0;
 
 	if (cursor_u32(c, &nodeid) || cursor_text(c, name, sizeof(name)) || cursor_u64(c, &boot_id))
 		return -EBADMSG;
@@ -124,6 +124,8 @@ static int on_incarnation(struct pacemaker *p, enum ipc_type type, struct cursor
 		if (fence_watch_read(&watch, &base) || cursor_end(&base))
 			return -EBADMSG;
 	}
+	if (type == IPC_FENCE_REQUEST && c->left > 0 && cursor_u32(c, &is_in_ring))
+		return -EBADMSG;
 	if (cursor_end(c))
 		return -EBADMSG;
 	names_learn(p, nodeid, name);
@@ -132,7 +134,7 @@ static int on_incarnation(struct pacemaker *p, enum ipc_type type, struct cursor
 	else if (type == IPC_FENCE_WATCH)
 		fencer_watch(p, nodeid, boot_id);
 	else
-		fencer_request(p, nodeid, boot_id);
+		fencer_request(p, nodeid, boot_id, is_in_ring != 0);
 	return 0;
 }
 
@@ -216,6 +218,10 @@ static gboolean on_channel(gint fd, GIOCondition condition, gpointer arg)
 	case IPC_ADDRESSES_WANTED:
 		addresses_want(p);
 		standby_tell(p);
+		error = 0;
+		break;
+	case IPC_VETOES_WANTED:
+		vetoes_want(p);
 		error = 0;
 		break;
 	case IPC_STANDBY:

@@ -18,6 +18,7 @@
 #include "daemon/common/ipc.h"
 #include "node_names.h"
 #include "daemon/common/options.h"
+#include "lib/veto.h"
 
 #define PACEMAKER_CLIENT	   "cotdb"
 #define PACEMAKER_TEXT_SIZE	   256	/* what the engine takes, with NUL */
@@ -40,6 +41,7 @@ struct fencer_node {
 	bool is_requested;   /* an operation that we asked for is under way */
 	bool is_request_new; /* nothing was going on at the watch: what was asked for since began
 				after it */
+	bool is_in_ring;     /* as the engine has said with its last request */
 	guint ask_timer;     /* we are to ask, and wait for what others have asked for */
 	guint waited_ms;
 };
@@ -112,6 +114,13 @@ struct standbys {
 	bool has_cleaned;
 };
 
+/* ---- pacemaker_vetoes.c: what forbids a fencing ------------------------------------------------- */
+
+struct vetoes {
+	bool is_wanted;		    /* the engine understands them */
+	uint16_t of[CIB_MAX_NODES]; /* by nodeid - 1 */
+};
+
 /* ---- pacemaker.c
  * ----------------------------------------------------------------------------------- */
 
@@ -123,6 +132,7 @@ struct pacemaker {
 	struct attributes attributes;
 	struct addresses addresses;
 	struct standbys standby;
+	struct vetoes vetoes;
 	struct node_names names;
 	bool is_kept_off[CIB_MAX_NODES]; /* by nodeid - 1, as the engine was told */
 	bool is_up;
@@ -145,9 +155,14 @@ void fencer_watch(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id);
 /* The same with a watch that an earlier helper had begun */
 void fencer_resume(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id,
 		   const struct fence_watch *watch);
-void fencer_request(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id);
+void fencer_request(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id, bool is_in_ring);
 /* The names of nodes may have changed */
 void fencer_names_changed(struct pacemaker *p);
+
+/* pacemaker_vetoes.c: the engine wants them; the CIB was read; veto_find() by that CIB */
+void vetoes_want(struct pacemaker *p);
+void vetoes_learn_cib(struct pacemaker *p);
+const struct veto_row *vetoes_find(const struct pacemaker *p, uint32_t nodeid, bool is_in_ring);
 
 /* pacemaker_names.c: by the CIB, on which nodes cotdb never runs */
 void names_tell_places(struct pacemaker *p);

@@ -19,8 +19,8 @@
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/common/log.h"
 
-#define READ_PAUSE_MS 200U /* changes come in bursts */
-#define CONFIGURATION "/cib/configuration"
+#define READ_PAUSE_MS	 200U /* changes come in bursts */
+#define RESOURCE_HISTORY "/lrm_resources"
 
 /* libcib's callbacks carry no argument of ours; there is one connection in this process */
 static struct pacemaker *owner;
@@ -113,8 +113,8 @@ static int read_now(struct pacemaker *p)
 	xmlNode *answer = NULL;
 	struct cib *cib = NULL;
 	char error[CIB_TEXT_SIZE];
-	int rc = connection->cmds->query(connection, "configuration", &answer,
-					 cib_sync_call | cib_scope_local);
+	int rc =
+	    connection->cmds->query(connection, NULL, &answer, cib_sync_call | cib_scope_local);
 
 	if (rc != pcmk_ok) {
 		if (answer != NULL)
@@ -131,6 +131,7 @@ static int read_now(struct pacemaker *p)
 	t->cib = cib;
 	names_learn_cib(p);
 	names_tell_places(p);
+	vetoes_learn_cib(p);
 	addresses_tell(p);
 	standby_tell(p);
 	return 0;
@@ -169,20 +170,19 @@ static const char *path_of(const xmlNode *n)
 	return a != NULL && a->children != NULL ? (const char *)a->children->content : NULL;
 }
 
-/* Whether a notification is about the configuration; status changes all the time. *has_path: it
- * lists what has changed at all. */
-static bool is_configuration(const xmlNode *n, bool *has_path)
+/* Whether a notification is about more than the history of resources, which changes all the time.
+ * *has_path: it lists what has changed at all. */
+static bool is_of_interest(const xmlNode *n, bool *has_path)
 {
 	for (; n != NULL; n = n->next) {
 		const char *path = path_of(n);
 
 		if (path != NULL) {
 			*has_path = true;
-			if (strcmp(path, "/cib") == 0 || path[0] != '/' ||
-			    strncmp(path, CONFIGURATION, strlen(CONFIGURATION)) == 0)
+			if (strstr(path, RESOURCE_HISTORY) == NULL)
 				return true;
 		}
-		if (n->type == XML_ELEMENT_NODE && is_configuration(n->children, has_path))
+		if (n->type == XML_ELEMENT_NODE && is_of_interest(n->children, has_path))
 			return true;
 	}
 	return false;
@@ -193,7 +193,7 @@ static void on_diff(const char *event, xmlNode *msg)
 	bool has_path = false;
 
 	(void)event;
-	if (!is_configuration(msg, &has_path) && has_path)
+	if (!is_of_interest(msg, &has_path) && has_path)
 		return;
 	if (owner->topology.read_timer == 0)
 		owner->topology.read_timer = g_timeout_add(READ_PAUSE_MS, read_after_change, owner);

@@ -371,7 +371,7 @@ static gboolean ask_again(gpointer arg)
 		return G_SOURCE_REMOVE;
 	n->ask_timer = 0;
 	if (!n->is_told)
-		fencer_request(r->p, r->nodeid, r->boot_id);
+		fencer_request(r->p, r->nodeid, r->boot_id, n->is_in_ring);
 	return G_SOURCE_REMOVE;
 }
 
@@ -407,13 +407,48 @@ static struct request *request_new(struct pacemaker *p, const struct fencer_node
 	return r;
 }
 
-void fencer_request(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id)
+/* The only call that has a node fenced. The engine has decided by a CIB of a moment ago, or is of a release that does
+ * not look: so the CIB is read once more. */
+static void node_fence(struct pacemaker *p, struct fencer_node *n)
+{
+	stonith_t *st = p->fencer.st;
+	char text[PACEMAKER_TEXT_SIZE];
+	const struct veto_row *veto;
+	const char *action;
+	int timeout_s, call_id;
+
+	topology_read(p);
+	if (n->is_told)
+		return;
+	if (p->is_losing) {
+		tell_failed(p, n, "Pacemaker's CIB cannot be read");
+		return;
+	}
+	veto = vetoes_find(p, n->nodeid, n->is_in_ring);
+	if (veto != NULL) {
+		veto_text(veto, n->name, n->is_in_ring, text, sizeof(text));
+		tell_failed(p, n, text);
+		return;
+	}
+	action = cib_fence_action(p->topology.cib);
+	timeout_s = (int)(cib_fence_timeout_ms(p->topology.cib) / 1000);
+	call_id = st->cmds->fence(st, st_opt_none, n->name, action, timeout_s, 0);
+	if (call_id <= 0) {
+		tell_failed(p, n, pcmk_strerror(call_id));
+		return;
+	}
+	log_notice("fencing was asked for | node=%s(%u) action=%s timeout_s=%d", n->name, n->nodeid,
+		   action, timeout_s);
+	n->is_requested = true;
+	n->is_request_new = n->watch.is_based;
+	(void)st->cmds->register_callback(st, call_id, timeout_s + REQUEST_SLACK_S,
+					  st_opt_timeout_updates, request_new(p, n), "on_requested",
+					  on_requested);
+}
+
+void fencer_request(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id, bool is_in_ring)
 {
 	struct fencer_node *n = node_find(p, nodeid, boot_id);
-	stonith_t *st = p->fencer.st;
-	const char *action = "reboot";
-	int timeout_s = 60, call_id;
-	bool is_new;
 
 	if (n == NULL) { /* its watch begins now, before the operation */
 		n = node_add(p, nodeid, boot_id);
@@ -424,13 +459,14 @@ void fencer_request(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id)
 		if (n == NULL)
 			return;
 	}
+	n->is_in_ring = is_in_ring;
 	if (n->is_requested || n->ask_timer != 0)
 		return;
 	if (n->is_told) {
 		tell_fenced(p, n);
 		return;
 	}
-	if (st == NULL || p->is_losing) {
+	if (p->fencer.st == NULL || p->is_losing) {
 		tell_failed(p, n, "Pacemaker's fencer does not answer");
 		return;
 	}
@@ -446,21 +482,5 @@ void fencer_request(struct pacemaker *p, uint32_t nodeid, uint64_t boot_id)
 		return;
 	}
 	n->waited_ms = 0;
-	if (p->topology.cib != NULL) {
-		action = cib_fence_action(p->topology.cib);
-		timeout_s = (int)(cib_fence_timeout_ms(p->topology.cib) / 1000);
-	}
-	is_new = n->watch.is_based;
-	call_id = st->cmds->fence(st, st_opt_none, n->name, action, timeout_s, 0);
-	if (call_id <= 0) {
-		tell_failed(p, n, pcmk_strerror(call_id));
-		return;
-	}
-	log_notice("fencing was asked for | node=%s(%u) action=%s timeout_s=%d", n->name, nodeid,
-		   action, timeout_s);
-	n->is_requested = true;
-	n->is_request_new = is_new;
-	(void)st->cmds->register_callback(st, call_id, timeout_s + REQUEST_SLACK_S,
-					  st_opt_timeout_updates, request_new(p, n), "on_requested",
-					  on_requested);
+	node_fence(p, n);
 }

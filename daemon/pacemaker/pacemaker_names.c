@@ -78,18 +78,18 @@ void names_tell_places(struct pacemaker *p)
 
 	for (size_t i = 0; i < cib->n_nodes; i++) {
 		const struct cib_node *n = &cib->nodes[i];
-		unsigned long nodeid = n->id != NULL ? strtoul(n->id, NULL, 10) : 0;
+		uint32_t nodeid = cib_node_id(n);
 		bool is_off;
 		struct writer w;
 
-		if (n->is_remote || n->name == NULL || nodeid == 0 || nodeid > CIB_MAX_NODES)
+		if (n->name == NULL || nodeid == 0)
 			continue;
 		is_off = cib_keeps_cotdb_off(cib, n->name);
 		if (p->is_kept_off[nodeid - 1] == is_off)
 			continue;
 		p->is_kept_off[nodeid - 1] = is_off;
 		w = pacemaker_begin(p, IPC_NODE_KEPT_OFF);
-		writer_u32(&w, (uint32_t)nodeid);
+		writer_u32(&w, nodeid);
 		writer_u32(&w, is_off);
 		pacemaker_send(&w);
 	}

@@ -308,7 +308,7 @@ uint64_t engine_boot_id_make(void)
 	while (id == 0) {
 		if (getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id))
 			id = 0;
-		id &= ~ROSTER_MADE_UP;
+		id &= ~BOOT_ID_MADE_UP;
 	}
 	return id;
 }

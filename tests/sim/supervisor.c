@@ -298,7 +298,7 @@ static void op_engine_start(void *world)
 
 	/* no order in boot ids: nothing may depend on it */
 	n->supervisor.boot_id = (++n->sim->next_boot_id * 0x9E3779B97F4A7C15U) | 1;
-	n->supervisor.boot_id &= ~ROSTER_MADE_UP;
+	n->supervisor.boot_id &= ~BOOT_ID_MADE_UP;
 	roster_engine(&n->supervisor.past.roster, n->supervisor.boot_id);
 	event_after(n->sim, sim_delay(n->sim, 10000), vsupervisor_on_engine_start, n, NULL,
 		    n->supervisor.round);

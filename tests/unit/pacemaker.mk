@@ -10,6 +10,7 @@ pacemaker_tests = \
 	tests/unit/test_cib_service \
 	tests/unit/test_cib_settings \
 	tests/unit/test_cib_standby \
+	tests/unit/test_cib_vetoes \
 	tests/unit/test_fence_history \
 	tests/unit/test_node_names \
 	tests/unit/test_supervisor_act
@@ -52,6 +53,10 @@ tests_unit_test_cib_service_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $
 tests_unit_test_cib_standby_SOURCES = tests/unit/test_cib_standby.c
 tests_unit_test_cib_standby_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_cib_standby_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_test_cib_vetoes_SOURCES = tests/unit/test_cib_vetoes.c
+tests_unit_test_cib_vetoes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_cib_vetoes_LDADD = libcotdb-cib.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_settings_SOURCES = tests/unit/test_cib_settings.c
 tests_unit_test_cib_settings_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 #include <cmocka.h>
 #include "core_world.h"
 
@@ -268,6 +269,136 @@ static void test_who_may_live(void **state)
 	}
 }
 
+static void vetoes_set(struct core *c, uint16_t of_peer)
+{
+	uint16_t vetoes[CORE_MAX_NODES] = { 0, of_peer };
+
+	core_fencing_vetoes(c, vetoes);
+}
+
+static bool status_says(const struct core *c, const char *text)
+{
+	struct core_status s;
+
+	core_status(c, &s);
+	return strstr(s.text, text) != NULL;
+}
+
+/* Nothing is asked for against the admin, and afterwards Pacemaker has its turn first */
+static void test_vetoes(void **state)
+{
+	(void)state;
+	for (unsigned int i = 0; i < 2 * VETO_COUNT; i++) {
+		unsigned int veto = i / 2;
+		bool is_in_ring = i % 2 != 0;
+		struct world w;
+		struct core *c = node_left(&w, false, is_in_ring, true);
+
+		vetoes_set(c, VETO_BIT(veto));
+		if (!is_in_ring && (veto == VETO_UNMANAGED || veto == VETO_ON_FAIL)) {
+			assert_int_equal(wait_for_request(&w), 100);
+			core_free(c);
+			continue;
+		}
+		(void)wait_for_request(&w);
+		assert_int_equal(w.fence_requests, 0);
+		assert_true(core_deadline_ms(c) > w.now);
+		assert_int_equal(reason_of(c), REASON_FENCING_PENDING);
+		assert_true(status_says(c, veto_find(VETO_BIT(veto), true)->cause));
+		assert_int_equal(status_says(c, "cotdb confirm-off"), !is_in_ring);
+		vetoes_set(c, 0);
+		assert_int_equal(wait_for_request(&w), 30000);
+		core_free(c);
+	}
+}
+
+static void test_veto_for_the_silent(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	c->config.state_timeout_ms = 1000;
+	vetoes_set(c, VETO_BIT(VETO_UNMANAGED));
+	core_started(c, (struct incarnation){ 1, 4711 });
+	core_membership(c, both, 2, ring);
+	deliver(&w); /* our STATE */
+	(void)wait_for_request(&w);
+	assert_int_equal(w.fence_requests, 0);
+	assert_int_equal(reason_of(c), REASON_STATE_MISSING);
+	assert_true(status_says(c, "not managed"));
+	vetoes_set(c, 0);
+	assert_in_range(wait_for_request(&w), 0, 1000);
+	assert_false(status_says(c, "not managed"));
+	core_free(c);
+}
+
+/* node1 leads a cold start with node2, and a third node is lost */
+static struct core *two_wait_for_third(struct world *w)
+{
+	struct core *c = node_cold(w);
+	struct states s;
+
+	core_started(c, (struct incarnation){ 2, 99 });
+	core_quorum(c, true, ring, two_nodes, 2);
+	core_membership(c, both, 2, ring);
+	states_of(&s, w, REASON_NONE);
+	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
+	states_in(c, &s);
+	return c;
+}
+
+/* One member asks: the leader, or for one without Pacemaker the first that has it */
+static void test_who_asks(void **state)
+{
+	struct world w;
+	struct core *c = two_wait_for_third(&w);
+	uint8_t lacks[16];
+	size_t len;
+
+	(void)state;
+	core_fencer(c, false);
+	assert_int_equal(w.sent[0], MCAST_FENCER);
+	memcpy(lacks, w.sent, len = w.sent_len);
+	deliver(&w);
+	assert_false(asker_is_self(c));
+	(void)wait_for_request(&w);
+	assert_int_equal(w.fence_requests, 0);
+	assert_true(status_says(c, "Pacemaker does not run on this node"));
+	core_free(c);
+
+	c = two_wait_for_third(&w);
+	c->view.candidate = 1;
+	(void)wait_for_request(&w);
+	assert_int_equal(w.fence_requests, 0);
+	core_multicast(c, 1, 9, slice_of(lacks, len));
+	assert_true(core_deadline_ms(c) <= w.now + 30000);
+	assert_int_equal(wait_for_request(&w), 30000);
+	assert_int_equal(w.fenced.pnn, 2);
+	lacks[len - 1] = 1; /* its Pacemaker is back */
+	core_multicast(c, 1, 9, slice_of(lacks, len));
+	(void)wait_for_request(&w);
+	assert_int_equal(w.fence_requests, 0);
+	core_free(c);
+}
+
+/* fence_scsi ends no process. If the engine stayed, that fencing would count when it is lost a year later. */
+static void test_fenced_member_retires(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	mcast_send_fact(c, (struct incarnation){ 0, 76 }, FACT_FENCED); /* an earlier engine */
+	core_multicast(c, 1, 9, slice_of(w.sent, w.sent_len));
+	assert_int_equal(w.retired, 0);
+	mcast_send_fact(c, c->config.self, FACT_FENCED);
+	core_multicast(c, 1, 9, slice_of(w.sent, w.sent_len));
+	assert_int_equal(w.retired, 1);
+	assert_int_equal(reason_of(c), REASON_EVICTED);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -280,6 +411,10 @@ int main(void)
 		cmocka_unit_test(test_fencing_after_a_loss_of_quorum),
 		cmocka_unit_test(test_fencing_in_turn),
 		cmocka_unit_test(test_who_may_live),
+		cmocka_unit_test(test_vetoes),
+		cmocka_unit_test(test_veto_for_the_silent),
+		cmocka_unit_test(test_who_asks),
+		cmocka_unit_test(test_fenced_member_retires),
 	};
 
 	return cmocka_run_group_tests_name("core_fencing", tests, NULL, NULL);

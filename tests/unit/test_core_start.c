@@ -63,6 +63,61 @@ static void test_fencing_by_few(void **state)
 	core_free(c);
 }
 
+static void third_only_votes(struct world *w)
+{
+	static const uint32_t pnn[] = { 0, 2 };
+
+	core_fencing_rules(w->core, true, false, false, 3);
+	for (uint32_t i = 0; i < 3; i++)
+		core_node_listed(w->core, i, true);
+	core_node_kept_off(w->core, 2, true);
+	core_quorum(w->core, true, ring, pnn, 2);
+}
+
+/* Two servers and a voter: one of the two goes on, as with two_node, and nothing waits for the voter */
+static void test_voter(void **state)
+{
+	struct core_status status;
+	struct states s;
+	struct world w;
+	struct core *c = node_cold(&w);
+
+	(void)state;
+	third_only_votes(&w);
+	core_started(
+	    c, (struct incarnation){ 2, BOOT_ID_MADE_UP | 1 }); /* it has left the ring once */
+	core_membership(c, both, 1, ring);
+	deliver(&w); /* our STATE */
+	assert_int_equal(wait_for_request(&w), 30000);
+	assert_int_equal(w.fenced.pnn, 1);
+	core_fenced(c, w.fenced);
+	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+	core_free(c);
+	/* What ran there before the constraint was made is waited for */
+	c = node_cold(&w);
+	third_only_votes(&w);
+	core_left(c, (struct incarnation){ 1, PEER_BOOT });
+	core_started(c, (struct incarnation){ 2, 99 });
+	core_membership(c, both, 1, ring);
+	deliver(&w);
+	assert_int_equal(wait_for_request(&w), 30000);
+	assert_int_equal(w.fenced.pnn, 2);
+	core_free(c);
+	/* A first start needs both servers, and no more */
+	c = node_new(&w, 3);
+	third_only_votes(&w);
+	core_membership(c, both, 1, ring);
+	deliver(&w);
+	core_status(c, &status);
+	assert_int_equal(status.reason, REASON_FIRST_START);
+	assert_string_equal(status.text, "missing: pnn 1 (off); 1 of 2 nodes take part");
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	states_in(c, &s);
+	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+	core_free(c);
+}
+
 /* A node that was told of a generation that it was not in, by one that has left meanwhile, does not go on
  * alone */
 static void test_newest_is_not_here(void **state)
@@ -200,6 +255,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_fencing_of_the_slow),
 		cmocka_unit_test(test_fencing_by_few),
+		cmocka_unit_test(test_voter),
 		cmocka_unit_test(test_newest_is_not_here),
 		cmocka_unit_test(test_newest_is_hearsay),
 		cmocka_unit_test(test_first_start),

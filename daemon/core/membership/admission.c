@@ -172,7 +172,7 @@ enum reason admission_verdict(struct core *c, enum reason why)
 		return why;
 	snprintf(c->reclock.text, sizeof(c->reclock.text), "here or on %.200s",
 		 node_name(c, v->plan_leader));
-	return v->n < c->config.nodes ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
+	return v->n < awaited_servers(c).n ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
 }
 
 uint64_t admission_deadline(const struct core *c)

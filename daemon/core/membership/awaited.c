@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* awaited.c: the nodes that a start waits for, as an admin reads it: by their names, and what is
- * missing there. */
+/* awaited.c: the nodes that a start waits for: which they are, and as an admin reads it: by their
+ * names, and what is missing there. */
 #include <stdarg.h>
 #include <stdio.h>
 #include "daemon/core/internal.h"
@@ -26,18 +26,25 @@ __attribute__((format(printf, 2, 3))) static void sentence_add(struct sentence *
 }
 
 /* What `cotdb confirm-off` takes, too */
-static void sentence_add_node(struct sentence *s, const struct core *c, uint32_t pnn,
-			      const char *state)
+void awaited_name(const struct core *c, uint32_t pnn, char *text, size_t size)
 {
 	const char *name = core_node_name(c, pnn);
 
+	if (name[0] != '\0')
+		snprintf(text, size, "%s", name);
+	else
+		snprintf(text, size, "pnn %u", pnn);
+}
+
+static void sentence_add_node(struct sentence *s, const struct core *c, uint32_t pnn,
+			      const char *state)
+{
+	char name[CORE_NAME_SIZE];
+
 	if (s->names++ >= NAMES_TOLD)
 		return;
-	sentence_add(s, "%s", s->names > 1 ? ", " : "");
-	if (name[0] != '\0')
-		sentence_add(s, "%s%s", name, state);
-	else
-		sentence_add(s, "pnn %u%s", pnn, state);
+	awaited_name(c, pnn, name, sizeof(name));
+	sentence_add(s, "%s%s%s", s->names > 1 ? ", " : "", name, state);
 }
 
 static void sentence_end(struct sentence *s)
@@ -54,6 +61,50 @@ void core_node_listed(struct core *c, uint32_t pnn, bool is_listed)
 	c->is_listed[pnn / 64] |= (uint64_t)is_listed << pnn % 64;
 }
 
+void core_node_kept_off(struct core *c, uint32_t pnn, bool is_kept_off)
+{
+	if (pnn >= CORE_MAX_NODES || c->is_kept_off[pnn] == is_kept_off)
+		return;
+	c->is_kept_off[pnn] = is_kept_off;
+	view_lead(c);
+	core_run(c);
+}
+
+bool core_node_is_in_ring(const struct core *c, uint32_t pnn)
+{
+	return pnn < CORE_MAX_NODES && c->node[pnn] != NULL && c->node[pnn]->is_in_ring;
+}
+
+static bool node_is_listed(const struct core *c, uint32_t pnn)
+{
+	return (c->is_listed[pnn / 64] & 1ULL << pnn % 64) != 0;
+}
+
+/* One that was banned a moment ago may still be a member */
+static bool node_is_voter(const struct core *c, uint32_t pnn)
+{
+	return c->is_kept_off[pnn] && view_member(c, pnn) == NULL;
+}
+
+struct servers awaited_servers(const struct core *c)
+{
+	struct servers all = { .n = c->config.nodes };
+
+	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
+		if (!node_is_voter(c, i))
+			all.in_ring += core_node_is_in_ring(c, i);
+		else if (node_is_listed(c, i) && all.n > 0)
+			all.n--;
+	}
+	return all;
+}
+
+/* A real incarnation is waited for wherever it ran: the constraint may be newer than it */
+bool awaited_is_voter(const struct core *c, struct incarnation inc)
+{
+	return (inc.boot_id & BOOT_ID_MADE_UP) != 0 && node_is_voter(c, inc.pnn);
+}
+
 void awaited_listed(const struct core *c, char *text, size_t size)
 {
 	struct sentence s = { .text = text, .size = size };
@@ -61,9 +112,9 @@ void awaited_listed(const struct core *c, char *text, size_t size)
 	text[0] = '\0';
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
 		const struct member *m = view_member(c, i);
-		bool is_on = c->node[i] != NULL && c->node[i]->is_in_ring;
+		bool is_on = core_node_is_in_ring(c, i);
 
-		if ((c->is_listed[i / 64] & 1ULL << i % 64) != 0 && (m == NULL || !m->has_state))
+		if (node_is_listed(c, i) && !node_is_voter(c, i) && (m == NULL || !m->has_state))
 			sentence_add_node(&s, c, i,
 					  m != NULL ? " (starting)"
 					  : is_on   ? " (on, but cotdb does not run there)"

@@ -4,6 +4,11 @@
  * over only when it has left or was revoked by its supervisor (its files are retired), or was
  * fenced by an operation that began after it was admitted. Facts are shared over CPG and in STATE;
  * the newest FACT_COUNT are kept, and one that is forgotten makes us wait, never go on.
+ *
+ * A fencing need not end any process: fence_scsi only cuts a node off from the storage, and Pacemaker gives that back
+ * when it takes the node in again. The fact stays, so its incarnation must not. An engine that receives the fact of its
+ * own fencing retires. It receives it before it can accept another plan: as FACT if it is in the group, otherwise in the
+ * STATE of whoever knows it. So no incarnation is active in a generation together with one that had this fact at its start.
  */
 #include <errno.h>
 #include "daemon/core/internal.h"
@@ -23,10 +28,22 @@ bool fact_known(const struct core *c, struct incarnation inc)
 	return false;
 }
 
+static void fact_about_self(struct core *c, enum fact_kind kind)
+{
+	if (kind != FACT_FENCED)
+		return;
+	c->is_retired = true;
+	c->ops->retire(c->world, REASON_EVICTED, "Pacemaker reports this node as fenced");
+}
+
 void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
 {
-	if (inc.pnn >= CORE_MAX_NODES || incarnation_equal(inc, c->config.self))
+	if (inc.pnn >= CORE_MAX_NODES || c->is_retired)
 		return;
+	if (incarnation_equal(inc, c->config.self)) {
+		fact_about_self(c, kind);
+		return;
+	}
 	for (size_t i = 0; i < c->fact_n; i++)
 		if (incarnation_equal(c->fact[i].inc, inc))
 			return;

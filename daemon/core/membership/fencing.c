@@ -5,10 +5,10 @@
  * it was fenced after it was admitted, or its node is back with a new boot id, which a daemon takes
  * only after it has retired what its predecessor left.
  *
- * Pacemaker fences lost nodes by itself. A quorate leader asks for it, too: at once where the lost ones
- * cannot have quorum and do the same, or a node lives without its daemon; else late, when a
- * supervisor is there that should have revoked its engine by now, or when nothing has happened. But in
- * a cold start only where more than half of the nodes take part.
+ * Pacemaker fences lost nodes by itself. With quorum one member asks for it, too, unless the admin has ruled
+ * that out (asker.c): at once where the lost ones cannot have quorum and do the same, or a node lives without
+ * its daemon; else late, when a supervisor is there that should have revoked its engine by now, or when nothing
+ * has happened. But in a cold start only where more than half of the servers take part.
  */
 #include <stdlib.h>
 #include "daemon/core/internal.h"
@@ -59,13 +59,13 @@ static size_t view_takes_part(const struct core *c)
 	return n;
 }
 
-/* Does more than half of the cluster take part? Fewer may lack what the others have committed since.
- * One of two may go on alone: with two_node it has quorum. */
+/* Does more than half of the servers take part? Fewer may lack what the others have committed since.
+ * One of two may go on alone: with two_node, or beside a voter, it has quorum. */
 static bool view_is_majority(const struct core *c)
 {
-	size_t n = view_takes_part(c);
+	size_t n = view_takes_part(c), servers = awaited_servers(c).n;
 
-	return n > c->config.nodes / 2 || (c->config.nodes == 2 && n > 0);
+	return n > servers / 2 || (servers == 2 && n > 0);
 }
 
 static bool view_is_few(const struct core *c)
@@ -89,15 +89,6 @@ static bool view_is_behind(const struct core *c)
 	return true;
 }
 
-static size_t ring_nodes(const struct core *c)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < CORE_MAX_NODES; i++)
-		n += c->node[i] != NULL && c->node[i]->is_in_ring;
-	return n;
-}
-
 /* Was it in the newest generation that it knows, or has it anything that was stored for good? */
 static bool member_remembers(const struct member *m)
 {
@@ -112,30 +103,30 @@ static bool member_remembers(const struct member *m)
 }
 
 /* None of the nodes that would begin remembers anything: their disks are new, or the cluster is.
- * Others may have what was committed, so all nodes of the nodelist are waited for: those that are
+ * Others may have what was committed, so all servers of the nodelist are waited for: those that are
  * off until they come, or an admin confirms that they have nothing (core_begin()); those that are
  * in the ring, and run no daemon, for as long as one may take to start. */
 static bool first_is_awaiting(struct core *c)
 {
-	size_t in_ring = ring_nodes(c);
+	struct servers servers;
 	char missing[AWAITED_SIZE];
 
 	c->first_due_ms = 0;
-	if (c->may_begin || c->config.nodes == 0 || view_takes_part(c) >= c->config.nodes)
-		return false;
 	for (size_t i = 0; i < c->view.n; i++)
 		if (c->view.member[i].kept_out == REASON_NONE &&
 		    member_remembers(&c->view.member[i]))
 			return false;
-	if (in_ring >= c->config.nodes) {
+	servers = awaited_servers(c);
+	if (c->may_begin || view_takes_part(c) >= servers.n)
+		return false;
+	if (servers.in_ring >= servers.n) {
 		c->first_due_ms = view_company_ms(c) + c->config.fence_grace_ms;
 		if (core_now(c) >= c->first_due_ms)
 			return false;
 	}
 	awaited_listed(c, missing, sizeof(missing));
 	gate_set(c, CORE_GATE_FENCING, false, REASON_FIRST_START,
-		 "missing: %s; %zu of %u nodes take part", missing, view_takes_part(c),
-		 c->config.nodes);
+		 "missing: %s; %zu of %u nodes take part", missing, view_takes_part(c), servers.n);
 	return true;
 }
 
@@ -175,7 +166,7 @@ static void departed_update(struct core *c)
 		if (i >= c->known_n && incarnation_is_in(c->known, c->known_n, inc))
 			continue;
 		if (member_is_here(c, inc) || departed_is_over(c, inc) ||
-		    incarnation_equal(inc, c->config.self))
+		    incarnation_equal(inc, c->config.self) || awaited_is_voter(c, inc))
 			continue;
 		if (old != NULL) {
 			list[n] = *old;
@@ -184,6 +175,7 @@ static void departed_update(struct core *c)
 			list[n].since_ms = core_now(c);
 		}
 		list[n].has_left_ring |= !node_get(c, inc.pnn)->is_in_ring;
+		list[n].was_vetoed |= !asker_may_ask(c, inc.pnn);
 		n++;
 	}
 	free(c->departed);
@@ -197,16 +189,17 @@ static void departed_update(struct core *c)
  * that only with the next monitor, and nothing can retire its databases meanwhile. In a cold start a
  * node that was waited for and fenced falls out of the ring, and an engine that is not known here might
  * be there: its grace is over. After a loss of quorum no node is fenced at once: the rest of the ring
- * may be about to come back, too. */
+ * may be about to come back, too. When a veto ends, Pacemaker has its turn first: it may start the daemon
+ * there, or fence the node itself. */
 static uint32_t departed_wait_ms(const struct core *c, const struct departed *d,
 				 const struct node *n)
 {
 	uint32_t grace_ms = c->config.fence_grace_ms, revoke_ms = c->config.revoke_timeout_ms;
 
-	if (view_is_cold(c))
-		return n->is_fence_asked && !n->is_in_ring ? AT_ONCE_MS /* it had its time */
-		       : grace_ms > revoke_ms		   ? grace_ms
-							   : revoke_ms;
+	if (view_is_cold(c) && n->is_fence_asked && !n->is_in_ring)
+		return AT_ONCE_MS; /* it had its time */
+	if (view_is_cold(c) || d->was_vetoed)
+		return grace_ms > revoke_ms ? grace_ms : revoke_ms;
 	if (n->is_in_ring && n->has_supervisor)
 		return revoke_ms;
 	if (n->is_in_ring)
@@ -255,6 +248,12 @@ static void departed_request(struct core *c, struct departed *d)
 	struct node *n = node_get(c, d->inc.pnn);
 	uint32_t wait_ms = departed_wait_ms(c, d, n);
 
+	if (!asker_may_ask(c, d->inc.pnn)) {
+		d->wait_ms = d->tries = 0;
+		d->request_ms = 0;
+		d->result[0] = '\0';
+		return;
+	}
 	/* also when a request has failed: its node may have come back meanwhile, and be starting */
 	if (wait_ms != d->wait_ms) {
 		d->wait_ms = wait_ms;
@@ -276,7 +275,7 @@ static void departed_request(struct core *c, struct departed *d)
 		 "asking Pacemaker to fence a lost node | node=%s(%u) try=%u waited_ms=%llu",
 		 node_name(c, d->inc.pnn), d->inc.pnn, d->tries,
 		 (unsigned long long)(now - d->since_ms));
-	c->ops->fence_request(c->world, d->inc);
+	asker_request(c, d->inc);
 }
 
 /* Two halves that both have quorum and fence each other at once would both be gone. auto_tie_breaker leaves exactly one
@@ -307,6 +306,21 @@ static const struct node *untold_find(struct core *c)
 	return NULL;
 }
 
+/* Closes the gate if the admin has to act before some departed node can be fenced */
+static bool departed_is_vetoed(struct core *c)
+{
+	char text[GATE_TEXT_SIZE];
+
+	for (size_t i = 0; i < c->departed_n; i++) {
+		if (!asker_text(c, c->departed[i].inc.pnn, text, sizeof(text)))
+			continue;
+		gate_set(c, CORE_GATE_FENCING, false,
+			 view_is_cold(c) ? REASON_COLD_START : REASON_FENCING_PENDING, "%s", text);
+		return true;
+	}
+	return false;
+}
+
 bool fencing_check(struct core *c)
 {
 	const struct node *untold = untold_find(c);
@@ -333,6 +347,8 @@ bool fencing_check(struct core *c)
 		gate_set(c, CORE_GATE_FENCING, true, REASON_NONE, "%s", "");
 		return true;
 	}
+	if (!is_few && departed_is_vetoed(c))
+		return false;
 	d = &c->departed[0];
 	awaited_departed(c, missing, sizeof(missing));
 	gate_set(c, CORE_GATE_FENCING, false,
@@ -340,8 +356,8 @@ bool fencing_check(struct core *c)
 		 : view_is_cold(c)	 ? REASON_COLD_START
 					 : REASON_FENCING_PENDING,
 		 "missing: %s; %zu of %u nodes take part; requests=%u%s%s", missing,
-		 view_takes_part(c), c->config.nodes, d->tries, d->result[0] ? " last_error=" : "",
-		 d->result);
+		 view_takes_part(c), awaited_servers(c).n, d->tries,
+		 d->result[0] ? " last_error=" : "", d->result);
 	return false;
 }
 
@@ -349,7 +365,7 @@ bool gate_fencing(struct core *c)
 {
 	if (fencing_check(c))
 		return true;
-	if (view_is_few(c)) {
+	if (view_is_few(c) || !asker_is_self(c)) {
 		departed_wait_anew(c);
 		return false;
 	}

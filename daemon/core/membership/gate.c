@@ -111,8 +111,10 @@ void gate_observe(struct core *c)
 {
 	uint32_t who = c->view.candidate;
 
-	gate_quorum(c);
-	fencing_check(c);
+	if (gate_quorum(c))
+		gate_fencing(c); /* the leader may have no fencer */
+	else
+		fencing_check(c);
 	gate_link_observe(c);
 	if (c->config.has_lock && who != CORE_UNKNOWN_PNN)
 		gate_set(c, CORE_GATE_LOCK, false, REASON_LOCK_PENDING, "leader=%s(%u)",
@@ -128,5 +130,7 @@ uint64_t gate_deadline(const struct core *c)
 {
 	uint64_t t = reclock_deadline(c);
 
-	return view_is_leading(c) && fencing_deadline(c) < t ? fencing_deadline(c) : t;
+	if (!view_is_leading(c) && !asker_is_self(c))
+		return t;
+	return fencing_deadline(c) < t ? fencing_deadline(c) : t;
 }

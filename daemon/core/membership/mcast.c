@@ -2,8 +2,8 @@
 /*
  * mcast.c: the messages that members multicast over CPG, and the state machine's input from them.
  * CPG delivers them to all members in one order, so that all come to the same conclusions. Each
- * begins with u8 type and (FACT, ATTACH, COMMIT, DETACH, VOTE, WIPE, WIPE_VOTE and BEGIN excepted, which
- * hold in any view) the u64 name of the view that it is about; one of another view is dropped by all alike.
+ * begins with u8 type and (FACT, ATTACH, COMMIT, DETACH, VOTE, WIPE, WIPE_VOTE, BEGIN and FENCER excepted,
+ * which hold in any view) the u64 name of the view that it is about; one of another view is dropped by all alike.
  * STATE and RESTART name a view by its members, the others also by every member's STATE (view.c).
  *
  *   STATE        u64 boot id, u32 protocol min, max, u32 last generation, u32 active generation,
@@ -30,6 +30,7 @@
  *                of the databases in the sender's STATE, which follows with that round; in several
  *                messages when they are many. The view's name is XORed with LATER_MARK.
  *   BEGIN        u64 LATER_MARK: an admin has nodes that remember nothing begin without the others
+ *   FENCER       u64 LATER_MARK, u8: whether the sender reaches Pacemaker's fencer (asker.c)
  *   WIPE         as DETACH: is it to be wiped? (wipe.c)
  *   WIPE_VOTE    as VOTE
  */
@@ -291,6 +292,15 @@ void mcast_send_begin(struct core *c)
 	struct writer w = mcast_begin(c, MCAST_BEGIN, 9);
 
 	writer_u64(&w, LATER_MARK);
+	mcast_send(c, &w);
+}
+
+void mcast_send_fencer(struct core *c)
+{
+	struct writer w = mcast_begin(c, MCAST_FENCER, 10);
+
+	writer_u64(&w, LATER_MARK);
+	writer_u8(&w, !c->lacks_fencer);
 	mcast_send(c, &w);
 }
 

@@ -6,11 +6,13 @@
 
 #include "fsm.h"
 #include "daemon/core/wire/packet.h"
+#include "lib/veto.h"
 
-#define SLOT_COUNT    1024
-#define STARTED_COUNT 128
-#define FACT_COUNT    64
-#define SETTLE_MS     3000 /* longer views are reported as a reason for not serving in full */
+#define SLOT_COUNT     1024
+#define STARTED_COUNT  128
+#define FACT_COUNT     64
+#define GATE_TEXT_SIZE 256
+#define SETTLE_MS      3000 /* longer views are reported as a reason for not serving in full */
 
 /* ---- a node ---- */
 
@@ -94,6 +96,7 @@ struct member {
 	bool is_leader;			   /* of active_generation */
 	bool is_outside;		   /* it was not in last_generation */
 	bool is_compatible;
+	bool lacks_fencer;    /* as its last FENCER has said (asker.c) */
 	bool has_failed_lock; /* as leader of this view */
 	uint64_t lock_ino;    /* of the file that it tried; 0: not reported */
 	enum reason topology;
@@ -174,7 +177,8 @@ struct view {
 	uint64_t begin_ms, gather_ms, held_ms, relead_ms, silent_ms, settle_ms;
 	/* when a node came into the ring, or its daemon went: that may be about to come */
 	uint64_t company_ms;
-	uint32_t silent_turn; /* of those that owe an answer */
+	uint32_t silent_turn;		  /* of those that owe an answer */
+	char silent_text[GATE_TEXT_SIZE]; /* why one that is overdue is not fenced; "": none is */
 	bool is_recover_asked;
 	uint64_t recover_ms; /* before that no new generation begins only for being asked for */
 };
@@ -185,7 +189,7 @@ struct fact {
 	enum fact_kind kind;
 };
 
-/* One departed incarnation that the fencing gate waits for, at the leader */
+/* One departed incarnation that the fencing gate waits for */
 struct departed {
 	struct incarnation inc;
 	uint64_t since_ms, request_ms; /* when to ask for fencing */
@@ -193,13 +197,14 @@ struct departed {
 	uint32_t tries;
 	uint64_t asked_ms;  /* for a fencing that has not failed since; 0: no */
 	bool has_left_ring; /* its node did: it may be starting again */
+	bool was_vetoed;    /* asker.c has kept this node from asking */
 	char result[160];
 };
 
 struct gate {
 	bool is_open;
 	enum reason reason;
-	char text[256];
+	char text[GATE_TEXT_SIZE];
 	uint64_t since_ms;
 };
 
@@ -220,7 +225,8 @@ enum mcast_type {
 	MCAST_WIPE,
 	MCAST_WIPE_VOTE,
 	MCAST_HISTORY,
-	MCAST_BEGIN
+	MCAST_BEGIN,
+	MCAST_FENCER
 };
 
 /* view.c */
@@ -256,6 +262,7 @@ void mcast_send_tried(struct core *c, uint64_t digest, uint32_t holder, enum rea
 void mcast_send_lock_failed(struct core *c, enum reason why);
 void mcast_send_restart(struct core *c);
 void mcast_send_begin(struct core *c);
+void mcast_send_fencer(struct core *c);
 void mcast_send_fact(struct core *c, struct incarnation inc, enum fact_kind kind);
 void mcast_send_links(struct core *c, const uint64_t *cut, bool is_due);
 /* ... and what comes in, from a member: 0 or -EBADMSG. The table is in parts.c. */
@@ -266,6 +273,7 @@ int mcast_accept_in(struct core *c, struct member *from, uint8_t type, struct cu
 int mcast_links_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 int mcast_fact_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 int mcast_begin_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
+int mcast_fencer_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 int mcast_restart_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 /* what comes of it, in view.c */
 void view_state_in(struct core *c);
@@ -288,19 +296,35 @@ uint64_t recover_deadline(const struct core *c);
 void gate_set(struct core *c, enum core_gate g, bool is_open, enum reason why, const char *format,
 	      ...) __attribute__((format(printf, 5, 6)));
 bool gate_quorum(struct core *c);
-void gate_observe(struct core *c); /* as a follower: for status only */
+void gate_observe(struct core *c); /* as a follower */
 void gate_freeze(struct core *c);  /* after a change of quorum */
 uint64_t gate_deadline(const struct core *c);
 
 /* fencing.c */
 bool fencing_check(struct core *c); /* is no node waited for? */
-bool gate_fencing(struct core *c);  /* and ask for it, as leader */
+bool gate_fencing(struct core *c);  /* and ask for it, if it is this node's turn; needs quorum */
 void fencing_wait(struct core *c);  /* without quorum: time does not count */
 uint64_t fencing_deadline(const struct core *c);
 void fencing_begin(struct core *c); /* BEGIN was delivered */
 
+/* asker.c */
+void asker_gather(struct core *c);
+bool asker_is_self(const struct core *c); /* for departed nodes, this member asks */
+bool asker_may_ask(const struct core *c, uint32_t pnn);
+void asker_request(struct core *c, struct incarnation inc); /* if it may */
+/* True if it may not: text says why, and what to type */
+bool asker_text(const struct core *c, uint32_t pnn, char *text, size_t size);
+
 /* awaited.c: those of corosync's nodelist that do not take part; those whose end is not certain */
 #define AWAITED_SIZE 192
+/* Nodes of the nodelist on which the daemon may run, or does; of them, those in the ring */
+struct servers {
+	uint32_t n, in_ring;
+};
+struct servers awaited_servers(const struct core *c);
+/* It stands for whatever a node may have run, and that node never runs the daemon */
+bool awaited_is_voter(const struct core *c, struct incarnation inc);
+void awaited_name(const struct core *c, uint32_t pnn, char *text, size_t size);
 void awaited_listed(const struct core *c, char *text, size_t size);
 void awaited_departed(const struct core *c, char *text, size_t size);
 

@@ -3,7 +3,8 @@
  * silent.c: members that owe an answer: their STATE, or ACCEPT.
  *
  * Being in the group does not prove life: a member that does not answer within state_timeout, and was not
- * killed by its own supervisor either, is to be fenced. The first of those that did answer asks for it.
+ * killed by its own supervisor either, is to be fenced. The first of those that did answer, and have a
+ * fencer, asks for it.
  *
  * The time counts anew when this node's own answer was delivered. Before, corosync may have taken no messages at
  * all: with a quorum device it synchronises for up to 30 s (votequorum(5), sync_timeout).
@@ -13,6 +14,7 @@
 void silent_begin(struct core *c)
 {
 	c->view.silent_ms = core_now(c) + c->config.state_timeout_ms;
+	c->view.silent_text[0] = '\0';
 }
 
 static bool member_is_silent(const struct core *c, const struct member *m)
@@ -50,7 +52,8 @@ static void silent_report(struct core *c)
 	silent_begin(c);
 	for (i = 0; i < v->n; i++) {
 		silent_n += other_is_silent(c, &v->member[i]);
-		if (!member_is_silent(c, &v->member[i]) && v->member[i].pnn < c->self)
+		if (!member_is_silent(c, &v->member[i]) && !v->member[i].lacks_fencer &&
+		    v->member[i].pnn < c->self)
 			is_first = false;
 	}
 	if (silent_n == 0)
@@ -62,8 +65,14 @@ static void silent_report(struct core *c)
 	core_log(c, CORE_LOG_WARNING,
 		 "a member of the group does not tell its state | node=%s(%u) waited_ms=%llu",
 		 node_name(c, inc.pnn), inc.pnn, (unsigned long long)(core_now(c) - v->gather_ms));
-	if (is_first && inc.boot_id != 0 && gate_quorum(c) && !c->config.allow_unfenced)
-		c->ops->fence_request(c->world, inc);
+	if (c->config.allow_unfenced)
+		return;
+	if (asker_text(c, inc.pnn, v->silent_text, sizeof(v->silent_text))) {
+		core_log(c, CORE_LOG_WARNING, "%s", v->silent_text);
+		c->ops->status_changed(c->world);
+	}
+	if (is_first && inc.boot_id != 0 && gate_quorum(c))
+		asker_request(c, inc);
 }
 
 /* Every member owes an answer in this state of the view */

@@ -79,7 +79,7 @@ static void roster_lose(struct roster *r, uint32_t pnn)
 			return;
 
 	r->lost += 2;
-	inc.boot_id = r->lost | ROSTER_MADE_UP;
+	inc.boot_id = r->lost | BOOT_ID_MADE_UP;
 	roster_add(r, inc, r->is_engine_active);
 }
 

@@ -23,8 +23,6 @@
 
 #define ROSTER_MAX     128 /* incarnations */
 #define ROSTER_MESSAGE (8 + (ROSTER_MAX + 1) * 12)
-/* In the boot ids that it makes up for unknown incarnations, and in no other */
-#define ROSTER_MADE_UP (1ULL << 63)
 
 struct roster_ops {
 	/* To every supervisor of the group, this one included */

@@ -44,6 +44,8 @@ static void pacemaker_tell_node(struct engine *e, enum ipc_type type, struct inc
 	writer_u64(&w, inc.boot_id);
 	if (type == IPC_FENCE_RESUME)
 		writer_block(&w, pacemaker_of(e)->watch[inc.pnn].base, FENCE_BASE_SIZE);
+	if (type == IPC_FENCE_REQUEST)
+		writer_u32(&w, core_node_is_in_ring(e->core, inc.pnn));
 	pacemaker_send(e, &w);
 }
 
@@ -86,7 +88,8 @@ static void pacemaker_started(struct helper *h)
 	uint8_t buf[IPC_MAX];
 	struct writer wanted = ipc_begin(buf, IPC_ADDRESSES_WANTED);
 
-	memset(e->is_kept_off, 0, sizeof(e->is_kept_off)); /* a new one reports all that are */
+	pacemaker_send(e, &wanted);
+	wanted = ipc_begin(buf, IPC_VETOES_WANTED);
 	pacemaker_send(e, &wanted);
 	pacemaker_tell_nodes(e);
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++) {
@@ -198,6 +201,18 @@ static int pacemaker_kept_off(struct engine *e, struct cursor *c)
 	    nodeid > CORE_MAX_NODES)
 		return 1;
 	e->is_kept_off[nodeid - 1] = is_off != 0;
+	core_node_kept_off(e->core, nodeid - 1, is_off != 0);
+	return 0;
+}
+
+static int pacemaker_vetoes(struct engine *e, struct cursor *c)
+{
+	uint16_t vetoes[CORE_MAX_NODES];
+
+	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++)
+		if (cursor_u16(c, &vetoes[pnn]))
+			return 1;
+	core_fencing_vetoes(e->core, vetoes);
 	return 0;
 }
 
@@ -266,6 +281,7 @@ static int pacemaker_up(struct helper *h, struct cursor *c)
 		log_notice("Pacemaker %s: %s", is_connected ? "answers" : "does not answer",
 			   h->text);
 	h->is_connected = is_connected != 0;
+	core_fencer(h->engine->core, h->is_connected);
 	return 0;
 }
 
@@ -292,6 +308,9 @@ static void pacemaker_packet(struct channel *ch, enum ipc_type type, struct curs
 		break;
 	case IPC_NODE_KEPT_OFF:
 		failed = pacemaker_kept_off(h->engine, c);
+		break;
+	case IPC_FENCING_VETOES:
+		failed = pacemaker_vetoes(h->engine, c);
 		break;
 	case IPC_ADDRESSES:
 		failed = pacemaker_addresses(h->engine, c);
@@ -320,6 +339,9 @@ static void pacemaker_ended(struct channel *ch)
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++) {
 		struct incarnation inc = { pnn, p->watch[pnn].requested_boot_id };
 
+		/* The next helper reports all that are */
+		h->engine->is_kept_off[pnn] = false;
+		core_node_kept_off(h->engine->core, pnn, false);
 		if (inc.boot_id == 0)
 			continue;
 		p->watch[pnn].requested_boot_id = 0;

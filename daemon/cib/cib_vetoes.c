@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * cib_vetoes.c: which rows of lib/veto.def hold for a node. Functions of Pacemaker are named as in 2.1.5; 3.0 does the same.
+ *
+ * Rules about the time are not evaluated here. A setting that one of them may change counts as forbidding: Pacemaker
+ * still fences a lost node by itself whenever it is allowed to.
+ */
+#include "config.h"
+
+#include <strings.h>
+#include "cib_private.h"
+#include "lib/veto.h"
+
+static bool is_word(const char *text, const char *word)
+{
+	return text != NULL && strcasecmp(text, word) == 0;
+}
+
+static bool property_may_be(const struct cib *cib, const char *name, bool value)
+{
+	for (size_t i = 0; i < cib->n_properties; i++) {
+		const struct cib_pair *p = &cib->properties[i];
+
+		if (p->ruled != NULL && strcmp(p->name, name) == 0 &&
+		    cib_is_true(p->value, !value) == value)
+			return true;
+	}
+	return false;
+}
+
+/* pe__unpack_resource(): maintenance counts before is-managed, of which all but "default" and true is false */
+static enum truth primitive_is_unmanaged(const struct cib *cib, const struct cib_primitive *p)
+{
+	struct cib_value managed = cib_meta(cib, p, "is-managed");
+	struct cib_value maintenance = cib_meta(cib, p, "maintenance");
+
+	if (cib_is_true(maintenance.text, false) ||
+	    (managed.text != NULL && !is_word(managed.text, "default") &&
+	     !cib_is_true(managed.text, false)))
+		return YES;
+	return managed.open_set != NULL || maintenance.open_set != NULL ? MAYBE : NO;
+}
+
+/* unpack_rsc_op_failure(): with these a failure leads to no stop, and so never to a fencing */
+static bool primitive_is_left_failed(const struct cib *cib, const struct cib_primitive *p)
+{
+	for (size_t i = 0; i < p->n_ops; i++) {
+		const struct cib_op *op = &p->ops[i];
+		const char *on_fail;
+
+		if (!is_word(op->name, "monitor") || !op->is_enabled ||
+		    is_word(op->role, "Stopped"))
+			continue;
+		on_fail = cib_op_value(cib, p, op, "monitor", "on-fail").text;
+		if (is_word(on_fail, "block") || is_word(on_fail, "ignore"))
+			return true;
+	}
+	return false;
+}
+
+static uint16_t resources_vetoes(const struct cib *cib)
+{
+	bool is_any_managed = false;
+	uint16_t vetoes = 0;
+
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		const struct cib_primitive *p = &cib->primitives[i];
+		enum truth is_unmanaged = primitive_is_unmanaged(cib, p);
+
+		is_any_managed |= is_unmanaged != YES;
+		if (cib_is_cotdb(p) && is_unmanaged != NO)
+			vetoes |= VETO_BIT(VETO_UNMANAGED);
+		if (cib_is_cotdb(p) && primitive_is_left_failed(cib, p))
+			vetoes |= VETO_BIT(VETO_ON_FAIL);
+	}
+	/* any_managed_resources(), for which fencing devices count, too */
+	if (!is_any_managed && cib->n_primitives > 0)
+		vetoes |= VETO_BIT(VETO_NOTHING_MANAGED);
+	return vetoes;
+}
+
+static bool node_has_history(const xmlNode *state)
+{
+	return child_of(state, "lrm") != NULL;
+}
+
+/* A Pacemaker that starts has the configuration of its last run, and no history, until the DC has replaced its CIB */
+static bool status_is_empty(const xmlNode *status)
+{
+	FOR_EACH_CHILD (state, status, "node_state")
+		if (node_has_history(state))
+			return false;
+	return status != NULL;
+}
+
+uint16_t cib_cluster_vetoes(const struct cib *cib)
+{
+	uint16_t vetoes = resources_vetoes(cib);
+
+	if (!cib_is_fencing_enabled(cib))
+		vetoes |= VETO_BIT(VETO_DISABLED);
+	if (cib_is_true(cib_property(cib, "maintenance-mode"), false))
+		vetoes |= VETO_BIT(VETO_MAINTENANCE);
+	if (property_may_be(cib, "maintenance-mode", true) ||
+	    property_may_be(cib, "stonith-enabled", false) ||
+	    property_may_be(cib, "fencing-enabled", false))
+		vetoes |= VETO_BIT(VETO_RULE);
+	if (status_is_empty(cib_status(cib)))
+		vetoes |= VETO_BIT(VETO_STARTING);
+	return vetoes;
+}
+
+/* determine_online_status_fencing() leaves a node alone that is expected to be down. A fenced one is, too, but its
+ * history is erased then (send_stonith_update()); and cotdb may need a second fencing, if the first began too early
+ * to count. */
+static bool node_has_stopped(const xmlNode *state)
+{
+	return state != NULL && is_word(attr_of(state, "expected"), "down") &&
+	       node_has_history(state);
+}
+
+uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid)
+{
+	uint16_t vetoes = 0;
+
+	if (cib_is_true(cib_node_attribute(cib, nodeid, "maintenance"), false))
+		vetoes |= VETO_BIT(VETO_NODE_MAINTENANCE);
+	if (node_has_stopped(cib_node_state(cib, nodeid)))
+		vetoes |= VETO_BIT(VETO_STOPPED);
+	return vetoes;
+}

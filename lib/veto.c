@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* veto.c: whether Pacemaker's configuration allows the fencing of a node (veto.h) */
+#include "veto.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NODE "NODE"
+
+static const struct veto_row rows[VETO_COUNT] = {
+#define VETO(id, name, covers, cause, cure) { name, VETO_COVERS_##covers, cause, cure },
+#include "veto.def"
+#undef VETO
+};
+_Static_assert(VETO_COUNT <= 16, "a set of vetoes has 16 bits");
+
+const struct veto_row *veto_find(uint16_t vetoes, bool is_in_ring)
+{
+	for (unsigned int i = 0; i < VETO_COUNT; i++)
+		if ((vetoes & VETO_BIT(i)) != 0 &&
+		    (rows[i].covers == VETO_COVERS_ANY || is_in_ring))
+			return &rows[i];
+	return NULL;
+}
+
+void veto_text(const struct veto_row *veto, const char *node, bool is_in_ring, char *text,
+	       size_t size)
+{
+	const char *word = strstr(veto->cure, NODE);
+	size_t before = word != NULL ? (size_t)(word - veto->cure) : strlen(veto->cure);
+
+	(void)snprintf(text, size, "cotdb does not have %s fenced: %s; to go on: %.*s%s%s%s", node,
+		       veto->cause, (int)before, veto->cure, word != NULL ? node : "",
+		       is_in_ring ? "" : ", or if it is off: cotdb confirm-off ",
+		       is_in_ring ? "" : node);
+}
