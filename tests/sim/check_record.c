@@ -65,6 +65,7 @@ static void check_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32
 	struct vrecord *r = &e->file.db[db].record[key];
 	int writer;
 
+	vadmin_take_over(s, e);
 	vlost_acquired(s, e, db, key);
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
 		const struct vrecord *copy = vrecord_of(v, db, key);

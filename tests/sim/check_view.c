@@ -80,6 +80,7 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 	if (generation <= e->generation)
 		sim_fail(s, "view", "node %u goes from generation %u to %u", e->node->pnn,
 			 e->generation, generation);
+	vadmin_take_over(s, e);
 	e->generation = generation;
 	e->nodes = 0;
 	for (size_t i = 0; i < n; i++)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* check_whole.c: what the cluster has to come to when the faults are over */
+#include "daemon/core/internal.h" /* what is known to have ended */
 #include "sim.h"
 
 bool check_is_whole(struct sim *s, const char **why)
@@ -38,6 +39,13 @@ bool check_is_whole(struct sim *s, const char **why)
 		*why = "a node does not know of another that it is active";
 		for (uint32_t k = 0; k < s->n; k++) {
 			if (!core_node_is_active(e->core, k))
+				return false;
+		}
+		*why = "an engine runs whose fencing would count again";
+		for (uint32_t k = 0; k < s->n; k++) {
+			const struct vengine *v = s->node[k].engine;
+
+			if (v != NULL && fact_known(e->core, (struct incarnation){ k, v->boot_id }))
 				return false;
 		}
 		*why = "the persistent database is not attached";

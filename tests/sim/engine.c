@@ -24,7 +24,7 @@ bool vengine_serves(const struct vengine *e)
 
 bool vengine_can_write(const struct vengine *e)
 {
-	return e->node->is_up && !e->file.is_retired;
+	return e->node->is_up && !e->file.is_retired && !e->is_taken_over;
 }
 
 struct vengine *sim_engine_of(struct sim *s, struct incarnation inc)
@@ -208,6 +208,7 @@ struct vengine *vengine_start(struct sim *s, struct vnode *n, uint64_t boot_id)
 	event_after(s, sim_delay(s, 5000), vengine_on_topology, e, NULL, 0);
 	event_after(s, sim_delay(s, 5000), vengine_on_join, e, NULL, 0);
 	event_after(s, HEARTBEAT_US, vengine_on_heartbeat, e, NULL, 0);
+	vadmin_tell(s, e);
 	vengine_attach_all(s, e);
 	vengine_tell_quorum(s, e);
 	vclient_start_all(s, e);

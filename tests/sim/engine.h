@@ -21,7 +21,8 @@ enum vipc_kind {
 	VIPC_STARTED,
 	VIPC_WRITTEN,
 	VIPC_FENCED,
-	VIPC_FENCE_FAILED
+	VIPC_FENCE_FAILED,
+	VIPC_PACEMAKER
 };
 struct vwatch {
 	struct incarnation inc;
@@ -74,7 +75,12 @@ struct vengine {
 	size_t plan_n;
 	uint32_t nodes; /* set of those in the generation that it is active in */
 	bool is_attached[SIM_DBS];
-	bool is_evicted; /* by agreement */
+	bool is_fenced;		    /* from the storage, while it ran */
+	bool is_taken_over;	    /* ... and a generation has begun without it */
+	uint16_t vetoes[SIM_NODES]; /* as it was told */
+	bool lacks_fencer;
+	uint32_t ring_nodes; /* set of those in the ring, as it was told */
+	bool is_evicted;     /* by agreement */
 	uint32_t messages_in, forwards_in;
 	struct vipc *ipc_first, **ipc_last;
 	struct vquorum *quorum_first, **quorum_last;

@@ -93,6 +93,9 @@ static void vengine_on_quorum(struct sim *s, void *object, void *data, uint64_t 
 		e->quorum_last = &e->quorum_first;
 	e->is_quorate = q->is_quorate;
 	e->quorum_ring = q->ring;
+	e->ring_nodes = 0;
+	for (size_t i = 0; i < q->n; i++)
+		e->ring_nodes |= 1U << q->pnn[i];
 	core_quorum(e->core, q->is_quorate, q->ring, q->pnn, q->n);
 	free(q);
 	vengine_read_quorum_later(s, e);
@@ -165,6 +168,9 @@ static void vengine_on_ipc(struct sim *s, void *object, void *data, uint64_t num
 		break;
 	case VIPC_FENCE_FAILED:
 		core_fence_failed(e->core, i->inc, "the device did not answer");
+		break;
+	case VIPC_PACEMAKER:
+		vadmin_told(s, e);
 		break;
 	}
 	free(i);

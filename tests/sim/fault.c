@@ -439,6 +439,7 @@ void fault_end(struct sim *s)
 	if (s->options.focus == SIM_FOCUS_LOSSES)
 		s->think_us *= 8;
 	vdrain_end(s);
+	vadmin_end(s);
 	s->fencing = VFENCING_PROMPT;
 	s->is_lock_alien = s->is_lock_hung_without_quorum = false;
 	for (uint32_t i = 0; i < s->n; i++) {

@@ -4,6 +4,7 @@
 #define COTDB_SIM_FAULT_H
 
 #include "daemon/core/core.h"
+#include "lib/veto.h"
 #include "limits.h"
 
 /* ---- fault.c --------------------------------------------------------------------------------- */
@@ -17,6 +18,19 @@ void fault_heal_links(struct sim *s);
 void fault_cut_soon(struct sim *s, uint64_t delay_us);
 /* A node is to run the daemon again after a while */
 void fault_stop_for_a_while(struct sim *s, struct vnode *n);
+
+/* ---- admin.c: fencing that is forbidden, or ends no process ---------------------------------- */
+
+void vadmin_begin(struct sim *s);
+void vadmin_end(struct sim *s);
+/* The engine is to learn how Pacemaker is configured, and whether it runs; it does so */
+void vadmin_tell(struct sim *s, struct vengine *e);
+void vadmin_told(struct sim *s, struct vengine *e);
+bool vadmin_forbids(uint16_t vetoes, bool is_in_ring);
+/* If a generation is beginning on e: fenced engines that are not in it count no longer */
+void vadmin_take_over(struct sim *s, const struct vengine *e);
+/* Whether this fencing leaves the node on; it is done then */
+bool vadmin_fences_storage(struct sim *s, struct vnode *n);
 
 /* ---- drain.c: daemons that are stopped in good order ----------------------------------------- */
 

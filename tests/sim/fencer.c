@@ -21,7 +21,8 @@ struct vfencing_op {
 static bool vfencer_can_act(const struct vnode *r)
 {
 	return r->is_up && !r->is_paused && r->corosync.is_running && !r->corosync.is_stalled &&
-	       r->corosync.is_quorate && r->corosync.ring != NULL && !r->corosync.ring->is_broken;
+	       r->corosync.is_quorate && r->corosync.ring != NULL && !r->corosync.ring->is_broken &&
+	       !r->lacks_pacemaker && !r->is_off_storage;
 }
 
 static struct vfencing_op *vfencing_copy(const struct vfencing_op *op)
@@ -49,6 +50,11 @@ static void vfencer_on_end(struct sim *s, void *object, void *data, uint64_t num
 
 		if (e == NULL || !e->is_running || !corosync_reaches(&s->node[i], &s->node[op->by]))
 			continue;
+		if (s->node[i].lacks_pacemaker) {
+			if (op->is_request && e == op->e)
+				vengine_ipc(s, e, VIPC_FENCE_FAILED, op->inc, sim_delay(s, 5000));
+			continue;
+		}
 		for (size_t k = 0; k < e->watch_n; k++) {
 			if (e->watch[k].inc.pnn != op->target || e->watch[k].since >= op->number)
 				continue;
@@ -112,7 +118,7 @@ static void vfencer_on_kill(struct sim *s, void *object, void *data, uint64_t nu
 		return;
 	}
 	s->fences++;
-	if (target->is_up)
+	if (target->is_up && !vadmin_fences_storage(s, target))
 		vnode_power_off(s, target, "is fenced");
 	target->is_unclean = target->is_failed = false;
 	event_after(s, sim_delay(s, KILL_US), vfencer_on_end, NULL, vfencing_copy(op), 0);
@@ -154,7 +160,8 @@ static void vfencer_on_begin(struct sim *s, void *object, void *data, uint64_t n
 	}
 	if (n == 0 && target->is_failed && vfencer_can_act(target))
 		able[n++] = target->pnn; /* alone it restarts itself */
-	if (n == 0 || (s->fencing == VFENCING_PASSIVE && !target->is_failed)) {
+	if (n == 0 || vadmin_forbids(target->vetoes, is_back) ||
+	    (s->fencing == VFENCING_PASSIVE && !target->is_failed)) {
 		event_after(s, RETRY_US + sim_delay(s, RETRY_US), vfencer_on_begin, target, NULL,
 			    0);
 		return;
@@ -194,7 +201,10 @@ static void vfencer_on_request(struct sim *s, void *object, void *data, uint64_t
 	s->fencings_now--;
 	if (!e->is_running || !e->node->is_up)
 		return;
-	if (!vfencer_can_act(e->node) && !s->is_two_node) {
+	/* The helper reads the configuration once more */
+	if ((!vfencer_can_act(e->node) && !s->is_two_node) || e->node->lacks_pacemaker ||
+	    e->node->is_off_storage ||
+	    vadmin_forbids(s->node[op.target].vetoes, (e->ring_nodes >> op.target & 1) != 0)) {
 		vengine_ipc(s, e, VIPC_FENCE_FAILED, op.inc, sim_delay(s, 5000));
 		return;
 	}
@@ -216,6 +226,11 @@ void vfencer_request(struct vengine *e, struct incarnation inc)
 	if (e->sim->is_orderly)
 		sim_fail(e->sim, "fencing", "node %u asks to fence node %u, and nothing has failed",
 			 e->node->pnn, inc.pnn);
+	if (e->lacks_fencer ||
+	    vadmin_forbids(e->vetoes[inc.pnn], (e->ring_nodes >> inc.pnn & 1) != 0))
+		sim_fail(e->sim, "fencing",
+			 "node %u asks to fence node %u, and knows that it may not", e->node->pnn,
+			 inc.pnn);
 	e->sim->fencings_now++;
 	event_after(e->sim, sim_delay(e->sim, 2000), vfencer_on_request, e, vfencing_copy(&op), 0);
 }

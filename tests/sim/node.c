@@ -52,7 +52,7 @@ void vnode_power_off(struct sim *s, struct vnode *n, const char *why)
 	sim_trace(s, "node %u: %s", n->pnn, why);
 	n->is_up = false;
 	n->off_us = s->now_us;
-	n->is_paused = n->is_engine_paused = n->had_daemon = false;
+	n->is_paused = n->is_engine_paused = n->had_daemon = n->is_off_storage = false;
 	if (e != NULL) {
 		e->file.is_retired = true; /* it was in memory */
 		vengine_end(s, e, REASON_NONE);

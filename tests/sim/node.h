@@ -55,8 +55,11 @@ struct vnode {
 	bool is_lock_broken; /* its file system is unmounted: every request fails */
 	enum vlock_server lock_server;
 	bool is_slow;
-	bool is_unclean; /* Pacemaker means to fence it */
-	bool is_failed;	 /* ... although it is there: a stop has failed */
+	bool is_unclean;     /* Pacemaker means to fence it */
+	bool is_failed;	     /* ... although it is there: a stop has failed */
+	bool is_off_storage; /* it was fenced, and runs on */
+	bool lacks_pacemaker;
+	uint16_t vetoes; /* against its fencing */
 	uint64_t boots;
 	uint32_t next_pid;
 	struct corosync corosync;

@@ -143,6 +143,7 @@ int sim_run(struct sim *s, uint64_t seed, const struct sim_options *options)
 	vdisk_begin(s);
 	vdrain_begin(s);
 	vrecover_begin(s);
+	vadmin_begin(s);
 	vroom_begin(s);
 	while (!s->has_failed && s->step < s->options.steps && event_run(s))
 		;

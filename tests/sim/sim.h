@@ -46,6 +46,7 @@
  *   commit.c            clients that commit
  * fault.h: what goes wrong
  *   fault.c             faults, and their end
+ *   admin.c             fencing that is forbidden, or ends no process
  *   room.c              nodes that are short of room
  *   drain.c             stops one after the other, and nodes that are drained by hand
  * check.h: the invariants
@@ -108,8 +109,8 @@ struct sim {
 
 	/* The first generator decides most. Where a subject has its own, a change there leaves the
 	 * story of each seed without it as it was. */
-	struct random random, bad_files, delays, detaches, disks, drains, links, locks, losses,
-	    pushes, readers, recovers, restores, traverses, vacuums, wipes;
+	struct random random, admins, bad_files, delays, detaches, disks, drains, links, locks,
+	    losses, pushes, readers, recovers, restores, traverses, vacuums, wipes;
 
 	/* this run's temper, drawn from the seed */
 	uint32_t faults; /* set of enum fault_kind that may happen */
@@ -122,6 +123,8 @@ struct sim {
 	bool is_rolling; /* daemons are stopped one after the other, and little else happens */
 	bool is_orderly; /* all daemons are stopped and started again, and nothing else happens */
 	bool is_late;	 /* freezes, retiring and news of fencing take longer than any time-out */
+	bool has_fabric; /* fencing that ends no process */
+	bool has_vetoes; /* fencing that is forbidden */
 	bool has_bad_files; /* a record cannot be given away, taken in, or read now and then */
 	bool has_detaches;
 	bool has_disks, has_changed_disks; /* they are emptied, restored, and get files of others */
