@@ -12,9 +12,9 @@ struct core_ops {
 	/* Over CPG: to every member of the group, this node included, in one order */
 	void (*multicast)(void *world, const void *msg, size_t len);
 
-	/* Data plane. peer_set: this peer exists now (a link to it is wanted), or, with NULL, no
-	 * longer. peer_wake: core_peer_output() has something. peer_resume: offer a packet that
-	 * core_peer_input() answered with CORE_HOLD again. */
+	/* Data plane. peer_set: this peer exists now (a link to it is wanted) or has a new address;
+	 * with NULL, it exists no longer. peer_wake: core_peer_output() has something. peer_resume: offer
+	 * a packet that core_peer_input() answered with CORE_HOLD again. */
 	void (*peer_set)(void *world, uint32_t pnn, const struct core_peer *peer);
 	void (*peer_wake)(void *world, uint32_t pnn);
 	void (*peer_resume)(void *world, uint32_t pnn);

@@ -41,6 +41,8 @@ int core_message(struct core *c, uint32_t dest, uint64_t srvid, struct slice dat
  * taken, but much is queued for that member; take no more from the source of this until
  * core_is_peer_congested() is false. -EHOSTUNREACH: no member; -EMSGSIZE: above CORE_MAX_RECORD */
 int core_forward(struct core *c, uint32_t pnn, struct slice data);
+/* This node's numeric address from now on. If it is another, the members learn it in a new view. */
+void core_set_address(struct core *c, const char *address);
 /* Whether much is queued for a member; false for any other node */
 bool core_is_peer_congested(const struct core *c, uint32_t pnn);
 

@@ -86,7 +86,8 @@ struct core_peer {
 	char address[CORE_NAME_SIZE]; /* numeric IPv4 or IPv6 */
 	uint16_t port;
 	uint8_t key[CORE_KEY_SIZE];
-	bool can_encrypt; /* its release knows how */
+	bool can_encrypt;   /* its release knows how */
+	bool follows_links; /* ... and announces a new address when corosync's links change */
 };
 
 enum core_log {

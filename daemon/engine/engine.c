@@ -248,7 +248,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	if (rc != 0) {
 		engine_reason_of(
 		    e, rc, REASON_NO_ADDRESS,
-		    "this node's ring0 address cannot be found: set the option address");
+		    "this node's address in corosync cannot be found: set the option address");
 		return false;
 	}
 	if (sodium_init() < 0) {

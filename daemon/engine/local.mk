@@ -12,6 +12,7 @@ libengine_a_SOURCES = \
 	daemon/engine/children/helpers_reclock.c \
 	daemon/engine/cluster/cluster.c daemon/engine/cluster/cluster.h \
 	daemon/engine/cluster/cluster_links.c \
+	daemon/engine/cluster/cluster_resolve.c \
 	daemon/engine/cluster/cluster_lost.c \
 	daemon/engine/cluster/cluster_map.c \
 	daemon/engine/cluster/cluster_private.h \
@@ -42,7 +43,7 @@ libengine_a_SOURCES = \
 	daemon/engine/transport/transport_pair.c daemon/engine/transport/transport_pair.h \
 	daemon/engine/transport/transport_socket.c daemon/engine/transport/transport_socket.h \
 	daemon/engine/transport/transport_tcp.c
-libengine_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS) \
+libengine_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CFG_CFLAGS) $(CMAP_CFLAGS) \
 	$(TDB_CFLAGS) $(SODIUM_CFLAGS)
 
 # The client socket and the controls: for cotdb-engine and for the tests
@@ -107,5 +108,5 @@ pkglibexec_PROGRAMS += cotdb-engine
 cotdb_engine_SOURCES = daemon/engine/engine.c
 cotdb_engine_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(TDB_CFLAGS) $(SODIUM_CFLAGS)
 cotdb_engine_LDADD = libengine.a libclients.a libengine.a libfiles.a libcore.a libcommon.a libcotdb-base.a \
-	$(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CMAP_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) \
+	$(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CFG_LIBS) $(CMAP_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) \
 	-lcorosync_common

@@ -120,23 +120,30 @@ bool cluster_is_quorate(const struct engine *e)
 	return true;
 }
 
-const char *cluster_link_address(const struct engine *e, uint32_t pnn, const char *told,
-				 uint32_t link)
+const char *cluster_own_address(const struct engine *e)
 {
-	(void)e, (void)pnn;
-	return link == 0 ? told : "";
+	(void)e;
+	return "";
 }
 
-bool cluster_link_is_up(const struct engine *e, uint32_t pnn, uint32_t link)
+const char *cluster_route_address(const struct engine *e, const struct core_peer *peer,
+				  uint32_t route)
 {
-	(void)e, (void)pnn;
-	return link == 0;
+	(void)e;
+	return route == CLUSTER_NO_LINK ? peer->address : "";
 }
 
-uint32_t cluster_link_to_try(const struct engine *e, uint32_t pnn, const char *told, uint32_t tries)
+bool cluster_address_is_up(const struct engine *e, const struct core_peer *peer,
+			   const char *address)
 {
-	(void)e, (void)pnn, (void)told, (void)tries;
-	return 0;
+	(void)e, (void)peer, (void)address;
+	return true;
+}
+
+uint32_t cluster_route_to_try(const struct engine *e, const struct core_peer *peer, uint32_t tries)
+{
+	(void)e, (void)peer, (void)tries;
+	return CLUSTER_NO_LINK;
 }
 
 bool cluster_has_address(const struct engine *e, const char *address)

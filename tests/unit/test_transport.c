@@ -58,7 +58,7 @@ static int stranger(struct world *w, int to)
 
 static bool all_accepted(struct world *w)
 {
-	struct pollfd p = { .fd = w->node[1].engine.transport->listen_fd[0], .events = POLLIN };
+	struct pollfd p = { .fd = w->node[1].engine.transport->listener[0].fd, .events = POLLIN };
 
 	return poll(&p, 1, 0) == 0;
 }
@@ -412,23 +412,91 @@ static void test_mac(void **state)
 }
 
 /* What corosync has lost is tried only when it has lost all */
-static void test_link_to_try(void **state)
+static void test_route_to_try(void **state)
 {
 	struct cluster_node node = { .pnn = 1, .link = { "10.0.0.1", "10.0.1.1", "10.0.2.1" } };
 	struct cluster cluster = { .nodes = &node, .nodes_n = 1 };
 	struct engine e = { .cluster = &cluster };
+	struct core_peer peer = { .inc.pnn = 1, .address = "10.0.0.1", .follows_links = true };
 
 	(void)state;
 	for (uint32_t tries = 0; tries < 6; tries++) {
 		cluster.links_down[1] = 0;
-		assert_int_equal(cluster_link_to_try(&e, 1, "10.0.0.1", tries), tries % 3);
+		assert_int_equal(cluster_route_to_try(&e, &peer, tries), tries % 3);
 		cluster.links_down[1] = 1;
-		assert_int_equal(cluster_link_to_try(&e, 1, "10.0.0.1", tries), 1 + tries % 2);
+		assert_int_equal(cluster_route_to_try(&e, &peer, tries), 1 + tries % 2);
 		cluster.links_down[1] = 7;
-		assert_int_equal(cluster_link_to_try(&e, 1, "10.0.0.1", tries), tries % 3);
+		assert_int_equal(cluster_route_to_try(&e, &peer, tries), tries % 3);
 	}
-	assert_int_equal(cluster_link_to_try(&e, 1, "10.9.9.9", 1),
-			 0); /* it has told another one */
+	/* Link 0 is removed. Who keeps its address has it from the option, unless its release is older. */
+	cluster.links_down[1] = 0;
+	node.link[0][0] = '\0';
+	assert_int_equal(cluster_route_to_try(&e, &peer, 1), CLUSTER_NO_LINK);
+	assert_true(cluster_address_is_up(&e, &peer, "10.0.0.1"));
+	assert_false(cluster_address_is_up(&e, &peer, "10.0.1.1"));
+	peer.follows_links = false;
+	assert_int_equal(cluster_route_to_try(&e, &peer, 0), 1);
+	assert_int_equal(cluster_route_to_try(&e, &peer, 1), 2);
+	assert_int_equal(cluster_route_to_try(&e, &peer, 2), CLUSTER_NO_LINK);
+	assert_false(cluster_address_is_up(&e, &peer, "10.0.0.1"));
+}
+
+static void links_set(struct world *w, const char *link0, const char *link1)
+{
+	for (int i = 0; i < 2; i++) {
+		strcpy(w->listed[i].link[0], link0);
+		strcpy(w->listed[i].link[1], link1);
+	}
+}
+
+static void links_reload(struct world *w, int who)
+{
+	struct engine *e = &w->node[who].engine;
+
+	e->transport_ops->links_changed(e);
+	engine_after_event(e);
+}
+
+static bool is_on_second_link(struct world *w)
+{
+	return both_up(w) &&
+	       strcmp(w->node[0].engine.transport->peer[1]->link->to, "127.0.0.2") == 0;
+}
+
+static bool has_failed_twice(struct world *w)
+{
+	return w->node[0].engine.transport->peer[1]->tries >= 2;
+}
+
+/* The old connection stays until there is a new one */
+static void test_link_replaced(void **state)
+{
+	struct world *w = *state;
+
+	introduce(w);
+	assert_true(run_for(w, both_up, WAIT_MS));
+	links_set(w, "", "127.0.0.2");
+	links_reload(w, 0);
+	strcpy(w->node[1].self.address, "127.0.0.2");
+	tell(w, 0, &w->node[1].self);
+	assert_true(run_for(w, has_failed_twice, WAIT_MS));
+	links_reload(w, 1);
+	assert_int_equal(w->node[0].core.downs + w->node[1].core.downs, 0);
+	assert_true(run_for(w, is_on_second_link, WAIT_MS));
+}
+
+/* A peer of release 0.2 connects, and notices nothing: the other end closes the connection */
+static void test_link_replaced_earlier_release(void **state)
+{
+	struct world *w = *state;
+
+	w->node[0].self.follows_links = w->node[1].self.follows_links = false;
+	introduce(w);
+	assert_true(run_for(w, both_up, WAIT_MS));
+	links_set(w, "", "127.0.0.2");
+	links_reload(w, 1);
+	assert_false(w->node[1].core.is_up);
+	assert_true(run_for(w, is_on_second_link, WAIT_MS));
 }
 
 #define WORLD(f)     cmocka_unit_test_setup_teardown(f, setup, world_close)
@@ -439,7 +507,8 @@ static void test_link_to_try(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_mac),    cmocka_unit_test(test_link_to_try),
+		cmocka_unit_test(test_mac),    cmocka_unit_test(test_route_to_try),
+		WORLD(test_link_replaced),     WORLD(test_link_replaced_earlier_release),
 		WORLD(test_handshake),	       WORLD(test_framing),
 		WORLD(test_late_introduction), WORLD(test_wrong_key),
 		WORLD(test_wrong_incarnation), WORLD(test_hold),

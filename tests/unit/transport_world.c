@@ -198,7 +198,7 @@ int world_open(void **state, const struct transport_ops *ops, const bool encrypt
 		n->engine.transport_ops = ops;
 		n->self.inc = config.self;
 		n->self.port = config.port;
-		n->self.can_encrypt = true;
+		n->self.can_encrypt = n->self.follows_links = true;
 		strcpy(n->self.address, config.address);
 		memcpy(n->self.key, config.key, sizeof(config.key));
 		assert_int_equal(ops->open(&n->engine, &config), 0);

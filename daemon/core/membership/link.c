@@ -85,6 +85,7 @@ void link_gather(struct core *c)
 {
 	struct view *v = &c->view;
 
+	memcpy(c->node[c->self]->address, c->config.address, sizeof(c->config.address));
 	memset(v->told_cut, 0, sizeof(v->told_cut));
 	v->has_told_links = v->has_told_due = false;
 	v->due_ms = v->link_wait_ms = 0;

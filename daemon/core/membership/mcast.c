@@ -171,7 +171,7 @@ static int state_read_node(struct core *c, struct member *m, struct cursor *s)
 	peer.inc.boot_id = m->boot_id;
 	peer.can_encrypt = m->protocol_max >= PROTOCOL_ENCRYPT;
 	memcpy(n->name, name, sizeof(n->name));
-	memcpy(n->address, peer.address, sizeof(n->address));
+	peer_state_in(c, m, &peer);
 	n->port = peer.port;
 	if (m->pnn == c->self)
 		return 0;

@@ -330,6 +330,8 @@ void awaited_departed(const struct core *c, char *text, size_t size);
 
 /* peer.c */
 struct node *node_get(struct core *c, uint32_t pnn); /* makes it; NULL: no such number */
+/* Takes the address from a member's STATE, and completes peer */
+void peer_state_in(struct core *c, const struct member *m, struct core_peer *peer);
 void peer_silent(struct core *c, struct node *n);
 void peers_tick(struct core *c);
 uint64_t peers_deadline(const struct core *c);

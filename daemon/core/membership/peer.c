@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* peer.c: connections to the members, as the transport reports them, and members that have none. */
+/* peer.c: the members' addresses, connections to them as the transport reports them, and members that have none. */
 #include <errno.h>
+#include <stdio.h>
 #include "daemon/core/internal.h"
 
 struct node *node_get(struct core *c, uint32_t pnn)
@@ -15,6 +16,33 @@ struct node *node_get(struct core *c, uint32_t pnn)
 		c->node[pnn] = n;
 	}
 	return c->node[pnn];
+}
+
+void peer_state_in(struct core *c, const struct member *m, struct core_peer *peer)
+{
+	struct node *n = c->node[m->pnn];
+	bool has_moved = m->pnn != c->self && n->is_member && n->boot_id == m->boot_id &&
+			 strcmp(n->address, peer->address) != 0;
+
+	peer->follows_links = m->protocol_max >= PROTOCOL_ADDRESS;
+	memcpy(n->address, peer->address, sizeof(n->address));
+	if (!has_moved)
+		return;
+	core_log(c, CORE_LOG_NOTICE, "a peer has a new address | peer=%s(%u) address=%s",
+		 node_name(c, n->pnn), n->pnn, n->address);
+	c->ops->peer_set(c->world, n->pnn, peer);
+}
+
+/* Each view that begins from now on has it in STATE, whoever has asked for that view: link_gather() */
+void core_set_address(struct core *c, const char *address)
+{
+	if (c->is_retired || strcmp(c->config.address, address) == 0)
+		return;
+	core_log(c, CORE_LOG_NOTICE, "this node has a new address | address=%s before=%s", address,
+		 c->config.address);
+	snprintf(c->config.address, sizeof(c->config.address), "%s", address);
+	if (c->view.n > 0)
+		mcast_send_restart(c);
 }
 
 /* A member that is still without a link a peer_timeout from now is logged */

@@ -13,6 +13,7 @@ struct node;
 #define CORE_PROTOCOL_MAX 8
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
+#define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (link.c) */
 

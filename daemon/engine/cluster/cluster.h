@@ -9,7 +9,11 @@
 #include <netinet/in.h>
 #include "daemon/engine/engine.h"
 
-enum { CLUSTER_LINKS = 8 }; /* knet has so many at most */
+enum {
+	CLUSTER_LINKS = 8,		 /* knet has so many at most */
+	CLUSTER_NO_LINK = CLUSTER_LINKS, /* the route to an address that is not one of a link */
+	CLUSTER_ROUTES,
+};
 
 /* A node of corosync's nodelist; a number that is missing between two is a DELETED node for CTDB's
  * tools */
@@ -17,8 +21,8 @@ struct cluster_node {
 	uint32_t pnn, nodeid;
 	char name[CORE_NAME_SIZE];    /* "": the nodelist gives none; see core_node_name() */
 	char address[CORE_NAME_SIZE]; /* its first link's, as configured: an address or a name */
-	char link[CLUSTER_LINKS]
-		 [INET6_ADDRSTRLEN]; /* of ringN_addr those that are addresses, else "" */
+	char link[CLUSTER_LINKS][INET6_ADDRSTRLEN]; /* ringN_addr in numbers; "": none */
+	uint8_t named_links; /* the set of those that the nodelist gives as host names */
 };
 
 struct cluster_settings {
@@ -41,19 +45,21 @@ const struct cluster_node *cluster_node_by_pnn(const struct engine *e, uint32_t 
 /* Reports the names in the nodelist to the core */
 void cluster_tell_names(struct engine *e);
 const struct cluster_settings *cluster_settings(const struct engine *e);
-/* Numeric ring0 address of this node; 0 or -errno */
+/* The numeric address of this node's first link; 0 or -errno. May block: for the start only. */
 int cluster_local_address(const struct engine *e, char *address, size_t size);
+/* The address that this node is to announce now; "": it stays as it is. Lent until the next event of the loop. */
+const char *cluster_own_address(const struct engine *e);
 bool cluster_is_quorate(const struct engine *e);
-/* Where a node can be reached over a link, "": nowhere. told: the address in its STATE. Lent until
- * the next event of the loop, or as long as told. */
-const char *cluster_link_address(const struct engine *e, uint32_t pnn, const char *told,
-				 uint32_t link);
-/* False: corosync has lost it */
-bool cluster_link_is_up(const struct engine *e, uint32_t pnn, uint32_t link);
-/* The link for the next connection, after so many failed ones: each in turn of those that corosync has,
- * and only when it has lost all of them those */
-uint32_t cluster_link_to_try(const struct engine *e, uint32_t pnn, const char *told,
-			     uint32_t tries);
+/* Where a node listens on a route (a link, or CLUSTER_NO_LINK); "": nowhere. Lent until the next event of the loop, or
+ * as long as peer. */
+const char *cluster_route_address(const struct engine *e, const struct core_peer *peer,
+				  uint32_t route);
+/* False: the node has left this address, or corosync has lost its link */
+bool cluster_address_is_up(const struct engine *e, const struct core_peer *peer,
+			   const char *address);
+/* The route for the next connection, after so many failed ones: each in turn, but links that corosync has lost only
+ * when it has lost all */
+uint32_t cluster_route_to_try(const struct engine *e, const struct core_peer *peer, uint32_t tries);
 /* Whether a node has this address, on any link */
 bool cluster_has_address(const struct engine *e, const char *address);
 

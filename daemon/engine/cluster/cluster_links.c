@@ -27,7 +27,7 @@ static void link_set(struct cluster *c, uint32_t pnn, uint32_t link, bool is_con
 	c->links_down[pnn] ^= bit;
 	c->is_link_changed = true;
 	log_notice("corosync's link to a node is %s | nodeid=%u link=%u",
-		   is_connected ? "connected" : "lost", pnn + 1, link);
+		   is_connected ? "connected" : "not connected", pnn + 1, link);
 }
 
 static void link_changed(cmap_handle_t handle, cmap_track_handle_t track, int32_t event,
@@ -73,8 +73,6 @@ static int32_t links_dispatch(int32_t fd, int32_t revents, void *data)
 
 static int links_open(struct cluster *c)
 {
-	if (c->stats_fd >= 0)
-		return 0;
 	if (cmap_initialize_map(&c->stats, CMAP_MAP_STATS) != CS_OK) {
 		c->stats = 0;
 		return -EIO;
@@ -89,40 +87,45 @@ static int links_open(struct cluster *c)
 	return 0;
 }
 
-static void link_watch(struct cluster *c, const struct cluster_node *node, uint32_t link)
+/* Whether it is connected now; one of which corosync says nothing is taken to be */
+static bool link_watch(struct cluster *c, const struct cluster_node *node, uint32_t link)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	cmap_track_handle_t track;
 	uint8_t is_connected;
 
-	if ((c->links_watched[node->pnn] & 1U << link) != 0)
-		return;
+	if (c->stats_fd < 0 && links_open(c) != 0) {
+		log_warning("corosync does not report the state of a link | nodeid=%u link=%u",
+			    node->nodeid, link);
+		return true;
+	}
 	snprintf(key, sizeof(key), "stats.knet.node%u.link%u.connected", node->nodeid, link);
-	if (cmap_track_add(c->stats, key, CMAP_TRACK_MODIFY, link_changed, c, &track) != CS_OK)
-		return;
-	c->links_watched[node->pnn] |= (uint8_t)(1U << link);
-	if (cmap_get_uint8(c->stats, key, &is_connected) == CS_OK)
-		link_set(c, node->pnn, link, is_connected != 0);
+	return cmap_track_add(c->stats, key, CMAP_TRACK_MODIFY, link_changed, c, &track) != CS_OK ||
+	       cmap_get_uint8(c->stats, key, &is_connected) != CS_OK || is_connected != 0;
 }
 
+static void node_watch(struct cluster *c, const struct cluster_node *node)
+{
+	size_t links = 0;
+
+	for (uint32_t i = 0; i < CLUSTER_LINKS; i++)
+		links += node->link[i][0] != '\0';
+	for (uint32_t i = 0; i < CLUSTER_LINKS; i++)
+		if (links > 1 && node->link[i][0] != '\0')
+			link_set(c, node->pnn, i, link_watch(c, node, i));
+		else
+			c->links_down[node->pnn] &= (uint8_t) ~(1U << i);
+}
+
+/* All is watched anew: corosync would compare a link that was removed and added again with the last state of the old
+ * one (stats_trigger_trackers()), and might never report that it is connected */
 void cluster_links_read(struct cluster *c)
 {
-	for (size_t i = 0; i < c->nodes_n; i++) {
-		const struct cluster_node *node = &c->nodes[i];
-
-		for (uint32_t link = 1; link < CLUSTER_LINKS; link++) {
-			if (node->nodeid == c->local_nodeid || node->nodeid > CORE_MAX_NODES ||
-			    node->link[link][0] == '\0')
-				continue;
-			if (links_open(c) != 0) {
-				log_warning("corosync does not tell the state of its links");
-				return;
-			}
-			link_watch(c, node, 0);
-			link_watch(c, node, link);
-		}
-	}
-	c->is_link_changed = true; /* this node may have a new address */
+	cluster_links_close(c);
+	for (size_t i = 0; i < c->nodes_n; i++)
+		if (c->nodes[i].nodeid != c->local_nodeid)
+			node_watch(c, &c->nodes[i]);
+	c->is_link_changed = true; /* any node may have new addresses */
 	links_tell(c);
 }
 
@@ -132,4 +135,6 @@ void cluster_links_close(struct cluster *c)
 		loop_del(c->engine->loop, c->stats_fd);
 	if (c->stats != 0)
 		cmap_finalize(c->stats);
+	c->stats = 0;
+	c->stats_fd = -1;
 }

@@ -78,11 +78,11 @@ static int map_text(cmap_handle_t cmap, const char *key, char *text, size_t size
 	return n < 0 || (size_t)n >= size ? -ENAMETOOLONG : 0;
 }
 
-static bool is_numeric_address(const char *text)
+bool cluster_is_numeric(const char *address)
 {
 	struct in6_addr a;
 
-	return inet_pton(AF_INET, text, &a) == 1 || inet_pton(AF_INET6, text, &a) == 1;
+	return inet_pton(AF_INET, address, &a) == 1 || inet_pton(AF_INET6, address, &a) == 1;
 }
 
 static void map_node_name(struct cluster *c, uint32_t position, struct cluster_node *node)
@@ -138,12 +138,16 @@ static int map_positions(cmap_handle_t cmap, uint32_t **positions, size_t *n)
 static void map_node_links(struct cluster *c, uint32_t position, struct cluster_node *node)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
+	int rc;
 
 	for (uint32_t i = 0; i < CLUSTER_LINKS; i++) {
 		snprintf(key, sizeof(key), "nodelist.node.%u.ring%u_addr", position, i);
-		if (map_text(c->cmap, key, node->link[i], sizeof(node->link[i])) != 0 ||
-		    !is_numeric_address(node->link[i]))
-			node->link[i][0] = '\0';
+		rc = map_text(c->cmap, key, node->link[i], sizeof(node->link[i]));
+		if (rc == 0 && cluster_is_numeric(node->link[i]))
+			continue;
+		node->link[i][0] = '\0';
+		if (rc != -ENOENT)
+			node->named_links |= (uint8_t)(1U << i);
 	}
 }
 
@@ -198,6 +202,7 @@ static int map_read_nodes(struct cluster *c)
 	c->nodes = nodes;
 	c->nodes_n = used;
 	nodes = NULL;
+	cluster_resolve_links(c);
 	cluster_links_read(c);
 out:
 	free(nodes);
@@ -267,6 +272,8 @@ static int32_t map_dispatch(int32_t fd, int32_t revents, void *data)
 		log_notice("corosync's configuration has changed | nodes=%zu two_node=%d",
 			   c->nodes_n, c->settings.has_two_node);
 		cluster_tell_names(c->engine);
+		if (cluster_own_address(c->engine)[0] != '\0')
+			core_set_address(c->engine->core, cluster_own_address(c->engine));
 		helpers_nodes_changed(c->engine);
 		engine_settings_changed(c->engine);
 		engine_after_event(c->engine);
@@ -303,10 +310,6 @@ int cluster_map_open(struct cluster *c)
 		log_error("corosync's configuration has no nodelist with this node");
 		return -ENOENT;
 	}
-	rc = map_read_nodes(c);
-	if (rc != 0)
-		return rc;
-	map_read_settings(c);
 	for (size_t i = 0; i < sizeof(tracked) / sizeof(tracked[0]) && err == CS_OK; i++)
 		err = cmap_track_add(c->cmap, tracked[i],
 				     CMAP_TRACK_ADD | CMAP_TRACK_DELETE | CMAP_TRACK_MODIFY |
@@ -316,6 +319,11 @@ int cluster_map_open(struct cluster *c)
 		err = cmap_fd_get(c->cmap, &c->cmap_fd);
 	if (err != CS_OK)
 		return cluster_errno(err);
+	/* Only now, so that no change is missed */
+	rc = map_read_nodes(c);
+	if (rc != 0)
+		return rc;
+	map_read_settings(c);
 	return loop_add(c->engine->loop, c->cmap_fd, POLLIN, c, map_dispatch);
 }
 
@@ -349,14 +357,19 @@ int cluster_local_address(const struct engine *e, char *address, size_t size)
 	char key[CMAP_KEYNAME_MAXLEN + 1], text[CORE_NAME_SIZE], *ip;
 	int rc;
 
-	/* What corosync made of it: "r(0) ip(10.0.0.1) r(1) ..." */
+	if (cluster_own_address(e)[0] != '\0') {
+		snprintf(address, size, "%s", cluster_own_address(e));
+		return 0;
+	}
+	/* A host name, on a node that is alone or without knet. What corosync made of it when it started, and has not
+	 * updated since (member_object_joined()): "r(0) ip(10.0.0.1) r(1) ..." */
 	snprintf(key, sizeof(key), "runtime.members.%u.ip", c->local_nodeid);
 	if (map_text(c->cmap, key, text, sizeof(text)) == 0) {
 		ip = strstr(text, "ip(");
 		if (ip != NULL) {
 			ip += strlen("ip(");
 			ip[strcspn(ip, ")")] = '\0';
-			if (is_numeric_address(ip)) {
+			if (cluster_is_numeric(ip)) {
 				snprintf(address, size, "%s", ip);
 				return 0;
 			}
@@ -364,10 +377,6 @@ int cluster_local_address(const struct engine *e, char *address, size_t size)
 	}
 	if (node == NULL || node->address[0] == '\0')
 		return -ENOENT;
-	if (is_numeric_address(node->address)) {
-		snprintf(address, size, "%s", node->address);
-		return 0;
-	}
 	/* A host's name: only while the engine starts */
 	if (getaddrinfo(node->address, NULL, &hints, &found) != 0)
 		return -EADDRNOTAVAIL;

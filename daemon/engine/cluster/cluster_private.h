@@ -37,7 +37,7 @@ struct cluster {
 	/* cluster_links.c: sets of links by pnn */
 	cmap_handle_t stats;
 	int stats_fd;
-	uint8_t links_down[CORE_MAX_NODES], links_watched[CORE_MAX_NODES];
+	uint8_t links_down[CORE_MAX_NODES];
 	bool is_link_changed; /* and the transport does not know */
 
 	/* cluster.c */
@@ -62,6 +62,9 @@ struct cluster {
 /* Connects to cmap, reads everything, tracks changes of the nodelist. 0 or -errno */
 int cluster_map_open(struct cluster *c);
 void cluster_map_close(struct cluster *c);
+bool cluster_is_numeric(const char *address);
+/* Fills in the addresses of links that the nodelist gives as host names */
+void cluster_resolve_links(struct cluster *c);
 /* The nodelist was read: watches the links that it has */
 void cluster_links_read(struct cluster *c);
 void cluster_links_close(struct cluster *c);

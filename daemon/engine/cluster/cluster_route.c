@@ -1,5 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cluster_route.c: the nodelist's nodes, and their addresses, one for each of corosync's links */
+/*
+ * cluster_route.c: the nodelist's nodes, and the addresses at which they are reached.
+ *
+ * A node's STATE has one address. If that is the address of one of its links, the node listens on all of its links.
+ * Otherwise it comes from the option address, and the node listens only there.
+ *
+ * When its first link changes, a node announces the new address. Releases up to 0.2 do not: they take the address that
+ * they started with for link 0 while the nodelist has none, and listen on the other links as well.
+ */
 #include "cluster_private.h"
 
 #include <string.h>
@@ -12,50 +20,79 @@ const struct cluster_node *cluster_node_by_pnn(const struct engine *e, uint32_t 
 	return NULL;
 }
 
-/* Whether the address that a node has sent is that of a link, and not one of its own (option
- * address) */
-static bool node_has_told_link(const struct cluster_node *node, const char *told)
+const char *cluster_own_address(const struct engine *e)
 {
+	const struct cluster_node *node = cluster_node_by_pnn(e, e->pnn);
+
+	if (node == NULL || e->options->text[OPTION_address][0] != '\0')
+		return "";
 	for (uint32_t i = 0; i < CLUSTER_LINKS; i++)
-		if (strcmp(node->link[i], told) == 0)
+		if (node->link[i][0] != '\0')
+			return node->link[i];
+	return "";
+}
+
+static bool node_has_address(const struct cluster_node *node, const char *address)
+{
+	for (uint32_t i = 0; node != NULL && address[0] != '\0' && i < CLUSTER_LINKS; i++)
+		if (strcmp(node->link[i], address) == 0)
 			return true;
-	return node->link[0][0] == '\0'; /* ring0_addr is a name: taken for it */
+	return false;
 }
 
-const char *cluster_link_address(const struct engine *e, uint32_t pnn, const char *told,
-				 uint32_t link)
+const char *cluster_route_address(const struct engine *e, const struct core_peer *peer,
+				  uint32_t route)
 {
-	const struct cluster_node *node = cluster_node_by_pnn(e, pnn);
+	const struct cluster_node *node = cluster_node_by_pnn(e, peer->inc.pnn);
+	bool is_on_link = node_has_address(node, peer->address);
 
-	if (node == NULL || link >= CLUSTER_LINKS || !node_has_told_link(node, told))
-		return link == 0 ? told : "";
-	return link == 0 && node->link[0][0] == '\0' ? told : node->link[link];
+	if (route == CLUSTER_NO_LINK)
+		return is_on_link ? "" : peer->address;
+	if (is_on_link || (node != NULL && !peer->follows_links && node->link[0][0] == '\0'))
+		return node->link[route];
+	return "";
 }
 
-bool cluster_link_is_up(const struct engine *e, uint32_t pnn, uint32_t link)
+static bool link_is_up(const struct engine *e, uint32_t pnn, uint32_t link)
 {
-	return e->cluster == NULL || pnn >= CORE_MAX_NODES ||
-	       (e->cluster->links_down[pnn] & 1U << link) == 0;
+	return (e->cluster->links_down[pnn] & 1U << link) == 0;
 }
 
-uint32_t cluster_link_to_try(const struct engine *e, uint32_t pnn, const char *told, uint32_t tries)
+bool cluster_address_is_up(const struct engine *e, const struct core_peer *peer,
+			   const char *address)
 {
-	uint32_t found[CLUSTER_LINKS], n = 0;
+	bool has_links = false;
+
+	for (uint32_t i = 0; i < CLUSTER_LINKS; i++) {
+		const char *link = cluster_route_address(e, peer, i);
+
+		if (link[0] == '\0')
+			continue;
+		if (strcmp(link, address) == 0)
+			return link_is_up(e, peer->inc.pnn, i);
+		has_links = true;
+	}
+	return !has_links && strcmp(peer->address, address) == 0;
+}
+
+uint32_t cluster_route_to_try(const struct engine *e, const struct core_peer *peer, uint32_t tries)
+{
+	uint32_t found[CLUSTER_ROUTES], n = 0;
 
 	for (int is_up = 1; is_up >= 0 && n == 0; is_up--)
 		for (uint32_t i = 0; i < CLUSTER_LINKS; i++)
-			if (cluster_link_is_up(e, pnn, i) == (is_up != 0) &&
-			    cluster_link_address(e, pnn, told, i)[0] != '\0')
+			if (cluster_route_address(e, peer, i)[0] != '\0' &&
+			    link_is_up(e, peer->inc.pnn, i) == (is_up != 0))
 				found[n++] = i;
-	return n == 0 ? 0 : found[tries % n];
+	if (n == 0 || cluster_route_address(e, peer, CLUSTER_NO_LINK)[0] != '\0')
+		found[n++] = CLUSTER_NO_LINK;
+	return found[tries % n];
 }
 
 bool cluster_has_address(const struct engine *e, const char *address)
 {
 	for (size_t i = 0; e->cluster != NULL && i < e->cluster->nodes_n; i++)
-		for (uint32_t link = 0; link < CLUSTER_LINKS; link++)
-			if (address[0] != '\0' &&
-			    strcmp(e->cluster->nodes[i].link[link], address) == 0)
-				return true;
+		if (node_has_address(&e->cluster->nodes[i], address))
+			return true;
 	return false;
 }

@@ -29,17 +29,19 @@ enum {
 struct link;
 struct peer;
 
+struct listener {
+	struct transport *transport;
+	int fd; /* -1: none */
+	char address[CORE_NAME_SIZE];
+};
+
 struct transport {
 	struct engine *engine;
-	struct incarnation self;
+	struct core_peer self; /* as peers know this node, but for the key */
 	uint8_t key[CORE_KEY_SIZE];
 	bool encrypts; /* each connection; else those to peers that want it */
-	struct sockaddr_storage address;
-	socklen_t address_len;
-	uint16_t port;
 	uint32_t handshake_timeout_ms, user_timeout_ms;
-	char told[CORE_NAME_SIZE];    /* this node's address in its STATE */
-	int listen_fd[CLUSTER_LINKS]; /* by link, the first is that of told; -1: none */
+	struct listener listener[CLUSTER_ROUTES];
 	bool is_listening_paused;
 	loop_timer listen_timer;
 	struct peer *peer[CORE_MAX_NODES];
@@ -73,8 +75,8 @@ struct link {
 	int fd;
 	int32_t events; /* polled for */
 	bool is_held;
-	uint32_t pnn; /* the other's; CORE_UNKNOWN_PNN before its HELLO */
-	uint32_t via; /* connector: over which of corosync's links */
+	uint32_t pnn;		 /* the other's; CORE_UNKNOWN_PNN before its HELLO */
+	char to[CORE_NAME_SIZE]; /* the address that was connected to */
 	struct handshake_hello own, theirs;
 	uint8_t secret[HANDSHAKE_SECRET]; /* of the own HELLO */
 	struct crypt *crypt;		  /* NULL: not encrypted, or not yet */
@@ -115,15 +117,16 @@ static inline bool transport_refuses(const struct transport *t, const struct pee
 	return t->encrypts && !p->known.can_encrypt;
 }
 
-/* transport_listen.c: listens on the address of one of this node's links. 0 or -errno */
-int transport_listen(struct transport *t, uint32_t link, const struct sockaddr_storage *address,
-		     socklen_t len);
-/* On the addresses of the further links; those that are not there yet are tried with the next
- * change */
-void transport_listen_links(struct transport *t);
+/* transport_listen.c: listens on this node's address, which has to be there (0 or -errno), and on its other links */
+int transport_listen(struct transport *t);
+/* Listens on the addresses that this node has now, and on no others */
+void transport_listen_anew(struct transport *t);
+void transport_listen_end(struct transport *t);
 
 /* transport_tcp.c: frees the closed links. Only from where no link is on the stack */
 void transport_bury(struct transport *t);
+/* This node no longer listens there */
+void transport_address_left(struct transport *t, const char *address);
 /* What a link reports about itself, always outside of the core's ops */
 struct peer *transport_peer(struct transport *t, uint32_t pnn);
 /* Both have proved themselves: an older link of the pair has to go first */

@@ -38,9 +38,9 @@ static void link_prepare_hello(struct link *l, const struct peer *p)
 {
 	l->own = (struct handshake_hello){
 		.version = p->known.can_encrypt ? HANDSHAKE_VERSION : HANDSHAKE_PLAIN,
-		.pnn = l->transport->self.pnn,
+		.pnn = l->transport->self.inc.pnn,
 		.to_pnn = l->pnn,
-		.boot_id = l->transport->self.boot_id,
+		.boot_id = l->transport->self.inc.boot_id,
 		.flags = (l->transport->encrypts ? HANDSHAKE_ENCRYPT : 0) |
 			 (crypt_has_aes() ? HANDSHAKE_AES : 0),
 	};
@@ -113,7 +113,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 	struct transport *t = l->transport;
 	const struct peer *p;
 
-	if (handshake_hello_decode(frame, &l->theirs) != 0 || l->theirs.to_pnn != t->self.pnn) {
+	if (handshake_hello_decode(frame, &l->theirs) != 0 || l->theirs.to_pnn != t->self.inc.pnn) {
 		link_fail(l, "malformed HELLO");
 		return;
 	}
@@ -127,7 +127,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 		return;
 	}
 	/* The lower pnn connects */
-	if (l->theirs.pnn >= t->self.pnn) {
+	if (l->theirs.pnn >= t->self.inc.pnn) {
 		link_fail(l, "malformed HELLO");
 		return;
 	}

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -21,9 +22,9 @@ enum {
 
 static void transport_poll(struct transport *t, int32_t events)
 {
-	for (size_t i = 0; i < CLUSTER_LINKS; i++)
-		if (t->listen_fd[i] >= 0)
-			loop_mod(t->engine->loop, t->listen_fd[i], events);
+	for (size_t i = 0; i < CLUSTER_ROUTES; i++)
+		if (t->listener[i].fd >= 0)
+			loop_mod(t->engine->loop, t->listener[i].fd, events);
 }
 
 static void transport_listen_again(void *data)
@@ -70,7 +71,8 @@ static bool address_is_peers(const struct transport *t, const char *from)
 
 static int32_t transport_acceptable(int32_t fd, int32_t revents, void *data)
 {
-	struct transport *t = data;
+	const struct listener *listener = data;
+	struct transport *t = listener->transport;
 	struct sockaddr_storage from;
 	socklen_t len = sizeof(from);
 	struct link *l;
@@ -93,47 +95,114 @@ static int32_t transport_acceptable(int32_t fd, int32_t revents, void *data)
 	l = link_new(t, s, HANDSHAKE_ACCEPTOR, CORE_UNKNOWN_PNN);
 	if (l != NULL) {
 		socket_address_text(&from, len, l->from);
+		memcpy(l->to, listener->address, sizeof(l->to));
 		l->is_from_peer = address_is_peers(t, l->from);
 	}
 	return 0;
 }
 
-int transport_listen(struct transport *t, uint32_t link, const struct sockaddr_storage *address,
-		     socklen_t len)
+/* may_be_absent: the address may come later, or IPv6 may still be checking it for duplicates. IP_FREEBIND counts for
+ * IPv6 sockets, too. */
+static int listener_open(struct listener *l, const char *text, bool may_be_absent)
 {
 	static const int on = 1;
-	int fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int rc;
+	struct transport *t = l->transport;
+	struct sockaddr_storage address = { 0 };
+	socklen_t len = 0;
+	int fd, rc = socket_address_parse(text, t->self.port, &address, &len);
 
+	if (rc != 0)
+		return rc;
+	fd = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -errno;
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-	if (bind(fd, (const struct sockaddr *)address, len) < 0 || listen(fd, TCP_BACKLOG) < 0) {
+	if (may_be_absent)
+		setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on));
+	if (bind(fd, (const struct sockaddr *)&address, len) < 0 || listen(fd, TCP_BACKLOG) < 0)
 		rc = -errno;
+	else
+		rc = loop_add(t->engine->loop, fd, t->is_listening_paused ? 0 : POLLIN, l,
+			      transport_acceptable);
+	if (rc != 0) {
 		close(fd);
 		return rc;
 	}
-	t->listen_fd[link] = fd;
-	return loop_add(t->engine->loop, fd, t->is_listening_paused ? 0 : POLLIN, t,
-			transport_acceptable);
+	l->fd = fd;
+	snprintf(l->address, sizeof(l->address), "%s", text);
+	return 0;
 }
 
-void transport_listen_links(struct transport *t)
+static void listener_close(struct listener *l)
 {
-	for (uint32_t i = 1; i < CLUSTER_LINKS; i++) {
-		const char *text = cluster_link_address(t->engine, t->self.pnn, t->told, i);
-		struct sockaddr_storage address = { 0 };
-		socklen_t len = 0;
+	if (l->fd < 0)
+		return;
+	loop_del(l->transport->engine->loop, l->fd);
+	close(l->fd);
+	l->fd = -1;
+}
+
+static bool transport_has_address(const struct transport *t, const char *address)
+{
+	for (uint32_t i = 0; i < CLUSTER_ROUTES; i++)
+		if (strcmp(cluster_route_address(t->engine, &t->self, i), address) == 0)
+			return true;
+	return false;
+}
+
+/* The listener for an address, else an unused one: there are as many as routes */
+static struct listener *listener_for(struct transport *t, const char *address)
+{
+	struct listener *unused = NULL;
+
+	for (struct listener *l = t->listener; l < t->listener + CLUSTER_ROUTES; l++) {
+		if (l->fd < 0)
+			unused = l;
+		else if (strcmp(l->address, address) == 0)
+			return l;
+	}
+	return unused;
+}
+
+void transport_listen_anew(struct transport *t)
+{
+	for (struct listener *l = t->listener; l < t->listener + CLUSTER_ROUTES; l++) {
+		if (l->fd < 0 || transport_has_address(t, l->address))
+			continue;
+		listener_close(l);
+		transport_address_left(t, l->address);
+	}
+	for (uint32_t i = 0; i < CLUSTER_ROUTES; i++) {
+		const char *address = cluster_route_address(t->engine, &t->self, i);
+		struct listener *l = listener_for(t, address);
 		int rc;
 
-		if (t->listen_fd[i] >= 0 || text[0] == '\0' || strcmp(text, t->told) == 0 ||
-		    socket_address_parse(text, t->port, &address, &len) != 0)
+		if (address[0] == '\0' || l == NULL || l->fd >= 0)
 			continue;
-		rc = transport_listen(t, i, &address, len);
+		rc = listener_open(l, address, true);
 		if (rc != 0)
 			log_warning("cannot listen on the address of one of corosync's links | "
-				    "link=%u address=%s "
-				    "error=%s",
-				    i, text, strerror(-rc));
+				    "link=%u address=%s error=%s",
+				    i, address, strerror(-rc));
 	}
+}
+
+int transport_listen(struct transport *t)
+{
+	int rc;
+
+	for (size_t i = 0; i < CLUSTER_ROUTES; i++)
+		t->listener[i] = (struct listener){ .transport = t, .fd = -1 };
+	rc = listener_open(&t->listener[0], t->self.address, false);
+	if (rc == 0)
+		transport_listen_anew(t);
+	return rc;
+}
+
+void transport_listen_end(struct transport *t)
+{
+	if (t->is_listening_paused)
+		loop_timer_del(t->engine->loop, t->listen_timer);
+	for (size_t i = 0; i < CLUSTER_ROUTES; i++)
+		listener_close(&t->listener[i]);
 }

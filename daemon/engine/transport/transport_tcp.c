@@ -6,9 +6,9 @@
  * has proved itself replaces the old one: the other side knows best that the old one is dead.
  *
  * Where nodes have several of corosync's links, a node listens on its address of each, and a
- * connection goes over one that corosync sees as connected. When that is lost the next one is made
- * over another, and replaces it. What is refused there (an older daemon listens on one address) is
- * tried over the next.
+ * connection goes over one that corosync sees as connected. When that is lost or removed, the next
+ * one is made over another, and replaces it: until then the old one stays. What is refused there
+ * (an older daemon listens on one address) is tried over the next.
  *
  * The core's ops only note what is to be done, or do what cannot call back: it is not called from
  * inside an op.
@@ -78,21 +78,30 @@ static void peer_retry_later(struct peer *p)
 	p->is_retry_armed = true;
 }
 
-static uint32_t peer_link(const struct peer *p)
+static uint32_t peer_route(const struct peer *p)
 {
-	return cluster_link_to_try(p->transport->engine, p->known.inc.pnn, p->known.address,
-				   p->tries);
+	return cluster_route_to_try(p->transport->engine, &p->known, p->tries);
 }
 
-static int peer_connect_socket(const struct peer *p, uint32_t via)
+static const char *peer_address(const struct peer *p)
+{
+	return cluster_route_address(p->transport->engine, &p->known, peer_route(p));
+}
+
+/* This node's address on that route. One from the option address stands for link 0. */
+static const char *transport_source(const struct transport *t, uint32_t route)
+{
+	const char *own = cluster_route_address(t->engine, &t->self, route);
+
+	return own[0] == '\0' && (route == 0 || route == CLUSTER_NO_LINK) ? t->self.address : own;
+}
+
+static int peer_connect_socket(const struct peer *p)
 {
 	const struct transport *t = p->transport;
-	struct sockaddr_storage to = { 0 }, from = t->address;
-	socklen_t len = 0, from_len = t->address_len;
-	const char *own = cluster_link_address(t->engine, t->self.pnn, t->told, via);
-	int fd, rc = socket_address_parse(
-		    cluster_link_address(t->engine, p->known.inc.pnn, p->known.address, via),
-		    p->known.port, &to, &len);
+	struct sockaddr_storage to = { 0 }, from = { 0 };
+	socklen_t len = 0, from_len = 0;
+	int fd, rc = socket_address_parse(peer_address(p), p->known.port, &to, &len);
 
 	if (rc != 0)
 		return rc;
@@ -100,18 +109,9 @@ static int peer_connect_socket(const struct peer *p, uint32_t via)
 	if (fd < 0)
 		return -errno;
 	socket_tune(t, fd);
-	if (via != 0 && (own[0] == '\0' || socket_address_parse(own, 0, &from, &from_len) != 0))
-		from.ss_family = AF_UNSPEC;
-	/* From the address that is meant for this, if it is of that family */
-	if (from.ss_family == to.ss_family) {
-		if (from.ss_family == AF_INET)
-			((struct sockaddr_in *)&from)->sin_port = 0;
-		else
-			((struct sockaddr_in6 *)&from)->sin6_port = 0;
-		if (bind(fd, (struct sockaddr *)&from, from_len) < 0)
-			log_debug("cannot connect from the own address | error=%s",
-				  strerror(errno));
-	}
+	if (socket_address_parse(transport_source(t, peer_route(p)), 0, &from, &from_len) == 0 &&
+	    from.ss_family == to.ss_family && bind(fd, (struct sockaddr *)&from, from_len) < 0)
+		log_debug("cannot connect from the own address | error=%s", strerror(errno));
 	if (connect(fd, (struct sockaddr *)&to, len) < 0 && errno != EINPROGRESS) {
 		rc = -errno;
 		close(fd);
@@ -120,47 +120,71 @@ static int peer_connect_socket(const struct peer *p, uint32_t via)
 	return fd;
 }
 
-/* Its connection goes over a link that corosync has lost, and there is another one */
+/* Its connection goes to an address that is no longer good, and there is a better one */
 static bool peer_has_lost_link(const struct peer *p)
 {
 	const struct engine *e = p->transport->engine;
 
 	return p->link != NULL && p->link->role == HANDSHAKE_CONNECTOR &&
-	       !cluster_link_is_up(e, p->known.inc.pnn, p->link->via) &&
-	       cluster_link_is_up(e, p->known.inc.pnn, peer_link(p));
+	       !cluster_address_is_up(e, &p->known, p->link->to) &&
+	       cluster_address_is_up(e, &p->known, peer_address(p));
 }
 
 static void peer_connect(struct peer *p)
 {
-	uint32_t via = peer_link(p);
+	const char *address = peer_address(p);
 	int fd;
 
 	if (transport_refuses(p->transport, p) || p->attempt != NULL ||
 	    (p->link != NULL && !peer_has_lost_link(p)))
 		return;
-	fd = peer_connect_socket(p, via);
+	fd = peer_connect_socket(p);
 	if (fd >= 0)
 		p->attempt = link_new(p->transport, fd, HANDSHAKE_CONNECTOR, p->known.inc.pnn);
 	if (p->attempt != NULL) {
-		p->attempt->via = via;
+		snprintf(p->attempt->to, sizeof(p->attempt->to), "%s", address);
 		snprintf(p->attempt->from, sizeof(p->attempt->from), "%.*s",
-			 (int)sizeof(p->attempt->from) - 1,
-			 cluster_link_address(p->transport->engine, p->known.inc.pnn,
-					      p->known.address, via));
+			 (int)sizeof(p->attempt->from) - 1, address);
 		return;
 	}
 	p->tries++;
 	if (!p->has_failed)
 		log_warning("cannot connect to a peer | pnn=%u address=%s error=%s",
-			    p->known.inc.pnn, p->known.address,
-			    fd < 0 ? strerror(-fd) : "no memory");
+			    p->known.inc.pnn, address, fd < 0 ? strerror(-fd) : "no memory");
 	p->has_failed = true;
 	peer_retry_later(p);
 }
 
 static bool peer_is_ours_to_connect(const struct peer *p)
 {
-	return p->transport->self.pnn < p->known.inc.pnn;
+	return p->transport->self.inc.pnn < p->known.inc.pnn;
+}
+
+/* Its addresses have changed, or which of them work. Does not call the core. */
+static void peer_reroute(struct peer *p)
+{
+	if (!peer_is_ours_to_connect(p))
+		return;
+	/* It would only end by its time-out */
+	if (p->attempt != NULL &&
+	    !cluster_address_is_up(p->transport->engine, &p->known, p->attempt->to)) {
+		link_close(p->attempt, "corosync no longer uses this link");
+		p->attempt = NULL;
+	}
+	p->tries = 0;
+	peer_connect(p);
+}
+
+/* Release 0.2 does not notice that a link was removed. It tries the others when its connection ends and is refused. */
+void transport_address_left(struct transport *t, const char *address)
+{
+	for (uint32_t pnn = 0; pnn < t->self.inc.pnn; pnn++) {
+		const struct peer *p = t->peer[pnn];
+
+		if (p != NULL && p->known.can_encrypt && !p->known.follows_links &&
+		    p->link != NULL && strcmp(p->link->to, address) == 0)
+			link_fail(p->link, "corosync no longer uses this link");
+	}
 }
 
 /* ---- what links report
@@ -220,8 +244,7 @@ void transport_link_closed(struct link *l, enum link_state was)
 		p->attempt = NULL;
 		p->tries++;
 		if (!p->has_failed)
-			log_warning("cannot connect to a peer | pnn=%u address=%s", l->pnn,
-				    p->known.address);
+			log_warning("cannot connect to a peer | pnn=%u address=%s", l->pnn, l->to);
 		p->has_failed = true;
 	}
 	/* The core may have dropped the peer just now */
@@ -237,27 +260,19 @@ void transport_link_closed(struct link *l, enum link_state was)
 static int tcp_open(struct engine *e, const struct core_config *self)
 {
 	struct transport *t = calloc(1, sizeof(*t));
-	int rc;
 
 	if (t == NULL)
 		return -ENOMEM;
 	t->engine = e;
-	t->self = self->self;
-	for (size_t i = 0; i < CLUSTER_LINKS; i++)
-		t->listen_fd[i] = -1;
-	t->port = self->port;
-	memcpy(t->told, self->address, sizeof(t->told));
+	t->self =
+	    (struct core_peer){ .inc = self->self, .port = self->port, .follows_links = true };
+	memcpy(t->self.address, self->address, sizeof(t->self.address));
 	t->woken_tail = &t->woken;
 	t->handshake_timeout_ms = t->user_timeout_ms = self->peer_timeout_ms;
 	memcpy(t->key, self->key, sizeof(t->key));
 	t->encrypts = self->encrypts;
 	e->transport = t;
-	rc = socket_address_parse(self->address, self->port, &t->address, &t->address_len);
-	if (rc == 0)
-		rc = transport_listen(t, 0, &t->address, t->address_len);
-	if (rc == 0)
-		transport_listen_links(t);
-	return rc;
+	return transport_listen(t);
 }
 
 static void peer_free(struct peer *p)
@@ -293,14 +308,7 @@ static void tcp_close(struct engine *e)
 	while (t->half_open != NULL)
 		link_close(t->half_open, NULL);
 	transport_bury(t);
-	if (t->is_listening_paused)
-		loop_timer_del(e->loop, t->listen_timer);
-	for (size_t i = 0; i < CLUSTER_LINKS; i++) {
-		if (t->listen_fd[i] < 0)
-			continue;
-		loop_del(e->loop, t->listen_fd[i]);
-		close(t->listen_fd[i]);
-	}
+	transport_listen_end(t);
 	sodium_memzero(t, sizeof(*t));
 	free(t);
 	e->transport = NULL;
@@ -323,7 +331,7 @@ static void peer_wake_up(struct peer *p)
 static bool peer_is_same(const struct core_peer *a, const struct core_peer *b)
 {
 	return a->inc.boot_id == b->inc.boot_id && a->port == b->port &&
-	       strcmp(a->address, b->address) == 0 && memcmp(a->key, b->key, sizeof(a->key)) == 0;
+	       memcmp(a->key, b->key, sizeof(a->key)) == 0;
 }
 
 /* Those that have come already from the address of a new peer */
@@ -345,10 +353,16 @@ static void tcp_peer_set(struct engine *e, uint32_t pnn, const struct core_peer 
 	struct transport *t = e->transport;
 	struct peer *p = transport_peer(t, pnn);
 
-	if (pnn >= CORE_MAX_NODES || pnn == t->self.pnn)
+	if (pnn >= CORE_MAX_NODES || pnn == t->self.inc.pnn)
 		return;
-	if (p != NULL && known != NULL && peer_is_same(&p->known, known))
+	if (p != NULL && known != NULL && peer_is_same(&p->known, known)) {
+		if (strcmp(p->known.address, known->address) == 0)
+			return;
+		memcpy(p->known.address, known->address, sizeof(p->known.address));
+		peer_mark(p);
+		peer_reroute(p);
 		return;
+	}
 	if (p != NULL)
 		peer_free(p);
 	if (known == NULL)
@@ -386,21 +400,14 @@ static void tcp_peer_resume(struct engine *e, uint32_t pnn)
 static void tcp_links_changed(struct engine *e)
 {
 	struct transport *t = e->transport;
+	const char *own = cluster_own_address(e);
 
-	transport_listen_links(t);
-	for (uint32_t pnn = t->self.pnn + 1; pnn < CORE_MAX_NODES; pnn++) {
-		struct peer *p = t->peer[pnn];
-
-		if (p == NULL)
-			continue;
-		/* It would only end by its time-out */
-		if (p->attempt != NULL && !cluster_link_is_up(e, pnn, p->attempt->via)) {
-			link_close(p->attempt, "corosync has lost this link");
-			p->attempt = NULL;
-		}
-		if (p->link == NULL || peer_has_lost_link(p))
-			peer_connect(p);
-	}
+	if (own[0] != '\0')
+		snprintf(t->self.address, sizeof(t->self.address), "%s", own);
+	transport_listen_anew(t);
+	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++)
+		if (t->peer[pnn] != NULL)
+			peer_reroute(t->peer[pnn]);
 	transport_bury(t);
 }
 
