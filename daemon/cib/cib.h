@@ -29,15 +29,18 @@ struct _xmlDoc;
 
 /* ---- what is in it: strings lent until cib_free(), NULL when absent ------------------------- */
 
-struct cib_node {
-	const char *id, *name;
-	bool is_remote; /* Pacemaker Remote: no corosync there, ids are names */
-};
-
 /* In a list of these the one that counts is first */
 struct cib_pair {
 	const char *name, *value;
 	const struct _xmlNode *ruled; /* its set, when that stands under a rule */
+};
+
+struct cib_node {
+	const char *id, *name;
+	bool is_remote; /* Pacemaker Remote: no corosync there, ids are names */
+	struct cib_pair *permanent, *transient; /* its attributes */
+	size_t n_permanent, n_transient;
+	const struct _xmlNode *state; /* its <node_state> */
 };
 
 struct cib_op {
@@ -148,6 +151,8 @@ uint32_t cib_node_id(const struct cib_node *n);
 const char *cib_fence_action(const struct cib *cib);
 uint64_t cib_fence_timeout_ms(const struct cib *cib);
 bool cib_is_cotdb(const struct cib_primitive *p);
+/* The first one that is, or NULL */
+const struct cib_primitive *cib_cotdb(const struct cib *cib);
 /* Samba's file server, by cotdb's agent or as a service of the system */
 bool cib_is_smbd(const struct cib_primitive *p);
 /* Whether it is ocf:cotdb:witness */
@@ -160,6 +165,34 @@ bool cib_is_address(const struct cib_primitive *p);
 /* is_movable[i]: cib->primitives[i] is an address that moves with smbd: a colocation or a group ties
  * one to the other, perhaps by way of others. Also while it is stopped or not managed. 0 or -ENOMEM. */
 int cib_movable(const struct cib *cib, bool *is_movable);
+
+/* Nodes (cib_attributes.c); NULL: there is none such */
+const struct cib_node *cib_node_of(const struct cib *cib, uint32_t nodeid);
+const struct cib_node *cib_node_named(const struct cib *cib, const char *name);
+/* The attribute that counts now, transient or permanent */
+const char *cib_node_value(const struct cib_node *node, const char *name);
+/* The name of the remote or guest node that this resource makes, and that node's #kind */
+const char *cib_remote_node(const struct cib *cib, const struct cib_primitive *p,
+			    const char **kind);
+
+/* Why Pacemaker neither starts nor stops a resource on a node. p, node: NULL for any that has no such setting */
+enum cib_hands_off {
+	CIB_MANAGED,
+	CIB_CLUSTER_MAINTENANCE,
+	CIB_RESOURCE_MAINTENANCE,
+	CIB_RESOURCE_UNMANAGED,
+	CIB_NODE_MAINTENANCE,
+};
+enum cib_hands_off cib_hands_off(const struct cib *cib, const struct cib_primitive *p,
+				 const struct cib_node *node);
+const char *cib_hands_off_text(enum cib_hands_off why);
+
+/* What Pacemaker has noted of a resource on a node (cib_status.c); nothing, if the CIB came without its status */
+struct cib_history {
+	bool is_probed, is_started, has_failed;
+	bool is_unfit; /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
+};
+struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);
 
 /* What keeps a node from running resources (cib_standby.c) */
 #define CIB_STANDBY_OURS "yes" /* the value of "standby" beside which the word counts */
@@ -176,9 +209,12 @@ void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct c
 /* The constraint that bans the node of that id and name; the caller frees it. NULL: no memory */
 char *cib_ban_xml(const struct cib *cib, uint32_t nodeid, const char *name, int64_t end_s);
 
-/* Whether the configuration lets cib->primitives[i] never run on the node of that name, or cotdb (cib_places.c) */
+/* Whether it is certain that the configuration keeps cib->primitives[i], or cotdb, off the node of that name
+ * (cib_places.c). Standby is not that. */
 bool cib_keeps_off(const struct cib *cib, size_t i, const char *node);
 bool cib_keeps_cotdb_off(const struct cib *cib, const char *node);
+/* Whether it is certain that Pacemaker would start an instance of that clone there now, if it had one to spare */
+bool cib_lets_run(const struct cib *cib, size_t i, const struct cib_node *node);
 
 /* ---- what is wrong with it ------------------------------------------------------------------- */
 
@@ -229,9 +265,10 @@ enum cib_rule cib_corosync_waits(const struct cib_corosync *c, char *text, size_
 struct cib_finding {
 	enum cib_rule rule;
 	enum cib_severity severity; /* the rule's, or milder where allow_unfenced=true accepts it */
-	uint32_t nodeid;	    /* whom it is about, 0: the cluster */
-	char text[CIB_TEXT_SIZE];   /* sentence and particulars */
-	char cure[CIB_TEXT_SIZE];   /* what to type; "": the rule's says it */
+	bool is_only_reported; /* it does not keep this node out, although its rule has a reason */
+	uint32_t nodeid;       /* whom it is about, 0: the cluster */
+	char text[CIB_TEXT_SIZE]; /* sentence and particulars */
+	char cure[CIB_TEXT_SIZE]; /* what to type; "": the rule's says it */
 };
 
 struct cib_findings {

@@ -171,7 +171,7 @@ static uint64_t fencing_delay_ms(const struct cib *cib)
 	return delay_ms + device_ms;
 }
 
-static bool is_member(const struct check *c, const struct cib_node *n)
+bool check_is_member(const struct check *c, const struct cib_node *n)
 {
 	char id[16];
 
@@ -189,7 +189,7 @@ static void check_devices(const struct check *c)
 	for (size_t i = 0; i < c->cib->n_nodes; i++) {
 		const struct cib_node *n = &c->cib->nodes[i];
 
-		if (n->is_remote || n->id == NULL || n->name == NULL || !is_member(c, n) ||
+		if (n->is_remote || n->id == NULL || n->name == NULL || !check_is_member(c, n) ||
 		    cib_may_fence(c->cib, n->name))
 			continue;
 		cib_findings_add(c->f, CIB_RULE_NODE_UNFENCEABLE,
@@ -307,5 +307,7 @@ void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
 		else if (cib_is_smbd(&cib->primitives[i]))
 			check_smbd_resource(&c, &cib->primitives[i]);
 	}
+	if (first != NULL)
+		check_places(&c, first);
 	check_service(&c);
 }

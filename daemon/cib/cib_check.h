@@ -29,6 +29,10 @@ void check_cure_op(const struct check *c, const struct cib_primitive *p, const s
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p);
 /* Reports the clone that p is in, unless that is interleaved */
 void check_interleave(const struct check *c, const struct cib_primitive *p);
+/* Whether it is in corosync's nodelist, or that is not known. The node has an id. */
+bool check_is_member(const struct check *c, const struct cib_node *n);
+/* Where Pacemaker runs the daemon, and whether it does: clone-max, remote nodes, maintenance */
+void check_places(const struct check *c, const struct cib_primitive *cotdb);
 /* What stands around it: filesystem, smbd, addresses */
 void check_service(const struct check *c);
 /* What has failed of the primitives for which concerned[] is true */

@@ -51,10 +51,19 @@ void check_interleave(const struct check *c, const struct cib_primitive *p)
 			  cib_word(p->clone_id).text, cib_word(p->clone_id).text);
 }
 
+static void check_instances(const struct check *c, const struct cib_primitive *p)
+{
+	const char *node_max = clone_value(c, p, "clone-node-max");
+
+	if (cib_is_true(clone_value(c, p, "globally-unique"), false))
+		cib_findings_add(c->f, CIB_RULE_GLOBALLY_UNIQUE, 0, "%s", p->clone_id);
+	if (node_max != NULL && cib_score(node_max) != 1)
+		cib_findings_add(c->f, CIB_RULE_CLONE_NODE_MAX, 0, "%s has clone-node-max=%s",
+				 p->clone_id, node_max);
+}
+
 static void check_clone(const struct check *c, const struct cib_primitive *p)
 {
-	const char *node_max;
-
 	if (p->is_in_bundle) {
 		cib_findings_add(c->f, CIB_RULE_IN_BUNDLE, 0, "%s", shown(p->id));
 		return;
@@ -69,12 +78,7 @@ static void check_clone(const struct check *c, const struct cib_primitive *p)
 				  cib_word(whole).text, cib_word(whole).text);
 		return;
 	}
-	node_max = clone_value(c, p, "clone-node-max");
-	if (cib_is_true(clone_value(c, p, "globally-unique"), false))
-		cib_findings_add(c->f, CIB_RULE_GLOBALLY_UNIQUE, 0, "%s", p->clone_id);
-	if (node_max != NULL && strtol(node_max, NULL, 10) > 1)
-		cib_findings_add(c->f, CIB_RULE_CLONE_NODE_MAX, 0, "%s has clone-node-max=%s",
-				 p->clone_id, node_max);
+	check_instances(c, p);
 	if (p->is_in_master || cib_is_true(clone_value(c, p, "promotable"), false))
 		cib_findings_add(c->f, CIB_RULE_PROMOTABLE, 0, "%s", p->clone_id);
 	if (cib_is_true(clone_value(c, p, "notify"), false))
@@ -212,6 +216,16 @@ static void check_operations(const struct check *c, const struct cib_primitive *
 
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p)
 {
+	const struct cib_primitive *cotdb = cib_cotdb(c->cib);
+	size_t before = c->f->n;
+
+	if (p->clone_id != NULL && (cotdb == NULL || cotdb->xml != p->xml))
+		check_instances(c, p);
+	/* A second smbd on a node fails to start, and harms no data */
+	for (size_t i = before; i < c->f->n; i++) {
+		if (c->f->list[i].severity == CIB_ERROR)
+			c->f->list[i].severity = CIB_WARNING;
+	}
 	check_monitors(c, p);
 	check_start_retry(c, p);
 }

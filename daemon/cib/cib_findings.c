@@ -112,7 +112,7 @@ enum reason cib_verdict(const struct cib_findings *f, uint32_t own_nodeid, char 
 		const struct cib_finding *now = &f->list[i];
 
 		if (cib_rule_row(now->rule)->reason == REASON_NONE || now->severity != CIB_ERROR ||
-		    (now->nodeid != 0 && now->nodeid != own_nodeid))
+		    now->is_only_reported || (now->nodeid != 0 && now->nodeid != own_nodeid))
 			continue;
 		if (first == NULL || now->rule < first->rule)
 			first = now;

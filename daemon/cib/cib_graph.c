@@ -164,12 +164,25 @@ static bool is_about_places(const struct cib_graph *g)
 	return g->relation != CIB_AFTER && g->relation != CIB_NEEDS;
 }
 
+/* Whether it is about the same node, and not only the same value of a node attribute; and for any instance, and
+ * not only a promoted one */
+static bool is_plain(const xmlNode *colocation, const xmlNode *set)
+{
+	const char *by = attr_of(colocation, "node-attribute");
+	const char *role = set != NULL ? attr_of(set, "role") : attr_of(colocation, "rsc-role");
+
+	return (by == NULL || strcmp(by, "#uname") == 0) &&
+	       (role == NULL || strcasecmp(role, "Started") == 0);
+}
+
 /* Without a score it is 0, and does nothing; a resource set without one has its constraint's */
 static bool colocation_counts(const struct cib_graph *g, const xmlNode *colocation,
 			      const xmlNode *set)
 {
 	const char *score = set != NULL ? attr_of(set, "score") : NULL;
 
+	if (g->relation == CIB_ONLY_WITH && !is_plain(colocation, set))
+		return false;
 	return cib_score(score != NULL ? score : attr_of(colocation, "score")) >=
 	       (g->relation == CIB_ONLY_WITH ? 1000000 : 1);
 }

@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_places.c: the nodes that the configuration keeps cotdb off: an arbitrator, a database server beside
- * the file servers. They are in corosync's nodelist and never run the daemon.
+ * cib_places.c: the nodes that the configuration lets a resource run on, and those that it keeps it off: an
+ * arbitrator, a database server beside the file servers, a remote node.
  *
- * Pacemaker adds up the scores of all location constraints of a resource for a node; one of -INFINITY wins
- * (pcmk_sched_location.c). With symmetric-cluster=false a resource runs only where a constraint lets it.
- * A rule is decided here when it is about the node's name alone; any other may change with the time or the
- * node's attributes, and keeps nobody off. What may run only where another resource does is kept off with that.
+ * Pacemaker adds up the scores of all location constraints of a resource for a node (pcmk_sched_location.c):
+ *
+ *   -INFINITY                      wins over all others
+ *   another negative score         may be outweighed, by stickiness or by what is colocated: open
+ *   symmetric-cluster=false        a resource runs only where a constraint lets it
+ *   resource-discovery=exclusive   the same, and only such constraints let it
+ *
+ * What may run only where another resource does is kept off with that. Each answer is one of no, maybe and
+ * yes: a rule is decided when it is about what the admin has written down (cib_attribute_is_fixed()), and open when
+ * it is about the time, or about what programs measure. tests/agent/test-cib-places compares with Pacemaker.
  */
 #include "config.h"
 
@@ -16,120 +22,353 @@
 #include "cib_graph.h"
 #include "cib_private.h"
 
-static bool is_one_of(const struct cib_primitive *p, const char *id)
+#define INFINITE 1000000
+
+static enum truth both(enum truth a, enum truth b)
 {
-	return id != NULL && ((p->id != NULL && strcmp(id, p->id) == 0) ||
-			      (p->group_id != NULL && strcmp(id, p->group_id) == 0) ||
-			      (p->clone_id != NULL && strcmp(id, p->clone_id) == 0));
+	return a < b ? a : b;
 }
 
+static enum truth either(enum truth a, enum truth b)
+{
+	return a > b ? a : b;
+}
+
+static enum truth truth_of(bool is_so)
+{
+	return is_so ? YES : NO;
+}
+
+static bool has_attr(const xmlNode *n, const char *name, const char *value)
+{
+	const char *is = attr_of(n, name);
+
+	return is != NULL && value != NULL && strcmp(is, value) == 0;
+}
+
+/* ---- which resources a constraint is about --------------------------------------------------------
+ */
+
+/* Whether this resource, or one in it, has that id or is made of that template */
+static bool contains(const xmlNode *resource, const char *id)
+{
+	if (has_attr(resource, "id", id) || has_attr(resource, "template", id))
+		return true;
+	FOR_EACH_CHILD (n, resource, NULL)
+		if ((is_element(n, "primitive") || is_element(n, "group")) && contains(n, id))
+			return true;
+	return false;
+}
+
+/* What is said of a part of a clone holds for the clone (pcmk__find_constraint_resource()). What is said of
+ * another member of a plain group has an influence. */
+static enum truth is_resource(const struct cib_primitive *p, const char *id)
+{
+	if (!contains(p->xml, id))
+		return NO;
+	return is_element(p->xml, "group") && !has_attr(p->xml, "id", id) &&
+		       (p->id == NULL || strcmp(p->id, id) != 0)
+		   ? MAYBE
+		   : YES;
+}
+
+static enum truth is_named(const struct cib *cib, const struct cib_primitive *p, const char *id)
+{
+	enum truth is = is_resource(p, id);
+
+	FOR_EACH_CHILD (tag, child_of(cib_configuration(cib), "tags"), "tag") {
+		FOR_EACH_CHILD (ref, has_attr(tag, "id", id) ? tag : NULL, "obj_ref")
+			is = either(is, is_resource(p, attr_of(ref, "id")));
+	}
+	return is;
+}
+
+/* A set that refers to another one may have any members */
+static enum truth is_in_set(const struct cib *cib, const struct cib_primitive *p,
+			    const xmlNode *set)
+{
+	enum truth is = attr_of(set, "id-ref") != NULL ? MAYBE : NO;
+
+	FOR_EACH_CHILD (ref, set, "resource_ref")
+		is = either(is, is_named(cib, p, attr_of(ref, "id")));
+	return is;
+}
+
+/* Patterns are for the outermost resources */
 static bool pattern_matches(const struct cib_primitive *p, const char *pattern)
 {
-	const char *whole = p->clone_id != NULL ? p->clone_id : p->id;
-	bool is_not = pattern[0] == '!', matches;
+	const char *whole = attr_of(p->xml, "id");
+	bool is_not = pattern != NULL && pattern[0] == '!', matches;
 	regex_t regex;
 
-	if (whole == NULL || regcomp(&regex, pattern + is_not, REG_EXTENDED | REG_NOSUB) != 0)
+	if (whole == NULL || pattern == NULL ||
+	    regcomp(&regex, pattern + is_not, REG_EXTENDED | REG_NOSUB) != 0)
 		return false;
 	matches = regexec(&regex, whole, 0, NULL, 0) == 0;
 	regfree(&regex);
 	return matches != is_not;
 }
 
-static bool is_about(const xmlNode *location, const struct cib_primitive *p)
-{
-	const char *pattern = attr_of(location, "rsc-pattern");
+/* ---- which nodes ------------------------------------------------------------------------------------
+ */
 
-	if (is_one_of(p, attr_of(location, "rsc")) ||
-	    (pattern != NULL && pattern_matches(p, pattern)))
+static bool integer_parse(const char *text, long long *number)
+{
+	char *end;
+
+	*number = strtoll(text, &end, 10);
+	return end != text && *end == '\0' && strlen(text) < 19;
+}
+
+/* As pcmk__cmp_by_type() does it; false for fractions and versions */
+static bool values_compare(const char *is, const char *value, const char *type, int *order)
+{
+	long long a, b;
+
+	if (strcmp(type, "string") == 0) {
+		*order = strcasecmp(is, value);
 		return true;
-	FOR_EACH_CHILD (set, location, "resource_set") {
-		FOR_EACH_CHILD (r, set, "resource_ref")
-			if (is_one_of(p, attr_of(r, "id")))
-				return true;
 	}
-	return false;
+	if (strcmp(type, "version") == 0 || !integer_parse(is, &a) || !integer_parse(value, &b))
+		return false;
+	*order = a < b ? -1 : a > b;
+	return true;
 }
 
-static enum truth rule_names(const xmlNode *rule, const char *node)
+static enum truth expression_holds(const struct cib *cib, const xmlNode *e, const char *node)
 {
-	const xmlNode *e = child_of(rule, NULL);
-	const char *attribute, *operation, *value;
-	bool is_equal;
+	static const struct {
+		const char *name, *type;
+		bool holds[3], holds_if_unset; /* when the node's is less, equal, greater */
+	} operations[] = {
+		{ "eq", "string", { false, true, false }, false },
+		{ "ne", "string", { true, false, true }, true },
+		{ "lt", "integer", { true, false, false }, false },
+		{ "lte", "integer", { true, true, false }, false },
+		{ "gt", "integer", { false, false, true }, false },
+		{ "gte", "integer", { false, true, true }, false },
+	};
+	const char *name = attr_of(e, "attribute"), *value = attr_of(e, "value");
+	const char *type = attr_of(e, "type"), *is;
+	int order;
 
-	if (e == NULL || !is_element(e, "expression") || next_of(e->next, NULL) != NULL)
+	if (name == NULL || !cib_attribute_is_fixed(cib, node, name, &is))
 		return MAYBE;
-	attribute = attr_of(e, "attribute");
-	operation = attr_of(e, "operation");
-	value = attr_of(e, "value");
-	if (attribute == NULL || operation == NULL || value == NULL ||
-	    strcmp(attribute, "#uname") != 0)
+	if (has_attr(e, "operation", "defined") || has_attr(e, "operation", "not_defined"))
+		return truth_of((is != NULL) == has_attr(e, "operation", "defined"));
+	if (value == NULL ||
+	    (attr_of(e, "value-source") != NULL && !has_attr(e, "value-source", "literal")))
 		return MAYBE;
-	is_equal = strcasecmp(value, node) == 0;
-	if (strcmp(operation, "eq") == 0)
-		return is_equal ? YES : NO;
-	return strcmp(operation, "ne") != 0 ? MAYBE : is_equal ? NO : YES;
+	for (size_t i = 0; i < sizeof(operations) / sizeof(operations[0]); i++) {
+		if (!has_attr(e, "operation", operations[i].name))
+			continue;
+		if (is == NULL)
+			return truth_of(operations[i].holds_if_unset);
+		if (values_compare(is, value, type != NULL ? type : operations[i].type, &order))
+			return truth_of(operations[i].holds[1 + (order > 0) - (order < 0)]);
+	}
+	return MAYBE;
 }
 
-struct places {
-	bool is_off, is_let;
+/* The rule itself, or the one of another location constraint that it refers to; NULL: that is elsewhere */
+static const xmlNode *rule_resolve(const struct cib *cib, const xmlNode *rule)
+{
+	const char *ref = attr_of(rule, "id-ref");
+
+	if (ref == NULL)
+		return rule;
+	FOR_EACH_CHILD (location, child_of(cib_configuration(cib), "constraints"), "rsc_location") {
+		FOR_EACH_CHILD (other, location, "rule")
+			if (has_attr(other, "id", ref))
+				return other;
+	}
+	return NULL;
+}
+
+static enum truth rule_holds(const struct cib *cib, const xmlNode *rule, const char *node)
+{
+	bool is_or = has_attr(rule, "boolean-op", "or");
+	enum truth all = truth_of(!is_or);
+
+	if (child_of(rule, NULL) == NULL)
+		return MAYBE;
+	FOR_EACH_CHILD (e, rule, NULL) {
+		enum truth one = is_element(e, "rule")	       ? rule_holds(cib, e, node)
+				 : is_element(e, "expression") ? expression_holds(cib, e, node)
+							       : MAYBE;
+
+		all = is_or ? either(all, one) : both(all, one);
+	}
+	return all;
+}
+
+/* ---- one resource on one node -----------------------------------------------------------------------
+ */
+
+struct place {
+	const struct cib *cib;
+	const char *node;
+	enum truth is_banned, is_let;
+	enum truth has_exclusive, is_let_exclusively;
 };
 
-static void location_add(struct places *all, const xmlNode *location, const char *node)
+/* Whether the constraint, set or rule is for the role in which any instance begins */
+static enum truth role_counts(const xmlNode *n)
 {
-	const char *named = attr_of(location, "node");
-	long score = cib_score(attr_of(location, "score"));
+	return attr_of(n, "role") == NULL || has_attr(n, "role", "Started") ? YES : MAYBE;
+}
 
-	if (named != NULL && strcasecmp(named, node) == 0) {
-		all->is_off |= score <= -1000000;
-		all->is_let |= score >= 0;
-	}
-	FOR_EACH_CHILD (rule, location, "rule") {
-		enum truth names = rule_names(rule, node);
+/* score: NULL when it is a node attribute's value */
+static void score_add(struct place *at, enum truth counts, const char *score, bool is_exclusive)
+{
+	long n = cib_score(score);
+	enum truth bans = score == NULL ? MAYBE : n <= -INFINITE ? YES : n < 0 ? MAYBE : NO;
 
-		score = cib_score(attr_of(rule, "score"));
-		all->is_off |= names == YES && score <= -1000000;
-		all->is_let |= names != NO && score >= 0;
+	at->is_banned = either(at->is_banned, both(counts, bans));
+	if (bans == YES)
+		return;
+	at->is_let = either(at->is_let, counts);
+	if (is_exclusive)
+		at->is_let_exclusively = either(at->is_let_exclusively, counts);
+}
+
+/* set: the one that the resource is in, or the constraint itself */
+static void location_add(struct place *at, const xmlNode *location, const xmlNode *set,
+			 enum truth counts)
+{
+	const char *named = attr_of(location, "node"), *score = attr_of(set, "score");
+	bool is_exclusive = has_attr(location, "resource-discovery", "exclusive");
+
+	if (counts == NO)
+		return;
+	counts = both(counts, both(role_counts(location), role_counts(set)));
+	if (child_of(location, "lifetime") != NULL)
+		counts = MAYBE;
+	/* One for a node that Pacemaker does not know is left out */
+	if (is_exclusive)
+		at->has_exclusive = either(
+		    at->has_exclusive,
+		    named == NULL || cib_node_named(at->cib, named) != NULL ? counts : MAYBE);
+	if (named != NULL && strcasecmp(named, at->node) == 0)
+		score_add(at, counts, score != NULL ? score : attr_of(location, "score"),
+			  is_exclusive);
+	FOR_EACH_CHILD (ref, named == NULL ? location : NULL, "rule") {
+		const xmlNode *rule = rule_resolve(at->cib, ref);
+
+		if (rule == NULL)
+			score_add(at, MAYBE, NULL, is_exclusive);
+		else
+			score_add(at,
+				  both(both(counts, role_counts(rule)),
+				       rule_holds(at->cib, rule, at->node)),
+				  attr_of(rule, "score"), is_exclusive);
 	}
 }
 
-/* By a constraint of its own */
-static bool is_kept_off(const struct cib *cib, const struct cib_primitive *p, const char *node)
+/* By the location constraints of its own */
+static enum truth may_run(const struct cib *cib, const struct cib_primitive *p, const char *node)
 {
-	bool is_symmetric = cib_is_true(cib_property(cib, "symmetric-cluster"), true);
-	struct places all = { 0 };
+	struct place at = {
+		.cib = cib,
+		.node = node,
+		.is_let = truth_of(cib_is_true(cib_property(cib, "symmetric-cluster"), true)),
+	};
 
-	FOR_EACH_CHILD (location, child_of(cib_configuration(cib), "constraints"), "rsc_location")
-		if (is_about(location, p))
-			location_add(&all, location, node);
-	return all.is_off || (!is_symmetric && !all.is_let);
+	FOR_EACH_CHILD (location, child_of(cib_configuration(cib), "constraints"), "rsc_location") {
+		location_add(&at, location, location,
+			     pattern_matches(p, attr_of(location, "rsc-pattern"))
+				 ? YES
+				 : is_named(cib, p, attr_of(location, "rsc")));
+		FOR_EACH_CHILD (set, location, "resource_set")
+			location_add(&at, location, set, is_in_set(cib, p, set));
+	}
+	return both(both(YES - at.is_banned, at.is_let),
+		    either(YES - at.has_exclusive, at.is_let_exclusively));
+}
+
+/* ---- with what it depends on ------------------------------------------------------------------------
+ */
+
+/* Whether cib->primitives[i] is marked, or has the relation to one that is; MAYBE without memory */
+static enum truth depends_on(const struct cib *cib, size_t i, enum cib_relation relation,
+			     const bool *marked)
+{
+	bool *reached = calloc(cib->n_primitives, sizeof(bool));
+	struct cib_graph *g = marked[i] ? NULL : cib_graph_new(cib, relation);
+	enum truth is = marked[i] ? YES : MAYBE;
+
+	if (g != NULL && reached != NULL && cib_graph_reach(g, marked, reached) == 0)
+		is = truth_of(reached[i]);
+	cib_graph_free(g);
+	free(reached);
+	return is;
 }
 
 bool cib_keeps_off(const struct cib *cib, size_t i, const char *node)
 {
-	bool *off = calloc(cib->n_primitives, sizeof(bool)),
-	     *with = calloc(cib->n_primitives, sizeof(bool)), is_any = false, is = false;
-	struct cib_graph *g = NULL;
+	bool *off = calloc(cib->n_primitives, sizeof(bool)), is_any = false, is;
 
 	for (size_t k = 0; k < cib->n_primitives && off != NULL; k++) {
-		off[k] = is_kept_off(cib, &cib->primitives[k], node);
+		off[k] = may_run(cib, &cib->primitives[k], node) == NO;
 		is_any |= off[k];
 	}
-	if (is_any && with != NULL) {
-		g = cib_graph_new(cib, CIB_ONLY_WITH);
-		is = off[i] || (g != NULL && cib_graph_reach(g, off, with) == 0 && with[i]);
-	}
-	cib_graph_free(g);
+	is = is_any && depends_on(cib, i, CIB_ONLY_WITH, off) == YES;
 	free(off);
-	free(with);
 	return is;
 }
 
 bool cib_keeps_cotdb_off(const struct cib *cib, const char *node)
 {
-	size_t i = 0;
+	const struct cib_primitive *p = cib_cotdb(cib);
 
-	while (i < cib->n_primitives && !cib_is_cotdb(&cib->primitives[i]))
-		i++;
-	return i < cib->n_primitives && cib_keeps_off(cib, i, node);
+	return p != NULL && cib_keeps_off(cib, (size_t)(p - cib->primitives), node);
+}
+
+/* Whether a colocation keeps it away from another resource, or goes by a node attribute */
+static bool has_odd_colocation(const struct cib *cib, const struct cib_primitive *p)
+{
+	FOR_EACH_CHILD (n, child_of(cib_configuration(cib), "constraints"), "rsc_colocation") {
+		bool is_odd =
+		    cib_score(attr_of(n, "score")) < 0 || attr_of(n, "node-attribute") != NULL;
+		enum truth is_in = either(is_named(cib, p, attr_of(n, "rsc")),
+					  is_named(cib, p, attr_of(n, "with-rsc")));
+
+		FOR_EACH_CHILD (set, n, "resource_set") {
+			is_odd |= cib_score(attr_of(set, "score")) < 0;
+			is_in = either(is_in, is_in_set(cib, p, set));
+		}
+		if (is_odd && is_in != NO)
+			return true;
+	}
+	return false;
+}
+
+static bool is_property(const struct cib *cib, const char *name, const char *dflt)
+{
+	const char *value = cib_property(cib, name);
+
+	return value == NULL || strcasecmp(value, dflt) == 0;
+}
+
+bool cib_lets_run(const struct cib *cib, size_t i, const struct cib_node *node)
+{
+	const char *standby = cib_node_value(node, "standby");
+	bool *open, is;
+
+	if (node->name == NULL || !cib_node_is_online(node) || cib_is_true(standby, false) ||
+	    !is_property(cib, "placement-strategy", "default") ||
+	    !is_property(cib, "node-health-strategy", "none"))
+		return false;
+	open = calloc(cib->n_primitives, sizeof(bool));
+	for (size_t k = 0; k < cib->n_primitives && open != NULL; k++) {
+		const struct cib_primitive *p = &cib->primitives[k];
+		struct cib_history h = cib_history(node, p);
+
+		open[k] = may_run(cib, p, node->name) != YES || has_odd_colocation(cib, p) ||
+			  (k == i ? !h.is_probed || h.is_unfit : h.has_failed);
+	}
+	is = open != NULL && depends_on(cib, i, CIB_WITH, open) == NO &&
+	     depends_on(cib, i, CIB_NEEDS, open) == NO;
+	free(open);
+	return is;
 }

@@ -118,21 +118,37 @@ static int resources_add(struct cib_reader *r, const xmlNode *parent, const stru
 	return error;
 }
 
-static int nodes_add(struct cib *cib, const xmlNode *nodes)
+static xmlNode *state_of(const xmlNode *status, const char *id)
 {
-	FOR_EACH_CHILD (n, nodes, "node") {
-		struct cib_node *node;
-		const char *type;
+	FOR_EACH_CHILD (state, id != NULL ? status : NULL, "node_state") {
+		const char *is = attr_of(state, "id");
 
-		node = list_grow((void **)&cib->nodes, &cib->n_nodes, sizeof(*node));
-		if (node == NULL)
-			return -ENOMEM;
-		node->id = attr_of(n, "id");
-		node->name = attr_of(n, "uname");
-		type = attr_of(n, "type");
-		node->is_remote = type != NULL && strcmp(type, "remote") == 0;
+		if (is != NULL && strcmp(is, id) == 0)
+			return state;
 	}
-	return 0;
+	return NULL;
+}
+
+static int node_add(struct cib_reader *r, xmlNode *xml, const xmlNode *status)
+{
+	struct cib_node *node = list_grow((void **)&r->cib->nodes, &r->cib->n_nodes, sizeof(*node));
+	const char *type = attr_of(xml, "type");
+	xmlNode *transient;
+	int error;
+
+	if (node == NULL)
+		return -ENOMEM;
+	node->id = attr_of(xml, "id");
+	node->name = attr_of(xml, "uname");
+	node->is_remote = type != NULL && strcmp(type, "remote") == 0;
+	node->state = state_of(status, node->id);
+	transient = child_of(node->state, "transient_attributes");
+	error =
+	    cib_sets_add(r, &node->permanent, &node->n_permanent, &xml, 1, "instance_attributes");
+	if (error == 0)
+		error = cib_sets_add(r, &node->transient, &node->n_transient, &transient, 1,
+				     "instance_attributes");
+	return error;
 }
 
 int cib_fill(struct cib *cib)
@@ -141,7 +157,7 @@ int cib_fill(struct cib *cib)
 	struct cib_reader r = { .cib = cib };
 	const struct outer none = { .xml = NULL };
 	xmlNode *configuration, *part;
-	int error;
+	int error = 0;
 
 	if (root == NULL)
 		return -EBADMSG;
@@ -150,7 +166,9 @@ int cib_fill(struct cib *cib)
 							  : NULL;
 	if (configuration == NULL)
 		return -EBADMSG;
-	error = nodes_add(cib, child_of(configuration, "nodes"));
+	FOR_EACH_CHILD (n, child_of(configuration, "nodes"), "node")
+		if (error == 0)
+			error = node_add(&r, n, child_of(root, "status"));
 	part = child_of(configuration, "crm_config");
 	if (error == 0)
 		error = cib_sets_add(&r, &cib->properties, &cib->n_properties, &part, 1,
@@ -183,6 +201,10 @@ void cib_free(struct cib *cib)
 		free(cib->primitives[i].meta);
 		free(cib->primitives[i].clone_meta);
 		free(cib->primitives[i].ops);
+	}
+	for (size_t i = 0; i < cib->n_nodes; i++) {
+		free(cib->nodes[i].permanent);
+		free(cib->nodes[i].transient);
 	}
 	free(cib->primitives);
 	free(cib->nodes);

@@ -47,18 +47,56 @@ static bool is_probe(const xmlNode *op)
 	return name != NULL && strcmp(name, "monitor") == 0 && number_of(op, "interval", 0) == 0;
 }
 
+static bool is_stop(const xmlNode *op)
+{
+	const char *name = attr_of(op, "operation");
+
+	return name != NULL && strcmp(name, "stop") == 0;
+}
+
 static bool has_failed(const xmlNode *op)
 {
 	long code = number_of(op, "rc-code", 0), status = number_of(op, "op-status", 0);
-	const char *name = attr_of(op, "operation");
-	bool is_stop = name != NULL && strcmp(name, "stop") == 0;
 
 	if (status == -1 || status == 1) /* pending, cancelled */
 		return false;
 	if (code == OCF_NOT_RUNNING)
-		return !is_probe(op) && !is_stop;
+		return !is_probe(op) && !is_stop(op);
 	return code != OCF_OK && code != OCF_PROMOTED &&
 	       (code < OCF_DEGRADED || code > OCF_PENDING);
+}
+
+static bool is_history_of(const xmlNode *resource, const char *id)
+{
+	const char *is = attr_of(resource, "id");
+	size_t len = id != NULL ? strlen(id) : 0;
+
+	return len > 0 && is != NULL && strncmp(is, id, len) == 0 &&
+	       (is[len] == '\0' || is[len] == ':');
+}
+
+struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p)
+{
+	const xmlNode *lrm = child_of(child_of(node->state, "lrm"), "lrm_resources"), *last = NULL;
+	struct cib_history h = { .is_probed = false };
+
+	FOR_EACH_CHILD (resource, cib_node_is_online(node) ? lrm : NULL, "lrm_resource") {
+		FOR_EACH_CHILD (op, is_history_of(resource, p->id) ? resource : NULL,
+				"lrm_rsc_op") {
+			h.has_failed |= has_failed(op);
+			h.is_unfit |= number_of(op, "rc-code", 0) == OCF_NOT_INSTALLED;
+			if (number_of(op, "op-status", 0) ==
+			    -1) /* pending; all but a probe follow one */
+				h.is_probed |= !is_probe(op);
+			else if (last == NULL ||
+				 number_of(op, "call-id", 0) > number_of(last, "call-id", 0))
+				last = op;
+		}
+	}
+	h.is_probed |= last != NULL;
+	h.is_started = last != NULL && !has_failed(last) && !is_stop(last) &&
+		       number_of(last, "rc-code", 0) != OCF_NOT_RUNNING;
+	return h;
 }
 
 /* The number of the primitive that an id of the history belongs to, or SIZE_MAX */

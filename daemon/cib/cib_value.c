@@ -226,6 +226,15 @@ bool cib_is_cotdb(const struct cib_primitive *p)
 	return is_of_cotdb(p, "cotdbd");
 }
 
+const struct cib_primitive *cib_cotdb(const struct cib *cib)
+{
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		if (cib_is_cotdb(&cib->primitives[i]))
+			return &cib->primitives[i];
+	}
+	return NULL;
+}
+
 /* Whether Pacemaker has the system run a service of one of these names */
 static bool is_service(const struct cib_primitive *p, const char *const names[], size_t n)
 {

@@ -3,6 +3,7 @@
  * cib_show.c: what cotdb reads out of a CIB, for tests that ask Pacemaker the same. Reads the file
  * (or "-") and prints lines "KIND RESOURCE NAME VALUE", "?" for a value that a rule leaves open:
  *   meta, clone (of the clone around it), on-fail and timeout (of NAME, an operation)
+ * With --places FILE NODE... it prints for each node whether cotdb is "off" it, it is a "server", or that is "open".
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,16 +34,32 @@ static void show_op(const struct cib *cib, const struct cib_primitive *p, const 
 		       (unsigned long long)(ms > 0 ? ms : DEFAULT_TIMEOUT_MS));
 }
 
+static void show_place(const struct cib *cib, const char *name)
+{
+	const struct cib_node *node = cib_node_named(cib, name);
+	const struct cib_primitive *p = cib_cotdb(cib);
+	bool is_server =
+	    p != NULL && node != NULL && cib_lets_run(cib, (size_t)(p - cib->primitives), node);
+
+	printf("%s %s\n", name,
+	       cib_keeps_cotdb_off(cib, name) ? "off"
+	       : is_server		      ? "server"
+					      : "open");
+}
+
 int main(int argc, char **argv)
 {
 	char error[CIB_TEXT_SIZE];
 	struct cib *cib = NULL;
+	bool is_places = argc > 2 && strcmp(argv[1], "--places") == 0;
 
-	if (argc < 2 || cib_of_file(argv[1], &cib, error, sizeof(error)) != 0) {
+	if (argc < 2 || cib_of_file(argv[1 + is_places], &cib, error, sizeof(error)) != 0) {
 		fprintf(stderr, "cib_show: %s\n", argc < 2 ? "which file?" : error);
 		return EXIT_FAILURE;
 	}
-	for (size_t i = 0; i < cib->n_primitives; i++) {
+	for (int k = 3; k < argc && is_places; k++)
+		show_place(cib, argv[k]);
+	for (size_t i = 0; i < cib->n_primitives && !is_places; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
 
 		for (int k = 2; k < argc; k++) {

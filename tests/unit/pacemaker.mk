@@ -6,6 +6,7 @@ pacemaker_tests = \
 	tests/unit/test_check_systemd \
 	tests/unit/test_cib_check \
 	tests/unit/test_cib_corosync \
+	tests/unit/test_cib_places \
 	tests/unit/test_cib_read \
 	tests/unit/test_cib_service \
 	tests/unit/test_cib_settings \
@@ -41,6 +42,10 @@ EXTRA_DIST += tests/unit/cib/crmsh-clone.xml tests/unit/cib/crmsh-poor.xml
 tests_unit_test_cib_corosync_SOURCES = tests/unit/test_cib_corosync.c
 tests_unit_test_cib_corosync_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(CMAP_CFLAGS) $(QUORUM_CFLAGS)
 tests_unit_test_cib_corosync_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_test_cib_places_SOURCES = tests/unit/test_cib_places.c tests/unit/cib_rows.h
+tests_unit_test_cib_places_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_cib_places_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_read_SOURCES = tests/unit/test_cib_read.c
 tests_unit_test_cib_read_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
@@ -81,5 +86,6 @@ noinst_PROGRAMS += tests/unit/cib_show
 tests_unit_cib_show_SOURCES = tests/unit/cib_show.c
 tests_unit_cib_show_CFLAGS = $(AM_CFLAGS)
 tests_unit_cib_show_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS)
+EXTRA_DIST += tests/agent/test-cib-places
 EXTRA_DIST += tests/agent/engine.py tests/agent/long-cures tests/agent/long-examples tests/agent/test-agent tests/agent/test-cib-settings tests/agent/test-other-nodes tests/agent/test-pacemaker-helper tests/agent/test-smbd
 EXTRA_DIST += tests/agent/long-smbd-rare tests/agent/smbd_node.py tests/agent/test-smbd-conf
