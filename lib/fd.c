@@ -45,7 +45,8 @@ int fd_wait(int fd, short events, uint64_t deadline_ms)
 	for (;;) {
 		struct pollfd p = { .fd = fd, .events = events };
 		uint64_t now = monotonic_ms();
-		int n = poll(&p, 1, now < deadline_ms ? (int)(deadline_ms - now) : 0);
+		int left_ms = now < deadline_ms ? (int)(deadline_ms - now) : 0;
+		int n = poll(&p, 1, monotonic_wait_ms(left_ms));
 
 		if (n > 0)
 			return 0;

@@ -11,7 +11,7 @@ cotdb_base_sources = \
 	lib/fd.c lib/fd.h \
 	lib/jenkins.c lib/jenkins.h \
 	lib/json_add.h \
-	lib/monotonic.h \
+	lib/monotonic.c lib/monotonic.h \
 	lib/payload.c lib/payload_check.c lib/payload.def lib/payload.h lib/payload_undef.h \
 	lib/proc.c lib/proc.h \
 	lib/protocol.c lib/protocol.h \

@@ -1,11 +1,27 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* monotonic.h: the clock for deadlines and durations, which nobody sets */
+/*
+ * monotonic.h: the clock for deadlines and durations, which nobody sets.
+ *
+ * A process that stood still, as in a paused virtual machine, has heard nothing meanwhile, and must not blame others for
+ * their silence. After monotonic_skip_pauses(), monotonic_ms() leaves that time out: it advances by MONOTONIC_STEP_MS at
+ * most from one reading to the next. So all deadlines of the process are put off by a pause, wherever it falls. In return
+ * the process has to read the clock more often than that, and so never waits longer than monotonic_wait_ms() allows.
+ */
 #ifndef COTDB_MONOTONIC_H
 #define COTDB_MONOTONIC_H
 
 #include <stdint.h>
 #include <time.h>
 
+enum { MONOTONIC_STEP_MS = 500 };
+
+struct monotonic_pauses {
+	uint64_t read_ms;    /* the kernel's clock at the last reading; 0: pauses count */
+	uint64_t skipped_ms; /* so far */
+};
+extern struct monotonic_pauses monotonic_pauses;
+
+/* For measuring: these two always count pauses */
 static inline uint64_t monotonic_ns(void)
 {
 	struct timespec t;
@@ -21,7 +37,20 @@ static inline uint64_t monotonic_us(void)
 
 static inline uint64_t monotonic_ms(void)
 {
-	return monotonic_ns() / 1000000U;
+	struct monotonic_pauses *p = &monotonic_pauses;
+	uint64_t ms = monotonic_ns() / 1000000U;
+
+	if (p->read_ms == 0)
+		return ms;
+	if (ms - p->read_ms > MONOTONIC_STEP_MS)
+		p->skipped_ms += ms - p->read_ms - MONOTONIC_STEP_MS;
+	p->read_ms = ms;
+	return ms - p->skipped_ms;
 }
+
+/* From now on, for the whole process, of which only one thread may read the clock */
+void monotonic_skip_pauses(void);
+/* The time-out for one poll() of a wait that is to take so long; -1: for ever */
+int monotonic_wait_ms(int ms);
 
 #endif

@@ -5,6 +5,7 @@
 #include "supervisor_act.h"
 
 #include <stdlib.h>
+#include "lib/monotonic.h"
 
 int command_supervisor(struct tool *t, int argc, char **argv)
 {
@@ -22,5 +23,6 @@ int command_supervisor(struct tool *t, int argc, char **argv)
 				 "a verb is missing; see cotdb supervisor --help");
 	if (act.program == NULL)
 		act.program = SBINDIR "/cotdbd";
+	monotonic_skip_pauses();
 	return supervisor_act(&act, argv[1]);
 }

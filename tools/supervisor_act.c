@@ -52,9 +52,7 @@ static unsigned int left_ms(uint64_t deadline_ms, unsigned int at_most_ms)
 /* Until that process is gone, at most that long; without one (-1) just that long */
 static bool wait_gone(int pidfd, unsigned int timeout_ms)
 {
-	struct pollfd p = { .fd = pidfd, .events = POLLIN };
-
-	return poll(&p, 1, (int)timeout_ms) > 0;
+	return fd_wait(pidfd, POLLIN, monotonic_ms() + timeout_ms) == 0;
 }
 
 enum waits_for { WAITS_FOR_ITSELF, WAITS_FOR_OTHERS, WAITS_FOR_PACEMAKER };

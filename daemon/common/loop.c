@@ -213,12 +213,9 @@ void loop_timer_del(struct loop *l, loop_timer timer)
 static int timers_run(struct loop *l)
 {
 	loop_timer last = l->last_timer;
-	uint64_t now;
+	uint64_t now = monotonic_ms(); /* in each turn, or the wait would pass for a pause */
 	struct timer *t;
 
-	if (l->timers == NULL)
-		return -1;
-	now = monotonic_ms();
 	while ((t = l->timers) != NULL && t->at_ms <= now && t->number <= last && !l->is_stopping) {
 		l->timers = t->next;
 		t->due(t->data);
@@ -357,7 +354,7 @@ void loop_run(struct loop *l)
 
 		if (l->is_stopping)
 			break;
-		n = epoll_wait(l->epoll_fd, event, LOOP_BATCH, timeout_ms);
+		n = epoll_wait(l->epoll_fd, event, LOOP_BATCH, monotonic_wait_ms(timeout_ms));
 		if (n < 0 &&
 		    errno != EINTR) /* timers would go on, and hide that nothing is heard */
 			bug("the loop cannot wait: %s", strerror(errno));

@@ -100,11 +100,20 @@ static const char *value_complaint(const struct option_row *row, const char *val
 	return "a value of a known type";
 }
 
+uint64_t option_default(enum option_id id)
+{
+	uint64_t number;
+
+	(void)value_complaint(&option_table[id], option_table[id].dflt, &number);
+	return number;
+}
+
 void options_init(struct options *o)
 {
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++) {
 		o->text[i] = option_table[i].dflt;
-		(void)value_complaint(&option_table[i], o->text[i], &o->number[i]);
+		o->number[i] = option_default((enum option_id)i);
+		o->is_set[i] = false;
 	}
 }
 
@@ -154,6 +163,7 @@ int options_parse(struct options *o, const char *arg, char *error, size_t error_
 		}
 		o->text[i] = equals + 1;
 		o->number[i] = number;
+		o->is_set[i] = true;
 		return 0;
 	}
 	snprintf(error, error_size, "there is no option --%.*s; see --help", (int)len, name);

@@ -35,10 +35,13 @@ extern const struct option_row option_table[OPTION_COUNT_OF];
 struct options {
 	const char *text[OPTION_COUNT_OF]; /* borrowed from argv or the table */
 	uint64_t number[OPTION_COUNT_OF];  /* PORT, BOOL (0, 1), MS (milliseconds), COUNT */
+	bool is_set[OPTION_COUNT_OF];	   /* given, be it as its default */
 };
 
 /* The defaults */
 void options_init(struct options *o);
+/* The number of an option's default */
+uint64_t option_default(enum option_id id);
 /* One --name=VALUE ('-' and '_' alike). 0; -ENOENT: no such option; -EINVAL: no valid value; error
  * gets a sentence that names the option, what is wrong and what would be right. */
 int options_parse(struct options *o, const char *arg, char *error, size_t error_size);

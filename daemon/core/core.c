@@ -74,6 +74,15 @@ void core_free(struct core *c)
 
 /* ---- time ---- */
 
+void core_timeouts(struct core *c, const struct core_config *config)
+{
+	c->config.state_timeout_ms = config->state_timeout_ms;
+	c->config.peer_timeout_ms = config->peer_timeout_ms;
+	c->config.lock_timeout_ms = config->lock_timeout_ms;
+	c->config.fence_grace_ms = config->fence_grace_ms;
+	c->config.revoke_timeout_ms = config->revoke_timeout_ms;
+}
+
 void core_tick(struct core *c)
 {
 	if (c->is_retired)

@@ -50,6 +50,9 @@ struct core_config {
 struct core *core_new(const struct core_config *config, const struct core_ops *ops, void *world);
 void core_free(struct core *c);
 
+/* Takes the five time-outs of that configuration, and nothing else. A wait that has begun may keep its old end. */
+void core_timeouts(struct core *c, const struct core_config *config);
+
 /* Time. The world calls core_tick() at or after core_deadline_ms() (absolute, UINT64_MAX: none). */
 void core_tick(struct core *c);
 uint64_t core_deadline_ms(const struct core *c);

@@ -194,6 +194,7 @@ static bool engine_start_cluster(struct engine *e)
 			    reason_row(REASON_UNFENCED_TWO_NODE)->text);
 		return false;
 	}
+	times_follow(e->options, s);
 	times_warn(e->options, s);
 	return true;
 }
@@ -205,10 +206,31 @@ static uint32_t engine_nodes(const struct engine *e)
 	return (uint32_t)cluster_nodes(e, &nodes);
 }
 
+static void config_timeouts(struct core_config *config, const struct options *o)
+{
+	config->state_timeout_ms = (uint32_t)o->number[OPTION_state_timeout];
+	config->peer_timeout_ms = (uint32_t)o->number[OPTION_peer_timeout];
+	config->lock_timeout_ms = (uint32_t)o->number[OPTION_lock_timeout];
+	config->fence_grace_ms = (uint32_t)o->number[OPTION_fence_grace];
+	config->revoke_timeout_ms = (uint32_t)o->number[OPTION_revoke_timeout];
+}
+
+static void engine_timeouts_renew(struct engine *e)
+{
+	struct core_config config = { 0 };
+
+	times_follow(e->options, cluster_settings(e));
+	times_warn(e->options, cluster_settings(e));
+	config_timeouts(&config, e->options);
+	if (e->core != NULL)
+		core_timeouts(e->core, &config);
+}
+
 void engine_settings_changed(struct engine *e)
 {
 	const struct options *o = e->options;
 
+	engine_timeouts_renew(e);
 	if (e->core != NULL)
 		core_fencing_rules(e->core, o->number[OPTION_fence_at_once] != 0,
 				   o->number[OPTION_allow_unfenced] != 0,
@@ -229,17 +251,13 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 		.nodes = engine_nodes(e),
 		.told_first = ENGINE_TOLD_FIRST,
 		.thrashing_misses = THRASHING_MISSES,
-		.state_timeout_ms = (uint32_t)o->number[OPTION_state_timeout],
-		.peer_timeout_ms = (uint32_t)o->number[OPTION_peer_timeout],
-		.lock_timeout_ms = (uint32_t)o->number[OPTION_lock_timeout],
-		.fence_grace_ms = (uint32_t)o->number[OPTION_fence_grace],
-		.revoke_timeout_ms = (uint32_t)o->number[OPTION_revoke_timeout],
 		.recover_pause_ms = RECOVER_PAUSE_MS,
 		.past = { persisted->generation, persisted->is_outside, persisted->active,
 			  persisted->n },
 	};
 	int rc = 0;
 
+	config_timeouts(&config, o);
 	snprintf(config.node_name, sizeof(config.node_name), "%s", e->node_name);
 	if (o->text[OPTION_address][0] != '\0')
 		snprintf(config.address, sizeof(config.address), "%s", o->text[OPTION_address]);
@@ -420,6 +438,7 @@ int main(int argc, char **argv)
 	if (engine_start(&e)) {
 		log_notice("the engine has started | pnn=%u node=%s boot_id=%016" PRIx64, e.pnn,
 			   e.node_name, e.boot_id);
+		monotonic_skip_pauses();
 		engine_after_event(&e);
 		loop_run(e.loop);
 	}

@@ -22,7 +22,7 @@ struct connections; /* connections.h: of clients, at addresses that move */
 
 struct engine {
 	struct loop *loop;
-	const struct options *options;
+	struct options *options;
 	struct core *core;
 	struct store *store;
 	struct transport *transport;

@@ -47,13 +47,13 @@ static struct {
 } helper;
 
 static unsigned int refusals; /* in a row */
-static uint64_t refused_ms;
+static uint64_t refused_us;
 
 /* ctdb_etcd_lock leaves each refused try in the lock's queue for 9 s, where it refuses the next one. So after a few
  * refusals all nodes keep the same 10 s of the wall clock free of tries. */
 static bool is_time_to_try(void)
 {
-	if (monotonic_ms() - refused_ms > EAGER_AGAIN_MS)
+	if ((monotonic_us() - refused_us) / 1000 > EAGER_AGAIN_MS)
 		refusals = 0;
 	return refusals < EAGER_TRIES || time(NULL) % TURN_S < TURN_OPEN_S;
 }
@@ -220,7 +220,7 @@ static enum core_reclock_result helper_answer(struct reclock *r)
 	int status = SILENT;
 
 	for (uint64_t now; status == SILENT && (now = monotonic_ms()) < end_ms;)
-		status = helper_poll((int)(end_ms - now));
+		status = helper_poll(monotonic_wait_ms((int)(end_ms - now)));
 	switch (status) {
 	case '0':
 		return CORE_RECLOCK_HELD;
@@ -258,7 +258,7 @@ static enum core_reclock_result mutex_take(struct reclock *r, bool is_probe)
 	result = helper_answer(r);
 	if (!is_probe) {
 		refusals = result == CORE_RECLOCK_REFUSED ? refusals + 1 : 0;
-		refused_ms = monotonic_ms();
+		refused_us = monotonic_us();
 	}
 	return result;
 }

@@ -87,6 +87,7 @@ int main(int argc, char **argv)
 		return rc;
 	if (!reclock_init(&r, &o))
 		return 2;
+	monotonic_skip_pauses();
 	reclock_leave(&r); /* the process before this one may have been killed */
 	for (;;) {
 		uint8_t buf[IPC_MAX];

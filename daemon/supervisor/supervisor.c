@@ -20,6 +20,7 @@
 #include "daemon/common/log.h"
 
 #define EXIT_DISK_MS 3000U /* for what is being written */
+#define PAUSE_LOG_MS 1000U
 #define LINGER_MS    1000U /* for the others' LEFT */
 
 /* ---- what the state machine asks for ----------------------------------------------------- */
@@ -243,8 +244,20 @@ static bool exit_is_due(const struct supervisor *s)
 	return false;
 }
 
+static void pause_log(struct supervisor *s)
+{
+	uint64_t paused_ms = monotonic_pauses.skipped_ms - s->skipped_ms;
+
+	if (paused_ms >= PAUSE_LOG_MS)
+		log_warning("the supervisor stood still; that time counts for no time-out | "
+			    "paused_ms=%llu",
+			    (unsigned long long)paused_ms);
+	s->skipped_ms += paused_ms;
+}
+
 void supervisor_after_event(struct supervisor *s)
 {
+	pause_log(s);
 	reclock_leave_progress(s);
 	while (work_do(s)) {
 	}
@@ -364,6 +377,7 @@ int supervisor_run(struct supervisor *s)
 
 	log_notice("cotdbd %s is started | node=%s(%u) pnn=%u pid=%d", PACKAGE_VERSION,
 		   s->node_name, s->nodeid, s->pnn, (int)getpid());
+	monotonic_skip_pauses();
 	supervise_start(s->machine);
 	supervisor_after_event(s);
 	persist_writer_prepare(&s->writer, s->options.text[OPTION_state_dir]);

@@ -116,6 +116,7 @@ struct supervisor {
 	struct supervisor_client *clients;
 	size_t clients_n;
 
+	uint64_t skipped_ms; /* of monotonic_pauses, at the last look */
 	bool was_active;
 	uint64_t since_ms; /* of the state that status shows */
 	const char *shown_state;

@@ -12,9 +12,11 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include "daemon/common/fatal.h"
 #include "daemon/common/loop.h"
+#include "lib/fd.h"
 #include "lib/monotonic.h"
 
 enum { PAIRS = 300, TOO_LATE_MS = 5000 };
@@ -427,6 +429,62 @@ static void test_signals(void **state)
 	}
 }
 
+static void stop_loop(void *data)
+{
+	loop_stop(data);
+}
+
+/* Stops this process for so long, a moment from now */
+static pid_t pause_soon(int ms)
+{
+	pid_t parent = getpid(), pid = fork();
+
+	if (pid != 0)
+		return pid;
+	(void)poll(NULL, 0, 50);
+	(void)kill(parent, SIGSTOP);
+	(void)poll(NULL, 0, ms);
+	_exit(kill(parent, SIGCONT) != 0);
+}
+
+enum { DEADLINE_MS = 1200, PAUSE_MS = 1500 };
+
+/* The exit code of a process that waits for a deadline, by the loop or by fd_wait(), and is paused or not */
+static int wait_paused(bool has_loop, int pause_ms)
+{
+	struct loop *loop = loop_new();
+	uint64_t begin_us = monotonic_us(), took_ms;
+	loop_timer timer;
+
+	monotonic_skip_pauses();
+	if (pause_ms > 0 && pause_soon(pause_ms) < 0)
+		return 1;
+	if (!has_loop)
+		(void)fd_wait(-1, POLLIN, monotonic_ms() + DEADLINE_MS);
+	else if (loop_timer_add(loop, DEADLINE_MS, loop, stop_loop, &timer) == 0)
+		loop_run(loop);
+	loop_free(loop);
+	took_ms = (monotonic_us() - begin_us) / 1000;
+	if (pause_ms == 0) /* one long poll() would pass for a pause */
+		return monotonic_pauses.skipped_ms < DEADLINE_MS - MONOTONIC_STEP_MS ? 0 : 2;
+	return took_ms + 2 >= (uint64_t)(DEADLINE_MS + pause_ms - MONOTONIC_STEP_MS) ? 0 : 3;
+}
+
+static void test_pause_puts_deadlines_off(void **state)
+{
+	pid_t pid[4];
+	int status;
+
+	(void)state;
+	for (int i = 0; i < 4; i++)
+		if ((pid[i] = fork()) == 0)
+			_exit(wait_paused(i % 2 == 0, i / 2 * PAUSE_MS));
+	for (int i = 0; i < 4; i++) {
+		assert_int_equal(waitpid(pid[i], &status, 0), pid[i]);
+		assert_int_equal(status, 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -444,6 +502,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_wait_fails, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_stopped_before, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_signals, setup, teardown),
+		cmocka_unit_test(test_pause_puts_deadlines_off),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

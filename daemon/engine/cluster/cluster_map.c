@@ -298,7 +298,8 @@ static cs_error_t map_connect(cmap_handle_t *cmap)
 int cluster_map_open(struct cluster *c)
 {
 	static const char *const tracked[CLUSTER_TRACKS] = { "nodelist.", "quorum.",
-							     "runtime.votequorum.two_node" };
+							     "runtime.votequorum.two_node",
+							     "runtime.config.totem." };
 	cs_error_t err = map_connect(&c->cmap);
 	int rc;
 

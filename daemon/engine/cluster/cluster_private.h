@@ -19,7 +19,7 @@ struct cluster_message {
 /* How far joining has come; each step may have to be tried again later */
 enum cluster_step { CLUSTER_CPG, CLUSTER_JOIN, CLUSTER_QUORUM, CLUSTER_TRACK, CLUSTER_JOINED };
 
-enum { CLUSTER_TRACKS = 3 }; /* what of the map is watched */
+enum { CLUSTER_TRACKS = 4 }; /* what of the map is watched */
 
 struct cluster {
 	struct engine *engine;

@@ -2,7 +2,11 @@
 /*
  * times.c: the inequalities between time-outs that the design states, as a table. None of them
  * makes anything safe; where one fails, one fault is taken for another, or the hard way comes
- * before the gentle one has had its chance. So they are warnings, at start.
+ * before the gentle one has had its chance. So they are warnings.
+ *
+ * While one node is silent, corosync delivers nothing to anybody, until that node is back or token and consensus have
+ * run out. A time-out after which another node is evicted or fenced has to outlast that. Where a default does not, that
+ * time is added to it.
  */
 #include "times.h"
 
@@ -10,6 +14,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "daemon/common/log.h"
+
+#define DETECTION_MAX_MS 86400000U /* the core counts time-outs in 32 bits */
 
 /* What a left side is made of: corosync's detection, and options */
 struct times_row {
@@ -42,6 +48,30 @@ static const struct times_row times_table[] = {
 	  .left = "hang_timeout",
 	  .otherwise = "a node is fenced whose supervisor would have ended its engine" },
 };
+
+static const enum option_id followers[] = { OPTION_state_timeout, OPTION_peer_timeout,
+					    OPTION_revoke_timeout, OPTION_fence_grace };
+
+void times_follow(struct options *o, const struct cluster_settings *s)
+{
+	uint64_t detection_ms = (uint64_t)s->token_ms + s->consensus_ms;
+
+	if (detection_ms > DETECTION_MAX_MS)
+		detection_ms = DETECTION_MAX_MS;
+	for (size_t i = 0; i < sizeof(followers) / sizeof(followers[0]); i++) {
+		enum option_id id = followers[i];
+		uint64_t ms = option_default(id);
+
+		if (detection_ms >= ms)
+			ms += detection_ms;
+		if (o->is_set[id] || o->number[id] == ms)
+			continue;
+		o->number[id] = ms;
+		log_notice("a time-out follows corosync's token | option=%s ms=%" PRIu64
+			   " token_ms=%u consensus_ms=%u",
+			   option_table[id].name, ms, s->token_ms, s->consensus_ms);
+	}
+}
 
 int times_check(size_t i, const struct options *o, const struct cluster_settings *s, char *text,
 		size_t size)
