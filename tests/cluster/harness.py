@@ -148,7 +148,7 @@ class Cluster:
 
     def fencings(self):
         """[(who asked, node fenced)] as the sandbox saw them, each as nodeK."""
-        asked = re.findall(r"^\S+ (\S+): (?:reboot|off) (\S+)", base.read(base.SANDBOX + "/log"), re.M)
+        asked = re.findall(r"^\S+ (\S+): (?:reboot|off|isolate) (\S+)", base.read(base.SANDBOX + "/log"), re.M)
         return [(self.alias(who), self.alias(whom)) for who, whom in asked if who != "host"]
 
     # ---- waiting -----------------------------------------------------------------------------------

@@ -42,7 +42,7 @@ def until(test, seconds, what, step=0.01):
 
 def load_conf():
     """What `up` was told: n, names and ids of the hosts, pacemaker, daemon (run it?), params, fs, boot_delay,
-    ipv6, crypto, samba, cgroup, inst."""
+    ipv6, has_spare_network, crypto, samba, cgroup, inst."""
     return json.loads(read(SANDBOX + "/conf.json"))
 
 
@@ -53,6 +53,11 @@ def save_conf(conf):
 
 def address(conf, k):
     return f"fd77::{k:x}" if conf["ipv6"] else f"10.77.0.{k}"
+
+
+def spare_address(k: int) -> str:
+    """Of the k-th node in the network that nothing uses at first (`up --spare-network`)."""
+    return f"10.79.0.{k}"
 
 
 def folder(k: int) -> str:

@@ -128,6 +128,7 @@ def up(args):
     with_samba = bool(option(args, "--samba", False))
     names, ids, disk_mb = option(args, "--names"), option(args, "--ids"), int(option(args, "--disk", "0"))
     has_names = not option(args, "--no-nodelist-names", False)
+    has_spare_network = bool(option(args, "--spare-network", False))
     if len(args) != 1 or not args[0].isdigit() or not 1 <= int(args[0]) <= MAX_NODES:
         die(f"up N, with N from 1 to {MAX_NODES}")
     build.packages("sandbox", *["samba"] * with_samba)
@@ -138,7 +139,8 @@ def up(args):
     cgroups = next(x.split()[1] for x in open("/proc/self/mounts") if x.split()[2] == "cgroup2")
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
-                boot_delay=delay, fs=fs, cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
+                has_spare_network=has_spare_network, boot_delay=delay, fs=fs,
+                cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
     conf["inst"] = build.installed() if install else None
     begin = time.monotonic()
@@ -218,9 +220,9 @@ def down():
 
 
 def set_fencing(how: str) -> None:
-    """How the nodes' fence agents do: "fails", or the seconds that they need."""
-    if how != "fails" and not how.replace(".", "", 1).isdigit():
-        die("fencing: a number of seconds, or \"fails\"")
+    """How the nodes' fence agents do: "fails", "fabric", or the seconds that they need."""
+    if how not in ("fails", "fabric") and not how.replace(".", "", 1).isdigit():
+        die("fencing: a number of seconds, \"fails\" or \"fabric\"")
     write(SANDBOX + "/sock/fencing.new", how)
     os.rename(SANDBOX + "/sock/fencing.new", SANDBOX + "/sock/fencing")
 
@@ -269,6 +271,6 @@ def report():
         alias = f"node{n['number']}"
         name = n["name"] + f" ({alias})" * (n["name"] != alias)
         lines.append(f"{name:7} {n['state']:8} boots {n['boots']:<3} {memory(n['cgroup']):4} MiB "
-                     f"{cpu:6.1f} s" + " held" * n["hold"] + daemon_line(n)
+                     f"{cpu:6.1f} s" + " held" * n["hold"] + " isolated" * n["is_isolated"] + daemon_line(n)
                      + ("  cut from " + " ".join(n["cut"]) if n["cut"] else ""))
     return "\n".join(lines)

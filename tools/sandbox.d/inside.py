@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Inside a node: process 1 of its pid namespace. It makes the node's root, starts corosync and
-what runs on it, reaps, and shuts down cleanly on SIGTERM."""
+what runs on it, reaps, and shuts down cleanly on SIGTERM. usr/bin/systemctl has it start what was stopped."""
 import ctypes, os, signal, socket, sys, time
 
 import disk
-from base import PATH, SANDBOX, SOURCE, address, folder, ip, load_conf, read
+from base import PATH, SANDBOX, SOURCE, address, folder, ip, load_conf, read, spare_address
 from daemon import command_line
 from install import layers
 from smbd import STORE
@@ -12,6 +12,8 @@ from smbd import STORE
 PCMK_ENV = {"PCMK_logfile": "/var/log/pacemaker/pacemaker.log", "PCMK_logfacility": "none",
             "PCMK_panic_action": "reboot"}
 RUN_FILE = "/run/cotdb/cotdbd.pid"
+START_COROSYNC, START_PACEMAKER = signal.SIGUSR1, signal.SIGUSR2
+AWAITED = {signal.SIGCHLD, START_COROSYNC, START_PACEMAKER}
 libc = ctypes.CDLL(None, use_errno=True)
 READONLY, BIND, REC, DETACH = 1, 4096, 16384, 2
 
@@ -70,7 +72,7 @@ def spawn(path, *args):
     """Start a program with its output in /var/log/NAME.out."""
     out = f"/var/log/{os.path.basename(path)}.out"
     env = {"PATH": PATH, "HOME": "/var/cache/sandbox-home", "LANG": "C.UTF-8", **PCMK_ENV}
-    return os.posix_spawn(path, [path, *args], env, setsid=True,
+    return os.posix_spawn(path, [path, *args], env, setsid=True, setsigmask=[],
                           setsigdef=[signal.SIGPIPE, signal.SIGXFSZ], file_actions=[
         (os.POSIX_SPAWN_OPEN, 0, "/dev/null", os.O_RDONLY, 0),
         (os.POSIX_SPAWN_OPEN, 1, out, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644),
@@ -85,25 +87,41 @@ def node_main(k):
         sys.exit("no supervisor")
     ip(f"link set lo up\naddr add {address(conf, k)}/{'64 nodad' if conf['ipv6'] else '24'} dev eth0\n"
        "link set eth0 up\n")
+    if conf.get("has_spare_network"):
+        ip(f"addr add {spare_address(k)}/24 dev eth0\n")
     running: dict = {}                  # pid -> name
 
-    def reap(block):
+    def reap() -> bool:
+        """Whether a child had ended."""
         try:
-            pid, status = os.waitpid(-1, 0 if block else os.WNOHANG)
+            pid, status = os.waitpid(-1, os.WNOHANG)
         except ChildProcessError:
-            return time.sleep(0.1)
+            return False
         what = running.pop(pid, None)
         if what:
             print(time.strftime("%T"), what, "ended, status", status, flush=True)
         if what == "pacemakerd" and not stopping and "corosync" in running.values() \
                 and os.waitstatus_to_exitcode(status) not in (0, 100):
             time.sleep(1)               # as pacemaker.service: Restart=on-failure
+            start_pacemaker()
+        return pid != 0
+
+    def start_corosync() -> None:
+        if "corosync" not in running.values():
+            running[spawn("/usr/sbin/corosync", "-f")] = "corosync"
+        limit = time.monotonic() + 20
+        while "corosync" in running.values() and "@cmap" not in read("/proc/net/unix") and time.monotonic() < limit:
+            time.sleep(0.02)
+            reap()
+
+    def start_pacemaker() -> None:
+        if "pacemakerd" not in running.values():
             running[spawn("/usr/sbin/pacemakerd")] = "pacemakerd"
 
     def end(pid, alive):
         os.kill(pid, signal.SIGTERM)
         while alive():
-            reap(False)
+            reap()
             time.sleep(0.02)
 
     def stop(*_):
@@ -121,15 +139,18 @@ def node_main(k):
 
     stopping = []
     signal.signal(signal.SIGTERM, stop)
-    running[spawn("/usr/sbin/corosync", "-f")] = "corosync"
-    limit = time.monotonic() + 20
-    while running and "@cmap" not in read("/proc/net/unix") and time.monotonic() < limit:
-        time.sleep(0.02)
-        reap(False)
+    signal.pthread_sigmask(signal.SIG_BLOCK, AWAITED)
+    start_corosync()
     if conf["pacemaker"]:
-        running[spawn("/usr/sbin/pacemakerd")] = "pacemakerd"
+        start_pacemaker()
     elif conf["daemon"]:
         argv = command_line(conf)
         running[spawn(*argv)] = "cotdbd"
     while True:
-        reap(True)
+        what = signal.sigwaitinfo(AWAITED).si_signo
+        while reap():
+            pass
+        if what != signal.SIGCHLD:
+            start_corosync()
+        if what == START_PACEMAKER:
+            start_pacemaker()

@@ -16,6 +16,7 @@
       --disk MB               a disk of this size for each node's /var/lib/cotdb
       --token MS              corosync's token (1000)   --ipv6          addresses fd77::K
       --no-crypto             corosync does not encrypt
+      --spare-network         each node has 10.79.0.K, too, which `cut` leaves alone
       --boot-delay S          of a power cycle (3)      --timeout S     to wait at most (90)
   sandbox daemon [NODE...] [--param NAME=VALUE] [--timeout S] [--no-wait]
                             start the daemon on a cluster made with --bare --install
@@ -45,9 +46,11 @@
                             drop all packets (--port: of that TCP port) between NODE and the PEERs
                             (default: all others)
   sandbox heal [NODE]       undo every cut (of NODE)
-  sandbox fencing SECONDS|fails
+  sandbox fencing SECONDS|fails|fabric
                             from now on fencing takes so long (0: as usual), or fails;
-                            what is going on, too
+                            what is going on, too. fabric: it succeeds and ends no process, as with
+                            fence_scsi. The node is "isolated" and can fence no other until
+                            `sandbox start NODE` or its next boot; it still reaches /clusterfs
   sandbox down              end everything and delete SANDBOX_DIR
 
 NODE is a host's name, or nodeK for the K-th node, whatever its name and nodeid are. The project's tests
@@ -59,6 +62,8 @@ SANDBOX_DIR/nodes/nodeK); /run, /tmp and /dev/shm (new at every boot); /usr with
 this checkout laid over the host's; the rest is the host's file system. SANDBOX_DIR/nodes/nodeK/run is
 the node's /run as seen from the host while the node is on, so programs outside reach for instance
 nodes/node1/run/ctdb/ctdbd.socket (the daemon sees their pid as 0).
+
+There is no systemd in a node, but `systemctl start|stop corosync|pacemaker` does there what their units do.
 
 /clusterfs is one folder shared by all nodes, and Samba's shares are in it. With --samba a Filesystem
 resource of Pacemaker mounts it, as in a real cluster: device=/run/clusterfs, fstype=none,

@@ -13,6 +13,7 @@ def log(text):
 class Node:
     proc = init = boot_at = None        # the unshare process, its child (process 1), next boot
     boots, hold, paused, filtered = 0, False, False, False
+    is_isolated = False                 # by fabric fencing
 
     def __init__(self, power, k):
         self.power, self.k, self.name = power, k, power.conf["names"][k - 1]
@@ -25,7 +26,7 @@ class Node:
             "booting" if self.boot_at else "off"
 
     def start(self):
-        self.hold, self.boot_at = False, None
+        self.hold, self.is_isolated, self.boot_at = False, False, None
         if self.proc:
             return
         with open(folder(self.k) + "/console", "a") as console:
@@ -109,7 +110,7 @@ class Node:
 
     def row(self):
         return dict(name=self.name, number=self.k, state=self.state, init=self.init, boots=self.boots,
-                    cgroup=self.cgroup, hold=self.hold,
+                    cgroup=self.cgroup, hold=self.hold, is_isolated=self.is_isolated,
                     cut=[self.power.conf["names"][p - 1] + (f":{port}" if port else "") for p, port in self.cuts()])
 
 
@@ -141,6 +142,8 @@ class Power:
         node = self.named(who, name) if name else None
         if cmd == "state":
             return node.state
+        if any(n.is_isolated for n in self.nodes if n.name == who):
+            raise ValueError(f"{who} is fenced itself")
         log(" ".join([who + ":", cmd, node.name if node else "", *map(str, args)]))
         if cmd == "heal":
             self.cuts = {c for c in self.cuts if node and node.k not in c[0]}
@@ -152,6 +155,8 @@ class Power:
             node.kill()
             if cmd == "reboot" and not node.hold:
                 node.boot_at = time.monotonic() + self.conf["boot_delay"]
+        elif cmd == "isolate":
+            node.is_isolated = True
         elif cmd == "on":
             if not node.hold or "force" in args:
                 node.start()
