@@ -68,10 +68,18 @@ class Faults:
 
     # ---- what they are made of ----------------------------------------------------------------------
 
+    def root(self, node):
+        """The node's files. One that has just been switched on still has the host's."""
+        root = f"/proc/{node['init']}/root"
+        if not os.path.exists(root + "/run/sandbox/ctl"):
+            raise NotNow(f"node{node['number']} is booting")
+        return root
+
     def run(self, k, command):
         node = self.c.node(k)
         if node["state"] != "on":
             raise NotNow(f"node{k} is {node['state']}")
+        self.root(node)
         try:
             done = base.run_in(node, "sh", "-c", command, timeout=RUN_S)
         except (OSError, subprocess.TimeoutExpired) as e:

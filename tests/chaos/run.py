@@ -161,13 +161,14 @@ class Run:
                 crew.once(what)
         say("every client could do everything on every record")
 
-    def crashes(self):
-        """Engines that ended by a signal that no fault has sent"""
-        for k in self.crews:
-            with open(f"{self.folder}/node{k}/var/log/cotdb.log", errors="replace") as f:
-                for line in f:
-                    if re.search(r"ended by a signal .*signal=(?!9 )", line):
-                        yield f"node{k}: {line.strip()}"
+
+def crashes(nodes):
+    """Engines that ended by a signal that no fault has sent"""
+    for k in range(1, nodes + 1):
+        with open(f"{base.folder(k)}/var/log/cotdb.log", errors="replace") as f:
+            for line in f:
+                if re.search(r"ended by a signal .*signal=(?!9 )", line):
+                    yield f"node{k}: {line.strip()}"
 
 
 def check(history, nodes):
@@ -182,15 +183,15 @@ def check(history, nodes):
         time_ns, ms, record, client = max(history.slow, key=lambda s: s[1])
         say(f"the longest that a client waited: {ms} ms, {client} for {record}, until {time_ns / 1e9:.3f}")
     for v in violations[:TOLD]:
-        print(v.tell(history.faults), flush=True)
+        print(v.tell([(t, "fault: " + text) for t, text in history.faults]), flush=True)
     if len(violations) > TOLD:
         print(f"and {len(violations) - TOLD} more: " + ", ".join(sorted({v.kind for v in violations})))
     return len(violations)
 
 
-def keep(seed, nodes):
+def keep(name, nodes):
     """Histories and logs, where they outlive the sandbox"""
-    folder = f"{os.environ.get('TESTS_LOGS', '/var/tmp')}/cotdb-chaos-{seed}-{nodes}-{os.getpid()}"
+    folder = f"{os.environ.get('TESTS_LOGS', '/var/tmp')}/cotdb-{name}-{nodes}-{os.getpid()}"
     for k in range(1, nodes + 1):
         shutil.copytree(f"{base.SANDBOX}/nodes/node{k}/var/log", f"{folder}/node{k}", ignore_dangling_symlinks=True,
                         ignore=shutil.ignore_patterns("crew"))
@@ -218,9 +219,9 @@ def chaos(seed, nodes, seconds, only=None):
                 crew.end()
         say(f"fenced: {' '.join(sorted(n for _, n in c.fencings())) or 'nobody'}")
         violations = check(read_folder(run.folder), None if failures else nodes)
-        failures += run.crashes()
+        failures += crashes(nodes)
         if failures or violations:
             print("\n".join(failures))
             sys.exit(f"seed {seed}, {nodes} nodes: {violations} violations, {len(failures)} failures; "
-                     f"kept in {keep(seed, nodes)}")
+                     f"kept in {keep(f'chaos-{seed}', nodes)}")
         say(f"seed {seed}, {nodes} nodes: all is well")

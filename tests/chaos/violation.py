@@ -11,7 +11,7 @@ class Violation:
 
     def tell(self, faults):
         """All of it as lines"""
-        near = [(t, "fault: " + x) for t, x in faults if self.at - FAULTS_BEFORE_NS < t < self.at + FAULTS_BEHIND_NS]
+        near = [(t, x) for t, x in faults if self.at - FAULTS_BEFORE_NS < t < self.at + FAULTS_BEHIND_NS]
         rows = sorted([*self.events, *near], key=lambda e: e[0])
         return "\n".join([f"VIOLATION {self.kind}: {self.text}",
                           *(f"  {'>' if t == self.at else ' '} {t / 1e9:.6f} {text}" for t, text in rows)])

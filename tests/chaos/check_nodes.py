@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""check_nodes.py: what cotdb has done to nodes. Whom Pacemaker fences by itself is its own business.
+
+    spared      cotdb asks for no fencing while fencing is disabled, the cluster or the target is in maintenance-mode,
+                or the resource is unmanaged and the target is in corosync's ring
+    needless    nor does it ask while nothing is wrong: since the cluster was whole there was no fault, corosync has
+                missed nobody, and Pacemaker has had nobody fenced. So a stop in good order is no loss.
+    restarted   from one time that the cluster is whole to the next, an engine goes on unless a step may end it
+                (walk_steps.py) or corosync has missed a node
+
+A setting counts if the asking node's own CIB had it from GRACE_S before the request until GRACE_S after it, and the
+admin had not begun to take it back. So a request may be under way when a setting is made, and a node that is cut off
+need not know of it."""
+from walk_history import violation
+from walk_steps import ANY, FAULT, KINDS, OWN
+
+GRACE_S = 2
+
+
+def throughout(history, what, request):
+    """The words that the asking node's events of this kind have had all the time around the request"""
+    mine = [e for e in history.events[what] if e.node == request.node]
+    first = max((i for i, e in enumerate(mine) if e.end <= request.begin - GRACE_S), default=None)
+    if first is None:
+        return set()
+    return set.intersection(*(set(e.words) for e in mine[first:] if e.begin <= request.end + GRACE_S))
+
+
+def is_meant(history, kind, node, request):
+    """Whether the admin has made this setting, and not begun to take it back"""
+    last = max((e for what in ("step", "undo") for e in history.events[what]
+                if e.words == [kind] and e.node == node and e.begin <= request.end), default=None)
+    return last is not None and last.what == "step"
+
+
+def spared_by(history, request):
+    target, cib = int(request.words[1]), throughout(history, "cib", request)
+    settings = [("disable-fencing", 0), ("maintenance", 0), ("node-maintenance", target)]
+    if str(target) in throughout(history, "ring", request):
+        settings.append(("unmanage", 0))
+    return next((kind for kind, node in settings
+                 if kind + f":{node}" * bool(node) in cib and is_meant(history, kind, node, request)), None)
+
+
+def between(history, what, begin, end):
+    return [e for e in history.events[what] if e.end >= begin and e.begin <= end]
+
+
+def is_troubled(history, begin, end):
+    return bool(between(history, "token-lost", begin, end)) or \
+        any(KINDS[e.words[0]].ends == FAULT for e in between(history, "step", begin, end))
+
+
+def check_requests(history):
+    for r in history.events["request"]:
+        if r.words[0] != "cotdb":
+            continue
+        text = f"cotdb on node{r.node} asked to fence node{r.words[1]}"
+        since = max((e.begin for e in history.events["whole"] if e.end < r.begin), default=0)
+        if setting := spared_by(history, r):
+            yield violation("spared", f"{text} in spite of {setting}", r.begin)
+        elif not is_troubled(history, since, r.end) and not between(history, "fenced", since, r.begin) and \
+                all(e.words[0] == "cotdb" for e in between(history, "request", since, r.end)):
+            yield violation("needless", f"{text} although nothing had failed", r.begin)
+
+
+def check_engines(history):
+    wholes = history.events["whole"]
+    for before, after in zip(wholes, wholes[1:]):
+        steps, nodes = between(history, "step", before.begin, after.end), len(before.words)
+        stopped = {e.node for e in steps if KINDS[e.words[0]].ends == OWN}
+        has_quorum = len(stopped) <= max(1, (nodes - 1) // 2)       # two nodes have two_node
+        if is_troubled(history, before.begin, after.end) or not has_quorum or \
+                any(KINDS[e.words[0]].ends == ANY for e in steps):
+            continue
+        if ended := [f"node{k}" for k, (a, b) in enumerate(zip(before.words, after.words), 1)
+                     if a != b and k not in stopped]:
+            yield violation("restarted", f"the engine of {' '.join(ended)} has ended after nothing but "
+                            + ", ".join(e.words[0] for e in steps), after.begin, *((e.begin, str(e)) for e in steps))
+
+
+def check(history):
+    """The violations, and some numbers"""
+    requests = history.events["request"]
+    return [*check_requests(history), *check_engines(history)], {
+        "steps": len(history.events["step"]), "requests for fencing": len(requests),
+        "by cotdb": sum(r.words[0] == "cotdb" for r in requests), "fenced": len(history.events["fenced"])}

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""walk_history.py: what has happened in a walk. All who take part append to one file, a line for each event:
+
+    BEGIN END WHAT NODE WORD...
+
+It happened at some time from BEGIN to END, in seconds of the machine's monotonic clock. NODE is a number, or 0.
+
+    smb K SESSION VERB LOCK RESULT    a client's request to node K. VERB is take, release or write for a LOCK; else
+                                      login, open, close, echo, or leave, which ends each session. RESULT is ok,
+                                      refused (a conflict), lost (no answer, and the connection is gone) or a status
+    user K NAME                       smbpasswd has added this user on node K
+    users K NAME...                   pdbedit has listed these on node K
+    step K KIND, undo K KIND          the admin or a fault (walk_steps.py)
+    whole 0 ENGINE...                 all was well from BEGIN to END; a word for each node that names its engine
+    cib K SETTING...                  node K's CIB has these from now on, as KIND or KIND:NODE
+    ring K NODE...                    corosync's members on node K from now on
+    token-lost K                      corosync has missed a node
+    request K CLIENT TARGET           cotdb or another client has asked node K's fencer
+    fenced K HOW                      the device has done that: reboot, off or isolate
+"""
+import collections, math
+
+from violation import Violation
+
+Request = collections.namedtuple("Request", "begin end node session verb lock result")
+NEVER = math.inf
+
+
+class Event(collections.namedtuple("Event", "begin end what node words")):
+    def __str__(self):
+        return " ".join([self.what, *[f"node{self.node}"] * bool(self.node), *self.words])
+
+
+def event_of(line):
+    begin, end, what, node, *words = line.split()
+    return Event(float(begin), float(end), what, int(node), words)
+
+
+class History:
+    def __init__(self, lines):
+        self.events = collections.defaultdict(list)     # by WHAT, in the order of their beginnings
+        for e in sorted(map(event_of, lines), key=lambda e: e.begin):
+            self.events[e.what].append(e)
+        self.requests = sorted((Request(e.begin, e.end, e.node, *e.words) for e in self.events["smb"]),
+                               key=lambda r: r.end)
+        self.isolations = collections.defaultdict(list)
+        for e in self.events["fenced"]:
+            if e.words == ["isolate"]:
+                self.isolations[e.node].append((e.begin, self.next_whole(e.end)))
+
+    def next_whole(self, time):
+        """When the cluster had been found whole again"""
+        return next((e.end for e in self.events["whole"] if e.begin > time), NEVER)
+
+    def counts_until(self, node, time):
+        """Fabric fencing takes the storage from a node, and what its clients do then harms nobody. When that next
+        happens to the node; no later than `time` if it is so then."""
+        return min((begin for begin, end in self.isolations[node] if end > time), default=NEVER)
+
+    def story(self):
+        """What a reader wants to see around a violation, as Violation.tell() takes it"""
+        return [(e.begin * 1e9, str(e)) for what in ("step", "undo", "token-lost", "request", "fenced", "whole")
+                for e in self.events[what]]
+
+
+def violation(kind, text, at, *events):
+    """events: (time, text)"""
+    return Violation(kind, text, at * 1e9, [(time * 1e9, what) for time, what in events])

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""walk_steps.py: what the admin does when, and which faults come: a function of the seed and of the number of nodes.
+
+A walk is a row of rounds. In a round the admin makes some *settings*; then he *acts*, or *faults* come, more often
+those that the settings are meant for; each step is undone after its time, in whatever order that gives. Then he puts
+everything back, and the cluster has to become whole. What each step is: walk_admin.py and faults.py."""
+import collections, random
+
+from schedule import Fault, length
+
+# Which engines a step may end: none, that of its node, or any. After a fault anything may happen to anybody.
+NONE, OWN, ANY, FAULT = "none", "own", "any", "fault"
+Kind = collections.namedtuple("Kind", "weight least_s most_s ends has_node meant_for", defaults=[()])
+
+SETTINGS = {            # they last for about the rest of the round
+    "maintenance": Kind(10, 0, 0, NONE, False, ("stop-stack", "stop-pacemaker", "refresh", "cut", "power")),
+    "node-maintenance": Kind(6, 0, 0, NONE, True, ("stop-stack", "stop-pacemaker", "cut", "engine-and-supervisor")),
+    "unmanage": Kind(5, 0, 0, NONE, False, ("engine-and-supervisor", "stop-engine", "reload", "refresh")),
+    "disable-fencing": Kind(6, 0, 0, NONE, False, ("cut", "power", "pause")),
+    "no-fencing": Kind(6, 0, 0, NONE, False, ("cut", "power")),
+    "slow-fencing": Kind(3, 0, 0, NONE, False, ("cut", "power", "pause")),
+    "fabric-fencing": Kind(6, 0, 0, NONE, False, ("pacemaker", "cut", "pause")),
+    "token": Kind(7, 0, 0, NONE, False, ("short-pause",)),
+    "add-link": Kind(2, 0, 0, NONE, False, ("engine", "cut")),
+    "tunable": Kind(6, 0, 0, NONE, False, ("power", "cut")),
+}
+ACTS = {
+    "standby": Kind(6, 2, 15, OWN, True), "stop-pacemaker": Kind(6, 1, 20, OWN, True),
+    "stop-stack": Kind(8, 1, 20, OWN, True), "stop-cluster": Kind(2, 1, 10, ANY, False),
+    "cleanup": Kind(3, 0, 0, NONE, False), "refresh": Kind(4, 0, 0, NONE, False),
+    "reload": Kind(4, 2, 10, NONE, False), "reconfigure": Kind(2, 2, 15, ANY, False),
+    "short-pause": Kind(6, 0, 0, NONE, True), "smbd": Kind(2, 0, 0, OWN, True),
+}
+FAULTS = {kind: Kind(*row, FAULT, True) for kind, row in {
+    "power": (8, 0, 0), "cut": (8, 4, 25), "cut-in": (2, 1, 12), "cut-out": (2, 1, 12), "pause": (5, 2, 20),
+    "engine": (4, 0, 0), "supervisor": (2, 0, 0), "engine-and-supervisor": (3, 0, 0), "stop-engine": (2, 1, 14),
+    "stop-supervisor": (1, 1, 14), "corosync": (2, 0, 0), "pacemaker": (3, 0, 0), "cut-data": (2, 1, 14),
+    "worker": (1, 0, 0), "pacemaker-helper": (1, 0, 0), "lock-helper": (1, 0, 0), "hang-lock": (1, 1, 12),
+}.items()}
+ALONE = {               # of 100 rounds, so many are this and nothing else
+    "replace-link": Kind(4, 12, 20, NONE, False),
+    "every-engine": Kind(2, 0, 0, FAULT, False), "every-power": Kind(1, 0, 0, FAULT, False),
+}
+KINDS = {**SETTINGS, **ACTS, **FAULTS, **ALONE}
+CALM_SHARE = 0.3        # of the rounds have no fault
+MEANT_SHARE = 0.6       # of the acts and faults are what a setting is meant for
+
+
+class Round:
+    """writer: the node on which users are added; rest_s: from its last step until everything is put back"""
+
+    def __init__(self, writer, steps, rest_s):
+        self.writer, self.steps, self.rest_s = writer, steps, rest_s
+
+    def __str__(self):
+        return ", ".join(f"+{s.at:.1f} {s}" for s in self.steps)
+
+    def moves(self):
+        """[(seconds to wait first, step, whether it is undone)]. Steps take time, which delays all that follow."""
+        rows = [(s.at, s, False) for s in self.steps] + [(s.at + s.seconds, s, True) for s in self.steps if s.seconds]
+        rows.sort(key=lambda row: row[0])
+        return [(at - before, s, is_end) for (at, s, is_end), before in zip(rows, [0] + [row[0] for row in rows])]
+
+
+def draw(rng, kinds):
+    return rng.choices(list(kinds), [KINDS[kind].weight for kind in kinds])[0]
+
+
+def step(rng, at, kind, node):
+    row = KINDS[kind]
+    return Fault(at, kind, node if row.has_node else None, length(rng, row[:3]), rng.random())
+
+
+def one_round(rng, nodes):
+    writer = rng.randint(1, nodes)
+    if rng.uniform(0, 100) < sum(row.weight for row in ALONE.values()):
+        return Round(writer, [step(rng, 0, draw(rng, ALONE), None)], rng.uniform(1, 3))
+    settings, steps, at = [], [], 0.0
+    possible = [*ACTS] if rng.random() < CALM_SHARE else [*ACTS, *FAULTS]
+    useful = [kind for kind, row in SETTINGS.items() if set(row.meant_for) & set(possible)]
+    for _ in range(rng.choice((0, 1, 1, 1, 2, 2, 3))):
+        kind = draw(rng, [kind for kind in useful if kind not in (s.kind for s in settings)])
+        settings.append(step(rng, at, kind, rng.randint(1, nodes)))
+        at += rng.uniform(0, 1)
+    at += rng.choice((0, 3, 3, 4))
+    for _ in range(rng.choice((1, 1, 2, 2, 3, 4))):
+        meant = [(kind, s.node) for s in settings for kind in KINDS[s.kind].meant_for if kind in possible]
+        kind, node = rng.choice(meant) if meant and rng.random() < MEANT_SHARE else (draw(rng, possible), None)
+        steps.append(step(rng, at, kind, node or rng.randint(1, nodes)))
+        at += rng.choice((0, rng.uniform(0, 1), rng.uniform(1, 8)))
+    has_fault = any(s.kind in FAULTS for s in steps)
+    for s in settings:      # mostly until corosync has noticed the fault, and cotdb has waited for a while
+        s.seconds = at - s.at + (rng.uniform(10, 22) if has_fault and rng.random() < 0.8 else rng.uniform(0.1, 8))
+    return Round(writer, settings + steps, rng.uniform(0.5, 3 if settings else 10))
+
+
+def rounds(seed, nodes):
+    """Endless"""
+    rng = random.Random(f"walk {seed} {nodes}")
+    while True:
+        yield one_round(rng, nodes)
