@@ -84,6 +84,22 @@ static void vconn_on_notice(struct sim *s, void *object, void *data, uint64_t nu
 	}
 }
 
+/* Some of these in a row, and the link is as good as blocked */
+static void vlink_note_delay(struct sim *s, uint32_t a, uint32_t b, uint64_t delay_us)
+{
+	if (delay_us > s->timeout_ms * 1000 / 16 && s->blocked_us[a][b] < s->now_us + delay_us)
+		s->blocked_us[a][b] = s->blocked_us[b][a] = s->now_us + delay_us;
+}
+
+/* Of a step of the handshake */
+static uint64_t vlink_latency_us(struct sim *s, uint32_t a, uint32_t b)
+{
+	uint64_t delay_us = sim_delay(s, s->latency_us);
+
+	vlink_note_delay(s, a, b, delay_us);
+	return delay_us;
+}
+
 static void vconn_close(struct sim *s, struct vconn *c)
 {
 	if (c->is_closed)
@@ -160,7 +176,8 @@ static void vconn_on_greet(struct sim *s, void *object, void *data, uint64_t num
 		abort();
 	h->boot_id = e->boot_id;
 	h->received = core_peer_received(e->core, c->end[1 - number]->node->pnn);
-	event_after(s, sim_delay(s, s->latency_us), vconn_on_hello, c, h, number);
+	event_after(s, vlink_latency_us(s, c->end[0]->node->pnn, c->end[1]->node->pnn),
+		    vconn_on_hello, c, h, number);
 }
 
 static void vlink_on_try(struct sim *s, void *object, void *data, uint64_t number)
@@ -191,7 +208,8 @@ static void vlink_on_try(struct sim *s, void *object, void *data, uint64_t numbe
 	s->conns = c;
 	for (int i = 0; i < 2; i++) {
 		c->end[i] = e[i];
-		event_after(s, sim_delay(s, s->latency_us), vconn_on_greet, c, NULL, (uint64_t)i);
+		event_after(s, vlink_latency_us(s, pnn[0], pnn[1]), vconn_on_greet, c, NULL,
+			    (uint64_t)i);
 	}
 }
 
@@ -202,7 +220,7 @@ static void vlink_try_later(struct sim *s, uint32_t a, uint32_t b, uint64_t dela
 
 void vlink_want(struct sim *s, struct vengine *e, uint32_t pnn)
 {
-	vlink_try_later(s, e->node->pnn, pnn, sim_delay(s, s->latency_us));
+	vlink_try_later(s, e->node->pnn, pnn, vlink_latency_us(s, e->node->pnn, pnn));
 }
 
 void vlink_unwant(struct sim *s, struct vengine *e, uint32_t pnn)
@@ -327,9 +345,7 @@ static void vconn_deliver_later(struct sim *s, struct vconn *c, int from)
 	if (s->options.focus == SIM_FOCUS_LOSSES && !s->is_healing && c->pipe[from].len > 4 &&
 	    c->pipe[from].p[4] == PACKET_GRANT && sim_chance(s, 10))
 		delay_us += 750ULL * s->timeout_ms;
-	/* some of these in a row, and the link is as good as blocked */
-	if (delay_us > s->timeout_ms * 1000 / 16)
-		s->blocked_us[a][b] = s->blocked_us[b][a] = s->now_us + delay_us;
+	vlink_note_delay(s, a, b, delay_us);
 	event_after(s, delay_us, vconn_on_deliver, c, NULL, (uint64_t)from);
 }
 
