@@ -16,6 +16,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
+#include <sys/un.h>
 #include "process.h"
 #include "tools/smb_probe.h"
 
@@ -46,6 +47,9 @@ struct keeper_options {
 	const char *run_dir; /* of the run file */
 	unsigned int timeout_ms;
 	const char *socket; /* check and start: where this smbd looks for the daemon */
+	/* start and status; a status takes those of the start where they are not given: */
+	const char *address; /* where smbd is to answer; "": wherever it listens */
+	unsigned int port;   /* that it should have; another one will do if it has not */
 	/* start alone: */
 	const char *smbd, *config;
 	const char *version;  /* of smbd; NULL or "": not known, or others may run beside it */
@@ -53,8 +57,6 @@ struct keeper_options {
 	const char *dcerpcd;  /* samba-dcerpcd; NULL: smbd starts it itself when it is needed */
 	const char *lock_dir; /* Samba's "lock directory" */
 	const char *log;      /* Samba's "log file", with its variables; "": not set */
-	const char *address;  /* where smbd is to answer; "": wherever it listens */
-	unsigned int port;    /* that it should have; another one will do if it has not */
 	enum keeper_interfaces interfaces;
 	const char *node; /* Pacemaker's name of this node; NULL: nobody is told */
 	char **more;	  /* arguments for smbd, NULL at the end */
@@ -67,7 +69,7 @@ struct keeper_options {
 
 /* Each prints one sentence and returns an OCF exit code, within timeout_ms.
  * start   starts smbd unless it runs, and waits until it answers
- * status  whether smbd runs and answers
+ * status  whether smbd runs, and it and the others answer
  * stop    ends every process of this smbd, by force what does not go; an smbd that was not started
  *         here is told of and left alone
  * recall  has Pacemaker start smbd anew when the daemon is active; returns at once, and says nothing
@@ -151,10 +153,24 @@ struct keeper_answer {
 	char text[256]; /* where it was asked, and what it said */
 };
 /* Asks the smbd that the run file tells of; ends within timeout_ms. 0 or -errno */
-int keeper_ask(const struct keeper_file *f, unsigned int timeout_ms, struct keeper_answer *a);
+int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned int timeout_ms,
+	       struct keeper_answer *a);
+/* Whether winbindd or samba-dcerpcd has its socket; *at: that */
+bool keeper_has_socket(const struct keeper_file *f, enum keeper_daemon which,
+		       struct sockaddr_un *at);
+/* Whether it has one, and takes no connection there within timeout_ms */
+bool keeper_is_silent(const struct keeper_file *f, enum keeper_daemon which,
+		      unsigned int timeout_ms);
 /* Whether another program listens where this smbd will (f: NULL) or does; text: who, and where */
 bool keeper_has_rival(const struct keeper_options *o, const struct keeper_file *f, char *text,
 		      size_t size);
+
+/* ---- does anything hang? (keeper_health.c) ---------------------------------------------------- */
+
+/* Asks all daemons that the run file tells of; ends within timeout_ms. An enum keeper_reason, with its
+ * details in a->text and what smbd said in a->result; or -errno */
+int keeper_health(const char *run_dir, const struct keeper_file *f, unsigned int timeout_ms,
+		  struct keeper_answer *a);
 
 /* ---- the daemon's engine --------------------------------------------------------------------- */
 
@@ -174,5 +190,14 @@ enum keeper_engine_next {
 };
 /* What follows the one that has ended */
 enum keeper_engine_next keeper_engine_next(const char *run_dir, const struct keeper_engine *old);
+
+enum keeper_holdup {
+	KEEPER_HOLDUP_NONE,
+	KEEPER_HOLDUP_HERE,    /* a process of this node keeps a lock that others wait for */
+	KEEPER_HOLDUP_CLUSTER, /* the daemon or another node; text: what */
+};
+/* What keeps the daemon's clients waiting now; ends within timeout_ms */
+enum keeper_holdup keeper_engine_holdup(const char *run_dir, unsigned int timeout_ms, char *text,
+					size_t size);
 
 #endif

@@ -16,7 +16,6 @@
 #include <unistd.h>
 #include "lib/exit_reason.h"
 #include "lib/fd.h"
-#include "listen.h"
 #include "process.h"
 #include "smbd_version.h"
 #include "tools/supervisor_ask.h"
@@ -27,6 +26,7 @@
 #define RESTART_MS 5000U  /* a status waits for a restart */
 #define RESERVE_MS 2500U  /* of a stop's time: for what has to be done without the keeper */
 #define CHECK_MS   2000U  /* for the daemon to tell its socket */
+#define LATE_MS	   400U	  /* for each look at what a start has waited for */
 #define ERR_SIZE   16384  /* of what smbd may print; more is refused */
 
 const struct keeper_row keeper_table[KEEPER_REASONS] = {
@@ -92,6 +92,8 @@ static void kill_keeper(const struct process *keeper, int pidfd, uint64_t deadli
 struct seen {
 	char log[KEEPER_DAEMONS][PATH_MAX]; /* "": none */
 	uint64_t answered_ms;		    /* when smbd first did; 0: not yet */
+	struct process_clock clock;	    /* of that */
+	enum smb_probe_depth depth;	    /* of the next question */
 	time_t since;
 };
 
@@ -160,21 +162,17 @@ static void last_words(const struct keeper_options *o, int err, const struct see
 			       f.words[0] != '\0' && *line != '\0' ? ": " : "", line);
 }
 
-/* winbindd makes its socket when all else has gone well: before that it ends where the domain was not
- * joined (winbindd_setup_listeners(), source3/winbindd/winbindd.c). samba-dcerpcd makes one for each pipe when it
- * knows who serves it (rpc_host_send(), source3/rpc_server/rpc_host.c) */
 static bool are_others_ready(const struct keeper_options *o, const struct keeper_file *f,
 			     struct seen *seen)
 {
-	uint64_t now = monotonic_ms();
+	uint64_t now = process_awake_ms(&seen->clock, monotonic_ms());
+	struct sockaddr_un at;
 
 	if (seen->answered_ms == 0)
 		seen->answered_ms = now;
 	return now - seen->answered_ms >= SETTLE_MS ||
-	       ((o->winbindd == NULL ||
-		 listen_has_unix(f->started_by.session[KEEPER_WINBINDD], "/pipe")) &&
-		(o->dcerpcd == NULL ||
-		 listen_has_unix(f->started_by.session[KEEPER_DCERPCD], "/np/srvsvc")));
+	       ((o->winbindd == NULL || keeper_has_socket(f, KEEPER_WINBINDD, &at)) &&
+		(o->dcerpcd == NULL || keeper_has_socket(f, KEEPER_DCERPCD, &at)));
 }
 
 /* The keeper may tell Pacemaker from now on when smbd ends: until now this start does. Whether smbd
@@ -220,6 +218,33 @@ static unsigned int probe_timeout_ms(uint64_t deadline_ms)
 	return until > now ? (unsigned int)(until - now) : 0;
 }
 
+/* An smbd whose negotiations wait for a name server or for another node has started all the same
+ * (keeper_health.c) */
+static int ask_starting(const struct keeper_file *f, struct seen *seen, uint64_t deadline_ms,
+			struct keeper_answer *a)
+{
+	int error = keeper_ask(f, seen->depth, probe_timeout_ms(deadline_ms), a);
+
+	if (a->result == SMB_PROBE_SILENT)
+		seen->depth = SMB_PROBE_SHALLOW;
+	return error;
+}
+
+/* The time of a start is up */
+static int say_late(const struct keeper_options *o, const struct keeper_file *f,
+		    const struct keeper_answer *a)
+{
+	char text[256];
+
+	if (keeper_engine_holdup(o->run_dir, LATE_MS, text, sizeof(text)) == KEEPER_HOLDUP_CLUSTER)
+		(void)say(o, KEEPER_WAITS, text);
+	else if (keeper_is_silent(f, KEEPER_WINBINDD, LATE_MS))
+		(void)say(o, KEEPER_WINBINDD_SILENT, "");
+	else
+		(void)say(o, KEEPER_NO_ANSWER, a->text);
+	return keeper_table[KEEPER_NO_ANSWER].ocf;
+}
+
 /* Until smbd answers, the keeper is gone, or the time is up */
 static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err,
 		       uint64_t deadline_ms)
@@ -234,13 +259,13 @@ static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err
 
 		if (error == 0) {
 			see_logs(&f, &seen);
-			error = keeper_ask(&f, probe_timeout_ms(deadline_ms), &a);
+			error = ask_starting(&f, &seen, deadline_ms, &a);
 		}
 		if (error != 0)
 			return say_errno(o, error);
 		/* The socket of an smbd that is ending has no owner for a moment, like that of a stranger */
 		if (a.result == SMB_PROBE_ANSWERS && keeper_has_rival(o, &f, text, sizeof(text))) {
-			error = keeper_ask(&f, probe_timeout_ms(deadline_ms), &a);
+			error = ask_starting(&f, &seen, deadline_ms, &a);
 			if (a.result == SMB_PROBE_ANSWERS)
 				return error != 0 ? say_errno(o, error)
 						  : say(o, KEEPER_PORT_BUSY, text);
@@ -254,7 +279,7 @@ static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err
 			return say_ended(o, &seen, text);
 		}
 		if (monotonic_ms() >= deadline_ms)
-			return say(o, KEEPER_NO_ANSWER, a.text);
+			return say_late(o, &f, &a);
 	}
 }
 
@@ -378,26 +403,33 @@ int keeper_start(const struct keeper_options *o)
 /* ---- status
  * --------------------------------------------------------------------------------------------- */
 
-/* Reads the run file, and asks smbd if it runs. The keeper may just start it again, beside a new
- * engine of the daemon, so it is asked again for a while; 0 or -errno */
+/* Reads the run file, and asks the daemons if they run. The keeper may just start them again, beside a new
+ * engine of the daemon, so they are asked again for a while. What keeper_health() says, or -errno */
 static int look(const struct keeper_options *o, struct keeper_file *f, struct keeper_answer *a)
 {
-	uint64_t deadline_ms = monotonic_ms() + o->timeout_ms;
-	uint64_t again_ms = keeper_earlier(deadline_ms, monotonic_ms() + RESTART_MS);
+	struct process_clock clock = { 0 };
+	uint64_t begin_ms = process_awake_ms(&clock, monotonic_ms()), spent_ms = 0;
 
 	for (;;) {
-		uint64_t now = monotonic_ms();
-		int error = keeper_file_read(o, f);
-		bool is_running = error == 0 && f->keeper != 0 && f->state == KEEPER_STATE_RUNNING;
+		int rc = keeper_file_read(o, f);
+		bool is_running = rc == 0 && f->keeper != 0 && f->state == KEEPER_STATE_RUNNING;
 
+		/* these two may have changed since the start */
+		if (o->address != NULL)
+			(void)snprintf(f->address, sizeof(f->address), "%s", o->address);
+		if (o->port != 0)
+			f->port = o->port;
 		a->result = SMB_PROBE_UNREACHABLE;
 		if (is_running)
-			error = keeper_ask(
-			    f, deadline_ms > now ? (unsigned int)(deadline_ms - now) : 0, a);
-		if (error != 0 || f->keeper == 0 || a->result != SMB_PROBE_UNREACHABLE ||
-		    !(is_running || f->state == KEEPER_STATE_WAITING) || monotonic_ms() >= again_ms)
-			return error;
-		(void)process_wait(-1, keeper_earlier(monotonic_ms() + AGAIN_MS, again_ms));
+			rc =
+			    keeper_health(o->run_dir, f, o->timeout_ms - (unsigned int)spent_ms, a);
+		if (rc < 0 || f->keeper == 0 || a->result != SMB_PROBE_UNREACHABLE ||
+		    !(is_running || f->state == KEEPER_STATE_WAITING))
+			return rc;
+		(void)process_wait(-1, monotonic_ms() + AGAIN_MS);
+		spent_ms = process_awake_ms(&clock, monotonic_ms()) - begin_ms;
+		if (spent_ms >= keeper_earlier(RESTART_MS, o->timeout_ms / 3))
+			return rc;
 	}
 }
 
@@ -406,10 +438,10 @@ int keeper_status(const struct keeper_options *o)
 	struct process_list l = { 0 };
 	struct keeper_answer a;
 	struct keeper_file f;
-	int code, error = look(o, &f, &a);
+	int code, error, health = look(o, &f, &a);
 
-	if (error != 0)
-		return say_errno(o, error);
+	if (health < 0)
+		return say_errno(o, health);
 	if (f.keeper != 0 && f.state != KEEPER_STATE_RUNNING)
 		return say(o, KEEPER_ENDING, f.words);
 	if (f.keeper == 0) {
@@ -423,9 +455,7 @@ int keeper_status(const struct keeper_options *o)
 		process_list_free(&l);
 		return code;
 	}
-	if (a.result == SMB_PROBE_SILENT)
-		return say(o, KEEPER_SILENT, a.text);
-	return say(o, a.result == SMB_PROBE_ANSWERS ? KEEPER_RUNS : KEEPER_NO_ANSWER, a.text);
+	return say(o, (enum keeper_reason)health, a.text);
 }
 
 /* ---- stop

@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * keeper_ask.c: does this smbd answer? It is asked at a socket on which it listens itself, so never
- * another node's smbd, nor another program of this node.
+ * another node's smbd, nor another program of this node. The same goes for winbindd and samba-dcerpcd.
  */
 #include "config.h"
 #include "keeper.h"
 
+#include <errno.h>
+#include <poll.h>
 #include <string.h>
+#include <unistd.h>
+#include "lib/fd.h"
 #include "listen.h"
 
 #define MAX_WAYS 8U
+#define AGAIN_MS 50U /* while a backlog is full */
 
 static pid_t smbd_of(const struct keeper_file *f)
 {
@@ -52,7 +57,8 @@ static void say_nowhere(const struct keeper_file *f, const struct listen_list *l
 			       "it listens nowhere; see interfaces in smb.conf, and its log");
 }
 
-int keeper_ask(const struct keeper_file *f, unsigned int timeout_ms, struct keeper_answer *a)
+int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned int timeout_ms,
+	       struct keeper_answer *a)
 {
 	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
 	union listen_address ways[MAX_WAYS];
@@ -72,18 +78,65 @@ int keeper_ask(const struct keeper_file *f, unsigned int timeout_ms, struct keep
 		uint64_t now = monotonic_ms();
 		struct smb_probe p;
 
-		smb_probe_ask_local(&ways[i].any, listen_address_size(&ways[i]),
+		smb_probe_ask_local(&ways[i].any, listen_address_size(&ways[i]), depth,
 				    deadline_ms > now ? (unsigned int)(deadline_ms - now) : 0, &p);
+		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_REFUSES)
+			p.result = SMB_PROBE_ANSWERS;
 		if (i > 0 && p.result != SMB_PROBE_ANSWERS &&
 		    (p.result == SMB_PROBE_UNREACHABLE || a->result != SMB_PROBE_UNREACHABLE))
 			continue; /* the first one's reason is kept */
 		a->result = p.result;
 		listen_say(&ways[i], where, sizeof(where));
-		smb_probe_say(&p, said, sizeof(said));
+		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_ANSWERS)
+			(void)snprintf(said, sizeof(said), "serves connections");
+		else
+			smb_probe_say(&p, said, sizeof(said));
 		(void)snprintf(a->text, sizeof(a->text), "%s %s", where, said);
 	}
 	listen_free(&l);
 	return error;
+}
+
+/* winbindd makes its socket when all else has gone well: before that it ends where the domain was not
+ * joined (winbindd_setup_listeners(), source3/winbindd/winbindd.c). samba-dcerpcd makes one for each pipe when it
+ * knows who serves it (rpc_host_send(), source3/rpc_server/rpc_host.c). One that smbd or winbindd has started on
+ * demand has left its parent, and so is the keeper's child. */
+bool keeper_has_socket(const struct keeper_file *f, enum keeper_daemon which,
+		       struct sockaddr_un *at)
+{
+	struct process p = { .pid = f->started_by.session[which] };
+
+	if (p.pid == 0 && (which != KEEPER_DCERPCD ||
+			   !process_find_child(f->keeper, keeper_daemon_names[which], &p)))
+		return false;
+	return listen_find_unix(p.pid, which == KEEPER_WINBINDD ? "/pipe" : "/np/srvsvc", at);
+}
+
+/* A connection that ends before its first request. The daemon's main process takes it, reads the end and closes
+ * it; what needs a domain controller is the work of its children. So this proves as much as `wbinfo --ping`, and
+ * needs no protocol, whose format changes with Samba's version. */
+bool keeper_is_silent(const struct keeper_file *f, enum keeper_daemon which,
+		      unsigned int timeout_ms)
+{
+	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
+	struct sockaddr_un at;
+	int fd, error;
+
+	if (!keeper_has_socket(f, which, &at))
+		return false;
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return false;
+	for (;;) {
+		error = connect(fd, (const struct sockaddr *)&at, sizeof(at)) == 0 ? 0 : -errno;
+		if (error != -EAGAIN || monotonic_ms() >= deadline_ms)
+			break;
+		(void)process_wait(-1, keeper_earlier(monotonic_ms() + AGAIN_MS, deadline_ms));
+	}
+	if (error == 0 && shutdown(fd, SHUT_WR) == 0)
+		error = fd_wait(fd, POLLIN, deadline_ms);
+	(void)close(fd);
+	return error == -EAGAIN || error == -ETIMEDOUT;
 }
 
 /*

@@ -11,8 +11,14 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/pidfd.h>
 #include <unistd.h>
+#include "lib/cotdb.h"
+#include "lib/exit_reason.h"
+#include "lib/protocol.h"
+#include "tools/field.h"
+#include "tools/status_ask.h"
 #include "tools/supervisor_ask.h"
 
 #define ASK_MS 200U
@@ -69,4 +75,94 @@ enum keeper_engine_next keeper_engine_next(const char *run_dir, const struct kee
 		break;
 	}
 	return KEEPER_ENGINE_NONE;
+}
+
+/* ---- what keeps clients waiting ----------------------------------------------------------------- */
+
+static int left_ms(uint64_t deadline_ms)
+{
+	uint64_t now = monotonic_ms();
+
+	return now < deadline_ms ? (int)(deadline_ms - now) : 0;
+}
+
+/* By the status's list of waits (daemon/engine/waits/waits.c) */
+static enum keeper_holdup waits_look(struct json_object *status, uint32_t own, char *text,
+				     size_t size)
+{
+	enum keeper_holdup holdup = KEEPER_HOLDUP_NONE;
+
+	for (size_t i = 0; i < field_count(status, "waiting.list"); i++) {
+		struct json_object *wait = field_at(status, "waiting.list", i);
+
+		if (field_number(wait, "holder.pnn", CTDB_MAX_NODES) != own) {
+			(void)snprintf(text, size, "%s", field_text(wait, "sentence", ""));
+			return KEEPER_HOLDUP_CLUSTER;
+		}
+		holdup = KEEPER_HOLDUP_HERE;
+	}
+	return holdup;
+}
+
+/* The daemon is active beside a silent member until corosync gives that up. Samba may wait for it in ways that
+ * are in no list: for a control, or for the message that a g_lock is free. */
+static bool has_silent_member(struct cotdb *h, struct json_object *status, uint64_t deadline_ms,
+			      char *text, size_t size)
+{
+	for (size_t i = 0; i < field_count(status, "nodes"); i++) {
+		struct json_object *node = field_at(status, "nodes", i);
+		struct cotdb_control ping = { .opcode = CTDB_CONTROL_PING,
+					      .pnn = (uint32_t)field_number(node, "pnn", 0) };
+
+		if (strcmp(field_text(node, "state", ""), "active") != 0)
+			continue;
+		cotdb_set_timeout(h, left_ms(deadline_ms));
+		if (cotdb_control(h, &ping, NULL) != 0) {
+			(void)snprintf(text, size, "%s does not answer",
+				       field_text(node, "name", "a node"));
+			return true;
+		}
+	}
+	return false;
+}
+
+static enum keeper_holdup engine_look(const char *socket, uint64_t deadline_ms, char *text,
+				      size_t size)
+{
+	enum keeper_holdup holdup = KEEPER_HOLDUP_CLUSTER;
+	struct json_object *status = NULL;
+	struct cotdb *h = NULL;
+
+	if (cotdb_connect(&h, socket, left_ms(deadline_ms)) != 0 ||
+	    status_ask(h, cotdb_pnn(h), &status) != 0)
+		(void)snprintf(text, size, "the engine of cotdbd does not answer");
+	else if (!field_bool(status, "is_active", true) ||
+		 field_bool(status, "is_recovering", false))
+		(void)snprintf(text, size, "cotdbd is in recovery");
+	else if (!has_silent_member(h, status, deadline_ms, text, size))
+		holdup = waits_look(status, cotdb_pnn(h), text, size);
+	json_object_put(status);
+	cotdb_close(h);
+	return holdup;
+}
+
+enum keeper_holdup keeper_engine_holdup(const char *run_dir, unsigned int timeout_ms, char *text,
+					size_t size)
+{
+	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
+	struct supervisor_answer a;
+	int error = supervisor_ask(run_dir, "status", timeout_ms, &a);
+
+	if (error == -ETIMEDOUT) {
+		(void)snprintf(text, size, "cotdbd does not answer");
+		return KEEPER_HOLDUP_CLUSTER;
+	}
+	if (error != 0 || a.state == SUPERVISOR_STOPPING || a.state == SUPERVISOR_FAILED)
+		return KEEPER_HOLDUP_NONE; /* there is nothing to wait for */
+	if (a.state != SUPERVISOR_ACTIVE) {
+		exit_reason_of(a.reason, a.text, text, size);
+		return KEEPER_HOLDUP_CLUSTER;
+	}
+	return a.socket[0] != '\0' ? engine_look(a.socket, deadline_ms, text, size)
+				   : KEEPER_HOLDUP_NONE;
 }

@@ -124,11 +124,9 @@ static int usage(const char *what)
 
 int main(int argc, char **argv)
 {
-	struct keeper_options o = { .run_dir = RUNDIR "/cotdb",
-				    .timeout_ms = 20000,
-				    .log = "",
-				    .address = "",
-				    .out = stdout };
+	struct keeper_options o = {
+		.run_dir = RUNDIR "/cotdb", .timeout_ms = 20000, .log = "", .out = stdout
+	};
 	int option;
 
 	while ((option = getopt_long(argc, argv, "+", options, NULL)) != -1) {
@@ -145,6 +143,8 @@ int main(int argc, char **argv)
 		if (o.name == NULL ||
 		    (verbs[i].is_start && (!o.smbd || !o.config || !o.lock_dir || o.port == 0)))
 			return usage("an option is missing");
+		if (verbs[i].is_start && o.address == NULL)
+			o.address = "";
 		o.more = argv + optind + 1;
 		return verbs[i].act(&o);
 	}

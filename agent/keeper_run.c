@@ -37,18 +37,18 @@
 #include <unistd.h>
 #include "process.h"
 
-#define GRACE_ASKED_MS	5000U /* until KILL, when a stop was asked for */
-#define GRACE_FAILED_MS 1000U /* when smbd has ended by itself */
-#define PARENTS_MS	200U  /* TERM goes to smbd and winbindd alone that long */
-#define KILLED_MS	5000U /* what KILL does not end in that time stays */
-#define PASS_MS		50U
-#define TELL_TRIES	5
-#define TELL_MS		10000U /* what one try may take */
-#define TELL_AGAIN_MS	500U
+#define GRACE_ASKED_MS	 5000U /* until KILL, when a stop was asked for */
+#define GRACE_FAILED_MS	 1000U /* when smbd has ended by itself */
+#define PARENTS_MS	 200U  /* TERM goes to smbd and winbindd alone that long */
+#define KILLED_MS	 5000U /* what KILL does not end in that time stays */
+#define PASS_MS		 50U
+#define TELL_TRIES	 5
+#define TELL_MS		 10000U /* what one try may take */
+#define TELL_AGAIN_MS	 500U
 #define NO_SUCH_RESOURCE 105 /* exit code of crm_resource (CRM_EX_NOSUCH) */
-#define RESTART_MS	2000U
-#define RESTART_REST_MS 10000U
-#define MAX_ARGS	64
+#define RESTART_MS	 2000U
+#define RESTART_REST_MS	 10000U
+#define MAX_ARGS	 64
 
 struct keeper {
 	const struct keeper_options *o;
@@ -60,16 +60,22 @@ struct keeper {
 	pid_t pid[KEEPER_DAEMONS]; /* 0: not started, or gone */
 	pid_t teller;		   /* crm_resource */
 	int tells_left;
-	uint64_t tell_at_ms, tell_until_ms;  /* the next try; the end of this one */
-	bool is_asked;			     /* to stop */
+	uint64_t tell_at_ms, tell_until_ms; /* the next try; the end of this one */
+	bool is_asked;			    /* to stop */
 	bool has_started; /* the start has succeeded: it tells no more of an end */
 	uint64_t end_since_ms, end_grace_ms; /* since 0: smbd runs */
 	uint64_t kill_since_ms;		     /* 0: nobody has to be killed */
 	struct keeper_engine engine;	     /* that smbd was started on */
 	uint64_t restart_until_ms;	     /* 0: smbd is not to be started again */
-	uint64_t restarted_ms;		     /* 0: it never was */
+	uint64_t restarted_ms;		     /* by monotonic_ms(); 0: it never was */
+	struct process_clock clock;	     /* of all other times */
 	char words[256];
 };
+
+static uint64_t awake_ms(struct keeper *k)
+{
+	return process_awake_ms(&k->clock, monotonic_ms());
+}
 
 /* In a child: what it inherits is its standard input, output and error alone. In a session of its
  * own: smbd and winbindd, when they end by SIGTERM, send it to their whole process group. */
@@ -133,8 +139,8 @@ static void tell_pacemaker(struct keeper *k)
 	int null;
 
 	k->tells_left--;
-	k->tell_at_ms = monotonic_ms() + TELL_AGAIN_MS;
-	k->tell_until_ms = monotonic_ms() + TELL_MS;
+	k->tell_at_ms = awake_ms(k) + TELL_AGAIN_MS;
+	k->tell_until_ms = awake_ms(k) + TELL_MS;
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (null < 0)
 		return;
@@ -153,21 +159,21 @@ static void tell_begin(struct keeper *k)
 	}
 }
 
-static bool may_restart(const struct keeper *k, uint64_t now)
+static bool may_restart(const struct keeper *k)
 {
-	return (k->restarted_ms == 0 || now - k->restarted_ms >= RESTART_REST_MS) &&
+	return (k->restarted_ms == 0 || monotonic_ms() - k->restarted_ms >= RESTART_REST_MS) &&
 	       keeper_engine_has_ended(&k->engine);
 }
 
 /* smbd is to end from now on; words: why, if nobody asked for it */
 static void end_begin(struct keeper *k, uint64_t grace_ms, const char *words)
 {
-	k->end_since_ms = monotonic_ms();
+	k->end_since_ms = awake_ms(k);
 	k->end_grace_ms = grace_ms;
 	if (words == NULL)
 		return;
 	(void)snprintf(k->words, sizeof(k->words), "%s", words);
-	if (may_restart(k, k->end_since_ms))
+	if (may_restart(k))
 		k->restart_until_ms = k->end_since_ms + RESTART_MS;
 	else
 		tell_begin(k);
@@ -198,7 +204,7 @@ static void teller_ended(struct keeper *k, int status)
 	if (WIFEXITED(status) &&
 	    (WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == NO_SUCH_RESOURCE))
 		k->tells_left = 0;
-	k->tell_at_ms = monotonic_ms() + TELL_AGAIN_MS;
+	k->tell_at_ms = awake_ms(k) + TELL_AGAIN_MS;
 }
 
 /* Everything below the keeper that has ended comes here in the end, strangers too */
@@ -240,7 +246,7 @@ static void on_signal(struct keeper *k)
  * has time for that */
 static int remaining(struct keeper *k, struct process_list *l)
 {
-	bool may_tell = !k->is_asked && monotonic_ms() < k->tell_until_ms;
+	bool may_tell = !k->is_asked && awake_ms(k) < k->tell_until_ms;
 	int error = process_descendants(&k->self, l);
 
 	for (size_t i = 0; i < l->n && may_tell; i++) {
@@ -253,7 +259,7 @@ static int remaining(struct keeper *k, struct process_list *l)
 /* One round of ending what is there; whether nothing is left */
 static bool end_pass(struct keeper *k)
 {
-	uint64_t now = monotonic_ms(), since = now - k->end_since_ms;
+	uint64_t now = awake_ms(k), since = now - k->end_since_ms;
 	struct process_list l = { 0 };
 	bool is_empty = remaining(k, &l) == 0 && l.n == 0;
 
@@ -276,7 +282,7 @@ static bool end_pass(struct keeper *k)
 /* Whether Pacemaker has been told, or is not to be told any more */
 static bool is_told(struct keeper *k)
 {
-	uint64_t now = monotonic_ms();
+	uint64_t now = awake_ms(k);
 
 	if (k->is_asked) /* Pacemaker knows; the one that tells it is ended with the others */
 		return true;
@@ -304,7 +310,7 @@ static int wait_ended(struct keeper *k)
 		if (is_empty && has_told)
 			return 0;
 		if (has_told && k->kill_since_ms != 0 &&
-		    monotonic_ms() - k->kill_since_ms >= KILLED_MS)
+		    awake_ms(k) - k->kill_since_ms >= KILLED_MS)
 			return -EBUSY;
 	}
 }
@@ -320,7 +326,7 @@ static bool wait_engine(struct keeper *k)
 		next = keeper_engine_next(k->o->run_dir, &k->engine);
 		if (next == KEEPER_ENGINE_ACTIVE)
 			return true;
-		if (next == KEEPER_ENGINE_NONE || monotonic_ms() >= k->restart_until_ms) {
+		if (next == KEEPER_ENGINE_NONE || awake_ms(k) >= k->restart_until_ms) {
 			tell_begin(k);
 			(void)keeper_file_write(k->run_fd, k->o, KEEPER_STATE_ENDING, k->words,
 						&k->id);

@@ -23,6 +23,7 @@
 #define STATE_LISTEN   0x0AU	/* TCP_LISTEN */
 #define UNIX_ACCEPTS   0x10000U /* __SO_ACCEPTCON */
 #define MAX_WAYS_LOCAL 16U	/* addresses of this node that are looked at for a wildcard */
+#define MAX_UNIX       64U	/* Unix sockets with the same end of their path */
 
 void listen_free(struct listen_list *l)
 {
@@ -372,41 +373,53 @@ void listen_holder(uint64_t inode, char *text, size_t size)
 
 /* ---- Unix sockets ------------------------------------------------------------------------------- */
 
-struct inodes {
-	uint64_t inode[64];
+struct unix_sockets {
+	struct {
+		uint64_t inode;
+		struct sockaddr_un at;
+	} s[MAX_UNIX];
 	size_t n;
+	struct sockaddr_un *found;
 	bool has_found;
 };
 
 static bool is_one_of(uint64_t inode, void *context)
 {
-	struct inodes *all = context;
+	struct unix_sockets *all = context;
 
-	for (size_t i = 0; i < all->n; i++)
-		all->has_found = all->has_found || all->inode[i] == inode;
+	for (size_t i = 0; i < all->n && !all->has_found; i++) {
+		all->has_found = all->s[i].inode == inode;
+		if (all->has_found)
+			*all->found = all->s[i].at;
+	}
 	return all->has_found;
 }
 
-bool listen_has_unix(pid_t server, const char *path_end)
+bool listen_find_unix(pid_t server, const char *path_end, struct sockaddr_un *at)
 {
 	FILE *f = fopen("/proc/net/unix", "re");
-	struct inodes all = { .n = 0 };
+	struct unix_sockets all = { .found = at };
 	size_t size = 0, end_len = strlen(path_end);
 	char *line = NULL;
 	ssize_t len;
 
 	if (f == NULL)
 		return false;
-	while ((len = getline(&line, &size, f)) > 0 && all.n < 64) {
+	while ((len = getline(&line, &size, f)) > 0 && all.n < MAX_UNIX) {
+		struct sockaddr_un *next = &all.s[all.n].at;
 		unsigned int flags;
-		uint64_t inode;
+		int path_at;
 
 		if (line[len - 1] == '\n')
 			line[--len] = '\0';
-		if (sscanf(line, "%*[^:]: %*x %*x %x %*x %*x %" SCNu64, &flags, &inode) == 2 &&
-		    (flags & UNIX_ACCEPTS) != 0 && (size_t)len > end_len &&
-		    strcmp(line + (size_t)len - end_len, path_end) == 0)
-			all.inode[all.n++] = inode;
+		if (sscanf(line, "%*[^:]: %*x %*x %x %*x %*x %" SCNu64 " %n", &flags,
+			   &all.s[all.n].inode, &path_at) != 2 ||
+		    (flags & UNIX_ACCEPTS) == 0 || (size_t)len <= end_len ||
+		    strcmp(line + (size_t)len - end_len, path_end) != 0)
+			continue;
+		next->sun_family = AF_UNIX;
+		(void)snprintf(next->sun_path, sizeof(next->sun_path), "%s", line + path_at);
+		all.n++;
 	}
 	free(line);
 	(void)fclose(f);

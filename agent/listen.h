@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/types.h>
+#include <sys/un.h>
 
 union listen_address {
 	struct sockaddr any;
@@ -58,7 +59,7 @@ size_t listen_ways(const struct listen_list *l, unsigned int port, union listen_
 /* "NAME (process PID)" of who has that socket, or "another program" */
 void listen_holder(uint64_t inode, char *text, size_t size);
 
-/* Whether a server listens on a Unix socket whose path ends like this */
-bool listen_has_unix(pid_t server, const char *path_end);
+/* Whether a server listens on a Unix socket whose path ends like this; *at: that socket */
+bool listen_find_unix(pid_t server, const char *path_end, struct sockaddr_un *at);
 
 #endif

@@ -39,6 +39,7 @@ cotdb_smbd_keeper_SOURCES = \
 	agent/keeper_ask.c \
 	agent/keeper_engine.c \
 	agent/keeper_file.c \
+	agent/keeper_health.c \
 	agent/keeper_left.c \
 	agent/keeper_main.c \
 	agent/keeper_reason.def \

@@ -20,6 +20,15 @@ bool process_wait(int pidfd, uint64_t deadline_ms)
 	return fd_wait(pidfd, POLLIN, deadline_ms) == 0;
 }
 
+uint64_t process_awake_ms(struct process_clock *c, uint64_t now_ms)
+{
+	uint64_t step_ms = now_ms - c->looked_ms;
+
+	c->awake_ms += c->awake_ms != 0 && step_ms < PROCESS_STEP_MS ? step_ms : PROCESS_STEP_MS;
+	c->looked_ms = now_ms;
+	return c->awake_ms;
+}
+
 void process_list_free(struct process_list *l)
 {
 	free(l->p);
@@ -90,6 +99,21 @@ void process_signal(const struct process *p, int signal)
 	if (process_lives(p))
 		(void)pidfd_send_signal(pidfd, signal, NULL, 0);
 	(void)close(pidfd);
+}
+
+bool process_find_child(pid_t parent, const char *program, struct process *p)
+{
+	DIR *proc = opendir("/proc");
+	bool is_found = false;
+	pid_t pid;
+
+	if (proc == NULL)
+		return false;
+	while (!is_found && (pid = proc_next(proc)) != 0)
+		is_found =
+		    process_find(pid, p) && p->parent == parent && strcmp(p->program, program) == 0;
+	(void)closedir(proc);
+	return is_found;
 }
 
 /* All living processes */

@@ -26,6 +26,9 @@ bool process_has_variable(const struct process *p, const char *variable);
 /* Sends a signal to this process and to no other; not if it is gone */
 void process_signal(const struct process *p, int signal);
 
+/* A living child of that process which has this name; whether there is one */
+bool process_find_child(pid_t parent, const char *program, struct process *p);
+
 /* All processes below root in the tree of processes, root and what has ended already left out; none
  * if root is gone. A process that is forked meanwhile may be missing. 0 or -errno; *l is emptied
  * first */
@@ -46,5 +49,14 @@ int process_lock_holders(const char *folder, const char *const *programs, struct
 /* A file descriptor to be polled for the end of something, -1 for none: until then or the time is
  * up; whether it ended */
 bool process_wait(int pidfd, uint64_t deadline_ms);
+
+/* A clock for a loop that looks at it several times in a second. A longer step is a pause of this node, as
+ * of a virtual machine, in which others could do nothing either: it counts as PROCESS_STEP_MS. */
+#define PROCESS_STEP_MS 300U
+struct process_clock {
+	uint64_t looked_ms, awake_ms;
+};
+/* now_ms: monotonic_ms(). Never 0 */
+uint64_t process_awake_ms(struct process_clock *c, uint64_t now_ms);
 
 #endif

@@ -38,6 +38,8 @@
 #define GUID_SIZE	       16U
 #define CONTEXTS_OFFSET	       112U /* from the header; a multiple of 8 behind the dialects */
 
+#define DIALECT_COUNT_AT (4 + SMB2_HEADER_SIZE + 2) /* in the request */
+
 static const uint16_t dialects[] = { 0x0202, 0x0210, 0x0300, 0x0302, 0x0311 };
 #define DIALECTS (sizeof(dialects) / sizeof(dialects[0]))
 
@@ -185,13 +187,15 @@ static enum smb_probe_result probe_receive(int fd, uint8_t *p, size_t len, uint6
 }
 
 /* ANSWERS: with the whole answer */
-static enum smb_probe_result probe_exchange(int fd, uint8_t *answer, size_t *len,
-					    uint64_t deadline_ms)
+static enum smb_probe_result probe_exchange(int fd, enum smb_probe_depth depth, uint8_t *answer,
+					    size_t *len, uint64_t deadline_ms)
 {
 	uint8_t request[SMB_PROBE_REQUEST_SIZE], head[4];
 	size_t size = smb_probe_request(request, sizeof(request));
 	enum smb_probe_result result;
 
+	if (depth == SMB_PROBE_SHALLOW)
+		request[DIALECT_COUNT_AT] = 0;
 	/* the socket's buffer is empty: a request that small goes out whole */
 	if (send(fd, request, size, MSG_NOSIGNAL) != (ssize_t)size)
 		return SMB_PROBE_CLOSES;
@@ -206,7 +210,7 @@ static enum smb_probe_result probe_exchange(int fd, uint8_t *answer, size_t *len
 
 /* from: NULL, or where the connection is to come from */
 static void ask(const struct sockaddr *to, const struct sockaddr *from, socklen_t address_len,
-		unsigned int timeout_ms, struct smb_probe *p)
+		enum smb_probe_depth depth, unsigned int timeout_ms, struct smb_probe *p)
 {
 	static uint8_t answer[SMB_PROBE_ANSWER_SIZE];
 	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
@@ -223,7 +227,7 @@ static void ask(const struct sockaddr *to, const struct sockaddr *from, socklen_
 		(void)bind(fd, from, address_len); /* it goes from another address, too */
 	p->result = probe_connect(fd, to, address_len, deadline_ms, &p->error);
 	if (p->result == SMB_PROBE_ANSWERS)
-		p->result = probe_exchange(fd, answer, &len, deadline_ms);
+		p->result = probe_exchange(fd, depth, answer, &len, deadline_ms);
 	if (p->result == SMB_PROBE_ANSWERS)
 		smb_probe_answer(slice_of(answer, len), p);
 	(void)close(fd);
@@ -241,13 +245,13 @@ int smb_probe_ask(const char *address, unsigned int port, unsigned int timeout_m
 	(void)snprintf(service, sizeof(service), "%u", port);
 	if (port == 0 || port > UINT16_MAX || getaddrinfo(address, service, &hints, &to) != 0)
 		return -EINVAL;
-	ask(to->ai_addr, NULL, to->ai_addrlen, timeout_ms, p);
+	ask(to->ai_addr, NULL, to->ai_addrlen, SMB_PROBE_FULL, timeout_ms, p);
 	freeaddrinfo(to);
 	return 0;
 }
 
-void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, unsigned int timeout_ms,
-			 struct smb_probe *p)
+void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, enum smb_probe_depth depth,
+			 unsigned int timeout_ms, struct smb_probe *p)
 {
 	const struct sockaddr_in v4 = { .sin_family = AF_INET,
 					.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -270,7 +274,7 @@ void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, unsigned int 
 		ask(to,
 		    to->sa_family == AF_INET6 ? (const struct sockaddr *)&v6
 					      : (const struct sockaddr *)&v4,
-		    len, timeout_ms, p);
+		    len, depth, timeout_ms, p);
 		if (p->result == SMB_PROBE_ANSWERS || p->result == SMB_PROBE_SILENT ||
 		    p->result == SMB_PROBE_UNREACHABLE)
 			return;
@@ -280,7 +284,7 @@ void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, unsigned int 
 	else
 		own.v4.sin_port = 0;
 	now = monotonic_ms();
-	ask(to, &own.any, len, now < deadline_ms ? (unsigned int)(deadline_ms - now) : 0, p);
+	ask(to, &own.any, len, depth, now < deadline_ms ? (unsigned int)(deadline_ms - now) : 0, p);
 }
 
 void smb_probe_say(const struct smb_probe *p, char *text, size_t size)

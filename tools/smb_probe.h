@@ -22,6 +22,13 @@ struct smb_probe_row {
 };
 extern const struct smb_probe_row smb_probe_table[SMB_PROBE_RESULTS];
 
+enum smb_probe_depth {
+	SMB_PROBE_FULL,
+	/* Offers no dialect, so a server that works REFUSES ([MS-SMB2] 3.3.5.4). smbd does that before it
+	 * prepares the authentication or needs a record (smbd_smb2_request_process_negprot()). */
+	SMB_PROBE_SHALLOW,
+};
+
 struct smb_probe {
 	enum smb_probe_result result;
 	uint16_t dialect; /* ANSWERS: 0x0202 to 0x0311 */
@@ -36,8 +43,8 @@ int smb_probe_ask(const char *address, unsigned int port, unsigned int timeout_m
 /* The same at an address of this node, from its loopback address where that goes: Samba takes that in
  * whatever "hosts allow" says, unless "hosts deny" names it (smb.conf(5)), as ALL does. So who is
  * turned away asks again from the very address that is asked. */
-void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, unsigned int timeout_ms,
-			 struct smb_probe *p);
+void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, enum smb_probe_depth depth,
+			 unsigned int timeout_ms, struct smb_probe *p);
 /* One sentence without full stop, beginning with a verb */
 void smb_probe_say(const struct smb_probe *p, char *text, size_t size);
 

@@ -126,4 +126,5 @@ class Directory(Samba):
         """With a new ticket for the cluster's name"""
         return self.client("env", f"KRB5_CONFIG={self.folder}/krb5.conf", "timeout", "30", "smbclient", "-s", self.conf,
                            "--use-kerberos=required", f"--realm={REALM}", "-W", DOMAIN, "-U", ADMINISTRATOR,
-                           "-I", self.address(k), f"//cluster.{REALM.lower()}/{smbd.SHARE}", "-c", "pwd").returncode == 0
+                           "-I", self.address(k), f"//cluster.{REALM.lower()}/{smbd.SHARE}",
+                           "-c", "pwd").returncode == 0

@@ -88,4 +88,5 @@ tests_unit_cib_show_CFLAGS = $(AM_CFLAGS)
 tests_unit_cib_show_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS)
 EXTRA_DIST += tests/agent/test-cib-places
 EXTRA_DIST += tests/agent/engine.py tests/agent/long-cures tests/agent/long-examples tests/agent/test-agent tests/agent/test-cib-settings tests/agent/test-other-nodes tests/agent/test-pacemaker-helper tests/agent/test-smbd
+EXTRA_DIST += tests/agent/long-smbd-hangs tests/agent/ocf.py
 EXTRA_DIST += tests/agent/long-smbd-rare tests/agent/smbd_node.py tests/agent/test-smbd-conf

@@ -227,9 +227,22 @@ static void status_has_lines(void **state)
 	assert_string_equal(value, "");
 }
 
+static void test_clock_skips_a_pause(void **state)
+{
+	struct process_clock c = { 0 };
+	uint64_t begin_ms = process_awake_ms(&c, 7);
+
+	(void)state;
+	assert_int_not_equal(begin_ms, 0);
+	assert_int_equal(process_awake_ms(&c, 57) - begin_ms, 50);
+	assert_int_equal(process_awake_ms(&c, 30057) - begin_ms, 50 + PROCESS_STEP_MS);
+	assert_int_equal(process_awake_ms(&c, 30058) - begin_ms, 51 + PROCESS_STEP_MS);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_clock_skips_a_pause),
 		cmocka_unit_test(tree_is_found),
 		cmocka_unit_test(variable_is_seen),
 		cmocka_unit_test(another_of_that_number_is_left_alone),

@@ -200,7 +200,7 @@ static void denied_loopback(void **state)
 	if (server == 0)
 		serve_all_but_loopback(fd);
 	assert_true(server > 0);
-	smb_probe_ask_local((struct sockaddr *)&at, len, 20000, &probe);
+	smb_probe_ask_local((struct sockaddr *)&at, len, SMB_PROBE_FULL, 20000, &probe);
 	(void)kill(server, SIGKILL);
 	assert_int_equal(waitpid(server, NULL, 0), server);
 	(void)close(fd);
