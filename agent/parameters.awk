@@ -12,7 +12,7 @@ function xml(text) {
 	return text
 }
 
-/^OPTION\([a-z_]+, [A-Z]+, "/ {
+/^OPTION\([a-z_]+, [A-Z]+, [A-Z]+, "/ {
 	row = $0
 	sub(/^OPTION\(/, "", row)
 	sub(/"\)[ \t]*$/, "", row)
@@ -20,6 +20,7 @@ function xml(text) {
 	sub(/,.*/, "", name)
 	sub(/^[^,]*, /, "", type)
 	sub(/,.*/, "", type)
+	reloadable = row ~ /^[^"]*, RELOAD, "/ ? " reloadable=\"1\"" : ""
 	sub(/^[^"]*"/, "", row)
 	n = split(row, field, /", "/)
 	text = field[3]
@@ -42,7 +43,7 @@ function xml(text) {
 		kind = "integer"
 	title = name
 	gsub(/_/, " ", title)
-	printf "<parameter name=\"%s\">\n", name
+	printf "<parameter name=\"%s\"%s>\n", name, reloadable
 	printf "<longdesc lang=\"en\">%s%s.</longdesc>\n", toupper(substr(xml(text), 1, 1)), substr(xml(text), 2)
 	printf "<shortdesc lang=\"en\">%s</shortdesc>\n", title
 	printf "<content type=\"%s\" default=\"%s\"/>\n", kind, xml(field[1])

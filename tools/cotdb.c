@@ -35,12 +35,12 @@ static const struct {
 
 /* The daemon's own defaults, by name of the option */
 enum {
-#define OPTION(name, type, dflt, metavar, text) DAEMON_OPTION_##name,
+#define OPTION(name, type, change, dflt, metavar, text) DAEMON_OPTION_##name,
 #include "daemon/common/options.def"
 #undef OPTION
 };
 static const char *const daemon_default[] = {
-#define OPTION(name, type, dflt, metavar, text) dflt,
+#define OPTION(name, type, change, dflt, metavar, text) dflt,
 #include "daemon/common/options.def"
 #undef OPTION
 };

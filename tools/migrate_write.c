@@ -6,6 +6,7 @@
 #include "migrate_write.h"
 
 #include <ctype.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -158,6 +159,38 @@ static void log_params(struct migrate_writer *w, struct migrate_primitive *p)
 		migrate_param(w, p, file, "log_file", path);
 }
 
+static bool is_replaced(const struct migrate_config *c, size_t i)
+{
+	for (size_t k = i + 1; k < c->items; k++)
+		if (c->item[k].row == c->item[i].row && !c->item[k].is_void)
+			return true;
+	return false;
+}
+
+/* ctdbd reads a tunable's value as C does a number, so it may be octal or hexadecimal */
+static void tunables_param(struct migrate_writer *w, struct migrate_primitive *p)
+{
+	char list[1024] = "", *end;
+	size_t len = 0;
+
+	for (size_t k = 0; k < w->c->items && len < sizeof(list); k++) {
+		const struct migrate_item *i = &w->c->item[k];
+		unsigned long long value;
+
+		if (i->row == NULL || i->row->use != MIGRATE_TUNABLES || i->is_void ||
+		    is_replaced(w->c, k))
+			continue;
+		value = strtoull(i->value, &end, 0);
+		if (i->is_open || end == i->value || *end != '\0' || value > UINT32_MAX)
+			migrate_comment(w, "%s is left out: its value is no number.", i->row->name);
+		else
+			len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s=%llu",
+						len > 0 ? "," : "", i->row->name, value);
+	}
+	if (len > 0)
+		migrate_param(w, p, NULL, "tunables", list);
+}
+
 static void cotdb(struct migrate_writer *w)
 {
 	struct migrate_primitive p = {
@@ -176,6 +209,7 @@ static void cotdb(struct migrate_writer *w)
 	migrate_explain(w, MIGRATE_COTDB);
 	lock_param(w, &p);
 	log_params(w, &p);
+	tunables_param(w, &p);
 	if (socket != NULL && *socket->value == '/')
 		migrate_param(w, &p, socket, "socket", socket->value);
 	migrate_write_primitive(w, &p);

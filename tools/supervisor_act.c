@@ -362,17 +362,51 @@ static int act_stop(const struct supervisor_act *act)
 	return code;
 }
 
+/* 0, or not with a sentence in error */
+static int options_read(const struct supervisor_act *act, struct options *options, char *error,
+			size_t size)
+{
+	int rc = 0;
+
+	options_init(options);
+	for (char **o = act->options; rc == 0 && o != NULL && *o != NULL; o++)
+		rc = options_parse(options, *o, error, size);
+	return rc;
+}
+
 static int act_validate(const struct supervisor_act *act)
 {
 	struct options options;
 	char error[512] = "";
 
-	options_init(&options);
-	for (char **o = act->options; o != NULL && *o != NULL; o++) {
-		if (options_parse(&options, *o, error, sizeof(error)) != 0)
-			return say(act, OCF_ERR_CONFIGURED, error);
-	}
+	if (options_read(act, &options, error, sizeof(error)) != 0)
+		return say(act, OCF_ERR_CONFIGURED, error);
 	return say(act, OCF_SUCCESS, "the options are valid");
+}
+
+static int act_reload(const struct supervisor_act *act)
+{
+	char request[sizeof(SUPERVISOR_RELOAD) + OPTIONS_LINES_SIZE] = SUPERVISOR_RELOAD;
+	uint64_t deadline_ms = monotonic_ms() + act->timeout_ms;
+	char text[512] = "the options are too long";
+	struct supervisor_answer a;
+	struct options options;
+	int error;
+
+	if (options_read(act, &options, text, sizeof(text)) != 0 ||
+	    options_lines(&options, request + strlen(request)) != 0)
+		return say(act, OCF_ERR_CONFIGURED, text);
+	error = supervisor_ask(act->run_dir, request, act->timeout_ms, &a);
+	if (error == -ECONNRESET &&
+	    supervisor_ask(act->run_dir, "status", left_ms(deadline_ms, ASK_MS), &a) == 0)
+		return say(
+		    act, OCF_ERR_UNIMPLEMENTED,
+		    "the running daemon is of an older release: restart it to change options");
+	if (error != 0)
+		return say_silent(act, error);
+	if (a.refusal[0] != '\0')
+		return say(act, OCF_ERR_CONFIGURED, a.refusal);
+	return say(act, OCF_SUCCESS, "the options are reloaded");
 }
 
 int supervisor_act(const struct supervisor_act *act, const char *verb)
@@ -387,7 +421,10 @@ int supervisor_act(const struct supervisor_act *act, const char *verb)
 		return act_wait(act, &none, false);
 	if (strcmp(verb, "stop") == 0)
 		return act_stop(act);
+	if (strcmp(verb, "reload") == 0)
+		return act_reload(act);
 	if (strcmp(verb, "validate") == 0)
 		return act_validate(act);
-	return say(act, OCF_ERR_ARGS, "the verbs are status, start, wait, stop and validate");
+	return say(act, OCF_ERR_ARGS,
+		   "the verbs are status, start, wait, stop, reload and validate");
 }

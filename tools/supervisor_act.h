@@ -10,20 +10,21 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#define OCF_SUCCESS	   0
-#define OCF_ERR_GENERIC	   1
-#define OCF_ERR_ARGS	   2
-#define OCF_ERR_INSTALLED  5
-#define OCF_ERR_CONFIGURED 6
-#define OCF_NOT_RUNNING	   7
-#define OCF_DEGRADED	   190
+#define OCF_SUCCESS	      0
+#define OCF_ERR_GENERIC	      1
+#define OCF_ERR_ARGS	      2
+#define OCF_ERR_UNIMPLEMENTED 3
+#define OCF_ERR_INSTALLED     5
+#define OCF_ERR_CONFIGURED    6
+#define OCF_NOT_RUNNING	      7
+#define OCF_DEGRADED	      190
 
 struct supervisor_act {
 	const char *run_dir;
 	const char *program; /* cotdbd, for start */
 	unsigned int timeout_ms;
 	bool is_json;
-	char **options; /* start, validate: the daemon's command line, NULL at the end */
+	char **options; /* start, reload, validate: the daemon's command line, NULL at the end */
 	FILE *out;
 };
 
@@ -35,6 +36,8 @@ struct supervisor_act {
  *           and soon when it waits for what only Pacemaker or an admin can do
  * stop      asks for a stop and waits until the processes are gone and the lock is free; not
  *           running is success
+ * reload    gives the running daemon these options instead of its own: 0; 6 if it keeps the old ones, 3 if its
+ *           release has no reload, 7 if it does not run
  * validate  checks the options: 0 or 6
  * Another verb: 2.
  */

@@ -95,6 +95,7 @@ int supervisor_answer_parse(const char *text, struct supervisor_answer *a)
 	a->pid = (pid_t)field_number(o, "pid", 0);
 	a->engine_pid = (pid_t)field_number(o, "engine_pid", 0);
 	(void)snprintf(a->socket, sizeof(a->socket), "%s", field_text(o, "socket", ""));
+	(void)snprintf(a->refusal, sizeof(a->refusal), "%s", field_text(o, "refusal", ""));
 	sentence = field_text(o, "text", "");
 	(void)snprintf(a->text, sizeof(a->text), "%s",
 		       sentence[0] != '\0' ? sentence : reason_row(a->reason)->text);

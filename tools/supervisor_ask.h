@@ -28,9 +28,10 @@ struct supervisor_answer {
 	pid_t pid, engine_pid;
 	char socket[128]; /* of Samba and the ctdb command; "": an older daemon does not tell */
 	char text[512];
+	char refusal[512]; /* of a reload; "": none */
 };
 
-/* Sends request ("status", "wait MS", "stop") to the supervisor of run_dir and waits at most
+/* Sends request ("status", "wait MS", "stop", a reload) to the supervisor of run_dir and waits at most
  * timeout_ms for the JSON text, which is put into text with a NUL. 0; -ENOENT, -ECONNREFUSED:
  * nobody listens; -ETIMEDOUT; -ECONNRESET: it ended without an answer; -EMSGSIZE; -errno */
 int supervisor_ask_text(const char *run_dir, const char *request, unsigned int timeout_ms,

@@ -52,6 +52,9 @@ enum ipc_type {
 			   it runs (2) */
 	IPC_STARTED,	/* u32 pnn, u64 boot id: an incarnation that may be active */
 	IPC_WRITTEN,	/* u32 generation: IPC_PERSIST is done, or has failed and was logged */
+	IPC_OPTIONS =
+	    63, /* text of options_lines(): a reload. The engine passes it on to the reclock and
+			     Pacemaker helpers, which do not answer */
 	/* engine -> reclock helper. Each request gets one IPC_LOCK_RESULT, in order. */
 	IPC_LOCK_TRY = 64,
 	IPC_LOCK_PROBE,
@@ -148,6 +151,8 @@ int ipc_receive(int fd, void *buf, struct cursor *c);
  *   request "wait MS"           when active, or the reason is FINAL, or after MS milliseconds
  *   request "stop"              begins a stop; answered when the daemon is about to exit (connection
  *                               ends with the process)
+ *   request "reload\nLINES"     takes these options (options_reload.h) and answers at once, with "refusal": a
+ *                               sentence, if it has kept the old ones. Release 0.2 closes the connection.
  *   answer  {"state":"active|starting|degraded|stopping|failed", "reason":"no-quorum", "text":"...",
  *            "is_final":false, "ocf":1, "generation":17, "leader":0, "pnn":0, "node":"node1",
  *            "pid":1, "engine_pid":2, "restarts":0, "supervisor":"running", "since_ms":1234}
@@ -156,6 +161,7 @@ int ipc_receive(int fd, void *buf, struct cursor *c);
  * the engine is being restarted. failed: on its way to exit, with the reason's code.
  */
 #define SUPERVISOR_SOCKET "supervisor.socket"
+#define SUPERVISOR_RELOAD "reload\n"
 /* In run_dir: the supervisor holds an fcntl() write lock (whole file) on it from its first moment to
  * its end; a free lock is how the agent knows that nothing runs. It goes into the background when
  * it has the lock and listens; when it ends before that, its exit code is the reason's OCF code and

@@ -14,9 +14,11 @@ libcommon_a_SOURCES = \
 	daemon/common/log_qb.c \
 	daemon/common/loop.c daemon/common/loop.h \
 	daemon/common/options.c daemon/common/options.def daemon/common/options.h \
+	daemon/common/options_reload.c daemon/common/options_reload.h \
 	daemon/common/reclock_spec.c daemon/common/reclock_spec.h \
 	daemon/common/space.c daemon/common/space.h \
 	daemon/common/state_file.c daemon/common/state_file.h \
 	daemon/common/tdb_header.h \
-	daemon/common/tdb_rc.h
+	daemon/common/tdb_rc.h \
+	daemon/common/tunable.def daemon/common/tunable_table.c daemon/common/tunable_table.h
 libcommon_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(TDB_CFLAGS)

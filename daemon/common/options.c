@@ -8,17 +8,19 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "lib/duration.h"
 #include "lib/text.h"
 #include "reclock_spec.h"
+#include "tunable_table.h"
 
 #define COUNT_MAX 1000000U
 #define VALUE_MAX 4095U
 
 const struct option_row option_table[OPTION_COUNT_OF] = {
-#define OPTION(name, type, dflt, metavar, text)                                                    \
-	[OPTION_##name] = { #name, OPTION_##type, dflt, metavar, text },
+#define OPTION(name, type, change, dflt, metavar, text)                                            \
+	[OPTION_##name] = { #name, OPTION_##type, OPTION_##change, dflt, metavar, text },
 #include "options.def"
 #undef OPTION
 };
@@ -52,6 +54,18 @@ static int bool_parse(const char *text, uint64_t *number)
 		}
 	}
 	return -EINVAL;
+}
+
+static const char *tunables_complaint(const char *list)
+{
+	struct tunable_setting setting;
+	int rc;
+
+	while ((rc = tunable_setting_next(&list, &setting)) > 0)
+		;
+	return rc == 0	       ? NULL
+	       : rc == -ENOENT ? "of tunables that `ctdb listvars` shows"
+			       : "a list like VacuumInterval=5,ControlTimeout=90";
 }
 
 /* What would be right, or NULL when the value is */
@@ -96,6 +110,8 @@ static const char *value_complaint(const struct option_row *row, const char *val
 		return "a number from 0 to 1000000";
 	case OPTION_LOCK:
 		return reclock_spec_parse(value, &spec);
+	case OPTION_TUNABLES:
+		return tunables_complaint(value);
 	}
 	return "a value of a known type";
 }
@@ -110,6 +126,7 @@ uint64_t option_default(enum option_id id)
 
 void options_init(struct options *o)
 {
+	o->lines = NULL;
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++) {
 		o->text[i] = option_table[i].dflt;
 		o->number[i] = option_default((enum option_id)i);
@@ -185,6 +202,34 @@ static void text_append(char *text, size_t size, size_t *len, const char *format
 	va_end(ap);
 	if (n > 0)
 		*len += (size_t)n;
+}
+
+int options_lines(const struct options *o, char lines[OPTIONS_LINES_SIZE])
+{
+	size_t len = 0;
+
+	*lines = '\0';
+	for (size_t i = 0; i < OPTION_COUNT_OF; i++)
+		if (o->is_set[i])
+			text_append(lines, OPTIONS_LINES_SIZE, &len, "--%s=%s\n",
+				    option_table[i].name, o->text[i]);
+	return len < OPTIONS_LINES_SIZE ? 0 : -EMSGSIZE;
+}
+
+char **options_argv(const struct options *o)
+{
+	enum { SLOTS = OPTION_COUNT_OF + 3 };
+	char **argv = calloc(1, SLOTS * sizeof(*argv) + OPTIONS_LINES_SIZE), *rest;
+	size_t n = 1;
+
+	if (argv == NULL || options_lines(o, (char *)(argv + SLOTS)) != 0) {
+		free(argv);
+		return NULL;
+	}
+	for (char *line = strtok_r((char *)(argv + SLOTS), "\n", &rest); line != NULL;
+	     line = strtok_r(NULL, "\n", &rest))
+		argv[n++] = line;
+	return argv;
 }
 
 void options_help(char *text, size_t size)

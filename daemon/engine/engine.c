@@ -28,6 +28,8 @@
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
+#include "daemon/common/options_reload.h"
+#include "daemon/engine/controls/tunable.h"
 #include "engine_ops.h"
 #include "daemon/engine/children/helpers.h"
 #include "space.h"
@@ -140,12 +142,8 @@ static int32_t engine_hung_up(int32_t signal, void *data)
 static int engine_parse(struct engine *e, struct options *o, int argc, char **argv)
 {
 	char error[256], *end;
-	size_t n = 1;
 
 	options_init(o);
-	e->child_argv = calloc((size_t)argc + 2, sizeof(*e->child_argv));
-	if (e->child_argv == NULL)
-		return -ENOMEM;
 	for (int i = 1; i < argc; i++) {
 		if (strncmp(argv[i], BOOT_ID_OPTION, strlen(BOOT_ID_OPTION)) == 0) {
 			e->boot_id = strtoull(argv[i] + strlen(BOOT_ID_OPTION), &end, 16);
@@ -157,13 +155,13 @@ static int engine_parse(struct engine *e, struct options *o, int argc, char **ar
 			fprintf(stderr, "%s: %s\n", argv[0], error);
 			return -EINVAL;
 		}
-		e->child_argv[n++] = argv[i];
 	}
 	if (e->boot_id == 0) {
 		fprintf(stderr, "%s: is started by cotdbd only\n", argv[0]);
 		return -EINVAL;
 	}
-	return 0;
+	e->child_argv = options_argv(o);
+	return e->child_argv != NULL ? 0 : -ENOMEM;
 }
 
 static void engine_reason_of(struct engine *e, int rc, enum reason reason, const char *what)
@@ -235,6 +233,18 @@ void engine_settings_changed(struct engine *e)
 		core_fencing_rules(e->core, o->number[OPTION_fence_at_once] != 0,
 				   o->number[OPTION_allow_unfenced] != 0,
 				   cluster_settings(e)->has_two_node, engine_nodes(e));
+}
+
+void engine_reload(struct engine *e, const struct options *next)
+{
+	tunables_reload(e, next->text[OPTION_tunables]);
+	options_replace(e->options, next);
+	free(e->child_argv);
+	e->child_argv = options_argv(e->options);
+	if (e->child_argv == NULL)
+		fatal(REASON_ENGINE_RESTARTING, "no memory for new options");
+	engine_settings_changed(e);
+	e->has_status_changed = true;
 }
 
 static bool engine_start_core(struct engine *e, const struct helpers_persisted *persisted)
@@ -447,5 +457,6 @@ int main(int argc, char **argv)
 	loop_free(e.loop);
 	log_close();
 	free(e.child_argv);
+	free(options.lines);
 	return reason_row(e.stop_reason)->ocf;
 }

@@ -60,6 +60,8 @@ struct engine {
 void engine_after_event(struct engine *e);
 /* cluster_settings() are other ones */
 void engine_settings_changed(struct engine *e);
+/* Takes these options in place of the old ones, with next->lines */
+void engine_reload(struct engine *e, const struct options *next);
 /* Joins the CPG group, once: when Pacemaker has reported its verdict about this node, which STATE
  * has to carry, or has let us wait for too long */
 void engine_join(struct engine *e);

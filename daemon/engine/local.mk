@@ -7,6 +7,7 @@ libengine_a_SOURCES = \
 	daemon/engine/space.c daemon/engine/space.h \
 	daemon/engine/children/channel.c daemon/engine/children/channel.h \
 	daemon/engine/children/helpers.c daemon/engine/children/helpers.h \
+	daemon/engine/children/helpers_options.c \
 	daemon/engine/children/helpers_pacemaker.c \
 	daemon/engine/children/helpers_private.h \
 	daemon/engine/children/helpers_reclock.c \
@@ -97,8 +98,9 @@ libclients_a_SOURCES = \
 	daemon/engine/controls/status_records.c \
 	daemon/engine/controls/status_recovery.c \
 	daemon/engine/controls/status_space.c \
+	daemon/engine/controls/status_timeouts.c \
 	daemon/engine/controls/status_world.c \
-	daemon/engine/controls/tunable.c daemon/engine/controls/tunable.def daemon/engine/controls/tunable.h \
+	daemon/engine/controls/tunable.c daemon/engine/controls/tunable.h \
 	daemon/engine/waits/waits.c daemon/engine/waits/waits.h \
 	daemon/engine/waits/waits_find.c \
 	daemon/engine/waits/waits_told.c

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <glib-unix.h>
 #include "daemon/common/log.h"
+#include "daemon/common/options_reload.h"
 
 #define BACKOFF_MIN_MS 250U
 #define BACKOFF_MAX_MS 5000U
@@ -211,6 +212,9 @@ static gboolean on_channel(gint fd, GIOCondition condition, gpointer arg)
 		break;
 	case IPC_TOPOLOGY_CHECK:
 		error = on_members(p, &c);
+		break;
+	case IPC_OPTIONS:
+		error = options_reload(&p->options, &c);
 		break;
 	case IPC_NODE_ATTRIBUTES:
 		error = on_attributes(p, &c);

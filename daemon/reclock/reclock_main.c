@@ -9,6 +9,7 @@
 #include "daemon/common/ipc.h"
 #include "reclock.h"
 #include "daemon/common/log.h"
+#include "daemon/common/options_reload.h"
 #include "lib/monotonic.h"
 
 #define SLOW_US 1000000U
@@ -96,6 +97,10 @@ int main(int argc, char **argv)
 
 		if (type == 0)
 			break;
+		if (type == IPC_OPTIONS) {
+			(void)options_reload(&o, &c);
+			continue;
+		}
 		if (type < 0 || cursor_end(&c) || request_answer(&r, type) != 0) {
 			log_error("the engine's channel is broken | type=%d", type);
 			rc = 1;

@@ -6,6 +6,7 @@ cotdbd_SOURCES = \
 	daemon/supervisor/supervisor_group.c \
 	daemon/supervisor/supervisor_main.c \
 	daemon/supervisor/supervisor_reclock.c \
+	daemon/supervisor/supervisor_reload.c \
 	daemon/supervisor/supervisor_roster.c \
 	daemon/supervisor/supervisor_shutdown.c \
 	daemon/supervisor/supervisor_socket.c \

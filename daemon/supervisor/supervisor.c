@@ -341,20 +341,13 @@ static int signals_watch(struct supervisor *s)
 
 int supervisor_begin(struct supervisor *s, struct start_error *e)
 {
-	struct supervise_config config = {
-		.drain_timeout_ms = (uint32_t)s->options.number[OPTION_drain_timeout],
-		.stop_timeout_ms = (uint32_t)s->options.number[OPTION_stop_timeout],
-		.retire_timeout_ms = (uint32_t)s->options.number[OPTION_retire_timeout],
-		.hang_timeout_ms = (uint32_t)s->options.number[OPTION_hang_timeout],
-		.restart_limit = (uint32_t)s->options.number[OPTION_restart_limit],
-		.restart_window_ms = (uint32_t)s->options.number[OPTION_restart_window],
-	};
+	struct supervise_config config;
 
 	if (start_folders_make(&s->options, e) != REASON_NONE ||
 	    start_run_lock(s, e) != REASON_NONE || start_world_check(s, e) != REASON_NONE ||
 	    supervisor_socket_open(s, e) != REASON_NONE || start_corosync(s, e) != REASON_NONE)
 		return e->why;
-	config.pnn = s->pnn;
+	config = supervisor_config(s);
 	s->loop = loop_new();
 	s->machine = supervise_new(&config, &supervisor_ops, s);
 	if (s->loop == NULL || s->machine == NULL || signals_watch(s) != 0 ||

@@ -11,6 +11,7 @@
  *   supervisor_group.c    the CPG group of the supervisors: LEFT and REVOKED
  *   supervisor_roster.c   ... and what each of them runs
  *   supervisor_reclock.c  what an engine leaves behind of the recovery lock
+ *   supervisor_reload.c   new options while it runs
  *   supervisor_shutdown.c corosync announces its shutdown
  *   supervisor_socket.c   the socket for the OCF agent and the admin
  */
@@ -98,7 +99,6 @@ struct supervisor {
 	struct loop *loop;
 	loop_timer timer;
 	struct options options;
-	char *const *engine_options; /* the options as given, for the engine; NULL at the end */
 	char engine_path[4200];
 	uint32_t nodeid, pnn;
 	char node_name[CORE_NAME_SIZE];
@@ -169,6 +169,7 @@ void engine_tell_resolved(struct supervisor *s, struct resolved r);
 void engine_tell_supervisor(struct supervisor *s, uint32_t pnn, bool is_present, bool has_told);
 void engine_tell_started(struct supervisor *s, struct incarnation inc);
 void engine_tell_written(struct supervisor *s, uint32_t generation);
+void engine_tell_options(struct supervisor *s, const char *lines);
 uint64_t engine_boot_id_make(void);
 void engine_forget_clients(struct supervisor *s);
 
@@ -193,6 +194,12 @@ void supervisor_roster_ring(struct supervisor *s, const uint32_t *nodeid, size_t
 void reclock_leave_begin(struct supervisor *s, pid_t engine_group);
 void reclock_leave_progress(struct supervisor *s); /* after every event */
 bool reclock_is_leaving(const struct supervisor *s);
+
+/* supervisor_reload.c */
+/* What the state machine needs of the options */
+struct supervise_config supervisor_config(const struct supervisor *s);
+/* lines: of options_lines(). REASON_NONE, or e->why: then nothing has changed */
+int supervisor_reload(struct supervisor *s, const char *lines, struct start_error *e);
 
 /* supervisor_shutdown.c */
 int shutdown_track(struct supervisor *s, uint64_t begin_ms, struct start_error *e);

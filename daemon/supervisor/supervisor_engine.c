@@ -102,6 +102,15 @@ void engine_tell_written(struct supervisor *s, uint32_t generation)
 	engine_send(s, &w);
 }
 
+void engine_tell_options(struct supervisor *s, const char *lines)
+{
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_OPTIONS);
+
+	writer_text(&w, lines);
+	engine_send(s, &w);
+}
+
 static void engine_tell_all(struct supervisor *s)
 {
 	const struct persist *disk = &s->past.disk;
@@ -313,22 +322,33 @@ uint64_t engine_boot_id_make(void)
 	return id;
 }
 
+/* The engine's pid, or -errno */
+static pid_t engine_exec(struct supervisor *s, uint64_t boot_id, int fd)
+{
+	char boot[64], **argv = options_argv(&s->options);
+	size_t n = 1;
+	pid_t pid;
+
+	if (argv == NULL)
+		return -ENOMEM;
+	snprintf(boot, sizeof(boot), "--boot_id=%016llx", (unsigned long long)boot_id);
+	argv[0] = s->engine_path;
+	while (argv[n] != NULL)
+		n++;
+	argv[n] = boot;
+	pid = child_exec(s->engine_path, argv, fd, ENGINE_OOM_SCORE);
+	free(argv);
+	return pid;
+}
+
 static int engine_spawn(struct supervisor *s, uint64_t boot_id)
 {
-	char boot[64], *argv[OPTION_COUNT_OF * 4 + 4];
-	size_t n = 0;
 	int fds[2];
 	pid_t pid;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)
 		return -errno;
-	snprintf(boot, sizeof(boot), "--boot_id=%016llx", (unsigned long long)boot_id);
-	argv[n++] = s->engine_path;
-	for (size_t i = 0; s->engine_options[i] != NULL; i++)
-		argv[n++] = s->engine_options[i];
-	argv[n++] = boot;
-	argv[n] = NULL;
-	pid = child_exec(s->engine_path, argv, fds[1], ENGINE_OOM_SCORE);
+	pid = engine_exec(s, boot_id, fds[1]);
 	close(fds[1]);
 	if (pid < 0) {
 		close(fds[0]);

@@ -98,10 +98,8 @@ int main(int argc, char **argv)
 	static struct supervisor s = {
 		.socket_fd = -1, .run_lock_fd = -1, .engine = { .fd = -1 }, .group = { .fd = -1 }
 	};
-	static char *engine_options[OPTION_COUNT_OF * 4 + 2];
 	struct start_error e = { .why = REASON_BAD_OPTION };
 	bool is_foreground = false;
-	size_t n = 0;
 	int ready_fd = -1, rc;
 
 	options_init(&s.options);
@@ -118,17 +116,9 @@ int main(int argc, char **argv)
 		}
 		if (options_parse(&s.options, argv[i], e.text, sizeof(e.text)) != 0)
 			return refusal_print(&e);
-		if (n == OPTION_COUNT_OF * 4) {
-			snprintf(e.text, sizeof(e.text), "too many options");
-			return refusal_print(&e);
-		}
-		engine_options[n++] = argv[i];
 	}
-	if (is_foreground && *s.options.text[OPTION_log_file] == '\0') {
-		s.options.text[OPTION_log_file] = "-";
-		engine_options[n++] = (char[]){ "--log_file=-" };
-	}
-	s.engine_options = engine_options;
+	if (is_foreground && *s.options.text[OPTION_log_file] == '\0')
+		(void)options_parse(&s.options, "--log_file=-", e.text, sizeof(e.text));
 	s.engine.state.leader_pnn = CORE_UNKNOWN_PNN;
 	if (start_options_check(&s.options, &e) != REASON_NONE)
 		return refusal_print(&e);

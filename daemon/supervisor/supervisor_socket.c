@@ -17,7 +17,7 @@
 #include "lib/json_add.h"
 
 #define SOCKET_CLIENTS_MAX 64U
-#define REQUEST_MAX	   64U
+#define REQUEST_MAX	   OPTIONS_LINES_SIZE
 #define WAIT_MAX_MS	   86400000UL
 
 enum client_wants { WANTS_NOTHING, WANTS_SERVING, WANTS_END };
@@ -91,7 +91,8 @@ static void add_int(struct json_object *o, const char *name, int64_t v)
 	json_object_object_add(o, name, json_object_new_int64(v));
 }
 
-static void client_answer(struct supervisor *s, struct supervisor_client *c)
+/* refusal: of a reload; NULL: none */
+static void client_answer(struct supervisor *s, struct supervisor_client *c, const char *refusal)
 {
 	const struct supervisor_view v = view_look(s);
 	const struct reason_row *row = reason_row(v.reason);
@@ -118,6 +119,8 @@ static void client_answer(struct supervisor *s, struct supervisor_client *c)
 	add_text(o, "supervisor", supervise_state_name(s->machine));
 	add_bool(o, "allow_unfenced", s->options.number[OPTION_allow_unfenced] != 0);
 	add_int(o, "since_ms", (int64_t)(monotonic_ms() - s->since_ms));
+	if (refusal != NULL)
+		add_text(o, "refusal", refusal);
 	text = json_object_to_json_string_ext(o, JSON_C_TO_STRING_SPACED);
 	if (send(c->fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
 		log_info("an answer on the supervisor's socket was lost | error=%s",
@@ -156,13 +159,18 @@ static bool wait_parse(const char *request, uint64_t *ms)
 
 static int client_request(struct supervisor *s, struct supervisor_client *c, const char *request)
 {
+	struct start_error e;
 	uint64_t ms;
 
 	if (strcmp(request, "status") == 0) {
-		client_answer(s, c);
+		client_answer(s, c, NULL);
 	} else if (wait_parse(request, &ms)) {
 		c->wants = WANTS_SERVING;
 		c->until_ms = monotonic_ms() + ms;
+	} else if (strncmp(request, SUPERVISOR_RELOAD, strlen(SUPERVISOR_RELOAD)) == 0) {
+		int why = supervisor_reload(s, request + strlen(SUPERVISOR_RELOAD), &e);
+
+		client_answer(s, c, why != REASON_NONE ? e.text : NULL);
 	} else if (strcmp(request, "stop") == 0) {
 		log_notice("a stop was asked for on the supervisor's socket");
 		c->wants = WANTS_END;
@@ -277,7 +285,7 @@ void supervisor_socket_progress(struct supervisor *s)
 		struct supervisor_client *c = &s->clients[i];
 
 		if (c->wants == WANTS_SERVING && (v.is_settled || now >= c->until_ms))
-			client_answer(s, c);
+			client_answer(s, c, NULL);
 	}
 }
 
@@ -298,7 +306,7 @@ void supervisor_socket_close(struct supervisor *s)
 
 	for (size_t i = 0; i < s->clients_n; i++) {
 		if (s->clients[i].wants != WANTS_NOTHING)
-			client_answer(s, &s->clients[i]);
+			client_answer(s, &s->clients[i], NULL);
 	}
 	snprintf(path, sizeof(path), "%s/" SUPERVISOR_SOCKET, s->options.text[OPTION_run_dir]);
 	(void)unlink(path);

@@ -31,9 +31,9 @@ static void assert_attr(xmlNode *n, const char *name, const char *expected)
 static void parameters_are_the_options(void **state)
 {
 	static const char *const content[] = {
-		[OPTION_PATH] = "string",  [OPTION_TEXT] = "string", [OPTION_PORT] = "integer",
-		[OPTION_BOOL] = "boolean", [OPTION_MS] = "string",   [OPTION_COUNT] = "integer",
-		[OPTION_LOCK] = "string",
+		[OPTION_PATH] = "string",  [OPTION_TEXT] = "string",	 [OPTION_PORT] = "integer",
+		[OPTION_BOOL] = "boolean", [OPTION_MS] = "string",	 [OPTION_COUNT] = "integer",
+		[OPTION_LOCK] = "string",  [OPTION_TUNABLES] = "string",
 	};
 	char text[65536];
 	FILE *agent = popen("sh agent/cotdbd meta-data", "r");
@@ -56,6 +56,10 @@ static void parameters_are_the_options(void **state)
 		parameter = next_element(parameter, "parameter");
 		assert_non_null(parameter);
 		assert_attr(parameter, "name", row->name);
+		if (row->change == OPTION_RELOAD)
+			assert_attr(parameter, "reloadable", "1");
+		else
+			assert_null(xmlHasProp(parameter, (const xmlChar *)"reloadable"));
 		value = next_element(parameter->children, "content");
 		assert_attr(value, "type", content[row->type]);
 		assert_attr(value, "default", row->dflt);

@@ -6,9 +6,11 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
-#include "daemon/common/options.h"
+#include "daemon/common/log.h"
+#include "daemon/common/options_reload.h"
 #include "daemon/common/reclock_spec.h"
 
 static char error[512];
@@ -215,6 +217,80 @@ static void help_names_every_option(void **state)
 	assert_int_equal(strlen(small), sizeof(small) - 1);
 }
 
+static void tunables_are_known_names_with_numbers(void **state)
+{
+	static const char *const wrong[] = {
+		"VacuumInterval",    "VacuumInterval=",
+		"VacuumInterval=-1", "=1",
+		"VacuumInterval=1s", "VacuumInterval=4294967296",
+		"Vacuum=1",	     "VacuumInterval=1ControlTimeout=2",
+	};
+	struct options o;
+	char arg[128];
+
+	(void)state;
+	options_init(&o);
+	assert_int_equal(parse(&o, "--tunables= vacuuminterval=0, ControlTimeout=4294967295 "), 0);
+	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+		snprintf(arg, sizeof(arg), "--tunables=ControlTimeout=1 %s", wrong[i]);
+		assert_int_equal(parse(&o, arg), -EINVAL);
+	}
+}
+
+static int reload(struct options *o, const char *lines)
+{
+	struct options next;
+	int rc = options_next(o, lines, &next, error, sizeof(error));
+
+	if (rc == 0)
+		options_replace(o, &next);
+	return rc;
+}
+
+static void a_reload_takes_all_or_nothing(void **state)
+{
+	const char *dir;
+	struct options o;
+
+	(void)state;
+	options_init(&o);
+	assert_int_equal(parse(&o, "--run_dir=/a b"), 0);
+	assert_int_equal(parse(&o, "--hang_timeout=1s"), 0);
+	dir = o.text[OPTION_run_dir];
+	assert_int_equal(reload(&o, "--run_dir=/a b\n--log_level=debug\n--encrypt=no\n"), 0);
+	assert_ptr_equal(o.text[OPTION_run_dir], dir); /* others have borrowed it */
+	assert_int_equal(o.number[OPTION_hang_timeout], 10000);
+	assert_false(o.is_set[OPTION_hang_timeout]);
+	assert_int_equal(log_level(), LOG_DEBUG);
+
+	assert_int_equal(reload(&o, "--log_level=info\n"), -EINVAL);
+	assert_non_null(strstr(error, "--run_dir changes only with a restart"));
+	assert_int_equal(reload(&o, "--run_dir=/a b\n--log_level=info\n--fence_grace=x"), -EINVAL);
+	assert_string_equal(o.text[OPTION_log_level], "debug");
+
+	log_level_set(LOG_ERR); /* as ctdb setdebug */
+	assert_int_equal(reload(&o, "--run_dir=/a b\n--log_level=debug\n--fence_grace=1\n"), 0);
+	assert_int_equal(log_level(), LOG_ERR);
+	free(o.lines);
+}
+
+static void children_get_what_is_set(void **state)
+{
+	struct options o;
+	char **argv;
+
+	(void)state;
+	options_init(&o);
+	assert_int_equal(parse(&o, "--peer-timeout=10s"), 0);
+	assert_int_equal(parse(&o, "--recovery_lock=!/a b"), 0);
+	argv = options_argv(&o);
+	assert_string_equal(argv[1], "--recovery_lock=!/a b");
+	assert_string_equal(argv[2], "--peer_timeout=10s");
+	assert_null(argv[3]);
+	assert_null(argv[4]);
+	free(argv);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -225,6 +301,9 @@ int main(void)
 		cmocka_unit_test(long_values_are_cut_between_characters),
 		cmocka_unit_test(unknown_options_are_refused),
 		cmocka_unit_test(dash_and_underscore_are_alike),
+		cmocka_unit_test(tunables_are_known_names_with_numbers),
+		cmocka_unit_test(a_reload_takes_all_or_nothing),
+		cmocka_unit_test(children_get_what_is_set),
 		cmocka_unit_test(help_names_every_option),
 	};
 

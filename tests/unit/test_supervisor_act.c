@@ -85,6 +85,10 @@ static void play(const char *const *answers, int ready)
 		if (n <= 0 || answers[0] == NULL)
 			_exit(0);
 		request[n] = '\0';
+		if (strstr(request, "--workers=2") != NULL) { /* as release 0.2 with any reload */
+			(void)close(fd);
+			continue;
+		}
 		(void)snprintf(answer, sizeof(answer), answers[0], (int)getpid());
 		if (strncmp(request, "wait", 4) == 0)
 			(void)usleep(20000); /* a real one waits longer */
@@ -126,6 +130,23 @@ static void end_player(pid_t pid)
 	",\"pid\":%d,\"engine_pid\":0}"
 #define ACTIVE	 ANSWER("active", "none", "false", "0")
 #define STARTING ANSWER("starting", "joining", "false", "1")
+
+static void reload_tells_what_came_of_it(void **state)
+{
+	const char *const answers[] = { ACTIVE, "{\"state\":\"active\",\"refusal\":\"no\"}", ACTIVE,
+					NULL, NULL };
+	char right[] = "--log_level=info", wrong[] = "--log_level=a\nb", old[] = "--workers=2";
+	pid_t pid = start_player(answers);
+
+	(void)state;
+	assert_int_equal(act("reload", 5000, NULL, (char *[]){ wrong, NULL }), OCF_ERR_CONFIGURED);
+	assert_int_equal(act("reload", 5000, NULL, (char *[]){ right, NULL }), OCF_SUCCESS);
+	assert_int_equal(act("reload", 5000, NULL, (char *[]){ right, NULL }), OCF_ERR_CONFIGURED);
+	assert_string_equal(said, "no");
+	assert_int_equal(act("reload", 5000, NULL, (char *[]){ old, NULL }), OCF_ERR_UNIMPLEMENTED);
+	end_player(pid);
+	assert_int_equal(act("reload", 5000, NULL, NULL), OCF_NOT_RUNNING);
+}
 
 static void no_daemon(void **state)
 {
@@ -345,6 +366,7 @@ int main(void)
 		cmocka_unit_test(stop_fails_without_an_answer),
 		cmocka_unit_test(start_tells_why_the_daemon_ended),
 		cmocka_unit_test(validate_checks_the_options),
+		cmocka_unit_test(reload_tells_what_came_of_it),
 	};
 
 	return cmocka_run_group_tests(tests, make_dir, drop_dir);

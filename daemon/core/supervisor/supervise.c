@@ -276,6 +276,11 @@ void supervise_free(struct supervise *s)
 	free(s);
 }
 
+void supervise_configure(struct supervise *s, const struct supervise_config *config)
+{
+	s->config = *config;
+}
+
 void supervise_start(struct supervise *s)
 {
 	retire_begin(s, false);

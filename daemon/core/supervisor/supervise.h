@@ -63,6 +63,8 @@ struct supervise_config {
 struct supervise *supervise_new(const struct supervise_config *config,
 				const struct supervise_ops *ops, void *world);
 void supervise_free(struct supervise *s);
+/* Other limits; a step that has begun keeps its deadline */
+void supervise_configure(struct supervise *s, const struct supervise_config *config);
 void supervise_start(struct supervise *s);
 void supervise_tick(struct supervise *s);
 uint64_t supervise_deadline_ms(const struct supervise *s);

@@ -120,6 +120,9 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 	case IPC_STOP:
 		engine_leave(e, REASON_STOPPING, "asked to stop");
 		return;
+	case IPC_OPTIONS:
+		helpers_options_packet(e, c);
+		return;
 	case IPC_RESOLVED:
 		if (cursor_u32(c, &inc.pnn) || cursor_u64(c, &inc.boot_id) || cursor_u32(c, &flag))
 			break;

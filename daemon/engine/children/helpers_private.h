@@ -76,6 +76,8 @@ struct helpers {
 	char told_text[256];
 };
 
+/* IPC_OPTIONS */
+void helpers_options_packet(struct engine *e, struct cursor *c);
 void reclock_open(struct engine *e);
 /* Every second: kills a helper that hangs with a lock that it is to release */
 void reclock_watch(struct engine *e);

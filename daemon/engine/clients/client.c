@@ -293,7 +293,7 @@ int clients_open(struct engine *e, const char *path)
 	s->listen_fd = s->spare_fd = -1;
 	s->leader = CORE_UNKNOWN_PNN;
 	s->generation = CTDB_GENERATION_INVALID;
-	tunables_init(&s->tunables);
+	tunables_init(&s->tunables, e->options->text[OPTION_tunables]);
 	tunables_apply(&s->tunables, e->core);
 	s->read_buffer = malloc(CLIENT_READ_SIZE);
 	if (s->read_buffer == NULL)

@@ -31,6 +31,7 @@
  *    "allow_unfenced": false, "encrypt": false, (options)
  *    "options": { "recovery_lock": "/clusterfs/.cotdb.lock", "port": "4379", ... },
  *       (all of options.def that are in force, as they were given or as their default is written)
+ *    "timeouts_ms": { "state_timeout": 15000, ... }, (in force: some follow corosync's token)
  *    "corosync": { "is_quorate": true, "is_encrypted": true, "has_two_node": false,
  *                  "has_auto_tie_breaker": false, "token_ms": 1000, "consensus_ms": 1200,
  *                  "queued_messages": 0 },
@@ -224,6 +225,7 @@ int status_json(struct clients *s, struct writer *w)
 	add_bool(to, "allow_unfenced", e->options->number[OPTION_allow_unfenced] != 0);
 	add_bool(to, "encrypt", e->options->number[OPTION_encrypt] != 0);
 	json_object_object_add(to, "options", status_options_json(e));
+	json_object_object_add(to, "timeouts_ms", status_timeouts_json(e));
 	json_object_object_add(to, "corosync", status_corosync_json(e));
 	json_object_object_add(to, "warnings", status_warnings_json(e, &c));
 	json_object_object_add(to, "space", status_space_json(e));

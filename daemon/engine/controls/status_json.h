@@ -47,6 +47,8 @@ json *status_pacemaker_json(struct engine *e);
 json *status_options_json(const struct engine *e);
 json *status_corosync_json(struct engine *e);
 json *status_warnings_json(struct engine *e, const struct core_status *c);
+/* status_timeouts.c: "timeouts_ms" */
+json *status_timeouts_json(const struct engine *e);
 /* status_nodes.c */
 json *status_nodes_json(struct engine *e);
 /* status_addresses.c */

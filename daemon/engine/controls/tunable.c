@@ -4,22 +4,24 @@
 
 #include <errno.h>
 #include <string.h>
-#include <strings.h>
 #include "daemon/core/core.h"
+#include "daemon/engine/clients/client_private.h"
 
 #define VACUUM_RESTS 5U /* an empty record rests for a fifth of VacuumInterval */
 
-const struct tunable_row tunable_table[TUNABLE_COUNT] = {
-#define TUNABLE(name, place, dflt, is_obsolete)                                                    \
-	[TUNABLE_##name] = { #name, place, dflt, is_obsolete },
-#include "tunable.def"
-#undef TUNABLE
-};
+static void tunables_set(struct tunables *t, const char *list)
+{
+	struct tunable_setting s;
 
-void tunables_init(struct tunables *t)
+	while (tunable_setting_next(&list, &s) > 0)
+		t->value[s.id] = s.value;
+}
+
+void tunables_init(struct tunables *t, const char *list)
 {
 	for (size_t i = 0; i < TUNABLE_COUNT; i++)
 		t->value[i] = tunable_table[i].dflt;
+	tunables_set(t, list);
 }
 
 void tunables_apply(const struct tunables *t, struct core *core)
@@ -36,15 +38,18 @@ void tunables_apply(const struct tunables *t, struct core *core)
 			  });
 }
 
-int tunable_by_name(struct slice name)
+void tunables_reload(struct engine *e, const char *list)
 {
-	size_t len = name.len > 0 ? strnlen((const char *)name.p, name.len) : 0;
+	const char *before = e->options->text[OPTION_tunables];
+	struct tunables *t = &e->clients->tunables;
+	struct tunable_setting s;
 
-	for (size_t i = 0; i < TUNABLE_COUNT; i++)
-		if (strlen(tunable_table[i].name) == len &&
-		    strncasecmp(tunable_table[i].name, (const char *)name.p, len) == 0)
-			return (int)i;
-	return -ENOENT;
+	if (strcmp(before, list) == 0)
+		return;
+	while (tunable_setting_next(&before, &s) > 0)
+		t->value[s.id] = tunable_table[s.id].dflt;
+	tunables_set(t, list);
+	tunables_apply(t, e->core);
 }
 
 int tunable_list(char *text, size_t size)

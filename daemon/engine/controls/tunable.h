@@ -1,33 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* tunable.h: CTDB's tunables; the table is tunable.def */
+/* tunable.h: the values of CTDB's tunables in this engine */
 #ifndef COTDB_TUNABLE_H
 #define COTDB_TUNABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include "lib/slice.h"
-
-enum tunable_id {
-#define TUNABLE(name, place, dflt, is_obsolete) TUNABLE_##name,
-#include "tunable.def"
-#undef TUNABLE
-	TUNABLE_COUNT
-};
-
-struct tunable_row {
-	const char *name;
-	uint32_t place, dflt;
-	bool is_obsolete;
-};
-extern const struct tunable_row tunable_table[TUNABLE_COUNT];
+#include "daemon/common/tunable_table.h"
 
 struct tunables {
 	uint32_t value[TUNABLE_COUNT];
 };
 
-/* The defaults */
-void tunables_init(struct tunables *t);
+/* The defaults, and what the option tunables has in its list */
+void tunables_init(struct tunables *t, const char *list);
 static inline uint32_t tunable_get(const struct tunables *t, enum tunable_id id)
 {
 	return t->value[id];
@@ -35,8 +20,10 @@ static inline uint32_t tunable_get(const struct tunables *t, enum tunable_id id)
 struct core;
 /* Passes those that concern it to the core */
 void tunables_apply(const struct tunables *t, struct core *core);
-/* The tunable of that name (upper and lower case alike; with or without its NUL), or -ENOENT */
-int tunable_by_name(struct slice name);
+struct engine;
+/* The option is about to get this list. What `ctdb setvar` has set stays, unless the list changes, and the old or the
+ * new one names it. */
+void tunables_reload(struct engine *e, const char *list);
 /* The names that are not obsolete, ":A:B:C", with a NUL. The length with the NUL, or -ENOSPC */
 int tunable_list(char *text, size_t size);
 /* All values, in CTDB's order */

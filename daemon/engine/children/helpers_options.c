@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* helpers_options.c: new options from the supervisor, for the engine and the helpers that run. The TDB workers use none
+ * that can change. */
+#include "helpers_private.h"
+
+#include <string.h>
+#include "daemon/common/log.h"
+#include "daemon/common/options_reload.h"
+
+/* One that does not run gets them with its command line */
+static void helper_tell(struct helper *h, const struct writer *w)
+{
+	int rc =
+	    h->is_configured && channel_is_open(&h->channel) ? channel_send(&h->channel, w) : 0;
+
+	if (rc != 0)
+		log_warning("a helper keeps its old options | program=%s error=%s", h->program,
+			    strerror(-rc));
+}
+
+void helpers_options_packet(struct engine *e, struct cursor *c)
+{
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_OPTIONS);
+	struct options next;
+
+	writer_bytes(&w, c->p, c->left);
+	if (options_receive(e->options, c, &next) != 0)
+		return;
+	engine_reload(e, &next);
+	helper_tell(&e->helpers->reclock.helper, &w);
+	helper_tell(&e->helpers->pacemaker.helper, &w);
+}
