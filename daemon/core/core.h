@@ -38,6 +38,7 @@ struct core_config {
 	bool has_two_node; /* both of two nodes have quorum when they are cut off from each other */
 	uint32_t told_first;	   /* calls answered first when a record comes (crowd.c); 0: all */
 	uint32_t thrashing_misses; /* in a row, and a record is kept (thrash.c); 0: never */
+	uint32_t probe_bytes;	   /* the padding of a link's probe (probe.c); 0: none */
 	uint32_t nodes;		   /* in corosync's nodelist, whatever runs there; 0: not known */
 	uint32_t state_timeout_ms, peer_timeout_ms, lock_timeout_ms, fence_grace_ms,
 	    revoke_timeout_ms;

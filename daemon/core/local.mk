@@ -28,6 +28,7 @@ libcore_a_SOURCES = \
 	daemon/core/membership/recover.c \
 	daemon/core/membership/membership.h \
 	daemon/core/membership/peer.c \
+	daemon/core/membership/probe.c \
 	daemon/core/membership/progress.c \
 	daemon/core/membership/silent.c \
 	daemon/core/membership/slot.c \

@@ -41,7 +41,8 @@
 #define ENGINE_VERDICT_MS 3000
 #define RECOVER_PAUSE_MS  5000
 #define ENGINE_TOLD_FIRST 8 /* clients: more take longer than another node waits for the record */
-#define THRASHING_MISSES  6 /* with 3, byte-range locks over SMB lose a tenth of their rate */
+#define PROBE_BYTES	  9216 /* the largest jumbo frame in common use */
+#define THRASHING_MISSES  6    /* with 3, byte-range locks over SMB lose a tenth of their rate */
 
 /* ---- the core's time, and its output -----------------------------------------------------------
  */
@@ -261,6 +262,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 		.nodes = engine_nodes(e),
 		.told_first = ENGINE_TOLD_FIRST,
 		.thrashing_misses = THRASHING_MISSES,
+		.probe_bytes = PROBE_BYTES,
 		.recover_pause_ms = RECOVER_PAUSE_MS,
 		.past = { persisted->generation, persisted->is_outside, persisted->active,
 			  persisted->n },

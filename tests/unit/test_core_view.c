@@ -334,6 +334,7 @@ static void test_numbers(void **state)
 	assert_int_equal(PACKET_PUSHED, 34);
 	assert_int_equal(PACKET_DRAINED, 38);
 	assert_int_equal(PACKET_PROBE, 39);
+	assert_int_equal(PACKET_ECHOED, 41);
 	assert_int_equal(MCAST_STATE, 1);
 	assert_int_equal(MCAST_VOTE, 12);
 	assert_int_equal(MCAST_LINKS, 13);

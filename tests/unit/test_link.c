@@ -9,6 +9,7 @@
 #include "core_world.h"
 
 #define PEER_TIMEOUT 8000
+#define PROBE_BYTES  9216
 
 /* Time passes, and what node1 sends is acknowledged or not; true: node1 has multicast something, which
  * is not delivered yet */
@@ -309,6 +310,99 @@ static void test_cannot_encrypt(void **state)
 	core_free(c);
 }
 
+/* node2's answer to the probe comes; so does its acknowledgement */
+static void peer_echoes(struct core *c)
+{
+	struct session *s = &c->node[1]->session;
+
+	s->sent = s->end;
+	session_acked(s, s->next_seq - 1);
+	probe_packet(c, 1, &(struct packet){ .type = PACKET_ECHOED });
+}
+
+static size_t unacknowledged_bytes(const struct core *c)
+{
+	return c->node[1]->session.end - c->node[1]->session.acked;
+}
+
+/* Large packets arrive, but the answers are lost, so each handshake acknowledges all. That delays no report. */
+static void test_large_lost_one_way(void **state)
+{
+	struct world w;
+	struct core *c = with_active(&w);
+	const struct session *s = &c->node[1]->session;
+	uint64_t begin;
+
+	(void)state;
+	c->config.probe_bytes = PROBE_BYTES;
+	for (int i = 0; i < 20; i++) {
+		assert_false(wait_said(&w, PEER_TIMEOUT / 8));
+		assert_in_range(unacknowledged_bytes(c), PROBE_BYTES, 2 * PROBE_BYTES);
+		peer_echoes(c);
+	}
+	begin = w.now;
+	while (!wait_said(&w, 1500) && w.now - begin < 2 * PEER_TIMEOUT) {
+		core_peer_down(c, 1);
+		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, s->next_seq - 1), 0);
+		assert_int_equal(unacknowledged_bytes(c), 0); /* no second probe */
+	}
+	assert_in_range(w.now - begin, PEER_TIMEOUT, PEER_TIMEOUT + PEER_TIMEOUT / 4);
+	assert_true(has_said_links(&w, true, false));
+	core_free(c);
+}
+
+/* A joiner reports a connection when its probe is back, and names the MTU while it is not */
+static void test_joiner_waits_for_echo(void **state)
+{
+	for (int is_lost = 0; is_lost <= 1; is_lost++) {
+		struct world w;
+		struct core *c = node_new(&w, 2);
+		struct states s;
+		char text[256];
+
+		c->config.peer_timeout_ms = PEER_TIMEOUT;
+		c->config.probe_bytes = PROBE_BYTES;
+		core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
+		core_membership(c, both, 2, ring);
+		states_of(&s, &w, REASON_NONE);
+		s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
+		states_in(c, &s);
+		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
+		assert_false(c->view.has_told_links);
+		link_text(c, c->node[1], text, sizeof(text));
+		assert_null(strstr(text, "MTU"));
+		if (is_lost) {
+			assert_true(wait_said(&w, PEER_TIMEOUT / 2 - 200));
+			link_text(c, c->node[1], text, sizeof(text));
+			assert_non_null(strstr(text, "MTU"));
+		} else {
+			peer_echoes(c);
+		}
+		assert_true(has_said_links(&w, is_lost, false));
+		core_free(c);
+	}
+	(void)state;
+}
+
+/* Releases 0.1 and 0.2 get as many bytes in packets that they know, and no more until those are acknowledged */
+static void test_probe_for_earlier_release(void **state)
+{
+	struct world w;
+	struct core *c = with_active(&w);
+	const struct session *s = &c->node[1]->session;
+
+	(void)state;
+	c->config.probe_bytes = PROBE_BYTES;
+	c->node[1]->protocol_max = 7;
+	wait_said_while(&w, 100, true);
+	assert_false(wait_said(&w, PEER_TIMEOUT / 2));
+	assert_in_range(unacknowledged_bytes(c), PROBE_BYTES, PROBE_BYTES + CORE_PACKET_HEADER);
+	for (size_t at = s->acked; at < s->end; at += CORE_PACKET_HEADER)
+		assert_int_equal(s->buf[at + 4], PACKET_PROBE);
+	assert_true(probe_has_passed(c, c->node[1]));
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -324,6 +418,9 @@ int main(void)
 		cmocka_unit_test(test_own_pause),
 		cmocka_unit_test(test_tried_for_nothing),
 		cmocka_unit_test(test_cannot_encrypt),
+		cmocka_unit_test(test_large_lost_one_way),
+		cmocka_unit_test(test_joiner_waits_for_echo),
+		cmocka_unit_test(test_probe_for_earlier_release),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,9 +11,9 @@
  *
  * Active members. A pair moves when nothing waits to be acknowledged, or when an acknowledgement
  * has come since the last look. (Packets that come from the other end prove nothing about ours, nor
- * does a new connection: a path may lose what is large, and let each handshake through.) Where
- * nothing waits a PROBE is sent to be acknowledged, so that all pairs that have one cause are
- * reported together. A member reports each peer with which nothing has moved for peer_timeout. One
+ * does a new connection: a path may lose what is large, and let each handshake through.) Each pair
+ * carries large probes (probe.c), so that all pairs that have one cause are reported together.
+ * A member reports each peer with which nothing has moved for peer_timeout. One
  * that is reported itself for half of that time, and lives, reports the pair, too: an
  * acknowledgement that never comes may be the fault of either end. A member that is about to leave
  * reports nothing: the other end would be evicted for a pair that is about to end. A pair is cut
@@ -29,7 +29,7 @@
  * is, after revoke_timeout.
  *
  * Joiners. An evicted node comes back as a joiner. Each joiner needs a link to every member that
- * was active; it reports when it has them all, or that it has waited in vain. Then it is kept out
+ * was active, one that a probe has passed; it reports when it has them all, or that it has waited in vain. Then it is kept out
  * (REASON_NO_LINK) while the others go on. When its links have been up for a moment it asks for
  * another round, and each time that this was in vain the moment is twice as long. No active member
  * is judged by this.
@@ -47,7 +47,6 @@
 #include "daemon/core/internal.h"
 
 #define LINKS_PROTOCOL	3 /* the first that knows LINKS */
-#define PROBE_PROTOCOL	5 /* ... PROBE: it goes to those that do, whatever the others know */
 #define MUTUAL_PROTOCOL 6 /* ... that joiners need each other, and reports those it lacks */
 
 static bool cut_has(const uint64_t *cut, uint32_t pnn)
@@ -147,7 +146,7 @@ static uint64_t link_missing(struct core *c, uint64_t *cut)
 		const struct member *m = &c->view.member[i];
 		const struct node *n = c->node[m->pnn];
 
-		if (!link_is_needed(c, m) || n->is_connected)
+		if (!link_is_needed(c, m) || probe_has_passed(c, n))
 			continue;
 		cut_add(cut, m->pnn);
 		if (n->moved_ms > since_ms && !link_is_refused(c, m->pnn))
@@ -157,7 +156,7 @@ static uint64_t link_missing(struct core *c, uint64_t *cut)
 }
 
 /* As joiner: once in a view */
-static void link_tell(struct core *c)
+void link_tell(struct core *c)
 {
 	uint64_t cut[CORE_MAX_NODES / 64] = { 0 }, since_ms;
 	const struct member *self = view_member(c, c->self);
@@ -186,7 +185,7 @@ static void link_ask_again(struct core *c)
 		const struct member *m = &c->view.member[i];
 		const struct node *n = c->node[m->pnn];
 
-		if (m->is_planned && (!n->is_connected || core_now(c) - n->up_ms < wait_ms))
+		if (m->is_planned && (!probe_has_passed(c, n) || core_now(c) - n->up_ms < wait_ms))
 			return;
 	}
 	c->link_asks++;
@@ -303,13 +302,21 @@ bool gate_link(struct core *c)
 }
 
 /* What an admin needs to look for */
-void link_text(const struct core *c, const struct node *n, char *text, size_t size)
+void link_text(struct core *c, const struct node *n, char *text, size_t size)
 {
 	if (link_is_refused(c, n->pnn))
 		snprintf(text, size,
 			 "update cotdb on %.100s, which cannot encrypt, or set encrypt=false here "
 			 "until then",
 			 node_name(c, n->pnn));
+	else if (n->is_connected && core_now(c) - n->session.echo_ms < link_interval_ms(c))
+		snprintf(text, size, "the connection to %.100s is being tested",
+			 node_name(c, n->pnn));
+	else if (n->is_connected)
+		snprintf(text, size,
+			 "large packets to or from %.64s (%.64s) are lost: check the MTU of the "
+			 "interfaces and switch ports",
+			 node_name(c, n->pnn), n->address);
 	else
 		snprintf(text, size, "no TCP connection to %.100s (%.100s port %u): firewall?",
 			 node_name(c, n->pnn), n->address, n->port);
@@ -439,25 +446,22 @@ void link_told(struct core *c, struct member *from, const uint64_t *cut, bool is
 		link_judge(c);
 }
 
-/* All that this node has sent has arrived */
+/* All that this node has sent has arrived, and so has the answer to its probe */
 static bool link_is_idle(const struct session *s)
 {
-	return s->acked_seq + 1 == s->next_seq;
+	return s->acked_seq + 1 == s->next_seq && !s->awaits_echo;
 }
 
 /* Since the last look */
 static void link_look(struct core *c, struct node *n, bool has_slept)
 {
-	const struct packet probe = { .type = PACKET_PROBE };
 	const struct session *s = &n->session;
-	bool is_idle = link_is_idle(s);
 
-	if (has_slept || (n->is_connected && (is_idle || s->acked_seq != n->looked_seq)))
+	if (has_slept || (n->is_connected && (link_is_idle(s) || s->acked_seq != n->looked_seq)))
 		n->moved_ms = core_now(c);
 	n->looked_seq = s->acked_seq;
-	if (is_idle && n->is_connected && c->is_active && node_is_there(n) &&
-	    n->protocol >= PROBE_PROTOCOL)
-		packet_send(c, n->pnn, &probe);
+	if (n->is_connected && c->is_active && node_is_there(n))
+		probe_send(c, n);
 }
 
 static void link_report(struct core *c)
@@ -506,6 +510,8 @@ void link_tick(struct core *c)
 			link_look(c, c->node[v->member[i].pnn], has_slept);
 	link_tell(c);
 	link_ask_again(c);
+	if (v->plan_generation != 0 && self->kept_out == REASON_NO_LINK)
+		gate_link_observe(c);
 	if (v->fsm.state == CORE_VIEW_ACTIVE && self->is_planned && v->is_quorate &&
 	    v->ring.node == v->quorum_ring.node && v->ring.seq == v->quorum_ring.seq &&
 	    link_is_spoken(c))
@@ -526,11 +532,17 @@ void link_up(struct core *c, struct node *n)
 	 * stick */
 	if (link_is_idle(&n->session))
 		n->moved_ms = core_now(c);
+	/* Where one direction loses what is large, each handshake acknowledges what took the other */
+	if (n->session.awaits_echo)
+		n->looked_seq = n->session.acked_seq;
+	probe_link_up(c, n);
 	link_tell(c);
 }
 
 void link_down(struct core *c, struct node *n)
 {
-	if (!c->is_active || !n->is_active) /* a joiner waits for it from now on */
+	/* A joiner waits for it from now on. Progress since the last look counts now: see link_up(). */
+	if (!c->is_active || !n->is_active ||
+	    (n->session.awaits_echo && n->session.acked_seq != n->looked_seq))
 		n->moved_ms = core_now(c);
 }

@@ -23,6 +23,7 @@ struct node {
 	char name[CORE_NAME_SIZE];
 	char address[CORE_NAME_SIZE];
 	uint16_t port;
+	uint32_t protocol_max; /* in its last STATE */
 	bool is_member, is_active, is_connected, has_supervisor, is_untold, is_held;
 	bool is_in_ring;     /* corosync's */
 	bool is_fence_asked; /* with quorum ever since */
@@ -344,7 +345,7 @@ void link_activate(struct core *c);
 /* A joiner has reported that it lacks a link */
 bool link_is_missing(const struct core *c, const struct member *m);
 bool gate_link(struct core *c);
-void link_text(const struct core *c, const struct node *n, char *text,
+void link_text(struct core *c, const struct node *n, char *text,
 	       size_t size); /* that there is none */
 void gate_link_observe(struct core *c);
 /* Of this joiner, which is kept out */
@@ -355,9 +356,17 @@ static inline bool link_is_reason(enum reason why)
 }
 void link_told(struct core *c, struct member *from, const uint64_t *cut, bool is_due);
 void link_up(struct core *c, struct node *n);
+void link_tell(struct core *c); /* a link may have become usable */
 void link_down(struct core *c, struct node *n);
 void link_tick(struct core *c);
 uint64_t link_deadline(const struct core *c);
+
+/* probe.c */
+void probe_send(struct core *c, struct node *n); /* unless one is under way */
+void probe_link_up(struct core *c, struct node *n);
+/* There is a connection, and large packets have passed it, as far as the peer's release can show that */
+bool probe_has_passed(const struct core *c, const struct node *n);
+void probe_packet(struct core *c, uint32_t from, const struct packet *p);
 
 /* reclock.c */
 void reclock_drop(struct core *c);   /* if it is held */

@@ -24,6 +24,7 @@ void peer_state_in(struct core *c, const struct member *m, struct core_peer *pee
 	bool has_moved = m->pnn != c->self && n->is_member && n->boot_id == m->boot_id &&
 			 strcmp(n->address, peer->address) != 0;
 
+	n->protocol_max = m->protocol_max;
 	peer->follows_links = m->protocol_max >= PROTOCOL_ADDRESS;
 	memcpy(n->address, peer->address, sizeof(n->address));
 	if (!has_moved)

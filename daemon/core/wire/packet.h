@@ -15,7 +15,7 @@ struct node;
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
- * 5: PROBE (link.c) */
+ * 5: PROBE, 8: ECHO (probe.c) */
 
 /* ---- session.c ---- */
 
@@ -29,6 +29,9 @@ struct session {
 	uint64_t received_seq; /* of the peer's packets, the last one taken */
 	size_t untold_bytes;
 	uint64_t ack_due_ms; /* UINT64_MAX: none is due */
+	/* probe.c: the last PROBE; when the last ECHO was sent; whether one was answered over this connection */
+	uint64_t probe_seq, echo_ms;
+	bool awaits_echo, has_echoed;
 };
 
 /* session.c */
