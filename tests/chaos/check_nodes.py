@@ -5,14 +5,17 @@
                 or the resource is unmanaged and the target is in corosync's ring
     needless    nor does it ask while nothing is wrong: since the cluster was whole there was no fault, corosync has
                 missed nobody, and Pacemaker has had nobody fenced. So a stop in good order is no loss.
-    restarted   from one time that the cluster is whole to the next, an engine goes on unless a step may end it
-                (walk_steps.py) or corosync has missed a node
+    restarted   from one time that the cluster is whole to the next, the engine of a healthy node goes on
+    blamed      and no monitor of cotdb or smbd fails there
+
+A node is healthy if no step may end its engine (walk_steps.py), and the healthy nodes are a majority that has stayed
+together in corosync's ring. Of two nodes one is enough, unless there is a fault: then either may win.
 
 A setting counts if the asking node's own CIB had it from GRACE_S before the request until GRACE_S after it, and the
 admin had not begun to take it back. So a request may be under way when a setting is made, and a node that is cut off
 need not know of it."""
 from walk_history import violation
-from walk_steps import ANY, FAULT, KINDS, OWN
+from walk_steps import ANY, KINDS, OWN, TROUBLE
 
 GRACE_S = 2
 
@@ -48,7 +51,7 @@ def between(history, what, begin, end):
 
 def is_troubled(history, begin, end):
     return bool(between(history, "token-lost", begin, end)) or \
-        any(KINDS[e.words[0]].ends == FAULT for e in between(history, "step", begin, end))
+        any(e.words[0] in TROUBLE for e in between(history, "step", begin, end))
 
 
 def check_requests(history):
@@ -64,24 +67,36 @@ def check_requests(history):
             yield violation("needless", f"{text} although nothing had failed", r.begin)
 
 
-def check_engines(history):
+def healthy_nodes(history, before, after):
+    def events(what):
+        return between(history, what, before.begin, after.end)
+
+    nodes = set(range(1, len(before.words) + 1))
+    healthy = nodes - {e.node for e in events("step") if KINDS[e.words[0]].ends == OWN}
+    has_fault = any(e.words[0] in TROUBLE for e in events("step"))
+    if has_fault:       # a node that comes back may have Pacemaker fence another
+        healthy -= {int(e.words[1]) for e in events("request") if e.words[0] != "cotdb"}
+    if any(KINDS[e.words[0]].ends == ANY for e in events("step")) or events("token-lost") and not has_fault or \
+            any(e.node in healthy and not healthy <= set(map(int, e.words)) for e in events("ring")):
+        return set()
+    return healthy if 2 * len(healthy) > len(nodes) or len(nodes) == 2 and not has_fault else set()
+
+
+def check_healthy(history):
     wholes = history.events["whole"]
     for before, after in zip(wholes, wholes[1:]):
-        steps, nodes = between(history, "step", before.begin, after.end), len(before.words)
-        stopped = {e.node for e in steps if KINDS[e.words[0]].ends == OWN}
-        has_quorum = len(stopped) <= max(1, (nodes - 1) // 2)       # two nodes have two_node
-        if is_troubled(history, before.begin, after.end) or not has_quorum or \
-                any(KINDS[e.words[0]].ends == ANY for e in steps):
-            continue
-        if ended := [f"node{k}" for k, (a, b) in enumerate(zip(before.words, after.words), 1)
-                     if a != b and k not in stopped]:
-            yield violation("restarted", f"the engine of {' '.join(ended)} has ended after nothing but "
-                            + ", ".join(e.words[0] for e in steps), after.begin, *((e.begin, str(e)) for e in steps))
+        healthy, steps = healthy_nodes(history, before, after), between(history, "step", before.begin, after.end)
+        cause = "after nothing but " + ", ".join(e.words[0] + f" node{e.node}" * bool(e.node) for e in steps)
+        if ended := [f"node{k}" for k in sorted(healthy) if before.words[k - 1] != after.words[k - 1]]:
+            yield violation("restarted", f"the engine of {' '.join(ended)} has ended {cause}", after.begin)
+        elif failed := [e for e in between(history, "failed", before.end, after.end) if e.node in healthy]:
+            yield violation("blamed", f"the monitor of {failed[0].words[0]} has failed on node{failed[0].node} {cause}",
+                            failed[0].begin)
 
 
 def check(history):
     """The violations, and some numbers"""
     requests = history.events["request"]
-    return [*check_requests(history), *check_engines(history)], {
+    return [*check_requests(history), *check_healthy(history)], {
         "steps": len(history.events["step"]), "requests for fencing": len(requests),
         "by cotdb": sum(r.words[0] == "cotdb" for r in requests), "fenced": len(history.events["fenced"])}

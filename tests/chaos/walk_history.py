@@ -15,6 +15,7 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
     cib K SETTING...                  node K's CIB has these from now on, as KIND or KIND:NODE
     ring K NODE...                    corosync's members on node K from now on
     token-lost K                      corosync has missed a node
+    failed K RESOURCE                 the monitor of cotdb or smbd has failed
     request K CLIENT TARGET           cotdb or another client has asked node K's fencer
     fenced K HOW                      the device has done that: reboot, off or isolate
 """
@@ -24,6 +25,7 @@ from violation import Violation
 
 Request = collections.namedtuple("Request", "begin end node session verb lock result")
 NEVER = math.inf
+STORY = "step", "undo", "token-lost", "failed", "request", "fenced", "whole"
 
 
 class Event(collections.namedtuple("Event", "begin end what node words")):
@@ -59,8 +61,7 @@ class History:
 
     def story(self):
         """What a reader wants to see around a violation, as Violation.tell() takes it"""
-        return [(e.begin * 1e9, str(e)) for what in ("step", "undo", "token-lost", "request", "fenced", "whole")
-                for e in self.events[what]]
+        return [(e.begin * 1e9, str(e)) for what in STORY for e in self.events[what]]
 
 
 def violation(kind, text, at, *events):

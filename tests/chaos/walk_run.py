@@ -68,9 +68,12 @@ class Walk:
                     return f"Pacemaker runs {resource} on {len(started)} nodes"
             if len(status.findall("nodes/node[@online='true'][@unclean='false'][@shutdown='false']")) < self.c.n:
                 return "not all nodes are online"
-            self.admin.on_one("timeout 5 crm_resource --wait --timeout 2s")
+            # not `crm_resource --wait`, which waits for ever for a monitor whose failure has expired (2.1.5)
+            dc = status.find("summary/current_dc").get("name")
+            if "S_IDLE" not in self.admin.on_one(f"timeout 5 crmadmin --status {dc} 2>&1"):
+                return "Pacemaker is not idle"
         except (NotNow, ET.ParseError) as e:
-            return f"Pacemaker is not idle: {e}"
+            return f"Pacemaker does not answer: {e}"
 
     def lacks(self):
         """What keeps the cluster from being whole; None if it is, which is written down"""
@@ -169,7 +172,7 @@ def check(path):
     start = history.events["whole"][0].end if violations else 0
     for v in sorted(violations, key=lambda v: v.at):
         kinds[v.kind] += 1
-        if kinds[v.kind] <= TOLD or v.kind in ("spared", "needless", "restarted"):
+        if kinds[v.kind] <= TOLD or v.kind in ("spared", "needless", "restarted", "blamed"):
             v.text += f" ({v.at / 1e9 - start:.0f} s into the walk)"
             print(v.tell(history.story() if kinds[v.kind] <= TOLD else []), flush=True)
     return kinds

@@ -8,8 +8,7 @@ import collections, random
 
 from schedule import Fault, length
 
-# Which engines a step may end: none, that of its node, or any. After a fault anything may happen to anybody.
-NONE, OWN, ANY, FAULT = "none", "own", "any", "fault"
+NONE, OWN, ANY = "none", "own", "any"       # which engines a step may end: none, that of its node, or any
 Kind = collections.namedtuple("Kind", "weight least_s most_s ends has_node meant_for", defaults=[()])
 
 SETTINGS = {            # they last for about the rest of the round
@@ -31,17 +30,19 @@ ACTS = {
     "reload": Kind(4, 2, 10, NONE, False), "reconfigure": Kind(2, 2, 15, ANY, False),
     "short-pause": Kind(6, 0, 0, NONE, True), "smbd": Kind(2, 0, 0, OWN, True),
 }
-FAULTS = {kind: Kind(*row, FAULT, True) for kind, row in {
-    "power": (8, 0, 0), "cut": (8, 4, 25), "cut-in": (2, 1, 12), "cut-out": (2, 1, 12), "pause": (5, 2, 20),
-    "engine": (4, 0, 0), "supervisor": (2, 0, 0), "engine-and-supervisor": (3, 0, 0), "stop-engine": (2, 1, 14),
-    "stop-supervisor": (1, 1, 14), "corosync": (2, 0, 0), "pacemaker": (3, 0, 0), "cut-data": (2, 1, 14),
-    "worker": (1, 0, 0), "pacemaker-helper": (1, 0, 0), "lock-helper": (1, 0, 0), "hang-lock": (1, 1, 12),
+FAULTS = {kind: Kind(*row, True) for kind, row in {
+    "power": (8, 0, 0, OWN), "cut": (8, 4, 25, OWN), "pause": (5, 2, 20, OWN), "corosync": (2, 0, 0, OWN),
+    "cut-in": (2, 1, 12, ANY), "cut-out": (2, 1, 12, ANY), "cut-data": (2, 1, 14, ANY), "pacemaker": (3, 0, 0, OWN),
+    "engine": (4, 0, 0, OWN), "supervisor": (2, 0, 0, OWN), "engine-and-supervisor": (3, 0, 0, OWN),
+    "stop-engine": (2, 1, 14, OWN), "stop-supervisor": (1, 1, 14, OWN), "worker": (1, 0, 0, OWN),
+    "pacemaker-helper": (1, 0, 0, OWN), "lock-helper": (1, 0, 0, OWN), "hang-lock": (1, 1, 12, OWN),
 }.items()}
 ALONE = {               # of 100 rounds, so many are this and nothing else
     "replace-link": Kind(4, 12, 20, NONE, False),
-    "every-engine": Kind(2, 0, 0, FAULT, False), "every-power": Kind(1, 0, 0, FAULT, False),
+    "every-engine": Kind(2, 0, 0, ANY, False), "every-power": Kind(1, 0, 0, ANY, False),
 }
 KINDS = {**SETTINGS, **ACTS, **FAULTS, **ALONE}
+TROUBLE = {*FAULTS, "every-engine", "every-power"}
 CALM_SHARE = 0.3        # of the rounds have no fault
 MEANT_SHARE = 0.6       # of the acts and faults are what a setting is meant for
 

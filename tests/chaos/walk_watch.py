@@ -8,6 +8,8 @@ from harness import base, daemon
 from walk_history import event_of
 
 LOOK_S = 0.25
+REQUEST = re.compile(r"Client ([\w-]+)\S* wants to fence \(\w+\) ([\w.-]+)")
+FAILED = re.compile(r"Result of monitor operation for (p_cotdb|p_smbd) on \S+: (?!ok|ocf_degraded|cancelled)", re.I)
 
 
 class Tail:
@@ -39,8 +41,8 @@ class Watch(threading.Thread):
         super().__init__(daemon=True)
         self.history = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
         self.numbers = {name: k for k, name in enumerate(base.load_conf()["names"], 1)}
-        self.fencers, self.rings = ({k: Tail(f"{base.folder(k)}/var/log/{name}/{name}.log")
-                                     for k in self.numbers.values()} for name in ("pacemaker", "corosync"))
+        self.pacemakers, self.rings = ({k: Tail(f"{base.folder(k)}/var/log/{name}/{name}.log")
+                                        for k in self.numbers.values()} for name in ("pacemaker", "corosync"))
         self.power, self.clients = Tail(base.SANDBOX + "/log"), Tail(path)
         self.cibs = {}          # node: (when the file was written, its settings)
         self.served = {}        # client: when it sent the last request that was answered
@@ -65,14 +67,15 @@ class Watch(threading.Thread):
     def look(self, since):
         for k in self.numbers.values():
             self.look_at_cib(since, k)
-            ring = self.rings[k].read()
+            ring, pacemaker = self.rings[k].read(), self.pacemakers[k].read()
             for members in re.findall(r"\[QUORUM\] Members\[\d+\]:(.*)", ring):
                 self.note(since, "ring", k, *members.split())
             if "A processor failed" in ring:
                 self.note(since, "token-lost", k)
-            for client, target in re.findall(r"Client ([\w-]+)\S* wants to fence \(\w+\) '?([\w.-]+)",
-                                             self.fencers[k].read()):
+            for client, target in REQUEST.findall(pacemaker):
                 self.note(since, "request", k, client, self.numbers[target])
+            for resource in FAILED.findall(pacemaker):
+                self.note(since, "failed", k, resource)
         for how, target in re.findall(r"^\S+ (?!host:)\S+: (reboot|off|isolate) (\S+)", self.power.read(), re.M):
             self.note(since, "fenced", self.numbers[target], how)
         for e in map(event_of, self.clients.read().splitlines()):
