@@ -11,6 +11,7 @@
 #include "cib_check.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -75,26 +76,35 @@ static bool is_history_of(const xmlNode *resource, const char *id)
 	       (is[len] == '\0' || is[len] == ':');
 }
 
+/* An operation that has not ended has no call-id yet, and takes the place of the last start, stop or probe. Monitors of
+ * an earlier run stay beside it. */
+static long call_of(const xmlNode *op)
+{
+	bool is_pending = number_of(op, "op-status", 0) == -1;
+
+	return is_pending && number_of(op, "interval", 0) == 0 ? LONG_MAX
+							       : number_of(op, "call-id", 0);
+}
+
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p)
 {
 	const xmlNode *lrm = child_of(child_of(node->state, "lrm"), "lrm_resources"), *last = NULL;
 	struct cib_history h = { .is_probed = false };
 
 	FOR_EACH_CHILD (resource, cib_node_is_online(node) ? lrm : NULL, "lrm_resource") {
-		FOR_EACH_CHILD (op, is_history_of(resource, p->id) ? resource : NULL,
-				"lrm_rsc_op") {
+		const xmlNode *own = is_history_of(resource, p->id) ? resource : NULL;
+
+		FOR_EACH_CHILD (op, own, "lrm_rsc_op") {
 			h.has_failed |= has_failed(op);
 			h.is_unfit |= number_of(op, "rc-code", 0) == OCF_NOT_INSTALLED;
-			if (number_of(op, "op-status", 0) ==
-			    -1) /* pending; all but a probe follow one */
-				h.is_probed |= !is_probe(op);
-			else if (last == NULL ||
-				 number_of(op, "call-id", 0) > number_of(last, "call-id", 0))
+			if (last == NULL || call_of(op) > call_of(last))
 				last = op;
 		}
 	}
-	h.is_probed |= last != NULL;
-	h.is_started = last != NULL && !has_failed(last) && !is_stop(last) &&
+	if (last == NULL)
+		return h;
+	h.is_probed = call_of(last) != LONG_MAX || !is_probe(last);
+	h.is_started = call_of(last) != LONG_MAX && !has_failed(last) && !is_stop(last) &&
 		       number_of(last, "rc-code", 0) != OCF_NOT_RUNNING;
 	return h;
 }

@@ -165,7 +165,8 @@ static void only_a_start_is_refused(void **state)
 #define STARTING "<lrm_rsc_op operation='start' call-id='-1' rc-code='193' op-status='-1'/>"
 	(void)state;
 	assert_int_equal(verdict_of_n3(PROBED, 3), REASON_CLONE_MAX);
-	assert_int_equal(verdict_of_n3(HISTORY("p_cotdb", STARTING), 3), REASON_CLONE_MAX);
+	assert_int_equal(verdict_of_n3(HISTORY("p_cotdb", STARTING OP("monitor", 8, 0)), 3),
+			 REASON_CLONE_MAX);
 	assert_int_equal(verdict_of_n3(HISTORY("p_cotdb", OP("stop", 9, 0) OP("monitor", 8, 0)), 3),
 			 REASON_CLONE_MAX);
 	assert_int_equal(verdict_of_n3(HISTORY("p_cotdb", OP("start", 2, 0)), 3), REASON_NONE);
