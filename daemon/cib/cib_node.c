@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cib_node.c: what the CIB says about one node of the cluster: its state, and its attributes */
+/*
+ * cib_node.c: a node as Pacemaker's scheduler sees it: its kind, its attributes, and whether it is there.
+ *
+ * Permanent attributes are in the configuration, transient ones in the status, and a transient one counts
+ * before a permanent one of the same name (unpack_transient_attributes()).
+ */
 #include "config.h"
+#include "cib_private.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "cib_private.h"
+#include <strings.h>
 
 uint32_t cib_node_id(const struct cib_node *n)
 {
@@ -38,36 +43,130 @@ const xmlNode *cib_node_state(const struct cib *cib, uint32_t nodeid)
 	return child_with_id(cib_status(cib), "node_state", nodeid);
 }
 
-/* Of several sets the one with the highest score counts, then the first. Those with a rule are left out: they come
- * and go with the time. */
-static const char *sets_value(const xmlNode *parent, const char *name)
+const struct cib_node *cib_node_named(const struct cib *cib, const char *name)
 {
-	const char *value = NULL;
-	long best = LONG_MIN;
-
-	FOR_EACH_CHILD (set, parent, "instance_attributes") {
-		long score = cib_score(attr_of(set, "score"));
-
-		if (child_of(set, "rule") != NULL || score <= best)
-			continue;
-		FOR_EACH_CHILD (pair, set, "nvpair") {
-			const char *is = attr_of(pair, "name");
-
-			if (is == NULL || strcmp(is, name) != 0)
-				continue;
-			value = attr_of(pair, "value");
-			best = score;
-		}
+	for (size_t i = 0; i < cib->n_nodes; i++) {
+		if (cib->nodes[i].name != NULL && strcasecmp(cib->nodes[i].name, name) == 0)
+			return &cib->nodes[i];
 	}
-	return value;
+	return NULL;
+}
+
+const struct cib_node *cib_node_of(const struct cib *cib, uint32_t nodeid)
+{
+	for (size_t i = 0; i < cib->n_nodes && nodeid != 0; i++) {
+		if (cib_node_id(&cib->nodes[i]) == nodeid)
+			return &cib->nodes[i];
+	}
+	return NULL;
+}
+
+const char *cib_node_value(const struct cib_node *node, const char *name)
+{
+	const char *value = cib_pair_value(node->transient, node->n_transient, name);
+
+	return value != NULL ? value : cib_pair_value(node->permanent, node->n_permanent, name);
 }
 
 const char *cib_node_attribute(const struct cib *cib, uint32_t nodeid, const char *name)
 {
-	const xmlNode *nodes = child_of(cib_configuration(cib), "nodes");
-	const char *transient =
-	    sets_value(child_of(cib_node_state(cib, nodeid), "transient_attributes"), name);
+	const struct cib_node *node = cib_node_of(cib, nodeid);
 
-	return transient != NULL ? transient
-				 : sets_value(child_with_id(nodes, "node", nodeid), name);
+	return node != NULL ? cib_node_value(node, name) : NULL;
+}
+
+/* From Pacemaker 2.1.7 on crmd is the time since when it is there (unpack_node_online()) */
+bool cib_node_is_online(const struct cib_node *node)
+{
+	const char *state = node->state != NULL ? attr_of(node->state, "crmd") : NULL;
+
+	return state != NULL && strcmp(state, "offline") != 0 && strcmp(state, "0") != 0;
+}
+
+const char *cib_remote_node(const struct cib *cib, const struct cib_primitive *p, const char **kind)
+{
+	bool is_connection = p->provider != NULL && p->type != NULL &&
+			     strcmp(p->provider, "pacemaker") == 0 &&
+			     strcmp(p->type, "remote") == 0;
+
+	*kind = is_connection ? "remote" : "container";
+	return is_connection ? p->id : cib_meta(cib, p, "remote-node").text;
+}
+
+/* NULL: there is no such node */
+static const char *kind_of(const struct cib *cib, const char *name)
+{
+	const struct cib_node *node = cib_node_named(cib, name);
+
+	if (node != NULL && !node->is_remote)
+		return "cluster";
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		const char *kind, *remote = cib_remote_node(cib, &cib->primitives[i], &kind);
+
+		if (remote != NULL && strcasecmp(remote, name) == 0)
+			return kind;
+	}
+	return NULL;
+}
+
+/* Whether an attribute is one that the admin gives to nodes for good. Then a node without it has none. */
+static bool is_permanent(const struct cib *cib, const char *name)
+{
+	bool is_anywhere = false;
+
+	for (const struct cib_node *n = cib->nodes; n < cib->nodes + cib->n_nodes; n++) {
+		if (cib_pair_value(n->transient, n->n_transient, name) != NULL)
+			return false;
+		for (size_t i = 0; i < n->n_permanent; i++) {
+			if (strcmp(n->permanent[i].name, name) != 0)
+				continue;
+			if (n->permanent[i].ruled != NULL)
+				return false;
+			is_anywhere = true;
+		}
+	}
+	return is_anywhere;
+}
+
+bool cib_attribute_is_fixed(const struct cib *cib, const char *node, const char *name,
+			    const char **value)
+{
+	const struct cib_node *n = cib_node_named(cib, node);
+
+	if (name[0] != '#') {
+		*value = n != NULL ? cib_node_value(n, name) : NULL;
+		return is_permanent(cib, name);
+	}
+	*value = strcmp(name, "#uname") == 0		 ? node
+		 : strcmp(name, "#kind") == 0		 ? kind_of(cib, node)
+		 : strcmp(name, "#id") == 0 && n != NULL ? n->id
+							 : NULL;
+	return *value != NULL;
+}
+
+enum cib_hands_off cib_hands_off(const struct cib *cib, const struct cib_primitive *p,
+				 const struct cib_node *node)
+{
+	if (cib_is_true(cib_property(cib, "maintenance-mode"), false))
+		return CIB_CLUSTER_MAINTENANCE;
+	if (p != NULL && cib_is_true(cib_meta(cib, p, "maintenance").text, false))
+		return CIB_RESOURCE_MAINTENANCE;
+	if (p != NULL && !cib_is_true(cib_meta(cib, p, "is-managed").text, true))
+		return CIB_RESOURCE_UNMANAGED;
+	if (node != NULL && cib_is_true(cib_node_value(node, "maintenance"), false))
+		return CIB_NODE_MAINTENANCE;
+	return CIB_MANAGED;
+}
+
+const char *cib_hands_off_text(enum cib_hands_off why)
+{
+	static const char *const texts[] = {
+		[CIB_MANAGED] = "the resource is managed",
+		[CIB_CLUSTER_MAINTENANCE] = "the cluster is in maintenance-mode",
+		[CIB_RESOURCE_MAINTENANCE] = "the resource has maintenance=true",
+		[CIB_RESOURCE_UNMANAGED] = "the resource has is-managed=false",
+		[CIB_NODE_MAINTENANCE] = "the node is in maintenance",
+	};
+
+	return texts[why];
 }

@@ -51,7 +51,7 @@ const char *attr_of(const xmlNode *n, const char *name);
 /* Makes room for one more of size bytes at the end of *list, zeroed; NULL without memory */
 void *list_grow(void **list, size_t *n, size_t size);
 
-/* Whether Pacemaker runs there (cib_attributes.c) */
+/* Whether Pacemaker runs there (cib_node.c) */
 bool cib_node_is_online(const struct cib_node *node);
 /* What a rule finds when it asks the node of that name for an attribute; NULL: it has none. False: that may be
  * different at any moment, as it is not a permanent attribute, nor #uname, #id or #kind. */

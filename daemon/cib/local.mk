@@ -4,7 +4,6 @@ noinst_LIBRARIES += libcotdb-cib.a
 libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib.h \
 	daemon/cib/cib_addresses.c \
-	daemon/cib/cib_attributes.c \
 	daemon/cib/cib_check.c daemon/cib/cib_check.h \
 	daemon/cib/cib_check_places.c \
 	daemon/cib/cib_check_resource.c \
