@@ -166,7 +166,7 @@ bool cib_is_address(const struct cib_primitive *p);
  * one to the other, perhaps by way of others. Also while it is stopped or not managed. 0 or -ENOMEM. */
 int cib_movable(const struct cib *cib, bool *is_movable);
 
-/* Nodes (cib_attributes.c); NULL: there is none such */
+/* Nodes (cib_node.c); NULL: there is none such */
 const struct cib_node *cib_node_of(const struct cib *cib, uint32_t nodeid);
 const struct cib_node *cib_node_named(const struct cib *cib, const char *name);
 /* The attribute that counts now, transient or permanent */
@@ -201,6 +201,9 @@ struct cib_history cib_history(const struct cib_node *node, const struct cib_pri
 #define CIB_BAN_ID	 "cotdb-ban-"
 struct cib_standby {
 	enum standby is;
+	enum cib_hands_off hands_off; /* of cotdb there */
+	bool is_ignored;	      /* for that reason cotdb runs there, whatever "is" says */
+	bool has_transient;	      /* an attribute standby in the status */
 	bool has_attribute, has_word, has_ban; /* what is there, also when it does not count */
 	bool is_leaving;		       /* a command is about to take it out of service */
 	int64_t ban_end_s;		       /* since 1970; 0: no ban */

@@ -8,6 +8,9 @@
  *   cotdb-leaving=TIME       a third: a command is at work on the node, until then at most (since 1970)
  *   cotdb-ban-NODEID         a location constraint that keeps resources off the node until a time
  *
+ * A transient attribute standby counts before the permanent one. `crm node standby NODE reboot` sets it, and
+ * `crm node online` leaves it behind as "off".
+ *
  * An admin who brings a node back leaves the word behind, so it counts only beside standby=yes. crmsh and
  * pcs write "on", also over another value (do_standby() of crmsh, _create_standby_unstandby_dict() of pcs).
  *
@@ -22,36 +25,11 @@
  */
 #include "config.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <time.h>
 #include "cib_private.h"
-
-/* The value of a node's permanent attribute, or NULL. Of several sets the one with the highest score
- * counts, then the first. Those with a rule are left out: they come and go with the time. */
-static const char *node_attribute(const xmlNode *node, const char *name)
-{
-	const char *value = NULL;
-	long best = LONG_MIN;
-
-	FOR_EACH_CHILD (set, node, "instance_attributes") {
-		long score = cib_score(attr_of(set, "score"));
-
-		if (child_of(set, "rule") != NULL || score <= best)
-			continue;
-		FOR_EACH_CHILD (pair, set, "nvpair") {
-			const char *is = attr_of(pair, "name");
-
-			if (is == NULL || strcmp(is, name) != 0)
-				continue;
-			value = attr_of(pair, "value");
-			best = score;
-		}
-	}
-	return value;
-}
 
 static const xmlNode *with_id(const xmlNode *parent, const char *element, const char *id)
 {
@@ -81,33 +59,46 @@ static int64_t ban_end(const xmlNode *ban)
 	return (int64_t)timegm(&tm);
 }
 
+static enum standby standby_of_word(const char *standby, const char *word)
+{
+	return word == NULL || strcmp(standby, CIB_STANDBY_OURS) != 0 ? STANDBY_ADMIN
+	       : strcmp(word, "disabled") == 0			      ? STANDBY_DISABLED
+	       : strcmp(word, "stopped") == 0			      ? STANDBY_STOPPED
+								      : STANDBY_ADMIN;
+}
+
 void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct cib_standby *s)
 {
-	const xmlNode *configuration = cib_configuration(cib), *node, *ban;
+	static const struct cib_node unknown = { .id = NULL };
+	const struct cib_node *node = cib_node_of(cib, nodeid);
+	const struct cib_primitive *cotdb = cib_cotdb(cib);
+	const char *standby, *transient, *word, *leaving;
+	const xmlNode *ban;
 	char id[64];
-	const char *standby, *word, *leaving;
 
-	(void)snprintf(id, sizeof(id), "%u", nodeid);
-	node = with_id(child_of(configuration, "nodes"), "node", id);
+	if (node == NULL)
+		node = &unknown;
 	(void)snprintf(id, sizeof(id), CIB_BAN_ID "%u", nodeid);
-	ban = with_id(child_of(configuration, "constraints"), "rsc_location", id);
-	standby = node != NULL ? node_attribute(node, "standby") : NULL;
-	word = node != NULL ? node_attribute(node, CIB_STANDBY_WORD) : NULL;
-	leaving = node != NULL ? node_attribute(node, CIB_LEAVING) : NULL;
+	ban = with_id(child_of(cib_configuration(cib), "constraints"), "rsc_location", id);
+	standby = cib_pair_value(node->permanent, node->n_permanent, "standby");
+	transient = cib_pair_value(node->transient, node->n_transient, "standby");
+	word = cib_node_value(node, CIB_STANDBY_WORD);
+	leaving = cib_node_value(node, CIB_LEAVING);
 	*s = (struct cib_standby){
+		.hands_off = cib_hands_off(cib, cotdb, node),
 		.has_attribute = standby != NULL,
+		.has_transient = transient != NULL,
 		.has_word = word != NULL,
 		.has_ban = ban != NULL,
 		.is_leaving = leaving != NULL && strtoll(leaving, NULL, 10) > now_s,
 		.ban_end_s = ban != NULL ? ban_end(ban) : 0,
 	};
-	if (standby != NULL && cib_is_true(standby, false))
-		s->is = word == NULL || strcmp(standby, CIB_STANDBY_OURS) != 0 ? STANDBY_ADMIN
-			: strcmp(word, "disabled") == 0			       ? STANDBY_DISABLED
-			: strcmp(word, "stopped") == 0			       ? STANDBY_STOPPED
-									       : STANDBY_ADMIN;
+	if (cib_is_true(cib_node_value(node, "standby"), false))
+		s->is = transient != NULL ? STANDBY_ADMIN : standby_of_word(standby, word);
 	else if (s->ban_end_s > now_s)
 		s->is = STANDBY_BANNED;
+	s->is_ignored =
+	    s->hands_off != CIB_MANAGED && cotdb != NULL && cib_history(node, cotdb).is_started;
 }
 
 /* All resources but those with a fencing device in them. Pacemaker matches the ids of the outermost

@@ -6,6 +6,10 @@
  * What is in the CIB, and where, is cib_standby.c's. Pacemaker's own programs write it, one after the
  * other. Whatever comes between them, or ends this process there, leaves a word too many at most.
  *
+ * A transient attribute standby would count before ours, so it is deleted. That goes through the attribute manager,
+ * which answers before it has written the CIB. Where Pacemaker does not manage cotdb no node is taken out of service:
+ * nothing would stop.
+ *
  * The last active node has to stay, also when commands run on several nodes at once. So a node is first
  * marked as leaving, then the CIB is read again, and it goes only if another one is neither marked nor out of
  * service. Each change goes through corosync to all CIB managers, the own one too, before it is answered
@@ -35,6 +39,7 @@ struct standby_request {
 	char name[CIB_NAME_SIZE];
 	GArray *others; /* nodeids, of which one has to stay in service; NULL: none has to */
 	bool is_undecided, is_last;
+	bool deletes_transient;
 	gint64 deadline_us;
 	GPtrArray *steps; /* char **; NULL: not begun */
 	guint step;
@@ -99,7 +104,7 @@ void standby_tell(struct pacemaker *p)
 		if (n->is_remote || nodeid == 0 || nodeid > CIB_MAX_NODES)
 			continue;
 		cib_standby(cib, (uint32_t)nodeid, now_s, &s);
-		tell_node(p, (uint32_t)nodeid, s.is);
+		tell_node(p, (uint32_t)nodeid, s.is_ignored ? STANDBY_OFF : s.is);
 		if (s.ban_end_s > now_s && s.ban_end_s < next_s)
 			next_s = s.ban_end_s;
 		if (s.has_ban && s.ban_end_s <= now_s && nodeid == p->topology.corosync.own_nodeid)
@@ -142,6 +147,13 @@ static void attribute_delete(struct standby_request *r, const char *name)
 		 "--delete", NULL);
 }
 
+static void transient_delete(struct standby_request *r)
+{
+	r->deletes_transient = true;
+	step_add(r, "crm_attribute", "--node", r->name, "--name", "standby", "--lifetime", "reboot",
+		 "--delete", NULL);
+}
+
 static void ban_delete(struct standby_request *r)
 {
 	char *xml = g_strdup_printf("<rsc_location id=\"" CIB_BAN_ID "%u\"/>", r->nodeid);
@@ -172,6 +184,8 @@ static void steps_change(const struct pacemaker *p, struct standby_request *r)
 	} else if (r->wanted == STANDBY_BANNED) {
 		ban_set(p, r);
 	} else if (r->wanted == STANDBY_OFF) {
+		if (s.has_transient)
+			transient_delete(r);
 		if (s.has_attribute)
 			attribute_delete(r, "standby");
 		if (s.has_word)
@@ -182,6 +196,8 @@ static void steps_change(const struct pacemaker *p, struct standby_request *r)
 		attribute_set(r, CIB_STANDBY_WORD,
 			      r->wanted == STANDBY_DISABLED ? "disabled" : "stopped");
 		attribute_set(r, "standby", CIB_STANDBY_OURS);
+		if (s.has_transient)
+			transient_delete(r);
 	}
 }
 
@@ -227,6 +243,19 @@ static bool steps_decide(struct pacemaker *p, struct standby_request *r)
 	return true;
 }
 
+/* All steps are done. The engine is to know what is so before it hears that; the CIB may still be behind. */
+static void steps_confirm(struct pacemaker *p, struct standby_request *r)
+{
+	struct cib_standby s;
+
+	topology_read(p);
+	if (!r->deletes_transient || !p->is_up || p->is_losing)
+		return;
+	cib_standby(p->topology.cib, r->nodeid, 0, &s);
+	if (s.has_transient)
+		transient_delete(r);
+}
+
 static void tell_done(struct pacemaker *p, uint64_t ticket, int error, const char *text)
 {
 	struct writer w = pacemaker_begin(p, IPC_STANDBY_DONE);
@@ -261,9 +290,9 @@ static void request_go_on(struct pacemaker *p)
 		request_end(p, ENOTCONN, "Pacemaker does not answer");
 		return;
 	}
+	if (r->step == r->steps->len)
+		steps_confirm(p, r);
 	if (r->step == r->steps->len) {
-		/* The engine is to know what is so before it hears that it is done */
-		topology_read(p);
 		if (r->is_last)
 			request_end(p, EBUSY,
 				    "all other nodes are being taken out of service, too");
@@ -296,6 +325,18 @@ static void step_ended(struct pacemaker *p, int status)
 	request_begin(p);
 }
 
+/* Whether Pacemaker would not carry the request out; text then says why */
+static bool request_is_futile(const struct pacemaker *p, const struct standby_request *r,
+			      char *text, size_t size)
+{
+	struct cib_standby s;
+
+	cib_standby(p->topology.cib, r->nodeid, 0, &s);
+	(void)g_snprintf(text, size, "Pacemaker would not stop cotdb: %s",
+			 cib_hands_off_text(s.hands_off));
+	return r->wanted != STANDBY_OFF && s.hands_off != CIB_MANAGED;
+}
+
 /* The first one that waits, if none is under way */
 static void request_begin(struct pacemaker *p)
 {
@@ -303,14 +344,20 @@ static void request_begin(struct pacemaker *p)
 
 	while (p->standby.program.pid == 0 &&
 	       (r = g_queue_peek_head(p->standby.requests)) != NULL) {
-		const char *known = names_find(p, r->nodeid);
+		const char *known;
+		char why[PACEMAKER_TEXT_SIZE];
 
+		if (!r->is_ban_only) /* a change of a moment ago counts */
+			topology_read(p);
+		known = names_find(p, r->nodeid);
 		if (known[0] != '\0')
 			(void)g_strlcpy(r->name, known, sizeof(r->name));
 		if (!p->is_up || p->topology.cib == NULL) {
 			request_end(p, ENOTCONN, "Pacemaker does not answer");
 		} else if (r->name[0] == '\0' || r->name[0] == '-') {
 			request_end(p, ENOENT, "Pacemaker does not know this node");
+		} else if (request_is_futile(p, r, why, sizeof(why))) {
+			request_end(p, EPERM, why);
 		} else {
 			steps_make(p, r);
 			request_go_on(p);

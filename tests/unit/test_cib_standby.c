@@ -77,6 +77,47 @@ static void words(void **state)
 	}
 }
 
+/* Of a node on which cotdb has this last operation */
+static struct cib_standby standby_with(const char *permanent, const char *transient,
+				       const char *last)
+{
+	char text[4096], error[CIB_TEXT_SIZE];
+	struct cib *cib = NULL;
+	struct cib_standby s;
+
+	(void)snprintf(
+	    text, sizeof(text),
+	    "<cib><configuration><nodes><node id='1' uname='one'>" SET(
+		"",
+		"%s") "</node></nodes>"
+		      "<resources><primitive id='p' class='ocf' provider='cotdb' type='cotdbd'/>"
+		      "</resources></configuration><status><node_state id='1' crmd='online'>"
+		      "<transient_attributes>" SET(
+			  "", "%s") "</transient_attributes><lrm><lrm_resources>"
+				    "<lrm_resource id='p'><lrm_rsc_op operation='%s' "
+				    "rc-code='0'/></lrm_resource>"
+				    "</lrm_resources></lrm></node_state></status></cib>",
+	    permanent, transient, last);
+	if (cib_of_text(text, strlen(text), &cib, error, sizeof(error)) != 0)
+		fail_msg("%s", error);
+	cib_standby(cib, 1, NOW_S, &s);
+	cib_free(cib);
+	return s;
+}
+
+static void transient_and_maintenance(void **state)
+{
+	(void)state;
+	assert_int_equal(standby_with(YES WORD("stopped"), V("standby", "off"), "start").is,
+			 STANDBY_OFF);
+	assert_int_equal(standby_with(YES WORD("disabled"), ON, "stop").is, STANDBY_ADMIN);
+	assert_int_equal(standby_with("", ON, "stop").is, STANDBY_ADMIN);
+	assert_true(standby_with("", V("standby", "off"), "start").has_transient);
+	assert_false(standby_with(ON, "", "start").is_ignored);
+	assert_true(standby_with(ON, V("maintenance", "on"), "start").is_ignored);
+	assert_false(standby_with(ON, V("maintenance", "on"), "stop").is_ignored);
+}
+
 /* What a command that was interrupted has left does not count for long */
 static void leaving(void **state)
 {
@@ -145,6 +186,7 @@ static void ban_spares_devices(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(words), cmocka_unit_test(leaving),
+					    cmocka_unit_test(transient_and_maintenance),
 					    cmocka_unit_test(ban),
 					    cmocka_unit_test(ban_spares_devices) };
 

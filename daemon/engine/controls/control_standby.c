@@ -61,7 +61,7 @@ static enum standby standby_seen(const struct engine *e, const struct client *cl
 	if (cl != NULL && cl->is_move_done && cl->moved_pnn == pnn)
 		return cl->moved_to;
 	/* A process of Samba does not start where its own node is stopped or banned (ctdbd_working()). But it
-	 * has work to do until Pacemaker stops it, which in maintenance mode is never. */
+	 * has work to do until Pacemaker stops it. */
 	if (is != STANDBY_OFF && pnn == e->pnn && cl != NULL && !client_is_ctdb(cl))
 		return STANDBY_OFF;
 	return is;
