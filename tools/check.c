@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include "check_db.h"
 #include "check_smbd.h"
 #include "clean.h"
 #include "daemon/cib/cib.h"
@@ -122,7 +121,7 @@ int check_run(const struct check_options *o, FILE *out, FILE *err)
 	cib_check(cib, &corosync, NULL, &f);
 	if (o->cib_file == NULL && getenv("CIB_file") == NULL) {
 		check_space(cib, corosync.own_nodeid, &f);
-		check_db(cib, &f);
+		check_daemons(cib, &f);
 		check_smbd(cib, corosync.own_nodeid, &f);
 		check_systemd(cib, SYSTEMD, corosync.own_nodeid, &f);
 	}

@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include "daemon/cib/cib.h"
 
+struct json_object;
+
 struct check_options {
 	const char *cib_file; /* "-": standard input; NULL: the running cluster's (or $CIB_file) */
 	const char *schema;   /* NULL: the installed one */
@@ -26,6 +28,10 @@ enum check_result { CHECK_OK = 0, CHECK_ERRORS = 1, CHECK_USAGE = 2, CHECK_UNREA
 void check_paths(const struct cib *cib, struct options *o);
 /* Findings about this node's folders */
 void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
+/* check_daemons.c: findings about the daemons that answer, asked through this node's */
+void check_daemons(const struct cib *cib, struct cib_findings *f);
+/* check_options.c: a finding for each option that is not as in the CIB; statuses: a list, one for each node */
+void check_in_force(const struct cib *cib, struct json_object *statuses, struct cib_findings *f);
 /* check_systemd.c: a finding when systemd starts ctdbd or Samba beside the cluster's resources;
  * folder: that of its configuration, /etc/systemd/system */
 void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,

@@ -1,65 +1,86 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* check_smbd.c: this node's smbd, resource by resource; where it looks for the daemon, and its
- * version (check_smbd.h) */
+/* check_smbd.c: this node's smbd, resource by resource: asks Samba's programs for its settings and its version
+ * (check_smbd.h) */
 #include "config.h"
 #include "check_smbd.h"
 
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "agent/smbd_version.h"
 #include "check.h"
-#include "lib/fd.h"
+#include "lib/monotonic.h"
 
-#define SMBD   "/usr/sbin/smbd"
-#define CONFIG "/etc/samba/smb.conf"
+#define SMBD	   "/usr/sbin/smbd"
+#define CONFIG	   "/etc/samba/smb.conf"
+#define MOUNTS	   "/proc/self/mounts"
+#define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
 
 extern char **environ;
 
-/* What a program prints, as far as it fits; "" where it fails */
-static void output_of(const char *const *argv, char *text, size_t size)
+/* Whether the end came in time */
+static bool output_copy(int fd, FILE *to)
+{
+	uint64_t end_ms = monotonic_ms() + PROGRAM_MS, now_ms;
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	char part[4096];
+
+	while ((now_ms = monotonic_ms()) < end_ms && poll(&p, 1, (int)(end_ms - now_ms)) > 0) {
+		ssize_t len = read(fd, part, sizeof(part));
+
+		if (len <= 0 || fwrite(part, (size_t)len, 1, to) != 1)
+			return len == 0;
+	}
+	return false;
+}
+
+/* With that descriptor as its standard output; 0: it cannot be started */
+static pid_t program_start(const char *const *argv, int out)
 {
 	posix_spawn_file_actions_t actions;
-	int out[2], status = -1;
-	ssize_t len;
 	pid_t pid;
 
-	text[0] = '\0';
-	if (pipe(out) < 0)
-		return;
 	(void)posix_spawn_file_actions_init(&actions);
-	(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", 0, 0);
-	(void)posix_spawn_file_actions_adddup2(&actions, out[1], STDOUT_FILENO);
-	(void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", 1, 0);
-	(void)posix_spawn_file_actions_addclose(&actions, out[0]);
-	(void)posix_spawn_file_actions_addclose(&actions, out[1]);
+	(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+	(void)posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO);
+	(void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
 	if (posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ) !=
 	    0)
 		pid = 0;
-	(void)close(out[1]);
-	len = fd_read(out[0], text, size - 1);
-	(void)close(out[0]);
-	if (pid > 0)
-		(void)waitpid(pid, &status, 0);
-	text[pid > 0 && status == 0 && len > 0 ? len : 0] = '\0';
 	(void)posix_spawn_file_actions_destroy(&actions);
+	return pid;
 }
 
-/* The rest of the line behind a word */
-static void value_behind(const char *text, const char *word, char *value, size_t size)
+/* What a program prints, the caller's to free; NULL where it fails. One that takes too long is not waited for: in a
+ * cluster filesystem that hangs it cannot even be killed. */
+static char *output_of(const char *const *argv)
 {
-	const char *at = strstr(text, word);
+	int out[2], status = -1;
+	char *text = NULL;
+	size_t len;
+	FILE *to;
+	pid_t pid;
 
-	value[0] = '\0';
-	if (at == NULL)
-		return;
-	at += strlen(word);
-	at += strspn(at, " \t");
-	(void)snprintf(value, size, "%.*s", (int)strcspn(at, "\n"), at);
+	if (pipe2(out, O_CLOEXEC) < 0)
+		return NULL;
+	pid = program_start(argv, out[1]);
+	(void)close(out[1]);
+	to = open_memstream(&text, &len);
+	if (pid > 0 && to != NULL && output_copy(out[0], to))
+		(void)waitpid(pid, &status, 0);
+	else if (pid > 0)
+		(void)kill(pid, SIGKILL);
+	(void)close(out[0]);
+	if (to != NULL && fclose(to) == 0 && status == 0)
+		return text;
+	free(text);
+	return NULL;
 }
 
 static const char *param(const struct cib_primitive *p, const char *name, const char *dflt)
@@ -69,42 +90,29 @@ static const char *param(const struct cib_primitive *p, const char *name, const 
 	return value != NULL && value[0] != '\0' ? value : dflt;
 }
 
-/* A setting of its smb.conf, or ""; name: "--parameter-name=..." */
-static void setting_of(const struct cib_primitive *smbd, const char *name, char *value, size_t size)
-{
-	const char *const argv[] = { "timeout", "10", "testparm",
-				     "-s",	name, param(smbd, "config", CONFIG),
-				     NULL };
-
-	output_of(argv, value, size);
-	value[strcspn(value, "\n")] = '\0';
-}
-
-/* What smbd says of itself, when it has this option, behind a word */
+/* What smbd says of itself, when it has this option: the rest of the line behind a word, or "" */
 static void build_of(const struct cib_primitive *smbd, const char *option, const char *word,
 		     char *value, size_t size)
 {
-	const char *const argv[] = { "timeout", "10", param(smbd, "smbd", SMBD), option, NULL };
-	static char text[65536];
+	const char *const argv[] = { param(smbd, "smbd", SMBD), option, NULL };
+	char *text = output_of(argv);
+	const char *at = text != NULL ? strstr(text, word) : NULL;
 
-	output_of(argv, text, sizeof(text));
-	value_behind(text, word, value, size);
+	at = at != NULL ? at + strlen(word) : "";
+	at += strspn(at, " \t");
+	(void)snprintf(value, size, "%.*s", (int)strcspn(at, "\n"), at);
+	free(text);
 }
 
 /* Where smbd looks for the daemon: smb.conf says so, or what it was built with */
-static void socket_of(const struct cib_primitive *smbd, char *path, size_t size)
-{
-	setting_of(smbd, "--parameter-name=ctdbd socket", path, size);
-	if (path[0] != '/')
-		build_of(smbd, "-b", "CTDB_SOCKET:", path, size);
-}
-
-static void check_socket(const char *wanted, const struct cib_primitive *smbd, uint32_t nodeid,
-			 struct cib_findings *f)
+static void check_socket(const char *wanted, const struct cib_primitive *smbd,
+			 const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f)
 {
 	char path[512], is[4096], should[4096];
 
-	socket_of(smbd, path, sizeof(path));
+	(void)snprintf(path, sizeof(path), "%s", smb_conf_text(conf, 0, "ctdbd socket", ""));
+	if (path[0] != '/')
+		build_of(smbd, "-b", "CTDB_SOCKET:", path, sizeof(path));
 	if (path[0] != '/' || strcmp(path, wanted) == 0)
 		return;
 	/* /var/run and /run are one folder */
@@ -114,33 +122,58 @@ static void check_socket(const char *wanted, const struct cib_primitive *smbd, u
 	cib_findings_add(f, CIB_RULE_SMBD_SOCKET, nodeid, "%s instead of %s", path, wanted);
 }
 
-/* Samba's own setting lets versions run side by side */
 static void check_version(const char *socket, const struct cib_primitive *smbd, uint32_t nodeid,
 			  struct cib_findings *f)
 {
 	char text[SMBD_VERSION_TEXT], own[256];
 
-	setting_of(smbd, "--parameter-name=allow unsafe cluster upgrade", text, sizeof(text));
-	if (strncasecmp(text, "yes", 3) == 0)
-		return;
 	build_of(smbd, "-V", "Version", own, sizeof(own));
 	if (smbd_version_differs(socket, own, text, sizeof(text)) > 0)
 		cib_findings_add(f, CIB_RULE_SMBD_VERSION, nodeid, "%s", text);
 }
 
-void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+/* Whether that has worked. The checks of testparm itself would look into folders of the cluster filesystem. */
+static bool conf_read(const char *path, struct smb_conf *conf)
 {
+	const char *const argv[] = { "testparm", "--suppress-prompt", "--skip-logic-checks", path,
+				     NULL };
+	char *text = output_of(argv);
+
+	return text != NULL && smb_conf_parse(text, conf) == 0;
+}
+
+static void check_one(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
+		      struct cib_findings *f)
+{
+	const char *path = param(smbd, "config", CONFIG);
+	bool is_ours = strcmp(smbd->cls, "ocf") == 0;
+	struct smb_conf conf = { .text = NULL };
 	struct options o;
 
 	check_paths(cib, &o);
-	for (size_t i = 0; i < cib->n_primitives; i++) {
-		const struct cib_primitive *p = &cib->primitives[i];
+	if (is_ours)
+		check_smbd_addresses(cib, smbd, nodeid, f);
+	if (!conf_read(path, &conf)) {
+		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s", path);
+		smb_conf_free(&conf);
+		return;
+	}
+	check_shares(&conf, MOUNTS, nodeid, f);
+	if (is_ours)
+		check_socket(o.text[OPTION_socket], smbd, &conf, nodeid, f);
+	if (is_ours && !smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))
+		check_version(o.text[OPTION_socket], smbd, nodeid, f);
+	smb_conf_free(&conf);
+}
 
-		if (p->provider == NULL || strcmp(p->provider, "cotdb") != 0 || p->type == NULL ||
-		    strcmp(p->type, "smbd") != 0)
-			continue;
-		check_smbd_addresses(cib, p, nodeid, f);
-		check_socket(o.text[OPTION_socket], p, nodeid, f);
-		check_version(o.text[OPTION_socket], p, nodeid, f);
+/* An arbitrator may have any smb.conf, or no Samba */
+void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+{
+	const struct cib_node *own = cib_node_of(cib, nodeid);
+
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		if (cib_is_smbd(&cib->primitives[i]) &&
+		    (own == NULL || own->name == NULL || !cib_keeps_off(cib, i, own->name)))
+			check_one(cib, &cib->primitives[i], nodeid, f);
 	}
 }

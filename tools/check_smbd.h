@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* check_smbd.h: does this node's smbd fit the cluster: does it serve the cluster's addresses, does it
- * find the daemon, and is it of the version that the others run? */
+ * find the daemon, are its locks those of the cluster, and is it of the version that the others run? */
 #ifndef COTDB_CHECK_SMBD_H
 #define COTDB_CHECK_SMBD_H
 
 #include "daemon/cib/cib.h"
+#include "smb_conf.h"
 
-/* Findings about each resource of ocf:cotdb:smbd, as it runs and is configured on this node */
+/* Findings about each resource of smbd, as it runs and is configured on this node */
 void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
 
 /* The addresses alone, of one such resource. Its smbd listens at addresses that were there at its
  * start ("bind interfaces only = yes"), and Pacemaker keeps others where it runs */
 void check_smbd_addresses(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
 			  struct cib_findings *f);
+
+/* Its locks alone; mounts_path: the table of this node's mounts, as /proc/self/mounts */
+void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
+		  struct cib_findings *f);
 
 #endif

@@ -87,7 +87,8 @@ cotdb_smb_probe_LDADD = libcotdb-base.a
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check.c tools/check.h tools/clean.c tools/clean.h \
-	tools/json_print.c tools/json_print.h tools/check_db.c tools/check_db.h tools/check_main.c \
+	tools/json_print.c tools/json_print.h tools/check_daemons.c tools/check_main.c \
+	tools/check_options.c tools/check_shares.c tools/smb_conf.c tools/smb_conf.h \
 	tools/check_smbd.c tools/check_space.c tools/check_systemd.c \
 	$(check_smbd_addresses_sources) $(smbd_version_sources)
 cotdb_check_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)

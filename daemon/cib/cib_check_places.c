@@ -65,11 +65,12 @@ static void clone_max_add(const struct check *c, enum cib_rule rule, const struc
 
 	cib_findings_add(c->f, rule, 0, "%s has clone-max=%zu for %s", p->clone_id,
 			 clone_max_of(c->cib, p), nodes->text);
-	cib_findings_cure(c->f,
-			  "crm resource meta %s delete clone-max; with pcs: pcs resource meta %s "
-			  "clone-max=; keep it off a node that is not to serve by a location "
-			  "constraint with the score -INFINITY",
-			  id.text, id.text);
+	cib_findings_cure(
+	    c->f,
+	    "keep it off nodes that are not to serve by a location constraint, and then: "
+	    "crm resource meta %s delete clone-max; with pcs: pcs resource meta %s "
+	    "clone-max=",
+	    id.text, id.text);
 }
 
 /* A daemon that Pacemaker has started goes on, also when its engine is restarted */
@@ -175,12 +176,12 @@ static void check_managed(const struct check *c, const struct cib_primitive *cot
 	for (size_t i = 0; i < c->cib->n_nodes && why == CIB_MANAGED; i++) {
 		const struct cib_node *n = &c->cib->nodes[i];
 
-		if (n->is_remote || n->id == NULL || n->name == NULL ||
+		if (cib_node_id(n) == 0 || n->name == NULL ||
 		    cib_hands_off(c->cib, cotdb, n) == CIB_MANAGED ||
 		    cib_keeps_cotdb_off(c->cib, n->name))
 			continue;
-		cib_findings_add(c->f, CIB_RULE_UNMANAGED, (uint32_t)strtoul(n->id, NULL, 10),
-				 "%s is in maintenance", n->name);
+		cib_findings_add(c->f, CIB_RULE_UNMANAGED, cib_node_id(n), "%s is in maintenance",
+				 n->name);
 		cib_findings_cure(c->f,
 				  "when the work is done: crm node ready %s; with pcs: pcs node "
 				  "unmaintenance %s",

@@ -2,6 +2,8 @@
 if HAVE_CMOCKA
 pacemaker_tests = \
 	tests/unit/test_agent_metadata \
+	tests/unit/test_check_options \
+	tests/unit/test_check_shares \
 	tests/unit/test_check_smbd \
 	tests/unit/test_check_systemd \
 	tests/unit/test_cib_check \
@@ -22,6 +24,14 @@ tests_unit_test_agent_metadata_SOURCES = tests/unit/test_agent_metadata.c
 tests_unit_test_agent_metadata_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
 tests_unit_test_agent_metadata_LDADD = libcommon.a libcotdb-base.a $(XML_LIBS) $(CMOCKA_LIBS)
 EXTRA_tests_unit_test_agent_metadata_DEPENDENCIES = agent/cotdbd
+
+tests_unit_test_check_options_SOURCES = tests/unit/test_check_options.c tools/check_options.c tools/field.c
+tests_unit_test_check_options_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_unit_test_check_options_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_test_check_shares_SOURCES = tests/unit/test_check_shares.c tools/check_shares.c tools/smb_conf.c
+tests_unit_test_check_shares_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_check_shares_LDADD = libcotdb-cib.a libcotdb-base.a $(CMOCKA_LIBS)
 
 tests_unit_test_check_smbd_SOURCES = tests/unit/test_check_smbd.c $(check_smbd_addresses_sources)
 tests_unit_test_check_smbd_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -86,7 +96,7 @@ noinst_PROGRAMS += tests/unit/cib_show
 tests_unit_cib_show_SOURCES = tests/unit/cib_show.c
 tests_unit_cib_show_CFLAGS = $(AM_CFLAGS)
 tests_unit_cib_show_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS)
-EXTRA_DIST += tests/agent/test-cib-places
+EXTRA_DIST += tests/agent/test-cib-places tests/samba/long-check
 EXTRA_DIST += tests/agent/engine.py tests/agent/long-cures tests/agent/long-examples tests/agent/test-agent tests/agent/test-cib-settings tests/agent/test-other-nodes tests/agent/test-pacemaker-helper tests/agent/test-smbd
 EXTRA_DIST += tests/agent/long-smbd-hangs tests/agent/ocf.py
 EXTRA_DIST += tests/agent/long-smbd-rare tests/agent/smbd_node.py tests/agent/test-smbd-conf

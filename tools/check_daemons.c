@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* check_db.c: persistent databases that an admin has to decide about (check_db.h) */
-#include "check_db.h"
+/* check_daemons.c: what the daemons that run have to say: persistent databases that an admin has to decide about,
+ * and their options (check.h) */
+#include "config.h"
+#include "check.h"
 
 #include <string.h>
-#include "check.h"
 #include "field.h"
 #include "lib/cotdb.h"
 #include "status_ask.h"
@@ -35,27 +36,39 @@ static void copies_look(struct json_object *status, struct cib_findings *f)
 	}
 }
 
-void check_db(const struct cib *cib, struct cib_findings *f)
+/* Adds the status of this node, and behind it that of each other one that answers */
+static void statuses_ask(struct cotdb *h, struct json_object *all)
 {
-	struct json_object *status, *other;
+	struct json_object *own, *other;
+
+	if (status_ask(h, cotdb_pnn(h), &own) != 0)
+		return;
+	json_object_array_add(all, own);
+	for (size_t i = 0; i < field_count(own, "nodes"); i++) {
+		struct json_object *node = field_at(own, "nodes", i);
+
+		if (field_bool(node, "is_connected", false) &&
+		    !field_bool(node, "is_self", false) &&
+		    status_ask(h, (uint32_t)field_number(node, "pnn", 0), &other) == 0)
+			json_object_array_add(all, other);
+	}
+}
+
+void check_daemons(const struct cib *cib, struct cib_findings *f)
+{
+	struct json_object *all;
 	struct cotdb *h = NULL;
 	struct options o;
 
 	check_paths(cib, &o);
 	if (cotdb_connect(&h, o.text[OPTION_socket], ASK_MS) != 0)
 		return;
-	(void)status_ask(h, cotdb_pnn(h), &status);
-	databases_look(status, f);
-	copies_look(status, f);
-	for (size_t i = 0; i < field_count(status, "nodes"); i++) {
-		struct json_object *node = field_at(status, "nodes", i);
-
-		if (!field_bool(node, "is_connected", false))
-			continue;
-		(void)status_ask(h, (uint32_t)field_number(node, "pnn", 0), &other);
-		copies_look(other, f);
-		json_object_put(other);
-	}
-	json_object_put(status);
+	all = json_object_new_array();
+	statuses_ask(h, all);
 	cotdb_close(h);
+	databases_look(json_object_array_get_idx(all, 0), f);
+	for (size_t i = 0; i < json_object_array_length(all); i++)
+		copies_look(json_object_array_get_idx(all, i), f);
+	check_in_force(cib, all, f);
+	json_object_put(all);
 }

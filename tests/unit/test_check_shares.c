@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_check_shares.c: which settings `cotdb check` takes for making locks local; rows are what testparm prints */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <cmocka.h>
+#include "tools/check_smbd.h"
+
+#define MOUNTS                                                                                     \
+	"/dev/sda1 / ext4 rw 0 0\n"                                                                \
+	"/dev/mapper/vg-files /lv gfs2 rw 0 0\n"                                                   \
+	"/dev/sdb /disk gfs2 rw 0 0\n"                                                             \
+	"/dev/drbd0 /drbd ocfs2 rw 0 0\n"                                                          \
+	"systemd-1 /the\\040ceph autofs rw 0 0\n"                                                  \
+	"192.0.2.1:/ /the\\040ceph ceph rw 0 0\n"                                                  \
+	"localhost:/v /lv/gluster fuse.glusterfs rw 0 0\n"
+#define GLOBAL	    "# Global parameters\n[global]\n\tclustering = Yes\n"
+#define FILEID	    "\tvfs objects = fileid\n"
+#define SHARE(path) "\n\n[s]\n\tpath = " path "\n"
+#define LACKS	    "fileid-missing [s]: 'vfs objects' lacks fileid;"
+#define LEFT_OUT                                                                                   \
+	"fileid-missing [s]: a list of fileid:fstype or fileid:mntdir leaves its filesystem out;"
+#define REPLACED                                                                                   \
+	"fileid-missing [s]: its own 'vfs objects' replaces that of [global], and lacks fileid;"
+
+static const struct {
+	const char *conf, *found;
+} rows[] = {
+	{ GLOBAL FILEID "\tfileid:algorithm = fsname\n" SHARE("/lv/a"), "" },
+	{ GLOBAL SHARE("/lv/a") "\tvfs objects = fruit, fileid:x\n", "" },
+	{ GLOBAL SHARE("/lv"), LACKS },
+	{ GLOBAL SHARE("/lv/gluster/%U"), LACKS },
+	{ GLOBAL SHARE("/the ceph/a") "\tvfs objects = fileid2\n", LACKS },
+	{ GLOBAL SHARE("/lv2"), "" },
+	{ GLOBAL SHARE("/drbd/a"), "" },
+	{ GLOBAL SHARE("/lv") "\tprintable = Yes\n", "" },
+	{ GLOBAL FILEID SHARE("/lv") "\tvfs objects = ceph\n", "" },
+	{ GLOBAL FILEID SHARE("/anywhere") "\tvfs objects = catia fruit\n", REPLACED },
+	{ GLOBAL FILEID "[s]\n\tvfs objects = \n", REPLACED },
+	{ GLOBAL FILEID "\tfileid:fstype deny = nfs gfs2\n" SHARE("/lv"), LEFT_OUT },
+	{ GLOBAL FILEID "\tfileid:mntdir allow = /disk\n" SHARE("/lv"), LEFT_OUT },
+	{ GLOBAL FILEID "\tfileid:mntdir allow = /disk /lv\n" SHARE("/lv/a"), "" },
+	{ GLOBAL FILEID SHARE("/lv") "\tfileid:algorithm = next_module\n",
+	  "fileid-missing [s]: fileid:algorithm = next_module;" },
+	{ GLOBAL FILEID SHARE("/disk"), "fileid-source [s]: /dev/sdb;" },
+	{ GLOBAL FILEID SHARE("/disk") "\tfileid:algorithm = fsid\n", "" },
+	{ GLOBAL FILEID "\tFileid : Mapping = hostname\n" SHARE("/a"),
+	  "fileid-local [s]: fileid:algorithm = hostname;" },
+	{ GLOBAL FILEID
+	  "\tfileid:algorithm = hostname\n" SHARE("/a") "\tfileid:algorithm = fsname\n",
+	  "" },
+	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_all_inodes = on\n",
+	  "fileid-local [s]: fileid:nolock_all_inodes;" },
+	{ GLOBAL FILEID SHARE("/a") "\tfileid:algorithm = fsname_nodirs\n",
+	  "fileid-partly [s]: all folders (fileid:nolock_all_dirs, or the algorithm "
+	  "fsname_nodirs);" },
+	{ GLOBAL FILEID SHARE("/a") "\tfileid:algorithm = fsname_norootdir_ext\n",
+	  "fileid-partly [s]: the top folder (the algorithm fsname_norootdir);" },
+	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_paths = x\n",
+	  "fileid-partly [s]: those of fileid:nolock_paths;" },
+	{ GLOBAL "\tlocking = No\n" SHARE("/a"), "" },
+	{ GLOBAL "\tlocking = No\n" SHARE("/a") "\tread only = No\n",
+	  "no-locking [s]: locking = no;" },
+	{ "[global]\n", "not-clustered clustering = no;" },
+	{ GLOBAL "\tctdb:brlock.tdb = no\n\tctdb:registry.tdb = no\n\tctdb:locking.tdb = yes\n",
+	  "not-clustered ctdb:brlock.tdb = no;" },
+};
+
+static void settings(void **state)
+{
+	char mounts[] = "/tmp/cotdb-mounts-XXXXXX";
+	int fd = mkstemp(mounts);
+
+	(void)state;
+	assert_int_equal(write(fd, MOUNTS, strlen(MOUNTS)), strlen(MOUNTS));
+	(void)close(fd);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct cib_findings f = { 0 };
+		struct smb_conf conf;
+		char text[2048] = "";
+
+		assert_int_equal(smb_conf_parse(strdup(rows[i].conf), &conf), 0);
+		check_shares(&conf, mounts, 1, &f);
+		for (size_t k = 0; k < f.n; k++) {
+			const struct cib_rule_row *rule = cib_rule_row(f.list[k].rule);
+			size_t len = strlen(text);
+
+			(void)snprintf(text + len, sizeof(text) - len, "%s %s;", rule->name,
+				       f.list[k].text + strlen(rule->sentence) + 2);
+		}
+		if (strcmp(text, rows[i].found) != 0)
+			fail_msg("row %zu: found %s, not %s", i, text, rows[i].found);
+		cib_findings_free(&f);
+		smb_conf_free(&conf);
+	}
+	(void)unlink(mounts);
+}
+
+static void no_dump(void **state)
+{
+	static const char *const texts[] = { "", "\ta = b\n", "[\n", "[s]\n\t=\n" };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		struct smb_conf conf;
+
+		assert_int_equal(smb_conf_parse(strdup(texts[i]), &conf), -EBADMSG);
+		smb_conf_free(&conf);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = { cmocka_unit_test(settings), cmocka_unit_test(no_dump) };
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * smb_conf.c: see smb_conf.h. testparm prints a parameter under its main name; in [global] if it differs from
+ * Samba's default, and in a share if it differs from [global]. One with a colon in its name is printed as it was
+ * written, and found whatever its case and spaces (get_parametric_helper() in lib/param/loadparm.c).
+ */
+#include "config.h"
+#include "smb_conf.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define LIST_SEPARATORS " \t,;\""
+
+static void line_add(struct smb_conf *conf, char *line, size_t *n_settings)
+{
+	size_t len = strlen(line);
+	char *equals = strchr(line, '=');
+
+	if (line[0] == '[' && line[len - 1] == ']') {
+		line[len - 1] = '\0';
+		conf->sections[conf->n_sections++] =
+		    (struct smb_section){ line + 1, conf->settings + *n_settings, 0 };
+	} else if (line[0] == '\t' && equals != NULL && conf->n_sections > 0) {
+		*equals++ = '\0';
+		conf->settings[(*n_settings)++] =
+		    (struct smb_setting){ line + 1, equals + strspn(equals, " ") };
+		conf->sections[conf->n_sections - 1].n++;
+	}
+}
+
+int smb_conf_parse(char *text, struct smb_conf *conf)
+{
+	size_t lines = 1, n_settings = 0;
+	char *rest = NULL;
+
+	for (const char *at = text; *at != '\0'; at++)
+		lines += *at == '\n';
+	*conf = (struct smb_conf){
+		.text = text,
+		.settings = calloc(lines, sizeof(*conf->settings)),
+		.sections = calloc(lines, sizeof(*conf->sections)),
+	};
+	if (conf->settings == NULL || conf->sections == NULL)
+		return -ENOMEM;
+	for (char *line = strtok_r(text, "\n", &rest); line != NULL;
+	     line = strtok_r(NULL, "\n", &rest))
+		line_add(conf, line, &n_settings);
+	return conf->n_sections > 0 && strcmp(conf->sections[0].name, "global") == 0 ? 0 : -EBADMSG;
+}
+
+void smb_conf_free(struct smb_conf *conf)
+{
+	free(conf->text);
+	free(conf->settings);
+	free(conf->sections);
+	memset(conf, 0, sizeof(*conf));
+}
+
+static bool is_same_name(const char *a, const char *b)
+{
+	for (;; a++, b++) {
+		a += strspn(a, " \t");
+		b += strspn(b, " \t");
+		if (tolower((unsigned char)*a) != tolower((unsigned char)*b))
+			return false;
+		if (*a == '\0')
+			return true;
+	}
+}
+
+const char *smb_conf_text(const struct smb_conf *conf, size_t section, const char *name,
+			  const char *dflt)
+{
+	const struct smb_section *s = &conf->sections[section];
+
+	for (size_t i = 0; i < s->n; i++) {
+		if (is_same_name(s->settings[i].name, name))
+			return s->settings[i].value;
+	}
+	return section > 0 ? smb_conf_text(conf, 0, name, dflt) : dflt;
+}
+
+/* What is neither true nor false is false to Samba (lp_bool()) */
+bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name, bool dflt)
+{
+	const char *value = smb_conf_text(conf, section, name, "");
+
+	if (value[0] == '\0')
+		return dflt;
+	return strcasecmp(value, "yes") == 0 || strcasecmp(value, "true") == 0 ||
+	       strcasecmp(value, "on") == 0 || strcmp(value, "1") == 0;
+}
+
+bool smb_list_has(const char *list, const char *word)
+{
+	size_t wanted = strlen(word);
+
+	for (size_t len; *list != '\0'; list += len) {
+		list += strspn(list, LIST_SEPARATORS);
+		len = strcspn(list, LIST_SEPARATORS);
+		if (len >= wanted && strncmp(list, word, wanted) == 0 &&
+		    (len == wanted || list[wanted] == ':'))
+			return true;
+	}
+	return false;
+}

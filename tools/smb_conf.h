@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* smb_conf.h: the settings that smbd has in effect, with included files and the registry, as testparm prints them */
+#ifndef COTDB_SMB_CONF_H
+#define COTDB_SMB_CONF_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct smb_setting {
+	const char *name, *value;
+};
+
+struct smb_section {
+	const char *name;
+	const struct smb_setting *settings;
+	size_t n;
+};
+
+struct smb_conf {
+	char *text; /* that all strings are in */
+	struct smb_setting *settings;
+	struct smb_section *sections; /* [global] is the first */
+	size_t n_sections;
+};
+
+/* Takes text, also if it fails; *conf is the caller's until smb_conf_free(). 0, -ENOMEM, -EBADMSG: it has no
+ * [global] at its beginning */
+int smb_conf_parse(char *text, struct smb_conf *conf);
+void smb_conf_free(struct smb_conf *conf);
+/* The section's setting, else that of [global]; dflt where neither has one. Lent from conf. */
+const char *smb_conf_text(const struct smb_conf *conf, size_t section, const char *name,
+			  const char *dflt);
+bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name, bool dflt);
+/* Whether a list of Samba's has this word. A module's may have ":parameters" behind it. */
+bool smb_list_has(const char *list, const char *word);
+
+#endif
