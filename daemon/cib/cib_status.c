@@ -76,8 +76,8 @@ static bool is_history_of(const xmlNode *resource, const char *id)
 	       (is[len] == '\0' || is[len] == ':');
 }
 
-/* An operation that has not ended has no call-id yet, and takes the place of the last start, stop or probe. Monitors of
- * an earlier run stay beside it. */
+/* An operation that has not ended has no call-id yet, and takes the place of the last start, stop or probe. A monitor of
+ * an earlier run may stand beside it: Pacemaker keeps one that was degraded. */
 static long call_of(const xmlNode *op)
 {
 	bool is_pending = number_of(op, "op-status", 0) == -1;

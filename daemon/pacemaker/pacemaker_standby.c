@@ -6,9 +6,8 @@
  * What is in the CIB, and where, is cib_standby.c's. Pacemaker's own programs write it, one after the
  * other. Whatever comes between them, or ends this process there, leaves a word too many at most.
  *
- * A transient attribute standby would count before ours, so it is deleted. That goes through the attribute manager,
- * which answers before it has written the CIB. Where Pacemaker does not manage cotdb no node is taken out of service:
- * nothing would stop.
+ * A transient attribute standby would count before ours, so it is deleted. Where Pacemaker does not manage cotdb no
+ * node is taken out of service: nothing would stop.
  *
  * The last active node has to stay, also when commands run on several nodes at once. So a node is first
  * marked as leaving, then the CIB is read again, and it goes only if another one is neither marked nor out of
@@ -39,7 +38,6 @@ struct standby_request {
 	char name[CIB_NAME_SIZE];
 	GArray *others; /* nodeids, of which one has to stay in service; NULL: none has to */
 	bool is_undecided, is_last;
-	bool deletes_transient;
 	gint64 deadline_us;
 	GPtrArray *steps; /* char **; NULL: not begun */
 	guint step;
@@ -147,11 +145,17 @@ static void attribute_delete(struct standby_request *r, const char *name)
 		 "--delete", NULL);
 }
 
+/* From the attribute manager, which would write it again; and from the CIB, where crmsh writes it directly */
 static void transient_delete(struct standby_request *r)
 {
-	r->deletes_transient = true;
+	char *path = g_strdup_printf("/cib/status/node_state[@id='%u']/transient_attributes"
+				     "/instance_attributes/nvpair[@name='standby']",
+				     r->nodeid);
+
 	step_add(r, "crm_attribute", "--node", r->name, "--name", "standby", "--lifetime", "reboot",
 		 "--delete", NULL);
+	step_add(r, "cibadmin", "--delete-all", "--force", "--xpath", path, NULL);
+	g_free(path);
 }
 
 static void ban_delete(struct standby_request *r)
@@ -243,19 +247,6 @@ static bool steps_decide(struct pacemaker *p, struct standby_request *r)
 	return true;
 }
 
-/* All steps are done. The engine is to know what is so before it hears that; the CIB may still be behind. */
-static void steps_confirm(struct pacemaker *p, struct standby_request *r)
-{
-	struct cib_standby s;
-
-	topology_read(p);
-	if (!r->deletes_transient || !p->is_up || p->is_losing)
-		return;
-	cib_standby(p->topology.cib, r->nodeid, 0, &s);
-	if (s.has_transient)
-		transient_delete(r);
-}
-
 static void tell_done(struct pacemaker *p, uint64_t ticket, int error, const char *text)
 {
 	struct writer w = pacemaker_begin(p, IPC_STANDBY_DONE);
@@ -290,9 +281,9 @@ static void request_go_on(struct pacemaker *p)
 		request_end(p, ENOTCONN, "Pacemaker does not answer");
 		return;
 	}
-	if (r->step == r->steps->len)
-		steps_confirm(p, r);
 	if (r->step == r->steps->len) {
+		/* The engine is to know what is so before it hears that it is done */
+		topology_read(p);
 		if (r->is_last)
 			request_end(p, EBUSY,
 				    "all other nodes are being taken out of service, too");
