@@ -37,38 +37,38 @@ static void copies_look(struct json_object *status, struct cib_findings *f)
 }
 
 /* Adds the status of this node, and behind it that of each other one that answers */
-static void statuses_ask(struct cotdb *h, struct json_object *all)
+static void statuses_ask(struct cotdb *h, struct json_object *statuses)
 {
 	struct json_object *own, *other;
 
 	if (status_ask(h, cotdb_pnn(h), &own) != 0)
 		return;
-	json_object_array_add(all, own);
+	json_object_array_add(statuses, own);
 	for (size_t i = 0; i < field_count(own, "nodes"); i++) {
 		struct json_object *node = field_at(own, "nodes", i);
 
 		if (field_bool(node, "is_connected", false) &&
 		    !field_bool(node, "is_self", false) &&
 		    status_ask(h, (uint32_t)field_number(node, "pnn", 0), &other) == 0)
-			json_object_array_add(all, other);
+			json_object_array_add(statuses, other);
 	}
 }
 
 void check_daemons(const struct cib *cib, struct cib_findings *f)
 {
-	struct json_object *all;
+	struct json_object *statuses;
 	struct cotdb *h = NULL;
 	struct options o;
 
 	check_paths(cib, &o);
 	if (cotdb_connect(&h, o.text[OPTION_socket], ASK_MS) != 0)
 		return;
-	all = json_object_new_array();
-	statuses_ask(h, all);
+	statuses = json_object_new_array();
+	statuses_ask(h, statuses);
 	cotdb_close(h);
-	databases_look(json_object_array_get_idx(all, 0), f);
-	for (size_t i = 0; i < json_object_array_length(all); i++)
-		copies_look(json_object_array_get_idx(all, i), f);
-	check_in_force(cib, all, f);
-	json_object_put(all);
+	databases_look(json_object_array_get_idx(statuses, 0), f);
+	for (size_t i = 0; i < json_object_array_length(statuses); i++)
+		copies_look(json_object_array_get_idx(statuses, i), f);
+	check_in_force(cib, statuses, f);
+	json_object_put(statuses);
 }

@@ -2,7 +2,7 @@
 /*
  * smb_conf.c: see smb_conf.h. testparm prints a parameter under its main name; in [global] if it differs from
  * Samba's default, and in a share if it differs from [global]. One with a colon in its name is printed as it was
- * written, and found whatever its case and spaces (get_parametric_helper() in lib/param/loadparm.c).
+ * written, and found whatever its case and spaces (get_parametric_helper() of Samba).
  */
 #include "config.h"
 #include "smb_conf.h"

@@ -130,7 +130,7 @@ static void check_clone_max(const struct check *c, const struct cib_primitive *c
  */
 
 /* The nodes of a bundle need no constraint: Pacemaker gives them the score -INFINITY for all other resources
- * (create_remote_resource() in lib/pengine/bundle.c) */
+ * (create_remote_resource() of Pacemaker) */
 static void check_remote_nodes(const struct check *c, const struct cib_primitive *cotdb)
 {
 	const struct cib_word id = cib_word(cotdb->clone_id);

@@ -65,7 +65,8 @@ static const struct {
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_paths = x\n",
 	  "fileid-partly [s]: those of fileid:nolock_paths;" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a"), "" },
-	{ GLOBAL "\tlocking = No\n" SHARE("/a") "\tread only = No\n",
+	{ GLOBAL "\tlocking = No\n" SHARE("/a") "\t"
+						"read only = No\n",
 	  "no-locking [s]: locking = no;" },
 	{ "[global]\n", "not-clustered clustering = no;" },
 	{ GLOBAL "\tctdb:brlock.tdb = no\n\tctdb:registry.tdb = no\n\tctdb:locking.tdb = yes\n",
