@@ -223,6 +223,7 @@ static void engine_timeouts_renew(struct engine *e)
 	config_timeouts(&config, e->options);
 	if (e->core != NULL)
 		core_timeouts(e->core, &config);
+	transport_set_timeout(e, config.peer_timeout_ms);
 }
 
 void engine_settings_changed(struct engine *e)

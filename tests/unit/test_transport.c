@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sodium/core.h>
 #include <stdlib.h>
@@ -499,6 +500,22 @@ static void test_link_replaced_earlier_release(void **state)
 	assert_true(run_for(w, is_on_second_link, WAIT_MS));
 }
 
+static void test_timeout_changes(void **state)
+{
+	struct world *w = *state;
+	struct engine *e = &w->node[0].engine;
+	unsigned int ms = 0;
+	socklen_t len = sizeof(ms);
+
+	introduce(w);
+	assert_true(run_for(w, both_up, WAIT_MS));
+	transport_set_timeout(e, 70000);
+	assert_int_equal(
+	    getsockopt(e->transport->peer[1]->link->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, &len),
+	    0);
+	assert_int_equal(ms, 70000);
+}
+
 #define WORLD(f)     cmocka_unit_test_setup_teardown(f, setup, world_close)
 #define FIRST(f)     cmocka_unit_test_setup_teardown(f, setup_first_encrypts, world_close)
 #define SECOND(f)    cmocka_unit_test_setup_teardown(f, setup_second_encrypts, world_close)
@@ -507,23 +524,41 @@ static void test_link_replaced_earlier_release(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_mac),    cmocka_unit_test(test_route_to_try),
-		WORLD(test_link_replaced),     WORLD(test_link_replaced_earlier_release),
-		WORLD(test_handshake),	       WORLD(test_framing),
-		WORLD(test_late_introduction), WORLD(test_wrong_key),
-		WORLD(test_wrong_incarnation), WORLD(test_hold),
-		WORLD(test_reconnect),	       WORLD(test_replaced),
-		WORLD(test_malformed_packet),  WORLD(test_stranger),
-		WORLD(test_silent_strangers),  WORLD(test_flood),
-		WORLD(test_encryption),	       FIRST(test_encryption),
-		SECOND(test_encryption),       ENCRYPTED(test_encryption),
-		WORLD(test_earlier_release),   FIRST(test_earlier_release),
-		SECOND(test_earlier_release),  WORLD(test_no_older_version),
-		ENCRYPTED(test_handshake),     FIRST(test_framing),
-		SECOND(test_framing),	       ENCRYPTED(test_late_introduction),
-		ENCRYPTED(test_wrong_key),     ENCRYPTED(test_hold),
-		ENCRYPTED(test_reconnect),     ENCRYPTED(test_malformed_packet),
-		ENCRYPTED(test_stranger),      ENCRYPTED(test_broken_frame),
+		cmocka_unit_test(test_mac),
+		cmocka_unit_test(test_route_to_try),
+		WORLD(test_link_replaced),
+		WORLD(test_link_replaced_earlier_release),
+		WORLD(test_timeout_changes),
+		WORLD(test_handshake),
+		WORLD(test_framing),
+		WORLD(test_late_introduction),
+		WORLD(test_wrong_key),
+		WORLD(test_wrong_incarnation),
+		WORLD(test_hold),
+		WORLD(test_reconnect),
+		WORLD(test_replaced),
+		WORLD(test_malformed_packet),
+		WORLD(test_stranger),
+		WORLD(test_silent_strangers),
+		WORLD(test_flood),
+		WORLD(test_encryption),
+		FIRST(test_encryption),
+		SECOND(test_encryption),
+		ENCRYPTED(test_encryption),
+		WORLD(test_earlier_release),
+		FIRST(test_earlier_release),
+		SECOND(test_earlier_release),
+		WORLD(test_no_older_version),
+		ENCRYPTED(test_handshake),
+		FIRST(test_framing),
+		SECOND(test_framing),
+		ENCRYPTED(test_late_introduction),
+		ENCRYPTED(test_wrong_key),
+		ENCRYPTED(test_hold),
+		ENCRYPTED(test_reconnect),
+		ENCRYPTED(test_malformed_packet),
+		ENCRYPTED(test_stranger),
+		ENCRYPTED(test_broken_frame),
 	};
 
 	return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,6 +31,9 @@ struct transport_ops {
 extern const struct transport_ops transport_tcp;
 extern const struct transport_ops transport_cpg;
 
+/* peer_timeout from now on, also for the TCP connections that exist */
+void transport_set_timeout(struct engine *e, uint32_t timeout_ms);
+
 /* What begins with its own length, as packets do. 1; 0: more of it has to come; -EBADMSG */
 static inline int transport_frame(struct slice bytes, uint32_t min, uint32_t max,
 				  struct slice *frame)

@@ -396,8 +396,7 @@ struct link *link_new(struct transport *t, int fd, enum handshake_role role, uin
 		free(l);
 		return NULL;
 	}
-	if (loop_timer_add(t->engine->loop, t->handshake_timeout_ms, l, link_timed_out,
-			   &l->timer) == 0)
+	if (loop_timer_add(t->engine->loop, t->timeout_ms, l, link_timed_out, &l->timer) == 0)
 		l->is_timer_armed = true;
 	l->next = t->half_open;
 	t->half_open = l;

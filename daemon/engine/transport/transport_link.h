@@ -39,8 +39,8 @@ struct transport {
 	struct engine *engine;
 	struct core_peer self; /* as peers know this node, but for the key */
 	uint8_t key[CORE_KEY_SIZE];
-	bool encrypts; /* each connection; else those to peers that want it */
-	uint32_t handshake_timeout_ms, user_timeout_ms;
+	bool encrypts;	     /* each connection; else those to peers that want it */
+	uint32_t timeout_ms; /* of a handshake, and of data that is not acknowledged */
 	struct listener listener[CLUSTER_ROUTES];
 	bool is_listening_paused;
 	loop_timer listen_timer;

@@ -13,7 +13,7 @@ void socket_tune(const struct transport *t, int fd)
 	/* TCP_USER_TIMEOUT also decides when a silent connection ends, whatever TCP_KEEPCNT
 	 * would */
 	static const int on = 1, idle_s = 2, interval_s = 1;
-	const unsigned int user_ms = t->user_timeout_ms;
+	const unsigned int user_ms = t->timeout_ms;
 
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));

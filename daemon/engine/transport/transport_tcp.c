@@ -268,7 +268,7 @@ static int tcp_open(struct engine *e, const struct core_config *self)
 	    (struct core_peer){ .inc = self->self, .port = self->port, .follows_links = true };
 	memcpy(t->self.address, self->address, sizeof(t->self.address));
 	t->woken_tail = &t->woken;
-	t->handshake_timeout_ms = t->user_timeout_ms = self->peer_timeout_ms;
+	t->timeout_ms = self->peer_timeout_ms;
 	memcpy(t->key, self->key, sizeof(t->key));
 	t->encrypts = self->encrypts;
 	e->transport = t;
@@ -409,6 +409,20 @@ static void tcp_links_changed(struct engine *e)
 		if (t->peer[pnn] != NULL)
 			peer_reroute(t->peer[pnn]);
 	transport_bury(t);
+}
+
+void transport_set_timeout(struct engine *e, uint32_t timeout_ms)
+{
+	struct transport *t = e->transport;
+
+	if (t == NULL || t->timeout_ms == timeout_ms)
+		return;
+	t->timeout_ms = timeout_ms;
+	for (const struct link *l = t->half_open; l != NULL; l = l->next)
+		socket_tune(t, l->fd);
+	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++)
+		if (t->peer[pnn] != NULL && t->peer[pnn]->link != NULL)
+			socket_tune(t, t->peer[pnn]->link->fd);
 }
 
 /* A peer that has no link and no attempt yet is a new one */
