@@ -1,8 +1,6 @@
-#!/usr/bin/python3 -ESB
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster of the old release is upgraded to today's code node by node, and back, as an admin does it, while
+"""upgrade.py: a cluster of an old release is upgraded to today's code node by node, and back, as an admin does it, while
 clients on all nodes go on. In each state between the nodes work together in both directions, and nothing is lost."""
-# seconds: 3000
 import os
 import re
 import sys
@@ -34,13 +32,13 @@ def expect_works(c, number):
         expect_equal(values, [str(number)] * len(NODES), f"node{k} has what all nodes have committed")
 
 
-def main():
-    old, new = release.old_release(), release.new_release()
+def there_and_back(version):
+    old, new = release.old_release(version), release.new_release()
     os.environ["SANDBOX_INST"] = old
     with Cluster(len(NODES)) as c:
         c.sh(1, "ctdb attach stored.tdb persistent && ctdb attach commits.tdb persistent")
         load = Load(c, old + "/crew")
-        steps = [(name, inst, k) for name, inst in (("new", new), (release.COMMIT, old)) for k in NODES]
+        steps = [(name, inst, k) for name, inst in (("new", new), (version, old)) for k in NODES]
         expect_works(c, 0)
         for number, (name, inst, k) in enumerate(steps, 1):
             load.replace(k, inst)
@@ -52,6 +50,3 @@ def main():
         load.end()
         expect_equal(c.fencings(), [], "nobody was fenced")
         expect_equal(c.failures(1), [], "Pacemaker saw no failure")
-
-
-main()
