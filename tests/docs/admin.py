@@ -27,6 +27,7 @@ WANTED = "/etc/systemd/system/multi-user.target.wants"
 class Admin(Samba, Life):
     def __init__(self, *options):
         super().__init__(len(HOSTS), "--names", ",".join(HOSTS), "--bare", "--install", *options)
+        self.task = None                # the heading of what is being typed
         self.has_pcs = False            # which of the two tools is used
 
     def path(self, host, path):
@@ -128,7 +129,27 @@ def copy(c, host, files, to, folder):
         shutil.copy2(c.path(host, file), c.path(to, folder))
 
 
+def same_packages(c, host):
+    """There are no newer ones."""
+
+
+def pacemaker_started(c, host):
+    """Its unit requires corosync's, and the admin waits until crm_mon shows the node."""
+    c.sh(HOSTS.index(host) + 1, "systemctl start corosync && systemctl start pacemaker")
+    c.sandbox("wait", host, "--no-daemon")
+
+
 def edit(c, host):
+    (edit_token if c.task == "Virtual machines that pause" else edit_nodelist)(c, host)
+
+
+def edit_token(c, host):
+    token = next(b[0] for b in page.blocks(page.sections("doc/operations.md")[c.task]) if b[0].startswith("token:"))
+    path = c.path(host, COROSYNC_CONF)
+    base.write(path, re.sub(r"token: \d+", token, base.read(path)))
+
+
+def edit_nodelist(c, host):
     """The node of the page's example is taken out of corosync.conf, or put in if it is not there, and two_node set as
     the page says."""
     blocks = page.blocks(page.sections("doc/operations.md")["Add a node"])
@@ -175,6 +196,8 @@ def collector_there(c, host, folder, commands):
 STAND_INS = [
     (r"systemctl disable --now (smbd .*)", disable),
     (r"apt install cotdb", install),
+    (r"apt install (?:pacemaker|corosync).*", same_packages),
+    (r"systemctl start pacemaker", pacemaker_started),
     (r"poweroff", shut_down),
     (r"systemctl disable --now pacemaker corosync", shut_down),
     (r"systemctl enable --now corosync pacemaker", switch_on),
