@@ -4,9 +4,14 @@ from harness import Cluster, cotdb_status, expect_equal
 
 
 def configure(c: Cluster, k: int, command: str) -> None:
-    """Change the configuration on a node, and wait until Pacemaker has acted on it."""
+    """Change the configuration on a node, and wait until Pacemaker has acted on it. In maintenance-mode
+    `crm_resource --wait` may wait for ever, for monitors that have been cancelled already."""
+    def progress() -> object:
+        says = c.run(k, "crmadmin -S $(crmadmin -Dq) 2>&1; cibadmin -Q --no-children").stdout
+        return says if "S_IDLE" in says else object()
+
     c.sh(k, command)
-    c.sh(k, "crm_resource --wait", timeout=120)
+    c.wait_rest("Pacemaker rests", progress, 40, rest=1)
 
 
 def kill_daemon(c: Cluster, k: int) -> None:
