@@ -293,7 +293,7 @@ static void print_waits(struct json_object *status, FILE *out)
 		fprintf(out, "and %" PRIu64 " more\n", more);
 }
 
-/* Why commands of ctdb were refused, which ctdb does not print */
+/* Why commands of ctdb were refused, which ctdb does not print, and why clients were disconnected */
 static void print_refused(struct json_object *status, FILE *out)
 {
 	size_t n = field_count(status, "refused");
@@ -307,9 +307,14 @@ static void print_refused(struct json_object *status, FILE *out)
 		uint64_t pid = field_number(one, "pid", 0);
 
 		status_text_duration(field_number(one, "ago_ms", 0), duration, sizeof(duration));
-		fprintf(out, "%s ago: %s", duration, command ? "ctdb " : "control ");
-		print_clean(out, command ? command : field_text(one, "control", "?"));
-		fputs(" of ", out);
+		fprintf(out, "%s ago: ", duration);
+		if (field_text(one, "disconnected", NULL) != NULL) {
+			fputs("disconnected ", out);
+		} else {
+			fputs(command ? "ctdb " : "control ", out);
+			print_clean(out, command ? command : field_text(one, "control", "?"));
+			fputs(" of ", out);
+		}
 		print_clean(out, field_text(one, "program", pid ? "a process" : "another node"));
 		if (pid)
 			fprintf(out, " (pid %" PRIu64 ")", pid);

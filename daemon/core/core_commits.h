@@ -8,6 +8,9 @@
 /* CTDB's status of a commit: was not possible; not begun in time; ended by a change of the view, the
  * client's file tells whether it has happened */
 enum { COMMIT_REFUSED = -1, COMMIT_TIMED_OUT = 1, COMMIT_VIEW_CHANGED = 2 };
+/* The sequence number that these records set, and the rsn of its record. 0; -EMSGSIZE: they are too large for a
+ * commit; -EBADMSG */
+int core_commit_read(struct slice records, uint32_t db_id, uint64_t *seq, uint64_t *seq_rsn);
 /* records: a rec_buffer, its db_id and padding behind it included. Ends with ops->committed,
  * perhaps before it returns. */
 void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id,

@@ -5,6 +5,8 @@
 
 #include "core_types.h"
 
+struct core_call;
+
 struct core_ops {
 	uint64_t (*now_ms)(void *world);
 	void (*log)(void *world, enum core_log level, const char *text);
@@ -21,17 +23,16 @@ struct core_ops {
 	/* A datagram that core_forward() sent on node from */
 	void (*forwarded)(void *world, uint32_t from_pnn, struct slice data);
 
-	/* Clients. data is lent until return. */
+	/* Clients. data is lent until return, and so is again: the call, if it may succeed later; else NULL. */
 	void (*call_reply)(void *world, uint64_t client, uint32_t reqid, struct slice data);
-	void (*call_error)(void *world, uint64_t client, uint32_t reqid, const char *text);
+	void (*call_error)(void *world, uint64_t client, uint32_t reqid,
+			   const struct core_call *again, const char *text);
 	void (*message)(void *world, uint64_t client, uint64_t srvid, struct slice data);
 	/* Traverses. client_is_full: so much waits to be read by this client that its traverse has
 	 * to pause; if so, core_client_drained() or core_client_gone() follows. traverse_failed: one
-	 * has ended without all records, after its last message; with is_ext the client knows no
-	 * other sign of that than the end of its connection. */
+	 * has ended without all records; its client is not sent the usual end. */
 	bool (*client_is_full)(void *world, uint64_t client);
-	void (*traverse_failed)(void *world, uint64_t client, uint32_t db_id, bool is_ext,
-				const char *why);
+	void (*traverse_failed)(void *world, uint64_t client, uint32_t db_id, const char *why);
 	/* An attach that core_attach() answered with -EINPROGRESS has ended on this node: for every
 	 * client that waits for this id. status 0 or -errno */
 	void (*attached)(void *world, uint32_t db_id, int status);

@@ -125,7 +125,8 @@ struct core_traverse {
 	uint32_t db_id, tag; /* tag: goes with every record */
 	uint64_t srvid;	     /* records are messages to it, on this node */
 	bool with_empty;
-	bool is_ext;	     /* for traverse_failed() */
+	bool
+	    is_patient; /* it has no time-out, and begins when all nodes have finished their recovery */
 	uint32_t timeout_ms; /* for a node to send its next batch */
 };
 /* The records of all active nodes, or, of a database that is not volatile, of this node's file.
@@ -133,6 +134,10 @@ struct core_traverse {
  * such database; -EAGAIN: this node is not active; -EBUSY: the client has too many; -ENOSPC: this
  * node has. */
 int core_traverse(struct core *c, uint64_t client, const struct core_traverse *t);
+/* The traverses that have waited for a node since that time or longer, and for which nodes */
+void core_traverse_waits(const struct core *c, uint64_t since_ms,
+			 void (*f)(void *arg, uint32_t db_id, const struct core_waiters *w),
+			 void *arg);
 /* What was queued for it has gone out: its traverses go on */
 void core_client_drained(struct core *c, uint64_t client);
 /* What traverse_read() has found, in any number of pieces */

@@ -63,6 +63,7 @@ libcore_a_SOURCES = \
 	daemon/core/records/waiting.c \
 	daemon/core/replicas/choose.c \
 	daemon/core/replicas/commit.c \
+	daemon/core/replicas/commit_read.c \
 	daemon/core/replicas/db_state.c \
 	daemon/core/replicas/replica.c daemon/core/replicas/replica.h \
 	daemon/core/replicas/restore.c \

@@ -60,9 +60,10 @@ static void op_call_reply(void *world, uint64_t client, uint32_t reqid, struct s
 	clients_call_reply(world, client, reqid, data);
 }
 
-static void op_call_error(void *world, uint64_t client, uint32_t reqid, const char *text)
+static void op_call_error(void *world, uint64_t client, uint32_t reqid,
+			  const struct core_call *again, const char *text)
 {
-	clients_call_error(world, client, reqid, text);
+	clients_call_error(world, client, reqid, again, text);
 }
 
 static void op_message(void *world, uint64_t client, uint64_t srvid, struct slice data)
@@ -75,10 +76,9 @@ static bool op_client_is_full(void *world, uint64_t client)
 	return clients_is_full(world, client);
 }
 
-static void op_traverse_failed(void *world, uint64_t client, uint32_t db_id, bool is_ext,
-			       const char *why)
+static void op_traverse_failed(void *world, uint64_t client, uint32_t db_id, const char *why)
 {
-	clients_traverse_failed(world, client, db_id, is_ext, why);
+	clients_traverse_failed(world, client, db_id, why);
 }
 
 static void op_attached(void *world, uint32_t db_id, int status)

@@ -59,6 +59,7 @@ libclients_a_SOURCES = \
 	daemon/engine/addresses/connections.c daemon/engine/addresses/connections.h \
 	daemon/engine/addresses/tickle.c daemon/engine/addresses/tickle.h \
 	daemon/engine/addresses/tickle_packet.c daemon/engine/addresses/tickle_packet.h \
+	daemon/engine/clients/answer.c daemon/engine/clients/answer.def daemon/engine/clients/answer.h \
 	daemon/engine/clients/client.c daemon/engine/clients/client.h \
 	daemon/engine/clients/client_private.h \
 	daemon/engine/clients/client_queue.c daemon/engine/clients/client_queue.h \
@@ -67,6 +68,7 @@ libclients_a_SOURCES = \
 	daemon/engine/clients/client_stream.c \
 	daemon/engine/clients/client_table.c \
 	daemon/engine/clients/client_waits.c \
+	daemon/engine/clients/retry.c daemon/engine/clients/retry.h \
 	daemon/engine/controls/control.c daemon/engine/controls/control.h \
 	daemon/engine/controls/control_addresses.c \
 	daemon/engine/controls/control_attach.c \

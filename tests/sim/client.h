@@ -58,7 +58,7 @@ bool vtraverse_message(struct vengine *e, uint64_t client, uint64_t srvid, struc
 void vtraverse_read(void *world, const struct core_traverse_read *want);
 void vtraverse_cancel(void *world, uint64_t cookie);
 bool vtraverse_is_full(void *world, uint64_t client);
-void vtraverse_failed(void *world, uint64_t client, uint32_t db_id, bool is_ext, const char *why);
+void vtraverse_failed(void *world, uint64_t client, uint32_t db_id, const char *why);
 
 /* ---- push.c: who has records copied to all nodes --------------------------------------------- */
 

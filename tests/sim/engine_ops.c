@@ -76,10 +76,12 @@ static void op_call_reply(void *world, uint64_t client, uint32_t reqid, struct s
 	vclient_replied(((struct vengine *)world)->sim, world, client, reqid, false);
 }
 
-static void op_call_error(void *world, uint64_t client, uint32_t reqid, const char *text)
+static void op_call_error(void *world, uint64_t client, uint32_t reqid,
+			  const struct core_call *again, const char *text)
 {
 	struct vengine *e = world;
 
+	(void)again;
 	sim_trace(e->sim, "node %u: call fails: %s", e->node->pnn, text);
 	vclient_replied(e->sim, e, client, reqid, true);
 }

@@ -330,9 +330,10 @@ static void op_call_reply(void *world, uint64_t client, uint32_t reqid, struct s
 	client_answered(client, false);
 }
 
-static void op_call_error(void *world, uint64_t client, uint32_t reqid, const char *text)
+static void op_call_error(void *world, uint64_t client, uint32_t reqid,
+			  const struct core_call *again, const char *text)
 {
-	(void)reqid;
+	(void)reqid, (void)again;
 	op_log(world, CORE_LOG_ERROR, text);
 	client_answered(client, true);
 }

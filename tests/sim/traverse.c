@@ -172,6 +172,7 @@ bool vtraverse_begin(struct sim *s, struct vengine *e, uint32_t db)
 	struct core_traverse ask = { .db_id = e->file.db[db].db_id,
 				     .tag = VTRAVERSE_TAG,
 				     .with_empty = true,
+				     .is_patient = s->traverse_clients % 2 == 0,
 				     .timeout_ms = 10 * s->timeout_ms };
 
 	*t = (struct vtraverse){ .client = ++s->traverse_clients + 1000000, .db = db };
@@ -218,17 +219,6 @@ void vtraverse_engine_leaves(struct vengine *e)
 	e->traverse.is_going = false;
 }
 
-void vtraverse_failed(void *world, uint64_t client, uint32_t db_id, bool is_ext, const char *why)
-{
-	struct vengine *e = world;
-
-	(void)db_id;
-	(void)is_ext;
-	sim_trace(e->sim, "node %u: a traverse has failed: %s", e->node->pnn, why);
-	if (e->traverse.client == client)
-		e->traverse.is_complete = false;
-}
-
 static void vtraverse_end(struct sim *s, struct vengine *e)
 {
 	struct vtraverse *t = &e->traverse;
@@ -243,6 +233,18 @@ static void vtraverse_end(struct sim *s, struct vengine *e)
 				 "node %u was not told db %u key %u, which has not moved",
 				 e->node->pnn, t->db, k);
 	s->traverses_ended++;
+}
+
+void vtraverse_failed(void *world, uint64_t client, uint32_t db_id, const char *why)
+{
+	struct vengine *e = world;
+
+	(void)db_id;
+	sim_trace(e->sim, "node %u: a traverse has failed: %s", e->node->pnn, why);
+	if (e->traverse.client != client)
+		return;
+	e->traverse.is_broken = true;
+	vtraverse_end(e->sim, e);
 }
 
 /* False: it is not for a traverse */
@@ -261,13 +263,11 @@ bool vtraverse_message(struct vengine *e, uint64_t client, uint64_t srvid, struc
 		return true;
 	}
 	if (cursor_u32(&c, &length) || cursor_u32(&c, &tag) || cursor_u32(&c, &keylen) ||
-	    cursor_u32(&c, &datalen) || tag != VTRAVERSE_TAG) {
+	    cursor_u32(&c, &datalen) || tag != VTRAVERSE_TAG || length != data.len) {
 		sim_fail(s, "traverse", "node %u tells nonsense", e->node->pnn);
 		return true;
 	}
-	if (length != data.len) {
-		t->is_broken = true;
-	} else if (keylen == 0 && datalen == 0) {
+	if (keylen == 0 && datalen == 0) {
 		vtraverse_end(s, e);
 	} else if (cursor_bytes(&c, keylen, &key) == 0) {
 		for (uint32_t k = 0; k < s->keys; k++)

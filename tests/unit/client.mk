@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The client socket and the controls
 if HAVE_CMOCKA
-client_tests = tests/unit/test_client tests/unit/test_client_calls tests/unit/test_client_flow \
+client_tests = tests/unit/test_answer tests/unit/test_client tests/unit/test_client_calls tests/unit/test_client_flow \
 	tests/unit/test_client_messages tests/unit/test_client_standby tests/unit/test_client_traverse \
 	tests/unit/test_controls tests/unit/test_controls_addresses tests/unit/test_controls_db tests/unit/test_address_book \
 	tests/unit/test_conn_share tests/unit/test_kernel_watch tests/unit/test_tickle_packet
@@ -22,6 +22,9 @@ tests_unit_test_address_book_LDADD = $(client_test_libs)
 tests_unit_test_kernel_watch_CFLAGS = $(client_test_cflags)
 tests_unit_test_kernel_watch_LDADD = $(client_test_libs)
 tests_unit_test_kernel_watch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=recvmsg
+
+tests_unit_test_answer_CFLAGS = $(client_test_cflags)
+tests_unit_test_answer_LDADD = tests/unit/libclient_world.a $(client_test_libs)
 
 tests_unit_test_client_CFLAGS = $(client_test_cflags)
 tests_unit_test_client_LDADD = tests/unit/libclient_world.a $(client_test_libs)

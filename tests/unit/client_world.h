@@ -21,6 +21,12 @@ enum world_command {
 	WORLD_NEW_GENERATION,
 	WORLD_COMMITS_HANG, /* the next one does not end before WORLD_COMMITS_END */
 	WORLD_COMMITS_END,
+	WORLD_COMMITS_SUCCEED, /* from now on; at first they are refused */
+	WORLD_COMMITS_TIME_OUT,
+	WORLD_COMMITS_SETTLE,	 /* they are stored, and the view changes */
+	WORLD_COMMITS_OVERTAKEN, /* they are refused, and the sequence number rises by one each time */
+	WORLD_CALLS_REFUSED,	 /* by the owner of the record */
+	WORLD_CALLS_SERVED,
 	WORLD_LOST,	    /* no node has a good file of any database */
 	WORLD_ADDRESS_HERE, /* WORLD_ADDRESS, which moves, is on this node */
 	WORLD_ADDRESS_GONE,

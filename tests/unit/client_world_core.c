@@ -59,7 +59,11 @@ int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core
 	for (i = 0; i < c->dbs && c->db[i].db_id != call->db_id; i++)
 		;
 	if (i == c->dbs) {
-		clients_call_error(c->engine, client, reqid, "no such database");
+		clients_call_error(c->engine, client, reqid, NULL, "no such database");
+		return 0;
+	}
+	if (c->is_call_refused) {
+		clients_call_error(c->engine, client, reqid, call, "its owner has no room");
 		return 0;
 	}
 	if (call->callid == CALL_FETCH) {
@@ -105,6 +109,16 @@ static void world_command(struct core *c, struct slice data)
 		c->is_commit_hanging = false;
 		c->committing = 0;
 		break;
+	case WORLD_COMMITS_SUCCEED:
+	case WORLD_COMMITS_TIME_OUT:
+	case WORLD_COMMITS_SETTLE:
+	case WORLD_COMMITS_OVERTAKEN:
+		c->commits = (enum world_command)command;
+		break;
+	case WORLD_CALLS_REFUSED:
+	case WORLD_CALLS_SERVED:
+		c->is_call_refused = command == WORLD_CALLS_REFUSED;
+		break;
 	case WORLD_LEAVE:
 		engine_leave(c->engine, REASON_STOPPING, "");
 		break;
@@ -147,7 +161,7 @@ int core_message(struct core *c, uint32_t dest, uint64_t srvid, struct slice dat
 	if (srvid == WORLD_COMMAND)
 		world_command(c, data);
 	if (dest != CORE_CURRENT_NODE && dest != 0 && dest < CORE_CURRENT_NODE)
-		return 0;
+		return c->is_congested;
 	for (size_t i = 0; i < c->regs; i++)
 		if (c->reg[i].srvid == srvid || c->reg[i].srvid == CORE_SRVID_ALL)
 			clients_message(c->engine, c->reg[i].client, srvid, data);
@@ -223,27 +237,43 @@ void core_client_drained(struct core *c, uint64_t client)
 		struct writer w = writer_of(record, 16);
 		bool is_end = --c->records_left == 0;
 
+		if (is_end && t->tag == 0) {
+			clients_traverse_failed(c->engine, client, t->db_id, "it is tag 0");
+			return;
+		}
 		writer_u32(&w, is_end ? 16 : sizeof(record));
 		writer_u32(&w, t->tag);
 		writer_u32(&w, is_end ? 0 : t->with_empty ? 2 : 1);
 		writer_u32(&w, is_end ? 0 : t->with_empty ? 1022 : 1023);
 		clients_message(c->engine, client, t->srvid,
 				slice_of(record, is_end ? 16 : sizeof(record)));
-		if (is_end && t->tag == 0)
-			clients_traverse_failed(c->engine, client, t->db_id, t->is_ext,
-						"it is tag 0");
 	}
 }
 
-/* No database here can be committed to */
+void core_traverse_waits(const struct core *c, uint64_t since_ms,
+			 void (*f)(void *arg, uint32_t db_id, const struct core_waiters *w),
+			 void *arg)
+{
+	(void)c, (void)since_ms, (void)f, (void)arg;
+}
+
 void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id,
 		 struct slice records)
 {
-	(void)db_id, (void)records;
-	if (c->is_commit_hanging)
+	int status = c->commits == WORLD_COMMITS_SUCCEED    ? 0
+		     : c->commits == WORLD_COMMITS_TIME_OUT ? COMMIT_TIMED_OUT
+		     : c->commits == WORLD_COMMITS_SETTLE   ? COMMIT_VIEW_CHANGED
+							    : COMMIT_REFUSED;
+
+	(void)records;
+	if (c->is_commit_hanging) {
 		c->committing = client;
-	else
-		clients_committed(c->engine, client, reqid, COMMIT_REFUSED, "refused");
+		return;
+	}
+	for (size_t i = 0; i < c->dbs; i++)
+		if (c->db[i].db_id == db_id && c->commits != 0 && status != COMMIT_TIMED_OUT)
+			c->db[i].content.seq++;
+	clients_committed(c->engine, client, reqid, status, status == 0 ? "" : "refused");
 }
 
 bool core_is_committing(const struct core *c, uint64_t client)

@@ -27,8 +27,9 @@ struct core {
 	struct core_traverse traverse; /* the last one */
 	uint64_t traverse_client;
 	uint32_t records_left;
-	bool is_commit_hanging;
-	uint64_t committing; /* the client; 0: none */
+	bool is_commit_hanging, is_call_refused;
+	enum world_command commits; /* how they end; 0: refused */
+	uint64_t committing;	    /* the client; 0: none */
 	bool is_draining;
 	uint64_t quorum_since_ms;
 };

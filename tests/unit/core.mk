@@ -82,7 +82,9 @@ tests_unit_test_slot_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_slot_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_traverse_SOURCES = \
-	tests/unit/test_traverse.c tests/unit/core_world.c tests/unit/core_world.h
+	tests/unit/test_traverse.c tests/unit/traverse_peer.c tests/unit/traverse_peer.h \
+	tests/unit/core_peer.c tests/unit/core_peer.h \
+	tests/unit/core_world.c tests/unit/core_world.h
 tests_unit_test_traverse_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_traverse_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
 

@@ -50,9 +50,11 @@ static void w_reply(void *v, uint64_t client, uint32_t reqid, struct slice data)
 	(void)client, (void)reqid, (void)data;
 	((struct world *)v)->replies++;
 }
-static void w_error(void *v, uint64_t client, uint32_t reqid, const char *text)
+static void w_error(void *v, uint64_t client, uint32_t reqid, const struct core_call *again,
+		    const char *text)
 {
 	(void)client, (void)reqid, (void)text;
+	((struct world *)v)->is_error_passing = again != NULL;
 	((struct world *)v)->errors++;
 }
 static void w_message(void *v, uint64_t client, uint64_t srvid, struct slice data)
@@ -69,12 +71,11 @@ static bool w_client_is_full(void *v, uint64_t client)
 	(void)client;
 	return ((struct world *)v)->is_client_full;
 }
-static void w_traverse_failed(void *v, uint64_t client, uint32_t db_id, bool is_ext,
-			      const char *why)
+static void w_traverse_failed(void *v, uint64_t client, uint32_t db_id, const char *why)
 {
 	struct world *w = v;
 
-	(void)client, (void)db_id, (void)is_ext;
+	(void)client, (void)db_id;
 	w->failed++;
 	snprintf(w->why, sizeof(w->why), "%s", why);
 }

@@ -12,6 +12,7 @@ struct world {
 	uint64_t now;
 	uint8_t sent[65536]; /* the last multicast */
 	size_t sent_len;
+	bool is_error_passing; /* the last call that failed may be made again */
 	unsigned int multicasts, replies, errors, messages, retired, peers, wakes, resumes,
 	    fence_requests;
 	char record[256]; /* the store: one record */

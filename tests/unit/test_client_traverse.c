@@ -103,25 +103,27 @@ static void test_traverse(void **state)
 	expect_well();
 }
 
-/* Not complete: the ctdb command, which asks with EXT, is disconnected; Samba is not */
+/* Not complete: the connection ends, for there is no other sign that all clients understand */
 static void test_traverse_fails(void **state)
 {
-	struct peer *p = peer_open();
-	uint32_t db_id = peer_attach(p, "a.tdb");
-	struct answer a;
-
 	(void)state;
-	peer_ask(p, 0, CTDB_CONTROL_REGISTER_SRVID, TRAVERSE_SRVID, 0, NULL, 0);
-	peer_receive(p, &a);
-	traverse_ask(p, CTDB_CONTROL_TRAVERSE_START, db_id, 0, 0);
-	peer_receive(p, &a);
-	assert_int_equal(traverse_receive(p, 0, 1), WORLD_RECORDS);
-	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GET_PNN, NULL, 0, &a), 0);
-	traverse_ask(p, CTDB_CONTROL_TRAVERSE_START_EXT, db_id, 0, 0);
-	peer_receive(p, &a);
-	assert_int_equal(a.control.status, 0);
-	peer_expect_end(p);
-	peer_close(p);
+	for (uint32_t ext = 0; ext < 2; ext++) {
+		struct peer *p = peer_open();
+		uint32_t db_id = peer_attach(p, "a.tdb");
+		struct answer a;
+		int rc;
+
+		peer_ask(p, 0, CTDB_CONTROL_REGISTER_SRVID, TRAVERSE_SRVID, 0, NULL, 0);
+		peer_receive(p, &a);
+		traverse_ask(p, ext ? CTDB_CONTROL_TRAVERSE_START_EXT : CTDB_CONTROL_TRAVERSE_START,
+			     db_id, 0, 0);
+		peer_receive(p, &a);
+		assert_int_equal(a.control.status, 0);
+		while ((rc = peer_receive_for(p, &a, PATIENCE_MS)) == 1)
+			assert_true(a.message.data.len > 16); /* not the usual end */
+		assert_int_equal(rc, 0);
+		peer_close(p);
+	}
 	expect_well();
 }
 

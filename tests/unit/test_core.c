@@ -400,6 +400,7 @@ static void test_no_room_for_new(void **state)
 	core_free(c);
 	c = new_comes(&w, true);
 	assert_int_equal(w.errors, 1);
+	assert_true(w.is_error_passing);
 	assert_int_equal(w.retired, 0);
 	assert_false(w.has_record);
 	core_free(c);

@@ -37,7 +37,9 @@ static const char good[] =
     "\"path\":null}],"
     "\"refused\":[{\"control\":\"STOP_NODE\",\"command\":\"stop\",\"text\":\"why\",\"ago_ms\":5000,"
     "\"pid\":300,\"program\":\"ctdb\"},{\"control\":\"IPREALLOCATED\",\"command\":null,\"text\":"
-    "\"that\",\"ago_ms\":60000,\"pid\":0,\"program\":null}]}";
+    "\"that\",\"ago_ms\":60000,\"pid\":0,\"program\":null},"
+    "{\"disconnected\":\"other\",\"text\":\"so\",\"ago_ms\":60000,\"pid\":7,\"program\":\"smbd\"}]"
+    "}";
 
 /* What print makes of the JSON text; the caller's to free */
 static char *print_of(const char *json, void (*print)(struct json_object *, FILE *))
@@ -87,7 +89,8 @@ static void test_good(void **state)
 		"an earlier run of it waits for fencing; it got it\n",
 		"n?[31m2",
 		("REFUSED\n5 s ago: ctdb stop of ctdb (pid 300): why\n"
-		 "1 min ago: control IPREALLOCATED of another node: that\n"),
+		 "1 min ago: control IPREALLOCATED of another node: that\n"
+		 "1 min ago: disconnected smbd (pid 7): so\n"),
 	};
 	char *text = print_of(good, status_text);
 

@@ -9,33 +9,18 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <cmocka.h>
-#include "core_world.h"
-#include "daemon/core/records/traverse.h"
+#include "core_peer.h"
+#include "traverse_peer.h"
 
 enum { TAG = 0x4711, TIMEOUT_MS = 5000 };
 
-static const char header[RECORD_HEADER_SIZE + 5] = "................dmas....body";
-
-static uint32_t u32_at(const uint8_t *p)
-{
-	uint32_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return v;
-}
-
-static uint32_t db_of(struct core *c)
-{
-	return call_of(c, "k").db_id;
-}
-
-static int traverse(struct core *c, bool is_ext)
+static int traverse(struct core *c, bool is_patient)
 {
 	struct core_traverse t = { .db_id = db_of(c),
 				   .tag = TAG,
 				   .srvid = 7,
 				   .with_empty = true,
-				   .is_ext = is_ext,
+				   .is_patient = is_patient,
 				   .timeout_ms = TIMEOUT_MS };
 
 	return core_traverse(c, 1, &t);
@@ -60,91 +45,10 @@ static bool message_is_record(const struct world *w, const char *key)
 {
 	size_t n = strlen(key);
 
-	return w->message_len == 16 + n + sizeof(header) &&
-	       u32_at(w->message) == w->message_len && u32_at(w->message + 4) == TAG &&
-	       u32_at(w->message + 8) == n && u32_at(w->message + 12) == sizeof(header) &&
-	       memcmp(w->message + 16, key, n) == 0 &&
+	return w->message_len == 16 + n + sizeof(header) && u32_at(w->message) == w->message_len &&
+	       u32_at(w->message + 4) == TAG && u32_at(w->message + 8) == n &&
+	       u32_at(w->message + 12) == sizeof(header) && memcmp(w->message + 16, key, n) == 0 &&
 	       memcmp(w->message + 16 + n, header, sizeof(header)) == 0;
-}
-
-static uint64_t number_of(struct core *c)
-{
-	return core_peer_received(c, 1) + 1;
-}
-
-static struct writer packet_of(struct core *c, uint8_t *buf, size_t size, uint8_t type,
-			       uint64_t ticket, uint32_t round)
-{
-	struct writer w = writer_of(buf, size);
-
-	writer_u32(&w, 0);
-	writer_u8(&w, type);
-	writer_zero(&w, 3);
-	writer_u32(&w, core_generation(c));
-	writer_zero(&w, 4);
-	writer_u64(&w, number_of(c));
-	writer_u64(&w, 0);
-	writer_u32(&w, db_of(c));
-	writer_u64(&w, ticket);
-	writer_u32(&w, round);
-	return w;
-}
-
-static void input(struct core *c, struct writer *w)
-{
-	uint32_t len = (uint32_t)w->len;
-
-	memcpy(w->p, &len, sizeof(len));
-	assert_int_equal(core_peer_input(c, 1, slice_of(w->p, w->len)), CORE_TAKEN);
-}
-
-static void peer_sends_u32_u8(struct core *c, uint8_t type, uint64_t ticket, uint32_t round,
-			      uint32_t chain, uint8_t mode)
-{
-	uint8_t buf[128];
-	struct writer w = packet_of(c, buf, sizeof(buf), type, ticket, round);
-
-	writer_u32(&w, chain);
-	writer_u8(&w, mode);
-	input(c, &w);
-}
-
-static void peer_sends_record(struct core *c, uint64_t ticket, uint32_t round, const char *key,
-			      size_t value_len)
-{
-	uint8_t buf[256];
-	struct writer w = packet_of(c, buf, sizeof(buf), PACKET_TRAVERSE_RECORDS, ticket, round);
-
-	writer_u32(&w, 1);
-	writer_block(&w, key, strlen(key));
-	writer_block(&w, header, value_len);
-	input(c, &w);
-}
-
-/* The newest packet of that type that the peer is sent; false: none. p->raw lasts until the next
- * call. What is looked at counts as sent. */
-static bool peer_gets(struct core *c, uint8_t type, struct packet *p)
-{
-	static uint8_t out[1 << 20];
-	struct slice run[2];
-	bool is_found = false;
-	struct packet one;
-	uint32_t len;
-
-	if (core_peer_output(c, 1, run) == 0)
-		return false;
-	assert_true(run[0].len <= sizeof(out));
-	memcpy(out, run[0].p, run[0].len);
-	for (size_t at = 0; at < run[0].len; at += len) {
-		len = u32_at(out + at);
-		assert_int_equal(packet_decode(slice_of(out + at, len), &one), 0);
-		if (one.type == type) {
-			*p = one;
-			is_found = true;
-		}
-	}
-	core_peer_sent(c, 1, run[0].len);
-	return is_found;
 }
 
 static void test_alone(void **state)
@@ -240,12 +144,12 @@ static void test_persistent(void **state)
 }
 
 /* Begun by node1's client, the own part has ended; what the peer was asked */
-static struct packet begun(struct core *c, struct world *w, bool is_ext)
+static struct packet begun(struct core *c, struct world *w)
 {
 	struct packet p = { 0 };
 
 	core_register(c, 1, 7);
-	assert_int_equal(traverse(c, is_ext), 0);
+	assert_int_equal(traverse(c, false), 0);
 	core_client_drained(c, 1);
 	core_traverse_read_end(c, w->read[(w->reads - 1) % 8].cookie, CORE_CHAIN_END, 0);
 	assert_true(peer_gets(c, PACKET_TRAVERSE_ASK, &p));
@@ -257,7 +161,7 @@ static void test_two_nodes(void **state)
 {
 	struct world w;
 	struct core *c = node_with_peer(&w);
-	struct packet p = begun(c, &w, false), again;
+	struct packet p = begun(c, &w), again;
 
 	(void)state;
 	assert_int_equal(p.chain, 0);
@@ -287,8 +191,8 @@ static void check_failed(struct core *c, const struct world *w, unsigned int bef
 
 	assert_int_equal(w->failed, 1);
 	assert_string_equal(w->why, why);
-	assert_true(message_is_end(w));
-	assert_int_equal(w->messages, before + 2); /* a broken record, and the end */
+	assert_false(message_is_end(w));
+	assert_int_equal(w->messages, before);
 	core_status(c, &s);
 	assert_int_equal(s.traverses_failed, 1);
 	assert_int_equal(s.traverses_now, 0);
@@ -300,7 +204,7 @@ static void test_peer_malformed(void **state)
 	for (int i = 0; i < 3; i++) {
 		struct world w;
 		struct core *c = node_with_peer(&w);
-		struct packet p = begun(c, &w, false), cancel;
+		struct packet p = begun(c, &w), cancel;
 
 		if (i == 0) { /* shorter than a header */
 			peer_sends_record(c, p.ticket, p.round, "short", RECORD_HEADER_SIZE - 1);
@@ -327,7 +231,7 @@ static void test_timeout(void **state)
 {
 	struct world w;
 	struct core *c = node_with_peer(&w);
-	struct packet p = begun(c, &w, false), cancel;
+	struct packet p = begun(c, &w), cancel;
 
 	(void)state;
 	w.now += TIMEOUT_MS - 1;
@@ -347,7 +251,7 @@ static void test_slow_client_has_time(void **state)
 {
 	struct world w;
 	struct core *c = node_with_peer(&w);
-	struct packet p = begun(c, &w, false);
+	struct packet p = begun(c, &w);
 
 	(void)state;
 	w.is_client_full = true;
@@ -401,21 +305,14 @@ static void peer_leaves(struct core *c, struct world *w)
 
 static void test_node_leaves(void **state)
 {
-	(void)state;
-	for (int is_ext = 0; is_ext < 2; is_ext++) {
-		struct world w;
-		struct core *c = node_with_peer(&w);
+	struct world w;
+	struct core *c = node_with_peer(&w);
 
-		begun(c, &w, is_ext != 0);
-		peer_leaves(c, &w);
-		if (!is_ext) {
-			check_failed(c, &w, 0, "node1(1) has left");
-		} else { /* the end of its connection is the sign */
-			assert_int_equal(w.failed, 1);
-			assert_int_equal(w.messages, 0);
-		}
-		core_free(c);
-	}
+	(void)state;
+	begun(c, &w);
+	peer_leaves(c, &w);
+	check_failed(c, &w, 0, "node1(1) has left");
+	core_free(c);
 }
 
 /* It had told all that it owned */
@@ -448,7 +345,7 @@ static void test_nodes_stay(void **state)
 {
 	struct world w;
 	struct core *c = node_with_peer(&w);
-	struct packet p = begun(c, &w, false), again;
+	struct packet p = begun(c, &w), again;
 	struct states s;
 	uint32_t generation = core_generation(c);
 
@@ -469,6 +366,123 @@ static void test_nodes_stay(void **state)
 	peer_sends_u32_u8(c, PACKET_TRAVERSE_END, p.ticket, again.round, CORE_CHAIN_END, 0);
 	assert_true(message_is_end(&w));
 	assert_int_equal(w.failed, 0);
+	core_free(c);
+}
+
+/* ---- patient ones ---- */
+
+/* Both have swept their files. The peer has reported a copy of that many records that nobody owns. */
+static void both_sweep(struct core *c, uint32_t orphans)
+{
+	uint8_t buf[256];
+	struct writer p =
+	    peer_packet(buf, sizeof(buf), PACKET_REPORT, core_generation(c), number_of(c));
+
+	core_sweep_end(c, db_of(c), core_generation(c));
+	writer_u32(&p, db_of(c));
+	writer_u32(&p, orphans);
+	for (uint32_t i = 0; i < orphans; i++) {
+		writer_u64(&p, 9);
+		writer_u8(&p, 0);
+		writer_block(&p, &i, sizeof(i));
+	}
+	assert_int_equal(peer_input(c, &p), CORE_TAKEN);
+	p = peer_packet(buf, sizeof(buf), PACKET_DONE, core_generation(c), number_of(c));
+	assert_int_equal(peer_input(c, &p), CORE_TAKEN);
+}
+
+/* The peer's roll call, which this node has answered for itself */
+static struct packet roll_called(struct core *c, struct world *w)
+{
+	struct packet p = { 0 };
+
+	both_sweep(c, 0);
+	core_register(c, 1, 7);
+	assert_int_equal(traverse(c, true), 0);
+	core_client_drained(c, 1);
+	assert_true(peer_gets(c, PACKET_TRAVERSE_ASK, &p));
+	assert_int_equal(p.chain, CORE_CHAIN_END);
+	assert_int_equal(w->reads, 0);
+	return p;
+}
+
+static void waits_note(void *arg, uint32_t db_id, const struct core_waiters *w)
+{
+	(void)db_id;
+	*(struct core_waiters *)arg = *w;
+}
+
+static void test_patient_waits(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+	struct packet p = roll_called(c, &w);
+	struct core_waiters who = { 0 };
+	uint64_t begin_ms = w.now;
+
+	(void)state;
+	w.now += TIMEOUT_MS + 1;
+	core_tick(c);
+	assert_int_equal(w.failed + w.reads, 0);
+	core_traverse_waits(c, begin_ms - 1, waits_note, &who);
+	assert_int_equal(who.node_n, 0);
+	core_traverse_waits(c, begin_ms, waits_note, &who);
+	assert_int_equal(who.node_n, 1);
+	assert_int_equal(who.node[0], 1);
+	peer_sends_u32_u8(c, PACKET_TRAVERSE_END, p.ticket, p.round, CORE_CHAIN_END, 0);
+	assert_int_equal(w.messages, 0);
+	assert_int_equal(w.reads, 1);
+	assert_true(peer_gets(c, PACKET_TRAVERSE_ASK, &p));
+	assert_int_equal(p.chain, 0);
+	/* once a record was told, another beginning would tell it twice */
+	entry_tell(c, w.read[0].cookie, "one");
+	peer_leaves(c, &w);
+	core_traverse_read_end(c, w.read[1].cookie, CORE_CHAIN_END, 0);
+	check_failed(c, &w, 1, "node1(1) has left");
+	core_free(c);
+}
+
+static void test_patient_begins_anew(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	roll_called(c, &w);
+	peer_leaves(c, &w);
+	core_tick(c);
+	assert_int_equal(w.reads, 0); /* the recovery is not over */
+	core_sweep_end(c, db_of(c), core_generation(c));
+	core_tick(c);
+	assert_int_equal(w.reads, 1);
+	core_traverse_read_end(c, w.read[0].cookie, CORE_CHAIN_END, 0);
+	assert_int_equal(w.failed, 0);
+	assert_true(message_is_end(&w));
+	core_free(c);
+}
+
+/* No traverse returns a record without an owner: so the roll call is answered behind the last ADOPT */
+static void test_roll_call_waits_for_orphans(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+	struct core_status s;
+	struct packet p;
+
+	(void)state;
+	peer_sends_u32_u8(c, PACKET_TRAVERSE_ASK, 3, 8, CORE_CHAIN_END, 0);
+	both_sweep(c, 2);
+	peer_sends_u32_u8(c, PACKET_TRAVERSE_ASK, 4, 8, CORE_CHAIN_END, 0);
+	assert_false(peer_gets(c, PACKET_TRAVERSE_END, &p));
+	for (int i = 0; i < 2; i++) {
+		w.now += 10;
+		core_tick(c);
+	}
+	core_status(c, &s);
+	assert_int_equal(s.orphans, 0);
+	assert_true(peer_gets(c, PACKET_TRAVERSE_END, &p));
+	assert_int_equal(p.chain, CORE_CHAIN_END);
+	assert_int_equal(p.is_failed + w.reads, 0);
 	core_free(c);
 }
 
@@ -573,6 +587,9 @@ int main(void)
 		cmocka_unit_test(test_node_leaves),
 		cmocka_unit_test(test_node_leaves_when_done),
 		cmocka_unit_test(test_nodes_stay),
+		cmocka_unit_test(test_patient_waits),
+		cmocka_unit_test(test_patient_begins_anew),
+		cmocka_unit_test(test_roll_call_waits_for_orphans),
 		cmocka_unit_test(test_reads_for_peer),
 		cmocka_unit_test(test_packets),
 		cmocka_unit_test(test_too_many_for_peer),

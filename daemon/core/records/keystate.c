@@ -127,13 +127,18 @@ void keystate_drop_if_idle(struct core *c, struct keystate *k)
 	keystate_free(c, k);
 }
 
-void keystate_fail_waiters(struct core *c, struct keystate *k, const char *why)
+void keystate_fail_waiters(struct core *c, struct keystate *k, bool may_pass, const char *why)
 {
 	struct waiter *w;
 
 	while ((w = k->waiter_first) != NULL) {
+		struct core_call again = { .db_id = k->db_id,
+					   .flags = w->is_readonly ? CALL_WANT_READONLY : 0,
+					   .callid = w->callid,
+					   .key = keystate_key(k) };
+
 		k->waiter_first = w->next;
-		c->ops->call_error(c->world, w->client, w->reqid, why);
+		c->ops->call_error(c->world, w->client, w->reqid, may_pass ? &again : NULL, why);
 		keystate_free_waiter(c, w);
 	}
 	k->waiter_last = &k->waiter_first;
@@ -144,11 +149,11 @@ static void keystate_fail(struct core *c, struct keystate *k, const char *why)
 {
 	struct op *o;
 
-	keystate_fail_waiters(c, k, why);
+	keystate_fail_waiters(c, k, false, why);
 	while ((o = k->op_first) != NULL) {
 		k->op_first = o->next;
 		if (o->is_call)
-			c->ops->call_error(c->world, o->client, o->reqid, why);
+			c->ops->call_error(c->world, o->client, o->reqid, NULL, why);
 		free(o);
 	}
 	k->op_last = &k->op_first;

@@ -23,9 +23,9 @@
  * waits in the session's buffer meanwhile.
  *
  * An owner that cannot give (its file takes no header, or no lock) stays the owner and sends
- * REFUSED to orig, whose clients get an error. Nothing has moved, so I1 to I3 hold, and the
- * lmaster's entry is right as it was. It does not try again by itself: a full or broken file may
- * stay so, and the client that wants the record still asks again.
+ * REFUSED to orig, whose calls fail. Nothing has moved, so I1 to I3 hold, and the lmaster's entry is
+ * right as it was. It does not try again by itself: a full or broken file may stay so, and a call
+ * that is still wanted is made again.
  */
 #include <errno.h>
 #include <stdlib.h>

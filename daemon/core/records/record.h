@@ -219,8 +219,8 @@ int keystate_lock(struct core *c, uint64_t hash, uint32_t db_id, struct slice ke
 void keystate_block_packet(struct keystate *k, uint32_t from, const struct packet *p);
 void keystate_block_call(struct keystate *k, uint64_t client, uint32_t reqid, uint32_t callid,
 			 bool is_readonly, uint64_t since_ms);
-/* Answers the calls that wait for the record with this error */
-void keystate_fail_waiters(struct core *c, struct keystate *k, const char *why);
+/* Answers the calls that wait for the record with this error; may_pass: it is worth asking again */
+void keystate_fail_waiters(struct core *c, struct keystate *k, bool may_pass, const char *why);
 /* Every keystate; f may not add or remove any but the one it is given */
 void keystate_each(struct core *c, void (*f)(struct core *c, struct keystate *k));
 static inline struct slice keystate_key(const struct keystate *k)

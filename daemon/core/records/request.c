@@ -106,7 +106,7 @@ void request_refused(struct core *c, uint32_t from, const struct packet *p)
 	(void)from;
 	if (k == NULL)
 		return;
-	keystate_fail_waiters(c, k, "the node that has the record cannot give it away");
+	keystate_fail_waiters(c, k, true, "the node that has the record cannot give it away");
 	k->asked_generation = 0;
 	lost_forget(k);
 	keystate_drop_if_idle(c, k);
@@ -170,7 +170,7 @@ int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core
 		return 0;
 	c->count.calls++;
 	if (db_get(c, call->db_id) == NULL || call->key.len == 0 || call->key.len > CORE_MAX_KEY) {
-		c->ops->call_error(c->world, client, reqid,
+		c->ops->call_error(c->world, client, reqid, NULL,
 				   "no such database, or a key of no valid length");
 		return 0;
 	}
@@ -179,7 +179,7 @@ int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core
 		keystate_block_call(k, client, reqid, call->callid, call_is_readonly(c, call),
 				    core_now(c));
 	} else if (rc != 0) {
-		c->ops->call_error(c->world, client, reqid, "the database cannot be locked");
+		c->ops->call_error(c->world, client, reqid, NULL, "the database cannot be locked");
 	} else {
 		call_do(c, hash, call, client, reqid, core_now(c));
 		c->ops->chain_unlock(c->world, call->db_id, call->key);
@@ -220,7 +220,7 @@ void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
 				blocked_call(c, k, o);
 				c->ops->chain_unlock(c->world, db_id, key);
 			} else {
-				c->ops->call_error(c->world, o->client, o->reqid,
+				c->ops->call_error(c->world, o->client, o->reqid, NULL,
 						   "the database cannot be locked");
 			}
 		} else if (packet_decode(slice_of(o->data, o->len), &p) == 0 &&

@@ -15,6 +15,7 @@ struct scan {
 	struct scan *next;
 	uint64_t cookie, ticket;
 	uint32_t from, round, db_id;
+	bool is_roll_call; /* nothing is read for it: it waits for the end of the recovery */
 };
 
 static struct scan **scan_find(struct traverses *a, uint32_t from, uint64_t ticket)
@@ -39,7 +40,8 @@ static void scan_cancel(struct core *c, struct scan **at)
 {
 	if (*at == NULL)
 		return;
-	c->ops->traverse_cancel(c->world, (*at)->cookie);
+	if (!(*at)->is_roll_call)
+		c->ops->traverse_cancel(c->world, (*at)->cookie);
 	scan_remove(c->traverses, at);
 }
 
@@ -53,6 +55,35 @@ static void scan_end(struct core *c, const struct scan *s, uint32_t next_chain, 
 			    .is_failed = is_failed };
 
 	packet_send(c, s->from, &p);
+}
+
+/* As far as this node is their lmaster, all records have an owner */
+static bool scan_is_settled(const struct core *c)
+{
+	return c->is_active && !c->is_frozen && !c->is_recovering && c->locations.orphans == 0;
+}
+
+void scan_tick(struct core *c)
+{
+	struct scan **at = &c->traverses->scan;
+
+	while (*at != NULL && scan_is_settled(c)) {
+		if (!(*at)->is_roll_call) {
+			at = &(*at)->next;
+			continue;
+		}
+		scan_end(c, *at, CORE_CHAIN_END, false);
+		scan_remove(c->traverses, at);
+	}
+}
+
+uint64_t scan_deadline(const struct core *c)
+{
+	const struct scan *s = scan_is_settled(c) ? c->traverses->scan : NULL;
+
+	while (s != NULL && !s->is_roll_call)
+		s = s->next;
+	return s != NULL ? 0 : UINT64_MAX;
 }
 
 void scan_ask_in(struct core *c, uint32_t from, const struct packet *p)
@@ -71,7 +102,8 @@ void scan_ask_in(struct core *c, uint32_t from, const struct packet *p)
 			    .ticket = p->ticket,
 			    .from = from,
 			    .round = p->round,
-			    .db_id = p->db_id };
+			    .db_id = p->db_id,
+			    .is_roll_call = p->chain == CORE_CHAIN_END };
 	scan_cancel(c, scan_find(a, from, p->ticket)); /* one at a time for each traverse */
 	if (a->scan_n >= SCAN_MAX) {
 		scan_end(c, s, CORE_CHAIN_END, true);
@@ -81,7 +113,10 @@ void scan_ask_in(struct core *c, uint32_t from, const struct packet *p)
 	s->next = a->scan;
 	a->scan = s;
 	a->scan_n++;
-	c->ops->traverse_read(c->world, &r);
+	if (s->is_roll_call)
+		scan_tick(c);
+	else
+		c->ops->traverse_read(c->world, &r);
 }
 
 static struct scan **scan_of(const struct core *c, uint64_t cookie)

@@ -18,8 +18,13 @@
  * way: its records may be reported twice. A round number shows which ASK an answer belongs to, so
  * that a late one does no harm. What a node owned that is no longer there cannot be reported: such
  * a traverse has failed, as it has when a node does not answer in time or cannot read its file. The
- * other nodes' records are reported all the same. How a client is informed of it, and why so, is in
- * doc/design/traverse-and-wipe.md.
+ * other nodes' records are reported all the same, but the end is not.
+ *
+ * A patient traverse begins with a roll call: it asks each node for the batch behind its last chain,
+ * and a node answers that when its recovery is over and no record that it is the lmaster of is an
+ * orphan (scan.c; older releases answer at once). So the records of a lost node have their new
+ * owners before any is read, and a node that is lost and not noticed yet holds up the traverse before
+ * its client has got anything. Until then it begins anew in each generation.
  */
 #include <errno.h>
 #include <stdarg.h>
@@ -39,7 +44,7 @@ struct part {
 	uint32_t chain; /* where its next batch, or the one that is asked for, begins */
 	uint32_t round;
 	bool is_asked, has_ended;
-	uint64_t deadline_ms; /* while it is asked */
+	uint64_t asked_ms;
 };
 
 struct traverse {
@@ -47,9 +52,11 @@ struct traverse {
 	struct core_traverse ask;
 	uint64_t ticket, client;
 	uint8_t mode;
+	bool is_roll_call;
+	bool has_told; /* its client was sent a record */
 	char why[128]; /* it has failed */
 	size_t part_n;
-	struct part part[];
+	struct part *part;
 };
 
 struct traverses *traverses_get(struct core *c)
@@ -74,18 +81,29 @@ struct writer traverse_writer(struct core *c, size_t size)
 
 /* ---- the origin: to the client ---- */
 
-static void traverse_tell(struct core *c, const struct traverse *t, uint32_t length,
-			  struct slice key, struct slice value)
+static void traverse_tell(struct core *c, const struct traverse *t, struct slice key,
+			  struct slice value)
 {
-	struct writer w = traverse_writer(c, REC_DATA_FIXED + key.len + value.len);
+	size_t length = REC_DATA_FIXED + key.len + value.len;
+	struct writer w = traverse_writer(c, length);
 
-	writer_u32(&w, length);
+	writer_u32(&w, (uint32_t)length);
 	writer_u32(&w, t->ask.tag);
 	writer_u32(&w, (uint32_t)key.len);
 	writer_u32(&w, (uint32_t)value.len);
 	writer_bytes(&w, key.p, key.len);
 	writer_bytes(&w, value.p, value.len);
 	message_deliver(c, t->ask.srvid, slice_of(w.p, w.len));
+}
+
+static void traverse_drop(struct traverses *a, struct traverse **at)
+{
+	struct traverse *t = *at;
+
+	*at = t->next;
+	a->n--;
+	free(t->part);
+	free(t);
 }
 
 static void traverse_finish(struct core *c, struct traverse *t)
@@ -96,19 +114,13 @@ static void traverse_finish(struct core *c, struct traverse *t)
 
 	while (*at != t)
 		at = &(*at)->next;
-	*at = t->next;
-	a->n--;
-	if (t->why[0] != '\0') {
+	if (t->why[0] == '\0') {
+		traverse_tell(c, t, none, none);
+	} else {
 		c->count.traverses_failed++;
-		/* a length that is not its own: Samba's clients fail at such a record */
-		if (!t->ask.is_ext)
-			traverse_tell(c, t, UINT32_MAX, none, none);
+		c->ops->traverse_failed(c->world, t->client, t->ask.db_id, t->why);
 	}
-	if (t->why[0] == '\0' || !t->ask.is_ext)
-		traverse_tell(c, t, REC_DATA_FIXED, none, none);
-	if (t->why[0] != '\0')
-		c->ops->traverse_failed(c->world, t->client, t->ask.db_id, t->ask.is_ext, t->why);
-	free(t);
+	traverse_drop(a, at);
 }
 
 /* ---- the origin: from the nodes ---- */
@@ -149,8 +161,30 @@ static void part_ask(struct core *c, const struct traverse *t, struct part *part
 			    .traverse = t->mode };
 
 	part->is_asked = true;
-	part->deadline_ms = t->ask.timeout_ms != 0 ? core_now(c) + t->ask.timeout_ms : UINT64_MAX;
+	part->asked_ms = core_now(c);
 	packet_send(c, part->inc.pnn, &p);
+}
+
+static uint64_t part_deadline(const struct traverse *t, const struct part *part)
+{
+	return part->is_asked && !t->ask.is_patient && t->ask.timeout_ms != 0
+		   ? part->asked_ms + t->ask.timeout_ms
+		   : UINT64_MAX;
+}
+
+/* From the beginning, with the nodes that are active now. Answers to what was asked before have another ticket. */
+static void traverse_rewind(struct core *c, struct traverse *t, bool is_roll_call)
+{
+	bool is_local = (t->mode & TRAVERSE_ANY_OWNER) != 0;
+
+	free(t->part);
+	t->ticket = ++c->traverses->last_ticket;
+	t->is_roll_call = is_roll_call && !is_local;
+	t->part_n = is_local ? 1 : c->active_n;
+	t->part = core_alloc(t->part_n * sizeof(t->part[0]));
+	for (size_t i = 0; i < t->part_n; i++)
+		t->part[i] = (struct part){ .inc = is_local ? c->config.self : c->active[i],
+					    .chain = t->is_roll_call ? CORE_CHAIN_END : 0 };
 }
 
 /* Asks for what may be asked for now, or ends; t may be gone after it */
@@ -162,7 +196,10 @@ static void traverse_go(struct core *c, struct traverse *t)
 		asked += t->part[i].is_asked;
 		ended += t->part[i].has_ended;
 	}
-	if (ended == t->part_n) {
+	if (ended == t->part_n && t->is_roll_call && t->why[0] == '\0') {
+		traverse_rewind(c, t, false);
+		ended = 0;
+	} else if (ended == t->part_n) {
 		traverse_finish(c, t);
 		return;
 	}
@@ -215,7 +252,8 @@ static void traverse_records_in(struct core *c, uint32_t from, const struct pack
 			return;
 		}
 		c->count.traverse_records++;
-		traverse_tell(c, t, (uint32_t)(REC_DATA_FIXED + key.len + value.len), key, value);
+		t->has_told = true;
+		traverse_tell(c, t, key, value);
 	}
 }
 
@@ -266,8 +304,7 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 {
 	struct traverses *a = traverses_get(c);
 	const struct db *db = db_get(c, ask->db_id);
-	const struct incarnation self = c->config.self, *of = c->active;
-	size_t n = c->active_n, own = 0;
+	size_t own = 0;
 	struct traverse *t, **tail = &a->first;
 	bool is_local;
 
@@ -282,20 +319,13 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 		return -EBUSY;
 	if (a->n >= TRAVERSE_MAX)
 		return -ENOSPC;
-	if (is_local) {
-		of = &self;
-		n = 1;
-	}
-	t = core_alloc(sizeof(*t) + n * sizeof(t->part[0]));
+	t = core_alloc(sizeof(*t));
 	t->ask = *ask;
 	t->client = client;
-	t->ticket = ++a->last_ticket;
 	t->mode = is_local	    ? TRAVERSE_ANY_OWNER | TRAVERSE_WITH_EMPTY
 		  : ask->with_empty ? TRAVERSE_WITH_EMPTY
 				    : 0;
-	t->part_n = n;
-	for (size_t i = 0; i < n; i++)
-		t->part[i].inc = of[i];
+	traverse_rewind(c, t, ask->is_patient);
 	*tail = t;
 	a->n++;
 	c->count.traverses++;
@@ -329,9 +359,7 @@ void traverse_client_gone(struct core *c, uint64_t client)
 		}
 		for (size_t i = 0; i < t->part_n; i++)
 			part_cancel(c, t, &t->part[i]);
-		*at = t->next;
-		c->traverses->n--;
-		free(t);
+		traverse_drop(c->traverses, at);
 	}
 }
 
@@ -364,6 +392,8 @@ void traverse_activate(struct core *c)
 	scan_cancel_all(c);
 	for (t = c->traverses->first; t != NULL; t = next) {
 		next = t->next;
+		if (t->ask.is_patient && !t->has_told && t->why[0] == '\0')
+			traverse_rewind(c, t, true);
 		for (size_t i = 0; i < t->part_n; i++) {
 			struct part *part = &t->part[i];
 			const struct node *n = c->node[part->inc.pnn];
@@ -386,12 +416,13 @@ void traverse_tick(struct core *c)
 
 	if (c->traverses == NULL || traverse_deadline(c) > core_now(c))
 		return;
+	scan_tick(c);
 	for (t = c->traverses->first; t != NULL; t = next) {
 		next = t->next;
 		for (size_t i = 0; i < t->part_n; i++) {
 			struct part *part = &t->part[i];
 
-			if (!part->is_asked || part->deadline_ms > core_now(c))
+			if (part_deadline(t, part) > core_now(c))
 				continue;
 			c->count.traverse_timeouts++;
 			part_fail(c, t, part, "%s(%u) does not answer in time",
@@ -403,15 +434,39 @@ void traverse_tick(struct core *c)
 
 uint64_t traverse_deadline(const struct core *c)
 {
-	uint64_t first = UINT64_MAX;
+	uint64_t first;
 
 	if (c->traverses == NULL)
-		return first;
+		return UINT64_MAX;
+	first = scan_deadline(c);
 	for (const struct traverse *t = c->traverses->first; t != NULL; t = t->next)
 		for (size_t i = 0; i < t->part_n; i++)
-			if (t->part[i].is_asked && t->part[i].deadline_ms < first)
-				first = t->part[i].deadline_ms;
+			if (part_deadline(t, &t->part[i]) < first)
+				first = part_deadline(t, &t->part[i]);
 	return first;
+}
+
+void core_traverse_waits(const struct core *c, uint64_t since_ms,
+			 void (*f)(void *arg, uint32_t db_id, const struct core_waiters *w),
+			 void *arg)
+{
+	const struct traverse *t = c->traverses != NULL ? c->traverses->first : NULL;
+
+	for (; t != NULL; t = t->next) {
+		struct core_waiters w = { .calls = 1, .oldest_ms = since_ms };
+
+		for (size_t i = 0; i < t->part_n && w.node_n < CORE_WAITERS_TOLD; i++) {
+			const struct part *part = &t->part[i];
+
+			if (!part->is_asked || part->asked_ms > since_ms)
+				continue;
+			w.node[w.node_n++] = part->inc.pnn;
+			if (part->asked_ms < w.oldest_ms)
+				w.oldest_ms = part->asked_ms;
+		}
+		if (w.node_n > 0)
+			f(arg, t->ask.db_id, &w);
+	}
 }
 
 size_t traverse_count(const struct core *c)
@@ -426,12 +481,8 @@ void traverse_free(struct core *c)
 	if (a == NULL)
 		return;
 	scan_free(a);
-	while (a->first != NULL) {
-		struct traverse *t = a->first;
-
-		a->first = t->next;
-		free(t);
-	}
+	while (a->first != NULL)
+		traverse_drop(a, &a->first);
 	free(a->buf);
 	free(a);
 }

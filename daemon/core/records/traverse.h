@@ -41,6 +41,8 @@ void traverse_free(struct core *c);
 /* scan.c */
 void scan_ask_in(struct core *c, uint32_t from, const struct packet *p);
 void scan_cancel_in(struct core *c, uint32_t from, const struct packet *p);
+void scan_tick(struct core *c);
+uint64_t scan_deadline(const struct core *c);
 void scan_cancel_all(struct core *c);
 void scan_db_closed(struct core *c, uint32_t db_id);
 void scan_free(struct traverses *a);

@@ -59,32 +59,6 @@ static void commit_move(struct commit *m, enum commit_state to)
 	m->state = to;
 }
 
-int commit_read(struct slice records, uint32_t db_id, uint64_t *seq, uint64_t *seq_rsn)
-{
-	const struct slice key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY));
-	struct cursor s = cursor_of(records.p, records.len);
-	struct ctdb_rec_buffer b;
-	bool has_seq = false;
-
-	if (ctdb_rec_buffer_decode(&s, &b) != 0 || b.db_id != db_id || b.count == 0)
-		return -EBADMSG;
-	for (uint32_t i = 0; i < b.count; i++) {
-		struct ctdb_rec_data r;
-
-		if (ctdb_rec_data_decode(&s, &r) != 0 || r.key.len == 0 ||
-		    r.key.len > CORE_MAX_KEY || r.data.len < RECORD_HEADER_SIZE)
-			return -EBADMSG;
-		if (!slice_equal(r.key, key))
-			continue;
-		if (r.data.len != RECORD_HEADER_SIZE + sizeof(*seq))
-			return -EBADMSG;
-		memcpy(seq, r.data.p + RECORD_HEADER_SIZE, sizeof(*seq));
-		memcpy(seq_rsn, r.data.p, sizeof(*seq_rsn));
-		has_seq = true;
-	}
-	return has_seq ? 0 : -EBADMSG;
-}
-
 static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq, uint64_t rsn)
 {
 	uint8_t value[RECORD_HEADER_SIZE + sizeof(seq)] = { 0 };
@@ -270,12 +244,16 @@ void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id
 {
 	struct commit *m;
 	uint64_t seq, seq_rsn;
+	int rc;
 
 	if (c->is_retired)
 		return;
-	if (records.len > CORE_MAX_RECORD || commit_read(records, db_id, &seq, &seq_rsn) != 0) {
+	rc = core_commit_read(records, db_id, &seq, &seq_rsn);
+	if (rc != 0) {
 		commit_refuse(c, client, reqid,
-			      "malformed records, or no new sequence number among them");
+			      rc == -EMSGSIZE
+				  ? "a commit is limited to 64 MiB"
+				  : "malformed records, or no new sequence number among them");
 		return;
 	}
 	m = commit_new(c, client, reqid, db_id);

@@ -127,7 +127,7 @@ static void prepared_check(struct core *c, struct db *db)
 		prepared_hold(c, db);
 		return;
 	}
-	if (commit_read(slice_of(w->records, w->len), db->db_id, &w->seq, &seq_rsn) != 0) {
+	if (core_commit_read(slice_of(w->records, w->len), db->db_id, &w->seq, &seq_rsn) != 0) {
 		prepared_decline(c, db, "malformed records");
 		return;
 	}

@@ -79,7 +79,5 @@ void commit_client_gone(struct core *c, uint64_t client);
 void commit_tick(struct core *c);
 uint64_t commit_deadline(const struct core *c);
 void commit_free(struct core *c);
-/* A rec_buffer: 0, and the sequence number that it sets; -EBADMSG */
-int commit_read(struct slice records, uint32_t db_id, uint64_t *seq, uint64_t *seq_rsn);
 
 #endif

@@ -17,6 +17,7 @@
 #include "daemon/engine/controls/control.h"
 #include "daemon/common/log.h"
 #include "lib/codec.h"
+#include "retry.h"
 
 static struct packet_header reply_header(const struct clients *s, uint32_t reqid)
 {
@@ -30,25 +31,32 @@ static struct packet_header reply_header(const struct clients *s, uint32_t reqid
 /* ---- packets to a client
  * ------------------------------------------------------------------------- */
 
-static void call_error(struct client *cl, uint32_t reqid, const char *text)
+/* The only function that writes REPLY_ERROR */
+static void call_fail(struct client *cl, uint32_t reqid, enum answer_cause cause, const char *text)
 {
 	struct packet_header h = reply_header(cl->owner, reqid);
 	struct reply_error m = { .status = -1, .text = slice_of(text, strlen(text) + 1) };
 	size_t size = reply_error_size(&m);
-	uint8_t *p = client_output(cl, size, true);
 
+	if (answer_decide(cl, reqid, cause, text) != ACTION_ERROR)
+		return;
+	uint8_t *p = client_output(cl, size, true);
 	if (p) {
 		struct writer w = writer_of(p, size);
 		reply_error_encode(&w, &h, &m);
 	}
 }
 
-void clients_call_error(struct engine *e, uint64_t client, uint32_t reqid, const char *text)
+void clients_call_error(struct engine *e, uint64_t client, uint32_t reqid,
+			const struct core_call *again, const char *text)
 {
 	struct client *cl = client_find(e->clients, client);
 
-	if (cl)
-		call_error(cl, reqid, text);
+	if (cl == NULL)
+		return;
+	if (again != NULL)
+		retry_keep_call(cl, reqid, again);
+	call_fail(cl, reqid, again != NULL ? ANSWER_CALL_REFUSED : ANSWER_CALL_IMPOSSIBLE, text);
 }
 
 void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struct slice data)
@@ -63,6 +71,8 @@ void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struc
 		return;
 	struct writer w = writer_of(p, size);
 	reply_call_encode(&w, &h, &m);
+	if (cl->retries != NULL)
+		retry_end(cl, reqid);
 	if (cl->timed_us && cl->timed_reqid == reqid) {
 		counters_add_call(&e->clients->counters, monotonic_us() - cl->timed_us);
 		cl->timed_us = 0;
@@ -94,6 +104,12 @@ void clients_message(struct engine *e, uint64_t client, uint64_t srvid, struct s
 /* ---- packets from a client
  * ----------------------------------------------------------------------- */
 
+void client_call(struct client *cl, uint32_t reqid, const struct core_call *call)
+{
+	if (core_call(cl->owner->engine->core, cl->id, reqid, call) == 1)
+		client_pause_congested(cl);
+}
+
 static void call_take(struct client *cl, uint32_t reqid, const struct req_call *m)
 {
 	struct core_call call = {
@@ -107,15 +123,14 @@ static void call_take(struct client *cl, uint32_t reqid, const struct req_call *
 		cl->timed_us = monotonic_us();
 		cl->timed_reqid = reqid;
 	}
-	if (core_call(cl->owner->engine->core, cl->id, reqid, &call) == 1)
-		client_pause_congested(cl);
+	client_call(cl, reqid, &call);
 }
 
 /* Before the first view: keeps the packet */
 static void call_hold(struct client *cl, struct slice packet)
 {
 	if (queue_append(&cl->held, &cl->owner->pool, packet.p, packet.len) != 0)
-		client_kill(cl, "no memory for its calls");
+		answer_disconnect(cl, ANSWER_OTHER, "no memory for its calls");
 	else if (cl->held.len > CLIENT_HELD_PAUSE)
 		cl->pause |= PAUSE_HELD;
 }
@@ -127,9 +142,10 @@ static void packet_call(struct client *cl, const struct packet_header *h, struct
 
 	cl->owner->counters.req_call++;
 	if (req_call_decode(body, &m) != 0)
-		call_error(cl, h->reqid, "malformed call");
+		call_fail(cl, h->reqid, ANSWER_CALL_IMPOSSIBLE, "malformed call");
 	else if (m.key.len == 0 || m.key.len > CORE_MAX_KEY)
-		call_error(cl, h->reqid, "the key of a call is empty or too long");
+		call_fail(cl, h->reqid, ANSWER_CALL_IMPOSSIBLE,
+			  "the key of a call is empty or too long");
 	else if (!cl->owner->was_active)
 		call_hold(cl, packet);
 	else
@@ -144,6 +160,11 @@ static void packet_message(struct client *cl, const struct packet_header *h, str
 	s->counters.req_message++;
 	if (req_message_decode(body, &m) != 0) {
 		log_info("a malformed message was dropped | pid=%d", (int)cl->pid);
+		return;
+	}
+	if (m.data.len > CORE_MAX_RECORD) {
+		answer_disconnect(cl, ANSWER_MESSAGE_TOO_LARGE,
+				  "it sent a message of more than 64 MiB");
 		return;
 	}
 	if (clients_service_in_place(cl, h->destnode, m.srvid, m.data))
@@ -169,7 +190,7 @@ void client_take_packet(struct client *cl, struct slice packet)
 	struct cursor body;
 
 	if (packet_header_decode(packet, &h, &body) != 0) {
-		client_kill(cl, "it does not speak CTDB's protocol");
+		answer_disconnect(cl, ANSWER_BAD_PACKET, "it does not speak CTDB's protocol");
 		return;
 	}
 	switch (h.operation) {

@@ -19,11 +19,11 @@ bool clients_hold_leave(struct engine *e, enum reason why, const char *text);
 
 /* The core's ops for clients (core_ops.h has what they mean) */
 void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struct slice data);
-void clients_call_error(struct engine *e, uint64_t client, uint32_t reqid, const char *text);
+void clients_call_error(struct engine *e, uint64_t client, uint32_t reqid,
+			const struct core_call *again, const char *text);
 void clients_message(struct engine *e, uint64_t client, uint64_t srvid, struct slice data);
 bool clients_is_full(struct engine *e, uint64_t client);
-void clients_traverse_failed(struct engine *e, uint64_t client, uint32_t db_id, bool is_ext,
-			     const char *why);
+void clients_traverse_failed(struct engine *e, uint64_t client, uint32_t db_id, const char *why);
 void clients_committed(struct engine *e, uint64_t client, uint32_t reqid, int status,
 		       const char *text);
 void clients_attached(struct engine *e, uint32_t db_id, int status);

@@ -6,6 +6,8 @@
  *   client_table.c    id -> client; begin and end of a connection
  *   client_stream.c   bytes in, bytes out, when to stop reading
  *   client.c          packets: what goes where; the core's ops for clients
+ *   answer.c          what becomes of a request that has failed
+ *   retry.c           requests of Samba that are tried again
  *   control*.c        controls
  *
  * A client is never freed while its packets are being handled: client_kill() only marks it, and
@@ -16,6 +18,7 @@
 #define COTDB_CLIENT_PRIVATE_H
 
 #include <sys/types.h>
+#include "answer.h"
 #include "client.h"
 #include "daemon/common/ipc.h"
 #include "client_queue.h"
@@ -32,6 +35,7 @@ struct control_state;
 struct client_blocked;
 struct waits;
 struct process_silence;
+struct retry;
 struct standby_wait;
 
 #define CLIENT_READ_SIZE (256U << 10)
@@ -70,6 +74,8 @@ struct client {
 	uint32_t congested_pnn;
 	bool is_eof; /* it has closed its side; what it had sent is still handled */
 	bool is_dying;
+	bool is_shut;	 /* client_shut() */
+	bool is_samba;	 /* it has registered SAMBA_PROCESS */
 	bool is_dirty;	 /* in the list of those with something to write */
 	bool is_polled;	 /* its descriptor is in the loop */
 	bool is_awaited; /* by its traverses: core_client_drained() is due when little is in out */
@@ -86,6 +92,9 @@ struct client {
 	struct client_blocked *blocked; /* waits_find.c; NULL: it was not found waiting */
 	uint64_t commit_ms;		/* since when it waits for a commit; 0: it does not */
 	uint32_t commit_db;
+	uint64_t commit_seq; /* that a commit of Samba sets; 0: it could never be stored */
+	struct retry *retries;
+	bool is_retrying;
 	/* one call being timed: enough for a latency, since few clients have several at once */
 	uint32_t timed_reqid;
 	uint64_t timed_us;
@@ -143,7 +152,7 @@ struct clients {
 	struct waits *waits;		  /* waits.c */
 	struct health_wait *health_waits; /* control_health.c */
 	size_t health_waits_n;
-	struct control_late *late;  /* control_late.c */
+	struct control_late *late; /* control_late.c */
 	uint32_t lates;
 	/* control_standby.c */
 	struct standby_wait *standby_waits;
@@ -188,6 +197,9 @@ void client_end_all(struct clients *s);
  * NULL: it will not be sent. */
 uint8_t *client_output(struct client *cl, size_t size, bool is_reply);
 int client_poll_begin(struct client *cl);
+/* Ends the connection as the client sees it. It stays a client, so that its process exists for others, until it has
+ * closed its side, too: a process that does not read goes on using its files and locks. */
+void client_shut(struct client *cl);
 /* Ends a pause and handles what was read meanwhile */
 void client_unpause(struct client *cl, unsigned int pause);
 /* Reads no more from it until no peer is congested */
@@ -202,6 +214,8 @@ bool client_has_drained(const struct client *cl);
 
 /* One whole packet of a client, lent until return. It may set cl->pause, or kill the client. */
 void client_take_packet(struct client *cl, struct slice packet);
+/* Hands a call to the core */
+void client_call(struct client *cl, uint32_t reqid, const struct core_call *call);
 /* Sends the leader to the clients that registered LEADER: each second, and at once to a new one */
 void clients_tell_leader(struct clients *s);
 

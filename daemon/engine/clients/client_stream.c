@@ -33,11 +33,12 @@ static size_t client_handle(struct client *cl, const uint8_t *p, size_t len)
 {
 	size_t done = 0;
 
-	while (cl->pause == 0 && !cl->is_dying) {
+	while (cl->pause == 0 && !cl->is_dying && !cl->is_shut) {
 		struct slice packet;
 		int rc = packet_frame(slice_of(p + done, len - done), CTDB_MAX_PACKET, &packet);
 		if (rc < 0)
-			client_kill(cl, "it sent a packet of an impossible length");
+			answer_disconnect(cl, ANSWER_BAD_PACKET,
+					  "it sent a packet of an impossible length");
 		if (rc <= 0)
 			break;
 		cl->packets_in++;
@@ -45,7 +46,7 @@ static size_t client_handle(struct client *cl, const uint8_t *p, size_t len)
 		client_take_packet(cl, packet);
 		done += packet.len;
 	}
-	return done;
+	return cl->is_shut ? len : done;
 }
 
 static void client_handle_queued(struct client *cl)
@@ -74,7 +75,7 @@ static size_t client_want(const struct client *cl)
 static bool client_read_in(struct client *cl)
 {
 	struct clients *s = cl->owner;
-	bool is_queued = cl->in.len > 0;
+	bool is_queued = cl->in.len > 0 && !cl->is_shut;
 	size_t want = CLIENT_READ_SIZE;
 	uint8_t *to = s->read_buffer;
 
@@ -82,7 +83,7 @@ static bool client_read_in(struct client *cl)
 		want = client_want(cl);
 		to = queue_reserve(&cl->in, &s->pool, want);
 		if (to == NULL) {
-			client_kill(cl, "no memory for what it sends");
+			answer_disconnect(cl, ANSWER_OTHER, "no memory for what it sends");
 			return false;
 		}
 	}
@@ -103,7 +104,7 @@ static bool client_read_in(struct client *cl)
 	}
 	size_t done = client_handle(cl, to, (size_t)n);
 	if (!cl->is_dying && queue_append(&cl->in, &s->pool, to + done, (size_t)n - done) != 0)
-		client_kill(cl, "no memory for what it sends");
+		answer_disconnect(cl, ANSWER_OTHER, "no memory for what it sends");
 	return true;
 }
 
@@ -132,7 +133,9 @@ static void client_check_end(struct client *cl)
 		cl->owner->resume |= PAUSE_OUTPUT;
 	}
 	if (cl->is_eof && cl->pause == 0)
-		client_kill(cl, cl->in.len > 0 ? "it ended in the middle of a packet" : NULL);
+		client_kill(cl, cl->in.len > 0 && !cl->is_shut
+				    ? "it ended in the middle of a packet"
+				    : NULL);
 }
 
 static void client_write_out(struct client *cl)
@@ -200,15 +203,16 @@ uint8_t *client_output(struct client *cl, size_t size, bool is_reply)
 	size_t limit = (size_t)tunable_get(&s->tunables, TUNABLE_MaxQueueDropMsg) *
 		       CLIENT_DROP_BYTES_PER_PACKET;
 
-	if (cl->is_dying || cl->is_eof)
+	if (cl->is_dying || cl->is_eof || cl->is_shut)
 		return NULL;
 	if (cl->out.len > limit) {
-		client_kill(cl, "it does not read what it is sent (MaxQueueDropMsg)");
+		answer_disconnect(cl, ANSWER_MESSAGE_UNREAD,
+				  "it does not read what it is sent (MaxQueueDropMsg)");
 		return NULL;
 	}
 	uint8_t *p = queue_reserve(&cl->out, &s->pool, size);
 	if (p == NULL) {
-		client_kill(cl, "no memory for what it is sent");
+		answer_disconnect(cl, ANSWER_OTHER, "no memory for what it is sent");
 		return NULL;
 	}
 	queue_commit(&cl->out, size);
@@ -225,6 +229,16 @@ uint8_t *client_output(struct client *cl, size_t size, bool is_reply)
 			cl->pause |= PAUSE_OUTPUT;
 	}
 	return p;
+}
+
+void client_shut(struct client *cl)
+{
+	cl->is_shut = true;
+	queue_clear(&cl->out, &cl->owner->pool);
+	cl->reply_bytes = 0;
+	cl->owner->resume |= PAUSE_OUTPUT;
+	if (shutdown(cl->fd, SHUT_WR) != 0)
+		client_kill(cl, NULL);
 }
 
 void client_unpause(struct client *cl, unsigned int pause)

@@ -9,6 +9,7 @@
 #include "daemon/engine/controls/control.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/children/helpers.h"
+#include "retry.h"
 
 #define SLOT_MASK ((1U << CLIENT_SLOT_BITS) - 1U)
 
@@ -94,7 +95,7 @@ void client_attached(struct client *cl, uint32_t db_id)
 		return;
 	more = realloc(cl->attached, (cl->attached_n + 1) * sizeof(*more));
 	if (more == NULL) {
-		client_kill(cl, "no memory for its databases");
+		answer_disconnect(cl, ANSWER_OTHER, "no memory for its databases");
 		return;
 	}
 	cl->attached = more;
@@ -123,6 +124,7 @@ static void client_end(struct client *cl)
 	queue_clear(&cl->in, &s->pool);
 	queue_clear(&cl->out, &s->pool);
 	queue_clear(&cl->held, &s->pool);
+	retry_client_gone(cl);
 	free(cl->attached);
 	free(cl->tcp);
 	free(cl->blocked);

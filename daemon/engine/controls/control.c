@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include "daemon/engine/addresses/addresses.h"
 #include "daemon/engine/addresses/connections.h"
+#include "daemon/engine/clients/retry.h"
 #include "daemon/engine/waits/waits.h"
 
 int32_t control_refuse(struct control_answer *a, const char *format, ...)
@@ -21,6 +22,12 @@ int32_t control_refuse(struct control_answer *a, const char *format, ...)
 	vsnprintf(a->text, sizeof(a->text), format, ap);
 	va_end(ap);
 	return -1;
+}
+
+int32_t control_refuse_as(struct control_answer *a, enum answer_cause cause, const char *text)
+{
+	a->cause = cause;
+	return control_refuse(a, "%s", text);
 }
 
 /* ---- answers ---- */
@@ -49,8 +56,8 @@ static void control_refused(struct client *cl, uint32_t reqid, const char *text)
 	refusal_note(cl->owner, cl->pid, cl->owner->engine->pnn, asked->pnn, asked->opcode, text);
 }
 
-void control_reply(struct client *cl, uint32_t reqid, int32_t status, struct slice data,
-		   const char *text)
+static void control_write(struct client *cl, uint32_t reqid, int32_t status, struct slice data,
+			  const char *text)
 {
 	struct packet_header h = {
 		.generation = cl->owner->generation,
@@ -71,6 +78,43 @@ void control_reply(struct client *cl, uint32_t reqid, int32_t status, struct sli
 		struct writer w = writer_of(p, size);
 		reply_control_encode(&w, &h, &m);
 	}
+	retry_end(cl, reqid);
+}
+
+/* Every error passes here */
+void control_fail(struct client *cl, uint32_t reqid, enum answer_cause cause, int32_t status,
+		  const char *text)
+{
+	enum answer_action action = answer_decide(cl, reqid, cause, text);
+
+	if (action == ACTION_YES || action == ACTION_ERROR)
+		control_write(cl, reqid, action == ACTION_YES ? 0 : status, slice_of(NULL, 0),
+			      text);
+}
+
+/* A status above 0 without a text is a value, such as that of GET_PNN */
+void control_reply_as(struct client *cl, uint32_t reqid, enum answer_cause cause, int32_t status,
+		      struct slice data, const char *text)
+{
+	if (status < 0 || (status > 0 && text[0] != '\0'))
+		control_fail(cl, reqid, cause, status, text);
+	else
+		control_write(cl, reqid, status, data, text);
+}
+
+void control_reply(struct client *cl, uint32_t reqid, int32_t status, struct slice data,
+		   const char *text)
+{
+	control_reply_as(cl, reqid, ANSWER_OTHER, status, data, text);
+}
+
+void control_fail_later(struct clients *s, uint64_t client, uint32_t reqid, enum answer_cause cause,
+			int32_t status, const char *text)
+{
+	struct client *cl = client_find(s, client);
+
+	if (cl)
+		control_fail(cl, reqid, cause, status, text);
 }
 
 void control_answer_later(struct clients *s, uint64_t client, uint32_t reqid, int32_t status,
@@ -116,6 +160,7 @@ int32_t control_handle(struct control_request *r, struct control_answer *a)
 
 	a->data = writer_of(state->data, CONTROL_DATA_SIZE);
 	a->text[0] = '\0';
+	a->cause = ANSWER_OTHER;
 	int32_t status = control_check(r, a);
 	if (status != 0)
 		return status;
@@ -135,7 +180,7 @@ static void control_refused_push(struct client *cl, const char *text)
 	char why[CONTROL_TEXT_SIZE + 64];
 
 	snprintf(why, sizeof(why), "a record that it wants on all nodes is refused: %s", text);
-	client_kill(cl, why);
+	answer_disconnect(cl, ANSWER_PUSH_REFUSED, why);
 }
 
 static void control_here(struct client *cl, const struct packet_header *h,
@@ -158,7 +203,8 @@ static void control_here(struct client *cl, const struct packet_header *h,
 	int32_t status = control_handle(&r, &a);
 
 	if (status != CONTROL_LATER && !(m->flags & CTDB_CONTROL_NOREPLY))
-		control_reply(cl, h->reqid, status, slice_of(a.data.p, a.data.len), a.text);
+		control_reply_as(cl, h->reqid, a.cause, status, slice_of(a.data.p, a.data.len),
+				 a.text);
 	else if (status < 0 && status != CONTROL_LATER && m->opcode == CTDB_CONTROL_PUSH_RECORD)
 		control_refused_push(cl, a.text);
 	else if (status < 0 && status != CONTROL_LATER) {
@@ -241,6 +287,7 @@ void control_second(struct clients *s, uint64_t now_ms)
 	control_forward_check(s, now_ms);
 	control_attach_second(s, now_ms);
 	control_late_second(s);
+	retry_second(s);
 	control_restore_second(s, now_ms);
 	control_standby_second(s, now_ms);
 	client_waits_second(s, now_ms);

@@ -2,7 +2,8 @@
 /*
  * control.h: REQ_CONTROL: one handler per opcode. lib/control.def and lib/control_own.def have the
  * opcodes with the forms of their payloads, which are checked before a handler is called.
- * Everything is answered, with -1 and a text where nothing better can be said.
+ * Everything is answered, with -1 and a text where nothing better can be said; what Samba gets in
+ * place of an error is in clients/answer.def.
  *
  *   control.c          check, call, answer
  *   control_forward.c  to another node, and from there
@@ -55,6 +56,7 @@ struct control_request {
 struct control_answer {
 	struct writer data; /* goes out only with status 0 */
 	char text[CONTROL_TEXT_SIZE];
+	enum answer_cause cause; /* of an error; ANSWER_OTHER unless the handler names one */
 };
 
 /* A handler's status that means: control_answer_later() follows. Only for a client of this node: another node would
@@ -69,7 +71,8 @@ control_handler control_handler_of(uint32_t opcode);
 /* Sets the answer's text; returns -1 */
 int32_t control_refuse(struct control_answer *a, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-
+/* The same, for a cause that Samba can meet */
+int32_t control_refuse_as(struct control_answer *a, enum answer_cause cause, const char *text);
 /* The same, with the reason why this node does not serve; control_refused.c */
 int32_t control_refuse_inactive(const struct clients *s, struct control_answer *a);
 
@@ -90,6 +93,9 @@ void control_status_changed(struct clients *s);
 /* The answer to a control that was CONTROL_LATER; dropped when the client is gone */
 void control_answer_later(struct clients *s, uint64_t client, uint32_t reqid, int32_t status,
 			  struct slice data, const char *text);
+/* The same for a failure that Samba can meet. status: what other clients get. */
+void control_fail_later(struct clients *s, uint64_t client, uint32_t reqid, enum answer_cause cause,
+			int32_t status, const char *text);
 
 /* control_attach.c */
 int32_t control_attach(struct control_request *r, struct control_answer *a);

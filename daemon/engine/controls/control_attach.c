@@ -3,8 +3,8 @@
  * control_attach.c: DB_ATTACH and its kin, and what a database becomes later (SET_DB_READONLY).
  *
  * Attaching is agreed on by all nodes, so the answer takes a round over CPG; before
- * the first view there are no others to agree with, and the request waits, at most
- * DeferredAttachTO. When the answer goes out the file is there, and held open by the store.
+ * the first view there are no others to agree with, and the request waits: Samba's without a limit,
+ * others for DeferredAttachTO. When the answer goes out the file is there, and held open by the store.
  *
  * Without quorum there is no first view, and no end of a recovery. Persistent databases can be read
  * then as they are on this node's disk, so after some seconds they are attached without the others.
@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/common/log.h"
+#include "daemon/engine/clients/retry.h"
 #include "lib/jenkins.h"
 #include "daemon/engine/store/store.h"
 
@@ -53,13 +54,18 @@ static void attach_answer(struct clients *s, const struct attach_wait *wait, int
 	struct writer w = writer_of(data, sizeof(data));
 	struct client *cl = client_find(s, wait->client);
 
+	if (rc != 0) {
+		control_fail_later(s, wait->client, wait->reqid,
+				   rc == -EUCLEAN ? ANSWER_ATTACH_LOST : ANSWER_ATTACH_IMPOSSIBLE,
+				   -1, attach_error(rc));
+		return;
+	}
 	if (!wait->is_property) {
 		writer_u32(&w, wait->db_id);
-		if (rc == 0 && cl != NULL)
+		if (cl != NULL)
 			client_attached(cl, wait->db_id);
 	}
-	control_answer_later(s, wait->client, wait->reqid, rc == 0 ? 0 : -1, slice_of(data, w.len),
-			     attach_error(rc));
+	control_answer_later(s, wait->client, wait->reqid, 0, slice_of(data, w.len), "");
 }
 
 /* Names become files: NAME.PNN in one folder */
@@ -133,12 +139,14 @@ int32_t control_attach(struct control_request *r, struct control_answer *a)
 
 	if (r->client == NULL)
 		return control_refuse(a, "databases are attached by clients of their own node");
-	if (tunable_get(&s->tunables, TUNABLE_AllowClientDBAttach) == 0)
-		return control_refuse(a, "attaching is switched off (AllowClientDBAttach)");
 	if (r->flags & CTDB_CONTROL_ATTACH_RECOVERY)
 		return control_refuse(a, "only CTDB's own recovery attaches so");
 	if (name == NULL || !is_good_name(name))
-		return control_refuse(a, "not a name for a database");
+		return control_refuse_as(a, ANSWER_ATTACH_IMPOSSIBLE, "not a name for a database");
+	retry_keep_control(r, jenkins_db_id(name), name);
+	if (tunable_get(&s->tunables, TUNABLE_AllowClientDBAttach) == 0)
+		return control_refuse_as(a, ANSWER_ATTACH_OFF,
+					 "attaching is switched off (AllowClientDBAttach)");
 	struct attach_wait *wait = wait_add(r, name);
 	if (wait == NULL)
 		return control_refuse(a, "no memory");
@@ -164,6 +172,7 @@ int32_t control_attach_property(struct control_request *r, struct control_answer
 		return rc == 0 || rc == -EINPROGRESS ? 0
 						     : control_refuse(a, "%s", attach_error(rc));
 	}
+	retry_keep_control(r, info->db_id, NULL);
 	wait = wait_add(r, info->name);
 	if (wait == NULL)
 		return control_refuse(a, "no memory");
@@ -209,8 +218,8 @@ static void attach_without_quorum(struct clients *s, struct attach_wait *wait)
 	if (!is_persistent) {
 		wait_begin(s, wait);
 	} else if (wait_remove(s, wait)) {
-		control_answer_later(
-		    s, copy.client, copy.reqid, -1, slice_of(NULL, 0),
+		control_fail_later(
+		    s, copy.client, copy.reqid, ANSWER_ATTACH_NOT_ACTIVE, -1,
 		    "the partition has no quorum, and this node has no such database");
 	}
 }
@@ -287,8 +296,8 @@ static void waits_drop(struct clients *s, uint64_t client, uint64_t now_ms)
 			continue;
 		}
 		*at = wait->next;
-		control_answer_later(s, wait->client, wait->reqid, -1, slice_of(NULL, 0),
-				     "this node did not become active in time (DeferredAttachTO)");
+		control_fail_later(s, wait->client, wait->reqid, ANSWER_ATTACH_NOT_ACTIVE, -1,
+				   "this node did not become active in time (DeferredAttachTO)");
 		free(wait);
 	}
 }

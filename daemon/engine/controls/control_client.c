@@ -25,7 +25,6 @@ struct client_notify {
  * ctdbd_conn.c does not look at the status), but not without a connection. */
 static int32_t refuse_elsewhere(struct control_request *r, struct control_answer *a)
 {
-	client_kill(r->client, NULL);
 	if (r->clients->refused_elsewhere++ == 0)
 		log_error("a Samba process is refused: it runs in another pid namespace than "
 			  "cotdbd, so nobody "
@@ -33,14 +32,18 @@ static int32_t refuse_elsewhere(struct control_request *r, struct control_answer
 			  "namespace) | "
 			  "pid=%d",
 			  (int)r->client->pid);
-	return control_refuse(
-	    a, "this process runs in another pid namespace than cotdbd: run both in one");
+	return control_refuse_as(
+	    a, ANSWER_PID_NAMESPACE,
+	    "this process runs in another pid namespace than cotdbd: run both in one");
 }
 
 int32_t control_register_srvid(struct control_request *r, struct control_answer *a)
 {
-	if (r->srvid == CTDB_SRVID_SAMBA_PROCESS && client_is_elsewhere(r->client))
-		return refuse_elsewhere(r, a);
+	if (r->srvid == CTDB_SRVID_SAMBA_PROCESS) {
+		r->client->is_samba = true;
+		if (client_is_elsewhere(r->client))
+			return refuse_elsewhere(r, a);
+	}
 	core_register(r->engine->core, r->client->id, r->srvid);
 	if (r->srvid == CTDB_SRVID_LEADER)
 		r->clients->has_leader_news = true;
@@ -51,7 +54,7 @@ int32_t control_deregister_srvid(struct control_request *r, struct control_answe
 {
 	if (core_deregister(r->engine->core, r->client->id, r->srvid) == 0)
 		return 0;
-	control_refuse(a, "not registered");
+	control_refuse_as(a, ANSWER_NOT_REGISTERED, "not registered");
 	return ENOENT;
 }
 

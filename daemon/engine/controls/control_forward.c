@@ -108,6 +108,24 @@ static int client_forward_ask(struct client *cl, uint32_t pnn, uint64_t ticket,
 	return rc < 0 ? rc : 0;
 }
 
+/* What it means that the other node has answered with an error, or has ended */
+static enum answer_cause cause_of(uint32_t opcode)
+{
+	if (control_is_about_process(opcode))
+		return ANSWER_PROCESS_GONE;
+	return opcode == CTDB_CONTROL_GET_PUBLIC_IPS ? ANSWER_ADDRESSES_UNKNOWN : ANSWER_OTHER;
+}
+
+/* The other node has not answered, and may be alive */
+static void forward_unanswered(struct clients *s, uint64_t client, uint32_t reqid, uint32_t opcode,
+			       const char *text)
+{
+	if (control_is_about_process(opcode))
+		control_fail_later(s, client, reqid, ANSWER_PROCESS_UNKNOWN, 0, text);
+	else
+		control_fail_later(s, client, reqid, cause_of(opcode), -1, text);
+}
+
 enum wait_end { WAIT_GOES_ON, WAIT_NODE_GONE, WAIT_TIMED_OUT, WAIT_MAY_LIVE };
 
 static enum wait_end wait_judge(struct clients *s, const struct control_wait *wait, uint64_t now_ms)
@@ -137,27 +155,23 @@ static bool wait_is_over(struct clients *s, const struct control_wait *wait, uin
 		return false;
 	if (end == WAIT_TIMED_OUT)
 		s->counters.control_timeouts++;
-	control_answer_later(
-	    s, wait->client, wait->reqid, end == WAIT_MAY_LIVE ? 0 : -1, slice_of(NULL, 0),
-	    end == WAIT_TIMED_OUT ? "the other node did not answer in time (ControlTimeout)"
-				  : "node is disconnected");
+	if (end == WAIT_NODE_GONE)
+		control_fail_later(s, wait->client, wait->reqid, cause_of(wait->opcode), -1,
+				   "node is disconnected");
+	else
+		forward_unanswered(s, wait->client, wait->reqid, wait->opcode,
+				   "the other node did not answer in time (ControlTimeout)");
 	return true;
 }
 
-/* Its status: 0 if it asks whether a process exists, which is not known then */
-static int32_t status_unasked(const struct req_control *m)
-{
-	return control_is_about_process(m->opcode) ? 0 : -1;
-}
-
 /* The ctdb command asks the leader before recover, wipedb and restoredb, also if it has not heard of one */
-static void forward_refuse_absent(struct client *cl, const struct packet_header *h)
+static void forward_refuse_absent(struct client *cl, const struct packet_header *h, uint32_t opcode)
 {
 	struct control_answer a = { .text = "node is disconnected" };
 
 	if (h->destnode == CORE_UNKNOWN_PNN && !cl->owner->is_active)
 		(void)control_refuse_inactive(cl->owner, &a);
-	control_reply(cl, h->reqid, -1, slice_of(NULL, 0), a.text);
+	control_fail(cl, h->reqid, cause_of(opcode), -1, a.text);
 }
 
 void control_forward(struct client *cl, const struct packet_header *h, const struct req_control *m)
@@ -170,14 +184,13 @@ void control_forward(struct client *cl, const struct packet_header *h, const str
 
 	if (boot_id == 0 && !(has_reply && control_is_about_process(m->opcode))) {
 		if (has_reply)
-			forward_refuse_absent(cl, h);
+			forward_refuse_absent(cl, h, m->opcode);
 		return;
 	}
 	if (has_reply) {
 		wait = calloc(1, sizeof(*wait));
 		if (wait == NULL) {
-			control_reply(cl, h->reqid, status_unasked(m), slice_of(NULL, 0),
-				      "no memory");
+			forward_unanswered(s, cl->id, h->reqid, m->opcode, "no memory");
 			return;
 		}
 		*wait = (struct control_wait){
@@ -203,10 +216,10 @@ void control_forward(struct client *cl, const struct packet_header *h, const str
 	}
 	free(wait);
 	if (rc != 0 && has_reply)
-		control_reply(cl, h->reqid, status_unasked(m), slice_of(NULL, 0),
-			      rc == -EHOSTUNREACH ? "node is disconnected"
-			      : rc == -EMSGSIZE	  ? "the control is too long for another node"
-						  : "the control cannot be forwarded");
+		forward_unanswered(s, cl->id, h->reqid, m->opcode,
+				   rc == -EHOSTUNREACH ? "node is disconnected"
+				   : rc == -EMSGSIZE   ? "the control is too long for another node"
+						       : "the control cannot be forwarded");
 }
 
 void control_forward_all(struct client *cl, uint32_t destnode, const struct req_control *m)
@@ -275,7 +288,10 @@ static void forwarded_answer(struct clients *s, uint32_t from_pnn, struct cursor
 	if (wait == NULL)
 		return; /* given up meanwhile, or its client is gone */
 	snprintf(text, sizeof(text), "%.*s", (int)why.len, (const char *)why.p);
-	control_answer_later(s, wait->client, wait->reqid, (int32_t)status, data, text);
+	struct client *cl = client_find(s, wait->client);
+	if (cl != NULL)
+		control_reply_as(cl, wait->reqid, cause_of(wait->opcode), (int32_t)status, data,
+				 text);
 	free(wait);
 }
 

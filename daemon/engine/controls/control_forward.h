@@ -35,5 +35,11 @@ uint64_t member_boot_id(struct engine *e, uint32_t pnn);
 int32_t control_handle(struct control_request *r, struct control_answer *a);
 void control_reply(struct client *cl, uint32_t reqid, int32_t status, struct slice data,
 		   const char *text);
+/* The same; if the status is an error, this is its cause */
+void control_reply_as(struct client *cl, uint32_t reqid, enum answer_cause cause, int32_t status,
+		      struct slice data, const char *text);
+/* status: what other clients than Samba get */
+void control_fail(struct client *cl, uint32_t reqid, enum answer_cause cause, int32_t status,
+		  const char *text);
 
 #endif

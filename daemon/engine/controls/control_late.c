@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * control_late.c: refusals that are sent at the next turn of the second's timer. Samba asks for a
- * commit again at once, for ever, when it is refused one; sent at once that would keep its process
- * and this one busy all the time.
+ * control_late.c: refusals that are sent at the next turn of the second's timer. Clients of CTDB ask
+ * for a commit again at once when it is refused; sent at once that would keep their process and
+ * this one busy all the time.
  */
 #include "control_handlers.h"
 

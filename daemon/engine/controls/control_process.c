@@ -7,6 +7,7 @@
  *
  * Here: a process that has ended while a commit of it is under way exists until that has ended:
  * before, it is not certain what the next one will find in the database (core/replicas/commit.c).
+ * One that this daemon has disconnected exists until it has noticed that (client_shut()).
  *
  * On another node: that node answers. One that is gone may still serve its clients, cut off as it
  * is, until it is known to have ended (core_may_live()). Its fencing takes seconds as a rule, and
@@ -126,8 +127,10 @@ int32_t control_process_exists(struct control_request *r, struct control_answer 
 	uint32_t pid;
 
 	if (cursor_u32(&c, &pid) || (int32_t)pid <= 0)
-		return control_refuse(a, "not a process id");
-	return is_alive(r, (int32_t)pid, NULL) ? 0 : control_refuse(a, "no such process");
+		return control_refuse_as(a, ANSWER_PROCESS_GONE, "not a process id");
+	return is_alive(r, (int32_t)pid, NULL)
+		   ? 0
+		   : control_refuse_as(a, ANSWER_PROCESS_GONE, "no such process");
 }
 
 int32_t control_check_pid_srvid(struct control_request *r, struct control_answer *a)
@@ -137,8 +140,9 @@ int32_t control_check_pid_srvid(struct control_request *r, struct control_answer
 
 	if (ctdb_pid_srvid_decode(&c, &p) != 0)
 		return control_refuse(a, "malformed process id and srvid");
-	return is_alive(r, p.pid, &p.srvid) ? 0
-					    : control_refuse(a, "no such process with this srvid");
+	return is_alive(r, p.pid, &p.srvid)
+		   ? 0
+		   : control_refuse_as(a, ANSWER_PROCESS_GONE, "no such process with this srvid");
 }
 
 /* ---- on another node

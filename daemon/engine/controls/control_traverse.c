@@ -7,8 +7,8 @@
 #include "control_handlers.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include "daemon/common/log.h"
+#include <stdio.h>
+#include "daemon/engine/clients/retry.h"
 
 /* Its files are frozen until quorum is back, which may be never */
 static bool traverse_is_frozen(const struct engine *e, uint32_t db_id)
@@ -26,21 +26,26 @@ static bool traverse_is_frozen(const struct engine *e, uint32_t db_id)
 static int32_t traverse_start(struct control_request *r, struct control_answer *a,
 			      struct core_traverse *t)
 {
-	t->timeout_ms = tunable_get(&r->clients->tunables, TUNABLE_TraverseTimeout);
-	t->timeout_ms = t->timeout_ms < UINT32_MAX / 1000 ? t->timeout_ms * 1000 : UINT32_MAX;
-	if (traverse_is_frozen(r->engine, t->db_id))
-		return control_refuse_inactive(r->clients, a);
-	switch (core_traverse(r->engine->core, r->client->id, t)) {
+	uint32_t timeout_s = tunable_get(&r->clients->tunables, TUNABLE_TraverseTimeout);
+
+	t->is_patient = answer_action(r->client, ANSWER_TRAVERSE_SLOW) == ACTION_QUEUE;
+	t->timeout_ms = timeout_s < UINT32_MAX / 1000 ? timeout_s * 1000 : UINT32_MAX;
+	retry_keep_control(r, t->db_id, NULL);
+	switch (traverse_is_frozen(r->engine, t->db_id)
+		    ? -EAGAIN
+		    : core_traverse(r->engine->core, r->client->id, t)) {
 	case 0:
 		break;
 	case -ENOENT:
 		return control_refuse(a, "no database with the id 0x%08x is attached", t->db_id);
 	case -EAGAIN:
+		a->cause = ANSWER_TRAVERSE_NOT_ACTIVE;
 		return control_refuse_inactive(r->clients, a);
 	case -EBUSY:
 		return control_refuse(a, "this connection has too many traverses at once");
 	default:
-		return control_refuse(a, "this node has too many traverses at once");
+		return control_refuse_as(a, ANSWER_TRAVERSE_TOO_MANY,
+					 "this node has too many traverses at once");
 	}
 	r->client->is_awaited = true;
 	r->clients->has_drained = true;
@@ -69,8 +74,7 @@ int32_t control_traverse_start_ext(struct control_request *r, struct control_ans
 			      &(struct core_traverse){ .db_id = t.db_id,
 						       .tag = t.reqid,
 						       .srvid = t.srvid,
-						       .with_empty = t.with_empty != 0,
-						       .is_ext = true });
+						       .with_empty = t.with_empty != 0 });
 }
 
 /* ---- the core's ops ---- */
@@ -87,18 +91,16 @@ bool clients_is_full(struct engine *e, uint64_t client)
 	return true;
 }
 
-/* Samba was sent a broken record as the sign of that, and reports an error. The ctdb command passes
- * over one, and would take what it has for all: it ends, with an error, when its connection
- * does. */
-void clients_traverse_failed(struct engine *e, uint64_t client, uint32_t db_id, bool is_ext,
-			     const char *why)
+/* The protocol has no error for it: at the usual end any client would take what it has for all */
+void clients_traverse_failed(struct engine *e, uint64_t client, uint32_t db_id, const char *why)
 {
 	struct client *cl = client_find(e->clients, client);
+	char text[CONTROL_TEXT_SIZE];
 
-	log_warning("a traverse is not complete: %s | pid=%d client=%" PRIu64 " db=0x%08x", why,
-		    cl ? (int)cl->pid : 0, client, db_id);
-	if (cl && is_ext)
-		client_kill(cl, "its traverse is not complete, and it knows no other sign of that");
+	snprintf(text, sizeof(text), "its traverse is not complete (database 0x%08x): %s", db_id,
+		 why);
+	if (cl != NULL)
+		answer_disconnect(cl, ANSWER_TRAVERSE_INCOMPLETE, text);
 }
 
 void clients_drained(struct clients *s)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * refusals.c: why clients were refused, for the log and `cotdb status`. Debian's ctdb command prints nothing of the
+ * refusals.c: why clients were refused or disconnected, for the log and `cotdb status`. Debian's ctdb command prints nothing of the
  * text that comes with a refusal: without this nobody would ever read it.
  */
 #include "refusals.h"
@@ -84,8 +84,9 @@ static void text_copy(char *to, size_t size, const char *text)
 
 static bool refusal_is_same(const struct refusal *a, const struct refusal *b)
 {
-	return a->opcode == b->opcode && a->pnn == b->pnn && a->client_pnn == b->client_pnn &&
-	       strcmp(a->program, b->program) == 0 && strcmp(a->text, b->text) == 0;
+	return a->opcode == b->opcode && a->answer == b->answer && a->pnn == b->pnn &&
+	       a->client_pnn == b->client_pnn && strcmp(a->program, b->program) == 0 &&
+	       strcmp(a->text, b->text) == 0;
 }
 
 /* Its place: that of the same one, else the one that was used least lately */
@@ -126,25 +127,47 @@ static void refusal_log(struct refusals *all, struct refusal *r, uint64_t now_ms
 		   r->client_pnn);
 }
 
+/* like: what it is about */
+static struct refusal *refusal_keep(struct refusals *all, struct refusal *like, pid_t pid,
+				    const char *text)
+{
+	struct store_holder process = { 0 };
+
+	if (pid > 0)
+		store_process(pid, &process);
+	text_copy(like->program, sizeof(like->program), process.program);
+	text_copy(like->text, sizeof(like->text), text);
+	struct refusal *r = refusal_place(all, like);
+	r->pid = pid;
+	r->serial = ++all->serial;
+	r->last_ms = monotonic_ms();
+	r->times++;
+	return r;
+}
+
 void refusal_note(struct clients *s, pid_t pid, uint32_t client_pnn, uint32_t pnn, uint32_t opcode,
 		  const char *text)
 {
 	struct refusals *all = &s->control->refusals;
 	struct refusal now = { .opcode = opcode, .pnn = pnn, .client_pnn = client_pnn };
-	struct store_holder process = { 0 };
 
 	if (is_routine(opcode))
 		return;
-	if (pid > 0)
-		store_process(pid, &process);
-	text_copy(now.program, sizeof(now.program), process.program);
-	text_copy(now.text, sizeof(now.text), text);
-	struct refusal *r = refusal_place(all, &now);
-	r->pid = pid;
-	r->serial = ++all->serial;
-	r->last_ms = monotonic_ms();
-	r->times++;
+	struct refusal *r = refusal_keep(all, &now, pid, text);
 	refusal_log(all, r, r->last_ms);
+}
+
+void refusal_note_disconnect(const struct client *cl, enum answer_cause cause, const char *text)
+{
+	uint32_t pnn = cl->owner->engine->pnn;
+	struct refusal now = { .opcode = CONTROL_MALFORMED,
+			       .answer = answer_row(cause)->name,
+			       .pnn = pnn,
+			       .client_pnn = pnn };
+	const struct refusal *r = refusal_keep(&cl->owner->control->refusals, &now, cl->pid, text);
+
+	log_warning("closing a client: %s | pid=%d program=%s answer=%s", r->text, (int)r->pid,
+		    r->program[0] ? r->program : "?", r->answer);
 }
 
 static json *refusal_json(const struct refusal *r, uint64_t now_ms)
@@ -155,6 +178,7 @@ static json *refusal_json(const struct refusal *r, uint64_t now_ms)
 	add_text(to, "control", row ? row->name : NULL);
 	add_text(to, "command", command_of(r->opcode));
 	add_text(to, "text", r->text);
+	add_text(to, "disconnected", r->answer);
 	add_number(to, "ago_ms", since(now_ms, r->last_ms));
 	add_number(to, "times", r->times);
 	add_number(to, "pnn", r->pnn);

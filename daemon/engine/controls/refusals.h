@@ -15,7 +15,8 @@ enum {
 
 struct refusal {
 	uint32_t opcode;
-	uint32_t pnn;	     /* the node that was asked */
+	const char *answer; /* the name of the row by which it was disconnected; NULL: it was not */
+	uint32_t pnn;	    /* the node that was asked */
 	uint32_t client_pnn; /* whose client asked */
 	pid_t pid;	     /* 0: a client of another node */
 	char program[REFUSAL_PROGRAM_SIZE];
@@ -31,7 +32,7 @@ struct refusals {
 	unsigned int lines;
 };
 
-/* In place of an opcode, when only the header could be read */
+/* In place of an opcode, when only the header could be read, or for a disconnect */
 #define CONTROL_MALFORMED UINT32_MAX
 /* In place of an opcode, for the message that asks for a takeover run */
 #define CONTROL_TAKEOVER_RUN (UINT32_MAX - 1)
@@ -40,6 +41,8 @@ struct refusals {
  * unless Samba's normal work has such refusals. text is borrowed until return. */
 void refusal_note(struct clients *s, pid_t pid, uint32_t client_pnn, uint32_t pnn, uint32_t opcode,
 		  const char *text);
+/* The same for a client that is about to be disconnected; this is logged each time */
+void refusal_note_disconnect(const struct client *cl, enum answer_cause cause, const char *text);
 /* "refused" of status.c: the last ones first */
 struct json_object *refusals_json(const struct clients *s, uint64_t now_ms);
 

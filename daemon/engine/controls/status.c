@@ -81,6 +81,7 @@
  *                 "list": [ what has lasted for some seconds: waits.c ], "more": 0 (that it has no room
  *                 for) },
  *    "refused": [ { "control": "STOP_NODE", "command": "stop" (of ctdb; null: none), "text": "why",
+ *                   "disconnected": "attach-lost" (the row of answer.def; null: it got an error),
  *                   "ago_ms": 5000, "times": 1, "pnn": 0 (the node that was asked), "client_pnn": 0 (whose
  *                   client asked), "pid": 300 (0: not of this node), "program": "ctdb" (null: not known) },
  *                 ... (the last ones of an hour, 16 at most) ],

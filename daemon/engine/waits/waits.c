@@ -6,10 +6,11 @@
  * Each is reported as a sentence: what waits for what, which process has it, and what ends that if
  * it does not end by itself. As JSON, in the list "waiting.list" of the status:
  *
- *  { "kind": "lock" | "record" | "view" | "attach" | "commit", "database": "locking.tdb",
+ *  { "kind": "lock" | "record" | "view" | "attach" | "commit" | "traverse" | "retry",
+ *    "answer": "call-refused" (of a retry: its row of answer.def; else null), "database": "locking.tdb",
  *    "waited_ms": 12000, "calls": 1 (of this node's clients), "processes": 2 (that wait inside
  * libtdb), "pids": [ 300, ... (the first ones) ], "nodes": [ "node2", ... (that wait for this one;
- * of a commit: that it waits for) ], "work": [ "freeze", ... (of the daemon) ], "holder": { "pnn":
+ * of a commit or a traverse: that it waits for) ], "work": [ "freeze", ... (of the daemon) ], "holder": { "pnn":
  * 0, "node": "node1", "pid": 1234, "program": "smbd", "state": "T" (as in /proc/PID/stat) } (null:
  * it is not known, or no process), "sentence": "...", "cure": "..." ("": it ends by itself) }
  */
@@ -26,7 +27,8 @@
 
 static const char *const kind_name[WAIT_KINDS] = {
 	[WAIT_LOCK] = "lock",	  [WAIT_RECORD] = "record", [WAIT_VIEW] = "view",
-	[WAIT_ATTACH] = "attach", [WAIT_COMMIT] = "commit",
+	[WAIT_ATTACH] = "attach", [WAIT_COMMIT] = "commit", [WAIT_TRAVERSE] = "traverse",
+	[WAIT_RETRY] = "retry",
 };
 static const struct {
 	const char *name, *text;
@@ -189,8 +191,14 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 			text_add(text, size, ", which is being fetched from %s",
 				 name_of(e, x->pnn_from));
 		break;
+	case WAIT_RETRY:
+		text_add(text, size, "%s: %s", name_of_db(e, x), x->text);
+		return;
 	case WAIT_COMMIT:
-		text_add(text, size, "a commit to %s", name_of_db(e, x));
+	case WAIT_TRAVERSE:
+		text_add(text, size, "%s %s",
+			 x->kind == WAIT_COMMIT ? "a commit to" : "a traverse of",
+			 name_of_db(e, x));
 		if (x->node_n > 0)
 			text_add(text, size, ", which has no answer yet from ");
 		for (size_t i = 0; i < x->node_n; i++)
@@ -204,6 +212,8 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 	if (!status.is_active)
 		text_add(text, size, ": %s%s%s", reason_row(status.reason)->text,
 			 status.text[0] != '\0' ? ": " : "", status.text);
+	else if (x->kind == WAIT_TRAVERSE && status.is_recovering)
+		text_add(text, size, ": the recovery is not over");
 }
 
 static void cure_text(const struct clients *s, const struct wait *x, char *text, size_t size)
@@ -211,6 +221,8 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 	const char *node = name_of(s->engine, x->pnn);
 
 	text[0] = '\0';
+	if (x->kind == WAIT_RETRY)
+		text_add(text, size, "%s", answer_row(x->cause)->cure);
 	if (x->kind != WAIT_LOCK || x->holder.is_daemon)
 		return;
 	if (x->holder.state == 'D')
@@ -224,11 +236,12 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 static void sentence_text(const struct clients *s, const struct wait *x, char *text, size_t size)
 {
 	char why[512];
-	bool is_one = x->calls + x->processes + x->node_n == 1 && x->work == 0;
+	size_t nodes = x->kind == WAIT_LOCK ? x->node_n : 0;
+	bool is_one = x->calls + x->processes + nodes == 1 && x->work == 0;
 
 	who_text(s->engine, x, text, size);
 	why_text(s, x, why, sizeof(why));
-	text_add(text, size, " wait%s for %s", is_one || x->kind == WAIT_COMMIT ? "s" : "", why);
+	text_add(text, size, " wait%s for %s", is_one ? "s" : "", why);
 }
 
 /* ---- the log ---- */
@@ -295,6 +308,7 @@ static json *wait_json(const struct clients *s, const struct wait *x, uint64_t n
 	char text[1024];
 
 	add_text(to, "kind", kind_name[x->kind]);
+	add_text(to, "answer", x->kind == WAIT_RETRY ? answer_row(x->cause)->name : NULL);
 	add_text(to, "database", name_of_db(s->engine, x));
 	add_number(to, "waited_ms", since(now_ms, x->since_ms));
 	add_number(to, "calls", x->calls);

@@ -18,11 +18,13 @@
 #define WAITS_TOLD_MS 3000U
 
 enum wait_kind {
-	WAIT_LOCK,   /* a process has a part of a database locked */
-	WAIT_RECORD, /* the node that has the record has not reported why it keeps it */
-	WAIT_VIEW,   /* this node does not serve now */
-	WAIT_ATTACH, /* a database is not there yet */
-	WAIT_COMMIT, /* members have not answered */
+	WAIT_LOCK,     /* a process has a part of a database locked */
+	WAIT_RECORD,   /* the node that has the record has not reported why it keeps it */
+	WAIT_VIEW,     /* this node does not serve now */
+	WAIT_ATTACH,   /* a database is not there yet */
+	WAIT_COMMIT,   /* members have not answered */
+	WAIT_TRAVERSE, /* nodes have not sent their records */
+	WAIT_RETRY,    /* a request of Samba has failed, and is tried again */
 	WAIT_KINDS
 };
 
@@ -36,13 +38,15 @@ struct wait {
 	struct store_holder holder;
 	uint32_t pnn_from;	   /* the node that the database is fetched from */
 	char name[CORE_NAME_SIZE]; /* the database's */
+	enum answer_cause cause;   /* WAIT_RETRY: why the oldest one has failed */
+	char text[CONTROL_TEXT_SIZE];
 
 	uint64_t since_ms;		  /* the oldest */
 	uint64_t calls;			  /* of this node's clients */
 	uint64_t processes;		  /* that wait by themselves, inside libtdb */
 	pid_t pid[WAIT_NAMED];		  /* the first of them */
-	uint32_t node[CORE_WAITERS_TOLD]; /* others that wait for this one; of a commit: that it
-					     waits for */
+	uint32_t node[CORE_WAITERS_TOLD]; /* others that wait for this one; of a commit or a
+					     traverse: that it waits for */
 	size_t node_n;
 	unsigned int work; /* of this daemon: bits by enum store_work */
 

@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include "daemon/engine/clients/retry.h"
 
 enum { LOOKS_IDLE = 64, LOOKS_BUSY = 512, TELLS_MAX = 256 };
 
@@ -250,6 +251,49 @@ static void find_commits(struct finding *f)
 	}
 }
 
+static void find_traverse(void *arg, uint32_t db_id, const struct core_waiters *who)
+{
+	struct finding *f = arg;
+	struct wait *x = waits_get(f->w, WAIT_TRAVERSE, db_id, CORE_UNKNOWN_PNN, 0, who->oldest_ms);
+
+	if (x == NULL)
+		return;
+	x->calls++;
+	for (size_t k = 0; k < who->node_n; k++)
+		wait_add_node(x, who->node[k]);
+}
+
+/* ---- requests of Samba that are tried again ---- */
+
+static void find_retry(struct finding *f, const struct retry *one)
+{
+	struct wait *x;
+
+	if (!one->has_failed || one->since_ms + WAITS_TOLD_MS > f->now_ms)
+		return;
+	x = waits_get(f->w, WAIT_RETRY, one->db_id, CORE_UNKNOWN_PNN, 0, one->since_ms);
+	if (x == NULL)
+		return;
+	x->calls++;
+	if (x->since_ms != one->since_ms)
+		return;
+	x->cause = one->cause;
+	snprintf(x->text, sizeof(x->text), "%s", one->text);
+	snprintf(x->name, sizeof(x->name), "%s", one->name != NULL ? one->name : "");
+}
+
+static void find_retries(struct finding *f)
+{
+	for (size_t i = 0; i < f->s->slots; i++) {
+		const struct client *cl = client_at(f->s, i);
+
+		if (cl == NULL || cl->is_shut)
+			continue;
+		for (const struct retry *one = cl->retries; one != NULL; one = one->next)
+			find_retry(f, one);
+	}
+}
+
 void waits_find(struct clients *s, uint64_t now_ms)
 {
 	struct finding f = { .s = s, .w = s->waits, .now_ms = now_ms };
@@ -261,4 +305,6 @@ void waits_find(struct clients *s, uint64_t now_ms)
 	find_workers(&f);
 	control_attach_each(s, find_attach, &f);
 	find_commits(&f);
+	core_traverse_waits(s->engine->core, now_ms - WAITS_TOLD_MS, find_traverse, &f);
+	find_retries(&f);
 }

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * retry.c: requests of Samba that have failed for a cause that may pass (RETRY in answer.def). Each second they are
+ * handled as if they had just come, until they are answered or their client is gone. waits_find.c lists them.
+ */
+#include "retry.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static struct retry *retry_find(const struct client *cl, uint32_t reqid)
+{
+	struct retry *x = cl->retries;
+
+	while (x != NULL && (x->reqid != reqid || x->is_over))
+		x = x->next;
+	return x;
+}
+
+/* NULL: there is no need, or no memory */
+static struct retry *retry_add(struct client *cl, uint32_t reqid, uint32_t db_id,
+			       struct slice bytes)
+{
+	struct retry *x;
+
+	if (retry_find(cl, reqid) != NULL || !client_is_samba(cl))
+		return NULL;
+	x = malloc(sizeof(*x) + bytes.len);
+	if (x == NULL)
+		return NULL;
+	*x = (struct retry){
+		.next = cl->retries, .reqid = reqid, .db_id = db_id, .since_ms = monotonic_ms()
+	};
+	if (bytes.len > 0)
+		memcpy(x->bytes, bytes.p, bytes.len);
+	cl->retries = x;
+	return x;
+}
+
+void retry_keep_call(struct client *cl, uint32_t reqid, const struct core_call *call)
+{
+	struct retry *x = retry_add(cl, reqid, call->db_id, call->key);
+
+	if (x == NULL)
+		return;
+	x->is_call = true;
+	x->call = *call;
+	x->call.key.p = x->bytes;
+}
+
+void retry_keep_control(const struct control_request *r, uint32_t db_id, const char *name)
+{
+	struct retry *x;
+
+	if (r->client == NULL || (r->flags & CTDB_CONTROL_NOREPLY) != 0)
+		return;
+	x = retry_add(r->client, r->reqid, db_id, r->data);
+	if (x == NULL)
+		return;
+	x->control = (struct req_control){ .opcode = r->opcode,
+					   .srvid = r->srvid,
+					   .flags = r->flags,
+					   .data = slice_of(x->bytes, r->data.len) };
+	x->name = name != NULL ? (const char *)x->bytes : NULL;
+}
+
+bool retry_later(struct client *cl, uint32_t reqid, enum answer_cause cause, const char *text)
+{
+	struct retry *x = retry_find(cl, reqid);
+
+	if (x == NULL)
+		return false;
+	x->has_failed = x->is_due = true;
+	x->cause = cause;
+	snprintf(x->text, sizeof(x->text), "%s", text);
+	return true;
+}
+
+static void retries_drop_ended(struct client *cl)
+{
+	struct retry **at = &cl->retries, *x;
+
+	while ((x = *at) != NULL) {
+		if (!x->is_over) {
+			at = &x->next;
+			continue;
+		}
+		*at = x->next;
+		free(x);
+	}
+}
+
+void retry_end(struct client *cl, uint32_t reqid)
+{
+	struct retry *x = retry_find(cl, reqid);
+
+	if (x == NULL)
+		return;
+	x->is_over = true;
+	if (!cl->is_retrying)
+		retries_drop_ended(cl);
+}
+
+/* An attempt may answer any of them at once, and reads the bytes of its own until it returns */
+static void retries_run(struct client *cl)
+{
+	cl->is_retrying = true;
+	for (struct retry *x = cl->retries; x != NULL && !cl->is_shut; x = x->next) {
+		struct packet_header h = { .destnode = CTDB_CURRENT_NODE, .reqid = x->reqid };
+
+		if (!x->is_due || x->is_over)
+			continue;
+		x->is_due = false;
+		if (x->is_call)
+			client_call(cl, x->reqid, &x->call);
+		else
+			control_request(cl, &h, &x->control);
+	}
+	cl->is_retrying = false;
+	retries_drop_ended(cl);
+}
+
+void retry_second(struct clients *s)
+{
+	for (size_t i = 0; i < s->slots; i++) {
+		struct client *cl = client_at(s, i);
+
+		if (cl != NULL && cl->retries != NULL)
+			retries_run(cl);
+	}
+}
+
+void retry_client_gone(struct client *cl)
+{
+	for (struct retry *x = cl->retries; x != NULL; x = x->next)
+		x->is_over = true;
+	retries_drop_ended(cl);
+}

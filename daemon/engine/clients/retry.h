@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* retry.h: see retry.c */
+#ifndef COTDB_RETRY_H
+#define COTDB_RETRY_H
+
+#include "answer.h"
+#include "daemon/engine/controls/control.h"
+
+/* A request of a Samba process that is not answered yet */
+struct retry {
+	struct retry *next;
+	uint32_t reqid, db_id;
+	uint64_t since_ms;
+	bool has_failed; /* once at least; the last time: */
+	enum answer_cause cause;
+	char text[CONTROL_TEXT_SIZE];
+	bool is_due;  /* no attempt is under way */
+	bool is_over; /* it was answered while retries_run() held it */
+	bool is_call;
+	struct core_call call;
+	struct req_control control;
+	const char *name; /* of the database that it attaches, else NULL */
+	uint8_t bytes[];  /* the call's key, or the control's data */
+};
+
+/* Before it is known to fail: copy a request, if it is Samba's and was not kept before. name: what r->data is, for an
+ * attach; else NULL. */
+void retry_keep_call(struct client *cl, uint32_t reqid, const struct core_call *call);
+void retry_keep_control(const struct control_request *r, uint32_t db_id, const char *name);
+/* It has failed, and is tried again with the next second; false: it was not kept */
+bool retry_later(struct client *cl, uint32_t reqid, enum answer_cause cause, const char *text);
+/* It is answered, if it was kept at all */
+void retry_end(struct client *cl, uint32_t reqid);
+void retry_second(struct clients *s);
+void retry_client_gone(struct client *cl);
+
+#endif
