@@ -97,6 +97,10 @@ void vclient_locked(struct sim *s, struct vclient *c)
 	uint64_t hold_us = sim_delay(s, s->hold_us);
 
 	c->turn++;
+	if (e->is_taken_over) { /* without its storage it has nothing to do with a record */
+		vstore_client_unlock(s, c);
+		return;
+	}
 	s->turns += c->tries > 0;
 	if (c->is_reading && r->is_present &&
 	    (r->header.dmaster == e->node->pnn || (r->header.flags & RECORD_IS_COPY) != 0)) {

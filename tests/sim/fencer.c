@@ -107,7 +107,9 @@ static void vfencer_on_kill(struct sim *s, void *object, void *data, uint64_t nu
 			event_after(s, sim_delay(s, RETRY_US), vfencer_on_begin, target, NULL, 0);
 		return;
 	}
-	if (s->fencing == VFENCING_FAILING || (!s->is_healing && sim_chance(s, 5))) {
+	/* A node that is cut off from the storage cannot cut off another */
+	if (s->fencing == VFENCING_FAILING || s->node[op->by].is_off_storage ||
+	    (!s->is_healing && sim_chance(s, 5))) {
 		sim_trace(s, "fencer: fencing of node %u fails", op->target);
 		s->fencings_now--;
 		if (op->is_request && op->e->is_running)
