@@ -112,7 +112,7 @@ static const char *device_number_counts(const struct share *s)
 			return NULL;
 	}
 	if (!has_module(s, FILEID) && is_wanted && strncmp(s->mount.source, "/dev/drbd", 9) != 0)
-		return "its own 'vfs objects' replaces that of [global], and lacks fileid";
+		return "its 'vfs objects' lacks the fileid that [global] has";
 	if (!has_own_numbers(&s->mount))
 		return NULL;
 	if (!has_module(s, FILEID))

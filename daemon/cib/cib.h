@@ -254,6 +254,7 @@ struct cib_corosync {
 	bool is_crypto_off, can_encrypt; /* can_encrypt: not on the transports udp and udpu */
 	bool is_waiting_for_all; /* wait_for_all: no quorum before all nodes were seen once */
 	bool is_without_quorum;
+	uint32_t token_ms, consensus_ms; /* 0: not known */
 	struct cib_member *members;
 	size_t n_members;
 	/* By cib_corosync_addresses(): addresses that are loopback here, and those of which corosync

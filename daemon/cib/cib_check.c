@@ -249,13 +249,22 @@ static void fencing_disabled(const struct check *c, bool is_accepted)
 			  prefix, prefix);
 }
 
+/* Unless it is set it follows corosync's token, as in times_follow() */
+static uint64_t fence_grace_ms(const struct check *c)
+{
+	uint64_t ms = c->options->number[OPTION_fence_grace];
+	uint64_t detection_ms = (uint64_t)c->corosync->token_ms + c->corosync->consensus_ms;
+
+	return !c->options->is_set[OPTION_fence_grace] && detection_ms >= ms ? ms + detection_ms
+									     : ms;
+}
+
 static void check_fencing(const struct check *c)
 {
 	bool is_unfenced = c->options->number[OPTION_allow_unfenced] != 0;
 	/* Of two halves auto_tie_breaker leaves one quorate, two_node both (votequorum(5)) */
 	bool is_tie = c->corosync->is_known && c->corosync->is_two_node;
-	uint64_t grace_ms = c->options->number[OPTION_fence_grace],
-		 delay_ms = fencing_delay_ms(c->cib);
+	uint64_t grace_ms = fence_grace_ms(c), delay_ms = fencing_delay_ms(c->cib);
 
 	if (is_unfenced && is_tie)
 		cib_findings_add(c->f, CIB_RULE_UNFENCED_TWO_NODE, 0, "%s",

@@ -17,6 +17,7 @@
 #define DEFAULT_TIMEOUT_MS 20000U /* of an operation, Pacemaker's */
 #define START_MARGIN_MS	   10000U /* processes, corosync, TDB files; the agent's own 3 s */
 #define STOP_MARGIN_MS	   5000U
+#define LEFT_WAIT_MS	   35000U /* that a supervisor waits for corosync at its end: GROUP_SYNC_MS */
 
 /* Whether the value is known; else that it is not is reported */
 static bool is_known(const struct check *c, const char *id, const char *name, struct cib_value v)
@@ -114,6 +115,26 @@ static void check_monitor(const struct check *c, const struct cib_primitive *p,
 	check_cure_op(c, p, op, "monitor", "on-fail", "fence");
 }
 
+/* A node may stand still for as long as corosync's token, and Pacemaker counts that time */
+static void check_monitor_timeout(const struct check *c, const struct cib_primitive *p,
+				  const struct cib_op *op)
+{
+	struct cib_value v = cib_op_value(c->cib, p, op, "monitor", "timeout");
+	uint64_t has_ms = cib_timeout_ms(v.text, 0);
+	char needed[32];
+
+	if (has_ms == 0)
+		has_ms = DEFAULT_TIMEOUT_MS;
+	if (v.open_set != NULL || has_ms > c->corosync->token_ms)
+		return;
+	cib_findings_add(c->f, CIB_RULE_MONITOR_TIMEOUT, 0,
+			 "%s has %" PRIu64 " s, the token is %" PRIu32 " ms", shown(p->id),
+			 has_ms / 1000, c->corosync->token_ms);
+	(void)snprintf(needed, sizeof(needed), "%" PRIu32 "s",
+		       c->corosync->token_ms / 1000 + DEFAULT_TIMEOUT_MS / 1000);
+	check_cure_op(c, p, op, "monitor", "timeout", needed);
+}
+
 static void check_monitors(const struct check *c, const struct cib_primitive *p)
 {
 	bool has_monitor = false, is_fenced = cib_is_cotdb(p);
@@ -128,6 +149,7 @@ static void check_monitors(const struct check *c, const struct cib_primitive *p)
 		    (op->role != NULL && strcasecmp(op->role, "Stopped") == 0))
 			continue;
 		has_monitor = true;
+		check_monitor_timeout(c, p, op);
 		if (is_fenced)
 			check_monitor(c, p, op);
 	}
@@ -185,6 +207,14 @@ static void check_start_retry(const struct check *c, const struct cib_primitive 
 			  cib_word(p->id).text, cib_word(p->id).text);
 }
 
+/* While another node is silent corosync delivers nothing, and the supervisor cannot say that it has left */
+static uint64_t stop_margin_ms(const struct cib_corosync *corosync)
+{
+	uint64_t ms = (uint64_t)corosync->token_ms + corosync->consensus_ms;
+
+	return ms < STOP_MARGIN_MS ? STOP_MARGIN_MS : ms < LEFT_WAIT_MS ? ms : LEFT_WAIT_MS;
+}
+
 static void check_operations(const struct check *c, const struct cib_primitive *p)
 {
 	const uint64_t *ms = c->options->number;
@@ -200,18 +230,18 @@ static void check_operations(const struct check *c, const struct cib_primitive *
 				 shown(p->id), v.text);
 		check_cure_op(c, p, stop, "stop", "on-fail", "fence");
 	}
-	/* Files left from before are retired (twice the time-out when holders are killed), members
-	 * tell their state, the lock is tried and confirmed */
+	/* Files left from before are retired (twice the time-out when holders are killed), the lock is tried and
+	 * confirmed. For other nodes a start waits a few seconds only, whatever state_timeout and the token are. */
 	check_timeout(c, p, "start", CIB_RULE_START_TIMEOUT,
-		      2 * ms[OPTION_retire_timeout] + ms[OPTION_state_timeout] +
-			  2 * ms[OPTION_lock_timeout] + START_MARGIN_MS);
+		      2 * ms[OPTION_retire_timeout] + 2 * ms[OPTION_lock_timeout] +
+			  START_MARGIN_MS);
 	/* A DLM's lockspace is left while the files are retired */
 	if (reclock_spec_needs_leave(c->options->text[OPTION_recovery_lock]) &&
 	    ms[OPTION_lock_timeout] > tidy_ms)
 		tidy_ms = ms[OPTION_lock_timeout];
 	check_timeout(c, p, "stop", CIB_RULE_STOP_TIMEOUT,
 		      ms[OPTION_drain_timeout] + ms[OPTION_stop_timeout] + tidy_ms +
-			  STOP_MARGIN_MS);
+			  stop_margin_ms(c->corosync));
 }
 
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p)
@@ -233,7 +263,8 @@ void check_smbd_resource(const struct check *c, const struct cib_primitive *p)
 /* ---- parameters ---------------------------------------------------------------------------------
  */
 
-static void check_option(const struct check *c, const struct cib_primitive *p, const char *name,
+/* Whether it is valid. The text that options then has for it does not last. */
+static bool check_option(const struct check *c, const struct cib_primitive *p, const char *name,
 			 const char *value, struct options *options)
 {
 	char arg[8192], error[CIB_TEXT_SIZE] = "";
@@ -242,8 +273,9 @@ static void check_option(const struct check *c, const struct cib_primitive *p, c
 	if (n < 0 || (size_t)n >= sizeof(arg))
 		(void)snprintf(error, sizeof(error), "%.100s is too long", name);
 	else if (options_parse(options, arg, error, sizeof(error)) == 0)
-		return;
+		return true;
 	cib_findings_add(c->f, CIB_RULE_BAD_PARAMETER, 0, "%s: %s", shown(p->id), error);
+	return false;
 }
 
 /* Those that ocf-shellfuncs, and so any agent that is written with it, takes: for "pcs resource update p trace_ra=1" */
@@ -255,11 +287,14 @@ static bool is_of_framework(const char *name)
 
 void check_options(const struct check *c, const struct cib_primitive *p, struct options *options)
 {
+	struct options unused = *options;
+
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++) {
 		struct cib_value v = cib_param(p, option_table[i].name);
 
-		if (is_known(c, p->id, option_table[i].name, v) && v.text != NULL)
-			check_option(c, p, option_table[i].name, v.text, options);
+		if (is_known(c, p->id, option_table[i].name, v) && v.text != NULL &&
+		    check_option(c, p, option_table[i].name, v.text, options))
+			options->text[i] = v.text;
 	}
 	/* What a group or a clone hands on may be meant for others */
 	for (size_t i = 0; i < p->n_own_params; i++) {
@@ -268,7 +303,7 @@ void check_options(const struct check *c, const struct cib_primitive *p, struct 
 		while (k < OPTION_COUNT_OF && strcmp(option_table[k].name, p->params[i].name) != 0)
 			k++;
 		if (k == OPTION_COUNT_OF && !is_of_framework(p->params[i].name))
-			check_option(c, p, p->params[i].name, p->params[i].value, options);
+			(void)check_option(c, p, p->params[i].name, p->params[i].value, &unused);
 	}
 }
 

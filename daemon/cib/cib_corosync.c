@@ -93,6 +93,8 @@ int cib_corosync_read(struct cib_corosync *c)
 	c->has_auto_tie_breaker = get_flag(cmap, "quorum.auto_tie_breaker");
 	/* votequorum's: 1 from its start until all nodes were there together */
 	c->is_waiting_for_all = get_flag(cmap, "runtime.votequorum.wait_for_all_status");
+	(void)cmap_get_uint32(cmap, "runtime.config.totem.token", &c->token_ms);
+	(void)cmap_get_uint32(cmap, "runtime.config.totem.consensus", &c->consensus_ms);
 	c->is_without_quorum = has_no_quorum();
 	c->is_crypto_off = !corosync_is_encrypted(cmap);
 	c->can_encrypt = corosync_can_encrypt(cmap);

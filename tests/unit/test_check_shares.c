@@ -26,8 +26,7 @@
 #define LACKS	    "fileid-missing [s]: 'vfs objects' lacks fileid;"
 #define LEFT_OUT                                                                                   \
 	"fileid-missing [s]: a list of fileid:fstype or fileid:mntdir leaves its filesystem out;"
-#define REPLACED                                                                                   \
-	"fileid-missing [s]: its own 'vfs objects' replaces that of [global], and lacks fileid;"
+#define REPLACED "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
 
 static const struct {
 	const char *conf, *found;

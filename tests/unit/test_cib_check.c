@@ -482,6 +482,40 @@ static void corosync_side(void **state)
 	cib_findings_free(&f);
 }
 
+static void long_token(void **state)
+{
+	struct cib_corosync corosync = agreed;
+	struct cib_findings f;
+
+	(void)state;
+	corosync.token_ms = 19000;
+	corosync.consensus_ms = 22800;
+	/* fence_grace has grown above the delay */
+	f = check(changed(HOSTS, "pcmk_delay_max\" value=\"40s\""), &corosync, NULL);
+	assert_int_equal(f.n, 0);
+	f = check(changed("\"60s\" id=\"p_cotdb-stop", "\"30s\" id=\"p_cotdb-stop"), &corosync,
+		  NULL);
+	RULES(&f, CIB_RULE_STOP_TIMEOUT);
+	cib_findings_free(&f);
+	corosync.token_ms = 30000;
+	f = check(read_file(GOOD), &corosync, NULL);
+	RULES(&f, CIB_RULE_MONITOR_TIMEOUT);
+	assert_non_null(strstr(cib_finding_cure(&f.list[0]), "p_cotdb.monitor.timeout 50s"));
+	cib_findings_free(&f);
+}
+
+/* A lockspace is left within lock_timeout, which a stop has to have time for */
+static void stop_with_dlm(void **state)
+{
+	struct cib_findings f =
+	    check(changed("/clusterfs/.cotdb.lock\"", "dlm:a/b" AND("lock_timeout", "50s")),
+		  &agreed, NULL);
+
+	(void)state;
+	assert_true(has(&f, CIB_RULE_STOP_TIMEOUT));
+	cib_findings_free(&f);
+}
+
 /* That there is no quorum, or wait_for_all, is told while a node is missing, and by its name */
 static void waits_for_all(void **state)
 {
@@ -588,6 +622,8 @@ int main(void)
 		cmocka_unit_test(verdicts),
 		cmocka_unit_test(unfenced_only_where_quorum_decides),
 		cmocka_unit_test(corosync_side),
+		cmocka_unit_test(long_token),
+		cmocka_unit_test(stop_with_dlm),
 		cmocka_unit_test(waits_for_all),
 		cmocka_unit_test(schema),
 		cmocka_unit_test(schema_that_is_not_there),

@@ -429,7 +429,7 @@ static void cures_of_operations_elsewhere(void **state)
 				cure = cib_finding_cure(&f.list[k]);
 		}
 		assert_string_equal(
-		    cure, "cibadmin --modify --xml-text '<op id=\"there\" timeout=\"41s\"/>'");
+		    cure, "cibadmin --modify --xml-text '<op id=\"there\" timeout=\"26s\"/>'");
 		cib_findings_free(&f);
 		cib_free(cib);
 	}
