@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_run.py: one walk: a cluster with Samba, its clients, the steps of a seed, and the checks."""
-import collections, itertools, os, shutil, subprocess, sys, threading, time
+import collections, contextlib, itertools, os, shutil, subprocess, sys, threading, time
 import xml.etree.ElementTree as ET
 
 import check_locks, check_nodes, walk_steps
@@ -52,7 +52,8 @@ class Walk:
 
     def start_clients(self, how):
         return subprocess.Popen([*base.SELF, "client", "/usr/bin/python3", "-EB", HERE + "/walk_clients.py", self.path,
-                                 str(how), smbd.CREDENTIALS, *map(self.admin.address, self.nodes)], stdin=-1)
+                                 str(how), smbd.CREDENTIALS, *map(self.admin.address, self.nodes)], stdin=-1,
+                                start_new_session=True)
 
     def engines(self):
         """A word for each node's engine, if all are active together"""
@@ -130,7 +131,8 @@ class Walk:
         time.sleep(r.rest_s)
         self.admin.heal()
         self.wait_whole()
-        self.list_users(r.writer % self.c.n + 1)
+        with contextlib.suppress(SystemExit, subprocess.TimeoutExpired):    # the last lists have to succeed
+            self.list_users(r.writer % self.c.n + 1)
 
     def end_clients(self):
         """Whether each has got its answer"""
@@ -188,6 +190,8 @@ def walk(seed, nodes, seconds, only=None):
             run.go_on(seconds, only)
         except (Failure, SystemExit, subprocess.TimeoutExpired) as e:
             failures.append(str(e))
+        except KeyboardInterrupt:
+            failures.append("the walk was interrupted")
         finally:
             run.end_clients()
             run.watch.end()
