@@ -48,7 +48,9 @@ struct vtraverse {
 	uint32_t db;
 	bool is_going, is_broken, is_complete;
 	bool is_owed[SIM_KEYS]; /* owned by one of its nodes ever since it began */
+	struct incarnation owner[SIM_KEYS];
 	bool is_told[SIM_KEYS];
+	bool may_begin_anew; /* it is patient, and has told nothing yet */
 };
 void vtraverse_start_all(struct sim *s, struct vengine *e);
 void vtraverse_engine_leaves(struct vengine *e);

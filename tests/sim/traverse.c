@@ -6,6 +6,9 @@
  * since, whatever became of that node; it may tell one twice. In the end, when all is whole and
  * nothing moves, it must be complete.
  *
+ * Every other one is patient, as Samba's are. Its generation is the one in which it tells its first
+ * record, and by then each node of that must have finished its recovery and have no orphans.
+ *
  * Its own generator, so that the story of a seed without traverses stays as it is.
  */
 #include <errno.h>
@@ -184,6 +187,7 @@ bool vtraverse_begin(struct sim *s, struct vengine *e, uint32_t db)
 		return false;
 	}
 	t->is_going = true;
+	t->may_begin_anew = ask.is_patient;
 	sim_trace(s, "node %u: traverse of db %u begins", e->node->pnn, db);
 	for (uint32_t k = 0; k < s->keys; k++) {
 		for (struct vengine *v = s->engines; v != NULL; v = v->next) {
@@ -198,6 +202,7 @@ bool vtraverse_begin(struct sim *s, struct vengine *e, uint32_t db)
 				if (n.pnn == v->node->pnn)
 					break;
 			t->is_owed[k] = n.boot_id == v->boot_id;
+			t->owner[k] = (struct incarnation){ v->node->pnn, v->boot_id };
 		}
 	}
 	event_after(s, vtraverse_delay(s, s->think_us), vtraverse_on_drained, e, NULL, t->client);
@@ -217,6 +222,40 @@ void vtraverse_engine_leaves(struct vengine *e)
 	if (e->traverse.is_going)
 		core_client_gone(e->core, e->traverse.client);
 	e->traverse.is_going = false;
+}
+
+static bool vtraverse_has_node(const struct vengine *e, struct incarnation inc)
+{
+	struct core_node_status n;
+
+	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
+		if (n.pnn == inc.pnn)
+			return n.boot_id == inc.boot_id && core_node_is_active(e->core, inc.pnn);
+	return false;
+}
+
+/* A patient one tells its first record, or its end. A node that is not in this generation owns nothing. */
+static void vtraverse_settle(struct sim *s, struct vengine *e)
+{
+	struct vtraverse *t = &e->traverse;
+	struct core_status status;
+
+	t->may_begin_anew = false;
+	for (uint32_t k = 0; k < s->keys; k++)
+		t->is_owed[k] &= vtraverse_has_node(e, t->owner[k]);
+	for (uint32_t i = 0; i < s->n; i++) {
+		const struct vengine *v = s->node[i].engine;
+
+		if (v == NULL || !v->is_running || v->is_quitting ||
+		    !vtraverse_has_node(e, (struct incarnation){ v->node->pnn, v->boot_id }) ||
+		    core_generation(v->core) != core_generation(e->core))
+			continue;
+		core_status(v->core, &status);
+		if (status.is_recovering || status.orphans > 0)
+			sim_fail(s, "traverse",
+				 "node %u reads before node %u has adopted its orphans",
+				 e->node->pnn, v->node->pnn);
+	}
 }
 
 static void vtraverse_end(struct sim *s, struct vengine *e)
@@ -267,6 +306,8 @@ bool vtraverse_message(struct vengine *e, uint64_t client, uint64_t srvid, struc
 		sim_fail(s, "traverse", "node %u tells nonsense", e->node->pnn);
 		return true;
 	}
+	if (t->may_begin_anew)
+		vtraverse_settle(s, e);
 	if (keylen == 0 && datalen == 0) {
 		vtraverse_end(s, e);
 	} else if (cursor_bytes(&c, keylen, &key) == 0) {
