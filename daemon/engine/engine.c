@@ -246,6 +246,7 @@ void engine_reload(struct engine *e, const struct options *next)
 	if (e->child_argv == NULL)
 		fatal(REASON_ENGINE_RESTARTING, "no memory for new options");
 	engine_settings_changed(e);
+	addresses_option_changed(e);
 	e->has_status_changed = true;
 }
 

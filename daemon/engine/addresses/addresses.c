@@ -283,6 +283,14 @@ static int option_read(struct addresses *s, const char *text)
 	return list_renew(s);
 }
 
+void addresses_option_changed(struct engine *e)
+{
+	e->addresses->options = 0;
+	if (option_read(e->addresses, e->options->text[OPTION_service_addresses]) != 0)
+		log_error("no memory for the list of addresses that move");
+	addresses_settle(e);
+}
+
 int addresses_open(struct engine *e)
 {
 	struct addresses *s = calloc(1, sizeof(*s));

@@ -32,6 +32,8 @@ void addresses_close(struct engine *e);
 /* All addresses of the configuration that move with smbd, each time that they may have changed; borrowed until
  * return */
 void addresses_from_cib(struct engine *e, const struct cib_address *list, size_t n);
+/* The option service_addresses may have changed */
+void addresses_option_changed(struct engine *e);
 /* The members may have changed */
 void addresses_status_changed(struct engine *e);
 void addresses_second(struct engine *e);
