@@ -65,6 +65,8 @@ static void check_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32
 	struct vrecord *r = &e->file.db[db].record[key];
 	int writer;
 
+	if (e->is_taken_over)
+		return; /* it was on its way to a node that is fenced, and goes no further */
 	vadmin_take_over(s, e);
 	vlost_acquired(s, e, db, key);
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
