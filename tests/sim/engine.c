@@ -168,6 +168,7 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->has_two_node = s->is_two_node;
 	config->told_first = s->seed % 4 == 1;
 	config->thrashing_misses = s->seed % 3 == 1;
+	config->probe_bytes = SIM_MTU_BYTES;
 	config->nodes = s->n;
 	config->past =
 	    (struct core_past){ disk->generation, disk->is_outside, disk->active, disk->n };

@@ -117,8 +117,11 @@ static void fault_on_silence(struct sim *s, void *object, void *data, uint64_t n
 
 	(void)object;
 	(void)data;
-	if (s->is_blocked[a][b] || s->is_blocked[b][a])
-		vlink_break(s, a, b);
+	if (!s->is_blocked[a][b] && !s->is_blocked[b][a])
+		return;
+	vlink_break(s, a, b);
+	if (sim_blocks_by_size(s)) /* the next one comes about, and sticks as well */
+		event_after(s, 1100ULL * s->timeout_ms, fault_on_silence, NULL, NULL, number);
 }
 
 static void fault_block(struct sim *s, uint32_t a, uint32_t b)

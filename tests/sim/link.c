@@ -5,7 +5,8 @@
  * bytes both ways, as many at a time as it likes. When it is lost, what is in flight is lost from
  * some byte on; each side notices on its own time, and only then a new one is tried. Where the
  * network is cut or one link is blocked, be it one way, bytes stand still until it heals or the
- * connection is lost.
+ * connection is lost. A link that is blocked by size carries handshakes, and all up to the first
+ * large packet.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +52,8 @@ static struct vconn *vlink_of(struct sim *s, struct vengine *e, uint32_t pnn, in
 /* For what a sends to b */
 static bool vlink_is_open(struct sim *s, const struct vengine *a, const struct vengine *b)
 {
-	return corosync_reaches(a->node, b->node) && !s->is_blocked[a->node->pnn][b->node->pnn];
+	return corosync_reaches(a->node, b->node) &&
+	       (!s->is_blocked[a->node->pnn][b->node->pnn] || sim_blocks_by_size(s));
 }
 
 /* ---- the end of a connection ---------------------------------------------------------------- */
@@ -298,6 +300,7 @@ static void vconn_on_deliver(struct sim *s, void *object, void *data, uint64_t n
 	struct vengine *e = c->end[to];
 	struct pipe_bytes *b = &c->pipe[number];
 	uint32_t peer = c->end[number]->node->pnn, len;
+	bool is_stuck;
 	int rc;
 
 	(void)data;
@@ -305,12 +308,16 @@ static void vconn_on_deliver(struct sim *s, void *object, void *data, uint64_t n
 	if (c->is_noticed[to] || !c->is_up[to] || c->is_held[to] || !e->is_running ||
 	    e->is_quitting || b->len < 4)
 		return;
-	if (!vengine_can_run(e) || (!c->is_closed && !vlink_is_open(s, c->end[number], e))) {
+	memcpy(&len, b->p, sizeof(len));
+	if (len > SIM_MTU_BYTES && s->is_blocked[peer][e->node->pnn] && sim_blocks_by_size(s))
+		is_stuck = true;
+	else
+		is_stuck = !c->is_closed && !vlink_is_open(s, c->end[number], e);
+	if (!vengine_can_run(e) || is_stuck) {
 		c->is_delivering[number] = true;
 		event_after(s, STALL_US, vconn_on_deliver, c, NULL, number);
 		return;
 	}
-	memcpy(&len, b->p, sizeof(len));
 	if (len < CORE_PACKET_HEADER || len > CORE_MAX_PACKET) {
 		sim_fail(s, "link", "node %u sends a packet of %u bytes", peer, len);
 		return;

@@ -235,4 +235,12 @@ struct sim {
 int sim_run(struct sim *s, uint64_t seed, const struct sim_options *options);
 void sim_free(struct sim *s);
 
+/* In some runs a link that is blocked loses only packets that are longer than this, as with a wrong MTU */
+enum { SIM_MTU_BYTES = 1400 };
+
+static inline bool sim_blocks_by_size(const struct sim *s)
+{
+	return s->seed % 5 >= 3;
+}
+
 #endif
