@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""links.py: corosync's links are changed while it runs. A network is the beginning of its addresses, as "10.77.0.";
-node k has k behind it."""
+"""links.py: the networks between the nodes change or fail while corosync runs. A network is the beginning of its
+addresses, as "10.77.0."; node k has k behind it."""
 import re
 
 from harness import Cluster
@@ -38,6 +38,22 @@ def link_add(c: Cluster, link: int, net: str) -> None:
 def link_remove(c: Cluster, link: int) -> None:
     """Of the links 0 and 1. The other one gets its settings."""
     reload(c, f"/ring{link}_addr/d; s/linknumber: {link}/linknumber: {1 - link}/")
+
+
+def lose_large(c: Cluster, bad: int, *directions: str) -> None:
+    """Its port loses large TCP packets, "in" or "out". They are dropped where they arrive: the sender's own firewall
+    would tell its TCP."""
+    large = "-p tcp -m length --length 1401:65535 -j DROP"
+    for k in numbers(c):
+        if k == bad and "in" in directions:
+            c.sh(k, f"iptables -A INPUT -i eth0 {large}")
+        if k != bad and "out" in directions:
+            c.sh(k, f"iptables -A INPUT -s {FIRST}{bad} {large}")
+
+
+def mend(c: Cluster) -> None:
+    for k in numbers(c):
+        c.sh(k, "iptables -F INPUT")
 
 
 def sockets(c: Cluster, k: int, state: str) -> list[str]:
