@@ -403,6 +403,24 @@ static void test_probe_for_earlier_release(void **state)
 	core_free(c);
 }
 
+/* A member of release 0.2 may report another pair of the same faulty node that much later */
+static void test_verdict_waits_for_earlier_release(void **state)
+{
+	struct world w;
+	struct core *c = with_active(&w);
+
+	(void)state;
+	view_member(c, 1)->protocol_max = 7;
+	core_peer_down(c, 1);
+	assert_true(wait_said(&w, 2 * PEER_TIMEOUT));
+	deliver(&w);
+	peer_links(c, true, false);
+	assert_false(wait_said(&w, PEER_TIMEOUT - 200));
+	assert_true(wait_said(&w, PEER_TIMEOUT / 4));
+	assert_true(has_said_links(&w, true, true));
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -421,6 +439,7 @@ int main(void)
 		cmocka_unit_test(test_large_lost_one_way),
 		cmocka_unit_test(test_joiner_waits_for_echo),
 		cmocka_unit_test(test_probe_for_earlier_release),
+		cmocka_unit_test(test_verdict_waits_for_earlier_release),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -407,6 +407,13 @@ static void link_judge(struct core *c)
 	view_restart(c, "a member is evicted");
 }
 
+/* For the other pairs of a faulty node. A release without ECHO takes each new connection for progress, so it may report
+ * its pair only in return. */
+static uint64_t link_verdict_wait_ms(const struct core *c)
+{
+	return c->config.peer_timeout_ms / (view_speaks(c, PROTOCOL_ECHO) ? 2 : 1);
+}
+
 static void link_named(struct core *c, const struct member *from)
 {
 	const struct member *self = view_member(c, c->self);
@@ -423,7 +430,7 @@ static void link_named(struct core *c, const struct member *from)
 	if (member_cut_pairs(c, self) == 0)
 		v->due_ms = 0;
 	else if (v->due_ms == 0)
-		v->due_ms = core_now(c) + c->config.peer_timeout_ms / 2;
+		v->due_ms = core_now(c) + link_verdict_wait_ms(c);
 	v->has_told_due &= v->due_ms != 0;
 }
 

@@ -17,11 +17,10 @@
 #include "daemon/core/internal.h"
 
 #define PROBE_PROTOCOL 5 /* the first that knows PROBE */
-#define ECHO_PROTOCOL  8
 
 static bool probe_is_echo(const struct core *c, const struct node *n)
 {
-	return c->config.probe_bytes > 0 && n->protocol_max >= ECHO_PROTOCOL;
+	return c->config.probe_bytes > 0 && n->protocol_max >= PROTOCOL_ECHO;
 }
 
 static void probe_send_echo(struct core *c, struct node *n)

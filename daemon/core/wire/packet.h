@@ -14,8 +14,9 @@ struct node;
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
+#define PROTOCOL_ECHO	  8 /* ... answer ECHO */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
- * 5: PROBE, 8: ECHO (probe.c) */
+ * 5: PROBE (probe.c) */
 
 /* ---- session.c ---- */
 
