@@ -41,20 +41,14 @@ static bool *placed_with(const struct cib *cib, const struct cib_primitive *smbd
 static bool address_of(const struct cib_primitive *p, char *text, size_t size,
 		       union listen_address *address)
 {
-	static const struct {
-		const char *type, *param;
-	} agents[] = { { "IPaddr2", "ip" }, { "IPaddr", "ip" }, { "IPv6addr", "ipv6addr" } };
+	const char *param = cib_address_param(p);
+	const char *value = param != NULL ? cib_pair_value(p->params, p->n_params, param) : NULL;
 
-	for (size_t i = 0; i < sizeof(agents) / sizeof(agents[0]); i++) {
-		const char *value = cib_pair_value(p->params, p->n_params, agents[i].param);
-
-		if (p->type == NULL || strcmp(p->type, agents[i].type) != 0 || value == NULL)
-			continue;
-		(void)snprintf(text, size, "%s", value);
-		text[strcspn(text, "/")] = '\0';
-		return listen_parse(text, ANY_PORT, address);
-	}
-	return false;
+	if (value == NULL)
+		return false;
+	(void)snprintf(text, size, "%s", value);
+	text[strcspn(text, "/")] = '\0';
+	return listen_parse(text, ANY_PORT, address);
 }
 
 static bool is_served(const struct listen_list *l, const union listen_address *address)

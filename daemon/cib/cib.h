@@ -160,7 +160,9 @@ bool cib_is_witness(const struct cib_primitive *p);
 /* The same of its other daemons, which cotdb has no agents for */
 bool cib_is_nmbd(const struct cib_primitive *p);
 bool cib_is_winbindd(const struct cib_primitive *p);
-/* An address that is on one node at a time: ocf:heartbeat:IPaddr2, or the older IPaddr, and no clone */
+/* The parameter that has the address, for IPaddr2, IPv6addr and the older IPaddr; otherwise NULL */
+const char *cib_address_param(const struct cib_primitive *p);
+/* An address that is on one node at a time: one of these agents of ocf:heartbeat, and no clone */
 bool cib_is_address(const struct cib_primitive *p);
 /* is_movable[i]: cib->primitives[i] is an address that moves with smbd: a colocation or a group ties
  * one to the other, perhaps by way of others. Also while it is stopped or not managed. 0 or -ENOMEM. */
@@ -190,7 +192,8 @@ const char *cib_hands_off_text(enum cib_hands_off why);
 /* What Pacemaker has noted of a resource on a node (cib_status.c); nothing, if the CIB came without its status */
 struct cib_history {
 	bool is_probed, is_started, has_failed;
-	bool is_unfit; /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
+	bool is_stopped; /* the last action was a stop that has succeeded */
+	bool is_unfit;	 /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
 };
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);
 

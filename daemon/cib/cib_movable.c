@@ -14,12 +14,23 @@
 #include <string.h>
 #include "cib_graph.h"
 
+const char *cib_address_param(const struct cib_primitive *p)
+{
+	static const struct {
+		const char *type, *param;
+	} agents[] = { { "IPaddr2", "ip" }, { "IPaddr", "ip" }, { "IPv6addr", "ipv6addr" } };
+
+	for (size_t i = 0; i < sizeof(agents) / sizeof(agents[0]) && p->type != NULL; i++)
+		if (strcmp(p->type, agents[i].type) == 0)
+			return agents[i].param;
+	return NULL;
+}
+
 bool cib_is_address(const struct cib_primitive *p)
 {
 	return p->clone_id == NULL && !p->is_in_bundle && p->cls != NULL && p->provider != NULL &&
-	       p->type != NULL && strcmp(p->cls, "ocf") == 0 &&
-	       strcmp(p->provider, "heartbeat") == 0 &&
-	       (strcmp(p->type, "IPaddr2") == 0 || strcmp(p->type, "IPaddr") == 0);
+	       strcmp(p->cls, "ocf") == 0 && strcmp(p->provider, "heartbeat") == 0 &&
+	       cib_address_param(p) != NULL;
 }
 
 /* Adds the addresses that have the relation to smbd */

@@ -53,7 +53,7 @@ static uint32_t write_addresses(struct writer *w, const struct cib *cib, const b
 
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
-		const char *ip = is_movable[i] ? cib_param(p, "ip").text : NULL;
+		const char *ip = is_movable[i] ? cib_param(p, cib_address_param(p)).text : NULL;
 		const char *id = p->id != NULL ? p->id : "";
 
 		if (!is_movable[i])

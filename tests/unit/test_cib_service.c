@@ -170,6 +170,8 @@ static void movable(void **state)
 		      OCF("b", "heartbeat", "IPaddr", ""),
 		  PLACE("a", "c_smbd", INF) PLACE("b", "c_smbd", INF), NULL, "a;b;" },
 		{ CLONE("c", SYSTEMD("s", "smb")) IP("a"), PLACE("a", "c", INF), NULL, "a;" },
+		{ THREE OCF("a", "heartbeat", "IPv6addr", ""), PLACE("a", "c_smbd", INF), NULL,
+		  "a;" },
 		/* a clone has its address everywhere */
 		{ THREE CLONE("c_a", IP("a")), PLACE("c_a", "c_smbd", INF), NULL, "" },
 		/* the other way round; of crmsh's "inf: a b c_smbd" each is where the one before is */
