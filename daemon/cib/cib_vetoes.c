@@ -119,6 +119,20 @@ static bool node_has_stopped(const xmlNode *state)
 	       node_has_history(state);
 }
 
+/* As on standby. A probe that finds nothing is no good order: it also follows a loss of power. */
+static bool daemon_has_stopped(const struct cib *cib, const struct cib_node *node)
+{
+	for (size_t i = 0; i < cib->n_primitives && node != NULL; i++) {
+		struct cib_history h;
+
+		if (!cib_is_cotdb(&cib->primitives[i]))
+			continue;
+		h = cib_history(node, &cib->primitives[i]);
+		return h.is_stopped && !h.has_failed;
+	}
+	return false;
+}
+
 uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid)
 {
 	uint16_t vetoes = 0;
@@ -127,5 +141,7 @@ uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid)
 		vetoes |= VETO_BIT(VETO_NODE_MAINTENANCE);
 	if (node_has_stopped(cib_node_state(cib, nodeid)))
 		vetoes |= VETO_BIT(VETO_STOPPED);
+	if (daemon_has_stopped(cib, cib_node_of(cib, nodeid)))
+		vetoes |= VETO_BIT(VETO_DAEMON_STOPPED);
 	return vetoes;
 }

@@ -19,8 +19,7 @@
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/common/log.h"
 
-#define READ_PAUSE_MS	 200U /* changes come in bursts */
-#define RESOURCE_HISTORY "/lrm_resources"
+#define READ_PAUSE_MS 200U /* changes come in bursts */
 
 /* libcib's callbacks carry no argument of ours; there is one connection in this process */
 static struct pacemaker *owner;
@@ -162,39 +161,10 @@ static gboolean read_after_change(gpointer arg)
 	return G_SOURCE_REMOVE;
 }
 
-/* Lent from n; NULL: it has none */
-static const char *path_of(const xmlNode *n)
-{
-	const xmlAttr *a = n->type == XML_ELEMENT_NODE ? xmlHasProp(n, BAD_CAST "path") : NULL;
-
-	return a != NULL && a->children != NULL ? (const char *)a->children->content : NULL;
-}
-
-/* Whether a notification is about more than the history of resources, which changes all the time.
- * *has_path: it lists what has changed at all. */
-static bool is_of_interest(const xmlNode *n, bool *has_path)
-{
-	for (; n != NULL; n = n->next) {
-		const char *path = path_of(n);
-
-		if (path != NULL) {
-			*has_path = true;
-			if (strstr(path, RESOURCE_HISTORY) == NULL)
-				return true;
-		}
-		if (n->type == XML_ELEMENT_NODE && is_of_interest(n->children, has_path))
-			return true;
-	}
-	return false;
-}
-
 static void on_diff(const char *event, xmlNode *msg)
 {
-	bool has_path = false;
-
 	(void)event;
-	if (!is_of_interest(msg, &has_path) && has_path)
-		return;
+	(void)msg;
 	if (owner->topology.read_timer == 0)
 		owner->topology.read_timer = g_timeout_add(READ_PAUSE_MS, read_after_change, owner);
 }

@@ -20,7 +20,12 @@
 #define STATE(id, expected, inside)                                                                \
 	"<node_state id=\"" id "\" expected=\"" expected "\">" inside "</node_state>"
 #define TRANSIENT(inside) "<transient_attributes>" ATTRIBUTE(inside) "</transient_attributes>"
-#define FIRST		  STATE("1", "member", "<lrm/>")
+#define OP(name, call, code)                                                                       \
+	"<lrm_rsc_op operation=\"" name "\" call-id=\"" call "\" rc-code=\"" code "\"/>"
+#define HISTORY(ops)                                                                               \
+	"<node_state id=\"2\" uname=\"two\" crmd=\"online\"><lrm><lrm_resources><lrm_resource "    \
+	"id=\"p\">" ops "</lrm_resource></lrm_resources></lrm></node_state>"
+#define FIRST STATE("1", "member", "<lrm/>")
 
 /* The question is about node 2 */
 struct row {
@@ -70,6 +75,12 @@ static const struct row rows[] = {
 	  .if_lost = "stopped",
 	  .if_failed = "stopped" },
 	{ .status = FIRST STATE("2", "down", "") }, /* it was fenced */
+	{ .status = HISTORY(OP("stop", "9", "0")),
+	  .if_lost = "daemon-stopped",
+	  .if_failed = "daemon-stopped" },
+	{ .status = HISTORY(OP("stop", "9", "0") OP("start", "10", "0")) },
+	{ .status = HISTORY(OP("start", "8", "1") OP("stop", "9", "0")) },
+	{ .status = HISTORY(OP("monitor", "9", "7")) }, /* a probe, after a loss of power */
 	{ .status = STATE("1", "down", ""), .if_lost = "starting", .if_failed = "starting" },
 };
 
