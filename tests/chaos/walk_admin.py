@@ -205,10 +205,12 @@ class Admin(Faults):
                     is_done = False
                     self.log(f"node{k} is " + ("switched on" if node["state"] == "off" else "unfenced"))
                     base.request("on", f"node{k}", "force")
-                elif self.run(k, "pidof -s pacemakerd >/dev/null || echo none"):
-                    is_done = False
-                    self.log(f"Pacemaker is started on node{k}")
-                    self.run(k, "systemctl start pacemaker")
+                    continue
+                for service in "corosync", "pacemaker":     # pacemakerd may outlive corosync, and waits for it
+                    if self.run(k, f"systemctl is-active {service} || true") != "active\n":
+                        is_done = False
+                        self.log(f"{service} is started on node{k}")
+                        self.run(k, f"systemctl start {service}")
         try:
             is_done &= self.restore_cib()
             if not self.is_reloaded:
