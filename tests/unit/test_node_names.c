@@ -16,7 +16,8 @@ static const struct cib_corosync nobody = { .is_known = true };
 
 static void pacemaker_counts(void **state)
 {
-	struct cib_node nodes[] = { { "3", "fs7", false }, { "fs9", "fs9", true } };
+	struct cib_node nodes[] = { { .id = "3", .name = "fs7" },
+				    { .id = "fs9", .name = "fs9", .is_remote = true } };
 	struct cib_member members[] = { { 3, "", false }, { 5, "fs12", false } };
 	const struct cib_corosync corosync = { .members = members, .n_members = 2 };
 	const struct cib cib = { .nodes = nodes, .n_nodes = 2 };
