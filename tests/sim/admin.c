@@ -126,6 +126,21 @@ void vadmin_take_over(struct sim *s, const struct vengine *e)
 	}
 }
 
+static void vadmin_on_reset(struct sim *s, void *object, void *data, uint64_t number)
+{
+	(void)data;
+	(void)number;
+	vnode_power_off(s, object, "is reset by the admin");
+}
+
+/* All engines that had taken over from it have ended, or are fenced in their turn. It may go on then with its old
+ * records, as the only one that has clients. The checks know one history of each record, so that is spared. */
+void vadmin_planned(struct sim *s, struct vengine *e)
+{
+	if (e->is_taken_over)
+		event_after(s, 0, vadmin_on_reset, e->node, NULL, 0);
+}
+
 void vadmin_begin(struct sim *s)
 {
 	random_seed(&s->admins, s->seed ^ 0xAD319);
