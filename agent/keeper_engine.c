@@ -86,22 +86,45 @@ static int left_ms(uint64_t deadline_ms)
 	return now < deadline_ms ? (int)(deadline_ms - now) : 0;
 }
 
-/* By the status's list of waits (daemon/engine/waits/waits.c) */
+/* A traverse or a commit may wait for this node alone, and a request that is tried again waits for no node */
+static bool wait_is_for_others(struct json_object *wait, const char *own_name)
+{
+	const char *kind = field_text(wait, "kind", "");
+
+	if (strcmp(kind, "traverse") != 0 && strcmp(kind, "commit") != 0)
+		return strcmp(kind, "retry") != 0;
+	for (size_t i = 0; i < field_count(wait, "nodes"); i++) {
+		const char *name = json_object_get_string(field_at(wait, "nodes", i));
+
+		if (name != NULL && strcmp(name, own_name) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* By the status's list of waits (daemon/engine/waits/waits.c). A process of this node that keeps a lock may be waiting
+ * for the cluster itself. But if it holds up a recovery, all other waits follow from that. */
 static enum keeper_holdup waits_look(struct json_object *status, uint32_t own, char *text,
 				     size_t size)
 {
-	enum keeper_holdup holdup = KEEPER_HOLDUP_NONE;
+	bool is_recovering = field_bool(status, "is_recovering", false), has_holder = false;
+	const char *why = is_recovering ? "cotdbd is in recovery" : NULL;
 
 	for (size_t i = 0; i < field_count(status, "waiting.list"); i++) {
 		struct json_object *wait = field_at(status, "waiting.list", i);
+		bool is_here = field_number(wait, "holder.pnn", CTDB_MAX_NODES) == own;
 
-		if (field_number(wait, "holder.pnn", CTDB_MAX_NODES) != own) {
-			(void)snprintf(text, size, "%s", field_text(wait, "sentence", ""));
-			return KEEPER_HOLDUP_CLUSTER;
-		}
-		holdup = KEEPER_HOLDUP_HERE;
+		if (is_here && is_recovering && field_count(wait, "work") > 0)
+			return KEEPER_HOLDUP_HERE;
+		has_holder |= is_here;
+		if (!is_here && why == NULL &&
+		    wait_is_for_others(wait, field_text(status, "node.name", "")))
+			why = field_text(wait, "sentence", "");
 	}
-	return holdup;
+	if (why == NULL)
+		return has_holder ? KEEPER_HOLDUP_HERE : KEEPER_HOLDUP_NONE;
+	(void)snprintf(text, size, "%s", why);
+	return KEEPER_HOLDUP_CLUSTER;
 }
 
 /* The daemon is active beside a silent member until corosync gives that up. Samba may wait for it in ways that
@@ -136,8 +159,7 @@ static enum keeper_holdup engine_look(const char *socket, uint64_t deadline_ms, 
 	if (cotdb_connect(&h, socket, left_ms(deadline_ms)) != 0 ||
 	    status_ask(h, cotdb_pnn(h), &status) != 0)
 		(void)snprintf(text, size, "the engine of cotdbd does not answer");
-	else if (!field_bool(status, "is_active", true) ||
-		 field_bool(status, "is_recovering", false))
+	else if (!field_bool(status, "is_active", true))
 		(void)snprintf(text, size, "cotdbd is in recovery");
 	else if (!has_silent_member(h, status, deadline_ms, text, size))
 		holdup = waits_look(status, cotdb_pnn(h), text, size);

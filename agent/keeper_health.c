@@ -38,6 +38,12 @@ static unsigned int rest_ms(const struct health *h)
 	return now + h->look_ms < h->last_ms ? (unsigned int)(h->last_ms - now) : h->look_ms;
 }
 
+/* For a first question, which is shorter when an earlier daemon was slow */
+static unsigned int first_ms(const struct health *h)
+{
+	return (unsigned int)keeper_earlier(h->brief_ms, rest_ms(h));
+}
+
 static void holdup_look(struct health *h)
 {
 	enum keeper_holdup holdup;
@@ -67,7 +73,7 @@ static enum keeper_reason other_judge(struct health *h, enum keeper_daemon which
 {
 	unsigned int given_ms;
 
-	if (!keeper_is_silent(h->f, which, h->brief_ms))
+	if (!keeper_is_silent(h->f, which, first_ms(h)))
 		return KEEPER_RUNS;
 	holdup_look(h);
 	given_ms = rest_ms(h);
@@ -89,7 +95,7 @@ static int smbd_judge(struct health *h)
 {
 	struct keeper_answer *a = h->a;
 	unsigned int given_ms;
-	int error = keeper_ask(h->f, SMB_PROBE_FULL, h->brief_ms, a);
+	int error = keeper_ask(h->f, SMB_PROBE_FULL, first_ms(h), a);
 
 	if (error == 0 && a->result == SMB_PROBE_SILENT) {
 		holdup_look(h);
