@@ -204,9 +204,8 @@ struct cib_history cib_history(const struct cib_node *node, const struct cib_pri
 #define CIB_BAN_ID	 "cotdb-ban-"
 struct cib_standby {
 	enum standby is;
-	enum cib_hands_off hands_off; /* of cotdb there */
-	bool is_ignored;	      /* for that reason cotdb runs there, whatever "is" says */
-	bool has_transient;	      /* an attribute standby in the status */
+	enum cib_hands_off hands_off;	       /* of cotdb there */
+	bool has_transient;		       /* an attribute standby in the status */
 	bool has_attribute, has_word, has_ban; /* what is there, also when it does not count */
 	bool is_leaving;		       /* a command is about to take it out of service */
 	int64_t ban_end_s;		       /* since 1970; 0: no ban */

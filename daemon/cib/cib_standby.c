@@ -97,8 +97,6 @@ void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct c
 		s->is = transient != NULL ? STANDBY_ADMIN : standby_of_word(standby, word);
 	else if (s->ban_end_s > now_s)
 		s->is = STANDBY_BANNED;
-	s->is_ignored =
-	    s->hands_off != CIB_MANAGED && cotdb != NULL && cib_history(node, cotdb).is_started;
 }
 
 /* All resources but those with a fencing device in them. Pacemaker matches the ids of the outermost

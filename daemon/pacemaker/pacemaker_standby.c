@@ -102,7 +102,7 @@ void standby_tell(struct pacemaker *p)
 		if (n->is_remote || nodeid == 0 || nodeid > CIB_MAX_NODES)
 			continue;
 		cib_standby(cib, (uint32_t)nodeid, now_s, &s);
-		tell_node(p, (uint32_t)nodeid, s.is_ignored ? STANDBY_OFF : s.is);
+		tell_node(p, (uint32_t)nodeid, s.is);
 		if (s.ban_end_s > now_s && s.ban_end_s < next_s)
 			next_s = s.ban_end_s;
 		if (s.has_ban && s.ban_end_s <= now_s && nodeid == p->topology.corosync.own_nodeid)

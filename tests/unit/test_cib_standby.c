@@ -113,9 +113,6 @@ static void transient_and_maintenance(void **state)
 	assert_int_equal(standby_with(YES WORD("disabled"), ON, "stop").is, STANDBY_ADMIN);
 	assert_int_equal(standby_with("", ON, "stop").is, STANDBY_ADMIN);
 	assert_true(standby_with("", V("standby", "off"), "start").has_transient);
-	assert_false(standby_with(ON, "", "start").is_ignored);
-	assert_true(standby_with(ON, V("maintenance", "on"), "start").is_ignored);
-	assert_false(standby_with(ON, V("maintenance", "on"), "stop").is_ignored);
 }
 
 /* What a command that was interrupted has left does not count for long */
