@@ -240,8 +240,8 @@ void store_each_wait(struct engine *e, uint64_t least_ms,
 
 	for (size_t i = 0; i < STORE_WAIT_BUCKETS && s->stats.lock_waits_now > 0; i++)
 		for (const struct store_wait *x = s->wait[i]; x != NULL; x = x->next_hash)
-			if (x->since_us / 1000 + least_ms <= now_ms)
-				f(arg, x->db->id, slice_of(x->key, x->len), x->since_us / 1000);
+			if (x->since_ms + least_ms <= now_ms)
+				f(arg, x->db->id, slice_of(x->key, x->len), x->since_ms);
 }
 
 void store_each_worker(struct engine *e, void (*f)(void *arg, enum store_work work, pid_t pid),

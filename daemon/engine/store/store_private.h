@@ -32,7 +32,7 @@ struct store_wait {
 	struct store_db *db;
 	struct store_worker *worker;
 	bool is_queued, is_polled_only;
-	uint64_t since_us;
+	uint64_t since_us, since_ms; /* only the second leaves out pauses (lib/monotonic.h) */
 	uint32_t hash;
 	size_t len;
 	uint8_t key[];

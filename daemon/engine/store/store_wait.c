@@ -271,6 +271,7 @@ int store_wait_add(struct store *s, struct store_db *db, struct slice key)
 		return -ENOMEM;
 	x->db = db;
 	x->since_us = monotonic_us();
+	x->since_ms = monotonic_ms();
 	x->is_polled_only = key.len > WAIT_KEY_MAX;
 	x->hash = hash;
 	x->len = key.len;
