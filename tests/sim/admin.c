@@ -126,6 +126,25 @@ void vadmin_take_over(struct sim *s, const struct vengine *e)
 	}
 }
 
+static void vadmin_on_news(struct sim *s, void *object, void *data, uint64_t number)
+{
+	(void)object;
+	(void)data;
+	(void)number;
+	s->fencings_now--;
+}
+
+/* The fencing of an engine that runs on is not over before that is evicted for it */
+void vadmin_news(struct sim *s, struct incarnation inc, uint64_t delay_us)
+{
+	const struct vengine *e = sim_engine_of(s, inc);
+
+	if (e == NULL || !e->is_running)
+		return;
+	s->fencings_now++;
+	event_after(s, delay_us + 250ULL * s->timeout_ms, vadmin_on_news, NULL, NULL, 0);
+}
+
 static void vadmin_on_reset(struct sim *s, void *object, void *data, uint64_t number)
 {
 	(void)data;

@@ -213,6 +213,8 @@ void vengine_ipc(struct sim *s, struct vengine *e, enum vipc_kind kind, struct i
 		abort();
 	i->kind = kind;
 	i->inc = inc;
+	if (kind == VIPC_FENCED)
+		vadmin_news(s, inc, delay_us);
 	if (delay_us > 0) {
 		event_after(s, delay_us, vengine_on_ipc_sent, e, i, 0);
 		return;

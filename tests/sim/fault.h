@@ -29,6 +29,8 @@ void vadmin_told(struct sim *s, struct vengine *e);
 bool vadmin_forbids(uint16_t vetoes, bool is_in_ring);
 /* If a generation is beginning on e: fenced engines that are not in it count no longer */
 void vadmin_take_over(struct sim *s, const struct vengine *e);
+/* An engine will hear of this fencing after that time */
+void vadmin_news(struct sim *s, struct incarnation inc, uint64_t delay_us);
 /* The engine is in the plan of a new generation */
 void vadmin_planned(struct sim *s, struct vengine *e);
 /* Whether this fencing leaves the node on; it is done then */
