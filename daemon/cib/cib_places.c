@@ -232,6 +232,15 @@ static void score_add(struct place *at, enum truth counts, const char *score, bo
 		at->is_let_exclusively = either(at->is_let_exclusively, counts);
 }
 
+/* Of `crm_resource --ban`, which crmsh and pcs call (cli_resource_ban()). A server that is banned for a while may have
+ * the only copy of the persistent databases. */
+static bool is_temporary(const xmlNode *location)
+{
+	const char *id = attr_of(location, "id");
+
+	return id != NULL && strncmp(id, "cli-ban-", strlen("cli-ban-")) == 0;
+}
+
 /* set: the one that the resource is in, or the constraint itself */
 static void location_add(struct place *at, const xmlNode *location, const xmlNode *set,
 			 enum truth counts)
@@ -242,7 +251,7 @@ static void location_add(struct place *at, const xmlNode *location, const xmlNod
 	if (counts == NO)
 		return;
 	counts = both(counts, both(role_counts(location), role_counts(set)));
-	if (child_of(location, "lifetime") != NULL)
+	if (child_of(location, "lifetime") != NULL || is_temporary(location))
 		counts = MAYBE;
 	/* One for a node that Pacemaker does not know is left out */
 	if (is_exclusive)

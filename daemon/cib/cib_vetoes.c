@@ -141,6 +141,10 @@ uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid)
 		vetoes |= VETO_BIT(VETO_NODE_MAINTENANCE);
 	if (node_has_stopped(cib_node_state(cib, nodeid)))
 		vetoes |= VETO_BIT(VETO_STOPPED);
+	/* handle_startup_fencing() */
+	if (!cib_is_true(cib_property(cib, "startup-fencing"), true) &&
+	    cib_node_state(cib, nodeid) == NULL)
+		vetoes |= VETO_BIT(VETO_UNSEEN);
 	if (daemon_has_stopped(cib, cib_node_of(cib, nodeid)))
 		vetoes |= VETO_BIT(VETO_DAEMON_STOPPED);
 	return vetoes;

@@ -114,7 +114,7 @@ static int on_incarnation(struct pacemaker *p, enum ipc_type type, struct cursor
 	struct cursor base = { 0 };
 	struct slice bytes;
 	uint64_t boot_id;
-	uint32_t nodeid, is_in_ring = 0;
+	uint32_t nodeid, is_in_ring = 1; /* older engines do not say: all vetoes hold */
 
 	if (cursor_u32(c, &nodeid) || cursor_text(c, name, sizeof(name)) || cursor_u64(c, &boot_id))
 		return -EBADMSG;

@@ -103,6 +103,16 @@ static void test_voter(void **state)
 	assert_int_equal(wait_for_request(&w), 30000);
 	assert_int_equal(w.fenced.pnn, 2);
 	core_free(c);
+	/* One that knows of a generation without it waits for the other */
+	c = node_cold(&w);
+	c->was_outside = true;
+	third_only_votes(&w);
+	core_membership(c, both, 1, ring);
+	deliver(&w);
+	(void)wait_for_request(&w);
+	assert_int_equal(w.fence_requests, 0);
+	assert_int_equal(reason_of(c), REASON_COLD_START);
+	core_free(c);
 	/* A first start needs both servers, and no more */
 	c = node_new(&w, 3);
 	third_only_votes(&w);

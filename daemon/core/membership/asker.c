@@ -16,7 +16,7 @@
 
 #define FENCER_PROTOCOL 8 /* the first that knows FENCER */
 
-static const struct veto_row *asker_veto(const struct core *c, uint32_t pnn)
+const struct veto_row *asker_veto(const struct core *c, uint32_t pnn)
 {
 	return veto_find(c->vetoes[pnn], core_node_is_in_ring(c, pnn));
 }

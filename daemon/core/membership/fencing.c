@@ -59,20 +59,6 @@ static size_t view_takes_part(const struct core *c)
 	return n;
 }
 
-/* Does more than half of the servers take part? Fewer may lack what the others have committed since.
- * One of two may go on alone: with two_node, or beside a voter, it has quorum. */
-static bool view_is_majority(const struct core *c)
-{
-	size_t n = view_takes_part(c), servers = awaited_servers(c).n;
-
-	return n > servers / 2 || (servers == 2 && n > 0);
-}
-
-static bool view_is_few(const struct core *c)
-{
-	return view_is_cold(c) && !view_is_majority(c);
-}
-
 /* This node was not in the newest generation that it knows, and no node is here that was: what was
  * committed in that is not here either. A node that knows it only from others, too, does not
  * count. */
@@ -87,6 +73,22 @@ static bool view_is_behind(const struct core *c)
 			return false;
 	}
 	return true;
+}
+
+/* Does more than half of the servers take part? Fewer may lack what the others have committed since.
+ * One of two may go on alone: with two_node, or beside a voter, it has quorum. With two_node corosync has
+ * waited for both (wait_for_all); beside a voter nothing has, so one that knows that it is behind does not go on. */
+static bool view_is_majority(const struct core *c)
+{
+	size_t n = view_takes_part(c), servers = awaited_servers(c).n;
+
+	return n > servers / 2 ||
+	       (servers == 2 && n > 0 && (c->config.nodes == 2 || !view_is_behind(c)));
+}
+
+static bool view_is_few(const struct core *c)
+{
+	return view_is_cold(c) && !view_is_majority(c);
 }
 
 /* Was it in the newest generation that it knows, or has it anything that was stored for good? */
@@ -175,7 +177,7 @@ static void departed_update(struct core *c)
 			list[n].since_ms = core_now(c);
 		}
 		list[n].has_left_ring |= !node_get(c, inc.pnn)->is_in_ring;
-		list[n].was_vetoed |= !asker_may_ask(c, inc.pnn);
+		list[n].was_vetoed |= asker_veto(c, inc.pnn) != NULL;
 		n++;
 	}
 	free(c->departed);

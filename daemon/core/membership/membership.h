@@ -198,7 +198,7 @@ struct departed {
 	uint32_t tries;
 	uint64_t asked_ms;  /* for a fencing that has not failed since; 0: no */
 	bool has_left_ring; /* its node did: it may be starting again */
-	bool was_vetoed;    /* asker.c has kept this node from asking */
+	bool was_vetoed;    /* the admin has ruled out its fencing for a while */
 	char result[160];
 };
 
@@ -311,6 +311,7 @@ void fencing_begin(struct core *c); /* BEGIN was delivered */
 /* asker.c */
 void asker_gather(struct core *c);
 bool asker_is_self(const struct core *c); /* for departed nodes, this member asks */
+const struct veto_row *asker_veto(const struct core *c, uint32_t pnn); /* NULL: there is none */
 bool asker_may_ask(const struct core *c, uint32_t pnn);
 void asker_request(struct core *c, struct incarnation inc); /* if it may */
 /* True if it may not: text says why, and what to type */

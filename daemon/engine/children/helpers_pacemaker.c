@@ -347,6 +347,7 @@ static void pacemaker_ended(struct channel *ch)
 		p->watch[pnn].requested_boot_id = 0;
 		core_fence_failed(h->engine->core, inc, HELPER_ENDED);
 	}
+	core_fencer(h->engine->core, false);
 	if (p->standby_done != NULL)
 		p->standby_done(h->engine, 0, EPIPE, HELPER_ENDED);
 	helper_ended(h);
