@@ -13,7 +13,7 @@ TOKEN_MS, LONG_TOKENS_MS = 3000, (6000, 30000, 30000)
 SHORT_PAUSE = 0.5
 STOP_S = 30             # then the admin goes on, and so does the stop
 LINK_UP_S = 5           # between two changes of corosync's links
-RELOADED = "log_level=info", "lock_timeout=8s", "drain_timeout=5s", "tunables=VacuumInterval=5"
+RELOADED = "log_level=info", "lock_timeout=8s", "service_addresses=10.77.0.210", "tunables=VacuumInterval=5"
 RESTARTED = "encrypt=true", "transport=cpg"
 TUNABLES = "RecoveryDropAllIPs 3", "RecoveryDropAllIPs 3", "VacuumInterval 1"
 PACEMAKER = "pacemakerd pacemaker-controld pacemaker-fenced pacemaker-based pacemaker-execd pacemaker-attrd " \
