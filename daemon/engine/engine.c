@@ -250,6 +250,17 @@ void engine_reload(struct engine *e, const struct options *next)
 	e->has_status_changed = true;
 }
 
+/* Addresses are compared as text, and one of IPv6 has many spellings */
+static int address_canonical(const char *typed, char text[CTDB_ADDRESS_TEXT_SIZE])
+{
+	struct ctdb_address address;
+	int rc = ctdb_address_parse(&address, typed, 0);
+
+	if (rc == 0)
+		ctdb_address_text(&address, text);
+	return rc;
+}
+
 static bool engine_start_core(struct engine *e, const struct helpers_persisted *persisted)
 {
 	const struct options *o = e->options;
@@ -274,7 +285,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	config_timeouts(&config, o);
 	snprintf(config.node_name, sizeof(config.node_name), "%s", e->node_name);
 	if (o->text[OPTION_address][0] != '\0')
-		snprintf(config.address, sizeof(config.address), "%s", o->text[OPTION_address]);
+		rc = address_canonical(o->text[OPTION_address], config.address);
 	else
 		rc = cluster_local_address(e, config.address, sizeof(config.address));
 	if (rc != 0) {
