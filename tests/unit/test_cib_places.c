@@ -95,6 +95,11 @@ static void clone_max(void **state)
 		{ .found = ERROR, TWO },
 		/* n3 is an arbitrator */
 		{ .found = "", TWO, .constraints = BAN("c_cotdb") },
+		/* a server that is banned for a while is none */
+		{ .found = OPEN,
+		  TWO,
+		  .constraints = "<rsc_location id='cli-ban-c_cotdb-on-n3' rsc='c_cotdb' node='n3' "
+				 "score='-INFINITY'/>" },
 		{ .found = "",
 		  TWO,
 		  .constraints = RULE("c_cotdb", VOTER),
