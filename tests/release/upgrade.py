@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""upgrade.py: a cluster of an old release is upgraded to today's code node by node, and back, as an admin does it, while
-clients on all nodes go on. In each state between the nodes work together in both directions, and nothing is lost."""
+"""upgrade.py: a cluster of an old release is upgraded to today's code node by node, and back, as an admin does it,
+while clients on all nodes go on. In each state the nodes work together in both directions, and nothing is lost."""
 import os
 import re
 import sys
