@@ -18,6 +18,8 @@ from walk_history import violation
 from walk_steps import ANY, KINDS, OWN, TROUBLE
 
 GRACE_S = 2
+# After these Pacemaker finds the daemon running, and then restarts it instead of a reload (doc/configure.md)
+PROBING = {"cleanup", "refresh"}
 
 
 def throughout(history, what, request):
@@ -76,6 +78,9 @@ def healthy_nodes(history, before, after):
     has_fault = any(e.words[0] in TROUBLE for e in events("step"))
     if has_fault:       # a node that comes back may have Pacemaker fence another
         healthy -= {int(e.words[1]) for e in events("request") if e.words[0] != "cotdb"}
+    kinds = {e.words[0] for e in events("step")}
+    if "reload" in kinds and kinds & PROBING:
+        return set()
     if any(KINDS[e.words[0]].ends == ANY for e in events("step")) or events("token-lost") and not has_fault or \
             any(e.node in healthy and not healthy <= set(map(int, e.words)) for e in events("ring")):
         return set()

@@ -9,11 +9,12 @@ from harness import base, daemon
 import cluster as sandbox, conf as sandbox_conf
 
 TOKEN_MS, LONG_TOKENS_MS = 3000, (6000, 30000, 30000)
-# A pause that corosync tolerates, as a part of its token; below the monitors' time-out of 20 s
-SHORT_PAUSE = 0.5
+SHORT_PAUSE = 0.5       # a pause that corosync tolerates, as a part of its token
+MONITOR_S = 50          # the time-out that `cotdb check` advises for the longest token
 STOP_S = 30             # then the admin goes on, and so does the stop
 LINK_UP_S = 5           # between two changes of corosync's links
 RELOADED = "log_level=info", "lock_timeout=8s", "service_addresses=10.77.0.210", "tunables=VacuumInterval=5"
+FORGET_PROBES = "cibadmin --delete-all --force --xpath '//lrm_rsc_op[@id=\"p_cotdb_last_failure_0\"][@rc-code=\"0\"]'"
 RESTARTED = "encrypt=true", "transport=cpg"
 TUNABLES = "RecoveryDropAllIPs 3", "RecoveryDropAllIPs 3", "VacuumInterval 1"
 PACEMAKER = "pacemakerd pacemaker-controld pacemaker-fenced pacemaker-based pacemaker-execd pacemaker-attrd " \
@@ -67,8 +68,14 @@ class Admin(Faults):
         return self.parameter("is-managed=false", daemon.CLONE, "--meta")
 
     def do_reload(self, s):
-        """A parameter that needs no restart"""
-        return self.parameter(pick(s, RELOADED))
+        """A parameter that needs no restart, as doc/configure.md has it"""
+        def undo():
+            self.configure(FORGET_PROBES)
+            take_back()
+
+        self.configure(FORGET_PROBES)
+        take_back = self.parameter(pick(s, RELOADED))
+        return undo
 
     def do_reconfigure(self, s):
         return self.parameter(pick(s, RESTARTED))

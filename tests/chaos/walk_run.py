@@ -7,7 +7,7 @@ import check_locks, check_nodes, walk_steps
 from faults import NotNow
 from harness import PATIENCE, Cluster, base, daemon, say
 from run import Failure, crashes, keep
-from walk_admin import TOKEN_MS, Admin
+from walk_admin import MONITOR_S, TOKEN_MS, Admin
 from walk_history import History
 from walk_watch import Watch
 import smbd        # of the sandbox, which harness.py knows the way to
@@ -44,6 +44,9 @@ class Walk:
     def __init__(self, cluster, seed):
         self.c, self.seed, self.path = cluster, seed, base.SANDBOX + "/history"
         self.nodes = range(1, cluster.n + 1)
+        cluster.sh(1, "crm configure <<END\n" + "".join(
+            f"set {r}.monitor.timeout {MONITOR_S}s\n" for r in (daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2"))
+            + "commit\nEND")
         self.watch, self.admin = Watch(self.path), Admin(cluster, lambda text: say("  " + " ".join(text.split())))
         self.users = Users(self.admin, self.watch)
         self.watch.start()
