@@ -32,6 +32,8 @@ static void look(struct cib *cib)
 	}
 	cib_findings_free(&f);
 	cib_standby(cib, 1, 0, &standby);
+	(void)cib_cluster_vetoes(cib);
+	(void)cib_node_vetoes(cib, 1);
 	cib_free(cib);
 }
 
