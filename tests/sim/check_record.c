@@ -117,9 +117,13 @@ void check_leaving(struct sim *s, struct vengine *e)
 	if (!e->is_leaving || e->leaving_generation == e->generation)
 		return;
 	e->leaving_generation = e->generation;
-	for (uint32_t i = 0; i < s->n; i++)
-		if (e->core->node[i] != NULL)
-			e->leaving_seq[i] = e->core->node[i]->session.next_seq - 1;
+	for (uint32_t i = 0; i < s->n; i++) {
+		const struct node *n = e->core->node[i];
+
+		/* A node that is out of the group just now gets DRAIN only in the next generation */
+		e->leaving_seq[i] =
+		    n != NULL && n->is_member ? n->session.next_seq - 1 : UINT64_MAX;
+	}
 }
 
 /* No record goes there from a node that has received that, however long it took */
