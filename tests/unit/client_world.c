@@ -382,6 +382,11 @@ void engine_after_event(struct engine *e)
 		return;
 	is_flushing = true;
 	do {
+		if (c->property != 0) { /* another node's plain attach is delivered first */
+			clients_attached(e, c->db[c->property_of].db_id, 0);
+			c->db[c->property_of].flags |= c->property;
+			c->property = 0;
+		}
 		while (c->attachings > 0)
 			clients_attached(e, c->attaching[--c->attachings], 0);
 		if (c->detaching != 0)

@@ -347,7 +347,8 @@ int core_attach(struct core *c, const char *name, uint32_t db_flags)
 			return 0;
 		if ((db_flags & ~c->db[i].flags & ~DB_PROPERTIES) != 0)
 			return -EINVAL;
-		c->db[i].flags |= db_flags;
+		c->property = db_flags;
+		c->property_of = i;
 		c->attaching[c->attachings++] = db_id;
 		return -EINPROGRESS;
 	}

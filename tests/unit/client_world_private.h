@@ -21,6 +21,8 @@ struct core {
 	size_t dbs;
 	uint32_t attaching[CORE_MAX_DBS];
 	size_t attachings;
+	uint32_t property; /* that is on its way; 0: none */
+	size_t property_of;
 	uint32_t detaching, wiping; /* 0: none */
 	struct registration reg[MAX_REGISTRATIONS];
 	size_t regs;

@@ -256,14 +256,23 @@ void control_attach_active(struct clients *s)
 	}
 }
 
-/* Another client may have attached it as another type first */
+/* What was delivered may be another client's attach. It may have had another type; or it lacks the property that is
+ * asked for here, which comes with this node's own message: -EINPROGRESS. */
 static int attach_check_type(struct engine *e, const struct attach_wait *wait)
 {
 	struct core_db_info info;
 
-	for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++)
-		if (info.db_id == wait->db_id)
-			return (info.flags & wait->db_flags) == wait->db_flags ? 0 : -EINVAL;
+	for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++) {
+		uint32_t missing = wait->db_flags & ~info.flags;
+
+		if (info.db_id != wait->db_id)
+			continue;
+		if (missing == 0)
+			return 0;
+		return (missing & ~DB_PROPERTIES) == 0 && (info.flags & ~DB_PROPERTIES) == 0
+			   ? -EINPROGRESS
+			   : -EINVAL;
+	}
 	return -ENOENT;
 }
 
@@ -274,12 +283,16 @@ void clients_attached(struct engine *e, uint32_t db_id, int status)
 
 	while (at && *at) {
 		struct attach_wait *wait = *at;
-		if (!wait->has_begun || wait->db_id != db_id) {
+		int rc = -EINPROGRESS;
+
+		if (wait->has_begun && wait->db_id == db_id)
+			rc = status == 0 ? attach_check_type(e, wait) : status;
+		if (rc == -EINPROGRESS) {
 			at = &wait->next;
 			continue;
 		}
 		*at = wait->next;
-		attach_answer(s, wait, status == 0 ? attach_check_type(e, wait) : status);
+		attach_answer(s, wait, rc);
 		free(wait);
 	}
 }
