@@ -25,5 +25,5 @@ def expect_waiting(c: Cluster, nodes: tuple[int, ...], *words: str, seconds: int
     reports a wait only after three seconds."""
     for k in nodes:
         c.wait(f"node{k} says: {'; '.join(words)}",
-               lambda: all(w in cotdb_status(c, k)["text"] for w in words), seconds, step=0.3)
+               lambda: all(w in cotdb_status(c, k).get("text", "") for w in words), seconds, step=0.3)
     expect_equal(c.fencings(), [], "nobody was fenced")
