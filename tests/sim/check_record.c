@@ -65,8 +65,6 @@ static void check_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32
 	struct vrecord *r = &e->file.db[db].record[key];
 	int writer;
 
-	if (e->is_taken_over)
-		return; /* it was on its way to a node that is fenced, and goes no further */
 	vadmin_take_over(s, e);
 	vlost_acquired(s, e, db, key);
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
@@ -147,6 +145,8 @@ void check_put(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
 	bool was_owner = old->is_present && old->header.dmaster == own,
 	     is_owner = r->header.dmaster == own;
 
+	if (e->is_taken_over)
+		return; /* it was on its way to a node that is fenced, and goes no further */
 	if (was_owner != is_owner)
 		vtraverse_moved(s, db, key);
 	sim_trace(s, "node %u: db %u key %u dmaster %u -> %u, rsn %llu -> %llu", own, db, key,

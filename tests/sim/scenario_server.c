@@ -45,13 +45,34 @@ static void server_expect_reasons(struct sim *s)
 	}
 }
 
+/* A joiner may need a view or two until its Pacemaker has answered and its links are up. That is not the server's doing. */
+static bool server_is_all_that_lacks(struct sim *s)
+{
+	for (uint32_t i = 0; i < s->n; i++) {
+		const struct vengine *e = s->node[i].engine;
+		struct core_status status;
+
+		if ((s->waiting_for_server & 1U << i) == 0)
+			continue;
+		if (e == NULL || e->core == NULL)
+			return false;
+		core_status(e->core, &status);
+		if (status.reason != REASON_LOCK_HUNG && status.reason != REASON_LOCK_BUSY &&
+		    status.reason != REASON_ADMISSION_NO_ANSWER)
+			return false;
+	}
+	return true;
+}
+
 /* leaders: how many active nodes have no server */
 static void server_watch(struct sim *s, uint32_t leaders)
 {
 	uint64_t timeout_us = (uint64_t)s->timeout_ms * 1000;
-	uint64_t generations = s->generations_begun;
+	uint64_t generations;
 	uint32_t detached = s->detached;
 
+	sim_run_until(s, s->now_us + 4 * timeout_us, server_is_all_that_lacks);
+	generations = s->generations_begun;
 	sim_run_until(s, s->now_us + WATCH_US + WATCH_TIMEOUTS * timeout_us, sim_is_never);
 	generations = s->generations_begun - generations;
 	if (generations > SIM_LATE_GENERATIONS + STEPS_DOWN * leaders && s->detached == detached)
