@@ -191,15 +191,17 @@ static void test_changed(void **state)
 	}
 }
 
+/* A frame that lacks its last byte waits, and is refused when another byte takes that place */
 static void test_truncated(void **state)
 {
 	struct wire *w = *state;
+	uint8_t other;
 
 	wire_send(w, 100);
 	assert_int_equal(wire_arrive(w, w->sent, w->sent_len - 1), 0);
 	assert_int_equal(w->got_len, 0);
-	wire_send(w, 100); /* what follows is no part of it */
-	assert_int_equal(wire_arrive(w, w->sent + w->sent_len - 50, 50), -EBADMSG);
+	other = w->sent[w->sent_len - 1] + 1;
+	assert_int_equal(wire_arrive(w, &other, 1), -EBADMSG);
 	assert_int_equal(w->got_len, 0);
 }
 
