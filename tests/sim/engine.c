@@ -22,9 +22,14 @@ bool vengine_serves(const struct vengine *e)
 	return vengine_can_run(e) && !e->is_leaving;
 }
 
+bool vengine_has_files(const struct vengine *e)
+{
+	return e->node->is_up && !e->file.is_retired;
+}
+
 bool vengine_can_write(const struct vengine *e)
 {
-	return e->node->is_up && !e->file.is_retired && !e->is_taken_over;
+	return vengine_has_files(e) && !e->is_taken_over;
 }
 
 struct vengine *sim_engine_of(struct sim *s, struct incarnation inc)

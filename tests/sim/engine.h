@@ -104,6 +104,7 @@ void vengine_quit(struct vengine *e, enum reason why);		     /* it ends by itsel
 void vengine_end(struct sim *s, struct vengine *e, enum reason why); /* the process is gone */
 bool vengine_can_run(const struct vengine *e);	 /* exists, is not paused, and still takes events */
 bool vengine_serves(const struct vengine *e);	 /* runs, and has clients */
+bool vengine_has_files(const struct vengine *e); /* they are still to be retired */
 bool vengine_can_write(const struct vengine *e); /* its clients may still change its file */
 void vengine_after(struct vengine *e);		 /* after every event given to its core */
 struct vengine *sim_engine_of(struct sim *s, struct incarnation inc);

@@ -280,7 +280,7 @@ static void vsupervisor_on_engine_start(struct sim *s, void *object, void *data,
 		event_after(s, PAUSED_POLL_US, vsupervisor_on_engine_start, n, NULL, number);
 		return;
 	}
-	if (n->engine != NULL && (n->engine->is_running || vengine_can_write(n->engine))) {
+	if (n->engine != NULL && (n->engine->is_running || vengine_has_files(n->engine))) {
 		sim_fail(s, "supervisor",
 			 "node %u starts an engine while another runs or its files are not retired",
 			 n->pnn);
@@ -353,7 +353,7 @@ static void vsupervisor_on_retire(struct sim *s, void *object, void *data, uint6
 			 n->pnn);
 		return;
 	}
-	if (n->engine != NULL && vengine_can_write(n->engine))
+	if (n->engine != NULL && vengine_has_files(n->engine))
 		vstore_retire(s, n->engine, data != NULL);
 	else
 		vsupervisor_retired(s, n, true);
@@ -435,7 +435,7 @@ static void vsupervisor_on_exit(struct sim *s, void *object, void *data, uint64_
 		sim_fail(s, "supervisor", "node %u exits and leaves its engine behind", n->pnn);
 		return;
 	}
-	if (vengine_can_write(n->engine)) {
+	if (vengine_has_files(n->engine)) {
 		vstore_retire_abort(s, n->engine);
 		vfencer_stop_failed(s, n);
 	}
