@@ -274,7 +274,6 @@ void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id
 static int whole_read(struct slice records, uint32_t db_id, struct writer *w, uint32_t *n,
 		      uint64_t *seq)
 {
-	const struct slice key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY));
 	struct cursor s = cursor_of(records.p, records.len);
 	struct ctdb_rec_buffer b;
 
@@ -284,11 +283,11 @@ static int whole_read(struct slice records, uint32_t db_id, struct writer *w, ui
 	*seq = 0;
 	for (uint32_t i = 0; i < b.count; i++) {
 		struct ctdb_rec_data r;
+		bool is_sequence;
 
-		if (ctdb_rec_data_decode(&s, &r) != 0 || r.key.len == 0 ||
-		    r.key.len > CORE_MAX_KEY || r.data.len < RECORD_HEADER_SIZE)
+		if (commit_record_read(&s, &r, &is_sequence) != 0)
 			return -EBADMSG;
-		if (!slice_equal(r.key, key)) {
+		if (!is_sequence) {
 			ctdb_rec_data_encode(w, &r);
 			++*n;
 		} else if (r.data.len == RECORD_HEADER_SIZE + sizeof(*seq)) {

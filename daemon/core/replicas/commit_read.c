@@ -2,12 +2,20 @@
 /* commit_read.c: whether the records of a commit are well-formed, and the sequence number that they set */
 #include <errno.h>
 #include <string.h>
-#include "daemon/core/core_commits.h"
+#include "daemon/core/internal.h"
 #include "lib/payload.h"
+
+int commit_record_read(struct cursor *s, struct ctdb_rec_data *r, bool *is_sequence)
+{
+	if (ctdb_rec_data_decode(s, r) != 0 || r->key.len == 0 || r->key.len > CORE_MAX_KEY ||
+	    r->data.len < RECORD_HEADER_SIZE)
+		return -EBADMSG;
+	*is_sequence = slice_equal(r->key, slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY)));
+	return 0;
+}
 
 int core_commit_read(struct slice records, uint32_t db_id, uint64_t *seq, uint64_t *seq_rsn)
 {
-	const struct slice key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY));
 	struct cursor s = cursor_of(records.p, records.len);
 	struct ctdb_rec_buffer b;
 	bool has_seq = false;
@@ -18,11 +26,11 @@ int core_commit_read(struct slice records, uint32_t db_id, uint64_t *seq, uint64
 		return -EBADMSG;
 	for (uint32_t i = 0; i < b.count; i++) {
 		struct ctdb_rec_data r;
+		bool is_sequence;
 
-		if (ctdb_rec_data_decode(&s, &r) != 0 || r.key.len == 0 ||
-		    r.key.len > CORE_MAX_KEY || r.data.len < RECORD_HEADER_SIZE)
+		if (commit_record_read(&s, &r, &is_sequence) != 0)
 			return -EBADMSG;
-		if (!slice_equal(r.key, key))
+		if (!is_sequence)
 			continue;
 		if (r.data.len != RECORD_HEADER_SIZE + sizeof(*seq))
 			return -EBADMSG;

@@ -70,6 +70,11 @@ void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64
 void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
+/* commit_read.c */
+struct ctdb_rec_data;
+/* The next record of a commit, and whether it is that of the sequence number; -EBADMSG */
+int commit_record_read(struct cursor *s, struct ctdb_rec_data *r, bool *is_sequence);
+
 /* commit.c */
 void commit_packet(struct core *c, uint32_t from, const struct packet *p);
 int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
