@@ -187,6 +187,8 @@ enum cib_hands_off {
 };
 enum cib_hands_off cib_hands_off(const struct cib *cib, const struct cib_primitive *p,
 				 const struct cib_node *node);
+/* By its own meta attributes alone */
+enum cib_hands_off cib_primitive_hands_off(const struct cib *cib, const struct cib_primitive *p);
 const char *cib_hands_off_text(enum cib_hands_off why);
 
 /* What Pacemaker has noted of a resource on a node (cib_status.c); nothing, if the CIB came without its status */

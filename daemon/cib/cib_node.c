@@ -144,15 +144,27 @@ bool cib_attribute_is_fixed(const struct cib *cib, const char *node, const char 
 	return *value != NULL;
 }
 
+/* pe__unpack_resource(): maintenance counts before is-managed, of which all but "default" and true is false */
+enum cib_hands_off cib_primitive_hands_off(const struct cib *cib, const struct cib_primitive *p)
+{
+	const char *managed = cib_meta(cib, p, "is-managed").text;
+
+	if (cib_is_true(cib_meta(cib, p, "maintenance").text, false))
+		return CIB_RESOURCE_MAINTENANCE;
+	if (managed != NULL && strcasecmp(managed, "default") != 0 && !cib_is_true(managed, false))
+		return CIB_RESOURCE_UNMANAGED;
+	return CIB_MANAGED;
+}
+
 enum cib_hands_off cib_hands_off(const struct cib *cib, const struct cib_primitive *p,
 				 const struct cib_node *node)
 {
+	enum cib_hands_off own = p != NULL ? cib_primitive_hands_off(cib, p) : CIB_MANAGED;
+
 	if (cib_is_true(cib_property(cib, "maintenance-mode"), false))
 		return CIB_CLUSTER_MAINTENANCE;
-	if (p != NULL && cib_is_true(cib_meta(cib, p, "maintenance").text, false))
-		return CIB_RESOURCE_MAINTENANCE;
-	if (p != NULL && !cib_is_true(cib_meta(cib, p, "is-managed").text, true))
-		return CIB_RESOURCE_UNMANAGED;
+	if (own != CIB_MANAGED)
+		return own;
 	if (node != NULL && cib_is_true(cib_node_value(node, "maintenance"), false))
 		return CIB_NODE_MAINTENANCE;
 	return CIB_MANAGED;

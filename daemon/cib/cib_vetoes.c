@@ -28,17 +28,14 @@ static bool property_may_be(const struct cib *cib, const char *name, bool value)
 	return false;
 }
 
-/* pe__unpack_resource(): maintenance counts before is-managed, of which all but "default" and true is false */
 static enum truth primitive_is_unmanaged(const struct cib *cib, const struct cib_primitive *p)
 {
-	struct cib_value managed = cib_meta(cib, p, "is-managed");
-	struct cib_value maintenance = cib_meta(cib, p, "maintenance");
-
-	if (cib_is_true(maintenance.text, false) ||
-	    (managed.text != NULL && !is_word(managed.text, "default") &&
-	     !cib_is_true(managed.text, false)))
+	if (cib_primitive_hands_off(cib, p) != CIB_MANAGED)
 		return YES;
-	return managed.open_set != NULL || maintenance.open_set != NULL ? MAYBE : NO;
+	if (cib_meta(cib, p, "is-managed").open_set != NULL ||
+	    cib_meta(cib, p, "maintenance").open_set != NULL)
+		return MAYBE;
+	return NO;
 }
 
 /* unpack_rsc_op_failure(): with these a failure leads to no stop, and so never to a fencing */
