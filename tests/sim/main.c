@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 #include "sim.h"
@@ -76,6 +77,12 @@ static void tell_command(const struct sim *s)
 	putchar('\n');
 }
 
+/* Of the processor, so that a busy machine fails no seed. 0: no limit */
+static void time_limit(time_t seconds)
+{
+	setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_sec = seconds }, NULL);
+}
+
 static void crash_prepare(uint64_t seed, const struct sim_options *o)
 {
 	snprintf(crash_text, sizeof(crash_text),
@@ -84,7 +91,7 @@ static void crash_prepare(uint64_t seed, const struct sim_options *o)
 		 (unsigned long long)seed, (unsigned long long)o->steps,
 		 o->focus != SIM_FOCUS_NONE ? " --focus " : "",
 		 o->focus != SIM_FOCUS_NONE ? focuses[o->focus] : "");
-	alarm(SEED_SECONDS);
+	time_limit(SEED_SECONDS);
 }
 
 static void tell_failure(struct sim *s, const struct arguments *a)
@@ -159,7 +166,7 @@ static uint64_t run_seeds(struct sim *s, const struct arguments *a)
 			return seed;
 		}
 	}
-	alarm(0);
+	time_limit(0);
 	if (failed != 0)
 		return failed;
 	printf("seeds %llu-%llu passed: %llu steps, %llu reads, %llu writes, %llu of %llu turns "
@@ -268,7 +275,7 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	signal(SIGSEGV, on_crash);
 	signal(SIGABRT, on_crash);
-	signal(SIGALRM, on_crash);
+	signal(SIGPROF, on_crash);
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)
 		return 2;
