@@ -155,7 +155,8 @@ static uint64_t link_missing(struct core *c, uint64_t *cut)
 	return since_ms;
 }
 
-/* As joiner: once in a view */
+/* As joiner: once in a view, and before the leader gives up on it. A link that comes and goes must not put that off:
+ * if all joiners were late, none would be left to begin. */
 void link_tell(struct core *c)
 {
 	uint64_t cut[CORE_MAX_NODES / 64] = { 0 }, since_ms;
@@ -165,6 +166,8 @@ void link_tell(struct core *c)
 	    c->view.n == 1 || !self->is_joiner || !link_is_spoken(c))
 		return;
 	since_ms = link_missing(c, cut);
+	if (since_ms > c->view.gated_ms)
+		since_ms = c->view.gated_ms;
 	if (!cut_is_empty(cut) && core_now(c) - since_ms < c->config.peer_timeout_ms / 4)
 		return; /* it may be coming */
 	c->view.has_told_links = true;
@@ -196,6 +199,7 @@ static void link_ask_again(struct core *c)
 void link_state_in(struct core *c)
 {
 	c->view.has_asked_again = false;
+	c->view.gated_ms = core_now(c);
 	link_tell(c);
 }
 
