@@ -76,14 +76,14 @@ static bool view_is_behind(const struct core *c)
 }
 
 /* Does more than half of the servers take part? Fewer may lack what the others have committed since.
- * One of two may go on alone: with two_node, or beside a voter, it has quorum. With two_node corosync has
- * waited for both (wait_for_all); beside a voter nothing has, so one that knows that it is behind does not go on. */
+ * One of two may go on alone: with two_node, a voter or a quorum device it has quorum. With two_node corosync has
+ * waited for both (wait_for_all); otherwise nothing has, so one that knows that it is behind does not go on. */
 static bool view_is_majority(const struct core *c)
 {
 	size_t n = view_takes_part(c), servers = awaited_servers(c).n;
 
 	return n > servers / 2 ||
-	       (servers == 2 && n > 0 && (c->config.nodes == 2 || !view_is_behind(c)));
+	       (servers == 2 && n > 0 && (c->config.has_two_node || !view_is_behind(c)));
 }
 
 static bool view_is_few(const struct core *c)
