@@ -195,6 +195,7 @@ const char *cib_hands_off_text(enum cib_hands_off why);
 struct cib_history {
 	bool is_probed, is_started, has_failed;
 	bool is_stopped; /* the last action was a stop that has succeeded */
+	bool is_absent;	 /* ... was a probe that has found nothing */
 	bool is_unfit;	 /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
 };
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);

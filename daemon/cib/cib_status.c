@@ -105,6 +105,8 @@ struct cib_history cib_history(const struct cib_node *node, const struct cib_pri
 		return h;
 	h.is_probed = call_of(last) != LONG_MAX || !is_probe(last);
 	h.is_stopped = call_of(last) != LONG_MAX && !has_failed(last) && is_stop(last);
+	h.is_absent = call_of(last) != LONG_MAX && is_probe(last) &&
+		      number_of(last, "rc-code", 0) == OCF_NOT_RUNNING;
 	h.is_started = call_of(last) != LONG_MAX && !has_failed(last) && !is_stop(last) &&
 		       number_of(last, "rc-code", 0) != OCF_NOT_RUNNING;
 	return h;

@@ -116,18 +116,19 @@ static bool node_has_stopped(const xmlNode *state)
 	       node_has_history(state);
 }
 
-/* As on standby. A probe that finds nothing is no good order: it also follows a loss of power. */
+/* A probe that finds nothing also follows a loss of power, and Pacemaker starts the daemon then. On standby it does not,
+ * and after a refresh or a restart of Pacemaker that probe is all that is left of an orderly stop. */
 static bool daemon_has_stopped(const struct cib *cib, const struct cib_node *node)
 {
-	for (size_t i = 0; i < cib->n_primitives && node != NULL; i++) {
-		struct cib_history h;
+	const struct cib_primitive *cotdb = cib_cotdb(cib);
+	struct cib_history h;
 
-		if (!cib_is_cotdb(&cib->primitives[i]))
-			continue;
-		h = cib_history(node, &cib->primitives[i]);
-		return h.is_stopped && !h.has_failed;
-	}
-	return false;
+	if (node == NULL || cotdb == NULL)
+		return false;
+	h = cib_history(node, cotdb);
+	return !h.has_failed &&
+	       (h.is_stopped ||
+		(h.is_absent && cib_is_true(cib_node_value(node, "standby"), false)));
 }
 
 uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid)

@@ -87,6 +87,11 @@ static const struct row rows[] = {
 	{ .status = HISTORY(OP("stop", "9", "0") OP("start", "10", "0")) },
 	{ .status = HISTORY(OP("start", "8", "1") OP("stop", "9", "0")) },
 	{ .status = HISTORY(OP("monitor", "9", "7")) }, /* a probe, after a loss of power */
+	{ .node = ATTRIBUTE(V("standby", "on")),
+	  .status = HISTORY(OP("monitor", "9", "7")),
+	  .if_lost = "daemon-stopped",
+	  .if_failed = "daemon-stopped" },
+	{ .node = ATTRIBUTE(V("standby", "on")), .status = HISTORY(OP("start", "9", "0")) },
 	{ .status = STATE("1", "down", ""), .if_lost = "starting", .if_failed = "starting" },
 };
 
