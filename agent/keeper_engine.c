@@ -102,6 +102,17 @@ static bool wait_is_for_others(struct json_object *wait, const char *own_name)
 	return false;
 }
 
+static bool wait_holds_up_recovery(struct json_object *wait)
+{
+	for (size_t i = 0; i < field_count(wait, "work"); i++) {
+		const char *work = json_object_get_string(field_at(wait, "work", i));
+
+		if (work != NULL && (strcmp(work, "sweep") == 0 || strcmp(work, "freeze") == 0))
+			return true;
+	}
+	return false;
+}
+
 /* By the status's list of waits (daemon/engine/waits/waits.c). A process of this node that keeps a lock may be waiting
  * for the cluster itself. But if it holds up a recovery, all other waits follow from that. */
 static enum keeper_holdup waits_look(struct json_object *status, uint32_t own, char *text,
@@ -114,7 +125,7 @@ static enum keeper_holdup waits_look(struct json_object *status, uint32_t own, c
 		struct json_object *wait = field_at(status, "waiting.list", i);
 		bool is_here = field_number(wait, "holder.pnn", CTDB_MAX_NODES) == own;
 
-		if (is_here && is_recovering && field_count(wait, "work") > 0)
+		if (is_here && is_recovering && wait_holds_up_recovery(wait))
 			return KEEPER_HOLDUP_HERE;
 		has_holder |= is_here;
 		if (!is_here && why == NULL &&
