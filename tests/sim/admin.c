@@ -122,6 +122,10 @@ void vadmin_take_over(struct sim *s, const struct vengine *e)
 		if (!v->is_fenced || is_planned)
 			continue;
 		v->is_taken_over = true;
+		/* A joiner has nothing, so nobody has waited for its fencing */
+		if (v->first_generation != 0 && v->successor[e->node->pnn].engine != e)
+			v->successor[e->node->pnn] =
+			    (struct vsuccessor){ e, core_generation(e->core) };
 		s->has_lost |= v->first_generation != 0 && !v->is_drained;
 	}
 }
@@ -156,8 +160,19 @@ static void vadmin_on_reset(struct sim *s, void *object, void *data, uint64_t nu
  * records, as the only one that has clients. The checks know one history of each record, so that is spared. */
 void vadmin_planned(struct sim *s, struct vengine *e)
 {
-	if (e->is_taken_over)
-		event_after(s, 0, vadmin_on_reset, e->node, NULL, 0);
+	if (!e->is_taken_over)
+		return;
+	for (size_t i = 0; i < e->plan_n; i++) {
+		const struct vengine *v = sim_engine_of(s, e->plan[i]);
+
+		/* One that stood still may read a plan from before that */
+		if (v != NULL && e->successor[v->node->pnn].engine == v &&
+		    e->successor[v->node->pnn].generation < e->plan_generation)
+			sim_fail(s, "view",
+				 "node %u is planned beside node %u, which took over from it",
+				 e->node->pnn, v->node->pnn);
+	}
+	event_after(s, 0, vadmin_on_reset, e->node, NULL, 0);
 }
 
 void vadmin_begin(struct sim *s)

@@ -75,8 +75,12 @@ struct vengine {
 	size_t plan_n;
 	uint32_t nodes; /* set of those in the generation that it is active in */
 	bool is_attached[SIM_DBS];
-	bool is_fenced;		    /* from the storage, while it ran */
-	bool is_taken_over;	    /* ... and a generation has begun without it */
+	bool is_fenced;	    /* from the storage, while it ran */
+	bool is_taken_over; /* ... and a generation has begun without it */
+	struct vsuccessor {
+		const struct vengine *engine;
+		uint32_t generation;
+	} successor[SIM_NODES];	    /* ... where and when; the last of each node */
 	uint16_t vetoes[SIM_NODES]; /* as it was told */
 	bool lacks_fencer;
 	uint32_t ring_nodes; /* set of those in the ring, as it was told */

@@ -150,11 +150,11 @@ static void op_persist(void *world, const struct core_past *past)
 		if (e->plan[i].pnn == e->node->pnn && e->plan[i].boot_id == e->boot_id)
 			e->node->is_new = false;
 	vsupervisor_persist(e->sim, e->node, past);
-	if (past->generation > e->generation && !past->is_outside)
-		vadmin_planned(e->sim, e);
 	e->plan_generation = past->generation;
 	e->plan_n = past->n < SIM_NODES ? past->n : SIM_NODES;
 	memcpy(e->plan, past->active, e->plan_n * sizeof(*past->active));
+	if (past->generation > e->generation && !past->is_outside)
+		vadmin_planned(e->sim, e);
 }
 
 static void op_status_changed(void *world)
