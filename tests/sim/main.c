@@ -77,7 +77,7 @@ static void tell_command(const struct sim *s)
 	putchar('\n');
 }
 
-/* Of the processor, so that a busy machine fails no seed. 0: no limit */
+/* In CPU time, so that a busy machine fails no seed. 0: no limit */
 static void time_limit(time_t seconds)
 {
 	setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_sec = seconds }, NULL);

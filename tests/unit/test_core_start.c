@@ -74,6 +74,27 @@ static void third_only_votes(struct world *w)
 	core_quorum(w->core, true, ring, pnn, 2);
 }
 
+/* With two_node corosync has waited for both; with a quorum device it has not */
+static void test_one_of_two_is_behind(void **state)
+{
+	(void)state;
+	for (int has_two_node = 0; has_two_node <= 1; has_two_node++) {
+		struct world w;
+		struct core *c = node_cold(&w);
+
+		c->was_outside = true;
+		core_fencing_rules(c, true, false, has_two_node, 2);
+		core_node_listed(c, 0, true);
+		core_node_listed(c, 1, true);
+		core_quorum(c, true, ring, (const uint32_t[]){ 0 }, 1);
+		core_membership(c, both, 1, ring);
+		deliver(&w);
+		(void)wait_for_request(&w);
+		assert_int_equal(w.fence_requests, has_two_node);
+		core_free(c);
+	}
+}
+
 /* Two servers and a voter: one of the two goes on, as with two_node, and nothing waits for the voter */
 static void test_voter(void **state)
 {
@@ -265,6 +286,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_fencing_of_the_slow),
 		cmocka_unit_test(test_fencing_by_few),
+		cmocka_unit_test(test_one_of_two_is_behind),
 		cmocka_unit_test(test_voter),
 		cmocka_unit_test(test_newest_is_not_here),
 		cmocka_unit_test(test_newest_is_hearsay),

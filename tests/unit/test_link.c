@@ -384,6 +384,30 @@ static void test_joiner_waits_for_echo(void **state)
 	(void)state;
 }
 
+/* Each break would begin its wait anew, and the leader would give up on all joiners */
+static void test_joiner_link_keeps_breaking(void **state)
+{
+	struct world w;
+	struct core *c = node_new(&w, 2);
+	struct states s;
+
+	(void)state;
+	c->config.peer_timeout_ms = PEER_TIMEOUT;
+	c->config.probe_bytes = PROBE_BYTES;
+	core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
+	states_in(c, &s);
+	for (int i = 0; i < 7 && !c->view.has_told_links; i++) {
+		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
+		core_peer_down(c, 1);
+		(void)wait_said(&w, PEER_TIMEOUT / 16);
+	}
+	assert_true(has_said_links(&w, true, false));
+	core_free(c);
+}
+
 /* Releases 0.1 and 0.2 get as many bytes in packets that they know, and no more until those are acknowledged */
 static void test_probe_for_earlier_release(void **state)
 {
@@ -438,6 +462,7 @@ int main(void)
 		cmocka_unit_test(test_cannot_encrypt),
 		cmocka_unit_test(test_large_lost_one_way),
 		cmocka_unit_test(test_joiner_waits_for_echo),
+		cmocka_unit_test(test_joiner_link_keeps_breaking),
 		cmocka_unit_test(test_probe_for_earlier_release),
 		cmocka_unit_test(test_verdict_waits_for_earlier_release),
 	};

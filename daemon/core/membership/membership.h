@@ -171,7 +171,7 @@ struct view {
 	bool is_plan_active;		       /* every node in it has accepted it */
 	bool owes_state;		       /* until what was decided is in the files */
 	/* link.c: what this node has reported; when it reports that a cut pair of it is due, 0: it has
-	 * none; since when its joiners' links are waited for */
+	 * none; since when its joiners' links are waited for; when the last STATE came */
 	uint64_t told_cut[CORE_MAX_NODES / 64], due_ms, link_wait_ms, gated_ms;
 	bool has_told_links, has_told_due, has_asked_again;
 	/* begin: since when no view has been active; gather: since when this one is being made */
