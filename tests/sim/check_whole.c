@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* check_whole.c: what the cluster has to come to when the faults are over */
 #include "daemon/core/internal.h" /* what is known to have ended */
-#include "sim.h"
+#include "scenario.h"
 
 bool check_is_whole(struct sim *s, const char **why)
 {
@@ -194,7 +194,7 @@ bool check_is_vacuumed(struct sim *s, uint32_t dbs, const char **why)
 	return true;
 }
 
-void check_properties(struct sim *s)
+static bool properties_agree(struct sim *s)
 {
 	struct core_db_info first, info;
 
@@ -203,7 +203,14 @@ void check_properties(struct sim *s)
 			for (size_t k = 0; core_db_info(s->node[n].engine->core, k, &info) == 0;
 			     k++)
 				if (info.db_id == first.db_id && info.flags != first.flags)
-					sim_fail(s, "attach",
-						 "nodes 0 and %u have %s with flags %u and %u", n,
-						 info.name, first.flags, info.flags);
+					return false;
+	return true;
+}
+
+/* A client's attach may just be on its way to some of the nodes */
+void check_properties(struct sim *s)
+{
+	if (!properties_agree(s) &&
+	    !sim_run_until(s, s->now_us + 1000ULL * s->timeout_ms, properties_agree))
+		sim_fail(s, "attach", "nodes have a database with different flags");
 }
