@@ -83,6 +83,22 @@ static struct core *with_active(struct world *w)
 	return c;
 }
 
+/* A cold start of two nodes that probe their link */
+static struct core *both_joining(struct world *w)
+{
+	struct core *c = node_new(w, 2);
+	struct states s;
+
+	c->config.peer_timeout_ms = PEER_TIMEOUT;
+	c->config.probe_bytes = PROBE_BYTES;
+	core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
+	core_membership(c, both, 2, ring);
+	states_of(&s, w, REASON_NONE);
+	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
+	states_in(c, &s);
+	return c;
+}
+
 static void test_joiner_without_link(void **state)
 {
 	struct world w;
@@ -356,17 +372,9 @@ static void test_joiner_waits_for_echo(void **state)
 {
 	for (int is_lost = 0; is_lost <= 1; is_lost++) {
 		struct world w;
-		struct core *c = node_new(&w, 2);
-		struct states s;
+		struct core *c = both_joining(&w);
 		char text[256];
 
-		c->config.peer_timeout_ms = PEER_TIMEOUT;
-		c->config.probe_bytes = PROBE_BYTES;
-		core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
-		core_membership(c, both, 2, ring);
-		states_of(&s, &w, REASON_NONE);
-		s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
-		states_in(c, &s);
 		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
 		assert_false(c->view.has_told_links);
 		link_text(c, c->node[1], text, sizeof(text));
@@ -388,17 +396,9 @@ static void test_joiner_waits_for_echo(void **state)
 static void test_joiner_link_keeps_breaking(void **state)
 {
 	struct world w;
-	struct core *c = node_new(&w, 2);
-	struct states s;
+	struct core *c = both_joining(&w);
 
 	(void)state;
-	c->config.peer_timeout_ms = PEER_TIMEOUT;
-	c->config.probe_bytes = PROBE_BYTES;
-	core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
-	core_membership(c, both, 2, ring);
-	states_of(&s, &w, REASON_NONE);
-	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
-	states_in(c, &s);
 	for (int i = 0; i < 7 && !c->view.has_told_links; i++) {
 		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
 		core_peer_down(c, 1);
