@@ -41,6 +41,8 @@ cotdb_SOURCES = \
 	tools/meaning.c \
 	tools/meaning.def \
 	tools/meaning.h \
+	tools/migrate_addresses.c \
+	tools/migrate_addresses.h \
 	tools/migrate_back.c \
 	tools/migrate_command.c \
 	tools/migrate_config.h \

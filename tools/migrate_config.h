@@ -10,6 +10,7 @@
  *   migrate_quote.c     values in commands
  *   migrate_command.c   single commands, and the comments
  *   migrate_write.c     the script
+ *   migrate_addresses.c its part for the public addresses
  */
 #ifndef COTDB_MIGRATE_CONFIG_H
 #define COTDB_MIGRATE_CONFIG_H

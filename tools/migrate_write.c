@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
+#include "migrate_addresses.h"
 #include "text_list.h"
 
 #define SMBD_PORT "445"
@@ -344,104 +345,6 @@ static void nmbd(struct migrate_writer *w)
 	migrate_write_colocation(w, "l_nmbd_smbd", "c_nmbd", "c_smbd");
 }
 
-/* ---- addresses ---- */
-
-/* interface: of those that name none */
-static void address(struct migrate_writer *w, size_t k, const struct migrate_item *interface,
-		    const char *meta)
-{
-	const struct migrate_address *a = &w->c->address[k];
-	const char *nic = *a->nic == '\0' && interface != NULL ? interface->value : a->nic;
-	char id[32], name[48], bits[16];
-	struct migrate_primitive p = {
-		.id = id,
-		.agent = "ocf:heartbeat:IPaddr2",
-		.crm_op = "op start timeout=20s interval=0s op stop timeout=20s interval=0s \\\n"
-			  "    op monitor interval=10s timeout=20s",
-		.pcs_op = "op start timeout=20s stop timeout=20s \\\n"
-			  "    monitor interval=10s timeout=20s",
-		.meta = meta,
-	};
-	bool is_crm = w->wish->output == MIGRATE_CRM;
-
-	(void)snprintf(id, sizeof(id), "p_ip%zu", k + 1);
-	(void)snprintf(bits, sizeof(bits), "%u", a->bits);
-	migrate_param(w, &p, NULL, "ip", a->ip);
-	migrate_param(w, &p, NULL, "cidr_netmask", bits);
-	if (*nic != '\0')
-		migrate_param(w, &p, *a->nic == '\0' ? interface : NULL, "nic", nic);
-	else
-		migrate_comment(
-		    w, "%s has no interface: IPaddr2 takes the one that has its network.", a->ip);
-	if (a->has_more)
-		migrate_comment(
-		    w, "%s has several interfaces, and IPaddr2 knows one: join them by bonding.",
-		    a->ip);
-	migrate_write_primitive(w, &p);
-	(void)snprintf(name, sizeof(name), "o_smbd_ip%zu", k + 1);
-	migrate_write_order(w, name, "Optional", "c_smbd", id);
-	(void)snprintf(name, sizeof(name), "l_ip%zu_smbd", k + 1);
-	migrate_write_colocation(w, name, id, "c_smbd");
-	/* pcs 0.12 wants the rule as one word, and 0.11 as several */
-#define PCS_SERVED                                                                                 \
-	"pcs -f \"$cib\" constraint location %1$s rule constraint-id=l_ip%2$zu_served score=1000 "
-	fprintf(w->out,
-		is_crm ? "location l_ip%2$zu_served %1$s rule 1000: smbd-p_smbd eq 1\n"
-		       : PCS_SERVED "'smbd-p_smbd eq 1' 2>/dev/null ||\n"
-				    "    " PCS_SERVED "smbd-p_smbd eq 1\n",
-		id, k + 1);
-}
-
-static void addresses(struct migrate_writer *w)
-{
-	const struct migrate_config *c = w->c;
-	const struct migrate_item *interface = migrate_find(c, MIGRATE_INTERFACE);
-	/* Each address that has come before on the same node counts -100 against it */
-	const char *meta = migrate_is_true(migrate_find(c, MIGRATE_NO_FAILBACK))
-			       ? "resource-stickiness=2000"
-			       : "resource-stickiness=200";
-	bool is_crm = w->wish->output == MIGRATE_CRM;
-
-	migrate_comment(w, "---- public addresses");
-	migrate_explain(w, MIGRATE_ADDRESS);
-	if (c->addresses == 0) {
-		migrate_comment(w, "ctdbd had none.");
-		return;
-	}
-	if (migrate_is_true(migrate_find(c, MIGRATE_NO_ADDRESSES))) {
-		migrate_comment(w, "ctdbd did not move addresses, so these are left to what does:");
-		for (size_t i = 0; i < c->addresses; i++)
-			migrate_comment(w, "    %s/%u %s", c->address[i].ip, c->address[i].bits,
-					c->address[i].nic);
-		return;
-	}
-	migrate_comment(
-	    w,
-	    "These are one node's. ctdbd read public_addresses on each: if another one has more, "
-	    "add them to a copy of this file (--config=DIR) first. Where a node must not have an "
-	    "address: %s",
-	    is_crm ? "location l_ip1_NODE p_ip1 -inf: NODE"
-		   : "pcs constraint location p_ip1 avoids NODE");
-	for (size_t i = 0; i < c->addresses; i++)
-		address(w, i, interface, meta);
-	migrate_comment(
-	    w, "Those of a lost node come up to two seconds earlier with this: configure.md, "
-	       "\"Addresses\".");
-	/* pcs knows no milliseconds */
-	fputs(is_crm ? "property transition-delay=300ms\n"
-		     : "pcs -f \"$cib\" property set transition-delay=300ms --force\n",
-	      w->out);
-	if (c->addresses < 2)
-		return;
-	/* Pacemaker keeps each of a set with a negative score away from all before it */
-	migrate_comment(w, "They are spread over the nodes.");
-	fputs(is_crm ? "colocation l_ip_apart -100:" : "pcs -f \"$cib\" constraint colocation set",
-	      w->out);
-	for (size_t i = c->addresses; i-- > 0;)
-		fprintf(w->out, " p_ip%zu", i + 1);
-	fputs(is_crm ? "\n" : " setoptions id=l_ip_apart score=-100\n", w->out);
-}
-
 void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FILE *out)
 {
 	struct migrate_writer w = { .c = c, .wish = wish, .out = out };
@@ -457,7 +360,7 @@ void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FI
 	smbd(&w);
 	nmbd(&w);
 	fputc('\n', out);
-	addresses(&w);
+	migrate_addresses(&w);
 	end(&w);
 	text_list_free(w.id, w.ids);
 }
