@@ -8,12 +8,9 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "clean.h"
-#include "json_print.h"
 #include "lib/duration.h"
 #include "lib/monotonic.h"
 
@@ -58,36 +55,6 @@ void tool_default_timeout(struct tool *t, unsigned int ms)
 		return;
 	t->deadline_ms += ms - t->timeout_ms;
 	t->timeout_ms = ms;
-}
-
-int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code)
-{
-	(void)t;
-	return json_print(stdout, object, JSON_ON_LINES) ? code : TOOL_EXIT_FAILED;
-}
-
-int tool_fail(struct tool *t, enum tool_exit code, const char *format, ...)
-{
-	char text[1024];
-	va_list args;
-
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	if (t->failure != NULL) {
-		t->failure->code = code;
-		memcpy(t->failure->text, text, sizeof(text));
-		return (int)code;
-	}
-	if (t->is_json) {
-		struct json_object *answer = json_object_new_object();
-
-		json_object_object_add(answer, "error", json_outcome((int)code, text));
-		return tool_print_json(t, answer, code);
-	}
-	(void)fflush(stdout);
-	print_line(stderr, "cotdb: %s", text);
-	return (int)code;
 }
 
 int tool_fail_errno(struct tool *t, int error, const char *what)

@@ -7,9 +7,9 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "migrate_config.h"
 #include "text_list.h"
 
 #define DEPTH_MOST	 4 /* folders in folders: one for each node, and /var/lib/ctdb in it */
@@ -127,7 +127,9 @@ static int add(struct migrate_copies *c, const char *path, int depth)
 	/* `cotdb db restore` looks for a name without a slash among the cluster's own files */
 	if (asprintf(&copy.path, "%s%s", slash != NULL ? "" : "./", path) < 0)
 		abort();
-	c->copy = migrate_grow(c->copy, c->n, sizeof(*c->copy));
+	c->copy = reallocarray(c->copy, c->n + 1, sizeof(*c->copy));
+	if (c->copy == NULL)
+		abort();
 	c->copy[c->n++] = copy;
 	return 0;
 }

@@ -68,5 +68,11 @@ void tool_default_timeout(struct tool *t, unsigned int ms);
 /* Prints object as the whole answer and drops it; returns code, or TOOL_EXIT_FAILED when stdout
  * does not take it */
 int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code);
+/* Is argv[*i] --NAME=VALUE or --NAME VALUE? *value is NULL when the value is missing or empty */
+bool tool_option_is(const char *name, int argc, char **argv, int *i, const char **value);
+/* Leaves the command to the program of that name in pkglibexecdir, with TOOL_AS_JSON as its first argument if JSON is
+ * wanted. Returns only if it cannot be run, with the exit code. */
+#define TOOL_AS_JSON "--output-as=json"
+int tool_become(struct tool *t, const char *name, int argc, char **argv);
 
 #endif
