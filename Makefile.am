@@ -49,7 +49,13 @@ include tests/local.mk
 include doc/local.mk
 include packaging/local.mk
 
-# With a folder in EXTRA_DIST comes what was built in it
+# The tarball has every file that git tracks, so none has to be named in EXTRA_DIST. It has their list, too, for a
+# `make dist` where there is no git.
 dist-hook:
+	if test -f $(srcdir)/MANIFEST; then cat $(srcdir)/MANIFEST; \
+	else git -c safe.directory='*' -C $(srcdir) ls-files; fi >$(distdir)/MANIFEST
+	grep -qx configure.ac $(distdir)/MANIFEST || { echo "make dist needs a clone or a tarball of cotdb" >&2; exit 1; }
+	tar -c -f $(distdir)/MANIFEST.tar -C $(srcdir) --verbatim-files-from -T - <$(distdir)/MANIFEST
+	chmod -R u+w $(distdir) && cd $(distdir) && tar -x -f MANIFEST.tar --no-same-owner && rm MANIFEST.tar
 	cd $(distdir) && rm -f $(noinst_PROGRAMS) && find tests '(' -name '*.o' -o -name .dirstamp -o -name .deps -o \
 		-name .libs -o -name __pycache__ ')' -prune -exec rm -r {} +
