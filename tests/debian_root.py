@@ -27,6 +27,7 @@ HERE = os.path.dirname(os.path.realpath(__file__))
 INSTALL = os.path.dirname(HERE) + "/tools/install-packages"
 CACHE = os.path.abspath(os.environ.get("COTDB_ROOTS") or "/var/cache/cotdb-tests")
 RELEASES = ["bookworm", "trixie"]       # what cotdb is made for
+OLDEST = "bullseye"                     # has the oldest Pacemaker, corosync and autoconf that it is built with
 ARCHIVES = "/var/cache/apt/archives"    # where apt keeps the packages that it has downloaded
 NO_DOCUMENTS = "/etc/dpkg/dpkg.cfg.d/tests"
 ENV = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8",
@@ -183,8 +184,8 @@ class DebianRoot:
 
     def __init__(self, release, groups=(), binds=(), layers=()):
         """binds: (folder here, its place inside) that it shares; layers: what lies above the base, the highest first"""
-        if release not in RELEASES:
-            raise NoRoot(f"there is no Debian {release} for tests, but {' and '.join(RELEASES)}")
+        if release not in (OLDEST, *RELEASES):
+            raise NoRoot(f"there is no Debian {release} for tests, but {OLDEST}, {' and '.join(RELEASES)}")
         if is_inside():
             raise NoRoot("this is a Debian inside another one already, and there can be none in it")
         if os.getuid():
