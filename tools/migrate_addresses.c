@@ -2,6 +2,45 @@
 /* migrate_addresses.c: ctdbd's public addresses as resources of Pacemaker, and the constraints that place them */
 #include "migrate_addresses.h"
 
+#include <stdlib.h>
+#include "daemon/common/link_attribute.h"
+
+/* A score for the nodes whose attribute has that value */
+static void rule(struct migrate_writer *w, const char *id, const char *resource, const char *score,
+		 const char *attribute, const char *value)
+{
+	enum { ID, RESOURCE, ATTRIBUTE, EXPRESSION, WORDS };
+	char *expression, *word[WORDS];
+
+	if (asprintf(&expression, "%s eq %s", attribute, value) < 0)
+		abort();
+	word[ID] = migrate_quote(id);
+	word[RESOURCE] = migrate_quote(resource);
+	word[ATTRIBUTE] = migrate_quote(attribute);
+	word[EXPRESSION] = migrate_quote(expression);
+	/* pcs 0.12 wants the expression as one word, and 0.11 as several */
+#define PCS_RULE "pcs -f \"$cib\" constraint location %2$s rule constraint-id=%1$s score=%3$s "
+	if (w->wish->output == MIGRATE_CRM)
+		fprintf(w->out, "location %s %s rule %s: %s eq %s\n", word[ID], word[RESOURCE],
+			score, word[ATTRIBUTE], value);
+	else
+		fprintf(w->out, PCS_RULE "%4$s 2>/dev/null ||\n    " PCS_RULE "%5$s eq %6$s\n",
+			word[ID], word[RESOURCE], score, word[EXPRESSION], word[ATTRIBUTE], value);
+	for (size_t i = 0; i < WORDS; i++)
+		free(word[i]);
+	free(expression);
+}
+
+void migrate_link_rule(struct migrate_writer *w, const char *id, const char *address)
+{
+	char *attribute;
+
+	if (asprintf(&attribute, LINK_ATTRIBUTE "%s", address) < 0)
+		abort();
+	rule(w, id, address, "-INFINITY", attribute, LINK_DOWN);
+	free(attribute);
+}
+
 /* interface: of those that name none */
 static void address(struct migrate_writer *w, size_t k, const struct migrate_item *interface,
 		    const char *meta)
@@ -18,7 +57,6 @@ static void address(struct migrate_writer *w, size_t k, const struct migrate_ite
 			  "    monitor interval=10s timeout=20s",
 		.meta = meta,
 	};
-	bool is_crm = w->wish->output == MIGRATE_CRM;
 
 	(void)snprintf(id, sizeof(id), "p_ip%zu", k + 1);
 	(void)snprintf(bits, sizeof(bits), "%u", a->bits);
@@ -38,14 +76,10 @@ static void address(struct migrate_writer *w, size_t k, const struct migrate_ite
 	migrate_write_order(w, name, "Optional", "c_smbd", id);
 	(void)snprintf(name, sizeof(name), "l_ip%zu_smbd", k + 1);
 	migrate_write_colocation(w, name, id, "c_smbd");
-	/* pcs 0.12 wants the rule as one word, and 0.11 as several */
-#define PCS_SERVED                                                                                 \
-	"pcs -f \"$cib\" constraint location %1$s rule constraint-id=l_ip%2$zu_served score=1000 "
-	fprintf(w->out,
-		is_crm ? "location l_ip%2$zu_served %1$s rule 1000: smbd-p_smbd eq 1\n"
-		       : PCS_SERVED "'smbd-p_smbd eq 1' 2>/dev/null ||\n"
-				    "    " PCS_SERVED "smbd-p_smbd eq 1\n",
-		id, k + 1);
+	(void)snprintf(name, sizeof(name), "l_ip%zu_served", k + 1);
+	rule(w, name, id, "1000", "smbd-p_smbd", "1");
+	(void)snprintf(name, sizeof(name), "l_ip%zu_link", k + 1);
+	migrate_link_rule(w, name, id);
 }
 
 void migrate_addresses(struct migrate_writer *w)

@@ -7,5 +7,8 @@
 
 /* A resource for each line of public_addresses, with its constraints */
 void migrate_addresses(struct migrate_writer *w);
+/* The location constraint, with that id, that keeps the primitive `address` off nodes whose interface for it has no link.
+ * Both ids are as the CIB has them, not quoted. */
+void migrate_link_rule(struct migrate_writer *w, const char *id, const char *address);
 
 #endif

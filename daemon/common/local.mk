@@ -9,6 +9,7 @@ libcommon_a_SOURCES = \
 	daemon/common/folder.c daemon/common/folder.h \
 	daemon/common/helper_begin.c daemon/common/helper_begin.h \
 	daemon/common/ipc.c daemon/common/ipc.h \
+	daemon/common/link_attribute.h \
 	daemon/common/kept.c daemon/common/kept.h \
 	daemon/common/log.c daemon/common/log.h \
 	daemon/common/log_qb.c \

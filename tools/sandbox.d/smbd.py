@@ -126,7 +126,9 @@ def crm_samba():
             ["configure", "order", f"o_smbd_ip{i}", "Optional:", "c_smbd", f"p_ip{i}"],
             ["configure", "colocation", f"l_ip{i}_smbd", "inf:", f"p_ip{i}", "c_smbd"],
             # and they stay where smbd runs until it runs elsewhere, too
-            ["configure", "location", f"l_ip{i}_served", f"p_ip{i}", "rule", "1000:", "smbd-p_smbd", "eq", "1"]]
+            ["configure", "location", f"l_ip{i}_served", f"p_ip{i}", "rule", "1000:", "smbd-p_smbd", "eq", "1"],
+            ["configure", "location", f"l_ip{i}_link", f"p_ip{i}", "rule", "-inf:", f"cotdb-link-p_ip{i}", "eq",
+             "down"]]
     return commands + [["configure", "colocation", "l_apart", "-100:", "p_ip2", "p_ip1"]]
 
 
