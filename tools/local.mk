@@ -76,12 +76,14 @@ cotdb_migrate_SOURCES = \
 	tools/migrate_addresses.c \
 	tools/migrate_addresses.h \
 	tools/migrate_command.c \
+	tools/migrate_ini.c \
 	tools/migrate_load.c \
 	tools/migrate_parse.c \
 	tools/migrate_settings.c \
 	tools/migrate_settings.def \
 	tools/migrate_shell.c \
 	tools/migrate_text.c \
+	tools/migrate_values.c \
 	tools/migrate_write.c \
 	tools/migrate_write.h \
 	tools/migrate_main.c

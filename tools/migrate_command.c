@@ -50,22 +50,6 @@ void migrate_comment(struct migrate_writer *w, const char *format, ...)
 	free(text);
 }
 
-static const char *item_text(const struct migrate_item *i)
-{
-	if (i->is_void)
-		return "ctdbd does not read it where there is a ctdb.conf, so it is not used here "
-		       "either.";
-	if (i->row != NULL)
-		return i->row->text;
-	if (*i->name == '\0')
-		return strstr(i->file, "ctdb.conf") != NULL
-			   ? "It is no setting, and ctdbd passes it over."
-			   : "It is shell code, which was not run: see whether it changes a "
-			     "setting.";
-	return "It is not known here: see what it is for, and whether something has to take its "
-	       "place.";
-}
-
 static void item_print(struct migrate_writer *w, const struct migrate_item *i)
 {
 	const char *slash = strchr(i->name, '/');
@@ -101,10 +85,10 @@ void migrate_explain(struct migrate_writer *w, enum migrate_place place)
 
 		if ((item->row != NULL ? item->row->place : MIGRATE_OTHER) != place)
 			continue;
-		if (text != NULL &&
-		    strcmp(text, item_text(item)) != 0) /* once for all that follow one another */
+		if (text != NULL && strcmp(text, migrate_item_text(item)) !=
+					0) /* once for all that follow one another */
 			comment_put(w->out, "     ", text);
-		text = item_text(item);
+		text = migrate_item_text(item);
 		item_print(w, item);
 	}
 	if (text != NULL)

@@ -3,10 +3,12 @@
  * migrate_config.h: a configuration of ctdbd as `cotdb migrate` has read it.
  *
  *   migrate_text.c      a file's bytes as lines, however they were saved
- *   migrate_parse.c     each kind of file
- *   migrate_shell.c     those that are shell scripts
+ *   migrate_ini.c       ctdb.conf and the files of tunables
+ *   migrate_parse.c     the lists of nodes and addresses
+ *   migrate_shell.c     files that are shell scripts
  *   migrate_load.c      which files there are
  *   migrate_settings.*  what becomes of each setting
+ *   migrate_values.c    what a value means to ctdbd
  *   migrate_quote.c     values in commands
  *   migrate_command.c   single commands, and the comments
  *   migrate_write.c     the script
@@ -17,6 +19,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 
 enum migrate_kind { MIGRATE_CONF, MIGRATE_VARIABLE, MIGRATE_TUNABLE, MIGRATE_SCRIPT, MIGRATE_FILE };
@@ -62,7 +65,8 @@ struct migrate_item {
 	char *value; /* without its quotes */
 	const struct migrate_row *row;
 	bool is_open; /* the shell would put something into the value that is not known here */
-	bool is_void; /* ctdbd does not read this file any more */
+	bool is_void; /* it has no effect on ctdbd, and so none here */
+	const char *why_void; /* a sentence, or NULL if it is not void */
 };
 
 struct migrate_node {
@@ -90,22 +94,39 @@ struct migrate_config {
 };
 
 void migrate_config_free(struct migrate_config *c);
-/* Adds a setting; copies all */
-void migrate_add(struct migrate_config *c, enum migrate_kind kind, const char *file,
-		 unsigned int line, const char *name, const char *value, bool is_open);
+/* Adds a setting; copies all. Lends it until the next one is added */
+struct migrate_item *migrate_add(struct migrate_config *c, enum migrate_kind kind, const char *file,
+				 unsigned int line, const char *name, const char *value,
+				 bool is_open);
+/* The first reason stays; why is not copied */
+void migrate_void(struct migrate_item *i, const char *why);
+/* What becomes of a setting, in sentences */
+const char *migrate_item_text(const struct migrate_item *i);
 /* What no commands can be made of before it is changed. line 0: of the whole file */
 void migrate_problem(struct migrate_config *c, const char *file, unsigned int line,
 		     const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* The last setting with this use that ctdbd reads, which counts; NULL: none */
 const struct migrate_item *migrate_find(const struct migrate_config *c, enum migrate_use use);
-/* true, yes, or a number but 0; NULL is allowed */
-bool migrate_is_true(const struct migrate_item *i);
 
 /* The number that belongs to a name, at first 0, to be read or set: files may have very many names */
 size_t *migrate_number(void **names, const char *name);
 
 /* Room for one more element behind n; ends the program when there is no memory */
 void *migrate_grow(void *p, size_t n, size_t size);
+
+/* ---- values ---- */
+
+/* true, yes, or a number but 0; NULL is allowed */
+bool migrate_is_true(const struct migrate_item *i);
+/* A tunable's value; false: it is no number. NULL is allowed */
+bool migrate_tunable(const struct migrate_item *i, uint32_t *value);
+
+/* These give the parameter of cotdb's agents for a setting, the caller's to free(); NULL: its default, or a problem of c.
+ * i NULL is allowed. */
+char *migrate_lock(struct migrate_config *c, const struct migrate_item *i);
+char *migrate_log_level(struct migrate_config *c, const struct migrate_item *i);
+char *migrate_log_file(struct migrate_config *c, const struct migrate_item *i);
+char *migrate_port(struct migrate_config *c, const struct migrate_item *i);
 
 /* ---- files: text is the caller's, and is changed ---- */
 
@@ -119,6 +140,8 @@ void migrate_parse_tunables(struct migrate_config *c, const char *file, char *te
 void migrate_parse_nodes(struct migrate_config *c, const char *file, char *text);
 void migrate_parse_addresses(struct migrate_config *c, const char *file, char *text);
 void migrate_parse_shell(struct migrate_config *c, const char *file, char *text);
+/* The same, but files that are read later do not see its variables */
+void migrate_parse_shell_apart(struct migrate_config *c, const char *file, char *text);
 
 /* Reads all that is in the folder. What is wrong are problems of c. */
 void migrate_load(struct migrate_config *c, const char *folder);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* migrate_settings.c: the table of ctdbd's settings, and the list of those that were read */
+#include <fnmatch.h>
 #include <search.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include "migrate_config.h"
 #include "text_list.h"
 
@@ -17,14 +17,12 @@ static const struct migrate_row rows[] = {
 #undef SETTING
 };
 
-/* ctdbd reads the names of tunables and of sections in any case; variables are the shell's */
+/* Tunables may be written in any case. Of ctdb.conf only sections may, which migrate_ini.c points out. */
 static bool row_fits(const struct migrate_row *row, const char *name)
 {
-	size_t len = strlen(row->name);
+	bool is_any_case = row->kind == MIGRATE_TUNABLE || row->kind == MIGRATE_CONF;
 
-	if (len > 0 && row->name[len - 1] == '*')
-		return strncmp(name, row->name, len - 1) == 0;
-	return (row->kind == MIGRATE_VARIABLE ? strcmp : strcasecmp)(name, row->name) == 0;
+	return fnmatch(row->name, name, is_any_case ? FNM_CASEFOLD : 0) == 0;
 }
 
 const struct migrate_row *migrate_row(enum migrate_kind kind, const char *name)
@@ -73,8 +71,9 @@ size_t *migrate_number(void **names, const char *name)
 	return &(*found)->number;
 }
 
-void migrate_add(struct migrate_config *c, enum migrate_kind kind, const char *file,
-		 unsigned int line, const char *name, const char *value, bool is_open)
+struct migrate_item *migrate_add(struct migrate_config *c, enum migrate_kind kind, const char *file,
+				 unsigned int line, const char *name, const char *value,
+				 bool is_open)
 {
 	bool is_tunable = kind == MIGRATE_VARIABLE && strncmp(name, SET, strlen(SET)) == 0;
 
@@ -88,8 +87,26 @@ void migrate_add(struct migrate_config *c, enum migrate_kind kind, const char *f
 				  : migrate_row(kind, name),
 		.is_open = is_open,
 	};
-	if (kind == MIGRATE_VARIABLE)
-		*migrate_number(&c->by_variable, name) = c->items;
+	return &c->item[c->items - 1];
+}
+
+void migrate_void(struct migrate_item *i, const char *why)
+{
+	if (!i->is_void)
+		i->why_void = why;
+	i->is_void = true;
+}
+
+const char *migrate_item_text(const struct migrate_item *i)
+{
+	if (i->why_void != NULL)
+		return i->why_void;
+	if (i->row != NULL)
+		return i->row->text;
+	if (*i->name == '\0')
+		return "It is shell code, which was not run: see whether it changes a setting.";
+	return "It is not known here: see what it is for, and whether something has to take its "
+	       "place.";
 }
 
 void migrate_problem(struct migrate_config *c, const char *file, unsigned int line,
@@ -118,12 +135,6 @@ const struct migrate_item *migrate_find(const struct migrate_config *c, enum mig
 		if (c->item[i].row != NULL && c->item[i].row->use == use && !c->item[i].is_void)
 			return &c->item[i];
 	return NULL;
-}
-
-bool migrate_is_true(const struct migrate_item *i)
-{
-	return i != NULL && (strcasecmp(i->value, "true") == 0 ||
-			     strcasecmp(i->value, "yes") == 0 || strtoul(i->value, NULL, 0) != 0);
 }
 
 void migrate_config_free(struct migrate_config *c)

@@ -8,6 +8,7 @@
  *
  * A=$A$A doubles the value each time, so what variables put into the values of a file has a limit: PUT_MOST.
  */
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 #include "migrate_config.h"
@@ -18,6 +19,7 @@ struct shell {
 	struct migrate_config *c;
 	const char *file, *p;
 	unsigned int line;
+	void **names; /* where the file's variables are noted, for migrate_number() */
 	bool is_open; /* the word has something that is not known */
 	size_t put;   /* bytes from variables */
 };
@@ -38,16 +40,18 @@ static void take(struct shell *s, FILE *to)
 }
 
 /* Where a variable was set last, in this file or in one before; NULL: nowhere */
-static const struct migrate_item *variable(struct migrate_config *c, const char *name, size_t len)
+static const struct migrate_item *variable(struct shell *s, const char *name, size_t len)
 {
 	char *text = strndup(name, len);
 	size_t number;
 
 	if (text == NULL)
 		abort();
-	number = *migrate_number(&c->by_variable, text);
+	number = *migrate_number(s->names, text);
+	if (number == 0)
+		number = *migrate_number(&s->c->by_variable, text);
 	free(text);
-	return number > 0 ? &c->item[number - 1] : NULL;
+	return number > 0 ? &s->c->item[number - 1] : NULL;
 }
 
 /* What begins with $ or ` */
@@ -57,7 +61,7 @@ static void expand(struct shell *s, FILE *to)
 	const char *name = s->p + 1 + has_brace;
 	size_t len = *s->p == '$' ? name_length(name) : 0;
 	const struct migrate_item *i =
-	    len > 0 && (!has_brace || name[len] == '}') ? variable(s->c, name, len) : NULL;
+	    len > 0 && (!has_brace || name[len] == '}') ? variable(s, name, len) : NULL;
 	const char *ends = s->p[0] == '`' ? "`" : has_brace ? "}" : s->p[1] == '(' ? ")" : "";
 	unsigned int depth = 1;
 
@@ -173,24 +177,26 @@ static bool assignment(struct shell *s, size_t len)
 	s->p += len + 1;
 	value = word(s);
 	is_good = value != NULL && s->put <= PUT_MOST;
-	if (is_good)
+	if (is_good) {
 		migrate_add(s->c, MIGRATE_VARIABLE, s->file, line, name, value, s->is_open);
-	else if (value != NULL)
+		*migrate_number(s->names, name) = s->c->items;
+	} else if (value != NULL) {
 		migrate_problem(s->c, s->file, line,
 				"with the value of %.80s, variables have put more than 1 MiB into "
 				"the values of this file",
 				name);
-	else
+	} else {
 		migrate_problem(s->c, s->file, line,
 				"the value of %.80s begins with a quote that has no end", name);
+	}
 	free(name);
 	free(value);
 	return is_good;
 }
 
-void migrate_parse_shell(struct migrate_config *c, const char *file, char *text)
+static void shell_parse(struct migrate_config *c, const char *file, const char *text, void **names)
 {
-	struct shell s = { .c = c, .file = file, .p = text, .line = 1 };
+	struct shell s = { .c = c, .file = file, .p = text, .line = 1, .names = names };
 
 	while (*s.p != '\0') {
 		size_t len = name_length(s.p);
@@ -212,4 +218,17 @@ void migrate_parse_shell(struct migrate_config *c, const char *file, char *text)
 			other_line(&s);
 		}
 	}
+}
+
+void migrate_parse_shell(struct migrate_config *c, const char *file, char *text)
+{
+	shell_parse(c, file, text, &c->by_variable);
+}
+
+void migrate_parse_shell_apart(struct migrate_config *c, const char *file, char *text)
+{
+	void *names = NULL;
+
+	shell_parse(c, file, text, &names);
+	tdestroy(names, free);
 }

@@ -6,16 +6,12 @@
 #include "migrate_write.h"
 
 #include <ctype.h>
-#include <stdint.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 #include "migrate_addresses.h"
 #include "text_list.h"
-
-#define SMBD_PORT "445"
-#define HELPER	  "ctdb_mutex_fcntl_helper"
 
 /* ---- what surrounds the commands ---- */
 
@@ -97,95 +93,52 @@ static void end(struct migrate_writer *w)
 
 /* ---- the daemon ---- */
 
+typedef char *meaning(struct migrate_config *c, const struct migrate_item *i);
+
+/* A parameter, if the setting with this use needs one; returns whether it does */
+static bool setting_param(struct migrate_writer *w, struct migrate_primitive *p, const char *name,
+			  enum migrate_use use, meaning *value_of)
+{
+	const struct migrate_item *i = migrate_find(w->c, use);
+	char *value = value_of(w->c, i);
+
+	if (value == NULL)
+		return false;
+	migrate_param(w, p, i, name, value);
+	free(value);
+	return true;
+}
+
 static void lock_param(struct migrate_writer *w, struct migrate_primitive *p)
 {
-	const struct migrate_item *i = migrate_find(w->c, MIGRATE_LOCK);
-	const char *value = i != NULL ? i->value : "", *helper = strstr(value, HELPER " ");
-	char *file;
-
-	if (*value == '!' && helper != NULL) {
-		helper += strlen(HELPER);
-		value = helper + strspn(helper, " ");
-		file = strndup(value, strcspn(value, " "));
-	} else {
-		file = strdup(value);
-	}
-	if (file == NULL)
-		abort();
-	if (file[*file == '!'] == '/')
-		migrate_param(w, p, i, "recovery_lock", file);
-	else if (*file == '!')
-		migrate_problem(w->c, i->file, i->line,
-				"'%.200s' needs the whole path of the helper", file);
-	else if (*file != '\0')
-		migrate_problem(w->c, i->file, i->line,
-				"'%.200s' is no path of a file, as /clusterfs/.ctdb.lock", file);
-	else
+	if (!setting_param(w, p, "recovery_lock", MIGRATE_LOCK, migrate_lock))
 		migrate_comment(w,
 				"ctdbd had no lock. Add 'recovery_lock=FILE', an empty file on the "
 				"cluster filesystem: it proves that the nodes see one filesystem.");
-	free(file);
 }
 
 static void log_params(struct migrate_writer *w, struct migrate_primitive *p)
 {
-	static const char *const levels[][2] = {
-		{ "EMERG", "error" },  { "ALERT", "error" },
-		{ "CRIT", "error" },   { "ERR", "error" },
-		{ "ERROR", "error" },  { "0", "error" },
-		{ "WARN", "warning" }, { "WARNING", "warning" },
-		{ "1", "warning" },    { "NOTICE", "" },
-		{ "2", "" },	       { "", "" },
-		{ "INFO", "info" },    { "3", "info" },
-		{ "DEBUG", "debug" },  { "4", "debug" },
-		{ "10", "debug" },
-	};
-	const struct migrate_item *level = migrate_find(w->c, MIGRATE_LOG_LEVEL),
-				  *file = migrate_find(w->c, MIGRATE_LOG_FILE);
-	const char *path = file != NULL ? file->value : "";
-	size_t i = 0, n = sizeof(levels) / sizeof(levels[0]);
-
-	if (level != NULL) {
-		while (i < n && strcasecmp(levels[i][0], level->value) != 0)
-			i++;
-		if (i == n)
-			migrate_problem(w->c, level->file, level->line,
-					"'%.80s' is no log level of ctdbd", level->value);
-		else if (*levels[i][1] != '\0')
-			migrate_param(w, p, level, "log_level", levels[i][1]);
-	}
-	if (strncmp(path, "file:", 5) == 0)
-		path += 5;
-	if (*path == '/')
-		migrate_param(w, p, file, "log_file", path);
+	(void)setting_param(w, p, "log_level", MIGRATE_LOG_LEVEL, migrate_log_level);
+	if (!setting_param(w, p, "log_file", MIGRATE_LOG_FILE, migrate_log_file))
+		migrate_comment(w, "cotdb logs to syslog; for a file, add log_file=FILE.");
 }
 
-static bool is_replaced(const struct migrate_config *c, size_t i)
-{
-	for (size_t k = i + 1; k < c->items; k++)
-		if (c->item[k].row == c->item[i].row && !c->item[k].is_void)
-			return true;
-	return false;
-}
-
-/* ctdbd reads a tunable's value as C does a number, so it may be octal or hexadecimal */
 static void tunables_param(struct migrate_writer *w, struct migrate_primitive *p)
 {
-	char list[1024] = "", *end;
+	char list[1024] = "";
 	size_t len = 0;
 
 	for (size_t k = 0; k < w->c->items && len < sizeof(list); k++) {
 		const struct migrate_item *i = &w->c->item[k];
-		unsigned long long value;
+		uint32_t value;
 
-		if (i->row == NULL || i->row->use != MIGRATE_TUNABLES || i->is_void ||
-		    is_replaced(w->c, k))
+		if (i->row == NULL || i->row->use != MIGRATE_TUNABLES || i->is_void)
 			continue;
-		value = strtoull(i->value, &end, 0);
-		if (i->is_open || end == i->value || *end != '\0' || value > UINT32_MAX)
+		if (!migrate_tunable(i, &value))
 			migrate_comment(w, "%s is left out: its value is no number.", i->row->name);
 		else
-			len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s=%llu",
+			len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s=%" PRIu32,
 						len > 0 ? "," : "", i->row->name, value);
 	}
 	if (len > 0)
@@ -252,10 +205,8 @@ static bool is_managed(const struct migrate_config *c, enum migrate_use use, con
 
 static void smbd(struct migrate_writer *w)
 {
-	const struct migrate_item *port = migrate_find(w->c, MIGRATE_PORT),
-				  *interval = migrate_find(w->c, MIGRATE_INTERVAL);
-	unsigned long seconds = interval != NULL ? strtoul(interval->value, NULL, 10) : 0;
-	char crm_op[256], pcs_op[256], first[8];
+	uint32_t seconds = 0;
+	char crm_op[256], pcs_op[256];
 	struct migrate_primitive p = {
 		.id = "p_smbd",
 		.agent = "ocf:cotdb:smbd",
@@ -264,15 +215,16 @@ static void smbd(struct migrate_writer *w)
 		.meta = "failure-timeout=30s",
 	};
 
-	if (seconds < 1 || seconds > 3600)
+	if (!migrate_tunable(migrate_find(w->c, MIGRATE_INTERVAL), &seconds) || seconds < 1 ||
+	    seconds > 3600)
 		seconds = 10;
 	(void)snprintf(crm_op, sizeof(crm_op),
 		       "op start timeout=60s interval=0s op stop timeout=60s interval=0s \\\n"
-		       "    op monitor interval=%lus timeout=30s",
+		       "    op monitor interval=%us timeout=30s",
 		       seconds);
 	(void)snprintf(pcs_op, sizeof(pcs_op),
 		       "op start timeout=60s stop timeout=60s \\\n"
-		       "    monitor interval=%lus timeout=30s",
+		       "    monitor interval=%us timeout=30s",
 		       seconds);
 	migrate_comment(w, "---- smbd");
 	migrate_explain(w, MIGRATE_SMBD);
@@ -284,12 +236,7 @@ static void smbd(struct migrate_writer *w)
 	else
 		migrate_comment(w, "ctdbd did not start winbindd, as far as can be seen: add "
 				   "winbindd=true if it is wanted.");
-	if (port != NULL && !has_word(port->value, SMBD_PORT) &&
-	    isdigit((unsigned char)*port->value)) {
-		(void)snprintf(first, sizeof(first), "%.*s", (int)strspn(port->value, "0123456789"),
-			       port->value);
-		migrate_param(w, &p, port, "port", first);
-	}
+	(void)setting_param(w, &p, "port", MIGRATE_PORT, migrate_port);
 	migrate_comment(w, "It stays stopped until the databases are there.");
 	migrate_write_primitive(w, &p);
 	migrate_write_clone(w, "c_smbd", p.id, "interleave=true target-role=Stopped");

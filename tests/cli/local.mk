@@ -8,3 +8,5 @@ tests_cli_engine_SOURCES = tests/cli/engine.c
 tests_cli_engine_LDADD = libcotdb-base.a
 TESTS += tests/cli/arguments tests/cli/completion tests/cli/migrate tests/cli/packaging
 EXTRA_DIST += tests/cli/arguments tests/cli/completion tests/cli/migrate tests/cli/packaging
+TESTS += tests/cli/migrate-settings
+EXTRA_DIST += tests/cli/migrate-settings tests/cli/migrate.sh

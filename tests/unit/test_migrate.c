@@ -62,7 +62,7 @@ static void test_conf(void **state)
 
 	(void)state;
 	read_text(&c, migrate_parse_conf,
-		  "; old\n[ Cluster ]\ncluster   lock = \\\n  /a b\nodd line\n[legacy]\nx='y "
+		  "; old\n[Cluster]\ncluster   lock = \\\n  /a b\nodd line\n[legacy]\nx='y "
 		  "z'\n[\nlast=");
 	assert_string_equal(value_of(&c, "Cluster/cluster lock", 4), "/a b");
 	assert_string_equal(value_of(&c, "", 5), "odd line");
