@@ -12,8 +12,8 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
+#include "lib/compat.h"
 #include "lib/cotdb.h"
 #include "lib/exit_reason.h"
 #include "lib/protocol.h"

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include "lib/compat.h"
 #include "lib/fd.h"
 #include "tools/supervisor_ask.h"
 

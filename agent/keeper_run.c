@@ -36,6 +36,7 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "process.h"
+#include "lib/compat.h"
 
 #define GRACE_ASKED_MS	 5000U /* until KILL, when a stop was asked for */
 #define GRACE_FAILED_MS	 1000U /* when smbd has ended by itself */

@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
+#include "lib/compat.h"
 #include "lib/fd.h"
 
 bool process_wait(int pidfd, uint64_t deadline_ms)

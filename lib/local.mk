@@ -4,6 +4,7 @@ noinst_LIBRARIES += libcotdb-base.a
 cotdb_base_sources = \
 	lib/address.c \
 	lib/codec.c lib/codec.h \
+	lib/compat.c lib/compat.h \
 	lib/control.def lib/control_own.def lib/layout.def \
 	lib/cursor.c lib/cursor.h \
 	lib/duration.c lib/duration.h \

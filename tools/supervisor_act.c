@@ -25,11 +25,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <json-c/json.h>
 #include "daemon/common/options.h"
+#include "lib/compat.h"
 #include "lib/exit_reason.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
@@ -289,6 +289,8 @@ static int act_start(const struct supervisor_act *act)
 		return say_silent(act, is_locked);
 	if (is_locked > 0)
 		return act_wait(act, &s, true);
+	if (compat_kernel_lack() != NULL)
+		return say(act, OCF_ERR_INSTALLED, compat_kernel_lack());
 	s.err = memfd_create("cotdbd-stderr", MFD_CLOEXEC);
 	if (s.err < 0)
 		return say(act, OCF_ERR_GENERIC, strerror(errno));

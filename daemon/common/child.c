@@ -14,6 +14,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 #include "ipc.h"
+#include "lib/compat.h"
 #include "lib/fd.h"
 
 static void signals_reset(void)

@@ -100,7 +100,8 @@ void addresses_tell(struct pacemaker *p)
 	if (a->told != NULL && a->told_len == w.len && memcmp(a->told, w.p, w.len) == 0)
 		return;
 	g_free(a->told);
-	a->told = g_memdup2(w.p, w.len);
+	a->told = g_malloc(w.len);
+	memcpy(a->told, w.p, w.len);
 	a->told_len = w.len;
 	pacemaker_send(&w);
 }

@@ -117,9 +117,14 @@ static GArray *entries_of(const stonith_history_t *history)
 			.target = h->target,
 			.action = h->action,
 			.state = entry_state(h->state),
-			.ended = { h->completed, h->completed_nsec },
+			.ended.s = h->completed,
 		};
 
+		/* Pacemaker 2.0 and 2.1.0 have whole seconds. A fencing that ends in the second of the
+		 * one before does not count, and is asked for again. */
+#ifdef HAVE_STONITH_HISTORY_T_COMPLETED_NSEC
+		e.ended.ns = h->completed_nsec;
+#endif
 		g_array_append_val(entries, e);
 	}
 	return entries;

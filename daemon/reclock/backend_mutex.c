@@ -16,7 +16,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -25,6 +24,7 @@
 #include "daemon/common/child.h"
 #include "daemon/common/ipc.h"
 #include "daemon/common/log.h"
+#include "lib/compat.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 

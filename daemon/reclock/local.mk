@@ -2,7 +2,6 @@
 pkglibexec_PROGRAMS += cotdb-reclock
 cotdb_reclock_SOURCES = \
 	daemon/reclock/backend.c daemon/reclock/backend.h \
-	daemon/reclock/backend_dlm.c \
 	daemon/reclock/backend_dlmfs.c \
 	daemon/reclock/backend_fcntl.c \
 	daemon/reclock/backend_flock.c \
@@ -10,4 +9,9 @@ cotdb_reclock_SOURCES = \
 	daemon/reclock/lock_file.c daemon/reclock/lock_file.h \
 	daemon/reclock/reclock.c daemon/reclock/reclock.h \
 	daemon/reclock/reclock_main.c
+if WITH_DLM
+cotdb_reclock_SOURCES += daemon/reclock/backend_dlm.c
+else
+cotdb_reclock_SOURCES += daemon/reclock/backend_dlm_none.c
+endif
 cotdb_reclock_LDADD = libcommon.a libcotdb-base.a $(DLM_LIBS)

@@ -21,6 +21,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/compat.h"
 
 #define NOTE_SIZE (PATH_MAX + 16) /* the engine's pid, then the mount point */
 

@@ -18,12 +18,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <tdb.h>
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
+#include "lib/compat.h"
 
-#define HASH_SIZE_MAX	   (16U << 20)
+#define HASH_SIZE_MAX (16U << 20)
 
 int holder_layout_read(const char *path, struct holder_layout *layout)
 {
@@ -52,7 +52,7 @@ int holder_layout_read(const char *path, struct holder_layout *layout)
 	/* With mutexes libtdb writes the header, makes room for them, and writes it again behind
 	 * them, with the hash table: as long as that is not there no client can have opened it */
 	if ((uint64_t)st.st_size < (uint64_t)layout->mutex_bytes + TDB_HEADER_BYTES +
-					   (layout->hash_size + 1) * sizeof(uint32_t))
+				       (layout->hash_size + 1) * sizeof(uint32_t))
 		return -ENODATA;
 	layout->tdb_flags = TDB_NOSYNC | TDB_DISALLOW_NESTING | TDB_INCOMPATIBLE_HASH |
 			    (layout->has_mutexes ? TDB_MUTEX_LOCKING : 0);
@@ -141,13 +141,13 @@ int holder_kill(const char *path, pid_t pid)
 
 	if (pid <= 1 || pid == getpid())
 		return 0;
-	fd = (int)syscall(SYS_pidfd_open, pid, 0);
+	fd = pidfd_open(pid, 0);
 	if (fd < 0)
 		return errno == ESRCH ? 0 : -errno;
 	rc = holder_maps(path, pid);
 	if (rc == 1 && holder_locks(path, pid) == 0)
 		rc = 0;
-	if (rc == 1 && syscall(SYS_pidfd_send_signal, fd, SIGKILL, NULL, 0) != 0)
+	if (rc == 1 && pidfd_send_signal(fd, SIGKILL, NULL, 0) != 0)
 		rc = -errno;
 	close(fd);
 	return rc;

@@ -12,6 +12,7 @@
 #include "daemon/common/child.h"
 #include "daemon/common/ipc.h"
 #include "daemon/common/log.h"
+#include "lib/compat.h"
 #include "lib/fd.h"
 
 #define KILLS_MAX 3 /* then it is over, as if the disk did not take it */

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "lib/compat.h"
 #include "lib/fd.h"
 
 static int refusal_print(const struct start_error *e)
@@ -122,6 +123,10 @@ int main(int argc, char **argv)
 	s.engine.state.leader_pnn = CORE_UNKNOWN_PNN;
 	if (start_options_check(&s.options, &e) != REASON_NONE)
 		return refusal_print(&e);
+	if (compat_kernel_lack() != NULL) {
+		fprintf(stderr, "cotdbd: %s\n", compat_kernel_lack());
+		return 5; /* OCF_ERR_INSTALLED */
+	}
 
 	if (!is_foreground)
 		ready_fd = go_background(&e);

@@ -24,7 +24,9 @@ tests_bench_idle_LDADD = libcotdb.la
 tests_bench_idle_LDFLAGS = -no-install
 
 dist_noinst_SCRIPTS += tests/bench/dlm
+if WITH_DLM
 noinst_PROGRAMS += tests/bench/dlm-moves
+endif
 tests_bench_dlm_moves_SOURCES = tests/bench/dlm-moves.c
 tests_bench_dlm_moves_LDADD = libcotdb.la $(DLM_LIBS)
 tests_bench_dlm_moves_LDFLAGS = -no-install

@@ -5,6 +5,8 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -20,12 +23,28 @@
 #include <unistd.h>
 #include <cmocka.h>
 #include "daemon/common/child.h"
+#include "lib/compat.h"
 #include "lib/reason.h"
 
 #define ARGS_MAX 16
 #define BOUND_MS 20000
 
 static char dir[1200], said[8192];
+static unsigned int lacking_call; /* a system call that cotdbd's kernel does not have; 0: none */
+
+static void lack_call(unsigned int number)
+{
+	struct sock_filter filter[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){ 4, filter }) != 0)
+		_exit(126);
+}
 
 /* Runs cotdbd with folders in dir, and these options more; its exit code */
 static int run(const char *const *more)
@@ -52,6 +71,8 @@ static int run(const char *const *more)
 	if (pid == 0) {
 		dup2(fds[1], STDOUT_FILENO);
 		dup2(fds[1], STDERR_FILENO);
+		if (lacking_call != 0)
+			lack_call(lacking_call);
 		execv("./cotdbd", argv);
 		_exit(127);
 	}
@@ -102,6 +123,28 @@ static int tear_down(void **state)
 	(void)state;
 	snprintf(command, sizeof(command), "rm -rf '%s'", dir);
 	return system(command);
+}
+
+static void an_old_kernel_is_named(void **state)
+{
+	static const struct {
+		unsigned int number;
+		const char *name;
+	} calls[] = { { COMPAT_NUMBER(434), "pidfd_open" }, { COMPAT_NUMBER(436), "close_range" } };
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		int code;
+
+		lacking_call = calls[i].number;
+		code = run(OPTIONS("--foreground"));
+		lacking_call = 0;
+		if (code == 126)
+			skip(); /* no seccomp */
+		assert_int_equal(code, 5);
+		assert_non_null(strstr(said, calls[i].name));
+		assert_non_null(strstr(said, "Linux 5.9"));
+	}
 }
 
 static void it_tells_about_itself(void **state)
@@ -194,6 +237,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(it_tells_about_itself, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(an_old_kernel_is_named, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(bad_options_are_refused, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_missing_engine_is_noticed, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_second_one_is_refused, set_up, tear_down),

@@ -3,6 +3,8 @@
  * test_reclock.c: the recovery lock, with two real helper processes as two nodes of a cluster file
  * system would be. The backends of a DLM need a kernel that has one: tests/vm.
  */
+#include "config.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -254,7 +256,7 @@ static void dlmfs_touches_no_other_filesystem(void **state)
 	assert_int_equal(access(path, F_OK), 0);
 }
 
-/* dlm_controld may be about to start */
+/* dlm_controld may be about to start; but waiting does not help a build without libdlm */
 static void a_node_without_a_dlm_may_get_one(void **state)
 {
 	(void)state;
@@ -263,8 +265,13 @@ static void a_node_without_a_dlm_may_get_one(void **state)
 	(void)helper_process_end(&a, true);
 	strcpy(option, "--recovery_lock=dlm:cotdb/lock");
 	start(&a);
+#ifdef WITHOUT_DLM
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_ERROR);
+	assert_non_null(strstr(text, "--without-dlm"));
+#else
 	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_DOWN);
 	assert_non_null(strstr(text, "dlm_controld"));
+#endif
 }
 
 /* ---- mutex helpers: path is a script. Those of the package ctdb are in tests/cluster. ---- */

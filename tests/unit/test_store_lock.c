@@ -215,7 +215,7 @@ static void test_wipe_without_freezer(void **state)
 		store_db_freeze(e, DB);
 		assert_true(run_for(w, is_db_frozen, WAIT_MS));
 		assert_int_equal(kill(first_db(w)->freezer->channel.pid, SIGKILL), 0);
-		assert_int_equal(waitid(P_PIDFD, (id_t)first_db(w)->freezer->channel.pidfd,
+		assert_int_equal(waitid(P_PID, (id_t)first_db(w)->freezer->channel.pid,
 					&(siginfo_t){ 0 }, WEXITED | WNOWAIT),
 				 0);
 		if (i == 1)

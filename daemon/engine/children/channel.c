@@ -13,10 +13,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "lib/compat.h"
 #include "lib/proc.h"
 
 struct channel_packet {
@@ -47,7 +47,7 @@ void channel_close(struct channel *c)
 		c->fd = -1;
 	}
 	if (c->pidfd >= 0) {
-		pidfd_send_signal(c->pidfd, SIGKILL, NULL, 0);
+		(void)pidfd_send_signal(c->pidfd, SIGKILL, NULL, 0);
 		close(c->pidfd);
 		c->pidfd = -1;
 	}
@@ -70,7 +70,7 @@ void channel_watch(struct channel *c, uint64_t limit_ms)
 		log_warning("a process of this daemon was stopped by a signal or a debugger, and "
 			    "is killed | pid=%d stopped_ms=%llu",
 			    (int)c->pid, (unsigned long long)(now_ms - c->stopped_ms));
-		pidfd_send_signal(c->pidfd, SIGKILL, NULL, 0);
+		(void)pidfd_send_signal(c->pidfd, SIGKILL, NULL, 0);
 	}
 }
 

@@ -14,11 +14,11 @@
  */
 #include "client_private.h"
 
-#include <malloc.h>
 #include <stdio.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
 #include "daemon/engine/controls/control_forward.h"
+#include "lib/compat.h"
 #include "lib/payload.h"
 
 /* Answers that wait for the end of an event; a flood of questions is not answered */

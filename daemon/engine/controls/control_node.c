@@ -4,13 +4,13 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <sys/time.h>
 #include <unistd.h>
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/common/log.h"
+#include "lib/compat.h"
 
 int32_t control_ping(struct control_request *r, struct control_answer *a)
 {

@@ -10,7 +10,6 @@
 #include "counters.h"
 
 #include <errno.h>
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/time.h>
@@ -49,6 +48,7 @@ ctdb_address_minus(struct ctdb_address *a, const struct ctdb_address *b)
 {
 	(void)a, (void)b;
 }
+#include "lib/compat.h"
 #include "lib/payload.def"
 #include "lib/payload_undef.h"
 

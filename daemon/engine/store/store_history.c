@@ -50,7 +50,7 @@ static bool has_header(const uint8_t *value, size_t len)
 static uint64_t hash_of(const void *p, size_t len)
 {
 	static const uint8_t key[crypto_shorthash_KEYBYTES];
-	uint8_t out[crypto_shorthash_BYTES];
+	uint8_t out[crypto_shorthash_BYTES] = { 0 };
 	struct cursor c = cursor_of(out, sizeof(out));
 	uint64_t h = 0;
 
