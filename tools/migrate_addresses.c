@@ -82,6 +82,29 @@ static void address(struct migrate_writer *w, size_t k, const struct migrate_ite
 	migrate_link_rule(w, name, id);
 }
 
+/* Pacemaker keeps each of a set with a negative score away from all before it. The time that its scheduler takes doubles
+ * with each member (2.1.5: a second for 20), so many addresses make several sets. */
+#define APART_MOST 12
+
+/* The addresses from first up to, and without, end */
+static void apart(struct migrate_writer *w, size_t first, size_t end)
+{
+	bool is_crm = w->wish->output == MIGRATE_CRM;
+	char id[40] = "l_ip_apart";
+
+	if (first > 0)
+		(void)snprintf(id, sizeof(id), "l_ip_apart%zu", first / APART_MOST + 1);
+	if (is_crm)
+		fprintf(w->out, "colocation %s -100:", id);
+	else
+		fputs("pcs -f \"$cib\" constraint colocation set", w->out);
+	for (size_t i = end; i-- > first;)
+		fprintf(w->out, " p_ip%zu", i + 1);
+	if (!is_crm)
+		fprintf(w->out, " setoptions id=%s score=-100", id);
+	fputc('\n', w->out);
+}
+
 void migrate_addresses(struct migrate_writer *w)
 {
 	const struct migrate_config *c = w->c;
@@ -121,13 +144,8 @@ void migrate_addresses(struct migrate_writer *w)
 	fputs(is_crm ? "property transition-delay=300ms\n"
 		     : "pcs -f \"$cib\" property set transition-delay=300ms --force\n",
 	      w->out);
-	if (c->addresses < 2)
-		return;
-	/* Pacemaker keeps each of a set with a negative score away from all before it */
-	migrate_comment(w, "They are spread over the nodes.");
-	fputs(is_crm ? "colocation l_ip_apart -100:" : "pcs -f \"$cib\" constraint colocation set",
-	      w->out);
-	for (size_t i = c->addresses; i-- > 0;)
-		fprintf(w->out, " p_ip%zu", i + 1);
-	fputs(is_crm ? "\n" : " setoptions id=l_ip_apart score=-100\n", w->out);
+	if (c->addresses > 1)
+		migrate_comment(w, "They are spread over the nodes.");
+	for (size_t i = 0; i + 1 < c->addresses; i += APART_MOST)
+		apart(w, i, c->addresses - i < APART_MOST ? c->addresses : i + APART_MOST);
 }
