@@ -1,5 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# rpmbuild -ta cotdb-VERSION.tar.xz, which `make dist` makes
+# rpmbuild -ta cotdb-VERSION.tar.xz, which `make dist` makes. For RHEL 9 and 10, Fedora and SLES.
+
+# --without dlm leaves out the recovery lock dlm:. RHEL 10 has no DLM.
+%if 0%{?rhel} >= 10
+%bcond_with dlm
+%else
+%bcond_without dlm
+%endif
 
 # openSUSE names a library's package after its soname
 %if 0%{?suse_version}
@@ -18,24 +25,35 @@ Source0:        %{name}-%{version}.tar.xz
 
 BuildRequires:  gcc
 BuildRequires:  make
-BuildRequires:  pkgconfig(bzip2)
-BuildRequires:  pkgconfig(cmocka)
-BuildRequires:  pkgconfig(glib-2.0)
-BuildRequires:  pkgconfig(json-c)
-BuildRequires:  pkgconfig(libcfg)
-BuildRequires:  pkgconfig(libcmap)
-BuildRequires:  pkgconfig(libcpg)
-BuildRequires:  pkgconfig(libqb)
-BuildRequires:  pkgconfig(libquorum)
-BuildRequires:  pkgconfig(libdlm_lt)
-BuildRequires:  pkgconfig(libsodium)
-BuildRequires:  pkgconfig(libxml-2.0)
-BuildRequires:  pkgconfig(pacemaker-cib)
-BuildRequires:  pkgconfig(pacemaker-fencing)
-BuildRequires:  pkgconfig(tdb)
+BuildRequires:  pkgconfig
+BuildRequires:  glib2-devel
+BuildRequires:  libcmocka-devel
+BuildRequires:  libqb-devel >= 2.0
+BuildRequires:  libsodium-devel >= 1.0.18
+BuildRequires:  libtdb-devel >= 1.4.3
+BuildRequires:  libxml2-devel
 BuildRequires:  resource-agents
-Requires:       corosync
-Requires:       pacemaker
+%if 0%{?suse_version}
+# libcorosync-devel on SLES 15, corosync-devel later
+BuildRequires:  pkgconfig(libcfg) >= 3.1.1
+BuildRequires:  libbz2-devel
+BuildRequires:  libjson-c-devel >= 0.14
+BuildRequires:  libpacemaker-devel >= 2.0
+%if %{with dlm}
+BuildRequires:  libdlm-devel
+%endif
+%else
+BuildRequires:  bzip2-devel
+BuildRequires:  corosynclib-devel >= 3.1.1
+BuildRequires:  json-c-devel >= 0.14
+BuildRequires:  pacemaker-libs-devel >= 2.0
+%if %{with dlm}
+BuildRequires:  dlm-devel
+%endif
+%endif
+Requires:       corosync >= 3.1.1
+Requires:       pacemaker >= 2.0
+Requires:       pacemaker-cli
 Requires:       resource-agents
 Recommends:     ctdb
 Recommends:     logrotate
@@ -70,13 +88,17 @@ The header of the client library for cotdb, and what a compiler needs.
 %autosetup
 
 %build
-%configure --runstatedir=%{_rundir}
+# The tarball's libtool may come from a system without lib64, and would make an rpath of it
+%configure --runstatedir=/run %{!?with_dlm:--without-dlm} LT_SYS_LIBRARY_PATH=%{_libdir}
 %make_build
 
 %install
 %make_install
 rm %{buildroot}%{_libdir}/*.la
 rm -r %{buildroot}%{_datadir}/doc/%{name}
+%if !0%{?suse_version}
+rm -r %{buildroot}%{_sysconfdir}/apparmor.d
+%endif
 install -D -p -m 644 packaging/logrotate/cotdb %{buildroot}%{_sysconfdir}/logrotate.d/cotdb
 
 %check
@@ -88,6 +110,28 @@ if [ "$1" -eq 0 ]; then
     %{_libexecdir}/cotdb/before-removal
 fi
 
+# After the transaction, which may bring the system's policy, too
+%posttrans
+if [ -e %{_sysconfdir}/selinux/config ] && command -v semodule >/dev/null; then
+    if semodule -n -X 200 -i %{_datadir}/selinux/packages/cotdb.cil && selinuxenabled; then
+        load_policy && restorecon -Ri /run/cotdb /run/ctdb %{_localstatedir}/lib/cotdb
+    fi
+fi
+%if 0%{?suse_version}
+if [ -e /sys/kernel/security/apparmor/profiles ] && systemctl -q is-active apparmor; then
+    systemctl reload apparmor
+fi
+%endif
+:
+
+%postun
+if [ "$1" -eq 0 ] && [ -e %{_sysconfdir}/selinux/config ] && command -v semodule >/dev/null; then
+    if semodule -n -X 200 -r cotdb 2>/dev/null && selinuxenabled; then
+        load_policy && restorecon -Ri /run/cotdb %{_localstatedir}/lib/cotdb
+    fi
+fi
+:
+
 %post -n %{libs} -p /sbin/ldconfig
 %postun -n %{libs} -p /sbin/ldconfig
 
@@ -95,6 +139,15 @@ fi
 %license COPYING
 %doc README HACKING NEWS doc/*.md doc/*.svg doc/design doc/examples
 %config(noreplace) %{_sysconfdir}/logrotate.d/cotdb
+%if 0%{?suse_version}
+%dir %{_sysconfdir}/apparmor.d
+%dir %{_sysconfdir}/apparmor.d/abstractions
+%dir %{_sysconfdir}/apparmor.d/abstractions/samba.d
+%config(noreplace) %{_sysconfdir}/apparmor.d/abstractions/samba.d/cotdb
+%endif
+%dir %{_datadir}/selinux
+%dir %{_datadir}/selinux/packages
+%{_datadir}/selinux/packages/cotdb.cil
 %{_bindir}/cotdb-bench
 %{_sbindir}/cotdb
 %{_sbindir}/cotdb-smb-probe
