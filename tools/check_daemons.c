@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* check_daemons.c: what the daemons that run have to say: persistent databases that an admin has to decide about,
- * and their options (check.h) */
+ * what they could not set, and their options (check.h) */
 #include "config.h"
 #include "check.h"
 
@@ -36,6 +36,21 @@ static void copies_look(struct json_object *status, struct cib_findings *f)
 	}
 }
 
+static void secondaries_look(struct json_object *status, struct cib_findings *f)
+{
+	for (size_t i = 0; i < field_count(status, "addresses"); i++) {
+		const char *error =
+		    field_text(field_at(status, "addresses", i), "promote_error", NULL);
+
+		if (error == NULL)
+			continue;
+		cib_findings_add(f, CIB_RULE_SECONDARIES,
+				 (uint32_t)field_number(status, "node.nodeid", 0), "on %s: %s",
+				 field_text(status, "node.name", "?"), error);
+		return;
+	}
+}
+
 /* Adds the status of this node, and behind it that of each other one that answers */
 static void statuses_ask(struct cotdb *h, struct json_object *statuses)
 {
@@ -67,8 +82,10 @@ void check_daemons(const struct cib *cib, struct cib_findings *f)
 	statuses_ask(h, statuses);
 	cotdb_close(h);
 	databases_look(json_object_array_get_idx(statuses, 0), f);
-	for (size_t i = 0; i < json_object_array_length(statuses); i++)
+	for (size_t i = 0; i < json_object_array_length(statuses); i++) {
 		copies_look(json_object_array_get_idx(statuses, i), f);
+		secondaries_look(json_object_array_get_idx(statuses, i), f);
+	}
 	check_in_force(cib, statuses, f);
 	json_object_put(statuses);
 }

@@ -36,6 +36,22 @@ static void print_silent(struct json_object *status, FILE *out)
 	}
 }
 
+/* A line for each address and node: there is none while all is well */
+static void print_no_link(struct json_object *status, FILE *out)
+{
+	for (size_t i = 0; i < field_count(status, "addresses"); i++) {
+		struct json_object *a = field_at(status, "addresses", i);
+
+		for (size_t k = 0; k < field_count(a, "no_link_on"); k++) {
+			struct json_object *node = field_at(a, "no_link_on", k);
+
+			print_line(out, "No link for %s on %s (interface %s).",
+				   field_text(a, "address", "?"), field_text(node, "name", "?"),
+				   field_text(node, "interface", "?"));
+		}
+	}
+}
+
 static void print_addresses(struct json_object *status, FILE *out, const char *indent)
 {
 	size_t n = field_count(status, "addresses");
@@ -66,6 +82,7 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 		table_add(&t, field_text(a, "connections", "?"));
 	}
 	table_print(&t, out, indent);
+	print_no_link(status, out);
 	print_silent(status, out);
 }
 

@@ -168,6 +168,14 @@ bool cib_is_address(const struct cib_primitive *p);
  * one to the other, perhaps by way of others. Also while it is stopped or not managed. 0 or -ENOMEM. */
 int cib_movable(const struct cib *cib, bool *is_movable);
 
+/* The interface that an address would get on the node of that name, which may be NULL (cib_link.c). nic: its name for
+ * NIC_NAMED, otherwise "". One that is too long for the kernel stays so, by one byte. */
+#define CIB_NIC_SIZE 17
+enum address_nic cib_address_nic(const struct cib *cib, const struct cib_primitive *p,
+				 const char *node, char nic[CIB_NIC_SIZE]);
+/* Whether a rule on its link could be written for that address, and there is none */
+bool cib_lacks_link_rule(const struct cib *cib, const struct cib_primitive *p);
+
 /* Nodes (cib_node.c); NULL: there is none such */
 const struct cib_node *cib_node_of(const struct cib *cib, uint32_t nodeid);
 const struct cib_node *cib_node_named(const struct cib *cib, const char *name);
@@ -221,6 +229,11 @@ char *cib_ban_xml(const struct cib *cib, uint32_t nodeid, const char *name, int6
  * (cib_places.c). Standby is not that. */
 bool cib_keeps_off(const struct cib *cib, size_t i, const char *node);
 bool cib_keeps_cotdb_off(const struct cib *cib, const char *node);
+/* The same by its own location constraints, which takes less time */
+bool cib_bans(const struct cib *cib, const struct cib_primitive *p, const char *node);
+/* cib_param() on the node of that name: rules about what is written down of a node are decided */
+struct cib_value cib_param_on(const struct cib *cib, const struct cib_primitive *p,
+			      const char *name, const char *node);
 /* Whether it is certain that Pacemaker would start an instance of that clone there now, if it had one to spare */
 bool cib_lets_run(const struct cib *cib, size_t i, const struct cib_node *node);
 

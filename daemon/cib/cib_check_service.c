@@ -16,6 +16,7 @@
 #include <string.h>
 #include <strings.h>
 #include "cib_graph.h"
+#include "daemon/common/link_attribute.h"
 #include "daemon/common/reclock_spec.h"
 
 enum role {
@@ -245,6 +246,20 @@ static void check_stickiness(const struct service *s, const bool *is_movable)
 		cib_findings_add(s->c->f, CIB_RULE_NO_STICKINESS, 0, "%s", names);
 }
 
+static void check_link_rule(const struct service *s, const struct cib_primitive *p)
+{
+	const struct cib_word id = cib_word(p->id);
+
+	if (!cib_lacks_link_rule(s->c->cib, p))
+		return;
+	cib_findings_add(s->c->f, CIB_RULE_NO_LINK_RULE, 0, "%s", p->id);
+	cib_findings_cure(s->c->f,
+			  "crm configure location l_%s_link %s rule -inf: " LINK_ATTRIBUTE
+			  "%s eq " LINK_DOWN "; with pcs: pcs constraint location %s rule "
+			  "score=-INFINITY " LINK_ATTRIBUTE "%s eq " LINK_DOWN,
+			  id.text, id.text, id.text, id.text, id.text);
+}
+
 static void check_addresses(struct service *s)
 {
 	bool is_any_served = false, *is_movable = s->from;
@@ -263,6 +278,8 @@ static void check_addresses(struct service *s)
 
 		if (s->role[i] != ROLE_ADDRESS)
 			continue;
+		if (is_movable[i])
+			check_link_rule(s, p);
 		if (s->reached[CIB_WITH][i] && !s->reached[CIB_AFTER][i])
 			not_ordered(s, p, first_of(s, ROLE_SMBD), "Optional");
 		if (!s->reached[CIB_WITH][i] && !s->bound[i]) {

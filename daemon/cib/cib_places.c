@@ -109,6 +109,16 @@ static bool pattern_matches(const struct cib_primitive *p, const char *pattern)
 	return matches != is_not;
 }
 
+bool cib_location_is_about(const struct cib *cib, const xmlNode *location,
+			   const struct cib_primitive *p)
+{
+	FOR_EACH_CHILD (set, location, "resource_set")
+		if (is_in_set(cib, p, set) != NO)
+			return true;
+	return pattern_matches(p, attr_of(location, "rsc-pattern")) ||
+	       is_named(cib, p, attr_of(location, "rsc")) != NO;
+}
+
 /* ---- which nodes ------------------------------------------------------------------------------------
  */
 
@@ -170,8 +180,7 @@ static enum truth expression_holds(const struct cib *cib, const xmlNode *e, cons
 	return MAYBE;
 }
 
-/* The rule itself, or the one of another location constraint that it refers to; NULL: that is elsewhere */
-static const xmlNode *rule_resolve(const struct cib *cib, const xmlNode *rule)
+const xmlNode *cib_rule_resolve(const struct cib *cib, const xmlNode *rule)
 {
 	const char *ref = attr_of(rule, "id-ref");
 
@@ -200,6 +209,27 @@ static enum truth rule_holds(const struct cib *cib, const xmlNode *rule, const c
 		all = is_or ? either(all, one) : both(all, one);
 	}
 	return all;
+}
+
+struct cib_value cib_param_on(const struct cib *cib, const struct cib_primitive *p,
+			      const char *name, const char *node)
+{
+	struct cib_value value = { .text = NULL };
+
+	for (size_t i = 0; i < p->n_params && value.text == NULL; i++) {
+		const xmlNode *set = p->params[i].ruled;
+		enum truth counts = truth_of(set == NULL);
+
+		if (strcmp(p->params[i].name, name) != 0)
+			continue;
+		FOR_EACH_CHILD (rule, set, "rule")
+			counts = either(counts, rule_holds(cib, rule, node));
+		if (counts == YES)
+			value.text = p->params[i].value;
+		else if (counts == MAYBE && value.open_set == NULL)
+			value.open_set = attr_of(set, "id");
+	}
+	return value;
 }
 
 /* ---- one resource on one node -----------------------------------------------------------------------
@@ -262,7 +292,7 @@ static void location_add(struct place *at, const xmlNode *location, const xmlNod
 		score_add(at, counts, score != NULL ? score : attr_of(location, "score"),
 			  is_exclusive);
 	FOR_EACH_CHILD (ref, named == NULL ? location : NULL, "rule") {
-		const xmlNode *rule = rule_resolve(at->cib, ref);
+		const xmlNode *rule = cib_rule_resolve(at->cib, ref);
 
 		if (rule == NULL)
 			score_add(at, MAYBE, NULL, is_exclusive);
@@ -293,6 +323,11 @@ static enum truth may_run(const struct cib *cib, const struct cib_primitive *p, 
 	}
 	return both(both(YES - at.is_banned, at.is_let),
 		    either(YES - at.has_exclusive, at.is_let_exclusively));
+}
+
+bool cib_bans(const struct cib *cib, const struct cib_primitive *p, const char *node)
+{
+	return may_run(cib, p, node) == NO;
 }
 
 /* ---- with what it depends on ------------------------------------------------------------------------

@@ -58,6 +58,12 @@ bool cib_node_is_online(const struct cib_node *node);
 bool cib_attribute_is_fixed(const struct cib *cib, const char *node, const char *name,
 			    const char **value);
 
+/* cib_places.c: whether that <rsc_location> may be about the primitive; the <rule> itself, or the one of another
+ * constraint that it refers to (NULL: that is elsewhere) */
+bool cib_location_is_about(const struct cib *cib, const xmlNode *location,
+			   const struct cib_primitive *p);
+const xmlNode *cib_rule_resolve(const struct cib *cib, const xmlNode *rule);
+
 /* ---- settings (cib_settings.c) ------------------------------------------------------------------
  */
 

@@ -14,6 +14,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_fetch.c daemon/cib/cib_fetch.h \
 	daemon/cib/cib_findings.c \
 	daemon/cib/cib_graph.c daemon/cib/cib_graph.h \
+	daemon/cib/cib_link.c \
 	daemon/cib/cib_movable.c \
 	daemon/cib/cib_node.c \
 	daemon/cib/cib_places.c \

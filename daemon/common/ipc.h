@@ -35,6 +35,10 @@
 /* What keeps a node from running resources, in Pacemaker; the last three are the ctdb command's words for it */
 enum standby { STANDBY_OFF, STANDBY_ADMIN, STANDBY_STOPPED, STANDBY_DISABLED, STANDBY_BANNED };
 
+/* Which interface an address gets on a node: the one that has its network, the one that its resource names, or one that
+ * cannot be told before it has the address */
+enum address_nic { NIC_BY_NETWORK, NIC_NAMED, NIC_UNKNOWN };
+
 enum ipc_type {
 	/* engine -> supervisor */
 	IPC_HEARTBEAT = 1, /* (none): each second, from the loop */
@@ -77,6 +81,8 @@ enum ipc_type {
 			ban), to the end u32 nodeids (if any, one of them has to stay in service):
 			answered by IPC_STANDBY_DONE */
 	IPC_VETOES_WANTED, /* (none): this engine understands IPC_FENCING_VETOES */
+	IPC_LINKS_DOWN, /* to the end, text address: all that are to stay off this node, the most urgent first. After
+			   each IPC_ADDRESSES that has interfaces, and when they change */
 	/* Pacemaker helper -> engine */
 	IPC_FENCED =
 	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began */
@@ -91,7 +97,8 @@ enum ipc_type {
 			     known there */
 	IPC_NODE_KEPT_OFF, /* u32 nodeid, u32: cotdb never runs on it (1), or may (0) */
 	IPC_ADDRESSES, /* u32 n, n x (text address, text id of its resource): all addresses of the
-			      CIB that move with smbd, now and when they change */
+			      CIB that move with smbd, now and when they change. Then their interfaces on this node, which
+			      may be missing: u8 1, n x (u8 enum address_nic, text name) */
 	IPC_NODE_STANDBY,   /* u32 nodeid, u32 enum standby: now, and when it changes */
 	IPC_STANDBY_DONE,   /* u64 ticket, u32 errno, text why not */
 	IPC_FENCING_VETOES, /* 1024 x u16: by nodeid, a set of lib/veto.h; now, and when it changes */

@@ -51,6 +51,7 @@ libengine_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(
 noinst_LIBRARIES += libclients.a
 libclients_a_SOURCES = \
 	daemon/engine/addresses/address_book.c daemon/engine/addresses/address_book.h \
+	daemon/engine/addresses/address_link.c \
 	daemon/engine/addresses/addresses.c daemon/engine/addresses/addresses.h \
 	daemon/engine/addresses/kernel_message.c daemon/engine/addresses/kernel_message.h \
 	daemon/engine/addresses/kernel_watch.c daemon/engine/addresses/kernel_watch.h \

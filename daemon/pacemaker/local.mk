@@ -6,6 +6,7 @@ cotdb_pacemaker_SOURCES = \
 	daemon/pacemaker/pacemaker_attribute.c \
 	daemon/pacemaker/pacemaker_cib.c \
 	daemon/pacemaker/pacemaker_fencer.c \
+	daemon/pacemaker/pacemaker_links.c \
 	daemon/pacemaker/pacemaker_names.c \
 	daemon/pacemaker/pacemaker_program.c \
 	daemon/pacemaker/pacemaker_standby.c \

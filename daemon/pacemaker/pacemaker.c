@@ -10,6 +10,7 @@
 #include <glib-unix.h>
 #include "daemon/common/log.h"
 #include "daemon/common/options_reload.h"
+#include "lib/payload.h"
 
 #define BACKOFF_MIN_MS 250U
 #define BACKOFF_MAX_MS 5000U
@@ -69,6 +70,7 @@ static gboolean connect_now(gpointer arg)
 		p->backoff_ms = BACKOFF_MIN_MS;
 		tell_up(p, true, "CIB manager and fencer answer");
 		attributes_connected(p);
+		links_settle(p);
 	} else {
 		(void)g_snprintf(text, sizeof(text), "Pacemaker's %s does not answer: %s", what,
 				 strerror(-error));
@@ -173,6 +175,23 @@ static int on_attributes(struct pacemaker *p, struct cursor *c)
 	return 0;
 }
 
+static int on_links(struct pacemaker *p, struct cursor *c)
+{
+	GArray *down = g_array_new(FALSE, FALSE, sizeof(struct ctdb_address));
+	char text[CTDB_ADDRESS_TEXT_SIZE];
+	struct ctdb_address ip;
+
+	while (c->left > 0) {
+		if (cursor_text(c, text, sizeof(text)) || ctdb_address_parse(&ip, text, 0) != 0) {
+			g_array_unref(down);
+			return -EBADMSG;
+		}
+		g_array_append_val(down, ip);
+	}
+	links_want(p, down);
+	return 0;
+}
+
 static int on_standby(struct pacemaker *p, struct cursor *c)
 {
 	char name[CIB_NAME_SIZE];
@@ -227,6 +246,9 @@ static gboolean on_channel(gint fd, GIOCondition condition, gpointer arg)
 	case IPC_VETOES_WANTED:
 		vetoes_want(p);
 		error = 0;
+		break;
+	case IPC_LINKS_DOWN:
+		error = on_links(p, &c);
 		break;
 	case IPC_STANDBY:
 		error = on_standby(p, &c);

@@ -102,6 +102,15 @@ struct addresses {
 	char *wrong; /* what the log has said of those that cannot be used */
 };
 
+/* ---- pacemaker_links.c: node attributes for addresses that have no link here ------------------- */
+
+struct links {
+	GArray *down;	    /* struct ctdb_address, as the engine has said; NULL: it has not */
+	GHashTable *handed; /* name: value ("": deleted) of what was handed over lately */
+	struct program program;
+	guint timer; /* the CIB should have all that was handed over */
+};
+
 /* ---- pacemaker_standby.c: nodes that run no resources --------------------------------------------
  */
 
@@ -131,6 +140,7 @@ struct pacemaker {
 	struct topology topology;
 	struct attributes attributes;
 	struct addresses addresses;
+	struct links links;
 	struct standbys standby;
 	struct vetoes vetoes;
 	struct node_names names;
@@ -188,6 +198,11 @@ void topology_judge(struct pacemaker *p);
 /* pacemaker_addresses.c: the engine wants them; the CIB was read */
 void addresses_want(struct pacemaker *p);
 void addresses_tell(struct pacemaker *p);
+
+/* pacemaker_links.c. Takes down, an array of struct ctdb_address */
+void links_want(struct pacemaker *p, GArray *down);
+/* The CIB was read */
+void links_settle(struct pacemaker *p);
 
 /* pacemaker_program.c: whether it was begun; ended() follows then, and not before the return. One at a
  * time. Borrows argv until return. */

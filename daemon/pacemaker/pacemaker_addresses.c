@@ -43,8 +43,8 @@ static void complain(GString *wrong, const char *id, const char *ip)
 	g_free(shown_ip);
 }
 
-/* Writes the addresses behind their number; what cannot be read goes into wrong */
-static uint32_t write_addresses(struct writer *w, const struct cib *cib, const bool *is_movable,
+/* Writes the addresses behind their number. What cannot be read goes into wrong, and is_movable[] is cleared for it. */
+static uint32_t write_addresses(struct writer *w, const struct cib *cib, bool *is_movable,
 				GString *wrong)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
@@ -60,6 +60,7 @@ static uint32_t write_addresses(struct writer *w, const struct cib *cib, const b
 			continue;
 		if (ip == NULL || n == ADDRESSES_MAX || ctdb_address_parse(&address, ip, 0) != 0) {
 			complain(wrong, id, ip);
+			is_movable[i] = false;
 			continue;
 		}
 		ctdb_address_text(&address, text);
@@ -68,6 +69,21 @@ static uint32_t write_addresses(struct writer *w, const struct cib *cib, const b
 		n++;
 	}
 	return n;
+}
+
+static void write_nics(struct writer *w, const struct topology *t, const bool *is_movable)
+{
+	const struct cib_node *own = cib_node_of(t->cib, t->corosync.own_nodeid);
+	char nic[CIB_NIC_SIZE];
+
+	writer_u8(w, 1);
+	for (size_t i = 0; i < t->cib->n_primitives; i++) {
+		if (!is_movable[i])
+			continue;
+		writer_u8(w, (uint8_t)cib_address_nic(t->cib, &t->cib->primitives[i],
+						      own != NULL ? own->name : NULL, nic));
+		writer_text(w, nic);
+	}
 }
 
 void addresses_tell(struct pacemaker *p)
@@ -91,6 +107,7 @@ void addresses_tell(struct pacemaker *p)
 	number = w;
 	writer_u32(&w, 0);
 	writer_u32(&number, write_addresses(&w, cib, is_movable, wrong));
+	write_nics(&w, &p->topology, is_movable);
 	if (wrong->len > 0 && g_strcmp0(wrong->str, a->wrong) != 0)
 		log_warning("these addresses of the CIB cannot be used, or are too many: %s",
 			    wrong->str);

@@ -132,6 +132,7 @@ static int read_now(struct pacemaker *p)
 	names_tell_places(p);
 	vetoes_learn_cib(p);
 	addresses_tell(p);
+	links_settle(p);
 	standby_tell(p);
 	return 0;
 }

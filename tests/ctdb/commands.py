@@ -65,7 +65,7 @@ ROWS = [
         {"starting: ip -v": NOT_HERE}),
     Row("ipinfo", [f"ipinfo {MOVES}", f"ipinfo {ADDRESS}"], "prints which node has an address, and on which interface",
         {"starting": NOT_HERE}),
-    Row("ifaces", ["ifaces", "ifaces -Y"], "prints the interfaces that addresses are on",
+    Row("ifaces", ["ifaces", "ifaces -Y"], "prints the interfaces that have an address, or no link for one",
         {"starting": NOT_HERE}),
     Row("setifacelink", ["setifacelink eth0 up"], "fails: the kernel knows whether an interface has a link",
         {"healthy frozen starting": REFUSED}),

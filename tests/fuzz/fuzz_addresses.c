@@ -60,6 +60,7 @@ static void check(struct address_book *b)
 		if (a->pnn != CORE_UNKNOWN_PNN && a->pnn == a->rival)
 			broken("a node is its own rival");
 	}
+	(void)book_links_settle(b, (const uint32_t[]){ 1, 2 }, 2, b->clock * LINK_GRACE_MS);
 	book_report(b, &w);
 	if (w.failed || w.len > book_report_size(b) ||
 	    book_take_report(b, 9, slice_of(w.p, w.len)) != 0)

@@ -4,7 +4,7 @@ if HAVE_CMOCKA
 client_tests = tests/unit/test_answer tests/unit/test_client tests/unit/test_client_calls tests/unit/test_client_flow \
 	tests/unit/test_client_messages tests/unit/test_client_standby tests/unit/test_client_traverse \
 	tests/unit/test_controls tests/unit/test_controls_addresses tests/unit/test_controls_db tests/unit/test_address_book \
-	tests/unit/test_conn_share tests/unit/test_kernel_watch tests/unit/test_tickle_packet
+	tests/unit/test_address_link tests/unit/test_conn_share tests/unit/test_kernel_watch tests/unit/test_tickle_packet
 client_test_cflags = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(QB_CFLAGS) $(TDB_CFLAGS)
 client_test_libs = libclients.a libcore.a libcommon.a libcotdb-base.a $(CMOCKA_LIBS) $(QB_LIBS) $(JSON_LIBS)
 check_PROGRAMS += $(client_tests)
@@ -18,6 +18,9 @@ tests_unit_libclient_world_a_CFLAGS = $(client_test_cflags)
 
 tests_unit_test_address_book_CFLAGS = $(client_test_cflags)
 tests_unit_test_address_book_LDADD = $(client_test_libs)
+
+tests_unit_test_address_link_CFLAGS = $(client_test_cflags)
+tests_unit_test_address_link_LDADD = $(client_test_libs)
 
 tests_unit_test_kernel_watch_CFLAGS = $(client_test_cflags)
 tests_unit_test_kernel_watch_LDADD = $(client_test_libs)

@@ -268,6 +268,11 @@ void engine_leave(struct engine *e, enum reason why, const char *text)
 		loop_stop(e->loop);
 }
 
+void helpers_links_changed(struct engine *e)
+{
+	(void)e;
+}
+
 int helpers_reclock_test(struct engine *e)
 {
 	(void)e;
@@ -319,6 +324,12 @@ void kernel_watch_second(struct kernel_watch *w)
 void kernel_watch_close(struct kernel_watch *w)
 {
 	(void)w;
+}
+
+int kernel_promote_secondaries(const char *interface)
+{
+	(void)interface;
+	return 0;
 }
 
 void world_address(struct engine *e, bool is_here)

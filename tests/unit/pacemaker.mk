@@ -8,6 +8,7 @@ pacemaker_tests = \
 	tests/unit/test_check_systemd \
 	tests/unit/test_cib_check \
 	tests/unit/test_cib_corosync \
+	tests/unit/test_cib_link \
 	tests/unit/test_cib_places \
 	tests/unit/test_cib_read \
 	tests/unit/test_cib_service \
@@ -60,6 +61,10 @@ tests_unit_test_cib_places_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(
 tests_unit_test_cib_read_SOURCES = tests/unit/test_cib_read.c
 tests_unit_test_cib_read_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
 tests_unit_test_cib_read_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_test_cib_link_SOURCES = tests/unit/test_cib_link.c tests/unit/cib_rows.h
+tests_unit_test_cib_link_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_cib_link_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_service_SOURCES = tests/unit/test_cib_service.c tests/unit/cib_rows.h
 tests_unit_test_cib_service_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -124,7 +124,9 @@ static void take_address(struct address_book *b, uint16_t type, uint32_t index, 
 /* eth0 is 2, and two addresses move */
 static void book_begin(struct address_book *b)
 {
-	struct cib_address list[] = { { ip_of(V4), "p_ip" }, { ip_of(V6), "" }, { ip_of(V4), "" } };
+	struct cib_address list[] = { { .ip = ip_of(V4), .resource = "p_ip" },
+				      { .ip = ip_of(V6), .resource = "" },
+				      { .ip = ip_of(V4), .resource = "" } };
 
 	book_init(b, SELF);
 	assert_int_equal(book_set_list(b, list, 3), 0);
@@ -142,7 +144,7 @@ static void book_begin(struct address_book *b)
 static void told(struct address_book *b, uint32_t pnn, const char *text)
 {
 	struct address_book from;
-	struct cib_address list[] = { { ip_of(text != NULL ? text : V4), "" } };
+	struct cib_address list[] = { { .ip = ip_of(text != NULL ? text : V4), .resource = "" } };
 	uint8_t p[512];
 	struct writer w = writer_of(p, sizeof(p));
 
@@ -328,7 +330,7 @@ static void test_others(void **state)
 	/* an address that this node does not know to move yet */
 	told(&b, OTHER, "192.0.2.55");
 	assert_false(book_settle(&b));
-	struct cib_address list[] = { { ip_of("192.0.2.55"), "p_new" } };
+	struct cib_address list[] = { { .ip = ip_of("192.0.2.55"), .resource = "p_new" } };
 	assert_int_equal(book_set_list(&b, list, 1), 0);
 	expect_change(&b, 0, ADDRESS_MOVED, OTHER);
 	book_free(&b);
@@ -338,7 +340,8 @@ static void test_others(void **state)
 static void test_list(void **state)
 {
 	struct address_book b;
-	struct cib_address list[] = { { ip_of(V6), "" }, { ip_of(V4), "p_ip" } };
+	struct cib_address list[] = { { .ip = ip_of(V6), .resource = "" },
+				      { .ip = ip_of(V4), .resource = "p_ip" } };
 
 	(void)state;
 	book_begin(&b);

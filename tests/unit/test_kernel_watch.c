@@ -220,12 +220,83 @@ static void test_interrupted_list(void **state)
 	world_close();
 }
 
+/* The kernel reports the state of a link some time after its change */
+static void expect_down(const char *commands, bool is_down)
+{
+	uint64_t deadline_ms = monotonic_ms() + WAIT_MS;
+
+	ip_run(commands);
+	do {
+		ip_run(
+		    "address replace 127.0.0.9/32 dev lo\n"); /* something for settle() to read */
+		settle();
+		book_settle(&w.book);
+		book_links_settle(&w.book, NULL, 0, 0);
+	} while (w.book.list[0].link.is_down != is_down && monotonic_ms() < deadline_ms);
+	assert_int_equal(w.book.list[0].link.is_down, is_down);
+}
+
+/* An address without nic, whose network is on an interface with another one below it */
+static void test_link(void **state)
+{
+	struct cib_address address = { .how = NIC_BY_NETWORK };
+
+	(void)state;
+	world_open();
+	assert_int_equal(ctdb_address_parse(&address.ip, "2001:db8::11", 0), 0);
+	assert_int_equal(book_set_list(&w.book, &address, 1), 0);
+	watch_open();
+	expect_down("link add link pub name top type macvlan\nlink set pub up\nlink set top up\n"
+		    "address add 2001:db8::1/64 dev top nodad\n",
+		    true);
+	expect_down("link set cable up\n", false);
+	expect_down("link set cable down\n", true);
+	expect_down("link set cable up\n", false);
+	expect_down("link set top down\n", true);
+	expect_down("link set top up\n", false);
+	expect_down("link del pub\n", true);
+	world_close();
+}
+
+static void setting_clear(const char *path)
+{
+	FILE *f = fopen(path, "w");
+
+	assert_non_null(f);
+	fputs("0", f);
+	assert_int_equal(fclose(f), 0);
+}
+
+static void test_promote(void **state)
+{
+	static const char first_goes[] = "address add 192.0.2.11/24 dev a.$;\377\n"
+					 "address replace 192.0.2.12/24 dev a.$;\377\n"
+					 "address del 192.0.2.11/24 dev a.$;\377\n";
+
+	(void)state;
+	world_open();
+	ip_run("link set pub name a.$;\377\n");
+	setting_clear("/proc/sys/net/ipv4/conf/all/promote_secondaries");
+	setting_clear("/proc/sys/net/ipv4/conf/a.$;\377/promote_secondaries");
+	watch_open();
+	ip_run(first_goes);
+	settle();
+	assert_false(has("192.0.2.12"));
+	assert_int_equal(kernel_promote_secondaries("a.$;\377"), 1);
+	assert_int_equal(kernel_promote_secondaries("a.$;\377"), 0);
+	assert_int_equal(kernel_promote_secondaries("pub"), -ENOENT);
+	ip_run(first_goes);
+	settle();
+	assert_true(has("192.0.2.12"));
+	world_close();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_overflow),
-		cmocka_unit_test(test_overflow_in_list),
-		cmocka_unit_test(test_interrupted_list),
+		cmocka_unit_test(test_overflow),	 cmocka_unit_test(test_overflow_in_list),
+		cmocka_unit_test(test_interrupted_list), cmocka_unit_test(test_link),
+		cmocka_unit_test(test_promote),
 	};
 
 	if (unshare(CLONE_NEWNET) != 0 ||

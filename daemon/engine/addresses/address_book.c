@@ -9,6 +9,9 @@
  *
  * An address on a loopback interface does not count as here: IPaddr2 leaves it there on the nodes that do not have it
  * (lvs_support).
+ *
+ * A report is u32 n, n x block (address, text interface): what the node has. If it has no link for some addresses, a
+ * second such list follows with these, which release 0.2 neither sends nor reads.
  */
 #include "address_book.h"
 
@@ -51,6 +54,23 @@ const struct book_address *book_find(const struct address_book *b, const struct 
 	return list_find(b->list, b->n, ip);
 }
 
+static bool is_same_nic(const struct address_link *l, const struct cib_address *a)
+{
+	return l->how == a->how && strcmp(l->nic, a->nic) == 0;
+}
+
+_Static_assert(ADDRESS_NIC_SIZE == KERNEL_NAME_SIZE, "a nic is copied as a name of the kernel");
+
+static void nic_set(struct address_link *l, const struct cib_address *a)
+{
+	if (is_same_nic(l, a))
+		return;
+	l->how = a->how;
+	memcpy(l->nic, a->nic, sizeof(l->nic));
+	memset(l->interface, 0, sizeof(l->interface));
+	l->was_set_up = false;
+}
+
 /* What is known of an address stays, so that it is no change when the list is read again */
 int book_set_list(struct address_book *b, const struct cib_address *list, size_t n)
 {
@@ -60,7 +80,12 @@ int book_set_list(struct address_book *b, const struct cib_address *list, size_t
 	if (new == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
-		if (list_find(new, count, &list[i].ip) != NULL)
+		known = list_find(new, count, &list[i].ip);
+		/* Two resources have it, and it is not known which one is for this node */
+		if (known != NULL && list[i].resource[0] != '\0' &&
+		    !is_same_nic(&known->link, &list[i]))
+			nic_set(&known->link, &(struct cib_address){ .how = NIC_UNKNOWN });
+		if (known != NULL)
 			continue;
 		struct book_address *a = &new[count++];
 		known = list_find(b->list, b->n, &list[i].ip);
@@ -73,7 +98,9 @@ int book_set_list(struct address_book *b, const struct cib_address *list, size_t
 		a->ip.port = 0;
 		b->has_other_list |= known == NULL || strcmp(a->resource, list[i].resource) != 0;
 		memcpy(a->resource, list[i].resource, sizeof(a->resource));
+		nic_set(&a->link, &list[i]);
 	}
+	b->bar_version++;
 	b->has_other_list |= count != b->n;
 	free(b->list);
 	b->list = new;
@@ -83,7 +110,7 @@ int book_set_list(struct address_book *b, const struct cib_address *list, size_t
 
 /* ---- this node ---- */
 
-static struct book_link *link_find(const struct address_book *b, uint32_t index)
+struct book_link *book_link_find(const struct address_book *b, uint32_t index)
 {
 	for (size_t i = 0; i < b->links; i++)
 		if (b->link[i].index == index)
@@ -102,7 +129,7 @@ static struct book_local *local_find(const struct address_book *b, uint32_t inte
 
 static int link_set(struct address_book *b, const struct kernel_message *m)
 {
-	struct book_link *l = link_find(b, m->interface);
+	struct book_link *l = book_link_find(b, m->interface);
 
 	if (l == NULL) {
 		struct book_link *more = array_grow(b->link, b->links, sizeof(*more));
@@ -114,6 +141,7 @@ static int link_set(struct address_book *b, const struct kernel_message *m)
 	*l = (struct book_link){ .index = m->interface,
 				 .mark = b->mark,
 				 .is_up = m->is_up,
+				 .is_set_up = m->is_set_up,
 				 .is_loopback = m->is_loopback };
 	memcpy(l->name, m->name, sizeof(l->name));
 	return 0;
@@ -135,6 +163,7 @@ static int local_set(struct address_book *b, const struct kernel_message *m)
 	*l = (struct book_local){ .interface = m->interface,
 				  .mark = b->mark,
 				  .ip = m->ip,
+				  .prefix_bits = m->prefix_bits,
 				  .is_usable =
 				      !m->is_duplicate && (!m->is_tentative || was_usable) };
 	return 0;
@@ -149,7 +178,7 @@ int book_kernel(struct address_book *b, const struct kernel_message *m)
 	case KERNEL_LINK:
 		return link_set(b, m);
 	case KERNEL_LINK_GONE:
-		l = link_find(b, m->interface);
+		l = book_link_find(b, m->interface);
 		if (l != NULL)
 			*l = b->link[--b->links];
 		return 0;
@@ -226,7 +255,7 @@ static const struct book_link *local_interface(const struct address_book *b,
 
 	for (size_t i = 0; i < b->locals; i++) {
 		const struct book_local *l = &b->local[i];
-		const struct book_link *link = link_find(b, l->interface);
+		const struct book_link *link = book_link_find(b, l->interface);
 
 		if (!l->is_usable || link == NULL || link->is_loopback ||
 		    !ctdb_address_same_ip(&l->ip, ip))
@@ -239,30 +268,38 @@ static const struct book_link *local_interface(const struct address_book *b,
 
 /* ---- claims ---- */
 
-static struct book_claim *claim_find(const struct address_book *b, uint32_t pnn,
-				     const struct ctdb_address *ip)
+struct book_claim *book_claim_find(const struct address_book *b, enum claim_kind kind, uint32_t pnn,
+				   const struct ctdb_address *ip)
 {
 	for (size_t i = 0; i < b->claims; i++)
-		if (b->claim[i].pnn == pnn && ctdb_address_same_ip(&b->claim[i].ip, ip))
+		if (b->claim[i].kind == kind && b->claim[i].pnn == pnn &&
+		    ctdb_address_same_ip(&b->claim[i].ip, ip))
 			return &b->claim[i];
 	return NULL;
 }
 
-static int claim_set(struct address_book *b, uint32_t pnn, const struct ctdb_address *ip,
-		     const char interface[KERNEL_NAME_SIZE])
+/* The kernel takes almost any bytes for a name. 1: the claim is new, or has another interface; 0; -ENOMEM */
+static int claim_set(struct address_book *b, enum claim_kind kind, uint32_t pnn,
+		     const struct ctdb_address *ip, const char *interface)
 {
-	struct book_claim *c = claim_find(b, pnn, ip);
+	struct book_claim *c = book_claim_find(b, kind, pnn, ip);
+	char shown[KERNEL_NAME_SIZE] = "";
 
+	for (size_t i = 0; i < sizeof(shown) - 1 && interface[i] != '\0'; i++)
+		shown[i] = interface[i] < 0x21 || interface[i] > 0x7E ? '?' : interface[i];
+	if (c != NULL && strcmp(c->interface, shown) == 0)
+		return 0;
 	if (c == NULL) {
 		struct book_claim *more = array_grow(b->claim, b->claims, sizeof(*more));
 		if (more == NULL)
 			return -ENOMEM;
 		b->claim = more;
 		c = &b->claim[b->claims++];
-		*c = (struct book_claim){ .pnn = pnn, .ip = *ip, .since = ++b->clock };
+		*c =
+		    (struct book_claim){ .kind = kind, .pnn = pnn, .ip = *ip, .since = ++b->clock };
 	}
-	memcpy(c->interface, interface, sizeof(c->interface));
-	return 0;
+	memcpy(c->interface, shown, sizeof(c->interface));
+	return 1;
 }
 
 static void claim_drop(struct address_book *b, struct book_claim *c)
@@ -270,39 +307,59 @@ static void claim_drop(struct address_book *b, struct book_claim *c)
 	*c = b->claim[--b->claims];
 }
 
+/* Without memory it is tried again at the next change */
+void book_claim_no_link(struct address_book *b, const struct ctdb_address *ip,
+			const char *interface)
+{
+	struct book_claim *c = book_claim_find(b, CLAIM_NO_LINK, b->self, ip);
+
+	if (interface != NULL) {
+		b->version += claim_set(b, CLAIM_NO_LINK, b->self, ip, interface) > 0;
+	} else if (c != NULL) {
+		claim_drop(b, c);
+		b->version++;
+	}
+}
+
 /* Each is a block, so that a later release can add something to it */
-static void report_one(struct writer *w, const struct book_address *a)
+static void report_one(struct writer *w, const struct book_claim *c)
 {
 	uint8_t one[ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE];
 	struct writer inner = writer_of(one, sizeof(one));
 
-	ctdb_address_encode(&inner, &a->ip);
-	writer_text(&inner, a->here);
+	ctdb_address_encode(&inner, &c->ip);
+	writer_text(&inner, c->interface);
 	writer_block(w, one, inner.len);
+}
+
+static void report_list(const struct address_book *b, enum claim_kind kind, struct writer *w)
+{
+	uint32_t n = 0;
+
+	for (size_t i = 0; i < b->claims; i++)
+		n += b->claim[i].kind == kind && b->claim[i].pnn == b->self;
+	if (n > 0 || kind == CLAIM_HAS)
+		writer_u32(w, n);
+	for (size_t i = 0; i < b->claims; i++)
+		if (b->claim[i].kind == kind && b->claim[i].pnn == b->self)
+			report_one(w, &b->claim[i]);
 }
 
 size_t book_report_size(const struct address_book *b)
 {
-	return 4 + b->n * (4 + ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE);
+	return 2 * (4 + b->n * (4 + ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE));
 }
 
 void book_report(const struct address_book *b, struct writer *w)
 {
-	uint32_t n = 0;
-
-	for (size_t i = 0; i < b->n; i++)
-		n += b->list[i].is_here;
-	writer_u32(w, n);
-	for (size_t i = 0; i < b->n; i++)
-		if (b->list[i].is_here)
-			report_one(w, &b->list[i]);
+	report_list(b, CLAIM_HAS, w);
+	report_list(b, CLAIM_NO_LINK, w);
 }
 
 static int report_next(struct cursor *c, struct ctdb_address *ip, char interface[KERNEL_NAME_SIZE])
 {
 	struct slice one;
 
-	memset(interface, 0, KERNEL_NAME_SIZE);
 	if (cursor_block(c, c->left, &one))
 		return -EBADMSG;
 	struct cursor inner = cursor_of(one.p, one.len);
@@ -310,31 +367,42 @@ static int report_next(struct cursor *c, struct ctdb_address *ip, char interface
 	    cursor_text(&inner, interface, KERNEL_NAME_SIZE))
 		return -EBADMSG;
 	ip->port = 0;
-	for (char *p = interface; *p != '\0'; p++)
-		if ((unsigned char)*p < 0x21U || (unsigned char)*p > 0x7EU)
-			*p = '?';
 	return 0;
 }
 
-/* A malformed report changes nothing */
-int book_take_report(struct address_book *b, uint32_t pnn, struct slice report)
+/* One list of a report, which has been checked */
+struct report_list {
+	struct cursor first;
+	uint32_t n;
+};
+
+/* One that is missing is empty */
+static int list_check(struct cursor *c, struct report_list *l)
 {
-	struct cursor c = cursor_of(report.p, report.len), again;
 	char interface[KERNEL_NAME_SIZE];
 	struct ctdb_address ip;
-	uint32_t n = 0;
 
-	if (report.len > 0 && (cursor_u32(&c, &n) || n > BOOK_REPORT_MAX))
+	l->n = 0;
+	if (c->left > 0 && (cursor_u32(c, &l->n) || l->n > BOOK_REPORT_MAX))
 		return -EBADMSG;
-	again = c;
-	for (uint32_t i = 0; i < n; i++)
-		if (report_next(&c, &ip, interface) != 0)
+	l->first = *c;
+	for (uint32_t i = 0; i < l->n; i++)
+		if (report_next(c, &ip, interface) != 0)
 			return -EBADMSG;
-	for (size_t i = 0; i < b->claims;) {
-		struct cursor look = again;
-		bool is_there = b->claim[i].pnn != pnn;
+	return 0;
+}
 
-		for (uint32_t k = 0; k < n && !is_there; k++)
+static int list_take(struct address_book *b, enum claim_kind kind, uint32_t pnn,
+		     struct report_list l)
+{
+	char interface[KERNEL_NAME_SIZE];
+	struct ctdb_address ip;
+
+	for (size_t i = 0; i < b->claims;) {
+		struct cursor look = l.first;
+		bool is_there = b->claim[i].pnn != pnn || b->claim[i].kind != kind;
+
+		for (uint32_t k = 0; k < l.n && !is_there; k++)
 			is_there = report_next(&look, &ip, interface) == 0 &&
 				   ctdb_address_same_ip(&b->claim[i].ip, &ip);
 		if (is_there)
@@ -342,11 +410,24 @@ int book_take_report(struct address_book *b, uint32_t pnn, struct slice report)
 		else
 			claim_drop(b, &b->claim[i]);
 	}
-	for (uint32_t i = 0; i < n; i++)
-		if (report_next(&again, &ip, interface) == 0 &&
-		    claim_set(b, pnn, &ip, interface) != 0)
+	for (uint32_t i = 0; i < l.n; i++)
+		if (report_next(&l.first, &ip, interface) == 0 &&
+		    claim_set(b, kind, pnn, &ip, interface) < 0)
 			return -ENOMEM;
 	return 0;
+}
+
+/* A malformed report changes nothing */
+int book_take_report(struct address_book *b, uint32_t pnn, struct slice report)
+{
+	struct cursor c = cursor_of(report.p, report.len);
+	struct report_list has, no_link;
+	int rc;
+
+	if (list_check(&c, &has) != 0 || list_check(&c, &no_link) != 0)
+		return -EBADMSG;
+	rc = list_take(b, CLAIM_HAS, pnn, has);
+	return rc != 0 ? rc : list_take(b, CLAIM_NO_LINK, pnn, no_link);
 }
 
 /* ---- decisions ---- */
@@ -355,10 +436,10 @@ int book_take_report(struct address_book *b, uint32_t pnn, struct slice report)
 static void settle_here(struct address_book *b, struct book_address *a)
 {
 	const struct book_link *link = b->is_known ? local_interface(b, &a->ip, a->here) : NULL;
-	struct book_claim *c = claim_find(b, b->self, &a->ip);
+	struct book_claim *c = book_claim_find(b, CLAIM_HAS, b->self, &a->ip);
 
 	if (link != NULL && (!a->is_here || strcmp(a->here, link->name) != 0)) {
-		if (claim_set(b, b->self, &a->ip, link->name) != 0)
+		if (claim_set(b, CLAIM_HAS, b->self, &a->ip, link->name) < 0)
 			return; /* no memory: seen again at the next change */
 		a->change |= ADDRESS_CAME;
 		memcpy(a->here, link->name, sizeof(a->here));
@@ -379,7 +460,7 @@ static void settle_holder(const struct address_book *b, struct book_address *a)
 	for (size_t i = 0; i < b->claims; i++) {
 		const struct book_claim *c = &b->claim[i];
 
-		if (!ctdb_address_same_ip(&c->ip, &a->ip))
+		if (c->kind != CLAIM_HAS || !ctdb_address_same_ip(&c->ip, &a->ip))
 			continue;
 		if (best == NULL || c->since > best->since) {
 			second = best;

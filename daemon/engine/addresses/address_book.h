@@ -15,6 +15,19 @@ enum address_change {
 	ADDRESS_MOVED = 4, /* another node has it now, or none */
 };
 
+/* This node's link for an address (address_link.c) */
+struct address_link {
+	enum address_nic how;
+	char nic[KERNEL_NAME_SIZE];
+	char interface[KERNEL_NAME_SIZE]; /* that has the address, or would get it; "": not known */
+	bool was_set_up;
+	bool is_down;	 /* now */
+	bool should_bar; /* now, and since since_ms */
+	bool is_barred;	 /* Pacemaker is to keep the address off this node */
+	bool was_barred; /* for addresses.c */
+	uint64_t since_ms;
+};
+
 /* One that moves */
 struct book_address {
 	struct ctdb_address ip;
@@ -27,25 +40,30 @@ struct book_address {
 	unsigned int change;	    /* bits of enum address_change, by the last book_settle() */
 	uint32_t before_pnn;	    /* who had it before that */
 	unsigned int rival_seconds; /* for addresses.c */
+	int promote_error; /* the same: why promote_secondaries is off at `here`; 0: it is not */
+	struct address_link link;
 };
 
-/* A node says that it has an address */
+/* A node says that it has an address, or that it has no link for one */
+enum claim_kind { CLAIM_HAS, CLAIM_NO_LINK };
 struct book_claim {
+	enum claim_kind kind;
 	uint32_t pnn;
 	struct ctdb_address ip;
-	char interface[KERNEL_NAME_SIZE];
-	uint64_t since; /* the highest is the newest */
+	char interface[KERNEL_NAME_SIZE]; /* to be shown: '?' for all but printable ASCII */
+	uint64_t since;			  /* the highest is the newest */
 };
 
 struct book_link {
 	uint32_t index, mark;
 	char name[KERNEL_NAME_SIZE];
-	bool is_up, is_loopback;
+	bool is_up, is_set_up, is_loopback;
 };
 
 struct book_local {
 	uint32_t interface, mark;
 	struct ctdb_address ip;
+	uint8_t prefix_bits;
 	bool is_usable;
 };
 
@@ -57,10 +75,11 @@ struct address_book {
 	struct book_local *local; /* ... and all its addresses */
 	size_t n, claims, links, locals;
 	uint64_t clock;
-	uint32_t mark;	     /* the list from the kernel that is being read, or was last */
-	bool is_known;	     /* the kernel has listed everything at least once */
-	bool has_other_list; /* since the last book_settle() */
-	uint32_t version;    /* grows when this node has something else to report */
+	uint32_t mark;	      /* the list from the kernel that is being read, or was last */
+	bool is_known;	      /* the kernel has listed everything at least once */
+	bool has_other_list;  /* since the last book_settle() */
+	uint32_t version;     /* grows when this node has something else to report */
+	uint32_t bar_version; /* ... and with each list, and each change of an is_barred */
 };
 
 void book_init(struct address_book *b, uint32_t self);
@@ -83,14 +102,28 @@ int book_take_report(struct address_book *b, uint32_t pnn, struct slice report);
 /* Decides anew who has what, and sets `change` of each address. Whether anything has changed, the list included */
 bool book_settle(struct address_book *b);
 
+/* address_link.c: decides anew, after book_settle(), which addresses are barred. others: the pnns of the other nodes
+ * that are active. Returns when to call it again if nothing happens; UINT64_MAX: never. */
+#define LINK_GRACE_MS 300U
+#define LINK_HOLD_MS  5000U
+uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,
+			   uint64_t now_ms);
+/* This node's claim of kind CLAIM_NO_LINK, at that interface; NULL: it makes none */
+void book_claim_no_link(struct address_book *b, const struct ctdb_address *ip,
+			const char *interface);
+/* NULL: that node makes no such claim */
+struct book_claim *book_claim_find(const struct address_book *b, enum claim_kind kind, uint32_t pnn,
+				   const struct ctdb_address *ip);
+
 /* NULL: it is none of those that move */
 const struct book_address *book_find(const struct address_book *b, const struct ctdb_address *ip);
 /* Whether this node has that address, of any kind and on any interface: then its connections go on */
 bool book_is_local(const struct address_book *b, const struct ctdb_address *ip);
 /* The same, on that interface */
 bool book_is_on(const struct address_book *b, const struct ctdb_address *ip, const char *interface);
-/* NULL: there is none of this name */
+/* NULL: there is none of this name, or index */
 const struct book_link *book_link_named(const struct address_book *b, const char *name);
+struct book_link *book_link_find(const struct address_book *b, uint32_t index);
 /* How many of the addresses that move are at an interface of this node */
 uint32_t book_link_references(const struct address_book *b, const char *name);
 

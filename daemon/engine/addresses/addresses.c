@@ -19,9 +19,11 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include "address_book.h"
 #include "connections.h"
 #include "daemon/common/log.h"
+#include "daemon/engine/children/helpers.h"
 #include "daemon/engine/clients/client.h"
 #include "daemon/engine/controls/control_forward.h"
 #include "kernel_watch.h"
@@ -41,6 +43,8 @@ struct addresses {
 	struct cib_address *option, *cib; /* which addresses move, by whose word */
 	size_t options, cibs;
 	struct address_peer peer[CORE_MAX_NODES];
+	loop_timer link_timer;
+	uint32_t told_bar_version;
 };
 
 /* ---- clients ---- */
@@ -56,6 +60,15 @@ static void clients_tell_address(struct engine *e, uint64_t srvid, const struct 
 static const char *resource_of(const struct book_address *a)
 {
 	return a->resource[0] != '\0' ? a->resource : "none";
+}
+
+/* The interface of this node, as a text that may go into the log */
+static const char *interface_of(const struct address_book *b, enum claim_kind kind,
+				const struct book_address *a)
+{
+	const struct book_claim *c = book_claim_find(b, kind, b->self, &a->ip);
+
+	return c != NULL ? c->interface : "?";
 }
 
 static void address_left(struct engine *e, const struct book_address *a)
@@ -74,7 +87,7 @@ static void address_came(struct engine *e, const struct book_address *a)
 
 	ctdb_address_text(&a->ip, text);
 	log_notice("this node has an address that moves | address=%s interface=%s resource=%s",
-		   text, a->here, resource_of(a));
+		   text, interface_of(&e->addresses->book, CLAIM_HAS, a), resource_of(a));
 	connections_address_came(e, &a->ip, a->here);
 	clients_tell_address(e, CTDB_SRVID_TAKE_IP, &a->ip);
 }
@@ -148,6 +161,87 @@ static void peers_look(struct engine *e)
 	}
 }
 
+/* ---- this node's interfaces ---- */
+
+static void look_again(void *data);
+
+static void bar_log(const struct address_book *b, struct book_address *a)
+{
+	char text[CTDB_ADDRESS_TEXT_SIZE];
+
+	if (a->link.was_barred == a->link.is_barred)
+		return;
+	a->link.was_barred = a->link.is_barred;
+	ctdb_address_text(&a->ip, text);
+	if (a->link.is_barred)
+		log_warning(
+		    "no link for an address on this node | address=%s interface=%s resource=%s",
+		    text, interface_of(b, CLAIM_NO_LINK, a), resource_of(a));
+	else
+		log_notice("the link for an address is back | address=%s resource=%s", text,
+			   resource_of(a));
+}
+
+static void links_settle(struct engine *e)
+{
+	struct addresses *s = e->addresses;
+	uint64_t now_ms = monotonic_ms(), due_ms;
+	uint32_t others[CORE_MAX_NODES];
+	struct core_node_status n;
+	size_t count = 0;
+
+	if (!s->book.is_known)
+		return;
+	for (size_t i = 0; count < CORE_MAX_NODES && core_node_status(e->core, i, &n) == 0; i++)
+		if (n.pnn != e->pnn && n.state == CORE_NODE_ACTIVE)
+			others[count++] = n.pnn;
+	due_ms = book_links_settle(&s->book, others, count, now_ms);
+	loop_timer_del(e->loop, s->link_timer);
+	s->link_timer = 0;
+	if (due_ms != UINT64_MAX) /* without memory, addresses_second() does it */
+		(void)loop_timer_add(e->loop, due_ms - now_ms, e, look_again, &s->link_timer);
+	if (s->told_bar_version == s->book.bar_version)
+		return;
+	s->told_bar_version = s->book.bar_version;
+	for (size_t i = 0; i < s->book.n; i++)
+		bar_log(&s->book, &s->book.list[i]);
+	helpers_links_changed(e);
+}
+
+/* With the first address of a subnet the kernel removes all others of it, unless promote_secondaries is on. IPaddr2 leaves
+ * that to the admin; ctdbd turned it on for the interface before each removal (ip_addr_del() in ctdb/config/functions).
+ * Here a removal is not known beforehand, so the setting is looked at when an address comes, and each second. */
+static void secondaries_keep(struct address_book *b)
+{
+	const struct book_address *last = NULL;
+
+	for (size_t i = 0; i < b->n; i++) {
+		struct book_address *a = &b->list[i];
+		int rc;
+
+		if (!a->is_here || a->ip.family != AF_INET) {
+			a->promote_error = 0;
+			continue;
+		}
+		if (last != NULL && strcmp(last->here, a->here) == 0) {
+			a->promote_error = last->promote_error;
+			continue;
+		}
+		last = a;
+		rc = kernel_promote_secondaries(a->here);
+		if (rc > 0)
+			log_notice(
+			    "promote_secondaries is turned on, so that an address that leaves "
+			    "takes no other along | interface=%s",
+			    interface_of(b, CLAIM_HAS, a));
+		if (rc < 0 && a->promote_error == 0)
+			log_warning("promote_secondaries cannot be turned on, so an address that "
+				    "leaves may take others along | interface=%s error=%s",
+				    interface_of(b, CLAIM_HAS, a), strerror(-rc));
+		a->promote_error = rc < 0 ? -rc : 0;
+	}
+}
+
 /* ---- what has changed ---- */
 
 /* Departures first: who moves its connections elsewhere finds everything in place */
@@ -166,11 +260,13 @@ static void addresses_settle(struct engine *e)
 				address_moved(e, &b->list[i]);
 		}
 		clients_addresses_changed(e);
+		secondaries_keep(b);
 	}
+	links_settle(e);
 	peers_tell(e);
 }
 
-static void kernel_changed(void *data)
+static void look_again(void *data)
 {
 	struct engine *e = data;
 
@@ -227,6 +323,7 @@ void addresses_second(struct engine *e)
 		return;
 	kernel_watch_second(s->watch);
 	addresses_status_changed(e);
+	secondaries_keep(&s->book);
 	for (size_t i = 0; i < s->book.n; i++)
 		rival_second(e, &s->book.list[i]);
 }
@@ -303,7 +400,7 @@ int addresses_open(struct engine *e)
 	rc = option_read(s, e->options->text[OPTION_service_addresses]);
 	if (rc != 0)
 		return rc;
-	rc = kernel_watch_open(e->loop, &s->book, kernel_changed, e, &s->watch);
+	rc = kernel_watch_open(e->loop, &s->book, look_again, e, &s->watch);
 	if (rc != 0)
 		log_error("this node does not know its addresses, so clients are not sent when one "
 			  "moves | error=%s",
@@ -317,6 +414,7 @@ void addresses_close(struct engine *e)
 
 	if (s == NULL)
 		return;
+	loop_timer_del(e->loop, s->link_timer);
 	kernel_watch_close(s->watch);
 	book_free(&s->book);
 	free(s->option);
@@ -345,6 +443,26 @@ void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_ad
 const struct address_book *addresses_book(const struct engine *e)
 {
 	return e->addresses != NULL ? &e->addresses->book : NULL;
+}
+
+static void barred_write(const struct address_book *b, bool is_here, struct writer *w)
+{
+	char text[CTDB_ADDRESS_TEXT_SIZE];
+
+	for (size_t i = 0; i < b->n; i++) {
+		const struct book_address *a = &b->list[i];
+
+		if (!a->link.is_barred || a->is_here != is_here || a->resource[0] == '\0')
+			continue;
+		ctdb_address_text(&a->ip, text);
+		writer_text(w, text);
+	}
+}
+
+void addresses_write_barred(const struct engine *e, struct writer *w)
+{
+	barred_write(&e->addresses->book, true, w);
+	barred_write(&e->addresses->book, false, w);
 }
 
 bool addresses_is_movable(const struct engine *e, const struct ctdb_address *ip)

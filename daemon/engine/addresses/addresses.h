@@ -5,6 +5,7 @@
  *   kernel_message.c  reads what the kernel says about this node's interfaces and addresses
  *   kernel_watch.c    the socket on which it says that
  *   address_book.c    the list, and all decisions: who has what, and what has changed
+ *   address_link.c    which addresses have to stay off this node, because it has no link for them
  *   addresses.c       connects the book to the kernel, to other nodes, and to clients
  *
  * doc/design/addresses.md has the whole picture.
@@ -12,17 +13,21 @@
 #ifndef COTDB_ADDRESSES_H
 #define COTDB_ADDRESSES_H
 
+#include "daemon/common/ipc.h"
 #include "lib/payload.h"
 
 struct engine;
 struct address_book;
 
 #define ADDRESS_RESOURCE_SIZE 64
+#define ADDRESS_NIC_SIZE      18
 
 /* An address that a resource of Pacemaker's configuration carries */
 struct cib_address {
 	struct ctdb_address ip;
 	char resource[ADDRESS_RESOURCE_SIZE];
+	enum address_nic how;
+	char nic[ADDRESS_NIC_SIZE]; /* NIC_NAMED */
 };
 
 /* 0 or -ENOMEM. If the kernel cannot be asked this node has no addresses, and the log says so. */
@@ -50,6 +55,8 @@ bool addresses_may_release(const struct engine *e, struct slice text);
 void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_address *ip);
 /* Whether this node has said what it has; a daemon of release 0.1 does not */
 bool addresses_has_told(const struct engine *e, uint32_t pnn);
+/* The data of IPC_LINKS_DOWN */
+void addresses_write_barred(const struct engine *e, struct writer *w);
 /* For answers and the status; NULL: there is none */
 const struct address_book *addresses_book(const struct engine *e);
 

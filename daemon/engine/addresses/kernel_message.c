@@ -48,7 +48,10 @@ static int link_read(struct cursor *c, struct kernel_message *m)
 		return -EBADMSG;
 	if (family != AF_UNSPEC) /* of a bridge: about the interface's place in it */
 		m->kind = KERNEL_OTHER;
-	m->is_up = (flags & IFF_UP) != 0 && (flags & IFF_RUNNING) != 0;
+	/* IFF_RUNNING is the operational state, which a VLAN takes from the interface below it, and a bond or a bridge
+	 * from its ports (Linux's Documentation/networking/operstates.rst) */
+	m->is_set_up = (flags & IFF_UP) != 0;
+	m->is_up = m->is_set_up && (flags & IFF_RUNNING) != 0;
 	m->is_loopback = (flags & IFF_LOOPBACK) != 0;
 	while ((rc = attribute_next(c, &type, &data)) > 0) {
 		if (type != IFLA_IFNAME)
@@ -64,14 +67,14 @@ static int link_read(struct cursor *c, struct kernel_message *m)
 /* IFA_ADDRESS is this node's address, unless there is an IFA_LOCAL: then it may be that of the other end */
 static int address_read(struct cursor *c, struct kernel_message *m)
 {
-	uint8_t family, prefix, short_flags, scope;
+	uint8_t family, short_flags, scope;
 	bool has_local = false;
 	struct slice data;
 	uint32_t flags;
 	uint16_t type;
 	int rc;
 
-	if (cursor_u8(c, &family) || cursor_u8(c, &prefix) || cursor_u8(c, &short_flags) ||
+	if (cursor_u8(c, &family) || cursor_u8(c, &m->prefix_bits) || cursor_u8(c, &short_flags) ||
 	    cursor_u8(c, &scope) || cursor_u32(c, &m->interface))
 		return -EBADMSG;
 	flags = short_flags;

@@ -24,11 +24,13 @@ struct kernel_message {
 	bool is_interrupted; /* the list has changed while it was read: read it again */
 	uint32_t interface;  /* its index */
 	char name[KERNEL_NAME_SIZE];
-	bool is_up; /* has a link */
+	bool is_up;	/* has a link */
+	bool is_set_up; /* by `ip link set up`, with a link or without */
 	bool is_loopback;
 	struct ctdb_address ip; /* without port */
-	bool is_tentative;	/* IPv6 still looks whether another machine has it */
-	bool is_duplicate;	/* ... and one has */
+	uint8_t prefix_bits;
+	bool is_tentative; /* IPv6 still looks whether another machine has it */
+	bool is_duplicate; /* ... and one has */
 };
 
 /* The next message of what one recv() has brought. 1: there is one; 0: there are no more; -EBADMSG */

@@ -12,8 +12,10 @@
 #include "kernel_watch.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -190,4 +192,40 @@ void kernel_watch_close(struct kernel_watch *w)
 		return;
 	watch_end(w);
 	free(w);
+}
+
+/* No name of an interface has a '/' in it, or is "." or ".." (dev_valid_name() of Linux) */
+static int promote_open(const char *interface, int flags)
+{
+	char path[64 + KERNEL_NAME_SIZE];
+
+	(void)snprintf(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/promote_secondaries",
+		       interface);
+	return open(path, flags | O_CLOEXEC);
+}
+
+static bool is_promoting(const char *interface)
+{
+	int fd = promote_open(interface, O_RDONLY);
+	char value = '0';
+	bool is_on = fd >= 0 && read(fd, &value, 1) == 1 && value != '0';
+
+	if (fd >= 0)
+		close(fd);
+	return is_on;
+}
+
+/* One of the two settings is enough (IN_DEV_PROMOTE_SECONDARIES() of Linux) */
+int kernel_promote_secondaries(const char *interface)
+{
+	int fd, rc;
+
+	if (is_promoting("all") || is_promoting(interface))
+		return 0;
+	fd = promote_open(interface, O_WRONLY);
+	if (fd < 0)
+		return -errno;
+	rc = write(fd, "1", 1) == 1 ? 1 : -errno;
+	close(fd);
+	return rc;
 }

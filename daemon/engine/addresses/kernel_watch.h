@@ -17,4 +17,8 @@ void kernel_watch_second(struct kernel_watch *w);
 /* NULL is fine */
 void kernel_watch_close(struct kernel_watch *w);
 
+/* Makes sure that the kernel keeps the other IPv4 addresses of a subnet on this interface when the first one is removed.
+ * 0: it did so already; 1: it does from now on; -errno. */
+int kernel_promote_secondaries(const char *interface);
+
 #endif

@@ -34,6 +34,8 @@ void helpers_client(struct engine *e, uint32_t pid, bool is_connected);
 void helpers_status_changed(struct engine *e);
 /* corosync's nodelist was read (again) */
 void helpers_nodes_changed(struct engine *e);
+/* Other addresses may be barred from this node (address_link.c): reports them to Pacemaker */
+void helpers_links_changed(struct engine *e);
 
 /* What came of helpers_standby(): error is an errno. ticket 0: all of them have failed, for the helper
  * has ended. */

@@ -86,12 +86,14 @@ static void pacemaker_started(struct helper *h)
 	struct engine *e = h->engine;
 	struct pacemaker *p = pacemaker_of(e);
 	uint8_t buf[IPC_MAX];
-	struct writer wanted = ipc_begin(buf, IPC_ADDRESSES_WANTED);
+	struct writer wanted = ipc_begin(buf, IPC_VETOES_WANTED);
 
-	pacemaker_send(e, &wanted);
-	wanted = ipc_begin(buf, IPC_VETOES_WANTED);
+	p->takes_links = false;
 	pacemaker_send(e, &wanted);
 	pacemaker_tell_nodes(e);
+	/* Now it knows which node this is, on which the interfaces of addresses may depend */
+	wanted = ipc_begin(buf, IPC_ADDRESSES_WANTED);
+	pacemaker_send(e, &wanted);
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++) {
 		const struct fence_watch *watch = &p->watch[pnn];
 
@@ -250,9 +252,20 @@ static int pacemaker_address(struct cursor *c, struct cib_address *a)
 	       ctdb_address_parse(&a->ip, text, 0) != 0;
 }
 
+static int pacemaker_nic(struct cursor *c, struct cib_address *a)
+{
+	uint8_t how;
+
+	if (cursor_u8(c, &how) || cursor_text(c, a->nic, sizeof(a->nic)))
+		return 1;
+	a->how = how < NIC_UNKNOWN ? (enum address_nic)how : NIC_UNKNOWN;
+	return 0;
+}
+
 static int pacemaker_addresses(struct engine *e, struct cursor *c)
 {
 	struct cib_address *list;
+	uint8_t has_nics = 0;
 	uint32_t n;
 	int failed = 0;
 
@@ -265,8 +278,16 @@ static int pacemaker_addresses(struct engine *e, struct cursor *c)
 	}
 	for (uint32_t i = 0; i < n && !failed; i++)
 		failed = pacemaker_address(c, &list[i]);
-	if (!failed)
+	if (!failed && c->left > 0)
+		failed = cursor_u8(c, &has_nics);
+	for (uint32_t i = 0; i < n && !failed; i++) {
+		list[i].how = NIC_UNKNOWN;
+		failed = has_nics != 0 && pacemaker_nic(c, &list[i]);
+	}
+	if (!failed) {
+		pacemaker_of(e)->takes_links = has_nics != 0;
 		addresses_from_cib(e, list, n);
+	}
 	free(list);
 	return failed;
 }
@@ -422,6 +443,17 @@ void helpers_nodes_changed(struct engine *e)
 {
 	if (pacemaker_of(e)->helper.is_configured)
 		pacemaker_tell_nodes(e);
+}
+
+void helpers_links_changed(struct engine *e)
+{
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_LINKS_DOWN);
+
+	if (e->helpers == NULL || !pacemaker_of(e)->takes_links)
+		return;
+	addresses_write_barred(e, &w);
+	pacemaker_send(e, &w);
 }
 
 void pacemaker_status_changed(struct engine *e, const struct core_status *s)

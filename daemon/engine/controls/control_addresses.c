@@ -87,7 +87,21 @@ int32_t control_get_public_ip_info(struct control_request *r, struct control_ans
 	return 0;
 }
 
-/* Those that have such an address now */
+/* Whether the address is the first that waits for the link of an interface that has none of them */
+static bool is_first_waiting(const struct address_book *b, size_t i)
+{
+	const struct address_link *l = &b->list[i].link;
+
+	if (!l->is_down)
+		return false;
+	for (size_t k = 0; k < i; k++)
+		if (b->list[k].link.is_down && strcmp(b->list[k].link.interface, l->interface) == 0)
+			return false;
+	return book_link_references(b, l->interface) == 0;
+}
+
+/* Those that have such an address now, and those that would need a link to get one: `ctdb status` shows the node as
+ * PARTIALLYONLINE while one of them has none */
 int32_t control_get_ifaces(struct control_request *r, struct control_answer *a)
 {
 	const struct address_book *b = book_or_refuse(r, a);
@@ -97,11 +111,20 @@ int32_t control_get_ifaces(struct control_request *r, struct control_answer *a)
 		return -1;
 	for (size_t i = 0; i < b->links; i++)
 		n += book_link_references(b, b->link[i].name) > 0;
+	for (size_t i = 0; i < b->n; i++)
+		n += is_first_waiting(b, i);
 	writer_u32(&a->data, n);
 	for (size_t i = 0; i < b->links; i++) {
 		struct ctdb_iface iface = iface_of(b, &b->link[i]);
 
 		if (iface.references > 0)
+			ctdb_iface_encode(&a->data, &iface);
+	}
+	for (size_t i = 0; i < b->n; i++) {
+		struct ctdb_iface iface = { .link_state = 0 };
+
+		memcpy(iface.name, b->list[i].link.interface, sizeof(iface.name));
+		if (is_first_waiting(b, i))
 			ctdb_iface_encode(&a->data, &iface);
 	}
 	return 0;
@@ -134,8 +157,8 @@ int32_t control_list_addresses(struct control_request *r, struct control_answer 
 int32_t control_set_iface_link_state(struct control_request *r, struct control_answer *a)
 {
 	(void)r;
-	return control_refuse(a, "the kernel says whether an interface has a link; Pacemaker moves "
-				 "addresses away from a node by rules (ocf:pacemaker:ping)");
+	return control_refuse(a, "the kernel says whether an interface has a link; to keep an "
+				 "address off a node: crm resource ban RESOURCE NODE");
 }
 
 int32_t control_addresses(struct control_request *r, struct control_answer *a)

@@ -49,7 +49,10 @@
  *    "addresses": [ { "address": "192.0.2.10", "resource": "p_ip1" (null: only service_addresses names it),
  *                     "node": { "pnn": 0, "name": "node1" } (that has it; null: no node reports it),
  *                     "interface": "eth0" (there; null), "also_on": null (or another node that has it, which
- *                     should not be), "connections": 0 (of clients, on all nodes) }, ... ],
+ *                     should not be), "connections": 0 (of clients, on all nodes),
+ *                     "no_link_on": [ { "pnn": 1, "name": "node2", "interface": "eth0" }, ... ] (nodes that have
+ *                     no link for it, or have had it back for less than 5 s), "promote_error": null (or why this
+ *                     node, which has it, cannot turn promote_secondaries on) }, ... ],
  *    "databases": [ { "name": "locking.tdb", "db_id": "0x7132c184",
  *                     "type": "volatile" | "persistent" | "replicated",
  *                     "path": "/run/cotdb/volatile/locking.tdb.0" (null: not open yet),

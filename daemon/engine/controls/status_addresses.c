@@ -16,6 +16,26 @@ static void add_node(json *to, const char *member, const struct engine *e, uint3
 	json_object_object_add(to, member, node);
 }
 
+static json *no_link_json(const struct engine *e, const struct book_address *a)
+{
+	const struct address_book *b = addresses_book(e);
+	json *list = json_object_new_array();
+
+	for (size_t i = 0; i < b->claims; i++) {
+		const struct book_claim *c = &b->claim[i];
+		json *node;
+
+		if (c->kind != CLAIM_NO_LINK || !ctdb_address_same_ip(&c->ip, &a->ip))
+			continue;
+		node = json_object_new_object();
+		add_number(node, "pnn", c->pnn);
+		add_node_name(node, e->core, c->pnn);
+		add_text(node, "interface", c->interface);
+		json_object_array_add(list, node);
+	}
+	return list;
+}
+
 static json *address_json(const struct engine *e, const struct book_address *a)
 {
 	json *to = json_object_new_object();
@@ -28,6 +48,8 @@ static json *address_json(const struct engine *e, const struct book_address *a)
 	add_text(to, "interface", a->interface[0] != '\0' ? a->interface : NULL);
 	add_node(to, "also_on", e, a->rival);
 	add_number(to, "connections", connections_count(e, &a->ip));
+	json_object_object_add(to, "no_link_on", no_link_json(e, a));
+	add_text(to, "promote_error", a->promote_error != 0 ? strerror(a->promote_error) : NULL);
 	return to;
 }
 
@@ -39,4 +61,32 @@ json *status_addresses_json(const struct engine *e)
 	for (size_t i = 0; b != NULL && i < b->n; i++)
 		json_object_array_add(list, address_json(e, &b->list[i]));
 	return list;
+}
+
+/* Whether it is the first such claim about its node's interface */
+static bool is_first_no_link(const struct address_book *b, const struct book_claim *c)
+{
+	for (const struct book_claim *k = b->claim; k < c && c->kind == CLAIM_NO_LINK; k++)
+		if (k->kind == c->kind && k->pnn == c->pnn &&
+		    strcmp(k->interface, c->interface) == 0)
+			return false;
+	return c->kind == CLAIM_NO_LINK;
+}
+
+void status_addresses_warn(json *warnings, const struct engine *e)
+{
+	const struct address_book *b = addresses_book(e);
+	char text[CORE_NAME_SIZE + 128];
+
+	for (size_t i = 0; b != NULL && i < b->claims; i++) {
+		const struct book_claim *c = &b->claim[i];
+
+		if (!is_first_no_link(b, c))
+			continue;
+		snprintf(
+		    text, sizeof(text),
+		    "no link on interface %s of %s: cotdb addresses shows which addresses need it",
+		    c->interface, core_node_name(e->core, c->pnn));
+		json_object_array_add(warnings, json_object_new_string(text));
+	}
 }

@@ -51,8 +51,9 @@ json *status_warnings_json(struct engine *e, const struct core_status *c);
 json *status_timeouts_json(const struct engine *e);
 /* status_nodes.c */
 json *status_nodes_json(struct engine *e);
-/* status_addresses.c */
+/* status_addresses.c, with sentences for "warnings" */
 json *status_addresses_json(const struct engine *e);
+void status_addresses_warn(json *warnings, const struct engine *e);
 /* status_clients.c */
 json *status_clients_json(struct clients *s, uint64_t now_ms);
 json *status_waiting_json(struct clients *s, uint64_t now_ms);

@@ -120,6 +120,7 @@ json *status_warnings_json(struct engine *e, const struct core_status *c)
 			"shared is not noticed"));
 	lock_warn(list, c);
 	status_space_warn(list, e);
+	status_addresses_warn(list, e);
 	if (e->clients->refused_elsewhere > 0)
 		json_object_array_add(
 		    list, json_object_new_string("Samba processes of another pid namespace than "

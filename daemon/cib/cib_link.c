@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* cib_link.c: which interface an address needs on a node, and whether a rule moves it when that has no link */
+#include "config.h"
+
+#include <stdio.h>
+#include "cib_private.h"
+#include "daemon/common/link_attribute.h"
+
+/* Its interface is not among those that the engine sees */
+static bool is_in_namespace(const struct cib_primitive *p)
+{
+	struct cib_value v = cib_param(p, "network_namespace");
+
+	return v.open_set != NULL || (v.text != NULL && v.text[0] != '\0');
+}
+
+/* A node that never gets the address need not have the interface. IPaddr2 reads "eth0:x" as eth0 with a label. */
+enum address_nic cib_address_nic(const struct cib *cib, const struct cib_primitive *p,
+				 const char *node, char nic[CIB_NIC_SIZE])
+{
+	struct cib_value v;
+
+	nic[0] = '\0';
+	if (node == NULL || is_in_namespace(p) || cib_bans(cib, p, node))
+		return NIC_UNKNOWN;
+	v = cib_param_on(cib, p, "nic", node);
+	if (v.open_set != NULL)
+		return NIC_UNKNOWN;
+	(void)snprintf(nic, CIB_NIC_SIZE, "%s", v.text != NULL ? v.text : "");
+	nic[strcspn(nic, ":")] = '\0';
+	return nic[0] != '\0' ? NIC_NAMED : NIC_BY_NETWORK;
+}
+
+static const char *behind(const char *text, const char *prefix)
+{
+	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix)
+									  : NULL;
+}
+
+/* cotdb's, where a constraint with rsc-pattern may have %0 or %1 for the id; or the default of ocf:heartbeat:ethmonitor
+ * or ocf:pacemaker:ping, by which an admin has taken care of it */
+static bool is_link_attribute(const char *name, const struct cib_primitive *p)
+{
+	const char *id = behind(name, LINK_ATTRIBUTE);
+
+	if (id != NULL)
+		return strcmp(id, p->id) == 0 || strchr(id, '%') != NULL;
+	return behind(name, "ethmonitor-") != NULL || behind(name, "ping") != NULL;
+}
+
+static bool asks_for_link(const xmlNode *rule, const struct cib_primitive *p)
+{
+	FOR_EACH_CHILD (e, rule, NULL)
+		if (is_element(e, "rule") ? asks_for_link(e, p)
+					  : is_link_attribute(attr_of(e, "attribute"), p))
+			return true;
+	return false;
+}
+
+bool cib_lacks_link_rule(const struct cib *cib, const struct cib_primitive *p)
+{
+	if (p->id == NULL || is_in_namespace(p))
+		return false;
+	FOR_EACH_CHILD (location, child_of(cib_configuration(cib), "constraints"), "rsc_location") {
+		FOR_EACH_CHILD (rule, location, "rule")
+			if (asks_for_link(cib_rule_resolve(cib, rule), p) &&
+			    cib_location_is_about(cib, location, p))
+				return false;
+	}
+	return true;
+}

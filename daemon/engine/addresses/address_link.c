@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * address_link.c: which addresses are barred from this node, because its interface for them has no link. Pacemaker
+ * learns that by a node attribute, and a location rule moves them. No system calls.
+ *
+ *   the link is lost, the address is elsewhere   barred at once, so that it does not come here next
+ *   ... and the address is here                  barred after LINK_GRACE_MS, if another node has a link for it
+ *   the link is back                             barred until it has lasted for LINK_HOLD_MS
+ *
+ * A move ends the connections of clients. So when all nodes lose their links, as when a switch restarts, each keeps what
+ * it has: the grace is for the reports of the others to arrive, and their hold is this node's time to get its own link
+ * back. A link that flaps costs one move.
+ *
+ * What is not known bars nothing.
+ */
+#include "address_book.h"
+
+#include <sys/socket.h>
+
+static bool is_in_network(const struct ctdb_address *ip, const struct book_local *l)
+{
+	unsigned int bytes = l->prefix_bits / 8U, bits = l->prefix_bits % 8U;
+
+	if (ip->family != l->ip.family || l->prefix_bits > (ip->family == AF_INET ? 32 : 128))
+		return false;
+	return memcmp(ip->ip, l->ip.ip, bytes) == 0 &&
+	       (bits == 0 || (ip->ip[bytes] ^ l->ip.ip[bytes]) >> (8 - bits) == 0);
+}
+
+/* IPaddr2 takes the interface of the longest route to the address (findif.sh of resource-agents), and such routes come
+ * with the interfaces' own addresses. Among equals, the one from before. NULL: there is none. */
+static const struct book_link *network_link(const struct address_book *b,
+					    const struct book_address *a)
+{
+	const struct book_link *best = NULL;
+	uint8_t best_bits = 0;
+
+	for (size_t i = 0; i < b->locals; i++) {
+		const struct book_local *l = &b->local[i];
+		const struct book_link *link =
+		    is_in_network(&a->ip, l) ? book_link_find(b, l->interface) : NULL;
+
+		if (link == NULL || link->is_loopback || l->prefix_bits < best_bits)
+			continue;
+		if (best == NULL || l->prefix_bits > best_bits ||
+		    strcmp(link->name, a->link.interface) == 0) {
+			best = link;
+			best_bits = l->prefix_bits;
+		}
+	}
+	return best;
+}
+
+/* The last one stays if there is none now: an interface that is set down or removed takes its networks along */
+static void interface_choose(const struct address_book *b, struct book_address *a)
+{
+	struct address_link *l = &a->link;
+	const struct book_link *link;
+
+	if (a->is_here)
+		memcpy(l->interface, a->here, sizeof(l->interface));
+	else if (l->how == NIC_NAMED)
+		memcpy(l->interface, l->nic, sizeof(l->interface));
+	else if (l->how == NIC_BY_NETWORK && (link = network_link(b, a)) != NULL)
+		memcpy(l->interface, link->name, sizeof(l->interface));
+}
+
+/* One that nobody has set up yet may have a link: IPaddr2 sets up the interface that it is given, as ctdbd did */
+static bool is_down(const struct book_address *a, const struct book_link *link)
+{
+	if (link == NULL)
+		return a->link.interface[0] != '\0';
+	return !link->is_up && (a->link.was_set_up || a->link.how != NIC_NAMED);
+}
+
+static bool has_link_elsewhere(const struct address_book *b, const struct book_address *a,
+			       const uint32_t *others, size_t n_others)
+{
+	for (size_t i = 0; i < n_others; i++)
+		if (book_claim_find(b, CLAIM_NO_LINK, others[i], &a->ip) == NULL)
+			return true;
+	return false;
+}
+
+/* When is_barred is to follow should_bar; UINT64_MAX: it has */
+static uint64_t bar_settle(struct address_book *b, struct book_address *a, bool should_bar,
+			   uint64_t now_ms)
+{
+	struct address_link *l = &a->link;
+	uint64_t due_ms;
+
+	if (should_bar != l->should_bar)
+		l->since_ms = now_ms;
+	l->should_bar = should_bar;
+	if (l->is_barred == should_bar)
+		return UINT64_MAX;
+	due_ms = l->since_ms + (!should_bar ? LINK_HOLD_MS : a->is_here ? LINK_GRACE_MS : 0);
+	if (now_ms < due_ms)
+		return due_ms;
+	l->is_barred = should_bar;
+	b->bar_version++;
+	return UINT64_MAX;
+}
+
+uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,
+			   uint64_t now_ms)
+{
+	uint64_t next_ms = UINT64_MAX;
+
+	for (size_t i = 0; i < b->n && b->is_known; i++) {
+		struct book_address *a = &b->list[i];
+		struct address_link *l = &a->link;
+		const struct book_link *link;
+		uint64_t due_ms;
+		bool may_stay;
+
+		interface_choose(b, a);
+		link = book_link_named(b, l->interface);
+		l->was_set_up |= link != NULL && link->is_set_up;
+		l->is_down = is_down(a, link);
+		/* Not on an interface that is set down: IPaddr2's monitor may fail there, and its start, too */
+		may_stay = l->is_down && a->is_here && !l->is_barred && link != NULL &&
+			   link->is_set_up && !has_link_elsewhere(b, a, others, n_others);
+		due_ms = bar_settle(b, a, l->is_down && !may_stay, now_ms);
+		if (due_ms < next_ms)
+			next_ms = due_ms;
+		book_claim_no_link(b, &a->ip, l->is_down || l->is_barred ? l->interface : NULL);
+	}
+	return next_ms;
+}
