@@ -160,6 +160,8 @@ bool cib_is_witness(const struct cib_primitive *p);
 /* The same of its other daemons, which cotdb has no agents for */
 bool cib_is_nmbd(const struct cib_primitive *p);
 bool cib_is_winbindd(const struct cib_primitive *p);
+/* Samba's ctdbd, by ocf:heartbeat:CTDB or as a service of the system */
+bool cib_is_ctdbd(const struct cib_primitive *p);
 /* The parameter that has the address, for IPaddr2, IPv6addr and the older IPaddr; otherwise NULL */
 const char *cib_address_param(const struct cib_primitive *p);
 /* An address that is on one node at a time: one of these agents of ocf:heartbeat, and no clone */

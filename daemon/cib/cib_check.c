@@ -318,5 +318,6 @@ void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
 	}
 	if (first != NULL)
 		check_places(&c, first);
+	check_old(&c);
 	check_service(&c);
 }

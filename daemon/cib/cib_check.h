@@ -35,6 +35,8 @@ bool check_is_member(const struct check *c, const struct cib_node *n);
 void check_places(const struct check *c, const struct cib_primitive *cotdb);
 /* What stands around it: filesystem, smbd, addresses */
 void check_service(const struct check *c);
+/* Resources that do what cotdb's agents do */
+void check_old(const struct check *c);
 /* What has failed of the primitives for which concerned[] is true */
 void check_status(const struct check *c, const bool *concerned);
 

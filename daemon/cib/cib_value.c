@@ -277,3 +277,13 @@ bool cib_is_winbindd(const struct cib_primitive *p)
 
 	return is_service(p, names, sizeof(names) / sizeof(names[0]));
 }
+
+bool cib_is_ctdbd(const struct cib_primitive *p)
+{
+	static const char *const names[] = { "ctdb" };
+
+	return is_service(p, names, 1) ||
+	       (p->cls != NULL && p->provider != NULL && p->type != NULL &&
+		strcmp(p->cls, "ocf") == 0 && strcmp(p->provider, "heartbeat") == 0 &&
+		strcmp(p->type, "CTDB") == 0);
+}

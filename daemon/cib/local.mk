@@ -5,6 +5,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib.h \
 	daemon/cib/cib_addresses.c \
 	daemon/cib/cib_check.c daemon/cib/cib_check.h \
+	daemon/cib/cib_check_old.c \
 	daemon/cib/cib_check_places.c \
 	daemon/cib/cib_check_resource.c \
 	daemon/cib/cib_check_service.c \
@@ -28,6 +29,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_status.c \
 	daemon/cib/cib_text.c \
 	daemon/cib/cib_value.c \
-	daemon/cib/cib_vetoes.c
+	daemon/cib/cib_vetoes.c \
+	daemon/cib/cib_xml.h
 libcotdb_cib_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS) $(PACEMAKER_CFLAGS) $(GLIB_CFLAGS)
 libcotdb_cib_libs = $(PACEMAKER_LIBS) $(GLIB_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
