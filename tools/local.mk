@@ -86,7 +86,9 @@ cotdb_migrate_SOURCES = \
 	tools/migrate_values.c \
 	tools/migrate_write.c \
 	tools/migrate_write.h \
-	tools/migrate_main.c
+	tools/migrate_main.c \
+	tools/migrate_old.c tools/migrate_old.h tools/migrate_places.c tools/migrate_smb_conf.c \
+	tools/migrate_switch.c tools/migrate_ties.c
 cotdb_migrate_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
 cotdb_migrate_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(libcotdb_cib_libs)
 

@@ -3,7 +3,9 @@
 #include "migrate_addresses.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include "daemon/common/link_attribute.h"
+#include "text_list.h"
 
 /* A score for the nodes whose attribute has that value */
 static void rule(struct migrate_writer *w, const char *id, const char *resource, const char *score,
@@ -18,6 +20,7 @@ static void rule(struct migrate_writer *w, const char *id, const char *resource,
 	word[RESOURCE] = migrate_quote(resource);
 	word[ATTRIBUTE] = migrate_quote(attribute);
 	word[EXPRESSION] = migrate_quote(expression);
+	text_list_add(&w->made, &w->mades, "%s", id);
 	/* pcs 0.12 wants the expression as one word, and 0.11 as several */
 #define PCS_RULE "pcs -f \"$cib\" constraint location %2$s rule constraint-id=%1$s score=%3$s "
 	if (w->wish->output == MIGRATE_CRM)
@@ -39,6 +42,24 @@ void migrate_link_rule(struct migrate_writer *w, const char *id, const char *add
 		abort();
 	rule(w, id, address, "-INFINITY", attribute, LINK_DOWN);
 	free(attribute);
+}
+
+void migrate_address_tie(struct migrate_writer *w, const char *id, const char *name,
+			 unsigned int ties)
+{
+	char **ids = NULL;
+	size_t n = 0;
+
+	text_list_add(&ids, &n, "o_smbd_%s", name);
+	text_list_add(&ids, &n, "l_%s_smbd", name);
+	text_list_add(&ids, &n, "l_%s_served", name);
+	if (ties & MIGRATE_ORDERED)
+		migrate_write_order(w, ids[0], "Optional", "c_smbd", id);
+	if (ties & MIGRATE_COLOCATED)
+		migrate_write_colocation(w, ids[1], id, "c_smbd");
+	if (ties & MIGRATE_PREFERS)
+		rule(w, ids[2], id, "1000", "smbd-p_smbd", "1");
+	text_list_free(ids, n);
 }
 
 /* interface: of those that name none */
@@ -72,12 +93,8 @@ static void address(struct migrate_writer *w, size_t k, const struct migrate_ite
 		    w, "%s has several interfaces, and IPaddr2 knows one: join them by bonding.",
 		    a->ip);
 	migrate_write_primitive(w, &p);
-	(void)snprintf(name, sizeof(name), "o_smbd_ip%zu", k + 1);
-	migrate_write_order(w, name, "Optional", "c_smbd", id);
-	(void)snprintf(name, sizeof(name), "l_ip%zu_smbd", k + 1);
-	migrate_write_colocation(w, name, id, "c_smbd");
-	(void)snprintf(name, sizeof(name), "l_ip%zu_served", k + 1);
-	rule(w, name, id, "1000", "smbd-p_smbd", "1");
+	migrate_address_tie(w, id, id + strlen("p_"),
+			    MIGRATE_ORDERED | MIGRATE_COLOCATED | MIGRATE_PREFERS);
 	(void)snprintf(name, sizeof(name), "l_ip%zu_link", k + 1);
 	migrate_link_rule(w, name, id);
 }
@@ -94,6 +111,7 @@ static void apart(struct migrate_writer *w, size_t first, size_t end)
 
 	if (first > 0)
 		(void)snprintf(id, sizeof(id), "l_ip_apart%zu", first / APART_MOST + 1);
+	text_list_add(&w->made, &w->mades, "%s", id);
 	if (is_crm)
 		fprintf(w->out, "colocation %s -100:", id);
 	else

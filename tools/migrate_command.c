@@ -53,11 +53,12 @@ void migrate_comment(struct migrate_writer *w, const char *format, ...)
 static void item_print(struct migrate_writer *w, const struct migrate_item *i)
 {
 	const char *slash = strchr(i->name, '/');
-	bool is_file = i->line == 0, is_conf = !is_file && slash != NULL;
+	bool is_parameter = i->line == 0 && i->row != NULL && i->row->kind == MIGRATE_VARIABLE;
+	bool is_file = i->line == 0 && !is_parameter, is_conf = !is_file && slash != NULL;
 	char *text, where[600];
 	int len;
 
-	if (is_file)
+	if (i->line == 0)
 		(void)snprintf(where, sizeof(where), "%s", i->file);
 	else
 		(void)snprintf(where, sizeof(where), "%s:%u", i->file, i->line);
@@ -97,8 +98,7 @@ void migrate_explain(struct migrate_writer *w, enum migrate_place place)
 
 /* ---- commands ---- */
 
-/* What an admin would not see as it is, and XML does not take */
-static bool has_odd_characters(const char *text)
+bool migrate_has_odd_characters(const char *text)
 {
 	size_t left = strlen(text);
 
@@ -118,7 +118,7 @@ void migrate_param(struct migrate_writer *w, struct migrate_primitive *p,
 
 	if (i != NULL && i->is_open)
 		wrong = "a shell would put something into the value: write the value itself";
-	else if (has_odd_characters(value))
+	else if (migrate_has_odd_characters(value))
 		wrong = "the value has a control character or a line's end in it, or is not in "
 			"UTF-8";
 	else if (strstr(value, " #") != NULL)
@@ -142,6 +142,7 @@ void migrate_write_primitive(struct migrate_writer *w, struct migrate_primitive 
 	bool is_crm = w->wish->output == MIGRATE_CRM;
 
 	text_list_add(&w->id, &w->ids, "%s", p->id);
+	text_list_add(&w->made, &w->mades, "%s", p->id);
 	fprintf(w->out, is_crm ? "primitive %s %s" : "pcs -f \"$cib\" resource create %s %s", p->id,
 		p->agent);
 	if (p->params > 0)
@@ -160,16 +161,21 @@ void migrate_write_primitive(struct migrate_writer *w, struct migrate_primitive 
 void migrate_write_clone(struct migrate_writer *w, const char *id, const char *primitive,
 			 const char *meta)
 {
+	text_list_add(&w->made, &w->mades, "%s", id);
 	if (w->wish->output == MIGRATE_CRM)
-		fprintf(w->out, "clone %s %s meta %s\n", id, primitive, meta);
+		fprintf(w->out, "clone %s %s meta %s", id, primitive, meta);
 	else
-		fprintf(w->out, "pcs -f \"$cib\" resource clone %s %s meta %s\n", primitive, id,
+		fprintf(w->out, "pcs -f \"$cib\" resource clone %s %s meta %s", primitive, id,
 			meta);
+	if (w->carried.clone_max > 0)
+		fprintf(w->out, " clone-max=%ld", w->carried.clone_max);
+	fputc('\n', w->out);
 }
 
 void migrate_write_order(struct migrate_writer *w, const char *id, const char *kind,
 			 const char *first, const char *then)
 {
+	text_list_add(&w->made, &w->mades, "%s", id);
 	if (w->wish->output == MIGRATE_CRM)
 		fprintf(w->out, "order %s %s: %s %s\n", id, kind, first, then);
 	else
@@ -180,9 +186,16 @@ void migrate_write_order(struct migrate_writer *w, const char *id, const char *k
 void migrate_write_colocation(struct migrate_writer *w, const char *id, const char *resource,
 			      const char *with)
 {
+	text_list_add(&w->made, &w->mades, "%s", id);
 	if (w->wish->output == MIGRATE_CRM)
 		fprintf(w->out, "colocation %s inf: %s %s\n", id, resource, with);
 	else
 		fprintf(w->out, "pcs -f \"$cib\" constraint colocation add %s with %s id=%s\n",
 			resource, with, id);
+}
+
+void migrate_writer_free(struct migrate_writer *w)
+{
+	text_list_free(w->id, w->ids);
+	text_list_free(w->made, w->mades);
 }

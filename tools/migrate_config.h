@@ -11,6 +11,7 @@
  *   migrate_values.c    what a value means to ctdbd
  *   migrate_quote.c     values in commands
  *   migrate_command.c   single commands, and the comments
+ *   migrate_old.h       a ctdbd that Pacemaker runs, and its files
  *   migrate_write.c     the script
  *   migrate_addresses.c its part for the public addresses
  */
@@ -154,11 +155,16 @@ enum migrate_output { MIGRATE_CRM, MIGRATE_PCS };
 char *migrate_quote(const char *text);
 /* crmsh 4.4 stores another text than was given (letters beyond ASCII), or refuses it (a backslash) */
 bool migrate_crm_takes(const char *text);
+/* Whether it is a name in Pacemaker that needs no quotes anywhere */
+bool migrate_is_name(const char *text);
+#define MIGRATE_NAMES "the script takes only names of ASCII letters, digits and . _ -"
 
 struct migrate_wish {
 	enum migrate_output output;
 	const char *folder;	/* where it was read from */
 	const char *filesystem; /* the clone that mounts the cluster filesystem; NULL: not known */
+	const char
+	    *cib_note; /* a sentence on Pacemaker's configuration; NULL: there is nothing to say */
 };
 /* May add problems: then what was written is not to be used */
 void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FILE *out);

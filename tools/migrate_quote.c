@@ -39,3 +39,11 @@ bool migrate_crm_takes(const char *text)
 			return false;
 	return true;
 }
+
+bool migrate_is_name(const char *text)
+{
+	static const char plain[] =
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
+
+	return *text != '\0' && text[strspn(text, plain)] == '\0';
+}

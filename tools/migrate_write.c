@@ -35,6 +35,10 @@ static void head(struct migrate_writer *w)
 	migrate_comment(w, "Fencing has to be configured before, by you: which devices switch the "
 			   "machines off, ctdbd did "
 			   "not know either. cotdb does not start without it.");
+	if (w->wish->cib_note != NULL) {
+		migrate_comment(w, "%s", "");
+		migrate_comment(w, "%s", w->wish->cib_note);
+	}
 	fputs("set -eu\n\n", w->out);
 }
 
@@ -166,8 +170,12 @@ static void cotdb(struct migrate_writer *w)
 	tunables_param(w, &p);
 	if (socket != NULL && *socket->value == '/')
 		migrate_param(w, &p, socket, "socket", socket->value);
+	if (w->carried.service_addresses != NULL)
+		migrate_param(w, &p, NULL, "service_addresses", w->carried.service_addresses);
 	migrate_write_primitive(w, &p);
 	migrate_write_clone(w, "c_cotdb", p.id, "interleave=true");
+	if (w->carried.has_constraints)
+		return;
 	if (fs == NULL) {
 		migrate_comment(w, "The clone that mounts the cluster filesystem comes first: "
 				   "cotdb migrate --filesystem=CLONE "
@@ -228,15 +236,17 @@ static void smbd(struct migrate_writer *w)
 		       seconds);
 	migrate_comment(w, "---- smbd");
 	migrate_explain(w, MIGRATE_SMBD);
-	if (!is_managed(w->c, MIGRATE_SAMBA, "samba"))
+	if (!w->carried.has_smbd && !is_managed(w->c, MIGRATE_SAMBA, "samba"))
 		migrate_comment(w, "ctdbd did not start smbd, as far as can be seen: what did has "
 				   "to leave it to Pacemaker.");
-	if (is_managed(w->c, MIGRATE_WINBIND, "winbind"))
+	if (w->carried.has_winbindd || is_managed(w->c, MIGRATE_WINBIND, "winbind"))
 		migrate_param(w, &p, NULL, "winbindd", "true");
 	else
 		migrate_comment(w, "ctdbd did not start winbindd, as far as can be seen: add "
 				   "winbindd=true if it is wanted.");
 	(void)setting_param(w, &p, "port", MIGRATE_PORT, migrate_port);
+	if (w->carried.smb_conf != NULL)
+		migrate_param(w, &p, NULL, "config", w->carried.smb_conf);
 	migrate_comment(w, "It stays stopped until the databases are there.");
 	migrate_write_primitive(w, &p);
 	migrate_write_clone(w, "c_smbd", p.id, "interleave=true target-role=Stopped");
@@ -252,6 +262,15 @@ static const char *nmbd_service(void)
 	return access("/sbin/start-stop-daemon", X_OK) == 0 ? "nmbd" : "nmb";
 }
 
+/* Samba has had a script for it from 4.13 on; before, the name of a service decided */
+bool migrate_has_nmbd(const struct migrate_writer *w)
+{
+	const struct migrate_item *service = migrate_find(w->c, MIGRATE_NMBD_SERVICE);
+
+	return w->carried.nmbd_agent != NULL || (service != NULL && *service->value != '\0') ||
+	       is_managed(w->c, MIGRATE_NMBD, "nmb");
+}
+
 /* With clustering nmbd ends at once when it does not reach the daemon (cluster_probe_ok() in Samba's nmbd.c), and whenever
  * it loses it, so systemd cannot start it by itself */
 static void nmbd(struct migrate_writer *w)
@@ -259,8 +278,9 @@ static void nmbd(struct migrate_writer *w)
 	static const char plain[] =
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.@-";
 	const struct migrate_item *service = migrate_find(w->c, MIGRATE_NMBD_SERVICE);
-	bool is_named = service != NULL && *service->value != '\0';
-	const char *name = is_named ? service->value : nmbd_service();
+	const char *name = service != NULL && *service->value != '\0' ? service->value
+			   : w->carried.nmbd_service != NULL	      ? w->carried.nmbd_service
+								      : nmbd_service();
 	char agent[128];
 	/* Pacemaker's own times for services of systemd */
 	struct migrate_primitive p = {
@@ -273,15 +293,17 @@ static void nmbd(struct migrate_writer *w)
 		.meta = "failure-timeout=30s",
 	};
 
-	/* Samba has had a script for it from 4.13 on; before, this setting decided */
-	if (!is_named && !is_managed(w->c, MIGRATE_NMBD, "nmb")) {
+	if (!migrate_has_nmbd(w)) {
 		migrate_comment(w, "ctdbd did not start nmbd, as far as can be seen: if clients "
 				   "need NetBIOS names, see ocf_cotdb_smbd(7).");
 		return;
 	}
-	if (name[strspn(name, plain)] != '\0' ||
-	    (size_t)snprintf(agent, sizeof(agent), "systemd:%s", name) >= sizeof(agent)) {
-		migrate_problem(w->c, service->file, service->line,
+	if (w->carried.nmbd_agent != NULL) {
+		p.agent = w->carried.nmbd_agent;
+	} else if (name[strspn(name, plain)] != '\0' ||
+		   (size_t)snprintf(agent, sizeof(agent), "systemd:%s", name) >= sizeof(agent)) {
+		migrate_problem(w->c, service != NULL ? service->file : "ctdb_service_nmb",
+				service != NULL ? service->line : 0,
 				"'%.80s' is no name of a service", name);
 		return;
 	}
@@ -292,22 +314,32 @@ static void nmbd(struct migrate_writer *w)
 	migrate_write_colocation(w, "l_nmbd_smbd", "c_nmbd", "c_smbd");
 }
 
+void migrate_write_settings(struct migrate_writer *w)
+{
+	nodes(w);
+	migrate_comment(w, "---- what has no resource here");
+	migrate_explain(w, MIGRATE_OTHER);
+	fputc('\n', w->out);
+}
+
+void migrate_write_resources(struct migrate_writer *w)
+{
+	cotdb(w);
+	fputc('\n', w->out);
+	smbd(w);
+	nmbd(w);
+	fputc('\n', w->out);
+	migrate_addresses(w);
+}
+
 void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FILE *out)
 {
 	struct migrate_writer w = { .c = c, .wish = wish, .out = out };
 
 	head(&w);
-	nodes(&w);
-	migrate_comment(&w, "---- what has no resource here");
-	migrate_explain(&w, MIGRATE_OTHER);
-	fputc('\n', out);
+	migrate_write_settings(&w);
 	begin(&w);
-	cotdb(&w);
-	fputc('\n', out);
-	smbd(&w);
-	nmbd(&w);
-	fputc('\n', out);
-	migrate_addresses(&w);
+	migrate_write_resources(&w);
 	end(&w);
-	text_list_free(w.id, w.ids);
+	migrate_writer_free(&w);
 }

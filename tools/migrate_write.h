@@ -5,13 +5,37 @@
 
 #include "migrate_config.h"
 
+/* What Pacemaker's configuration says beside ctdbd's files, if it has run ctdbd (migrate_old.h); NULL: nothing */
+struct migrate_carried {
+	bool has_constraints; /* those with the filesystem are written with the others */
+	bool has_smbd, has_winbindd;
+	const char *nmbd_agent;	  /* of its resource */
+	const char *nmbd_service; /* if it has none, but ctdbd runs it */
+	const char *smb_conf, *service_addresses;
+	long clone_max; /* 0: not set */
+};
+
 struct migrate_writer {
 	struct migrate_config *c;
 	const struct migrate_wish *wish;
 	FILE *out;
 	char **id; /* of the primitives that were written */
 	size_t ids;
+	char **made; /* the ids of these, and of the clones and constraints */
+	size_t mades;
+	struct migrate_carried carried;
 };
+
+void migrate_writer_free(struct migrate_writer *w);
+
+/* Parts of a script (migrate_write.c): comments on what has no resource; the resources and their constraints */
+void migrate_write_settings(struct migrate_writer *w);
+void migrate_write_resources(struct migrate_writer *w);
+/* Whether there is one for nmbd among them */
+bool migrate_has_nmbd(const struct migrate_writer *w);
+
+/* What an admin would not see as it is, and XML does not take */
+bool migrate_has_odd_characters(const char *text);
 
 struct migrate_primitive {
 	const char *id, *agent;

@@ -93,12 +93,13 @@ class Old(Ctdbd):
 
 
 class Manual:
-    """The commands of doc/migration.md in their order; a test says for each place where it runs them."""
+    """The commands of some sections of doc/migration.md in their order; a test says where it runs each."""
 
-    def __init__(self, c):
+    def __init__(self, c, *headings):
         self.c = c
         with open(f"{SOURCE}/doc/migration.md", encoding="utf-8") as f:
-            self.lines = re.findall(r"^    (\S.*)$", f.read(), re.M)
+            sections = dict(re.findall(r"^## ([^\n]*)\n(.*?)(?=^## |\Z)", f.read(), re.M | re.S))
+        self.lines = [line for heading in headings for line in re.findall(r"^    (\S.*)$", sections[heading], re.M)]
 
     def next(self, begin):
         if not self.lines or not self.lines[0].startswith(begin):

@@ -1,0 +1,578 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * migrate_switch.c: the script that puts cotdb in the place of ocf:heartbeat:CTDB, and goes back (migrate_old.h).
+ *
+ * Either way it makes the whole change on a copy of the CIB first, while clients are served, so what is wrong with it
+ * shows before anything is stopped. Then it stops the old resources, and hands the difference to Pacemaker in one
+ * piece.
+ *
+ * The stop cannot be left to that piece. Pacemaker stops a deleted resource as an orphan, without its constraints: ctdbd
+ * could end under smbd, and cotdb start while ctdbd still has the port and the socket.
+ *
+ * The databases are taken from the node that runs the script, so it must have the last commit. That is so if no smbd
+ * outlives its ctdbd: Samba's resources are stopped on all nodes first. Where ctdbd runs Samba itself, this node is
+ * stopped last.
+ */
+#include "config.h"
+#include "migrate_old.h"
+
+#include <search.h>
+#include <stdlib.h>
+#include <strings.h>
+#include "clean.h"
+#include "text_list.h"
+
+#define LAST "cotdb-migrate-last" /* the constraint that stops the other nodes first */
+
+/*
+ * What is stopped gets its target-role in $cib.before, too, so that the difference fits the cluster's CIB also where
+ * an old and a new resource have one name. --force keeps crm_resource from setting it on the clone instead, which
+ * may have a filesystem in it.
+ */
+/* clang-format off */
+static const char functions[] =
+	"cib=$(mktemp)\n"
+	"held='' banned=''\n"
+	"# After a failure before the push, what was stopped is started again\n"
+	"trap 'rm -f \"$cib\" \"$cib\".*; unban; release $held' EXIT\n"
+	"trap 'exit 1' HUP INT TERM\n"
+	"\n"
+	"fail() { echo \"$0: $*\" >&2; exit 1; }\n"
+	"on() (export CIB_file=\"$1\"; shift; \"$@\")\n"
+	"copy() { cibadmin --query >\"$cib\"; cp \"$cib\" \"$cib.before\"; }\n"
+	"has() {\n"
+	"    on \"$cib\" cibadmin --query --xpath \"//primitive[@id='$1'][@type='$2' or @template]\" >/dev/null 2>&1\n"
+	"}\n"
+	"add() { on \"$cib\" cibadmin --create --scope \"$1\" --xml-text \"$2\"; }\n"
+	"replace() { on \"$cib\" cibadmin --replace --scope resources --xml-text \"$1\"; }\n"
+	"delete() {\n"
+	"    ids=$(printf \"@id='%s' or \" \"$@\")\n"
+	"    on \"$cib\" cibadmin --delete-all --force \\\n"
+	"        --xpath \"/cib/configuration//*[${ids% or }][not(self::resource_ref or self::obj_ref)]\" ||\n"
+	"        fail \"something else refers to one of these now, so nothing was changed: $*\"\n"
+	"}\n"
+	"primitives_differ_by() {\n"
+	"    [ $(($(grep -c '<primitive ' \"$cib\") - $(grep -c '<primitive ' \"$cib.before\"))) = \"$1\" ] ||\n"
+	"        fail \"the resources have changed since this script was written, so nothing was changed\"\n"
+	"}\n"
+	"set_on() { id=$1; shift; crm_resource --force --quiet --resource \"$id\" \"$@\" >/dev/null; }\n"
+	"hold() { set_on \"$1\" --meta --set-parameter target-role --parameter-value Stopped; }\n"
+	"release() { for id; do set_on \"$id\" --meta --delete-parameter target-role; done; }\n"
+	"unban() {\n"
+	"    [ -z \"$banned\" ] || cibadmin --delete --xml-text '<rsc_location id=\"" LAST "\"/>'\n"
+	"    banned=\n"
+	"}\n"
+	"runs() {\n"
+	"    crm_mon --output-as=xml >\"$cib.state\" || fail \"Pacemaker does not answer\"\n"
+	"    grep -Eq \"<resource id=\\\"$1(:[0-9]+)?\\\" .* active=\\\"true\\\"\" \"$cib.state\"\n"
+	"}\n"
+	"stop() {\n"
+	"    for id; do\n"
+	"        if runs \"$id\"; then held=\"$held $id\"; fi\n"
+	"        hold \"$id\"\n"
+	"        on \"$cib.before\" hold \"$id\"\n"
+	"    done\n"
+	"    unban\n"
+	"    crm_resource --wait\n"
+	"    for id; do ! runs \"$id\" || fail \"Pacemaker has not stopped $id: see crm_mon\"; done\n"
+	"}\n";
+
+static const char push_crm[] =
+	"    crm_diff --no-version --original \"$cib.before\" --new \"$cib\" >\"$cib.diff\" || [ $? = 1 ]\n"
+	"    cibadmin --patch --xml-file \"$cib.diff\"\n";
+
+static const char push_pcs[] =
+	"    pcs cluster cib-push \"$cib\" diff-against=\"$cib.before\"\n";
+/* clang-format on */
+
+struct script {
+	struct migrate_old *old;
+	struct migrate_writer w;
+	FILE *out;
+	const char *ctdbd; /* the primitive */
+	bool is_crm;
+};
+
+/* ---- words ---- */
+
+/* A blank and one word of a command, whatever is in the text */
+static void word(struct script *s, const char *text)
+{
+	char *quoted = migrate_quote(text);
+
+	if (migrate_has_odd_characters(text))
+		migrate_problem(s->old->c, s->ctdbd, 0,
+				"'%.200s' has a control character in it, or is not in UTF-8", text);
+	fprintf(s->out, " %s", quoted);
+	free(quoted);
+}
+
+/* One that stands in XPath, in an expression or in a list of the shell */
+static void name(struct script *s, const char *id)
+{
+	if (!migrate_is_name(id))
+		migrate_problem(s->old->c, id, 0, "rename it: " MIGRATE_NAMES);
+	fprintf(s->out, " %s", id);
+}
+
+static int daemons_count(const struct migrate_old *old)
+{
+	int n = 0;
+
+	for (size_t d = 0; d < OLD_DAEMONS; d++)
+		n += old->daemon[d] != NULL;
+	return n;
+}
+
+static void samba_names(struct script *s, const char *command)
+{
+	bool has_any = false;
+
+	for (size_t d = OLD_SMBD; d < OLD_DAEMONS; d++) {
+		if (s->old->daemon[d] == NULL)
+			continue;
+		fputs(has_any ? "" : command, s->out);
+		name(s, s->old->daemon[d]->id);
+		has_any = true;
+	}
+	fputs(has_any ? "\n" : "", s->out);
+}
+
+/* Without blanks between elements, so that libxml2 indents them */
+static void blanks_remove(xmlNode *parent)
+{
+	for (xmlNode *n = parent->children, *next; n != NULL; n = next) {
+		next = n->next;
+		if (n->type == XML_ELEMENT_NODE) {
+			blanks_remove(n);
+		} else if (n->type != XML_COMMENT_NODE) {
+			xmlUnlinkNode(n);
+			xmlFreeNode(n);
+		}
+	}
+}
+
+static void xml_command(struct script *s, const char *command, xmlNode *element)
+{
+	xmlBuffer *text = xmlBufferCreate();
+	char *quoted, *rest;
+
+	blanks_remove(element);
+	if (text == NULL || xmlNodeDump(text, element->doc, element, 0, 1) < 0)
+		abort();
+	quoted = migrate_quote((const char *)xmlBufferContent(text));
+	fprintf(s->out, "%s ", command);
+	for (char *line = strtok_r(quoted, "\n", &rest); line != NULL;
+	     line = strtok_r(NULL, "\n", &rest))
+		print_line(s->out, "%s", line);
+	free(quoted);
+	xmlBufferFree(text);
+}
+
+static void section_add(struct script *s, xmlNode *section)
+{
+	char command[32];
+
+	(void)snprintf(command, sizeof(command), "add %s", (const char *)section->name);
+	if (child_of(section, NULL) != NULL)
+		xml_command(s, command, section);
+}
+
+/* ---- what stays in the CIB ---- */
+
+static bool is_gone(const struct migrate_old *old, const xmlNode *n)
+{
+	for (size_t i = 0; i < old->gones; i++)
+		if (old->gone[i] == n)
+			return true;
+	return false;
+}
+
+static bool is_reference(const xmlNode *n)
+{
+	return is_element(n, "resource_ref") || is_element(n, "obj_ref");
+}
+
+enum { ID_FREE, ID_STAYS, ID_GOES };
+
+static void ids_note(const struct migrate_old *old, void **ids, const xmlNode *parent, size_t fate)
+{
+	FOR_EACH_CHILD (n, parent, NULL) {
+		size_t own = is_gone(old, n) ? ID_GOES : fate;
+
+		if (attr_of(n, "id") != NULL && !is_reference(n))
+			*migrate_number(ids, attr_of(n, "id")) = own;
+		ids_note(old, ids, n, own);
+	}
+}
+
+/* Sets, operations and rules can be shared, and access rights name resources */
+static void references_check(struct migrate_old *old, void **ids, const xmlNode *parent,
+			     const char *owner)
+{
+	FOR_EACH_CHILD (n, parent, NULL) {
+		const char *to =
+		    attr_of(n, is_element(n, "acl_permission") ? "reference" : "id-ref");
+		const char *id = attr_of(n, "id") != NULL ? attr_of(n, "id") : owner;
+
+		if (is_gone(old, n))
+			continue;
+		if (to != NULL && *migrate_number(ids, to) == ID_GOES)
+			migrate_problem(
+			    old->c, id, 0,
+			    "it refers to %s, which has to be deleted: change that first", to);
+		references_check(old, ids, n, id);
+	}
+}
+
+/* crmsh would replace what has the name of something new */
+static void ids_check(struct script *s)
+{
+	const xmlNode *configuration = cib_configuration(s->old->cib);
+	void *ids = NULL;
+
+	ids_note(s->old, &ids, configuration, ID_STAYS);
+	references_check(s->old, &ids, configuration, "CIB");
+	for (size_t i = 0; i < s->w.mades && cib_cotdb(s->old->cib) == NULL; i++) {
+		size_t *fate = migrate_number(&ids, s->w.made[i]);
+
+		if (*fate == ID_STAYS)
+			migrate_problem(s->old->c, s->w.made[i], 0,
+					"the script needs this name: rename what has it");
+		*fate = ID_STAYS;
+	}
+	tdestroy(ids, free);
+}
+
+/* ---- the way there ---- */
+
+static void head(struct script *s)
+{
+	struct migrate_writer *w = &s->w;
+
+	fputs("#!/bin/sh\n", s->out);
+	migrate_comment(
+	    w,
+	    "Puts cotdb in the place of the resource %s (ocf:heartbeat:CTDB). Written by "
+	    "cotdb migrate from Pacemaker's configuration and %s.",
+	    s->ctdbd, w->wish->folder);
+	migrate_comment(w, "%s", "");
+	migrate_comment(w, "Read it, and run it as root on one node where ctdbd runs. Keep it for "
+			   "the way back.");
+	migrate_comment(w, "%s", "");
+	migrate_comment(w, "    sh SCRIPT               to cotdb, with the databases; then: %s",
+			s->is_crm ? "crm resource start c_smbd" : "pcs resource enable c_smbd");
+	migrate_comment(w, "    sh SCRIPT --back DIR    back to ctdbd, with the databases, which "
+			   "are saved in DIR");
+	migrate_comment(
+	    w, "    sh SCRIPT --give-up     back to ctdbd, and to the databases that it had");
+	fputs("set -eu\n\n", s->out);
+}
+
+/* One that is offline now is not asked: without the settings its smbd does not start, for want of clustering = yes */
+static void smb_conf_ask(struct script *s)
+{
+	const struct cib *cib = s->old->cib;
+	char **lines;
+	size_t n = migrate_smb_conf_lines(s->old, &lines);
+
+	if (n == 0)
+		return;
+	migrate_comment(&s->w, "The agent's stop deletes these lines of smb.conf. cotdb migrate "
+			       "--smb-conf, on every node, keeps them:");
+	for (size_t i = 0; i < n; i++)
+		migrate_comment(&s->w, "    %s", lines[i]);
+	text_list_free(lines, n);
+	fputs("for node in", s->out);
+	for (size_t i = 0; i < cib->n_nodes; i++)
+		if (!cib->nodes[i].is_remote && cib->nodes[i].name != NULL &&
+		    !cib_keeps_off(cib, (size_t)(s->old->daemon[OLD_CTDBD] - cib->primitives),
+				   cib->nodes[i].name))
+			word(s, cib->nodes[i].name);
+	fputs("; do\n"
+	      "    if ! crm_node --partition | tr ' ' '\\n' | grep -qxF \"$node\"; then\n"
+	      "        echo \"$0: $node is offline: give it the smb.conf of this node before it "
+	      "serves\" >&2\n"
+	      "    elif ! attrd_updater --query --name " MIGRATE_KEPT
+	      " --node \"$node\" 2>&1 | grep -q 'value=\"kept\"'; then\n"
+	      "        fail \"run cotdb migrate --smb-conf on $node first, or its users would get "
+	      "other uids\"\n"
+	      "    fi\n"
+	      "done\n",
+	      s->out);
+}
+
+static void conditions(struct script *s)
+{
+	fputs("copy\nhas", s->out);
+	name(s, s->ctdbd);
+	fprintf(s->out,
+		" CTDB || fail \"the cluster has no resource %1$s any more\"\n"
+		"if ! runs %1$s; then\n"
+		"    echo \"$0: ctdbd is stopped already: the databases of this node have to be "
+		"the newest\" >&2\n"
+		"elif !",
+		s->ctdbd);
+	word(s, migrate_old_param(s->old, "ctdb_binary", "ctdb"));
+	fputs(" pnn >/dev/null 2>&1; then\n"
+	      "    fail \"run this on a node where ctdbd runs: the databases here may be old\"\n"
+	      "fi\n",
+	      s->out);
+	smb_conf_ask(s);
+	fputc('\n', s->out);
+}
+
+static void change(struct script *s)
+{
+	struct migrate_old *old = s->old;
+	struct migrate_writer *w = &s->w;
+
+	migrate_comment(
+	    w, "---- the old resources, and what names them; the way back has them in full");
+	fputs("delete", s->out);
+	for (size_t i = 0; i < old->gones; i++) {
+		fputs(i % 6 == 5 ? " \\\n   " : "", s->out);
+		name(s, attr_of(old->gone[i], "id"));
+	}
+	fprintf(s->out, "\nprimitives_differ_by %d\n\n", -daemons_count(old));
+	fputs(s->is_crm ? "grep -v '^ *#' <<'END' | on \"$cib\" crm configure load update -\n" : "",
+	      s->out);
+	migrate_write_resources(w);
+	fputc('\n', s->out);
+	migrate_comment(w, "---- the constraints of the old resources");
+	migrate_ties_write(old, w);
+	fputs(s->is_crm ? "END\n" : "", s->out);
+	section_add(s, old->tags);
+	section_add(s, old->constraints);
+	FOR_EACH_CHILD (section, xmlDocGetRootElement(old->added), NULL)
+		FOR_EACH_CHILD (n, section, NULL)
+			text_list_add(&w->made, &w->mades, "%s", attr_of(n, "id"));
+	fputs("cotdb check --cib \"$cib\" || fail \"cotdb would not work like this, so nothing was "
+	      "changed\"\n\n",
+	      s->out);
+}
+
+/* A filesystem in the same clone would go, too: then all nodes stop at once */
+static void others_stop(struct script *s)
+{
+	const char *clone = s->old->daemon[OLD_CTDBD]->clone_id;
+
+	if ((!s->old->starts_smbd && !s->old->starts_winbindd) || clone == NULL ||
+	    migrate_fate(s->old, clone).is == OLD_BELOW)
+		return;
+	migrate_comment(&s->w, "ctdbd stops Samba itself. This node comes last, so it has all that "
+			       "the others have stored.");
+	fputs("clone=", s->out);
+	fputs(clone, s->out);
+	if (!migrate_is_name(clone))
+		migrate_problem(s->old->c, clone, 0, "rename it: " MIGRATE_NAMES);
+	fputs(" here=$(crm_node --name) banned=yes\n"
+	      "cibadmin --create --scope constraints --xml-text \"<rsc_location id='" LAST
+	      "' rsc='$clone'>\n"
+	      "  <rule id='" LAST "-rule' score='-INFINITY'>\n"
+	      "    <expression id='" LAST
+	      "-node' attribute='#uname' operation='ne' value='$here'/>\n"
+	      "  </rule>\n"
+	      "</rsc_location>\"\n"
+	      "crm_resource --wait\n",
+	      s->out);
+}
+
+/* The agent's default is /var/ctdb where only that folder is there */
+static void databases(struct script *s)
+{
+	const char *folder = migrate_old_param(s->old, "ctdb_dbdir", NULL);
+
+	fputs(folder != NULL ? "set --"
+			     : "[ -d /var/lib/ctdb ] && set -- /var/lib/ctdb || set -- /var/ctdb",
+	      s->out);
+	if (folder != NULL)
+		word(s, folder);
+	fputs("\n{ cotdb recovery --wait 60s && cotdb migrate --databases \"$1/persistent\"; } ||\n"
+	      "    fail \"do not start Samba before cotdb migrate --databases $1/persistent has "
+	      "succeeded; --give-up goes back\"\n",
+	      s->out);
+}
+
+static void there(struct script *s)
+{
+	fputs("there() {\n", s->out);
+	conditions(s);
+	change(s);
+	migrate_comment(&s->w, "---- from here on clients are disconnected");
+	samba_names(s, "stop");
+	others_stop(s);
+	fprintf(s->out, "stop %s\npush\n", s->ctdbd);
+	databases(s);
+	fprintf(s->out, "echo 'cotdb has the databases. Now start Samba: %s'\n}\n\n",
+		s->is_crm ? "crm resource start c_smbd" : "pcs resource enable c_smbd");
+}
+
+/* ---- the way back ---- */
+
+/* An admin may have stopped a resource before the script was written */
+static void stops_remove(xmlNode *parent)
+{
+	for (xmlNode *n = child_of(parent, NULL), *next; n != NULL; n = next) {
+		const char *name = attr_of(n, "name"), *value = attr_of(n, "value");
+
+		next = next_of(n->next, NULL);
+		if (is_element(n, "nvpair") && name != NULL && value != NULL &&
+		    strcmp(name, "target-role") == 0 && strcasecmp(value, "Stopped") == 0) {
+			xmlUnlinkNode(n);
+			xmlFreeNode(n);
+		} else {
+			stops_remove(n);
+		}
+	}
+}
+
+static xmlNode *section_make(struct script *s, const char *section)
+{
+	xmlNode *n = xmlNewDocNode(s->old->added, NULL, (const xmlChar *)section, NULL);
+
+	if (n == NULL)
+		abort();
+	return n;
+}
+
+/* Groups that have kept members come first: the others may share sets with what was in them */
+static void originals(struct script *s)
+{
+	static const char *const sections[] = { "resources", "tags", "constraints" };
+	const struct migrate_old *old = s->old;
+	xmlNode *list = section_make(s, "resources");
+
+	for (size_t d = 0; d < OLD_DAEMONS; d++) {
+		bool is_new = old->daemon[d] != NULL && !is_gone(old, old->daemon[d]->xml);
+
+		for (size_t k = 0; k < d && is_new; k++)
+			is_new =
+			    old->daemon[k] == NULL || old->daemon[k]->xml != old->daemon[d]->xml;
+		if (is_new)
+			xml_command(s, "replace", migrate_copy_to(list, old->daemon[d]->xml, true));
+	}
+	xmlFreeNode(list);
+	for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
+		list = section_make(s, sections[i]);
+		FOR_EACH_CHILD (n, child_of(cib_configuration(old->cib), sections[i]), NULL)
+			if (is_gone(old, n))
+				stops_remove(migrate_copy_to(list, n, true));
+		section_add(s, list);
+		xmlFreeNode(list);
+	}
+}
+
+/* is_on: as they were; otherwise ctdbd does not start Samba */
+static void manages_set(struct script *s, bool is_on)
+{
+	const struct {
+		const char *name;
+		bool is_set;
+	} params[] = { { "ctdb_manages_samba", s->old->starts_smbd },
+		       { "ctdb_manages_winbind", s->old->starts_winbindd } };
+
+	for (size_t i = 0; i < sizeof(params) / sizeof(params[0]); i++)
+		if (params[i].is_set)
+			fprintf(s->out,
+				"on \"$cib\" set_on %s --set-parameter %s --parameter-value %s\n",
+				s->ctdbd, params[i].name,
+				is_on ? migrate_old_param(s->old, params[i].name, "yes") : "no");
+}
+
+static void back(struct script *s)
+{
+	bool is_managing = s->old->starts_smbd || s->old->starts_winbindd;
+
+	migrate_comment(&s->w, "==== The way back. $1: a folder for the databases, or nothing");
+	fputs("back() {\ncopy\nhas p_cotdb cotdbd || fail \"the cluster has no resource "
+	      "p_cotdb\"\ndelete",
+	      s->out);
+	for (size_t i = 0; i < s->w.mades; i++) {
+		fputs(i % 6 == 5 ? " \\\n   " : "", s->out);
+		name(s, s->w.made[i]);
+	}
+	fputc('\n', s->out);
+	originals(s);
+	fprintf(s->out, "primitives_differ_by %d\n", daemons_count(s->old) - (int)s->w.ids);
+	migrate_comment(&s->w, "Samba waits until ctdbd has the databases, or it would give out "
+			       "uids that are in use.");
+	for (size_t d = OLD_SMBD; d < OLD_DAEMONS; d++)
+		if (s->old->daemon[d] != NULL)
+			fprintf(s->out, "on \"$cib\" hold %s\n", s->old->daemon[d]->id);
+	manages_set(s, false);
+	fputs("stop p_smbd\n"
+	      "[ -z \"$1\" ] || cotdb migrate --back \"$1\"\n"
+	      "stop p_cotdb\n"
+	      "push\n"
+	      "for file in ${1:+\"$1\"/*.bak}; do\n   ",
+	      s->out);
+	word(s, migrate_old_param(s->old, "ctdb_binary", "ctdb"));
+	fputs(" restoredb \"$file\" || fail \"$file is not restored, so Samba stays stopped: see "
+	      "the end of back() in this script\"\ndone\ncopy\n",
+	      s->out);
+	samba_names(s, "on \"$cib\" release");
+	manages_set(s, true);
+	fputs(is_managing || daemons_count(s->old) > 1 ? "push\n}\n\n" : "}\n\n", s->out);
+}
+
+/* ---- all of it ---- */
+
+static void carried_fill(struct script *s, char **nmbd, char **addresses)
+{
+	const struct migrate_old *old = s->old;
+	const struct cib_primitive *p = old->daemon[OLD_NMBD];
+	const char *most = cib_clone_meta(old->cib, old->daemon[OLD_CTDBD], "clone-max").text;
+
+	*nmbd = NULL;
+	if (p != NULL && asprintf(nmbd, "%s:%s", p->cls, p->type) < 0)
+		abort();
+	*addresses = migrate_cloned_addresses(old);
+	s->w.carried = (struct migrate_carried){
+		.has_constraints = true,
+		.has_smbd = old->starts_smbd || old->daemon[OLD_SMBD] != NULL,
+		.has_winbindd = old->starts_winbindd || old->daemon[OLD_WINBINDD] != NULL,
+		.nmbd_agent = *nmbd,
+		.nmbd_service = migrate_old_param(old, "ctdb_service_nmb", NULL),
+		.smb_conf = old->starts_smbd ? migrate_old_param(old, "smb_conf", NULL) : NULL,
+		.service_addresses = **addresses != '\0' ? *addresses : NULL,
+		.clone_max = cib_score(most),
+	};
+}
+
+void migrate_switch(struct migrate_old *old, const struct migrate_wish *wish, FILE *out)
+{
+	struct script s = {
+		.old = old,
+		.w = { .c = old->c, .wish = wish, .out = out },
+		.out = out,
+		.ctdbd = old->daemon[OLD_CTDBD]->id,
+		.is_crm = wish->output == MIGRATE_CRM,
+	};
+	char *nmbd, *addresses;
+
+	migrate_old_settings(old);
+	migrate_ties(old, wish->filesystem);
+	carried_fill(&s, &nmbd, &addresses);
+	migrate_places(old, migrate_has_nmbd(&s.w));
+	head(&s);
+	migrate_write_settings(&s.w);
+	there(&s);
+	back(&s);
+	migrate_comment(&s.w, "==== What both ways use. The change is made on a copy, $cib, and "
+			      "pushed in one piece.");
+	fputs(functions, out);
+	fprintf(out, "push() {\n%s    held=\n    crm_resource --wait\n}\n",
+		s.is_crm ? push_crm : push_pcs);
+	fputs("\ncase $#:${1-}:${2:+DIR} in\n"
+	      "0::) there ;;\n"
+	      "2:--back:DIR) back \"$2\" ;;\n"
+	      "1:--give-up:) back '' ;;\n"
+	      "*) fail \"the arguments are: none, --back DIR, or --give-up\" ;;\n"
+	      "esac\n",
+	      out);
+	ids_check(&s);
+	migrate_writer_free(&s.w);
+	free(nmbd);
+	free(addresses);
+}
