@@ -2,23 +2,23 @@
 # The agents; that of the daemon has the daemon's options as its parameters (one list: daemon/common/options.def)
 agent_SCRIPTS = agent/cotdbd agent/smbd agent/witness
 CLEANFILES += agent/cotdbd agent/smbd agent/witness
-EXTRA_DIST += agent/cotdbd.in agent/exit_reason.sh agent/parameters.awk agent/smbd.in agent/witness.in
+EXTRA_DIST += agent/cotdbd.in agent/common.sh agent/parameters.awk agent/smbd.in agent/witness.in
 # what both have in common
-agent_exit_reason = -e '/^@exit_reason@$$/{' -e 'r $(srcdir)/agent/exit_reason.sh' -e d -e '}'
+agent_common = -e '/^@common@$$/{' -e 'r $(srcdir)/agent/common.sh' -e d -e '}'
 
-agent/cotdbd: agent/cotdbd.in agent/exit_reason.sh agent/parameters.awk daemon/common/options.def Makefile
+agent/cotdbd: agent/cotdbd.in agent/common.sh agent/parameters.awk daemon/common/options.def Makefile
 	$(AM_V_GEN)$(MKDIR_P) agent && \
 	options=$$($(AWK) -v mode=names -f $(srcdir)/agent/parameters.awk $(srcdir)/daemon/common/options.def | tr '\n' ' ') && \
 	$(AWK) -v mode=xml -f $(srcdir)/agent/parameters.awk $(srcdir)/daemon/common/options.def > $@.xml && \
-	sed $(agent_exit_reason) -e '/^@parameters@$$/{' -e 'r $@.xml' -e d -e '}' \
+	sed $(agent_common) -e '/^@parameters@$$/{' -e 'r $@.xml' -e d -e '}' \
 		-e 's|@sbindir[@]|$(sbindir)|g'\
 		-e 's|@version[@]|$(PACKAGE_VERSION)|g' -e "s|@options[@]|$${options% }|g" \
 		$(srcdir)/agent/cotdbd.in > $@.tmp && \
 	rm -f $@.xml && chmod 755 $@.tmp && mv -f $@.tmp $@
 
-agent/smbd: agent/smbd.in agent/exit_reason.sh Makefile
+agent/smbd: agent/smbd.in agent/common.sh Makefile
 	$(AM_V_GEN)$(MKDIR_P) agent && \
-	sed $(agent_exit_reason) -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' \
+	sed $(agent_common) -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' \
 		-e 's|@runstatedir[@]|$(runstatedir)|g' -e 's|@version[@]|$(PACKAGE_VERSION)|g' \
 		$(srcdir)/agent/smbd.in > $@.tmp && \
 	chmod 755 $@.tmp && mv -f $@.tmp $@

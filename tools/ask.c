@@ -17,11 +17,34 @@
 /* Enough of --timeout for the supervisor, which answers at once or not at all */
 #define SUPERVISOR_SHARE 3
 
-int ask_connect(struct tool *t, struct cotdb **h)
+static int socket_connect(struct tool *t, struct cotdb **h)
 {
 	unsigned int left_ms = tool_left_ms(t);
 
 	return left_ms != 0 ? cotdb_connect(h, t->client_socket, (int)left_ms) : -ETIMEDOUT;
+}
+
+/* Whether the supervisor has named another socket, which is the tool's from now on */
+static bool socket_find(struct tool *t)
+{
+	static struct supervisor_answer a;
+
+	if (t->has_socket ||
+	    supervisor_ask(t->run_dir, "status", tool_left_ms(t) / SUPERVISOR_SHARE, &a) != 0 ||
+	    a.socket[0] == '\0' || strcmp(a.socket, t->client_socket) == 0)
+		return false;
+	t->client_socket = a.socket;
+	t->has_socket = true;
+	return true;
+}
+
+int ask_connect(struct tool *t, struct cotdb **h)
+{
+	int rc = socket_connect(t, h);
+
+	if ((rc == -ENOENT || rc == -ECONNREFUSED) && socket_find(t))
+		rc = socket_connect(t, h);
+	return rc;
 }
 
 int ask_status(struct tool *t, struct json_object **status)

@@ -89,7 +89,7 @@ static void print_options(void)
 	       "  --output-as=FORMAT  text or json (text)\n"
 	       "  --timeout=TIME      how long to wait for an answer: 500ms, 5s, 2min or plain "
 	       "seconds (5s)\n"
-	       "  --socket=FILE       the daemon's socket (%s)\n"
+	       "  --socket=FILE       the daemon's socket (%s, or the one it reports)\n"
 	       "  --run-dir=DIR       the daemon's run_dir (%s)\n"
 	       "  --help              this text, or that of one command\n"
 	       "  --version           print the version\n",
@@ -178,6 +178,7 @@ static int take_option(struct tool *t, int argc, char **argv, int *i)
 	if (option_matches("--socket", argc, argv, i, &t->client_socket) ||
 	    option_matches("--run-dir", argc, argv, i, &t->run_dir) ||
 	    option_matches("--run_dir", argc, argv, i, &t->run_dir)) {
+		t->has_socket |= strncmp(name, "--socket", strlen("--socket")) == 0;
 		if (t->client_socket != NULL && t->run_dir != NULL)
 			return 1;
 		return -tool_fail(t, TOOL_EXIT_USAGE, "%s needs a value", name);

@@ -30,6 +30,7 @@
 #include <json-c/json.h>
 #include "daemon/common/options.h"
 #include "lib/compat.h"
+#include "daemon/common/socket_path.h"
 #include "lib/exit_reason.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
@@ -411,6 +412,29 @@ static int act_reload(const struct supervisor_act *act)
 	return say(act, OCF_SUCCESS, "the options are reloaded");
 }
 
+/* An admin who has given the daemon another socket may need the usual ones for a second daemon. The link stays when the
+ * daemon ends: ctdbd removes whatever is at its path (sock_clean(), ctdb/common/sock_io.c; 4.17 to 4.25). */
+static int act_link(const struct supervisor_act *act)
+{
+	struct supervisor_answer a;
+	int error;
+
+	if (act->options == NULL || act->options[0] == NULL || act->options[0][0] != '/' ||
+	    act->options[1] != NULL)
+		return say(act, OCF_ERR_ARGS, "link takes one absolute path");
+	error = supervisor_ask(act->run_dir, "status", act->timeout_ms, &a);
+	if (error != 0)
+		return say_silent(act, error);
+	if (strcmp(a.socket, option_table[OPTION_socket].dflt) != 0)
+		return say(act, OCF_SUCCESS, "no link is made: the option socket is set");
+	error = socket_path_link(act->options[0], a.socket);
+	if (error == -EADDRINUSE)
+		return say(act, OCF_ERR_GENERIC, "another daemon listens there");
+	if (error != 0)
+		return say(act, OCF_ERR_GENERIC, strerror(-error));
+	return say(act, OCF_SUCCESS, "the path leads to the daemon");
+}
+
 int supervisor_act(const struct supervisor_act *act, const char *verb)
 {
 	struct started none = { .pidfd = -1, .err = -1 };
@@ -427,6 +451,8 @@ int supervisor_act(const struct supervisor_act *act, const char *verb)
 		return act_reload(act);
 	if (strcmp(verb, "validate") == 0)
 		return act_validate(act);
+	if (strcmp(verb, "link") == 0)
+		return act_link(act);
 	return say(act, OCF_ERR_ARGS,
-		   "the verbs are status, start, wait, stop, reload and validate");
+		   "the verbs are status, start, wait, stop, reload, validate and link");
 }

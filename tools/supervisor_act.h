@@ -39,6 +39,7 @@ struct supervisor_act {
  * reload    gives the running daemon these options instead of its own: 0; 6 if it keeps the old ones, 3 if its
  *           release has no reload, 7 if it does not run
  * validate  checks the options: 0 or 6
+ * link      lets a path, the only option, lead to the daemon's socket if that is the default one
  * Another verb: 2.
  */
 int supervisor_act(const struct supervisor_act *act, const char *verb);

@@ -37,6 +37,7 @@ struct tool {
 	unsigned int timeout_ms;
 	bool has_timeout;	      /* --timeout was given */
 	const char *client_socket;    /* of the engine: CTDB's client protocol */
+	bool has_socket;	      /* it was given, or the supervisor has named it */
 	const char *run_dir;	      /* in which the supervisor's socket is */
 	const char *persistent_dir;   /* the daemon's default; its status tells the real one */
 	struct tool_failure *failure; /* where tool_fail() puts it; NULL: it is printed */

@@ -22,6 +22,7 @@
 #include "supervisor.h"
 #include "daemon/common/child.h"
 #include "daemon/common/folder.h"
+#include "daemon/common/socket_path.h"
 #include "daemon/common/log.h"
 #include "lib/payload.h"
 #include "lib/text.h"
@@ -174,22 +175,6 @@ void start_pid_file(const struct supervisor *s)
 		fclose(f);
 }
 
-/* Whether a process accepts on that socket, or could (a full backlog is a living daemon, too) */
-static bool is_answering(const char *path)
-{
-	struct sockaddr_un sun = { .sun_family = AF_UNIX };
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	bool is_busy;
-
-	if (fd < 0)
-		return false;
-	memcpy(sun.sun_path, path, strlen(path) + 1); /* its length was checked */
-	is_busy = connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == 0 || errno == EAGAIN ||
-		  errno == EPROTOTYPE;
-	close(fd);
-	return is_busy;
-}
-
 int start_world_check(struct supervisor *s, struct start_error *e)
 {
 	const char *dir = s->options.text[OPTION_volatile_dir];
@@ -204,7 +189,7 @@ int start_world_check(struct supervisor *s, struct start_error *e)
 		 folder != NULL && *folder == '/' ? folder : PKGLIBEXECDIR);
 	if (access(s->engine_path, X_OK) != 0)
 		return refuse(e, REASON_NOT_INSTALLED, "%s: %s", s->engine_path, strerror(errno));
-	if (is_answering(socket_path))
+	if (socket_path_is_busy(socket_path))
 		return refuse(e, REASON_SOCKET_BUSY, "something listens on %s", socket_path);
 	if (statvfs(dir, &fs) != 0)
 		return refuse(e, REASON_NO_SPACE, "%s: %s", dir, strerror(errno));

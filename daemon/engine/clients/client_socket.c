@@ -18,32 +18,13 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
-#include "daemon/common/folder.h"
 #include "daemon/common/log.h"
+#include "daemon/common/socket_path.h"
 #include "lib/proc.h"
 
 #define BACKLOG 1024
 /* Connections taken in one turn of the loop */
 #define ACCEPT_AT_ONCE 16
-
-/* 0: the path is free now */
-static int leftover_remove(const struct sockaddr_un *addr)
-{
-	struct stat st;
-
-	if (lstat(addr->sun_path, &st) != 0)
-		return errno == ENOENT ? 0 : -errno;
-	if (!S_ISSOCK(st.st_mode))
-		return -EEXIST;
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return -errno;
-	int rc = connect(fd, (const struct sockaddr *)addr, sizeof(*addr)) == 0 ? 0 : errno;
-	close(fd);
-	if (rc != ECONNREFUSED)
-		return rc == 0 || rc == EAGAIN ? -EADDRINUSE : -rc;
-	return unlink(addr->sun_path) == 0 || errno == ENOENT ? 0 : -errno;
-}
 
 static int spare_open(void)
 {
@@ -129,9 +110,7 @@ int client_socket_open(struct clients *s, const char *path)
 	if (strlen(path) >= sizeof(addr.sun_path))
 		return -ENAMETOOLONG;
 	memcpy(addr.sun_path, path, strlen(path));
-	rc = folder_make_above(path);
-	if (rc == 0)
-		rc = leftover_remove(&addr);
+	rc = socket_path_prepare(path);
 	if (rc != 0)
 		return rc;
 	descriptors_raise();

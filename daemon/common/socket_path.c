@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* socket_path.c: see socket_path.h */
+#include "config.h"
+#include "socket_path.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+#include "folder.h"
+
+/* 0: nobody listens; -EADDRINUSE; -errno */
+static int path_try(const char *path)
+{
+	struct sockaddr_un addr = { .sun_family = AF_UNIX };
+	int fd, error;
+
+	if (strlen(path) >= sizeof(addr.sun_path))
+		return -ENAMETOOLONG;
+	memcpy(addr.sun_path, path, strlen(path));
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -errno;
+	error = connect(fd, (const struct sockaddr *)&addr, sizeof(addr)) == 0 ? 0 : errno;
+	(void)close(fd);
+	if (error == ECONNREFUSED || error == ENOENT)
+		return 0;
+	return error == 0 || error == EAGAIN || error == EPROTOTYPE ? -EADDRINUSE : -error;
+}
+
+bool socket_path_is_busy(const char *path)
+{
+	return path_try(path) == -EADDRINUSE;
+}
+
+int socket_path_prepare(const char *path)
+{
+	struct stat st;
+	int rc = folder_make_above(path);
+
+	if (rc == 0 && stat(path, &st) == 0 && !S_ISSOCK(st.st_mode))
+		rc = -EEXIST;
+	if (rc == 0)
+		rc = path_try(path);
+	if (rc == 0 && unlink(path) != 0 && errno != ENOENT)
+		rc = -errno;
+	return rc;
+}
+
+static bool is_one_file(const char *a, const char *b)
+{
+	struct stat x, y;
+
+	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}
+
+/* As /var/run/ctdb/NAME and /run/ctdb/NAME, whether the file is there or not. Both paths are absolute. */
+static bool is_one_entry(const char *a, const char *b)
+{
+	const char *name_a = strrchr(a, '/'), *name_b = strrchr(b, '/');
+	char folder_a[PATH_MAX], folder_b[PATH_MAX];
+
+	(void)snprintf(folder_a, sizeof(folder_a), "%.*s/", (int)(name_a - a), a);
+	(void)snprintf(folder_b, sizeof(folder_b), "%.*s/", (int)(name_b - b), b);
+	return strcmp(name_a, name_b) == 0 && is_one_file(folder_a, folder_b);
+}
+
+int socket_path_link(const char *path, const char *target)
+{
+	int rc;
+
+	if (path[0] != '/' || target[0] != '/')
+		return -EINVAL;
+	rc = folder_make_above(target);
+	if (rc != 0 || is_one_entry(path, target) || is_one_file(path, target))
+		return rc;
+	rc = socket_path_prepare(path);
+	if (rc == 0 && symlink(target, path) != 0)
+		rc = -errno;
+	return rc;
+}

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_socket_path.c: what may be in the place of the socket, or of a link to it */
+#include "config.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <cmocka.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+#include "daemon/common/socket_path.h"
+
+static char folder[32], own[64], other[64];
+
+static int set_up(void **state)
+{
+	(void)state;
+	(void)snprintf(folder, sizeof(folder), "/tmp/cotdb-socket-XXXXXX");
+	assert_non_null(mkdtemp(folder));
+	(void)snprintf(own, sizeof(own), "%s/ctdb/socket", folder);
+	(void)snprintf(other, sizeof(other), "%s/samba/socket", folder);
+	return 0;
+}
+
+static int entry_remove(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+	(void)st;
+	(void)type;
+	(void)at;
+	return remove(path);
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	return nftw(folder, entry_remove, 4, FTW_DEPTH | FTW_PHYS);
+}
+
+static int listener(const char *path)
+{
+	struct sockaddr_un addr = { .sun_family = AF_UNIX };
+	int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+
+	(void)snprintf(addr.sun_path, sizeof(addr.sun_path), "%s", path);
+	assert_int_equal(socket_path_prepare(path), 0);
+	assert_int_equal(bind(fd, (struct sockaddr *)&addr, sizeof(addr)), 0);
+	assert_int_equal(listen(fd, 16), 0);
+	return fd;
+}
+
+static void a_link_leads_to_each_engine(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		int fd;
+
+		assert_int_equal(socket_path_link(other, own), 0);
+		assert_false(socket_path_is_busy(other));
+		fd = listener(own);
+		assert_int_equal(socket_path_link(other, own), 0);
+		assert_true(socket_path_is_busy(other));
+		close(fd);
+	}
+}
+
+static void another_daemon_keeps_its_socket(void **state)
+{
+	int fd = listener(other);
+	struct stat st;
+
+	(void)state;
+	assert_int_equal(socket_path_link(other, own), -EADDRINUSE);
+	assert_true(socket_path_is_busy(other));
+	close(fd);
+	assert_int_equal(socket_path_link(other, own), 0);
+	assert_true(lstat(other, &st) == 0 && S_ISLNK(st.st_mode));
+	close(listener(other));
+	assert_true(lstat(other, &st) == 0 && S_ISSOCK(st.st_mode));
+}
+
+static void a_file_is_not_replaced(void **state)
+{
+	(void)state;
+	assert_int_equal(socket_path_prepare(other), 0);
+	assert_int_equal(close(creat(other, 0600)), 0);
+	assert_int_equal(socket_path_link(other, own), -EEXIST);
+	assert_int_equal(socket_path_prepare(other), -EEXIST);
+}
+
+/* Between two engines there is no socket to compare with */
+static void another_spelling_gets_no_link_to_itself(void **state)
+{
+	char same[64];
+	struct stat st;
+
+	(void)state;
+	(void)snprintf(same, sizeof(same), "%s/samba", folder);
+	assert_int_equal(symlink("ctdb", same), 0);
+	assert_int_equal(socket_path_link(other, own), 0);
+	assert_int_equal(lstat(own, &st), -1);
+}
+
+#define IN_FOLDER(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		IN_FOLDER(a_link_leads_to_each_engine),
+		IN_FOLDER(another_daemon_keeps_its_socket),
+		IN_FOLDER(a_file_is_not_replaced),
+		IN_FOLDER(another_spelling_gets_no_link_to_itself),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
