@@ -35,6 +35,11 @@ CLUSTER_NET, COMMAND_NET = "10.77.0", "10.77.1"
 SWITCH, COMMAND_PORT = (CLUSTER_NET + ".254", 98), 99
 MEMORY_MB, DISK_MB = 768, 256
 NEWNET = 0x40000000     # sched.h
+RESET = 75
+# The kernel keeps its memory in $TMPDIR, and has to execute from there. To reboot it executes its argv[0] (in its
+# main()), and would find the taps still open. So that is a script which ends with RESET.
+POWERED = f"""mount -t tmpfs memory "$TMPDIR" || exit
+while (exec -a "$0" "$@"); [ $? = {RESET} ]; do :; done"""
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -100,7 +105,27 @@ def disk_new() -> int:
     return fd
 
 
-def networks_make(numbers: range) -> None:
+def disk_with(image: str, files: dict[str, str]) -> int:
+    """A copy of an image of ext4, with these further files."""
+    fd = os.memfd_create("disk")
+    path = f"/proc/self/fd/{fd}"
+    subprocess.run(["cp", "--sparse=always", image, path], pass_fds=[fd], check=True)
+    for name, text in files.items():
+        with tempfile.NamedTemporaryFile("w") as file:
+            os.chmod(file.name, 0o644)
+            print(text, end="", file=file, flush=True)
+            subprocess.run(["debugfs", "-w", "-R", f"write {file.name} {name}", path], pass_fds=[fd], check=True,
+                           capture_output=True)
+    return fd
+
+
+def disk_formatted() -> int:
+    fd = disk_new()
+    subprocess.run(["mkfs.ext4", "-q", f"/proc/self/fd/{fd}"], pass_fds=[fd], check=True)
+    return fd
+
+
+def networks_make(numbers: list[int]) -> None:
     if libc.unshare(NEWNET):
         raise CannotStart("no network namespace: " + os.strerror(ctypes.get_errno()))
     if not os.path.exists("/dev/net/tun"):
@@ -115,20 +140,21 @@ def networks_make(numbers: range) -> None:
 
 
 class Machines:
-    """All are off at first. FOLDER/files is laid over their /, and FOLDER/nodeK is the /var/log of the k-th."""
+    """All are off at first. They share the disks ubda and ubdb; ubdc is each one's own. The console of the k-th is in
+    FOLDER/nodeK. `system` is the part of the kernel's command line that says what is started."""
 
-    def __init__(self, folder: str, numbers: range) -> None:
-        self.folder, self.numbers = folder, numbers
+    def __init__(self, folder: str, own_disks: dict[int, int], system: list[str]) -> None:
+        self.folder, self.numbers, self.system = folder, list(own_disks), system
         self.running: dict[int, subprocess.Popen] = {}
         self.fencings: list[tuple[int, float]] = []     # who was fenced, and at what time.time() it was off
         os.symlink(packages_unpacked(), folder + "/packages")
         os.mkdir(folder + "/memory")
-        networks_make(numbers)
+        networks_make(self.numbers)
         shared = [disk_new(), disk_new()]
-        self.disks = {k: [*shared, disk_new()] for k in numbers}
-        for k, disks in self.disks.items():
+        self.disks = {k: [*shared, own] for k, own in own_disks.items()}
+        for k in self.numbers:
             os.mkdir(f"{folder}/node{k}")
-            subprocess.run(["mkfs.ext4", "-q", f"/proc/self/fd/{disks[-1]}"], pass_fds=disks, check=True)
+        base.write(folder + "/reset", f"#!/bin/sh\nexit {RESET}\n", 0o755)
         threading.Thread(target=self.switch_serve, args=[socket.create_server(SWITCH)], daemon=True).start()
 
     def state(self, k: int) -> str:
@@ -137,17 +163,16 @@ class Machines:
     def turn_on(self, k: int) -> None:
         memory = self.folder + "/memory"
         kernel = [self.folder + "/packages/usr/bin/linux.uml", f"mem={MEMORY_MB}M", "con=null", "con0=null,fd:1",
-                  "root=/dev/root", "rootfstype=hostfs", "ro", f"init={HERE}/guest/init", f"uml_dir={memory}",
-                  f"LAB={self.folder}", f"NUMBER={k}",
+                  *self.system, f"uml_dir={memory}", f"LAB={self.folder}", f"NUMBER={k}",
                   # without gro the driver drops the large frames that the host and the other machines send
                   *(f"vec{i}:transport=tap,gro=1,ifname=net{i}-{k},mac=02:00:00:77:0{i}:0{k}" for i in (0, 1)),
                   *(f"ubd{i}c=/proc/self/fd/{fd}" for i, fd in enumerate(self.disks[k]))]
         # Each system call switches between two of the host's processes, which is fastest on one processor
         processors = sorted(os.sched_getaffinity(0))
         pinned = ["taskset", "-c", str(processors[k % len(processors)])]
-        # The kernel leaves our process group. It keeps its memory in $TMPDIR, and has to execute from there.
+        # The kernel leaves our process group
         contained = ["setpriv", "--pdeathsig", "KILL", "unshare", "--pid", "--mount-proc", "--kill-child",
-                     "sh", "-c", 'mount -t tmpfs memory "$TMPDIR" && "$@"; exit', "sh"]
+                     "bash", "-c", POWERED, self.folder + "/reset"]
         with open(f"{self.folder}/node{k}/console", "a") as console:
             self.running[k] = subprocess.Popen([*pinned, *contained, *kernel], stdin=subprocess.DEVNULL, stdout=console,
                                                stderr=console, pass_fds=self.disks[k],

@@ -27,15 +27,19 @@ def serve(lab: Lab, mount_point: str) -> None:
     lab.settle()
 
 
-def connect(lab: Lab, k: int) -> libsmb.Conn:
+def login(smb_conf: str, address: str, credentials: str) -> libsmb.Conn:
     settings, user = param.get_context(), Credentials()
-    settings.load(smbd.write_client(lab.folder))
+    settings.load(smb_conf)
     user.guess(settings)
     user.set_kerberos_state(DONT_USE_KERBEROS)
-    user.parse_string(smbd.CREDENTIALS)
-    connection = libsmb.Conn(f"{CLUSTER_NET}.{k}", smbd.SHARE, settings, user)
+    user.parse_string(credentials)
+    connection = libsmb.Conn(address, smbd.SHARE, settings, user)
     connection.settimeout(120_000)
     return connection
+
+
+def connect(lab: Lab, k: int) -> libsmb.Conn:
+    return login(smbd.write_client(lab.folder), f"{CLUSTER_NET}.{k}", smbd.CREDENTIALS)
 
 
 def open_alone(connection: libsmb.Conn, name: str) -> int | None:

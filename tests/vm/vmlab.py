@@ -19,7 +19,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from typing import Any, Callable, Iterable, Iterator
+from typing import Any, Callable, ContextManager, Iterable, Iterator, TypeVar
 from xml.etree import ElementTree
 from xml.sax.saxutils import quoteattr
 
@@ -129,6 +129,12 @@ class Lab:
         return base.read(path) if os.path.exists(path) else ""
 
     # ---- nodes -----------------------------------------------------------------------------------
+
+    def machines_make(self) -> Machines:
+        """FOLDER/files is laid over the host's /, and FOLDER/nodeK is the /var/log of the k-th."""
+        files_write(self.folder + "/files", self.numbers)
+        return Machines(self.folder, {k: machines.disk_formatted() for k in self.numbers},
+                        ["root=/dev/root", "rootfstype=hostfs", "ro", f"init={machines.HERE}/guest/init"])
 
     def power_on(self, k: int) -> None:
         def answers() -> bool:
@@ -248,6 +254,9 @@ class Lab:
         return found[0]
 
 
+AnyLab = TypeVar("AnyLab", bound=Lab)
+
+
 def logs_keep(lab: Lab) -> None:
     kept = tempfile.mkdtemp(prefix=f"vm-{os.path.basename(sys.argv[0])}-", dir=os.environ.get("TESTS_LOGS"))
     for k in lab.numbers:
@@ -258,21 +267,20 @@ def logs_keep(lab: Lab) -> None:
 
 
 @contextlib.contextmanager
-def lab_up(n: int, *filesystems: str) -> Iterator[Lab]:
-    """A running cluster without cotdb. The process ends with 77 on a host that cannot run the machines."""
+def started(kind: type[AnyLab], n: int, *filesystems: str) -> Iterator[AnyLab]:
+    """The process ends with 77 on a host that cannot run the machines."""
     try:
         if subprocess.call(["unshare", "--pid", "--fork", "--mount-proc", "true"], stderr=subprocess.DEVNULL):
             raise CannotStart("this needs root, with the right to make namespaces")
         build.packages("sandbox", "samba", "vm")
         os.umask(0o022)     # Pacemaker's and Samba's users read the files that are made here
         with tempfile.TemporaryDirectory(prefix="cotdb-lab-") as folder:
-            lab = Lab(folder, n, filesystems)
-            files_write(folder + "/files", lab.numbers)
-            lab.fencings = Machines(folder, lab.numbers).fencings
+            lab = kind(folder, n, filesystems)
+            lab.fencings = lab.machines_make().fencings
             try:
                 begin = time.monotonic()
                 lab.start()
-                say(f"{n} nodes are up after {time.monotonic() - begin:.0f} s; their logs are in {folder}")
+                say(f"the nodes are up after {time.monotonic() - begin:.0f} s; their logs are in {folder}")
                 yield lab
             except CannotStart:
                 raise
@@ -284,3 +292,8 @@ def lab_up(n: int, *filesystems: str) -> Iterator[Lab]:
                     machines.power("kill", k)
     except CannotStart as e:
         skip(f"the virtual machines cannot start: {e}")
+
+
+def lab_up(n: int, *filesystems: str) -> ContextManager[Lab]:
+    """A running cluster without cotdb."""
+    return started(Lab, n, *filesystems)
