@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""server_disk.py: the disk of a machine with systemd: a Debian 13 as apt leaves it, and cotdb's packages in a folder.
+
+Each system call is slow in a machine, so what cotdb depends on is installed outside. No service was started by that;
+the first boot starts all that Debian has enabled. cotdb's packages are kept until a file of the product changes.
+
+$COTDB_PACKAGES: a folder with packages for Debian 13 that are to be tested instead.
+"""
+import glob
+import hashlib
+import os
+import shutil
+import subprocess
+
+from machines import CLUSTER_NET, HERE, CannotStart, base, packages_unpacked
+
+from debian_root import CACHE, ENV, DebianRoot, locked, outside
+from harness import say
+
+RELEASE = "trixie"
+HOSTS = "fs1", "fs2", "fs3"
+SIZE = "2G"
+# They would only take time; the consoles' gettys would hang up on the journal
+MASKED = """getty.target logd.service apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer
+    e2scrub_reap.service fstrim.timer logrotate.timer systemd-tmpfiles-clean.timer ldconfig.service
+    systemd-hwdb-update.service systemd-journal-catalog-update.service"""
+
+# Runs in the Debian, which has the lab's files below /tmp/lab. The admin has given root a key for ssh. apt knows
+# only the folder /srv/packages, where the installed builds of Samba are, too.
+PREPARE = f"""
+cp -r /tmp/lab/guest/systemd/. /
+install -D /tmp/lab/guest/server.py /usr/local/lib/lab/server.py
+install /tmp/lab/fence_sandbox /usr/sbin
+cp -a /tmp/lab/modules/. /usr/lib/modules
+systemctl enable lab.service
+systemctl mask {" ".join(MASKED.split())}
+ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
+cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
+echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/etc/ssh/ssh_known_hosts
+
+mkdir /srv/packages
+cd /srv/packages
+cp /tmp/lab/packages/cotdb_*.deb /tmp/lab/packages/libcotdb1_*.deb .
+for package in $(dpkg-query --show -f '${{source:Package}} ${{Package}}_${{Version}}\\n' | sed -n 's/^samba //p'); do
+    cp /var/cache/apt/archives/"$(echo "$package" | sed s/:/%3a/)"_*.deb "${{package%%_*}}.deb"
+done
+for file in *.deb; do
+    dpkg-deb --field "$file"
+    printf 'Filename: ./%s\\nSize: %s\\nSHA256: %.64s\\n\\n' "$file" "$(stat -c %s "$file")" "$(sha256sum "$file")"
+done >Packages
+echo 'deb [trusted=yes] file:/srv/packages ./' >/etc/apt/sources.list
+apt-get update
+
+: >/etc/machine-id
+: >/etc/resolv.conf
+rm -f /etc/hostname /etc/network/interfaces /etc/hosts
+mkdir /tmp/root
+mount --bind / /tmp/root
+mount -t tmpfs nothing /tmp/root/var/cache/apt/archives
+mkfs.ext4 -q -d /tmp/root -E lazy_itable_init=0 /tmp/lab/out/disk {SIZE}
+"""
+
+
+def sources() -> list[str]:
+    done = subprocess.run(["git", "-c", "safe.directory=*", "ls-files", "-z"], cwd=base.SOURCE, capture_output=True,
+                          text=True) if shutil.which("git") else None
+    if not done or done.returncode:
+        raise CannotStart("packages are made of the files that git knows, and this is no git repository")
+    return [name for name in done.stdout.split("\0") if os.path.isfile(f"{base.SOURCE}/{name}")]
+
+
+def packages_built() -> str:
+    """The folder with the packages of the sources as they are."""
+    names, digest = sources(), hashlib.sha256()
+    for name in names:
+        if not name.startswith("tests/"):
+            with open(f"{base.SOURCE}/{name}", "rb") as file:
+                digest.update(name.encode() + file.read())
+    folder = f"{CACHE}/vm-packages-{digest.hexdigest()[:16]}"
+    with locked("vm-packages"):
+        if not os.path.isdir(folder):
+            say("cotdb's packages are being made")
+            with DebianRoot(RELEASE, ["build", "sandbox", "samba"]) as root:      # as tests/run --release has it
+                place = root.folder + "/tmp"
+                os.mkdir(place + "/cotdb")
+                subprocess.run(["cp", "--parents", "-t", place + "/cotdb", *names], cwd=base.SOURCE, check=True)
+                outside(root.argv(["sh", "-c", "cd /tmp/cotdb && apt-get update && apt-get build-dep -y . && "
+                                   "dpkg-buildpackage -us -uc -b"]), CACHE + "/vm-packages.log", "making the packages",
+                        env={**ENV, "DEB_BUILD_OPTIONS": f"nocheck noautodbgsym parallel={os.cpu_count()}"})
+                os.mkdir(place + "/made")
+                for package in glob.glob(place + "/*.deb"):
+                    shutil.move(package, place + "/made")
+                os.rename(place + "/made", folder)
+    return folder
+
+
+def image_make(folder: str) -> str:
+    """The file of the disk, in this folder."""
+    os.makedirs(CACHE, exist_ok=True)
+    places = {"guest": HERE + "/guest", "packages": os.environ.get("COTDB_PACKAGES") or packages_built(),
+              "modules": packages_unpacked() + "/usr/lib/uml/modules", "out": folder}
+    with DebianRoot(RELEASE, ["node"], [(path, "/tmp/lab/" + name) for name, path in places.items()]) as root:
+        shutil.copy(base.HERE + "/usr/sbin/fence_sandbox", root.folder + "/tmp/lab")
+        outside(root.argv(["sh", "-ec", PREPARE]), folder + "/disk.log", "making the disk", env=ENV)
+    return folder + "/disk"
+
+
+def own_files(k: int) -> dict[str, str]:
+    """In what the k-th machine's disk differs from the others."""
+    return {
+        "/etc/hostname": HOSTS[k - 1] + "\n",
+        "/etc/hosts": "127.0.0.1 localhost\n" + "".join(f"{CLUSTER_NET}.{i} {h}\n" for i, h in enumerate(HOSTS, 1)),
+        "/etc/network/interfaces": f"auto lo vec0\niface lo inet loopback\niface vec0 inet static\n"
+                                   f"\taddress {CLUSTER_NET}.{k}/24\n\tgateway {CLUSTER_NET}.254\n",
+    }

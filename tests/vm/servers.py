@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""servers.py: machines as an admin has them, with systemd as process 1, and an admin who types what the pages say.
+
+    with started(WithPcs, 2) as lab:        # doc/install.md is typed, and clients work
+        with lab.planned("a reboot", 2):
+            lab.type(2, "reboot")
+
+Nothing stands in for a command but `editor`. The hosts have the pages' names and, but for the network, their addresses.
+"""
+import contextlib
+import re
+import shlex
+import subprocess
+import sys
+from typing import Iterator
+from xml.etree import ElementTree
+
+import machines
+from vmlab import CLUSTER_NET, Lab, at_once, base, expect, expect_equal, say, smbd
+
+import server_disk
+from server_disk import HOSTS
+
+sys.path.append(base.SOURCE + "/tests/docs")
+
+import page                                                                     # noqa: E402
+
+SYSTEM = ["root=/dev/ubdc", "rw", "init=/sbin/init", "TERM=dumb", "systemd.show_status=no",
+          "systemd.journald.forward_to_console=yes",
+          # Unlike Debian's other kernels this one has RT_GROUP_SCHED, and a /dev/watchdog that needs the host's help
+          "cgroup_disable=cpu", "initcall_blacklist=harddog_miscdev_init"]
+INSTALL = page.sections("doc/install.md")
+USER, PASSWORD, UID = "alice", "secret", 5010
+ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
+# What the pages leave to the reader
+FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
+             "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
+             "editor ": f"sed -i 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "}
+ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
+# In the journal: of Pacemaker, of cotdb, of systemd
+TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Unexpected result|"
+                     r"cotdb[\w-]*\[\d+\]: .*(?:to fence|is killed|not all records)|"
+                     r"(?:pacemaker|corosync|sbd)\.service: .*(?:Failed|timed out|left-over|remains running)")
+
+
+class Client:
+    """counter.py, connected to one address"""
+
+    def __init__(self, folder: str, address: str) -> None:
+        self.path = f"{folder}/node1/client-{address}"
+        with open(self.path, "w") as out:
+            self.process = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", "/usr/bin/python3", "-EB", machines.HERE + "/counter.py",
+                 smbd.write_client(folder), address, f"{USER}%{PASSWORD}"], stdout=out, stderr=out)
+
+    def numbers(self) -> list[int]:
+        if self.process.poll() is not None:
+            sys.exit("expected: the client runs\n" + base.read(self.path)[-1000:])
+        return [int(number) for number in re.findall(r"^(\d+)\n", base.read(self.path), re.M)]
+
+    def losses(self) -> int:
+        return len(re.findall("^lost", base.read(self.path), re.M))
+
+
+class Servers(Lab):
+    has_pcs = False     # or crmsh
+
+    def __init__(self, folder: str, n: int, filesystems: list[str]) -> None:
+        super().__init__(folder, n, filesystems)
+        self.clients: dict[int, Client] = {}    # by the node whose own address it uses; 0 has the one that moves
+
+    def machines_make(self) -> machines.Machines:
+        image = server_disk.image_make(self.folder)
+        disks = {k: machines.disk_with(image, server_disk.own_files(k)) for k in self.numbers}
+        unused = [] if self.has_pcs else ["systemd.mask=pcsd.service", "systemd.mask=pcsd-ruby.service"]
+        return machines.Machines(self.folder, disks, SYSTEM + unused)
+
+    def journal(self, k: int) -> str:
+        """Of all boots, from the console: that costs the machine nothing, and it may be off."""
+        return self.log(k, "console")
+
+    def type(self, k: int, command: str) -> str:
+        """A command of a page, which has to succeed: all that it prints."""
+        say(f"{HOSTS[k - 1]}# {command}")
+        for words, meant in FILLED_IN.items():
+            command = command.replace(words, meant)
+        answers = "".join(f"yes {answer} | " for asks, answer in ANSWERS.items() if re.match(asks, command))
+        return self.sh(k, f"exec 2>&1; cd /root; {answers}{command}", 900)
+
+    def type_block(self, lines: list[str]) -> None:
+        for host, command in page.commands("".join(f"    {line}\n" for line in lines)):
+            self.type(HOSTS.index(host) + 1, command)
+
+    # ---- doc/install.md --------------------------------------------------------------------------
+
+    def install(self, k: int) -> None:
+        """From the first boot to "What each node needs"."""
+        self.power_on(k)
+        self.wait(f"{HOSTS[k - 1]} has booted", lambda: "Startup finished" in self.journal(k), 120, 1)
+        expect_equal(self.sh(k, "cat /proc/1/comm"), "systemd\n", "with systemd as process 1")
+        self.type(k, "apt install --reinstall /srv/packages/cotdb_*.deb /srv/packages/libcotdb1_*.deb")
+        self.type(k, f"useradd -u {UID} {USER}")
+
+    def samba_prepare(self, k: int) -> None:
+        """What "First configuration" says of every node."""
+        (disable,), smb_conf, *_ = page.blocks(INSTALL["First configuration"])
+        self.type(k, disable)
+        self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
+
+    def cluster_make(self) -> None:
+        with_crmsh, with_pcs, filesystem = page.blocks(INSTALL["A new cluster"])
+        self.type_block(with_pcs if self.has_pcs else with_crmsh)
+        self.type_block(filesystem)
+
+    def configure(self) -> None:
+        at_once(self.samba_prepare, (1, 2))
+        for block in page.blocks(INSTALL["First configuration"])[2:]:
+            for line in block:
+                command, _, comment = map(str.strip, line.partition("  #"))
+                if self.has_pcs:
+                    command = comment.partition("with pcs: ")[2] or command.replace("cotdb.crm", "cotdb.pcs")
+                self.type(1, command)
+        for k in 1, 2:
+            expect_equal(self.sh(k, "cotdb check"), "0 errors, 0 warnings\n", "cotdb check has no complaint")
+
+    def start(self) -> None:
+        """Two nodes, and clients that work on both. A third machine stays off."""
+        at_once(self.install, (1, 2))
+        self.cluster_make()
+        self.configure()
+        for k in 0, 1, 2:
+            self.client_add(k)
+        self.serves()
+
+    # ---- under load ------------------------------------------------------------------------------
+
+    def client_add(self, k: int) -> None:
+        self.clients[k] = Client(self.folder, f"{CLUSTER_NET}.{k}" if k else ADDRESS)
+
+    def client_remove(self, k: int) -> None:
+        process = self.clients.pop(k).process
+        process.kill()
+        process.wait()
+
+    def serves(self, *numbers: int) -> None:
+        """These nodes do, or all; and so does the address that moves."""
+        before = {k: len(self.clients[k].numbers()) for k in (0, *(numbers or self.clients))}
+        self.wait(f"the clients of {' '.join(HOSTS[k - 1] if k else ADDRESS for k in before)} work",
+                  lambda: all(len(self.clients[k].numbers()) > n + 2 for k, n in before.items()), 120)
+
+    def failures_listed(self) -> list[dict[str, str]]:
+        return [f.attrib for f in ElementTree.fromstring(self.sh(1, "crm_mon -1 --output-as=xml")).iter("failure")]
+
+    @contextlib.contextmanager
+    def planned(self, what: str, *leaving: int) -> Iterator[None]:
+        """A step that only the clients of these nodes may notice, and after which all nodes serve."""
+        say("== " + what)
+        staying = [k for k in self.clients if k and k not in leaving]
+        marks = {k: len(self.journal(k)) for k in self.numbers}
+        drawn = {k: len(client.numbers()) for k, client in self.clients.items()}
+        before = [(self.clients[k].losses(), self.status(k)["node"]["boot_id"]) for k in staying]
+        yield
+        self.serves()
+        self.settle()
+        lines = [line for k, mark in marks.items() for line in self.journal(k)[mark:].splitlines()]
+        expect_equal([line for line in lines if TROUBLE.search(line)], [], "nobody was fenced, and nothing has failed")
+        expect_equal(self.failures_listed(), [], "Pacemaker lists no failure")
+        expect_equal([(self.clients[k].losses(), self.status(k)["node"]["boot_id"]) for k in staying], before,
+                     f"engines and connections have lasted on {[HOSTS[k - 1] for k in staying]}")
+        numbers = [n for k, client in self.clients.items() for n in client.numbers()[drawn.get(k, 0):]]
+        expect(len(numbers) == len(set(numbers)), f"each of {len(numbers)} numbers was drawn once")
+
+
+class WithPcs(Servers):
+    has_pcs = True
