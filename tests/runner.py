@@ -9,7 +9,7 @@
   --stop                    end at the first failure
   --times N                 the whole selection N times
   --jobs N                  as many tests at once (default 2: most of them wait most of the time);
-                            "unit", "bench/ring", "samba/kill" and those of "vm" run alone
+                            "unit", "bench/ring", "samba/kill" and those with virtual machines run alone
 
 It installs the Debian packages it misses, builds what is not built (in build/, or $SANDBOX_BUILD),
 prints a line for each test, the end of its log when it failed, what was not run and why, and last
@@ -37,7 +37,8 @@ SOURCE = os.path.dirname(HERE)
 sys.path[:0] = [HERE, SOURCE + "/tools/sandbox.d"]
 
 SECONDS, NOT_RUN, ENDED = 300, 77, 130
-ALONE = ["unit", "bench/ring", "samba/kill", "vm"]    # they want all processors, or measure
+# They want all processors, or measure
+ALONE = ["unit", "bench/ring", "samba/kill", "vm", "packages/apparmor", "packages/selinux"]
 # What a folder's `run` is given: in the quick tier, and with --all
 ARGUMENTS = {"sim": (["--seeds", "1-1000"], ["--new", "20000"])}
 

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""confined.py: a system with the packages of a security module, which the host does not get.
+"""confined.py: a machine whose kernel enforces a security module: Debian's user-mode Linux, which has both.
 
-    with Machine(["apparmor"]):             # this process sees these packages and cotdb as if they were installed
+    with Machine(["apparmor"]) as m:        # this process sees these packages and cotdb as if they were installed
         sh("apparmor_parser ...")           # and what it changes below /etc, /usr and /var/lib is its own
+        m.boot("apparmor")                  # the machine runs confined-init on these files
 """
 import ctypes
 import glob
@@ -14,11 +15,13 @@ import sys
 import tempfile
 
 HERE = os.path.dirname(os.path.realpath(__file__))
-sys.path[:0] = [HERE + "/../cluster"]
+sys.path[:0] = [HERE + "/../cluster", HERE + "/../vm"]
+import machines                                                                 # noqa: E402
 from harness import base, build, expect, expect_equal, say, skip                # noqa: E402, F401
 
 NEWNS = 0x20000     # sched.h
 SELINUX = "selinux-policy-default", "policycoreutils", "selinux-utils"
+INIT = "/usr/sbin/confined-init"
 
 
 def sh(command, **options):
@@ -63,12 +66,36 @@ class Machine:
             shutil.copytree(build.READY, files, symlinks=True, dirs_exist_ok=True)
         elif self.has_cotdb:
             build.build(files)
+        shutil.copy(HERE + "/confined-init", files + INIT)
         sh("""for d in etc usr var/lib; do
                   mkdir -p files/$d work/$d
                   mount -t overlay -o lowerdir=/$d,upperdir=files/$d,workdir=work/$d files /$d
               done""", cwd=self.folder)
+        base.write("/etc/passwd", base.read("/etc/passwd") + "smbuser:x:5000:5000::/:/bin/false\n")
         return self
 
     def __exit__(self, *_):
         sh('umount -l "$PWD"', cwd=self.folder)
         os.rmdir(self.folder)
+
+    def boot(self, module):
+        try:
+            program = machines.packages_unpacked() + "/usr/bin/linux.uml"
+        except machines.CannotStart as e:
+            skip(f"the policy was compiled, but there is no kernel: {e}")
+        argv = ["setpriv", "--pdeathsig", "KILL", "unshare", "--pid", "--mount-proc", "--kill-child",
+                "taskset", "-c", str(max(os.sched_getaffinity(0))), "sh", "-c", '"$@"; exit', "sh",
+                program, "mem=768M", "con=null", "con0=null,fd:1", "root=/dev/root", "rootfstype=hostfs", "ro",
+                "quiet", "log_buf_len=4M", f"uml_dir={self.folder}", f"lsm={module}", f"init={INIT}",
+                f"MODULE={module}"]
+        # A program starts slowly there, and samba-dcerpcd would start each of these once
+        sh("find /usr/libexec/samba -name 'rpcd_*' ! -name rpcd_lsad -delete")
+        lines = []
+        with subprocess.Popen(argv, stdin=-3, stdout=-1, stderr=-2, text=True, errors="replace",
+                              env={"PATH": base.PATH, "TMPDIR": self.folder, "HOME": self.folder}) as kernel:
+            for line in filter(None, map(str.rstrip, kernel.stdout)):
+                lines.append(line)
+                say(line)
+        if "booted" not in lines:
+            skip("the policy was compiled, but user-mode Linux does not start here")
+        expect("passed" in lines, f"Samba serves under {module} with cotdb's policy, and not without it")
