@@ -20,7 +20,7 @@
 #include "smbd_version.h"
 #include "tools/supervisor_ask.h"
 
-#define PROBE_MS   1000U  /* one try while smbd starts */
+#define PROBE_MS   1000U  /* the first try while smbd starts */
 #define SETTLE_MS  10000U /* the others may take so much longer than smbd */
 #define AGAIN_MS   50U	  /* between two tries */
 #define RESTART_MS 5000U  /* a status waits for a restart */
@@ -94,6 +94,7 @@ struct seen {
 	uint64_t answered_ms;		    /* when smbd first did; 0: not yet */
 	struct process_clock clock;	    /* of that */
 	enum smb_probe_depth depth;	    /* of the next question */
+	uint64_t probe_ms;		    /* how long its answer may take */
 	time_t since;
 };
 
@@ -211,22 +212,19 @@ static int say_ended(const struct keeper_options *o, const struct seen *seen, co
 	return is_refused ? KEEPER_TRY_AGAIN : keeper_table[KEEPER_NOT_STARTED].ocf;
 }
 
-static unsigned int probe_timeout_ms(uint64_t deadline_ms)
-{
-	uint64_t now = monotonic_ms(), until = keeper_earlier(deadline_ms, now + PROBE_MS);
-
-	return until > now ? (unsigned int)(until - now) : 0;
-}
-
 /* An smbd whose negotiations wait for a name server or for another node has started all the same
- * (keeper_health.c) */
+ * (keeper_health.c). So has one on a slow machine: each question starts a new process, which needs as long as the
+ * last one, so after a silence the next one gets twice the time. */
 static int ask_starting(const struct keeper_file *f, struct seen *seen, uint64_t deadline_ms,
 			struct keeper_answer *a)
 {
-	int error = keeper_ask(f, seen->depth, probe_timeout_ms(deadline_ms), a);
+	uint64_t now = monotonic_ms(), until = keeper_earlier(deadline_ms, now + seen->probe_ms);
+	int error = keeper_ask(f, seen->depth, until > now ? (unsigned int)(until - now) : 0, a);
 
-	if (a->result == SMB_PROBE_SILENT)
+	if (a->result == SMB_PROBE_SILENT) {
 		seen->depth = SMB_PROBE_SHALLOW;
+		seen->probe_ms *= 2;
+	}
 	return error;
 }
 
@@ -251,7 +249,7 @@ static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err
 {
 	struct keeper_answer a;
 	struct keeper_file f;
-	struct seen seen = { .since = time(NULL) };
+	struct seen seen = { .probe_ms = PROBE_MS, .since = time(NULL) };
 	char text[PATH_MAX + 256];
 
 	for (;;) {
