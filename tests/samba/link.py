@@ -12,7 +12,7 @@ def plug(name):
 def migrate(c, public_addresses, more=""):
     """From a ctdbd with these addresses, as doc/migration.md says. more: for crmsh, before anything has an address"""
     c.sh(1, f"""set -e; mkdir -p /tmp/old/events/legacy; cd /tmp/old; cp /etc/ctdb/nodes .
-printf '[cluster]\\ncluster lock = /run/clusterfs/.lock\\n' >ctdb.conf
+printf '[cluster]\\ncluster lock = /run/clusterfs/.lock\\n[logging]\\nlocation = file:/var/log/cotdb.log\\n' >ctdb.conf
 cat >public_addresses <<'END'\n{public_addresses}\nEND
 for s in 10.interface 50.samba; do install -m 755 /dev/null events/legacy/$s.script; done
 cotdb migrate --config=/tmp/old >/tmp/pacemaker.sh
@@ -33,9 +33,10 @@ def wait_on(c, what, addresses, *nodes):
     c.wait(what, lambda: all(where(c, a) in [[k] for k in nodes] for a in addresses), 30, 0.2)
 
 
-def barred(c, k):
+def barred(c, k, asked=None):
     """The resources for which the CIB has node k's attribute"""
-    state = c.run(k, f"cibadmin --query --xpath \"//node_state[@uname='{c.name(k)}']/transient_attributes\"").stdout
+    path = f"//node_state[@uname='{c.name(k)}']/transient_attributes"
+    state = c.run(asked or k, f'cibadmin --query --xpath "{path}"').stdout
     return sorted(re.findall(r'name="cotdb-link-([^"]*)" value="down"', state))
 
 
