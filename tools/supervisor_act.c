@@ -29,8 +29,8 @@
 #include <unistd.h>
 #include <json-c/json.h>
 #include "daemon/common/options.h"
-#include "lib/compat.h"
 #include "daemon/common/socket_path.h"
+#include "lib/compat.h"
 #include "lib/exit_reason.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"

@@ -22,8 +22,8 @@
 #include "supervisor.h"
 #include "daemon/common/child.h"
 #include "daemon/common/folder.h"
-#include "daemon/common/socket_path.h"
 #include "daemon/common/log.h"
+#include "daemon/common/socket_path.h"
 #include "lib/payload.h"
 #include "lib/text.h"
 
