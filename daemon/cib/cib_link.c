@@ -21,8 +21,10 @@ enum address_nic cib_address_nic(const struct cib *cib, const struct cib_primiti
 	struct cib_value v;
 
 	nic[0] = '\0';
-	if (node == NULL || is_in_namespace(p) || cib_bans(cib, p, node))
+	if (node == NULL || is_in_namespace(p))
 		return NIC_UNKNOWN;
+	if (cib_bans(cib, p, node))
+		return NIC_BANNED;
 	v = cib_param_on(cib, p, "nic", node);
 	if (v.open_set != NULL)
 		return NIC_UNKNOWN;

@@ -156,6 +156,30 @@ static void test_all_nodes(void **state)
 	EXPECT_BARRED(LINK_GRACE_MS, true, true);
 }
 
+static void test_banned_elsewhere(void **state)
+{
+	struct cib_address banned = resource(MOVES, NIC_BANNED, "");
+
+	(void)state;
+	begin_with_address();
+	assert_int_equal(book_set_list(&book[1], &banned, 1), 0);
+	link_set(&book[0], ETH0, NO_CARRIER);
+	pass(0);
+	EXPECT_BARRED(60000, false, false);
+}
+
+/* The address has left before the other node lost its link, too. The first link that is back gets it. */
+static void test_nowhere(void **state)
+{
+	(void)state;
+	begin(resource(MOVES, NIC_NAMED, "eth0"), NO_CARRIER);
+	EXPECT_BARRED(0, true, true);
+	link_set(&book[1], ETH0, UP);
+	EXPECT_BARRED(0, true, false);
+	link_set(&book[0], ETH0, UP);
+	EXPECT_BARRED(0, true, false);
+}
+
 static void test_named(void **state)
 {
 	struct cib_address two[] = { resource(MOVES, NIC_NAMED, "eth7"),
@@ -166,7 +190,7 @@ static void test_named(void **state)
 	EXPECT_BARRED(0, true, true);
 	assert_int_equal(book_set_list(&book[0], two, 2), 0);
 	pass(0);
-	EXPECT_BARRED(LINK_HOLD_MS, false, true);
+	EXPECT_BARRED(0, false, true);
 	/* after a boot: IPaddr2 will set it up */
 	begin(two[1], SET_DOWN);
 	EXPECT_BARRED(0, false, false);
@@ -247,9 +271,14 @@ static void test_report_cut(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lost_and_back), cmocka_unit_test(test_all_nodes),
-		cmocka_unit_test(test_named),	      cmocka_unit_test(test_by_network),
-		cmocka_unit_test(test_unknown),	      cmocka_unit_test(test_report_cut),
+		cmocka_unit_test(test_lost_and_back),
+		cmocka_unit_test(test_all_nodes),
+		cmocka_unit_test(test_named),
+		cmocka_unit_test(test_by_network),
+		cmocka_unit_test(test_banned_elsewhere),
+		cmocka_unit_test(test_nowhere),
+		cmocka_unit_test(test_unknown),
+		cmocka_unit_test(test_report_cut),
 	};
 	int failed = cmocka_run_group_tests(tests, NULL, NULL);
 

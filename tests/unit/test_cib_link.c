@@ -33,7 +33,7 @@ static void interfaces(void **state)
 		{ ADDRESS(WITH(V("nic", "eth0") V("network_namespace", "x"))), "", "one",
 		  NIC_UNKNOWN, "" },
 		/* where it never runs; the rule about the link is no such reason */
-		{ ADDRESS(WITH(V("nic", "eth0"))), OF_A(RULE(ASKS("#uname"))), "one", NIC_UNKNOWN,
+		{ ADDRESS(WITH(V("nic", "eth0"))), OF_A(RULE(ASKS("#uname"))), "one", NIC_BANNED,
 		  "" },
 		{ ADDRESS(WITH(V("nic", "eth0"))), OF_A(RULE(ASKS("cotdb-link-a"))), "one",
 		  NIC_NAMED, "eth0" },

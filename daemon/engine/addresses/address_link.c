@@ -5,13 +5,14 @@
  *
  *   the link is lost, the address is elsewhere   barred at once, so that it does not come here next
  *   ... and the address is here                  barred after LINK_GRACE_MS, if another node has a link for it
- *   the link is back                             barred until it has lasted for LINK_HOLD_MS
+ *   the link is back                             barred until it has lasted for LINK_HOLD_MS, unless no other node
+ *                                                has the address or a link for it
  *
  * A move ends the connections of clients. So when all nodes lose their links, as when a switch restarts, each keeps what
  * it has: the grace is for the reports of the others to arrive, and their hold is this node's time to get its own link
  * back. A link that flaps costs one move.
  *
- * What is not known bars nothing.
+ * What is not known bars nothing. A node on which the address is banned claims to have no link for it, at no interface.
  */
 #include "address_book.h"
 
@@ -84,7 +85,7 @@ static bool has_link_elsewhere(const struct address_book *b, const struct book_a
 
 /* When is_barred is to follow should_bar; UINT64_MAX: it has */
 static uint64_t bar_settle(struct address_book *b, struct book_address *a, bool should_bar,
-			   uint64_t now_ms)
+			   bool is_needed, uint64_t now_ms)
 {
 	struct address_link *l = &a->link;
 	uint64_t due_ms;
@@ -94,7 +95,11 @@ static uint64_t bar_settle(struct address_book *b, struct book_address *a, bool 
 	l->should_bar = should_bar;
 	if (l->is_barred == should_bar)
 		return UINT64_MAX;
-	due_ms = l->since_ms + (!should_bar ? LINK_HOLD_MS : a->is_here ? LINK_GRACE_MS : 0);
+	due_ms = l->since_ms;
+	if (should_bar && a->is_here)
+		due_ms += LINK_GRACE_MS;
+	if (!should_bar && !is_needed)
+		due_ms += LINK_HOLD_MS;
 	if (now_ms < due_ms)
 		return due_ms;
 	l->is_barred = should_bar;
@@ -112,7 +117,7 @@ uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_
 		struct address_link *l = &a->link;
 		const struct book_link *link;
 		uint64_t due_ms;
-		bool may_stay;
+		bool is_alone = !has_link_elsewhere(b, a, others, n_others), may_stay;
 
 		interface_choose(b, a);
 		link = book_link_named(b, l->interface);
@@ -120,11 +125,15 @@ uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_
 		l->is_down = is_down(a, link);
 		/* Not on an interface that is set down: IPaddr2's monitor may fail there, and its start, too */
 		may_stay = l->is_down && a->is_here && !l->is_barred && link != NULL &&
-			   link->is_set_up && !has_link_elsewhere(b, a, others, n_others);
-		due_ms = bar_settle(b, a, l->is_down && !may_stay, now_ms);
+			   link->is_set_up && is_alone;
+		due_ms = bar_settle(b, a, l->is_down && !may_stay,
+				    is_alone && a->pnn == CORE_UNKNOWN_PNN, now_ms);
 		if (due_ms < next_ms)
 			next_ms = due_ms;
-		book_claim_no_link(b, &a->ip, l->is_down || l->is_barred ? l->interface : NULL);
+		if (l->is_down || l->is_barred)
+			book_claim_no_link(b, &a->ip, l->interface);
+		else
+			book_claim_no_link(b, &a->ip, l->how == NIC_BANNED ? "" : NULL);
 	}
 	return next_ms;
 }

@@ -16,6 +16,12 @@ static void add_node(json *to, const char *member, const struct engine *e, uint3
 	json_object_object_add(to, member, node);
 }
 
+/* A claim without an interface is that of a node on which the address is banned */
+static bool is_link_lost(const struct book_claim *c)
+{
+	return c->kind == CLAIM_NO_LINK && c->interface[0] != '\0';
+}
+
 static json *no_link_json(const struct engine *e, const struct book_address *a)
 {
 	const struct address_book *b = addresses_book(e);
@@ -25,7 +31,7 @@ static json *no_link_json(const struct engine *e, const struct book_address *a)
 		const struct book_claim *c = &b->claim[i];
 		json *node;
 
-		if (c->kind != CLAIM_NO_LINK || !ctdb_address_same_ip(&c->ip, &a->ip))
+		if (!is_link_lost(c) || !ctdb_address_same_ip(&c->ip, &a->ip))
 			continue;
 		node = json_object_new_object();
 		add_number(node, "pnn", c->pnn);
@@ -66,11 +72,11 @@ json *status_addresses_json(const struct engine *e)
 /* Whether it is the first such claim about its node's interface */
 static bool is_first_no_link(const struct address_book *b, const struct book_claim *c)
 {
-	for (const struct book_claim *k = b->claim; k < c && c->kind == CLAIM_NO_LINK; k++)
+	for (const struct book_claim *k = b->claim; k < c && is_link_lost(c); k++)
 		if (k->kind == c->kind && k->pnn == c->pnn &&
 		    strcmp(k->interface, c->interface) == 0)
 			return false;
-	return c->kind == CLAIM_NO_LINK;
+	return is_link_lost(c);
 }
 
 void status_addresses_warn(json *warnings, const struct engine *e)
