@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include "agent/smbd_version.h"
 #include "check.h"
+#include "daemon/common/socket_path.h"
 #include "lib/monotonic.h"
 
 #define SMBD	   "/usr/sbin/smbd"
@@ -111,8 +112,13 @@ static void check_socket(const char *wanted, const struct cib_primitive *smbd,
 	char path[512], is[4096], should[4096];
 
 	(void)snprintf(path, sizeof(path), "%s", smb_conf_text(conf, 0, "ctdbd socket", ""));
-	if (path[0] != '/')
+	if (path[0] != '/') {
 		build_of(smbd, "-b", "CTDB_SOCKET:", path, sizeof(path));
+		/* The agents make it a link (act_link() of supervisor_act.c) */
+		if (strcmp(wanted, option_table[OPTION_socket].dflt) == 0 &&
+		    !socket_path_is_busy(path))
+			return;
+	}
 	if (path[0] != '/' || strcmp(path, wanted) == 0)
 		return;
 	/* /var/run and /run are one folder */

@@ -416,6 +416,7 @@ static int act_reload(const struct supervisor_act *act)
  * daemon ends: ctdbd removes whatever is at its path (sock_clean(), ctdb/common/sock_io.c; 4.17 to 4.25). */
 static int act_link(const struct supervisor_act *act)
 {
+	const char *usual = option_table[OPTION_socket].dflt;
 	struct supervisor_answer a;
 	int error;
 
@@ -425,9 +426,10 @@ static int act_link(const struct supervisor_act *act)
 	error = supervisor_ask(act->run_dir, "status", act->timeout_ms, &a);
 	if (error != 0)
 		return say_silent(act, error);
-	if (strcmp(a.socket, option_table[OPTION_socket].dflt) != 0)
+	/* Release 0.1 does not name its socket */
+	if (a.socket[0] != '\0' ? strcmp(a.socket, usual) != 0 : !socket_path_is_busy(usual))
 		return say(act, OCF_SUCCESS, "no link is made: the option socket is set");
-	error = socket_path_link(act->options[0], a.socket);
+	error = socket_path_link(act->options[0], usual);
 	if (error == -EADDRINUSE)
 		return say(act, OCF_ERR_GENERIC, "another daemon listens there");
 	if (error != 0)
