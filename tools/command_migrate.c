@@ -4,7 +4,7 @@
  * cotdb-migrate (migrate_main.c).
  */
 #include <string.h>
-#include "migrate_data.h"
+#include "migrate/migrate_data.h"
 #include "tool.h"
 
 /* What is asked for by --databases or --back; -1: neither is there */

@@ -41,13 +41,6 @@ cotdb_SOURCES = \
 	tools/meaning.c \
 	tools/meaning.def \
 	tools/meaning.h \
-	tools/migrate_back.c \
-	tools/migrate_config.h \
-	tools/migrate_copies.c \
-	tools/migrate_copies.h \
-	tools/migrate_data.h \
-	tools/migrate_databases.c \
-	tools/migrate_quote.c \
 	tools/quorum_wait.c \
 	tools/quorum_wait.h \
 	tools/recovery_text.c \
@@ -67,30 +60,6 @@ cotdb_SOURCES = \
 cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(TDB_CFLAGS)
 cotdb_LDADD = libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) \
 	$(CMAP_LIBS) $(QUORUM_LIBS)
-
-# cotdb migrate, as far as it is about configuration
-pkglibexec_PROGRAMS += cotdb-migrate
-EXTRA_cotdb_DEPENDENCIES = cotdb-migrate$(EXEEXT)
-cotdb_migrate_SOURCES = \
-	tools/clean.c tools/json_print.c tools/migrate_quote.c tools/text_list.c tools/tool.c \
-	tools/migrate_addresses.c \
-	tools/migrate_addresses.h \
-	tools/migrate_command.c \
-	tools/migrate_ini.c \
-	tools/migrate_load.c \
-	tools/migrate_parse.c \
-	tools/migrate_settings.c \
-	tools/migrate_settings.def \
-	tools/migrate_shell.c \
-	tools/migrate_text.c \
-	tools/migrate_values.c \
-	tools/migrate_write.c \
-	tools/migrate_write.h \
-	tools/migrate_main.c \
-	tools/migrate_old.c tools/migrate_old.h tools/migrate_places.c tools/migrate_smb_conf.c \
-	tools/migrate_switch.c tools/migrate_ties.c
-cotdb_migrate_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
-cotdb_migrate_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(libcotdb_cib_libs)
 
 # does an SMB server answer?
 sbin_PROGRAMS += cotdb-smb-probe

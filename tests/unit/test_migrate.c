@@ -15,8 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 #include "tools/clean.h"
-#include "tools/migrate_config.h"
-#include "tools/migrate_copies.h"
+#include "tools/migrate/migrate_config.h"
+#include "tools/migrate/migrate_copies.h"
 
 typedef void parse(struct migrate_config *c, const char *file, char *text);
 

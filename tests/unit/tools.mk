@@ -42,11 +42,13 @@ tests_unit_test_restore_commit_SOURCES = tests/unit/test_restore_commit.c \
 tests_unit_test_restore_commit_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_restore_commit_LDADD = libcotdb-base.a $(CMOCKA_LIBS)
 tests_unit_test_migrate_SOURCES = tests/unit/test_migrate.c \
-	tools/migrate_addresses.c tools/migrate_addresses.h \
-	tools/migrate_command.c tools/migrate_config.h tools/migrate_copies.c tools/migrate_copies.h \
-	tools/migrate_ini.c tools/migrate_values.c \
-	tools/migrate_parse.c tools/migrate_quote.c tools/migrate_settings.c tools/migrate_settings.def \
-	tools/clean.c tools/clean.h tools/text_list.c tools/text_list.h tools/migrate_shell.c tools/migrate_text.c tools/migrate_write.c tools/migrate_write.h
+	tools/clean.c tools/clean.h tools/migrate/migrate_addresses.c \
+	tools/migrate/migrate_addresses.h tools/migrate/migrate_command.c tools/migrate/migrate_config.h \
+	tools/migrate/migrate_copies.c tools/migrate/migrate_copies.h tools/migrate/migrate_ini.c \
+	tools/migrate/migrate_parse.c tools/migrate/migrate_quote.c tools/migrate/migrate_settings.c \
+	tools/migrate/migrate_settings.def tools/migrate/migrate_shell.c tools/migrate/migrate_text.c \
+	tools/migrate/migrate_values.c tools/migrate/migrate_write.c tools/migrate/migrate_write.h \
+	tools/text_list.c tools/text_list.h
 tests_unit_test_migrate_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_migrate_LDADD = $(CMOCKA_LIBS)
 endif

@@ -23,12 +23,12 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "clean.h"
+#include "tools/clean.h"
 #include "daemon/common/state_file.h"
 #include "lib/fd.h"
 #include "lib/json_add.h"
-#include "text_list.h"
-#include "tool.h"
+#include "tools/text_list.h"
+#include "tools/tool.h"
 
 #define MOST_BYTES (16U << 20)
 #define HEADING                                                                                    \

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "migrate_addresses.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 /* ---- what surrounds the commands ---- */
 

@@ -7,7 +7,7 @@
 #define COTDB_MIGRATE_COPIES_H
 
 #include <stdbool.h>
-#include "content.h"
+#include "tools/content.h"
 
 struct migrate_copy {
 	char *path;

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 #include "migrate_config.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 #define FCNTL_HELPER "ctdb_mutex_fcntl_helper"
 #define PORT_SMB     445

@@ -3,9 +3,9 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include "clean.h"
+#include "tools/clean.h"
 #include "migrate_write.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 #define WIDTH	   110
 #define VALUE_MOST 300

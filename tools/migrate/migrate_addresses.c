@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/common/link_attribute.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 /* A score for the nodes whose attribute has that value */
 static void rule(struct migrate_writer *w, const char *id, const char *resource, const char *score,

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "migrate_config.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 /*
  * An address in its usual spelling, and the bits of its family; 0: it is none. One of IPv6 may stand in brackets, and

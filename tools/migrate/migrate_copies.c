@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "text_list.h"
+#include "tools/text_list.h"
 
 #define DEPTH_MOST	 4 /* folders in folders: one for each node, and /var/lib/ctdb in it */
 #define BACKUP_NAME_AT	 40U

@@ -3,7 +3,7 @@
 #ifndef COTDB_MIGRATE_DATA_H
 #define COTDB_MIGRATE_DATA_H
 
-#include "tool.h"
+#include "tools/tool.h"
 
 /* --databases: from argv[1] on --replace and paths */
 int migrate_databases(struct tool *t, int argc, char **argv);

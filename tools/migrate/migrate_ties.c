@@ -18,7 +18,7 @@
 #include <strings.h>
 #include "daemon/cib/cib_graph.h"
 #include "migrate_addresses.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 #define COTDB	  "c_cotdb"
 #define SMBD	  "c_smbd"

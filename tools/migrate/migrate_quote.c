@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "migrate_config.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 char *migrate_quote(const char *text)
 {

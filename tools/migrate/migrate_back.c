@@ -17,12 +17,12 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include "ask.h"
-#include "clean.h"
+#include "tools/ask.h"
+#include "tools/clean.h"
 #include "daemon/common/folder.h"
-#include "db_source.h"
-#include "field.h"
-#include "json_print.h"
+#include "tools/db_source.h"
+#include "tools/field.h"
+#include "tools/json_print.h"
 #include "lib/cotdb.h"
 #include "lib/fd.h"
 #include "lib/jenkins.h"

@@ -7,11 +7,11 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "clean.h"
+#include "tools/clean.h"
 #include "daemon/cib/cib_fetch.h"
-#include "json_print.h"
+#include "tools/json_print.h"
 #include "migrate_old.h"
-#include "tool.h"
+#include "tools/tool.h"
 
 #define FOLDER "/etc/ctdb"
 

@@ -12,14 +12,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "ask.h"
-#include "clean.h"
-#include "db_restore.h"
-#include "json_print.h"
+#include "tools/ask.h"
+#include "tools/clean.h"
+#include "tools/db_restore.h"
+#include "tools/json_print.h"
 #include "lib/cotdb.h"
 #include "migrate_copies.h"
 #include "migrate_data.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 #define FOLDER	   "/var/lib/ctdb/persistent"
 #define MIGRATE_MS 600000U /* for all of them */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "migrate_config.h"
-#include "text_list.h"
+#include "tools/text_list.h"
 
 #define SET "CTDB_SET_" /* and a tunable's name: how it was set before there was ctdb.tunables */
 

@@ -19,8 +19,8 @@
 #include <search.h>
 #include <stdlib.h>
 #include <strings.h>
-#include "clean.h"
-#include "text_list.h"
+#include "tools/clean.h"
+#include "tools/text_list.h"
 
 #define LAST "cotdb-migrate-last" /* the constraint that stops the other nodes first */
 
