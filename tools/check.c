@@ -119,7 +119,7 @@ int check_run(const struct check_options *o, FILE *out, FILE *err)
 	if (corosync.is_known)
 		cib_corosync_addresses(&corosync);
 	cib_check(cib, &corosync, NULL, &f);
-	if (o->cib_file == NULL && getenv("CIB_file") == NULL) {
+	if (o->cib_file == NULL) {
 		check_space(cib, corosync.own_nodeid, &f);
 		check_daemons(cib, &f);
 		check_smbd(cib, corosync.own_nodeid, &f);

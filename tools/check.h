@@ -13,7 +13,7 @@
 struct json_object;
 
 struct check_options {
-	const char *cib_file; /* "-": standard input; NULL: the running cluster's (or $CIB_file) */
+	const char *cib_file; /* "-": standard input; NULL: the running cluster's */
 	const char *schema;   /* NULL: the installed one */
 	bool is_json;
 	bool has_no_corosync; /* do not compare with corosync */

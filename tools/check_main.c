@@ -8,6 +8,7 @@
 #include "check.h"
 
 #include <string.h>
+#include "daemon/cib/cib_fetch.h"
 
 /* The value of an option --NAME=VALUE or --NAME VALUE at argv[*i], or NULL */
 static const char *value_of(const char *name, int argc, char **argv, int *i)
@@ -25,7 +26,7 @@ static const char *value_of(const char *name, int argc, char **argv, int *i)
 
 int main(int argc, char **argv)
 {
-	struct check_options o = { .is_json = false };
+	struct check_options o = { .cib_file = cib_file_named() };
 
 	for (int i = 1; i < argc; i++) {
 		const char *value;

@@ -5,10 +5,18 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <libxml/tree.h>
 #include <crm/crm.h>
 #include <crm/cib.h>
 #include <crm/common/xml.h>
+
+const char *cib_file_named(void)
+{
+	const char *file = getenv("CIB_file");
+
+	return file != NULL && *file != '\0' ? file : NULL;
+}
 
 int cib_fetch(struct cib **cib, char *error, size_t error_size)
 {

@@ -60,6 +60,8 @@ static int request_read(struct tool *t, int argc, char **argv, struct request *r
 	if (r->has_no_cib && (r->cib_file != NULL || r->is_smb_conf))
 		return tool_fail(t, TOOL_EXIT_USAGE,
 				 "--no-cib does not go with --cib or --smb-conf");
+	if (r->cib_file == NULL)
+		r->cib_file = cib_file_named();
 	return 0;
 }
 
@@ -180,9 +182,6 @@ int main(int argc, char **argv)
 	struct cib *cib = NULL;
 	int code = request_read(&t, argc - t.is_json, argv + t.is_json, &r);
 
-	/* As Pacemaker's own tools take it */
-	if (r.cib_file == NULL)
-		r.cib_file = getenv("CIB_file");
 	if (code == 0)
 		code = cib_read(&t, &r, &cib);
 	if (code == 0)
