@@ -53,7 +53,7 @@ void migrate_comment(struct migrate_writer *w, const char *format, ...)
 static void item_print(struct migrate_writer *w, const struct migrate_item *i)
 {
 	const char *slash = strchr(i->name, '/');
-	bool is_parameter = i->line == 0 && i->row != NULL && i->row->kind == MIGRATE_VARIABLE;
+	bool is_parameter = i->row != NULL && i->row->kind == MIGRATE_PARAMETER;
 	bool is_file = i->line == 0 && !is_parameter, is_conf = !is_file && slash != NULL;
 	char *text, where[600];
 	int len;

@@ -23,7 +23,14 @@
 #include <stdint.h>
 #include <stdio.h>
 
-enum migrate_kind { MIGRATE_CONF, MIGRATE_VARIABLE, MIGRATE_TUNABLE, MIGRATE_SCRIPT, MIGRATE_FILE };
+enum migrate_kind {
+	MIGRATE_CONF,
+	MIGRATE_VARIABLE,
+	MIGRATE_TUNABLE,
+	MIGRATE_SCRIPT,
+	MIGRATE_FILE,
+	MIGRATE_PARAMETER, /* of ocf:heartbeat:CTDB */
+};
 enum migrate_place { MIGRATE_CLUSTER, MIGRATE_COTDB, MIGRATE_SMBD, MIGRATE_ADDRESS, MIGRATE_OTHER };
 enum migrate_use {
 	MIGRATE_NONE,

@@ -10,6 +10,7 @@
 #include "config.h"
 #include "migrate_old.h"
 
+#include <search.h>
 #include <stdlib.h>
 
 #define AS_BEFORE  "cotdb migrate --smb-conf keeps it in smb.conf, if ctdb_manages_samba is true."
@@ -18,7 +19,7 @@
 
 #define PARAMETER(name, place, use, text)                                                          \
 	{                                                                                          \
-		MIGRATE_VARIABLE, name, MIGRATE_##place, MIGRATE_##use, text                       \
+		MIGRATE_PARAMETER, name, MIGRATE_##place, MIGRATE_##use, text                      \
 	}
 static const struct migrate_row parameters[] = {
 	PARAMETER("ctdb_recovery_lock", COTDB, LOCK, "Is the parameter recovery_lock."),
@@ -77,11 +78,18 @@ xmlNode *migrate_copy_to(xmlNode *parent, const xmlNode *element, bool is_deep)
 	return copy;
 }
 
-void migrate_gone_add(struct migrate_old *old, const xmlNode *element)
+bool migrate_is_gone(const struct migrate_old *old, const xmlNode *n)
 {
 	for (size_t i = 0; i < old->gones; i++)
-		if (old->gone[i] == element)
-			return;
+		if (old->gone[i] == n)
+			return true;
+	return false;
+}
+
+void migrate_gone_add(struct migrate_old *old, const xmlNode *element)
+{
+	if (migrate_is_gone(old, element))
+		return;
 	old->gone = migrate_grow(old->gone, old->gones, sizeof(const xmlNode *));
 	old->gone[old->gones++] = element;
 }
@@ -202,6 +210,64 @@ bool migrate_is_concerned(struct migrate_old *old, const xmlNode *element)
 		FOR_EACH_CHILD (ref, set, "resource_ref")
 			is |= is_named(old, element, attr_of(ref, "id"));
 	return is;
+}
+
+/* ---- what stays in the CIB ---- */
+
+static bool is_reference(const xmlNode *n)
+{
+	return is_element(n, "resource_ref") || is_element(n, "obj_ref");
+}
+
+enum { ID_FREE, ID_STAYS, ID_GOES };
+
+static void ids_note(const struct migrate_old *old, void **ids, const xmlNode *parent, size_t fate)
+{
+	FOR_EACH_CHILD (n, parent, NULL) {
+		size_t own = migrate_is_gone(old, n) ? ID_GOES : fate;
+
+		if (attr_of(n, "id") != NULL && !is_reference(n))
+			*migrate_number(ids, attr_of(n, "id")) = own;
+		ids_note(old, ids, n, own);
+	}
+}
+
+/* Sets, operations and rules can be shared, and access rights name resources */
+static void references_check(struct migrate_old *old, void **ids, const xmlNode *parent,
+			     const char *owner)
+{
+	FOR_EACH_CHILD (n, parent, NULL) {
+		const char *to =
+		    attr_of(n, is_element(n, "acl_permission") ? "reference" : "id-ref");
+		const char *id = attr_of(n, "id") != NULL ? attr_of(n, "id") : owner;
+
+		if (migrate_is_gone(old, n))
+			continue;
+		if (to != NULL && *migrate_number(ids, to) == ID_GOES)
+			migrate_problem(
+			    old->c, id, 0,
+			    "it refers to %s, which has to be deleted: change that first", to);
+		references_check(old, ids, n, id);
+	}
+}
+
+/* crmsh would replace what has the name of something new */
+void migrate_ids_check(struct migrate_old *old, const struct migrate_writer *w)
+{
+	const xmlNode *configuration = cib_configuration(old->cib);
+	void *ids = NULL;
+
+	ids_note(old, &ids, configuration, ID_STAYS);
+	references_check(old, &ids, configuration, "CIB");
+	for (size_t i = 0; i < w->mades && cib_cotdb(old->cib) == NULL; i++) {
+		size_t *fate = migrate_number(&ids, w->made[i]);
+
+		if (*fate == ID_STAYS)
+			migrate_problem(old->c, w->made[i], 0,
+					"the script needs this name: rename what has it");
+		*fate = ID_STAYS;
+	}
+	tdestroy(ids, free);
 }
 
 /* ---- the agent's parameters ---- */

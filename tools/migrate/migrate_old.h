@@ -69,6 +69,9 @@ const xmlNode *migrate_tag(const struct migrate_old *old, const char *id);
 /* Whether a constraint or a tag names a resource that is not left untouched, perhaps by way of a tag */
 bool migrate_is_concerned(struct migrate_old *old, const xmlNode *element);
 void migrate_gone_add(struct migrate_old *old, const xmlNode *element);
+bool migrate_is_gone(const struct migrate_old *old, const xmlNode *n);
+/* Finds what stays and refers to something that goes, or has the id of something that w has made */
+void migrate_ids_check(struct migrate_old *old, const struct migrate_writer *w);
 /* Sets an attribute, or removes it for NULL */
 void migrate_attr_set(xmlNode *element, const char *name, const char *value);
 /* A copy as the last child of parent; is_deep: with its children */

@@ -16,7 +16,6 @@
 #include "config.h"
 #include "migrate_old.h"
 
-#include <search.h>
 #include <stdlib.h>
 #include <strings.h>
 #include "tools/clean.h"
@@ -31,10 +30,10 @@
  */
 /* clang-format off */
 static const char functions[] =
-	"cib=$(mktemp)\n"
-	"held='' banned=''\n"
+	"work=$(mktemp -d)\n"
+	"cib=$work/cib held='' banned='' offline=''\n"
 	"# After a failure before the push, what was stopped is started again\n"
-	"trap 'rm -f \"$cib\" \"$cib\".*; unban; release $held' EXIT\n"
+	"trap 'rm -rf \"$work\"; unban; release $held' EXIT\n"
 	"trap 'exit 1' HUP INT TERM\n"
 	"\n"
 	"fail() { echo \"$0: $*\" >&2; exit 1; }\n"
@@ -178,72 +177,6 @@ static void section_add(struct script *s, xmlNode *section)
 		xml_command(s, command, section);
 }
 
-/* ---- what stays in the CIB ---- */
-
-static bool is_gone(const struct migrate_old *old, const xmlNode *n)
-{
-	for (size_t i = 0; i < old->gones; i++)
-		if (old->gone[i] == n)
-			return true;
-	return false;
-}
-
-static bool is_reference(const xmlNode *n)
-{
-	return is_element(n, "resource_ref") || is_element(n, "obj_ref");
-}
-
-enum { ID_FREE, ID_STAYS, ID_GOES };
-
-static void ids_note(const struct migrate_old *old, void **ids, const xmlNode *parent, size_t fate)
-{
-	FOR_EACH_CHILD (n, parent, NULL) {
-		size_t own = is_gone(old, n) ? ID_GOES : fate;
-
-		if (attr_of(n, "id") != NULL && !is_reference(n))
-			*migrate_number(ids, attr_of(n, "id")) = own;
-		ids_note(old, ids, n, own);
-	}
-}
-
-/* Sets, operations and rules can be shared, and access rights name resources */
-static void references_check(struct migrate_old *old, void **ids, const xmlNode *parent,
-			     const char *owner)
-{
-	FOR_EACH_CHILD (n, parent, NULL) {
-		const char *to =
-		    attr_of(n, is_element(n, "acl_permission") ? "reference" : "id-ref");
-		const char *id = attr_of(n, "id") != NULL ? attr_of(n, "id") : owner;
-
-		if (is_gone(old, n))
-			continue;
-		if (to != NULL && *migrate_number(ids, to) == ID_GOES)
-			migrate_problem(
-			    old->c, id, 0,
-			    "it refers to %s, which has to be deleted: change that first", to);
-		references_check(old, ids, n, id);
-	}
-}
-
-/* crmsh would replace what has the name of something new */
-static void ids_check(struct script *s)
-{
-	const xmlNode *configuration = cib_configuration(s->old->cib);
-	void *ids = NULL;
-
-	ids_note(s->old, &ids, configuration, ID_STAYS);
-	references_check(s->old, &ids, configuration, "CIB");
-	for (size_t i = 0; i < s->w.mades && cib_cotdb(s->old->cib) == NULL; i++) {
-		size_t *fate = migrate_number(&ids, s->w.made[i]);
-
-		if (*fate == ID_STAYS)
-			migrate_problem(s->old->c, s->w.made[i], 0,
-					"the script needs this name: rename what has it");
-		*fate = ID_STAYS;
-	}
-	tdestroy(ids, free);
-}
-
 /* ---- the way there ---- */
 
 static void head(struct script *s)
@@ -269,7 +202,7 @@ static void head(struct script *s)
 	fputs("set -eu\n\n", s->out);
 }
 
-/* One that is offline now is not asked: without the settings its smbd does not start, for want of clustering = yes */
+/* One that is offline cannot be asked, so smbd is banned from it until the admin has seen to its smb.conf */
 static void smb_conf_ask(struct script *s)
 {
 	const struct cib *cib = s->old->cib;
@@ -291,8 +224,7 @@ static void smb_conf_ask(struct script *s)
 			word(s, cib->nodes[i].name);
 	fputs("; do\n"
 	      "    if ! crm_node --partition | tr ' ' '\\n' | grep -qxF \"$node\"; then\n"
-	      "        echo \"$0: $node is offline: give it the smb.conf of this node before it "
-	      "serves\" >&2\n"
+	      "        offline=\"$offline $node\"\n"
 	      "    elif ! attrd_updater --query --name " MIGRATE_KEPT
 	      " --node \"$node\" 2>&1 | grep -q 'value=\"kept\"'; then\n"
 	      "        fail \"run cotdb migrate --smb-conf on $node first, or its users would get "
@@ -348,22 +280,33 @@ static void change(struct script *s)
 		FOR_EACH_CHILD (n, section, NULL)
 			text_list_add(&w->made, &w->mades, "%s", attr_of(n, "id"));
 	fputs("cotdb check --cib \"$cib\" || fail \"cotdb would not work like this, so nothing was "
-	      "changed\"\n\n",
+	      "changed\"\n",
 	      s->out);
+	if (old->starts_smbd)
+		fputs("for node in $offline; do\n"
+		      "    on \"$cib\" set_on c_smbd --ban --node \"$node\"\n"
+		      "    echo \"$0: $node is offline, so smbd is banned from it. Give it the "
+		      "smb.conf of "
+		      "this node; then: crm_resource --clear --resource c_smbd --node $node\" >&2\n"
+		      "done\n",
+		      s->out);
+	fputc('\n', s->out);
 }
 
-/* A filesystem in the same clone would go, too: then all nodes stop at once */
+/* Pacemaker bans a cloned group only as a whole, so a filesystem in it goes for that time, too */
 static void others_stop(struct script *s)
 {
 	const char *clone = s->old->daemon[OLD_CTDBD]->clone_id;
 
-	if ((!s->old->starts_smbd && !s->old->starts_winbindd) || clone == NULL ||
-	    migrate_fate(s->old, clone).is == OLD_BELOW)
+	if ((!s->old->starts_smbd && !s->old->starts_winbindd) || clone == NULL)
 		return;
 	migrate_comment(&s->w, "ctdbd stops Samba itself. This node comes last, so it has all that "
 			       "the others have stored.");
-	fputs("clone=", s->out);
-	fputs(clone, s->out);
+	if (migrate_fate(s->old, clone).is == OLD_BELOW)
+		migrate_comment(&s->w,
+				"On the other nodes the rest of %s stops, too, and starts again.",
+				clone);
+	fprintf(s->out, "clone=%s", clone);
 	if (!migrate_is_name(clone))
 		migrate_problem(s->old->c, clone, 0, "rename it: " MIGRATE_NAMES);
 	fputs(" here=$(crm_node --name) banned=yes\n"
@@ -378,7 +321,7 @@ static void others_stop(struct script *s)
 	      s->out);
 }
 
-/* The agent's default is /var/ctdb where only that folder is there */
+/* The agent's default is /var/ctdb where only that folder is there. What cotdb has is from before a way back, and older. */
 static void databases(struct script *s)
 {
 	const char *folder = migrate_old_param(s->old, "ctdb_dbdir", NULL);
@@ -388,8 +331,16 @@ static void databases(struct script *s)
 	      s->out);
 	if (folder != NULL)
 		word(s, folder);
-	fputs("\n{ cotdb recovery --wait 60s && cotdb migrate --databases \"$1/persistent\"; } ||\n"
-	      "    fail \"do not start Samba before cotdb migrate --databases $1/persistent has "
+	fputc('\n', s->out);
+	migrate_comment(
+	    &s->w, "The databases come from here, so cotdb need not wait for nodes that are off.");
+	fputs("for _ in $(seq 30); do\n"
+	      "    if cotdb recovery --wait 2s; then break; fi\n"
+	      "    cotdb begin || true\n"
+	      "done >/dev/null 2>&1\n"
+	      "cotdb migrate --databases --replace \"$1/persistent\" ||\n"
+	      "    fail \"do not start Samba before cotdb migrate --databases --replace "
+	      "$1/persistent has "
 	      "succeeded; --give-up goes back\"\n",
 	      s->out);
 }
@@ -444,7 +395,7 @@ static void originals(struct script *s)
 	xmlNode *list = section_make(s, "resources");
 
 	for (size_t d = 0; d < OLD_DAEMONS; d++) {
-		bool is_new = old->daemon[d] != NULL && !is_gone(old, old->daemon[d]->xml);
+		bool is_new = old->daemon[d] != NULL && !migrate_is_gone(old, old->daemon[d]->xml);
 
 		for (size_t k = 0; k < d && is_new; k++)
 			is_new =
@@ -456,7 +407,7 @@ static void originals(struct script *s)
 	for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
 		list = section_make(s, sections[i]);
 		FOR_EACH_CHILD (n, child_of(cib_configuration(old->cib), sections[i]), NULL)
-			if (is_gone(old, n))
+			if (migrate_is_gone(old, n))
 				stops_remove(migrate_copy_to(list, n, true));
 		section_add(s, list);
 		xmlFreeNode(list);
@@ -486,7 +437,7 @@ static void back(struct script *s)
 
 	migrate_comment(&s->w, "==== The way back. $1: a folder for the databases, or nothing");
 	fputs("back() {\ncopy\nhas p_cotdb cotdbd || fail \"the cluster has no resource "
-	      "p_cotdb\"\ndelete",
+	      "p_cotdb\"\non \"$cib\" set_on c_smbd --clear\ndelete",
 	      s->out);
 	for (size_t i = 0; i < s->w.mades; i++) {
 		fputs(i % 6 == 5 ? " \\\n   " : "", s->out);
@@ -571,7 +522,7 @@ void migrate_switch(struct migrate_old *old, const struct migrate_wish *wish, FI
 	      "*) fail \"the arguments are: none, --back DIR, or --give-up\" ;;\n"
 	      "esac\n",
 	      out);
-	ids_check(&s);
+	migrate_ids_check(old, &s.w);
 	migrate_writer_free(&s.w);
 	free(nmbd);
 	free(addresses);
