@@ -101,7 +101,11 @@ class OldAgent(Samba):
             expect_equal(self.mapped(k), self.ids, f"{what}: the ids on node{k} are the same")
             expect_equal(self.effective(k), self.settings, f"{what}: and so are Samba's settings")
         expect_equal(self.fencings(), [], "nobody was fenced")
-        expect("<failures>" not in self.sh(1, "crm_mon --output-as=xml"), "no action has failed")
+        expect_equal(self.failed(), [], "no action has failed")
+
+    def failed(self):
+        """While cotdb waits for other nodes its monitor says OCF_DEGRADED, which crm_mon lists, too"""
+        return [f for f in self.failures(1) if f["exitcode"] != "190"]
 
     def type(self, begin, k=1):
         command = self.manual.next(begin).replace("/root/", "/etc/")       # root's home is not the node's own
