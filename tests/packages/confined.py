@@ -43,9 +43,9 @@ def unpack(packages, root):
         shutil.copytree(f"{root}/{name}", f"{root}/usr/{name}", symlinks=True, dirs_exist_ok=True)
 
 
-def selinux_policy_make(*more):
-    """In a Machine with the packages SELINUX: the system's policy, with more modules"""
-    modules = glob.glob(os.environ.get("COTDB_SELINUX_MODULES", "/usr/share/selinux/default") + "/*.pp*")
+def selinux_policy_make(*more, names="*"):
+    """In a Machine with the packages SELINUX: these modules of the system's policy, and more"""
+    modules = glob.glob(f"/usr/share/selinux/default/{names}.pp*")
     base.write("/etc/selinux/config", "SELINUX=permissive\nSELINUXTYPE=default\n")
     sh("mkdir -p /var/lib/selinux; semodule -n -i " + shlex.join([*modules, *more]))
 
