@@ -21,11 +21,10 @@ noinst_LIBRARIES =
 lib_LTLIBRARIES =
 include_HEADERS =
 TESTS =
-EXTRA_DIST = autogen.sh README
+EXTRA_DIST =
 CLEANFILES =
 BUILT_SOURCES =
 dist_man_MANS =
-dist_noinst_SCRIPTS =
 pkglibexecdir = $(libexecdir)/cotdb
 pkglibexec_PROGRAMS =
 pkgconfigdir = $(libdir)/pkgconfig
@@ -43,7 +42,6 @@ include tools/migrate/local.mk
 include tests/unit/local.mk
 include tests/cli/local.mk
 include tests/sim/local.mk
-include tests/model/local.mk
 include tests/fuzz/local.mk
 include tests/bench/local.mk
 include tests/local.mk
@@ -58,5 +56,3 @@ dist-hook:
 	grep -qx configure.ac $(distdir)/MANIFEST || { echo "make dist needs a clone or a tarball of cotdb" >&2; exit 1; }
 	tar -c -f $(distdir)/MANIFEST.tar -C $(srcdir) --verbatim-files-from -T - <$(distdir)/MANIFEST
 	chmod -R u+w $(distdir) && cd $(distdir) && tar -x -f MANIFEST.tar --no-same-owner && rm MANIFEST.tar
-	cd $(distdir) && rm -f $(noinst_PROGRAMS) && find tests '(' -name '*.o' -o -name .dirstamp -o -name .deps -o \
-		-name .libs -o -name __pycache__ ')' -prune -exec rm -r {} +

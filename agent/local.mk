@@ -2,7 +2,6 @@
 # The agents; that of the daemon has the daemon's options as its parameters (one list: daemon/common/options.def)
 agent_SCRIPTS = agent/cotdbd agent/smbd agent/witness
 CLEANFILES += agent/cotdbd agent/smbd agent/witness
-EXTRA_DIST += agent/cotdbd.in agent/common.sh agent/parameters.awk agent/smbd.in agent/witness.in
 # what both have in common
 agent_common = -e '/^@common@$$/{' -e 'r $(srcdir)/agent/common.sh' -e d -e '}'
 

@@ -2,7 +2,6 @@
 # The schema of the resource in the CIB, with the daemon's options as parameters
 pkgdata_DATA = cib-schema/cotdb.rng
 CLEANFILES += cib-schema/cotdb.rng
-EXTRA_DIST += cib-schema/cotdb.rng.in
 
 cib-schema/cotdb.rng: cib-schema/cotdb.rng.in agent/parameters.awk daemon/common/options.def Makefile
 	$(AM_V_GEN)$(MKDIR_P) cib-schema && \

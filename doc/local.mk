@@ -1,6 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-EXTRA_DIST += HACKING NEWS doc/configure.md doc/ctdb-commands.md doc/design doc/install.md doc/limits.md \
-	doc/migration.md doc/operations.md doc/performance.md doc/transports.md doc/transports.svg doc/troubleshoot.md
 dist_man_MANS += doc/cotdb-bench.1 doc/cotdb-smb-probe.8 doc/cotdb.8 doc/cotdbd.8 doc/ocf_cotdb_cotdbd.7 \
 	doc/ocf_cotdb_smbd.7 doc/ocf_cotdb_witness.7
 # whole configurations, to load at once

@@ -37,7 +37,6 @@ libcotdb_la_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 libcotdb_la_LIBADD = $(TDB_LIBS)
 libcotdb_la_LDFLAGS = -version-info 1:0:0 -export-symbols-regex '^cotdb_'
 pkgconfig_DATA = lib/libcotdb.pc
-EXTRA_DIST += lib/libcotdb.pc.in
 
 # libcotdb.so.0; libtool puts the suffix behind the name
 lib_LTLIBRARIES += lib/libcotdb.so.la

@@ -17,8 +17,6 @@ dist_selinux_DATA = packaging/selinux/cotdb.cil
 dist_examples_DATA = packaging/logrotate/cotdb
 pkglibexec_SCRIPTS = packaging/before-removal
 CLEANFILES += packaging/before-removal $(bashcompletion_DATA) $(zshcompletion_DATA)
-EXTRA_DIST += packaging/commands.awk packaging/bash/cotdb.in packaging/zsh/_cotdb.in packaging/before-removal.in \
-	packaging/cotdb.spec packaging/cotdb-rpmlintrc
 
 packaging/bash/cotdb: packaging/bash/cotdb.in packaging/commands.awk tools/commands.def
 	$(AM_V_GEN)$(MKDIR_P) packaging/bash && $(AWK) -f $(srcdir)/packaging/commands.awk \
@@ -29,12 +27,3 @@ packaging/zsh/_cotdb: packaging/zsh/_cotdb.in packaging/commands.awk tools/comma
 packaging/before-removal: packaging/before-removal.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) packaging && sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' \
 		$(srcdir)/packaging/before-removal.in > $@.tmp && chmod 755 $@.tmp && mv -f $@.tmp $@
-
-EXTRA_DIST += debian/changelog debian/control debian/copyright debian/cotdb.README.Debian debian/cotdb.docs \
-	debian/cotdb.install debian/cotdb.lintian-overrides debian/cotdb.postinst debian/cotdb.postrm debian/cotdb.prerm \
-	debian/cotdb.templates debian/libcotdb-dev.install debian/libcotdb1.install \
-	debian/libcotdb1.lintian-overrides debian/libcotdb1.symbols \
-	debian/not-installed debian/po/POTFILES.in debian/po/templates.pot debian/rules debian/source/format \
-	debian/tests/control debian/tests/library debian/tests/programs
-# a whole folder, as in tests/local.mk
-EXTRA_DIST += tests/packages

@@ -1,11 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-dist_noinst_SCRIPTS += tests/run
-EXTRA_DIST += tests/runner.py tests/debian_root.py tests/in_release.py
-dist_noinst_SCRIPTS += .ci/run
-# whole folders: their tests are run as they are found
-EXTRA_DIST += tests/cluster tests/ctdb tests/debian tests/docs tests/lint tests/samba tests/release tests/chaos
-EXTRA_DIST += tests/vm
-EXTRA_DIST += .clang-format .clang-tidy
 noinst_PROGRAMS += tests/cluster/hold-lock
 tests_cluster_hold_lock_SOURCES = tests/cluster/hold-lock.c
 tests_cluster_hold_lock_LDADD = libcotdb.la

@@ -77,11 +77,3 @@ cotdb_check_SOURCES = tools/check.c tools/check.h tools/clean.c tools/clean.h \
 	$(check_smbd_addresses_sources) $(smbd_version_sources)
 cotdb_check_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
 cotdb_check_LDADD = libcotdb-client.a libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
-
-# the sandbox: a cluster of several nodes on one machine
-dist_noinst_SCRIPTS += tools/sandbox tools/install-packages tools/sandbox.d/usr/bin/systemctl \
-	tools/sandbox.d/usr/sbin/fence_sandbox
-EXTRA_DIST += tools/sandbox.d/base.py tools/sandbox.d/build.py tools/sandbox.d/cluster.py \
-	tools/sandbox.d/conf.py tools/sandbox.d/daemon.py tools/sandbox.d/demo.py tools/sandbox.d/demo_samba.py tools/sandbox.d/disk.py tools/sandbox.d/smbd.py \
-	tools/sandbox.d/inside.py tools/sandbox.d/install.py \
-	tools/sandbox.d/main.py tools/sandbox.d/power.py

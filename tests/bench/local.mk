@@ -1,9 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-dist_noinst_SCRIPTS += tests/bench/ctdbd-cluster tests/bench/growth tests/bench/recovery tests/bench/records \
-	tests/bench/smb-plain tests/bench/test-instructions tests/bench/transports
-EXTRA_DIST += tests/bench/budget.py \
-	tests/bench/growth_clients.py tests/bench/growth_model.py tests/bench/growth_nodes.py \
-	tests/bench/growth_records.py tests/bench/growth_sessions.py tests/bench/instructions tests/bench/meter.py
 noinst_PROGRAMS += tests/bench/limit
 tests_bench_limit_SOURCES = tests/bench/limit.c
 tests_bench_limit_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
@@ -23,7 +18,6 @@ tests_bench_idle_SOURCES = tests/bench/idle.c
 tests_bench_idle_LDADD = libcotdb.la
 tests_bench_idle_LDFLAGS = -no-install
 
-dist_noinst_SCRIPTS += tests/bench/dlm
 if WITH_DLM
 noinst_PROGRAMS += tests/bench/dlm-moves
 endif

@@ -7,6 +7,4 @@ check_PROGRAMS += tests/cli/engine
 tests_cli_engine_SOURCES = tests/cli/engine.c
 tests_cli_engine_LDADD = libcotdb-base.a
 TESTS += tests/cli/arguments tests/cli/completion tests/cli/migrate tests/cli/migrate-agent tests/cli/packaging
-EXTRA_DIST += tests/cli/arguments tests/cli/completion tests/cli/migrate tests/cli/migrate-agent tests/cli/packaging
 TESTS += tests/cli/migrate-settings
-EXTRA_DIST += tests/cli/migrate-settings tests/cli/migrate.sh

@@ -17,12 +17,8 @@ tests_sim_sim_SOURCES = \
 tests_sim_sim_LDADD = libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(SODIUM_LIBS)
 # 200 seeds
 TESTS += tests/sim/sim
-EXTRA_DIST += tests/sim/README
-dist_noinst_SCRIPTS += tests/sim/run
 # What it has to find
 TESTS += tests/sim/test-mutants
-EXTRA_DIST += tests/sim/long-focuses tests/sim/long-mutants-found tests/sim/mutants tests/sim/mutate \
-	tests/sim/test-mutants
 
 noinst_PROGRAMS += tests/sim/grow
 tests_sim_grow_SOURCES = tests/sim/grow.c tests/sim/grow.h tests/sim/grow_file.c tests/sim/grow_node.c \

@@ -32,4 +32,3 @@ tests_unit_test_libcotdb_SOURCES = tests/unit/test_libcotdb.c
 tests_unit_test_libcotdb_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_libcotdb_LDADD = libcotdb.la libcotdb-base.a $(CMOCKA_LIBS)
 endif
-EXTRA_DIST += tests/unit/golden/record tests/unit/golden/packets.txt tests/unit/golden/vectors.txt

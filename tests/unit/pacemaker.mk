@@ -47,7 +47,6 @@ tests_unit_test_cib_check_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
 tests_unit_test_cib_check_CPPFLAGS = $(AM_CPPFLAGS) -DSRCDIR=\"$(abs_srcdir)\"
 tests_unit_test_cib_check_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 EXTRA_tests_unit_test_cib_check_DEPENDENCIES = cib-schema/cotdb.rng
-EXTRA_DIST += tests/unit/cib/crmsh-clone.xml tests/unit/cib/crmsh-poor.xml
 
 # it plays cmap itself
 tests_unit_test_cib_corosync_SOURCES = tests/unit/test_cib_corosync.c
@@ -101,7 +100,3 @@ noinst_PROGRAMS += tests/unit/cib_show
 tests_unit_cib_show_SOURCES = tests/unit/cib_show.c
 tests_unit_cib_show_CFLAGS = $(AM_CFLAGS)
 tests_unit_cib_show_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS)
-EXTRA_DIST += tests/agent/test-cib-places
-EXTRA_DIST += tests/agent/engine.py tests/agent/long-cures tests/agent/long-examples tests/agent/test-agent tests/agent/test-cib-settings tests/agent/test-other-nodes tests/agent/test-pacemaker-helper tests/agent/test-smbd
-EXTRA_DIST += tests/agent/long-smbd-hangs tests/agent/ocf.py
-EXTRA_DIST += tests/agent/long-smbd-rare tests/agent/smbd_node.py tests/agent/test-smbd-conf
