@@ -34,7 +34,7 @@ while True:
     try:
         while True:
             draw(server)
-            time.sleep(0.2)
+            time.sleep(0.5)
     except NTSTATUSError as e:
         print("lost", e, flush=True)
         server.settimeout(100)      # the module logs off when a connection is freed

@@ -20,10 +20,10 @@ from harness import say
 RELEASE = "trixie"
 HOSTS = "fs1", "fs2", "fs3"
 SIZE = "2G"
-# They would only take time; the consoles' gettys would hang up on the journal
+# They would only take time, sbd_remote 90 s until it fails; the consoles' gettys would hang up on the journal
 MASKED = """getty.target logd.service apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer
     e2scrub_reap.service fstrim.timer logrotate.timer systemd-tmpfiles-clean.timer ldconfig.service
-    systemd-hwdb-update.service systemd-journal-catalog-update.service"""
+    systemd-hwdb-update.service systemd-journal-catalog-update.service sbd_remote.service"""
 
 # Runs in the Debian, which has the lab's files below /tmp/lab. The admin has given root a key for ssh. apt knows
 # only the folder /srv/packages, where the installed builds of Samba are, too.
@@ -32,6 +32,12 @@ cp -r /tmp/lab/guest/systemd/. /
 install -D /tmp/lab/guest/server.py /usr/local/lib/lab/server.py
 install /tmp/lab/fence_sandbox /usr/sbin
 cp -a /tmp/lab/modules/. /usr/lib/modules
+# systemd needs seconds for a reload there, half of them for generators, and makes two more for each script of SysV
+rm /etc/init.d/*
+mkdir /etc/systemd/system-generators
+for generator in $(ls /usr/lib/systemd/system-generators | grep -v debug); do
+    ln -s /dev/null /etc/systemd/system-generators/$generator
+done
 systemctl enable lab.service
 systemctl mask {" ".join(MASKED.split())}
 ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519

@@ -26,16 +26,19 @@ sys.path.append(base.SOURCE + "/tests/docs")
 import page                                                                     # noqa: E402
 
 SYSTEM = ["root=/dev/ubdc", "rw", "init=/sbin/init", "TERM=dumb", "systemd.show_status=no",
-          "systemd.journald.forward_to_console=yes",
+          "systemd.journald.forward_to_console=yes", "systemd.default_timeout_start_sec=600",
           # Unlike Debian's other kernels this one has RT_GROUP_SCHED, and a /dev/watchdog that needs the host's help
           "cgroup_disable=cpu", "initcall_blacklist=harddog_miscdev_init"]
 INSTALL = page.sections("doc/install.md")
 USER, PASSWORD, UID = "alice", "secret", 5010
+SLOW = 600                          # seconds for what takes these machines one to three minutes
 ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
-# What the pages leave to the reader
+# What the pages leave to the reader. A resource agent needs seconds in these machines, and the example's monitors would
+# take all their time: so its intervals and time-outs are made ten times as long.
 FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
-             "editor ": f"sed -i 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "}
+             "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "
+                        r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
 # In the journal: of Pacemaker, of cotdb, of systemd
 TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Unexpected result|"
@@ -85,7 +88,7 @@ class Servers(Lab):
         for words, meant in FILLED_IN.items():
             command = command.replace(words, meant)
         answers = "".join(f"yes {answer} | " for asks, answer in ANSWERS.items() if re.match(asks, command))
-        return self.sh(k, f"exec 2>&1; cd /root; {answers}{command}", 900)
+        return self.sh(k, f"exec 2>&1; cd /root; {answers}{command}", 2 * SLOW)
 
     def type_block(self, lines: list[str]) -> None:
         for host, command in page.commands("".join(f"    {line}\n" for line in lines)):
@@ -94,15 +97,12 @@ class Servers(Lab):
     # ---- doc/install.md --------------------------------------------------------------------------
 
     def install(self, k: int) -> None:
-        """From the first boot to "What each node needs"."""
+        """From the first boot to what "First configuration" says of every node."""
         self.power_on(k)
-        self.wait(f"{HOSTS[k - 1]} has booted", lambda: "Startup finished" in self.journal(k), 120, 1)
+        self.wait(f"{HOSTS[k - 1]} has booted", lambda: "Startup finished" in self.journal(k), SLOW, 1)
         expect_equal(self.sh(k, "cat /proc/1/comm"), "systemd\n", "with systemd as process 1")
         self.type(k, "apt install --reinstall /srv/packages/cotdb_*.deb /srv/packages/libcotdb1_*.deb")
         self.type(k, f"useradd -u {UID} {USER}")
-
-    def samba_prepare(self, k: int) -> None:
-        """What "First configuration" says of every node."""
         (disable,), smb_conf, *_ = page.blocks(INSTALL["First configuration"])
         self.type(k, disable)
         self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
@@ -111,23 +111,25 @@ class Servers(Lab):
         with_crmsh, with_pcs, filesystem = page.blocks(INSTALL["A new cluster"])
         self.type_block(with_pcs if self.has_pcs else with_crmsh)
         self.type_block(filesystem)
+        self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
+
+    def checked(self, k: int) -> None:
+        expect_equal(self.sh(k, "cotdb check"), "0 errors, 0 warnings\n", "cotdb check has no complaint")
 
     def configure(self) -> None:
-        at_once(self.samba_prepare, (1, 2))
         for block in page.blocks(INSTALL["First configuration"])[2:]:
             for line in block:
                 command, _, comment = map(str.strip, line.partition("  #"))
                 if self.has_pcs:
                     command = comment.partition("with pcs: ")[2] or command.replace("cotdb.crm", "cotdb.pcs")
-                self.type(1, command)
-        for k in 1, 2:
-            expect_equal(self.sh(k, "cotdb check"), "0 errors, 0 warnings\n", "cotdb check has no complaint")
+                self.type(2, command)
+        at_once(self.checked, (1, 2))
 
     def start(self) -> None:
-        """Two nodes, and clients that work on both. A third machine stays off."""
+        """Two nodes, and clients that work on both. A third one is installed while its processor is idle."""
         at_once(self.install, (1, 2))
         self.cluster_make()
-        self.configure()
+        at_once(lambda k: self.configure() if k == 2 else self.install(k), self.numbers[1:])
         for k in 0, 1, 2:
             self.client_add(k)
         self.serves()
@@ -146,10 +148,10 @@ class Servers(Lab):
         """These nodes do, or all; and so does the address that moves."""
         before = {k: len(self.clients[k].numbers()) for k in (0, *(numbers or self.clients))}
         self.wait(f"the clients of {' '.join(HOSTS[k - 1] if k else ADDRESS for k in before)} work",
-                  lambda: all(len(self.clients[k].numbers()) > n + 2 for k, n in before.items()), 120)
+                  lambda: all(len(self.clients[k].numbers()) > n + 2 for k, n in before.items()), SLOW)
 
-    def failures_listed(self) -> list[dict[str, str]]:
-        return [f.attrib for f in ElementTree.fromstring(self.sh(1, "crm_mon -1 --output-as=xml")).iter("failure")]
+    def failures_listed(self, k: int) -> list[dict[str, str]]:
+        return [f.attrib for f in ElementTree.fromstring(self.sh(k, "crm_mon -1 --output-as=xml")).iter("failure")]
 
     @contextlib.contextmanager
     def planned(self, what: str, *leaving: int) -> Iterator[None]:
@@ -161,10 +163,10 @@ class Servers(Lab):
         before = [(self.clients[k].losses(), self.status(k)["node"]["boot_id"]) for k in staying]
         yield
         self.serves()
-        self.settle()
+        self.settle(staying[0])
         lines = [line for k, mark in marks.items() for line in self.journal(k)[mark:].splitlines()]
         expect_equal([line for line in lines if TROUBLE.search(line)], [], "nobody was fenced, and nothing has failed")
-        expect_equal(self.failures_listed(), [], "Pacemaker lists no failure")
+        expect_equal(self.failures_listed(staying[0]), [], "Pacemaker lists no failure")
         expect_equal([(self.clients[k].losses(), self.status(k)["node"]["boot_id"]) for k in staying], before,
                      f"engines and connections have lasted on {[HOSTS[k - 1] for k in staying]}")
         numbers = [n for k, client in self.clients.items() for n in client.numbers()[drawn.get(k, 0):]]
