@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Where everything is, and the few helpers that every part of the sandbox uses."""
+from __future__ import annotations      # Debian 11 has Python 3.9
+
 import json, os, socket, subprocess, sys, time
 from typing import NoReturn
 

@@ -2,6 +2,8 @@
 """sandbox demo --samba: Debian's smbd on cotdb, with all that an SMB cluster has under Pacemaker: the
 cluster filesystem below, cotdb, smbd, and two addresses above. One client copies files through one of
 the addresses, another one is idle, and the address moves: its node dies, or an admin wants it."""
+from __future__ import annotations      # Debian 11 has Python 3.9
+
 import os
 
 import cluster, smbd

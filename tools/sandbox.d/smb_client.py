@@ -11,6 +11,8 @@ connection is gone. Then it makes a new one and looks at the share.
 Each line that it prints is what has happened, with the time: connected; copied (a file, compared); looked (--idle: an
 answer over a new connection); lost REASON; refused REASON (until its next line); differs NAME (a file is not what was
 written). When its input ends, it reads the files once more, prints "ended N" (how many those were), and ends."""
+from __future__ import annotations      # Debian 11 has Python 3.9
+
 import argparse
 import hashlib
 import os
