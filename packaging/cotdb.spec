@@ -89,7 +89,8 @@ The header of the client library for cotdb, and what a compiler needs.
 
 %build
 # The tarball's libtool may come from a system without lib64, and would make an rpath of it
-%configure --runstatedir=/run %{!?with_dlm:--without-dlm} LT_SYS_LIBRARY_PATH=%{_libdir}
+# Not --runstatedir, which autoconf 2.69 lacks
+%configure runstatedir=/run %{!?with_dlm:--without-dlm} LT_SYS_LIBRARY_PATH=%{_libdir}
 %make_build
 
 %install
