@@ -71,6 +71,8 @@ class OldAgent(Samba):
             # by default ctdbd waits for ten seconds after each recovery
             for name, text in {"ctdb.tunables": "RerecoveryTimeout=1\n", **(files or {})}.items():
                 base.write(f"{self.etc(k)}/ctdb/{name}", text)
+            # Debian 13's event scripts would ask systemd
+            base.write(self.etc(k) + "/ctdb/rc.local", '_service() { "/etc/init.d/${1%.service}" "$2"; }\n', 0o755)
             base.write(self.etc(k) + "/samba/smb.conf", smb_conf)
             self.sh(k, "mkdir -p /run/samba /etc/ctdb/events/notification")
         self.sh(1, f"crm configure load update - <<'END'\n{resources}\nEND\ncrm_resource --wait", 300)
