@@ -109,7 +109,8 @@ static int set_up(void **state)
 	(void)state;
 	if (getcwd(here, sizeof(here)) == NULL)
 		return -1;
-	snprintf(dir, sizeof(dir), "%s/cotdbd-XXXXXX", here);
+	/* The path of a socket has 107 bytes at most, and rpmbuild's folder may have more */
+	snprintf(dir, sizeof(dir), "/proc/%d/cwd/cotdbd-XXXXXX", getpid());
 	if (mkdtemp(dir) == NULL)
 		return -1;
 	/* the folder of the build has the engine or something like it */
