@@ -337,11 +337,10 @@ void migrate_load(struct migrate_config *c, const char *folder)
 	has_scripts = folder_each(c, folder, SCRIPTS, "[!.]*.options", legacy_options);
 	options = c->items;
 	has_conf = file_parse(c, folder, "ctdb.conf", migrate_parse_conf);
-	for (size_t i = 0; has_conf && i < olds; i++) /* from 4.9 on, which has this file */
+	for (size_t i = 0; (has_conf || has_scripts) && i < olds; i++) /* both came with 4.9 */
 		if (c->item[i].row != NULL && c->item[i].row->use != MIGRATE_NONE)
-			migrate_void(&c->item[i],
-				     "ctdbd does not read it where there is a ctdb.conf, "
-				     "so it is not used here either.");
+			migrate_void(&c->item[i], "ctdbd does not read it since 4.9, "
+						  "so it is not used here either.");
 	(void)file_parse(c, folder, "ctdb.tunables", migrate_parse_tunables);
 	(void)folder_each(c, folder, "tunables.d", "*.tunables", tunables_file);
 	if (has_scripts)

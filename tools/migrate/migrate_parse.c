@@ -75,6 +75,16 @@ static unsigned int prefix_read(const char *text, char ip[INET6_ADDRSTRLEN])
 		   : 0;
 }
 
+/* ctdbd 4.25 takes such names; IPaddr2's monitor compares nic with the interface's own (ip_served()) */
+static bool is_altname(const char *nic)
+{
+	char name[IF_NAMESIZE];
+
+	return strlen(nic) >= IF_NAMESIZE ||
+	       (strchr(nic, ':') == NULL && if_indextoname(if_nametoindex(nic), name) != NULL &&
+		strcmp(name, nic) != 0);
+}
+
 /* IP/BITS INTERFACE[,INTERFACE...] */
 static void address_parse(struct migrate_config *c, const char *file, unsigned int line, char *p)
 {
@@ -98,10 +108,10 @@ static void address_parse(struct migrate_config *c, const char *file, unsigned i
 		migrate_void(migrate_add(c, MIGRATE_FILE, file, line, "", rest, false),
 			     "ctdbd ignores the third word of a line and all after it; "
 			     "several interfaces are written eth0,eth1.");
-	if (nic != NULL && strlen(nic) >= IF_NAMESIZE)
+	if (nic != NULL && is_altname(nic))
 		migrate_problem(
 		    c, file, line,
-		    "no interface can have the name '%.80s': if it is an altname, write "
+		    "'%.80s' can only be an altname, which IPaddr2 does not take: write "
 		    "the name that ip link shows first",
 		    nic);
 	known = migrate_number(&c->by_ip, ip);
