@@ -37,7 +37,7 @@ ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 # take all their time: so its intervals and time-outs are made ten times as long.
 FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
-             "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "
+             "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' -e s/=eth0/=vec0/ "
                         r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
 # In the journal: of Pacemaker, of cotdb, of systemd
