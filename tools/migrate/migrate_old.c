@@ -386,6 +386,18 @@ static void group_check(struct migrate_old *old, const struct cib_primitive *dae
 	}
 }
 
+/* By target-role of the clone or group itself, or of the group in it */
+static bool is_stopped(const xmlNode *outer)
+{
+	FOR_EACH_CHILD (set, outer, "meta_attributes")
+		FOR_EACH_CHILD (n, set, "nvpair")
+			if (is_same(attr_of(n, "name"), "target-role") &&
+			    attr_of(n, "value") != NULL &&
+			    strcasecmp(attr_of(n, "value"), "Stopped") == 0)
+				return true;
+	return child_of(outer, "group") != NULL && is_stopped(child_of(outer, "group"));
+}
+
 static void daemon_take(struct migrate_old *old, const struct cib_primitive *p)
 {
 	enum cib_hands_off why = cib_hands_off(old->cib, p, NULL);
@@ -394,6 +406,11 @@ static void daemon_take(struct migrate_old *old, const struct cib_primitive *p)
 	migrate_gone_add(old, is_alone ? p->xml : element_of(p->xml, p->id));
 	if (p->group_id != NULL)
 		group_check(old, p);
+	if (p == old->daemon[OLD_CTDBD] && migrate_fate(old, p->clone_id).is == OLD_BELOW &&
+	    is_stopped(p->xml))
+		migrate_problem(
+		    old->c, p->clone_id, 0,
+		    "it is stopped, and cotdb needs the members that stay in it: start it");
 	if (why != CIB_MANAGED)
 		migrate_problem(old->c, p->id, 0, "Pacemaker would not stop it: %s",
 				cib_hands_off_text(why));

@@ -104,6 +104,14 @@ static void copy_for(const struct places *p, const xmlNode *constraint, const ch
 		ids_extend(copy, resource);
 	if (from != NULL)
 		cli_id_set(copy, attr_of(constraint, "id"), from, resource);
+	/* Bans of smbd and winbindd from one node become one */
+	FOR_EACH_CHILD (n, p->old->constraints, (const char *)copy->name) {
+		if (n != copy && strcmp(attr_of(n, "id"), attr_of(copy, "id")) == 0) {
+			xmlUnlinkNode(copy);
+			xmlFreeNode(copy);
+			return;
+		}
+	}
 }
 
 static void constraint_copy(const struct places *p, const xmlNode *constraint)

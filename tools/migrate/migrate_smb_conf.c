@@ -177,7 +177,9 @@ static char *section_make(const struct file *f)
 	fputs(HEADING "[Global]\n", out);
 	for (size_t i = 0; i < f->n_lines; i++) {
 		is_clean &= strpbrk(f->lines[i], "\\\n\r") == NULL;
-		fprintf(out, "\t%s\n", f->lines[i]);
+		/* The agent's start adds a line behind each "clustering = yes", in any section */
+		fprintf(out, "\t%s\n",
+			begins(f->lines[i], "clustering") ? "Clustering = yes" : f->lines[i]);
 	}
 	fputc('\n', out);
 	if (fclose(out) != 0)

@@ -12,6 +12,10 @@
  * The databases are taken from the node that runs the script, so it must have the last commit. That is so if no smbd
  * outlives its ctdbd: Samba's resources are stopped on all nodes first. Where ctdbd runs Samba itself, this node is
  * stopped last.
+ *
+ * That piece also sets the cluster property PENDING, which is deleted when the databases have arrived. While it is set,
+ * the script goes on from there, and does not take the other way: that would replace the databases with ones that lack
+ * their content.
  */
 #include "config.h"
 #include "migrate_old.h"
@@ -21,7 +25,8 @@
 #include "tools/clean.h"
 #include "tools/text_list.h"
 
-#define LAST "cotdb-migrate-last" /* the constraint that stops the other nodes first */
+#define LAST	"cotdb-migrate-last"	/* the constraint that stops the other nodes first */
+#define PENDING "cotdb-migrate-pending" /* "from:NODE", or "back" */
 
 /*
  * What is stopped gets its target-role in $cib.before, too, so that the difference fits the cluster's CIB also where
@@ -38,7 +43,12 @@ static const char functions[] =
 	"\n"
 	"fail() { echo \"$0: $*\" >&2; exit 1; }\n"
 	"on() (export CIB_file=\"$1\"; shift; \"$@\")\n"
-	"copy() { cibadmin --query >\"$cib\"; cp \"$cib\" \"$cib.before\"; }\n"
+	"copy() {\n"
+	"    cibadmin --query >\"$cib\"\n"
+	"    cp \"$cib\" \"$cib.before\"\n"
+	"    pending=$(on \"$cib\" crm_attribute --name " PENDING " --query --quiet --default none)\n"
+	"}\n"
+	"pend() { on \"$cib\" crm_attribute --name " PENDING " --update \"$1\"; }\n"
 	"has() {\n"
 	"    on \"$cib\" cibadmin --query --xpath \"//primitive[@id='$1'][@type='$2' or @template]\" >/dev/null 2>&1\n"
 	"}\n"
@@ -236,7 +246,7 @@ static void smb_conf_ask(struct script *s)
 
 static void conditions(struct script *s)
 {
-	fputs("copy\nhas", s->out);
+	fputs("has", s->out);
 	name(s, s->ctdbd);
 	fprintf(s->out,
 		" CTDB || fail \"the cluster has no resource %1$s any more\"\n"
@@ -321,39 +331,57 @@ static void others_stop(struct script *s)
 	      s->out);
 }
 
-/* The agent's default is /var/ctdb where only that folder is there. What cotdb has is from before a way back, and older. */
-static void databases(struct script *s)
+/* The agent's default is /var/ctdb where only that folder is there */
+static void dbdir_set(struct script *s)
 {
 	const char *folder = migrate_old_param(s->old, "ctdb_dbdir", NULL);
 
-	fputs(folder != NULL ? "set --"
-			     : "[ -d /var/lib/ctdb ] && set -- /var/lib/ctdb || set -- /var/ctdb",
-	      s->out);
-	if (folder != NULL)
-		word(s, folder);
-	fputc('\n', s->out);
+	if (folder == NULL) {
+		fputs("[ -d /var/lib/ctdb ] && dbdir=/var/lib/ctdb || dbdir=/var/ctdb\n", s->out);
+		return;
+	}
+	fputs("dbdir=$(printf %s", s->out);
+	word(s, folder);
+	fputs(")\n", s->out);
+}
+
+/* What cotdb has is from before a way back, and older */
+static void databases(struct script *s)
+{
 	migrate_comment(
 	    &s->w, "The databases come from here, so cotdb need not wait for nodes that are off.");
 	fputs("for _ in $(seq 30); do\n"
 	      "    if cotdb recovery --wait 2s; then break; fi\n"
 	      "    cotdb begin || true\n"
 	      "done >/dev/null 2>&1\n"
-	      "cotdb migrate --databases --replace \"$1/persistent\" ||\n"
-	      "    fail \"do not start Samba before cotdb migrate --databases --replace "
-	      "$1/persistent has "
-	      "succeeded; --give-up goes back\"\n",
+	      "cotdb migrate --databases --replace \"$dbdir/persistent\" ||\n"
+	      "    fail \"do not start Samba yet: run this script again, or go back with "
+	      "--give-up\"\n"
+	      "crm_attribute --name " PENDING " --delete >/dev/null\n",
 	      s->out);
 }
 
 static void there(struct script *s)
 {
-	fputs("there() {\n", s->out);
+	fputs("replace_ctdbd() {\n", s->out);
 	conditions(s);
 	change(s);
 	migrate_comment(&s->w, "---- from here on clients are disconnected");
 	samba_names(s, "stop");
 	others_stop(s);
-	fprintf(s->out, "stop %s\npush\n", s->ctdbd);
+	fprintf(s->out, "stop %s\npend \"from:$(crm_node --name)\"\npush\n}\n\n", s->ctdbd);
+	fputs("there() {\n"
+	      "copy\n"
+	      "case $pending in\n"
+	      "none) replace_ctdbd ;;\n"
+	      "back) fail \"the way back is not finished: run this script with --back again\" ;;\n"
+	      "\"from:$(crm_node --name)\")\n"
+	      "    crm_resource --wait\n"
+	      "    ! runs p_smbd || fail \"cotdb does not have the databases yet: stop c_smbd "
+	      "first\" ;;\n"
+	      "*) fail \"this was begun on ${pending#from:}: run the script there\" ;;\n"
+	      "esac\n",
+	      s->out);
 	databases(s);
 	fprintf(s->out, "echo 'cotdb has the databases. Now start Samba: %s'\n}\n\n",
 		s->is_crm ? "crm resource start c_smbd" : "pcs resource enable c_smbd");
@@ -387,6 +415,19 @@ static xmlNode *section_make(struct script *s, const char *section)
 	return n;
 }
 
+/* A clone of a group, or a group, with its daemons not stopped; its other members stay as they were */
+static xmlNode *group_copy(const struct migrate_old *old, xmlNode *list, const xmlNode *outer)
+{
+	xmlNode *copy = migrate_copy_to(list, outer, true);
+	xmlNode *group = is_element(copy, "group") ? copy : child_of(copy, "group");
+
+	for (xmlNode *n = child_of(group, "primitive"); n != NULL;
+	     n = next_of(n->next, "primitive"))
+		if (migrate_fate(old, attr_of(n, "id")).is == OLD_REPLACED)
+			stops_remove(n);
+	return copy;
+}
+
 /* Groups that have kept members come first: the others may share sets with what was in them */
 static void originals(struct script *s)
 {
@@ -401,7 +442,7 @@ static void originals(struct script *s)
 			is_new =
 			    old->daemon[k] == NULL || old->daemon[k]->xml != old->daemon[d]->xml;
 		if (is_new)
-			xml_command(s, "replace", migrate_copy_to(list, old->daemon[d]->xml, true));
+			xml_command(s, "replace", group_copy(old, list, old->daemon[d]->xml));
 	}
 	xmlFreeNode(list);
 	for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
@@ -433,11 +474,18 @@ static void manages_set(struct script *s, bool is_on)
 
 static void back(struct script *s)
 {
-	bool is_managing = s->old->starts_smbd || s->old->starts_winbindd;
-
 	migrate_comment(&s->w, "==== The way back. $1: a folder for the databases, or nothing");
-	fputs("back() {\ncopy\nhas p_cotdb cotdbd || fail \"the cluster has no resource "
-	      "p_cotdb\"\non \"$cib\" set_on c_smbd --clear\ndelete",
+	fputs("replace_cotdb() {\n"
+	      "has p_cotdb cotdbd || fail \"the cluster has no resource p_cotdb\"\n"
+	      "if [ -n \"$1\" ] && [ \"$pending\" != none ]; then\n"
+	      "    fail \"cotdb has not got ctdbd's databases: run this script without arguments, "
+	      "or with --give-up. If you have brought them over yourself: crm_attribute "
+	      "--name " PENDING " --delete\"\n"
+	      "fi\n"
+	      "for file in ${1:+\"$1\"/*.bak}; do\n"
+	      "    [ ! -e \"$file\" ] || fail \"$1 has databases already: name another folder\"\n"
+	      "done\n"
+	      "on \"$cib\" set_on c_smbd --clear\ndelete",
 	      s->out);
 	for (size_t i = 0; i < s->w.mades; i++) {
 		fputs(i % 6 == 5 ? " \\\n   " : "", s->out);
@@ -452,19 +500,29 @@ static void back(struct script *s)
 		if (s->old->daemon[d] != NULL)
 			fprintf(s->out, "on \"$cib\" hold %s\n", s->old->daemon[d]->id);
 	manages_set(s, false);
-	fputs("stop p_smbd\n"
-	      "[ -z \"$1\" ] || cotdb migrate --back \"$1\"\n"
-	      "stop p_cotdb\n"
-	      "push\n"
-	      "for file in ${1:+\"$1\"/*.bak}; do\n   ",
-	      s->out);
+	fputs(
+	    "stop p_smbd\n"
+	    "if [ -n \"$1\" ]; then\n"
+	    "    cotdb migrate --back \"$1\"\n"
+	    "    [ ! -d \"$dbdir/persistent\" ] || cp -a \"$dbdir/persistent\" \"$1/ctdbd-had\"\n"
+	    "fi\n"
+	    "stop p_cotdb\n"
+	    "pend back\n"
+	    "push\n"
+	    "}\n\n"
+	    "back() {\n"
+	    "copy\n"
+	    "if [ \"$pending\" = back ]; then crm_resource --wait; else replace_cotdb \"$1\"; fi\n"
+	    "for file in ${1:+\"$1\"/*.bak}; do\n   ",
+	    s->out);
 	word(s, migrate_old_param(s->old, "ctdb_binary", "ctdb"));
-	fputs(" restoredb \"$file\" || fail \"$file is not restored, so Samba stays stopped: see "
-	      "the end of back() in this script\"\ndone\ncopy\n",
+	fputs(" restoredb \"$file\" || fail \"$file is not restored, so Samba stays stopped: run "
+	      "this again when ctdbd is well\"\ndone\ncopy\n",
 	      s->out);
 	samba_names(s, "on \"$cib\" release");
 	manages_set(s, true);
-	fputs(is_managing || daemons_count(s->old) > 1 ? "push\n}\n\n" : "}\n\n", s->out);
+	fputs("on \"$cib\" crm_attribute --name " PENDING " --delete >/dev/null\npush\n}\n\n",
+	      s->out);
 }
 
 /* ---- all of it ---- */
@@ -512,6 +570,7 @@ void migrate_switch(struct migrate_old *old, const struct migrate_wish *wish, FI
 	back(&s);
 	migrate_comment(&s.w, "==== What both ways use. The change is made on a copy, $cib, and "
 			      "pushed in one piece.");
+	dbdir_set(&s);
 	fputs(functions, out);
 	fprintf(out, "push() {\n%s    held=\n    crm_resource --wait\n}\n",
 		s.is_crm ? push_crm : push_pcs);

@@ -22,6 +22,7 @@
 
 #define COTDB	  "c_cotdb"
 #define SMBD	  "c_smbd"
+#define NMBD	  "c_nmbd"
 #define MANDATORY 1000000
 
 /* The names of attributes, for the side that is needed and for the one that depends on it */
@@ -201,13 +202,20 @@ static bool ctdbd_needs(const struct migrate_old *old, const char *id)
 	return is_beneath(old, id, CIB_NEEDS, true) || is_beneath(old, id, CIB_ONLY_WITH, true);
 }
 
+static bool is_nmbd_alone(const struct migrate_fate *f)
+{
+	return !f->has[OLD_CTDBD] && !f->has[OLD_SMBD] && !f->has[OLD_WINBINDD];
+}
+
 static const char *first_clone(const struct migrate_fate *f)
 {
-	return f->has[OLD_CTDBD] ? COTDB : SMBD;
+	return f->has[OLD_CTDBD] ? COTDB : is_nmbd_alone(f) ? NMBD : SMBD;
 }
 
 static const char *last_clone(const struct migrate_old *old, const struct migrate_fate *f)
 {
+	if (is_nmbd_alone(f))
+		return NMBD;
 	return f->has[OLD_SMBD] || f->has[OLD_WINBINDD] || f->has[OLD_NMBD] || old->starts_smbd ||
 		       old->starts_winbindd
 		   ? SMBD
@@ -299,7 +307,8 @@ static bool address_note(struct migrate_old *old, const xmlNode *pair, enum side
 		return true;
 	if (side == NEEDED && is_pure && (is_order ? s->needs_order : s->needs_colocation))
 		return false;
-	if (side == DEPENDENT || strcmp(side_of(pair, side), SMBD) == 0) {
+	if (strcmp(side_of(pair, side), SMBD) == 0 ||
+	    (side == DEPENDENT && strcmp(side_of(pair, side), COTDB) == 0)) {
 		s->needs_order &= !is_order;
 		s->needs_colocation &= is_order || cib_score(attr_of(pair, "score")) == 0;
 	}
@@ -408,7 +417,8 @@ static xmlNode *element_make(struct migrate_old *old, const char *name)
 	return n;
 }
 
-static void constraint_carry(struct migrate_old *old, const xmlNode *constraint)
+/* is_trial: only its addresses are noted */
+static void constraint_carry(struct migrate_old *old, const xmlNode *constraint, bool is_trial)
 {
 	const struct form *f = form_of(constraint);
 	xmlNode *pairs = element_make(old, "constraints");
@@ -429,7 +439,8 @@ static void constraint_carry(struct migrate_old *old, const xmlNode *constraint)
 			if (!address_note(old, pair, side))
 				continue;
 		}
-		pair_keep(old, pair, xmlChildElementCount(pairs) > 1 ? &number : NULL);
+		if (!is_trial)
+			pair_keep(old, pair, xmlChildElementCount(pairs) > 1 ? &number : NULL);
 	}
 	xmlFreeNode(pairs);
 }
@@ -456,14 +467,20 @@ static void need_add(struct migrate_old *old, const char *needed, const char *de
 
 void migrate_ties(struct migrate_old *old, const char *filesystem)
 {
+	const xmlNode *constraints = child_of(cib_configuration(old->cib), "constraints");
+	size_t problems = old->c->problems;
 	bool is_pure;
 
-	FOR_EACH_CHILD (n, child_of(cib_configuration(old->cib), "constraints"), NULL) {
+	FOR_EACH_CHILD (n, constraints, NULL) {
 		if (form_of(n) == NULL || !migrate_is_concerned(old, n))
 			continue;
 		migrate_gone_add(old, n);
-		constraint_carry(old, n);
+		constraint_carry(old, n, true);
 	}
+	/* Whether an address keeps a pair depends on all its others. A problem is not told twice. */
+	FOR_EACH_CHILD (n, old->c->problems == problems ? constraints : NULL, NULL)
+		if (form_of(n) != NULL && migrate_is_gone(old, n))
+			constraint_carry(old, n, false);
 	for (size_t d = 0; d < OLD_DAEMONS; d++) {
 		const char *whole =
 		    old->daemon[d] != NULL ? attr_of(old->daemon[d]->xml, "id") : NULL;
