@@ -26,7 +26,7 @@
 #include "tools/text_list.h"
 
 #define LAST	"cotdb-migrate-last"	/* the constraint that stops the other nodes first */
-#define PENDING "cotdb-migrate-pending" /* "from:NODE", or "back" */
+#define PENDING "cotdb-migrate-pending" /* "from:NODE", "back:DIR", or "back:" for --give-up */
 
 /*
  * What is stopped gets its target-role in $cib.before, too, so that the difference fits the cluster's CIB also where
@@ -47,6 +47,10 @@ static const char functions[] =
 	"    cibadmin --query >\"$cib\"\n"
 	"    cp \"$cib\" \"$cib.before\"\n"
 	"    pending=$(on \"$cib\" crm_attribute --name " PENDING " --query --quiet --default none)\n"
+	"}\n"
+	"unfinished() {\n"
+	"    [ \"$pending\" = back: ] && set -- --give-up || set -- --back \"${pending#back:}\"\n"
+	"    fail \"the way back is not finished: run this script with $* again\"\n"
 	"}\n"
 	"pend() { on \"$cib\" crm_attribute --name " PENDING " --update \"$1\"; }\n"
 	"has() {\n"
@@ -374,7 +378,7 @@ static void there(struct script *s)
 	      "copy\n"
 	      "case $pending in\n"
 	      "none) replace_ctdbd ;;\n"
-	      "back) fail \"the way back is not finished: run this script with --back again\" ;;\n"
+	      "back:*) unfinished ;;\n"
 	      "\"from:$(crm_node --name)\")\n"
 	      "    crm_resource --wait\n"
 	      "    ! runs p_smbd || fail \"cotdb does not have the databases yet: stop c_smbd "
@@ -500,21 +504,24 @@ static void back(struct script *s)
 		if (s->old->daemon[d] != NULL)
 			fprintf(s->out, "on \"$cib\" hold %s\n", s->old->daemon[d]->id);
 	manages_set(s, false);
-	fputs(
-	    "stop p_smbd\n"
-	    "if [ -n \"$1\" ]; then\n"
-	    "    cotdb migrate --back \"$1\"\n"
-	    "    [ ! -d \"$dbdir/persistent\" ] || cp -a \"$dbdir/persistent\" \"$1/ctdbd-had\"\n"
-	    "fi\n"
-	    "stop p_cotdb\n"
-	    "pend back\n"
-	    "push\n"
-	    "}\n\n"
-	    "back() {\n"
-	    "copy\n"
-	    "if [ \"$pending\" = back ]; then crm_resource --wait; else replace_cotdb \"$1\"; fi\n"
-	    "for file in ${1:+\"$1\"/*.bak}; do\n   ",
-	    s->out);
+	fputs("stop p_smbd\n"
+	      "if [ -n \"$1\" ]; then\n"
+	      "    cotdb migrate --back \"$1\"\n"
+	      "    [ ! -d \"$dbdir/persistent\" ] || cp -a \"$dbdir/persistent\" \"$1/ctdbd-had\"\n"
+	      "fi\n"
+	      "stop p_cotdb\n"
+	      "pend \"back:$1\"\n"
+	      "push\n"
+	      "}\n\n"
+	      "back() {\n"
+	      "copy\n"
+	      "case $pending in\n"
+	      "\"back:$1\") crm_resource --wait ;;\n"
+	      "back:*) unfinished ;;\n"
+	      "*) replace_cotdb \"$1\" ;;\n"
+	      "esac\n"
+	      "for file in ${1:+\"$1\"/*.bak}; do\n   ",
+	      s->out);
 	word(s, migrate_old_param(s->old, "ctdb_binary", "ctdb"));
 	fputs(" restoredb \"$file\" || fail \"$file is not restored, so Samba stays stopped: run "
 	      "this again when ctdbd is well\"\ndone\ncopy\n",
