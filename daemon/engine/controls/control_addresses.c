@@ -157,8 +157,9 @@ int32_t control_list_addresses(struct control_request *r, struct control_answer 
 int32_t control_set_iface_link_state(struct control_request *r, struct control_answer *a)
 {
 	(void)r;
-	return control_refuse(a, "the kernel says whether an interface has a link; to keep an "
-				 "address off a node: crm resource ban RESOURCE NODE");
+	return control_refuse(a,
+			      "the kernel says whether an interface has a link; Pacemaker keeps an "
+			      "address off a node by: crm resource ban RESOURCE NODE");
 }
 
 int32_t control_addresses(struct control_request *r, struct control_answer *a)
