@@ -110,6 +110,8 @@ class Servers(Lab):
     def cluster_make(self) -> None:
         with_crmsh, with_pcs, filesystem = page.blocks(INSTALL["A new cluster"])
         self.type_block(with_pcs if self.has_pcs else with_crmsh)
+        for k in 1, 2:
+            expect("2Node" in self.sh(k, "corosync-quorumtool -s"), "either node alone would have quorum")
         self.type_block(filesystem)
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
