@@ -9,8 +9,7 @@
   --stop                    end at the first failure
   --times N                 the whole selection N times
   --jobs N                  as many tests at once (default 2: most of them wait most of the time);
-                            "unit", "bench/ring", "samba/kill" and those with virtual machines run alone,
-                            the two with systemd beside each other
+                            "unit", "bench/ring", "samba/kill" and those with virtual machines run alone
 
 It installs the Debian packages it misses, builds what is not built (in build/, or $SANDBOX_BUILD),
 prints a line for each test, the end of its log when it failed, what was not run and why, and last
@@ -40,8 +39,6 @@ sys.path[:0] = [HERE, SOURCE + "/tools/sandbox.d"]
 SECONDS, NOT_RUN, ENDED = 300, 77, 130
 # They want all processors, or measure
 ALONE = ["unit", "bench/ring", "samba/kill", "vm", "packages/apparmor", "packages/selinux"]
-# Of those, these keep one processor busy each
-IN_PAIRS = ["vm/systemd-crmsh", "vm/systemd-pcs"]
 # What a folder's `run` is given: in the quick tier, and with --all
 ARGUMENTS = {"sim": (["--seeds", "1-1000"], ["--new", "20000"])}
 
@@ -52,9 +49,6 @@ class Test:
 
     def is_in(self, names):
         return any(self.name == n or self.name.startswith(n.rstrip("/") + "/") for n in names)
-
-    def phase(self) -> int:
-        return 1 if self.is_in(IN_PAIRS) else 0 if self.is_in(ALONE) else 2
 
 
 def seconds_of(path):
@@ -262,9 +256,9 @@ def main(args):
 
     running = Running()
     work = [(t, number) for number in range(ask.times) for t in chosen]
-    for phase, jobs in enumerate([1, min(ask.jobs, 2), ask.jobs]):
-        part = [w for w in work if w[0].phase() == phase]
-        with concurrent.futures.ThreadPoolExecutor(max(jobs, 1)) as pool:
+    for alone in True, False:
+        part = [w for w in work if w[0].is_in(ALONE) == alone]
+        with concurrent.futures.ThreadPoolExecutor(1 if alone else max(ask.jobs, 1)) as pool:
             doing = {pool.submit(run, t, logs, logs + "/inst", running, number): t for t, number in part}
             for done in concurrent.futures.as_completed(doing):
                 tell(doing[done], *done.result())
