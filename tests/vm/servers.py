@@ -35,8 +35,9 @@ SLOW = 600                          # seconds for what takes these machines one 
 ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 # What the pages leave to the reader. A resource agent needs seconds in these machines, and the example's monitors would
 # take all their time: so its intervals and time-outs are made ten times as long. So are those of the daemon for its own
-# work: an engine that joins needs more than ten seconds there to make its files.
-PATIENT = "hang_timeout=100s peer_timeout=100s state_timeout=150s retire_timeout=30s revoke_timeout=100s"
+# work: making or reading the volatile databases can take more than ten seconds there.
+PATIENT = ("hang_timeout=100s peer_timeout=100s state_timeout=150s retire_timeout=30s revoke_timeout=100s "
+           "drain_timeout=100s stop_timeout=50s")
 FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
              "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' -e s/=eth0/=vec0/ "
