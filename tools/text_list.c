@@ -8,14 +8,14 @@
 
 void text_list_add(char ***list, size_t *n, const char *format, ...)
 {
-	char **longer = realloc(*list, (*n + 1) * sizeof(*longer)), *text;
+	char **longer = realloc(*list, (*n + 1) * sizeof(*longer));
 	va_list args;
 
-	va_start(args, format);
-	if (longer == NULL || vasprintf(&text, format, args) < 0)
+	if (longer == NULL)
 		abort();
+	va_start(args, format);
+	longer[(*n)++] = text_vformat(format, args);
 	va_end(args);
-	longer[(*n)++] = text;
 	*list = longer;
 }
 
@@ -33,4 +33,24 @@ char *text_copy(const char *text)
 	if (copy == NULL)
 		abort();
 	return copy;
+}
+
+char *text_vformat(const char *format, va_list args)
+{
+	char *text;
+
+	if (vasprintf(&text, format, args) < 0)
+		abort();
+	return text;
+}
+
+char *text_format(const char *format, ...)
+{
+	char *text;
+	va_list args;
+
+	va_start(args, format);
+	text = text_vformat(format, args);
+	va_end(args);
+	return text;
 }

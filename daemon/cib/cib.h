@@ -233,6 +233,8 @@ bool cib_keeps_off(const struct cib *cib, size_t i, const char *node);
 bool cib_keeps_cotdb_off(const struct cib *cib, const char *node);
 /* The same by its own location constraints, which takes less time */
 bool cib_bans(const struct cib *cib, const struct cib_primitive *p, const char *node);
+/* Whether rsc-pattern, an extended expression that "!" inverts, means the outermost resource of that id */
+bool cib_pattern_matches(const char *pattern, const char *id);
 /* cib_param() on the node of that name: rules about what is written down of a node are decided */
 struct cib_value cib_param_on(const struct cib *cib, const struct cib_primitive *p,
 			      const char *name, const char *node);

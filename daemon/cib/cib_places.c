@@ -94,17 +94,16 @@ static enum truth is_in_set(const struct cib *cib, const struct cib_primitive *p
 	return is;
 }
 
-/* Patterns are for the outermost resources */
-static bool pattern_matches(const struct cib_primitive *p, const char *pattern)
+/* As unpack_simple_location() of Pacemaker */
+bool cib_pattern_matches(const char *pattern, const char *id)
 {
-	const char *whole = attr_of(p->xml, "id");
 	bool is_not = pattern != NULL && pattern[0] == '!', matches;
 	regex_t regex;
 
-	if (whole == NULL || pattern == NULL ||
+	if (id == NULL || pattern == NULL ||
 	    regcomp(&regex, pattern + is_not, REG_EXTENDED | REG_NOSUB) != 0)
 		return false;
-	matches = regexec(&regex, whole, 0, NULL, 0) == 0;
+	matches = regexec(&regex, id, 0, NULL, 0) == 0;
 	regfree(&regex);
 	return matches != is_not;
 }
@@ -115,7 +114,7 @@ bool cib_location_is_about(const struct cib *cib, const xmlNode *location,
 	FOR_EACH_CHILD (set, location, "resource_set")
 		if (is_in_set(cib, p, set) != NO)
 			return true;
-	return pattern_matches(p, attr_of(location, "rsc-pattern")) ||
+	return cib_pattern_matches(attr_of(location, "rsc-pattern"), attr_of(p->xml, "id")) ||
 	       is_named(cib, p, attr_of(location, "rsc")) != NO;
 }
 
@@ -314,10 +313,11 @@ static enum truth may_run(const struct cib *cib, const struct cib_primitive *p, 
 	};
 
 	FOR_EACH_CHILD (location, child_of(cib_configuration(cib), "constraints"), "rsc_location") {
-		location_add(&at, location, location,
-			     pattern_matches(p, attr_of(location, "rsc-pattern"))
-				 ? YES
-				 : is_named(cib, p, attr_of(location, "rsc")));
+		location_add(
+		    &at, location, location,
+		    cib_pattern_matches(attr_of(location, "rsc-pattern"), attr_of(p->xml, "id"))
+			? YES
+			: is_named(cib, p, attr_of(location, "rsc")));
 		FOR_EACH_CHILD (set, location, "resource_set")
 			location_add(&at, location, set, is_in_set(cib, p, set));
 	}

@@ -14,8 +14,7 @@ static void rule(struct migrate_writer *w, const char *id, const char *resource,
 	enum { ID, RESOURCE, ATTRIBUTE, EXPRESSION, WORDS };
 	char *expression, *word[WORDS];
 
-	if (asprintf(&expression, "%s eq %s", attribute, value) < 0)
-		abort();
+	expression = text_format("%s eq %s", attribute, value);
 	word[ID] = migrate_quote(id);
 	word[RESOURCE] = migrate_quote(resource);
 	word[ATTRIBUTE] = migrate_quote(attribute);
@@ -38,8 +37,7 @@ void migrate_link_rule(struct migrate_writer *w, const char *id, const char *add
 {
 	char *attribute;
 
-	if (asprintf(&attribute, LINK_ATTRIBUTE "%s", address) < 0)
-		abort();
+	attribute = text_format(LINK_ATTRIBUTE "%s", address);
 	rule(w, id, address, "-INFINITY", attribute, LINK_DOWN);
 	free(attribute);
 }

@@ -13,8 +13,11 @@
 /* ---- comments ---- */
 
 /* In lines of a fair width, each behind '#'; no character of a value can end a line or move the cursor */
-static void comment_put(FILE *out, const char *indent, const char *text)
+static void comment_put(FILE *out, const char *indent, const char *raw)
 {
+	char *whole = text_copy(raw), *text = whole;
+
+	clean(whole);
 	while (*text != '\0') {
 		size_t len = strlen(text), room = WIDTH - strlen(indent);
 
@@ -24,15 +27,11 @@ static void comment_put(FILE *out, const char *indent, const char *text)
 			if (len == 0)
 				len = strcspn(text, " ");
 		}
-		fprintf(out, "#%s", indent);
-		for (size_t i = 0, n; i<len; i += n> 0 ? n : 1) {
-			n = clean_character((const uint8_t *)text + i, len - i);
-			fwrite(n > 0 ? text + i : "?", 1, n > 0 ? n : 1, out);
-		}
-		fputc('\n', out);
+		fprintf(out, "#%s%.*s\n", indent, (int)len, text);
 		text += len;
 		text += strspn(text, " ");
 	}
+	free(whole);
 }
 
 void migrate_comment(struct migrate_writer *w, const char *format, ...)
@@ -41,8 +40,7 @@ void migrate_comment(struct migrate_writer *w, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	if (vasprintf(&text, format, args) < 0)
-		abort();
+	text = text_vformat(format, args);
 	va_end(args);
 	if (*text == '\0')
 		fputs("#\n", w->out);
@@ -56,23 +54,20 @@ static void item_print(struct migrate_writer *w, const struct migrate_item *i)
 	bool is_parameter = i->row != NULL && i->row->kind == MIGRATE_PARAMETER;
 	bool is_file = i->line == 0 && !is_parameter, is_conf = !is_file && slash != NULL;
 	char *text, where[600];
-	int len;
 
 	if (i->line == 0)
 		(void)snprintf(where, sizeof(where), "%s", i->file);
 	else
 		(void)snprintf(where, sizeof(where), "%s:%u", i->file, i->line);
 	if (is_file)
-		len = asprintf(&text, "%s", where);
+		text = text_copy(where);
 	else if (*i->name == '\0')
-		len = asprintf(&text, "%s: %.*s", where, VALUE_MOST, i->value);
+		text = text_format("%s: %.*s", where, VALUE_MOST, i->value);
 	else if (is_conf)
-		len = asprintf(&text, "%s: [%.*s] %s = %.*s", where, (int)(slash - i->name),
-			       i->name, slash + 1, VALUE_MOST, i->value);
+		text = text_format("%s: [%.*s] %s = %.*s", where, (int)(slash - i->name), i->name,
+				   slash + 1, VALUE_MOST, i->value);
 	else
-		len = asprintf(&text, "%s: %s=%.*s", where, i->name, VALUE_MOST, i->value);
-	if (len < 0)
-		abort();
+		text = text_format("%s: %s=%.*s", where, i->name, VALUE_MOST, i->value);
 	comment_put(w->out, " ", text);
 	free(text);
 }
@@ -130,9 +125,9 @@ void migrate_param(struct migrate_writer *w, struct migrate_primitive *p,
 				wrong);
 		return;
 	}
-	if (p->params == sizeof(p->param) / sizeof(p->param[0]) ||
-	    asprintf(&text, "%s=%s", name, value) < 0)
+	if (p->params == sizeof(p->param) / sizeof(p->param[0]))
 		abort();
+	text = text_format("%s=%s", name, value);
 	p->param[p->params++] = migrate_quote(text);
 	free(text);
 }

@@ -63,9 +63,7 @@ static int add_folder(struct migrate_copies *c, const char *path, int depth)
 		const char *name = entry[i]->d_name;
 		char *below;
 
-		if (asprintf(&below, "%s%s%s", path, path[strlen(path) - 1] == '/' ? "" : "/",
-			     name) < 0)
-			abort();
+		below = text_format("%s%s%s", path, path[strlen(path) - 1] == '/' ? "" : "/", name);
 		if (strcmp(name, "volatile") == 0 || strcmp(name, "state") == 0)
 			text_list_add(
 			    &c->skipped, &c->skipped_n,
@@ -88,8 +86,7 @@ static bool is_beside_persistent(const char *path, const char *name)
 	struct stat st;
 	bool is;
 
-	if (asprintf(&folder, "%.*spersistent", (int)(name - path), path) < 0)
-		abort();
+	folder = text_format("%.*spersistent", (int)(name - path), path);
 	is = stat(folder, &st) == 0 && S_ISDIR(st.st_mode);
 	free(folder);
 	return is;
@@ -125,8 +122,7 @@ static int add(struct migrate_copies *c, const char *path, int depth)
 		return 0;
 	}
 	/* `cotdb db restore` looks for a name without a slash among the cluster's own files */
-	if (asprintf(&copy.path, "%s%s", slash != NULL ? "" : "./", path) < 0)
-		abort();
+	copy.path = text_format("%s%s", slash != NULL ? "" : "./", path);
 	c->copy = reallocarray(c->copy, c->n + 1, sizeof(*c->copy));
 	if (c->copy == NULL)
 		abort();

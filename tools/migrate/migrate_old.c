@@ -78,6 +78,15 @@ xmlNode *migrate_copy_to(xmlNode *parent, const xmlNode *element, bool is_deep)
 	return copy;
 }
 
+xmlNode *migrate_element_new(const struct migrate_old *old, const char *name)
+{
+	xmlNode *n = xmlNewDocNode(old->added, NULL, (const xmlChar *)name, NULL);
+
+	if (n == NULL)
+		abort();
+	return n;
+}
+
 bool migrate_is_gone(const struct migrate_old *old, const xmlNode *n)
 {
 	for (size_t i = 0; i < old->gones; i++)
@@ -386,14 +395,20 @@ static void group_check(struct migrate_old *old, const struct cib_primitive *dae
 	}
 }
 
+bool migrate_is_stop(const xmlNode *n)
+{
+	const char *value = attr_of(n, "value");
+
+	return is_element(n, "nvpair") && is_same(attr_of(n, "name"), "target-role") &&
+	       value != NULL && strcasecmp(value, "Stopped") == 0;
+}
+
 /* By target-role of the clone or group itself, or of the group in it */
 static bool is_stopped(const xmlNode *outer)
 {
 	FOR_EACH_CHILD (set, outer, "meta_attributes")
 		FOR_EACH_CHILD (n, set, "nvpair")
-			if (is_same(attr_of(n, "name"), "target-role") &&
-			    attr_of(n, "value") != NULL &&
-			    strcasecmp(attr_of(n, "value"), "Stopped") == 0)
+			if (migrate_is_stop(n))
 				return true;
 	return child_of(outer, "group") != NULL && is_stopped(child_of(outer, "group"));
 }

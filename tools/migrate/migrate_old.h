@@ -76,6 +76,10 @@ void migrate_ids_check(struct migrate_old *old, const struct migrate_writer *w);
 void migrate_attr_set(xmlNode *element, const char *name, const char *value);
 /* A copy as the last child of parent; is_deep: with its children */
 xmlNode *migrate_copy_to(xmlNode *parent, const xmlNode *element, bool is_deep);
+/* An element of old->added, which has no parent yet */
+xmlNode *migrate_element_new(const struct migrate_old *old, const char *name);
+/* Whether the element is the <nvpair> target-role=Stopped */
+bool migrate_is_stop(const xmlNode *n);
 
 /* ---- migrate_ties.c ---- */
 

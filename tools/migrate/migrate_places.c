@@ -8,8 +8,9 @@
 #include "config.h"
 #include "migrate_old.h"
 
-#include <regex.h>
 #include <stdlib.h>
+
+#include "tools/text_list.h"
 
 struct places {
 	struct migrate_old *old;
@@ -67,8 +68,7 @@ static void ids_extend(xmlNode *element, const char *end)
 	char *id;
 
 	if (attr_of(element, "id") != NULL) {
-		if (asprintf(&id, "%s-%s", attr_of(element, "id"), end) < 0)
-			abort();
+		id = text_format("%s-%s", attr_of(element, "id"), end);
 		migrate_attr_set(element, "id", id);
 		free(id);
 	}
@@ -86,8 +86,7 @@ static void cli_id_set(xmlNode *copy, const char *id, const char *from, const ch
 
 	if (begin == 0 || strncmp(id + begin, from, strlen(from)) != 0)
 		return;
-	if (asprintf(&text, "%.*s%s%s", (int)begin, id, to, id + begin + strlen(from)) < 0)
-		abort();
+	text = text_format("%.*s%s%s", (int)begin, id, to, id + begin + strlen(from));
 	migrate_attr_set(copy, "id", text);
 	free(text);
 }
@@ -135,19 +134,6 @@ static void constraint_copy(const struct places *p, const xmlNode *constraint)
 	}
 }
 
-/* unpack_simple_location() of Pacemaker: an extended expression, which "!" inverts, on the outermost resources */
-static bool matches(const char *pattern, const char *id)
-{
-	bool is_inverted = *pattern == '!', is;
-	regex_t r;
-
-	if (regcomp(&r, pattern + is_inverted, REG_EXTENDED | REG_NOSUB) != 0)
-		return false;
-	is = regexec(&r, id, 0, NULL, 0) == 0;
-	regfree(&r);
-	return is != is_inverted;
-}
-
 /* The constraint stays; a clone whose new name it misses gets a copy */
 static void pattern_follow(const struct places *p, const xmlNode *location, const char *pattern)
 {
@@ -160,12 +146,13 @@ static void pattern_follow(const struct places *p, const xmlNode *location, cons
 			const struct cib_primitive *daemon = p->old->daemon[d];
 			struct heirs h = { .n = 0 };
 
-			if (daemon != NULL && matches(pattern, attr_of(daemon->xml, "id")))
+			if (daemon != NULL &&
+			    cib_pattern_matches(pattern, attr_of(daemon->xml, "id")))
 				h = heirs_of(p, daemon->id);
 			for (size_t i = 0; i < h.n; i++)
 				is_meant |= strcmp(h.id[i], clones[k]) == 0;
 		}
-		if (is_meant && !matches(pattern, clones[k]))
+		if (is_meant && !cib_pattern_matches(pattern, clones[k]))
 			copy_for(p, location, clones[k], false);
 	}
 }

@@ -114,16 +114,12 @@ void migrate_problem(struct migrate_config *c, const char *file, unsigned int li
 {
 	char *what, *text;
 	va_list args;
-	int len;
 
 	va_start(args, format);
-	len = vasprintf(&what, format, args);
+	what = text_vformat(format, args);
 	va_end(args);
-	if (len >= 0)
-		len = line > 0 ? asprintf(&text, "%s:%u: %s", file, line, what)
-			       : asprintf(&text, "%s: %s", file, what);
-	if (len < 0)
-		abort();
+	text = line > 0 ? text_format("%s:%u: %s", file, line, what)
+			: text_format("%s: %s", file, what);
 	free(what);
 	c->problem = migrate_grow(c->problem, c->problems, sizeof(*c->problem));
 	c->problem[c->problems++] = text;

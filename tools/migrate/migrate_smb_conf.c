@@ -198,8 +198,7 @@ static int file_replace(const struct file *f, const char *at, const char *sectio
 
 	if (path == NULL)
 		return -errno;
-	if (asprintf(&temporary, "%s.XXXXXX", path) < 0)
-		abort();
+	temporary = text_format("%s.XXXXXX", path);
 	fd = mkostemp(temporary, O_CLOEXEC);
 	rc = fd < 0 ? -errno : fd_write(fd, f->text, (size_t)(at - f->text));
 	if (rc == 0)

@@ -397,26 +397,14 @@ static void there(struct script *s)
 static void stops_remove(xmlNode *parent)
 {
 	for (xmlNode *n = child_of(parent, NULL), *next; n != NULL; n = next) {
-		const char *name = attr_of(n, "name"), *value = attr_of(n, "value");
-
 		next = next_of(n->next, NULL);
-		if (is_element(n, "nvpair") && name != NULL && value != NULL &&
-		    strcmp(name, "target-role") == 0 && strcasecmp(value, "Stopped") == 0) {
+		if (migrate_is_stop(n)) {
 			xmlUnlinkNode(n);
 			xmlFreeNode(n);
 		} else {
 			stops_remove(n);
 		}
 	}
-}
-
-static xmlNode *section_make(struct script *s, const char *section)
-{
-	xmlNode *n = xmlNewDocNode(s->old->added, NULL, (const xmlChar *)section, NULL);
-
-	if (n == NULL)
-		abort();
-	return n;
 }
 
 /* A clone of a group, or a group, with its daemons not stopped; its other members stay as they were */
@@ -437,7 +425,7 @@ static void originals(struct script *s)
 {
 	static const char *const sections[] = { "resources", "tags", "constraints" };
 	const struct migrate_old *old = s->old;
-	xmlNode *list = section_make(s, "resources");
+	xmlNode *list = migrate_element_new(s->old, "resources");
 
 	for (size_t d = 0; d < OLD_DAEMONS; d++) {
 		bool is_new = old->daemon[d] != NULL && !migrate_is_gone(old, old->daemon[d]->xml);
@@ -450,7 +438,7 @@ static void originals(struct script *s)
 	}
 	xmlFreeNode(list);
 	for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
-		list = section_make(s, sections[i]);
+		list = migrate_element_new(s->old, sections[i]);
 		FOR_EACH_CHILD (n, child_of(cib_configuration(old->cib), sections[i]), NULL)
 			if (migrate_is_gone(old, n))
 				stops_remove(migrate_copy_to(list, n, true));
@@ -541,8 +529,8 @@ static void carried_fill(struct script *s, char **nmbd, char **addresses)
 	const char *most = cib_clone_meta(old->cib, old->daemon[OLD_CTDBD], "clone-max").text;
 
 	*nmbd = NULL;
-	if (p != NULL && asprintf(nmbd, "%s:%s", p->cls, p->type) < 0)
-		abort();
+	if (p != NULL)
+		*nmbd = text_format("%s:%s", p->cls, p->type);
 	*addresses = migrate_cloned_addresses(old);
 	s->w.carried = (struct migrate_carried){
 		.has_constraints = true,

@@ -402,26 +402,16 @@ static void pair_keep(struct migrate_old *old, const xmlNode *pair, unsigned int
 	copy = migrate_copy_to(old->constraints, pair, true);
 	if (number == NULL)
 		return;
-	if (asprintf(&id, "%s-part%u", attr_of(pair, "id"), ++*number) < 0)
-		abort();
+	id = text_format("%s-part%u", attr_of(pair, "id"), ++*number);
 	migrate_attr_set(copy, "id", id);
 	free(id);
-}
-
-static xmlNode *element_make(struct migrate_old *old, const char *name)
-{
-	xmlNode *n = xmlNewDocNode(old->added, NULL, (const xmlChar *)name, NULL);
-
-	if (n == NULL)
-		abort();
-	return n;
 }
 
 /* is_trial: only its addresses are noted */
 static void constraint_carry(struct migrate_old *old, const xmlNode *constraint, bool is_trial)
 {
 	const struct form *f = form_of(constraint);
-	xmlNode *pairs = element_make(old, "constraints");
+	xmlNode *pairs = migrate_element_new(old, "constraints");
 	unsigned int number = 0;
 
 	pairs_make(old, pairs, constraint);
@@ -449,12 +439,10 @@ static void constraint_carry(struct migrate_old *old, const xmlNode *constraint,
 static void need_add(struct migrate_old *old, const char *needed, const char *dependent)
 {
 	for (const struct form *f = &order; f != NULL; f = f == &order ? &colocation : NULL) {
-		xmlNode *pair = element_make(old, f->element);
+		xmlNode *pair = migrate_element_new(old, f->element);
 		char *id;
 
-		if (asprintf(&id, f == &order ? "o_%1$s_%2$s" : "l_%2$s_%1$s", needed, dependent) <
-		    0)
-			abort();
+		id = text_format(f == &order ? "o_%1$s_%2$s" : "l_%2$s_%1$s", needed, dependent);
 		migrate_attr_set(pair, "id", id);
 		migrate_attr_set(pair, f->id[NEEDED], needed);
 		migrate_attr_set(pair, f->id[DEPENDENT], dependent);
@@ -513,8 +501,7 @@ static void links_write(struct migrate_old *old, struct migrate_writer *w, const
 					p->id);
 			continue;
 		}
-		if (asprintf(&id, "l_%s_link", p->id) < 0)
-			abort();
+		id = text_format("l_%s_link", p->id);
 		migrate_link_rule(w, id, p->id);
 		free(id);
 	}
