@@ -4,6 +4,7 @@
     with DebianRoot("trixie") as root:          # fresh: a minimal system with apt
         root.run(["apt-get", "install", "-y", "samba"], check=True)
     with DebianRoot("bookworm", ["build", "sandbox"]) as root:      # with these groups of tools/install-packages
+    with DebianRoot(BACKPORTS, ["sandbox", "samba"]) as root:       # trixie, with the Samba of its backports
 
 What is done in one is gone when it ends, processes included, and any number can be there at once: each is an
 overlay (overlayfs) above a base system that is made once and kept in /var/cache/cotdb-tests, or $COTDB_ROOTS, and
@@ -28,6 +29,7 @@ INSTALL = os.path.dirname(HERE) + "/tools/install-packages"
 CACHE = os.path.abspath(os.environ.get("COTDB_ROOTS") or "/var/cache/cotdb-tests")
 RELEASES = ["bookworm", "trixie"]       # what cotdb is made for
 OLDEST = "bullseye"                     # has the oldest Pacemaker, corosync and autoconf that it is built with
+BACKPORTS = "trixie-backports"          # has the first Samba with persistent handles, 4.25
 ARCHIVES = "/var/cache/apt/archives"    # where apt keeps the packages that it has downloaded
 NO_DOCUMENTS = "/etc/dpkg/dpkg.cfg.d/tests"
 ENV = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8",
@@ -66,6 +68,13 @@ for process in /proc/[0-9]*; do
 done 2>/dev/null
 """
 
+# $1: a release, $2: its backports. What is installed of Samba, libtdb too, is replaced by the packages of these.
+NEWER_SAMBA = r"""
+sed -n "s/ $1 main$/ $2 main/p" /etc/apt/sources.list >/etc/apt/sources.list.d/backports.list
+apt-get -q --error-on=any update
+apt-get -q -y -t "$2" install $(dpkg-query -W -f '${source:Package} ${Package}\n' | sed -n 's/^samba //p')
+"""
+
 
 class NoRoot(Exception):
     """A root cannot be had; the text says why."""
@@ -86,6 +95,11 @@ def is_inside():
 def other_release():
     """The release that this machine does not have."""
     return next(r for r in reversed(RELEASES) if r != host_release())
+
+
+def stable(release):
+    """The release itself, or the one whose backports it is."""
+    return release.removesuffix("-backports")
 
 
 def read(path):
@@ -144,6 +158,20 @@ def base(release):
     return place
 
 
+def add_layer(release, below, path, argv):
+    """Makes the layer `path` of what argv installs in a root that has the layers below."""
+    place = os.path.dirname(path)
+    print(f"installing packages in {path}", flush=True)
+    with DebianRoot(release, layers=below) as root:
+        # nobody reads documents there
+        root.run(["sh", "-c", f"printf 'path-exclude=/usr/share/%s/*\\n' doc locale >{NO_DOCUMENTS}"], check=True)
+        shutil.copy(INSTALL, root.folder + "/tmp")
+        outside(root.argv(argv), place + ".log", f"the installation of packages in a Debian {release}", env=ENV)
+        root.end()
+        os.remove(f"{root.folder}/upper{NO_DOCUMENTS}")
+        os.rename(root.folder + "/upper", path)
+
+
 def with_packages(release, groups):
     """The layers above the base that have these groups of packages. When the groups have grown, there is one more."""
     names = subprocess.run([INSTALL, "--list", *groups], stdout=-1, text=True, check=True).stdout
@@ -154,21 +182,22 @@ def with_packages(release, groups):
         layers = sorted((int(x) for x in os.listdir(place) if x.isdigit()), reverse=True)
         paths = [f"{place}/{number}" for number in layers]
         if not layers or read(place + "/names") != names:
-            print(f"installing packages in {place}", flush=True)
-            with DebianRoot(release, layers=paths) as root:
-                # nobody reads documents there
-                root.run(["sh", "-c", f"printf 'path-exclude=/usr/share/%s/*\\n' doc locale >{NO_DOCUMENTS}"],
-                         check=True)
-                shutil.copy(INSTALL, root.folder + "/tmp")
-                outside(root.argv(["/tmp/install-packages", *groups]), place + ".log",
-                        f"the installation of packages in a Debian {release}", env=ENV)
-                root.end()
-                os.remove(f"{root.folder}/upper{NO_DOCUMENTS}")
-                paths.insert(0, f"{place}/{len(layers) + 1}")
-                os.rename(root.folder + "/upper", paths[0])
+            paths.insert(0, f"{place}/{len(layers) + 1}")
+            add_layer(release, paths[1:], paths[0], ["/tmp/install-packages", *groups])
             with open(place + "/names", "w") as f:
                 f.write(names)
     return paths
+
+
+def with_backports(release, groups):
+    """The layers of the stable release, and above them one with the newer Samba. That one has dpkg's list of all
+    packages, so it belongs to the layer below it: when the groups have grown, it is made anew."""
+    below = with_packages(stable(release), groups)
+    path = below[0] + "-backports"
+    with locked(release):
+        if not os.path.exists(path):
+            add_layer(stable(release), below, path, ["sh", "-ec", NEWER_SAMBA, "sh", stable(release), release])
+    return [path, *below]
 
 
 def sweep():
@@ -184,20 +213,23 @@ class DebianRoot:
 
     def __init__(self, release, groups=(), binds=(), layers=()):
         """binds: (folder here, its place inside) that it shares; layers: what lies above the base, the highest first"""
-        if release not in (OLDEST, *RELEASES):
-            raise NoRoot(f"there is no Debian {release} for tests, but {OLDEST}, {' and '.join(RELEASES)}")
+        if release not in (OLDEST, *RELEASES, BACKPORTS):
+            raise NoRoot(f"there is no Debian {release} for tests, but {OLDEST}, {', '.join(RELEASES)} and {BACKPORTS}")
         if is_inside():
             raise NoRoot("this is a Debian inside another one already, and there can be none in it")
         if os.getuid():
             raise NoRoot("a Debian of another release needs root: it mounts file systems")
         self.release, self.groups, self.binds, self.layers = release, list(groups), binds, list(layers)
-        self.packages = f"{CACHE}/packages-{release}"
+        self.packages = f"{CACHE}/packages-{stable(release)}"
         self.holder = None
 
     def __enter__(self):
         os.makedirs(CACHE, exist_ok=True)
-        above = with_packages(self.release, self.groups) if self.groups else self.layers
-        layers = [*above, base(self.release)]
+        if self.release == BACKPORTS:
+            above = with_backports(self.release, self.groups or ["samba"])
+        else:
+            above = with_packages(self.release, self.groups) if self.groups else self.layers
+        layers = [*above, base(stable(self.release))]
         with locked("runs"):        # nobody sweeps a folder that is not locked yet
             sweep()
             self.folder = tempfile.mkdtemp(prefix="run-", dir=CACHE)

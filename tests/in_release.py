@@ -3,18 +3,21 @@
 
 It has a copy of the checkout, at the same path, so that what autoconf and make write for one release does not meet
 the other's. The copy stays in build-RELEASE/ and has its build folder in itself: the next run builds only what has
-changed.
+changed. A release and its backports have one copy: they differ only in Samba.
 """
 import fcntl
 import os
 import shutil
 import signal
 import subprocess
+import sys
 
-from debian_root import ENV, DebianRoot
+from debian_root import ENV, DebianRoot, NoRoot, stable
 
 SOURCE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 PASSED = "CI", "TERM", "TESTS_LOGS"     # environment that holds inside, too
+GROUPS = ["build", "sandbox", "tests"]  # of packages: what tests/run needs
+NOT_RUN = 77
 
 
 def sources():
@@ -60,13 +63,30 @@ def copy_sources(copy):
 
 def run(release, groups, argv, binds=()):
     """Run argv in the checkout inside that release, with these groups of packages; its exit code as a shell has it."""
-    copy = f"{SOURCE}/build-{release}"
+    copy = f"{SOURCE}/build-{stable(release)}"
     env = {**ENV, **{name: os.environ[name] for name in PASSED if name in os.environ}}
+    root = DebianRoot(release, groups, [(copy, SOURCE), *binds])
     copy_sources(copy)
-    with DebianRoot(release, groups, [(copy, SOURCE), *binds]) as root:
+    with root:
         enter = ["sh", "-c", 'cd "$1" && shift && exec "$@"', "sh", SOURCE, *argv]
         child = subprocess.Popen(root.argv(enter), env=env)
         for sig in signal.SIGINT, signal.SIGTERM:
             signal.signal(sig, lambda number, _: child.send_signal(number))
         code = child.wait()
+        # A sandbox ends with the root in any case, but would leave its cgroups on this machine
+        root.run([SOURCE + "/tools/sandbox", "down"], stdin=-3, stdout=-3)
     return code if code >= 0 else 128 - code
+
+
+def run_or_say(release, argv, binds=()):
+    """As run(), with the packages of the tests. Where there can be no such Debian: says why, and returns NOT_RUN."""
+    try:
+        return run(release, GROUPS, argv, binds)
+    except NoRoot as e:
+        print(e)
+        return NOT_RUN
+
+
+def move_to(release):
+    """This program is run once more, inside that release, and ends with the exit code of that run."""
+    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]]))

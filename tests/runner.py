@@ -5,7 +5,8 @@
   sudo tests/run --all      everything
   sudo tests/run NAME...    these; NAME is a test, or a folder of them, as --list prints them
   tests/run --list          their names; those of --all alone are marked
-  --release NAME            the same inside another Debian on this machine: bookworm or trixie
+  --release NAME            the same inside another Debian on this machine: bookworm, trixie, or
+                            trixie-backports, which has Samba 4.25; tests/in-release runs other programs there
   --stop                    end at the first failure
   --times N                 the whole selection N times
   --jobs N                  as many tests at once (default 2: most of them wait most of the time);
@@ -205,11 +206,7 @@ def run_in_release(ask, logs):
     argv = [HERE + "/run", *ask.names, f"--times={ask.times}", f"--jobs={ask.jobs}",
             *["--all"] * ask.all, *["--stop"] * ask.stop]
     os.environ["TESTS_LOGS"] = logs
-    try:
-        return in_release.run(ask.release, ["build", "sandbox", "tests"], argv, [(logs, logs)])
-    except debian_root.NoRoot as e:
-        print(e)
-        return NOT_RUN
+    return in_release.run_or_say(ask.release, argv, [(logs, logs)])
 
 
 def main(args):
@@ -273,7 +270,6 @@ def main(args):
 
 
 import build                                                                    # noqa: E402
-import debian_root                                                              # noqa: E402
 import in_release                                                               # noqa: E402
 
 if __name__ == "__main__":
