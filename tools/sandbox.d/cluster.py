@@ -128,12 +128,18 @@ def up(args):
     ipv6, params = bool(option(args, "--ipv6", False)), take_params(args)
     crypto = not option(args, "--no-crypto", False)
     with_samba = bool(option(args, "--samba", False))
+    persistent_handles = bool(option(args, "--persistent-handles", False))
     names, ids, disk_mb = option(args, "--names"), option(args, "--ids"), int(option(args, "--disk", "0"))
     has_names = not option(args, "--no-nodelist-names", False)
     has_spare_network = bool(option(args, "--spare-network", False))
     if len(args) != 1 or not args[0].isdigit() or not 1 <= int(args[0]) <= MAX_NODES:
         die(f"up N, with N from 1 to {MAX_NODES}")
+    if persistent_handles and not with_samba:
+        die("--persistent-handles needs --samba")
     build.packages("sandbox", *["samba"] * with_samba)
+    if persistent_handles and not smbd.has_persistent_handles():
+        die("--persistent-handles: this Samba has none, they came with 4.25. "
+            "`sudo tests/in-release trixie-backports` starts a shell in a Debian that has it")
     if install:
         build.prepared()
     fs = os.path.abspath(fs)
@@ -141,7 +147,7 @@ def up(args):
     cgroups = next(x.split()[1] for x in open("/proc/self/mounts") if x.split()[2] == "cgroup2")
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
-                has_spare_network=has_spare_network, boot_delay=delay, fs=fs,
+                has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,
                 cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
     conf["inst"] = build.installed() if install else None

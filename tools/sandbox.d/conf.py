@@ -127,6 +127,6 @@ def write_nodes(conf, token):
         write(d + "etc/corosync/corosync.conf", corosync)
         write(d + "etc/corosync/authkey", key, 0o400)
         if conf["samba"]:
-            smbd.write_node(d)
+            smbd.write_node(d, conf["persistent_handles"])
         write(d + "var/lib/pacemaker/cib/cib.xml", cib, 0o600)
         os.chown(d + "var/lib/pacemaker/cib/cib.xml", uid, gid)

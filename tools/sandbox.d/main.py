@@ -11,6 +11,8 @@
       --install               have cotdb in the nodes although --bare is given
       --samba                 and Debian's smbd and winbindd on it, with one share (with --bare:
                               only their configuration)
+      --persistent-handles    with --samba: the share is continuously available. This needs Samba
+                              4.25, as in `tests/in-release trixie-backports`
       --param NAME=VALUE      option of the daemon (several times)
       --fs DIR                the folder that stands for the cluster file system
       --disk MB               a disk of this size for each node's /var/lib/cotdb

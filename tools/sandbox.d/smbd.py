@@ -6,9 +6,10 @@ started directly.
 All nodes share one kernel, so file locks, oplocks, share modes and inotify would work between them
 with no daemon at all: smb.conf turns the kernel's off, and what works then works by the daemon."""
 import os
+import subprocess
 
 import daemon
-from base import die, load_conf, read, request, run_in, until, write
+from base import PATH, die, load_conf, read, request, run_in, until, write
 
 SHARE, USER, PASSWORD = "share", "smbuser", "secret"
 SHARES = [SHARE, "share2", "share3", "share4"]  # so that tests need not share theirs
@@ -38,11 +39,26 @@ kernel share modes = no
 kernel change notify = no
 """ + "".join(f"\n[{share}]\npath = /clusterfs/{share}\nread only = no\n" for share in SHARES)
 
+# Behind it, for `up --persistent-handles`. These need the kernel's locks off, too.
+PERSISTENT_CONF = f"""
+[global]
+persistent handles = yes
+
+[{SHARE}]
+continuous availability = yes
+"""
+
 # A client outside the nodes touches no file of theirs, and none of the host's
 CLIENT_CONF = """[global]
 client min protocol = NT1
 {}"""
 PRIVATE = "lock", "state", "cache", "private", "pid", "ncalrpc"
+
+
+def has_persistent_handles() -> bool:
+    """Whether the Samba that is installed here has them: it knows their parameter from 4.25 on."""
+    return subprocess.run(["testparm", "-s", "--parameter-name=persistent handles", "/dev/null"], stdin=-3, stdout=-3,
+                          stderr=-3, env={"PATH": PATH}, timeout=60).returncode == 0
 
 
 def write_client(folder):
@@ -53,13 +69,13 @@ def write_client(folder):
     return path
 
 
-def write_node(folder):
+def write_node(folder: str, persistent_handles: bool = False) -> None:
     """Files of one node before its first boot; folder: what is laid over its /."""
     for sub in "etc/samba", "var/lib/samba/private", "var/cache/samba", "var/log/samba":
         os.makedirs(folder + sub)
     for sub in "etc/samba", "var/lib/samba", "var/cache/samba":
         os.setxattr(folder + sub, "trusted.overlay.opaque", b"y")
-    write(folder + "etc/samba/smb.conf", SMB_CONF)
+    write(folder + "etc/samba/smb.conf", SMB_CONF + PERSISTENT_CONF * persistent_handles)
     write(folder + "etc/passwd", read("/etc/passwd") + f"{USER}:x:{UID}:{UID}:SMB user:/:/bin/false\n")
     write(folder + "etc/group", read("/etc/group") + f"{USER}:x:{UID}:\n")
 
