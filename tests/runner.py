@@ -230,7 +230,8 @@ def main(args):
     chosen = [t for t in tests
               if (t.is_in(ask.names) if ask.names else ask.all or not t.only_all)]
     chosen.sort(key=lambda t: -t.seconds)       # the longest first, so that none is left alone at the end
-    build.packages("build", "sandbox", "tests", "lint", *["fuzz"] * ask.all)
+    needs_linters = any(t.is_in(["lint", "fuzz"]) for t in chosen)      # another Debian installs them for each run
+    build.packages("build", "sandbox", "tests", *["lint"] * needs_linters, *["fuzz"] * ask.all)
     print(f"logs in {logs}", flush=True)
     build.build(logs + "/inst")
     passed, failed, not_run = 0, [], []
