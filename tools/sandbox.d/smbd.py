@@ -6,6 +6,7 @@ started directly.
 All nodes share one kernel, so file locks, oplocks, share modes and inotify would work between them
 with no daemon at all: smb.conf turns the kernel's off, and what works then works by the daemon."""
 import os
+import shutil
 import subprocess
 
 import daemon
@@ -57,8 +58,9 @@ PRIVATE = "lock", "state", "cache", "private", "pid", "ncalrpc"
 
 def has_persistent_handles() -> bool:
     """Whether the Samba that is installed here has them: it knows their parameter from 4.25 on."""
-    return subprocess.run(["testparm", "-s", "--parameter-name=persistent handles", "/dev/null"], stdin=-3, stdout=-3,
-                          stderr=-3, env={"PATH": PATH}, timeout=60).returncode == 0
+    testparm = shutil.which("testparm", path=PATH)
+    return testparm is not None and subprocess.run([testparm, "-s", "--parameter-name=persistent handles", "/dev/null"],
+                                                   stdin=-3, stdout=-3, stderr=-3, timeout=60).returncode == 0
 
 
 def write_client(folder):
