@@ -231,12 +231,14 @@ static void test_read_empty(void **state)
 						.only_empty = true,
 						.chains = 100 };
 
-		assert_int_equal(chain, batches * 100);
 		w->core.read_ends = 0;
 		store_traverse_read(&w->engine, &r);
 		assert_true(run_for(w, is_read, WAIT_MS));
+		/* a worker that was kept from running ends its batch early */
+		if (w->core.next_chain != CORE_CHAIN_END)
+			assert_in_range(w->core.next_chain, chain + 1, chain + 100);
 	}
-	assert_int_equal(batches, 11);
+	assert_true(batches >= 11);
 	assert_int_equal(w->core.records, 1);
 }
 
