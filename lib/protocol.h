@@ -20,9 +20,12 @@
 #define CTDB_HEADER_SIZE 32U
 /* A packet's length on the client socket is padded to this by a daemon */
 #define CTDB_PADDING 8U
-/* The longest packet that is taken from a client: a large record, its key, and some slack */
-#define CTDB_MAX_PACKET (68U << 20)
-#define CTDB_MAX_NODES	1024U
+/* The longest packet that is taken from a client. Samba and ctdbd keep one in a single piece of talloc's, which is
+ * shorter than this (MAX_TALLOC_SIZE). */
+#define CTDB_MAX_PACKET (256U << 20)
+/* cotdb's own status of a commit that no further attempt can store */
+#define CTDB_COMMIT_TOO_LARGE (-2)
+#define CTDB_MAX_NODES	      1024U
 /* The longest key that is served: CTDB has no limit of its own, Samba's keys are far below */
 #define CTDB_MAX_KEY (63U << 10)
 #define CTDB_MAX_DBS 1024U

@@ -19,7 +19,9 @@
 #include "daemon/core/core.h"
 #include "daemon/files/aside.h"
 #include "daemon/common/kept.h"
+#include "daemon/common/space.h"
 #include "daemon/common/state_file.h"
+#include "daemon/common/tdb_rc.h"
 #include "clean.h"
 #include "db_restore.h"
 #include "db_restore_commit.h"
@@ -32,7 +34,8 @@
 
 #define SEQUENCE       "__db_sequence_number__" /* with its NUL */
 #define RESTORE_MS     60000U			/* all nodes write to their disks */
-#define MOST_BYTES     CTDB_MAX_PACKET
+#define MOST_BYTES     CORE_MAX_RECORD
+#define RECORDS_LIMIT  (SPACE_FILE_LIMIT / 7 * 6) /* a file grows in steps of a tenth */
 #define RECORDS_A_HASH 5
 
 struct restore {
@@ -52,14 +55,6 @@ static bool is_of_all(const struct restore *r)
 
 /* ---- the copy of what is there ---- */
 
-/* libtdb has no code for a file that cannot be made longer (daemon/worker/worker_commit.c) */
-static int copy_errno(struct tdb_context *tdb)
-{
-	enum TDB_ERROR error = tdb_error(tdb);
-
-	return error == TDB_SUCCESS || error == TDB_ERR_NOEXIST || errno == ENOSPC ? -ENOSPC : -EIO;
-}
-
 static int copy_record(void *arg, const struct cotdb_record *r)
 {
 	struct ctdb_record_header header = { .rsn = r->rsn,
@@ -72,9 +67,8 @@ static int copy_record(void *arg, const struct cotdb_record *r)
 			      { (unsigned char *)(uintptr_t)r->data, r->len_bytes } };
 
 	ctdb_record_header_encode(&w, &header);
-	return tdb_storev(arg, key, value, r->len_bytes > 0 ? 2 : 1, TDB_INSERT) == 0
-		   ? 0
-		   : copy_errno(arg);
+	return tdb_storev(arg, key, value, r->len_bytes > 0 ? 2 : 1, TDB_INSERT) == 0 ? 0
+										      : tdb_rc(arg);
 }
 
 /* Under another name until it is whole, and on the disk when this returns. One restore of a database writes at a time,
@@ -92,9 +86,9 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 	if (tdb == NULL)
 		return errno != 0 ? -errno : -EIO;
 	errno = 0;
-	rc = tdb_transaction_start(tdb) == 0 ? cotdb_each(db, copy_record, tdb) : copy_errno(tdb);
+	rc = tdb_transaction_start(tdb) == 0 ? cotdb_each(db, copy_record, tdb) : tdb_rc(tdb);
 	if (rc == 0 && tdb_transaction_commit(tdb) != 0)
-		rc = copy_errno(tdb);
+		rc = tdb_rc(tdb);
 	/* who restores knows of it */
 	if (rc == 0 && fchmod(tdb_fd(tdb), S_IRUSR) != 0)
 		rc = -errno;
@@ -197,12 +191,21 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 
 static int size_check(struct restore *r)
 {
-	if (r->plan.bytes <= CORE_MAX_REPLICA || r->plan.bytes <= r->plan.bytes_now)
+	if (r->plan.bytes <= RECORDS_LIMIT || r->plan.bytes <= r->plan.bytes_now)
 		return 0;
 	return tool_fail(r->t, TOOL_EXIT_FAILED,
-			 "nothing was changed: %s would have %zu MiB, and a node that joins can "
-			 "fetch %u MiB",
-			 r->source.content.database, r->plan.bytes >> 20, CORE_MAX_REPLICA >> 20);
+			 "nothing was changed: the records of %s would take %zu MiB, and its file "
+			 "has room for %llu MiB",
+			 r->source.content.database, r->plan.bytes >> 20, RECORDS_LIMIT >> 20);
+}
+
+/* For a database that is not there, before it is made */
+static int size_check_new(struct restore *r)
+{
+	const struct content nothing = { .n = 0 };
+
+	plan_make(&r->plan, &r->args, &r->source.content, &nothing);
+	return size_check(r);
 }
 
 static int restore_served(struct restore *r)
@@ -227,6 +230,7 @@ static int restore_served(struct restore *r)
 		cotdb_transaction_end(t);
 		return tool_fail_errno(r->t, rc, database);
 	}
+	plan_free(&r->plan);
 	plan_make(&r->plan, &r->args, &r->source.content, &r->served);
 	code = size_check(r);
 	if (r->plan.n > 0 || (r->served.is_partial && is_of_all(r))) {
@@ -305,8 +309,7 @@ static int restore_lost(struct restore *r)
 		slice_of(CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL)),
 		slice_of(r->source.path, strlen(r->source.path)),
 	};
-	const struct content nothing = { .n = 0 },
-			     begin = { .seqnum = c->seqnum, .record = &partial, .n = 1 };
+	const struct content begin = { .seqnum = c->seqnum, .record = &partial, .n = 1 };
 	bool is_large;
 	int code;
 
@@ -315,14 +318,12 @@ static int restore_lost(struct restore *r)
 		    r->t, TOOL_EXIT_FAILED,
 		    "no node has a good file of %s: only all of a copy can be brought back",
 		    c->database);
-	plan_make(&r->plan, &r->args, c, &nothing);
-	code = size_check(r);
+	code = size_check_new(r);
 	is_large = r->plan.bytes > RESTORE_COMMIT_BYTES;
 	if (code == 0)
 		code = whole_replace(r, is_large ? &begin : c);
 	if (code != 0 || !is_large)
 		return code;
-	plan_free(&r->plan);
 	return restore_served(r); /* it is, now */
 }
 
@@ -406,7 +407,7 @@ static int restore_run(struct restore *r)
 		/* one that nobody has attached yet is made */
 		code = state != NULL
 			   ? db_is_served(r->t, r->source.status, r->source.content.database)
-			   : 0;
+			   : size_check_new(r);
 		if (code == 0)
 			code = restore_served(r);
 	}

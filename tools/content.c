@@ -24,7 +24,7 @@
 
 #define SEQUENCE       "__db_sequence_number__" /* with its NUL */
 #define RECOVERY_MAGIC 0xf53bc0e7U		/* libtdb's, of an area that holds something */
-#define FILE_MAX_BYTES (1LL << 30)
+#define FILE_MAX_BYTES (1LL << 32)		/* the most that a TDB can have */
 
 /* ---- records ---- */
 

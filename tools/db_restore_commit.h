@@ -23,6 +23,6 @@ struct restore_commit {
 int restore_commit(struct restore_commit *c, const struct plan *p);
 
 /* More bytes of records than this go in parts */
-#define RESTORE_COMMIT_BYTES (60U << 20) /* the daemon takes 64 MiB (CORE_MAX_RECORD) */
+#define RESTORE_COMMIT_BYTES (60U << 20) /* releases 0.1 and 0.2 take 64 MiB */
 
 #endif

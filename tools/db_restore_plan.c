@@ -346,9 +346,10 @@ static void plan_some(struct plan *p, const struct db_args *a, const struct cont
 	free(s.is_wanted);
 }
 
+/* libtdb gives a record a quarter more than it needs (tdb_allocate_from_freelist()), a header and a last word */
 static size_t record_bytes(struct slice key, struct slice value)
 {
-	return value.len > 0 ? CORE_REPLICA_RECORD + RECORD_HEADER_SIZE + key.len + value.len : 0;
+	return value.len > 0 ? 28 + (RECORD_HEADER_SIZE + key.len + value.len) / 4 * 5 : 0;
 }
 
 static void plan_change(void *arg, const struct content_change *c)

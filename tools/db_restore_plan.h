@@ -16,9 +16,8 @@ struct plan {
 	struct plan_step *step;
 	size_t n, size;
 	size_t added, replaced, deleted;
-	size_t bytes_now,
-	    bytes;	/* that the database has, and will have, as CORE_MAX_REPLICA counts them */
-	char **skipped; /* what is not restored, and why */
+	size_t bytes_now, bytes; /* that the records take, and will take, in the database's file */
+	char **skipped;		 /* what is not restored, and why */
 	size_t skipped_n;
 };
 

@@ -39,6 +39,12 @@ enum standby { STANDBY_OFF, STANDBY_ADMIN, STANDBY_STOPPED, STANDBY_DISABLED, ST
  * a constraint bans it there, or one that cannot be told before it has the address */
 enum address_nic { NIC_BY_NETWORK, NIC_NAMED, NIC_BANNED, NIC_UNKNOWN };
 
+enum ipc_write {
+	IPC_WRITE_DELETES = 1,	  /* as in struct core_change */
+	IPC_WRITE_MAY_LOG = 2,	  /* this engine recovers and closes logs (daemon/files/wal.h) */
+	IPC_WRITE_MAY_RENAME = 4, /* no client has the file open, so a new one may take its place */
+};
+
 enum ipc_type {
 	/* engine -> supervisor */
 	IPC_HEARTBEAT = 1, /* (none): each second, from the loop */
@@ -118,13 +124,16 @@ enum ipc_type {
 			   be stored? */
 	IPC_WORK_APPLY, /* ... u32 generation, u32 tag, u32 1: instead of all that is there, BEFORE:
 			   store it */
-	IPC_WORK_REPLACE, /* ... BEFORE: all records become these (worker_commit.h) */
-	/* BEFORE: u32 1: keep a copy first, u32 n, n x past (history_file.h), u32 hash size: the
-	   file is damaged, so all is done in a new one beside it (aside.h). All or the last may be
+	IPC_WORK_REPLACE, /* ... BEFORE: all records become these (worker_transfer.h) */
+	/* BEFORE: u32 1: keep a copy first, u32 n, n x past (history_file.h); u32 hash size: if not 0, the file is
+	   damaged, and all is done in a new one beside it (aside.h); u32 enum ipc_write, u64 position: in the log, as the
+	   last IPC_WORK_DONE had it, or the bytes that were spooled before these. It may end at each semicolon, or be
 	   missing. */
 	IPC_WORK_MEND, /* ... (total is 0): what a rolled back commit has left is filled with 0 */
-	IPC_WORK_DUMP, /* ... (total is 0): answered by IPC_WORK_PART first */
+	IPC_WORK_DUMP, /* ... (total is 0), u32 chain: a batch from there on; if that is missing, all. Answered by
+			  IPC_WORK_PART first */
 	IPC_WORK_DATA, /* bytes */
+	IPC_WORK_SPOOL, /* as IPC_WORK_CHECK up to total, u64 position: more bytes for IPC_WORK_REPLACE */
 	/* TDB worker -> engine */
 	IPC_WORK_LOCKED =
 	    224,	 /* u64 cookie: the chain lock (or all-record lock) is held by the worker */
@@ -137,7 +146,7 @@ enum ipc_type {
 	IPC_WORK_READ_DONE, /* u64 cookie, u32 next chain, u32: 1 if a record was too long to be
 			       told */
 	IPC_WORK_PART,	    /* u64 cookie, bytes: of a whole database */
-	IPC_WORK_DONE,	    /* u64 cookie, u32 errno */
+	IPC_WORK_DONE,	    /* u64 cookie, u32 errno, u64 position: in the log, or the next chain */
 	IPC_WORK_KEPT,	    /* u64 cookie: the copy that IPC_WORK_REPLACE wants is on disk */
 	/* reclock helper, TDB worker -> engine, at any time */
 	IPC_LOG = 256, /* u32 level (syslog's, and LOG_LEVEL_TRACE), text: to be logged */

@@ -223,3 +223,25 @@ int space_for_replace(int fd, uint64_t records_bytes)
 
 	return rc == 0 && free_bytes < replace_bytes(file_bytes, records_bytes) ? -ENOSPC : rc;
 }
+
+bool space_for_log(int fd, uint64_t log_bytes, bool has_log)
+{
+	uint64_t file_bytes, free_bytes, needed;
+
+	if (file_space(fd, &file_bytes, &free_bytes) != 0)
+		return false;
+	needed = log_bytes + 2 * commit_bytes(file_bytes, log_bytes);
+	/* A new one leaves so much that no admin is warned because of it */
+	if (!has_log)
+		needed += file_bytes + LOW_TIMES * commit_bytes(file_bytes, RECORD_BYTES);
+	return free_bytes >= needed;
+}
+
+bool space_is_near_limit(int fd, uint64_t records_bytes)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 &&
+	       (uint64_t)st.st_size + commit_bytes((uint64_t)st.st_size, records_bytes) >
+		   SPACE_FILE_LIMIT;
+}

@@ -50,5 +50,14 @@ int space_for_commit(int fd, uint64_t records_bytes, bool keeps);
 /* The same for a copy of the file, and a transaction that puts so many bytes in the place of all
  * records */
 int space_for_replace(int fd, uint64_t records_bytes);
+/* Whether there is room to spare for a log of so many bytes and its checkpoint (daemon/files/wal.h), which exist
+ * already or not */
+bool space_for_log(int fd, uint64_t log_bytes, bool has_log);
+
+/* A TDB file ends at 4 GiB. Commits may make it this long; the rest is for what libtdb saves during a transaction. */
+#define SPACE_FILE_LIMIT (3584ULL << 20)
+#define SPACE_FILE_WARN	 (SPACE_FILE_LIMIT / 10 * 8)
+/* Whether a transaction with so many bytes of records might pass it */
+bool space_is_near_limit(int fd, uint64_t records_bytes);
 
 #endif

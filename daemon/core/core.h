@@ -39,7 +39,9 @@ struct core_config {
 	uint32_t told_first;	   /* calls answered first when a record comes (crowd.c); 0: all */
 	uint32_t thrashing_misses; /* in a row, and a record is kept (thrash.c); 0: never */
 	uint32_t probe_bytes;	   /* the padding of a link's probe (probe.c); 0: none */
-	uint32_t nodes;		   /* in corosync's nodelist, whatever runs there; 0: not known */
+	uint32_t protocol; /* the newest that it speaks, to stand in for an older release; 0: all */
+	uint32_t part_bytes; /* of a commit in one packet (commit.c); 0: the usual */
+	uint32_t nodes;	     /* in corosync's nodelist, whatever runs there; 0: not known */
 	uint32_t state_timeout_ms, peer_timeout_ms, lock_timeout_ms, fence_grace_ms,
 	    revoke_timeout_ms;
 	uint32_t recover_pause_ms; /* between recoveries that are only asked for: core_recover() */

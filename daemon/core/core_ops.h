@@ -80,21 +80,22 @@ struct core_ops {
 	/* Persistent and replicated databases, of which every node has all. Slow, so nothing is done
 	 * inside these calls but db_content, which is for a database that is open now. check: may
 	 * these records (a rec_buffer, lent until return) be stored? is_lost: what the file holds
-	 * will be kept aside, which needs room, too. apply: store them as one
-	 * transaction, durably, and note generation and tag; an empty slice: note these only;
-	 * is_whole: they take the place of all that is there. Each is
+	 * will be kept aside, which needs room, too. apply: make the change in one transaction, durably. Each is
 	 * answered once, by core_commit_checked() or core_commit_applied() with its ticket; of a
 	 * database there is one apply or write at a time, in this order.
-	 * send: read all of it, as it is at one moment, to core_transfer_part(). receive: one more
+	 * send: read all of it to core_transfer_part(); it does not change while that is wanted. is_paced: the receiver
+	 * calls core_transfer_taken(), which comes back here as taken. receive: one more
 	 * part of what another node has sent, of a newer cookie: forget the older; with is_last:
 	 * replace the file's content by them as one transaction, then core_transfer_written(). */
 	void (*db_content)(void *world, uint32_t db_id, struct core_content *content);
 	void (*commit_check)(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 			     bool is_lost);
 	void (*commit_apply)(void *world, uint32_t db_id, uint64_t ticket,
-			     const struct core_content *becomes, struct slice records,
-			     bool is_whole);
-	void (*transfer_send)(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie);
+			     const struct core_change *change);
+	void (*transfer_send)(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			      bool is_paced);
+	void (*transfer_taken)(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			       uint64_t bytes);
 	void (*transfer_receive)(void *world, uint32_t db_id, uint64_t cookie, struct slice part,
 				 bool is_last);
 	/* The past of what a database's file holds, as db_content(): what was noted last for a
@@ -113,6 +114,8 @@ struct core_ops {
 	/* What core_commit() was asked for has ended: 0, or CTDB's status and why */
 	void (*committed)(void *world, uint64_t client, uint32_t reqid, int status,
 			  const char *text);
+	/* What core_push_await() waited for is on all nodes */
+	void (*pushed)(void *world, uint64_t client, uint32_t reqid);
 
 	/* Volatile databases: stop the clients (all-record lock), let them go on. core_frozen()
 	 * reports the end of a freeze. */

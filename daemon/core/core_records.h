@@ -100,11 +100,16 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key);
 void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms);
 bool core_is_congested(const struct core *c);
 /* A client of this node wants all active nodes to have a copy of a record as it is here; h->dmaster is this
- * node, or nothing is done. There is no answer: when a commit ends that is asked for later, they have it.
+ * node, or nothing is done. When a commit ends that is asked for later, they have it.
  * 0; 1: like 0, but a peer is congested: read no more from clients for now; -ENOENT: no such database;
  * -EINVAL: not volatile, or too long. */
 int core_push(struct core *c, uint32_t db_id, struct slice key, const struct record_header *h,
 	      struct slice body);
+/* 0: all nodes have what was pushed so far; -EINPROGRESS: ops->pushed follows when they have; -EBUSY: this client
+ * waits for too many already */
+int core_push_await(struct core *c, uint64_t client, uint32_t reqid);
+/* The members whose answer that waits for */
+void core_push_waits(const struct core *c, uint64_t client, struct core_waiters *w);
 
 /* ---- draining ---- */
 

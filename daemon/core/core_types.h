@@ -16,10 +16,7 @@
 #define CORE_MAX_RECORD	    (64U << 20)
 #define CORE_MAX_KEY	    (63U << 10) /* with what goes along it fits a packet of ipc.h */
 #define CORE_MAX_DBS	    1024
-/* Bytes of a whole persistent or replicated database on its way to a node that joins, and of them
- * those that each record has beside key, header and value */
-#define CORE_MAX_REPLICA    (256U << 20)
-#define CORE_REPLICA_RECORD 8U
+#define CORE_MAX_COMMIT	    (256U << 20) /* as much as a client can send */
 
 struct core;
 
@@ -110,6 +107,14 @@ struct core_content {
 	bool has_all; /* every commit of that generation that was reported to a client is in it */
 };
 
+/* What a commit does to a database */
+struct core_change {
+	uint32_t generation, tag; /* of the content that it makes */
+	struct slice records;	  /* a rec_buffer; empty: only the name changes */
+	bool is_whole;		  /* they take the place of all that is there */
+	bool deletes;		  /* a record without a body is removed, not stored */
+};
+
 /* What a content has behind it (content.c): of each generation in which the database was committed
  * to, and that it has gone through, the last commit that is in it. Oldest first, without the
  * content's own; the oldest are forgotten. */
@@ -123,6 +128,7 @@ struct core_history {
 	struct core_epoch epoch[CORE_HISTORY_MAX];
 	size_t n;
 };
+bool content_is_same(const struct core_content *a, const struct core_content *b);
 /* Is everything in b that was reported to a client as stored also in a, which has that past? */
 bool content_covers(const struct core_content *a, const struct core_history *past,
 		    const struct core_content *b);

@@ -80,7 +80,8 @@ struct core {
 	uint64_t tick_settled_ms; /* the settle_ms that status_changed() reported the end of */
 	uint64_t link_due_ms;	  /* when link_tick() has to look */
 	uint32_t link_asks;	  /* of a joiner that was kept out for want of one */
-	size_t writing_n; /* files that are being written: STATE waits for them (replica.c) */
+	size_t
+	    writing_n; /* files that are being written: STATE and ACCEPT wait for them (replica.c) */
 	uint8_t *scratch; /* of mcast.c */
 	size_t scratch_size;
 
@@ -141,8 +142,9 @@ struct core {
 	bool is_swept;	   /* own sweep ended */
 	uint64_t copies_n; /* that the sweep has found, and that can still be read */
 
-	/* push.c, push_queue.c */
+	/* push.c, push_queue.c, push_wait.c */
 	struct push *pushes;
+	struct push_wait *push_waits;
 	uint64_t push_number, push_ticket;
 	size_t push_bytes, pushes_n;
 	struct push_queue push_queue[PUSH_FOR_COUNT];

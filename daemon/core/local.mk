@@ -50,6 +50,7 @@ libcore_a_SOURCES = \
 	daemon/core/records/pass.c daemon/core/records/pass.h \
 	daemon/core/records/push.c \
 	daemon/core/records/push_queue.c \
+	daemon/core/records/push_wait.c \
 	daemon/core/records/readonly.c \
 	daemon/core/records/record.c daemon/core/records/record.h \
 	daemon/core/records/request.c \
@@ -67,6 +68,7 @@ libcore_a_SOURCES = \
 	daemon/core/replicas/db_state.c \
 	daemon/core/replicas/replica.c daemon/core/replicas/replica.h \
 	daemon/core/replicas/restore.c \
+	daemon/core/replicas/transfer.c \
 	daemon/core/status.c \
 	daemon/core/supervisor/past.c daemon/core/supervisor/past.h \
 	daemon/core/supervisor/roster.c daemon/core/supervisor/roster.h \

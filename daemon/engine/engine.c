@@ -303,7 +303,9 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	e->past_generation = persisted->generation;
 	e->core = core_new(&config, &engine_ops, e);
 	cluster_tell_names(e);
+	helpers_busy(e, true);
 	rc = store_find_persistent(e);
+	helpers_busy(e, false);
 	if (rc != 0) {
 		engine_reason_of(e, rc, rc == -ENOMEM ? REASON_ENGINE_RESTARTING : REASON_NO_FOLDER,
 				 "the persistent databases of this node cannot be opened");

@@ -170,14 +170,21 @@ static void op_commit_check(void *world, uint32_t db_id, uint64_t ticket, struct
 }
 
 static void op_commit_apply(void *world, uint32_t db_id, uint64_t ticket,
-			    const struct core_content *becomes, struct slice records, bool is_whole)
+			    const struct core_change *change)
 {
-	store_commit_apply(world, db_id, ticket, becomes, records, is_whole);
+	store_commit_apply(world, db_id, ticket, change);
 }
 
-static void op_transfer_send(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie)
+static void op_transfer_send(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			     bool is_paced)
 {
-	store_transfer_send(world, db_id, to_pnn, cookie);
+	store_transfer_send(world, db_id, to_pnn, cookie, is_paced);
+}
+
+static void op_transfer_taken(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			      uint64_t bytes)
+{
+	store_transfer_taken(world, db_id, to_pnn, cookie, bytes);
 }
 
 static void op_transfer_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice part,
@@ -200,6 +207,11 @@ static void op_history_note(void *world, uint32_t db_id, uint32_t generation, ui
 static void op_transfer_keeps(void *world, uint32_t db_id)
 {
 	store_transfer_keeps(world, db_id);
+}
+
+static void op_pushed(void *world, uint64_t client, uint32_t reqid)
+{
+	clients_pushed(world, client, reqid);
 }
 
 static void op_committed(void *world, uint64_t client, uint32_t reqid, int status, const char *text)
@@ -327,11 +339,13 @@ const struct core_ops engine_ops = {
 	.commit_check = op_commit_check,
 	.commit_apply = op_commit_apply,
 	.transfer_send = op_transfer_send,
+	.transfer_taken = op_transfer_taken,
 	.transfer_receive = op_transfer_receive,
 	.db_history = op_db_history,
 	.history_note = op_history_note,
 	.transfer_keeps = op_transfer_keeps,
 	.committed = op_committed,
+	.pushed = op_pushed,
 	.freeze = op_freeze,
 	.unfreeze = op_unfreeze,
 	.retire = op_retire,

@@ -32,6 +32,7 @@ libengine_a_SOURCES = \
 	daemon/engine/store/store_seqnum.c \
 	daemon/engine/store/store_shape.c \
 	daemon/engine/store/store_sweep.c \
+	daemon/engine/store/store_transfer.c \
 	daemon/engine/store/store_wait.c \
 	daemon/engine/store/store_worker.c \
 	daemon/engine/transport/transport.h \

@@ -5,12 +5,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include "daemon/common/state_file.h"
 #include "lib/fd.h"
 
-enum { ASIDE_TRIES = 1000 };
+enum { ASIDE_TRIES = 1000, COPY_BYTES = 64 << 20 };
 
 static int rename_to_new(const char *from, const char *to)
 {
@@ -66,6 +67,18 @@ int aside_replace(const char *from, const char *path, const char *why, char asid
 	return rc == 0 ? state_folder_sync(path) : rc;
 }
 
+int aside_succeed(const char *from, const char *path, const char *why, char aside[ASIDE_SIZE])
+{
+	struct stat st;
+
+	if (stat(path, &st) != 0 || chown(from, st.st_uid, st.st_gid) != 0 ||
+	    chmod(from, st.st_mode & 07777) != 0)
+		return -errno;
+	if (why != NULL)
+		return aside_replace(from, path, why, aside);
+	return rename(from, path) == 0 ? state_folder_sync(path) : -errno;
+}
+
 static int copy_bytes(int from, int to)
 {
 	static char buf[1 << 17];
@@ -73,6 +86,9 @@ static int copy_bytes(int from, int to)
 	ssize_t n;
 	int rc = 0;
 
+	/* XFS and Btrfs share the blocks instead of copying them. What the kernel does not do is done below. */
+	while (copy_file_range(from, &at, to, NULL, COPY_BYTES, 0) > 0)
+		;
 	while (rc == 0 && (n = pread(from, buf, sizeof(buf), at)) != 0) {
 		if (n < 0) {
 			rc = errno == EINTR ? 0 : -errno;

@@ -11,6 +11,7 @@
 #define ASIDE_SIZE     4200
 /* Behind PATH: a successor that is not whole yet, and of no use when nobody works on it */
 #define ASIDE_UNFINISHED ".tmp"
+#define ASIDE_INCOMING	 ".incoming.tmp" /* ... the records for one, as they come from another node */
 
 /* Gives a file the name of one that is kept of PATH for that reason, for good, and replaces none
  * that has been kept before. from: PATH, or a copy in the same folder that is on disk. 0 or -errno
@@ -19,6 +20,9 @@ int aside_move(const char *from, const char *path, const char *why, char aside[A
 /* A file in the same folder, whole and on disk, takes the place of PATH, which is kept for that
  * reason. Whenever the node stops, PATH is one of the two. 0 or -errno */
 int aside_replace(const char *from, const char *path, const char *why, char aside[ASIDE_SIZE]);
+/* The same with the owner and mode of PATH. why: NULL if PATH need not be kept. If PATH is a link, it is replaced
+ * itself. */
+int aside_succeed(const char *from, const char *path, const char *why, char aside[ASIDE_SIZE]);
 /* Copies what is open as fd, in which nobody writes meanwhile, and keeps that. 0: it is on disk,
  * whole; -errno: there is none */
 int aside_keep(int fd, const char *path, const char *why, char aside[ASIDE_SIZE]);

@@ -4,5 +4,10 @@ noinst_LIBRARIES += libfiles.a
 libfiles_a_SOURCES = \
 	daemon/files/aside.c daemon/files/aside.h \
 	daemon/files/history_file.c daemon/files/history_file.h \
-	daemon/files/store_judge.c daemon/files/store_judge.h
-libfiles_a_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
+	daemon/files/mend.c daemon/files/mend.h \
+	daemon/files/records.c daemon/files/records.h \
+	daemon/files/shape.c daemon/files/shape.h \
+	daemon/files/store_judge.c daemon/files/store_judge.h \
+	daemon/files/wal.c daemon/files/wal.h \
+	daemon/files/wal_file.c daemon/files/wal_file.h
+libfiles_a_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS) $(SODIUM_CFLAGS)

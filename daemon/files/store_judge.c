@@ -166,6 +166,7 @@ static int record_look(struct judge *j, uint32_t at, const struct piece *p, uint
 	if (p->magic == PIECE_DEAD)
 		return 0;
 	j->v->records_n++;
+	j->v->records_bytes += sizeof(*p) + p->len;
 	return p->hash == jenkins_hash(slice_of(bytes, p->key_len)) ||
 		       p->hash == hash_old(bytes, p->key_len)
 		   ? 0
@@ -228,7 +229,7 @@ static void lost_part(const struct judge *j, uint64_t begin, uint64_t end, unsig
 	if (begin == end)
 		return;
 	j->v->traced_bytes += end - begin;
-	if (j->lost != NULL)
+	if (j->lost != NULL && j->lost->take != NULL)
 		j->lost->take(j->lost->arg, (size_t)(j->base - j->file) + (size_t)begin,
 			      (size_t)(end - begin), turn);
 }
@@ -401,6 +402,10 @@ static void lost_look(struct judge *j, uint64_t begin, uint64_t end)
 	while (begin < end) {
 		uint64_t over = end % WORD == 0 ? lost_explain(j, begin, end) : 0;
 
+		if (over == 0 && j->lost != NULL && j->lost->from != 0 && begin >= j->lost->from) {
+			lost_part(j, begin, end, 0);
+			return;
+		}
 		if (over == 0) {
 			j->v->odd_bytes += end - begin;
 			return;
@@ -476,21 +481,66 @@ int store_judge(const void *file, size_t len, struct store_verdict *v,
 	return rc;
 }
 
-int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *lost)
+static int file_map(int fd, void **map, size_t *len)
 {
 	struct stat st;
-	void *map;
-	int rc;
 
-	*v = (struct store_verdict){ 0 };
 	if (fstat(fd, &st) != 0)
 		return -errno;
 	if (st.st_size <= 0)
 		return -EIO;
-	map = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, fd, 0);
-	if (map == MAP_FAILED)
-		return -errno;
-	rc = store_judge(map, (size_t)st.st_size, v, lost);
-	munmap(map, (size_t)st.st_size);
+	*len = (size_t)st.st_size;
+	*map = mmap(NULL, *len, PROT_READ, MAP_SHARED, fd, 0);
+	return *map == MAP_FAILED ? -errno : 0;
+}
+
+int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *lost)
+{
+	void *map = NULL;
+	size_t len = 0;
+	int rc = file_map(fd, &map, &len);
+
+	*v = (struct store_verdict){ 0 };
+	if (rc != 0)
+		return rc;
+	rc = store_judge(map, len, v, lost);
+	munmap(map, len);
 	return rc;
+}
+
+static bool chain_find(struct judge *j, uint32_t hash, struct slice key, void *value, size_t len)
+{
+	size_t head = TDB_HEADER_BYTES + (hash % j->hash_size + 1) * (size_t)WORD;
+	struct piece p;
+
+	for (uint32_t at = tdb_word(j->base, head); at != 0 && piece_take(j, at, &p) == 0;
+	     at = p.next) {
+		const unsigned char *bytes = j->base + at + sizeof(p);
+
+		if (p.magic == PIECE_USED && p.hash == hash && p.key_len == key.len &&
+		    p.data_len == len && key.len + len <= p.len &&
+		    memcmp(bytes, key.p, key.len) == 0) {
+			memcpy(value, bytes + key.len, len);
+			return true;
+		}
+	}
+	return false;
+}
+
+bool store_judge_find(int fd, struct slice key, void *value, size_t len)
+{
+	struct store_verdict v;
+	struct judge j = { .v = &v };
+	void *map = NULL;
+	bool is_found;
+
+	if (file_map(fd, &map, &j.file_len) != 0)
+		return false;
+	j.file = map;
+	is_found = header_read(&j) == 0 &&
+		   (chain_find(&j, hash_old(key.p, (uint32_t)key.len), key, value, len) ||
+		    chain_find(&j, jenkins_hash(key), key, value, len));
+	free(j.span);
+	munmap(map, j.file_len);
+	return is_found;
 }

@@ -5,13 +5,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include "lib/slice.h"
 
 /* What a look at all of a TDB file has found */
 struct store_verdict {
 	const char *why; /* what is damaged, a sentence, lent for good; NULL: nothing */
-	uint64_t records_n;
-	size_t lost_n;	     /* pieces of the file that belong to nothing */
-	uint64_t lost_bytes; /* in all of them */
+	uint64_t records_n, records_bytes; /* bytes: of the pieces that they lie in */
+	size_t lost_n;			   /* pieces of the file that belong to nothing */
+	uint64_t lost_bytes;		   /* in all of them */
 	/* Of these, what neither making the file longer nor a rolled back commit leaves: records
 	 * may be in it that are not in their lists any more */
 	uint64_t odd_bytes;
@@ -27,6 +28,8 @@ struct store_verdict {
 struct store_lost {
 	void (*take)(void *arg, size_t at, size_t len, unsigned int turn);
 	void *arg;
+	size_t
+	    from; /* not 0: the file was no longer before its last transactions, so all that is lost behind is traces */
 };
 enum { STORE_LOST_TURNS = 3 };
 
@@ -44,5 +47,7 @@ int store_judge(const void *file, size_t len, struct store_verdict *v,
 		const struct store_lost *lost);
 /* The same of an open file, whose caller keeps others from writing; -EIO: it is empty, and -errno */
 int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *lost);
+/* Whether the list of that key leads to a record with a value of just len bytes, and these. Any file will do. */
+bool store_judge_find(int fd, struct slice key, void *value, size_t len);
 
 #endif

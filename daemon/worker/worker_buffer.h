@@ -6,6 +6,9 @@
 #include <errno.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/types.h>
+#include <tdb.h>
+#include "lib/cursor.h"
 
 struct worker_buffer {
 	uint8_t *p; /* the caller's to free() */
@@ -27,6 +30,21 @@ static inline int worker_buffer_grow(struct worker_buffer *b, size_t more)
 		return -ENOMEM;
 	b->p = p;
 	b->size = size;
+	return 0;
+}
+
+/* Key and value, each as a block; 0 or -ENOMEM */
+static inline int worker_buffer_add(struct worker_buffer *b, TDB_DATA key, TDB_DATA value)
+{
+	size_t need = 2 * sizeof(uint32_t) + key.dsize + value.dsize;
+	struct writer w;
+
+	if (worker_buffer_grow(b, need) != 0)
+		return -ENOMEM;
+	w = writer_of(b->p + b->len, need);
+	writer_block(&w, key.dptr, key.dsize);
+	writer_block(&w, value.dptr, value.dsize);
+	b->len += w.len;
 	return 0;
 }
 

@@ -7,7 +7,6 @@
  * are robust. Who locks a mutex unlocks it: that is why UNLOCK comes here.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,15 +18,14 @@
 #include "daemon/common/helper_begin.h"
 #include "daemon/common/ipc.h"
 #include "worker_cache.h"
-#include "worker_commit.h"
-#include "worker_past.h"
 #include "worker_read.h"
 #include "worker_sweep.h"
-#include "daemon/files/aside.h"
+#include "worker_transfer.h"
+#include "worker_write.h"
+#include "daemon/files/mend.h"
 #include "daemon/common/log.h"
 
-#define PATH_SIZE     4200
-#define WORK_DATA_MAX (256UL << 20)
+#define PATH_SIZE 4200
 
 struct worker {
 	struct worker_cache cache;
@@ -45,16 +43,14 @@ struct work {
 	struct slice key; /* IPC_WORK_LOCK */
 	struct worker_read read;
 	uint64_t total; /* IPC_WORK_CHECK and the like */
-	uint32_t generation, tag, is_whole, keeps;
-	uint32_t has_past; /* IPC_WORK_APPLY, IPC_WORK_REPLACE */
-	struct history_of past;
-	uint32_t new_hash_size;
+	struct worker_write write;
+	bool is_batch; /* IPC_WORK_DUMP, from read.chain on */
 	uint8_t *data;
 };
 
 static bool work_has_data(enum ipc_type type)
 {
-	return type >= IPC_WORK_CHECK && type <= IPC_WORK_DUMP;
+	return (type >= IPC_WORK_CHECK && type <= IPC_WORK_DUMP) || type == IPC_WORK_SPOOL;
 }
 
 static int answer(enum ipc_type type, uint64_t cookie, const char *text)
@@ -191,74 +187,57 @@ static int work_receive(struct work *work)
 	return 0;
 }
 
-/* The past is on disk before the content that has it. Doing it all again changes nothing. */
-static int work_write(const struct work *work, struct worker_file *f, struct slice data)
-{
-	int rc = work->has_past != 0 ? worker_note(f->tdb, work->path, &work->past) : 0;
-
-	if (rc == 0 && work->keeps != 0) {
-		rc = worker_keep(f->tdb, data);
-		if (rc == 0)
-			rc = answer(IPC_WORK_KEPT, work->cookie, NULL);
-	}
-	if (rc != 0)
-		return rc;
-	if (work->type == IPC_WORK_APPLY)
-		return worker_apply(f->tdb, data, work->generation, work->tag, work->is_whole != 0);
-	return worker_replace(f->tdb, data, work->has_past != 0 && work->past.generation == 0);
-}
-
-static int answer_done(const struct work *work, int rc)
+static int answer_done(const struct work *work, int rc, uint64_t position)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_WORK_DONE);
 
 	writer_u64(&w, work->cookie);
 	writer_u32(&w, (uint32_t)-rc);
+	writer_u64(&w, position);
 	return ipc_send(IPC_FD, &w);
 }
 
-static int work_commit(const struct work *work, struct worker_file *f)
+static int answer_kept(void *arg)
 {
-	struct slice data = slice_of(work->data, work->total);
-	int rc;
+	const struct work *work = arg;
 
-	if ((work->tdb_flags & TDB_SEQNUM) != 0)
-		tdb_enable_seqnum(f->tdb); /* since the file was opened, perhaps */
-	errno = 0;
-	if (work->type == IPC_WORK_CHECK)
-		rc = worker_check(f->tdb, data, work->keeps != 0);
-	else if (work->type == IPC_WORK_APPLY || work->type == IPC_WORK_REPLACE)
-		rc = work_write(work, f, data);
-	else if (work->type == IPC_WORK_MEND)
-		rc = worker_mend(f->tdb);
-	else
-		rc = worker_dump(IPC_FD, f->tdb, work->cookie);
-	return answer_done(work, rc);
+	return answer(IPC_WORK_KEPT, work->cookie, NULL);
 }
 
-/* In a new file beside the one of that name, which is damaged. It is the engine's then, and not
- * among those that stay open; of a check nothing is left. */
-static int work_commit_new(const struct work *work)
+/* An engine that names no chain takes all at once */
+static int work_dump(const struct work *work, struct worker_file *f)
 {
-	char path[PATH_SIZE + sizeof(ASIDE_UNFINISHED)];
-	struct worker_file f = { .path = path };
+	uint32_t chain = work->read.chain;
 	int rc;
 
-	(void)snprintf(path, sizeof(path), "%s" ASIDE_UNFINISHED, work->path);
-	if (unlink(path) != 0 && errno != ENOENT)
-		return answer_done(work, -errno);
-	errno = 0;
-	f.tdb = tdb_open(path, (int)work->new_hash_size, (int)work->tdb_flags,
-			 O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	rc = f.tdb != NULL ? 0 : errno != 0 ? -errno : -EIO;
-	if (rc != 0 || work->type == IPC_WORK_CHECK)
-		(void)unlink(path);
-	if (rc != 0)
-		return answer_done(work, rc);
-	rc = work_commit(work, &f);
-	(void)tdb_close(f.tdb);
-	return rc;
+	do
+		rc = worker_dump(IPC_FD, f->tdb, work->cookie, &chain);
+	while (rc == 0 && !work->is_batch && chain != CORE_CHAIN_END);
+	return answer_done(work, rc, chain);
+}
+
+/* tdb: NULL if the file is damaged */
+static int work_write(const struct work *work, struct tdb_context *tdb)
+{
+	struct worker_write w = work->write;
+	int rc;
+
+	w.path = work->path;
+	w.tdb = tdb;
+	w.tdb_flags = (int)work->tdb_flags;
+	w.change.records = slice_of(work->data, work->total);
+	w.kept = answer_kept;
+	w.arg = (void *)(uintptr_t)work;
+	if (tdb != NULL && (work->tdb_flags & TDB_SEQNUM) != 0)
+		tdb_enable_seqnum(tdb); /* since the file was opened, perhaps */
+	if (work->type == IPC_WORK_CHECK)
+		rc = worker_write_check(&w);
+	else if (work->type == IPC_WORK_APPLY)
+		rc = worker_write_commit(&w);
+	else
+		rc = worker_write_content(&w);
+	return answer_done(work, rc, w.position);
 }
 
 /* What reads or writes whole databases does not run before the clients, as all else of the daemon does.
@@ -266,7 +245,7 @@ static int work_commit_new(const struct work *work)
 static bool work_is_bulk(enum ipc_type type)
 {
 	return type == IPC_WORK_SWEEP || type == IPC_WORK_READ || type == IPC_WORK_DUMP ||
-	       type == IPC_WORK_REPLACE || type == IPC_WORK_MEND;
+	       type == IPC_WORK_SPOOL || type == IPC_WORK_REPLACE || type == IPC_WORK_MEND;
 }
 
 static int work_do_now(struct worker *wk, const struct work *work)
@@ -280,8 +259,13 @@ static int work_do_now(struct worker *wk, const struct work *work)
 	}
 	if (wk->locked != NULL) /* one chain at a time: two could wait for each other */
 		return answer_failed(work, "the worker holds a chain lock", EBUSY);
-	if (work->new_hash_size != 0)
-		return work_commit_new(work);
+	if (work->type == IPC_WORK_SPOOL)
+		return answer_done(work,
+				   worker_spool(work->path, work->write.position,
+						slice_of(work->data, work->total)),
+				   0);
+	if (work->write.new_chains != 0)
+		return work_write(work, NULL);
 	rc = worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f);
 	if (rc != 0)
 		return answer_failed(work, "the database cannot be opened", -rc);
@@ -294,9 +278,18 @@ static int work_do_now(struct worker *wk, const struct work *work)
 		return work_read(work, f);
 	case IPC_WORK_SWEEP:
 		return work_sweep(work, f);
+	case IPC_WORK_MEND:
+		return answer_done(work, mend_file(f->tdb, 0), 0);
+	case IPC_WORK_DUMP:
+		return work_dump(work, f);
 	default:
-		return work_commit(work, f);
+		break;
 	}
+	rc = work_write(work, f->tdb);
+	/* A file that was replaced keeps its room as long as it is open */
+	if (work->type == IPC_WORK_REPLACE)
+		(void)worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f);
+	return rc;
 }
 
 static int work_do(struct worker *wk, const struct work *work)
@@ -318,18 +311,50 @@ static int read_decode(struct cursor *c, struct worker_read *r)
 	       cursor_u32(c, &r->with_empty) || cursor_u32(c, &r->chains);
 }
 
-static int write_decode(struct cursor *c, struct work *work)
+/* Engines of older releases end earlier */
+static int write_decode(struct cursor *c, enum ipc_type type, struct worker_write *w)
 {
-	if (work->type == IPC_WORK_APPLY &&
-	    (cursor_u32(c, &work->generation) || cursor_u32(c, &work->tag) ||
-	     cursor_u32(c, &work->is_whole)))
+	uint32_t is_whole = 0, keeps = 0, has_past = 0, flags = 0;
+
+	if ((type == IPC_WORK_APPLY &&
+	     (cursor_u32(c, &w->change.generation) || cursor_u32(c, &w->change.tag) ||
+	      cursor_u32(c, &is_whole))) ||
+	    (c->left > 0 && (cursor_u32(c, &keeps) || cursor_u32(c, &has_past) || has_past > 1 ||
+			     (has_past != 0 && history_of_read(c, &w->past)))) ||
+	    (c->left > 0 && cursor_u32(c, &w->new_chains)) ||
+	    (c->left > 0 && (cursor_u32(c, &flags) || cursor_u64(c, &w->position))))
 		return -EBADMSG;
-	if (c->left == 0) /* the first release's engine, below which this one was installed */
+	w->change.is_whole = is_whole != 0;
+	w->change.deletes = (flags & IPC_WRITE_DELETES) != 0;
+	w->keeps = keeps != 0;
+	w->has_past = has_past != 0;
+	w->may_log = (flags & IPC_WRITE_MAY_LOG) != 0;
+	w->may_rename = (flags & IPC_WRITE_MAY_RENAME) != 0;
+	return 0;
+}
+
+static int rest_decode(struct cursor *c, struct work *work)
+{
+	if (work_has_data(work->type) &&
+	    (cursor_u64(c, &work->total) || work->total > CORE_MAX_COMMIT))
+		return -EBADMSG;
+	switch (work->type) {
+	case IPC_WORK_LOCK:
+		return cursor_block(c, IPC_MAX, &work->key);
+	case IPC_WORK_READ:
+		return read_decode(c, &work->read);
+	case IPC_WORK_CHECK:
+	case IPC_WORK_APPLY:
+	case IPC_WORK_REPLACE:
+		return write_decode(c, work->type, &work->write);
+	case IPC_WORK_DUMP:
+		work->is_batch = c->left > 0;
+		return work->is_batch ? cursor_u32(c, &work->read.chain) : 0;
+	case IPC_WORK_SPOOL:
+		return cursor_u64(c, &work->write.position);
+	default:
 		return 0;
-	if (cursor_u32(c, &work->keeps) || cursor_u32(c, &work->has_past) || work->has_past > 1 ||
-	    (work->has_past != 0 && history_of_read(c, &work->past)))
-		return -EBADMSG;
-	return c->left == 0 ? 0 : cursor_u32(c, &work->new_hash_size);
+	}
 }
 
 static int work_decode(int type, struct cursor *c, struct work *work)
@@ -346,17 +371,11 @@ static int work_decode(int type, struct cursor *c, struct work *work)
 	case IPC_WORK_REPLACE:
 	case IPC_WORK_MEND:
 	case IPC_WORK_DUMP:
+	case IPC_WORK_SPOOL:
 	case IPC_WORK_READ:
 		if (cursor_u64(c, &work->cookie) ||
 		    cursor_text(c, work->path, sizeof(work->path)) ||
-		    cursor_u32(c, &work->tdb_flags) ||
-		    (type == IPC_WORK_LOCK && cursor_block(c, IPC_MAX, &work->key)) ||
-		    (type == IPC_WORK_READ && read_decode(c, &work->read)) ||
-		    (work_has_data(work->type) && cursor_u64(c, &work->total)) ||
-		    ((type == IPC_WORK_CHECK || type == IPC_WORK_APPLY ||
-		      type == IPC_WORK_REPLACE) &&
-		     write_decode(c, work)) ||
-		    work->total > WORK_DATA_MAX)
+		    cursor_u32(c, &work->tdb_flags) || rest_decode(c, work))
 			return -EBADMSG;
 		break;
 	default:

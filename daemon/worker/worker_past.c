@@ -6,34 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 #include "daemon/files/aside.h"
+#include "daemon/files/records.h"
 #include "daemon/common/log.h"
 #include "daemon/common/space.h"
-
-static int name_take(TDB_DATA key, TDB_DATA value, void *arg)
-{
-	struct history_of *of = arg;
-
-	(void)key;
-	if (value.dsize == RECORD_HEADER_SIZE + sizeof(uint64_t)) {
-		memcpy(&of->generation, value.dptr + GENERATION_OFFSET, sizeof(of->generation));
-		memcpy(&of->tag, value.dptr + TAG_OFFSET, sizeof(of->tag));
-	}
-	return 0;
-}
-
-static TDB_DATA sequence_key(void)
-{
-	static unsigned char key[] = SEQUENCE_KEY;
-
-	return (TDB_DATA){ .dptr = key, .dsize = sizeof(key) };
-}
 
 /* The folder is brought to disk in any case: libtdb does that with the file only, which may be new
  */
 int worker_note(struct tdb_context *tdb, const char *path, const struct history_of *next)
 {
 	static struct history_note note;
-	struct history_of now = { 0 };
+	struct core_content now = tdb != NULL ? records_name(tdb) : (struct core_content){ 0 };
 	int rc = history_file_read(path, &note);
 
 	if (next->generation == 0) /* not cotdb's own, and without a past */
@@ -43,7 +25,6 @@ int worker_note(struct tdb_context *tdb, const char *path, const struct history_
 			    path);
 	else if (rc != 0)
 		return rc;
-	(void)tdb_parse_record(tdb, sequence_key(), name_take, &now);
 	return history_advance(&note, now.generation, now.tag, next)
 		   ? history_file_write(path, &note)
 		   : state_folder_sync(path);
@@ -98,14 +79,12 @@ static bool are_same(struct tdb_context *tdb, struct slice records)
 		struct same s = { .is_it = false };
 
 		if (cursor_block(&c, CORE_MAX_KEY, &key) ||
-		    cursor_block(&c, CORE_MAX_RECORD, &s.value))
+		    cursor_block(&c, CORE_MAX_COMMIT, &s.value))
 			return false;
 		if (!has_content(key.p, key.len, s.value.len))
 			continue;
 		coming++;
-		if (tdb_parse_record(tdb, (TDB_DATA){ (unsigned char *)(uintptr_t)key.p, key.len },
-				     same_look, &s) != 0 ||
-		    !s.is_it)
+		if (tdb_parse_record(tdb, records_data(key), same_look, &s) != 0 || !s.is_it)
 			return false;
 	}
 	return here == coming;

@@ -8,7 +8,7 @@
 #include "daemon/files/history_file.h"
 
 /* What the next transaction makes of the file has that past. path: the name that the file has, or
- * will have. 0 or -errno */
+ * will have; tdb: NULL if it is damaged. 0 or -errno */
 int worker_note(struct tdb_context *tdb, const char *path, const struct history_of *next);
 /* Keeps a copy of the file, unless its records are these (as worker_replace() takes them). Without
  * the records' headers, and without the sequence number: those tell nobody anything. 0 or -errno,

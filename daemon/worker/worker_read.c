@@ -44,8 +44,6 @@ static bool record_is_wanted(const struct worker_read *want, TDB_DATA value)
 static int batch_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, void *arg)
 {
 	struct batch *b = arg;
-	size_t need = 4 + key.dsize + 4 + value.dsize;
-	struct writer w;
 
 	(void)tdb;
 	if (!record_is_wanted(b->want, value))
@@ -54,14 +52,8 @@ static int batch_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, v
 		b->result->is_incomplete = true;
 		return 0;
 	}
-	b->rc = worker_buffer_grow(&b->stream, need);
-	if (b->rc != 0)
-		return -1;
-	w = writer_of(b->stream.p + b->stream.len, need);
-	writer_block(&w, key.dptr, key.dsize);
-	writer_block(&w, value.dptr, value.dsize);
-	b->stream.len += w.len;
-	return 0;
+	b->rc = worker_buffer_add(&b->stream, key, value);
+	return b->rc;
 }
 
 static int batch_send(const struct batch *b, int fd, uint64_t cookie)

@@ -240,7 +240,6 @@ void helpers_pacemaker_status(const struct engine *e, struct helper_status *s)
 		(void)e;                                                                           \
 	}
 NOTHING(helpers_close)
-NOTHING(helpers_alive)
 NOTHING(helpers_status_changed)
 NOTHING(helpers_links_changed)
 NOTHING(helpers_reclock_try)
@@ -255,6 +254,11 @@ int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_
 	(void)e, (void)pnn, (void)wanted, (void)seconds, (void)others, (void)n_others, (void)ticket,
 	    (void)done;
 	return -ENOTCONN;
+}
+
+void helpers_busy(struct engine *e, bool is_busy)
+{
+	(void)e, (void)is_busy;
 }
 
 void helpers_client(struct engine *e, uint32_t pid, bool is_connected)

@@ -198,6 +198,7 @@ static void vclient_on_push(struct sim *s, void *object, void *data, uint64_t nu
 		sim_fail(s, "push", "node %u: a push of db %u key %u says %d", e->node->pnn, p->db,
 			 p->key, rc);
 	check_push(e, p->db, p->key, p->body);
+	vpush_await(e);
 	vengine_after(e);
 }
 

@@ -72,7 +72,10 @@ struct vpushed {
 };
 /* The engine is told of a push, and a commit ends that was begun after it */
 void check_push(struct vengine *e, uint32_t db, uint32_t key, const uint16_t *content);
-void check_pushed(struct sim *s, struct vengine *e);
+void check_pushed(struct sim *s, struct vengine *e, struct vpushed pushed[SIM_FILES][SIM_KEYS]);
+/* A client waits for all that was pushed here, unless one does already */
+void vpush_await(struct vengine *e);
+void vpush_answered(void *world, uint64_t client, uint32_t reqid);
 /* Every node has a copy of each record with the mark of those that were pushed */
 bool check_is_everywhere(struct sim *s, const char **why);
 

@@ -21,6 +21,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include "daemon/core/internal.h"
 #include "lib/payload.h"
 #include "sim.h"
 
@@ -42,15 +43,32 @@ static void check_told(struct sim *s, const struct vpfile *f, uint32_t pnn, stru
 	    t->is_done ? "is done" : "is not", f->generation, f->n);
 }
 
+/* Its clients have the file open: it does not fetch what was committed in the last generation in which it served them */
+static void check_kept_up(struct sim *s, const struct vengine *e)
+{
+	const struct replica *r = &db_get(e->core, e->replica.db_id)->replica;
+
+	if (!r->is_lost && e->replica.checked_generation != 0 &&
+	    e->replica.checked_generation == e->core->before_generation &&
+	    r->coming.generation == e->core->before_generation &&
+	    r->coming.tag == e->core->before_tag)
+		sim_fail(s, "I6 (missed decision)",
+			 "node %u lacks commit %u.%llu, which it has prepared", e->node->pnn,
+			 r->coming.generation, (unsigned long long)r->coming.seq);
+}
+
 void check_replica(struct sim *s, struct vengine *e)
 {
 	struct core_db_info info;
 
 	if (e->core == NULL || e->is_quitting || !e->is_running ||
 	    core_generation(e->core) == e->replica.checked_generation ||
-	    !core_node_is_active(e->core, e->node->pnn) || !vreplica_info(e, &info) ||
-	    info.is_behind)
+	    !core_node_is_active(e->core, e->node->pnn) || !vreplica_info(e, &info))
 		return;
+	if (info.is_behind) {
+		check_kept_up(s, e);
+		return;
+	}
 	e->replica.checked_generation = core_generation(e->core);
 	if ((!e->node->pfile.is_foreign && info.content.generation != e->node->pfile.generation) ||
 	    info.content.seq != e->node->pfile.n)
@@ -86,7 +104,7 @@ void check_replicas_equal(struct sim *s)
 	for (uint32_t i = 0; i < s->n && !s->has_failed; i++) {
 		const struct vpfile *f = &s->node[i].pfile;
 
-		if (f->n != a->n ||
+		if (f->n != a->n || f->deletes != a->deletes ||
 		    memcmp(f->commit, a->commit, (a->n + 1) * sizeof(a->commit[0])) != 0)
 			sim_fail(s, "I6 (equal)", "nodes 0 and %u hold different files: %u and %u",
 				 i, a->n, f->n);
@@ -280,7 +298,7 @@ void vcommit_ended(void *world, uint64_t client, uint32_t reqid, int status, con
 		  status, status != 0 ? text : "", is_done ? "there" : "not there");
 	s->commits += status == 0;
 	if (status == 0)
-		check_pushed(s, e);
+		check_pushed(s, e, c->pushed);
 	if (status == 0 && !is_done)
 		sim_fail(s, "I6 (lost commit)", "commit %u is not on node %u itself", c->commit,
 			 e->node->pnn);

@@ -174,6 +174,9 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->told_first = s->seed % 4 == 1;
 	config->thrashing_misses = s->seed % 3 == 1;
 	config->probe_bytes = SIM_MTU_BYTES;
+	/* Some nodes, some of the time, decide commits as release 0.2 does */
+	config->protocol = s->seed % 5 == 2 && e->boot_id % 3 == 0 ? 8 : 0;
+	config->part_bytes = s->seed % 7 == 3 ? 50 : 0;
 	config->nodes = s->n;
 	config->past =
 	    (struct core_past){ disk->generation, disk->is_outside, disk->active, disk->n };

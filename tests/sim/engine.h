@@ -64,6 +64,8 @@ struct vengine {
 	struct vdetach detach;
 	bool is_wiping[SIM_DBS]; /* asked for by a client of it, and not answered */
 	struct vpushed pushed[SIM_FILES][SIM_KEYS];
+	struct vpushed awaited[SIM_FILES][SIM_KEYS]; /* when a client began to wait for them */
+	bool awaits_push;
 	uint32_t pushes_coming[SIM_FILES][SIM_KEYS]; /* the engine has not heard of */
 	struct vpeer peer[SIM_NODES];
 	struct vwatch watch[SIM_FACTS];

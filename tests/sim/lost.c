@@ -59,6 +59,7 @@ static void vlost_take_back(struct sim *s, uint32_t db, uint32_t key, const uint
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
 		vlost_lower(v->seen[db][key], content);
 		v->pushed[db][key].is_pushed = false;
+		v->awaited[db][key].is_pushed = false;
 		v->committer.pushed[db][key].is_pushed = false;
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * push.c: what clients have pushed is on every node: on those that were active, when a commit behind it has
- * ended; and on those that have joined since, when all is quiet.
+ * push.c: what clients have pushed is on every node: on those that were active, when it is answered or a commit
+ * behind it has ended; and on those that have joined since, when all is quiet.
  */
 #include <string.h>
 #include "daemon/core/internal.h" /* the flags of a header */
@@ -23,26 +23,47 @@ void check_push(struct vengine *e, uint32_t db, uint32_t key, const uint16_t *co
 }
 
 /* Every node that was active then, and still is, has that content or a newer one */
-void check_pushed(struct sim *s, struct vengine *e)
+void check_pushed(struct sim *s, struct vengine *e, struct vpushed pushed[SIM_FILES][SIM_KEYS])
 {
 	for (uint32_t i = 0; i < s->dbs * s->keys * s->n; i++) {
 		uint32_t db = i / s->n / s->keys, key = i / s->n % s->keys;
-		const struct vpushed *p = &e->committer.pushed[db][key];
+		const struct vpushed *p = &pushed[db][key];
 		const struct vengine *v = s->node[i % s->n].engine;
 		const struct vrecord *r;
 
 		if (v == NULL || !p->is_pushed || v->boot_id != p->boot_id[i % s->n] ||
 		    !vengine_can_write(v) || v->generation != e->generation ||
+		    !core_node_is_active(e->core, v->node->pnn) ||
 		    content_missing(p->content, s->deleted[db][key]) < 0 ||
 		    content_missing(p->content, s->emptied[db][key]) < 0)
 			continue;
 		r = vrecord_of(v, db, key);
 		if (!r->is_present || content_missing(p->content, r->body) >= 0)
-			sim_fail(s, "push",
-				 "node %u has not what node %u had pushed of db %u key %u before a "
-				 "commit",
-				 v->node->pnn, e->node->pnn, db, key);
+			sim_fail(
+			    s, "push",
+			    "node %u has not what node %u had pushed of db %u key %u before an "
+			    "answer",
+			    v->node->pnn, e->node->pnn, db, key);
 	}
+}
+
+void vpush_answered(void *world, uint64_t client, uint32_t reqid)
+{
+	struct vengine *e = world;
+
+	(void)client, (void)reqid;
+	e->awaits_push = false;
+	check_pushed(e->sim, e, e->awaited);
+}
+
+void vpush_await(struct vengine *e)
+{
+	if (e->awaits_push)
+		return;
+	e->awaits_push = true;
+	memcpy(e->awaited, e->pushed, sizeof(e->awaited));
+	if (core_push_await(e->core, 1ULL << 41, 1) == 0) /* no other client's id */
+		vpush_answered(e, 0, 0);
 }
 
 static bool everywhere_is_key(struct sim *s, uint32_t db, uint32_t key)

@@ -13,7 +13,7 @@
 struct vwrite {
 	uint64_t ticket; /* or cookie */
 	uint32_t generation, tag, commit, n;
-	bool is_stamp, is_transfer, is_whole, keeps;
+	bool is_stamp, is_transfer, is_whole, deletes, keeps;
 	int rc;
 };
 
@@ -218,6 +218,7 @@ static void vreplica_on_apply(struct sim *s, void *object, void *data, uint64_t 
 				 e->node->pnn, w->commit, w->n, f->n);
 		f->commit[(f->n + 1) % SIM_COMMITS] = 0; /* skipped by one of the whole */
 		f->n = w->n;
+		f->deletes = w->deletes + (w->is_whole ? 0 : f->deletes);
 		f->commit[f->n % SIM_COMMITS] = w->commit;
 	}
 	if (w->generation < f->generation && !s->has_changed_disks)
@@ -232,19 +233,19 @@ static void vreplica_on_apply(struct sim *s, void *object, void *data, uint64_t 
 	vwrite_later(s, e, w, sim_delay(s, s->store_us), vreplica_on_written);
 }
 
-void vreplica_apply(void *world, uint32_t db_id, uint64_t ticket,
-		    const struct core_content *becomes, struct slice records, bool is_whole)
+void vreplica_apply(void *world, uint32_t db_id, uint64_t ticket, const struct core_change *change)
 {
 	struct vengine *e = world;
 	struct vwrite w = { .ticket = ticket,
-			    .generation = becomes->generation,
-			    .tag = becomes->tag,
-			    .is_whole = is_whole,
+			    .generation = change->generation,
+			    .tag = change->tag,
+			    .is_whole = change->is_whole,
+			    .deletes = change->deletes,
 			    .keeps = e->replica.is_to_be_kept };
 
 	(void)db_id;
 	e->replica.is_to_be_kept = false;
-	vwrite_read(&w, records);
+	vwrite_read(&w, change->records);
 	vwrite_later(e->sim, e, &w, vwrite_us(e), vreplica_on_apply);
 }
 
@@ -254,6 +255,7 @@ struct vtransfer {
 	uint64_t cookie;
 	uint32_t to;
 	size_t at; /* sent so far */
+	bool is_paced;
 	struct vpfile file;
 };
 
@@ -268,6 +270,23 @@ static void vtransfer_later(struct sim *s, struct vengine *e, const struct vtran
 	event_after_named(s, delay_us, "transfer", fn, e, copy, t->cookie);
 }
 
+/* A part follows when the one before was taken */
+static bool vtransfer_waits(const struct vengine *e, const struct vtransfer *t)
+{
+	return t->is_paced && t->at > 0 && core_transfer_is_wanted(e->core, t->cookie) &&
+	       (e->replica.taken[t->to].cookie != t->cookie ||
+		e->replica.taken[t->to].bytes < t->at);
+}
+
+void vreplica_taken(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, uint64_t bytes)
+{
+	struct vengine *e = world;
+
+	(void)db_id;
+	e->replica.taken[to].cookie = cookie;
+	e->replica.taken[to].bytes = bytes;
+}
+
 static void vreplica_on_part(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vengine *e = object;
@@ -277,7 +296,7 @@ static void vreplica_on_part(struct sim *s, void *object, void *data, uint64_t n
 	(void)number;
 	if (!e->is_running || e->is_quitting)
 		return;
-	if (!vengine_can_run(e)) {
+	if (!vengine_can_run(e) || vtransfer_waits(e, t)) {
 		vtransfer_later(s, e, t, 5000, vreplica_on_part);
 		return;
 	}
@@ -304,10 +323,10 @@ static void vreplica_on_read(struct sim *s, void *object, void *data, uint64_t n
 	vtransfer_later(s, e, t, sim_delay(s, s->store_us), vreplica_on_part);
 }
 
-void vreplica_send(void *world, uint32_t db_id, uint32_t to, uint64_t cookie)
+void vreplica_send(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, bool is_paced)
 {
 	struct vengine *e = world, *other = e->sim->node[to].engine;
-	struct vtransfer t = { .cookie = cookie, .to = to };
+	struct vtransfer t = { .cookie = cookie, .to = to, .is_paced = is_paced };
 
 	if (other != NULL && other->is_running) {
 		other->replica.awaits = true;
@@ -342,6 +361,23 @@ static void vreplica_on_replace(struct sim *s, void *object, void *data, uint64_
 	vwrite_later(s, e, w, sim_delay(s, s->store_us), vreplica_on_written);
 }
 
+static void vreplica_on_spooled(struct sim *s, void *object, void *data, uint64_t number)
+{
+	struct vengine *e = object;
+	const struct vwrite *w = data;
+
+	(void)number;
+	if (!e->is_running || e->is_quitting)
+		return;
+	if (!vengine_can_run(e)) {
+		vwrite_later(s, e, w, 5000, vreplica_on_spooled);
+		return;
+	}
+	if (e->replica.cookie == w->ticket)
+		core_transfer_taken(e->core, e->replica.db_id, w->ticket, e->replica.coming.len);
+	vengine_after(e);
+}
+
 void vreplica_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice part, bool is_last)
 {
 	struct vengine *e = world;
@@ -353,8 +389,11 @@ void vreplica_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice
 		pipe_drop(&r->coming, r->coming.len);
 	r->cookie = cookie;
 	pipe_add(&r->coming, part.p, part.len);
-	if (!is_last)
+	if (!is_last) {
+		vwrite_later(e->sim, e, &w, sim_delay(e->sim, e->sim->store_us),
+			     vreplica_on_spooled);
 		return;
+	}
 	w.keeps = r->is_to_be_kept;
 	r->is_to_be_kept = false;
 	if (r->coming.len != sizeof(struct vpfile))

@@ -15,8 +15,9 @@
 /* A node's file. It survives everything; each commit has a number of its own in the run. */
 struct vpfile {
 	bool exists;
-	bool is_foreign; /* not committed to by cotdb yet: generation and tag are anything */
-	bool is_stamped; /* its generation has settled a commit, and stored nothing since */
+	bool is_foreign;  /* not committed to by cotdb yet: generation and tag are anything */
+	bool is_stamped;  /* its generation has settled a commit, and stored nothing since */
+	uint32_t deletes; /* of its commits, so many have removed deleted records */
 	uint32_t generation, tag, n;  /* n: CTDB's sequence number */
 	uint32_t commit[SIM_COMMITS]; /* in the order of the sequence number, from 1 */
 };
@@ -35,6 +36,9 @@ struct vreplica {
 	struct vpfile awaited;
 	uint64_t cookie; /* of what comes */
 	struct pipe_bytes coming;
+	struct {
+		uint64_t cookie, bytes;
+	} taken[SIM_NODES]; /* of what goes to that node */
 	bool is_to_be_kept; /* what is there when that is written */
 };
 void vreplica_history(void *world, uint32_t db_id, struct core_history *h);
@@ -45,9 +49,9 @@ void vreplica_free(struct vnode *n);
 void vreplica_db_content(void *world, uint32_t db_id, struct core_content *content);
 void vreplica_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 		    bool is_lost);
-void vreplica_apply(void *world, uint32_t db_id, uint64_t ticket,
-		    const struct core_content *becomes, struct slice records, bool is_whole);
-void vreplica_send(void *world, uint32_t db_id, uint32_t to, uint64_t cookie);
+void vreplica_apply(void *world, uint32_t db_id, uint64_t ticket, const struct core_change *change);
+void vreplica_send(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, bool is_paced);
+void vreplica_taken(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, uint64_t bytes);
 void vreplica_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice part,
 		      bool is_last);
 bool vreplica_info(const struct vengine *e, struct core_db_info *info);

@@ -43,6 +43,7 @@ void vwipe_done(struct sim *s, struct vengine *e, uint32_t db)
 	memset(e->seen[db], 0, sizeof(e->seen[db]));
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
 		memset(v->pushed[db], 0, sizeof(v->pushed[db]));
+		memset(v->awaited[db], 0, sizeof(v->awaited[db]));
 		memset(v->committer.pushed[db], 0, sizeof(v->committer.pushed[db]));
 	}
 }

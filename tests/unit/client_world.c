@@ -62,9 +62,15 @@ int store_db_path(struct engine *e, uint32_t db_id, const char **path)
 	return -ENOENT;
 }
 
-int store_db_path_tell(struct engine *e, uint32_t db_id, const char **path)
+void store_db_attached(struct engine *e, uint32_t db_id)
 {
-	return store_db_path(e, db_id, path);
+	(void)e, (void)db_id;
+}
+
+uint64_t store_db_bytes(const struct engine *e, uint32_t db_id)
+{
+	(void)e, (void)db_id;
+	return 0;
 }
 
 const char *store_db_damage(const struct engine *e, uint32_t db_id)

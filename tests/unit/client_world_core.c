@@ -331,6 +331,17 @@ int core_push(struct core *c, uint32_t db_id, struct slice key, const struct rec
 		   : -EINVAL;
 }
 
+int core_push_await(struct core *c, uint64_t client, uint32_t reqid)
+{
+	(void)c, (void)client, (void)reqid;
+	return 0;
+}
+
+void core_push_waits(const struct core *c, uint64_t client, struct core_waiters *w)
+{
+	core_commit_waits(c, client, w);
+}
+
 void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms)
 {
 	(void)c, (void)delay_ms, (void)interval_ms;

@@ -110,21 +110,27 @@ static void w_check(void *v, uint32_t db_id, uint64_t ticket, struct slice recor
 	(void)db_id, (void)records, (void)is_lost;
 	((struct world *)v)->checking = ticket;
 }
-static void w_apply(void *v, uint32_t db_id, uint64_t ticket, const struct core_content *becomes,
-		    struct slice records, bool is_whole)
+static void w_apply(void *v, uint32_t db_id, uint64_t ticket, const struct core_change *change)
 {
 	struct world *w = v;
 
-	(void)db_id;
-	w->is_whole = is_whole;
 	w->applying = ticket;
-	w->becomes = *becomes;
-	w->applied_len = records.len;
+	w->becomes = db_get(w->core, db_id)->replica.coming;
+	assert_int_equal(change->generation, w->becomes.generation);
+	w->applied_len = change->records.len;
+	w->is_whole = change->is_whole;
+	w->deletes = change->deletes;
 }
-static void w_send(void *v, uint32_t db_id, uint32_t to, uint64_t cookie)
+static void w_send(void *v, uint32_t db_id, uint32_t to, uint64_t cookie, bool is_paced)
 {
 	(void)db_id, (void)to;
 	((struct world *)v)->sending = cookie;
+	((struct world *)v)->is_paced = is_paced;
+}
+static void w_taken(void *v, uint32_t db_id, uint32_t to, uint64_t cookie, uint64_t bytes)
+{
+	(void)db_id, (void)to, (void)cookie;
+	((struct world *)v)->taken = bytes;
 }
 static void w_receive(void *v, uint32_t db_id, uint64_t cookie, struct slice part, bool is_last)
 {
@@ -159,6 +165,11 @@ static void w_committed(void *v, uint64_t client, uint32_t reqid, int status, co
 	(void)client, (void)reqid, (void)text;
 	((struct world *)v)->committed++;
 	((struct world *)v)->status = status;
+}
+static void w_pushed(void *v, uint64_t client, uint32_t reqid)
+{
+	(void)client, (void)reqid;
+	((struct world *)v)->pushed++;
 }
 static int w_db_open(void *v, uint32_t db_id, const char *name, uint32_t flags)
 {
@@ -329,11 +340,13 @@ static const struct core_ops ops = {
 	.commit_check = w_check,
 	.commit_apply = w_apply,
 	.transfer_send = w_send,
+	.transfer_taken = w_taken,
 	.transfer_receive = w_receive,
 	.db_history = w_history,
 	.history_note = w_note,
 	.transfer_keeps = w_keeps,
 	.committed = w_committed,
+	.pushed = w_pushed,
 	.freeze = w_nothing,
 	.unfreeze = w_nothing,
 	.retire = w_retire,

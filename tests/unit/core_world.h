@@ -35,8 +35,9 @@ struct world {
 	unsigned int keeps;
 	uint64_t checking, applying, sending, receiving; /* tickets and cookies */
 	size_t applied_len, received_len;
-	bool is_received, is_whole;
-	unsigned int committed, attached;
+	uint64_t taken;
+	bool is_received, is_whole, deletes, is_paced;
+	unsigned int committed, pushed, attached;
 	int status, attach_status;
 	bool is_in_use; /* detaching */
 	unsigned int closed, detach_ended;

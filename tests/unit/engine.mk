@@ -25,7 +25,8 @@ tests_unit_test_transport_cpg_LDADD = $(io_test_libs) -lcorosync_common
 
 store_tests = tests/unit/test_store tests/unit/test_store_lock tests/unit/test_store_read \
 	tests/unit/test_store_replica tests/unit/test_store_history tests/unit/test_store_kept \
-	tests/unit/test_store_open tests/unit/test_store_shape
+	tests/unit/test_store_large tests/unit/test_store_open tests/unit/test_store_shape \
+	tests/unit/test_store_wal
 store_test_cflags = $(AM_CFLAGS) $(QB_CFLAGS) $(TDB_CFLAGS) $(CMOCKA_CFLAGS) \
 	-DTEST_LIBEXECDIR=\"$(abs_builddir)\"
 check_PROGRAMS += $(store_tests)
@@ -60,10 +61,23 @@ tests_unit_test_store_open_LDADD = tests/unit/libstore_world.a $(io_test_libs)
 tests_unit_test_store_shape_CFLAGS = $(store_test_cflags)
 tests_unit_test_store_shape_LDADD = tests/unit/libstore_world.a $(io_test_libs)
 
+tests_unit_test_store_large_CFLAGS = $(store_test_cflags)
+tests_unit_test_store_large_LDADD = tests/unit/libstore_world.a $(io_test_libs)
+
+tests_unit_test_store_wal_CFLAGS = $(store_test_cflags)
+tests_unit_test_store_wal_LDADD = tests/unit/libstore_world.a $(io_test_libs)
+
+check_PROGRAMS += tests/unit/test_wal_power
+TESTS += tests/unit/test_wal_power
+tests_unit_test_wal_power_SOURCES = tests/unit/test_wal_power.c tests/unit/lossy_disk.c tests/unit/lossy_disk.h \
+	daemon/files/wal.c daemon/worker/worker_commit.c
+tests_unit_test_wal_power_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS) $(SODIUM_CFLAGS) $(CMOCKA_CFLAGS) -DWAL_BYTES=32768U
+tests_unit_test_wal_power_LDADD = libfiles.a libcore.a libcommon.a libcotdb-base.a $(TDB_LIBS) $(SODIUM_LIBS) $(CMOCKA_LIBS)
+
 judge_tests = tests/unit/test_store_damage tests/unit/test_store_judge
-judge_test_sources = tests/unit/judge_world.c tests/unit/judge_world.h daemon/worker/worker_commit.c
+judge_test_sources = tests/unit/judge_world.c tests/unit/judge_world.h
 judge_test_cflags = $(AM_CFLAGS) $(TDB_CFLAGS) $(CMOCKA_CFLAGS)
-judge_test_libs = libworker.a libfiles.a libcommon.a libcotdb-base.a $(TDB_LIBS) $(CMOCKA_LIBS)
+judge_test_libs = libfiles.a libcommon.a libcotdb-base.a $(TDB_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += $(judge_tests)
 TESTS += $(judge_tests)
 

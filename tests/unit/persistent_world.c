@@ -105,8 +105,10 @@ void apply_begin(struct world *w, uint64_t seq, uint32_t generation, uint32_t ta
 
 	snprintf(text, sizeof(text), "value %d", (int)seq);
 	w->core.applied = 0;
-	store_commit_apply(&w->engine, P, 6, &becomes, records_of(buf, sizeof(buf), seq, text, seq),
-			   false);
+	store_commit_apply(&w->engine, P, 6,
+			   &(struct core_change){ becomes.generation, becomes.tag,
+						  records_of(buf, sizeof(buf), seq, text, seq),
+						  false, false });
 }
 
 int apply(struct world *w, uint64_t seq, uint32_t generation, uint32_t tag)
@@ -116,14 +118,20 @@ int apply(struct world *w, uint64_t seq, uint32_t generation, uint32_t tag)
 	return w->core.rc;
 }
 
+int replace_end(struct world *w, uint64_t cookie)
+{
+	w->core.written = 0;
+	store_transfer_receive(&w->engine, P, cookie, slice_of("", 0), true);
+	assert_true(run_for(w, is_written, WAIT_MS));
+	return w->core.rc;
+}
+
 int replace(struct world *w, struct slice records)
 {
 	static uint64_t cookie = 100;
 
-	w->core.written = 0;
-	store_transfer_receive(&w->engine, P, ++cookie, records, true);
-	assert_true(run_for(w, is_written, WAIT_MS));
-	return w->core.rc;
+	store_transfer_receive(&w->engine, P, ++cookie, records, false);
+	return replace_end(w, cookie);
 }
 
 void assert_value(struct world *w, const char *text)

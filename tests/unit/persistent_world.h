@@ -46,6 +46,8 @@ void apply_begin(struct world *w, uint64_t seq, uint32_t generation, uint32_t ta
 int apply(struct world *w, uint64_t seq, uint32_t generation, uint32_t tag);
 /* All of the content is replaced by these records */
 int replace(struct world *w, struct slice records);
+/* ... by what was received with this cookie */
+int replace_end(struct world *w, uint64_t cookie);
 /* The worker that has a job, or NULL */
 struct store_worker *committer_busy(struct world *w);
 

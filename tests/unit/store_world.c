@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "daemon/engine/children/helpers.h"
 #include "lib/payload.h"
 
 enum { CLIENT_FLAGS = 0x1c40 };
@@ -31,12 +30,6 @@ void engine_stop(struct engine *e, enum reason why, const char *text)
 	assert_non_null(strstr(text, "test.tdb"));
 	e->is_stopping = true;
 	stopping->stops++;
-}
-
-void helpers_alive(struct engine *e)
-{
-	(void)e;
-	stopping->heartbeats++;
 }
 
 void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
@@ -148,11 +141,30 @@ int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to_pnn, uint64_t
 	assert_int_equal(db_id, P);
 	assert_int_equal(to_pnn, 1);
 	assert_int_equal(cookie, 77);
-	assert_true(part.len <= sizeof(c->part) - c->part_len);
+	c->part = realloc(c->part, c->part_len + part.len + 1);
+	assert_non_null(c->part);
 	memcpy(c->part + c->part_len, part.p, part.len);
 	c->part_len += part.len;
 	c->has_all = is_last;
+	if (c->kills_at != 0 && c->part_len >= c->kills_at) {
+		c->kills_at = 0;
+		assert_int_equal(kill(c->engine->store->jobs->worker->channel.pid, SIGKILL), 0);
+	}
 	return 0;
+}
+
+bool core_transfer_is_wanted(const struct core *c, uint64_t cookie)
+{
+	(void)c;
+	return cookie == 77;
+}
+
+void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64_t bytes)
+{
+	(void)cookie;
+	assert_int_equal(db_id, P);
+	assert_true(bytes > c->taken);
+	c->taken = bytes;
 }
 
 void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int rc)
@@ -386,6 +398,7 @@ int world_teardown(void **state)
 	store_close(&w->engine);
 	loop_free(w->engine.loop);
 	free(w->engine.child_argv);
+	free(w->core.part);
 	snprintf(command, sizeof(command), "rm -r %s", w->dir);
 	assert_int_equal(system(command), 0);
 	free(w);

@@ -35,8 +35,10 @@ struct core {
 	unsigned int checked, applied, written, found;
 	int rc, found_rc;
 	uint64_t ticket;
-	uint8_t part[8192];
+	uint8_t *part; /* all that was sent */
 	size_t part_len;
+	size_t kills_at; /* the worker that has sent so much, once */
+	uint64_t taken;
 	bool has_all;
 	bool is_ahead; /* the peers have much to take */
 };
@@ -49,7 +51,7 @@ struct world {
 	uint64_t deadline_ms;
 	bool (*is_done)(struct world *w);
 	bool has_timed_out;
-	unsigned int stops, heartbeats;
+	unsigned int stops;
 };
 
 struct client {

@@ -26,6 +26,15 @@ static struct core *with_persistent(struct world *w, struct core *c)
 	return c;
 }
 
+/* Its decisions are multicast, so a test can have something happen before they are delivered */
+static struct core *older_alone(struct world *w)
+{
+	struct core *c = node_alone(w);
+
+	c->config.protocol = c->node[0]->protocol = PROTOCOL_DECIDED - 1;
+	return c;
+}
+
 static struct slice records_of(uint8_t *buf, size_t size, uint32_t db_id, uint64_t seq)
 {
 	uint8_t body[RECORD_HEADER_SIZE + 8] = { 0 };
@@ -69,7 +78,7 @@ static void tick_later(struct world *w, uint64_t ms)
 static void test_alone(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, node_alone(&w));
+	struct core *c = with_persistent(&w, older_alone(&w));
 
 	(void)state;
 	commit(c, 1, 1);
@@ -83,6 +92,7 @@ static void test_alone(void **state)
 	deliver(&w);
 	assert_int_equal(w.becomes.generation, core_generation(c));
 	assert_int_equal(w.becomes.seq, 1);
+	assert_false(w.deletes);
 	assert_int_equal(w.committed, 0);
 	core_commit_applied(c, p_id(), w.applying, 0);
 	assert_int_equal(w.committed, 1);
@@ -96,7 +106,7 @@ static void test_alone(void **state)
 static void test_refused(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, node_alone(&w));
+	struct core *c = with_persistent(&w, older_alone(&w));
 	uint8_t buf[256];
 	struct slice records = records_of(buf, sizeof(buf), p_id(), 1);
 	struct core_db_info volatile_db;
@@ -131,7 +141,7 @@ static void test_refused(void **state)
 static void test_client_gone(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, node_alone(&w));
+	struct core *c = with_persistent(&w, older_alone(&w));
 
 	(void)state;
 	commit(c, 1, 1);
@@ -177,7 +187,7 @@ static void prepare_and_apply(struct world *w)
 static void test_overtaken(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, node_alone(&w));
+	struct core *c = with_persistent(&w, older_alone(&w));
 
 	(void)state;
 	commit(c, 1, 1);
@@ -320,11 +330,69 @@ static void test_member(void **state)
 	core_free(c);
 }
 
+static struct core *with_newest_peer(struct world *w)
+{
+	struct core *c = with_persistent(w, node_with_peer(w));
+
+	peer_seq = 0;
+	c->node[1]->protocol = CORE_PROTOCOL_MAX;
+	return c;
+}
+
+static void test_decided_without_corosync(void **state)
+{
+	struct world w;
+	struct core *c = with_newest_peer(&w);
+	struct packet p;
+
+	(void)state;
+	commit(c, 1, 1);
+	core_commit_checked(c, p_id(), w.checking, 0);
+	assert_true(output(c, PACKET_PREPARE, &p));
+	assert_int_equal(input(c, PACKET_PREPARED, p.id, NULL, 0, 0), CORE_TAKEN);
+	assert_int_not_equal(w.sent[0], MCAST_COMMIT);
+	assert_true(output(c, PACKET_DECIDED, &p));
+	assert_true(w.deletes);
+	core_commit_applied(c, p_id(), w.applying, 0);
+	assert_int_equal(w.committed, 0);
+	assert_int_equal(input(c, PACKET_APPLIED, p.id, NULL, 0, 0), CORE_TAKEN);
+	assert_int_equal(w.committed, 1);
+	assert_int_equal(w.status, 0);
+	core_free(c);
+}
+
+static void test_too_large(void **state)
+{
+	struct world w;
+	struct core *c = with_newest_peer(&w);
+	size_t len = CORE_MAX_RECORD + 1;
+	uint8_t *buf = calloc(1, len); /* padding behind the records */
+	struct packet p;
+
+	(void)state;
+	assert_non_null(buf);
+	(void)records_of(buf, len, p_id(), 1);
+	core_commit(c, 1, 5, p_id(), slice_of(buf, len));
+	assert_true(output(c, PACKET_PREPARE_PART, &p));
+	assert_int_equal(p.bytes, len);
+	assert_int_equal(p.data.len, 1);
+	core_commit_checked(c, p_id(), w.checking, -EFBIG);
+	assert_int_equal(w.committed, 1);
+	assert_int_equal(w.status, COMMIT_TOO_LARGE);
+
+	c->node[1]->protocol = PROTOCOL_DECIDED - 1;
+	core_commit(c, 1, 5, p_id(), slice_of(buf, len));
+	assert_int_equal(w.committed, 2);
+	assert_int_equal(w.status, COMMIT_TOO_LARGE);
+	free(buf);
+	core_free(c);
+}
+
 /* STATE waits for what is being written, and the client for the next generation */
 static void test_view_changes(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, node_alone(&w));
+	struct core *c = with_persistent(&w, older_alone(&w));
 	struct core_member self = { .pnn = 0, .pid = 1 };
 	uint32_t generation = core_generation(c);
 
@@ -370,6 +438,7 @@ static void test_sends(void **state)
 	peer_seq = 0;
 	assert_int_equal(input(c, PACKET_PULL, 77, NULL, 0, 0), CORE_TAKEN);
 	assert_int_equal(w.sending, 77);
+	assert_false(w.is_paced); /* that peer is of an older release */
 	assert_int_equal(core_transfer_part(c, p_id(), 1, 77, slice_of("x", 1), true), -ESTALE);
 	assert_int_equal(core_transfer_part(c, p_id(), 1, (uint64_t)core_generation(c) << 32 | 7,
 					    slice_of("x", 1), true),
@@ -425,7 +494,7 @@ static void test_receives(void **state)
 static void test_nobody_has_it(void **state)
 {
 	struct world w;
-	struct core *c = node_alone(&w);
+	struct core *c = older_alone(&w);
 	uint8_t buf[256];
 
 	(void)state;
@@ -474,7 +543,7 @@ static void test_nobody_has_it(void **state)
 static void test_nobody_has_it_any_more(void **state)
 {
 	struct world w;
-	struct core *c = node_alone(&w);
+	struct core *c = older_alone(&w);
 	uint8_t buf[256];
 
 	(void)state;
@@ -503,6 +572,8 @@ int main(void)
 		cmocka_unit_test(test_overtaken),
 		cmocka_unit_test(test_with_peer),
 		cmocka_unit_test(test_member),
+		cmocka_unit_test(test_decided_without_corosync),
+		cmocka_unit_test(test_too_large),
 		cmocka_unit_test(test_view_changes),
 		cmocka_unit_test(test_sends),
 		cmocka_unit_test(test_receives),

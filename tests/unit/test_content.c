@@ -243,8 +243,8 @@ static void test_plan_users(void **state)
 	assert_int_equal(p.n, 6);
 	assert_string_equal(step_of(&p, "USER_cy"), "");
 	assert_int_equal(p.deleted, 1);
-	assert_int_equal(p.bytes,
-			 5 * (8 + 24) + 9 + 4 + 6 + 3 + 6 + 3 + 8 + 2 + 8 + 2); /* as in the copy */
+	/* as in the copy: its records have 37, 33, 33, 34 and 34 bytes */
+	assert_int_equal(p.bytes, 5 * 28 + 45 + 4 * 40);
 	plan_free(&p);
 }
 

@@ -218,7 +218,7 @@ static void test_idle(void **state)
 	assert_int_equal(core_restore_add(x, slice_of("a", 1), 1, 3000), 0);
 	assert_null(core_restore_overdue(&all, 3000 + IDLE_MS - 1));
 	assert_int_equal(
-	    core_restore_add(x, (struct slice){ .p = x->records, .len = CORE_MAX_RECORD }, 1, 4000),
+	    core_restore_add(x, (struct slice){ .p = x->records, .len = CORE_MAX_COMMIT }, 1, 4000),
 	    -EFBIG);
 	assert_int_equal(x->count, 1);
 	assert_ptr_equal(core_restore_overdue(&all, 3000 + IDLE_MS), x);

@@ -358,8 +358,6 @@ static void test_replace(void **state)
 	w.committed = 0;
 	core_replace(c, 1, 5, p, slice_of(buf, r.len));
 	core_commit_checked(c, p, w.checking, -EEXIST); /* what is there does not matter */
-	assert_int_equal(w.sent[0], MCAST_COMMIT);
-	deliver(&w);
 	assert_true(w.is_whole);
 	assert_int_equal(w.becomes.seq, 2);
 	core_commit_applied(c, p, w.applying, 0);
@@ -375,7 +373,6 @@ static void test_replace(void **state)
 					     .data = slice_of(body, sizeof(body)) });
 		core_replace(c, 1, 5, p, slice_of(buf, r.len));
 		core_commit_checked(c, p, w.checking, 0);
-		deliver(&w);
 		assert_int_equal(w.becomes.seq, should);
 		core_commit_applied(c, p, w.applying, 0);
 	}

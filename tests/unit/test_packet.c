@@ -32,6 +32,8 @@ static struct packet packet_of(uint8_t type)
 		.ticket = 0x5152535455565758,
 		.id = 0x3132333435363738,
 		.cookie = 0x3132333435363738,
+		.bytes = 0x7172737475767778,
+		.is_first = 0x64,
 		.forward = 0x61,
 		.is_new = 0x62,
 		.is_whole = 0x62,

@@ -159,6 +159,29 @@ static void test_owner(void **state)
 	core_free(c);
 }
 
+static void test_answered_when_all_have_it(void **state)
+{
+	struct world w;
+	struct core *c = begin(&w);
+	struct core_waiters who;
+	struct packet p;
+
+	(void)state;
+	assert_int_equal(core_push_await(c, 1, 5), 0);
+	assert_int_equal(push(c, RSN, "body"), 0);
+	p = heard(c, PACKET_PUSH);
+	assert_int_equal(core_push_await(c, 1, 6), -EINPROGRESS);
+	assert_int_equal(core_push_await(c, 2, 7), -EINPROGRESS);
+	core_client_gone(c, 2);
+	core_push_waits(c, 1, &who);
+	assert_int_equal(who.node_n, 1);
+	assert_int_equal(who.node[0], 1);
+	assert_int_equal(w.pushed, 0);
+	peer_has(c, p.ticket);
+	assert_int_equal(w.pushed, 1);
+	core_free(c);
+}
+
 /* An older content that comes late does not take the place of a newer one */
 static void test_late(void **state)
 {
@@ -465,12 +488,19 @@ static void test_ends(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_owner),	      cmocka_unit_test(test_late),
-		cmocka_unit_test(test_written_again), cmocka_unit_test(test_order_in_new_view),
-		cmocka_unit_test(test_unreadable),    cmocka_unit_test(test_many),
-		cmocka_unit_test(test_other_closed),  cmocka_unit_test(test_comes_late),
-		cmocka_unit_test(test_before_giving), cmocka_unit_test(test_copy),
-		cmocka_unit_test(test_commit_waits),  cmocka_unit_test(test_ends),
+		cmocka_unit_test(test_owner),
+		cmocka_unit_test(test_late),
+		cmocka_unit_test(test_answered_when_all_have_it),
+		cmocka_unit_test(test_written_again),
+		cmocka_unit_test(test_order_in_new_view),
+		cmocka_unit_test(test_unreadable),
+		cmocka_unit_test(test_many),
+		cmocka_unit_test(test_other_closed),
+		cmocka_unit_test(test_comes_late),
+		cmocka_unit_test(test_before_giving),
+		cmocka_unit_test(test_copy),
+		cmocka_unit_test(test_commit_waits),
+		cmocka_unit_test(test_ends),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
-#include "daemon/worker/worker_commit.h"
+#include "daemon/files/mend.h"
 
 enum {
 	FREE_HEAD = 168,
@@ -189,7 +189,7 @@ static void test_area_half_written(void **state)
 		assert_int_not_equal(v.odd_bytes, 0);
 	}
 	assert_int_equal(pwrite(tdb_fd(tdb), area, sizeof(area), at), sizeof(area));
-	assert_int_equal(worker_mend(tdb), 0);
+	assert_int_equal(mend_file(tdb, 0), 0);
 	assert_int_equal(db_judge(tdb, &v), 0);
 	assert_int_equal(v.traced_bytes, 0);
 	expect_records(tdb, RECORDS);

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include "daemon/worker/worker_commit.h"
+#include "daemon/files/mend.h"
 
 enum { KILLS = 40 };
 
@@ -170,7 +170,7 @@ static void test_rolled_back(void **state)
 		expect_records(tdb, RECORDS);
 		if (is_slow)
 			wipe_slowly(tdb);
-		assert_int_equal(worker_mend(tdb), 0);
+		assert_int_equal(mend_file(tdb, 0), 0);
 		assert_int_equal(db_judge(tdb, &v), 0);
 		assert_int_equal(v.traced_bytes, 0);
 		tdb_close(tdb);
@@ -178,7 +178,7 @@ static void test_rolled_back(void **state)
 			commit_interrupted(9000);
 			tdb = db_open(0, HASH_SIZE);
 			expect_whole(tdb);
-			assert_int_equal(worker_mend(tdb), 0);
+			assert_int_equal(mend_file(tdb, 0), 0);
 			tdb_close(tdb);
 		}
 		commit(RECORDS, 3000);
@@ -275,7 +275,7 @@ static void test_killed_commits(void **state)
 		assert_int_equal(db_judge(tdb, &v), 0);
 		if (v.traced_bytes > 0) {
 			lost++;
-			assert_int_equal(worker_mend(tdb), 0);
+			assert_int_equal(mend_file(tdb, 0), 0);
 			assert_int_equal(db_judge(tdb, &v), 0);
 			assert_int_equal(v.traced_bytes, 0);
 			expect_records(tdb, RECORDS);

@@ -23,7 +23,7 @@ static void test_kept(void **state)
 
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
-	store_transfer_send(&w->engine, P, 1, 77);
+	store_transfer_send(&w->engine, P, 1, 77, true);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	records = slice_of(w->core.part, w->core.part_len);
 	/* of the same records no copy is needed, whatever their name */
@@ -72,7 +72,7 @@ static void test_kept_names(void **state)
 
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
-	store_transfer_send(&w->engine, P, 1, 77);
+	store_transfer_send(&w->engine, P, 1, 77, true);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	for (uint64_t i = 2; i < 10; i++) {
 		assert_int_equal(apply(w, i, 9, 7), 0);
@@ -103,9 +103,10 @@ static void test_kept_once(void **state)
 
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
-	store_transfer_send(&w->engine, P, 1, 77);
+	store_transfer_send(&w->engine, P, 1, 77, true);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	assert_int_equal(apply(w, 2, 9, 7), 0);
+	store_db_attached(&w->engine, P);
 	tdb = store_db_by_id(w->engine.store, P)->tdb;
 	assert_int_equal(tdb_transaction_start(tdb), 0); /* others' have to wait */
 	w->core.written = 0;
@@ -133,8 +134,10 @@ static void test_restored(void **state)
 	shell("printf garbage | dd of=%s conv=notrunc status=none", path_of(w));
 	assert_true(opened(w).is_damaged);
 	w->core.applied = 0;
-	store_commit_apply(&w->engine, P, 6, &becomes,
-			   records_of(buf, sizeof(buf), 5, "restored", 5), true);
+	store_commit_apply(&w->engine, P, 6,
+			   &(struct core_change){ becomes.generation, becomes.tag,
+						  records_of(buf, sizeof(buf), 5, "restored", 5),
+						  true, false });
 	assert_true(run_for(w, is_applied, WAIT_MS));
 	assert_int_equal(w->core.rc, 0);
 	assert_null(store_db_damage(&w->engine, P));
@@ -175,7 +178,9 @@ static void test_restored_in_little_room(void **state)
 	shell("cat /dev/zero >%s/persistent/x 2>/dev/null; :", w->dir);
 	assert_int_equal(check_lost(w, records), -ENOSPC);
 	w->core.applied = 0; /* there was room when that was asked */
-	store_commit_apply(&w->engine, P, 6, &becomes, records, true);
+	store_commit_apply(
+	    &w->engine, P, 6,
+	    &(struct core_change){ becomes.generation, becomes.tag, records, true, false });
 	assert_true(run_for(w, is_applied, WAIT_MS));
 	assert_int_equal(w->core.rc, -ENOSPC);
 	assert_true(opened(w).is_damaged);
@@ -184,7 +189,9 @@ static void test_restored_in_little_room(void **state)
 	assert_int_equal(check_lost(w, records), 0);
 	assert_int_equal(files_like(w, "*", NULL, 0), 1);
 	w->core.applied = 0;
-	store_commit_apply(&w->engine, P, 6, &becomes, records, true);
+	store_commit_apply(
+	    &w->engine, P, 6,
+	    &(struct core_change){ becomes.generation, becomes.tag, records, true, false });
 	assert_true(run_for(w, is_applied, WAIT_MS));
 	assert_int_equal(w->core.rc, 0);
 	assert_value(w, "restored");

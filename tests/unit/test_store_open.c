@@ -140,11 +140,9 @@ static void test_other_numbers(void **state)
 	assert_int_equal(store_find_persistent(&w->engine), -EISDIR);
 	assert_int_equal(w->core.found, 0);
 	shell("rmdir %s.tmp", path_of(w));
-	w->heartbeats = 0;
 	assert_int_equal(store_find_persistent(&w->engine), 0);
 	assert_int_equal(w->core.found, 1);
-	assert_int_equal(w->heartbeats, 2); /* a copy, and a look at it, may take long */
-	shell("cd %s/persistent && md5sum --quiet -c ../before && cmp p.tdb.1 p.tdb.2", w->dir);
+	shell("cd %s/persistent && md5sum --quiet -c ../before", w->dir);
 	assert_int_equal(opened(w).generation, 10);
 	assert_int_equal(content_of(w).seq, 3);
 	assert_past(past_of(w), note.content[0].past);

@@ -8,7 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { READ_RECORDS = 1000, LAST_CHAIN = 1008, STUCK = 5 }; /* it is not the one that clients hold */
+enum {
+	READ_RECORDS = 1000,
+	LAST_CHAIN = 1008,
+	STUCK = 5
+}; /* it is not the one that clients hold */
 
 /* ---- sweeps ---- */
 
@@ -299,7 +303,8 @@ static void test_read_stuck(void **state)
 		store_traverse_read(e, &next);
 		assert_false(run_for(w, is_read, 100));
 		next.chain = LAST_CHAIN;
-		store_traverse_read(e, &next); /* and nothing else happens that it could go on with */
+		store_traverse_read(e,
+				    &next); /* and nothing else happens that it could go on with */
 		assert_true(run_for(w, is_read, WAIT_MS));
 		w->core.read_ends = 0;
 	}

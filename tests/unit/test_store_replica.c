@@ -27,7 +27,9 @@ static void apply(struct world *w, struct slice records, uint32_t generation, ui
 	struct core_content becomes = { .generation = generation, .tag = tag };
 
 	w->core.applied = 0;
-	store_commit_apply(&w->engine, P, 6, &becomes, records, false);
+	store_commit_apply(
+	    &w->engine, P, 6,
+	    &(struct core_change){ becomes.generation, becomes.tag, records, false, false });
 	assert_true(run_for(w, is_applied, WAIT_MS));
 	assert_int_equal(w->core.ticket, 6);
 	assert_int_equal(w->core.rc, 0);
@@ -89,7 +91,7 @@ static void test_transfer(void **state)
 
 	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
 	apply(w, records_of(buf, sizeof(buf), 1, "one", 3), 9, 7);
-	store_transfer_send(&w->engine, P, 1, 77);
+	store_transfer_send(&w->engine, P, 1, 77, true);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	apply(w, records_of(buf, sizeof(buf), 2, "other", 4), 10, 8);
 	store_transfer_receive(&w->engine, P, 80, slice_of("of an older one", 15), false);
@@ -199,8 +201,10 @@ static void test_worker_killed(void **state)
 
 		snprintf(text, sizeof(text), "value %d", (int)i);
 		w->core.applied = 0;
-		store_commit_apply(&w->engine, P, i, &becomes,
-				   records_of(buf, sizeof(buf), i, text, i), false);
+		store_commit_apply(&w->engine, P, i,
+				   &(struct core_change){ becomes.generation, becomes.tag,
+							  records_of(buf, sizeof(buf), i, text, i),
+							  false, false });
 		for (size_t k = 0; k < STORE_COMMITTERS; k++)
 			if (s->committer[k].job != NULL)
 				kill(s->committer[k].channel.pid, SIGKILL);
@@ -247,11 +251,8 @@ static void test_cut_list(void **state)
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
-		WORLD(test_commit),
-		WORLD(test_transfer),
-		WORLD(test_lost_space),
-		WORLD(test_worker_killed),
-		WORLD(test_cut_list),
+		WORLD(test_commit),	   WORLD(test_transfer), WORLD(test_lost_space),
+		WORLD(test_worker_killed), WORLD(test_cut_list),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

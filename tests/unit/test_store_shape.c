@@ -9,9 +9,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "daemon/files/shape.h"
 #include "lib/payload.h"
 
-enum { RELEASE_0_1 = 100001 }; /* chains, in each file that it made */
+enum { RELEASE_0_1 = 100001, RELEASE_0_2 = 1009, USUAL = 100003 }; /* chains of a new file */
 
 static bool is_disk_full;
 
@@ -74,26 +75,32 @@ static void assert_shape(struct world *w, int chains, uint32_t records)
 	store_db_close(&w->engine, P);
 }
 
-static void a_new_one_has_few(void **state)
+static void a_new_one_has_room_to_grow(void **state)
 {
-	assert_shape(*state, 1009, 0);
+	assert_shape(*state, USUAL, 0);
+	assert_int_equal(shape_chains("/a/idmap2.tdb.0", 900000), 1000003);
 }
 
-static void that_of_the_first_release_gets_few(void **state)
+static void the_one_that_smbd_walks_has_few(void **state)
 {
 	struct world *w = *state;
+	char path[256];
 
 	file_make(w, RELEASE_0_1, 50);
-	assert_shape(w, 1009, 50);
-	assert_int_not_equal(access(path_of(w, ".tmp"), F_OK), 0);
+	(void)snprintf(path, sizeof(path), "%s/persistent/group_mapping.tdb.2", w->dir);
+	assert_int_equal(rename(path_of(w, ""), path), 0);
+	assert_int_equal(store_db_open(&w->engine, P, "group_mapping.tdb", DB_PERSISTENT), 0);
+	assert_int_equal(tdb_hash_size(store_db_by_id(w->engine.store, P)->tdb), 1009);
+	assert_int_equal(shape_chains(path, 9000), 10007);
 }
 
-static void one_that_has_grown_gets_more(void **state)
+static void one_with_few_gets_more(void **state)
 {
 	struct world *w = *state;
 
-	file_make(w, 1009, 9000);
-	assert_shape(w, 10007, 9000);
+	file_make(w, RELEASE_0_2, 9000);
+	assert_shape(w, USUAL, 9000);
+	assert_int_not_equal(access(path_of(w, ".tmp"), F_OK), 0);
 }
 
 static void one_that_fits_stays_as_it_is(void **state)
@@ -101,9 +108,9 @@ static void one_that_fits_stays_as_it_is(void **state)
 	struct world *w = *state;
 	struct stat before, after;
 
-	file_make(w, 131, 50);
+	file_make(w, RELEASE_0_1, 50);
 	assert_int_equal(stat(path_of(w, ""), &before), 0);
-	assert_shape(w, 131, 50);
+	assert_shape(w, RELEASE_0_1, 50);
 	assert_int_equal(stat(path_of(w, ""), &after), 0);
 	assert_int_equal(before.st_ino, after.st_ino);
 }
@@ -138,26 +145,16 @@ static int chains_of(struct world *w)
 	return tdb_hash_size(store_db_by_id(w->engine.store, P)->tdb);
 }
 
-/* A node that joins without the database: it takes long to put many records into few chains */
+/* A node that joins: it takes long to put many records into few chains */
 static void a_new_one_has_what_will_come(void **state)
 {
 	enum { MANY = 40000 };
 	struct world *w = *state;
-	const char *path;
 
-	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
+	assert_int_equal(store_db_open(&w->engine, P, "group_mapping.tdb", DB_PERSISTENT), 0);
 	assert_int_equal(chains_of(w), 1009);
 	receive(w, MANY);
 	assert_int_equal(chains_of(w), 10007);
-	store_db_close(&w->engine, P);
-	assert_shape(w, 10007, MANY);
-	assert_int_equal(unlink(path_of(w, "")), 0);
-	/* but not when a client may have it open */
-	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
-	assert_int_equal(store_db_path_tell(&w->engine, P, &path), 0);
-	receive(w, MANY);
-	assert_int_equal(chains_of(w), 1009);
-	store_db_close(&w->engine, P);
 }
 
 /* What an admin has made of it stays: a link, whose file has no older copy then, and who may read it */
@@ -167,12 +164,12 @@ static void a_link_and_a_mode_stay(void **state)
 	char other[sizeof(w->dir) + 16];
 	struct stat st;
 
-	file_make(w, RELEASE_0_1, 50);
+	file_make(w, RELEASE_0_2, 50);
 	(void)snprintf(other, sizeof(other), "%s/other", w->dir);
 	assert_int_equal(chmod(path_of(w, ""), 0640), 0);
 	assert_int_equal(rename(path_of(w, ""), other), 0);
 	assert_int_equal(symlink(other, path_of(w, "")), 0);
-	assert_shape(w, 1009, 50);
+	assert_shape(w, USUAL, 50);
 	assert_int_equal(lstat(path_of(w, ""), &st), 0);
 	assert_true(S_ISLNK(st.st_mode));
 	assert_int_equal(stat(path_of(w, ""), &st), 0);
@@ -207,18 +204,18 @@ static void it_serves_as_it_is_when_it_cannot_be_copied(void **state)
 {
 	struct world *w = *state;
 
-	file_make(w, RELEASE_0_1, 50);
+	file_make(w, RELEASE_0_2, 50);
 	assert_int_equal(mkdir(path_of(w, ".tmp"), 0700), 0);
-	assert_shape(w, RELEASE_0_1, 50);
+	assert_shape(w, RELEASE_0_2, 50);
 	assert_int_equal(rmdir(path_of(w, ".tmp")), 0);
 }
 
 static int tests(void)
 {
 	const struct CMUnitTest all[] = {
-		WORLD_WITHOUT_WORKERS(a_new_one_has_few),
-		WORLD_WITHOUT_WORKERS(that_of_the_first_release_gets_few),
-		WORLD_WITHOUT_WORKERS(one_that_has_grown_gets_more),
+		WORLD_WITHOUT_WORKERS(a_new_one_has_room_to_grow),
+		WORLD_WITHOUT_WORKERS(the_one_that_smbd_walks_has_few),
+		WORLD_WITHOUT_WORKERS(one_with_few_gets_more),
 		WORLD_WITHOUT_WORKERS(one_that_fits_stays_as_it_is),
 		WORLD(a_new_one_has_what_will_come),
 		WORLD_WITHOUT_WORKERS(a_link_and_a_mode_stay),

@@ -333,7 +333,8 @@ static void old_engine_asks(enum ipc_type type, const char *file, struct slice d
 		assert_int_equal(ipc_send(h.fd, &w), 0);
 	}
 	assert_int_equal(helper_process_next(&h, &c, HELPER_BOUND_MS), IPC_WORK_DONE);
-	assert_int_equal(cursor_u64(&c, &cookie) || cursor_u32(&c, &errnum) || cursor_end(&c), 0);
+	/* The engines of 0.1 and 0.2 read no further */
+	assert_int_equal(cursor_u64(&c, &cookie) || cursor_u32(&c, &errnum), 0);
 	assert_int_equal(cookie, 4711);
 	assert_int_equal(errnum, 0);
 }

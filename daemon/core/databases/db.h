@@ -11,10 +11,11 @@
 /* A commit that this member was asked to hold, or does. One for each database. replica.c has the moves. */
 enum prepared_state {
 	PREPARED_NONE,	   /* the member holds no commit */
+	PREPARED_COMING,   /* PREPARE comes in parts */
 	PREPARED_WAITING,  /* PREPARE has come; waits until this node has the database itself */
 	PREPARED_CHECKING, /* a worker compares the records with the file */
 	PREPARED_HELD,	   /* the member has answered PREPARED */
-	PREPARED_APPLYING, /* COMMIT was delivered; a worker stores the records */
+	PREPARED_APPLYING, /* the decision has come; a worker stores the records */
 };
 struct prepared {
 	enum prepared_state state;
@@ -22,7 +23,7 @@ struct prepared {
 	uint64_t id, ticket, seq;
 	bool is_whole; /* the records replace all that is there */
 	uint8_t *records;
-	size_t len;
+	size_t len, has_len; /* of all, and of what has come */
 };
 struct replica {
 	struct core_content content; /* of the file */
@@ -94,7 +95,6 @@ static inline bool db_is_replicated(const struct db *db)
 }
 
 /* content.c */
-bool content_is_same(const struct core_content *a, const struct core_content *b);
 /* False: it has no name that others could be told from */
 bool content_is_named(const struct core_content *a);
 void history_add(struct core_history *past, struct core_epoch e);

@@ -131,7 +131,7 @@ void mcast_send_state(struct core *c)
 			   parts_state_size(c));
 	writer_u64(&w, c->config.self.boot_id);
 	writer_u32(&w, CORE_PROTOCOL_MIN);
-	writer_u32(&w, CORE_PROTOCOL_MAX);
+	writer_u32(&w, c->config.protocol != 0 ? c->config.protocol : CORE_PROTOCOL_MAX);
 	writer_u32(&w, c->generation);
 	writer_u32(&w, c->active_generation);
 	writer_u8(&w,

@@ -167,7 +167,7 @@ struct view {
 	size_t got_lock_n;    /* joiners that had got the lock before the last HELD */
 	bool is_without_lock; /* this leader keeps joiners out until it has the recovery lock */
 	uint32_t plan_generation, plan_leader; /* ACTIVATE was delivered; 0: not yet */
-	bool owes_accept;		       /* until the plan is on disk */
+	bool owes_accept;		       /* until the plan is on disk, and the files are */
 	bool is_plan_active;		       /* every node in it has accepted it */
 	bool owes_state;		       /* until what was decided is in the files */
 	/* link.c: what this node has reported; when it reports that a cut pair of it is due, 0: it has
@@ -240,6 +240,10 @@ uint64_t view_company_ms(const struct core *c);
 struct member *view_member(const struct core *c, uint32_t pnn);
 /* All members know this version of the protocol, but those that are kept out for theirs */
 bool view_speaks(const struct core *c, uint32_t protocol);
+/* The same of the members of the active generation, all of which find the same */
+bool view_active_speak(const struct core *c, uint32_t protocol);
+/* Nothing is being written any more: what waited for that is sent */
+void view_written(struct core *c);
 /* Of an active set: no other has the same incarnations. All know it in the same order. */
 uint32_t view_tag(const struct incarnation *in, size_t n);
 void view_lead(struct core *c); /* take the next step as leader, if this node is to lead */

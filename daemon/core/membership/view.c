@@ -240,6 +240,14 @@ bool view_speaks(const struct core *c, uint32_t protocol)
 	return true;
 }
 
+bool view_active_speak(const struct core *c, uint32_t protocol)
+{
+	for (size_t i = 0; i < c->active_n; i++)
+		if (c->node[c->active[i].pnn]->protocol < protocol)
+			return false;
+	return true;
+}
+
 static bool member_was_active(const struct core *c, const struct member *m)
 {
 	return m->active_generation != 0 && !known_is_evicted(c, m);
@@ -476,10 +484,19 @@ static void view_accept_if_kept(struct core *c)
 {
 	struct view *v = &c->view;
 
-	if (!v->owes_accept || c->is_retired || c->persisted_generation != v->plan_generation)
+	if (!v->owes_accept || c->is_retired || c->writing_n > 0 ||
+	    c->persisted_generation != v->plan_generation)
 		return;
 	v->owes_accept = false;
 	mcast_send_accept(c, v->plan_generation);
+}
+
+void view_written(struct core *c)
+{
+	if (c->view.owes_state)
+		mcast_send_state(c);
+	c->view.owes_state = false;
+	view_accept_if_kept(c);
 }
 
 void core_persisted(struct core *c, uint32_t generation)

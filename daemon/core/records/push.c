@@ -12,8 +12,8 @@
  * deleted, and none can bring back an old content (R8). The lmaster is sent LOCATION, so that it
  * does not take the record for one of which there is no other copy.
  *
- * The client does not wait for an answer. Its next commit is the sign that all have the copy: no commit
- * of this node is decided before those pushes are through that were asked for before it (commit.c).
+ * A client may wait for an answer (push_wait.c), or take its next commit as the sign that all have the copy: no
+ * commit of this node is decided before those pushes are through that were asked for before it (commit.c).
  *
  * A client stores the record with a mark (RECORD_IN_PROGRESS) before it asks, under the chain lock, and
  * lets go then. A request may come first and find the lock free. So a record with the mark is pushed
@@ -285,7 +285,7 @@ static bool push_store(struct core *c, uint32_t from, const struct packet *p,
 		return true;
 	rc = c->ops->put(c->world, p->db_id, p->key, &h, p->data);
 	if (rc != 0)
-		record_lose(c, p, rc); /* a commit counts on it */
+		record_lose(c, p, rc); /* a client counts on it */
 	return rc == 0;
 }
 

@@ -302,6 +302,9 @@ bool push_is_pending(const struct core *c, uint64_t number); /* one of those up 
 /* A record of this node, as it is when its turn comes; number: see struct push */
 void push_by_key(struct core *c, uint32_t db_id, struct slice key, uint64_t number);
 void push_activate(struct core *c);
+void push_wait_pushed(struct core *c);
+void push_wait_client_gone(struct core *c, uint64_t client);
+void push_wait_free_all(struct core *c);
 void push_db_closed(struct core *c, const struct db *db);
 void push_free_all(struct core *c);
 

@@ -7,13 +7,13 @@
  *   PREPARING  PREPARE with the records went to every active member; each answers PREPARED when it
  *              holds them and may store them. One DECLINED, or none in time: ABORT, and the client
  *              is refused. Nobody has stored anything.
- *   DECIDED    all have prepared: COMMIT was multicast. On its delivery each member stores the
- *              records, and answers APPLIED when they are on its disk. Then the client is told.
+ *   DECIDED    all have prepared, and were sent DECIDED. Each member stores the records, and
+ *              answers APPLIED when they are on its disk. Then the client is told.
  *
- * The decision is a multicast message because all members get those in one order: COMMIT counts
- * only when it is delivered in the generation in which it was sent, and before any change of the
- * view. All members that go on together have the same before such a change, so either all of them
- * apply it or none.
+ * The decision counts only where it arrives before a change of the view. Members that have missed it
+ * catch up before the next generation begins (replica_promise()). Older releases do not, so while one
+ * of them is active the decision is the multicast message COMMIT, which waits for corosync's token:
+ * all members that go on together have got the same of those before a change of the view.
  *
  * A change of the view before all have applied leaves open whether a member that is not here any
  * more has. Those that stay compare what they have (STATE is told when all that was delivered is in
@@ -42,6 +42,7 @@
 #include "lib/payload.h"
 
 #define COMMIT_RETRY_MS	  20
+#define COMMIT_PART_BYTES (1U << 20)
 #define COMMIT_ORPHAN_MS  60000 /* so long a client that is gone is told to exist */
 #define COMMIT_TIMEOUT(c) ((c)->config.peer_timeout_ms * 3ULL + 1000)
 
@@ -86,16 +87,36 @@ static void commit_end(struct core *c, struct commit *m, int status, const char 
 	free(m);
 }
 
-static void commit_send(struct core *c, const struct commit *m, uint8_t type)
+static void commit_send(struct core *c, const struct packet *p)
 {
-	struct packet p = { .type = type, .db_id = m->db_id, .id = m->id };
-
-	if (type == PACKET_PREPARE) {
-		p.data = slice_of(m->records, m->len);
-		p.is_whole = m->is_whole && m->len > 0;
-	}
 	for (size_t i = 0; i < c->active_n; i++)
-		packet_send(c, c->active[i].pnn, &p);
+		packet_send(c, c->active[i].pnn, p);
+}
+
+static void commit_tell(struct core *c, const struct commit *m, uint8_t type)
+{
+	commit_send(c, &(struct packet){ .type = type, .db_id = m->db_id, .id = m->id });
+}
+
+static void commit_prepare(struct core *c, const struct commit *m)
+{
+	size_t part = c->config.part_bytes != 0 ? c->config.part_bytes : COMMIT_PART_BYTES, at = 0;
+	struct packet p = { .type = PACKET_PREPARE_PART,
+			    .db_id = m->db_id,
+			    .id = m->id,
+			    .is_whole = m->is_whole && m->len > 0,
+			    .bytes = m->len };
+
+	if (m->len <= part || !view_active_speak(c, PROTOCOL_DECIDED)) {
+		p.type = PACKET_PREPARE;
+		part = m->len;
+	}
+	do {
+		p.is_first = at == 0;
+		p.data = slice_of(m->records + at, m->len - at < part ? m->len - at : part);
+		commit_send(c, &p);
+		at += p.data.len;
+	} while (at < m->len);
 }
 
 static void commit_await(struct commit *m)
@@ -166,6 +187,12 @@ static void commit_begin(struct core *c, struct commit *m)
 			   "the view has changed, and no node has a good copy");
 		return;
 	}
+	if (m->len > CORE_MAX_RECORD && !view_active_speak(c, PROTOCOL_DECIDED)) {
+		commit_end(
+		    c, m, COMMIT_TOO_LARGE,
+		    "a commit is limited to 64 MiB while a node with an older release is active");
+		return;
+	}
 	if (commit_is_blocked(c, m)) {
 		commit_retry(c, m);
 		return;
@@ -177,15 +204,15 @@ static void commit_begin(struct core *c, struct commit *m)
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
 	m->retry_ms = UINT64_MAX;
 	commit_await(m);
-	commit_send(c, m, PACKET_PREPARE);
+	commit_prepare(c, m);
 }
 
-/* Before COMMIT was sent */
+/* Before the decision */
 static void commit_abort(struct core *c, struct commit *m, int status, const char *text)
 {
 	bool is_overtaken;
 
-	commit_send(c, m, PACKET_ABORT);
+	commit_tell(c, m, PACKET_ABORT);
 	if (m->aim == COMMIT_SETTLES) {
 		commit_retry(c, m);
 		return;
@@ -244,16 +271,13 @@ void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id
 {
 	struct commit *m;
 	uint64_t seq, seq_rsn;
-	int rc;
 
 	if (c->is_retired)
 		return;
-	rc = core_commit_read(records, db_id, &seq, &seq_rsn);
-	if (rc != 0) {
+	if (records.len > CORE_MAX_COMMIT ||
+	    core_commit_read(records, db_id, &seq, &seq_rsn) != 0) {
 		commit_refuse(c, client, reqid,
-			      rc == -EMSGSIZE
-				  ? "a commit is limited to 64 MiB"
-				  : "malformed records, or no new sequence number among them");
+			      "malformed records, or no new sequence number among them");
 		return;
 	}
 	m = commit_new(c, client, reqid, db_id);
@@ -270,33 +294,6 @@ void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id
 
 /* ---- the whole content ---- */
 
-/* The records but for that of the sequence number, whose value is told; -EBADMSG */
-static int whole_read(struct slice records, uint32_t db_id, struct writer *w, uint32_t *n,
-		      uint64_t *seq)
-{
-	struct cursor s = cursor_of(records.p, records.len);
-	struct ctdb_rec_buffer b;
-
-	if (ctdb_rec_buffer_decode(&s, &b) != 0 || b.db_id != db_id)
-		return -EBADMSG;
-	*n = 0;
-	*seq = 0;
-	for (uint32_t i = 0; i < b.count; i++) {
-		struct ctdb_rec_data r;
-		bool is_sequence;
-
-		if (commit_record_read(&s, &r, &is_sequence) != 0)
-			return -EBADMSG;
-		if (!is_sequence) {
-			ctdb_rec_data_encode(w, &r);
-			++*n;
-		} else if (r.data.len == RECORD_HEADER_SIZE + sizeof(*seq)) {
-			memcpy(seq, r.data.p + RECORD_HEADER_SIZE, sizeof(*seq));
-		}
-	}
-	return 0;
-}
-
 /* Into m, with the sequence number that this content will have */
 static int whole_take(struct core *c, struct commit *m, struct slice records)
 {
@@ -310,7 +307,7 @@ static int whole_take(struct core *c, struct commit *m, struct slice records)
 	m->records = core_alloc(size);
 	ctdb_rec_buffer_encode(&h, &b); /* for its length */
 	w = writer_of(m->records + h.len, size - h.len);
-	if (whole_read(records, m->db_id, &w, &b.count, &seq) != 0)
+	if (commit_whole_read(records, m->db_id, &w, &b.count, &seq) != 0)
 		return -EBADMSG;
 	if (seq < least || seq > UINT64_MAX / 2)
 		seq = least;
@@ -329,7 +326,7 @@ void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_i
 
 	if (c->is_retired)
 		return;
-	if (records.len > CORE_MAX_RECORD - 256) {
+	if (records.len > CORE_MAX_COMMIT - 256) {
 		commit_refuse(c, client, reqid, "the records are too many for one commit");
 		return;
 	}
@@ -376,6 +373,13 @@ static void commit_multicast(struct core *c, const struct commit *m)
 	mcast_send(c, &w);
 }
 
+static void commit_note(const struct core *c, struct commit *m)
+{
+	m->decided = (struct core_content){ .generation = c->active_generation,
+					    .tag = c->active_tag,
+					    .seq = m->seq };
+}
+
 /* ---- what members answer ---- */
 
 /* When all have prepared, and have what a client here had pushed to them before */
@@ -385,7 +389,12 @@ static void commit_decide(struct core *c, struct commit *m)
 		return;
 	commit_move(m, COMMIT_DECIDED);
 	commit_await(m);
-	commit_multicast(c, m);
+	if (!view_active_speak(c, PROTOCOL_DECIDED)) {
+		commit_multicast(c, m);
+	} else if (c->view.fsm.state == CORE_VIEW_ACTIVE) {
+		commit_note(c, m);
+		commit_tell(c, m, PACKET_DECIDED);
+	}
 }
 
 void commit_pushed(struct core *c)
@@ -412,7 +421,9 @@ void commit_packet(struct core *c, uint32_t from, const struct packet *p)
 
 		memcpy(text, p->data.p, len);
 		text[len] = '\0';
-		commit_abort(c, m, COMMIT_REFUSED, text);
+		commit_abort(c, m,
+			     strcmp(text, DECLINED_FULL) == 0 ? COMMIT_TOO_LARGE : COMMIT_REFUSED,
+			     text);
 		return;
 	}
 	m->has_answered[from / 64] |= bit;
@@ -445,9 +456,7 @@ static void commit_delivered(struct core *c, uint32_t from, uint32_t generation,
 		return;
 	for (struct commit *m = c->commits; m != NULL; m = m->next)
 		if (from == c->self && m->id == id && m->db_id == db_id)
-			m->decided = (struct core_content){ .generation = generation,
-							    .tag = c->active_tag,
-							    .seq = m->seq };
+			commit_note(c, m);
 	replica_decided(c, from, db, id);
 }
 
@@ -501,7 +510,7 @@ void commit_client_gone(struct core *c, uint64_t client)
 		if (m->aim == COMMIT_SETTLES || m->state == COMMIT_DECIDED)
 			continue;
 		if (m->state == COMMIT_PREPARING)
-			commit_send(c, m, PACKET_ABORT);
+			commit_tell(c, m, PACKET_ABORT);
 		commit_end(c, m, 0, "");
 	}
 }

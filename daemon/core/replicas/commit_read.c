@@ -5,7 +5,7 @@
 #include "daemon/core/internal.h"
 #include "lib/payload.h"
 
-int commit_record_read(struct cursor *s, struct ctdb_rec_data *r, bool *is_sequence)
+static int commit_record_read(struct cursor *s, struct ctdb_rec_data *r, bool *is_sequence)
 {
 	if (ctdb_rec_data_decode(s, r) != 0 || r->key.len == 0 || r->key.len > CORE_MAX_KEY ||
 	    r->data.len < RECORD_HEADER_SIZE)
@@ -20,8 +20,6 @@ int core_commit_read(struct slice records, uint32_t db_id, uint64_t *seq, uint64
 	struct ctdb_rec_buffer b;
 	bool has_seq = false;
 
-	if (records.len > CORE_MAX_RECORD)
-		return -EMSGSIZE;
 	if (ctdb_rec_buffer_decode(&s, &b) != 0 || b.db_id != db_id || b.count == 0)
 		return -EBADMSG;
 	for (uint32_t i = 0; i < b.count; i++) {
@@ -39,4 +37,30 @@ int core_commit_read(struct slice records, uint32_t db_id, uint64_t *seq, uint64
 		has_seq = true;
 	}
 	return has_seq ? 0 : -EBADMSG;
+}
+
+int commit_whole_read(struct slice records, uint32_t db_id, struct writer *w, uint32_t *n,
+		      uint64_t *seq)
+{
+	struct cursor s = cursor_of(records.p, records.len);
+	struct ctdb_rec_buffer b;
+
+	if (ctdb_rec_buffer_decode(&s, &b) != 0 || b.db_id != db_id)
+		return -EBADMSG;
+	*n = 0;
+	*seq = 0;
+	for (uint32_t i = 0; i < b.count; i++) {
+		struct ctdb_rec_data r;
+		bool is_sequence;
+
+		if (commit_record_read(&s, &r, &is_sequence) != 0)
+			return -EBADMSG;
+		if (!is_sequence) {
+			ctdb_rec_data_encode(w, &r);
+			++*n;
+		} else if (r.data.len == RECORD_HEADER_SIZE + sizeof(*seq)) {
+			memcpy(seq, r.data.p + RECORD_HEADER_SIZE, sizeof(*seq));
+		}
+	}
+	return 0;
 }

@@ -10,21 +10,24 @@
  * has not committed to the tag is a fingerprint of the records.
  *
  * When a generation begins, all STATE is known, and every member chooses the same content
- * (choose.c). Who has another one fetches the whole database from the first that has that one, and
+ * (choose.c). Who has another one fetches the whole database from the first that has that one (transfer.c), and
  * prepares no commit until it is written: so nobody changes it meanwhile, and a commit waits. What
  * the file held and the new content does not have behind it is kept aside.
  *
- * STATE is told only when nothing is being written: it tells what the file holds.
+ * STATE is told only when nothing is being written: it tells what the file holds. A decision that the view's change has
+ * overtaken may have reached only some members. The others still hold that commit, and see from the choice that it was
+ * decided. They store it before they accept the plan, so that no client of the new generation finds it missing.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include "daemon/core/internal.h"
 
-#define PREPARED_BYTES (256UL << 20) /* held for others, all databases together */
+#define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* held for others, all databases together */
 
-/* Until COMMIT is delivered it may be declined, aborted, or dropped with its generation */
+/* Until the decision has come it may be declined, aborted, or dropped with its generation */
 static const struct fsm_state prepared_states[] = {
-	[PREPARED_NONE] = { "none", FSM_TO(PREPARED_WAITING) },
+	[PREPARED_NONE] = { "none", FSM_TO(PREPARED_COMING) },
+	[PREPARED_COMING] = { "coming", FSM_TO(PREPARED_WAITING) | FSM_TO(PREPARED_NONE) },
 	[PREPARED_WAITING] = { "waiting", FSM_TO(PREPARED_CHECKING) | FSM_TO(PREPARED_HELD) |
 					      FSM_TO(PREPARED_NONE) },
 	[PREPARED_CHECKING] = { "checking", FSM_TO(PREPARED_HELD) | FSM_TO(PREPARED_NONE) },
@@ -37,8 +40,6 @@ static void prepared_move(struct prepared *w, enum prepared_state to)
 	fsm_check("prepared commit", prepared_states, w->state, to);
 	w->state = to;
 }
-
-static void replica_is_in(struct core *c, struct db *db);
 
 int replica_attach_status(const struct db *db)
 {
@@ -141,28 +142,51 @@ static void prepared_check(struct core *c, struct db *db)
 			     r->is_lost);
 }
 
-static void replica_prepare(struct core *c, uint32_t from, struct db *db, const struct packet *p)
+/* False: it is declined */
+static bool prepared_begin(struct core *c, uint32_t from, struct db *db, const struct packet *p,
+			   uint64_t len)
 {
 	struct prepared *w = &db->replica.prepared;
 	const char *why = NULL;
 
 	if (w->state != PREPARED_NONE)
 		why = "another commit to this database is under way";
-	else if (p->data.len > PREPARED_BYTES - c->prepared_bytes)
+	else if (len > CORE_MAX_COMMIT || len > PREPARED_BYTES - c->prepared_bytes)
 		why = "too much waits to be committed";
 	if (why != NULL) {
 		replica_answer(c, from, db->db_id, p->id, PACKET_DECLINED, why);
-		return;
+		return false;
 	}
-	prepared_move(w, PREPARED_WAITING);
+	prepared_move(w, PREPARED_COMING);
 	w->coordinator = from;
 	w->id = p->id;
 	w->is_whole = p->is_whole != 0;
-	w->len = p->data.len;
+	w->len = len;
 	w->records = core_alloc(w->len + 1);
-	if (w->len > 0)
-		memcpy(w->records, p->data.p, w->len);
 	c->prepared_bytes += w->len;
+	return true;
+}
+
+static void replica_prepare(struct core *c, uint32_t from, struct db *db, const struct packet *p)
+{
+	struct prepared *w = &db->replica.prepared;
+	bool is_part = p->type == PACKET_PREPARE_PART;
+
+	if ((!is_part || p->is_first != 0) &&
+	    !prepared_begin(c, from, db, p, is_part ? p->bytes : p->data.len))
+		return;
+	if (w->state != PREPARED_COMING || w->coordinator != from || w->id != p->id)
+		return;
+	if (p->data.len > w->len - w->has_len) {
+		prepared_decline(c, db, "malformed records");
+		return;
+	}
+	if (p->data.len > 0)
+		memcpy(w->records + w->has_len, p->data.p, p->data.len);
+	w->has_len += p->data.len;
+	if (w->has_len < w->len)
+		return;
+	prepared_move(w, PREPARED_WAITING);
 	/* a whole content is the way out when no member has a good copy */
 	if (!db->replica.is_behind || (db->replica.is_lost && w->is_whole))
 		prepared_check(c, db);
@@ -182,6 +206,7 @@ void core_commit_checked(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 	else
 		prepared_decline(c, db,
 				 rc == -EEXIST	 ? "the database has a newer record already"
+				 : rc == -EFBIG	 ? DECLINED_FULL
 				 : rc == -ENOSPC ? "a node's disk has no room for it"
 						 : strerror(-rc));
 	core_run(c);
@@ -189,7 +214,7 @@ void core_commit_checked(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 
 /* What was promised to all is not here, or cannot be done: this node's content is not what the
  * others have. It comes back as another incarnation, and is given theirs. */
-static void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what)
+void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what)
 {
 	core_log(c, CORE_LOG_ERROR, "%s | db=%s", what, db->name);
 	c->is_retired = true;
@@ -231,32 +256,46 @@ static void replica_note(struct core *c, struct db *db)
 			     &r->coming_past);
 }
 
-void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64_t id)
+static struct core_content prepared_becomes(const struct core *c, const struct prepared *w)
 {
-	struct prepared *w = &db->replica.prepared;
+	return (struct core_content){ c->active_generation, c->active_tag, w->seq, false, true };
+}
 
-	if (w->state != PREPARED_HELD || w->coordinator != coordinator || w->id != id) {
-		replica_failed(c, db, REASON_ENGINE_RESTARTING,
-			       "a commit was decided that this node does not hold");
-		return;
-	}
+/* A record that is missing counts as one with rsn 0 to the client that stores it next, and a member that still had its
+ * header would decline that. So all members of a generation remove deleted records, or none does. */
+static void prepared_apply(struct core *c, struct db *db)
+{
+	struct replica *r = &db->replica;
+	struct prepared *w = &r->prepared;
+	struct core_change change = { .records = slice_of(w->records, w->len),
+				      .is_whole = w->is_whole,
+				      .deletes = view_active_speak(c, PROTOCOL_DECIDED) };
+
 	prepared_move(w, PREPARED_APPLYING);
 	w->ticket = ++c->ticket;
 	c->writing_n++;
-	db->replica.coming =
-	    (struct core_content){ c->active_generation, c->active_tag, w->seq, false, true };
+	r->coming = prepared_becomes(c, w);
 	replica_note(c, db);
-	c->ops->commit_apply(c->world, db->db_id, w->ticket, &db->replica.coming,
-			     slice_of(w->records, w->len), w->is_whole);
+	change.generation = r->coming.generation;
+	change.tag = r->coming.tag;
+	c->ops->commit_apply(c->world, db->db_id, w->ticket, &change);
 }
 
-/* Files say now what has been decided: a view that waited for that may hear it */
-static void replica_written(struct core *c)
+void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64_t id)
 {
-	if (--c->writing_n > 0 || !c->view.owes_state)
-		return;
-	c->view.owes_state = false;
-	mcast_send_state(c);
+	const struct prepared *w = &db->replica.prepared;
+
+	if (w->state == PREPARED_HELD && w->coordinator == coordinator && w->id == id)
+		prepared_apply(c, db);
+	else
+		replica_failed(c, db, REASON_ENGINE_RESTARTING,
+			       "a commit was decided that this node does not hold");
+}
+
+void replica_written(struct core *c)
+{
+	if (--c->writing_n == 0)
+		view_written(c);
 }
 
 void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc)
@@ -282,7 +321,7 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 
 /* ---- becoming equal ---- */
 
-static void replica_is_in(struct core *c, struct db *db)
+void replica_is_in(struct core *c, struct db *db)
 {
 	struct replica *r = &db->replica;
 	bool was_behind = r->is_behind;
@@ -295,26 +334,6 @@ static void replica_is_in(struct core *c, struct db *db)
 	c->ops->attached(c->world, db->db_id, 0);
 	if (r->prepared.state == PREPARED_WAITING)
 		prepared_check(c, db);
-}
-
-static void replica_fetch(struct core *c, struct db *db, uint32_t source)
-{
-	struct packet p = { .type = PACKET_PULL, .db_id = db->db_id };
-	struct replica *r = &db->replica;
-
-	r->is_behind = true;
-	r->is_lost = false;
-	r->source = source;
-	if ((db->flags & DB_PERSISTENT) != 0)
-		r->awaited = (struct core_awaited){ r->coming, source };
-	r->cookie = p.cookie = (uint64_t)c->active_generation << 32 | (uint32_t)++c->ticket;
-	core_log(c, CORE_LOG_NOTICE,
-		 "a database is fetched from another node | db=%s node=%s(%u) mine=%u.%llu%s "
-		 "its=%u.%llu",
-		 db->name, node_name(c, source), source, r->content.generation,
-		 (unsigned long long)r->content.seq, r->content.is_damaged ? " (damaged)" : "",
-		 r->coming.generation, (unsigned long long)r->coming.seq);
-	packet_send(c, source, &p);
 }
 
 static void replica_lose(struct core *c, struct db *db, const struct core_awaited *awaited)
@@ -352,7 +371,7 @@ static void replica_compare(struct core *c, struct db *db, uint32_t newest)
 	r->coming = x.content;
 	r->coming_past = x.past;
 	if (!content_is_same(&r->content, &r->coming)) {
-		replica_fetch(c, db, x.source);
+		transfer_begin(c, db, x.source);
 		return;
 	}
 	r->content = r->coming; /* with what others know of it */
@@ -360,7 +379,8 @@ static void replica_compare(struct core *c, struct db *db, uint32_t newest)
 	replica_is_in(c, db);
 }
 
-void replica_activate(struct core *c)
+/* The generation in which any of the planned members was active last; 0: none was */
+static uint32_t plan_newest(const struct core *c)
 {
 	uint32_t newest = 0;
 
@@ -370,6 +390,29 @@ void replica_activate(struct core *c)
 		if (m->is_planned && m->active_generation > newest)
 			newest = m->active_generation;
 	}
+	return newest;
+}
+
+/* Whoever has the content that the held commit makes has it from that commit: no other of its generation can have been
+ * decided without this member. */
+void replica_promise(struct core *c)
+{
+	for (size_t i = 0; i < c->db_n && view_member(c, c->self)->is_planned; i++) {
+		struct db *db = c->db[i];
+		const struct replica *r = &db->replica;
+		const struct core_content becomes = prepared_becomes(c, &r->prepared);
+		struct choice x;
+
+		if (r->prepared.state == PREPARED_HELD && !content_is_same(&r->content, &becomes) &&
+		    choose(c, db, plan_newest(c), &x) && content_is_same(&x.content, &becomes))
+			prepared_apply(c, db);
+	}
+}
+
+void replica_activate(struct core *c)
+{
+	uint32_t newest = plan_newest(c);
+
 	for (size_t i = 0; i < c->db_n; i++) {
 		struct db *db = c->db[i];
 
@@ -379,82 +422,6 @@ void replica_activate(struct core *c)
 			prepared_drop(c, &db->replica.prepared);
 		replica_compare(c, db, newest);
 	}
-}
-
-/* ---- the whole database on its way ---- */
-
-/* All of it is here and is about to be written. What the file holds, and what comes does not, is
- * not lost with it. */
-static void replica_write(struct core *c, struct db *db)
-{
-	struct replica *r = &db->replica;
-
-	r->is_writing = true;
-	c->writing_n++;
-	c->ops->history_note(c->world, db->db_id, r->coming.generation, r->coming.tag,
-			     &r->coming_past);
-	if (r->content.is_damaged || content_covers(&r->coming, &r->coming_past, &r->content))
-		return;
-	core_log(
-	    c, CORE_LOG_WARNING,
-	    "what this node has of a database is not among what replaces it, and is kept aside "
-	    "| db=%s mine=%u.%llu its=%u.%llu",
-	    db->name, r->content.generation, (unsigned long long)r->content.seq,
-	    r->coming.generation, (unsigned long long)r->coming.seq);
-	c->ops->transfer_keeps(c->world, db->db_id);
-}
-
-int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to, uint64_t cookie,
-		       struct slice part, bool is_last)
-{
-	struct packet p = { .type = PACKET_PART,
-			    .db_id = db_id,
-			    .cookie = cookie,
-			    .is_last = is_last,
-			    .data = part };
-
-	if (c->is_retired || cookie >> 32 != c->active_generation)
-		return -ESTALE;
-	packet_send(c, to, &p);
-	core_run(c);
-	return 0;
-}
-
-static void replica_part(struct core *c, uint32_t from, struct db *db, const struct packet *p)
-{
-	struct replica *r = &db->replica;
-
-	/* STATE has told what the file holds until the next generation, which asks anew */
-	if (!r->is_behind || r->is_writing || r->source != from || r->cookie != p->cookie ||
-	    c->view.fsm.state != CORE_VIEW_ACTIVE)
-		return;
-	if (p->is_last != 0)
-		replica_write(c, db);
-	c->ops->transfer_receive(c->world, db->db_id, p->cookie, p->data, p->is_last != 0);
-}
-
-void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int rc)
-{
-	struct db *db = db_get(c, db_id);
-	struct replica *r = db != NULL ? &db->replica : NULL;
-
-	if (c->is_retired || r == NULL || !r->is_writing || r->cookie != cookie)
-		return;
-	if (rc != 0) {
-		replica_failed(c, db, store_reason(rc),
-			       "a database of the cluster cannot be written here");
-		return;
-	}
-	r->is_writing = false;
-	r->content = r->coming;
-	r->past = r->coming_past;
-	core_log(c, CORE_LOG_NOTICE,
-		 "a database has come from another node | db=%s content=%u.%llu", db->name,
-		 r->content.generation, (unsigned long long)r->content.seq);
-	replica_is_in(c, db);
-	replica_written(c);
-	c->ops->status_changed(c->world);
-	core_run(c);
 }
 
 /* ---- packets ---- */
@@ -471,21 +438,21 @@ void replica_packet(struct core *c, uint32_t from, const struct packet *p)
 	}
 	switch (p->type) {
 	case PACKET_PREPARE:
+	case PACKET_PREPARE_PART:
 		replica_prepare(c, from, db, p);
+		break;
+	case PACKET_DECIDED:
+		/* Later, STATE has told what the file holds */
+		if (c->view.fsm.state == CORE_VIEW_ACTIVE)
+			replica_decided(c, from, db, p->id);
 		break;
 	case PACKET_ABORT:
 		if (w->state != PREPARED_NONE && w->state != PREPARED_APPLYING &&
 		    w->coordinator == from && w->id == p->id)
 			prepared_drop(c, w);
 		break;
-	case PACKET_PULL:
-		if (!db->replica.is_behind)
-			c->ops->transfer_send(c->world, p->db_id, from, p->cookie);
-		break;
-	case PACKET_PART:
-		replica_part(c, from, db, p);
-		break;
 	default:
+		transfer_packet(c, from, db, p);
 		break;
 	}
 }

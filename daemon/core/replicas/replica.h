@@ -10,8 +10,10 @@
 enum commit_state {
 	COMMIT_WAITING,	  /* for an active view, or for the next attempt */
 	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED of all */
-	COMMIT_DECIDED,	  /* COMMIT was multicast; waits for APPLIED of all */
+	COMMIT_DECIDED,	  /* the decision was sent; waits for APPLIED of all */
 };
+/* In DECLINED; the coordinator knows it by these words */
+#define DECLINED_FULL "the database has reached its size limit"
 /* What it is for; each goes through all states */
 enum commit_aim {
 	COMMIT_STORES,	/* the client's records */
@@ -24,7 +26,7 @@ struct commit {
 	enum commit_aim aim;
 	bool is_whole;		     /* the records replace all that is there */
 	bool is_orphan;		     /* the client is gone, and the commit was decided */
-	struct core_content decided; /* what it made of the database, once COMMIT was delivered */
+	struct core_content decided; /* what it made of the database, once the decision counted */
 	uint64_t seq, seq_rsn;	     /* the sequence number that it sets; not of a whole content */
 	uint64_t client, orphan_until_ms;
 	uint32_t reqid, db_id;
@@ -63,17 +65,27 @@ int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor 
 /* replica.c */
 int replica_attach_status(const struct db *db); /* as parts_attach_status() */
 void replica_opened(struct core *c, struct db *db);
+void replica_promise(
+    struct core *c); /* the plan is known: stores what others have heard was decided */
 void replica_activate(struct core *c); /* who has what is known: fetches what differs */
 void replica_packet(struct core *c, uint32_t from, const struct packet *p);
-/* COMMIT was delivered, in the generation in which it was sent */
+/* The decision has come, in the generation in which it was made */
 void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64_t id);
 void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
-/* commit_read.c */
-struct ctdb_rec_data;
-/* The next record of a commit, and whether it is that of the sequence number; -EBADMSG */
-int commit_record_read(struct cursor *s, struct ctdb_rec_data *r, bool *is_sequence);
+void replica_is_in(struct core *c, struct db *db); /* this node has the content that counts */
+void replica_written(struct core *c);		   /* one of c->writing_n has ended */
+/* This node cannot have what the others have: it retires */
+void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what);
+
+/* transfer.c */
+void transfer_begin(struct core *c, struct db *db, uint32_t source); /* fetches r->coming */
+void transfer_packet(struct core *c, uint32_t from, struct db *db, const struct packet *p);
+
+/* commit_read.c. Copies the *n records to w, but for that of the sequence number, whose value is told; -EBADMSG */
+int commit_whole_read(struct slice records, uint32_t db_id, struct writer *w, uint32_t *n,
+		      uint64_t *seq);
 
 /* commit.c */
 void commit_packet(struct core *c, uint32_t from, const struct packet *p);

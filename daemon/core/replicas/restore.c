@@ -180,7 +180,7 @@ struct core_restore *core_restore_pushing(struct core_restores *all, uint64_t sr
 
 static int restore_keep(struct core_restore *x, struct slice records)
 {
-	if (records.len > CORE_MAX_RECORD - x->len)
+	if (records.len > CORE_MAX_COMMIT - x->len)
 		return -EFBIG;
 	if (x->size - x->len < records.len) {
 		size_t size = (x->len + records.len) * 2;

@@ -10,11 +10,13 @@ struct node;
 
 /* Between nodes. 1 was what came before the first release. */
 #define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 8
+#define CORE_PROTOCOL_MAX 9
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
 #define PROTOCOL_ECHO	  8 /* ... answer ECHO */
+#define PROTOCOL_DECIDED                                                                           \
+	9 /* ... know DECIDED, PREPARE_PART and TAKEN, and remove deleted records */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 
@@ -78,9 +80,9 @@ enum {
 struct packet {
 	uint8_t type, forward, has, drain,
 	    traverse; /* the last four: flags, or an enum of that file */
-	uint8_t is_new, is_whole, is_last, is_failed;
+	uint8_t is_new, is_whole, is_first, is_last, is_failed;
 	uint32_t generation, db_id, orig, dmaster, flags, n, round, chain;
-	uint64_t seq, ack, rsn, srvid, ticket, id, cookie;
+	uint64_t seq, ack, rsn, srvid, ticket, id, cookie, bytes;
 	struct slice key, data, raw; /* raw: the whole packet */
 };
 int packet_decode(struct slice raw, struct packet *p);

@@ -10,7 +10,10 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
@@ -162,7 +165,29 @@ static const struct channel_events supervisor_events = {
 	.ended = supervisor_ended,
 };
 
-void helpers_alive(struct engine *e)
+static int busy_fd;
+
+static void busy_beat(int number)
+{
+	static const uint8_t heartbeat[sizeof(uint32_t)] = { IPC_HEARTBEAT };
+	int error = errno;
+
+	(void)number;
+	(void)send(busy_fd, heartbeat, sizeof(heartbeat), MSG_DONTWAIT | MSG_NOSIGNAL);
+	errno = error;
+}
+
+void helpers_busy(struct engine *e, bool is_busy)
+{
+	const struct sigaction beat = { .sa_handler = busy_beat, .sa_flags = SA_RESTART };
+	const struct timeval every = { .tv_sec = is_busy ? HEARTBEAT_MS / 1000 : 0 };
+
+	busy_fd = e->helpers->supervisor.fd;
+	(void)sigaction(SIGALRM, &beat, NULL);
+	(void)setitimer(ITIMER_REAL, &(struct itimerval){ every, every }, NULL);
+}
+
+static void helpers_alive(struct engine *e)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_HEARTBEAT);
@@ -179,7 +204,8 @@ static void supervisor_heartbeat(void *data)
 		return;
 	helpers_alive(e);
 	store_watch(e, e->options->number[OPTION_hang_timeout]);
-	channel_watch(&e->helpers->pacemaker.helper.channel, e->options->number[OPTION_hang_timeout]);
+	channel_watch(&e->helpers->pacemaker.helper.channel,
+		      e->options->number[OPTION_hang_timeout]);
 	reclock_watch(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
 			   &e->helpers->heartbeat_timer) != 0)

@@ -22,8 +22,9 @@ int helpers_open(struct engine *e, struct helpers_persisted *persisted);
 /* Starts the helpers; 0 or -errno */
 int helpers_start(struct engine *e);
 void helpers_close(struct engine *e);
-/* To the supervisor, within a start that takes long: this engine does not hang */
-void helpers_alive(struct engine *e);
+/* Around work on files outside the loop, which takes as long as the files are large: meanwhile a timer's signal sends
+ * the heartbeats. A process that hangs in the disk's driver gets no signal, so the supervisor still notices that. */
+void helpers_busy(struct engine *e, bool is_busy);
 /* Reports to the supervisor why this engine ends */
 void helpers_last(struct engine *e, enum reason why, const char *text);
 

@@ -26,6 +26,7 @@ bool clients_is_full(struct engine *e, uint64_t client);
 void clients_traverse_failed(struct engine *e, uint64_t client, uint32_t db_id, const char *why);
 void clients_committed(struct engine *e, uint64_t client, uint32_t reqid, int status,
 		       const char *text);
+void clients_pushed(struct engine *e, uint64_t client, uint32_t reqid);
 void clients_attached(struct engine *e, uint32_t db_id, int status);
 void clients_detached(struct engine *e, uint32_t db_id, int status, uint32_t pnn, const char *why);
 void clients_wiped(struct engine *e, uint32_t db_id, int status, uint32_t pnn, const char *why);

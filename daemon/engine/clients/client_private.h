@@ -91,7 +91,8 @@ struct client {
 	size_t notifies, notify_bytes;
 	struct client_blocked *blocked; /* waits_find.c; NULL: it was not found waiting */
 	uint64_t commit_ms;		/* since when it waits for a commit; 0: it does not */
-	uint32_t commit_db;
+	uint64_t push_ms;		/* the same for a push */
+	uint32_t commit_db, push_db;
 	uint64_t commit_seq; /* that a commit of Samba sets; 0: it could never be stored */
 	struct retry *retries;
 	bool is_retrying;

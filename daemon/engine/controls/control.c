@@ -173,8 +173,8 @@ int32_t control_handle(struct control_request *r, struct control_answer *a)
 	return status;
 }
 
-/* Samba does not ask how a push went (dbwrap_ctdb.c of 4.25): the success of its next commit is the proof that
- * all nodes have the record. So a client that is refused must not come to that commit. */
+/* A client that does not ask how a push went takes the success of its next commit as the proof that all nodes have the
+ * record. So one that is refused must not come to that commit. */
 static void control_refused_push(struct client *cl, const char *text)
 {
 	char why[CONTROL_TEXT_SIZE + 64];

@@ -62,6 +62,7 @@ static void attach_answer(struct clients *s, const struct attach_wait *wait, int
 	}
 	if (!wait->is_property) {
 		writer_u32(&w, wait->db_id);
+		store_db_attached(s->engine, wait->db_id);
 		if (cl != NULL)
 			client_attached(cl, wait->db_id);
 	}

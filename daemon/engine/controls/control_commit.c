@@ -8,7 +8,7 @@
 
 #include "daemon/engine/clients/retry.h"
 
-/* 0: it is too large, or malformed */
+/* 0: it is malformed */
 static uint64_t commit_seq(struct slice records, uint32_t db_id)
 {
 	uint64_t seq, seq_rsn;
@@ -51,7 +51,8 @@ static enum answer_cause commit_cause(const struct client *cl, int status)
 
 	while ((rc = core_db_info(core, i, &db)) == 0 && db.db_id != cl->commit_db)
 		i++;
-	if (cl->commit_seq == 0 || rc != 0 || !db_flags_replicated(db.flags))
+	if (cl->commit_seq == 0 || status == COMMIT_TOO_LARGE || rc != 0 ||
+	    !db_flags_replicated(db.flags))
 		return ANSWER_COMMIT_IMPOSSIBLE;
 	if (db.is_lost)
 		return ANSWER_COMMIT_DECLINED;
@@ -73,7 +74,7 @@ void clients_committed(struct engine *e, uint64_t client, uint32_t reqid, int st
 	cl->commit_ms = 0;
 	if (status == 0)
 		control_answer_later(s, client, reqid, 0, slice_of(NULL, 0), "");
-	else if (status == COMMIT_REFUSED && !client_is_samba(cl))
+	else if (status < 0 && !client_is_samba(cl))
 		control_late(s, client, reqid, status, text);
 	else
 		control_fail_later(s, client, reqid, commit_cause(cl, status), status, text);

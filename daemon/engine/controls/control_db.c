@@ -57,7 +57,7 @@ int32_t control_get_dbpath(struct control_request *r, struct control_answer *a)
 
 	if (status != 0)
 		return status;
-	if (store_db_path_tell(r->engine, info.db_id, &path) != 0)
+	if (store_db_path(r->engine, info.db_id, &path) != 0)
 		return control_refuse(a, "database %s is not open on this node yet", info.name);
 	ctdb_text_encode(&a->data, path);
 	return 0;
@@ -98,8 +98,35 @@ int32_t control_schedule_for_deletion(struct control_request *r, struct control_
 	return status;
 }
 
-/* Samba 4.25 with persistent handles, and ctdb pushrecord: to all active nodes, without an answer. Its
- * generation does not matter: the core pushes in whatever comes next what is not through (core/records/push.c). */
+/* With `persistent handles durability = partial_outage` the answer is Samba's only proof that a handle survives the
+ * loss of this node (db_ctdb_storev() in dbwrap_ctdb.c of 4.25) */
+static int32_t push_await(struct control_request *r, struct control_answer *a, uint32_t db_id)
+{
+	int rc = (r->flags & CTDB_CONTROL_NOREPLY) != 0
+		     ? 0
+		     : core_push_await(r->engine->core, r->client->id, r->reqid);
+
+	if (rc != -EINPROGRESS)
+		return rc == 0
+			   ? 0
+			   : control_refuse(a, "too many pushes of this connection are under way");
+	r->client->push_ms = monotonic_ms();
+	r->client->push_db = db_id;
+	return CONTROL_LATER;
+}
+
+void clients_pushed(struct engine *e, uint64_t client, uint32_t reqid)
+{
+	struct client *cl = e->clients != NULL ? client_find(e->clients, client) : NULL;
+
+	if (cl == NULL)
+		return;
+	cl->push_ms = 0;
+	control_answer_later(e->clients, client, reqid, 0, slice_of(NULL, 0), "");
+}
+
+/* Samba 4.25 with persistent handles, and ctdb pushrecord. Its generation does not matter: the core pushes in whatever
+ * comes next what is not through (core/records/push.c). */
 int32_t control_push_record(struct control_request *r, struct control_answer *a)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
@@ -115,10 +142,10 @@ int32_t control_push_record(struct control_request *r, struct control_answer *a)
 				    .dmaster = p.header.dmaster,
 				    .flags = p.header.flags };
 	rc = core_push(r->engine->core, p.db_id, p.key, &h, p.value);
-	if (rc == 1 && r->client != NULL)
+	if (rc == 1)
 		client_pause_congested(r->client);
 	if (rc >= 0)
-		return 0;
+		return push_await(r, a, p.db_id);
 	log_warning("a record is not pushed to the other nodes | db=0x%08x error=%s", p.db_id,
 		    strerror(-rc));
 	return control_refuse(a,

@@ -58,7 +58,7 @@
  *                     "path": "/run/cotdb/volatile/locking.tdb.0" (null: not open yet),
  *                     persistent and replicated ones: "state": "ok" | "fetching" (from another node)
  *                     | "lost" | "damaged" (no node has a good copy), "seqnum": 7,
- *                     "commit_generation": 17 }, ... (the first ones, in 512 KiB) ],
+ *                     "commit_generation": 17, "file_bytes": 409600 }, ... (the first ones, in 512 KiB) ],
  *    "databases_count": 12,                    (of all)
  *    "clients": { "count": 2, "attaching": 0, "list": [ { "pid": 300, "client": 1048577,
  *                 "age_ms": 900, "packets_in": 7, "packets_out": 7, "queued_bytes": 0,

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/common/kept.h"
+#include "daemon/common/space.h"
 #include "daemon/engine/store/store.h"
 #include "status_json.h"
 
@@ -106,6 +107,27 @@ static void lost_warn(struct engine *e, json *warnings)
 	}
 }
 
+static void size_warn(struct engine *e, json *warnings)
+{
+	struct core_db_info info;
+	char text[CORE_NAME_SIZE + 256];
+
+	for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++) {
+		uint64_t bytes =
+		    db_flags_replicated(info.flags) ? store_db_bytes(e, info.db_id) : 0;
+
+		if (bytes < SPACE_FILE_WARN)
+			continue;
+		snprintf(
+		    text, sizeof(text),
+		    "the file of %s has %llu MiB; commits that make it larger than %llu MiB are "
+		    "refused. Delete records; the file shrinks at the next start of cotdb if "
+		    "half of it is free",
+		    info.name, (unsigned long long)(bytes >> 20), SPACE_FILE_LIMIT >> 20);
+		warn(warnings, text);
+	}
+}
+
 void status_kept_add(json *to, struct engine *e, json *warnings)
 {
 	const char *dir = e->options->text[OPTION_persistent_dir];
@@ -114,6 +136,7 @@ void status_kept_add(json *to, struct engine *e, json *warnings)
 	size_t n = 0, told = 0;
 
 	lost_warn(e, warnings);
+	size_warn(e, warnings);
 	(void)kept_list(dir, &list, &n); /* without the folder nothing can be in it */
 	for (size_t i = 0; i < n; i++) {
 		if (i < COPIES_LISTED)

@@ -29,6 +29,7 @@ static json *database_json(struct engine *e, const struct core_db_info *info)
 			 info->is_lost	   ? info->content.is_damaged ? "damaged" : "lost"
 			 : info->is_behind ? "fetching"
 					   : "ok");
+		add_number(to, "file_bytes", store_db_bytes(e, info->db_id));
 		add_number(to, "seqnum", info->content.seq);
 		add_number(to, "commit_generation", info->content.generation);
 	}

@@ -13,10 +13,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/folder.h"
 #include "daemon/common/log.h"
-#include "daemon/engine/children/helpers.h"
 
 enum {
 	STORE_HASH_SIZE = 100001,
@@ -74,6 +74,7 @@ int store_db_open(struct engine *e, uint32_t db_id, const char *name, uint32_t d
 
 static void store_db_free(struct store_db *db)
 {
+	store_transfer_forget(db);
 	if (db->tdb != NULL)
 		tdb_close(db->tdb);
 	free(db);
@@ -102,6 +103,7 @@ void store_db_close(struct engine *e, uint32_t db_id)
 	s->last = NULL;
 	if ((db->flags & DB_PERSISTENT) == 0)
 		unlink(db->path);
+	store_db_settle(db);
 	store_db_free(db);
 }
 
@@ -118,13 +120,22 @@ int store_db_path(struct engine *e, uint32_t db_id, const char **path)
 	return 0;
 }
 
-int store_db_path_tell(struct engine *e, uint32_t db_id, const char **path)
+void store_db_attached(struct engine *e, uint32_t db_id)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
 
 	if (db != NULL)
-		db->is_fresh = false;
-	return store_db_path(e, db_id, path);
+		db->is_attached = true;
+}
+
+uint64_t store_db_bytes(const struct engine *e, uint32_t db_id)
+{
+	const struct store_db *db = store_db_by_id(e->store, db_id);
+	struct stat st;
+
+	return db != NULL && db->tdb != NULL && fstat(tdb_fd(db->tdb), &st) == 0
+		   ? (uint64_t)st.st_size
+		   : 0;
 }
 
 int store_db_open_flags(struct engine *e, uint32_t db_id, int *tdb_flags)
@@ -183,7 +194,6 @@ int store_find_persistent(struct engine *e)
 			continue;
 		snprintf(name, sizeof(name), "%.*s", (int)(len - tail + 4), d->d_name);
 		rc = core_db_found(e->core, name, DB_PERSISTENT);
-		helpers_alive(e);
 		if (rc != 0)
 			log_error("a persistent database is not used | db=%s error=%s", name,
 				  strerror(-rc));
@@ -280,8 +290,12 @@ void store_close(struct engine *e)
 	store_read_close(s);
 	store_freeze_close(s);
 	store_replica_close(s);
-	for (size_t i = 0; i < s->db_n; i++)
+	for (size_t i = 0; i < s->db_n; i++) {
+		/* After a failure the other nodes wait for this engine's end, and the disk may be the cause */
+		if (e->stop_reason == REASON_STOPPING)
+			store_db_settle(s->db[i]);
 		store_db_free(s->db[i]);
+	}
 	free(s->scratch);
 	free(s);
 	e->store = NULL;

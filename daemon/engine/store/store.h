@@ -15,7 +15,7 @@
 int store_open(struct engine *e);
 void store_close(struct engine *e);
 
-/* CTDB's tunables DatabaseHashSize (of volatile databases; else see store_shape.c) and DatabaseMaxDead, for
+/* CTDB's tunables DatabaseHashSize (of volatile databases; else see daemon/files/shape.c) and DatabaseMaxDead, for
  * databases opened from now on */
 void store_tune(struct engine *e, uint32_t hash_size, uint32_t max_dead);
 
@@ -29,8 +29,10 @@ bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags);
 
 /* For the clients' controls. path lent until the database is closed; -ENOENT */
 int store_db_path(struct engine *e, uint32_t db_id, const char **path);
-/* The same for a client that may open the file */
-int store_db_path_tell(struct engine *e, uint32_t db_id, const char **path);
+/* A client has attached it, and may have its file open from now on */
+void store_db_attached(struct engine *e, uint32_t db_id);
+/* The length of its file; 0: it is not open */
+uint64_t store_db_bytes(const struct engine *e, uint32_t db_id);
 /* The flags a client has to open the file with (DB_OPEN_FLAGS); -ENOENT */
 int store_db_open_flags(struct engine *e, uint32_t db_id, int *tdb_flags);
 /* The id of another process that has the file open as clients have; 0: none */
@@ -65,8 +67,11 @@ void store_db_content(struct engine *e, uint32_t db_id, struct core_content *con
 void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struct slice records,
 			bool is_lost);
 void store_commit_apply(struct engine *e, uint32_t db_id, uint64_t ticket,
-			const struct core_content *becomes, struct slice records, bool is_whole);
-void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie);
+			const struct core_change *change);
+void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			 bool is_paced);
+void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			  uint64_t bytes);
 void store_transfer_receive(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part,
 			    bool is_last);
 /* store_history.c */

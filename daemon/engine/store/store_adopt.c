@@ -20,7 +20,7 @@
 #include <unistd.h>
 #include "daemon/files/aside.h"
 #include "daemon/common/log.h"
-#include "daemon/engine/children/helpers.h"
+#include "daemon/files/wal.h"
 
 /* Where the number begins in NAME.tdb.NUMBER; 0: it is no such file */
 static size_t number_at(const char *file)
@@ -65,6 +65,24 @@ static bool candidate_is_better(const struct adoption *a, const struct core_cont
 	return content_is_higher(content, &a->content);
 }
 
+/* If it has a log, what is opened is a file without a name that has the log's commits */
+static int candidate_open(const struct adoption *a, struct store_db *db, const char **why)
+{
+	char copy[sizeof(db->path) + sizeof(ASIDE_UNFINISHED)];
+	int rc;
+
+	(void)snprintf(copy, sizeof(copy), "%s/adopted.%u" ASIDE_UNFINISHED, a->dir,
+		       a->store->engine->pnn);
+	*why = "its log or its checkpoint is damaged";
+	rc = wal_export(db->path, copy);
+	if (rc != 0 && rc != -ENOENT)
+		return rc;
+	db->tdb =
+	    tdb_open(rc == 0 ? copy : db->path, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+	(void)unlink(copy);
+	return store_db_judge(db, why);
+}
+
 /* Opens the file, and keeps it open if it is the best so far */
 static void candidate_look(struct adoption *a, const char *file)
 {
@@ -76,11 +94,8 @@ static void candidate_look(struct adoption *a, const char *file)
 
 	db->flags = DB_PERSISTENT;
 	snprintf(db->name, sizeof(db->name), "%.*s", (int)number_at(file) - 1, file);
-	if ((size_t)snprintf(db->path, sizeof(db->path), "%s/%s", a->dir, file) <
-	    sizeof(db->path)) {
-		db->tdb = tdb_open(db->path, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
-		rc = store_db_judge(db, &why);
-	}
+	if ((size_t)snprintf(db->path, sizeof(db->path), "%s/%s", a->dir, file) < sizeof(db->path))
+		rc = candidate_open(a, db, &why);
 	if (rc == 0)
 		rc = store_history_db_opened(a->store, db, &why);
 	if (rc != 0) {
@@ -114,7 +129,8 @@ static bool best_is_later(struct adoption *a, const char *own)
 
 	db->flags = DB_PERSISTENT;
 	(void)snprintf(db->path, sizeof(db->path), "%s", own);
-	db->tdb = tdb_open(own, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+	if (wal_recover(own) == 0)
+		db->tdb = tdb_open(own, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
 	if (store_db_judge(db, &why) == 0 && store_history_db_opened(a->store, db, &why) == 0) {
 		store_history_name(a->store, db, &content, &past);
 		is_later = content_covers(&a->content, &a->past, &content) &&
@@ -133,7 +149,10 @@ static int best_copy(struct adoption *a, const char *path, bool replaces)
 	char aside[ASIDE_SIZE] = "";
 	int rc = 0;
 
-	if (history_file_read(db->path, &note) == 0 && note.n > 0)
+	/* What is left of a file of its own that was removed must not be taken for this one's */
+	if (!replaces)
+		rc = wal_recover(path);
+	if (rc == 0 && history_file_read(db->path, &note) == 0 && note.n > 0)
 		rc = history_file_write(path, &note);
 	if (rc == 0 && tdb_lockall_read(db->tdb) != 0)
 		rc = -EIO;
@@ -186,7 +205,6 @@ int store_adopt(struct engine *e)
 		else if (has_own)
 			others += (size_t)(end - i) - 1;
 		candidate_close(a.best);
-		helpers_alive(e);
 	}
 	if (others > 0)
 		log_notice("files of databases have other nodes' numbers, and are not used: this "

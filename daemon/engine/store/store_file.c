@@ -16,7 +16,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/files/shape.h"
 #include "daemon/files/store_judge.h"
+#include "daemon/files/wal.h"
 
 #define STORE_SPACE_DB (16ULL << 20)
 
@@ -85,6 +87,7 @@ int store_db_judge(struct store_db *db, const char **why)
 	tdb_unlockall_read(db->tdb);
 	db->is_mend_due = rc == 0 && store_is_mendable(&v);
 	db->records_n = v.records_n;
+	db->records_bytes = v.records_bytes;
 	if (!is_refused)
 		return rc == -EBADMSG ? 0 : rc;
 	*why = v.why;
@@ -126,8 +129,9 @@ static bool store_file_is_there(const char *path)
 int store_db_open_file(struct store *s, struct store_db *db, int open_flags)
 {
 	const struct tdb_logging_context log = { .log_fn = store_tdb_log };
-	uint32_t chains = (db->flags & (DB_PERSISTENT | DB_REPLICATED)) != 0 ? store_shape_chains(0)
-									     : s->hash_size;
+	uint32_t chains = (db->flags & (DB_PERSISTENT | DB_REPLICATED)) != 0
+			      ? shape_chains(db->path, 0)
+			      : s->hash_size;
 
 	errno = 0;
 	db->tdb = tdb_open_ex(db->path, (int)chains, db->tdb_flags, open_flags, 0600, &log, NULL);
@@ -137,41 +141,63 @@ int store_db_open_file(struct store *s, struct store_db *db, int open_flags)
 	return 0;
 }
 
+int store_db_reopen(struct store *s, struct store_db *db)
+{
+	if (db->tdb != NULL)
+		tdb_close(db->tdb);
+	db->is_mend_due = false;
+	return store_db_open_file(s, db, O_RDWR | O_CLOEXEC);
+}
+
+/* One that is there already. -EBADMSG: it is damaged, for *why */
+static int file_take(struct store *s, struct store_db *db, const char **why)
+{
+	int rc = store_db_open_file(s, db, O_RDWR | O_CLOEXEC);
+
+	if (rc != 0 && rc != -EIO && rc != -EINVAL)
+		return rc;
+	rc = store_db_judge(db, why);
+	if (rc == 0)
+		rc = store_history_db_opened(s, db, why);
+	if (rc == 0)
+		rc = store_shape(s, db);
+	if (rc != 0 && db->tdb != NULL) {
+		tdb_close(db->tdb);
+		db->tdb = NULL;
+	}
+	return rc;
+}
+
+static int file_create(struct store *s, struct store_db *db, const char *dir)
+{
+	return store_has_space(dir, STORE_SPACE_DB)
+		   ? store_db_open_file(s, db, O_RDWR | O_CLOEXEC | O_CREAT | O_EXCL)
+		   : -ENOSPC;
+}
+
 int store_db_create(struct store *s, struct store_db *db)
 {
 	const struct options *o = s->engine->options;
 	bool is_persistent = (db->flags & DB_PERSISTENT) != 0;
 	const char *dir = o->text[is_persistent ? OPTION_persistent_dir : OPTION_volatile_dir];
-	const char *why;
+	const char *why = "it was not closed, and its log or its checkpoint is damaged";
 	int n, rc;
-	bool is_old;
 
 	if (!store_name_is_usable(db->name))
 		return -EINVAL;
 	n = snprintf(db->path, sizeof(db->path), "%s/%s.%u", dir, db->name, s->engine->pnn);
 	if (n < 0 || (size_t)n >= sizeof(db->path))
 		return -ENAMETOOLONG;
-	is_old = is_persistent && store_file_is_there(db->path);
-	if (!is_old && !store_has_space(dir, STORE_SPACE_DB))
-		return -ENOSPC;
-	if (is_persistent)
-		db->tdb_flags = TDB_FLAGS_PERSISTENT;
-	else
-		db->tdb_flags = TDB_FLAGS_VOLATILE;
-	if (!is_persistent && (db->flags & DB_REPLICATED) == 0 && s->has_mutexes)
+	store_transfer_forget(db);
+	db->tdb_flags = is_persistent ? TDB_FLAGS_PERSISTENT : TDB_FLAGS_VOLATILE;
+	if (!db_flags_replicated(db->flags) && s->has_mutexes)
 		db->tdb_flags |= TDB_MUTEX_LOCKING;
-	rc = store_db_open_file(s, db, O_RDWR | O_CLOEXEC | (is_old ? 0 : O_CREAT | O_EXCL));
-	db->is_fresh = rc == 0 && is_persistent && !is_old;
-	if (!is_old || (rc != 0 && rc != -EIO && rc != -EINVAL))
-		return rc;
-	rc = store_db_judge(db, &why);
+	if (!is_persistent)
+		return file_create(s, db, dir);
+	rc = wal_recover(db->path);
 	if (rc == 0)
-		rc = store_history_db_opened(s, db, &why);
-	if (rc == 0)
-		return store_shape(s, db, db->records_n);
-	if (db->tdb != NULL)
-		tdb_close(db->tdb);
-	db->tdb = NULL;
+		rc = store_file_is_there(db->path) ? file_take(s, db, &why)
+						   : file_create(s, db, dir);
 	if (rc != -EBADMSG)
 		return rc;
 	log_error("a database's file is damaged: it is left as it is, and not used | db=%s "
@@ -180,6 +206,23 @@ int store_db_create(struct store *s, struct store_db *db)
 	db->is_damaged = true;
 	snprintf(db->why, sizeof(db->why), "%s", why);
 	return 0;
+}
+
+/* The lock keeps a worker that was killed a moment ago from writing any more, and has libtdb roll back what it wrote */
+void store_db_settle(struct store_db *db)
+{
+	int rc = -EBUSY;
+
+	if (db->tdb == NULL || (db->flags & DB_PERSISTENT) == 0)
+		return;
+	if (tdb_lockall_read_nonblock(db->tdb) == 0) {
+		rc = wal_close(db->tdb);
+		(void)tdb_unlockall_read(db->tdb);
+	}
+	if (rc != 0)
+		log_warning("a database's log cannot be closed, and stays until the next start | "
+			    "db=%s file=%s error=%s",
+			    db->name, db->path, strerror(-rc));
 }
 
 bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags)

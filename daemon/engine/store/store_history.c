@@ -3,7 +3,7 @@
  * store_history.c: what the file of a persistent database holds, and what that has behind it.
  *
  * The name of a content, generation and tag, lies in two reserved words of the sequence number's
- * header, where it changes in one transaction with the records (worker_commit.c). Others write to
+ * header, where it changes in one transaction with the records (daemon/files/records.h). Others write to
  * these words, too: they are padding to ctdbd, whose files may have anything there. So they count
  * as cotdb's
  *   - when the note beside the file (history_file.c) has a content of that name. It is on disk
@@ -24,6 +24,7 @@
 #include <sodium.h>
 #include <string.h>
 #include "daemon/common/log.h"
+#include "daemon/files/records.h"
 
 struct records {
 	uint64_t sum;
@@ -108,20 +109,6 @@ static int records_read(struct store_db *db, struct records *r)
 
 /* ---- names ---- */
 
-static int name_read(TDB_DATA key, TDB_DATA value, void *arg)
-{
-	struct core_content *content = arg;
-	struct cursor c = cursor_of(value.dptr, value.dsize);
-
-	(void)key;
-	if (value.dsize == RECORD_HEADER_SIZE + sizeof(content->seq) &&
-	    (cursor_skip(&c, GENERATION_OFFSET) || cursor_u32(&c, &content->generation) ||
-	     cursor_skip(&c, TAG_OFFSET - GENERATION_OFFSET - sizeof(uint32_t)) ||
-	     cursor_u32(&c, &content->tag) || cursor_u64(&c, &content->seq)))
-		return -1;
-	return 0;
-}
-
 /* Also when it cannot be read */
 static bool has_records(struct store_db *db)
 {
@@ -152,8 +139,7 @@ static bool name_is_own(struct store *s, struct store_db *db, struct core_conten
 		past->n = 0;
 	if (db->tdb == NULL)
 		return true;
-	(void)tdb_parse_record(db->tdb, store_key(slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY))),
-			       name_read, content);
+	*content = records_name(db->tdb);
 	if ((db->flags & DB_PERSISTENT) == 0)
 		return true;
 	if (content->generation == 0 || !is_committed_to(db, content))

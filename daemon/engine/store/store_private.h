@@ -50,7 +50,8 @@ struct store_sweep {
 /* A whole database that another node sends */
 struct store_coming {
 	uint64_t cookie;
-	uint8_t *data;
+	uint64_t spooled_bytes; /* were given to workers */
+	uint8_t *data;		/* what has come since */
 	size_t len, size;
 };
 
@@ -60,29 +61,49 @@ struct store_before {
 	struct history_of past;
 };
 
+/* For a worker, on a persistent or replicated database */
+struct store_job {
+	struct store_job *next;
+	struct store_db *db;
+	struct store_worker *worker;
+	enum ipc_type type;
+	uint64_t ticket; /* or cookie */
+	uint64_t
+	    position; /* IPC_WORK_DUMP: the first chain; of what has come: the bytes before these */
+	/* IPC_WORK_DUMP: for whom; its bytes that were passed on, and that its present worker has sent */
+	uint32_t to_pnn;
+	uint64_t passed_bytes, read_bytes;
+	struct core_change change;  /* IPC_WORK_APPLY, but for the records */
+	bool is_new;		    /* done in a new file: the database's is damaged */
+	bool may_rename;	    /* a new file may have taken the place of the database's */
+	struct store_before before; /* of those that write; of a check: keeps */
+	uint8_t *data;
+	size_t len;
+};
+
 struct store_db {
 	uint32_t id, flags;
 	int tdb_flags; /* what a client has to open it with */
 	char name[CORE_NAME_SIZE];
 	char path[4096];
-	struct tdb_context *tdb; /* NULL: its file is damaged, and not touched */
-	uint64_t records_n;	 /* persistent: in the file when it was opened */
-	/* persistent: this engine made it, nothing was written to it, and no client may have it
-	 * open */
-	bool is_fresh;
+	struct tdb_context *tdb;	   /* NULL: its file is damaged, and not touched */
+	uint64_t records_n, records_bytes; /* persistent: in the file when it was opened */
+	uint64_t log_at;		   /* persistent: as the last worker has left it (wal.h) */
+	bool is_attached;	      /* by a client of this engine, which may have the file open */
 	bool is_damaged, is_mend_due; /* mend: traces of a rolled back commit are in it */
 	char why[256];		      /* is_damaged */
 	struct store_before before;
 	bool has_fingerprint; /* of the records that it was opened with */
 	uint32_t fingerprint; /* 0: there are none */
 	struct store_coming coming;
+	struct store_sending *sendings;
 	unsigned int deaths; /* store_replica.c: of workers that had its last job */
 	struct store_worker *freezer;
 	bool is_frozen, is_wiping; /* wiping: it is frozen for that, whatever the others are */
 	uint32_t seqnum;	   /* store_seqnum.c: what was sent to the other nodes */
 };
 
-enum { STORE_WAIT_BUCKETS = 256, STORE_SWEEPERS = 2, STORE_READERS = 8, STORE_COMMITTERS = 2 };
+enum { STORE_WAIT_BUCKETS = 256, STORE_SWEEPERS = 2, STORE_READERS = 8, STORE_COMMITTERS = 4 };
 
 struct store {
 	struct engine *engine;
@@ -173,17 +194,28 @@ bool store_has_space(const char *dir, uint64_t needed);
 int store_db_create(struct store *s, struct store_db *db);
 /* Only opens it, without a look at what is in it. 0 or -errno */
 int store_db_open_file(struct store *s, struct store_db *db, int open_flags);
+/* The same, of another file that has taken its place */
+int store_db_reopen(struct store *s, struct store_db *db);
+/* Leaves a whole file on disk, without a log. No worker may be at it, unless it was killed. */
+void store_db_settle(struct store_db *db);
 /* Whether libtdb can work with a file that is there already; such a one is never made anew. 0;
  * -EBADMSG: it is damaged, for *why; another error: it is not known. */
 int store_db_judge(struct store_db *db, const char **why);
 
-/* store_shape.c: the number of hash chains that a file with so many records is to have */
-uint32_t store_shape_chains(uint64_t records);
-/* Of a file that was judged good, or is fresh: if it has far too many or too few for so many, one with
- * the same records takes its place. 0, also when that cannot be; -errno: it is not open any more */
-int store_shape(struct store *s, struct store_db *db, uint64_t records);
+/* store_shape.c. Of a file that was judged good: if it is unfit for its records, one with the same records takes its
+ * place. 0, also when no such file can be made; -errno: it must not be used */
+int store_shape(struct store *s, struct store_db *db);
 
-/* store_replica.c */
+/* store_transfer.c. What became of a job, which is gone afterwards */
+void store_transfer_read(struct store *s, const struct store_job *x, int rc, uint32_t next_chain);
+void store_transfer_spooled(struct store *s, const struct store_job *x, int rc);
+/* Whatever is under way, or was left by an earlier engine; no worker may be at it */
+void store_transfer_forget(struct store_db *db);
+
+/* store_replica.c. A job copies its data, and begins with store_jobs_assign() at the earliest. */
+struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_type type,
+				uint64_t ticket, struct slice data);
+void store_jobs_assign(struct store *s);
 void store_replica_close(struct store *s);
 void store_replica_db_opened(struct store *s, struct store_db *db);
 void store_replica_db_closed(struct store *s, struct store_db *db);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * store_replica.c: persistent and replicated databases: commits, and whole databases on their way.
+ * store_replica.c: persistent and replicated databases: commits, and the jobs of store_transfer.c.
  * Workers of their own do what takes long (the disk), one job of a database after the other. A job
  * whose worker dies is given to the next one: a transaction has happened or has not, and doing it
  * again changes nothing. But libtdb may have rolled it back, by which space in the file is lost
@@ -15,38 +15,22 @@
 #include "store_private.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/fatal.h"
 #include "daemon/files/aside.h"
+#include "daemon/files/shape.h"
+#include "daemon/files/wal.h"
 #include "daemon/common/log.h"
 
-#define REPLICA_QUEUE 16384 /* packets to a worker: a whole database */
+#define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
 #define REPLICA_CHUNK (IPC_MAX - 64U)
 #define RECORD_BYTES  128U /* about, on the way: for the number of hash chains */
 #define REPLICA_DEATHS                                                                             \
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
-
-struct store_job {
-	struct store_job *next;
-	struct store_db *db;
-	struct store_worker *worker;
-	enum ipc_type type;
-	uint64_t ticket; /* or cookie */
-	uint32_t to_pnn; /* IPC_WORK_DUMP */
-	struct core_content becomes;
-	bool is_whole;
-	bool is_new;		    /* done in a new file: the database's is damaged */
-	struct store_before before; /* job_writes(); of a check: keeps */
-	uint8_t *data;
-	size_t len;
-};
-
-static void jobs_assign(struct store *s);
 
 static struct store_job *job_alloc(void)
 {
@@ -57,7 +41,7 @@ static struct store_job *job_alloc(void)
 	return x;
 }
 
-static void job_remove(struct store *s, struct store_job *x)
+static void job_unlink(struct store *s, struct store_job *x)
 {
 	struct store_job **at = &s->jobs;
 
@@ -66,6 +50,10 @@ static void job_remove(struct store *s, struct store_job *x)
 	*at = x->next;
 	if (x->worker != NULL)
 		x->worker->job = NULL;
+}
+
+static void job_free(struct store_job *x)
+{
 	free(x->data);
 	free(x);
 }
@@ -83,6 +71,8 @@ static int damaged_replace(struct store *s, struct store_db *db, int rc)
 	(void)snprintf(path, sizeof(path), "%s" ASIDE_UNFINISHED, db->path);
 	if (rc == 0)
 		rc = aside_replace(path, db->path, ASIDE_DAMAGED, aside);
+	if (rc == 0)
+		rc = wal_discard(db->path);
 	if (rc != 0) {
 		(void)unlink(path);
 		return rc;
@@ -91,47 +81,58 @@ static int damaged_replace(struct store *s, struct store_db *db, int rc)
 	    "a damaged database was moved aside: all of it was written anew | db=%s file=%s",
 	    db->name, aside);
 	db->is_damaged = false;
-	return store_db_open_file(s, db, O_RDWR | O_CLOEXEC);
+	return store_db_reopen(s, db);
 }
 
-static void job_done(struct store *s, struct store_job *x, int rc)
+/* position: as IPC_WORK_DONE has it */
+static void job_done(struct store *s, struct store_job *x, int rc, uint64_t position)
 {
 	struct core *core = s->engine->core;
-	uint32_t db_id = x->db->id, to_pnn = x->to_pnn;
-	enum ipc_type type = x->type;
-	uint64_t ticket = x->ticket;
+	struct store_db *db = x->db;
 
 	if (x->is_new && job_writes(x))
-		rc = damaged_replace(s, x->db, rc);
-	if (rc != 0 && type != IPC_WORK_CHECK)
+		rc = damaged_replace(s, db, rc);
+	else if (x->may_rename && rc == 0)
+		rc = store_db_reopen(s, db);
+	if (job_writes(x))
+		db->log_at = position;
+	if (rc != 0 && x->type != IPC_WORK_CHECK)
 		log_error("a worker could not do its work on a database | db=%s work=%d error=%s",
-			  x->db->name, (int)type, strerror(-rc));
-	if (type == IPC_WORK_MEND && rc == 0) {
-		x->db->is_mend_due = false;
+			  db->name, (int)x->type, strerror(-rc));
+	job_unlink(s, x);
+	if (x->type == IPC_WORK_CHECK) {
+		core_commit_checked(core, db->id, x->ticket, rc);
+	} else if (x->type == IPC_WORK_APPLY) {
+		core_commit_applied(core, db->id, x->ticket, rc);
+	} else if (x->type == IPC_WORK_REPLACE) {
+		core_transfer_written(core, db->id, x->ticket, rc);
+	} else if (x->type == IPC_WORK_DUMP) {
+		store_transfer_read(s, x, rc, (uint32_t)position);
+	} else if (x->type == IPC_WORK_SPOOL) {
+		store_transfer_spooled(s, x, rc);
+	} else if (rc == 0) {
+		db->is_mend_due = false;
 		log_info("what an interrupted commit had left in a file is wiped | db=%s",
-			 x->db->name);
+			 db->name);
 	}
-	job_remove(s, x);
-	if (type == IPC_WORK_MEND)
+	job_free(x);
+}
+
+/* A worker that does the job again sends the same parts once more */
+static void job_part(struct store *s, struct store_job *x, struct slice part)
+{
+	x->read_bytes += part.len;
+	if (x->read_bytes <= x->passed_bytes)
 		return;
-	if (type == IPC_WORK_CHECK)
-		core_commit_checked(core, db_id, ticket, rc);
-	else if (type == IPC_WORK_APPLY)
-		core_commit_applied(core, db_id, ticket, rc);
-	else if (type == IPC_WORK_REPLACE)
-		core_transfer_written(core, db_id, ticket, rc);
-	else if (rc == 0)
-		core_transfer_part(core, db_id, to_pnn, ticket, slice_of("", 0), true);
-	else if (rc != -EFBIG) /* its own copy cannot be read: another start finds out what is wrong
-				  with it */
-		engine_stop(s->engine, REASON_ENGINE_RESTARTING, "a database cannot be read");
+	x->passed_bytes = x->read_bytes;
+	core_transfer_part(s->engine->core, x->db->id, x->to_pnn, x->ticket, part, false);
 }
 
 static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 {
 	struct store_worker *w = ch->owner;
 	struct store_job *x = w->job;
-	uint64_t cookie;
+	uint64_t cookie, position;
 	uint32_t error;
 	struct slice part;
 	char text[512];
@@ -139,8 +140,7 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 	if (cursor_u64(c, &cookie) || cookie != w->cookie || x == NULL)
 		return;
 	if (type == IPC_WORK_PART && x->type == IPC_WORK_DUMP && !cursor_block(c, IPC_MAX, &part)) {
-		core_transfer_part(w->store->engine->core, x->db->id, x->to_pnn, x->ticket, part,
-				   false);
+		job_part(w->store, x, part);
 		return;
 	}
 	if (type == IPC_WORK_KEPT) {
@@ -149,15 +149,16 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 	}
 	x->db->deaths = 0;
 	if (type == IPC_WORK_DONE && !cursor_u32(c, &error) && error < 4096) {
-		job_done(w->store, x, -(int)error);
+		/* A worker of an older release, after a downgrade, answers checks without one */
+		job_done(w->store, x, -(int)error, cursor_u64(c, &position) == 0 ? position : 0);
 	} else if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text))) {
 		log_error("%s", text);
-		job_done(w->store, x, -EIO);
+		job_done(w->store, x, -EIO, 0);
 	} else {
 		log_error("packet of a worker is not understood | type=%d", (int)type);
 		return;
 	}
-	jobs_assign(w->store);
+	store_jobs_assign(w->store);
 }
 
 /* Before the other jobs of this database */
@@ -182,8 +183,12 @@ static void job_worker_lost(struct store_worker *w)
 	w->job = NULL;
 	if (x != NULL) {
 		x->worker = NULL;
-		if (job_writes(x) && !x->is_new)
+		x->read_bytes = 0;
+		if (job_writes(x) && !x->is_new) {
+			x->db->log_at =
+			    0; /* it may be anywhere: the next worker begins a new log */
 			job_mend(w->store, x->db);
+		}
 	}
 	store_worker_ended(&w->channel);
 }
@@ -204,12 +209,12 @@ static void job_worker_ended(struct channel *ch)
 	log_error("a database's work is given up: all workers that had it have died | db=%s",
 		  db->name);
 	if (x != NULL)
-		job_done(s, x, -EIO);
+		job_done(s, x, -EIO, 0);
 }
 
 static void job_worker_restarted(struct store_worker *w)
 {
-	jobs_assign(w->store);
+	store_jobs_assign(w->store);
 }
 
 static const struct channel_events job_events = {
@@ -232,28 +237,45 @@ static bool job_is_next(const struct store *s, const struct store_job *x)
 	return x->worker == NULL;
 }
 
+/* BEFORE of ipc.h */
+static void job_before_write(struct writer *out, struct store_job *x)
+{
+	const struct store_db *db = x->db;
+	bool is_apply = x->type == IPC_WORK_APPLY, is_persistent = (db->flags & DB_PERSISTENT) != 0;
+
+	x->is_new = db->is_damaged && (x->change.is_whole || !is_apply);
+	x->may_rename = x->type == IPC_WORK_REPLACE && is_persistent && !db->is_attached;
+	if (!job_writes(x) && !x->before.keeps && !x->is_new)
+		return;
+	writer_u32(out, x->before.keeps);
+	writer_u32(out, x->before.has_past);
+	if (x->before.has_past)
+		history_of_write(out, &x->before.past);
+	writer_u32(out, x->is_new ? shape_chains(db->path, x->len / RECORD_BYTES) : 0);
+	writer_u32(out, (x->change.deletes ? IPC_WRITE_DELETES : 0U) |
+			    (is_persistent ? IPC_WRITE_MAY_LOG : 0U) |
+			    (x->may_rename ? IPC_WRITE_MAY_RENAME : 0U));
+	writer_u64(out, is_apply ? db->log_at : x->position);
+}
+
 static int job_send(struct store_worker *w, struct store_job *x)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer out = store_worker_job(w, x->type, x->db, buf);
 	int rc;
 
-	x->is_new = x->db->is_damaged &&
-		    (x->is_whole || x->type == IPC_WORK_REPLACE || x->type == IPC_WORK_CHECK);
 	writer_u64(&out, x->len);
 	if (x->type == IPC_WORK_APPLY) {
-		writer_u32(&out, x->becomes.generation);
-		writer_u32(&out, x->becomes.tag);
-		writer_u32(&out, x->is_whole);
+		writer_u32(&out, x->change.generation);
+		writer_u32(&out, x->change.tag);
+		writer_u32(&out, x->change.is_whole);
 	}
-	if (job_writes(x) || x->before.keeps || x->is_new) {
-		writer_u32(&out, x->before.keeps);
-		writer_u32(&out, x->before.has_past);
-		if (x->before.has_past)
-			history_of_write(&out, &x->before.past);
-	}
-	if (x->is_new)
-		writer_u32(&out, store_shape_chains(x->len / RECORD_BYTES));
+	if (x->type == IPC_WORK_DUMP)
+		writer_u32(&out, (uint32_t)x->position);
+	else if (x->type == IPC_WORK_SPOOL)
+		writer_u64(&out, x->position);
+	else if (x->type != IPC_WORK_MEND)
+		job_before_write(&out, x);
 	w->channel.queue_max = REPLICA_QUEUE;
 	rc = channel_send(&w->channel, &out);
 	for (size_t at = 0; at < x->len && rc == 0; at += REPLICA_CHUNK) {
@@ -266,7 +288,7 @@ static int job_send(struct store_worker *w, struct store_job *x)
 	return rc;
 }
 
-static void jobs_assign(struct store *s)
+void store_jobs_assign(struct store *s)
 {
 	for (struct store_job *x = s->jobs; x != NULL; x = x->next) {
 		struct store_worker *w;
@@ -286,15 +308,13 @@ static void jobs_assign(struct store *s)
 	}
 }
 
-static struct store_job *job_new(struct engine *e, uint32_t db_id, enum ipc_type type,
-				 uint64_t ticket, struct slice data)
+struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_type type,
+				uint64_t ticket, struct slice data)
 {
-	struct store *s = e->store;
-	struct store_db *db = store_db_by_id(s, db_id);
 	struct store_job *x = job_alloc(), **tail = &s->jobs;
 
 	if (db == NULL)
-		bug("a job for a database that is not open | db=0x%08x", db_id);
+		bug("a job for a database that is not open | work=%d", (int)type);
 	if (data.len > 0 && (x->data = malloc(data.len)) == NULL)
 		fatal(REASON_ENGINE_RESTARTING, "no memory for a commit");
 	x->db = db;
@@ -307,7 +327,6 @@ static struct store_job *job_new(struct engine *e, uint32_t db_id, enum ipc_type
 		x->before = db->before;
 		db->before = (struct store_before){ 0 };
 		db->has_fingerprint = false;
-		db->is_fresh = false;
 	}
 	while (*tail != NULL)
 		tail = &(*tail)->next;
@@ -320,58 +339,21 @@ static struct store_job *job_new(struct engine *e, uint32_t db_id, enum ipc_type
 void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struct slice records,
 			bool is_lost)
 {
-	job_new(e, db_id, IPC_WORK_CHECK, ticket, records)->before.keeps = is_lost;
-	jobs_assign(e->store);
+	struct store_db *db = store_db_by_id(e->store, db_id);
+
+	store_job_new(e->store, db, IPC_WORK_CHECK, ticket, records)->before.keeps = is_lost;
+	store_jobs_assign(e->store);
 }
 
 void store_commit_apply(struct engine *e, uint32_t db_id, uint64_t ticket,
-			const struct core_content *becomes, struct slice records, bool is_whole)
-{
-	struct store_job *x = job_new(e, db_id, IPC_WORK_APPLY, ticket, records);
-
-	x->becomes = *becomes;
-	x->is_whole = is_whole;
-	jobs_assign(e->store);
-}
-
-void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie)
-{
-	job_new(e, db_id, IPC_WORK_DUMP, cookie, slice_of(NULL, 0))->to_pnn = to_pnn;
-	jobs_assign(e->store);
-}
-
-void store_transfer_receive(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part,
-			    bool is_last)
+			const struct core_change *change)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
-	struct store_coming *in = &db->coming;
+	struct store_job *x = store_job_new(e->store, db, IPC_WORK_APPLY, ticket, change->records);
 
-	if (in->cookie != cookie)
-		in->len = 0;
-	in->cookie = cookie;
-	if (in->len + part.len > CORE_MAX_REPLICA) {
-		engine_stop(e, REASON_NO_SPACE, "a database of the cluster is too large");
-		return;
-	}
-	if (in->size - in->len < part.len) {
-		in->size = (in->size + part.len) * 2;
-		in->data = realloc(in->data, in->size);
-		if (in->data == NULL)
-			fatal(REASON_ENGINE_RESTARTING, "no memory for a database");
-	}
-	if (part.len > 0)
-		memcpy(in->data + in->len, part.p, part.len);
-	in->len += part.len;
-	if (!is_last)
-		return;
-	if (db->is_fresh && store_shape(e->store, db, in->len / RECORD_BYTES) != 0) {
-		engine_stop(e, REASON_ENGINE_RESTARTING, "a database cannot be opened again");
-		return;
-	}
-	job_new(e, db_id, IPC_WORK_REPLACE, cookie, slice_of(in->data, in->len));
-	free(in->data);
-	*in = (struct store_coming){ 0 };
-	jobs_assign(e->store);
+	x->change = *change;
+	x->change.records = slice_of(NULL, 0);
+	store_jobs_assign(e->store);
 }
 
 /* Whatever job comes first begins with it */
@@ -392,19 +374,10 @@ void store_replica_db_closed(struct store *s, struct store_db *db)
 		if (x->worker != NULL)
 			store_worker_stop(x->worker);
 		x->worker = NULL;
-		job_remove(s, x);
+		job_unlink(s, x);
+		job_free(x);
 	}
-	free(db->coming.data);
-	jobs_assign(s); /* of others: the workers that were stopped do not ask for more */
-}
-
-size_t store_transfers(const struct engine *e)
-{
-	size_t n = 0;
-
-	for (const struct store_job *x = e->store->jobs; x != NULL; x = x->next)
-		n += x->type == IPC_WORK_DUMP;
-	return n;
+	store_jobs_assign(s); /* of others: the workers that were stopped do not ask for more */
 }
 
 void store_replica_close(struct store *s)
@@ -412,7 +385,9 @@ void store_replica_close(struct store *s)
 	for (size_t i = 0; i < STORE_COMMITTERS; i++)
 		store_worker_stop(&s->committer[i]);
 	while (s->jobs != NULL) {
-		s->jobs->worker = NULL;
-		job_remove(s, s->jobs);
+		struct store_job *x = s->jobs;
+
+		s->jobs = x->next;
+		job_free(x);
 	}
 }

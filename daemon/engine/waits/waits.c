@@ -6,11 +6,11 @@
  * Each is reported as a sentence: what waits for what, which process has it, and what ends that if
  * it does not end by itself. As JSON, in the list "waiting.list" of the status:
  *
- *  { "kind": "lock" | "record" | "view" | "attach" | "commit" | "traverse" | "retry",
+ *  { "kind": "lock" | "record" | "view" | "attach" | "commit" | "push" | "traverse" | "retry",
  *    "answer": "call-refused" (of a retry: its row of answer.def; else null), "database": "locking.tdb",
  *    "waited_ms": 12000, "calls": 1 (of this node's clients), "processes": 2 (that wait inside
  * libtdb), "pids": [ 300, ... (the first ones) ], "nodes": [ "node2", ... (that wait for this one;
- * of a commit or a traverse: that it waits for) ], "work": [ "freeze", ... (of the daemon) ], "holder": { "pnn":
+ * of a commit, a push or a traverse: that it waits for) ], "work": [ "freeze", ... (of the daemon) ], "holder": { "pnn":
  * 0, "node": "node1", "pid": 1234, "program": "smbd", "state": "T" (as in /proc/PID/stat) } (null:
  * it is not known, or no process), "sentence": "...", "cure": "..." ("": it ends by itself) }
  */
@@ -28,7 +28,7 @@
 static const char *const kind_name[WAIT_KINDS] = {
 	[WAIT_LOCK] = "lock",	  [WAIT_RECORD] = "record", [WAIT_VIEW] = "view",
 	[WAIT_ATTACH] = "attach", [WAIT_COMMIT] = "commit", [WAIT_TRAVERSE] = "traverse",
-	[WAIT_RETRY] = "retry",
+	[WAIT_PUSH] = "push",	  [WAIT_RETRY] = "retry",
 };
 static const struct {
 	const char *name, *text;
@@ -195,9 +195,12 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 		text_add(text, size, "%s: %s", name_of_db(e, x), x->text);
 		return;
 	case WAIT_COMMIT:
+	case WAIT_PUSH:
 	case WAIT_TRAVERSE:
 		text_add(text, size, "%s %s",
-			 x->kind == WAIT_COMMIT ? "a commit to" : "a traverse of",
+			 x->kind == WAIT_COMMIT ? "a commit to"
+			 : x->kind == WAIT_PUSH ? "a push of a record of"
+						: "a traverse of",
 			 name_of_db(e, x));
 		if (x->node_n > 0)
 			text_add(text, size, ", which has no answer yet from ");

@@ -23,6 +23,7 @@ enum wait_kind {
 	WAIT_VIEW,     /* this node does not serve now */
 	WAIT_ATTACH,   /* a database is not there yet */
 	WAIT_COMMIT,   /* members have not answered */
+	WAIT_PUSH,     /* members have not stored a copy */
 	WAIT_TRAVERSE, /* nodes have not sent their records */
 	WAIT_RETRY,    /* a request of Samba has failed, and is tried again */
 	WAIT_KINDS

@@ -2,7 +2,7 @@
 /*
  * waits_find.c: looks for what waits: locks that the engine wants for calls and for other nodes,
  * calls whose record another node has, clients that wait inside libtdb without a request to the
- * daemon, the daemon's own workers, attaches and commits.
+ * daemon, the daemon's own workers, attaches, commits and pushes.
  *
  * To look at a client costs some ten microseconds, so of very many only a part is looked at in one
  * second, more when something waits already.
@@ -232,35 +232,40 @@ static void find_attach(void *arg, uint32_t db_id, const char *name, uint64_t si
 			x->pnn_from = info.source;
 }
 
-static void find_commits(struct finding *f)
+/* A request that waits for the answers of other nodes */
+static void find_answers(struct finding *f, enum wait_kind kind, uint32_t db_id, uint64_t since_ms,
+			 const struct core_waiters *who)
 {
-	for (size_t i = 0; i < f->s->slots; i++) {
-		const struct client *cl = client_at(f->s, i);
-		struct core_waiters who;
-		struct wait *x;
-
-		if (cl == NULL || cl->commit_ms == 0 || cl->commit_ms + WAITS_TOLD_MS > f->now_ms)
-			continue;
-		core_commit_waits(f->s->engine->core, cl->id, &who);
-		x = waits_get(f->w, WAIT_COMMIT, cl->commit_db, CORE_UNKNOWN_PNN, 0, cl->commit_ms);
-		if (x == NULL)
-			continue;
-		x->calls++;
-		for (size_t k = 0; k < who.node_n; k++)
-			wait_add_node(x, who.node[k]);
-	}
-}
-
-static void find_traverse(void *arg, uint32_t db_id, const struct core_waiters *who)
-{
-	struct finding *f = arg;
-	struct wait *x = waits_get(f->w, WAIT_TRAVERSE, db_id, CORE_UNKNOWN_PNN, 0, who->oldest_ms);
+	struct wait *x = waits_get(f->w, kind, db_id, CORE_UNKNOWN_PNN, 0, since_ms);
 
 	if (x == NULL)
 		return;
 	x->calls++;
 	for (size_t k = 0; k < who->node_n; k++)
 		wait_add_node(x, who->node[k]);
+}
+
+static void find_commits(struct finding *f)
+{
+	for (size_t i = 0; i < f->s->slots; i++) {
+		const struct client *cl = client_at(f->s, i);
+		struct core_waiters who;
+
+		if (cl != NULL && cl->commit_ms != 0 &&
+		    cl->commit_ms + WAITS_TOLD_MS <= f->now_ms) {
+			core_commit_waits(f->s->engine->core, cl->id, &who);
+			find_answers(f, WAIT_COMMIT, cl->commit_db, cl->commit_ms, &who);
+		}
+		if (cl != NULL && cl->push_ms != 0 && cl->push_ms + WAITS_TOLD_MS <= f->now_ms) {
+			core_push_waits(f->s->engine->core, cl->id, &who);
+			find_answers(f, WAIT_PUSH, cl->push_db, cl->push_ms, &who);
+		}
+	}
+}
+
+static void find_traverse(void *arg, uint32_t db_id, const struct core_waiters *who)
+{
+	find_answers(arg, WAIT_TRAVERSE, db_id, who->oldest_ms, who);
 }
 
 /* ---- requests of Samba that are tried again ---- */

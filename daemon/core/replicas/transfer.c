@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * transfer.c: a member that has another content of a database than the one that counts fetches all of it (PULL, PART).
+ * It reports how much it has put away (TAKEN), so that the source is never far ahead. A transfer ends with its
+ * generation.
+ */
+#include <errno.h>
+#include "daemon/core/internal.h"
+
+static bool node_paces(const struct core *c, uint32_t pnn)
+{
+	return c->node[pnn]->protocol >= PROTOCOL_DECIDED &&
+	       c->node[c->self]->protocol >= PROTOCOL_DECIDED;
+}
+
+void transfer_begin(struct core *c, struct db *db, uint32_t source)
+{
+	struct packet p = { .type = PACKET_PULL, .db_id = db->db_id };
+	struct replica *r = &db->replica;
+
+	r->is_behind = true;
+	r->is_lost = false;
+	r->source = source;
+	if ((db->flags & DB_PERSISTENT) != 0)
+		r->awaited = (struct core_awaited){ r->coming, source };
+	r->cookie = p.cookie = (uint64_t)c->active_generation << 32 | (uint32_t)++c->ticket;
+	core_log(c, CORE_LOG_NOTICE,
+		 "a database is fetched from another node | db=%s node=%s(%u) mine=%u.%llu%s "
+		 "its=%u.%llu",
+		 db->name, node_name(c, source), source, r->content.generation,
+		 (unsigned long long)r->content.seq, r->content.is_damaged ? " (damaged)" : "",
+		 r->coming.generation, (unsigned long long)r->coming.seq);
+	packet_send(c, source, &p);
+}
+
+/* All of it is here and is about to be written. What the file holds, and what comes does not, is
+ * not lost with it. */
+static void transfer_write(struct core *c, struct db *db)
+{
+	struct replica *r = &db->replica;
+
+	r->is_writing = true;
+	c->writing_n++;
+	c->ops->history_note(c->world, db->db_id, r->coming.generation, r->coming.tag,
+			     &r->coming_past);
+	if (r->content.is_damaged || content_covers(&r->coming, &r->coming_past, &r->content))
+		return;
+	core_log(
+	    c, CORE_LOG_WARNING,
+	    "what this node has of a database is not among what replaces it, and is kept aside "
+	    "| db=%s mine=%u.%llu its=%u.%llu",
+	    db->name, r->content.generation, (unsigned long long)r->content.seq,
+	    r->coming.generation, (unsigned long long)r->coming.seq);
+	c->ops->transfer_keeps(c->world, db->db_id);
+}
+
+bool core_transfer_is_wanted(const struct core *c, uint64_t cookie)
+{
+	return !c->is_retired && cookie >> 32 == c->active_generation;
+}
+
+int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to, uint64_t cookie,
+		       struct slice part, bool is_last)
+{
+	struct packet p = { .type = PACKET_PART,
+			    .db_id = db_id,
+			    .cookie = cookie,
+			    .is_last = is_last,
+			    .data = part };
+
+	if (!core_transfer_is_wanted(c, cookie))
+		return -ESTALE;
+	packet_send(c, to, &p);
+	core_run(c);
+	return 0;
+}
+
+static void transfer_part_in(struct core *c, uint32_t from, struct db *db, const struct packet *p)
+{
+	struct replica *r = &db->replica;
+
+	/* STATE has told what the file holds until the next generation, which asks anew */
+	if (!r->is_behind || r->is_writing || r->source != from || r->cookie != p->cookie ||
+	    c->view.fsm.state != CORE_VIEW_ACTIVE)
+		return;
+	if (p->is_last != 0)
+		transfer_write(c, db);
+	c->ops->transfer_receive(c->world, db->db_id, p->cookie, p->data, p->is_last != 0);
+}
+
+void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64_t bytes)
+{
+	const struct packet p = {
+		.type = PACKET_TAKEN, .db_id = db_id, .cookie = cookie, .bytes = bytes
+	};
+	const struct db *db = db_get(c, db_id);
+	const struct replica *r = db != NULL ? &db->replica : NULL;
+
+	if (r != NULL && r->is_behind && !r->is_lost && r->cookie == cookie &&
+	    core_transfer_is_wanted(c, cookie) && node_paces(c, r->source))
+		packet_send(c, r->source, &p);
+}
+
+void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int rc)
+{
+	struct db *db = db_get(c, db_id);
+	struct replica *r = db != NULL ? &db->replica : NULL;
+
+	if (c->is_retired || r == NULL || !r->is_writing || r->cookie != cookie)
+		return;
+	if (rc != 0) {
+		replica_failed(c, db, store_reason(rc),
+			       "a database of the cluster cannot be written here");
+		return;
+	}
+	r->is_writing = false;
+	r->content = r->coming;
+	r->past = r->coming_past;
+	core_log(c, CORE_LOG_NOTICE,
+		 "a database has come from another node | db=%s content=%u.%llu", db->name,
+		 r->content.generation, (unsigned long long)r->content.seq);
+	replica_is_in(c, db);
+	replica_written(c);
+	c->ops->status_changed(c->world);
+	core_run(c);
+}
+
+void transfer_packet(struct core *c, uint32_t from, struct db *db, const struct packet *p)
+{
+	if (p->type == PACKET_PART)
+		transfer_part_in(c, from, db, p);
+	else if (p->type == PACKET_TAKEN)
+		c->ops->transfer_taken(c->world, p->db_id, from, p->cookie, p->bytes);
+	else if (!db->replica.is_behind)
+		c->ops->transfer_send(c->world, p->db_id, from, p->cookie, node_paces(c, from));
+}

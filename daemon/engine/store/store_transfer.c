@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * store_transfer.c: a whole database on its way from one node to another, in bounded memory.
+ *
+ * The source reads a batch at a time, and only so far ahead of what the receiver has reported as taken. The batches are
+ * of one content, because no commit is decided before the receiver has all of it. The receiver has a worker write what
+ * comes to a file, and the new content is made from that.
+ */
+#include "store_private.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "daemon/common/fatal.h"
+#include "daemon/files/aside.h"
+
+#define SPOOL_BYTES  (1U << 20) /* are collected for one job */
+#define WINDOW_BYTES (8U << 20)
+/* Releases 0.1 and 0.2 report nothing, and stop with a message beyond 256 MiB */
+#define UNPACED_BYTES (257U << 20)
+
+struct store_sending {
+	struct store_sending *next;
+	uint32_t to_pnn, chain;
+	uint64_t cookie, sent_bytes, allowed_bytes;
+	bool is_reading;
+};
+
+/* ---- the source ---- */
+
+static struct store_sending **sending_find(struct store_db *db, uint32_t to_pnn)
+{
+	struct store_sending **at = &db->sendings;
+
+	while (*at != NULL && (*at)->to_pnn != to_pnn)
+		at = &(*at)->next;
+	return at;
+}
+
+static void sending_remove(struct store_sending **at)
+{
+	struct store_sending *t = *at;
+
+	*at = t->next;
+	free(t);
+}
+
+static void sending_go_on(struct store *s, struct store_db *db, struct store_sending *t)
+{
+	struct store_job *x;
+
+	if (t->is_reading || t->sent_bytes >= t->allowed_bytes)
+		return;
+	t->is_reading = true;
+	x = store_job_new(s, db, IPC_WORK_DUMP, t->cookie, slice_of(NULL, 0));
+	x->to_pnn = t->to_pnn;
+	x->position = t->chain;
+	store_jobs_assign(s);
+}
+
+void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			 bool is_paced)
+{
+	struct store_db *db = store_db_by_id(e->store, db_id);
+	struct store_sending **at = sending_find(db, to_pnn), *t;
+
+	if (*at != NULL)
+		sending_remove(at);
+	t = malloc(sizeof(*t));
+	if (t == NULL)
+		fatal(REASON_ENGINE_RESTARTING, "no memory for a database");
+	*t = (struct store_sending){ .next = db->sendings,
+				     .to_pnn = to_pnn,
+				     .cookie = cookie,
+				     .allowed_bytes = is_paced ? WINDOW_BYTES : UNPACED_BYTES };
+	db->sendings = t;
+	sending_go_on(e->store, db, t);
+}
+
+void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+			  uint64_t bytes)
+{
+	struct store_db *db = store_db_by_id(e->store, db_id);
+	struct store_sending *t = *sending_find(db, to_pnn);
+
+	if (t == NULL || t->cookie != cookie)
+		return;
+	t->allowed_bytes = (bytes < t->sent_bytes ? bytes : t->sent_bytes) + WINDOW_BYTES;
+	sending_go_on(e->store, db, t);
+}
+
+void store_transfer_read(struct store *s, const struct store_job *x, int rc, uint32_t next_chain)
+{
+	struct store_sending **at = sending_find(x->db, x->to_pnn), *t = *at;
+	struct core *core = s->engine->core;
+
+	if (t == NULL || t->cookie != x->ticket)
+		return;
+	if (rc != 0) { /* another start finds out what is wrong with the file */
+		engine_stop(s->engine, REASON_ENGINE_RESTARTING, "a database cannot be read");
+		return;
+	}
+	if (next_chain != CORE_CHAIN_END && core_transfer_is_wanted(core, t->cookie)) {
+		t->is_reading = false;
+		t->chain = next_chain;
+		t->sent_bytes += x->passed_bytes;
+		sending_go_on(s, x->db, t);
+		return;
+	}
+	sending_remove(at);
+	core_transfer_part(core, x->db->id, x->to_pnn, x->ticket, slice_of("", 0), true);
+}
+
+size_t store_transfers(const struct engine *e)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < e->store->db_n; i++)
+		for (const struct store_sending *t = e->store->db[i]->sendings; t != NULL;
+		     t = t->next)
+			n += core_transfer_is_wanted(e->core, t->cookie);
+	return n;
+}
+
+/* ---- the receiver ---- */
+
+static void coming_add(struct store_coming *in, struct slice part)
+{
+	if (in->size - in->len < part.len) {
+		in->size = (in->len + part.len) * 2;
+		in->data = realloc(in->data, in->size);
+		if (in->data == NULL)
+			fatal(REASON_ENGINE_RESTARTING, "no memory for a database");
+	}
+	if (part.len > 0)
+		memcpy(in->data + in->len, part.p, part.len);
+	in->len += part.len;
+}
+
+void store_transfer_receive(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part,
+			    bool is_last)
+{
+	struct store_db *db = store_db_by_id(e->store, db_id);
+	struct store_coming *in = &db->coming;
+	struct store_job *x;
+
+	if (in->cookie != cookie)
+		in->spooled_bytes = in->len = 0;
+	in->cookie = cookie;
+	coming_add(in, part);
+	if (!is_last && in->len < SPOOL_BYTES)
+		return;
+	x = store_job_new(e->store, db, is_last ? IPC_WORK_REPLACE : IPC_WORK_SPOOL, cookie,
+			  slice_of(in->data, in->len));
+	x->position = in->spooled_bytes;
+	in->spooled_bytes += in->len;
+	in->len = 0;
+	if (is_last) {
+		free(in->data);
+		*in = (struct store_coming){ 0 };
+	}
+	store_jobs_assign(e->store);
+}
+
+void store_transfer_spooled(struct store *s, const struct store_job *x, int rc)
+{
+	if (rc == 0)
+		core_transfer_taken(s->engine->core, x->db->id, x->ticket, x->position + x->len);
+	else
+		engine_stop(s->engine, rc == -ENOSPC ? REASON_NO_SPACE : REASON_ENGINE_RESTARTING,
+			    "a database of the cluster cannot be written here");
+}
+
+/* ---- beginning and end ---- */
+
+void store_transfer_forget(struct store_db *db)
+{
+	char spool[sizeof(db->path) + sizeof(ASIDE_INCOMING)];
+
+	while (db->sendings != NULL)
+		sending_remove(&db->sendings);
+	free(db->coming.data);
+	db->coming = (struct store_coming){ 0 };
+	(void)snprintf(spool, sizeof(spool), "%s" ASIDE_INCOMING, db->path);
+	(void)unlink(spool);
+}

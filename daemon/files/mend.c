@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* mend.c: see mend.h */
+#include "mend.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "daemon/common/tdb_header.h"
+#include "daemon/common/tdb_rc.h"
+#include "store_judge.h"
+
+/* ---- the length ---- */
+
+/* A piece's header is six words (store_judge.c) */
+enum { PIECE_BYTES = 24, PIECE_LEN = 4, PIECE_MAGIC = 20 };
+
+/* Where the recovery area ends, if it was not valid yet; else 0 */
+static uint64_t area_end(int fd)
+{
+	uint8_t header[TDB_HEADER_BYTES], area[PIECE_BYTES] = { 0 };
+	uint32_t at;
+
+	if (pread(fd, header, sizeof(header), 0) != sizeof(header) ||
+	    tdb_word(header, TDB_VERSION_OFFSET) != TDB_VERSION_NUMBER ||
+	    (tdb_word(header, TDB_FLAGS_OFFSET) & TDB_HAS_MUTEXES) != 0)
+		return 0;
+	at = tdb_word(header, TDB_RECOVERY_OFFSET);
+	if (at == 0 || pread(fd, area, sizeof(area), at) < 0 || tdb_word(area, PIECE_MAGIC) != 0)
+		return 0;
+	return (uint64_t)at + PIECE_BYTES + tdb_word(area, PIECE_LEN);
+}
+
+/* libtdb makes a file longer for its recovery area, and writes where that is, before one sync
+ * (tdb_recovery_allocate()). A filesystem may bring the data to disk and lose the length. */
+void mend_length(const char *path, size_t from)
+{
+	const struct store_lost lost = { .from = from };
+	int fd = open(path, O_RDWR | O_CLOEXEC);
+	struct store_verdict v;
+	struct stat st;
+	off_t end;
+
+	if (fd < 0)
+		return;
+	end = (off_t)area_end(fd);
+	if (fstat(fd, &st) == 0 && end > st.st_size && end <= UINT32_MAX &&
+	    ftruncate(fd, end) == 0 &&
+	    (store_judge_file(fd, &v, &lost) != 0 || v.odd_bytes > 0 ||
+	     posix_fallocate(fd, st.st_size, end - st.st_size) != 0))
+		(void)!ftruncate(fd, st.st_size);
+	(void)close(fd);
+}
+
+/* ---- lost space ---- */
+
+struct mend_part {
+	size_t at, len;
+	unsigned int turn;
+};
+
+struct mend {
+	struct mend_part *part;
+	size_t n, size;
+	bool has_failed; /* no memory */
+};
+
+static void mend_take(void *arg, size_t at, size_t len, unsigned int turn)
+{
+	struct mend *m = arg;
+
+	if (m->n == m->size && !m->has_failed) {
+		size_t size = m->size == 0 ? 64 : m->size * 2;
+		struct mend_part *part = realloc(m->part, size * sizeof(*part));
+
+		m->has_failed = part == NULL;
+		if (part != NULL) {
+			m->part = part;
+			m->size = size;
+		}
+	}
+	if (!m->has_failed)
+		m->part[m->n++] = (struct mend_part){ at, len, turn };
+}
+
+static int mend_zero(int fd, size_t at, size_t len)
+{
+	static const uint8_t zero[65536];
+
+	while (len > 0) {
+		size_t n = len < sizeof(zero) ? len : sizeof(zero);
+		ssize_t rc = pwrite(fd, zero, n, (off_t)at);
+
+		if (rc < 0 && errno == EINTR)
+			continue;
+		if (rc <= 0)
+			return rc < 0 ? -errno : -EIO;
+		at += (size_t)rc;
+		len -= (size_t)rc;
+	}
+	return 0;
+}
+
+static int mend_turns(int fd, const struct mend *m)
+{
+	int rc = m->has_failed ? -ENOMEM : 0;
+
+	for (unsigned int turn = 0; turn < STORE_LOST_TURNS && rc == 0; turn++) {
+		for (size_t i = 0; i < m->n && rc == 0; i++)
+			if (m->part[i].turn == turn)
+				rc = mend_zero(fd, m->part[i].at, m->part[i].len);
+		if (rc == 0 && m->n > 0 && fdatasync(fd) != 0)
+			rc = -errno;
+	}
+	return rc;
+}
+
+int mend_file(struct tdb_context *tdb, size_t from)
+{
+	struct mend m = { 0 };
+	const struct store_lost lost = { .take = mend_take, .arg = &m, .from = from };
+	struct store_verdict v;
+	int rc;
+
+	if (tdb_lockall(tdb) != 0) /* rolls back what has to be */
+		return tdb_rc(tdb);
+	rc = store_judge_file(tdb_fd(tdb), &v, &lost);
+	if (rc == 0 && store_is_mendable(&v))
+		rc = mend_turns(tdb_fd(tdb), &m);
+	tdb_unlockall(tdb);
+	free(m.part);
+	return rc;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* mend.h: what has to be done to a TDB file in which a transaction was cut short. from: as in struct store_lost */
+#ifndef COTDB_MEND_H
+#define COTDB_MEND_H
+
+#include <sys/types.h>
+#include <tdb.h>
+
+/* Before libtdb opens it, which fails if the recovery area lies behind the file's end. A file that is damaged in any
+ * other way stays as it is. */
+void mend_length(const char *path, size_t from);
+/* Before the next transaction: fills the traces of one that was rolled back with 0 (store_judge.c says why). 0, -EBADMSG: the file is damaged, or -errno */
+int mend_file(struct tdb_context *tdb, size_t from);
+
+#endif

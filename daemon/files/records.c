@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* records.c: see records.h */
+#include "records.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include "daemon/common/tdb_rc.h"
+
+enum { SEQUENCE_BYTES = RECORD_HEADER_SIZE + sizeof(uint64_t) };
+
+struct core_content records_name_of(struct slice value)
+{
+	struct core_content name = { 0 };
+
+	if (value.len == SEQUENCE_BYTES) {
+		memcpy(&name.generation, value.p + GENERATION_OFFSET, sizeof(name.generation));
+		memcpy(&name.tag, value.p + TAG_OFFSET, sizeof(name.tag));
+		memcpy(&name.seq, value.p + RECORD_HEADER_SIZE, sizeof(name.seq));
+	}
+	return name;
+}
+
+static int sequence_copy(TDB_DATA key, TDB_DATA value, void *to)
+{
+	(void)key;
+	if (value.dsize == SEQUENCE_BYTES)
+		memcpy(to, value.dptr, SEQUENCE_BYTES);
+	return 0;
+}
+
+struct core_content records_name(struct tdb_context *tdb)
+{
+	uint8_t value[SEQUENCE_BYTES] = { 0 };
+
+	(void)tdb_parse_record(tdb, records_data(records_sequence_key()), sequence_copy, value);
+	return records_name_of(slice_of(value, sizeof(value)));
+}
+
+int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),
+		 void *arg)
+{
+	struct cursor c = cursor_of(records.p, records.len);
+	struct ctdb_rec_buffer b;
+	int rc = 0;
+
+	if (records.len == 0)
+		return 0;
+	if (ctdb_rec_buffer_decode(&c, &b) != 0)
+		return -EBADMSG;
+	for (uint32_t i = 0; i < b.count && rc == 0; i++) {
+		struct ctdb_rec_data r;
+
+		if (ctdb_rec_data_decode(&c, &r) != 0 || r.key.len == 0 ||
+		    r.data.len < RECORD_HEADER_SIZE)
+			return -EBADMSG;
+		rc = f(arg, &r);
+	}
+	return rc;
+}
+
+int records_store(struct tdb_context *tdb, struct slice key, struct slice value)
+{
+	errno = 0;
+	return tdb_store(tdb, records_data(key), records_data(value), 0) == 0 ? 0 : tdb_rc(tdb);
+}
+
+int records_rename(struct tdb_context *tdb, uint32_t generation, uint32_t tag)
+{
+	uint8_t value[SEQUENCE_BYTES] = { 0 };
+
+	(void)tdb_parse_record(tdb, records_data(records_sequence_key()), sequence_copy, value);
+	memcpy(value + GENERATION_OFFSET, &generation, sizeof(generation));
+	memcpy(value + TAG_OFFSET, &tag, sizeof(tag));
+	return records_store(tdb, records_sequence_key(), slice_of(value, sizeof(value)));
+}
+
+static int record_store(void *tdb, const struct ctdb_rec_data *r)
+{
+	return records_store(tdb, r->key, r->data);
+}
+
+/* Clients delete a record by storing its header alone (db_ctdb_delete_transaction() in Samba's dbwrap_ctdb.c) */
+static int record_store_or_delete(void *tdb, const struct ctdb_rec_data *r)
+{
+	if (r->data.len > RECORD_HEADER_SIZE)
+		return record_store(tdb, r);
+	return tdb_delete(tdb, records_data(r->key)) == 0 || tdb_error(tdb) == TDB_ERR_NOEXIST
+		   ? 0
+		   : tdb_rc(tdb);
+}
+
+int records_change(struct tdb_context *tdb, const struct core_change *change)
+{
+	int rc = change->is_whole && tdb_wipe_all(tdb) != 0 ? tdb_rc(tdb) : 0;
+
+	if (rc == 0)
+		rc = records_each(change->records,
+				  change->deletes ? record_store_or_delete : record_store, tdb);
+	return rc == 0 ? records_rename(tdb, change->generation, change->tag) : rc;
+}
+
+int records_end(struct tdb_context *tdb, int rc)
+{
+	if (rc != 0) {
+		(void)tdb_transaction_cancel(tdb);
+		return rc;
+	}
+	errno = 0;
+	return tdb_transaction_commit(tdb) == 0 ? 0 : tdb_rc(tdb);
+}
+
+int records_commit(struct tdb_context *tdb, const struct core_change *change)
+{
+	if (tdb_transaction_start(tdb) != 0)
+		return tdb_rc(tdb);
+	return records_end(tdb, records_change(tdb, change));
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * records.h: what a commit does to the records of a TDB file.
+ *
+ * The generation of a commit and its tag lie in the two reserved words of the header of the record of the sequence
+ * number, where they change with the records and no client looks.
+ */
+#ifndef COTDB_RECORDS_H
+#define COTDB_RECORDS_H
+
+#include <sys/types.h>
+#include <tdb.h>
+#include "daemon/core/core_types.h"
+#include "lib/payload.h"
+
+static inline TDB_DATA records_data(struct slice s)
+{
+	return (TDB_DATA){ .dptr = (unsigned char *)(uintptr_t)s.p, .dsize = s.len };
+}
+
+static inline struct slice records_sequence_key(void)
+{
+	return slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY));
+}
+
+/* The name in a value of the sequence number's record, or in the file's, whoever has written it; all 0: there is none */
+struct core_content records_name_of(struct slice value);
+struct core_content records_name(struct tdb_context *tdb);
+
+/* Calls f for each record of a rec_buffer, until that is not 0. 0, -EBADMSG, or f's */
+int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),
+		 void *arg);
+
+/* These three are for a transaction that has begun. 0 or -errno */
+int records_store(struct tdb_context *tdb, struct slice key, struct slice value);
+int records_rename(struct tdb_context *tdb, uint32_t generation, uint32_t tag);
+int records_change(struct tdb_context *tdb, const struct core_change *change);
+/* Commits the transaction, or cancels it if rc is not 0. 0, rc, or another -errno */
+int records_end(struct tdb_context *tdb, int rc);
+
+/* A transaction of that one change */
+int records_commit(struct tdb_context *tdb, const struct core_change *change);
+
+#endif

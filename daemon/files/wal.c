@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * wal.c: see wal.h.
+ *
+ * libtdb writes into pages that the kernel may take to the disk at any time and in any order, so nothing can be
+ * recovered from PATH, and libtdb itself must not look at it: it would trust a torn recovery area. That is why there
+ * is a second TDB. Recovery is the same as any checkpoint, and then the checkpoint takes the place of PATH.
+ *
+ * The checkpoint is on disk before the log is, and is the first to go in a recovery. So a log without a checkpoint
+ * is what a finished recovery has left, and a checkpoint without a log is of no use. Either way PATH is whole.
+ *
+ * Somebody who knows nothing of the log may have been at PATH before the recovery: an older release, or an admin with
+ * a backup. Whatever is replaced or passed over is therefore kept aside, unless the other side has all of it.
+ */
+#include "wal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "aside.h"
+#include "daemon/common/log.h"
+#include "history_file.h"
+#include "mend.h"
+#include "store_judge.h"
+#include "wal_file.h"
+
+/* Where the database's name is a link, all three lie beside its target */
+struct wal_paths {
+	char file[PATH_MAX];
+	char log[PATH_MAX + sizeof(WAL_SUFFIX)];
+	char checkpoint[PATH_MAX + sizeof(WAL_CHECKPOINT_SUFFIX)];
+};
+
+static void paths_make(struct wal_paths *p, const char *path)
+{
+	if (realpath(path, p->file) == NULL)
+		(void)snprintf(p->file, sizeof(p->file), "%s", path);
+	(void)snprintf(p->log, sizeof(p->log), "%s" WAL_SUFFIX, p->file);
+	(void)snprintf(p->checkpoint, sizeof(p->checkpoint), "%s" WAL_CHECKPOINT_SUFFIX, p->file);
+}
+
+static bool is_missing(const char *path)
+{
+	return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+static int files_remove(const struct wal_paths *p)
+{
+	if (is_missing(p->log) && is_missing(p->checkpoint))
+		return 0;
+	if ((unlink(p->log) != 0 && errno != ENOENT) ||
+	    (unlink(p->checkpoint) != 0 && errno != ENOENT))
+		return -errno;
+	return state_folder_sync(p->log);
+}
+
+/* The TDB of that name gets the log's commits, and is *last then. may_be_torn: its last transaction may have been cut
+ * short */
+static int checkpoint_advance(const struct wal_file *f, const char *path, bool may_be_torn,
+			      struct core_content *last)
+{
+	size_t from = may_be_torn ? wal_file_checkpoint_bytes(f) : 0;
+	struct tdb_context *tdb;
+	int rc;
+
+	if (may_be_torn)
+		mend_length(path, from);
+	errno = 0;
+	tdb = tdb_open(path, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+	if (tdb == NULL) /* libtdb says EIO of a file that is no TDB */
+		return errno == 0 || errno == EIO || errno == EINVAL ? -EBADMSG : -errno;
+	rc = may_be_torn ? mend_file(tdb, from) : 0;
+	if (rc == 0)
+		rc = wal_file_replay(f, tdb);
+	if (rc == 0)
+		*last = records_name(tdb);
+	(void)tdb_close(tdb);
+	return rc;
+}
+
+/* ---- while the database is in use ---- */
+
+int wal_close(struct tdb_context *tdb)
+{
+	struct wal_paths p;
+
+	paths_make(&p, tdb_name(tdb));
+	/* Linux writes pages that were changed through a mapping, too (mm/filemap.c) */
+	if (!is_missing(p.log) && fsync(tdb_fd(tdb)) != 0)
+		return -errno;
+	return files_remove(&p);
+}
+
+static int wal_begin(struct tdb_context *tdb, const struct wal_paths *p,
+		     const struct core_content *now)
+{
+	int rc = wal_close(tdb);
+
+	if (rc == 0)
+		rc = aside_copy(tdb_fd(tdb), p->checkpoint, NULL);
+	return rc == 0 ? wal_file_create(p->log, now) : rc;
+}
+
+static int wal_checkpoint(const struct wal_file *f, const struct wal_paths *p,
+			  const struct core_content *now, uint64_t end)
+{
+	struct core_content last;
+	int rc = checkpoint_advance(f, p->checkpoint, false, &last);
+
+	if (rc == 0 && !content_is_same(&last, now))
+		rc = -EBADMSG;
+	if (rc == 0 && end > 2 * (uint64_t)WAL_BYTES && ftruncate(f->fd, WAL_BYTES) != 0)
+		rc = -errno;
+	return rc;
+}
+
+int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at)
+{
+	const struct core_content now = records_name(tdb);
+	uint64_t end = *at != 0 ? *at : WAL_BLOCK;
+	struct wal_paths p;
+	struct wal_file f;
+	struct stat st = { 0 };
+	int rc;
+
+	paths_make(&p, tdb_name(tdb));
+	rc = *at != 0 ? 0 : wal_begin(tdb, &p, &now);
+	*at = 0;
+	if (rc == 0)
+		rc = wal_file_open(&f, p.log, O_RDWR);
+	if (rc != 0)
+		return rc;
+	if (end > WAL_BLOCK && end + change->records.len >= WAL_BYTES) {
+		rc = wal_checkpoint(&f, &p, &now, end);
+		end = WAL_BLOCK;
+	}
+	if (rc == 0 && end == WAL_BLOCK && stat(p.checkpoint, &st) != 0)
+		rc = -errno;
+	if (rc == 0)
+		rc = wal_file_write(&f, &end, &now, change, (uint32_t)st.st_size);
+	(void)close(f.fd);
+	if (rc == 0)
+		*at = end;
+	return rc;
+}
+
+/* ---- after it was not closed ---- */
+
+enum file_is {
+	FILE_TORN,    /* what the log's commits have left, whole or not; or no TDB at all */
+	FILE_OTHER,   /* it does not come from them */
+	FILE_LATER,   /* it is good, and was committed to after the last of them */
+	FILE_REMOVED, /* somebody has done away with the database */
+};
+
+/* libtdb overwrites the record of the sequence number in its place, which was on disk before the log began. So even a
+ * torn name has its numbers from the log's contents. The generation of the first one may be anything, if cotdb had not
+ * committed to it. */
+static bool name_is_later(const struct core_content *name, const struct core_content *first,
+			  const struct core_content *last)
+{
+	return name->seq > last->seq ||
+	       (name->generation > last->generation && name->generation != first->generation);
+}
+
+static bool name_is_between(const struct core_content *name, const struct core_content *first,
+			    const struct core_content *last)
+{
+	if (name_is_later(name, first, last) || name->seq < first->seq)
+		return false;
+	if (first->generation == last->generation)
+		return name->generation == last->generation &&
+		       (name->tag == last->tag || name->tag == first->tag);
+	return name->generation >= first->generation || first->generation > last->generation;
+}
+
+static int file_look(const char *path, const struct core_content *first,
+		     const struct core_content *last, struct core_content *name, enum file_is *is)
+{
+	uint8_t value[RECORD_HEADER_SIZE + sizeof(uint64_t)] = { 0 };
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
+	struct store_verdict v;
+	bool has_name, is_good = false;
+
+	*is = FILE_REMOVED;
+	if (fd < 0)
+		return errno == ENOENT ? 0 : -errno;
+	has_name = store_judge_find(fd, records_sequence_key(), value, sizeof(value));
+	*name = records_name_of(slice_of(value, sizeof(value)));
+	if (!has_name || !name_is_between(name, first, last)) {
+		rc = store_judge_file(fd, &v, NULL);
+		is_good = rc == 0 && v.odd_bytes == 0 && v.records_n > 0;
+	}
+	(void)close(fd);
+	if (name_is_later(name, first, last))
+		*is = is_good ? FILE_LATER : FILE_OTHER;
+	else
+		*is = is_good ? FILE_OTHER : FILE_TORN;
+	return rc == -EBADMSG || rc == -EIO ? 0 : rc;
+}
+
+static bool file_covers(const char *path, const struct core_content *name,
+			const struct core_content *last)
+{
+	static struct history_note note;
+	const struct core_history *past;
+
+	(void)history_file_read(path, &note);
+	past = history_find(&note, name->generation, name->tag);
+	return past != NULL && content_covers(name, past, last);
+}
+
+/* The checkpoint has all commits now */
+static int checkpoint_install(const char *path, const struct wal_paths *p,
+			      const struct core_content *first, const struct core_content *last)
+{
+	char aside[ASIDE_SIZE] = "";
+	struct core_content name = { 0 };
+	enum file_is is;
+	int rc = file_look(p->file, first, last, &name, &is);
+
+	if (rc != 0 || (is == FILE_LATER && file_covers(path, &name, last)))
+		return rc;
+	if (is == FILE_LATER || is == FILE_REMOVED) {
+		rc = aside_move(p->checkpoint, p->file, ASIDE_REPLACED, aside);
+		if (rc == 0)
+			log_warning("a database's file was changed or removed while it had a log; "
+				    "what the log has is kept as a copy | file=%s copy=%s",
+				    p->file, aside);
+		return rc;
+	}
+	rc = aside_succeed(p->checkpoint, p->file, is == FILE_OTHER ? ASIDE_REPLACED : NULL, aside);
+	if (rc == 0 && is == FILE_OTHER)
+		log_warning("a database's file does not belong to its log, and is kept as a copy | "
+			    "file=%s copy=%s",
+			    p->file, aside);
+	if (rc == 0)
+		log_notice("a database was recovered from its log | file=%s content=%u.%llu",
+			   p->file, last->generation, (unsigned long long)last->seq);
+	return rc;
+}
+
+int wal_recover(const char *path)
+{
+	struct core_content last;
+	struct wal_paths p;
+	struct wal_file f;
+	int rc;
+
+	paths_make(&p, path);
+	if (is_missing(p.log) || is_missing(p.checkpoint)) {
+		mend_length(p.file, 0);
+		return files_remove(&p);
+	}
+	rc = wal_file_open(&f, p.log, O_RDONLY);
+	if (rc != 0)
+		return rc;
+	rc = checkpoint_advance(&f, p.checkpoint, true, &last);
+	(void)close(f.fd);
+	if (rc == 0)
+		rc = checkpoint_install(path, &p, &f.first, &last);
+	return rc == 0 ? files_remove(&p) : rc;
+}
+
+/* Its node may be running, where all have one folder */
+static int checkpoint_copy(const struct wal_paths *p, const char *to)
+{
+	struct tdb_context *tdb =
+	    tdb_open(p->checkpoint, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+	int rc = -EBADMSG;
+
+	if (tdb == NULL)
+		return rc;
+	if (tdb_lockall_read(tdb) == 0) {
+		(void)unlink(to);
+		rc = aside_copy(tdb_fd(tdb), to, NULL);
+		(void)tdb_unlockall_read(tdb);
+	}
+	(void)tdb_close(tdb);
+	return rc;
+}
+
+int wal_export(const char *path, const char *to)
+{
+	struct core_content last, name;
+	struct wal_paths p;
+	struct wal_file f;
+	enum file_is is;
+	int rc;
+
+	paths_make(&p, path);
+	rc = is_missing(p.checkpoint) ? -ENOENT : wal_file_open(&f, p.log, O_RDONLY);
+	if (rc != 0)
+		return rc;
+	rc = checkpoint_copy(&p, to);
+	if (rc == 0)
+		rc = checkpoint_advance(&f, to, true, &last);
+	(void)close(f.fd);
+	if (rc == 0)
+		rc = file_look(p.file, &f.first, &last, &name, &is);
+	if (rc == 0 && is == FILE_LATER)
+		rc = -ENOENT;
+	if (rc != 0)
+		(void)unlink(to);
+	return rc;
+}
+
+int wal_discard(const char *path)
+{
+	char aside[ASIDE_SIZE];
+	struct wal_paths p;
+	int rc = 0;
+
+	paths_make(&p, path);
+	if (!is_missing(p.log))
+		rc = aside_move(p.log, p.log, ASIDE_DAMAGED, aside);
+	if (rc == 0 && !is_missing(p.checkpoint))
+		rc = aside_move(p.checkpoint, p.checkpoint, ASIDE_DAMAGED, aside);
+	return rc;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * wal.h: the write-ahead log of a persistent database, by which a commit waits for the disk once.
+ *
+ *   PATH             the file that clients map. It has every commit, but is written without waiting for the disk. A
+ *                    loss of power may leave any mixture of its pages.
+ *   PATH.checkpoint  the database as it was at one commit. It is changed only by libtdb's own safe transactions.
+ *   PATH.wal         the commits since then. Each is on disk here before it goes into PATH.
+ *
+ * While the last two exist, they are the database. When the log is closed, or recovered, PATH is whole on disk, and
+ * they are gone. One process at a time works on a database's log. All return 0 or -errno.
+ */
+#ifndef COTDB_WAL_H
+#define COTDB_WAL_H
+
+#include "records.h"
+
+#define WAL_SUFFIX	      ".wal"
+#define WAL_CHECKPOINT_SUFFIX ".checkpoint"
+#ifndef WAL_BYTES
+#define WAL_BYTES                                                                                  \
+	(4U << 20) /* when the log would grow beyond this, its commits go into the checkpoint */
+#endif
+
+/* The change is on disk, and is to go into tdb next; it must not be of the whole content. *at: what the last call has
+ * left there, or 0, which begins a new log: tdb must be on disk then, with a sequence number. After an error it is 0, and the log is to be closed. */
+int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at);
+/* Brings the file of tdb to disk, and removes its log, if it has one. Nobody may write to the file meanwhile. */
+int wal_close(struct tdb_context *tdb);
+
+/* Before a file is opened that this process has not written: if it has a log, the database is made anew from that.
+ * -EBADMSG: log or checkpoint is damaged, so the file cannot be trusted either. */
+int wal_recover(const char *path);
+/* The same for the file of another node, which stays as it is: the database goes to a new file, `to`. -ENOENT: there
+ * is no need */
+int wal_export(const char *path, const char *to);
+/* Keeps a log that is damaged aside, with its checkpoint */
+int wal_discard(const char *path);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* wal_file.h: the log's own file; for wal.c. All return 0 or -errno. */
+#ifndef COTDB_WAL_FILE_H
+#define COTDB_WAL_FILE_H
+
+#include <sodium.h>
+#include "records.h"
+
+#define WAL_BLOCK 4096U /* the header has the first one, and each entry begins with one */
+
+struct wal_file {
+	int fd;
+	uint8_t key[crypto_shorthash_KEYBYTES];
+	struct core_content first; /* what the database was when the log began */
+};
+
+/* A log without entries, which is on disk then */
+int wal_file_create(const char *path, const struct core_content *first);
+/* -EBADMSG: its header is damaged, or of another version. The caller closes f->fd after a success. */
+int wal_file_open(struct wal_file *f, const char *path, int open_flags);
+/* Writes an entry at *at, which is behind it then, and waits for the disk. before: the content that it changes */
+int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_content *before,
+		   const struct core_change *change, uint32_t checkpoint_bytes);
+/* The checkpoint's length when the first entry was written, which is the only one that needs to have it; or 0 */
+uint32_t wal_file_checkpoint_bytes(const struct wal_file *f);
+/* One transaction of all entries that carry the content of tdb on */
+int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb);
+
+#endif

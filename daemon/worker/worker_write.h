@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* worker_write.h: the jobs that change a persistent or replicated database: which steps, in which order, in which file */
+#ifndef COTDB_WORKER_WRITE_H
+#define COTDB_WORKER_WRITE_H
+
+#include "daemon/files/history_file.h"
+#include "daemon/files/records.h"
+
+/* As ipc.h has it */
+struct worker_write {
+	const char *path;
+	struct tdb_context
+	    *tdb; /* NULL: the file is damaged. A new one is left beside it, for the engine. */
+	int tdb_flags;
+	uint32_t new_chains; /* of that one */
+	struct core_change change;
+	bool keeps, has_past, may_log, may_rename;
+	struct history_of past;
+	uint64_t position;
+	int (*kept)(void *arg); /* called when the copy is on disk */
+	void *arg;
+};
+
+/* 0 or -errno. After this process was killed in one of them, the next one can do it again. */
+int worker_write_check(struct worker_write *w);
+int worker_write_commit(struct worker_write *w);
+/* change.records is the end of a stream of all records (worker_transfer.h) */
+int worker_write_content(struct worker_write *w);
+
+#endif

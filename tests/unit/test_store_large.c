@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_store_large.c: a large persistent database goes to another node a little at a time, and has a limit */
+#include "persistent_world.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "daemon/common/space.h"
+#include "daemon/files/records.h"
+
+enum { MIB = 1 << 20, LARGE = 400, LARGE_BYTES = 60000, PART = 50000 }; /* 23 MiB in all */
+
+static struct slice value_of(uint32_t key)
+{
+	static uint8_t value[LARGE_BYTES];
+
+	memset(value + RECORD_HEADER_SIZE, (int)key, sizeof(value) - RECORD_HEADER_SIZE);
+	return slice_of(value, sizeof(value));
+}
+
+static struct tdb_context *tdb_of(struct world *w)
+{
+	return store_db_by_id(w->engine.store, P)->tdb;
+}
+
+static void fill(struct world *w)
+{
+	assert_int_equal(opened(w).seq, 0);
+	for (uint32_t key = 0; key < LARGE; key++)
+		assert_int_equal(
+		    records_store(tdb_of(w), slice_of(&key, sizeof(key)), value_of(key)), 0);
+}
+
+static void assert_filled(struct world *w)
+{
+	assert_int_equal(tdb_traverse_read(tdb_of(w), NULL, NULL), LARGE);
+	for (uint32_t key = 0; key < LARGE; key++) {
+		TDB_DATA is = tdb_fetch(tdb_of(w), records_data(slice_of(&key, sizeof(key))));
+
+		assert_true(slice_equal(slice_of(is.dptr, is.dsize), value_of(key)));
+		free(is.dptr);
+	}
+}
+
+static bool is_idle(struct world *w)
+{
+	return w->engine.store->jobs == NULL;
+}
+
+/* What was sent comes back, into a database that is empty */
+static void receive(struct world *w, bool is_attached)
+{
+	struct stat before, after;
+
+	store_db_close(&w->engine, P);
+	assert_int_equal(unlink(path_of(w)), 0);
+	assert_int_equal(opened(w).seq, 0);
+	if (is_attached)
+		store_db_attached(&w->engine, P);
+	assert_int_equal(stat(path_of(w), &before), 0);
+	w->core.taken = w->core.written = 0;
+	for (size_t at = 0; at < w->core.part_len; at += PART) {
+		size_t n = w->core.part_len - at;
+
+		store_transfer_receive(&w->engine, P, 8,
+				       slice_of(w->core.part + at, n < PART ? n : PART), false);
+	}
+	assert_true(run_for(w, is_idle, WAIT_MS));
+	assert_in_range(w->core.taken, w->core.part_len - MIB, w->core.part_len);
+	assert_int_equal(replace_end(w, 8), 0);
+	assert_filled(w);
+	assert_int_equal(files_like(w, "*", NULL, 0), 1);
+	assert_int_equal(stat(path_of(w), &after), 0);
+	assert_int_equal(before.st_ino == after.st_ino,
+			 is_attached); /* clients keep what they have open */
+}
+
+static void the_source_waits_for_the_receiver(void **state)
+{
+	struct world *w = *state;
+	size_t taken = 0;
+
+	fill(w);
+	store_transfer_send(&w->engine, P, 1, 77, true);
+	for (;;) {
+		assert_true(run_for(w, is_idle, WAIT_MS));
+		assert_in_range(w->core.part_len, taken + 1, taken + 10 * (size_t)MIB);
+		if (w->core.has_all)
+			break;
+		assert_int_equal(store_transfers(&w->engine), 1);
+		taken = w->core.part_len;
+		store_transfer_taken(&w->engine, P, 1, 76, taken); /* of another transfer */
+		assert_true(is_idle(w));
+		store_transfer_taken(&w->engine, P, 1, 77, taken);
+	}
+	assert_int_not_equal(taken, 0);
+	assert_int_equal(store_transfers(&w->engine), 0);
+	receive(w, false);
+	receive(w, true);
+}
+
+static void a_worker_that_is_killed_sends_nothing_twice(void **state)
+{
+	struct world *w = *state;
+
+	fill(w);
+	w->core.kills_at = 2 * MIB + MIB / 2;
+	store_transfer_send(&w->engine, P, 1, 77, false);
+	assert_true(run_for(w, is_dumped, WAIT_MS));
+	assert_int_equal(w->core.kills_at, 0);
+	receive(w, false);
+}
+
+static int check(struct world *w, struct slice records)
+{
+	w->core.checked = 0;
+	store_commit_check(&w->engine, P, 5, records, false);
+	assert_true(run_for(w, is_checked, WAIT_MS));
+	return w->core.rc;
+}
+
+/* The file is long by a hole at its end, which libtdb does not know as free space */
+static void a_file_at_its_limit_takes_what_fits(void **state)
+{
+	struct world *w = *state;
+	static uint8_t buf[2 * MIB], value[MIB] = { 9 };
+	struct writer large = writer_of(buf, sizeof(buf));
+	uint8_t small[512];
+
+	assert_int_equal(opened(w).seq, 0);
+	assert_int_equal(apply(w, 1, 9, 7), 0);
+	ctdb_rec_buffer_encode(&large, &(struct ctdb_rec_buffer){ P, 1 });
+	ctdb_rec_data_encode(
+	    &large, &(struct ctdb_rec_data){ .key = KEY, .data = slice_of(value, sizeof(value)) });
+	assert_int_equal(check(w, slice_of(buf, large.len)), 0);
+	assert_int_equal(truncate(path_of(w), (off_t)SPACE_FILE_LIMIT - 4096), 0);
+	if (space_for_commit(tdb_fd(tdb_of(w)), large.len, false) != 0)
+		skip();
+	assert_int_equal(check(w, slice_of(buf, large.len)), -EFBIG);
+	assert_int_equal(store_db_bytes(&w->engine, P), SPACE_FILE_LIMIT - 4096);
+	assert_value(w, "value 1");
+	assert_int_equal(check(w, records_of(small, sizeof(small), 2, "", 2)), 0);
+}
+
+static int tests_run(void)
+{
+	const struct CMUnitTest tests[] = {
+		WORLD(the_source_waits_for_the_receiver),
+		WORLD(a_worker_that_is_killed_sends_nothing_twice),
+		WORLD(a_file_at_its_limit_takes_what_fits),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
+
+int main(int argc, char **argv)
+{
+	return world_main(argc, argv, tests_run);
+}

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * test_store_wal.c: what an engine makes of the files that one before it has left with a log, whoever has been at them
+ * since. test_wal_power.c has the losses of power.
+ */
+#include "persistent_world.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "daemon/files/wal.h"
+
+static void commits(struct world *w, uint64_t first, uint64_t last)
+{
+	struct core_history past = past_make(1, 1);
+
+	store_history_note(&w->engine, P, 9, 7, &past);
+	for (uint64_t seq = first; seq <= last; seq++)
+		assert_int_equal(apply(w, seq, 9, 7), 0);
+}
+
+/* The database is closed, and its files are as an engine leaves them that is killed after commit 5. A copy of the file
+ * after commit 1 is ../first. */
+static void leave_log(struct world *w)
+{
+	assert_int_equal(opened(w).seq, 0);
+	commits(w, 1, 1);
+	shell("cp %s %s/first", path_of(w), w->dir);
+	commits(w, 2, 5);
+	shell("cp -a %s/persistent %s/killed", w->dir, w->dir);
+	store_db_close(&w->engine, P);
+	shell("cp -a %s/killed/* %s/persistent", w->dir, w->dir);
+	assert_int_equal(files_like(w, WAL_SUFFIX, NULL, 0), 1);
+}
+
+static void assert_alone(struct world *w)
+{
+	assert_int_equal(files_like(w, "*", NULL, 0), 2); /* with its history */
+}
+
+static uint64_t kept_seq(struct world *w)
+{
+	char kept[320];
+	struct tdb_context *tdb;
+	uint64_t seq;
+
+	assert_int_equal(files_like(w, ".replaced-*", kept, sizeof(kept)), 1);
+	tdb = tdb_open(kept, 0, 0, O_RDONLY, 0);
+	assert_non_null(tdb);
+	seq = records_name(tdb).seq;
+	(void)tdb_close(tdb);
+	return seq;
+}
+
+/* As an older release does it */
+static void commit_without_log(struct world *w, uint64_t seq, uint32_t generation)
+{
+	struct tdb_context *tdb = tdb_open(path_of(w), 0, 0, O_RDWR, 0);
+	uint8_t buf[512];
+	struct core_change change = { generation, 8,
+				      records_of(buf, sizeof(buf), seq, "older release", seq),
+				      false, false };
+
+	assert_non_null(tdb);
+	assert_int_equal(records_commit(tdb, &change), 0);
+	(void)tdb_close(tdb);
+}
+
+static void a_stop_leaves_one_whole_file(void **state)
+{
+	struct world *w = *state;
+
+	assert_int_equal(opened(w).seq, 0);
+	commits(w, 1, 3);
+	assert_int_equal(files_like(w, WAL_SUFFIX, NULL, 0), 1);
+	w->engine.stop_reason = REASON_STOPPING;
+	store_close(&w->engine);
+	assert_alone(w);
+	assert_int_equal(store_open(&w->engine), 0);
+	(void)signal(SIGCHLD, SIG_DFL); /* as in world_setup() */
+	assert_int_equal(opened(w).seq, 3);
+}
+
+static void the_file_is_made_from_the_log(void **state)
+{
+	struct world *w = *state;
+	struct stat st;
+
+	leave_log(w);
+	shell("head -c 500000 /dev/urandom >%s; chmod 640 %s", path_of(w), path_of(w));
+	assert_int_equal(opened(w).seq, 5);
+	assert_value(w, "value 5");
+	assert_past(past_of(w), past_make(1, 1));
+	assert_alone(w);
+	assert_int_equal(stat(path_of(w), &st), 0);
+	assert_int_equal(st.st_mode & 0777, 0640);
+}
+
+static void later_commits_of_an_older_release_count(void **state)
+{
+	struct world *w = *state;
+	struct history_note note = { .n = 1 };
+
+	leave_log(w);
+	commit_without_log(w, 6, 10);
+	note.content[0] = (struct history_of){ 10, 8, { .epoch = { { 9, 7, 5 } }, .n = 1 } };
+	assert_int_equal(history_file_write(path_of(w), &note), 0);
+	assert_int_equal(opened(w).seq, 6);
+	assert_value(w, "older release");
+	assert_alone(w);
+}
+
+/* The power had failed, and it found only the first commit in the file */
+static void what_an_older_release_has_missed_is_kept(void **state)
+{
+	struct world *w = *state;
+	struct history_note note = { .n = 1 };
+
+	leave_log(w);
+	shell("cp %s/first %s", w->dir, path_of(w));
+	commit_without_log(w, 2, 10);
+	note.content[0] = (struct history_of){ 10, 8, { .epoch = { { 9, 7, 1 } }, .n = 1 } };
+	assert_int_equal(history_file_write(path_of(w), &note), 0);
+	assert_int_equal(opened(w).generation, 10);
+	assert_int_equal(kept_seq(w), 5);
+}
+
+static void a_file_from_elsewhere_is_kept(void **state)
+{
+	struct world *w = *state;
+	struct made m;
+
+	leave_log(w);
+	assert_int_equal(unlink(path_of(w)), 0);
+	m = made_new(path_of(w));
+	made_add(&m, "user", "games");
+	(void)tdb_close(m.tdb);
+	assert_int_equal(opened(w).seq, 5);
+	assert_int_equal(kept_seq(w), 0);
+}
+
+static void the_log_of_a_removed_file_is_kept(void **state)
+{
+	struct world *w = *state;
+
+	leave_log(w);
+	assert_int_equal(unlink(path_of(w)), 0);
+	assert_int_equal(opened(w).seq, 0);
+	assert_int_equal(kept_seq(w), 5);
+}
+
+/* The file may look good, and lack what its name promises */
+static void a_damaged_log_or_checkpoint_is_damage(void **state)
+{
+	static const char *const suffix[] = { WAL_SUFFIX, WAL_CHECKPOINT_SUFFIX };
+	struct world *w = *state;
+
+	for (size_t i = 0; i < 2; i++) {
+		leave_log(w);
+		shell("printf garbage | dd of=%s%s conv=notrunc status=none", path_of(w),
+		      suffix[i]);
+		assert_true(opened(w).is_damaged);
+		assert_non_null(strstr(store_db_damage(&w->engine, P), "its log"));
+		assert_int_equal(replace(w, slice_of("", 0)), 0);
+		assert_false(opened(w).is_damaged);
+		assert_int_equal(files_like(w, "*.damaged-*", NULL, 0), 3);
+		store_db_close(&w->engine, P);
+		shell("rm -r %s/persistent/* %s/killed", w->dir, w->dir);
+	}
+}
+
+/* The node has got another number since */
+static void the_log_of_another_number_counts(void **state)
+{
+	struct world *w = *state;
+
+	leave_log(w);
+	shell("cd %s/persistent && cp ../first p.tdb.2 && for f in *; do mv $f "
+	      "p.tdb.0${f#p.tdb.2}; done && "
+	      "md5sum * >../before",
+	      w->dir);
+	assert_int_equal(store_find_persistent(&w->engine), 0);
+	assert_int_equal(opened(w).seq, 5);
+	assert_value(w, "value 5");
+	shell("cd %s/persistent && md5sum --quiet -c ../before && [ $(ls | wc -l) = 6 ]", w->dir);
+}
+
+static void commits_go_on_when_the_log_cannot_be_written(void **state)
+{
+	struct world *w = *state;
+
+	assert_int_equal(opened(w).seq, 0);
+	commits(w, 1, 3);
+	shell("echo garbage >%s" WAL_SUFFIX, path_of(w));
+	commits(w, 4, 4);
+	assert_alone(w);
+	commits(w, 5, 5);
+	assert_int_equal(files_like(w, WAL_SUFFIX, NULL, 0), 1);
+	assert_int_equal(opened(w).seq, 5);
+}
+
+static void a_deleted_record_leaves_the_file_if_all_agree(void **state)
+{
+	struct world *w = *state;
+	uint8_t buf[512];
+
+	assert_int_equal(opened(w).seq, 0);
+	for (uint64_t deletes = 0; deletes < 2; deletes++) {
+		struct core_change change = {
+			9, 7, records_of(buf, sizeof(buf), 2 + deletes, "", 2 + deletes), false,
+			deletes
+		};
+
+		w->core.applied = 0;
+		store_commit_apply(&w->engine, P, 6, &change);
+		assert_true(run_for(w, is_applied, WAIT_MS));
+		assert_int_equal(
+		    tdb_exists(store_db_by_id(w->engine.store, P)->tdb, store_key(KEY)), !deletes);
+	}
+}
+
+static int tests_run(void)
+{
+	const struct CMUnitTest tests[] = {
+		WORLD(a_stop_leaves_one_whole_file),
+		WORLD(the_file_is_made_from_the_log),
+		WORLD(later_commits_of_an_older_release_count),
+		WORLD(what_an_older_release_has_missed_is_kept),
+		WORLD(a_file_from_elsewhere_is_kept),
+		WORLD(the_log_of_a_removed_file_is_kept),
+		WORLD(a_damaged_log_or_checkpoint_is_damage),
+		WORLD(the_log_of_another_number_counts),
+		WORLD(commits_go_on_when_the_log_cannot_be_written),
+		WORLD(a_deleted_record_leaves_the_file_if_all_agree),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
+
+int main(int argc, char **argv)
+{
+	return world_main(argc, argv, tests_run);
+}
