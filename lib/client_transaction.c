@@ -210,13 +210,14 @@ int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *re
 			return rc;
 		if (reply->status == 0)
 			break;
+		if (reply->status == CTDB_COMMIT_TOO_LARGE)
+			return -EREMOTEIO;
 		rc = sequence_read(t->db, &now, &rsn);
 		if (rc != 0)
 			return rc;
 		if (now == seq)
 			break;
-		if (now != t->seq || reply->status == CTDB_COMMIT_TOO_LARGE ||
-		    (deadline_ms >= 0 && client_deadline(0) >= deadline_ms))
+		if (now != t->seq || (deadline_ms >= 0 && client_deadline(0) >= deadline_ms))
 			return -EREMOTEIO;
 		(void)poll(NULL, 0, AGAIN_MS);
 	}

@@ -43,6 +43,7 @@ enum ipc_write {
 	IPC_WRITE_DELETES = 1,	  /* as in struct core_change */
 	IPC_WRITE_MAY_LOG = 2,	  /* this engine recovers and closes logs (daemon/files/wal.h) */
 	IPC_WRITE_MAY_RENAME = 4, /* no client has the file open, so a new one may take its place */
+	IPC_WRITE_IS_BUILT = 8,	  /* IPC_WORK_BUILD has made that one */
 };
 
 enum ipc_type {
@@ -134,6 +135,7 @@ enum ipc_type {
 			  IPC_WORK_PART first */
 	IPC_WORK_DATA, /* bytes */
 	IPC_WORK_SPOOL, /* as IPC_WORK_CHECK up to total, u64 position: more bytes for IPC_WORK_REPLACE */
+	IPC_WORK_BUILD, /* the same with the last bytes; then a new file is made of all */
 	/* TDB worker -> engine */
 	IPC_WORK_LOCKED =
 	    224,	 /* u64 cookie: the chain lock (or all-record lock) is held by the worker */

@@ -245,3 +245,18 @@ bool space_is_near_limit(int fd, uint64_t records_bytes)
 	       (uint64_t)st.st_size + commit_bytes((uint64_t)st.st_size, records_bytes) >
 		   SPACE_FILE_LIMIT;
 }
+
+/* Such a record has its own page, the one of the record before it in its chain, and its neighbour's. New ones are
+ * written side by side, and change the hash table. */
+bool space_can_undo(int fd, uint64_t records_bytes, uint64_t changed_n)
+{
+	uint64_t saved = changed_n * 3 * 4096 + 2 * records_bytes + 4 * MIB;
+	struct stat st;
+
+	if (fstat(fd, &st) != 0 ||
+	    saved <= 16 * MIB) /* a file that has come to its end has room for that */
+		return true;
+	return (uint64_t)st.st_size +
+		   (saved < (uint64_t)st.st_size ? saved : (uint64_t)st.st_size) <=
+	       UINT32_MAX;
+}

@@ -54,10 +54,12 @@ int space_for_replace(int fd, uint64_t records_bytes);
  * already or not */
 bool space_for_log(int fd, uint64_t log_bytes, bool has_log);
 
-/* A TDB file ends at 4 GiB. Commits may make it this long; the rest is for what libtdb saves during a transaction. */
+/* A TDB file ends at 4 GiB. Commits may make it this long; behind that, libtdb saves the pages that a transaction changes. */
 #define SPACE_FILE_LIMIT (3584ULL << 20)
 #define SPACE_FILE_WARN	 (SPACE_FILE_LIMIT / 10 * 8)
 /* Whether a transaction with so many bytes of records might pass it */
 bool space_is_near_limit(int fd, uint64_t records_bytes);
+/* Whether what libtdb saves still fits if so many of those records change or delete one that is there */
+bool space_can_undo(int fd, uint64_t records_bytes, uint64_t changed_n);
 
 #endif

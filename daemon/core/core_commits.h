@@ -38,6 +38,7 @@ int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to_pnn, uint64_t
 		       struct slice part, bool is_last);
 /* So many bytes of what was received take no memory any more */
 void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64_t bytes);
+void core_transfer_prepared(struct core *c, uint32_t db_id, uint64_t cookie);
 void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int rc);
 
 #endif

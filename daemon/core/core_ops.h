@@ -96,6 +96,9 @@ struct core_ops {
 			      bool is_paced);
 	void (*transfer_taken)(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
 			       uint64_t bytes);
+	/* Is offered the last part first. True: it has taken that, and does what takes long without changing the file,
+	 * for no view waits for it yet. Then core_transfer_prepared(), and receive() with an empty last part. */
+	bool (*transfer_prepare)(void *world, uint32_t db_id, uint64_t cookie, struct slice part);
 	void (*transfer_receive)(void *world, uint32_t db_id, uint64_t cookie, struct slice part,
 				 bool is_last);
 	/* The past of what a database's file holds, as db_content(): what was noted last for a

@@ -187,6 +187,11 @@ static void op_transfer_taken(void *world, uint32_t db_id, uint32_t to_pnn, uint
 	store_transfer_taken(world, db_id, to_pnn, cookie, bytes);
 }
 
+static bool op_transfer_prepare(void *world, uint32_t db_id, uint64_t cookie, struct slice part)
+{
+	return store_transfer_prepare(world, db_id, cookie, part);
+}
+
 static void op_transfer_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice part,
 				bool is_last)
 {
@@ -340,6 +345,7 @@ const struct core_ops engine_ops = {
 	.commit_apply = op_commit_apply,
 	.transfer_send = op_transfer_send,
 	.transfer_taken = op_transfer_taken,
+	.transfer_prepare = op_transfer_prepare,
 	.transfer_receive = op_transfer_receive,
 	.db_history = op_db_history,
 	.history_note = op_history_note,

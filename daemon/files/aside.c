@@ -4,7 +4,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -12,6 +14,14 @@
 #include "lib/fd.h"
 
 enum { ASIDE_TRIES = 1000, COPY_BYTES = 64 << 20 };
+
+void aside_beside(const char *path, const char *ending, char beside[ASIDE_SIZE])
+{
+	char target[PATH_MAX];
+
+	(void)snprintf(beside, ASIDE_SIZE, "%.4096s%.64s",
+		       realpath(path, target) != NULL ? target : path, ending);
+}
 
 static int rename_to_new(const char *from, const char *to)
 {

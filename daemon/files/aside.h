@@ -12,6 +12,10 @@
 /* Behind PATH: a successor that is not whole yet, and of no use when nobody works on it */
 #define ASIDE_UNFINISHED ".tmp"
 #define ASIDE_INCOMING	 ".incoming.tmp" /* ... the records for one, as they come from another node */
+#define ASIDE_BUILT	 ".built.tmp"	 /* ... and the file that is made of them */
+
+/* The name with that ending beside PATH, or beside its target if PATH is a link */
+void aside_beside(const char *path, const char *ending, char beside[ASIDE_SIZE]);
 
 /* Gives a file the name of one that is kept of PATH for that reason, for good, and replaces none
  * that has been kept before. from: PATH, or a copy in the same folder that is on disk. 0 or -errno

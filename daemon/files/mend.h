@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* mend.h: what has to be done to a TDB file in which a transaction was cut short. from: as in struct store_lost */
+/*
+ * mend.h: what has to be done to a TDB file in which a transaction was cut short. from: the length that the file had
+ * before that transaction, or 0 if that is not known.
+ */
 #ifndef COTDB_MEND_H
 #define COTDB_MEND_H
 

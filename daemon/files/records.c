@@ -7,8 +7,6 @@
 #include <string.h>
 #include "daemon/common/tdb_rc.h"
 
-enum { SEQUENCE_BYTES = RECORD_HEADER_SIZE + sizeof(uint64_t) };
-
 struct core_content records_name_of(struct slice value)
 {
 	struct core_content name = { 0 };

@@ -13,6 +13,8 @@
 #include "daemon/core/core_types.h"
 #include "lib/payload.h"
 
+enum { SEQUENCE_BYTES = RECORD_HEADER_SIZE + sizeof(uint64_t) }; /* of that record's value */
+
 static inline TDB_DATA records_data(struct slice s)
 {
 	return (TDB_DATA){ .dptr = (unsigned char *)(uintptr_t)s.p, .dsize = s.len };

@@ -508,7 +508,7 @@ int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *l
 	return rc;
 }
 
-static bool chain_find(struct judge *j, uint32_t hash, struct slice key, void *value, size_t len)
+static size_t chain_find(struct judge *j, uint32_t hash, struct slice key, void *value, size_t len)
 {
 	size_t head = TDB_HEADER_BYTES + (hash % j->hash_size + 1) * (size_t)WORD;
 	struct piece p;
@@ -521,26 +521,28 @@ static bool chain_find(struct judge *j, uint32_t hash, struct slice key, void *v
 		    p.data_len == len && key.len + len <= p.len &&
 		    memcmp(bytes, key.p, key.len) == 0) {
 			memcpy(value, bytes + key.len, len);
-			return true;
+			return (size_t)(bytes - j->file) + key.len;
 		}
 	}
-	return false;
+	return 0;
 }
 
-bool store_judge_find(int fd, struct slice key, void *value, size_t len)
+size_t store_judge_find(int fd, struct slice key, void *value, size_t len)
 {
 	struct store_verdict v;
 	struct judge j = { .v = &v };
 	void *map = NULL;
-	bool is_found;
+	size_t at = 0;
 
 	if (file_map(fd, &map, &j.file_len) != 0)
-		return false;
+		return 0;
 	j.file = map;
-	is_found = header_read(&j) == 0 &&
-		   (chain_find(&j, hash_old(key.p, (uint32_t)key.len), key, value, len) ||
-		    chain_find(&j, jenkins_hash(key), key, value, len));
+	if (header_read(&j) == 0) {
+		at = chain_find(&j, hash_old(key.p, (uint32_t)key.len), key, value, len);
+		if (at == 0)
+			at = chain_find(&j, jenkins_hash(key), key, value, len);
+	}
 	free(j.span);
 	munmap(map, j.file_len);
-	return is_found;
+	return at;
 }

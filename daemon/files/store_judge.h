@@ -28,8 +28,9 @@ struct store_verdict {
 struct store_lost {
 	void (*take)(void *arg, size_t at, size_t len, unsigned int turn);
 	void *arg;
-	size_t
-	    from; /* not 0: the file was no longer before its last transactions, so all that is lost behind is traces */
+	/* If not 0, the file had this length before the transaction that may have been cut short. Whatever is lost
+	 * behind it counts as traced. */
+	size_t from;
 };
 enum { STORE_LOST_TURNS = 3 };
 
@@ -47,7 +48,8 @@ int store_judge(const void *file, size_t len, struct store_verdict *v,
 		const struct store_lost *lost);
 /* The same of an open file, whose caller keeps others from writing; -EIO: it is empty, and -errno */
 int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *lost);
-/* Whether the list of that key leads to a record with a value of just len bytes, and these. Any file will do. */
-bool store_judge_find(int fd, struct slice key, void *value, size_t len);
+/* If the list of that key leads to a record with a value of just len bytes: these, and where they lie in the file; else
+ * 0. Any file will do. */
+size_t store_judge_find(int fd, struct slice key, void *value, size_t len);
 
 #endif

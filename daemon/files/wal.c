@@ -75,6 +75,9 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 	if (tdb == NULL) /* libtdb says EIO of a file that is no TDB */
 		return errno == 0 || errno == EIO || errno == EINVAL ? -EBADMSG : -errno;
 	rc = may_be_torn ? mend_file(tdb, from) : 0;
+	/* libtdb knows more than store_judge.c: a file that has grown to its very end is not aligned */
+	if (rc == -EBADMSG && tdb_check(tdb, NULL, NULL) == 0)
+		rc = 0;
 	if (rc == 0)
 		rc = wal_file_replay(f, tdb);
 	if (rc == 0)
@@ -90,20 +93,25 @@ int wal_close(struct tdb_context *tdb)
 	struct wal_paths p;
 
 	paths_make(&p, tdb_name(tdb));
-	/* Linux writes pages that were changed through a mapping, too (mm/filemap.c) */
+	/* Linux writes pages that were changed through a mapping, too (fsync(2), msync(2)) */
 	if (!is_missing(p.log) && fsync(tdb_fd(tdb)) != 0)
 		return -errno;
 	return files_remove(&p);
 }
 
-static int wal_begin(struct tdb_context *tdb, const struct wal_paths *p,
-		     const struct core_content *now)
+int wal_begin(struct tdb_context *tdb, uint64_t *at)
 {
+	const struct core_content now = records_name(tdb);
+	struct wal_paths p;
 	int rc = wal_close(tdb);
 
+	paths_make(&p, tdb_name(tdb));
 	if (rc == 0)
-		rc = aside_copy(tdb_fd(tdb), p->checkpoint, NULL);
-	return rc == 0 ? wal_file_create(p->log, now) : rc;
+		rc = aside_copy(tdb_fd(tdb), p.checkpoint, NULL);
+	if (rc == 0)
+		rc = wal_file_create(p.log, &now);
+	*at = rc == 0 ? WAL_BLOCK : 0;
+	return rc;
 }
 
 static int wal_checkpoint(const struct wal_file *f, const struct wal_paths *p,
@@ -122,17 +130,15 @@ static int wal_checkpoint(const struct wal_file *f, const struct wal_paths *p,
 int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at)
 {
 	const struct core_content now = records_name(tdb);
-	uint64_t end = *at != 0 ? *at : WAL_BLOCK;
+	uint64_t end = *at;
 	struct wal_paths p;
 	struct wal_file f;
 	struct stat st = { 0 };
 	int rc;
 
 	paths_make(&p, tdb_name(tdb));
-	rc = *at != 0 ? 0 : wal_begin(tdb, &p, &now);
 	*at = 0;
-	if (rc == 0)
-		rc = wal_file_open(&f, p.log, O_RDWR);
+	rc = wal_file_open(&f, p.log, O_RDWR);
 	if (rc != 0)
 		return rc;
 	if (end > WAL_BLOCK && end + change->records.len >= WAL_BYTES) {
@@ -151,6 +157,8 @@ int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64
 
 /* ---- after it was not closed ---- */
 
+enum { SECTOR = 512 };
+
 enum file_is {
 	FILE_TORN,    /* what the log's commits have left, whole or not; or no TDB at all */
 	FILE_OTHER,   /* it does not come from them */
@@ -158,9 +166,7 @@ enum file_is {
 	FILE_REMOVED, /* somebody has done away with the database */
 };
 
-/* libtdb overwrites the record of the sequence number in its place, which was on disk before the log began. So even a
- * torn name has its numbers from the log's contents. The generation of the first one may be anything, if cotdb had not
- * committed to it. */
+/* The generation of the first content may be anything, if cotdb had not committed to it */
 static bool name_is_later(const struct core_content *name, const struct core_content *first,
 			  const struct core_content *last)
 {
@@ -179,40 +185,47 @@ static bool name_is_between(const struct core_content *name, const struct core_c
 	return name->generation >= first->generation || first->generation > last->generation;
 }
 
-static int file_look(const char *path, const struct core_content *first,
+/* Of the database at path; NULL: no daemon has noted a content of that name */
+static const struct core_history *name_past(const char *path, const struct core_content *name)
+{
+	static struct history_note note;
+
+	(void)history_file_read(path, &note);
+	return history_find(&note, name->generation, name->tag);
+}
+
+/* One that lies in two sectors may have bytes of two names, and be higher than both */
+static bool name_may_be_torn(const char *path, size_t at, const struct core_content *name,
+			     const struct core_content *last)
+{
+	return at / SECTOR != (at + SEQUENCE_BYTES - 1) / SECTOR &&
+	       (name->generation <= last->generation || name_past(path, name) == NULL);
+}
+
+static int file_look(const char *path, const struct wal_paths *p, const struct core_content *first,
 		     const struct core_content *last, struct core_content *name, enum file_is *is)
 {
-	uint8_t value[RECORD_HEADER_SIZE + sizeof(uint64_t)] = { 0 };
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
+	uint8_t value[SEQUENCE_BYTES] = { 0 };
+	int fd = open(p->file, O_RDONLY | O_CLOEXEC), rc = 0;
 	struct store_verdict v;
-	bool has_name, is_good = false;
+	bool is_good = false;
+	size_t at;
 
 	*is = FILE_REMOVED;
 	if (fd < 0)
 		return errno == ENOENT ? 0 : -errno;
-	has_name = store_judge_find(fd, records_sequence_key(), value, sizeof(value));
+	at = store_judge_find(fd, records_sequence_key(), value, sizeof(value));
 	*name = records_name_of(slice_of(value, sizeof(value)));
-	if (!has_name || !name_is_between(name, first, last)) {
+	if (at == 0 || !name_is_between(name, first, last)) {
 		rc = store_judge_file(fd, &v, NULL);
 		is_good = rc == 0 && v.odd_bytes == 0 && v.records_n > 0;
 	}
 	(void)close(fd);
 	if (name_is_later(name, first, last))
-		*is = is_good ? FILE_LATER : FILE_OTHER;
+		*is = is_good && !name_may_be_torn(path, at, name, last) ? FILE_LATER : FILE_OTHER;
 	else
 		*is = is_good ? FILE_OTHER : FILE_TORN;
 	return rc == -EBADMSG || rc == -EIO ? 0 : rc;
-}
-
-static bool file_covers(const char *path, const struct core_content *name,
-			const struct core_content *last)
-{
-	static struct history_note note;
-	const struct core_history *past;
-
-	(void)history_file_read(path, &note);
-	past = history_find(&note, name->generation, name->tag);
-	return past != NULL && content_covers(name, past, last);
 }
 
 /* The checkpoint has all commits now */
@@ -222,9 +235,10 @@ static int checkpoint_install(const char *path, const struct wal_paths *p,
 	char aside[ASIDE_SIZE] = "";
 	struct core_content name = { 0 };
 	enum file_is is;
-	int rc = file_look(p->file, first, last, &name, &is);
+	int rc = file_look(path, p, first, last, &name, &is);
+	const struct core_history *past = name_past(path, &name);
 
-	if (rc != 0 || (is == FILE_LATER && file_covers(path, &name, last)))
+	if (rc != 0 || (is == FILE_LATER && past != NULL && content_covers(&name, past, last)))
 		return rc;
 	if (is == FILE_LATER || is == FILE_REMOVED) {
 		rc = aside_move(p->checkpoint, p->file, ASIDE_REPLACED, aside);
@@ -245,7 +259,7 @@ static int checkpoint_install(const char *path, const struct wal_paths *p,
 	return rc;
 }
 
-int wal_recover(const char *path)
+static int log_recover(const char *path)
 {
 	struct core_content last;
 	struct wal_paths p;
@@ -267,21 +281,26 @@ int wal_recover(const char *path)
 	return rc == 0 ? files_remove(&p) : rc;
 }
 
-/* Its node may be running, where all have one folder */
+int wal_recover(const char *path)
+{
+	int rc = log_recover(path);
+
+	/* An admin has removed the damaged database, so that it comes from another node */
+	return rc == -EBADMSG && is_missing(path) ? wal_discard(path) : rc;
+}
+
+/* Its node may be running, where all have one folder. If libtdb cannot open it, the copy may still be mended. */
 static int checkpoint_copy(const struct wal_paths *p, const char *to)
 {
 	struct tdb_context *tdb =
 	    tdb_open(p->checkpoint, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
-	int rc = -EBADMSG;
+	int fd = tdb != NULL ? tdb_fd(tdb) : open(p->checkpoint, O_RDONLY | O_CLOEXEC), rc;
 
-	if (tdb == NULL)
-		return rc;
-	if (tdb_lockall_read(tdb) == 0) {
-		(void)unlink(to);
-		rc = aside_copy(tdb_fd(tdb), to, NULL);
-		(void)tdb_unlockall_read(tdb);
-	}
-	(void)tdb_close(tdb);
+	if (fd < 0)
+		return -errno;
+	(void)unlink(to);
+	rc = tdb == NULL || tdb_lockall_read(tdb) == 0 ? aside_copy(fd, to, NULL) : -EIO;
+	(void)(tdb != NULL ? tdb_close(tdb) : close(fd));
 	return rc;
 }
 
@@ -302,7 +321,7 @@ int wal_export(const char *path, const char *to)
 		rc = checkpoint_advance(&f, to, true, &last);
 	(void)close(f.fd);
 	if (rc == 0)
-		rc = file_look(p.file, &f.first, &last, &name, &is);
+		rc = file_look(path, &p, &f.first, &last, &name, &is);
 	if (rc == 0 && is == FILE_LATER)
 		rc = -ENOENT;
 	if (rc != 0)

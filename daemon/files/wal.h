@@ -22,8 +22,10 @@
 	(4U << 20) /* when the log would grow beyond this, its commits go into the checkpoint */
 #endif
 
-/* The change is on disk, and is to go into tdb next; it must not be of the whole content. *at: what the last call has
- * left there, or 0, which begins a new log: tdb must be on disk then, with a sequence number. After an error it is 0, and the log is to be closed. */
+/* Makes a new log, in place of any other. The file must be on disk, and have a sequence number. *at is where the next
+ * entry goes, for these two; after an error it is 0, and the log is to be closed. */
+int wal_begin(struct tdb_context *tdb, uint64_t *at);
+/* Brings a change to disk that goes into tdb next. It must not be of the whole content. */
 int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at);
 /* Brings the file of tdb to disk, and removes its log, if it has one. Nobody may write to the file meanwhile. */
 int wal_close(struct tdb_context *tdb);

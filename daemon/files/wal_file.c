@@ -20,8 +20,12 @@
 #include "daemon/common/state_file.h"
 #include "daemon/common/tdb_rc.h"
 #include "lib/fd.h"
+#include "wal.h"
 
 #define WAL_HEAD "cotdb-wal 1\n"
+
+/* libtdb saves three pages for each record that a transaction changes, and a large file has little room for them */
+#define TRANSACTION_BYTES (WAL_BYTES / 4)
 
 enum { HEADER_MAX = 256, ENTRY_HEAD = 52, ENTRY_DELETES = 1 };
 
@@ -173,38 +177,48 @@ uint32_t wal_file_checkpoint_bytes(const struct wal_file *f)
 	return entry_read(f, WAL_BLOCK, &e) == 0 ? e.checkpoint_bytes : 0;
 }
 
-/* Stores the entry at *at, and moves on. -ENODATA: there is none that is whole and follows the content of tdb */
-static int entry_replay(const struct wal_file *f, uint64_t *at, struct tdb_context *tdb)
+/* Stores the entry at *at if it follows the content of tdb, adds its length to *stored then, and moves on. -ENODATA:
+ * there is none that is whole */
+static int entry_replay(const struct wal_file *f, uint64_t *at, struct tdb_context *tdb,
+			size_t *stored)
 {
 	const struct core_content now = records_name(tdb);
+	uint64_t records_at = *at + ENTRY_HEAD;
 	uint8_t *records;
 	struct entry e;
 	int rc = entry_read(f, *at, &e);
 
+	*at += entry_bytes(e.len);
 	if (rc != 0 || !content_is_same(&e.before, &now))
-		return rc != 0 ? rc : -ENODATA;
+		return rc;
 	records = malloc((size_t)e.len + 1);
 	if (records == NULL)
 		return -ENOMEM;
 	e.change.records = slice_of(records, e.len);
-	rc = bytes_read(f->fd, *at + ENTRY_HEAD, records, e.len);
+	rc = bytes_read(f->fd, records_at, records, e.len);
 	if (rc == 0)
 		rc = e.records_sum == sum_of(f, records, e.len) ? records_change(tdb, &e.change)
 								: -ENODATA;
 	free(records);
-	*at += entry_bytes(e.len);
+	*stored += e.len;
 	return rc;
 }
 
 int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb)
 {
 	uint64_t at = WAL_BLOCK;
-	int rc;
+	bool is_over = false;
+	int rc = 0;
 
-	if (tdb_transaction_start(tdb) != 0)
-		return tdb_rc(tdb);
-	do
-		rc = entry_replay(f, &at, tdb);
-	while (rc == 0);
-	return records_end(tdb, rc == -ENODATA ? 0 : rc);
+	while (rc == 0 && !is_over) {
+		size_t stored = 0;
+
+		if (tdb_transaction_start(tdb) != 0)
+			return tdb_rc(tdb);
+		while (rc == 0 && stored < TRANSACTION_BYTES)
+			rc = entry_replay(f, &at, tdb, &stored);
+		is_over = rc == -ENODATA;
+		rc = records_end(tdb, is_over ? 0 : rc);
+	}
+	return rc;
 }

@@ -21,9 +21,9 @@ int wal_file_open(struct wal_file *f, const char *path, int open_flags);
 /* Writes an entry at *at, which is behind it then, and waits for the disk. before: the content that it changes */
 int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_content *before,
 		   const struct core_change *change, uint32_t checkpoint_bytes);
-/* The checkpoint's length when the first entry was written, which is the only one that needs to have it; or 0 */
+/* checkpoint_bytes of the first entry: the checkpoint's length before any of these entries went into it; or 0 */
 uint32_t wal_file_checkpoint_bytes(const struct wal_file *f);
-/* One transaction of all entries that carry the content of tdb on */
+/* Stores all entries that carry the content of tdb on, in transactions of whole entries */
 int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb);
 
 #endif

@@ -23,24 +23,32 @@ static uint64_t rsn_of(const uint8_t *value)
 	return rsn;
 }
 
+struct check {
+	struct tdb_context *tdb;
+	struct slice value;
+	uint64_t changed_n; /* records that are in the file already */
+};
+
 static int record_conflicts(TDB_DATA key, TDB_DATA old, void *arg)
 {
-	const struct slice *value = arg;
+	struct check *c = arg;
 
 	(void)key;
-	return old.dsize >= RECORD_HEADER_SIZE && rsn_of(old.dptr) >= rsn_of(value->p) &&
-	       (old.dsize != value->len ||
-		memcmp(old.dptr + RECORD_HEADER_SIZE, value->p + RECORD_HEADER_SIZE,
+	c->changed_n++;
+	return old.dsize >= RECORD_HEADER_SIZE && rsn_of(old.dptr) >= rsn_of(c->value.p) &&
+	       (old.dsize != c->value.len ||
+		memcmp(old.dptr + RECORD_HEADER_SIZE, c->value.p + RECORD_HEADER_SIZE,
 		       old.dsize - RECORD_HEADER_SIZE) != 0);
 }
 
 /* Is what the file has as new as this, and something else? */
-static int record_check(void *tdb, const struct ctdb_rec_data *r)
+static int record_check(void *arg, const struct ctdb_rec_data *r)
 {
-	struct slice value = r->data;
+	struct check *c = arg;
 
-	return tdb_parse_record(tdb, records_data(r->key), record_conflicts, &value) > 0 ? -EEXIST
-											 : 0;
+	c->value = r->data;
+	return tdb_parse_record(c->tdb, records_data(r->key), record_conflicts, c) > 0 ? -EEXIST
+										       : 0;
 }
 
 /* Only libtdb knows whether the records fit into the file's free space: so they are stored, and taken back. A commit
@@ -65,28 +73,35 @@ static int size_check(struct tdb_context *tdb, struct slice records)
 
 int worker_check(struct tdb_context *tdb, struct slice records, bool keeps)
 {
+	struct check c = { .tdb = tdb };
 	int rc = space_for_commit(tdb_fd(tdb), records.len, keeps);
 
 	if (rc != 0)
 		return rc;
 	if (tdb_lockall_read(tdb) != 0) /* one lock, not one for each record */
 		return tdb_rc(tdb);
-	rc = records_each(records, record_check, tdb);
+	rc = records_each(records, record_check, &c);
 	(void)tdb_unlockall_read(tdb);
+	if (rc == 0 && !space_can_undo(tdb_fd(tdb), records.len, c.changed_n))
+		rc = -EFBIG;
 	return rc != 0 ? rc : size_check(tdb, records);
 }
 
 /* ---- after it ---- */
 
-static bool log_is_of_use(struct tdb_context *tdb, const struct core_change *change, bool has_log)
+static bool log_is_of_use(struct tdb_context *tdb, size_t len, bool has_log)
 {
-	if (change->is_whole)
-		return false;
 	/* A large commit would be written three times, to save three waits */
-	if (!has_log && (change->records.len >= WAL_BYTES ||
-			 !tdb_exists(tdb, records_data(records_sequence_key()))))
+	if (!has_log &&
+	    (len >= WAL_BYTES || !tdb_exists(tdb, records_data(records_sequence_key()))))
 		return false;
-	return space_for_log(tdb_fd(tdb), change->records.len + WAL_BYTES, has_log);
+	return space_for_log(tdb_fd(tdb), len + WAL_BYTES, has_log);
+}
+
+void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *log_at)
+{
+	if (*log_at == 0 && log_is_of_use(tdb, records.len, false))
+		(void)wal_begin(tdb, log_at); /* the commit tries again, and reports */
 }
 
 static int apply_logged(struct tdb_context *tdb, const struct core_change *change)
@@ -105,14 +120,18 @@ int worker_apply(struct tdb_context *tdb, const struct core_change *change, uint
 
 	if (log_at == NULL)
 		return records_commit(tdb, change);
-	if (log_is_of_use(tdb, change, *log_at != 0)) {
-		rc = wal_append(tdb, change, log_at);
+	if (!change->is_whole && log_is_of_use(tdb, change->records.len, *log_at != 0)) {
+		rc = *log_at == 0 ? wal_begin(tdb, log_at) : 0;
 		if (rc == 0)
-			return apply_logged(tdb, change);
-		log_warning(
-		    "a database's log cannot be written, and the commit is stored without it | "
-		    "file=%s error=%s",
-		    tdb_name(tdb), strerror(-rc));
+			rc = wal_append(tdb, change, log_at);
+		if (rc == 0)
+			rc = apply_logged(tdb, change);
+		if (rc == 0)
+			return 0;
+		/* One that libtdb refuses must not stay in the log, where each recovery would fail at it */
+		log_warning("a commit cannot be stored through the log, and is tried without | "
+			    "file=%s error=%s",
+			    tdb_name(tdb), strerror(-rc));
 	}
 	*log_at = 0;
 	rc = wal_close(tdb);

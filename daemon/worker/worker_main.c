@@ -50,7 +50,8 @@ struct work {
 
 static bool work_has_data(enum ipc_type type)
 {
-	return (type >= IPC_WORK_CHECK && type <= IPC_WORK_DUMP) || type == IPC_WORK_SPOOL;
+	return (type >= IPC_WORK_CHECK && type <= IPC_WORK_DUMP) || type == IPC_WORK_SPOOL ||
+	       type == IPC_WORK_BUILD;
 }
 
 static int answer(enum ipc_type type, uint64_t cookie, const char *text)
@@ -217,7 +218,7 @@ static int work_dump(const struct work *work, struct worker_file *f)
 	return answer_done(work, rc, chain);
 }
 
-/* tdb: NULL if the file is damaged */
+/* tdb: NULL if the file is damaged, or not needed */
 static int work_write(const struct work *work, struct tdb_context *tdb)
 {
 	struct worker_write w = work->write;
@@ -235,6 +236,8 @@ static int work_write(const struct work *work, struct tdb_context *tdb)
 		rc = worker_write_check(&w);
 	else if (work->type == IPC_WORK_APPLY)
 		rc = worker_write_commit(&w);
+	else if (work->type == IPC_WORK_BUILD)
+		rc = worker_write_build(&w);
 	else
 		rc = worker_write_content(&w);
 	return answer_done(work, rc, w.position);
@@ -245,7 +248,8 @@ static int work_write(const struct work *work, struct tdb_context *tdb)
 static bool work_is_bulk(enum ipc_type type)
 {
 	return type == IPC_WORK_SWEEP || type == IPC_WORK_READ || type == IPC_WORK_DUMP ||
-	       type == IPC_WORK_SPOOL || type == IPC_WORK_REPLACE || type == IPC_WORK_MEND;
+	       type == IPC_WORK_SPOOL || type == IPC_WORK_BUILD || type == IPC_WORK_REPLACE ||
+	       type == IPC_WORK_MEND;
 }
 
 static int work_do_now(struct worker *wk, const struct work *work)
@@ -264,7 +268,7 @@ static int work_do_now(struct worker *wk, const struct work *work)
 				   worker_spool(work->path, work->write.position,
 						slice_of(work->data, work->total)),
 				   0);
-	if (work->write.new_chains != 0)
+	if (work->write.new_chains != 0 || work->type == IPC_WORK_BUILD)
 		return work_write(work, NULL);
 	rc = worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f);
 	if (rc != 0)
@@ -329,6 +333,7 @@ static int write_decode(struct cursor *c, enum ipc_type type, struct worker_writ
 	w->keeps = keeps != 0;
 	w->has_past = has_past != 0;
 	w->may_log = (flags & IPC_WRITE_MAY_LOG) != 0;
+	w->is_built = (flags & IPC_WRITE_IS_BUILT) != 0;
 	w->may_rename = (flags & IPC_WRITE_MAY_RENAME) != 0;
 	return 0;
 }
@@ -351,6 +356,7 @@ static int rest_decode(struct cursor *c, struct work *work)
 		work->is_batch = c->left > 0;
 		return work->is_batch ? cursor_u32(c, &work->read.chain) : 0;
 	case IPC_WORK_SPOOL:
+	case IPC_WORK_BUILD:
 		return cursor_u64(c, &work->write.position);
 	default:
 		return 0;
@@ -372,6 +378,7 @@ static int work_decode(int type, struct cursor *c, struct work *work)
 	case IPC_WORK_MEND:
 	case IPC_WORK_DUMP:
 	case IPC_WORK_SPOOL:
+	case IPC_WORK_BUILD:
 	case IPC_WORK_READ:
 		if (cursor_u64(c, &work->cookie) ||
 		    cursor_text(c, work->path, sizeof(work->path)) ||

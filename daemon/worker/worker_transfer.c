@@ -4,8 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,8 +17,6 @@
 
 #define PART_BYTES  (IPC_MAX - 64U)
 #define BATCH_BYTES (1U << 20)
-
-enum { SPOOL_PATH_SIZE = PATH_MAX + sizeof(ASIDE_INCOMING) };
 
 /* ---- the source ---- */
 
@@ -74,15 +70,15 @@ int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chai
 
 /* ---- what has come ---- */
 
-static const char *spool_path(const char *path, char spool[SPOOL_PATH_SIZE])
+static const char *spool_path(const char *path, char spool[ASIDE_SIZE])
 {
-	(void)snprintf(spool, SPOOL_PATH_SIZE, "%s" ASIDE_INCOMING, path);
+	aside_beside(path, ASIDE_INCOMING, spool);
 	return spool;
 }
 
 int worker_spool(const char *path, uint64_t at, struct slice bytes)
 {
-	char spool[SPOOL_PATH_SIZE];
+	char spool[ASIDE_SIZE];
 	int fd = open(spool_path(path, spool),
 		      O_WRONLY | O_CLOEXEC | O_NOFOLLOW | (at == 0 ? O_CREAT | O_TRUNC : 0), 0600);
 	int rc;
@@ -97,7 +93,7 @@ int worker_spool(const char *path, uint64_t at, struct slice bytes)
 
 int worker_spool_map(const char *path, uint64_t len, struct slice *stream)
 {
-	char spool[SPOOL_PATH_SIZE];
+	char spool[ASIDE_SIZE];
 	int fd = open(spool_path(path, spool), O_RDONLY | O_CLOEXEC | O_NOFOLLOW), rc = 0;
 	struct stat st;
 	void *p = MAP_FAILED;
@@ -114,13 +110,14 @@ int worker_spool_map(const char *path, uint64_t len, struct slice *stream)
 	return rc;
 }
 
-void worker_spool_end(const char *path, struct slice stream)
+void worker_spool_end(const char *path, struct slice stream, bool is_used_up)
 {
-	char spool[SPOOL_PATH_SIZE];
+	char spool[ASIDE_SIZE];
 
 	if (stream.p != NULL)
 		(void)munmap((void *)(uintptr_t)stream.p, stream.len);
-	(void)unlink(spool_path(path, spool));
+	if (is_used_up)
+		(void)unlink(spool_path(path, spool));
 }
 
 /* ---- the new content ---- */

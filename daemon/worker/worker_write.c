@@ -3,9 +3,8 @@
 #include "worker_write.h"
 
 #include <errno.h>
-#include <limits.h>
+#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 #include "daemon/files/aside.h"
 #include "daemon/files/shape.h"
@@ -14,11 +13,9 @@
 #include "worker_past.h"
 #include "worker_transfer.h"
 
-enum { SUCCESSOR_SIZE = PATH_MAX + sizeof(ASIDE_UNFINISHED) };
-
-static const char *successor_of(const char *path, char successor[SUCCESSOR_SIZE])
+static const char *successor_of(const char *path, char successor[ASIDE_SIZE])
 {
-	(void)snprintf(successor, SUCCESSOR_SIZE, "%s" ASIDE_UNFINISHED, path);
+	(void)snprintf(successor, ASIDE_SIZE, "%.4096s" ASIDE_UNFINISHED, path);
 	return successor;
 }
 
@@ -44,11 +41,15 @@ static int check_fill(struct tdb_context *to, void *arg)
 
 int worker_write_check(struct worker_write *w)
 {
-	char successor[SUCCESSOR_SIZE];
+	char successor[ASIDE_SIZE];
 	int rc;
 
-	if (w->tdb != NULL)
-		return check_fill(w->tdb, w);
+	if (w->tdb != NULL) {
+		rc = check_fill(w->tdb, w);
+		if (rc == 0 && w->may_log)
+			worker_log_begin(w->tdb, w->change.records, &w->position);
+		return rc;
+	}
 	rc = shape_build(successor_of(w->path, successor), w->new_chains, w->tdb_flags, check_fill,
 			 w);
 	(void)unlink(successor);
@@ -62,7 +63,7 @@ static int commit_fill(struct tdb_context *to, void *change)
 
 int worker_write_commit(struct worker_write *w)
 {
-	char successor[SUCCESSOR_SIZE];
+	char successor[ASIDE_SIZE];
 	int rc = write_prepare(w, w->change.records);
 
 	if (rc != 0)
@@ -75,53 +76,87 @@ int worker_write_commit(struct worker_write *w)
 
 /* ---- all records, from another node ---- */
 
-/* Where the database's name is a link, that stays: an old copy behind it could come back */
-static int content_rename(const struct worker_write *w, struct slice stream, bool is_foreign)
+/* Leaves the new file under the name `built`. One that was made ahead did not know whether it is foreign. */
+static int content_build(const struct worker_write *w, const char *built, struct slice stream,
+			 bool is_foreign)
 {
-	char path[PATH_MAX], successor[SUCCESSOR_SIZE];
+	struct tdb_context *tdb;
 	int rc;
 
-	if (realpath(w->path, path) == NULL)
-		return -errno;
-	rc = worker_build(successor_of(path, successor), w->tdb_flags, stream, is_foreign);
-	if (rc == 0)
-		rc = aside_succeed(successor, path, NULL, NULL);
-	if (rc != 0)
-		(void)unlink(successor);
+	if (!w->is_built || access(built, F_OK) != 0)
+		return worker_build(built, w->tdb_flags, stream, is_foreign);
+	if (!is_foreign)
+		return 0;
+	tdb = tdb_open(built, 0, w->tdb_flags, O_RDWR | O_CLOEXEC, 0);
+	if (tdb == NULL)
+		return -EIO;
+	rc = tdb_exists(tdb, records_data(records_sequence_key()))
+		 ? records_commit(tdb, &(struct core_change){ 0 })
+		 : 0;
+	(void)tdb_close(tdb);
 	return rc;
 }
 
 static int content_write(const struct worker_write *w, struct slice stream)
 {
 	bool is_foreign = w->has_past && w->past.generation == 0;
-	char successor[SUCCESSOR_SIZE];
+	char built[ASIDE_SIZE], to[ASIDE_SIZE];
 	int rc = w->tdb != NULL ? wal_close(w->tdb) : 0;
 
 	if (rc == 0)
 		rc = write_prepare(w, stream);
 	if (rc != 0)
 		return rc;
-	if (w->tdb == NULL)
-		return worker_build(successor_of(w->path, successor), w->tdb_flags, stream,
-				    is_foreign);
-	return w->may_rename ? content_rename(w, stream, is_foreign)
-			     : worker_replace(w->tdb, stream, is_foreign);
+	if (w->tdb != NULL && !w->may_rename)
+		return worker_replace(w->tdb, stream, is_foreign);
+	if (w->tdb == NULL && !w->is_built)
+		return worker_build(successor_of(w->path, to), w->tdb_flags, stream, is_foreign);
+	/* Where the database's name is a link, that stays: an old copy behind it could come back */
+	aside_beside(w->path, ASIDE_BUILT, built);
+	aside_beside(w->path, "", to);
+	rc = content_build(w, built, stream, is_foreign);
+	if (rc == 0 && w->tdb != NULL)
+		rc = aside_succeed(built, to, NULL, NULL);
+	else if (rc == 0 &&
+		 rename(built, successor_of(w->path, to)) != 0) /* it is on another filesystem */
+		rc = worker_build(to, w->tdb_flags, stream, is_foreign);
+	(void)unlink(built);
+	return rc;
+}
+
+/* All of the stream, which ends with the job's bytes */
+static int stream_map(const struct worker_write *w, struct slice *stream)
+{
+	int rc = worker_spool(w->path, w->position, w->change.records);
+
+	return rc == 0 ? worker_spool_map(w->path, w->position + w->change.records.len, stream)
+		       : rc;
+}
+
+int worker_write_build(struct worker_write *w)
+{
+	struct slice stream = { 0 };
+	char built[ASIDE_SIZE];
+	int rc = stream_map(w, &stream);
+
+	aside_beside(w->path, ASIDE_BUILT, built);
+	if (rc == 0)
+		rc = worker_build(built, w->tdb_flags, stream, false);
+	worker_spool_end(w->path, stream, false);
+	return rc;
 }
 
 int worker_write_content(struct worker_write *w)
 {
-	struct slice end = w->change.records, stream = { 0 };
-	uint64_t spooled = w->position;
+	struct slice stream = { 0 };
 	int rc;
 
-	w->position = 0; /* in the log: there is none afterwards */
-	if (spooled == 0)
-		return content_write(w, end);
-	rc = worker_spool(w->path, spooled, end);
-	if (rc == 0)
-		rc = worker_spool_map(w->path, spooled + end.len, &stream);
+	if (w->position == 0)
+		return content_write(w, w->change.records);
+	rc = stream_map(w, &stream);
 	if (rc == 0)
 		rc = content_write(w, stream);
-	worker_spool_end(w->path, stream);
+	worker_spool_end(w->path, stream, true);
+	w->position = 0; /* in the log: there is none now */
 	return rc;
 }

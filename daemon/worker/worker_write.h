@@ -14,17 +14,19 @@ struct worker_write {
 	int tdb_flags;
 	uint32_t new_chains; /* of that one */
 	struct core_change change;
-	bool keeps, has_past, may_log, may_rename;
+	bool keeps, has_past, may_log, may_rename, is_built;
 	struct history_of past;
 	uint64_t position;
 	int (*kept)(void *arg); /* called when the copy is on disk */
 	void *arg;
 };
 
-/* 0 or -errno. After this process was killed in one of them, the next one can do it again. */
+/* 0 or -errno. After this process was killed in one of them, the next one can do it again, unless it had
+ * only its answer left to give for a spooled stream. */
 int worker_write_check(struct worker_write *w);
 int worker_write_commit(struct worker_write *w);
-/* change.records is the end of a stream of all records (worker_transfer.h) */
+/* change.records is the end of a stream of all records (worker_transfer.h). build: does ahead of content what takes long. */
+int worker_write_build(struct worker_write *w);
 int worker_write_content(struct worker_write *w);
 
 #endif

@@ -198,6 +198,7 @@ const struct core_ops vengine_ops = {
 	.commit_apply = vreplica_apply,
 	.transfer_send = vreplica_send,
 	.transfer_taken = vreplica_taken,
+	.transfer_prepare = vreplica_prepare,
 	.transfer_receive = vreplica_receive,
 	.db_history = vreplica_history,
 	.history_note = vreplica_note,

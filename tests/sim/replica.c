@@ -373,9 +373,24 @@ static void vreplica_on_spooled(struct sim *s, void *object, void *data, uint64_
 		vwrite_later(s, e, w, 5000, vreplica_on_spooled);
 		return;
 	}
-	if (e->replica.cookie == w->ticket)
+	if (w->is_whole)
+		core_transfer_prepared(e->core, e->replica.db_id, w->ticket);
+	else if (e->replica.cookie == w->ticket)
 		core_transfer_taken(e->core, e->replica.db_id, w->ticket, e->replica.coming.len);
 	vengine_after(e);
+}
+
+bool vreplica_prepare(void *world, uint32_t db_id, uint64_t cookie, struct slice part)
+{
+	struct vengine *e = world;
+	const struct vwrite w = { .ticket = cookie, .is_whole = true };
+
+	(void)db_id;
+	if (e->replica.cookie != cookie || cookie % 2 == 0)
+		return false;
+	pipe_add(&e->replica.coming, part.p, part.len);
+	vwrite_later(e->sim, e, &w, vwrite_us(e), vreplica_on_spooled);
+	return true;
 }
 
 void vreplica_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice part, bool is_last)

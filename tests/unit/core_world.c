@@ -132,6 +132,11 @@ static void w_taken(void *v, uint32_t db_id, uint32_t to, uint64_t cookie, uint6
 	(void)db_id, (void)to, (void)cookie;
 	((struct world *)v)->taken = bytes;
 }
+static bool w_prepare(void *v, uint32_t db_id, uint64_t cookie, struct slice part)
+{
+	(void)v, (void)db_id, (void)cookie, (void)part;
+	return false;
+}
 static void w_receive(void *v, uint32_t db_id, uint64_t cookie, struct slice part, bool is_last)
 {
 	struct world *w = v;
@@ -341,6 +346,7 @@ static const struct core_ops ops = {
 	.commit_apply = w_apply,
 	.transfer_send = w_send,
 	.transfer_taken = w_taken,
+	.transfer_prepare = w_prepare,
 	.transfer_receive = w_receive,
 	.db_history = w_history,
 	.history_note = w_note,

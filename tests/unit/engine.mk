@@ -70,7 +70,7 @@ tests_unit_test_store_wal_LDADD = tests/unit/libstore_world.a $(io_test_libs)
 check_PROGRAMS += tests/unit/test_wal_power
 TESTS += tests/unit/test_wal_power
 tests_unit_test_wal_power_SOURCES = tests/unit/test_wal_power.c tests/unit/lossy_disk.c tests/unit/lossy_disk.h \
-	daemon/files/wal.c daemon/worker/worker_commit.c
+	daemon/files/wal.c daemon/files/wal_file.c daemon/worker/worker_commit.c
 tests_unit_test_wal_power_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS) $(SODIUM_CFLAGS) $(CMOCKA_CFLAGS) -DWAL_BYTES=32768U
 tests_unit_test_wal_power_LDADD = libfiles.a libcore.a libcommon.a libcotdb-base.a $(TDB_LIBS) $(SODIUM_LIBS) $(CMOCKA_LIBS)
 

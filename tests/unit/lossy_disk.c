@@ -78,7 +78,9 @@ static struct file *file_new(int folder, const char *text, ino_t ino)
 	f->ino = ino;
 	f->fd = openat(folder, text, O_RDONLY);
 	f->n = 1; /* empty */
-	return file[files++] = f;
+	file[files] = f;
+	files++;
+	return f;
 }
 
 static bool file_look(struct file *f)

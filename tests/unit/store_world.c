@@ -167,6 +167,12 @@ void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64
 	c->taken = bytes;
 }
 
+void core_transfer_prepared(struct core *c, uint32_t db_id, uint64_t cookie)
+{
+	(void)db_id, (void)cookie;
+	c->prepared++;
+}
+
 void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int rc)
 {
 	assert_int_equal(db_id, P);

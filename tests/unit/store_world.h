@@ -32,7 +32,7 @@ struct core {
 	uint32_t next_chain;
 	int read_status;
 	/* Persistent databases */
-	unsigned int checked, applied, written, found;
+	unsigned int checked, applied, prepared, written, found;
 	int rc, found_rc;
 	uint64_t ticket;
 	uint8_t *part; /* all that was sent */

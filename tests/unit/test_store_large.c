@@ -69,6 +69,12 @@ static void receive(struct world *w, bool is_attached)
 	}
 	assert_true(run_for(w, is_idle, WAIT_MS));
 	assert_in_range(w->core.taken, w->core.part_len - MIB, w->core.part_len);
+	w->core.prepared = 0;
+	assert_int_equal(store_transfer_prepare(&w->engine, P, 8, slice_of("", 0)), !is_attached);
+	assert_true(run_for(w, is_idle, WAIT_MS));
+	assert_int_equal(w->core.prepared, !is_attached);
+	assert_int_equal(tdb_traverse_read(tdb_of(w), NULL, NULL),
+			 0); /* not before the core says so */
 	assert_int_equal(replace_end(w, 8), 0);
 	assert_filled(w);
 	assert_int_equal(files_like(w, "*", NULL, 0), 1);
@@ -131,6 +137,7 @@ static void a_file_at_its_limit_takes_what_fits(void **state)
 
 	assert_int_equal(opened(w).seq, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
+	assert_int_equal(apply(w, 1, 9, 7), 0); /* the log begins while the file is small */
 	ctdb_rec_buffer_encode(&large, &(struct ctdb_rec_buffer){ P, 1 });
 	ctdb_rec_data_encode(
 	    &large, &(struct ctdb_rec_data){ .key = KEY, .data = slice_of(value, sizeof(value)) });
@@ -140,8 +147,24 @@ static void a_file_at_its_limit_takes_what_fits(void **state)
 		skip();
 	assert_int_equal(check(w, slice_of(buf, large.len)), -EFBIG);
 	assert_int_equal(store_db_bytes(&w->engine, P), SPACE_FILE_LIMIT - 4096);
+	assert_true(space_can_undo(tdb_fd(tdb_of(w)), MIB, 10000));
+	assert_false(space_can_undo(tdb_fd(tdb_of(w)), MIB, 100000));
 	assert_value(w, "value 1");
 	assert_int_equal(check(w, records_of(small, sizeof(small), 2, "", 2)), 0);
+}
+
+static void the_log_of_a_large_file_begins_before_the_decision(void **state)
+{
+	struct world *w = *state;
+	uint8_t buf[512];
+
+	fill(w);
+	assert_int_equal(apply(w, 1, 9, 7), 0);
+	assert_int_equal(files_like(w, ".wal", NULL, 0), 0);
+	assert_int_equal(check(w, records_of(buf, sizeof(buf), 2, "two", 2)), 0);
+	shell("ln %s.checkpoint %s/begun", path_of(w), w->dir);
+	assert_int_equal(apply(w, 2, 9, 7), 0);
+	shell("[ %s.checkpoint -ef %s/begun ]", path_of(w), w->dir);
 }
 
 static int tests_run(void)
@@ -149,6 +172,7 @@ static int tests_run(void)
 	const struct CMUnitTest tests[] = {
 		WORLD(the_source_waits_for_the_receiver),
 		WORLD(a_worker_that_is_killed_sends_nothing_twice),
+		WORLD(the_log_of_a_large_file_begins_before_the_decision),
 		WORLD(a_file_at_its_limit_takes_what_fits),
 	};
 

@@ -172,6 +172,17 @@ static void a_damaged_log_or_checkpoint_is_damage(void **state)
 	}
 }
 
+static void a_damaged_database_can_be_removed(void **state)
+{
+	struct world *w = *state;
+
+	leave_log(w);
+	shell("echo garbage >%s" WAL_SUFFIX, path_of(w));
+	assert_int_equal(unlink(path_of(w)), 0);
+	assert_false(opened(w).is_damaged);
+	assert_int_equal(files_like(w, "*.damaged-*", NULL, 0), 2);
+}
+
 /* The node has got another number since */
 static void the_log_of_another_number_counts(void **state)
 {
@@ -182,6 +193,10 @@ static void the_log_of_another_number_counts(void **state)
 	      "p.tdb.0${f#p.tdb.2}; done && "
 	      "md5sum * >../before",
 	      w->dir);
+	shell("mkdir %s/persistent/adopted.2.tmp.tmp",
+	      w->dir); /* without room for it, the engine does not start */
+	assert_int_equal(store_find_persistent(&w->engine), -EISDIR);
+	shell("rmdir %s/persistent/adopted.2.tmp.tmp", w->dir);
 	assert_int_equal(store_find_persistent(&w->engine), 0);
 	assert_int_equal(opened(w).seq, 5);
 	assert_value(w, "value 5");
@@ -232,6 +247,7 @@ static int tests_run(void)
 		WORLD(a_file_from_elsewhere_is_kept),
 		WORLD(the_log_of_a_removed_file_is_kept),
 		WORLD(a_damaged_log_or_checkpoint_is_damage),
+		WORLD(a_damaged_database_can_be_removed),
 		WORLD(the_log_of_another_number_counts),
 		WORLD(commits_go_on_when_the_log_cannot_be_written),
 		WORLD(a_deleted_record_leaves_the_file_if_all_agree),

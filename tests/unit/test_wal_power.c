@@ -182,6 +182,8 @@ static void commit_twice(void)
 {
 	struct core_change change = change_make(2, false);
 
+	if (log_at == 0)
+		assert_int_equal(wal_begin(tdb, &log_at), 0);
 	assert_int_equal(wal_append(tdb, &change, &log_at), 0);
 	log_at = 0;
 	apply(&change);

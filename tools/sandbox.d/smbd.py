@@ -19,7 +19,7 @@ CREDENTIALS = f"{USER}%{PASSWORD}"
 ADDRESSES = ["10.77.0.201", "10.77.0.202"]      # what clients use: they move between the nodes
 STORE = "/run/clusterfs"                        # where the Filesystem resource takes /clusterfs from
 
-SMB_CONF = f"""[global]
+SMB_CONF = """[global]
 clustering = yes
 ctdbd socket = /run/ctdb/ctdbd.socket
 netbios name = CLUSTER

@@ -10,8 +10,8 @@
  *                       it leaves either after it was found, and is pushed first, or before its owner
  *                       is DONE, and then the other side still recovers. One whose owner was lost is
  *                       pushed by the node that adopts it.
- *   for clients         when more is being pushed at once than there is room for. The client gets no answer to
- *                       its push, and takes its next commit for the proof; so none is refused.
+ *   for clients         when more is being pushed at once than there is room for. A client that wants no
+ *                       answer takes its next commit for the proof; so none is refused.
  *                       It has stored the record before, and what is in the file now is that or newer.
  */
 #include <stdlib.h>

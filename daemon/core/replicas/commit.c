@@ -193,7 +193,9 @@ static void commit_begin(struct core *c, struct commit *m)
 		    "a commit is limited to 64 MiB while a node with an older release is active");
 		return;
 	}
-	if (commit_is_blocked(c, m)) {
+	/* What this node would decline is not even sent: the sessions have a limit, too */
+	if (commit_is_blocked(c, m) ||
+	    (!m->is_whole && m->len > PREPARED_BYTES - c->prepared_bytes)) {
 		commit_retry(c, m);
 		return;
 	}

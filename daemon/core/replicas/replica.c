@@ -22,8 +22,6 @@
 #include <stdlib.h>
 #include "daemon/core/internal.h"
 
-#define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* held for others, all databases together */
-
 /* Until the decision has come it may be declined, aborted, or dropped with its generation */
 static const struct fsm_state prepared_states[] = {
 	[PREPARED_NONE] = { "none", FSM_TO(PREPARED_COMING) },

@@ -12,6 +12,7 @@ enum commit_state {
 	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED of all */
 	COMMIT_DECIDED,	  /* the decision was sent; waits for APPLIED of all */
 };
+#define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
 /* In DECLINED; the coordinator knows it by these words */
 #define DECLINED_FULL "the database has reached its size limit"
 /* What it is for; each goes through all states */

@@ -75,17 +75,31 @@ int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to, uint64_t coo
 	return 0;
 }
 
+/* STATE has told what the file holds until the next generation, which asks anew */
+static bool transfer_goes_on(const struct core *c, const struct replica *r, uint64_t cookie)
+{
+	return r->is_behind && !r->is_lost && !r->is_writing && r->cookie == cookie &&
+	       c->view.fsm.state == CORE_VIEW_ACTIVE;
+}
+
 static void transfer_part_in(struct core *c, uint32_t from, struct db *db, const struct packet *p)
 {
-	struct replica *r = &db->replica;
-
-	/* STATE has told what the file holds until the next generation, which asks anew */
-	if (!r->is_behind || r->is_writing || r->source != from || r->cookie != p->cookie ||
-	    c->view.fsm.state != CORE_VIEW_ACTIVE)
+	if (db->replica.source != from || !transfer_goes_on(c, &db->replica, p->cookie) ||
+	    (p->is_last != 0 && c->ops->transfer_prepare(c->world, db->db_id, p->cookie, p->data)))
 		return;
 	if (p->is_last != 0)
 		transfer_write(c, db);
 	c->ops->transfer_receive(c->world, db->db_id, p->cookie, p->data, p->is_last != 0);
+}
+
+void core_transfer_prepared(struct core *c, uint32_t db_id, uint64_t cookie)
+{
+	struct db *db = db_get(c, db_id);
+
+	if (c->is_retired || db == NULL || !transfer_goes_on(c, &db->replica, cookie))
+		return;
+	transfer_write(c, db);
+	c->ops->transfer_receive(c->world, db_id, cookie, slice_of("", 0), true);
 }
 
 void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64_t bytes)

@@ -4,6 +4,7 @@
  * (packet.def).
  */
 #include <errno.h>
+#include <stdlib.h>
 #include "daemon/common/fatal.h"
 #include "daemon/core/internal.h"
 
@@ -13,6 +14,15 @@ static bool packet_counts(const struct core *c, const struct packet *p)
 	if (!packet_is_of_generation(p->type))
 		return true;
 	return p->generation == c->active_generation && !parts_is_past(c, p);
+}
+
+/* After a large commit */
+static void loop_shrink(struct loop *l)
+{
+	if (l->size > 16U << 20) {
+		free(l->buf);
+		*l = (struct loop){ 0 };
+	}
 }
 
 void core_run(struct core *c)
@@ -38,6 +48,8 @@ void core_run(struct core *c)
 		}
 	}
 	c->is_looping = false;
+	loop_shrink(&c->loop);
+	loop_shrink(&c->looping);
 }
 
 int core_peer_input(struct core *c, uint32_t pnn, struct slice raw)

@@ -291,8 +291,8 @@ void store_close(struct engine *e)
 	store_freeze_close(s);
 	store_replica_close(s);
 	for (size_t i = 0; i < s->db_n; i++) {
-		/* After a failure the other nodes wait for this engine's end, and the disk may be the cause */
-		if (e->stop_reason == REASON_STOPPING)
+		/* After any other failure the other nodes wait for this engine's end, and the disk may be the cause */
+		if (e->stop_reason == REASON_STOPPING || e->stop_reason == REASON_NO_SPACE)
 			store_db_settle(s->db[i]);
 		store_db_free(s->db[i]);
 	}

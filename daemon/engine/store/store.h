@@ -72,6 +72,7 @@ void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint
 			 bool is_paced);
 void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
 			  uint64_t bytes);
+bool store_transfer_prepare(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part);
 void store_transfer_receive(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part,
 			    bool is_last);
 /* store_history.c */

@@ -45,6 +45,7 @@ struct adoption {
 	struct store_db *best, *next; /* open */
 	struct core_content content;  /* of best */
 	struct core_history past;
+	int rc; /* a file with a log could not be read: one that is good, for all that is known */
 };
 
 static void candidate_close(struct store_db *db)
@@ -66,7 +67,7 @@ static bool candidate_is_better(const struct adoption *a, const struct core_cont
 }
 
 /* If it has a log, what is opened is a file without a name that has the log's commits */
-static int candidate_open(const struct adoption *a, struct store_db *db, const char **why)
+static int candidate_open(struct adoption *a, struct store_db *db, const char **why)
 {
 	char copy[sizeof(db->path) + sizeof(ASIDE_UNFINISHED)];
 	int rc;
@@ -75,6 +76,8 @@ static int candidate_open(const struct adoption *a, struct store_db *db, const c
 		       a->store->engine->pnn);
 	*why = "its log or its checkpoint is damaged";
 	rc = wal_export(db->path, copy);
+	if (rc != 0 && rc != -ENOENT && rc != -EBADMSG)
+		a->rc = rc;
 	if (rc != 0 && rc != -ENOENT)
 		return rc;
 	db->tdb =
@@ -200,7 +203,9 @@ int store_adopt(struct engine *e)
 		for (int k = i; k < end; k++)
 			if (strtoul(file[k]->d_name + len, NULL, 10) != e->pnn)
 				candidate_look(&a, file[k]->d_name);
-		if (a.best->tdb != NULL && (!has_own || best_is_later(&a, own)))
+		if (a.rc != 0)
+			rc = a.rc;
+		else if (a.best->tdb != NULL && (!has_own || best_is_later(&a, own)))
 			rc = best_copy(&a, own, has_own);
 		else if (has_own)
 			others += (size_t)(end - i) - 1;

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,6 +22,7 @@
 #include "daemon/files/wal.h"
 
 #define STORE_SPACE_DB (16ULL << 20)
+#define SETTLE_MS      500
 
 #define TDB_FLAGS_PERSISTENT TDB_DISALLOW_NESTING
 #define TDB_FLAGS_VOLATILE                                                                         \
@@ -208,14 +210,25 @@ int store_db_create(struct store *s, struct store_db *db)
 	return 0;
 }
 
-/* The lock keeps a worker that was killed a moment ago from writing any more, and has libtdb roll back what it wrote */
+/* A worker that was killed a moment ago may still hold its lock; a client that hangs may do so for good */
+static bool file_lock(struct tdb_context *tdb)
+{
+	for (int ms = 0; tdb_lockall_read_nonblock(tdb) != 0; ms += 10) {
+		if (ms >= SETTLE_MS)
+			return false;
+		(void)poll(NULL, 0, 10);
+	}
+	return true;
+}
+
+/* Under the lock that worker writes no more, and libtdb has rolled back what it wrote */
 void store_db_settle(struct store_db *db)
 {
 	int rc = -EBUSY;
 
 	if (db->tdb == NULL || (db->flags & DB_PERSISTENT) == 0)
 		return;
-	if (tdb_lockall_read_nonblock(db->tdb) == 0) {
+	if (file_lock(db->tdb)) {
 		rc = wal_close(db->tdb);
 		(void)tdb_unlockall_read(db->tdb);
 	}

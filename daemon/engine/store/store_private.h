@@ -50,6 +50,7 @@ struct store_sweep {
 /* A whole database that another node sends */
 struct store_coming {
 	uint64_t cookie;
+	bool is_built;		/* a new file is made of all of it */
 	uint64_t spooled_bytes; /* were given to workers */
 	uint8_t *data;		/* what has come since */
 	size_t len, size;
@@ -70,12 +71,12 @@ struct store_job {
 	uint64_t ticket; /* or cookie */
 	uint64_t
 	    position; /* IPC_WORK_DUMP: the first chain; of what has come: the bytes before these */
-	/* IPC_WORK_DUMP: for whom; its bytes that were passed on, and that its present worker has sent */
-	uint32_t to_pnn;
-	uint64_t passed_bytes, read_bytes;
-	struct core_change change;  /* IPC_WORK_APPLY, but for the records */
+	uint32_t to_pnn;	    /* IPC_WORK_DUMP, as the next two */
+	uint64_t passed_bytes;	    /* to the core */
+	uint64_t read_bytes;	    /* from its present worker */
+	uint32_t flags;		    /* enum ipc_write */
+	struct core_change change;  /* IPC_WORK_APPLY: name and is_whole */
 	bool is_new;		    /* done in a new file: the database's is damaged */
-	bool may_rename;	    /* a new file may have taken the place of the database's */
 	struct store_before before; /* of those that write; of a check: keeps */
 	uint8_t *data;
 	size_t len;

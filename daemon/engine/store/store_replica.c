@@ -25,9 +25,10 @@
 #include "daemon/files/wal.h"
 #include "daemon/common/log.h"
 
-#define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
-#define REPLICA_CHUNK (IPC_MAX - 64U)
-#define RECORD_BYTES  128U /* about, on the way: for the number of hash chains */
+#define REPLICA_QUEUE	16384	    /* packets to a worker: more than the largest commit */
+#define SLOW_COPY_BYTES (16U << 20) /* the log of a larger file is begun before the decision */
+#define REPLICA_CHUNK	(IPC_MAX - 64U)
+#define RECORD_BYTES	128U /* about, on the way: for the number of hash chains */
 #define REPLICA_DEATHS                                                                             \
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
@@ -92,9 +93,9 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 
 	if (x->is_new && job_writes(x))
 		rc = damaged_replace(s, db, rc);
-	else if (x->may_rename && rc == 0)
+	else if ((x->flags & IPC_WRITE_MAY_RENAME) != 0 && rc == 0)
 		rc = store_db_reopen(s, db);
-	if (job_writes(x))
+	if (job_writes(x) || (x->flags & IPC_WRITE_MAY_LOG) != 0)
 		db->log_at = position;
 	if (rc != 0 && x->type != IPC_WORK_CHECK)
 		log_error("a worker could not do its work on a database | db=%s work=%d error=%s",
@@ -108,7 +109,7 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		core_transfer_written(core, db->id, x->ticket, rc);
 	} else if (x->type == IPC_WORK_DUMP) {
 		store_transfer_read(s, x, rc, (uint32_t)position);
-	} else if (x->type == IPC_WORK_SPOOL) {
+	} else if (x->type == IPC_WORK_SPOOL || x->type == IPC_WORK_BUILD) {
 		store_transfer_spooled(s, x, rc);
 	} else if (rc == 0) {
 		db->is_mend_due = false;
@@ -147,7 +148,8 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 		x->before.keeps = false; /* whoever does the job again need not */
 		return;
 	}
-	x->db->deaths = 0;
+	if (x->type != IPC_WORK_MEND) /* which follows each death */
+		x->db->deaths = 0;
 	if (type == IPC_WORK_DONE && !cursor_u32(c, &error) && error < 4096) {
 		/* A worker of an older release, after a downgrade, answers checks without one */
 		job_done(w->store, x, -(int)error, cursor_u64(c, &position) == 0 ? position : 0);
@@ -241,21 +243,17 @@ static bool job_is_next(const struct store *s, const struct store_job *x)
 static void job_before_write(struct writer *out, struct store_job *x)
 {
 	const struct store_db *db = x->db;
-	bool is_apply = x->type == IPC_WORK_APPLY, is_persistent = (db->flags & DB_PERSISTENT) != 0;
 
-	x->is_new = db->is_damaged && (x->change.is_whole || !is_apply);
-	x->may_rename = x->type == IPC_WORK_REPLACE && is_persistent && !db->is_attached;
-	if (!job_writes(x) && !x->before.keeps && !x->is_new)
+	x->is_new = db->is_damaged && (x->change.is_whole || x->type != IPC_WORK_APPLY);
+	if (!job_writes(x) && !x->before.keeps && !x->is_new && x->flags == 0)
 		return;
 	writer_u32(out, x->before.keeps);
 	writer_u32(out, x->before.has_past);
 	if (x->before.has_past)
 		history_of_write(out, &x->before.past);
 	writer_u32(out, x->is_new ? shape_chains(db->path, x->len / RECORD_BYTES) : 0);
-	writer_u32(out, (x->change.deletes ? IPC_WRITE_DELETES : 0U) |
-			    (is_persistent ? IPC_WRITE_MAY_LOG : 0U) |
-			    (x->may_rename ? IPC_WRITE_MAY_RENAME : 0U));
-	writer_u64(out, is_apply ? db->log_at : x->position);
+	writer_u32(out, x->flags);
+	writer_u64(out, x->type == IPC_WORK_REPLACE ? x->position : db->log_at);
 }
 
 static int job_send(struct store_worker *w, struct store_job *x)
@@ -272,7 +270,7 @@ static int job_send(struct store_worker *w, struct store_job *x)
 	}
 	if (x->type == IPC_WORK_DUMP)
 		writer_u32(&out, (uint32_t)x->position);
-	else if (x->type == IPC_WORK_SPOOL)
+	else if (x->type == IPC_WORK_SPOOL || x->type == IPC_WORK_BUILD)
 		writer_u64(&out, x->position);
 	else if (x->type != IPC_WORK_MEND)
 		job_before_write(&out, x);
@@ -340,8 +338,13 @@ void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struc
 			bool is_lost)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
+	struct store_job *x = store_job_new(e->store, db, IPC_WORK_CHECK, ticket, records);
 
-	store_job_new(e->store, db, IPC_WORK_CHECK, ticket, records)->before.keeps = is_lost;
+	x->before.keeps = is_lost;
+	/* A change of the view waits for a commit that is decided, and has the node fenced if that takes long */
+	if ((db->flags & DB_PERSISTENT) != 0 && db->log_at == 0 &&
+	    store_db_bytes(e, db_id) > SLOW_COPY_BYTES)
+		x->flags = IPC_WRITE_MAY_LOG;
 	store_jobs_assign(e->store);
 }
 
@@ -353,6 +356,8 @@ void store_commit_apply(struct engine *e, uint32_t db_id, uint64_t ticket,
 
 	x->change = *change;
 	x->change.records = slice_of(NULL, 0);
+	x->flags = (change->deletes ? IPC_WRITE_DELETES : 0U) |
+		   ((db->flags & DB_PERSISTENT) != 0 ? IPC_WRITE_MAY_LOG : 0U);
 	store_jobs_assign(e->store);
 }
 

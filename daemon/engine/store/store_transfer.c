@@ -9,7 +9,6 @@
 #include "store_private.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -87,7 +86,7 @@ void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uin
 
 	if (t == NULL || t->cookie != cookie)
 		return;
-	t->allowed_bytes = (bytes < t->sent_bytes ? bytes : t->sent_bytes) + WINDOW_BYTES;
+	t->allowed_bytes = (bytes < UINT32_MAX ? bytes : UINT32_MAX) + WINDOW_BYTES;
 	sending_go_on(e->store, db, t);
 }
 
@@ -139,50 +138,80 @@ static void coming_add(struct store_coming *in, struct slice part)
 	in->len += part.len;
 }
 
+static struct store_job *coming_job(struct store *s, struct store_db *db, enum ipc_type type)
+{
+	struct store_coming *in = &db->coming;
+	struct store_job *x = store_job_new(s, db, type, in->cookie, slice_of(in->data, in->len));
+
+	x->position = in->spooled_bytes;
+	in->spooled_bytes += in->len;
+	in->len = 0;
+	return x;
+}
+
+static bool db_may_be_renamed(const struct store_db *db)
+{
+	return (db->flags & DB_PERSISTENT) != 0 && !db->is_attached;
+}
+
+bool store_transfer_prepare(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part)
+{
+	struct store_db *db = store_db_by_id(e->store, db_id);
+	struct store_coming *in = &db->coming;
+
+	if (in->cookie != cookie || in->spooled_bytes == 0 || !db_may_be_renamed(db))
+		return false;
+	coming_add(in, part);
+	(void)coming_job(e->store, db, IPC_WORK_BUILD);
+	in->is_built = true;
+	store_jobs_assign(e->store);
+	return true;
+}
+
 void store_transfer_receive(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part,
 			    bool is_last)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
 	struct store_coming *in = &db->coming;
-	struct store_job *x;
 
 	if (in->cookie != cookie)
-		in->spooled_bytes = in->len = 0;
-	in->cookie = cookie;
+		*in = (struct store_coming){ .cookie = cookie, .data = in->data, .size = in->size };
 	coming_add(in, part);
-	if (!is_last && in->len < SPOOL_BYTES)
-		return;
-	x = store_job_new(e->store, db, is_last ? IPC_WORK_REPLACE : IPC_WORK_SPOOL, cookie,
-			  slice_of(in->data, in->len));
-	x->position = in->spooled_bytes;
-	in->spooled_bytes += in->len;
-	in->len = 0;
 	if (is_last) {
+		coming_job(e->store, db, IPC_WORK_REPLACE)->flags =
+		    (db_may_be_renamed(db) ? IPC_WRITE_MAY_RENAME : 0U) |
+		    (in->is_built ? IPC_WRITE_IS_BUILT : 0U);
 		free(in->data);
 		*in = (struct store_coming){ 0 };
+	} else if (in->len >= SPOOL_BYTES) {
+		(void)coming_job(e->store, db, IPC_WORK_SPOOL);
 	}
 	store_jobs_assign(e->store);
 }
 
 void store_transfer_spooled(struct store *s, const struct store_job *x, int rc)
 {
-	if (rc == 0)
-		core_transfer_taken(s->engine->core, x->db->id, x->ticket, x->position + x->len);
-	else
+	if (rc != 0)
 		engine_stop(s->engine, rc == -ENOSPC ? REASON_NO_SPACE : REASON_ENGINE_RESTARTING,
 			    "a database of the cluster cannot be written here");
+	else if (x->type == IPC_WORK_BUILD)
+		core_transfer_prepared(s->engine->core, x->db->id, x->ticket);
+	else
+		core_transfer_taken(s->engine->core, x->db->id, x->ticket, x->position + x->len);
 }
 
 /* ---- beginning and end ---- */
 
 void store_transfer_forget(struct store_db *db)
 {
-	char spool[sizeof(db->path) + sizeof(ASIDE_INCOMING)];
+	char spool[ASIDE_SIZE];
 
 	while (db->sendings != NULL)
 		sending_remove(&db->sendings);
 	free(db->coming.data);
 	db->coming = (struct store_coming){ 0 };
-	(void)snprintf(spool, sizeof(spool), "%s" ASIDE_INCOMING, db->path);
+	aside_beside(db->path, ASIDE_INCOMING, spool);
+	(void)unlink(spool);
+	aside_beside(db->path, ASIDE_BUILT, spool);
 	(void)unlink(spool);
 }
