@@ -130,10 +130,13 @@ def up(args):
     with_samba = bool(option(args, "--samba", False))
     persistent_handles = bool(option(args, "--persistent-handles", False))
     names, ids, disk_mb = option(args, "--names"), option(args, "--ids"), int(option(args, "--disk", "0"))
+    preload = option(args, "--preload")
     has_names = not option(args, "--no-nodelist-names", False)
     has_spare_network = bool(option(args, "--spare-network", False))
     if len(args) != 1 or not args[0].isdigit() or not 1 <= int(args[0]) <= MAX_NODES:
         die(f"up N, with N from 1 to {MAX_NODES}")
+    if preload and not os.path.isfile(preload):
+        die(f"--preload {preload}: there is no such file")
     if persistent_handles and not with_samba:
         die("--persistent-handles needs --samba")
     build.packages("sandbox", *["samba"] * with_samba)
@@ -156,7 +159,7 @@ def up(args):
     conf["daemon"] = not bare and not pacemaker
     save_conf(conf)
     os.mkdir(conf["cgroup"])
-    configuration.write_nodes(conf, token)
+    configuration.write_nodes(conf, token, preload)
     with open(SANDBOX + "/log", "a") as out:
         sup = subprocess.Popen(["unshare", "--net", *SELF, "_supervise"], stdin=-3, stdout=out,
                                stderr=out, start_new_session=True, cwd="/")

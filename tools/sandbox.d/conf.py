@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The configuration that the nodes find when they boot: corosync, Pacemaker's seed, hosts, CTDB's
 list of nodes. Each node has its own /etc, /var/lib and /var/cache over the host's."""
-import glob, grp, os, pwd, re
+import glob, grp, os, pwd, re, shutil
 
 import smbd
 from base import address, folder, write
@@ -94,8 +94,8 @@ def newest_schema() -> int:
     return max((int(n) for n in re.findall(r"pacemaker-(\d+)\.0\.rng", " ".join(names))), default=3)
 
 
-def write_nodes(conf, token):
-    """The private folder of every node."""
+def write_nodes(conf, token, preload):
+    """The private folder of every node. preload: a shared library for all of its programs, or None."""
     numbers = range(1, conf["n"] + 1)
     hosts = "127.0.0.1 localhost\n" + "".join(f"{address(conf, k)} {conf['names'][k - 1]}\n" for k in numbers)
     addresses = "".join(f"{address(conf, k)}\n" for k in numbers)
@@ -126,6 +126,9 @@ def write_nodes(conf, token):
         write(d + "etc/ctdb/nodes", addresses)
         write(d + "etc/corosync/corosync.conf", corosync)
         write(d + "etc/corosync/authkey", key, 0o400)
+        if preload:
+            shutil.copy(preload, d + "var/lib/sandbox-preload.so")
+            write(d + "etc/ld.so.preload", "/var/lib/sandbox-preload.so\n")
         if conf["samba"]:
             smbd.write_node(d, conf["persistent_handles"])
         write(d + "var/lib/pacemaker/cib/cib.xml", cib, 0o600)

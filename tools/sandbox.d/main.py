@@ -16,6 +16,7 @@
       --param NAME=VALUE      option of the daemon (several times)
       --fs DIR                the folder that stands for the cluster file system
       --disk MB               a disk of this size for each node's /var/lib/cotdb
+      --preload LIBRARY       every program in the nodes loads this shared library first
       --token MS              corosync's token (1000)   --ipv6          addresses fd77::K
       --no-crypto             corosync does not encrypt
       --spare-network         each node has 10.79.0.K, too, which `cut` leaves alone
