@@ -89,4 +89,5 @@ def run_or_say(release, argv, binds=()):
 
 def move_to(release):
     """This program is run once more, inside that release, and ends with the exit code of that run."""
-    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]]))
+    logs = [(os.environ["TESTS_LOGS"],) * 2] if os.path.isdir(os.environ.get("TESTS_LOGS", "")) else []
+    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]], logs))

@@ -8,6 +8,7 @@
   --files N          that many of them in turn
   --oplock           with a batch oplock
   --kind open        open and close a file that exists (default)
+         persistent  the same with a persistent handle, which the server has to grant
          create      create, close and delete it
          write       open, write 4 KiB, read them again and compare, close
          rename      give a file another name, and back the next time
@@ -16,7 +17,7 @@
 A client for each share named, all at once. Prints "running" when all are connected, and in the end
 one JSON object: how many, per second, the longest
 that one took (with connecting again if it came to that), and the errors that were seen."""
-import argparse, json, os, sys, time
+import argparse, json, os, struct, sys, time
 
 from samba.credentials import Credentials, DONT_USE_KERBEROS
 from samba.samba3 import libsmb_samba_internal as libsmb
@@ -25,6 +26,7 @@ from samba import NTSTATUSError
 
 READ_WRITE, DELETE, SHARE_ALL, OPEN_IF, DELETE_ON_CLOSE = 0x3, 0x10000, 7, 3, 0x1000
 BATCH_OPLOCK = 0x6      # libsmb's create flags
+DURABLE_V2, PERSISTENT = b"DH2Q", 2     # a create context and its flag: MS-SMB2 2.2.13.2.11, 2.2.14.2.12
 PATIENCE_MS = 20000     # of the client library for one answer
 
 
@@ -42,7 +44,18 @@ def connect(args, host, share):
     return conn
 
 
+def open_persistent(conn, name):
+    asked = [(DURABLE_V2, struct.pack("<II8x16s", 0, PERSISTENT, os.urandom(16)))]
+    fnum, _, contexts = conn.create_ex(name, DesiredAccess=READ_WRITE, ShareAccess=SHARE_ALL, CreateDisposition=OPEN_IF,
+                                       CreateContexts=asked)
+    if not any(tag == DURABLE_V2 and struct.unpack("<II", data)[1] & PERSISTENT for tag, data in contexts):
+        raise SystemExit("the server has granted no persistent handle")
+    return fnum
+
+
 def step(conn, args, name, number):
+    if args.kind == "persistent":
+        return conn.close(open_persistent(conn, name))
     if args.kind == "rename":
         if number == 0:
             conn.savefile(name, b"")
@@ -88,7 +101,7 @@ def client(args, unc, number, out):
         if now - last > longest:
             longest, when = now - last, last - begin
         last = now
-    return dict(unc=unc, count=count, per_second=round(count / (last - begin), 1),
+    return dict(unc=unc, count=count, per_second=round(count / (last - begin), 1), began=begin, ended=last,
                 longest_ms=round(longest * 1000, 1), longest_at_s=round(when, 3), errors=errors)
 
 
@@ -100,7 +113,7 @@ def main():
     a.add_argument("--file", default="load")
     a.add_argument("--files", type=int, default=1)
     a.add_argument("--own", action="store_true")
-    a.add_argument("--kind", default="open", choices=("open", "create", "write", "rename"))
+    a.add_argument("--kind", default="open", choices=("open", "persistent", "create", "write", "rename"))
     a.add_argument("--oplock", action="store_true")
     a.add_argument("--keep-going", action="store_true")
     a.add_argument("uncs", nargs="+")

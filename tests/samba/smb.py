@@ -6,8 +6,8 @@
     with Ctdbd(3) as c:                     # the same on Debian's ctdbd, to compare with
 
 Clients run outside the nodes, on their network: c.client(...). As a program for the benchmarks, so that two clusters
-can be up at once, each in its SANDBOX_DIR: smb.py plain|limit|ctdbd|cotdb N: makes one, prints "serving", and
-ends it when its input ends. There ctdbd has its real-time priority."""
+can be up at once, each in its SANDBOX_DIR: smb.py plain|limit|ctdbd|cotdb N [OPTION of sandbox up...]: makes one,
+prints "serving", and ends it when its input ends. There ctdbd has its real-time priority."""
 import os
 import shutil
 import subprocess
@@ -102,9 +102,11 @@ class Ctdbd(Samba):
 [failover]
 	disabled = true
 """
+    # The last one is for Debian's 4.25, which does not make it
+    FOLDERS = "/run/ctdb/volatile /var/lib/ctdb/persistent /var/lib/ctdb/state /run/samba/ctdb"
 
-    def __init__(self, n):
-        super().__init__(n, "--no-pacemaker", "--bare")
+    def __init__(self, n, *options):
+        super().__init__(n, "--no-pacemaker", "--bare", *options)
 
     def __enter__(self):
         super().__enter__()
@@ -123,7 +125,7 @@ class Ctdbd(Samba):
             shutil.copy("/etc/ctdb/functions", etc)
             base.write(etc + "/ctdb.conf", self.CONF)
             base.write(etc + "/notify.sh", "#!/bin/sh\nexit 0\n", 0o755)
-            self.sh(k, "mkdir -p /run/ctdb/volatile /var/lib/ctdb/persistent /var/lib/ctdb/state && ctdbd")
+            self.sh(k, f"mkdir -p {self.FOLDERS} && ctdbd")
         self.wait("ctdbd healthy on all nodes", self.are_healthy, 60, 0.2)
         smbd.start_directly([self.node(k) for k in range(1, self.n + 1)])
         say("Samba serves on ctdbd")
@@ -184,9 +186,10 @@ class Limit(Samba):
         return self
 
 
-CLUSTERS = {"plain": Plain, "limit": Limit, "ctdbd": Ctdbd, "cotdb": lambda n: Samba(n, "--no-pacemaker")}
+CLUSTERS = {"plain": Plain, "limit": Limit, "ctdbd": Ctdbd,
+            "cotdb": lambda n, *options: Samba(n, "--no-pacemaker", *options)}
 
 if __name__ == "__main__":
-    with {**CLUSTERS, "ctdbd": RealtimeCtdbd}[sys.argv[1]](int(sys.argv[2])):
+    with {**CLUSTERS, "ctdbd": RealtimeCtdbd}[sys.argv[1]](int(sys.argv[2]), *sys.argv[3:]):
         print("serving", flush=True)
         sys.stdin.read()
