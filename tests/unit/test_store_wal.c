@@ -217,24 +217,25 @@ static void commits_go_on_when_the_log_cannot_be_written(void **state)
 	assert_int_equal(opened(w).seq, 5);
 }
 
-static void a_deleted_record_leaves_the_file_if_all_agree(void **state)
+static bool stays_when_deleted(struct world *w, const char *name, bool all_agree)
 {
-	struct world *w = *state;
 	uint8_t buf[512];
+	struct core_change change = { 9, 7, records_of(buf, sizeof(buf), 2, "", 2), false,
+				      all_agree };
 
-	assert_int_equal(opened(w).seq, 0);
-	for (uint64_t deletes = 0; deletes < 2; deletes++) {
-		struct core_change change = {
-			9, 7, records_of(buf, sizeof(buf), 2 + deletes, "", 2 + deletes), false,
-			deletes
-		};
+	store_db_close(&w->engine, P);
+	assert_int_equal(store_db_open(&w->engine, P, name, DB_PERSISTENT), 0);
+	w->core.applied = 0;
+	store_commit_apply(&w->engine, P, 6, &change);
+	assert_true(run_for(w, is_applied, WAIT_MS));
+	return tdb_exists(store_db_by_id(w->engine.store, P)->tdb, store_key(KEY)) != 0;
+}
 
-		w->core.applied = 0;
-		store_commit_apply(&w->engine, P, 6, &change);
-		assert_true(run_for(w, is_applied, WAIT_MS));
-		assert_int_equal(
-		    tdb_exists(store_db_by_id(w->engine.store, P)->tdb, store_key(KEY)), !deletes);
-	}
+static void a_closed_handle_leaves_the_file_if_all_agree(void **state)
+{
+	assert_true(stays_when_deleted(*state, "passdb.tdb", true));
+	assert_true(stays_when_deleted(*state, "locking_persistent.tdb", false));
+	assert_false(stays_when_deleted(*state, "locking_persistent.tdb", true));
 }
 
 static int tests_run(void)
@@ -250,7 +251,7 @@ static int tests_run(void)
 		WORLD(a_damaged_database_can_be_removed),
 		WORLD(the_log_of_another_number_counts),
 		WORLD(commits_go_on_when_the_log_cannot_be_written),
-		WORLD(a_deleted_record_leaves_the_file_if_all_agree),
+		WORLD(a_closed_handle_leaves_the_file_if_all_agree),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,6 +15,7 @@
 #include "store_private.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -332,6 +333,13 @@ struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_t
 	return x;
 }
 
+/* Samba names them so (db_ctdb_open_per_rec_persistent_db() in dbwrap_ctdb.c), and uses a new key for each handle. In
+ * all other databases a deleted record stays, as under ctdbd, where `ctdb catdb` and backups show it. */
+static bool db_is_of_handles(const struct store_db *db)
+{
+	return fnmatch("*_persistent.tdb", db->name, 0) == 0;
+}
+
 /* ---- the core's ops ---- */
 
 void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struct slice records,
@@ -356,7 +364,7 @@ void store_commit_apply(struct engine *e, uint32_t db_id, uint64_t ticket,
 
 	x->change = *change;
 	x->change.records = slice_of(NULL, 0);
-	x->flags = (change->deletes ? IPC_WRITE_DELETES : 0U) |
+	x->flags = (change->deletes && db_is_of_handles(db) ? IPC_WRITE_DELETES : 0U) |
 		   ((db->flags & DB_PERSISTENT) != 0 ? IPC_WRITE_MAY_LOG : 0U);
 	store_jobs_assign(e->store);
 }
