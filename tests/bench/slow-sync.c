@@ -12,8 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SWITCH "/run/slow-sync"
-#define SYNC_NS 5000000L
+#define SWITCH	  "/run/slow-sync"
+#define SYNC_NS	  5000000L
 #define SECOND_NS 1000000000L
 
 static int sync_slowly(long call, int fd)
