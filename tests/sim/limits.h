@@ -14,8 +14,8 @@ enum {
 	SIM_DBS = 2,
 	SIM_FILES = SIM_DBS + 1, /* and the one that comes and goes (detach.c) */
 	SIM_KEYS = 6,
-	SIM_CLIENTS = 4,  /* for each engine */
-	SIM_WRITERS = 96, /* incarnations in one run whose writes are told apart */
+	SIM_CLIENTS = 4,   /* for each engine */
+	SIM_WRITERS = 128, /* incarnations in one run whose writes are told apart */
 	SIM_FACTS = 64,
 	SIM_COMMITS = 1024,	    /* in one run */
 	SIM_SLOW_WRITE_US = 900000, /* at most, on a node that is slow */
