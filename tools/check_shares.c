@@ -216,6 +216,9 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 				cib_findings_add(f, rules[i].rule, nodeid, "[%.80s]: %s",
 						 conf->sections[s.section].name, cause);
 		}
+		check_handles(conf, s.section,
+			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL, nodeid,
+			      f);
 	}
 	if (mounts != NULL)
 		(void)endmntent(mounts);

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "agent/smbd_version.h"
@@ -41,8 +42,8 @@ static bool output_copy(int fd, FILE *to)
 	return false;
 }
 
-/* With that descriptor as its standard output; 0: it cannot be started */
-static pid_t program_start(const char *const *argv, int out)
+/* With those descriptors as its standard output and error (-1: none); 0: it cannot be started */
+static pid_t program_start(const char *const *argv, int out, int err)
 {
 	posix_spawn_file_actions_t actions;
 	pid_t pid;
@@ -50,7 +51,11 @@ static pid_t program_start(const char *const *argv, int out)
 	(void)posix_spawn_file_actions_init(&actions);
 	(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
 	(void)posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO);
-	(void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+	if (err >= 0)
+		(void)posix_spawn_file_actions_adddup2(&actions, err, STDERR_FILENO);
+	else
+		(void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null",
+						       O_WRONLY, 0);
 	if (posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ) !=
 	    0)
 		pid = 0;
@@ -60,7 +65,7 @@ static pid_t program_start(const char *const *argv, int out)
 
 /* What a program prints, the caller's to free; NULL where it fails. One that takes too long is not waited for: in a
  * cluster filesystem that hangs it cannot even be killed. */
-static char *output_of(const char *const *argv)
+static char *output_of(const char *const *argv, int err)
 {
 	int out[2], status = -1;
 	char *text = NULL;
@@ -70,7 +75,7 @@ static char *output_of(const char *const *argv)
 
 	if (pipe2(out, O_CLOEXEC) < 0)
 		return NULL;
-	pid = program_start(argv, out[1]);
+	pid = program_start(argv, out[1], err);
 	(void)close(out[1]);
 	to = open_memstream(&text, &len);
 	if (pid > 0 && to != NULL && output_copy(out[0], to))
@@ -96,7 +101,7 @@ static void build_of(const struct cib_primitive *smbd, const char *option, const
 		     char *value, size_t size)
 {
 	const char *const argv[] = { param(smbd, "smbd", SMBD), option, NULL };
-	char *text = output_of(argv);
+	char *text = output_of(argv, -1);
 	const char *at = text != NULL ? strstr(text, word) : NULL;
 
 	at = at != NULL ? at + strlen(word) : "";
@@ -138,14 +143,34 @@ static void check_version(const char *socket, const struct cib_primitive *smbd, 
 		cib_findings_add(f, CIB_RULE_SMBD_VERSION, nodeid, "%s", text);
 }
 
-/* Whether that has worked. The checks of testparm itself would look into folders of the cluster filesystem. */
-static bool conf_read(const char *path, struct smb_conf *conf)
+/* All that was written to the file, the caller's to free; NULL if it cannot be read */
+static char *text_of(int fd)
 {
-	const char *const argv[] = { "testparm", "--suppress-prompt", "--skip-logic-checks", path,
-				     NULL };
-	char *text = output_of(argv);
+	off_t len = lseek(fd, 0, SEEK_END);
+	char *text = len >= 0 ? calloc((size_t)len + 1, 1) : NULL;
 
-	return text != NULL && smb_conf_parse(text, conf) == 0;
+	if (text != NULL && pread(fd, text, (size_t)len, 0) == len)
+		return text;
+	free(text);
+	return NULL;
+}
+
+/* Whether that has worked; *log is the caller's to free in any case. The checks of testparm itself would look into
+ * folders of the cluster filesystem. */
+static bool conf_read(const char *path, struct smb_conf *conf, char **log)
+{
+	const char *const argv[] = { "testparm", "--suppress-prompt", "--skip-logic-checks",
+				     "-d",	 SMB_LOG_LEVEL,	      path,
+				     NULL };
+	int err = memfd_create("testparm", MFD_CLOEXEC);
+	char *text;
+
+	if (err < 0)
+		return false;
+	text = output_of(argv, err);
+	*log = text_of(err);
+	(void)close(err);
+	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
 }
 
 static void check_one(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
@@ -154,22 +179,25 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd, u
 	const char *path = param(smbd, "config", CONFIG);
 	bool is_ours = strcmp(smbd->cls, "ocf") == 0;
 	struct smb_conf conf = { .text = NULL };
+	char *log = NULL;
 	struct options o;
 
 	check_paths(cib, &o);
 	if (is_ours)
 		check_smbd_addresses(cib, smbd, nodeid, f);
-	if (!conf_read(path, &conf)) {
+	if (!conf_read(path, &conf, &log)) {
 		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s", path);
-		smb_conf_free(&conf);
-		return;
+		goto out;
 	}
 	check_shares(&conf, MOUNTS, nodeid, f);
+	check_handles_ignored(log, nodeid, f);
 	if (is_ours)
 		check_socket(o.text[OPTION_socket], smbd, &conf, nodeid, f);
 	if (is_ours && !smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))
 		check_version(o.text[OPTION_socket], smbd, nodeid, f);
+out:
 	smb_conf_free(&conf);
+	free(log);
 }
 
 /* An arbitrator may have any smb.conf, or no Samba */

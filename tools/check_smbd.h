@@ -15,8 +15,15 @@ void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
 void check_smbd_addresses(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
 			  struct cib_findings *f);
 
-/* Its locks alone; mounts_path: the table of this node's mounts, as /proc/self/mounts */
+/* Its locks and handles alone; mounts_path: the table of this node's mounts, as /proc/self/mounts */
 void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
 		  struct cib_findings *f);
+
+/* check_handles.c: whether that share has the continuous availability that it asks for. has_local_ids: nodes may
+ * have different ids for one of its files */
+void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,
+		   struct cib_findings *f);
+/* The shares that ask a Samba for it which is too old to know the setting; log: as for struct smb_log_reader */
+void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings *f);
 
 #endif

@@ -72,8 +72,8 @@ cotdb_smb_probe_LDADD = libcotdb-base.a
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check.c tools/check.h tools/clean.c tools/clean.h \
 	tools/json_print.c tools/json_print.h tools/check_daemons.c tools/check_main.c \
-	tools/check_options.c tools/check_shares.c tools/smb_conf.c tools/smb_conf.h \
-	tools/check_smbd.c tools/check_space.c tools/check_systemd.c \
+	tools/check_handles.c tools/check_options.c tools/check_shares.c \
+	tools/smb_conf.c tools/smb_conf.h tools/check_smbd.c tools/check_space.c tools/check_systemd.c \
 	$(check_smbd_addresses_sources) $(smbd_version_sources)
 cotdb_check_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
 cotdb_check_LDADD = libcotdb-client.a libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)

@@ -9,6 +9,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -85,14 +86,17 @@ const char *smb_conf_text(const struct smb_conf *conf, size_t section, const cha
 }
 
 /* What is neither true nor false is false to Samba (lp_bool()) */
+static bool is_true(const char *value)
+{
+	return strcasecmp(value, "yes") == 0 || strcasecmp(value, "true") == 0 ||
+	       strcasecmp(value, "on") == 0 || strcmp(value, "1") == 0;
+}
+
 bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name, bool dflt)
 {
 	const char *value = smb_conf_text(conf, section, name, "");
 
-	if (value[0] == '\0')
-		return dflt;
-	return strcasecmp(value, "yes") == 0 || strcasecmp(value, "true") == 0 ||
-	       strcasecmp(value, "on") == 0 || strcmp(value, "1") == 0;
+	return value[0] == '\0' ? dflt : is_true(value);
 }
 
 bool smb_list_has(const char *list, const char *word)
@@ -105,6 +109,28 @@ bool smb_list_has(const char *list, const char *word)
 		if (len >= wanted && strncmp(list, word, wanted) == 0 &&
 		    (len == wanted || list[wanted] == ':'))
 			return true;
+	}
+	return false;
+}
+
+/* The lines are those of lp_do_section(), do_parameter() and lp_do_parameter(), in Samba 4.17 to 4.24 */
+bool smb_log_next_ignored(struct smb_log_reader *r, const char *name)
+{
+	static const char ignoring[] = "Ignoring unknown parameter ";
+	bool is_wanted = false;
+
+	while (*r->rest != '\0') {
+		size_t len = strcspn(r->rest, "\n");
+		char line[256], setting[64], value[8] = "";
+
+		(void)snprintf(line, sizeof(line), "%.*s", (int)len, r->rest);
+		r->rest += len + (r->rest[len] != '\0');
+		if (sscanf(line, "Processing section \"[%80[^]]", r->section) == 1)
+			continue;
+		if (is_wanted && strncmp(line, ignoring, sizeof(ignoring) - 1) == 0)
+			return true;
+		if (sscanf(line, "doing parameter %63[^=]= %7s", setting, value) > 0)
+			is_wanted = is_same_name(setting, name) && is_true(value);
 	}
 	return false;
 }

@@ -34,4 +34,15 @@ bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name
 /* Whether a list of Samba's has this word. A module's may have ":parameters" behind it. */
 bool smb_list_has(const char *list, const char *word);
 
+/* testparm leaves out of its output what its Samba does not know. Its log has that, at SMB_LOG_LEVEL. */
+#define SMB_LOG_LEVEL "5"
+
+struct smb_log_reader {
+	const char *rest; /* of the log */
+	char section[81];
+};
+
+/* Goes on to the next place where a setting of that name is true, and is ignored; false at the end of the log */
+bool smb_log_next_ignored(struct smb_log_reader *r, const char *name);
+
 #endif

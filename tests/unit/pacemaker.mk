@@ -30,7 +30,8 @@ tests_unit_test_check_options_SOURCES = tests/unit/test_check_options.c tools/ch
 tests_unit_test_check_options_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_unit_test_check_options_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_check_shares_SOURCES = tests/unit/test_check_shares.c tools/check_shares.c tools/smb_conf.c
+tests_unit_test_check_shares_SOURCES = tests/unit/test_check_shares.c tools/check_shares.c tools/check_handles.c \
+	tools/smb_conf.c
 tests_unit_test_check_shares_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_check_shares_LDADD = libcotdb-cib.a libcotdb-base.a $(CMOCKA_LIBS)
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_check_shares.c: which settings `cotdb check` takes for making locks local; rows are what testparm prints */
+/* test_check_shares.c: which settings `cotdb check` takes for making locks local, or for ruling out persistent
+ * handles; rows are what testparm prints */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,7 +27,14 @@
 #define LACKS	    "fileid-missing [s]: 'vfs objects' lacks fileid;"
 #define LEFT_OUT                                                                                   \
 	"fileid-missing [s]: a list of fileid:fstype or fileid:mntdir leaves its filesystem out;"
-#define REPLACED "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
+#define REPLACED    "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
+#define HANDLES	    GLOBAL "\tpersistent handles = Yes\n"
+#define ASKS	    "\tcontinuous availability = Yes\n"
+#define NO_POSIX    "\tposix locking = No\n"
+#define AVAILABLE   SHARE("/a") ASKS NO_POSIX
+#define ANNOUNCES   "\tsmb3 share cap:continuous availability = "
+#define CANNOT(why) "no-persistent-handles [s]: " why ";"
+#define OTHER_ID    CANNOT("a file may have another id on the next node")
 
 static const struct {
 	const char *conf, *found;
@@ -70,7 +78,53 @@ static const struct {
 	{ "[global]\n", "not-clustered clustering = no;" },
 	{ GLOBAL "\tctdb:brlock.tdb = no\n\tctdb:registry.tdb = no\n\tctdb:locking.tdb = yes\n",
 	  "not-clustered ctdb:brlock.tdb = no;" },
+	{ HANDLES AVAILABLE, "" },
+	{ HANDLES ASKS NO_POSIX SHARE("/a"), "" },
+	{ GLOBAL ASKS SHARE("/a") "\tcontinuous availability = No\n", "" },
+	{ GLOBAL ASKS SHARE("/a"),
+	  CANNOT("persistent handles = no") CANNOT("posix locking = yes") },
+	{ HANDLES AVAILABLE "\tdurable handles = No\n", CANNOT("durable handles = no") },
+	{ HANDLES "\tkernel oplocks = Yes\n" AVAILABLE, CANNOT("kernel oplocks = yes") },
+	{ HANDLES AVAILABLE "\tkernel share modes = Yes\n", CANNOT("kernel share modes = yes") },
+	{ HANDLES AVAILABLE "\tstrict sync = No\n", CANNOT("strict sync = no") },
+	{ HANDLES AVAILABLE ANNOUNCES "no\n",
+	  CANNOT("smb3 share cap:CONTINUOUS AVAILABILITY = no") },
+	{ HANDLES "\tserver max protocol = SMB2_10\n" AVAILABLE,
+	  CANNOT("server max protocol = SMB2_10") },
+	{ HANDLES "\tserver max protocol = SMB3_00\n" AVAILABLE, "" },
+	{ HANDLES "\tctdb:smbXsrv_open_global.tdb = no\n" AVAILABLE,
+	  CANNOT("ctdb:smbXsrv_open_global.tdb = no") },
+	{ HANDLES "\tctdb:locking.tdb = no\n" AVAILABLE,
+	  "not-clustered ctdb:locking.tdb = no;" CANNOT("ctdb:locking.tdb = no") },
+	/* Samba opens these without asking smb.conf, and reads no "ctdb:" of a share */
+	{ HANDLES "\tctdb:locking_persistent.tdb = no\n" AVAILABLE "\tctdb:brlock.tdb = no\n", "" },
+	{ HANDLES SHARE("/a") ASKS "\tvfs objects = fruit\n\tfruit:time machine = yes\n", "" },
+	{ HANDLES SHARE("/a") ASKS "\tfruit:time machine = yes\n", CANNOT("posix locking = yes") },
+	{ HANDLES AVAILABLE "\tvfs objects = gpfs\n", CANNOT("gpfs:leases = yes") },
+	{ HANDLES AVAILABLE "\tvfs objects = gpfs\n\tgpfs:leases = no\n", "" },
+	{ HANDLES SHARE("/lv") ASKS NO_POSIX, LACKS OTHER_ID },
+	{ HANDLES FILEID AVAILABLE "\tfileid:algorithm = hostname\n",
+	  "fileid-local [s]: fileid:algorithm = hostname;" OTHER_ID },
+	{ GLOBAL SHARE("/a") ANNOUNCES "yes\n", "handles-announced [s]: persistent handles = no;" },
+	{ HANDLES SHARE("/a") NO_POSIX ANNOUNCES "yes\n", "" },
 };
+
+/* Frees them */
+static void findings_expect(struct cib_findings *f, size_t row, const char *should)
+{
+	char text[2048] = "";
+
+	for (size_t k = 0; k < f->n; k++) {
+		const struct cib_rule_row *rule = cib_rule_row(f->list[k].rule);
+		size_t len = strlen(text);
+
+		(void)snprintf(text + len, sizeof(text) - len, "%s %s;", rule->name,
+			       f->list[k].text + strlen(rule->sentence) + 2);
+	}
+	if (strcmp(text, should) != 0)
+		fail_msg("row %zu: found %s, not %s", row, text, should);
+	cib_findings_free(f);
+}
 
 static void settings(void **state)
 {
@@ -83,23 +137,44 @@ static void settings(void **state)
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct cib_findings f = { 0 };
 		struct smb_conf conf;
-		char text[2048] = "";
 
 		assert_int_equal(smb_conf_parse(strdup(rows[i].conf), &conf), 0);
 		check_shares(&conf, mounts, 1, &f);
-		for (size_t k = 0; k < f.n; k++) {
-			const struct cib_rule_row *rule = cib_rule_row(f.list[k].rule);
-			size_t len = strlen(text);
-
-			(void)snprintf(text + len, sizeof(text) - len, "%s %s;", rule->name,
-				       f.list[k].text + strlen(rule->sentence) + 2);
-		}
-		if (strcmp(text, rows[i].found) != 0)
-			fail_msg("row %zu: found %s, not %s", i, text, rows[i].found);
-		cib_findings_free(&f);
+		findings_expect(&f, i, rows[i].found);
 		smb_conf_free(&conf);
 	}
 	(void)unlink(mounts);
+}
+
+#define SECTION(name)	   "Processing section \"[" name "]\"\n"
+#define DOING(name, value) "doing parameter " name " = " value "\n"
+#define IGNORED(name, value)                                                                       \
+	DOING(name, value)                                                                         \
+	"Unknown parameter encountered: \"" name "\"\nIgnoring unknown parameter \"" name "\"\n"
+#define TOO_OLD CANNOT("this Samba does not know the setting")
+
+static void old_samba(void **state)
+{
+	static const struct {
+		const char *log, *found;
+	} logs[] = {
+		{ "", "" },
+		{ SECTION("r") SECTION("s") IGNORED("ContinuousAvailability", "True") SECTION("t"),
+		  TOO_OLD },
+		{ SECTION("s") IGNORED("continuous availability", "no"), "" },
+		{ SECTION("s") DOING("continuous availability", "yes") IGNORED("other", "yes"),
+		  "" },
+		{ SECTION("s") DOING("continuous availability", "yes") IGNORED("empty", ""), "" },
+		{ SECTION("s") "doing parameter continuous availability = yes", "" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
+		struct cib_findings f = { 0 };
+
+		check_handles_ignored(logs[i].log, 1, &f);
+		findings_expect(&f, i, logs[i].found);
+	}
 }
 
 static void no_dump(void **state)
@@ -117,7 +192,8 @@ static void no_dump(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(settings), cmocka_unit_test(no_dump) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(settings), cmocka_unit_test(old_samba),
+					    cmocka_unit_test(no_dump) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
