@@ -8,7 +8,8 @@ bytes without locking them, and now and then go away without releasing anything.
 takes each lock once, one after the other."""
 import contextlib, itertools, os, random, socket, sys, threading, time
 
-import smb2
+sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../../tools/sandbox.d")
+import smb3                                                                     # noqa: E402
 
 WORKERS, SHARE, TABLE = 2, "share", "table"
 KEEP_S, HOLD_S, IDLE_S, ECHO_S = (20, 120), (0.1, 2), (0.1, 1), 0.5
@@ -40,7 +41,7 @@ class Client:
         except OSError:
             self.note(begin, verb, lock, "lost")
             raise Leave()
-        is_refused = status in smb2.CONFLICTS and verb in ("take", "write")
+        is_refused = status in smb3.CONFLICTS and verb in ("take", "write")
         self.note(begin, verb, lock, "refused" if is_refused else f"{status:#x}" if status else "ok")
         if status and not is_refused:
             if verb not in ("echo", "login"):
@@ -66,7 +67,7 @@ class Client:
 
     @contextlib.contextmanager
     def table(self):
-        handle = self.open("open", "-", TABLE, smb2.SHARE_ALL)
+        handle = self.open("open", "-", TABLE, smb3.SHARE_ALL)
         yield handle
         self.ask("close", "-", lambda: self.smb.close(handle))
 
@@ -74,17 +75,17 @@ class Client:
     def holding(self, lock):
         """Whether the client has got it"""
         if lock.startswith("file"):
-            handle = self.open("take", lock, lock, smb2.SHARE_NONE)
+            handle = self.open("take", lock, lock, smb3.SHARE_NONE)
             yield bool(handle)
             if handle:
                 self.ask("release", lock, lambda: self.smb.close(handle))
             return
         with self.table() as handle:
             offset = int(lock.removeprefix("byte"))
-            is_held = self.ask("take", lock, lambda: self.smb.lock(handle, offset, smb2.EXCLUSIVE_AT_ONCE))
+            is_held = self.ask("take", lock, lambda: self.smb.lock(handle, offset, smb3.EXCLUSIVE_AT_ONCE))
             yield is_held
             if is_held:
-                self.ask("release", lock, lambda: self.smb.lock(handle, offset, smb2.UNLOCK))
+                self.ask("release", lock, lambda: self.smb.lock(handle, offset, smb3.UNLOCK))
 
     def write(self, lock):
         """smbd keeps a file's locks with the handle until the database's sequence number changes, which other nodes
@@ -119,7 +120,7 @@ class Client:
     def connected(self, job):
         """Does the job again and again, as long as one connection lasts"""
         try:
-            self.smb = smb2.Connection(self.address)
+            self.smb = smb3.Connection(self.address)
         except OSError:
             return
         self.session = f"{self.name}.{next(sessions)}"
