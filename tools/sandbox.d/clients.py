@@ -10,15 +10,16 @@ from base import HERE, SELF, until
 
 
 class Client:
-    """One that copies files, or is idle, until end()."""
-    WORKS = {False: "copied", True: "looked"}
+    """One that copies files, is idle, or holds a file with a persistent handle, until end()."""
 
-    def __init__(self, conf: str, address: str, is_idle: bool = False, share: str = smbd.SHARE) -> None:
+    def __init__(self, conf: str, address: str, is_idle: bool = False, share: str = smbd.SHARE,
+                 holds: bool = False) -> None:
         self.events: list[tuple[float, str]] = []       # (time.time(), what it said)
-        self.works = self.WORKS[is_idle]
+        self.works = "wrote" if holds else "looked" if is_idle else "copied"
         self.proc = subprocess.Popen(
             [*SELF, "client", "/usr/bin/python3", "-EB", HERE + "/smb_client.py", "--conf", conf, "--user",
-             smbd.CREDENTIALS, *["--idle"] * is_idle, f"//{address}/{share}"], stdin=-1, stdout=-1, text=True)
+             smbd.CREDENTIALS, *["--idle"] * is_idle, *["--hold"] * holds, f"//{address}/{share}"],
+            stdin=-1, stdout=-1, text=True)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
 

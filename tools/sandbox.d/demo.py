@@ -3,7 +3,7 @@
 commands that an admin would type, work is done, a node is killed meanwhile and comes back."""
 import re, shlex, subprocess, threading, time
 
-import cluster, daemon
+import build, cluster, daemon, smbd
 from base import SANDBOX, die, enter, environment, load_conf, read, request, run_in, stamp, until
 
 NODES = 3
@@ -226,7 +226,9 @@ def demo(args):
         die("demo [--samba [--no-tickles]] [--down]")
     begin = time.monotonic()
     heading(f"{NODES} nodes with corosync, Pacemaker and fencing")
-    cluster.up([str(NODES), "--bare", "--install", *["--samba"] * with_samba])
+    build.packages("sandbox", *["samba"] * with_samba)
+    with_handles = with_samba and smbd.has_persistent_handles()
+    cluster.up([str(NODES), "--bare", "--install", *["--samba"] * with_samba, *["--persistent-handles"] * with_handles])
     try:
         if with_samba:
             import demo_samba

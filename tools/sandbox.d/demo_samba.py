@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """sandbox demo --samba: Debian's smbd on cotdb, with all that an SMB cluster has under Pacemaker: the
 cluster filesystem below, cotdb, smbd, and two addresses above. One client copies files through one of
-the addresses, another one is idle, and the address moves: its node dies, or an admin wants it."""
+the addresses, another one is idle, and the address moves: its node dies, or an admin wants it.
+Where Samba has persistent handles, a third client keeps an open, locked file through the power loss."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
 import os
+import time
 
 import cluster, smbd
 from base import SANDBOX, die, find, load_conf, request, stamp
@@ -61,6 +63,44 @@ def lose_power(copier, idle):
     return row
 
 
+def rival_is_refused(name: str) -> None:
+    say("Another client tries to read that file:")
+    if not type_in(name, "smbclient", "-U", smbd.CREDENTIALS, f"//127.0.0.1/{smbd.SHARE}", "-c", "get ledger /dev/null"):
+        die("another client has got the file")
+
+
+def lose_power_with_open_file(conf: str) -> None:
+    heading("A client keeps its open, locked file while its node loses power")
+    if not load_conf()["persistent_handles"]:
+        return say("That takes persistent handles, which came with Samba 4.25. This one is older; to see it:\n"
+                   "  sudo tests/in-release trixie-backports tools/sandbox demo --samba")
+    say("The share has `continuous availability = yes`. The client opens the file \"ledger\" once, with a\n"
+        "persistent handle and without sharing, locks it, and appends a line 20 times a second.")
+    holder = Client(conf, ADDRESS, holds=True)
+    holder.wait_works(0, 60, 20)
+    nodes = request("status")
+    victim = next(n for n in nodes if n["name"] == smbd.where(ADDRESS))
+    other = next(n["name"] for n in nodes if n is not victim)
+    type_in(other, "smbstatus", "--locks", "--byterange")
+    rival_is_refused(other)
+    begin = time.time()
+    power_off(victim["name"], other)
+    back = until(lambda: holder.times("reclaimed", begin), 4 * PATIENCE, "reclaim of the handle")[0]
+    say(f"{stamp()}  the client has its handle again, on {smbd.where(ADDRESS)}, and repeats its last write")
+    holder.wait_works(back, PATIENCE, 20)
+    pause = holder.pause(begin)
+    type_in(other, "smbstatus", "--locks", "--byterange")
+    rival_is_refused(other)
+    lines, differ = holder.end()
+    if differ or not lines:
+        die("the file or its lock is not as the client left it")
+    say(f"One write took {pause:.2f} s, and none failed. The client has read all {lines} lines back over the same\n"
+        "handle, and still had its lock.")
+    cluster.wait([victim["name"]], 90, victim["boots"] + 1)
+    smbd.all_serve(90)
+    say(f"{stamp()}  {victim['name']} was fenced, started again, and serves")
+
+
 def move(copier, idle, what, act, *undo):
     heading(f"The address moves because an admin wants it: {what}")
     node = smbd.where(ADDRESS)
@@ -85,10 +125,7 @@ def put_on_standby(copier: Client, idle: Client) -> dict[str, float | None]:
                 lambda node, other: type_in(other, "crm", "node", "standby", node), "node", "online")
 
 
-def copy_and_move():
-    folder = SANDBOX + "/client"
-    os.makedirs(folder, exist_ok=True)
-    conf = smbd.write_client(folder)
+def copy_and_move(conf: str) -> None:
     copier, rows = Client(conf, ADDRESS), {}
     copier.wait_works(0, 60, 10)
     for name, cause in ("power off", lose_power), ("resource move", move_resource), ("node standby", put_on_standby):
@@ -130,5 +167,9 @@ def steps(with_tickles: bool) -> str:
         say("From now on the clients' network drops the ACKs by which the node that gets an address makes\n"
             f"its clients connect again. They have to notice by themselves; each is given {PATIENCE} s for that.")
         drop_tickles()
-    copy_and_move()
+    folder = SANDBOX + "/client"
+    os.makedirs(folder, exist_ok=True)
+    conf = smbd.write_client(folder)
+    copy_and_move(conf)
+    lose_power_with_open_file(conf)
     return TRY_NEXT

@@ -2,15 +2,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """smb_client.py - an SMB client that stays connected, and says when it was not
 
-  smb_client.py --conf FILE --user NAME%PASSWORD [--kib N | --idle] //ADDRESS/SHARE
+  smb_client.py --conf FILE --user NAME%PASSWORD [--kib N | --idle | --hold] //ADDRESS/SHARE
 
 Copies a file of N KiB (256) to the share, reads it back and compares it; then the next one. With --idle it is
 connected and does nothing, as somebody's desktop over lunch: it sends no keepalives, and learns only by TCP that its
-connection is gone. Then it makes a new one and looks at the share.
+connection is gone. Then it makes a new one and looks at the share. With --hold it opens
+the file "ledger" once, with a persistent handle and without sharing, locks it, and appends numbered lines.
 
 Each line that it prints is what has happened, with the time: connected; copied (a file, compared); looked (--idle: an
 answer over a new connection); lost REASON; refused REASON (until its next line); differs NAME (a file is not what was
-written). When its input ends, it reads the files once more, prints "ended N" (how many those were), and ends."""
+written); with --hold: wrote (a line), and what holder.py reports. When its input ends, it reads the files or lines once
+more, prints "ended N" (how many those were), and ends."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
 import argparse
@@ -26,10 +28,14 @@ from samba.credentials import DONT_USE_KERBEROS, Credentials
 from samba.samba3 import libsmb_samba_internal as libsmb
 from samba.samba3 import param
 
+import smb3
+from holder import PERSISTENT, Holder, Lost
+
 PORT = 445
 FILES = 50              # that are written in turn
 PATIENCE_MS = 60000     # for one answer, as Windows has it
 TRY_S = 0.2             # for one SYN: TCP itself would repeat it after 1, 3 and 7 s
+LEDGER, LINE, LINE_S = "ledger", b"%07d\n", 0.05
 SHARING_VIOLATION = 0xC0000043      # whoever served the lost connection still has the file open for it
 
 
@@ -159,14 +165,38 @@ def copy(client: Client, size: int) -> None:
     client.compare_all()
 
 
+def hold(holder: Holder) -> int:
+    """How many lines it has written"""
+    if not holder.open(LEDGER, smb3.SHARE_NONE, PERSISTENT) or not holder.lock(0):
+        raise Lost("it could not be opened and locked")
+    count, size = 0, len(LINE % 0)
+    while not select.select([sys.stdin], [], [], LINE_S)[0]:
+        holder.write(count * size, LINE % count)
+        count += 1
+        say("wrote")
+    if any(holder.read(n * size, size) != LINE % n for n in range(count)):
+        say(f"differs {LEDGER}")
+    if holder.lock(0):
+        raise Lost("its lock is gone")
+    holder.close()
+    return count
+
+
 def main() -> None:
     a = argparse.ArgumentParser(usage=__doc__)
     a.add_argument("--conf", required=True)
     a.add_argument("--user", required=True)
     a.add_argument("--kib", type=int, default=256)
     a.add_argument("--idle", action="store_true")
+    a.add_argument("--hold", action="store_true")
     a.add_argument("unc")
     args = a.parse_args()
+    if args.hold:
+        host, share = args.unc.strip("/").split("/")
+        try:
+            return say(f"ended {hold(Holder(lambda: smb3.Connection(host), args.user, share, say))}")
+        except Lost as e:
+            sys.exit(f"{LEDGER}: {e}")
     client = Client(args)
     if args.idle:
         idle(client)
