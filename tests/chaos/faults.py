@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """faults.py: how each fault is made, and undone. A fault that cannot be made now (its node is off, say) is
 passed over, and said so; so a schedule always goes on."""
-import os, re, signal, subprocess
+import contextlib, os, re, signal, subprocess
 
 import schedule
 from harness import base, lock_on_host
@@ -273,6 +273,9 @@ class Faults:
         self.all_up()
         self.all_online()
         self.all_have_room()
+        if base.load_conf()["samba"]:       # only cotdb and smbd have a failure-timeout
+            with contextlib.suppress(NotNow):
+                self.on_one("for r in p_fs p_ip1 p_ip2; do timeout 3 crm_resource --cleanup -r $r; done")
         if self.conf:       # corosync may have read the old list on a node that was starting
             try:
                 self.write_nodelist()

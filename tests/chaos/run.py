@@ -2,8 +2,9 @@
 """run.py: one chaos run: a cluster, its clients, the faults of a seed, and the checks."""
 import os, re, shutil, subprocess, sys, time
 
-import check_bank, check_records, schedule, tdb_file
+import check_bank, check_handles, check_records, schedule, tdb_file
 from faults import Faults
+from handles import HISTORY, HandleClients
 from harness import PATIENCE, Cluster, base, build, say
 from history import read_folder
 import disk        # of the sandbox, which harness.py knows the way to
@@ -78,13 +79,14 @@ class Crew:
 
 
 class Run:
-    def __init__(self, cluster, seed):
+    def __init__(self, cluster, seed, with_handles):
         self.c, self.seed = cluster, seed
         self.crews = {k: Crew(cluster, k, CLIENTS) for k in range(1, cluster.n + 1)}
         self.folder = f"{base.SANDBOX}/nodes"
         self.log_file = open(f"{self.folder}/node1{FOLDER}/history/faults", "w", buffering=1)
         self.faults = Faults(cluster, self.crews, self.log)
         self.kept = set()       # (node, path) of copies that were kept aside
+        self.handles = with_handles and HandleClients(self.crews[1].host_folder, seed, cluster.n)
 
     def log(self, text):
         text = " ".join(text.split("\n")).rstrip()
@@ -99,6 +101,9 @@ class Run:
         self.tick()
         return self.c.active() and all(crew.proc and crew.proc.poll() is None for crew in self.crews.values())
 
+    def unserved(self, since):
+        return self.handles.unserved(since) if self.handles else []
+
     def wait_whole(self):
         begin = time.monotonic()
         online_at = begin + ONLINE_S
@@ -108,12 +113,14 @@ class Run:
             if time.monotonic() >= online_at:
                 self.faults.help_up()
                 online_at = time.monotonic() + ONLINE_S
-            return self.is_whole()
+            return self.is_whole() and not self.unserved(begin)
 
         try:
             base.until(is_whole, WHOLE_S * PATIENCE, "end of the recovery", 0.1)
         except TimeoutError as e:
             says = "\n".join(f"node{k}: {self.c.node(k)['state']} {self.c.daemon(k)}" for k in self.crews)
+            if unserved := self.unserved(begin):
+                says += "\nSMB clients that are not served: " + " ".join(unserved)
             raise Failure(f"not all nodes are active again: {e}\n{says}")
         self.log(f"all are active, {time.monotonic() - begin:.1f} s after the faults have ended")
 
@@ -171,12 +178,16 @@ def crashes(nodes):
                     yield f"node{k}: {line.strip()}"
 
 
-def check(history, nodes):
-    """The number of violations; prints them. nodes: how many tell in the end what they have; None: it has
-    not come to that"""
-    violations = []
-    for one, *args in (check_records.check,), (check_bank.check, nodes):
-        found, numbers = one(history, *args)
+def check(folder, nodes):
+    """The number of violations in the histories below the folder; prints them. nodes: how many tell in the end what
+    they have; None: it has not come to that"""
+    history, violations = read_folder(folder), []
+    checks = [(check_records.check, history), (check_bank.check, history, nodes)]
+    for path in f"{folder}/node1{FOLDER}/{HISTORY}", f"{folder}/node1/chaos/{HISTORY}":    # in a sandbox; kept
+        if os.path.exists(path):
+            checks.append((check_handles.check, base.read(path).splitlines()))
+    for one, *args in checks:
+        found, numbers = one(*args)
         say(", ".join(f"{k} {v}" for k, v in numbers.items()))
         violations += found
     if history.slow:
@@ -199,16 +210,12 @@ def keep(name, nodes):
     return folder
 
 
-def check_kept(folder, nodes):
-    return check(read_folder(folder), nodes)
-
-
-def chaos(seed, nodes, seconds, only=None):
+def chaos(seed, nodes, seconds, only=None, with_handles=False):
     """One run; ends the program when it fails"""
     say(f"seed {seed}: tests/chaos/chaos --seed {seed} --nodes {nodes} --seconds {seconds}"
-        + f" --only {only}" * bool(only))
-    with Cluster(nodes, "--timeout", "180", "--disk", DISK_MB) as c:
-        run, failures = Run(c, seed), []
+        + f" --only {only}" * bool(only) + " --handles" * with_handles)
+    with Cluster(nodes, "--timeout", "180", "--disk", DISK_MB, *["--samba", "--persistent-handles"] * with_handles) as c:
+        run, failures = Run(c, seed, with_handles), []
         run.is_whole()
         try:
             run.wait_whole()
@@ -217,8 +224,10 @@ def chaos(seed, nodes, seconds, only=None):
             failures.append(str(e))
             for crew in run.crews.values():
                 crew.end()
+        if run.handles:
+            run.handles.end()
         say(f"fenced: {' '.join(sorted(n for _, n in c.fencings())) or 'nobody'}")
-        violations = check(read_folder(run.folder), None if failures else nodes)
+        violations = check(run.folder, None if failures else nodes)
         failures += crashes(nodes)
         if failures or violations:
             print("\n".join(failures))
