@@ -22,6 +22,7 @@ LEFT_OUT = {
     "smb2.aio_delay": "wants a slow read; hangs by chance over either daemon",
     "smb2.maxfid": "65,536 open files", "smb2.credits": "wants other smb.conf settings",
     "smb2.kernel-oplocks": "wants kernel oplocks",
+    **{f"smb2.persistent-open{s}": "see persistent.py" for s in ("", "-failover", "-reconnect-contended")},
 }
 
 PASSED = "success"
