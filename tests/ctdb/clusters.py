@@ -62,7 +62,8 @@ esac
             base.write(etc + "/public_addresses", f"{commands.MOVES}/24 eth0\n" * (k == 1))
             base.write(etc + "/notify.sh", "#!/bin/sh\nexit 0\n", 0o755)
             base.write(etc + "/helper", self.HELPER, 0o755)
-            self.sh(k, "mkdir -p /run/ctdb/volatile /var/lib/ctdb/persistent /var/lib/ctdb/state")
+            # The last one is for Debian's 4.25, which does not make it
+            self.sh(k, "mkdir -p /run/ctdb/volatile /var/lib/ctdb/persistent /var/lib/ctdb/state /run/samba/ctdb")
         self.begin(1, 2, 3)
         return self
 

@@ -2,12 +2,15 @@
 """commands.py: every subcommand of Debian's ctdb: how it is tried, what it does on cotdb, and where that is not what it
 does on ctdbd.
 
-    ROWS        one for each subcommand, in the order in which they are tried
+    ROWS        one for each subcommand of this release, in the order in which they are tried
     same(...)   two answers, without what differs from run to run
 """
 import re
+import subprocess
 from typing import NamedTuple
 
+# That of the command, as 4.17
+RELEASE = re.match(r"\d+\.\d+", subprocess.run(["ctdb", "version"], stdout=-1, text=True, check=True).stdout)[0]
 STATES = {
     "healthy": "all nodes are active",
     "away": "another node is taken out of service by `ctdb disable`, `stop` or `ban`; cotdb has `ctdb_moves=true`",
@@ -25,6 +28,7 @@ class Row(NamedTuple):
     does: str                   # on cotdb
     differs: dict = {}          # "[RELEASE] STATE...[: ARGUMENTS]" -> how it differs from ctdbd
     changes: bool = False       # other tries would notice: in the states that last, it comes after them
+    since: str = "4.17"         # the first release that has it
 
 
 # Why some answers are others
@@ -40,7 +44,7 @@ NOT_HERE = "the interface is known only while the node has the address"
 
 A, P = "volatile.tdb", "persistent.tdb"
 BACKUP = "/tmp/healthy/backup"      # the tries of a state run in /tmp/STATE
-ROWS = [
+ALL_ROWS = [
     Row("version", ["version"], "prints the release of the command"),
     Row("attach", [f"attach {A}", f"attach {P} persistent", "attach replicated.tdb replicated", "attach gone.tdb"],
         "attaches a database on all nodes",
@@ -76,6 +80,8 @@ ROWS = [
         {f"frozen: catdb {P}": READS}),
     Row("cattdb", [f"cattdb {A}"], "prints the records that this node's file has"),
     Row("deletekey", [f"deletekey {A} key"], "deletes a record"),
+    Row("pushrecord", [f"pushrecord {A} pushed value"], "writes a record, and copies it to all nodes (from 4.25 on)",
+        changes=True, since="4.25"),
     Row("pstore", [f"pstore {P} key value"], "writes a record of a persistent database"),
     Row("pfetch", [f"pfetch {P} key", f"pfetch {P} nokey"], "reads a record of a persistent database"),
     Row("ptrans", [f"ptrans {P} /dev/null"], "changes a persistent database by a list of keys and values"),
@@ -167,6 +173,7 @@ ROWS = [
     Row("shutdown", ["shutdown"], "does what `stop` does",
         {"healthy": MOVES_ONLY, "frozen starting": AT_ONCE}, changes=True),
 ]
+ROWS = [row for row in ALL_ROWS if [*map(int, row.since.split("."))] <= [*map(int, RELEASE.split("."))]]
 
 
 # Another node is taken out of service, and brought back. BACK, GONE: wait until all are healthy, or two are active

@@ -5,7 +5,7 @@ A file of answers has, for each try of commands.py and each different answer to 
 the arguments, the exit code, and what is printed. "late": the command ended only because its time (-T) was up, or
 failed when it had tried for long.
 """
-import errno, functools, re, signal, subprocess, textwrap
+import errno, re, signal, subprocess, textwrap
 from typing import NamedTuple
 
 import clusters, commands
@@ -22,12 +22,6 @@ class Answer(NamedTuple):
     def text(self):
         lines = [f"exit {self.code}{' late' * self.is_late}", *[f"| {line}".rstrip() for line in self.lines]]
         return "\n".join(lines) + "\n"
-
-
-@functools.cache
-def release():
-    """That of the command, as 4.17"""
-    return re.match(r"\d+\.\d+", subprocess.run(["ctdb", "version"], stdout=-1, text=True, check=True).stdout)[0]
 
 
 def subcommands():
@@ -77,7 +71,7 @@ def differences(theirs, ours):
 def states_of(key):
     """The states that an entry of a row's table is about, with this release"""
     words = key.partition(": ")[0].split()
-    return [w for w in words if w in commands.STATES] if words[0] in (*commands.STATES, release()) else []
+    return [w for w in words if w in commands.STATES] if words[0] in (*commands.STATES, commands.RELEASE) else []
 
 
 def reason(row, state, arguments):
@@ -135,9 +129,9 @@ def listed(tries):
 HEAD = f"""# The ctdb command on cotdb
 
 Debian's `ctdb` works with cotdb as it is. `tests/ctdb/long-answers` runs its subcommands on ctdbd and on cotdb, with
-Samba 4.17 and 4.22, and `tests/ctdb/test-subcommands` writes this page. In these runs, exit code and standard output
-are the same except for what the third column says. Every subcommand is tried in each of the states below, except in
-the state away, which has only these:
+Samba 4.17, 4.22 and 4.25, and `tests/ctdb/test-subcommands` writes this page. In these runs, exit code and standard
+output are the same except for what the third column says. Every subcommand is tried in each of the states below, except
+in the state away, which has only these:
 {listed(commands.AWAY)}.
 
 `ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
@@ -163,7 +157,10 @@ or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused
 def page(ours):
     lines = [f"| {state} | {text} |\n" for state, text in commands.STATES.items()]
     lines += ["\n| command | on cotdb it | differs from ctdbd | waits |\n|---|---|---|---|\n"]
-    for row in sorted(commands.ROWS):
+    for row in sorted(commands.ALL_ROWS):
+        if row not in commands.ROWS:        # a run with a newer release has written its line
+            lines += re.findall(rf"^\| `{row.name}` .*\n", clusters.base.read(PAGE), re.M)
+            continue
         why = {}
         for key, text in row.differs.items():
             why.setdefault(text, []).extend(w for w in key.partition(": ")[0].split() if w in commands.STATES)
