@@ -16,9 +16,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -31,17 +29,15 @@
 
 /* Where the database's name is a link, all three lie beside its target */
 struct wal_paths {
-	char file[PATH_MAX];
-	char log[PATH_MAX + sizeof(WAL_SUFFIX)];
-	char checkpoint[PATH_MAX + sizeof(WAL_CHECKPOINT_SUFFIX)];
+	char file[ASIDE_SIZE], log[ASIDE_SIZE], checkpoint[ASIDE_SIZE];
 };
 
 static void paths_make(struct wal_paths *p, const char *path)
 {
-	if (realpath(path, p->file) == NULL)
-		(void)snprintf(p->file, sizeof(p->file), "%s", path);
-	(void)snprintf(p->log, sizeof(p->log), "%s" WAL_SUFFIX, p->file);
-	(void)snprintf(p->checkpoint, sizeof(p->checkpoint), "%s" WAL_CHECKPOINT_SUFFIX, p->file);
+	aside_beside(path, "", p->file);
+	(void)snprintf(p->log, sizeof(p->log), "%.4096s" WAL_SUFFIX, p->file);
+	(void)snprintf(p->checkpoint, sizeof(p->checkpoint), "%.4096s" WAL_CHECKPOINT_SUFFIX,
+		       p->file);
 }
 
 static bool is_missing(const char *path)

@@ -109,8 +109,6 @@ static int content_write(const struct worker_write *w, struct slice stream)
 		return rc;
 	if (w->tdb != NULL && !w->may_rename)
 		return worker_replace(w->tdb, stream, is_foreign);
-	if (w->tdb == NULL && !w->is_built)
-		return worker_build(successor_of(w->path, to), w->tdb_flags, stream, is_foreign);
 	/* Where the database's name is a link, that stays: an old copy behind it could come back */
 	aside_beside(w->path, ASIDE_BUILT, built);
 	aside_beside(w->path, "", to);

@@ -32,8 +32,8 @@ void made_add_bytes(struct made *m, const void *key, size_t key_len, const void 
 
 	memcpy(value, &m->rsn, sizeof(m->rsn));
 	memcpy(value + head, body, len);
-	assert_int_equal(tdb_store(m->tdb, store_key(slice_of(key, key_len)),
-				   store_key(slice_of(value, head + len)), 0),
+	assert_int_equal(tdb_store(m->tdb, records_data(slice_of(key, key_len)),
+				   records_data(slice_of(value, head + len)), 0),
 			 0);
 }
 
@@ -49,8 +49,8 @@ void made_sequence(struct made *m, uint32_t generation, uint32_t tag, uint64_t s
 	memcpy(value + GENERATION_OFFSET, &generation, sizeof(generation));
 	memcpy(value + TAG_OFFSET, &tag, sizeof(tag));
 	memcpy(value + RECORD_HEADER_SIZE, &seq, sizeof(seq));
-	assert_int_equal(tdb_store(m->tdb, store_key(slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY))),
-				   store_key(slice_of(value, sizeof(value))), 0),
+	assert_int_equal(tdb_store(m->tdb, records_data(slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY))),
+				   records_data(slice_of(value, sizeof(value))), 0),
 			 0);
 }
 

@@ -51,7 +51,7 @@ static void test_kept(void **state)
 	assert_int_equal(files_like(w, ".replaced-????????T??????Z", kept, sizeof(kept)), 1);
 	tdb = tdb_open(kept, 0, 0, O_RDONLY, 0);
 	assert_non_null(tdb);
-	value = tdb_fetch(tdb, store_key(KEY));
+	value = tdb_fetch(tdb, records_data(KEY));
 	assert_int_equal(value.dsize, RECORD_HEADER_SIZE + 7);
 	assert_memory_equal(value.dptr + RECORD_HEADER_SIZE, "value 3", 7);
 	free(value.dptr);

@@ -46,8 +46,8 @@ static void file_make(struct world *w, int chains, uint32_t records)
 	assert_non_null(tdb);
 	for (uint32_t i = 0; i < records; i++) {
 		record_make(i, value);
-		assert_int_equal(tdb_store(tdb, store_key(slice_of(&i, sizeof(i))),
-					   store_key(slice_of(value, sizeof(value))), 0),
+		assert_int_equal(tdb_store(tdb, records_data(slice_of(&i, sizeof(i))),
+					   records_data(slice_of(value, sizeof(value))), 0),
 				 0);
 	}
 	tdb_close(tdb);
@@ -64,7 +64,7 @@ static void assert_shape(struct world *w, int chains, uint32_t records)
 	assert_int_equal(tdb_hash_size(db->tdb), chains);
 	assert_int_equal(tdb_traverse_read(db->tdb, NULL, NULL), records);
 	for (uint32_t i = 0; i < records; i++) {
-		TDB_DATA is = tdb_fetch(db->tdb, store_key(slice_of(&i, sizeof(i))));
+		TDB_DATA is = tdb_fetch(db->tdb, records_data(slice_of(&i, sizeof(i))));
 
 		record_make(i, value);
 		assert_int_equal(is.dsize, sizeof(value));

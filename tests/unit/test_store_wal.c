@@ -228,7 +228,7 @@ static bool stays_when_deleted(struct world *w, const char *name, bool all_agree
 	w->core.applied = 0;
 	store_commit_apply(&w->engine, P, 6, &change);
 	assert_true(run_for(w, is_applied, WAIT_MS));
-	return tdb_exists(store_db_by_id(w->engine.store, P)->tdb, store_key(KEY)) != 0;
+	return tdb_exists(store_db_by_id(w->engine.store, P)->tdb, records_data(KEY)) != 0;
 }
 
 static void a_closed_handle_leaves_the_file_if_all_agree(void **state)

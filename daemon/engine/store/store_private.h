@@ -5,6 +5,7 @@
 
 #include "daemon/engine/children/channel.h"
 #include "daemon/files/history_file.h"
+#include "daemon/files/records.h"
 #include "store.h"
 
 struct store_db;
@@ -150,11 +151,6 @@ struct store {
 
 /* NULL when it is not open */
 struct store_db *store_db_by_id(struct store *s, uint32_t db_id);
-
-static inline TDB_DATA store_key(struct slice key)
-{
-	return (TDB_DATA){ .dptr = (unsigned char *)(uintptr_t)key.p, .dsize = key.len };
-}
 
 /* store_worker.c. events->packet gets the channel, whose owner is the worker. */
 int store_worker_start(struct store_worker *w, struct store *s, const struct channel_events *events,

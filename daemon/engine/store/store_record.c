@@ -22,7 +22,7 @@ static int store_lock_now(struct store_db *db, struct slice key)
 	if (db == NULL || db->tdb == NULL)
 		return -ENOENT;
 	errno = 0;
-	if (tdb_chainlock_nonblock(db->tdb, store_key(key)) == 0)
+	if (tdb_chainlock_nonblock(db->tdb, records_data(key)) == 0)
 		return 0;
 	if (errno == EAGAIN || errno == EACCES || errno == EBUSY || errno == EINTR)
 		return -EAGAIN;
@@ -46,7 +46,7 @@ void store_unlock(struct engine *e, uint32_t db_id, struct slice key)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
 
-	if (db == NULL || tdb_chainunlock(db->tdb, store_key(key)) != 0)
+	if (db == NULL || tdb_chainunlock(db->tdb, records_data(key)) != 0)
 		bug("a chain lock that is not held is given back | db=0x%08x", db_id);
 }
 
@@ -106,7 +106,7 @@ int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_
 
 	if (db == NULL || db->tdb == NULL)
 		return -ENOENT;
-	if (tdb_parse_record(db->tdb, store_key(key), store_parse, &got) != 0)
+	if (tdb_parse_record(db->tdb, records_data(key), store_parse, &got) != 0)
 		return tdb_error(db->tdb) == TDB_ERR_NOEXIST ? -ENOENT : -EIO;
 	return got.rc;
 }
@@ -122,7 +122,7 @@ static void store_make_room(struct store_db *db, struct slice key, const TDB_DAT
 	if (part[1].dsize >= sizeof(room))
 		return;
 	parts[2] = (TDB_DATA){ .dptr = room, .dsize = sizeof(room) - part[1].dsize };
-	(void)tdb_storev(db->tdb, store_key(key), parts, 3, TDB_INSERT);
+	(void)tdb_storev(db->tdb, records_data(key), parts, 3, TDB_INSERT);
 }
 
 int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct record_header *h,
@@ -141,12 +141,12 @@ int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct r
 	writer_u32(&w, h->flags);
 	writer_u32(&w, 0);
 	part[0] = (TDB_DATA){ .dptr = header, .dsize = sizeof(header) };
-	part[1] = store_key(body);
-	if (tdb_storev(db->tdb, store_key(key), part, 2, TDB_MODIFY) == 0)
+	part[1] = records_data(body);
+	if (tdb_storev(db->tdb, records_data(key), part, 2, TDB_MODIFY) == 0)
 		return 0;
 	store_make_room(db, key, part);
 	errno = 0;
-	if (tdb_storev(db->tdb, store_key(key), part, 2, 0) != 0)
+	if (tdb_storev(db->tdb, records_data(key), part, 2, 0) != 0)
 		return tdb_rc(db->tdb);
 	return 0;
 }
@@ -158,7 +158,7 @@ int store_del(struct engine *e, uint32_t db_id, struct slice key)
 	if (db == NULL || db->tdb == NULL)
 		return -ENOENT;
 	errno = 0;
-	if (tdb_delete(db->tdb, store_key(key)) == 0)
+	if (tdb_delete(db->tdb, records_data(key)) == 0)
 		return 0;
 	return tdb_error(db->tdb) == TDB_ERR_NOEXIST ? -ENOENT : tdb_rc(db->tdb);
 }

@@ -10,9 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "daemon/files/aside.h"
@@ -62,13 +59,14 @@ static bool shape_fits(const struct store_db *db, uint32_t is, uint32_t due)
 int store_shape(struct store *s, struct store_db *db)
 {
 	uint32_t is = (uint32_t)tdb_hash_size(db->tdb), due = shape_chains(db->path, db->records_n);
-	char path[PATH_MAX], tmp[PATH_MAX + sizeof(ASIDE_UNFINISHED)];
+	char path[ASIDE_SIZE], tmp[ASIDE_SIZE];
 	int rc;
 
-	/* Where the database's name is a link, that stays: an old copy behind it could come back */
-	if (shape_fits(db, is, due) || realpath(db->path, path) == NULL)
+	if (shape_fits(db, is, due))
 		return 0;
-	(void)snprintf(tmp, sizeof(tmp), "%s" ASIDE_UNFINISHED, path);
+	/* Where the database's name is a link, that stays: an old copy behind it could come back */
+	aside_beside(db->path, "", path);
+	aside_beside(db->path, ASIDE_UNFINISHED, tmp);
 	rc = shape_build(tmp, due, db->tdb_flags, copy_fill, db);
 	if (rc != 0) {
 		log_warning(
