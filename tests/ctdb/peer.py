@@ -8,6 +8,7 @@ import os, socket, struct, sys
 
 MAGIC, VERSION, CURRENT_NODE = 0x43544442, 1, 0xF0000001
 REQ_CALL, REPLY_CALL, REPLY_ERROR, REQ_MESSAGE, REQ_CONTROL, REPLY_CONTROL, REQ_TUNNEL = 0, 1, 4, 5, 7, 8, 10
+ATTACH_PERSISTENT, TRANS3_COMMIT = 61, 119
 PATIENCE = 10
 
 
@@ -23,6 +24,15 @@ def control(opcode, data=b"", srvid=0, flags=0, datalen=None):
 
 def call(db_id, key, callid=0xFF000001, flags=1, keylen=None, datalen=0):
     return struct.pack("=6I", flags, db_id, callid, 0, len(key) if keylen is None else keylen, datalen) + key
+
+
+def transaction(db_id, number, rows, pnn=0):
+    """The data of TRANS3_COMMIT: these records, {key: value}, and the database's next sequence number"""
+    def record(key, value, rsn):
+        return struct.pack("=4I", 40 + len(key) + len(value), 0, len(key), 24 + len(value)) + key + \
+            struct.pack("=QI12x", rsn, pnn) + value
+    return struct.pack("=II", db_id, len(rows) + 1) + b"".join(record(*row, 1) for row in rows.items()) + \
+        record(b"__db_sequence_number__\0", struct.pack("=Q", number), number)
 
 
 class Closed(Exception):
