@@ -13,6 +13,9 @@
 #include "lib/payload.h"
 
 #define PART_BYTES (16U << 20)
+/* libtdb saves some pages for each record that a commit changes, and a file near its limit has little space for them */
+#define LARGE_BYTES	 (1U << 30)
+#define LARGE_PART_STEPS 4000U
 
 static size_t step_bytes(const struct plan_step *s)
 {
@@ -54,6 +57,7 @@ static int part_commit(struct restore_commit *c, size_t done)
 int restore_commit(struct restore_commit *c, const struct plan *p)
 {
 	bool ends_partial = c->makes_whole || !c->is_partial;
+	size_t most_steps = p->bytes_now > LARGE_BYTES ? LARGE_PART_STEPS : SIZE_MAX;
 	size_t most = 0, part = 0;
 	int rc = 0;
 
@@ -63,7 +67,7 @@ int restore_commit(struct restore_commit *c, const struct plan *p)
 	for (size_t i = 0; i < p->n && rc == 0; i++) {
 		const struct plan_step *s = &p->step[i];
 
-		if (part > 0 && part + step_bytes(s) > most) {
+		if (part > 0 && (part + step_bytes(s) > most || i - c->done == most_steps)) {
 			rc = part_commit(c, i);
 			part = 0;
 		}

@@ -248,15 +248,20 @@ bool space_is_near_limit(int fd, uint64_t records_bytes)
 
 /* Such a record has its own page, the one of the record before it in its chain, and its neighbour's. New ones are
  * written side by side, and change the hash table. */
-bool space_can_undo(int fd, uint64_t records_bytes, uint64_t changed_n)
+int space_for_undo(int fd, uint64_t records_bytes, uint64_t changed_n)
 {
-	uint64_t saved = changed_n * 3 * 4096 + 2 * records_bytes + 4 * MIB;
-	struct stat st;
+	uint64_t saved = changed_n * 3 * 4096 + 2 * records_bytes + 4 * MIB, file_bytes, free_bytes;
+	int rc;
 
-	if (fstat(fd, &st) != 0 ||
-	    saved <= 16 * MIB) /* a file that has come to its end has room for that */
-		return true;
-	return (uint64_t)st.st_size +
-		   (saved < (uint64_t)st.st_size ? saved : (uint64_t)st.st_size) <=
-	       UINT32_MAX;
+	if (saved <= 16 * MIB) /* a file that has come to its end has room for that */
+		return 0;
+	rc = file_space(fd, &file_bytes, &free_bytes);
+	if (rc != 0)
+		return rc;
+	if (saved > file_bytes)
+		saved = file_bytes;
+	if (file_bytes + saved > UINT32_MAX)
+		return -EFBIG;
+	return free_bytes < growth(file_bytes, records_bytes) + growth(file_bytes, saved) ? -ENOSPC
+											  : 0;
 }

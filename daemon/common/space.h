@@ -59,7 +59,8 @@ bool space_for_log(int fd, uint64_t log_bytes, bool has_log);
 #define SPACE_FILE_WARN	 (SPACE_FILE_LIMIT / 10 * 8)
 /* Whether a transaction with so many bytes of records might pass it */
 bool space_is_near_limit(int fd, uint64_t records_bytes);
-/* Whether what libtdb saves still fits if so many of those records change or delete one that is there */
-bool space_can_undo(int fd, uint64_t records_bytes, uint64_t changed_n);
+/* Whether what libtdb saves still fits if so many of those records change or delete one that is there: 0, -EFBIG, or
+ * -ENOSPC */
+int space_for_undo(int fd, uint64_t records_bytes, uint64_t changed_n);
 
 #endif

@@ -99,9 +99,10 @@ int wal_begin(struct tdb_context *tdb, uint64_t *at)
 {
 	const struct core_content now = records_name(tdb);
 	struct wal_paths p;
-	int rc = wal_close(tdb);
+	int rc;
 
 	paths_make(&p, tdb_name(tdb));
+	rc = is_missing(p.log) ? files_remove(&p) : -EEXIST;
 	if (rc == 0)
 		rc = aside_copy(tdb_fd(tdb), p.checkpoint, NULL);
 	if (rc == 0)

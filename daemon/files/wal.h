@@ -22,12 +22,17 @@
 	(4U << 20) /* when the log would grow beyond this, its commits go into the checkpoint */
 #endif
 
-/* Makes a new log, in place of any other. The file must be on disk, and have a sequence number. *at is where the next
+/* A log begins with a copy of the file. Above this that takes too long for a commit that is decided: a change of the
+ * view waits for such a commit, and has the node fenced after state_timeout. */
+#define WAL_SLOW_COPY_BYTES (16U << 20)
+
+/* Makes a log; -EEXIST if there is one. The file must be on disk, and have a sequence number. *at is where the next
  * entry goes, for these two; after an error it is 0, and the log is to be closed. */
 int wal_begin(struct tdb_context *tdb, uint64_t *at);
 /* Brings a change to disk that goes into tdb next. It must not be of the whole content. */
 int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at);
-/* Brings the file of tdb to disk, and removes its log, if it has one. Nobody may write to the file meanwhile. */
+/* Brings the file of tdb to disk, and removes its log, if it has one. Nobody may write to the file meanwhile.
+ * After an error the log has to be recovered: Linux reports a failed write to one fsync() only, and the next succeeds. */
 int wal_close(struct tdb_context *tdb);
 
 /* Before a file is opened that this process has not written: if it has a log, the database is made anew from that.

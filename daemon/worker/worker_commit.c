@@ -82,26 +82,27 @@ int worker_check(struct tdb_context *tdb, struct slice records, bool keeps)
 		return tdb_rc(tdb);
 	rc = records_each(records, record_check, &c);
 	(void)tdb_unlockall_read(tdb);
-	if (rc == 0 && !space_can_undo(tdb_fd(tdb), records.len, c.changed_n))
-		rc = -EFBIG;
+	if (rc == 0)
+		rc = space_for_undo(tdb_fd(tdb), records.len, c.changed_n);
 	return rc != 0 ? rc : size_check(tdb, records);
 }
 
 /* ---- after it ---- */
 
-static bool log_is_of_use(struct tdb_context *tdb, size_t len, bool has_log)
-{
-	/* A large commit would be written three times, to save three waits */
-	if (!has_log &&
-	    (len >= WAL_BYTES || !tdb_exists(tdb, records_data(records_sequence_key()))))
-		return false;
-	return space_for_log(tdb_fd(tdb), len + WAL_BYTES, has_log);
-}
-
 void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *log_at)
 {
-	if (*log_at == 0 && log_is_of_use(tdb, records.len, false))
-		(void)wal_begin(tdb, log_at); /* the commit tries again, and reports */
+	int rc;
+
+	/* A large commit would be written three times, to save three waits */
+	if (*log_at != 0 || records.len >= WAL_BYTES ||
+	    !tdb_exists(tdb, records_data(records_sequence_key())) ||
+	    !space_for_log(tdb_fd(tdb), records.len + WAL_BYTES, false))
+		return;
+	rc = wal_begin(tdb, log_at);
+	if (rc != 0 && rc != -EEXIST)
+		log_warning("a database cannot get a log, so its commits take longer | file=%s "
+			    "error=%s",
+			    tdb_name(tdb), strerror(-rc));
 }
 
 static int apply_logged(struct tdb_context *tdb, const struct core_change *change)
@@ -120,10 +121,14 @@ int worker_apply(struct tdb_context *tdb, const struct core_change *change, uint
 
 	if (log_at == NULL)
 		return records_commit(tdb, change);
-	if (!change->is_whole && log_is_of_use(tdb, change->records.len, *log_at != 0)) {
-		rc = *log_at == 0 ? wal_begin(tdb, log_at) : 0;
-		if (rc == 0)
-			rc = wal_append(tdb, change, log_at);
+	rc = *log_at == 0 ? wal_close(tdb) : 0; /* that of a worker that was killed */
+	if (rc != 0)
+		return rc;
+	if (!change->is_whole && tdb_map_size(tdb) <= WAL_SLOW_COPY_BYTES)
+		worker_log_begin(tdb, change->records, log_at);
+	if (!change->is_whole && *log_at != 0 &&
+	    space_for_log(tdb_fd(tdb), change->records.len + WAL_BYTES, true)) {
+		rc = wal_append(tdb, change, log_at);
 		if (rc == 0)
 			rc = apply_logged(tdb, change);
 		if (rc == 0)

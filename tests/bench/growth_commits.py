@@ -33,7 +33,7 @@ def commits(c, n):
     db_id, = struct.unpack("=I", peer.control(ATTACH_PERSISTENT, b"grown.tdb\0")[1])
 
     def commit(number, rows):
-        data = transaction(db_id, number, rows)
+        data = transaction(db_id, number, rows, rsn=number)
         begin = time.monotonic()
         status, _, text = peer.control(TRANS3_COMMIT, data, srvid=db_id)
         if status != 0:
@@ -42,8 +42,10 @@ def commits(c, n):
 
     large = commit(1, mappings(0, n))
     small = [commit(2 + i, mappings(n + i, 1)) for i in range(SMALL_COMMITS)]
+    longer = commit(2 + SMALL_COMMITS, {key: value * 8 for key, value in list(mappings(0, n).items())[::3]})
     peer.close()
-    return {"one commit of all": large, "then a commit of one more, mean": statistics.mean(small)}
+    return {"one commit of all": large, "then a commit of one more, mean": statistics.mean(small),
+            "one commit that makes every third longer": longer}
 
 
 def join(c):

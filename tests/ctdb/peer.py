@@ -26,12 +26,12 @@ def call(db_id, key, callid=0xFF000001, flags=1, keylen=None, datalen=0):
     return struct.pack("=6I", flags, db_id, callid, 0, len(key) if keylen is None else keylen, datalen) + key
 
 
-def transaction(db_id, number, rows, pnn=0):
+def transaction(db_id, number, rows, pnn=0, rsn=1):
     """The data of TRANS3_COMMIT: these records, {key: value}, and the database's next sequence number"""
     def record(key, value, rsn):
         return struct.pack("=4I", 40 + len(key) + len(value), 0, len(key), 24 + len(value)) + key + \
             struct.pack("=QI12x", rsn, pnn) + value
-    return struct.pack("=II", db_id, len(rows) + 1) + b"".join(record(*row, 1) for row in rows.items()) + \
+    return struct.pack("=II", db_id, len(rows) + 1) + b"".join(record(*row, rsn) for row in rows.items()) + \
         record(b"__db_sequence_number__\0", struct.pack("=Q", number), number)
 
 

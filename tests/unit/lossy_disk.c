@@ -176,6 +176,11 @@ static int synced(int fd, bool may_lie)
 		return 0;
 	lossy_disk_look();
 	disk->syncs++;
+	if (disk->errors > 0) {
+		disk->errors--;
+		errno = EIO;
+		return -1;
+	}
 	if (fstat(fd, &st) != 0)
 		return -1;
 	if (S_ISDIR(st.st_mode)) {

@@ -16,6 +16,7 @@ struct lossy_disk {
 	const char *lying;     /* of those whose name ends so, fdatasync() does nothing; or NULL */
 	void (*changed)(void); /* called, without interception, whenever there is a new state */
 	unsigned int syncs;    /* calls that would have waited for the disk */
+	unsigned int errors;   /* so many of the next ones fail */
 };
 
 /* All that is in the folder counts as on disk */

@@ -123,11 +123,32 @@ static void test_parts(void **state)
 	}
 }
 
+static void test_large_file(void **state)
+{
+	static struct plan_step step[10000];
+	struct plan plan = { .step = step, .n = 10000 };
+
+	(void)state;
+	for (size_t i = 0; i < plan.n; i++)
+		step[i].key = step[i].value = slice_of("", 1);
+	for (size_t gib = 0; gib <= 2; gib += 2) {
+		struct restore_commit c = { .source = "/backup", .progress = progress };
+
+		commits = noted_bytes = told = 0;
+		commits_most = SIZE_MAX;
+		plan.bytes_now = gib << 30;
+		assert_int_equal(restore_commit(&c, &plan), 0);
+		assert_int_equal(commits, gib == 0 ? 1 : 3);
+		assert_false(database.is_partial);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_one),
 		cmocka_unit_test(test_parts),
+		cmocka_unit_test(test_large_file),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

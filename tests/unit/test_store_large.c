@@ -147,8 +147,8 @@ static void a_file_at_its_limit_takes_what_fits(void **state)
 		skip();
 	assert_int_equal(check(w, slice_of(buf, large.len)), -EFBIG);
 	assert_int_equal(store_db_bytes(&w->engine, P), SPACE_FILE_LIMIT - 4096);
-	assert_true(space_can_undo(tdb_fd(tdb_of(w)), MIB, 10000));
-	assert_false(space_can_undo(tdb_fd(tdb_of(w)), MIB, 100000));
+	assert_int_equal(space_for_undo(tdb_fd(tdb_of(w)), MIB, 10000), 0);
+	assert_int_equal(space_for_undo(tdb_fd(tdb_of(w)), MIB, 100000), -EFBIG);
 	assert_value(w, "value 1");
 	assert_int_equal(check(w, records_of(small, sizeof(small), 2, "", 2)), 0);
 }
@@ -167,12 +167,68 @@ static void the_log_of_a_large_file_begins_before_the_decision(void **state)
 	shell("[ %s.checkpoint -ef %s/begun ]", path_of(w), w->dir);
 }
 
+/* As the one that settles another: it has no check */
+static void a_decided_commit_copies_no_large_file(void **state)
+{
+	struct world *w = *state;
+
+	fill(w);
+	for (uint64_t seq = 1; seq <= 2; seq++)
+		assert_int_equal(apply(w, seq, 9, 7), 0);
+	assert_int_equal(files_like(w, ".checkpoint", NULL, 0), 0);
+}
+
+enum { SMALL = 6000, SHORT_BYTES = 30, LONG_BYTES = 200 };
+
+/* Gives each step-th record so many bytes */
+static void small_commit(struct world *w, uint32_t step, size_t len)
+{
+	static uint8_t buf[SMALL * 2 * LONG_BYTES];
+	struct writer out = writer_of(buf, sizeof(buf));
+
+	ctdb_rec_buffer_encode(&out, &(struct ctdb_rec_buffer){ P, SMALL / step });
+	for (uint32_t key = 0; key < SMALL; key += step)
+		ctdb_rec_data_encode(
+		    &out, &(struct ctdb_rec_data){ .key = slice_of(&key, sizeof(key)),
+						   .data = slice_of(value_of(key).p, len) });
+	assert_int_equal(
+	    records_commit(tdb_of(w), &(struct core_change){ .records = slice_of(buf, out.len) }),
+	    0);
+}
+
+static void many_records_grow_in_one_commit(void **state)
+{
+	struct world *w = *state;
+	const struct slice taken = slice_of("__cotdb_filler_1__", strlen("__cotdb_filler_1__"));
+
+	assert_int_equal(opened(w).seq, 0);
+	small_commit(w, 1, SHORT_BYTES);
+	small_commit(w, 6, LONG_BYTES);
+	assert_int_equal(tdb_traverse_read(tdb_of(w), NULL, NULL), SMALL + 1);
+	assert_int_equal(records_store(tdb_of(w), taken, value_of(0)), 0);
+	small_commit(w, 3, LONG_BYTES);
+	assert_int_equal(tdb_traverse_read(tdb_of(w), NULL, NULL), SMALL + 2);
+	assert_true(tdb_exists(tdb_of(w), records_data(taken)));
+	assert_int_equal(tdb_check(tdb_of(w), NULL, NULL), 0);
+	for (uint32_t key = 0; key < SMALL; key++) {
+		TDB_DATA is = tdb_fetch(tdb_of(w), records_data(slice_of(&key, sizeof(key))));
+
+		assert_true(slice_equal(
+		    slice_of(is.dptr, is.dsize),
+		    slice_of(value_of(key).p, key % 3 == 0 ? LONG_BYTES : SHORT_BYTES)));
+		free(is.dptr);
+	}
+	assert_false(opened(w).is_damaged);
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
 		WORLD(the_source_waits_for_the_receiver),
 		WORLD(a_worker_that_is_killed_sends_nothing_twice),
 		WORLD(the_log_of_a_large_file_begins_before_the_decision),
+		WORLD(a_decided_commit_copies_no_large_file),
+		WORLD(many_records_grow_in_one_commit),
 		WORLD(a_file_at_its_limit_takes_what_fits),
 	};
 

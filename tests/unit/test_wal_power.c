@@ -313,12 +313,30 @@ static void a_commit_waits_for_the_disk_once(void **state)
 	assert_int_equal(checkpoints, 3);
 }
 
+/* The next one would succeed, whatever the first has lost */
+static void the_log_stays_when_a_sync_of_the_file_fails(void **state)
+{
+	struct core_change change;
+
+	(void)state;
+	begin(1, NULL, nothing);
+	commit(1);
+	log_at = 0; /* the worker is killed */
+	disk.errors = 1;
+	change = change_make(1, false);
+	worker_log_begin(tdb, change.records, &log_at);
+	assert_int_equal(worker_apply(tdb, &change, &log_at), -EIO);
+	go_on_after_loss();
+	end();
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_loss_leaves_what_was_answered),
 		cmocka_unit_test(a_disk_that_lies_is_found_out),
 		cmocka_unit_test(a_commit_waits_for_the_disk_once),
+		cmocka_unit_test(the_log_stays_when_a_sync_of_the_file_fails),
 	};
 
 	if (argc == 3) {

@@ -26,10 +26,9 @@
 #include "daemon/files/wal.h"
 #include "daemon/common/log.h"
 
-#define REPLICA_QUEUE	16384	    /* packets to a worker: more than the largest commit */
-#define SLOW_COPY_BYTES (16U << 20) /* the log of a larger file is begun before the decision */
-#define REPLICA_CHUNK	(IPC_MAX - 64U)
-#define RECORD_BYTES	128U /* about, on the way: for the number of hash chains */
+#define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
+#define REPLICA_CHUNK (IPC_MAX - 64U)
+#define RECORD_BYTES  128U /* about, on the way: for the number of hash chains */
 #define REPLICA_DEATHS                                                                             \
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
@@ -116,6 +115,10 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		db->is_mend_due = false;
 		log_info("what an interrupted commit had left in a file is wiped | db=%s",
 			 db->name);
+	} else if (rc == -EIO && (db->flags & DB_PERSISTENT) != 0) {
+		/* No later sync would tell what this one has lost; the next start has the log */
+		engine_stop(s->engine, REASON_ENGINE_RESTARTING,
+			    "a database's file cannot be written");
 	}
 	job_free(x);
 }
@@ -349,9 +352,8 @@ void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struc
 	struct store_job *x = store_job_new(e->store, db, IPC_WORK_CHECK, ticket, records);
 
 	x->before.keeps = is_lost;
-	/* A change of the view waits for a commit that is decided, and has the node fenced if that takes long */
 	if ((db->flags & DB_PERSISTENT) != 0 && db->log_at == 0 &&
-	    store_db_bytes(e, db_id) > SLOW_COPY_BYTES)
+	    store_db_bytes(e, db_id) > WAL_SLOW_COPY_BYTES)
 		x->flags = IPC_WRITE_MAY_LOG;
 	store_jobs_assign(e->store);
 }

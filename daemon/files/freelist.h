@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* freelist.h: keeps the time that libtdb searches its free list linear in the size of a large transaction */
+#ifndef COTDB_FREELIST_H
+#define COTDB_FREELIST_H
+
+#include "records.h"
+
+/* Calls store(tdb, arg), which stores all records of the rec_buffer, in a transaction that has begun. Those that it
+ * will make longer may be deleted before. 0, -errno, or store's */
+int freelist_store(struct tdb_context *tdb, struct slice records,
+		   int (*store)(struct tdb_context *tdb, const void *arg), const void *arg);
+
+#endif
