@@ -4,10 +4,10 @@
 It runs on the nodes' network until its input ends, and writes the history that check_handles.py reads. The first NODES
 addresses are the nodes' own, the others move.
 
-*Holders* make one file after the other, shared or for themselves, and connect to any address when they have to. A holder
-locks and writes slot after slot, and after each it writes the count into the first slot again, so that a write which
-comes late is seen, too. After a reclaim and before the close it reads all back, and asks for each lock once more, which
-has to be refused. Some keep a file so briefly that faults meet opens and closes.
+*Holders* make one file after the other, shared or for themselves, and connect to any address when they have to. A
+holder locks and writes slot after slot, and after each it writes the count into the first slot again, so that a write
+which comes late is seen, too. After a reclaim and before the close it reads all back, and asks for each lock once more,
+which has to be refused. Some keep a file so briefly that faults meet opens and closes.
 
 Each node has a *rival*, which opens the files that are held, and writes to the *bait*, a byte that the holder has
 locked."""

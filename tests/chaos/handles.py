@@ -24,7 +24,7 @@ class HandleClients:
                                       self.history.name, str(seed), smbd.CREDENTIALS, str(nodes), *addresses], stdin=-1)
 
     def unserved(self, since: float) -> list[str]:
-        """The clients that have had no answer since then. Each node has one of its own, so all serve if there is none."""
+        """The clients that have had no answer since then. Each node has its own, so all serve if there is none."""
         *lines, self.unfinished = (self.unfinished + self.history.read()).split("\n")
         for e in map(event_of, lines):
             if e.verb == "started":

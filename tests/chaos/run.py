@@ -214,7 +214,8 @@ def chaos(seed, nodes, seconds, only=None, with_handles=False):
     """One run; ends the program when it fails"""
     say(f"seed {seed}: tests/chaos/chaos --seed {seed} --nodes {nodes} --seconds {seconds}"
         + f" --only {only}" * bool(only) + " --handles" * with_handles)
-    with Cluster(nodes, "--timeout", "180", "--disk", DISK_MB, *["--samba", "--persistent-handles"] * with_handles) as c:
+    samba = ["--samba", "--persistent-handles"] * with_handles
+    with Cluster(nodes, "--timeout", "180", "--disk", DISK_MB, *samba) as c:
         run, failures = Run(c, seed, with_handles), []
         run.is_whole()
         try:

@@ -49,7 +49,8 @@ void made_sequence(struct made *m, uint32_t generation, uint32_t tag, uint64_t s
 	memcpy(value + GENERATION_OFFSET, &generation, sizeof(generation));
 	memcpy(value + TAG_OFFSET, &tag, sizeof(tag));
 	memcpy(value + RECORD_HEADER_SIZE, &seq, sizeof(seq));
-	assert_int_equal(tdb_store(m->tdb, records_data(slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY))),
+	assert_int_equal(tdb_store(m->tdb,
+				   records_data(slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY))),
 				   records_data(slice_of(value, sizeof(value))), 0),
 			 0);
 }

@@ -9,7 +9,7 @@ import os
 import time
 
 import cluster, smbd
-from base import SANDBOX, die, find, load_conf, request, stamp
+from base import SANDBOX, die, find, load_conf, request, stamp, until
 from clients import Client
 from demo import heading, put_under_pacemaker, say, seconds, type_in
 from moves import ADDRESS, PAUSE, RESOURCE, STEPS, drop_tickles, watch
@@ -65,7 +65,8 @@ def lose_power(copier, idle):
 
 def rival_is_refused(name: str) -> None:
     say("Another client tries to read that file:")
-    if not type_in(name, "smbclient", "-U", smbd.CREDENTIALS, f"//127.0.0.1/{smbd.SHARE}", "-c", "get ledger /dev/null"):
+    if not type_in(name, "smbclient", "-U", smbd.CREDENTIALS, f"//127.0.0.1/{smbd.SHARE}", "-c",
+                   "get ledger /dev/null"):
         die("another client has got the file")
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""holder.py: an SMB client that keeps a file open while its connections come and go. When one is lost, it makes another,
-reclaims its durable or persistent handle, and repeats the request. It never opens the file anew, so what it still has
-afterwards, the server has kept.
+"""holder.py: an SMB client that keeps a file open while its connections come and go. When one is lost, it makes
+another, reclaims its durable or persistent handle, and repeats the request. It never opens the file anew, so what it
+still has afterwards, the server has kept.
 
     holder = Holder(lambda: smb3.Connection(address), "user%password", "share")
     holder.open("file", smb3.SHARE_NONE, PERSISTENT)

@@ -11,7 +11,8 @@ import struct
 
 from samba import credentials, gensec, param
 
-NEGOTIATE, SESSION_SETUP, TREE_CONNECT, CREATE, CLOSE, READ, WRITE, LOCK, ECHO, SET_INFO = 0, 1, 3, 5, 6, 8, 9, 10, 13, 17
+NEGOTIATE, SESSION_SETUP, TREE_CONNECT, CREATE, CLOSE = 0, 1, 3, 5, 6
+READ, WRITE, LOCK, ECHO, SET_INFO = 8, 9, 10, 13, 17
 SUCCESS, PENDING, MORE_PROCESSING_REQUIRED = 0, 0x103, 0xC0000016
 SHARING_VIOLATION, LOCK_CONFLICT, LOCK_NOT_GRANTED = CONFLICTS = 0xC0000043, 0xC0000054, 0xC0000055
 END_OF_FILE = 0xC0000011
@@ -26,7 +27,8 @@ HEADER = struct.Struct("<4sHHIHHIIQIIQ16x")
 CONTEXT = struct.Struct("<IHH2xHI4s4x")
 PORT, CONNECT_S = 445, 2
 # The kernel of a node that is paused still acknowledges, so this ends only connections to nodes that are off
-TCP_OPTIONS = {socket.TCP_USER_TIMEOUT: 8000, socket.TCP_KEEPIDLE: 2, socket.TCP_KEEPINTVL: 1, socket.TCP_NODELAY: 1}
+TCP_OPTIONS = {socket.TCP_USER_TIMEOUT: 8000,       # type: ignore[attr-defined]  # older type stubs lack it
+               socket.TCP_KEEPIDLE: 2, socket.TCP_KEEPINTVL: 1, socket.TCP_NODELAY: 1}
 
 
 @functools.cache
