@@ -12,7 +12,7 @@ import disk        # of the sandbox, which harness.py knows the way to
 CLIENTS = 4             # of each node
 FOLDER = "/var/log/chaos"
 BANK, ACCOUNTS = "chaos-bank.tdb", 8    # as transfers.c has them
-DISK_MB = 32            # of each node, for persistent databases
+DISK_MB, SAMBA_DISK_MB = 32, 400        # of each node, for persistent databases
 WHOLE_S, ONLINE_S, END_S, ONCE_S = 60, 10, 20, 60
 TOLD = 3                # so many violations are printed in full
 
@@ -214,8 +214,8 @@ def chaos(seed, nodes, seconds, only=None, with_handles=False):
     """One run; ends the program when it fails"""
     say(f"seed {seed}: tests/chaos/chaos --seed {seed} --nodes {nodes} --seconds {seconds}"
         + f" --only {only}" * bool(only) + " --handles" * with_handles)
-    samba = ["--samba", "--persistent-handles"] * with_handles
-    with Cluster(nodes, "--timeout", "180", "--disk", DISK_MB, *samba) as c:
+    options = ["--disk", SAMBA_DISK_MB, "--samba", "--persistent-handles"] if with_handles else ["--disk", DISK_MB]
+    with Cluster(nodes, "--timeout", "180", *options) as c:
         run, failures = Run(c, seed, with_handles), []
         run.is_whole()
         try:
