@@ -13,6 +13,7 @@ import base, commands, daemon                                                   
 N = 3
 LIMIT_S = 8                             # of each command
 SLOW_S = {"healthy": 40, "away": 60}    # where ctdbd takes longer; where a node is to go or come back
+RECOVERY_HELPER = "/usr/libexec/ctdb/ctdb_recovery_helper"      # from 4.25 on no variable can name another
 HANG = "/run/ctdb/hang"         # where this file is, recovery ends when somebody removes it
 
 
@@ -35,7 +36,7 @@ class Ctdbd(Cluster):
     # databases are frozen
     HELPER = f"""#!/bin/sh
 [ ! -e {HANG} ] || {{ {HERE}/freeze-ctdbd; while [ -e {HANG} ]; do sleep 0.2; done; exit 1; }}
-exec /usr/libexec/ctdb/ctdb_recovery_helper "$@"
+exec /etc/ctdb/real-helper "$@"
 """
 
     EVENTS = """#!/bin/sh
@@ -64,12 +65,13 @@ esac
             base.write(etc + "/helper", self.HELPER, 0o755)
             # The last one is for Debian's 4.25, which does not make it
             self.sh(k, "mkdir -p /run/ctdb/volatile /var/lib/ctdb/persistent /var/lib/ctdb/state /run/samba/ctdb")
+            self.sh(k, f"cp {RECOVERY_HELPER} /etc/ctdb/real-helper && mount --bind /etc/ctdb/helper {RECOVERY_HELPER}")
         self.begin(1, 2, 3)
         return self
 
     def begin(self, *numbers):
         for k in numbers:
-            self.sh(k, "CTDB_RECOVERY_HELPER=/etc/ctdb/helper ctdbd")
+            self.sh(k, "ctdbd")
         self.wait("ctdbd healthy", lambda: self.are_healthy(len(numbers)), 90, 0.2)
 
     def are_healthy(self, n):
@@ -110,7 +112,7 @@ esac
         yield "frozen"
         self.sh(1, f"rm -f {HANG}*")
         self.wait_gone(1)
-        self.hang("CTDB_RECOVERY_HELPER=/etc/ctdb/helper ctdbd")
+        self.hang("ctdbd")
         yield "starting"
 
 
