@@ -80,7 +80,7 @@ ALL_ROWS = [
         {f"frozen: catdb {P}": READS}),
     Row("cattdb", [f"cattdb {A}"], "prints the records that this node's file has"),
     Row("deletekey", [f"deletekey {A} key"], "deletes a record"),
-    Row("pushrecord", [f"pushrecord {A} pushed value"], "writes a record, and copies it to all nodes (from 4.25 on)",
+    Row("pushrecord", [f"pushrecord {A} pushed value"], "writes a record, which then goes to all nodes (from 4.25 on)",
         changes=True, since="4.25"),
     Row("pstore", [f"pstore {P} key value"], "writes a record of a persistent database"),
     Row("pfetch", [f"pfetch {P} key", f"pfetch {P} nokey"], "reads a record of a persistent database"),

@@ -98,6 +98,16 @@ int32_t control_schedule_for_deletion(struct control_request *r, struct control_
 	return status;
 }
 
+/* A push begins when the engine gets the record's chain lock. smbd has released that. `ctdb pushrecord` keeps it until
+ * it has its answer (control_push_record() in ctdb/tools/ctdb.c of 4.25), and would wait for itself. */
+static bool client_holds_key(const struct control_request *r, const struct ctdb_push_record *p)
+{
+	struct store_holder holder;
+
+	store_key_holder(r->engine, p->db_id, p->key, &holder);
+	return holder.pid != 0 && holder.pid == r->client->pid;
+}
+
 /* With `persistent handles durability = partial_outage` the answer is Samba's only proof that a handle survives the
  * loss of this node (db_ctdb_storev() in dbwrap_ctdb.c of 4.25) */
 static int32_t push_await(struct control_request *r, struct control_answer *a, uint32_t db_id)
@@ -145,7 +155,7 @@ int32_t control_push_record(struct control_request *r, struct control_answer *a)
 	if (rc == 1)
 		client_pause_congested(r->client);
 	if (rc >= 0)
-		return push_await(r, a, p.db_id);
+		return client_holds_key(r, &p) ? 0 : push_await(r, a, p.db_id);
 	log_warning("a record is not pushed to the other nodes | db=0x%08x error=%s", p.db_id,
 		    strerror(-rc));
 	return control_refuse(a,
