@@ -58,14 +58,9 @@ int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec
 	return rc;
 }
 
-/* For a new record libtdb walks the hash chain once with TDB_INSERT, and twice without (_tdb_storev()) */
 int records_store(struct tdb_context *tdb, struct slice key, struct slice value)
 {
 	errno = 0;
-	if (tdb_store(tdb, records_data(key), records_data(value), TDB_INSERT) == 0)
-		return 0;
-	if (tdb_error(tdb) != TDB_ERR_EXISTS)
-		return tdb_rc(tdb);
 	return tdb_store(tdb, records_data(key), records_data(value), 0) == 0 ? 0 : tdb_rc(tdb);
 }
 
