@@ -9,6 +9,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include <tdb.h>
 #include <unistd.h>
 #include "ask.h"
+#include "backup_file.h"
 #include "daemon/core/core.h"
 #include "daemon/files/aside.h"
 #include "daemon/common/kept.h"
@@ -100,18 +102,11 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 	return rc;
 }
 
-static const char *db_path(struct json_object *status, const char *database)
-{
-	for (size_t i = 0; i < field_count(status, "databases"); i++)
-		if (strcmp(field_text(field_at(status, "databases", i), "name", ""), database) == 0)
-			return field_text(field_at(status, "databases", i), "path", NULL);
-	return NULL;
-}
-
 /* 0, or the exit code of what was reported */
 static int copy_keep(struct restore *r, struct cotdb_db *db)
 {
-	const char *path = db_path(r->source.status, r->source.content.database);
+	const char *path =
+	    field_text(db_in_status(r->source.status, r->source.content.database), "path", NULL);
 	int rc;
 
 	if (r->served.n == 0)
@@ -189,14 +184,37 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 	    why, r->kept[0] != '\0' ? "; what was there before is in " : "", r->kept);
 }
 
-static int size_check(struct restore *r)
+/* A database that is above the limit already may stay as large as it is */
+static int limit_check(struct restore *r, const char *database, uint64_t bytes, uint64_t bytes_now)
 {
-	if (r->plan.bytes <= RECORDS_LIMIT || r->plan.bytes <= r->plan.bytes_now)
+	if (bytes <= RECORDS_LIMIT || bytes <= bytes_now)
 		return 0;
 	return tool_fail(r->t, TOOL_EXIT_FAILED,
-			 "nothing was changed: the records of %s would take %zu MiB, and its file "
-			 "has room for %llu MiB",
-			 r->source.content.database, r->plan.bytes >> 20, RECORDS_LIMIT >> 20);
+			 "nothing was changed: the records of %s would take %" PRIu64 " MiB, and "
+			 "the limit is %llu MiB",
+			 database, bytes >> 20, RECORDS_LIMIT >> 20);
+}
+
+static int size_check(struct restore *r)
+{
+	return limit_check(r, r->source.content.database, r->plan.bytes, r->plan.bytes_now);
+}
+
+/* By the lengths alone, before gigabytes are read. Other faults of the file are reported when it is read. */
+static int size_check_backup(struct restore *r)
+{
+	struct backup b;
+	const char *database = r->args.database != NULL ? r->args.database : b.database;
+	uint64_t bytes = 0;
+	int rc = backup_open(&b, r->source.path);
+
+	while (rc >= 0 && (rc = backup_next(&b)) > 0)
+		bytes += plan_record_bytes(b.key_len, b.data_len - CTDB_RECORD_HEADER_SIZE);
+	backup_close(&b);
+	if (rc != 0)
+		return 0;
+	return limit_check(r, database, bytes,
+			   field_number(db_in_status(r->source.status, database), "file_bytes", 0));
 }
 
 /* For a database that is not there, before it is made */
@@ -381,8 +399,12 @@ static int restore_run(struct restore *r)
 {
 	const char *state;
 	struct kept k;
-	int code = db_source_open(r->t, &r->args, &r->source), rc;
+	int code = db_source_find(r->t, r->args.file, &r->source), rc;
 
+	if (code == 0 && is_of_all(r))
+		code = size_check_backup(r);
+	if (code == 0)
+		code = db_source_read(r->t, &r->args, &r->source);
 	if (code != 0)
 		return code;
 	rc = ask_connect(r->t, &r->h);

@@ -2,7 +2,7 @@
 /*
  * content.c: all records of one persistent database (content.h).
  *
- * A file may be damaged, cut off, or no database at all, and libtdb trusts what it maps. So it gets
+ * A TDB file may be damaged, cut off, or no database at all, and libtdb trusts what it maps. So it gets
  * a copy in memory, which nobody can cut off under it, and only after the daemon's own judge
  * (store_judge.c) has followed all of its lists. What an interrupted commit has left, libtdb rolls
  * back in that copy; the file stays as it is.
@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <tdb.h>
 #include <unistd.h>
+#include "backup_file.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/common/tdb_header.h"
 #include "lib/cotdb.h"
@@ -151,73 +152,35 @@ int content_of_db(struct content *c, struct cotdb_db *db)
 
 /* ---- a file of ctdb backupdb ---- */
 
-/*
- * As its restoredb reads it (ctdb/tools/ctdb.c and ctdb/protocol/protocol_types.c): the header (u64
- * version, time, flags, number of buffers and of records, the name in 64 bytes), then each buffer:
- * u32 database, u32 records, u64 length, the records. backupdb does not empty a file that is there already, so the end
- * of an older and longer backup may stand behind them.
- */
-#define BACKUP_VERSION	   3U
-#define BACKUP_HEADER_SIZE 104U
-#define BACKUP_NAME_SIZE   64U
-
-static int backup_buffer(struct content *c, struct cursor *s, uint64_t *records)
+static int backup_add(struct content *c, struct backup *b)
 {
-	uint32_t db_id, count;
-	uint64_t len;
-	struct slice all;
-	struct cursor in;
+	struct ctdb_record_header header;
+	struct ctdb_rec_data r;
+	struct slice body;
+	int rc = backup_record(b, &r);
 
-	if (cursor_u32(s, &db_id) || cursor_u32(s, &count) || cursor_u64(s, &len) ||
-	    len > s->left || cursor_bytes(s, (size_t)len, &all))
-		return -EBADMSG;
-	in = cursor_of(all.p, all.len);
-	for (uint32_t i = 0; i < count; i++) {
-		struct ctdb_record_header header;
-		struct ctdb_rec_data r;
-		struct slice body;
-		int rc;
+	if (rc == 0)
+		rc = ctdb_record_split(r.data, &header, &body);
+	if (rc != 0)
+		return rc;
+	if (header.rsn > c->newest_rsn)
+		c->newest_rsn = header.rsn;
+	return content_add(c, r.key, body);
+}
 
-		if (ctdb_rec_data_decode(&in, &r) != 0 || ctdb_record_split(r.data, &header, &body))
-			return -EBADMSG;
-		if (header.rsn > c->newest_rsn)
-			c->newest_rsn = header.rsn;
-		rc = content_add(c, r.key, body);
-		if (rc != 0)
-			return rc;
+/* -ENOMSG: it is none */
+static int content_of_backup(struct content *c, const char *path, char *why, size_t why_size)
+{
+	struct backup b;
+	int rc = backup_open(&b, path);
+
+	if (rc == 0) {
+		memcpy(c->database, b.database, sizeof(b.database));
+		c->flags = b.flags;
 	}
-	*records += count;
-	return cursor_end(&in) == 0 ? 0 : -EBADMSG;
-}
-
-static bool is_backup(struct slice file)
-{
-	uint64_t version;
-
-	if (file.len < BACKUP_HEADER_SIZE)
-		return false;
-	memcpy(&version, file.p, sizeof(version));
-	return version == BACKUP_VERSION;
-}
-
-static int content_of_backup(struct content *c, struct slice file, char *why, size_t why_size)
-{
-	struct cursor s = cursor_of(file.p, file.len);
-	uint64_t version, when, flags, buffers = 0, records, found = 0;
-	struct slice name;
-	int rc = 0;
-
-	if (cursor_u64(&s, &version) || cursor_u64(&s, &when) || cursor_u64(&s, &flags) ||
-	    cursor_u64(&s, &buffers) || cursor_u64(&s, &records) ||
-	    cursor_bytes(&s, BACKUP_NAME_SIZE, &name) || memchr(name.p, '\0', name.len) == NULL)
-		rc = -EBADMSG;
-	else
-		memcpy(c->database, name.p, name.len);
-	c->flags = rc == 0 ? (uint32_t)flags : 0;
-	for (uint64_t i = 0; i < buffers && rc == 0; i++)
-		rc = backup_buffer(c, &s, &found);
-	if (rc == 0 && found != records)
-		rc = -EBADMSG;
+	while (rc == 0 && (rc = backup_next(&b)) > 0)
+		rc = backup_add(c, &b);
+	backup_close(&b);
 	if (rc == -EBADMSG)
 		(void)snprintf(why, why_size,
 			       "the backup is not whole: it is damaged, or was cut off");
@@ -343,8 +306,6 @@ static int content_of_tdb(struct content *c, int fd, struct slice file, char *wh
 	return tdb_read_all(c, path, why, why_size);
 }
 
-/* ---- either ---- */
-
 /* All of the file in memory that nobody else has: a descriptor, or -errno */
 static int file_copy(const char *path, size_t *len)
 {
@@ -375,30 +336,37 @@ static int file_copy(const char *path, size_t *len)
 	return rc != 0 ? rc : to;
 }
 
-int content_of_file(struct content *c, const char *path, char *why, size_t why_size)
+static int content_of_copy(struct content *c, const char *path, char *why, size_t why_size)
 {
 	size_t len;
 	int fd = file_copy(path, &len), rc;
 	void *p;
 
-	(void)snprintf(why, why_size, "%s", fd < 0 ? strerror(-fd) : "the file is empty");
-	if (fd < 0 || len == 0) {
-		if (fd >= 0)
-			(void)close(fd);
-		return fd < 0 ? fd : -EBADMSG;
+	if (fd < 0)
+		return fd;
+	if (len == 0) {
+		(void)snprintf(why, why_size, "the file is empty");
+		(void)close(fd);
+		return -EBADMSG;
 	}
 	p = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0); /* libtdb may change it */
-	rc = p == MAP_FAILED ? -errno : 0;
-	if (rc == 0) {
-		struct slice file = slice_of(p, len);
-
-		rc = is_backup(file) ? content_of_backup(c, file, why, why_size)
-				     : content_of_tdb(c, fd, file, why, why_size);
+	rc = p == MAP_FAILED ? -errno : content_of_tdb(c, fd, slice_of(p, len), why, why_size);
+	if (p != MAP_FAILED)
 		(void)munmap(p, len);
-	}
+	(void)close(fd);
+	return rc;
+}
+
+/* ---- either ---- */
+
+int content_of_file(struct content *c, const char *path, char *why, size_t why_size)
+{
+	int rc = content_of_backup(c, path, why, why_size);
+
+	if (rc == -ENOMSG)
+		rc = content_of_copy(c, path, why, why_size);
 	if (rc != 0 && rc != -EBADMSG)
 		(void)snprintf(why, why_size, "%s", strerror(-rc));
-	(void)close(fd);
 	content_sort(c);
 	return rc;
 }

@@ -347,9 +347,9 @@ static void plan_some(struct plan *p, const struct db_args *a, const struct cont
 }
 
 /* libtdb gives a record a quarter more than it needs (tdb_allocate_from_freelist()), a header and a last word */
-static size_t record_bytes(struct slice key, struct slice value)
+size_t plan_record_bytes(size_t key_len, size_t value_len)
 {
-	return value.len > 0 ? 28 + (RECORD_HEADER_SIZE + key.len + value.len) / 4 * 5 : 0;
+	return value_len > 0 ? 28 + (RECORD_HEADER_SIZE + key_len + value_len) / 4 * 5 : 0;
 }
 
 static void plan_change(void *arg, const struct content_change *c)
@@ -368,7 +368,8 @@ void plan_make(struct plan *p, const struct db_args *a, const struct content *co
 		content_compare(copy, served, plan_change, p);
 	marks_first(p, copy->database);
 	for (size_t i = 0; i < served->n; i++)
-		p->bytes_now += record_bytes(served->record[i].key, served->record[i].value);
+		p->bytes_now +=
+		    plan_record_bytes(served->record[i].key.len, served->record[i].value.len);
 	p->bytes = p->bytes_now;
 	for (size_t i = 0; i < p->n; i++) {
 		const struct plan_step *s = &p->step[i];
@@ -377,7 +378,7 @@ void plan_make(struct plan *p, const struct db_args *a, const struct content *co
 		p->added += now.len == 0;
 		p->deleted += now.len != 0 && s->value.len == 0;
 		p->replaced += now.len != 0 && s->value.len != 0;
-		p->bytes += record_bytes(s->key, s->value);
-		p->bytes -= record_bytes(s->key, now);
+		p->bytes += plan_record_bytes(s->key.len, s->value.len);
+		p->bytes -= plan_record_bytes(s->key.len, now.len);
 	}
 }

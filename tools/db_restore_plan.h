@@ -27,5 +27,7 @@ struct plan {
 void plan_make(struct plan *p, const struct db_args *a, const struct content *copy,
 	       const struct content *served);
 void plan_free(struct plan *p);
+/* What a record takes in the database's file. value_len: without the header */
+size_t plan_record_bytes(size_t key_len, size_t value_len);
 
 #endif

@@ -100,21 +100,24 @@ static void name_of_file(const char *file, char name[CONTENT_NAME_SIZE])
 	(void)snprintf(name, CONTENT_NAME_SIZE, "%.*s", (int)len, file);
 }
 
-int db_source_open(struct tool *t, const struct db_args *a, struct db_source *s)
+int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s)
 {
 	char why[256];
-	int code = db_source_find(t, a->file, s), rc;
 
-	if (code != 0)
-		return code;
-	rc = content_of_file(&s->content, s->path, why, sizeof(why));
-	if (rc != 0)
+	if (content_of_file(&s->content, s->path, why, sizeof(why)) != 0)
 		return tool_fail(t, TOOL_EXIT_FAILED, "%s cannot be read: %s", s->path, why);
 	if (a->database != NULL)
 		(void)snprintf(s->content.database, sizeof(s->content.database), "%s", a->database);
 	else if (s->content.database[0] == '\0')
 		name_of_file(s->file, s->content.database);
 	return 0;
+}
+
+int db_source_open(struct tool *t, const struct db_args *a, struct db_source *s)
+{
+	int code = db_source_find(t, a->file, s);
+
+	return code != 0 ? code : db_source_read(t, a, s);
 }
 
 void db_source_close(struct db_source *s)
@@ -126,15 +129,22 @@ void db_source_close(struct db_source *s)
 
 /* ---- what is served ---- */
 
-const char *db_state(struct json_object *status, const char *database)
+struct json_object *db_in_status(struct json_object *status, const char *database)
 {
 	for (size_t i = 0; i < field_count(status, "databases"); i++) {
 		struct json_object *db = field_at(status, "databases", i);
 
 		if (strcmp(field_text(db, "name", ""), database) == 0)
-			return field_text(db, "state", "");
+			return db;
 	}
 	return NULL;
+}
+
+const char *db_state(struct json_object *status, const char *database)
+{
+	struct json_object *db = db_in_status(status, database);
+
+	return db != NULL ? field_text(db, "state", "") : NULL;
 }
 
 int db_is_served(struct tool *t, struct json_object *status, const char *database)

@@ -41,10 +41,14 @@ struct db_source {
 /* Finds the file: a path, or a name in persistent_dir or here. 0, or the exit code of what was
  * reported. What is in s is to be closed whatever is answered. */
 int db_source_find(struct tool *t, const char *file, struct db_source *s);
-/* Reads it, too. content.database is known then. */
+/* Reads the file that was found. content.database is known then. */
+int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s);
+/* Both */
 int db_source_open(struct tool *t, const struct db_args *a, struct db_source *s);
 void db_source_close(struct db_source *s);
 
+/* Its member of "databases"; NULL: the cluster does not have it */
+struct json_object *db_in_status(struct json_object *status, const char *database);
 /* "ok", "fetching", "lost", "damaged"; NULL: the cluster does not have that database, "": it is
  * volatile */
 const char *db_state(struct json_object *status, const char *database);

@@ -3,6 +3,7 @@ sbin_PROGRAMS += cotdb
 cotdb_SOURCES = \
 	tools/ask.c \
 	tools/ask.h \
+	tools/backup_file.c tools/backup_file.h \
 	tools/clean.c tools/clean.h \
 	tools/command_addresses.c \
 	tools/command_begin.c \

@@ -341,6 +341,8 @@ void status_text_nodes(struct json_object *status, FILE *out, const char *indent
 		const char *reason = field_text(node, "reason", "none");
 		bool is_self = field_bool(node, "is_self", false);
 		bool is_pending = field_bool(node, "is_fencing_pending", false);
+		bool is_draining = field_bool(node, "is_draining", false);
+		bool has_reason = strcmp(reason, "none") != 0;
 		char pending[512] = "";
 
 		if (is_pending && strcmp(field_text(node, "state", ""), "absent") == 0)
@@ -361,10 +363,10 @@ void status_text_nodes(struct json_object *status, FILE *out, const char *indent
 			      : !field_bool(node, "is_connected", false) ? "-"
 			      : node_has_cpg(node)			 ? "up, cpg"
 									 : "up");
-		table_addf(&t, "%s%s%s%s",
-			   field_bool(node, "is_draining", false) ? "it drains; " : "", pending,
-			   is_pending && strcmp(reason, "none") != 0 ? "; " : "",
-			   strcmp(reason, "none") != 0 ? field_text(node, "sentence", reason) : "");
+		table_addf(&t, "%s%s%s%s%s", is_draining ? "draining" : "",
+			   is_draining && (is_pending || has_reason) ? "; " : "", pending,
+			   is_pending && has_reason ? "; " : "",
+			   has_reason ? field_text(node, "sentence", reason) : "");
 	}
 	table_print(&t, out, indent);
 }

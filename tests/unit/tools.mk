@@ -31,6 +31,7 @@ tests_unit_test_smbd_claim_SOURCES = tests/unit/test_smbd_claim.c agent/smbd_cla
 tests_unit_test_smbd_claim_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_smbd_claim_LDADD = libcotdb-base.a $(CMOCKA_LIBS)
 tests_unit_test_content_SOURCES = tests/unit/test_content.c \
+	tools/backup_file.c tools/backup_file.h \
 	tools/content.c tools/content.h tools/db_args.c tools/db_restore_plan.c tools/db_restore_plan.h \
 	tools/clean.c tools/clean.h tools/db_source.h tools/meaning.c tools/meaning.def tools/meaning.h \
 	tools/text_list.c tools/text_list.h \

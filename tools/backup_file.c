@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * backup_file.c: see backup_file.h.
+ *
+ * The format is what ctdb restoredb reads (ctdb/tools/ctdb.c and ctdb/protocol/protocol_types.c): a header, then
+ * buffers of records. backupdb does not empty a file that is there already, so the end of an older and longer backup
+ * may follow them.
+ */
+#include "backup_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define BACKUP_VERSION 3U
+
+struct file_header {
+	uint64_t version, time, flags, buffers, records;
+	char database[BACKUP_NAME_SIZE];
+};
+
+struct buffer_header {
+	uint32_t db_id, records;
+	uint64_t bytes;
+};
+
+struct record_header {
+	uint32_t bytes, reqid, key_len, data_len;
+};
+
+static int bytes_read(struct backup *b, void *to, size_t len)
+{
+	if (fread(to, 1, len, b->file) == len)
+		return 0;
+	return ferror(b->file) ? -errno : -EBADMSG;
+}
+
+static int bytes_skip(struct backup *b, uint64_t len)
+{
+	uint8_t few[BUFSIZ];
+
+	if (len <= sizeof(few)) /* a seek is a system call */
+		return bytes_read(b, few, (size_t)len);
+	return fseeko(b->file, (off_t)len, SEEK_CUR) == 0 ? 0 : -errno;
+}
+
+int backup_open(struct backup *b, const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	struct file_header h;
+	struct stat st;
+
+	*b = (struct backup){ .file = fd >= 0 ? fdopen(fd, "r") : NULL };
+	if (b->file == NULL) {
+		int rc = -errno;
+
+		if (fd >= 0)
+			(void)close(fd);
+		return rc;
+	}
+	if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size < (off_t)sizeof(h) ||
+	    bytes_read(b, &h, sizeof(h)) != 0 || h.version != BACKUP_VERSION)
+		return -ENOMSG;
+	if (memchr(h.database, '\0', sizeof(h.database)) == NULL)
+		return -EBADMSG;
+	memcpy(b->database, h.database, sizeof(b->database));
+	b->flags = (uint32_t)h.flags;
+	b->file_left = (uint64_t)st.st_size - sizeof(h);
+	b->buffers_left = h.buffers;
+	b->records_left = h.records;
+	return 0;
+}
+
+static int buffer_begin(struct backup *b)
+{
+	struct buffer_header h;
+	int rc = b->file_left >= sizeof(h) ? bytes_read(b, &h, sizeof(h)) : -EBADMSG;
+
+	if (rc != 0)
+		return rc;
+	if (h.bytes > b->file_left - sizeof(h) || h.records > b->records_left)
+		return -EBADMSG;
+	b->file_left -= sizeof(h) + h.bytes;
+	b->buffers_left--;
+	b->records_left -= h.records;
+	b->buffer_left = h.bytes;
+	b->buffer_records_left = h.records;
+	return 0;
+}
+
+int backup_next(struct backup *b)
+{
+	struct record_header h;
+	int rc = bytes_skip(b, b->unread);
+
+	b->unread = 0;
+	while (rc == 0 && b->buffer_records_left == 0) {
+		if (b->buffer_left != 0)
+			return -EBADMSG;
+		if (b->buffers_left == 0)
+			return b->records_left == 0 ? 0 : -EBADMSG;
+		rc = buffer_begin(b);
+	}
+	if (rc == 0)
+		rc = bytes_read(b, &h, sizeof(h));
+	if (rc != 0)
+		return rc;
+	if (h.bytes > b->buffer_left || h.data_len < CTDB_RECORD_HEADER_SIZE ||
+	    h.bytes != (uint64_t)h.key_len + h.data_len + sizeof(h))
+		return -EBADMSG;
+	b->buffer_left -= h.bytes;
+	b->buffer_records_left--;
+	b->key_len = h.key_len;
+	b->data_len = h.data_len;
+	b->unread = h.bytes - sizeof(h);
+	return 1;
+}
+
+int backup_record(struct backup *b, struct ctdb_rec_data *r)
+{
+	size_t len = (size_t)b->unread;
+
+	free(b->bytes);
+	b->bytes = malloc(len);
+	if (b->bytes == NULL)
+		return -ENOMEM;
+	b->unread = 0;
+	*r = (struct ctdb_rec_data){ .key = slice_of(b->bytes, b->key_len),
+				     .data = slice_of(b->bytes + b->key_len, b->data_len) };
+	return bytes_read(b, b->bytes, len);
+}
+
+void backup_close(struct backup *b)
+{
+	if (b->file != NULL)
+		(void)fclose(b->file);
+	free(b->bytes);
+}

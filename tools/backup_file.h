@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* backup_file.h: reads a file of `ctdb backupdb`, one record after the other */
+#ifndef COTDB_BACKUP_FILE_H
+#define COTDB_BACKUP_FILE_H
+
+#include <stdint.h>
+#include <stdio.h>
+#include "lib/payload.h"
+
+#define BACKUP_NAME_SIZE 64U
+
+struct backup {
+	char database[BACKUP_NAME_SIZE];
+	uint32_t flags;		    /* CTDB_DB_* */
+	uint32_t key_len, data_len; /* of the current record; its data begin with their header */
+
+	/* The reader's own */
+	FILE *file;
+	uint64_t file_left, buffer_left, unread; /* bytes */
+	uint64_t buffers_left, records_left;
+	uint32_t buffer_records_left;
+	uint8_t *bytes;
+};
+
+/* All return -EBADMSG if the file is damaged or cut off, or another -errno. */
+
+/* -ENOMSG: the file is something else. Call backup_close() whatever is returned. */
+int backup_open(struct backup *b, const char *path);
+/* Goes to the next record, and reads only its lengths. 1: there is one; 0: the backup has ended */
+int backup_next(struct backup *b);
+/* Reads the current record, once. It is lent until the next call. */
+int backup_record(struct backup *b, struct ctdb_rec_data *r);
+void backup_close(struct backup *b);
+
+#endif
