@@ -178,47 +178,96 @@ static void a_decided_commit_copies_no_large_file(void **state)
 	assert_int_equal(files_like(w, ".checkpoint", NULL, 0), 0);
 }
 
-enum { SMALL = 6000, SHORT_BYTES = 30, LONG_BYTES = 200 };
+enum { SMALL = 3000, LONG_BYTES = 400, ROUNDS = 6 };
 
-/* Gives each step-th record so many bytes */
-static void small_commit(struct world *w, uint32_t step, size_t len)
+#define FILLER slice_of("__cotdb_filler_2__", strlen("__cotdb_filler_2__"))
+
+/* len[key]: of that record in the commit, 0 if it is not in it. One of a header's length is deleted. */
+static void small_commit(struct tdb_context *tdb, const uint32_t len[SMALL], bool has_filler)
 {
 	static uint8_t buf[SMALL * 2 * LONG_BYTES];
 	struct writer out = writer_of(buf, sizeof(buf));
+	struct ctdb_rec_buffer b = { P, has_filler };
 
-	ctdb_rec_buffer_encode(&out, &(struct ctdb_rec_buffer){ P, SMALL / step });
-	for (uint32_t key = 0; key < SMALL; key += step)
-		ctdb_rec_data_encode(
-		    &out, &(struct ctdb_rec_data){ .key = slice_of(&key, sizeof(key)),
-						   .data = slice_of(value_of(key).p, len) });
+	for (uint32_t key = 0; key < SMALL; key++)
+		b.count += len[key] != 0;
+	ctdb_rec_buffer_encode(&out, &b);
+	for (uint32_t key = 0; key < SMALL; key++)
+		if (len[key] != 0)
+			ctdb_rec_data_encode(
+			    &out,
+			    &(struct ctdb_rec_data){ .key = slice_of(&key, sizeof(key)),
+						     .data = slice_of(value_of(key).p, len[key]) });
+	if (has_filler)
+		ctdb_rec_data_encode(&out,
+				     &(struct ctdb_rec_data){ .key = FILLER, .data = value_of(0) });
 	assert_int_equal(
-	    records_commit(tdb_of(w), &(struct core_change){ .records = slice_of(buf, out.len) }),
+	    records_commit(
+		tdb, &(struct core_change){ .records = slice_of(buf, out.len), .deletes = true }),
 	    0);
 }
 
-static void many_records_grow_in_one_commit(void **state)
+/* others: how many records there are besides */
+static void assert_small(struct tdb_context *tdb, const uint32_t len[SMALL], int others)
 {
-	struct world *w = *state;
-	const struct slice taken = slice_of("__cotdb_filler_1__", strlen("__cotdb_filler_1__"));
-
-	assert_int_equal(opened(w).seq, 0);
-	small_commit(w, 1, SHORT_BYTES);
-	small_commit(w, 6, LONG_BYTES);
-	assert_int_equal(tdb_traverse_read(tdb_of(w), NULL, NULL), SMALL + 1);
-	assert_int_equal(records_store(tdb_of(w), taken, value_of(0)), 0);
-	small_commit(w, 3, LONG_BYTES);
-	assert_int_equal(tdb_traverse_read(tdb_of(w), NULL, NULL), SMALL + 2);
-	assert_true(tdb_exists(tdb_of(w), records_data(taken)));
-	assert_int_equal(tdb_check(tdb_of(w), NULL, NULL), 0);
 	for (uint32_t key = 0; key < SMALL; key++) {
-		TDB_DATA is = tdb_fetch(tdb_of(w), records_data(slice_of(&key, sizeof(key))));
+		TDB_DATA is = tdb_fetch(tdb, records_data(slice_of(&key, sizeof(key))));
+		size_t wanted = len[key] > RECORD_HEADER_SIZE ? len[key] : 0;
 
-		assert_true(slice_equal(
-		    slice_of(is.dptr, is.dsize),
-		    slice_of(value_of(key).p, key % 3 == 0 ? LONG_BYTES : SHORT_BYTES)));
+		assert_true(
+		    slice_equal(slice_of(is.dptr, is.dsize), slice_of(value_of(key).p, wanted)));
+		others += wanted != 0;
 		free(is.dptr);
 	}
-	assert_false(opened(w).is_damaged);
+	assert_int_equal(tdb_traverse_read(tdb, NULL, NULL), others);
+	assert_int_equal(tdb_check(tdb, NULL, NULL), 0);
+}
+
+/* The first two commits give all records one length and then a greater one, the others are by chance */
+static void many_records_change_in_one_commit(void **state)
+{
+	struct world *w = *state;
+
+	for (unsigned int seed = 0; seed < 20; seed++) {
+		uint32_t len[SMALL], stored[SMALL] = { 0 }, keys = 1000 + 100 * seed;
+
+		srandom(seed);
+		assert_int_equal(opened(w).seq, 0);
+		for (uint32_t round = 1; round <= ROUNDS; round++) {
+			memset(len, 0, sizeof(len));
+			for (uint32_t key = 0; key < keys; key++) {
+				long dice = random() % 8;
+
+				if (round <= 2)
+					len[key] = (50 + 7 * seed) * round;
+				else if (dice == 1)
+					len[key] = RECORD_HEADER_SIZE;
+				else if (dice > 1)
+					len[key] = 25 + (uint32_t)random() % (LONG_BYTES - 25);
+				stored[key] = len[key] != 0 ? len[key] : stored[key];
+			}
+			small_commit(tdb_of(w), len, false);
+			assert_small(tdb_of(w), stored, 1);
+		}
+		assert_false(opened(w).is_damaged);
+		store_db_close(&w->engine, P);
+		shell("rm %s*", path_of(w));
+	}
+}
+
+static void a_client_may_use_the_key_of_a_filler(void **state)
+{
+	struct world *w = *state;
+	uint32_t len[SMALL] = { 0 };
+
+	assert_int_equal(opened(w).seq, 0);
+	for (uint32_t round = 1; round <= 3; round++) {
+		for (uint32_t key = 0; key < 2000; key += round == 1 ? 1 : 2)
+			len[key] = 50 * round;
+		small_commit(tdb_of(w), len, round == 2);
+		assert_small(tdb_of(w), len, round == 1 ? 1 : 2);
+		assert_int_equal(tdb_exists(tdb_of(w), records_data(FILLER)), round > 1);
+	}
 }
 
 static int tests_run(void)
@@ -228,7 +277,8 @@ static int tests_run(void)
 		WORLD(a_worker_that_is_killed_sends_nothing_twice),
 		WORLD(the_log_of_a_large_file_begins_before_the_decision),
 		WORLD(a_decided_commit_copies_no_large_file),
-		WORLD(many_records_grow_in_one_commit),
+		WORLD(many_records_change_in_one_commit),
+		WORLD(a_client_may_use_the_key_of_a_filler),
 		WORLD(a_file_at_its_limit_takes_what_fits),
 	};
 
