@@ -27,7 +27,7 @@ void engine_after_event(struct engine *e)
 void engine_stop(struct engine *e, enum reason why, const char *text)
 {
 	assert_int_equal(why, REASON_ENGINE_RESTARTING);
-	assert_non_null(strstr(text, "test.tdb"));
+	assert_non_null(strstr(text, ".tdb"));
 	e->is_stopping = true;
 	stopping->stops++;
 }

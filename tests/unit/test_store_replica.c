@@ -217,6 +217,35 @@ static void test_worker_killed(void **state)
 	}
 }
 
+static bool has_stopped(struct world *w)
+{
+	return w->stops > 0;
+}
+
+/* The commit that waits behind it would sync the file again, be told that all is well, and remove the log */
+static void test_failed_mend_stops_all_work(void **state)
+{
+	struct world *w = *state;
+	const char *name;
+	char path[256];
+	uint8_t buf[512];
+
+	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
+	apply(w, records_of(buf, sizeof(buf), 1, "one", 3), 9, 7);
+	assert_int_equal(store_db_path(&w->engine, P, &name), 0);
+	snprintf(path, sizeof(path), "%s", name);
+	store_db_close(&w->engine, P);
+	commit_interrupted(path);
+	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
+	assert_int_equal(unlink(path), 0);
+	store_commit_apply(
+	    &w->engine, P, 7,
+	    &(struct core_change){ .records = records_of(buf, sizeof(buf), 4, "two", 4) });
+	assert_true(run_for(w, has_stopped, WAIT_MS));
+	assert_int_equal(w->engine.store->jobs->type, IPC_WORK_APPLY);
+	assert_null(w->engine.store->jobs->worker);
+}
+
 /* The file has a list that was cut: the records behind are still there, but nobody finds them. It
  * stays as it is. */
 static void test_cut_list(void **state)
@@ -251,8 +280,9 @@ static void test_cut_list(void **state)
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
-		WORLD(test_commit),	   WORLD(test_transfer), WORLD(test_lost_space),
-		WORLD(test_worker_killed), WORLD(test_cut_list),
+		WORLD(test_commit),	WORLD(test_transfer),
+		WORLD(test_lost_space), WORLD(test_worker_killed),
+		WORLD(test_cut_list),	WORLD(test_failed_mend_stops_all_work),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -115,10 +115,13 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		db->is_mend_due = false;
 		log_info("what an interrupted commit had left in a file is wiped | db=%s",
 			 db->name);
-	} else if (rc == -EIO && (db->flags & DB_PERSISTENT) != 0) {
-		/* No later sync would tell what this one has lost; the next start has the log */
-		engine_stop(s->engine, REASON_ENGINE_RESTARTING,
-			    "a database's file cannot be written");
+	} else if ((rc == -EIO || rc == -ENOSPC || rc == -EDQUOT) &&
+		   (db->flags & DB_PERSISTENT) != 0) {
+		char text[sizeof(db->name) + 32];
+
+		/* No later sync would tell what this one has lost. With this reason the log stays for the next start. */
+		(void)snprintf(text, sizeof(text), "the file of %s cannot be written", db->name);
+		engine_stop(s->engine, REASON_ENGINE_RESTARTING, text);
 	}
 	job_free(x);
 }
@@ -292,6 +295,9 @@ static int job_send(struct store_worker *w, struct store_job *x)
 
 void store_jobs_assign(struct store *s)
 {
+	/* After a failure the next job might remove a log that is still needed */
+	if (s->engine->is_stopping)
+		return;
 	for (struct store_job *x = s->jobs; x != NULL; x = x->next) {
 		struct store_worker *w;
 
