@@ -57,7 +57,8 @@ static int part_commit(struct restore_commit *c, size_t done)
 int restore_commit(struct restore_commit *c, const struct plan *p)
 {
 	bool ends_partial = c->makes_whole || !c->is_partial;
-	size_t most_steps = p->bytes_now > LARGE_BYTES ? LARGE_PART_STEPS : SIZE_MAX;
+	bool is_large = p->bytes_now > LARGE_BYTES || (p->bytes > LARGE_BYTES && p->added < p->n);
+	size_t most_steps = is_large ? LARGE_PART_STEPS : SIZE_MAX;
 	size_t most = 0, part = 0;
 	int rc = 0;
 

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 #include "daemon/common/log.h"
 #include "daemon/common/space.h"
 #include "daemon/common/tdb_rc.h"
@@ -105,6 +106,14 @@ void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *l
 			    tdb_name(tdb), strerror(-rc));
 }
 
+/* tdb_map_size() would not know what another worker has added */
+static bool is_quickly_copied(struct tdb_context *tdb)
+{
+	struct stat st;
+
+	return fstat(tdb_fd(tdb), &st) == 0 && st.st_size <= WAL_SLOW_COPY_BYTES;
+}
+
 static int apply_logged(struct tdb_context *tdb, const struct core_change *change)
 {
 	int rc;
@@ -124,7 +133,7 @@ int worker_apply(struct tdb_context *tdb, const struct core_change *change, uint
 	rc = *log_at == 0 ? wal_close(tdb) : 0; /* that of a worker that was killed */
 	if (rc != 0)
 		return rc;
-	if (!change->is_whole && tdb_map_size(tdb) <= WAL_SLOW_COPY_BYTES)
+	if (!change->is_whole && is_quickly_copied(tdb))
 		worker_log_begin(tdb, change->records, log_at);
 	if (!change->is_whole && *log_at != 0 &&
 	    space_for_log(tdb_fd(tdb), change->records.len + WAL_BYTES, true)) {

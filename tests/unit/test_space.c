@@ -125,9 +125,9 @@ static void commit_needs_room(void **state)
 	assert_int_equal(space_for_commit(fd, 100, true), -ENOSPC);
 	if (free_now() > 200 * MIB)
 		assert_int_equal(space_for_commit(fd, 100, false), 0);
-	assert_int_equal(ftruncate(fd, (off_t)free_now()), 0);
+	assert_int_equal(ftruncate(fd, 32 * MIB), 0);
 	assert_int_equal(space_for_undo(fd, 100, 1), 0);
-	assert_int_not_equal(space_for_undo(fd, 100, free_now() / 4096), 0);
+	assert_int_equal(space_for_undo(fd, free_now() + 16 * MIB, 1), -ENOSPC);
 	assert_int_equal(ftruncate(fd, 0), 0);
 	assert_int_equal(write(fd, path, sizeof(path)), sizeof(path));
 	assert_true(space_files(dir).bytes <= 1 * MIB);
