@@ -150,7 +150,7 @@ struct entry {
 /* -ENODATA: there is none */
 static int entry_read(const struct wal_file *f, uint64_t at, struct entry *e)
 {
-	uint8_t head[ENTRY_HEAD];
+	uint8_t head[ENTRY_HEAD] = { 0 };
 	struct cursor c = cursor_of(head, sizeof(head));
 	uint64_t sum;
 	uint32_t flags;
