@@ -21,7 +21,7 @@ TOLD = 2                # so many violations of a kind are printed in full
 
 class Users(threading.Thread):
     """Adds users on one node, which changes only while the cluster is whole. So each commit builds on all before it:
-    contents that have grown apart are a limit of cotdb (doc/design/contents.md)."""
+    contents that have grown apart are a limit of cotdb (doc/design/transactions.md)."""
 
     def __init__(self, admin, watch):
         super().__init__(daemon=True)

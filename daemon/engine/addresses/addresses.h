@@ -8,7 +8,7 @@
  *   address_link.c    which addresses have to stay off this node, because it has no link for them
  *   addresses.c       connects the book to the kernel, to other nodes, and to clients
  *
- * doc/design/addresses.md has the whole picture.
+ * doc/design/pacemaker.md has the whole picture.
  */
 #ifndef COTDB_ADDRESSES_H
 #define COTDB_ADDRESSES_H
