@@ -44,7 +44,7 @@ include tests/cli/local.mk
 include tests/sim/local.mk
 include tests/fuzz/local.mk
 include tests/bench/local.mk
-include tests/local.mk
+include tests/system/local.mk
 include doc/local.mk
 include packaging/local.mk
 

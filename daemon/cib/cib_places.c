@@ -12,7 +12,7 @@
  *
  * What may run only where another resource does is kept off with that. Each answer is one of no, maybe and
  * yes: a rule is decided when it is about what the admin has written down (cib_attribute_is_fixed()), and open when
- * it is about the time, or about what programs measure. tests/agent/test-cib-places compares with Pacemaker.
+ * it is about the time, or about what programs measure. tests/system/agent/test-cib-places compares with Pacemaker.
  */
 #include "config.h"
 

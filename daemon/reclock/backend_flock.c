@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * backend_flock.c: flock:/path: a lock on the whole file. GFS2 and OCFS2, with either cluster stack, keep it in their
- * DLM, which gives it to another node only when it has recovered from the loss of the holder (tests/vm).
+ * DLM, which gives it to another node only when it has recovered from the loss of the holder (tests/system/vm).
  */
 #include <sys/file.h>
 #include "lock_file.h"

@@ -11,7 +11,7 @@ import time
 from backup import backup
 from harness import Cluster, base, cotdb_status
 
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../ctdb")
+sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../system/ctdb")
 from peer import ATTACH_PERSISTENT, TRANS3_COMMIT, Peer, transaction            # noqa: E402
 
 SMALL_COMMITS, WAIT_S = 1500, 1800      # so many that the log is full once

@@ -11,7 +11,7 @@ import time
 from harness import Cluster, base, build, cotdb_status
 from meter import engine_pid, memory_kib
 
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../ctdb")
+sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../system/ctdb")
 from peer import Peer                                                           # noqa: E402
 
 DB, EMPTY = "growth.tdb", "empty.tdb"
@@ -39,7 +39,7 @@ class Records:
             self.c.sh(k, f"ctdb attach {db}")
         for k in self.nodes:
             file, share = f"{self.c.host_run(k)}/cotdb/volatile/{db}.{k - 1}", self.n // len(self.nodes)
-            subprocess.run([f"{build.BUILD}/tests/ctdb/fill-db", file, str(k - 1), str(share), str(VALUE_BYTES),
+            subprocess.run([f"{build.BUILD}/tests/system/ctdb/fill-db", file, str(k - 1), str(share), str(VALUE_BYTES),
                             f"node{k}-", *options], check=True)
 
     def bench(self, *args):

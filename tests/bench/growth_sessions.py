@@ -29,14 +29,14 @@ class Server:
         self.env = {**os.environ, "SANDBOX_DIR": self.folder + "/sandbox", "TMPDIR": self.folder}
         self.options = ["--conf", smbd.write_client(self.folder), "--user", smbd.CREDENTIALS]
         self.uncs = [f"//10.77.0.{k}/{smbd.SHARE}" for k in range(1, NODES + 1)]
-        self.proc = subprocess.Popen([HERE + "/../samba/smb.py", name, str(NODES)], env=self.env, stdin=-1, stdout=-1,
-                                     text=True)
+        self.proc = subprocess.Popen([HERE + "/../system/samba/smb.py", name, str(NODES)], env=self.env, stdin=-1,
+                                     stdout=-1, text=True)
         if "serving\n" not in self.proc.stdout:
             raise SystemExit(f"growth: {name} did not start")
         self.client = self.start("sessions.py", stdin=-1)
 
     def start(self, program, *args, **options):
-        return subprocess.Popen([TOOL, "client", f"{HERE}/../samba/{program}", *self.options, *args, *self.uncs],
+        return subprocess.Popen([TOOL, "client", f"{HERE}/../system/samba/{program}", *self.options, *args, *self.uncs],
                                 env=self.env, stdout=-1, text=True, **options)
 
     def connect(self, n):

@@ -11,7 +11,7 @@ import shutil
 import sys
 
 HERE = os.path.dirname(os.path.realpath(__file__))
-sys.path[:0] = [HERE, HERE + "/../cluster", HERE + "/../samba"]
+sys.path[:0] = [HERE, HERE + "/../system/cluster", HERE + "/../system/samba"]
 import page                                                                     # noqa: E402
 from smb import Samba, smbd                                                     # noqa: E402
 from life import Life                                                           # noqa: E402

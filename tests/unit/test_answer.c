@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * test_answer.c: what a client gets that has registered as a process of Samba (answer.def). tests/samba/long-answers
- * drives real Samba into the rows; each test here of a row that it leaves out says why it has to.
+ * test_answer.c: what a client gets that has registered as a process of Samba (answer.def).
+ * tests/system/samba/long-answers drives real Samba into the rows; each test here of a row that it leaves out says why it has to.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * test_cib_settings.c: where a setting's value comes from: own, referred, template, group, clone,
- * defaults, and rules. tests/agent/test-cib-settings asks Pacemaker itself the same.
+ * defaults, and rules. tests/system/agent/test-cib-settings asks Pacemaker itself the same.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -98,7 +98,8 @@ static void test_addresses(void **state)
 	peer_close(p);
 }
 
-/* addtickle, deltickle and gratarp for what does not move, or is not here; tests/cluster/test-tickle has the rest */
+/* addtickle, deltickle and gratarp for what does not move, or is not here;
+ * tests/system/cluster/test-tickle has the rest */
 static void test_tickles_refused(void **state)
 {
 	struct peer *p = peer_open();

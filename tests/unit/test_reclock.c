@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * test_reclock.c: the recovery lock, with two real helper processes as two nodes of a cluster file
- * system would be. The backends of a DLM need a kernel that has one: tests/vm.
+ * system would be. The backends of a DLM need a kernel that has one: tests/system/vm.
  */
 #include "config.h"
 
@@ -274,7 +274,7 @@ static void a_node_without_a_dlm_may_get_one(void **state)
 #endif
 }
 
-/* ---- mutex helpers: path is a script. Those of the package ctdb are in tests/cluster. ---- */
+/* ---- mutex helpers: path is a script. Those of the package ctdb are in tests/system/cluster. ---- */
 
 static void script(const char *body)
 {

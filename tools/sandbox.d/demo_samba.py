@@ -108,7 +108,7 @@ def move(copier, idle, what, act, *undo):
     row = watch(copier, idle, act, PATIENCE)
     say(f"{'its node has given up the address':55} {seconds(0.0)}")
     told(row)
-    type_in(node, "crm_resource", "--wait", "--timeout", "60s")      # causes.py in tests/samba says why
+    type_in(node, "crm_resource", "--wait", "--timeout", "60s")      # causes.py in tests/system/samba says why
     type_in(node, "crm", *undo, *[node] * (undo[0] == "node"))
     type_in(node, "crm_resource", "--wait", "--timeout", "60s")
     smbd.all_serve(90)

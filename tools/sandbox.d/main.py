@@ -57,7 +57,7 @@
   sandbox down              end everything and delete SANDBOX_DIR
 
 NODE is a host's name, or nodeK for the K-th node, whatever its name and nodeid are. The project's tests
-use names that tell nothing of the order (tests/cluster/harness.py).
+use names that tell nothing of the order (tests/system/cluster/harness.py).
 
 Every node has its own pid, mount, uts, ipc and net namespaces; its own /etc, /var/lib and
 /var/cache laid over the host's, and /var/log (all kept over reboots, on the host in

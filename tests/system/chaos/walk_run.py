@@ -1,0 +1,210 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""walk_run.py: one walk: a cluster with Samba, its clients, the steps of a seed, and the checks."""
+import collections, contextlib, itertools, os, shutil, subprocess, sys, threading, time
+import xml.etree.ElementTree as ET
+
+import check_locks, check_nodes, walk_steps
+from faults import NotNow
+from harness import PATIENCE, Cluster, base, daemon, say
+from run import Failure, crashes, keep
+from walk_admin import MONITOR_S, TOKEN_MS, Admin
+from walk_history import History
+from walk_watch import Watch
+import smbd        # of the sandbox, which harness.py knows the way to
+
+HERE = os.path.dirname(os.path.realpath(__file__))
+WHOLE_S, CLEAN_UP_S, ONCE_S, LIST_S = 100, 20, 20, 20
+STEADY_S = 2            # for so long all has to be well
+USER_EVERY_S, FIRST_UID = 4, 20000
+TOLD = 2                # so many violations of a kind are printed in full
+
+
+class Users(threading.Thread):
+    """Adds users on one node, which changes only while the cluster is whole. So each commit builds on all before it:
+    contents that have grown apart are a limit of cotdb (doc/design/transactions.md)."""
+
+    def __init__(self, admin, watch):
+        super().__init__(daemon=True)
+        self.admin, self.watch, self.node, self.ending = admin, watch, 1, threading.Event()
+
+    def run(self):
+        for uid in itertools.count(FIRST_UID):
+            if self.ending.wait(USER_EVERY_S):
+                return
+            k, name, begin = self.node, f"user{uid}", time.monotonic()
+            try:
+                self.admin.run(k, f"echo {name}:x:{uid}:{smbd.UID}::/:/bin/false >>/etc/passwd && "
+                                  f"printf 'secret\\nsecret\\n' | timeout -s KILL 8 smbpasswd -s -a {name}")
+                self.watch.note(begin, "user", k, name)
+            except NotNow:
+                pass
+
+
+class Walk:
+    def __init__(self, cluster, seed):
+        self.c, self.seed, self.path = cluster, seed, base.SANDBOX + "/history"
+        self.nodes = range(1, cluster.n + 1)
+        cluster.sh(1, "crm configure <<END\n" + "".join(
+            f"set {r}.monitor.timeout {MONITOR_S}s\n" for r in (daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2"))
+            + "commit\nEND")
+        self.watch, self.admin = Watch(self.path), Admin(cluster, lambda text: say("  " + " ".join(text.split())))
+        self.users = Users(self.admin, self.watch)
+        self.watch.start()
+        self.users.start()
+        self.clients = self.start_clients(seed)
+
+    def start_clients(self, how):
+        return subprocess.Popen([*base.SELF, "client", "/usr/bin/python3", "-EB", HERE + "/walk_clients.py", self.path,
+                                 str(how), smbd.CREDENTIALS, *map(self.admin.address, self.nodes)], stdin=-1,
+                                start_new_session=True)
+
+    def engines(self):
+        """A word for each node's engine, if all are active together"""
+        says = [(self.c.boots(k), self.c.daemon(k)) for k in self.nodes]
+        return self.c.active() and all(s for _, s in says) and [f"{boots}.{s['engine_pid']}" for boots, s in says]
+
+    def pacemaker_lacks(self):
+        try:
+            status = ET.fromstring(self.admin.on_one("timeout 5 crm_mon -1 --output-as=xml"))
+            for resource in daemon.RESOURCE, "p_smbd":
+                started = status.findall(f"resources//resource[@id='{resource}'][@role='Started'][@failed='false']")
+                if len(started) < self.c.n:
+                    return f"Pacemaker runs {resource} on {len(started)} nodes"
+            if len(status.findall("nodes/node[@online='true'][@unclean='false'][@shutdown='false']")) < self.c.n:
+                return "not all nodes are online"
+            # not `crm_resource --wait`, which waits for ever for a monitor whose failure has expired (2.1.5)
+            dc = status.find("summary/current_dc").get("name")
+            if "S_IDLE" not in self.admin.on_one(f"timeout 5 crmadmin --status {dc} 2>&1"):
+                return "Pacemaker is not idle"
+        except (NotNow, ET.ParseError) as e:
+            return f"Pacemaker does not answer: {e}"
+
+    def lacks(self):
+        """What keeps the cluster from being whole; None if it is, which is written down"""
+        is_put_back, begin = self.admin.put_back(), time.monotonic()
+        if not (engines := self.engines()):
+            return "not all nodes are active"
+        if text := self.pacemaker_lacks():
+            return text
+        if not is_put_back:
+            return "not everything could be put back"
+        time.sleep(STEADY_S)
+        try:
+            base.until(lambda: not self.unserved(begin), STEADY_S * PATIENCE, "answer", 0.2)
+        except TimeoutError:
+            return "clients are not served: " + " ".join(self.unserved(begin))
+        if text := self.pacemaker_lacks():
+            return text
+        if self.engines() != engines:
+            return "an engine has ended"
+        self.watch.note(begin, "whole", 0, *engines)
+
+    def unserved(self, since):
+        served = dict(self.watch.served)
+        return [client for client, at in served.items() if at < since] + \
+            [f"node{k}" for k in self.nodes if not any(client.endswith(f"@{k}") for client in served)]
+
+    def wait_whole(self):
+        begin = cleaned = time.monotonic()
+        while text := self.lacks():
+            if not self.watch.is_alive() or self.clients.poll() is not None:
+                raise Failure("the walk's own watch or clients have ended")
+            if time.monotonic() - begin > WHOLE_S * PATIENCE:
+                raise Failure(f"not whole {WHOLE_S * PATIENCE} s after everything was put back: {text}\n"
+                              + self.c.sandbox("status") + self.c.run(1, "crm_mon -1rf; cotdb status").stdout)
+            if time.monotonic() - cleaned > CLEAN_UP_S:
+                say("  " + text.splitlines()[0])
+                self.admin.clean_up()
+                cleaned = time.monotonic()
+            time.sleep(1.5)
+        say(f"  whole after {time.monotonic() - begin:.1f} s")
+
+    def list_users(self, k):
+        begin = time.monotonic()
+        names = [line.partition(":")[0] for line in self.c.sh(k, "pdbedit -L", LIST_S * PATIENCE).splitlines()]
+        self.watch.note(begin, "users", k, *names)
+
+    def one_round(self, r, number):
+        say(f"round {number}: {r}")
+        self.users.node = r.writer
+        for wait_s, step, is_end in r.moves():
+            time.sleep(wait_s)
+            self.watch.note(time.monotonic(), "undo" if is_end else "step", step.node, step.kind)
+            self.admin.end(step) if is_end else self.admin.do(step)
+        time.sleep(r.rest_s)
+        self.admin.heal()
+        self.wait_whole()
+        with contextlib.suppress(SystemExit, subprocess.TimeoutExpired):    # the last lists have to succeed
+            self.list_users(r.writer % self.c.n + 1)
+
+    def end_clients(self):
+        """Whether each has got its answer"""
+        self.users.ending.set()
+        self.clients.stdin.close()
+        return self.clients.wait() == 0
+
+    def go_on(self, seconds, only):
+        """All rounds that begin in this time (or the one with the number `only`, again and again); raises Failure"""
+        self.wait_whole()
+        until, rounds = time.monotonic() + seconds, enumerate(walk_steps.rounds(self.seed, self.c.n), 1)
+        for number, r in itertools.repeat(next(itertools.islice(rounds, only - 1, None))) if only else rounds:
+            if time.monotonic() >= until:
+                break
+            self.one_round(r, number)
+        if not self.end_clients():
+            raise Failure("the cluster is whole, and clients wait")
+        self.watch.note(time.monotonic(), "whole", 0, *self.engines() or ["none"] * self.c.n)
+        time.sleep(check_locks.GRACE_S)         # from then on no refusal has an excuse
+        self.clients = self.start_clients("once")
+        try:
+            self.clients.wait(ONCE_S * PATIENCE)
+        except subprocess.TimeoutExpired:
+            self.clients.kill()
+            raise Failure("the cluster is whole, and the last client waits")
+        for k in self.nodes:
+            self.list_users(k)
+
+
+def check(path):
+    """The kinds of violations, with their numbers; prints them"""
+    with open(path) as f:
+        history = History(f)
+    violations, kinds = [], collections.Counter()
+    for one in check_locks.check, check_nodes.check:
+        found, numbers = one(history)
+        say(", ".join(f"{k} {v}" for k, v in numbers.items()))
+        violations += found
+    start = history.events["whole"][0].end if violations else 0
+    for v in sorted(violations, key=lambda v: v.at):
+        kinds[v.kind] += 1
+        if kinds[v.kind] <= TOLD or v.kind in ("spared", "needless", "restarted", "blamed"):
+            v.text += f" ({v.at / 1e9 - start:.0f} s into the walk)"
+            print(v.tell(history.story() if kinds[v.kind] <= TOLD else []), flush=True)
+    return kinds
+
+
+def walk(seed, nodes, seconds, only=None):
+    """One run; ends the program when it fails"""
+    say(f"seed {seed}: tests/system/chaos/walk --seed {seed} --nodes {nodes} --seconds {seconds}"
+        + f" --only {only}" * bool(only))
+    with Cluster(nodes, "--samba", "--spare-network", "--token", TOKEN_MS, "--timeout", "180") as c:
+        run, failures = Walk(c, seed), []
+        try:
+            run.go_on(seconds, only)
+        except (Failure, SystemExit, subprocess.TimeoutExpired) as e:
+            failures.append(str(e))
+        except KeyboardInterrupt:
+            failures.append("the walk was interrupted")
+        finally:
+            run.end_clients()
+            run.watch.end()
+        kinds = check(run.path)
+        failures += crashes(nodes)
+        if failures or kinds:
+            folder = keep(f"walk-{seed}", nodes)
+            shutil.copy(run.path, folder)
+            print("\n".join(failures))
+    if failures or kinds:
+        sys.exit(f"seed {seed}, {nodes} nodes: " + "".join(f"{n} {kind}, " for kind, n in kinds.items())
+                 + f"{len(failures)} failures; kept in {folder}")
+    say(f"seed {seed}, {nodes} nodes: all is well")

@@ -1,0 +1,186 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""compare.py: what ctdbd's answers are (answers-RELEASE, kept here), where cotdb's are others, and the page about that.
+
+A file of answers has, for each try of commands.py and each different answer to it: the states in which it is given,
+the arguments, the exit code, and what is printed. "late": the command ended only because its time (-T) was up, or
+failed when it had tried for long.
+"""
+import errno, re, signal, subprocess, textwrap
+from typing import NamedTuple
+
+import clusters, commands
+
+HERE = clusters.HERE
+PAGE = HERE + "/../../../doc/ctdb-commands.md"
+
+
+class Answer(NamedTuple):
+    code: int
+    is_late: bool
+    lines: tuple
+
+    def text(self):
+        lines = [f"exit {self.code}{' late' * self.is_late}", *[f"| {line}".rstrip() for line in self.lines]]
+        return "\n".join(lines) + "\n"
+
+
+def subcommands():
+    """All that the command says it has"""
+    usage = subprocess.run(["ctdb"], stdout=-1, stderr=-2, text=True).stdout
+    return set(re.findall(r"^  ([a-z][\w-]*)  ", usage.partition("Commands:")[2], re.M))
+
+
+def reduced(asked):
+    """{(state, arguments): Answer} of what clusters.ask() gives"""
+    return {(state, arguments): Answer(code, code != 0 and took >= clusters.LIMIT_S,
+                                       tuple(commands.same(arguments, out)))
+            for state, tried in asked.items() for arguments, (code, out, _, took, _) in tried.items()}
+
+
+def write_answers(path, answers):
+    with open(path, "w") as f:
+        for arguments in dict.fromkeys(arguments for _, arguments in answers):
+            same = {}
+            for state in commands.STATES:
+                if (state, arguments) in answers:
+                    same.setdefault(answers[state, arguments], []).append(state)
+            for answer, states in same.items():
+                f.write(f"[{' '.join(states)}] {arguments}\n{answer.text()}")
+
+
+def read_answers(path):
+    answers = {}
+    with open(path) as f:
+        text = f.read()
+    for states, arguments, code, late, lines in re.findall(
+            r"^\[(.*?)\] (.*)\nexit (\d+)( late)?\n((?:\|.*\n)*)", text, re.M):
+        answer = Answer(int(code), bool(late), tuple(line[2:] for line in lines.splitlines()))
+        answers.update({(state, arguments): answer for state in states.split()})
+    return answers
+
+
+def stripped(answer):
+    return answer._replace(lines=tuple(line.rstrip() for line in answer.lines))
+
+
+def differences(theirs, ours):
+    """(state, arguments) of all that are not alike"""
+    return [key for key, answer in ours.items() if stripped(theirs[key]) != stripped(answer)]
+
+
+def states_of(key):
+    """The states that an entry of a row's table is about, with this release"""
+    words = key.partition(": ")[0].split()
+    return [w for w in words if w in commands.STATES] if words[0] in (*commands.STATES, commands.RELEASE) else []
+
+
+def reason(row, state, arguments):
+    """The key of the entry that explains a difference; None: there is none"""
+    for key in row.differs:
+        if state in states_of(key) and key.partition(": ")[2] in ("", arguments):
+            return key
+    return None
+
+
+def judge(theirs, ours):
+    """Faults: differences without a reason, and reasons without a difference"""
+    faults, used = [], set()
+    rows = {row.name: row for row in commands.ROWS}
+    for state, arguments in differences(theirs, ours):
+        row = rows[arguments.split()[0]]
+        found = reason(row, state, arguments)
+        if found:
+            used.add((row.name, found, state))
+        else:
+            faults.append(f"{state}: ctdb {arguments}: no reason is given for this difference:\n"
+                          f"--- ctdbd\n{theirs[state, arguments].text()}--- cotdb\n{ours[state, arguments].text()}")
+    faults += [f"{state}: ctdb {row.name}: there is no such difference any more: {row.differs[key]}"
+               for row in commands.ROWS for key in row.differs for state in states_of(key)
+               if (row.name, key, state) not in used]
+    return faults
+
+
+def has_said_why(name, code, printed, said):
+    """Of a command that has failed"""
+    return (name == "nodestatus"        # its exit code is the nodes' state
+            or commands.OWN_REASONS.search(printed) or any(said["refused"])
+            or code == errno.ETIMEDOUT and said["reason"] != "none")        # it has waited for the node to serve
+
+
+def judge_ends(asked):
+    """Faults of cotdb: a command has not ended by itself, or has failed and an admin cannot see why"""
+    faults = []
+    for state, tried in asked.items():
+        for arguments, (code, out, err, _, said) in tried.items():
+            if code == -signal.SIGKILL:
+                faults.append(f"{state}: ctdb {arguments}: it hangs, and was killed")
+            elif code and state != "off" and not has_said_why(arguments.split()[0], code, out + err, said):
+                faults.append(f"{state}: ctdb {arguments}: exit code {code}, and cotdb status has no reason:\n{err}")
+    return faults
+
+
+# ---- the page ----
+
+def listed(tries):
+    names = sorted({f"`{arguments.split()[0]}`" for arguments in tries})
+    return textwrap.fill(", ".join(names), 116)
+
+
+HEAD = f"""# The ctdb command on cotdb
+
+Debian's `ctdb` works with cotdb as it is. The test `ctdb/answers` runs its subcommands on ctdbd and on cotdb, with
+Samba 4.17, 4.22 and 4.25, and `ctdb/subcommands` checks this page. In these runs, exit code and standard
+output are the same except for what the third column says. Every subcommand is tried in each of the states below, except
+in the state away, which has only these:
+{listed(commands.AWAY)}.
+
+`ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
+`cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave nothing there.
+A command that waits for a frozen or starting node is not refused: it fails with exit code 110 when its time (`-t`) is
+up, and `cotdb status` says why the node does not serve. A node that starts without quorum attaches databases by itself
+after 3 s, so that persistent ones can be read there as on a frozen node.
+
+`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which the runs have and cotdb does not write. Without that file
+both fail with exit code 1. `ctdb status` prints the nodes' addresses without it.
+
+`shutdown` gets no answer from the daemon. If it is refused, the daemon ends it with SIGTERM. With `-n` and another node
+it exits with 0 even then; without `ctdb_moves=true` the reason is on that node.
+
+The last column has the states in which a command waits or retries before it fails. It ends after 120 s at the latest,
+or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused, and give up after 15 s.
+
+| state | |
+|---|---|
+"""
+
+
+def page(ours):
+    lines = [f"| {state} | {text} |\n" for state, text in commands.STATES.items()]
+    lines += ["\n| command | on cotdb it | differs from ctdbd | waits |\n|---|---|---|---|\n"]
+    for row in sorted(commands.ALL_ROWS):
+        if row not in commands.ROWS:        # a run with a newer release has written its line
+            lines += re.findall(rf"^\| `{row.name}` .*\n", clusters.base.read(PAGE), re.M)
+            continue
+        why = {}
+        for key, text in row.differs.items():
+            why.setdefault(text, []).extend(w for w in key.partition(": ")[0].split() if w in commands.STATES)
+        other = "; ".join(f"{', '.join(dict.fromkeys(states))}: {text}" for text, states in why.items())
+        late = [state for state in commands.STATES
+                if any(ours[key].is_late for key in ours if key[0] == state and key[1].split()[0] == row.name)]
+        lines.append(f"| `{row.name}` | {row.does} | {other} | {', '.join(late)} |\n")
+    return HEAD + "".join(lines)
+
+
+def check(theirs, is_writing=False):
+    """Run cotdb, and compare; the faults"""
+    missing = subcommands() ^ {row.name for row in commands.ROWS}
+    asked = clusters.ask("cotdb", "moved")
+    ours = reduced(asked)
+    faults = [f"commands.py and the usage of ctdb do not agree about {name}" for name in missing] + judge(theirs, ours)
+    faults += judge_ends(asked)
+    text = page(ours)
+    if is_writing:
+        clusters.base.write(PAGE, text)
+    elif clusters.base.read(PAGE) != text:
+        faults.append("doc/ctdb-commands.md is not up to date: run tests/system/ctdb/test-subcommands --write")
+    return faults

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""release.py: the releases that today's code has to agree with, built from the repository's history."""
+import atexit
+import fcntl
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+HERE = os.path.dirname(os.path.realpath(__file__))
+sys.path[:0] = [HERE, HERE + "/../cluster", HERE + "/../chaos"]
+from harness import SOURCE, base, build, say, skip                              # noqa: E402
+
+COMMITS = {"0.1": "46be3a9", "0.2": "ed9de02"}
+CREW = "tests/chaos/crew"       # its path in those releases: a program of clients that was built with their libcotdb
+CONFIGURE = [*build.CONFIGURE[:-1], "CFLAGS=-O2"]
+
+
+def git(*words, **options):
+    """In the checkout, whoever owns it."""
+    return subprocess.run(["git", "-c", "safe.directory=*", "-C", SOURCE, *words], stdin=-3, **options)
+
+
+def extract(commit, folder):
+    """The sources of that commit; ends the test where they are not to be had, or of no use."""
+    has_pacemaker_3 = subprocess.run(["pkg-config", "--atleast-version=3", "pacemaker"], stdin=-3).returncode == 0
+    if has_pacemaker_3 and commit == COMMITS["0.1"]:
+        skip(f"release {commit} does not build with Pacemaker 3")
+    if not shutil.which("git") or git("rev-parse", "--git-dir", stdout=-3, stderr=-3).returncode:
+        skip(f"release {commit} is built from the repository's history, and this is no git repository")
+    if git("cat-file", "-e", commit + "^{commit}", stderr=-3).returncode:
+        skip(f"release {commit} is not in this repository's history (a shallow clone: git fetch --unshallow)")
+    git("archive", "--format=tar", f"--output={folder}/tar", commit, check=True)
+    subprocess.run(["tar", "-x", "-f", "tar"], cwd=folder, check=True)
+
+
+def old_release(version="0.1"):
+    """Where that release is installed. Builds it when it is not, and keeps it: that takes minutes."""
+    commit = COMMITS[version]
+    inst = f"{build.BUILD}/release-{commit}"
+    with open(inst + ".lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not os.path.exists(inst):
+            begin = time.monotonic()
+            with tempfile.TemporaryDirectory(prefix="cotdb-release-") as folder, open(inst + ".log", "w") as log:
+                extract(commit, folder)
+                say(f"release {commit} is being built")
+                make = ["make", f"-j{os.cpu_count() or 1}", f"DESTDIR={inst}.new", f"noinst_PROGRAMS={CREW}"]
+                shutil.rmtree(inst + ".new", ignore_errors=True)
+                build.step("autogen.sh", ["./autogen.sh"], folder, log)
+                build.step("configure", ["./configure", *CONFIGURE], folder, log)
+                build.step("make install", [*make, "install"], folder, log)
+                shutil.copy(f"{folder}/{CREW}", inst + ".new/crew")
+            os.rename(inst + ".new", inst)
+            say(f"release {commit} is built after {time.monotonic() - begin:.0f} s")
+    return inst
+
+
+def new_release():
+    """Where today's code is installed: by tests/run, or now, for this test alone."""
+    if build.READY:
+        return build.READY
+    folder = tempfile.mkdtemp(prefix="cotdb-release-")
+
+    @atexit.register
+    def folder_remove():
+        if not os.path.exists(base.SANDBOX + "/conf.json"):     # nodes of a test that failed are left, and run it
+            shutil.rmtree(folder)
+    build.build(folder)
+    return folder
