@@ -7,7 +7,7 @@ one. How many rounds a run has depends on the machine, what each is does not.
 
 Each round has an *anchor*, a node that nothing is done to that could cost it its engine. So there is always
 somebody in every new generation who has all that clients were told of: that is what a cluster needs
-(doc/design/transactions.md, "When the right content is missing", names the limit), and it is all that is spared. Some
+(doc/design/transactions.md, "When the newest version is missing", names the limit), and it is all that is spared. Some
 rounds are one fault of all nodes, without an anchor; where disks are replaced, one node keeps its own."""
 import random
 
