@@ -37,8 +37,6 @@ include daemon/local.mk
 include agent/local.mk
 include cib-schema/local.mk
 include tools/local.mk
-include tools/bench/local.mk
-include tools/migrate/local.mk
 include tests/unit/local.mk
 include tests/cli/local.mk
 include tests/sim/local.mk

@@ -26,38 +26,18 @@ agent/witness: agent/witness.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) agent && sed -e 's|@version[@]|$(PACKAGE_VERSION)|g' $(srcdir)/agent/witness.in > $@.tmp && \
 	chmod 755 $@.tmp && mv -f $@.tmp $@
 
-# do smbds of another version run?
-smbd_version_sources = agent/smbd_claim.c agent/smbd_claim.h agent/smbd_version.c agent/smbd_version.h \
-	tools/field.c tools/field.h tools/status_ask.c tools/status_ask.h
-
 # what the agent of smbd is built on
 pkglibexec_PROGRAMS += cotdb-smbd-keeper
 cotdb_smbd_keeper_SOURCES = \
-	agent/keeper.h \
-	agent/keeper_act.c \
-	agent/keeper_ask.c \
-	agent/keeper_engine.c \
-	agent/keeper_file.c \
-	agent/keeper_health.c \
-	agent/keeper_left.c \
-	agent/keeper_main.c \
-	agent/keeper_reason.def \
-	agent/keeper_recall.c \
-	agent/keeper_run.c \
-	agent/listen.c agent/listen.h \
-	agent/process.c agent/process.h \
-	$(smbd_version_sources) \
-	tools/smb_probe.c tools/smb_probe.def tools/smb_probe.h \
-	tools/supervisor_ask.c tools/supervisor_ask.h
+	agent/keeper/act.c \
+	agent/keeper/ask.c \
+	agent/keeper/engine.c \
+	agent/keeper/health.c \
+	agent/keeper/keeper.h \
+	agent/keeper/left.c \
+	agent/keeper/main.c \
+	agent/keeper/reason.def \
+	agent/keeper/recall.c \
+	agent/keeper/run.c
 cotdb_smbd_keeper_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
-cotdb_smbd_keeper_LDADD = libcotdb-client.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)
-
-# which addresses smbd does not serve: for the agent's log, and for cotdb check
-check_smbd_addresses_sources = tools/check_smbd.h tools/check_smbd_addresses.c \
-	agent/keeper.h agent/keeper_file.c \
-	agent/listen.c agent/listen.h \
-	agent/process.c agent/process.h
-pkglibexec_PROGRAMS += cotdb-smbd-addresses
-cotdb_smbd_addresses_SOURCES = agent/addresses_main.c $(check_smbd_addresses_sources)
-cotdb_smbd_addresses_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
-cotdb_smbd_addresses_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(libcotdb_cib_libs)
+cotdb_smbd_keeper_LDADD = libsmbd.a libstatus.a libcotdb-client.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)

@@ -43,3 +43,19 @@ lib_LTLIBRARIES += lib/libcotdb.so.la
 lib_libcotdb_so_la_SOURCES = lib/release_0_1.c
 lib_libcotdb_so_la_LIBADD = libcotdb.la
 lib_libcotdb_so_la_LDFLAGS = -avoid-version -shrext .0
+
+# For the tools and the agents: how they ask the daemon for its status, and what they know of a running smbd
+noinst_LIBRARIES += libstatus.a libsmbd.a
+libstatus_a_SOURCES = \
+	daemon/common/supervisor_ask.c daemon/common/supervisor_ask.h \
+	lib/status/ask.c lib/status/ask.h \
+	lib/status/field.c lib/status/field.h
+libstatus_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
+libsmbd_a_SOURCES = \
+	lib/smbd/claim.c lib/smbd/claim.h \
+	lib/smbd/keeper_file.c lib/smbd/keeper_file.h \
+	lib/smbd/listen.c lib/smbd/listen.h \
+	lib/smbd/probe.c lib/smbd/probe.def lib/smbd/probe.h \
+	lib/smbd/process.c lib/smbd/process.h \
+	lib/smbd/version.c lib/smbd/version.h
+libsmbd_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)

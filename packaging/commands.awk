@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# commands.awk: awk -f commands.awk tools/commands.def TEMPLATE: the template, with a line "NAME|HELP|ARGUMENTS"
+# commands.awk: awk -f commands.awk tools/common/commands.def TEMPLATE: the template, with a line "NAME|HELP|ARGUMENTS"
 # for each command in place of @commands@, which stands there in single quotes.
 FNR == 1 {
 	files++

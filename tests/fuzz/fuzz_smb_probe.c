@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* fuzz_smb_probe.c: any bytes as an SMB server's answer to a probe */
 #include <stdlib.h>
-#include "tools/smb_probe.h"
+#include "lib/smbd/probe.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 

@@ -2,7 +2,7 @@
 /* fuzz_smbd_claim.c: any bytes as the record in which smbds claim their version */
 #include <stdlib.h>
 #include <string.h>
-#include "agent/smbd_claim.h"
+#include "lib/smbd/claim.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 

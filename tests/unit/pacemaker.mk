@@ -26,20 +26,20 @@ tests_unit_test_agent_metadata_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLA
 tests_unit_test_agent_metadata_LDADD = libcommon.a libcotdb-base.a $(XML_LIBS) $(CMOCKA_LIBS)
 EXTRA_tests_unit_test_agent_metadata_DEPENDENCIES = agent/cotdbd
 
-tests_unit_test_check_options_SOURCES = tests/unit/test_check_options.c tools/check_options.c tools/field.c
+tests_unit_test_check_options_SOURCES = tests/unit/test_check_options.c tools/check/options.c lib/status/field.c
 tests_unit_test_check_options_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_unit_test_check_options_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_check_shares_SOURCES = tests/unit/test_check_shares.c tools/check_shares.c tools/check_handles.c \
-	tools/smb_conf.c
+tests_unit_test_check_shares_SOURCES = tests/unit/test_check_shares.c tools/check/shares.c tools/check/handles.c \
+	tools/check/smb_conf.c
 tests_unit_test_check_shares_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_check_shares_LDADD = libcotdb-cib.a libcotdb-base.a $(CMOCKA_LIBS)
 
-tests_unit_test_check_smbd_SOURCES = tests/unit/test_check_smbd.c $(check_smbd_addresses_sources)
+tests_unit_test_check_smbd_SOURCES = tests/unit/test_check_smbd.c
 tests_unit_test_check_smbd_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_check_smbd_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_check_smbd_LDADD = libcheck.a libsmbd.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_check_systemd_SOURCES = tests/unit/test_check_systemd.c tools/check_systemd.c
+tests_unit_test_check_systemd_SOURCES = tests/unit/test_check_systemd.c tools/check/systemd.c
 tests_unit_test_check_systemd_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_check_systemd_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
@@ -91,8 +91,8 @@ tests_unit_test_node_names_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_node_names_LDADD = libpacemaker.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_supervisor_act_SOURCES = \
-	tests/unit/test_supervisor_act.c tools/supervisor_act.c tools/supervisor_ask.c \
-	tools/clean.c tools/field.c tools/json_print.c
+	tests/unit/test_supervisor_act.c tools/cotdb/supervisor_act.c daemon/common/supervisor_ask.c \
+	tools/common/clean.c lib/status/field.c tools/common/json_print.c
 tests_unit_test_supervisor_act_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_unit_test_supervisor_act_LDADD = libcommon.a libcotdb-base.a $(JSON_LIBS) $(CMOCKA_LIBS)
 endif

@@ -2,7 +2,7 @@
 /* test_check_options.c: the CIB's parameters against the options in the status of each node */
 #include <json-c/json.h>
 #include "cib_rows.h"
-#include "tools/check.h"
+#include "tools/check/check.h"
 
 #define NODE(name, options) "{'node':{'name':'" name "'},'options':{" options "}}"
 #define BY_NODE                                                                                    \

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 #include <cmocka.h>
-#include "tools/check_smbd.h"
+#include "tools/check/smbd.h"
 
 #define MOUNTS                                                                                     \
 	"/dev/sda1 / ext4 rw 0 0\n"                                                                \

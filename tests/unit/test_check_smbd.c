@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <cmocka.h>
-#include "agent/keeper.h"
-#include "tools/check_smbd.h"
+#include "lib/smbd/keeper_file.h"
+#include "tools/check/smbd.h"
 
 #define V(name, value) "<nvpair name=\"" name "\" value=\"" value "\"/>"
 #define OCF(id, by, type, more)                                                                    \
@@ -61,21 +61,21 @@ static size_t found(const char *constraints, char *text, size_t size)
 
 static void addresses_that_are_placed_with_it(void **state)
 {
-	const struct keeper_options o = { .name = "p_smbd",
-					  .run_dir = folder,
-					  .address = "",
-					  .port = 445,
-					  .lock_dir = "/nonexistent",
-					  .interfaces = KEEPER_INTERFACES_FIXED };
-	const struct keeper_id id = { .keeper = { .pid = getpid() }, .session = { getpid(), 0 } };
+	const struct keeper_file file = {
+		.state = KEEPER_STATE_RUNNING,
+		.port = 445,
+		.lock_dir = "/nonexistent",
+		.interfaces = KEEPER_INTERFACES_FIXED,
+		.started_by = { .keeper = { .pid = getpid() }, .session = { getpid(), 0 } },
+	};
 	char text[1024], path[sizeof(folder) + 32];
 	int fd;
 
 	(void)state;
 	assert_non_null(mkdtemp(folder));
-	fd = keeper_file_lock(&o);
+	fd = keeper_file_lock(folder, "p_smbd");
 	assert_true(fd >= 0);
-	assert_int_equal(keeper_file_write(fd, &o, KEEPER_STATE_RUNNING, "", &id), 0);
+	assert_int_equal(keeper_file_write(fd, &file), 0);
 #define PLACE(score) "<rsc_colocation id=\"l\" rsc=\"g\" with-rsc=\"c_smbd\" score=\"" score "\"/>"
 	assert_int_equal(found(PLACE("INFINITY"), text, sizeof(text)), 2);
 	assert_string_equal(text, "192.0.2.1 (ip1);192.0.2.2 (ip2);");

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <cmocka.h>
-#include "tools/check.h"
+#include "tools/check/check.h"
 
 #define COTDB "<primitive id=\"a\" class=\"ocf\" provider=\"cotdb\" type=\"cotdbd\"/>"
 #define SMBD  "<primitive id=\"b\" class=\"ocf\" provider=\"cotdb\" type=\"smbd\"/>"

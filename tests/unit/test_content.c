@@ -16,10 +16,10 @@
 #include "daemon/common/kept.h"
 #include "lib/cotdb.h"
 #include "lib/payload.h"
-#include "tools/content.h"
-#include "tools/db_restore_plan.h"
-#include "tools/db_source.h"
-#include "tools/meaning.h"
+#include "tools/cotdb/db/content.h"
+#include "tools/cotdb/db/restore_plan.h"
+#include "tools/cotdb/db/source.h"
+#include "tools/cotdb/db/meaning.h"
 
 static char dir[] = "/tmp/cotdb-test-content-XXXXXX";
 static char path[64], why[256];

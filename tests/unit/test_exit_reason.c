@@ -49,7 +49,7 @@ static void keeper_reasons(void **state)
 {
 	static const char *const row[] = {
 #define REASON(id, ocf, text) text,
-#include "agent/keeper_reason.def"
+#include "agent/keeper/reason.def"
 #undef REASON
 	};
 	char text[1024];

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 #include <stdio.h>
-#include "agent/listen.h"
+#include "lib/smbd/listen.h"
 
 enum { OTHERS = 20, MAX = 8 };
 

@@ -11,7 +11,7 @@
 #include <string.h>
 #include "daemon/common/options.h"
 #include "lib/reason.h"
-#include "tools/tool.h"
+#include "tools/common/tool.h"
 
 #define PAGE_SIZE (256U * 1024U)
 
@@ -102,7 +102,7 @@ static void test_commands(void **state)
 		const char *name, *args;
 	} row[] = {
 #define COMMAND(function, name, args, help) { name, args },
-#include "tools/commands.def"
+#include "tools/common/commands.def"
 #undef COMMAND
 	};
 	char *page = page_read("cotdb.8");
@@ -126,7 +126,7 @@ static void test_exit_codes(void **state)
 		const char *text;
 	} row[] = {
 #define EXIT(id, code, text) { code, text },
-#include "tools/exit.def"
+#include "tools/common/exit.def"
 #undef EXIT
 	};
 	char *page = page_read("cotdb.8");
@@ -149,7 +149,7 @@ static void test_smb_probe(void **state)
 		const char *text;
 	} row[] = {
 #define PROBE(id, code, text) { code, text },
-#include "tools/smb_probe.def"
+#include "lib/smbd/probe.def"
 #undef PROBE
 	};
 	char *page = page_read("cotdb-smb-probe.8");
@@ -173,7 +173,7 @@ static void test_keeper_reasons(void **state)
 		const char *text;
 	} row[] = {
 #define REASON(id, ocf, text) { ocf, text },
-#include "agent/keeper_reason.def"
+#include "agent/keeper/reason.def"
 #undef REASON
 	};
 	char *page = page_read("ocf_cotdb_smbd.7");

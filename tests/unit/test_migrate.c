@@ -14,9 +14,9 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include "tools/clean.h"
-#include "tools/migrate/migrate_config.h"
-#include "tools/migrate/migrate_copies.h"
+#include "tools/common/clean.h"
+#include "tools/migrate/migrate.h"
+#include "tools/cotdb/db/migrate_copies.h"
 
 typedef void parse(struct migrate_config *c, const char *file, char *text);
 

@@ -14,7 +14,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "agent/process.h"
+#include "lib/smbd/process.h"
 
 static const char *const me[] = { "test_proc*", NULL };
 static const char *const other[] = { "smbd", NULL };

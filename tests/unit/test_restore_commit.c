@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <errno.h>
 #include <string.h>
-#include "tools/db_restore_commit.h"
+#include "tools/cotdb/db/restore_commit.h"
 
 /* ---- libcotdb's transactions, on one flag for each record ---- */
 

@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/cursor.h"
-#include "tools/smb_probe.h"
+#include "lib/smbd/probe.h"
 
 #define ANSWER_SIZE 136 /* header, body, and a token of 8 bytes */
 enum {

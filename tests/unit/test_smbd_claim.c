@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
-#include "agent/smbd_claim.h"
+#include "lib/smbd/claim.h"
 #include "lib/exit_reason.h"
 
 #define HOLDERS_AT 48U

@@ -7,10 +7,10 @@
 #include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
-#include "tools/field.h"
-#include "tools/recovery_text.h"
-#include "tools/status_text.h"
-#include "tools/table.h"
+#include "lib/status/field.h"
+#include "tools/cotdb/output/recovery_text.h"
+#include "tools/cotdb/output/status_text.h"
+#include "tools/cotdb/output/table.h"
 
 static const char good[] =
     "{\"format\":1,\"version\":\"0.1.0\",\"node\":{\"pnn\":0,\"nodeid\":1,\"name\":\"node1\","

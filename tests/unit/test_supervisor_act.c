@@ -20,8 +20,8 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include "tools/supervisor_act.h"
-#include "tools/supervisor_ask.h"
+#include "tools/cotdb/supervisor_act.h"
+#include "daemon/common/supervisor_ask.h"
 
 static char dir[] = "/tmp/test_supervisor_act.XXXXXX";
 static char said[1024];

@@ -4,7 +4,7 @@ import struct
 
 
 def backup(name, db_id, rows):
-    """Of a persistent database with these records, {key: value}: tools/backup_file.c tells the format."""
+    """Of a persistent database with these records, {key: value}: tools/cotdb/db/backup_file.c tells the format."""
     rows = {**rows, b"__db_sequence_number__\0": struct.pack("<Q", 1)}
     body = b"".join(struct.pack("<4I", 40 + len(k) + len(v), 0, len(k), 24 + len(v)) + k +
                     struct.pack("<Q4I", 1, 0, 0, 0, 0) + v for k, v in rows.items())

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * ask.c: does this smbd answer? It is asked at a socket on which it listens itself, so never
+ * another node's smbd, nor another program of this node. The same goes for winbindd and samba-dcerpcd.
+ */
+#include "config.h"
+#include "keeper.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/smbd/listen.h"
+
+#define MAX_WAYS 8U
+#define AGAIN_MS 50U /* while a backlog is full */
+
+static pid_t smbd_of(const struct keeper_file *f)
+{
+	return f->keeper != 0 ? f->started_by.session[0] : 0;
+}
+
+/* Where the admin wants it to be asked (the parameter address), if it listens there */
+static size_t way_given(const struct keeper_file *f, const struct listen_list *l,
+			union listen_address *way)
+{
+	if (!listen_parse(f->address, f->port, way) || !listen_is_local(way))
+		return 0;
+	for (size_t i = 0; i < l->n; i++) {
+		const union listen_address *at = &l->s[i].at;
+
+		if (l->s[i].is_own && listen_port(at) == f->port &&
+		    (listen_is_same(at, way) ||
+		     (listen_is_wildcard(at) && at->any.sa_family == way->any.sa_family)))
+			return 1;
+	}
+	return 0;
+}
+
+/* It takes no connection where it should */
+static void say_nowhere(const struct keeper_file *f, const struct listen_list *l,
+			struct keeper_answer *a)
+{
+	union listen_address way;
+	char where[LISTEN_TEXT] = "";
+	bool is_somewhere = listen_ways(l, f->port, &way, 1) == 1;
+
+	if (is_somewhere)
+		listen_say(&way, where, sizeof(where));
+	if (f->address[0] != '\0')
+		(void)snprintf(a->text, sizeof(a->text),
+			       "it does not listen at %s port %u (the parameter address)%s%s",
+			       f->address, f->port, is_somewhere ? ", but at " : "", where);
+	else
+		(void)snprintf(a->text, sizeof(a->text),
+			       "it listens nowhere; see interfaces in smb.conf, and its log");
+}
+
+int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned int timeout_ms,
+	       struct keeper_answer *a)
+{
+	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
+	union listen_address ways[MAX_WAYS];
+	struct listen_list l = { 0 };
+	char where[LISTEN_TEXT], said[128];
+	int error = listen_read(smbd_of(f), &l);
+	size_t n;
+
+	*a = (struct keeper_answer){ .result = SMB_PROBE_UNREACHABLE };
+	n = f->address[0] != '\0' ? way_given(f, &l, ways)
+				  : listen_ways(&l, f->port, ways, MAX_WAYS);
+	if (error == 0 && n == 0)
+		say_nowhere(f, &l, a);
+	/* Clients of one address may be turned away (hosts deny), and those of another served */
+	for (size_t i = 0; i < n && a->result != SMB_PROBE_ANSWERS && a->result != SMB_PROBE_SILENT;
+	     i++) {
+		uint64_t now = monotonic_ms();
+		struct smb_probe p;
+
+		smb_probe_ask_local(&ways[i].any, listen_address_size(&ways[i]), depth,
+				    deadline_ms > now ? (unsigned int)(deadline_ms - now) : 0, &p);
+		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_REFUSES)
+			p.result = SMB_PROBE_ANSWERS;
+		if (i > 0 && p.result != SMB_PROBE_ANSWERS &&
+		    (p.result == SMB_PROBE_UNREACHABLE || a->result != SMB_PROBE_UNREACHABLE))
+			continue; /* the first one's reason is kept */
+		a->result = p.result;
+		listen_say(&ways[i], where, sizeof(where));
+		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_ANSWERS)
+			(void)snprintf(said, sizeof(said), "serves connections");
+		else
+			smb_probe_say(&p, said, sizeof(said));
+		(void)snprintf(a->text, sizeof(a->text), "%s %s", where, said);
+	}
+	listen_free(&l);
+	return error;
+}
+
+/* winbindd makes its socket when all else has gone well: before that it ends where the domain was not
+ * joined (winbindd_setup_listeners(), source3/winbindd/winbindd.c). samba-dcerpcd makes one for each pipe when it
+ * knows who serves it (rpc_host_send(), source3/rpc_server/rpc_host.c). One that smbd or winbindd has started on
+ * demand has left its parent, and so is the keeper's child. */
+bool keeper_has_socket(const struct keeper_file *f, enum keeper_daemon which,
+		       struct sockaddr_un *at)
+{
+	struct process p = { .pid = f->started_by.session[which] };
+
+	if (p.pid == 0 && (which != KEEPER_DCERPCD ||
+			   !process_find_child(f->keeper, keeper_daemon_names[which], &p)))
+		return false;
+	return listen_find_unix(p.pid, which == KEEPER_WINBINDD ? "/pipe" : "/np/srvsvc", at);
+}
+
+/* A connection that ends before its first request. The daemon's main process takes it, reads the end and closes
+ * it; what needs a domain controller is the work of its children. So this proves as much as `wbinfo --ping`, and
+ * needs no protocol, whose format changes with Samba's version. */
+bool keeper_is_silent(const struct keeper_file *f, enum keeper_daemon which,
+		      unsigned int timeout_ms)
+{
+	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
+	struct sockaddr_un at;
+	int fd, error;
+
+	if (!keeper_has_socket(f, which, &at))
+		return false;
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return false;
+	for (;;) {
+		error = connect(fd, (const struct sockaddr *)&at, sizeof(at)) == 0 ? 0 : -errno;
+		if (error != -EAGAIN || monotonic_ms() >= deadline_ms)
+			break;
+		(void)process_wait(-1, keeper_earlier(monotonic_ms() + AGAIN_MS, deadline_ms));
+	}
+	if (error == 0 && shutdown(fd, SHUT_WR) == 0)
+		error = fd_wait(fd, POLLIN, deadline_ms);
+	(void)close(fd);
+	return error == -EAGAIN || error == -ETIMEDOUT;
+}
+
+/*
+ * Before its start smbd will listen at all addresses, unless smb.conf says otherwise: then only who
+ * listens at all of them is surely in its way. Once it runs: who is where it is, too (Samba sets
+ * SO_REUSEPORT, so the kernel lets two of them share the clients), or who keeps it off the port.
+ */
+static bool is_rival(const struct keeper_options *o, const struct listen_list *l,
+		     const struct listen_socket *other, bool is_running)
+{
+	bool is_on_port = false;
+
+	if (other->is_own || listen_port(&other->at) != o->port)
+		return false;
+	if (!is_running)
+		return o->interfaces == KEEPER_INTERFACES_ALL || listen_is_wildcard(&other->at);
+	for (size_t i = 0; i < l->n; i++) {
+		if (!l->s[i].is_own || listen_port(&l->s[i].at) != o->port)
+			continue;
+		if (listen_is_same(&l->s[i].at, &other->at))
+			return true;
+		is_on_port = true;
+	}
+	return !is_on_port;
+}
+
+bool keeper_has_rival(const struct keeper_options *o, const struct keeper_file *f, char *text,
+		      size_t size)
+{
+	pid_t smbd = f != NULL ? smbd_of(f) : 0;
+	char where[LISTEN_TEXT], who[96];
+	struct listen_list l = { 0 };
+	bool has_rival = false;
+
+	if (listen_read(smbd, &l) != 0)
+		l.n = 0;
+	for (size_t i = 0; i < l.n && !has_rival; i++) {
+		has_rival = is_rival(o, &l, &l.s[i], smbd != 0);
+		if (!has_rival)
+			continue;
+		listen_say(&l.s[i].at, where, sizeof(where));
+		listen_holder(l.s[i].inode, who, sizeof(who));
+		(void)snprintf(text, size, "%s at %s", who, where);
+	}
+	listen_free(&l);
+	return has_rival;
+}

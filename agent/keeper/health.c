@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * health.c: does smbd, winbindd or samba-dcerpcd hang, so that a restart would help?
+ *
+ * A restart ends all connections, and what makes one node wait mostly makes all of them wait. So a silence is a
+ * failure only if nothing else explains it:
+ *
+ * - The cluster: the daemon is not active, another node is silent, or a process there keeps a record. Who is
+ *   silent is asked twice, briefly and then for the rest of the time, and the daemon is looked at behind each. A
+ *   wait that ends just before one of these looks has not made the other question fail.
+ * - A pause of this node. It spoils one of the two questions at most; the second one does not count if the pause
+ *   has taken its time, or has lasted beyond its end.
+ * - The name server, which often is the domain controller. With a keytab (kerberos method), smbd before 4.21 looks
+ *   its own name up in each negotiation (fill_mem_keytab_from_system_keytab(), source3/librpc/crypto/gse_krb5.c).
+ *   So the second question to smbd is one that it answers before that.
+ */
+#include "config.h"
+#include "keeper.h"
+
+#define LOOK_MS 1500U /* at the daemon */
+#define LATE_MS 1000U /* who wakes up that much too late was paused */
+
+struct health {
+	const char *run_dir;
+	const struct keeper_file *f;
+	unsigned int brief_ms, look_ms;
+	uint64_t last_ms; /* when the last question has to be over */
+	struct keeper_answer *a;
+	enum keeper_holdup holdup; /* the worst one that was seen */
+	char holdup_text[256];
+};
+
+/* For a second question: what is left, but enough for a daemon that is well */
+static unsigned int rest_ms(const struct health *h)
+{
+	uint64_t now = monotonic_ms();
+
+	return now + h->look_ms < h->last_ms ? (unsigned int)(h->last_ms - now) : h->look_ms;
+}
+
+/* For a first question, which is shorter when an earlier daemon was slow */
+static unsigned int first_ms(const struct health *h)
+{
+	return (unsigned int)keeper_earlier(h->brief_ms, rest_ms(h));
+}
+
+static void holdup_look(struct health *h)
+{
+	enum keeper_holdup holdup;
+
+	if (h->holdup == KEEPER_HOLDUP_CLUSTER)
+		return;
+	holdup =
+	    keeper_engine_holdup(h->run_dir, h->look_ms, h->holdup_text, sizeof(h->holdup_text));
+	if (holdup > h->holdup)
+		h->holdup = holdup;
+}
+
+/* The second question, which had given_ms, got no answer either: whether that is the failure `hangs` */
+static enum keeper_reason blame(struct health *h, enum keeper_reason hangs, unsigned int given_ms)
+{
+	bool was_paused = given_ms < h->brief_ms || monotonic_ms() > h->last_ms + LATE_MS;
+
+	holdup_look(h);
+	if (h->holdup != KEEPER_HOLDUP_CLUSTER)
+		return was_paused ? KEEPER_PAUSED : hangs;
+	(void)snprintf(h->a->text, sizeof(h->a->text), "%s", h->holdup_text);
+	return KEEPER_WAITS;
+}
+
+static enum keeper_reason other_judge(struct health *h, enum keeper_daemon which,
+				      enum keeper_reason hangs)
+{
+	unsigned int given_ms;
+
+	if (!keeper_is_silent(h->f, which, first_ms(h)))
+		return KEEPER_RUNS;
+	holdup_look(h);
+	given_ms = rest_ms(h);
+	return keeper_is_silent(h->f, which, given_ms) ? blame(h, hangs, given_ms) : KEEPER_RUNS;
+}
+
+/* smbd serves connections, but does not finish a negotiation */
+static enum keeper_reason slow_judge(struct health *h, unsigned int given_ms)
+{
+	enum keeper_reason reason = blame(h, KEEPER_SILENT, given_ms);
+
+	if (reason != KEEPER_SILENT || h->holdup == KEEPER_HOLDUP_HERE)
+		return reason;
+	h->a->text[0] = '\0';
+	return KEEPER_SLOW;
+}
+
+static int smbd_judge(struct health *h)
+{
+	struct keeper_answer *a = h->a;
+	unsigned int given_ms;
+	int error = keeper_ask(h->f, SMB_PROBE_FULL, first_ms(h), a);
+
+	if (error == 0 && a->result == SMB_PROBE_SILENT) {
+		holdup_look(h);
+		given_ms = rest_ms(h);
+		error = keeper_ask(h->f, SMB_PROBE_SHALLOW, given_ms, a);
+		if (error == 0 && a->result == SMB_PROBE_SILENT)
+			return (int)blame(h, KEEPER_SILENT, given_ms);
+		given_ms = rest_ms(h);
+		if (error == 0)
+			error = keeper_ask(h->f, SMB_PROBE_FULL, given_ms, a);
+		if (error == 0 && a->result == SMB_PROBE_SILENT)
+			return (int)slow_judge(h, given_ms);
+	}
+	if (error != 0)
+		return error;
+	return a->result == SMB_PROBE_ANSWERS ? KEEPER_RUNS : KEEPER_NO_ANSWER;
+}
+
+int keeper_health(const char *run_dir, const struct keeper_file *f, unsigned int timeout_ms,
+		  struct keeper_answer *a)
+{
+	struct health h = { .run_dir = run_dir,
+			    .f = f,
+			    .a = a,
+			    .brief_ms = timeout_ms / 6,
+			    .look_ms = (unsigned int)keeper_earlier(LOOK_MS, timeout_ms / 8) };
+	enum keeper_reason reason;
+
+	h.last_ms = monotonic_ms() + timeout_ms - h.look_ms;
+	*a = (struct keeper_answer){ .result = SMB_PROBE_SILENT };
+	reason = other_judge(&h, KEEPER_WINBINDD, KEEPER_WINBINDD_SILENT);
+	if (reason == KEEPER_RUNS)
+		reason = other_judge(&h, KEEPER_DCERPCD, KEEPER_DCERPCD_SILENT);
+	return reason == KEEPER_RUNS ? smbd_judge(&h) : (int)reason;
+}

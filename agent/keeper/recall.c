@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * recall.c: a start that has given up waiting for the daemon is tried again when that is active.
+ *
+ * While a start goes on, Pacemaker begins no other, not that of the daemon on a node that has just come
+ * back either, and after a restart of the whole cluster this may be what the daemon here waits for. So
+ * the start has to give up soon. Pacemaker would try it again after the failure-timeout, long after the
+ * daemon is active: so a process stays behind that waits for the daemon and then has Pacemaker forget
+ * the failure. It belongs to no smbd, and the stop that follows a failed start leaves it alone.
+ */
+#include "config.h"
+#include "keeper.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "lib/compat.h"
+#include "lib/fd.h"
+#include "daemon/common/supervisor_ask.h"
+
+#define RECALL_MS  600000U /* who waits longer waits for an admin */
+#define NOTED_MS   2000U   /* until Pacemaker has noted the failure that it is to forget */
+#define REQUEST_MS 1000U
+
+/* Whether the daemon is active before the time is up */
+static bool wait_active(const char *run_dir, uint64_t deadline_ms)
+{
+	struct supervisor_answer a;
+	char request[32];
+
+	(void)snprintf(request, sizeof(request), "wait %u", REQUEST_MS);
+	while (monotonic_ms() < deadline_ms) {
+		uint64_t next_ms = monotonic_ms() + REQUEST_MS;
+		int error = supervisor_ask(run_dir, request, 2 * REQUEST_MS, &a);
+
+		if (error == 0 && a.state == SUPERVISOR_ACTIVE)
+			return true;
+		if (error != 0 && error != -ETIMEDOUT && supervisor_is_locked(run_dir) == 0)
+			return false; /* it was stopped: its next start is followed by one of smbd */
+		/* Where waiting does not help, it answers at once: an admin may still mend it */
+		(void)process_wait(-1, next_ms);
+	}
+	return false;
+}
+
+static void recall(const struct keeper_options *o)
+{
+	char *argv[] = { (char *)(uintptr_t) "crm_resource",
+			 (char *)(uintptr_t) "--cleanup",
+			 (char *)(uintptr_t) "--resource",
+			 (char *)(uintptr_t)o->name,
+			 (char *)(uintptr_t) "--node",
+			 (char *)(uintptr_t)o->node,
+			 NULL };
+	uint64_t begin_ms = monotonic_ms();
+
+	if (setsid() < 0 || chdir("/") < 0 || fd_detach(-1) != 0)
+		return;
+	if (!wait_active(o->run_dir, begin_ms + RECALL_MS))
+		return;
+	(void)process_wait(-1, begin_ms + NOTED_MS);
+	(void)execvp(argv[0], argv);
+}
+
+int keeper_recall(const struct keeper_options *o)
+{
+	struct keeper_options waiter = *o;
+	char name[NAME_MAX];
+	pid_t pid;
+	int fd;
+
+	if (o->node == NULL)
+		return 0;
+	/* a file of its own has the lock that keeps them from being two */
+	(void)snprintf(name, sizeof(name), "%s.recall", o->name);
+	waiter.name = name;
+	pid = fork();
+	if (pid != 0)
+		return pid > 0 ? 0 : 1;
+	fd = keeper_file_lock(waiter.run_dir, waiter.name);
+	if (fd < 0)
+		_exit(EXIT_SUCCESS); /* one waits already */
+	for (int other = STDERR_FILENO + 1; other < fd; other++)
+		(void)close(other);
+	(void)close_range((unsigned int)fd + 1, ~0U, 0);
+	recall(o);
+	_exit(EXIT_FAILURE);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* claim.h: the record of g_lock.tdb in which the smbds of a cluster agree on their version */
+#ifndef COTDB_AGENT_SMBD_CLAIM_H
+#define COTDB_AGENT_SMBD_CLAIM_H
+
+#include <stdbool.h>
+#include "lib/cursor.h"
+
+#define SMBD_CLAIM_KEY "samba_version_string" /* with its NUL */
+
+/* What it lends is the record's */
+struct smbd_claim {
+	const char *version; /* "": none was claimed yet */
+	struct slice holders;
+};
+
+/* Who shares the lock, alive or not */
+struct smbd_holder {
+	int32_t pid;
+	uint32_t pnn;
+	uint64_t unique_id; /* a srvid that the process registers */
+};
+
+/* 0 or -EBADMSG: Samba has another format */
+int smbd_claim_parse(struct slice record, struct smbd_claim *c);
+/* The next holder; false: there is none. holders: of the slice, read on by each call */
+bool smbd_claim_next(struct cursor *holders, struct smbd_holder *h);
+/* The part of a version that tells all: Debian 13 has "4.22.4-Debian-4.22.4+dfsg-1~deb13u1", of which the
+ * package's version is enough */
+const char *smbd_claim_brief(const char *version);
+
+#endif

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * version.h: do smbds of another version run on other nodes?
+ *
+ * smbd does not start beside them, as their records may differ. Each smbd keeps a lock of Samba's own on
+ * its version, in a record of g_lock.tdb. One of another version waits 60 s for their end, keeps others
+ * waiting meanwhile, and ends (smbd_claim_version(), source3/smbd/server.c).
+ */
+#ifndef COTDB_AGENT_SMBD_VERSION_H
+#define COTDB_AGENT_SMBD_VERSION_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define SMBD_VERSION_WAIT_S 60
+#define SMBD_VERSION_TEXT   512 /* bytes */
+
+/* own: what `smbd -V` prints behind the word Version; socket: the daemon's, NULL for the default one.
+ * 1: they do, and text tells both versions and where: "4.17.12 on fs1, 4.22.4 here"; 0: none does;
+ * -errno: not known, as where Samba has changed the record's format. Takes some seconds at most. */
+int smbd_version_differs(const char *socket, const char *own, char *text, size_t size);
+
+/* Whether the smbd that was started last has ended because of that, as it has logged; log: its file */
+bool smbd_version_refused(const char *log);
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* ask.h: the status of a node's engine, by a control of cotdb's own */
+#ifndef COTDB_STATUS_ASK_H
+#define COTDB_STATUS_ASK_H
+
+#include <stdint.h>
+#include <json-c/json.h>
+
+struct cotdb;
+
+/* The status of that node's engine, asked through this one's; the caller's to put. 0, -errno of the
+ * connection, -EBADMSG: no JSON object, -EOPNOTSUPP: not a cotdb daemon. *status is NULL then */
+int status_ask(struct cotdb *h, uint32_t pnn, struct json_object **status);
+
+#endif

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * handles.c: shares that ask for continuous availability and cannot have it (smbd.h).
+ *
+ * smbd says nothing if it cannot: it grants ordinary handles, and the admin finds out when a node is lost. The
+ * conditions are those of Samba 4.25.4, and each names its function there.
+ */
+#include "config.h"
+#include "smbd.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ASKS	  "continuous availability"
+#define ANNOUNCES "smb3 share cap:CONTINUOUS AVAILABILITY"
+#define RESTART	  "; then restart smbd on all nodes"
+
+struct share {
+	const struct smb_conf *conf;
+	size_t section;
+	uint32_t nodeid;
+	bool asks; /* else it only announces */
+	size_t n_causes;
+	struct cib_findings *findings;
+};
+
+static const struct setting {
+	const char *name;
+	bool dflt, needed;
+	enum { GLOBAL, SHARE, SHARE_UNLESS_TIME_MACHINE } scope;
+} settings[] = {
+	/* smbd_smb2_tree_connect() */
+	{ "persistent handles", false, true, GLOBAL },
+	{ "durable handles", true, true, SHARE_UNLESS_TIME_MACHINE },
+	{ "posix locking", true, false, SHARE_UNLESS_TIME_MACHINE },
+	{ "kernel share modes", false, false, SHARE_UNLESS_TIME_MACHINE },
+	{ "kernel oplocks", false, false, SHARE_UNLESS_TIME_MACHINE },
+	{ ANNOUNCES, true, true, SHARE },
+	/* db_open_ex(): the other nodes have to know the handle, its share mode and its locks */
+	{ "clustering", false, true, GLOBAL },
+	{ "ctdb:smbXsrv_open_global.tdb", true, true, GLOBAL },
+	{ "ctdb:locking.tdb", true, true, GLOBAL },
+	{ "ctdb:brlock.tdb", true, true, GLOBAL },
+	/* open_file_ntcreate(): without it the handle survives, but not what was written to the node's cache */
+	{ "strict sync", true, true, SHARE },
+};
+
+/* A share that only announces is named once, without a cure of its own */
+static void cause_add(struct share *s, const char *name, const char *value, const char *cure)
+{
+	if (!s->asks && s->n_causes++ > 0)
+		return;
+	cib_findings_add(s->findings,
+			 s->asks ? CIB_RULE_NO_PERSISTENT_HANDLES : CIB_RULE_HANDLES_ANNOUNCED,
+			 s->nodeid, "[%.80s]: %s%s%.20s", s->conf->sections[s->section].name, name,
+			 value != NULL ? " = " : "", value != NULL ? value : "");
+	if (s->asks)
+		cib_findings_cure(s->findings, "%s" RESTART, cure);
+}
+
+static bool has_module_with(const struct share *s, const char *module, const char *name, bool dflt)
+{
+	return smb_list_has(smb_conf_text(s->conf, s->section, "vfs objects", ""), module) &&
+	       smb_conf_bool(s->conf, s->section, name, dflt);
+}
+
+static void setting_check(struct share *s, const struct setting *row)
+{
+	size_t section = row->scope == GLOBAL ? 0 : s->section;
+	char cure[128];
+
+	if (smb_conf_bool(s->conf, section, row->name, row->dflt) == row->needed)
+		return;
+	/* fruit_connect() sets these as they are needed */
+	if (row->scope == SHARE_UNLESS_TIME_MACHINE &&
+	    has_module_with(s, "fruit", "fruit:time machine", false))
+		return;
+	(void)snprintf(cure, sizeof(cure), "set '%s = %s' in %s", row->name,
+		       row->needed ? "yes" : "no", row->scope == GLOBAL ? "[global]" : "the share");
+	cause_add(s, row->name, row->needed ? "no" : "yes", cure);
+}
+
+void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,
+		   struct cib_findings *f)
+{
+	const char *protocol = smb_conf_text(conf, 0, "server max protocol", "SMB3");
+	struct share s = { .conf = conf,
+			   .section = section,
+			   .nodeid = nodeid,
+			   .asks = smb_conf_bool(conf, section, ASKS, false),
+			   .findings = f };
+
+	if (!s.asks && !smb_conf_bool(conf, section, ANNOUNCES, false))
+		return;
+	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++)
+		setting_check(&s, &settings[i]);
+	/* smbd_smb2_request_process_negprot() */
+	if (strncmp(protocol, "SMB3", 4) != 0)
+		cause_add(&s, "server max protocol", protocol,
+			  "remove 'server max protocol' from [global]");
+	/* vfs_gpfs_connect() turns kernel oplocks on for them */
+	if (has_module_with(&s, "gpfs", "gpfs:leases", true))
+		cause_add(&s, "gpfs:leases", "yes", "set 'gpfs:leases = no' in the share");
+	/* vfs_default_durable_reconnect() refuses a file that has another id than at its open */
+	if (has_local_ids)
+		cause_add(&s, "a file may have another id on the next node", NULL,
+			  "add fileid to the share's 'vfs objects', with fileid:algorithm = fsname "
+			  "and no option that makes ids local");
+}
+
+void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings *f)
+{
+	struct smb_log_reader reader = { .rest = log };
+
+	while (smb_log_next_ignored(&reader, ASKS)) {
+		cib_findings_add(f, CIB_RULE_NO_PERSISTENT_HANDLES, nodeid,
+				 "[%s]: this Samba does not know the setting", reader.section);
+		cib_findings_cure(f, "install Samba 4.25 or later on all nodes");
+	}
+}

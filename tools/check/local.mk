@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+noinst_LIBRARIES += libcheck.a
+libcheck_a_SOURCES = \
+	tools/check/check.c tools/check/check.h \
+	tools/check/daemons.c \
+	tools/check/handles.c \
+	tools/check/options.c \
+	tools/check/shares.c \
+	tools/check/smb_conf.c tools/check/smb_conf.h \
+	tools/check/smbd.c tools/check/smbd.h \
+	tools/check/smbd_addresses.c \
+	tools/check/space.c \
+	tools/check/systemd.c
+libcheck_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
+
+# cotdb check
+pkglibexec_PROGRAMS += cotdb-check
+cotdb_check_SOURCES = tools/check/main.c
+cotdb_check_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
+cotdb_check_LDADD = libcheck.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a \
+	libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
+
+# one of its rules alone, for the log of smbd's agent: which addresses smbd does not serve
+pkglibexec_PROGRAMS += cotdb-smbd-addresses
+cotdb_smbd_addresses_SOURCES = tools/check/addresses_main.c
+cotdb_smbd_addresses_LDADD = libcheck.a libsmbd.a libcotdb-cib.a libcommon.a libcotdb-base.a $(libcotdb_cib_libs)

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * options.c: the parameters in the CIB against the options that the daemons run with (check.h).
+ *
+ * Pacemaker restarts or reloads a resource whose parameters have changed. After a refresh in maintenance it takes the
+ * new ones for those in force, and the difference shows only when one node is restarted.
+ */
+#include "config.h"
+#include "check.h"
+
+#include <string.h>
+#include "lib/status/field.h"
+
+#define VALUE_SHOWN 72
+
+/* What a node runs with; NULL: its release does not report that */
+static const char *in_force(struct json_object *status, enum option_id id)
+{
+	if (field(status, "options") == NULL && id == OPTION_recovery_lock &&
+	    field(status, "recovery_lock") != NULL)
+		return field_text(status, "recovery_lock.path", "");
+	return field_text(field(status, "options"), option_table[id].name, NULL);
+}
+
+/* False also for a text that is no value of that option */
+static bool number_of(enum option_id id, const char *text, uint64_t *number)
+{
+	char arg[128], error[CIB_TEXT_SIZE];
+	struct options o;
+
+	options_init(&o);
+	if (snprintf(arg, sizeof(arg), "--%s=%s", option_table[id].name, text) >=
+		(int)sizeof(arg) ||
+	    options_parse(&o, arg, error, sizeof(error)) != 0)
+		return false;
+	*number = o.number[id];
+	return true;
+}
+
+/* 10s is 10000ms, and yes is true */
+static bool is_same(enum option_id id, const char *a, const char *b)
+{
+	enum option_type type = option_table[id].type;
+	uint64_t x, y;
+
+	if (strcmp(a, b) == 0)
+		return true;
+	return (type == OPTION_MS || type == OPTION_BOOL || type == OPTION_COUNT ||
+		type == OPTION_PORT) &&
+	       number_of(id, a, &x) && number_of(id, b, &y) && x == y;
+}
+
+/* The nodes from the first on that have its value; false: an earlier one has it, too */
+static bool nodes_with(struct json_object *statuses, size_t first, enum option_id id, char *names,
+		       size_t size)
+{
+	const char *value = in_force(json_object_array_get_idx(statuses, first), id);
+
+	names[0] = '\0';
+	for (size_t i = 0; i < json_object_array_length(statuses); i++) {
+		struct json_object *status = json_object_array_get_idx(statuses, i);
+		const char *other = in_force(status, id);
+		size_t len = strlen(names);
+
+		if (other == NULL || strcmp(other, value) != 0)
+			continue;
+		if (i < first)
+			return false;
+		(void)snprintf(names + len, size - len, "%s%s", len > 0 ? ", " : "",
+			       field_text(status, "node.name", "?"));
+	}
+	return true;
+}
+
+/* A node that has started with the CIB's lock got it, and has taken that for a fault of its filesystem */
+static void failures_explain(const struct cib_primitive *p, const char *old, struct cib_findings *f)
+{
+	for (struct cib_finding *x = f->list; x < f->list + f->n; x++) {
+		char *blame = strstr(x->text, ": start ended with");
+		const char *id = x->text + strlen(cib_rule_row(x->rule)->sentence) + 2;
+
+		if (x->rule != CIB_RULE_RESOURCE_FAILED || blame == NULL ||
+		    strncmp(id, p->id, strlen(p->id)) != 0 ||
+		    strstr(blame, "recovery lock not shared") == NULL)
+			continue;
+		(void)snprintf(blame, sizeof(x->text) - (size_t)(blame - x->text),
+			       ": it cannot join nodes that still use the recovery lock %.*s",
+			       VALUE_SHOWN, old);
+	}
+}
+
+static void difference_cure(const struct cib_primitive *p, enum option_id id,
+			    struct cib_findings *f)
+{
+	const struct cib_word clone = cib_word(p->clone_id != NULL ? p->clone_id : p->id);
+
+	if (id != OPTION_recovery_lock && id != OPTION_port)
+		return;
+	cib_findings_cure(
+	    f,
+	    "a node that starts cannot join these, so restart all at once, which "
+	    "disconnects the clients: crm resource restart %s; with pcs: pcs resource "
+	    "restart %s",
+	    clone.text, clone.text);
+}
+
+static void option_compare(const struct cib_primitive *p, enum option_id id,
+			   struct json_object *statuses, struct cib_findings *f)
+{
+	struct cib_value v = cib_param(p, option_table[id].name);
+	const char *wanted = v.text != NULL ? v.text : option_table[id].dflt;
+
+	for (size_t i = 0; i < json_object_array_length(statuses) && v.open_set == NULL; i++) {
+		const char *is = in_force(json_object_array_get_idx(statuses, i), id);
+		char names[CIB_TEXT_SIZE / 4];
+
+		if (is == NULL || is_same(id, is, wanted) ||
+		    !nodes_with(statuses, i, id, names, sizeof(names)))
+			continue;
+		if (id == OPTION_recovery_lock)
+			failures_explain(p, is, f);
+		cib_findings_add(f, CIB_RULE_NOT_IN_FORCE, 0, "%s is '%.*s' %s, but '%.*s' on %s",
+				 option_table[id].name, VALUE_SHOWN, wanted,
+				 v.text != NULL ? "in the CIB" : "by default", VALUE_SHOWN, is,
+				 names);
+		difference_cure(p, id, f);
+	}
+}
+
+void check_in_force(const struct cib *cib, struct json_object *statuses, struct cib_findings *f)
+{
+	const struct cib_primitive *p = cib_cotdb(cib);
+
+	for (int id = 0; id < OPTION_COUNT_OF && p != NULL && p->id != NULL; id++)
+		option_compare(p, (enum option_id)id, statuses, f);
+}

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * shares.c: what makes the locks of a share local to a node (smbd.h).
+ *
+ * Samba finds share modes, leases and byte-range locks by a file's id: its device number and inode number. If two
+ * nodes have different ids for one file, both give it to an exclusive opener. vfs_fileid replaces the device number
+ * by a hash of the mount's source; some of its options then make ids local on purpose (fileid_connect(), the same in
+ * Samba 4.17 and 4.25).
+ *
+ * The mount of a share is found by the text of its path, for a cluster filesystem may hang while a node is fenced.
+ */
+#include "config.h"
+#include "smbd.h"
+
+#include <fnmatch.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <string.h>
+
+#define FILEID "fileid"
+
+struct mount {
+	char source[256], folder[1024], type[64]; /* "": not known */
+};
+
+struct share {
+	const struct smb_conf *conf;
+	size_t section;
+	struct mount mount;
+};
+
+static const char *text_of(const struct share *s, const char *name, const char *dflt)
+{
+	return smb_conf_text(s->conf, s->section, name, dflt);
+}
+
+static bool is_set(const struct share *s, const char *name, bool dflt)
+{
+	return smb_conf_bool(s->conf, s->section, name, dflt);
+}
+
+static bool has_module(const struct share *s, const char *name)
+{
+	return smb_list_has(text_of(s, "vfs objects", ""), name);
+}
+
+static bool matches(const char *text, const char *const *patterns)
+{
+	while (*patterns != NULL && fnmatch(*patterns, text, 0) != 0)
+		patterns++;
+	return *patterns != NULL;
+}
+
+/* The last of the mounts that are nearest above the path */
+static void mount_find(FILE *mounts, const char *path, struct mount *m)
+{
+	const struct mntent *e;
+
+	memset(m, 0, sizeof(*m));
+	if (mounts == NULL || path[0] != '/')
+		return;
+	rewind(mounts);
+	while ((e = getmntent(mounts)) != NULL) {
+		size_t len = strlen(e->mnt_dir);
+
+		if (len < strlen(m->folder) || strncmp(path, e->mnt_dir, len) != 0 ||
+		    (len > 1 && path[len] != '/' && path[len] != '\0'))
+			continue;
+		(void)snprintf(m->source, sizeof(m->source), "%s", e->mnt_fsname);
+		(void)snprintf(m->folder, sizeof(m->folder), "%s", e->mnt_dir);
+		(void)snprintf(m->type, sizeof(m->type), "%s", e->mnt_type);
+	}
+}
+
+/* ---- the rules: each gives the cause, or NULL -------------------------------------------------------
+ */
+
+/* fileid_mount_entry_allowed() */
+static bool is_left_out(const struct share *s, const char *allow, const char *deny,
+			const char *word)
+{
+	const char *allowed = text_of(s, allow, NULL);
+
+	return word[0] != '\0' && (smb_list_has(text_of(s, deny, ""), word) ||
+				   (allowed != NULL && !smb_list_has(allowed, word)));
+}
+
+static const char *algorithm_of(const struct share *s)
+{
+	return text_of(s, "fileid:algorithm", text_of(s, "fileid:mapping", "fsname"));
+}
+
+/* A filesystem without a block device gets the next free number at its mount, and a disk or a logical volume when
+ * it appears. A DRBD device has the number that is in its name. */
+static bool has_own_numbers(const struct mount *m)
+{
+	static const char *const types[] = { "gfs2",   "ocfs2",	   "ceph", "fuse", "fuse.*",
+					     "nfs",    "nfs4",	   "cifs", "smb3", "gpfs",
+					     "beegfs", "virtiofs", NULL };
+
+	return matches(m->type, types) && strncmp(m->source, "/dev/drbd", 9) != 0;
+}
+
+static const char *device_number_counts(const struct share *s)
+{
+	/* These do not use a mount's number */
+	static const char *const modules[] = { "ceph", "ceph_new", "glusterfs", "glusterfs_fuse" };
+	bool is_wanted = smb_list_has(smb_conf_text(s->conf, 0, "vfs objects", ""), FILEID);
+
+	for (size_t i = 0; i < sizeof(modules) / sizeof(modules[0]); i++) {
+		if (has_module(s, modules[i]))
+			return NULL;
+	}
+	if (!has_module(s, FILEID) && is_wanted && strncmp(s->mount.source, "/dev/drbd", 9) != 0)
+		return "its 'vfs objects' lacks the fileid that [global] has";
+	if (!has_own_numbers(&s->mount))
+		return NULL;
+	if (!has_module(s, FILEID))
+		return "'vfs objects' lacks fileid";
+	if (strcmp(algorithm_of(s), "next_module") == 0)
+		return "fileid:algorithm = next_module";
+	if (is_left_out(s, "fileid:fstype allow", "fileid:fstype deny", s->mount.type) ||
+	    is_left_out(s, "fileid:mntdir allow", "fileid:mntdir deny", s->mount.folder))
+		return "a list of fileid:fstype or fileid:mntdir leaves its filesystem out";
+	return NULL;
+}
+
+static const char *source_counts(const struct share *s)
+{
+	/* Given in the order in which a node finds its disks */
+	static const char *const names[] = { "/dev/sd*",  "/dev/vd*",  "/dev/xvd*", "/dev/nvme*",
+					     "/dev/dm-*", "/dev/rbd*", "/dev/nbd*", NULL };
+
+	if (!has_module(s, FILEID) || strncmp(algorithm_of(s), "fsname", 6) != 0 ||
+	    !has_own_numbers(&s->mount) || !matches(s->mount.source, names))
+		return NULL;
+	return s->mount.source;
+}
+
+static const char *all_are_local(const struct share *s)
+{
+	if (!has_module(s, FILEID))
+		return NULL;
+	if (strcmp(algorithm_of(s), "hostname") == 0)
+		return "fileid:algorithm = hostname";
+	return is_set(s, "fileid:nolock_all_inodes", false) ? "fileid:nolock_all_inodes" : NULL;
+}
+
+static const char *some_are_local(const struct share *s)
+{
+	const char *algorithm = algorithm_of(s);
+
+	if (!has_module(s, FILEID) || all_are_local(s) != NULL)
+		return NULL;
+	if (is_set(s, "fileid:nolock_all_dirs", strcmp(algorithm, "fsname_nodirs") == 0))
+		return "all folders (fileid:nolock_all_dirs, or the algorithm fsname_nodirs)";
+	if (text_of(s, "fileid:nolock_paths", "")[0] != '\0')
+		return "those of fileid:nolock_paths";
+	if (strcmp(text_of(s, "fileid:nolockinode", "0"), "0") != 0)
+		return "that of fileid:nolockinode";
+	if (strncmp(algorithm, "fsname_norootdir", 16) == 0)
+		return "the top folder (the algorithm fsname_norootdir)";
+	return NULL;
+}
+
+/* It is usual, and harmless, where nobody writes */
+static const char *locking_is_off(const struct share *s)
+{
+	bool is_written = !is_set(s, "read only", true) || text_of(s, "write list", "")[0] != '\0';
+
+	return is_written && !is_set(s, "locking", true) ? "locking = no" : NULL;
+}
+
+static const struct {
+	enum cib_rule rule;
+	const char *(*cause)(const struct share *s);
+} rules[] = {
+	{ CIB_RULE_FILEID_MISSING, device_number_counts },
+	{ CIB_RULE_FILEID_SOURCE, source_counts },
+	{ CIB_RULE_FILEID_LOCAL, all_are_local },
+	{ CIB_RULE_FILEID_PARTLY, some_are_local },
+	{ CIB_RULE_NO_LOCKING, locking_is_off },
+};
+
+/* ---- all of smb.conf --------------------------------------------------------------------------------
+ */
+
+/* db_open() in source3/lib/dbwrap/dbwrap_open.c */
+static void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f)
+{
+	static const char *const names[] = { "clustering", "ctdb:locking.tdb", "ctdb:brlock.tdb",
+					     "ctdb:leases.tdb", "ctdb:g_lock.tdb" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		if (!smb_conf_bool(conf, 0, names[i], i > 0))
+			cib_findings_add(f, CIB_RULE_NOT_CLUSTERED, nodeid, "%s = no", names[i]);
+	}
+}
+
+void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
+		  struct cib_findings *f)
+{
+	FILE *mounts = setmntent(mounts_path, "re");
+	struct share s = { .conf = conf };
+
+	check_databases(conf, nodeid, f);
+	for (s.section = 1; s.section < conf->n_sections; s.section++) {
+		if (is_set(&s, "printable", false) || !is_set(&s, "available", true) ||
+		    strcmp(conf->sections[s.section].name, "IPC$") == 0)
+			continue;
+		mount_find(mounts, text_of(&s, "path", ""), &s.mount);
+		for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
+			const char *cause = rules[i].cause(&s);
+
+			if (cause != NULL)
+				cib_findings_add(f, rules[i].rule, nodeid, "[%.80s]: %s",
+						 conf->sections[s.section].name, cause);
+		}
+		check_handles(conf, s.section,
+			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL, nodeid,
+			      f);
+	}
+	if (mounts != NULL)
+		(void)endmntent(mounts);
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* smbd.c: this node's smbd, resource by resource: asks Samba's programs for its settings and its version
+ * (smbd.h) */
+#include "config.h"
+#include "smbd.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "lib/smbd/version.h"
+#include "check.h"
+#include "daemon/common/socket_path.h"
+#include "lib/monotonic.h"
+
+#define SMBD	   "/usr/sbin/smbd"
+#define CONFIG	   "/etc/samba/smb.conf"
+#define MOUNTS	   "/proc/self/mounts"
+#define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
+
+extern char **environ;
+
+/* Whether the end came in time */
+static bool output_copy(int fd, FILE *to)
+{
+	uint64_t end_ms = monotonic_ms() + PROGRAM_MS, now_ms;
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	char part[4096];
+
+	while ((now_ms = monotonic_ms()) < end_ms && poll(&p, 1, (int)(end_ms - now_ms)) > 0) {
+		ssize_t len = read(fd, part, sizeof(part));
+
+		if (len <= 0 || fwrite(part, (size_t)len, 1, to) != 1)
+			return len == 0;
+	}
+	return false;
+}
+
+/* With those descriptors as its standard output and error (-1: none); 0: it cannot be started */
+static pid_t program_start(const char *const *argv, int out, int err)
+{
+	posix_spawn_file_actions_t actions;
+	pid_t pid;
+
+	(void)posix_spawn_file_actions_init(&actions);
+	(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+	(void)posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO);
+	if (err >= 0)
+		(void)posix_spawn_file_actions_adddup2(&actions, err, STDERR_FILENO);
+	else
+		(void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null",
+						       O_WRONLY, 0);
+	if (posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ) !=
+	    0)
+		pid = 0;
+	(void)posix_spawn_file_actions_destroy(&actions);
+	return pid;
+}
+
+/* What a program prints, the caller's to free; NULL where it fails. One that takes too long is not waited for: in a
+ * cluster filesystem that hangs it cannot even be killed. */
+static char *output_of(const char *const *argv, int err)
+{
+	int out[2], status = -1;
+	char *text = NULL;
+	size_t len;
+	FILE *to;
+	pid_t pid;
+
+	if (pipe2(out, O_CLOEXEC) < 0)
+		return NULL;
+	pid = program_start(argv, out[1], err);
+	(void)close(out[1]);
+	to = open_memstream(&text, &len);
+	if (pid > 0 && to != NULL && output_copy(out[0], to))
+		(void)waitpid(pid, &status, 0);
+	else if (pid > 0)
+		(void)kill(pid, SIGKILL);
+	(void)close(out[0]);
+	if (to != NULL && fclose(to) == 0 && status == 0)
+		return text;
+	free(text);
+	return NULL;
+}
+
+static const char *param(const struct cib_primitive *p, const char *name, const char *dflt)
+{
+	const char *value = cib_pair_value(p->params, p->n_params, name);
+
+	return value != NULL && value[0] != '\0' ? value : dflt;
+}
+
+/* What smbd says of itself, when it has this option: the rest of the line behind a word, or "" */
+static void build_of(const struct cib_primitive *smbd, const char *option, const char *word,
+		     char *value, size_t size)
+{
+	const char *const argv[] = { param(smbd, "smbd", SMBD), option, NULL };
+	char *text = output_of(argv, -1);
+	const char *at = text != NULL ? strstr(text, word) : NULL;
+
+	at = at != NULL ? at + strlen(word) : "";
+	at += strspn(at, " \t");
+	(void)snprintf(value, size, "%.*s", (int)strcspn(at, "\n"), at);
+	free(text);
+}
+
+/* Where smbd looks for the daemon: smb.conf says so, or what it was built with */
+static void check_socket(const char *wanted, const struct cib_primitive *smbd,
+			 const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f)
+{
+	char path[512], is[4096], should[4096];
+
+	(void)snprintf(path, sizeof(path), "%s", smb_conf_text(conf, 0, "ctdbd socket", ""));
+	if (path[0] != '/') {
+		build_of(smbd, "-b", "CTDB_SOCKET:", path, sizeof(path));
+		/* The agents make it a link (act_link() of supervisor_act.c) */
+		if (strcmp(wanted, option_table[OPTION_socket].dflt) == 0 &&
+		    !socket_path_is_busy(path))
+			return;
+	}
+	if (path[0] != '/' || strcmp(path, wanted) == 0)
+		return;
+	/* /var/run and /run are one folder */
+	if (realpath(path, is) != NULL && realpath(wanted, should) != NULL &&
+	    strcmp(is, should) == 0)
+		return;
+	cib_findings_add(f, CIB_RULE_SMBD_SOCKET, nodeid, "%s instead of %s", path, wanted);
+}
+
+static void check_version(const char *socket, const struct cib_primitive *smbd, uint32_t nodeid,
+			  struct cib_findings *f)
+{
+	char text[SMBD_VERSION_TEXT], own[256];
+
+	build_of(smbd, "-V", "Version", own, sizeof(own));
+	if (smbd_version_differs(socket, own, text, sizeof(text)) > 0)
+		cib_findings_add(f, CIB_RULE_SMBD_VERSION, nodeid, "%s", text);
+}
+
+/* All that was written to the file, the caller's to free; NULL if it cannot be read */
+static char *text_of(int fd)
+{
+	off_t len = lseek(fd, 0, SEEK_END);
+	char *text = len >= 0 ? calloc((size_t)len + 1, 1) : NULL;
+
+	if (text != NULL && pread(fd, text, (size_t)len, 0) == len)
+		return text;
+	free(text);
+	return NULL;
+}
+
+/* Whether that has worked; *log is the caller's to free in any case. The checks of testparm itself would look into
+ * folders of the cluster filesystem. */
+static bool conf_read(const char *path, struct smb_conf *conf, char **log)
+{
+	const char *const argv[] = { "testparm", "--suppress-prompt", "--skip-logic-checks",
+				     "-d",	 SMB_LOG_LEVEL,	      path,
+				     NULL };
+	int err = memfd_create("testparm", MFD_CLOEXEC);
+	char *text;
+
+	if (err < 0)
+		return false;
+	text = output_of(argv, err);
+	*log = text_of(err);
+	(void)close(err);
+	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
+}
+
+static void check_one(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
+		      struct cib_findings *f)
+{
+	const char *path = param(smbd, "config", CONFIG);
+	bool is_ours = strcmp(smbd->cls, "ocf") == 0;
+	struct smb_conf conf = { .text = NULL };
+	char *log = NULL;
+	struct options o;
+
+	check_paths(cib, &o);
+	if (is_ours)
+		check_smbd_addresses(cib, smbd, nodeid, f);
+	if (!conf_read(path, &conf, &log)) {
+		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s", path);
+		goto out;
+	}
+	check_shares(&conf, MOUNTS, nodeid, f);
+	check_handles_ignored(log, nodeid, f);
+	if (is_ours)
+		check_socket(o.text[OPTION_socket], smbd, &conf, nodeid, f);
+	if (is_ours && !smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))
+		check_version(o.text[OPTION_socket], smbd, nodeid, f);
+out:
+	smb_conf_free(&conf);
+	free(log);
+}
+
+/* An arbitrator may have any smb.conf, or no Samba */
+void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+{
+	const struct cib_node *own = cib_node_of(cib, nodeid);
+
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		if (cib_is_smbd(&cib->primitives[i]) &&
+		    (own == NULL || own->name == NULL || !cib_keeps_off(cib, i, own->name)))
+			check_one(cib, &cib->primitives[i], nodeid, f);
+	}
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* smbd.h: does this node's smbd fit the cluster: does it serve the cluster's addresses, does it
+ * find the daemon, are its locks those of the cluster, and is it of the version that the others run? */
+#ifndef COTDB_CHECK_SMBD_H
+#define COTDB_CHECK_SMBD_H
+
+#include "daemon/cib/cib.h"
+#include "smb_conf.h"
+
+/* Findings about each resource of smbd, as it runs and is configured on this node */
+void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
+
+/* The addresses alone, of one such resource. Its smbd listens at addresses that were there at its
+ * start ("bind interfaces only = yes"), and Pacemaker keeps others where it runs */
+void check_smbd_addresses(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
+			  struct cib_findings *f);
+
+/* Its locks and handles alone; mounts_path: the table of this node's mounts, as /proc/self/mounts */
+void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
+		  struct cib_findings *f);
+
+/* handles.c: whether that share has the continuous availability that it asks for. has_local_ids: nodes may
+ * have different ids for one of its files */
+void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,
+		   struct cib_findings *f);
+/* The shares that ask a Samba for it which is too old to know the setting; log: as for struct smb_log_reader */
+void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings *f);
+
+#endif

@@ -1,8 +1,0 @@
-/* SPDX-License-Identifier: GPL-3.0-or-later */
-/* command_check.c: cotdb check: becomes cotdb-check (check_main.c) with the same arguments */
-#include "tool.h"
-
-int command_check(struct tool *t, int argc, char **argv)
-{
-	return tool_become(t, "cotdb-check", argc, argv);
-}

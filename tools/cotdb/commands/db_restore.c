@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * db_restore.c: cotdb db restore: brings a copy or backup back, on all nodes in one commit.
+ *
+ * A database that is served is changed by one transaction, as Samba does it: its processes wait
+ * meanwhile, and no commit of theirs is lost. What is there before is first written to a copy of
+ * its own. One of which no node has a good file has nobody who uses it: the daemon takes a whole
+ * content for it, and the damaged files are moved aside.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <tdb.h>
+#include <unistd.h>
+#include "tools/cotdb/ask.h"
+#include "tools/cotdb/db/backup_file.h"
+#include "daemon/core/core.h"
+#include "daemon/files/aside.h"
+#include "daemon/common/kept.h"
+#include "daemon/common/space.h"
+#include "daemon/common/state_file.h"
+#include "daemon/common/tdb_rc.h"
+#include "tools/common/clean.h"
+#include "db_restore.h"
+#include "tools/cotdb/db/restore_commit.h"
+#include "tools/cotdb/db/restore_plan.h"
+#include "tools/cotdb/db/source.h"
+#include "lib/status/field.h"
+#include "lib/cotdb.h"
+#include "lib/jenkins.h"
+#include "lib/payload.h"
+
+#define SEQUENCE       "__db_sequence_number__" /* with its NUL */
+#define RESTORE_MS     60000U			/* all nodes write to their disks */
+#define MOST_BYTES     CORE_MAX_RECORD
+#define RECORDS_LIMIT  (SPACE_FILE_LIMIT / 7 * 6) /* a file grows in steps of a tenth */
+#define RECORDS_A_HASH 5
+
+struct restore {
+	struct tool *t;
+	struct db_args args;
+	struct db_source source;
+	struct content served;
+	struct plan plan;
+	struct cotdb *h;
+	char kept[ASIDE_SIZE]; /* the copy of what was there before; "": none */
+};
+
+static bool is_of_all(const struct restore *r)
+{
+	return !r->args.is_missing && r->args.only_n == 0;
+}
+
+/* ---- the copy of what is there ---- */
+
+static int copy_record(void *arg, const struct cotdb_record *r)
+{
+	struct ctdb_record_header header = { .rsn = r->rsn,
+					     .dmaster = r->dmaster,
+					     .flags = r->flags };
+	uint8_t head[CTDB_RECORD_HEADER_SIZE];
+	struct writer w = writer_of(head, sizeof(head));
+	TDB_DATA key = { (unsigned char *)(uintptr_t)r->key.p, r->key.len_bytes };
+	TDB_DATA value[2] = { { head, sizeof(head) },
+			      { (unsigned char *)(uintptr_t)r->data, r->len_bytes } };
+
+	ctdb_record_header_encode(&w, &header);
+	return tdb_storev(arg, key, value, r->len_bytes > 0 ? 2 : 1, TDB_INSERT) == 0 ? 0
+										      : tdb_rc(arg);
+}
+
+/* Under another name until it is whole, and on the disk when this returns. One restore of a database writes at a time,
+ * so what has that name already was left by one that was killed. */
+static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
+{
+	char part[4200];
+	struct tdb_context *tdb;
+	int rc;
+
+	(void)snprintf(part, sizeof(part), "%.4180s.part", path);
+	(void)unlink(part);
+	tdb = tdb_open(part, (int)(r->served.n / RECORDS_A_HASH) + 131, TDB_DEFAULT,
+		       O_RDWR | O_CREAT | O_EXCL, 0600);
+	if (tdb == NULL)
+		return errno != 0 ? -errno : -EIO;
+	errno = 0;
+	rc = tdb_transaction_start(tdb) == 0 ? cotdb_each(db, copy_record, tdb) : tdb_rc(tdb);
+	if (rc == 0 && tdb_transaction_commit(tdb) != 0)
+		rc = tdb_rc(tdb);
+	/* who restores knows of it */
+	if (rc == 0 && fchmod(tdb_fd(tdb), S_IRUSR) != 0)
+		rc = -errno;
+	(void)tdb_close(tdb);
+	if (rc == 0)
+		rc = aside_move(part, path, ASIDE_REPLACED, r->kept);
+	if (rc != 0)
+		(void)unlink(part);
+	return rc;
+}
+
+/* 0, or the exit code of what was reported */
+static int copy_keep(struct restore *r, struct cotdb_db *db)
+{
+	const char *path =
+	    field_text(db_in_status(r->source.status, r->source.content.database), "path", NULL);
+	int rc;
+
+	if (r->served.n == 0)
+		return 0;
+	rc = path != NULL ? copy_write(r, db, path) : -ENOENT;
+	if (rc == 0)
+		return 0;
+	r->kept[0] = '\0';
+	return tool_fail(r->t, TOOL_EXIT_FAILED,
+			 "nothing was changed: what is there now cannot be kept as a copy: %s",
+			 strerror(-rc));
+}
+
+/* ---- a database that is served ---- */
+
+/* Of a commit that has not happened: the copy has only what is served, unless somebody else has
+ * changed it */
+static void copy_drop(const struct restore *r, struct cotdb_db *db)
+{
+	struct content now = { .n = 0 };
+
+	if (content_of_db(&now, db) == 0) {
+		struct content_difference d = content_difference(&r->served, &now);
+
+		if (d.only_a == 0 && d.only_b == 0 && d.other == 0)
+			(void)unlink(r->kept);
+	}
+	content_free(&now);
+}
+
+static void restore_progress(void *arg, size_t done)
+{
+	const struct restore *r = arg;
+
+	if (!r->t->is_json)
+		print_line(stderr, "%s: %zu of %zu changes are on all nodes",
+			   r->source.content.database, done, r->plan.n);
+}
+
+static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transaction *t)
+{
+	struct restore_commit c = { .transaction = t,
+				    .source = r->source.path,
+				    .is_partial = r->served.is_partial,
+				    .makes_whole = is_of_all(r),
+				    .progress = restore_progress,
+				    .arg = r };
+	int rc = restore_commit(&c, &r->plan);
+	char why[600];
+
+	if (rc == 0)
+		return 0;
+	if (rc == -EREMOTEIO && c.reply.text != NULL)
+		(void)snprintf(why, sizeof(why), "%.*s",
+			       (int)(c.reply.text_len < 512 ? c.reply.text_len : 512),
+			       c.reply.text);
+	else
+		(void)snprintf(why, sizeof(why), "%s",
+			       rc == -EMSGSIZE ? "a record is too large for a commit"
+					       : strerror(-rc));
+	if (c.done > 0)
+		return tool_fail(r->t, TOOL_EXIT_FAILED,
+				 "%s is not whole: %zu of %zu changes are on all nodes, then: %s; "
+				 "restore it again, which goes on from there%s%s",
+				 r->source.content.database, c.done, r->plan.n, why,
+				 r->kept[0] != '\0' ? "; what was there before is in " : "",
+				 r->kept);
+	if (!c.is_unknown) {
+		copy_drop(r, db);
+		return tool_fail(r->t, TOOL_EXIT_FAILED, "nothing was changed: %s", why);
+	}
+	return tool_fail(
+	    r->t, TOOL_EXIT_FAILED,
+	    "the daemon did not say whether it has happened (%s): compare with cotdb db diff%s%s",
+	    why, r->kept[0] != '\0' ? "; what was there before is in " : "", r->kept);
+}
+
+/* A database that is above the limit already may stay as large as it is */
+static int limit_check(struct restore *r, const char *database, uint64_t bytes, uint64_t bytes_now)
+{
+	if (bytes <= RECORDS_LIMIT || bytes <= bytes_now)
+		return 0;
+	return tool_fail(r->t, TOOL_EXIT_FAILED,
+			 "nothing was changed: the records of %s would take %" PRIu64 " MiB, and "
+			 "the limit is %llu MiB",
+			 database, bytes >> 20, RECORDS_LIMIT >> 20);
+}
+
+static int size_check(struct restore *r)
+{
+	return limit_check(r, r->source.content.database, r->plan.bytes, r->plan.bytes_now);
+}
+
+/* By the lengths alone, before gigabytes are read. Other faults of the file are reported when it is read. */
+static int size_check_backup(struct restore *r)
+{
+	struct backup b;
+	const char *database = r->args.database != NULL ? r->args.database : b.database;
+	uint64_t bytes = 0;
+	int rc = backup_open(&b, r->source.path);
+
+	while (rc >= 0 && (rc = backup_next(&b)) > 0)
+		bytes += plan_record_bytes(b.key_len, b.data_len - CTDB_RECORD_HEADER_SIZE);
+	backup_close(&b);
+	if (rc != 0)
+		return 0;
+	return limit_check(r, database, bytes,
+			   field_number(db_in_status(r->source.status, database), "file_bytes", 0));
+}
+
+/* For a database that is not there, before it is made */
+static int size_check_new(struct restore *r)
+{
+	const struct content nothing = { .n = 0 };
+
+	plan_make(&r->plan, &r->args, &r->source.content, &nothing);
+	return size_check(r);
+}
+
+static int restore_served(struct restore *r)
+{
+	const char *database = r->source.content.database;
+	struct cotdb_transaction *t = NULL;
+	struct cotdb_db *db = NULL;
+	int rc = cotdb_attach(r->h, database, COTDB_DB_PERSISTENT, &db), code;
+
+	if (rc == -EREMOTEIO)
+		return tool_fail(r->t, TOOL_EXIT_FAILED,
+				 "the daemon does not serve %s; see cotdb status", database);
+	if (rc == 0)
+		rc = cotdb_transaction_begin(db, &t);
+	if (rc == -EBUSY)
+		return tool_fail(r->t, TOOL_EXIT_TIMEOUT,
+				 "nothing was changed: another transaction on %s has not ended",
+				 database);
+	if (rc == 0)
+		rc = content_of_db(&r->served, db);
+	if (rc != 0) {
+		cotdb_transaction_end(t);
+		return tool_fail_errno(r->t, rc, database);
+	}
+	plan_free(&r->plan);
+	plan_make(&r->plan, &r->args, &r->source.content, &r->served);
+	code = size_check(r);
+	if (r->plan.n > 0 || (r->served.is_partial && is_of_all(r))) {
+		if (code == 0)
+			code = copy_keep(r, db);
+		if (code == 0)
+			code = commit(r, db, t);
+	}
+	cotdb_transaction_end(t);
+	return code;
+}
+
+/* ---- one that no node has a good file of ---- */
+
+static int whole_encode(const struct content *c, uint32_t db_id, struct writer *w)
+{
+	struct ctdb_rec_buffer b = { .db_id = db_id, .count = (uint32_t)c->n + 1 };
+	struct ctdb_record_header header = { .rsn = 1 };
+	uint8_t *value = malloc(CTDB_RECORD_HEADER_SIZE + MOST_BYTES);
+
+	if (value == NULL)
+		return -ENOMEM;
+	ctdb_rec_buffer_encode(w, &b);
+	for (size_t i = 0; i <= c->n; i++) {
+		struct slice key = slice_of(SEQUENCE, sizeof(SEQUENCE));
+		struct slice body = slice_of(&c->seqnum, sizeof(c->seqnum));
+		struct writer one = writer_of(value, CTDB_RECORD_HEADER_SIZE + MOST_BYTES);
+
+		if (i < c->n) {
+			key = c->record[i].key;
+			body = c->record[i].value;
+		}
+		ctdb_record_header_encode(&one, &header);
+		writer_bytes(&one, body.p, body.len);
+		ctdb_rec_data_encode(
+		    w, &(struct ctdb_rec_data){ .key = key, .data = slice_of(value, one.len) });
+	}
+	free(value);
+	return w->failed ? -EMSGSIZE : 0;
+}
+
+/* 0, or the exit code of what was reported */
+static int whole_replace(struct restore *r, const struct content *c)
+{
+	const char *database = r->source.content.database;
+	struct cotdb_control control = { .pnn = cotdb_pnn(r->h),
+					 .opcode = COTDB_CONTROL_DB_REPLACE };
+	struct cotdb_reply reply = { .status = 0 };
+	uint8_t *data = malloc(MOST_BYTES);
+	struct writer w;
+	int rc, code = 0;
+
+	if (data == NULL)
+		return tool_fail(r->t, TOOL_EXIT_FAILED, "out of memory");
+	w = writer_of(data, MOST_BYTES);
+	rc = whole_encode(c, jenkins_db_id(database), &w);
+	if (rc == 0) {
+		control.data = data;
+		control.len_bytes = w.len;
+		rc = cotdb_control(r->h, &control, &reply);
+	}
+	if (rc != 0)
+		code = tool_fail_errno(r->t, rc, database);
+	else if (reply.status != 0)
+		code = tool_fail(r->t, TOOL_EXIT_FAILED, "%s cannot be restored: %.*s", database,
+				 (int)(reply.text_len < 512 ? reply.text_len : 512),
+				 reply.text != NULL ? reply.text : "");
+	free(data);
+	return code;
+}
+
+static int restore_lost(struct restore *r)
+{
+	const struct content *c = &r->source.content;
+	struct content_record partial = {
+		slice_of(CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL)),
+		slice_of(r->source.path, strlen(r->source.path)),
+	};
+	const struct content begin = { .seqnum = c->seqnum, .record = &partial, .n = 1 };
+	bool is_large;
+	int code;
+
+	if (!is_of_all(r))
+		return tool_fail(
+		    r->t, TOOL_EXIT_FAILED,
+		    "no node has a good file of %s: only all of a copy can be brought back",
+		    c->database);
+	code = size_check_new(r);
+	is_large = r->plan.bytes > RESTORE_COMMIT_BYTES;
+	if (code == 0)
+		code = whole_replace(r, is_large ? &begin : c);
+	if (code != 0 || !is_large)
+		return code;
+	return restore_served(r); /* it is, now */
+}
+
+/* ---- the command ---- */
+
+static int restore_print(struct restore *r)
+{
+	const struct plan *p = &r->plan;
+	struct json_object *answer, *skipped;
+
+	if (!r->t->is_json) {
+		print_line(stdout,
+			   "%s: %zu records are back, %zu replaced, %zu deleted, on all nodes",
+			   r->source.content.database, p->added, p->replaced, p->deleted);
+		for (size_t i = 0; i < p->skipped_n; i++)
+			print_line(stdout, "not restored: %s", p->skipped[i]);
+		if (r->kept[0] != '\0')
+			print_line(stdout, "What was there before is in %s", r->kept);
+		return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+	}
+	answer = json_object_new_object();
+	skipped = json_object_new_array();
+	json_object_object_add(answer, "database",
+			       json_object_new_string(r->source.content.database));
+	json_object_object_add(answer, "added", json_object_new_uint64(p->added));
+	json_object_object_add(answer, "replaced", json_object_new_uint64(p->replaced));
+	json_object_object_add(answer, "deleted", json_object_new_uint64(p->deleted));
+	json_object_object_add(answer, "kept",
+			       r->kept[0] != '\0' ? json_object_new_string(r->kept) : NULL);
+	for (size_t i = 0; i < p->skipped_n; i++)
+		json_object_array_add(skipped, json_object_new_string(p->skipped[i]));
+	json_object_object_add(answer, "skipped", skipped);
+	return tool_print_json(r->t, answer, TOOL_EXIT_OK);
+}
+
+/* All that the copy has is served now: it needs no more warning */
+static bool copy_is_settled(const struct restore *r)
+{
+	if (r->args.only_n > 0)
+		return false;
+	return !r->args.is_missing ||
+	       (r->plan.skipped_n == 0 &&
+		content_difference(&r->source.content, &r->served).other == 0);
+}
+
+/* As all of Samba's are called: another name is that of a file that has been renamed */
+static bool is_tdb_name(const char *name)
+{
+	size_t len = strlen(name);
+
+	return len > 4 && strcmp(name + len - 4, ".tdb") == 0;
+}
+
+static int restore_run(struct restore *r)
+{
+	const char *state;
+	struct kept k;
+	int code = db_source_find(r->t, r->args.file, &r->source), rc;
+
+	if (code == 0 && is_of_all(r))
+		code = size_check_backup(r);
+	if (code == 0)
+		code = db_source_read(r->t, &r->args, &r->source);
+	if (code != 0)
+		return code;
+	rc = ask_connect(r->t, &r->h);
+	if (rc != 0)
+		return ask_failed(r->t, rc);
+	cotdb_set_timeout(r->h, (int)tool_left_ms(r->t));
+	state = db_state(r->source.status, r->source.content.database);
+	if (state == NULL && r->args.database == NULL && !is_tdb_name(r->source.content.database))
+		return tool_fail(
+		    r->t, TOOL_EXIT_USAGE,
+		    "%s does not tell of which database it is: say so with --database NAME",
+		    r->source.path);
+	/* it would be made as a persistent one: smbd could not attach it, or would share no locks */
+	if (state == NULL && (r->source.content.flags & COTDB_DB_PERSISTENT) == 0)
+		return tool_fail(r->t, TOOL_EXIT_FAILED,
+				 "%s is of a volatile or replicated database, which Samba makes "
+				 "anew: nothing of it is brought back",
+				 r->source.path);
+	if (state != NULL && (strcmp(state, "lost") == 0 || strcmp(state, "damaged") == 0)) {
+		code = restore_lost(r);
+	} else {
+		/* one that nobody has attached yet is made */
+		code = state != NULL
+			   ? db_is_served(r->t, r->source.status, r->source.content.database)
+			   : size_check_new(r);
+		if (code == 0)
+			code = restore_served(r);
+	}
+	if (code != 0)
+		return code;
+	if (copy_is_settled(r) && kept_read_name(r->source.file, &k))
+		(void)chmod(r->source.path, S_IRUSR);
+	return 0;
+}
+
+static void restore_end(struct restore *r)
+{
+	cotdb_close(r->h);
+	plan_free(&r->plan);
+	content_free(&r->served);
+	db_source_close(&r->source);
+}
+
+int db_restore(struct tool *t, const struct db_args *a, struct db_restored *done)
+{
+	struct restore r = { .t = t, .args = *a, .source = { .file = "" } };
+	int code = restore_run(&r);
+
+	*done = (struct db_restored){ r.plan.added, r.plan.replaced, r.plan.deleted, "" };
+	memcpy(done->kept, r.kept, sizeof(done->kept));
+	restore_end(&r);
+	return code;
+}
+
+int command_db_restore(struct tool *t, int argc, char **argv)
+{
+	struct restore r = { .t = t, .source = { .file = "" } };
+	int code = db_args_read(t, argc, argv, DB_MISSING | DB_ONLY | DB_DATABASE, &r.args);
+
+	if (code != 0)
+		return code;
+	tool_default_timeout(t, RESTORE_MS);
+	code = restore_run(&r);
+	if (code == 0)
+		code = restore_print(&r);
+	restore_end(&r);
+	return code;
+}

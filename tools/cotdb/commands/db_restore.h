@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* db_restore.h: what `cotdb db restore` does, for other commands */
+#ifndef COTDB_DB_RESTORE_H
+#define COTDB_DB_RESTORE_H
+
+#include "daemon/files/aside.h"
+#include "tools/cotdb/db/source.h"
+
+struct db_restored {
+	size_t added, replaced, deleted;
+	char kept[ASIDE_SIZE]; /* the copy of what was there before; "": there was nothing */
+};
+
+/* Brings a copy or backup back, on all nodes in one commit; prints nothing but failures. 0, or the exit
+ * code of what was reported */
+int db_restore(struct tool *t, const struct db_args *a, struct db_restored *done);
+
+#endif

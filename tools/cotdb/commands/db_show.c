@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* db_show.c: cotdb db show and diff: what is in a copy, and how it differs from what is
+ * served */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "tools/cotdb/ask.h"
+#include "tools/common/clean.h"
+#include "tools/cotdb/db/source.h"
+#include "lib/cotdb.h"
+#include "lib/json_add.h"
+#include "tools/cotdb/db/meaning.h"
+#include "tools/cotdb/output/table.h"
+
+#define KEY_TEXT_SIZE	1024
+#define VALUE_TEXT_SIZE 256 /* of a line; JSON has all */
+#define NAMES_TOLD	8
+#define KINDS_TOLD	64
+
+static void add_hex(struct json_object *to, const char *name, struct slice bytes)
+{
+	static const char digit[] = "0123456789abcdef";
+	char *text = malloc(2 * bytes.len + 1);
+
+	if (text == NULL)
+		return;
+	for (size_t i = 0; i < bytes.len; i++) {
+		text[2 * i] = digit[bytes.p[i] >> 4];
+		text[2 * i + 1] = digit[bytes.p[i] & 15];
+	}
+	text[2 * bytes.len] = '\0';
+	add_text(to, name, text);
+	free(text);
+}
+
+static struct json_object *record_json(const struct content_record *r, const struct meaning *m)
+{
+	struct json_object *to = json_object_new_object();
+	char key[KEY_TEXT_SIZE];
+
+	meaning_text(r->key, key, sizeof(key));
+	add_text(to, "kind", m->kind);
+	add_text(to, "name", m->name);
+	add_text(to, "key", key);
+	add_hex(to, "key_hex", r->key);
+	return to;
+}
+
+static void add_what(struct table *table, const struct meaning *m)
+{
+	table_addf(table, "%s%s%s", m->kind, m->name[0] != '\0' ? " " : "", m->name);
+}
+
+/* ---- show ---- */
+
+static struct json_object *show_json(const struct db_source *s, const struct db_args *a)
+{
+	struct json_object *answer = json_object_new_object(), *list = json_object_new_array();
+
+	add_text(answer, "file", s->path);
+	add_text(answer, "database", s->content.database);
+	json_object_object_add(answer, "seqnum", json_object_new_uint64(s->content.seqnum));
+	for (size_t i = 0; i < s->content.n; i++) {
+		const struct content_record *r = &s->content.record[i];
+		struct json_object *one;
+		struct meaning m;
+
+		if (!db_args_match(a, s->content.database, r))
+			continue;
+		meaning_of(s->content.database, r, &m);
+		one = record_json(r, &m);
+		json_object_object_add(one, "is_secret", json_object_new_boolean(m.is_secret));
+		json_object_object_add(one, "value_bytes", json_object_new_uint64(r->value.len));
+		if (!m.is_secret || a->has_secrets)
+			add_hex(one, "value_hex", r->value);
+		json_object_array_add(list, one);
+	}
+	json_object_object_add(answer, "records", list);
+	return answer;
+}
+
+static void show_text(const struct db_source *s, const struct db_args *a)
+{
+	struct table table;
+	bool has_hidden = false;
+
+	print_line(stdout, "%s: %zu records of %s, sequence number %" PRIu64, s->path, s->content.n,
+		   s->content.database, s->content.seqnum);
+	putchar('\n');
+	table_init(&table, 3);
+	table_add(&table, "WHAT");
+	table_add(&table, "KEY");
+	table_add(&table, "VALUE");
+	for (size_t i = 0; i < s->content.n; i++) {
+		const struct content_record *r = &s->content.record[i];
+		char text[KEY_TEXT_SIZE];
+		struct meaning m;
+
+		if (!db_args_match(a, s->content.database, r))
+			continue;
+		meaning_of(s->content.database, r, &m);
+		add_what(&table, &m);
+		meaning_text(r->key, text, sizeof(text));
+		table_add(&table, text);
+		meaning_value(r->value, text, VALUE_TEXT_SIZE);
+		if (m.is_secret && !a->has_secrets) {
+			has_hidden = true;
+			table_addf(&table, "(secret, %zu bytes)", r->value.len);
+		} else {
+			table_add(&table, text);
+		}
+	}
+	table_print(&table, stdout, "");
+	if (has_hidden)
+		puts("\nPasswords and keys are hidden; --secrets shows them.");
+}
+
+int command_db_show(struct tool *t, int argc, char **argv)
+{
+	struct db_source s = { .file = "" };
+	struct db_args a;
+	int code = db_args_read(t, argc, argv, DB_SECRETS | DB_ONLY, &a);
+
+	if (code != 0)
+		return code;
+	code = db_source_open(t, &a, &s);
+	if (code == 0 && t->is_json) {
+		code = tool_print_json(t, show_json(&s, &a), TOOL_EXIT_OK);
+	} else if (code == 0) {
+		show_text(&s, &a);
+		code = fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+	}
+	db_source_close(&s);
+	return code;
+}
+
+/* ---- diff ---- */
+
+enum where { IN_COPY, IN_SERVED, IN_BOTH, WHERES };
+static const char *const where_name[WHERES] = { "copy", "served", "both" };
+static const char *const where_text[WHERES] = { "Only in the copy", "Only served", "Different" };
+
+struct diff {
+	const struct db_args *args;
+	const char *database;
+	bool is_partial; /* what is served */
+	struct item {
+		enum where where;
+		const struct content_record *record;
+	} * item;
+	size_t n, size, in[WHERES];
+	struct kind {
+		const char *kind;
+		enum where where;
+		size_t n;
+		char names[512]; /* of the first ones */
+	} kind[KINDS_TOLD];
+	size_t kinds;
+};
+
+/* For the summary: how many of what kind, and the first ones' names */
+static void diff_count(struct diff *d, enum where where, const struct meaning *m)
+{
+	struct kind *k = d->kind;
+	size_t len;
+
+	while (k < d->kind + d->kinds && (k->where != where || strcmp(k->kind, m->kind) != 0))
+		k++;
+	if (k == d->kind + KINDS_TOLD)
+		return;
+	if (k == d->kind + d->kinds) {
+		*k = (struct kind){ .kind = m->kind, .where = where };
+		d->kinds++;
+	}
+	len = strlen(k->names);
+	if (k->n++ < NAMES_TOLD && m->name[0] != '\0' &&
+	    len + strlen(m->name) + 3 < sizeof(k->names))
+		(void)snprintf(k->names + len, sizeof(k->names) - len, "%s%s", len > 0 ? ", " : "",
+			       m->name);
+}
+
+static void diff_add(void *arg, const struct content_change *c)
+{
+	struct diff *d = arg;
+	const struct content_record *r = c->a != NULL ? c->a : c->b;
+	enum where where = c->b == NULL ? IN_COPY : c->a == NULL ? IN_SERVED : IN_BOTH;
+	struct meaning m;
+
+	if (!db_args_match(d->args, d->database, r))
+		return;
+	if (d->n == d->size) {
+		size_t size = d->size != 0 ? 2 * d->size : 64;
+		struct item *more = realloc(d->item, size * sizeof(*more));
+
+		if (more == NULL)
+			abort();
+		d->item = more;
+		d->size = size;
+	}
+	d->item[d->n++] = (struct item){ where, r };
+	d->in[where]++;
+	meaning_of(d->database, r, &m);
+	diff_count(d, where, &m);
+}
+
+static struct json_object *diff_json(const struct db_source *s, const struct diff *d)
+{
+	struct json_object *answer = json_object_new_object(), *list = json_object_new_array();
+
+	add_text(answer, "file", s->path);
+	add_text(answer, "database", d->database);
+	json_object_object_add(answer, "is_partial", json_object_new_boolean(d->is_partial));
+	json_object_object_add(answer, "only_in_copy", json_object_new_uint64(d->in[IN_COPY]));
+	json_object_object_add(answer, "only_served", json_object_new_uint64(d->in[IN_SERVED]));
+	json_object_object_add(answer, "different", json_object_new_uint64(d->in[IN_BOTH]));
+	for (size_t i = 0; i < d->n; i++) {
+		struct json_object *one;
+		struct meaning m;
+
+		meaning_of(d->database, d->item[i].record, &m);
+		one = record_json(d->item[i].record, &m);
+		add_text(one, "in", where_name[d->item[i].where]);
+		json_object_array_add(list, one);
+	}
+	json_object_object_add(answer, "records", list);
+	return answer;
+}
+
+static void diff_text(const struct db_source *s, const struct diff *d)
+{
+	struct table table;
+
+	if (d->is_partial)
+		printf("What is served is not whole: a restore was interrupted, and has to be "
+		       "given again.\n");
+	if (d->n == 0) {
+		print_line(stdout, "%s has what is served of %s.", s->path, d->database);
+		return;
+	}
+	print_line(stdout, "%s, compared with what is served of %s:", s->path, d->database);
+	for (enum where where = IN_COPY; where < WHERES; where++) {
+		printf("  %s: %zu\n", where_text[where], d->in[where]);
+		for (const struct kind *k = d->kind; k < d->kind + d->kinds; k++)
+			if (k->where == where)
+				printf("    %zu x %s%s%s%s\n", k->n, k->kind,
+				       k->names[0] != '\0' ? ": " : "", k->names,
+				       k->n > NAMES_TOLD && k->names[0] != '\0' ? ", ..." : "");
+	}
+	putchar('\n');
+	table_init(&table, 3);
+	table_add(&table, "IN");
+	table_add(&table, "WHAT");
+	table_add(&table, "KEY");
+	for (size_t i = 0; i < d->n; i++) {
+		char key[KEY_TEXT_SIZE];
+		struct meaning m;
+
+		meaning_of(d->database, d->item[i].record, &m);
+		table_add(&table, where_name[d->item[i].where]);
+		add_what(&table, &m);
+		meaning_text(d->item[i].record->key, key, sizeof(key));
+		table_add(&table, key);
+	}
+	table_print(&table, stdout, "");
+}
+
+int command_db_diff(struct tool *t, int argc, char **argv)
+{
+	struct db_source s = { .file = "" };
+	struct content served = { .n = 0 };
+	struct cotdb *h = NULL;
+	struct db_args a;
+	struct diff d = { .args = &a };
+	int code = db_args_read(t, argc, argv, DB_ONLY | DB_DATABASE, &a), rc;
+
+	if (code != 0)
+		return code;
+	code = db_source_open(t, &a, &s);
+	if (code == 0) {
+		rc = ask_connect(t, &h);
+		code = rc == 0 ? db_served(t, h, s.status, s.content.database, &served)
+			       : ask_failed(t, rc);
+	}
+	if (code == 0) {
+		d.database = s.content.database;
+		d.is_partial = served.is_partial;
+		content_compare(&s.content, &served, diff_add, &d);
+		if (t->is_json) {
+			code = tool_print_json(t, diff_json(&s, &d), TOOL_EXIT_OK);
+		} else {
+			diff_text(&s, &d);
+			code = fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+		}
+	}
+	free(d.item);
+	cotdb_close(h);
+	content_free(&served);
+	db_source_close(&s);
+	return code;
+}

@@ -1,0 +1,402 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * migrate_databases.c: cotdb migrate --databases: brings ctdbd's persistent databases into the running cluster.
+ *
+ * Of several copies of a database the one is taken that ctdbd would go on with. It goes the way of `cotdb db restore`,
+ * and what is there before is kept. Then what is served is compared with the file, record by record. What is there
+ * already is passed over, and what an interruption has left partial (db/restore_commit.c) is gone on with, so the
+ * command can be repeated. One that cannot be brought does not keep the others.
+ */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "tools/cotdb/ask.h"
+#include "tools/common/clean.h"
+#include "db_restore.h"
+#include "tools/common/json_print.h"
+#include "lib/cotdb.h"
+#include "tools/cotdb/db/migrate_copies.h"
+#include "migrate_data.h"
+#include "tools/common/text_list.h"
+
+#define FOLDER	   "/var/lib/ctdb/persistent"
+#define MIGRATE_MS 600000U /* for all of them */
+#define MANY	   10000U  /* records: more take a moment, and are told before */
+
+struct run {
+	struct tool *t;
+	struct json_object *status, *databases;
+	bool may_replace;
+	size_t refused, unreadable;
+	char **failed; /* names of databases that were not brought */
+	size_t failed_n;
+	int code; /* of the first one */
+};
+
+/* What is told of one database */
+struct report {
+	struct json_object *object, *notes;
+};
+
+__attribute__((format(printf, 3, 4))) static void note(struct run *r, struct report *to,
+						       const char *format, ...)
+{
+	char text[5000];
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	json_object_array_add(to->notes, json_object_new_string(text));
+	if (!r->t->is_json)
+		print_line(stdout, "    %s", text);
+}
+
+static void progress(struct run *r, const struct content *c, const char *what, const char *where)
+{
+	if (!r->t->is_json && c->n >= MANY)
+		print_line(stderr, "%s: %s %zu records %s", c->database, what, c->n, where);
+}
+
+/* ---- which copy ---- */
+
+static void copy_compare(struct run *r, struct report *to, const struct migrate_copy *copy,
+			 const struct content *c, const struct content *best)
+{
+	struct content_difference d = content_difference(c, best);
+	bool is_older = migrate_copy_is_newer(best, c);
+
+	if (d.only_a + d.only_b + d.other == 0)
+		return;
+	note(r, to,
+	     "%s is %s, and was not taken: %zu records are only there, %zu are missing there, %zu "
+	     "differ%s",
+	     copy->path, is_older ? "older" : "as new, but not the same", d.only_a, d.only_b,
+	     d.other, is_older ? "" : "; see cotdb db diff");
+}
+
+/* The newest of n copies in *best, and its index; n when one cannot be read: it may be the newest */
+static size_t copy_choose(struct run *r, struct report *to, const struct migrate_copy *copy,
+			  size_t n, struct content *best)
+{
+	struct content *c = calloc(n, sizeof(*c));
+	bool *is_good = calloc(n, sizeof(*is_good));
+	size_t chosen = n, unreadable = 0;
+	char why[256];
+
+	if (c == NULL || is_good == NULL)
+		abort();
+	for (size_t i = 0; i < n; i++) {
+		is_good[i] = content_of_file(&c[i], copy[i].path, why, sizeof(why)) == 0;
+		if (!is_good[i]) {
+			note(r, to, "%s cannot be read: %s", copy[i].path, why);
+			unreadable++;
+		} else if (chosen == n || migrate_copy_is_newer(&c[i], &c[chosen]))
+			chosen = i;
+	}
+	for (size_t i = 0; i < n; i++) {
+		if (is_good[i] && i != chosen)
+			copy_compare(r, to, &copy[i], &c[i], &c[chosen]);
+		if (i != chosen || unreadable > 0)
+			content_free(&c[i]);
+	}
+	if (unreadable > 0)
+		chosen = n;
+	else
+		*best = c[chosen];
+	free(is_good);
+	free(c);
+	return chosen;
+}
+
+/* ---- what is served ---- */
+
+static int served_read(struct run *r, const char *database, struct content *c)
+{
+	struct cotdb_db *db = NULL;
+	struct cotdb *h = NULL;
+	int rc = ask_connect(r->t, &h);
+
+	if (rc == 0)
+		rc = cotdb_attach(h, database, COTDB_DB_PERSISTENT, &db);
+	if (rc == 0)
+		rc = content_of_db(c, db);
+	cotdb_close(h); /* and its file, which a process can have open once */
+	if (rc == -EREMOTEIO)
+		return tool_fail(r->t, TOOL_EXIT_FAILED,
+				 "the daemon does not serve %s; see cotdb status", database);
+	return rc == 0 ? 0 : tool_fail_errno(r->t, rc, database);
+}
+
+/* What is served, as compared with a copy */
+struct served {
+	size_t n;
+	bool is_partial;
+	struct content_difference difference;
+};
+
+/* 0, or the exit code of what was reported */
+static int served_compare(struct run *r, const struct content *c, struct served *s)
+{
+	struct content served = { .n = 0 };
+	int code = served_read(r, c->database, &served);
+
+	*s = (struct served){ served.n, served.is_partial, content_difference(c, &served) };
+	content_free(&served);
+	return code;
+}
+
+static bool is_same(const struct served *s)
+{
+	const struct content_difference *d = &s->difference;
+
+	return d->only_a + d->only_b + d->other == 0 && !s->is_partial;
+}
+
+/* ---- one database ---- */
+
+static void result(struct run *r, struct report *to, const struct content *c, const char *what)
+{
+	json_object_object_add(to->object, "records", json_object_new_uint64(c->n));
+	json_object_object_add(to->object, "result", json_object_new_string(what));
+	if (!r->t->is_json)
+		print_line(stdout, "    %s", what);
+}
+
+__attribute__((format(printf, 4, 5))) static void
+failed(struct run *r, struct report *to, const struct content *c, const char *format, ...)
+{
+	char text[1200] = "not brought: ";
+	size_t len = strlen(text);
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text + len, sizeof(text) - len, format, args);
+	va_end(args);
+	result(r, to, c, text);
+	text_list_add(&r->failed, &r->failed_n, "%s",
+		      json_object_get_string(json_object_object_get(to->object, "name")));
+}
+
+static int bring(struct run *r, struct report *to, const struct migrate_copy *copy,
+		 const struct content *c)
+{
+	const char *state = db_state(r->status, c->database);
+	struct db_args args = { .file = copy->path, .database = c->database };
+	struct served served = { .n = 0 };
+	const struct content_difference *d = &served.difference;
+	struct db_restored done;
+	char text[200];
+	int code = 0;
+
+	/* of one that is damaged on all nodes nothing is served; one that is new is made by this */
+	if (state == NULL || (strcmp(state, "lost") != 0 && strcmp(state, "damaged") != 0)) {
+		code = state != NULL ? db_is_served(r->t, r->status, c->database) : 0;
+		if (code == 0)
+			code = served_compare(r, c, &served);
+		if (code != 0)
+			return code;
+		if (is_same(&served)) {
+			result(r, to, c, "is there already");
+			return 0;
+		}
+		if (served.is_partial) {
+			note(r, to,
+			     "an interrupted restore has left it partial: this goes on with it");
+		} else if (served.n > 0 && !r->may_replace) {
+			r->refused++;
+			failed(r, to, c,
+			       "the cluster has %zu records of its own (%zu missing, %zu more, %zu "
+			       "different)",
+			       served.n, d->only_a, d->only_b, d->other);
+			return 0;
+		}
+	}
+	progress(r, c, "storing", "on all nodes");
+	code = db_restore(r->t, &args, &done);
+	if (code != 0)
+		return code;
+	progress(r, c, "comparing", "with what is served");
+	code = served_compare(r, c, &served);
+	if (code != 0)
+		return code;
+	if (!is_same(&served))
+		return tool_fail(r->t, TOOL_EXIT_FAILED,
+				 "%s has changed while it was brought: %zu records are missing, "
+				 "%zu are more, %zu differ; "
+				 "stop smbd and winbindd on all nodes, and try again",
+				 c->database, d->only_a, d->only_b, d->other);
+	(void)snprintf(text, sizeof(text), "%zu records are on all nodes, and were compared", c->n);
+	result(r, to, c, text);
+	if (done.kept[0] != '\0') {
+		json_object_object_add(to->object, "kept", json_object_new_string(done.kept));
+		note(r, to, "what was there before is in %s", done.kept);
+	}
+	return 0;
+}
+
+static void database(struct run *r, const struct migrate_copy *copy, size_t n)
+{
+	struct report to = { json_object_new_object(), json_object_new_array() };
+	struct tool_failure failure = { .code = 0 };
+	struct content c = { .n = 0 };
+	size_t chosen;
+
+	json_object_array_add(r->databases, to.object);
+	json_object_object_add(to.object, "name", json_object_new_string(copy->database));
+	json_object_object_add(to.object, "notes", to.notes);
+	if (!r->t->is_json)
+		print_line(stdout, "%s", copy->database);
+	chosen = copy_choose(r, &to, copy, n, &c);
+	if (chosen == n) {
+		r->unreadable++;
+		failed(r, &to, &c, "%s",
+		       n == 1 ? "it cannot be read" : "what cannot be read may be the newest copy");
+		return;
+	}
+	copy += chosen;
+	(void)snprintf(c.database, sizeof(c.database), "%s", copy->database);
+	json_object_object_add(to.object, "from", json_object_new_string(copy->path));
+	if (!r->t->is_json)
+		print_line(stdout, "    from %s", copy->path);
+	if ((c.flags & COTDB_DB_PERSISTENT) == 0)
+		result(r, &to, &c,
+		       "not needed: it is volatile or replicated, and Samba makes it anew");
+	else if (c.n == 0)
+		result(r, &to, &c, "it is empty");
+	else {
+		r->t->failure = &failure;
+		if (bring(r, &to, copy, &c) != 0)
+			failed(r, &to, &c, "%s", failure.text);
+		r->t->failure = NULL;
+	}
+	if (r->code == 0)
+		r->code = (int)failure.code;
+	(void)fflush(stdout);
+	content_free(&c);
+}
+
+/* ---- the command ---- */
+
+static int path_add(struct run *r, const char *path, struct migrate_copies *copies)
+{
+	int rc = migrate_copies_add(copies, path);
+
+	return rc == 0 ? 0 : tool_fail(r->t, TOOL_EXIT_FAILED, "%s: %s", path, strerror(-rc));
+}
+
+static int copies_read(struct run *r, int argc, char **argv, struct migrate_copies *copies)
+{
+	bool has_path = false;
+	int code = 0;
+
+	for (int i = 1; i < argc && code == 0; i++) {
+		if (strcmp(argv[i], "--replace") == 0) {
+			r->may_replace = true;
+		} else if (argv[i][0] == '-') {
+			return tool_fail(r->t, TOOL_EXIT_USAGE,
+					 "%s does not understand '%s'; see cotdb %s --help",
+					 r->t->command->name, argv[i], r->t->command->name);
+		} else {
+			has_path = true;
+			code = path_add(r, argv[i], copies);
+		}
+	}
+	if (code == 0 && !has_path)
+		code = path_add(r, FOLDER, copies);
+	if (code != 0)
+		return code;
+	migrate_copies_sort(copies);
+	if (copies->n > 0)
+		return 0;
+	return tool_fail(r->t, TOOL_EXIT_FAILED, "no persistent database of ctdbd is there%s%s",
+			 copies->skipped_n > 0 ? ": " : "",
+			 copies->skipped_n > 0 ? copies->skipped[0] : "");
+}
+
+/* Which databases were not brought, and what helps; the caller's to free() */
+static char *failed_text(const struct run *r)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *to = open_memstream(&text, &size);
+
+	if (to == NULL)
+		abort();
+	fprintf(to, "%zu databases were not brought: ", r->failed_n);
+	for (size_t i = 0; i < r->failed_n; i++)
+		fprintf(to, "%s%s", i > 0 ? ", " : "", r->failed[i]);
+	if (r->refused > 0)
+		fputs("; with --replace what the cluster has itself is kept aside, and replaced",
+		      to);
+	if (r->unreadable > 0)
+		fputs(
+		    "; where others are to do without a copy that cannot be read, name their files "
+		    "instead of folders",
+		    to);
+	if (fclose(to) != 0)
+		abort();
+	return text;
+}
+
+static struct json_object *list_json(char *const *text, size_t n)
+{
+	struct json_object *list = json_object_new_array();
+
+	for (size_t i = 0; i < n; i++)
+		json_object_array_add(list, json_object_new_string(text[i]));
+	return list;
+}
+
+static int run_end(struct run *r, const struct migrate_copies *copies)
+{
+	int code = r->failed_n == 0 ? TOOL_EXIT_OK : r->code != 0 ? r->code : TOOL_EXIT_FAILED;
+	char *why = code != 0 ? failed_text(r) : NULL;
+	struct json_object *answer;
+
+	if (!r->t->is_json) {
+		for (size_t i = 0; i < copies->skipped_n; i++)
+			print_line(stdout, "left out: %s", copies->skipped[i]);
+		if (code != 0)
+			(void)tool_fail(r->t, (enum tool_exit)code, "%s", why);
+		else if (fflush(stdout) != 0)
+			code = TOOL_EXIT_FAILED;
+	} else {
+		answer = json_object_new_object();
+		if (code != 0)
+			json_object_object_add(answer, "error", json_outcome(code, why));
+		json_object_object_add(answer, "databases", json_object_get(r->databases));
+		json_object_object_add(answer, "failed", list_json(r->failed, r->failed_n));
+		json_object_object_add(answer, "skipped",
+				       list_json(copies->skipped, copies->skipped_n));
+		code = tool_print_json(r->t, answer, (enum tool_exit)code);
+	}
+	free(why);
+	return code;
+}
+
+int migrate_databases(struct tool *t, int argc, char **argv)
+{
+	struct run r = { .t = t, .databases = json_object_new_array() };
+	struct migrate_copies copies = { .n = 0 };
+	int code = copies_read(&r, argc, argv, &copies);
+
+	tool_default_timeout(t, MIGRATE_MS);
+	if (code == 0)
+		code = ask_status_or_fail(t, &r.status);
+	for (size_t i = 0, n; i < copies.n && code == 0; i += n) {
+		for (n = 1; i + n < copies.n &&
+			    strcmp(copies.copy[i + n].database, copies.copy[i].database) == 0;)
+			n++;
+		database(&r, &copies.copy[i], n);
+	}
+	if (code == 0)
+		code = run_end(&r, &copies);
+	json_object_put(r.databases);
+	json_object_put(r.status);
+	text_list_free(r.failed, r.failed_n);
+	migrate_copies_free(&copies);
+	return code;
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * content.h: all records of one persistent database, from wherever they are: what the cluster
+ * serves, a copy that was kept of a file (a TDB file), or a file of `ctdb backupdb`.
+ */
+#ifndef COTDB_CONTENT_H
+#define COTDB_CONTENT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include "lib/slice.h"
+
+struct cotdb_db;
+
+#define CONTENT_NAME_SIZE 256
+
+/* The key, with its NUL, of a record that a database has while a restore in several commits has not ended
+ * (restore_commit.c). Its value names what was restored. */
+#define CONTENT_PARTIAL "__cotdb_partial__"
+
+struct content_record {
+	struct slice key, value; /* value: without the header; never empty */
+};
+
+struct content {
+	char database[CONTENT_NAME_SIZE]; /* "": not known */
+	uint64_t seqnum;		  /* 0: it has none */
+	struct content_record
+	    *record; /* by key; without that of the sequence number and CONTENT_PARTIAL */
+	size_t n, size;
+	uint64_t newest_rsn; /* of a file: the highest in its records' headers */
+	bool is_partial;     /* it has the record CONTENT_PARTIAL */
+	uint32_t flags;	     /* of a file: CTDB_DB_*, as it tells of the database */
+};
+
+/* *c starts zeroed and is the caller's until content_free(), whatever is answered. File: any bytes
+ * will do. 0, or -errno, for why a sentence without full stop. A TDB file is not changed: it is
+ * read as it is at one moment. */
+int content_of_file(struct content *c, const char *path, char *why, size_t why_size);
+/* What this node's file has, at one moment */
+int content_of_db(struct content *c, struct cotdb_db *db);
+void content_free(struct content *c);
+
+/* NULL when there is none */
+const struct content_record *content_find(const struct content *c, struct slice key);
+
+/* What differs between two contents, in the order of keys */
+struct content_change {
+	const struct content_record *a, *b; /* NULL: only the other one has it */
+};
+/* Calls change() for each record that only one of them has, or that differs. */
+void content_compare(const struct content *a, const struct content *b,
+		     void (*change)(void *arg, const struct content_change *c), void *arg);
+
+struct content_difference {
+	size_t only_a, only_b, other;
+};
+struct content_difference content_difference(const struct content *a, const struct content *b);
+
+#endif

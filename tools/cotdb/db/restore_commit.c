@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * restore_commit.c: stores what a restore has planned (restore_commit.h).
+ *
+ * What fits into one commit is on all nodes, or on none. More than that goes in parts, under one lock, so that nobody
+ * else commits between them. The first part has a record that says that the database is partial (CONTENT_PARTIAL), the
+ * last one deletes it: an interruption leaves a database that tells so, and the next restore goes on with it.
+ */
+#include "restore_commit.h"
+
+#include <errno.h>
+#include <string.h>
+#include "lib/payload.h"
+
+#define PART_BYTES (16U << 20)
+/* libtdb saves some pages for each record that a commit changes, and a file near its limit has little space for them */
+#define LARGE_BYTES	 (1U << 30)
+#define LARGE_PART_STEPS 4000U
+
+static size_t step_bytes(const struct plan_step *s)
+{
+	struct ctdb_rec_data r = { .key = s->key, .data = s->value };
+
+	return ctdb_rec_data_size(&r) + CTDB_RECORD_HEADER_SIZE;
+}
+
+static int partial_store(struct restore_commit *c, const char *source)
+{
+	struct cotdb_key key = { CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL) };
+
+	return cotdb_transaction_store(c->transaction, key, source, strlen(source));
+}
+
+static int commit(struct restore_commit *c)
+{
+	int rc = cotdb_transaction_commit(c->transaction, &c->reply);
+
+	c->is_unknown = rc != 0 && rc != -EREMOTEIO && rc != -EMSGSIZE && rc != -ENOMEM;
+	return rc;
+}
+
+/* All so far, with more to come */
+static int part_commit(struct restore_commit *c, size_t done)
+{
+	int rc = c->is_partial ? 0 : partial_store(c, c->source);
+
+	if (rc == 0)
+		rc = commit(c);
+	if (rc != 0)
+		return rc;
+	c->is_partial = true;
+	c->done = done;
+	c->progress(c->arg, done);
+	return 0;
+}
+
+int restore_commit(struct restore_commit *c, const struct plan *p)
+{
+	bool ends_partial = c->makes_whole || !c->is_partial;
+	bool is_large = p->bytes_now > LARGE_BYTES || (p->bytes > LARGE_BYTES && p->added < p->n);
+	size_t most_steps = is_large ? LARGE_PART_STEPS : SIZE_MAX;
+	size_t most = 0, part = 0;
+	int rc = 0;
+
+	for (size_t i = 0; i < p->n; i++)
+		most += step_bytes(&p->step[i]);
+	most = most > RESTORE_COMMIT_BYTES ? PART_BYTES : RESTORE_COMMIT_BYTES;
+	for (size_t i = 0; i < p->n && rc == 0; i++) {
+		const struct plan_step *s = &p->step[i];
+
+		if (part > 0 && (part + step_bytes(s) > most || i - c->done == most_steps)) {
+			rc = part_commit(c, i);
+			part = 0;
+		}
+		if (rc == 0)
+			rc = cotdb_transaction_store(c->transaction,
+						     (struct cotdb_key){ s->key.p, s->key.len },
+						     s->value.p, s->value.len);
+		part += step_bytes(s);
+	}
+	if (rc == 0 && c->is_partial && ends_partial)
+		rc = partial_store(c, "");
+	if (rc == 0)
+		rc = commit(c);
+	if (rc == 0)
+		c->done = p->n;
+	return rc;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* restore_commit.h: stores what a restore has planned: in one commit, or in several if one cannot hold it */
+#ifndef COTDB_DB_RESTORE_COMMIT_H
+#define COTDB_DB_RESTORE_COMMIT_H
+
+#include "restore_plan.h"
+#include "lib/cotdb.h"
+
+struct restore_commit {
+	struct cotdb_transaction *transaction;
+	const char *source; /* of the records: what is to be restored again after an interruption */
+	bool is_partial;    /* the database is, from a restore that was interrupted */
+	bool makes_whole;   /* it is not any more behind this one */
+	void (*progress)(void *arg, size_t done); /* after each of several commits */
+	void *arg;
+	/* the answer */
+	size_t done;	 /* steps that are on all nodes */
+	bool is_unknown; /* the daemon did not say whether more are */
+	struct cotdb_reply reply;
+};
+
+/* 0, or as cotdb_transaction_store() and _commit() answer */
+int restore_commit(struct restore_commit *c, const struct plan *p);
+
+/* More bytes of records than this go in parts */
+#define RESTORE_COMMIT_BYTES (60U << 20) /* releases 0.1 and 0.2 take 64 MiB */
+
+#endif

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* source.h: what the commands `cotdb db ...` share: their arguments, the file that they are
+ * about, and what is served of its database */
+#ifndef COTDB_DB_SOURCE_H
+#define COTDB_DB_SOURCE_H
+
+#include <json-c/json.h>
+#include "content.h"
+#include "tools/common/tool.h"
+
+struct cotdb;
+
+enum db_option {
+	DB_SECRETS = 1,	 /* --secrets */
+	DB_ONLY = 2,	 /* --only PATTERN... */
+	DB_MISSING = 4,	 /* --missing */
+	DB_DATABASE = 8, /* --database NAME */
+};
+
+struct db_args {
+	const char *file;
+	char **only; /* patterns, in argv */
+	int only_n;
+	bool has_secrets, is_missing;
+	const char *database;
+};
+
+/* allowed: enum db_option, added. 0, or the exit code of what was reported */
+int db_args_read(struct tool *t, int argc, char **argv, unsigned int allowed, struct db_args *a);
+/* Whether the patterns name this record, by its key or by what it is called; all do when there are
+ * none */
+bool db_args_match(const struct db_args *a, const char *database, const struct content_record *r);
+
+struct db_source {
+	char path[4096];
+	const char *file; /* its name in path */
+	struct content content;
+	struct json_object *status; /* of the daemon; NULL: it does not answer */
+};
+
+/* Finds the file: a path, or a name in persistent_dir or here. 0, or the exit code of what was
+ * reported. What is in s is to be closed whatever is answered. */
+int db_source_find(struct tool *t, const char *file, struct db_source *s);
+/* Reads the file that was found. content.database is known then. */
+int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s);
+/* Both */
+int db_source_open(struct tool *t, const struct db_args *a, struct db_source *s);
+void db_source_close(struct db_source *s);
+
+/* Its member of "databases"; NULL: the cluster does not have it */
+struct json_object *db_in_status(struct json_object *status, const char *database);
+/* "ok", "fetching", "lost", "damaged"; NULL: the cluster does not have that database, "": it is
+ * volatile */
+const char *db_state(struct json_object *status, const char *database);
+/* Refuses to go on with a database that is not served now; 0, or the exit code of what was reported
+ */
+int db_is_served(struct tool *t, struct json_object *status, const char *database);
+/* All that is served of it now; the same */
+int db_served(struct tool *t, struct cotdb *h, struct json_object *status, const char *database,
+	      struct content *c);
+
+#endif

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+sbin_PROGRAMS += cotdb
+cotdb_SOURCES = \
+	tools/cotdb/ask.c tools/cotdb/ask.h \
+	tools/cotdb/commands/addresses.c \
+	tools/cotdb/commands/begin.c \
+	tools/cotdb/commands/check.c \
+	tools/cotdb/commands/confirm_off.c \
+	tools/cotdb/commands/db.c \
+	tools/cotdb/commands/db_restore.c tools/cotdb/commands/db_restore.h \
+	tools/cotdb/commands/db_show.c \
+	tools/cotdb/commands/drain.c \
+	tools/cotdb/commands/metrics.c tools/cotdb/commands/metrics.def \
+	tools/cotdb/commands/migrate.c \
+	tools/cotdb/commands/migrate_back.c \
+	tools/cotdb/commands/migrate_data.h \
+	tools/cotdb/commands/migrate_databases.c \
+	tools/cotdb/commands/parts.c \
+	tools/cotdb/commands/ping.c \
+	tools/cotdb/commands/reasons.c \
+	tools/cotdb/commands/reclock.c \
+	tools/cotdb/commands/recovery.c \
+	tools/cotdb/commands/status.c \
+	tools/cotdb/commands/supervisor.c \
+	tools/cotdb/commands/version.c \
+	tools/cotdb/db/args.c \
+	tools/cotdb/db/backup_file.c tools/cotdb/db/backup_file.h \
+	tools/cotdb/db/content.c tools/cotdb/db/content.h \
+	tools/cotdb/db/meaning.c tools/cotdb/db/meaning.def tools/cotdb/db/meaning.h \
+	tools/cotdb/db/migrate_copies.c tools/cotdb/db/migrate_copies.h \
+	tools/cotdb/db/restore_commit.c tools/cotdb/db/restore_commit.h \
+	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h \
+	tools/cotdb/db/source.c tools/cotdb/db/source.h \
+	tools/cotdb/main.c \
+	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
+	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h \
+	tools/cotdb/output/table.c tools/cotdb/output/table.h \
+	tools/cotdb/quorum_wait.c tools/cotdb/quorum_wait.h \
+	tools/cotdb/supervisor_act.c tools/cotdb/supervisor_act.h
+cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(TDB_CFLAGS)
+cotdb_LDADD = libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a \
+	$(JSON_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
+EXTRA_cotdb_DEPENDENCIES = cotdb-migrate$(EXEEXT)

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * main.c: cotdb-migrate, the program behind `cotdb migrate`: the configuration of a ctdbd as commands for
+ * Pacemaker. It needs no daemon. It is a program of its own for the same reason as cotdb-check (check/main.c).
+ */
+#include "config.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "tools/common/clean.h"
+#include "daemon/cib/cib_fetch.h"
+#include "tools/common/json_print.h"
+#include "old.h"
+#include "tools/common/tool.h"
+
+#define FOLDER "/etc/ctdb"
+
+struct request {
+	struct migrate_wish wish;
+	const char *cib_file; /* NULL: the running cluster's */
+	bool has_no_cib, is_smb_conf;
+};
+
+static int option_read(struct tool *t, int argc, char **argv, int *i, struct request *r)
+{
+	const char *name = argv[*i], *value = "";
+
+	if (strcmp(name, "--no-cib") == 0)
+		r->has_no_cib = true;
+	else if (strcmp(name, "--smb-conf") == 0)
+		r->is_smb_conf = true;
+	else if (tool_option_is("--cib", argc, argv, i, &value))
+		r->cib_file = value;
+	else if (tool_option_is("--config", argc, argv, i, &value))
+		r->wish.folder = value;
+	else if (tool_option_is("--filesystem", argc, argv, i, &value))
+		r->wish.filesystem = value;
+	else if (!tool_option_is("--output", argc, argv, i, &value))
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "migrate does not understand '%s'; see cotdb migrate --help",
+				 name);
+	else if (value != NULL && strcmp(value, "pcs") == 0)
+		r->wish.output = MIGRATE_PCS;
+	else if (value == NULL || strcmp(value, "crm") != 0)
+		return tool_fail(t, TOOL_EXIT_USAGE, "--output is crm or pcs");
+	return value != NULL ? 0 : tool_fail(t, TOOL_EXIT_USAGE, "%s needs a value", name);
+}
+
+static int request_read(struct tool *t, int argc, char **argv, struct request *r)
+{
+	for (int i = 1; i < argc; i++) {
+		int code = option_read(t, argc, argv, &i, r);
+
+		if (code != 0)
+			return code;
+	}
+	if (r->wish.filesystem != NULL && !migrate_is_name(r->wish.filesystem))
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "--filesystem is the name of a clone in Pacemaker, as c_fs");
+	if (r->has_no_cib && (r->cib_file != NULL || r->is_smb_conf))
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "--no-cib does not go with --cib or --smb-conf");
+	if (r->cib_file == NULL)
+		r->cib_file = cib_file_named();
+	return 0;
+}
+
+static int problems_print(struct tool *t, const struct migrate_config *c, bool has_old)
+{
+	struct json_object *answer, *list;
+
+	if (!t->is_json) {
+		for (size_t i = 0; i < c->problems; i++)
+			print_line(stderr, "%s", c->problem[i]);
+		return tool_fail(t, TOOL_EXIT_FAILED, "no commands were written; correct that%s",
+				 has_old ? "" : ", or a copy (--config=DIR)");
+	}
+	answer = json_object_new_object();
+	list = json_object_new_array();
+	for (size_t i = 0; i < c->problems; i++)
+		json_object_array_add(list, json_object_new_string(c->problem[i]));
+	json_object_object_add(answer, "error", json_outcome(TOOL_EXIT_FAILED, c->problem[0]));
+	json_object_object_add(answer, "problems", list);
+	return tool_print_json(t, answer, TOOL_EXIT_FAILED);
+}
+
+static int commands_print(struct tool *t, const char *text)
+{
+	struct json_object *answer;
+
+	if (t->is_json) {
+		answer = json_object_new_object();
+		json_object_object_add(answer, "commands", json_object_new_string(text));
+		return tool_print_json(t, answer, TOOL_EXIT_OK);
+	}
+	return fputs(text, stdout) != EOF && fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+}
+
+/* ctdbd's files are enough where no Pacemaker runs. 0, or the exit code */
+static int cib_read(struct tool *t, struct request *r, struct cib **cib)
+{
+	char error[CIB_TEXT_SIZE];
+
+	if (r->has_no_cib ||
+	    (r->cib_file != NULL ? cib_of_file(r->cib_file, cib, error, sizeof(error))
+				 : cib_fetch(cib, error, sizeof(error))) == 0)
+		return 0;
+	if (r->cib_file != NULL || r->is_smb_conf)
+		return tool_fail(t, TOOL_EXIT_FAILED, "%s", error);
+	r->wish.cib_note =
+	    "Pacemaker's configuration could not be read. If Pacemaker has run ctdbd "
+	    "(ocf:heartbeat:CTDB), do not use this script: write it again, as root on "
+	    "a node where Pacemaker runs.";
+	return 0;
+}
+
+static const char *service_note(const struct cib *cib)
+{
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (cib_is_ctdbd(&cib->primitives[i]))
+			return "Pacemaker runs ctdbd as a service of the system. Stop that "
+			       "resource "
+			       "and those of Samba, and delete them, before you run this script; "
+			       "then "
+			       "tie what depended on them to c_smbd.";
+	return NULL;
+}
+
+/* old NULL: Pacemaker has no resource of ocf:heartbeat:CTDB */
+static int script_print(struct tool *t, struct migrate_config *c, struct migrate_wish *wish,
+			struct migrate_old *old)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+	int code;
+
+	if (out == NULL)
+		abort();
+	if (wish->folder == NULL)
+		wish->folder =
+		    old != NULL ? migrate_old_param(old, "ctdb_config_dir", FOLDER) : FOLDER;
+	migrate_load(c, wish->folder);
+	if (old != NULL)
+		migrate_switch(old, wish, out);
+	else
+		migrate_write(c, wish, out);
+	if (fclose(out) != 0)
+		abort();
+	code = c->problems > 0 ? problems_print(t, c, old != NULL) : commands_print(t, text);
+	free(text);
+	return code;
+}
+
+static int request_answer(struct tool *t, struct request *r, const struct cib *cib)
+{
+	struct migrate_config c = { .items = 0 };
+	struct migrate_old old = { .gones = 0 };
+	bool has_old = cib != NULL && migrate_old_find(&old, cib, &c);
+	int code;
+
+	if (cib != NULL && !has_old)
+		r->wish.cib_note = service_note(cib);
+	if (!r->is_smb_conf)
+		code = script_print(t, &c, &r->wish, has_old ? &old : NULL);
+	else if (has_old)
+		code = migrate_smb_conf(t, &old, r->cib_file == NULL);
+	else
+		code =
+		    tool_fail(t, TOOL_EXIT_FAILED,
+			      "the cluster has no resource of ocf:heartbeat:CTDB; if it has been "
+			      "replaced already, copy smb.conf from a node that serves");
+	migrate_old_free(&old);
+	migrate_config_free(&c);
+	return code;
+}
+
+int main(int argc, char **argv)
+{
+	struct tool t = { .is_json = argc > 1 && strcmp(argv[1], TOOL_AS_JSON) == 0 };
+	struct request r = { .cib_file = NULL };
+	struct cib *cib = NULL;
+	int code = request_read(&t, argc - t.is_json, argv + t.is_json, &r);
+
+	if (code == 0)
+		code = cib_read(&t, &r, &cib);
+	if (code == 0)
+		code = request_answer(&t, &r, cib);
+	cib_free(cib);
+	return code;
+}

@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * smb_conf.c: cotdb migrate --smb-conf: makes the settings last that ocf:heartbeat:CTDB puts into smb.conf.
+ *
+ * With ctdb_manages_samba the agent's start deletes some settings from [global] and writes its own behind that line
+ * (init_smb_conf()); its stop deletes those, too. Without them Samba would map ids in another database, and users
+ * would get other uids.
+ *
+ * The agent knows the section only in small letters, Samba in any case, and Samba adds up sections of one name. So the
+ * same settings go into a section [Global] in front of [global]. There they outlast any start and stop of the agent,
+ * and whatever overrides the agent's lines overrides them, too: Samba's configuration stays what it is.
+ *
+ * "ctdbd socket" is left out: ctdbd listens where Samba was built to look, whatever the agent is told.
+ */
+#include "config.h"
+#include "old.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "tools/common/clean.h"
+#include "daemon/common/state_file.h"
+#include "lib/fd.h"
+#include "lib/json_add.h"
+#include "tools/common/text_list.h"
+#include "tools/common/tool.h"
+
+#define MOST_BYTES (16U << 20)
+#define HEADING                                                                                    \
+	"# Kept by cotdb migrate. ocf:heartbeat:CTDB deletes these settings from a section in "    \
+	"small letters.\n"
+#define BLANKS " \t\r"
+#define IDMAP  "idmap config * : backend"
+
+extern char **environ;
+
+size_t migrate_smb_conf_lines(const struct migrate_old *old, char ***lines)
+{
+	const char *folder = migrate_old_param(old, "smb_private_dir", NULL),
+		   *algorithm = migrate_old_param(old, "smb_fileid_algorithm", NULL);
+	size_t n = 0;
+
+	*lines = NULL;
+	if (!old->starts_smbd)
+		return 0;
+	text_list_add(lines, &n, "clustering = yes");
+	text_list_add(lines, &n, "passdb backend = %s",
+		      migrate_old_param(old, "smb_passdb_backend", "tdbsam"));
+	text_list_add(lines, &n, IDMAP " = %s",
+		      migrate_old_param(old, "smb_idmap_backend", "tdb2"));
+	if (folder != NULL)
+		text_list_add(lines, &n, "private dir = %s", folder);
+	if (algorithm != NULL) {
+		text_list_add(lines, &n, "fileid:algorithm = %s", algorithm);
+		/* Where [global] has modules of its own, the agent has added this one there for good */
+		text_list_add(lines, &n, "vfs objects = fileid");
+	}
+	return n;
+}
+
+struct file {
+	struct tool *t;
+	const char *path;
+	char *text, **lines;
+	size_t n_lines;
+	struct stat st;
+};
+
+/* ---- reading ---- */
+
+static int file_read(struct file *f)
+{
+	int fd = open(f->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	ssize_t len = fd < 0 || fstat(fd, &f->st) != 0 ? -errno
+		      : !S_ISREG(f->st.st_mode)	       ? -EINVAL
+		      : f->st.st_size > MOST_BYTES     ? -EFBIG
+						       : 0;
+
+	if (len == 0) {
+		f->text = calloc(1, (size_t)f->st.st_size + 1);
+		if (f->text == NULL)
+			abort();
+		len = fd_read(fd, f->text, (size_t)f->st.st_size);
+	}
+	if (fd >= 0)
+		(void)close(fd);
+	if (len < 0)
+		return tool_fail(f->t, TOOL_EXIT_FAILED, "%s: %s", f->path, strerror((int)-len));
+	if (strlen(f->text) != (size_t)f->st.st_size)
+		return tool_fail(f->t, TOOL_EXIT_FAILED, "%s: it is no text", f->path);
+	return 0;
+}
+
+static const char *next_line(const char *line)
+{
+	line += strcspn(line, "\n");
+	return *line != '\0' ? line + 1 : line;
+}
+
+static bool begins(const char *line, const char *word)
+{
+	return strncmp(line + strspn(line, BLANKS), word, strlen(word)) == 0;
+}
+
+/* Whether two lines are the same up to that character or their ends, but for blanks */
+static bool is_same_until(const char *a, const char *b, char end)
+{
+	for (;; a++, b++) {
+		a += strspn(a, BLANKS);
+		b += strspn(b, BLANKS);
+		if ((*a == '\0' || *a == '\n') && (*b == '\0' || *b == '\n'))
+			return true;
+		if (*a != *b)
+			return false;
+		if (*a == end)
+			return true;
+	}
+}
+
+/* The setting of the agent that this line of [global] would override; NULL: none. The agent's next start would delete
+ * the line, so it is not known which of the two is meant. */
+static const char *overridden(const struct file *f, const char *line)
+{
+	for (size_t i = 0; i < f->n_lines; i++) {
+		const char *ours = f->lines[i], *equals = strpbrk(line, "=\n");
+
+		if (!begins(ours, "vfs objects") && equals != NULL && *equals == '=' &&
+		    (is_same_until(line, ours, '=') ||
+		     (begins(ours, IDMAP) && begins(line, "idmap backend"))) &&
+		    !is_same_until(equals, strchr(ours, '='), '\0'))
+			return ours;
+	}
+	return NULL;
+}
+
+/* *global: the first line that the agent takes for [global]; NULL: there is none. 0, or the exit code */
+static int global_find(const struct file *f, const char **global)
+{
+	unsigned int number = 1;
+	bool is_global = false;
+
+	*global = NULL;
+	for (const char *line = f->text; *line != '\0'; line = next_line(line), number++) {
+		const char *ours;
+
+		if (begins(line, "["))
+			is_global = begins(line, "[global]");
+		if (is_global && *global == NULL)
+			*global = line;
+		ours = is_global ? overridden(f, line) : NULL;
+		if (ours != NULL)
+			return tool_fail(f->t, TOOL_EXIT_FAILED,
+					 "%s:%u: ocf:heartbeat:CTDB runs Samba with '%s' instead; "
+					 "delete the line, or change the agent's parameter",
+					 f->path, number, ours);
+	}
+	return 0;
+}
+
+/* ---- writing ---- */
+
+/* The caller's to free(); NULL: a value is none for a line of smb.conf */
+static char *section_make(const struct file *f)
+{
+	char *text = NULL;
+	bool is_clean = true;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL)
+		abort();
+	fputs(HEADING "[Global]\n", out);
+	for (size_t i = 0; i < f->n_lines; i++) {
+		is_clean &= strpbrk(f->lines[i], "\\\n\r") == NULL;
+		/* The agent's start adds a line behind each "clustering = yes", in any section */
+		fprintf(out, "\t%s\n",
+			begins(f->lines[i], "clustering") ? "Clustering = yes" : f->lines[i]);
+	}
+	fputc('\n', out);
+	if (fclose(out) != 0)
+		abort();
+	if (is_clean)
+		return text;
+	free(text);
+	return NULL;
+}
+
+/* smbd may read the file at any time, so it is replaced as a whole. 0 or -errno */
+static int file_replace(const struct file *f, const char *at, const char *section)
+{
+	char *path = realpath(f->path, NULL), *temporary;
+	int fd, rc;
+
+	if (path == NULL)
+		return -errno;
+	temporary = text_format("%s.XXXXXX", path);
+	fd = mkostemp(temporary, O_CLOEXEC);
+	rc = fd < 0 ? -errno : fd_write(fd, f->text, (size_t)(at - f->text));
+	if (rc == 0)
+		rc = fd_write(fd, section, strlen(section));
+	if (rc == 0)
+		rc = fd_write(fd, at, strlen(at));
+	if (rc == 0 && (fchown(fd, f->st.st_uid, f->st.st_gid) != 0 ||
+			fchmod(fd, f->st.st_mode & 07777) != 0 || fsync(fd) != 0 ||
+			rename(temporary, path) != 0))
+		rc = -errno;
+	if (rc == 0)
+		rc = state_folder_sync(path);
+	else if (fd >= 0)
+		(void)unlink(temporary);
+	if (fd >= 0)
+		(void)close(fd);
+	free(temporary);
+	free(path);
+	return rc;
+}
+
+/* 0, or the exit code */
+static int file_keep(struct file *f, bool *is_changed)
+{
+	const char *global = NULL;
+	char *section = section_make(f);
+	int code = section == NULL ? tool_fail(f->t, TOOL_EXIT_FAILED,
+					       "a parameter smb_* of ocf:heartbeat:CTDB has a "
+					       "backslash or a line's end in it")
+				   : file_read(f);
+
+	if (code == 0)
+		code = global_find(f, &global);
+	if (code == 0 && global != NULL && strstr(f->text, section) == NULL) {
+		int rc =
+		    strstr(f->text, HEADING) != NULL ? -EEXIST : file_replace(f, global, section);
+
+		if (rc == -EEXIST)
+			code =
+			    tool_fail(f->t, TOOL_EXIT_FAILED,
+				      "%s: its section [Global] has other settings than the agent "
+				      "has now; delete it and its comment, and try again",
+				      f->path);
+		else if (rc != 0)
+			code = tool_fail(f->t, TOOL_EXIT_FAILED, "%s cannot be replaced: %s",
+					 f->path, strerror(-rc));
+		*is_changed = rc == 0;
+	}
+	free(section);
+	return code;
+}
+
+/* The script asks each node for it before it stops anything */
+static bool attribute_set(void)
+{
+	const char *const argv[] = { "attrd_updater", "--name", MIGRATE_KEPT,
+				     "--update",      "kept",	NULL };
+	int status = -1;
+	pid_t pid;
+
+	if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)(uintptr_t)argv, environ) == 0)
+		(void)waitpid(pid, &status, 0);
+	return status == 0;
+}
+
+static int answer_print(const struct file *f, bool is_changed)
+{
+	struct json_object *answer, *list;
+
+	if (f->t->is_json) {
+		answer = json_object_new_object();
+		list = json_object_new_array();
+		for (size_t i = 0; i < f->n_lines; i++)
+			json_object_array_add(list, json_object_new_string(f->lines[i]));
+		add_text(answer, "file", f->path);
+		json_object_object_add(answer, "is_changed", json_object_new_boolean(is_changed));
+		json_object_object_add(answer, "settings", list);
+		return tool_print_json(f->t, answer, TOOL_EXIT_OK);
+	}
+	print_line(stdout, is_changed ? "%s now keeps:" : "%s needs no change", f->path);
+	for (size_t i = 0; i < f->n_lines && is_changed; i++)
+		print_line(stdout, "    %s", f->lines[i]);
+	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+}
+
+int migrate_smb_conf(struct tool *t, const struct migrate_old *old, bool is_live)
+{
+	struct file f = { .t = t,
+			  .path = migrate_old_param(old, "smb_conf", "/etc/samba/smb.conf") };
+	bool is_changed = false;
+	int code = 0;
+
+	f.n_lines = migrate_smb_conf_lines(old, &f.lines);
+	if (f.n_lines > 0)
+		code = file_keep(&f, &is_changed);
+	if (code == 0 && f.n_lines > 0 && is_live && !attribute_set())
+		code = tool_fail(
+		    t, TOOL_EXIT_FAILED,
+		    "%s is ready, but attrd_updater could not set the node attribute " MIGRATE_KEPT
+		    "; try again",
+		    f.path);
+	if (code == 0)
+		code = answer_print(&f, is_changed);
+	text_list_free(f.lines, f.n_lines);
+	free(f.text);
+	return code;
+}

@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * write.c: the commands that put a ctdbd's cluster under Pacemaker, as a shell script for an admin to read and
+ * run. All of them change the configuration in one go, so Pacemaker never sees half of it.
+ */
+#include "write.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "addresses.h"
+#include "tools/common/text_list.h"
+
+/* ---- what surrounds the commands ---- */
+
+static void head(struct migrate_writer *w)
+{
+	fputs("#!/bin/sh\n", w->out);
+	migrate_comment(w,
+			"Puts cotdb, Samba and the public addresses under Pacemaker, as ctdbd had "
+			"them. Written by cotdb "
+			"migrate from %s.",
+			w->wish->folder);
+	migrate_comment(w, "%s", "");
+	migrate_comment(
+	    w,
+	    "Read it, change what should be otherwise, and run it once, as root, on one node. "
+	    "corosync and Pacemaker have to run on all nodes. %s",
+	    w->wish->output == MIGRATE_CRM
+		? "Resources of the same names are replaced."
+		: "Nothing is changed if there are resources of the same names.");
+	migrate_comment(w, "%s", "");
+	migrate_comment(w, "Fencing has to be configured before, by you: which devices switch the "
+			   "machines off, ctdbd did "
+			   "not know either. cotdb does not start without it.");
+	if (w->wish->cib_note != NULL) {
+		migrate_comment(w, "%s", "");
+		migrate_comment(w, "%s", w->wish->cib_note);
+	}
+	fputs("set -eu\n\n", w->out);
+}
+
+/* ctdbd numbers nodes by their lines; cotdb's number is corosync's nodeid minus 1 */
+static void nodes(struct migrate_writer *w)
+{
+	const struct migrate_config *c = w->c;
+
+	migrate_comment(w, "---- corosync");
+	if (c->nodes == 0)
+		migrate_comment(w, "There is no file nodes: corosync.conf lists the nodes.");
+	else
+		migrate_comment(
+		    w,
+		    "nodes: corosync.conf lists them. With these nodeids they keep their numbers:");
+	for (size_t i = 0; i < c->nodes; i++)
+		if (!c->node[i].is_commented)
+			migrate_comment(w,
+					"    node { name: HOSTNAME  nodeid: %u  ring0_addr: %s }",
+					c->node[i].number + 1, c->node[i].address);
+	migrate_explain(w, MIGRATE_CLUSTER);
+	fputc('\n', w->out);
+}
+
+static void begin(struct migrate_writer *w)
+{
+	if (w->wish->output == MIGRATE_CRM)
+		fputs("grep -v '^ *#' <<'END' | crm configure load update -\n", w->out);
+	else
+		fputs("cib=$(mktemp) && trap 'rm -f \"$cib\" \"$cib.before\"' EXIT\n"
+		      "pcs cluster cib \"$cib\"\n"
+		      "cp \"$cib\" \"$cib.before\"\n\n",
+		      w->out);
+}
+
+static void end(struct migrate_writer *w)
+{
+	bool is_crm = w->wish->output == MIGRATE_CRM;
+
+	fputs(is_crm ? "END\n\n"
+		     : "\npcs cluster cib-push \"$cib\" diff-against=\"$cib.before\"\n\n",
+	      w->out);
+	migrate_comment(w,
+			"Next, the databases, from a folder with what ctdbd had, and then smbd:");
+	migrate_comment(w, "    cotdb migrate --databases FOLDER");
+	migrate_comment(w, is_crm ? "    crm resource start c_smbd"
+				  : "    pcs resource enable c_smbd");
+	/* In one line, for doc/migration.md to run it. What needs others is deleted before them, or it would start. */
+	migrate_comment(
+	    w, "To delete all these resources again, when c_smbd and c_cotdb are stopped:");
+	fputs(is_crm ? "# crm configure delete --force" : "# for id in", w->out);
+	for (size_t i = w->ids; i-- > 0;)
+		fprintf(w->out, " %s", w->id[i]);
+	fputs(is_crm ? "\n" : "; do pcs resource delete $id || break; done\n", w->out);
+}
+
+/* ---- the daemon ---- */
+
+typedef char *meaning(struct migrate_config *c, const struct migrate_item *i);
+
+/* A parameter, if the setting with this use needs one; returns whether it does */
+static bool setting_param(struct migrate_writer *w, struct migrate_primitive *p, const char *name,
+			  enum migrate_use use, meaning *value_of)
+{
+	const struct migrate_item *i = migrate_find(w->c, use);
+	char *value = value_of(w->c, i);
+
+	if (value == NULL)
+		return false;
+	migrate_param(w, p, i, name, value);
+	free(value);
+	return true;
+}
+
+static void lock_param(struct migrate_writer *w, struct migrate_primitive *p)
+{
+	if (!setting_param(w, p, "recovery_lock", MIGRATE_LOCK, migrate_lock))
+		migrate_comment(w,
+				"ctdbd had no lock. Add 'recovery_lock=FILE', an empty file on the "
+				"cluster filesystem: it proves that the nodes see one filesystem.");
+}
+
+static void log_params(struct migrate_writer *w, struct migrate_primitive *p)
+{
+	(void)setting_param(w, p, "log_level", MIGRATE_LOG_LEVEL, migrate_log_level);
+	if (!setting_param(w, p, "log_file", MIGRATE_LOG_FILE, migrate_log_file))
+		migrate_comment(w, "cotdb logs to syslog; for a file, add log_file=FILE.");
+}
+
+static void tunables_param(struct migrate_writer *w, struct migrate_primitive *p)
+{
+	char list[1024] = "";
+	size_t len = 0;
+
+	for (size_t k = 0; k < w->c->items && len < sizeof(list); k++) {
+		const struct migrate_item *i = &w->c->item[k];
+		uint32_t value;
+
+		if (i->row == NULL || i->row->use != MIGRATE_TUNABLES || i->is_void)
+			continue;
+		if (!migrate_tunable(i, &value))
+			migrate_comment(w, "%s is left out: its value is no number.", i->row->name);
+		else
+			len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s=%" PRIu32,
+						len > 0 ? "," : "", i->row->name, value);
+	}
+	if (len > 0)
+		migrate_param(w, p, NULL, "tunables", list);
+}
+
+static void cotdb(struct migrate_writer *w)
+{
+	struct migrate_primitive p = {
+		.id = "p_cotdb",
+		.agent = "ocf:cotdb:cotdbd",
+		.crm_op = "op start timeout=60s interval=0s op stop timeout=60s interval=0s \\\n"
+			  "    op monitor interval=10s timeout=20s on-fail=fence",
+		.pcs_op = "op start timeout=60s stop timeout=60s \\\n"
+			  "    monitor interval=10s timeout=20s on-fail=fence",
+		.meta = "failure-timeout=30s",
+	};
+	const struct migrate_item *socket = migrate_find(w->c, MIGRATE_SOCKET);
+	const char *fs = w->wish->filesystem;
+
+	migrate_comment(w, "---- the daemon");
+	migrate_explain(w, MIGRATE_COTDB);
+	lock_param(w, &p);
+	log_params(w, &p);
+	tunables_param(w, &p);
+	if (socket != NULL && *socket->value == '/')
+		migrate_param(w, &p, socket, "socket", socket->value);
+	if (w->carried.service_addresses != NULL)
+		migrate_param(w, &p, NULL, "service_addresses", w->carried.service_addresses);
+	migrate_write_primitive(w, &p);
+	migrate_write_clone(w, "c_cotdb", p.id, "interleave=true");
+	if (w->carried.has_constraints)
+		return;
+	if (fs == NULL) {
+		migrate_comment(w, "The clone that mounts the cluster filesystem comes first: "
+				   "cotdb migrate --filesystem=CLONE "
+				   "adds the order and the colocation.");
+		return;
+	}
+	migrate_write_order(w, "o_fs_cotdb", "Mandatory", fs, "c_cotdb");
+	migrate_write_colocation(w, "l_cotdb_fs", "c_cotdb", fs);
+}
+
+/* ---- smbd ---- */
+
+static bool has_word(const char *text, const char *word)
+{
+	size_t len = strlen(word);
+
+	for (const char *p = text; (p = strstr(p, word)) != NULL; p += len)
+		if ((p == text || isspace((unsigned char)p[-1])) &&
+		    (p[len] == '\0' || isspace((unsigned char)p[len])))
+			return true;
+	return false;
+}
+
+/* Whether ctdbd ran a service, by any of its ways to say so */
+static bool is_managed(const struct migrate_config *c, enum migrate_use use, const char *name)
+{
+	const struct migrate_item *services = migrate_find(c, MIGRATE_SERVICES);
+
+	for (size_t i = 0; i < c->items; i++)
+		if (c->item[i].row != NULL && c->item[i].row->use == use && !c->item[i].is_void &&
+		    (c->item[i].row->kind == MIGRATE_SCRIPT || migrate_is_true(&c->item[i])))
+			return true;
+	return services != NULL && has_word(services->value, name);
+}
+
+static void smbd(struct migrate_writer *w)
+{
+	uint32_t seconds = 0;
+	char crm_op[256], pcs_op[256];
+	struct migrate_primitive p = {
+		.id = "p_smbd",
+		.agent = "ocf:cotdb:smbd",
+		.crm_op = crm_op,
+		.pcs_op = pcs_op,
+		.meta = "failure-timeout=30s",
+	};
+
+	if (!migrate_tunable(migrate_find(w->c, MIGRATE_INTERVAL), &seconds) || seconds < 1 ||
+	    seconds > 3600)
+		seconds = 10;
+	(void)snprintf(crm_op, sizeof(crm_op),
+		       "op start timeout=60s interval=0s op stop timeout=60s interval=0s \\\n"
+		       "    op monitor interval=%us timeout=30s",
+		       seconds);
+	(void)snprintf(pcs_op, sizeof(pcs_op),
+		       "op start timeout=60s stop timeout=60s \\\n"
+		       "    monitor interval=%us timeout=30s",
+		       seconds);
+	migrate_comment(w, "---- smbd");
+	migrate_explain(w, MIGRATE_SMBD);
+	if (!w->carried.has_smbd && !is_managed(w->c, MIGRATE_SAMBA, "samba"))
+		migrate_comment(w, "ctdbd did not start smbd, as far as can be seen: what did has "
+				   "to leave it to Pacemaker.");
+	if (w->carried.has_winbindd || is_managed(w->c, MIGRATE_WINBIND, "winbind"))
+		migrate_param(w, &p, NULL, "winbindd", "true");
+	else
+		migrate_comment(w, "ctdbd did not start winbindd, as far as can be seen: add "
+				   "winbindd=true if it is wanted.");
+	(void)setting_param(w, &p, "port", MIGRATE_PORT, migrate_port);
+	if (w->carried.smb_conf != NULL)
+		migrate_param(w, &p, NULL, "config", w->carried.smb_conf);
+	migrate_comment(w, "It stays stopped until the databases are there.");
+	migrate_write_primitive(w, &p);
+	migrate_write_clone(w, "c_smbd", p.id, "interleave=true target-role=Stopped");
+	migrate_write_order(w, "o_cotdb_smbd", "Mandatory", "c_cotdb", "c_smbd");
+	migrate_write_colocation(w, "l_smbd_cotdb", "c_smbd", "c_cotdb");
+}
+
+/* ---- nmbd ---- */
+
+/* Debian's name for it, or everybody else's, as ctdb's own detect_init_style() tells them apart */
+static const char *nmbd_service(void)
+{
+	return access("/sbin/start-stop-daemon", X_OK) == 0 ? "nmbd" : "nmb";
+}
+
+/* Samba has had a script for it from 4.13 on; before, the name of a service decided */
+bool migrate_has_nmbd(const struct migrate_writer *w)
+{
+	const struct migrate_item *service = migrate_find(w->c, MIGRATE_NMBD_SERVICE);
+
+	return w->carried.nmbd_agent != NULL || (service != NULL && *service->value != '\0') ||
+	       is_managed(w->c, MIGRATE_NMBD, "nmb");
+}
+
+/* With clustering nmbd ends at once when it does not reach the daemon (cluster_probe_ok() in Samba's nmbd.c), and whenever
+ * it loses it, so systemd cannot start it by itself */
+static void nmbd(struct migrate_writer *w)
+{
+	static const char plain[] =
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.@-";
+	const struct migrate_item *service = migrate_find(w->c, MIGRATE_NMBD_SERVICE);
+	const char *name = service != NULL && *service->value != '\0' ? service->value
+			   : w->carried.nmbd_service != NULL	      ? w->carried.nmbd_service
+								      : nmbd_service();
+	char agent[128];
+	/* Pacemaker's own times for services of systemd */
+	struct migrate_primitive p = {
+		.id = "p_nmbd",
+		.agent = agent,
+		.crm_op = "op start timeout=100s interval=0s op stop timeout=100s interval=0s \\\n"
+			  "    op monitor interval=60s timeout=100s",
+		.pcs_op = "op start timeout=100s stop timeout=100s \\\n"
+			  "    monitor interval=60s timeout=100s",
+		.meta = "failure-timeout=30s",
+	};
+
+	if (!migrate_has_nmbd(w)) {
+		migrate_comment(w, "ctdbd did not start nmbd, as far as can be seen: if clients "
+				   "need NetBIOS names, see ocf_cotdb_smbd(7).");
+		return;
+	}
+	if (w->carried.nmbd_agent != NULL) {
+		p.agent = w->carried.nmbd_agent;
+	} else if (name[strspn(name, plain)] != '\0' ||
+		   (size_t)snprintf(agent, sizeof(agent), "systemd:%s", name) >= sizeof(agent)) {
+		migrate_problem(w->c, service != NULL ? service->file : "ctdb_service_nmb",
+				service != NULL ? service->line : 0,
+				"'%.80s' is no name of a service", name);
+		return;
+	}
+	migrate_comment(w, "nmbd leads clients to its own node, so it runs only where smbd does.");
+	migrate_write_primitive(w, &p);
+	migrate_write_clone(w, "c_nmbd", p.id, "interleave=true");
+	migrate_write_order(w, "o_cotdb_nmbd", "Mandatory", "c_cotdb", "c_nmbd");
+	migrate_write_colocation(w, "l_nmbd_smbd", "c_nmbd", "c_smbd");
+}
+
+void migrate_write_settings(struct migrate_writer *w)
+{
+	nodes(w);
+	migrate_comment(w, "---- what has no resource here");
+	migrate_explain(w, MIGRATE_OTHER);
+	fputc('\n', w->out);
+}
+
+void migrate_write_resources(struct migrate_writer *w)
+{
+	cotdb(w);
+	fputc('\n', w->out);
+	smbd(w);
+	nmbd(w);
+	fputc('\n', w->out);
+	migrate_addresses(w);
+}
+
+void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FILE *out)
+{
+	struct migrate_writer w = { .c = c, .wish = wish, .out = out };
+
+	head(&w);
+	migrate_write_settings(&w);
+	begin(&w);
+	migrate_write_resources(&w);
+	end(&w);
+	migrate_writer_free(&w);
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* write.h: single commands and comments, for crmsh or for pcs */
+#ifndef COTDB_MIGRATE_WRITE_H
+#define COTDB_MIGRATE_WRITE_H
+
+#include "migrate.h"
+
+/* What Pacemaker's configuration says beside ctdbd's files, if it has run ctdbd (old.h); NULL: nothing */
+struct migrate_carried {
+	bool has_constraints; /* those with the filesystem are written with the others */
+	bool has_smbd, has_winbindd;
+	const char *nmbd_agent;	  /* of its resource */
+	const char *nmbd_service; /* if it has none, but ctdbd runs it */
+	const char *smb_conf, *service_addresses;
+	long clone_max; /* 0: not set */
+};
+
+struct migrate_writer {
+	struct migrate_config *c;
+	const struct migrate_wish *wish;
+	FILE *out;
+	char **id; /* of the primitives that were written */
+	size_t ids;
+	char **made; /* the ids of these, and of the clones and constraints */
+	size_t mades;
+	struct migrate_carried carried;
+};
+
+void migrate_writer_free(struct migrate_writer *w);
+
+/* Parts of a script (write.c): comments on what has no resource; the resources and their constraints */
+void migrate_write_settings(struct migrate_writer *w);
+void migrate_write_resources(struct migrate_writer *w);
+/* Whether there is one for nmbd among them */
+bool migrate_has_nmbd(const struct migrate_writer *w);
+
+/* What an admin would not see as it is, and XML does not take */
+bool migrate_has_odd_characters(const char *text);
+
+struct migrate_primitive {
+	const char *id, *agent;
+	char *param[12]; /* NAME=VALUE, quoted already; freed when it is written */
+	size_t params;
+	const char *crm_op, *pcs_op, *meta;
+};
+
+/* Adds NAME=VALUE of a setting, or a problem if no command can take it. i NULL: the value is cotdb's own */
+void migrate_param(struct migrate_writer *w, struct migrate_primitive *p,
+		   const struct migrate_item *i, const char *name, const char *value);
+
+void migrate_write_primitive(struct migrate_writer *w, struct migrate_primitive *p);
+void migrate_write_clone(struct migrate_writer *w, const char *id, const char *primitive,
+			 const char *meta);
+/* first is started before then; kind: Mandatory or Optional */
+void migrate_write_order(struct migrate_writer *w, const char *id, const char *kind,
+			 const char *first, const char *then);
+void migrate_write_colocation(struct migrate_writer *w, const char *id, const char *resource,
+			      const char *with);
+
+/* Lines of a comment; they are never parts of a command */
+void migrate_comment(struct migrate_writer *w, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Each setting with this place, and what becomes of it */
+void migrate_explain(struct migrate_writer *w, enum migrate_place place);
+
+#endif
