@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "internal.h"
+#include "base.h"
 
 void core_log(struct core *c, enum core_log level, const char *format, ...)
 {

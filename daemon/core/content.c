@@ -18,7 +18,7 @@
  * kept aside, and loses nothing.
  */
 #include <errno.h>
-#include "daemon/core/internal.h"
+#include "content.h"
 
 /* Nothing was ever stored in it: each commit raises the sequence number, and what came from
  * elsewhere has a fingerprint */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* core.c: one node's life: its making and its end, time, and clients that are gone. */
 #include <stdlib.h>
-#include "internal.h"
+#include "daemon/core/replicas/replica.h"
 
 struct core *core_new(const struct core_config *config, const struct core_ops *ops, void *world)
 {
@@ -12,37 +12,23 @@ struct core *core_new(const struct core_config *config, const struct core_ops *o
 		return NULL;
 	c = core_alloc(sizeof(*c));
 	c->config = *config;
+	c->config.past.active = NULL;
 	c->ops = ops;
 	c->world = world;
 	c->self = config->self.pnn;
-	c->leader = CORE_UNKNOWN_PNN;
-	view_init(c);
-	c->topology = REASON_NO_PACEMAKER;
-	c->generation = config->past.generation;
-	c->was_outside = config->past.is_outside;
-	c->reason = REASON_STARTING;
 	core_fencing_rules(c, config->fences_at_once, config->allow_unfenced, config->has_two_node,
 			   config->nodes);
-	c->parked_due_ms = UINT64_MAX;
-	c->sessions.due_ms = UINT64_MAX;
-	if (config->past.n > 0) {
-		c->known_n = c->past_n = config->past.n;
-		c->known = core_alloc(c->known_n * sizeof(*c->known));
-		memcpy(c->known, config->past.active, c->known_n * sizeof(*c->known));
-		c->past = core_alloc(c->past_n * sizeof(*c->past));
-		memcpy(c->past, c->known, c->past_n * sizeof(*c->past));
-	}
-	c->config.past.active = NULL;
 	self = node_get(c, c->self);
 	self->boot_id = config->self.boot_id;
 	self->is_connected = true;
 	self->is_untold = true;
 	memcpy(self->name, config->node_name, sizeof(self->name));
 	memcpy(self->address, config->address, sizeof(self->address));
-	/* What was active before this start can be fenced from now on */
-	for (size_t i = 0; i < c->known_n; i++)
-		if (c->known[i].pnn != c->self)
-			ops->fence_watch(world, c->known[i]);
+	wire_init(c);
+	membership_init(c, &config->past);
+	databases_init(c);
+	records_init(c);
+	replicas_init(c);
 	return c;
 }
 
@@ -50,24 +36,18 @@ void core_free(struct core *c)
 {
 	if (c == NULL)
 		return;
-	for (size_t i = 0; i < CORE_MAX_NODES; i++) {
-		free(c->named[i]);
-		if (c->node[i] == NULL)
-			continue;
-		session_free(&c->node[i]->session);
-		free(c->node[i]->report);
-		free(c->node[i]);
-	}
 	parts_free(c);
-	for (size_t i = 0; i < c->db_n; i++)
-		free(c->db[i]);
-	view_free(c);
-	free(c->loop.buf);
-	free(c->looping.buf);
-	free(c->active);
-	free(c->known);
-	free(c->past);
-	free(c->departed);
+	free(c->replicas);
+	free(c->records);
+	databases_free(c);
+	membership_free(c);
+	wire_free(c);
+	for (size_t i = 0; i < CORE_MAX_NODES; i++) {
+		if (c->node[i] != NULL)
+			session_free(&c->node[i]->session);
+		free(c->node[i]);
+		free(c->named[i]);
+	}
 	free(c->scratch);
 	free(c);
 }

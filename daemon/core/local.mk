@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 noinst_LIBRARIES += libcore.a
-libcore_a_CFLAGS = $(AM_CFLAGS) $(SODIUM_CFLAGS)
+# A layer does not see the functions of a higher one (base.h)
+libcore_a_CFLAGS = $(AM_CFLAGS) -Werror=implicit-function-declaration $(SODIUM_CFLAGS)
 libcore_a_SOURCES = \
-	daemon/core/base.c \
-	daemon/core/content.c \
+	daemon/core/base.c daemon/core/base.h \
+	daemon/core/content.c daemon/core/content.h \
 	daemon/core/core.c daemon/core/core.h \
 	daemon/core/core_commits.h daemon/core/core_membership.h daemon/core/core_ops.h \
 	daemon/core/core_peers.h daemon/core/core_records.h daemon/core/core_restore.h daemon/core/core_status.h \
@@ -12,21 +13,20 @@ libcore_a_SOURCES = \
 	daemon/core/databases/db.c daemon/core/databases/db.h \
 	daemon/core/databases/detach.c \
 	daemon/core/databases/wipe.c \
+	daemon/core/fsm.c daemon/core/fsm.h \
 	daemon/core/history_note.c daemon/core/history_note.h \
-	daemon/core/internal.h \
 	daemon/core/membership/admission.c \
 	daemon/core/membership/asker.c \
 	daemon/core/membership/awaited.c \
 	daemon/core/membership/mcast.c \
 	daemon/core/membership/fact.c \
 	daemon/core/membership/fencing.c \
-	daemon/core/membership/fsm.c daemon/core/membership/fsm.h \
 	daemon/core/membership/gate.c \
 	daemon/core/membership/known.c \
 	daemon/core/membership/link.c \
 	daemon/core/membership/reclock.c \
 	daemon/core/membership/recover.c \
-	daemon/core/membership/membership.h \
+	daemon/core/membership/membership.c daemon/core/membership/membership.h \
 	daemon/core/membership/peer.c \
 	daemon/core/membership/probe.c \
 	daemon/core/membership/progress.c \
@@ -34,6 +34,7 @@ libcore_a_SOURCES = \
 	daemon/core/membership/slot.c \
 	daemon/core/membership/step_down.c \
 	daemon/core/membership/view.c \
+	daemon/core/node.h \
 	daemon/core/parts.c daemon/core/parts.h \
 	daemon/core/records/crowd.c \
 	daemon/core/records/drain.c daemon/core/records/drain.h \
@@ -76,4 +77,5 @@ libcore_a_SOURCES = \
 	daemon/core/wire/input.c \
 	daemon/core/wire/message.c \
 	daemon/core/wire/packet.c daemon/core/wire/packet.def daemon/core/wire/packet.h \
-	daemon/core/wire/session.c
+	daemon/core/wire/session.c \
+	daemon/core/wire/wire.h

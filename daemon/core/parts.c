@@ -4,8 +4,7 @@
  * the parts are called from the top to the bottom. Where one has to come behind another, a comment
  * gives the reason.
  *
- * A layer does not read the state of a higher one either: it asks here. The one exception is wire/, which reads that
- * of membership/: each session lives in the struct node of its peer, and packets carry the active generation.
+ * A layer does not read the state of a higher one either: it asks here.
  */
 #include "parts.h"
 
@@ -13,7 +12,7 @@
 #include "daemon/core/records/drain.h"
 #include "daemon/core/records/traverse.h"
 #include "daemon/core/records/vacuum.h"
-#include "internal.h"
+#include "daemon/core/replicas/replica.h"
 
 struct part {
 	void (*gather)(struct core *c);
@@ -61,7 +60,7 @@ static const struct part parts[] = {
 	  .deadline = wipe_deadline },
 	{ .activate = readonly_activate },
 	/* Forgets all locations: before anything asks for one */
-	{ .activate = sweep_activate },
+	{ .activate = sweep_activate, .free = sweep_free },
 	{ .activate = request_activate,
 	  .db_closed = keystate_db_closed,
 	  .client_gone = request_client_gone,
@@ -203,6 +202,11 @@ uint64_t parts_deadline(const struct core *c)
 }
 
 /* ---- questions ---- */
+
+uint32_t parts_member(const struct core *c, size_t i)
+{
+	return i < c->view->n ? c->view->member[i].pnn : CORE_UNKNOWN_PNN;
+}
 
 bool parts_may_step_aside(const struct core *c)
 {

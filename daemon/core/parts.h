@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * parts.h: how a part of the core calls those in higher layers (internal.h), which it does not know: it reports here
+ * parts.h: how a part of the core calls those in higher layers (base.h), which it does not know: it reports here
  * what has happened, and the table in parts.c says which parts are called.
  */
 #ifndef COTDB_CORE_PARTS_H
@@ -33,6 +33,8 @@ uint64_t parts_deadline(const struct core *c);
 void parts_free(struct core *c);
 
 /* Questions to a higher layer */
+uint32_t parts_member(const struct core *c,
+		      size_t i);		 /* of the view; CORE_UNKNOWN_PNN after the last */
 bool parts_may_step_aside(const struct core *c); /* as the leader, and lose no commit */
 /* 0: clients may use it; -EINPROGRESS: its content is being fetched; -EUCLEAN: no member has one */
 int parts_attach_status(const struct db *db);

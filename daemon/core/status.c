@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include "daemon/core/records/drain.h"
-#include "internal.h"
+#include "daemon/core/replicas/replica.h"
 #include "daemon/core/records/traverse.h"
 #include "daemon/core/records/vacuum.h"
 
@@ -13,15 +13,15 @@ static bool status_is_serving(const struct core *c)
 {
 	if (!c->is_active || c->is_frozen)
 		return false;
-	return c->view.fsm.state == CORE_VIEW_ACTIVE ||
-	       c->ops->now_ms(c->world) < c->view.settle_ms;
+	return c->view->fsm.state == CORE_VIEW_ACTIVE ||
+	       c->ops->now_ms(c->world) < c->view->settle_ms;
 }
 
 /* All begin again, and wait for what they have waited for before */
 static bool status_is_another_try(const struct core *c)
 {
-	return c->view.gather_ms != c->view.begin_ms &&
-	       c->ops->now_ms(c->world) < c->view.gather_ms + SETTLE_MS;
+	return c->view->gather_ms != c->view->begin_ms &&
+	       c->ops->now_ms(c->world) < c->view->gather_ms + SETTLE_MS;
 }
 
 static enum reason status_reason(const struct core *c, const char **text)
@@ -31,25 +31,28 @@ static enum reason status_reason(const struct core *c, const char **text)
 		return REASON_EVICTED;
 	if (status_is_serving(c))
 		return REASON_NONE;
-	if (c->view.fsm.state == CORE_VIEW_OUT)
+	if (c->view->fsm.state == CORE_VIEW_OUT)
 		return REASON_JOINING;
-	if (!c->is_active && c->reason != REASON_STARTING && c->reason != REASON_NONE) {
-		*text = link_is_reason(c->reason) ? c->gate[CORE_GATE_LINK].text
-			: c->reclock.text[0]	  ? c->reclock.text
-						  : c->topology_text;
-		return c->reason; /* kept out */
+	if (!c->is_active && c->membership->reason != REASON_STARTING &&
+	    c->membership->reason != REASON_NONE) {
+		*text = link_is_reason(c->membership->reason)
+			    ? c->membership->gate[CORE_GATE_LINK].text
+			: c->membership->reclock.text[0] ? c->membership->reclock.text
+							 : c->membership->topology_text;
+		return c->membership->reason; /* kept out */
 	}
-	if (c->view.silent_text[0] != '\0' && c->view.is_quorate &&
+	if (c->view->silent_text[0] != '\0' && c->view->is_quorate &&
 	    silent_deadline(c) != UINT64_MAX) {
-		*text = c->view.silent_text;
+		*text = c->view->silent_text;
 		return REASON_STATE_MISSING;
 	}
-	if (c->view.fsm.state == CORE_VIEW_GATHER) {
-		for (size_t i = 0; i < c->view.n; i++)
-			if (!c->view.member[i].has_state && c->node[c->view.member[i].pnn] != NULL)
-				*text = c->node[c->view.member[i].pnn]->name;
-		if (!c->view.is_quorate) {
-			*text = c->gate[CORE_GATE_QUORUM].text;
+	if (c->view->fsm.state == CORE_VIEW_GATHER) {
+		for (size_t i = 0; i < c->view->n; i++)
+			if (!c->view->member[i].has_state &&
+			    c->node[c->view->member[i].pnn] != NULL)
+				*text = c->node[c->view->member[i].pnn]->name;
+		if (!c->view->is_quorate) {
+			*text = c->membership->gate[CORE_GATE_QUORUM].text;
 			return REASON_NO_QUORUM;
 		}
 		if (!status_is_another_try(c))
@@ -57,24 +60,24 @@ static enum reason status_reason(const struct core *c, const char **text)
 	}
 	/* What keeps this node out for good, or keeps it from leading alone, comes before what it
 	 * waits for meanwhile */
-	if (!c->is_active && c->topology != REASON_NONE &&
-	    (reason_row(c->topology)->cure == REASON_CURE_FINAL ||
-	     c->view.candidate == CORE_UNKNOWN_PNN)) {
-		*text = c->topology_text;
-		return c->topology;
+	if (!c->is_active && c->membership->topology != REASON_NONE &&
+	    (reason_row(c->membership->topology)->cure == REASON_CURE_FINAL ||
+	     c->view->candidate == CORE_UNKNOWN_PNN)) {
+		*text = c->membership->topology_text;
+		return c->membership->topology;
 	}
 	for (int g = 0; g < CORE_GATE_COUNT; g++) {
-		if (c->gate[g].is_open || c->gate[g].since_ms == 0)
+		if (c->membership->gate[g].is_open || c->membership->gate[g].since_ms == 0)
 			continue;
-		*text = c->gate[g].text;
-		return c->gate[g].reason;
+		*text = c->membership->gate[g].text;
+		return c->membership->gate[g].reason;
 	}
 	return c->is_frozen ? REASON_NO_QUORUM : REASON_STATE_MISSING;
 }
 
 static void drain_status(const struct core *c, struct core_status *s)
 {
-	const struct drain *d = c->drain;
+	const struct drain *d = c->records->drain;
 
 	if (d == NULL || d->mode == DRAIN_OFF || d->mode == DRAIN_SHORT)
 		return;
@@ -95,37 +98,37 @@ static enum core_phase progress_phase(const struct core *c, uint32_t fetching)
 {
 	const struct member *self = view_member(c, c->self);
 
-	switch (c->view.fsm.state) {
+	switch (c->view->fsm.state) {
 	case CORE_VIEW_OUT:
 		return CORE_PHASE_OUT;
 	case CORE_VIEW_GATHER:
 		return CORE_PHASE_GATHER;
 	case CORE_VIEW_GATED:
-		return c->view.plan_generation != 0 && self != NULL && self->is_planned
+		return c->view->plan_generation != 0 && self != NULL && self->is_planned
 			   ? CORE_PHASE_ACTIVATION
 			   : CORE_PHASE_GATES;
 	default:
-		return c->is_recovering		  ? CORE_PHASE_SWEEP
-		       : c->locations.orphans > 0 ? CORE_PHASE_ADOPTION
-		       : fetching > 0		  ? CORE_PHASE_CONTENT
-						  : CORE_PHASE_OVER;
+		return c->is_recovering			   ? CORE_PHASE_SWEEP
+		       : c->records->locations.orphans > 0 ? CORE_PHASE_ADOPTION
+		       : fetching > 0			   ? CORE_PHASE_CONTENT
+							   : CORE_PHASE_OVER;
 	}
 }
 
 static void progress_status(const struct core *c, struct core_status *s)
 {
-	s->resolutions_now = c->resolutions_n;
+	s->resolutions_now = c->records->resolutions_n;
 	s->sweep_dbs = s->sweep_dbs_done = s->fetching = s->writing = 0;
-	for (size_t i = 0; i < c->db_n; i++) {
-		const struct db *db = c->db[i];
+	for (size_t i = 0; i < c->databases->n; i++) {
+		const struct db *db = c->databases->db[i];
 
 		if (!db_is_replicated(db)) {
 			s->sweep_dbs++;
 			s->sweep_dbs_done += db->is_swept;
 			continue;
 		}
-		s->fetching += db->replica.is_behind && !db->replica.is_lost;
-		s->writing += db->replica.is_writing;
+		s->fetching += db->replica->is_behind && !db->replica->is_lost;
+		s->writing += db->replica->is_writing;
 	}
 	s->phase = progress_phase(c, s->fetching);
 }
@@ -136,13 +139,14 @@ static enum core_owes progress_owes(const struct core *c, const struct node *n)
 
 	if (m == NULL)
 		return CORE_OWES_NOTHING;
-	if (c->view.fsm.state == CORE_VIEW_GATHER)
+	if (c->view->fsm.state == CORE_VIEW_GATHER)
 		return m->has_state ? CORE_OWES_NOTHING : CORE_OWES_STATE;
-	if (c->view.fsm.state == CORE_VIEW_GATED)
-		return c->view.plan_generation != 0 && m->is_planned && !m->has_accepted
+	if (c->view->fsm.state == CORE_VIEW_GATED)
+		return c->view->plan_generation != 0 && m->is_planned && !m->has_accepted
 			   ? CORE_OWES_ACCEPT
 			   : CORE_OWES_NOTHING;
-	return c->is_recovering && n->is_active && (c->done[n->pnn / 64] & 1ULL << n->pnn % 64) == 0
+	return c->is_recovering && n->is_active &&
+		       (c->records->done[n->pnn / 64] & 1ULL << n->pnn % 64) == 0
 		   ? CORE_OWES_REPORT
 		   : CORE_OWES_NOTHING;
 }
@@ -152,24 +156,24 @@ void core_status(const struct core *c, struct core_status *s)
 	const char *text;
 
 	*s = c->count;
-	s->view = (enum core_view)c->view.fsm.state;
+	s->view = (enum core_view)c->view->fsm.state;
 	s->reason = status_reason(c, &text);
 	snprintf(s->text, sizeof(s->text), "%s", text);
 	s->is_active = s->reason == REASON_NONE;
 	s->is_frozen = c->is_frozen;
 	s->is_recovering = c->is_recovering;
-	s->generation = c->active_generation;
-	s->leader = c->is_active && !c->is_frozen ? c->leader : CORE_UNKNOWN_PNN;
-	s->has_lock_held = c->reclock.state != RECLOCK_FREE;
-	s->since_ms = c->view.begin_ms;
-	s->locations = c->locations.n;
-	s->orphans = c->locations.orphans;
+	s->generation = c->active.generation;
+	s->leader = c->is_active && !c->is_frozen ? c->active.leader : CORE_UNKNOWN_PNN;
+	s->has_lock_held = c->membership->reclock.state != RECLOCK_FREE;
+	s->since_ms = c->view->begin_ms;
+	s->locations = c->records->locations.n;
+	s->orphans = c->records->locations.orphans;
 	progress_status(c, s);
 	s->traverses_now = traverse_count(c);
 	drain_status(c, s);
-	s->vacuum_candidates = c->vacuum != NULL ? c->vacuum->n : 0;
+	s->vacuum_candidates = c->records->vacuum != NULL ? c->records->vacuum->n : 0;
 	for (int g = 0; g < CORE_GATE_COUNT; g++) {
-		const struct gate *gate = &c->gate[g];
+		const struct gate *gate = &c->membership->gate[g];
 
 		s->gate[g].is_open = gate->is_open;
 		s->gate[g].reason = gate->is_open ? REASON_NONE : gate->reason;
@@ -180,8 +184,8 @@ void core_status(const struct core *c, struct core_status *s)
 
 static bool node_is_pending(const struct core *c, uint32_t pnn)
 {
-	for (size_t i = 0; i < c->departed_n; i++)
-		if (c->departed[i].inc.pnn == pnn)
+	for (size_t i = 0; i < c->membership->departed_n; i++)
+		if (c->membership->departed[i].inc.pnn == pnn)
 			return true;
 	return false;
 }
@@ -231,50 +235,50 @@ static bool may_live(const struct core *c, struct incarnation inc)
 
 bool core_may_live(const struct core *c, uint32_t pnn)
 {
-	for (size_t i = 0; i < c->known_n; i++)
-		if (c->known[i].pnn == pnn && may_live(c, c->known[i]))
+	for (size_t i = 0; i < c->membership->known_n; i++)
+		if (c->membership->known[i].pnn == pnn && may_live(c, c->membership->known[i]))
 			return true;
 	/* Beside an active node nothing becomes active without it */
-	for (size_t i = 0; i < c->started_n && c->active_generation == 0; i++)
-		if (c->started[i].pnn == pnn && may_live(c, c->started[i]))
+	for (size_t i = 0; i < c->membership->started_n && c->active.generation == 0; i++)
+		if (c->membership->started[i].pnn == pnn && may_live(c, c->membership->started[i]))
 			return true;
 	return c->is_retired;
 }
 
 uint32_t core_generation(const struct core *c)
 {
-	return c->active_generation;
+	return c->active.generation;
 }
 
 int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
 {
 	const struct replica *r;
 
-	if (i >= c->db_n)
+	if (i >= c->databases->n)
 		return -ENOENT;
-	r = &c->db[i]->replica;
+	r = c->databases->db[i]->replica;
 	info->content = r->content;
 	info->is_behind = r->is_behind;
 	info->is_lost = r->is_lost;
 	info->source = r->source;
 	info->awaited = r->awaited;
-	info->copies_out = c->db[i]->copies_out;
-	info->revokes = c->db[i]->revokes;
-	info->db_id = c->db[i]->db_id;
-	info->flags = c->db[i]->flags;
-	memcpy(info->name, c->db[i]->name, sizeof(info->name));
+	info->copies_out = c->databases->db[i]->copies_out;
+	info->revokes = c->databases->db[i]->revokes;
+	info->db_id = c->databases->db[i]->db_id;
+	info->flags = c->databases->db[i]->flags;
+	memcpy(info->name, c->databases->db[i]->name, sizeof(info->name));
 	return 0;
 }
 
 void core_commit_waits(const struct core *c, uint64_t client, struct core_waiters *w)
 {
-	const struct commit *m = c->commits;
+	const struct commit *m = c->replicas->commits;
 
 	*w = (struct core_waiters){ 0 };
 	while (m != NULL && m->client != client)
 		m = m->next;
-	for (size_t i = 0; m != NULL && m->state != COMMIT_WAITING && i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
+	for (size_t i = 0; m != NULL && m->state != COMMIT_WAITING && i < c->active.n; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
 
 		if ((m->has_answered[pnn / 64] & 1ULL << pnn % 64) == 0 &&
 		    w->node_n < CORE_WAITERS_TOLD)

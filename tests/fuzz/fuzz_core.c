@@ -144,7 +144,7 @@ static void packet_repair(const struct core *c, uint8_t *p, size_t len)
 	writer_u32(&w, (uint32_t)len);
 	writer_u8(&w, type);
 	writer_zero(&w, 3);
-	writer_u32(&w, c->active_generation);
+	writer_u32(&w, c->active.generation);
 	writer_u32(&w, 0);
 	writer_u64(&w, type == PACKET_ACK ? 0 : core_peer_received(c, 1) + 1);
 	/* the acknowledgement stays as it is: it is the peer's to invent */
@@ -289,8 +289,8 @@ static void step_play(struct core *c, enum step step, uint8_t *p, size_t len)
 		core_persisted(c, world.persist_generation);
 		break;
 	case STEP_SWEPT:
-		for (size_t i = 0; i < c->db_n; i++)
-			core_sweep_end(c, c->db[i]->db_id, c->active_generation);
+		for (size_t i = 0; i < c->databases->n; i++)
+			core_sweep_end(c, c->databases->db[i]->db_id, c->active.generation);
 		break;
 	case STEP_CALL:
 		step_call(c, bytes);
@@ -328,10 +328,10 @@ static void check_bounds(const struct core *c)
 	core_status(c, &status);
 	for (size_t i = 0; core_node_status(c, i, &node) == 0; i++)
 		assert_true(node.pnn < CORE_MAX_NODES);
-	assert_true(c->fact_n <= FACT_COUNT);
-	assert_true(c->started_n <= STARTED_COUNT);
-	assert_true(c->db_n <= CORE_MAX_DBS);
-	assert_true(c->active_n <= 2);
+	assert_true(c->membership->fact_n <= FACT_COUNT);
+	assert_true(c->membership->started_n <= STARTED_COUNT);
+	assert_true(c->databases->n <= CORE_MAX_DBS);
+	assert_true(c->active.n <= 2);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
@@ -404,7 +404,7 @@ static void tell_controls(struct core *c)
 	mcast_send_held(c);
 	tell_last();
 	tell_write("control", MCAST_HELD);
-	mcast_send_tried(c, c->view.digest, 0, REASON_LOCK_NOT_SHARED, 1);
+	mcast_send_tried(c, c->view->digest, 0, REASON_LOCK_NOT_SHARED, 1);
 	tell_last();
 	tell_write("control", MCAST_TRIED);
 	mcast_send_lock_failed(c, REASON_LOCK_BUSY);
@@ -469,7 +469,7 @@ static void tell_view(struct core *c, bool is_old)
 	tell(STEP_OWN, NULL, 0);
 	tell(STEP_PERSISTED, NULL, 0);
 	tell(STEP_OWN, NULL, 0);
-	mcast_send_accept(c, c->generation + 1);
+	mcast_send_accept(c, c->membership->generation + 1);
 	tell_last();
 	mcast_send_activate(c);
 	tell_last();

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/core/internal.h"
 #include "daemon/core/supervisor/roster.h"
 #include "lib/cursor.h"
 

@@ -3,7 +3,7 @@
  * check_evicted.c: who is evicted by agreement had a link that was blocked, and was the only one of its
  * generation. Where one node can exchange data with no other, it is that one.
  */
-#include "daemon/core/internal.h" /* what was acknowledged */
+#include "daemon/core/membership/membership.h" /* what was acknowledged */
 #include "sim.h"
 
 /* Whether data did not get through between a node and another a while ago */
@@ -54,8 +54,8 @@ void check_cut_off(struct sim *s)
  * is about to leave, who says nothing */
 static bool check_is_cut_off(const struct sim *s, const struct core *c)
 {
-	for (size_t i = 0; i < c->view.n; i++)
-		if (c->view.member[i].active_generation == 0 &&
+	for (size_t i = 0; i < c->view->n; i++)
+		if (c->view->member[i].active_generation == 0 &&
 		    s->generations_begun != s->cut_generations)
 			return false;
 	if (s->cut_off_us == 0 || s->now_us < s->cut_off_us + 1200ULL * s->timeout_ms)

@@ -4,7 +4,7 @@
  * many writes of each incarnation went into it.
  */
 #include <string.h>
-#include "daemon/core/internal.h" /* the flags of a header */
+#include "daemon/core/records/record.h" /* the flags of a header */
 #include "sim.h"
 
 /* The first incarnation with more writes in a than in b, or -1 */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* check_whole.c: what the cluster has to come to when the faults are over */
-#include "daemon/core/internal.h" /* what is known to have ended */
+#include "daemon/core/membership/membership.h" /* what is known to have ended */
 #include "scenario.h"
 
 bool check_is_whole(struct sim *s, const char **why)

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/core/internal.h" /* the flags of a header */
+#include "daemon/core/records/record.h" /* the flags of a header */
 #include "sim.h"
 
 static void vclient_turn_later(struct sim *s, struct vclient *c, uint64_t delay_us);

@@ -21,7 +21,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/core/internal.h"
+#include "daemon/core/replicas/replica.h"
 #include "lib/payload.h"
 #include "sim.h"
 
@@ -46,12 +46,12 @@ static void check_told(struct sim *s, const struct vpfile *f, uint32_t pnn, stru
 /* Its clients have the file open: it does not fetch what was committed in the last generation in which it served them */
 static void check_kept_up(struct sim *s, const struct vengine *e)
 {
-	const struct replica *r = &db_get(e->core, e->replica.db_id)->replica;
+	const struct replica *r = db_get(e->core, e->replica.db_id)->replica;
 
 	if (!r->is_lost && e->replica.checked_generation != 0 &&
-	    e->replica.checked_generation == e->core->before_generation &&
-	    r->coming.generation == e->core->before_generation &&
-	    r->coming.tag == e->core->before_tag)
+	    e->replica.checked_generation == e->core->active.before_generation &&
+	    r->coming.generation == e->core->active.before_generation &&
+	    r->coming.tag == e->core->active.before_tag)
 		sim_fail(s, "I6 (missed decision)",
 			 "node %u lacks commit %u.%llu, which it has prepared", e->node->pnn,
 			 r->coming.generation, (unsigned long long)r->coming.seq);

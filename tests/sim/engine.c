@@ -6,7 +6,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h" /* whether a sweep goes on */
+#include "daemon/core/base.h" /* whether a sweep goes on */
 #include "sim.h"
 
 enum { HEARTBEAT_US = 50000 };

@@ -4,7 +4,7 @@
  * one. The table at the end says which file does what.
  */
 #include <string.h>
-#include "daemon/core/internal.h" /* what an ACTIVATE looks like */
+#include "daemon/core/membership/membership.h" /* what an ACTIVATE looks like */
 #include "sim.h"
 
 static uint64_t op_now_ms(void *world)

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/core/internal.h" /* how many records a packet of a sweep has */
+#include "daemon/core/membership/membership.h" /* how many records a packet of a sweep has */
 #include "grow.h"
 
 enum { PIDS = 100, BOOTS = 1000, SWEEP_DELAY_MS = 100, SWEEP_BATCH = 1024 };
@@ -534,8 +534,9 @@ bool nodes_are_whole(void)
 	for (uint32_t i = 0; i < grow_options.nodes; i++) {
 		const struct core *c = engine[i].core;
 
-		if (!engine[i].is_gone && (!c->is_active || c->is_recovering ||
-					   c->active_generation != engine[0].core->generation))
+		if (!engine[i].is_gone &&
+		    (!c->is_active || c->is_recovering ||
+		     c->active.generation != engine[0].core->membership->generation))
 			return false;
 	}
 	return true;

@@ -11,7 +11,7 @@
  * Its own generator, so that the story of a seed without that stays as it is.
  */
 #include <string.h>
-#include "daemon/core/internal.h"
+#include "daemon/core/base.h"
 #include "sim.h"
 
 void vlost_set_up(struct sim *s)

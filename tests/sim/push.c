@@ -4,7 +4,7 @@
  * behind it has ended; and on those that have joined since, when all is quiet.
  */
 #include <string.h>
-#include "daemon/core/internal.h" /* the flags of a header */
+#include "daemon/core/records/record.h" /* the flags of a header */
 #include "sim.h"
 
 void check_push(struct vengine *e, uint32_t db, uint32_t key, const uint16_t *content)

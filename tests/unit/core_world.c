@@ -115,7 +115,7 @@ static void w_apply(void *v, uint32_t db_id, uint64_t ticket, const struct core_
 	struct world *w = v;
 
 	w->applying = ticket;
-	w->becomes = db_get(w->core, db_id)->replica.coming;
+	w->becomes = db_get(w->core, db_id)->replica->coming;
 	assert_int_equal(change->generation, w->becomes.generation);
 	w->applied_len = change->records.len;
 	w->is_whole = change->is_whole;

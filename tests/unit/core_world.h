@@ -6,7 +6,7 @@
 #ifndef COTDB_CORE_WORLD_H
 #define COTDB_CORE_WORLD_H
 
-#include "daemon/core/internal.h"
+#include "daemon/core/replicas/replica.h"
 
 struct world {
 	uint64_t now;

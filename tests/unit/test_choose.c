@@ -18,13 +18,17 @@ struct has {
 	bool is_out;
 };
 
+static const struct core_ops no_ops;
+
 /* Members with these contents, as their STATE tells them */
 static void members_set(struct core *c, const struct has *has, size_t n, uint32_t protocol)
 {
-	c->view.member = core_alloc(n * sizeof(*c->view.member));
-	c->view.n = n;
+	c->ops = &no_ops;
+	membership_init(c, &(struct core_past){ 0 });
+	c->view->member = core_alloc(n * sizeof(*c->view->member));
+	c->view->n = n;
 	for (size_t i = 0; i < n; i++) {
-		struct member *m = &c->view.member[i];
+		struct member *m = &c->view->member[i];
 
 		*m = (struct member){ .pnn = (uint32_t)i,
 				      .is_planned = !has[i].is_out,
@@ -41,13 +45,6 @@ static void members_set(struct core *c, const struct has *has, size_t n, uint32_
 	}
 }
 
-static void members_free(struct core *c)
-{
-	for (size_t i = 0; i < c->view.n; i++)
-		free(c->view.member[i].dbs);
-	free(c->view.member);
-}
-
 /* Whose content counts; UINT32_MAX: nobody's */
 static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
 {
@@ -62,7 +59,7 @@ static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
 			newest = has[i].active_generation;
 	if (!choose(c, &db, newest, &x))
 		x.source = UINT32_MAX;
-	members_free(c);
+	membership_free(c);
 	free(c);
 	return x.source;
 }
@@ -158,17 +155,18 @@ static void test_recalled(void **state)
 	(void)state;
 	members_set(c, has, 2, PROTOCOL_HISTORY - 1);
 	c->config.past.generation = 4;
-	c->past = past;
-	c->past_n = 2;
-	c->view.member[1].boot_id = 72;
+	free(c->membership->past);
+	c->membership->past = memcpy(core_alloc(sizeof(past)), past, sizeof(past));
+	c->membership->past_n = 2;
+	c->view->member[1].boot_id = 72;
 	assert_true(choose(c, &db, 6, &x));
 	assert_int_equal(x.source, 1);
 	assert_true(content_covers(&x.content, &x.past, &mine));
 	assert_false(content_covers(&x.content, &x.past, &other)); /* of another part */
-	c->view.member[1].boot_id = 73; /* it was started anew, and may have missed some */
+	c->view->member[1].boot_id = 73; /* it was started anew, and may have missed some */
 	assert_true(choose(c, &db, 6, &x));
 	assert_false(content_covers(&x.content, &x.past, &mine));
-	members_free(c);
+	membership_free(c);
 	free(c);
 }
 

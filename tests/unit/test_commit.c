@@ -322,11 +322,11 @@ static void test_member(void **state)
 	assert_int_equal(p.id, 8);
 	assert_int_equal(input(c, PACKET_ABORT, 9, NULL, 0, 0), CORE_TAKEN);
 	commit(c, 1, 1); /* the slot is taken: it waits */
-	assert_int_equal(c->db[1]->replica.prepared.coordinator, 1);
+	assert_int_equal(c->databases->db[1]->replica->prepared.coordinator, 1);
 	assert_int_equal(input(c, PACKET_ABORT, 8, NULL, 0, 0), CORE_TAKEN);
 	tick_later(&w, 40);
 	assert_int_equal(w.committed, 0);
-	assert_int_equal(c->db[1]->replica.prepared.coordinator, 0);
+	assert_int_equal(c->databases->db[1]->replica->prepared.coordinator, 0);
 	core_free(c);
 }
 
@@ -469,9 +469,9 @@ static void test_receives(void **state)
 	assert_int_equal(w.sent[0], MCAST_RESTART); /* the others have to know */
 	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
 	/* as if all had told: the peer has it */
-	c->db[1]->replica.source = 1;
-	c->db[1]->replica.coming = tagged;
-	c->db[1]->replica.cookie = 5;
+	c->databases->db[1]->replica->source = 1;
+	c->databases->db[1]->replica->coming = tagged;
+	c->databases->db[1]->replica->cookie = 5;
 	assert_int_equal(input(c, PACKET_PREPARE, 8, records.p, records.len, 1), CORE_TAKEN);
 	assert_int_equal(w.checking, 0);
 	assert_int_equal(input(c, PACKET_PART, 4, "old", 3, 1), CORE_TAKEN);
@@ -512,8 +512,8 @@ static void test_nobody_has_it(void **state)
 
 	/* The way out: all of a backup, which is served when it is written. Its number is above that of every
 	 * member, which would decline it else. */
-	assert_int_equal(c->view.member[0].dbs[1].db_id, p_id());
-	c->view.member[0].dbs[1].content.seq = 50;
+	assert_int_equal(c->view->member[0].dbs[1].db_id, p_id());
+	c->view->member[0].dbs[1].content.seq = 50;
 	core_replace(c, 1, 5, p_id(), records_of(buf, sizeof(buf), p_id(), 40));
 	core_commit_checked(c, p_id(), w.checking, -ENOSPC); /* a member without room would end */
 	assert_int_equal(w.committed, 1);

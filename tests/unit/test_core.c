@@ -64,7 +64,7 @@ static void test_busy_chain(void **state)
 	w.is_locked_outside = false;
 	core_key_unlocked(c, call.db_id, call.key);
 	assert_int_equal(w.replies, 1);
-	assert_int_equal(c->keys.n, 0);
+	assert_int_equal(c->records->keys.n, 0);
 	core_free(c);
 }
 
@@ -231,7 +231,7 @@ static void test_thrashing_record_is_kept(void **state)
 	assert_int_equal(core_deadline_ms(c), w.now + 1);
 	later(&w, 1);
 	assert_int_equal(w.header.dmaster, 1);
-	assert_int_equal(c->keys.n, 0);
+	assert_int_equal(c->records->keys.n, 0);
 	for (int ms = 1; ms < 200; ms++) { /* that it is only read does not prolong it */
 		assert_false(visit(&w, 1, false, 0));
 		later(&w, 1);
@@ -505,10 +505,10 @@ static void test_is_refused(void **state)
 	assert_int_equal(peer_input(c, &p), CORE_TAKEN);
 	assert_int_equal(w.errors, 2);
 	assert_int_equal(w.replies, 0);
-	assert_int_equal(c->keys.n, 0);
+	assert_int_equal(c->records->keys.n, 0);
 	core_call(c, 1, 7, &call); /* and can be asked for again */
 	assert_int_equal(w.errors, 2);
-	assert_int_equal(c->keys.n, 1);
+	assert_int_equal(c->records->keys.n, 1);
 	core_free(c);
 }
 

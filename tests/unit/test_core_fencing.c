@@ -115,7 +115,7 @@ static void test_fencing_of_the_silent(void **state)
 		core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 		for (uint32_t pnn = 1; told && pnn <= 2; pnn++)
 			core_started(c, (struct incarnation){ pnn, 4711 });
-		c->started_n = 0; /* a plan was delivered meanwhile */
+		c->membership->started_n = 0; /* a plan was delivered meanwhile */
 		for (uint32_t i = 0; i < 2; i++) {
 			w.now += 999;
 			core_tick(c);
@@ -368,7 +368,7 @@ static void test_who_asks(void **state)
 	core_free(c);
 
 	c = two_wait_for_third(&w);
-	c->view.candidate = 1;
+	c->view->candidate = 1;
 	(void)wait_for_request(&w);
 	assert_int_equal(w.fence_requests, 0);
 	core_multicast(c, 1, 9, slice_of(lacks, len));

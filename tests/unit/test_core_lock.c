@@ -25,9 +25,9 @@ static void test_lock_fails_late(void **state)
 	memcpy(failed + 9, &why, sizeof(why));
 	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
 	generation = w.persist_generation;
-	assert_int_equal(c->view.plan_generation, generation);
+	assert_int_equal(c->view->plan_generation, generation);
 	core_multicast(c, 1, 9, slice_of(failed, sizeof(failed)));
-	assert_int_equal(c->generation, generation);
+	assert_int_equal(c->membership->generation, generation);
 	assert_int_equal(w.persist_generation, generation);
 	core_free(c);
 }
@@ -44,17 +44,17 @@ static void test_lock_never_comes(void **state)
 	core_membership(c, &self, 1, ring);
 	core_multicast(c, 0, 2, slice_of(w.sent, w.sent_len)); /* STATE */
 	c->config.has_lock = true;			       /* since it planned */
-	c->view.is_lock_failed_sent = true;
-	c->reclock.since_ms = w.now;
+	c->view->is_lock_failed_sent = true;
+	c->membership->reclock.since_ms = w.now;
 	plan_in(&w, 2);
 	assert_true(c->is_active);
-	assert_int_equal(c->reclock.state, RECLOCK_FREE);
+	assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
 	for (int i = 0; i < 100; i++) {
 		w.now += 100;
 		core_tick(c);
 		assert_int_not_equal(w.sent[0], MCAST_RESTART);
 	}
-	assert_int_equal(c->gate[CORE_GATE_LOCK].reason, REASON_LOCK_HUNG);
+	assert_int_equal(c->membership->gate[CORE_GATE_LOCK].reason, REASON_LOCK_HUNG);
 	c->config.allow_unfenced = true;
 	for (int i = 0; i < 100 && w.sent[0] != MCAST_RESTART; i++) {
 		assert_true(c->is_active);
@@ -89,7 +89,7 @@ static void test_lock_is_busy(void **state)
 		w.sent_len = 0;
 		if (len > 0)
 			core_multicast(c, 0, 2, slice_of(sent, len));
-		if (c->reclock.asked_n > 0)
+		if (c->membership->reclock.asked_n > 0)
 			core_reclock_result(c, CORE_RECLOCK_REFUSED, none, "");
 		w.now += 100;
 		core_tick(c);
@@ -120,11 +120,11 @@ static void test_lock_of_a_past_view(void **state)
 	core_quorum(c, true, ring, two_nodes, 1);
 	core_membership(c, both, 1, ring);
 	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
-	assert_int_equal(c->reclock.asked_n, 1);
+	assert_int_equal(c->membership->reclock.asked_n, 1);
 	core_reclock_result(c, CORE_RECLOCK_HELD, id, "");
-	assert_int_not_equal(c->reclock.state, RECLOCK_FREE);
+	assert_int_not_equal(c->membership->reclock.state, RECLOCK_FREE);
 	core_membership(c, both, 2, ring);
-	assert_int_equal(c->reclock.state, RECLOCK_FREE);
+	assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
 	core_free(c);
 }
 
@@ -139,7 +139,7 @@ static void test_lock_hangs_long(void **state)
 	c->config.has_lock = true;
 	for (uint64_t i = 0; i < 8; i++)
 		gate_reclock_probe(c, i + 1, 1);
-	gate_reclock_probe(c, c->view.digest, 1);
+	gate_reclock_probe(c, c->view->digest, 1);
 	assert_int_equal(w.probes, 8);
 	core_reclock_result(c, CORE_RECLOCK_REFUSED, none, "");
 	assert_int_equal(w.probes, 9);
@@ -162,8 +162,8 @@ static void test_server_comes_back(void **state)
 	states_of(&s, &w, REASON_NONE);
 	states_in(c, &s);
 	core_reclock_result(c, CORE_RECLOCK_DOWN, none, "no server");
-	c->view.candidate = c->leader = 1;
-	c->view.is_plan_active = true;
+	c->view->candidate = c->active.leader = 1;
+	c->view->is_plan_active = true;
 	view_member(c, 0)->kept_out = REASON_LOCK_HUNG;
 	for (unsigned int tries = 1; tries <= 3; tries++) {
 		core_tick(c);
@@ -178,7 +178,7 @@ static void test_server_comes_back(void **state)
 	assert_int_equal(w.sent[0], MCAST_RESTART);
 	assert_int_equal(reclock_deadline(c), UINT64_MAX);
 
-	c->view.has_asked_again = false; /* that round was in vain */
+	c->view->has_asked_again = false; /* that round was in vain */
 	w.now = reclock_deadline(c);
 	core_tick(c);
 	core_reclock_result(c, CORE_RECLOCK_DOWN, none, "no server");
@@ -196,7 +196,7 @@ static struct core *joiner_of_node2(struct world *w)
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
 	states_in(c, &s);
-	c->view.candidate = c->leader = 1;
+	c->view->candidate = c->active.leader = 1;
 	core_reclock_result(c, CORE_RECLOCK_REFUSED, (struct core_reclock_id){ 0 }, "");
 	return c;
 }
@@ -210,8 +210,8 @@ static void test_server_is_silent(void **state)
 	unsigned int multicasts = w.multicasts;
 
 	(void)state;
-	gate_reclock_probe(c, c->view.digest, 1);
-	c->view.is_plan_active = true;
+	gate_reclock_probe(c, c->view->digest, 1);
+	c->view->is_plan_active = true;
 	view_member(c, 0)->kept_out = REASON_ADMISSION_NO_ANSWER;
 	for (unsigned int tries = 2; tries <= 3; tries++) {
 		w.now += c->config.lock_timeout_ms;
@@ -234,14 +234,14 @@ static void test_helper_ends_in_a_probe(void **state)
 	struct core *c = joiner_of_node2(&w);
 
 	(void)state;
-	gate_reclock_probe(c, c->view.digest + 1, 1); /* in an earlier view */
+	gate_reclock_probe(c, c->view->digest + 1, 1); /* in an earlier view */
 	core_reclock_lost(c, "killed");
 	assert_int_equal(w.probes, 1);
 
-	gate_reclock_probe(c, c->view.digest, 2); /* for a leader that has failed since */
+	gate_reclock_probe(c, c->view->digest, 2); /* for a leader that has failed since */
 	core_reclock_lost(c, "killed");
 	assert_int_equal(w.probes, 3);
-	assert_int_equal(c->reclock.asked[0].holder, 2);
+	assert_int_equal(c->membership->reclock.asked[0].holder, 2);
 	core_free(c);
 }
 
@@ -259,7 +259,7 @@ static void two_joiners_in(struct world *w)
 
 static void tried_in(struct world *w, uint32_t pnn, enum reason result)
 {
-	mcast_send_tried(w->core, w->core->view.digest, 0, result, 0);
+	mcast_send_tried(w->core, w->core->view->digest, 0, result, 0);
 	core_multicast(w->core, pnn, 9, slice_of(w->sent, w->sent_len));
 }
 
@@ -334,10 +334,10 @@ static void test_taken_too_late(void **state)
 
 	(void)state;
 	two_joiners_in(&w);
-	assert_int_equal(c->reclock.asked[0].what, RECLOCK_Q_TRY);
-	c->view.candidate = 1;
+	assert_int_equal(c->membership->reclock.asked[0].what, RECLOCK_Q_TRY);
+	c->view->candidate = 1;
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
-	assert_int_equal(c->reclock.state, RECLOCK_FREE);
+	assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
 	core_free(c);
 }
 
@@ -350,7 +350,7 @@ static void test_busy_lock_is_not_passed_on(void **state)
 	(void)state;
 	two_joiners_in(&w);
 	view_member(c, 1)->is_joiner = false;
-	c->reclock.failure = REASON_LOCK_BUSY;
+	c->membership->reclock.failure = REASON_LOCK_BUSY;
 	core_reclock_result(c, CORE_RECLOCK_REFUSED, (struct core_reclock_id){ 0 }, "");
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
 	assert_int_equal(view_member(c, 2)->kept_out, REASON_LOCK_BUSY);
@@ -368,7 +368,7 @@ static struct core *leader_that_checks(struct world *w)
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
 	w->now += 1000;
 	core_tick(c);
-	assert_int_equal(c->reclock.asked_n, 1);
+	assert_int_equal(c->membership->reclock.asked_n, 1);
 	return c;
 }
 
@@ -390,7 +390,7 @@ static void test_steps_down_in_time(void **state)
 		assert_int_equal(w.sent[0], MCAST_RESTART);
 		/* The late answer is older than the release */
 		core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
-		assert_int_equal(c->reclock.state, RECLOCK_FREE);
+		assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
 		assert_int_equal(reason_of(c), REASON_NONE);
 		core_free(c);
 	}
@@ -407,7 +407,7 @@ static void test_leads_on_beside_release_0_1(void **state)
 	assert_non_null(core_step_down(c));
 	core_reclock_result(c, CORE_RECLOCK_ERROR, (struct core_reclock_id){ 0 }, "unmounted");
 	assert_int_not_equal(w.sent[0], MCAST_RESTART);
-	assert_non_null(strstr(c->gate[CORE_GATE_LOCK].text, "unmounted"));
+	assert_non_null(strstr(c->membership->gate[CORE_GATE_LOCK].text, "unmounted"));
 	core_free(c);
 }
 

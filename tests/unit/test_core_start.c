@@ -82,7 +82,7 @@ static void test_one_of_two_is_behind(void **state)
 		struct world w;
 		struct core *c = node_cold(&w);
 
-		c->was_outside = true;
+		c->membership->was_outside = true;
 		core_fencing_rules(c, true, false, has_two_node, 2);
 		core_node_listed(c, 0, true);
 		core_node_listed(c, 1, true);
@@ -126,7 +126,7 @@ static void test_voter(void **state)
 	core_free(c);
 	/* One that knows of a generation without it waits for the other */
 	c = node_cold(&w);
-	c->was_outside = true;
+	c->membership->was_outside = true;
 	third_only_votes(&w);
 	core_membership(c, both, 1, ring);
 	deliver(&w);
@@ -216,7 +216,7 @@ static void test_newest_is_hearsay(void **state)
 		config.past = (struct core_past){ .generation = 4, .is_outside = true };
 		core_free(c);
 		c = core_new(&config, ops, &w);
-		assert_true(c->was_outside);
+		assert_true(c->membership->was_outside);
 		core_free(c);
 	}
 }

@@ -132,9 +132,9 @@ static void test_old_view(void **state)
 	len = w.sent_len;
 	memcpy(plan, w.sent, len);
 	core_multicast(c, 0, 1, slice_of(old_plan, old_len));
-	assert_int_equal(c->view.plan_generation, 0);
+	assert_int_equal(c->view->plan_generation, 0);
 	core_multicast(c, 0, 1, slice_of(plan, len));
-	assert_int_not_equal(c->view.plan_generation, 0);
+	assert_int_not_equal(c->view->plan_generation, 0);
 	core_persisted(c, w.persist_generation);
 	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* ACCEPT */
 	memcpy(accept, old_plan, sizeof(accept));
@@ -164,7 +164,7 @@ static void test_old_state(void **state)
 	states_of(&s, &w, REASON_NONE);
 	core_multicast(c, 1, 9, slice_of(old.theirs, old.len));
 	states_in(c, &s);
-	assert_int_equal(c->view.fsm.state, CORE_VIEW_GATHER);
+	assert_int_equal(c->view->fsm.state, CORE_VIEW_GATHER);
 	states_of(&s, &w, REASON_NONE); /* it has told its own state once more */
 	states_in(c, &s);
 	plan_in(&w, 1);
@@ -180,7 +180,7 @@ static void peer_tells(struct core *c, uint32_t generation, const char *name, ui
 	struct writer w = writer_of(buf, sizeof(buf));
 
 	writer_u8(&w, MCAST_STATE);
-	writer_u64(&w, c->view.group);
+	writer_u64(&w, c->view->group);
 	writer_u64(&w, PEER_BOOT);
 	writer_u32(&w, CORE_PROTOCOL_MIN);
 	writer_u32(&w, CORE_PROTOCOL_MIN);

@@ -285,14 +285,14 @@ static void test_revoking(void **state)
 	w.has_record = true;
 	w.header = (struct record_header){ .rsn = 5, .dmaster = 0, .flags = RECORD_IS_LENT };
 	core_call(c, 5, 1, &call);
-	assert_int_equal(c->keys.n, 1);
+	assert_int_equal(c->records->keys.n, 1);
 	assert_int_equal(core_detach(c, a_id()), -EINPROGRESS);
 	deliver(&w);
 	deliver(&w);
 	vote_in(c, core_generation(c), 1, true);
 	assert_int_equal(w.closed, 1);
 	assert_int_equal(w.errors, 1);
-	assert_int_equal(c->keys.n, 0);
+	assert_int_equal(c->records->keys.n, 0);
 	core_free(c);
 }
 

@@ -310,7 +310,7 @@ static void test_peer_takes_nothing(void **state)
 	assert_true(core_is_peer_congested(p->c, 1));
 	core_leave(p->c, TIMEOUT_MS);
 	assert_int_equal(p->w.reads, 0); /* there is nobody else */
-	assert_false(p->c->drain == NULL);
+	assert_false(p->c->records->drain == NULL);
 	p->c->node[1]->session.sent = p->c->node[1]->session.end;
 	time_goes(p, 100);
 	assert_int_equal(p->w.reads, 1);

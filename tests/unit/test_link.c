@@ -41,7 +41,7 @@ static void peer_links(struct core *c, bool is_cut, bool is_due)
 	struct writer w = writer_of(buf, sizeof(buf));
 
 	writer_u8(&w, MCAST_LINKS);
-	writer_u64(&w, c->view.digest);
+	writer_u64(&w, c->view->digest);
 	writer_u8(&w, is_due);
 	writer_u32(&w, is_cut);
 	if (is_cut)
@@ -146,10 +146,10 @@ static void test_pair_is_cut(void **state)
 	assert_true(wait_said(&w, PEER_TIMEOUT));
 	assert_in_range(w.now - begin, PEER_TIMEOUT / 2, PEER_TIMEOUT / 2 + 2000);
 	assert_true(has_said_links(&w, true, true));
-	assert_int_equal(c->view.fsm.state, CORE_VIEW_ACTIVE);
+	assert_int_equal(c->view->fsm.state, CORE_VIEW_ACTIVE);
 	deliver(&w);
 	assert_int_equal(w.retired, 0); /* the highest pnn goes */
-	assert_int_equal(c->view.fsm.state, CORE_VIEW_GATHER);
+	assert_int_equal(c->view->fsm.state, CORE_VIEW_GATHER);
 	core_free(c);
 }
 
@@ -212,7 +212,7 @@ static void test_pair_mends(void **state)
 	deliver(&w);
 	assert_false(wait_said_while(&w, 2 * PEER_TIMEOUT, true));
 	peer_links(c, false, true); /* due, and nothing is cut */
-	assert_int_equal(c->view.fsm.state, CORE_VIEW_ACTIVE);
+	assert_int_equal(c->view->fsm.state, CORE_VIEW_ACTIVE);
 	core_free(c);
 }
 
@@ -296,7 +296,7 @@ static void test_tried_for_nothing(void **state)
 
 	(void)state;
 	writer_u8(&tried, MCAST_TRIED);
-	writer_u64(&tried, c->view.digest);
+	writer_u64(&tried, c->view->digest);
 	writer_u32(&tried, 0);
 	writer_u32(&tried, REASON_NONE);
 	core_multicast(c, 1, 9, slice_of(buf, tried.len));
@@ -376,7 +376,7 @@ static void test_joiner_waits_for_echo(void **state)
 		char text[256];
 
 		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
-		assert_false(c->view.has_told_links);
+		assert_false(c->view->has_told_links);
 		link_text(c, c->node[1], text, sizeof(text));
 		assert_null(strstr(text, "MTU"));
 		if (is_lost) {
@@ -399,7 +399,7 @@ static void test_joiner_link_keeps_breaking(void **state)
 	struct core *c = both_joining(&w);
 
 	(void)state;
-	for (int i = 0; i < 7 && !c->view.has_told_links; i++) {
+	for (int i = 0; i < 7 && !c->view->has_told_links; i++) {
 		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
 		core_peer_down(c, 1);
 		(void)wait_said(&w, PEER_TIMEOUT / 16);

@@ -36,16 +36,16 @@ static void fill(struct core *c)
 	char text[4096];
 
 	for (uint32_t i = 0; i < MANY; i++) {
-		size_t buckets = c->locations.buckets;
+		size_t buckets = c->records->locations.buckets;
 
 		location_learn(c, DB, key_of(text, i), i % 2, 100 + i);
 		location_learn(c, OTHER_DB, key_of(text, i), 1, 7);
 		/* it never stops to move all */
 		if (buckets > 0)
-			assert_in_range(c->locations.buckets - buckets, 0, 2);
-		assert_true(c->locations.n <= c->locations.buckets);
+			assert_in_range(c->records->locations.buckets - buckets, 0, 2);
+		assert_true(c->records->locations.n <= c->records->locations.buckets);
 	}
-	assert_int_equal(c->locations.n, 2 * MANY);
+	assert_int_equal(c->records->locations.n, 2 * MANY);
 }
 
 static void test_finds_all(void **state)
@@ -83,7 +83,7 @@ static void test_closed_and_reset(void **state)
 	(void)state;
 	fill(c);
 	location_db_closed(c, &(struct db){ .db_id = OTHER_DB });
-	assert_int_equal(c->locations.n, MANY);
+	assert_int_equal(c->records->locations.n, MANY);
 	for (uint32_t i = 0; i < MANY; i++) {
 		expect_holder(c, DB, i, i % 2, 100 + i);
 		assert_null(location_known(c, OTHER_DB, key_of(text, i)));
@@ -91,11 +91,11 @@ static void test_closed_and_reset(void **state)
 	/* another takes its number */
 	location_learn(c, OTHER_DB + 1, key_of(text, 1), 1, 7);
 	expect_holder(c, OTHER_DB + 1, 1, 1, 7);
-	assert_int_equal(c->locations.dbs, 2);
+	assert_int_equal(c->records->locations.dbs, 2);
 	location_offer(c, DB, key_of(text, MANY), 1, 7);
 	location_reset(c);
-	assert_int_equal(c->locations.n, 0);
-	assert_null(c->locations.names);
+	assert_int_equal(c->records->locations.n, 0);
+	assert_null(c->records->locations.names);
 	assert_null(location_known(c, DB, key_of(text, 1)));
 	fill(c);
 	core_free(c);
@@ -118,14 +118,14 @@ static void test_orphans_while_growing(void **state)
 
 		assert_true(l->is_named && slice_equal(location_key(l), key_of(text, k)));
 	}
-	assert_int_equal(c->locations.orphans, 3000);
-	while (c->locations.orphans > 0) {
-		size_t orphans = c->locations.orphans;
+	assert_int_equal(c->records->locations.orphans, 3000);
+	while (c->records->locations.orphans > 0) {
+		size_t orphans = c->records->locations.orphans;
 
 		for (uint32_t end = i + 500; i < end; i++)
 			location_learn(c, DB, key_of(text, i), 1, 9);
 		location_tick(c);
-		assert_true(c->locations.orphans <
+		assert_true(c->records->locations.orphans <
 			    orphans); /* each time some: none is passed over */
 	}
 	for (uint32_t k = 0; k < 3000; k++) {
@@ -133,7 +133,7 @@ static void test_orphans_while_growing(void **state)
 
 		assert_true(l != NULL && l->is_definitive && !l->is_named && l->holder == 0);
 	}
-	assert_null(c->locations.names);
+	assert_null(c->records->locations.names);
 	core_free(c);
 }
 
@@ -154,14 +154,14 @@ static void test_waiting(void **state)
 		location_request(c, 0, &p);
 		location_request(c, 0, &p); /* it is one that waits */
 	}
-	assert_int_equal(c->resolutions_n, 5000);
+	assert_int_equal(c->records->resolutions_n, 5000);
 	location_learn(c, DB, key_of(text, 17), 1, 9);
-	assert_int_equal(c->resolutions_n, 4999);
+	assert_int_equal(c->records->resolutions_n, 4999);
 	location_forget(c, DB, key_of(text, 18), 9);
-	assert_int_equal(c->resolutions_n, 4998);
+	assert_int_equal(c->records->resolutions_n, 4998);
 	c->is_recovering = false;
 	resolve_settle(c);
-	assert_int_equal(c->resolutions_n, 0);
+	assert_int_equal(c->records->resolutions_n, 0);
 	for (uint32_t i = 0; i < 5000; i++)
 		if (i != 18)
 			assert_int_equal(location_known(c, DB, key_of(text, i))->holder, 1);
@@ -173,9 +173,9 @@ static void test_waiting(void **state)
 
 		location_request(c, 0, &p);
 	}
-	assert_int_equal(c->resolutions_n, 1000);
+	assert_int_equal(c->records->resolutions_n, 1000);
 	location_reset(c);
-	assert_int_equal(c->resolutions_n, 0);
+	assert_int_equal(c->records->resolutions_n, 0);
 	core_free(c);
 }
 

@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include <qb/qblog.h>
 #include <cmocka.h>
-#include "daemon/core/membership/fsm.h"
+#include "daemon/core/fsm.h"
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
 

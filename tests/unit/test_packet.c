@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/core/internal.h"
+#include "daemon/core/wire/wire.h"
 
 #define GENERATION 0x21222324U
 
@@ -60,29 +60,30 @@ static void hex(char *text, const uint8_t *p, size_t len)
 
 static struct core *c;
 
-/* What it sends to itself stays in c->loop, since nothing works that off */
+/* What it sends to itself stays in c->wire->loop, since nothing works that off */
 static int setup(void **state)
 {
 	(void)state;
 	c = calloc(1, sizeof(*c));
-	c->active_generation = GENERATION;
-	c->is_looping = true;
+	wire_init(c);
+	c->active.generation = GENERATION;
+	c->wire->is_looping = true;
 	return 0;
 }
 
 static int teardown(void **state)
 {
 	(void)state;
-	free(c->loop.buf);
+	wire_free(c);
 	free(c);
 	return 0;
 }
 
 static struct slice encoded(const struct packet *p)
 {
-	c->loop.len = 0;
+	c->wire->loop.len = 0;
 	packet_send(c, 0, p);
-	return slice_of(c->loop.buf, c->loop.len);
+	return slice_of(c->wire->loop.buf, c->wire->loop.len);
 }
 
 static void test_golden(void **state)
@@ -123,10 +124,10 @@ static void test_there_and_back(void **state)
 		size_t len = encoded(&p).len;
 
 		assert_true(len < sizeof(first));
-		memcpy(first, c->loop.buf, len);
+		memcpy(first, c->wire->loop.buf, len);
 		assert_int_equal(packet_decode(slice_of(first, len), &read), 0);
 		assert_int_equal(encoded(&read).len, len);
-		assert_memory_equal(c->loop.buf, first, len);
+		assert_memory_equal(c->wire->loop.buf, first, len);
 		assert_int_not_equal(packet_decode(slice_of(first, len - 1), &read), 0);
 		assert_int_not_equal(packet_decode(slice_of(first, len + 1), &read), 0);
 	}

@@ -150,12 +150,12 @@ static void test_owner(void **state)
 	peer_has(c, newer.ticket);
 	assert_int_equal(heard(c, PACKET_GRANT).type, PACKET_GRANT);
 	assert_int_equal(w.header.dmaster, 1);
-	assert_int_equal(c->keys.n, 0);
-	assert_null(c->pushes);
+	assert_int_equal(c->records->keys.n, 0);
+	assert_null(c->records->pushes);
 	/* it is another node's now */
 	assert_int_equal(push(c, RSN, "late"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
-	assert_null(c->pushes);
+	assert_null(c->records->pushes);
 	core_free(c);
 }
 
@@ -195,15 +195,15 @@ static void test_late(void **state)
 	assert_int_equal(p.rsn, RSN);
 	assert_int_equal(push(c, RSN - 1, "older"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
-	c->pushes->order = 100; /* as of an owner that has written again under one rsn */
+	c->records->pushes->order = 100; /* as of an owner that has written again under one rsn */
 	assert_int_equal(push(c, RSN, "older"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
-	assert_int_equal(c->pushes_n, 1);
-	assert_int_equal(c->pushes->header.rsn, RSN);
+	assert_int_equal(c->records->pushes_n, 1);
+	assert_int_equal(c->records->pushes->header.rsn, RSN);
 	peer_has(c, p.ticket);
 	assert_int_equal(heard(c, PACKET_GRANT).type, PACKET_GRANT);
-	assert_null(c->pushes);
-	assert_int_equal(c->push_bytes, 0);
+	assert_null(c->records->pushes);
+	assert_int_equal(c->records->push_bytes, 0);
 	core_free(c);
 }
 
@@ -241,7 +241,7 @@ static void test_order_in_new_view(void **state)
 	w.is_locked_outside = true;
 	assert_int_equal(push(c, RSN, "older"), 0);
 	assert_int_equal(push(c, RSN, "newer"), 0);
-	assert_int_equal(c->pushes_n, 2);
+	assert_int_equal(c->records->pushes_n, 2);
 	push_activate(c);
 	core_tick(c);
 	w.is_locked_outside = false;
@@ -249,7 +249,7 @@ static void test_order_in_new_view(void **state)
 	p = heard(c, PACKET_PUSH);
 	assert_int_equal(p.type, PACKET_PUSH);
 	assert_true(slice_equal(p.data, slice_of("newer", 5)));
-	assert_int_equal(c->pushes_n, 1);
+	assert_int_equal(c->records->pushes_n, 1);
 	core_free(c);
 }
 
@@ -295,11 +295,11 @@ static void test_many(void **state)
 		rc = core_push(c, a_id(), slice_of(&n, sizeof(n)), &h, slice_of(NULL, 0));
 	assert_int_equal(rc, 1);
 	assert_in_range(n, 5000, 20000);
-	assert_in_range(c->pushes_n, 1000, n / 2);
-	assert_true(push_is_pending(c, c->push_number));
+	assert_in_range(c->records->pushes_n, 1000, n / 2);
+	assert_true(push_is_pending(c, c->records->push_number));
 	push_db_closed(c, &(struct db){ .db_id = a_id() });
-	assert_false(push_is_pending(c, c->push_number));
-	assert_int_equal(c->push_bytes, 0);
+	assert_false(push_is_pending(c, c->records->push_number));
+	assert_int_equal(c->records->push_bytes, 0);
 	core_free(c);
 }
 
@@ -314,19 +314,19 @@ static void test_other_closed(void **state)
 	(void)state;
 	assert_int_equal(core_attach(c, "b.tdb", 0), -EINPROGRESS);
 	deliver(&w);
-	while (c->push_queue[PUSH_FOR_CLIENT].n == 0) {
-		uint32_t n = (uint32_t)c->push_number;
+	while (c->records->push_queue[PUSH_FOR_CLIENT].n == 0) {
+		uint32_t n = (uint32_t)c->records->push_number;
 
 		core_push(c, a_id(), slice_of(&n, sizeof(n)), &h, slice_of(NULL, 0));
 	}
 	core_push(c, b_id, KEY, &h, slice_of(NULL, 0));
 	push_db_closed(c, &(struct db){ .db_id = a_id() });
 	core_tick(c);
-	assert_int_equal(c->push_queue[PUSH_FOR_CLIENT].n, 0);
-	assert_int_equal(c->pushes_n, 1);
-	assert_int_equal(c->pushes->db_id, b_id);
-	peer_has(c, c->pushes->ticket);
-	assert_null(c->pushes);
+	assert_int_equal(c->records->push_queue[PUSH_FOR_CLIENT].n, 0);
+	assert_int_equal(c->records->pushes_n, 1);
+	assert_int_equal(c->records->pushes->db_id, b_id);
+	peer_has(c, c->records->pushes->ticket);
+	assert_null(c->records->pushes);
 	core_free(c);
 }
 
@@ -356,7 +356,7 @@ static void test_comes_late(void **state)
 	assert_int_equal(p.type, PACKET_PUSH);
 	assert_true(slice_equal(p.data, slice_of("body", 4)));
 	peer_has(c, p.ticket);
-	assert_int_equal(c->keys.n, 0);
+	assert_int_equal(c->records->keys.n, 0);
 	core_free(c);
 }
 
@@ -469,7 +469,7 @@ static void test_ends(void **state)
 	assert_int_equal(core_push(c, 1, KEY, &h, KEY), -ENOENT);
 	assert_int_equal(core_push(c, a_id(), slice_of("", 0), &h, KEY), -EINVAL);
 	assert_int_equal(core_push(c, a_id(), KEY, &h, KEY), 0); /* another node's */
-	assert_null(c->pushes);
+	assert_null(c->records->pushes);
 	w.is_locked_outside = true; /* the client has not let go yet */
 	assert_int_equal(push(c, RSN, "body"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
@@ -479,9 +479,9 @@ static void test_ends(void **state)
 	core_membership(c, &self, 1, ring);
 	core_left(c, (struct incarnation){ 1, PEER_BOOT });
 	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
-	assert_non_null(c->pushes);
+	assert_non_null(c->records->pushes);
 	plan_in(&w, 1);
-	assert_null(c->pushes); /* nobody else is there */
+	assert_null(c->records->pushes); /* nobody else is there */
 	core_free(c);
 }
 

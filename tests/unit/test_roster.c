@@ -6,7 +6,6 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
-#include "daemon/core/internal.h"
 #include "daemon/core/supervisor/roster.h"
 
 static struct roster r;

@@ -106,13 +106,13 @@ static void test_sweep_waits_for_peer(void **state)
 	int rc = 0;
 
 	(void)state;
-	c->is_swept = false;
+	c->records->is_swept = false;
 	while (rc == 0) {
 		char key[96];
 		struct core_sweep_entry e = { .header = { .rsn = 1 } };
 
 		e.key = slice_of(key, (size_t)snprintf(key, sizeof(key), "%090u", n++));
-		rc = core_sweep_batch(c, call.db_id, c->active_generation, &e, 1);
+		rc = core_sweep_batch(c, call.db_id, c->active.generation, &e, 1);
 		assert_true(n < 50000);
 	}
 	assert_in_range(s->end - s->acked, 512 * 1024, 600 * 1024);

@@ -13,6 +13,7 @@ enum { NODES_MAX = 64, KEYS = 20000 };
 
 struct slots {
 	struct core c;
+	struct membership membership;
 	struct incarnation active[NODES_MAX];
 };
 
@@ -21,10 +22,10 @@ static const uint16_t *slots_of(struct slots *s, const uint32_t *pnn, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		s->active[i].pnn = pnn[i];
-	s->c.active = s->active;
-	s->c.active_n = n;
+	s->c.membership = &s->membership;
+	s->c.active = (struct generation){ .inc = s->active, .n = n };
 	slot_assign(&s->c);
-	return s->c.slot;
+	return s->membership.slot;
 }
 
 static size_t slots_had(const uint16_t *slot, uint32_t pnn)
@@ -117,7 +118,7 @@ static void test_heirs(void **state)
 	slots_of(&s, pnn, 4); /* without pnn 4 */
 	for (size_t i = 0; i < SLOT_COUNT; i++)
 		if (with[i] == 4)
-			inherited[s.c.slot[i]]++;
+			inherited[s.membership.slot[i]]++;
 	for (size_t i = 0; i < 4; i++)
 		assert_in_range(inherited[i], slots_had(with, 4) / 8, slots_had(with, 4) / 2);
 }
@@ -130,7 +131,8 @@ static void test_keys(void **state)
 	size_t had[3] = { 0 };
 
 	(void)state;
-	assert_memory_equal(slots_of(&s, forth, 3), slots_of(&t, back, 3), sizeof(s.c.slot));
+	assert_memory_equal(slots_of(&s, forth, 3), slots_of(&t, back, 3),
+			    sizeof(s.membership.slot));
 	for (unsigned int i = 0; i < KEYS; i++) {
 		char key[32];
 		size_t len = (size_t)snprintf(key, sizeof(key), "key-%u", i);

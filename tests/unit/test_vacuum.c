@@ -80,7 +80,7 @@ static void test_in_use(void **state)
 	w.is_locked_outside = true;
 	time_goes(&w, 1);
 	assert_true(w.has_record);
-	assert_int_equal(c->keys.n, 0);
+	assert_int_equal(c->records->keys.n, 0);
 	assert_int_equal(w.lock_waits, 0);
 	w.is_locked_outside = false;
 	time_goes(&w, DELAY_MS);
@@ -502,7 +502,7 @@ static void test_lost(void **state)
 
 	(void)state;
 	peer_say(p, PACKET_FORWARD, forward_fields, &g);
-	assert_int_equal(p->c->keys.n, 1);
+	assert_int_equal(p->c->records->keys.n, 1);
 	assert_true(core_deadline_ms(p->c) <= p->w.now + 1000);
 	time_goes(&p->w, 999);
 	assert_false(peer_hears(p, PACKET_REQUEST, &heard));

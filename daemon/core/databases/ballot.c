@@ -9,11 +9,11 @@
  * ended may come when the next is asked.
  */
 #include <errno.h>
-#include "daemon/core/internal.h"
+#include "db.h"
 
 bool ballot_may_begin(const struct core *c)
 {
-	return !c->is_retired && c->is_active && c->view.fsm.state == CORE_VIEW_ACTIVE &&
+	return !c->is_retired && c->is_active && c->view->fsm.state == CORE_VIEW_ACTIVE &&
 	       !c->is_recovering;
 }
 
@@ -22,7 +22,7 @@ bool ballot_may_begin(const struct core *c)
  * evicted) and no vote, but counts the others' votes, and does what they agree on. 0: not yet */
 static uint32_t ballot_generation(const struct core *c, size_t *planned_n)
 {
-	const struct view *v = &c->view;
+	const struct view *v = c->view;
 
 	*planned_n = 0;
 	for (size_t i = 0; i < v->n; i++) {
@@ -76,7 +76,7 @@ void ballot_ask(struct core *c, enum mcast_type type, uint32_t db_id, uint64_t n
 {
 	struct writer w = mcast_begin(c, type, 24);
 
-	writer_u32(&w, c->active_generation);
+	writer_u32(&w, c->active.generation);
 	writer_u32(&w, db_id);
 	writer_u64(&w, number);
 	mcast_send(c, &w);
@@ -87,7 +87,7 @@ void ballot_vote(struct core *c, enum mcast_type type, uint32_t db_id, const str
 {
 	struct writer w = mcast_begin(c, type, 40 + CORE_NAME_SIZE);
 
-	writer_u32(&w, c->active_generation);
+	writer_u32(&w, c->active.generation);
 	writer_u32(&w, db_id);
 	writer_u32(&w, b->asker);
 	writer_u64(&w, b->number);

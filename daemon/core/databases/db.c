@@ -13,14 +13,26 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "db.h"
 #include "lib/jenkins.h"
+
+void databases_init(struct core *c)
+{
+	c->databases = core_alloc(sizeof(*c->databases));
+}
+
+void databases_free(struct core *c)
+{
+	for (size_t i = 0; i < c->databases->n; i++)
+		free(c->databases->db[i]);
+	free(c->databases);
+}
 
 struct db *db_get(const struct core *c, uint32_t db_id)
 {
-	for (size_t i = 0; i < c->db_n; i++)
-		if (c->db[i]->db_id == db_id)
-			return c->db[i];
+	for (size_t i = 0; i < c->databases->n; i++)
+		if (c->databases->db[i]->db_id == db_id)
+			return c->databases->db[i];
 	return NULL;
 }
 
@@ -28,7 +40,7 @@ size_t db_index(const struct core *c, const struct db *db)
 {
 	size_t i = 0;
 
-	while (c->db[i] != db)
+	while (c->databases->db[i] != db)
 		i++;
 	return i;
 }
@@ -53,7 +65,7 @@ int db_learn(struct core *c, const char *name, uint32_t flags)
 		db_add_properties(db, flags);
 		return 0;
 	}
-	if (c->db_n == CORE_MAX_DBS)
+	if (c->databases->n == CORE_MAX_DBS)
 		return -ENOSPC;
 	rc = c->ops->db_open(c->world, id, name, flags);
 	if (rc != 0) {
@@ -66,7 +78,7 @@ int db_learn(struct core *c, const char *name, uint32_t flags)
 	db->flags = flags;
 	db->is_swept = true; /* it is new: a sweep that is going on has nothing to find in it */
 	memcpy(db->name, name, strlen(name));
-	c->db[c->db_n++] = db;
+	c->databases->db[c->databases->n++] = db;
 	parts_db_opened(c, db);
 	core_log(c, CORE_LOG_INFO, "database attached | db=%s id=0x%08x flags=%u", name, id, flags);
 	/* packets for it may have come before the attach */
@@ -144,22 +156,23 @@ static bool db_is_untold(const struct core *c)
 {
 	const struct member *self = view_member(c, c->self);
 
-	for (size_t i = 0; i < c->db_n && !self->has_other_db; i++)
-		if (c->db[i]->told != NULL &&
-		    db_is_other(c->db[i]->name, c->db[i]->flags, c->db[i]->told))
+	for (size_t i = 0; i < c->databases->n && !self->has_other_db; i++)
+		if (c->databases->db[i]->told != NULL &&
+		    db_is_other(c->databases->db[i]->name, c->databases->db[i]->flags,
+				c->databases->db[i]->told))
 			return true;
 	return false;
 }
 
 bool db_settle(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	struct member **by_rank = core_alloc((v->n + 1) * sizeof(*by_rank));
 	bool is_settled;
 	int rc = 0;
 
-	for (size_t i = 0; i < c->db_n; i++)
-		c->db[i]->told = NULL;
+	for (size_t i = 0; i < c->databases->n; i++)
+		c->databases->db[i]->told = NULL;
 	for (size_t i = 0; i < v->n; i++)
 		by_rank[i] = &v->member[i];
 	qsort(by_rank, v->n, sizeof(*by_rank), teller_order);
@@ -201,7 +214,7 @@ int core_attach(struct core *c, const char *name, uint32_t flags)
 	/* while it is being detached, this ends that, or makes it anew */
 	if (db != NULL && missing == 0 && !db->detach.is_open)
 		return 0;
-	if (db == NULL && c->db_n == CORE_MAX_DBS)
+	if (db == NULL && c->databases->n == CORE_MAX_DBS)
 		return -ENOSPC;
 	writer_u8(&w, MCAST_ATTACH);
 	writer_u32(&w, flags | (db != NULL ? db->flags : 0));
@@ -234,14 +247,14 @@ int db_attach_in(struct core *c, struct member *from, uint8_t type, struct curso
 		c->ops->attached(c->world, db.db_id, rc);
 	/* An id that is taken, or too many databases: it is so on every node, so none has this one. Any other
 	 * error is of this node alone. */
-	if (rc != 0 && rc != -EEXIST && c->db_n < CORE_MAX_DBS)
+	if (rc != 0 && rc != -EEXIST && c->databases->n < CORE_MAX_DBS)
 		db_missing(c, rc);
 	return 0;
 }
 
 int core_db_found(struct core *c, const char *name, uint32_t flags)
 {
-	return c->is_retired || c->view.n > 0 ? -EBUSY : db_learn(c, name, flags);
+	return c->is_retired || c->view->n > 0 ? -EBUSY : db_learn(c, name, flags);
 }
 
 uint32_t core_lmaster(const struct core *c, uint32_t db_id, struct slice key)

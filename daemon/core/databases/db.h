@@ -1,44 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* db.h: a database, its file's content, and what members decide about it; part of internal.h */
+/* db.h: a database, its file's content, and what members decide about it */
 #ifndef COTDB_CORE_DB_H
 #define COTDB_CORE_DB_H
 
 #include "daemon/core/membership/membership.h"
-#include "daemon/core/wire/packet.h"
-
-/* ---- a database of which every member has all (only replicas/ looks inside) ---- */
-
-/* A commit that this member was asked to hold, or does. One for each database. replica.c has the moves. */
-enum prepared_state {
-	PREPARED_NONE,	   /* the member holds no commit */
-	PREPARED_COMING,   /* PREPARE comes in parts */
-	PREPARED_WAITING,  /* PREPARE has come; waits until this node has the database itself */
-	PREPARED_CHECKING, /* a worker compares the records with the file */
-	PREPARED_HELD,	   /* the member has answered PREPARED */
-	PREPARED_APPLYING, /* the decision has come; a worker stores the records */
-};
-struct prepared {
-	enum prepared_state state;
-	uint32_t coordinator;
-	uint64_t id, ticket, seq;
-	bool is_whole; /* the records replace all that is there */
-	uint8_t *records;
-	size_t len, has_len; /* of all, and of what has come */
-};
-struct replica {
-	struct core_content content; /* of the file */
-	bool is_behind;		     /* others have another content: it is fetched */
-	bool is_lost;		     /* ... but no member has a good one */
-	bool is_writing;	     /* it has come, and is being written */
-	uint32_t source;
-	struct core_content coming; /* what source has, or what is being applied leads to */
-	struct core_history past, coming_past; /* of the two */
-	uint64_t cookie;
-	/* This one was to take the file's place, and has not come yet: nothing older is served
-	 * instead. Its generation and tag are 0: none is awaited */
-	struct core_awaited awaited;
-	struct prepared prepared;
-};
 
 /* ---- ballot.c: all members vote on a question about a database ---- */
 
@@ -77,8 +42,8 @@ struct wipe {
 struct db {
 	uint32_t db_id, flags;
 	char name[CORE_NAME_SIZE];
-	struct replica replica;
-	struct ballot detach; /* is it to be closed on all nodes? */
+	struct replica *replica; /* of replicas/ */
+	struct ballot detach;	 /* is it to be closed on all nodes? */
 	struct wipe wipe;
 	bool
 	    is_wipe_untold; /* it is wiped here, and whoever asked this node for it waits for the others */
@@ -89,22 +54,23 @@ struct db {
 	uint32_t teller;
 };
 
+struct databases {
+	struct db *db[CORE_MAX_DBS];
+	size_t n;
+	uint32_t detached_id, detached_generation; /* the last that was, and in which */
+	uint64_t detach_number, wipe_number;	   /* of this node's questions */
+};
+
 static inline bool db_is_replicated(const struct db *db)
 {
 	return db_flags_replicated(db->flags);
 }
 
-/* content.c */
-/* False: it has no name that others could be told from */
-bool content_is_named(const struct core_content *a);
-void history_add(struct core_history *past, struct core_epoch e);
-/* a is to be followed by a content of another generation: past, which was a's, becomes that one's
- */
-void history_next(struct core_history *past, const struct core_content *a);
-
 /* db.c */
+void databases_init(struct core *c);
+void databases_free(struct core *c);
 struct db *db_get(const struct core *c, uint32_t db_id);
-size_t db_index(const struct core *c, const struct db *db);	/* in c->db */
+size_t db_index(const struct core *c, const struct db *db);	/* in c->databases->db */
 int db_learn(struct core *c, const char *name, uint32_t flags); /* from STATE or ATTACH */
 /* Why the engine ends, which could not store something (-errno): for want of room it comes back when
  * there is some, else at once, but not for ever */

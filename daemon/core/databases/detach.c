@@ -28,7 +28,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "db.h"
 
 int core_detach(struct core *c, uint32_t db_id)
 {
@@ -40,7 +40,7 @@ int core_detach(struct core *c, uint32_t db_id)
 		return -EINVAL;
 	if (!ballot_may_begin(c))
 		return -EAGAIN;
-	ballot_ask(c, MCAST_DETACH, db_id, ++c->detach_number);
+	ballot_ask(c, MCAST_DETACH, db_id, ++c->databases->detach_number);
 	return -EINPROGRESS;
 }
 
@@ -91,11 +91,12 @@ static void detach_close(struct core *c, struct db *db)
 	size_t i = db_index(c, db);
 
 	parts_db_closed(c, db);
-	c->detached_id = db->db_id;
-	c->detached_generation = c->active_generation;
+	c->databases->detached_id = db->db_id;
+	c->databases->detached_generation = c->active.generation;
 	c->ops->db_close(c->world, db->db_id);
-	memmove(&c->db[i], &c->db[i + 1], (c->db_n - i - 1) * sizeof(c->db[0]));
-	c->db_n--;
+	memmove(&c->databases->db[i], &c->databases->db[i + 1],
+		(c->databases->n - i - 1) * sizeof(c->databases->db[0]));
+	c->databases->n--;
 	core_log(c, CORE_LOG_NOTICE, "database detached | db=%s id=0x%08x asked_by=%s(%u)",
 		 db->name, db->db_id, node_name(c, db->detach.asker), db->detach.asker);
 	free(db);
@@ -124,13 +125,14 @@ void detach_attach_in(struct core *c, struct db *db, uint32_t from)
 
 void detach_forget(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++)
-		if (c->db[i]->detach.is_open)
-			detach_end(c, c->db[i], -EAGAIN, c->self, "");
+	for (size_t i = 0; i < c->databases->n; i++)
+		if (c->databases->db[i]->detach.is_open)
+			detach_end(c, c->databases->db[i], -EAGAIN, c->self, "");
 }
 
 bool detach_is_past(const struct core *c, const struct packet *p)
 {
 	return packet_is_of_generation(p->type) && p->type != PACKET_DONE &&
-	       p->db_id == c->detached_id && p->generation == c->detached_generation;
+	       p->db_id == c->databases->detached_id &&
+	       p->generation == c->databases->detached_generation;
 }

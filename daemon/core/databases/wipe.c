@@ -32,7 +32,7 @@
  * to be pushed before (push.c) ends with the records.
  */
 #include <errno.h>
-#include "daemon/core/internal.h"
+#include "db.h"
 
 #define WIPE_PROTOCOL 4 /* the first that knows WIPE */
 #define FREEZE_MS     3000
@@ -66,10 +66,10 @@ int core_wipe(struct core *c, uint32_t db_id)
 		return -EAGAIN;
 	/* A node that is kept out for its version does not follow into a new view without a change of the
 	 * group */
-	for (size_t i = 0; i < c->view.n; i++)
-		if (!c->view.member[i].is_compatible)
+	for (size_t i = 0; i < c->view->n; i++)
+		if (!c->view->member[i].is_compatible)
 			return -EOPNOTSUPP;
-	ballot_ask(c, MCAST_WIPE, db_id, ++c->wipe_number);
+	ballot_ask(c, MCAST_WIPE, db_id, ++c->databases->wipe_number);
 	return -EINPROGRESS;
 }
 
@@ -172,9 +172,9 @@ void wipe_voted(struct core *c, const struct question *vote)
 
 void wipe_gather(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++)
-		if (c->db[i]->wipe.ballot.is_open)
-			wipe_end(c, c->db[i], -EAGAIN, c->self, "");
+	for (size_t i = 0; i < c->databases->n; i++)
+		if (c->databases->db[i]->wipe.ballot.is_open)
+			wipe_end(c, c->databases->db[i], -EAGAIN, c->self, "");
 }
 
 bool wipe_is_told(const struct db *db)
@@ -192,15 +192,15 @@ static bool member_tells_wipe(const struct member *m, uint32_t db_id)
 
 void wipe_state_in(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++) {
-		struct db *db = c->db[i];
+	for (size_t i = 0; i < c->databases->n; i++) {
+		struct db *db = c->databases->db[i];
 		bool is_told = true;
 
 		if (db->wipe.state != WIPE_FROZEN)
 			continue;
-		for (size_t k = 0; k < c->view.n; k++)
-			is_told &= c->view.member[k].is_joiner ||
-				   member_tells_wipe(&c->view.member[k], db->db_id);
+		for (size_t k = 0; k < c->view->n; k++)
+			is_told &= c->view->member[k].is_joiner ||
+				   member_tells_wipe(&c->view->member[k], db->db_id);
 		if (!is_told)
 			wipe_end(c, db, -EAGAIN, c->self, "");
 	}
@@ -208,15 +208,15 @@ void wipe_state_in(struct core *c)
 
 void wipe_promise(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++)
-		if (c->db[i]->wipe.state == WIPE_FROZEN)
-			wipe_move(c->db[i], WIPE_OWED);
+	for (size_t i = 0; i < c->databases->n; i++)
+		if (c->databases->db[i]->wipe.state == WIPE_FROZEN)
+			wipe_move(c->databases->db[i], WIPE_OWED);
 }
 
 void wipe_activate(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++) {
-		struct db *db = c->db[i];
+	for (size_t i = 0; i < c->databases->n; i++) {
+		struct db *db = c->databases->db[i];
 		int rc;
 
 		if (db->wipe.state != WIPE_OWED)
@@ -230,9 +230,9 @@ void wipe_activate(struct core *c)
 				       "a database cannot be wiped");
 			return;
 		}
-		db->wiped_generation = c->active_generation;
+		db->wiped_generation = c->active.generation;
 		core_log(c, CORE_LOG_NOTICE, "database wiped | db=%s id=0x%08x generation=%u",
-			 db->name, db->db_id, c->active_generation);
+			 db->name, db->db_id, c->active.generation);
 		db->is_wipe_untold |= db->wipe.ballot.asker == c->self;
 		wipe_move(db, WIPE_NONE);
 		c->ops->db_thaw(c->world, db->db_id);
@@ -241,11 +241,11 @@ void wipe_activate(struct core *c)
 
 void wipe_swept(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++) {
-		if (!c->db[i]->is_wipe_untold)
+	for (size_t i = 0; i < c->databases->n; i++) {
+		if (!c->databases->db[i]->is_wipe_untold)
 			continue;
-		c->db[i]->is_wipe_untold = false;
-		c->ops->wiped(c->world, c->db[i]->db_id, 0, c->self, "");
+		c->databases->db[i]->is_wipe_untold = false;
+		c->ops->wiped(c->world, c->databases->db[i]->db_id, 0, c->self, "");
 	}
 }
 
@@ -253,8 +253,8 @@ void wipe_swept(struct core *c)
 
 void wipe_tick(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++) {
-		struct db *db = c->db[i];
+	for (size_t i = 0; i < c->databases->n; i++) {
+		struct db *db = c->databases->db[i];
 
 		if (db->wipe.state != WIPE_FREEZING || core_now(c) < db->wipe.until_ms)
 			continue;
@@ -267,8 +267,9 @@ uint64_t wipe_deadline(const struct core *c)
 {
 	uint64_t t = UINT64_MAX;
 
-	for (size_t i = 0; i < c->db_n; i++)
-		if (c->db[i]->wipe.state == WIPE_FREEZING && c->db[i]->wipe.until_ms < t)
-			t = c->db[i]->wipe.until_ms;
+	for (size_t i = 0; i < c->databases->n; i++)
+		if (c->databases->db[i]->wipe.state == WIPE_FREEZING &&
+		    c->databases->db[i]->wipe.until_ms < t)
+			t = c->databases->db[i]->wipe.until_ms;
 	return t;
 }

@@ -15,7 +15,7 @@
  * has a file of its own, and the one that serves is to stay.
  */
 #include <stdio.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define COMPANY_MS 1000 /* that other nodes have to come in a cold start */
 
@@ -23,15 +23,15 @@ size_t admission_joiners(const struct core *c)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < c->view.n; i++)
-		n += c->view.member[i].is_joiner && c->view.member[i].kept_out == REASON_NONE;
+	for (size_t i = 0; i < c->view->n; i++)
+		n += c->view->member[i].is_joiner && c->view->member[i].kept_out == REASON_NONE;
 	return n;
 }
 
 static void admission_ask(struct core *c)
 {
-	c->view.is_held_sent = true;
-	c->view.held_ms = core_now(c);
+	c->view->is_held_sent = true;
+	c->view->held_ms = core_now(c);
 	mcast_send_held(c);
 }
 
@@ -39,7 +39,7 @@ static void admission_ask(struct core *c)
  * Those that were refused try again, without the others, until a round finds no more. Whether any has to. */
 static bool admission_ask_again(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	size_t got = 0, again = 0;
 
 	for (size_t i = 0; i < v->n; i++)
@@ -59,7 +59,7 @@ static bool admission_ask_again(struct core *c)
 /* Every joiner but ourselves has answered, or is late and stays out */
 bool admission_is_over(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	bool is_late = v->is_held_sent && core_now(c) - v->held_ms >= c->config.lock_timeout_ms;
 	size_t joiners = 0, missing = 0;
 	uint32_t who = CORE_UNKNOWN_PNN;
@@ -107,13 +107,13 @@ static bool member_is_elsewhere(const struct core *c, const struct member *m)
 {
 	return member_got_lock(m) && !m->has_failed_lock &&
 	       (view_member(c, c->self)->is_joiner ||
-		(m->lock_ino != 0 && m->lock_ino != c->reclock.id.ino));
+		(m->lock_ino != 0 && m->lock_ino != c->membership->reclock.id.ino));
 }
 
 /* Do more nodes that may lead share another file than share this leader's? */
 static bool leader_is_odd(const struct core *c)
 {
-	const struct view *v = &c->view;
+	const struct view *v = c->view;
 	size_t here = 0, most = 0;
 
 	for (size_t i = 0; i < v->n; i++) {
@@ -138,7 +138,7 @@ bool admission_step_aside(struct core *c)
 	if (!leader_is_odd(c))
 		return false;
 	if (view_member(c, c->self)->is_joiner) {
-		if (!c->view.is_lock_failed_sent)
+		if (!c->view->is_lock_failed_sent)
 			core_log(c, CORE_LOG_ERROR, "%s; another node leads", odd);
 		reclock_give_up(c, REASON_LOCK_NOT_SHARED);
 		return true;
@@ -158,20 +158,21 @@ bool admission_step_aside(struct core *c)
 /* Of a joiner that is kept out. If it got the lock: is it this node that is wrong? */
 enum reason admission_verdict(struct core *c, enum reason why)
 {
-	const struct view *v = &c->view;
+	const struct view *v = c->view;
 	size_t here = 0, there = 0;
 
 	for (size_t i = 0; i < v->n; i++) {
 		here += member_got_lock(&v->member[i]);
 		there += v->member[i].is_planned;
 	}
-	snprintf(c->reclock.text, sizeof(c->reclock.text), "%s",
-		 why == REASON_LOCK_ERROR || admission_is_unanswered(why) ? c->reclock.error_text
-									  : "");
+	snprintf(c->membership->reclock.text, sizeof(c->membership->reclock.text), "%s",
+		 why == REASON_LOCK_ERROR || admission_is_unanswered(why)
+		     ? c->membership->reclock.error_text
+		     : "");
 	if (why != REASON_LOCK_NOT_SHARED || there > here)
 		return why;
-	snprintf(c->reclock.text, sizeof(c->reclock.text), "here or on %.200s",
-		 node_name(c, v->plan_leader));
+	snprintf(c->membership->reclock.text, sizeof(c->membership->reclock.text),
+		 "here or on %.200s", node_name(c, v->plan_leader));
 	return v->n < awaited_servers(c).n ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
 }
 
@@ -179,5 +180,5 @@ uint64_t admission_deadline(const struct core *c)
 {
 	if (admission_is_early(c))
 		return view_company_ms(c) + COMPANY_MS;
-	return c->view.is_held_sent ? c->view.held_ms + c->config.lock_timeout_ms : UINT64_MAX;
+	return c->view->is_held_sent ? c->view->held_ms + c->config.lock_timeout_ms : UINT64_MAX;
 }

@@ -12,18 +12,18 @@
  */
 #include <errno.h>
 #include <stdio.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define FENCER_PROTOCOL 8 /* the first that knows FENCER */
 
 const struct veto_row *asker_veto(const struct core *c, uint32_t pnn)
 {
-	return veto_find(c->vetoes[pnn], core_node_is_in_ring(c, pnn));
+	return veto_find(c->membership->vetoes[pnn], core_node_is_in_ring(c, pnn));
 }
 
 bool asker_may_ask(const struct core *c, uint32_t pnn)
 {
-	return !c->lacks_fencer && asker_veto(c, pnn) == NULL;
+	return !c->membership->lacks_fencer && asker_veto(c, pnn) == NULL;
 }
 
 void asker_request(struct core *c, struct incarnation inc)
@@ -38,7 +38,7 @@ bool asker_text(const struct core *c, uint32_t pnn, char *text, size_t size)
 	char name[CORE_NAME_SIZE];
 
 	awaited_name(c, pnn, name, sizeof(name));
-	if (c->lacks_fencer)
+	if (c->membership->lacks_fencer)
 		snprintf(text, size,
 			 "Pacemaker does not run on this node: see cotdb status on another one, "
 			 "or start it: crm cluster start");
@@ -55,7 +55,7 @@ static bool member_can_stand_in(const struct member *m)
 
 bool asker_is_self(const struct core *c)
 {
-	const struct view *v = &c->view;
+	const struct view *v = c->view;
 	const struct member *leader = view_member(c, v->candidate);
 
 	if (v->fsm.state != CORE_VIEW_GATED || leader == NULL || c->is_retired)
@@ -68,7 +68,7 @@ bool asker_is_self(const struct core *c)
 
 void asker_gather(struct core *c)
 {
-	if (c->view.n > 0 && c->lacks_fencer)
+	if (c->view->n > 0 && c->membership->lacks_fencer)
 		mcast_send_fencer(c);
 }
 
@@ -87,10 +87,10 @@ int mcast_fencer_in(struct core *c, struct member *from, uint8_t type, struct cu
 
 void core_fencer(struct core *c, bool is_there)
 {
-	if (c->is_retired || c->lacks_fencer == !is_there)
+	if (c->is_retired || c->membership->lacks_fencer == !is_there)
 		return;
-	c->lacks_fencer = !is_there;
-	if (c->view.n > 0)
+	c->membership->lacks_fencer = !is_there;
+	if (c->view->n > 0)
 		mcast_send_fencer(c);
 	view_lead(c);
 	core_run(c);
@@ -98,7 +98,7 @@ void core_fencer(struct core *c, bool is_there)
 
 void core_fencing_vetoes(struct core *c, const uint16_t vetoes[CORE_MAX_NODES])
 {
-	memcpy(c->vetoes, vetoes, sizeof(c->vetoes));
+	memcpy(c->membership->vetoes, vetoes, sizeof(c->membership->vetoes));
 	view_lead(c);
 	core_run(c);
 }

@@ -3,7 +3,7 @@
  * names, and what is missing there. */
 #include <stdarg.h>
 #include <stdio.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define NAMES_TOLD 4 /* a gate's text has no room for all of a large cluster */
 
@@ -57,15 +57,15 @@ void core_node_listed(struct core *c, uint32_t pnn, bool is_listed)
 {
 	if (pnn >= CORE_MAX_NODES)
 		return;
-	c->is_listed[pnn / 64] &= ~(1ULL << pnn % 64);
-	c->is_listed[pnn / 64] |= (uint64_t)is_listed << pnn % 64;
+	c->membership->is_listed[pnn / 64] &= ~(1ULL << pnn % 64);
+	c->membership->is_listed[pnn / 64] |= (uint64_t)is_listed << pnn % 64;
 }
 
 void core_node_kept_off(struct core *c, uint32_t pnn, bool is_kept_off)
 {
-	if (pnn >= CORE_MAX_NODES || c->is_kept_off[pnn] == is_kept_off)
+	if (pnn >= CORE_MAX_NODES || c->membership->is_kept_off[pnn] == is_kept_off)
 		return;
-	c->is_kept_off[pnn] = is_kept_off;
+	c->membership->is_kept_off[pnn] = is_kept_off;
 	view_lead(c);
 	core_run(c);
 }
@@ -77,13 +77,13 @@ bool core_node_is_in_ring(const struct core *c, uint32_t pnn)
 
 static bool node_is_listed(const struct core *c, uint32_t pnn)
 {
-	return (c->is_listed[pnn / 64] & 1ULL << pnn % 64) != 0;
+	return (c->membership->is_listed[pnn / 64] & 1ULL << pnn % 64) != 0;
 }
 
 /* One that was banned a moment ago may still be a member */
 static bool node_is_voter(const struct core *c, uint32_t pnn)
 {
-	return c->is_kept_off[pnn] && view_member(c, pnn) == NULL;
+	return c->membership->is_kept_off[pnn] && view_member(c, pnn) == NULL;
 }
 
 struct servers awaited_servers(const struct core *c)
@@ -128,13 +128,14 @@ void awaited_departed(const struct core *c, char *text, size_t size)
 	struct sentence s = { .text = text, .size = size };
 
 	text[0] = '\0';
-	for (size_t i = 0; i < c->departed_n; i++) {
+	for (size_t i = 0; i < c->membership->departed_n; i++) {
 		size_t before = 0;
 
-		while (c->departed[before].inc.pnn != c->departed[i].inc.pnn)
+		while (c->membership->departed[before].inc.pnn !=
+		       c->membership->departed[i].inc.pnn)
 			before++;
 		if (before == i)
-			sentence_add_node(&s, c, c->departed[i].inc.pnn, "");
+			sentence_add_node(&s, c, c->membership->departed[i].inc.pnn, "");
 	}
 	sentence_end(&s);
 }

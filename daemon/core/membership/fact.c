@@ -11,7 +11,7 @@
  * STATE of whoever knows it. So no incarnation is active in a generation together with one that had this fact at its start.
  */
 #include <errno.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 static const char *fact_text(enum fact_kind kind)
 {
@@ -22,8 +22,8 @@ static const char *fact_text(enum fact_kind kind)
 
 bool fact_known(const struct core *c, struct incarnation inc)
 {
-	for (size_t i = 0; i < c->fact_n; i++)
-		if (incarnation_equal(c->fact[i].inc, inc))
+	for (size_t i = 0; i < c->membership->fact_n; i++)
+		if (incarnation_equal(c->membership->fact[i].inc, inc))
 			return true;
 	return false;
 }
@@ -44,12 +44,13 @@ void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
 		fact_about_self(c, kind);
 		return;
 	}
-	for (size_t i = 0; i < c->fact_n; i++)
-		if (incarnation_equal(c->fact[i].inc, inc))
+	for (size_t i = 0; i < c->membership->fact_n; i++)
+		if (incarnation_equal(c->membership->fact[i].inc, inc))
 			return;
-	if (c->fact_n == FACT_COUNT)
-		memmove(c->fact, c->fact + 1, --c->fact_n * sizeof(c->fact[0]));
-	c->fact[c->fact_n++] = (struct fact){ .inc = inc, .kind = kind };
+	if (c->membership->fact_n == FACT_COUNT)
+		memmove(c->membership->fact, c->membership->fact + 1,
+			--c->membership->fact_n * sizeof(c->membership->fact[0]));
+	c->membership->fact[c->membership->fact_n++] = (struct fact){ .inc = inc, .kind = kind };
 	core_log(c, CORE_LOG_NOTICE,
 		 "an incarnation is known to have ended | node=%s(%u) boot=%016llx how=%s",
 		 node_name(c, inc.pnn), inc.pnn, (unsigned long long)inc.boot_id, fact_text(kind));
@@ -60,7 +61,7 @@ void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
  * others do not have, and its engine may have sent its STATE before it receives that. */
 static void fact_share(struct core *c, struct incarnation inc, enum fact_kind kind)
 {
-	if (c->view.n > 0 && c->view.fsm.state != CORE_VIEW_ACTIVE && c->active_generation == 0 &&
+	if (c->view->n > 0 && c->view->fsm.state != CORE_VIEW_ACTIVE && c->active.generation == 0 &&
 	    inc.pnn < CORE_MAX_NODES && !fact_known(c, inc))
 		mcast_send_fact(c, inc, kind);
 }
@@ -92,9 +93,9 @@ int core_confirm_off(struct core *c, uint32_t pnn)
 	struct incarnation over[STARTED_COUNT];
 	size_t n = 0;
 
-	for (size_t i = 0; i < c->departed_n && n < STARTED_COUNT; i++)
-		if (c->departed[i].inc.pnn == pnn)
-			over[n++] = c->departed[i].inc;
+	for (size_t i = 0; i < c->membership->departed_n && n < STARTED_COUNT; i++)
+		if (c->membership->departed[i].inc.pnn == pnn)
+			over[n++] = c->membership->departed[i].inc;
 	if (n == 0)
 		return -ENOENT;
 	if (c->node[pnn] != NULL && c->node[pnn]->is_in_ring)
@@ -108,8 +109,8 @@ void core_fence_failed(struct core *c, struct incarnation inc, const char *text)
 {
 	core_log(c, CORE_LOG_ERROR, "fencing failed | node=%s(%u) error=%s", node_name(c, inc.pnn),
 		 inc.pnn, text);
-	for (size_t i = 0; i < c->departed_n; i++) {
-		struct departed *d = &c->departed[i];
+	for (size_t i = 0; i < c->membership->departed_n; i++) {
+		struct departed *d = &c->membership->departed[i];
 		size_t len = strlen(text);
 
 		if (!incarnation_equal(d->inc, inc))

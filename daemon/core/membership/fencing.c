@@ -11,7 +11,7 @@
  * has happened. But in a cold start only where more than half of the servers take part.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define FENCE_RETRY_MS	   10000
 #define FENCE_RETRY_MAX_MS 60000
@@ -23,8 +23,8 @@
 /* Is it certain that inc can write no more? */
 static bool departed_is_over(struct core *c, struct incarnation inc)
 {
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 
 		/* here still (evicted ones retire by themselves: not over), or back as another */
 		if (m->pnn == inc.pnn)
@@ -44,8 +44,8 @@ static bool member_is_here(const struct core *c, struct incarnation inc)
 /* Without an active member perhaps no node here knows what was started elsewhere */
 static bool view_is_cold(const struct core *c)
 {
-	for (size_t i = 0; i < c->view.n; i++)
-		if (c->view.member[i].active_generation != 0)
+	for (size_t i = 0; i < c->view->n; i++)
+		if (c->view->member[i].active_generation != 0)
 			return false;
 	return true;
 }
@@ -54,8 +54,8 @@ static size_t view_takes_part(const struct core *c)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < c->view.n; i++)
-		n += c->view.member[i].has_state && c->view.member[i].is_compatible;
+	for (size_t i = 0; i < c->view->n; i++)
+		n += c->view->member[i].has_state && c->view->member[i].is_compatible;
 	return n;
 }
 
@@ -64,12 +64,13 @@ static size_t view_takes_part(const struct core *c)
  * count. */
 static bool view_is_behind(const struct core *c)
 {
-	if (!c->was_outside)
+	if (!c->membership->was_outside)
 		return false;
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 
-		if (m->has_state && !m->is_outside && m->last_generation >= c->generation)
+		if (m->has_state && !m->is_outside &&
+		    m->last_generation >= c->membership->generation)
 			return false;
 	}
 	return true;
@@ -113,17 +114,17 @@ static bool first_is_awaiting(struct core *c)
 	struct servers servers;
 	char missing[AWAITED_SIZE];
 
-	c->first_due_ms = 0;
-	for (size_t i = 0; i < c->view.n; i++)
-		if (c->view.member[i].kept_out == REASON_NONE &&
-		    member_remembers(&c->view.member[i]))
+	c->membership->first_due_ms = 0;
+	for (size_t i = 0; i < c->view->n; i++)
+		if (c->view->member[i].kept_out == REASON_NONE &&
+		    member_remembers(&c->view->member[i]))
 			return false;
 	servers = awaited_servers(c);
-	if (c->may_begin || view_takes_part(c) >= servers.n)
+	if (c->membership->may_begin || view_takes_part(c) >= servers.n)
 		return false;
 	if (servers.in_ring >= servers.n) {
-		c->first_due_ms = view_company_ms(c) + c->config.fence_grace_ms;
-		if (core_now(c) >= c->first_due_ms)
+		c->membership->first_due_ms = view_company_ms(c) + c->config.fence_grace_ms;
+		if (core_now(c) >= c->membership->first_due_ms)
 			return false;
 	}
 	awaited_listed(c, missing, sizeof(missing));
@@ -141,31 +142,35 @@ void core_begin(struct core *c)
 
 void fencing_begin(struct core *c)
 {
-	c->may_begin = true;
+	c->membership->may_begin = true;
 	view_lead(c);
 }
 
 static const struct departed *departed_find(const struct core *c, struct incarnation inc)
 {
-	for (size_t i = 0; i < c->departed_n; i++)
-		if (incarnation_equal(c->departed[i].inc, inc))
-			return &c->departed[i];
+	for (size_t i = 0; i < c->membership->departed_n; i++)
+		if (incarnation_equal(c->membership->departed[i].inc, inc))
+			return &c->membership->departed[i];
 	return NULL;
 }
 
 /* The list of those still waited for, made anew, with what was known of each kept */
 static void departed_update(struct core *c)
 {
-	struct departed *list = core_alloc((c->known_n + c->started_n + 1) * sizeof(*list));
+	struct departed *list =
+	    core_alloc((c->membership->known_n + c->membership->started_n + 1) * sizeof(*list));
 	size_t n = 0;
 
-	size_t started_n = view_is_cold(c) ? c->started_n : 0;
+	size_t started_n = view_is_cold(c) ? c->membership->started_n : 0;
 
-	for (size_t i = 0; i < c->known_n + started_n; i++) {
-		struct incarnation inc = i < c->known_n ? c->known[i] : c->started[i - c->known_n];
+	for (size_t i = 0; i < c->membership->known_n + started_n; i++) {
+		struct incarnation inc = i < c->membership->known_n
+					     ? c->membership->known[i]
+					     : c->membership->started[i - c->membership->known_n];
 		const struct departed *old = departed_find(c, inc);
 
-		if (i >= c->known_n && incarnation_is_in(c->known, c->known_n, inc))
+		if (i >= c->membership->known_n &&
+		    incarnation_is_in(c->membership->known, c->membership->known_n, inc))
 			continue;
 		if (member_is_here(c, inc) || departed_is_over(c, inc) ||
 		    incarnation_equal(inc, c->config.self) || awaited_is_voter(c, inc))
@@ -180,9 +185,9 @@ static void departed_update(struct core *c)
 		list[n].was_vetoed |= asker_veto(c, inc.pnn) != NULL;
 		n++;
 	}
-	free(c->departed);
-	c->departed = list;
-	c->departed_n = n;
+	free(c->membership->departed);
+	c->membership->departed = list;
+	c->membership->departed_n = n;
 }
 
 /* How long this may be left to others: to its supervisor; to its node, which may be slower in a cold
@@ -213,9 +218,9 @@ static uint32_t departed_wait_ms(const struct core *c, const struct departed *d,
 
 static void departed_wait_anew(struct core *c)
 {
-	for (size_t i = 0; i < c->departed_n; i++) {
-		c->departed[i].wait_ms = 0;
-		c->departed[i].request_ms = 0;
+	for (size_t i = 0; i < c->membership->departed_n; i++) {
+		c->membership->departed[i].wait_ms = 0;
+		c->membership->departed[i].request_ms = 0;
 	}
 }
 
@@ -231,8 +236,8 @@ void fencing_wait(struct core *c)
  * being fenced, the other one's fencing ends by its time-out only. */
 static bool fencing_is_in_turn(struct core *c, const struct departed *d, const struct node *n)
 {
-	for (size_t i = 0; i < c->departed_n; i++) {
-		const struct departed *other = &c->departed[i];
+	for (size_t i = 0; i < c->membership->departed_n; i++) {
+		const struct departed *other = &c->membership->departed[i];
 
 		if (other != d && other->asked_ms != 0 &&
 		    core_now(c) < other->asked_ms + ANSWER_MAX_MS &&
@@ -313,8 +318,8 @@ static bool departed_is_vetoed(struct core *c)
 {
 	char text[GATE_TEXT_SIZE];
 
-	for (size_t i = 0; i < c->departed_n; i++) {
-		if (!asker_text(c, c->departed[i].inc.pnn, text, sizeof(text)))
+	for (size_t i = 0; i < c->membership->departed_n; i++) {
+		if (!asker_text(c, c->membership->departed[i].inc.pnn, text, sizeof(text)))
 			continue;
 		gate_set(c, CORE_GATE_FENCING, false,
 			 view_is_cold(c) ? REASON_COLD_START : REASON_FENCING_PENDING, "%s", text);
@@ -335,23 +340,23 @@ bool fencing_check(struct core *c)
 		awaited_listed(c, missing, sizeof(missing));
 		gate_set(c, CORE_GATE_FENCING, false, REASON_COLD_START,
 			 "no node here was active in the last generation, %u; missing: %s",
-			 c->generation, missing);
+			 c->membership->generation, missing);
 		return false;
 	}
 	if (first_is_awaiting(c))
 		return false;
-	if (c->departed_n == 0 && untold != NULL && !c->config.allow_unfenced) {
+	if (c->membership->departed_n == 0 && untold != NULL && !c->config.allow_unfenced) {
 		gate_set(c, CORE_GATE_FENCING, false, REASON_FENCING_PENDING,
 			 "%s has not told what it runs", node_name(c, untold->pnn));
 		return false;
 	}
-	if (c->departed_n == 0 || c->config.allow_unfenced) {
+	if (c->membership->departed_n == 0 || c->config.allow_unfenced) {
 		gate_set(c, CORE_GATE_FENCING, true, REASON_NONE, "%s", "");
 		return true;
 	}
 	if (!is_few && departed_is_vetoed(c))
 		return false;
-	d = &c->departed[0];
+	d = &c->membership->departed[0];
 	awaited_departed(c, missing, sizeof(missing));
 	gate_set(c, CORE_GATE_FENCING, false,
 		 d->result[0] && !is_few ? REASON_FENCING_FAILED
@@ -371,8 +376,8 @@ bool gate_fencing(struct core *c)
 		departed_wait_anew(c);
 		return false;
 	}
-	for (size_t i = 0; i < c->departed_n; i++)
-		departed_request(c, &c->departed[i]);
+	for (size_t i = 0; i < c->membership->departed_n; i++)
+		departed_request(c, &c->membership->departed[i]);
 	return false;
 }
 
@@ -381,10 +386,12 @@ uint64_t fencing_deadline(const struct core *c)
 {
 	uint64_t t = UINT64_MAX;
 
-	if (c->first_due_ms != 0 && c->gate[CORE_GATE_FENCING].reason == REASON_FIRST_START)
-		t = c->first_due_ms;
-	for (size_t i = 0; i < c->departed_n; i++)
-		if (c->departed[i].request_ms != 0 && c->departed[i].request_ms < t)
-			t = c->departed[i].request_ms;
+	if (c->membership->first_due_ms != 0 &&
+	    c->membership->gate[CORE_GATE_FENCING].reason == REASON_FIRST_START)
+		t = c->membership->first_due_ms;
+	for (size_t i = 0; i < c->membership->departed_n; i++)
+		if (c->membership->departed[i].request_ms != 0 &&
+		    c->membership->departed[i].request_ms < t)
+			t = c->membership->departed[i].request_ms;
 	return t;
 }

@@ -11,13 +11,13 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 #include "lib/text.h"
 
 void gate_set(struct core *c, enum core_gate which, bool is_open, enum reason why,
 	      const char *format, ...)
 {
-	struct gate *g = &c->gate[which];
+	struct gate *g = &c->membership->gate[which];
 	char text[sizeof(g->text)];
 	va_list ap;
 
@@ -32,7 +32,7 @@ void gate_set(struct core *c, enum core_gate which, bool is_open, enum reason wh
 	if (!is_open)
 		core_log(c, g->reason != why ? CORE_LOG_NOTICE : CORE_LOG_INFO,
 			 "%s | %s waited_ms=%llu", reason_row(why)->text, text,
-			 (unsigned long long)(core_now(c) - c->view.begin_ms));
+			 (unsigned long long)(core_now(c) - c->view->begin_ms));
 	if (which == CORE_GATE_FENCING)
 		progress_fencing(c, is_open);
 	g->is_open = is_open;
@@ -45,7 +45,7 @@ void gate_set(struct core *c, enum core_gate which, bool is_open, enum reason wh
 
 bool gate_quorum(struct core *c)
 {
-	const struct view *v = &c->view;
+	const struct view *v = c->view;
 	bool is_same = v->ring.node == v->quorum_ring.node && v->ring.seq == v->quorum_ring.seq;
 
 	if (!is_same)
@@ -65,17 +65,17 @@ void gate_freeze(struct core *c)
 {
 	if (c->is_retired || !c->is_active)
 		return;
-	if (!c->view.is_quorate && !c->is_frozen) {
+	if (!c->view->is_quorate && !c->is_frozen) {
 		c->is_frozen = true;
 		core_log(c, CORE_LOG_WARNING,
 			 "quorum is lost: clients are stopped until it is back | generation=%u",
-			 c->generation);
+			 c->membership->generation);
 		c->ops->freeze(c->world);
 		c->ops->status_changed(c->world);
-	} else if (c->view.is_quorate && c->is_frozen && c->view.fsm.state == CORE_VIEW_ACTIVE) {
+	} else if (c->view->is_quorate && c->is_frozen && c->view->fsm.state == CORE_VIEW_ACTIVE) {
 		c->is_frozen = false;
 		core_log(c, CORE_LOG_NOTICE, "quorum is back: clients go on | generation=%u",
-			 c->generation);
+			 c->membership->generation);
 		c->ops->unfreeze(c->world);
 		c->ops->status_changed(c->world);
 	}
@@ -84,23 +84,24 @@ void gate_freeze(struct core *c)
 void core_frozen(struct core *c)
 {
 	core_log(c, CORE_LOG_NOTICE, "all volatile databases are frozen | generation=%u",
-		 c->generation);
+		 c->membership->generation);
 }
 
 /* ---- topology ---- */
 
 void core_topology(struct core *c, enum reason verdict, const char *text)
 {
-	bool is_changed = c->topology != verdict;
+	bool is_changed = c->membership->topology != verdict;
 	size_t len = strlen(text);
 
-	if (len >= sizeof(c->topology_text))
-		len = sizeof(c->topology_text) - 1;
-	memcpy(c->topology_text, text, len);
-	c->topology_text[len] = '\0';
-	c->topology = verdict;
-	gate_set(c, CORE_GATE_TOPOLOGY, verdict == REASON_NONE, verdict, "%s", c->topology_text);
-	if (is_changed && !c->is_active && c->view.n > 0 && !c->is_retired)
+	if (len >= sizeof(c->membership->topology_text))
+		len = sizeof(c->membership->topology_text) - 1;
+	memcpy(c->membership->topology_text, text, len);
+	c->membership->topology_text[len] = '\0';
+	c->membership->topology = verdict;
+	gate_set(c, CORE_GATE_TOPOLOGY, verdict == REASON_NONE, verdict, "%s",
+		 c->membership->topology_text);
+	if (is_changed && !c->is_active && c->view->n > 0 && !c->is_retired)
 		mcast_send_restart(c);
 	core_run(c);
 }
@@ -109,7 +110,7 @@ void core_topology(struct core *c, enum reason verdict, const char *text)
 
 void gate_observe(struct core *c)
 {
-	uint32_t who = c->view.candidate;
+	uint32_t who = c->view->candidate;
 
 	if (gate_quorum(c))
 		gate_fencing(c); /* the leader may have no fencer */
@@ -121,9 +122,12 @@ void gate_observe(struct core *c)
 			 node_name(c, who), who);
 	else if (c->config.has_lock) /* this node among them: its own reason may have a cure */
 		gate_set(c, CORE_GATE_LOCK, false,
-			 c->reclock.failure != REASON_NONE ? c->reclock.failure : REASON_LOCK_BUSY,
-			 "every member has failed%s%s", c->reclock.error_text[0] ? ", here: " : "",
-			 c->reclock.error_text);
+			 c->membership->reclock.failure != REASON_NONE
+			     ? c->membership->reclock.failure
+			     : REASON_LOCK_BUSY,
+			 "every member has failed%s%s",
+			 c->membership->reclock.error_text[0] ? ", here: " : "",
+			 c->membership->reclock.error_text);
 }
 
 uint64_t gate_deadline(const struct core *c)

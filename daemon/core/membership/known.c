@@ -15,7 +15,7 @@
  * lower generation and not in the list of the higher one is evicted and waited for.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 /* The list, which it takes, becomes what we know; a fencing of one that is new in it counts from
  * now on. It outlives this process. */
@@ -23,21 +23,21 @@ static void known_take(struct core *c, uint32_t generation, bool is_outside,
 		       struct incarnation *list, size_t n)
 {
 	const struct core_past past = { generation, is_outside, list, n };
-	bool is_changed =
-	    generation != c->generation || n != c->known_n || is_outside != c->was_outside;
+	bool is_changed = generation != c->membership->generation || n != c->membership->known_n ||
+			  is_outside != c->membership->was_outside;
 
 	for (size_t i = 0; i < n; i++) {
-		if (incarnation_is_in(c->known, c->known_n, list[i]))
+		if (incarnation_is_in(c->membership->known, c->membership->known_n, list[i]))
 			continue;
 		is_changed = true;
 		if (list[i].pnn != c->self)
 			c->ops->fence_watch(c->world, list[i]);
 	}
-	free(c->known);
-	c->known = list;
-	c->known_n = n;
-	c->generation = generation;
-	c->was_outside = is_outside;
+	free(c->membership->known);
+	c->membership->known = list;
+	c->membership->known_n = n;
+	c->membership->generation = generation;
+	c->membership->was_outside = is_outside;
 	if (is_changed)
 		c->ops->persist(c->world, &past);
 }
@@ -49,7 +49,7 @@ void known_replace(struct core *c, uint32_t generation, const struct incarnation
 	if (n > 0)
 		memcpy(copy, list, n * sizeof(*copy));
 	known_take(c, generation, !incarnation_is_in(list, n, c->config.self), copy, n);
-	c->started_n = 0;
+	c->membership->started_n = 0;
 }
 
 /* Not worth knowing: it has ended, or its node is here as another incarnation */
@@ -73,10 +73,10 @@ static size_t known_add(struct core *c, struct incarnation *list, size_t n, cons
 static void started_add(struct core *c, struct incarnation inc)
 {
 	if (inc.pnn >= CORE_MAX_NODES || inc.pnn == c->self || inc.boot_id == 0 ||
-	    c->started_n == STARTED_COUNT || known_is_over(c, inc) ||
-	    incarnation_is_in(c->started, c->started_n, inc))
+	    c->membership->started_n == STARTED_COUNT || known_is_over(c, inc) ||
+	    incarnation_is_in(c->membership->started, c->membership->started_n, inc))
 		return;
-	c->started[c->started_n++] = inc;
+	c->membership->started[c->membership->started_n++] = inc;
 	c->ops->fence_watch(c->world, inc);
 }
 
@@ -84,35 +84,35 @@ static void started_expire(struct core *c)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < c->started_n; i++)
-		if (!known_is_over(c, c->started[i]))
-			c->started[n++] = c->started[i];
-	c->started_n = n;
+	for (size_t i = 0; i < c->membership->started_n; i++)
+		if (!known_is_over(c, c->membership->started[i]))
+			c->membership->started[n++] = c->membership->started[i];
+	c->membership->started_n = n;
 }
 
 /* A member has sent its STATE */
 void known_learn(struct core *c, const struct member *m)
 {
-	bool is_newer = m->last_generation > c->generation;
+	bool is_newer = m->last_generation > c->membership->generation;
 	struct incarnation *list;
-	size_t n = c->known_n;
+	size_t n = c->membership->known_n;
 
 	for (size_t i = 0; i < m->started_n; i++)
 		started_add(c, m->started[i]);
 	/* Of an active member's history that is not ours, whatever its number */
 	if (m->active_generation != 0 &&
-	    (c->active_generation == 0 ||
+	    (c->active.generation == 0 ||
 	     !incarnation_is_in(m->active, m->active_n, c->config.self)))
 		for (size_t i = 0; i < m->known_n; i++)
 			started_add(c, m->known[i]);
-	if (m->last_generation < c->active_generation)
+	if (m->last_generation < c->active.generation)
 		return;
 	list = core_alloc((n + m->known_n + 1) * sizeof(*list));
 	if (n > 0)
-		memcpy(list, c->known, n * sizeof(*list));
+		memcpy(list, c->membership->known, n * sizeof(*list));
 	n = known_add(c, list, n, m);
-	known_take(c, is_newer ? m->last_generation : c->generation, is_newer || c->was_outside,
-		   list, n);
+	known_take(c, is_newer ? m->last_generation : c->membership->generation,
+		   is_newer || c->membership->was_outside, list, n);
 }
 
 void core_started(struct core *c, struct incarnation inc)
@@ -130,7 +130,7 @@ void core_started(struct core *c, struct incarnation inc)
 /* Every member has sent its STATE */
 void known_settle(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	struct incarnation *list;
 	uint32_t active = 0, newest = 0;
 	size_t n = 0, size = 1;
@@ -148,7 +148,7 @@ void known_settle(struct core *c)
 	for (size_t i = 0; i < v->n; i++)
 		if (v->member[i].last_generation >= (active != 0 ? active : newest))
 			n = known_add(c, list, n, &v->member[i]);
-	known_take(c, newest, c->was_outside, list, n);
+	known_take(c, newest, c->membership->was_outside, list, n);
 	started_expire(c);
 }
 
@@ -156,7 +156,7 @@ void known_settle(struct core *c)
  * has a database that the others cannot share. All members come to the same answer. */
 bool known_is_evicted(const struct core *c, const struct member *m)
 {
-	const struct view *v = &c->view;
+	const struct view *v = c->view;
 	const struct member *newest = NULL;
 	struct incarnation inc = { .pnn = m->pnn, .boot_id = m->boot_id };
 

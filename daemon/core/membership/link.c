@@ -44,7 +44,7 @@
  * while such a release is here.
  */
 #include <stdio.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define LINKS_PROTOCOL	3 /* the first that knows LINKS */
 #define MUTUAL_PROTOCOL 6 /* ... that joiners need each other, and reports those it lacks */
@@ -82,7 +82,7 @@ static uint64_t link_interval_ms(const struct core *c)
 
 void link_gather(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 
 	memcpy(c->node[c->self]->address, c->config.address, sizeof(c->config.address));
 	memset(v->told_cut, 0, sizeof(v->told_cut));
@@ -100,8 +100,8 @@ void link_activate(struct core *c)
 {
 	const struct member *self = view_member(c, c->self);
 
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 
 		if (m->active_generation == 0 || self->active_generation == 0)
 			c->node[m->pnn]->moved_ms = core_now(c);
@@ -114,7 +114,7 @@ void link_activate(struct core *c)
  * nothing to report. */
 static bool link_is_mutual(const struct core *c)
 {
-	return c->view.n > 1 && view_speaks(c, MUTUAL_PROTOCOL);
+	return c->view->n > 1 && view_speaks(c, MUTUAL_PROTOCOL);
 }
 
 /* This node encrypts, and that one's release cannot */
@@ -131,7 +131,7 @@ static bool link_is_needed(const struct core *c, const struct member *m)
 {
 	if (m->pnn == c->self || !m->is_compatible)
 		return false;
-	if (c->view.plan_generation != 0)
+	if (c->view->plan_generation != 0)
 		return m->is_planned;
 	return !m->is_joiner || ((link_is_mutual(c) || link_is_refused(c, m->pnn)) &&
 				 (m->kept_out == REASON_NONE || m->kept_out == REASON_NO_LINK));
@@ -142,8 +142,8 @@ static uint64_t link_missing(struct core *c, uint64_t *cut)
 {
 	uint64_t since_ms = 0;
 
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 		const struct node *n = c->node[m->pnn];
 
 		if (!link_is_needed(c, m) || probe_has_passed(c, n))
@@ -162,15 +162,15 @@ void link_tell(struct core *c)
 	uint64_t cut[CORE_MAX_NODES / 64] = { 0 }, since_ms;
 	const struct member *self = view_member(c, c->self);
 
-	if (c->view.fsm.state != CORE_VIEW_GATED || c->view.has_told_links || self == NULL ||
-	    c->view.n == 1 || !self->is_joiner || !link_is_spoken(c))
+	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->has_told_links || self == NULL ||
+	    c->view->n == 1 || !self->is_joiner || !link_is_spoken(c))
 		return;
 	since_ms = link_missing(c, cut);
-	if (since_ms > c->view.gated_ms)
-		since_ms = c->view.gated_ms;
+	if (since_ms > c->view->gated_ms)
+		since_ms = c->view->gated_ms;
 	if (!cut_is_empty(cut) && core_now(c) - since_ms < c->config.peer_timeout_ms / 4)
 		return; /* it may be coming */
-	c->view.has_told_links = true;
+	c->view->has_told_links = true;
 	mcast_send_links(c, cut, false);
 }
 
@@ -180,26 +180,27 @@ static void link_ask_again(struct core *c)
 	const struct member *self = view_member(c, c->self);
 	uint64_t wait_ms;
 
-	if (c->view.fsm.state != CORE_VIEW_GATED || c->view.plan_generation == 0 ||
-	    self->is_planned || self->kept_out != REASON_NO_LINK || c->view.has_asked_again)
+	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->plan_generation == 0 ||
+	    self->is_planned || self->kept_out != REASON_NO_LINK || c->view->has_asked_again)
 		return;
-	wait_ms = c->config.peer_timeout_ms / 16 << (c->link_asks < 6 ? c->link_asks : 6);
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	wait_ms = c->config.peer_timeout_ms / 16
+		  << (c->membership->link_asks < 6 ? c->membership->link_asks : 6);
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 		const struct node *n = c->node[m->pnn];
 
 		if (m->is_planned && (!probe_has_passed(c, n) || core_now(c) - n->up_ms < wait_ms))
 			return;
 	}
-	c->link_asks++;
-	c->view.has_asked_again = true;
+	c->membership->link_asks++;
+	c->view->has_asked_again = true;
 	mcast_send_restart(c);
 }
 
 void link_state_in(struct core *c)
 {
-	c->view.has_asked_again = false;
-	c->view.gated_ms = core_now(c);
+	c->view->has_asked_again = false;
+	c->view->gated_ms = core_now(c);
 	link_tell(c);
 }
 
@@ -207,8 +208,8 @@ bool link_is_missing(const struct core *c, const struct member *m)
 {
 	if (!m->has_told_links)
 		return false;
-	for (size_t i = 0; i < c->view.n; i++)
-		if (!c->view.member[i].is_joiner && cut_has(m->cut, c->view.member[i].pnn))
+	for (size_t i = 0; i < c->view->n; i++)
+		if (!c->view->member[i].is_joiner && cut_has(m->cut, c->view->member[i].pnn))
 			return true;
 	return false;
 }
@@ -217,7 +218,7 @@ static void link_joiner_told(struct core *c, struct member *from)
 {
 	from->has_told_links = true;
 	/* Too late for the plan, which has kept it out for want of an answer */
-	if (c->view.is_activate_sent && from->kept_out == REASON_NO_LINK)
+	if (c->view->is_activate_sent && from->kept_out == REASON_NO_LINK)
 		mcast_send_restart(c);
 	if (from->kept_out == REASON_NONE && link_is_missing(c, from))
 		from->kept_out = REASON_NO_LINK;
@@ -242,14 +243,14 @@ static struct member *joiner_without_links(const struct core *c)
 	struct member *out = NULL;
 	size_t most = 1;
 
-	for (size_t i = 0; i < c->view.n; i++) {
+	for (size_t i = 0; i < c->view->n; i++) {
 		size_t n = 0;
 
-		for (size_t k = 0; k < c->view.n; k++)
-			n += joiners_lack_link(c, &c->view.member[i], &c->view.member[k]);
+		for (size_t k = 0; k < c->view->n; k++)
+			n += joiners_lack_link(c, &c->view->member[i], &c->view->member[k]);
 		if (n < most)
 			continue;
-		out = &c->view.member[i];
+		out = &c->view->member[i];
 		most = n;
 	}
 	return out;
@@ -264,15 +265,15 @@ static bool link_settle_joiners(struct core *c)
 		out->kept_out = REASON_NO_LINK;
 	if (self->kept_out != REASON_NO_LINK)
 		return true;
-	if (!c->view.is_lock_failed_sent)
+	if (!c->view->is_lock_failed_sent)
 		mcast_send_lock_failed(c, REASON_NO_LINK);
-	c->view.is_lock_failed_sent = true;
+	c->view->is_lock_failed_sent = true;
 	return false;
 }
 
 bool gate_link(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	uint64_t now = core_now(c);
 	bool has_active = false, is_late;
 	size_t missing = 0;
@@ -302,7 +303,7 @@ bool gate_link(struct core *c)
 		gate_link_observe(c);
 	else
 		gate_set(c, CORE_GATE_LINK, true, REASON_NONE, "%s", "");
-	return c->gate[CORE_GATE_LINK].is_open;
+	return c->membership->gate[CORE_GATE_LINK].is_open;
 }
 
 /* What an admin needs to look for */
@@ -339,7 +340,9 @@ void gate_link_observe(struct core *c)
 			continue;
 		link_text(c, c->node[i], text, sizeof(text));
 		gate_set(c, CORE_GATE_LINK, false,
-			 link_is_reason(c->reason) ? c->reason : REASON_LINK_PENDING, "%s", text);
+			 link_is_reason(c->membership->reason) ? c->membership->reason
+							       : REASON_LINK_PENDING,
+			 "%s", text);
 		return;
 	}
 	gate_set(c, CORE_GATE_LINK, true, REASON_NONE, "%s", "");
@@ -347,8 +350,8 @@ void gate_link_observe(struct core *c)
 
 enum reason link_verdict(const struct core *c, enum reason why)
 {
-	for (size_t i = 0; i < c->view.n && why == REASON_NO_LINK; i++)
-		if (c->view.member[i].is_planned && link_is_refused(c, c->view.member[i].pnn))
+	for (size_t i = 0; i < c->view->n && why == REASON_NO_LINK; i++)
+		if (c->view->member[i].is_planned && link_is_refused(c, c->view->member[i].pnn))
 			return REASON_CANNOT_ENCRYPT;
 	return why;
 }
@@ -366,8 +369,8 @@ static size_t member_cut_pairs(const struct core *c, const struct member *m)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < c->view.n; i++)
-		n += pair_is_cut(m, &c->view.member[i]);
+	for (size_t i = 0; i < c->view->n; i++)
+		n += pair_is_cut(m, &c->view->member[i]);
 	return n;
 }
 
@@ -377,12 +380,12 @@ static const struct member *link_victim(const struct core *c, size_t *pairs)
 	const struct member *victim = NULL;
 
 	*pairs = 0;
-	for (size_t i = 0; i < c->view.n; i++) {
-		size_t n = member_cut_pairs(c, &c->view.member[i]);
+	for (size_t i = 0; i < c->view->n; i++) {
+		size_t n = member_cut_pairs(c, &c->view->member[i]);
 
 		if (n == 0 || n < *pairs)
 			continue;
-		victim = &c->view.member[i];
+		victim = &c->view->member[i];
 		*pairs = n;
 	}
 	return victim;
@@ -403,7 +406,7 @@ static void link_judge(struct core *c)
 		char text[128];
 
 		snprintf(text, sizeof(text), LINK_EVICTED_TEXT " with %zu of %zu active nodes",
-			 pairs, c->known_n);
+			 pairs, c->membership->known_n);
 		c->is_retired = true;
 		c->ops->retire(c->world, REASON_EVICTED, text);
 		return;
@@ -422,7 +425,7 @@ static void link_named(struct core *c, const struct member *from)
 {
 	const struct member *self = view_member(c, c->self);
 	struct node *n = c->node[from->pnn];
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	bool is_named = cut_has(from->cut, c->self);
 
 	if (from == self)
@@ -441,11 +444,11 @@ static void link_named(struct core *c, const struct member *from)
 /* A member that is kept out judges, too: all begin the view anew, or none */
 void link_told(struct core *c, struct member *from, const uint64_t *cut, bool is_due)
 {
-	bool is_active = c->view.is_plan_active;
+	bool is_active = c->view->is_plan_active;
 
 	if (is_active ? !from->is_planned
-		      : !from->is_joiner || c->view.fsm.state != CORE_VIEW_GATED ||
-			    c->view.plan_generation != 0)
+		      : !from->is_joiner || c->view->fsm.state != CORE_VIEW_GATED ||
+			    c->view->plan_generation != 0)
 		return;
 	memcpy(from->cut, cut, sizeof(from->cut));
 	if (!is_active) {
@@ -477,7 +480,7 @@ static void link_look(struct core *c, struct node *n, bool has_slept)
 
 static void link_report(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	uint64_t cut[CORE_MAX_NODES / 64] = { 0 }, now = core_now(c);
 	bool is_due = v->due_ms != 0 && now >= v->due_ms && !v->has_told_due;
 
@@ -506,16 +509,16 @@ static void link_report(struct core *c)
 
 void link_tick(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	const struct member *self = view_member(c, c->self);
 	uint64_t now = core_now(c);
 	bool has_slept;
 
-	if (now < c->link_due_ms || self == NULL)
+	if (now < c->membership->link_due_ms || self == NULL)
 		return;
 	/* A node that stood still itself knows nothing about the others */
-	has_slept = now - c->link_due_ms >= 2 * link_interval_ms(c);
-	c->link_due_ms = now + link_interval_ms(c);
+	has_slept = now - c->membership->link_due_ms >= 2 * link_interval_ms(c);
+	c->membership->link_due_ms = now + link_interval_ms(c);
 	for (size_t i = 0; i < v->n; i++)
 		if (v->member[i].pnn != c->self)
 			link_look(c, c->node[v->member[i].pnn], has_slept);
@@ -531,7 +534,7 @@ void link_tick(struct core *c)
 
 uint64_t link_deadline(const struct core *c)
 {
-	return c->view.n > 1 ? c->link_due_ms : UINT64_MAX;
+	return c->view->n > 1 ? c->membership->link_due_ms : UINT64_MAX;
 }
 
 /* ---- what the transport reports ---- */

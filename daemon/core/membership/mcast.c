@@ -37,7 +37,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "daemon/common/fatal.h"
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 struct writer mcast_begin(struct core *c, enum mcast_type type, size_t size)
 {
@@ -62,8 +62,8 @@ uint64_t mcast_view_name(const struct core *c, uint8_t type)
 	bool is_early = type == MCAST_STATE || type == MCAST_RESTART;
 
 	if (type == MCAST_HISTORY)
-		return c->view.group ^ LATER_MARK;
-	return is_early ? c->view.group : c->view.digest;
+		return c->view->group ^ LATER_MARK;
+	return is_early ? c->view->group : c->view->digest;
 }
 
 struct writer mcast_view(struct core *c, enum mcast_type type, size_t size)
@@ -127,29 +127,32 @@ void mcast_send_state(struct core *c)
 
 	parts_history(c);
 	w = mcast_view(c, MCAST_STATE,
-		       2048 + (c->known_n + c->active_n + c->started_n) * 12 + FACT_COUNT * 13 +
-			   parts_state_size(c));
+		       2048 +
+			   (c->membership->known_n + c->active.n + c->membership->started_n) * 12 +
+			   FACT_COUNT * 13 + parts_state_size(c));
 	writer_u64(&w, c->config.self.boot_id);
 	writer_u32(&w, CORE_PROTOCOL_MIN);
 	writer_u32(&w, c->config.protocol != 0 ? c->config.protocol : CORE_PROTOCOL_MAX);
-	writer_u32(&w, c->generation);
-	writer_u32(&w, c->active_generation);
+	writer_u32(&w, c->membership->generation);
+	writer_u32(&w, c->active.generation);
 	writer_u8(&w,
-		  (uint8_t)((c->active_generation != 0 && c->leader == c->self ? STATE_LEADER : 0) |
-			    (c->active_generation == 0 && c->was_outside ? STATE_OUTSIDE : 0)));
-	writer_u32(&w, c->topology);
-	writer_u64(&w, c->view.round);
+		  (uint8_t)((c->active.generation != 0 && c->active.leader == c->self ? STATE_LEADER
+										      : 0) |
+			    (c->active.generation == 0 && c->membership->was_outside ? STATE_OUTSIDE
+										     : 0)));
+	writer_u32(&w, c->membership->topology);
+	writer_u64(&w, c->view->round);
 	writer_text(&w, self->name);
 	writer_text(&w, self->address);
 	writer_u16(&w, c->config.port);
 	writer_bytes(&w, c->config.key, CORE_KEY_SIZE);
-	incarnations_write(&w, c->known, c->known_n);
-	incarnations_write(&w, c->active, c->active_n);
-	incarnations_write(&w, c->started, c->started_n);
-	writer_u32(&w, (uint32_t)c->fact_n);
-	for (size_t i = 0; i < c->fact_n; i++) {
-		incarnation_write(&w, c->fact[i].inc);
-		writer_u8(&w, (uint8_t)c->fact[i].kind);
+	incarnations_write(&w, c->membership->known, c->membership->known_n);
+	incarnations_write(&w, c->active.inc, c->active.n);
+	incarnations_write(&w, c->membership->started, c->membership->started_n);
+	writer_u32(&w, (uint32_t)c->membership->fact_n);
+	for (size_t i = 0; i < c->membership->fact_n; i++) {
+		incarnation_write(&w, c->membership->fact[i].inc);
+		writer_u8(&w, (uint8_t)c->membership->fact[i].kind);
 	}
 	parts_state_write(c, &w);
 	mcast_send(c, &w);
@@ -255,8 +258,8 @@ void mcast_send_held(struct core *c)
 {
 	struct writer w = mcast_view(c, MCAST_HELD, 16);
 
-	writer_u64(&w, c->reclock.id.dev);
-	writer_u64(&w, c->reclock.id.ino);
+	writer_u64(&w, c->membership->reclock.id.dev);
+	writer_u64(&w, c->membership->reclock.id.ino);
 	mcast_send(c, &w);
 }
 
@@ -300,7 +303,7 @@ void mcast_send_fencer(struct core *c)
 	struct writer w = mcast_begin(c, MCAST_FENCER, 10);
 
 	writer_u64(&w, LATER_MARK);
-	writer_u8(&w, !c->lacks_fencer);
+	writer_u8(&w, !c->membership->lacks_fencer);
 	mcast_send(c, &w);
 }
 
@@ -315,16 +318,16 @@ void mcast_send_fact(struct core *c, struct incarnation inc, enum fact_kind kind
 
 void mcast_send_links(struct core *c, const uint64_t *cut, bool is_due)
 {
-	struct writer w = mcast_view(c, MCAST_LINKS, 5 + c->view.n * 4);
+	struct writer w = mcast_view(c, MCAST_LINKS, 5 + c->view->n * 4);
 	uint32_t n = 0;
 
-	for (size_t i = 0; i < c->view.n; i++)
-		n += (cut[c->view.member[i].pnn / 64] >> c->view.member[i].pnn % 64 & 1) != 0;
+	for (size_t i = 0; i < c->view->n; i++)
+		n += (cut[c->view->member[i].pnn / 64] >> c->view->member[i].pnn % 64 & 1) != 0;
 	writer_u8(&w, is_due);
 	writer_u32(&w, n);
-	for (size_t i = 0; i < c->view.n; i++)
-		if ((cut[c->view.member[i].pnn / 64] >> c->view.member[i].pnn % 64 & 1) != 0)
-			writer_u32(&w, c->view.member[i].pnn);
+	for (size_t i = 0; i < c->view->n; i++)
+		if ((cut[c->view->member[i].pnn / 64] >> c->view->member[i].pnn % 64 & 1) != 0)
+			writer_u32(&w, c->view->member[i].pnn);
 	mcast_send(c, &w);
 }
 
@@ -335,7 +338,7 @@ int mcast_links_in(struct core *c, struct member *from, uint8_t type, struct cur
 	uint8_t is_due;
 
 	(void)type;
-	if (cursor_u8(s, &is_due) || cursor_u32(s, &n) || n > c->view.n)
+	if (cursor_u8(s, &is_due) || cursor_u32(s, &n) || n > c->view->n)
 		return -EBADMSG;
 	for (uint32_t i = 0; i < n; i++) {
 		if (cursor_u32(s, &pnn) || view_member(c, pnn) == NULL)
@@ -348,9 +351,9 @@ int mcast_links_in(struct core *c, struct member *from, uint8_t type, struct cur
 
 void mcast_send_activate(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	struct writer w = mcast_view(c, MCAST_ACTIVATE, 16 + v->n * 20);
-	uint32_t in = 0, generation = c->generation + 1;
+	uint32_t in = 0, generation = c->membership->generation + 1;
 
 	for (size_t i = 0; i < v->n; i++)
 		in += v->member[i].kept_out == REASON_NONE;
@@ -396,17 +399,17 @@ int mcast_activate_in(struct core *c, struct member *from, uint8_t type, struct 
 	struct member *m;
 
 	(void)type;
-	if (cursor_u32(s, &generation) || cursor_u32(s, &n) || n > c->view.n)
+	if (cursor_u32(s, &generation) || cursor_u32(s, &n) || n > c->view->n)
 		return -EBADMSG;
-	if (c->view.fsm.state != CORE_VIEW_GATED || c->view.plan_generation != 0 ||
-	    generation <= c->generation)
+	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->plan_generation != 0 ||
+	    generation <= c->membership->generation)
 		return 0; /* the second of two */
 	in = core_alloc((n + 1) * sizeof(*in));
 	for (uint32_t i = 0; i < n; i++)
 		if (incarnation_read(s, &in[i]) || (m = view_member(c, in[i].pnn)) == NULL ||
 		    m->boot_id != in[i].boot_id)
 			goto bad;
-	if (cursor_u32(s, &out) || out > c->view.n)
+	if (cursor_u32(s, &out) || out > c->view->n)
 		goto bad;
 	for (uint32_t i = 0; i < out; i++) {
 		if (cursor_u32(s, &pnn) || cursor_u32(s, &why) || (m = view_member(c, pnn)) == NULL)
@@ -424,7 +427,7 @@ bad:
 
 int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
-	uint32_t why, holder = c->view.candidate;
+	uint32_t why, holder = c->view->candidate;
 
 	if (type == MCAST_HELD) {
 		struct member *self = view_member(c, c->self);
@@ -432,7 +435,7 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 		/* A second round is for those that were refused in the first */
 		if (from->pnn != c->self && self != NULL && self->is_joiner &&
 		    (!self->has_tried || self->kept_out == REASON_NONE))
-			gate_reclock_probe(c, c->view.digest, from->pnn);
+			gate_reclock_probe(c, c->view->digest, from->pnn);
 		return 0;
 	}
 	if ((type == MCAST_TRIED && cursor_u32(s, &holder)) || cursor_u32(s, &why) ||
@@ -441,14 +444,14 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 	if (type == MCAST_TRIED) {
 		/* Refused by a leader that has failed since, or got when it had let go: proves
 		 * nothing about the one that holds the lock now, whose HELD asks for another */
-		if (!from->is_joiner || holder != c->view.candidate)
+		if (!from->is_joiner || holder != c->view->candidate)
 			return 0;
 		/* Kept out by an earlier answer, or for something else */
 		if (from->kept_out != REASON_NONE && from->kept_out != REASON_ADMISSION_NO_ANSWER)
 			return 0;
 		/* Too late for the plan, which has kept it out for want of an answer: another
 		 * round, whatever the result, for the lock may have been lost meanwhile */
-		if (from->kept_out == REASON_ADMISSION_NO_ANSWER && c->view.is_activate_sent)
+		if (from->kept_out == REASON_ADMISSION_NO_ANSWER && c->view->is_activate_sent)
 			mcast_send_restart(c);
 		from->has_tried = true;
 		from->kept_out = (enum reason)why;
@@ -458,11 +461,11 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 		from->has_failed_lock = true;
 		core_log(c, why == STEP_DOWN_ASKED ? CORE_LOG_INFO : CORE_LOG_WARNING,
 			 "a member cannot take the recovery lock, %s | node=%s(%u) reason=%s",
-			 c->view.plan_generation == 0 ? "the next one may lead"
-						      : "but its plan is here already",
+			 c->view->plan_generation == 0 ? "the next one may lead"
+						       : "but its plan is here already",
 			 c->node[from->pnn]->name, from->pnn, reason_row(why)->name);
 		/* plans anew; but a plan that was delivered is a promise */
-		if (c->view.fsm.state == CORE_VIEW_GATED && c->view.plan_generation == 0)
+		if (c->view->fsm.state == CORE_VIEW_GATED && c->view->plan_generation == 0)
 			view_state_in(c);
 	}
 	view_lead(c);
@@ -519,8 +522,8 @@ void core_multicast(struct core *c, uint32_t from_pnn, uint32_t from_pid, struct
 
 	if (c->is_retired)
 		return;
-	for (size_t i = 0; i < c->view.n; i++) {
-		struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		struct member *m = &c->view->member[i];
 
 		if (m->pnn != from_pnn || m->pid != from_pid)
 			continue;

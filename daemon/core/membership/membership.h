@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* membership.h: which nodes are here, which may be active, and what has to be true before a
- * generation begins; part of internal.h */
+ * generation begins */
 #ifndef COTDB_CORE_MEMBERSHIP_MEMBERSHIP_H
 #define COTDB_CORE_MEMBERSHIP_MEMBERSHIP_H
 
-#include "fsm.h"
-#include "daemon/core/wire/packet.h"
+#include "daemon/core/content.h"
+#include "daemon/core/fsm.h"
+#include "daemon/core/wire/wire.h"
 #include "lib/veto.h"
 
 #define SLOT_COUNT     1024
@@ -13,45 +14,6 @@
 #define FACT_COUNT     64
 #define GATE_TEXT_SIZE 256
 #define SETTLE_MS      3000 /* longer views are reported as a reason for not serving in full */
-
-/* ---- a node ---- */
-
-struct node {
-	uint32_t pnn;
-	uint64_t boot_id;	  /* 0: no STATE seen yet */
-	uint64_t started_boot_id; /* what its supervisor has started last */
-	char name[CORE_NAME_SIZE];
-	char address[CORE_NAME_SIZE];
-	uint16_t port;
-	uint32_t protocol_max; /* in its last STATE */
-	bool is_member, is_active, is_connected, has_supervisor, is_untold, is_held;
-	bool is_in_ring;     /* corosync's */
-	bool is_fence_asked; /* with quorum ever since */
-	bool is_draining;    /* as it has reported in this generation (drain.c) */
-	uint32_t
-	    protocol; /* the newest that it knows, as STATE reported when this generation began */
-	bool is_leaving;       /* ... and that it is about to go: it gets no records any more */
-	uint64_t drain_ticket; /* to be answered; 0: nothing is */
-	enum reason kept_out;  /* REASON_NONE unless the last ACTIVATE left it out */
-	uint64_t silent_ms;    /* a member without a link: when to log that (again) */
-	/* link.c: when data last went to it; how much it had acknowledged at the last look; when its link came
-	 * up; since when it reports that we do not answer, 0: it does not */
-	uint64_t moved_ms, looked_seq, up_ms, named_ms;
-	struct session session;
-	/* Sweep reports to this lmaster being filled */
-	uint8_t *report;
-	size_t report_len;
-	uint32_t report_n, report_db;
-};
-static inline bool node_is_there(const struct node *n)
-{
-	return n != NULL && n->is_active && n->is_member;
-}
-/* Whether a record may go to it */
-static inline bool node_takes_records(const struct node *n)
-{
-	return node_is_there(n) && !n->is_leaving;
-}
 
 /* ---- view.c ---- */
 
@@ -209,6 +171,44 @@ struct gate {
 	uint64_t since_ms;
 };
 
+struct membership {
+	struct gate gate[CORE_GATE_COUNT];
+	struct reclock reclock;
+	enum reason reason;	   /* why kept out by the last ACTIVATE */
+	uint16_t slot[SLOT_COUNT]; /* of the active generation */
+	size_t writing_n;	   /* files being written: STATE and ACCEPT wait for them */
+	uint64_t tick_settled_ms;  /* the settle_ms that status_changed() reported the end of */
+	uint64_t link_due_ms;	   /* when link_tick() has to look */
+	uint32_t link_asks;	   /* of a joiner that was kept out for want of one */
+
+	/* What corosync's and Pacemaker's configuration say */
+	enum reason topology;
+	char topology_text[256];
+	uint64_t is_listed[CORE_MAX_NODES / 64]; /* core_node_listed() */
+	bool is_kept_off[CORE_MAX_NODES];	 /* core_node_kept_off() */
+	uint16_t vetoes[CORE_MAX_NODES];	 /* core_fencing_vetoes() */
+	bool lacks_fencer;			 /* core_fencer() */
+
+	/* Which incarnations may be active */
+	uint32_t generation; /* the newest that it knows: active, promised, or on its disk */
+	uint32_t persisted_generation; /* on disk */
+	bool was_outside; /* generation was reported by others, or planned without this node */
+	struct incarnation *known; /* those that are or may be active (known.c) */
+	size_t known_n;
+	struct incarnation *past; /* ... when this engine started, in config.past.generation */
+	size_t past_n;
+	struct incarnation started[STARTED_COUNT]; /* others that may be (core_started()) */
+	size_t started_n;
+
+	/* Which have ended, and which the fencing gate waits for */
+	struct fact fact[FACT_COUNT];
+	size_t fact_n;
+	struct departed *departed;
+	size_t departed_n;
+	bool may_begin; /* an admin has said so: nodes that remember nothing, without the others */
+	uint64_t first_due_ms; /* when those have waited long enough; 0: for as long as it takes */
+};
+
 enum mcast_type {
 	MCAST_STATE = 1,
 	MCAST_HELD,
@@ -229,6 +229,10 @@ enum mcast_type {
 	MCAST_BEGIN,
 	MCAST_FENCER
 };
+
+/* membership.c */
+void membership_init(struct core *c, const struct core_past *past);
+void membership_free(struct core *c);
 
 /* view.c */
 void view_init(struct core *c);
@@ -285,6 +289,13 @@ void view_state_in(struct core *c);
 void view_promise(struct core *c, uint32_t leader, uint32_t generation,
 		  const struct incarnation *in, size_t n);
 void view_accepted(struct core *c, struct member *from, uint32_t generation);
+
+/* progress.c: for status only */
+void progress_gather(struct core *c);
+void progress_gated(struct core *c);
+void progress_fencing(struct core *c, bool is_open);
+void progress_active(struct core *c);
+void progress_swept(struct core *c);
 
 /* silent.c */
 void silent_begin(struct core *c); /* from now on the members owe an answer */

@@ -2,7 +2,7 @@
 /* peer.c: the members' addresses, connections to them as the transport reports them, and members that have none. */
 #include <errno.h>
 #include <stdio.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 struct node *node_get(struct core *c, uint32_t pnn)
 {
@@ -42,7 +42,7 @@ void core_set_address(struct core *c, const char *address)
 	core_log(c, CORE_LOG_NOTICE, "this node has a new address | address=%s before=%s", address,
 		 c->config.address);
 	snprintf(c->config.address, sizeof(c->config.address), "%s", address);
-	if (c->view.n > 0)
+	if (c->view->n > 0)
 		mcast_send_restart(c);
 }
 
@@ -67,10 +67,10 @@ static void peer_complain(struct core *c, struct node *n)
 
 void peers_tick(struct core *c)
 {
-	c->sessions.due_ms = UINT64_MAX;
-	c->sessions.may_be_congested = false;
-	for (size_t i = 0; i < c->view.n; i++) {
-		struct node *n = c->node[c->view.member[i].pnn];
+	c->wire->sessions.due_ms = UINT64_MAX;
+	c->wire->sessions.may_be_congested = false;
+	for (size_t i = 0; i < c->view->n; i++) {
+		struct node *n = c->node[c->view->member[i].pnn];
 
 		if (n->pnn == c->self)
 			continue;
@@ -78,13 +78,13 @@ void peers_tick(struct core *c)
 		session_tick(c, n);
 		if (n->is_member)
 			session_due(c, n->is_connected ? n->session.ack_due_ms : n->silent_ms);
-		c->sessions.may_be_congested |= session_is_congested(&n->session);
+		c->wire->sessions.may_be_congested |= session_is_congested(&n->session);
 	}
 }
 
 uint64_t peers_deadline(const struct core *c)
 {
-	return c->sessions.due_ms;
+	return c->wire->sessions.due_ms;
 }
 
 int core_peer_up(struct core *c, uint32_t pnn, uint64_t boot_id, uint64_t peer_received)

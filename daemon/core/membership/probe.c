@@ -14,7 +14,7 @@
  * An older release gets as many bytes in PROBEs, which leave in one write. That tests one direction.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define PROBE_PROTOCOL 5 /* the first that knows PROBE */
 

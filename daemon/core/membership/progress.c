@@ -4,13 +4,13 @@
  * the last one was over; a new view in the middle of it does not begin another one. It decides
  * nothing: status.c reports it.
  */
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 void progress_gather(struct core *c)
 {
 	struct core_recovery *r = &c->count.recovery;
 
-	if (c->view.n == 0)
+	if (c->view->n == 0)
 		return;
 	if (r->begin_ms != 0 && r->swept_ms == 0)
 		*r = (struct core_recovery){ .begin_ms = r->begin_ms,
@@ -39,7 +39,7 @@ void progress_fencing(struct core *c, bool is_open)
 void progress_active(struct core *c)
 {
 	c->count.recovery.active_ms = core_now(c);
-	c->count.recovery.generation = c->active_generation;
+	c->count.recovery.generation = c->active.generation;
 	c->count.records_swept = 0;
 }
 

@@ -16,7 +16,7 @@
  * questions.
  */
 #include <stdio.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define RECLOCK_RETRY_MS      250
 #define RECLOCK_RETRY_LATE_MS 1000 /* only joiners wait for it */
@@ -33,21 +33,21 @@ static const struct fsm_state reclock_states[] = {
 
 static void reclock_move(struct core *c, enum reclock_state to)
 {
-	fsm_check("recovery lock", reclock_states, c->reclock.state, to);
-	c->reclock.state = to;
+	fsm_check("recovery lock", reclock_states, c->membership->reclock.state, to);
+	c->membership->reclock.state = to;
 }
 
 static bool reclock_is_asked(const struct core *c, enum reclock_question what)
 {
-	for (size_t i = 0; i < c->reclock.asked_n; i++)
-		if (c->reclock.asked[i].what == what)
+	for (size_t i = 0; i < c->membership->reclock.asked_n; i++)
+		if (c->membership->reclock.asked[i].what == what)
 			return true;
 	return false;
 }
 
 static bool reclock_ask_helper(struct core *c, enum reclock_question what, uint64_t digest)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 
 	if (l->asked_n == sizeof(l->asked) / sizeof(l->asked[0]))
 		return false; /* it hangs already */
@@ -69,10 +69,10 @@ static bool reclock_ask_helper(struct core *c, enum reclock_question what, uint6
  * long as corosync needs to notice a loss: peer_timeout is above that. */
 static uint64_t reclock_hung_ms(const struct core *c)
 {
-	const struct reclock *l = &c->reclock;
+	const struct reclock *l = &c->membership->reclock;
 	uint64_t since_ms = l->asked[0].asked_ms, limit_ms = c->config.lock_timeout_ms;
 
-	if (c->view.fsm.state != CORE_VIEW_ACTIVE)
+	if (c->view->fsm.state != CORE_VIEW_ACTIVE)
 		return since_ms + limit_ms;
 	if (l->asked[0].what == RECLOCK_Q_CHECK && c->config.peer_timeout_ms > limit_ms)
 		limit_ms = c->config.peer_timeout_ms;
@@ -81,12 +81,12 @@ static uint64_t reclock_hung_ms(const struct core *c)
 
 static bool reclock_is_hung(struct core *c)
 {
-	return c->reclock.asked_n > 0 && core_now(c) >= reclock_hung_ms(c);
+	return c->membership->reclock.asked_n > 0 && core_now(c) >= reclock_hung_ms(c);
 }
 
 void reclock_drop(struct core *c)
 {
-	if (c->reclock.state == RECLOCK_FREE)
+	if (c->membership->reclock.state == RECLOCK_FREE)
 		return;
 	reclock_move(c, RECLOCK_FREE);
 	c->ops->reclock_release(c->world);
@@ -95,24 +95,24 @@ void reclock_drop(struct core *c)
 /* A view begins */
 void reclock_gather(struct core *c)
 {
-	if (c->reclock.state == RECLOCK_CHECKED)
+	if (c->membership->reclock.state == RECLOCK_CHECKED)
 		reclock_move(c, RECLOCK_HELD);
-	c->reclock.was_refused = false;
-	c->reclock.since_ms = 0;
-	c->reclock.error = REASON_NONE;
-	c->view.is_without_lock = false;
+	c->membership->reclock.was_refused = false;
+	c->membership->reclock.since_ms = 0;
+	c->membership->reclock.error = REASON_NONE;
+	c->view->is_without_lock = false;
 	/* If it was taken in a view that was never active: another may lead now, and would take it for its
 	 * own that joiners are refused */
-	if (c->leader != c->self)
+	if (c->active.leader != c->self)
 		reclock_drop(c);
 }
 
 void reclock_activate(struct core *c)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 
 	l->active_ms = l->look_ms = core_now(c);
-	if (c->leader == c->self)
+	if (c->active.leader == c->self)
 		return;
 	l->failure = REASON_NONE;
 	reclock_drop(c);
@@ -122,21 +122,23 @@ static void reclock_wait(struct core *c, enum reason why)
 {
 	/* What it was found to wait for in an earlier try of this wait is still the reason */
 	if (why == REASON_NONE)
-		why = c->reclock.failure != REASON_NONE ? c->reclock.failure : REASON_LOCK_PENDING;
+		why = c->membership->reclock.failure != REASON_NONE ? c->membership->reclock.failure
+								    : REASON_LOCK_PENDING;
 	else
-		c->reclock.failure = why;
+		c->membership->reclock.failure = why;
 	gate_set(c, CORE_GATE_LOCK, false, why, "node=%s(%u)%s%s", node_name(c, c->self), c->self,
-		 c->reclock.error_text[0] ? " error=" : "", c->reclock.error_text);
+		 c->membership->reclock.error_text[0] ? " error=" : "",
+		 c->membership->reclock.error_text);
 }
 
 /* This node cannot take it: another may lead, or, in an active view, all begin again */
 void reclock_give_up(struct core *c, enum reason why)
 {
 	reclock_wait(c, why);
-	if (c->view.is_lock_failed_sent)
+	if (c->view->is_lock_failed_sent)
 		return;
-	c->view.is_lock_failed_sent = true;
-	if (c->view.fsm.state == CORE_VIEW_GATED)
+	c->view->is_lock_failed_sent = true;
+	if (c->view->fsm.state == CORE_VIEW_GATED)
 		mcast_send_lock_failed(c, why);
 	else
 		mcast_send_restart(c);
@@ -145,7 +147,7 @@ void reclock_give_up(struct core *c, enum reason why)
 /* Asks for it. Why it cannot be had; REASON_NONE: it may still come in time */
 static enum reason reclock_take(struct core *c)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 	uint64_t now = core_now(c);
 	bool is_late;
 
@@ -154,9 +156,9 @@ static enum reason reclock_take(struct core *c)
 	is_late = now - l->since_ms >= c->config.lock_timeout_ms;
 	if (reclock_is_hung(c))
 		return REASON_LOCK_HUNG;
-	if ((!is_late || c->view.fsm.state == CORE_VIEW_ACTIVE) && now >= l->retry_ms &&
+	if ((!is_late || c->view->fsm.state == CORE_VIEW_ACTIVE) && now >= l->retry_ms &&
 	    !reclock_is_asked(c, RECLOCK_Q_TRY))
-		reclock_ask_helper(c, RECLOCK_Q_TRY, c->view.digest);
+		reclock_ask_helper(c, RECLOCK_Q_TRY, c->view->digest);
 	if (l->error != REASON_NONE)
 		return l->error;
 	return is_late ? REASON_LOCK_BUSY : REASON_NONE;
@@ -167,24 +169,24 @@ static bool view_has_lost_none(const struct core *c)
 {
 	size_t here = 0;
 
-	for (size_t i = 0; i < c->view.n; i++)
-		here += !c->view.member[i].is_joiner;
-	return c->config.nodes > 0 && 2 * c->active_n > c->config.nodes &&
-	       (c->view.fsm.state == CORE_VIEW_ACTIVE ||
-		(here == c->active_n && c->generation == c->active_generation));
+	for (size_t i = 0; i < c->view->n; i++)
+		here += !c->view->member[i].is_joiner;
+	return c->config.nodes > 0 && 2 * c->active.n > c->config.nodes &&
+	       (c->view->fsm.state == CORE_VIEW_ACTIVE ||
+		(here == c->active.n && c->membership->generation == c->active.generation));
 }
 
 bool reclock_is_spared(const struct core *c)
 {
 	return (!c->config.allow_unfenced || view_has_lost_none(c)) &&
-	       (c->view.fsm.state == CORE_VIEW_ACTIVE || !view_member(c, c->self)->is_joiner);
+	       (c->view->fsm.state == CORE_VIEW_ACTIVE || !view_member(c, c->self)->is_joiner);
 }
 
 /* A busy lock is busy for every node; any other fault may be one of this node only */
 bool reclock_may_another(const struct core *c, enum reason why)
 {
-	for (size_t i = 0; i < c->view.n && why != REASON_LOCK_BUSY; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n && why != REASON_LOCK_BUSY; i++) {
+		const struct member *m = &c->view->member[i];
 
 		if (m->pnn != c->self && m->is_compatible && !m->is_joiner && !m->has_failed_lock)
 			return true;
@@ -196,7 +198,7 @@ bool reclock_may_another(const struct core *c, enum reason why)
  * for that long before, and still is. */
 static bool reclock_is_awaited(struct core *c, size_t joiners)
 {
-	const struct reclock *l = &c->reclock;
+	const struct reclock *l = &c->membership->reclock;
 
 	if (joiners == 0)
 		return !l->was_refused && core_now(c) < l->since_ms + RECLOCK_RETRY_MS;
@@ -212,7 +214,7 @@ static bool member_awaits_lock(const struct member *m)
 /* The gate without the lock: may the generation begin all the same? */
 static bool reclock_go_without(struct core *c, enum reason why)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	size_t joiners = 0;
 
 	for (size_t i = 0; i < v->n; i++)
@@ -222,7 +224,7 @@ static bool reclock_go_without(struct core *c, enum reason why)
 		return false;
 	}
 	if (why == REASON_NONE)
-		why = c->reclock.was_refused ? REASON_LOCK_BUSY : REASON_LOCK_PENDING;
+		why = c->membership->reclock.was_refused ? REASON_LOCK_BUSY : REASON_LOCK_PENDING;
 	if (joiners > 0 && reclock_may_another(c, why)) {
 		reclock_give_up(c, why);
 		return false;
@@ -252,51 +254,52 @@ static void reclock_take_late(struct core *c)
 
 static void reclock_got(struct core *c)
 {
-	c->reclock.failure = REASON_NONE;
+	c->membership->reclock.failure = REASON_NONE;
 	gate_set(c, CORE_GATE_LOCK, true, REASON_NONE, "%s", "");
-	if (!c->view.is_without_lock)
+	if (!c->view->is_without_lock)
 		return;
-	c->view.is_without_lock = false; /* those that it has kept out may come in now */
+	c->view->is_without_lock = false; /* those that it has kept out may come in now */
 	mcast_send_restart(c);
 }
 
 static bool reclock_is_kept_here(const struct core *c)
 {
-	return c->view.fsm.state == CORE_VIEW_ACTIVE && c->leader == c->self && !c->is_retired;
+	return c->view->fsm.state == CORE_VIEW_ACTIVE && c->active.leader == c->self &&
+	       !c->is_retired;
 }
 
 /* This joiner is kept out because its lock manager or server was down or silent, and has nothing under way about that */
 static bool reclock_awaits_server(const struct core *c)
 {
-	const struct view *v = &c->view;
+	const struct view *v = c->view;
 
 	return v->fsm.state == CORE_VIEW_GATED && v->is_plan_active && !c->is_retired &&
 	       admission_is_unanswered(view_member(c, c->self)->kept_out) && !v->has_asked_again &&
-	       c->reclock.asked_n == 0;
+	       c->membership->reclock.asked_n == 0;
 }
 
 /* Another round costs the active members a recovery. So a joiner asks for one only when its server has answered, and
  * waits longer each time that this was in vain. */
 static void reclock_probed(struct core *c, enum reclock_question what, enum reason error)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 
 	l->probe_ms = core_now(c) + ((uint64_t)RECLOCK_RETRY_LATE_MS << l->rounds_asked);
 	if (error != REASON_LOCK_HUNG && what == RECLOCK_Q_IS_UP && reclock_awaits_server(c)) {
 		l->rounds_asked += l->rounds_asked < RECLOCK_DOUBLINGS;
-		c->view.has_asked_again = true;
+		c->view->has_asked_again = true;
 		mcast_send_restart(c);
 	}
 }
 
 void reclock_tick(struct core *c)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 	bool is_due;
 
 	if (reclock_awaits_server(c) && core_now(c) >= l->probe_ms)
-		reclock_ask_helper(c, RECLOCK_Q_IS_UP, c->view.digest);
-	if (!c->config.has_lock || !reclock_is_kept_here(c) || c->view.is_lock_failed_sent)
+		reclock_ask_helper(c, RECLOCK_Q_IS_UP, c->view->digest);
+	if (!c->config.has_lock || !reclock_is_kept_here(c) || c->view->is_lock_failed_sent)
 		return;
 	is_due = core_now(c) >= l->look_ms;
 	if (is_due)
@@ -309,7 +312,7 @@ void reclock_tick(struct core *c)
 	} else if (l->asked_n == 0) {
 		reclock_got(c);
 		if (is_due)
-			reclock_ask_helper(c, RECLOCK_Q_CHECK, c->view.digest);
+			reclock_ask_helper(c, RECLOCK_Q_CHECK, c->view->digest);
 	}
 }
 
@@ -321,7 +324,7 @@ bool gate_reclock(struct core *c)
 	}
 	if (step_down_declines(c))
 		return false;
-	if (c->reclock.state == RECLOCK_FREE) {
+	if (c->membership->reclock.state == RECLOCK_FREE) {
 		enum reason why = reclock_take(c);
 
 		if (reclock_is_spared(c))
@@ -339,14 +342,14 @@ bool gate_reclock(struct core *c)
 	if (!admission_is_over(c))
 		return false;
 	/* Is it still held? Else the refusals prove nothing */
-	if (c->view.is_held_sent && c->reclock.state != RECLOCK_CHECKED) {
+	if (c->view->is_held_sent && c->membership->reclock.state != RECLOCK_CHECKED) {
 		/* An active member never leaves the lead to a joiner, which would admit itself */
 		if (reclock_is_hung(c) && reclock_is_spared(c))
 			return reclock_go_without(c, REASON_LOCK_HUNG);
 		if (reclock_is_hung(c))
 			reclock_give_up(c, REASON_LOCK_HUNG);
 		else if (!reclock_is_asked(c, RECLOCK_Q_CHECK))
-			reclock_ask_helper(c, RECLOCK_Q_CHECK, c->view.digest);
+			reclock_ask_helper(c, RECLOCK_Q_CHECK, c->view->digest);
 		return false;
 	}
 	if (admission_step_aside(c))
@@ -361,24 +364,24 @@ void gate_reclock_probe(struct core *c, uint64_t digest, uint32_t holder)
 	if (!c->config.has_lock) {
 		mcast_send_tried(c, digest, holder, REASON_LOCK_ERROR, 0);
 	} else if (reclock_ask_helper(c, RECLOCK_Q_PROBE, digest)) {
-		c->reclock.asked[c->reclock.asked_n - 1].holder = holder;
+		c->membership->reclock.asked[c->membership->reclock.asked_n - 1].holder = holder;
 	} else {
 		core_log(c, CORE_LOG_ERROR,
 			 "the recovery lock cannot be tried yet: earlier tries hang | tries=%zu",
-			 c->reclock.asked_n);
-		c->reclock.owed_digest = digest;
-		c->reclock.owed_holder = holder;
+			 c->membership->reclock.asked_n);
+		c->membership->reclock.owed_digest = digest;
+		c->membership->reclock.owed_holder = holder;
 	}
 }
 
 /* There is room now */
 static void reclock_probe_owed(struct core *c)
 {
-	uint64_t digest = c->reclock.owed_digest;
+	uint64_t digest = c->membership->reclock.owed_digest;
 
-	c->reclock.owed_digest = 0;
-	if (digest != 0 && digest == c->view.digest)
-		gate_reclock_probe(c, digest, c->reclock.owed_holder);
+	c->membership->reclock.owed_digest = 0;
+	if (digest != 0 && digest == c->view->digest)
+		gate_reclock_probe(c, digest, c->membership->reclock.owed_holder);
 }
 
 static enum reason reclock_error_of(enum core_reclock_result r)
@@ -411,8 +414,8 @@ static void reclock_lose(struct core *c, const char *text)
 {
 	core_log(c, CORE_LOG_ERROR, "the recovery lock is lost | error=%s", text);
 	reclock_move(c, RECLOCK_FREE);
-	c->reclock.retry_ms = core_now(c) + RECLOCK_RETRY_MS;
-	if (view_is_leading(c) && c->view.is_held_sent)
+	c->membership->reclock.retry_ms = core_now(c) + RECLOCK_RETRY_MS;
+	if (view_is_leading(c) && c->view->is_held_sent)
 		mcast_send_restart(c); /* the refusals of joiners prove nothing */
 	step_down_for(c, REASON_LOCK_ERROR);
 }
@@ -422,24 +425,24 @@ static void reclock_lose(struct core *c, const char *text)
 static void reclock_checked(struct core *c, uint64_t digest, enum core_reclock_result r,
 			    const char *text)
 {
-	if (c->reclock.state == RECLOCK_FREE)
+	if (c->membership->reclock.state == RECLOCK_FREE)
 		return; /* it was let go meanwhile */
 	if (r != CORE_RECLOCK_HELD)
 		reclock_lose(c, text);
-	else if (digest == c->view.digest)
+	else if (digest == c->view->digest)
 		reclock_move(c, RECLOCK_CHECKED);
 }
 
 static void reclock_taken(struct core *c, enum core_reclock_result r, struct core_reclock_id id)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 
 	l->error = reclock_error_of(r);
 	if (r != CORE_RECLOCK_HELD) {
 		l->was_refused = true;
 		l->retry_ms =
-		    core_now(c) + (c->view.fsm.state == CORE_VIEW_ACTIVE ? RECLOCK_RETRY_LATE_MS
-									 : RECLOCK_RETRY_MS);
+		    core_now(c) + (c->view->fsm.state == CORE_VIEW_ACTIVE ? RECLOCK_RETRY_LATE_MS
+									  : RECLOCK_RETRY_MS);
 		return;
 	}
 	reclock_move(c, RECLOCK_HELD);
@@ -451,25 +454,26 @@ static void reclock_taken(struct core *c, enum core_reclock_result r, struct cor
 /* Logs what is wrong once, however often it is tried */
 static void reclock_note_error(struct core *c, enum core_reclock_result r, const char *text)
 {
-	char *known = c->reclock.error_text;
+	char *known = c->membership->reclock.error_text;
 
 	if (reclock_error_of(r) == REASON_NONE)
 		text = "";
 	else if (strcmp(known, text) != 0)
 		core_log(c, CORE_LOG_ERROR, "the recovery lock cannot be used | error=%s", text);
-	snprintf(known, sizeof(c->reclock.error_text), "%s", text);
+	snprintf(known, sizeof(c->membership->reclock.error_text), "%s", text);
 }
 
 /* The leader of the last generation keeps it until the members have chosen who leads next */
 static bool reclock_is_wanted(const struct core *c)
 {
-	return (c->view.fsm.state == CORE_VIEW_GATED ? c->view.candidate : c->leader) == c->self;
+	return (c->view->fsm.state == CORE_VIEW_GATED ? c->view->candidate : c->active.leader) ==
+	       c->self;
 }
 
 void core_reclock_result(struct core *c, enum core_reclock_result r, struct core_reclock_id id,
 			 const char *text)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 	struct reclock_asked asked = l->asked[0];
 
 	if (c->is_retired || l->asked_n == 0)
@@ -498,7 +502,7 @@ void core_reclock_result(struct core *c, enum core_reclock_result r, struct core
  * before a leader's HELD proves nothing. */
 static void reclock_forget_asked(struct core *c)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 
 	for (size_t i = l->asked_n; i-- > 0 && l->owed_digest == 0;) {
 		if (l->asked[i].what == RECLOCK_Q_PROBE) {
@@ -511,7 +515,7 @@ static void reclock_forget_asked(struct core *c)
 
 void core_reclock_lost(struct core *c, const char *text)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 
 	if (c->is_retired)
 		return;
@@ -533,7 +537,7 @@ static uint64_t sooner(uint64_t t, uint64_t other, uint64_t now)
 
 uint64_t reclock_deadline(const struct core *c)
 {
-	const struct reclock *l = &c->reclock;
+	const struct reclock *l = &c->membership->reclock;
 	bool is_free = l->state == RECLOCK_FREE, is_leading = view_is_leading(c);
 	uint64_t t, now;
 
@@ -542,7 +546,7 @@ uint64_t reclock_deadline(const struct core *c)
 	if (!c->config.has_lock || (!is_leading && !reclock_is_kept_here(c)))
 		return UINT64_MAX;
 	t = is_leading ? admission_deadline(c) : UINT64_MAX;
-	if (c->view.is_lock_failed_sent)
+	if (c->view->is_lock_failed_sent)
 		return t;
 	if (!is_leading)
 		return is_free && l->asked_n == 0 && l->retry_ms < l->look_ms ? l->retry_ms

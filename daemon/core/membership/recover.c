@@ -6,22 +6,22 @@
  * Between the end of one recovery and the next that was asked for there is a pause, so that no flood of requests keeps
  * the cluster busy. Requests meanwhile are one, and any new view answers it, whatever has caused that.
  */
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 void recover_gather(struct core *c)
 {
-	c->view.is_recover_asked = false;
+	c->view->is_recover_asked = false;
 }
 
 void recover_swept(struct core *c)
 {
-	c->view.recover_ms = core_now(c) + c->config.recover_pause_ms;
+	c->view->recover_ms = core_now(c) + c->config.recover_pause_ms;
 }
 
 uint64_t recover_deadline(const struct core *c)
 {
-	return c->view.is_recover_asked && !c->is_recovering && !c->is_frozen ? c->view.recover_ms
-									      : UINT64_MAX;
+	return c->view->is_recover_asked && !c->is_recovering && !c->is_frozen ? c->view->recover_ms
+									       : UINT64_MAX;
 }
 
 void recover_tick(struct core *c)
@@ -29,7 +29,7 @@ void recover_tick(struct core *c)
 	if (core_now(c) < recover_deadline(c))
 		return;
 	core_log(c, CORE_LOG_NOTICE, "a new generation begins, as was asked for | generation=%u",
-		 c->generation);
+		 c->membership->generation);
 	recover_gather(c);
 	recover_swept(c); /* until RESTART is delivered */
 	mcast_send_restart(c);
@@ -37,9 +37,9 @@ void recover_tick(struct core *c)
 
 bool core_recover(struct core *c)
 {
-	if (c->is_retired || c->view.fsm.state != CORE_VIEW_ACTIVE || c->view.is_recover_asked)
+	if (c->is_retired || c->view->fsm.state != CORE_VIEW_ACTIVE || c->view->is_recover_asked)
 		return false;
-	c->view.is_recover_asked = true;
+	c->view->is_recover_asked = true;
 	recover_tick(c);
 	core_run(c);
 	return true;

@@ -9,18 +9,18 @@
  * The time counts anew when this node's own answer was delivered. Before, corosync may have taken no messages at
  * all: with a quorum device it synchronises for up to 30 s (votequorum(5), sync_timeout).
  */
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 void silent_begin(struct core *c)
 {
-	c->view.silent_ms = core_now(c) + c->config.state_timeout_ms;
-	c->view.silent_text[0] = '\0';
+	c->view->silent_ms = core_now(c) + c->config.state_timeout_ms;
+	c->view->silent_text[0] = '\0';
 }
 
 static bool member_is_silent(const struct core *c, const struct member *m)
 {
-	return c->view.fsm.state == CORE_VIEW_GATHER ? !m->has_state
-						     : m->is_planned && !m->has_accepted;
+	return c->view->fsm.state == CORE_VIEW_GATHER ? !m->has_state
+						      : m->is_planned && !m->has_accepted;
 }
 
 static bool other_is_silent(const struct core *c, const struct member *m)
@@ -43,7 +43,7 @@ static struct incarnation node_incarnation(const struct core *c, uint32_t pnn)
 /* One of them at a time: Pacemaker may have another one fence it */
 static void silent_report(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	struct member *self = view_member(c, c->self);
 	bool is_first = self != NULL && !member_is_silent(c, self);
 	struct incarnation inc;
@@ -78,17 +78,17 @@ static void silent_report(struct core *c)
 /* Every member owes an answer in this state of the view */
 static bool silent_counts(const struct core *c)
 {
-	return c->view.fsm.state == CORE_VIEW_GATHER ||
-	       (c->view.fsm.state == CORE_VIEW_GATED && c->view.plan_generation != 0);
+	return c->view->fsm.state == CORE_VIEW_GATHER ||
+	       (c->view->fsm.state == CORE_VIEW_GATED && c->view->plan_generation != 0);
 }
 
 void silent_tick(struct core *c)
 {
-	if (silent_counts(c) && core_now(c) >= c->view.silent_ms)
+	if (silent_counts(c) && core_now(c) >= c->view->silent_ms)
 		silent_report(c);
 }
 
 uint64_t silent_deadline(const struct core *c)
 {
-	return silent_counts(c) ? c->view.silent_ms : UINT64_MAX;
+	return silent_counts(c) ? c->view->silent_ms : UINT64_MAX;
 }

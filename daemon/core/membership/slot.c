@@ -6,7 +6,7 @@
  * weight for it. So the table is a function of the active set alone, the same on every node with
  * nothing to agree on, and a node that comes or goes moves only the slots that it gets or had.
  */
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 static uint64_t slot_weight(uint32_t slot, uint32_t pnn)
 {
@@ -22,12 +22,12 @@ void slot_assign(struct core *c)
 	for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
 		uint64_t best = 0;
 
-		for (size_t i = 0; i < c->active_n; i++) {
-			uint64_t w = slot_weight(slot, c->active[i].pnn);
+		for (size_t i = 0; i < c->active.n; i++) {
+			uint64_t w = slot_weight(slot, c->active.inc[i].pnn);
 
 			if (i == 0 || w > best) {
 				best = w;
-				c->slot[slot] = (uint16_t)c->active[i].pnn;
+				c->membership->slot[slot] = (uint16_t)c->active.inc[i].pnn;
 			}
 		}
 	}
@@ -39,12 +39,12 @@ uint32_t slot_best(const struct core *c, uint64_t hash,
 	uint32_t slot = hash >> 32 & (SLOT_COUNT - 1), best_pnn = CORE_UNKNOWN_PNN;
 	uint64_t best = 0;
 
-	for (size_t i = 0; i < c->active_n; i++) {
-		uint64_t w = slot_weight(slot, c->active[i].pnn);
+	for (size_t i = 0; i < c->active.n; i++) {
+		uint64_t w = slot_weight(slot, c->active.inc[i].pnn);
 
-		if (may(c, c->active[i].pnn) && (best_pnn == CORE_UNKNOWN_PNN || w > best)) {
+		if (may(c, c->active.inc[i].pnn) && (best_pnn == CORE_UNKNOWN_PNN || w > best)) {
 			best = w;
-			best_pnn = c->active[i].pnn;
+			best_pnn = c->active.inc[i].pnn;
 		}
 	}
 	return best_pnn;
@@ -52,5 +52,5 @@ uint32_t slot_best(const struct core *c, uint64_t hash,
 
 uint32_t slot_lmaster(const struct core *c, uint64_t hash)
 {
-	return c->slot[hash >> 32 & (SLOT_COUNT - 1)];
+	return c->membership->slot[hash >> 32 & (SLOT_COUNT - 1)];
 }

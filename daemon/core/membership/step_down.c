@@ -8,7 +8,7 @@
  * member whose turn it is cannot decline: it leads without the lock, and goes on trying. Since each step costs a
  * recovery, a node makes one at most within that while, which doubles for as long as the fault lasts.
  */
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define PAUSE_TIMEOUTS	   12 /* of lock_timeout */
 #define PAUSE_DOUBLINGS	   4
@@ -17,10 +17,10 @@
 /* NULL: it can */
 static const char *step_down_obstacle(const struct core *c)
 {
-	if (c->is_retired || c->view.fsm.state != CORE_VIEW_ACTIVE || c->leader != c->self ||
-	    c->is_frozen || c->view.is_lock_failed_sent)
+	if (c->is_retired || c->view->fsm.state != CORE_VIEW_ACTIVE ||
+	    c->active.leader != c->self || c->is_frozen || c->view->is_lock_failed_sent)
 		return "it does not lead an active generation";
-	if (c->active_n < 2)
+	if (c->active.n < 2)
 		return "no other node is active";
 	if (!view_speaks(c, STEP_DOWN_PROTOCOL))
 		return "a node of release 0.1 is in the cluster";
@@ -31,15 +31,15 @@ static const char *step_down_obstacle(const struct core *c)
 
 static void step_down(struct core *c, enum reason why)
 {
-	c->reclock.declined = why;
-	c->reclock.declined_generation = c->active_generation;
+	c->membership->reclock.declined = why;
+	c->membership->reclock.declined_generation = c->active.generation;
 	reclock_drop(c);
 	reclock_give_up(c, why);
 }
 
 void step_down_for(struct core *c, enum reason why)
 {
-	struct reclock *l = &c->reclock;
+	struct reclock *l = &c->membership->reclock;
 	uint64_t now = core_now(c), pause_ms = (uint64_t)PAUSE_TIMEOUTS * c->config.lock_timeout_ms;
 
 	if (now < l->pause_end_ms || step_down_obstacle(c) != NULL)
@@ -62,11 +62,11 @@ const char *core_step_down(struct core *c)
 
 	if (obstacle != NULL)
 		return obstacle;
-	if (c->reclock.state == RECLOCK_FREE)
+	if (c->membership->reclock.state == RECLOCK_FREE)
 		return "it does not hold the recovery lock";
 	core_log(c, CORE_LOG_NOTICE,
 		 "this node steps down as the leader, as was asked for | generation=%u",
-		 c->generation);
+		 c->membership->generation);
 	step_down(c, STEP_DOWN_ASKED);
 	core_run(c);
 	return NULL;
@@ -75,9 +75,9 @@ const char *core_step_down(struct core *c)
 /* Where joiners wait for the lock, every member tries it: its fault may be over */
 static bool step_down_lasts(struct core *c)
 {
-	const struct reclock *l = &c->reclock;
+	const struct reclock *l = &c->membership->reclock;
 
-	if (l->declined_generation == c->active_generation)
+	if (l->declined_generation == c->active.generation)
 		return true;
 	return l->declined != STEP_DOWN_ASKED && core_now(c) < l->pause_end_ms &&
 	       admission_joiners(c) == 0;
@@ -85,7 +85,7 @@ static bool step_down_lasts(struct core *c)
 
 bool step_down_declines(struct core *c)
 {
-	enum reason why = c->reclock.declined;
+	enum reason why = c->membership->reclock.declined;
 
 	if (why == REASON_NONE || !step_down_lasts(c) || !reclock_is_spared(c) ||
 	    !view_speaks(c, STEP_DOWN_PROTOCOL) || !reclock_may_another(c, why))

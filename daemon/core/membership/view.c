@@ -38,7 +38,7 @@
  * last ACCEPT of that has not reached it.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "membership.h"
 
 #define RELEAD_MS 2000
 
@@ -53,22 +53,24 @@ static const struct fsm_state view_states[] = {
 
 void view_init(struct core *c)
 {
-	fsm_init(&c->view.fsm, "view", view_states, 4, CORE_VIEW_OUT, c->ops->log, c->world);
-	c->view.candidate = CORE_UNKNOWN_PNN;
-	c->view.relead_ms = UINT64_MAX;
+	c->view = core_alloc(sizeof(*c->view));
+	fsm_init(&c->view->fsm, "view", view_states, 4, CORE_VIEW_OUT, c->ops->log, c->world);
+	c->view->candidate = CORE_UNKNOWN_PNN;
+	c->view->relead_ms = UINT64_MAX;
 }
 
 static void view_move(struct core *c, enum core_view to, const char *why)
 {
-	fsm_move(&c->view.fsm, to, "%s | members=%zu generation=%u", why, c->view.n, c->generation);
+	fsm_move(&c->view->fsm, to, "%s | members=%zu generation=%u", why, c->view->n,
+		 c->membership->generation);
 	c->ops->status_changed(c->world);
 }
 
 struct member *view_member(const struct core *c, uint32_t pnn)
 {
-	for (size_t i = 0; i < c->view.n; i++)
-		if (c->view.member[i].pnn == pnn)
-			return &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++)
+		if (c->view->member[i].pnn == pnn)
+			return &c->view->member[i];
 	return NULL;
 }
 
@@ -89,7 +91,7 @@ static void member_forget(struct member *m)
 
 static void view_gather(struct core *c, const char *why)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 
 	parts_gather(c);
 	v->group = digest_add(0x636f746462ULL, v->restarts);
@@ -119,7 +121,7 @@ static void view_gather(struct core *c, const char *why)
 	progress_gather(c);
 	view_move(c, v->n == 0 ? CORE_VIEW_OUT : CORE_VIEW_GATHER, why);
 	/* It reports what is in the files: what was decided goes there first */
-	v->owes_state = v->n > 0 && c->writing_n > 0;
+	v->owes_state = v->n > 0 && c->membership->writing_n > 0;
 	if (v->n > 0 && !v->owes_state)
 		mcast_send_state(c);
 	gate_freeze(c);
@@ -144,7 +146,7 @@ static bool member_is_among(const struct member *m, const struct core_member *li
 
 void core_membership(struct core *c, const struct core_member *m, size_t n, struct core_ring ring)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	struct core_member *sorted;
 
 	if (c->is_retired)
@@ -186,12 +188,12 @@ void core_membership(struct core *c, const struct core_member *m, size_t n, stru
 
 uint64_t view_company_ms(const struct core *c)
 {
-	return c->view.begin_ms > c->view.company_ms ? c->view.begin_ms : c->view.company_ms;
+	return c->view->begin_ms > c->view->company_ms ? c->view->begin_ms : c->view->company_ms;
 }
 
 void core_ring_id(struct core *c, struct core_ring ring)
 {
-	c->view.ring = ring;
+	c->view->ring = ring;
 	gate_freeze(c);
 	view_lead(c);
 	core_run(c);
@@ -206,7 +208,7 @@ void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const u
 		const struct node *in = node_get(c, pnn[i]);
 
 		if (in != NULL && !in->is_in_ring)
-			c->view.company_ms = core_now(c);
+			c->view->company_ms = core_now(c);
 	}
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
 		if (c->node[i] != NULL)
@@ -217,8 +219,8 @@ void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const u
 		if (in != NULL)
 			in->is_in_ring = true;
 	}
-	c->view.is_quorate = is_quorate;
-	c->view.quorum_ring = ring;
+	c->view->is_quorate = is_quorate;
+	c->view->quorum_ring = ring;
 	if (!is_quorate)
 		fencing_wait(c);
 	gate_freeze(c);
@@ -228,22 +230,22 @@ void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const u
 
 void view_restart(struct core *c, const char *why)
 {
-	c->view.restarts++;
+	c->view->restarts++;
 	view_gather(c, why);
 }
 
 bool view_speaks(const struct core *c, uint32_t protocol)
 {
-	for (size_t i = 0; i < c->view.n; i++)
-		if (c->view.member[i].is_compatible && c->view.member[i].protocol_max < protocol)
+	for (size_t i = 0; i < c->view->n; i++)
+		if (c->view->member[i].is_compatible && c->view->member[i].protocol_max < protocol)
 			return false;
 	return true;
 }
 
 bool view_active_speak(const struct core *c, uint32_t protocol)
 {
-	for (size_t i = 0; i < c->active_n; i++)
-		if (c->node[c->active[i].pnn]->protocol < protocol)
+	for (size_t i = 0; i < c->active.n; i++)
+		if (c->node[c->active.inc[i].pnn]->protocol < protocol)
 			return false;
 	return true;
 }
@@ -272,7 +274,7 @@ static bool member_leads(const struct core *c, const struct member *m, const str
 
 static void view_plan(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	struct member *best = NULL, *self = view_member(c, c->self);
 
 	for (size_t i = 0; i < v->n; i++)
@@ -319,12 +321,12 @@ static uint64_t view_digest(const struct view *v)
 
 void view_state_in(struct core *c)
 {
-	for (size_t i = 0; i < c->view.n; i++)
-		if (!c->view.member[i].has_state)
+	for (size_t i = 0; i < c->view->n; i++)
+		if (!c->view->member[i].has_state)
 			return;
 	if (c->is_retired)
 		return;
-	c->view.digest = view_digest(&c->view);
+	c->view->digest = view_digest(c->view);
 	known_settle(c);
 	if (!parts_settle(c))
 		return;
@@ -340,13 +342,13 @@ void view_state_in(struct core *c)
 
 bool view_is_leading(const struct core *c)
 {
-	return c->view.fsm.state == CORE_VIEW_GATED && c->view.candidate == c->self &&
+	return c->view->fsm.state == CORE_VIEW_GATED && c->view->candidate == c->self &&
 	       !c->is_retired;
 }
 
 void view_lead(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 
 	if (c->is_retired || v->fsm.state != CORE_VIEW_GATED)
 		return;
@@ -390,11 +392,11 @@ uint32_t view_tag(const struct incarnation *in, size_t n)
 
 static void view_activate(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	struct member *self = view_member(c, c->self);
-	const struct incarnation *in = c->known;
+	const struct incarnation *in = c->membership->known;
 	uint32_t leader = v->plan_leader, generation = v->plan_generation;
-	size_t n = c->known_n;
+	size_t n = c->membership->known_n;
 
 	for (size_t i = 0; i < v->n; i++)
 		c->node[v->member[i].pnn]->kept_out = v->member[i].kept_out;
@@ -404,11 +406,12 @@ static void view_activate(struct core *c)
 	 * time, or all begin again */
 	v->is_lock_failed_sent = false;
 	if (!self->is_planned) {
-		c->reason = link_verdict(c, admission_verdict(c, self->kept_out));
+		c->membership->reason = link_verdict(c, admission_verdict(c, self->kept_out));
 		core_log(c, CORE_LOG_ERROR,
 			 "this node is kept out: %s%s%s | leader=%s(%u) generation=%u",
-			 reason_row(c->reason)->text, c->reclock.text[0] ? ": " : "",
-			 c->reclock.text, c->node[leader]->name, leader, generation);
+			 reason_row(c->membership->reason)->text,
+			 c->membership->reclock.text[0] ? ": " : "", c->membership->reclock.text,
+			 c->node[leader]->name, leader, generation);
 		c->ops->status_changed(c->world);
 		return;
 	}
@@ -419,22 +422,22 @@ static void view_activate(struct core *c)
 		c->node[in[i].pnn]->is_active = true;
 		c->node[in[i].pnn]->protocol = m != NULL ? m->protocol_max : 0;
 	}
-	free(c->active);
-	c->active = core_alloc(n * sizeof(*in));
-	memcpy(c->active, in, n * sizeof(*in));
-	c->active_n = n;
-	c->before_generation = c->active_generation;
-	c->before_tag = c->active_tag;
-	c->active_tag = view_tag(in, n);
-	c->active_generation = generation;
+	free(c->active.inc);
+	c->active.inc = core_alloc(n * sizeof(*in));
+	memcpy(c->active.inc, in, n * sizeof(*in));
+	c->active.n = n;
+	c->active.before_generation = c->active.generation;
+	c->active.before_tag = c->active.tag;
+	c->active.tag = view_tag(in, n);
+	c->active.generation = generation;
 	c->is_active = true;
-	c->leader = leader;
-	c->reason = REASON_NONE;
-	c->may_begin = false;
+	c->active.leader = leader;
+	c->membership->reason = REASON_NONE;
+	c->membership->may_begin = false;
 	fencing_wait(c);
-	free(c->departed);
-	c->departed = NULL;
-	c->departed_n = 0;
+	free(c->membership->departed);
+	c->membership->departed = NULL;
+	c->membership->departed_n = 0;
 	view_move(c, CORE_VIEW_ACTIVE, "the leader has activated it");
 	for (int g = 0; g < CORE_GATE_COUNT; g++)
 		gate_set(c, (enum core_gate)g, true, REASON_NONE, "%s", "");
@@ -458,7 +461,7 @@ static void view_activate(struct core *c)
 /* Every node in the plan has it: so all know which may be active from now on */
 static void view_activate_if_accepted(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 
 	if (v->fsm.state != CORE_VIEW_GATED || v->plan_generation == 0)
 		return;
@@ -470,7 +473,7 @@ static void view_activate_if_accepted(struct core *c)
 
 void view_accepted(struct core *c, struct member *from, uint32_t generation)
 {
-	if (generation != c->view.plan_generation)
+	if (generation != c->view->plan_generation)
 		return;
 	from->has_accepted = true;
 	if (from->pnn == c->self)
@@ -482,10 +485,10 @@ void view_accepted(struct core *c, struct member *from, uint32_t generation)
  */
 static void view_accept_if_kept(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 
-	if (!v->owes_accept || c->is_retired || c->writing_n > 0 ||
-	    c->persisted_generation != v->plan_generation)
+	if (!v->owes_accept || c->is_retired || c->membership->writing_n > 0 ||
+	    c->membership->persisted_generation != v->plan_generation)
 		return;
 	v->owes_accept = false;
 	mcast_send_accept(c, v->plan_generation);
@@ -493,15 +496,15 @@ static void view_accept_if_kept(struct core *c)
 
 void view_written(struct core *c)
 {
-	if (c->view.owes_state)
+	if (c->view->owes_state)
 		mcast_send_state(c);
-	c->view.owes_state = false;
+	c->view->owes_state = false;
 	view_accept_if_kept(c);
 }
 
 void core_persisted(struct core *c, uint32_t generation)
 {
-	c->persisted_generation = generation;
+	c->membership->persisted_generation = generation;
 	view_accept_if_kept(c);
 	core_run(c);
 }
@@ -511,7 +514,7 @@ void core_persisted(struct core *c, uint32_t generation)
 void view_promise(struct core *c, uint32_t leader, uint32_t generation,
 		  const struct incarnation *in, size_t n)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 
 	for (size_t i = 0; i < v->n; i++)
 		v->member[i].is_planned = v->member[i].has_accepted = false;
@@ -529,7 +532,7 @@ void view_promise(struct core *c, uint32_t leader, uint32_t generation,
 
 void view_tick(struct core *c)
 {
-	struct view *v = &c->view;
+	struct view *v = c->view;
 	uint64_t now = core_now(c);
 
 	if (v->fsm.state == CORE_VIEW_GATED && now >= v->relead_ms) {
@@ -538,8 +541,8 @@ void view_tick(struct core *c)
 			mcast_send_restart(c); /* every node has failed to lead: once more */
 	}
 	if (v->fsm.state != CORE_VIEW_ACTIVE && now >= v->settle_ms &&
-	    c->tick_settled_ms < v->settle_ms) {
-		c->tick_settled_ms = v->settle_ms;
+	    c->membership->tick_settled_ms < v->settle_ms) {
+		c->membership->tick_settled_ms = v->settle_ms;
 		c->ops->status_changed(c->world);
 	}
 	silent_tick(c);
@@ -551,20 +554,22 @@ uint64_t view_deadline(const struct core *c)
 {
 	uint64_t t = gate_deadline(c);
 
-	if (c->view.fsm.state == CORE_VIEW_GATED && c->view.relead_ms < t)
-		t = c->view.relead_ms;
-	if (c->view.fsm.state != CORE_VIEW_ACTIVE && c->tick_settled_ms < c->view.settle_ms &&
-	    c->view.settle_ms < t)
-		t = c->view.settle_ms;
-	if (view_is_leading(c) && c->view.link_wait_ms != 0 && !c->gate[CORE_GATE_LINK].is_open &&
-	    c->view.link_wait_ms + c->config.peer_timeout_ms / 2 < t)
-		t = c->view.link_wait_ms + c->config.peer_timeout_ms / 2;
+	if (c->view->fsm.state == CORE_VIEW_GATED && c->view->relead_ms < t)
+		t = c->view->relead_ms;
+	if (c->view->fsm.state != CORE_VIEW_ACTIVE &&
+	    c->membership->tick_settled_ms < c->view->settle_ms && c->view->settle_ms < t)
+		t = c->view->settle_ms;
+	if (view_is_leading(c) && c->view->link_wait_ms != 0 &&
+	    !c->membership->gate[CORE_GATE_LINK].is_open &&
+	    c->view->link_wait_ms + c->config.peer_timeout_ms / 2 < t)
+		t = c->view->link_wait_ms + c->config.peer_timeout_ms / 2;
 	return silent_deadline(c) < t ? silent_deadline(c) : t;
 }
 
 void view_free(struct core *c)
 {
-	for (size_t i = 0; i < c->view.n; i++)
-		member_forget(&c->view.member[i]);
-	free(c->view.member);
+	for (size_t i = 0; i < c->view->n; i++)
+		member_forget(&c->view->member[i]);
+	free(c->view->member);
+	free(c->view);
 }

@@ -7,7 +7,7 @@
  * as many, for as long as it is here. The others wait on, in order, and the record comes for them with the
  * next request.
  */
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define CROWD_MS 1
 
@@ -41,7 +41,7 @@ static void crowd_go_on(struct core *c, struct keystate *k)
 
 	/* To itself: they are answered under the chain lock, or the record is requested if it has
 	 * gone */
-	if (k->waiter_first != NULL && k->asked_generation != c->active_generation)
+	if (k->waiter_first != NULL && k->asked_generation != c->active.generation)
 		packet_send(c, c->self, &p);
 }
 

@@ -70,7 +70,7 @@ static void drain_end(struct core *c, enum core_drain_end how)
 		[CORE_DRAIN_NOT_ACTIVE] = "no records are handed over: this node is not active",
 		[CORE_DRAIN_TIMED_OUT] = "not all records were handed over in drain_timeout",
 	};
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 	bool is_begun = d->pass_state == DRAIN_PASS_UNSURE || d->pass_state == DRAIN_PASS_SURE;
 
 	pass_cancel(c, &d->pass);
@@ -97,7 +97,7 @@ static void drain_end(struct core *c, enum core_drain_end how)
 
 static bool drain_is_done(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 
 	if (d->pass_state != DRAIN_PASS_CLEAN)
 		return false;
@@ -108,7 +108,7 @@ static bool drain_is_done(struct core *c)
 
 static void drain_go_on(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 
 	if (d->mode == DRAIN_LEAVING && (!c->is_active || c->is_frozen)) {
 		drain_end(c, CORE_DRAIN_NOT_ACTIVE);
@@ -134,15 +134,15 @@ static void drain_go_on(struct core *c)
 void drain_tick(struct core *c)
 {
 	drain_answer_all(c);
-	if (c->drain != NULL && !c->is_retired &&
-	    (c->drain->mode != DRAIN_OFF || !c->drain->has_asked))
+	if (c->records->drain != NULL && !c->is_retired &&
+	    (c->records->drain->mode != DRAIN_OFF || !c->records->drain->has_asked))
 		drain_go_on(c);
 }
 
 uint64_t drain_deadline(const struct core *c)
 {
-	const struct drain *d = c->drain;
-	uint64_t t = c->drain_questions > 0 ? c->tick_ms + ANSWER_LATER_MS : UINT64_MAX;
+	const struct drain *d = c->records->drain;
+	uint64_t t = c->records->drain_questions > 0 ? c->tick_ms + ANSWER_LATER_MS : UINT64_MAX;
 
 	if (d == NULL || d->mode == DRAIN_OFF || d->mode == DRAIN_SHORT || !c->is_active ||
 	    c->is_frozen)
@@ -156,9 +156,9 @@ uint64_t drain_deadline(const struct core *c)
 
 static struct drain *drain_get(struct core *c)
 {
-	if (c->drain == NULL)
-		c->drain = core_alloc(sizeof(*c->drain));
-	return c->drain;
+	if (c->records->drain == NULL)
+		c->records->drain = core_alloc(sizeof(*c->records->drain));
+	return c->records->drain;
 }
 
 static void drain_begin(struct core *c, enum drain_mode mode)
@@ -175,7 +175,7 @@ static void drain_begin(struct core *c, enum drain_mode mode)
 
 void core_drain(struct core *c, bool is_wanted)
 {
-	bool is_so = c->drain != NULL && c->drain->mode == DRAIN_STAYING;
+	bool is_so = c->records->drain != NULL && c->records->drain->mode == DRAIN_STAYING;
 
 	if (c->is_retired || is_so == is_wanted || c->node[c->self]->is_leaving)
 		return;
@@ -189,7 +189,7 @@ void core_drain(struct core *c, bool is_wanted)
 
 void core_short(struct core *c, bool is_short)
 {
-	enum drain_mode mode = c->drain != NULL ? c->drain->mode : DRAIN_OFF;
+	enum drain_mode mode = c->records->drain != NULL ? c->records->drain->mode : DRAIN_OFF;
 
 	if (c->is_retired || mode != (is_short ? DRAIN_OFF : DRAIN_SHORT) ||
 	    c->node[c->self]->is_leaving) /* also when all is handed over, and its mode is off */
@@ -201,15 +201,15 @@ void core_short(struct core *c, bool is_short)
 
 bool core_can_leave(const struct core *c)
 {
-	const struct drain *d = c->drain;
+	const struct drain *d = c->records->drain;
 
 	if (c->is_retired || d == NULL || (d->mode != DRAIN_SHORT && d->mode != DRAIN_STAYING) ||
-	    !c->is_active || c->is_frozen || c->view.fsm.state != CORE_VIEW_ACTIVE)
+	    !c->is_active || c->is_frozen || c->view->fsm.state != CORE_VIEW_ACTIVE)
 		return false;
 	if (!d->has_asked || d->awaited_n > 0)
 		return false;
-	for (size_t i = 0; i < c->active_n; i++)
-		if (drain_is_target(c, c->active[i].pnn))
+	for (size_t i = 0; i < c->active.n; i++)
+		if (drain_is_target(c, c->active.inc[i].pnn))
 			return true;
 	return false;
 }
@@ -219,7 +219,7 @@ void core_leave(struct core *c, uint32_t timeout_ms)
 	if (c->is_retired || c->node[c->self]->is_leaving)
 		return;
 	drain_begin(c, DRAIN_LEAVING);
-	c->drain->until_ms = core_now(c) + timeout_ms;
+	c->records->drain->until_ms = core_now(c) + timeout_ms;
 	drain_tick(c);
 	core_run(c);
 }
@@ -227,7 +227,7 @@ void core_leave(struct core *c, uint32_t timeout_ms)
 /* Each node that drains sends DRAIN again in the new generation */
 void drain_activate(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
 		struct node *n = c->node[i];
@@ -235,9 +235,9 @@ void drain_activate(struct core *c)
 		if (n == NULL || i == c->self)
 			continue;
 		n->is_draining = n->is_leaving = false;
-		n->drain_ticket = 0;
+		c->records->drain_ticket[i] = 0;
 	}
-	c->drain_questions = 0;
+	c->records->drain_questions = 0;
 	if (d == NULL)
 		return;
 	d->has_asked = d->mode == DRAIN_OFF;
@@ -248,6 +248,6 @@ void drain_activate(struct core *c)
 
 void drain_free(struct core *c)
 {
-	free(c->drain);
-	c->drain = NULL;
+	free(c->records->drain);
+	c->records->drain = NULL;
 }

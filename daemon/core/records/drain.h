@@ -3,7 +3,6 @@
 #ifndef COTDB_CORE_DRAIN_H
 #define COTDB_CORE_DRAIN_H
 
-#include "daemon/core/internal.h"
 #include "pass.h"
 
 /* This node's drain; that of a peer is in struct node */
@@ -49,7 +48,7 @@ void drain_free(struct core *c);
 /* This node is about to go: nothing may come to it */
 static inline bool drain_is_leaving(const struct core *c)
 {
-	return c->drain != NULL && c->drain->mode == DRAIN_LEAVING;
+	return c->records->drain != NULL && c->records->drain->mode == DRAIN_LEAVING;
 }
 
 /* ---- drain_ask.c ---- */

@@ -20,7 +20,7 @@ static bool keystate_has_arrival(const struct core *c, const struct keystate *k)
 	for (const struct op *o = k->op_first; o != NULL; o = o->next) {
 		struct packet p;
 
-		if (!o->is_call && o->generation == c->active_generation &&
+		if (!o->is_call && o->generation == c->active.generation &&
 		    packet_decode(slice_of(o->data, o->len), &p) == 0 &&
 		    (p.type == PACKET_GRANT || p.type == PACKET_ADOPT))
 			return true;
@@ -30,8 +30,8 @@ static bool keystate_has_arrival(const struct core *c, const struct keystate *k)
 
 static bool records_are_stored(const struct core *c)
 {
-	for (size_t i = 0; i < c->keys.buckets; i++)
-		for (const struct keystate *k = c->keys.bucket[i]; k != NULL; k = k->next)
+	for (size_t i = 0; i < c->records->keys.buckets; i++)
+		for (const struct keystate *k = c->records->keys.bucket[i]; k != NULL; k = k->next)
 			if (keystate_has_arrival(c, k))
 				return false;
 	return true;
@@ -39,27 +39,27 @@ static bool records_are_stored(const struct core *c)
 
 bool drain_is_settled(const struct core *c)
 {
-	return c->is_active && !c->is_recovering && c->locations.orphans == 0 &&
+	return c->is_active && !c->is_recovering && c->records->locations.orphans == 0 &&
 	       records_are_stored(c);
 }
 
 static void drain_answer(struct core *c, struct node *n)
 {
-	struct packet p = { .type = PACKET_DRAINED, .ticket = n->drain_ticket };
+	struct packet p = { .type = PACKET_DRAINED, .ticket = c->records->drain_ticket[n->pnn] };
 
-	n->drain_ticket = 0;
-	c->drain_questions--;
+	c->records->drain_ticket[n->pnn] = 0;
+	c->records->drain_questions--;
 	packet_send(c, n->pnn, &p);
 }
 
 void drain_answer_all(struct core *c)
 {
-	if (c->drain_questions == 0 || !drain_is_settled(c))
+	if (c->records->drain_questions == 0 || !drain_is_settled(c))
 		return;
-	for (size_t i = 0; i < c->active_n; i++) {
-		struct node *n = c->node[c->active[i].pnn];
+	for (size_t i = 0; i < c->active.n; i++) {
+		struct node *n = c->node[c->active.inc[i].pnn];
 
-		if (n->drain_ticket != 0)
+		if (c->records->drain_ticket[n->pnn] != 0)
 			drain_answer(c, n);
 	}
 }
@@ -72,9 +72,9 @@ static void drain_asked(struct core *c, uint32_t from, const struct packet *p)
 		return;
 	n->is_draining = p->drain != DRAIN_OFF;
 	n->is_leaving = p->drain == DRAIN_LEAVING;
-	if (n->drain_ticket == 0)
-		c->drain_questions++;
-	n->drain_ticket = p->ticket;
+	if (c->records->drain_ticket[n->pnn] == 0)
+		c->records->drain_questions++;
+	c->records->drain_ticket[n->pnn] = p->ticket;
 	drain_answer_all(c);
 	c->ops->status_changed(c->world);
 }
@@ -83,7 +83,7 @@ static void drain_asked(struct core *c, uint32_t from, const struct packet *p)
 
 void drain_ask(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 	struct packet p = { .type = PACKET_DRAIN, .drain = (uint8_t)d->mode };
 
 	p.ticket = ++d->ticket;
@@ -91,8 +91,8 @@ void drain_ask(struct core *c)
 	d->asked_handoffs = drain_handoffs(c);
 	memset(d->awaited, 0, sizeof(d->awaited));
 	d->awaited_n = 0;
-	for (size_t i = 0; i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
+	for (size_t i = 0; i < c->active.n; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
 
 		if (pnn == c->self || c->node[pnn]->protocol < DRAIN_PROTOCOL)
 			continue;
@@ -104,7 +104,7 @@ void drain_ask(struct core *c)
 
 static void drain_answered(struct core *c, uint32_t from, const struct packet *p)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 	uint64_t bit = 1ULL << from % 64;
 
 	if (d == NULL || p->ticket != d->ticket || (d->awaited[from / 64] & bit) == 0)
@@ -124,8 +124,8 @@ void drain_packet(struct core *c, uint32_t from, const struct packet *p)
 
 bool drain_is_sure(const struct core *c)
 {
-	const struct drain *d = c->drain;
+	const struct drain *d = c->records->drain;
 
-	return d->mode == DRAIN_LEAVING && d->has_asked && d->awaited_n == 0 && c->loop.len == 0 &&
-	       drain_is_settled(c);
+	return d->mode == DRAIN_LEAVING && d->has_asked && d->awaited_n == 0 &&
+	       c->wire->loop.len == 0 && drain_is_settled(c);
 }

@@ -44,16 +44,16 @@ static uint32_t drain_target(const struct core *c, uint64_t hash)
 
 static bool drain_has_target(const struct core *c)
 {
-	for (size_t i = 0; i < c->active_n; i++)
-		if (target_is_possible(c, c->active[i].pnn))
+	for (size_t i = 0; i < c->active.n; i++)
+		if (target_is_possible(c, c->active.inc[i].pnn))
 			return true;
 	return false;
 }
 
 bool drain_has_heir(const struct core *c)
 {
-	for (size_t i = 0; i < c->active_n; i++) {
-		const struct node *n = c->node[c->active[i].pnn];
+	for (size_t i = 0; i < c->active.n; i++) {
+		const struct node *n = c->node[c->active.inc[i].pnn];
 
 		if (node_is_other(c, n) && !n->is_leaving)
 			return true;
@@ -65,16 +65,16 @@ bool drain_has_heir(const struct core *c)
 
 void drain_given(struct core *c)
 {
-	if (c->drain == NULL)
+	if (c->records->drain == NULL)
 		return;
-	c->drain->given++;
-	c->drain->total++;
+	c->records->drain->given++;
+	c->records->drain->total++;
 }
 
 /* As if that node had asked for it */
 static void drain_record(struct core *c, uint32_t db_id, struct slice key)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 	uint64_t hash = core_hash(db_id, key);
 	struct packet p = { .type = PACKET_FORWARD,
 			    .db_id = db_id,
@@ -112,7 +112,7 @@ static void drain_records(struct core *c, uint32_t db_id, const struct core_trav
 
 static void drain_read_end(struct core *c, int status)
 {
-	c->drain->unread += status != 0;
+	c->records->drain->unread += status != 0;
 	drain_tick(c);
 }
 
@@ -138,7 +138,7 @@ static void drain_pass_move(struct drain *d, enum drain_pass_state to)
 
 static void drain_pass_begin(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 
 	drain_pass_move(d, drain_is_sure(c) ? DRAIN_PASS_SURE : DRAIN_PASS_UNSURE);
 	pass_rewind(&d->pass);
@@ -148,7 +148,7 @@ static void drain_pass_begin(struct core *c)
 
 static void drain_pass_end(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 	bool was_empty = d->is_empty;
 
 	d->passes++;
@@ -173,7 +173,7 @@ static void drain_pass_end(struct core *c)
 
 void drain_pass_go_on(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 	struct core_traverse_read r = { .dmaster = c->self, .with_empty = true };
 
 	if (core_now(c) < d->pass.due_ms || d->pass_state == DRAIN_PASS_CLEAN)
@@ -196,7 +196,7 @@ void drain_pass_go_on(struct core *c)
 /* What has come in the last generation was not to come in this one */
 void drain_pass_activate(struct core *c)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 
 	if (d->pass_state == DRAIN_PASS_SURE)
 		drain_pass_move(d, DRAIN_PASS_UNSURE);
@@ -209,7 +209,7 @@ void drain_pass_activate(struct core *c)
 /* The others have moved up in the table: a pass begins anew */
 void drain_db_closed(struct core *c, const struct db *db)
 {
-	struct drain *d = c->drain;
+	struct drain *d = c->records->drain;
 
 	(void)db;
 	if (d == NULL || d->mode == DRAIN_OFF)

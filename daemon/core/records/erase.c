@@ -63,9 +63,9 @@ static void batch_send(struct core *c, struct batch *b)
 	else if (b->pnn != CORE_UNKNOWN_PNN)
 		packet_send(c, b->pnn, &p);
 	else
-		for (size_t i = 0; i < c->active_n; i++)
-			if (c->active[i].pnn != c->self)
-				packet_send(c, c->active[i].pnn, &p);
+		for (size_t i = 0; i < c->active.n; i++)
+			if (c->active.inc[i].pnn != c->self)
+				packet_send(c, c->active.inc[i].pnn, &p);
 	b->n = 0;
 	b->len = 0;
 }
@@ -95,7 +95,7 @@ static void batch_add(struct core *c, struct batch *b, uint32_t pnn, uint32_t db
 
 void erase_flush(struct core *c)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 
 	batch_send(c, &v->returns);
 	batch_send(c, &v->orphans);
@@ -139,7 +139,7 @@ static enum erase_verdict record_return(struct core *c, const struct candidate *
 	if (c->ops->put(c->world, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
 		return ERASE_LATER;
 	c->count.vacuum_returned++;
-	batch_add(c, &c->vacuum->returns, to, k->db_id, h.rsn, h.flags, key);
+	batch_add(c, &c->records->vacuum->returns, to, k->db_id, h.rsn, h.flags, key);
 	return ERASE_DONE;
 }
 
@@ -152,13 +152,13 @@ static enum erase_verdict record_erase(struct core *c, const struct candidate *k
 
 	if (!location_is_settled(c, k->db_id, key, c->self, &is_sole))
 		return ERASE_LATER;
-	if (is_sole || c->active_n == 1)
+	if (is_sole || c->active.n == 1)
 		return record_forget(c, k->db_id, key, h.rsn);
 	h.rsn++;
 	if (c->ops->put(c->world, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
 		return ERASE_LATER;
 	location_raise(c, k->db_id, key, h.rsn);
-	batch_add(c, &c->vacuum->erases, CORE_UNKNOWN_PNN, k->db_id, h.rsn, h.flags, key);
+	batch_add(c, &c->records->vacuum->erases, CORE_UNKNOWN_PNN, k->db_id, h.rsn, h.flags, key);
 	return ERASE_DONE;
 }
 
@@ -180,7 +180,8 @@ enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 		return rc == -EAGAIN ? ERASE_LATER : ERASE_DONE;
 	if (c->ops->get(c->world, k->db_id, key, &h, &body) == 0 && header_is_idle(&h, body)) {
 		if (h.dmaster != c->self && k->is_orphan)
-			batch_add(c, &c->vacuum->orphans, lmaster, k->db_id, h.rsn, 0, key);
+			batch_add(c, &c->records->vacuum->orphans, lmaster, k->db_id, h.rsn, 0,
+				  key);
 		else if (h.dmaster == c->self && lmaster != c->self)
 			verdict = record_return(c, k, lmaster, h);
 		else if (h.dmaster == c->self)
@@ -195,7 +196,7 @@ enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 /* Step 2 */
 static void erase_begin(struct core *c, const struct batch *b)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	struct erase *e = core_alloc(sizeof(*e) + b->len);
 	struct packet p = { .type = PACKET_ERASE,
 			    .db_id = b->db_id,
@@ -211,8 +212,8 @@ static void erase_begin(struct core *c, const struct batch *b)
 	e->next = v->erase;
 	v->erase = e;
 	v->erase_n++;
-	for (size_t i = 0; i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
+	for (size_t i = 0; i < c->active.n; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
 
 		if (pnn == c->self)
 			continue;
@@ -237,7 +238,8 @@ static bool record_erased(struct core *c, uint32_t db_id, const struct packet_en
 	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && h.dmaster == c->self &&
 	    h.rsn == e->rsn && header_is_idle(&h, body) &&
 	    record_forget(c, db_id, e->key, h.rsn) == ERASE_DONE) {
-		batch_add(c, &c->vacuum->deletes, CORE_UNKNOWN_PNN, db_id, h.rsn, 0, e->key);
+		batch_add(c, &c->records->vacuum->deletes, CORE_UNKNOWN_PNN, db_id, h.rsn, 0,
+			  e->key);
 		is_done = true;
 	}
 	c->ops->chain_unlock(c->world, db_id, e->key);
@@ -261,7 +263,7 @@ static void erase_finish(struct core *c, struct erase *x)
 /* data: a bit for each entry, set if it was refused */
 static void erased_in(struct core *c, uint32_t from, const struct packet *p)
 {
-	struct erase **at = &c->vacuum->erase, *x;
+	struct erase **at = &c->records->vacuum->erase, *x;
 
 	while (*at != NULL && (*at)->ticket != p->ticket)
 		at = &(*at)->next;
@@ -276,7 +278,7 @@ static void erased_in(struct core *c, uint32_t from, const struct packet *p)
 	if (--x->waits_n > 0)
 		return;
 	*at = x->next;
-	c->vacuum->erase_n--;
+	c->records->vacuum->erase_n--;
 	erase_finish(c, x);
 	free(x);
 }
@@ -290,7 +292,7 @@ static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const str
 	if (location_is_settled(c, db_id, e->key, from, &is_sole) && is_sole &&
 	    keystate_find(c, hash, db_id, e->key) == NULL) {
 		location_forget(c, db_id, e->key, e->rsn);
-		batch_add(c, &c->vacuum->deletes, from, db_id, e->rsn, 0, e->key);
+		batch_add(c, &c->records->vacuum->deletes, from, db_id, e->rsn, 0, e->key);
 		c->count.vacuumed++;
 	} else {
 		struct packet p = { .type = PACKET_GRANT,
@@ -308,7 +310,7 @@ static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const str
 static void orphan_in(struct core *c, uint32_t from, uint32_t db_id, const struct packet_entry *e)
 {
 	if (!c->is_recovering && location_orphan(c, db_id, e->key, from, e->rsn))
-		batch_add(c, &c->vacuum->deletes, from, db_id, e->rsn, 0, e->key);
+		batch_add(c, &c->records->vacuum->deletes, from, db_id, e->rsn, 0, e->key);
 }
 
 /* ---- at the others ---- */
@@ -400,7 +402,7 @@ static void entries_in(struct core *c, uint32_t from, const struct packet *p)
 
 void erase_packet(struct core *c, uint32_t from, const struct packet *p)
 {
-	if (c->vacuum == NULL)
+	if (c->records->vacuum == NULL)
 		core_vacuum_tune(c, 0, 0);
 	if (p->type == PACKET_ERASE)
 		erase_in(c, from, p);

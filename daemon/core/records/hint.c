@@ -7,11 +7,11 @@
  * the lmaster (R3), which costs one hop. Nothing depends on a hint being right, so the table is
  * small, keyed by hash alone, and overwritten at will.
  */
-#include "daemon/core/internal.h"
+#include "record.h"
 
 static struct hint *hint_of(struct core *c, uint64_t hash)
 {
-	return &c->hint[hash >> 16 & (HINT_COUNT - 1)];
+	return &c->records->hint[hash >> 16 & (HINT_COUNT - 1)];
 }
 
 void hint_learn(struct core *c, uint64_t hash, uint32_t giver)

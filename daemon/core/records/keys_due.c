@@ -5,11 +5,11 @@
  * others in it, so the first that came is the first that is due; if that time was changed meanwhile, some wait for
  * those before them.
  */
-#include "daemon/core/internal.h"
+#include "record.h"
 
 void keys_due_add(struct core *c, enum keys_due kind, struct keystate *k, uint64_t after_ms)
 {
-	struct keylist *l = &c->keys_due[kind];
+	struct keylist *l = &c->records->keys_due[kind];
 
 	if (k->due[kind].at_ms != 0)
 		return;
@@ -21,7 +21,7 @@ void keys_due_add(struct core *c, enum keys_due kind, struct keystate *k, uint64
 
 struct keystate *keys_due_take(struct core *c, enum keys_due kind)
 {
-	struct keylist *l = &c->keys_due[kind];
+	struct keylist *l = &c->records->keys_due[kind];
 	struct keystate *k = l->first;
 
 	if (k == NULL || core_now(c) < k->due[kind].at_ms)
@@ -33,7 +33,7 @@ struct keystate *keys_due_take(struct core *c, enum keys_due kind)
 
 uint64_t keys_due_ms(const struct core *c, enum keys_due kind)
 {
-	const struct keystate *k = c->keys_due[kind].first;
+	const struct keystate *k = c->records->keys_due[kind].first;
 
 	return k != NULL ? k->due[kind].at_ms : UINT64_MAX;
 }

@@ -17,7 +17,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define SMALL_KEY 64  /* keystates with keys up to this are used again */
 #define SPARE_MAX 256 /* of each kind */
@@ -26,9 +26,10 @@ struct keystate *keystate_find(struct core *c, uint64_t hash, uint32_t db_id, st
 {
 	struct keystate *k;
 
-	if (c->keys.n == 0)
+	if (c->records->keys.n == 0)
 		return NULL;
-	for (k = c->keys.bucket[hash & (c->keys.buckets - 1)]; k != NULL; k = k->next)
+	for (k = c->records->keys.bucket[hash & (c->records->keys.buckets - 1)]; k != NULL;
+	     k = k->next)
 		if (k->hash == hash && k->db_id == db_id && slice_equal(keystate_key(k), key))
 			return k;
 	return NULL;
@@ -53,14 +54,14 @@ static void table_grow(struct keytable *t)
 
 static struct keystate *keystate_alloc(struct core *c, size_t keylen)
 {
-	struct keystate *k = c->keys.spare;
+	struct keystate *k = c->records->keys.spare;
 
 	if (keylen > SMALL_KEY)
 		return core_alloc(sizeof(*k) + keylen);
 	if (k == NULL)
 		return core_alloc(sizeof(*k) + SMALL_KEY);
-	c->keys.spare = k->next;
-	c->keys.spare_n--;
+	c->records->keys.spare = k->next;
+	c->records->keys.spare_n--;
 	memset(k, 0, sizeof(*k));
 	return k;
 }
@@ -71,8 +72,8 @@ struct keystate *keystate_make(struct core *c, uint64_t hash, uint32_t db_id, st
 
 	if (k != NULL)
 		return k;
-	if (c->keys.n >= c->keys.buckets)
-		table_grow(&c->keys);
+	if (c->records->keys.n >= c->records->keys.buckets)
+		table_grow(&c->records->keys);
 	k = keystate_alloc(c, key.len);
 	k->hash = hash;
 	k->db_id = db_id;
@@ -80,10 +81,10 @@ struct keystate *keystate_make(struct core *c, uint64_t hash, uint32_t db_id, st
 	k->op_last = &k->op_first;
 	k->waiter_last = &k->waiter_first;
 	memcpy(k->key, key.p, key.len);
-	head = &c->keys.bucket[hash & (c->keys.buckets - 1)];
+	head = &c->records->keys.bucket[hash & (c->records->keys.buckets - 1)];
 	k->next = *head;
 	*head = k;
-	c->keys.n++;
+	c->records->keys.n++;
 	return k;
 }
 
@@ -103,13 +104,13 @@ static void keystate_free(struct core *c, struct keystate *k)
 	free(k->parked);
 	free(k->revoke);
 	lost_forget(k);
-	if (k->keylen > SMALL_KEY || c->keys.spare_n == SPARE_MAX) {
+	if (k->keylen > SMALL_KEY || c->records->keys.spare_n == SPARE_MAX) {
 		free(k);
 		return;
 	}
-	k->next = c->keys.spare;
-	c->keys.spare = k;
-	c->keys.spare_n++;
+	k->next = c->records->keys.spare;
+	c->records->keys.spare = k;
+	c->records->keys.spare_n++;
 }
 
 void keystate_drop_if_idle(struct core *c, struct keystate *k)
@@ -120,10 +121,11 @@ void keystate_drop_if_idle(struct core *c, struct keystate *k)
 	    k->revoke != NULL || k->push != NULL || k->is_push_due || k->missing != NULL ||
 	    keystate_is_held(k) || k->due[KEYS_CROWD].at_ms != 0)
 		return;
-	for (p = &c->keys.bucket[k->hash & (c->keys.buckets - 1)]; *p != k; p = &(*p)->next)
+	for (p = &c->records->keys.bucket[k->hash & (c->records->keys.buckets - 1)]; *p != k;
+	     p = &(*p)->next)
 		;
 	*p = k->next;
-	c->keys.n--;
+	c->records->keys.n--;
 	keystate_free(c, k);
 }
 
@@ -172,30 +174,30 @@ void keystate_free_all(struct core *c)
 	struct keystate *k;
 	struct waiter *w;
 
-	for (size_t i = 0; i < c->keys.buckets; i++) {
-		while ((k = c->keys.bucket[i]) != NULL) {
-			c->keys.bucket[i] = k->next;
+	for (size_t i = 0; i < c->records->keys.buckets; i++) {
+		while ((k = c->records->keys.bucket[i]) != NULL) {
+			c->records->keys.bucket[i] = k->next;
 			keystate_free(c, k);
 		}
 	}
-	while ((k = c->keys.spare) != NULL) {
-		c->keys.spare = k->next;
+	while ((k = c->records->keys.spare) != NULL) {
+		c->records->keys.spare = k->next;
 		free(k);
 	}
-	while ((w = c->keys.spare_waiter) != NULL) {
-		c->keys.spare_waiter = w->next;
+	while ((w = c->records->keys.spare_waiter) != NULL) {
+		c->records->keys.spare_waiter = w->next;
 		free(w);
 	}
-	free(c->keys.bucket);
-	c->keys = (struct keytable){ 0 };
+	free(c->records->keys.bucket);
+	c->records->keys = (struct keytable){ 0 };
 }
 
 void keystate_each(struct core *c, void (*f)(struct core *c, struct keystate *k))
 {
 	struct keystate *k, *next;
 
-	for (size_t i = 0; i < c->keys.buckets; i++) {
-		for (k = c->keys.bucket[i]; k != NULL; k = next) {
+	for (size_t i = 0; i < c->records->keys.buckets; i++) {
+		for (k = c->records->keys.bucket[i]; k != NULL; k = next) {
 			next = k->next;
 			f(c, k);
 		}
@@ -205,13 +207,13 @@ void keystate_each(struct core *c, void (*f)(struct core *c, struct keystate *k)
 void keystate_add_waiter(struct core *c, struct keystate *k, uint64_t client, uint32_t reqid,
 			 uint32_t callid, bool is_readonly, uint64_t since_ms)
 {
-	struct waiter *w = c->keys.spare_waiter;
+	struct waiter *w = c->records->keys.spare_waiter;
 
 	if (w == NULL) {
 		w = core_alloc(sizeof(*w));
 	} else {
-		c->keys.spare_waiter = w->next;
-		c->keys.spare_waiter_n--;
+		c->records->keys.spare_waiter = w->next;
+		c->records->keys.spare_waiter_n--;
 		w->next = NULL;
 	}
 	w->client = client;
@@ -227,13 +229,13 @@ void keystate_add_waiter(struct core *c, struct keystate *k, uint64_t client, ui
 void keystate_free_waiter(struct core *c, struct waiter *w)
 {
 	c->count.calls_pending--;
-	if (c->keys.spare_waiter_n == SPARE_MAX) {
+	if (c->records->keys.spare_waiter_n == SPARE_MAX) {
 		free(w);
 		return;
 	}
-	w->next = c->keys.spare_waiter;
-	c->keys.spare_waiter = w;
-	c->keys.spare_waiter_n++;
+	w->next = c->records->keys.spare_waiter;
+	c->records->keys.spare_waiter = w;
+	c->records->keys.spare_waiter_n++;
 }
 
 void keystate_park(struct core *c, struct keystate *k, uint32_t orig)
@@ -300,10 +302,10 @@ void keystate_block_call(struct keystate *k, uint64_t client, uint32_t reqid, ui
 
 void keystate_db_closed(struct core *c, const struct db *db)
 {
-	for (size_t i = 0; i < c->keys.buckets; i++) {
+	for (size_t i = 0; i < c->records->keys.buckets; i++) {
 		struct keystate *k, *next;
 
-		for (k = c->keys.bucket[i]; k != NULL; k = next) {
+		for (k = c->records->keys.bucket[i]; k != NULL; k = next) {
 			next = k->next;
 			if (k->db_id == db->db_id)
 				keystate_fail(c, k, "the database was detached");

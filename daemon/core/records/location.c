@@ -18,7 +18,7 @@
  * empty.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define ADOPT_SLICE   128U   /* in one tick */
 #define ADOPT_BUCKETS 16384U /* that are looked through for them */
@@ -59,9 +59,9 @@ static void location_adopt(struct core *c, struct location *l, uint32_t asking)
 	struct packet p = { .type = PACKET_ADOPT,
 			    .db_id = location_db_id(c, l),
 			    .key = location_key(l) };
-	uint64_t base = (uint64_t)c->active_generation << 32;
+	uint64_t base = (uint64_t)c->active.generation << 32;
 
-	c->locations.orphans -= location_is_orphan(l);
+	c->records->locations.orphans -= location_is_orphan(l);
 	p.is_new = l->holder == LOCATION_NOBODY;
 	if (p.is_new)
 		location_at(l, asking);
@@ -69,8 +69,8 @@ static void location_adopt(struct core *c, struct location *l, uint32_t asking)
 	l->rsn += l->rsn < UINT64_MAX; /* which a client may have written */
 	if (l->rsn < base)
 		l->rsn = base;
-	if (p.is_new && c->locations.forgotten_rsn >= l->rsn)
-		l->rsn = c->locations.forgotten_rsn + 1;
+	if (p.is_new && c->records->locations.forgotten_rsn >= l->rsn)
+		l->rsn = c->records->locations.forgotten_rsn + 1;
 	l->is_sole = p.is_new;
 	l->is_definitive = true;
 	p.rsn = l->rsn;
@@ -114,7 +114,7 @@ void location_learn(struct core *c, uint32_t db_id, struct slice key, uint32_t d
 	l = location_get(c, db_id, key);
 	if (l->is_definitive && rsn < l->rsn)
 		return;
-	c->locations.orphans -= location_is_orphan(l);
+	c->records->locations.orphans -= location_is_orphan(l);
 	location_at(l, dmaster);
 	l->rsn = rsn;
 	l->is_definitive = true;
@@ -135,7 +135,7 @@ void location_offer(struct core *c, uint32_t db_id, struct slice key, uint32_t h
 	if (l->is_definitive || (l->holder != LOCATION_NOBODY && rsn <= l->rsn))
 		return;
 	location_name(c, l, key);
-	c->locations.orphans += !location_is_orphan(l);
+	c->records->locations.orphans += !location_is_orphan(l);
 	location_at(l, holder);
 	l->rsn = rsn;
 }
@@ -150,14 +150,15 @@ void location_decide(struct core *c, struct location *l)
 
 static bool location_may_adopt(const struct core *c)
 {
-	return c->locations.orphans > 0 && c->is_active && !c->is_recovering && !c->is_frozen;
+	return c->records->locations.orphans > 0 && c->is_active && !c->is_recovering &&
+	       !c->is_frozen;
 }
 
 /* The table may grow between two ticks: a bucket's second half is then behind all of the first
  * halves, so that nothing is passed over */
 void location_tick(struct core *c)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	size_t adopted = 0;
 
 	if (!location_may_adopt(c) || core_now(c) < t->adopt_ms)
@@ -189,7 +190,7 @@ void location_tick(struct core *c)
 
 uint64_t location_deadline(const struct core *c)
 {
-	return location_may_adopt(c) ? c->locations.adopt_ms : UINT64_MAX;
+	return location_may_adopt(c) ? c->records->locations.adopt_ms : UINT64_MAX;
 }
 
 /* ---- deletion (erase.c) ---- */
@@ -215,7 +216,7 @@ void location_raise(struct core *c, uint32_t db_id, struct slice key, uint64_t r
 
 void location_forget(struct core *c, uint32_t db_id, struct slice key, uint64_t rsn)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	const struct location *l = location_known(c, db_id, key);
 
 	if (t->forgotten_rsn < rsn)
@@ -232,8 +233,8 @@ bool location_orphan(struct core *c, uint32_t db_id, struct slice key, uint32_t 
 	struct location *l = location_known(c, db_id, key);
 
 	if (l == NULL) {
-		if (c->locations.forgotten_rsn < rsn)
-			c->locations.forgotten_rsn = rsn;
+		if (c->records->locations.forgotten_rsn < rsn)
+			c->records->locations.forgotten_rsn = rsn;
 		return true;
 	}
 	if (!l->is_definitive)

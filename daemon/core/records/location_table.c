@@ -19,7 +19,7 @@
  */
 #include <sodium/crypto_shorthash_siphash24.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define CHUNK_ENTRIES 4096U
 #define BUCKETS_MIN   1024
@@ -62,7 +62,7 @@ static void db_put(struct core *c, struct location_db *d, uint32_t db_id)
 /* Makes it when it is not known yet */
 static uint16_t db_number(struct core *c, uint32_t db_id)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	size_t i, spare = t->dbs;
 
 	if (t->db_last < t->dbs && t->db[t->db_last].db_id == db_id)
@@ -84,7 +84,7 @@ static uint16_t db_number(struct core *c, uint32_t db_id)
 
 uint32_t location_db_id(const struct core *c, const struct location *l)
 {
-	return c->locations.db[l->db].db_id;
+	return c->records->locations.db[l->db].db_id;
 }
 
 static struct print print_of(struct core *c, uint32_t db_id, struct slice key)
@@ -92,7 +92,7 @@ static struct print print_of(struct core *c, uint32_t db_id, struct slice key)
 	struct print p = { .db = db_number(c, db_id) };
 	uint8_t hash[crypto_shorthash_siphashx24_BYTES];
 
-	crypto_shorthash_siphashx24(hash, key.p, key.len, c->locations.db[p.db].key);
+	crypto_shorthash_siphashx24(hash, key.p, key.len, c->records->locations.db[p.db].key);
 	memcpy(&p.print, hash, sizeof(p.print));
 	memcpy(&p.rest, hash + sizeof(p.print), sizeof(p.rest));
 	return p;
@@ -107,7 +107,7 @@ struct slice location_key(const struct location *l)
 
 void location_name(struct core *c, struct location *l, struct slice key)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	struct location_name *x;
 
 	if (l->is_named)
@@ -173,12 +173,12 @@ static uint32_t entry_alloc(struct location_table *t)
 
 struct location *location_in_bucket(const struct core *c, size_t bucket)
 {
-	return entry_at(&c->locations, c->locations.bucket[bucket]);
+	return entry_at(&c->records->locations, c->records->locations.bucket[bucket]);
 }
 
 struct location *location_next(const struct core *c, const struct location *l)
 {
-	return entry_at(&c->locations, l->next);
+	return entry_at(&c->records->locations, l->next);
 }
 
 /* ---- buckets ---- */
@@ -245,7 +245,7 @@ static uint32_t *table_find(const struct location_table *t, const struct print *
 
 struct location *location_known(struct core *c, uint32_t db_id, struct slice key)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	struct print p;
 
 	if (t->n == 0)
@@ -256,7 +256,7 @@ struct location *location_known(struct core *c, uint32_t db_id, struct slice key
 
 struct location *location_get(struct core *c, uint32_t db_id, struct slice key)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	struct print p = print_of(c, db_id, key);
 	struct location *l;
 	uint32_t *at;
@@ -278,7 +278,7 @@ struct location *location_get(struct core *c, uint32_t db_id, struct slice key)
 
 static void entry_remove(struct core *c, uint32_t *at)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	uint32_t number = *at;
 	struct location *l = entry_at(t, number);
 
@@ -294,7 +294,7 @@ static void entry_remove(struct core *c, uint32_t *at)
 
 void location_remove(struct core *c, const struct location *l)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	uint32_t *at = table_bucket(t, l->print);
 
 	while (entry_at(t, *at) != l)
@@ -304,7 +304,7 @@ void location_remove(struct core *c, const struct location *l)
 
 void location_db_closed(struct core *c, const struct db *db)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 	uint16_t number = db_number(c, db->db_id);
 
 	for (size_t i = 0; i < t->buckets && t->db[number].n > 0; i++) {
@@ -321,7 +321,7 @@ void location_db_closed(struct core *c, const struct db *db)
 
 void location_reset(struct core *c)
 {
-	struct location_table *t = &c->locations;
+	struct location_table *t = &c->records->locations;
 
 	resolve_forget_all(c);
 	while (t->names != NULL)

@@ -21,7 +21,6 @@
  * older copy counts only when the owner is gone, and its clients with it (I3).
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
 #include "vacuum.h"
 
 #define LOST_LOG_MS 10000U
@@ -45,7 +44,7 @@ bool lost_begin(struct core *c, struct keystate *k)
 	for (size_t i = 0; i < k->parked_n; i++)
 		if (orig_pnn(k->parked[i]) == c->self)
 			k->parked[i] = k->parked[--k->parked_n];
-	k->asked_generation = c->active_generation;
+	k->asked_generation = c->active.generation;
 	k->missing = core_alloc(sizeof(*k->missing));
 	packet_send(c, slot_lmaster(c, k->hash), &p);
 	return true;
@@ -58,8 +57,8 @@ static void lost_ask_all(struct core *c, struct keystate *k, uint64_t rsn)
 	struct missing *m = k->missing;
 
 	m->rsn = rsn;
-	for (size_t i = 0; i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
+	for (size_t i = 0; i < c->active.n; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
 
 		m->awaited[pnn / 64] |= 1ULL << pnn % 64;
 		m->n++;
@@ -120,8 +119,8 @@ static void lost_make(struct core *c, struct keystate *k, const struct packet *f
 		return;
 	}
 	c->count.lost++;
-	if (core_now(c) >= c->lost_log_ms) {
-		c->lost_log_ms = core_now(c) + LOST_LOG_MS;
+	if (core_now(c) >= c->records->lost_log_ms) {
+		c->records->lost_log_ms = core_now(c) + LOST_LOG_MS;
 		core_log(c, CORE_LOG_ERROR,
 			 "a record of this node was not in its file any more, and begins anew, "
 			 "empty; did a client find no room to store it? | db=0x%08x lost=%llu",

@@ -7,15 +7,15 @@
  * late indeed costs one more forward each time. Where nothing at all is here, not even an older
  * copy, the record may have been here and be lost (lost.c).
  */
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define PARKED_MS 1000
 
 void parked_begin(struct core *c, struct keystate *k)
 {
 	k->parked_ms = core_now(c) + PARKED_MS;
-	if (k->parked_ms < c->parked_due_ms)
-		c->parked_due_ms = k->parked_ms;
+	if (k->parked_ms < c->records->parked_due_ms)
+		c->records->parked_due_ms = k->parked_ms;
 }
 
 static void parked_look(struct core *c, struct keystate *k)
@@ -25,8 +25,8 @@ static void parked_look(struct core *c, struct keystate *k)
 	if (k->parked_n == 0)
 		return;
 	if (core_now(c) < k->parked_ms) {
-		if (k->parked_ms < c->parked_due_ms)
-			c->parked_due_ms = k->parked_ms;
+		if (k->parked_ms < c->records->parked_due_ms)
+			c->records->parked_due_ms = k->parked_ms;
 		return;
 	}
 	if (k->missing != NULL || (k->is_absent && lost_begin(c, k))) {
@@ -43,13 +43,13 @@ static void parked_look(struct core *c, struct keystate *k)
 
 void parked_tick(struct core *c)
 {
-	if (core_now(c) < c->parked_due_ms)
+	if (core_now(c) < c->records->parked_due_ms)
 		return;
-	c->parked_due_ms = UINT64_MAX;
+	c->records->parked_due_ms = UINT64_MAX;
 	keystate_each(c, parked_look);
 }
 
 uint64_t parked_deadline(const struct core *c)
 {
-	return c->parked_due_ms;
+	return c->records->parked_due_ms;
 }

@@ -32,14 +32,14 @@ void pass_skip_db(struct pass *p)
 
 bool pass_is_at_end(const struct core *c, struct pass *p)
 {
-	while (p->db < c->db_n && db_is_replicated(c->db[p->db]))
+	while (p->db < c->databases->n && db_is_replicated(c->databases->db[p->db]))
 		pass_skip_db(p);
-	return p->db >= c->db_n;
+	return p->db >= c->databases->n;
 }
 
 uint32_t pass_db_id(const struct core *c, const struct pass *p)
 {
-	return c->db[p->db]->db_id;
+	return c->databases->db[p->db]->db_id;
 }
 
 void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
@@ -50,8 +50,8 @@ void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
 	p->cookie = ++traverses_get(c)->last_cookie;
 	p->is_reading = true;
 	p->reader = reader;
-	p->next = c->passes;
-	c->passes = p;
+	p->next = c->records->passes;
+	c->records->passes = p;
 	p->due_ms = core_now(c) + timeout_ms;
 	r.db_id = pass_db_id(c, p);
 	r.chain = p->chain;
@@ -62,7 +62,7 @@ void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
 
 struct pass *pass_find(const struct core *c, uint64_t cookie)
 {
-	struct pass *p = c->passes;
+	struct pass *p = c->records->passes;
 
 	while (p != NULL && p->cookie != cookie)
 		p = p->next;
@@ -71,7 +71,7 @@ struct pass *pass_find(const struct core *c, uint64_t cookie)
 
 static void pass_stop_reading(struct core *c, struct pass *p)
 {
-	struct pass **at = &c->passes;
+	struct pass **at = &c->records->passes;
 
 	while (*at != p)
 		at = &(*at)->next;

@@ -4,7 +4,7 @@
 #ifndef COTDB_CORE_PASS_H
 #define COTDB_CORE_PASS_H
 
-#include "daemon/core/internal.h"
+#include "record.h"
 
 /* What the owner of a pass does with what is read */
 struct pass_reader {
@@ -18,7 +18,7 @@ struct pass_reader {
 
 /* All 0: at the beginning */
 struct pass {
-	size_t db;	   /* in c->db */
+	size_t db;	   /* in c->databases->db */
 	uint32_t chain;	   /* the next one there */
 	uint32_t chains;   /* so many are being read */
 	uint32_t kept_end; /* a client keeps one before this: fewer at a time up to here */
@@ -27,7 +27,7 @@ struct pass {
 	bool is_reading;
 	/* While it is reading */
 	const struct pass_reader *reader;
-	struct pass *next; /* in c->passes */
+	struct pass *next; /* in c->records->passes */
 };
 
 void pass_rewind(struct pass *p);

@@ -25,7 +25,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define PUSHES_BYTES (64UL << 20) /* that wait for an answer */
 #define PUSHES_COUNT 4096U
@@ -46,7 +46,7 @@ static struct push *push_new(struct core *c, uint32_t db_id, struct slice key,
 {
 	struct push *x = core_alloc(sizeof(*x) + key.len + body.len);
 
-	x->number = x->order = ++c->push_number;
+	x->number = x->order = ++c->records->push_number;
 	x->db_id = db_id;
 	x->hash = core_hash(db_id, key);
 	x->header = *h;
@@ -55,22 +55,22 @@ static struct push *push_new(struct core *c, uint32_t db_id, struct slice key,
 	memcpy(x->data, key.p, key.len);
 	if (body.len > 0)
 		memcpy(x->data + key.len, body.p, body.len);
-	c->push_bytes += push_bytes(x);
-	c->pushes_n++;
-	x->next = c->pushes;
-	c->pushes = x;
+	c->records->push_bytes += push_bytes(x);
+	c->records->pushes_n++;
+	x->next = c->records->pushes;
+	c->records->pushes = x;
 	return x;
 }
 
 static void push_free(struct core *c, struct push *x)
 {
-	struct push **at = &c->pushes;
+	struct push **at = &c->records->pushes;
 
 	while (*at != x)
 		at = &(*at)->next;
 	*at = x->next;
-	c->push_bytes -= push_bytes(x);
-	c->pushes_n--;
+	c->records->push_bytes -= push_bytes(x);
+	c->records->pushes_n--;
 	free(x);
 }
 
@@ -103,7 +103,7 @@ bool push_is_pending(const struct core *c, uint64_t number)
 {
 	if (push_queue_is_pending(c, number))
 		return true;
-	for (const struct push *x = c->pushes; x != NULL; x = x->next)
+	for (const struct push *x = c->records->pushes; x != NULL; x = x->next)
 		if (x->number <= number)
 			return true;
 	return false;
@@ -130,7 +130,7 @@ static void push_begin(struct core *c, struct push *x, uint64_t own_rsn, struct 
 	x->own_rsn = own_rsn;
 	/* Else its client has written more since, and that is pushed before the record is given away */
 	x->is_latest = slice_equal(body, slice_of(x->data + x->keylen, x->len));
-	x->ticket = ++c->push_ticket;
+	x->ticket = ++c->records->push_ticket;
 	packet_send(c, slot_lmaster(c, x->hash), &p);
 	p = (struct packet){ .type = PACKET_PUSH,
 			     .db_id = x->db_id,
@@ -141,8 +141,8 @@ static void push_begin(struct core *c, struct push *x, uint64_t own_rsn, struct 
 			     .data = slice_of(x->data + x->keylen, x->len) };
 	memset(x->awaited, 0, sizeof(x->awaited));
 	x->awaited_n = 0;
-	for (size_t i = 0; i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
+	for (size_t i = 0; i < c->active.n; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
 
 		if (pnn == c->self)
 			continue;
@@ -159,7 +159,7 @@ static void push_ask(struct core *c, struct push *x)
 {
 	struct packet p = { .type = PACKET_PUSH, .db_id = x->db_id, .key = push_key(x) };
 
-	p.ticket = x->ticket = ++c->push_ticket;
+	p.ticket = x->ticket = ++c->records->push_ticket;
 	packet_send(c, c->self, &p);
 }
 
@@ -178,7 +178,7 @@ int core_push(struct core *c, uint32_t db_id, struct slice key, const struct rec
 		return -EINVAL;
 	if (h->dmaster != c->self)
 		return 0; /* not the owner's: no node would store it */
-	if (c->push_bytes > PUSHES_BYTES || c->pushes_n >= PUSHES_COUNT) {
+	if (c->records->push_bytes > PUSHES_BYTES || c->records->pushes_n >= PUSHES_COUNT) {
 		push_for_client(c, db_id, key);
 		return core_is_congested(c);
 	}
@@ -247,7 +247,7 @@ static struct push *push_fill(struct core *c, struct push *x, const struct recor
 static void push_turn(struct core *c, const struct packet *p, const struct record_header *own,
 		      struct slice body)
 {
-	struct push *x = c->pushes;
+	struct push *x = c->records->pushes;
 	struct keystate *k;
 
 	while (x != NULL && x->ticket != p->ticket)
@@ -309,7 +309,7 @@ void push_packet(struct core *c, uint32_t from, const struct packet *p)
 
 void push_pushed(struct core *c, uint32_t from, const struct packet *p)
 {
-	struct push *x = c->pushes;
+	struct push *x = c->records->pushes;
 	uint64_t bit = 1ULL << from % 64;
 
 	while (x != NULL && x->ticket != p->ticket)
@@ -323,7 +323,7 @@ void push_pushed(struct core *c, uint32_t from, const struct packet *p)
 
 void push_activate(struct core *c)
 {
-	for (struct push *x = c->pushes; x != NULL; x = x->next) {
+	for (struct push *x = c->records->pushes; x != NULL; x = x->next) {
 		memset(x->awaited, 0, sizeof(x->awaited));
 		x->awaited_n = 0;
 		push_ask(c, x);
@@ -333,7 +333,7 @@ void push_activate(struct core *c)
 
 void push_db_closed(struct core *c, const struct db *db)
 {
-	struct push *x = c->pushes, *next;
+	struct push *x = c->records->pushes, *next;
 
 	push_queue_db_closed(c, db->db_id);
 	for (; x != NULL; x = next) {
@@ -348,6 +348,6 @@ void push_db_closed(struct core *c, const struct db *db)
 void push_free_all(struct core *c)
 {
 	push_queue_free_all(c);
-	while (c->pushes != NULL)
-		push_free(c, c->pushes);
+	while (c->records->pushes != NULL)
+		push_free(c, c->records->pushes);
 }

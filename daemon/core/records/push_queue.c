@@ -15,7 +15,7 @@
  *                       It has stored the record before, and what is in the file now is that or newer.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define UNDER_WAY  256U
 #define QUEUE_FULL 4096U
@@ -36,7 +36,7 @@ static struct slice due_key(const struct push_due *d)
 static void due_append(struct core *c, enum push_for whom, uint32_t db_id, struct slice key,
 		       uint64_t number)
 {
-	struct push_queue *q = &c->push_queue[whom];
+	struct push_queue *q = &c->records->push_queue[whom];
 	struct push_due *d = core_alloc(sizeof(*d) + key.len);
 
 	d->number = number;
@@ -66,7 +66,7 @@ static void due_over(struct core *c, const struct push_due *d)
 /* Clients are to pause when too many of theirs wait */
 static void queue_changed(struct core *c)
 {
-	c->sessions.is_held_up = c->push_queue[PUSH_FOR_CLIENT].n >= QUEUE_FULL;
+	c->wire->sessions.is_held_up = c->records->push_queue[PUSH_FOR_CLIENT].n >= QUEUE_FULL;
 }
 
 static struct push_due *due_take(struct push_queue *q)
@@ -84,9 +84,9 @@ void push_queue_go_on(struct core *c)
 {
 	struct push_due *d;
 
-	while (c->is_active && !c->is_retired && c->pushes_n < UNDER_WAY &&
-	       ((d = due_take(&c->push_queue[PUSH_FOR_CLIENT])) != NULL ||
-		(d = due_take(&c->push_queue[PUSH_FOR_JOINER])) != NULL)) {
+	while (c->is_active && !c->is_retired && c->records->pushes_n < UNDER_WAY &&
+	       ((d = due_take(&c->records->push_queue[PUSH_FOR_CLIENT])) != NULL ||
+		(d = due_take(&c->records->push_queue[PUSH_FOR_JOINER])) != NULL)) {
 		queue_changed(c);
 		push_by_key(c, d->db_id, due_key(d), d->number);
 		free(d);
@@ -95,7 +95,7 @@ void push_queue_go_on(struct core *c)
 
 void push_for_client(struct core *c, uint32_t db_id, struct slice key)
 {
-	due_append(c, PUSH_FOR_CLIENT, db_id, key, ++c->push_number);
+	due_append(c, PUSH_FOR_CLIENT, db_id, key, ++c->records->push_number);
 	queue_changed(c);
 }
 
@@ -108,7 +108,7 @@ static void push_for_joiner(struct core *c, uint32_t db_id, struct slice key)
 
 void push_swept(struct core *c, uint32_t db_id, const struct core_sweep_entry *e)
 {
-	if (c->has_joiner && e->header.dmaster == c->self &&
+	if (c->records->has_joiner && e->header.dmaster == c->self &&
 	    (e->header.flags & RECORD_IS_PERSISTENT) != 0)
 		push_for_joiner(c, db_id, e->key);
 }
@@ -116,7 +116,7 @@ void push_swept(struct core *c, uint32_t db_id, const struct core_sweep_entry *e
 void push_arrived(struct core *c, const struct packet *p, const struct record_header *h)
 {
 	if ((h->flags & RECORD_IS_PERSISTENT) != 0 &&
-	    (p->type == PACKET_ADOPT || (c->has_joiner && c->is_recovering)))
+	    (p->type == PACKET_ADOPT || (c->records->has_joiner && c->is_recovering)))
 		push_for_joiner(c, p->db_id, p->key);
 }
 
@@ -124,9 +124,10 @@ void push_arrived(struct core *c, const struct packet *p, const struct record_he
 
 void push_queue_activate(struct core *c)
 {
-	c->has_joiner = false;
-	for (size_t i = 0; i < c->active_n; i++)
-		c->has_joiner |= !incarnation_is_in(c->swept, c->swept_n, c->active[i]);
+	c->records->has_joiner = false;
+	for (size_t i = 0; i < c->active.n; i++)
+		c->records->has_joiner |=
+		    !incarnation_is_in(c->records->swept, c->records->swept_n, c->active.inc[i]);
 	push_queue_go_on(c);
 }
 
@@ -137,7 +138,7 @@ static void push_blocked(struct core *c, struct keystate *k)
 	for (const struct op *o = k->op_first; o != NULL; o = o->next) {
 		struct packet p;
 
-		if (o->is_call || o->generation != c->active_generation ||
+		if (o->is_call || o->generation != c->active.generation ||
 		    packet_decode(slice_of(o->data, o->len), &p) != 0 || p.type != PACKET_GRANT ||
 		    (p.flags & RECORD_IS_PERSISTENT) == 0)
 			continue;
@@ -149,17 +150,17 @@ static void push_blocked(struct core *c, struct keystate *k)
 /* Every member has been through its files: what these members lack is in the queues */
 void push_all_swept(struct core *c)
 {
-	if (c->has_joiner)
+	if (c->records->has_joiner)
 		keystate_each(c, push_blocked);
-	memcpy(c->swept, c->active, c->active_n * sizeof(c->active[0]));
-	c->swept_n = c->active_n;
+	memcpy(c->records->swept, c->active.inc, c->active.n * sizeof(c->active.inc[0]));
+	c->records->swept_n = c->active.n;
 }
 
 /* ---- ends ---- */
 
 bool push_queue_is_pending(const struct core *c, uint64_t number)
 {
-	const struct push_due *d = c->push_queue[PUSH_FOR_CLIENT].first;
+	const struct push_due *d = c->records->push_queue[PUSH_FOR_CLIENT].first;
 
 	return d != NULL && d->number <= number;
 }
@@ -167,7 +168,7 @@ bool push_queue_is_pending(const struct core *c, uint64_t number)
 void push_queue_db_closed(struct core *c, uint32_t db_id)
 {
 	for (int i = 0; i < PUSH_FOR_COUNT; i++) {
-		struct push_queue *q = &c->push_queue[i];
+		struct push_queue *q = &c->records->push_queue[i];
 		struct push_due **at = &q->first, *d;
 
 		while ((d = *at) != NULL) {
@@ -190,6 +191,6 @@ void push_queue_free_all(struct core *c)
 	struct push_due *d;
 
 	for (int i = 0; i < PUSH_FOR_COUNT; i++)
-		while ((d = due_take(&c->push_queue[i])) != NULL)
+		while ((d = due_take(&c->records->push_queue[i])) != NULL)
 			free(d);
 }

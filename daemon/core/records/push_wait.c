@@ -5,7 +5,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define WAITS_A_CLIENT 64U /* Samba has one */
 
@@ -17,17 +17,19 @@ struct push_wait {
 
 int core_push_await(struct core *c, uint64_t client, uint32_t reqid)
 {
-	struct push_wait **tail = &c->push_waits;
+	struct push_wait **tail = &c->records->push_waits;
 	size_t n = 0;
 
-	if (!c->is_retired && !push_is_pending(c, c->push_number))
+	if (!c->is_retired && !push_is_pending(c, c->records->push_number))
 		return 0;
 	for (; *tail != NULL; tail = &(*tail)->next)
 		n += (*tail)->client == client;
 	if (n >= WAITS_A_CLIENT)
 		return -EBUSY;
 	*tail = core_alloc(sizeof(**tail));
-	**tail = (struct push_wait){ .client = client, .number = c->push_number, .reqid = reqid };
+	**tail = (struct push_wait){ .client = client,
+				     .number = c->records->push_number,
+				     .reqid = reqid };
 	return -EINPROGRESS;
 }
 
@@ -36,8 +38,9 @@ void push_wait_pushed(struct core *c)
 {
 	struct push_wait *w;
 
-	while ((w = c->push_waits) != NULL && !c->is_retired && !push_is_pending(c, w->number)) {
-		c->push_waits = w->next;
+	while ((w = c->records->push_waits) != NULL && !c->is_retired &&
+	       !push_is_pending(c, w->number)) {
+		c->records->push_waits = w->next;
 		c->ops->pushed(c->world, w->client, w->reqid);
 		free(w);
 	}
@@ -45,14 +48,14 @@ void push_wait_pushed(struct core *c)
 
 void core_push_waits(const struct core *c, uint64_t client, struct core_waiters *who)
 {
-	const struct push_wait *w = c->push_waits;
+	const struct push_wait *w = c->records->push_waits;
 
 	*who = (struct core_waiters){ 0 };
 	while (w != NULL && w->client != client)
 		w = w->next;
-	for (size_t i = 0; w != NULL && i < c->active_n && who->node_n < CORE_WAITERS_TOLD; i++) {
-		uint32_t pnn = c->active[i].pnn;
-		const struct push *x = c->pushes;
+	for (size_t i = 0; w != NULL && i < c->active.n && who->node_n < CORE_WAITERS_TOLD; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
+		const struct push *x = c->records->pushes;
 
 		while (x != NULL &&
 		       (x->number > w->number || (x->awaited[pnn / 64] >> pnn % 64 & 1) == 0))
@@ -64,7 +67,7 @@ void core_push_waits(const struct core *c, uint64_t client, struct core_waiters 
 
 void push_wait_client_gone(struct core *c, uint64_t client)
 {
-	struct push_wait **at = &c->push_waits, *w;
+	struct push_wait **at = &c->records->push_waits, *w;
 
 	while ((w = *at) != NULL) {
 		if (w->client != client) {
@@ -78,6 +81,6 @@ void push_wait_client_gone(struct core *c, uint64_t client)
 
 void push_wait_free_all(struct core *c)
 {
-	while (c->push_waits != NULL)
-		push_wait_client_gone(c, c->push_waits->client);
+	while (c->records->push_waits != NULL)
+		push_wait_client_gone(c, c->records->push_waits->client);
 }

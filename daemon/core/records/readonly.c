@@ -32,13 +32,13 @@
  * REVOKE never overtakes the copy that it is about, nor REVOKED the end of it.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 /* ---- which nodes it was lent to ---- */
 
 static struct readers *readers_slot(struct core *c, uint64_t hash)
 {
-	return &c->readers[hash >> 16 & (READERS_COUNT - 1)];
+	return &c->records->readers[hash >> 16 & (READERS_COUNT - 1)];
 }
 
 /* is_first: no node has a copy yet */
@@ -124,8 +124,8 @@ void readonly_revoke(struct core *c, struct keystate *k)
 	if (k->revoke != NULL)
 		return;
 	k->revoke = core_alloc(sizeof(*k->revoke));
-	for (size_t i = 0; i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
+	for (size_t i = 0; i < c->active.n; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
 
 		if (pnn != c->self && !readers_may_have(c, k->hash, pnn))
 			continue;
@@ -244,10 +244,10 @@ void readonly_packet(struct core *c, uint32_t from, const struct packet *p)
 		packet_send(c, from, &answer);
 		break;
 	default: /* UNCOPY */
-		if (from != c->self || c->copies_n == 0)
+		if (from != c->self || c->records->copies_n == 0)
 			break;
 		(void)readonly_close(c, p);
-		c->copies_n--;
+		c->records->copies_n--;
 		sweep_check(c);
 		break;
 	}
@@ -257,13 +257,13 @@ void readonly_swept(struct core *c, uint32_t db_id, struct slice key)
 {
 	struct packet p = { .type = PACKET_UNCOPY, .db_id = db_id, .key = key };
 
-	c->copies_n++;
+	c->records->copies_n++;
 	packet_send(c, c->self, &p);
 }
 
 void readonly_activate(struct core *c)
 {
-	c->copies_n = 0;
+	c->records->copies_n = 0;
 	for (size_t i = 0; i < READERS_COUNT; i++)
-		c->readers[i].n = 0;
+		c->records->readers[i].n = 0;
 }

@@ -30,10 +30,17 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "drain.h"
-#include "daemon/core/internal.h"
 #include "vacuum.h"
 
 #define REFUSED_LOG_MS 10000
+
+void records_init(struct core *c)
+{
+	struct records *r = core_alloc(sizeof(*r));
+
+	r->parked_due_ms = UINT64_MAX;
+	c->records = r;
+}
 
 /* Those parked here follow the record to its owner; the calls that wait on this node, if that is
  * the owner, have been answered */
@@ -67,14 +74,15 @@ static void record_refuse(struct core *c, const struct packet *f, const char *wh
 	struct packet p = { .type = PACKET_REFUSED, .db_id = f->db_id, .key = f->key };
 	uint32_t orig = orig_pnn(f->orig);
 
-	c->refused_n++;
-	if (core_now(c) >= c->refused_log_ms) {
+	c->records->refused_n++;
+	if (core_now(c) >= c->records->refused_log_ms) {
 		core_log(c, CORE_LOG_ERROR,
 			 "a record cannot be given away: %s | db=0x%08x node=%s(%u) error=%s "
 			 "times=%u",
-			 why, f->db_id, node_name(c, orig), orig, strerror(-rc), c->refused_n);
-		c->refused_n = 0;
-		c->refused_log_ms = core_now(c) + REFUSED_LOG_MS;
+			 why, f->db_id, node_name(c, orig), orig, strerror(-rc),
+			 c->records->refused_n);
+		c->records->refused_n = 0;
+		c->records->refused_log_ms = core_now(c) + REFUSED_LOG_MS;
 	}
 	packet_send(c, orig, &p);
 }

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* record.h: which node owns a record, and what waits for it; part of internal.h */
+/* record.h: which node owns a record, and what waits for it */
 #ifndef COTDB_CORE_RECORD_H
 #define COTDB_CORE_RECORD_H
 
-#include "daemon/core/wire/packet.h"
-
-struct node;
+#include "daemon/core/databases/db.h"
 
 /* In a record's header, as clients know them (lib/protocol.h) */
 #define RECORD_IS_PERSISTENT	  0x00000001U /* its client wants it to outlive nodes: all have a copy */
@@ -202,6 +200,58 @@ struct visit {
 };
 #define VISITS_COUNT 256
 
+/* ---- sweep.c: what this node reports to one lmaster, until a packet is full ---- */
+
+struct report {
+	uint8_t *buf;
+	size_t len;
+	uint32_t n, db_id;
+};
+
+struct records {
+	struct keytable keys;
+	struct keylist keys_due[KEYS_DUE_COUNT];
+	struct location_table locations;
+	size_t resolutions_n;
+	struct core_sticky sticky;
+	uint64_t parked_due_ms;	 /* when parked_tick() has to look, UINT64_MAX: none is parked */
+	uint64_t refused_log_ms; /* requests that were refused: not to be logged before */
+	uint32_t refused_n;	 /* ... since the last that was */
+	uint64_t lost_log_ms;	 /* the same for lost records */
+	struct traverses *traverses;
+	struct pass *passes; /* those that are reading (pass.h) */
+	struct vacuum *vacuum;
+
+	/* drain.c, drain_ask.c */
+	struct drain *drain;
+	uint64_t drain_ticket[CORE_MAX_NODES]; /* of a node's question; 0: it is answered */
+	uint32_t drain_questions;	       /* how many are not */
+
+	/* sweep.c */
+	struct report report[CORE_MAX_NODES];
+	uint64_t done[CORE_MAX_NODES / 64]; /* whose reports are all in */
+	size_t done_n;
+	bool is_swept;	   /* own sweep ended */
+	uint64_t copies_n; /* that the sweep has found, and that can still be read */
+
+	/* push.c, push_queue.c, push_wait.c */
+	struct push *pushes;
+	struct push_wait *push_waits;
+	uint64_t push_number, push_ticket;
+	size_t push_bytes, pushes_n;
+	struct push_queue push_queue[PUSH_FOR_COUNT];
+	struct incarnation swept[CORE_MAX_NODES]; /* members at the end of the last sweep */
+	size_t swept_n;
+	bool has_joiner; /* one that is active now was not among those */
+
+	/* By the hash of a key */
+	struct resolution *resolution[RESOLUTION_BUCKETS];
+	struct hint hint[HINT_COUNT];
+	struct readers readers[READERS_COUNT];
+	struct moves moves[MOVES_COUNT];
+	struct visit visit[VISITS_COUNT];
+};
+
 /* keystate.c */
 struct keystate *keystate_find(struct core *c, uint64_t hash, uint32_t db_id, struct slice key);
 struct keystate *keystate_make(struct core *c, uint64_t hash, uint32_t db_id, struct slice key);
@@ -250,6 +300,7 @@ void request_activate(struct core *c);
 void request_client_gone(struct core *c, uint64_t client);
 
 /* record.c */
+void records_init(struct core *c);
 void record_packet(struct core *c, uint32_t from, const struct packet *p);
 /* The node that f->orig names, if this record can be sent to it; else NULL, and REFUSED is sent to
  * it, if it is there */
@@ -422,5 +473,6 @@ void sweep_activate(struct core *c);
 void sweep_report(struct core *c, uint32_t from, const struct packet *p);
 void sweep_done(struct core *c, uint32_t from, const struct packet *p);
 void sweep_check(struct core *c);
+void sweep_free(struct core *c);
 
 #endif

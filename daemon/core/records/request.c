@@ -7,7 +7,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 /* Would a copy do for all calls that wait? */
 static bool waiters_are_readonly(const struct keystate *k)
@@ -25,10 +25,10 @@ void request_ask(struct core *c, struct keystate *k)
 	};
 	uint32_t lmaster, to;
 
-	if (!c->is_active || k->asked_generation == c->active_generation ||
+	if (!c->is_active || k->asked_generation == c->active.generation ||
 	    c->node[c->self]->is_leaving)
 		return;
-	k->asked_generation = c->active_generation;
+	k->asked_generation = c->active.generation;
 	if (waiters_are_readonly(k))
 		p.orig |= ORIG_READONLY;
 	to = lmaster = slot_lmaster(c, k->hash);
@@ -224,7 +224,7 @@ void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
 						   "the database cannot be locked");
 			}
 		} else if (packet_decode(slice_of(o->data, o->len), &p) == 0 &&
-			   o->generation == c->active_generation) {
+			   o->generation == c->active.generation) {
 			record_packet(c, o->from, &p); /* may end k */
 			k = keystate_find(c, core_hash(db_id, key), db_id, key);
 		}
@@ -280,10 +280,10 @@ static void ops_drop_client(struct keystate *k, uint64_t client)
 
 void request_client_gone(struct core *c, uint64_t client)
 {
-	for (size_t i = 0; i < c->keys.buckets; i++) {
+	for (size_t i = 0; i < c->records->keys.buckets; i++) {
 		struct keystate *k, *next;
 
-		for (k = c->keys.bucket[i]; k != NULL; k = next) {
+		for (k = c->records->keys.bucket[i]; k != NULL; k = next) {
 			struct waiter **w = &k->waiter_first;
 
 			next = k->next;

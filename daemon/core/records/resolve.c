@@ -21,14 +21,14 @@
  * closes its copy, before the record is adopted and can be written.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 enum has { HAS_NOTHING, HAS_COPY, HAS_IT };
 
 /* The place of this entry's resolution, or where one would be put */
 static struct resolution **resolve_find(struct core *c, const struct location *l)
 {
-	struct resolution **at = &c->resolution[l->print % RESOLUTION_BUCKETS];
+	struct resolution **at = &c->records->resolution[l->print % RESOLUTION_BUCKETS];
 
 	while (*at != NULL && (*at)->location != l)
 		at = &(*at)->next;
@@ -45,7 +45,7 @@ struct resolution *resolve_end(struct core *c, struct location *l)
 	r = *at;
 	*at = r->next;
 	l->is_awaited = false;
-	c->resolutions_n--;
+	c->records->resolutions_n--;
 	return r;
 }
 
@@ -66,16 +66,16 @@ void resolve_forget(struct core *c, struct location *l)
 
 void resolve_forget_all(struct core *c)
 {
-	for (size_t i = 0; i < RESOLUTION_BUCKETS && c->resolutions_n > 0; i++)
-		while (c->resolution[i] != NULL)
-			resolve_forget(c, c->resolution[i]->location);
+	for (size_t i = 0; i < RESOLUTION_BUCKETS && c->records->resolutions_n > 0; i++)
+		while (c->records->resolution[i] != NULL)
+			resolve_forget(c, c->records->resolution[i]->location);
 }
 
 void resolve_settle(struct core *c)
 {
-	for (size_t i = 0; i < RESOLUTION_BUCKETS && c->resolutions_n > 0; i++)
-		while (c->resolution[i] != NULL)
-			location_decide(c, c->resolution[i]->location);
+	for (size_t i = 0; i < RESOLUTION_BUCKETS && c->records->resolutions_n > 0; i++)
+		while (c->records->resolution[i] != NULL)
+			location_decide(c, c->records->resolution[i]->location);
 }
 
 static void resolve_ask(struct core *c, struct resolution *r)
@@ -85,8 +85,8 @@ static void resolve_ask(struct core *c, struct resolution *r)
 			    .db_id = location_db_id(c, l),
 			    .key = location_key(l) };
 
-	for (size_t i = 0; i < c->active_n; i++) {
-		uint32_t pnn = c->active[i].pnn;
+	for (size_t i = 0; i < c->active.n; i++) {
+		uint32_t pnn = c->active.inc[i].pnn;
 
 		r->awaited[pnn / 64] |= 1ULL << pnn % 64;
 		r->awaited_n++;
@@ -114,7 +114,7 @@ void resolve_wait(struct core *c, struct location *l, uint32_t orig)
 		memset(r, 0, sizeof(*r));
 		r->location = l;
 		l->is_awaited = true;
-		c->resolutions_n++;
+		c->records->resolutions_n++;
 	}
 	r->orig[r->n++] = orig;
 	if (n == 0)

@@ -42,7 +42,7 @@ static void scan_cancel(struct core *c, struct scan **at)
 		return;
 	if (!(*at)->is_roll_call)
 		c->ops->traverse_cancel(c->world, (*at)->cookie);
-	scan_remove(c->traverses, at);
+	scan_remove(c->records->traverses, at);
 }
 
 static void scan_end(struct core *c, const struct scan *s, uint32_t next_chain, bool is_failed)
@@ -60,12 +60,13 @@ static void scan_end(struct core *c, const struct scan *s, uint32_t next_chain, 
 /* As far as this node is their lmaster, all records have an owner */
 static bool scan_is_settled(const struct core *c)
 {
-	return c->is_active && !c->is_frozen && !c->is_recovering && c->locations.orphans == 0;
+	return c->is_active && !c->is_frozen && !c->is_recovering &&
+	       c->records->locations.orphans == 0;
 }
 
 void scan_tick(struct core *c)
 {
-	struct scan **at = &c->traverses->scan;
+	struct scan **at = &c->records->traverses->scan;
 
 	while (*at != NULL && scan_is_settled(c)) {
 		if (!(*at)->is_roll_call) {
@@ -73,13 +74,13 @@ void scan_tick(struct core *c)
 			continue;
 		}
 		scan_end(c, *at, CORE_CHAIN_END, false);
-		scan_remove(c->traverses, at);
+		scan_remove(c->records->traverses, at);
 	}
 }
 
 uint64_t scan_deadline(const struct core *c)
 {
-	const struct scan *s = scan_is_settled(c) ? c->traverses->scan : NULL;
+	const struct scan *s = scan_is_settled(c) ? c->records->traverses->scan : NULL;
 
 	while (s != NULL && !s->is_roll_call)
 		s = s->next;
@@ -123,9 +124,9 @@ static struct scan **scan_of(const struct core *c, uint64_t cookie)
 {
 	struct scan **at;
 
-	if (c->is_retired || c->traverses == NULL)
+	if (c->is_retired || c->records->traverses == NULL)
 		return NULL;
-	for (at = &c->traverses->scan; *at != NULL; at = &(*at)->next)
+	for (at = &c->records->traverses->scan; *at != NULL; at = &(*at)->next)
 		if ((*at)->cookie == cookie)
 			return at;
 	return NULL;
@@ -184,7 +185,7 @@ void core_traverse_read_end(struct core *c, uint64_t cookie, uint32_t next_chain
 	if (at == NULL)
 		return;
 	scan_end(c, *at, next_chain, status != 0);
-	scan_remove(c->traverses, at);
+	scan_remove(c->records->traverses, at);
 	core_run(c);
 }
 
@@ -195,13 +196,13 @@ void scan_cancel_in(struct core *c, uint32_t from, const struct packet *p)
 
 void scan_cancel_all(struct core *c)
 {
-	while (c->traverses->scan != NULL)
-		scan_cancel(c, &c->traverses->scan);
+	while (c->records->traverses->scan != NULL)
+		scan_cancel(c, &c->records->traverses->scan);
 }
 
 void scan_db_closed(struct core *c, uint32_t db_id)
 {
-	struct scan **at = &c->traverses->scan;
+	struct scan **at = &c->records->traverses->scan;
 
 	while (*at != NULL) {
 		if ((*at)->db_id == db_id)

@@ -10,26 +10,26 @@
  * Nothing depends on what is remembered here, so it is small, keyed by hash alone, and overwritten
  * at will. A record that is held is owned as any other: only the moment of giving it is another.
  */
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define WINDOW_MS 1000
 
 void core_sticky(struct core *c, const struct core_sticky *s)
 {
-	c->sticky = *s;
+	c->records->sticky = *s;
 }
 
 /* Does it move that often? */
 static bool sticky_is(struct core *c, uint64_t hash, uint64_t rsn)
 {
-	struct moves *m = &c->moves[hash >> 16 & (MOVES_COUNT - 1)];
+	struct moves *m = &c->records->moves[hash >> 16 & (MOVES_COUNT - 1)];
 	uint64_t now = core_now(c);
 
 	if (m->hash != hash || rsn < m->rsn || rsn - m->rsn > UINT32_MAX)
 		*m = (struct moves){ .hash = hash, .rsn = rsn, .since_ms = now };
-	if (rsn - m->rsn >= c->sticky.moves)
-		m->until_ms = now + c->sticky.duration_ms;
-	if (rsn - m->rsn >= c->sticky.moves || now - m->since_ms > WINDOW_MS) {
+	if (rsn - m->rsn >= c->records->sticky.moves)
+		m->until_ms = now + c->records->sticky.duration_ms;
+	if (rsn - m->rsn >= c->records->sticky.moves || now - m->since_ms > WINDOW_MS) {
 		m->rsn = rsn;
 		m->since_ms = now;
 	}
@@ -42,11 +42,11 @@ void sticky_arrived(struct core *c, const struct packet *p)
 	uint64_t hash = core_hash(p->db_id, p->key);
 	struct keystate *k;
 
-	if (db == NULL || (db->flags & DB_STICKY) == 0 || c->sticky.pindown_ms == 0 ||
+	if (db == NULL || (db->flags & DB_STICKY) == 0 || c->records->sticky.pindown_ms == 0 ||
 	    !sticky_is(c, hash, p->rsn))
 		return;
 	k = keystate_make(c, hash, p->db_id, p->key);
-	keys_due_add(c, KEYS_HELD, k, c->sticky.pindown_ms);
+	keys_due_add(c, KEYS_HELD, k, c->records->sticky.pindown_ms);
 }
 
 void sticky_tick(struct core *c)

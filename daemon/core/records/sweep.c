@@ -11,7 +11,7 @@
  * giver's LOCATION. A database attached since ACTIVATE holds nothing from before.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define REPORT_BYTES (32 * 1024)
 
@@ -20,43 +20,70 @@
  * 256 KiB at once, no less than keeps it at work. */
 #define REPORTS_AHEAD_BYTES (512 * 1024)
 
-static void report_flush(struct core *c, struct node *n)
+static void report_flush(struct core *c, uint32_t lmaster)
 {
+	struct report *r = &c->records->report[lmaster];
 	struct packet p = { .type = PACKET_REPORT,
-			    .db_id = n->report_db,
-			    .n = n->report_n,
-			    .data = slice_of(n->report, n->report_len) };
+			    .db_id = r->db_id,
+			    .n = r->n,
+			    .data = slice_of(r->buf, r->len) };
 
-	if (n->report_n == 0)
+	if (r->n == 0)
 		return;
-	packet_send(c, n->pnn, &p);
-	n->report_n = 0;
-	n->report_len = 0;
+	packet_send(c, lmaster, &p);
+	r->n = 0;
+	r->len = 0;
+}
+
+static void report_add(struct core *c, uint32_t db_id, const struct core_sweep_entry *e)
+{
+	uint32_t lmaster = slot_lmaster(c, core_hash(db_id, e->key));
+	struct report *r = &c->records->report[lmaster];
+	struct writer w;
+
+	if (r->db_id != db_id || r->len + e->key.len + 16 > REPORT_BYTES)
+		report_flush(c, lmaster);
+	if (r->buf == NULL)
+		r->buf = core_alloc(REPORT_BYTES + CORE_MAX_KEY);
+	r->db_id = db_id;
+	w = writer_of(r->buf + r->len, REPORT_BYTES + CORE_MAX_KEY - r->len);
+	writer_u64(&w, e->header.rsn);
+	writer_u8(&w, e->header.dmaster == c->self);
+	writer_block(&w, e->key.p, e->key.len);
+	r->len += w.len;
+	r->n++;
+}
+
+void sweep_free(struct core *c)
+{
+	for (struct report *r = c->records->report; r < c->records->report + CORE_MAX_NODES; r++) {
+		if (r->buf == NULL)
+			continue;
+		free(r->buf);
+		*r = (struct report){ 0 };
+	}
 }
 
 static void sweep_finished(struct core *c)
 {
 	struct packet p = { .type = PACKET_DONE };
 
-	c->is_swept = true;
-	for (size_t i = 0; i < c->active_n; i++) {
-		struct node *n = c->node[c->active[i].pnn];
-
-		report_flush(c, n);
-		free(n->report);
-		n->report = NULL;
-		packet_send(c, n->pnn, &p);
+	c->records->is_swept = true;
+	for (size_t i = 0; i < c->active.n; i++) {
+		report_flush(c, c->active.inc[i].pnn);
+		packet_send(c, c->active.inc[i].pnn, &p);
 	}
+	sweep_free(c);
 }
 
 void sweep_check(struct core *c)
 {
-	if (c->copies_n > 0)
+	if (c->records->copies_n > 0)
 		return;
-	for (size_t i = 0; i < c->db_n; i++)
-		if (!c->db[i]->is_swept)
+	for (size_t i = 0; i < c->databases->n; i++)
+		if (!c->databases->db[i]->is_swept)
 			return;
-	if (!c->is_swept)
+	if (!c->records->is_swept)
 		sweep_finished(c);
 }
 
@@ -64,26 +91,25 @@ void sweep_activate(struct core *c)
 {
 	/* A sweep of the generation before may not be over: all of it begins anew */
 	location_reset(c);
-	memset(c->done, 0, sizeof(c->done));
-	c->done_n = 0;
-	c->is_swept = false;
+	memset(c->records->done, 0, sizeof(c->records->done));
+	c->records->done_n = 0;
+	c->records->is_swept = false;
 	c->is_recovering = true;
 	c->count.recoveries++;
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
-		if (c->node[i] != NULL)
-			c->node[i]->report_n = 0, c->node[i]->report_len = 0;
-	for (size_t i = 0; i < c->db_n; i++) {
-		c->db[i]->is_swept = db_is_replicated(c->db[i]);
-		if (!c->db[i]->is_swept)
-			c->ops->sweep_start(c->world, c->db[i]->db_id, c->active_generation);
+	sweep_free(c);
+	for (size_t i = 0; i < c->databases->n; i++) {
+		c->databases->db[i]->is_swept = db_is_replicated(c->databases->db[i]);
+		if (!c->databases->db[i]->is_swept)
+			c->ops->sweep_start(c->world, c->databases->db[i]->db_id,
+					    c->active.generation);
 	}
 	sweep_check(c);
 }
 
 bool core_sweep_is_ahead(const struct core *c)
 {
-	for (size_t i = 0; i < c->active_n; i++) {
-		const struct node *n = c->node[c->active[i].pnn];
+	for (size_t i = 0; i < c->active.n; i++) {
+		const struct node *n = c->node[c->active.inc[i].pnn];
 
 		/* a node that is out of reach does not keep the others from their reports */
 		if (n->is_member && n->is_connected &&
@@ -96,33 +122,17 @@ bool core_sweep_is_ahead(const struct core *c)
 int core_sweep_batch(struct core *c, uint32_t db_id, uint64_t cookie,
 		     const struct core_sweep_entry *e, size_t n)
 {
-	if (c->is_retired || cookie != c->active_generation || c->is_swept ||
+	if (c->is_retired || cookie != c->active.generation || c->records->is_swept ||
 	    db_get(c, db_id) == NULL)
 		return 0;
 	c->count.records_swept += n;
 	for (size_t i = 0; i < n; i++) {
-		struct node *to = c->node[slot_lmaster(c, core_hash(db_id, e[i].key))];
-		size_t need = e[i].key.len + 16;
-		struct writer w;
-
 		if (e[i].key.len > CORE_MAX_KEY)
 			continue;
 		push_swept(c, db_id, &e[i]);
 		if ((e[i].header.flags & RECORD_IS_COPY) != 0 && e[i].header.dmaster != c->self)
 			readonly_swept(c, db_id, e[i].key);
-		if (to->report_n > 0 &&
-		    (to->report_db != db_id || to->report_len + need > REPORT_BYTES))
-			report_flush(c, to);
-		if (to->report == NULL)
-			to->report = core_alloc(REPORT_BYTES + CORE_MAX_KEY);
-		to->report_db = db_id;
-		w = writer_of(to->report + to->report_len,
-			      REPORT_BYTES + CORE_MAX_KEY - to->report_len);
-		writer_u64(&w, e[i].header.rsn);
-		writer_u8(&w, e[i].header.dmaster == c->self);
-		writer_block(&w, e[i].key.p, e[i].key.len);
-		to->report_len += w.len;
-		to->report_n++;
+		report_add(c, db_id, &e[i]);
 	}
 	core_run(c);
 	return core_sweep_is_ahead(c);
@@ -132,7 +142,7 @@ void core_sweep_end(struct core *c, uint32_t db_id, uint64_t cookie)
 {
 	struct db *db = db_get(c, db_id);
 
-	if (c->is_retired || cookie != c->active_generation || db == NULL)
+	if (c->is_retired || cookie != c->active.generation || db == NULL)
 		return;
 	db->is_swept = true;
 	sweep_check(c);
@@ -160,10 +170,10 @@ void sweep_report(struct core *c, uint32_t from, const struct packet *p)
 void sweep_done(struct core *c, uint32_t from, const struct packet *p)
 {
 	(void)p;
-	if (c->done[from / 64] & 1ULL << from % 64)
+	if (c->records->done[from / 64] & 1ULL << from % 64)
 		return;
-	c->done[from / 64] |= 1ULL << from % 64;
-	if (++c->done_n < c->active_n)
+	c->records->done[from / 64] |= 1ULL << from % 64;
+	if (++c->records->done_n < c->active.n)
 		return;
 	c->is_recovering = false;
 	c->count.last_recovery_end_ms = core_now(c);
@@ -171,7 +181,7 @@ void sweep_done(struct core *c, uint32_t from, const struct packet *p)
 	core_log(
 	    c, CORE_LOG_NOTICE,
 	    "every member has reported its records | generation=%u locations=%zu after_ms=%llu",
-	    c->active_generation, c->locations.n,
+	    c->active.generation, c->records->locations.n,
 	    (unsigned long long)(core_now(c) - c->count.last_recovery_start_ms));
 	push_all_swept(c);
 	resolve_settle(c);

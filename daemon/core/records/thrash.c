@@ -12,7 +12,7 @@
  * No message says that a client has used a record, so a miss is a guess: the record leaves at once, and unchanged.
  * Only the moment of a hand-off depends on it. So the table is small, keyed by hash alone, and overwritten at will.
  */
-#include "daemon/core/internal.h"
+#include "record.h"
 
 #define THRASHING_MS   200
 #define KEEP_MS	       1
@@ -21,7 +21,7 @@
 
 static struct visit *visit_of(struct core *c, uint64_t hash)
 {
-	return &c->visit[hash >> 16 & (VISITS_COUNT - 1)];
+	return &c->records->visit[hash >> 16 & (VISITS_COUNT - 1)];
 }
 
 static uint64_t body_hash(struct slice body)

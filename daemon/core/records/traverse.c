@@ -61,9 +61,9 @@ struct traverse {
 
 struct traverses *traverses_get(struct core *c)
 {
-	if (c->traverses == NULL)
-		c->traverses = core_alloc(sizeof(*c->traverses));
-	return c->traverses;
+	if (c->records->traverses == NULL)
+		c->records->traverses = core_alloc(sizeof(*c->records->traverses));
+	return c->records->traverses;
 }
 
 struct writer traverse_writer(struct core *c, size_t size)
@@ -108,7 +108,7 @@ static void traverse_drop(struct traverses *a, struct traverse **at)
 
 static void traverse_finish(struct core *c, struct traverse *t)
 {
-	struct traverses *a = c->traverses;
+	struct traverses *a = c->records->traverses;
 	struct traverse **at = &a->first;
 	const struct slice none = { 0 };
 
@@ -178,12 +178,12 @@ static void traverse_rewind(struct core *c, struct traverse *t, bool is_roll_cal
 	bool is_local = (t->mode & TRAVERSE_ANY_OWNER) != 0;
 
 	free(t->part);
-	t->ticket = ++c->traverses->last_ticket;
+	t->ticket = ++c->records->traverses->last_ticket;
 	t->is_roll_call = is_roll_call && !is_local;
-	t->part_n = is_local ? 1 : c->active_n;
+	t->part_n = is_local ? 1 : c->active.n;
 	t->part = core_alloc(t->part_n * sizeof(t->part[0]));
 	for (size_t i = 0; i < t->part_n; i++)
-		t->part[i] = (struct part){ .inc = is_local ? c->config.self : c->active[i],
+		t->part[i] = (struct part){ .inc = is_local ? c->config.self : c->active.inc[i],
 					    .chain = t->is_roll_call ? CORE_CHAIN_END : 0 };
 }
 
@@ -220,7 +220,7 @@ static void traverse_go(struct core *c, struct traverse *t)
 static struct traverse *traverse_of(const struct core *c, uint32_t from, const struct packet *p,
 				    struct part **part)
 {
-	struct traverse *t = c->traverses != NULL ? c->traverses->first : NULL;
+	struct traverse *t = c->records->traverses != NULL ? c->records->traverses->first : NULL;
 
 	while (t != NULL && t->ticket != p->ticket)
 		t = t->next;
@@ -336,9 +336,9 @@ void core_client_drained(struct core *c, uint64_t client)
 {
 	struct traverse *t, *next;
 
-	if (c->is_retired || c->traverses == NULL)
+	if (c->is_retired || c->records->traverses == NULL)
 		return;
-	for (t = c->traverses->first; t != NULL; t = next) {
+	for (t = c->records->traverses->first; t != NULL; t = next) {
 		next = t->next;
 		if (t->client == client)
 			traverse_go(c, t);
@@ -348,7 +348,7 @@ void core_client_drained(struct core *c, uint64_t client)
 
 void traverse_client_gone(struct core *c, uint64_t client)
 {
-	struct traverse **at = c->traverses != NULL ? &c->traverses->first : NULL;
+	struct traverse **at = c->records->traverses != NULL ? &c->records->traverses->first : NULL;
 
 	while (at != NULL && *at != NULL) {
 		struct traverse *t = *at;
@@ -359,7 +359,7 @@ void traverse_client_gone(struct core *c, uint64_t client)
 		}
 		for (size_t i = 0; i < t->part_n; i++)
 			part_cancel(c, t, &t->part[i]);
-		traverse_drop(c->traverses, at);
+		traverse_drop(c->records->traverses, at);
 	}
 }
 
@@ -367,10 +367,10 @@ void traverse_db_closed(struct core *c, const struct db *db)
 {
 	struct traverse *t, *next;
 
-	if (c->traverses == NULL)
+	if (c->records->traverses == NULL)
 		return;
 	scan_db_closed(c, db->db_id);
-	for (t = c->traverses->first; t != NULL; t = next) {
+	for (t = c->records->traverses->first; t != NULL; t = next) {
 		next = t->next;
 		if (t->ask.db_id != db->db_id)
 			continue;
@@ -387,10 +387,10 @@ void traverse_activate(struct core *c)
 {
 	struct traverse *t, *next;
 
-	if (c->traverses == NULL)
+	if (c->records->traverses == NULL)
 		return;
 	scan_cancel_all(c);
-	for (t = c->traverses->first; t != NULL; t = next) {
+	for (t = c->records->traverses->first; t != NULL; t = next) {
 		next = t->next;
 		if (t->ask.is_patient && !t->has_told && t->why[0] == '\0')
 			traverse_rewind(c, t, true);
@@ -414,10 +414,10 @@ void traverse_tick(struct core *c)
 {
 	struct traverse *t, *next;
 
-	if (c->traverses == NULL || traverse_deadline(c) > core_now(c))
+	if (c->records->traverses == NULL || traverse_deadline(c) > core_now(c))
 		return;
 	scan_tick(c);
-	for (t = c->traverses->first; t != NULL; t = next) {
+	for (t = c->records->traverses->first; t != NULL; t = next) {
 		next = t->next;
 		for (size_t i = 0; i < t->part_n; i++) {
 			struct part *part = &t->part[i];
@@ -436,10 +436,10 @@ uint64_t traverse_deadline(const struct core *c)
 {
 	uint64_t first;
 
-	if (c->traverses == NULL)
+	if (c->records->traverses == NULL)
 		return UINT64_MAX;
 	first = scan_deadline(c);
-	for (const struct traverse *t = c->traverses->first; t != NULL; t = t->next)
+	for (const struct traverse *t = c->records->traverses->first; t != NULL; t = t->next)
 		for (size_t i = 0; i < t->part_n; i++)
 			if (part_deadline(t, &t->part[i]) < first)
 				first = part_deadline(t, &t->part[i]);
@@ -450,7 +450,8 @@ void core_traverse_waits(const struct core *c, uint64_t since_ms,
 			 void (*f)(void *arg, uint32_t db_id, const struct core_waiters *w),
 			 void *arg)
 {
-	const struct traverse *t = c->traverses != NULL ? c->traverses->first : NULL;
+	const struct traverse *t =
+	    c->records->traverses != NULL ? c->records->traverses->first : NULL;
 
 	for (; t != NULL; t = t->next) {
 		struct core_waiters w = { .calls = 1, .oldest_ms = since_ms };
@@ -471,12 +472,12 @@ void core_traverse_waits(const struct core *c, uint64_t since_ms,
 
 size_t traverse_count(const struct core *c)
 {
-	return c->traverses != NULL ? c->traverses->n : 0;
+	return c->records->traverses != NULL ? c->records->traverses->n : 0;
 }
 
 void traverse_free(struct core *c)
 {
-	struct traverses *a = c->traverses;
+	struct traverses *a = c->records->traverses;
 
 	if (a == NULL)
 		return;

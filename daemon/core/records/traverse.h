@@ -3,7 +3,7 @@
 #ifndef COTDB_CORE_TRAVERSE_H
 #define COTDB_CORE_TRAVERSE_H
 
-#include "daemon/core/internal.h"
+#include "record.h"
 
 /* What a packet holds at most, but for a record that is longer by itself */
 #define RECORDS_BYTES (64U * 1024U)

@@ -42,7 +42,7 @@ static struct candidate **candidate_find(struct vacuum *v, uint64_t hash, uint32
 
 static void candidate_enqueue(struct core *c, struct candidate *k, bool is_soon)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	struct candidate_queue *q = is_soon ? &v->soon : &v->resting;
 
 	k->is_soon = is_soon;
@@ -81,7 +81,7 @@ static void candidate_free(struct vacuum *v, struct candidate *k)
 static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct slice key,
 			  bool is_soon, bool is_orphan, bool is_fresh)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	const struct db *db = db_get(c, db_id);
 	struct candidate **at, *k;
 
@@ -139,7 +139,7 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 /* Out of the table while it is looked at */
 static struct candidate *candidate_take_due(struct core *c)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	struct candidate *k = v->soon.first != NULL ? v->soon.first : v->resting.first, **at;
 
 	if (k == NULL || k->due_ms > core_now(c))
@@ -153,7 +153,7 @@ static struct candidate *candidate_take_due(struct core *c)
 
 static void candidate_put_back(struct core *c, struct candidate *k)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	struct candidate **at;
 
 	if (++k->tries >= CANDIDATE_TRIES) {
@@ -186,7 +186,7 @@ static int candidate_order(const void *a, const void *b)
 
 static void vacuum_slice(struct core *c)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	struct candidate *k[VACUUM_SLICE];
 	size_t n = 0;
 
@@ -230,7 +230,7 @@ static const struct pass_reader vacuum_reader = { .records = vacuum_records };
 
 static void vacuum_pass_end(struct core *c)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 
 	pass_rewind(&v->pass);
 	v->pass.due_ms =
@@ -241,7 +241,7 @@ static void vacuum_pass_end(struct core *c)
 
 static void vacuum_pass_go_on(struct core *c)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	const struct core_traverse_read r = { .dmaster = CORE_UNKNOWN_PNN,
 					      .with_empty = true,
 					      .only_empty = true };
@@ -264,10 +264,10 @@ static void vacuum_pass_go_on(struct core *c)
 
 void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 
 	if (v == NULL) {
-		v = c->vacuum = core_alloc(sizeof(*v));
+		v = c->records->vacuum = core_alloc(sizeof(*v));
 		v->bucket = core_alloc(CANDIDATE_BUCKETS * sizeof(struct candidate *));
 		erase_init(v);
 	}
@@ -280,7 +280,7 @@ void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms)
 /* What was under way belonged to the old generation. What it has left is found by a pass. */
 void vacuum_activate(struct core *c)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 
 	if (v == NULL)
 		return;
@@ -294,7 +294,7 @@ void vacuum_activate(struct core *c)
  * about to. */
 void vacuum_db_closed(struct core *c, const struct db *db)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 
 	if (v == NULL)
 		return;
@@ -311,7 +311,7 @@ void vacuum_db_closed(struct core *c, const struct db *db)
  * leave asks for no orphan to be adopted, and gives nothing back. */
 static bool vacuum_may_work(const struct core *c)
 {
-	return c->vacuum != NULL && c->vacuum->interval_ms != 0 && c->is_active &&
+	return c->records->vacuum != NULL && c->records->vacuum->interval_ms != 0 && c->is_active &&
 	       !c->is_recovering && !c->is_frozen && !c->is_retired &&
 	       !c->node[c->self]->is_leaving;
 }
@@ -326,7 +326,7 @@ void vacuum_tick(struct core *c)
 
 uint64_t vacuum_deadline(const struct core *c)
 {
-	const struct vacuum *v = c->vacuum;
+	const struct vacuum *v = c->records->vacuum;
 	uint64_t t = UINT64_MAX;
 
 	if (!vacuum_may_work(c))
@@ -344,7 +344,7 @@ uint64_t vacuum_deadline(const struct core *c)
 
 void vacuum_free(struct core *c)
 {
-	struct vacuum *v = c->vacuum;
+	struct vacuum *v = c->records->vacuum;
 	struct candidate *k;
 
 	if (v == NULL)
@@ -358,5 +358,5 @@ void vacuum_free(struct core *c)
 	erase_free(v);
 	free(v->bucket);
 	free(v);
-	c->vacuum = NULL;
+	c->records->vacuum = NULL;
 }

@@ -3,7 +3,6 @@
 #ifndef COTDB_CORE_VACUUM_H
 #define COTDB_CORE_VACUUM_H
 
-#include "daemon/core/internal.h"
 #include "pass.h"
 
 #define VACUUM_SLICE 128U /* records that are looked at in one turn, and that a packet holds */

@@ -4,7 +4,7 @@
  * and those that wait for a chain lock (which a freeze holds, too). How many, and since when. And
  * which other nodes wait for this one: what keeps them waiting is known here only.
  */
-#include "daemon/core/internal.h"
+#include "record.h"
 
 static void waiting_add(struct core_waiting *w, uint64_t since_ms)
 {
@@ -15,8 +15,9 @@ static void waiting_add(struct core_waiting *w, uint64_t since_ms)
 void core_waiting(const struct core *c, struct core_waiting *w)
 {
 	*w = (struct core_waiting){ 0 };
-	for (size_t i = 0; i < c->keys.buckets; i++) {
-		for (const struct keystate *k = c->keys.bucket[i]; k != NULL; k = k->next) {
+	for (size_t i = 0; i < c->records->keys.buckets; i++) {
+		for (const struct keystate *k = c->records->keys.bucket[i]; k != NULL;
+		     k = k->next) {
 			for (const struct waiter *x = k->waiter_first; x != NULL; x = x->next)
 				waiting_add(w, x->since_ms);
 			for (const struct op *o = k->op_first; o != NULL; o = o->next)
@@ -50,7 +51,7 @@ static void waiters_add_packet(const struct core *c, struct core_waiters *w, con
 {
 	struct packet p;
 
-	if (o->generation != c->active_generation ||
+	if (o->generation != c->active.generation ||
 	    packet_decode(slice_of(o->data, o->len), &p) != 0)
 		return;
 	if (p.type != PACKET_FORWARD)
@@ -92,8 +93,9 @@ void core_waiting_each(const struct core *c, uint64_t since_ms,
 				 const struct core_waiters *w),
 		       void *arg)
 {
-	for (size_t i = 0; i < c->keys.buckets; i++) {
-		for (const struct keystate *k = c->keys.bucket[i]; k != NULL; k = k->next) {
+	for (size_t i = 0; i < c->records->keys.buckets; i++) {
+		for (const struct keystate *k = c->records->keys.bucket[i]; k != NULL;
+		     k = k->next) {
 			struct core_waiters w = { 0 };
 
 			waiters_of(c, k, &w);

@@ -23,7 +23,7 @@
  * generation.
  */
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "replica.h"
 
 struct candidate {
 	const struct member *source; /* the first that has it */
@@ -44,12 +44,12 @@ static const struct db_told *member_told(const struct member *m, uint32_t db_id)
 
 uint64_t choose_highest_seq(const struct core *c, const struct db *db)
 {
-	uint64_t seq = db->replica.content.seq;
+	uint64_t seq = db->replica->content.seq;
 
-	if (!db->replica.is_lost) /* all have the same content */
+	if (!db->replica->is_lost) /* all have the same content */
 		return seq;
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct db_told *t = member_told(&c->view.member[i], db->db_id);
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct db_told *t = member_told(&c->view->member[i], db->db_id);
 
 		if (t != NULL && t->content.seq > seq)
 			seq = t->content.seq;
@@ -82,8 +82,8 @@ static size_t candidates_find(const struct core *c, const struct db *db, uint32_
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 		const struct db_told *t = member_told(m, db->db_id);
 		struct candidate x = { .source = m, .past = &no_past };
 
@@ -162,8 +162,8 @@ static bool candidates_await(const struct core *c, uint32_t db_id, struct candid
 	for (const struct candidate *x = list; x < list + n; x++)
 		if (x->is_served)
 			return false;
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 		const struct db_told *t = member_told(m, db_id);
 
 		if (t != NULL && !m->is_planned && told_is_ahead(t, list, n)) {
@@ -187,25 +187,26 @@ static bool candidates_await(const struct core *c, uint32_t db_id, struct candid
 static void choice_recall(const struct core *c, const struct db *db, uint32_t newest,
 			  struct choice *x)
 {
-	for (size_t i = 0; i < c->view.n && newest != 0 && c->past_n > 0; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n && newest != 0 && c->membership->past_n > 0; i++) {
+		const struct member *m = &c->view->member[i];
 		const struct db_told *t = member_told(m, db->db_id);
 
 		if (m->active_generation != newest || t == NULL || t->is_behind ||
 		    !content_is_same(&t->content, &x->content) ||
-		    !incarnation_is_in(c->past, c->past_n,
+		    !incarnation_is_in(c->membership->past, c->membership->past_n,
 				       (struct incarnation){ m->pnn, m->boot_id }))
 			continue;
-		history_add(&x->past,
-			    (struct core_epoch){ c->config.past.generation,
-						 view_tag(c->past, c->past_n), CORE_EPOCH_ALL });
+		history_add(&x->past, (struct core_epoch){
+					  c->config.past.generation,
+					  view_tag(c->membership->past, c->membership->past_n),
+					  CORE_EPOCH_ALL });
 		return;
 	}
 }
 
 bool choose(struct core *c, const struct db *db, uint32_t newest, struct choice *choice)
 {
-	struct candidate *list = core_alloc((c->view.n + 1) * sizeof(*list));
+	struct candidate *list = core_alloc((c->view->n + 1) * sizeof(*list));
 	size_t n = candidates_find(c, db, newest, list);
 	bool by_name = !view_speaks(c, PROTOCOL_HISTORY);
 	struct core_awaited awaited;
@@ -237,15 +238,15 @@ static bool content_is_elsewhere(const struct core *c, const struct db *db)
 {
 	static const struct core_history none;
 
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 
 		for (size_t k = 0; k < m->dbs_n && member_got_lock(m); k++) {
 			const struct db_told *t = &m->dbs[k];
 
 			if (t->db_id == db->db_id && !t->content.is_damaged &&
 			    content_covers(&t->content, t->past != NULL ? t->past : &none,
-					   &db->replica.content))
+					   &db->replica->content))
 				return true;
 		}
 	}
@@ -254,10 +255,10 @@ static bool content_is_elsewhere(const struct core *c, const struct db *db)
 
 bool choose_is_all_elsewhere(const struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++) {
-		const struct db *db = c->db[i];
+	for (size_t i = 0; i < c->databases->n; i++) {
+		const struct db *db = c->databases->db[i];
 
-		if (db_is_replicated(db) && content_is_named(&db->replica.content) &&
+		if (db_is_replicated(db) && content_is_named(&db->replica->content) &&
 		    !content_is_elsewhere(c, db))
 			return false;
 	}

@@ -38,7 +38,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "replica.h"
 #include "lib/payload.h"
 
 #define COMMIT_RETRY_MS	  20
@@ -74,7 +74,7 @@ static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq
 
 static void commit_end(struct core *c, struct commit *m, int status, const char *text)
 {
-	struct commit **at = &c->commits;
+	struct commit **at = &c->replicas->commits;
 
 	while (*at != m)
 		at = &(*at)->next;
@@ -89,8 +89,8 @@ static void commit_end(struct core *c, struct commit *m, int status, const char 
 
 static void commit_send(struct core *c, const struct packet *p)
 {
-	for (size_t i = 0; i < c->active_n; i++)
-		packet_send(c, c->active[i].pnn, p);
+	for (size_t i = 0; i < c->active.n; i++)
+		packet_send(c, c->active.inc[i].pnn, p);
 }
 
 static void commit_tell(struct core *c, const struct commit *m, uint8_t type)
@@ -127,7 +127,7 @@ static void commit_await(struct commit *m)
 
 static const struct replica *commit_replica(const struct core *c, const struct commit *m)
 {
-	return &db_get(c, m->db_id)->replica;
+	return db_get(c, m->db_id)->replica;
 }
 
 /* This node holds another commit to the database, or is being sent others: they may be in the file
@@ -174,7 +174,7 @@ static void commit_raise(struct core *c, struct commit *m)
 /* Begins it if the view allows; it may wait for that */
 static void commit_begin(struct core *c, struct commit *m)
 {
-	if (!c->is_active || c->view.fsm.state != CORE_VIEW_ACTIVE)
+	if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE)
 		return;
 	if (m->aim == COMMIT_RAISES &&
 	    (commit_replica(c, m)->is_lost || commit_replica(c, m)->content.seq != m->seq)) {
@@ -195,14 +195,14 @@ static void commit_begin(struct core *c, struct commit *m)
 	}
 	/* What this node would decline is not even sent: the sessions have a limit, too */
 	if (commit_is_blocked(c, m) ||
-	    (!m->is_whole && m->len > PREPARED_BYTES - c->prepared_bytes)) {
+	    (!m->is_whole && m->len > PREPARED_BYTES - c->replicas->prepared_bytes)) {
 		commit_retry(c, m);
 		return;
 	}
 	if (commit_is_overtaken(c, m))
 		commit_raise(c, m);
 	commit_move(m, COMMIT_PREPARING);
-	m->id = ++c->commit_id;
+	m->id = ++c->replicas->commit_id;
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
 	m->retry_ms = UINT64_MAX;
 	commit_await(m);
@@ -249,7 +249,7 @@ static struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid
 			      "not a persistent or replicated database that is attached");
 		return NULL;
 	}
-	for (m = c->commits; m != NULL; m = m->next) {
+	for (m = c->replicas->commits; m != NULL; m = m->next) {
 		if (m->client != client && (m->db_id != db_id || m->is_orphan))
 			continue;
 		commit_refuse(c, client, reqid,
@@ -262,9 +262,9 @@ static struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid
 	m->db_id = db_id;
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
 	m->retry_ms = UINT64_MAX;
-	m->push_number = c->push_number;
-	m->next = c->commits;
-	c->commits = m;
+	m->push_number = c->records->push_number;
+	m->next = c->replicas->commits;
+	c->replicas->commits = m;
 	return m;
 }
 
@@ -335,7 +335,7 @@ void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_i
 	m = commit_new(c, client, reqid, db_id);
 	if (m == NULL)
 		return;
-	if (db_get(c, db_id)->replica.is_behind && !db_get(c, db_id)->replica.is_lost) {
+	if (db_get(c, db_id)->replica->is_behind && !db_get(c, db_id)->replica->is_lost) {
 		/* its sequence number would be counted from a content that is not the newest */
 		commit_end(c, m, COMMIT_REFUSED, "this node is still fetching the database");
 		return;
@@ -343,7 +343,7 @@ void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_i
 	m->is_whole = true;
 	if (whole_take(c, m, records) != 0)
 		commit_end(c, m, COMMIT_REFUSED, "malformed records");
-	else if (!c->is_active || c->view.fsm.state != CORE_VIEW_ACTIVE)
+	else if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE)
 		/* one that waits would have a sequence number of now */
 		commit_end(c, m, COMMIT_REFUSED, "the view of the cluster is changing");
 	else
@@ -359,7 +359,7 @@ int core_replace_lost(struct core *c, uint64_t client, uint32_t reqid, uint32_t 
 {
 	const struct db *db = db_get(c, db_id);
 
-	if (db == NULL || !db->replica.is_lost)
+	if (db == NULL || !db->replica->is_lost)
 		return -EEXIST;
 	core_replace(c, client, reqid, db_id, records);
 	return 0;
@@ -369,7 +369,7 @@ static void commit_multicast(struct core *c, const struct commit *m)
 {
 	struct writer w = mcast_begin(c, MCAST_COMMIT, 24);
 
-	writer_u32(&w, c->active_generation);
+	writer_u32(&w, c->active.generation);
 	writer_u32(&w, m->db_id);
 	writer_u64(&w, m->id);
 	mcast_send(c, &w);
@@ -377,8 +377,8 @@ static void commit_multicast(struct core *c, const struct commit *m)
 
 static void commit_note(const struct core *c, struct commit *m)
 {
-	m->decided = (struct core_content){ .generation = c->active_generation,
-					    .tag = c->active_tag,
+	m->decided = (struct core_content){ .generation = c->active.generation,
+					    .tag = c->active.tag,
 					    .seq = m->seq };
 }
 
@@ -393,7 +393,7 @@ static void commit_decide(struct core *c, struct commit *m)
 	commit_await(m);
 	if (!view_active_speak(c, PROTOCOL_DECIDED)) {
 		commit_multicast(c, m);
-	} else if (c->view.fsm.state == CORE_VIEW_ACTIVE) {
+	} else if (c->view->fsm.state == CORE_VIEW_ACTIVE) {
 		commit_note(c, m);
 		commit_tell(c, m, PACKET_DECIDED);
 	}
@@ -401,15 +401,15 @@ static void commit_decide(struct core *c, struct commit *m)
 
 void commit_pushed(struct core *c)
 {
-	for (struct commit *m = c->commits; m != NULL; m = m->next)
-		if (m->state == COMMIT_PREPARING && m->answered_n == c->active_n)
+	for (struct commit *m = c->replicas->commits; m != NULL; m = m->next)
+		if (m->state == COMMIT_PREPARING && m->answered_n == c->active.n)
 			commit_decide(c, m);
 }
 
 void commit_packet(struct core *c, uint32_t from, const struct packet *p)
 {
 	uint64_t bit = 1ULL << from % 64;
-	struct commit *m = c->commits;
+	struct commit *m = c->replicas->commits;
 	char text[160];
 
 	while (m != NULL && (m->id != p->id || m->db_id != p->db_id))
@@ -431,9 +431,9 @@ void commit_packet(struct core *c, uint32_t from, const struct packet *p)
 	m->has_answered[from / 64] |= bit;
 	m->answered_n++;
 	if (m->state == COMMIT_PREPARING) {
-		if (m->answered_n == c->active_n)
+		if (m->answered_n == c->active.n)
 			commit_decide(c, m);
-	} else if (m->answered_n == c->active_n) {
+	} else if (m->answered_n == c->active.n) {
 		commit_end(c, m,
 			   m->aim == COMMIT_RAISES    ? COMMIT_REFUSED
 			   : m->aim == COMMIT_SETTLES ? COMMIT_VIEW_CHANGED
@@ -451,12 +451,12 @@ static void commit_delivered(struct core *c, uint32_t from, uint32_t generation,
 	struct db *db = db_get(c, db_id);
 
 	/* All members have the same state of the view here: it only moves by what CPG delivers */
-	if (!c->is_active || c->view.fsm.state != CORE_VIEW_ACTIVE ||
-	    generation != c->active_generation)
+	if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE ||
+	    generation != c->active.generation)
 		return;
 	if (db == NULL || !db_is_replicated(db) || !c->node[from]->is_active)
 		return;
-	for (struct commit *m = c->commits; m != NULL; m = m->next)
+	for (struct commit *m = c->replicas->commits; m != NULL; m = m->next)
 		if (from == c->self && m->id == id && m->db_id == db_id)
 			commit_note(c, m);
 	replica_decided(c, from, db, id);
@@ -479,7 +479,7 @@ int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *
 /* A new generation: what was begun in the old one is over, and to be settled */
 void commit_activate(struct core *c)
 {
-	struct commit *m = c->commits, *next;
+	struct commit *m = c->replicas->commits, *next;
 
 	for (; m != NULL; m = next) {
 		next = m->next;
@@ -501,7 +501,7 @@ void commit_activate(struct core *c)
 
 void commit_client_gone(struct core *c, uint64_t client)
 {
-	struct commit *m = c->commits, *next;
+	struct commit *m = c->replicas->commits, *next;
 
 	for (; m != NULL; m = next) {
 		next = m->next;
@@ -521,7 +521,7 @@ bool core_is_committing(const struct core *c, uint64_t client)
 {
 	uint64_t now_ms = c->ops->now_ms(c->world);
 
-	for (const struct commit *m = c->commits; m != NULL; m = m->next)
+	for (const struct commit *m = c->replicas->commits; m != NULL; m = m->next)
 		if (m->client == client)
 			return !m->is_orphan || now_ms < m->orphan_until_ms;
 	return false;
@@ -538,7 +538,7 @@ static uint64_t commit_due(const struct commit *m)
 
 void commit_tick(struct core *c)
 {
-	struct commit *m = c->commits, *next;
+	struct commit *m = c->replicas->commits, *next;
 
 	for (; m != NULL; m = next) {
 		next = m->next;
@@ -564,7 +564,7 @@ uint64_t commit_deadline(const struct core *c)
 {
 	uint64_t t = UINT64_MAX;
 
-	for (const struct commit *m = c->commits; m != NULL; m = m->next)
+	for (const struct commit *m = c->replicas->commits; m != NULL; m = m->next)
 		if (commit_due(m) < t)
 			t = commit_due(m);
 	return t;
@@ -574,8 +574,8 @@ void commit_free(struct core *c)
 {
 	struct commit *m;
 
-	while ((m = c->commits) != NULL) {
-		c->commits = m->next;
+	while ((m = c->replicas->commits) != NULL) {
+		c->replicas->commits = m->next;
 		free(m->records);
 		free(m);
 	}

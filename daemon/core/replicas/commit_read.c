@@ -2,7 +2,7 @@
 /* commit_read.c: whether the records of a commit are well-formed, and the sequence number that they set */
 #include <errno.h>
 #include <string.h>
-#include "daemon/core/internal.h"
+#include "replica.h"
 #include "lib/payload.h"
 
 static int commit_record_read(struct cursor *s, struct ctdb_rec_data *r, bool *is_sequence)

@@ -5,7 +5,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "replica.h"
 
 /* Corosync takes up to 1 MiB in one piece */
 #define HISTORY_BYTES 262144
@@ -18,17 +18,17 @@ void db_history_send(struct core *c)
 		struct writer w = mcast_view(c, MCAST_HISTORY, size), head;
 		uint32_t n = 0;
 
-		writer_u64(&w, c->view.round);
+		writer_u64(&w, c->view->round);
 		head = w;
 		writer_u32(&w, 0);
-		for (; at < c->db_n && w.len < HISTORY_BYTES; at++) {
-			const struct replica *r = &c->db[at]->replica;
+		for (; at < c->databases->n && w.len < HISTORY_BYTES; at++) {
+			const struct replica *r = c->databases->db[at]->replica;
 
-			if (!db_is_replicated(c->db[at]) ||
+			if (!db_is_replicated(c->databases->db[at]) ||
 			    (r->past.n == 0 && !r->content.has_all &&
 			     !content_is_named(&r->awaited.content)))
 				continue;
-			writer_u32(&w, c->db[at]->db_id);
+			writer_u32(&w, c->databases->db[at]->db_id);
 			writer_u8(&w, r->content.has_all);
 			writer_u32(&w, r->awaited.source);
 			writer_u32(&w, r->awaited.content.generation);
@@ -40,27 +40,27 @@ void db_history_send(struct core *c)
 		writer_u32(&head, n);
 		if (n > 0)
 			mcast_send(c, &w);
-	} while (at < c->db_n);
+	} while (at < c->databases->n);
 }
 
 size_t db_state_size(const struct core *c)
 {
-	return c->db_n * (CORE_NAME_SIZE + 25);
+	return c->databases->n * (CORE_NAME_SIZE + 25);
 }
 
 void db_state_write(const struct core *c, struct writer *w)
 {
-	writer_u32(w, (uint32_t)c->db_n);
-	for (size_t i = 0; i < c->db_n; i++) {
-		const struct replica *r = &c->db[i]->replica;
+	writer_u32(w, (uint32_t)c->databases->n);
+	for (size_t i = 0; i < c->databases->n; i++) {
+		const struct replica *r = c->databases->db[i]->replica;
 
-		writer_u32(w, c->db[i]->flags);
-		writer_text(w, c->db[i]->name);
+		writer_u32(w, c->databases->db[i]->flags);
+		writer_text(w, c->databases->db[i]->name);
 		writer_u32(w, r->content.generation);
 		writer_u32(w, r->content.tag);
 		writer_u64(w, r->content.seq);
 		writer_u8(w, (uint8_t)(r->content.is_damaged | r->is_behind << 1 |
-				       wipe_is_told(c->db[i]) << 2));
+				       wipe_is_told(c->databases->db[i]) << 2));
 	}
 }
 

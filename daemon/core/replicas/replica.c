@@ -20,7 +20,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "replica.h"
 
 /* Until the decision has come it may be declined, aborted, or dropped with its generation */
 static const struct fsm_state prepared_states[] = {
@@ -41,16 +41,17 @@ static void prepared_move(struct prepared *w, enum prepared_state to)
 
 int replica_attach_status(const struct db *db)
 {
-	if (!db->replica.is_behind)
+	if (!db->replica->is_behind)
 		return 0;
-	return db->replica.is_lost ? -EUCLEAN : -EINPROGRESS;
+	return db->replica->is_lost ? -EUCLEAN : -EINPROGRESS;
 }
 
 void replica_opened(struct core *c, struct db *db)
 {
 	const struct core_content none = { 0 };
-	struct replica *r = &db->replica;
+	struct replica *r = core_alloc(sizeof(*r));
 
+	db->replica = r;
 	r->source = c->self;
 	if (!db_is_replicated(db))
 		return;
@@ -62,14 +63,14 @@ void replica_opened(struct core *c, struct db *db)
 	 * STATE is not in it: the view begins anew. */
 	r->is_behind = true;
 	r->source = CORE_UNKNOWN_PNN;
-	if (c->view.n > 0)
+	if (c->view->n > 0)
 		mcast_send_restart(c);
 }
 
 static void prepared_drop(struct core *c, struct prepared *w)
 {
 	prepared_move(w, PREPARED_NONE);
-	c->prepared_bytes -= w->len;
+	c->replicas->prepared_bytes -= w->len;
 	free(w->records);
 	*w = (struct prepared){ .state = PREPARED_NONE };
 }
@@ -77,13 +78,19 @@ static void prepared_drop(struct core *c, struct prepared *w)
 void replica_closed(struct core *c, const struct db *db)
 {
 	(void)c;
-	free(db->replica.prepared.records);
+	free(db->replica->prepared.records);
+	free(db->replica);
+}
+
+void replicas_init(struct core *c)
+{
+	c->replicas = core_alloc(sizeof(*c->replicas));
 }
 
 void replica_free_all(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n; i++)
-		replica_closed(c, c->db[i]);
+	for (size_t i = 0; i < c->databases->n; i++)
+		replica_closed(c, c->databases->db[i]);
 }
 
 static void replica_answer(struct core *c, uint32_t to, uint32_t db_id, uint64_t id, uint8_t type,
@@ -100,7 +107,7 @@ static void replica_answer(struct core *c, uint32_t to, uint32_t db_id, uint64_t
 
 static void prepared_decline(struct core *c, struct db *db, const char *why)
 {
-	struct prepared *w = &db->replica.prepared;
+	struct prepared *w = &db->replica->prepared;
 
 	replica_answer(c, w->coordinator, db->db_id, w->id, PACKET_DECLINED, why);
 	prepared_drop(c, w);
@@ -108,7 +115,7 @@ static void prepared_decline(struct core *c, struct db *db, const char *why)
 
 static void prepared_hold(struct core *c, struct db *db)
 {
-	struct prepared *w = &db->replica.prepared;
+	struct prepared *w = &db->replica->prepared;
 
 	prepared_move(w, PREPARED_HELD);
 	replica_answer(c, w->coordinator, db->db_id, w->id, PACKET_PREPARED, "");
@@ -117,7 +124,7 @@ static void prepared_hold(struct core *c, struct db *db)
 /* This node has the database: may the records be stored? */
 static void prepared_check(struct core *c, struct db *db)
 {
-	struct replica *r = &db->replica;
+	struct replica *r = db->replica;
 	struct prepared *w = &r->prepared;
 	uint64_t seq_rsn;
 
@@ -135,7 +142,7 @@ static void prepared_check(struct core *c, struct db *db)
 		return;
 	}
 	prepared_move(w, PREPARED_CHECKING);
-	w->ticket = ++c->ticket;
+	w->ticket = ++c->replicas->ticket;
 	c->ops->commit_check(c->world, db->db_id, w->ticket, slice_of(w->records, w->len),
 			     r->is_lost);
 }
@@ -144,12 +151,12 @@ static void prepared_check(struct core *c, struct db *db)
 static bool prepared_begin(struct core *c, uint32_t from, struct db *db, const struct packet *p,
 			   uint64_t len)
 {
-	struct prepared *w = &db->replica.prepared;
+	struct prepared *w = &db->replica->prepared;
 	const char *why = NULL;
 
 	if (w->state != PREPARED_NONE)
 		why = "another commit to this database is under way";
-	else if (len > CORE_MAX_COMMIT || len > PREPARED_BYTES - c->prepared_bytes)
+	else if (len > CORE_MAX_COMMIT || len > PREPARED_BYTES - c->replicas->prepared_bytes)
 		why = "too much waits to be committed";
 	if (why != NULL) {
 		replica_answer(c, from, db->db_id, p->id, PACKET_DECLINED, why);
@@ -161,13 +168,13 @@ static bool prepared_begin(struct core *c, uint32_t from, struct db *db, const s
 	w->is_whole = p->is_whole != 0;
 	w->len = len;
 	w->records = core_alloc(w->len + 1);
-	c->prepared_bytes += w->len;
+	c->replicas->prepared_bytes += w->len;
 	return true;
 }
 
 static void replica_prepare(struct core *c, uint32_t from, struct db *db, const struct packet *p)
 {
-	struct prepared *w = &db->replica.prepared;
+	struct prepared *w = &db->replica->prepared;
 	bool is_part = p->type == PACKET_PREPARE_PART;
 
 	if ((!is_part || p->is_first != 0) &&
@@ -186,16 +193,16 @@ static void replica_prepare(struct core *c, uint32_t from, struct db *db, const 
 		return;
 	prepared_move(w, PREPARED_WAITING);
 	/* a whole content is the way out when no member has a good copy */
-	if (!db->replica.is_behind || (db->replica.is_lost && w->is_whole))
+	if (!db->replica->is_behind || (db->replica->is_lost && w->is_whole))
 		prepared_check(c, db);
-	else if (db->replica.is_lost)
+	else if (db->replica->is_lost)
 		prepared_decline(c, db, "the database is not served: see cotdb status");
 }
 
 void core_commit_checked(struct core *c, uint32_t db_id, uint64_t ticket, int rc)
 {
 	struct db *db = db_get(c, db_id);
-	struct prepared *w = db != NULL ? &db->replica.prepared : NULL;
+	struct prepared *w = db != NULL ? &db->replica->prepared : NULL;
 
 	if (c->is_retired || w == NULL || w->state != PREPARED_CHECKING || w->ticket != ticket)
 		return;
@@ -225,8 +232,9 @@ void replica_failed(struct core *c, const struct db *db, enum reason why, const 
  * settled commit; commit.c). */
 static void replica_note(struct core *c, struct db *db)
 {
-	const struct core_epoch before = { c->before_generation, c->before_tag, CORE_EPOCH_ALL };
-	struct replica *r = &db->replica;
+	const struct core_epoch before = { c->active.before_generation, c->active.before_tag,
+					   CORE_EPOCH_ALL };
+	struct replica *r = db->replica;
 
 	r->coming_past = r->past;
 	if (r->is_lost) {
@@ -256,22 +264,22 @@ static void replica_note(struct core *c, struct db *db)
 
 static struct core_content prepared_becomes(const struct core *c, const struct prepared *w)
 {
-	return (struct core_content){ c->active_generation, c->active_tag, w->seq, false, true };
+	return (struct core_content){ c->active.generation, c->active.tag, w->seq, false, true };
 }
 
 /* A record that is missing counts as one with rsn 0 to the client that stores it next, and a member that still had its
  * header would decline that. So all members of a generation remove deleted records, or none does. */
 static void prepared_apply(struct core *c, struct db *db)
 {
-	struct replica *r = &db->replica;
+	struct replica *r = db->replica;
 	struct prepared *w = &r->prepared;
 	struct core_change change = { .records = slice_of(w->records, w->len),
 				      .is_whole = w->is_whole,
 				      .deletes = view_active_speak(c, PROTOCOL_DECIDED) };
 
 	prepared_move(w, PREPARED_APPLYING);
-	w->ticket = ++c->ticket;
-	c->writing_n++;
+	w->ticket = ++c->replicas->ticket;
+	c->membership->writing_n++;
 	r->coming = prepared_becomes(c, w);
 	replica_note(c, db);
 	change.generation = r->coming.generation;
@@ -281,7 +289,7 @@ static void prepared_apply(struct core *c, struct db *db)
 
 void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64_t id)
 {
-	const struct prepared *w = &db->replica.prepared;
+	const struct prepared *w = &db->replica->prepared;
 
 	if (w->state == PREPARED_HELD && w->coordinator == coordinator && w->id == id)
 		prepared_apply(c, db);
@@ -292,14 +300,14 @@ void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64
 
 void replica_written(struct core *c)
 {
-	if (--c->writing_n == 0)
+	if (--c->membership->writing_n == 0)
 		view_written(c);
 }
 
 void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc)
 {
 	struct db *db = db_get(c, db_id);
-	struct prepared *w = db != NULL ? &db->replica.prepared : NULL;
+	struct prepared *w = db != NULL ? &db->replica->prepared : NULL;
 
 	if (c->is_retired || w == NULL || w->state != PREPARED_APPLYING || w->ticket != ticket)
 		return;
@@ -307,11 +315,11 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 		replica_failed(c, db, store_reason(rc), "a commit cannot be written");
 		return;
 	}
-	db->replica.content = db->replica.coming;
-	db->replica.past = db->replica.coming_past;
+	db->replica->content = db->replica->coming;
+	db->replica->past = db->replica->coming_past;
 	replica_answer(c, w->coordinator, db_id, w->id, PACKET_APPLIED, "");
 	prepared_drop(c, w);
-	if (db->replica.is_lost)
+	if (db->replica->is_lost)
 		replica_is_in(c, db);
 	replica_written(c);
 	core_run(c);
@@ -321,7 +329,7 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 
 void replica_is_in(struct core *c, struct db *db)
 {
-	struct replica *r = &db->replica;
+	struct replica *r = db->replica;
 	bool was_behind = r->is_behind;
 
 	r->is_behind = r->is_lost = false;
@@ -336,7 +344,7 @@ void replica_is_in(struct core *c, struct db *db)
 
 static void replica_lose(struct core *c, struct db *db, const struct core_awaited *awaited)
 {
-	struct replica *r = &db->replica;
+	struct replica *r = db->replica;
 
 	r->is_behind = r->is_lost = true;
 	r->source = CORE_UNKNOWN_PNN;
@@ -359,7 +367,7 @@ static void replica_lose(struct core *c, struct db *db, const struct core_awaite
 
 static void replica_compare(struct core *c, struct db *db, uint32_t newest)
 {
-	struct replica *r = &db->replica;
+	struct replica *r = db->replica;
 	struct choice x;
 
 	if (!choose(c, db, newest, &x) || (r->is_behind && !choose_is_told(c, db))) {
@@ -382,8 +390,8 @@ static uint32_t plan_newest(const struct core *c)
 {
 	uint32_t newest = 0;
 
-	for (size_t i = 0; i < c->view.n; i++) {
-		const struct member *m = &c->view.member[i];
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
 
 		if (m->is_planned && m->active_generation > newest)
 			newest = m->active_generation;
@@ -395,9 +403,9 @@ static uint32_t plan_newest(const struct core *c)
  * decided without this member. */
 void replica_promise(struct core *c)
 {
-	for (size_t i = 0; i < c->db_n && view_member(c, c->self)->is_planned; i++) {
-		struct db *db = c->db[i];
-		const struct replica *r = &db->replica;
+	for (size_t i = 0; i < c->databases->n && view_member(c, c->self)->is_planned; i++) {
+		struct db *db = c->databases->db[i];
+		const struct replica *r = db->replica;
 		const struct core_content becomes = prepared_becomes(c, &r->prepared);
 		struct choice x;
 
@@ -411,13 +419,13 @@ void replica_activate(struct core *c)
 {
 	uint32_t newest = plan_newest(c);
 
-	for (size_t i = 0; i < c->db_n; i++) {
-		struct db *db = c->db[i];
+	for (size_t i = 0; i < c->databases->n; i++) {
+		struct db *db = c->databases->db[i];
 
 		if (!db_is_replicated(db))
 			continue;
-		if (db->replica.prepared.state != PREPARED_NONE)
-			prepared_drop(c, &db->replica.prepared);
+		if (db->replica->prepared.state != PREPARED_NONE)
+			prepared_drop(c, &db->replica->prepared);
 		replica_compare(c, db, newest);
 	}
 }
@@ -427,7 +435,7 @@ void replica_activate(struct core *c)
 void replica_packet(struct core *c, uint32_t from, const struct packet *p)
 {
 	struct db *db = db_get(c, p->db_id);
-	struct prepared *w = &db->replica.prepared;
+	struct prepared *w = &db->replica->prepared;
 
 	if (!db_is_replicated(db)) {
 		replica_answer(c, from, p->db_id, p->id, PACKET_DECLINED,
@@ -441,7 +449,7 @@ void replica_packet(struct core *c, uint32_t from, const struct packet *p)
 		break;
 	case PACKET_DECIDED:
 		/* Later, STATE has told what the file holds */
-		if (c->view.fsm.state == CORE_VIEW_ACTIVE)
+		if (c->view->fsm.state == CORE_VIEW_ACTIVE)
 			replica_decided(c, from, db, p->id);
 		break;
 	case PACKET_ABORT:

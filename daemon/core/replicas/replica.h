@@ -1,9 +1,43 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* replica.h: commits, and which content counts when members differ; part of internal.h */
+/* replica.h: commits, and which content counts when members differ */
 #ifndef COTDB_CORE_REPLICA_H
 #define COTDB_CORE_REPLICA_H
 
-#include "daemon/core/databases/db.h"
+#include "daemon/core/records/record.h"
+
+/* ---- a database of which every member has all ---- */
+
+/* A commit that this member was asked to hold, or does. One for each database. replica.c has the moves. */
+enum prepared_state {
+	PREPARED_NONE,	   /* the member holds no commit */
+	PREPARED_COMING,   /* PREPARE comes in parts */
+	PREPARED_WAITING,  /* PREPARE has come; waits until this node has the database itself */
+	PREPARED_CHECKING, /* a worker compares the records with the file */
+	PREPARED_HELD,	   /* the member has answered PREPARED */
+	PREPARED_APPLYING, /* the decision has come; a worker stores the records */
+};
+struct prepared {
+	enum prepared_state state;
+	uint32_t coordinator;
+	uint64_t id, ticket, seq;
+	bool is_whole; /* the records replace all that is there */
+	uint8_t *records;
+	size_t len, has_len; /* of all, and of what has come */
+};
+struct replica {
+	struct core_content content; /* of the file */
+	bool is_behind;		     /* others have another content: it is fetched */
+	bool is_lost;		     /* ... but no member has a good one */
+	bool is_writing;	     /* it has come, and is being written */
+	uint32_t source;
+	struct core_content coming; /* what source has, or what is being applied leads to */
+	struct core_history past, coming_past; /* of the two */
+	uint64_t cookie;
+	/* This one was to take the file's place, and has not come yet: nothing older is served
+	 * instead. Its generation and tag are 0: none is awaited */
+	struct core_awaited awaited;
+	struct prepared prepared;
+};
 
 /* ---- commit.c: commits of this node's clients ---- */
 
@@ -39,6 +73,12 @@ struct commit {
 	size_t len, size; /* in use, and there */
 };
 
+struct replicas {
+	struct commit *commits;
+	uint64_t commit_id, ticket;
+	size_t prepared_bytes;
+};
+
 /* choose.c */
 struct choice {
 	uint32_t source; /* who has it */
@@ -64,6 +104,7 @@ int db_state_read(struct member *m, struct cursor *s);
 int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
 
 /* replica.c */
+void replicas_init(struct core *c);
 int replica_attach_status(const struct db *db); /* as parts_attach_status() */
 void replica_opened(struct core *c, struct db *db);
 void replica_promise(
@@ -76,7 +117,7 @@ void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
 void replica_is_in(struct core *c, struct db *db); /* this node has the content that counts */
-void replica_written(struct core *c);		   /* one of c->writing_n has ended */
+void replica_written(struct core *c);		   /* one of c->membership->writing_n has ended */
 /* This node cannot have what the others have: it retires */
 void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what);
 

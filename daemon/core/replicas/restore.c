@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/core/core_restore.h"
-#include "daemon/core/membership/fsm.h"
+#include "daemon/core/fsm.h"
 
 #define IDLE_MS 60000U
 

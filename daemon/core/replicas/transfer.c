@@ -5,7 +5,7 @@
  * generation.
  */
 #include <errno.h>
-#include "daemon/core/internal.h"
+#include "replica.h"
 
 static bool node_paces(const struct core *c, uint32_t pnn)
 {
@@ -16,14 +16,15 @@ static bool node_paces(const struct core *c, uint32_t pnn)
 void transfer_begin(struct core *c, struct db *db, uint32_t source)
 {
 	struct packet p = { .type = PACKET_PULL, .db_id = db->db_id };
-	struct replica *r = &db->replica;
+	struct replica *r = db->replica;
 
 	r->is_behind = true;
 	r->is_lost = false;
 	r->source = source;
 	if ((db->flags & DB_PERSISTENT) != 0)
 		r->awaited = (struct core_awaited){ r->coming, source };
-	r->cookie = p.cookie = (uint64_t)c->active_generation << 32 | (uint32_t)++c->ticket;
+	r->cookie = p.cookie =
+	    (uint64_t)c->active.generation << 32 | (uint32_t)++c->replicas->ticket;
 	core_log(c, CORE_LOG_NOTICE,
 		 "a database is fetched from another node | db=%s node=%s(%u) mine=%u.%llu%s "
 		 "its=%u.%llu",
@@ -37,10 +38,10 @@ void transfer_begin(struct core *c, struct db *db, uint32_t source)
  * not lost with it. */
 static void transfer_write(struct core *c, struct db *db)
 {
-	struct replica *r = &db->replica;
+	struct replica *r = db->replica;
 
 	r->is_writing = true;
-	c->writing_n++;
+	c->membership->writing_n++;
 	c->ops->history_note(c->world, db->db_id, r->coming.generation, r->coming.tag,
 			     &r->coming_past);
 	if (r->content.is_damaged || content_covers(&r->coming, &r->coming_past, &r->content))
@@ -56,7 +57,7 @@ static void transfer_write(struct core *c, struct db *db)
 
 bool core_transfer_is_wanted(const struct core *c, uint64_t cookie)
 {
-	return !c->is_retired && cookie >> 32 == c->active_generation;
+	return !c->is_retired && cookie >> 32 == c->active.generation;
 }
 
 int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to, uint64_t cookie,
@@ -79,12 +80,12 @@ int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to, uint64_t coo
 static bool transfer_goes_on(const struct core *c, const struct replica *r, uint64_t cookie)
 {
 	return r->is_behind && !r->is_lost && !r->is_writing && r->cookie == cookie &&
-	       c->view.fsm.state == CORE_VIEW_ACTIVE;
+	       c->view->fsm.state == CORE_VIEW_ACTIVE;
 }
 
 static void transfer_part_in(struct core *c, uint32_t from, struct db *db, const struct packet *p)
 {
-	if (db->replica.source != from || !transfer_goes_on(c, &db->replica, p->cookie) ||
+	if (db->replica->source != from || !transfer_goes_on(c, db->replica, p->cookie) ||
 	    (p->is_last != 0 && c->ops->transfer_prepare(c->world, db->db_id, p->cookie, p->data)))
 		return;
 	if (p->is_last != 0)
@@ -96,7 +97,7 @@ void core_transfer_prepared(struct core *c, uint32_t db_id, uint64_t cookie)
 {
 	struct db *db = db_get(c, db_id);
 
-	if (c->is_retired || db == NULL || !transfer_goes_on(c, &db->replica, cookie))
+	if (c->is_retired || db == NULL || !transfer_goes_on(c, db->replica, cookie))
 		return;
 	transfer_write(c, db);
 	c->ops->transfer_receive(c->world, db_id, cookie, slice_of("", 0), true);
@@ -108,7 +109,7 @@ void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64
 		.type = PACKET_TAKEN, .db_id = db_id, .cookie = cookie, .bytes = bytes
 	};
 	const struct db *db = db_get(c, db_id);
-	const struct replica *r = db != NULL ? &db->replica : NULL;
+	const struct replica *r = db != NULL ? db->replica : NULL;
 
 	if (r != NULL && r->is_behind && !r->is_lost && r->cookie == cookie &&
 	    core_transfer_is_wanted(c, cookie) && node_paces(c, r->source))
@@ -118,7 +119,7 @@ void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64
 void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int rc)
 {
 	struct db *db = db_get(c, db_id);
-	struct replica *r = db != NULL ? &db->replica : NULL;
+	struct replica *r = db != NULL ? db->replica : NULL;
 
 	if (c->is_retired || r == NULL || !r->is_writing || r->cookie != cookie)
 		return;
@@ -145,6 +146,6 @@ void transfer_packet(struct core *c, uint32_t from, struct db *db, const struct 
 		transfer_part_in(c, from, db, p);
 	else if (p->type == PACKET_TAKEN)
 		c->ops->transfer_taken(c->world, p->db_id, from, p->cookie, p->bytes);
-	else if (!db->replica.is_behind)
+	else if (!db->replica->is_behind)
 		c->ops->transfer_send(c->world, p->db_id, from, p->cookie, node_paces(c, from));
 }

@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include "daemon/core/internal.h"
 
 enum roster_own { ROSTER_OWN_UNKNOWN, ROSTER_OWN_RUNS, ROSTER_OWN_NONE };
 

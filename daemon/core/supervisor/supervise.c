@@ -25,7 +25,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/core/membership/fsm.h"
+#include "daemon/core/fsm.h"
 
 #define RESTARTS_MAX	 256U /* a limit above this is taken for this */
 #define BACKOFF_FIRST_MS 250U

@@ -6,14 +6,27 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "daemon/common/fatal.h"
-#include "daemon/core/internal.h"
+#include "wire.h"
+
+void wire_init(struct core *c)
+{
+	c->wire = core_alloc(sizeof(*c->wire));
+	c->wire->sessions.due_ms = UINT64_MAX;
+}
+
+void wire_free(struct core *c)
+{
+	free(c->wire->loop.buf);
+	free(c->wire->looping.buf);
+	free(c->wire);
+}
 
 /* It may be too late for a packet to this node itself, too */
 static bool packet_counts(const struct core *c, const struct packet *p)
 {
 	if (!packet_is_of_generation(p->type))
 		return true;
-	return p->generation == c->active_generation && !parts_is_past(c, p);
+	return p->generation == c->active.generation && !parts_is_past(c, p);
 }
 
 /* After a large commit */
@@ -27,16 +40,16 @@ static void loop_shrink(struct loop *l)
 
 void core_run(struct core *c)
 {
-	if (c->is_looping)
+	if (c->wire->is_looping)
 		return;
-	c->is_looping = true;
-	while (c->loop.len > 0) {
-		struct loop now = c->loop;
+	c->wire->is_looping = true;
+	while (c->wire->loop.len > 0) {
+		struct loop now = c->wire->loop;
 		struct packet p;
 
-		c->loop = c->looping; /* what is sent from now on goes there */
-		c->looping = now;
-		c->loop.len = 0;
+		c->wire->loop = c->wire->looping; /* what is sent from now on goes there */
+		c->wire->looping = now;
+		c->wire->loop.len = 0;
 		for (size_t at = 0; at < now.len; at += p.raw.len) {
 			uint32_t len;
 
@@ -47,9 +60,9 @@ void core_run(struct core *c)
 				parts_packet(c, c->self, &p);
 		}
 	}
-	c->is_looping = false;
-	loop_shrink(&c->loop);
-	loop_shrink(&c->looping);
+	c->wire->is_looping = false;
+	loop_shrink(&c->wire->loop);
+	loop_shrink(&c->wire->looping);
 }
 
 int core_peer_input(struct core *c, uint32_t pnn, struct slice raw)
@@ -76,11 +89,11 @@ int core_peer_input(struct core *c, uint32_t pnn, struct slice raw)
 	/* R1: what belongs to a generation that we have not activated yet waits, and with it all
 	 * behind it; and so does what concerns a database that is about to be attached */
 	if (packet_is_of_generation(p.type)) {
-		if (p.generation > c->active_generation) {
+		if (p.generation > c->active.generation) {
 			n->is_held = true;
 			return CORE_HOLD;
 		}
-		if (p.generation == c->active_generation && packet_is_of_database(p.type) &&
+		if (p.generation == c->active.generation && packet_is_of_database(p.type) &&
 		    !parts_is_past(c, &p) && !parts_has_db(c, p.db_id)) {
 			n->is_held = true;
 			return CORE_HOLD;
@@ -91,7 +104,7 @@ int core_peer_input(struct core *c, uint32_t pnn, struct slice raw)
 	is_much_untold = session_received(c, s, raw.len);
 	c->count.packets_received++;
 	if (packet_is_of_generation(p.type) &&
-	    (p.generation != c->active_generation || parts_is_past(c, &p) || !c->is_active ||
+	    (p.generation != c->active.generation || parts_is_past(c, &p) || !c->is_active ||
 	     !n->is_active))
 		return CORE_TAKEN;
 	parts_packet(c, pnn, &p);

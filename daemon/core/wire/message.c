@@ -7,7 +7,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "wire.h"
 
 /* Of a srvid or a client */
 static size_t bucket_of(uint64_t id)
@@ -21,8 +21,8 @@ void core_register(struct core *c, uint64_t client, uint64_t srvid)
 
 	r->srvid = srvid;
 	r->client = client;
-	r->at = &c->srvid[bucket_of(srvid)];
-	r->at_of_client = &c->registered[bucket_of(client)];
+	r->at = &c->wire->srvid[bucket_of(srvid)];
+	r->at_of_client = &c->wire->registered[bucket_of(client)];
 	r->next = *r->at;
 	r->next_of_client = *r->at_of_client;
 	if (r->next != NULL)
@@ -45,7 +45,7 @@ static void registration_free(struct registration *r)
 
 static struct registration *registration_find(const struct core *c, uint64_t client, uint64_t srvid)
 {
-	struct registration *r = c->registered[bucket_of(client)];
+	struct registration *r = c->wire->registered[bucket_of(client)];
 
 	while (r != NULL && (r->srvid != srvid || r->client != client))
 		r = r->next_of_client;
@@ -69,7 +69,7 @@ bool core_is_registered(const struct core *c, uint64_t client, uint64_t srvid)
 
 void message_client_gone(struct core *c, uint64_t client)
 {
-	struct registration *r = c->registered[bucket_of(client)], *next;
+	struct registration *r = c->wire->registered[bucket_of(client)], *next;
 
 	for (; r != NULL; r = next) {
 		next = r->next_of_client;
@@ -81,13 +81,14 @@ void message_client_gone(struct core *c, uint64_t client)
 void message_free(struct core *c)
 {
 	for (size_t i = 0; i < SRVID_BUCKETS; i++)
-		while (c->srvid[i] != NULL)
-			registration_free(c->srvid[i]);
+		while (c->wire->srvid[i] != NULL)
+			registration_free(c->wire->srvid[i]);
 }
 
 static void deliver_to(struct core *c, uint64_t registered, uint64_t srvid, struct slice data)
 {
-	for (const struct registration *r = c->srvid[bucket_of(registered)]; r != NULL; r = r->next)
+	for (const struct registration *r = c->wire->srvid[bucket_of(registered)]; r != NULL;
+	     r = r->next)
 		if (r->srvid == registered)
 			c->ops->message(c->world, r->client, srvid, data);
 }
@@ -119,11 +120,11 @@ int core_message(struct core *c, uint32_t dest, uint64_t srvid, struct slice dat
 	if (dest == CORE_CURRENT_NODE || dest == c->self) {
 		packet_send(c, c->self, &p);
 	} else if (dest == CORE_BROADCAST_ACTIVE) {
-		for (size_t i = 0; i < c->active_n && c->is_active; i++)
-			packet_send(c, c->active[i].pnn, &p);
+		for (size_t i = 0; i < c->active.n && c->is_active; i++)
+			packet_send(c, c->active.inc[i].pnn, &p);
 	} else if (dest == CORE_BROADCAST_ALL || dest == CORE_BROADCAST_CONNECTED) {
-		for (size_t i = 0; i < c->view.n; i++)
-			packet_send(c, c->view.member[i].pnn, &p);
+		for (uint32_t i = 0; parts_member(c, i) != CORE_UNKNOWN_PNN; i++)
+			packet_send(c, parts_member(c, i), &p);
 	} else {
 		packet_send(c, dest, &p);
 	}

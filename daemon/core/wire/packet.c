@@ -8,7 +8,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "wire.h"
 
 enum { OF_NOTHING, OF_GENERATION, OF_DATABASE };
 
@@ -96,7 +96,7 @@ static void packet_encode(const struct core *c, struct writer *w, const struct p
 	writer_u32(w, 0);
 	writer_u8(w, p->type);
 	writer_zero(w, 3);
-	writer_u32(w, packet_is_of_generation(p->type) ? c->active_generation : 0);
+	writer_u32(w, packet_is_of_generation(p->type) ? c->active.generation : 0);
 	writer_u32(w, 0);
 	writer_u64(w, seq);
 	writer_u64(w, ack);
@@ -134,7 +134,7 @@ void packet_prepare(struct core *c, struct node *n, const struct packet *p, stru
  * re-enters */
 static void packet_loop(struct core *c, const struct packet *p)
 {
-	struct loop *l = &c->loop;
+	struct loop *l = &c->wire->loop;
 	size_t need = packet_size(p);
 	struct writer w;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* packet.h: what travels between two members, and the stream that it travels in; part of internal.h */
+/* packet.h: what travels between two members */
 #ifndef COTDB_CORE_PACKET_H
 #define COTDB_CORE_PACKET_H
 
@@ -19,35 +19,6 @@ struct node;
 	9 /* ... know DECIDED, PREPARE_PART and TAKEN, and remove deleted records */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
-
-/* ---- session.c ---- */
-
-/* What has to reach a peer, and how far it and we have come. A linear buffer: [acked, sent) is
- * kept for a resend, [sent, end) waits for the link. Offsets are into buf. */
-struct session {
-	uint8_t *buf;
-	size_t size, acked, sent, end;
-	uint64_t next_seq;     /* of the next packet */
-	uint64_t acked_seq;    /* the peer has it, and so have we let go of it */
-	uint64_t received_seq; /* of the peer's packets, the last one taken */
-	size_t untold_bytes;
-	uint64_t ack_due_ms; /* UINT64_MAX: none is due */
-	/* probe.c: the last PROBE; when the last ECHO was sent; whether one was answered over this connection */
-	uint64_t probe_seq, echo_ms;
-	bool awaits_echo, has_echoed;
-};
-
-/* session.c */
-void session_reset(struct session *s);
-void session_free(struct session *s);
-struct writer session_begin(struct session *s, size_t max);
-void session_commit(struct core *c, struct node *n, const struct writer *w);
-void session_acked(struct session *s, uint64_t seq);
-int session_resume(struct core *c, struct session *s, uint64_t peer_received);
-void session_due(struct core *c, uint64_t ms); /* core_tick() has to look at the sessions then */
-bool session_is_congested(const struct session *s);
-bool session_received(struct core *c, struct session *s, size_t len);
-void session_tick(struct core *c, struct node *n);
 
 /* The node that asks for a record, by its pnn, with this bit when a copy to read would do */
 #define ORIG_READONLY 0x80000000U

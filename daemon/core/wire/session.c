@@ -12,7 +12,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/core/internal.h"
+#include "wire.h"
 
 #define SESSION_LIMIT	(1024UL << 20)
 #define SEQ_OFFSET	16
@@ -39,8 +39,8 @@ bool session_is_congested(const struct session *s)
 
 void session_due(struct core *c, uint64_t ms)
 {
-	if (ms < c->sessions.due_ms)
-		c->sessions.due_ms = ms;
+	if (ms < c->wire->sessions.due_ms)
+		c->wire->sessions.due_ms = ms;
 }
 
 /* Room for max bytes behind end; what is acknowledged makes way */
@@ -78,7 +78,7 @@ void session_commit(struct core *c, struct node *n, const struct writer *w)
 	s->untold_bytes = 0;
 	s->ack_due_ms = UINT64_MAX;
 	c->count.packets_sent++;
-	c->sessions.may_be_congested |= session_is_congested(s);
+	c->wire->sessions.may_be_congested |= session_is_congested(s);
 	if (s->end - s->acked > SESSION_LIMIT && !c->is_retired) {
 		core_log(c, CORE_LOG_ERROR,
 			 "a peer takes nothing, and too much waits for it | peer=%u bytes=%zu",
@@ -162,7 +162,7 @@ int session_resume(struct core *c, struct session *s, uint64_t peer_received)
 	s->sent = s->end;
 	session_acked(s, peer_received);
 	s->sent = s->acked;
-	c->sessions.may_be_congested |= session_is_congested(s);
+	c->wire->sessions.may_be_congested |= session_is_congested(s);
 	return 0;
 }
 
@@ -186,13 +186,13 @@ bool core_is_peer_congested(const struct core *c, uint32_t pnn)
 
 bool core_is_congested(const struct core *c)
 {
-	for (size_t i = 0; c->sessions.may_be_congested && i < c->active_n; i++) {
-		const struct node *n = c->node[c->active[i].pnn];
+	for (size_t i = 0; c->wire->sessions.may_be_congested && i < c->active.n; i++) {
+		const struct node *n = c->node[c->active.inc[i].pnn];
 
 		if (n != NULL && session_is_congested(&n->session))
 			return true;
 	}
-	return c->sessions.is_held_up;
+	return c->wire->sessions.is_held_up;
 }
 
 uint64_t core_peer_received(const struct core *c, uint32_t pnn)

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* content.h: what the core needs of content.c, besides what core_types.h has for everyone */
+#ifndef COTDB_CORE_CONTENT_H
+#define COTDB_CORE_CONTENT_H
+
+#include "core_types.h"
+
+/* False: it has no name that others could be told from */
+bool content_is_named(const struct core_content *a);
+void history_add(struct core_history *past, struct core_epoch e);
+/* a is to be followed by a content of another generation: past, which was a's, becomes that one's
+ */
+void history_next(struct core_history *past, const struct core_content *a);
+
+#endif

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* node.h: what this node knows of a node of the cluster, which may be itself */
+#ifndef COTDB_CORE_NODE_H
+#define COTDB_CORE_NODE_H
+
+#include "core_types.h"
+
+/* What has to reach a peer, and how far it and we have come. A linear buffer: [acked, sent) is
+ * kept for a resend, [sent, end) waits for the link. Offsets are into buf. */
+struct session {
+	uint8_t *buf;
+	size_t size, acked, sent, end;
+	uint64_t next_seq;     /* of the next packet */
+	uint64_t acked_seq;    /* the peer has it, and so have we let go of it */
+	uint64_t received_seq; /* of the peer's packets, the last one taken */
+	size_t untold_bytes;
+	uint64_t ack_due_ms; /* UINT64_MAX: none is due */
+	/* probe.c: the last PROBE; when the last ECHO was sent; whether one was answered over this connection */
+	uint64_t probe_seq, echo_ms;
+	bool awaits_echo, has_echoed;
+};
+
+struct node {
+	uint32_t pnn;
+	uint64_t boot_id;	  /* 0: no STATE seen yet */
+	uint64_t started_boot_id; /* what its supervisor has started last */
+	char name[CORE_NAME_SIZE];
+	char address[CORE_NAME_SIZE];
+	uint16_t port;
+	uint32_t protocol_max; /* in its last STATE */
+	bool is_member, is_active, is_connected, has_supervisor, is_untold, is_held;
+	bool is_in_ring;     /* corosync's */
+	bool is_fence_asked; /* with quorum ever since */
+	bool is_draining;    /* as it has reported in this generation (drain.c) */
+	uint32_t
+	    protocol; /* the newest that it knows, as STATE reported when this generation began */
+	bool is_leaving;      /* ... and that it is about to go: it gets no records any more */
+	enum reason kept_out; /* REASON_NONE unless the last ACTIVATE left it out */
+	uint64_t silent_ms;   /* a member without a link: when to log that (again) */
+	/* link.c: when data last went to it; how much it had acknowledged at the last look; when its link came
+	 * up; since when it reports that we do not answer, 0: it does not */
+	uint64_t moved_ms, looked_seq, up_ms, named_ms;
+	struct session session;
+};
+static inline bool node_is_there(const struct node *n)
+{
+	return n != NULL && n->is_active && n->is_member;
+}
+/* Whether a record may go to it */
+static inline bool node_takes_records(const struct node *n)
+{
+	return node_is_there(n) && !n->is_leaving;
+}
+
+#endif

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* wire.h: the lowest layer of the core: sessions with other nodes, packets to this node itself, clients' messages */
+#ifndef COTDB_CORE_WIRE_H
+#define COTDB_CORE_WIRE_H
+
+#include "daemon/core/base.h"
+#include "packet.h"
+
+/* In a list by srvid and in one by client; at: what points to it there */
+struct registration {
+	struct registration *next, **at, *next_of_client, **at_of_client;
+	uint64_t srvid, client;
+};
+#define SRVID_BUCKETS 4096
+
+struct loop { /* packets to this node itself: [0, len) waits, in order */
+	uint8_t *buf;
+	size_t size, len;
+};
+
+struct wire {
+	struct loop loop, looping; /* filled while the other is worked off */
+	bool is_looping;
+	struct {		       /* all of them: session.c */
+		uint64_t due_ms;       /* when core_tick() has to look at them, or before */
+		bool may_be_congested; /* false: none is */
+		bool is_held_up;       /* by the records that clients have pushed: push_queue.c */
+	} sessions;
+	struct registration *srvid[SRVID_BUCKETS];
+	struct registration *registered[SRVID_BUCKETS]; /* by client */
+};
+
+/* input.c */
+void wire_init(struct core *c);
+void wire_free(struct core *c);
+void core_run(struct core *c); /* handles the packets to this node; at the end of every event */
+
+/* session.c */
+void session_reset(struct session *s);
+void session_free(struct session *s);
+struct writer session_begin(struct session *s, size_t max);
+void session_commit(struct core *c, struct node *n, const struct writer *w);
+void session_acked(struct session *s, uint64_t seq);
+int session_resume(struct core *c, struct session *s, uint64_t peer_received);
+void session_due(struct core *c, uint64_t ms); /* core_tick() has to look at the sessions then */
+bool session_is_congested(const struct session *s);
+bool session_received(struct core *c, struct session *s, size_t len);
+void session_tick(struct core *c, struct node *n);
+
+/* message.c */
+void message_deliver(struct core *c, uint64_t srvid, struct slice data);
+void message_packet(struct core *c, uint32_t from, const struct packet *p);
+void message_foreign(struct core *c, uint32_t from, const struct packet *p);
+void message_client_gone(struct core *c, uint64_t client);
+void message_free(struct core *c);
+
+#endif
