@@ -11,6 +11,7 @@ libcommon_a_SOURCES = \
 	daemon/common/ipc.c daemon/common/ipc.h \
 	daemon/common/link_attribute.h \
 	daemon/common/kept.c daemon/common/kept.h \
+	daemon/common/list.h \
 	daemon/common/log.c daemon/common/log.h \
 	daemon/common/log_qb.c \
 	daemon/common/loop.c daemon/common/loop.h \

@@ -19,6 +19,7 @@
 #define COTDB_CORE_BASE_H
 
 #include "core.h"
+#include "daemon/common/list.h"
 #include "node.h"
 #include "parts.h"
 

@@ -272,11 +272,11 @@ int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
 
 void core_commit_waits(const struct core *c, uint64_t client, struct core_waiters *w)
 {
-	const struct commit *m = c->replicas->commits;
+	const struct commit *m = LIST_FIRST(&c->replicas->commits);
 
 	*w = (struct core_waiters){ 0 };
 	while (m != NULL && m->client != client)
-		m = m->next;
+		m = LIST_NEXT(m, link);
 	for (size_t i = 0; m != NULL && m->state != COMMIT_WAITING && i < c->active.n; i++) {
 		uint32_t pnn = c->active.inc[i].pnn;
 

@@ -196,9 +196,8 @@ static void test_crowd(void **state)
 	assert_int_equal(w.header.dmaster, 1);
 	later(&w, 2); /* the others wait for it again */
 	assert_int_equal(w.replies, 6);
-	assert_true(
-	    keystate_find(c, core_hash(call.db_id, call.key), call.db_id, call.key)->waiter_first !=
-	    NULL);
+	assert_false(TAILQ_EMPTY(
+	    &keystate_find(c, core_hash(call.db_id, call.key), call.db_id, call.key)->waiters));
 	core_free(c);
 }
 

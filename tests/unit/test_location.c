@@ -95,7 +95,7 @@ static void test_closed_and_reset(void **state)
 	location_offer(c, DB, key_of(text, MANY), 1, 7);
 	location_reset(c);
 	assert_int_equal(c->records->locations.n, 0);
-	assert_null(c->records->locations.names);
+	assert_true(LIST_EMPTY(&c->records->locations.names));
 	assert_null(location_known(c, DB, key_of(text, 1)));
 	fill(c);
 	core_free(c);
@@ -133,7 +133,7 @@ static void test_orphans_while_growing(void **state)
 
 		assert_true(l != NULL && l->is_definitive && !l->is_named && l->holder == 0);
 	}
-	assert_null(c->records->locations.names);
+	assert_true(LIST_EMPTY(&c->records->locations.names));
 	core_free(c);
 }
 

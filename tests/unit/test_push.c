@@ -151,11 +151,11 @@ static void test_owner(void **state)
 	assert_int_equal(heard(c, PACKET_GRANT).type, PACKET_GRANT);
 	assert_int_equal(w.header.dmaster, 1);
 	assert_int_equal(c->records->keys.n, 0);
-	assert_null(c->records->pushes);
+	assert_null(LIST_FIRST(&c->records->pushes));
 	/* it is another node's now */
 	assert_int_equal(push(c, RSN, "late"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
-	assert_null(c->records->pushes);
+	assert_null(LIST_FIRST(&c->records->pushes));
 	core_free(c);
 }
 
@@ -195,14 +195,15 @@ static void test_late(void **state)
 	assert_int_equal(p.rsn, RSN);
 	assert_int_equal(push(c, RSN - 1, "older"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
-	c->records->pushes->order = 100; /* as of an owner that has written again under one rsn */
+	LIST_FIRST(&c->records->pushes)->order =
+	    100; /* as of an owner that has written again under one rsn */
 	assert_int_equal(push(c, RSN, "older"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
 	assert_int_equal(c->records->pushes_n, 1);
-	assert_int_equal(c->records->pushes->header.rsn, RSN);
+	assert_int_equal(LIST_FIRST(&c->records->pushes)->header.rsn, RSN);
 	peer_has(c, p.ticket);
 	assert_int_equal(heard(c, PACKET_GRANT).type, PACKET_GRANT);
-	assert_null(c->records->pushes);
+	assert_null(LIST_FIRST(&c->records->pushes));
 	assert_int_equal(c->records->push_bytes, 0);
 	core_free(c);
 }
@@ -324,9 +325,9 @@ static void test_other_closed(void **state)
 	core_tick(c);
 	assert_int_equal(c->records->push_queue[PUSH_FOR_CLIENT].n, 0);
 	assert_int_equal(c->records->pushes_n, 1);
-	assert_int_equal(c->records->pushes->db_id, b_id);
-	peer_has(c, c->records->pushes->ticket);
-	assert_null(c->records->pushes);
+	assert_int_equal(LIST_FIRST(&c->records->pushes)->db_id, b_id);
+	peer_has(c, LIST_FIRST(&c->records->pushes)->ticket);
+	assert_null(LIST_FIRST(&c->records->pushes));
 	core_free(c);
 }
 
@@ -469,7 +470,7 @@ static void test_ends(void **state)
 	assert_int_equal(core_push(c, 1, KEY, &h, KEY), -ENOENT);
 	assert_int_equal(core_push(c, a_id(), slice_of("", 0), &h, KEY), -EINVAL);
 	assert_int_equal(core_push(c, a_id(), KEY, &h, KEY), 0); /* another node's */
-	assert_null(c->records->pushes);
+	assert_null(LIST_FIRST(&c->records->pushes));
 	w.is_locked_outside = true; /* the client has not let go yet */
 	assert_int_equal(push(c, RSN, "body"), 0);
 	assert_int_equal(heard(c, PACKET_PUSH).type, 0);
@@ -479,9 +480,9 @@ static void test_ends(void **state)
 	core_membership(c, &self, 1, ring);
 	core_left(c, (struct incarnation){ 1, PEER_BOOT });
 	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
-	assert_non_null(c->records->pushes);
+	assert_non_null(LIST_FIRST(&c->records->pushes));
 	plan_in(&w, 1);
-	assert_null(c->records->pushes); /* nobody else is there */
+	assert_null(LIST_FIRST(&c->records->pushes)); /* nobody else is there */
 	core_free(c);
 }
 

@@ -13,10 +13,10 @@
 
 bool crowd_waits(const struct core *c, const struct keystate *k)
 {
-	const struct waiter *w = k->waiter_first;
+	const struct waiter *w = TAILQ_FIRST(&k->waiters);
 
 	for (uint32_t i = 0; i < c->config.told_first && w != NULL; i++)
-		w = w->next;
+		w = TAILQ_NEXT(w, link);
 	return w != NULL && c->config.told_first != 0;
 }
 
@@ -41,7 +41,7 @@ static void crowd_go_on(struct core *c, struct keystate *k)
 
 	/* To itself: they are answered under the chain lock, or the record is requested if it has
 	 * gone */
-	if (k->waiter_first != NULL && k->asked_generation != c->active.generation)
+	if (!TAILQ_EMPTY(&k->waiters) && k->asked_generation != c->active.generation)
 		packet_send(c, c->self, &p);
 }
 

@@ -17,7 +17,7 @@ uint64_t drain_handoffs(const struct core *c)
 /* A record that has come, or an order to adopt one, waits for its chain lock */
 static bool keystate_has_arrival(const struct core *c, const struct keystate *k)
 {
-	for (const struct op *o = k->op_first; o != NULL; o = o->next) {
+	TAILQ_EACH (o, &k->ops, link) {
 		struct packet p;
 
 		if (!o->is_call && o->generation == c->active.generation &&
@@ -31,7 +31,7 @@ static bool keystate_has_arrival(const struct core *c, const struct keystate *k)
 static bool records_are_stored(const struct core *c)
 {
 	for (size_t i = 0; i < c->records->keys.buckets; i++)
-		for (const struct keystate *k = c->records->keys.bucket[i]; k != NULL; k = k->next)
+		LIST_EACH (k, &c->records->keys.bucket[i], link)
 			if (keystate_has_arrival(c, k))
 				return false;
 	return true;

@@ -209,8 +209,7 @@ static void erase_begin(struct core *c, const struct batch *b)
 	e->n = b->n;
 	e->len = b->len;
 	memcpy(e->entries, b->buf, b->len);
-	e->next = v->erase;
-	v->erase = e;
+	LIST_INSERT_HEAD(&v->erasing, e, link);
 	v->erase_n++;
 	for (size_t i = 0; i < c->active.n; i++) {
 		uint32_t pnn = c->active.inc[i].pnn;
@@ -263,11 +262,10 @@ static void erase_finish(struct core *c, struct erase *x)
 /* data: a bit for each entry, set if it was refused */
 static void erased_in(struct core *c, uint32_t from, const struct packet *p)
 {
-	struct erase **at = &c->records->vacuum->erase, *x;
+	struct erase *x = LIST_FIRST(&c->records->vacuum->erasing);
 
-	while (*at != NULL && (*at)->ticket != p->ticket)
-		at = &(*at)->next;
-	x = *at;
+	while (x != NULL && x->ticket != p->ticket)
+		x = LIST_NEXT(x, link);
 	if (x == NULL || x->n != p->n || p->data.len != (p->n + 7) / 8 ||
 	    (x->waits_for[from / 64] & 1ULL << from % 64) == 0)
 		return;
@@ -277,7 +275,7 @@ static void erased_in(struct core *c, uint32_t from, const struct packet *p)
 			x->is_refused[i / 64] |= 1ULL << i % 64;
 	if (--x->waits_n > 0)
 		return;
-	*at = x->next;
+	LIST_REMOVE(x, link);
 	c->records->vacuum->erase_n--;
 	erase_finish(c, x);
 	free(x);
@@ -425,12 +423,9 @@ void erase_init(struct vacuum *v)
 
 void erase_drop_all(struct vacuum *v)
 {
-	struct erase *e;
-
-	while ((e = v->erase) != NULL) {
-		v->erase = e->next;
+	LIST_EACH (e, &v->erasing, link)
 		free(e);
-	}
+	LIST_INIT(&v->erasing);
 	v->erase_n = 0;
 }
 

@@ -9,31 +9,27 @@
 
 void keys_due_add(struct core *c, enum keys_due kind, struct keystate *k, uint64_t after_ms)
 {
-	struct keylist *l = &c->records->keys_due[kind];
-
 	if (k->due[kind].at_ms != 0)
 		return;
 	k->due[kind].at_ms = core_now(c) + after_ms;
-	k->due[kind].next = NULL;
-	*(l->first != NULL ? &l->last->due[kind].next : &l->first) = k;
-	l->last = k;
+	TAILQ_INSERT_TAIL(&c->records->keys_due[kind], k, due[kind].link);
 }
 
 struct keystate *keys_due_take(struct core *c, enum keys_due kind)
 {
 	struct keylist *l = &c->records->keys_due[kind];
-	struct keystate *k = l->first;
+	struct keystate *k = TAILQ_FIRST(l);
 
 	if (k == NULL || core_now(c) < k->due[kind].at_ms)
 		return NULL;
-	l->first = k->due[kind].next;
+	TAILQ_REMOVE(l, k, due[kind].link);
 	k->due[kind].at_ms = 0;
 	return k;
 }
 
 uint64_t keys_due_ms(const struct core *c, enum keys_due kind)
 {
-	const struct keystate *k = c->records->keys_due[kind].first;
+	const struct keystate *k = TAILQ_FIRST(&c->records->keys_due[kind]);
 
 	return k != NULL ? k->due[kind].at_ms : UINT64_MAX;
 }

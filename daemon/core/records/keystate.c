@@ -22,14 +22,16 @@
 #define SMALL_KEY 64  /* keystates with keys up to this are used again */
 #define SPARE_MAX 256 /* of each kind */
 
+static struct keychain *table_chain(const struct keytable *t, uint64_t hash)
+{
+	return &t->bucket[hash & (t->buckets - 1)];
+}
+
 struct keystate *keystate_find(struct core *c, uint64_t hash, uint32_t db_id, struct slice key)
 {
-	struct keystate *k;
-
 	if (c->records->keys.n == 0)
 		return NULL;
-	for (k = c->records->keys.bucket[hash & (c->records->keys.buckets - 1)]; k != NULL;
-	     k = k->next)
+	LIST_EACH (k, table_chain(&c->records->keys, hash), link)
 		if (k->hash == hash && k->db_id == db_id && slice_equal(keystate_key(k), key))
 			return k;
 	return NULL;
@@ -38,15 +40,11 @@ struct keystate *keystate_find(struct core *c, uint64_t hash, uint32_t db_id, st
 static void table_grow(struct keytable *t)
 {
 	size_t buckets = t->buckets ? t->buckets * 2 : 256;
-	struct keystate **bucket = core_alloc(buckets * sizeof(struct keystate *)), *k;
+	struct keychain *bucket = core_alloc(buckets * sizeof(*bucket));
 
-	for (size_t i = 0; i < t->buckets; i++) {
-		while ((k = t->bucket[i]) != NULL) {
-			t->bucket[i] = k->next;
-			k->next = bucket[k->hash & (buckets - 1)];
-			bucket[k->hash & (buckets - 1)] = k;
-		}
-	}
+	for (size_t i = 0; i < t->buckets; i++)
+		LIST_EACH (k, &t->bucket[i], link)
+			LIST_INSERT_HEAD(&bucket[k->hash & (buckets - 1)], k, link);
 	free(t->bucket);
 	t->bucket = bucket;
 	t->buckets = buckets;
@@ -54,13 +52,13 @@ static void table_grow(struct keytable *t)
 
 static struct keystate *keystate_alloc(struct core *c, size_t keylen)
 {
-	struct keystate *k = c->records->keys.spare;
+	struct keystate *k = LIST_FIRST(&c->records->keys.spare);
 
 	if (keylen > SMALL_KEY)
 		return core_alloc(sizeof(*k) + keylen);
 	if (k == NULL)
 		return core_alloc(sizeof(*k) + SMALL_KEY);
-	c->records->keys.spare = k->next;
+	LIST_REMOVE(k, link);
 	c->records->keys.spare_n--;
 	memset(k, 0, sizeof(*k));
 	return k;
@@ -68,7 +66,8 @@ static struct keystate *keystate_alloc(struct core *c, size_t keylen)
 
 struct keystate *keystate_make(struct core *c, uint64_t hash, uint32_t db_id, struct slice key)
 {
-	struct keystate *k = keystate_find(c, hash, db_id, key), **head;
+	struct keystate *k = keystate_find(c, hash, db_id, key);
+	struct keychain *chain;
 
 	if (k != NULL)
 		return k;
@@ -78,87 +77,68 @@ struct keystate *keystate_make(struct core *c, uint64_t hash, uint32_t db_id, st
 	k->hash = hash;
 	k->db_id = db_id;
 	k->keylen = key.len;
-	k->op_last = &k->op_first;
-	k->waiter_last = &k->waiter_first;
+	TAILQ_INIT(&k->ops);
+	TAILQ_INIT(&k->waiters);
 	memcpy(k->key, key.p, key.len);
-	head = &c->records->keys.bucket[hash & (c->records->keys.buckets - 1)];
-	k->next = *head;
-	*head = k;
+	chain = table_chain(&c->records->keys, hash);
+	LIST_INSERT_HEAD(chain, k, link);
 	c->records->keys.n++;
 	return k;
 }
 
 static void keystate_free(struct core *c, struct keystate *k)
 {
-	struct op *o;
-	struct waiter *w;
+	struct keytable *t = &c->records->keys;
 
-	while ((o = k->op_first) != NULL) {
-		k->op_first = o->next;
+	LIST_REMOVE(k, link);
+	t->n--;
+	TAILQ_EACH (o, &k->ops, link)
 		free(o);
-	}
-	while ((w = k->waiter_first) != NULL) {
-		k->waiter_first = w->next;
+	TAILQ_EACH (w, &k->waiters, link)
 		free(w);
-	}
 	free(k->parked);
 	free(k->revoke);
 	lost_forget(k);
-	if (k->keylen > SMALL_KEY || c->records->keys.spare_n == SPARE_MAX) {
+	if (k->keylen > SMALL_KEY || t->spare_n == SPARE_MAX) {
 		free(k);
 		return;
 	}
-	k->next = c->records->keys.spare;
-	c->records->keys.spare = k;
-	c->records->keys.spare_n++;
+	LIST_INSERT_HEAD(&t->spare, k, link);
+	t->spare_n++;
 }
 
 void keystate_drop_if_idle(struct core *c, struct keystate *k)
 {
-	struct keystate **p;
-
-	if (k->op_first != NULL || k->waiter_first != NULL || k->parked_n > 0 || k->is_blocked ||
-	    k->revoke != NULL || k->push != NULL || k->is_push_due || k->missing != NULL ||
-	    keystate_is_held(k) || k->due[KEYS_CROWD].at_ms != 0)
+	if (!TAILQ_EMPTY(&k->ops) || !TAILQ_EMPTY(&k->waiters) || k->parked_n > 0 ||
+	    k->is_blocked || k->revoke != NULL || k->push != NULL || k->is_push_due ||
+	    k->missing != NULL || keystate_is_held(k) || k->due[KEYS_CROWD].at_ms != 0)
 		return;
-	for (p = &c->records->keys.bucket[k->hash & (c->records->keys.buckets - 1)]; *p != k;
-	     p = &(*p)->next)
-		;
-	*p = k->next;
-	c->records->keys.n--;
 	keystate_free(c, k);
 }
 
 void keystate_fail_waiters(struct core *c, struct keystate *k, bool may_pass, const char *why)
 {
-	struct waiter *w;
-
-	while ((w = k->waiter_first) != NULL) {
+	TAILQ_EACH (w, &k->waiters, link) {
 		struct core_call again = { .db_id = k->db_id,
 					   .flags = w->is_readonly ? CALL_WANT_READONLY : 0,
 					   .callid = w->callid,
 					   .key = keystate_key(k) };
 
-		k->waiter_first = w->next;
 		c->ops->call_error(c->world, w->client, w->reqid, may_pass ? &again : NULL, why);
-		keystate_free_waiter(c, w);
+		keystate_drop_waiter(c, k, w);
 	}
-	k->waiter_last = &k->waiter_first;
 }
 
 /* Every call that waits is answered with this error, and nothing is awaited any more: may end k */
 static void keystate_fail(struct core *c, struct keystate *k, const char *why)
 {
-	struct op *o;
-
 	keystate_fail_waiters(c, k, false, why);
-	while ((o = k->op_first) != NULL) {
-		k->op_first = o->next;
+	TAILQ_EACH (o, &k->ops, link) {
 		if (o->is_call)
 			c->ops->call_error(c->world, o->client, o->reqid, NULL, why);
 		free(o);
 	}
-	k->op_last = &k->op_first;
+	TAILQ_INIT(&k->ops);
 	k->parked_n = 0;
 	k->is_blocked = false;
 	free(k->revoke);
@@ -171,71 +151,54 @@ static void keystate_fail(struct core *c, struct keystate *k, const char *why)
 
 void keystate_free_all(struct core *c)
 {
-	struct keystate *k;
-	struct waiter *w;
-
-	for (size_t i = 0; i < c->records->keys.buckets; i++) {
-		while ((k = c->records->keys.bucket[i]) != NULL) {
-			c->records->keys.bucket[i] = k->next;
-			keystate_free(c, k);
-		}
-	}
-	while ((k = c->records->keys.spare) != NULL) {
-		c->records->keys.spare = k->next;
+	keystate_each(c, keystate_free);
+	LIST_EACH (k, &c->records->keys.spare, link)
 		free(k);
-	}
-	while ((w = c->records->keys.spare_waiter) != NULL) {
-		c->records->keys.spare_waiter = w->next;
+	TAILQ_EACH (w, &c->records->keys.spare_waiters, link)
 		free(w);
-	}
 	free(c->records->keys.bucket);
-	c->records->keys = (struct keytable){ 0 };
 }
 
 void keystate_each(struct core *c, void (*f)(struct core *c, struct keystate *k))
 {
-	struct keystate *k, *next;
-
-	for (size_t i = 0; i < c->records->keys.buckets; i++) {
-		for (k = c->records->keys.bucket[i]; k != NULL; k = next) {
-			next = k->next;
+	for (size_t i = 0; i < c->records->keys.buckets; i++)
+		LIST_EACH (k, &c->records->keys.bucket[i], link)
 			f(c, k);
-		}
-	}
 }
 
 void keystate_add_waiter(struct core *c, struct keystate *k, uint64_t client, uint32_t reqid,
 			 uint32_t callid, bool is_readonly, uint64_t since_ms)
 {
-	struct waiter *w = c->records->keys.spare_waiter;
+	struct keytable *t = &c->records->keys;
+	struct waiter *w = TAILQ_FIRST(&t->spare_waiters);
 
 	if (w == NULL) {
 		w = core_alloc(sizeof(*w));
 	} else {
-		c->records->keys.spare_waiter = w->next;
-		c->records->keys.spare_waiter_n--;
-		w->next = NULL;
+		TAILQ_REMOVE(&t->spare_waiters, w, link);
+		t->spare_waiter_n--;
 	}
 	w->client = client;
 	w->since_ms = since_ms;
 	w->reqid = reqid;
 	w->callid = callid;
 	w->is_readonly = is_readonly;
-	*k->waiter_last = w;
-	k->waiter_last = &w->next;
+	TAILQ_INSERT_TAIL(&k->waiters, w, link);
 	c->count.calls_pending++;
 }
 
-void keystate_free_waiter(struct core *c, struct waiter *w)
+void keystate_drop_waiter(struct core *c, struct keystate *k, struct waiter *w)
 {
+	struct keytable *t = &c->records->keys;
+
+	TAILQ_REMOVE(&k->waiters, w, link);
 	c->count.calls_pending--;
-	if (c->records->keys.spare_waiter_n == SPARE_MAX) {
+	if (t->spare_waiter_n == SPARE_MAX) {
 		free(w);
 		return;
 	}
-	w->next = c->records->keys.spare_waiter;
-	c->records->keys.spare_waiter = w;
-	c->records->keys.spare_waiter_n++;
+	TAILQ_INSERT_HEAD(&t->spare_waiters, w, link);
+	t->spare_waiter_n++;
 }
 
 void keystate_park(struct core *c, struct keystate *k, uint32_t orig)
@@ -259,8 +222,7 @@ static struct op *op_append(struct keystate *k, size_t len)
 	struct op *o = core_alloc(sizeof(*o) + len);
 
 	o->len = len;
-	*k->op_last = o;
-	k->op_last = &o->next;
+	TAILQ_INSERT_TAIL(&k->ops, o, link);
 	return o;
 }
 
@@ -302,13 +264,8 @@ void keystate_block_call(struct keystate *k, uint64_t client, uint32_t reqid, ui
 
 void keystate_db_closed(struct core *c, const struct db *db)
 {
-	for (size_t i = 0; i < c->records->keys.buckets; i++) {
-		struct keystate *k, *next;
-
-		for (k = c->records->keys.bucket[i]; k != NULL; k = next) {
-			next = k->next;
+	for (size_t i = 0; i < c->records->keys.buckets; i++)
+		LIST_EACH (k, &c->records->keys.bucket[i], link)
 			if (k->db_id == db->db_id)
 				keystate_fail(c, k, "the database was detached");
-		}
-	}
 }

@@ -17,7 +17,6 @@
  * beside the work: only a record with an owner is reported by a traverse, and deleted when it is
  * empty.
  */
-#include <stdlib.h>
 #include "record.h"
 
 #define ADOPT_SLICE   128U   /* in one tick */
@@ -46,11 +45,12 @@ static void location_forward(struct core *c, const struct location *l, struct sl
  * longer */
 static void location_settle(struct core *c, struct location *l)
 {
-	struct resolution *r = resolve_end(c, l);
+	const struct resolution *r = l->is_awaited ? resolve_of(c, l) : NULL;
 
 	for (size_t i = 0; r != NULL && i < r->n; i++)
 		location_forward(c, l, location_key(l), r->orig[i]);
-	free(r);
+	if (r != NULL)
+		resolve_forget(c, l);
 	location_unname(l);
 }
 

@@ -33,7 +33,7 @@ struct print {
 };
 
 struct location_name {
-	struct location_name *next, **at;
+	LIST_ENTRY(location_name) link;
 	uint64_t rest;
 	size_t len;
 	uint8_t key[];
@@ -116,21 +116,9 @@ void location_name(struct core *c, struct location *l, struct slice key)
 	x->rest = l->rest;
 	x->len = key.len;
 	memcpy(x->key, key.p, key.len);
-	x->next = t->names;
-	x->at = &t->names;
-	if (x->next != NULL)
-		x->next->at = &x->next;
-	t->names = x;
+	LIST_INSERT_HEAD(&t->names, x, link);
 	l->name = x;
 	l->is_named = true;
-}
-
-static void name_free(struct location_name *x)
-{
-	*x->at = x->next;
-	if (x->next != NULL)
-		x->next->at = x->at;
-	free(x);
 }
 
 void location_unname(struct location *l)
@@ -141,7 +129,8 @@ void location_unname(struct location *l)
 		return;
 	l->rest = x->rest;
 	l->is_named = false;
-	name_free(x);
+	LIST_REMOVE(x, link);
+	free(x);
 }
 
 /* ---- entries ---- */
@@ -324,8 +313,8 @@ void location_reset(struct core *c)
 	struct location_table *t = &c->records->locations;
 
 	resolve_forget_all(c);
-	while (t->names != NULL)
-		name_free(t->names);
+	LIST_EACH (x, &t->names, link)
+		free(x);
 	while (t->chunks > 0)
 		free(t->chunk[--t->chunks]);
 	free(t->chunk);

@@ -39,7 +39,7 @@ bool lost_begin(struct core *c, struct keystate *k)
 		.type = PACKET_REQUEST, .db_id = k->db_id, .orig = c->self, .key = keystate_key(k)
 	};
 
-	if (c->node[c->self]->is_leaving || k->is_blocked || k->op_first != NULL)
+	if (c->node[c->self]->is_leaving || k->is_blocked || !TAILQ_EMPTY(&k->ops))
 		return false;
 	for (size_t i = 0; i < k->parked_n; i++)
 		if (orig_pnn(k->parked[i]) == c->self)
@@ -145,6 +145,6 @@ void lost_end(struct core *c, const struct packet *f, bool is_absent)
 	k->asked_generation = 0;
 	if (is_lost)
 		lost_make(c, k, f, rsn);
-	else if (k->waiter_first != NULL)
+	else if (!TAILQ_EMPTY(&k->waiters))
 		request_ask(c, k); /* and the parked are looked at again */
 }

@@ -50,8 +50,7 @@ void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
 	p->cookie = ++traverses_get(c)->last_cookie;
 	p->is_reading = true;
 	p->reader = reader;
-	p->next = c->records->passes;
-	c->records->passes = p;
+	LIST_INSERT_HEAD(&c->records->passes, p, link);
 	p->due_ms = core_now(c) + timeout_ms;
 	r.db_id = pass_db_id(c, p);
 	r.chain = p->chain;
@@ -62,26 +61,21 @@ void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
 
 struct pass *pass_find(const struct core *c, uint64_t cookie)
 {
-	struct pass *p = c->records->passes;
-
-	while (p != NULL && p->cookie != cookie)
-		p = p->next;
-	return p;
+	LIST_EACH (p, &c->records->passes, link)
+		if (p->cookie == cookie)
+			return p;
+	return NULL;
 }
 
-static void pass_stop_reading(struct core *c, struct pass *p)
+static void pass_stop_reading(struct pass *p)
 {
-	struct pass **at = &c->records->passes;
-
-	while (*at != p)
-		at = &(*at)->next;
-	*at = p->next;
+	LIST_REMOVE(p, link);
 	p->is_reading = false;
 }
 
 void pass_read_end(struct core *c, struct pass *p, uint32_t next_chain, int status)
 {
-	pass_stop_reading(c, p);
+	pass_stop_reading(p);
 	p->due_ms = core_now(c);
 	if (next_chain == CORE_CHAIN_END)
 		pass_skip_db(p);
@@ -96,7 +90,7 @@ bool pass_cancel(struct core *c, struct pass *p)
 	if (!p->is_reading)
 		return false;
 	c->ops->traverse_cancel(c->world, p->cookie);
-	pass_stop_reading(c, p);
+	pass_stop_reading(p);
 	return true;
 }
 

@@ -27,7 +27,7 @@ struct pass {
 	bool is_reading;
 	/* While it is reading */
 	const struct pass_reader *reader;
-	struct pass *next; /* in c->records->passes */
+	LIST_ENTRY(pass) link; /* in c->records->passes */
 };
 
 void pass_rewind(struct pass *p);

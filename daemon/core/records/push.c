@@ -57,18 +57,21 @@ static struct push *push_new(struct core *c, uint32_t db_id, struct slice key,
 		memcpy(x->data + key.len, body.p, body.len);
 	c->records->push_bytes += push_bytes(x);
 	c->records->pushes_n++;
-	x->next = c->records->pushes;
-	c->records->pushes = x;
+	LIST_INSERT_HEAD(&c->records->pushes, x, link);
 	return x;
+}
+
+static struct push *push_find(const struct core *c, uint64_t ticket)
+{
+	LIST_EACH (x, &c->records->pushes, link)
+		if (x->ticket == ticket)
+			return x;
+	return NULL;
 }
 
 static void push_free(struct core *c, struct push *x)
 {
-	struct push **at = &c->records->pushes;
-
-	while (*at != x)
-		at = &(*at)->next;
-	*at = x->next;
+	LIST_REMOVE(x, link);
 	c->records->push_bytes -= push_bytes(x);
 	c->records->pushes_n--;
 	free(x);
@@ -103,7 +106,7 @@ bool push_is_pending(const struct core *c, uint64_t number)
 {
 	if (push_queue_is_pending(c, number))
 		return true;
-	for (const struct push *x = c->records->pushes; x != NULL; x = x->next)
+	LIST_EACH (x, &c->records->pushes, link)
 		if (x->number <= number)
 			return true;
 	return false;
@@ -247,11 +250,9 @@ static struct push *push_fill(struct core *c, struct push *x, const struct recor
 static void push_turn(struct core *c, const struct packet *p, const struct record_header *own,
 		      struct slice body)
 {
-	struct push *x = c->records->pushes;
+	struct push *x = push_find(c, p->ticket);
 	struct keystate *k;
 
-	while (x != NULL && x->ticket != p->ticket)
-		x = x->next;
 	if (x == NULL)
 		return; /* a newer one has taken its place */
 	k = keystate_find(c, x->hash, x->db_id, push_key(x));
@@ -309,11 +310,9 @@ void push_packet(struct core *c, uint32_t from, const struct packet *p)
 
 void push_pushed(struct core *c, uint32_t from, const struct packet *p)
 {
-	struct push *x = c->records->pushes;
+	struct push *x = push_find(c, p->ticket);
 	uint64_t bit = 1ULL << from % 64;
 
-	while (x != NULL && x->ticket != p->ticket)
-		x = x->next;
 	if (x == NULL || (x->awaited[from / 64] & bit) == 0)
 		return;
 	x->awaited[from / 64] &= ~bit;
@@ -323,7 +322,7 @@ void push_pushed(struct core *c, uint32_t from, const struct packet *p)
 
 void push_activate(struct core *c)
 {
-	for (struct push *x = c->records->pushes; x != NULL; x = x->next) {
+	LIST_EACH (x, &c->records->pushes, link) {
 		memset(x->awaited, 0, sizeof(x->awaited));
 		x->awaited_n = 0;
 		push_ask(c, x);
@@ -333,14 +332,10 @@ void push_activate(struct core *c)
 
 void push_db_closed(struct core *c, const struct db *db)
 {
-	struct push *x = c->records->pushes, *next;
-
 	push_queue_db_closed(c, db->db_id);
-	for (; x != NULL; x = next) {
-		next = x->next;
+	LIST_EACH (x, &c->records->pushes, link)
 		if (x->db_id == db->db_id)
 			push_free(c, x);
-	}
 	push_queue_go_on(c); /* those of other databases, if they waited for these */
 	parts_pushed(c);
 }
@@ -348,6 +343,6 @@ void push_db_closed(struct core *c, const struct db *db)
 void push_free_all(struct core *c)
 {
 	push_queue_free_all(c);
-	while (c->records->pushes != NULL)
-		push_free(c, c->records->pushes);
+	LIST_EACH (x, &c->records->pushes, link)
+		push_free(c, x);
 }

@@ -21,7 +21,7 @@
 #define QUEUE_FULL 4096U
 
 struct push_due {
-	struct push_due *next;
+	TAILQ_ENTRY(push_due) link;
 	uint64_t number; /* see struct push */
 	uint32_t db_id;
 	size_t keylen;
@@ -43,10 +43,7 @@ static void due_append(struct core *c, enum push_for whom, uint32_t db_id, struc
 	d->db_id = db_id;
 	d->keylen = key.len;
 	memcpy(d->key, key.p, key.len);
-	if (q->first == NULL)
-		q->last = &q->first;
-	*q->last = d;
-	q->last = &d->next;
+	TAILQ_INSERT_TAIL(&q->list, d, link);
 	q->n++;
 	keystate_make(c, core_hash(db_id, key), db_id, key)->is_push_due = true;
 }
@@ -71,10 +68,10 @@ static void queue_changed(struct core *c)
 
 static struct push_due *due_take(struct push_queue *q)
 {
-	struct push_due *d = q->first;
+	struct push_due *d = TAILQ_FIRST(&q->list);
 
 	if (d != NULL) {
-		q->first = d->next;
+		TAILQ_REMOVE(&q->list, d, link);
 		q->n--;
 	}
 	return d;
@@ -135,7 +132,7 @@ void push_queue_activate(struct core *c)
  * push_arrived() will not recognise it as one that no node has swept */
 static void push_blocked(struct core *c, struct keystate *k)
 {
-	for (const struct op *o = k->op_first; o != NULL; o = o->next) {
+	TAILQ_EACH (o, &k->ops, link) {
 		struct packet p;
 
 		if (o->is_call || o->generation != c->active.generation ||
@@ -160,7 +157,7 @@ void push_all_swept(struct core *c)
 
 bool push_queue_is_pending(const struct core *c, uint64_t number)
 {
-	const struct push_due *d = c->records->push_queue[PUSH_FOR_CLIENT].first;
+	const struct push_due *d = TAILQ_FIRST(&c->records->push_queue[PUSH_FOR_CLIENT].list);
 
 	return d != NULL && d->number <= number;
 }
@@ -169,19 +166,15 @@ void push_queue_db_closed(struct core *c, uint32_t db_id)
 {
 	for (int i = 0; i < PUSH_FOR_COUNT; i++) {
 		struct push_queue *q = &c->records->push_queue[i];
-		struct push_due **at = &q->first, *d;
 
-		while ((d = *at) != NULL) {
-			if (d->db_id != db_id) {
-				at = &d->next;
+		TAILQ_EACH (d, &q->list, link) {
+			if (d->db_id != db_id)
 				continue;
-			}
-			*at = d->next;
+			TAILQ_REMOVE(&q->list, d, link);
 			q->n--;
 			due_over(c, d);
 			free(d);
 		}
-		q->last = at;
 	}
 	queue_changed(c);
 }

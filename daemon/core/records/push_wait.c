@@ -10,77 +10,75 @@
 #define WAITS_A_CLIENT 64U /* Samba has one */
 
 struct push_wait {
-	struct push_wait *next;
+	TAILQ_ENTRY(push_wait) link;
 	uint64_t client, number;
 	uint32_t reqid;
 };
 
 int core_push_await(struct core *c, uint64_t client, uint32_t reqid)
 {
-	struct push_wait **tail = &c->records->push_waits;
+	struct push_wait *w;
 	size_t n = 0;
 
 	if (!c->is_retired && !push_is_pending(c, c->records->push_number))
 		return 0;
-	for (; *tail != NULL; tail = &(*tail)->next)
-		n += (*tail)->client == client;
+	TAILQ_EACH (other, &c->records->push_waits, link)
+		n += other->client == client;
 	if (n >= WAITS_A_CLIENT)
 		return -EBUSY;
-	*tail = core_alloc(sizeof(**tail));
-	**tail = (struct push_wait){ .client = client,
-				     .number = c->records->push_number,
-				     .reqid = reqid };
+	w = core_alloc(sizeof(*w));
+	*w = (struct push_wait){ .client = client,
+				 .number = c->records->push_number,
+				 .reqid = reqid };
+	TAILQ_INSERT_TAIL(&c->records->push_waits, w, link);
 	return -EINPROGRESS;
 }
 
 /* They are in the order of their numbers */
 void push_wait_pushed(struct core *c)
 {
-	struct push_wait *w;
-
-	while ((w = c->records->push_waits) != NULL && !c->is_retired &&
-	       !push_is_pending(c, w->number)) {
-		c->records->push_waits = w->next;
+	TAILQ_EACH (w, &c->records->push_waits, link) {
+		if (c->is_retired || push_is_pending(c, w->number))
+			break;
+		TAILQ_REMOVE(&c->records->push_waits, w, link);
 		c->ops->pushed(c->world, w->client, w->reqid);
 		free(w);
 	}
 }
 
+/* Whether that node has not confirmed one of the pushes up to this number */
+static bool push_awaits(const struct core *c, uint64_t number, uint32_t pnn)
+{
+	LIST_EACH (x, &c->records->pushes, link)
+		if (x->number <= number && (x->awaited[pnn / 64] >> pnn % 64 & 1) != 0)
+			return true;
+	return false;
+}
+
 void core_push_waits(const struct core *c, uint64_t client, struct core_waiters *who)
 {
-	const struct push_wait *w = c->records->push_waits;
+	const struct push_wait *w = TAILQ_FIRST(&c->records->push_waits);
 
 	*who = (struct core_waiters){ 0 };
 	while (w != NULL && w->client != client)
-		w = w->next;
-	for (size_t i = 0; w != NULL && i < c->active.n && who->node_n < CORE_WAITERS_TOLD; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
-		const struct push *x = c->records->pushes;
-
-		while (x != NULL &&
-		       (x->number > w->number || (x->awaited[pnn / 64] >> pnn % 64 & 1) == 0))
-			x = x->next;
-		if (x != NULL)
-			who->node[who->node_n++] = pnn;
-	}
+		w = TAILQ_NEXT(w, link);
+	for (size_t i = 0; w != NULL && i < c->active.n && who->node_n < CORE_WAITERS_TOLD; i++)
+		if (push_awaits(c, w->number, c->active.inc[i].pnn))
+			who->node[who->node_n++] = c->active.inc[i].pnn;
 }
 
 void push_wait_client_gone(struct core *c, uint64_t client)
 {
-	struct push_wait **at = &c->records->push_waits, *w;
-
-	while ((w = *at) != NULL) {
-		if (w->client != client) {
-			at = &w->next;
+	TAILQ_EACH (w, &c->records->push_waits, link) {
+		if (w->client != client)
 			continue;
-		}
-		*at = w->next;
+		TAILQ_REMOVE(&c->records->push_waits, w, link);
 		free(w);
 	}
 }
 
 void push_wait_free_all(struct core *c)
 {
-	while (c->records->push_waits != NULL)
-		push_wait_client_gone(c, c->records->push_waits->client);
+	TAILQ_EACH (w, &c->records->push_waits, link)
+		free(w);
 }

@@ -147,7 +147,7 @@ static void revoke_end(struct core *c, struct keystate *k, const struct packet *
 	k->revoke = NULL;
 	if (c->ops->get(c->world, p->db_id, p->key, &h, &body) != 0 || h.dmaster != c->self) {
 		record_forward_parked(c, k, c->self, h.rsn); /* and from here back */
-		if (k->waiter_first != NULL)
+		if (!TAILQ_EMPTY(&k->waiters))
 			request_ask(c, k);
 		return;
 	}

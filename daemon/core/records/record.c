@@ -39,6 +39,14 @@ void records_init(struct core *c)
 	struct records *r = core_alloc(sizeof(*r));
 
 	r->parked_due_ms = UINT64_MAX;
+	TAILQ_INIT(&r->keys.spare_waiters);
+	TAILQ_INIT(&r->push_waits);
+	for (int i = 0; i < KEYS_DUE_COUNT; i++)
+		TAILQ_INIT(&r->keys_due[i]);
+	for (int i = 0; i < PUSH_FOR_COUNT; i++)
+		TAILQ_INIT(&r->push_queue[i].list);
+	for (int i = 0; i < RESOLUTION_BUCKETS; i++)
+		TAILQ_INIT(&r->resolution[i]);
 	c->records = r;
 }
 

@@ -16,7 +16,7 @@
 /* ---- keystate.c: what waits for a key on this node ---- */
 
 struct op { /* a packet or a call that waits for the chain lock */
-	struct op *next;
+	TAILQ_ENTRY(op) link;
 	bool is_call;
 	uint32_t from, generation; /* packet */
 	uint64_t client, since_ms; /* call */
@@ -26,7 +26,7 @@ struct op { /* a packet or a call that waits for the chain lock */
 	uint8_t data[];
 };
 struct waiter { /* a call that waits for the record */
-	struct waiter *next;
+	TAILQ_ENTRY(waiter) link;
 	uint64_t client, since_ms;
 	uint32_t reqid, callid;
 	bool is_readonly; /* a copy to read would do */
@@ -50,17 +50,15 @@ enum keys_due {
 	KEYS_CROWD, /* crowd.c: more calls are answered then */
 	KEYS_DUE_COUNT
 };
-struct keylist {
-	struct keystate *first, *last;
-};
+TAILQ_HEAD(keylist, keystate);
 struct keystate {
-	struct keystate *next;
+	LIST_ENTRY(keystate) link;
 	uint64_t hash;
 	uint32_t db_id;
 	size_t keylen;
-	struct op *op_first, **op_last; /* blocked on the chain lock */
-	bool is_blocked;		/* the store will call core_key_unlocked() */
-	struct waiter *waiter_first, **waiter_last;
+	TAILQ_HEAD(, op) ops; /* blocked on the chain lock */
+	bool is_blocked;      /* the store will call core_key_unlocked() */
+	TAILQ_HEAD(, waiter) waiters;
 	uint32_t asked_generation; /* the lmaster was asked in it, 0: not */
 	uint32_t *parked;	   /* those whose forward came before the record, or has to wait */
 	size_t parked_n;
@@ -73,22 +71,23 @@ struct keystate {
 	uint32_t told;		 /* crowd.c: how many calls are answered at once when it is here */
 	struct {
 		uint64_t at_ms; /* 0: it is not in this list */
-		struct keystate *next;
+		TAILQ_ENTRY(keystate) link;
 	} due[KEYS_DUE_COUNT];
 	uint8_t key[];
 };
+LIST_HEAD(keychain, keystate);
 struct keytable {
-	struct keystate **bucket;
+	struct keychain *bucket;
 	size_t buckets, n;
-	struct keystate *spare; /* to be used again: no malloc for each call */
-	struct waiter *spare_waiter;
+	struct keychain spare; /* to be used again: no malloc for each call */
+	TAILQ_HEAD(, waiter) spare_waiters;
 	size_t spare_n, spare_waiter_n;
 };
 
 /* ---- push.c: a record that all are to have a copy of ---- */
 
 struct push {
-	struct push *next;
+	LIST_ENTRY(push) link;
 	uint64_t number; /* a commit asked for later waits for it */
 	uint64_t order;	 /* of the contents */
 	uint64_t ticket; /* of what was sent for it last */
@@ -102,10 +101,9 @@ struct push {
 	bool is_latest; /* the file had no newer one when its turn came */
 	uint8_t data[]; /* key, body */
 };
-struct push_due;
 enum push_for { PUSH_FOR_CLIENT, PUSH_FOR_JOINER, PUSH_FOR_COUNT };
 struct push_queue {
-	struct push_due *first, **last;
+	TAILQ_HEAD(, push_due) list;
 	size_t n;
 };
 
@@ -142,7 +140,7 @@ struct location_table {
 	struct location **chunk;
 	size_t chunks, chunk_used; /* chunk_used: entries of the last one */
 	uint32_t spare;		   /* entries that are free, by next */
-	struct location_name *names;
+	LIST_HEAD(, location_name) names;
 	struct location_db *db;
 	size_t dbs, db_last;
 	uint64_t
@@ -155,13 +153,14 @@ struct location_table {
 /* ---- resolve.c: requests that wait until it is known where the record is ---- */
 
 struct resolution {
-	struct resolution *next;
+	TAILQ_ENTRY(resolution) link;
 	struct location *location;
 	uint64_t awaited[CORE_MAX_NODES / 64]; /* not answered yet whether they have it */
 	uint32_t awaited_n;
 	uint32_t n;
-	uint32_t orig[];
+	uint32_t *orig; /* the n requests */
 };
+TAILQ_HEAD(resolutions, resolution);
 #define RESOLUTION_BUCKETS 1024
 
 struct hint { /* hint.c */
@@ -219,7 +218,7 @@ struct records {
 	uint32_t refused_n;	 /* ... since the last that was */
 	uint64_t lost_log_ms;	 /* the same for lost records */
 	struct traverses *traverses;
-	struct pass *passes; /* those that are reading (pass.h) */
+	LIST_HEAD(, pass) passes; /* those that are reading (pass.h) */
 	struct vacuum *vacuum;
 
 	/* drain.c, drain_ask.c */
@@ -235,8 +234,8 @@ struct records {
 	uint64_t copies_n; /* that the sweep has found, and that can still be read */
 
 	/* push.c, push_queue.c, push_wait.c */
-	struct push *pushes;
-	struct push_wait *push_waits;
+	LIST_HEAD(, push) pushes;
+	TAILQ_HEAD(, push_wait) push_waits;
 	uint64_t push_number, push_ticket;
 	size_t push_bytes, pushes_n;
 	struct push_queue push_queue[PUSH_FOR_COUNT];
@@ -245,7 +244,7 @@ struct records {
 	bool has_joiner; /* one that is active now was not among those */
 
 	/* By the hash of a key */
-	struct resolution *resolution[RESOLUTION_BUCKETS];
+	struct resolutions resolution[RESOLUTION_BUCKETS];
 	struct hint hint[HINT_COUNT];
 	struct readers readers[READERS_COUNT];
 	struct moves moves[MOVES_COUNT];
@@ -260,7 +259,7 @@ void keystate_free_all(struct core *c);
 void keystate_db_closed(struct core *c, const struct db *db);
 void keystate_add_waiter(struct core *c, struct keystate *k, uint64_t client, uint32_t reqid,
 			 uint32_t callid, bool is_readonly, uint64_t since_ms);
-void keystate_free_waiter(struct core *c, struct waiter *w);
+void keystate_drop_waiter(struct core *c, struct keystate *k, struct waiter *w);
 void keystate_park(struct core *c, struct keystate *k, uint32_t orig);
 /* The chain lock of a key for a packet or a call: 0; -EAGAIN: taken, queue at *k; or -errno */
 int keystate_lock(struct core *c, uint64_t hash, uint32_t db_id, struct slice key,
@@ -443,12 +442,9 @@ void resolve_wait(struct core *c, struct location *l, uint32_t orig);
 void resolve_whohas(struct core *c, uint32_t from,
 		    const struct packet *p); /* with the chain lock held */
 void resolve_has(struct core *c, uint32_t from, const struct packet *p);
-void resolve_settle(struct core *c); /* all reports are in */
-/* It is known where the record is: its resolution, to be freed; NULL: nothing waits */
-struct resolution *resolve_end(struct core *c, struct location *l);
+void resolve_settle(struct core *c);			    /* all reports are in */
 uint32_t resolve_first(struct core *c, struct location *l); /* the node that asked first */
-const struct resolution *resolve_of(struct core *c,
-				    const struct location *l); /* NULL: nothing waits */
+struct resolution *resolve_of(struct core *c, const struct location *l); /* NULL: nothing waits */
 void resolve_forget(struct core *c, struct location *l);
 void resolve_forget_all(struct core *c);
 

@@ -12,7 +12,7 @@
 /* Would a copy do for all calls that wait? */
 static bool waiters_are_readonly(const struct keystate *k)
 {
-	for (const struct waiter *w = k->waiter_first; w != NULL; w = w->next)
+	TAILQ_EACH (w, &k->waiters, link)
 		if (!w->is_readonly)
 			return false;
 	return true;
@@ -73,23 +73,19 @@ void request_answer(struct core *c, struct keystate *k, const struct record_head
 {
 	bool is_owner = h->dmaster == c->self;
 	bool is_whole = is_owner && (h->flags & RECORD_IS_LENT) == 0;
-	struct waiter **at = &k->waiter_first, *w;
 	uint32_t told = 0, most = k->told != 0 ? k->told : UINT32_MAX;
 
-	while ((w = *at) != NULL && (!is_whole || told < most)) {
-		if (!is_whole && !w->is_readonly) {
-			at = &w->next;
+	TAILQ_EACH (w, &k->waiters, link) {
+		if (is_whole && told == most)
+			break;
+		if (!is_whole && !w->is_readonly)
 			continue;
-		}
-		*at = w->next;
 		call_answer(c, w->client, w->reqid, w->callid, h, body);
-		keystate_free_waiter(c, w);
+		keystate_drop_waiter(c, k, w);
 		told++;
 	}
-	if (w == NULL)
-		k->waiter_last = at;
 	k->asked_generation = 0;
-	if (k->waiter_first == NULL)
+	if (TAILQ_EMPTY(&k->waiters))
 		return;
 	if (is_whole)
 		crowd_wait(c, k);
@@ -209,12 +205,10 @@ void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
 	if (k == NULL || !k->is_blocked)
 		return;
 	k->is_blocked = false;
-	while ((o = k->op_first) != NULL && !k->is_blocked && !c->is_retired) {
+	while ((o = TAILQ_FIRST(&k->ops)) != NULL && !k->is_blocked && !c->is_retired) {
 		struct packet p;
 
-		k->op_first = o->next;
-		if (k->op_first == NULL)
-			k->op_last = &k->op_first;
+		TAILQ_REMOVE(&k->ops, o, link);
 		if (o->is_call) {
 			if (c->ops->chain_lock(c->world, db_id, key) == 0) {
 				blocked_call(c, k, o);
@@ -248,7 +242,7 @@ static void request_again(struct core *c, struct keystate *k)
 	k->revoke = NULL;
 	k->push = NULL;
 	lost_forget(k);
-	if (k->waiter_first != NULL)
+	if (!TAILQ_EMPTY(&k->waiters))
 		request_ask(c, k);
 	else
 		keystate_drop_if_idle(c, k);
@@ -261,45 +255,23 @@ void request_activate(struct core *c)
 
 /* ---- clients that are gone ---- */
 
-static void ops_drop_client(struct keystate *k, uint64_t client)
+static void keystate_drop_client(struct core *c, struct keystate *k, uint64_t client)
 {
-	struct op **list = &k->op_first;
-
-	while (*list != NULL) {
-		struct op *o = *list;
-
-		if (o->is_call && o->client == client) {
-			*list = o->next;
-			free(o);
-		} else {
-			list = &o->next;
-		}
+	TAILQ_EACH (o, &k->ops, link) {
+		if (!o->is_call || o->client != client)
+			continue;
+		TAILQ_REMOVE(&k->ops, o, link);
+		free(o);
 	}
-	k->op_last = list;
+	TAILQ_EACH (w, &k->waiters, link)
+		if (w->client == client)
+			keystate_drop_waiter(c, k, w);
+	keystate_drop_if_idle(c, k);
 }
 
 void request_client_gone(struct core *c, uint64_t client)
 {
-	for (size_t i = 0; i < c->records->keys.buckets; i++) {
-		struct keystate *k, *next;
-
-		for (k = c->records->keys.bucket[i]; k != NULL; k = next) {
-			struct waiter **w = &k->waiter_first;
-
-			next = k->next;
-			ops_drop_client(k, client);
-			while (*w != NULL) {
-				struct waiter *gone = *w;
-
-				if (gone->client != client) {
-					w = &gone->next;
-					continue;
-				}
-				*w = gone->next;
-				keystate_free_waiter(c, gone);
-			}
-			k->waiter_last = w;
-			keystate_drop_if_idle(c, k);
-		}
-	}
+	for (size_t i = 0; i < c->records->keys.buckets; i++)
+		LIST_EACH (k, &c->records->keys.bucket[i], link)
+			keystate_drop_client(c, k, client);
 }

@@ -25,57 +25,51 @@
 
 enum has { HAS_NOTHING, HAS_COPY, HAS_IT };
 
-/* The place of this entry's resolution, or where one would be put */
-static struct resolution **resolve_find(struct core *c, const struct location *l)
+static struct resolutions *resolve_bucket(struct core *c, const struct location *l)
 {
-	struct resolution **at = &c->records->resolution[l->print % RESOLUTION_BUCKETS];
-
-	while (*at != NULL && (*at)->location != l)
-		at = &(*at)->next;
-	return at;
+	return &c->records->resolution[l->print % RESOLUTION_BUCKETS];
 }
 
-struct resolution *resolve_end(struct core *c, struct location *l)
+struct resolution *resolve_of(struct core *c, const struct location *l)
 {
-	struct resolution **at, *r;
-
 	if (!l->is_awaited)
 		return NULL;
-	at = resolve_find(c, l);
-	r = *at;
-	*at = r->next;
-	l->is_awaited = false;
-	c->records->resolutions_n--;
-	return r;
+	TAILQ_EACH (r, resolve_bucket(c, l), link)
+		if (r->location == l)
+			return r;
+	return NULL;
 }
 
 uint32_t resolve_first(struct core *c, struct location *l)
 {
-	return orig_pnn((*resolve_find(c, l))->orig[0]);
-}
-
-const struct resolution *resolve_of(struct core *c, const struct location *l)
-{
-	return l->is_awaited ? *resolve_find(c, l) : NULL;
+	return orig_pnn(resolve_of(c, l)->orig[0]);
 }
 
 void resolve_forget(struct core *c, struct location *l)
 {
-	free(resolve_end(c, l));
+	struct resolution *r = resolve_of(c, l);
+
+	if (r == NULL)
+		return;
+	TAILQ_REMOVE(resolve_bucket(c, l), r, link);
+	l->is_awaited = false;
+	c->records->resolutions_n--;
+	free(r->orig);
+	free(r);
 }
 
 void resolve_forget_all(struct core *c)
 {
 	for (size_t i = 0; i < RESOLUTION_BUCKETS && c->records->resolutions_n > 0; i++)
-		while (c->records->resolution[i] != NULL)
-			resolve_forget(c, c->records->resolution[i]->location);
+		TAILQ_EACH (r, &c->records->resolution[i], link)
+			resolve_forget(c, r->location);
 }
 
 void resolve_settle(struct core *c)
 {
 	for (size_t i = 0; i < RESOLUTION_BUCKETS && c->records->resolutions_n > 0; i++)
-		while (c->records->resolution[i] != NULL)
-			location_decide(c, c->records->resolution[i]->location);
+		TAILQ_EACH (r, &c->records->resolution[i], link)
+			location_decide(c, r->location);
 }
 
 static void resolve_ask(struct core *c, struct resolution *r)
@@ -97,28 +91,26 @@ static void resolve_ask(struct core *c, struct resolution *r)
 
 void resolve_wait(struct core *c, struct location *l, uint32_t orig)
 {
-	struct resolution **at = resolve_find(c, l), *r = *at;
-	size_t n = r != NULL ? r->n : 0;
+	struct resolution *r = resolve_of(c, l);
 
-	for (size_t i = 0; i < n; i++) {
+	if (r == NULL) {
+		r = core_alloc(sizeof(*r));
+		r->location = l;
+		l->is_awaited = true;
+		TAILQ_INSERT_TAIL(resolve_bucket(c, l), r, link);
+		c->records->resolutions_n++;
+		resolve_ask(c, r);
+	}
+	for (size_t i = 0; i < r->n; i++) {
 		if (orig_pnn(r->orig[i]) != orig_pnn(orig))
 			continue;
 		r->orig[i] &= orig; /* the record itself, if one of the two wants it */
 		return;
 	}
-	r = realloc(r, sizeof(*r) + (n + 1) * sizeof(r->orig[0]));
-	if (r == NULL)
+	r->orig = realloc(r->orig, (r->n + 1) * sizeof(*r->orig));
+	if (r->orig == NULL)
 		abort();
-	*at = r;
-	if (n == 0) {
-		memset(r, 0, sizeof(*r));
-		r->location = l;
-		l->is_awaited = true;
-		c->records->resolutions_n++;
-	}
 	r->orig[r->n++] = orig;
-	if (n == 0)
-		resolve_ask(c, r);
 }
 
 void resolve_whohas(struct core *c, uint32_t from, const struct packet *p)
@@ -142,7 +134,7 @@ void resolve_whohas(struct core *c, uint32_t from, const struct packet *p)
 void resolve_has(struct core *c, uint32_t from, const struct packet *p)
 {
 	struct location *l = location_known(c, p->db_id, p->key);
-	struct resolution *r = l != NULL && l->is_awaited ? *resolve_find(c, l) : NULL;
+	struct resolution *r = l != NULL ? resolve_of(c, l) : NULL;
 	uint64_t bit = 1ULL << from % 64;
 
 	lost_has(c, from, p, p->has == HAS_IT);

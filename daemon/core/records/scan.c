@@ -12,37 +12,34 @@
 
 /* A batch that is being read */
 struct scan {
-	struct scan *next;
+	LIST_ENTRY(scan) link;
 	uint64_t cookie, ticket;
 	uint32_t from, round, db_id;
 	bool is_roll_call; /* nothing is read for it: it waits for the end of the recovery */
 };
 
-static struct scan **scan_find(struct traverses *a, uint32_t from, uint64_t ticket)
+static struct scan *scan_find(const struct traverses *a, uint32_t from, uint64_t ticket)
 {
-	struct scan **at = &a->scan;
-
-	while (*at != NULL && ((*at)->from != from || (*at)->ticket != ticket))
-		at = &(*at)->next;
-	return at;
+	LIST_EACH (s, &a->scans, link)
+		if (s->from == from && s->ticket == ticket)
+			return s;
+	return NULL;
 }
 
-static void scan_remove(struct traverses *a, struct scan **at)
+static void scan_remove(struct traverses *a, struct scan *s)
 {
-	struct scan *s = *at;
-
-	*at = s->next;
+	LIST_REMOVE(s, link);
 	a->scan_n--;
 	free(s);
 }
 
-static void scan_cancel(struct core *c, struct scan **at)
+static void scan_cancel(struct core *c, struct scan *s)
 {
-	if (*at == NULL)
+	if (s == NULL)
 		return;
-	if (!(*at)->is_roll_call)
-		c->ops->traverse_cancel(c->world, (*at)->cookie);
-	scan_remove(c->records->traverses, at);
+	if (!s->is_roll_call)
+		c->ops->traverse_cancel(c->world, s->cookie);
+	scan_remove(c->records->traverses, s);
 }
 
 static void scan_end(struct core *c, const struct scan *s, uint32_t next_chain, bool is_failed)
@@ -66,25 +63,24 @@ static bool scan_is_settled(const struct core *c)
 
 void scan_tick(struct core *c)
 {
-	struct scan **at = &c->records->traverses->scan;
-
-	while (*at != NULL && scan_is_settled(c)) {
-		if (!(*at)->is_roll_call) {
-			at = &(*at)->next;
+	if (!scan_is_settled(c))
+		return;
+	LIST_EACH (s, &c->records->traverses->scans, link) {
+		if (!s->is_roll_call)
 			continue;
-		}
-		scan_end(c, *at, CORE_CHAIN_END, false);
-		scan_remove(c->records->traverses, at);
+		scan_end(c, s, CORE_CHAIN_END, false);
+		scan_remove(c->records->traverses, s);
 	}
 }
 
 uint64_t scan_deadline(const struct core *c)
 {
-	const struct scan *s = scan_is_settled(c) ? c->records->traverses->scan : NULL;
-
-	while (s != NULL && !s->is_roll_call)
-		s = s->next;
-	return s != NULL ? 0 : UINT64_MAX;
+	if (!scan_is_settled(c))
+		return UINT64_MAX;
+	LIST_EACH (s, &c->records->traverses->scans, link)
+		if (s->is_roll_call)
+			return 0;
+	return UINT64_MAX;
 }
 
 void scan_ask_in(struct core *c, uint32_t from, const struct packet *p)
@@ -111,8 +107,7 @@ void scan_ask_in(struct core *c, uint32_t from, const struct packet *p)
 		free(s);
 		return;
 	}
-	s->next = a->scan;
-	a->scan = s;
+	LIST_INSERT_HEAD(&a->scans, s, link);
 	a->scan_n++;
 	if (s->is_roll_call)
 		scan_tick(c);
@@ -120,15 +115,13 @@ void scan_ask_in(struct core *c, uint32_t from, const struct packet *p)
 		c->ops->traverse_read(c->world, &r);
 }
 
-static struct scan **scan_of(const struct core *c, uint64_t cookie)
+static struct scan *scan_of(const struct core *c, uint64_t cookie)
 {
-	struct scan **at;
-
 	if (c->is_retired || c->records->traverses == NULL)
 		return NULL;
-	for (at = &c->records->traverses->scan; *at != NULL; at = &(*at)->next)
-		if ((*at)->cookie == cookie)
-			return at;
+	LIST_EACH (s, &c->records->traverses->scans, link)
+		if (s->cookie == cookie)
+			return s;
 	return NULL;
 }
 
@@ -163,29 +156,29 @@ static size_t records_send(struct core *c, const struct scan *s,
 void core_traverse_records(struct core *c, uint64_t cookie, const struct core_traverse_entry *e,
 			   size_t n)
 {
-	struct scan **at = scan_of(c, cookie);
+	struct scan *s = scan_of(c, cookie);
 	const struct pass *p = pass_find(c, cookie);
 
 	if (p != NULL) {
 		p->reader->records(c, pass_db_id(c, p), e, n);
 		return;
 	}
-	for (size_t done = 0; at != NULL && done < n;)
-		done += records_send(c, *at, e + done, n - done);
+	for (size_t done = 0; s != NULL && done < n;)
+		done += records_send(c, s, e + done, n - done);
 	core_run(c);
 }
 
 void core_traverse_read_end(struct core *c, uint64_t cookie, uint32_t next_chain, int status)
 {
-	struct scan **at = scan_of(c, cookie);
+	struct scan *s = scan_of(c, cookie);
 	struct pass *p = pass_find(c, cookie);
 
 	if (p != NULL)
 		pass_read_end(c, p, next_chain, status);
-	if (at == NULL)
+	if (s == NULL)
 		return;
-	scan_end(c, *at, next_chain, status != 0);
-	scan_remove(c->records->traverses, at);
+	scan_end(c, s, next_chain, status != 0);
+	scan_remove(c->records->traverses, s);
 	core_run(c);
 }
 
@@ -196,24 +189,19 @@ void scan_cancel_in(struct core *c, uint32_t from, const struct packet *p)
 
 void scan_cancel_all(struct core *c)
 {
-	while (c->records->traverses->scan != NULL)
-		scan_cancel(c, &c->records->traverses->scan);
+	LIST_EACH (s, &c->records->traverses->scans, link)
+		scan_cancel(c, s);
 }
 
 void scan_db_closed(struct core *c, uint32_t db_id)
 {
-	struct scan **at = &c->records->traverses->scan;
-
-	while (*at != NULL) {
-		if ((*at)->db_id == db_id)
-			scan_cancel(c, at);
-		else
-			at = &(*at)->next;
-	}
+	LIST_EACH (s, &c->records->traverses->scans, link)
+		if (s->db_id == db_id)
+			scan_cancel(c, s);
 }
 
 void scan_free(struct traverses *a)
 {
-	while (a->scan != NULL)
-		scan_remove(a, &a->scan);
+	LIST_EACH (s, &a->scans, link)
+		scan_remove(a, s);
 }

@@ -35,7 +35,7 @@ void thrash_arrived(struct core *c, struct keystate *k, struct slice body)
 	struct visit *v = visit_of(c, k->hash);
 
 	/* Other calls get the data with their answer */
-	if (k->waiter_first == NULL || k->waiter_first->callid != CALL_NULL ||
+	if (TAILQ_EMPTY(&k->waiters) || TAILQ_FIRST(&k->waiters)->callid != CALL_NULL ||
 	    c->config.thrashing_misses == 0)
 		return;
 	if (v->hash != k->hash) { /* most records come only once */
@@ -69,7 +69,7 @@ static bool stays_longer(struct core *c, const struct keystate *k)
 {
 	const struct visit *v = visit_of(c, k->hash);
 
-	return k->waiter_first != NULL && v->hash == k->hash &&
+	return !TAILQ_EMPTY(&k->waiters) && v->hash == k->hash &&
 	       core_now(c) < v->came_ms + KEEP_MAX_MS;
 }
 

@@ -48,7 +48,7 @@ struct part {
 };
 
 struct traverse {
-	struct traverse *next;
+	TAILQ_ENTRY(traverse) link;
 	struct core_traverse ask;
 	uint64_t ticket, client;
 	uint8_t mode;
@@ -61,8 +61,10 @@ struct traverse {
 
 struct traverses *traverses_get(struct core *c)
 {
-	if (c->records->traverses == NULL)
+	if (c->records->traverses == NULL) {
 		c->records->traverses = core_alloc(sizeof(*c->records->traverses));
+		TAILQ_INIT(&c->records->traverses->list);
+	}
 	return c->records->traverses;
 }
 
@@ -96,11 +98,9 @@ static void traverse_tell(struct core *c, const struct traverse *t, struct slice
 	message_deliver(c, t->ask.srvid, slice_of(w.p, w.len));
 }
 
-static void traverse_drop(struct traverses *a, struct traverse **at)
+static void traverse_drop(struct traverses *a, struct traverse *t)
 {
-	struct traverse *t = *at;
-
-	*at = t->next;
+	TAILQ_REMOVE(&a->list, t, link);
 	a->n--;
 	free(t->part);
 	free(t);
@@ -109,18 +109,15 @@ static void traverse_drop(struct traverses *a, struct traverse **at)
 static void traverse_finish(struct core *c, struct traverse *t)
 {
 	struct traverses *a = c->records->traverses;
-	struct traverse **at = &a->first;
 	const struct slice none = { 0 };
 
-	while (*at != t)
-		at = &(*at)->next;
 	if (t->why[0] == '\0') {
 		traverse_tell(c, t, none, none);
 	} else {
 		c->count.traverses_failed++;
 		c->ops->traverse_failed(c->world, t->client, t->ask.db_id, t->why);
 	}
-	traverse_drop(a, at);
+	traverse_drop(a, t);
 }
 
 /* ---- the origin: from the nodes ---- */
@@ -220,10 +217,11 @@ static void traverse_go(struct core *c, struct traverse *t)
 static struct traverse *traverse_of(const struct core *c, uint32_t from, const struct packet *p,
 				    struct part **part)
 {
-	struct traverse *t = c->records->traverses != NULL ? c->records->traverses->first : NULL;
+	struct traverse *t =
+	    c->records->traverses != NULL ? TAILQ_FIRST(&c->records->traverses->list) : NULL;
 
 	while (t != NULL && t->ticket != p->ticket)
-		t = t->next;
+		t = TAILQ_NEXT(t, link);
 	for (size_t i = 0; t != NULL && i < t->part_n; i++) {
 		*part = &t->part[i];
 		if ((*part)->inc.pnn == from && (*part)->is_asked && (*part)->round == p->round)
@@ -305,7 +303,7 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 	struct traverses *a = traverses_get(c);
 	const struct db *db = db_get(c, ask->db_id);
 	size_t own = 0;
-	struct traverse *t, **tail = &a->first;
+	struct traverse *t;
 	bool is_local;
 
 	if (db == NULL)
@@ -313,8 +311,8 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 	is_local = db_is_replicated(db);
 	if (c->is_retired || (!is_local && !c->is_active))
 		return -EAGAIN;
-	for (; *tail != NULL; tail = &(*tail)->next)
-		own += (*tail)->client == client;
+	TAILQ_EACH (other, &a->list, link)
+		own += other->client == client;
 	if (own >= TRAVERSE_PER_CLIENT)
 		return -EBUSY;
 	if (a->n >= TRAVERSE_MAX)
@@ -326,7 +324,7 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 		  : ask->with_empty ? TRAVERSE_WITH_EMPTY
 				    : 0;
 	traverse_rewind(c, t, ask->is_patient);
-	*tail = t;
+	TAILQ_INSERT_TAIL(&a->list, t, link);
 	a->n++;
 	c->count.traverses++;
 	return 0;
@@ -334,12 +332,9 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 
 void core_client_drained(struct core *c, uint64_t client)
 {
-	struct traverse *t, *next;
-
 	if (c->is_retired || c->records->traverses == NULL)
 		return;
-	for (t = c->records->traverses->first; t != NULL; t = next) {
-		next = t->next;
+	TAILQ_EACH (t, &c->records->traverses->list, link) {
 		if (t->client == client)
 			traverse_go(c, t);
 	}
@@ -348,30 +343,23 @@ void core_client_drained(struct core *c, uint64_t client)
 
 void traverse_client_gone(struct core *c, uint64_t client)
 {
-	struct traverse **at = c->records->traverses != NULL ? &c->records->traverses->first : NULL;
-
-	while (at != NULL && *at != NULL) {
-		struct traverse *t = *at;
-
-		if (t->client != client) {
-			at = &t->next;
+	if (c->records->traverses == NULL)
+		return;
+	TAILQ_EACH (t, &c->records->traverses->list, link) {
+		if (t->client != client)
 			continue;
-		}
 		for (size_t i = 0; i < t->part_n; i++)
 			part_cancel(c, t, &t->part[i]);
-		traverse_drop(c->records->traverses, at);
+		traverse_drop(c->records->traverses, t);
 	}
 }
 
 void traverse_db_closed(struct core *c, const struct db *db)
 {
-	struct traverse *t, *next;
-
 	if (c->records->traverses == NULL)
 		return;
 	scan_db_closed(c, db->db_id);
-	for (t = c->records->traverses->first; t != NULL; t = next) {
-		next = t->next;
+	TAILQ_EACH (t, &c->records->traverses->list, link) {
 		if (t->ask.db_id != db->db_id)
 			continue;
 		for (size_t i = 0; i < t->part_n; i++)
@@ -385,13 +373,10 @@ void traverse_db_closed(struct core *c, const struct db *db)
  * asked */
 void traverse_activate(struct core *c)
 {
-	struct traverse *t, *next;
-
 	if (c->records->traverses == NULL)
 		return;
 	scan_cancel_all(c);
-	for (t = c->records->traverses->first; t != NULL; t = next) {
-		next = t->next;
+	TAILQ_EACH (t, &c->records->traverses->list, link) {
 		if (t->ask.is_patient && !t->has_told && t->why[0] == '\0')
 			traverse_rewind(c, t, true);
 		for (size_t i = 0; i < t->part_n; i++) {
@@ -412,13 +397,10 @@ void traverse_activate(struct core *c)
 
 void traverse_tick(struct core *c)
 {
-	struct traverse *t, *next;
-
 	if (c->records->traverses == NULL || traverse_deadline(c) > core_now(c))
 		return;
 	scan_tick(c);
-	for (t = c->records->traverses->first; t != NULL; t = next) {
-		next = t->next;
+	TAILQ_EACH (t, &c->records->traverses->list, link) {
 		for (size_t i = 0; i < t->part_n; i++) {
 			struct part *part = &t->part[i];
 
@@ -439,7 +421,7 @@ uint64_t traverse_deadline(const struct core *c)
 	if (c->records->traverses == NULL)
 		return UINT64_MAX;
 	first = scan_deadline(c);
-	for (const struct traverse *t = c->records->traverses->first; t != NULL; t = t->next)
+	TAILQ_EACH (t, &c->records->traverses->list, link)
 		for (size_t i = 0; i < t->part_n; i++)
 			if (part_deadline(t, &t->part[i]) < first)
 				first = part_deadline(t, &t->part[i]);
@@ -450,10 +432,9 @@ void core_traverse_waits(const struct core *c, uint64_t since_ms,
 			 void (*f)(void *arg, uint32_t db_id, const struct core_waiters *w),
 			 void *arg)
 {
-	const struct traverse *t =
-	    c->records->traverses != NULL ? c->records->traverses->first : NULL;
-
-	for (; t != NULL; t = t->next) {
+	if (c->records->traverses == NULL)
+		return;
+	TAILQ_EACH (t, &c->records->traverses->list, link) {
 		struct core_waiters w = { .calls = 1, .oldest_ms = since_ms };
 
 		for (size_t i = 0; i < t->part_n && w.node_n < CORE_WAITERS_TOLD; i++) {
@@ -482,8 +463,8 @@ void traverse_free(struct core *c)
 	if (a == NULL)
 		return;
 	scan_free(a);
-	while (a->first != NULL)
-		traverse_drop(a, &a->first);
+	TAILQ_EACH (t, &a->list, link)
+		traverse_drop(a, t);
 	free(a->buf);
 	free(a);
 }

@@ -11,13 +11,10 @@
 /* Which records a PACKET_TRAVERSE_ASK wants: bits of its field traverse */
 enum { TRAVERSE_WITH_EMPTY = 1, TRAVERSE_ANY_OWNER = 2 };
 
-struct traverse;
-struct scan;
-
 struct traverses {
-	struct traverse *first; /* oldest first */
+	TAILQ_HEAD(, traverse) list; /* oldest first */
 	size_t n;
-	struct scan *scan;
+	LIST_HEAD(, scan) scans;
 	size_t scan_n;
 	uint64_t last_ticket, last_cookie;
 	uint8_t *buf; /* the packet, or the message, being made */

@@ -29,15 +29,18 @@ static struct slice candidate_key(const struct candidate *k)
 	return slice_of(k->key, k->keylen);
 }
 
-static struct candidate **candidate_find(struct vacuum *v, uint64_t hash, uint32_t db_id,
-					 struct slice key)
+static struct candidate_chain *candidate_chain(const struct vacuum *v, uint64_t hash)
 {
-	struct candidate **at = &v->bucket[hash & (CANDIDATE_BUCKETS - 1)];
+	return &v->bucket[hash & (CANDIDATE_BUCKETS - 1)];
+}
 
-	while (*at != NULL && ((*at)->hash != hash || (*at)->db_id != db_id ||
-			       !slice_equal(candidate_key(*at), key)))
-		at = &(*at)->next_hash;
-	return at;
+static struct candidate *candidate_find(const struct vacuum *v, uint64_t hash, uint32_t db_id,
+					struct slice key)
+{
+	LIST_EACH (k, candidate_chain(v, hash), in_bucket)
+		if (k->hash == hash && k->db_id == db_id && slice_equal(candidate_key(k), key))
+			return k;
+	return NULL;
 }
 
 static void candidate_enqueue(struct core *c, struct candidate *k, bool is_soon)
@@ -47,27 +50,14 @@ static void candidate_enqueue(struct core *c, struct candidate *k, bool is_soon)
 
 	k->is_soon = is_soon;
 	k->due_ms = core_now(c) + (is_soon ? 0 : v->delay_ms);
-	k->next = NULL;
-	k->prev = q->last;
-	if (q->last != NULL)
-		q->last->next = k;
-	else
-		q->first = k;
-	q->last = k;
+	TAILQ_INSERT_TAIL(q, k, in_queue);
 }
 
 static void candidate_dequeue(struct vacuum *v, struct candidate *k)
 {
 	struct candidate_queue *q = k->is_soon ? &v->soon : &v->resting;
 
-	if (k->prev != NULL)
-		k->prev->next = k->next;
-	else
-		q->first = k->next;
-	if (k->next != NULL)
-		k->next->prev = k->prev;
-	else
-		q->last = k->prev;
+	TAILQ_REMOVE(q, k, in_queue);
 }
 
 static void candidate_free(struct vacuum *v, struct candidate *k)
@@ -83,14 +73,13 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 {
 	struct vacuum *v = c->records->vacuum;
 	const struct db *db = db_get(c, db_id);
-	struct candidate **at, *k;
+	struct candidate *k;
 
 	if (v == NULL || v->interval_ms == 0 || db == NULL || db_is_replicated(db) ||
 	    key.len == 0 || key.len > CORE_MAX_KEY)
 		return;
-	at = candidate_find(v, hash, db_id, key);
-	if (*at != NULL) {
-		k = *at;
+	k = candidate_find(v, hash, db_id, key);
+	if (k != NULL) {
 		k->is_orphan |= is_orphan;
 		if (is_fresh || (is_soon && !k->is_soon)) {
 			candidate_dequeue(v, k);
@@ -109,7 +98,7 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 	k->is_orphan = is_orphan;
 	k->keylen = key.len;
 	memcpy(k->key, key.p, key.len);
-	*at = k;
+	LIST_INSERT_HEAD(candidate_chain(v, hash), k, in_bucket);
 	v->n++;
 	v->key_bytes += key.len;
 	candidate_enqueue(c, k, is_soon);
@@ -136,38 +125,39 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 
 /* ---- a slice ---- */
 
+static struct candidate *candidate_next(const struct vacuum *v)
+{
+	return TAILQ_FIRST(TAILQ_EMPTY(&v->soon) ? &v->resting : &v->soon);
+}
+
 /* Out of the table while it is looked at */
 static struct candidate *candidate_take_due(struct core *c)
 {
 	struct vacuum *v = c->records->vacuum;
-	struct candidate *k = v->soon.first != NULL ? v->soon.first : v->resting.first, **at;
+	struct candidate *k = candidate_next(v);
 
 	if (k == NULL || k->due_ms > core_now(c))
 		return NULL;
 	candidate_dequeue(v, k);
-	for (at = &v->bucket[k->hash & (CANDIDATE_BUCKETS - 1)]; *at != k; at = &(*at)->next_hash)
-		;
-	*at = k->next_hash;
+	LIST_REMOVE(k, in_bucket);
 	return k;
 }
 
 static void candidate_put_back(struct core *c, struct candidate *k)
 {
 	struct vacuum *v = c->records->vacuum;
-	struct candidate **at;
 
 	if (++k->tries >= CANDIDATE_TRIES) {
 		v->is_something_left = true;
 		candidate_free(v, k);
 		return;
 	}
-	at = candidate_find(v, k->hash, k->db_id, candidate_key(k));
-	if (*at != NULL) { /* it has become one again meanwhile */
+	/* It may have become one again meanwhile */
+	if (candidate_find(v, k->hash, k->db_id, candidate_key(k)) != NULL) {
 		candidate_free(v, k);
 		return;
 	}
-	k->next_hash = NULL;
-	*at = k;
+	LIST_INSERT_HEAD(candidate_chain(v, k->hash), k, in_bucket);
 	candidate_enqueue(c, k, false);
 }
 
@@ -268,7 +258,9 @@ void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms)
 
 	if (v == NULL) {
 		v = c->records->vacuum = core_alloc(sizeof(*v));
-		v->bucket = core_alloc(CANDIDATE_BUCKETS * sizeof(struct candidate *));
+		v->bucket = core_alloc(CANDIDATE_BUCKETS * sizeof(*v->bucket));
+		TAILQ_INIT(&v->soon);
+		TAILQ_INIT(&v->resting);
 		erase_init(v);
 	}
 	v->delay_ms = delay_ms;
@@ -332,10 +324,8 @@ uint64_t vacuum_deadline(const struct core *c)
 	if (!vacuum_may_work(c))
 		return UINT64_MAX;
 	if (!erase_is_full(v)) { /* if it is, an answer makes room, and time goes on */
-		if (v->soon.first != NULL)
-			t = v->soon.first->due_ms;
-		else if (v->resting.first != NULL)
-			t = v->resting.first->due_ms;
+		if (candidate_next(v) != NULL)
+			t = candidate_next(v)->due_ms;
 		if (t < v->pause_ms)
 			t = v->pause_ms;
 	}
@@ -345,16 +335,12 @@ uint64_t vacuum_deadline(const struct core *c)
 void vacuum_free(struct core *c)
 {
 	struct vacuum *v = c->records->vacuum;
-	struct candidate *k;
 
 	if (v == NULL)
 		return;
-	for (size_t i = 0; i < CANDIDATE_BUCKETS; i++) {
-		while ((k = v->bucket[i]) != NULL) {
-			v->bucket[i] = k->next_hash;
+	for (size_t i = 0; i < CANDIDATE_BUCKETS; i++)
+		LIST_EACH (k, &v->bucket[i], in_bucket)
 			free(k);
-		}
-	}
 	erase_free(v);
 	free(v->bucket);
 	free(v);

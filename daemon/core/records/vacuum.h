@@ -9,7 +9,8 @@
 
 /* A record that may be empty: to be looked at when it is due */
 struct candidate {
-	struct candidate *next_hash, *next, *prev;
+	LIST_ENTRY(candidate) in_bucket;
+	TAILQ_ENTRY(candidate) in_queue;
 	uint64_t hash, due_ms;
 	uint32_t db_id, tries;
 	bool is_soon;	/* in which of the two queues it is */
@@ -17,9 +18,8 @@ struct candidate {
 	size_t keylen;
 	uint8_t key[];
 };
-struct candidate_queue {
-	struct candidate *first, *last;
-};
+LIST_HEAD(candidate_chain, candidate);
+TAILQ_HEAD(candidate_queue, candidate);
 
 /* Entries (packet_entry_next) for one node, or for all others, being collected */
 struct batch {
@@ -31,7 +31,7 @@ struct batch {
 
 /* Records of this lmaster whose old copies are being made empty. One packet, to all others. */
 struct erase {
-	struct erase *next;
+	LIST_ENTRY(erase) link;
 	uint64_t ticket;
 	uint64_t waits_for[CORE_MAX_NODES / 64];
 	size_t waits_n;
@@ -43,7 +43,7 @@ struct erase {
 
 struct vacuum {
 	uint32_t delay_ms, interval_ms; /* 0: nothing is done */
-	struct candidate **bucket;
+	struct candidate_chain *bucket;
 	size_t n, key_bytes;
 	struct candidate_queue soon, resting; /* the latter by due_ms */
 	uint64_t pause_ms;
@@ -54,7 +54,7 @@ struct vacuum {
 
 	/* erase.c */
 	struct batch returns, orphans, erases, deletes;
-	struct erase *erase;
+	LIST_HEAD(, erase) erasing;
 	size_t erase_n;
 	uint64_t last_ticket;
 };

@@ -16,11 +16,10 @@ void core_waiting(const struct core *c, struct core_waiting *w)
 {
 	*w = (struct core_waiting){ 0 };
 	for (size_t i = 0; i < c->records->keys.buckets; i++) {
-		for (const struct keystate *k = c->records->keys.bucket[i]; k != NULL;
-		     k = k->next) {
-			for (const struct waiter *x = k->waiter_first; x != NULL; x = x->next)
+		LIST_EACH (k, &c->records->keys.bucket[i], link) {
+			TAILQ_EACH (x, &k->waiters, link)
 				waiting_add(w, x->since_ms);
-			for (const struct op *o = k->op_first; o != NULL; o = o->next)
+			TAILQ_EACH (o, &k->ops, link)
 				if (o->is_call)
 					waiting_add(w, o->since_ms);
 		}
@@ -63,9 +62,9 @@ static void waiters_add_packet(const struct core *c, struct core_waiters *w, con
 static void waiters_of(const struct core *c, const struct keystate *k, struct core_waiters *w)
 {
 	w->is_locked = k->is_blocked;
-	for (const struct waiter *x = k->waiter_first; x != NULL; x = x->next)
+	TAILQ_EACH (x, &k->waiters, link)
 		waiters_add_call(w, x->since_ms);
-	for (const struct op *o = k->op_first; o != NULL; o = o->next) {
+	TAILQ_EACH (o, &k->ops, link) {
 		if (o->is_call)
 			waiters_add_call(w, o->since_ms);
 		else
@@ -94,8 +93,7 @@ void core_waiting_each(const struct core *c, uint64_t since_ms,
 		       void *arg)
 {
 	for (size_t i = 0; i < c->records->keys.buckets; i++) {
-		for (const struct keystate *k = c->records->keys.bucket[i]; k != NULL;
-		     k = k->next) {
+		LIST_EACH (k, &c->records->keys.bucket[i], link) {
 			struct core_waiters w = { 0 };
 
 			waiters_of(c, k, &w);

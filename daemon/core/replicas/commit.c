@@ -74,11 +74,7 @@ static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq
 
 static void commit_end(struct core *c, struct commit *m, int status, const char *text)
 {
-	struct commit **at = &c->replicas->commits;
-
-	while (*at != m)
-		at = &(*at)->next;
-	*at = m->next;
+	LIST_REMOVE(m, link);
 	if (m->is_orphan)
 		message_client_gone(c, m->client);
 	else
@@ -249,8 +245,8 @@ static struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid
 			      "not a persistent or replicated database that is attached");
 		return NULL;
 	}
-	for (m = c->replicas->commits; m != NULL; m = m->next) {
-		if (m->client != client && (m->db_id != db_id || m->is_orphan))
+	LIST_EACH (other, &c->replicas->commits, link) {
+		if (other->client != client && (other->db_id != db_id || other->is_orphan))
 			continue;
 		commit_refuse(c, client, reqid,
 			      "another commit of this connection or to this database is under way");
@@ -263,8 +259,7 @@ static struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
 	m->retry_ms = UINT64_MAX;
 	m->push_number = c->records->push_number;
-	m->next = c->replicas->commits;
-	c->replicas->commits = m;
+	LIST_INSERT_HEAD(&c->replicas->commits, m, link);
 	return m;
 }
 
@@ -401,7 +396,7 @@ static void commit_decide(struct core *c, struct commit *m)
 
 void commit_pushed(struct core *c)
 {
-	for (struct commit *m = c->replicas->commits; m != NULL; m = m->next)
+	LIST_EACH (m, &c->replicas->commits, link)
 		if (m->state == COMMIT_PREPARING && m->answered_n == c->active.n)
 			commit_decide(c, m);
 }
@@ -409,11 +404,11 @@ void commit_pushed(struct core *c)
 void commit_packet(struct core *c, uint32_t from, const struct packet *p)
 {
 	uint64_t bit = 1ULL << from % 64;
-	struct commit *m = c->replicas->commits;
+	struct commit *m = LIST_FIRST(&c->replicas->commits);
 	char text[160];
 
 	while (m != NULL && (m->id != p->id || m->db_id != p->db_id))
-		m = m->next;
+		m = LIST_NEXT(m, link);
 	if (m == NULL || m->state == COMMIT_WAITING ||
 	    (p->type == PACKET_APPLIED) != (m->state == COMMIT_DECIDED) ||
 	    (m->has_answered[from / 64] & bit) != 0)
@@ -456,7 +451,7 @@ static void commit_delivered(struct core *c, uint32_t from, uint32_t generation,
 		return;
 	if (db == NULL || !db_is_replicated(db) || !c->node[from]->is_active)
 		return;
-	for (struct commit *m = c->replicas->commits; m != NULL; m = m->next)
+	LIST_EACH (m, &c->replicas->commits, link)
 		if (from == c->self && m->id == id && m->db_id == db_id)
 			commit_note(c, m);
 	replica_decided(c, from, db, id);
@@ -479,10 +474,7 @@ int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *
 /* A new generation: what was begun in the old one is over, and to be settled */
 void commit_activate(struct core *c)
 {
-	struct commit *m = c->replicas->commits, *next;
-
-	for (; m != NULL; m = next) {
-		next = m->next;
+	LIST_EACH (m, &c->replicas->commits, link) {
 		if (m->is_orphan && m->aim == COMMIT_RAISES) {
 			commit_end(c, m, 0, "");
 			continue;
@@ -501,10 +493,7 @@ void commit_activate(struct core *c)
 
 void commit_client_gone(struct core *c, uint64_t client)
 {
-	struct commit *m = c->replicas->commits, *next;
-
-	for (; m != NULL; m = next) {
-		next = m->next;
+	LIST_EACH (m, &c->replicas->commits, link) {
 		if (m->client != client)
 			continue;
 		m->is_orphan = true;
@@ -521,7 +510,7 @@ bool core_is_committing(const struct core *c, uint64_t client)
 {
 	uint64_t now_ms = c->ops->now_ms(c->world);
 
-	for (const struct commit *m = c->replicas->commits; m != NULL; m = m->next)
+	LIST_EACH (m, &c->replicas->commits, link)
 		if (m->client == client)
 			return !m->is_orphan || now_ms < m->orphan_until_ms;
 	return false;
@@ -538,10 +527,7 @@ static uint64_t commit_due(const struct commit *m)
 
 void commit_tick(struct core *c)
 {
-	struct commit *m = c->replicas->commits, *next;
-
-	for (; m != NULL; m = next) {
-		next = m->next;
+	LIST_EACH (m, &c->replicas->commits, link) {
 		if (commit_due(m) > core_now(c))
 			continue;
 		if (m->state == COMMIT_PREPARING)
@@ -564,7 +550,7 @@ uint64_t commit_deadline(const struct core *c)
 {
 	uint64_t t = UINT64_MAX;
 
-	for (const struct commit *m = c->replicas->commits; m != NULL; m = m->next)
+	LIST_EACH (m, &c->replicas->commits, link)
 		if (commit_due(m) < t)
 			t = commit_due(m);
 	return t;
@@ -572,10 +558,7 @@ uint64_t commit_deadline(const struct core *c)
 
 void commit_free(struct core *c)
 {
-	struct commit *m;
-
-	while ((m = c->replicas->commits) != NULL) {
-		c->replicas->commits = m->next;
+	LIST_EACH (m, &c->replicas->commits, link) {
 		free(m->records);
 		free(m);
 	}

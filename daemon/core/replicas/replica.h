@@ -56,7 +56,7 @@ enum commit_aim {
 	COMMIT_RAISES,	/* the sequence number: it was overtaken */
 };
 struct commit {
-	struct commit *next;
+	LIST_ENTRY(commit) link;
 	enum commit_state state;
 	enum commit_aim aim;
 	bool is_whole;		     /* the records replace all that is there */
@@ -74,7 +74,7 @@ struct commit {
 };
 
 struct replicas {
-	struct commit *commits;
+	LIST_HEAD(, commit) commits;
 	uint64_t commit_id, ticket;
 	size_t prepared_bytes;
 };

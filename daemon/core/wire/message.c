@@ -21,35 +21,23 @@ void core_register(struct core *c, uint64_t client, uint64_t srvid)
 
 	r->srvid = srvid;
 	r->client = client;
-	r->at = &c->wire->srvid[bucket_of(srvid)];
-	r->at_of_client = &c->wire->registered[bucket_of(client)];
-	r->next = *r->at;
-	r->next_of_client = *r->at_of_client;
-	if (r->next != NULL)
-		r->next->at = &r->next;
-	if (r->next_of_client != NULL)
-		r->next_of_client->at_of_client = &r->next_of_client;
-	*r->at = *r->at_of_client = r;
+	LIST_INSERT_HEAD(&c->wire->by_srvid[bucket_of(srvid)], r, of_srvid);
+	LIST_INSERT_HEAD(&c->wire->by_client[bucket_of(client)], r, of_client);
 }
 
 static void registration_free(struct registration *r)
 {
-	*r->at = r->next;
-	*r->at_of_client = r->next_of_client;
-	if (r->next != NULL)
-		r->next->at = r->at;
-	if (r->next_of_client != NULL)
-		r->next_of_client->at_of_client = r->at_of_client;
+	LIST_REMOVE(r, of_srvid);
+	LIST_REMOVE(r, of_client);
 	free(r);
 }
 
 static struct registration *registration_find(const struct core *c, uint64_t client, uint64_t srvid)
 {
-	struct registration *r = c->wire->registered[bucket_of(client)];
-
-	while (r != NULL && (r->srvid != srvid || r->client != client))
-		r = r->next_of_client;
-	return r;
+	LIST_EACH (r, &c->wire->by_client[bucket_of(client)], of_client)
+		if (r->srvid == srvid && r->client == client)
+			return r;
+	return NULL;
 }
 
 int core_deregister(struct core *c, uint64_t client, uint64_t srvid)
@@ -69,26 +57,21 @@ bool core_is_registered(const struct core *c, uint64_t client, uint64_t srvid)
 
 void message_client_gone(struct core *c, uint64_t client)
 {
-	struct registration *r = c->wire->registered[bucket_of(client)], *next;
-
-	for (; r != NULL; r = next) {
-		next = r->next_of_client;
+	LIST_EACH (r, &c->wire->by_client[bucket_of(client)], of_client)
 		if (r->client == client)
 			registration_free(r);
-	}
 }
 
 void message_free(struct core *c)
 {
 	for (size_t i = 0; i < SRVID_BUCKETS; i++)
-		while (c->wire->srvid[i] != NULL)
-			registration_free(c->wire->srvid[i]);
+		LIST_EACH (r, &c->wire->by_srvid[i], of_srvid)
+			registration_free(r);
 }
 
 static void deliver_to(struct core *c, uint64_t registered, uint64_t srvid, struct slice data)
 {
-	for (const struct registration *r = c->wire->srvid[bucket_of(registered)]; r != NULL;
-	     r = r->next)
+	LIST_EACH (r, &c->wire->by_srvid[bucket_of(registered)], of_srvid)
 		if (r->srvid == registered)
 			c->ops->message(c->world, r->client, srvid, data);
 }

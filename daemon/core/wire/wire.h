@@ -6,9 +6,8 @@
 #include "daemon/core/base.h"
 #include "packet.h"
 
-/* In a list by srvid and in one by client; at: what points to it there */
 struct registration {
-	struct registration *next, **at, *next_of_client, **at_of_client;
+	LIST_ENTRY(registration) of_srvid, of_client;
 	uint64_t srvid, client;
 };
 #define SRVID_BUCKETS 4096
@@ -26,8 +25,7 @@ struct wire {
 		bool may_be_congested; /* false: none is */
 		bool is_held_up;       /* by the records that clients have pushed: push_queue.c */
 	} sessions;
-	struct registration *srvid[SRVID_BUCKETS];
-	struct registration *registered[SRVID_BUCKETS]; /* by client */
+	LIST_HEAD(, registration) by_srvid[SRVID_BUCKETS], by_client[SRVID_BUCKETS];
 };
 
 /* input.c */
