@@ -128,7 +128,7 @@ def listed(tries):
 
 HEAD = f"""# The ctdb command on cotdb
 
-Debian's `ctdb` works with cotdb as it is. The test `ctdb/answers` runs its subcommands on ctdbd and on cotdb, with
+Debian's `ctdb` works with cotdb unchanged. The test `ctdb/answers` runs its subcommands on ctdbd and on cotdb, with
 Samba 4.17, 4.22 and 4.25, and `ctdb/subcommands` checks this page. In these runs, exit code and standard
 output are the same except for what the third column says. Every subcommand is tried in each of the states below, except
 in the state away, which has only these:
@@ -136,17 +136,18 @@ in the state away, which has only these:
 
 `ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
 `cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave nothing there.
-A command that waits for a frozen or starting node is not refused: it fails with exit code 110 when its time (`-t`) is
-up, and `cotdb status` says why the node does not serve. A node that starts without quorum attaches databases by itself
-after 3 s, so that persistent ones can be read there as on a frozen node.
 
-`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which the runs have and cotdb does not write. Without that file
-both fail with exit code 1. `ctdb status` prints the nodes' addresses without it.
+A command that waits for a frozen or starting node is not refused. It fails with exit code 110 after its timeout (`-t`),
+and `cotdb status` says why the node is not serving. A node that starts without quorum attaches databases on its own
+after 3 s, so that persistent ones can be read there, as on a frozen node.
 
-`shutdown` gets no answer from the daemon. If it is refused, the daemon ends it with SIGTERM. With `-n` and another node
-it exits with 0 even then; without `ctdb_moves=true` the reason is on that node.
+`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`. The tests provide that file, but cotdb does not write it, and
+without it both fail with exit code 1. `ctdb status` prints the nodes' addresses anyway.
 
-The last column has the states in which a command waits or retries before it fails. It ends after 120 s at the latest,
+`shutdown` gets no answer from the daemon. If it is refused, the daemon kills it with SIGTERM. With `-n` and another
+node it exits with 0 even then; without `ctdb_moves=true`, the reason is reported on that node.
+
+The last column lists the states in which a command waits or retries before it fails. It gives up after at most 120 s,
 or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused, and give up after 15 s.
 
 | state | |
