@@ -3,9 +3,8 @@
  * cib.h: what cotdb reads out of Pacemaker's configuration (CIB), and what it thinks of it.
  *
  * A CIB comes as text, as a file or as the tree that libcib hands out; it is read once into plain
- * structs (struct cib). cib_check() compares them with corosync's facts and with the daemon's
- * options, rule by rule (cib_rules.def); the Pacemaker helper turns the findings into the verdict
- * of this node (cib_verdict), `cotdb check` prints them.
+ * structs (struct cib). cib_verdict() says whether it keeps this node out (cib_rules.def); the
+ * other rules are those of `cotdb check`, in tools/check.
  *
  * Text is not trusted: size limit, no DTD (so no entities), no network, libxml2's own depth limit.
  */
@@ -241,15 +240,15 @@ struct cib_value cib_param_on(const struct cib *cib, const struct cib_primitive 
 /* Whether it is certain that Pacemaker would start an instance of that clone there now, if it had one to spare */
 bool cib_lets_run(const struct cib *cib, size_t i, const struct cib_node *node);
 
-/* ---- what is wrong with it ------------------------------------------------------------------- */
+/* ---- what keeps a node out (cib_verdict.c) --------------------------------------------------- */
 
 enum cib_severity { CIB_INFO, CIB_WARNING, CIB_ERROR };
 
-enum cib_rule {
-#define CIB_RULE(id, name, severity, reason, sentence, cure) CIB_RULE_##id,
+enum cib_refusal {
+#define CIB_RULE(id, name, severity, reason, sentence, cure) CIB_REFUSAL_##id,
 #include "cib_rules.def"
 #undef CIB_RULE
-	CIB_RULE_COUNT
+	CIB_REFUSAL_NONE
 };
 
 struct cib_rule_row {
@@ -259,8 +258,7 @@ struct cib_rule_row {
 	const char *sentence; /* without full stop; what is special about a case goes behind it */
 	const char *cure;
 };
-const struct cib_rule_row *cib_rule_row(enum cib_rule rule);
-const char *cib_severity_name(enum cib_severity severity);
+const struct cib_rule_row *cib_refusal_row(enum cib_refusal rule);
 
 /* Corosync's side, from cmap (cib_corosync.h) or from the engine */
 struct cib_member {
@@ -285,48 +283,36 @@ struct cib_corosync {
 };
 
 /* Why nothing starts on this node: the rule wait-for-all or no-quorum, and whom it lacks.
- * CIB_RULE_COUNT: corosync is no reason */
-enum cib_rule cib_corosync_waits(const struct cib_corosync *c, char *text, size_t size);
+ * CIB_REFUSAL_NONE: corosync is no reason */
+enum cib_refusal cib_corosync_waits(const struct cib_corosync *c, char *text, size_t size);
 
-struct cib_finding {
-	enum cib_rule rule;
-	enum cib_severity severity; /* the rule's, or milder where allow_unfenced=true accepts it */
-	bool is_only_reported; /* it does not keep this node out, although its rule has a reason */
-	uint32_t nodeid;       /* whom it is about, 0: the cluster */
-	char text[CIB_TEXT_SIZE]; /* sentence and particulars */
-	char cure[CIB_TEXT_SIZE]; /* what to type; "": the rule's says it */
+/* One way in which a rule of cib_rules.def is broken */
+struct cib_objection {
+	enum cib_refusal rule;
+	uint32_t nodeid;  /* whom it is about, 0: the cluster */
+	bool is_accepted; /* by allow_unfenced=true */
+	bool is_too_late; /* Pacemaker has started the daemon here, which stays */
+	char details[CIB_TEXT_SIZE / 2];
 };
+/* Calls found() for each; the objection is lent until that returns. A missing entry is no proof. */
+void cib_objections(const struct cib *cib, const struct cib_corosync *corosync, bool allow_unfenced,
+		    void (*found)(void *arg, const struct cib_objection *o), void *arg);
+/* Whether this node may be admitted: REASON_NONE, or the reason of the first objection that is about the cluster or
+ * about corosync->own_nodeid. text gets its sentence and details. */
+enum reason cib_verdict(const struct cib *cib, const struct cib_corosync *corosync,
+			bool allow_unfenced, char *text, size_t text_size);
 
-struct cib_findings {
-	struct cib_finding *list;
+/* Whether it is in corosync's nodelist, or that is not known. The node has an id. */
+bool cib_is_member(const struct cib_corosync *corosync, const struct cib_node *n);
+/* SIZE_MAX: there is no limit, or it is open */
+size_t cib_clone_max(const struct cib *cib, const struct cib_primitive *p);
+struct cib_names {
+	char text[CIB_TEXT_SIZE / 4]; /* "a, b" */
 	size_t n;
-	bool is_out_of_memory; /* incomplete */
 };
-
-/* Checks the whole CIB. options: the running daemon's; NULL: those that the CIB gives it. Adds to
- * *f, which starts zeroed and is the caller's until cib_findings_free(). */
-void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
-	       const struct options *options, struct cib_findings *f);
-void cib_findings_add(struct cib_findings *f, enum cib_rule rule, uint32_t nodeid, const char *fmt,
-		      ...) __attribute__((format(printf, 4, 5)));
-/* Names what to do about the finding that was added last */
-void cib_findings_cure(struct cib_findings *f, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-const char *cib_finding_cure(const struct cib_finding *finding);
-void cib_findings_free(struct cib_findings *f);
-
-/* A text out of the CIB as one word for a shell */
-struct cib_word {
-	char text[96];
-};
-struct cib_word cib_word(const char *text);
-/* Whether this node may be admitted: REASON_NONE or the first finding's reason that is about the
- * cluster or about this node (own_nodeid). text gets the finding's. A missing entry is no proof. */
-enum reason cib_verdict(const struct cib_findings *f, uint32_t own_nodeid, char *text,
-			size_t text_size);
-
-/* The shape of each cotdb primitive and clone against the RELAX NG schema in that file; adds
- * CIB_RULE_SCHEMA findings. 0 or -errno (the schema itself cannot be read). */
-int cib_schema_check(const struct cib *cib, const char *schema_path, struct cib_findings *f);
+void cib_names_add(struct cib_names *all, const char *name);
+/* Adds the cluster nodes that cib->primitives[i] is not kept off, and those of them that would run it */
+void cib_servers_find(const struct cib *cib, const struct cib_corosync *corosync, size_t i,
+		      struct cib_names *possible, struct cib_names *proved);
 
 #endif

@@ -8,8 +8,6 @@
 /* Fills *c (members are the caller's until cib_corosync_free()). 0; -ENOTCONN: corosync does not
  * answer, *c says is_known=false; -ENOMEM */
 int cib_corosync_read(struct cib_corosync *c);
-/* Looks up the addresses of its nodelist; may wait for the resolver */
-void cib_corosync_addresses(struct cib_corosync *c);
 void cib_corosync_free(struct cib_corosync *c);
 
 #endif

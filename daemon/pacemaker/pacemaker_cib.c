@@ -53,7 +53,7 @@ static void judge_without_cib(struct pacemaker *p)
 		verdict_set(p, REASON_NO_PACEMAKER, "Pacemaker's CIB cannot be read");
 	else if (c->is_two_node)
 		verdict_set(p, REASON_UNFENCED_TWO_NODE,
-			    cib_rule_row(CIB_RULE_UNFENCED_TWO_NODE)->sentence);
+			    cib_refusal_row(CIB_REFUSAL_UNFENCED_TWO_NODE)->sentence);
 	else
 		verdict_set(p, REASON_NONE, "");
 }
@@ -61,7 +61,6 @@ static void judge_without_cib(struct pacemaker *p)
 void topology_judge(struct pacemaker *p)
 {
 	struct topology *t = &p->topology;
-	struct cib_findings f = { 0 };
 	char text[PACEMAKER_TEXT_SIZE];
 	enum reason verdict;
 
@@ -71,13 +70,8 @@ void topology_judge(struct pacemaker *p)
 		judge_without_cib(p);
 		return;
 	}
-	cib_check(t->cib, &t->corosync, &p->options, &f);
-	for (size_t i = 0; i < f.n; i++)
-		log_debug("CIB: %s | rule=%s severity=%s", f.list[i].text,
-			  cib_rule_row(f.list[i].rule)->name,
-			  cib_severity_name(f.list[i].severity));
-	verdict = cib_verdict(&f, t->corosync.own_nodeid, text, sizeof(text));
-	cib_findings_free(&f);
+	verdict = cib_verdict(t->cib, &t->corosync, p->options.number[OPTION_allow_unfenced] != 0,
+			      text, sizeof(text));
 	verdict_set(p, verdict, text);
 }
 

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
-#include "daemon/cib/cib.h"
+#include "tools/check/findings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -25,7 +25,7 @@ static void look(struct cib *cib)
 	char text[CIB_TEXT_SIZE];
 
 	cib_check(cib, &corosync, NULL, &f);
-	(void)cib_verdict(&f, 1, text, sizeof(text));
+	(void)cib_verdict(cib, &corosync, false, text, sizeof(text));
 	for (size_t i = 0; i < f.n; i++) {
 		if (strlen(f.list[i].text) == 0 || strlen(cib_finding_cure(&f.list[i])) == 0)
 			abort();

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <cmocka.h>
-#include "daemon/cib/cib.h"
+#include "tools/check/findings.h"
 
 #define V(name, value) "<nvpair name=\"" name "\" value=\"" value "\"/>"
 #define OCF(id, by, type, more)                                                                    \

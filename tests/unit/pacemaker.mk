@@ -26,37 +26,36 @@ tests_unit_test_agent_metadata_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLA
 tests_unit_test_agent_metadata_LDADD = libcommon.a libcotdb-base.a $(XML_LIBS) $(CMOCKA_LIBS)
 EXTRA_tests_unit_test_agent_metadata_DEPENDENCIES = agent/cotdbd
 
-tests_unit_test_check_options_SOURCES = tests/unit/test_check_options.c tools/check/options.c lib/status/field.c
+tests_unit_test_check_options_SOURCES = tests/unit/test_check_options.c
 tests_unit_test_check_options_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
-tests_unit_test_check_options_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_check_options_LDADD = libcheck.a libstatus.a libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_check_shares_SOURCES = tests/unit/test_check_shares.c tools/check/shares.c tools/check/handles.c \
-	tools/check/smb_conf.c
+tests_unit_test_check_shares_SOURCES = tests/unit/test_check_shares.c
 tests_unit_test_check_shares_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_check_shares_LDADD = libcotdb-cib.a libcotdb-base.a $(CMOCKA_LIBS)
+tests_unit_test_check_shares_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_check_smbd_SOURCES = tests/unit/test_check_smbd.c
 tests_unit_test_check_smbd_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_check_smbd_LDADD = libcheck.a libsmbd.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_check_systemd_SOURCES = tests/unit/test_check_systemd.c tools/check/systemd.c
+tests_unit_test_check_systemd_SOURCES = tests/unit/test_check_systemd.c
 tests_unit_test_check_systemd_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_check_systemd_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_check_systemd_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_check_SOURCES = tests/unit/test_cib_check.c
 tests_unit_test_cib_check_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
 tests_unit_test_cib_check_CPPFLAGS = $(AM_CPPFLAGS) -DSRCDIR=\"$(abs_srcdir)\"
-tests_unit_test_cib_check_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_cib_check_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 EXTRA_tests_unit_test_cib_check_DEPENDENCIES = cib-schema/cotdb.rng
 
 # it plays cmap itself
 tests_unit_test_cib_corosync_SOURCES = tests/unit/test_cib_corosync.c
 tests_unit_test_cib_corosync_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(CMAP_CFLAGS) $(QUORUM_CFLAGS)
-tests_unit_test_cib_corosync_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_cib_corosync_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_places_SOURCES = tests/unit/test_cib_places.c tests/unit/cib_rows.h
 tests_unit_test_cib_places_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_cib_places_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_cib_places_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_read_SOURCES = tests/unit/test_cib_read.c
 tests_unit_test_cib_read_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
@@ -64,11 +63,11 @@ tests_unit_test_cib_read_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA
 
 tests_unit_test_cib_link_SOURCES = tests/unit/test_cib_link.c tests/unit/cib_rows.h
 tests_unit_test_cib_link_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_cib_link_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_cib_link_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_service_SOURCES = tests/unit/test_cib_service.c tests/unit/cib_rows.h
 tests_unit_test_cib_service_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_cib_service_LDADD = libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_cib_service_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_cib_standby_SOURCES = tests/unit/test_cib_standby.c
 tests_unit_test_cib_standby_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

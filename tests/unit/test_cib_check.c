@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
-#include "daemon/cib/cib.h"
+#include "tools/check/findings.h"
 
 #define GOOD   SRCDIR "/tests/unit/cib/crmsh-clone.xml"
 #define POOR   SRCDIR "/tests/unit/cib/crmsh-poor.xml"
@@ -80,6 +80,10 @@ static struct cib *changed(const char *from, const char *to)
 	return cib;
 }
 
+/* What the daemon says of the CIB that was checked last */
+static enum reason verdict;
+static char verdict_text[CIB_TEXT_SIZE];
+
 /* The findings over that CIB, which is dropped */
 static struct cib_findings check(struct cib *cib, const struct cib_corosync *corosync,
 				 const struct options *options)
@@ -87,6 +91,8 @@ static struct cib_findings check(struct cib *cib, const struct cib_corosync *cor
 	struct cib_findings f = { 0 };
 
 	cib_check(cib, corosync, options, &f);
+	verdict = cib_verdict(cib, corosync, has(&f, CIB_RULE_UNFENCED), verdict_text,
+			      sizeof(verdict_text));
 	cib_free(cib);
 	return f;
 }
@@ -104,19 +110,17 @@ static struct cib *read_file(const char *path)
 static void nothing_is_wrong(void **state)
 {
 	struct cib_findings f = check(read_file(GOOD), &agreed, NULL);
-	char text[CIB_TEXT_SIZE];
 
 	(void)state;
 	assert_int_equal(f.n, 0);
-	assert_int_equal(cib_verdict(&f, 1, text, sizeof(text)), REASON_NONE);
-	assert_string_equal(text, "");
+	assert_int_equal(verdict, REASON_NONE);
+	assert_string_equal(verdict_text, "");
 	cib_findings_free(&f);
 }
 
 static void much_is_wrong(void **state)
 {
 	struct cib_findings f = check(read_file(POOR), &agreed, NULL);
-	char text[CIB_TEXT_SIZE];
 
 	(void)state;
 	RULES(&f, CIB_RULE_FENCING_DISABLED, CIB_RULE_UNFENCED, CIB_RULE_NO_QUORUM_IGNORE,
@@ -125,7 +129,7 @@ static void much_is_wrong(void **state)
 	      CIB_RULE_START_TIMEOUT, CIB_RULE_STOP_TIMEOUT, CIB_RULE_START_RETRY,
 	      CIB_RULE_BAD_PARAMETER, CIB_RULE_NO_RECOVERY_LOCK);
 	/* allow_unfenced=true accepts it */
-	assert_int_equal(cib_verdict(&f, 1, text, sizeof(text)), REASON_NONE);
+	assert_int_equal(verdict, REASON_NONE);
 	cib_findings_free(&f);
 }
 
@@ -421,15 +425,16 @@ static void verdicts(void **state)
 		{ "\"stonith\" type", "\"systemd\" type", 2, REASON_NO_FENCING_DEVICE },
 		{ "name=\"monitor\"", "name=\"start\"", 1, REASON_NONE },
 	};
-	char text[CIB_TEXT_SIZE];
+	struct cib_corosync corosync = agreed;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct cib_findings f = check(changed(cases[i].from, cases[i].to), &agreed, NULL);
+		struct cib_findings f;
 
-		assert_int_equal(cib_verdict(&f, cases[i].own, text, sizeof(text)),
-				 cases[i].reason);
-		assert_int_equal(text[0] != '\0', cases[i].reason != REASON_NONE);
+		corosync.own_nodeid = cases[i].own;
+		f = check(changed(cases[i].from, cases[i].to), &corosync, NULL);
+		assert_int_equal(verdict, cases[i].reason);
+		assert_int_equal(verdict_text[0] != '\0', cases[i].reason != REASON_NONE);
 		cib_findings_free(&f);
 	}
 }
@@ -439,7 +444,7 @@ static void unfenced_only_where_quorum_decides(void **state)
 	struct cib_corosync corosync = agreed;
 	struct options options;
 	struct cib_findings f;
-	char text[CIB_TEXT_SIZE], error[CIB_TEXT_SIZE];
+	char error[CIB_TEXT_SIZE];
 	static const char off[] = "stonith-enabled\" value=\"false\"";
 	static const char on[] = "stonith-enabled\" value=\"true\"";
 
@@ -447,22 +452,22 @@ static void unfenced_only_where_quorum_decides(void **state)
 	options_init(&options);
 	assert_int_equal(options_parse(&options, "--allow_unfenced=true", error, sizeof(error)), 0);
 	f = check(changed(on, off), &corosync, &options);
-	assert_int_equal(cib_verdict(&f, 1, text, sizeof(text)), REASON_NONE);
+	assert_int_equal(verdict, REASON_NONE);
 	assert_true(has(&f, CIB_RULE_UNFENCED));
 	cib_findings_free(&f);
 
 	corosync.is_two_node = true;
 	f = check(changed(on, off), &corosync, &options);
-	assert_int_equal(cib_verdict(&f, 1, text, sizeof(text)), REASON_UNFENCED_TWO_NODE);
+	assert_int_equal(verdict, REASON_UNFENCED_TWO_NODE);
 	cib_findings_free(&f);
 	f = check(read_file(GOOD), &corosync, &options); /* refused with fencing, too */
-	assert_int_equal(cib_verdict(&f, 1, text, sizeof(text)), REASON_UNFENCED_TWO_NODE);
+	assert_int_equal(verdict, REASON_UNFENCED_TWO_NODE);
 	cib_findings_free(&f);
 
 	corosync.is_two_node = false;
 	corosync.has_auto_tie_breaker = true; /* one half has quorum, as with an odd number */
 	f = check(changed(on, off), &corosync, &options);
-	assert_int_equal(cib_verdict(&f, 1, text, sizeof(text)), REASON_NONE);
+	assert_int_equal(verdict, REASON_NONE);
 	cib_findings_free(&f);
 }
 
@@ -526,14 +531,15 @@ static void waits_for_all(void **state)
 	(void)state;
 	corosync.members = nodes;
 	corosync.n_members = 2;
-	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_RULE_COUNT);
+	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_REFUSAL_NONE);
 	corosync.is_without_quorum = true;
-	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_RULE_NO_QUORUM);
+	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_REFUSAL_NO_QUORUM);
 	corosync.is_waiting_for_all = true;
-	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_RULE_WAIT_FOR_ALL);
+	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)),
+			 CIB_REFUSAL_WAIT_FOR_ALL);
 	assert_string_equal(text, "it waits for node1");
 	nodes[0].is_missing = false;
-	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_RULE_COUNT);
+	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_REFUSAL_NONE);
 }
 
 static void schema(void **state)

@@ -14,6 +14,7 @@
 #include <corosync/cmap.h>
 #include <corosync/quorum.h>
 #include "daemon/cib/cib_corosync.h"
+#include "tools/check/findings.h"
 
 /* ---- cmap: lines "key=value" -------------------------------------------------------------------- */
 

@@ -154,13 +154,9 @@ static enum reason verdict_of_n3(const char *history, size_t n_members)
 		.is_known = true, .own_nodeid = 3, .members = members, .n_members = n_members
 	};
 	struct cib *cib = cib_of(&(struct cluster){ TWO, .history = history });
-	struct cib_findings f = { 0 };
 	char text[CIB_TEXT_SIZE];
-	enum reason verdict;
+	enum reason verdict = cib_verdict(cib, &corosync, false, text, sizeof(text));
 
-	cib_check(cib, &corosync, NULL, &f);
-	verdict = cib_verdict(&f, 3, text, sizeof(text));
-	cib_findings_free(&f);
 	cib_free(cib);
 	return verdict;
 }

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib.h"
+#include "findings.h"
 #include "daemon/cib/cib_fetch.h"
 #include "smbd.h"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include "smbd.h"
 #include "tools/common/clean.h"
-#include "daemon/cib/cib.h"
+#include "findings.h"
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
 #include "tools/common/json_print.h"

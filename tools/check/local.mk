@@ -2,16 +2,28 @@
 noinst_LIBRARIES += libcheck.a
 libcheck_a_SOURCES = \
 	tools/check/check.c tools/check/check.h \
+	tools/check/cib_check.h \
+	tools/check/cib_cluster.c \
+	tools/check/cib_cure_op.c \
+	tools/check/cib_failures.c \
+	tools/check/cib_old.c \
+	tools/check/cib_places.c \
+	tools/check/cib_resource.c \
+	tools/check/cib_schema.c \
+	tools/check/cib_service.c \
+	tools/check/corosync_addresses.c \
 	tools/check/daemons.c \
+	tools/check/findings.c tools/check/findings.h \
 	tools/check/handles.c \
 	tools/check/options.c \
+	tools/check/rules.def \
 	tools/check/shares.c \
 	tools/check/smb_conf.c tools/check/smb_conf.h \
 	tools/check/smbd.c tools/check/smbd.h \
 	tools/check/smbd_addresses.c \
 	tools/check/space.c \
 	tools/check/systemd.c
-libcheck_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
+libcheck_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS)
 
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check

@@ -4,7 +4,7 @@
 #ifndef COTDB_CHECK_SMBD_H
 #define COTDB_CHECK_SMBD_H
 
-#include "daemon/cib/cib.h"
+#include "findings.h"
 #include "smb_conf.h"
 
 /* Findings about each resource of smbd, as it runs and is configured on this node */

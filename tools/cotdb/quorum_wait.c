@@ -17,14 +17,14 @@
 static void quorum_ask(int fd)
 {
 	struct cib_corosync c = { .is_known = false };
-	enum cib_rule rule;
+	enum cib_refusal rule;
 	char who[CIB_TEXT_SIZE], text[3 * CIB_TEXT_SIZE];
 
-	rule =
-	    cib_corosync_read(&c) == 0 ? cib_corosync_waits(&c, who, sizeof(who)) : CIB_RULE_COUNT;
-	if (rule != CIB_RULE_COUNT) {
-		(void)snprintf(text, sizeof(text), "%s: %s; %s", cib_rule_row(rule)->sentence, who,
-			       cib_rule_row(rule)->cure);
+	rule = cib_corosync_read(&c) == 0 ? cib_corosync_waits(&c, who, sizeof(who))
+					  : CIB_REFUSAL_NONE;
+	if (rule != CIB_REFUSAL_NONE) {
+		(void)snprintf(text, sizeof(text), "%s: %s; %s", cib_refusal_row(rule)->sentence,
+			       who, cib_refusal_row(rule)->cure);
 		(void)!write(fd, text, strlen(text));
 	}
 	cib_corosync_free(&c);

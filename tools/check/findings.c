@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cib_findings.c: the table of rules, the list of what was found, and the verdict over it (cib.h)
- */
+/* findings.c: the table of rules, and the list of what was found (findings.h) */
 #include "config.h"
-#include "cib.h"
+#include "findings.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,15 +10,16 @@
 #include "lib/text.h"
 
 static const struct cib_rule_row rules[CIB_RULE_COUNT] = {
-#define CIB_RULE(id, name, severity, reason, sentence, cure)                                       \
-	[CIB_RULE_##id] = { name, CIB_##severity, REASON_##reason, sentence, cure },
-#include "cib_rules.def"
-#undef CIB_RULE
+#define CHECK_RULE(id, name, severity, sentence, cure)                                             \
+	[CIB_RULE_##id] = { name, CIB_##severity, REASON_NONE, sentence, cure },
+#include "rules.def"
+#undef CHECK_RULE
 };
 
 const struct cib_rule_row *cib_rule_row(enum cib_rule rule)
 {
-	return &rules[rule];
+	return (int)rule < CIB_REFUSAL_NONE ? cib_refusal_row((enum cib_refusal)rule)
+					    : &rules[rule];
 }
 
 const char *cib_severity_name(enum cib_severity severity)
@@ -101,45 +101,4 @@ void cib_findings_free(struct cib_findings *f)
 {
 	free(f->list);
 	memset(f, 0, sizeof(*f));
-}
-
-enum reason cib_verdict(const struct cib_findings *f, uint32_t own_nodeid, char *text,
-			size_t text_size)
-{
-	const struct cib_finding *first = NULL;
-
-	for (size_t i = 0; i < f->n; i++) {
-		const struct cib_finding *now = &f->list[i];
-
-		if (cib_rule_row(now->rule)->reason == REASON_NONE || now->severity != CIB_ERROR ||
-		    now->is_only_reported || (now->nodeid != 0 && now->nodeid != own_nodeid))
-			continue;
-		if (first == NULL || now->rule < first->rule)
-			first = now;
-	}
-	(void)snprintf(text, text_size, "%s", first != NULL ? first->text : "");
-	return first != NULL ? cib_rule_row(first->rule)->reason : REASON_NONE;
-}
-
-enum cib_rule cib_corosync_waits(const struct cib_corosync *c, char *text, size_t size)
-{
-	char names[256] = "";
-	size_t len = 0;
-
-	for (size_t i = 0; i < c->n_members && len < sizeof(names); i++) {
-		const struct cib_member *m = &c->members[i];
-		int n;
-
-		if (!m->is_missing)
-			continue;
-		n = m->name[0] != '\0' ? snprintf(names + len, sizeof(names) - len, "%s%s",
-						  len > 0 ? ", " : "", m->name)
-				       : snprintf(names + len, sizeof(names) - len, "%snode id %u",
-						  len > 0 ? ", " : "", m->nodeid);
-		len += n > 0 ? (size_t)n : 0;
-	}
-	if (len == 0 || (!c->is_waiting_for_all && !c->is_without_quorum))
-		return CIB_RULE_COUNT;
-	(void)snprintf(text, size, "it waits for %s", names);
-	return c->is_waiting_for_all ? CIB_RULE_WAIT_FOR_ALL : CIB_RULE_NO_QUORUM;
 }

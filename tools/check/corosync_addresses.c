@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_addresses.c: what goes wrong with the addresses of corosync's nodelist. Names are looked up as
+ * corosync_addresses.c: what goes wrong with the addresses of corosync's nodelist. Names are looked up as
  * corosync does it (totemip_parse()), which may take as long as the resolver does: this is for
  * `cotdb check` only.
  *
@@ -11,7 +11,7 @@
  *   no ring0_addr:      works, but the others read "ring0_addr" first
  */
 #include "config.h"
-#include "cib_corosync.h"
+#include "findings.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_check_service.c: the rules about what stands around the daemon: the cluster filesystem, where
+ * cib_service.c: the rules about what stands around the daemon: the cluster filesystem, where
  * its recovery lock is, comes before it, smbd after it, and addresses are where smbd is. Whether that
  * is so is for cib_graph.h to tell: it may be said by constraints, resource sets, groups or tags.
  *
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "cib_graph.h"
+#include "daemon/cib/cib_graph.h"
 #include "daemon/common/link_attribute.h"
 #include "daemon/common/reclock_spec.h"
 

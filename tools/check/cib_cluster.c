@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_check.c: the rules of cib_rules.def, applied.
- *
- * Three groups: nodes (corosync's nodelist against the CIB's nodes) and fencing are here, the
- * resource that runs the daemon is in cib_check_resource.c. A contradiction between two entries is
- * an error of the node it is about; an entry that is not there yet proves nothing: Pacemaker writes
- * it when it first runs on a node.
+ * cib_cluster.c: the rules about nodes, quorum and fencing; and cib_check(), which applies all that a CIB decides.
  */
 #include "config.h"
 #include "cib_check.h"
@@ -34,21 +29,8 @@ static void check_member(const struct check *c, const struct cib_member *m)
 		cib_findings_add(c->f, CIB_RULE_NODE_NO_NAME, m->nodeid, "nodeid %s", id);
 	for (size_t i = 0; i < c->cib->n_nodes; i++) {
 		const struct cib_node *n = &c->cib->nodes[i];
-		bool is_same_id = !n->is_remote && n->id != NULL && strcmp(n->id, id) == 0;
-		bool is_same_name =
-		    m->name[0] != '\0' && n->name != NULL && strcasecmp(n->name, m->name) == 0;
 
-		is_found = is_found || is_same_id;
-		if (is_same_name && n->is_remote)
-			cib_findings_add(c->f, CIB_RULE_NODE_REMOTE, m->nodeid, "%s", m->name);
-		else if (is_same_id && !is_same_name && m->name[0] != '\0')
-			cib_findings_add(c->f, CIB_RULE_NODE_NAME, m->nodeid,
-					 "nodeid %s is %s in corosync and %s in the CIB", id,
-					 m->name, shown(n->name));
-		else if (is_same_name && !is_same_id)
-			cib_findings_add(c->f, CIB_RULE_NODE_ID, m->nodeid,
-					 "%s has id %s in corosync and %s in the CIB", m->name, id,
-					 shown(n->id));
+		is_found |= !n->is_remote && n->id != NULL && strcmp(n->id, id) == 0;
 	}
 	if (!is_found)
 		cib_findings_add(c->f, CIB_RULE_NODE_MISSING, m->nodeid, "%s (id %s)",
@@ -87,7 +69,7 @@ static void check_quorum_policy(const struct check *c)
 static void check_nodes(const struct check *c)
 {
 	char text[CIB_TEXT_SIZE];
-	enum cib_rule waits;
+	enum cib_refusal waits;
 
 	check_quorum_policy(c);
 	if (!c->corosync->is_known)
@@ -108,22 +90,12 @@ static void check_nodes(const struct check *c)
 	if (c->corosync->loopback[0] != '\0')
 		cib_findings_add(c->f, CIB_RULE_LOOPBACK, 0, "%s", c->corosync->loopback);
 	waits = cib_corosync_waits(c->corosync, text, sizeof(text));
-	if (waits != CIB_RULE_COUNT)
-		cib_findings_add(c->f, waits, 0, "%s", text);
+	if (waits != CIB_REFUSAL_NONE)
+		cib_findings_add(c->f, (enum cib_rule)waits, 0, "%s", text);
 }
 
 /* ---- fencing -----------------------------------------------------------------------------------
  */
-
-/* What allow_unfenced=true accepts is a warning */
-static void fencing_finding(const struct check *c, enum cib_rule rule, bool is_accepted)
-{
-	size_t before = c->f->n;
-
-	cib_findings_add(c->f, rule, 0, "%s", "");
-	if (is_accepted && c->f->n > before)
-		c->f->list[before].severity = CIB_WARNING;
-}
 
 /* One time for all nodes, or one for each: "node1:0s;node2:10s" (get_action_delay_base()) */
 static uint64_t delay_base_ms(const char *value)
@@ -171,26 +143,14 @@ static uint64_t fencing_delay_ms(const struct cib *cib)
 	return delay_ms + device_ms;
 }
 
-bool check_is_member(const struct check *c, const struct cib_node *n)
-{
-	char id[16];
-
-	for (size_t i = 0; i < c->corosync->n_members; i++) {
-		(void)snprintf(id, sizeof(id), "%u", c->corosync->members[i].nodeid);
-		if (strcmp(id, n->id) == 0)
-			return true;
-	}
-	return !c->corosync->is_known;
-}
-
 /* A node that is not in the CIB yet has no name that devices could be compared with */
 static void check_devices(const struct check *c)
 {
 	for (size_t i = 0; i < c->cib->n_nodes; i++) {
 		const struct cib_node *n = &c->cib->nodes[i];
 
-		if (n->is_remote || n->id == NULL || n->name == NULL || !check_is_member(c, n) ||
-		    cib_may_fence(c->cib, n->name))
+		if (n->is_remote || n->id == NULL || n->name == NULL ||
+		    !cib_is_member(c->corosync, n) || cib_may_fence(c->cib, n->name))
 			continue;
 		cib_findings_add(c->f, CIB_RULE_NODE_UNFENCEABLE,
 				 (uint32_t)strtoul(n->id, NULL, 10), "%s", n->name);
@@ -237,12 +197,11 @@ static void check_fencing_names(const struct check *c)
 
 /* Names the option that has to be changed: setting the old one does not help where the new one is
  * there */
-static void fencing_disabled(const struct check *c, bool is_accepted)
+static void cure_fencing_disabled(const struct check *c)
 {
 	struct cib_fencing_option o = cib_fencing_option(c->cib, "enabled");
 	const char *prefix = o.text == o.new_text ? "fencing" : "stonith";
 
-	fencing_finding(c, CIB_RULE_FENCING_DISABLED, is_accepted);
 	cib_findings_cure(c->f,
 			  "configure a fencing device, then: crm configure property "
 			  "%s-enabled=true; with pcs: pcs property set %s-enabled=true",
@@ -262,19 +221,10 @@ static uint64_t fence_grace_ms(const struct check *c)
 static void check_fencing(const struct check *c)
 {
 	bool is_unfenced = c->options->number[OPTION_allow_unfenced] != 0;
-	/* Of two halves auto_tie_breaker leaves one quorate, two_node both (votequorum(5)) */
-	bool is_tie = c->corosync->is_known && c->corosync->is_two_node;
 	uint64_t grace_ms = fence_grace_ms(c), delay_ms = fencing_delay_ms(c->cib);
 
-	if (is_unfenced && is_tie)
-		cib_findings_add(c->f, CIB_RULE_UNFENCED_TWO_NODE, 0, "%s",
-				 "quorum.two_node is set");
 	check_fencing_names(c);
-	if (!cib_is_fencing_enabled(c->cib))
-		fencing_disabled(c, is_unfenced && !is_tie);
-	else if (!cib_has_fencing_device(c->cib))
-		fencing_finding(c, CIB_RULE_NO_FENCING_DEVICE, is_unfenced && !is_tie);
-	else
+	if (cib_is_fencing_enabled(c->cib) && cib_has_fencing_device(c->cib))
 		check_devices(c);
 	if (is_unfenced)
 		cib_findings_add(c->f, CIB_RULE_UNFENCED, 0, "%s", "");
@@ -283,6 +233,20 @@ static void check_fencing(const struct check *c)
 				 "fence_grace is %" PRIu64 " ms, the delays are up to %" PRIu64
 				 " ms",
 				 grace_ms, delay_ms);
+}
+
+/* What the daemon objects to. What allow_unfenced=true accepts is a warning. */
+static void objection_add(void *arg, const struct cib_objection *o)
+{
+	const struct check *c = arg;
+
+	cib_findings_add(c->f, (enum cib_rule)o->rule, o->nodeid, "%s", o->details);
+	if (o->is_accepted && !c->f->is_out_of_memory)
+		c->f->list[c->f->n - 1].severity = CIB_WARNING;
+	if (o->rule == CIB_REFUSAL_FENCING_DISABLED)
+		cure_fencing_disabled(c);
+	if (o->rule == CIB_REFUSAL_CLONE_MAX)
+		check_cure_clone_max(c, cib_cotdb(c->cib));
 }
 
 void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
@@ -308,6 +272,8 @@ void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
 		check_options(&c, first, &own);
 	if (options == NULL)
 		c.options = &own;
+	cib_objections(cib, corosync, c.options->number[OPTION_allow_unfenced] != 0, objection_add,
+		       &c);
 	check_nodes(&c);
 	check_fencing(&c);
 	for (size_t i = 0; i < cib->n_primitives; i++) {

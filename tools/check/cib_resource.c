@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_check_resource.c: the rules about the resource that runs the daemon: its clone, its operations
+ * cib_resource.c: the rules about the resource that runs the daemon: its clone, its operations
  * and their times, its parameters. What cannot be decided without the time or a node is not guessed:
  * a finding says which set of values it depends on.
  */

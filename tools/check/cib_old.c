@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_check_old.c: resources that were left when a cluster came from ctdbd.
+ * cib_old.c: resources that were left when a cluster came from ctdbd.
  *
  * It is no help that one is stopped. What depends on it stays stopped, too, and Pacemaker still probes it: the agent
  * of ctdbd takes cotdb for a ctdbd that runs, and Samba's init scripts take the smbd of cotdb's agent for theirs, and
@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "cib_graph.h"
+#include "daemon/cib/cib_graph.h"
 
 static bool is_own_smbd(const struct cib_primitive *p)
 {

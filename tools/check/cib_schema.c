@@ -5,7 +5,7 @@
  * schema need not know the rest of a CIB.
  */
 #include "config.h"
-#include "cib.h"
+#include "findings.h"
 
 #include <errno.h>
 #include <stdio.h>

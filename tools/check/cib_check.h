@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cib_check.h: what the files that apply the rules (cib_check*.c) share; see cib.h */
+/* cib_check.h: what the files that apply the rules to a CIB (cib_*.c) share */
 #ifndef COTDB_CIB_CHECK_H
 #define COTDB_CIB_CHECK_H
 
-#include "cib.h"
+#include "findings.h"
 
 struct check {
 	const struct cib *cib;
@@ -29,8 +29,8 @@ void check_cure_op(const struct check *c, const struct cib_primitive *p, const s
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p);
 /* Reports the clone that p is in, unless that is interleaved */
 void check_interleave(const struct check *c, const struct cib_primitive *p);
-/* Whether it is in corosync's nodelist, or that is not known. The node has an id. */
-bool check_is_member(const struct check *c, const struct cib_node *n);
+/* The commands that remove clone-max, for the finding that was added last */
+void check_cure_clone_max(const struct check *c, const struct cib_primitive *p);
 /* Where Pacemaker runs the daemon, and whether it does: clone-max, remote nodes, maintenance */
 void check_places(const struct check *c, const struct cib_primitive *cotdb);
 /* What stands around it: filesystem, smbd, addresses */

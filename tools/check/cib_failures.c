@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * cib_failures.c: resources that have failed on a node and are not tried again, or are blocked, by the
+ * history of operations that Pacemaker keeps in the CIB's status section.
+ *
+ * What a resource does now is what its last operation (by call-id) left. After a failed start that is
+ * a good stop, so the fail count counts as well: at INFINITY the resource is banned from that node.
+ */
+#include "config.h"
+#include "cib_check.h"
+
+#include <stdio.h>
+#include <strings.h>
+#include <libxml/hash.h>
+#include "daemon/cib/cib_operation.h"
+
+#define FAIL_COUNT "fail-count-"
+
+struct status {
+	const struct check *c;
+	const bool *concerned;	 /* by primitive */
+	xmlHashTable *primitive; /* by id: its number + 1 */
+};
+
+/* The number of the primitive that an id of the history belongs to, or SIZE_MAX */
+static size_t primitive_of(const struct status *s, const char *id, size_t len)
+{
+	char name[CIB_NAME_SIZE];
+	void *known;
+
+	if (len >= sizeof(name))
+		return SIZE_MAX;
+	memcpy(name, id, len);
+	name[len] = '\0';
+	known = xmlHashLookup(s->primitive, (const xmlChar *)name);
+	if (known == NULL && strchr(name, ':') != NULL) {
+		*strrchr(name, ':') = '\0';
+		known = xmlHashLookup(s->primitive, (const xmlChar *)name);
+	}
+	return known != NULL ? (size_t)(uintptr_t)known - 1 : SIZE_MAX;
+}
+
+/* Whether a failure of any operation of this resource has made Pacemaker give up on that node */
+static bool is_banned(const struct status *s, const xmlNode *node, size_t primitive)
+{
+	FOR_EACH_CHILD (set, child_of(node, "transient_attributes"), "instance_attributes") {
+		FOR_EACH_CHILD (v, set, "nvpair") {
+			const char *name = attr_of(v, "name");
+
+			if (name == NULL || strncmp(name, FAIL_COUNT, strlen(FAIL_COUNT)) != 0 ||
+			    cib_score(attr_of(v, "value")) < 1000000)
+				continue;
+			name += strlen(FAIL_COUNT);
+			if (primitive_of(s, name, strcspn(name, "#")) == primitive)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* By on-fail=block, or as a failed stop that nobody may fence for */
+static bool is_blocked(const struct status *s, const struct cib_primitive *p, const xmlNode *op)
+{
+	const char *name = attr_of(op, "operation");
+	uint64_t interval_ms = (uint64_t)number_of(op, "interval", 0);
+	const struct cib_op *configured = NULL;
+	struct cib_value v;
+
+	if (name == NULL)
+		return false;
+	for (size_t i = 0; i < p->n_ops && configured == NULL; i++) {
+		if (p->ops[i].name != NULL && strcmp(p->ops[i].name, name) == 0 &&
+		    cib_time_ms(p->ops[i].interval, 0) == interval_ms)
+			configured = &p->ops[i];
+	}
+	v = cib_op_value(s->c->cib, p, configured, name, "on-fail");
+	return v.text != NULL ? strcasecmp(v.text, "block") == 0
+			      : strcmp(name, "stop") == 0 && !cib_is_fencing_enabled(s->c->cib);
+}
+
+static void report(const struct status *s, const xmlNode *node, const struct cib_primitive *p,
+		   const xmlNode *op, bool is_stuck)
+{
+	const char *id = attr_of(node, "id"), *name = attr_of(node, "uname");
+	const char *why = op != NULL ? attr_of(op, "exit-reason") : NULL;
+	char what[64] = "it failed too often";
+
+	if (op != NULL)
+		(void)snprintf(what, sizeof(what), "%.20s ended with exit code %ld",
+			       shown(attr_of(op, "operation")), number_of(op, "rc-code", 0));
+	cib_findings_add(s->c->f, is_stuck ? CIB_RULE_RESOURCE_BLOCKED : CIB_RULE_RESOURCE_FAILED,
+			 id != NULL ? (uint32_t)strtoul(id, NULL, 10) : 0, "%s on %s: %s%s%s",
+			 shown(p->id), shown(name), what, why != NULL && why[0] != '\0' ? ": " : "",
+			 why != NULL ? why : "");
+	cib_findings_cure(s->c->f,
+			  "when the cause is gone: crm resource cleanup %s %s; with pcs: pcs "
+			  "resource cleanup %s node=%s",
+			  cib_word(p->id).text, cib_word(name).text, cib_word(p->id).text,
+			  cib_word(name).text);
+}
+
+/* Pacemaker looks on all nodes whether a resource runs, also where it never may and need not be installed */
+static bool is_of_no_use(const struct status *s, const xmlNode *node, size_t primitive,
+			 const xmlNode *op)
+{
+	const char *name = attr_of(node, "uname");
+
+	return is_probe(op) && number_of(op, "rc-code", 0) == OCF_NOT_INSTALLED && name != NULL &&
+	       cib_keeps_off(s->c->cib, primitive, name);
+}
+
+static void look_at_history(const struct status *s, const xmlNode *node, const xmlNode *resource)
+{
+	const char *id = attr_of(resource, "id");
+	size_t primitive = id != NULL ? primitive_of(s, id, strlen(id)) : SIZE_MAX;
+	const xmlNode *failed = NULL;
+	long last = -1, last_failed = -1;
+
+	if (primitive == SIZE_MAX || !s->concerned[primitive])
+		return;
+	FOR_EACH_CHILD (op, resource, "lrm_rsc_op") {
+		long call = number_of(op, "call-id", -1);
+
+		if (call > last)
+			last = call;
+		if (has_failed(op) && call >= last_failed) {
+			last_failed = call;
+			failed = op;
+		}
+	}
+	if (failed != NULL && is_of_no_use(s, node, primitive, failed))
+		return;
+	if ((failed != NULL && last_failed == last) || is_banned(s, node, primitive)) {
+		const struct cib_primitive *p = &s->c->cib->primitives[primitive];
+
+		report(s, node, p, failed, failed != NULL && is_blocked(s, p, failed));
+	}
+}
+
+void check_status(const struct check *c, const bool *concerned)
+{
+	const xmlNode *status = child_of(xmlDocGetRootElement(c->cib->doc), "status");
+	struct status s = { c, concerned, xmlHashCreate(64) };
+
+	for (size_t i = 0; i < c->cib->n_primitives && s.primitive != NULL; i++)
+		(void)xmlHashAddEntry(s.primitive, (const xmlChar *)c->cib->primitives[i].id,
+				      (void *)(uintptr_t)(i + 1));
+	FOR_EACH_CHILD (node, s.primitive != NULL ? status : NULL, "node_state") {
+		const char *state = attr_of(node, "crmd");
+		const xmlNode *lrm = child_of(child_of(node, "lrm"), "lrm_resources");
+
+		/* What a node did before it left says nothing now. From Pacemaker 2.1.7 on this is the time
+		 * since when it is there (unpack_node_online()) */
+		if (state != NULL && (strcmp(state, "offline") == 0 || strcmp(state, "0") == 0))
+			continue;
+		FOR_EACH_CHILD (resource, lrm, "lrm_resource")
+			look_at_history(&s, node, resource);
+	}
+	if (s.primitive == NULL)
+		c->f->is_out_of_memory = true;
+	xmlHashFree(s.primitive, NULL);
+}
