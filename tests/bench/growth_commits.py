@@ -49,12 +49,11 @@ def commits(c, n):
 
 
 def join(c):
-    """With a new disk"""
+    """With a new disk: from when the node is active until it has both databases"""
     c.sh(2, "cotdb supervisor stop && rm -r /var/lib/cotdb/persistent")
-    begin = time.monotonic()
     c.sandbox("daemon", "node2", "--timeout", WAIT_S, timeout=WAIT_S)
-    base.until(lambda: [d["state"] for d in cotdb_status(c, 2)["databases"]] == ["ok"] * 2, WAIT_S, "copy", 0.05)
-    return time.monotonic() - begin
+    base.until(lambda: [d.get("state") for d in cotdb_status(c, 2)["databases"]].count("ok") == 2, WAIT_S, "copy", 0.05)
+    return c.daemon(2)["since_ms"] / 1000
 
 
 def one_size(n):
@@ -63,7 +62,7 @@ def one_size(n):
         with open(base.load_conf()["fs"] + "/backup", "wb") as out:
             out.write(backup("restored.tdb", 1, mappings(0, n)))
         restore = seconds_of(lambda: c.sh(1, f"cotdb --timeout={WAIT_S}s db restore /clusterfs/backup", WAIT_S))
-        return {"restore": restore, **commits(c, n), "start of a node that fetches both databases": join(c)}
+        return {"restore": restore, **commits(c, n), "a node fetches both databases": join(c)}
 
 
 def main(args):
