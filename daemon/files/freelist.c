@@ -6,19 +6,20 @@
  * head until something fits (tdb_free() and tdb_allocate_from_freelist() in its freelist.c). So when n records grow,
  * each passes all the holes that the others have left, and 100,000 of them take minutes.
  *
- * Here all those holes are made first. Then filler records take as much space as is needed and give it back, which
- * brings it to the head of the list. libtdb cuts records from the end of a free piece, and merges what is freed into a
- * free neighbour on its left, wherever that is in the list. So the last filler stays until the end, and keeps the
- * others apart from the rest of their piece.
+ * Here all those holes are made first. Then, whenever storing is slow, a filler record takes space from behind the
+ * holes and gives it back, which brings that space to the head. libtdb cuts records from the end of a free piece, and
+ * merges what is freed into a free neighbour on its left, wherever that is in the list. So a second filler stays there
+ * until the end. A third one comes before both, and uses up a piece that is too short for two.
  *
- * Do not ask tdb_freelist_size() whether the list is long. It merges neighbours, and when it has merged the last one it
- * reads the file's magic as an offset, which fails the transaction (tdb_freelist_merge_adjacent()).
+ * Only the time shows how far libtdb searches. tdb_freelist_size() must not be asked: it merges neighbours, and after
+ * the last one it reads the file's magic as an offset, which fails the transaction (tdb_freelist_merge_adjacent()).
  */
 #include "freelist.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include "daemon/common/space.h"
 #include "daemon/common/tdb_rc.h"
 
@@ -28,17 +29,25 @@ enum {
 	MANY_RECORDS = 1000,
 	SMALL_BYTES = 4096, /* a transaction has too few longer records to matter */
 	OVERHEAD_BYTES = 32,
-	FILLERS = 8, /* each may have to pass all holes */
+	BATCH = 16,
+	SLOW_BATCH_NS = BATCH * 30000, /* as if each record passed some hundred holes */
+	SLOW_BATCHES = 3,	       /* in a row: one in which the file grows is slow, too */
+	FILLER_PARTS = 16,	       /* of the space that is needed */
+	FILLERS_MAX = 3 * 24,
 	/* For one of 100 KiB or less libtdb would add a hundred times its size to the file */
 	FILLER_MIN_BYTES = 128 << 10,
 	FILLER_KEY_SIZE = 48,
 };
 
-/* Of the records that are new or longer */
-struct need {
+struct freelist {
 	struct tdb_context *tdb;
-	size_t records, bytes;
-	bool has_filler_key;
+	int (*store)(void *tdb, const struct ctdb_rec_data *r);
+	size_t need_bytes; /* of the records that are new or longer */
+	size_t fillers;	   /* how many were stored; the middle one of each three is gone again */
+	bool may_fill;	   /* no record has a filler's key, and none has failed */
+	size_t batch;	   /* records since batch_ns */
+	uint64_t batch_ns;
+	unsigned int slow_batches;
 };
 
 static int length_get(TDB_DATA key, TDB_DATA value, void *len)
@@ -50,20 +59,19 @@ static int length_get(TDB_DATA key, TDB_DATA value, void *len)
 
 static int hole_make(void *arg, const struct ctdb_rec_data *r)
 {
-	struct need *need = arg;
+	struct freelist *f = arg;
 	size_t len = 0;
 
 	if (r->key.len >= strlen(FILLER_PREFIX) &&
 	    memcmp(r->key.p, FILLER_PREFIX, strlen(FILLER_PREFIX)) == 0)
-		need->has_filler_key = true;
+		f->may_fill = false;
 	if (r->key.len + r->data.len > SMALL_BYTES)
 		return 0;
-	(void)tdb_parse_record(need->tdb, records_data(r->key), length_get, &len);
+	(void)tdb_parse_record(f->tdb, records_data(r->key), length_get, &len);
 	if (len >= r->data.len)
 		return 0;
-	need->records++;
-	need->bytes += r->key.len + r->data.len + OVERHEAD_BYTES;
-	return len == 0 || tdb_delete(need->tdb, records_data(r->key)) == 0 ? 0 : tdb_rc(need->tdb);
+	f->need_bytes += r->key.len + r->data.len + OVERHEAD_BYTES;
+	return len == 0 || tdb_delete(f->tdb, records_data(r->key)) == 0 ? 0 : tdb_rc(f->tdb);
 }
 
 static TDB_DATA filler_key(size_t number, char key[FILLER_KEY_SIZE])
@@ -73,46 +81,85 @@ static TDB_DATA filler_key(size_t number, char key[FILLER_KEY_SIZE])
 	return records_data(slice_of(key, (size_t)len));
 }
 
-/* How many it has stored: it ends at a key that a client uses, and at an error, which the records will meet again */
-static size_t fillers_store(struct tdb_context *tdb, size_t bytes)
+static int filler_delete(struct freelist *f, size_t number)
 {
-	size_t each = bytes / FILLERS > FILLER_MIN_BYTES ? bytes / FILLERS : FILLER_MIN_BYTES;
-	const TDB_DATA value = { .dptr = calloc(1, each), .dsize = each };
-	size_t n = value.dptr != NULL ? bytes / each + 2 : 0, i = 0;
 	char key[FILLER_KEY_SIZE];
 
-	while (i < n && tdb_store(tdb, filler_key(i, key), value, TDB_INSERT) == 0)
-		i++;
-	free(value.dptr);
-	return i;
+	return tdb_delete(f->tdb, filler_key(number, key)) == 0 ? 0 : tdb_rc(f->tdb);
 }
 
-static int filler_delete(struct tdb_context *tdb, size_t number)
+static bool filler_is_gone(const struct freelist *f, size_t number)
 {
+	return number % 3 == 1 && number + 1 < f->fillers;
+}
+
+/* Gives up at a key that a client uses, and at an error, which the records will meet again */
+static int space_to_head(struct freelist *f)
+{
+	size_t part = f->need_bytes / FILLER_PARTS;
+	size_t len = part > FILLER_MIN_BYTES ? part : FILLER_MIN_BYTES;
+	const TDB_DATA value = { .dptr = calloc(1, len), .dsize = len };
 	char key[FILLER_KEY_SIZE];
 
-	return tdb_delete(tdb, filler_key(number, key)) == 0 ? 0 : tdb_rc(tdb);
+	for (int i = 0; i < 3 && f->may_fill; i++) {
+		f->may_fill = value.dptr != NULL && tdb_store(f->tdb, filler_key(f->fillers, key),
+							      value, TDB_INSERT) == 0;
+		f->fillers += f->may_fill;
+	}
+	free(value.dptr);
+	return f->may_fill ? filler_delete(f, f->fillers - 2) : 0;
+}
+
+static void batch_begin(struct freelist *f)
+{
+	struct timespec t = { 0 };
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+	f->batch_ns = (uint64_t)t.tv_sec * 1000000000U + (uint64_t)t.tv_nsec;
+	f->batch = 0;
+}
+
+static int record_store_timed(void *arg, const struct ctdb_rec_data *r)
+{
+	struct freelist *f = arg;
+	bool is_small = r->key.len + r->data.len <= SMALL_BYTES;
+	uint64_t begun_ns = f->batch_ns;
+	int rc = f->store(f->tdb, r);
+
+	if (rc != 0 || (is_small && ++f->batch < BATCH))
+		return rc;
+	batch_begin(f);
+	f->slow_batches =
+	    is_small && f->batch_ns - begun_ns > SLOW_BATCH_NS ? f->slow_batches + 1 : 0;
+	if (f->slow_batches < SLOW_BATCHES || f->fillers == FILLERS_MAX ||
+	    f->fillers * FILLER_MIN_BYTES > 6 * f->need_bytes)
+		return 0;
+	f->slow_batches = 0;
+	rc = space_to_head(f);
+	batch_begin(f);
+	return rc;
 }
 
 int freelist_store(struct tdb_context *tdb, struct slice records,
-		   int (*store)(struct tdb_context *tdb, const void *arg), const void *arg)
+		   int (*store)(void *tdb, const struct ctdb_rec_data *r))
 {
 	struct cursor c = cursor_of(records.p, records.len);
-	struct need need = { .tdb = tdb };
+	struct freelist f = { .tdb = tdb, .store = store, .may_fill = true };
+	size_t most_bytes = 2 * records.len + 3 * (size_t)FILLER_MIN_BYTES;
 	struct ctdb_rec_buffer b;
-	size_t fillers = 0;
 	int rc;
 
-	/* A file that cannot grow has to use its holes */
+	/* Fillers may make the file longer than the records alone would */
 	if (ctdb_rec_buffer_decode(&c, &b) != 0 || b.count < MANY_RECORDS ||
-	    space_is_near_limit(tdb_fd(tdb), records.len))
-		return store(tdb, arg);
-	rc = records_each(records, hole_make, &need);
-	if (rc == 0 && need.records >= MANY_RECORDS && !need.has_filler_key)
-		fillers = fillers_store(tdb, need.bytes);
-	for (size_t i = 0; rc == 0 && i + 1 < fillers; i++)
-		rc = filler_delete(tdb, i);
+	    space_is_near_limit(tdb_fd(tdb), most_bytes) ||
+	    space_for_commit(tdb_fd(tdb), most_bytes, false) != 0)
+		return records_each(records, store, tdb);
+	rc = records_each(records, hole_make, &f);
+	batch_begin(&f);
 	if (rc == 0)
-		rc = store(tdb, arg);
-	return rc == 0 && fillers > 0 ? filler_delete(tdb, fillers - 1) : rc;
+		rc = records_each(records, record_store_timed, &f);
+	for (size_t i = 0; rc == 0 && i < f.fillers; i++)
+		if (!filler_is_gone(&f, i))
+			rc = filler_delete(&f, i);
+	return rc;
 }

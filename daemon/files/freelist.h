@@ -5,9 +5,9 @@
 
 #include "records.h"
 
-/* Calls store(tdb, arg), which stores all records of the rec_buffer, in a transaction that has begun. Those that it
- * will make longer may be deleted before. 0, -errno, or store's */
+/* Calls store() for each record of the rec_buffer, in a transaction that has begun. Those that it will make longer may
+ * be deleted before. 0, -errno, or store's */
 int freelist_store(struct tdb_context *tdb, struct slice records,
-		   int (*store)(struct tdb_context *tdb, const void *arg), const void *arg);
+		   int (*store)(void *tdb, const struct ctdb_rec_data *r));
 
 #endif

@@ -89,20 +89,13 @@ static int record_store_or_delete(void *tdb, const struct ctdb_rec_data *r)
 		   : tdb_rc(tdb);
 }
 
-static int change_store(struct tdb_context *tdb, const void *arg)
-{
-	const struct core_change *change = arg;
-
-	return records_each(change->records,
-			    change->deletes ? record_store_or_delete : record_store, tdb);
-}
-
 int records_change(struct tdb_context *tdb, const struct core_change *change)
 {
 	int rc = change->is_whole && tdb_wipe_all(tdb) != 0 ? tdb_rc(tdb) : 0;
 
 	if (rc == 0)
-		rc = freelist_store(tdb, change->records, change_store, change);
+		rc = freelist_store(tdb, change->records,
+				    change->deletes ? record_store_or_delete : record_store);
 	return rc == 0 ? records_rename(tdb, change->generation, change->tag) : rc;
 }
 

@@ -262,7 +262,7 @@ static void a_client_may_use_the_key_of_a_filler(void **state)
 
 	assert_int_equal(opened(w).seq, 0);
 	for (uint32_t round = 1; round <= 3; round++) {
-		for (uint32_t key = 0; key < 2000; key += round == 1 ? 1 : 2)
+		for (uint32_t key = 0; key < SMALL; key += round == 1 ? 1 : 2)
 			len[key] = 50 * round;
 		small_commit(tdb_of(w), len, round == 2);
 		assert_small(tdb_of(w), len, round == 1 ? 1 : 2);
