@@ -51,29 +51,37 @@ uint64_t core_hash(uint32_t db_id, struct slice key)
 	return h ^ h >> 31;
 }
 
-const char *node_name(const struct core *c, uint32_t pnn)
+const char *node_name(const struct core *c, struct pnn pnn)
 {
 	const char *name = core_node_name(c, pnn);
 
 	return name[0] != '\0' ? name : "?";
 }
 
-const char *core_node_name(const struct core *c, uint32_t pnn)
+struct node_label node_label(const struct core *c, struct pnn pnn)
 {
-	if (pnn >= CORE_MAX_NODES)
-		return "";
-	if (c->node[pnn] != NULL && c->node[pnn]->name[0] != '\0')
-		return c->node[pnn]->name;
-	return c->named[pnn] != NULL ? c->named[pnn] : "";
+	struct node_label label;
+
+	snprintf(label.text, sizeof(label.text), "%s(%u)", node_name(c, pnn), pnn.v);
+	return label;
 }
 
-void core_node_named(struct core *c, uint32_t pnn, const char *name)
+const char *core_node_name(const struct core *c, struct pnn pnn)
+{
+	if (!pnn_is_valid(pnn))
+		return "";
+	if (c->node[pnn.v] != NULL && c->node[pnn.v]->name[0] != '\0')
+		return c->node[pnn.v]->name;
+	return c->named[pnn.v] != NULL ? c->named[pnn.v] : "";
+}
+
+void core_node_named(struct core *c, struct pnn pnn, const char *name)
 {
 	size_t size = strlen(name) + 1;
 
-	if (pnn >= CORE_MAX_NODES || size > CORE_NAME_SIZE)
+	if (!pnn_is_valid(pnn) || size > CORE_NAME_SIZE)
 		return;
-	free(c->named[pnn]);
-	c->named[pnn] = core_alloc(size);
-	memcpy(c->named[pnn], name, size);
+	free(c->named[pnn.v]);
+	c->named[pnn.v] = core_alloc(size);
+	memcpy(c->named[pnn.v], name, size);
 }

@@ -27,7 +27,7 @@
 struct generation {
 	uint32_t generation; /* 0: it was never active */
 	uint32_t tag;	     /* of its members: view_tag() */
-	uint32_t leader;
+	struct pnn leader;
 	struct incarnation *inc; /* its members */
 	size_t n;
 	uint32_t before_generation, before_tag; /* of the one before; 0: there was none */
@@ -37,7 +37,7 @@ struct core {
 	struct core_config config;
 	const struct core_ops *ops;
 	void *world;
-	uint32_t self;	  /* pnn */
+	struct pnn self;
 	uint64_t tick_ms; /* of the last core_tick(): the next is due 10 ms later at the earliest */
 	struct core_status count; /* counters only */
 	uint8_t *scratch;	  /* for one message or answer at a time */
@@ -66,6 +66,22 @@ void core_log(struct core *c, enum core_log level, const char *format, ...)
 void *core_alloc(size_t size); /* zeroed; ends the process when there is no memory */
 uint64_t core_now(struct core *c);
 uint64_t core_hash(uint32_t db_id, struct slice key);
-const char *node_name(const struct core *c, uint32_t pnn); /* "?" if unknown */
+const char *node_name(const struct core *c, struct pnn pnn); /* "?" if unknown */
+/* A node as people see it, "node3(2)": the number is its pnn. The text lasts for the expression. */
+struct node_label {
+	char text[CORE_NAME_SIZE + 16];
+};
+struct node_label node_label(const struct core *c, struct pnn pnn);
+
+static inline bool node_is_self(const struct core *c, struct pnn pnn)
+{
+	return pnn.v == c->self.v;
+}
+
+/* NULL: nothing is known of it, or no node can have that number */
+static inline struct node *node_find(const struct core *c, struct pnn pnn)
+{
+	return pnn_is_valid(pnn) ? c->node[pnn.v] : NULL;
+}
 
 #endif

@@ -8,7 +8,7 @@ struct core *core_new(const struct core_config *config, const struct core_ops *o
 	struct core *c;
 	struct node *self;
 
-	if (config->self.pnn >= CORE_MAX_NODES || config->self.boot_id == 0)
+	if (!pnn_is_valid(config->self.pnn) || config->self.boot_id == 0)
 		return NULL;
 	c = core_alloc(sizeof(*c));
 	c->config = *config;

@@ -8,7 +8,7 @@
  * functions that return their answer): an op only queues work. So the same code runs as N virtual
  * nodes in one process (tests/sim) and in the engine (daemon/engine).
  *
- * Nodes are named by pnn here (corosync nodeid - 1); the world translates. One run of a daemon is
+ * Nodes are named by pnn here (pnn.h); the world translates. One run of a daemon is
  * an incarnation: pnn and boot id. A boot id is never 0 and never used twice.
  */
 #ifndef COTDB_CORE_H

@@ -34,7 +34,7 @@ void core_commit_checked(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc);
 bool core_transfer_is_wanted(const struct core *c, uint64_t cookie);
 /* -ESTALE: it is not wanted any more. The last part may be empty. */
-int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+int core_transfer_part(struct core *c, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 		       struct slice part, bool is_last);
 /* So many bytes of what was received take no memory any more */
 void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64_t bytes);

@@ -6,13 +6,14 @@
 #include "core_types.h"
 
 struct core_ring {
-	uint32_t node;
+	struct nodeid node;
 	uint64_t seq;
 };
 /* The group's engines (one per node) and the ring that it was seen on. pid tells two runs on one
  * node apart before their STATE is known. */
 struct core_member {
-	uint32_t pnn, pid;
+	struct pnn pnn;
+	uint32_t pid;
 };
 void core_membership(struct core *c, const struct core_member *m, size_t n, struct core_ring ring);
 void core_ring_id(struct core *c, struct core_ring ring); /* the ring changed, the group did not */
@@ -20,9 +21,9 @@ void core_ring_id(struct core *c, struct core_ring ring); /* the ring changed, t
 void core_fencing_rules(struct core *c, bool fences_at_once, bool allow_unfenced, bool has_two_node,
 			uint32_t nodes);
 /* pnn: the nodes of that ring, whatever runs on them */
-void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const uint32_t *pnn,
+void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const struct pnn *pnn,
 		 size_t n);
-void core_multicast(struct core *c, uint32_t from_pnn, uint32_t from_pid, struct slice msg);
+void core_multicast(struct core *c, struct pnn from_pnn, uint32_t from_pid, struct slice msg);
 
 /* ---- what is known about a departed incarnation ---- */
 
@@ -32,19 +33,19 @@ void core_revoked(struct core *c,
 /* Whether a node's supervisor is in the group, and whether it has reported what it runs
  * (core_started()), or that it runs nothing. This node's own supervisor comes last, after
  * core_started() for all that it knows other nodes to run. */
-void core_supervisor(struct core *c, uint32_t pnn, bool is_present, bool has_told);
+void core_supervisor(struct core *c, struct pnn pnn, bool is_present, bool has_told);
 /* The name of a node, as the world knows it; the name in the node's own STATE has precedence */
-void core_node_named(struct core *c, uint32_t pnn, const char *name);
+void core_node_named(struct core *c, struct pnn pnn, const char *name);
 /* It is in corosync's nodelist: named to the admin when it is missing */
-void core_node_listed(struct core *c, uint32_t pnn, bool is_listed);
+void core_node_listed(struct core *c, struct pnn pnn, bool is_listed);
 /* Pacemaker's configuration never lets the daemon run there: a cold start does not wait for it */
-void core_node_kept_off(struct core *c, uint32_t pnn, bool is_kept_off);
-bool core_node_is_in_ring(const struct core *c, uint32_t pnn);
+void core_node_kept_off(struct core *c, struct pnn pnn, bool is_kept_off);
+bool core_node_is_in_ring(const struct core *c, struct pnn pnn);
 /* "": not known; lent until the next event */
-const char *core_node_name(const struct core *c, uint32_t pnn);
+const char *core_node_name(const struct core *c, struct pnn pnn);
 /* An admin confirms that this node, which cannot be fenced, is off. 0; -ENOENT: nothing waits for
  * it; -EBUSY: it is in corosync's ring, so it is not off */
-int core_confirm_off(struct core *c, uint32_t pnn);
+int core_confirm_off(struct core *c, struct pnn pnn);
 /* An incarnation that may be active, or become so, without this node having been informed: a
  * supervisor has started it, or (with a made-up boot id) a supervisor was lost before it had
  * reported what it runs. The fencing gate waits for it until one of the events here or its node's

@@ -17,11 +17,11 @@ struct core_ops {
 	/* Data plane. peer_set: this peer exists now (a link to it is wanted) or has a new address;
 	 * with NULL, it exists no longer. peer_wake: core_peer_output() has something. peer_resume: offer
 	 * a packet that core_peer_input() answered with CORE_HOLD again. */
-	void (*peer_set)(void *world, uint32_t pnn, const struct core_peer *peer);
-	void (*peer_wake)(void *world, uint32_t pnn);
-	void (*peer_resume)(void *world, uint32_t pnn);
+	void (*peer_set)(void *world, struct pnn pnn, const struct core_peer *peer);
+	void (*peer_wake)(void *world, struct pnn pnn);
+	void (*peer_resume)(void *world, struct pnn pnn);
 	/* A datagram that core_forward() sent on node from */
-	void (*forwarded)(void *world, uint32_t from_pnn, struct slice data);
+	void (*forwarded)(void *world, struct pnn from_pnn, struct slice data);
 
 	/* Clients. data is lent until return, and so is again: the call, if it may succeed later; else NULL. */
 	void (*call_reply)(void *world, uint64_t client, uint32_t reqid, struct slice data);
@@ -49,14 +49,14 @@ struct core_ops {
 	 * detached: what core_detach() was asked for has ended: 0; -EBUSY: a node has refused, and
 	 * why; -EAGAIN: the view changes; -ENOENT, -EALREADY: another one was asked for first. */
 	bool (*db_is_free)(void *world, uint32_t db_id, char *why, size_t size);
-	void (*detached)(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why);
+	void (*detached)(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why);
 	/* Wiping a volatile database. db_freeze: stop its clients (all-record lock); core_db_frozen()
 	 * follows. db_wipe: nothing is in it any more; only while it is frozen; 0, or -errno. db_thaw: they
 	 * go on. wiped: what core_wipe() was asked for has ended; as detached. */
 	void (*db_freeze)(void *world, uint32_t db_id);
 	int (*db_wipe)(void *world, uint32_t db_id);
 	void (*db_thaw)(void *world, uint32_t db_id);
-	void (*wiped)(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why);
+	void (*wiped)(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why);
 	int (*chain_lock)(void *world, uint32_t db_id, struct slice key);
 	int (*chain_trylock)(void *world, uint32_t db_id, struct slice key);
 	void (*chain_unlock)(void *world, uint32_t db_id, struct slice key);
@@ -92,9 +92,9 @@ struct core_ops {
 			     bool is_lost);
 	void (*commit_apply)(void *world, uint32_t db_id, uint64_t ticket,
 			     const struct core_change *change);
-	void (*transfer_send)(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+	void (*transfer_send)(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 			      bool is_paced);
-	void (*transfer_taken)(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+	void (*transfer_taken)(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 			       uint64_t bytes);
 	/* Is offered the last part first. True: it has taken that, and does what takes long without changing the file,
 	 * for no view waits for it yet. Then core_transfer_prepared(), and receive() with an empty last part. */

@@ -9,9 +9,9 @@
  * other their core_peer_received(); core_peer_up() is given the peer's, so that what it lacks is
  * sent again. boot_id: the peer's, proved by the handshake; -ESTALE when the core knows another
  * one. */
-int core_peer_up(struct core *c, uint32_t pnn, uint64_t boot_id, uint64_t peer_received);
-void core_peer_down(struct core *c, uint32_t pnn);
-uint64_t core_peer_received(const struct core *c, uint32_t pnn);
+int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer_received);
+void core_peer_down(struct core *c, struct pnn pnn);
+uint64_t core_peer_received(const struct core *c, struct pnn pnn);
 
 /* Packets begin with their own length: u32 little endian, header included */
 #define CORE_PACKET_HEADER 32
@@ -19,11 +19,11 @@ uint64_t core_peer_received(const struct core *c, uint32_t pnn);
 enum { CORE_TAKEN = 0, CORE_HOLD = 1 };
 /* One whole packet, lent until return. CORE_TAKEN; CORE_HOLD: not now, keep it and read no further
  * until peer_resume; -EBADMSG: malformed, close the connection. */
-int core_peer_input(struct core *c, uint32_t pnn, struct slice packet);
+int core_peer_input(struct core *c, struct pnn pnn, struct slice packet);
 /* Bytes to send to a connected peer, lent until the next call into the core: at most two runs.
  * Returns their number. Always whole packets from the start of the connection. */
-size_t core_peer_output(struct core *c, uint32_t pnn, struct slice run[2]);
-void core_peer_sent(struct core *c, uint32_t pnn, size_t len_bytes);
+size_t core_peer_output(struct core *c, struct pnn pnn, struct slice run[2]);
+void core_peer_sent(struct core *c, struct pnn pnn, size_t len_bytes);
 
 /* ---- messages ---- */
 
@@ -40,10 +40,10 @@ int core_message(struct core *c, uint32_t dest, uint64_t srvid, struct slice dat
 /* Any bytes to the world of another member, active or not, in order with everything else. 0, or 1:
  * taken, but much is queued for that member; take no more from the source of this until
  * core_is_peer_congested() is false. -EHOSTUNREACH: no member; -EMSGSIZE: above CORE_MAX_RECORD */
-int core_forward(struct core *c, uint32_t pnn, struct slice data);
+int core_forward(struct core *c, struct pnn pnn, struct slice data);
 /* This node's numeric address from now on. If it is another, the members learn it in a new view. */
 void core_set_address(struct core *c, const char *address);
 /* Whether much is queued for a member; false for any other node */
-bool core_is_peer_congested(const struct core *c, uint32_t pnn);
+bool core_is_peer_congested(const struct core *c, struct pnn pnn);
 
 #endif

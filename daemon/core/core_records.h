@@ -28,7 +28,7 @@ void core_sticky(struct core *c, const struct core_sticky *s);
 /* A content that members had chosen, and the node that had it */
 struct core_awaited {
 	struct core_content content;
-	uint32_t source;
+	struct pnn source;
 };
 struct core_db_info {
 	uint32_t db_id;
@@ -37,7 +37,7 @@ struct core_db_info {
 	struct core_content content; /* persistent and replicated ones */
 	bool is_behind; /* others have another content: it is not served, but fetched from source */
 	bool is_lost;	/* ... and no member has a good one */
-	uint32_t source;
+	struct pnn source;
 	struct core_awaited awaited;  /* is_lost: the one that a node that is not here has;
 					 generation and tag are 0: none */
 	uint64_t copies_out, revokes; /* lent by this node, and called in */
@@ -45,7 +45,7 @@ struct core_db_info {
 /* Database number i, in the order of attaching; -ENOENT behind the last */
 int core_db_info(const struct core *c, size_t i, struct core_db_info *info);
 /* The lmaster of a key, or CORE_UNKNOWN_PNN outside a view */
-uint32_t core_lmaster(const struct core *c, uint32_t db_id, struct slice key);
+struct pnn core_lmaster(const struct core *c, uint32_t db_id, struct slice key);
 
 #define CALL_NULL	       0xFF000001U
 #define CALL_FETCH	       0xFF000002U
@@ -68,8 +68,8 @@ void core_waiting(const struct core *c, struct core_waiting *w);
  * answer about it */
 #define CORE_WAITERS_TOLD 16
 struct core_waiters {
-	uint64_t calls, oldest_ms;	  /* of this node's clients */
-	uint32_t node[CORE_WAITERS_TOLD]; /* others, by pnn */
+	uint64_t calls, oldest_ms;	    /* of this node's clients */
+	struct pnn node[CORE_WAITERS_TOLD]; /* others */
 	size_t node_n;
 	bool is_locked; /* a client of this node has its chain lock */
 };

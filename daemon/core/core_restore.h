@@ -21,7 +21,8 @@ enum core_restore_state {
 };
 struct core_restore {
 	enum core_restore_state state;
-	uint32_t db_id, from_pnn;
+	uint32_t db_id;
+	struct pnn from_pnn;
 	uint64_t client; /* of this node; 0: the command is another's, and this node only counts */
 	bool is_volatile;
 	uint32_t generation; /* it has begun in */
@@ -54,7 +55,8 @@ enum core_restore_verdict {
 };
 /* What a step says of itself */
 struct core_restore_step {
-	uint32_t db_id, from_pnn;
+	uint32_t db_id;
+	struct pnn from_pnn;
 	uint64_t client, now_ms; /* client: as above */
 	bool has_generation;	 /* it names one: that of the command's node when it began */
 	uint32_t generation;

@@ -28,7 +28,7 @@ struct core_gate_status {
 enum core_node_state { CORE_NODE_ABSENT, CORE_NODE_MEMBER, CORE_NODE_KEPT_OUT, CORE_NODE_ACTIVE };
 enum core_owes { CORE_OWES_NOTHING, CORE_OWES_STATE, CORE_OWES_ACCEPT, CORE_OWES_REPORT };
 struct core_node_status {
-	uint32_t pnn;
+	struct pnn pnn;
 	uint64_t boot_id;
 	char name[CORE_NAME_SIZE];
 	char address[CORE_NAME_SIZE];
@@ -69,7 +69,7 @@ struct core_status {
 	bool is_frozen;
 	bool is_recovering;  /* the sweep of this generation is not done everywhere */
 	uint32_t generation; /* of the last ACTIVATE, 0 before the first */
-	uint32_t leader;     /* pnn or CORE_UNKNOWN_PNN, as without quorum */
+	struct pnn leader;   /* pnn or CORE_UNKNOWN_PNN, as without quorum */
 	bool has_lock_held;  /* by this node */
 	enum reason
 	    reason; /* why it is not active: the first closed gate; REASON_NONE when active */
@@ -103,10 +103,10 @@ void core_status(const struct core *c, struct core_status *s);
 /* Node number i of those known, by pnn; -ENOENT behind the last */
 int core_node_status(const struct core *c, size_t i, struct core_node_status *s);
 /* Whether a node is active in the current generation */
-bool core_node_is_active(const struct core *c, uint32_t pnn);
+bool core_node_is_active(const struct core *c, struct pnn pnn);
 /* Whether something that was active on a node may still be at work there: it is a member, or is
  * gone and not known to have ended (invariant I5) */
-bool core_may_live(const struct core *c, uint32_t pnn);
+bool core_may_live(const struct core *c, struct pnn pnn);
 /* The generation that this node is active in, or was; 0: never */
 uint32_t core_generation(const struct core *c);
 

@@ -7,9 +7,8 @@
 #include <stdint.h>
 #include "lib/cursor.h"
 #include "lib/reason.h"
+#include "pnn.h"
 
-#define CORE_MAX_NODES	    1024 /* pnn 0..1023 */
-#define CORE_UNKNOWN_PNN    0xFFFFFFFFU
 #define CORE_KEY_SIZE	    32	/* bytes of the secret that proves a peer */
 #define CORE_TABLE_KEY_SIZE 16	/* ... of the one that its table's fingerprints are made with */
 #define CORE_NAME_SIZE	    256 /* node name, database name, address: with NUL */
@@ -21,7 +20,7 @@
 struct core;
 
 struct incarnation {
-	uint32_t pnn;
+	struct pnn pnn;
 	uint64_t boot_id;
 };
 /* In the boot ids that supervisors make up for unknown incarnations, and in no other */
@@ -29,7 +28,7 @@ struct incarnation {
 
 static inline bool incarnation_equal(struct incarnation a, struct incarnation b)
 {
-	return a.pnn == b.pnn && a.boot_id == b.boot_id;
+	return pnn_equal(a.pnn, b.pnn) && a.boot_id == b.boot_id;
 }
 static inline bool incarnation_is_in(const struct incarnation *list, size_t n,
 				     struct incarnation inc)
@@ -53,7 +52,7 @@ struct core_past {
 /* CTDB's record header (lib/payload.def): in front of every value in a TDB */
 struct record_header {
 	uint64_t rsn;
-	uint32_t dmaster;
+	struct pnn dmaster;
 	uint32_t flags;
 };
 #define RECORD_HEADER_SIZE 24
@@ -147,7 +146,7 @@ struct core_sweep_entry {
 struct core_traverse_read {
 	uint64_t cookie;
 	uint32_t db_id, chain; /* behind the last one there is nothing */
-	uint32_t dmaster;      /* only records of this owner; CORE_UNKNOWN_PNN: of any */
+	struct pnn dmaster;    /* only records of this owner; CORE_UNKNOWN_PNN: of any */
 	bool with_empty;       /* those without a body, too */
 	bool only_empty;       /* no others */
 	uint32_t chains;       /* so many at most, 0: until there is enough */

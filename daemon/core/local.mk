@@ -36,6 +36,7 @@ libcore_a_SOURCES = \
 	daemon/core/membership/view.c \
 	daemon/core/node.h \
 	daemon/core/parts.c daemon/core/parts.h \
+	daemon/core/pnn.h \
 	daemon/core/records/crowd.c \
 	daemon/core/records/drain.c daemon/core/records/drain.h \
 	daemon/core/records/drain_ask.c \

@@ -21,7 +21,7 @@ struct session {
 };
 
 struct node {
-	uint32_t pnn;
+	struct pnn pnn;
 	uint64_t boot_id;	  /* 0: no STATE seen yet */
 	uint64_t started_boot_id; /* what its supervisor has started last */
 	char name[CORE_NAME_SIZE];

@@ -203,9 +203,9 @@ uint64_t parts_deadline(const struct core *c)
 
 /* ---- questions ---- */
 
-uint32_t parts_member(const struct core *c, size_t i)
+struct pnn parts_member(const struct core *c, size_t i)
 {
-	return i < c->view->n ? c->view->member[i].pnn : CORE_UNKNOWN_PNN;
+	return i < c->view->n ? c->view->member[i].pnn : PNN_UNKNOWN;
 }
 
 bool parts_may_step_aside(const struct core *c)
@@ -270,9 +270,9 @@ int parts_state_read(struct member *m, struct cursor *s)
 
 /* ---- packets ---- */
 
-void parts_packet(struct core *c, uint32_t from, const struct packet *p)
+void parts_packet(struct core *c, struct pnn from, const struct packet *p)
 {
-	static void (*const handler[])(struct core *, uint32_t, const struct packet *) = {
+	static void (*const handler[])(struct core *, struct pnn, const struct packet *) = {
 #define PACKET(name, of, handler, fields) [PACKET_##name] = handler,
 #include "daemon/core/wire/packet.def"
 	};

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include "pnn.h"
 
 struct core;
 struct cursor;
@@ -33,8 +34,8 @@ uint64_t parts_deadline(const struct core *c);
 void parts_free(struct core *c);
 
 /* Questions to a higher layer */
-uint32_t parts_member(const struct core *c,
-		      size_t i);		 /* of the view; CORE_UNKNOWN_PNN after the last */
+struct pnn parts_member(const struct core *c,
+			size_t i);		 /* of the view; CORE_UNKNOWN_PNN after the last */
 bool parts_may_step_aside(const struct core *c); /* as the leader, and lose no commit */
 /* 0: clients may use it; -EINPROGRESS: its content is being fetched; -EUCLEAN: no member has one */
 int parts_attach_status(const struct db *db);
@@ -52,7 +53,7 @@ void parts_state_write(const struct core *c, struct writer *w);
 int parts_state_read(struct member *m, struct cursor *s);
 
 /* Packets: to the function that packet.def names */
-void parts_packet(struct core *c, uint32_t from, const struct packet *p);
+void parts_packet(struct core *c, struct pnn from, const struct packet *p);
 bool parts_has_db(const struct core *c, uint32_t db_id);
 bool parts_is_past(const struct core *c,
 		   const struct packet *p); /* it is about a database that was detached */

@@ -49,8 +49,8 @@ static enum reason status_reason(const struct core *c, const char **text)
 	if (c->view->fsm.state == CORE_VIEW_GATHER) {
 		for (size_t i = 0; i < c->view->n; i++)
 			if (!c->view->member[i].has_state &&
-			    c->node[c->view->member[i].pnn] != NULL)
-				*text = c->node[c->view->member[i].pnn]->name;
+			    c->node[c->view->member[i].pnn.v] != NULL)
+				*text = c->node[c->view->member[i].pnn.v]->name;
 		if (!c->view->is_quorate) {
 			*text = c->membership->gate[CORE_GATE_QUORUM].text;
 			return REASON_NO_QUORUM;
@@ -62,7 +62,7 @@ static enum reason status_reason(const struct core *c, const char **text)
 	 * waits for meanwhile */
 	if (!c->is_active && c->membership->topology != REASON_NONE &&
 	    (reason_row(c->membership->topology)->cure == REASON_CURE_FINAL ||
-	     c->view->candidate == CORE_UNKNOWN_PNN)) {
+	     !pnn_is_known(c->view->candidate))) {
 		*text = c->membership->topology_text;
 		return c->membership->topology;
 	}
@@ -145,8 +145,7 @@ static enum core_owes progress_owes(const struct core *c, const struct node *n)
 		return c->view->plan_generation != 0 && m->is_planned && !m->has_accepted
 			   ? CORE_OWES_ACCEPT
 			   : CORE_OWES_NOTHING;
-	return c->is_recovering && n->is_active &&
-		       (c->records->done[n->pnn / 64] & 1ULL << n->pnn % 64) == 0
+	return c->is_recovering && n->is_active && !node_set_has(&c->records->done, n->pnn)
 		   ? CORE_OWES_REPORT
 		   : CORE_OWES_NOTHING;
 }
@@ -163,7 +162,7 @@ void core_status(const struct core *c, struct core_status *s)
 	s->is_frozen = c->is_frozen;
 	s->is_recovering = c->is_recovering;
 	s->generation = c->active.generation;
-	s->leader = c->is_active && !c->is_frozen ? c->active.leader : CORE_UNKNOWN_PNN;
+	s->leader = c->is_active && !c->is_frozen ? c->active.leader : PNN_UNKNOWN;
 	s->has_lock_held = c->membership->reclock.state != RECLOCK_FREE;
 	s->since_ms = c->view->begin_ms;
 	s->locations = c->records->locations.n;
@@ -182,10 +181,10 @@ void core_status(const struct core *c, struct core_status *s)
 	}
 }
 
-static bool node_is_pending(const struct core *c, uint32_t pnn)
+static bool node_is_pending(const struct core *c, struct pnn pnn)
 {
 	for (size_t i = 0; i < c->membership->departed_n; i++)
-		if (c->membership->departed[i].inc.pnn == pnn)
+		if (pnn_equal(c->membership->departed[i].inc.pnn, pnn))
 			return true;
 	return false;
 }
@@ -220,10 +219,10 @@ int core_node_status(const struct core *c, size_t i, struct core_node_status *s)
 	return -ENOENT;
 }
 
-bool core_node_is_active(const struct core *c, uint32_t pnn)
+bool core_node_is_active(const struct core *c, struct pnn pnn)
 {
-	return pnn < CORE_MAX_NODES && c->node[pnn] != NULL && c->node[pnn]->is_active &&
-	       c->node[pnn]->is_member;
+	return pnn_is_valid(pnn) && c->node[pnn.v] != NULL && c->node[pnn.v]->is_active &&
+	       c->node[pnn.v]->is_member;
 }
 
 static bool may_live(const struct core *c, struct incarnation inc)
@@ -233,14 +232,16 @@ static bool may_live(const struct core *c, struct incarnation inc)
 	return m != NULL ? m->boot_id == 0 || m->boot_id == inc.boot_id : !fact_known(c, inc);
 }
 
-bool core_may_live(const struct core *c, uint32_t pnn)
+bool core_may_live(const struct core *c, struct pnn pnn)
 {
 	for (size_t i = 0; i < c->membership->known_n; i++)
-		if (c->membership->known[i].pnn == pnn && may_live(c, c->membership->known[i]))
+		if (pnn_equal(c->membership->known[i].pnn, pnn) &&
+		    may_live(c, c->membership->known[i]))
 			return true;
 	/* Beside an active node nothing becomes active without it */
 	for (size_t i = 0; i < c->membership->started_n && c->active.generation == 0; i++)
-		if (c->membership->started[i].pnn == pnn && may_live(c, c->membership->started[i]))
+		if (pnn_equal(c->membership->started[i].pnn, pnn) &&
+		    may_live(c, c->membership->started[i]))
 			return true;
 	return c->is_retired;
 }
@@ -278,10 +279,9 @@ void core_commit_waits(const struct core *c, uint64_t client, struct core_waiter
 	while (m != NULL && m->client != client)
 		m = LIST_NEXT(m, link);
 	for (size_t i = 0; m != NULL && m->state != COMMIT_WAITING && i < c->active.n; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
+		struct pnn pnn = c->active.inc[i].pnn;
 
-		if ((m->has_answered[pnn / 64] & 1ULL << pnn % 64) == 0 &&
-		    w->node_n < CORE_WAITERS_TOLD)
+		if (!node_set_has(&m->answered, pnn) && w->node_n < CORE_WAITERS_TOLD)
 			w->node[w->node_n++] = pnn;
 	}
 }

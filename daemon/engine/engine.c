@@ -265,7 +265,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 {
 	const struct options *o = e->options;
 	struct core_config config = {
-		.self = { .pnn = e->pnn, .boot_id = e->boot_id },
+		.self = { .pnn = { e->pnn }, .boot_id = e->boot_id },
 		.port = (uint16_t)o->number[OPTION_port],
 		.has_lock = o->text[OPTION_recovery_lock][0] != '\0',
 		.encrypts = o->number[OPTION_encrypt] != 0,

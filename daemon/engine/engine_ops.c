@@ -28,31 +28,31 @@ static void op_multicast(void *world, const void *msg, size_t len)
 	cluster_multicast(world, msg, len);
 }
 
-static void op_peer_set(void *world, uint32_t pnn, const struct core_peer *peer)
+static void op_peer_set(void *world, struct pnn pnn, const struct core_peer *peer)
 {
 	struct engine *e = world;
 
-	e->transport_ops->peer_set(e, pnn, peer);
+	e->transport_ops->peer_set(e, pnn.v, peer);
 }
 
-static void op_peer_wake(void *world, uint32_t pnn)
+static void op_peer_wake(void *world, struct pnn pnn)
 {
 	struct engine *e = world;
 
 	e->has_output = true;
-	e->transport_ops->peer_wake(e, pnn);
+	e->transport_ops->peer_wake(e, pnn.v);
 }
 
-static void op_peer_resume(void *world, uint32_t pnn)
+static void op_peer_resume(void *world, struct pnn pnn)
 {
 	struct engine *e = world;
 
-	e->transport_ops->peer_resume(e, pnn);
+	e->transport_ops->peer_resume(e, pnn.v);
 }
 
-static void op_forwarded(void *world, uint32_t from_pnn, struct slice data)
+static void op_forwarded(void *world, struct pnn from_pnn, struct slice data)
 {
-	clients_forwarded(world, from_pnn, data);
+	clients_forwarded(world, from_pnn.v, data);
 }
 
 static void op_call_reply(void *world, uint64_t client, uint32_t reqid, struct slice data)
@@ -101,9 +101,9 @@ static bool op_db_is_free(void *world, uint32_t db_id, char *why, size_t size)
 	return clients_db_is_free(world, db_id, why, size);
 }
 
-static void op_detached(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why)
+static void op_detached(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why)
 {
-	clients_detached(world, db_id, status, pnn, why);
+	clients_detached(world, db_id, status, pnn.v, why);
 }
 
 static void op_db_freeze(void *world, uint32_t db_id)
@@ -121,9 +121,9 @@ static void op_db_thaw(void *world, uint32_t db_id)
 	store_db_thaw(world, db_id);
 }
 
-static void op_wiped(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why)
+static void op_wiped(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why)
 {
-	clients_wiped(world, db_id, status, pnn, why);
+	clients_wiped(world, db_id, status, pnn.v, why);
 }
 
 static int op_chain_lock(void *world, uint32_t db_id, struct slice key)
@@ -175,16 +175,16 @@ static void op_commit_apply(void *world, uint32_t db_id, uint64_t ticket,
 	store_commit_apply(world, db_id, ticket, change);
 }
 
-static void op_transfer_send(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+static void op_transfer_send(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 			     bool is_paced)
 {
-	store_transfer_send(world, db_id, to_pnn, cookie, is_paced);
+	store_transfer_send(world, db_id, to_pnn.v, cookie, is_paced);
 }
 
-static void op_transfer_taken(void *world, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+static void op_transfer_taken(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 			      uint64_t bytes)
 {
-	store_transfer_taken(world, db_id, to_pnn, cookie, bytes);
+	store_transfer_taken(world, db_id, to_pnn.v, cookie, bytes);
 }
 
 static bool op_transfer_prepare(void *world, uint32_t db_id, uint64_t cookie, struct slice part)

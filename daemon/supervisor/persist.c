@@ -44,7 +44,7 @@ int persist_write(const char *dir, const struct persist *p)
 		       p->is_outside ? PERSIST_OUTSIDE : "");
 	for (size_t i = 0; i < p->n; i++)
 		state_text_add(&t, "%s %" PRIu32 " %016" PRIx64 "\n",
-			       p->is_over[i] ? "over" : "node", p->active[i].pnn,
+			       p->is_over[i] ? "over" : "node", p->active[i].pnn.v,
 			       p->active[i].boot_id);
 	state_text_end(&t);
 	snprintf(path, sizeof(path), "%s/" PERSIST_NAME, dir);
@@ -66,7 +66,7 @@ static int node_take(const char **p, struct persist *out)
 	    state_take_word(p, " ") != 0 || state_take_number(p, 16, UINT64_MAX, &boot_id) != 0 ||
 	    boot_id == 0 || state_take_word(p, "\n") != 0)
 		return -EBADMSG;
-	*inc = (struct incarnation){ .pnn = (uint32_t)pnn, .boot_id = boot_id };
+	*inc = (struct incarnation){ .pnn = { (uint32_t)pnn }, .boot_id = boot_id };
 	for (size_t i = 0; i < out->n; i++) {
 		if (incarnation_equal(out->active[i], *inc))
 			return -EBADMSG;

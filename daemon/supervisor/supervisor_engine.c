@@ -67,7 +67,7 @@ void engine_tell_resolved(struct supervisor *s, struct resolved r)
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_RESOLVED);
 
-	writer_u32(&w, r.inc.pnn);
+	writer_u32(&w, r.inc.pnn.v);
 	writer_u64(&w, r.inc.boot_id);
 	writer_u32(&w, r.is_left);
 	engine_send(s, &w);
@@ -88,7 +88,7 @@ void engine_tell_started(struct supervisor *s, struct incarnation inc)
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_STARTED);
 
-	writer_u32(&w, inc.pnn);
+	writer_u32(&w, inc.pnn.v);
 	writer_u64(&w, inc.boot_id);
 	engine_send(s, &w);
 }
@@ -121,7 +121,7 @@ static void engine_tell_all(struct supervisor *s)
 	writer_u8(&w, disk->is_outside);
 	writer_u32(&w, (uint32_t)disk->n);
 	for (size_t i = 0; i < disk->n; i++) {
-		writer_u32(&w, disk->active[i].pnn);
+		writer_u32(&w, disk->active[i].pnn.v);
 		writer_u64(&w, disk->active[i].boot_id);
 	}
 	engine_send(s, &w);
@@ -141,7 +141,7 @@ static int persist_take(struct supervisor *s, struct cursor *c)
 		return -EBADMSG;
 	p.is_outside = is_outside != 0;
 	for (uint32_t i = 0; i < n; i++) {
-		if (cursor_u32(c, &p.active[i].pnn) || p.active[i].pnn >= CORE_MAX_NODES ||
+		if (cursor_u32(c, &p.active[i].pnn.v) || !pnn_is_valid(p.active[i].pnn) ||
 		    cursor_u64(c, &p.active[i].boot_id))
 			return -EBADMSG;
 	}

@@ -30,11 +30,11 @@
 
 enum group_type { GROUP_HELLO = 1, GROUP_LEFT, GROUP_REVOKED, GROUP_ROSTER };
 
-static bool node_pnn(uint32_t nodeid, uint32_t *pnn)
+static bool node_pnn(uint32_t nodeid, struct pnn *pnn)
 {
 	if (nodeid == 0 || nodeid > CORE_MAX_NODES)
 		return false;
-	*pnn = nodeid - 1;
+	*pnn = nodeid_to_pnn(nodeid_of(nodeid));
 	return true;
 }
 
@@ -43,7 +43,7 @@ static int message_decode(struct cursor c, struct group_message *m, struct slice
 	uint32_t version;
 
 	if (cursor_u32(&c, &version) || version < GROUP_VERSION || cursor_u32(&c, &m->type) ||
-	    cursor_u32(&c, &m->inc.pnn) || cursor_u64(&c, &m->inc.boot_id))
+	    cursor_u32(&c, &m->inc.pnn.v) || cursor_u64(&c, &m->inc.boot_id))
 		return -EBADMSG; /* a later version may add behind this */
 	*rest = slice_of(c.p, c.left);
 	return 0;
@@ -55,7 +55,7 @@ static void group_deliver(cpg_handle_t handle, const struct cpg_name *group, uin
 	struct supervisor *s;
 	struct group_message m;
 	struct slice rest;
-	uint32_t pnn;
+	struct pnn pnn;
 	void *context;
 
 	(void)group;
@@ -65,7 +65,7 @@ static void group_deliver(cpg_handle_t handle, const struct cpg_name *group, uin
 	if (nodeid == s->nodeid && pid == (uint32_t)getpid())
 		s->group.delivered++;
 	if (!node_pnn(nodeid, &pnn) || message_decode(cursor_of(msg, len), &m, &rest) != 0 ||
-	    m.inc.pnn != pnn ||
+	    !pnn_equal(m.inc.pnn, pnn) ||
 	    (m.type == GROUP_ROSTER && roster_message(&s->past.roster, pnn, rest) != 0)) {
 		log_warning("a message of another supervisor makes no sense and is ignored | "
 			    "nodeid=%u bytes=%zu",
@@ -86,7 +86,7 @@ static void group_deliver(cpg_handle_t handle, const struct cpg_name *group, uin
 static void group_tell_members(struct supervisor *s)
 {
 	const struct cpg_members *m = &s->group.members;
-	uint32_t pnn[CORE_MAX_NODES];
+	struct pnn pnn[CORE_MAX_NODES];
 	size_t n = 0;
 
 	for (size_t i = 0; i < m->n && n < CORE_MAX_NODES; i++)
@@ -110,7 +110,7 @@ static void group_confchg(cpg_handle_t handle, const struct cpg_name *group,
 	s = context;
 	cpg_members_change(&s->group.members, members, members_n, joined, joined_n);
 	for (size_t i = 0; i < left_n; i++) {
-		uint32_t gone;
+		struct pnn gone;
 
 		if (left[i].reason == CPG_REASON_LEAVE && node_pnn(left[i].nodeid, &gone))
 			roster_leave(&s->past.roster, gone);
@@ -218,7 +218,7 @@ static cs_error_t group_send(struct supervisor *s, const struct group_message *m
 
 	writer_u32(&w, GROUP_VERSION);
 	writer_u32(&w, m->type);
-	writer_u32(&w, m->inc.pnn);
+	writer_u32(&w, m->inc.pnn.v);
 	writer_u64(&w, m->inc.boot_id);
 	writer_bytes(&w, m->roster, m->roster_len);
 	if (w.failed)
@@ -269,7 +269,7 @@ static void group_queue(struct supervisor *s, const struct group_message *m)
 
 int group_watch(struct supervisor *s)
 {
-	const struct group_message hello = { .type = GROUP_HELLO, .inc = { .pnn = s->pnn } };
+	const struct group_message hello = { .type = GROUP_HELLO, .inc = { .pnn = { s->pnn } } };
 
 	group_queue(s, &hello);
 	return loop_add(s->loop, s->group.fd, POLLIN, s, group_dispatch);
@@ -277,7 +277,7 @@ int group_watch(struct supervisor *s)
 
 void group_tell_roster(struct supervisor *s, const void *msg, size_t len)
 {
-	struct group_message m = { .type = GROUP_ROSTER, .inc = { .pnn = s->pnn } };
+	struct group_message m = { .type = GROUP_ROSTER, .inc = { .pnn = { s->pnn } } };
 
 	if (len > sizeof(m.roster))
 		return;

@@ -14,7 +14,7 @@ struct supervise_config supervisor_config(const struct supervisor *s)
 	const uint64_t *number = s->options.number;
 
 	return (struct supervise_config){
-		.pnn = s->pnn,
+		.pnn = { s->pnn },
 		.drain_timeout_ms = (uint32_t)number[OPTION_drain_timeout],
 		.stop_timeout_ms = (uint32_t)number[OPTION_stop_timeout],
 		.retire_timeout_ms = (uint32_t)number[OPTION_retire_timeout],

@@ -19,8 +19,8 @@ static void op_multicast(void *world, const void *msg, size_t len)
 
 static void op_started(void *world, struct incarnation inc)
 {
-	log_info("another node runs an engine | nodeid=%u boot_id=%016llx", inc.pnn + 1,
-		 (unsigned long long)inc.boot_id);
+	log_info("another node runs an engine | nodeid=%u boot_id=%016llx",
+		 pnn_to_nodeid(inc.pnn).v, (unsigned long long)inc.boot_id);
 	engine_tell_started(world, inc);
 }
 
@@ -29,9 +29,9 @@ static void op_resolved(void *world, struct incarnation inc, bool is_left)
 	engine_tell_resolved(world, (struct resolved){ inc, is_left });
 }
 
-static void op_supervisor(void *world, uint32_t pnn, bool is_present, bool has_told)
+static void op_supervisor(void *world, struct pnn pnn, bool is_present, bool has_told)
 {
-	engine_tell_supervisor(world, pnn, is_present, has_told);
+	engine_tell_supervisor(world, pnn.v, is_present, has_told);
 }
 
 static const struct roster_ops supervisor_roster_ops = {
@@ -43,11 +43,11 @@ static const struct roster_ops supervisor_roster_ops = {
 
 void supervisor_roster_begin(struct supervisor *s, cmap_handle_t map)
 {
-	uint32_t pnn[CORE_MAX_NODES];
+	struct pnn pnn[CORE_MAX_NODES];
 	size_t n = 0;
 
-	past_init(&s->past, s->pnn, engine_boot_id_make(), MARK_DELAY_MS, &supervisor_roster_ops,
-		  s);
+	past_init(&s->past, pnn_of(s->pnn), engine_boot_id_make(), MARK_DELAY_MS,
+		  &supervisor_roster_ops, s);
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
 		char key[64], *status;
 
@@ -55,7 +55,7 @@ void supervisor_roster_begin(struct supervisor *s, cmap_handle_t map)
 		if (cmap_get_string(map, key, &status) != CS_OK)
 			continue;
 		if (strcmp(status, "joined") == 0)
-			pnn[n++] = i;
+			pnn[n++] = pnn_of(i);
 		free(status);
 	}
 	roster_ring(&s->past.roster, pnn, n);
@@ -63,11 +63,11 @@ void supervisor_roster_begin(struct supervisor *s, cmap_handle_t map)
 
 void supervisor_roster_ring(struct supervisor *s, const uint32_t *nodeid, size_t n)
 {
-	uint32_t pnn[CORE_MAX_NODES];
+	struct pnn pnn[CORE_MAX_NODES];
 	size_t count = 0;
 
 	for (size_t i = 0; i < n && count < CORE_MAX_NODES; i++)
 		if (nodeid[i] != 0 && nodeid[i] <= CORE_MAX_NODES)
-			pnn[count++] = nodeid[i] - 1;
+			pnn[count++] = nodeid_to_pnn(nodeid_of(nodeid[i]));
 	past_ring(&s->past, pnn, count);
 }

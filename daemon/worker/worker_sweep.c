@@ -38,7 +38,7 @@ static int header_read(TDB_DATA value, struct record_header *h)
 	struct cursor c = cursor_of(value.dptr, value.dsize);
 
 	return value.dsize < RECORD_HEADER_SIZE || cursor_u64(&c, &h->rsn) ||
-	       cursor_u32(&c, &h->dmaster) || cursor_skip(&c, 4) || cursor_u32(&c, &h->flags);
+	       cursor_u32(&c, &h->dmaster.v) || cursor_skip(&c, 4) || cursor_u32(&c, &h->flags);
 }
 
 static int sweep_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, void *arg)
@@ -59,7 +59,7 @@ static int sweep_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, v
 		return -1;
 	w = writer_of(s->entries.p + s->entries.len, ENTRY_BYTES(key.dsize));
 	writer_u64(&w, h.rsn);
-	writer_u32(&w, h.dmaster);
+	writer_u32(&w, h.dmaster.v);
 	writer_u32(&w, h.flags);
 	writer_block(&w, key.dptr, key.dsize);
 	s->entries.len += w.len;

@@ -37,8 +37,8 @@ static struct world {
 	bool has_failed;
 } world = { .last = &world.first };
 
-static const struct core_ring ring = { .node = 1, .seq = 4 };
-static const uint32_t pnns[ENGINES] = { 0, 1, 2 };
+static const struct core_ring ring = { .node = { 1 }, .seq = 4 };
+static const struct pnn pnns[ENGINES] = { { 0 }, { 1 }, { 2 } };
 
 struct engine *engines_get(size_t i)
 {
@@ -181,7 +181,7 @@ void engines_agree(void)
 		if (world.first == NULL)
 			world.last = &world.first;
 		for (size_t i = 0; i < ENGINES; i++) {
-			core_multicast(world.engine[i]->core, m->from, PIDS + m->from,
+			core_multicast(world.engine[i]->core, pnn_of(m->from), PIDS + m->from,
 				       slice_of(m->data, m->len));
 			engine_after_event(world.engine[i]);
 		}
@@ -335,13 +335,13 @@ static void engines_meet(void)
 	struct core_member members[ENGINES];
 
 	for (uint32_t i = 0; i < ENGINES; i++)
-		members[i] = (struct core_member){ .pnn = i, .pid = PIDS + i };
+		members[i] = (struct core_member){ .pnn = { i }, .pid = PIDS + i };
 	for (uint32_t i = 0; i < ENGINES; i++) {
 		struct core *c = world.engine[i]->core;
 
 		engine_join(world.engine[i]);
 		for (uint32_t k = 1; k <= ENGINES; k++) /* its own supervisor is the last */
-			core_supervisor(c, (i + k) % ENGINES, true, true);
+			core_supervisor(c, pnn_of((i + k) % ENGINES), true, true);
 		core_quorum(c, true, ring, pnns, ENGINES);
 		core_membership(c, members, ENGINES, ring);
 		engine_after_event(world.engine[i]);

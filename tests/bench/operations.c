@@ -119,7 +119,7 @@ static struct slice key_of(const char *name, uint32_t lmaster, size_t n)
 	for (unsigned int i = 0;; i++) {
 		snprintf(text, sizeof(text), "%s %u", name, i);
 		key = slice_of(text, strlen(text));
-		if (core_lmaster(engines_get(0)->core, db_id, key) == lmaster && n-- == 0)
+		if (core_lmaster(engines_get(0)->core, db_id, key).v == lmaster && n-- == 0)
 			return key;
 	}
 }
@@ -133,7 +133,7 @@ static void record_make(size_t i, struct slice key)
 
 	client_call(i, key);
 	check(store_trylock(e, db_id, key) == 0 && store_get(e, db_id, key, &h, &body) == 0 &&
-		  h.dmaster == i &&
+		  h.dmaster.v == i &&
 		  store_put(e, db_id, key, &h, slice_of("a value of 24 characters", 24)) == 0,
 	      "a record cannot be made");
 	store_unlock(e, db_id, key);

@@ -146,7 +146,7 @@ static void packet_repair(const struct core *c, uint8_t *p, size_t len)
 	writer_zero(&w, 3);
 	writer_u32(&w, c->active.generation);
 	writer_u32(&w, 0);
-	writer_u64(&w, type == PACKET_ACK ? 0 : core_peer_received(c, 1) + 1);
+	writer_u64(&w, type == PACKET_ACK ? 0 : core_peer_received(c, pnn_of(1)) + 1);
 	/* the acknowledgement stays as it is: it is the peer's to invent */
 }
 
@@ -261,18 +261,18 @@ static void step_play(struct core *c, enum step step, uint8_t *p, size_t len)
 		control_repair(c, p, len);
 		/* fall through */
 	case STEP_CONTROL:
-		core_multicast(c, 1, 9, bytes);
+		core_multicast(c, pnn_of(1), 9, bytes);
 		break;
 	case STEP_PACKET_NEXT:
 		packet_repair(c, p, len);
 		/* fall through */
 	case STEP_PACKET:
-		(void)core_peer_input(c, 1, bytes);
+		(void)core_peer_input(c, pnn_of(1), bytes);
 		break;
 	case STEP_OWN:
 		if (own_n == 0)
 			break;
-		core_multicast(c, 0, 1, slice_of(own[0].p, own[0].len));
+		core_multicast(c, pnn_of(0), 1, slice_of(own[0].p, own[0].len));
 		own_drop();
 		break;
 	case STEP_TIME:
@@ -302,9 +302,9 @@ static void step_play(struct core *c, enum step step, uint8_t *p, size_t len)
 		step_unlocked(c, bytes);
 		break;
 	case STEP_RECONNECT:
-		core_peer_down(c, 1);
+		core_peer_down(c, pnn_of(1));
 		if (c->node[1] != NULL)
-			(void)core_peer_up(c, 1, c->node[1]->boot_id, len > 0 ? p[0] : 0);
+			(void)core_peer_up(c, pnn_of(1), c->node[1]->boot_id, len > 0 ? p[0] : 0);
 		break;
 	case STEP_STORE:
 		step_store(c);
@@ -316,8 +316,9 @@ static void step_play(struct core *c, enum step step, uint8_t *p, size_t len)
 		break;
 	}
 	/* the link takes all that there is */
-	for (size_t n = core_peer_output(c, 1, run); n > 0; n = core_peer_output(c, 1, run))
-		core_peer_sent(c, 1, run[0].len);
+	for (size_t n = core_peer_output(c, pnn_of(1), run); n > 0;
+	     n = core_peer_output(c, pnn_of(1), run))
+		core_peer_sent(c, pnn_of(1), run[0].len);
 }
 
 static void check_bounds(const struct core *c)
@@ -327,7 +328,7 @@ static void check_bounds(const struct core *c)
 
 	core_status(c, &status);
 	for (size_t i = 0; core_node_status(c, i, &node) == 0; i++)
-		assert_true(node.pnn < CORE_MAX_NODES);
+		assert_true(pnn_is_valid(node.pnn));
 	assert_true(c->membership->fact_n <= FACT_COUNT);
 	assert_true(c->membership->started_n <= STARTED_COUNT);
 	assert_true(c->databases->n <= CORE_MAX_DBS);
@@ -399,12 +400,12 @@ static void tell_last(void)
 
 static void tell_controls(struct core *c)
 {
-	struct incarnation inc = { .pnn = 2, .boot_id = 5 };
+	struct incarnation inc = { .pnn = { 2 }, .boot_id = 5 };
 
 	mcast_send_held(c);
 	tell_last();
 	tell_write("control", MCAST_HELD);
-	mcast_send_tried(c, c->view->digest, 0, REASON_LOCK_NOT_SHARED, 1);
+	mcast_send_tried(c, c->view->digest, pnn_of(0), REASON_LOCK_NOT_SHARED, 1);
 	tell_last();
 	tell_write("control", MCAST_TRIED);
 	mcast_send_lock_failed(c, REASON_LOCK_BUSY);
@@ -492,7 +493,7 @@ static void tell_packets(struct core *c)
 		struct packet p = { .type = (uint8_t)type,
 				    .db_id = info.db_id,
 				    .orig = 1,
-				    .dmaster = 1,
+				    .dmaster = { 1 },
 				    .rsn = 7,
 				    .n = 1,
 				    .key = slice_of("key", 3),

@@ -33,7 +33,7 @@ static void broken(const char *what)
 
 static void check_incarnation(struct incarnation inc)
 {
-	if (inc.pnn >= CORE_MAX_NODES || inc.pnn == SELF || inc.boot_id == 0)
+	if (!pnn_is_valid(inc.pnn) || inc.pnn.v == SELF || inc.boot_id == 0)
 		broken("an impossible incarnation is told of");
 }
 
@@ -56,10 +56,10 @@ static void r_resolved(void *world, struct incarnation inc, bool is_left)
 	check_incarnation(inc);
 }
 
-static void r_supervisor(void *world, uint32_t pnn, bool is_present, bool has_told)
+static void r_supervisor(void *world, struct pnn pnn, bool is_present, bool has_told)
 {
 	(void)world, (void)is_present, (void)has_told;
-	if (pnn >= CORE_MAX_NODES)
+	if (!pnn_is_valid(pnn))
 		broken("an impossible supervisor is told of");
 }
 
@@ -71,24 +71,24 @@ static const struct roster_ops ops = {
 };
 
 /* Each byte is a pnn */
-static size_t pnns_of(struct slice bytes, uint32_t pnn[256])
+static size_t pnns_of(struct slice bytes, struct pnn pnn[256])
 {
 	for (size_t i = 0; i < bytes.len; i++)
-		pnn[i] = bytes.p[i];
+		pnn[i] = pnn_of(bytes.p[i]);
 	return bytes.len;
 }
 
 static void step_play(struct roster *r, enum step step, uint8_t pnn, struct slice bytes)
 {
 	struct cursor c = cursor_of(bytes.p, bytes.len);
-	struct incarnation inc = { .pnn = pnn };
-	uint32_t nodes[256];
+	struct incarnation inc = { .pnn = { pnn } };
+	struct pnn nodes[256];
 
 	if (cursor_u64(&c, &inc.boot_id) != 0)
 		inc.boot_id = 0;
 	switch (step) {
 	case STEP_MESSAGE:
-		(void)roster_message(r, pnn, bytes);
+		(void)roster_message(r, pnn_of(pnn), bytes);
 		break;
 	case STEP_GROUP:
 		roster_group(r, nodes, pnns_of(bytes, nodes));
@@ -97,7 +97,7 @@ static void step_play(struct roster *r, enum step step, uint8_t pnn, struct slic
 		roster_ring(r, nodes, pnns_of(bytes, nodes));
 		break;
 	case STEP_LEAVE:
-		roster_leave(r, pnn);
+		roster_leave(r, pnn_of(pnn));
 		break;
 	case STEP_OVER:
 		roster_over(r, inc);
@@ -106,7 +106,7 @@ static void step_play(struct roster *r, enum step step, uint8_t pnn, struct slic
 		roster_engine(r, pnn);
 		break;
 	case STEP_PLAN:
-		inc = (struct incarnation){ .pnn = SELF, .boot_id = pnn };
+		inc = (struct incarnation){ .pnn = { SELF }, .boot_id = pnn };
 		roster_planned(r, &inc, 1);
 		break;
 	case STEP_TELL:
@@ -120,12 +120,13 @@ static void step_play(struct roster *r, enum step step, uint8_t pnn, struct slic
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
 	static struct roster r;
-	struct incarnation list[2] = { { .pnn = 1, .boot_id = 1 }, { .pnn = SELF, .boot_id = 1 } };
+	struct incarnation list[2] = { { .pnn = { 1 }, .boot_id = 1 },
+				       { .pnn = { SELF }, .boot_id = 1 } };
 	bool is_over[2] = { false }, was_over[2] = { false };
 	struct cursor story = cursor_of(p, len);
 	uint8_t what, pnn, size;
 
-	roster_init(&r, SELF, 0, &ops, NULL);
+	roster_init(&r, pnn_of(SELF), 0, &ops, NULL);
 	while (cursor_u8(&story, &what) == 0 && cursor_u8(&story, &pnn) == 0 &&
 	       cursor_u8(&story, &size) == 0) {
 		size_t n = size < story.left ? size : story.left;

@@ -22,7 +22,7 @@ static void check_content_of_empty(struct sim *s, struct vengine *e, uint32_t db
 {
 	struct vrecord *r = &e->file.db[db].record[key];
 	uint32_t n = s->given_n[db][key];
-	bool is_owner = r->header.dmaster == e->node->pnn; /* it was given to it, not lent */
+	bool is_owner = r->header.dmaster.v == e->node->pnn; /* it was given to it, not lent */
 
 	if (s->loser[db][key].engine == e) /* it begins anew */
 		n = 0;
@@ -46,7 +46,7 @@ static void check_content_of_empty(struct sim *s, struct vengine *e, uint32_t db
 void check_del(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
 	       const struct vrecord *old)
 {
-	bool is_owner = old->is_present && old->header.dmaster == e->node->pnn;
+	bool is_owner = old->is_present && old->header.dmaster.v == e->node->pnn;
 
 	sim_trace(s, "node %u: db %u key %u deleted, rsn %llu%s", e->node->pnn, db, key,
 		  (unsigned long long)old->header.rsn, is_owner ? ", as its owner" : "");
@@ -72,7 +72,7 @@ static void check_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32
 
 		if (v == e || !vengine_can_write(v))
 			continue;
-		if (copy->is_present && copy->header.dmaster == v->node->pnn)
+		if (copy->is_present && copy->header.dmaster.v == v->node->pnn)
 			sim_fail(s, "I1 (two owners)",
 				 "node %u becomes owner of db %u key %u with rsn %llu, node %u "
 				 "(boot %llx) owns it with %llu",
@@ -81,7 +81,7 @@ static void check_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32
 				 (unsigned long long)copy->header.rsn);
 		if (copy->is_present &&
 		    (copy->header.rsn > r->header.rsn ||
-		     (copy->header.rsn == r->header.rsn && copy->header.dmaster != e->node->pnn)))
+		     (copy->header.rsn == r->header.rsn && copy->header.dmaster.v != e->node->pnn)))
 			sim_fail(s, "I2 (rsn)",
 				 "node %u becomes owner of db %u key %u with rsn %llu, node %u has "
 				 "a copy of %llu",
@@ -132,7 +132,7 @@ static void check_leaver(struct sim *s, const struct vengine *from, uint32_t to)
 
 	if (e != NULL && e->is_running && !e->is_quitting &&
 	    e->leaving_generation == core_generation(from->core) && (e->nodes & 1U << own) != 0 &&
-	    core_peer_received(from->core, to) >= e->leaving_seq[own])
+	    core_peer_received(from->core, pnn_of(to)) >= e->leaving_seq[own])
 		sim_fail(s, "drain", "node %u gives a record to node %u, which is about to leave",
 			 own, to);
 }
@@ -142,16 +142,17 @@ void check_put(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
 {
 	struct vrecord *r = &e->file.db[db].record[key];
 	uint32_t own = e->node->pnn;
-	bool was_owner = old->is_present && old->header.dmaster == own,
-	     is_owner = r->header.dmaster == own;
+	bool was_owner = old->is_present && old->header.dmaster.v == own,
+	     is_owner = r->header.dmaster.v == own;
 
 	if (e->is_taken_over)
 		return; /* it was on its way to a node that is fenced, and goes no further */
 	if (was_owner != is_owner)
 		vtraverse_moved(s, db, key);
 	sim_trace(s, "node %u: db %u key %u dmaster %u -> %u, rsn %llu -> %llu", own, db, key,
-		  old->is_present ? old->header.dmaster : UINT32_MAX, r->header.dmaster,
-		  (unsigned long long)old->header.rsn, (unsigned long long)r->header.rsn);
+		  (old->is_present ? old->header.dmaster : pnn_of(UINT32_MAX)).v,
+		  r->header.dmaster.v, (unsigned long long)old->header.rsn,
+		  (unsigned long long)r->header.rsn);
 	if (old->is_present && r->header.rsn < old->header.rsn)
 		sim_fail(s, "I2 (rsn)", "node %u lowers the rsn of db %u key %u from %llu to %llu",
 			 own, db, key, (unsigned long long)old->header.rsn,
@@ -168,15 +169,16 @@ void check_put(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
 		if (r->header.rsn <= old->header.rsn)
 			sim_fail(s, "I2 (rsn)",
 				 "node %u gives db %u key %u to node %u with the same rsn %llu",
-				 own, db, key, r->header.dmaster,
+				 own, db, key, r->header.dmaster.v,
 				 (unsigned long long)r->header.rsn);
 		struct vgiven *g = &s->given[db][key][s->given_n[db][key]++ % 16];
 
 		g->rsn = r->header.rsn;
-		g->to = is_owner ? UINT32_MAX : r->header.dmaster; /* a copy, to anybody */
+		g->to =
+		    (is_owner ? pnn_of(UINT32_MAX) : r->header.dmaster).v; /* a copy, to anybody */
 		memcpy(g->content, r->body, sizeof(g->content));
 		if (!is_owner)
-			check_leaver(s, e, r->header.dmaster);
+			check_leaver(s, e, r->header.dmaster.v);
 		return;
 	}
 	if (r->n == 0)
@@ -204,7 +206,8 @@ void check_read(struct sim *s, struct vclient *c)
 		const struct vrecord *owned = vrecord_of(v, c->db, c->key);
 
 		if (v == c->e || !vengine_can_write(v) || !owned->is_present ||
-		    owned->header.dmaster != v->node->pnn || r->header.dmaster == c->e->node->pnn)
+		    owned->header.dmaster.v != v->node->pnn ||
+		    r->header.dmaster.v == c->e->node->pnn)
 			continue;
 		if (owned->n != r->n ||
 		    (r->n > 0 && memcmp(owned->body, r->body, sizeof(r->body)) != 0))
@@ -253,7 +256,7 @@ void check_write(struct sim *s, struct vengine *e, uint32_t db, uint32_t key, bo
 	struct vrecord *r = &e->file.db[db].record[key];
 	bool is_lost;
 
-	if (!r->is_present || r->header.dmaster != e->node->pnn) {
+	if (!r->is_present || r->header.dmaster.v != e->node->pnn) {
 		sim_fail(s, "I1 (two owners)",
 			 "node %u lost db %u key %u while its client held the lock", e->node->pnn,
 			 db, key);

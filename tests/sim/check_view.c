@@ -11,7 +11,7 @@
 static bool active_has(const struct incarnation *active, size_t n, const struct vengine *v)
 {
 	for (size_t i = 0; i < n; i++) {
-		if (active[i].pnn == v->node->pnn && active[i].boot_id == v->boot_id)
+		if (active[i].pnn.v == v->node->pnn && active[i].boot_id == v->boot_id)
 			return true;
 	}
 	return false;
@@ -66,7 +66,7 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 	for (size_t i = 0; i < n; i++) {
 		size_t k = i;
 
-		for (; k > 0 && list[k - 1].pnn > active[i].pnn; k--)
+		for (; k > 0 && list[k - 1].pnn.v > active[i].pnn.v; k--)
 			list[k] = list[k - 1];
 		list[k].pnn = active[i].pnn;
 		list[k].boot_id = active[i].boot_id;
@@ -84,7 +84,7 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 	e->generation = generation;
 	e->nodes = 0;
 	for (size_t i = 0; i < n; i++)
-		e->nodes |= 1U << list[i].pnn;
+		e->nodes |= 1U << list[i].pnn.v;
 	s->activations++;
 	if (!check_generation_known(s, generation, list, n)) {
 		check_generation_anew(s);
@@ -115,7 +115,7 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 
 void check_multicast(struct sim *s, struct vengine *e, bool is_activate)
 {
-	if (is_activate && (!e->is_quorate || e->ring.node != e->quorum_ring.node ||
+	if (is_activate && (!e->is_quorate || e->ring.node.v != e->quorum_ring.node.v ||
 			    e->ring.seq != e->quorum_ring.seq))
 		sim_fail(s, "I4 (quorum)", "node %u activates a view without quorum", e->node->pnn);
 }

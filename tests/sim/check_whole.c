@@ -34,18 +34,20 @@ bool check_is_whole(struct sim *s, const char **why)
 		if (i == 0)
 			first = status;
 		*why = "generation or leader differ";
-		if (status.generation != first.generation || status.leader != first.leader)
+		if (status.generation != first.generation ||
+		    !pnn_equal(status.leader, first.leader))
 			return false;
 		*why = "a node does not know of another that it is active";
 		for (uint32_t k = 0; k < s->n; k++) {
-			if (!core_node_is_active(e->core, k))
+			if (!core_node_is_active(e->core, pnn_of(k)))
 				return false;
 		}
 		*why = "an engine runs whose fencing would count again";
 		for (uint32_t k = 0; k < s->n; k++) {
 			const struct vengine *v = s->node[k].engine;
 
-			if (v != NULL && fact_known(e->core, (struct incarnation){ k, v->boot_id }))
+			if (v != NULL &&
+			    fact_known(e->core, (struct incarnation){ { k }, v->boot_id }))
 				return false;
 		}
 		*why = "the persistent database is not attached";
@@ -128,7 +130,7 @@ bool check_is_whole_but(struct sim *s, uint32_t out, const char **why)
 			return false;
 		*why = "a node counts as active that has to be out";
 		for (uint32_t k = 0; k < s->n; k++)
-			if ((out & 1U << k) != 0 && core_node_is_active(e->core, k))
+			if ((out & 1U << k) != 0 && core_node_is_active(e->core, pnn_of(k)))
 				return false;
 		*why = "generations differ";
 		if (generation != 0 && status.generation != generation)
@@ -147,7 +149,7 @@ static bool owned_is_key(struct sim *s, uint32_t db, uint32_t key)
 	for (uint32_t i = 0; i < s->n; i++) {
 		const struct vrecord *r = vrecord_of(s->node[i].engine, db, key);
 
-		if (r->is_present && r->header.dmaster == s->node[i].pnn)
+		if (r->is_present && r->header.dmaster.v == s->node[i].pnn)
 			return true;
 		/* an empty one may be left of a record that was deleted */
 		is_copied |= r->is_present && (r->n > 0 || !s->has_vacuum);
@@ -177,7 +179,7 @@ static bool vacuumed_is_key(struct sim *s, uint32_t db, uint32_t key)
 		if (!r->is_present)
 			continue;
 		is_copied = true;
-		is_full |= r->header.dmaster == s->node[i].pnn && r->n > 0;
+		is_full |= r->header.dmaster.v == s->node[i].pnn && r->n > 0;
 	}
 	return is_full || !is_copied;
 }

@@ -103,13 +103,13 @@ void vclient_locked(struct sim *s, struct vclient *c)
 	}
 	s->turns += c->tries > 0;
 	if (c->is_reading && r->is_present &&
-	    (r->header.dmaster == e->node->pnn || (r->header.flags & RECORD_IS_COPY) != 0)) {
+	    (r->header.dmaster.v == e->node->pnn || (r->header.flags & RECORD_IS_COPY) != 0)) {
 		check_read(s, c);
 		vstore_client_unlock(s, c);
 		vclient_has_read(s, c);
 		return;
 	}
-	if (!c->is_reading && r->is_present && r->header.dmaster == e->node->pnn &&
+	if (!c->is_reading && r->is_present && r->header.dmaster.v == e->node->pnn &&
 	    (r->header.flags & RECORD_IS_LENT) == 0) {
 		c->state = VCLIENT_HOLDING;
 		sim_trace(s, "%s holds db %u key %u rsn %llu", NAME(c), c->db, c->key,

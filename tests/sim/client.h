@@ -90,7 +90,7 @@ bool vdetach_is(uint32_t db_id);
 void vdetach_closed(struct vengine *e);
 bool vdetach_is_free(void *world, uint32_t db_id, char *why, size_t size);
 void vdetach_attached(struct vengine *e, int status);
-void vdetach_ended(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why);
+void vdetach_ended(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why);
 void vdetach_start(struct sim *s, struct vengine *e);
 void vdetach_activated(struct sim *s, struct vengine *e);
 bool check_detach(struct sim *s, const char **why);
@@ -101,7 +101,7 @@ uint32_t vdetach_use_all(struct sim *s);
 
 void vwipe_start(struct sim *s, struct vengine *e);
 void vwipe_frozen(struct sim *s);
-void vwipe_ended(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why);
+void vwipe_ended(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why);
 /* A node has emptied its file */
 void vwipe_done(struct sim *s, struct vengine *e, uint32_t db);
 /* Something of it was written before the last wipe */

@@ -63,7 +63,7 @@ void check_replica(struct sim *s, struct vengine *e)
 
 	if (e->core == NULL || e->is_quitting || !e->is_running ||
 	    core_generation(e->core) == e->replica.checked_generation ||
-	    !core_node_is_active(e->core, e->node->pnn) || !vreplica_info(e, &info))
+	    !core_node_is_active(e->core, pnn_of(e->node->pnn)) || !vreplica_info(e, &info))
 		return;
 	if (info.is_behind) {
 		check_kept_up(s, e);
@@ -86,7 +86,7 @@ void check_replica_generation(struct sim *s, const struct incarnation *active, s
 	uint32_t nodes = 0;
 
 	for (size_t i = 0; i < n; i++)
-		nodes |= 1U << active[i].pnn;
+		nodes |= 1U << active[i].pnn.v;
 	s->has_histories |= s->last_nodes != 0 && (s->last_nodes & nodes) == 0;
 	s->last_nodes = nodes;
 	s->has_histories |= s->has_changed_disks;
@@ -183,7 +183,7 @@ static bool vreplica_is_served(struct vengine *e)
 {
 	struct core_db_info info;
 
-	return core_node_is_active(e->core, e->node->pnn) && vreplica_info(e, &info) &&
+	return core_node_is_active(e->core, pnn_of(e->node->pnn)) && vreplica_info(e, &info) &&
 	       !info.is_behind;
 }
 
@@ -194,7 +194,7 @@ static bool vreplica_is_given_up(const struct sim *s, const struct vengine *e)
 	struct core_db_info info;
 
 	for (uint32_t i = 0; i < s->n; i++)
-		if (!core_node_is_active(e->core, i))
+		if (!core_node_is_active(e->core, pnn_of(i)))
 			return false;
 	return s->is_healing && vreplica_info(e, &info) && info.is_lost;
 }

@@ -73,7 +73,7 @@ static struct vinbox *corosync_inbox(struct vnode *n, enum vgroup group)
 		pid = n->supervisor.pid;
 	}
 	for (size_t i = 0; i < m->n; i++) {
-		if (m->m[i].pnn == n->pnn && m->m[i].pid == pid)
+		if (m->m[i].pnn.v == n->pnn && m->m[i].pid == pid)
 			return group == VGROUP_ENGINES ? &n->engine->inbox : &n->supervisor.inbox;
 	}
 	return NULL;
@@ -108,12 +108,12 @@ static void corosync_hand(struct vnode *n, enum vgroup group, enum vdelivery_kin
 static void vmembers_add(struct vmembers *m, uint32_t pnn, uint32_t pid)
 {
 	for (size_t i = 0; i < m->n; i++) {
-		if (m->m[i].pnn == pnn && m->m[i].pid == pid)
+		if (m->m[i].pnn.v == pnn && m->m[i].pid == pid)
 			return;
 	}
 	if (m->n == sizeof(m->m) / sizeof(m->m[0]))
 		abort();
-	m->m[m->n++] = (struct core_member){ .pnn = pnn, .pid = pid };
+	m->m[m->n++] = (struct core_member){ .pnn = { pnn }, .pid = pid };
 }
 
 static bool vmembers_remove(struct vmembers *m, uint32_t pnn, uint32_t pid, bool is_any_pid)
@@ -121,7 +121,7 @@ static bool vmembers_remove(struct vmembers *m, uint32_t pnn, uint32_t pid, bool
 	bool has_removed = false;
 
 	for (size_t i = 0; i < m->n;) {
-		if (m->m[i].pnn == pnn && (is_any_pid || m->m[i].pid == pid)) {
+		if (m->m[i].pnn.v == pnn && (is_any_pid || m->m[i].pid == pid)) {
 			m->m[i] = m->m[--m->n];
 			has_removed = true;
 		} else {
@@ -300,7 +300,7 @@ static struct vring *vring_new(struct sim *s, const bool *is_in, struct vring **
 	while (!is_in[rep])
 		rep++;
 	s->next_ring += 4;
-	r->id = (struct core_ring){ .node = rep + 1, .seq = s->next_ring };
+	r->id = (struct core_ring){ .node = { rep + 1 }, .seq = s->next_ring };
 	r->next = s->rings;
 	s->rings = r;
 	for (uint32_t i = 0; i < s->n; i++) {
@@ -321,8 +321,8 @@ static struct vmembers corosync_own(const struct vnode *n, int group)
 	struct vmembers own = { .n = 0 };
 
 	for (size_t i = 0; i < all->n; i++)
-		if (all->m[i].pnn == n->pnn)
-			vmembers_add(&own, all->m[i].pnn, all->m[i].pid);
+		if (all->m[i].pnn.v == n->pnn)
+			vmembers_add(&own, all->m[i].pnn.v, all->m[i].pid);
 	return own;
 }
 
@@ -337,7 +337,7 @@ static void corosync_tell_joined(struct sim *s, struct vnode *n, int group,
 		size_t before = all->n;
 
 		for (size_t k = 0; k < own[i].n; k++)
-			vmembers_add(all, own[i].m[k].pnn, own[i].m[k].pid);
+			vmembers_add(all, own[i].m[k].pnn.v, own[i].m[k].pid);
 		if (all->n == before)
 			continue;
 		has_joined = true;
@@ -364,7 +364,7 @@ static void corosync_reform(struct sim *s, const bool *is_in, uint32_t members)
 	struct vring *old[SIM_NODES], *r = vring_new(s, is_in, old);
 	struct vmembers own[VGROUPS][SIM_NODES] = { 0 };
 
-	sim_trace(s, "corosync: ring %u.%llx forms with %u nodes", r->id.node,
+	sim_trace(s, "corosync: ring %u.%llx forms with %u nodes", r->id.node.v,
 		  (unsigned long long)r->id.seq, members);
 	for (uint32_t i = 0; i < s->n; i++)
 		if (is_in[i] && old[i] != NULL)

@@ -50,11 +50,11 @@ void vdetach_attached(struct vengine *e, int status)
 			 e->node->pnn, SIM_DETACHED);
 }
 
-void vdetach_ended(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why)
+void vdetach_ended(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why)
 {
 	struct vengine *e = world;
 
-	sim_trace(e->sim, "node %u: detach ends with %d (node %u: %s)", e->node->pnn, status, pnn,
+	sim_trace(e->sim, "node %u: detach ends with %d (node %u: %s)", e->node->pnn, status, pnn.v,
 		  why);
 	if (!vdetach_is(db_id) || !e->detach.is_asking)
 		sim_fail(e->sim, "detach", "node %u is answered what it has not asked",

@@ -40,7 +40,7 @@ void vdrain_ended(void *world, enum core_drain_end how)
 static bool vdrain_is_heir(const struct vnode *n, const struct vnode *leaver)
 {
 	return n != leaver && n->is_wanted && n->engine != NULL && vengine_serves(n->engine) &&
-	       core_node_is_active(n->engine->core, n->pnn);
+	       core_node_is_active(n->engine->core, pnn_of(n->pnn));
 }
 
 static void vdrain_on_stop(struct sim *s, void *object, void *data, uint64_t number)

@@ -35,7 +35,7 @@ bool vengine_can_write(const struct vengine *e)
 struct vengine *sim_engine_of(struct sim *s, struct incarnation inc)
 {
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
-		if (v->node->pnn == inc.pnn && v->boot_id == inc.boot_id)
+		if (v->node->pnn == inc.pnn.v && v->boot_id == inc.boot_id)
 			return v;
 	}
 	return NULL;
@@ -158,7 +158,7 @@ static struct core *vengine_core_new(struct vengine *e)
 
 	if (config == NULL)
 		abort();
-	config->self = (struct incarnation){ .pnn = n->pnn, .boot_id = e->boot_id };
+	config->self = (struct incarnation){ .pnn = { n->pnn }, .boot_id = e->boot_id };
 	snprintf(config->node_name, sizeof(config->node_name), "node%u", n->pnn + 1);
 	snprintf(config->address, sizeof(config->address), "192.0.2.%u", n->pnn + 1);
 	config->port = 4379;

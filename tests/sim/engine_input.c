@@ -17,13 +17,13 @@ struct vquorum {
 	struct vquorum *next;
 	bool is_quorate;
 	struct core_ring ring;
-	uint32_t pnn[SIM_NODES];
+	struct pnn pnn[SIM_NODES];
 	size_t n;
 };
 
 static bool core_ring_equal(struct core_ring a, struct core_ring b)
 {
-	return a.node == b.node && a.seq == b.seq;
+	return a.node.v == b.node.v && a.seq == b.seq;
 }
 
 static void vengine_on_deliver(struct sim *s, void *object, void *data, uint64_t number)
@@ -43,7 +43,7 @@ static void vengine_on_deliver(struct sim *s, void *object, void *data, uint64_t
 	case VDELIVERY_MESSAGE:
 		sim_trace(s, "node %u: hears node %u, type %u", e->node->pnn, d->entry->pnn,
 			  d->entry->data[0]);
-		core_multicast(e->core, d->entry->pnn, d->entry->pid,
+		core_multicast(e->core, pnn_of(d->entry->pnn), d->entry->pid,
 			       slice_of(d->entry->data, d->entry->len));
 		break;
 	case VDELIVERY_MEMBERS:
@@ -95,7 +95,7 @@ static void vengine_on_quorum(struct sim *s, void *object, void *data, uint64_t 
 	e->quorum_ring = q->ring;
 	e->ring_nodes = 0;
 	for (size_t i = 0; i < q->n; i++)
-		e->ring_nodes |= 1U << q->pnn[i];
+		e->ring_nodes |= 1U << q->pnn[i].v;
 	core_quorum(e->core, q->is_quorate, q->ring, q->pnn, q->n);
 	free(q);
 	vengine_read_quorum_later(s, e);
@@ -124,7 +124,7 @@ void vengine_tell_quorum(struct sim *s, struct vengine *e)
 	q->ring = c->ring->id;
 	for (uint32_t i = 0; i < s->n; i++)
 		if (c->ring->is_node[i])
-			q->pnn[q->n++] = i;
+			q->pnn[q->n++] = pnn_of(i);
 	*e->quorum_last = q;
 	e->quorum_last = &q->next;
 	vengine_read_quorum_later(s, e);
@@ -163,7 +163,7 @@ static void vengine_on_ipc(struct sim *s, void *object, void *data, uint64_t num
 		break;
 	case VIPC_FENCED:
 		sim_trace(s, "node %u hears: boot %llx of node %u was fenced", e->node->pnn,
-			  (unsigned long long)i->inc.boot_id, i->inc.pnn);
+			  (unsigned long long)i->inc.boot_id, i->inc.pnn.v);
 		core_fenced(e->core, i->inc);
 		break;
 	case VIPC_FENCE_FAILED:

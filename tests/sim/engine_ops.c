@@ -32,38 +32,38 @@ static void op_multicast(void *world, const void *msg, size_t len)
 	corosync_send(e->sim, e->node, VENTRY_MESSAGE, VGROUP_ENGINES, e->pid, msg, len);
 }
 
-static void op_peer_set(void *world, uint32_t pnn, const struct core_peer *peer)
+static void op_peer_set(void *world, struct pnn pnn, const struct core_peer *peer)
 {
 	struct vengine *e = world;
 	struct vpeer *p;
 
-	if (pnn >= e->sim->n || pnn == e->node->pnn) {
-		sim_fail(e->sim, "link", "node %u wants a link to node %u", e->node->pnn, pnn);
+	if (pnn.v >= e->sim->n || pnn.v == e->node->pnn) {
+		sim_fail(e->sim, "link", "node %u wants a link to node %u", e->node->pnn, pnn.v);
 		return;
 	}
-	p = &e->peer[pnn];
+	p = &e->peer[pnn.v];
 	if (p->is_wanted && (peer == NULL || p->boot_id != peer->inc.boot_id)) {
 		p->is_wanted = false;
-		vlink_unwant(e->sim, e, pnn);
+		vlink_unwant(e->sim, e, pnn.v);
 	}
 	if (peer == NULL || p->is_wanted)
 		return;
 	p->is_wanted = true;
 	p->boot_id = peer->inc.boot_id;
-	vlink_want(e->sim, e, pnn);
+	vlink_want(e->sim, e, pnn.v);
 }
 
-static void op_peer_wake(void *world, uint32_t pnn)
+static void op_peer_wake(void *world, struct pnn pnn)
 {
-	vlink_wake(((struct vengine *)world)->sim, world, pnn);
+	vlink_wake(((struct vengine *)world)->sim, world, pnn.v);
 }
 
-static void op_peer_resume(void *world, uint32_t pnn)
+static void op_peer_resume(void *world, struct pnn pnn)
 {
-	vlink_resume(((struct vengine *)world)->sim, world, pnn);
+	vlink_resume(((struct vengine *)world)->sim, world, pnn.v);
 }
 
-static void op_forwarded(void *world, uint32_t from_pnn, struct slice data)
+static void op_forwarded(void *world, struct pnn from_pnn, struct slice data)
 {
 	(void)from_pnn;
 	(void)data;
@@ -147,7 +147,7 @@ static void op_persist(void *world, const struct core_past *past)
 
 	/* It was in an earlier plan, which others may have activated: that is a generation to remember */
 	for (size_t i = 0; i < e->plan_n && past->generation > e->plan_generation; i++)
-		if (e->plan[i].pnn == e->node->pnn && e->plan[i].boot_id == e->boot_id)
+		if (e->plan[i].pnn.v == e->node->pnn && e->plan[i].boot_id == e->boot_id)
 			e->node->is_new = false;
 	vsupervisor_persist(e->sim, e->node, past);
 	e->plan_generation = past->generation;

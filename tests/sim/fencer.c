@@ -56,7 +56,7 @@ static void vfencer_on_end(struct sim *s, void *object, void *data, uint64_t num
 			continue;
 		}
 		for (size_t k = 0; k < e->watch_n; k++) {
-			if (e->watch[k].inc.pnn != op->target || e->watch[k].since >= op->number)
+			if (e->watch[k].inc.pnn.v != op->target || e->watch[k].since >= op->number)
 				continue;
 			if (op->is_request && e == op->e &&
 			    e->watch[k].inc.boot_id == op->inc.boot_id)
@@ -216,23 +216,24 @@ static void vfencer_on_request(struct sim *s, void *object, void *data, uint64_t
 void vfencer_request(struct vengine *e, struct incarnation inc)
 {
 	struct vfencing_op op = {
-		.target = inc.pnn, .by = e->node->pnn, .is_request = true, .inc = inc, .e = e
+		.target = inc.pnn.v, .by = e->node->pnn, .is_request = true, .inc = inc, .e = e
 	};
 
-	if (inc.pnn >= e->sim->n || inc.pnn == e->node->pnn) {
-		sim_fail(e->sim, "fencing", "node %u asks to fence node %u", e->node->pnn, inc.pnn);
+	if (inc.pnn.v >= e->sim->n || inc.pnn.v == e->node->pnn) {
+		sim_fail(e->sim, "fencing", "node %u asks to fence node %u", e->node->pnn,
+			 inc.pnn.v);
 		return;
 	}
 	sim_trace(e->sim, "node %u: asks to fence boot %llx of node %u", e->node->pnn,
-		  (unsigned long long)inc.boot_id, inc.pnn);
+		  (unsigned long long)inc.boot_id, inc.pnn.v);
 	if (e->sim->is_orderly)
 		sim_fail(e->sim, "fencing", "node %u asks to fence node %u, and nothing has failed",
-			 e->node->pnn, inc.pnn);
+			 e->node->pnn, inc.pnn.v);
 	if (e->lacks_fencer ||
-	    vadmin_forbids(e->vetoes[inc.pnn], (e->ring_nodes >> inc.pnn & 1) != 0))
+	    vadmin_forbids(e->vetoes[inc.pnn.v], (e->ring_nodes >> inc.pnn.v & 1) != 0))
 		sim_fail(e->sim, "fencing",
 			 "node %u asks to fence node %u, and knows that it may not", e->node->pnn,
-			 inc.pnn);
+			 inc.pnn.v);
 	e->sim->fencings_now++;
 	event_after(e->sim, sim_delay(e->sim, 2000), vfencer_on_request, e, vfencing_copy(&op), 0);
 }
@@ -244,7 +245,8 @@ static void vfencer_on_watch(struct sim *s, void *object, void *data, uint64_t n
 
 	(void)number;
 	for (size_t i = 0; i < e->watch_n; i++) {
-		if (e->watch[i].inc.pnn == inc->pnn && e->watch[i].inc.boot_id == inc->boot_id)
+		if (pnn_equal(e->watch[i].inc.pnn, inc->pnn) &&
+		    e->watch[i].inc.boot_id == inc->boot_id)
 			return;
 	}
 	if (e->watch_n == SIM_FACTS) {

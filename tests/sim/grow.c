@@ -142,7 +142,7 @@ static bool is_active(void)
 {
 	for (uint32_t i = 0; i + 1 < grow_options.nodes; i++)
 		if (core_generation(node_core(i)) == generation ||
-		    !core_node_is_active(node_core(i), i))
+		    !core_node_is_active(node_core(i), pnn_of(i)))
 			return false;
 	return true;
 }

@@ -56,7 +56,7 @@ static int header_of(uint32_t pnn, uint32_t number, struct record_header *h)
 	if (t != NULL)
 		*h = t->header;
 	else if (is_filled && number < grow_options.records && number % HOMES == pnn)
-		*h = (struct record_header){ .rsn = 1, .dmaster = pnn };
+		*h = (struct record_header){ .rsn = 1, .dmaster = { pnn } };
 	else
 		return -ENOENT;
 	return h->rsn > 0 ? 0 : -ENOENT;

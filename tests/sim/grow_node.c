@@ -49,7 +49,7 @@ struct message {
 
 uint64_t grow_packets, grow_bytes;
 static struct engine *engine;
-static struct core_ring ring = { .node = 1, .seq = 4 };
+static struct core_ring ring = { .node = { 1 }, .seq = 4 };
 
 struct core *node_core(uint32_t pnn)
 {
@@ -85,8 +85,8 @@ static void stream_read(uint32_t pnn, uint64_t from)
 		memcpy(&len, s->p + done, sizeof(len));
 		if (packet_decode(slice_of(s->p + done, len), &p) == 0 && p.type == PACKET_REPORT)
 			process_spend(p.n * grow_options.entry);
-		s->is_held = core_peer_input(e->core, (uint32_t)from, slice_of(s->p + done, len)) ==
-			     CORE_HOLD;
+		s->is_held = core_peer_input(e->core, pnn_of((uint32_t)from),
+					     slice_of(s->p + done, len)) == CORE_HOLD;
 		done += s->is_held ? 0 : len;
 	}
 	s->len -= done;
@@ -110,7 +110,7 @@ static void link_write(struct engine *e, uint32_t to)
 	struct slice run[2];
 	size_t n;
 
-	while ((n = core_peer_output(e->core, to, run)) > 0) {
+	while ((n = core_peer_output(e->core, pnn_of(to), run)) > 0) {
 		size_t len = run[0].len + (n > 1 ? run[1].len : 0);
 
 		if (s->size < s->len + len) {
@@ -123,7 +123,7 @@ static void link_write(struct engine *e, uint32_t to)
 			memcpy(s->p + s->len, run[i].p, run[i].len);
 			s->len += run[i].len;
 		}
-		core_peer_sent(e->core, to, len);
+		core_peer_sent(e->core, pnn_of(to), len);
 		grow_packets++;
 		grow_bytes += len;
 		process_spend(grow_options.send);
@@ -136,40 +136,40 @@ static void link_begins(uint32_t pnn, uint64_t peer)
 	struct engine *e = &engine[pnn];
 
 	if (!engine[peer].is_gone)
-		(void)core_peer_up(e->core, (uint32_t)peer, BOOTS + peer,
-				   core_peer_received(engine[peer].core, pnn));
+		(void)core_peer_up(e->core, pnn_of((uint32_t)peer), BOOTS + peer,
+				   core_peer_received(engine[peer].core, pnn_of(pnn)));
 }
 
-static void op_peer_set(void *world, uint32_t pnn, const struct core_peer *peer)
+static void op_peer_set(void *world, struct pnn pnn, const struct core_peer *peer)
 {
 	struct engine *e = world;
 
-	if (peer == NULL || e->is_wanted[pnn]) {
-		e->is_wanted[pnn] = peer != NULL;
+	if (peer == NULL || e->is_wanted[pnn.v]) {
+		e->is_wanted[pnn.v] = peer != NULL;
 		return;
 	}
-	e->is_wanted[pnn] = true;
-	if (!engine[pnn].is_wanted[e->pnn])
+	e->is_wanted[pnn.v] = true;
+	if (!engine[pnn.v].is_wanted[e->pnn])
 		return;
-	node_do(pnn, link_begins, e->pnn);
-	node_do(e->pnn, link_begins, pnn);
+	node_do(pnn.v, link_begins, e->pnn);
+	node_do(e->pnn, link_begins, pnn.v);
 }
 
-static void op_peer_wake(void *world, uint32_t pnn)
+static void op_peer_wake(void *world, struct pnn pnn)
 {
 	struct engine *e = world;
 
-	if (!e->is_woken[pnn])
-		e->woken[e->woken_n++] = pnn;
-	e->is_woken[pnn] = true;
+	if (!e->is_woken[pnn.v])
+		e->woken[e->woken_n++] = pnn.v;
+	e->is_woken[pnn.v] = true;
 }
 
-static void op_peer_resume(void *world, uint32_t pnn)
+static void op_peer_resume(void *world, struct pnn pnn)
 {
 	struct engine *e = world;
 
-	e->from[pnn].is_held = false;
-	stream_arrives(e, pnn);
+	e->from[pnn.v].is_held = false;
+	stream_arrives(e, pnn.v);
 }
 
 /* ---- the group ---- */
@@ -178,7 +178,8 @@ static void message_taken(uint32_t pnn, uint64_t number)
 {
 	struct message *m = (struct message *)(uintptr_t)number;
 
-	core_multicast(engine[pnn].core, m->from, PIDS + m->from, slice_of(m->data, m->len));
+	core_multicast(engine[pnn].core, pnn_of(m->from), PIDS + m->from,
+		       slice_of(m->data, m->len));
 	if (--m->left == 0)
 		free(m);
 }
@@ -213,7 +214,7 @@ static void op_multicast(void *world, const void *msg, size_t len)
 static void node_joins(uint32_t pnn, uint64_t number)
 {
 	struct core_member *m = malloc(grow_options.nodes * sizeof(*m));
-	uint32_t *pnns = malloc(grow_options.nodes * sizeof(*pnns));
+	struct pnn *pnns = malloc(grow_options.nodes * sizeof(*pnns));
 	size_t n = 0;
 
 	(void)number;
@@ -221,8 +222,8 @@ static void node_joins(uint32_t pnn, uint64_t number)
 		abort();
 	for (uint32_t i = 0; i < grow_options.nodes; i++)
 		if (!engine[i].is_gone) {
-			m[n] = (struct core_member){ .pnn = i, .pid = PIDS + i };
-			pnns[n++] = i;
+			m[n] = (struct core_member){ .pnn = { i }, .pid = PIDS + i };
+			pnns[n++] = pnn_of(i);
 		}
 	core_quorum(engine[pnn].core, true, ring, pnns, n);
 	core_membership(engine[pnn].core, m, n, ring);
@@ -476,7 +477,7 @@ static bool engine_step(struct process *p)
 static void engine_begin(struct engine *e, uint32_t pnn)
 {
 	uint32_t n = grow_options.nodes;
-	struct core_config config = { .self = { .pnn = pnn, .boot_id = BOOTS + pnn },
+	struct core_config config = { .self = { .pnn = { pnn }, .boot_id = BOOTS + pnn },
 				      .allow_unfenced = true,
 				      .nodes = n,
 				      .state_timeout_ms = 600000,
@@ -499,7 +500,7 @@ static void engine_begin(struct engine *e, uint32_t pnn)
 	e->core = core_new(&config, &ops, e);
 	core_topology(e->core, REASON_NONE, "");
 	for (uint32_t i = 1; i <= n; i++) /* the own supervisor is the last */
-		core_supervisor(e->core, (pnn + i) % n, true, true);
+		core_supervisor(e->core, pnn_of((pnn + i) % n), true, true);
 	node_do(pnn, node_joins, 0);
 }
 
@@ -514,10 +515,10 @@ void nodes_begin(void)
 
 static void node_hears_of_end(uint32_t pnn, uint64_t gone)
 {
-	core_peer_down(engine[pnn].core, (uint32_t)gone);
+	core_peer_down(engine[pnn].core, pnn_of((uint32_t)gone));
 	node_joins(pnn, 0);
 	core_revoked(engine[pnn].core,
-		     (struct incarnation){ .pnn = (uint32_t)gone, .boot_id = BOOTS + gone });
+		     (struct incarnation){ .pnn = { (uint32_t)gone }, .boot_id = BOOTS + gone });
 }
 
 void node_kill(uint32_t pnn)

@@ -75,7 +75,7 @@ static void vconn_on_notice(struct sim *s, void *object, void *data, uint64_t nu
 	if (e->is_running && !e->is_quitting && c->is_up[number] && e->peer[peer].is_wanted &&
 	    e->peer[peer].boot_id == c->end[1 - number]->boot_id) {
 		sim_trace(s, "link: node %u notices that node %u is gone", e->node->pnn, peer);
-		core_peer_down(e->core, peer);
+		core_peer_down(e->core, pnn_of(peer));
 		vengine_after(e);
 	}
 	if (c->is_noticed[0] && c->is_noticed[1]) {
@@ -146,7 +146,7 @@ static void vconn_on_hello(struct sim *s, void *object, void *data, uint64_t num
 		return;
 	}
 	if (!e->peer[peer].is_wanted || e->peer[peer].boot_id != h->boot_id ||
-	    core_peer_up(e->core, peer, h->boot_id, h->received) != 0) {
+	    core_peer_up(e->core, pnn_of(peer), h->boot_id, h->received) != 0) {
 		vconn_close(s, c);
 		vengine_after(e);
 		return;
@@ -177,7 +177,7 @@ static void vconn_on_greet(struct sim *s, void *object, void *data, uint64_t num
 	if (h == NULL)
 		abort();
 	h->boot_id = e->boot_id;
-	h->received = core_peer_received(e->core, c->end[1 - number]->node->pnn);
+	h->received = core_peer_received(e->core, pnn_of(c->end[1 - number]->node->pnn));
 	event_after(s, vlink_latency_us(s, c->end[0]->node->pnn, c->end[1]->node->pnn),
 		    vconn_on_hello, c, h, number);
 }
@@ -256,7 +256,7 @@ static void vconn_on_pump(struct sim *s, void *object, void *data, uint64_t numb
 		event_after(s, STALL_US, vconn_on_pump, c, NULL, number);
 		return;
 	}
-	n = core_peer_output(e->core, peer, run);
+	n = core_peer_output(e->core, pnn_of(peer), run);
 	if (n == 0)
 		return;
 	if (n > 2) {
@@ -275,7 +275,7 @@ static void vconn_on_pump(struct sim *s, void *object, void *data, uint64_t numb
 		sent += len;
 	}
 	if (sent > 0) {
-		core_peer_sent(e->core, peer, sent);
+		core_peer_sent(e->core, pnn_of(peer), sent);
 		vconn_deliver_later(s, c, (int)number);
 	}
 	c->is_pumping[number] = true;
@@ -324,7 +324,7 @@ static void vconn_on_deliver(struct sim *s, void *object, void *data, uint64_t n
 	}
 	if (b->len < len)
 		return;
-	rc = core_peer_input(e->core, peer, slice_of(b->p, len));
+	rc = core_peer_input(e->core, pnn_of(peer), slice_of(b->p, len));
 	if (rc == CORE_HOLD) {
 		c->is_held[to] = true;
 	} else if (rc == CORE_TAKEN) {

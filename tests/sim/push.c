@@ -19,7 +19,7 @@ void check_push(struct vengine *e, uint32_t db, uint32_t key, const uint16_t *co
 	memset(p->boot_id, 0, sizeof(p->boot_id));
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
 		if (n.state == CORE_NODE_ACTIVE)
-			p->boot_id[n.pnn] = n.boot_id;
+			p->boot_id[n.pnn.v] = n.boot_id;
 }
 
 /* Every node that was active then, and still is, has that content or a newer one */
@@ -33,7 +33,7 @@ void check_pushed(struct sim *s, struct vengine *e, struct vpushed pushed[SIM_FI
 
 		if (v == NULL || !p->is_pushed || v->boot_id != p->boot_id[i % s->n] ||
 		    !vengine_can_write(v) || v->generation != e->generation ||
-		    !core_node_is_active(e->core, v->node->pnn) ||
+		    !core_node_is_active(e->core, pnn_of(v->node->pnn)) ||
 		    content_missing(p->content, s->deleted[db][key]) < 0 ||
 		    content_missing(p->content, s->emptied[db][key]) < 0)
 			continue;
@@ -74,7 +74,7 @@ static bool everywhere_is_key(struct sim *s, uint32_t db, uint32_t key)
 		const struct vrecord *r = vrecord_of(s->node[i].engine, db, key);
 
 		is_everywhere &= r->is_present;
-		is_pushed |= r->is_present && r->header.dmaster == s->node[i].pnn && r->n > 0 &&
+		is_pushed |= r->is_present && r->header.dmaster.v == s->node[i].pnn && r->n > 0 &&
 			     (r->header.flags & RECORD_IS_PERSISTENT) != 0;
 	}
 	return !is_pushed || is_everywhere;

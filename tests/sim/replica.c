@@ -278,13 +278,13 @@ static bool vtransfer_waits(const struct vengine *e, const struct vtransfer *t)
 		e->replica.taken[t->to].bytes < t->at);
 }
 
-void vreplica_taken(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, uint64_t bytes)
+void vreplica_taken(void *world, uint32_t db_id, struct pnn to, uint64_t cookie, uint64_t bytes)
 {
 	struct vengine *e = world;
 
 	(void)db_id;
-	e->replica.taken[to].cookie = cookie;
-	e->replica.taken[to].bytes = bytes;
+	e->replica.taken[to.v].cookie = cookie;
+	e->replica.taken[to.v].bytes = bytes;
 }
 
 static void vreplica_on_part(struct sim *s, void *object, void *data, uint64_t number)
@@ -302,7 +302,7 @@ static void vreplica_on_part(struct sim *s, void *object, void *data, uint64_t n
 	}
 	if (part > left)
 		part = left;
-	if (core_transfer_part(e->core, e->replica.db_id, t->to, t->cookie,
+	if (core_transfer_part(e->core, e->replica.db_id, pnn_of(t->to), t->cookie,
 			       slice_of((uint8_t *)&t->file + t->at, part), part == left) == 0 &&
 	    part < left) {
 		t->at += part;
@@ -323,10 +323,10 @@ static void vreplica_on_read(struct sim *s, void *object, void *data, uint64_t n
 	vtransfer_later(s, e, t, sim_delay(s, s->store_us), vreplica_on_part);
 }
 
-void vreplica_send(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, bool is_paced)
+void vreplica_send(void *world, uint32_t db_id, struct pnn to, uint64_t cookie, bool is_paced)
 {
-	struct vengine *e = world, *other = e->sim->node[to].engine;
-	struct vtransfer t = { .cookie = cookie, .to = to, .is_paced = is_paced };
+	struct vengine *e = world, *other = e->sim->node[to.v].engine;
+	struct vtransfer t = { .cookie = cookie, .to = to.v, .is_paced = is_paced };
 
 	if (other != NULL && other->is_running) {
 		other->replica.awaits = true;

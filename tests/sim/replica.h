@@ -50,8 +50,8 @@ void vreplica_db_content(void *world, uint32_t db_id, struct core_content *conte
 void vreplica_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 		    bool is_lost);
 void vreplica_apply(void *world, uint32_t db_id, uint64_t ticket, const struct core_change *change);
-void vreplica_send(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, bool is_paced);
-void vreplica_taken(void *world, uint32_t db_id, uint32_t to, uint64_t cookie, uint64_t bytes);
+void vreplica_send(void *world, uint32_t db_id, struct pnn to, uint64_t cookie, bool is_paced);
+void vreplica_taken(void *world, uint32_t db_id, struct pnn to, uint64_t cookie, uint64_t bytes);
 bool vreplica_prepare(void *world, uint32_t db_id, uint64_t cookie, struct slice part);
 void vreplica_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice part,
 		      bool is_last);

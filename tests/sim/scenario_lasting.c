@@ -110,12 +110,12 @@ static struct core_status sim_status(const struct sim *s)
 bool sim_leader_has_lock(struct sim *s)
 {
 	return s->lock_owner != NULL && sim_is_whole(s) &&
-	       s->lock_owner->node->pnn == sim_status(s).leader;
+	       s->lock_owner->node->pnn == sim_status(s).leader.v;
 }
 
 static bool sim_last_leads(struct sim *s)
 {
-	return sim_is_whole(s) && sim_status(s).leader == s->n - 1;
+	return sim_is_whole(s) && sim_status(s).leader.v == s->n - 1;
 }
 
 /* The lock fails or hangs on all nodes but the last, which comes to lead. Then it does there, too: no engine ends,

@@ -142,8 +142,8 @@ int vstore_put(void *world, uint32_t db_id, struct slice key, const struct recor
 		return -EIO;
 	}
 	/* Given away or lent: it is kept. Taken in: that ends the engine */
-	is_given = r->is_present && r->header.dmaster == e->node->pnn &&
-		   (h->dmaster != e->node->pnn || h->flags != r->header.flags);
+	is_given = r->is_present && r->header.dmaster.v == e->node->pnn &&
+		   (h->dmaster.v != e->node->pnn || h->flags != r->header.flags);
 	if (vstore_fails(e->sim, is_given ? BAD_GIVE : BAD_TAKE)) {
 		e->file.is_bad |= !is_given;
 		sim_trace(e->sim, "fault: node %u cannot write db %u key %d", e->node->pnn, i, k);

@@ -153,7 +153,7 @@ static void op_roster_started(void *world, struct incarnation inc)
 	struct vnode *n = world;
 
 	sim_trace(n->sim, "node %u: supervisor knows of boot %llx of node %u", n->pnn,
-		  (unsigned long long)inc.boot_id, inc.pnn);
+		  (unsigned long long)inc.boot_id, inc.pnn.v);
 	vsupervisor_tell(n, VIPC_STARTED, inc);
 }
 
@@ -162,12 +162,12 @@ static void op_roster_resolved(void *world, struct incarnation inc, bool is_left
 	vsupervisor_tell(world, is_left ? VIPC_LEFT : VIPC_REVOKED, inc);
 }
 
-static void op_roster_supervisor(void *world, uint32_t pnn, bool is_present, bool has_told)
+static void op_roster_supervisor(void *world, struct pnn pnn, bool is_present, bool has_told)
 {
 	struct vnode *n = world;
-	struct incarnation inc = { .pnn = pnn, .boot_id = is_present + has_told };
+	struct incarnation inc = { .pnn = { pnn.v }, .boot_id = is_present + has_told };
 
-	sim_trace(n->sim, "node %u: supervisor of node %u is %s", n->pnn, pnn,
+	sim_trace(n->sim, "node %u: supervisor of node %u is %s", n->pnn, pnn.v,
 		  !is_present ? "gone"
 		  : has_told  ? "here and has told"
 			      : "here");
@@ -195,7 +195,8 @@ static void vsupervisor_heard(struct sim *s, struct vnode *n, const struct ventr
 
 	memcpy(&a, entry->data, sizeof(a));
 	if (a.kind == VANNOUNCE_ROSTER) {
-		if (roster_message(&v->past.roster, entry->pnn, slice_of(a.data, a.len)) != 0)
+		if (roster_message(&v->past.roster, pnn_of(entry->pnn), slice_of(a.data, a.len)) !=
+		    0)
 			sim_fail(s, "supervisor", "node %u does not understand node %u", n->pnn,
 				 entry->pnn);
 		return;
@@ -209,7 +210,7 @@ static void vsupervisor_on_deliver(struct sim *s, void *object, void *data, uint
 {
 	struct vnode *n = object;
 	struct vdelivery *d;
-	uint32_t pnn[2 * SIM_NODES];
+	struct pnn pnn[2 * SIM_NODES];
 	size_t count = 0;
 
 	(void)data;
@@ -224,7 +225,7 @@ static void vsupervisor_on_deliver(struct sim *s, void *object, void *data, uint
 		n->supervisor.has_ring = true;
 		for (uint32_t i = 0; i < s->n; i++) {
 			if (d->is_in_ring[i])
-				pnn[count++] = i;
+				pnn[count++] = pnn_of(i);
 		}
 		past_ring(&n->supervisor.past, pnn, count);
 		count = 0;
@@ -236,7 +237,7 @@ static void vsupervisor_on_deliver(struct sim *s, void *object, void *data, uint
 			pnn[count++] = d->members.m[i].pnn;
 		}
 		if (d->entry != NULL && d->entry->kind == VENTRY_LEAVE)
-			roster_leave(&n->supervisor.past.roster, d->entry->pnn);
+			roster_leave(&n->supervisor.past.roster, pnn_of(d->entry->pnn));
 		roster_group(&n->supervisor.past.roster, pnn, count);
 	}
 	free(d);
@@ -483,7 +484,7 @@ void vnode_start_daemon(struct sim *s, struct vnode *n)
 {
 	struct vsupervisor *v = &n->supervisor;
 	struct supervise_config config = {
-		.pnn = n->pnn,
+		.pnn = { n->pnn },
 		.drain_timeout_ms = s->drain_timeout_ms,
 		.stop_timeout_ms = s->timeout_ms,
 		.retire_timeout_ms = s->timeout_ms,
@@ -491,7 +492,7 @@ void vnode_start_daemon(struct sim *s, struct vnode *n)
 		.restart_limit = 5,
 		.restart_window_ms = 10 * s->timeout_ms,
 	};
-	uint32_t ring[SIM_NODES];
+	struct pnn ring[SIM_NODES];
 	size_t ring_n = 0;
 
 	if (v->is_running || !n->is_up || !n->corosync.is_running)
@@ -504,13 +505,13 @@ void vnode_start_daemon(struct sim *s, struct vnode *n)
 	v->has_ring = false;
 	v->persists = v->persisted_number = 0;
 	v->past.disk = n->disk;
-	past_init(&v->past, n->pnn, (uint64_t)v->pid << 32 | s->now_us << 8, 0,
+	past_init(&v->past, pnn_of(n->pnn), (uint64_t)v->pid << 32 | s->now_us << 8, 0,
 		  &vsupervisor_roster_ops, n);
 	vinbox_init(&v->inbox);
 	/* as corosync tells before the group is joined */
 	for (uint32_t i = 0; n->corosync.ring != NULL && i < s->n; i++) {
 		if (n->corosync.ring->is_node[i])
-			ring[ring_n++] = i;
+			ring[ring_n++] = pnn_of(i);
 	}
 	roster_ring(&v->past.roster, ring, ring_n);
 	v->supervise = supervise_new(&config, &vsupervisor_ops, n);

@@ -75,7 +75,7 @@ static void vread_on_report(struct sim *s, void *object, void *data, uint64_t nu
 		struct writer w = writer_of(value[i], sizeof(value[i]));
 
 		writer_u64(&w, r->header[i].rsn);
-		writer_u32(&w, r->header[i].dmaster);
+		writer_u32(&w, r->header[i].dmaster.v);
 		writer_zero(&w, RECORD_HEADER_SIZE - w.len);
 		entry[i] = (struct core_traverse_entry){ .key = slice_of(name, strlen(name)),
 							 .value = slice_of(value[i], w.len) };
@@ -109,8 +109,8 @@ static void vread_on_read(struct sim *s, void *object, void *data, uint64_t numb
 
 			if (!v->is_present || (r->want.only_empty && v->n > 0) ||
 			    (!r->want.with_empty && v->n == 0) ||
-			    (r->want.dmaster != CORE_UNKNOWN_PNN &&
-			     v->header.dmaster != r->want.dmaster))
+			    (pnn_is_known(r->want.dmaster) &&
+			     !pnn_equal(v->header.dmaster, r->want.dmaster)))
 				continue;
 			r->header[r->n] = v->header;
 			r->key[r->n++] = k;
@@ -127,7 +127,7 @@ void vtraverse_read(void *world, const struct core_traverse_read *want)
 	for (; r.db < e->sim->files; r.db++)
 		if (e->file.db[r.db].is_open && e->file.db[r.db].db_id == want->db_id)
 			break;
-	if (r.db == e->sim->files || (want->dmaster != e->node->pnn && !want->only_empty)) {
+	if (r.db == e->sim->files || (want->dmaster.v != e->node->pnn && !want->only_empty)) {
 		sim_fail(e->sim, "traverse", "node %u is to read what does not exist",
 			 e->node->pnn);
 		return;
@@ -195,14 +195,14 @@ bool vtraverse_begin(struct sim *s, struct vengine *e, uint32_t db)
 			struct core_node_status n = { 0 };
 
 			if (!vengine_can_write(v) || !r->is_present ||
-			    r->header.dmaster != v->node->pnn ||
-			    !core_node_is_active(e->core, v->node->pnn))
+			    r->header.dmaster.v != v->node->pnn ||
+			    !core_node_is_active(e->core, pnn_of(v->node->pnn)))
 				continue;
 			for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
-				if (n.pnn == v->node->pnn)
+				if (n.pnn.v == v->node->pnn)
 					break;
 			t->is_owed[k] = n.boot_id == v->boot_id;
-			t->owner[k] = (struct incarnation){ v->node->pnn, v->boot_id };
+			t->owner[k] = (struct incarnation){ { v->node->pnn }, v->boot_id };
 		}
 	}
 	event_after(s, vtraverse_delay(s, s->think_us), vtraverse_on_drained, e, NULL, t->client);
@@ -229,7 +229,7 @@ static bool vtraverse_has_node(const struct vengine *e, struct incarnation inc)
 	struct core_node_status n;
 
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
-		if (n.pnn == inc.pnn)
+		if (pnn_equal(n.pnn, inc.pnn))
 			return n.boot_id == inc.boot_id && core_node_is_active(e->core, inc.pnn);
 	return false;
 }
@@ -247,7 +247,7 @@ static void vtraverse_settle(struct sim *s, struct vengine *e)
 		const struct vengine *v = s->node[i].engine;
 
 		if (v == NULL || !v->is_running || v->is_quitting ||
-		    !vtraverse_has_node(e, (struct incarnation){ v->node->pnn, v->boot_id }) ||
+		    !vtraverse_has_node(e, (struct incarnation){ { v->node->pnn }, v->boot_id }) ||
 		    core_generation(v->core) != core_generation(e->core))
 			continue;
 		core_status(v->core, &status);

@@ -63,14 +63,14 @@ static int vwipe_db(const struct vengine *e, uint32_t db_id)
 	return -1;
 }
 
-void vwipe_ended(void *world, uint32_t db_id, int status, uint32_t pnn, const char *why)
+void vwipe_ended(void *world, uint32_t db_id, int status, struct pnn pnn, const char *why)
 {
 	struct vengine *e = world;
 	struct sim *s = e->sim;
 	int db = vwipe_db(e, db_id);
 
 	sim_trace(s, "node %u: wipe of db %d ends with %d (node %u: %s)", e->node->pnn, db, status,
-		  pnn, why);
+		  pnn.v, why);
 	if (db < 0 || !e->is_wiping[db]) {
 		sim_fail(s, "wipe", "node %u is answered what it has not asked", e->node->pnn);
 		return;

@@ -19,7 +19,7 @@ void core_status(const struct core *c, struct core_status *s)
 		.is_active = c->is_active,
 		.is_frozen = c->is_frozen,
 		.generation = 17 + c->generations,
-		.leader = c->is_active ? 0 : CORE_UNKNOWN_PNN,
+		.leader = { c->is_active ? 0 : CORE_UNKNOWN_PNN },
 		.reason = c->is_active ? REASON_NONE : REASON_NO_QUORUM,
 		.since_ms = 1,
 		.gate[CORE_GATE_QUORUM].since_ms = c->quorum_since_ms,
@@ -34,7 +34,7 @@ int core_node_status(const struct core *c, size_t i, struct core_node_status *s)
 {
 	if (i > 2)
 		return -ENOENT;
-	*s = (struct core_node_status){ .pnn = (uint32_t)i, .boot_id = 100 + i };
+	*s = (struct core_node_status){ .pnn = { (uint32_t)i }, .boot_id = 100 + i };
 	snprintf(s->name, sizeof(s->name), "node%zu", i + 1);
 	snprintf(s->address, sizeof(s->address), "192.0.2.%zu", i + 1);
 	s->state = c->is_active ? CORE_NODE_ACTIVE : CORE_NODE_MEMBER;
@@ -43,9 +43,9 @@ int core_node_status(const struct core *c, size_t i, struct core_node_status *s)
 	return 0;
 }
 
-bool core_may_live(const struct core *c, uint32_t pnn)
+bool core_may_live(const struct core *c, struct pnn pnn)
 {
-	return pnn <= 2 && (pnn != 2 || !c->is_node_2_fenced);
+	return pnn.v <= 2 && (pnn.v != 2 || !c->is_node_2_fenced);
 }
 
 int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core_call *call)
@@ -206,9 +206,9 @@ bool core_is_congested(const struct core *c)
 	return c->is_congested;
 }
 
-bool core_is_peer_congested(const struct core *c, uint32_t pnn)
+bool core_is_peer_congested(const struct core *c, struct pnn pnn)
 {
-	return pnn == 2 && c->is_peer_congested && c->has_node_2;
+	return pnn.v == 2 && c->is_peer_congested && c->has_node_2;
 }
 
 /* Traverses: WORLD_RECORDS records of 1 KiB, told until the client is full; one of tag 0 fails. One
@@ -281,17 +281,17 @@ bool core_is_committing(const struct core *c, uint64_t client)
 	return c->committing == client;
 }
 
-const char *core_node_name(const struct core *c, uint32_t pnn)
+const char *core_node_name(const struct core *c, struct pnn pnn)
 {
-	const struct cluster_node *node = cluster_node_by_pnn(c->engine, pnn);
+	const struct cluster_node *node = cluster_node_by_pnn(c->engine, pnn.v);
 
 	return node != NULL ? node->name : "";
 }
 
-int core_confirm_off(struct core *c, uint32_t pnn)
+int core_confirm_off(struct core *c, struct pnn pnn)
 {
 	(void)c;
-	return pnn == 0 ? -EBUSY : pnn == 1 ? 0 : -ENOENT;
+	return pnn.v == 0 ? -EBUSY : pnn.v == 1 ? 0 : -ENOENT;
 }
 
 void core_drain(struct core *c, bool is_wanted)
@@ -325,7 +325,7 @@ int core_push(struct core *c, uint32_t db_id, struct slice key, const struct rec
 	      struct slice body)
 {
 	(void)c, (void)db_id;
-	return key.len == 3 && h->rsn == 7 && h->dmaster == 1 && h->flags == 0x10001 &&
+	return key.len == 3 && h->rsn == 7 && h->dmaster.v == 1 && h->flags == 0x10001 &&
 		       slice_equal(body, slice_of("value", 5))
 		   ? 0
 		   : -EINVAL;
@@ -489,9 +489,9 @@ void core_waiting_each(const struct core *c, uint64_t since_ms,
 	(void)c, (void)since_ms, (void)f, (void)arg;
 }
 
-int core_forward(struct core *c, uint32_t pnn, struct slice data)
+int core_forward(struct core *c, struct pnn pnn, struct slice data)
 {
-	if (pnn == 1)
+	if (pnn.v == 1)
 		clients_forwarded(c->engine, 1, data);
-	return pnn <= 2 ? core_is_peer_congested(c, pnn) : -EHOSTUNREACH;
+	return pnn.v <= 2 ? core_is_peer_congested(c, pnn) : -EHOSTUNREACH;
 }

@@ -10,7 +10,7 @@
 size_t peer_output(struct core *c, uint8_t *buf, size_t size)
 {
 	struct slice run[2];
-	size_t n = core_peer_output(c, 1, run), len = 0;
+	size_t n = core_peer_output(c, pnn_of(1), run), len = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		assert_true(len + run[i].len <= size);
@@ -40,5 +40,5 @@ int peer_input(struct core *c, struct writer *w)
 	uint32_t len = (uint32_t)w->len;
 
 	memcpy(w->p, &len, sizeof(len));
-	return core_peer_input(c, 1, slice_of(w->p, w->len));
+	return core_peer_input(c, pnn_of(1), slice_of(w->p, w->len));
 }

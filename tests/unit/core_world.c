@@ -26,22 +26,22 @@ static void w_multicast(void *v, const void *msg, size_t len)
 	w->sent_len = len;
 	w->multicasts++;
 }
-static void w_peer_set(void *v, uint32_t pnn, const struct core_peer *peer)
+static void w_peer_set(void *v, struct pnn pnn, const struct core_peer *peer)
 {
 	(void)pnn;
 	((struct world *)v)->peers += peer != NULL;
 }
-static void w_peer_wake(void *v, uint32_t pnn)
+static void w_peer_wake(void *v, struct pnn pnn)
 {
 	(void)pnn;
 	((struct world *)v)->wakes++;
 }
-static void w_peer_resume(void *v, uint32_t pnn)
+static void w_peer_resume(void *v, struct pnn pnn)
 {
 	(void)pnn;
 	((struct world *)v)->resumes++;
 }
-static void w_forwarded(void *v, uint32_t from, struct slice data)
+static void w_forwarded(void *v, struct pnn from, struct slice data)
 {
 	(void)v, (void)from, (void)data;
 }
@@ -121,13 +121,13 @@ static void w_apply(void *v, uint32_t db_id, uint64_t ticket, const struct core_
 	w->is_whole = change->is_whole;
 	w->deletes = change->deletes;
 }
-static void w_send(void *v, uint32_t db_id, uint32_t to, uint64_t cookie, bool is_paced)
+static void w_send(void *v, uint32_t db_id, struct pnn to, uint64_t cookie, bool is_paced)
 {
 	(void)db_id, (void)to;
 	((struct world *)v)->sending = cookie;
 	((struct world *)v)->is_paced = is_paced;
 }
-static void w_taken(void *v, uint32_t db_id, uint32_t to, uint64_t cookie, uint64_t bytes)
+static void w_taken(void *v, uint32_t db_id, struct pnn to, uint64_t cookie, uint64_t bytes)
 {
 	(void)db_id, (void)to, (void)cookie;
 	((struct world *)v)->taken = bytes;
@@ -191,7 +191,7 @@ static bool w_is_free(void *v, uint32_t db_id, char *why, size_t size)
 	(void)db_id, (void)why, (void)size;
 	return !((struct world *)v)->is_in_use;
 }
-static void w_detached(void *v, uint32_t db_id, int status, uint32_t pnn, const char *why)
+static void w_detached(void *v, uint32_t db_id, int status, struct pnn pnn, const char *why)
 {
 	(void)db_id, (void)pnn, (void)why;
 	((struct world *)v)->detach_ended++;
@@ -213,7 +213,7 @@ static void w_db_thaw(void *v, uint32_t db_id)
 	(void)db_id;
 	((struct world *)v)->thaws++;
 }
-static void w_wiped(void *v, uint32_t db_id, int status, uint32_t pnn, const char *why)
+static void w_wiped(void *v, uint32_t db_id, int status, struct pnn pnn, const char *why)
 {
 	(void)db_id, (void)pnn, (void)why;
 	((struct world *)v)->wipes_ended++;
@@ -367,9 +367,9 @@ static const struct core_ops ops = {
 	.status_changed = w_nothing,
 };
 
-const struct core_member both[2] = { { 0, 1 }, { 1, 9 } };
-const struct core_ring ring = { .node = 1, .seq = 4 };
-const uint32_t two_nodes[2] = { 0, 1 };
+const struct core_member both[2] = { { { 0 }, 1 }, { { 1 }, 9 } };
+const struct core_ring ring = { .node = { 1 }, .seq = 4 };
+const struct pnn two_nodes[2] = { { 0 }, { 1 } };
 
 void deliver(struct world *w)
 {
@@ -378,17 +378,17 @@ void deliver(struct world *w)
 
 	assert_true(len <= sizeof(buf));
 	memcpy(buf, w->sent, len);
-	core_multicast(w->core, 0, 1, slice_of(buf, len));
+	core_multicast(w->core, pnn_of(0), 1, slice_of(buf, len));
 }
 
 void plan_in(struct world *w, uint32_t pid)
 {
 	assert_int_equal(w->sent[0], MCAST_ACTIVATE);
-	core_multicast(w->core, 0, pid, slice_of(w->sent, w->sent_len));
+	core_multicast(w->core, pnn_of(0), pid, slice_of(w->sent, w->sent_len));
 	assert_int_not_equal(w->sent[0], MCAST_ACCEPT); /* not before it is on disk */
 	core_persisted(w->core, w->persist_generation);
 	assert_int_equal(w->sent[0], MCAST_ACCEPT);
-	core_multicast(w->core, 0, pid, slice_of(w->sent, w->sent_len));
+	core_multicast(w->core, pnn_of(0), pid, slice_of(w->sent, w->sent_len));
 }
 
 static struct core *node_begin(struct world *w, const struct core_config *config)
@@ -398,15 +398,15 @@ static struct core *node_begin(struct world *w, const struct core_config *config
 	w->core = core_new(config, &ops, w);
 	assert_non_null(w->core);
 	core_topology(w->core, REASON_NONE, "");
-	core_supervisor(w->core, 0, true, true);
+	core_supervisor(w->core, pnn_of(0), true, true);
 	return w->core;
 }
 
 struct core *node_cold(struct world *w)
 {
-	const struct incarnation active[] = { { .pnn = 0, .boot_id = 5 },
-					      { .pnn = 1, .boot_id = PEER_BOOT } };
-	struct core_config config = { .self = { .pnn = 0, .boot_id = 77 },
+	const struct incarnation active[] = { { .pnn = { 0 }, .boot_id = 5 },
+					      { .pnn = { 1 }, .boot_id = PEER_BOOT } };
+	struct core_config config = { .self = { .pnn = { 0 }, .boot_id = 77 },
 				      .node_name = "node1",
 				      .address = "127.0.0.1",
 				      .revoke_timeout_ms = 10000,
@@ -419,7 +419,7 @@ struct core *node_cold(struct world *w)
 
 struct core *node_new(struct world *w, uint32_t nodes)
 {
-	const struct core_config config = { .self = { .pnn = 0, .boot_id = 77 },
+	const struct core_config config = { .self = { .pnn = { 0 }, .boot_id = 77 },
 					    .node_name = "node1",
 					    .address = "127.0.0.1",
 					    .nodes = nodes,
@@ -432,14 +432,14 @@ struct core *node_new(struct world *w, uint32_t nodes)
 
 struct core *node_alone(struct world *w)
 {
-	struct core_config config = { .self = { .pnn = 0, .boot_id = 77 },
+	struct core_config config = { .self = { .pnn = { 0 }, .boot_id = 77 },
 				      .node_name = "node1",
 				      .address = "127.0.0.1",
 				      .lock_timeout_ms = 1000,
 				      .revoke_timeout_ms = 10000,
 				      .peer_timeout_ms = 10000,
 				      .fence_grace_ms = 30000 };
-	struct core_member self = { .pnn = 0, .pid = 1 };
+	struct core_member self = { .pnn = { 0 }, .pid = 1 };
 	struct core *c;
 
 	memset(w, 0, sizeof(*w));
@@ -447,12 +447,12 @@ struct core *node_alone(struct world *w)
 	c = w->core = core_new(&config, &ops, w);
 	assert_non_null(c);
 	core_topology(c, REASON_NONE, "");
-	core_supervisor(c, 0, true, true);
-	core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
+	core_supervisor(c, pnn_of(0), true, true);
+	core_quorum(c, true, ring, (const struct pnn[]){ { 0 }, { 1 } }, 2);
 	core_membership(c, &self, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w->sent, w->sent_len)); /* its own STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w->sent, w->sent_len)); /* its own STATE */
 	plan_in(w, 1);
-	assert_true(core_node_is_active(c, 0));
+	assert_true(core_node_is_active(c, pnn_of(0)));
 	assert_int_equal(core_attach(c, "a.tdb", 0), -EINPROGRESS);
 	deliver(w);
 	assert_int_equal(core_attach(c, "a.tdb", 0), 0);
@@ -483,8 +483,8 @@ void states_of(struct states *s, const struct world *w, uint8_t verdict)
 
 void states_in(struct core *c, const struct states *s)
 {
-	core_multicast(c, 0, 1, slice_of(s->mine, s->len));
-	core_multicast(c, 1, 9, slice_of(s->theirs, s->len));
+	core_multicast(c, pnn_of(0), 1, slice_of(s->mine, s->len));
+	core_multicast(c, pnn_of(1), 9, slice_of(s->theirs, s->len));
 }
 
 void peer_joins(struct world *w, uint8_t verdict)
@@ -497,9 +497,10 @@ void peer_joins(struct world *w, uint8_t verdict)
 	states_in(c, &s);
 	plan_in(w, 1);
 	if (verdict == REASON_NONE) /* nobody is active before everybody has the plan */
-		assert_false(core_node_is_active(c, 1));
-	core_multicast(c, 1, 9, slice_of(w->sent, w->sent_len)); /* its ACCEPT is like ours */
-	assert_int_equal(core_node_is_active(c, 1), verdict == REASON_NONE);
+		assert_false(core_node_is_active(c, pnn_of(1)));
+	core_multicast(c, pnn_of(1), 9,
+		       slice_of(w->sent, w->sent_len)); /* its ACCEPT is like ours */
+	assert_int_equal(core_node_is_active(c, pnn_of(1)), verdict == REASON_NONE);
 }
 
 struct core *node_with_peer(struct world *w)
@@ -508,7 +509,7 @@ struct core *node_with_peer(struct world *w)
 
 	peer_joins(w, REASON_NONE);
 	assert_int_equal(w->peers, 1);
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), 0);
 	return c;
 }
 

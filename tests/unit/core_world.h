@@ -53,7 +53,7 @@ struct world {
 
 extern const struct core_member both[2];
 extern const struct core_ring ring;
-extern const uint32_t two_nodes[2]; /* their pnns */
+extern const struct pnn two_nodes[2]; /* their pnns */
 
 /* node1 alone in its group up to an active generation, with one database, a.tdb. To be freed with
  * core_free(); w has to live as long. */

@@ -34,7 +34,7 @@ void engine_stop(struct engine *e, enum reason why, const char *text)
 
 void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
 {
-	struct record_header h = { .rsn = 7, .dmaster = 3, .flags = 0x10000 };
+	struct record_header h = { .rsn = 7, .dmaster = { 3 }, .flags = 0x10000 };
 	struct slice body;
 
 	assert_int_equal(db_id, DB);
@@ -65,7 +65,7 @@ int core_sweep_batch(struct core *c, uint32_t db_id, uint64_t cookie,
 		memcpy(&number, e[i].key.p, sizeof(number));
 		assert_true(number < RECORDS);
 		assert_int_equal(e[i].header.rsn, number);
-		assert_int_equal(e[i].header.dmaster, 5);
+		assert_int_equal(e[i].header.dmaster.v, 5);
 		c->records += c->seen[number]++ == 0;
 	}
 	return c->is_ahead;
@@ -135,11 +135,11 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 	c->rc = rc;
 }
 
-int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
+int core_transfer_part(struct core *c, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 		       struct slice part, bool is_last)
 {
 	assert_int_equal(db_id, P);
-	assert_int_equal(to_pnn, 1);
+	assert_int_equal(to_pnn.v, 1);
 	assert_int_equal(cookie, 77);
 	c->part = realloc(c->part, c->part_len + part.len + 1);
 	assert_non_null(c->part);

@@ -30,7 +30,7 @@ static void members_set(struct core *c, const struct has *has, size_t n, uint32_
 	for (size_t i = 0; i < n; i++) {
 		struct member *m = &c->view->member[i];
 
-		*m = (struct member){ .pnn = (uint32_t)i,
+		*m = (struct member){ .pnn = { (uint32_t)i },
 				      .is_planned = !has[i].is_out,
 				      .is_compatible = true,
 				      .protocol_max = protocol,
@@ -50,7 +50,7 @@ static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
 {
 	struct core *c = core_alloc(sizeof(*c));
 	const struct db db = { .db_id = DB };
-	struct choice x = { .source = UINT32_MAX };
+	struct choice x = { .source = { UINT32_MAX } };
 	uint32_t newest = 0;
 
 	members_set(c, has, n, protocol);
@@ -58,10 +58,10 @@ static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
 		if (has[i].active_generation > newest)
 			newest = has[i].active_generation;
 	if (!choose(c, &db, newest, &x))
-		x.source = UINT32_MAX;
+		x.source = pnn_of(UINT32_MAX);
 	membership_free(c);
 	free(c);
-	return x.source;
+	return x.source.v;
 }
 
 #define CHOSEN(has) chosen_of(has, sizeof(has) / sizeof((has)[0]), CORE_PROTOCOL_MAX)
@@ -141,7 +141,7 @@ static void test_untold_commit(void **state)
  * together with this node's engine before this one. */
 static void test_recalled(void **state)
 {
-	struct incarnation past[] = { { 0, 71 }, { 1, 72 } };
+	struct incarnation past[] = { { { 0 }, 71 }, { { 1 }, 72 } };
 	const struct core_content mine = { .generation = 4, .tag = view_tag(past, 2), .seq = 50 },
 				  other = { .generation = 4, .tag = 1, .seq = 50 };
 	const struct has has[] = {
@@ -160,7 +160,7 @@ static void test_recalled(void **state)
 	c->membership->past_n = 2;
 	c->view->member[1].boot_id = 72;
 	assert_true(choose(c, &db, 6, &x));
-	assert_int_equal(x.source, 1);
+	assert_int_equal(x.source.v, 1);
 	assert_true(content_covers(&x.content, &x.past, &mine));
 	assert_false(content_covers(&x.content, &x.past, &other)); /* of another part */
 	c->view->member[1].boot_id = 73; /* it was started anew, and may have missed some */

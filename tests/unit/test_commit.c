@@ -245,7 +245,7 @@ static int input(struct core *c, uint8_t type, uint64_t id, const void *data, si
 		writer_block(&p, data, len);
 	size = (uint32_t)p.len;
 	memcpy(p.p, &size, sizeof(size));
-	return core_peer_input(c, 1, slice_of(p.p, p.len));
+	return core_peer_input(c, pnn_of(1), slice_of(p.p, p.len));
 }
 
 /* The last packet of this type that the peer is sent */
@@ -254,7 +254,7 @@ static bool output(struct core *c, uint8_t type, struct packet *last)
 	struct slice run[2];
 	bool has_one = false;
 
-	if (core_peer_output(c, 1, run) == 0)
+	if (core_peer_output(c, pnn_of(1), run) == 0)
 		return false;
 	for (size_t at = 0; at < run[0].len;) {
 		struct packet p;
@@ -322,11 +322,11 @@ static void test_member(void **state)
 	assert_int_equal(p.id, 8);
 	assert_int_equal(input(c, PACKET_ABORT, 9, NULL, 0, 0), CORE_TAKEN);
 	commit(c, 1, 1); /* the slot is taken: it waits */
-	assert_int_equal(c->databases->db[1]->replica->prepared.coordinator, 1);
+	assert_int_equal(c->databases->db[1]->replica->prepared.coordinator.v, 1);
 	assert_int_equal(input(c, PACKET_ABORT, 8, NULL, 0, 0), CORE_TAKEN);
 	tick_later(&w, 40);
 	assert_int_equal(w.committed, 0);
-	assert_int_equal(c->databases->db[1]->replica->prepared.coordinator, 0);
+	assert_int_equal(c->databases->db[1]->replica->prepared.coordinator.v, 0);
 	core_free(c);
 }
 
@@ -393,7 +393,7 @@ static void test_view_changes(void **state)
 {
 	struct world w;
 	struct core *c = with_persistent(&w, older_alone(&w));
-	struct core_member self = { .pnn = 0, .pid = 1 };
+	struct core_member self = { .pnn = { 0 }, .pid = 1 };
 	uint32_t generation = core_generation(c);
 
 	(void)state;
@@ -439,8 +439,10 @@ static void test_sends(void **state)
 	assert_int_equal(input(c, PACKET_PULL, 77, NULL, 0, 0), CORE_TAKEN);
 	assert_int_equal(w.sending, 77);
 	assert_false(w.is_paced); /* that peer is of an older release */
-	assert_int_equal(core_transfer_part(c, p_id(), 1, 77, slice_of("x", 1), true), -ESTALE);
-	assert_int_equal(core_transfer_part(c, p_id(), 1, (uint64_t)core_generation(c) << 32 | 7,
+	assert_int_equal(core_transfer_part(c, p_id(), pnn_of(1), 77, slice_of("x", 1), true),
+			 -ESTALE);
+	assert_int_equal(core_transfer_part(c, p_id(), pnn_of(1),
+					    (uint64_t)core_generation(c) << 32 | 7,
 					    slice_of("x", 1), true),
 			 0);
 	assert_true(output(c, PACKET_PART, &p));
@@ -469,7 +471,7 @@ static void test_receives(void **state)
 	assert_int_equal(w.sent[0], MCAST_RESTART); /* the others have to know */
 	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
 	/* as if all had told: the peer has it */
-	c->databases->db[1]->replica->source = 1;
+	c->databases->db[1]->replica->source = pnn_of(1);
 	c->databases->db[1]->replica->coming = tagged;
 	c->databases->db[1]->replica->cookie = 5;
 	assert_int_equal(input(c, PACKET_PREPARE, 8, records.p, records.len, 1), CORE_TAKEN);

@@ -23,11 +23,11 @@ static void test_alone(void **state)
 	core_status(c, &s);
 	assert_int_equal(s.reason, REASON_NONE);
 	assert_int_equal(s.generation, 2);
-	assert_int_equal(s.leader, 0);
+	assert_int_equal(s.leader.v, 0);
 	core_call(c, 1, 5, &call);
 	assert_int_equal(w.replies, 1); /* created, empty, and ours */
 	assert_true(w.has_record);
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	core_free(c);
 }
 
@@ -42,10 +42,10 @@ static void test_no_leader_without_quorum(void **state)
 	core_quorum(c, false, ring, NULL, 0);
 	core_status(c, &s);
 	assert_true(s.is_frozen);
-	assert_int_equal(s.leader, CORE_UNKNOWN_PNN);
+	assert_int_equal(s.leader.v, CORE_UNKNOWN_PNN);
 	core_quorum(c, true, ring, NULL, 0);
 	core_status(c, &s);
-	assert_int_equal(s.leader, 0);
+	assert_int_equal(s.leader.v, 0);
 	core_free(c);
 }
 
@@ -145,7 +145,7 @@ static struct packet last_packet(struct core *c)
 		if (at > 0)
 			assert_int_equal(p.seq, before + 1);
 	}
-	core_peer_sent(c, 1, len);
+	core_peer_sent(c, pnn_of(1), len);
 	return p;
 }
 
@@ -193,7 +193,7 @@ static void test_crowd(void **state)
 	assert_int_equal(w.replies, 6);
 	w.record[w.record_len - 1]++; /* one of them has used it */
 	(void)peer_asks(c, &call, 2);
-	assert_int_equal(w.header.dmaster, 1);
+	assert_int_equal(w.header.dmaster.v, 1);
 	later(&w, 2); /* the others wait for it again */
 	assert_int_equal(w.replies, 6);
 	assert_false(TAILQ_EMPTY(
@@ -209,11 +209,11 @@ static bool visit(struct world *w, uint32_t clients, bool is_used, uint64_t ms)
 
 	for (uint32_t i = 0; i < clients; i++)
 		core_call(c, i + 1, 1, &call);
-	record_comes_as(c, &call, core_peer_received(c, 1) + 1);
+	record_comes_as(c, &call, core_peer_received(c, pnn_of(1)) + 1);
 	w->record[w->record_len - 1] += is_used;
 	later(w, ms);
-	(void)peer_asks(c, &call, core_peer_received(c, 1) + 1);
-	return w->header.dmaster == 1;
+	(void)peer_asks(c, &call, core_peer_received(c, pnn_of(1)) + 1);
+	return w->header.dmaster.v == 1;
 }
 
 /* A record that its client misses again and again stays for a millisecond, for a while */
@@ -229,7 +229,7 @@ static void test_thrashing_record_is_kept(void **state)
 	assert_false(visit(&w, 1, true, 0));
 	assert_int_equal(core_deadline_ms(c), w.now + 1);
 	later(&w, 1);
-	assert_int_equal(w.header.dmaster, 1);
+	assert_int_equal(w.header.dmaster.v, 1);
 	assert_int_equal(c->records->keys.n, 0);
 	for (int ms = 1; ms < 200; ms++) { /* that it is only read does not prolong it */
 		assert_false(visit(&w, 1, false, 0));
@@ -252,7 +252,7 @@ static void test_record_is_kept_for_a_crowd(void **state)
 	assert_false(visit(&w, 100, true, 0));
 	for (int ms = 1; ms <= 4; ms++) {
 		later(&w, 1);
-		assert_int_equal(w.header.dmaster, ms == 4);
+		assert_int_equal(w.header.dmaster.v, ms == 4);
 	}
 	core_free(c);
 }
@@ -285,7 +285,7 @@ static void test_sticky_record_stays_as_long_as_set(void **state)
 	assert_false(visit(&w, 1, true, 0));
 	assert_int_equal(core_deadline_ms(c), w.now + 2);
 	later(&w, 2);
-	assert_int_equal(w.header.dmaster, 1);
+	assert_int_equal(w.header.dmaster.v, 1);
 	core_free(c);
 }
 
@@ -314,7 +314,7 @@ static void test_lends(void **state)
 	assert_int_equal(p.flags & RECORD_READONLY_FLAGS, RECORD_IS_COPY);
 	assert_true(slice_equal(p.data, slice_of("body", 4)));
 	assert_int_equal(w.header.rsn, 10);
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	assert_int_equal(w.header.flags & RECORD_READONLY_FLAGS, RECORD_IS_LENT);
 	call.callid = CALL_FETCH;
 	core_call(c, 1, 1, &call);
@@ -326,7 +326,7 @@ static void test_lends(void **state)
 	assert_int_equal(p.type, PACKET_REVOKE);
 	p = peer_asks_as(c, &call, 4, 1);
 	assert_int_equal(p.type, 0); /* it waits */
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	for (uint64_t seq = 5; seq < 7; seq++) { /* what it says twice counts once */
 		revoked = peer_packet(buf, sizeof(buf), PACKET_REVOKED, core_generation(c), seq);
 		writer_u32(&revoked, call.db_id);
@@ -334,7 +334,7 @@ static void test_lends(void **state)
 		assert_int_equal(peer_input(c, &revoked), CORE_TAKEN);
 	}
 	assert_int_equal(w.replies, 2);
-	assert_int_equal(w.header.dmaster, 1);
+	assert_int_equal(w.header.dmaster.v, 1);
 	assert_int_equal(w.header.rsn, 11);
 	assert_int_equal(w.header.flags & RECORD_READONLY_FLAGS, 0);
 	core_free(c);
@@ -354,7 +354,7 @@ static void test_refuses(void **state)
 	p = peer_asks(c, &call, 2);
 	assert_int_equal(p.type, PACKET_REFUSED);
 	assert_true(slice_equal(p.key, call.key));
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	assert_int_equal(w.header.rsn, 9);
 	w.is_full = false;
 	w.is_broken = true; /* it cannot even be locked */
@@ -363,7 +363,7 @@ static void test_refuses(void **state)
 	w.is_broken = false;
 	p = peer_asks(c, &call, 4);
 	assert_true(p.type == PACKET_GRANT || p.type == PACKET_LOCATION);
-	assert_int_equal(w.header.dmaster, 1);
+	assert_int_equal(w.header.dmaster.v, 1);
 	assert_int_equal(w.retired, 0);
 	core_free(c);
 }
@@ -415,7 +415,7 @@ static void time_goes(struct world *w, uint64_t ms)
 static unsigned int adopts(struct core *c)
 {
 	struct slice run[2];
-	size_t n = core_peer_output(c, 1, run), sent = 0;
+	size_t n = core_peer_output(c, pnn_of(1), run), sent = 0;
 	unsigned int found = 0;
 	struct packet p;
 
@@ -430,7 +430,7 @@ static unsigned int adopts(struct core *c)
 		}
 		sent += run[i].len;
 	}
-	core_peer_sent(c, 1, sent);
+	core_peer_sent(c, pnn_of(1), sent);
 	return found;
 }
 

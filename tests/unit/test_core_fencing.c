@@ -18,10 +18,10 @@ static struct core *node_left(struct world *w, bool has_supervisor, bool is_in_r
 
 	c->config.fences_at_once = is_at_once;
 	peer_joins(w, REASON_NONE);
-	core_supervisor(c, 1, has_supervisor, true);
+	core_supervisor(c, pnn_of(1), has_supervisor, true);
 	core_quorum(c, true, ring, two_nodes, is_in_ring ? 2 : 1);
 	core_membership(c, both, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w->sent, w->sent_len)); /* our STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w->sent, w->sent_len)); /* our STATE */
 	return c;
 }
 
@@ -83,13 +83,13 @@ static void test_fencing_of_who_comes_back(void **state)
 	w.now += 29000;
 	core_tick(c);
 	core_quorum(c, true, ring, two_nodes, 2);
-	core_supervisor(c, 1, true, true);
+	core_supervisor(c, pnn_of(1), true, true);
 	assert_int_equal(wait_for_request(&w), 10000);
 	core_free(c);
 	/* also when the fencing has failed meanwhile */
 	c = node_left(&w, false, false, true);
 	assert_int_equal(wait_for_request(&w), 100);
-	core_fence_failed(c, (struct incarnation){ 1, PEER_BOOT }, "no answer");
+	core_fence_failed(c, (struct incarnation){ { 1 }, PEER_BOOT }, "no answer");
 	w.now += 9000;
 	core_tick(c);
 	core_quorum(c, true, ring, two_nodes, 2);
@@ -101,8 +101,8 @@ static void test_fencing_of_who_comes_back(void **state)
  * a time */
 static void test_fencing_of_the_silent(void **state)
 {
-	static const struct core_member three[] = { { 0, 1 }, { 1, 9 }, { 2, 9 } };
-	static const uint32_t three_nodes[] = { 0, 1, 2 };
+	static const struct core_member three[] = { { { 0 }, 1 }, { { 1 }, 9 }, { { 2 }, 9 } };
+	static const struct pnn three_nodes[] = { { 0 }, { 1 }, { 2 } };
 
 	(void)state;
 	for (uint32_t told = 0; told < 2; told++) {
@@ -112,9 +112,9 @@ static void test_fencing_of_the_silent(void **state)
 		c->config.state_timeout_ms = 1000;
 		core_quorum(c, true, ring, three_nodes, 3);
 		core_membership(c, three, 3, ring);
-		core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+		core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 		for (uint32_t pnn = 1; told && pnn <= 2; pnn++)
-			core_started(c, (struct incarnation){ pnn, 4711 });
+			core_started(c, (struct incarnation){ { pnn }, 4711 });
 		c->membership->started_n = 0; /* a plan was delivered meanwhile */
 		for (uint32_t i = 0; i < 2; i++) {
 			w.now += 999;
@@ -123,7 +123,7 @@ static void test_fencing_of_the_silent(void **state)
 			w.now += 1;
 			core_tick(c);
 			assert_int_equal(w.fence_requests, told * (i + 1));
-			assert_int_equal(w.fenced.pnn, told * (i + 1));
+			assert_int_equal(w.fenced.pnn.v, told * (i + 1));
 			assert_int_equal(w.fenced.boot_id, told * 4711);
 		}
 		core_free(c);
@@ -133,17 +133,17 @@ static void test_fencing_of_the_silent(void **state)
 /* corosync takes no messages for as long as the others have for theirs: they are not to blame */
 static void test_no_fencing_while_corosync_synchronises(void **state)
 {
-	static const struct core_member two[] = { { 0, 1 }, { 1, 9 } };
+	static const struct core_member two[] = { { { 0 }, 1 }, { { 1 }, 9 } };
 	struct world w;
 	struct core *c = node_alone(&w);
 
 	(void)state;
 	c->config.state_timeout_ms = 1000;
 	core_quorum(c, true, ring, two_nodes, 2);
-	core_started(c, (struct incarnation){ 1, 4711 });
+	core_started(c, (struct incarnation){ { 1 }, 4711 });
 	core_membership(c, two, 2, ring);
 	w.now += 999;
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 	w.now += 1;
 	core_tick(c);
 	assert_int_equal(w.fence_requests, 0);
@@ -201,7 +201,7 @@ static void test_fencing_after_a_loss_of_quorum(void **state)
 	/* ... and so does the back-off behind a request that has failed */
 	c = node_left(&w, false, false, true);
 	assert_int_equal(wait_for_request(&w), 100);
-	core_fence_failed(c, (struct incarnation){ 1, PEER_BOOT }, "no answer");
+	core_fence_failed(c, (struct incarnation){ { 1 }, PEER_BOOT }, "no answer");
 	core_quorum(c, false, ring, two_nodes, 1);
 	w.now += 50000;
 	core_tick(c);
@@ -214,8 +214,8 @@ static void test_fencing_after_a_loss_of_quorum(void **state)
  * while it fell out of the ring, at once */
 static void test_fencing_in_turn(void **state)
 {
-	static const uint32_t three_nodes[] = { 0, 1, 2 };
-	const struct incarnation third = { 2, 99 }, unseen = { 1, 1ULL << 63 | 1 };
+	static const struct pnn three_nodes[] = { { 0 }, { 1 }, { 2 } };
+	const struct incarnation third = { { 2 }, 99 }, unseen = { { 1 }, 1ULL << 63 | 1 };
 	struct world w;
 	struct core *c = node_cold(&w);
 
@@ -223,20 +223,20 @@ static void test_fencing_in_turn(void **state)
 	core_quorum(c, true, ring, three_nodes, 3);
 	core_started(c, third);
 	core_membership(c, both, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 	assert_int_equal(wait_for_request(&w), 30000);
 	assert_int_equal(w.fence_requests, 1);
 	assert_int_equal(wait_for_request(&w),
 			 10000); /* that one again; the other's turn has not come */
 	assert_int_equal(w.fence_requests, 1);
-	core_fenced(c, (struct incarnation){ 1, PEER_BOOT });
+	core_fenced(c, (struct incarnation){ { 1 }, PEER_BOOT });
 	assert_in_range(wait_for_request(&w), 0, 200);
 	assert_int_equal(w.fence_requests, 1);
 	core_fenced(c, third);
 	core_started(c, unseen);
-	core_membership(c, both, 1, (struct core_ring){ 1, ring.seq + 4 });
-	core_quorum(c, true, (struct core_ring){ 1, ring.seq + 4 }, three_nodes, 1);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+	core_membership(c, both, 1, (struct core_ring){ { 1 }, ring.seq + 4 });
+	core_quorum(c, true, (struct core_ring){ { 1 }, ring.seq + 4 }, three_nodes, 1);
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	assert_in_range(wait_for_request(&w), 0, 200);
 	core_free(c);
 }
@@ -245,26 +245,27 @@ static void test_fencing_in_turn(void **state)
  * that what was active on its node has ended, however it went */
 static void test_who_may_live(void **state)
 {
-	const struct incarnation peer = { 1, PEER_BOOT };
+	const struct incarnation peer = { { 1 }, PEER_BOOT };
 
 	(void)state;
 	for (int how = 0; how < 3; how++) {
 		struct world w;
 		struct core *c = node_with_peer(&w);
 
-		assert_true(core_may_live(c, 1));
-		assert_false(core_may_live(c, 2)); /* nobody has ever heard of it */
+		assert_true(core_may_live(c, pnn_of(1)));
+		assert_false(core_may_live(c, pnn_of(2))); /* nobody has ever heard of it */
 		core_membership(c, both, 1, ring);
-		assert_true(core_may_live(c, 1));
-		core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* STATE: the gates */
-		assert_true(core_may_live(c, 1));
+		assert_true(core_may_live(c, pnn_of(1)));
+		core_multicast(c, pnn_of(0), 1,
+			       slice_of(w.sent, w.sent_len)); /* STATE: the gates */
+		assert_true(core_may_live(c, pnn_of(1)));
 		if (how == 0)
 			core_left(c, peer);
 		else if (how == 1)
 			core_revoked(c, peer);
 		else
 			core_fenced(c, peer);
-		assert_false(core_may_live(c, 1));
+		assert_false(core_may_live(c, pnn_of(1)));
 		core_free(c);
 	}
 }
@@ -320,7 +321,7 @@ static void test_veto_for_the_silent(void **state)
 	(void)state;
 	c->config.state_timeout_ms = 1000;
 	vetoes_set(c, VETO_BIT(VETO_UNMANAGED));
-	core_started(c, (struct incarnation){ 1, 4711 });
+	core_started(c, (struct incarnation){ { 1 }, 4711 });
 	core_membership(c, both, 2, ring);
 	deliver(&w); /* our STATE */
 	(void)wait_for_request(&w);
@@ -339,7 +340,7 @@ static struct core *two_wait_for_third(struct world *w)
 	struct core *c = node_cold(w);
 	struct states s;
 
-	core_started(c, (struct incarnation){ 2, 99 });
+	core_started(c, (struct incarnation){ { 2 }, 99 });
 	core_quorum(c, true, ring, two_nodes, 2);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
@@ -368,15 +369,15 @@ static void test_who_asks(void **state)
 	core_free(c);
 
 	c = two_wait_for_third(&w);
-	c->view->candidate = 1;
+	c->view->candidate = pnn_of(1);
 	(void)wait_for_request(&w);
 	assert_int_equal(w.fence_requests, 0);
-	core_multicast(c, 1, 9, slice_of(lacks, len));
+	core_multicast(c, pnn_of(1), 9, slice_of(lacks, len));
 	assert_true(core_deadline_ms(c) <= w.now + 30000);
 	assert_int_equal(wait_for_request(&w), 30000);
-	assert_int_equal(w.fenced.pnn, 2);
+	assert_int_equal(w.fenced.pnn.v, 2);
 	lacks[len - 1] = 1; /* its Pacemaker is back */
-	core_multicast(c, 1, 9, slice_of(lacks, len));
+	core_multicast(c, pnn_of(1), 9, slice_of(lacks, len));
 	(void)wait_for_request(&w);
 	assert_int_equal(w.fence_requests, 0);
 	core_free(c);
@@ -389,11 +390,11 @@ static void test_fenced_member_retires(void **state)
 	struct core *c = node_with_peer(&w);
 
 	(void)state;
-	mcast_send_fact(c, (struct incarnation){ 0, 76 }, FACT_FENCED); /* an earlier engine */
-	core_multicast(c, 1, 9, slice_of(w.sent, w.sent_len));
+	mcast_send_fact(c, (struct incarnation){ { 0 }, 76 }, FACT_FENCED); /* an earlier engine */
+	core_multicast(c, pnn_of(1), 9, slice_of(w.sent, w.sent_len));
 	assert_int_equal(w.retired, 0);
 	mcast_send_fact(c, c->config.self, FACT_FENCED);
-	core_multicast(c, 1, 9, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(1), 9, slice_of(w.sent, w.sent_len));
 	assert_int_equal(w.retired, 1);
 	assert_int_equal(reason_of(c), REASON_EVICTED);
 	core_free(c);

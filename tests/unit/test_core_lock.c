@@ -23,10 +23,10 @@ static void test_lock_fails_late(void **state)
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
 	memcpy(failed + 1, w.sent + 1, 8); /* of this view */
 	memcpy(failed + 9, &why, sizeof(why));
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	generation = w.persist_generation;
 	assert_int_equal(c->view->plan_generation, generation);
-	core_multicast(c, 1, 9, slice_of(failed, sizeof(failed)));
+	core_multicast(c, pnn_of(1), 9, slice_of(failed, sizeof(failed)));
 	assert_int_equal(c->membership->generation, generation);
 	assert_int_equal(w.persist_generation, generation);
 	core_free(c);
@@ -36,14 +36,14 @@ static void test_lock_fails_late(void **state)
  * time. */
 static void test_lock_never_comes(void **state)
 {
-	struct core_member self = { .pnn = 0, .pid = 2 };
+	struct core_member self = { .pnn = { 0 }, .pid = 2 };
 	struct world w;
 	struct core *c = node_alone(&w);
 
 	(void)state;
 	core_membership(c, &self, 1, ring);
-	core_multicast(c, 0, 2, slice_of(w.sent, w.sent_len)); /* STATE */
-	c->config.has_lock = true;			       /* since it planned */
+	core_multicast(c, pnn_of(0), 2, slice_of(w.sent, w.sent_len)); /* STATE */
+	c->config.has_lock = true;				       /* since it planned */
 	c->view->is_lock_failed_sent = true;
 	c->membership->reclock.since_ms = w.now;
 	plan_in(&w, 2);
@@ -70,7 +70,7 @@ static void test_lock_never_comes(void **state)
 static void test_lock_is_busy(void **state)
 {
 	static const struct core_reclock_id none = { 0 };
-	struct core_member self = { .pnn = 0, .pid = 2 };
+	struct core_member self = { .pnn = { 0 }, .pid = 2 };
 	uint64_t since_ms = 0;
 	uint32_t changes = 0, views;
 	struct core_status status;
@@ -88,7 +88,7 @@ static void test_lock_is_busy(void **state)
 		memcpy(sent, w.sent, len);
 		w.sent_len = 0;
 		if (len > 0)
-			core_multicast(c, 0, 2, slice_of(sent, len));
+			core_multicast(c, pnn_of(0), 2, slice_of(sent, len));
 		if (c->membership->reclock.asked_n > 0)
 			core_reclock_result(c, CORE_RECLOCK_REFUSED, none, "");
 		w.now += 100;
@@ -119,7 +119,7 @@ static void test_lock_of_a_past_view(void **state)
 	c->config.lock_timeout_ms = 1000;
 	core_quorum(c, true, ring, two_nodes, 1);
 	core_membership(c, both, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 	assert_int_equal(c->membership->reclock.asked_n, 1);
 	core_reclock_result(c, CORE_RECLOCK_HELD, id, "");
 	assert_int_not_equal(c->membership->reclock.state, RECLOCK_FREE);
@@ -138,8 +138,8 @@ static void test_lock_hangs_long(void **state)
 	(void)state;
 	c->config.has_lock = true;
 	for (uint64_t i = 0; i < 8; i++)
-		gate_reclock_probe(c, i + 1, 1);
-	gate_reclock_probe(c, c->view->digest, 1);
+		gate_reclock_probe(c, i + 1, pnn_of(1));
+	gate_reclock_probe(c, c->view->digest, pnn_of(1));
 	assert_int_equal(w.probes, 8);
 	core_reclock_result(c, CORE_RECLOCK_REFUSED, none, "");
 	assert_int_equal(w.probes, 9);
@@ -162,9 +162,9 @@ static void test_server_comes_back(void **state)
 	states_of(&s, &w, REASON_NONE);
 	states_in(c, &s);
 	core_reclock_result(c, CORE_RECLOCK_DOWN, none, "no server");
-	c->view->candidate = c->active.leader = 1;
+	c->view->candidate = c->active.leader = pnn_of(1);
 	c->view->is_plan_active = true;
-	view_member(c, 0)->kept_out = REASON_LOCK_HUNG;
+	view_member(c, pnn_of(0))->kept_out = REASON_LOCK_HUNG;
 	for (unsigned int tries = 1; tries <= 3; tries++) {
 		core_tick(c);
 		assert_int_equal(w.probes, tries);
@@ -196,7 +196,7 @@ static struct core *joiner_of_node2(struct world *w)
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
 	states_in(c, &s);
-	c->view->candidate = c->active.leader = 1;
+	c->view->candidate = c->active.leader = pnn_of(1);
 	core_reclock_result(c, CORE_RECLOCK_REFUSED, (struct core_reclock_id){ 0 }, "");
 	return c;
 }
@@ -210,9 +210,9 @@ static void test_server_is_silent(void **state)
 	unsigned int multicasts = w.multicasts;
 
 	(void)state;
-	gate_reclock_probe(c, c->view->digest, 1);
+	gate_reclock_probe(c, c->view->digest, pnn_of(1));
 	c->view->is_plan_active = true;
-	view_member(c, 0)->kept_out = REASON_ADMISSION_NO_ANSWER;
+	view_member(c, pnn_of(0))->kept_out = REASON_ADMISSION_NO_ANSWER;
 	for (unsigned int tries = 2; tries <= 3; tries++) {
 		w.now += c->config.lock_timeout_ms;
 		core_reclock_result(c, CORE_RECLOCK_TIMEOUT, none, "no server");
@@ -234,33 +234,33 @@ static void test_helper_ends_in_a_probe(void **state)
 	struct core *c = joiner_of_node2(&w);
 
 	(void)state;
-	gate_reclock_probe(c, c->view->digest + 1, 1); /* in an earlier view */
+	gate_reclock_probe(c, c->view->digest + 1, pnn_of(1)); /* in an earlier view */
 	core_reclock_lost(c, "killed");
 	assert_int_equal(w.probes, 1);
 
-	gate_reclock_probe(c, c->view->digest, 2); /* for a leader that has failed since */
+	gate_reclock_probe(c, c->view->digest, pnn_of(2)); /* for a leader that has failed since */
 	core_reclock_lost(c, "killed");
 	assert_int_equal(w.probes, 3);
-	assert_int_equal(c->membership->reclock.asked[0].holder, 2);
+	assert_int_equal(c->membership->reclock.asked[0].holder.v, 2);
 	core_free(c);
 }
 
 static void two_joiners_in(struct world *w)
 {
-	const struct core_member three[] = { both[0], both[1], { .pnn = 2, .pid = 9 } };
+	const struct core_member three[] = { both[0], both[1], { .pnn = { 2 }, .pid = 9 } };
 	struct states s;
 
 	w->core->config.has_lock = true;
 	core_membership(w->core, three, 3, ring);
 	states_of(&s, w, REASON_NONE);
 	states_in(w->core, &s);
-	core_multicast(w->core, 2, 9, slice_of(s.theirs, s.len));
+	core_multicast(w->core, pnn_of(2), 9, slice_of(s.theirs, s.len));
 }
 
 static void tried_in(struct world *w, uint32_t pnn, enum reason result)
 {
-	mcast_send_tried(w->core, w->core->view->digest, 0, result, 0);
-	core_multicast(w->core, pnn, 9, slice_of(w->sent, w->sent_len));
+	mcast_send_tried(w->core, w->core->view->digest, pnn_of(0), result, 0);
+	core_multicast(w->core, pnn_of(pnn), 9, slice_of(w->sent, w->sent_len));
 }
 
 /* Two joiners share a wrong lock that has no shared mode: one gets it, and so the other is refused */
@@ -279,8 +279,8 @@ static void test_refused_by_a_joiner(void **state)
 	tried_in(&w, 1, REASON_NONE); /* release 0.1 tries again, too */
 	tried_in(&w, 2, REASON_LOCK_NOT_SHARED);
 	assert_true(admission_is_over(c));
-	assert_int_equal(view_member(c, 1)->kept_out, REASON_LOCK_NOT_SHARED);
-	assert_int_equal(view_member(c, 2)->kept_out, REASON_LOCK_NOT_SHARED);
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_LOCK_NOT_SHARED);
+	assert_int_equal(view_member(c, pnn_of(2))->kept_out, REASON_LOCK_NOT_SHARED);
 	core_free(c);
 }
 
@@ -302,7 +302,7 @@ static void test_check_hangs_beside_a_joiner(void **state)
 	w.now += c->config.lock_timeout_ms;
 	core_tick(c);
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
-	assert_int_equal(view_member(c, 1)->kept_out, REASON_LOCK_BUSY);
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_LOCK_BUSY);
 	plan_in(&w, both[0].pid);
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
 	assert_int_equal(w.sent[0], MCAST_RESTART);
@@ -317,7 +317,7 @@ static void test_check_hangs_and_another_leads(void **state)
 
 	(void)state;
 	two_joiners_in(&w);
-	view_member(c, 1)->is_joiner = false;
+	view_member(c, pnn_of(1))->is_joiner = false;
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
 	tried_in(&w, 2, REASON_LOCK_NOT_SHARED);
 	w.now += c->config.lock_timeout_ms;
@@ -335,7 +335,7 @@ static void test_taken_too_late(void **state)
 	(void)state;
 	two_joiners_in(&w);
 	assert_int_equal(c->membership->reclock.asked[0].what, RECLOCK_Q_TRY);
-	c->view->candidate = 1;
+	c->view->candidate = pnn_of(1);
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
 	assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
 	core_free(c);
@@ -349,11 +349,11 @@ static void test_busy_lock_is_not_passed_on(void **state)
 
 	(void)state;
 	two_joiners_in(&w);
-	view_member(c, 1)->is_joiner = false;
+	view_member(c, pnn_of(1))->is_joiner = false;
 	c->membership->reclock.failure = REASON_LOCK_BUSY;
 	core_reclock_result(c, CORE_RECLOCK_REFUSED, (struct core_reclock_id){ 0 }, "");
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
-	assert_int_equal(view_member(c, 2)->kept_out, REASON_LOCK_BUSY);
+	assert_int_equal(view_member(c, pnn_of(2))->kept_out, REASON_LOCK_BUSY);
 	core_free(c);
 }
 
@@ -362,7 +362,7 @@ static struct core *leader_that_checks(struct world *w)
 {
 	struct core *c = node_with_peer(w);
 
-	view_member(c, 1)->protocol_max = CORE_PROTOCOL_MAX;
+	view_member(c, pnn_of(1))->protocol_max = CORE_PROTOCOL_MAX;
 	c->config.has_lock = true;
 	core_tick(c);
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
@@ -403,7 +403,7 @@ static void test_leads_on_beside_release_0_1(void **state)
 	struct core *c = leader_that_checks(&w);
 
 	(void)state;
-	view_member(c, 1)->protocol_max = 5;
+	view_member(c, pnn_of(1))->protocol_max = 5;
 	assert_non_null(core_step_down(c));
 	core_reclock_result(c, CORE_RECLOCK_ERROR, (struct core_reclock_id){ 0 }, "unmounted");
 	assert_int_not_equal(w.sent[0], MCAST_RESTART);

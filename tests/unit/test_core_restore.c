@@ -20,7 +20,7 @@ static void begin(uint64_t client)
 {
 	all = (struct core_restores){ 0 };
 	step = (struct core_restore_step){ .db_id = DB,
-					   .from_pnn = client == 0,
+					   .from_pnn = { client == 0 },
 					   .client = client,
 					   .now_ms = 1000,
 					   .generation = GENERATION,
@@ -170,7 +170,7 @@ static void test_others(void **state)
 	step.client++;
 	assert_int_equal(core_restore_of(&all, &step, &y), CORE_RESTORE_NOT_FROZEN);
 	step = own;
-	step.from_pnn++;
+	step.from_pnn.v++;
 	assert_int_equal(core_restore_of(&all, &step, &y), CORE_RESTORE_NOT_FROZEN);
 	step = own;
 	step.db_id++;

@@ -20,11 +20,11 @@ static void test_fencing_of_the_slow(void **state)
 
 		core_quorum(c, true, ring, two_nodes, n == 1 ? 1 : 2);
 		core_membership(c, both, 1, ring);
-		core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+		core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 		core_tick(c);
 		w.now += 20000;
 		core_tick(c);
-		core_supervisor(c, 1, n == 3, true);
+		core_supervisor(c, pnn_of(1), n == 3, true);
 		core_status(c, &s);
 		assert_int_equal(s.reason, REASON_COLD_START);
 		assert_in_range(wait_for_request(&w), 10000, 10100);
@@ -35,8 +35,8 @@ static void test_fencing_of_the_slow(void **state)
 /* In a cold start no more than half of the nodes have nobody fenced */
 static void test_fencing_by_few(void **state)
 {
-	static const uint32_t three_nodes[] = { 0, 1, 2 };
-	const struct incarnation third = { 2, 99 };
+	static const struct pnn three_nodes[] = { { 0 }, { 1 }, { 2 } };
+	const struct incarnation third = { { 2 }, 99 };
 	struct states s;
 	struct world w;
 	struct core *c = node_cold(&w);
@@ -46,7 +46,7 @@ static void test_fencing_by_few(void **state)
 	core_started(c, third);
 	core_quorum(c, true, ring, three_nodes, 3);
 	core_membership(c, both, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 	assert_int_equal(reason_of(c), REASON_COLD_START);
 	for (uint64_t end = w.now + 100000; w.now < end; w.now += 100) {
 		core_tick(c);
@@ -65,12 +65,12 @@ static void test_fencing_by_few(void **state)
 
 static void third_only_votes(struct world *w)
 {
-	static const uint32_t pnn[] = { 0, 2 };
+	static const struct pnn pnn[] = { { 0 }, { 2 } };
 
 	core_fencing_rules(w->core, true, false, false, 3);
 	for (uint32_t i = 0; i < 3; i++)
-		core_node_listed(w->core, i, true);
-	core_node_kept_off(w->core, 2, true);
+		core_node_listed(w->core, pnn_of(i), true);
+	core_node_kept_off(w->core, pnn_of(2), true);
 	core_quorum(w->core, true, ring, pnn, 2);
 }
 
@@ -84,9 +84,9 @@ static void test_one_of_two_is_behind(void **state)
 
 		c->membership->was_outside = true;
 		core_fencing_rules(c, true, false, has_two_node, 2);
-		core_node_listed(c, 0, true);
-		core_node_listed(c, 1, true);
-		core_quorum(c, true, ring, (const uint32_t[]){ 0 }, 1);
+		core_node_listed(c, pnn_of(0), true);
+		core_node_listed(c, pnn_of(1), true);
+		core_quorum(c, true, ring, (const struct pnn[]){ { 0 } }, 1);
 		core_membership(c, both, 1, ring);
 		deliver(&w);
 		(void)wait_for_request(&w);
@@ -106,23 +106,23 @@ static void test_voter(void **state)
 	(void)state;
 	third_only_votes(&w);
 	core_started(
-	    c, (struct incarnation){ 2, BOOT_ID_MADE_UP | 1 }); /* it has left the ring once */
+	    c, (struct incarnation){ { 2 }, BOOT_ID_MADE_UP | 1 }); /* it has left the ring once */
 	core_membership(c, both, 1, ring);
 	deliver(&w); /* our STATE */
 	assert_int_equal(wait_for_request(&w), 30000);
-	assert_int_equal(w.fenced.pnn, 1);
+	assert_int_equal(w.fenced.pnn.v, 1);
 	core_fenced(c, w.fenced);
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
 	core_free(c);
 	/* What ran there before the constraint was made is waited for */
 	c = node_cold(&w);
 	third_only_votes(&w);
-	core_left(c, (struct incarnation){ 1, PEER_BOOT });
-	core_started(c, (struct incarnation){ 2, 99 });
+	core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
+	core_started(c, (struct incarnation){ { 2 }, 99 });
 	core_membership(c, both, 1, ring);
 	deliver(&w);
 	assert_int_equal(wait_for_request(&w), 30000);
-	assert_int_equal(w.fenced.pnn, 2);
+	assert_int_equal(w.fenced.pnn.v, 2);
 	core_free(c);
 	/* One that knows of a generation without it waits for the other */
 	c = node_cold(&w);
@@ -153,11 +153,11 @@ static void test_voter(void **state)
  * alone */
 static void test_newest_is_not_here(void **state)
 {
-	static const uint32_t three_nodes[] = { 0, 1, 2 };
+	static const struct pnn three_nodes[] = { { 0 }, { 1 }, { 2 } };
 
 	(void)state;
 	for (uint8_t newer = 0; newer < 2; newer++) {
-		const struct core_ring later = { 1, ring.seq + 4 };
+		const struct core_ring later = { { 1 }, ring.seq + 4 };
 		struct states s;
 		struct world w;
 		struct core *c = node_cold(&w);
@@ -168,10 +168,10 @@ static void test_newest_is_not_here(void **state)
 		states_of(&s, &w, REASON_NONE);
 		s.theirs[9 + 8 + 8] += newer; /* last generation */
 		states_in(c, &s);
-		core_left(c, (struct incarnation){ 1, PEER_BOOT });
+		core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
 		core_quorum(c, true, later, three_nodes, 3);
 		core_membership(c, both, 1, later);
-		core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+		core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 		core_tick(c);
 		assert_int_equal(w.sent[0] == MCAST_ACTIVATE, newer == 0);
 		assert_int_equal(reason_of(c) == REASON_COLD_START, newer != 0);
@@ -182,7 +182,7 @@ static void test_newest_is_not_here(void **state)
 /* Nor when two are here that have only heard of the newest generation; and that outlives an engine */
 static void test_newest_is_hearsay(void **state)
 {
-	static const uint32_t five_nodes[] = { 0, 1, 2, 3, 4 };
+	static const struct pnn five_nodes[] = { { 0 }, { 1 }, { 2 }, { 3 }, { 4 } };
 	const size_t at = 9 + 8 + 8; /* last generation, active generation, what it is */
 
 	(void)state;
@@ -194,7 +194,7 @@ static void test_newest_is_hearsay(void **state)
 		struct core *c = node_cold(&w);
 
 		core_fencing_rules(c, true, false, false, 5);
-		core_left(c, (struct incarnation){ 1, PEER_BOOT });
+		core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
 		core_quorum(c, true, ring, five_nodes, 5);
 		core_membership(c, both, 2, ring);
 		states_of(&s, &w, REASON_NONE);
@@ -232,7 +232,7 @@ static void test_first_start(void **state)
 
 		core_quorum(c, true, ring, two_nodes, 2);
 		core_membership(c, both, 1, ring);
-		core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+		core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 		assert_int_equal(reason_of(c), REASON_FIRST_START);
 		for (uint64_t end = w.now + 29000; w.now < end; w.now += 100) {
 			core_tick(c);
@@ -245,7 +245,7 @@ static void test_first_start(void **state)
 		if (!is_on) {
 			core_begin(c);
 			assert_int_equal(w.sent[0], MCAST_BEGIN);
-			core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+			core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 			assert_int_equal(w.sent[0], MCAST_ACTIVATE);
 		}
 		core_free(c);
@@ -255,14 +255,14 @@ static void test_first_start(void **state)
 /* ... and as long for one that is switched on when they have waited for hours, or whose daemon has ended */
 static void test_first_start_late(void **state)
 {
-	const struct core_ring later = { 1, ring.seq + 4 };
+	const struct core_ring later = { { 1 }, ring.seq + 4 };
 	struct world w;
 	struct core *c = node_new(&w, 2);
 
 	(void)state;
 	core_quorum(c, true, ring, two_nodes, 1);
 	core_membership(c, both, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* our STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 	w.now += 3600000;
 	core_quorum(c, true, later, two_nodes, 2);
 	core_ring_id(c, later);
@@ -271,7 +271,7 @@ static void test_first_start_late(void **state)
 	assert_int_equal(reason_of(c), REASON_FIRST_START);
 	core_membership(c, both, 2, later);
 	core_membership(c, both, 1, later);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	w.now += 29000;
 	core_tick(c);
 	assert_int_equal(reason_of(c), REASON_FIRST_START);

@@ -17,18 +17,18 @@ static void test_attach_during_sweep(void **state)
 {
 	struct world w;
 	struct core *c = node_alone(&w);
-	struct core_member self = { .pnn = 0, .pid = 2 };
+	struct core_member self = { .pnn = { 0 }, .pid = 2 };
 	struct core_call call = call_of(c, "k");
 	struct core_status s;
 
 	(void)state;
 	core_membership(c, &self, 1, ring);
-	core_multicast(c, 0, 2, slice_of(w.sent, w.sent_len)); /* STATE */
-	plan_in(&w, 2);					       /* a.tdb is being swept */
+	core_multicast(c, pnn_of(0), 2, slice_of(w.sent, w.sent_len)); /* STATE */
+	plan_in(&w, 2);						       /* a.tdb is being swept */
 	core_status(c, &s);
 	assert_true(s.is_recovering);
 	assert_int_equal(core_attach(c, "b.tdb", 0), -EINPROGRESS);
-	core_multicast(c, 0, 2, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 2, slice_of(w.sent, w.sent_len));
 	core_call(c, 1, 5, &call);
 	core_status(c, &s);
 	assert_true(s.is_recovering);
@@ -45,13 +45,13 @@ static void test_unreadable(void **state)
 {
 	struct world w;
 	struct core *c = node_alone(&w);
-	struct core_member self = { .pnn = 0, .pid = 2 };
+	struct core_member self = { .pnn = { 0 }, .pid = 2 };
 	struct core_call call = call_of(c, "k");
 
 	(void)state;
 	core_membership(c, &self, 1, ring);
-	core_multicast(c, 0, 2, slice_of(w.sent, w.sent_len)); /* STATE */
-	plan_in(&w, 2);					       /* a.tdb is being swept */
+	core_multicast(c, pnn_of(0), 2, slice_of(w.sent, w.sent_len)); /* STATE */
+	plan_in(&w, 2);						       /* a.tdb is being swept */
 	w.is_unreadable = true;
 	core_call(c, 1, 5, &call);
 	assert_int_equal(w.replies, 0);
@@ -68,7 +68,7 @@ static void test_attach_fails_here(void **state)
 	(void)state;
 	assert_int_equal(core_attach(c, "b.tdb", 0), -EINPROGRESS);
 	w.is_full = true;
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	assert_int_equal(w.retired, 1);
 	core_free(c);
 }
@@ -87,7 +87,7 @@ static void test_hostile_cpg(void **state)
 	len = w.sent_len;
 	memcpy(state_msg, w.sent, len); /* a STATE of the new view */
 	for (size_t n = 0; n < len; n++)
-		core_multicast(c, 1, 9, slice_of(state_msg, n));
+		core_multicast(c, pnn_of(1), 9, slice_of(state_msg, n));
 	for (unsigned int i = 0; i < 20000; i++) {
 		memcpy(msg, state_msg, len);
 		for (unsigned int k = 0; k < 1 + i % 4; k++) {
@@ -96,14 +96,14 @@ static void test_hostile_cpg(void **state)
 		}
 		seed = seed * 1664525 + 1013904223;
 		msg[0] = (uint8_t)(i % 3 == 0 ? seed >> 24 : MCAST_STATE + i % 9);
-		core_multicast(c, 1, 9, slice_of(msg, len));
+		core_multicast(c, pnn_of(1), 9, slice_of(msg, len));
 		if (w.retired > 0) { /* told that the cluster went on without it: as it should be */
 			core_free(c);
 			c = node_alone(&w);
 			core_membership(c, both, 2, ring);
 		}
 	}
-	core_multicast(c, 5, 5, slice_of(state_msg, len)); /* from nobody */
+	core_multicast(c, pnn_of(5), 5, slice_of(state_msg, len)); /* from nobody */
 	core_free(c);
 }
 
@@ -126,25 +126,25 @@ static void test_old_view(void **state)
 	assert_int_equal(old_plan[0], MCAST_ACTIVATE);
 	core_membership(c, both, 1, ring);
 	core_membership(c, both, 2, ring);
-	core_multicast(c, 0, 1, slice_of(old_plan, old_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(old_plan, old_len));
 	states_of(&s, &w, REASON_NONE);
 	states_in(c, &s);
 	len = w.sent_len;
 	memcpy(plan, w.sent, len);
-	core_multicast(c, 0, 1, slice_of(old_plan, old_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(old_plan, old_len));
 	assert_int_equal(c->view->plan_generation, 0);
-	core_multicast(c, 0, 1, slice_of(plan, len));
+	core_multicast(c, pnn_of(0), 1, slice_of(plan, len));
 	assert_int_not_equal(c->view->plan_generation, 0);
 	core_persisted(c, w.persist_generation);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* ACCEPT */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* ACCEPT */
 	memcpy(accept, old_plan, sizeof(accept));
 	accept[0] = MCAST_ACCEPT;
-	core_multicast(c, 1, 9, slice_of(accept, sizeof(accept)));
-	assert_false(core_node_is_active(c, 1));
+	core_multicast(c, pnn_of(1), 9, slice_of(accept, sizeof(accept)));
+	assert_false(core_node_is_active(c, pnn_of(1)));
 	memcpy(accept, plan, sizeof(accept));
 	accept[0] = MCAST_ACCEPT;
-	core_multicast(c, 1, 9, slice_of(accept, sizeof(accept)));
-	assert_true(core_node_is_active(c, 1));
+	core_multicast(c, pnn_of(1), 9, slice_of(accept, sizeof(accept)));
+	assert_true(core_node_is_active(c, pnn_of(1)));
 	core_free(c);
 }
 
@@ -162,14 +162,14 @@ static void test_old_state(void **state)
 	core_membership(c, both, 1, ring);
 	core_membership(c, both, 2, ring);
 	states_of(&s, &w, REASON_NONE);
-	core_multicast(c, 1, 9, slice_of(old.theirs, old.len));
+	core_multicast(c, pnn_of(1), 9, slice_of(old.theirs, old.len));
 	states_in(c, &s);
 	assert_int_equal(c->view->fsm.state, CORE_VIEW_GATHER);
 	states_of(&s, &w, REASON_NONE); /* it has told its own state once more */
 	states_in(c, &s);
 	plan_in(&w, 1);
-	core_multicast(c, 1, 9, slice_of(w.sent, w.sent_len)); /* its ACCEPT is like ours */
-	assert_true(core_node_is_active(c, 1));
+	core_multicast(c, pnn_of(1), 9, slice_of(w.sent, w.sent_len)); /* its ACCEPT is like ours */
+	assert_true(core_node_is_active(c, pnn_of(1)));
 	core_free(c);
 }
 
@@ -206,14 +206,14 @@ static void peer_tells(struct core *c, uint32_t generation, const char *name, ui
 	writer_u32(&w, flags);
 	writer_text(&w, name);
 	writer_zero(&w, 17); /* its content: new */
-	core_multicast(c, 1, 9, slice_of(buf, w.len));
+	core_multicast(c, pnn_of(1), 9, slice_of(buf, w.len));
 }
 
 /* Its own STATE, of a view with the peer, which tells this */
 static void two_meet(struct world *w, uint32_t generation, uint32_t flags)
 {
 	core_membership(w->core, both, 2, ring);
-	core_multicast(w->core, 0, 1, slice_of(w->sent, w->sent_len));
+	core_multicast(w->core, pnn_of(0), 1, slice_of(w->sent, w->sent_len));
 	peer_tells(w->core, generation, "a.tdb", flags);
 }
 
@@ -227,8 +227,8 @@ static void test_type_of_joiner(void **state)
 	two_meet(&w, 0, DB_PERSISTENT);
 	plan_in(&w, 1);
 	assert_int_equal(w.retired, 0);
-	assert_true(core_node_is_active(c, 0));
-	assert_false(core_node_is_active(c, 1));
+	assert_true(core_node_is_active(c, pnn_of(0)));
+	assert_false(core_node_is_active(c, pnn_of(1)));
 	assert_int_equal(c->node[1]->kept_out, REASON_EVICTED);
 	core_free(c);
 }
@@ -236,7 +236,7 @@ static void test_type_of_joiner(void **state)
 /* ... nor, in one generation, that of the higher pnn; what it owns is waited for */
 static void test_type_of_equal(void **state)
 {
-	struct incarnation peer = { .pnn = 1, .boot_id = PEER_BOOT };
+	struct incarnation peer = { .pnn = { 1 }, .boot_id = PEER_BOOT };
 	struct world w;
 	struct core *c = node_alone(&w);
 
@@ -244,18 +244,18 @@ static void test_type_of_equal(void **state)
 	peer_joins(&w, REASON_NONE);
 	core_membership(c, both, 1, ring);
 	two_meet(&w, core_generation(c), 0);
-	assert_int_equal(view_member(c, 1)->kept_out, REASON_NONE);
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_NONE);
 	core_membership(c, both, 1, ring);
 	two_meet(&w, core_generation(c), DB_PERSISTENT);
 	assert_int_equal(w.retired, 0);
-	assert_int_equal(view_member(c, 1)->kept_out, REASON_EVICTED);
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_EVICTED);
 	assert_int_not_equal(w.sent[0], MCAST_ACTIVATE);
 	core_membership(c, both, 1, ring); /* it has retired its engine */
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	assert_int_not_equal(w.sent[0], MCAST_ACTIVATE);
 	core_revoked(c, peer);
 	if (w.sent[0] == MCAST_FACT)
-		core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+		core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
 	core_free(c);
 }
@@ -285,15 +285,15 @@ static void test_type_untold(void **state)
 	assert_int_equal(core_attach(c, "b.tdb", 0), -EINPROGRESS);
 	memcpy(s.theirs, w.sent, s.len = w.sent_len);
 	core_membership(c, both, 2, ring);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
-	core_multicast(c, 0, 1, slice_of(s.theirs, s.len));
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(s.theirs, s.len));
 	assert_int_equal(core_attach(c, "b.tdb", 0), 0);
 	w.sent_len = 0;
 	peer_tells(c, core_generation(c) + 1, "b.tdb", DB_PERSISTENT);
 	assert_int_equal(w.retired, 0);
 	assert_int_equal(w.sent[0], MCAST_RESTART);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* STATE */
 	peer_tells(c, core_generation(c) + 1, "b.tdb", DB_PERSISTENT);
 	assert_int_equal(w.retired, 1);
 	core_free(c);
@@ -313,10 +313,10 @@ static void test_other_version(void **state)
 	memcpy(s.theirs + 9 + 8, version, sizeof(version));
 	memset(s.theirs + s.len - 16, 0xFF, 16); /* what it has behind that is not for us to read */
 	states_in(c, &s);
-	assert_true(view_member(c, 1)->has_state);
-	assert_int_equal(view_member(c, 1)->kept_out, REASON_VERSION);
+	assert_true(view_member(c, pnn_of(1))->has_state);
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_VERSION);
 	plan_in(&w, 1);
-	assert_false(core_node_is_active(c, 1));
+	assert_false(core_node_is_active(c, pnn_of(1)));
 	core_free(c);
 }
 

@@ -41,7 +41,7 @@ static void vote_in(struct core *c, uint32_t generation, uint64_t number, bool i
 	writer_u64(&w, number);
 	writer_u8(&w, is_free);
 	writer_text(&w, is_free ? "" : "busy");
-	core_multicast(c, 1, 9, slice_of(buf, w.len));
+	core_multicast(c, pnn_of(1), 9, slice_of(buf, w.len));
 }
 
 /* A packet of node2's, with the fields that these two types have */
@@ -63,7 +63,7 @@ static int packet_in(struct core *c, uint8_t type, uint64_t seq)
 		writer_u64(&w, 9);
 		writer_block(&w, "key", 3);
 	}
-	return core_peer_input(c, 1, slice_of(buf, len));
+	return core_peer_input(c, pnn_of(1), slice_of(buf, len));
 }
 
 /* All have reported what they have: node2's packet number 1 */
@@ -141,7 +141,7 @@ static void test_attached_again(void **state)
 	core_call(c, 5, 1, &call);
 	assert_false(w.has_record);
 	assert_int_equal(w.replies, 0);
-	core_multicast(c, 0, 1, slice_of(buf, len));
+	core_multicast(c, pnn_of(0), 1, slice_of(buf, len));
 	plan_in(&w, 1);
 	core_sweep_end(c, a_id(), core_generation(c));
 	assert_int_equal(w.replies, 1);
@@ -164,7 +164,7 @@ static void test_attached_while_asked(void **state)
 	len = w.sent_len;
 	memcpy(vote, w.sent, len);
 	assert_int_equal(core_attach(c, "a.tdb", 0), -EINPROGRESS);
-	core_multicast(c, 0, 1, slice_of(vote, len));
+	core_multicast(c, pnn_of(0), 1, slice_of(vote, len));
 	assert_int_equal(w.detach_status, 0);
 	assert_int_equal(w.closed, 1);
 	assert_int_equal(w.sent[0], MCAST_STATE); /* its ATTACH is on its way */
@@ -207,7 +207,7 @@ static void test_with_peer(void **state)
 	writer_text(&attach, "a.tdb");
 	assert_int_equal(core_detach(c, a_id()), -EINPROGRESS);
 	deliver(&w);
-	core_multicast(c, 1, 9, slice_of(buf, attach.len));
+	core_multicast(c, pnn_of(1), 9, slice_of(buf, attach.len));
 	assert_int_equal(w.detach_ended, 2);
 	assert_int_equal(w.detach_status, -EBUSY);
 	vote_in(c, generation, 2, true);
@@ -244,7 +244,7 @@ static void test_recovering(void **state)
 	assert_int_equal(core_detach(c, id), -EAGAIN);
 	memcpy(asked + 1, &generation, sizeof(generation));
 	memcpy(asked + 5, &id, sizeof(id));
-	core_multicast(c, 1, 9, slice_of(asked, 17)); /* node2 asks */
+	core_multicast(c, pnn_of(1), 9, slice_of(asked, 17)); /* node2 asks */
 	assert_int_equal(w.sent[0], MCAST_VOTE);
 	assert_int_equal(w.sent[1 + 4 + 4 + 4 + 8], false);
 	core_free(c);
@@ -283,7 +283,7 @@ static void test_revoking(void **state)
 
 	(void)state;
 	w.has_record = true;
-	w.header = (struct record_header){ .rsn = 5, .dmaster = 0, .flags = RECORD_IS_LENT };
+	w.header = (struct record_header){ .rsn = 5, .dmaster = { 0 }, .flags = RECORD_IS_LENT };
 	core_call(c, 5, 1, &call);
 	assert_int_equal(c->records->keys.n, 1);
 	assert_int_equal(core_detach(c, a_id()), -EINPROGRESS);
@@ -454,7 +454,7 @@ static void test_wipe_with_peer(void **state)
 
 	(void)state;
 	assert_int_equal(core_wipe(c, a_id()), -EOPNOTSUPP);
-	view_member(c, 1)->protocol_max = 4;
+	view_member(c, pnn_of(1))->protocol_max = 4;
 	assert_int_equal(core_wipe(c, a_id()), -EINPROGRESS);
 	deliver(&w);
 	core_db_frozen(c, a_id());

@@ -72,7 +72,7 @@ static void peer_say(struct peer *p, uint8_t type,
 		write(&w, &f);
 	len = (uint32_t)w.len;
 	memcpy(buf, &len, sizeof(len));
-	assert_int_equal(core_peer_input(p->c, 1, slice_of(buf, w.len)), CORE_TAKEN);
+	assert_int_equal(core_peer_input(p->c, pnn_of(1), slice_of(buf, w.len)), CORE_TAKEN);
 }
 
 /* The next packet of this type that the peer was sent; false: none */
@@ -84,13 +84,13 @@ static bool peer_hears(struct peer *p, uint8_t type, struct packet *found)
 		uint32_t size;
 
 		if (p->at == p->len) {
-			if (core_peer_output(p->c, 1, run) == 0)
+			if (core_peer_output(p->c, pnn_of(1), run) == 0)
 				return false;
 			assert_true(run[0].len <= sizeof(p->out));
 			memcpy(p->out, run[0].p, run[0].len);
 			p->len = run[0].len;
 			p->at = 0;
-			core_peer_sent(p->c, 1, p->len);
+			core_peer_sent(p->c, pnn_of(1), p->len);
 		}
 		memcpy(&size, p->out + p->at, sizeof(size));
 		assert_int_equal(packet_decode(slice_of(p->out + p->at, size), found), 0);
@@ -112,7 +112,7 @@ static struct peer *peer_begin(void)
 	for (unsigned int i = 0;; i++) {
 		snprintf(key, sizeof(key), "key%u", i);
 		p.call = call_of(p.c, key);
-		if (core_lmaster(p.c, p.call.db_id, p.call.key) == 0)
+		if (core_lmaster(p.c, p.call.db_id, p.call.key).v == 0)
 			return &p;
 	}
 }
@@ -131,7 +131,7 @@ static struct peer *peer_begin_owned(void)
 
 	peer_recovers(p);
 	peer_say(p, PACKET_GRANT, grant_fields, (struct fields){ &p->call, 50, 0, "abc" });
-	assert_int_equal(p->w.header.dmaster, 0);
+	assert_int_equal(p->w.header.dmaster.v, 0);
 	return p;
 }
 
@@ -159,9 +159,9 @@ static void pass_reads(struct peer *p)
 	struct core_traverse_entry e = { .key = p->call.key,
 					 .value = slice_of(p->w.record, p->w.record_len) };
 
-	assert_int_equal(r.dmaster, 0);
+	assert_int_equal(r.dmaster.v, 0);
 	assert_true(r.with_empty);
-	if (p->w.has_record && p->w.header.dmaster == 0)
+	if (p->w.has_record && p->w.header.dmaster.v == 0)
 		core_traverse_records(p->c, r.cookie, &e, 1);
 	core_traverse_read_end(p->c, r.cookie, CORE_CHAIN_END, 0);
 }
@@ -195,7 +195,7 @@ static void test_leave(void **state)
 	assert_true(peer_hears(p, PACKET_GRANT, &grant));
 	assert_int_equal(grant.rsn, 51);
 	assert_int_equal(grant.data.len, 3);
-	assert_int_equal(p->w.header.dmaster, 1);
+	assert_int_equal(p->w.header.dmaster.v, 1);
 	assert_int_equal(status_of(p->c).drain_given, 1);
 	/* what was found before all have answered says nothing of the end */
 	time_goes(p, 100);
@@ -294,7 +294,7 @@ static void test_kept_chain(void **state)
 				 (struct fields){ .number = ask.ticket });
 	}
 	assert_int_equal(p->w.drain_end, CORE_DRAIN_DONE);
-	assert_int_equal(p->w.header.dmaster, 1);
+	assert_int_equal(p->w.header.dmaster.v, 1);
 	core_free(p->c);
 }
 
@@ -305,9 +305,9 @@ static void test_peer_takes_nothing(void **state)
 	struct peer *p = peer_begin_owned();
 
 	(void)state;
-	while (core_forward(p->c, 1, slice_of(much, sizeof(much))) == 0) {
+	while (core_forward(p->c, pnn_of(1), slice_of(much, sizeof(much))) == 0) {
 	}
-	assert_true(core_is_peer_congested(p->c, 1));
+	assert_true(core_is_peer_congested(p->c, pnn_of(1)));
 	core_leave(p->c, TIMEOUT_MS);
 	assert_int_equal(p->w.reads, 0); /* there is nobody else */
 	assert_false(p->c->records->drain == NULL);
@@ -316,13 +316,13 @@ static void test_peer_takes_nothing(void **state)
 	assert_int_equal(p->w.reads, 1);
 	p->c->node[1]->session.sent = p->c->node[1]->session.acked;
 	pass_reads(p);
-	assert_int_equal(p->w.header.dmaster, 0); /* it stays, rather than wait in a queue */
+	assert_int_equal(p->w.header.dmaster.v, 0); /* it stays, rather than wait in a queue */
 	p->c->node[1]->session.sent = p->c->node[1]->session.end;
 	time_goes(p, 100); /* that pass ends, and another one begins */
 	assert_int_equal(status_of(p->c).drain_left, 1);
 	assert_int_equal(p->w.reads, 2);
 	pass_reads(p);
-	assert_int_equal(p->w.header.dmaster, 1);
+	assert_int_equal(p->w.header.dmaster.v, 1);
 	core_free(p->c);
 }
 
@@ -337,7 +337,7 @@ static void test_rsn_at_its_end(void **state)
 	core_leave(p->c, TIMEOUT_MS);
 	pass_reads(p);
 	assert_false(peer_hears(p, PACKET_GRANT, &grant));
-	assert_int_equal(p->w.header.dmaster, 0);
+	assert_int_equal(p->w.header.dmaster.v, 0);
 	assert_true(p->w.header.rsn == UINT64_MAX);
 	assert_int_equal(status_of(p->c).drain_left, 1);
 	core_free(p->c);
@@ -378,7 +378,7 @@ static void test_answer(void **state)
 	peer_say(p, PACKET_REQUEST, request_fields, (struct fields){ &p->call, 0, 0, "" });
 	p->call.key = slice_of("another", 7);
 	peer_say(p, PACKET_REQUEST, request_fields, (struct fields){ &p->call, 0, 0, "" });
-	assert_int_equal(p->w.header.dmaster, 0);
+	assert_int_equal(p->w.header.dmaster.v, 0);
 	assert_false(peer_hears(p, PACKET_ADOPT, &done));
 	core_free(p->c);
 }
@@ -403,7 +403,7 @@ static void test_by_hand(void **state)
 	assert_int_equal(status_of(p->c).drain, CORE_DRAIN_DRAINED);
 	/* a client has it back, and it goes once more */
 	peer_say(p, PACKET_GRANT, grant_fields, (struct fields){ &p->call, 52, 0, "abcd" });
-	assert_int_equal(p->w.header.dmaster, 0);
+	assert_int_equal(p->w.header.dmaster.v, 0);
 	time_goes(p, 6000);
 	pass_reads(p);
 	assert_true(peer_hears(p, PACKET_GRANT, &grant));

@@ -46,7 +46,7 @@ static void peer_links(struct core *c, bool is_cut, bool is_due)
 	writer_u32(&w, is_cut);
 	if (is_cut)
 		writer_u32(&w, 0);
-	core_multicast(c, 1, 9, slice_of(buf, w.len));
+	core_multicast(c, pnn_of(1), 9, slice_of(buf, w.len));
 }
 
 static bool has_said_links(const struct world *w, bool is_cut, bool is_due)
@@ -75,11 +75,11 @@ static struct core *with_active(struct world *w)
 	struct core *c = with_joiner(w, REASON_NONE);
 
 	assert_int_not_equal(w->sent[0], MCAST_ACTIVATE); /* it has not told of its links */
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), 0);
 	peer_links(c, false, false);
 	plan_in(w, 1);
-	core_multicast(c, 1, 9, slice_of(w->sent, w->sent_len));
-	assert_true(core_node_is_active(c, 1));
+	core_multicast(c, pnn_of(1), 9, slice_of(w->sent, w->sent_len));
+	assert_true(core_node_is_active(c, pnn_of(1)));
 	return c;
 }
 
@@ -91,7 +91,7 @@ static struct core *both_joining(struct world *w)
 
 	c->config.peer_timeout_ms = PEER_TIMEOUT;
 	c->config.probe_bytes = PROBE_BYTES;
-	core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
+	core_quorum(c, true, ring, (const struct pnn[]){ { 0 }, { 1 } }, 2);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
 	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
@@ -107,9 +107,9 @@ static void test_joiner_without_link(void **state)
 	(void)state;
 	peer_links(c, true, false);
 	plan_in(&w, 1);
-	assert_false(core_node_is_active(c, 1));
+	assert_false(core_node_is_active(c, pnn_of(1)));
 	assert_int_equal(c->node[1]->kept_out, REASON_NO_LINK);
-	assert_int_equal(core_node_is_active(c, 0), true);
+	assert_int_equal(core_node_is_active(c, pnn_of(0)), true);
 	core_free(c);
 }
 
@@ -135,7 +135,7 @@ static void test_pair_is_cut(void **state)
 	uint64_t begin = w.now;
 
 	(void)state;
-	core_peer_down(c, 1);
+	core_peer_down(c, pnn_of(1));
 	assert_true(wait_said(&w, 2 * PEER_TIMEOUT));
 	assert_in_range(w.now - begin, PEER_TIMEOUT, PEER_TIMEOUT + 2000);
 	assert_true(has_said_links(&w, true, false));
@@ -164,8 +164,9 @@ static void test_path_that_loses(void **state)
 	core_message(c, 1, 7, slice_of("lost", 4));
 	while (w.now - begin < PEER_TIMEOUT + 2000) {
 		c->node[1]->session.received_seq++;
-		core_peer_down(c, 1);
-		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, c->node[1]->session.acked_seq), 0);
+		core_peer_down(c, pnn_of(1));
+		assert_int_equal(
+		    core_peer_up(c, pnn_of(1), PEER_BOOT, c->node[1]->session.acked_seq), 0);
 		if (wait_said(&w, 1000))
 			break;
 	}
@@ -173,8 +174,8 @@ static void test_path_that_loses(void **state)
 	assert_true(has_said_links(&w, true, false));
 	deliver(&w);
 	peer_links(c, true, false);
-	core_peer_down(c, 1);
-	core_peer_up(c, 1, PEER_BOOT, c->node[1]->session.acked_seq);
+	core_peer_down(c, pnn_of(1));
+	core_peer_up(c, pnn_of(1), PEER_BOOT, c->node[1]->session.acked_seq);
 	assert_true(wait_said(&w, PEER_TIMEOUT));
 	assert_true(has_said_links(&w, true, true));
 	core_free(c);
@@ -187,7 +188,7 @@ static void test_leaving(void **state)
 	struct core *c = with_active(&w);
 
 	(void)state;
-	core_peer_down(c, 1);
+	core_peer_down(c, pnn_of(1));
 	c->node[0]->is_leaving = true;
 	peer_links(c, true, false);
 	assert_false(wait_said(&w, 3 * PEER_TIMEOUT));
@@ -201,11 +202,11 @@ static void test_pair_mends(void **state)
 	struct core *c = with_active(&w);
 
 	(void)state;
-	core_peer_down(c, 1);
+	core_peer_down(c, pnn_of(1));
 	assert_true(wait_said(&w, 2 * PEER_TIMEOUT));
 	deliver(&w);
 	peer_links(c, true, false);
-	core_peer_up(c, 1, PEER_BOOT, c->node[1]->session.acked_seq);
+	core_peer_up(c, pnn_of(1), PEER_BOOT, c->node[1]->session.acked_seq);
 	peer_links(c, false, false);
 	assert_true(wait_said_while(&w, PEER_TIMEOUT, true));
 	assert_true(has_said_links(&w, false, false));
@@ -241,7 +242,7 @@ static void test_old_peer(void **state)
 	(void)state;
 	c->config.peer_timeout_ms = PEER_TIMEOUT;
 	wait_said_while(&w, PEER_TIMEOUT, true);
-	core_membership(c, both, 2, (struct core_ring){ 1, ring.seq + 4 });
+	core_membership(c, both, 2, (struct core_ring){ { 1 }, ring.seq + 4 });
 	wait_said_while(&w, PEER_TIMEOUT, true);
 	assert_true(c->node[1]->is_connected);
 	assert_int_equal(c->node[1]->session.next_seq, next);
@@ -276,7 +277,7 @@ static void test_own_pause(void **state)
 	struct core *c = with_active(&w);
 
 	(void)state;
-	core_peer_down(c, 1);
+	core_peer_down(c, pnn_of(1));
 	w.now += 4 * PEER_TIMEOUT;
 	w.multicasts = 0;
 	core_tick(c);
@@ -299,8 +300,8 @@ static void test_tried_for_nothing(void **state)
 	writer_u64(&tried, c->view->digest);
 	writer_u32(&tried, 0);
 	writer_u32(&tried, REASON_NONE);
-	core_multicast(c, 1, 9, slice_of(buf, tried.len));
-	assert_int_equal(view_member(c, 1)->kept_out, REASON_TOPOLOGY);
+	core_multicast(c, pnn_of(1), 9, slice_of(buf, tried.len));
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_TOPOLOGY);
 	core_free(c);
 }
 
@@ -314,14 +315,14 @@ static void test_cannot_encrypt(void **state)
 
 	(void)state;
 	c->config.encrypts = true;
-	core_quorum(c, true, ring, (const uint32_t[]){ 0, 1 }, 2);
+	core_quorum(c, true, ring, (const struct pnn[]){ { 0 }, { 1 } }, 2);
 	core_membership(c, both, 2, ring);
 	states_of(&s, &w, REASON_NONE);
 	states_in(c, &s);
 	link_text(c, c->node[1], text, sizeof(text));
 	assert_non_null(strstr(text, "cannot encrypt"));
 	plan_in(&w, 1);
-	assert_true(core_node_is_active(c, 0));
+	assert_true(core_node_is_active(c, pnn_of(0)));
 	assert_int_equal(c->node[1]->kept_out, REASON_NO_LINK);
 	core_free(c);
 }
@@ -333,7 +334,7 @@ static void peer_echoes(struct core *c)
 
 	s->sent = s->end;
 	session_acked(s, s->next_seq - 1);
-	probe_packet(c, 1, &(struct packet){ .type = PACKET_ECHOED });
+	probe_packet(c, pnn_of(1), &(struct packet){ .type = PACKET_ECHOED });
 }
 
 static size_t unacknowledged_bytes(const struct core *c)
@@ -358,8 +359,8 @@ static void test_large_lost_one_way(void **state)
 	}
 	begin = w.now;
 	while (!wait_said(&w, 1500) && w.now - begin < 2 * PEER_TIMEOUT) {
-		core_peer_down(c, 1);
-		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, s->next_seq - 1), 0);
+		core_peer_down(c, pnn_of(1));
+		assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, s->next_seq - 1), 0);
 		assert_int_equal(unacknowledged_bytes(c), 0); /* no second probe */
 	}
 	assert_in_range(w.now - begin, PEER_TIMEOUT, PEER_TIMEOUT + PEER_TIMEOUT / 4);
@@ -375,7 +376,7 @@ static void test_joiner_waits_for_echo(void **state)
 		struct core *c = both_joining(&w);
 		char text[256];
 
-		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
+		assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), 0);
 		assert_false(c->view->has_told_links);
 		link_text(c, c->node[1], text, sizeof(text));
 		assert_null(strstr(text, "MTU"));
@@ -400,8 +401,8 @@ static void test_joiner_link_keeps_breaking(void **state)
 
 	(void)state;
 	for (int i = 0; i < 7 && !c->view->has_told_links; i++) {
-		assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
-		core_peer_down(c, 1);
+		assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), 0);
+		core_peer_down(c, pnn_of(1));
 		(void)wait_said(&w, PEER_TIMEOUT / 16);
 	}
 	assert_true(has_said_links(&w, true, false));
@@ -434,8 +435,8 @@ static void test_verdict_waits_for_earlier_release(void **state)
 	struct core *c = with_active(&w);
 
 	(void)state;
-	view_member(c, 1)->protocol_max = 7;
-	core_peer_down(c, 1);
+	view_member(c, pnn_of(1))->protocol_max = 7;
+	core_peer_down(c, pnn_of(1));
 	assert_true(wait_said(&w, 2 * PEER_TIMEOUT));
 	deliver(&w);
 	peer_links(c, true, false);

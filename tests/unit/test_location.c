@@ -38,8 +38,8 @@ static void fill(struct core *c)
 	for (uint32_t i = 0; i < MANY; i++) {
 		size_t buckets = c->records->locations.buckets;
 
-		location_learn(c, DB, key_of(text, i), i % 2, 100 + i);
-		location_learn(c, OTHER_DB, key_of(text, i), 1, 7);
+		location_learn(c, DB, key_of(text, i), pnn_of(i % 2), 100 + i);
+		location_learn(c, OTHER_DB, key_of(text, i), pnn_of(1), 7);
 		/* it never stops to move all */
 		if (buckets > 0)
 			assert_in_range(c->records->locations.buckets - buckets, 0, 2);
@@ -68,7 +68,7 @@ static void test_finds_all(void **state)
 	for (uint32_t i = 0; i < MANY; i += 2)
 		assert_null(location_known(c, DB, key_of(text, i)));
 	for (uint32_t i = 0; i < MANY; i += 2)
-		location_learn(c, DB, key_of(text, i), 1, 200 + i);
+		location_learn(c, DB, key_of(text, i), pnn_of(1), 200 + i);
 	for (uint32_t i = 0; i < MANY; i++)
 		expect_holder(c, DB, i, 1, (i % 2 == 0 ? 200 : 100) + i);
 	core_free(c);
@@ -89,10 +89,10 @@ static void test_closed_and_reset(void **state)
 		assert_null(location_known(c, OTHER_DB, key_of(text, i)));
 	}
 	/* another takes its number */
-	location_learn(c, OTHER_DB + 1, key_of(text, 1), 1, 7);
+	location_learn(c, OTHER_DB + 1, key_of(text, 1), pnn_of(1), 7);
 	expect_holder(c, OTHER_DB + 1, 1, 1, 7);
 	assert_int_equal(c->records->locations.dbs, 2);
-	location_offer(c, DB, key_of(text, MANY), 1, 7);
+	location_offer(c, DB, key_of(text, MANY), pnn_of(1), 7);
 	location_reset(c);
 	assert_int_equal(c->records->locations.n, 0);
 	assert_true(LIST_EMPTY(&c->records->locations.names));
@@ -112,7 +112,7 @@ static void test_orphans_while_growing(void **state)
 	(void)state;
 	c->is_recovering = false;
 	for (; i < 3000; i++)
-		location_offer(c, DB, key_of(text, i), 0, 9);
+		location_offer(c, DB, key_of(text, i), pnn_of(0), 9);
 	for (uint32_t k = 0; k < 3000; k++) {
 		const struct location *l = location_known(c, DB, key_of(text, k));
 
@@ -123,7 +123,7 @@ static void test_orphans_while_growing(void **state)
 		size_t orphans = c->records->locations.orphans;
 
 		for (uint32_t end = i + 500; i < end; i++)
-			location_learn(c, DB, key_of(text, i), 1, 9);
+			location_learn(c, DB, key_of(text, i), pnn_of(1), 9);
 		location_tick(c);
 		assert_true(c->records->locations.orphans <
 			    orphans); /* each time some: none is passed over */
@@ -151,11 +151,11 @@ static void test_waiting(void **state)
 			.type = PACKET_REQUEST, .db_id = DB, .orig = 1, .key = key_of(text, i)
 		};
 
-		location_request(c, 0, &p);
-		location_request(c, 0, &p); /* it is one that waits */
+		location_request(c, pnn_of(0), &p);
+		location_request(c, pnn_of(0), &p); /* it is one that waits */
 	}
 	assert_int_equal(c->records->resolutions_n, 5000);
-	location_learn(c, DB, key_of(text, 17), 1, 9);
+	location_learn(c, DB, key_of(text, 17), pnn_of(1), 9);
 	assert_int_equal(c->records->resolutions_n, 4999);
 	location_forget(c, DB, key_of(text, 18), 9);
 	assert_int_equal(c->records->resolutions_n, 4998);
@@ -171,7 +171,7 @@ static void test_waiting(void **state)
 			.type = PACKET_REQUEST, .db_id = DB, .orig = 1, .key = key_of(text, i)
 		};
 
-		location_request(c, 0, &p);
+		location_request(c, pnn_of(0), &p);
 	}
 	assert_int_equal(c->records->resolutions_n, 1000);
 	location_reset(c);

@@ -22,7 +22,7 @@ static struct packet packet_of(uint8_t type)
 		.type = type,
 		.db_id = 0x01020304,
 		.orig = 0x05060708,
-		.dmaster = 0x090A0B0C,
+		.dmaster = { 0x090A0B0C },
 		.flags = 0x0D0E0F10,
 		.n = 0x11121314,
 		.round = 0x15161718,
@@ -82,7 +82,7 @@ static int teardown(void **state)
 static struct slice encoded(const struct packet *p)
 {
 	c->wire->loop.len = 0;
-	packet_send(c, 0, p);
+	packet_send(c, pnn_of(0), p);
 	return slice_of(c->wire->loop.buf, c->wire->loop.len);
 }
 

@@ -31,27 +31,27 @@ static void told_add(const char *what, uint32_t pnn, uint64_t boot_id)
 static void op_started(void *world, struct incarnation inc)
 {
 	(void)world;
-	told_add("started", inc.pnn, inc.boot_id);
+	told_add("started", inc.pnn.v, inc.boot_id);
 }
 
 static void op_resolved(void *world, struct incarnation inc, bool is_left)
 {
 	(void)world;
-	told_add(is_left ? "left" : "revoked", inc.pnn, inc.boot_id);
+	told_add(is_left ? "left" : "revoked", inc.pnn.v, inc.boot_id);
 }
 
-static void op_supervisor(void *world, uint32_t pnn, bool is_present, bool has_told)
+static void op_supervisor(void *world, struct pnn pnn, bool is_present, bool has_told)
 {
 	(void)world;
-	told_add("supervisor", pnn, is_present + has_told);
+	told_add("supervisor", pnn.v, is_present + has_told);
 }
 
 static const struct roster_ops ops = { op_multicast, op_started, op_resolved, op_supervisor };
 
-static const uint32_t three[] = { 0, 1, 2 };
+static const struct pnn three[] = { { 0 }, { 1 }, { 2 } };
 static const struct persist plan = { .generation = 7,
 				     .n = 3,
-				     .active = { { 0, 100 }, { 1, 101 }, { 2, 102 } } };
+				     .active = { { { 0 }, 100 }, { { 1 }, 101 }, { { 2 }, 102 } } };
 
 /* The supervisor of a node runs this, and knows nobody else */
 static void runs(struct incarnation inc)
@@ -61,7 +61,7 @@ static void runs(struct incarnation inc)
 
 	writer_u32(&w, 1);
 	writer_u32(&w, 1);
-	writer_u32(&w, inc.pnn);
+	writer_u32(&w, inc.pnn.v);
 	writer_u64(&w, inc.boot_id);
 	assert_int_equal(roster_message(&p.roster, inc.pnn, slice_of(w.p, w.len)), 0);
 }
@@ -71,7 +71,7 @@ static int set_up(void **state)
 {
 	(void)state;
 	memset(&p, 0, sizeof(p));
-	past_init(&p, 0, 1, MARK_DELAY_MS, &ops, NULL);
+	past_init(&p, pnn_of(0), 1, MARK_DELAY_MS, &ops, NULL);
 	past_ring(&p, three, 3);
 	roster_group(&p.roster, three, 3);
 	roster_engine(&p.roster, 100);
@@ -151,15 +151,15 @@ static void the_last_of_each_node_are_kept(void **state)
 	(void)state;
 	(void)past_resolved(&p, (struct resolved){ plan.active[2], true }, 2000);
 	for (uint64_t boot_id = 1; boot_id <= 1000; boot_id++)
-		(void)past_resolved(&p, (struct resolved){ { 1, boot_id }, false }, 2000);
+		(void)past_resolved(&p, (struct resolved){ { { 1 }, boot_id }, false }, 2000);
 	assert_int_equal(p.resolved_n, 9);
-	assert_int_equal(p.resolved[0].inc.pnn, 2);
+	assert_int_equal(p.resolved[0].inc.pnn.v, 2);
 	assert_int_equal(p.resolved[1].inc.boot_id, 993);
 	assert_int_equal(p.resolved[8].inc.boot_id, 1000);
 	for (uint32_t pnn = 3; pnn < CORE_MAX_NODES; pnn++)
-		(void)past_resolved(&p, (struct resolved){ { pnn, 1 }, false }, 2000);
+		(void)past_resolved(&p, (struct resolved){ { { pnn }, 1 }, false }, 2000);
 	assert_int_equal(p.resolved_n, PAST_RESOLVED_MAX);
-	assert_int_equal(p.resolved[PAST_RESOLVED_MAX - 1].inc.pnn, CORE_MAX_NODES - 1);
+	assert_int_equal(p.resolved[PAST_RESOLVED_MAX - 1].inc.pnn.v, CORE_MAX_NODES - 1);
 }
 
 static void stays_for_the_others_after_a_clean_stop(void **state)

@@ -59,7 +59,7 @@ static void what_is_written_is_read(void **state)
 		p.n = n;
 		p.is_outside = n == 512;
 		for (size_t i = 0; i < n; i++) {
-			p.active[i].pnn = (uint32_t)i;
+			p.active[i].pnn = pnn_of((uint32_t)i);
 			p.active[i].boot_id = UINT64_MAX - i * 7919;
 			p.is_over[i] = i % 3 == 0;
 		}
@@ -74,7 +74,7 @@ static void what_is_written_is_read(void **state)
 static void one_node_may_be_there_twice(void **state)
 {
 	(void)state;
-	p = (struct persist){ .generation = 3, .n = 2, .active = { { 1, 5 }, { 1, 6 } } };
+	p = (struct persist){ .generation = 3, .n = 2, .active = { { { 1 }, 5 }, { { 1 }, 6 } } };
 	assert_int_equal(persist_write(dir, &p), 0);
 	assert_int_equal(read_it(), 0);
 	assert_memory_equal(&p, &q, sizeof(p));
@@ -112,7 +112,7 @@ static void every_damaged_byte_is_noticed(void **state)
 	p = (struct persist){ .generation = 17,
 			      .is_outside = true,
 			      .n = 2,
-			      .active = { { 0, 0x1234 }, { 5, 99 } },
+			      .active = { { { 0 }, 0x1234 }, { { 5 }, 99 } },
 			      .is_over = { false, true } };
 	assert_int_equal(persist_write(dir, &p), 0);
 	len = file_get(text, sizeof(text));

@@ -29,7 +29,7 @@ static int say(struct core *c, const struct packet *p)
 	writer_u32(&w, p->type);
 	writer_u32(&w, core_generation(c));
 	writer_u32(&w, 0);
-	writer_u64(&w, core_peer_received(c, 1) + 1);
+	writer_u64(&w, core_peer_received(c, pnn_of(1)) + 1);
 	writer_u64(&w, 0);
 	writer_u32(&w, p->db_id);
 	if (p->type == PACKET_DONE) {
@@ -52,7 +52,7 @@ static int say(struct core *c, const struct packet *p)
 	}
 	len = (uint32_t)w.len;
 	memcpy(buf, &len, sizeof(len));
-	return core_peer_input(c, 1, slice_of(buf, w.len));
+	return core_peer_input(c, pnn_of(1), slice_of(buf, w.len));
 }
 
 /* What the peer was sent since the last time: the last packet of this type; type 0: none */
@@ -61,7 +61,7 @@ static struct packet heard(struct core *c, uint8_t type)
 	static uint8_t out[65536];
 	struct packet found = { 0 }, p;
 	struct slice run[2];
-	size_t n = core_peer_output(c, 1, run), len = 0;
+	size_t n = core_peer_output(c, pnn_of(1), run), len = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		assert_true(len + run[i].len <= sizeof(out));
@@ -76,7 +76,7 @@ static struct packet heard(struct core *c, uint8_t type)
 		if (p.type == type)
 			found = p;
 	}
-	core_peer_sent(c, 1, len);
+	core_peer_sent(c, pnn_of(1), len);
 	return found;
 }
 
@@ -88,7 +88,7 @@ static struct core *begin(struct world *w)
 	assert_int_equal(say(c, &(struct packet){ .type = PACKET_DONE }), CORE_TAKEN);
 	assert_false(c->is_recovering);
 	w->has_record = true;
-	w->header = (struct record_header){ .rsn = RSN, .dmaster = 0, .flags = OWN_FLAGS };
+	w->header = (struct record_header){ .rsn = RSN, .dmaster = { 0 }, .flags = OWN_FLAGS };
 	memcpy(w->record, "whole", 5);
 	w->record_len = 5;
 	return c;
@@ -96,7 +96,7 @@ static struct core *begin(struct world *w)
 
 static int push(struct core *c, uint64_t rsn, const char *body)
 {
-	struct record_header h = { .rsn = rsn, .dmaster = 0, .flags = 0x41 };
+	struct record_header h = { .rsn = rsn, .dmaster = { 0 }, .flags = 0x41 };
 
 	return core_push(c, a_id(), KEY, &h, slice_of(body, strlen(body)));
 }
@@ -146,10 +146,10 @@ static void test_owner(void **state)
 	assert_true(slice_equal(newer.data, slice_of("newer", 5)));
 	assert_true(newer.ticket != p.ticket);
 	peer_has(c, p.ticket);
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	peer_has(c, newer.ticket);
 	assert_int_equal(heard(c, PACKET_GRANT).type, PACKET_GRANT);
-	assert_int_equal(w.header.dmaster, 1);
+	assert_int_equal(w.header.dmaster.v, 1);
 	assert_int_equal(c->records->keys.n, 0);
 	assert_null(LIST_FIRST(&c->records->pushes));
 	/* it is another node's now */
@@ -175,7 +175,7 @@ static void test_answered_when_all_have_it(void **state)
 	core_client_gone(c, 2);
 	core_push_waits(c, 1, &who);
 	assert_int_equal(who.node_n, 1);
-	assert_int_equal(who.node[0], 1);
+	assert_int_equal(who.node[0].v, 1);
 	assert_int_equal(w.pushed, 0);
 	peer_has(c, p.ticket);
 	assert_int_equal(w.pushed, 1);
@@ -222,7 +222,7 @@ static void test_written_again(void **state)
 	assert_true(slice_equal(p.data, slice_of("first", 5)));
 	peer_asks(c);
 	peer_has(c, p.ticket);
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	p = heard(c, PACKET_PUSH);
 	assert_true(slice_equal(p.data, slice_of("whole", 5)));
 	peer_has(c, p.ticket);
@@ -373,7 +373,7 @@ static void test_before_giving(void **state)
 	p = heard(c, PACKET_PUSH);
 	assert_int_equal(p.rsn, RSN);
 	assert_int_equal(p.flags, OWN_FLAGS);
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	peer_has(c, p.ticket);
 	p = heard(c, PACKET_GRANT);
 	assert_int_equal(p.type, PACKET_GRANT);
@@ -411,13 +411,13 @@ static void test_copy(void **state)
 
 		w.has_record = cases[i].has_record;
 		w.header =
-		    (struct record_header){ .rsn = cases[i].rsn, .dmaster = cases[i].dmaster };
+		    (struct record_header){ .rsn = cases[i].rsn, .dmaster = { cases[i].dmaster } };
 		w.record_len = 5;
 		assert_int_equal(say(c, &p), CORE_TAKEN);
 		assert_int_equal(w.record_len, cases[i].is_stored ? 6 : 5);
 		if (cases[i].is_stored) {
 			assert_int_equal(w.header.rsn, RSN);
-			assert_int_equal(w.header.dmaster, 1);
+			assert_int_equal(w.header.dmaster.v, 1);
 			assert_int_equal(w.header.flags, 0x81 | RECORD_MIGRATED_WITH_DATA);
 		}
 		assert_int_equal(heard(c, PACKET_PUSHED).ticket, 100 + i);
@@ -463,8 +463,8 @@ static void test_ends(void **state)
 {
 	struct world w;
 	struct core *c = begin(&w);
-	struct core_member self = { .pnn = 0, .pid = 1 };
-	struct record_header h = { .rsn = RSN, .dmaster = 1 };
+	struct core_member self = { .pnn = { 0 }, .pid = 1 };
+	struct record_header h = { .rsn = RSN, .dmaster = { 1 } };
 
 	(void)state;
 	assert_int_equal(core_push(c, 1, KEY, &h, KEY), -ENOENT);
@@ -478,8 +478,8 @@ static void test_ends(void **state)
 	core_key_unlocked(c, a_id(), KEY);
 	assert_int_equal(heard(c, PACKET_PUSH).type, PACKET_PUSH);
 	core_membership(c, &self, 1, ring);
-	core_left(c, (struct incarnation){ 1, PEER_BOOT });
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+	core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	assert_non_null(LIST_FIRST(&c->records->pushes));
 	plan_in(&w, 1);
 	assert_null(LIST_FIRST(&c->records->pushes)); /* nobody else is there */

@@ -22,14 +22,14 @@ static void op_resolved(void *world, struct incarnation inc, bool is_left)
 {
 	(void)world, (void)inc, (void)is_left;
 }
-static void op_supervisor(void *world, uint32_t pnn, bool is_present, bool has_told)
+static void op_supervisor(void *world, struct pnn pnn, bool is_present, bool has_told)
 {
 	(void)world, (void)pnn, (void)is_present, (void)has_told;
 }
 static const struct roster_ops ops = { op_multicast, op_started, op_resolved, op_supervisor };
 
-static const uint32_t three[] = { 0, 1, 2 };
-static const struct incarnation list[] = { { 0, 100 }, { 1, 101 }, { 2, 102 } };
+static const struct pnn three[] = { { 0 }, { 1 }, { 2 } };
+static const struct incarnation list[] = { { { 0 }, 100 }, { { 1 }, 101 }, { { 2 }, 102 } };
 
 /* What the supervisor of list[who] says when it runs that, and knows those behind it */
 static void tells(uint32_t who, size_t others)
@@ -40,16 +40,16 @@ static void tells(uint32_t who, size_t others)
 	writer_u32(&w, 1);
 	writer_u32(&w, (uint32_t)(1 + others));
 	for (size_t i = who; i <= who + others; i++) {
-		writer_u32(&w, i < 3 ? list[i].pnn : 3);
+		writer_u32(&w, (i < 3 ? list[i].pnn : pnn_of(3)).v);
 		writer_u64(&w, i < 3 ? list[i].boot_id : 103);
 	}
-	assert_int_equal(roster_message(&r, who, slice_of(w.p, w.len)), 0);
+	assert_int_equal(roster_message(&r, pnn_of(who), slice_of(w.p, w.len)), 0);
 }
 
 static int set_up(void **state)
 {
 	(void)state;
-	roster_init(&r, 0, 1, &ops, NULL);
+	roster_init(&r, pnn_of(0), 1, &ops, NULL);
 	roster_ring(&r, three, 3);
 	roster_group(&r, three, 3);
 	roster_engine(&r, 100);
@@ -90,7 +90,7 @@ static void not_who_has_told_nothing(void **state)
 /* The supervisor of node 2 knows of one that the list has not */
 static void nobody_while_the_list_is_short(void **state)
 {
-	struct incarnation stranger = { 3, 103 };
+	struct incarnation stranger = { { 3 }, 103 };
 	bool is_over[3] = { false };
 
 	(void)state;
@@ -105,18 +105,18 @@ static void nobody_while_the_list_is_short(void **state)
 static void waits_for_those_who_are_here(void **state)
 {
 	(void)state;
-	roster_leave(&r, 1);
+	roster_leave(&r, pnn_of(1));
 	roster_group(&r, three, 1);
 	assert_false(roster_awaits(&r, list, 3));
 	assert_int_equal(r.n, 1); /* node 2 is lost, node 1 is not */
-	assert_int_equal(r.inc[0].pnn, 2);
+	assert_int_equal(r.inc[0].pnn.v, 2);
 }
 
 /* A supervisor that left and came back may die */
 static void leaves_once(void **state)
 {
 	(void)state;
-	roster_leave(&r, 1);
+	roster_leave(&r, pnn_of(1));
 	roster_group(&r, three, 3);
 	roster_group(&r, three, 1);
 	assert_int_equal(r.n, 2);
@@ -128,7 +128,7 @@ static void a_mark_counts_in_sight(void **state)
 	assert_true(roster_is_in_sight(&r, list[2]));
 	roster_ring(&r, three, 2);
 	assert_false(roster_is_in_sight(&r, list[2]));
-	assert_false(roster_is_in_sight(&r, (struct incarnation){ CORE_MAX_NODES, 1 }));
+	assert_false(roster_is_in_sight(&r, (struct incarnation){ { CORE_MAX_NODES }, 1 }));
 }
 
 int main(void)

@@ -23,24 +23,24 @@ static void test_session_resumes(void **state)
 	core_message(c, 1, 7, slice_of("one", 3));
 	core_message(c, 1, 7, slice_of("two", 3));
 	len = peer_output(c, first, sizeof(first));
-	core_peer_sent(c, 1, len - 5); /* the last packet is cut in two */
-	core_peer_down(c, 1);
+	core_peer_sent(c, pnn_of(1), len - 5); /* the last packet is cut in two */
+	core_peer_down(c, pnn_of(1));
 	assert_int_equal(peer_output(c, again, sizeof(again)), 0);
 	/* the peer took nothing: all comes again, from a packet's start */
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), 0);
 	assert_int_equal(peer_output(c, again, sizeof(again)), len);
 	assert_memory_equal(first, again, len);
 	/* it took the first one: the rest comes */
-	core_peer_down(c, 1);
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 1), 0);
+	core_peer_down(c, pnn_of(1));
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 1), 0);
 	rest = peer_output(c, again, sizeof(again));
 	assert_true(rest < len);
 	assert_memory_equal(first + (len - rest), again, rest);
 	/* it claims what was never sent, or forgets what it had; or it is another run */
-	core_peer_down(c, 1);
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 1000), -EPROTO);
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), -EPROTO);
-	assert_int_equal(core_peer_up(c, 1, 78, 1), -ESTALE);
+	core_peer_down(c, pnn_of(1));
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 1000), -EPROTO);
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), -EPROTO);
+	assert_int_equal(core_peer_up(c, pnn_of(1), 78, 1), -ESTALE);
 	core_free(c);
 }
 
@@ -55,15 +55,15 @@ static void test_session_one_way(void **state)
 	size_t len = peer_output(c, buf, sizeof(buf));
 
 	(void)state;
-	core_peer_sent(c, 1, len);
-	core_peer_down(c, 1);
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, s->next_seq - 1), 0);
+	core_peer_sent(c, pnn_of(1), len);
+	core_peer_down(c, pnn_of(1));
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, s->next_seq - 1), 0);
 	for (int i = 0; i < 10000; i++) {
-		packet_send(c, 1, &ack);
+		packet_send(c, pnn_of(1), &ack);
 		len = peer_output(c, buf, sizeof(buf));
 		assert_int_equal(len, 32);
-		core_peer_sent(c, 1, len - 5); /* in two pieces */
-		core_peer_sent(c, 1, 5);
+		core_peer_sent(c, pnn_of(1), len - 5); /* in two pieces */
+		core_peer_sent(c, pnn_of(1), 5);
 	}
 	assert_int_equal(s->end - s->acked, 0);
 	core_free(c);
@@ -75,20 +75,20 @@ static void test_session_of_joiner(void **state)
 {
 	struct world w;
 	struct core *c = node_alone(&w);
-	struct core_member self = { .pnn = 0, .pid = 1 };
+	struct core_member self = { .pnn = { 0 }, .pid = 1 };
 	uint8_t buf[65536];
 
 	(void)state;
 	peer_joins(&w, REASON_TOPOLOGY);
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), 0);
 	core_message(c, 1, 7, slice_of("one", 3));
-	core_peer_sent(c, 1, peer_output(c, buf, sizeof(buf)));
-	core_peer_down(c, 1);
+	core_peer_sent(c, pnn_of(1), peer_output(c, buf, sizeof(buf)));
+	core_peer_down(c, pnn_of(1));
 	core_membership(c, &self, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len)); /* STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* STATE */
 	plan_in(&w, 1);
 	peer_joins(&w, REASON_NONE);
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 1), 0);
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 1), 0);
 	core_free(c);
 }
 
@@ -122,8 +122,8 @@ static void test_sweep_waits_for_peer(void **state)
 	assert_false(core_sweep_is_ahead(c));
 	c->node[1]->is_connected = true;
 	/* written is not taken */
-	while (core_peer_output(c, 1, run) > 0)
-		core_peer_sent(c, 1, run[0].len);
+	while (core_peer_output(c, pnn_of(1), run) > 0)
+		core_peer_sent(c, pnn_of(1), run[0].len);
 	assert_true(core_sweep_is_ahead(c));
 	p = writer_of(buf, sizeof(buf));
 	writer_u32(&p, 0);
@@ -154,7 +154,7 @@ static void test_duplicates_and_gaps(void **state)
 	assert_int_equal(w.messages, 1);
 	buf[16] = 3;
 	assert_int_equal(peer_input(c, &p), -EBADMSG); /* 2 is missing */
-	assert_int_equal(core_peer_received(c, 1), 1);
+	assert_int_equal(core_peer_received(c, pnn_of(1)), 1);
 	core_free(c);
 }
 
@@ -183,7 +183,7 @@ static void test_generations(void **state)
 		assert_int_equal(w.has_record, i == 2);
 	}
 	assert_int_equal(w.header.rsn, 9);
-	assert_int_equal(w.header.dmaster, 0);
+	assert_int_equal(w.header.dmaster.v, 0);
 	/* of a database that is not attached here yet: held */
 	p = peer_packet(buf, sizeof(buf), PACKET_LOCATION, s.generation, 3);
 	writer_u32(&p, call.db_id + 1);
@@ -204,18 +204,18 @@ static void test_forward_is_congested(void **state)
 	struct slice run[2];
 
 	(void)state;
-	assert_int_equal(core_forward(c, 2, slice_of(data, 1)), -EHOSTUNREACH);
-	assert_false(core_is_peer_congested(c, 1));
-	assert_false(core_is_peer_congested(c, CORE_MAX_NODES));
-	while (n < 64 && core_forward(c, 1, slice_of(data, sizeof(data))) == 0)
+	assert_int_equal(core_forward(c, pnn_of(2), slice_of(data, 1)), -EHOSTUNREACH);
+	assert_false(core_is_peer_congested(c, pnn_of(1)));
+	assert_false(core_is_peer_congested(c, pnn_of(CORE_MAX_NODES)));
+	while (n < 64 && core_forward(c, pnn_of(1), slice_of(data, sizeof(data))) == 0)
 		n++;
 	assert_in_range(n, 1, 16);
-	assert_true(core_is_peer_congested(c, 1));
-	assert_int_equal(core_peer_up(c, 1, PEER_BOOT, 0), 0);
-	while (core_peer_output(c, 1, run) > 0)
-		core_peer_sent(c, 1, run[0].len);
-	assert_false(core_is_peer_congested(c, 1));
-	assert_int_equal(core_forward(c, 1, slice_of(data, 1)), 0);
+	assert_true(core_is_peer_congested(c, pnn_of(1)));
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, 0), 0);
+	while (core_peer_output(c, pnn_of(1), run) > 0)
+		core_peer_sent(c, pnn_of(1), run[0].len);
+	assert_false(core_is_peer_congested(c, pnn_of(1)));
+	assert_int_equal(core_forward(c, pnn_of(1), slice_of(data, 1)), 0);
 	core_free(c);
 }
 
@@ -231,7 +231,7 @@ static void test_hostile_peer(void **state)
 	core_status(c, &s);
 	for (unsigned int i = 0; i < 50000 && w.retired == 0; i++) {
 		struct writer p = peer_packet(buf, sizeof(buf), (uint8_t)(i % (PACKET_TYPES + 2)),
-					      s.generation, core_peer_received(c, 1) + 1);
+					      s.generation, core_peer_received(c, pnn_of(1)) + 1);
 		size_t len = (seed >> 10) % 200;
 
 		for (size_t k = 0; k < len; k++) {

@@ -21,7 +21,7 @@ struct slots {
 static const uint16_t *slots_of(struct slots *s, const uint32_t *pnn, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		s->active[i].pnn = pnn[i];
+		s->active[i].pnn = pnn_of(pnn[i]);
 	s->c.membership = &s->membership;
 	s->c.active = (struct generation){ .inc = s->active, .n = n };
 	slot_assign(&s->c);
@@ -137,7 +137,7 @@ static void test_keys(void **state)
 		char key[32];
 		size_t len = (size_t)snprintf(key, sizeof(key), "key-%u", i);
 
-		had[slot_lmaster(&s.c, core_hash(1, slice_of(key, len)))]++;
+		had[slot_lmaster(&s.c, core_hash(1, slice_of(key, len))).v]++;
 	}
 	for (size_t i = 0; i < 3; i++)
 		assert_in_range(had[i], KEYS / 3 * 4 / 5, KEYS / 3 * 6 / 5);

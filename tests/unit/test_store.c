@@ -84,7 +84,7 @@ static uint32_t seqnum_of(struct world *w)
 static void seqnum_put(struct engine *e, uint32_t db_id)
 {
 	static uint64_t rsn; /* libtdb does not write what is there already */
-	const struct record_header h = { .rsn = ++rsn, .dmaster = 2 };
+	const struct record_header h = { .rsn = ++rsn, .dmaster = { 2 } };
 
 	assert_int_equal(store_lock(e, db_id, KEY), 0);
 	assert_int_equal(store_put(e, db_id, KEY, &h, slice_of("value", 5)), 0);
@@ -131,7 +131,9 @@ static void test_records(void **state)
 	};
 	struct world *w = *state;
 	struct engine *e = &w->engine;
-	struct record_header h = { .rsn = 0x0102030405060708, .dmaster = 2, .flags = 0x01010000 },
+	struct record_header h = { .rsn = 0x0102030405060708,
+				   .dmaster = { 2 },
+				   .flags = 0x01010000 },
 			     g;
 	uint8_t *large = malloc(3 << 20), raw[64];
 	struct slice body;
@@ -142,7 +144,7 @@ static void test_records(void **state)
 	assert_int_equal(store_put(e, DB, KEY, &h, slice_of("body", 4)), 0);
 	assert_int_equal(store_get(e, DB, KEY, &g, &body), 0);
 	assert_int_equal(g.rsn, h.rsn);
-	assert_int_equal(g.dmaster, h.dmaster);
+	assert_int_equal(g.dmaster.v, h.dmaster.v);
 	assert_int_equal(g.flags, h.flags);
 	assert_true(slice_equal(body, slice_of("body", 4)));
 	store_unlock(e, DB, KEY);

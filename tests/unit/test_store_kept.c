@@ -207,7 +207,7 @@ static void test_full(void **state)
 {
 	struct core_history past = past_make(1, 1);
 	struct world *w = *state;
-	struct record_header h = { .rsn = 1, .dmaster = 2 };
+	struct record_header h = { .rsn = 1, .dmaster = { 2 } };
 	static uint8_t much[1U << 20];
 	char other[128];
 

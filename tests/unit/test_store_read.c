@@ -25,7 +25,7 @@ static void records_make(struct engine *e)
 {
 	for (uint32_t i = 0; i < RECORDS; i++) {
 		struct slice key = slice_of(&i, sizeof(i));
-		struct record_header h = { .rsn = i, .dmaster = 5 };
+		struct record_header h = { .rsn = i, .dmaster = { 5 } };
 
 		assert_int_equal(store_lock(e, DB, key), 0);
 		assert_int_equal(store_put(e, DB, key, &h, slice_of("body", i % 5)), 0);
@@ -155,7 +155,7 @@ static void read_start(struct world *w, uint32_t chain, uint32_t dmaster, bool w
 	struct core_traverse_read r = { .cookie = ++w->core.cookie,
 					.db_id = DB,
 					.chain = chain,
-					.dmaster = dmaster,
+					.dmaster = { dmaster },
 					.with_empty = with_empty };
 
 	w->core.read_ends = 0;
@@ -187,7 +187,7 @@ static void read_fill(struct world *w)
 	assert_non_null(body);
 	for (uint32_t i = 0; i < READ_RECORDS; i++) {
 		struct slice key = slice_of(&i, sizeof(i));
-		struct record_header h = { .rsn = i, .dmaster = i % 2 ? 5 : 2 };
+		struct record_header h = { .rsn = i, .dmaster = { i % 2 ? 5 : 2 } };
 		size_t len = i == BIG ? BIG_BYTES : i;
 
 		memset(body, (int)(i & 0xFF), len);
@@ -230,7 +230,7 @@ static void test_read_empty(void **state)
 		struct core_traverse_read r = { .cookie = ++w->core.cookie,
 						.db_id = DB,
 						.chain = chain,
-						.dmaster = CORE_UNKNOWN_PNN,
+						.dmaster = PNN_UNKNOWN,
 						.with_empty = true,
 						.only_empty = true,
 						.chains = 100 };
@@ -252,7 +252,7 @@ static struct core_traverse_read read_of(struct world *w, uint32_t chain, uint32
 					    .db_id = DB,
 					    .chain = chain,
 					    .chains = chains,
-					    .dmaster = CORE_UNKNOWN_PNN };
+					    .dmaster = PNN_UNKNOWN };
 }
 
 /* A client has a chain: what is read of this database waits for it, but not of another */
@@ -260,7 +260,7 @@ static void test_read_busy(void **state)
 {
 	struct world *w = *state;
 	struct engine *e = &w->engine;
-	struct core_traverse_read other = { .db_id = DB + 1, .dmaster = 2 };
+	struct core_traverse_read other = { .db_id = DB + 1, .dmaster = { 2 } };
 	struct client c = client_hold(w);
 
 	assert_int_equal(store_db_open(e, DB + 1, "other.tdb", 0), 0);

@@ -66,7 +66,7 @@ static void fake_announce(void *w, struct incarnation inc, bool is_left)
 {
 	struct fake *f = w;
 
-	assert_int_equal(inc.pnn, 3);
+	assert_int_equal(inc.pnn.v, 3);
 	snprintf(f->said + strlen(f->said), sizeof(f->said) - strlen(f->said), "%llu ",
 		 (unsigned long long)inc.boot_id);
 	note(w, is_left ? "L" : "V");
@@ -106,7 +106,7 @@ static const struct supervise_ops fake_ops = {
 static void begin(struct fake *f)
 {
 	const struct supervise_config config = {
-		.pnn = 3,
+		.pnn = { 3 },
 		.drain_timeout_ms = 7000,
 		.stop_timeout_ms = 5000,
 		.retire_timeout_ms = 3000,

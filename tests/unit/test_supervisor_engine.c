@@ -51,7 +51,7 @@ static int set_up(void **state)
 	s.engine.fd = fds[0];
 	engine_fd = fds[1];
 	first_alive = 0;
-	past_init(&s.past, 0, 1, 0, NULL, NULL);
+	past_init(&s.past, pnn_of(0), 1, 0, NULL, NULL);
 	return 0;
 }
 
@@ -143,12 +143,12 @@ static void nodes_of_a_plan_are_checked(void **state)
 	assert_non_null(disk);
 	assert_int_equal(disk->n, 1);
 	assert_true(disk->is_outside);
-	assert_int_equal(disk->active[0].pnn, CORE_MAX_NODES - 1);
+	assert_int_equal(disk->active[0].pnn.v, CORE_MAX_NODES - 1);
 	past_written(&s.past, true);
 	persist_comes(CORE_MAX_NODES);
 	assert_int_equal(s.engine.fd, -1);
 	assert_null(past_write(&s.past, 0, false));
-	assert_int_equal(disk->active[0].pnn, CORE_MAX_NODES - 1);
+	assert_int_equal(disk->active[0].pnn.v, CORE_MAX_NODES - 1);
 }
 
 int main(void)

@@ -192,7 +192,7 @@ static void test_replaced(void **state)
 	old = t->peer[1]->link;
 	loop_del(w->loop, old->fd);
 	t->peer[1]->link = NULL;
-	core_peer_down(&w->node[0].core, 1);
+	core_peer_down(&w->node[0].core, pnn_of(1));
 	tell(w, 0, NULL);
 	tell(w, 0, &w->node[1].self);
 	assert_true(run_for(w, twice_up, WAIT_MS));
@@ -366,7 +366,7 @@ static void test_earlier_release(void **state)
 			assert_int_equal(link_of(w, old)->theirs.version, HANDSHAKE_PLAIN);
 		for (int i = 0; i < 2; i++) {
 			if (w->node[i].core.is_up)
-				core_peer_down(&w->node[i].core, (uint32_t)(1 - i));
+				core_peer_down(&w->node[i].core, pnn_of((uint32_t)(1 - i)));
 			tell(w, i, NULL);
 		}
 		assert_false(run_for(w, never, 20));
@@ -418,7 +418,7 @@ static void test_route_to_try(void **state)
 	struct cluster_node node = { .pnn = 1, .link = { "10.0.0.1", "10.0.1.1", "10.0.2.1" } };
 	struct cluster cluster = { .nodes = &node, .nodes_n = 1 };
 	struct engine e = { .cluster = &cluster };
-	struct core_peer peer = { .inc.pnn = 1, .address = "10.0.0.1", .follows_links = true };
+	struct core_peer peer = { .inc.pnn = { 1 }, .address = "10.0.0.1", .follows_links = true };
 
 	(void)state;
 	for (uint32_t tries = 0; tries < 6; tries++) {

@@ -294,7 +294,7 @@ static void test_late_introduction(void **state)
 		tell(w, 1 - first, &w->node[first].self);
 		assert_true(run_for(w, both_up, WAIT_MS));
 		for (int i = 0; i < 2; i++) {
-			core_peer_down(&w->node[i].core, (uint32_t)(1 - i));
+			core_peer_down(&w->node[i].core, pnn_of((uint32_t)(1 - i)));
 			tell(w, i, NULL);
 		}
 	}
@@ -308,7 +308,7 @@ static void test_lost_on_one_side(void **state)
 	introduce(w);
 	assert_true(run_for(w, both_up, WAIT_MS));
 	for (int i = 0; i < 2; i++) {
-		core_peer_down(&w->node[i].core, (uint32_t)(1 - i));
+		core_peer_down(&w->node[i].core, pnn_of((uint32_t)(1 - i)));
 		tell(w, i, NULL);
 		tell(w, i, &w->node[1 - i].self);
 		assert_true(run_for(w, both_up, WAIT_MS));

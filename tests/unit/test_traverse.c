@@ -65,7 +65,7 @@ static void test_alone(void **state)
 	assert_int_equal(w.reads, 1);
 	assert_int_equal(w.read[0].db_id, db_of(c));
 	assert_int_equal(w.read[0].chain, 0);
-	assert_int_equal(w.read[0].dmaster, 0);
+	assert_int_equal(w.read[0].dmaster.v, 0);
 	assert_true(w.read[0].with_empty);
 	entry_tell(c, w.read[0].cookie, "one");
 	assert_true(message_is_record(&w, "one"));
@@ -128,7 +128,7 @@ static void test_persistent(void **state)
 
 	(void)state;
 	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
-	core_multicast(c, 0, 1, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len));
 	assert_int_equal(core_db_info(c, 1, &info), 0);
 	t.db_id = info.db_id;
 	core_register(c, 1, 7);
@@ -136,7 +136,7 @@ static void test_persistent(void **state)
 	core_client_drained(c, 1);
 	assert_false(peer_gets(c, PACKET_TRAVERSE_ASK, &p));
 	assert_int_equal(w.reads, 1);
-	assert_int_equal(w.read[0].dmaster, CORE_UNKNOWN_PNN);
+	assert_int_equal(w.read[0].dmaster.v, CORE_UNKNOWN_PNN);
 	assert_true(w.read[0].with_empty);
 	core_traverse_read_end(c, w.read[0].cookie, CORE_CHAIN_END, 0);
 	assert_true(message_is_end(&w));
@@ -294,13 +294,13 @@ static void test_client_gone(void **state)
 /* node2 has left, in good order */
 static void peer_leaves(struct core *c, struct world *w)
 {
-	struct core_member self = { .pnn = 0, .pid = 1 };
+	struct core_member self = { .pnn = { 0 }, .pid = 1 };
 
-	core_left(c, (struct incarnation){ 1, PEER_BOOT });
+	core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
 	core_membership(c, &self, 1, ring);
-	core_multicast(c, 0, 1, slice_of(w->sent, w->sent_len)); /* STATE */
+	core_multicast(c, pnn_of(0), 1, slice_of(w->sent, w->sent_len)); /* STATE */
 	plan_in(w, 1);
-	assert_false(core_node_is_active(c, 1));
+	assert_false(core_node_is_active(c, pnn_of(1)));
 }
 
 static void test_node_leaves(void **state)
@@ -357,7 +357,7 @@ static void test_nodes_stay(void **state)
 	memcpy(s.theirs + 9 + 8 + 8 + 4, s.mine + 9 + 8 + 8 + 4, 4); /* it is active */
 	states_in(c, &s);
 	plan_in(&w, 1);
-	core_multicast(c, 1, 9, slice_of(w.sent, w.sent_len));
+	core_multicast(c, pnn_of(1), 9, slice_of(w.sent, w.sent_len));
 	assert_int_not_equal(core_generation(c), generation);
 	assert_true(peer_gets(c, PACKET_TRAVERSE_ASK, &again));
 	assert_int_equal(again.ticket, p.ticket);
@@ -428,7 +428,7 @@ static void test_patient_waits(void **state)
 	assert_int_equal(who.node_n, 0);
 	core_traverse_waits(c, begin_ms, waits_note, &who);
 	assert_int_equal(who.node_n, 1);
-	assert_int_equal(who.node[0], 1);
+	assert_int_equal(who.node[0].v, 1);
 	peer_sends_u32_u8(c, PACKET_TRAVERSE_END, p.ticket, p.round, CORE_CHAIN_END, 0);
 	assert_int_equal(w.messages, 0);
 	assert_int_equal(w.reads, 1);
@@ -498,7 +498,7 @@ static void test_reads_for_peer(void **state)
 	peer_sends_u32_u8(c, PACKET_TRAVERSE_ASK, 3, 8, 40, 0);
 	assert_int_equal(w.reads, 1);
 	assert_int_equal(w.read[0].chain, 40);
-	assert_int_equal(w.read[0].dmaster, 0);
+	assert_int_equal(w.read[0].dmaster.v, 0);
 	assert_false(w.read[0].with_empty);
 	entry_tell(c, w.read[0].cookie, "ours");
 	assert_true(peer_gets(c, PACKET_TRAVERSE_RECORDS, &p));
@@ -513,7 +513,7 @@ static void test_reads_for_peer(void **state)
 	assert_int_equal(p.is_failed, 1);
 	/* cancelled, and asked for anew while it is read */
 	peer_sends_u32_u8(c, PACKET_TRAVERSE_ASK, 3, 9, 77, TRAVERSE_ANY_OWNER);
-	assert_int_equal(w.read[1].dmaster, CORE_UNKNOWN_PNN);
+	assert_int_equal(w.read[1].dmaster.v, CORE_UNKNOWN_PNN);
 	peer_sends_u32_u8(c, PACKET_TRAVERSE_ASK, 3, 10, 77, 0);
 	assert_int_equal(w.cancels, 1);
 	uint8_t buf[128];

@@ -189,7 +189,7 @@ static void peer_say(struct peer *p, uint8_t type, void (*fields)(struct writer 
 		fields(&w, arg);
 	len = (uint32_t)w.len;
 	memcpy(buf, &len, sizeof(len));
-	assert_int_equal(core_peer_input(p->c, 1, slice_of(buf, w.len)), CORE_TAKEN);
+	assert_int_equal(core_peer_input(p->c, pnn_of(1), slice_of(buf, w.len)), CORE_TAKEN);
 }
 
 /* The next packet of this type that the peer was sent; false: none */
@@ -201,13 +201,13 @@ static bool peer_hears(struct peer *p, uint8_t type, struct packet *found)
 		uint32_t size;
 
 		if (p->at == p->len) {
-			if (core_peer_output(p->c, 1, run) == 0)
+			if (core_peer_output(p->c, pnn_of(1), run) == 0)
 				return false;
 			assert_true(run[0].len <= sizeof(p->out));
 			memcpy(p->out, run[0].p, run[0].len);
 			p->len = run[0].len;
 			p->at = 0;
-			core_peer_sent(p->c, 1, p->len);
+			core_peer_sent(p->c, pnn_of(1), p->len);
 		}
 		memcpy(&size, p->out + p->at, sizeof(size));
 		assert_int_equal(packet_decode(slice_of(p->out + p->at, size), found), 0);
@@ -236,7 +236,7 @@ static struct peer *peer_begin(void)
 
 		snprintf(key, sizeof(key), "key%u", i);
 		call = call_of(p.c, key);
-		lmaster = core_lmaster(p.c, call.db_id, call.key);
+		lmaster = core_lmaster(p.c, call.db_id, call.key).v;
 		memcpy(name[lmaster], key, sizeof(key));
 		has[lmaster] = true;
 	}
@@ -394,7 +394,7 @@ static void test_other_lmaster(void **state)
 	time_goes(&p->w, DELAY_MS);
 	assert_true(peer_hears(p, PACKET_RETURN, &home));
 	assert_int_equal(entry_of(&home).rsn, 51);
-	assert_int_equal(p->w.header.dmaster, 1);
+	assert_int_equal(p->w.header.dmaster.v, 1);
 	g.rsn = 50; /* an older one than the copy */
 	peer_say(p, PACKET_DELETE, entry_fields, &g);
 	assert_true(p->w.has_record);
@@ -423,7 +423,7 @@ static void test_unreadable_copy(void **state)
 
 	(void)state;
 	p->w.has_record = true;
-	p->w.header = (struct record_header){ .rsn = 20, .dmaster = 1 };
+	p->w.header = (struct record_header){ .rsn = 20, .dmaster = { 1 } };
 	p->w.record_len = 3;
 	p->w.is_unreadable = true;
 	peer_say(p, PACKET_ERASE, erase_fields, &g);
@@ -450,7 +450,7 @@ static void test_sole(void **state)
 			      .key = p->mine.key };
 
 	(void)state;
-	location_request(p->c, 0, &ask);
+	location_request(p->c, pnn_of(0), &ask);
 	assert_true(peer_hears(p, PACKET_ADOPT, &made));
 	assert_true(made.is_new);
 	g.rsn = made.rsn + 1;

@@ -22,22 +22,22 @@ void engine_after_event(struct engine *e)
 	e->is_flushing = false;
 }
 
-int core_peer_up(struct core *c, uint32_t pnn, uint64_t boot_id, uint64_t peer_received)
+int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer_received)
 {
-	assert_int_equal(pnn, c->peer);
+	assert_int_equal(pnn.v, c->peer);
 	assert_false(c->is_up);
 	if (boot_id != c->expected_boot_id)
 		return -ESTALE;
 	c->is_up = true;
 	c->ups++;
 	c->peer_received = peer_received;
-	c->engine->transport_ops->peer_wake(c->engine, pnn);
+	c->engine->transport_ops->peer_wake(c->engine, pnn.v);
 	return 0;
 }
 
-void core_peer_down(struct core *c, uint32_t pnn)
+void core_peer_down(struct core *c, struct pnn pnn)
 {
-	assert_int_equal(pnn, c->peer);
+	assert_int_equal(pnn.v, c->peer);
 	if (!c->is_up)
 		return;
 	c->is_up = false;
@@ -45,9 +45,9 @@ void core_peer_down(struct core *c, uint32_t pnn)
 	c->out_sent = 0;
 }
 
-uint64_t core_peer_received(const struct core *c, uint32_t pnn)
+uint64_t core_peer_received(const struct core *c, struct pnn pnn)
 {
-	assert_int_equal(pnn, c->peer);
+	assert_int_equal(pnn.v, c->peer);
 	assert_false(c->is_up);
 	return c->own_received;
 }
@@ -61,11 +61,11 @@ static size_t packet_length(uint32_t i)
 	return CORE_PACKET_HEADER + (i * 37) % 900;
 }
 
-int core_peer_input(struct core *c, uint32_t pnn, struct slice packet)
+int core_peer_input(struct core *c, struct pnn pnn, struct slice packet)
 {
 	uint32_t len, number;
 
-	assert_int_equal(pnn, c->peer);
+	assert_int_equal(pnn.v, c->peer);
 	assert_true(c->is_up);
 	if (c->is_refusing)
 		return -EBADMSG;
@@ -86,11 +86,11 @@ int core_peer_input(struct core *c, uint32_t pnn, struct slice packet)
 	return CORE_TAKEN;
 }
 
-size_t core_peer_output(struct core *c, uint32_t pnn, struct slice run[2])
+size_t core_peer_output(struct core *c, struct pnn pnn, struct slice run[2])
 {
 	size_t left = c->out_len - c->out_sent, half = left / 2;
 
-	assert_int_equal(pnn, c->peer);
+	assert_int_equal(pnn.v, c->peer);
 	assert_true(c->is_up);
 	if (left == 0)
 		return 0;
@@ -99,9 +99,9 @@ size_t core_peer_output(struct core *c, uint32_t pnn, struct slice run[2])
 	return half == 0 ? 1 : 2;
 }
 
-void core_peer_sent(struct core *c, uint32_t pnn, size_t len_bytes)
+void core_peer_sent(struct core *c, struct pnn pnn, size_t len_bytes)
 {
-	assert_int_equal(pnn, c->peer);
+	assert_int_equal(pnn.v, c->peer);
 	c->out_sent += len_bytes;
 	assert_true(c->out_sent <= c->out_len);
 }
@@ -175,7 +175,7 @@ int world_open(void **state, const struct transport_ops *ops, const bool encrypt
 	for (uint32_t i = 0; i < 2; i++) {
 		struct node *n = &w->node[i];
 		struct core_config config = {
-			.self = { .pnn = i, .boot_id = 100 + i },
+			.self = { .pnn = { i }, .boot_id = 100 + i },
 			.address = "127.0.0.1",
 			.port = free_port(),
 			.peer_timeout_ms = 2000,

@@ -24,7 +24,7 @@ uint32_t db_of(struct core *c)
 
 uint64_t number_of(struct core *c)
 {
-	return core_peer_received(c, 1) + 1;
+	return core_peer_received(c, pnn_of(1)) + 1;
 }
 
 struct writer packet_of(struct core *c, uint8_t *buf, size_t size, uint8_t type, uint64_t ticket,
@@ -50,7 +50,7 @@ void input(struct core *c, struct writer *w)
 	uint32_t len = (uint32_t)w->len;
 
 	memcpy(w->p, &len, sizeof(len));
-	assert_int_equal(core_peer_input(c, 1, slice_of(w->p, w->len)), CORE_TAKEN);
+	assert_int_equal(core_peer_input(c, pnn_of(1), slice_of(w->p, w->len)), CORE_TAKEN);
 }
 
 void peer_sends_u32_u8(struct core *c, uint8_t type, uint64_t ticket, uint32_t round,
@@ -84,7 +84,7 @@ bool peer_gets(struct core *c, uint8_t type, struct packet *p)
 	struct packet one;
 	uint32_t len;
 
-	if (core_peer_output(c, 1, run) == 0)
+	if (core_peer_output(c, pnn_of(1), run) == 0)
 		return false;
 	assert_true(run[0].len <= sizeof(out));
 	memcpy(out, run[0].p, run[0].len);
@@ -96,6 +96,6 @@ bool peer_gets(struct core *c, uint8_t type, struct packet *p)
 			is_found = true;
 		}
 	}
-	core_peer_sent(c, 1, run[0].len);
+	core_peer_sent(c, pnn_of(1), run[0].len);
 	return is_found;
 }

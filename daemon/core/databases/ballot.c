@@ -51,20 +51,18 @@ int ballot_begin(struct core *c, const struct question *q, struct ballot *b)
 
 enum ballot_result ballot_count(const struct core *c, struct ballot *b, const struct question *vote)
 {
-	uint32_t from = vote->from->pnn;
-	uint64_t bit = 1ULL << from % 64;
 	size_t planned_n;
 
-	if (!b->is_open || b->asker != vote->asker || b->number != vote->number ||
+	if (!b->is_open || !pnn_equal(b->asker, vote->asker) || b->number != vote->number ||
 	    !vote->from->is_planned || vote->generation != ballot_generation(c, &planned_n) ||
-	    (b->votes[from / 64] & bit) != 0)
+	    node_set_has(&b->votes, vote->from->pnn))
 		return BALLOT_GOES_ON;
 	if (!vote->is_yes) {
 		b->is_open = false;
 		return BALLOT_NO;
 	}
-	b->votes[from / 64] |= bit;
-	if (++b->votes_n < planned_n)
+	node_set_add(&b->votes, vote->from->pnn);
+	if (b->votes.n < planned_n)
 		return BALLOT_GOES_ON;
 	b->is_open = false;
 	return BALLOT_YES;
@@ -89,7 +87,7 @@ void ballot_vote(struct core *c, enum mcast_type type, uint32_t db_id, const str
 
 	writer_u32(&w, c->active.generation);
 	writer_u32(&w, db_id);
-	writer_u32(&w, b->asker);
+	writer_u32(&w, b->asker.v);
 	writer_u64(&w, b->number);
 	writer_u8(&w, is_yes);
 	writer_text(&w, why);
@@ -108,8 +106,8 @@ static int vote_read(struct cursor *s, struct question *q)
 {
 	uint8_t is_yes;
 
-	if (cursor_u32(s, &q->generation) || cursor_u32(s, &q->db_id) || cursor_u32(s, &q->asker) ||
-	    cursor_u64(s, &q->number) || cursor_u8(s, &is_yes) ||
+	if (cursor_u32(s, &q->generation) || cursor_u32(s, &q->db_id) ||
+	    cursor_u32(s, &q->asker.v) || cursor_u64(s, &q->number) || cursor_u8(s, &is_yes) ||
 	    cursor_text(s, q->why, sizeof(q->why)))
 		return -EBADMSG;
 	q->is_yes = is_yes != 0;

@@ -82,9 +82,7 @@ int db_learn(struct core *c, const char *name, uint32_t flags)
 	parts_db_opened(c, db);
 	core_log(c, CORE_LOG_INFO, "database attached | db=%s id=0x%08x flags=%u", name, id, flags);
 	/* packets for it may have come before the attach */
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
-		if (c->node[i] != NULL && c->node[i]->is_held)
-			c->ops->peer_resume(c->world, i);
+	peers_resume(c);
 	return 0;
 }
 
@@ -118,7 +116,7 @@ static int teller_order(const void *a, const void *b)
 
 	if (x->active_generation != y->active_generation)
 		return x->active_generation > y->active_generation ? -1 : 1;
-	return x->pnn < y->pnn ? -1 : 1;
+	return x->pnn.v < y->pnn.v ? -1 : 1;
 }
 
 static int db_told(struct core *c, struct member *m, const struct db_told *t)
@@ -142,10 +140,10 @@ static int db_told(struct core *c, struct member *m, const struct db_told *t)
 		core_log(
 		    c, CORE_LOG_ERROR,
 		    "a member has a database of another type than the cluster, and starts anew "
-		    "without it | db=%s flags=%u node=%s(%u) cluster_db=%s cluster_flags=%u "
-		    "told_by=%s(%u)",
-		    t->name, t->flags, node_name(c, m->pnn), m->pnn, db->told->name,
-		    db->told->flags, node_name(c, db->teller), db->teller);
+		    "without it | db=%s flags=%u node=%s cluster_db=%s cluster_flags=%u "
+		    "told_by=%s",
+		    t->name, t->flags, node_label(c, m->pnn).text, db->told->name, db->told->flags,
+		    node_label(c, db->teller).text);
 	}
 	return 0;
 }
@@ -257,7 +255,7 @@ int core_db_found(struct core *c, const char *name, uint32_t flags)
 	return c->is_retired || c->view->n > 0 ? -EBUSY : db_learn(c, name, flags);
 }
 
-uint32_t core_lmaster(const struct core *c, uint32_t db_id, struct slice key)
+struct pnn core_lmaster(const struct core *c, uint32_t db_id, struct slice key)
 {
-	return c->is_active ? slot_lmaster(c, core_hash(db_id, key)) : CORE_UNKNOWN_PNN;
+	return c->is_active ? slot_lmaster(c, core_hash(db_id, key)) : PNN_UNKNOWN;
 }

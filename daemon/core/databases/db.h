@@ -9,15 +9,15 @@
 
 struct ballot {
 	bool is_open;
-	uint32_t asker;
-	uint64_t number;		     /* the asker's, of this question */
-	uint64_t votes[CORE_MAX_NODES / 64]; /* who has said yes */
-	size_t votes_n;
+	struct pnn asker;
+	uint64_t number;       /* the asker's, of this question */
+	struct node_set votes; /* who has said yes */
 };
 /* A question, or a member's vote on it, as it was delivered */
 struct question {
 	const struct member *from;
-	uint32_t generation, db_id, asker;
+	uint32_t generation, db_id;
+	struct pnn asker;
 	uint64_t number;
 	bool is_yes;		  /* a vote's */
 	char why[CORE_NAME_SIZE]; /* ... if it is a no */
@@ -51,7 +51,7 @@ struct db {
 	bool is_swept;		   /* by this node, in this generation */
 	uint64_t copies_out, revokes;
 	const struct db_told *told; /* what counts of it; inside db_settle() only */
-	uint32_t teller;
+	struct pnn teller;
 };
 
 struct databases {
@@ -102,7 +102,7 @@ int ballot_in(struct core *c, struct member *from, uint8_t type, struct cursor *
 void detach_asked(struct core *c, const struct question *q);
 void detach_voted(struct core *c, const struct question *vote);
 /* An attach of it is delivered */
-void detach_attach_in(struct core *c, struct db *db, uint32_t from);
+void detach_attach_in(struct core *c, struct db *db, struct pnn from);
 void detach_forget(struct core *c); /* the view has changed */
 /* About a database that was detached in the packet's generation: what it says is over */
 bool detach_is_past(const struct core *c, const struct packet *p);

@@ -44,15 +44,15 @@ int core_detach(struct core *c, uint32_t db_id)
 	return -EINPROGRESS;
 }
 
-static void detach_told(struct core *c, uint32_t asker, uint32_t db_id, int status, uint32_t pnn,
-			const char *why)
+static void detach_told(struct core *c, struct pnn asker, uint32_t db_id, int status,
+			struct pnn pnn, const char *why)
 {
-	if (asker == c->self)
+	if (node_is_self(c, asker))
 		c->ops->detached(c->world, db_id, status, pnn, why);
 }
 
 /* It will not be */
-static void detach_end(struct core *c, struct db *db, int status, uint32_t pnn, const char *why)
+static void detach_end(struct core *c, struct db *db, int status, struct pnn pnn, const char *why)
 {
 	db->detach.is_open = false;
 	detach_told(c, db->detach.asker, db->db_id, status, pnn, why);
@@ -97,8 +97,8 @@ static void detach_close(struct core *c, struct db *db)
 	memmove(&c->databases->db[i], &c->databases->db[i + 1],
 		(c->databases->n - i - 1) * sizeof(c->databases->db[0]));
 	c->databases->n--;
-	core_log(c, CORE_LOG_NOTICE, "database detached | db=%s id=0x%08x asked_by=%s(%u)",
-		 db->name, db->db_id, node_name(c, db->detach.asker), db->detach.asker);
+	core_log(c, CORE_LOG_NOTICE, "database detached | db=%s id=0x%08x asked_by=%s", db->name,
+		 db->db_id, node_label(c, db->detach.asker).text);
 	free(db);
 }
 
@@ -117,7 +117,7 @@ void detach_voted(struct core *c, const struct question *vote)
 	view_restart(c, "a database was detached");
 }
 
-void detach_attach_in(struct core *c, struct db *db, uint32_t from)
+void detach_attach_in(struct core *c, struct db *db, struct pnn from)
 {
 	if (db->detach.is_open)
 		detach_end(c, db, -EBUSY, from, "a client attaches it");

@@ -73,15 +73,15 @@ int core_wipe(struct core *c, uint32_t db_id)
 	return -EINPROGRESS;
 }
 
-static void wipe_told(struct core *c, uint32_t asker, uint32_t db_id, int status, uint32_t pnn,
+static void wipe_told(struct core *c, struct pnn asker, uint32_t db_id, int status, struct pnn pnn,
 		      const char *why)
 {
-	if (asker == c->self)
+	if (node_is_self(c, asker))
 		c->ops->wiped(c->world, db_id, status, pnn, why);
 }
 
 /* The clients of this node go on */
-static void wipe_end(struct core *c, struct db *db, int status, uint32_t pnn, const char *why)
+static void wipe_end(struct core *c, struct db *db, int status, struct pnn pnn, const char *why)
 {
 	bool is_frozen = db->wipe.state != WIPE_WATCHED;
 
@@ -104,7 +104,7 @@ static const char *wipe_obstacle(const struct core *c)
 		return "the cluster recovers: try again";
 	if (c->is_frozen)
 		return "it has no quorum";
-	return c->node[c->self]->is_leaving ? "it is being stopped" : NULL;
+	return c->node[c->self.v]->is_leaving ? "it is being stopped" : NULL;
 }
 
 void wipe_asked(struct core *c, const struct question *q)
@@ -146,13 +146,13 @@ void core_db_frozen(struct core *c, uint32_t db_id)
 /* All have reported that they are frozen */
 static void wipe_agreed(struct core *c, struct db *db)
 {
-	uint32_t asker = db->wipe.ballot.asker;
+	struct pnn asker = db->wipe.ballot.asker;
 
 	/* A node that is kept out has no records */
 	wipe_move(db, db->wipe.state == WIPE_WATCHED ? WIPE_NONE : WIPE_FROZEN);
 	core_log(c, CORE_LOG_NOTICE,
-		 "a database is wiped with the next generation | db=%s asked_by=%s(%u)", db->name,
-		 node_name(c, asker), asker);
+		 "a database is wiped with the next generation | db=%s asked_by=%s", db->name,
+		 node_label(c, asker).text);
 	view_restart(c, "a database is to be wiped");
 }
 
@@ -233,7 +233,7 @@ void wipe_activate(struct core *c)
 		db->wiped_generation = c->active.generation;
 		core_log(c, CORE_LOG_NOTICE, "database wiped | db=%s id=0x%08x generation=%u",
 			 db->name, db->db_id, c->active.generation);
-		db->is_wipe_untold |= db->wipe.ballot.asker == c->self;
+		db->is_wipe_untold |= node_is_self(c, db->wipe.ballot.asker);
 		wipe_move(db, WIPE_NONE);
 		c->ops->db_thaw(c->world, db->db_id);
 	}

@@ -62,12 +62,12 @@ bool admission_is_over(struct core *c)
 	struct view *v = c->view;
 	bool is_late = v->is_held_sent && core_now(c) - v->held_ms >= c->config.lock_timeout_ms;
 	size_t joiners = 0, missing = 0;
-	uint32_t who = CORE_UNKNOWN_PNN;
+	struct pnn who = PNN_UNKNOWN;
 
 	for (size_t i = 0; i < v->n; i++) {
 		struct member *m = &v->member[i];
 
-		if (!m->is_joiner || m->pnn == c->self ||
+		if (!m->is_joiner || node_is_self(c, m->pnn) ||
 		    (m->kept_out != REASON_NONE && !m->has_tried))
 			continue;
 		joiners++;
@@ -83,8 +83,8 @@ bool admission_is_over(struct core *c)
 	if (joiners > 0 && !v->is_held_sent)
 		admission_ask(c);
 	if (missing > 0)
-		gate_set(c, CORE_GATE_LOCK, false, REASON_ADMISSION_PENDING,
-			 "node=%s(%u) and %zu more", node_name(c, who), who, missing - 1);
+		gate_set(c, CORE_GATE_LOCK, false, REASON_ADMISSION_PENDING, "node=%s and %zu more",
+			 node_label(c, who).text, missing - 1);
 	return missing == 0 && !admission_ask_again(c);
 }
 
@@ -95,7 +95,8 @@ bool admission_is_early(const struct core *c)
 	    c->ops->now_ms(c->world) >= view_company_ms(c) + COMPANY_MS)
 		return false;
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
-		if (c->node[i] != NULL && c->node[i]->is_in_ring && view_member(c, i) == NULL)
+		if (c->node[i] != NULL && c->node[i]->is_in_ring &&
+		    view_member(c, c->node[i]->pnn) == NULL)
 			return true;
 	return false;
 }

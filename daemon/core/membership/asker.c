@@ -16,12 +16,12 @@
 
 #define FENCER_PROTOCOL 8 /* the first that knows FENCER */
 
-const struct veto_row *asker_veto(const struct core *c, uint32_t pnn)
+const struct veto_row *asker_veto(const struct core *c, struct pnn pnn)
 {
-	return veto_find(c->membership->vetoes[pnn], core_node_is_in_ring(c, pnn));
+	return veto_find(c->membership->vetoes[pnn.v], core_node_is_in_ring(c, pnn));
 }
 
-bool asker_may_ask(const struct core *c, uint32_t pnn)
+bool asker_may_ask(const struct core *c, struct pnn pnn)
 {
 	return !c->membership->lacks_fencer && asker_veto(c, pnn) == NULL;
 }
@@ -32,7 +32,7 @@ void asker_request(struct core *c, struct incarnation inc)
 		c->ops->fence_request(c->world, inc);
 }
 
-bool asker_text(const struct core *c, uint32_t pnn, char *text, size_t size)
+bool asker_text(const struct core *c, struct pnn pnn, char *text, size_t size)
 {
 	const struct veto_row *veto = asker_veto(c, pnn);
 	char name[CORE_NAME_SIZE];
@@ -62,8 +62,8 @@ bool asker_is_self(const struct core *c)
 		return false;
 	for (size_t i = 0; i < v->n && leader->lacks_fencer; i++)
 		if (member_can_stand_in(&v->member[i]))
-			return v->member[i].pnn == c->self;
-	return leader->pnn == c->self;
+			return node_is_self(c, v->member[i].pnn);
+	return node_is_self(c, leader->pnn);
 }
 
 void asker_gather(struct core *c)

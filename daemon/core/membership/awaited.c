@@ -26,17 +26,17 @@ __attribute__((format(printf, 2, 3))) static void sentence_add(struct sentence *
 }
 
 /* What `cotdb confirm-off` takes, too */
-void awaited_name(const struct core *c, uint32_t pnn, char *text, size_t size)
+void awaited_name(const struct core *c, struct pnn pnn, char *text, size_t size)
 {
 	const char *name = core_node_name(c, pnn);
 
 	if (name[0] != '\0')
 		snprintf(text, size, "%s", name);
 	else
-		snprintf(text, size, "pnn %u", pnn);
+		snprintf(text, size, "pnn %u", pnn.v);
 }
 
-static void sentence_add_node(struct sentence *s, const struct core *c, uint32_t pnn,
+static void sentence_add_node(struct sentence *s, const struct core *c, struct pnn pnn,
 			      const char *state)
 {
 	char name[CORE_NAME_SIZE];
@@ -53,44 +53,40 @@ static void sentence_end(struct sentence *s)
 		sentence_add(s, " and %zu more", s->names - NAMES_TOLD);
 }
 
-void core_node_listed(struct core *c, uint32_t pnn, bool is_listed)
+void core_node_listed(struct core *c, struct pnn pnn, bool is_listed)
 {
-	if (pnn >= CORE_MAX_NODES)
-		return;
-	c->membership->is_listed[pnn / 64] &= ~(1ULL << pnn % 64);
-	c->membership->is_listed[pnn / 64] |= (uint64_t)is_listed << pnn % 64;
+	node_set_put(&c->membership->listed, pnn, is_listed);
 }
 
-void core_node_kept_off(struct core *c, uint32_t pnn, bool is_kept_off)
+void core_node_kept_off(struct core *c, struct pnn pnn, bool is_kept_off)
 {
-	if (pnn >= CORE_MAX_NODES || c->membership->is_kept_off[pnn] == is_kept_off)
+	if (!node_set_put(&c->membership->kept_off, pnn, is_kept_off))
 		return;
-	c->membership->is_kept_off[pnn] = is_kept_off;
 	view_lead(c);
 	core_run(c);
 }
 
-bool core_node_is_in_ring(const struct core *c, uint32_t pnn)
+bool core_node_is_in_ring(const struct core *c, struct pnn pnn)
 {
-	return pnn < CORE_MAX_NODES && c->node[pnn] != NULL && c->node[pnn]->is_in_ring;
+	return pnn_is_valid(pnn) && c->node[pnn.v] != NULL && c->node[pnn.v]->is_in_ring;
 }
 
-static bool node_is_listed(const struct core *c, uint32_t pnn)
+static bool node_is_listed(const struct core *c, struct pnn pnn)
 {
-	return (c->membership->is_listed[pnn / 64] & 1ULL << pnn % 64) != 0;
+	return node_set_has(&c->membership->listed, pnn);
 }
 
 /* One that was banned a moment ago may still be a member */
-static bool node_is_voter(const struct core *c, uint32_t pnn)
+static bool node_is_voter(const struct core *c, struct pnn pnn)
 {
-	return c->membership->is_kept_off[pnn] && view_member(c, pnn) == NULL;
+	return node_set_has(&c->membership->kept_off, pnn) && view_member(c, pnn) == NULL;
 }
 
 struct servers awaited_servers(const struct core *c)
 {
 	struct servers all = { .n = c->config.nodes };
 
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
 		if (!node_is_voter(c, i))
 			all.in_ring += core_node_is_in_ring(c, i);
 		else if (node_is_listed(c, i) && all.n > 0)
@@ -110,7 +106,7 @@ void awaited_listed(const struct core *c, char *text, size_t size)
 	struct sentence s = { .text = text, .size = size };
 
 	text[0] = '\0';
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
 		const struct member *m = view_member(c, i);
 		bool is_on = core_node_is_in_ring(c, i);
 
@@ -131,8 +127,8 @@ void awaited_departed(const struct core *c, char *text, size_t size)
 	for (size_t i = 0; i < c->membership->departed_n; i++) {
 		size_t before = 0;
 
-		while (c->membership->departed[before].inc.pnn !=
-		       c->membership->departed[i].inc.pnn)
+		while (!pnn_equal(c->membership->departed[before].inc.pnn,
+				  c->membership->departed[i].inc.pnn))
 			before++;
 		if (before == i)
 			sentence_add_node(&s, c, c->membership->departed[i].inc.pnn, "");

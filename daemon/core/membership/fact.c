@@ -38,7 +38,7 @@ static void fact_about_self(struct core *c, enum fact_kind kind)
 
 void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
 {
-	if (inc.pnn >= CORE_MAX_NODES || c->is_retired)
+	if (!pnn_is_valid(inc.pnn) || c->is_retired)
 		return;
 	if (incarnation_equal(inc, c->config.self)) {
 		fact_about_self(c, kind);
@@ -52,8 +52,8 @@ void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
 			--c->membership->fact_n * sizeof(c->membership->fact[0]));
 	c->membership->fact[c->membership->fact_n++] = (struct fact){ .inc = inc, .kind = kind };
 	core_log(c, CORE_LOG_NOTICE,
-		 "an incarnation is known to have ended | node=%s(%u) boot=%016llx how=%s",
-		 node_name(c, inc.pnn), inc.pnn, (unsigned long long)inc.boot_id, fact_text(kind));
+		 "an incarnation is known to have ended | node=%s boot=%016llx how=%s",
+		 node_label(c, inc.pnn).text, (unsigned long long)inc.boot_id, fact_text(kind));
 	view_lead(c);
 }
 
@@ -62,7 +62,7 @@ void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
 static void fact_share(struct core *c, struct incarnation inc, enum fact_kind kind)
 {
 	if (c->view->n > 0 && c->view->fsm.state != CORE_VIEW_ACTIVE && c->active.generation == 0 &&
-	    inc.pnn < CORE_MAX_NODES && !fact_known(c, inc))
+	    pnn_is_valid(inc.pnn) && !fact_known(c, inc))
 		mcast_send_fact(c, inc, kind);
 }
 
@@ -81,24 +81,24 @@ void core_revoked(struct core *c, struct incarnation inc)
 
 void core_fenced(struct core *c, struct incarnation inc)
 {
-	if (c->is_retired || inc.pnn >= CORE_MAX_NODES || fact_known(c, inc))
+	if (c->is_retired || !pnn_is_valid(inc.pnn) || fact_known(c, inc))
 		return;
 	mcast_send_fact(c, inc, FACT_FENCED);
 	fact_add(c, inc, FACT_FENCED);
 	core_run(c);
 }
 
-int core_confirm_off(struct core *c, uint32_t pnn)
+int core_confirm_off(struct core *c, struct pnn pnn)
 {
 	struct incarnation over[STARTED_COUNT];
 	size_t n = 0;
 
 	for (size_t i = 0; i < c->membership->departed_n && n < STARTED_COUNT; i++)
-		if (c->membership->departed[i].inc.pnn == pnn)
+		if (pnn_equal(c->membership->departed[i].inc.pnn, pnn))
 			over[n++] = c->membership->departed[i].inc;
 	if (n == 0)
 		return -ENOENT;
-	if (c->node[pnn] != NULL && c->node[pnn]->is_in_ring)
+	if (c->node[pnn.v] != NULL && c->node[pnn.v]->is_in_ring)
 		return -EBUSY;
 	for (size_t i = 0; i < n; i++)
 		core_fenced(c, over[i]);
@@ -107,8 +107,8 @@ int core_confirm_off(struct core *c, uint32_t pnn)
 
 void core_fence_failed(struct core *c, struct incarnation inc, const char *text)
 {
-	core_log(c, CORE_LOG_ERROR, "fencing failed | node=%s(%u) error=%s", node_name(c, inc.pnn),
-		 inc.pnn, text);
+	core_log(c, CORE_LOG_ERROR, "fencing failed | node=%s error=%s",
+		 node_label(c, inc.pnn).text, text);
 	for (size_t i = 0; i < c->membership->departed_n; i++) {
 		struct departed *d = &c->membership->departed[i];
 		size_t len = strlen(text);
@@ -125,7 +125,7 @@ void core_fence_failed(struct core *c, struct incarnation inc, const char *text)
 	core_run(c);
 }
 
-void core_supervisor(struct core *c, uint32_t pnn, bool is_present, bool has_told)
+void core_supervisor(struct core *c, struct pnn pnn, bool is_present, bool has_told)
 {
 	struct node *n = node_get(c, pnn);
 

@@ -27,7 +27,7 @@ static bool departed_is_over(struct core *c, struct incarnation inc)
 		const struct member *m = &c->view->member[i];
 
 		/* here still (evicted ones retire by themselves: not over), or back as another */
-		if (m->pnn == inc.pnn)
+		if (pnn_equal(m->pnn, inc.pnn))
 			return m->boot_id != 0 && m->boot_id != inc.boot_id;
 	}
 	return fact_known(c, inc);
@@ -242,7 +242,7 @@ static bool fencing_is_in_turn(struct core *c, const struct departed *d, const s
 		if (other != d && other->asked_ms != 0 &&
 		    core_now(c) < other->asked_ms + ANSWER_MAX_MS &&
 		    (n->is_in_ring || node_get(c, other->inc.pnn)->is_in_ring ||
-		     other->inc.pnn == n->pnn))
+		     pnn_equal(other->inc.pnn, n->pnn)))
 			return false;
 	}
 	return true;
@@ -279,9 +279,8 @@ static void departed_request(struct core *c, struct departed *d)
 	d->tries++;
 	d->request_ms = now + (back_off < FENCE_RETRY_MAX_MS ? back_off : FENCE_RETRY_MAX_MS);
 	core_log(c, CORE_LOG_WARNING,
-		 "asking Pacemaker to fence a lost node | node=%s(%u) try=%u waited_ms=%llu",
-		 node_name(c, d->inc.pnn), d->inc.pnn, d->tries,
-		 (unsigned long long)(now - d->since_ms));
+		 "asking Pacemaker to fence a lost node | node=%s try=%u waited_ms=%llu",
+		 node_label(c, d->inc.pnn).text, d->tries, (unsigned long long)(now - d->since_ms));
 	asker_request(c, d->inc);
 }
 
@@ -308,7 +307,7 @@ static const struct node *untold_find(struct core *c)
 		return NULL;
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
 		if (c->node[i] != NULL && c->node[i]->is_untold &&
-		    (i == c->self || view_member(c, i) == NULL))
+		    (node_is_self(c, c->node[i]->pnn) || view_member(c, c->node[i]->pnn) == NULL))
 			return c->node[i];
 	return NULL;
 }

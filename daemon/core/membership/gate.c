@@ -46,12 +46,12 @@ void gate_set(struct core *c, enum core_gate which, bool is_open, enum reason wh
 bool gate_quorum(struct core *c)
 {
 	const struct view *v = c->view;
-	bool is_same = v->ring.node == v->quorum_ring.node && v->ring.seq == v->quorum_ring.seq;
+	bool is_same = view_has_one_ring(v);
 
 	if (!is_same)
 		gate_set(c, CORE_GATE_QUORUM, false, REASON_RING_CHANGING,
-			 "group_ring=%u.%llu quorum_ring=%u.%llu", v->ring.node,
-			 (unsigned long long)v->ring.seq, v->quorum_ring.node,
+			 "group_ring=%u.%llu quorum_ring=%u.%llu", v->ring.node.v,
+			 (unsigned long long)v->ring.seq, v->quorum_ring.node.v,
 			 (unsigned long long)v->quorum_ring.seq);
 	else if (!v->is_quorate)
 		gate_set(c, CORE_GATE_QUORUM, false, REASON_NO_QUORUM, "members=%zu", v->n);
@@ -110,16 +110,16 @@ void core_topology(struct core *c, enum reason verdict, const char *text)
 
 void gate_observe(struct core *c)
 {
-	uint32_t who = c->view->candidate;
+	struct pnn who = c->view->candidate;
 
 	if (gate_quorum(c))
 		gate_fencing(c); /* the leader may have no fencer */
 	else
 		fencing_check(c);
 	gate_link_observe(c);
-	if (c->config.has_lock && who != CORE_UNKNOWN_PNN)
-		gate_set(c, CORE_GATE_LOCK, false, REASON_LOCK_PENDING, "leader=%s(%u)",
-			 node_name(c, who), who);
+	if (c->config.has_lock && pnn_is_known(who))
+		gate_set(c, CORE_GATE_LOCK, false, REASON_LOCK_PENDING, "leader=%s",
+			 node_label(c, who).text);
 	else if (c->config.has_lock) /* this node among them: its own reason may have a cure */
 		gate_set(c, CORE_GATE_LOCK, false,
 			 c->membership->reclock.failure != REASON_NONE

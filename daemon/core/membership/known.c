@@ -30,7 +30,7 @@ static void known_take(struct core *c, uint32_t generation, bool is_outside,
 		if (incarnation_is_in(c->membership->known, c->membership->known_n, list[i]))
 			continue;
 		is_changed = true;
-		if (list[i].pnn != c->self)
+		if (!node_is_self(c, list[i].pnn))
 			c->ops->fence_watch(c->world, list[i]);
 	}
 	free(c->membership->known);
@@ -72,7 +72,7 @@ static size_t known_add(struct core *c, struct incarnation *list, size_t n, cons
  * generation, until a plan is delivered: then it is in the plan, or not active */
 static void started_add(struct core *c, struct incarnation inc)
 {
-	if (inc.pnn >= CORE_MAX_NODES || inc.pnn == c->self || inc.boot_id == 0 ||
+	if (!pnn_is_valid(inc.pnn) || node_is_self(c, inc.pnn) || inc.boot_id == 0 ||
 	    c->membership->started_n == STARTED_COUNT || known_is_over(c, inc) ||
 	    incarnation_is_in(c->membership->started, c->membership->started_n, inc))
 		return;
@@ -119,7 +119,7 @@ void core_started(struct core *c, struct incarnation inc)
 {
 	if (c->is_retired)
 		return;
-	if (inc.pnn < CORE_MAX_NODES)
+	if (pnn_is_valid(inc.pnn))
 		node_get(c, inc.pnn)->started_boot_id = inc.boot_id;
 	started_expire(c);
 	started_add(c, inc);

@@ -49,24 +49,6 @@
 #define LINKS_PROTOCOL	3 /* the first that knows LINKS */
 #define MUTUAL_PROTOCOL 6 /* ... that joiners need each other, and reports those it lacks */
 
-static bool cut_has(const uint64_t *cut, uint32_t pnn)
-{
-	return (cut[pnn / 64] & 1ULL << pnn % 64) != 0;
-}
-
-static void cut_add(uint64_t *cut, uint32_t pnn)
-{
-	cut[pnn / 64] |= 1ULL << pnn % 64;
-}
-
-static bool cut_is_empty(const uint64_t *cut)
-{
-	for (size_t i = 0; i < CORE_MAX_NODES / 64; i++)
-		if (cut[i] != 0)
-			return false;
-	return true;
-}
-
 /* All or none: a member that does not know LINKS can neither report nor judge */
 static bool link_is_spoken(const struct core *c)
 {
@@ -84,8 +66,8 @@ void link_gather(struct core *c)
 {
 	struct view *v = c->view;
 
-	memcpy(c->node[c->self]->address, c->config.address, sizeof(c->config.address));
-	memset(v->told_cut, 0, sizeof(v->told_cut));
+	memcpy(c->node[c->self.v]->address, c->config.address, sizeof(c->config.address));
+	node_set_clear(&v->told_cut);
 	v->has_told_links = v->has_told_due = false;
 	v->due_ms = v->link_wait_ms = 0;
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
@@ -104,7 +86,7 @@ void link_activate(struct core *c)
 		const struct member *m = &c->view->member[i];
 
 		if (m->active_generation == 0 || self->active_generation == 0)
-			c->node[m->pnn]->moved_ms = core_now(c);
+			c->node[m->pnn.v]->moved_ms = core_now(c);
 	}
 }
 
@@ -118,7 +100,7 @@ static bool link_is_mutual(const struct core *c)
 }
 
 /* This node encrypts, and that one's release cannot */
-static bool link_is_refused(const struct core *c, uint32_t pnn)
+static bool link_is_refused(const struct core *c, struct pnn pnn)
 {
 	const struct member *m = view_member(c, pnn);
 
@@ -129,7 +111,7 @@ static bool link_is_refused(const struct core *c, uint32_t pnn)
 /* By a joiner: those that were active, and all others that may come in; later those that did */
 static bool link_is_needed(const struct core *c, const struct member *m)
 {
-	if (m->pnn == c->self || !m->is_compatible)
+	if (node_is_self(c, m->pnn) || !m->is_compatible)
 		return false;
 	if (c->view->plan_generation != 0)
 		return m->is_planned;
@@ -138,17 +120,17 @@ static bool link_is_needed(const struct core *c, const struct member *m)
 }
 
 /* The members that this node needs and has no link to; since when the last of them that may get one */
-static uint64_t link_missing(struct core *c, uint64_t *cut)
+static uint64_t link_missing(struct core *c, struct node_set *cut)
 {
 	uint64_t since_ms = 0;
 
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
-		const struct node *n = c->node[m->pnn];
+		const struct node *n = c->node[m->pnn.v];
 
 		if (!link_is_needed(c, m) || probe_has_passed(c, n))
 			continue;
-		cut_add(cut, m->pnn);
+		node_set_add(cut, m->pnn);
 		if (n->moved_ms > since_ms && !link_is_refused(c, m->pnn))
 			since_ms = n->moved_ms;
 	}
@@ -159,19 +141,20 @@ static uint64_t link_missing(struct core *c, uint64_t *cut)
  * if all joiners were late, none would be left to begin. */
 void link_tell(struct core *c)
 {
-	uint64_t cut[CORE_MAX_NODES / 64] = { 0 }, since_ms;
+	struct node_set cut = { 0 };
+	uint64_t since_ms;
 	const struct member *self = view_member(c, c->self);
 
 	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->has_told_links || self == NULL ||
 	    c->view->n == 1 || !self->is_joiner || !link_is_spoken(c))
 		return;
-	since_ms = link_missing(c, cut);
+	since_ms = link_missing(c, &cut);
 	if (since_ms > c->view->gated_ms)
 		since_ms = c->view->gated_ms;
-	if (!cut_is_empty(cut) && core_now(c) - since_ms < c->config.peer_timeout_ms / 4)
+	if (cut.n > 0 && core_now(c) - since_ms < c->config.peer_timeout_ms / 4)
 		return; /* it may be coming */
 	c->view->has_told_links = true;
-	mcast_send_links(c, cut, false);
+	mcast_send_links(c, &cut, false);
 }
 
 /* Kept out, and now there is a link to each active member: another round */
@@ -187,7 +170,7 @@ static void link_ask_again(struct core *c)
 		  << (c->membership->link_asks < 6 ? c->membership->link_asks : 6);
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
-		const struct node *n = c->node[m->pnn];
+		const struct node *n = c->node[m->pnn.v];
 
 		if (m->is_planned && (!probe_has_passed(c, n) || core_now(c) - n->up_ms < wait_ms))
 			return;
@@ -209,7 +192,7 @@ bool link_is_missing(const struct core *c, const struct member *m)
 	if (!m->has_told_links)
 		return false;
 	for (size_t i = 0; i < c->view->n; i++)
-		if (!c->view->member[i].is_joiner && cut_has(m->cut, c->view->member[i].pnn))
+		if (!c->view->member[i].is_joiner && node_set_has(&m->cut, c->view->member[i].pnn))
 			return true;
 	return false;
 }
@@ -225,9 +208,9 @@ static void link_joiner_told(struct core *c, struct member *from)
 	view_lead(c);
 }
 
-static bool joiner_lacks(const struct core *c, const struct member *m, uint32_t pnn)
+static bool joiner_lacks(const struct core *c, const struct member *m, struct pnn pnn)
 {
-	return cut_has(m->cut, pnn) || (m->pnn == c->self && link_is_refused(c, pnn));
+	return node_set_has(&m->cut, pnn) || (node_is_self(c, m->pnn) && link_is_refused(c, pnn));
 }
 
 static bool joiners_lack_link(const struct core *c, const struct member *a, const struct member *b)
@@ -277,7 +260,7 @@ bool gate_link(struct core *c)
 	uint64_t now = core_now(c);
 	bool has_active = false, is_late;
 	size_t missing = 0;
-	uint32_t who = CORE_UNKNOWN_PNN;
+	struct pnn who = PNN_UNKNOWN;
 
 	if (v->link_wait_ms == 0)
 		v->link_wait_ms = now;
@@ -297,8 +280,8 @@ bool gate_link(struct core *c)
 		who = m->pnn;
 	}
 	if (missing > 0)
-		gate_set(c, CORE_GATE_LINK, false, REASON_LINK_PENDING, "node=%s(%u) and %zu more",
-			 node_name(c, who), who, missing - 1);
+		gate_set(c, CORE_GATE_LINK, false, REASON_LINK_PENDING, "node=%s and %zu more",
+			 node_label(c, who).text, missing - 1);
 	else if (!link_settle_joiners(c))
 		gate_link_observe(c);
 	else
@@ -329,16 +312,16 @@ void link_text(struct core *c, const struct node *n, char *text, size_t size)
 
 void gate_link_observe(struct core *c)
 {
-	uint64_t cut[CORE_MAX_NODES / 64] = { 0 };
+	struct node_set cut = { 0 };
 	const struct member *self = view_member(c, c->self);
 	char text[256];
 
 	if (self != NULL && self->is_joiner && link_is_spoken(c))
-		link_missing(c, cut);
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
-		if (!cut_has(cut, i))
+		link_missing(c, &cut);
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
+		if (!node_set_has(&cut, i))
 			continue;
-		link_text(c, c->node[i], text, sizeof(text));
+		link_text(c, c->node[i.v], text, sizeof(text));
 		gate_set(c, CORE_GATE_LINK, false,
 			 link_is_reason(c->membership->reason) ? c->membership->reason
 							       : REASON_LINK_PENDING,
@@ -362,7 +345,7 @@ static bool pair_is_cut(const struct member *a, const struct member *b)
 {
 	if (a == b || !a->is_planned || !b->is_planned)
 		return false;
-	return cut_has(a->cut, b->pnn) && cut_has(b->cut, a->pnn);
+	return node_set_has(&a->cut, b->pnn) && node_set_has(&b->cut, a->pnn);
 }
 
 static size_t member_cut_pairs(const struct core *c, const struct member *m)
@@ -399,10 +382,10 @@ static void link_judge(struct core *c)
 	if (victim == NULL)
 		return;
 	core_log(c, CORE_LOG_ERROR,
-		 "members agree that one is evicted: it cannot exchange data | node=%s(%u) "
+		 "members agree that one is evicted: it cannot exchange data | node=%s "
 		 "address=%s with=%zu",
-		 node_name(c, victim->pnn), victim->pnn, c->node[victim->pnn]->address, pairs);
-	if (victim->pnn == c->self) {
+		 node_label(c, victim->pnn).text, c->node[victim->pnn.v]->address, pairs);
+	if (node_is_self(c, victim->pnn)) {
 		char text[128];
 
 		snprintf(text, sizeof(text), LINK_EVICTED_TEXT " with %zu of %zu active nodes",
@@ -424,9 +407,9 @@ static uint64_t link_verdict_wait_ms(const struct core *c)
 static void link_named(struct core *c, const struct member *from)
 {
 	const struct member *self = view_member(c, c->self);
-	struct node *n = c->node[from->pnn];
+	struct node *n = c->node[from->pnn.v];
 	struct view *v = c->view;
-	bool is_named = cut_has(from->cut, c->self);
+	bool is_named = node_set_has(&from->cut, c->self);
 
 	if (from == self)
 		n = NULL;
@@ -442,7 +425,7 @@ static void link_named(struct core *c, const struct member *from)
 }
 
 /* A member that is kept out judges, too: all begin the view anew, or none */
-void link_told(struct core *c, struct member *from, const uint64_t *cut, bool is_due)
+void link_told(struct core *c, struct member *from, const struct node_set *cut, bool is_due)
 {
 	bool is_active = c->view->is_plan_active;
 
@@ -450,7 +433,7 @@ void link_told(struct core *c, struct member *from, const uint64_t *cut, bool is
 		      : !from->is_joiner || c->view->fsm.state != CORE_VIEW_GATED ||
 			    c->view->plan_generation != 0)
 		return;
-	memcpy(from->cut, cut, sizeof(from->cut));
+	from->cut = *cut;
 	if (!is_active) {
 		link_joiner_told(c, from);
 		return;
@@ -481,30 +464,31 @@ static void link_look(struct core *c, struct node *n, bool has_slept)
 static void link_report(struct core *c)
 {
 	struct view *v = c->view;
-	uint64_t cut[CORE_MAX_NODES / 64] = { 0 }, now = core_now(c);
+	struct node_set cut = { 0 };
+	uint64_t now = core_now(c);
 	bool is_due = v->due_ms != 0 && now >= v->due_ms && !v->has_told_due;
 
 	for (size_t i = 0; i < v->n; i++) {
 		const struct member *m = &v->member[i];
-		const struct node *n = c->node[m->pnn];
+		const struct node *n = c->node[m->pnn.v];
 
-		if (m->pnn == c->self || !m->is_planned)
+		if (node_is_self(c, m->pnn) || !m->is_planned)
 			continue;
 		if (now - n->moved_ms >= c->config.peer_timeout_ms ||
 		    (n->named_ms != 0 && now - n->named_ms >= c->config.peer_timeout_ms / 2))
-			cut_add(cut, m->pnn);
+			node_set_add(&cut, m->pnn);
 	}
-	if (c->node[c->self]->is_leaving) /* reports no peer, which might be evicted for it */
-		memset(cut, 0, sizeof(cut));
-	if (!is_due && memcmp(cut, v->told_cut, sizeof(cut)) == 0)
+	if (c->node[c->self.v]->is_leaving) /* reports no peer, which might be evicted for it */
+		node_set_clear(&cut);
+	if (!is_due && node_set_equal(&cut, &v->told_cut))
 		return;
-	if (!cut_is_empty(cut))
+	if (cut.n > 0)
 		core_log(c, CORE_LOG_WARNING,
 			 "no data goes to or from active members: they are told so | is_due=%d",
 			 is_due);
-	memcpy(v->told_cut, cut, sizeof(cut));
+	v->told_cut = cut;
 	v->has_told_due |= is_due;
-	mcast_send_links(c, cut, is_due);
+	mcast_send_links(c, &cut, is_due);
 }
 
 void link_tick(struct core *c)
@@ -520,15 +504,14 @@ void link_tick(struct core *c)
 	has_slept = now - c->membership->link_due_ms >= 2 * link_interval_ms(c);
 	c->membership->link_due_ms = now + link_interval_ms(c);
 	for (size_t i = 0; i < v->n; i++)
-		if (v->member[i].pnn != c->self)
-			link_look(c, c->node[v->member[i].pnn], has_slept);
+		if (!node_is_self(c, v->member[i].pnn))
+			link_look(c, c->node[v->member[i].pnn.v], has_slept);
 	link_tell(c);
 	link_ask_again(c);
 	if (v->plan_generation != 0 && self->kept_out == REASON_NO_LINK)
 		gate_link_observe(c);
 	if (v->fsm.state == CORE_VIEW_ACTIVE && self->is_planned && v->is_quorate &&
-	    v->ring.node == v->quorum_ring.node && v->ring.seq == v->quorum_ring.seq &&
-	    link_is_spoken(c))
+	    view_has_one_ring(v) && link_is_spoken(c))
 		link_report(c);
 }
 

@@ -83,14 +83,14 @@ void mcast_send(struct core *c, const struct writer *w)
 
 static void incarnation_write(struct writer *w, struct incarnation inc)
 {
-	writer_u32(w, inc.pnn);
+	writer_u32(w, inc.pnn.v);
 	writer_u64(w, inc.boot_id);
 }
 
 static int incarnation_read(struct cursor *m, struct incarnation *inc)
 {
-	return cursor_u32(m, &inc->pnn) || cursor_u64(m, &inc->boot_id) ||
-	       inc->pnn >= CORE_MAX_NODES || inc->boot_id == 0;
+	return cursor_u32(m, &inc->pnn.v) || cursor_u64(m, &inc->boot_id) ||
+	       !pnn_is_valid(inc->pnn) || inc->boot_id == 0;
 }
 
 static void incarnations_write(struct writer *w, const struct incarnation *list, size_t n)
@@ -122,7 +122,7 @@ enum { STATE_LEADER = 1, STATE_OUTSIDE = 2 };
 
 void mcast_send_state(struct core *c)
 {
-	struct node *self = c->node[c->self];
+	struct node *self = c->node[c->self.v];
 	struct writer w;
 
 	parts_history(c);
@@ -135,11 +135,12 @@ void mcast_send_state(struct core *c)
 	writer_u32(&w, c->config.protocol != 0 ? c->config.protocol : CORE_PROTOCOL_MAX);
 	writer_u32(&w, c->membership->generation);
 	writer_u32(&w, c->active.generation);
-	writer_u8(&w,
-		  (uint8_t)((c->active.generation != 0 && c->active.leader == c->self ? STATE_LEADER
+	writer_u8(
+	    &w,
+	    (uint8_t)((c->active.generation != 0 && node_is_self(c, c->active.leader) ? STATE_LEADER
 										      : 0) |
-			    (c->active.generation == 0 && c->membership->was_outside ? STATE_OUTSIDE
-										     : 0)));
+		      (c->active.generation == 0 && c->membership->was_outside ? STATE_OUTSIDE
+									       : 0)));
 	writer_u32(&w, c->membership->topology);
 	writer_u64(&w, c->view->round);
 	writer_text(&w, self->name);
@@ -176,7 +177,7 @@ static int state_read_node(struct core *c, struct member *m, struct cursor *s)
 	memcpy(n->name, name, sizeof(n->name));
 	peer_state_in(c, m, &peer);
 	n->port = peer.port;
-	if (m->pnn == c->self)
+	if (node_is_self(c, m->pnn))
 		return 0;
 	if (n->boot_id != m->boot_id) {
 		session_reset(&n->session);
@@ -248,7 +249,7 @@ int mcast_state_in(struct core *c, struct member *m, uint8_t type, struct cursor
 				 state_read_facts(c, s) || parts_state_read(m, s) || cursor_end(s)))
 		return -EBADMSG;
 	m->has_state = true;
-	if (m->pnn == c->self)
+	if (node_is_self(c, m->pnn))
 		silent_begin(c);
 	view_state_in(c);
 	return 0;
@@ -263,13 +264,13 @@ void mcast_send_held(struct core *c)
 	mcast_send(c, &w);
 }
 
-void mcast_send_tried(struct core *c, uint64_t digest, uint32_t holder, enum reason result,
+void mcast_send_tried(struct core *c, uint64_t digest, struct pnn holder, enum reason result,
 		      uint64_t ino)
 {
 	struct writer w = mcast_begin(c, MCAST_TRIED, 25);
 
 	writer_u64(&w, digest);
-	writer_u32(&w, holder);
+	writer_u32(&w, holder.v);
 	writer_u32(&w, result);
 	writer_u64(&w, ino);
 	mcast_send(c, &w);
@@ -316,36 +317,37 @@ void mcast_send_fact(struct core *c, struct incarnation inc, enum fact_kind kind
 	mcast_send(c, &w);
 }
 
-void mcast_send_links(struct core *c, const uint64_t *cut, bool is_due)
+void mcast_send_links(struct core *c, const struct node_set *cut, bool is_due)
 {
 	struct writer w = mcast_view(c, MCAST_LINKS, 5 + c->view->n * 4);
 	uint32_t n = 0;
 
 	for (size_t i = 0; i < c->view->n; i++)
-		n += (cut[c->view->member[i].pnn / 64] >> c->view->member[i].pnn % 64 & 1) != 0;
+		n += node_set_has(cut, c->view->member[i].pnn);
 	writer_u8(&w, is_due);
 	writer_u32(&w, n);
 	for (size_t i = 0; i < c->view->n; i++)
-		if ((cut[c->view->member[i].pnn / 64] >> c->view->member[i].pnn % 64 & 1) != 0)
-			writer_u32(&w, c->view->member[i].pnn);
+		if (node_set_has(cut, c->view->member[i].pnn))
+			writer_u32(&w, c->view->member[i].pnn.v);
 	mcast_send(c, &w);
 }
 
 int mcast_links_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
-	uint64_t cut[CORE_MAX_NODES / 64] = { 0 };
-	uint32_t n, pnn;
+	struct node_set cut = { 0 };
+	uint32_t n;
+	struct pnn pnn;
 	uint8_t is_due;
 
 	(void)type;
 	if (cursor_u8(s, &is_due) || cursor_u32(s, &n) || n > c->view->n)
 		return -EBADMSG;
 	for (uint32_t i = 0; i < n; i++) {
-		if (cursor_u32(s, &pnn) || view_member(c, pnn) == NULL)
+		if (cursor_u32(s, &pnn.v) || view_member(c, pnn) == NULL)
 			return -EBADMSG;
-		cut[pnn / 64] |= 1ULL << pnn % 64;
+		node_set_add(&cut, pnn);
 	}
-	link_told(c, from, cut, is_due != 0);
+	link_told(c, from, &cut, is_due != 0);
 	return 0;
 }
 
@@ -367,7 +369,7 @@ void mcast_send_activate(struct core *c)
 	for (size_t i = 0; i < v->n; i++) {
 		if (v->member[i].kept_out == REASON_NONE)
 			continue;
-		writer_u32(&w, v->member[i].pnn);
+		writer_u32(&w, v->member[i].pnn.v);
 		writer_u32(&w, v->member[i].kept_out);
 	}
 	mcast_send(c, &w);
@@ -395,7 +397,8 @@ int mcast_accept_in(struct core *c, struct member *from, uint8_t type, struct cu
 int mcast_activate_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
 	struct incarnation *in;
-	uint32_t generation, n, out, pnn, why;
+	uint32_t generation, n, out, why;
+	struct pnn pnn;
 	struct member *m;
 
 	(void)type;
@@ -412,7 +415,8 @@ int mcast_activate_in(struct core *c, struct member *from, uint8_t type, struct 
 	if (cursor_u32(s, &out) || out > c->view->n)
 		goto bad;
 	for (uint32_t i = 0; i < out; i++) {
-		if (cursor_u32(s, &pnn) || cursor_u32(s, &why) || (m = view_member(c, pnn)) == NULL)
+		if (cursor_u32(s, &pnn.v) || cursor_u32(s, &why) ||
+		    (m = view_member(c, pnn)) == NULL)
 			goto bad;
 		m->kept_out =
 		    why > REASON_NONE && why < REASON_COUNT ? (enum reason)why : REASON_TOPOLOGY;
@@ -427,24 +431,25 @@ bad:
 
 int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
-	uint32_t why, holder = c->view->candidate;
+	uint32_t why;
+	struct pnn holder = c->view->candidate;
 
 	if (type == MCAST_HELD) {
 		struct member *self = view_member(c, c->self);
 
 		/* A second round is for those that were refused in the first */
-		if (from->pnn != c->self && self != NULL && self->is_joiner &&
+		if (!node_is_self(c, from->pnn) && self != NULL && self->is_joiner &&
 		    (!self->has_tried || self->kept_out == REASON_NONE))
 			gate_reclock_probe(c, c->view->digest, from->pnn);
 		return 0;
 	}
-	if ((type == MCAST_TRIED && cursor_u32(s, &holder)) || cursor_u32(s, &why) ||
+	if ((type == MCAST_TRIED && cursor_u32(s, &holder.v)) || cursor_u32(s, &why) ||
 	    why >= REASON_COUNT)
 		return -EBADMSG;
 	if (type == MCAST_TRIED) {
 		/* Refused by a leader that has failed since, or got when it had let go: proves
 		 * nothing about the one that holds the lock now, whose HELD asks for another */
-		if (!from->is_joiner || holder != c->view->candidate)
+		if (!from->is_joiner || !pnn_equal(holder, c->view->candidate))
 			return 0;
 		/* Kept out by an earlier answer, or for something else */
 		if (from->kept_out != REASON_NONE && from->kept_out != REASON_ADMISSION_NO_ANSWER)
@@ -460,10 +465,10 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 	} else {
 		from->has_failed_lock = true;
 		core_log(c, why == STEP_DOWN_ASKED ? CORE_LOG_INFO : CORE_LOG_WARNING,
-			 "a member cannot take the recovery lock, %s | node=%s(%u) reason=%s",
+			 "a member cannot take the recovery lock, %s | node=%s reason=%s",
 			 c->view->plan_generation == 0 ? "the next one may lead"
 						       : "but its plan is here already",
-			 c->node[from->pnn]->name, from->pnn, reason_row(why)->name);
+			 node_label(c, from->pnn).text, reason_row(why)->name);
 		/* plans anew; but a plan that was delivered is a promise */
 		if (c->view->fsm.state == CORE_VIEW_GATED && c->view->plan_generation == 0)
 			view_state_in(c);
@@ -516,7 +521,7 @@ static int mcast_read(struct core *c, struct member *from, struct cursor *s)
 	return kind != NULL ? kind->read(c, from, type, s) : -EBADMSG;
 }
 
-void core_multicast(struct core *c, uint32_t from_pnn, uint32_t from_pid, struct slice msg)
+void core_multicast(struct core *c, struct pnn from_pnn, uint32_t from_pid, struct slice msg)
 {
 	struct cursor s = cursor_of(msg.p, msg.len);
 
@@ -525,13 +530,13 @@ void core_multicast(struct core *c, uint32_t from_pnn, uint32_t from_pid, struct
 	for (size_t i = 0; i < c->view->n; i++) {
 		struct member *m = &c->view->member[i];
 
-		if (m->pnn != from_pnn || m->pid != from_pid)
+		if (!pnn_equal(m->pnn, from_pnn) || m->pid != from_pid)
 			continue;
 		if (mcast_read(c, m, &s) != 0)
 			core_log(
 			    c, CORE_LOG_ERROR,
-			    "a malformed message came over CPG and is dropped | node=%u length=%zu",
-			    from_pnn, msg.len);
+			    "a malformed message came over CPG and is dropped | node=%s length=%zu",
+			    node_label(c, from_pnn).text, msg.len);
 		break;
 	}
 	core_run(c);

@@ -25,11 +25,11 @@ void membership_init(struct core *c, const struct core_past *past)
 	m->past = past_copy(past);
 	m->known_n = m->past_n = past->n;
 	c->membership = m;
-	c->active.leader = CORE_UNKNOWN_PNN;
+	c->active.leader = PNN_UNKNOWN;
 	view_init(c);
 	/* What was active before this start can be fenced from now on */
 	for (size_t i = 0; i < m->known_n; i++)
-		if (m->known[i].pnn != c->self)
+		if (!node_is_self(c, m->known[i].pnn))
 			c->ops->fence_watch(c->world, m->known[i]);
 }
 

@@ -39,7 +39,8 @@ struct past_told {
 
 /* One engine process in the group, and its STATE for this view */
 struct member {
-	uint32_t pnn, pid;
+	struct pnn pnn;
+	uint32_t pid;
 	bool has_state;
 	uint64_t boot_id, round;
 	uint32_t last_generation;   /* the newest it knows: active, promised, or on its disk */
@@ -54,10 +55,10 @@ struct member {
 	uint64_t pasts_round; /* of the STATE that follows them */
 	bool has_other_db;    /* than the cluster has under this name or id: evicted (db.c) */
 	uint32_t protocol_max;
-	bool has_told_links;		   /* as joiner */
-	uint64_t cut[CORE_MAX_NODES / 64]; /* it cannot exchange data with these */
-	bool is_leader;			   /* of active_generation */
-	bool is_outside;		   /* it was not in last_generation */
+	bool has_told_links; /* as joiner */
+	struct node_set cut; /* it cannot exchange data with these */
+	bool is_leader;	     /* of active_generation */
+	bool is_outside;     /* it was not in last_generation */
 	bool is_compatible;
 	bool lacks_fencer;    /* as its last FENCER has said (asker.c) */
 	bool has_failed_lock; /* as leader of this view */
@@ -91,11 +92,11 @@ struct reclock {
 	struct reclock_asked {
 		enum reclock_question what;
 		uint64_t digest, asked_ms;
-		uint32_t holder; /* whose HELD a PROBE answers */
+		struct pnn holder; /* whose HELD a PROBE answers */
 	} asked[8];
 	size_t asked_n;
 	uint64_t owed_digest; /* a PROBE for that view found no room; 0: none */
-	uint32_t owed_holder;
+	struct pnn owed_holder;
 	uint64_t since_ms, retry_ms; /* trying since; not before */
 	bool was_refused;	     /* in this view */
 	struct core_reclock_id id;
@@ -124,17 +125,19 @@ struct view {
 	uint64_t digest; /* ... and of each member's round: in all others; 0 before STATE is in */
 	uint64_t round;	 /* how often this node began to gather: no STATE of its is like another */
 	uint32_t restarts;
-	uint32_t candidate; /* pnn of the node that is to lead, or CORE_UNKNOWN_PNN */
+	struct pnn candidate; /* pnn of the node that is to lead, or CORE_UNKNOWN_PNN */
 	bool is_held_sent, is_activate_sent, is_lock_failed_sent;
 	size_t got_lock_n;    /* joiners that had got the lock before the last HELD */
 	bool is_without_lock; /* this leader keeps joiners out until it has the recovery lock */
-	uint32_t plan_generation, plan_leader; /* ACTIVATE was delivered; 0: not yet */
-	bool owes_accept;		       /* until the plan is on disk, and the files are */
-	bool is_plan_active;		       /* every node in it has accepted it */
-	bool owes_state;		       /* until what was decided is in the files */
+	uint32_t plan_generation;
+	struct pnn plan_leader; /* ACTIVATE was delivered; 0: not yet */
+	bool owes_accept;	/* until the plan is on disk, and the files are */
+	bool is_plan_active;	/* every node in it has accepted it */
+	bool owes_state;	/* until what was decided is in the files */
 	/* link.c: what this node has reported; when it reports that a cut pair of it is due, 0: it has
 	 * none; since when its joiners' links are waited for; when the last STATE came */
-	uint64_t told_cut[CORE_MAX_NODES / 64], due_ms, link_wait_ms, gated_ms;
+	struct node_set told_cut;
+	uint64_t due_ms, link_wait_ms, gated_ms;
 	bool has_told_links, has_told_due, has_asked_again;
 	/* begin: since when no view has been active; gather: since when this one is being made */
 	uint64_t begin_ms, gather_ms, held_ms, relead_ms, silent_ms, settle_ms;
@@ -145,6 +148,12 @@ struct view {
 	bool is_recover_asked;
 	uint64_t recover_ms; /* before that no new generation begins only for being asked for */
 };
+
+/* corosync has reported the group and the quorum for the same ring */
+static inline bool view_has_one_ring(const struct view *v)
+{
+	return v->ring.node.v == v->quorum_ring.node.v && v->ring.seq == v->quorum_ring.seq;
+}
 
 enum fact_kind { FACT_LEFT, FACT_REVOKED, FACT_FENCED };
 struct fact {
@@ -184,10 +193,10 @@ struct membership {
 	/* What corosync's and Pacemaker's configuration say */
 	enum reason topology;
 	char topology_text[256];
-	uint64_t is_listed[CORE_MAX_NODES / 64]; /* core_node_listed() */
-	bool is_kept_off[CORE_MAX_NODES];	 /* core_node_kept_off() */
-	uint16_t vetoes[CORE_MAX_NODES];	 /* core_fencing_vetoes() */
-	bool lacks_fencer;			 /* core_fencer() */
+	struct node_set listed;		 /* core_node_listed() */
+	struct node_set kept_off;	 /* core_node_kept_off() */
+	uint16_t vetoes[CORE_MAX_NODES]; /* core_fencing_vetoes() */
+	bool lacks_fencer;		 /* core_fencer() */
 
 	/* Which incarnations may be active */
 	uint32_t generation; /* the newest that it knows: active, promised, or on its disk */
@@ -241,7 +250,7 @@ uint64_t view_deadline(const struct core *c);
 void view_restart(struct core *c, const char *why);
 /* Since when nodes that are in the ring, and have no daemon here, are waited for */
 uint64_t view_company_ms(const struct core *c);
-struct member *view_member(const struct core *c, uint32_t pnn);
+struct member *view_member(const struct core *c, struct pnn pnn);
 /* All members know this version of the protocol, but those that are kept out for theirs */
 bool view_speaks(const struct core *c, uint32_t protocol);
 /* The same of the members of the active generation, all of which find the same */
@@ -266,14 +275,14 @@ void mcast_send_state(struct core *c);
 void mcast_send_activate(struct core *c);
 void mcast_send_accept(struct core *c, uint32_t generation);
 void mcast_send_held(struct core *c);
-void mcast_send_tried(struct core *c, uint64_t digest, uint32_t holder, enum reason result,
+void mcast_send_tried(struct core *c, uint64_t digest, struct pnn holder, enum reason result,
 		      uint64_t ino);
 void mcast_send_lock_failed(struct core *c, enum reason why);
 void mcast_send_restart(struct core *c);
 void mcast_send_begin(struct core *c);
 void mcast_send_fencer(struct core *c);
 void mcast_send_fact(struct core *c, struct incarnation inc, enum fact_kind kind);
-void mcast_send_links(struct core *c, const uint64_t *cut, bool is_due);
+void mcast_send_links(struct core *c, const struct node_set *cut, bool is_due);
 /* ... and what comes in, from a member: 0 or -EBADMSG. The table is in parts.c. */
 int mcast_state_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
@@ -286,7 +295,7 @@ int mcast_fencer_in(struct core *c, struct member *from, uint8_t type, struct cu
 int mcast_restart_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 /* what comes of it, in view.c */
 void view_state_in(struct core *c);
-void view_promise(struct core *c, uint32_t leader, uint32_t generation,
+void view_promise(struct core *c, struct pnn leader, uint32_t generation,
 		  const struct incarnation *in, size_t n);
 void view_accepted(struct core *c, struct member *from, uint32_t generation);
 
@@ -326,11 +335,11 @@ void fencing_begin(struct core *c); /* BEGIN was delivered */
 /* asker.c */
 void asker_gather(struct core *c);
 bool asker_is_self(const struct core *c); /* for departed nodes, this member asks */
-const struct veto_row *asker_veto(const struct core *c, uint32_t pnn); /* NULL: there is none */
-bool asker_may_ask(const struct core *c, uint32_t pnn);
+const struct veto_row *asker_veto(const struct core *c, struct pnn pnn); /* NULL: there is none */
+bool asker_may_ask(const struct core *c, struct pnn pnn);
 void asker_request(struct core *c, struct incarnation inc); /* if it may */
 /* True if it may not: text says why, and what to type */
-bool asker_text(const struct core *c, uint32_t pnn, char *text, size_t size);
+bool asker_text(const struct core *c, struct pnn pnn, char *text, size_t size);
 
 /* awaited.c: those of corosync's nodelist that do not take part; those whose end is not certain */
 #define AWAITED_SIZE 192
@@ -341,15 +350,16 @@ struct servers {
 struct servers awaited_servers(const struct core *c);
 /* It stands for whatever a node may have run, and that node never runs the daemon */
 bool awaited_is_voter(const struct core *c, struct incarnation inc);
-void awaited_name(const struct core *c, uint32_t pnn, char *text, size_t size);
+void awaited_name(const struct core *c, struct pnn pnn, char *text, size_t size);
 void awaited_listed(const struct core *c, char *text, size_t size);
 void awaited_departed(const struct core *c, char *text, size_t size);
 
 /* peer.c */
-struct node *node_get(struct core *c, uint32_t pnn); /* makes it; NULL: no such number */
+struct node *node_get(struct core *c, struct pnn pnn); /* makes it; NULL: no such number */
 /* Takes the address from a member's STATE, and completes peer */
 void peer_state_in(struct core *c, const struct member *m, struct core_peer *peer);
 void peer_silent(struct core *c, struct node *n);
+void peers_resume(struct core *c); /* packets that were held (R1) are offered again */
 void peers_tick(struct core *c);
 uint64_t peers_deadline(const struct core *c);
 
@@ -370,7 +380,7 @@ static inline bool link_is_reason(enum reason why)
 {
 	return why == REASON_NO_LINK || why == REASON_CANNOT_ENCRYPT;
 }
-void link_told(struct core *c, struct member *from, const uint64_t *cut, bool is_due);
+void link_told(struct core *c, struct member *from, const struct node_set *cut, bool is_due);
 void link_up(struct core *c, struct node *n);
 void link_tell(struct core *c); /* a link may have become usable */
 void link_down(struct core *c, struct node *n);
@@ -382,7 +392,7 @@ void probe_send(struct core *c, struct node *n); /* unless one is under way */
 void probe_link_up(struct core *c, struct node *n);
 /* There is a connection, and large packets have passed it, as far as the peer's release can show that */
 bool probe_has_passed(const struct core *c, const struct node *n);
-void probe_packet(struct core *c, uint32_t from, const struct packet *p);
+void probe_packet(struct core *c, struct pnn from, const struct packet *p);
 
 /* reclock.c */
 void reclock_drop(struct core *c);   /* if it is held */
@@ -395,7 +405,7 @@ bool reclock_is_spared(const struct core *c); /* members that were active go on 
 bool reclock_may_another(const struct core *c, enum reason why);
 void reclock_give_up(struct core *c, enum reason why);
 void gate_reclock_probe(struct core *c, uint64_t digest,
-			uint32_t holder); /* the leader has sent HELD */
+			struct pnn holder); /* the leader has sent HELD */
 uint64_t reclock_deadline(const struct core *c);
 
 /* admission.c */
@@ -428,9 +438,9 @@ bool fact_known(const struct core *c, struct incarnation inc);
 
 /* slot.c */
 void slot_assign(struct core *c);
-uint32_t slot_lmaster(const struct core *c, uint64_t hash);
+struct pnn slot_lmaster(const struct core *c, uint64_t hash);
 /* The active node that would be, if there were no others than those that may; CORE_UNKNOWN_PNN: none */
-uint32_t slot_best(const struct core *c, uint64_t hash,
-		   bool (*may)(const struct core *c, uint32_t pnn));
+struct pnn slot_best(const struct core *c, uint64_t hash,
+		     bool (*may)(const struct core *c, struct pnn pnn));
 
 #endif

@@ -4,24 +4,24 @@
 #include <stdio.h>
 #include "membership.h"
 
-struct node *node_get(struct core *c, uint32_t pnn)
+struct node *node_get(struct core *c, struct pnn pnn)
 {
-	if (pnn >= CORE_MAX_NODES)
+	if (!pnn_is_valid(pnn))
 		return NULL;
-	if (c->node[pnn] == NULL) {
+	if (c->node[pnn.v] == NULL) {
 		struct node *n = core_alloc(sizeof(*n));
 
 		n->pnn = pnn;
 		session_reset(&n->session);
-		c->node[pnn] = n;
+		c->node[pnn.v] = n;
 	}
-	return c->node[pnn];
+	return c->node[pnn.v];
 }
 
 void peer_state_in(struct core *c, const struct member *m, struct core_peer *peer)
 {
-	struct node *n = c->node[m->pnn];
-	bool has_moved = m->pnn != c->self && n->is_member && n->boot_id == m->boot_id &&
+	struct node *n = c->node[m->pnn.v];
+	bool has_moved = !node_is_self(c, m->pnn) && n->is_member && n->boot_id == m->boot_id &&
 			 strcmp(n->address, peer->address) != 0;
 
 	n->protocol_max = m->protocol_max;
@@ -29,8 +29,8 @@ void peer_state_in(struct core *c, const struct member *m, struct core_peer *pee
 	memcpy(n->address, peer->address, sizeof(n->address));
 	if (!has_moved)
 		return;
-	core_log(c, CORE_LOG_NOTICE, "a peer has a new address | peer=%s(%u) address=%s",
-		 node_name(c, n->pnn), n->pnn, n->address);
+	core_log(c, CORE_LOG_NOTICE, "a peer has a new address | peer=%s address=%s",
+		 node_label(c, n->pnn).text, n->address);
 	c->ops->peer_set(c->world, n->pnn, peer);
 }
 
@@ -61,8 +61,15 @@ static void peer_complain(struct core *c, struct node *n)
 		return;
 	peer_silent(c, n);
 	link_text(c, n, text, sizeof(text));
-	core_log(c, CORE_LOG_WARNING, "%s | peer=%s(%u) waiting_bytes=%zu", text,
-		 node_name(c, n->pnn), n->pnn, n->session.end - n->session.acked);
+	core_log(c, CORE_LOG_WARNING, "%s | peer=%s waiting_bytes=%zu", text,
+		 node_label(c, n->pnn).text, n->session.end - n->session.acked);
+}
+
+void peers_resume(struct core *c)
+{
+	for (size_t i = 0; i < CORE_MAX_NODES; i++)
+		if (c->node[i] != NULL && c->node[i]->is_held)
+			c->ops->peer_resume(c->world, c->node[i]->pnn);
 }
 
 void peers_tick(struct core *c)
@@ -70,9 +77,9 @@ void peers_tick(struct core *c)
 	c->wire->sessions.due_ms = UINT64_MAX;
 	c->wire->sessions.may_be_congested = false;
 	for (size_t i = 0; i < c->view->n; i++) {
-		struct node *n = c->node[c->view->member[i].pnn];
+		struct node *n = c->node[c->view->member[i].pnn.v];
 
-		if (n->pnn == c->self)
+		if (node_is_self(c, n->pnn))
 			continue;
 		peer_complain(c, n);
 		session_tick(c, n);
@@ -87,46 +94,45 @@ uint64_t peers_deadline(const struct core *c)
 	return c->wire->sessions.due_ms;
 }
 
-int core_peer_up(struct core *c, uint32_t pnn, uint64_t boot_id, uint64_t peer_received)
+int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer_received)
 {
-	struct node *n = pnn < CORE_MAX_NODES ? c->node[pnn] : NULL;
+	struct node *n = node_find(c, pnn);
 	int rc;
 
-	if (c->is_retired || n == NULL || !n->is_member || n->boot_id != boot_id || pnn == c->self)
+	if (c->is_retired || n == NULL || !n->is_member || n->boot_id != boot_id ||
+	    node_is_self(c, pnn))
 		return -ESTALE;
 	rc = session_resume(c, &n->session, peer_received);
 	if (rc != 0) {
-		core_log(
-		    c, CORE_LOG_ERROR,
-		    "a peer's session does not fit ours | peer=%s(%u) its=%llu ours=%llu..%llu",
-		    n->name, pnn, (unsigned long long)peer_received,
-		    (unsigned long long)n->session.acked_seq,
-		    (unsigned long long)n->session.next_seq);
+		core_log(c, CORE_LOG_ERROR,
+			 "a peer's session does not fit ours | peer=%s its=%llu ours=%llu..%llu",
+			 node_label(c, pnn).text, (unsigned long long)peer_received,
+			 (unsigned long long)n->session.acked_seq,
+			 (unsigned long long)n->session.next_seq);
 		return rc;
 	}
 	n->is_connected = true;
 	n->is_held = false;
 	session_due(c, n->session.ack_due_ms);
 	link_up(c, n);
-	core_log(c, CORE_LOG_INFO, "link to a peer is up | peer=%s(%u)", n->name, pnn);
+	core_log(c, CORE_LOG_INFO, "link to a peer is up | peer=%s", node_label(c, pnn).text);
 	if (n->session.sent < n->session.end)
 		c->ops->peer_wake(c->world, pnn);
 	c->ops->status_changed(c->world);
 	return 0;
 }
 
-void core_peer_down(struct core *c, uint32_t pnn)
+void core_peer_down(struct core *c, struct pnn pnn)
 {
-	struct node *n = pnn < CORE_MAX_NODES ? c->node[pnn] : NULL;
+	struct node *n = node_find(c, pnn);
 
-	if (c->is_retired || n == NULL || !n->is_connected || pnn == c->self)
+	if (c->is_retired || n == NULL || !n->is_connected || node_is_self(c, pnn))
 		return;
 	n->is_connected = false;
 	link_down(c, n);
 	peer_silent(c, n);
 	n->is_held = false;
-	core_log(c, CORE_LOG_NOTICE,
-		 "link to a peer is down | peer=%s(%u) unacknowledged_bytes=%zu", n->name, pnn,
-		 n->session.end - n->session.acked);
+	core_log(c, CORE_LOG_NOTICE, "link to a peer is down | peer=%s unacknowledged_bytes=%zu",
+		 node_label(c, pnn).text, n->session.end - n->session.acked);
 	c->ops->status_changed(c->world);
 }

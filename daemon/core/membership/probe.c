@@ -67,10 +67,10 @@ bool probe_has_passed(const struct core *c, const struct node *n)
 	return n->is_connected && (n->session.has_echoed || n->is_held || !probe_is_echo(c, n));
 }
 
-void probe_packet(struct core *c, uint32_t from, const struct packet *p)
+void probe_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	const struct packet echoed = { .type = PACKET_ECHOED, .data = p->data };
-	struct session *s = &c->node[from]->session;
+	struct session *s = &c->node[from.v]->session;
 
 	if (p->type == PACKET_ECHO) {
 		packet_send(c, from, &echoed);

@@ -103,7 +103,7 @@ void reclock_gather(struct core *c)
 	c->view->is_without_lock = false;
 	/* If it was taken in a view that was never active: another may lead now, and would take it for its
 	 * own that joiners are refused */
-	if (c->active.leader != c->self)
+	if (!node_is_self(c, c->active.leader))
 		reclock_drop(c);
 }
 
@@ -112,7 +112,7 @@ void reclock_activate(struct core *c)
 	struct reclock *l = &c->membership->reclock;
 
 	l->active_ms = l->look_ms = core_now(c);
-	if (c->active.leader == c->self)
+	if (node_is_self(c, c->active.leader))
 		return;
 	l->failure = REASON_NONE;
 	reclock_drop(c);
@@ -126,7 +126,7 @@ static void reclock_wait(struct core *c, enum reason why)
 								    : REASON_LOCK_PENDING;
 	else
 		c->membership->reclock.failure = why;
-	gate_set(c, CORE_GATE_LOCK, false, why, "node=%s(%u)%s%s", node_name(c, c->self), c->self,
+	gate_set(c, CORE_GATE_LOCK, false, why, "node=%s%s%s", node_label(c, c->self).text,
 		 c->membership->reclock.error_text[0] ? " error=" : "",
 		 c->membership->reclock.error_text);
 }
@@ -188,7 +188,8 @@ bool reclock_may_another(const struct core *c, enum reason why)
 	for (size_t i = 0; i < c->view->n && why != REASON_LOCK_BUSY; i++) {
 		const struct member *m = &c->view->member[i];
 
-		if (m->pnn != c->self && m->is_compatible && !m->is_joiner && !m->has_failed_lock)
+		if (!node_is_self(c, m->pnn) && m->is_compatible && !m->is_joiner &&
+		    !m->has_failed_lock)
 			return true;
 	}
 	return false;
@@ -264,7 +265,7 @@ static void reclock_got(struct core *c)
 
 static bool reclock_is_kept_here(const struct core *c)
 {
-	return c->view->fsm.state == CORE_VIEW_ACTIVE && c->active.leader == c->self &&
+	return c->view->fsm.state == CORE_VIEW_ACTIVE && node_is_self(c, c->active.leader) &&
 	       !c->is_retired;
 }
 
@@ -359,7 +360,7 @@ bool gate_reclock(struct core *c)
 }
 
 /* As joiner */
-void gate_reclock_probe(struct core *c, uint64_t digest, uint32_t holder)
+void gate_reclock_probe(struct core *c, uint64_t digest, struct pnn holder)
 {
 	if (!c->config.has_lock) {
 		mcast_send_tried(c, digest, holder, REASON_LOCK_ERROR, 0);
@@ -466,8 +467,8 @@ static void reclock_note_error(struct core *c, enum core_reclock_result r, const
 /* The leader of the last generation keeps it until the members have chosen who leads next */
 static bool reclock_is_wanted(const struct core *c)
 {
-	return (c->view->fsm.state == CORE_VIEW_GATED ? c->view->candidate : c->active.leader) ==
-	       c->self;
+	return node_is_self(
+	    c, (c->view->fsm.state == CORE_VIEW_GATED ? c->view->candidate : c->active.leader));
 }
 
 void core_reclock_result(struct core *c, enum core_reclock_result r, struct core_reclock_id id,

@@ -25,14 +25,14 @@ static bool member_is_silent(const struct core *c, const struct member *m)
 
 static bool other_is_silent(const struct core *c, const struct member *m)
 {
-	return m->pnn != c->self && member_is_silent(c, m);
+	return !node_is_self(c, m->pnn) && member_is_silent(c, m);
 }
 
 /* What runs on a node, as its supervisor has reported, or the engine itself; boot_id 0: neither
  * has */
-static struct incarnation node_incarnation(const struct core *c, uint32_t pnn)
+static struct incarnation node_incarnation(const struct core *c, struct pnn pnn)
 {
-	const struct node *n = c->node[pnn];
+	const struct node *n = c->node[pnn.v];
 	struct incarnation started = { pnn, n->started_boot_id };
 
 	return started.boot_id != 0 && !fact_known(c, started)
@@ -53,7 +53,7 @@ static void silent_report(struct core *c)
 	for (i = 0; i < v->n; i++) {
 		silent_n += other_is_silent(c, &v->member[i]);
 		if (!member_is_silent(c, &v->member[i]) && !v->member[i].lacks_fencer &&
-		    v->member[i].pnn < c->self)
+		    v->member[i].pnn.v < c->self.v)
 			is_first = false;
 	}
 	if (silent_n == 0)
@@ -63,8 +63,8 @@ static void silent_report(struct core *c)
 		;
 	inc = node_incarnation(c, v->member[i].pnn);
 	core_log(c, CORE_LOG_WARNING,
-		 "a member of the group does not tell its state | node=%s(%u) waited_ms=%llu",
-		 node_name(c, inc.pnn), inc.pnn, (unsigned long long)(core_now(c) - v->gather_ms));
+		 "a member of the group does not tell its state | node=%s waited_ms=%llu",
+		 node_label(c, inc.pnn).text, (unsigned long long)(core_now(c) - v->gather_ms));
 	if (c->config.allow_unfenced)
 		return;
 	if (asker_text(c, inc.pnn, v->silent_text, sizeof(v->silent_text))) {

@@ -8,9 +8,9 @@
  */
 #include "membership.h"
 
-static uint64_t slot_weight(uint32_t slot, uint32_t pnn)
+static uint64_t slot_weight(uint32_t slot, struct pnn pnn)
 {
-	uint64_t h = ((uint64_t)slot << 32 | pnn) + 0x9E3779B97F4A7C15ULL;
+	uint64_t h = ((uint64_t)slot << 32 | pnn.v) + 0x9E3779B97F4A7C15ULL;
 
 	h = (h ^ h >> 30) * 0xBF58476D1CE4E5B9ULL;
 	h = (h ^ h >> 27) * 0x94D049BB133111EBULL;
@@ -27,22 +27,23 @@ void slot_assign(struct core *c)
 
 			if (i == 0 || w > best) {
 				best = w;
-				c->membership->slot[slot] = (uint16_t)c->active.inc[i].pnn;
+				c->membership->slot[slot] = (uint16_t)c->active.inc[i].pnn.v;
 			}
 		}
 	}
 }
 
-uint32_t slot_best(const struct core *c, uint64_t hash,
-		   bool (*may)(const struct core *c, uint32_t pnn))
+struct pnn slot_best(const struct core *c, uint64_t hash,
+		     bool (*may)(const struct core *c, struct pnn pnn))
 {
-	uint32_t slot = hash >> 32 & (SLOT_COUNT - 1), best_pnn = CORE_UNKNOWN_PNN;
+	uint32_t slot = hash >> 32 & (SLOT_COUNT - 1);
+	struct pnn best_pnn = PNN_UNKNOWN;
 	uint64_t best = 0;
 
 	for (size_t i = 0; i < c->active.n; i++) {
 		uint64_t w = slot_weight(slot, c->active.inc[i].pnn);
 
-		if (may(c, c->active.inc[i].pnn) && (best_pnn == CORE_UNKNOWN_PNN || w > best)) {
+		if (may(c, c->active.inc[i].pnn) && (!pnn_is_known(best_pnn) || w > best)) {
 			best = w;
 			best_pnn = c->active.inc[i].pnn;
 		}
@@ -50,7 +51,7 @@ uint32_t slot_best(const struct core *c, uint64_t hash,
 	return best_pnn;
 }
 
-uint32_t slot_lmaster(const struct core *c, uint64_t hash)
+struct pnn slot_lmaster(const struct core *c, uint64_t hash)
 {
-	return c->membership->slot[hash >> 32 & (SLOT_COUNT - 1)];
+	return pnn_of(c->membership->slot[hash >> 32 & (SLOT_COUNT - 1)]);
 }

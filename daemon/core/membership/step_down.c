@@ -18,7 +18,7 @@
 static const char *step_down_obstacle(const struct core *c)
 {
 	if (c->is_retired || c->view->fsm.state != CORE_VIEW_ACTIVE ||
-	    c->active.leader != c->self || c->is_frozen || c->view->is_lock_failed_sent)
+	    !node_is_self(c, c->active.leader) || c->is_frozen || c->view->is_lock_failed_sent)
 		return "it does not lead an active generation";
 	if (c->active.n < 2)
 		return "no other node is active";

@@ -55,7 +55,7 @@ void view_init(struct core *c)
 {
 	c->view = core_alloc(sizeof(*c->view));
 	fsm_init(&c->view->fsm, "view", view_states, 4, CORE_VIEW_OUT, c->ops->log, c->world);
-	c->view->candidate = CORE_UNKNOWN_PNN;
+	c->view->candidate = PNN_UNKNOWN;
 	c->view->relead_ms = UINT64_MAX;
 }
 
@@ -66,10 +66,10 @@ static void view_move(struct core *c, enum core_view to, const char *why)
 	c->ops->status_changed(c->world);
 }
 
-struct member *view_member(const struct core *c, uint32_t pnn)
+struct member *view_member(const struct core *c, struct pnn pnn)
 {
 	for (size_t i = 0; i < c->view->n; i++)
-		if (c->view->member[i].pnn == pnn)
+		if (pnn_equal(c->view->member[i].pnn, pnn))
 			return &c->view->member[i];
 	return NULL;
 }
@@ -100,13 +100,13 @@ static void view_gather(struct core *c, const char *why)
 	for (size_t i = 0; i < v->n; i++) {
 		struct member *m = &v->member[i];
 
-		v->group = digest_add(v->group, (uint64_t)m->pnn << 32 | m->pid);
+		v->group = digest_add(v->group, (uint64_t)m->pnn.v << 32 | m->pid);
 		member_forget(m);
 		*m = (struct member){ .pnn = m->pnn, .pid = m->pid };
 	}
 	v->plan_generation = 0;
 	v->owes_accept = v->is_plan_active = false;
-	v->candidate = CORE_UNKNOWN_PNN;
+	v->candidate = PNN_UNKNOWN;
 	v->is_held_sent = v->is_activate_sent = v->is_lock_failed_sent = false;
 	v->relead_ms = UINT64_MAX;
 	v->gather_ms = core_now(c);
@@ -131,15 +131,15 @@ static int member_order(const void *a, const void *b)
 {
 	const struct core_member *x = a, *y = b;
 
-	if (x->pnn != y->pnn)
-		return x->pnn < y->pnn ? -1 : 1;
+	if (!pnn_equal(x->pnn, y->pnn))
+		return x->pnn.v < y->pnn.v ? -1 : 1;
 	return x->pid < y->pid ? -1 : x->pid > y->pid;
 }
 
 static bool member_is_among(const struct member *m, const struct core_member *list, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (list[i].pnn == m->pnn)
+		if (pnn_equal(list[i].pnn, m->pnn))
 			return true;
 	return false;
 }
@@ -173,13 +173,14 @@ void core_membership(struct core *c, const struct core_member *m, size_t n, stru
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
 		struct node *node = c->node[i];
 
-		if (node == NULL || !node->is_member || i == c->self || view_member(c, i) != NULL)
+		if (node == NULL || !node->is_member || node_is_self(c, node->pnn) ||
+		    view_member(c, node->pnn) != NULL)
 			continue;
 		/* Its session stays: it may come back as the incarnation that it was */
 		node->is_member = node->is_connected = node->is_held = false;
-		c->ops->peer_set(c->world, i, NULL);
+		c->ops->peer_set(c->world, node->pnn, NULL);
 	}
-	c->node[c->self]->is_member = true;
+	c->node[c->self.v]->is_member = true;
 	if (view_member(c, c->self) == NULL)
 		v->n = 0;
 	view_gather(c, "the group has changed");
@@ -199,7 +200,7 @@ void core_ring_id(struct core *c, struct core_ring ring)
 	core_run(c);
 }
 
-void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const uint32_t *pnn,
+void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const struct pnn *pnn,
 		 size_t n)
 {
 	if (c->is_retired)
@@ -245,7 +246,7 @@ bool view_speaks(const struct core *c, uint32_t protocol)
 bool view_active_speak(const struct core *c, uint32_t protocol)
 {
 	for (size_t i = 0; i < c->active.n; i++)
-		if (c->node[c->active.inc[i].pnn]->protocol < protocol)
+		if (c->node[c->active.inc[i].pnn.v]->protocol < protocol)
 			return false;
 	return true;
 }
@@ -269,7 +270,7 @@ static bool member_leads(const struct core *c, const struct member *m, const str
 		return member_was_active(c, m);
 	if (member_was_active(c, m) && m->is_leader != best->is_leader)
 		return m->is_leader;
-	return m->pnn < best->pnn;
+	return m->pnn.v < best->pnn.v;
 }
 
 static void view_plan(struct core *c)
@@ -294,8 +295,8 @@ static void view_plan(struct core *c)
 			best = m;
 	}
 	v->got_lock_n = 0;
-	v->candidate = best != NULL ? best->pnn : CORE_UNKNOWN_PNN;
-	if (v->candidate != c->self) /* the node that is to lead now needs it */
+	v->candidate = best != NULL ? best->pnn : PNN_UNKNOWN;
+	if (!node_is_self(c, v->candidate)) /* the node that is to lead now needs it */
 		reclock_drop(c);
 	if (best == NULL)
 		v->relead_ms = core_now(c) + RELEAD_MS;
@@ -342,7 +343,7 @@ void view_state_in(struct core *c)
 
 bool view_is_leading(const struct core *c)
 {
-	return c->view->fsm.state == CORE_VIEW_GATED && c->view->candidate == c->self &&
+	return c->view->fsm.state == CORE_VIEW_GATED && node_is_self(c, c->view->candidate) &&
 	       !c->is_retired;
 }
 
@@ -386,7 +387,7 @@ uint32_t view_tag(const struct incarnation *in, size_t n)
 	uint64_t tag = 0;
 
 	for (size_t i = 0; i < n; i++)
-		tag = digest_add(digest_add(tag, in[i].pnn), in[i].boot_id);
+		tag = digest_add(digest_add(tag, in[i].pnn.v), in[i].boot_id);
 	return (uint32_t)(tag ^ tag >> 32);
 }
 
@@ -395,11 +396,12 @@ static void view_activate(struct core *c)
 	struct view *v = c->view;
 	struct member *self = view_member(c, c->self);
 	const struct incarnation *in = c->membership->known;
-	uint32_t leader = v->plan_leader, generation = v->plan_generation;
+	struct pnn leader = v->plan_leader;
+	uint32_t generation = v->plan_generation;
 	size_t n = c->membership->known_n;
 
 	for (size_t i = 0; i < v->n; i++)
-		c->node[v->member[i].pnn]->kept_out = v->member[i].kept_out;
+		c->node[v->member[i].pnn.v]->kept_out = v->member[i].kept_out;
 	v->candidate = leader;
 	v->is_plan_active = true;
 	/* A failure to take the lock while the plan was made counts no longer: the leader gets it in
@@ -408,10 +410,10 @@ static void view_activate(struct core *c)
 	if (!self->is_planned) {
 		c->membership->reason = link_verdict(c, admission_verdict(c, self->kept_out));
 		core_log(c, CORE_LOG_ERROR,
-			 "this node is kept out: %s%s%s | leader=%s(%u) generation=%u",
+			 "this node is kept out: %s%s%s | leader=%s generation=%u",
 			 reason_row(c->membership->reason)->text,
 			 c->membership->reclock.text[0] ? ": " : "", c->membership->reclock.text,
-			 c->node[leader]->name, leader, generation);
+			 node_label(c, leader).text, generation);
 		c->ops->status_changed(c->world);
 		return;
 	}
@@ -419,8 +421,8 @@ static void view_activate(struct core *c)
 	for (size_t i = 0; i < n; i++) {
 		const struct member *m = view_member(c, in[i].pnn);
 
-		c->node[in[i].pnn]->is_active = true;
-		c->node[in[i].pnn]->protocol = m != NULL ? m->protocol_max : 0;
+		c->node[in[i].pnn.v]->is_active = true;
+		c->node[in[i].pnn.v]->protocol = m != NULL ? m->protocol_max : 0;
 	}
 	free(c->active.inc);
 	c->active.inc = core_alloc(n * sizeof(*in));
@@ -442,8 +444,8 @@ static void view_activate(struct core *c)
 	for (int g = 0; g < CORE_GATE_COUNT; g++)
 		gate_set(c, (enum core_gate)g, true, REASON_NONE, "%s", "");
 	core_log(c, CORE_LOG_NOTICE,
-		 "generation is active | generation=%u leader=%s(%u) nodes=%zu after_ms=%llu",
-		 generation, c->node[leader]->name, leader, n,
+		 "generation is active | generation=%u leader=%s nodes=%zu after_ms=%llu",
+		 generation, node_label(c, leader).text, n,
 		 (unsigned long long)(core_now(c) - v->begin_ms));
 	link_activate(c);
 	reclock_activate(c);
@@ -453,9 +455,7 @@ static void view_activate(struct core *c)
 	if (!parts_activate(c))
 		return;
 	/* R1: what waited for this generation can be had now */
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
-		if (c->node[i] != NULL && c->node[i]->is_held)
-			c->ops->peer_resume(c->world, i);
+	peers_resume(c);
 }
 
 /* Every node in the plan has it: so all know which may be active from now on */
@@ -476,7 +476,7 @@ void view_accepted(struct core *c, struct member *from, uint32_t generation)
 	if (generation != c->view->plan_generation)
 		return;
 	from->has_accepted = true;
-	if (from->pnn == c->self)
+	if (node_is_self(c, from->pnn))
 		silent_begin(c);
 	view_activate_if_accepted(c);
 }
@@ -511,7 +511,7 @@ void core_persisted(struct core *c, uint32_t generation)
 
 /* ACTIVATE was delivered. A member that was not active, or not as this incarnation, may be from now
  * on. */
-void view_promise(struct core *c, uint32_t leader, uint32_t generation,
+void view_promise(struct core *c, struct pnn leader, uint32_t generation,
 		  const struct incarnation *in, size_t n)
 {
 	struct view *v = c->view;
@@ -537,7 +537,7 @@ void view_tick(struct core *c)
 
 	if (v->fsm.state == CORE_VIEW_GATED && now >= v->relead_ms) {
 		v->relead_ms = now + RELEAD_MS;
-		if (v->n > 0 && v->member[0].pnn == c->self)
+		if (v->n > 0 && node_is_self(c, v->member[0].pnn))
 			mcast_send_restart(c); /* every node has failed to lead: once more */
 	}
 	if (v->fsm.state != CORE_VIEW_ACTIVE && now >= v->settle_ms &&

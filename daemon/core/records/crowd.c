@@ -35,9 +35,10 @@ void crowd_wait(struct core *c, struct keystate *k)
 
 static void crowd_go_on(struct core *c, struct keystate *k)
 {
-	struct packet p = {
-		.type = PACKET_FORWARD, .db_id = k->db_id, .orig = c->self, .key = keystate_key(k)
-	};
+	struct packet p = { .type = PACKET_FORWARD,
+			    .db_id = k->db_id,
+			    .orig = orig_of(c->self),
+			    .key = keystate_key(k) };
 
 	/* To itself: they are answered under the chain lock, or the record is requested if it has
 	 * gone */

@@ -81,17 +81,17 @@ static void drain_end(struct core *c, enum core_drain_end how)
 	else
 		core_log(c, CORE_LOG_WARNING,
 			 "%s | given=%llu passes=%llu left=%llu locked=%llu in_use=%llu "
-			 "without_target=%llu unread=%llu pass_is_whole=%d silent_nodes=%zu "
+			 "without_target=%llu unread=%llu pass_is_whole=%d silent_nodes=%u "
 			 "recovering=%d",
 			 told[how], (unsigned long long)d->total, (unsigned long long)d->passes,
 			 (unsigned long long)(is_begun && d->found > d->given ? d->found - d->given
 									      : d->left),
 			 (unsigned long long)d->locked, (unsigned long long)d->pending,
 			 (unsigned long long)d->homeless, (unsigned long long)d->unread, !is_begun,
-			 d->awaited_n, c->is_recovering);
+			 d->awaited.n, c->is_recovering);
 	drain_move(d, DRAIN_OFF);
-	d->has_asked = true;		     /* no other DRAIN is sent */
-	c->node[c->self]->is_leaving = true; /* until it is gone */
+	d->has_asked = true;		       /* no other DRAIN is sent */
+	c->node[c->self.v]->is_leaving = true; /* until it is gone */
 	c->ops->drained(c->world, how);
 }
 
@@ -103,7 +103,7 @@ static bool drain_is_done(struct core *c)
 		return false;
 	if (d->asked_handoffs != drain_handoffs(c))
 		drain_ask(c);
-	return d->awaited_n == 0;
+	return d->awaited.n == 0;
 }
 
 static void drain_go_on(struct core *c)
@@ -168,8 +168,8 @@ static void drain_begin(struct core *c, enum drain_mode mode)
 	drain_move(d, mode);
 	pass_cancel(c, &d->pass);
 	*d = (struct drain){ .mode = mode, .ticket = d->ticket, .begin_ms = core_now(c) };
-	c->node[c->self]->is_draining = mode != DRAIN_OFF;
-	c->node[c->self]->is_leaving = mode == DRAIN_LEAVING;
+	c->node[c->self.v]->is_draining = mode != DRAIN_OFF;
+	c->node[c->self.v]->is_leaving = mode == DRAIN_LEAVING;
 	c->ops->status_changed(c->world);
 }
 
@@ -177,7 +177,7 @@ void core_drain(struct core *c, bool is_wanted)
 {
 	bool is_so = c->records->drain != NULL && c->records->drain->mode == DRAIN_STAYING;
 
-	if (c->is_retired || is_so == is_wanted || c->node[c->self]->is_leaving)
+	if (c->is_retired || is_so == is_wanted || c->node[c->self.v]->is_leaving)
 		return;
 	core_log(c, CORE_LOG_NOTICE, "%s",
 		 is_wanted ? "this node drains: it hands over what it owns, and keeps nothing"
@@ -192,7 +192,7 @@ void core_short(struct core *c, bool is_short)
 	enum drain_mode mode = c->records->drain != NULL ? c->records->drain->mode : DRAIN_OFF;
 
 	if (c->is_retired || mode != (is_short ? DRAIN_OFF : DRAIN_SHORT) ||
-	    c->node[c->self]->is_leaving) /* also when all is handed over, and its mode is off */
+	    c->node[c->self.v]->is_leaving) /* also when all is handed over, and its mode is off */
 		return;
 	drain_begin(c, is_short ? DRAIN_SHORT : DRAIN_OFF);
 	drain_tick(c);
@@ -206,7 +206,7 @@ bool core_can_leave(const struct core *c)
 	if (c->is_retired || d == NULL || (d->mode != DRAIN_SHORT && d->mode != DRAIN_STAYING) ||
 	    !c->is_active || c->is_frozen || c->view->fsm.state != CORE_VIEW_ACTIVE)
 		return false;
-	if (!d->has_asked || d->awaited_n > 0)
+	if (!d->has_asked || d->awaited.n > 0)
 		return false;
 	for (size_t i = 0; i < c->active.n; i++)
 		if (drain_is_target(c, c->active.inc[i].pnn))
@@ -216,7 +216,7 @@ bool core_can_leave(const struct core *c)
 
 void core_leave(struct core *c, uint32_t timeout_ms)
 {
-	if (c->is_retired || c->node[c->self]->is_leaving)
+	if (c->is_retired || c->node[c->self.v]->is_leaving)
 		return;
 	drain_begin(c, DRAIN_LEAVING);
 	c->records->drain->until_ms = core_now(c) + timeout_ms;
@@ -232,7 +232,7 @@ void drain_activate(struct core *c)
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
 		struct node *n = c->node[i];
 
-		if (n == NULL || i == c->self)
+		if (n == NULL || node_is_self(c, n->pnn))
 			continue;
 		n->is_draining = n->is_leaving = false;
 		c->records->drain_ticket[i] = 0;
@@ -241,7 +241,7 @@ void drain_activate(struct core *c)
 	if (d == NULL)
 		return;
 	d->has_asked = d->mode == DRAIN_OFF;
-	d->awaited_n = 0;
+	node_set_clear(&d->awaited);
 	drain_pass_activate(c);
 	drain_tick(c);
 }

@@ -25,8 +25,7 @@ struct drain {
 	/* PACKET_DRAIN: the last one, and the nodes that have not answered yet */
 	bool has_asked; /* in this generation */
 	uint64_t ticket;
-	uint64_t awaited[CORE_MAX_NODES / 64];
-	size_t awaited_n;
+	struct node_set awaited;
 	uint64_t asked_handoffs; /* of this node's hand-offs, those that were sent before */
 
 	/* drain_pass.c */
@@ -56,7 +55,7 @@ static inline bool drain_is_leaving(const struct core *c)
 void drain_ask(struct core *c);	       /* all members, which are to answer */
 void drain_answer_all(struct core *c); /* those that have asked, if drain_is_settled() */
 /* PACKET_DRAIN and PACKET_DRAINED */
-void drain_packet(struct core *c, uint32_t from, const struct packet *p);
+void drain_packet(struct core *c, struct pnn from, const struct packet *p);
 uint64_t drain_handoffs(const struct core *c); /* how many there were */
 /* Whatever this node is to store, or to have stored by others as an lmaster, is stored or on its way */
 bool drain_is_settled(const struct core *c);
@@ -70,7 +69,7 @@ void drain_db_closed(struct core *c, const struct db *db);
 /* A record was given away because a pass has asked for that */
 void drain_given(struct core *c);
 /* Whether a record may go to that node */
-bool drain_is_target(const struct core *c, uint32_t pnn);
+bool drain_is_target(const struct core *c, struct pnn pnn);
 /* Whether there is any such node, with a link or without */
 bool drain_has_heir(const struct core *c);
 

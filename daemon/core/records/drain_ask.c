@@ -45,9 +45,9 @@ bool drain_is_settled(const struct core *c)
 
 static void drain_answer(struct core *c, struct node *n)
 {
-	struct packet p = { .type = PACKET_DRAINED, .ticket = c->records->drain_ticket[n->pnn] };
+	struct packet p = { .type = PACKET_DRAINED, .ticket = c->records->drain_ticket[n->pnn.v] };
 
-	c->records->drain_ticket[n->pnn] = 0;
+	c->records->drain_ticket[n->pnn.v] = 0;
 	c->records->drain_questions--;
 	packet_send(c, n->pnn, &p);
 }
@@ -57,24 +57,24 @@ void drain_answer_all(struct core *c)
 	if (c->records->drain_questions == 0 || !drain_is_settled(c))
 		return;
 	for (size_t i = 0; i < c->active.n; i++) {
-		struct node *n = c->node[c->active.inc[i].pnn];
+		struct node *n = c->node[c->active.inc[i].pnn.v];
 
-		if (c->records->drain_ticket[n->pnn] != 0)
+		if (c->records->drain_ticket[n->pnn.v] != 0)
 			drain_answer(c, n);
 	}
 }
 
-static void drain_asked(struct core *c, uint32_t from, const struct packet *p)
+static void drain_asked(struct core *c, struct pnn from, const struct packet *p)
 {
-	struct node *n = c->node[from];
+	struct node *n = c->node[from.v];
 
 	if (p->ticket == 0) /* no node asks with it */
 		return;
 	n->is_draining = p->drain != DRAIN_OFF;
 	n->is_leaving = p->drain == DRAIN_LEAVING;
-	if (c->records->drain_ticket[n->pnn] == 0)
+	if (c->records->drain_ticket[n->pnn.v] == 0)
 		c->records->drain_questions++;
-	c->records->drain_ticket[n->pnn] = p->ticket;
+	c->records->drain_ticket[n->pnn.v] = p->ticket;
 	drain_answer_all(c);
 	c->ops->status_changed(c->world);
 }
@@ -89,31 +89,26 @@ void drain_ask(struct core *c)
 	p.ticket = ++d->ticket;
 	d->has_asked = true;
 	d->asked_handoffs = drain_handoffs(c);
-	memset(d->awaited, 0, sizeof(d->awaited));
-	d->awaited_n = 0;
+	node_set_clear(&d->awaited);
 	for (size_t i = 0; i < c->active.n; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
+		struct pnn pnn = c->active.inc[i].pnn;
 
-		if (pnn == c->self || c->node[pnn]->protocol < DRAIN_PROTOCOL)
+		if (node_is_self(c, pnn) || c->node[pnn.v]->protocol < DRAIN_PROTOCOL)
 			continue;
-		d->awaited[pnn / 64] |= 1ULL << pnn % 64;
-		d->awaited_n++;
+		node_set_add(&d->awaited, pnn);
 		packet_send(c, pnn, &p);
 	}
 }
 
-static void drain_answered(struct core *c, uint32_t from, const struct packet *p)
+static void drain_answered(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct drain *d = c->records->drain;
-	uint64_t bit = 1ULL << from % 64;
 
-	if (d == NULL || p->ticket != d->ticket || (d->awaited[from / 64] & bit) == 0)
-		return;
-	d->awaited[from / 64] &= ~bit;
-	d->awaited_n--;
+	if (d != NULL && p->ticket == d->ticket)
+		node_set_remove(&d->awaited, from);
 }
 
-void drain_packet(struct core *c, uint32_t from, const struct packet *p)
+void drain_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	if (p->type == PACKET_DRAIN)
 		drain_asked(c, from, p);
@@ -126,6 +121,6 @@ bool drain_is_sure(const struct core *c)
 {
 	const struct drain *d = c->records->drain;
 
-	return d->mode == DRAIN_LEAVING && d->has_asked && d->awaited_n == 0 &&
+	return d->mode == DRAIN_LEAVING && d->has_asked && d->awaited.n == 0 &&
 	       c->wire->loop.len == 0 && drain_is_settled(c);
 }

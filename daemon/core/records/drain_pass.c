@@ -15,31 +15,30 @@
 
 static bool node_is_other(const struct core *c, const struct node *n)
 {
-	return node_is_there(n) && n->pnn != c->self;
+	return node_is_there(n) && !node_is_self(c, n->pnn);
 }
 
 /* What is lost otherwise goes to one that stays, though it would rather have nothing; not to one
  * that takes little or nothing at the moment */
-static bool target_is_possible(const struct core *c, uint32_t pnn)
+static bool target_is_possible(const struct core *c, struct pnn pnn)
 {
-	const struct node *n = c->node[pnn];
+	const struct node *n = c->node[pnn.v];
 
 	return node_is_other(c, n) && n->is_connected && !n->is_leaving &&
 	       !core_is_peer_congested(c, pnn);
 }
 
-bool drain_is_target(const struct core *c, uint32_t pnn)
+bool drain_is_target(const struct core *c, struct pnn pnn)
 {
-	return target_is_possible(c, pnn) && !c->node[pnn]->is_draining;
+	return target_is_possible(c, pnn) && !c->node[pnn.v]->is_draining;
 }
 
-static uint32_t drain_target(const struct core *c, uint64_t hash)
+static struct pnn drain_target(const struct core *c, uint64_t hash)
 {
-	uint32_t to = slot_best(c, hash, drain_is_target);
+	struct pnn to = slot_best(c, hash, drain_is_target);
 
-	return to == CORE_UNKNOWN_PNN && drain_is_leaving(c)
-		   ? slot_best(c, hash, target_is_possible)
-		   : to;
+	return !pnn_is_known(to) && drain_is_leaving(c) ? slot_best(c, hash, target_is_possible)
+							: to;
 }
 
 static bool drain_has_target(const struct core *c)
@@ -53,7 +52,7 @@ static bool drain_has_target(const struct core *c)
 bool drain_has_heir(const struct core *c)
 {
 	for (size_t i = 0; i < c->active.n; i++) {
-		const struct node *n = c->node[c->active.inc[i].pnn];
+		const struct node *n = c->node[c->active.inc[i].pnn.v];
 
 		if (node_is_other(c, n) && !n->is_leaving)
 			return true;
@@ -78,13 +77,13 @@ static void drain_record(struct core *c, uint32_t db_id, struct slice key)
 	uint64_t hash = core_hash(db_id, key);
 	struct packet p = { .type = PACKET_FORWARD,
 			    .db_id = db_id,
-			    .orig = drain_target(c, hash),
+			    .orig = orig_of(drain_target(c, hash)),
 			    .forward = FORWARD_IS_DRAIN,
 			    .key = key };
 	int rc;
 
 	d->found++;
-	if (p.orig == CORE_UNKNOWN_PNN) {
+	if (p.orig == orig_of(PNN_UNKNOWN)) {
 		d->homeless++;
 		return;
 	}

@@ -60,23 +60,23 @@ static void batch_send(struct core *c, struct batch *b)
 		return;
 	if (b->type == PACKET_ERASE)
 		erase_begin(c, b);
-	else if (b->pnn != CORE_UNKNOWN_PNN)
+	else if (pnn_is_known(b->pnn))
 		packet_send(c, b->pnn, &p);
 	else
 		for (size_t i = 0; i < c->active.n; i++)
-			if (c->active.inc[i].pnn != c->self)
+			if (!node_is_self(c, c->active.inc[i].pnn))
 				packet_send(c, c->active.inc[i].pnn, &p);
 	b->n = 0;
 	b->len = 0;
 }
 
-static void batch_add(struct core *c, struct batch *b, uint32_t pnn, uint32_t db_id, uint64_t rsn,
+static void batch_add(struct core *c, struct batch *b, struct pnn pnn, uint32_t db_id, uint64_t rsn,
 		      uint32_t flags, struct slice key)
 {
 	size_t need = ENTRY_FIXED + key.len;
 	struct writer w;
 
-	if (b->n > 0 && (b->pnn != pnn || b->db_id != db_id || b->n == VACUUM_SLICE ||
+	if (b->n > 0 && (!pnn_equal(b->pnn, pnn) || b->db_id != db_id || b->n == VACUUM_SLICE ||
 			 b->len + need > BATCH_BYTES))
 		batch_send(c, b);
 	if (b->buf == NULL)
@@ -127,12 +127,12 @@ static enum erase_verdict record_forget(struct core *c, uint32_t db_id, struct s
 }
 
 /* To its lmaster: as record_give() does it */
-static enum erase_verdict record_return(struct core *c, const struct candidate *k, uint32_t to,
+static enum erase_verdict record_return(struct core *c, const struct candidate *k, struct pnn to,
 					struct record_header h)
 {
 	const struct slice key = slice_of(k->key, k->keylen);
 
-	if (!node_takes_records(c->node[to]))
+	if (!node_takes_records(c->node[to.v]))
 		return ERASE_LATER;
 	h.rsn++;
 	h.dmaster = to;
@@ -158,14 +158,14 @@ static enum erase_verdict record_erase(struct core *c, const struct candidate *k
 	if (c->ops->put(c->world, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
 		return ERASE_LATER;
 	location_raise(c, k->db_id, key, h.rsn);
-	batch_add(c, &c->records->vacuum->erases, CORE_UNKNOWN_PNN, k->db_id, h.rsn, h.flags, key);
+	batch_add(c, &c->records->vacuum->erases, PNN_UNKNOWN, k->db_id, h.rsn, h.flags, key);
 	return ERASE_DONE;
 }
 
 enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 {
 	const struct slice key = slice_of(k->key, k->keylen);
-	const uint32_t lmaster = slot_lmaster(c, k->hash);
+	const struct pnn lmaster = slot_lmaster(c, k->hash);
 	enum erase_verdict verdict = ERASE_DONE;
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
@@ -179,12 +179,12 @@ enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 	if (rc != 0)
 		return rc == -EAGAIN ? ERASE_LATER : ERASE_DONE;
 	if (c->ops->get(c->world, k->db_id, key, &h, &body) == 0 && header_is_idle(&h, body)) {
-		if (h.dmaster != c->self && k->is_orphan)
+		if (!node_is_self(c, h.dmaster) && k->is_orphan)
 			batch_add(c, &c->records->vacuum->orphans, lmaster, k->db_id, h.rsn, 0,
 				  key);
-		else if (h.dmaster == c->self && lmaster != c->self)
+		else if (node_is_self(c, h.dmaster) && !node_is_self(c, lmaster))
 			verdict = record_return(c, k, lmaster, h);
-		else if (h.dmaster == c->self)
+		else if (node_is_self(c, h.dmaster))
 			verdict = record_erase(c, k, h);
 	}
 	c->ops->chain_unlock(c->world, k->db_id, key);
@@ -211,15 +211,7 @@ static void erase_begin(struct core *c, const struct batch *b)
 	memcpy(e->entries, b->buf, b->len);
 	LIST_INSERT_HEAD(&v->erasing, e, link);
 	v->erase_n++;
-	for (size_t i = 0; i < c->active.n; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
-
-		if (pnn == c->self)
-			continue;
-		e->waits_for[pnn / 64] |= 1ULL << pnn % 64;
-		e->waits_n++;
-		packet_send(c, pnn, &p);
-	}
+	packet_ask_others(c, &p, &e->awaited);
 }
 
 /* Step 3 for one of them; false: not now */
@@ -234,11 +226,10 @@ static bool record_erased(struct core *c, uint32_t db_id, const struct packet_en
 	    !location_is_settled(c, db_id, e->key, c->self, &is_sole) ||
 	    c->ops->chain_trylock(c->world, db_id, e->key) != 0)
 		return false;
-	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && h.dmaster == c->self &&
+	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && node_is_self(c, h.dmaster) &&
 	    h.rsn == e->rsn && header_is_idle(&h, body) &&
 	    record_forget(c, db_id, e->key, h.rsn) == ERASE_DONE) {
-		batch_add(c, &c->records->vacuum->deletes, CORE_UNKNOWN_PNN, db_id, h.rsn, 0,
-			  e->key);
+		batch_add(c, &c->records->vacuum->deletes, PNN_UNKNOWN, db_id, h.rsn, 0, e->key);
 		is_done = true;
 	}
 	c->ops->chain_unlock(c->world, db_id, e->key);
@@ -260,20 +251,19 @@ static void erase_finish(struct core *c, struct erase *x)
 }
 
 /* data: a bit for each entry, set if it was refused */
-static void erased_in(struct core *c, uint32_t from, const struct packet *p)
+static void erased_in(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct erase *x = LIST_FIRST(&c->records->vacuum->erasing);
 
 	while (x != NULL && x->ticket != p->ticket)
 		x = LIST_NEXT(x, link);
 	if (x == NULL || x->n != p->n || p->data.len != (p->n + 7) / 8 ||
-	    (x->waits_for[from / 64] & 1ULL << from % 64) == 0)
+	    !node_set_remove(&x->awaited, from))
 		return;
-	x->waits_for[from / 64] &= ~(1ULL << from % 64);
 	for (uint32_t i = 0; i < x->n; i++)
 		if (p->data.p[i / 8] & 1U << i % 8)
 			x->is_refused[i / 64] |= 1ULL << i % 64;
-	if (--x->waits_n > 0)
+	if (x->awaited.n > 0)
 		return;
 	LIST_REMOVE(x, link);
 	c->records->vacuum->erase_n--;
@@ -282,7 +272,8 @@ static void erased_in(struct core *c, uint32_t from, const struct packet *p)
 }
 
 /* A record comes home. If it never was anywhere else, that was its end. */
-static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const struct packet_entry *e)
+static void returned_in(struct core *c, struct pnn from, uint32_t db_id,
+			const struct packet_entry *e)
 {
 	uint64_t hash = core_hash(db_id, e->key);
 	bool is_sole = false;
@@ -305,7 +296,7 @@ static void returned_in(struct core *c, uint32_t from, uint32_t db_id, const str
 	}
 }
 
-static void orphan_in(struct core *c, uint32_t from, uint32_t db_id, const struct packet_entry *e)
+static void orphan_in(struct core *c, struct pnn from, uint32_t db_id, const struct packet_entry *e)
 {
 	if (!c->is_recovering && location_orphan(c, db_id, e->key, from, e->rsn))
 		batch_add(c, &c->records->vacuum->deletes, from, db_id, e->rsn, 0, e->key);
@@ -314,7 +305,7 @@ static void orphan_in(struct core *c, uint32_t from, uint32_t db_id, const struc
 /* ---- at the others ---- */
 
 /* False: not now */
-static bool copy_erase(struct core *c, uint32_t lmaster, uint32_t db_id,
+static bool copy_erase(struct core *c, struct pnn lmaster, uint32_t db_id,
 		       const struct packet_entry *e)
 {
 	struct record_header h = { 0 };
@@ -328,7 +319,7 @@ static bool copy_erase(struct core *c, uint32_t lmaster, uint32_t db_id,
 	rc = c->ops->get(c->world, db_id, e->key, &h, &body);
 	if (rc != 0) {
 		is_done = rc == -ENOENT; /* what cannot be read now may come back later */
-	} else if (h.dmaster == c->self || h.rsn > e->rsn) {
+	} else if (node_is_self(c, h.dmaster) || h.rsn > e->rsn) {
 		is_done = false;
 	} else if (body.len > 0) {
 		h = (struct record_header){ .rsn = e->rsn, .dmaster = lmaster };
@@ -338,7 +329,7 @@ static bool copy_erase(struct core *c, uint32_t lmaster, uint32_t db_id,
 	return is_done;
 }
 
-static void erase_in(struct core *c, uint32_t from, const struct packet *p)
+static void erase_in(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct cursor s = cursor_of(p->data.p, p->data.len);
 	uint8_t refused[VACUUM_SLICE / 8] = { 0 };
@@ -369,7 +360,7 @@ static void copy_delete(struct core *c, uint32_t db_id, const struct packet_entr
 		vacuum_schedule(c, hash, db_id, e->key, false, true);
 		return;
 	}
-	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && h.dmaster != c->self &&
+	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && !node_is_self(c, h.dmaster) &&
 	    h.rsn <= e->rsn && body.len == 0)
 		c->ops->del(c->world, db_id, e->key);
 	c->ops->chain_unlock(c->world, db_id, e->key);
@@ -377,7 +368,7 @@ static void copy_delete(struct core *c, uint32_t db_id, const struct packet_entr
 
 /* ---- packets ---- */
 
-static void entries_in(struct core *c, uint32_t from, const struct packet *p)
+static void entries_in(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct cursor s = cursor_of(p->data.p, p->data.len);
 	struct packet_entry e;
@@ -385,8 +376,8 @@ static void entries_in(struct core *c, uint32_t from, const struct packet *p)
 	for (uint32_t i = 0; i < p->n; i++) {
 		if (packet_entry_next(&s, &e) != 0) {
 			core_log(c, CORE_LOG_ERROR,
-				 "a malformed packet about deleted records is dropped | node=%u",
-				 from);
+				 "a malformed packet about deleted records is dropped | node=%s",
+				 node_label(c, from).text);
 			break;
 		}
 		if (p->type == PACKET_RETURN)
@@ -398,7 +389,7 @@ static void entries_in(struct core *c, uint32_t from, const struct packet *p)
 	}
 }
 
-void erase_packet(struct core *c, uint32_t from, const struct packet *p)
+void erase_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	if (c->records->vacuum == NULL)
 		core_vacuum_tune(c, 0, 0);

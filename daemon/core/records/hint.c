@@ -14,20 +14,20 @@ static struct hint *hint_of(struct core *c, uint64_t hash)
 	return &c->records->hint[hash >> 16 & (HINT_COUNT - 1)];
 }
 
-void hint_learn(struct core *c, uint64_t hash, uint32_t giver)
+void hint_learn(struct core *c, uint64_t hash, struct pnn giver)
 {
 	struct hint *h = hint_of(c, hash);
 
-	h->is_steady = h->hash == hash && h->giver == giver;
+	h->is_steady = h->hash == hash && h->giver == giver.v;
 	h->hash = hash;
-	h->giver = (uint16_t)giver;
+	h->giver = (uint16_t)giver.v;
 }
 
-uint32_t hint_giver(struct core *c, uint64_t hash)
+struct pnn hint_giver(struct core *c, uint64_t hash)
 {
 	const struct hint *h = hint_of(c, hash);
 
 	if (h->hash != hash || !h->is_steady || !node_is_there(c->node[h->giver]))
-		return CORE_UNKNOWN_PNN;
-	return h->giver;
+		return PNN_UNKNOWN;
+	return pnn_of(h->giver);
 }

@@ -204,7 +204,7 @@ void keystate_drop_waiter(struct core *c, struct keystate *k, struct waiter *w)
 void keystate_park(struct core *c, struct keystate *k, uint32_t orig)
 {
 	for (size_t i = 0; i < k->parked_n; i++) {
-		if (orig_pnn(k->parked[i]) != orig_pnn(orig))
+		if (!pnn_equal(orig_pnn(k->parked[i]), orig_pnn(orig)))
 			continue;
 		k->parked[i] &= orig; /* the record itself, if one of the two wants it */
 		return;
@@ -240,7 +240,7 @@ int keystate_lock(struct core *c, uint64_t hash, uint32_t db_id, struct slice ke
 	return rc;
 }
 
-void keystate_block_packet(struct keystate *k, uint32_t from, const struct packet *p)
+void keystate_block_packet(struct keystate *k, struct pnn from, const struct packet *p)
 {
 	struct op *o = op_append(k, p->raw.len);
 

@@ -23,9 +23,9 @@
 #define ADOPT_BUCKETS 16384U /* that are looked through for them */
 #define ADOPT_WAIT_MS 100U   /* while much is queued for a node */
 
-static void location_at(struct location *l, uint32_t pnn)
+static void location_at(struct location *l, struct pnn pnn)
 {
-	l->holder = pnn & LOCATION_NOBODY;
+	l->holder = pnn.v & LOCATION_NOBODY;
 }
 
 static void location_forward(struct core *c, const struct location *l, struct slice key,
@@ -38,7 +38,7 @@ static void location_forward(struct core *c, const struct location *l, struct sl
 			    .forward = FORWARD_IS_DEFINITIVE,
 			    .key = key };
 
-	packet_send(c, l->holder, &p);
+	packet_send(c, location_holder(l), &p);
 }
 
 /* It is definitive: the requests that waited for that are forwarded, and its key is needed no
@@ -54,7 +54,7 @@ static void location_settle(struct core *c, struct location *l)
 	location_unname(l);
 }
 
-static void location_adopt(struct core *c, struct location *l, uint32_t asking)
+static void location_adopt(struct core *c, struct location *l, struct pnn asking)
 {
 	struct packet p = { .type = PACKET_ADOPT,
 			    .db_id = location_db_id(c, l),
@@ -74,20 +74,20 @@ static void location_adopt(struct core *c, struct location *l, uint32_t asking)
 	l->is_sole = p.is_new;
 	l->is_definitive = true;
 	p.rsn = l->rsn;
-	packet_send(c, l->holder, &p);
+	packet_send(c, location_holder(l), &p);
 	location_settle(c, l);
 }
 
 /* REQUEST, or BOUNCE from where we had forwarded it */
-void location_request(struct core *c, uint32_t from, const struct packet *p)
+void location_request(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct location *l;
 
 	(void)from;
-	uint32_t asking = orig_pnn(p->orig);
+	struct pnn asking = orig_pnn(p->orig);
 
-	if (asking >= CORE_MAX_NODES || c->node[asking] == NULL || !c->node[asking]->is_active ||
-	    c->node[asking]->is_leaving)
+	if (!pnn_is_valid(asking) || c->node[asking.v] == NULL || !c->node[asking.v]->is_active ||
+	    c->node[asking.v]->is_leaving)
 		return;
 	l = location_get(c, p->db_id, p->key);
 	if (!l->is_definitive)
@@ -98,18 +98,18 @@ void location_request(struct core *c, uint32_t from, const struct packet *p)
 	}
 	if (!l->is_definitive) {
 		location_adopt(c, l, asking);
-		if (l->holder == asking)
+		if (pnn_equal(location_holder(l), asking))
 			return; /* ADOPT is the answer */
 	}
 	location_forward(c, l, p->key, p->orig);
 }
 
-void location_learn(struct core *c, uint32_t db_id, struct slice key, uint32_t dmaster,
+void location_learn(struct core *c, uint32_t db_id, struct slice key, struct pnn dmaster,
 		    uint64_t rsn)
 {
 	struct location *l;
 
-	if (dmaster >= CORE_MAX_NODES)
+	if (!pnn_is_valid(dmaster))
 		return;
 	l = location_get(c, db_id, key);
 	if (l->is_definitive && rsn < l->rsn)
@@ -122,13 +122,14 @@ void location_learn(struct core *c, uint32_t db_id, struct slice key, uint32_t d
 	location_settle(c, l);
 }
 
-void location_packet(struct core *c, uint32_t from, const struct packet *p)
+void location_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	(void)from;
 	location_learn(c, p->db_id, p->key, p->dmaster, p->rsn);
 }
 
-void location_offer(struct core *c, uint32_t db_id, struct slice key, uint32_t holder, uint64_t rsn)
+void location_offer(struct core *c, uint32_t db_id, struct slice key, struct pnn holder,
+		    uint64_t rsn)
 {
 	struct location *l = location_get(c, db_id, key);
 
@@ -180,7 +181,7 @@ void location_tick(struct core *c)
 		for (; l != NULL; l = location_next(c, l)) {
 			if (!location_is_orphan(l) || !node_is_there(c->node[l->holder]))
 				continue;
-			location_adopt(c, l, l->holder);
+			location_adopt(c, l, location_holder(l));
 			adopted++;
 		}
 		if (t->orphans == 0)
@@ -195,12 +196,13 @@ uint64_t location_deadline(const struct core *c)
 
 /* ---- deletion (erase.c) ---- */
 
-bool location_is_settled(struct core *c, uint32_t db_id, struct slice key, uint32_t holder,
+bool location_is_settled(struct core *c, uint32_t db_id, struct slice key, struct pnn holder,
 			 bool *is_sole)
 {
 	const struct location *l = location_known(c, db_id, key);
 
-	if (l == NULL || !l->is_definitive || l->holder != holder || l->is_awaited)
+	if (l == NULL || !l->is_definitive || !pnn_equal(location_holder(l), holder) ||
+	    l->is_awaited)
 		return false;
 	*is_sole = l->is_sole;
 	return true;
@@ -228,7 +230,8 @@ void location_forget(struct core *c, uint32_t db_id, struct slice key, uint64_t 
 	location_remove(c, l);
 }
 
-bool location_orphan(struct core *c, uint32_t db_id, struct slice key, uint32_t from, uint64_t rsn)
+bool location_orphan(struct core *c, uint32_t db_id, struct slice key, struct pnn from,
+		     uint64_t rsn)
 {
 	struct location *l = location_known(c, db_id, key);
 

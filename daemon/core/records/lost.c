@@ -35,14 +35,15 @@ void lost_forget(struct keystate *k)
  * than any DELETE that has been done here. */
 bool lost_begin(struct core *c, struct keystate *k)
 {
-	struct packet p = {
-		.type = PACKET_REQUEST, .db_id = k->db_id, .orig = c->self, .key = keystate_key(k)
-	};
+	struct packet p = { .type = PACKET_REQUEST,
+			    .db_id = k->db_id,
+			    .orig = orig_of(c->self),
+			    .key = keystate_key(k) };
 
-	if (c->node[c->self]->is_leaving || k->is_blocked || !TAILQ_EMPTY(&k->ops))
+	if (c->node[c->self.v]->is_leaving || k->is_blocked || !TAILQ_EMPTY(&k->ops))
 		return false;
 	for (size_t i = 0; i < k->parked_n; i++)
-		if (orig_pnn(k->parked[i]) == c->self)
+		if (node_is_self(c, orig_pnn(k->parked[i])))
 			k->parked[i] = k->parked[--k->parked_n];
 	k->asked_generation = c->active.generation;
 	k->missing = core_alloc(sizeof(*k->missing));
@@ -57,23 +58,19 @@ static void lost_ask_all(struct core *c, struct keystate *k, uint64_t rsn)
 	struct missing *m = k->missing;
 
 	m->rsn = rsn;
-	for (size_t i = 0; i < c->active.n; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
-
-		m->awaited[pnn / 64] |= 1ULL << pnn % 64;
-		m->n++;
-		packet_send(c, pnn, &p);
-	}
+	packet_ask_all(c, &p, &m->awaited);
 }
 
-bool lost_forward(struct core *c, uint32_t from, const struct packet *f)
+bool lost_forward(struct core *c, struct pnn from, const struct packet *f)
 {
 	struct keystate *k = keystate_find(c, core_hash(f->db_id, f->key), f->db_id, f->key);
 
-	if (k == NULL || k->missing == NULL || k->missing->n > 0 || orig_pnn(f->orig) != c->self)
+	if (k == NULL || k->missing == NULL || k->missing->awaited.n > 0 ||
+	    !node_is_self(c, orig_pnn(f->orig)))
 		return false;
-	if (from !=
-	    slot_lmaster(c, k->hash)) { /* behind a hand-off: begins anew if that did not help */
+	if (!pnn_equal(from,
+		       slot_lmaster(
+			   c, k->hash))) { /* behind a hand-off: begins anew if that did not help */
 		lost_forget(k);
 		return false;
 	}
@@ -81,25 +78,22 @@ bool lost_forward(struct core *c, uint32_t from, const struct packet *f)
 	return true;
 }
 
-void lost_has(struct core *c, uint32_t from, const struct packet *p, bool is_owner)
+void lost_has(struct core *c, struct pnn from, const struct packet *p, bool is_owner)
 {
 	struct keystate *k = keystate_find(c, core_hash(p->db_id, p->key), p->db_id, p->key);
 	struct packet f = { .type = PACKET_FORWARD,
 			    .db_id = p->db_id,
-			    .orig = c->self,
+			    .orig = orig_of(c->self),
 			    .forward = FORWARD_IS_LOST,
 			    .key = p->key };
 	struct missing *m = k != NULL ? k->missing : NULL;
-	uint64_t bit = 1ULL << from % 64;
 
-	if (m == NULL || (m->awaited[from / 64] & bit) == 0)
+	if (m == NULL || !node_set_remove(&m->awaited, from))
 		return;
-	m->awaited[from / 64] &= ~bit;
-	m->n--;
 	if (p->rsn > m->rsn)
 		m->rsn = p->rsn;
 	m->has_owner |= is_owner;
-	if (m->n == 0)
+	if (m->awaited.n == 0)
 		packet_send(c, c->self, &f); /* in line for the chain lock */
 }
 
@@ -137,7 +131,7 @@ void lost_end(struct core *c, const struct packet *f, bool is_absent)
 	uint64_t rsn;
 	bool is_lost;
 
-	if (k == NULL || k->missing == NULL || k->missing->n > 0)
+	if (k == NULL || k->missing == NULL || k->missing->awaited.n > 0)
 		return;
 	rsn = k->missing->rsn + 1;
 	is_lost = is_absent && !k->missing->has_owner;

@@ -142,18 +142,8 @@ static void push_begin(struct core *c, struct push *x, uint64_t own_rsn, struct 
 			     .flags = x->header.flags,
 			     .key = push_key(x),
 			     .data = slice_of(x->data + x->keylen, x->len) };
-	memset(x->awaited, 0, sizeof(x->awaited));
-	x->awaited_n = 0;
-	for (size_t i = 0; i < c->active.n; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
-
-		if (pnn == c->self)
-			continue;
-		x->awaited[pnn / 64] |= 1ULL << pnn % 64;
-		x->awaited_n++;
-		packet_send(c, pnn, &p);
-	}
-	if (x->awaited_n == 0)
+	packet_ask_others(c, &p, &x->awaited);
+	if (x->awaited.n == 0)
 		push_end(c, x);
 }
 
@@ -179,7 +169,7 @@ int core_push(struct core *c, uint32_t db_id, struct slice key, const struct rec
 	if (db_is_replicated(db) || key.len == 0 || key.len > CORE_MAX_KEY ||
 	    body.len > CORE_MAX_RECORD)
 		return -EINVAL;
-	if (h->dmaster != c->self)
+	if (!node_is_self(c, h->dmaster))
 		return 0; /* not the owner's: no node would store it */
 	if (c->records->push_bytes > PUSHES_BYTES || c->records->pushes_n >= PUSHES_COUNT) {
 		push_for_client(c, db_id, key);
@@ -258,9 +248,9 @@ static void push_turn(struct core *c, const struct packet *p, const struct recor
 	k = keystate_find(c, x->hash, x->db_id, push_key(x));
 	if (x->is_by_key && k != NULL)
 		k->is_push_due = false;
-	if (x->is_by_key && own->dmaster == c->self)
+	if (x->is_by_key && node_is_self(c, own->dmaster))
 		x = push_fill(c, x, own, body);
-	if (own->dmaster != c->self || push_is_wiped(c, x)) {
+	if (!node_is_self(c, own->dmaster) || push_is_wiped(c, x)) {
 		push_end(c, x);
 	} else if (k != NULL && k->push != NULL && k->push != x &&
 		   push_is_newer(k->push, x)) { /* late: what waits for it waits for that */
@@ -273,7 +263,7 @@ static void push_turn(struct core *c, const struct packet *p, const struct recor
 }
 
 /* True: the copy is here, or a newer record */
-static bool push_store(struct core *c, uint32_t from, const struct packet *p,
+static bool push_store(struct core *c, struct pnn from, const struct packet *p,
 		       const struct record_header *own)
 {
 	struct record_header h = { .rsn = p->rsn,
@@ -282,7 +272,7 @@ static bool push_store(struct core *c, uint32_t from, const struct packet *p,
 					    RECORD_MIGRATED_WITH_DATA };
 	int rc;
 
-	if (own->dmaster == c->self || (own->dmaster != CORE_UNKNOWN_PNN && own->rsn > p->rsn))
+	if (node_is_self(c, own->dmaster) || (pnn_is_known(own->dmaster) && own->rsn > p->rsn))
 		return true;
 	rc = c->ops->put(c->world, p->db_id, p->key, &h, p->data);
 	if (rc != 0)
@@ -290,7 +280,7 @@ static bool push_store(struct core *c, uint32_t from, const struct packet *p,
 	return rc == 0;
 }
 
-void push_packet(struct core *c, uint32_t from, const struct packet *p)
+void push_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct packet answer = { .type = PACKET_PUSHED, .db_id = p->db_id, .ticket = p->ticket };
 	struct record_header own = { 0 };
@@ -298,7 +288,7 @@ void push_packet(struct core *c, uint32_t from, const struct packet *p)
 
 	if (record_read(c, p, &own, &body) < 0)
 		return;
-	if (from == c->self) {
+	if (node_is_self(c, from)) {
 		push_turn(c, p, &own, body);
 		return;
 	}
@@ -308,23 +298,20 @@ void push_packet(struct core *c, uint32_t from, const struct packet *p)
 
 /* ---- answers, and ends ---- */
 
-void push_pushed(struct core *c, uint32_t from, const struct packet *p)
+void push_pushed(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct push *x = push_find(c, p->ticket);
-	uint64_t bit = 1ULL << from % 64;
 
-	if (x == NULL || (x->awaited[from / 64] & bit) == 0)
+	if (x == NULL || !node_set_remove(&x->awaited, from))
 		return;
-	x->awaited[from / 64] &= ~bit;
-	if (--x->awaited_n == 0)
+	if (x->awaited.n == 0)
 		push_end(c, x);
 }
 
 void push_activate(struct core *c)
 {
 	LIST_EACH (x, &c->records->pushes, link) {
-		memset(x->awaited, 0, sizeof(x->awaited));
-		x->awaited_n = 0;
+		node_set_clear(&x->awaited);
 		push_ask(c, x);
 	}
 	push_queue_activate(c);

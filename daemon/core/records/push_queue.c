@@ -105,7 +105,7 @@ static void push_for_joiner(struct core *c, uint32_t db_id, struct slice key)
 
 void push_swept(struct core *c, uint32_t db_id, const struct core_sweep_entry *e)
 {
-	if (c->records->has_joiner && e->header.dmaster == c->self &&
+	if (c->records->has_joiner && node_is_self(c, e->header.dmaster) &&
 	    (e->header.flags & RECORD_IS_PERSISTENT) != 0)
 		push_for_joiner(c, db_id, e->key);
 }

@@ -47,10 +47,10 @@ void push_wait_pushed(struct core *c)
 }
 
 /* Whether that node has not confirmed one of the pushes up to this number */
-static bool push_awaits(const struct core *c, uint64_t number, uint32_t pnn)
+static bool push_awaits(const struct core *c, uint64_t number, struct pnn pnn)
 {
 	LIST_EACH (x, &c->records->pushes, link)
-		if (x->number <= number && (x->awaited[pnn / 64] >> pnn % 64 & 1) != 0)
+		if (x->number <= number && node_set_has(&x->awaited, pnn))
 			return true;
 	return false;
 }

@@ -42,7 +42,7 @@ static struct readers *readers_slot(struct core *c, uint64_t hash)
 }
 
 /* is_first: no node has a copy yet */
-static void readers_add(struct core *c, uint64_t hash, uint32_t pnn, bool is_first)
+static void readers_add(struct core *c, uint64_t hash, struct pnn pnn, bool is_first)
 {
 	struct readers *r = readers_slot(c, hash);
 	bool is_known = r->n > 0 && r->hash == hash; /* of another key, perhaps: one too many */
@@ -52,12 +52,12 @@ static void readers_add(struct core *c, uint64_t hash, uint32_t pnn, bool is_fir
 	if (!is_known)
 		*r = (struct readers){ .hash = hash };
 	for (size_t i = 0; i < r->n; i++)
-		if (r->pnn[i] == pnn)
+		if (r->pnn[i] == pnn.v)
 			return;
 	if (r->n == READERS_MAX)
 		r->n = 0;
 	else
-		r->pnn[r->n++] = (uint16_t)pnn;
+		r->pnn[r->n++] = (uint16_t)pnn.v;
 }
 
 static void readers_forget(struct core *c, uint64_t hash)
@@ -68,14 +68,14 @@ static void readers_forget(struct core *c, uint64_t hash)
 		r->n = 0;
 }
 
-static bool readers_may_have(struct core *c, uint64_t hash, uint32_t pnn)
+static bool readers_may_have(struct core *c, uint64_t hash, struct pnn pnn)
 {
 	const struct readers *r = readers_slot(c, hash);
 
 	if (r->n == 0 || r->hash != hash)
 		return true;
 	for (size_t i = 0; i < r->n; i++)
-		if (r->pnn[i] == pnn)
+		if (r->pnn[i] == pnn.v)
 			return true;
 	return false;
 }
@@ -85,7 +85,7 @@ static bool readers_may_have(struct core *c, uint64_t hash, uint32_t pnn)
 void readonly_lend(struct core *c, const struct packet *f, struct record_header h,
 		   struct slice body)
 {
-	uint32_t to_pnn = orig_pnn(f->orig);
+	struct pnn to_pnn = orig_pnn(f->orig);
 	struct node *to = record_receiver(c, f, body);
 	uint64_t hash = core_hash(f->db_id, f->key);
 	bool is_first = (h.flags & RECORD_IS_LENT) == 0;
@@ -125,27 +125,27 @@ void readonly_revoke(struct core *c, struct keystate *k)
 		return;
 	k->revoke = core_alloc(sizeof(*k->revoke));
 	for (size_t i = 0; i < c->active.n; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
+		struct pnn pnn = c->active.inc[i].pnn;
 
-		if (pnn != c->self && !readers_may_have(c, k->hash, pnn))
+		if (!node_is_self(c, pnn) && !readers_may_have(c, k->hash, pnn))
 			continue;
 		packet_send(c, pnn, &p);
-		k->revoke->awaited[pnn / 64] |= 1ULL << pnn % 64;
-		k->revoke->n++;
+		node_set_add(&k->revoke->awaited, pnn);
 	}
 }
 
 /* No node has a copy any more: the clients here may have the record, then the parked nodes */
 static void revoke_end(struct core *c, struct keystate *k, const struct packet *p)
 {
-	struct record_header h = { .dmaster = CORE_UNKNOWN_PNN };
+	struct record_header h = { .dmaster = PNN_UNKNOWN };
 	struct slice body = { 0 };
 	uint8_t *copy;
 	int rc;
 
 	free(k->revoke);
 	k->revoke = NULL;
-	if (c->ops->get(c->world, p->db_id, p->key, &h, &body) != 0 || h.dmaster != c->self) {
+	if (c->ops->get(c->world, p->db_id, p->key, &h, &body) != 0 ||
+	    !node_is_self(c, h.dmaster)) {
 		record_forward_parked(c, k, c->self, h.rsn); /* and from here back */
 		if (!TAILQ_EMPTY(&k->waiters))
 			request_ask(c, k);
@@ -168,21 +168,19 @@ static void revoke_end(struct core *c, struct keystate *k, const struct packet *
 	free(copy);
 }
 
-static void readonly_revoked(struct core *c, uint32_t from, const struct packet *p)
+static void readonly_revoked(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct keystate *k = keystate_find(c, core_hash(p->db_id, p->key), p->db_id, p->key);
-	uint64_t bit = 1ULL << from % 64;
 
-	if (k == NULL || k->revoke == NULL || (k->revoke->awaited[from / 64] & bit) == 0)
+	if (k == NULL || k->revoke == NULL || !node_set_remove(&k->revoke->awaited, from))
 		return;
-	k->revoke->awaited[from / 64] &= ~bit;
-	if (--k->revoke->n == 0)
+	if (k->revoke->awaited.n == 0)
 		revoke_end(c, k, p);
 }
 
 /* ---- at a node that has a copy ---- */
 
-static void readonly_copy(struct core *c, uint32_t from, const struct packet *p)
+static void readonly_copy(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct keystate *k = keystate_find(c, core_hash(p->db_id, p->key), p->db_id, p->key);
 	struct record_header own;
@@ -193,11 +191,11 @@ static void readonly_copy(struct core *c, uint32_t from, const struct packet *p)
 
 	if (record_read(c, p, &own, &body) < 0)
 		return;
-	if (own.dmaster == c->self)
+	if (node_is_self(c, own.dmaster))
 		return; /* cannot be: the owner gives it away behind this, on the same stream */
 	c->count.copies_in++;
 	/* One that cannot be stored does for those that wait for it now */
-	if (own.dmaster != CORE_UNKNOWN_PNN && own.rsn > h.rsn)
+	if (pnn_is_known(own.dmaster) && own.rsn > h.rsn)
 		core_log(c, CORE_LOG_ERROR, "a copy to read is older than what is here | db=0x%08x",
 			 p->db_id);
 	else if (c->ops->put(c->world, p->db_id, p->key, &h, p->data) != 0)
@@ -217,7 +215,7 @@ int readonly_close(struct core *c, const struct packet *p)
 
 	if (rc < 0)
 		return rc;
-	if (rc == 0 || h.dmaster == c->self || (h.flags & RECORD_IS_COPY) == 0)
+	if (rc == 0 || node_is_self(c, h.dmaster) || (h.flags & RECORD_IS_COPY) == 0)
 		return 0;
 	copy = record_body_keep(&body);
 	h.flags &= ~RECORD_READONLY_FLAGS;
@@ -228,7 +226,7 @@ int readonly_close(struct core *c, const struct packet *p)
 	return rc;
 }
 
-void readonly_packet(struct core *c, uint32_t from, const struct packet *p)
+void readonly_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct packet answer = { .type = PACKET_REVOKED, .db_id = p->db_id, .key = p->key };
 
@@ -244,7 +242,7 @@ void readonly_packet(struct core *c, uint32_t from, const struct packet *p)
 		packet_send(c, from, &answer);
 		break;
 	default: /* UNCOPY */
-		if (from != c->self || c->records->copies_n == 0)
+		if (!node_is_self(c, from) || c->records->copies_n == 0)
 			break;
 		(void)readonly_close(c, p);
 		c->records->copies_n--;

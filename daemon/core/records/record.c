@@ -52,7 +52,7 @@ void records_init(struct core *c)
 
 /* Those parked here follow the record to its owner; the calls that wait on this node, if that is
  * the owner, have been answered */
-void record_forward_parked(struct core *c, struct keystate *k, uint32_t to, uint64_t rsn)
+void record_forward_parked(struct core *c, struct keystate *k, struct pnn to, uint64_t rsn)
 {
 	struct packet p = { .type = PACKET_FORWARD,
 			    .db_id = k->db_id,
@@ -62,7 +62,7 @@ void record_forward_parked(struct core *c, struct keystate *k, uint32_t to, uint
 
 	for (size_t i = 0; i < k->parked_n; i++) {
 		p.orig = k->parked[i];
-		if (orig_pnn(p.orig) != c->self || to != c->self)
+		if (!node_is_self(c, orig_pnn(p.orig)) || !node_is_self(c, to))
 			packet_send(c, to, &p);
 	}
 	k->parked_n = 0;
@@ -80,14 +80,14 @@ void record_release(struct core *c, struct keystate *k)
 static void record_refuse(struct core *c, const struct packet *f, const char *why, int rc)
 {
 	struct packet p = { .type = PACKET_REFUSED, .db_id = f->db_id, .key = f->key };
-	uint32_t orig = orig_pnn(f->orig);
+	struct pnn orig = orig_pnn(f->orig);
 
 	c->records->refused_n++;
 	if (core_now(c) >= c->records->refused_log_ms) {
 		core_log(c, CORE_LOG_ERROR,
-			 "a record cannot be given away: %s | db=0x%08x node=%s(%u) error=%s "
+			 "a record cannot be given away: %s | db=0x%08x node=%s error=%s "
 			 "times=%u",
-			 why, f->db_id, node_name(c, orig), orig, strerror(-rc),
+			 why, f->db_id, node_label(c, orig).text, strerror(-rc),
 			 c->records->refused_n);
 		c->records->refused_n = 0;
 		c->records->refused_log_ms = core_now(c) + REFUSED_LOG_MS;
@@ -110,7 +110,7 @@ void record_refuse_all(struct core *c, struct keystate *k, const struct packet *
 
 struct node *record_receiver(struct core *c, const struct packet *f, struct slice body)
 {
-	struct node *to = c->node[orig_pnn(f->orig)];
+	struct node *to = c->node[orig_pnn(f->orig).v];
 
 	if (!node_takes_records(to))
 		return NULL; /* gone meanwhile */
@@ -166,7 +166,7 @@ static void record_give(struct core *c, const struct packet *f, struct record_he
 	}
 	thrash_leaves(c, hash, body);
 	h.rsn++;
-	h.dmaster = f->orig;
+	h.dmaster = orig_pnn(f->orig);
 	h.flags &= ~RECORD_READONLY_FLAGS;
 	if (body.len > 0)
 		h.flags |= RECORD_MIGRATED_WITH_DATA;
@@ -177,7 +177,7 @@ static void record_give(struct core *c, const struct packet *f, struct record_he
 	c->count.handoffs_out++;
 	p = (struct packet){ .type = PACKET_LOCATION,
 			     .db_id = f->db_id,
-			     .dmaster = f->orig,
+			     .dmaster = orig_pnn(f->orig),
 			     .rsn = h.rsn,
 			     .key = f->key };
 	packet_send(c, slot_lmaster(c, hash), &p);
@@ -185,7 +185,7 @@ static void record_give(struct core *c, const struct packet *f, struct record_he
 		drain_given(c);
 	k = keystate_find(c, hash, f->db_id, f->key);
 	if (k != NULL)
-		record_forward_parked(c, k, f->orig, h.rsn);
+		record_forward_parked(c, k, h.dmaster, h.rsn);
 }
 
 /* This node owns the record */
@@ -195,7 +195,7 @@ static void record_ask_owner(struct core *c, const struct packet *f, const struc
 	uint64_t hash = core_hash(f->db_id, f->key);
 	struct keystate *k = keystate_find(c, hash, f->db_id, f->key);
 
-	if (orig_pnn(f->orig) == c->self) {
+	if (node_is_self(c, orig_pnn(f->orig))) {
 		if (k != NULL)
 			request_answer(c, k, h, body);
 		return;
@@ -215,16 +215,16 @@ static void record_ask_owner(struct core *c, const struct packet *f, const struc
 	}
 }
 
-static void record_forward(struct core *c, uint32_t from, const struct packet *f)
+static void record_forward(struct core *c, struct pnn from, const struct packet *f)
 {
 	uint64_t hash = core_hash(f->db_id, f->key);
-	struct record_header h = { .dmaster = CORE_UNKNOWN_PNN };
+	struct record_header h = { .dmaster = PNN_UNKNOWN };
 	struct slice body = { 0 };
 	struct packet p = *f;
 	bool is_coming;
 	int rc;
 
-	if (orig_pnn(f->orig) >= CORE_MAX_NODES)
+	if (!pnn_is_valid(orig_pnn(f->orig)))
 		return;
 	rc = c->ops->get(c->world, f->db_id, f->key, &h, &body);
 	if (rc != 0 && rc != -ENOENT) {
@@ -232,12 +232,12 @@ static void record_forward(struct core *c, uint32_t from, const struct packet *f
 		return;
 	}
 	if (rc != 0)
-		h = (struct record_header){ .dmaster = CORE_UNKNOWN_PNN };
+		h = (struct record_header){ .dmaster = PNN_UNKNOWN };
 	is_coming = f->forward != 0 && f->rsn > h.rsn;
-	if (h.dmaster == c->self) {
+	if (node_is_self(c, h.dmaster)) {
 		record_ask_owner(c, f, &h, body);
 	} else if ((f->forward & FORWARD_IS_LOST) != 0) {
-		if (from == c->self)
+		if (node_is_self(c, from))
 			lost_end(c, f, rc == -ENOENT);
 	} else if (is_coming && rc == -ENOENT && lost_forward(c, from, f)) {
 		return;
@@ -289,7 +289,7 @@ int record_read(struct core *c, const struct packet *p, struct record_header *h,
 
 	if (rc == 0)
 		return 1;
-	*h = (struct record_header){ .dmaster = CORE_UNKNOWN_PNN };
+	*h = (struct record_header){ .dmaster = PNN_UNKNOWN };
 	*body = slice_of(NULL, 0);
 	if (rc == -ENOENT)
 		return 0;
@@ -353,7 +353,7 @@ static void record_adopt(struct core *c, const struct packet *p)
 }
 
 /* FORWARD, GRANT, ADOPT, WHOHAS, and those of readonly.c; waits its turn where the chain lock is taken */
-void record_packet(struct core *c, uint32_t from, const struct packet *p)
+void record_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	uint64_t hash = core_hash(p->db_id, p->key);
 	struct record_header h = { 0 };

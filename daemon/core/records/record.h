@@ -18,7 +18,8 @@
 struct op { /* a packet or a call that waits for the chain lock */
 	TAILQ_ENTRY(op) link;
 	bool is_call;
-	uint32_t from, generation; /* packet */
+	struct pnn from;
+	uint32_t generation;	   /* packet */
 	uint64_t client, since_ms; /* call */
 	uint32_t reqid, callid;
 	bool is_readonly;
@@ -33,14 +34,12 @@ struct waiter { /* a call that waits for the record */
 };
 /* The owner calls in the copies of its record (readonly.c) */
 struct revoke {
-	uint64_t awaited[CORE_MAX_NODES / 64]; /* not confirmed yet that they have none */
-	size_t n;
+	struct node_set awaited; /* not confirmed yet that they have none */
 };
-/* The record should be here, and is not (lost.c): n answers of all members are awaited; before they
+/* The record should be here, and is not (lost.c): the answers of all members are awaited; before they
  * are asked, the lmaster's */
 struct missing {
-	uint64_t awaited[CORE_MAX_NODES / 64];
-	size_t n;
+	struct node_set awaited;
 	uint64_t rsn; /* the highest that was reported */
 	bool has_owner;
 };
@@ -94,8 +93,7 @@ struct push {
 	uint64_t hash, own_rsn;
 	uint32_t db_id;
 	struct record_header header;
-	uint64_t awaited[CORE_MAX_NODES / 64]; /* not confirmed yet that they have it */
-	size_t awaited_n;
+	struct node_set awaited; /* not confirmed yet that they have it */
 	size_t keylen, len;
 	bool is_by_key; /* its content is what the file has when its turn comes */
 	bool is_latest; /* the file had no newer one when its turn came */
@@ -155,8 +153,7 @@ struct location_table {
 struct resolution {
 	TAILQ_ENTRY(resolution) link;
 	struct location *location;
-	uint64_t awaited[CORE_MAX_NODES / 64]; /* not answered yet whether they have it */
-	uint32_t awaited_n;
+	struct node_set awaited; /* not answered yet whether they have it */
 	uint32_t n;
 	uint32_t *orig; /* the n requests */
 };
@@ -228,10 +225,9 @@ struct records {
 
 	/* sweep.c */
 	struct report report[CORE_MAX_NODES];
-	uint64_t done[CORE_MAX_NODES / 64]; /* whose reports are all in */
-	size_t done_n;
-	bool is_swept;	   /* own sweep ended */
-	uint64_t copies_n; /* that the sweep has found, and that can still be read */
+	struct node_set done; /* whose reports are all in */
+	bool is_swept;	      /* own sweep ended */
+	uint64_t copies_n;    /* that the sweep has found, and that can still be read */
 
 	/* push.c, push_queue.c, push_wait.c */
 	LIST_HEAD(, push) pushes;
@@ -265,7 +261,7 @@ void keystate_park(struct core *c, struct keystate *k, uint32_t orig);
 int keystate_lock(struct core *c, uint64_t hash, uint32_t db_id, struct slice key,
 		  struct keystate **k);
 /* Behind those that wait for the chain lock already */
-void keystate_block_packet(struct keystate *k, uint32_t from, const struct packet *p);
+void keystate_block_packet(struct keystate *k, struct pnn from, const struct packet *p);
 void keystate_block_call(struct keystate *k, uint64_t client, uint32_t reqid, uint32_t callid,
 			 bool is_readonly, uint64_t since_ms);
 /* Answers the calls that wait for the record with this error; may_pass: it is worth asking again */
@@ -294,13 +290,13 @@ void request_ask(struct core *c, struct keystate *k);
 void request_answer(struct core *c, struct keystate *k, const struct record_header *h,
 		    struct slice body);
 /* The owner cannot give the record: the calls that wait for it fail */
-void request_refused(struct core *c, uint32_t from, const struct packet *p);
+void request_refused(struct core *c, struct pnn from, const struct packet *p);
 void request_activate(struct core *c);
 void request_client_gone(struct core *c, uint64_t client);
 
 /* record.c */
 void records_init(struct core *c);
-void record_packet(struct core *c, uint32_t from, const struct packet *p);
+void record_packet(struct core *c, struct pnn from, const struct packet *p);
 /* The node that f->orig names, if this record can be sent to it; else NULL, and REFUSED is sent to
  * it, if it is there */
 struct node *record_receiver(struct core *c, const struct packet *f, struct slice body);
@@ -323,7 +319,7 @@ void record_lose(struct core *c, const struct packet *p, int rc);
 int record_read(struct core *c, const struct packet *p, struct record_header *h,
 		struct slice *body);
 /* Those parked at k follow the record to its owner */
-void record_forward_parked(struct core *c, struct keystate *k, uint32_t to, uint64_t rsn);
+void record_forward_parked(struct core *c, struct keystate *k, struct pnn to, uint64_t rsn);
 /* The time is over for which the record was to stay here. May end k. */
 void record_release(struct core *c, struct keystate *k);
 
@@ -333,7 +329,7 @@ void readonly_lend(struct core *c, const struct packet *f, struct record_header 
 		   struct slice body);
 /* Calls in the copies; what waits at k goes on when none is left */
 void readonly_revoke(struct core *c, struct keystate *k);
-void readonly_packet(struct core *c, uint32_t from, const struct packet *p);
+void readonly_packet(struct core *c, struct pnn from, const struct packet *p);
 /* A copy of an older generation that is asked for: not to be read any more; 0, -errno */
 int readonly_close(struct core *c, const struct packet *p);
 /* ... that the sweep has found: not to be read any more before DONE is sent */
@@ -341,9 +337,9 @@ void readonly_swept(struct core *c, uint32_t db_id, struct slice key);
 void readonly_activate(struct core *c);
 
 /* push.c */
-void push_packet(struct core *c, uint32_t from,
+void push_packet(struct core *c, struct pnn from,
 		 const struct packet *p); /* with the chain lock held */
-void push_pushed(struct core *c, uint32_t from, const struct packet *p);
+void push_pushed(struct core *c, struct pnn from, const struct packet *p);
 /* Whether this node's record is to be pushed before f can be done; and that, with the lock held */
 bool push_is_due(const struct packet *f, const struct record_header *h, const struct keystate *k);
 void push_before_giving(struct core *c, const struct packet *f, const struct record_header *h,
@@ -390,8 +386,8 @@ void crowd_tick(struct core *c);
 uint64_t crowd_deadline(const struct core *c);
 
 /* hint.c */
-void hint_learn(struct core *c, uint64_t hash, uint32_t giver);
-uint32_t hint_giver(struct core *c, uint64_t hash); /* or CORE_UNKNOWN_PNN */
+void hint_learn(struct core *c, uint64_t hash, struct pnn giver);
+struct pnn hint_giver(struct core *c, uint64_t hash); /* or CORE_UNKNOWN_PNN */
 
 /* location_table.c */
 struct location *location_known(struct core *c, uint32_t db_id, struct slice key);
@@ -399,6 +395,10 @@ struct location *location_get(struct core *c, uint32_t db_id, struct slice key);
 void location_remove(struct core *c, const struct location *l);
 void location_reset(struct core *c);
 void location_db_closed(struct core *c, const struct db *db);
+static inline struct pnn location_holder(const struct location *l)
+{
+	return pnn_of(l->holder);
+}
 /* A node has a copy of it, and no owner is known */
 static inline bool location_is_orphan(const struct location *l)
 {
@@ -414,24 +414,25 @@ struct location *location_in_bucket(const struct core *c, size_t bucket);
 struct location *location_next(const struct core *c, const struct location *l);
 
 /* location.c */
-void location_request(struct core *c, uint32_t from, const struct packet *p);
-void location_packet(struct core *c, uint32_t from, const struct packet *p); /* LOCATION */
-void location_learn(struct core *c, uint32_t db_id, struct slice key, uint32_t dmaster,
+void location_request(struct core *c, struct pnn from, const struct packet *p);
+void location_packet(struct core *c, struct pnn from, const struct packet *p); /* LOCATION */
+void location_learn(struct core *c, uint32_t db_id, struct slice key, struct pnn dmaster,
 		    uint64_t rsn);
-void location_offer(struct core *c, uint32_t db_id, struct slice key, uint32_t holder,
+void location_offer(struct core *c, uint32_t db_id, struct slice key, struct pnn holder,
 		    uint64_t rsn);
 void location_tick(struct core *c);
 uint64_t location_deadline(const struct core *c);
 
 /* For deletion. Definitive, at that holder, and nothing waits: */
-bool location_is_settled(struct core *c, uint32_t db_id, struct slice key, uint32_t holder,
+bool location_is_settled(struct core *c, uint32_t db_id, struct slice key, struct pnn holder,
 			 bool *is_sole);
 void location_raise(struct core *c, uint32_t db_id, struct slice key, uint64_t rsn);
 /* The record is absent; one that is made later has a higher rsn */
 void location_forget(struct core *c, uint32_t db_id, struct slice key, uint64_t rsn);
 /* A node has an empty copy. True: the record is absent, the copy can go. One without an owner is
  * adopted. */
-bool location_orphan(struct core *c, uint32_t db_id, struct slice key, uint32_t from, uint64_t rsn);
+bool location_orphan(struct core *c, uint32_t db_id, struct slice key, struct pnn from,
+		     uint64_t rsn);
 
 /* No node is known to have more than what was reported: the node that waits gets the record from the
  * holder of its highest rsn, which adopts it, or as a new one */
@@ -439,11 +440,11 @@ void location_decide(struct core *c, struct location *l);
 
 /* resolve.c */
 void resolve_wait(struct core *c, struct location *l, uint32_t orig);
-void resolve_whohas(struct core *c, uint32_t from,
+void resolve_whohas(struct core *c, struct pnn from,
 		    const struct packet *p); /* with the chain lock held */
-void resolve_has(struct core *c, uint32_t from, const struct packet *p);
-void resolve_settle(struct core *c);			    /* all reports are in */
-uint32_t resolve_first(struct core *c, struct location *l); /* the node that asked first */
+void resolve_has(struct core *c, struct pnn from, const struct packet *p);
+void resolve_settle(struct core *c);			      /* all reports are in */
+struct pnn resolve_first(struct core *c, struct location *l); /* the node that asked first */
 struct resolution *resolve_of(struct core *c, const struct location *l); /* NULL: nothing waits */
 void resolve_forget(struct core *c, struct location *l);
 void resolve_forget_all(struct core *c);
@@ -453,10 +454,10 @@ void resolve_forget_all(struct core *c);
 bool lost_begin(struct core *c, struct keystate *k);
 /* With the chain lock held, and nothing of the record here. forward: a definitive FORWARD; whether
  * it was the lmaster's answer to that */
-bool lost_forward(struct core *c, uint32_t from, const struct packet *f);
+bool lost_forward(struct core *c, struct pnn from, const struct packet *f);
 /* All have answered; is_absent: it has not come */
 void lost_end(struct core *c, const struct packet *f, bool is_absent);
-void lost_has(struct core *c, uint32_t from, const struct packet *p, bool is_owner);
+void lost_has(struct core *c, struct pnn from, const struct packet *p, bool is_owner);
 void lost_forget(struct keystate *k);
 
 /* parked.c */
@@ -466,8 +467,8 @@ uint64_t parked_deadline(const struct core *c);
 
 /* sweep.c */
 void sweep_activate(struct core *c);
-void sweep_report(struct core *c, uint32_t from, const struct packet *p);
-void sweep_done(struct core *c, uint32_t from, const struct packet *p);
+void sweep_report(struct core *c, struct pnn from, const struct packet *p);
+void sweep_done(struct core *c, struct pnn from, const struct packet *p);
 void sweep_check(struct core *c);
 void sweep_free(struct core *c);
 

@@ -20,21 +20,22 @@ static bool waiters_are_readonly(const struct keystate *k)
 
 void request_ask(struct core *c, struct keystate *k)
 {
-	struct packet p = {
-		.type = PACKET_REQUEST, .db_id = k->db_id, .orig = c->self, .key = keystate_key(k)
-	};
-	uint32_t lmaster, to;
+	struct packet p = { .type = PACKET_REQUEST,
+			    .db_id = k->db_id,
+			    .orig = orig_of(c->self),
+			    .key = keystate_key(k) };
+	struct pnn lmaster, to;
 
 	if (!c->is_active || k->asked_generation == c->active.generation ||
-	    c->node[c->self]->is_leaving)
+	    c->node[c->self.v]->is_leaving)
 		return;
 	k->asked_generation = c->active.generation;
 	if (waiters_are_readonly(k))
 		p.orig |= ORIG_READONLY;
 	to = lmaster = slot_lmaster(c, k->hash);
-	if (lmaster != c->self && hint_giver(c, k->hash) != CORE_UNKNOWN_PNN) {
+	if (!node_is_self(c, lmaster) && pnn_is_known(hint_giver(c, k->hash))) {
 		to = hint_giver(c, k->hash);
-		if (to != lmaster)
+		if (!pnn_equal(to, lmaster))
 			p.type = PACKET_FORWARD; /* not definitive */
 	}
 	packet_send(c, to, &p);
@@ -60,7 +61,7 @@ static void call_answer(struct core *c, uint64_t client, uint32_t reqid, uint32_
 	}
 	w = writer_of(c->scratch, c->scratch_size);
 	writer_u64(&w, h->rsn);
-	writer_u32(&w, h->dmaster);
+	writer_u32(&w, h->dmaster.v);
 	writer_u32(&w, 0);
 	writer_u32(&w, h->flags);
 	writer_u32(&w, 0);
@@ -71,7 +72,7 @@ static void call_answer(struct core *c, uint64_t client, uint32_t reqid, uint32_
 void request_answer(struct core *c, struct keystate *k, const struct record_header *h,
 		    struct slice body)
 {
-	bool is_owner = h->dmaster == c->self;
+	bool is_owner = node_is_self(c, h->dmaster);
 	bool is_whole = is_owner && (h->flags & RECORD_IS_LENT) == 0;
 	uint32_t told = 0, most = k->told != 0 ? k->told : UINT32_MAX;
 
@@ -95,7 +96,7 @@ void request_answer(struct core *c, struct keystate *k, const struct record_head
 		request_ask(c, k);
 }
 
-void request_refused(struct core *c, uint32_t from, const struct packet *p)
+void request_refused(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct keystate *k = keystate_find(c, core_hash(p->db_id, p->key), p->db_id, p->key);
 
@@ -144,7 +145,7 @@ static void call_do(struct core *c, uint64_t hash, const struct core_call *call,
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
 	int rc = c->ops->get(c->world, call->db_id, call->key, &h, &body);
-	bool is_owner = rc == 0 && h.dmaster == c->self;
+	bool is_owner = rc == 0 && node_is_self(c, h.dmaster);
 	bool is_lent = is_owner && (h.flags & RECORD_IS_LENT) != 0;
 	bool is_copy = rc == 0 && !is_owner && (h.flags & RECORD_IS_COPY) != 0;
 

@@ -40,7 +40,7 @@ struct resolution *resolve_of(struct core *c, const struct location *l)
 	return NULL;
 }
 
-uint32_t resolve_first(struct core *c, struct location *l)
+struct pnn resolve_first(struct core *c, struct location *l)
 {
 	return orig_pnn(resolve_of(c, l)->orig[0]);
 }
@@ -79,13 +79,7 @@ static void resolve_ask(struct core *c, struct resolution *r)
 			    .db_id = location_db_id(c, l),
 			    .key = location_key(l) };
 
-	for (size_t i = 0; i < c->active.n; i++) {
-		uint32_t pnn = c->active.inc[i].pnn;
-
-		r->awaited[pnn / 64] |= 1ULL << pnn % 64;
-		r->awaited_n++;
-		packet_send(c, pnn, &p);
-	}
+	packet_ask_all(c, &p, &r->awaited);
 	c->count.resolutions++;
 }
 
@@ -102,7 +96,7 @@ void resolve_wait(struct core *c, struct location *l, uint32_t orig)
 		resolve_ask(c, r);
 	}
 	for (size_t i = 0; i < r->n; i++) {
-		if (orig_pnn(r->orig[i]) != orig_pnn(orig))
+		if (!pnn_equal(orig_pnn(r->orig[i]), orig_pnn(orig)))
 			continue;
 		r->orig[i] &= orig; /* the record itself, if one of the two wants it */
 		return;
@@ -113,7 +107,7 @@ void resolve_wait(struct core *c, struct location *l, uint32_t orig)
 	r->orig[r->n++] = orig;
 }
 
-void resolve_whohas(struct core *c, uint32_t from, const struct packet *p)
+void resolve_whohas(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct packet answer = { .type = PACKET_HAS, .db_id = p->db_id, .key = p->key };
 	struct record_header h = { 0 };
@@ -124,30 +118,27 @@ void resolve_whohas(struct core *c, uint32_t from, const struct packet *p)
 		return; /* what cannot be read must not be taken for nothing */
 	if (rc == 1) {
 		answer.rsn = h.rsn;
-		answer.has = h.dmaster == c->self ? HAS_IT : HAS_COPY;
+		answer.has = node_is_self(c, h.dmaster) ? HAS_IT : HAS_COPY;
 		if (readonly_close(c, p) != 0)
 			return;
 	}
 	packet_send(c, from, &answer);
 }
 
-void resolve_has(struct core *c, uint32_t from, const struct packet *p)
+void resolve_has(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct location *l = location_known(c, p->db_id, p->key);
 	struct resolution *r = l != NULL ? resolve_of(c, l) : NULL;
-	uint64_t bit = 1ULL << from % 64;
 
 	lost_has(c, from, p, p->has == HAS_IT);
-	if (r == NULL || (r->awaited[from / 64] & bit) == 0)
+	if (r == NULL || !node_set_remove(&r->awaited, from))
 		return;
-	r->awaited[from / 64] &= ~bit;
-	r->awaited_n--;
 	if (p->has == HAS_IT) {
 		location_learn(c, p->db_id, p->key, from, p->rsn); /* ends it */
 		return;
 	}
 	if (p->has == HAS_COPY)
 		location_offer(c, p->db_id, p->key, from, p->rsn);
-	if (r->awaited_n == 0)
+	if (r->awaited.n == 0)
 		location_decide(c, l);
 }

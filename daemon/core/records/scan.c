@@ -14,14 +14,15 @@
 struct scan {
 	LIST_ENTRY(scan) link;
 	uint64_t cookie, ticket;
-	uint32_t from, round, db_id;
+	struct pnn from;
+	uint32_t round, db_id;
 	bool is_roll_call; /* nothing is read for it: it waits for the end of the recovery */
 };
 
-static struct scan *scan_find(const struct traverses *a, uint32_t from, uint64_t ticket)
+static struct scan *scan_find(const struct traverses *a, struct pnn from, uint64_t ticket)
 {
 	LIST_EACH (s, &a->scans, link)
-		if (s->from == from && s->ticket == ticket)
+		if (pnn_equal(s->from, from) && s->ticket == ticket)
 			return s;
 	return NULL;
 }
@@ -83,16 +84,15 @@ uint64_t scan_deadline(const struct core *c)
 	return UINT64_MAX;
 }
 
-void scan_ask_in(struct core *c, uint32_t from, const struct packet *p)
+void scan_ask_in(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct traverses *a = traverses_get(c);
 	struct scan *s = core_alloc(sizeof(*s));
 	struct core_traverse_read r = { .cookie = ++a->last_cookie,
 					.db_id = p->db_id,
 					.chain = p->chain,
-					.dmaster = p->traverse & TRAVERSE_ANY_OWNER
-						       ? CORE_UNKNOWN_PNN
-						       : c->self,
+					.dmaster = p->traverse & TRAVERSE_ANY_OWNER ? PNN_UNKNOWN
+										    : c->self,
 					.with_empty = (p->traverse & TRAVERSE_WITH_EMPTY) != 0 };
 
 	*s = (struct scan){ .cookie = r.cookie,
@@ -182,7 +182,7 @@ void core_traverse_read_end(struct core *c, uint64_t cookie, uint32_t next_chain
 	core_run(c);
 }
 
-void scan_cancel_in(struct core *c, uint32_t from, const struct packet *p)
+void scan_cancel_in(struct core *c, struct pnn from, const struct packet *p)
 {
 	scan_cancel(c, scan_find(traverses_get(c), from, p->ticket));
 }

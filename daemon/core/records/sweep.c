@@ -20,9 +20,9 @@
  * 256 KiB at once, no less than keeps it at work. */
 #define REPORTS_AHEAD_BYTES (512 * 1024)
 
-static void report_flush(struct core *c, uint32_t lmaster)
+static void report_flush(struct core *c, struct pnn lmaster)
 {
-	struct report *r = &c->records->report[lmaster];
+	struct report *r = &c->records->report[lmaster.v];
 	struct packet p = { .type = PACKET_REPORT,
 			    .db_id = r->db_id,
 			    .n = r->n,
@@ -37,8 +37,8 @@ static void report_flush(struct core *c, uint32_t lmaster)
 
 static void report_add(struct core *c, uint32_t db_id, const struct core_sweep_entry *e)
 {
-	uint32_t lmaster = slot_lmaster(c, core_hash(db_id, e->key));
-	struct report *r = &c->records->report[lmaster];
+	struct pnn lmaster = slot_lmaster(c, core_hash(db_id, e->key));
+	struct report *r = &c->records->report[lmaster.v];
 	struct writer w;
 
 	if (r->db_id != db_id || r->len + e->key.len + 16 > REPORT_BYTES)
@@ -48,7 +48,7 @@ static void report_add(struct core *c, uint32_t db_id, const struct core_sweep_e
 	r->db_id = db_id;
 	w = writer_of(r->buf + r->len, REPORT_BYTES + CORE_MAX_KEY - r->len);
 	writer_u64(&w, e->header.rsn);
-	writer_u8(&w, e->header.dmaster == c->self);
+	writer_u8(&w, node_is_self(c, e->header.dmaster));
 	writer_block(&w, e->key.p, e->key.len);
 	r->len += w.len;
 	r->n++;
@@ -91,8 +91,7 @@ void sweep_activate(struct core *c)
 {
 	/* A sweep of the generation before may not be over: all of it begins anew */
 	location_reset(c);
-	memset(c->records->done, 0, sizeof(c->records->done));
-	c->records->done_n = 0;
+	node_set_clear(&c->records->done);
 	c->records->is_swept = false;
 	c->is_recovering = true;
 	c->count.recoveries++;
@@ -109,7 +108,7 @@ void sweep_activate(struct core *c)
 bool core_sweep_is_ahead(const struct core *c)
 {
 	for (size_t i = 0; i < c->active.n; i++) {
-		const struct node *n = c->node[c->active.inc[i].pnn];
+		const struct node *n = c->node[c->active.inc[i].pnn.v];
 
 		/* a node that is out of reach does not keep the others from their reports */
 		if (n->is_member && n->is_connected &&
@@ -130,7 +129,8 @@ int core_sweep_batch(struct core *c, uint32_t db_id, uint64_t cookie,
 		if (e[i].key.len > CORE_MAX_KEY)
 			continue;
 		push_swept(c, db_id, &e[i]);
-		if ((e[i].header.flags & RECORD_IS_COPY) != 0 && e[i].header.dmaster != c->self)
+		if ((e[i].header.flags & RECORD_IS_COPY) != 0 &&
+		    !node_is_self(c, e[i].header.dmaster))
 			readonly_swept(c, db_id, e[i].key);
 		report_add(c, db_id, &e[i]);
 	}
@@ -149,15 +149,15 @@ void core_sweep_end(struct core *c, uint32_t db_id, uint64_t cookie)
 	core_run(c);
 }
 
-void sweep_report(struct core *c, uint32_t from, const struct packet *p)
+void sweep_report(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct cursor s = cursor_of(p->data.p, p->data.len);
 	struct packet_entry e;
 
 	for (uint32_t i = 0; i < p->n; i++) {
 		if (packet_entry_next(&s, &e) != 0) {
-			core_log(c, CORE_LOG_ERROR, "a malformed sweep report is dropped | node=%u",
-				 from);
+			core_log(c, CORE_LOG_ERROR, "a malformed sweep report is dropped | node=%s",
+				 node_label(c, from).text);
 			return;
 		}
 		if (e.is_owner)
@@ -167,13 +167,10 @@ void sweep_report(struct core *c, uint32_t from, const struct packet *p)
 	}
 }
 
-void sweep_done(struct core *c, uint32_t from, const struct packet *p)
+void sweep_done(struct core *c, struct pnn from, const struct packet *p)
 {
 	(void)p;
-	if (c->records->done[from / 64] & 1ULL << from % 64)
-		return;
-	c->records->done[from / 64] |= 1ULL << from % 64;
-	if (++c->records->done_n < c->active.n)
+	if (!node_set_add(&c->records->done, from) || c->records->done.n < c->active.n)
 		return;
 	c->is_recovering = false;
 	c->count.last_recovery_end_ms = core_now(c);

@@ -214,7 +214,7 @@ static void traverse_go(struct core *c, struct traverse *t)
 }
 
 /* The traverse and part that this batch is for; NULL: it is not waited for any more */
-static struct traverse *traverse_of(const struct core *c, uint32_t from, const struct packet *p,
+static struct traverse *traverse_of(const struct core *c, struct pnn from, const struct packet *p,
 				    struct part **part)
 {
 	struct traverse *t =
@@ -224,13 +224,14 @@ static struct traverse *traverse_of(const struct core *c, uint32_t from, const s
 		t = TAILQ_NEXT(t, link);
 	for (size_t i = 0; t != NULL && i < t->part_n; i++) {
 		*part = &t->part[i];
-		if ((*part)->inc.pnn == from && (*part)->is_asked && (*part)->round == p->round)
+		if (pnn_equal((*part)->inc.pnn, from) && (*part)->is_asked &&
+		    (*part)->round == p->round)
 			return t;
 	}
 	return NULL;
 }
 
-static void traverse_records_in(struct core *c, uint32_t from, const struct packet *p)
+static void traverse_records_in(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct cursor s = cursor_of(p->data.p, p->data.len);
 	struct part *part;
@@ -244,8 +245,8 @@ static void traverse_records_in(struct core *c, uint32_t from, const struct pack
 		if (cursor_block(&s, CORE_MAX_KEY, &key) ||
 		    cursor_block(&s, CORE_MAX_RECORD + RECORD_HEADER_SIZE, &value) ||
 		    value.len < RECORD_HEADER_SIZE) {
-			part_fail(c, t, part, "what %s(%u) has sent is malformed",
-				  node_name(c, from), from);
+			part_fail(c, t, part, "what %s has sent is malformed",
+				  node_label(c, from).text);
 			traverse_go(c, t);
 			return;
 		}
@@ -255,7 +256,7 @@ static void traverse_records_in(struct core *c, uint32_t from, const struct pack
 	}
 }
 
-static void traverse_end_in(struct core *c, uint32_t from, const struct packet *p)
+static void traverse_end_in(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct part *part;
 	struct traverse *t = traverse_of(c, from, p, &part);
@@ -265,18 +266,17 @@ static void traverse_end_in(struct core *c, uint32_t from, const struct packet *
 	part->is_asked = false;
 	/* no further than before: it would never end */
 	if (p->chain != CORE_CHAIN_END && p->chain <= part->chain)
-		part_fail(c, t, part, "what %s(%u) has sent is malformed", node_name(c, from),
-			  from);
+		part_fail(c, t, part, "what %s has sent is malformed", node_label(c, from).text);
 	part->chain = p->chain;
 	if (p->is_failed != 0 && t->why[0] == '\0')
-		snprintf(t->why, sizeof(t->why), "%.64s(%u) cannot read all of its records",
-			 node_name(c, from), from);
+		snprintf(t->why, sizeof(t->why), "%.80s cannot read all of its records",
+			 node_label(c, from).text);
 	if (p->chain == CORE_CHAIN_END)
 		part->has_ended = true;
 	traverse_go(c, t);
 }
 
-void traverse_packet(struct core *c, uint32_t from, const struct packet *p)
+void traverse_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	switch (p->type) {
 	case PACKET_TRAVERSE_ASK:
@@ -381,13 +381,12 @@ void traverse_activate(struct core *c)
 			traverse_rewind(c, t, true);
 		for (size_t i = 0; i < t->part_n; i++) {
 			struct part *part = &t->part[i];
-			const struct node *n = c->node[part->inc.pnn];
+			const struct node *n = c->node[part->inc.pnn.v];
 
 			if (part->has_ended)
 				continue;
 			if (!n->is_active || n->boot_id != part->inc.boot_id)
-				part_fail(c, t, part, "%s(%u) has left", node_name(c, n->pnn),
-					  n->pnn);
+				part_fail(c, t, part, "%s has left", node_label(c, n->pnn).text);
 			else if (part->is_asked)
 				part_ask(c, t, part);
 		}
@@ -407,8 +406,8 @@ void traverse_tick(struct core *c)
 			if (part_deadline(t, part) > core_now(c))
 				continue;
 			c->count.traverse_timeouts++;
-			part_fail(c, t, part, "%s(%u) does not answer in time",
-				  node_name(c, part->inc.pnn), part->inc.pnn);
+			part_fail(c, t, part, "%s does not answer in time",
+				  node_label(c, part->inc.pnn).text);
 		}
 		traverse_go(c, t);
 	}

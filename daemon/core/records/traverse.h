@@ -26,7 +26,7 @@ struct traverses *traverses_get(struct core *c); /* makes it */
 /* Room for so many bytes, lent until the next call */
 struct writer traverse_writer(struct core *c, size_t size);
 /* One of the PACKET_TRAVERSE_ types */
-void traverse_packet(struct core *c, uint32_t from, const struct packet *p);
+void traverse_packet(struct core *c, struct pnn from, const struct packet *p);
 void traverse_activate(struct core *c); /* a new generation has begun */
 void traverse_db_closed(struct core *c, const struct db *db);
 void traverse_tick(struct core *c);
@@ -36,8 +36,8 @@ size_t traverse_count(const struct core *c);
 void traverse_free(struct core *c);
 
 /* scan.c */
-void scan_ask_in(struct core *c, uint32_t from, const struct packet *p);
-void scan_cancel_in(struct core *c, uint32_t from, const struct packet *p);
+void scan_ask_in(struct core *c, struct pnn from, const struct packet *p);
+void scan_cancel_in(struct core *c, struct pnn from, const struct packet *p);
 void scan_tick(struct core *c);
 uint64_t scan_deadline(const struct core *c);
 void scan_cancel_all(struct core *c);

@@ -206,13 +206,13 @@ static void vacuum_records(struct core *c, uint32_t db_id, const struct core_tra
 	for (size_t i = 0; i < n; i++) {
 		struct cursor s = cursor_of(e[i].value.p, e[i].value.len);
 		uint64_t rsn;
-		uint32_t dmaster;
+		struct pnn dmaster;
 
 		if (e[i].value.len != RECORD_HEADER_SIZE || cursor_u64(&s, &rsn) ||
-		    cursor_u32(&s, &dmaster))
+		    cursor_u32(&s, &dmaster.v))
 			continue;
 		vacuum_schedule(c, core_hash(db_id, e[i].key), db_id, e[i].key, false,
-				dmaster != c->self);
+				!node_is_self(c, dmaster));
 	}
 }
 
@@ -232,7 +232,7 @@ static void vacuum_pass_end(struct core *c)
 static void vacuum_pass_go_on(struct core *c)
 {
 	struct vacuum *v = c->records->vacuum;
-	const struct core_traverse_read r = { .dmaster = CORE_UNKNOWN_PNN,
+	const struct core_traverse_read r = { .dmaster = PNN_UNKNOWN,
 					      .with_empty = true,
 					      .only_empty = true };
 
@@ -305,7 +305,7 @@ static bool vacuum_may_work(const struct core *c)
 {
 	return c->records->vacuum != NULL && c->records->vacuum->interval_ms != 0 && c->is_active &&
 	       !c->is_recovering && !c->is_frozen && !c->is_retired &&
-	       !c->node[c->self]->is_leaving;
+	       !c->node[c->self.v]->is_leaving;
 }
 
 void vacuum_tick(struct core *c)

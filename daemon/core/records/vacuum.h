@@ -24,7 +24,8 @@ TAILQ_HEAD(candidate_queue, candidate);
 /* Entries (packet_entry_next) for one node, or for all others, being collected */
 struct batch {
 	uint8_t type;
-	uint32_t pnn, db_id, n; /* CORE_UNKNOWN_PNN: all others */
+	struct pnn pnn;
+	uint32_t db_id, n; /* CORE_UNKNOWN_PNN: all others */
 	size_t len;
 	uint8_t *buf;
 };
@@ -33,8 +34,7 @@ struct batch {
 struct erase {
 	LIST_ENTRY(erase) link;
 	uint64_t ticket;
-	uint64_t waits_for[CORE_MAX_NODES / 64];
-	size_t waits_n;
+	struct node_set awaited;
 	uint32_t db_id, n;
 	uint64_t is_refused[VACUUM_SLICE / 64];
 	size_t len;
@@ -78,7 +78,7 @@ enum erase_verdict { ERASE_DONE, ERASE_LATER };
 enum erase_verdict erase_candidate(struct core *c, const struct candidate *k);
 void erase_flush(struct core *c); /* at the end of each event in which something was collected */
 bool erase_is_full(const struct vacuum *v);
-void erase_packet(struct core *c, uint32_t from, const struct packet *p);
+void erase_packet(struct core *c, struct pnn from, const struct packet *p);
 void erase_drop_all(struct vacuum *v);
 void erase_init(struct vacuum *v);
 void erase_free(struct vacuum *v);

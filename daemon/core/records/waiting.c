@@ -28,13 +28,13 @@ void core_waiting(const struct core *c, struct core_waiting *w)
 
 /* ---- key by key ---- */
 
-static void waiters_add_node(const struct core *c, struct core_waiters *w, uint32_t pnn)
+static void waiters_add_node(const struct core *c, struct core_waiters *w, struct pnn pnn)
 {
 	size_t i = 0;
 
-	while (i < w->node_n && w->node[i] != pnn)
+	while (i < w->node_n && !pnn_equal(w->node[i], pnn))
 		i++;
-	if (i == w->node_n && i < CORE_WAITERS_TOLD && pnn != c->self && pnn < CORE_MAX_NODES)
+	if (i == w->node_n && i < CORE_WAITERS_TOLD && !node_is_self(c, pnn) && pnn_is_valid(pnn))
 		w->node[w->node_n++] = pnn;
 }
 

@@ -214,7 +214,7 @@ bool choose(struct core *c, const struct db *db, uint32_t newest, struct choice 
 	const struct candidate *best =
 	    by_name ? candidates_highest(list, n) : candidates_best(list, n);
 
-	*choice = (struct choice){ .source = CORE_UNKNOWN_PNN };
+	*choice = (struct choice){ .source = PNN_UNKNOWN };
 	if (is_awaited)
 		choice->awaited = awaited;
 	else if (best != NULL)
@@ -224,7 +224,7 @@ bool choose(struct core *c, const struct db *db, uint32_t newest, struct choice 
 	if (best != NULL && by_name)
 		choice_recall(c, db, newest, choice);
 	free(list);
-	return choice->source != CORE_UNKNOWN_PNN;
+	return pnn_is_known(choice->source);
 }
 
 bool choose_is_told(const struct core *c, const struct db *db)

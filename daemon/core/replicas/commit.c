@@ -65,7 +65,7 @@ static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq
 	uint8_t value[RECORD_HEADER_SIZE + sizeof(seq)] = { 0 };
 
 	memcpy(value, &rsn, 8);
-	memcpy(value + 8, &c->self, 4);
+	memcpy(value + 8, &c->self.v, 4);
 	memcpy(value + RECORD_HEADER_SIZE, &seq, sizeof(seq));
 	ctdb_rec_data_encode(
 	    w, &(struct ctdb_rec_data){ .key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY)),
@@ -115,12 +115,6 @@ static void commit_prepare(struct core *c, const struct commit *m)
 	} while (at < m->len);
 }
 
-static void commit_await(struct commit *m)
-{
-	memset(m->has_answered, 0, sizeof(m->has_answered));
-	m->answered_n = 0;
-}
-
 static const struct replica *commit_replica(const struct core *c, const struct commit *m)
 {
 	return db_get(c, m->db_id)->replica;
@@ -133,7 +127,7 @@ static bool commit_is_blocked(const struct core *c, const struct commit *m)
 	const struct replica *r = commit_replica(c, m);
 	const struct prepared *w = &r->prepared;
 	bool is_held = w->state != PREPARED_NONE && m->aim != COMMIT_SETTLES &&
-		       (w->coordinator != c->self || w->id != m->id);
+		       (!node_is_self(c, w->coordinator) || w->id != m->id);
 
 	return (is_held || (r->is_behind && !r->is_lost)) && !m->is_whole;
 }
@@ -152,7 +146,7 @@ static bool commit_is_overtaken(const struct core *c, const struct commit *m)
 static void commit_retry(struct core *c, struct commit *m)
 {
 	commit_move(m, COMMIT_WAITING);
-	m->retry_ms = core_now(c) + COMMIT_RETRY_MS + c->self % COMMIT_RETRY_MS;
+	m->retry_ms = core_now(c) + COMMIT_RETRY_MS + c->self.v % COMMIT_RETRY_MS;
 }
 
 /* Its records are the next sequence number alone, from now on */
@@ -201,7 +195,7 @@ static void commit_begin(struct core *c, struct commit *m)
 	m->id = ++c->replicas->commit_id;
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
 	m->retry_ms = UINT64_MAX;
-	commit_await(m);
+	node_set_clear(&m->answered);
 	commit_prepare(c, m);
 }
 
@@ -385,7 +379,7 @@ static void commit_decide(struct core *c, struct commit *m)
 	if (m->aim != COMMIT_SETTLES && push_is_pending(c, m->push_number))
 		return;
 	commit_move(m, COMMIT_DECIDED);
-	commit_await(m);
+	node_set_clear(&m->answered);
 	if (!view_active_speak(c, PROTOCOL_DECIDED)) {
 		commit_multicast(c, m);
 	} else if (c->view->fsm.state == CORE_VIEW_ACTIVE) {
@@ -397,13 +391,12 @@ static void commit_decide(struct core *c, struct commit *m)
 void commit_pushed(struct core *c)
 {
 	LIST_EACH (m, &c->replicas->commits, link)
-		if (m->state == COMMIT_PREPARING && m->answered_n == c->active.n)
+		if (m->state == COMMIT_PREPARING && m->answered.n == c->active.n)
 			commit_decide(c, m);
 }
 
-void commit_packet(struct core *c, uint32_t from, const struct packet *p)
+void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 {
-	uint64_t bit = 1ULL << from % 64;
 	struct commit *m = LIST_FIRST(&c->replicas->commits);
 	char text[160];
 
@@ -411,7 +404,7 @@ void commit_packet(struct core *c, uint32_t from, const struct packet *p)
 		m = LIST_NEXT(m, link);
 	if (m == NULL || m->state == COMMIT_WAITING ||
 	    (p->type == PACKET_APPLIED) != (m->state == COMMIT_DECIDED) ||
-	    (m->has_answered[from / 64] & bit) != 0)
+	    node_set_has(&m->answered, from))
 		return;
 	if (p->type == PACKET_DECLINED) {
 		size_t len = p->data.len < sizeof(text) ? p->data.len : sizeof(text) - 1;
@@ -423,12 +416,11 @@ void commit_packet(struct core *c, uint32_t from, const struct packet *p)
 			     text);
 		return;
 	}
-	m->has_answered[from / 64] |= bit;
-	m->answered_n++;
+	node_set_add(&m->answered, from);
 	if (m->state == COMMIT_PREPARING) {
-		if (m->answered_n == c->active.n)
+		if (m->answered.n == c->active.n)
 			commit_decide(c, m);
-	} else if (m->answered_n == c->active.n) {
+	} else if (m->answered.n == c->active.n) {
 		commit_end(c, m,
 			   m->aim == COMMIT_RAISES    ? COMMIT_REFUSED
 			   : m->aim == COMMIT_SETTLES ? COMMIT_VIEW_CHANGED
@@ -440,7 +432,7 @@ void commit_packet(struct core *c, uint32_t from, const struct packet *p)
 	}
 }
 
-static void commit_delivered(struct core *c, uint32_t from, uint32_t generation, uint32_t db_id,
+static void commit_delivered(struct core *c, struct pnn from, uint32_t generation, uint32_t db_id,
 			     uint64_t id)
 {
 	struct db *db = db_get(c, db_id);
@@ -449,10 +441,10 @@ static void commit_delivered(struct core *c, uint32_t from, uint32_t generation,
 	if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE ||
 	    generation != c->active.generation)
 		return;
-	if (db == NULL || !db_is_replicated(db) || !c->node[from]->is_active)
+	if (db == NULL || !db_is_replicated(db) || !c->node[from.v]->is_active)
 		return;
 	LIST_EACH (m, &c->replicas->commits, link)
-		if (from == c->self && m->id == id && m->db_id == db_id)
+		if (node_is_self(c, from) && m->id == id && m->db_id == db_id)
 			commit_note(c, m);
 	replica_decided(c, from, db, id);
 }

@@ -30,7 +30,7 @@ void db_history_send(struct core *c)
 				continue;
 			writer_u32(&w, c->databases->db[at]->db_id);
 			writer_u8(&w, r->content.has_all);
-			writer_u32(&w, r->awaited.source);
+			writer_u32(&w, r->awaited.source.v);
 			writer_u32(&w, r->awaited.content.generation);
 			writer_u32(&w, r->awaited.content.tag);
 			writer_u64(&w, r->awaited.content.seq);
@@ -90,7 +90,7 @@ int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor 
 		uint8_t has_all;
 
 		if (cursor_u32(s, &p->db_id) || cursor_u8(s, &has_all) ||
-		    cursor_u32(s, &p->awaited.source) ||
+		    cursor_u32(s, &p->awaited.source.v) ||
 		    cursor_u32(s, &p->awaited.content.generation) ||
 		    cursor_u32(s, &p->awaited.content.tag) ||
 		    cursor_u64(s, &p->awaited.content.seq) || history_read(s, &p->past))

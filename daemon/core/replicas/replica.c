@@ -62,7 +62,7 @@ void replica_opened(struct core *c, struct db *db)
 	/* Not served until the members have compared what they have. One that was opened behind our
 	 * STATE is not in it: the view begins anew. */
 	r->is_behind = true;
-	r->source = CORE_UNKNOWN_PNN;
+	r->source = PNN_UNKNOWN;
 	if (c->view->n > 0)
 		mcast_send_restart(c);
 }
@@ -93,7 +93,7 @@ void replica_free_all(struct core *c)
 		replica_closed(c, c->databases->db[i]);
 }
 
-static void replica_answer(struct core *c, uint32_t to, uint32_t db_id, uint64_t id, uint8_t type,
+static void replica_answer(struct core *c, struct pnn to, uint32_t db_id, uint64_t id, uint8_t type,
 			   const char *text)
 {
 	struct packet p = {
@@ -148,7 +148,7 @@ static void prepared_check(struct core *c, struct db *db)
 }
 
 /* False: it is declined */
-static bool prepared_begin(struct core *c, uint32_t from, struct db *db, const struct packet *p,
+static bool prepared_begin(struct core *c, struct pnn from, struct db *db, const struct packet *p,
 			   uint64_t len)
 {
 	struct prepared *w = &db->replica->prepared;
@@ -172,7 +172,7 @@ static bool prepared_begin(struct core *c, uint32_t from, struct db *db, const s
 	return true;
 }
 
-static void replica_prepare(struct core *c, uint32_t from, struct db *db, const struct packet *p)
+static void replica_prepare(struct core *c, struct pnn from, struct db *db, const struct packet *p)
 {
 	struct prepared *w = &db->replica->prepared;
 	bool is_part = p->type == PACKET_PREPARE_PART;
@@ -180,7 +180,7 @@ static void replica_prepare(struct core *c, uint32_t from, struct db *db, const 
 	if ((!is_part || p->is_first != 0) &&
 	    !prepared_begin(c, from, db, p, is_part ? p->bytes : p->data.len))
 		return;
-	if (w->state != PREPARED_COMING || w->coordinator != from || w->id != p->id)
+	if (w->state != PREPARED_COMING || !pnn_equal(w->coordinator, from) || w->id != p->id)
 		return;
 	if (p->data.len > w->len - w->has_len) {
 		prepared_decline(c, db, "malformed records");
@@ -287,11 +287,11 @@ static void prepared_apply(struct core *c, struct db *db)
 	c->ops->commit_apply(c->world, db->db_id, w->ticket, &change);
 }
 
-void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64_t id)
+void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint64_t id)
 {
 	const struct prepared *w = &db->replica->prepared;
 
-	if (w->state == PREPARED_HELD && w->coordinator == coordinator && w->id == id)
+	if (w->state == PREPARED_HELD && pnn_equal(w->coordinator, coordinator) && w->id == id)
 		prepared_apply(c, db);
 	else
 		replica_failed(c, db, REASON_ENGINE_RESTARTING,
@@ -347,16 +347,16 @@ static void replica_lose(struct core *c, struct db *db, const struct core_awaite
 	struct replica *r = db->replica;
 
 	r->is_behind = r->is_lost = true;
-	r->source = CORE_UNKNOWN_PNN;
+	r->source = PNN_UNKNOWN;
 	if (content_is_named(&awaited->content)) {
 		r->awaited = *awaited;
 		core_log(
 		    c, CORE_LOG_ERROR,
 		    "a database is not served: what counts was on a node that is not here | db=%s "
-		    "node=%s(%u) its=%u.%llu mine=%u.%llu",
-		    db->name, node_name(c, awaited->source), awaited->source,
-		    awaited->content.generation, (unsigned long long)awaited->content.seq,
-		    r->content.generation, (unsigned long long)r->content.seq);
+		    "node=%s its=%u.%llu mine=%u.%llu",
+		    db->name, node_label(c, awaited->source).text, awaited->content.generation,
+		    (unsigned long long)awaited->content.seq, r->content.generation,
+		    (unsigned long long)r->content.seq);
 	} else {
 		core_log(c, CORE_LOG_ERROR,
 			 "a database is not served: no node has a good copy of it | db=%s",
@@ -432,7 +432,7 @@ void replica_activate(struct core *c)
 
 /* ---- packets ---- */
 
-void replica_packet(struct core *c, uint32_t from, const struct packet *p)
+void replica_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct db *db = db_get(c, p->db_id);
 	struct prepared *w = &db->replica->prepared;
@@ -454,7 +454,7 @@ void replica_packet(struct core *c, uint32_t from, const struct packet *p)
 		break;
 	case PACKET_ABORT:
 		if (w->state != PREPARED_NONE && w->state != PREPARED_APPLYING &&
-		    w->coordinator == from && w->id == p->id)
+		    pnn_equal(w->coordinator, from) && w->id == p->id)
 			prepared_drop(c, w);
 		break;
 	default:

@@ -18,7 +18,7 @@ enum prepared_state {
 };
 struct prepared {
 	enum prepared_state state;
-	uint32_t coordinator;
+	struct pnn coordinator;
 	uint64_t id, ticket, seq;
 	bool is_whole; /* the records replace all that is there */
 	uint8_t *records;
@@ -29,7 +29,7 @@ struct replica {
 	bool is_behind;		     /* others have another content: it is fetched */
 	bool is_lost;		     /* ... but no member has a good one */
 	bool is_writing;	     /* it has come, and is being written */
-	uint32_t source;
+	struct pnn source;
 	struct core_content coming; /* what source has, or what is being applied leads to */
 	struct core_history past, coming_past; /* of the two */
 	uint64_t cookie;
@@ -67,8 +67,7 @@ struct commit {
 	uint32_t reqid, db_id;
 	uint64_t id, until_ms, retry_ms;
 	uint64_t push_number; /* not to be decided before those up to this one are through */
-	uint64_t has_answered[CORE_MAX_NODES / 64];
-	size_t answered_n;
+	struct node_set answered;
 	uint8_t *records;
 	size_t len, size; /* in use, and there */
 };
@@ -81,7 +80,7 @@ struct replicas {
 
 /* choose.c */
 struct choice {
-	uint32_t source; /* who has it */
+	struct pnn source; /* who has it */
 	struct core_content content;
 	struct core_history past;
 	struct core_awaited awaited; /* nobody: because of this one, if it is named */
@@ -110,9 +109,9 @@ void replica_opened(struct core *c, struct db *db);
 void replica_promise(
     struct core *c); /* the plan is known: stores what others have heard was decided */
 void replica_activate(struct core *c); /* who has what is known: fetches what differs */
-void replica_packet(struct core *c, uint32_t from, const struct packet *p);
+void replica_packet(struct core *c, struct pnn from, const struct packet *p);
 /* The decision has come, in the generation in which it was made */
-void replica_decided(struct core *c, uint32_t coordinator, struct db *db, uint64_t id);
+void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint64_t id);
 void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
@@ -122,15 +121,15 @@ void replica_written(struct core *c);		   /* one of c->membership->writing_n has
 void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what);
 
 /* transfer.c */
-void transfer_begin(struct core *c, struct db *db, uint32_t source); /* fetches r->coming */
-void transfer_packet(struct core *c, uint32_t from, struct db *db, const struct packet *p);
+void transfer_begin(struct core *c, struct db *db, struct pnn source); /* fetches r->coming */
+void transfer_packet(struct core *c, struct pnn from, struct db *db, const struct packet *p);
 
 /* commit_read.c. Copies the *n records to w, but for that of the sequence number, whose value is told; -EBADMSG */
 int commit_whole_read(struct slice records, uint32_t db_id, struct writer *w, uint32_t *n,
 		      uint64_t *seq);
 
 /* commit.c */
-void commit_packet(struct core *c, uint32_t from, const struct packet *p);
+void commit_packet(struct core *c, struct pnn from, const struct packet *p);
 int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 void commit_activate(struct core *c);
 void commit_pushed(struct core *c); /* a push is through: commits may go on */

@@ -97,7 +97,7 @@ enum core_restore_verdict core_restore_of(struct core_restores *all,
 {
 	struct core_restore *x = restore_find(all, step->db_id);
 
-	if (x == NULL || x->from_pnn != step->from_pnn || x->client != step->client)
+	if (x == NULL || !pnn_equal(x->from_pnn, step->from_pnn) || x->client != step->client)
 		return CORE_RESTORE_NOT_FROZEN;
 	if (step->has_generation && !restore_is_of_generation(x, step))
 		return CORE_RESTORE_OLD_GENERATION;

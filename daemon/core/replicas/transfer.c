@@ -7,13 +7,13 @@
 #include <errno.h>
 #include "replica.h"
 
-static bool node_paces(const struct core *c, uint32_t pnn)
+static bool node_paces(const struct core *c, struct pnn pnn)
 {
-	return c->node[pnn]->protocol >= PROTOCOL_DECIDED &&
-	       c->node[c->self]->protocol >= PROTOCOL_DECIDED;
+	return c->node[pnn.v]->protocol >= PROTOCOL_DECIDED &&
+	       c->node[c->self.v]->protocol >= PROTOCOL_DECIDED;
 }
 
-void transfer_begin(struct core *c, struct db *db, uint32_t source)
+void transfer_begin(struct core *c, struct db *db, struct pnn source)
 {
 	struct packet p = { .type = PACKET_PULL, .db_id = db->db_id };
 	struct replica *r = db->replica;
@@ -26,9 +26,9 @@ void transfer_begin(struct core *c, struct db *db, uint32_t source)
 	r->cookie = p.cookie =
 	    (uint64_t)c->active.generation << 32 | (uint32_t)++c->replicas->ticket;
 	core_log(c, CORE_LOG_NOTICE,
-		 "a database is fetched from another node | db=%s node=%s(%u) mine=%u.%llu%s "
+		 "a database is fetched from another node | db=%s node=%s mine=%u.%llu%s "
 		 "its=%u.%llu",
-		 db->name, node_name(c, source), source, r->content.generation,
+		 db->name, node_label(c, source).text, r->content.generation,
 		 (unsigned long long)r->content.seq, r->content.is_damaged ? " (damaged)" : "",
 		 r->coming.generation, (unsigned long long)r->coming.seq);
 	packet_send(c, source, &p);
@@ -60,7 +60,7 @@ bool core_transfer_is_wanted(const struct core *c, uint64_t cookie)
 	return !c->is_retired && cookie >> 32 == c->active.generation;
 }
 
-int core_transfer_part(struct core *c, uint32_t db_id, uint32_t to, uint64_t cookie,
+int core_transfer_part(struct core *c, uint32_t db_id, struct pnn to, uint64_t cookie,
 		       struct slice part, bool is_last)
 {
 	struct packet p = { .type = PACKET_PART,
@@ -83,9 +83,9 @@ static bool transfer_goes_on(const struct core *c, const struct replica *r, uint
 	       c->view->fsm.state == CORE_VIEW_ACTIVE;
 }
 
-static void transfer_part_in(struct core *c, uint32_t from, struct db *db, const struct packet *p)
+static void transfer_part_in(struct core *c, struct pnn from, struct db *db, const struct packet *p)
 {
-	if (db->replica->source != from || !transfer_goes_on(c, db->replica, p->cookie) ||
+	if (!pnn_equal(db->replica->source, from) || !transfer_goes_on(c, db->replica, p->cookie) ||
 	    (p->is_last != 0 && c->ops->transfer_prepare(c->world, db->db_id, p->cookie, p->data)))
 		return;
 	if (p->is_last != 0)
@@ -140,7 +140,7 @@ void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int 
 	core_run(c);
 }
 
-void transfer_packet(struct core *c, uint32_t from, struct db *db, const struct packet *p)
+void transfer_packet(struct core *c, struct pnn from, struct db *db, const struct packet *p)
 {
 	if (p->type == PACKET_PART)
 		transfer_part_in(c, from, db, p);

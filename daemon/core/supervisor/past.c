@@ -7,7 +7,7 @@
 #define RESOLVED_PER_NODE 8U
 #define NEVER		  UINT64_MAX
 
-void past_init(struct past *p, uint32_t pnn, uint64_t salt, uint32_t mark_delay_ms,
+void past_init(struct past *p, struct pnn pnn, uint64_t salt, uint32_t mark_delay_ms,
 	       const struct roster_ops *ops, void *world)
 {
 	roster_init(&p->roster, pnn, salt, ops, world);
@@ -37,7 +37,7 @@ static void resolved_remember(struct past *p, struct resolved r)
 	size_t same = 0, drop = 0;
 
 	for (size_t i = p->resolved_n; i-- > 0;) {
-		if (p->resolved[i].inc.pnn != r.inc.pnn)
+		if (!pnn_equal(p->resolved[i].inc.pnn, r.inc.pnn))
 			continue;
 		same++;
 		drop = i; /* in the end: the oldest of this node */
@@ -98,7 +98,7 @@ static void past_tell_marked(struct past *p)
 			p->roster.ops->resolved(p->roster.world, d->active[i], true);
 }
 
-void past_ring(struct past *p, const uint32_t *pnn, size_t n)
+void past_ring(struct past *p, const struct pnn *pnn, size_t n)
 {
 	roster_ring(&p->roster, pnn, n);
 	past_tell_marked(p);

@@ -39,7 +39,7 @@ struct past {
 };
 
 /* p->disk is what was read. mark_delay_ms: so long a mark may wait for something else to be written. */
-void past_init(struct past *p, uint32_t pnn, uint64_t salt, uint32_t mark_delay_ms,
+void past_init(struct past *p, struct pnn pnn, uint64_t salt, uint32_t mark_delay_ms,
 	       const struct roster_ops *ops, void *world);
 
 /* The engine wants this to be kept (core_ops.persist), and is active in it. Its is_over does not count: an engine
@@ -49,7 +49,7 @@ void past_active(struct past *p, uint32_t generation);
 /* LEFT or REVOKED was received; the engine that runs has to receive it, too */
 bool past_resolved(struct past *p, struct resolved r, uint64_t now_ms);
 /* The nodes of corosync's ring */
-void past_ring(struct past *p, const uint32_t *pnn, size_t n);
+void past_ring(struct past *p, const struct pnn *pnn, size_t n);
 /* Reports all the rest to a new engine, which has got p->disk, by the roster's ops */
 void past_tell(struct past *p);
 

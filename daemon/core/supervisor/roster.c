@@ -11,7 +11,7 @@
 
 enum roster_own { ROSTER_OWN_UNKNOWN, ROSTER_OWN_RUNS, ROSTER_OWN_NONE };
 
-void roster_init(struct roster *r, uint32_t pnn, uint64_t salt, const struct roster_ops *ops,
+void roster_init(struct roster *r, struct pnn pnn, uint64_t salt, const struct roster_ops *ops,
 		 void *world)
 {
 	memset(r, 0, sizeof(*r));
@@ -19,12 +19,12 @@ void roster_init(struct roster *r, uint32_t pnn, uint64_t salt, const struct ros
 	r->world = world;
 	r->pnn = pnn;
 	r->lost = salt;
-	r->is_told[pnn] = true;
+	node_set_add(&r->told, pnn);
 }
 
 static void roster_add(struct roster *r, struct incarnation inc, bool is_quiet)
 {
-	if (inc.pnn >= CORE_MAX_NODES || inc.pnn == r->pnn || inc.boot_id == 0 ||
+	if (!pnn_is_valid(inc.pnn) || pnn_equal(inc.pnn, r->pnn) || inc.boot_id == 0 ||
 	    r->n == ROSTER_MAX || incarnation_is_in(r->inc, r->n, inc) ||
 	    incarnation_is_in(r->over, r->over_n, inc))
 		return;
@@ -55,13 +55,13 @@ static void roster_multicast(struct roster *r)
 		n += !r->is_quiet[i];
 	writer_u32(&w, n);
 	if (own == ROSTER_OWN_RUNS) {
-		writer_u32(&w, r->pnn);
+		writer_u32(&w, r->pnn.v);
 		writer_u64(&w, r->own_boot_id);
 	}
 	for (size_t i = 0; i < r->n; i++) {
 		if (r->is_quiet[i])
 			continue;
-		writer_u32(&w, r->inc[i].pnn);
+		writer_u32(&w, r->inc[i].pnn.v);
 		writer_u64(&w, r->inc[i].boot_id);
 	}
 	r->ops->multicast(r->world, w.p, w.len);
@@ -69,12 +69,12 @@ static void roster_multicast(struct roster *r)
 
 /* A node is out of reach, and it is not known what it runs there: an engine may be started. An
  * active engine has no need to know; the next one of this node may. */
-static void roster_lose(struct roster *r, uint32_t pnn)
+static void roster_lose(struct roster *r, struct pnn pnn)
 {
 	struct incarnation inc = { .pnn = pnn };
 
 	for (size_t i = 0; i < r->n; i++)
-		if (r->inc[i].pnn == pnn)
+		if (pnn_equal(r->inc[i].pnn, pnn))
 			return;
 
 	r->lost += 2;
@@ -82,67 +82,60 @@ static void roster_lose(struct roster *r, uint32_t pnn)
 	roster_add(r, inc, r->is_engine_active);
 }
 
-void roster_leave(struct roster *r, uint32_t pnn)
+void roster_leave(struct roster *r, struct pnn pnn)
 {
-	if (pnn < CORE_MAX_NODES)
-		r->has_left[pnn] = true;
+	node_set_add(&r->left, pnn);
 }
 
-void roster_group(struct roster *r, const uint32_t *pnn, size_t n)
+void roster_group(struct roster *r, const struct pnn *pnn, size_t n)
 {
-	bool is_present[CORE_MAX_NODES] = { false }, has_come = false;
+	const struct node_set present = node_set_of(pnn, n);
+	bool has_come = false;
 
-	for (size_t i = 0; i < n; i++)
-		if (pnn[i] < CORE_MAX_NODES)
-			is_present[pnn[i]] = true;
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
-		r->has_left[i] &= !is_present[i];
-		if (is_present[i] == r->is_present[i])
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
+		bool is_present = node_set_has(&present, i), is_own = pnn_equal(i, r->pnn);
+
+		if (is_present)
+			node_set_remove(&r->left, i);
+		if (!node_set_put(&r->present, i, is_present))
 			continue;
-		r->is_present[i] = is_present[i];
-		if (is_present[i]) {
-			r->is_told[i] = i == r->pnn;
+		if (is_present) {
+			node_set_put(&r->told, i, is_own);
 			has_come = true;
-		} else if (!r->has_left[i] && i != r->pnn) {
+		} else if (!node_set_has(&r->left, i) && !is_own) {
 			roster_lose(r, i);
 		}
-		if (i != r->pnn)
-			r->ops->supervisor(r->world, i, is_present[i], r->is_told[i]);
+		if (!is_own)
+			r->ops->supervisor(r->world, i, is_present, node_set_has(&r->told, i));
 	}
-	if (r->is_present[r->pnn]) /* last: from now on the engine knows what we do */
+	if (node_set_has(&r->present, r->pnn)) /* last: from now on the engine knows what we do */
 		r->ops->supervisor(r->world, r->pnn, true, true);
 	if (has_come)
 		roster_multicast(r);
 }
 
-void roster_ring(struct roster *r, const uint32_t *pnn, size_t n)
+void roster_ring(struct roster *r, const struct pnn *pnn, size_t n)
 {
-	bool is_in_ring[CORE_MAX_NODES] = { false };
+	const struct node_set ring = node_set_of(pnn, n);
 
-	for (size_t i = 0; i < n; i++)
-		if (pnn[i] < CORE_MAX_NODES)
-			is_in_ring[pnn[i]] = true;
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
-		/* What can become active without an active engine's knowing has to be fenced;
-		 * a node that never had a supervisor here may have one where it is now */
-		if (r->is_in_ring[i] && !is_in_ring[i] && i != r->pnn && !r->is_told[i] &&
-		    !r->is_engine_active)
+	/* What can become active without an active engine's knowing has to be fenced;
+	 * a node that never had a supervisor here may have one where it is now */
+	for (struct pnn i = { 0 }; pnn_is_valid(i) && !r->is_engine_active; i.v++)
+		if (node_set_has(&r->ring, i) && !node_set_has(&ring, i) && !pnn_equal(i, r->pnn) &&
+		    !node_set_has(&r->told, i))
 			roster_lose(r, i);
-		r->is_in_ring[i] = is_in_ring[i];
-	}
+	r->ring = ring;
 }
 
 /* Its own supervisor's report: whatever else was known of that node is over */
-static void roster_own_word(struct roster *r, uint32_t pnn, struct incarnation own)
+static void roster_own_word(struct roster *r, struct pnn pnn, struct incarnation own)
 {
-	if (!r->is_told[pnn]) {
-		r->is_told[pnn] = true;
-		r->ops->supervisor(r->world, pnn, r->is_present[pnn], true);
-	}
+	if (node_set_add(&r->told, pnn))
+		r->ops->supervisor(r->world, pnn, node_set_has(&r->present, pnn), true);
 	for (size_t i = 0; i < r->n;) {
 		struct incarnation inc = r->inc[i];
 
-		if (inc.pnn != pnn || inc.boot_id == own.boot_id) {
+		if (!pnn_equal(inc.pnn, pnn) || inc.boot_id == own.boot_id) {
 			i++;
 			continue;
 		}
@@ -151,30 +144,30 @@ static void roster_own_word(struct roster *r, uint32_t pnn, struct incarnation o
 	}
 }
 
-int roster_message(struct roster *r, uint32_t from_pnn, struct slice msg)
+int roster_message(struct roster *r, struct pnn from_pnn, struct slice msg)
 {
 	struct cursor c = cursor_of(msg.p, msg.len);
 	uint32_t own, n;
 
-	if (from_pnn >= CORE_MAX_NODES || cursor_u32(&c, &own) || cursor_u32(&c, &n) ||
+	if (!pnn_is_valid(from_pnn) || cursor_u32(&c, &own) || cursor_u32(&c, &n) ||
 	    n > ROSTER_MAX + 1)
 		return -EBADMSG;
-	if (from_pnn == r->pnn)
+	if (pnn_equal(from_pnn, r->pnn))
 		return 0;
 	if (own == ROSTER_OWN_NONE)
 		roster_own_word(r, from_pnn, (struct incarnation){ .pnn = from_pnn });
 	for (uint32_t i = 0; i < n; i++) {
 		struct incarnation inc;
 
-		if (cursor_u32(&c, &inc.pnn) || cursor_u64(&c, &inc.boot_id))
+		if (cursor_u32(&c, &inc.pnn.v) || cursor_u64(&c, &inc.boot_id))
 			return -EBADMSG;
-		if (i == 0 && own == ROSTER_OWN_RUNS && inc.pnn == from_pnn) {
+		if (i == 0 && own == ROSTER_OWN_RUNS && pnn_equal(inc.pnn, from_pnn)) {
 			roster_add(r, inc, false); /* before the engine gets has_told */
 			roster_own_word(r, from_pnn, inc);
 			continue;
 		}
-		if (inc.pnn == from_pnn ||
-		    (inc.pnn < CORE_MAX_NODES && r->is_present[inc.pnn] && r->is_told[inc.pnn]))
+		if (pnn_equal(inc.pnn, from_pnn) ||
+		    (node_set_has(&r->present, inc.pnn) && node_set_has(&r->told, inc.pnn)))
 			continue; /* its own supervisor knows better */
 		roster_add(r, inc, false);
 	}
@@ -191,7 +184,7 @@ void roster_over(struct roster *r, struct incarnation inc)
 	}
 	r->over[r->over_next] = inc;
 	r->is_over_whole[r->over_next] =
-	    inc.pnn < CORE_MAX_NODES && r->is_present[inc.pnn] && r->is_told[inc.pnn];
+	    node_set_has(&r->present, inc.pnn) && node_set_has(&r->told, inc.pnn);
 	r->over_next = (r->over_next + 1) % ROSTER_MAX;
 	if (r->over_n < ROSTER_MAX)
 		r->over_n++;
@@ -213,7 +206,8 @@ void roster_planned(struct roster *r, const struct incarnation *plan, size_t n)
 		return;
 	r->is_engine_active = true;
 	for (size_t i = 0; i < r->n;) {
-		if (!incarnation_is_in(plan, n, r->inc[i]) && !r->is_present[r->inc[i].pnn])
+		if (!incarnation_is_in(plan, n, r->inc[i]) &&
+		    !node_set_has(&r->present, r->inc[i].pnn))
 			roster_drop(r, i);
 		else
 			i++;
@@ -226,10 +220,10 @@ void roster_tell(struct roster *r)
 		r->is_quiet[i] = false;
 		r->ops->started(r->world, r->inc[i]);
 	}
-	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
-		if (r->is_present[i] && i != r->pnn)
-			r->ops->supervisor(r->world, i, true, r->is_told[i]);
-	if (r->is_present[r->pnn])
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++)
+		if (node_set_has(&r->present, i) && !pnn_equal(i, r->pnn))
+			r->ops->supervisor(r->world, i, true, node_set_has(&r->told, i));
+	if (node_set_has(&r->present, r->pnn))
 		r->ops->supervisor(r->world, r->pnn, true, true);
 }
 
@@ -261,15 +255,15 @@ bool roster_mark(const struct roster *r, const struct incarnation *list, bool *i
 
 bool roster_is_in_sight(const struct roster *r, struct incarnation inc)
 {
-	return inc.pnn < CORE_MAX_NODES && r->is_in_ring[inc.pnn];
+	return node_set_has(&r->ring, inc.pnn);
 }
 
 bool roster_awaits(const struct roster *r, const struct incarnation *list, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		uint32_t pnn = list[i].pnn;
+		struct pnn pnn = list[i].pnn;
 
-		if (pnn < CORE_MAX_NODES && pnn != r->pnn && r->is_present[pnn] &&
+		if (!pnn_equal(pnn, r->pnn) && node_set_has(&r->present, pnn) &&
 		    !incarnation_is_in(r->over, r->over_n, list[i]))
 			return true;
 	}

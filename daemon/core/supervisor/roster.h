@@ -31,19 +31,19 @@ struct roster_ops {
 	 * core_supervisor() */
 	void (*started)(void *world, struct incarnation inc);
 	void (*resolved)(void *world, struct incarnation inc, bool is_left);
-	void (*supervisor)(void *world, uint32_t pnn, bool is_present, bool has_told);
+	void (*supervisor)(void *world, struct pnn pnn, bool is_present, bool has_told);
 };
 
 struct roster {
 	const struct roster_ops *ops;
 	void *world;
-	uint32_t pnn;
+	struct pnn pnn;
 	uint64_t own_boot_id;
-	bool is_own_known;     /* leftovers are retired: no other incarnation can be here */
-	bool is_engine_active; /* its own gate has looked after everything older */
-	bool is_present[CORE_MAX_NODES], is_in_ring[CORE_MAX_NODES];
-	bool is_told[CORE_MAX_NODES];	    /* its supervisor has reported what it runs */
-	bool has_left[CORE_MAX_NODES];	    /* the group in good order: nothing is left behind */
+	bool is_own_known;	       /* leftovers are retired: no other incarnation can be here */
+	bool is_engine_active;	       /* its own gate has looked after everything older */
+	struct node_set present, ring; /* in the supervisors' group; in corosync's ring */
+	struct node_set told;	       /* their supervisors have reported what they run */
+	struct node_set left;	       /* the group, in good order: nothing is left behind */
 	struct incarnation inc[ROSTER_MAX]; /* may be active */
 	bool is_quiet[ROSTER_MAX]; /* came while the own engine was active: for the next one */
 	size_t n;
@@ -53,16 +53,16 @@ struct roster {
 	uint64_t lost; /* made-up boot ids so far */
 };
 
-void roster_init(struct roster *r, uint32_t pnn, uint64_t salt, const struct roster_ops *ops,
+void roster_init(struct roster *r, struct pnn pnn, uint64_t salt, const struct roster_ops *ops,
 		 void *world);
 /* The supervisor of a node leaves the group in good order: it runs nothing, and has retired what it
  * ran. roster_group() without it follows. */
-void roster_leave(struct roster *r, uint32_t pnn);
+void roster_leave(struct roster *r, struct pnn pnn);
 /* The supervisors' group, and the nodes of corosync's ring */
-void roster_group(struct roster *r, const uint32_t *pnn, size_t n);
-void roster_ring(struct roster *r, const uint32_t *pnn, size_t n);
+void roster_group(struct roster *r, const struct pnn *pnn, size_t n);
+void roster_ring(struct roster *r, const struct pnn *pnn, size_t n);
 /* What ops->multicast() was given by the supervisor of a node */
-int roster_message(struct roster *r, uint32_t from_pnn, struct slice msg);
+int roster_message(struct roster *r, struct pnn from_pnn, struct slice msg);
 /* LEFT or REVOKED was received */
 void roster_over(struct roster *r, struct incarnation inc);
 /* The own engine is about to start with this boot id; 0: none runs, and the files are retired */

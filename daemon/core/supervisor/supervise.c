@@ -119,7 +119,7 @@ static void retire_give_up(struct supervise *s, const char *cause)
 	supervise_log(
 	    s, CORE_LOG_ERROR,
 	    "%s; nothing is announced, this node has to be fenced | pnn=%u boot_id=%016llx", cause,
-	    s->config.pnn, (unsigned long long)s->boot_id);
+	    s->config.pnn.v, (unsigned long long)s->boot_id);
 	s->is_exit_decided = true;
 	s->exit_reason = REASON_RETIRE_FAILED;
 	exit_now(s, cause);

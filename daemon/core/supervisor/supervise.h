@@ -51,7 +51,7 @@ struct supervise_ops {
 };
 
 struct supervise_config {
-	uint32_t pnn;
+	struct pnn pnn;
 	uint32_t
 	    drain_timeout_ms; /* what the engine has, from engine_ask_stop on, for its records */
 	uint32_t stop_timeout_ms;   /* ... and then to engine_kill; for reaping, too */

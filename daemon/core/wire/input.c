@@ -65,16 +65,16 @@ void core_run(struct core *c)
 	loop_shrink(&c->wire->looping);
 }
 
-int core_peer_input(struct core *c, uint32_t pnn, struct slice raw)
+int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 {
-	struct node *n = pnn < CORE_MAX_NODES ? c->node[pnn] : NULL;
+	struct node *n = node_find(c, pnn);
 	struct session *s;
 	struct packet p;
 	bool is_much_untold;
 
 	if (c->is_retired)
 		return CORE_TAKEN;
-	if (n == NULL || !n->is_connected || pnn == c->self || packet_decode(raw, &p) != 0)
+	if (n == NULL || !n->is_connected || node_is_self(c, pnn) || packet_decode(raw, &p) != 0)
 		return -EBADMSG;
 	s = &n->session;
 	if (p.ack >= s->next_seq)

@@ -83,13 +83,13 @@ void message_deliver(struct core *c, uint64_t srvid, struct slice data)
 		deliver_to(c, CORE_SRVID_ALL, srvid, data);
 }
 
-void message_packet(struct core *c, uint32_t from, const struct packet *p)
+void message_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	(void)from;
 	message_deliver(c, p->srvid, p->data);
 }
 
-void message_foreign(struct core *c, uint32_t from, const struct packet *p)
+void message_foreign(struct core *c, struct pnn from, const struct packet *p)
 {
 	c->ops->forwarded(c->world, from, p->data);
 }
@@ -100,27 +100,27 @@ int core_message(struct core *c, uint32_t dest, uint64_t srvid, struct slice dat
 
 	if (c->is_retired || data.len > CORE_MAX_RECORD)
 		return 0;
-	if (dest == CORE_CURRENT_NODE || dest == c->self) {
+	if (dest == CORE_CURRENT_NODE || dest == c->self.v) {
 		packet_send(c, c->self, &p);
 	} else if (dest == CORE_BROADCAST_ACTIVE) {
 		for (size_t i = 0; i < c->active.n && c->is_active; i++)
 			packet_send(c, c->active.inc[i].pnn, &p);
 	} else if (dest == CORE_BROADCAST_ALL || dest == CORE_BROADCAST_CONNECTED) {
-		for (uint32_t i = 0; parts_member(c, i) != CORE_UNKNOWN_PNN; i++)
+		for (uint32_t i = 0; pnn_is_known(parts_member(c, i)); i++)
 			packet_send(c, parts_member(c, i), &p);
 	} else {
-		packet_send(c, dest, &p);
+		packet_send(c, pnn_of(dest), &p);
 	}
 	core_run(c);
 	return core_is_congested(c);
 }
 
-int core_forward(struct core *c, uint32_t pnn, struct slice data)
+int core_forward(struct core *c, struct pnn pnn, struct slice data)
 {
 	struct packet p = { .type = PACKET_FOREIGN, .data = data };
 
-	if (c->is_retired || pnn >= CORE_MAX_NODES || c->node[pnn] == NULL ||
-	    !c->node[pnn]->is_member)
+	if (c->is_retired || !pnn_is_valid(pnn) || c->node[pnn.v] == NULL ||
+	    !c->node[pnn.v]->is_member)
 		return -EHOSTUNREACH;
 	if (data.len > CORE_MAX_RECORD)
 		return -EMSGSIZE;

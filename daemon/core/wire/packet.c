@@ -149,14 +149,14 @@ static void packet_loop(struct core *c, const struct packet *p)
 	l->len += w.len;
 }
 
-void packet_send(struct core *c, uint32_t pnn, const struct packet *p)
+void packet_send(struct core *c, struct pnn pnn, const struct packet *p)
 {
-	struct node *n = pnn < CORE_MAX_NODES ? c->node[pnn] : NULL;
+	struct node *n = node_find(c, pnn);
 	struct writer w;
 
 	if (c->is_retired)
 		return;
-	if (pnn == c->self) {
+	if (node_is_self(c, pnn)) {
 		packet_loop(c, p);
 		return;
 	}
@@ -164,4 +164,22 @@ void packet_send(struct core *c, uint32_t pnn, const struct packet *p)
 		return; /* gone: the next generation asks again */
 	packet_prepare(c, n, p, &w);
 	session_commit(c, n, &w);
+}
+
+void packet_ask_others(struct core *c, const struct packet *p, struct node_set *awaited)
+{
+	node_set_clear(awaited);
+	for (size_t i = 0; i < c->active.n; i++) {
+		if (node_is_self(c, c->active.inc[i].pnn))
+			continue;
+		node_set_add(awaited, c->active.inc[i].pnn);
+		packet_send(c, c->active.inc[i].pnn, p);
+	}
+}
+
+void packet_ask_all(struct core *c, const struct packet *p, struct node_set *awaited)
+{
+	packet_ask_others(c, p, awaited);
+	node_set_add(awaited, c->self);
+	packet_send(c, c->self, p);
 }

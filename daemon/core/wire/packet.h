@@ -22,9 +22,13 @@ struct node;
 
 /* The node that asks for a record, by its pnn, with this bit when a copy to read would do */
 #define ORIG_READONLY 0x80000000U
-static inline uint32_t orig_pnn(uint32_t orig)
+static inline struct pnn orig_pnn(uint32_t orig)
 {
-	return orig & ~ORIG_READONLY;
+	return pnn_of(orig & ~ORIG_READONLY);
+}
+static inline uint32_t orig_of(struct pnn pnn)
+{
+	return pnn.v;
 }
 static inline bool orig_is_readonly(uint32_t orig)
 {
@@ -52,7 +56,8 @@ struct packet {
 	uint8_t type, forward, has, drain,
 	    traverse; /* the last four: flags, or an enum of that file */
 	uint8_t is_new, is_whole, is_first, is_last, is_failed;
-	uint32_t generation, db_id, orig, dmaster, flags, n, round, chain;
+	uint32_t generation, db_id, orig, flags, n, round, chain;
+	struct pnn dmaster;
 	uint64_t seq, ack, rsn, srvid, ticket, id, cookie, bytes;
 	struct slice key, data, raw; /* raw: the whole packet */
 };
@@ -72,7 +77,10 @@ int packet_entry_next(struct cursor *entries, struct packet_entry *e);
 void packet_prepare(struct core *c, struct node *n, const struct packet *p, struct writer *w);
 /* Queues p (type, fields and slices set; generation, seq and ack are filled in) for a node, this
  * one included */
-void packet_send(struct core *c, uint32_t pnn, const struct packet *p);
+void packet_send(struct core *c, struct pnn pnn, const struct packet *p);
+/* The same to each active node, which is awaited from now on; ... to each but this one */
+void packet_ask_all(struct core *c, const struct packet *p, struct node_set *awaited);
+void packet_ask_others(struct core *c, const struct packet *p, struct node_set *awaited);
 bool packet_is_of_generation(uint8_t type);
 bool packet_is_of_database(uint8_t type); /* ... and of one of its databases */
 

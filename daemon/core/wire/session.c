@@ -81,8 +81,8 @@ void session_commit(struct core *c, struct node *n, const struct writer *w)
 	c->wire->sessions.may_be_congested |= session_is_congested(s);
 	if (s->end - s->acked > SESSION_LIMIT && !c->is_retired) {
 		core_log(c, CORE_LOG_ERROR,
-			 "a peer takes nothing, and too much waits for it | peer=%u bytes=%zu",
-			 n->pnn, s->end - s->acked);
+			 "a peer takes nothing, and too much waits for it | peer=%s bytes=%zu",
+			 node_label(c, n->pnn).text, s->end - s->acked);
 		c->is_retired = true;
 		c->ops->retire(c->world, REASON_EVICTED,
 			       "too much waits for a peer that takes nothing");
@@ -177,9 +177,9 @@ void session_tick(struct core *c, struct node *n)
 		packet_send(c, n->pnn, &p);
 }
 
-bool core_is_peer_congested(const struct core *c, uint32_t pnn)
+bool core_is_peer_congested(const struct core *c, struct pnn pnn)
 {
-	const struct node *n = pnn < CORE_MAX_NODES ? c->node[pnn] : NULL;
+	const struct node *n = node_find(c, pnn);
 
 	return n != NULL && n->is_member && session_is_congested(&n->session);
 }
@@ -187,7 +187,7 @@ bool core_is_peer_congested(const struct core *c, uint32_t pnn)
 bool core_is_congested(const struct core *c)
 {
 	for (size_t i = 0; c->wire->sessions.may_be_congested && i < c->active.n; i++) {
-		const struct node *n = c->node[c->active.inc[i].pnn];
+		const struct node *n = c->node[c->active.inc[i].pnn.v];
 
 		if (n != NULL && session_is_congested(&n->session))
 			return true;
@@ -195,15 +195,15 @@ bool core_is_congested(const struct core *c)
 	return c->wire->sessions.is_held_up;
 }
 
-uint64_t core_peer_received(const struct core *c, uint32_t pnn)
+uint64_t core_peer_received(const struct core *c, struct pnn pnn)
 {
-	return pnn < CORE_MAX_NODES && c->node[pnn] != NULL ? c->node[pnn]->session.received_seq
-							    : 0;
+	return pnn_is_valid(pnn) && c->node[pnn.v] != NULL ? c->node[pnn.v]->session.received_seq
+							   : 0;
 }
 
-size_t core_peer_output(struct core *c, uint32_t pnn, struct slice run[2])
+size_t core_peer_output(struct core *c, struct pnn pnn, struct slice run[2])
 {
-	const struct node *n = pnn < CORE_MAX_NODES ? c->node[pnn] : NULL;
+	const struct node *n = node_find(c, pnn);
 
 	if (n == NULL || !n->is_connected || n->session.sent == n->session.end)
 		return 0;
@@ -211,9 +211,9 @@ size_t core_peer_output(struct core *c, uint32_t pnn, struct slice run[2])
 	return 1;
 }
 
-void core_peer_sent(struct core *c, uint32_t pnn, size_t len)
+void core_peer_sent(struct core *c, struct pnn pnn, size_t len)
 {
-	struct session *s = &c->node[pnn]->session;
+	struct session *s = &c->node[pnn.v]->session;
 
 	s->sent += len <= s->end - s->sent ? len : s->end - s->sent;
 	session_settle(s);

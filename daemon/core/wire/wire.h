@@ -47,8 +47,8 @@ void session_tick(struct core *c, struct node *n);
 
 /* message.c */
 void message_deliver(struct core *c, uint64_t srvid, struct slice data);
-void message_packet(struct core *c, uint32_t from, const struct packet *p);
-void message_foreign(struct core *c, uint32_t from, const struct packet *p);
+void message_packet(struct core *c, struct pnn from, const struct packet *p);
+void message_foreign(struct core *c, struct pnn from, const struct packet *p);
 void message_client_gone(struct core *c, uint64_t client);
 void message_free(struct core *c);
 

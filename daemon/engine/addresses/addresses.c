@@ -101,7 +101,7 @@ static void address_moved(const struct engine *e, const struct book_address *a)
 		log_info("no node has an address now | address=%s", text);
 	else if (a->pnn != e->pnn)
 		log_info("another node has an address now | address=%s node=%s(%u)", text,
-			 core_node_name(e->core, a->pnn), a->pnn);
+			 core_node_name(e->core, pnn_of(a->pnn)), a->pnn);
 }
 
 /* ---- other nodes ---- */
@@ -109,7 +109,7 @@ static void address_moved(const struct engine *e, const struct book_address *a)
 static void peer_tell(struct engine *e, const struct core_node_status *n, uint32_t views)
 {
 	struct addresses *s = e->addresses;
-	struct address_peer *p = &s->peer[n->pnn];
+	struct address_peer *p = &s->peer[n->pnn.v];
 	struct req_control m = { .opcode = COTDB_CONTROL_ADDRESSES, .flags = CTDB_CONTROL_NOREPLY };
 	size_t size = book_report_size(&s->book);
 	uint8_t *data;
@@ -123,7 +123,7 @@ static void peer_tell(struct engine *e, const struct core_node_status *n, uint32
 	struct writer w = writer_of(data, size);
 	book_report(&s->book, &w);
 	m.data = slice_of(w.p, w.len);
-	if (!w.failed && control_tell(e->clients, n->pnn, &m) >= 0) {
+	if (!w.failed && control_tell(e->clients, n->pnn.v, &m) >= 0) {
 		p->sent_boot_id = n->boot_id;
 		p->sent_version = s->book.version;
 		p->sent_views = views;
@@ -140,7 +140,7 @@ static void peers_tell(struct engine *e)
 		return;
 	core_status(e->core, &status);
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
-		if (n.pnn != e->pnn && n.pnn < CORE_MAX_NODES && n.state != CORE_NODE_ABSENT)
+		if (n.pnn.v != e->pnn && pnn_is_valid(n.pnn) && n.state != CORE_NODE_ABSENT)
 			peer_tell(e, &n, status.views);
 }
 
@@ -151,13 +151,13 @@ static void peers_look(struct engine *e)
 	struct core_node_status n;
 
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++) {
-		struct address_peer *p = &s->peer[n.pnn % CORE_MAX_NODES];
+		struct address_peer *p = &s->peer[n.pnn.v % CORE_MAX_NODES];
 		uint64_t boot_id = n.state == CORE_NODE_ABSENT ? 0 : n.boot_id;
 
 		if (p->told_boot_id == 0 || p->told_boot_id == boot_id)
 			continue;
 		p->told_boot_id = 0;
-		(void)book_take_report(&s->book, n.pnn, slice_of(NULL, 0));
+		(void)book_take_report(&s->book, n.pnn.v, slice_of(NULL, 0));
 	}
 }
 
@@ -193,8 +193,8 @@ static void links_settle(struct engine *e)
 	if (!s->book.is_known)
 		return;
 	for (size_t i = 0; count < CORE_MAX_NODES && core_node_status(e->core, i, &n) == 0; i++)
-		if (n.pnn != e->pnn && n.state == CORE_NODE_ACTIVE)
-			others[count++] = n.pnn;
+		if (n.pnn.v != e->pnn && n.state == CORE_NODE_ACTIVE)
+			others[count++] = n.pnn.v;
 	due_ms = book_links_settle(&s->book, others, count, now_ms);
 	loop_timer_del(e->loop, s->link_timer);
 	s->link_timer = 0;
@@ -310,8 +310,8 @@ static void rival_second(const struct engine *e, struct book_address *a)
 		ctdb_address_text(&a->ip, text);
 		log_warning("two nodes have the same address; the one that got it last counts | "
 			    "address=%s node=%s(%u) other=%s(%u)",
-			    text, core_node_name(e->core, a->pnn), a->pnn,
-			    core_node_name(e->core, a->rival), a->rival);
+			    text, core_node_name(e->core, pnn_of(a->pnn)), a->pnn,
+			    core_node_name(e->core, pnn_of(a->rival)), a->rival);
 	}
 }
 

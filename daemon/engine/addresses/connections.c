@@ -165,8 +165,8 @@ void connections_node_changed(struct engine *e)
 	if (s == NULL)
 		return;
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
-		if (n.pnn < CORE_MAX_NODES && n.pnn != e->pnn && n.state != CORE_NODE_ABSENT)
-			now[n.pnn] = n.boot_id;
+		if (pnn_is_valid(n.pnn) && n.pnn.v != e->pnn && n.state != CORE_NODE_ABSENT)
+			now[n.pnn.v] = n.boot_id;
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++) {
 		uint64_t before = s->boot_id[i];
 

@@ -127,7 +127,8 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 		helpers_options_packet(e, c);
 		return;
 	case IPC_RESOLVED:
-		if (cursor_u32(c, &inc.pnn) || cursor_u64(c, &inc.boot_id) || cursor_u32(c, &flag))
+		if (cursor_u32(c, &inc.pnn.v) || cursor_u64(c, &inc.boot_id) ||
+		    cursor_u32(c, &flag))
 			break;
 		if (flag != 0)
 			core_left(e->core, inc);
@@ -135,12 +136,12 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 			core_revoked(e->core, inc);
 		return;
 	case IPC_SUPERVISOR:
-		if (cursor_u32(c, &inc.pnn) || cursor_u32(c, &flag))
+		if (cursor_u32(c, &inc.pnn.v) || cursor_u32(c, &flag))
 			break;
 		core_supervisor(e->core, inc.pnn, flag != 0, flag == 2);
 		return;
 	case IPC_STARTED:
-		if (cursor_u32(c, &inc.pnn) || cursor_u64(c, &inc.boot_id))
+		if (cursor_u32(c, &inc.pnn.v) || cursor_u64(c, &inc.boot_id))
 			break;
 		core_started(e->core, inc);
 		return;
@@ -236,7 +237,7 @@ static int supervisor_first_packet(struct helpers_persisted *persisted)
 	for (persisted->n = 0; persisted->n < n; persisted->n++) {
 		struct incarnation *inc = &persisted->active[persisted->n];
 
-		if (cursor_u32(&c, &inc->pnn) || cursor_u64(&c, &inc->boot_id))
+		if (cursor_u32(&c, &inc->pnn.v) || cursor_u64(&c, &inc->boot_id))
 			return -EBADMSG;
 	}
 	return cursor_end(&c) ? -EBADMSG : 0;
@@ -314,7 +315,7 @@ void helpers_persist(struct engine *e, const struct core_past *past)
 	writer_u8(&w, past->is_outside);
 	writer_u32(&w, (uint32_t)past->n);
 	for (size_t i = 0; i < past->n; i++) {
-		writer_u32(&w, past->active[i].pnn);
+		writer_u32(&w, past->active[i].pnn.v);
 		writer_u64(&w, past->active[i].boot_id);
 	}
 	supervisor_send(e, &w);
@@ -330,20 +331,20 @@ void helpers_status_changed(struct engine *e)
 	core_status(e->core, &s);
 	pacemaker_status_changed(e, &s);
 	if (h->is_told && h->told_reason == s.reason && h->told_active == s.is_active &&
-	    h->told_generation == s.generation && h->told_leader == s.leader &&
+	    h->told_generation == s.generation && h->told_leader == s.leader.v &&
 	    strcmp(h->told_text, s.text) == 0)
 		return;
 	h->is_told = true;
 	h->told_reason = s.reason;
 	h->told_active = s.is_active;
 	h->told_generation = s.generation;
-	h->told_leader = s.leader;
+	h->told_leader = s.leader.v;
 	memcpy(h->told_text, s.text, sizeof(h->told_text));
 	w = ipc_begin(buf, IPC_ENGINE_STATE);
 	writer_u32(&w, (uint32_t)s.reason);
 	writer_u32(&w, s.is_active);
 	writer_u32(&w, s.generation);
-	writer_u32(&w, s.leader);
+	writer_u32(&w, s.leader.v);
 	writer_text(&w, s.text);
 	supervisor_send(e, &w);
 }

@@ -38,12 +38,12 @@ static void pacemaker_tell_node(struct engine *e, enum ipc_type type, struct inc
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, type);
 
-	writer_u32(&w, inc.pnn + 1);
+	writer_u32(&w, pnn_to_nodeid(inc.pnn).v);
 	/* Without a core there is no helper yet: it is sent again when that has started */
 	writer_text(&w, e->core != NULL ? core_node_name(e->core, inc.pnn) : "");
 	writer_u64(&w, inc.boot_id);
 	if (type == IPC_FENCE_RESUME)
-		writer_block(&w, pacemaker_of(e)->watch[inc.pnn].base, FENCE_BASE_SIZE);
+		writer_block(&w, pacemaker_of(e)->watch[inc.pnn.v].base, FENCE_BASE_SIZE);
 	if (type == IPC_FENCE_REQUEST)
 		writer_u32(&w, core_node_is_in_ring(e->core, inc.pnn));
 	pacemaker_send(e, &w);
@@ -99,11 +99,12 @@ static void pacemaker_started(struct helper *h)
 
 		if (watch->boot_id != 0)
 			pacemaker_tell_node(e, watch->has_base ? IPC_FENCE_RESUME : IPC_FENCE_WATCH,
-					    (struct incarnation){ pnn, watch->boot_id });
+					    (struct incarnation){ { pnn }, watch->boot_id });
 		/* Asked for while there was no helper */
 		if (watch->requested_boot_id != 0)
-			pacemaker_tell_node(e, IPC_FENCE_REQUEST,
-					    (struct incarnation){ pnn, watch->requested_boot_id });
+			pacemaker_tell_node(
+			    e, IPC_FENCE_REQUEST,
+			    (struct incarnation){ { pnn }, watch->requested_boot_id });
 	}
 	pacemaker_tell_attributes(e);
 }
@@ -118,7 +119,7 @@ static int pacemaker_incarnation(struct cursor *c, struct incarnation *inc)
 	if (cursor_u32(c, &nodeid) || cursor_u64(c, &inc->boot_id) || nodeid == 0 ||
 	    nodeid > CORE_MAX_NODES)
 		return 1;
-	inc->pnn = nodeid - 1;
+	inc->pnn = nodeid_to_pnn(nodeid_of(nodeid));
 	return 0;
 }
 
@@ -129,7 +130,7 @@ static int pacemaker_fenced(struct engine *e, struct cursor *c)
 
 	if (pacemaker_incarnation(c, &inc))
 		return 1;
-	watch = &pacemaker_of(e)->watch[inc.pnn];
+	watch = &pacemaker_of(e)->watch[inc.pnn.v];
 	if (watch->requested_boot_id == inc.boot_id)
 		watch->requested_boot_id = 0;
 	core_fenced(e->core, inc);
@@ -145,7 +146,7 @@ static int pacemaker_fence_based(struct engine *e, struct cursor *c)
 	if (pacemaker_incarnation(c, &inc) || cursor_block(c, FENCE_BASE_SIZE, &base) ||
 	    base.len != FENCE_BASE_SIZE)
 		return 1;
-	watch = &pacemaker_of(e)->watch[inc.pnn];
+	watch = &pacemaker_of(e)->watch[inc.pnn.v];
 	if (watch->boot_id == inc.boot_id) {
 		memcpy(watch->base, base.p, FENCE_BASE_SIZE);
 		watch->has_base = true;
@@ -160,8 +161,8 @@ static int pacemaker_fence_failed(struct engine *e, struct cursor *c)
 
 	if (pacemaker_incarnation(c, &inc) || cursor_text(c, text, sizeof(text)))
 		return 1;
-	if (pacemaker_of(e)->watch[inc.pnn].requested_boot_id == inc.boot_id)
-		pacemaker_of(e)->watch[inc.pnn].requested_boot_id = 0;
+	if (pacemaker_of(e)->watch[inc.pnn.v].requested_boot_id == inc.boot_id)
+		pacemaker_of(e)->watch[inc.pnn.v].requested_boot_id = 0;
 	core_fence_failed(e->core, inc, text);
 	return 0;
 }
@@ -191,7 +192,7 @@ static int pacemaker_node_name(struct engine *e, struct cursor *c)
 		return 1;
 	node = cluster_node_by_pnn(e, nodeid - 1);
 	if (node == NULL || node->name[0] == '\0')
-		core_node_named(e->core, nodeid - 1, name);
+		core_node_named(e->core, nodeid_to_pnn(nodeid_of(nodeid)), name);
 	return 0;
 }
 
@@ -203,7 +204,7 @@ static int pacemaker_kept_off(struct engine *e, struct cursor *c)
 	    nodeid > CORE_MAX_NODES)
 		return 1;
 	e->is_kept_off[nodeid - 1] = is_off != 0;
-	core_node_kept_off(e->core, nodeid - 1, is_off != 0);
+	core_node_kept_off(e->core, nodeid_to_pnn(nodeid_of(nodeid)), is_off != 0);
 	return 0;
 }
 
@@ -358,11 +359,11 @@ static void pacemaker_ended(struct channel *ch)
 	struct pacemaker *p = pacemaker_of(h->engine);
 
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++) {
-		struct incarnation inc = { pnn, p->watch[pnn].requested_boot_id };
+		struct incarnation inc = { { pnn }, p->watch[pnn].requested_boot_id };
 
 		/* The next helper reports all that are */
 		h->engine->is_kept_off[pnn] = false;
-		core_node_kept_off(h->engine->core, pnn, false);
+		core_node_kept_off(h->engine->core, pnn_of(pnn), false);
 		if (inc.boot_id == 0)
 			continue;
 		p->watch[pnn].requested_boot_id = 0;
@@ -401,9 +402,9 @@ void helpers_fence_watch(struct engine *e, struct incarnation inc)
 {
 	struct fence_watch *watch;
 
-	if (inc.pnn >= CORE_MAX_NODES)
+	if (!pnn_is_valid(inc.pnn))
 		return;
-	watch = &pacemaker_of(e)->watch[inc.pnn];
+	watch = &pacemaker_of(e)->watch[inc.pnn.v];
 	if (watch->boot_id != inc.boot_id)
 		watch->has_base = false;
 	watch->boot_id = inc.boot_id;
@@ -412,9 +413,9 @@ void helpers_fence_watch(struct engine *e, struct incarnation inc)
 
 void helpers_fence_request(struct engine *e, struct incarnation inc)
 {
-	if (inc.pnn >= CORE_MAX_NODES)
+	if (!pnn_is_valid(inc.pnn))
 		return;
-	pacemaker_of(e)->watch[inc.pnn].requested_boot_id = inc.boot_id;
+	pacemaker_of(e)->watch[inc.pnn.v].requested_boot_id = inc.boot_id;
 	pacemaker_tell_node(e, IPC_FENCE_REQUEST, inc);
 }
 
@@ -431,7 +432,7 @@ int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_
 	p->standby_done = done;
 	writer_u64(&w, ticket);
 	writer_u32(&w, pnn + 1);
-	writer_text(&w, core_node_name(e->core, pnn));
+	writer_text(&w, core_node_name(e->core, pnn_of(pnn)));
 	writer_u32(&w, wanted);
 	writer_u32(&w, seconds);
 	for (size_t i = 0; i < n_others; i++)

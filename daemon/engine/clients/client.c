@@ -254,7 +254,7 @@ static uint32_t leader_of(const struct core *c, uint32_t pnn)
 	struct core_node_status n;
 
 	for (size_t i = 0; core_node_status(c, i, &n) == 0; i++)
-		if (n.pnn == pnn && n.state != CORE_NODE_ABSENT)
+		if (n.pnn.v == pnn && n.state != CORE_NODE_ABSENT)
 			return pnn;
 	return CORE_UNKNOWN_PNN;
 }
@@ -267,7 +267,7 @@ void clients_status_changed(struct engine *e)
 	if (s == NULL)
 		return;
 	core_status(e->core, &status);
-	uint32_t leader = leader_of(e->core, status.leader);
+	uint32_t leader = leader_of(e->core, status.leader.v);
 	bool has_new_leader = leader != s->leader;
 	s->leader = leader;
 	s->is_active = status.is_active;

@@ -146,7 +146,7 @@ void clients_resume(struct clients *s)
 		if (!client_has_drained(cl))
 			one &= ~(unsigned int)PAUSE_OUTPUT;
 		if ((cl->pause & one & PAUSE_PEER) &&
-		    core_is_peer_congested(s->engine->core, cl->congested_pnn)) {
+		    core_is_peer_congested(s->engine->core, pnn_of(cl->congested_pnn))) {
 			one &= ~(unsigned int)PAUSE_PEER;
 			s->has_congested_peer = true;
 		}

@@ -125,7 +125,7 @@ static void cpg_delivered(cpg_handle_t handle, const struct cpg_name *group, uin
 			    nodeid);
 		return;
 	}
-	core_multicast(c->engine->core, nodeid - 1, pid, slice_of(msg, len));
+	core_multicast(c->engine->core, nodeid_to_pnn(nodeid_of(nodeid)), pid, slice_of(msg, len));
 }
 
 static void cluster_tell_members(struct cluster *c)
@@ -137,7 +137,7 @@ static void cluster_tell_members(struct cluster *c)
 	for (size_t i = 0; i < m->n; i++)
 		if (!m->is_ghost[i] && m->address[i].nodeid != 0 &&
 		    m->address[i].nodeid <= CORE_MAX_NODES)
-			members[n++] = (struct core_member){ .pnn = m->address[i].nodeid - 1,
+			members[n++] = (struct core_member){ .pnn = { m->address[i].nodeid - 1 },
 							     .pid = m->address[i].pid };
 	core_membership(c->engine->core, members, n, c->ring);
 }
@@ -155,7 +155,7 @@ static void cpg_changed(cpg_handle_t handle, const struct cpg_name *group,
 	cpg_members_change(&c->members, members, members_n, joined, joined_n);
 	c->has_members = true;
 	log_info("the group has changed | members=%zu joined=%zu left=%zu ring=%u.%" PRIx64,
-		 members_n, joined_n, left_n, c->ring.node, c->ring.seq);
+		 members_n, joined_n, left_n, c->ring.node.v, c->ring.seq);
 	if (c->has_ring)
 		cluster_tell_members(c);
 }
@@ -170,7 +170,7 @@ static void cpg_ring_changed(cpg_handle_t handle, struct cpg_ring_id ring, uint3
 		return;
 	is_first = !c->has_ring;
 	c->has_ring = true;
-	c->ring = (struct core_ring){ .node = ring.nodeid, .seq = ring.seq };
+	c->ring = (struct core_ring){ .node = { ring.nodeid }, .seq = ring.seq };
 	log_info("the ring has changed | ring=%u.%" PRIx64 " nodes=%u", ring.nodeid, ring.seq,
 		 members_n);
 	has_changed = cpg_members_ring(&c->members, members, members_n);
@@ -203,7 +203,7 @@ static void quorum_changed(quorum_handle_t handle, uint32_t is_quorate, struct q
 			   uint32_t members_n, const uint32_t *members)
 {
 	const void *context = NULL;
-	uint32_t pnn[CORE_MAX_NODES];
+	struct pnn pnn[CORE_MAX_NODES];
 	size_t n = 0;
 	struct cluster *c;
 
@@ -217,9 +217,9 @@ static void quorum_changed(quorum_handle_t handle, uint32_t is_quorate, struct q
 		 ring.nodeid, ring.seq, members_n);
 	for (uint32_t i = 0; i < members_n && n < CORE_MAX_NODES; i++)
 		if (members[i] > 0)
-			pnn[n++] = members[i] - 1;
+			pnn[n++] = nodeid_to_pnn(nodeid_of(members[i]));
 	core_quorum(c->engine->core, c->is_quorate,
-		    (struct core_ring){ .node = ring.nodeid, .seq = ring.seq }, pnn, n);
+		    (struct core_ring){ .node = { ring.nodeid }, .seq = ring.seq }, pnn, n);
 }
 
 static void quorum_nodes_changed(quorum_handle_t handle, struct quorum_ring_id ring,

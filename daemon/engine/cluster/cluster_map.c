@@ -340,12 +340,12 @@ void cluster_map_close(struct cluster *c)
 void cluster_tell_names(struct engine *e)
 {
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++)
-		core_node_listed(e->core, pnn, cluster_node_by_pnn(e, pnn) != NULL);
+		core_node_listed(e->core, pnn_of(pnn), cluster_node_by_pnn(e, pnn) != NULL);
 	for (size_t i = 0; i < e->cluster->nodes_n; i++) {
 		const struct cluster_node *node = &e->cluster->nodes[i];
 
 		if (node->name[0] != '\0')
-			core_node_named(e->core, node->pnn, node->name);
+			core_node_named(e->core, pnn_of(node->pnn), node->name);
 	}
 }
 

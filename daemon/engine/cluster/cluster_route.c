@@ -43,7 +43,7 @@ static bool node_has_address(const struct cluster_node *node, const char *addres
 const char *cluster_route_address(const struct engine *e, const struct core_peer *peer,
 				  uint32_t route)
 {
-	const struct cluster_node *node = cluster_node_by_pnn(e, peer->inc.pnn);
+	const struct cluster_node *node = cluster_node_by_pnn(e, peer->inc.pnn.v);
 	bool is_on_link = node_has_address(node, peer->address);
 
 	if (route == CLUSTER_NO_LINK)
@@ -69,7 +69,7 @@ bool cluster_address_is_up(const struct engine *e, const struct core_peer *peer,
 		if (link[0] == '\0')
 			continue;
 		if (strcmp(link, address) == 0)
-			return link_is_up(e, peer->inc.pnn, i);
+			return link_is_up(e, peer->inc.pnn.v, i);
 		has_links = true;
 	}
 	return !has_links && strcmp(peer->address, address) == 0;
@@ -82,7 +82,7 @@ uint32_t cluster_route_to_try(const struct engine *e, const struct core_peer *pe
 	for (int is_up = 1; is_up >= 0 && n == 0; is_up--)
 		for (uint32_t i = 0; i < CLUSTER_LINKS; i++)
 			if (cluster_route_address(e, peer, i)[0] != '\0' &&
-			    link_is_up(e, peer->inc.pnn, i) == (is_up != 0))
+			    link_is_up(e, peer->inc.pnn.v, i) == (is_up != 0))
 				found[n++] = i;
 	if (n == 0 || cluster_route_address(e, peer, CLUSTER_NO_LINK)[0] != '\0')
 		found[n++] = CLUSTER_NO_LINK;

@@ -149,7 +149,7 @@ int32_t control_push_record(struct control_request *r, struct control_answer *a)
 	if (ctdb_push_record_decode(&c, &p) != 0 || cursor_end(&c) != 0)
 		return control_refuse(a, "malformed record");
 	h = (struct record_header){ .rsn = p.header.rsn,
-				    .dmaster = p.header.dmaster,
+				    .dmaster = { p.header.dmaster },
 				    .flags = p.header.flags };
 	rc = core_push(r->engine->core, p.db_id, p.key, &h, p.value);
 	if (rc == 1)

@@ -57,7 +57,7 @@ int32_t control_db_detach(struct control_request *r, struct control_answer *a)
 static const char *node_of(const struct engine *e, uint32_t pnn, struct core_node_status *n)
 {
 	for (size_t i = 0; core_node_status(e->core, i, n) == 0; i++)
-		if (n->pnn == pnn && n->name[0] != '\0')
+		if (n->pnn.v == pnn && n->name[0] != '\0')
 			return n->name;
 	return "a node";
 }

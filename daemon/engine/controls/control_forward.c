@@ -33,7 +33,7 @@ uint64_t member_boot_id(struct engine *e, uint32_t pnn)
 	struct core_node_status n;
 
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
-		if (n.pnn == pnn)
+		if (n.pnn.v == pnn)
 			return n.state == CORE_NODE_ABSENT ? 0 : n.boot_id;
 	return 0;
 }
@@ -71,7 +71,7 @@ static int forward_ask(struct clients *s, uint32_t pnn, uint64_t ticket,
 	writer_u32(&w, m->flags);
 	writer_u64(&w, m->srvid);
 	writer_block(&w, m->data.p, m->data.len);
-	return core_forward(s->engine->core, pnn, slice_of(w.p, w.len));
+	return core_forward(s->engine->core, pnn_of(pnn), slice_of(w.p, w.len));
 }
 
 int control_tell(struct clients *s, uint32_t pnn, const struct req_control *m)
@@ -93,7 +93,7 @@ static void forward_answer(struct clients *s, uint32_t pnn, uint64_t ticket, int
 	writer_u32(&w, (uint32_t)status);
 	writer_block(&w, a->data.p, data);
 	writer_block(&w, a->text, text);
-	core_forward(s->engine->core, pnn, slice_of(w.p, w.len));
+	core_forward(s->engine->core, pnn_of(pnn), slice_of(w.p, w.len));
 }
 
 /* Asks for a client, which is not read from while that node has much queued: nothing else would
@@ -228,9 +228,9 @@ void control_forward_all(struct client *cl, uint32_t destnode, const struct req_
 	struct core_node_status n;
 
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
-		if (n.pnn != e->pnn && n.state != CORE_NODE_ABSENT &&
+		if (n.pnn.v != e->pnn && n.state != CORE_NODE_ABSENT &&
 		    (destnode != CTDB_BROADCAST_ACTIVE || n.state == CORE_NODE_ACTIVE))
-			client_forward_ask(cl, n.pnn, 0, m);
+			client_forward_ask(cl, n.pnn.v, 0, m);
 }
 
 /* ---- from another node ---- */

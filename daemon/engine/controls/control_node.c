@@ -60,7 +60,7 @@ int32_t control_get_vnnmap(struct control_request *r, struct control_answer *a)
 			   core_node_status(r->engine->core, i, &node) == 0;
 	     i++)
 		if (node.state == CORE_NODE_ACTIVE)
-			pnns[n++] = node.pnn;
+			pnns[n++] = node.pnn.v;
 	ctdb_vnnmap_encode(&a->data, r->clients->generation, pnns, n);
 	return 0;
 }
@@ -72,9 +72,9 @@ int32_t control_get_vnnmap(struct control_request *r, struct control_answer *a)
  * so this one never is: it waits for us instead. */
 static uint32_t node_flags(const struct engine *e, const struct core_node_status *n)
 {
-	if (n->state == CORE_NODE_ACTIVE && (n->pnn != e->pnn || e->clients->is_active))
+	if (n->state == CORE_NODE_ACTIVE && (n->pnn.v != e->pnn || e->clients->is_active))
 		return 0;
-	if (n->state == CORE_NODE_ABSENT && n->pnn != e->pnn)
+	if (n->state == CORE_NODE_ABSENT && n->pnn.v != e->pnn)
 		return CTDB_NODE_DISCONNECTED | CTDB_NODE_UNHEALTHY;
 	return CTDB_NODE_UNHEALTHY;
 }
@@ -122,17 +122,17 @@ static uint32_t nodes_collect(struct engine *e, struct node_entry entry[CORE_MAX
 				end = list[i].pnn + 1;
 		}
 	for (size_t i = 0; core_node_status(e->core, i, &node) == 0; i++) {
-		bool is_known = node.pnn < CORE_MAX_NODES &&
-				(entry[node.pnn].is_there || node.state != CORE_NODE_ABSENT);
+		bool is_known = pnn_is_valid(node.pnn) &&
+				(entry[node.pnn.v].is_there || node.state != CORE_NODE_ABSENT);
 		if (!is_known)
 			continue; /* taken out of the nodelist */
-		entry[node.pnn] = (struct node_entry){
+		entry[node.pnn.v] = (struct node_entry){
 			.is_there = true,
 			.flags = node_flags(e, &node),
-			.address = node_address(e, node.pnn, node.address),
+			.address = node_address(e, node.pnn.v, node.address),
 		};
-		if (node.pnn >= end)
-			end = node.pnn + 1;
+		if (node.pnn.v >= end)
+			end = node.pnn.v + 1;
 	}
 	return end;
 }
@@ -411,8 +411,8 @@ int32_t control_confirm_off(struct control_request *r, struct control_answer *a)
 
 	if (cursor_u32(&c, &pnn))
 		return control_refuse(a, "malformed data of a control of cotdb's own");
-	name = core_node_name(r->engine->core, pnn);
-	rc = core_confirm_off(r->engine->core, pnn);
+	name = core_node_name(r->engine->core, pnn_of(pnn));
+	rc = core_confirm_off(r->engine->core, pnn_of(pnn));
 	if (rc == -EBUSY)
 		return control_refuse(
 		    a,

@@ -216,7 +216,7 @@ enum process_life control_process_judge(struct clients *s, uint32_t pnn, uint64_
 	if (boot_id != 0 && boot_id != asked_boot_id) /* back: as another, or to be asked again */
 		return asked_boot_id != 0 ? PROCESS_IS_GONE : PROCESS_MAY_LIVE;
 	if (boot_id == 0) {
-		if (!core_may_live(core, pnn)) {
+		if (!core_may_live(core, pnn_of(pnn))) {
 			control_process_answered(s, pnn);
 			return PROCESS_IS_GONE;
 		}

@@ -57,7 +57,7 @@ static int32_t restore_answer(struct control_answer *a, enum core_restore_verdic
 static struct core_restore_step restore_step(const struct control_request *r, bool has_generation)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
-	struct core_restore_step step = { .from_pnn = r->from_pnn,
+	struct core_restore_step step = { .from_pnn = { r->from_pnn },
 					  .client = r->client ? r->client->id : 0,
 					  .now_ms = monotonic_ms(),
 					  .has_generation = has_generation,
@@ -297,8 +297,8 @@ static void restore_give_up(struct clients *s, struct core_restore *x)
 	writer_u32(&w, x->db_id);
 	m.data = slice_of(w.p, w.len);
 	for (size_t i = 0; x->client != 0 && core_node_status(s->engine->core, i, &n) == 0; i++)
-		if (n.pnn != s->engine->pnn && n.state != CORE_NODE_ABSENT)
-			control_tell(s, n.pnn, &m);
+		if (n.pnn.v != s->engine->pnn && n.state != CORE_NODE_ABSENT)
+			control_tell(s, n.pnn.v, &m);
 	restore_end(s, x);
 }
 

@@ -29,12 +29,12 @@ static bool seqnum_tell(void *arg, uint32_t db_id)
 	writer_u32(&w, db_id);
 	m.data = slice_of(w.p, w.len);
 	for (size_t i = 0; core_node_status(core, i, &n) == 0; i++) {
-		if (n.pnn == s->engine->pnn || n.state != CORE_NODE_ACTIVE)
+		if (n.pnn.v == s->engine->pnn || n.state != CORE_NODE_ACTIVE)
 			continue;
 		if (core_is_peer_congested(core, n.pnn))
 			is_told = false;
 		else
-			control_tell(s, n.pnn, &m);
+			control_tell(s, n.pnn.v, &m);
 	}
 	return is_told;
 }

@@ -154,9 +154,9 @@ static size_t others_staying(const struct clients *s, uint32_t pnn, uint32_t oth
 	size_t count = 0;
 
 	for (size_t i = 0; core_node_status(s->engine->core, i, &n) == 0; i++)
-		if (n.pnn != pnn && n.state == CORE_NODE_ACTIVE &&
-		    standby_next(s, n.pnn) == STANDBY_OFF)
-			others[count++] = n.pnn;
+		if (n.pnn.v != pnn && n.state == CORE_NODE_ACTIVE &&
+		    standby_next(s, n.pnn.v) == STANDBY_OFF)
+			others[count++] = n.pnn.v;
 	return count;
 }
 
@@ -178,7 +178,7 @@ void control_shutdown_refused(const struct client *cl)
 static void wait_end(struct clients *s, struct standby_wait *wait, int error, const char *text)
 {
 	struct engine *e = s->engine;
-	const char *name = core_node_name(e->core, wait->pnn);
+	const char *name = core_node_name(e->core, pnn_of(wait->pnn));
 	struct client *cl = client_find(s, wait->client);
 
 	if (error != 0) {
@@ -299,7 +299,7 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 						 "the last one, too");
 	}
 	log_notice("the ctdb command puts a node %s | node=%s(%" PRIu32 ") pid=%d", words[wanted],
-		   core_node_name(e->core, pnn), pnn, (int)r->client->pid);
+		   core_node_name(e->core, pnn_of(pnn)), pnn, (int)r->client->pid);
 	return standby_ask(r, a, wanted, seconds, others, n_others);
 }
 

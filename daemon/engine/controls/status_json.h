@@ -31,7 +31,7 @@ static inline void add_reason(json *to, enum reason reason)
 /* null: it is not known */
 static inline void add_node_name(json *to, const struct core *c, uint32_t pnn)
 {
-	const char *name = core_node_name(c, pnn);
+	const char *name = core_node_name(c, pnn_of(pnn));
 
 	add_text(to, "name", name[0] != '\0' ? name : NULL);
 }

@@ -9,9 +9,9 @@ static const char *peer_transport(const struct engine *e, const struct core_node
 {
 	const struct transport_ops *ops = e->transport_ops;
 
-	if (n->pnn == e->pnn || !n->is_connected)
+	if (n->pnn.v == e->pnn || !n->is_connected)
 		return NULL;
-	return ops->name_for == NULL ? ops->name : ops->name_for(e, n->pnn);
+	return ops->name_for == NULL ? ops->name : ops->name_for(e, n->pnn.v);
 }
 
 static json *peer_json(struct engine *e, const struct core_node_status *n)
@@ -22,14 +22,14 @@ static json *peer_json(struct engine *e, const struct core_node_status *n)
 		[CORE_NODE_KEPT_OUT] = "kept-out",
 		[CORE_NODE_ACTIVE] = "active",
 	};
-	const struct cluster_node *known = cluster_node_by_pnn(e, n->pnn);
+	const struct cluster_node *known = cluster_node_by_pnn(e, n->pnn.v);
 	json *to = json_object_new_object();
 
-	add_number(to, "pnn", n->pnn);
-	add_number(to, "nodeid", n->pnn + 1);
-	add_node_name(to, e->core, n->pnn);
+	add_number(to, "pnn", n->pnn.v);
+	add_number(to, "nodeid", pnn_to_nodeid(n->pnn).v);
+	add_node_name(to, e->core, n->pnn.v);
 	add_text(to, "address", n->address[0] || known == NULL ? n->address : known->address);
-	add_bool(to, "is_self", n->pnn == e->pnn);
+	add_bool(to, "is_self", n->pnn.v == e->pnn);
 	add_text(to, "state", state[n->state]);
 	add_reason(to, n->reason);
 	add_boot_id(to, n->boot_id);
@@ -38,7 +38,7 @@ static json *peer_json(struct engine *e, const struct core_node_status *n)
 	add_bool(to, "is_fencing_pending", n->is_pending);
 	add_bool(to, "is_draining", n->is_draining);
 	add_number(to, "queued_bytes", n->queued_bytes);
-	add_bool(to, "tells_addresses", addresses_has_told(e, n->pnn));
+	add_bool(to, "tells_addresses", addresses_has_told(e, n->pnn.v));
 	return to;
 }
 
@@ -52,9 +52,9 @@ json *status_nodes_json(struct engine *e)
 
 	for (size_t i = 0;; i++) {
 		bool has_more = core_node_status(e->core, i, &n) == 0;
-		for (; k < n_known && (!has_more || known[k].pnn <= n.pnn); k++) {
-			struct core_node_status absent = { .pnn = known[k].pnn };
-			if (!has_more || known[k].pnn < n.pnn)
+		for (; k < n_known && (!has_more || known[k].pnn <= n.pnn.v); k++) {
+			struct core_node_status absent = { .pnn = { known[k].pnn } };
+			if (!has_more || known[k].pnn < n.pnn.v)
 				json_object_array_add(list, peer_json(e, &absent));
 		}
 		if (!has_more)
@@ -62,7 +62,7 @@ json *status_nodes_json(struct engine *e)
 		/* one that was taken out of the cluster is reported for as long as it is waited
 		 * for */
 		if (n.state != CORE_NODE_ABSENT || n.is_pending ||
-		    cluster_node_by_pnn(e, n.pnn) != NULL)
+		    cluster_node_by_pnn(e, n.pnn.v) != NULL)
 			json_object_array_add(list, peer_json(e, &n));
 	}
 }

@@ -30,8 +30,8 @@ static json *named_json(struct engine *e, const struct core_node_status *n)
 {
 	json *to = json_object_new_object();
 
-	add_number(to, "pnn", n->pnn);
-	add_node_name(to, e->core, n->pnn);
+	add_number(to, "pnn", n->pnn.v);
+	add_node_name(to, e->core, n->pnn.v);
 	return to;
 }
 

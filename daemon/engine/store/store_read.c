@@ -325,7 +325,7 @@ static bool read_begin(struct store *s, struct store_read *x)
 		return false;
 	out = store_worker_job(w, IPC_WORK_READ, x->db, buf);
 	writer_u32(&out, x->want.chain);
-	writer_u32(&out, x->want.dmaster);
+	writer_u32(&out, x->want.dmaster.v);
 	writer_u32(&out, x->want.only_empty ? 2 : x->want.with_empty);
 	writer_u32(&out, x->want.chains);
 	if (channel_send(&w->channel, &out) != 0)

@@ -82,7 +82,7 @@ static int store_parse(TDB_DATA key, TDB_DATA data, void *private_data)
 	uint32_t unused;
 
 	(void)key;
-	if (cursor_u64(&c, &h->rsn) || cursor_u32(&c, &h->dmaster) || cursor_u32(&c, &unused) ||
+	if (cursor_u64(&c, &h->rsn) || cursor_u32(&c, &h->dmaster.v) || cursor_u32(&c, &unused) ||
 	    cursor_u32(&c, &h->flags) || cursor_u32(&c, &unused)) {
 		got->rc = -ENOENT;
 		return 0;
@@ -136,7 +136,7 @@ int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct r
 	if (db == NULL || db->tdb == NULL)
 		return -ENOENT;
 	writer_u64(&w, h->rsn);
-	writer_u32(&w, h->dmaster);
+	writer_u32(&w, h->dmaster.v);
 	writer_u32(&w, 0);
 	writer_u32(&w, h->flags);
 	writer_u32(&w, 0);

@@ -133,7 +133,7 @@ static void job_part(struct store *s, struct store_job *x, struct slice part)
 	if (x->read_bytes <= x->passed_bytes)
 		return;
 	x->passed_bytes = x->read_bytes;
-	core_transfer_part(s->engine->core, x->db->id, x->to_pnn, x->ticket, part, false);
+	core_transfer_part(s->engine->core, x->db->id, pnn_of(x->to_pnn), x->ticket, part, false);
 }
 
 static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)

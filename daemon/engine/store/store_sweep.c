@@ -95,7 +95,7 @@ static int sweep_records(struct store *s, struct store_sweep *x, struct cursor *
 	for (uint32_t i = 0; i < n; i++) {
 		struct core_sweep_entry *entry = &s->entries[i];
 
-		if (cursor_u64(c, &entry->header.rsn) || cursor_u32(c, &entry->header.dmaster) ||
+		if (cursor_u64(c, &entry->header.rsn) || cursor_u32(c, &entry->header.dmaster.v) ||
 		    cursor_u32(c, &entry->header.flags) ||
 		    cursor_block(c, CORE_MAX_KEY, &entry->key))
 			return 1;

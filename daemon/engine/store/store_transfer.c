@@ -109,7 +109,7 @@ void store_transfer_read(struct store *s, const struct store_job *x, int rc, uin
 		return;
 	}
 	sending_remove(at);
-	core_transfer_part(core, x->db->id, x->to_pnn, x->ticket, slice_of("", 0), true);
+	core_transfer_part(core, x->db->id, pnn_of(x->to_pnn), x->ticket, slice_of("", 0), true);
 }
 
 size_t store_transfers(const struct engine *e)

@@ -351,7 +351,7 @@ void pair_leave_tcp(struct pair *p)
 		return;
 	transport_tcp.peer_set(p->engine, p->pnn, NULL);
 	p->is_tcp = false;
-	core_peer_down(p->engine->core, p->pnn);
+	core_peer_down(p->engine->core, pnn_of(p->pnn));
 }
 
 /* By which way a peer is reached now */

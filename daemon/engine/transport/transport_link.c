@@ -160,7 +160,7 @@ static void link_consume(struct link *l)
 				return;
 			continue;
 		}
-		rc = core_peer_input(l->transport->engine->core, l->pnn, packet);
+		rc = core_peer_input(l->transport->engine->core, pnn_of(l->pnn), packet);
 		if (l->state == LINK_CLOSED)
 			return;
 		if (rc == CORE_HOLD) {
@@ -298,12 +298,12 @@ static size_t link_next(struct link *l, struct slice run[2])
 	size_t runs;
 
 	if (l->crypt == NULL)
-		return core_peer_output(core, l->pnn, run);
+		return core_peer_output(core, pnn_of(l->pnn), run);
 	if (crypt_output(l->crypt).len == 0) {
-		runs = core_peer_output(core, l->pnn, run);
+		runs = core_peer_output(core, pnn_of(l->pnn), run);
 		if (runs == 0)
 			return 0;
-		core_peer_sent(core, l->pnn, crypt_seal(l->crypt, run[0]));
+		core_peer_sent(core, pnn_of(l->pnn), crypt_seal(l->crypt, run[0]));
 	}
 	run[0] = crypt_output(l->crypt);
 	return 1;
@@ -339,7 +339,7 @@ void link_output(struct link *l)
 		if (n > 0 && l->crypt != NULL)
 			crypt_sent(l->crypt, (size_t)n);
 		else if (n > 0)
-			core_peer_sent(l->transport->engine->core, l->pnn, (size_t)n);
+			core_peer_sent(l->transport->engine->core, pnn_of(l->pnn), (size_t)n);
 		if (l->state != LINK_UP)
 			return;
 		if (n < 0 || (size_t)n < offered) {

@@ -38,7 +38,7 @@ static void link_prepare_hello(struct link *l, const struct peer *p)
 {
 	l->own = (struct handshake_hello){
 		.version = p->known.can_encrypt ? HANDSHAKE_VERSION : HANDSHAKE_PLAIN,
-		.pnn = l->transport->self.inc.pnn,
+		.pnn = l->transport->self.inc.pnn.v,
 		.to_pnn = l->pnn,
 		.boot_id = l->transport->self.inc.boot_id,
 		.flags = (l->transport->encrypts ? HANDSHAKE_ENCRYPT : 0) |
@@ -113,7 +113,8 @@ static void link_got_hello(struct link *l, struct slice frame)
 	struct transport *t = l->transport;
 	const struct peer *p;
 
-	if (handshake_hello_decode(frame, &l->theirs) != 0 || l->theirs.to_pnn != t->self.inc.pnn) {
+	if (handshake_hello_decode(frame, &l->theirs) != 0 ||
+	    l->theirs.to_pnn != t->self.inc.pnn.v) {
 		link_fail(l, "malformed HELLO");
 		return;
 	}
@@ -127,7 +128,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 		return;
 	}
 	/* The lower pnn connects */
-	if (l->theirs.pnn >= t->self.inc.pnn) {
+	if (l->theirs.pnn >= t->self.inc.pnn.v) {
 		link_fail(l, "malformed HELLO");
 		return;
 	}
@@ -172,7 +173,7 @@ static int link_encrypt(struct link *l, const struct peer *p, size_t proof_len)
 /* The answer to a PROOF of that length: ours, if it is still owed, and RECEIVED */
 static void link_tell_received(struct link *l, const struct peer *p, size_t proof_len)
 {
-	uint64_t received = core_peer_received(l->transport->engine->core, l->pnn);
+	uint64_t received = core_peer_received(l->transport->engine->core, pnn_of(l->pnn));
 	bool is_encrypted = ((l->own.flags | l->theirs.flags) & HANDSHAKE_ENCRYPT) != 0;
 	uint8_t buf[LINK_SMALL], frame[HANDSHAKE_RECEIVED_LEN], mac[HANDSHAKE_MAC];
 	struct writer w = writer_of(buf, sizeof(buf)), last = writer_of(frame, sizeof(frame));

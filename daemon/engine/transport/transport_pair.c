@@ -63,7 +63,7 @@ static bool pair_greet(struct pair *p, uint64_t link, uint64_t answers)
 	writer_u64(&w, p->known.inc.boot_id);
 	writer_u64(&w, link);
 	writer_u64(&w, answers);
-	writer_u64(&w, core_peer_received(p->engine->core, p->pnn));
+	writer_u64(&w, core_peer_received(p->engine->core, pnn_of(p->pnn)));
 	return pair_send(p, &w, slice_of("", 0));
 }
 
@@ -74,7 +74,7 @@ void pair_end(struct pair *p)
 	p->state = PAIR_DOWN;
 	pair_retry_cancel(p);
 	if (was_up)
-		core_peer_down(p->engine->core, p->pnn);
+		core_peer_down(p->engine->core, pnn_of(p->pnn));
 }
 
 static void pair_fail(struct pair *p, const char *why)
@@ -97,7 +97,7 @@ static void pair_up(struct pair *p)
 	p->is_held = p->is_full = false;
 	p->state = PAIR_UP;
 	pair_retry_cancel(p);
-	if (core_peer_up(p->engine->core, p->pnn, p->known.inc.boot_id, received) != 0) {
+	if (core_peer_up(p->engine->core, pnn_of(p->pnn), p->known.inc.boot_id, received) != 0) {
 		p->state = PAIR_DOWN;
 		pair_fail(p, "the core knows another incarnation");
 		return;
@@ -177,7 +177,7 @@ static void pair_hand_over(struct pair *p, struct slice *bytes)
 		if (rc == 0)
 			return;
 		if (rc > 0)
-			rc = core_peer_input(p->engine->core, p->pnn, packet);
+			rc = core_peer_input(p->engine->core, pnn_of(p->pnn), packet);
 		if (rc == CORE_HOLD) {
 			p->is_held = true;
 			return;
@@ -325,7 +325,7 @@ void pair_output(struct pair *p)
 		p->is_full = p->sent - p->peer_taken > PAIR_WINDOW - PAIR_COST - PAIR_MESSAGE ||
 			     p->sent_n - p->delivered_n >= PAIR_MESSAGES;
 		if (!p->is_full)
-			core_peer_output(p->engine->core, p->pnn, run);
+			core_peer_output(p->engine->core, pnn_of(p->pnn), run);
 		len = run[0].len < PAIR_MESSAGE ? run[0].len : PAIR_MESSAGE;
 		/* The peer has to be sent how far this node is, or both may wait for ever */
 		if (len == 0 && p->taken - p->told < PAIR_WINDOW / 4)
@@ -333,6 +333,6 @@ void pair_output(struct pair *p)
 		if (!pair_send_data(p, slice_of(run[0].p, len)))
 			return;
 		if (len > 0)
-			core_peer_sent(p->engine->core, p->pnn, len);
+			core_peer_sent(p->engine->core, pnn_of(p->pnn), len);
 	}
 }

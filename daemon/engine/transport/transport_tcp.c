@@ -140,7 +140,7 @@ static void peer_connect(struct peer *p)
 		return;
 	fd = peer_connect_socket(p);
 	if (fd >= 0)
-		p->attempt = link_new(p->transport, fd, HANDSHAKE_CONNECTOR, p->known.inc.pnn);
+		p->attempt = link_new(p->transport, fd, HANDSHAKE_CONNECTOR, p->known.inc.pnn.v);
 	if (p->attempt != NULL) {
 		snprintf(p->attempt->to, sizeof(p->attempt->to), "%s", address);
 		snprintf(p->attempt->from, sizeof(p->attempt->from), "%.*s",
@@ -150,14 +150,14 @@ static void peer_connect(struct peer *p)
 	p->tries++;
 	if (!p->has_failed)
 		log_warning("cannot connect to a peer | pnn=%u address=%s error=%s",
-			    p->known.inc.pnn, address, fd < 0 ? strerror(-fd) : "no memory");
+			    p->known.inc.pnn.v, address, fd < 0 ? strerror(-fd) : "no memory");
 	p->has_failed = true;
 	peer_retry_later(p);
 }
 
 static bool peer_is_ours_to_connect(const struct peer *p)
 {
-	return p->transport->self.inc.pnn < p->known.inc.pnn;
+	return p->transport->self.inc.pnn.v < p->known.inc.pnn.v;
 }
 
 /* Its addresses have changed, or which of them work. Does not call the core. */
@@ -178,7 +178,7 @@ static void peer_reroute(struct peer *p)
 /* Release 0.2 does not notice that a link was removed. It tries the others when its connection ends and is refused. */
 void transport_address_left(struct transport *t, const char *address)
 {
-	for (uint32_t pnn = 0; pnn < t->self.inc.pnn; pnn++) {
+	for (uint32_t pnn = 0; pnn < t->self.inc.pnn.v; pnn++) {
 		const struct peer *p = t->peer[pnn];
 
 		if (p != NULL && p->known.can_encrypt && !p->known.follows_links &&
@@ -199,7 +199,7 @@ void transport_link_proved(struct link *l)
 		return;
 	p->link = NULL;
 	link_close(old, "a newer connection replaces it");
-	core_peer_down(l->transport->engine->core, l->pnn);
+	core_peer_down(l->transport->engine->core, pnn_of(l->pnn));
 }
 
 int transport_link_up(struct link *l, uint64_t peer_received)
@@ -212,7 +212,8 @@ int transport_link_up(struct link *l, uint64_t peer_received)
 	if (p->attempt == l)
 		p->attempt = NULL;
 	p->link = l;
-	rc = core_peer_up(l->transport->engine->core, l->pnn, l->theirs.boot_id, peer_received);
+	rc = core_peer_up(l->transport->engine->core, pnn_of(l->pnn), l->theirs.boot_id,
+			  peer_received);
 	/* The core may have dropped the peer, or taken another incarnation for it */
 	p = transport_peer(l->transport, l->pnn);
 	if (rc != 0 && p != NULL && p->link == l)
@@ -239,7 +240,7 @@ void transport_link_closed(struct link *l, enum link_state was)
 		/* One that only lasts for a moment is not worth being in a hurry for */
 		if (monotonic_ms() - p->up_ms >= TCP_LASTED_MS)
 			p->backoff_ms = 0;
-		core_peer_down(l->transport->engine->core, l->pnn);
+		core_peer_down(l->transport->engine->core, pnn_of(l->pnn));
 	} else if (p->attempt == l) {
 		p->attempt = NULL;
 		p->tries++;
@@ -293,7 +294,7 @@ static void peer_free(struct peer *p)
 			t->woken_tail = w;
 		break;
 	}
-	t->peer[p->known.inc.pnn] = NULL;
+	t->peer[p->known.inc.pnn.v] = NULL;
 	sodium_memzero(&p->known, sizeof(p->known));
 	free(p);
 }
@@ -353,7 +354,7 @@ static void tcp_peer_set(struct engine *e, uint32_t pnn, const struct core_peer 
 	struct transport *t = e->transport;
 	struct peer *p = transport_peer(t, pnn);
 
-	if (pnn >= CORE_MAX_NODES || pnn == t->self.inc.pnn)
+	if (pnn >= CORE_MAX_NODES || pnn == t->self.inc.pnn.v)
 		return;
 	if (p != NULL && known != NULL && peer_is_same(&p->known, known)) {
 		if (strcmp(p->known.address, known->address) == 0)
@@ -372,7 +373,7 @@ static void tcp_peer_set(struct engine *e, uint32_t pnn, const struct core_peer 
 		fatal(REASON_ENGINE_RESTARTING, "no memory for a peer");
 	p->transport = t;
 	p->known = *known;
-	p->known.inc.pnn = pnn;
+	p->known.inc.pnn = pnn_of(pnn);
 	t->peer[pnn] = p;
 	peer_mark(p);
 	/* The next flush connects, or answers a peer that has connected already */
@@ -438,7 +439,7 @@ static void peer_begin(struct peer *p)
 	}
 	for (struct link *l = t->half_open; l != NULL; l = next) {
 		next = l->next;
-		if (l->state == LINK_STRANGER && l->pnn == p->known.inc.pnn)
+		if (l->state == LINK_STRANGER && l->pnn == p->known.inc.pnn.v)
 			link_peer_known(l);
 	}
 }
@@ -461,7 +462,7 @@ static void tcp_flush(struct engine *e)
 		}
 		/* The core may drop the peer while it is given input */
 		if (is_resumed) {
-			uint32_t pnn = p->known.inc.pnn;
+			uint32_t pnn = p->known.inc.pnn.v;
 
 			link_resume(p->link);
 			p = transport_peer(t, pnn);

@@ -106,7 +106,7 @@ static void text_add(char *text, size_t size, const char *format, ...)
 
 static const char *name_of(const struct engine *e, uint32_t pnn)
 {
-	const char *name = core_node_name(e->core, pnn);
+	const char *name = core_node_name(e->core, pnn_of(pnn));
 
 	return name[0] != '\0' ? name : "a node";
 }

@@ -26,7 +26,7 @@ static void waits_tell_all(struct finding *f, uint32_t db_id, struct slice key,
 			   const struct core_waiters *who, const struct waits_holder *h)
 {
 	for (size_t i = 0; i < who->node_n && f->tells < TELLS_MAX; i++, f->tells++)
-		waits_tell(f->s, who->node[i], db_id, key, h);
+		waits_tell(f->s, who->node[i].v, db_id, key, h);
 }
 
 /* The daemon has it for itself: frozen, unless it works on it, and then not for long */
@@ -67,7 +67,7 @@ static void find_lock(void *arg, uint32_t db_id, struct slice key, uint64_t sinc
 		return;
 	x->calls += who.calls;
 	for (size_t i = 0; i < who.node_n; i++)
-		wait_add_node(x, who.node[i]);
+		wait_add_node(x, who.node[i].v);
 }
 
 /* ---- records that others have ---- */
@@ -229,7 +229,7 @@ static void find_attach(void *arg, uint32_t db_id, const char *name, uint64_t si
 	snprintf(x->name, sizeof(x->name), "%s", name);
 	for (size_t i = 0; core_db_info(f->s->engine->core, i, &info) == 0; i++)
 		if (info.db_id == db_id && info.is_behind && !info.is_lost)
-			x->pnn_from = info.source;
+			x->pnn_from = info.source.v;
 }
 
 /* A request that waits for the answers of other nodes */
@@ -242,7 +242,7 @@ static void find_answers(struct finding *f, enum wait_kind kind, uint32_t db_id,
 		return;
 	x->calls++;
 	for (size_t k = 0; k < who->node_n; k++)
-		wait_add_node(x, who->node[k]);
+		wait_add_node(x, who->node[k].v);
 }
 
 static void find_commits(struct finding *f)

@@ -52,7 +52,7 @@ void waits_tell(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice ke
 	struct req_control m = { .opcode = COTDB_CONTROL_HELD, .flags = CTDB_CONTROL_NOREPLY };
 	struct writer w = writer_of(data, size);
 
-	if (data == NULL || core_is_peer_congested(s->engine->core, pnn)) {
+	if (data == NULL || core_is_peer_congested(s->engine->core, pnn_of(pnn))) {
 		free(data);
 		return;
 	}
