@@ -93,18 +93,17 @@ libclients_a_SOURCES = \
 	daemon/engine/controls/control_traverse.c \
 	daemon/engine/controls/counters.c daemon/engine/controls/counters.h \
 	daemon/engine/controls/refusals.c daemon/engine/controls/refusals.h \
-	daemon/engine/controls/status.c \
-	daemon/engine/controls/status_addresses.c \
-	daemon/engine/controls/status_clients.c \
-	daemon/engine/controls/status_json.h \
-	daemon/engine/controls/status_kept.c \
-	daemon/engine/controls/status_nodes.c \
-	daemon/engine/controls/status_records.c \
-	daemon/engine/controls/status_recovery.c \
-	daemon/engine/controls/status_space.c \
-	daemon/engine/controls/status_timeouts.c \
-	daemon/engine/controls/status_world.c \
 	daemon/engine/controls/tunable.c daemon/engine/controls/tunable.h \
+	daemon/engine/status/status.c \
+	daemon/engine/status/status_addresses.c \
+	daemon/engine/status/status_clients.c \
+	daemon/engine/status/status_json.h \
+	daemon/engine/status/status_kept.c \
+	daemon/engine/status/status_nodes.c \
+	daemon/engine/status/status_records.c \
+	daemon/engine/status/status_recovery.c \
+	daemon/engine/status/status_space.c \
+	daemon/engine/status/status_world.c \
 	daemon/engine/waits/waits.c daemon/engine/waits/waits.h \
 	daemon/engine/waits/waits_find.c \
 	daemon/engine/waits/waits_told.c

@@ -26,10 +26,10 @@
  *   control_late.c     answers that have to wait for the next second
  *   counters.c         statistics
  *   tunable.c          CTDB's tunables
- *   status.c           COTDB_CONTROL_STATUS, with status_*.c
  *
  * The handler of one of cotdb's own controls goes into the file for its subject, too: control_drain() is in
  * control_node.c. Its row in lib/control_own.def declares it and calls it, so it needs no row in control_table.c.
+ * COTDB_CONTROL_STATUS has a folder of its own, daemon/engine/status/.
  */
 #ifndef COTDB_CONTROL_H
 #define COTDB_CONTROL_H
@@ -173,8 +173,5 @@ void control_standby_close(struct clients *s);
 /* control_tcp.c: the client's have ended; number i of them, NULL behind the last */
 void client_tcp_gone(struct client *cl);
 const struct ctdb_connection *client_tcp_at(const struct client *cl, size_t i);
-
-/* status.c: writes JSON text; -ENOMEM, or -ENOSPC when it does not fit */
-int status_json(struct clients *s, struct writer *w);
 
 #endif

@@ -429,13 +429,6 @@ int32_t control_confirm_off(struct control_request *r, struct control_answer *a)
 	return 0;
 }
 
-int32_t control_status(struct control_request *r, struct control_answer *a)
-{
-	int rc = status_json(r->clients, &a->data);
-
-	return rc == 0 ? 0 : control_refuse(a, "the status cannot be told: %s", strerror(-rc));
-}
-
 /* ---- what is Pacemaker's
  * ----------------------------------------------------------------------------- */
 

@@ -10,7 +10,8 @@
 #include "control_forward.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/store/store.h"
-#include "status_json.h"
+#include "lib/json_add.h"
+#include "lib/monotonic.h"
 
 /* What an admin typed to cause the control (its source in Samba 4.17 and 4.22); NULL: no command of its own */
 static const char *command_of(uint32_t opcode)
@@ -179,7 +180,7 @@ static json *refusal_json(const struct refusal *r, uint64_t now_ms)
 	add_text(to, "command", command_of(r->opcode));
 	add_text(to, "text", r->text);
 	add_text(to, "disconnected", r->answer);
-	add_number(to, "ago_ms", since(now_ms, r->last_ms));
+	add_number(to, "ago_ms", ms_since(now_ms, r->last_ms));
 	add_number(to, "times", r->times);
 	add_number(to, "pnn", r->pnn);
 	add_number(to, "client_pnn", r->client_pnn);
@@ -203,7 +204,7 @@ json *refusals_json(const struct clients *s, uint64_t now_ms)
 			if (one->serial < before && one->serial > (next ? next->serial : 0))
 				next = one;
 		}
-		if (next == NULL || since(now_ms, next->last_ms) > REFUSAL_KEPT_MS)
+		if (next == NULL || ms_since(now_ms, next->last_ms) > REFUSAL_KEPT_MS)
 			return list;
 		json_object_array_add(list, refusal_json(next, now_ms));
 		before = next->serial;

@@ -22,8 +22,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/common/log.h"
+#include "lib/json_add.h"
+#include "lib/monotonic.h"
 #include "lib/reason.h"
-#include "daemon/engine/controls/status_json.h"
 
 static const char *const kind_name[WAIT_KINDS] = {
 	[WAIT_LOCK] = "lock",	  [WAIT_RECORD] = "record", [WAIT_VIEW] = "view",
@@ -313,7 +314,7 @@ static json *wait_json(const struct clients *s, const struct wait *x, uint64_t n
 	add_text(to, "kind", kind_name[x->kind]);
 	add_text(to, "answer", x->kind == WAIT_RETRY ? answer_row(x->cause)->name : NULL);
 	add_text(to, "database", name_of_db(s->engine, x));
-	add_number(to, "waited_ms", since(now_ms, x->since_ms));
+	add_number(to, "waited_ms", ms_since(now_ms, x->since_ms));
 	add_number(to, "calls", x->calls);
 	add_number(to, "processes", x->processes);
 	for (size_t i = 0; i < x->processes && i < WAIT_NAMED; i++)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* recovery_text.h: the member "recovery" of the engine's status (daemon/engine/controls/status.c) as text */
+/* recovery_text.h: the member "recovery" of the engine's status (daemon/engine/status/status.c) as text */
 #ifndef COTDB_RECOVERY_TEXT_H
 #define COTDB_RECOVERY_TEXT_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* status_text.h: the engine's status JSON (its members: daemon/engine/controls/status.c) as text for humans */
+/* status_text.h: the engine's status JSON (its members: daemon/engine/status/status.c) as text for humans */
 #ifndef COTDB_STATUS_TEXT_H
 #define COTDB_STATUS_TEXT_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* status_records.c: the databases, and what happens to their records, for status.c */
-#include "control.h"
+#include "daemon/engine/controls/control.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -82,7 +82,7 @@ json *status_records_json(const struct core_status *c)
 	add_number(to, "views", c->views);
 	add_number(to, "recoveries", c->recoveries);
 	add_number(to, "last_recovery_ms",
-		   since(c->last_recovery_end_ms, c->last_recovery_start_ms));
+		   ms_since(c->last_recovery_end_ms, c->last_recovery_start_ms));
 	return to;
 }
 

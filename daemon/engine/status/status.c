@@ -109,13 +109,13 @@
  *    "store": { "lock_waits": 0, "lock_waits_now": 0, "lock_waits_queued": 0, "lock_failures": 0,
  *               "lock_wait_us_total": 0, "lock_wait_us_max": 0 } }
  */
-#include "control.h"
+#include "daemon/engine/controls/control_handlers.h"
 
 #include <errno.h>
 #include <time.h>
 #include <unistd.h>
 #include "config.h"
-#include "refusals.h"
+#include "daemon/engine/controls/refusals.h"
 #include "status_json.h"
 
 static json *node_json(const struct engine *e)
@@ -154,8 +154,8 @@ static void add_view(json *to, const struct clients *s, const struct core_status
 	add_bool(to, "is_stopping", s->engine->is_stopping);
 	add_reason(to, c->reason);
 	add_text(to, "text", c->text);
-	add_number(to, "waiting_ms", c->is_active ? 0 : since(now_ms, c->since_ms));
-	add_number(to, "active_ms", c->is_active ? since(now_ms, c->since_ms) : 0);
+	add_number(to, "waiting_ms", c->is_active ? 0 : ms_since(now_ms, c->since_ms));
+	add_number(to, "active_ms", c->is_active ? ms_since(now_ms, c->since_ms) : 0);
 	add_number(to, "generation", c->generation);
 }
 
@@ -170,7 +170,7 @@ static json *draining_json(const struct core_status *c, uint64_t now_ms)
 	json *to = json_object_new_object();
 
 	add_text(to, "state", state[c->drain]);
-	add_number(to, "for_ms", since(now_ms, c->drain_since_ms));
+	add_number(to, "for_ms", ms_since(now_ms, c->drain_since_ms));
 	add_number(to, "given", c->drain_given);
 	add_number(to, "left", c->drain_left);
 	add_number(to, "passes", c->drain_passes);
@@ -203,13 +203,14 @@ static json *gates_json(const struct core_status *c, uint64_t now_ms)
 		add_bool(one, "is_open", g->is_open);
 		add_reason(one, g->is_open ? REASON_NONE : g->reason);
 		add_text(one, "text", g->text);
-		add_number(one, "waiting_ms", g->is_open ? 0 : since(now_ms, g->since_ms));
+		add_number(one, "waiting_ms", g->is_open ? 0 : ms_since(now_ms, g->since_ms));
 		json_object_array_add(list, one);
 	}
 	return list;
 }
 
-int status_json(struct clients *s, struct writer *w)
+/* -ENOMEM, or -ENOSPC if the text does not fit */
+static int status_json(struct clients *s, struct writer *w)
 {
 	struct engine *e = s->engine;
 	json *to = json_object_new_object();
@@ -251,4 +252,11 @@ int status_json(struct clients *s, struct writer *w)
 		ctdb_text_encode(w, text);
 	json_object_put(to);
 	return rc ? rc : w->failed ? -ENOSPC : 0;
+}
+
+int32_t control_status(struct control_request *r, struct control_answer *a)
+{
+	int rc = status_json(r->clients, &a->data);
+
+	return rc == 0 ? 0 : control_refuse(a, "the status cannot be told: %s", strerror(-rc));
 }

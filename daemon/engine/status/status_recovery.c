@@ -8,7 +8,7 @@
 static void add_time(json *to, const char *name, uint64_t from_ms, uint64_t to_ms)
 {
 	json_object_object_add(to, name,
-			       to_ms != 0 ? json_object_new_uint64(since(to_ms, from_ms)) : NULL);
+			       to_ms != 0 ? json_object_new_uint64(ms_since(to_ms, from_ms)) : NULL);
 }
 
 static json *recovery_times_json(const struct core_recovery *r)
@@ -76,7 +76,7 @@ json *status_recovery_json(struct engine *e, const struct core_status *c, uint64
 	add_text(to, "phase", phase[c->phase]);
 	add_bool(to, "is_over", is_over);
 	add_number(to, "generation", r->generation);
-	add_number(to, "since_ms", since(now_ms, is_over ? r->swept_ms : r->begin_ms));
+	add_number(to, "since_ms", ms_since(now_ms, is_over ? r->swept_ms : r->begin_ms));
 	add_number(to, "restarts", r->restarts);
 	json_object_object_add(to, "times", recovery_times_json(r));
 	add_members(to, e, c);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* status_clients.c: the clients of this node, and what waits for what, for status.c */
-#include "control.h"
+#include "daemon/engine/controls/control.h"
 
 #include <stdio.h>
 #include "daemon/engine/waits/waits.h"
@@ -37,7 +37,7 @@ static json *client_json(const struct client *cl, uint64_t now_ms)
 
 	add_number(to, "pid", (uint64_t)cl->pid);
 	add_number(to, "client", cl->id);
-	add_number(to, "age_ms", since(now_ms, cl->since_ms));
+	add_number(to, "age_ms", ms_since(now_ms, cl->since_ms));
 	add_number(to, "packets_in", cl->packets_in);
 	add_number(to, "packets_out", cl->packets_out);
 	add_number(to, "queued_bytes", cl->out.len);
@@ -80,7 +80,7 @@ json *status_waiting_json(struct clients *s, uint64_t now_ms)
 
 	core_waiting(s->engine->core, &w);
 	add_number(to, "calls", w.n);
-	add_number(to, "waited_ms", w.n > 0 ? since(now_ms, w.oldest_ms) : 0);
+	add_number(to, "waited_ms", w.n > 0 ? ms_since(now_ms, w.oldest_ms) : 0);
 	add_number(to, "kept", client_waits_held(s));
 	add_number(to, "processes", waits_processes(s));
 	json_object_object_add(to, "list", waits_json(s, now_ms));

@@ -69,6 +69,17 @@ json *status_options_json(const struct engine *e)
 	return to;
 }
 
+/* Those in force: some follow corosync's token (cluster/times.h) */
+json *status_timeouts_json(const struct engine *e)
+{
+	json *to = json_object_new_object();
+
+	for (size_t i = 0; i < OPTION_COUNT_OF; i++)
+		if (option_table[i].type == OPTION_MS)
+			add_number(to, option_table[i].name, e->options->number[i]);
+	return to;
+}
+
 json *status_corosync_json(struct engine *e)
 {
 	const struct cluster_settings *c = cluster_settings(e);

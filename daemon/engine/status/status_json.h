@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include "daemon/engine/engine.h"
 #include "lib/json_add.h"
+#include "lib/monotonic.h"
 
 struct clients;
 
@@ -36,19 +37,13 @@ static inline void add_node_name(json *to, const struct core *c, uint32_t pnn)
 	add_text(to, "name", name[0] != '\0' ? name : NULL);
 }
 
-static inline uint64_t since(uint64_t now_ms, uint64_t then_ms)
-{
-	return then_ms != 0 && now_ms > then_ms ? now_ms - then_ms : 0;
-}
-
 /* Each function makes the member that it is called after, or those that are named here. status_world.c: */
 json *status_lock_json(struct engine *e, const struct core_status *c); /* "recovery_lock" */
 json *status_pacemaker_json(struct engine *e);
 json *status_options_json(const struct engine *e);
+json *status_timeouts_json(const struct engine *e); /* "timeouts_ms" */
 json *status_corosync_json(struct engine *e);
 json *status_warnings_json(struct engine *e, const struct core_status *c);
-/* status_timeouts.c: "timeouts_ms" */
-json *status_timeouts_json(const struct engine *e);
 /* status_nodes.c */
 json *status_nodes_json(struct engine *e);
 /* status_addresses.c, with sentences for "warnings" */
