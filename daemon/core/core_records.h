@@ -40,7 +40,7 @@ struct core_db_info {
 	struct pnn source;
 	struct core_awaited awaited;  /* is_lost: the one that a node that is not here has;
 					 generation and tag are 0: none */
-	uint64_t copies_out, revokes; /* lent by this node, and called in */
+	struct core_db_count count;
 };
 /* Database number i, in the order of attaching; -ENOENT behind the last */
 int core_db_info(const struct core *c, size_t i, struct core_db_info *info);

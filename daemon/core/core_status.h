@@ -76,28 +76,14 @@ struct core_status {
 	char text[256];
 	uint64_t since_ms; /* when the view began to wait, or became active */
 	struct core_gate_status gate[CORE_GATE_COUNT];
-	uint32_t views, recoveries;
 	uint64_t last_recovery_start_ms, last_recovery_end_ms;
-	uint64_t calls, calls_pending, handoffs_in, handoffs_out, copies_in, copies_out, revokes,
-	    forwards, created, adopted, resolutions, parked;
-	uint64_t lost; /* that were in the file of this node, and are not */
-	uint64_t packets_sent, packets_received;
-	uint64_t locations; /* that this node knows as lmaster. (What it owns is not counted.) */
 	enum core_phase phase;
 	struct core_recovery recovery;
-	uint32_t sweep_dbs, sweep_dbs_done; /* of this node, in this generation */
-	uint64_t records_swept;		    /* by this node, so far */
-	uint64_t resolutions_now;	    /* records that this lmaster asks all members for */
-	uint32_t fetching,
-	    writing;	  /* databases that come from other nodes, and those being written */
-	uint64_t orphans; /* that this node, as the lmaster, is to have adopted */
-	uint64_t vacuum_scheduled, vacuum_candidates, vacuum_returned, vacuum_overflows,
-	    vacuum_passes;
-	uint64_t vacuumed; /* by this node as the lmaster */
 	enum core_drain
 	    drain; /* DRAINED: the last look at all files has found nothing that this node owns */
-	uint64_t drain_since_ms, drain_given, drain_left, drain_passes; /* left: by the last look */
-	uint64_t traverses, traverses_now, traverses_failed, traverse_timeouts, traverse_records;
+	uint64_t drain_since_ms;
+#define CORE_NUMBER(member, ...) uint64_t member;
+#include "lib/number.def"
 };
 void core_status(const struct core *c, struct core_status *s);
 /* Node number i of those known, by pnn; -ENOENT behind the last */

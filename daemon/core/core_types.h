@@ -165,4 +165,10 @@ enum core_drain_end {
 	CORE_DRAIN_TIMED_OUT
 };
 
+/* What is counted for each database */
+struct core_db_count {
+#define DATABASE_NUMBER(member, ...) uint64_t member;
+#include "lib/number.def"
+};
+
 #endif

@@ -94,7 +94,7 @@ static void drain_status(const struct core *c, struct core_status *s)
 			 (unsigned long long)d->total, (unsigned long long)d->left);
 }
 
-static enum core_phase progress_phase(const struct core *c, uint32_t fetching)
+static enum core_phase progress_phase(const struct core *c, uint64_t fetching)
 {
 	const struct member *self = view_member(c, c->self);
 
@@ -165,6 +165,8 @@ void core_status(const struct core *c, struct core_status *s)
 	s->leader = c->is_active && !c->is_frozen ? c->active.leader : PNN_UNKNOWN;
 	s->has_lock_held = c->membership->reclock.state != RECLOCK_FREE;
 	s->since_ms = c->view->begin_ms;
+	if (s->last_recovery_start_ms != 0 && s->last_recovery_end_ms > s->last_recovery_start_ms)
+		s->last_recovery_ms = s->last_recovery_end_ms - s->last_recovery_start_ms;
 	s->locations = c->records->locations.n;
 	s->orphans = c->records->locations.orphans;
 	progress_status(c, s);
@@ -263,8 +265,7 @@ int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
 	info->is_lost = r->is_lost;
 	info->source = r->source;
 	info->awaited = r->awaited;
-	info->copies_out = c->databases->db[i]->copies_out;
-	info->revokes = c->databases->db[i]->revokes;
+	info->count = c->databases->db[i]->count;
 	info->db_id = c->databases->db[i]->db_id;
 	info->flags = c->databases->db[i]->flags;
 	memcpy(info->name, c->databases->db[i]->name, sizeof(info->name));

@@ -39,8 +39,10 @@ bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags)
 
 const struct space *space_seen(const struct engine *e, enum space_folder folder)
 {
-	(void)e, (void)folder;
-	return NULL;
+	static const struct space enough = { .name = "volatile_dir", .path = "/run/volatile" };
+
+	(void)e;
+	return folder == SPACE_VOLATILE ? &enough : NULL;
 }
 
 bool space_is_short(const struct engine *e)

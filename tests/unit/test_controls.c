@@ -7,6 +7,7 @@
 #include "client_peer.h"
 
 #include <errno.h>
+#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 #include "daemon/engine/controls/control.h"
@@ -264,6 +265,52 @@ static void test_status_json(void **state)
 	peer_close(p);
 }
 
+/* field: as number.def has it; "list[].name" is looked for in the list's first element */
+static void expect_number(struct json_object *status, const char *field)
+{
+	struct json_object *at = status;
+	char name[64];
+
+	for (const char *rest = field; *rest != '\0'; rest += *rest == '.') {
+		size_t len = strcspn(rest, ".[");
+
+		snprintf(name, sizeof(name), "%.*s", (int)len, rest);
+		if (!json_object_object_get_ex(at, name, &at))
+			fail_msg("the status lacks %s", field);
+		rest += len;
+		if (*rest == '[') {
+			at = json_object_array_get_idx(at, 0);
+			rest += 2;
+		}
+	}
+	if (!json_object_is_type(at, json_type_int) && !json_object_is_type(at, json_type_boolean))
+		fail_msg("%s is not a number", field);
+}
+
+static void test_status_numbers(void **state)
+{
+	static const char *const fields[] = {
+#define STATUS_NUMBER(field, ...)	    field,
+#define CORE_NUMBER(member, field, ...)	    field,
+#define STORE_NUMBER(member, field, ...)    field,
+#define DATABASE_NUMBER(member, field, ...) sizeof(field) > 1 ? "databases[]." field : "",
+#include "lib/number.def"
+	};
+	struct peer *p = peer_open();
+	struct json_object *status;
+	struct answer a;
+
+	(void)state;
+	peer_attach(p, "a.tdb");
+	assert_int_equal(peer_control(p, 0, COTDB_CONTROL_STATUS, NULL, 0, &a), 0);
+	status = json_tokener_parse(ctdb_text_decode(a.control.data));
+	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+		if (fields[i][0] != '\0')
+			expect_number(status, fields[i]);
+	json_object_put(status);
+	peer_close(p);
+}
+
 /* The most databases with the longest names: those that fit are listed, and all are counted */
 static void test_status_of_many(void **state)
 {
@@ -415,21 +462,14 @@ static void test_many_refusals(void **state)
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
-		ACTIVE(test_all_opcodes),
-		ACTIVE(test_sizes),
-		ACTIVE(test_own_sizes),
-		ACTIVE(test_same_on_other_node),
-		ACTIVE(test_other_node_goes),
-		ACTIVE(test_other_node_is_silent),
-		ACTIVE(test_nodemap),
-		ACTIVE(test_tunables),
-		ACTIVE(test_status_json),
-		ACTIVE(test_status_of_many),
-		ACTIVE(test_lost_database),
-		ACTIVE(test_drain),
-		ACTIVE(test_begin),
-		ACTIVE(test_refused),
-		ACTIVE(test_refusals_in_status),
+		ACTIVE(test_all_opcodes),     ACTIVE(test_sizes),
+		ACTIVE(test_own_sizes),	      ACTIVE(test_same_on_other_node),
+		ACTIVE(test_other_node_goes), ACTIVE(test_other_node_is_silent),
+		ACTIVE(test_nodemap),	      ACTIVE(test_tunables),
+		ACTIVE(test_status_json),     ACTIVE(test_status_numbers),
+		ACTIVE(test_status_of_many),  ACTIVE(test_lost_database),
+		ACTIVE(test_drain),	      ACTIVE(test_begin),
+		ACTIVE(test_refused),	      ACTIVE(test_refusals_in_status),
 		ACTIVE(test_many_refusals),
 	};
 

@@ -72,7 +72,8 @@ static void test_lock_is_busy(void **state)
 	static const struct core_reclock_id none = { 0 };
 	struct core_member self = { .pnn = { 0 }, .pid = 2 };
 	uint64_t since_ms = 0;
-	uint32_t changes = 0, views;
+	uint32_t changes = 0;
+	uint64_t views;
 	struct core_status status;
 	struct world w;
 	struct core *c = node_alone(&w);

@@ -10,7 +10,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/db_restore.c tools/cotdb/commands/db_restore.h \
 	tools/cotdb/commands/db_show.c \
 	tools/cotdb/commands/drain.c \
-	tools/cotdb/commands/metrics.c tools/cotdb/commands/metrics.def \
+	tools/cotdb/commands/metrics.c \
 	tools/cotdb/commands/migrate.c \
 	tools/cotdb/commands/migrate_back.c \
 	tools/cotdb/commands/migrate_data.h \

@@ -49,7 +49,7 @@ struct db {
 	    is_wipe_untold; /* it is wiped here, and whoever asked this node for it waits for the others */
 	uint32_t wiped_generation; /* records with an rsn of before do not count */
 	bool is_swept;		   /* by this node, in this generation */
-	uint64_t copies_out, revokes;
+	struct core_db_count count;
 	const struct db_told *told; /* what counts of it; inside db_settle() only */
 	struct pnn teller;
 };

@@ -113,7 +113,7 @@ void readonly_lend(struct core *c, const struct packet *f, struct record_header 
 	}
 	readers_add(c, hash, to_pnn, is_first);
 	c->count.copies_out++;
-	db_get(c, f->db_id)->copies_out++;
+	db_get(c, f->db_id)->count.copies_out++;
 }
 
 /* This node is among them, so that the end of it is the same however many there are */
@@ -157,7 +157,7 @@ static void revoke_end(struct core *c, struct keystate *k, const struct packet *
 	if (rc == 0) {
 		readers_forget(c, k->hash);
 		c->count.revokes++;
-		db_get(c, p->db_id)->revokes++;
+		db_get(c, p->db_id)->count.revokes++;
 		crowd_arrived(c, k);
 		request_answer(c, k, &h, body);
 		if (!keystate_is_held(k))

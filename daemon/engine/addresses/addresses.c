@@ -34,7 +34,8 @@
 /* What another node was sent last, and whose report is in the book */
 struct address_peer {
 	uint64_t sent_boot_id, told_boot_id; /* 0: nothing, none */
-	uint32_t sent_version, sent_views;
+	uint32_t sent_version;
+	uint64_t sent_views;
 };
 
 struct addresses {
@@ -106,7 +107,7 @@ static void address_moved(const struct engine *e, const struct book_address *a)
 
 /* ---- other nodes ---- */
 
-static void peer_tell(struct engine *e, const struct core_node_status *n, uint32_t views)
+static void peer_tell(struct engine *e, const struct core_node_status *n, uint64_t views)
 {
 	struct addresses *s = e->addresses;
 	struct address_peer *p = &s->peer[n->pnn.v];

@@ -204,8 +204,8 @@ int32_t control_get_db_statistics(struct control_request *r, struct control_answ
 
 	if (status != 0)
 		return status;
-	t.ro_delegations = (uint32_t)info.copies_out;
-	t.ro_revokes = (uint32_t)info.revokes;
+	t.ro_delegations = (uint32_t)info.count.copies_out;
+	t.ro_revokes = (uint32_t)info.count.revokes;
 	ctdb_db_statistics_encode(&a->data, &t);
 	return 0;
 }

@@ -123,7 +123,7 @@ static void totals_read(struct clients *s, struct ctdb_statistics *t)
 		.node_req_control = c->forwarded_in,
 		.node_reply_control = c->forwarded_replies,
 		.total_calls = (uint32_t)core.calls,
-		.num_recoveries = core.recoveries,
+		.num_recoveries = (uint32_t)core.recoveries,
 		.total_ro_delegations = (uint32_t)core.copies_out,
 		.total_ro_revokes = (uint32_t)core.revokes,
 		.locks = {

@@ -2,7 +2,8 @@
 /*
  * status.c: all that this node knows about itself and the cluster, as JSON: the answer to control
  * COTDB_CONTROL_STATUS, and what `cotdb status --output-as=json` prints. Members are only ever
- * added; "format" grows when the meaning of one changes. Times that end in _ms are durations.
+ * added; "format" grows when the meaning of one changes. Times that end in _ms are durations. The
+ * counters and gauges of lib/number.def are not repeated here.
  *
  *  { "format": 1, "version": "0.1.0",
  *    "node": { "pnn": 0, "nodeid": 1, "name": "node1", "pid": 123, "boot_id": "0123456789abcdef",
@@ -14,8 +15,7 @@
  *       (reason.def: why it is not active; text: which node or what it waits for; waiting_ms: for how
  *        long, 0 when active)
  *    "draining": { "state": "off" | "draining" | "drained" (nothing was found that this node owns) |
- *                  "leaving" (the daemon is being stopped), "for_ms": 0, "given": 0 (records, since then),
- *                  "left": 0 (that the last look at all files could not give away), "passes": 0 },
+ *                  "leaving" (the daemon is being stopped), "for_ms": 0 },
  *    "active_ms": 1000,                        (0 when not active)
  *    "generation": 17,
  *    "leader": { "pnn": 0, "name": "node1" },  (null: none is known)
@@ -64,20 +64,7 @@
  *                 "age_ms": 900, "packets_in": 7, "packets_out": 7, "queued_bytes": 0,
  *                 "paused": [ "congested" | "output" | "held" | "peer", ... ],
  *                 "tcp": [ "192.0.2.77:40000 192.0.2.1:445", ... (4 at most) ] }, ... (256 at most)
- * ] }, "records": { (how often, since this engine began; none of it is the number of records that this node
- *                  owns, which is not counted)
- *                 "calls": 0 (of clients), "calls_pending": 0 (now), "handoffs_in": 0, "handoffs_out": 0
- *                 (records that were received from their owners, and given away), "copies_in": 0,
- *                 "copies_out": 0, "revokes": 0 (the same of copies to read, and their ends), "forwards": 0
- *                 (requests for records that were not here any more), "created": 0 (new records, for a client
- *                 here), "adopted": 0 (orphans that this node has taken over), "resolutions": 0 (records that
- *                 this lmaster has asked all members for), "parked": 0 (requests that were here before their
- *                 record), "locations": 0 (now: records that this node, as their lmaster, has noted the owner
- *                 of, which may be any node), "orphans": 0 (now: those among them that departed nodes had, and
- *                 no node has taken over yet), "packets_sent": 0, "packets_received": 0, "views": 1,
- *                 "recoveries": 1, "last_recovery_ms": 12 },
- *    "vacuuming": { "scheduled": 0, "waiting": 0, "given_back": 0, "deleted": 0 (as the lmaster),
- *                   "overflows": 0 (found later, by a pass), "passes": 0 },
+ * ] },
  *    "waiting": { "calls": 0, "waited_ms": 0 (of the oldest), "kept": 0 (clients whose calls wait for
  *                 the first view), "limit_ms": 0 (calls have no time limit),
  *                 "processes": 0 (that wait by themselves, inside libtdb),
@@ -100,14 +87,8 @@
  *                  "waits_for": [ { "pnn": 1, "name": "node2",
  *                                   "what": "state" | "acceptance" | "report" }, ... ],
  *                  "reported": [ { "pnn": 0, "name": "node1" }, ... ],
- *                  "databases": 12, "databases_done": 12, "chains": 1200012, "chains_done": 1200012,
- *                  "records": 70 (that this node's sweep has reported: its own and copies), "orphans": 0, "resolutions": 0 (records that
- *                  all members are being asked for), "fetching": 0, "writing": 0, "sending": 0
- *                  (databases of which every node has all) },
- *    "traverses": { "begun": 0, "now": 0, "records": 0,
- *                   "incomplete": 0 (those reported so to the client) },
- *    "store": { "lock_waits": 0, "lock_waits_now": 0, "lock_waits_queued": 0, "lock_failures": 0,
- *               "lock_wait_us_total": 0, "lock_wait_us_max": 0 } }
+ *                  "chains": 1200012, "chains_done": 1200012, "orphans": 0,
+ *                  "sending": 0 (transfers to other nodes) } }
  */
 #include "daemon/engine/controls/control_handlers.h"
 
@@ -171,9 +152,6 @@ static json *draining_json(const struct core_status *c, uint64_t now_ms)
 
 	add_text(to, "state", state[c->drain]);
 	add_number(to, "for_ms", ms_since(now_ms, c->drain_since_ms));
-	add_number(to, "given", c->drain_given);
-	add_number(to, "left", c->drain_left);
-	add_number(to, "passes", c->drain_passes);
 	return to;
 }
 
@@ -239,13 +217,10 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "addresses", status_addresses_json(e));
 	status_databases_add(to, e);
 	json_object_object_add(to, "clients", status_clients_json(s, now_ms));
-	json_object_object_add(to, "records", status_records_json(&c));
-	json_object_object_add(to, "vacuuming", status_vacuuming_json(&c));
 	json_object_object_add(to, "waiting", status_waiting_json(s, now_ms));
 	json_object_object_add(to, "refused", refusals_json(s, now_ms));
 	json_object_object_add(to, "recovery", status_recovery_json(e, &c, now_ms));
-	json_object_object_add(to, "traverses", status_traverses_json(&c));
-	json_object_object_add(to, "store", status_store_json(e));
+	status_numbers_add(to, e, &c);
 	const char *text = json_object_to_json_string_ext(to, JSON_STYLE);
 	int rc = text ? 0 : -ENOMEM;
 	if (text)

@@ -52,12 +52,9 @@ void status_addresses_warn(json *warnings, const struct engine *e);
 /* status_clients.c */
 json *status_clients_json(struct clients *s, uint64_t now_ms);
 json *status_waiting_json(struct clients *s, uint64_t now_ms);
-/* status_records.c: "databases" and "databases_count", and numbers of records */
+/* status_records.c: "databases" and "databases_count"; the node's numbers, into the objects that are there */
 void status_databases_add(json *to, struct engine *e);
-json *status_records_json(const struct core_status *c);
-json *status_vacuuming_json(const struct core_status *c);
-json *status_traverses_json(const struct core_status *c);
-json *status_store_json(struct engine *e);
+void status_numbers_add(json *to, const struct engine *e, const struct core_status *c);
 /* status_recovery.c */
 json *status_recovery_json(struct engine *e, const struct core_status *c, uint64_t now_ms);
 /* status_space.c, with sentences for "warnings" */

@@ -1,14 +1,32 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* status_records.c: the databases, and what happens to their records, for status.c */
+/* status_records.c: the databases, and the numbers of lib/number.def, for status.c */
 #include "daemon/engine/controls/control.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include "daemon/engine/store/store.h"
 #include "status_json.h"
 
 /* Of text, so that the longest names of the most databases leave room for all else in the answer */
 #define DATABASES_LISTED_BYTES (CONTROL_DATA_SIZE / 2)
+
+/* field: as number.def has it. The object in front of a dot is made if it is not there yet. */
+static void number_add(json *to, const char *field, uint64_t n)
+{
+	const char *dot = strchr(field, '.');
+
+	if (dot != NULL) {
+		char name[64];
+
+		snprintf(name, sizeof(name), "%.*s", (int)(dot - field), field);
+		if (json_object_object_get(to, name) == NULL)
+			json_object_object_add(to, name, json_object_new_object());
+		add_number(json_object_object_get(to, name), dot + 1, n);
+	} else if (field[0] != '\0') {
+		add_number(to, field, n);
+	}
+}
 
 static json *database_json(struct engine *e, const struct core_db_info *info)
 {
@@ -33,6 +51,8 @@ static json *database_json(struct engine *e, const struct core_db_info *info)
 		add_number(to, "seqnum", info->content.seq);
 		add_number(to, "commit_generation", info->content.generation);
 	}
+#define DATABASE_NUMBER(member, field, ...) number_add(to, field, info->count.member);
+#include "lib/number.def"
 	return to;
 }
 
@@ -59,68 +79,12 @@ void status_databases_add(json *to, struct engine *e)
 	add_number(to, "databases_count", n);
 }
 
-json *status_records_json(const struct core_status *c)
+void status_numbers_add(json *to, const struct engine *e, const struct core_status *c)
 {
-	json *to = json_object_new_object();
+	struct store_stats store;
 
-	add_number(to, "calls", c->calls);
-	add_number(to, "calls_pending", c->calls_pending);
-	add_number(to, "handoffs_in", c->handoffs_in);
-	add_number(to, "handoffs_out", c->handoffs_out);
-	add_number(to, "copies_in", c->copies_in);
-	add_number(to, "copies_out", c->copies_out);
-	add_number(to, "revokes", c->revokes);
-	add_number(to, "forwards", c->forwards);
-	add_number(to, "created", c->created);
-	add_number(to, "adopted", c->adopted);
-	add_number(to, "resolutions", c->resolutions);
-	add_number(to, "parked", c->parked);
-	add_number(to, "locations", c->locations);
-	add_number(to, "orphans", c->orphans);
-	add_number(to, "packets_sent", c->packets_sent);
-	add_number(to, "packets_received", c->packets_received);
-	add_number(to, "views", c->views);
-	add_number(to, "recoveries", c->recoveries);
-	add_number(to, "last_recovery_ms",
-		   ms_since(c->last_recovery_end_ms, c->last_recovery_start_ms));
-	return to;
-}
-
-json *status_vacuuming_json(const struct core_status *c)
-{
-	json *to = json_object_new_object();
-
-	add_number(to, "scheduled", c->vacuum_scheduled);
-	add_number(to, "waiting", c->vacuum_candidates);
-	add_number(to, "given_back", c->vacuum_returned);
-	add_number(to, "deleted", c->vacuumed);
-	add_number(to, "overflows", c->vacuum_overflows);
-	add_number(to, "passes", c->vacuum_passes);
-	return to;
-}
-
-json *status_traverses_json(const struct core_status *c)
-{
-	json *to = json_object_new_object();
-
-	add_number(to, "begun", c->traverses);
-	add_number(to, "now", c->traverses_now);
-	add_number(to, "records", c->traverse_records);
-	add_number(to, "incomplete", c->traverses_failed);
-	return to;
-}
-
-json *status_store_json(struct engine *e)
-{
-	json *to = json_object_new_object();
-	struct store_stats st;
-
-	store_stats(e, &st);
-	add_number(to, "lock_waits", st.lock_waits);
-	add_number(to, "lock_waits_now", st.lock_waits_now);
-	add_number(to, "lock_waits_queued", st.lock_waits_queued);
-	add_number(to, "lock_failures", st.lock_failures);
-	add_number(to, "lock_wait_us_total", st.lock_wait_us_total);
-	add_number(to, "lock_wait_us_max", st.lock_wait_us_max);
-	return to;
+	store_stats(e, &store);
+#define CORE_NUMBER(member, field, ...)	 number_add(to, field, c->member);
+#define STORE_NUMBER(member, field, ...) number_add(to, field, store.member);
+#include "lib/number.def"
 }

@@ -80,15 +80,9 @@ json *status_recovery_json(struct engine *e, const struct core_status *c, uint64
 	add_number(to, "restarts", r->restarts);
 	json_object_object_add(to, "times", recovery_times_json(r));
 	add_members(to, e, c);
-	add_number(to, "databases", c->sweep_dbs);
-	add_number(to, "databases_done", c->sweep_dbs_done);
 	add_number(to, "chains", p.chains);
 	add_number(to, "chains_done", p.chains_done);
-	add_number(to, "records", c->records_swept);
 	add_number(to, "orphans", c->orphans);
-	add_number(to, "resolutions", c->resolutions_now);
-	add_number(to, "fetching", c->fetching);
-	add_number(to, "writing", c->writing);
 	add_number(to, "sending", store_transfers(e));
 	return to;
 }

@@ -134,8 +134,8 @@ void store_each_worker(struct engine *e, void (*f)(void *arg, enum store_work wo
 
 /* Counters for `ctdb statistics` and `cotdb status` */
 struct store_stats {
-	uint64_t lock_waits, lock_waits_now, lock_waits_queued, lock_failures;
-	uint64_t lock_wait_us_total, lock_wait_us_max;
+#define STORE_NUMBER(member, ...) uint64_t member;
+#include "lib/number.def"
 };
 void store_stats(const struct engine *e, struct store_stats *s);
 

@@ -2,7 +2,7 @@
 /*
  * metrics.c: cotdb metrics: the state of this node for Prometheus, in its text format (version
  * 0.0.4), as the textfile collector of node_exporter reads it. A daemon that does not run is a state, too:
- * the command fails only when it can say nothing.
+ * the command fails only when it can say nothing. The metrics are the rows of lib/number.def.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -12,19 +12,33 @@
 #include "lib/reason.h"
 #include "daemon/common/supervisor_ask.h"
 
-static const struct {
-	const char *name, *type, *path;
-	unsigned int divisor;
-	const char *help;
-} metrics[] = {
-#define METRIC(name, type, path, divisor, help) { name, type, path, divisor, help },
-#include "metrics.def"
-#undef METRIC
+struct metric {
+	const char *name, *type, *help;
 };
 
-static void head_print(const char *name, const char *type, const char *help)
+/* What is reported */
+struct subject {
+	struct json_object *status;
+	const char *reason;
+	bool is_up;
+};
+
+/* A list of the status, and the labels of its elements with their fields. Prometheus takes no series twice, but two
+ * nodes may have one name, or two options one folder: the second label tells them apart. */
+struct list {
+	const char *name;
+	const char *label[2], *field[2];
+};
+enum { LIST_NODES, LIST_SPACE, LIST_DATABASES, LIST_COUNT };
+static const struct list lists[LIST_COUNT] = {
+	[LIST_NODES] = { "nodes", { "node", "pnn" }, { "name", "pnn" } },
+	[LIST_SPACE] = { "space", { "folder", "option" }, { "folder", "option" } },
+	[LIST_DATABASES] = { "databases", { "database", "db_id" }, { "name", "db_id" } },
+};
+
+static void head_print(const struct metric *m)
 {
-	printf("# HELP cotdb_%s %s\n# TYPE cotdb_%s %s\n", name, help, name, type);
+	printf("# HELP cotdb_%s %s\n# TYPE cotdb_%s %s\n", m->name, m->help, m->name, m->type);
 }
 
 static void label_print(const char *label, const char *text)
@@ -42,97 +56,132 @@ static void label_print(const char *label, const char *text)
 	putchar('"');
 }
 
-/* cotdb_NAME{LABEL="...",OTHER="..."} VALUE; other may be NULL. Prometheus takes no series twice, but two nodes may
- * have one name, or two options one folder: the other label tells them apart. */
-static void labelled_print(const char *name, const char *label, const char *text, const char *other,
-			   const char *other_text, uint64_t value)
+/* cotdb_NAME{LABEL="...",OTHER="..."} */
+static void series_print(const struct metric *m, const struct list *list, struct json_object *one)
 {
-	printf("cotdb_%s{", name);
-	label_print(label, text);
-	if (other != NULL) {
-		putchar(',');
-		label_print(other, other_text);
+	printf("cotdb_%s", m->name);
+	for (size_t i = 0; i < 2; i++) {
+		putchar(i == 0 ? '{' : ',');
+		label_print(list->label[i], field_text(one, list->field[i], ""));
 	}
-	printf("} %llu\n", (unsigned long long)value);
+	putchar('}');
 }
 
-static void node_print(const char *name, struct json_object *node, uint64_t value)
+/* ---- fields of the status. What an older or newer daemon does not report is left out. ---- */
+
+static bool ends_with(const char *text, const char *end)
 {
-	labelled_print(name, "node", field_text(node, "name", ""), "pnn",
-		       field_text(node, "pnn", ""), value);
+	return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
 }
 
-/* What an older or newer daemon does not tell is left out */
-static void numbers_print(struct json_object *status)
+static void value_print(const char *path, struct json_object *value)
 {
-	for (size_t i = 0; i < sizeof(metrics) / sizeof(metrics[0]); i++) {
-		struct json_object *member = field(status, metrics[i].path);
+	uint64_t n = json_object_get_uint64(value);
 
-		if (member == NULL)
+	if (ends_with(path, "_ms"))
+		printf(" %.15g\n", (double)n / 1e3);
+	else if (ends_with(path, "_us"))
+		printf(" %.15g\n", (double)n / 1e6);
+	else
+		printf(" %llu\n", (unsigned long long)n);
+}
+
+static void list_print(const struct metric *m, struct json_object *status, const struct list *list,
+		       const char *path)
+{
+	bool has_head = false;
+
+	for (size_t i = 0; i < field_count(status, list->name); i++) {
+		struct json_object *one = field_at(status, list->name, i);
+
+		if (field(one, path) == NULL)
 			continue;
-		head_print(metrics[i].name, metrics[i].type, metrics[i].help);
-		printf("cotdb_%s %.15g\n", metrics[i].name,
-		       (double)json_object_get_int64(member) / metrics[i].divisor);
+		if (!has_head)
+			head_print(m);
+		has_head = true;
+		series_print(m, list, one);
+		value_print(path, field(one, path));
 	}
 }
 
-static void nodes_print(struct json_object *status)
+static void field_print(const struct metric *m, struct json_object *status, const char *path)
 {
-	size_t n = field_count(status, "nodes");
-
-	if (n == 0)
+	if (m->name[0] == '\0')
 		return;
-	head_print("node_active", "gauge", "Whether this node knows the other one as active.");
-	for (size_t i = 0; i < n; i++) {
-		struct json_object *node = field_at(status, "nodes", i);
+	for (const struct list *list = lists; list < lists + LIST_COUNT; list++) {
+		size_t len = strlen(list->name);
 
-		node_print("node_active", node,
-			   strcmp(field_text(node, "state", ""), "active") == 0);
+		if (strncmp(path, list->name, len) == 0 && strncmp(path + len, "[].", 3) == 0)
+			list_print(m, status, list, path + len + 3);
 	}
-	head_print("node_fencing_pending", "gauge",
-		   "Whether the cluster waits until that node is fenced.");
-	for (size_t i = 0; i < n; i++) {
-		struct json_object *node = field_at(status, "nodes", i);
-
-		node_print("node_fencing_pending", node,
-			   field_bool(node, "is_fencing_pending", false));
-	}
+	if (field(status, path) == NULL)
+		return;
+	head_print(m);
+	printf("cotdb_%s", m->name);
+	value_print(path, field(status, path));
 }
 
-static void space_print(struct json_object *status, const char *name, const char *member,
-			const char *help)
+/* ---- the rows DERIVED_NUMBER ---- */
+
+static void up_print(const struct metric *m, const struct subject *s)
 {
-	if (field_count(status, "space") == 0)
-		return;
-	head_print(name, "gauge", help);
-	for (size_t i = 0; i < field_count(status, "space"); i++) {
-		struct json_object *folder = field_at(status, "space", i);
+	head_print(m);
+	printf("cotdb_%s %d\n", m->name, s->is_up);
+}
 
-		labelled_print(name, "folder", field_text(folder, "folder", ""), "option",
-			       field_text(folder, "option", ""), field_number(folder, member, 0));
+static void reason_print(const struct metric *m, const struct subject *s)
+{
+	head_print(m);
+	printf("cotdb_%s{", m->name);
+	label_print("reason", s->reason);
+	printf("} 1\n");
+}
+
+static void node_active_print(const struct metric *m, const struct subject *s)
+{
+	for (size_t i = 0; i < field_count(s->status, "nodes"); i++) {
+		struct json_object *node = field_at(s->status, "nodes", i);
+
+		if (i == 0)
+			head_print(m);
+		series_print(m, &lists[LIST_NODES], node);
+		printf(" %d\n", strcmp(field_text(node, "state", ""), "active") == 0);
 	}
 }
+
+static void copies_kept_print(const struct metric *m, const struct subject *s)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < field_count(s->status, "copies"); i++)
+		n += !field_bool(field_at(s->status, "copies", i), "is_acknowledged", false);
+	head_print(m);
+	printf("cotdb_%s %zu\n", m->name, n);
+}
+
+/* ---- all ---- */
+
+static const struct {
+	struct metric metric;
+	const char *path; /* or */
+	void (*print)(const struct metric *m, const struct subject *s);
+} rows[] = {
+#define STATUS_NUMBER(field, type, metric, help) { { metric, #type, help }, field, NULL },
+#define CORE_NUMBER(member, ...)		 STATUS_NUMBER(__VA_ARGS__)
+#define STORE_NUMBER(member, ...)		 STATUS_NUMBER(__VA_ARGS__)
+#define DATABASE_NUMBER(member, field, ...)	 STATUS_NUMBER("databases[]." field, __VA_ARGS__)
+#define DERIVED_NUMBER(name, type, metric, help) { { metric, #type, help }, NULL, name##_print },
+#include "lib/number.def"
+};
 
 static int metrics_print(struct json_object *status, const char *reason, bool is_up)
 {
-	size_t copies = 0;
-
-	for (size_t i = 0; i < field_count(status, "copies"); i++)
-		copies += !field_bool(field_at(status, "copies", i), "is_acknowledged", false);
-	head_print("up", "gauge", "Whether the daemon runs on this node.");
-	printf("cotdb_up %d\n", is_up);
-	head_print("reason", "gauge", "Why this node does not serve; none: it does.");
-	labelled_print("reason", "reason", reason, NULL, NULL, 1);
-	numbers_print(status);
-	nodes_print(status);
-	space_print(status, "folder_free_bytes", "free_bytes",
-		    "Free space in a folder of the daemon.");
-	space_print(status, "folder_needed_bytes", "needed_bytes",
-		    "How much of that it needs to go on.");
-	head_print(
-	    "copies_kept", "gauge",
-	    "Contents of databases that were replaced, are kept aside and not acknowledged.");
-	printf("cotdb_copies_kept %zu\n", copies);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		if (rows[i].print != NULL)
+			rows[i].print(&rows[i].metric, &(struct subject){ status, reason, is_up });
+		else
+			field_print(&rows[i].metric, status, rows[i].path);
+	}
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
@@ -162,8 +211,9 @@ int command_metrics(struct tool *t, int argc, char **argv)
 	if (tool_no_arguments(t, argc, argv) != 0)
 		return TOOL_EXIT_USAGE;
 	if (t->is_json)
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "metrics has a format of its own; status tells the same as JSON");
+		return tool_fail(
+		    t, TOOL_EXIT_USAGE,
+		    "metrics has a format of its own; status reports the same as JSON");
 	rc = ask_status_early(t, &status);
 	if (rc == -EACCES || rc == -EPERM || rc == -EOPNOTSUPP || rc == -EBADMSG)
 		return ask_failed(t, rc);
