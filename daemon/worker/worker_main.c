@@ -334,6 +334,7 @@ static int write_decode(struct cursor *c, enum ipc_type type, struct worker_writ
 	w->has_past = has_past != 0;
 	w->may_log = (flags & IPC_WRITE_MAY_LOG) != 0;
 	w->is_built = (flags & IPC_WRITE_IS_BUILT) != 0;
+	w->installs = (flags & IPC_WRITE_INSTALLS) != 0;
 	w->may_rename = (flags & IPC_WRITE_MAY_RENAME) != 0;
 	return 0;
 }

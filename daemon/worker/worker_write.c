@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
+#include "daemon/common/log.h"
 #include "daemon/files/aside.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/wal.h"
@@ -28,6 +29,30 @@ static int write_prepare(const struct worker_write *w, struct slice stream)
 		return rc;
 	rc = worker_keep(w->tdb, stream);
 	return rc == 0 ? w->kept(w->arg) : rc;
+}
+
+/*
+ * The successor, which is whole and on disk if rc is 0, takes the place of the damaged file. The log goes last: until
+ * then a start finds the database damaged, and nobody has been told otherwise. If this process is killed in between,
+ * the next one does the whole job again, and at worst saves one file too many.
+ */
+static int successor_install(const struct worker_write *w, int rc)
+{
+	char successor[ASIDE_SIZE], aside[ASIDE_SIZE];
+
+	if (w->tdb != NULL || !w->installs)
+		return rc;
+	(void)successor_of(w->path, successor);
+	if (rc == 0)
+		rc = aside_replace(successor, w->path, ASIDE_DAMAGED, aside);
+	if (rc == 0)
+		rc = wal_discard(w->path);
+	if (rc == 0)
+		log_warning("replaced a damaged database file, and saved it | file=%s saved=%s",
+			    w->path, aside);
+	else
+		(void)unlink(successor);
+	return rc;
 }
 
 /* ---- commits ---- */
@@ -70,8 +95,9 @@ int worker_write_commit(struct worker_write *w)
 		return rc;
 	if (w->tdb != NULL)
 		return worker_apply(w->tdb, &w->change, w->may_log ? &w->position : NULL);
-	return shape_build(successor_of(w->path, successor), w->new_chains, w->tdb_flags,
-			   commit_fill, &w->change);
+	rc = shape_build(successor_of(w->path, successor), w->new_chains, w->tdb_flags, commit_fill,
+			 &w->change);
+	return successor_install(w, rc);
 }
 
 /* ---- all records, from another node ---- */
@@ -119,7 +145,7 @@ static int content_write(const struct worker_write *w, struct slice stream)
 		 rename(built, successor_of(w->path, to)) != 0) /* it is on another filesystem */
 		rc = worker_build(to, w->tdb_flags, stream, is_foreign);
 	(void)unlink(built);
-	return rc;
+	return successor_install(w, rc);
 }
 
 /* All of the stream, which ends with the job's bytes */

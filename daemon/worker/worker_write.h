@@ -10,11 +10,11 @@
 struct worker_write {
 	const char *path;
 	struct tdb_context
-	    *tdb; /* NULL: the file is damaged. A new one is left beside it, for the engine. */
+	    *tdb; /* NULL: the file is damaged. A new one is made beside it. */
 	int tdb_flags;
 	uint32_t new_chains; /* of that one */
 	struct core_change change;
-	bool keeps, has_past, may_log, may_rename, is_built;
+	bool keeps, has_past, may_log, may_rename, is_built, installs;
 	struct history_of past;
 	uint64_t position;
 	int (*kept)(void *arg); /* called when the copy is on disk */

@@ -26,7 +26,7 @@ tests_unit_test_transport_cpg_LDADD = $(io_test_libs) -lcorosync_common
 store_tests = tests/unit/test_store tests/unit/test_store_lock tests/unit/test_store_read \
 	tests/unit/test_store_replica tests/unit/test_store_history tests/unit/test_store_kept \
 	tests/unit/test_store_large tests/unit/test_store_open tests/unit/test_store_shape \
-	tests/unit/test_store_wal
+	tests/unit/test_store_syncs tests/unit/test_store_wal
 store_test_cflags = $(AM_CFLAGS) $(QB_CFLAGS) $(TDB_CFLAGS) $(CMOCKA_CFLAGS) \
 	-DTEST_LIBEXECDIR=\"$(abs_builddir)\"
 check_PROGRAMS += $(store_tests)
@@ -63,6 +63,9 @@ tests_unit_test_store_shape_LDADD = tests/unit/libstore_world.a $(io_test_libs)
 
 tests_unit_test_store_large_CFLAGS = $(store_test_cflags)
 tests_unit_test_store_large_LDADD = tests/unit/libstore_world.a $(io_test_libs)
+
+tests_unit_test_store_syncs_CFLAGS = $(store_test_cflags)
+tests_unit_test_store_syncs_LDADD = tests/unit/libstore_world.a $(io_test_libs)
 
 tests_unit_test_store_wal_CFLAGS = $(store_test_cflags)
 tests_unit_test_store_wal_LDADD = tests/unit/libstore_world.a $(io_test_libs)

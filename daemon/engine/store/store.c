@@ -3,12 +3,20 @@
  * store.c: the databases as TDB files that clients map too. The handle stays open for good: it holds
  * libtdb's lock that keeps the first client from clearing the file (CLEAR_IF_FIRST). Each file is
  * opened once in this process; the workers have their own handles.
+ *
+ * While the engine serves, only workers sync, copy or rename a database's file. The engine itself waits for the disk
+ *   - at its start, before it joins: store_find_persistent() recovers, checks and reshapes the persistent databases;
+ *   - at a clean stop, after it has left: store_close() closes their logs;
+ *   - at the first attach of a persistent database whose file the start has not seen, because it was put there later
+ *     or its name does not end in .tdb: that one is checked, and recovered if it has a log; the latter is also reshaped.
+ * It also creates, opens, closes and removes files, and reads and writes their mappings, without a sync.
  */
 #include "store_private.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +25,7 @@
 #include <unistd.h>
 #include "daemon/common/folder.h"
 #include "daemon/common/log.h"
+#include "daemon/files/wal.h"
 
 enum {
 	STORE_HASH_SIZE = 100001,
@@ -173,6 +182,24 @@ int store_db_enable_seqnum(struct engine *e, uint32_t db_id)
 	return 0;
 }
 
+/* A log or checkpoint whose database an admin has removed. The attach would deal with it, but on the loop; it still
+ * does if this fails. */
+static void orphan_recover(const struct engine *e, const char *dir, const char *file)
+{
+	const char *ending = strrchr(file, '.');
+	char path[4096], pattern[32];
+	struct stat st;
+
+	if (ending == NULL ||
+	    (strcmp(ending, WAL_SUFFIX) != 0 && strcmp(ending, WAL_CHECKPOINT_SUFFIX) != 0))
+		return;
+	snprintf(pattern, sizeof(pattern), "*.tdb.%u", e->pnn);
+	if ((size_t)snprintf(path, sizeof(path), "%s/%.*s", dir, (int)(ending - file), file) <
+		sizeof(path) &&
+	    fnmatch(pattern, path, 0) == 0 && lstat(path, &st) != 0 && errno == ENOENT)
+		(void)wal_recover(path);
+}
+
 int store_find_persistent(struct engine *e)
 {
 	const char *path = e->options->text[OPTION_persistent_dir];
@@ -189,6 +216,7 @@ int store_find_persistent(struct engine *e)
 	while (rc == 0 && (errno = 0, d = readdir(dir)) != NULL) {
 		size_t len = strlen(d->d_name), tail = strlen(suffix);
 
+		orphan_recover(e, path, d->d_name);
 		if (len <= tail || strcmp(d->d_name + len - tail, suffix) != 0 ||
 		    len - tail + 4 >= sizeof(name))
 			continue;
@@ -204,6 +232,7 @@ int store_find_persistent(struct engine *e)
 		rc = -errno;
 	if (dir != NULL)
 		closedir(dir);
+	e->store->has_started = true;
 	return rc;
 }
 

@@ -110,6 +110,7 @@ enum { STORE_WAIT_BUCKETS = 256, STORE_SWEEPERS = 2, STORE_READERS = 8, STORE_CO
 struct store {
 	struct engine *engine;
 	bool has_mutexes;
+	bool has_started; /* store_find_persistent() is over */
 	uint32_t hash_size, max_dead;
 	struct store_db *db[CORE_MAX_DBS];
 	size_t db_n;

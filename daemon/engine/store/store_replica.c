@@ -8,8 +8,8 @@
  * (store_judge.c): so a worker mends the file before that.
  *
  * A file that libtdb finds damaged is left alone, and the database is reported as damaged, until
- * all of it has come from another node or a backup, and is on disk in a new file: that one takes
- * its place then, and it is kept. So the node never passes for one that has nothing of the
+ * all of it has come from another node or a backup, and is on disk in a new file: the worker puts
+ * that one in its place then, and keeps it. So the node never passes for one that has nothing of the
  * database. What a content has behind it, and copies of what is replaced: store_history.c.
  */
 #include "store_private.h"
@@ -64,23 +64,19 @@ static bool job_writes(const struct store_job *x)
 	return x->type == IPC_WORK_APPLY || x->type == IPC_WORK_REPLACE;
 }
 
-/* The worker has written a new file, or not */
-static int damaged_replace(struct store *s, struct store_db *db, int rc)
+/* The worker has put a new file in the place of the damaged one, unless it has failed, or is of an older release,
+ * which leaves it beside that */
+static int damaged_replaced(struct store *s, struct store_db *db, int rc)
 {
-	char path[sizeof(db->path) + sizeof(ASIDE_UNFINISHED)], aside[ASIDE_SIZE];
+	char path[sizeof(db->path) + sizeof(ASIDE_UNFINISHED)];
 
 	(void)snprintf(path, sizeof(path), "%s" ASIDE_UNFINISHED, db->path);
-	if (rc == 0)
-		rc = aside_replace(path, db->path, ASIDE_DAMAGED, aside);
-	if (rc == 0)
-		rc = wal_discard(db->path);
+	if (rc == 0 && (access(path, F_OK) == 0 || errno != ENOENT))
+		rc = -EPROTO;
 	if (rc != 0) {
 		(void)unlink(path);
 		return rc;
 	}
-	log_warning(
-	    "a damaged database was moved aside: all of it was written anew | db=%s file=%s",
-	    db->name, aside);
 	db->is_damaged = false;
 	return store_db_reopen(s, db);
 }
@@ -92,7 +88,7 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 	struct store_db *db = x->db;
 
 	if (x->is_new && job_writes(x))
-		rc = damaged_replace(s, db, rc);
+		rc = damaged_replaced(s, db, rc);
 	else if ((x->flags & IPC_WRITE_MAY_RENAME) != 0 && rc == 0)
 		rc = store_db_reopen(s, db);
 	if (job_writes(x) || (x->flags & IPC_WRITE_MAY_LOG) != 0)
@@ -259,7 +255,7 @@ static void job_before_write(struct writer *out, struct store_job *x)
 	if (x->before.has_past)
 		history_of_write(out, &x->before.past);
 	writer_u32(out, x->is_new ? shape_chains(db->path, x->len / RECORD_BYTES) : 0);
-	writer_u32(out, x->flags);
+	writer_u32(out, x->flags | (x->is_new ? IPC_WRITE_INSTALLS : 0U));
 	writer_u64(out, x->type == IPC_WORK_REPLACE ? x->position : db->log_at);
 }
 

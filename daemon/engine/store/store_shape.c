@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
@@ -62,7 +63,8 @@ int store_shape(struct store *s, struct store_db *db)
 	char path[ASIDE_SIZE], tmp[ASIDE_SIZE];
 	int rc;
 
-	if (shape_fits(db, is, due))
+	/* No copy on the loop of a file that the next start will find */
+	if (shape_fits(db, is, due) || (s->has_started && fnmatch("*.tdb", db->name, 0) == 0))
 		return 0;
 	/* Where the database's name is a link, that stays: an old copy behind it could come back */
 	aside_beside(db->path, "", path);
