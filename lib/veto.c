@@ -29,8 +29,8 @@ void veto_text(const struct veto_row *veto, const char *node, bool is_in_ring, c
 	const char *word = strstr(veto->cure, NODE);
 	size_t before = word != NULL ? (size_t)(word - veto->cure) : strlen(veto->cure);
 
-	(void)snprintf(text, size, "%s is not fenced: %s; to go on: %.*s%s%s%s", node, veto->cause,
-		       (int)before, veto->cure, word != NULL ? node : "",
+	(void)snprintf(text, size, "%s is not fenced: %s; to continue: %.*s%s%s%s", node,
+		       veto->cause, (int)before, veto->cure, word != NULL ? node : "",
 		       is_in_ring ? "" : ", or if it is off: cotdb confirm-off ",
 		       is_in_ring ? "" : node);
 }

@@ -43,10 +43,9 @@ bool cpg_members_ring(struct cpg_members *m, const uint32_t *nodeid, size_t n)
 		m->is_ghost[i] = is_ghost;
 		has_changed = true;
 		if (is_ghost)
-			log_warning(
-			    "corosync lists a process of a node that is not in its ring; it is "
-			    "ignored | nodeid=%" PRIu32 " pid=%" PRIu32,
-			    m->address[i].nodeid, m->address[i].pid);
+			log_warning("ignoring a CPG member whose node is not in corosync's ring | "
+				    "nodeid=%" PRIu32 " pid=%" PRIu32,
+				    m->address[i].nodeid, m->address[i].pid);
 	}
 	return has_changed;
 }

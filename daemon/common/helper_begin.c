@@ -45,12 +45,13 @@ int helper_begin(int argc, char **argv, const char *ident, struct options *o)
 	}
 	rc = log_sink_set(&sink, ident, o);
 	if (rc != 0) {
-		fprintf(stderr, "%s: no such log level\n", ident);
+		fprintf(stderr, "%s: unknown log level\n", ident);
 		return 2;
 	}
 	/* An engine that died before this line is noticed by the channel, which has ended */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0)
-		log_warning("this process would outlive its engine | error=%s", strerror(errno));
+		log_warning("cannot arrange for this helper to exit with the engine | error=%s",
+			    strerror(errno));
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)signal(SIGHUP, SIG_IGN);
 	return 0;

@@ -44,7 +44,8 @@ enum ipc_write {
 	IPC_WRITE_MAY_LOG = 2,	  /* this engine recovers and closes logs (daemon/files/wal.h) */
 	IPC_WRITE_MAY_RENAME = 4, /* no client has the file open, so a new one may take its place */
 	IPC_WRITE_IS_BUILT = 8,	  /* IPC_WORK_BUILD has made that one */
-	IPC_WRITE_INSTALLS = 16,  /* the new file takes the place of a damaged one; else it stays beside it */
+	IPC_WRITE_INSTALLS =
+	    16, /* the new file takes the place of a damaged one; else it stays beside it */
 };
 
 enum ipc_type {

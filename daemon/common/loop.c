@@ -357,7 +357,7 @@ void loop_run(struct loop *l)
 		n = epoll_wait(l->epoll_fd, event, LOOP_BATCH, monotonic_wait_ms(timeout_ms));
 		if (n < 0 &&
 		    errno != EINTR) /* timers would go on, and hide that nothing is heard */
-			bug("the loop cannot wait: %s", strerror(errno));
+			bug("cannot wait for events: %s", strerror(errno));
 		for (int i = 0; i < n; i++)
 			is_busy = event_handle(l, &event[i], false) || is_busy;
 		if (n == LOOP_BATCH)

@@ -64,7 +64,7 @@ static const char *tunables_complaint(const char *list)
 	while ((rc = tunable_setting_next(&list, &setting)) > 0)
 		;
 	return rc == 0	       ? NULL
-	       : rc == -ENOENT ? "of tunables that `ctdb listvars` shows"
+	       : rc == -ENOENT ? "a list of tunables that `ctdb listvars` shows"
 			       : "a list like VacuumInterval=5,ControlTimeout=90";
 }
 
@@ -77,10 +77,10 @@ static const char *value_complaint(const struct option_row *row, const char *val
 
 	*number = 0;
 	if (strlen(value) > VALUE_MAX)
-		return "at most 4095 characters";
+		return "at most 4095 characters long";
 	for (const char *p = value; *p != '\0'; p++) {
 		if ((unsigned char)*p < ' ' || *p == 0x7f)
-			return "no control characters";
+			return "free of control characters";
 	}
 	if (*value == '\0' && *row->dflt == '\0')
 		return NULL;
@@ -91,7 +91,7 @@ static const char *value_complaint(const struct option_row *row, const char *val
 			return NULL;
 		return "an absolute path";
 	case OPTION_TEXT:
-		return *value != '\0' ? NULL : "some text";
+		return *value != '\0' ? NULL : "non-empty";
 	case OPTION_PORT:
 		if (number_parse(value, 65535, number) && *number != 0)
 			return NULL;
@@ -151,7 +151,7 @@ int options_parse(struct options *o, const char *arg, char *error, size_t error_
 	size_t len = equals != NULL && equals >= name ? (size_t)(equals - name) : strlen(arg);
 
 	if (strncmp(arg, "--", 2) != 0 || len == 0) {
-		snprintf(error, error_size, "'%s' is no option; options are --name=VALUE", arg);
+		snprintf(error, error_size, "'%s' is not an option; options are --name=VALUE", arg);
 		return -ENOENT;
 	}
 	if (equals == NULL)
@@ -174,8 +174,8 @@ int options_parse(struct options *o, const char *arg, char *error, size_t error_
 			snprintf(shown, sizeof(shown), "%s", equals + 1);
 			text_end(shown);
 			snprintf(error, error_size,
-				 "option --%s: '%s' is not valid, it has to be %s", row->name,
-				 shown, complaint);
+				 "option --%s: invalid value '%s', it must be %s", row->name, shown,
+				 complaint);
 			return -EINVAL;
 		}
 		o->text[i] = equals + 1;
@@ -183,7 +183,7 @@ int options_parse(struct options *o, const char *arg, char *error, size_t error_
 		o->is_set[i] = true;
 		return 0;
 	}
-	snprintf(error, error_size, "there is no option --%.*s; see --help", (int)len, name);
+	snprintf(error, error_size, "unknown option --%.*s; see --help", (int)len, name);
 	return -ENOENT;
 }
 

@@ -62,12 +62,12 @@ int options_next(const struct options *now, const char *lines, struct options *n
 
 int options_receive(const struct options *now, struct cursor *c, struct options *next)
 {
-	char lines[OPTIONS_LINES_SIZE], error[512] = "the packet is malformed";
+	char lines[OPTIONS_LINES_SIZE], error[512] = "malformed message";
 
 	if (cursor_text(c, lines, sizeof(lines)) == 0 &&
 	    options_next(now, lines, next, error, sizeof(error)) == 0)
 		return 0;
-	log_error("new options cannot be taken: %s", error);
+	log_error("cannot apply the reloaded options: %s", error);
 	return -EINVAL;
 }
 

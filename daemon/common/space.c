@@ -146,7 +146,7 @@ void space_text(const struct space *s, char *text, size_t size)
 {
 	if (s->free_inodes < LOW_TIMES * s->need_inodes && s->free_bytes >= s->need_bytes)
 		snprintf(text, size,
-			 "%" PRIu64 " more files can be made in %s (%s), %" PRIu64 " are needed",
+			 "%" PRIu64 " inodes are free in %s (%s), %" PRIu64 " are needed",
 			 s->free_inodes, s->path, s->name, s->need_inodes);
 	else
 		snprintf(text, size, "%.1f MiB are free in %s (%s), %.1f MiB are needed",

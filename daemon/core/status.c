@@ -89,8 +89,7 @@ static void drain_status(const struct core *c, struct core_status *s)
 	s->drain_left = d->left;
 	s->drain_passes = d->passes;
 	if (d->mode == DRAIN_LEAVING && s->reason == REASON_NONE)
-		snprintf(s->text, sizeof(s->text),
-			 "%llu records handed over, %llu found and not yet",
+		snprintf(s->text, sizeof(s->text), "%llu records handed over, %llu pending",
 			 (unsigned long long)d->total, (unsigned long long)d->left);
 }
 

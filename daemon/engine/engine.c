@@ -69,7 +69,8 @@ static void engine_arm(struct engine *e)
 	loop_timer_del(e->loop, e->tick);
 	if (loop_timer_add(e->loop, deadline > now ? deadline - now : 0, e, engine_tick,
 			   &e->tick) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for the core: %s", strerror(ENOMEM));
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the core's timer: %s",
+		      strerror(ENOMEM));
 	e->tick_at_ms = deadline;
 }
 
@@ -103,7 +104,7 @@ void engine_stop(struct engine *e, enum reason why, const char *text)
 	e->is_stopping = true;
 	e->stop_reason = why;
 	snprintf(e->stop_text, sizeof(e->stop_text), "%s", text);
-	log_at(why == REASON_STOPPING ? LOG_NOTICE : LOG_ERR, "the engine ends: %s | reason=%s",
+	log_at(why == REASON_STOPPING ? LOG_NOTICE : LOG_ERR, "engine exiting: %s | reason=%s",
 	       text, reason_row(why)->name);
 	loop_stop(e->loop);
 }
@@ -115,8 +116,8 @@ void engine_leave(struct engine *e, enum reason why, const char *text)
 	e->is_leaving = true;
 	e->stop_reason = why;
 	snprintf(e->stop_text, sizeof(e->stop_text), "%s", text);
-	log_notice("this node leaves: the clients are disconnected, and the records of this node "
-		   "handed over");
+	log_notice(
+	    "leaving the cluster: disconnecting the clients and handing over this node's records");
 	clients_leave(e);
 	core_leave(e->core, (uint32_t)e->options->number[OPTION_drain_timeout]);
 	engine_after_event(e);
@@ -128,7 +129,8 @@ void engine_leave(struct engine *e, enum reason why, const char *text)
 static int32_t engine_terminated(int32_t signal, void *data)
 {
 	(void)signal;
-	engine_stop(data, REASON_ENGINE_RESTARTING, "ended by a signal; cotdbd is the one to stop");
+	engine_stop(data, REASON_ENGINE_RESTARTING,
+		    "stopped by a signal; to stop cotdb, stop cotdbd instead");
 	return 0;
 }
 
@@ -158,7 +160,7 @@ static int engine_parse(struct engine *e, struct options *o, int argc, char **ar
 		}
 	}
 	if (e->boot_id == 0) {
-		fprintf(stderr, "%s: is started by cotdbd only\n", argv[0]);
+		fprintf(stderr, "%s: this program is started by cotdbd only\n", argv[0]);
 		return -EINVAL;
 	}
 	e->child_argv = options_argv(o);
@@ -183,8 +185,7 @@ static bool engine_start_cluster(struct engine *e)
 		return false;
 	}
 	if (rc != 0) {
-		engine_reason_of(e, rc, REASON_NO_COROSYNC,
-				 "corosync's configuration cannot be read");
+		engine_reason_of(e, rc, REASON_NO_COROSYNC, "cannot read corosync's configuration");
 		return false;
 	}
 	s = cluster_settings(e);
@@ -244,7 +245,7 @@ void engine_reload(struct engine *e, const struct options *next)
 	free(e->child_argv);
 	e->child_argv = options_argv(e->options);
 	if (e->child_argv == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for new options");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for the reloaded options");
 	engine_settings_changed(e);
 	addresses_option_changed(e);
 	e->has_status_changed = true;
@@ -291,11 +292,11 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	if (rc != 0) {
 		engine_reason_of(
 		    e, rc, REASON_NO_ADDRESS,
-		    "this node's address in corosync cannot be found: set the option address");
+		    "cannot find this node's address in corosync; set the option address");
 		return false;
 	}
 	if (sodium_init() < 0) {
-		engine_stop(e, REASON_ENGINE_RESTARTING, "no random numbers");
+		engine_stop(e, REASON_ENGINE_RESTARTING, "cannot initialize libsodium");
 		return false;
 	}
 	randombytes_buf(config.key, sizeof(config.key));
@@ -308,7 +309,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	helpers_busy(e, false);
 	if (rc != 0) {
 		engine_reason_of(e, rc, rc == -ENOMEM ? REASON_ENGINE_RESTARTING : REASON_NO_FOLDER,
-				 "the persistent databases of this node cannot be opened");
+				 "cannot open this node's persistent databases");
 		return false;
 	}
 	rc = e->transport_ops->open(e, &config);
@@ -333,7 +334,7 @@ static bool engine_start_store(struct engine *e)
 	if (rc == -ENOSPC)
 		engine_stop(e, REASON_NO_SPACE, reason_row(REASON_NO_SPACE)->text);
 	else if (rc != 0)
-		engine_reason_of(e, rc, REASON_NO_FOLDER, "the databases' folders cannot be used");
+		engine_reason_of(e, rc, REASON_NO_FOLDER, "cannot use the database directories");
 	return rc == 0;
 }
 
@@ -363,8 +364,8 @@ static void engine_join_late(void *data)
 	struct engine *e = data;
 
 	if (!e->is_joined)
-		log_warning("Pacemaker has not told its verdict about this node: joining without "
-			    "it | waited_ms=%d",
+		log_warning("no answer from Pacemaker: joining without checking this node against "
+			    "the CIB | waited_ms=%d",
 			    ENGINE_VERDICT_MS);
 	engine_join(e);
 	engine_after_event(e);
@@ -390,12 +391,13 @@ static bool engine_start(struct engine *e)
 		goto out;
 	rc = addresses_open(e);
 	if (rc != 0) {
-		engine_reason_of(e, rc, REASON_ENGINE_RESTARTING, "the list of addresses");
+		engine_reason_of(e, rc, REASON_ENGINE_RESTARTING,
+				 "cannot set up the list of public addresses");
 		goto out;
 	}
 	rc = helpers_start(e);
 	if (rc != 0) {
-		engine_reason_of(e, rc, REASON_ENGINE_RESTARTING, "the helpers cannot be started");
+		engine_reason_of(e, rc, REASON_ENGINE_RESTARTING, "cannot start the helpers");
 		goto out;
 	}
 	rc = loop_timer_add(e->loop, ENGINE_VERDICT_MS, e, engine_join_late, &late);
@@ -431,7 +433,7 @@ static void engine_raise_limits(void)
 		return;
 	limit.rlim_cur = limit.rlim_max;
 	if (setrlimit(RLIMIT_NOFILE, &limit) < 0)
-		log_warning("the limit of open files cannot be raised | error=%s", strerror(errno));
+		log_warning("cannot raise the limit of open files | error=%s", strerror(errno));
 }
 
 int main(int argc, char **argv)
@@ -463,8 +465,8 @@ int main(int argc, char **argv)
 	loop_signal_add(e.loop, SIGHUP, &e, engine_hung_up);
 
 	if (engine_start(&e)) {
-		log_notice("the engine has started | pnn=%u node=%s boot_id=%016" PRIx64, e.pnn,
-			   e.node_name, e.boot_id);
+		log_notice("engine started | node=%s boot_id=%016" PRIx64,
+			   node_text_of(e.node_name, e.pnn).text, e.boot_id);
 		monotonic_skip_pauses();
 		engine_after_event(&e);
 		loop_run(e.loop);

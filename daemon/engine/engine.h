@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include "daemon/core/core.h"
 #include "daemon/common/loop.h"
 #include "daemon/common/options.h"
@@ -54,6 +55,26 @@ struct engine {
 	enum reason stop_reason;
 	char stop_text[256];
 };
+
+/* A node as people see it, "node3(2)": its name and its pnn */
+struct node_text {
+	char text[CORE_NAME_SIZE + 16];
+};
+
+static inline struct node_text node_text_of(const char *name, uint32_t pnn)
+{
+	struct node_text label = { "unknown" };
+
+	if (pnn != CORE_UNKNOWN_PNN)
+		snprintf(label.text, sizeof(label.text), "%.*s(%u)", (int)CORE_NAME_SIZE,
+			 name[0] != '\0' ? name : "unknown", pnn);
+	return label;
+}
+
+static inline struct node_text engine_node(const struct engine *e, uint32_t pnn)
+{
+	return node_text_of(e->core != NULL ? core_node_name(e->core, pnn_of(pnn)) : "", pnn);
+}
 
 /* To be called after every event given to the core: arms the timer for its deadline, and flushes
  * what the event left for peers and clients */

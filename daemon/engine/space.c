@@ -71,7 +71,7 @@ static void folder_tell(struct space_watch *w, enum space_folder folder, enum sp
 
 	if (s->level == SPACE_ENOUGH) {
 		if (before != SPACE_ENOUGH)
-			log_notice("there is enough room again | folder=%s free=%llu", s->path,
+			log_notice("enough free space again | dir=%s free_bytes=%llu", s->path,
 				   (unsigned long long)s->free_bytes);
 		return;
 	}
@@ -80,8 +80,8 @@ static void folder_tell(struct space_watch *w, enum space_folder folder, enum sp
 	w->told_ms[folder] = now_ms;
 	space_text(s, text, sizeof(text));
 	log_at(s->level == SPACE_SHORT ? LOG_ERR : LOG_WARNING,
-	       "a folder of this node %s: %s; free some room there, or make it larger",
-	       s->level == SPACE_SHORT ? "has no room left" : "runs full", text);
+	       "%s: %s; free some space there, or enlarge the file system",
+	       s->level == SPACE_SHORT ? "out of disk space" : "low on disk space", text);
 }
 
 static bool folder_look(struct engine *e, enum space_folder folder, uint64_t now_ms)
@@ -121,9 +121,7 @@ static void watch_leave(struct engine *e)
 	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_LOG && text[0] == '\0'; i++)
 		if (w->is_seen[i] && w->seen[i].level == SPACE_SHORT)
 			space_text(&w->seen[i], text, sizeof(text));
-	log_error(
-	    "this node leaves while it still can, and comes back when there is room again: %s",
-	    text);
+	log_error("leaving the cluster until there is enough free space again: %s", text);
 	engine_leave(e, REASON_NO_SPACE, text);
 }
 
@@ -159,7 +157,7 @@ static void watch_again(void *data)
 	if (w->is_short && core_can_leave(e->core))
 		watch_leave(e);
 	if (loop_timer_add(e->loop, LOOK_MS, e, watch_again, &w->timer) != 0)
-		log_error("no timer: the room in the folders is not watched any more");
+		log_error("cannot set a timer: free space is no longer monitored");
 	engine_after_event(e);
 }
 

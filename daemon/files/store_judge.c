@@ -110,17 +110,17 @@ static int piece_take(struct judge *j, uint32_t at, struct piece *p)
 	uint64_t end;
 
 	if (at < pieces_begin(j) || at % WORD != 0 || at > j->size - sizeof(*p))
-		return judge_fail(j, "a list leads out of the file");
+		return judge_fail(j, "a list points outside the file");
 	memcpy(p, j->base + at, sizeof(*p));
 	end = (uint64_t)at + sizeof(*p) + p->len;
 	if (end > j->size)
-		return judge_fail(j, "a piece is longer than the file");
+		return judge_fail(j, "a block is longer than the file");
 	if (p->len % WORD != 0)
-		return judge_fail(j, "a piece's length is not aligned");
+		return judge_fail(j, "a block's length is not aligned");
 	/* more than the file has: a list comes by at a place twice, perhaps without end */
 	j->taken_bytes += sizeof(*p) + p->len;
 	if (j->taken_bytes > j->size)
-		return judge_fail(j, "a list comes by at a place twice");
+		return judge_fail(j, "a list reaches a block twice");
 	return span_add(j, at, end);
 }
 
@@ -134,7 +134,7 @@ static int free_list_follow(struct judge *j)
 		if (rc != 0)
 			return rc;
 		if (p.magic != PIECE_FREE)
-			return judge_fail(j, "the free list has a piece that is not free");
+			return judge_fail(j, "the free list has a block that is not free");
 		/* one of no bytes is what is left of a recovery area that never got its header */
 		if (p.len > 0 &&
 		    tdb_word(j->base, at + sizeof(p) + p.len - WORD) != p.len + sizeof(p))
@@ -158,11 +158,11 @@ static int record_look(struct judge *j, uint32_t at, const struct piece *p, uint
 	const unsigned char *bytes = j->base + at + sizeof(*p);
 
 	if (p->magic != PIECE_USED && p->magic != PIECE_DEAD)
-		return judge_fail(j, "a hash chain has a piece that is no record");
+		return judge_fail(j, "a hash chain has a block that is not a record");
 	if (p->hash % j->hash_size != chain)
-		return judge_fail(j, "a record is in another key's hash chain");
+		return judge_fail(j, "a record is in the wrong hash chain");
 	if ((uint64_t)p->key_len + p->data_len + WORD > p->len)
-		return judge_fail(j, "a record is longer than its place");
+		return judge_fail(j, "a record is longer than its block");
 	if (p->magic == PIECE_DEAD)
 		return 0;
 	j->v->records_n++;
@@ -170,7 +170,7 @@ static int record_look(struct judge *j, uint32_t at, const struct piece *p, uint
 	return p->hash == jenkins_hash(slice_of(bytes, p->key_len)) ||
 		       p->hash == hash_old(bytes, p->key_len)
 		   ? 0
-		   : judge_fail(j, "a record's key is not the one that its hash is of");
+		   : judge_fail(j, "a record's hash does not match its key");
 }
 
 static int chains_follow(struct judge *j)
@@ -429,7 +429,7 @@ static int spans_look(struct judge *j)
 		qsort(j->span, j->span_n, sizeof(j->span[0]), span_compare);
 	for (size_t i = 0; i < j->span_n; i++) {
 		if (j->span[i].begin < end)
-			return judge_fail(j, "two pieces overlap");
+			return judge_fail(j, "two blocks overlap");
 		end = j->span[i].end;
 	}
 	end = pieces_begin(j);
@@ -447,7 +447,7 @@ static int header_read(struct judge *j)
 
 	if (j->file_len < TDB_HEADER_BYTES ||
 	    tdb_word(j->file, TDB_VERSION_OFFSET) != TDB_VERSION_NUMBER)
-		return judge_fail(j, "the header is not that of a TDB of this machine");
+		return judge_fail(j, "the header is not a TDB header for this architecture");
 	if ((tdb_word(j->file, TDB_FLAGS_OFFSET) & TDB_HAS_MUTEXES) != 0)
 		skip = tdb_word(j->file, TDB_MUTEX_OFFSET);
 	if (j->file_len - TDB_HEADER_BYTES < skip)

@@ -240,19 +240,20 @@ static int checkpoint_install(const char *path, const struct wal_paths *p,
 	if (is == FILE_LATER || is == FILE_REMOVED) {
 		rc = aside_move(p->checkpoint, p->file, ASIDE_REPLACED, aside);
 		if (rc == 0)
-			log_warning("a database's file was changed or removed while it had a log; "
-				    "what the log has is kept as a copy | file=%s copy=%s",
+			log_warning("saved the contents of a write-ahead log: its database file "
+				    "was changed or removed; see cotdb db list | file=%s saved=%s",
 				    p->file, aside);
 		return rc;
 	}
 	rc = aside_succeed(p->checkpoint, p->file, is == FILE_OTHER ? ASIDE_REPLACED : NULL, aside);
 	if (rc == 0 && is == FILE_OTHER)
-		log_warning("a database's file does not belong to its log, and is kept as a copy | "
-			    "file=%s copy=%s",
+		log_warning("replaced a database file that does not match its write-ahead log, and "
+			    "saved it; see cotdb db list | file=%s saved=%s",
 			    p->file, aside);
 	if (rc == 0)
-		log_notice("a database was recovered from its log | file=%s content=%u.%llu",
-			   p->file, last->generation, (unsigned long long)last->seq);
+		log_notice(
+		    "recovered a database from its write-ahead log | file=%s version=%u.%llu",
+		    p->file, last->generation, (unsigned long long)last->seq);
 	return rc;
 }
 

@@ -26,7 +26,7 @@ void pacemaker_send(const struct writer *w)
 
 	if (error == 0)
 		return;
-	log_notice("the engine's channel has ended: %s", strerror(-error));
+	log_notice("lost the connection to the engine: %s", strerror(-error));
 	_exit(0);
 }
 
@@ -68,7 +68,7 @@ static gboolean connect_now(gpointer arg)
 	}
 	if (error == 0) {
 		p->backoff_ms = BACKOFF_MIN_MS;
-		tell_up(p, true, "CIB manager and fencer answer");
+		tell_up(p, true, "the CIB manager and the fencer answer");
 		attributes_connected(p);
 		links_settle(p);
 	} else {
@@ -87,7 +87,7 @@ static gboolean close_all(gpointer arg)
 	struct pacemaker *p = arg;
 
 	p->is_losing = false;
-	fencer_disconnect(p, "the connection to Pacemaker's fencer was lost");
+	fencer_disconnect(p, "lost the connection to Pacemaker's fencer");
 	topology_disconnect(p);
 	connect_later(p);
 	return G_SOURCE_REMOVE;
@@ -100,7 +100,7 @@ void pacemaker_lost(struct pacemaker *p, const char *what)
 	if (p->is_losing)
 		return;
 	p->is_losing = true;
-	(void)g_snprintf(text, sizeof(text), "the connection to Pacemaker's %s was lost", what);
+	(void)g_snprintf(text, sizeof(text), "lost the connection to Pacemaker's %s", what);
 	log_warning("%s", text);
 	tell_up(p, false, text);
 	(void)g_idle_add(close_all, p);
@@ -257,7 +257,7 @@ static gboolean on_channel(gint fd, GIOCondition condition, gpointer arg)
 		break;
 	}
 	if (error != 0)
-		log_error("packet of the engine is not understood | type=%d", type);
+		log_error("unknown or malformed message from the engine | message_type=%d", type);
 	return G_SOURCE_CONTINUE;
 }
 

@@ -207,6 +207,8 @@ void links_settle(struct pacemaker *p);
 /* pacemaker_program.c: whether it was begun; ended() follows then, and not before the return. One at a
  * time. Borrows argv until return. */
 bool program_run(struct program *r, char **argv, guint limit_ms);
+/* What a wait status other than 0 means */
+const char *program_failure(int status);
 
 /* pacemaker_standby.c */
 void standby_open(struct pacemaker *p);

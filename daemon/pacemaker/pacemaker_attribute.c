@@ -46,8 +46,8 @@ static void run_ended(struct pacemaker *p, int status)
 		run_next(p);
 		return;
 	}
-	log_info("a node attribute could not be set | name=%s status=%d",
-		 names[p->attributes.current], status);
+	log_info("cannot set a node attribute | name=%s error=%s", names[p->attributes.current],
+		 program_failure(status));
 	not_set(p);
 }
 

@@ -37,7 +37,7 @@ static void verdict_set(struct pacemaker *p, enum reason verdict, const char *te
 	if (verdict == REASON_NONE)
 		log_info("corosync and the CIB agree about this node");
 	else
-		log_warning("this node is not to be admitted: %s | reason=%s", text,
+		log_warning("this node cannot join: %s | reason=%s", text,
 			    reason_row(verdict)->name);
 	w = pacemaker_begin(p, IPC_TOPOLOGY);
 	writer_u32(&w, (uint32_t)verdict);
@@ -50,7 +50,7 @@ static void judge_without_cib(struct pacemaker *p)
 	const struct cib_corosync *c = &p->topology.corosync;
 
 	if (p->options.number[OPTION_allow_unfenced] == 0)
-		verdict_set(p, REASON_NO_PACEMAKER, "Pacemaker's CIB cannot be read");
+		verdict_set(p, REASON_NO_PACEMAKER, "cannot read the CIB");
 	else if (c->is_two_node)
 		verdict_set(p, REASON_UNFENCED_TWO_NODE,
 			    cib_refusal_row(CIB_REFUSAL_UNFENCED_TWO_NODE)->sentence);
@@ -117,7 +117,7 @@ static int read_now(struct pacemaker *p)
 	rc = cib_of_tree(answer, &cib, error, sizeof(error));
 	free_xml(answer);
 	if (rc != 0) {
-		log_error("the CIB cannot be read: %s", error);
+		log_error("cannot read the CIB: %s", error);
 		return rc;
 	}
 	cib_free(t->cib);
@@ -139,7 +139,7 @@ void topology_read(struct pacemaker *p)
 		return;
 	error = read_now(p);
 	if (error != 0) {
-		log_warning("the CIB cannot be read: %s", pcmk_strerror(error));
+		log_warning("cannot read the CIB: %s", pcmk_strerror(error));
 		pacemaker_lost(p, "CIB manager");
 		return;
 	}

@@ -20,7 +20,7 @@
 #define HISTORY_TIMEOUT_S 10
 #define LOOK_PAUSE_MS	  500U /* while an operation that was going on at a watch has not ended */
 #define REQUEST_SLACK_S	  30   /* of the fencer over the time-out that it was given */
-#define UNKNOWN_NODE	  "; the CIB does not have it: when it is off, say so by cotdb confirm-off"
+#define UNKNOWN_NODE	  "; the node is not in the CIB: once it is off, run cotdb confirm-off"
 #define ASK_PAUSE_MS	  100U
 #define ASK_LATEST_MS                                                                              \
 	3000U /* what others have asked for may take; then two are made one by the fencer */
@@ -54,8 +54,8 @@ static void tell_fenced(struct pacemaker *p, struct fencer_node *n)
 {
 	struct writer w = pacemaker_begin(p, IPC_FENCED);
 
-	log_notice("a watched node was fenced | node=%s(%u) boot_id=%" PRIx64, n->name, n->nodeid,
-		   n->boot_id);
+	log_notice("Pacemaker has fenced a node | node=%s(%u) boot_id=%" PRIx64, n->name,
+		   n->nodeid - 1, n->boot_id);
 	n->is_told = true;
 	n->is_requested = false;
 	writer_u32(&w, n->nodeid);
@@ -82,8 +82,7 @@ static void tell_failed(struct pacemaker *p, struct fencer_node *n, const char *
 	struct writer w = pacemaker_begin(p, IPC_FENCE_FAILED);
 	char shortened[PACEMAKER_TEXT_SIZE];
 
-	log_warning("fencing that was asked for failed: %s | node=%s(%u)", text, n->name,
-		    n->nodeid);
+	log_warning("fencing failed: %s | node=%s(%u)", text, n->name, n->nodeid - 1);
 	n->is_requested = false;
 	(void)g_strlcpy(shortened, text, sizeof(shortened));
 	writer_u32(&w, n->nodeid);
@@ -139,8 +138,8 @@ static void node_name_update(const struct pacemaker *p, struct fencer_node *n)
 
 	if (strcasecmp(n->name, name) == 0)
 		return;
-	log_info("Pacemaker has another name for a watched node | nodeid=%u name=%s before=%s",
-		 n->nodeid, name, n->name);
+	log_info("a node's name in Pacemaker changed | nodeid=%u name=%s before=%s", n->nodeid,
+		 name, n->name);
 	if (n->name[0] != '\0')
 		n->watch.is_based = n->is_request_new = false;
 	(void)g_strlcpy(n->name, name, sizeof(n->name));
@@ -160,7 +159,7 @@ static void look(struct pacemaker *p, const char *notified)
 		return;
 	rc = st->cmds->history(st, st_opt_sync_call, NULL, &history, HISTORY_TIMEOUT_S);
 	if (rc != pcmk_ok) {
-		log_warning("the fencer does not tell its history: %s", pcmk_strerror(rc));
+		log_warning("cannot read the fencing history: %s", pcmk_strerror(rc));
 		pacemaker_lost(p, "fencer");
 		return;
 	}
@@ -206,9 +205,9 @@ static void on_fence(stonith_t *st, stonith_event_t *e)
 	bool is_fenced = e->result == pcmk_ok && fence_is_fencing(e->action);
 
 	(void)st;
-	log_info("the fencer tells | action=%s target=%s result=%d client=%s",
+	log_info("fencing notification | action=%s target=%s result=\"%s\" client=%s",
 		 e->action != NULL ? e->action : "?", e->target != NULL ? e->target : "?",
-		 e->result, e->client_origin != NULL ? e->client_origin : "?");
+		 pcmk_strerror(e->result), e->client_origin != NULL ? e->client_origin : "?");
 	look(owner, is_fenced ? e->target : NULL);
 }
 
@@ -286,7 +285,9 @@ static struct fencer_node *node_add(struct pacemaker *p, uint32_t nodeid, uint64
 			(void)g_array_remove_index_fast(p->fencer.nodes, i - 1);
 	}
 	if (p->fencer.nodes->len >= PACEMAKER_MAX_INCARNATIONS) {
-		log_error("too many nodes are watched | nodeid=%u", nodeid);
+		log_error("cannot watch for the fencing of a node: too many are being watched | "
+			  "nodeid=%u",
+			  nodeid);
 		return NULL;
 	}
 	(void)g_strlcpy(new.name, names_find(p, nodeid), sizeof(new.name));
@@ -354,8 +355,8 @@ static void on_requested(stonith_t *st, stonith_callback_data_t *data)
 				tell_fenced(r->p, n);
 			else if (n != NULL && n->is_requested && !n->is_told)
 				tell_failed(r->p, n,
-					    "the fencer reports success, but of an operation that "
-					    "may have begun before this life of the node");
+					    "the fencer reports success, but for an operation that "
+					    "may have begun before the node last started");
 		} else {
 			(void)g_snprintf(
 			    text, sizeof(text), "the fencer reports: %s%s", pcmk_strerror(data->rc),
@@ -426,7 +427,7 @@ static void node_fence(struct pacemaker *p, struct fencer_node *n)
 	if (n->is_told)
 		return;
 	if (p->is_losing) {
-		tell_failed(p, n, "Pacemaker's CIB cannot be read");
+		tell_failed(p, n, "cannot read the CIB");
 		return;
 	}
 	veto = vetoes_find(p, n->nodeid, n->is_in_ring);
@@ -442,7 +443,7 @@ static void node_fence(struct pacemaker *p, struct fencer_node *n)
 		tell_failed(p, n, pcmk_strerror(call_id));
 		return;
 	}
-	log_notice("fencing was asked for | node=%s(%u) action=%s timeout_s=%d", n->name, n->nodeid,
+	log_notice("fencing requested | node=%s(%u) action=%s timeout_s=%d", n->name, n->nodeid - 1,
 		   action, timeout_s);
 	n->is_requested = true;
 	n->is_request_new = n->watch.is_based;

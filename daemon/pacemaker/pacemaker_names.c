@@ -25,8 +25,7 @@ static void names_save(struct pacemaker *p)
 	int error = node_names_write(&p->names, dir);
 
 	if (error != 0)
-		log_warning("the names of the nodes cannot be kept over a restart: %s | folder=%s",
-			    strerror(-error), dir);
+		log_warning("cannot save the node names: %s | dir=%s", strerror(-error), dir);
 }
 
 void names_open(struct pacemaker *p)
@@ -35,8 +34,9 @@ void names_open(struct pacemaker *p)
 	int error = node_names_read(&p->names, dir);
 
 	if (error != 0)
-		log_warning("the names of nodes that have left are not known: %s/names: %s", dir,
-			    strerror(-error));
+		log_warning("cannot read the saved node names, so offline nodes may have none: "
+			    "%s/names: %s",
+			    dir, strerror(-error));
 	for (uint32_t i = 0; i < CIB_MAX_NODES; i++)
 		if (p->names.name[i] != NULL)
 			tell_name(p, i + 1, p->names.name[i]);

@@ -8,6 +8,8 @@
 
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
+#include <crm/common/results.h>
 #include "daemon/common/log.h"
 
 static gboolean take_too_long(gpointer arg)
@@ -45,7 +47,7 @@ bool program_run(struct program *r, char **argv, guint limit_ms)
 			   G_SPAWN_SEARCH_PATH | G_SPAWN_DO_NOT_REAP_CHILD |
 			       G_SPAWN_STDOUT_TO_DEV_NULL | G_SPAWN_STDERR_TO_DEV_NULL,
 			   end_with_parent, NULL, &r->pid, &error)) {
-		log_info("%s cannot be run: %s", argv[0], error->message);
+		log_info("cannot run %s: %s", argv[0], error->message);
 		g_error_free(error);
 		r->pid = 0;
 		return false;
@@ -53,4 +55,10 @@ bool program_run(struct program *r, char **argv, guint limit_ms)
 	(void)g_child_watch_add(r->pid, program_ended, r);
 	r->limit_timer = g_timeout_add(limit_ms, take_too_long, r);
 	return true;
+}
+
+const char *program_failure(int status)
+{
+	return WIFEXITED(status) ? crm_exit_str((crm_exit_t)WEXITSTATUS(status))
+				 : "killed, perhaps after a timeout";
 }

@@ -21,8 +21,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <crm/common/results.h>
 #include "daemon/common/log.h"
 
 #define REQUEST_LIMIT_MS 8000 /* the ctdb command waits for 10 s */
@@ -286,16 +284,16 @@ static void request_go_on(struct pacemaker *p)
 		topology_read(p);
 		if (r->is_last)
 			request_end(p, EBUSY,
-				    "all other nodes are being taken out of service, too");
+				    "all other nodes are already being taken out of service");
 		else
 			request_end(p, 0, "");
 		return;
 	}
 	argv = g_ptr_array_index(r->steps, r->step);
 	if (left_ms <= 0)
-		request_end(p, ETIMEDOUT, "Pacemaker takes too long");
+		request_end(p, ETIMEDOUT, "timeout waiting for Pacemaker");
 	else if (!program_run(&p->standby.program, argv, (guint)left_ms))
-		request_end(p, ENOENT, "Pacemaker's programs cannot be run");
+		request_end(p, ENOENT, "cannot run Pacemaker's tools");
 }
 
 static void step_ended(struct pacemaker *p, int status)
@@ -308,9 +306,7 @@ static void step_ended(struct pacemaker *p, int status)
 		r->step++;
 		request_go_on(p);
 	} else {
-		(void)g_snprintf(text, sizeof(text), "%s: %s", argv[0],
-				 WIFEXITED(status) ? crm_exit_str((crm_exit_t)WEXITSTATUS(status))
-						   : "killed, perhaps since it took too long");
+		(void)g_snprintf(text, sizeof(text), "%s: %s", argv[0], program_failure(status));
 		request_end(p, EIO, text);
 	}
 	request_begin(p);

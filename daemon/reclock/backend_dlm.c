@@ -35,7 +35,7 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	int rc;
 
 	if (dlm_kernel_version(&version[0], &version[1], &version[2]) != 0)
-		return backend_down(r, 0, "this node has no DLM: start dlm_controld before cotdb");
+		return backend_down(r, 0, "this node has no DLM; start dlm_controld before cotdb");
 	lockspace_name(r, name);
 	lockspace = dlm_open_lockspace(name);
 	if (lockspace != NULL)
@@ -43,7 +43,7 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	backend_note_read(r, noted, sizeof(noted));
 	rc = backend_note_write(r, name);
 	if (rc != 0)
-		return backend_fail(r, -rc, "run_dir cannot be written");
+		return backend_fail(r, -rc, "cannot write to run_dir");
 	lockspace = dlm_new_lockspace(name, 0600, DLM_LSFL_NEWEXCL);
 	rc = errno;
 	/* A process before this one was killed while it joined */
@@ -54,9 +54,10 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	/* This join has failed, but one that was noted before may still be waiting */
 	(void)backend_note_write(r, rc == EEXIST ? "" : noted);
 	if (rc != EEXIST)
-		return backend_down(r, rc, "cannot join lockspace %s (does dlm_controld run?)",
+		return backend_down(r, rc, "cannot join lockspace %s (is dlm_controld running?)",
 				    name);
-	return backend_fail(r, 0, "lockspace %s belongs to a filesystem: name another one", name);
+	return backend_fail(r, 0, "lockspace %s belongs to a file system; choose another name",
+			    name);
 }
 
 static int resource_lock(const struct reclock *r, uint32_t mode, uint32_t flags)
@@ -78,14 +79,14 @@ static enum core_reclock_result resource_take(struct reclock *r, bool is_probe)
 		return CORE_RECLOCK_HELD;
 	if (errno == EAGAIN)
 		return CORE_RECLOCK_REFUSED;
-	return backend_fail(r, errno, "the DLM does not take the request");
+	return backend_fail(r, errno, "the DLM refused the request");
 }
 
 /* A conversion to the mode that it has: fails if the lockspace is gone, and waits while the DLM recovers */
 static enum core_reclock_result resource_check(struct reclock *r)
 {
 	if (resource_lock(r, LKM_EXMODE, LKF_CONVERT) != 0)
-		return backend_fail(r, errno, "the DLM does not know the lock any more");
+		return backend_fail(r, errno, "the DLM no longer knows the lock");
 	return CORE_RECLOCK_HELD;
 }
 

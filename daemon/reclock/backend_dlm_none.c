@@ -5,7 +5,7 @@
 static enum core_reclock_result refuse(struct reclock *r, bool is_probe)
 {
 	(void)is_probe;
-	return backend_fail(r, 0, "this cotdb was built --without-dlm: use another kind of lock");
+	return backend_fail(r, 0, "this cotdb was built --without-dlm; use another kind of lock");
 }
 
 static void release(struct reclock *r)

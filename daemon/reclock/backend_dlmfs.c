@@ -48,7 +48,7 @@ static enum core_reclock_result dlmfs_take(struct reclock *r, bool is_probe)
 		return backend_down(r, 0, "no ocfs2_dlmfs is mounted above %.200s", path);
 	if (mkdir(path, 0700) != 0 && errno != EEXIST)
 		return backend_down(r, errno,
-				    "cannot join the domain (does o2cb's heartbeat run?)");
+				    "cannot join the domain (is o2cb's heartbeat running?)");
 	domain = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (domain >= 0)
 		lock =
@@ -58,7 +58,7 @@ static enum core_reclock_result dlmfs_take(struct reclock *r, bool is_probe)
 		return CORE_RECLOCK_HELD;
 	if (errno == ETXTBSY)
 		return CORE_RECLOCK_REFUSED;
-	return backend_fail(r, errno, "the lock cannot be opened");
+	return backend_fail(r, errno, "cannot open the lock");
 }
 
 static enum core_reclock_result dlmfs_check(struct reclock *r)
@@ -67,7 +67,7 @@ static enum core_reclock_result dlmfs_check(struct reclock *r)
 
 	if (fstat(lock, &held) != 0 || stat(r->spec.target, &named) != 0 ||
 	    held.st_dev != named.st_dev || held.st_ino != named.st_ino)
-		return backend_fail(r, 0, "the lock's dlmfs is not mounted any more");
+		return backend_fail(r, 0, "the lock's dlmfs is no longer mounted");
 	return CORE_RECLOCK_HELD;
 }
 

@@ -26,7 +26,7 @@ static enum core_reclock_result fcntl_take(struct reclock *r, bool is_probe)
 static enum core_reclock_result fcntl_check(struct reclock *r)
 {
 	if (byte_lock(r, false) != 0)
-		return backend_fail(r, errno, "the file is not locked by this node any more");
+		return backend_fail(r, errno, "this node no longer holds the lock on the file");
 	return lock_file_check(r);
 }
 

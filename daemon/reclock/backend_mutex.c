@@ -165,7 +165,8 @@ static void helper_log(char *text)
 	for (const char *line; (line = strtok_r(text, "\n", &rest)) != NULL; text = NULL) {
 		snprintf(helper.last_line, sizeof(helper.last_line), "%s", line);
 		if (helper.lines++ < LOG_LINES)
-			log_warning("the recovery lock's mutex helper reports | text=%.500s", line);
+			log_warning("output of the recovery lock's mutex helper | text=%.500s",
+				    line);
 	}
 }
 
@@ -227,19 +228,18 @@ static enum core_reclock_result helper_answer(struct reclock *r)
 	case '1':
 		return CORE_RECLOCK_REFUSED;
 	case '2':
-		return helper_failed(r, CORE_RECLOCK_TIMEOUT, "has timed out");
+		return helper_failed(r, CORE_RECLOCK_TIMEOUT, "timed out");
 	case SILENT:
-		return helper_failed(r, CORE_RECLOCK_TIMEOUT,
-				     "has not answered within lock_timeout");
+		return helper_failed(r, CORE_RECLOCK_TIMEOUT, "did not answer within lock_timeout");
 	case '3': /* it has no other way to report that its server is down */
-		return helper_failed(r, CORE_RECLOCK_DOWN, "has failed");
+		return helper_failed(r, CORE_RECLOCK_DOWN, "failed");
 	case ENDED:
 		if (helper_is_missing())
 			return helper_failed(r, CORE_RECLOCK_ERROR, "cannot be run");
-		return helper_failed(r, CORE_RECLOCK_DOWN, "has ended");
+		return helper_failed(r, CORE_RECLOCK_DOWN, "exited");
 	default:
 		return helper_failed(r, CORE_RECLOCK_ERROR,
-				     "writes something else than a status from 0 to 3");
+				     "wrote something other than a status from 0 to 3");
 	}
 }
 
@@ -254,7 +254,7 @@ static enum core_reclock_result mutex_take(struct reclock *r, bool is_probe)
 		return CORE_RECLOCK_REFUSED;
 	rc = helper_start(r);
 	if (rc != 0)
-		return backend_down(r, -rc, "the helper cannot be started");
+		return backend_down(r, -rc, "cannot start the helper");
 	result = helper_answer(r);
 	if (!is_probe) {
 		refusals = result == CORE_RECLOCK_REFUSED ? refusals + 1 : 0;
@@ -282,7 +282,7 @@ static enum core_reclock_result mutex_check(struct reclock *r)
 		return helper_failed(r, CORE_RECLOCK_ERROR, "was stopped by a signal");
 	if (status == SILENT || status == '0')
 		return CORE_RECLOCK_HELD;
-	return helper_failed(r, CORE_RECLOCK_ERROR, status == ENDED ? "has ended" : "has lost it");
+	return helper_failed(r, CORE_RECLOCK_ERROR, status == ENDED ? "exited" : "lost the lock");
 }
 
 /* One that hangs in the kernel is waited for, like a filesystem: no second one is started beside it */
@@ -292,8 +292,7 @@ static void mutex_release(struct reclock *r)
 		(void)kill(helper.pid, SIGTERM);
 		if (!helper_ends(r))
 			log_warning(
-			    "the recovery lock's mutex helper does not end, and is killed | "
-			    "pid=%d",
+			    "killing the recovery lock's mutex helper: it does not exit | pid=%d",
 			    (int)helper.pid);
 		(void)kill(-helper.pid, SIGKILL); /* with the guard, and a script's children */
 		(void)helper_poll(0);

@@ -84,15 +84,15 @@ enum core_reclock_result lock_file_take(struct reclock *r, bool is_shared,
 	struct stat st;
 
 	if (mount != NULL && !is_mount_point(mount))
-		return backend_fail(r, 0, "%.200s is not mounted any more", mount);
+		return backend_fail(r, 0, "%.200s is no longer mounted", mount);
 	file = file_open(r->spec.target);
 	if (file < 0)
-		return backend_fail(r, errno, "the file cannot be opened");
+		return backend_fail(r, errno, "cannot open the file");
 	if (fstat(file, &st) != 0)
-		return backend_fail(r, errno, "the file cannot be looked at");
+		return backend_fail(r, errno, "cannot stat the file");
 	r->id = id_of(&st);
 	if (!S_ISREG(st.st_mode))
-		return backend_fail(r, 0, "this is not a regular file");
+		return backend_fail(r, 0, "not a regular file");
 	if (st.st_size != 0) {
 		(void)backend_fail(r, 0, "the file is not empty");
 		return CORE_RECLOCK_NOT_EMPTY;
@@ -102,7 +102,7 @@ enum core_reclock_result lock_file_take(struct reclock *r, bool is_shared,
 		return lock_file_check(r);
 	if (errno == EAGAIN || errno == EACCES)
 		return CORE_RECLOCK_REFUSED;
-	return backend_fail(r, errno, "the file cannot be locked");
+	return backend_fail(r, errno, "cannot lock the file");
 }
 
 enum core_reclock_result lock_file_check(struct reclock *r)
@@ -110,11 +110,11 @@ enum core_reclock_result lock_file_check(struct reclock *r)
 	struct stat st, named;
 
 	if (fstat(file, &st) != 0)
-		return backend_fail(r, errno, "the locked file cannot be looked at");
+		return backend_fail(r, errno, "cannot stat the locked file");
 	if (stat(r->spec.target, &named) != 0)
-		return backend_fail(r, errno, "the locked file has no name any more");
+		return backend_fail(r, errno, "the locked file was removed or renamed");
 	if (named.st_dev != st.st_dev || named.st_ino != st.st_ino)
-		return backend_fail(r, 0, "another file has the name of the locked one");
+		return backend_fail(r, 0, "the locked file was replaced");
 	r->id = id_of(&st);
 	return CORE_RECLOCK_HELD;
 }

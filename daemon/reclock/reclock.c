@@ -26,11 +26,11 @@ static enum core_reclock_result keep_if_held(struct reclock *r, enum core_recloc
 {
 	r->is_held = result == CORE_RECLOCK_HELD;
 	if (r->is_held)
-		say(r, r->id.size == 0 ? "held" : "held, but the file is not empty any more");
+		say(r, r->id.size == 0 ? "held" : "held, but the file is no longer empty");
 	else
 		backends[r->spec.kind]->release(r);
 	if (result == CORE_RECLOCK_REFUSED)
-		say(r, "somebody else holds it");
+		say(r, "held by another process");
 	return result;
 }
 
@@ -54,7 +54,7 @@ enum core_reclock_result reclock_probe(struct reclock *r)
 	result = take(r, true);
 	if (result == CORE_RECLOCK_HELD) {
 		reclock_release(r);
-		say(r, "got it, and let it go");
+		say(r, "acquired and released");
 	}
 	return result;
 }

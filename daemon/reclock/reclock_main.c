@@ -18,6 +18,7 @@ static int request_answer(struct reclock *r, int type)
 {
 	static const char *const names[] = { "held",	  "refused", "error",
 					     "not-empty", "timeout", "down" };
+	static const char *const requests[] = { "acquire", "test", "check", "release" };
 	enum core_reclock_result result = CORE_RECLOCK_REFUSED;
 	uint64_t start = monotonic_us(), took;
 	uint8_t buf[IPC_MAX];
@@ -44,7 +45,8 @@ static int request_answer(struct reclock *r, int type)
 	if (type == IPC_LOCK_CHECK && result == CORE_RECLOCK_HELD)
 		level = LOG_DEBUG; /* once a second: not for the flight recorder */
 	log_at(took >= SLOW_US ? LOG_WARNING : level,
-	       "recovery lock: %s | request=%d result=%s took_us=%llu lock=%s", r->text, type,
+	       "recovery lock%s: %s | request=%s result=%s took_us=%llu lock=%s",
+	       took >= SLOW_US ? " is slow" : "", r->text, requests[type - IPC_LOCK_TRY],
 	       names[result], (unsigned long long)took, r->options->text[OPTION_recovery_lock]);
 	w = ipc_begin(buf, IPC_LOCK_RESULT);
 	writer_u32(&w, (uint32_t)result);
@@ -102,7 +104,7 @@ int main(int argc, char **argv)
 			continue;
 		}
 		if (type < 0 || cursor_end(&c) || request_answer(&r, type) != 0) {
-			log_error("the engine's channel is broken | type=%d", type);
+			log_error("exiting: cannot communicate with the engine");
 			rc = 1;
 			break;
 		}

@@ -108,12 +108,12 @@ int persist_read(const char *dir, struct persist *p, char *error, size_t error_s
 	if (rc == -ENOENT) {
 		rc = 0;
 	} else if (rc != 0) {
-		snprintf(error, error_size, "%s cannot be read: %s", path, strerror(-rc));
+		snprintf(error, error_size, "cannot read %s: %s", path, strerror(-rc));
 	} else if (text_parse(text, len, p) != 0) {
 		memset(p, 0, sizeof(*p));
 		snprintf(error, error_size,
-			 "%s is damaged; when no other node can have been active since, or all "
-			 "others are down, remove it",
+			 "%s is damaged; remove it if no other node can have been active since, or "
+			 "if all others are down",
 			 path);
 		rc = -EBADMSG;
 	}

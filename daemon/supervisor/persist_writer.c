@@ -108,9 +108,8 @@ enum persist_writer_end persist_writer_reaped(struct persist_writer *w, const ch
 	if (w->kills > 0 && w->kills < KILLS_MAX)
 		return PERSIST_WRITER_KILLED;
 	if (error != 0)
-		log_error("the last generation could not be written | folder=%s generation=%u "
-			  "error=%s",
-			  dir, w->generation, strerror(error));
+		log_error("cannot save the last generation | dir=%s generation=%u error=%s", dir,
+			  w->generation, strerror(error));
 	return PERSIST_WRITER_OVER;
 }
 

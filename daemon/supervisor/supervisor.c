@@ -73,8 +73,8 @@ static void op_retire(void *world, bool kill_holders)
 		size_t n = retire_waiting(s->retire, &name);
 
 		if (n > 0)
-			log_warning("clients hold locks in volatile databases | databases=%zu "
-				    "first=%s clients=%zu",
+			log_warning("cannot retire the volatile databases yet: clients hold locks "
+				    "in them | databases=%zu first=%s clients=%zu",
 				    n, name, s->engine.clients_n);
 		rc = retire_kill_holders(s->retire, s->engine.clients, s->engine.clients_n);
 	}
@@ -141,8 +141,7 @@ static void supervisor_persist(struct supervisor *s)
 
 	if (rc == 0)
 		return;
-	log_error("the last generation could not be written | folder=%s error=%s", dir,
-		  strerror(-rc));
+	log_error("cannot save the last generation | dir=%s error=%s", dir, strerror(-rc));
 	persist_is_over(s);
 }
 
@@ -227,7 +226,7 @@ static void timer_arm(struct supervisor *s)
 	s->timer = 0;
 	if (at != SUPERVISOR_NEVER &&
 	    loop_timer_add(s->loop, (at > now ? at - now : 0), s, supervisor_timer, &s->timer) != 0)
-		fatal(REASON_RESTART_LIMIT, "no timer can be made");
+		fatal(REASON_RESTART_LIMIT, "cannot set a timer");
 }
 
 static bool exit_is_due(const struct supervisor *s)
@@ -237,8 +236,8 @@ static bool exit_is_due(const struct supervisor *s)
 	if (group_is_quiet(s) && past_is_written(&s->past) && !supervisor_lingers(s))
 		return true;
 	if (monotonic_ms() >= exit_deadline_ms(s)) {
-		log_warning("corosync did not deliver what was announced, or the disk did not "
-			    "write, in time");
+		log_warning("timeout while exiting: corosync has not delivered the last messages, "
+			    "or the state is not on disk yet");
 		return true;
 	}
 	return false;
@@ -249,8 +248,8 @@ static void pause_log(struct supervisor *s)
 	uint64_t paused_ms = monotonic_pauses.skipped_ms - s->skipped_ms;
 
 	if (paused_ms >= PAUSE_LOG_MS)
-		log_warning("the supervisor stood still; that time counts for no time-out | "
-			    "paused_ms=%llu",
+		log_warning("the supervisor was paused; that time does not count towards timeouts "
+			    "| paused_ms=%llu",
 			    (unsigned long long)paused_ms);
 	s->skipped_ms += paused_ms;
 }
@@ -308,7 +307,7 @@ static int32_t on_stop(int32_t sig, void *data)
 {
 	struct supervisor *s = data;
 
-	log_notice("a stop was asked for by signal | signal=%d", sig);
+	log_notice("stop requested by a signal | signal=\"%s\"", strsignal(sig));
 	supervise_stop(s->machine);
 	supervisor_after_event(s);
 	return 0;
@@ -321,7 +320,7 @@ static int32_t on_hangup(int32_t sig, void *data)
 	(void)sig;
 	(void)data;
 	if (rc != 0)
-		log_error("the log file cannot be opened again | error=%s", strerror(-rc));
+		log_error("cannot reopen the log file | error=%s", strerror(-rc));
 	return 0;
 }
 
@@ -352,7 +351,7 @@ int supervisor_begin(struct supervisor *s, struct start_error *e)
 	s->machine = supervise_new(&config, &supervisor_ops, s);
 	if (s->loop == NULL || s->machine == NULL || signals_watch(s) != 0 ||
 	    supervisor_socket_watch(s) != 0 || group_watch(s) != 0 || shutdown_watch(s) != 0) {
-		snprintf(e->text, sizeof(e->text), "out of memory or descriptors");
+		snprintf(e->text, sizeof(e->text), "out of memory or file descriptors");
 		s->exit_begin_ms = monotonic_ms();
 		group_leave(s, true);
 		return e->why = REASON_RESTART_LIMIT;
@@ -368,8 +367,8 @@ int supervisor_run(struct supervisor *s)
 	const struct reason_row *row;
 	char path[4200];
 
-	log_notice("cotdbd %s is started | node=%s(%u) pnn=%u pid=%d", PACKAGE_VERSION,
-		   s->node_name, s->nodeid, s->pnn, (int)getpid());
+	log_notice("cotdbd %s started | node=%s(%u) nodeid=%u pid=%d", PACKAGE_VERSION,
+		   s->node_name, s->pnn, s->nodeid, (int)getpid());
 	monotonic_skip_pauses();
 	supervise_start(s->machine);
 	supervisor_after_event(s);
@@ -378,9 +377,10 @@ int supervisor_run(struct supervisor *s)
 
 	row = reason_row(s->exit_reason);
 	if (s->exit_reason == REASON_NONE)
-		log_notice("cotdbd ends: stopped");
+		log_notice("cotdbd exiting: stopped");
 	else
-		log_error("cotdbd ends: %s | reason=%s code=%d", row->text, row->name, row->ocf);
+		log_error("cotdbd exiting: %s | reason=%s exit_code=%d", row->text, row->name,
+			  row->ocf);
 	engine_kill(s);
 	retire_free(s->retire);
 	persist_writer_close(&s->writer);

@@ -44,7 +44,7 @@ static void channel_close(struct supervisor *s)
 /* An engine that does not keep to the rules of the channel is as good as dead */
 static void engine_condemn(struct supervisor *s, const char *why)
 {
-	log_error("the engine is killed: %s | pid=%d", why, (int)s->engine.pid);
+	log_error("killing the engine: %s | pid=%d", why, (int)s->engine.pid);
 	channel_close(s);
 	engine_kill(s);
 }
@@ -59,7 +59,7 @@ static void engine_send(struct supervisor *s, const struct writer *w)
 	if (rc == -EPIPE || rc == -ECONNRESET)
 		return; /* its end is noticed otherwise */
 	if (rc != 0)
-		engine_condemn(s, "it does not read what its supervisor tells it");
+		engine_condemn(s, "it does not read its supervisor's messages");
 }
 
 void engine_tell_resolved(struct supervisor *s, struct resolved r)
@@ -198,10 +198,9 @@ static void clients_forget_oldest(struct supervisor_engine *en)
 {
 	size_t gone = en->clients_size / 16;
 
-	log_warning(
-	    "too many processes were clients, and the first ones are forgotten: a lock that "
-	    "one of them keeps would end in fencing | clients=%zu forgotten=%zu",
-	    en->clients_n, gone);
+	log_warning("too many client processes to track: if one of the oldest holds a lock when "
+		    "the engine exits, this node is fenced | clients=%zu forgotten=%zu",
+		    en->clients_n, gone);
 	en->clients_n -= gone;
 	memmove(en->clients, en->clients + gone, en->clients_n * sizeof(*en->clients));
 }
@@ -292,7 +291,7 @@ void engine_drain(struct supervisor *s)
 			return;
 		}
 		if (type < 0 || engine_packet(s, type, &c) != 0)
-			engine_condemn(s, "it sent a packet that makes no sense");
+			engine_condemn(s, "it sent a malformed message");
 	}
 }
 
@@ -376,15 +375,15 @@ void engine_launch(struct supervisor *s)
 	if (rc == 0)
 		rc = loop_add(s->loop, en->fd, POLLIN, s, engine_readable);
 	if (rc != 0) {
-		log_error("the engine cannot be started | path=%s error=%s", s->engine_path,
+		log_error("cannot start the engine | path=%s error=%s", s->engine_path,
 			  strerror(-rc));
 		if (en->pid != 0)
-			engine_condemn(s, "it cannot be listened to");
+			engine_condemn(s, "cannot watch its socket");
 		else
 			s->is_engine_ended = true;
 		return;
 	}
-	log_notice("the engine is started | pid=%d boot_id=%016llx", (int)en->pid,
+	log_notice("starting the engine | pid=%d boot_id=%016llx", (int)en->pid,
 		   (unsigned long long)boot_id);
 	engine_tell_all(s);
 }
@@ -416,10 +415,10 @@ bool engine_reaped(struct supervisor *s, pid_t pid, int status)
 	engine_drain(s); /* its last words */
 	channel_close(s);
 	if (WIFSIGNALED(status))
-		log_warning("the engine ended by a signal | pid=%d signal=%d said=%s", (int)pid,
+		log_warning("engine killed by a signal | pid=%d signal=%d last_reason=%s", (int)pid,
 			    WTERMSIG(status), reason_row(en->last)->name);
 	else
-		log_notice("the engine ended | pid=%d code=%d said=%s%s%s", (int)pid,
+		log_notice("engine exited | pid=%d exit_code=%d last_reason=%s%s%s", (int)pid,
 			   WEXITSTATUS(status), reason_row(en->last)->name,
 			   en->last_text[0] != '\0' ? " text=" : "", en->last_text);
 	engine_kill(s);

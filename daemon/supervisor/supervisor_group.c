@@ -67,17 +67,18 @@ static void group_deliver(cpg_handle_t handle, const struct cpg_name *group, uin
 	if (!node_pnn(nodeid, &pnn) || message_decode(cursor_of(msg, len), &m, &rest) != 0 ||
 	    !pnn_equal(m.inc.pnn, pnn) ||
 	    (m.type == GROUP_ROSTER && roster_message(&s->past.roster, pnn, rest) != 0)) {
-		log_warning("a message of another supervisor makes no sense and is ignored | "
-			    "nodeid=%u bytes=%zu",
-			    nodeid, len);
+		log_warning(
+		    "ignoring a malformed message from another supervisor | nodeid=%u bytes=%zu",
+		    nodeid, len);
 		return;
 	}
 	if (m.type == GROUP_LEFT || m.type == GROUP_REVOKED) {
 		const struct resolved r = { .inc = m.inc, .is_left = m.type == GROUP_LEFT };
 
-		log_notice(
-		    "the databases of an engine are retired | nodeid=%u boot_id=%016llx as=%s",
-		    nodeid, (unsigned long long)m.inc.boot_id, r.is_left ? "left" : "revoked");
+		log_notice("a node's engine has exited and its volatile databases are retired: no "
+			   "fencing is needed | nodeid=%u boot_id=%016llx as=%s",
+			   nodeid, (unsigned long long)m.inc.boot_id,
+			   r.is_left ? "left" : "revoked");
 		(void)past_resolved(&s->past, r, monotonic_ms());
 		engine_tell_resolved(s, r);
 	}
@@ -92,7 +93,7 @@ static void group_tell_members(struct supervisor *s)
 	for (size_t i = 0; i < m->n && n < CORE_MAX_NODES; i++)
 		if (!m->is_ghost[i])
 			n += node_pnn(m->address[i].nodeid, &pnn[n]);
-	log_info("the group of the supervisors has changed | members=%zu", n);
+	log_info("CPG membership of the supervisors changed | members=%zu", n);
 	roster_group(&s->past.roster, pnn, n);
 }
 
@@ -178,7 +179,7 @@ int group_join(struct supervisor *s, uint64_t begin_ms, struct start_error *e)
 	if (is_connected)
 		cpg_finalize(s->group.handle);
 	s->group.fd = -1;
-	snprintf(e->text, sizeof(e->text), "the CPG group %s could not be joined: %s", GROUP_NAME,
+	snprintf(e->text, sizeof(e->text), "cannot join the CPG group %s: %s", GROUP_NAME,
 		 cs_strerror(err));
 	return e->why = REASON_NO_COROSYNC;
 }
@@ -187,7 +188,8 @@ static void group_lost(struct supervisor *s)
 {
 	if (s->group.fd < 0)
 		return;
-	log_error("corosync is gone; the engine is stopped and its databases are retired");
+	log_error(
+	    "lost the connection to corosync: stopping the engine and retiring its databases");
 	loop_del(s->loop, s->group.fd);
 	cpg_finalize(s->group.handle);
 	s->group.fd = -1;
@@ -243,7 +245,7 @@ void group_retry(struct supervisor *s)
 		if (err == CS_ERR_TRY_AGAIN)
 			break;
 		if (err != CS_OK)
-			log_error("corosync did not take a message of the supervisor | error=%s",
+			log_error("cannot send a supervisor's message through corosync | error=%s",
 				  cs_strerror(err));
 		done++;
 	}
@@ -259,7 +261,8 @@ static void group_queue(struct supervisor *s, const struct group_message *m)
 	if (g->fd < 0)
 		return;
 	if (g->outbox_n == SUPERVISOR_OUTBOX_MAX) {
-		log_error("corosync takes no messages; one is lost | type=%u", m->type);
+		log_error("send queue full: dropped a supervisor's message, because corosync "
+			  "accepts none");
 		return;
 	}
 	g->outbox[g->outbox_n++] = *m;
@@ -310,8 +313,7 @@ void group_leave(struct supervisor *s, bool is_clean)
 	       monotonic_ms() < s->exit_begin_ms + GROUP_SYNC_MS)
 		pause_ms(GROUP_RETRY_MS);
 	if (err != CS_OK)
-		log_warning("corosync does not take that the group is left | error=%s",
-			    cs_strerror(err));
+		log_warning("cannot leave the CPG group | error=%s", cs_strerror(err));
 	cpg_finalize(s->group.handle);
 	s->group.fd = -1;
 }

@@ -36,7 +36,7 @@ static _Noreturn void parent_wait(int fd, pid_t child)
 	if (fd_read(fd, &e, sizeof(e)) == (ssize_t)sizeof(e))
 		exit(e.why == REASON_NONE ? 0 : refusal_print(&e));
 	(void)waitpid(child, &status, 0);
-	fprintf(stderr, "cotdbd: it ended without a word while starting\n");
+	fprintf(stderr, "cotdbd: exited during its start without giving a reason\n");
 	exit(1);
 }
 
@@ -67,12 +67,11 @@ static int start_tell(const struct start_error *e, int ready_fd)
 	const struct reason_row *row = reason_row(e->why);
 
 	if (e->why != REASON_NONE)
-		log_error("cotdbd does not start: %s: %s | reason=%s", row->text, e->text,
-			  row->name);
+		log_error("cannot start cotdbd: %s: %s | reason=%s", row->text, e->text, row->name);
 	if (ready_fd < 0)
 		return e->why == REASON_NONE ? 0 : refusal_print(e);
 	if (write(ready_fd, e, sizeof(*e)) != (ssize_t)sizeof(*e))
-		log_warning("who started cotdbd did not wait for it");
+		log_warning("cannot report the start: the process that started cotdbd has exited");
 	close(ready_fd);
 	return e->why == REASON_NONE ? 0 : row->ocf != 0 ? row->ocf : 1;
 }
@@ -89,7 +88,7 @@ static int usage(void)
 	       "  --version\n        print the version\n"
 	       "%s\n"
 	       "Exit status: 0 when started (in the foreground: stopped cleanly), else the OCF\n"
-	       "code of the reason, which is told in one sentence.\n",
+	       "code of the reason, which is printed as one sentence.\n",
 	       help);
 	return 0;
 }

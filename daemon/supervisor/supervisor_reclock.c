@@ -42,12 +42,12 @@ static void leave_warn(const struct supervisor *s, const char *error)
 
 	(void)reclock_spec_parse(s->options.text[OPTION_recovery_lock], &spec);
 	if (spec.kind == RECLOCK_DLM)
-		log_warning("this node may still be in the lockspace of the recovery lock; if "
-			    "dlm_controld does not stop, run `dlm_tool leave %.*s` here | error=%s",
+		log_warning("cannot leave the recovery lock's lockspace; if dlm_controld does not "
+			    "stop, run `dlm_tool leave %.*s` on this node | error=%s",
 			    (int)strcspn(spec.target, "/"), spec.target, error);
 	else
-		log_warning("this node may still hold the recovery lock; if no other node gets it, "
-			    "run `rm %s` here | error=%s",
+		log_warning("cannot release the recovery lock; if no other node gets it, run `rm "
+			    "%s` on this node | error=%s",
 			    spec.target, error);
 }
 
@@ -73,7 +73,7 @@ void reclock_leave_progress(struct supervisor *s)
 	if (l->pid > 0 && !has_child(P_PID, l->pid)) {
 		l->deadline_ms = 0;
 	} else if (l->pid < 0 || monotonic_ms() >= l->deadline_ms) {
-		leave_warn(s, l->pid < 0 ? strerror(-l->pid) : "no answer in time");
+		leave_warn(s, l->pid < 0 ? strerror(-l->pid) : "timeout");
 		if (l->pid > 0) /* it must not go on beside the next engine */
 			(void)kill(l->pid, SIGKILL);
 		l->deadline_ms = 0;

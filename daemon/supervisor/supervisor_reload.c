@@ -28,7 +28,7 @@ static void changes_log(const struct options *now, const struct options *next)
 {
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++)
 		if (strcmp(now->text[i], next->text[i]) != 0)
-			log_notice("an option is reloaded | option=%s value='%s' was='%s'",
+			log_notice("option reloaded | option=%s value='%s' was='%s'",
 				   option_table[i].name, next->text[i], now->text[i]);
 }
 
@@ -49,7 +49,7 @@ int supervisor_reload(struct supervisor *s, const char *lines, struct start_erro
 	struct options next;
 
 	if (next_check(s, lines, &next, e) != REASON_NONE) {
-		log_error("a reload is refused, and the old options stay: %s", e->text);
+		log_error("reload refused, keeping the old options: %s", e->text);
 		return e->why;
 	}
 	changes_log(&s->options, &next);

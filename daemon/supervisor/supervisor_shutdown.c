@@ -47,15 +47,15 @@ static void shutdown_begin(struct supervisor *s)
 	uint32_t timeout_ms = shutdown_timeout_ms();
 	uint32_t within_ms = timeout_ms - timeout_ms / 10; /* the rest is for leaving the group */
 
-	log_notice("corosync shuts down: the daemon stops first | within_ms=%u", within_ms);
+	log_notice("corosync is shutting down: stopping cotdb first | within_ms=%u", within_ms);
 	s->shutdown.deadline_ms = monotonic_ms() + within_ms;
 	supervise_stop_within(s->machine, within_ms);
 }
 
 static void shutdown_refuse(struct supervisor *s)
 {
-	log_warning("a shutdown of corosync is refused while cotdb runs: stop cotdb first, or use "
-		    "`corosync-cfgtool -H --force`");
+	log_warning("refused a shutdown of corosync while cotdb is running; stop cotdb first, or "
+		    "use `corosync-cfgtool -H --force`");
 	(void)corosync_cfg_replyto_shutdown(s->shutdown.handle, COROSYNC_CFG_SHUTDOWN_FLAG_NO);
 }
 
@@ -94,7 +94,8 @@ int shutdown_track(struct supervisor *s, uint64_t begin_ms, struct start_error *
 		err = corosync_cfg_fd_get(d->handle, &d->fd);
 	if (err == CS_OK)
 		return REASON_NONE;
-	snprintf(e->text, sizeof(e->text), "its shutdown cannot be tracked: %s", cs_strerror(err));
+	snprintf(e->text, sizeof(e->text), "cannot register for its shutdown notifications: %s",
+		 cs_strerror(err));
 	return e->why = REASON_NO_COROSYNC;
 }
 

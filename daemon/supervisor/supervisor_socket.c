@@ -123,8 +123,7 @@ static void client_answer(struct supervisor *s, struct supervisor_client *c, con
 		add_text(o, "refusal", refusal);
 	text = json_object_to_json_string_ext(o, JSON_C_TO_STRING_SPACED);
 	if (send(c->fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
-		log_info("an answer on the supervisor's socket was lost | error=%s",
-			 strerror(errno));
+		log_info("cannot answer on the supervisor's socket | error=%s", strerror(errno));
 	json_object_put(o);
 	c->wants = WANTS_NOTHING;
 }
@@ -172,7 +171,7 @@ static int client_request(struct supervisor *s, struct supervisor_client *c, con
 
 		client_answer(s, c, why != REASON_NONE ? e.text : NULL);
 	} else if (strcmp(request, "stop") == 0) {
-		log_notice("a stop was asked for on the supervisor's socket");
+		log_notice("stop requested on the supervisor's socket");
 		c->wants = WANTS_END;
 		supervise_stop(s->machine);
 	} else {
@@ -219,7 +218,8 @@ static int32_t supervisor_socket_readable(int32_t fd, int32_t revents, void *dat
 	if (s->clients_n == SOCKET_CLIENTS_MAX ||
 	    getsockopt(client, SOL_SOCKET, SO_PEERCRED, &cred, &len) != 0 || cred.uid != 0 ||
 	    loop_add(s->loop, client, POLLIN, s, client_readable) != 0) {
-		log_warning("a client of the supervisor's socket is refused | pid=%d uid=%u",
+		log_warning("refused a client of the supervisor's socket: not root, or too many "
+			    "clients | pid=%d uid=%u",
 			    (int)cred.pid, (unsigned int)cred.uid);
 		close(client);
 		return 0;
@@ -247,7 +247,7 @@ int supervisor_socket_open(struct supervisor *s, struct start_error *e)
 	umask(mask);
 	if (rc == 0)
 		return REASON_NONE;
-	snprintf(e->text, sizeof(e->text), "the supervisor's socket in %s cannot be made: %s",
+	snprintf(e->text, sizeof(e->text), "cannot create the supervisor's socket in %s: %s",
 		 s->options.text[OPTION_run_dir], strerror(-rc));
 	return e->why = rc == -ENOSPC || rc == -EDQUOT ? REASON_NO_SPACE : REASON_NO_FOLDER;
 }

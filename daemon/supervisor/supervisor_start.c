@@ -72,7 +72,7 @@ static int service_addresses_check(const char *list, struct start_error *e)
 		return REASON_NONE;
 	text_end(word);
 	return refuse(e, REASON_BAD_OPTION,
-		      "option --service_addresses: '%s' has to be a numeric IPv4 or IPv6 address, "
+		      "option --service_addresses: '%s' must be a numeric IPv4 or IPv6 address, "
 		      "without a netmask",
 		      word);
 }
@@ -82,29 +82,30 @@ int start_options_check(const struct options *o, struct start_error *e)
 	const struct sockaddr_un sun = { 0 };
 
 	if (log_level_by_name(o->text[OPTION_log_level]) < 0)
-		return refuse(e, REASON_BAD_OPTION,
-			      "option --log_level: '%s' has to be error, warning, notice, info, "
-			      "debug or trace",
-			      o->text[OPTION_log_level]);
+		return refuse(
+		    e, REASON_BAD_OPTION,
+		    "option --log_level: '%s' must be error, warning, notice, info, debug or trace",
+		    o->text[OPTION_log_level]);
 	if (*o->text[OPTION_address] != '\0' && !is_address(o->text[OPTION_address]))
 		return refuse(e, REASON_BAD_OPTION,
-			      "option --address: '%s' has to be a numeric IPv4 or IPv6 address",
+			      "option --address: '%s' must be a numeric IPv4 or IPv6 address",
 			      o->text[OPTION_address]);
 	if (strcmp(o->text[OPTION_transport], "tcp") != 0 &&
 	    strcmp(o->text[OPTION_transport], "cpg") != 0)
-		return refuse(e, REASON_BAD_OPTION, "option --transport: '%s' has to be tcp or cpg",
+		return refuse(e, REASON_BAD_OPTION, "option --transport: '%s' must be tcp or cpg",
 			      o->text[OPTION_transport]);
 	if (strlen(o->text[OPTION_socket]) >= sizeof(sun.sun_path) ||
 	    strlen(o->text[OPTION_run_dir]) + 20 >= sizeof(sun.sun_path))
 		return refuse(e, REASON_BAD_OPTION,
-			      "options --socket and --run_dir: a socket's path has less than %zu "
-			      "characters",
+			      "options --socket and --run_dir: a socket's path must be shorter "
+			      "than %zu characters",
 			      sizeof(sun.sun_path));
 	if (strcmp(o->text[OPTION_volatile_dir], o->text[OPTION_persistent_dir]) == 0)
-		return refuse(e, REASON_BAD_OPTION,
-			      "options --volatile_dir and --persistent_dir have to be two folders");
+		return refuse(
+		    e, REASON_BAD_OPTION,
+		    "options --volatile_dir and --persistent_dir must be different directories");
 	if (o->number[OPTION_workers] == 0 || o->number[OPTION_workers] > 64)
-		return refuse(e, REASON_BAD_OPTION, "option --workers has to be from 1 to 64");
+		return refuse(e, REASON_BAD_OPTION, "option --workers must be from 1 to 64");
 	return service_addresses_check(o->text[OPTION_service_addresses], e);
 }
 
@@ -126,7 +127,7 @@ int start_folders_make(const struct options *o, struct start_error *e)
 
 		if (rc != 0)
 			return refuse(e, write_reason(-rc),
-				      "option --%s: the folder %s cannot be made or used: %s",
+				      "option --%s: cannot create or use the directory %s: %s",
 				      option_table[folders[i].id].name, path, strerror(-rc));
 	}
 	return REASON_NONE;
@@ -143,12 +144,12 @@ int start_run_lock(struct supervisor *s, struct start_error *e)
 	snprintf(path, sizeof(path), "%s/" SUPERVISOR_RUN_FILE, s->options.text[OPTION_run_dir]);
 	s->run_lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0644);
 	if (s->run_lock_fd < 0)
-		return refuse(e, write_reason(errno), "the run file %s cannot be opened: %s", path,
+		return refuse(e, write_reason(errno), "cannot open the run file %s: %s", path,
 			      strerror(errno));
 	if (fcntl(s->run_lock_fd, F_SETLK, &lock) != 0) {
 		if (errno != EAGAIN && errno != EACCES)
-			return refuse(e, REASON_NO_FOLDER, "the run file %s cannot be locked: %s",
-				      path, strerror(errno));
+			return refuse(e, REASON_NO_FOLDER, "cannot lock the run file %s: %s", path,
+				      strerror(errno));
 		if (fcntl(s->run_lock_fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
 			lock.l_pid = 0;
 		return refuse(e, REASON_RUNNING_ALREADY, "process %d has the run file %s locked",
@@ -156,7 +157,7 @@ int start_run_lock(struct supervisor *s, struct start_error *e)
 	}
 	len = snprintf(pid, sizeof(pid), "%d\n", (int)getpid());
 	if (ftruncate(s->run_lock_fd, 0) != 0 || pwrite(s->run_lock_fd, pid, (size_t)len, 0) != len)
-		return refuse(e, write_reason(errno), "the run file %s cannot be written: %s", path,
+		return refuse(e, write_reason(errno), "cannot write the run file %s: %s", path,
 			      strerror(errno));
 	return REASON_NONE;
 }
@@ -169,8 +170,7 @@ void start_pid_file(const struct supervisor *s)
 	snprintf(path, sizeof(path), "%s/" PID_NAME, s->options.text[OPTION_run_dir]);
 	f = fopen(path, "we");
 	if (f == NULL || fprintf(f, "%d\n", (int)getpid()) < 0)
-		log_warning("the pid file cannot be written | file=%s error=%s", path,
-			    strerror(errno));
+		log_warning("cannot write the pid file | file=%s error=%s", path, strerror(errno));
 	if (f != NULL)
 		fclose(f);
 }
@@ -190,7 +190,7 @@ int start_world_check(struct supervisor *s, struct start_error *e)
 	if (access(s->engine_path, X_OK) != 0)
 		return refuse(e, REASON_NOT_INSTALLED, "%s: %s", s->engine_path, strerror(errno));
 	if (socket_path_is_busy(socket_path))
-		return refuse(e, REASON_SOCKET_BUSY, "something listens on %s", socket_path);
+		return refuse(e, REASON_SOCKET_BUSY, "another process listens on %s", socket_path);
 	if (statvfs(dir, &fs) != 0)
 		return refuse(e, REASON_NO_SPACE, "%s: %s", dir, strerror(errno));
 	if ((uint64_t)fs.f_bavail * fs.f_frsize < VOLATILE_MIN_BYTES)
@@ -259,7 +259,8 @@ int start_corosync(struct supervisor *s, struct start_error *e)
 		err = map_read(s);
 	while (group_pause_for_retry(begin_ms, err));
 	if (err != CS_OK)
-		return refuse(e, REASON_NO_COROSYNC, "its configuration map: %s", cs_strerror(err));
+		return refuse(e, REASON_NO_COROSYNC, "cannot read its configuration (cmap): %s",
+			      cs_strerror(err));
 	if (s->nodeid == 0 || s->nodeid > CORE_MAX_NODES)
 		return refuse(e, REASON_NODEID_TOO_HIGH, "the nodeid of this node is %u",
 			      s->nodeid);
@@ -277,13 +278,12 @@ static void priority_raise(void)
 	FILE *f;
 
 	if (setpriority(PRIO_PROCESS, 0, PRIORITY_NICE) != 0)
-		log_info("the priority cannot be raised | error=%s", strerror(errno));
+		log_info("cannot raise the priority | error=%s", strerror(errno));
 	f = getsid(0) == getpid() ? fopen("/proc/self/autogroup", "we") : NULL;
 	if (f == NULL)
 		return;
 	if (fprintf(f, "%d\n", PRIORITY_NICE) < 0 || fflush(f) != 0)
-		log_info("the priority of the session cannot be raised | error=%s",
-			 strerror(errno));
+		log_info("cannot raise the session's priority | error=%s", strerror(errno));
 	(void)fclose(f);
 }
 
@@ -295,10 +295,11 @@ void start_protect(void)
 	int rc = oom_score_set("-1000");
 
 	if (rc != 0)
-		log_info("no protection from the OOM killer | error=%s", strerror(-rc));
+		log_info("cannot protect the daemon from the OOM killer | error=%s", strerror(-rc));
 	if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
-		log_info("memory cannot be locked | error=%s", strerror(errno));
+		log_info("cannot lock memory | error=%s", strerror(errno));
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
-		log_warning("orphans cannot be adopted | error=%s", strerror(errno));
+		log_warning("cannot become the subreaper of the engine's helpers | error=%s",
+			    strerror(errno));
 	priority_raise();
 }

@@ -101,8 +101,8 @@ void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *l
 		return;
 	rc = wal_begin(tdb, log_at);
 	if (rc != 0 && rc != -EEXIST)
-		log_warning("a database cannot get a log, so its commits take longer | file=%s "
-			    "error=%s",
+		log_warning("cannot create a write-ahead log: commits to this database are slower "
+			    "| file=%s error=%s",
 			    tdb_name(tdb), strerror(-rc));
 }
 
@@ -143,8 +143,8 @@ int worker_apply(struct tdb_context *tdb, const struct core_change *change, uint
 		if (rc == 0)
 			return 0;
 		/* One that libtdb refuses must not stay in the log, where each recovery would fail at it */
-		log_warning("a commit cannot be stored through the log, and is tried without | "
-			    "file=%s error=%s",
+		log_warning("cannot store a commit through the write-ahead log; trying without it "
+			    "| file=%s error=%s",
 			    tdb_name(tdb), strerror(-rc));
 	}
 	*log_at = 0;

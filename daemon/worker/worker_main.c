@@ -124,7 +124,7 @@ static int work_lock(struct worker *wk, const struct work *work, struct worker_f
 	rc = tdb_chainlock(f->tdb, locked_key(wk));
 	be_first(false);
 	if (rc != 0)
-		return answer_failed(work, "the chain lock cannot be taken", tdb_errno(f->tdb));
+		return answer_failed(work, "cannot take the chain lock", tdb_errno(f->tdb));
 	wk->locked = f;
 	return answer(IPC_WORK_LOCKED, work->cookie, NULL);
 }
@@ -132,7 +132,7 @@ static int work_lock(struct worker *wk, const struct work *work, struct worker_f
 static int work_freeze(const struct work *work, struct worker_file *f)
 {
 	if (!f->is_frozen && tdb_lockall(f->tdb) != 0)
-		return answer_failed(work, "the database cannot be frozen", tdb_errno(f->tdb));
+		return answer_failed(work, "cannot freeze the database", tdb_errno(f->tdb));
 	f->is_frozen = true;
 	return answer(IPC_WORK_LOCKED, work->cookie, NULL);
 }
@@ -144,7 +144,7 @@ static int work_sweep(const struct work *work, struct worker_file *f)
 	if (rc == -EPIPE || rc == -ECONNRESET)
 		return rc;
 	if (rc != 0)
-		return answer_failed(work, "the records cannot be read", -rc);
+		return answer_failed(work, "cannot read the records", -rc);
 	return answer(IPC_WORK_SWEPT, work->cookie, NULL);
 }
 
@@ -158,7 +158,7 @@ static int work_read(const struct work *work, struct worker_file *f)
 	if (rc == -EPIPE || rc == -ECONNRESET)
 		return rc;
 	if (rc != 0)
-		return answer_failed(work, "the records cannot be read", -rc);
+		return answer_failed(work, "cannot read the records", -rc);
 	writer_u64(&w, work->cookie);
 	writer_u32(&w, result.next_chain);
 	writer_u32(&w, result.is_incomplete);
@@ -262,7 +262,7 @@ static int work_do_now(struct worker *wk, const struct work *work)
 		return 0;
 	}
 	if (wk->locked != NULL) /* one chain at a time: two could wait for each other */
-		return answer_failed(work, "the worker holds a chain lock", EBUSY);
+		return answer_failed(work, "the worker already holds a chain lock", EBUSY);
 	if (work->type == IPC_WORK_SPOOL)
 		return answer_done(work,
 				   worker_spool(work->path, work->write.position,
@@ -272,7 +272,7 @@ static int work_do_now(struct worker *wk, const struct work *work)
 		return work_write(work, NULL);
 	rc = worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f);
 	if (rc != 0)
-		return answer_failed(work, "the database cannot be opened", -rc);
+		return answer_failed(work, "cannot open the database", -rc);
 	switch (work->type) {
 	case IPC_WORK_LOCK:
 		return work_lock(wk, work, f);
@@ -413,7 +413,7 @@ int main(int argc, char **argv)
 		if (type < 0 || work_decode(type, &c, &work) != 0 ||
 		    (work_has_data(work.type) && work_receive(&work) != 0) ||
 		    work_do(&wk, &work) != 0) {
-			log_error("the engine's channel is broken | type=%d", type);
+			log_error("exiting: cannot communicate with the engine");
 			rc = 1;
 			break;
 		}

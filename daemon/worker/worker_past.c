@@ -21,8 +21,7 @@ int worker_note(struct tdb_context *tdb, const char *path, const struct history_
 	if (next->generation == 0) /* not cotdb's own, and without a past */
 		return state_folder_sync(path);
 	if (rc == -EBADMSG)
-		log_warning("the note of a database's past is damaged, and written anew | file=%s",
-			    path);
+		log_warning("rewriting the damaged history file of a database | file=%s", path);
 	else if (rc != 0)
 		return rc;
 	return history_advance(&note, now.generation, now.tag, next)
@@ -109,15 +108,13 @@ int worker_keep(struct tdb_context *tdb, struct slice records)
 		rc = aside_keep(tdb_fd(tdb), path, ASIDE_REPLACED, aside);
 	tdb_unlockall_read(tdb);
 	if (rc != 0)
-		log_error(
-		    "a database is not replaced by another node's, because no copy of it can be "
-		    "kept | db=%s file=%s error=%s",
-		    db, path, strerror(-rc));
+		log_error("cannot save this node's version of a database, so another node's does "
+			  "not replace it | db=%s file=%s error=%s",
+			  db, path, strerror(-rc));
 	else if (is_needed)
-		log_warning(
-		    "a database is replaced by another node's, which does not have all that "
-		    "this one had. A copy is kept, and comes back by: cotdb db restore %s "
-		    "| db=%s file=%s",
-		    aside, db, aside);
+		log_warning("replacing a database with another node's version, which lacks changes "
+			    "that this one has. This one is saved; to get it back: cotdb db "
+			    "restore %s | db=%s file=%s",
+			    aside, db, aside);
 	return rc;
 }

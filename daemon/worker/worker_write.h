@@ -9,8 +9,7 @@
 /* As ipc.h has it */
 struct worker_write {
 	const char *path;
-	struct tdb_context
-	    *tdb; /* NULL: the file is damaged. A new one is made beside it. */
+	struct tdb_context *tdb; /* NULL: the file is damaged. A new one is made beside it. */
 	int tdb_flags;
 	uint32_t new_chains; /* of that one */
 	struct core_change change;

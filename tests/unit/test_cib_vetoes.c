@@ -145,7 +145,7 @@ static void test_text(void **state)
 	(void)state;
 	veto_text(veto_find(VETO_BIT(VETO_NODE_MAINTENANCE), false), "fs%s", false, text,
 		  sizeof(text));
-	assert_string_equal(text, "fs%s is not fenced: the node is in maintenance; to go on: "
+	assert_string_equal(text, "fs%s is not fenced: the node is in maintenance; to continue: "
 				  "crm node ready fs%s, or if it is off: cotdb confirm-off fs%s");
 	for (unsigned int i = 0; i < VETO_COUNT; i++) { /* a gate's text has room for each */
 		veto_text(veto_find(VETO_BIT(i), true), "fileserver-12.example.org", false, text,

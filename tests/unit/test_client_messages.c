@@ -277,7 +277,7 @@ static void test_service(void **state)
 	memcpy(&number, a.message.data.p, 4);
 	assert_int_equal(number, -1);
 	assert_int_equal(peer_receive_for(p, &a, SILENCE_MS), -1);
-	assert_true(status_says(p, "\"ipreallocate\",\"text\":\"this node knows no leader"));
+	assert_true(status_says(p, "\"ipreallocate\",\"text\":\"this node does not know a leader"));
 	for (int i = 0; i < 10000; i++)
 		ask_service(p, CTDB_SRVID_MEM_DUMP, 16);
 	expect_well();

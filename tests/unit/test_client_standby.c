@@ -107,11 +107,11 @@ static void test_refused(void **state)
 	(void)state;
 	peer_command(p, WORLD_CTDB_MOVES);
 	expect_refused(p, 0, BAN, &(struct ban){ 1, 60 }, 8, "malformed ban");
-	expect_refused(p, 77, CTDB_CONTROL_STOP_NODE, NULL, 0, "one node");
+	expect_refused(p, 77, CTDB_CONTROL_STOP_NODE, NULL, 0, "a single node");
 	assert_int_equal(move(p, 1, CTDB_CONTROL_STOP_NODE, 0), 0);
 	assert_int_equal(move(p, 2, CTDB_CONTROL_STOP_NODE, 0), 0);
-	expect_refused(p, 0, CTDB_CONTROL_STOP_NODE, NULL, 0, "no other node is active");
-	expect_refused(p, 0, BAN, &(struct ban){ 0, 60 }, 8, "no other node is active");
+	expect_refused(p, 0, CTDB_CONTROL_STOP_NODE, NULL, 0, "the last active node");
+	expect_refused(p, 0, BAN, &(struct ban){ 0, 60 }, 8, "the last active node");
 	peer_close(p);
 }
 

@@ -349,8 +349,8 @@ static void test_lost_database(void **state)
 	assert_false(status_says(p, "IS NOT SERVED"));
 	peer_command(p, WORLD_LOST);
 	assert_true(
-	    status_says(p, "p.tdb IS NOT SERVED: its file is damaged on all nodes that are here "));
-	assert_true(status_says(p, ". What is wrong with this node's: it was made so\""));
+	    status_says(p, "p.tdb IS NOT SERVED: its replica is damaged on all active nodes "));
+	assert_true(status_says(p, ". The damage on this node: it was made so\""));
 	peer_close(p);
 }
 
@@ -407,8 +407,8 @@ static void test_refused(void **state)
 	expect_refused(p, 0, CTDB_CONTROL_RELOAD_PUBLIC_IPS, NULL, 0, "Pacemaker");
 	expect_refused(p, 0, CTDB_CONTROL_IPREALLOCATED, NULL, 0, "Pacemaker");
 	expect_refused(p, 0, CTDB_CONTROL_RELOAD_NODES_FILE, NULL, 0, "corosync");
-	expect_refused(p, 0, CTDB_CONTROL_SET_LMASTERROLE, &zero, 4, "every node");
-	expect_refused(p, 1, CTDB_CONTROL_SET_RECMASTERROLE, &zero, 4, "every node");
+	expect_refused(p, 0, CTDB_CONTROL_SET_LMASTERROLE, &zero, 4, "every active node");
+	expect_refused(p, 1, CTDB_CONTROL_SET_RECMASTERROLE, &zero, 4, "every active node");
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_SET_LMASTERROLE, &one, 4, &a), 0);
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_SET_RECMODE, &zero, 4, &a), 0);
 	expect_refused(p, 0, CTDB_CONTROL_CHECK_SRVIDS, data, 8, "no longer");
@@ -431,7 +431,7 @@ static void test_refusals_in_status(void **state)
 	for (int i = 0; i < 3; i++)
 		expect_refused(p, 0, CTDB_CONTROL_RELOAD_NODES_FILE, NULL, 0, "corosync");
 	assert_true(status_says(p, "\"refused\":[{\"control\":\"RELOAD_NODES_FILE\",\"command\":"
-				   "\"reloadnodes\",\"text\":\"the nodes are"));
+				   "\"reloadnodes\",\"text\":\"the nodes come"));
 	assert_true(status_says(p, "\"times\":3,\"pnn\":0,\"client_pnn\":0,"));
 	/* By another node; and without an answer */
 	expect_refused(p, 1, CTDB_CONTROL_SET_DB_STICKY, &id, 4, "0x00000007");

@@ -87,8 +87,8 @@ static void test_addresses(void **state)
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GET_IFACES, NULL, 0, &a), 0);
 	assert_int_equal(answer_number(&a), 1);
 	expect_refused(p, 0, CTDB_CONTROL_RELEASE_IP, ip, 32, "move p_ip");
-	expect_refused(p, 0, COTDB_CONTROL_ADDRESSES, "", 0, "no client");
-	expect_refused(p, 1, COTDB_CONTROL_ADDRESSES, "", 0, "no client");
+	expect_refused(p, 0, COTDB_CONTROL_ADDRESSES, "", 0, "not for clients");
+	expect_refused(p, 1, COTDB_CONTROL_ADDRESSES, "", 0, "not for clients");
 	assert_true(status_says(p, "\"addresses\":[{\"address\":\"" WORLD_ADDRESS
 				   "\",\"resource\":\"p_ip\",\"node\":{\"pnn\":1"));
 	peer_command(p, WORLD_ADDRESS_GONE);
@@ -114,20 +114,20 @@ static void test_tickles_refused(void **state)
 	assert_int_equal(ctdb_address_parse(&t.src, "192.0.2.77", 1000), 0);
 	assert_int_equal(ctdb_address_parse(&t.dst, "192.0.2.1", 445), 0);
 	ctdb_connection_encode(&w, &t);
-	expect_refused(p, 0, CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, none, 56, "of one family");
+	expect_refused(p, 0, CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, none, 56, "of the same family");
 	expect_refused(p, 0, CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, data, 56,
-		       "192.0.2.1 is no address that moves");
+		       "192.0.2.1 is not a public address");
 	expect_refused(p, 1, CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, data, 56,
-		       "192.0.2.1 is no address that moves");
+		       "192.0.2.1 is not a public address");
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_TCP_REMOVE, none, 56, &a), 0);
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_TCP_REMOVE, data, 56, &a), 0);
 	w = writer_of(data, sizeof(data));
 	info.address = t.dst;
 	ctdb_addr_info_encode(&w, &info);
 	expect_refused(p, 0, CTDB_CONTROL_SEND_GRATUITOUS_ARP, data, w.len,
-		       "192.0.2.1 cannot be announced on lo: it is not there");
-	expect_refused(p, 0, COTDB_CONTROL_CONNECTIONS, none, 14, "no client does");
-	expect_refused(p, 1, COTDB_CONTROL_CONNECTIONS, none, 14, "no client does");
+		       "cannot announce 192.0.2.1 on lo: the interface does not");
+	expect_refused(p, 0, COTDB_CONTROL_CONNECTIONS, none, 14, "not for clients");
+	expect_refused(p, 1, COTDB_CONTROL_CONNECTIONS, none, 14, "not for clients");
 	peer_close(p);
 }
 

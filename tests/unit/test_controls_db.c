@@ -216,9 +216,9 @@ static void test_detach(void **state)
 	peer_set_tunable(p, "AllowClientDBAttach", 0);
 	expect_refused(p, 0, CTDB_CONTROL_DB_DETACH, &no_db, 4, "no database");
 	expect_refused(p, 0, CTDB_CONTROL_DB_DETACH, &persistent, 4, "not volatile");
-	expect_refused(p, 1, CTDB_CONTROL_DB_DETACH, &db_id, 4, "their own node");
-	expect_refused(p, 0, CTDB_CONTROL_DB_DETACH, &db_id, 4, "node1(0) says no: a client has");
-	expect_refused(p, 0, CTDB_CONTROL_DB_ATTACH, "a.tdb", 6, "switched off");
+	expect_refused(p, 1, CTDB_CONTROL_DB_DETACH, &db_id, 4, "its own node");
+	expect_refused(p, 0, CTDB_CONTROL_DB_DETACH, &db_id, 4, "refused by node1(0): process ");
+	expect_refused(p, 0, CTDB_CONTROL_DB_ATTACH, "a.tdb", 6, "disabled");
 	peer_close(q);
 	expect_well();
 	expect_refused(p, 0, CTDB_CONTROL_DB_DETACH, &other, 4, "process 4711");

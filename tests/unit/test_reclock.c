@@ -291,16 +291,16 @@ static void each_answer_of_a_helper_has_its_result(void **state)
 		const char *script, *text;
 		enum core_reclock_result result;
 	} rows[] = {
-		{ "echo 0; sleep 60", "got it", CORE_RECLOCK_HELD },
-		{ "trap '' TERM; printf 0; sleep 60", "got it", CORE_RECLOCK_HELD },
-		{ "printf 1", "somebody else", CORE_RECLOCK_REFUSED },
-		{ "printf 1; sleep 60", "somebody else", CORE_RECLOCK_REFUSED },
+		{ "echo 0; sleep 60", "acquired", CORE_RECLOCK_HELD },
+		{ "trap '' TERM; printf 0; sleep 60", "acquired", CORE_RECLOCK_HELD },
+		{ "printf 1", "another process", CORE_RECLOCK_REFUSED },
+		{ "printf 1; sleep 60", "another process", CORE_RECLOCK_REFUSED },
 		{ "printf 2", "timed out", CORE_RECLOCK_TIMEOUT },
 		{ "yes >&2", "lock_timeout", CORE_RECLOCK_TIMEOUT },
 		{ "echo \"$#:$1:$2\" >&2; printf 3", "failed: 2:one:$two", CORE_RECLOCK_DOWN },
-		{ "printf 'a\\33\\377' >&2", "ended: a??", CORE_RECLOCK_DOWN },
+		{ "printf 'a\\33\\377' >&2", "exited: a??", CORE_RECLOCK_DOWN },
 		{ "/nonexistent", "cannot be run", CORE_RECLOCK_ERROR },
-		{ "yes", "something else", CORE_RECLOCK_ERROR },
+		{ "yes", "something other", CORE_RECLOCK_ERROR },
 	};
 
 	(void)state;

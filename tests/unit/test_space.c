@@ -158,7 +158,7 @@ static void text_tells_what(void **state)
 	assert_string_equal(text, "0.0 MiB are free in /x (volatile_dir), 16.0 MiB are needed");
 	s.free_bytes = 100 * MIB;
 	space_text(&s, text, sizeof(text));
-	assert_string_equal(text, "100 more files can be made in /x (volatile_dir), 32 are needed");
+	assert_string_equal(text, "100 inodes are free in /x (volatile_dir), 32 are needed");
 }
 
 int main(void)

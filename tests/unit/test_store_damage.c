@@ -83,37 +83,37 @@ static void test_damaged(void **state)
 	(void)state;
 	assert_int_equal(fstat(tdb_fd(tdb), &st), 0);
 	assert_int_not_equal(free_piece, 0);
-	expect_damage(tdb, head, (uint32_t)st.st_size, "a list leads out of the file");
-	expect_damage(tdb, head, UINT32_MAX - 3, "a list leads out of the file");
-	expect_damage(tdb, head, record + 1, "a list leads out of the file");
-	expect_damage(tdb, head, 4, "a list leads out of the file");
+	expect_damage(tdb, head, (uint32_t)st.st_size, "a list points outside the file");
+	expect_damage(tdb, head, UINT32_MAX - 3, "a list points outside the file");
+	expect_damage(tdb, head, record + 1, "a list points outside the file");
+	expect_damage(tdb, head, 4, "a list points outside the file");
 	expect_damage(tdb, head, record + 4, ""); /* what is there decides what is seen */
 	expect_damage(tdb, head, 0, NULL);
 	expect_damage(tdb, record + PIECE_NEXT, 0, NULL);
 	expect_damage(tdb, FREE_HEAD, 0, NULL);
 	expect_damage(tdb, 36, 1, NULL); /* one chain of all */
-	expect_damage(tdb, head, free_piece, "a hash chain has a piece that is no record");
-	expect_damage(tdb, other, record, "a record is in another key's hash chain");
-	expect_damage(tdb, second + PIECE_NEXT, record, "a list comes by at a place twice");
-	expect_damage(tdb, free_piece + PIECE_NEXT, free_piece, "a list comes by at a place twice");
-	expect_damage(tdb, FREE_HEAD, record, "the free list has a piece that is not free");
-	expect_damage(tdb, record + PIECE_LEN, UINT32_MAX, "a piece is longer than the file");
+	expect_damage(tdb, head, free_piece, "a hash chain has a block that is not a record");
+	expect_damage(tdb, other, record, "a record is in the wrong hash chain");
+	expect_damage(tdb, second + PIECE_NEXT, record, "a list reaches a block twice");
+	expect_damage(tdb, free_piece + PIECE_NEXT, free_piece, "a list reaches a block twice");
+	expect_damage(tdb, FREE_HEAD, record, "the free list has a block that is not free");
+	expect_damage(tdb, record + PIECE_LEN, UINT32_MAX, "a block is longer than the file");
 	expect_damage(tdb, record + PIECE_LEN, get(tdb, record + PIECE_LEN) + 4,
-		      "two pieces overlap");
-	expect_damage(tdb, record + PIECE_KEY_LEN, 70000, "a record is longer than its place");
-	expect_damage(tdb, record + PIECE_KEY_LEN, UINT32_MAX, "a record is longer than its place");
+		      "two blocks overlap");
+	expect_damage(tdb, record + PIECE_KEY_LEN, 70000, "a record is longer than its block");
+	expect_damage(tdb, record + PIECE_KEY_LEN, UINT32_MAX, "a record is longer than its block");
 	expect_damage(tdb, record + PIECE_HASH, get(tdb, record + PIECE_HASH) + HASH_SIZE,
-		      "a record's key is not the one that its hash is of");
+		      "a record's hash does not match its key");
 	expect_damage(tdb, record + PIECE_HASH, get(tdb, record + PIECE_HASH) + 1,
-		      "a record is in another key's hash chain");
-	expect_damage(tdb, record + PIECE_MAGIC, 0, "a hash chain has a piece that is no record");
-	expect_damage(tdb, record + PIECE_KEY, 0,
-		      "a record's key is not the one that its hash is of");
+		      "a record is in the wrong hash chain");
+	expect_damage(tdb, record + PIECE_MAGIC, 0,
+		      "a hash chain has a block that is not a record");
+	expect_damage(tdb, record + PIECE_KEY, 0, "a record's hash does not match its key");
 	expect_damage(tdb, free_piece + 24 + get(tdb, free_piece + PIECE_LEN) - 4, 0, NULL);
 	expect_damage(tdb, record + PIECE_LEN, get(tdb, record + PIECE_LEN) + 1,
-		      "a piece's length is not aligned");
-	expect_damage(tdb, 44, (uint32_t)st.st_size, "a list leads out of the file");
-	expect_damage(tdb, 32, 0, "the header is not that of a TDB");
+		      "a block's length is not aligned");
+	expect_damage(tdb, 44, (uint32_t)st.st_size, "a list points outside the file");
+	expect_damage(tdb, 32, 0, "the header is not a TDB header");
 	expect_damage(tdb, 36, UINT32_MAX, "the file is shorter than its hash table");
 	expect_damage(tdb, 36, 0, "the file is shorter than its hash table");
 	put(tdb, 64, UINT32_MAX);

@@ -163,7 +163,7 @@ static void a_damaged_log_or_checkpoint_is_damage(void **state)
 		shell("printf garbage | dd of=%s%s conv=notrunc status=none", path_of(w),
 		      suffix[i]);
 		assert_true(opened(w).is_damaged);
-		assert_non_null(strstr(store_db_damage(&w->engine, P), "its log"));
+		assert_non_null(strstr(store_db_damage(&w->engine, P), "its write-ahead log"));
 		assert_int_equal(replace(w, slice_of("", 0)), 0);
 		assert_false(opened(w).is_damaged);
 		assert_int_equal(files_like(w, "*.damaged-*", NULL, 0), 3);

@@ -61,6 +61,12 @@ static size_t packet_length(uint32_t i)
 	return CORE_PACKET_HEADER + (i * 37) % 900;
 }
 
+const char *core_node_name(const struct core *c, struct pnn pnn)
+{
+	(void)c, (void)pnn;
+	return "";
+}
+
 int core_peer_input(struct core *c, struct pnn pnn, struct slice packet)
 {
 	uint32_t len, number;

@@ -77,7 +77,8 @@ static void address_left(struct engine *e, const struct book_address *a)
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(&a->ip, text);
-	log_notice("an address has left this node | address=%s resource=%s", text, resource_of(a));
+	log_notice("public address removed from this node | address=%s resource=%s", text,
+		   resource_of(a));
 	connections_address_left(e, &a->ip);
 	clients_tell_address(e, CTDB_SRVID_RELEASE_IP, &a->ip);
 }
@@ -87,8 +88,8 @@ static void address_came(struct engine *e, const struct book_address *a)
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(&a->ip, text);
-	log_notice("this node has an address that moves | address=%s interface=%s resource=%s",
-		   text, interface_of(&e->addresses->book, CLAIM_HAS, a), resource_of(a));
+	log_notice("public address added to this node | address=%s interface=%s resource=%s", text,
+		   interface_of(&e->addresses->book, CLAIM_HAS, a), resource_of(a));
 	connections_address_came(e, &a->ip, a->here);
 	clients_tell_address(e, CTDB_SRVID_TAKE_IP, &a->ip);
 }
@@ -99,10 +100,10 @@ static void address_moved(const struct engine *e, const struct book_address *a)
 
 	ctdb_address_text(&a->ip, text);
 	if (a->pnn == CORE_UNKNOWN_PNN)
-		log_info("no node has an address now | address=%s", text);
+		log_info("public address is on no node | address=%s", text);
 	else if (a->pnn != e->pnn)
-		log_info("another node has an address now | address=%s node=%s(%u)", text,
-			 core_node_name(e->core, pnn_of(a->pnn)), a->pnn);
+		log_info("public address is now on another node | address=%s node=%s", text,
+			 engine_node(e, a->pnn).text);
 }
 
 /* ---- other nodes ---- */
@@ -175,12 +176,13 @@ static void bar_log(const struct address_book *b, struct book_address *a)
 	a->link.was_barred = a->link.is_barred;
 	ctdb_address_text(&a->ip, text);
 	if (a->link.is_barred)
-		log_warning(
-		    "no link for an address on this node | address=%s interface=%s resource=%s",
-		    text, interface_of(b, CLAIM_NO_LINK, a), resource_of(a));
+		log_warning("link down: this node cannot host a public address | address=%s "
+			    "interface=%s resource=%s",
+			    text, interface_of(b, CLAIM_NO_LINK, a), resource_of(a));
 	else
-		log_notice("the link for an address is back | address=%s resource=%s", text,
-			   resource_of(a));
+		log_notice(
+		    "link up: this node can host a public address again | address=%s resource=%s",
+		    text, resource_of(a));
 }
 
 static void links_settle(struct engine *e)
@@ -231,13 +233,12 @@ static void secondaries_keep(struct address_book *b)
 		last = a;
 		rc = kernel_promote_secondaries(a->here);
 		if (rc > 0)
-			log_notice(
-			    "promote_secondaries is turned on, so that an address that leaves "
-			    "takes no other along | interface=%s",
-			    interface_of(b, CLAIM_HAS, a));
+			log_notice("enabled promote_secondaries, so that removing one address does "
+				   "not remove others | interface=%s",
+				   interface_of(b, CLAIM_HAS, a));
 		if (rc < 0 && a->promote_error == 0)
-			log_warning("promote_secondaries cannot be turned on, so an address that "
-				    "leaves may take others along | interface=%s error=%s",
+			log_warning("cannot enable promote_secondaries: removing one address may "
+				    "remove others; set it with sysctl | interface=%s error=%s",
 				    interface_of(b, CLAIM_HAS, a), strerror(-rc));
 		a->promote_error = rc < 0 ? -rc : 0;
 	}
@@ -309,10 +310,9 @@ static void rival_second(const struct engine *e, struct book_address *a)
 		a->rival_seconds = 0;
 	else if (++a->rival_seconds == RIVAL_SECONDS) {
 		ctdb_address_text(&a->ip, text);
-		log_warning("two nodes have the same address; the one that got it last counts | "
-			    "address=%s node=%s(%u) other=%s(%u)",
-			    text, core_node_name(e->core, pnn_of(a->pnn)), a->pnn,
-			    core_node_name(e->core, pnn_of(a->rival)), a->rival);
+		log_warning("duplicate public address: two nodes have it; assuming the node that "
+			    "got it last | address=%s node=%s other=%s",
+			    text, engine_node(e, a->pnn).text, engine_node(e, a->rival).text);
 	}
 }
 
@@ -361,7 +361,7 @@ void addresses_from_cib(struct engine *e, const struct cib_address *list, size_t
 	s->cib = copy;
 	s->cibs = n;
 	if (list_renew(s) != 0)
-		log_error("no memory for the list of addresses that move");
+		log_error("out of memory for the list of public addresses");
 	addresses_settle(e);
 }
 
@@ -385,7 +385,7 @@ void addresses_option_changed(struct engine *e)
 {
 	e->addresses->options = 0;
 	if (option_read(e->addresses, e->options->text[OPTION_service_addresses]) != 0)
-		log_error("no memory for the list of addresses that move");
+		log_error("out of memory for the list of public addresses");
 	addresses_settle(e);
 }
 
@@ -403,8 +403,8 @@ int addresses_open(struct engine *e)
 		return rc;
 	rc = kernel_watch_open(e->loop, &s->book, look_again, e, &s->watch);
 	if (rc != 0)
-		log_error("this node does not know its addresses, so clients are not sent when one "
-			  "moves | error=%s",
+		log_error("cannot watch this node's addresses: clients are not made to reconnect "
+			  "when a public address moves | error=%s",
 			  strerror(-rc));
 	return 0;
 }

@@ -116,11 +116,9 @@ struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct 
 
 	if (x == NULL) {
 		if (!t->is_full)
-			log_warning(
-			    "there are more connections of clients than are kept: others get no "
-			    "tickle "
-			    "when their address moves, and notice by themselves | connections=%zu",
-			    t->n);
+			log_warning("connection table full: further clients get no tickle ACK when "
+				    "their address moves, and reconnect later | connections=%zu",
+				    t->n);
 		t->is_full = true;
 		return NULL;
 	}

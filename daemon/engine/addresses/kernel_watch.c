@@ -150,7 +150,7 @@ static int watch_ready(int fd, int revents, void *data)
 		return 0;
 	}
 	log_at(rc == -ENOBUFS || rc == -EINTR ? LOG_INFO : LOG_WARNING,
-	       "changes of this node's addresses were missed: they are listed anew | error=%s",
+	       "missed changes of this node's addresses: listing them again | error=%s",
 	       strerror(-rc));
 	watch_end(w);
 	/* A list that has failed may fail again, so it waits for the next second */
@@ -164,8 +164,7 @@ void kernel_watch_second(struct kernel_watch *w)
 	int rc = w != NULL && w->fd < 0 ? watch_begin(w) : 0;
 
 	if (rc != 0)
-		log_warning("the kernel cannot be asked for this node's addresses | error=%s",
-			    strerror(-rc));
+		log_warning("cannot list this node's addresses | error=%s", strerror(-rc));
 }
 
 int kernel_watch_open(struct loop *l, struct address_book *b, loop_due changed, void *data,

@@ -92,9 +92,8 @@ static int socket_open(struct tickle *t, int family, int kind, int protocol)
 
 	if (fd < 0 && !t->has_told) {
 		t->has_told = true;
-		log_error("clients of an address that has moved are not tickled, and notice it "
-			  "late: no raw "
-			  "socket | error=%s",
+		log_error("cannot open a raw socket for tickle ACKs: clients reconnect late after "
+			  "their address has moved | error=%s",
 			  strerror(errno));
 	}
 	return fd;
@@ -127,7 +126,7 @@ static int tickle_socket(struct tickle *t, const struct ctdb_address *ip, const 
 	socklen_t len = address_of(&from, ip, interface);
 
 	if (fd >= 0 && bind(fd, (struct sockaddr *)&from, len) < 0)
-		log_info("an address that has come cannot be used yet | error=%s", strerror(errno));
+		log_info("cannot send from a new public address yet | error=%s", strerror(errno));
 	return fd;
 }
 
@@ -145,7 +144,7 @@ static void packet_send(int fd, int index, uint16_t protocol, const uint8_t to[P
 
 	memcpy(ll.sll_addr, to, PACKET_MAC);
 	if (sendto(fd, p, len, MSG_DONTWAIT, (struct sockaddr *)&ll, sizeof(ll)) < 0)
-		log_debug("an address was not announced | error=%s", strerror(errno));
+		log_debug("cannot announce a public address | error=%s", strerror(errno));
 }
 
 /* Its place in the network: nothing on an interface that has no ARP, as lo; and nothing on InfiniBand, whose ARP has
@@ -243,9 +242,9 @@ static void job_done(struct job *job)
 
 	ctdb_address_text(&ip, text);
 	if (job->failed > 0)
-		log_warning(
-		    "clients could not be tickled | address=%s clients=%zu packets_failed=%zu",
-		    text, job->n, job->failed);
+		log_warning("cannot send all tickle ACKs: some clients reconnect late | address=%s "
+			    "clients=%zu packets_failed=%zu",
+			    text, job->n, job->failed);
 	job_free(t, job);
 	t->done(t->data, &ip);
 }
@@ -331,9 +330,8 @@ void tickle_begin(struct tickle *t, const struct ctdb_address *ip, const char *i
 	t->jobs = job;
 	ctdb_address_text(ip, text);
 	if (n > 0)
-		log_notice("an address is here: the clients of the node that had it are made to "
-			   "connect again "
-			   "| address=%s clients=%zu",
+		log_notice("sending tickle ACKs, so that the clients of a public address reconnect "
+			   "to this node | address=%s clients=%zu",
 			   text, n);
 	/* the first turn is now: each millisecond counts */
 	if (loop_timer_add(t->engine->loop, (uint64_t)job_turn(job), job, job_go_on, &job->timer) !=

@@ -51,7 +51,7 @@ static void helper_restart_later(struct helper *h)
 		h->backoff_ms = 0;
 	if (loop_timer_add(h->engine->loop, h->backoff_ms, h, helper_restart, &h->restart_timer) !=
 	    0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for a helper");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer that restarts a helper");
 	h->is_restart_armed = true;
 	h->backoff_ms = h->backoff_ms == 0 ? HELPER_BACKOFF_MIN_MS : h->backoff_ms * 2;
 	if (h->backoff_ms > HELPER_BACKOFF_MAX_MS)
@@ -72,8 +72,8 @@ void helper_start(struct helper *h)
 void helper_ended(struct helper *h)
 {
 	h->is_connected = false;
-	log_warning("a helper has ended and is started again | program=%s pid=%d restarts=%u",
-		    h->program, (int)h->channel.pid, h->restarts);
+	log_warning("helper exited; restarting it | program=%s pid=%d restarts=%u", h->program,
+		    (int)h->channel.pid, h->restarts);
 	helper_restart_later(h);
 }
 
@@ -110,7 +110,7 @@ static void supervisor_send(struct engine *e, const struct writer *w)
 		return;
 	rc = channel_send(&e->helpers->supervisor, w);
 	if (rc != 0 && !e->is_stopping)
-		engine_stop(e, REASON_ENGINE_RESTARTING, "the supervisor takes no packets");
+		engine_stop(e, REASON_ENGINE_RESTARTING, "cannot send to the supervisor");
 }
 
 static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
@@ -121,7 +121,7 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 
 	switch (type) {
 	case IPC_STOP:
-		engine_leave(e, REASON_STOPPING, "asked to stop");
+		engine_leave(e, REASON_STOPPING, "stop requested");
 		return;
 	case IPC_OPTIONS:
 		helpers_options_packet(e, c);
@@ -153,12 +153,13 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 	default:
 		break;
 	}
-	log_error("packet of the supervisor is not understood | type=%d", (int)type);
+	log_error("ignoring an unknown or malformed message from the supervisor | message_type=%d",
+		  (int)type);
 }
 
 static void supervisor_ended(struct channel *ch)
 {
-	engine_stop(ch->engine, REASON_STOPPING, "the supervisor has ended");
+	engine_stop(ch->engine, REASON_STOPPING, "the supervisor has exited");
 }
 
 static const struct channel_events supervisor_events = {
@@ -210,7 +211,7 @@ static void supervisor_heartbeat(void *data)
 	reclock_watch(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
 			   &e->helpers->heartbeat_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for the heartbeat");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the heartbeat timer");
 	e->helpers->is_heartbeat_armed = true;
 }
 

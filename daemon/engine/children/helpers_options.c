@@ -14,8 +14,9 @@ static void helper_tell(struct helper *h, const struct writer *w)
 	    h->is_configured && channel_is_open(&h->channel) ? channel_send(&h->channel, w) : 0;
 
 	if (rc != 0)
-		log_warning("a helper keeps its old options | program=%s error=%s", h->program,
-			    strerror(-rc));
+		log_warning("cannot send the reloaded options to a helper; it keeps the old ones | "
+			    "program=%s error=%s",
+			    h->program, strerror(-rc));
 }
 
 void helpers_options_packet(struct engine *e, struct cursor *c)

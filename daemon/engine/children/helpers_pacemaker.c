@@ -16,7 +16,7 @@
 #include "daemon/common/log.h"
 
 enum { PACEMAKER_QUEUE = 8192 };
-#define HELPER_ENDED "the process that talks to Pacemaker has ended"
+#define HELPER_ENDED "the helper cotdb-pacemaker has exited"
 
 static struct pacemaker *pacemaker_of(struct engine *e)
 {
@@ -30,7 +30,7 @@ static void pacemaker_send(struct engine *e, const struct writer *w)
 	/* Without a channel: it is sent when the helper has been started again */
 	if (p->helper.is_configured && channel_is_open(&p->helper.channel) &&
 	    channel_send(&p->helper.channel, w) != 0)
-		log_warning("the Pacemaker helper takes no packets");
+		log_warning("cannot send to the helper cotdb-pacemaker");
 }
 
 static void pacemaker_tell_node(struct engine *e, enum ipc_type type, struct incarnation inc)
@@ -62,7 +62,7 @@ static void pacemaker_tell_nodes(struct engine *e)
 		writer_text(&w, nodes[i].name);
 	}
 	if (w.failed)
-		log_error("corosync's nodelist is too long for the check against the CIB");
+		log_error("cannot check corosync's nodelist against the CIB: the list is too long");
 	else
 		pacemaker_send(e, &w);
 }
@@ -274,7 +274,7 @@ static int pacemaker_addresses(struct engine *e, struct cursor *c)
 		return 1;
 	list = calloc((size_t)n + 1, sizeof(*list));
 	if (list == NULL) {
-		log_error("no memory for the addresses that move with smbd");
+		log_error("out of memory for the list of public addresses");
 		return 0;
 	}
 	for (uint32_t i = 0; i < n && !failed; i++)
@@ -300,7 +300,7 @@ static int pacemaker_up(struct helper *h, struct cursor *c)
 	if (cursor_u32(c, &is_connected) || cursor_text(c, h->text, sizeof(h->text)))
 		return 1;
 	if (h->is_connected != (is_connected != 0))
-		log_notice("Pacemaker %s: %s", is_connected ? "answers" : "does not answer",
+		log_notice("%s Pacemaker: %s", is_connected ? "connected to" : "no connection to",
 			   h->text);
 	h->is_connected = is_connected != 0;
 	core_fencer(h->engine->core, h->is_connected);
@@ -350,7 +350,9 @@ static void pacemaker_packet(struct channel *ch, enum ipc_type type, struct curs
 		break;
 	}
 	if (failed)
-		log_error("packet of the Pacemaker helper is not understood | type=%d", (int)type);
+		log_error("ignoring an unknown or malformed message from cotdb-pacemaker | "
+			  "message_type=%d",
+			  (int)type);
 }
 
 static void pacemaker_ended(struct channel *ch)

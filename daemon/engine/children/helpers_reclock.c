@@ -31,13 +31,12 @@ static void reclock_forget(struct reclock *r)
 	if (r->test.is_pending)
 		r->test = (struct reclock_test){ .has_result = true,
 						 .result = CORE_RECLOCK_ERROR,
-						 .text = "cotdb-reclock has ended" };
+						 .text = "cotdb-reclock has exited" };
 }
 
 static void reclock_kill(struct reclock *r, const char *why)
 {
-	log_warning("the recovery lock's helper is killed | waiting=%zu error=%s", r->requests_n,
-		    why);
+	log_warning("killing the recovery lock helper | waiting=%zu error=%s", r->requests_n, why);
 	channel_close(&r->helper.channel);
 	reclock_forget(r);
 	helper_ended(&r->helper);
@@ -80,7 +79,7 @@ static void reclock_answered(struct reclock *r, enum core_reclock_result result,
 	bool is_test = r->request[0].is_test;
 
 	if (r->requests_n == 0) {
-		log_error("the recovery lock's helper answers what nobody asked");
+		log_error("unexpected answer from the recovery lock helper");
 		return;
 	}
 	memmove(&r->request[0], &r->request[1], --r->requests_n * sizeof(r->request[0]));
@@ -110,8 +109,9 @@ static void reclock_packet(struct channel *ch, enum ipc_type type, struct cursor
 	    cursor_u64(c, &id.ino) || cursor_u64(c, &id.size) ||
 	    cursor_u64(c, &r->last_latency_us) || cursor_text(c, h->text, sizeof(h->text)) ||
 	    result > CORE_RECLOCK_DOWN) {
-		log_error("packet of the recovery lock's helper is not understood | type=%d",
-			  (int)type);
+		log_error(
+		    "unknown or malformed message from the recovery lock helper | message_type=%d",
+		    (int)type);
 		return;
 	}
 	reclock_answered(r, (enum core_reclock_result)result, id, h->text);
@@ -126,7 +126,7 @@ static void reclock_ended(struct channel *ch)
 	reclock_forget(r);
 	if (was_holding)
 		core_reclock_lost(h->engine->core,
-				  "the process that held the recovery lock has ended");
+				  "the process that held the recovery lock has exited");
 	helper_ended(h);
 }
 
@@ -135,7 +135,7 @@ static void reclock_ended(struct channel *ch)
 static void reclock_started(struct helper *h)
 {
 	if (h->restarts > 0)
-		core_reclock_lost(h->engine->core, "its helper was started again");
+		core_reclock_lost(h->engine->core, "its helper was restarted");
 }
 
 static const struct channel_events reclock_events = {

@@ -47,7 +47,8 @@ enum answer_action answer_action(const struct client *cl, enum answer_cause caus
 void answer_disconnect(struct client *cl, enum answer_cause cause, const char *text)
 {
 	if (rows[cause].action != ACTION_DISCONNECT)
-		bug("a client is disconnected against the table: answer=%s", rows[cause].name);
+		bug("a client is disconnected although answer.def does not allow it: answer=%s",
+		    rows[cause].name);
 	if (cl->is_dying || cl->is_shut)
 		return;
 	refusal_note_disconnect(cl, cause, text);

@@ -130,7 +130,7 @@ static void call_take(struct client *cl, uint32_t reqid, const struct req_call *
 static void call_hold(struct client *cl, struct slice packet)
 {
 	if (queue_append(&cl->held, &cl->owner->pool, packet.p, packet.len) != 0)
-		answer_disconnect(cl, ANSWER_OTHER, "no memory for its calls");
+		answer_disconnect(cl, ANSWER_OTHER, "out of memory for its requests");
 	else if (cl->held.len > CLIENT_HELD_PAUSE)
 		cl->pause |= PAUSE_HELD;
 }
@@ -142,10 +142,10 @@ static void packet_call(struct client *cl, const struct packet_header *h, struct
 
 	cl->owner->counters.req_call++;
 	if (req_call_decode(body, &m) != 0)
-		call_fail(cl, h->reqid, ANSWER_CALL_IMPOSSIBLE, "malformed call");
+		call_fail(cl, h->reqid, ANSWER_CALL_IMPOSSIBLE, "malformed record request");
 	else if (m.key.len == 0 || m.key.len > CORE_MAX_KEY)
 		call_fail(cl, h->reqid, ANSWER_CALL_IMPOSSIBLE,
-			  "the key of a call is empty or too long");
+			  "the key of a record request is empty or too long");
 	else if (!cl->owner->was_active)
 		call_hold(cl, packet);
 	else
@@ -159,7 +159,7 @@ static void packet_message(struct client *cl, const struct packet_header *h, str
 
 	s->counters.req_message++;
 	if (req_message_decode(body, &m) != 0) {
-		log_info("a malformed message was dropped | pid=%d", (int)cl->pid);
+		log_info("dropped a malformed message from a client | pid=%d", (int)cl->pid);
 		return;
 	}
 	if (m.data.len > CORE_MAX_RECORD) {
@@ -205,9 +205,9 @@ void client_take_packet(struct client *cl, struct slice packet)
 		break;
 	default: /* tunnels among them: no Samba program uses them */
 		cl->owner->counters.req_tunnel += h.operation == CTDB_REQ_TUNNEL;
-		log_info(
-		    "a packet of a kind that clients do not send was dropped | operation=%u pid=%d",
-		    h.operation, (int)cl->pid);
+		log_info("dropped a packet of a type that clients do not send | ctdb_operation=%u "
+			 "pid=%d",
+			 h.operation, (int)cl->pid);
 	}
 }
 
@@ -293,7 +293,7 @@ static void clients_second(void *data)
 	struct engine *e = s->engine;
 
 	if (loop_timer_add(e->loop, 1000, s, clients_second, &s->second_timer) != 0)
-		log_error("no timer for the clients");
+		log_error("cannot set the timer for the clients' timeouts");
 	s->has_leader_news = true;
 	control_second(s, monotonic_ms());
 	counters_second(s);

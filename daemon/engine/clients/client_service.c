@@ -121,7 +121,8 @@ static bool service_refuse_run(const struct client *cl, struct slice data)
 	if (s->leader != CORE_UNKNOWN_PNN || cl->has_moved ||
 	    ctdb_srvid_request_decode(&c, &ask) != 0 || c.left > 0 || ask.pnn != pnn)
 		return false;
-	refusal_note(s, cl->pid, pnn, pnn, CONTROL_TAKEOVER_RUN, "this node knows no leader");
+	refusal_note(s, cl->pid, pnn, pnn, CONTROL_TAKEOVER_RUN,
+		     "this node does not know a leader");
 	service_number(s, UINT32_MAX, pnn, ask.srvid);
 	return true;
 }

@@ -42,7 +42,7 @@ static void refuse_one(struct clients *s)
 	if (fd >= 0)
 		close(fd);
 	s->spare_fd = spare_open();
-	log_error("a client was refused: no descriptor left | clients=%zu", s->count);
+	log_error("cannot accept a client: too many open files | clients=%zu", s->count);
 }
 
 static int socket_ready(int32_t fd, int32_t revents, void *data)

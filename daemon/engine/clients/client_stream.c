@@ -38,7 +38,7 @@ static size_t client_handle(struct client *cl, const uint8_t *p, size_t len)
 		int rc = packet_frame(slice_of(p + done, len - done), CTDB_MAX_PACKET, &packet);
 		if (rc < 0)
 			answer_disconnect(cl, ANSWER_BAD_PACKET,
-					  "it sent a packet of an impossible length");
+					  "it sent a packet with an invalid length");
 		if (rc <= 0)
 			break;
 		cl->packets_in++;
@@ -83,14 +83,14 @@ static bool client_read_in(struct client *cl)
 		want = client_want(cl);
 		to = queue_reserve(&cl->in, &s->pool, want);
 		if (to == NULL) {
-			answer_disconnect(cl, ANSWER_OTHER, "no memory for what it sends");
+			answer_disconnect(cl, ANSWER_OTHER, "out of memory for its input");
 			return false;
 		}
 	}
 	ssize_t n = read(cl->fd, to, want);
 	if (n < 0) {
 		if (errno != EAGAIN && errno != EINTR)
-			client_kill(cl, errno == ECONNRESET ? NULL : "reading from it failed");
+			client_kill(cl, errno == ECONNRESET ? NULL : "cannot read from its socket");
 		return false;
 	}
 	if (n == 0) {
@@ -104,7 +104,7 @@ static bool client_read_in(struct client *cl)
 	}
 	size_t done = client_handle(cl, to, (size_t)n);
 	if (!cl->is_dying && queue_append(&cl->in, &s->pool, to + done, (size_t)n - done) != 0)
-		answer_disconnect(cl, ANSWER_OTHER, "no memory for what it sends");
+		answer_disconnect(cl, ANSWER_OTHER, "out of memory for its input");
 	return true;
 }
 
@@ -134,7 +134,7 @@ static void client_check_end(struct client *cl)
 	}
 	if (cl->is_eof && cl->pause == 0)
 		client_kill(cl, cl->in.len > 0 && !cl->is_shut
-				    ? "it ended in the middle of a packet"
+				    ? "it disconnected in the middle of a packet"
 				    : NULL);
 }
 
@@ -207,12 +207,12 @@ uint8_t *client_output(struct client *cl, size_t size, bool is_reply)
 		return NULL;
 	if (cl->out.len > limit) {
 		answer_disconnect(cl, ANSWER_MESSAGE_UNREAD,
-				  "it does not read what it is sent (MaxQueueDropMsg)");
+				  "it does not read its messages (MaxQueueDropMsg)");
 		return NULL;
 	}
 	uint8_t *p = queue_reserve(&cl->out, &s->pool, size);
 	if (p == NULL) {
-		answer_disconnect(cl, ANSWER_OTHER, "no memory for what it is sent");
+		answer_disconnect(cl, ANSWER_OTHER, "out of memory for its output");
 		return NULL;
 	}
 	queue_commit(&cl->out, size);

@@ -59,7 +59,7 @@ struct client *client_accept(struct clients *s, int fd, pid_t pid)
 	return cl;
 
 failed:
-	log_error("a client cannot be served: no memory or too many clients | pid=%d clients=%zu",
+	log_error("cannot accept a client: out of memory, or too many clients | pid=%d clients=%zu",
 		  (int)pid, s->count);
 	free(cl);
 	close(fd);
@@ -95,7 +95,7 @@ void client_attached(struct client *cl, uint32_t db_id)
 		return;
 	more = realloc(cl->attached, (cl->attached_n + 1) * sizeof(*more));
 	if (more == NULL) {
-		answer_disconnect(cl, ANSWER_OTHER, "no memory for its databases");
+		answer_disconnect(cl, ANSWER_OTHER, "out of memory for its databases");
 		return;
 	}
 	cl->attached = more;
@@ -173,8 +173,8 @@ void client_kill(struct client *cl, const char *why)
 	cl->next_dying = s->dying;
 	s->dying = cl;
 	if (why)
-		log_warning("closing a client: %s | pid=%d client=%" PRIu64, why, (int)cl->pid,
-			    cl->id);
+		log_warning("disconnecting a client: %s | pid=%d client=%" PRIu64, why,
+			    (int)cl->pid, cl->id);
 }
 
 void client_end_all(struct clients *s)

@@ -37,7 +37,7 @@ static void waits_log(struct clients *s, const struct core_status *status,
 	if (waited < WAITS_LOG_MS || (s->waits_logged_ms != 0 && waited < 2 * s->waits_logged_ms))
 		return;
 	s->waits_logged_ms = waited;
-	log_warning("calls of clients wait: %s%s%s | calls=%" PRIu64 " waited_ms=%" PRIu64,
+	log_warning("client requests are blocked: %s%s%s | calls=%" PRIu64 " waited_ms=%" PRIu64,
 		    reason_row(status->reason)->text, status->text[0] ? ": " : "", status->text,
 		    w->n, waited);
 }

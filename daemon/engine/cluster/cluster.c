@@ -50,7 +50,7 @@ static cs_error_t cluster_send(struct cluster *c, const void *msg, size_t len)
 		return CS_ERR_TRY_AGAIN;
 	err = cpg_mcast_joined(c->cpg, CPG_TYPE_AGREED, &iov, 1);
 	if (err != CS_OK && err != CS_ERR_TRY_AGAIN)
-		cluster_lost(c, "sending to the group", err);
+		cluster_lost(c, "sending to the CPG group", err);
 	return err;
 }
 
@@ -80,15 +80,14 @@ void cluster_multicast(struct engine *e, const void *msg, size_t len)
 	if (e->is_stopping)
 		return;
 	if (c->max_message != 0 && len > c->max_message)
-		bug("a message to the group is too long | len=%zu max=%u", len, c->max_message);
+		bug("CPG message too long | len=%zu max=%u", len, c->max_message);
 	if (c->head == NULL)
 		err = cluster_send(c, msg, len);
 	if (err != CS_ERR_TRY_AGAIN)
 		return;
 	m = malloc(sizeof(*m) + len);
 	if (m == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a message to the group | len=%zu",
-		      len);
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a CPG message | len=%zu", len);
 	m->next = NULL;
 	m->len = len;
 	memcpy(m->data, msg, len);
@@ -121,8 +120,9 @@ static void cpg_delivered(cpg_handle_t handle, const struct cpg_name *group, uin
 	if (c == NULL || c->engine->is_stopping)
 		return;
 	if (nodeid == 0 || nodeid > CORE_MAX_NODES) {
-		log_warning("message of a node with an unusable nodeid is dropped | nodeid=%u",
-			    nodeid);
+		log_warning(
+		    "dropped a message from a node whose nodeid is out of range | nodeid=%u",
+		    nodeid);
 		return;
 	}
 	core_multicast(c->engine->core, nodeid_to_pnn(nodeid_of(nodeid)), pid, slice_of(msg, len));
@@ -154,7 +154,7 @@ static void cpg_changed(cpg_handle_t handle, const struct cpg_name *group,
 		return;
 	cpg_members_change(&c->members, members, members_n, joined, joined_n);
 	c->has_members = true;
-	log_info("the group has changed | members=%zu joined=%zu left=%zu ring=%u.%" PRIx64,
+	log_info("CPG membership changed | members=%zu joined=%zu left=%zu ring=%u.%" PRIx64,
 		 members_n, joined_n, left_n, c->ring.node.v, c->ring.seq);
 	if (c->has_ring)
 		cluster_tell_members(c);
@@ -171,7 +171,7 @@ static void cpg_ring_changed(cpg_handle_t handle, struct cpg_ring_id ring, uint3
 	is_first = !c->has_ring;
 	c->has_ring = true;
 	c->ring = (struct core_ring){ .node = { ring.nodeid }, .seq = ring.seq };
-	log_info("the ring has changed | ring=%u.%" PRIx64 " nodes=%u", ring.nodeid, ring.seq,
+	log_info("corosync's ring changed | ring=%u.%" PRIx64 " nodes=%u", ring.nodeid, ring.seq,
 		 members_n);
 	has_changed = cpg_members_ring(&c->members, members, members_n);
 	if (!is_first && !has_changed)
@@ -190,7 +190,7 @@ static int32_t cpg_readable(int32_t fd, int32_t revents, void *data)
 	struct cluster *c = data;
 
 	(void)fd;
-	if (!cluster_dispatch(c, "group", revents, group_step))
+	if (!cluster_dispatch(c, "CPG", revents, group_step))
 		return -1;
 	cluster_drain(c);
 	engine_after_event(c->engine);
@@ -213,8 +213,8 @@ static void quorum_changed(quorum_handle_t handle, uint32_t is_quorate, struct q
 	if (c->engine->is_stopping)
 		return;
 	c->is_quorate = is_quorate != 0;
-	log_info("quorum was reported | quorate=%d ring=%u.%" PRIx64 " nodes=%u", c->is_quorate,
-		 ring.nodeid, ring.seq, members_n);
+	log_info("quorum notification from corosync | quorate=%d ring=%u.%" PRIx64 " nodes=%u",
+		 c->is_quorate, ring.nodeid, ring.seq, members_n);
 	for (uint32_t i = 0; i < members_n && n < CORE_MAX_NODES; i++)
 		if (members[i] > 0)
 			pnn[n++] = nodeid_to_pnn(nodeid_of(members[i]));
@@ -294,8 +294,8 @@ static cs_error_t cluster_step_quorum(struct cluster *c)
 	if (err != CS_OK)
 		c->quorum = 0;
 	if (err == CS_OK && type == QUORUM_FREE)
-		log_error("corosync has no quorum provider configured (quorum.provider): this node "
-			  "will never have quorum");
+		log_error("no quorum provider: this node can never have quorum; set "
+			  "quorum.provider in corosync.conf");
 	if (err == CS_OK)
 		err = quorum_fd_get(c->quorum, &c->quorum_fd);
 	if (err == CS_OK &&
@@ -327,7 +327,7 @@ static void cluster_advance(struct cluster *c)
 			continue;
 		}
 		if (err != CS_ERR_TRY_AGAIN || monotonic_ms() >= c->step_deadline_ms)
-			cluster_lost(c, "joining", err);
+			cluster_lost(c, "joining the CPG group", err);
 		else
 			cluster_retry_later(c);
 		return;
@@ -363,24 +363,27 @@ int cluster_open(struct engine *e)
 	if (rc != 0)
 		return rc;
 	if (c->local_nodeid == 0 || c->local_nodeid > CORE_MAX_NODES) {
-		log_error("the corosync nodeid of this node is above %u | nodeid=%u",
+		log_error("this node's corosync nodeid is above %u; lower it in corosync.conf | "
+			  "nodeid=%u",
 			  CORE_MAX_NODES, c->local_nodeid);
 		return -ERANGE;
 	}
 	e->pnn = c->local_nodeid - 1;
 	self = cluster_node_by_pnn(e, e->pnn);
 	if (self == NULL) {
-		log_error("this node is not in corosync's nodelist | nodeid=%u", c->local_nodeid);
+		log_error(
+		    "this node is not in corosync's nodelist; add it to corosync.conf | nodeid=%u",
+		    c->local_nodeid);
 		return -ENOENT;
 	}
 	memcpy(e->node_name, self->name, sizeof(e->node_name));
 	if (e->node_name[0] == '\0' && gethostname(e->node_name, sizeof(e->node_name) - 1) != 0) {
-		log_error("this node has no name | error=%s", strerror(errno));
+		log_error("cannot get this node's name | error=%s", strerror(errno));
 		return -errno;
 	}
 	if (!c->settings.is_encrypted)
-		log_warning("corosync's messages are not encrypted (totem.crypto_cipher): who can "
-			    "read the network can pass for a member");
+		log_warning("corosync traffic is not encrypted: anyone who can read it can pose as "
+			    "a node; set totem.crypto_cipher in corosync.conf");
 	return 0;
 }
 

@@ -18,6 +18,15 @@
 #include "daemon/common/log.h"
 #include "daemon/engine/transport/transport.h"
 
+/* The links are read before there is a core */
+static struct node_text label_of(const struct cluster *c, uint32_t pnn)
+{
+	const struct cluster_node *node = cluster_node_by_pnn(c->engine, pnn);
+
+	return c->engine->core == NULL && node != NULL ? node_text_of(node->name, pnn)
+						       : engine_node(c->engine, pnn);
+}
+
 static void link_set(struct cluster *c, uint32_t pnn, uint32_t link, bool is_connected)
 {
 	uint8_t bit = (uint8_t)(1U << link);
@@ -26,8 +35,8 @@ static void link_set(struct cluster *c, uint32_t pnn, uint32_t link, bool is_con
 		return;
 	c->links_down[pnn] ^= bit;
 	c->is_link_changed = true;
-	log_notice("corosync's link to a node is %s | nodeid=%u link=%u",
-		   is_connected ? "connected" : "not connected", pnn + 1, link);
+	log_notice("corosync link %s | node=%s link=%u", is_connected ? "up" : "down",
+		   label_of(c, pnn).text, link);
 }
 
 static void link_changed(cmap_handle_t handle, cmap_track_handle_t track, int32_t event,
@@ -95,8 +104,8 @@ static bool link_watch(struct cluster *c, const struct cluster_node *node, uint3
 	uint8_t is_connected;
 
 	if (c->stats_fd < 0 && links_open(c) != 0) {
-		log_warning("corosync does not report the state of a link | nodeid=%u link=%u",
-			    node->nodeid, link);
+		log_warning("cannot get the state of a corosync link | node=%s link=%u",
+			    label_of(c, node->pnn).text, link);
 		return true;
 	}
 	snprintf(key, sizeof(key), "stats.knet.node%u.link%u.connected", node->nodeid, link);

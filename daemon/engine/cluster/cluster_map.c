@@ -187,7 +187,7 @@ static int map_read_nodes(struct cluster *c)
 		if (map_number(c->cmap, key, &node->nodeid) != 0 || node->nodeid == 0)
 			continue;
 		if (node->nodeid > CORE_MAX_NODES && node->nodeid != c->local_nodeid) {
-			log_warning("node is not usable: its nodeid is above %u | nodeid=%u",
+			log_warning("ignoring a node whose nodeid is above %u | nodeid=%u",
 				    CORE_MAX_NODES, node->nodeid);
 			continue;
 		}
@@ -267,10 +267,9 @@ static int32_t map_dispatch(int32_t fd, int32_t revents, void *data)
 		rc = map_read_nodes(c);
 		c->is_map_stale = rc != 0; /* then with the next change */
 		if (rc != 0)
-			log_error("corosync's nodelist cannot be read again | error=%s",
-				  strerror(-rc));
-		log_notice("corosync's configuration has changed | nodes=%zu two_node=%d",
-			   c->nodes_n, c->settings.has_two_node);
+			log_error("cannot reload corosync's nodelist | error=%s", strerror(-rc));
+		log_notice("corosync's configuration changed | nodes=%zu two_node=%d", c->nodes_n,
+			   c->settings.has_two_node);
 		cluster_tell_names(c->engine);
 		if (cluster_own_address(c->engine)[0] != '\0')
 			core_set_address(c->engine->core, cluster_own_address(c->engine));
@@ -304,11 +303,11 @@ int cluster_map_open(struct cluster *c)
 	int rc;
 
 	if (err != CS_OK) {
-		log_error("corosync does not answer (cmap) | error=%s", cs_strerror(err));
+		log_error("cannot connect to corosync (cmap) | error=%s", cs_strerror(err));
 		return cluster_errno(err);
 	}
 	if (map_read_local(c) != 0) {
-		log_error("corosync's configuration has no nodelist with this node");
+		log_error("cannot find this node in corosync's nodelist; add it to corosync.conf");
 		return -ENOENT;
 	}
 	for (size_t i = 0; i < sizeof(tracked) / sizeof(tracked[0]) && err == CS_OK; i++)

@@ -53,7 +53,7 @@ void cluster_resolve_links(struct cluster *c)
 		return;
 	err = corosync_cfg_initialize(&cfg, NULL);
 	if (err != CS_OK) {
-		log_warning("corosync does not report the addresses of its links | error=%s",
+		log_warning("cannot get the addresses of corosync's links | error=%s",
 			    cs_strerror(err));
 		return;
 	}

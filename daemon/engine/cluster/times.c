@@ -31,7 +31,7 @@ static const struct times_row times_table[] = {
 	{ .has_detection = true,
 	  .limit = OPTION_state_timeout,
 	  .left = "corosync's token plus consensus",
-	  .otherwise = "a member that only waits for corosync is taken for one that hangs" },
+	  .otherwise = "a member that is only waiting for corosync is treated as hung" },
 	{ .has_detection = true,
 	  .limit = OPTION_peer_timeout,
 	  .left = "corosync's token plus consensus",
@@ -40,13 +40,13 @@ static const struct times_row times_table[] = {
 	  .option = OPTION_retire_timeout,
 	  .extra_ms = 1000,
 	  .limit = OPTION_revoke_timeout,
-	  .left = "twice retire_timeout and a second",
-	  .otherwise = "a node is fenced whose databases would have been retired" },
+	  .left = "twice retire_timeout plus one second",
+	  .otherwise = "a node is fenced while it is still retiring its databases" },
 	{ .factor = 1,
 	  .option = OPTION_hang_timeout,
 	  .limit = OPTION_state_timeout,
 	  .left = "hang_timeout",
-	  .otherwise = "a node is fenced whose supervisor would have ended its engine" },
+	  .otherwise = "a node is fenced before its supervisor can restart a hung engine" },
 };
 
 static const enum option_id followers[] = { OPTION_state_timeout, OPTION_peer_timeout,
@@ -67,7 +67,7 @@ void times_follow(struct options *o, const struct cluster_settings *s)
 		if (o->is_set[id] || o->number[id] == ms)
 			continue;
 		o->number[id] = ms;
-		log_notice("a time-out follows corosync's token | option=%s ms=%" PRIu64
+		log_notice("adjusted a timeout to corosync's token timeout | option=%s ms=%" PRIu64
 			   " token_ms=%u consensus_ms=%u",
 			   option_table[id].name, ms, s->token_ms, s->consensus_ms);
 	}
@@ -89,8 +89,8 @@ int times_check(size_t i, const struct options *o, const struct cluster_settings
 	if (left_ms < limit_ms)
 		return 0;
 	snprintf(text, size,
-		 "%s (%" PRIu64 " ms) should be below %s (%" PRIu64 " ms), or else %s; raise %s "
-		 "above %" PRIu64 " ms, or lower %s",
+		 "timeout too short: %s (%" PRIu64 " ms) should be below %s (%" PRIu64
+		 " ms), or else %s; raise %s above %" PRIu64 " ms, or lower %s",
 		 row->left, left_ms, option_table[row->limit].name, limit_ms, row->otherwise,
 		 option_table[row->limit].name, left_ms,
 		 row->has_detection ? "token and consensus in corosync.conf"

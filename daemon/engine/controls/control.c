@@ -144,7 +144,7 @@ static int32_t control_check(const struct control_request *r, struct control_ans
 		return control_refuse(a, "control %s is no longer in use", row->name);
 	if (row->is_local && r->client == NULL)
 		return control_refuse(
-		    a, "control %s is about a connection: it cannot come from another node",
+		    a, "control %s applies to a connection, and cannot come from another node",
 		    row->name);
 	if (payload_check(row->request, r->data) != 0)
 		return control_refuse(a, "malformed data of control %s (%zu bytes)", row->name,
@@ -179,7 +179,7 @@ static void control_refused_push(struct client *cl, const char *text)
 {
 	char why[CONTROL_TEXT_SIZE + 64];
 
-	snprintf(why, sizeof(why), "a record that it wants on all nodes is refused: %s", text);
+	snprintf(why, sizeof(why), "cannot push its record to all nodes: %s", text);
 	answer_disconnect(cl, ANSWER_PUSH_REFUSED, why);
 }
 
@@ -219,9 +219,8 @@ static void control_everywhere(struct client *cl, const struct packet_header *h,
 			       const struct req_control *m)
 {
 	if (!(m->flags & CTDB_CONTROL_NOREPLY)) {
-		control_reply(
-		    cl, h->reqid, -1, slice_of(NULL, 0),
-		    "a control to many nodes cannot be answered: it needs the flag NOREPLY");
+		control_reply(cl, h->reqid, -1, slice_of(NULL, 0),
+			      "a broadcast control needs the flag NOREPLY");
 		return;
 	}
 	control_forward_all(cl, h->destnode, m);
@@ -261,7 +260,7 @@ void control_request(struct client *cl, const struct packet_header *h, const str
 	else if (row && row->is_local && !(m->flags & CTDB_CONTROL_NOREPLY))
 		control_reply(
 		    cl, h->reqid, -1, slice_of(NULL, 0),
-		    "this control is about a connection: it can be sent to its own node only");
+		    "this control applies to a connection, and cannot be sent to another node");
 	else
 		control_forward(cl, h, m);
 }

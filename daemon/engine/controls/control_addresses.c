@@ -70,9 +70,8 @@ int32_t control_get_public_ip_info(struct control_request *r, struct control_ans
 		return control_refuse(a, "malformed address");
 	address = book_find(b, &ip);
 	if (address == NULL)
-		return control_refuse(
-		    a, "not an address that moves with smbd: Pacemaker's configuration "
-		       "does not tie it to smbd, nor does service_addresses name it");
+		return control_refuse(a, "not a public address: Pacemaker's configuration does not "
+					 "tie it to smbd, and service_addresses does not list it");
 	link = address->is_here ? book_link_named(b, address->here) : NULL;
 	info.ip = (struct ctdb_public_ip){ address->pnn, address->ip };
 	if (link != NULL) {
@@ -149,23 +148,21 @@ int32_t control_move_address(struct control_request *r, struct control_answer *a
 int32_t control_list_addresses(struct control_request *r, struct control_answer *a)
 {
 	(void)r;
-	return control_refuse(
-	    a, "the addresses are those of Pacemaker's configuration that move with smbd, "
-	       "and of service_addresses: the daemon follows them by itself");
+	return control_refuse(a, "the public addresses come from Pacemaker's configuration and "
+				 "from service_addresses; cotdb follows changes automatically");
 }
 
 int32_t control_set_iface_link_state(struct control_request *r, struct control_answer *a)
 {
 	(void)r;
-	return control_refuse(a,
-			      "the kernel says whether an interface has a link; Pacemaker keeps an "
-			      "address off a node by: crm resource ban RESOURCE NODE");
+	return control_refuse(a, "the link state comes from the kernel; to have Pacemaker keep an "
+				 "address off a node: crm resource ban RESOURCE NODE");
 }
 
 int32_t control_addresses(struct control_request *r, struct control_answer *a)
 {
 	if (r->client != NULL)
-		return control_refuse(a, "nodes send each other this, no client does");
+		return control_refuse(a, "this control is for nodes, not for clients");
 	return addresses_told(r->engine, r->from_pnn, r->data) == 0
 		   ? 0
 		   : control_refuse(a, "malformed data");

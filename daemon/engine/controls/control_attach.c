@@ -40,11 +40,11 @@ static const char *attach_error(int rc)
 	case -EINVAL:
 		return "the database is attached as another type";
 	case -EUCLEAN:
-		return "no node that is here has a good copy of the database: see cotdb status";
+		return "no online node has a good replica of the database; see cotdb status";
 	case -ENOSPC:
 		return "too many databases, or no space left";
 	default:
-		return "the database cannot be attached";
+		return "cannot attach the database";
 	}
 }
 
@@ -139,18 +139,18 @@ int32_t control_attach(struct control_request *r, struct control_answer *a)
 	const char *name = ctdb_text_decode(r->data);
 
 	if (r->client == NULL)
-		return control_refuse(a, "databases are attached by clients of their own node");
+		return control_refuse(a, "a client can attach databases only on its own node");
 	if (r->flags & CTDB_CONTROL_ATTACH_RECOVERY)
-		return control_refuse(a, "only CTDB's own recovery attaches so");
+		return control_refuse(a, "this kind of attach is only for CTDB's own recovery");
 	if (name == NULL || !is_good_name(name))
-		return control_refuse_as(a, ANSWER_ATTACH_IMPOSSIBLE, "not a name for a database");
+		return control_refuse_as(a, ANSWER_ATTACH_IMPOSSIBLE, "invalid database name");
 	retry_keep_control(r, jenkins_db_id(name), name);
 	if (tunable_get(&s->tunables, TUNABLE_AllowClientDBAttach) == 0)
 		return control_refuse_as(a, ANSWER_ATTACH_OFF,
-					 "attaching is switched off (AllowClientDBAttach)");
+					 "attaching is disabled (AllowClientDBAttach)");
 	struct attach_wait *wait = wait_add(r, name);
 	if (wait == NULL)
-		return control_refuse(a, "no memory");
+		return control_refuse(a, "out of memory");
 	wait->db_flags = r->opcode == CTDB_CONTROL_DB_ATTACH_PERSISTENT	  ? DB_PERSISTENT
 			 : r->opcode == CTDB_CONTROL_DB_ATTACH_REPLICATED ? DB_REPLICATED
 									  : 0;
@@ -176,7 +176,7 @@ int32_t control_attach_property(struct control_request *r, struct control_answer
 	retry_keep_control(r, info->db_id, NULL);
 	wait = wait_add(r, info->name);
 	if (wait == NULL)
-		return control_refuse(a, "no memory");
+		return control_refuse(a, "out of memory");
 	wait->db_flags = info->flags | property;
 	wait->is_property = true;
 	wait_begin(r->clients, wait);

@@ -26,15 +26,13 @@ struct client_notify {
 static int32_t refuse_elsewhere(struct control_request *r, struct control_answer *a)
 {
 	if (r->clients->refused_elsewhere++ == 0)
-		log_error("a Samba process is refused: it runs in another pid namespace than "
-			  "cotdbd, so nobody "
-			  "could tell whether it lives; run both in one (containers: a shared pid "
-			  "namespace) | "
-			  "pid=%d",
+		log_error("refused a Samba process in another pid namespace: cotdbd cannot check "
+			  "whether it is alive; run both in the same one (containers: share the "
+			  "pid namespace) | pid=%d",
 			  (int)r->client->pid);
 	return control_refuse_as(
 	    a, ANSWER_PID_NAMESPACE,
-	    "this process runs in another pid namespace than cotdbd: run both in one");
+	    "this process and cotdbd are in different pid namespaces; run both in the same one");
 }
 
 int32_t control_register_srvid(struct control_request *r, struct control_answer *a)
@@ -67,14 +65,15 @@ int32_t control_register_notify(struct control_request *r, struct control_answer
 		return control_refuse(a, "malformed notification");
 	for (struct client_notify *one = r->client->notify; one; one = one->next)
 		if (one->srvid == n.srvid)
-			return control_refuse(a,
-					      "this connection has a notification with this srvid");
+			return control_refuse(
+			    a, "this connection already has a notification with this srvid");
 	if (r->client->notifies >= NOTIFIES_MAX ||
 	    r->client->notify_bytes + n.data.len > NOTIFY_BYTES_MAX)
-		return control_refuse(a, "too many notifications of this connection, or too long");
+		return control_refuse(
+		    a, "the notification is too long, or this connection has too many");
 	struct client_notify *one = malloc(sizeof(*one) + n.data.len);
 	if (one == NULL)
-		return control_refuse(a, "no memory");
+		return control_refuse(a, "out of memory");
 	one->next = r->client->notify;
 	one->srvid = n.srvid;
 	one->len = n.data.len;

@@ -23,7 +23,7 @@ int32_t control_trans3_commit(struct control_request *r, struct control_answer *
 	struct ctdb_rec_buffer b;
 
 	if (cl == NULL)
-		return control_refuse(a, "commits come from clients of their own node");
+		return control_refuse(a, "a client can commit only on its own node");
 	if (ctdb_rec_buffer_decode(&c, &b) != 0 || (r->srvid != 0 && r->srvid != b.db_id))
 		b.db_id = 0; /* none has it: refused like any other */
 	cl->commit_db = b.db_id;

@@ -89,7 +89,7 @@ int32_t control_schedule_for_deletion(struct control_request *r, struct control_
 	if (ctdb_key_data_decode(&c, &k) != 0 || cursor_end(&c) != 0)
 		return control_refuse(a, "malformed key of a deleted record");
 	if (k.key.len == 0 || k.key.len > CORE_MAX_KEY)
-		return control_refuse(a, "a key of no valid length: %zu bytes", k.key.len);
+		return control_refuse(a, "invalid key length: %zu bytes", k.key.len);
 	status = control_db_find(r, a, &info);
 	if (status == 0 && db_flags_replicated(info.flags))
 		return control_refuse(a, "database %s is not volatile", info.name);
@@ -119,7 +119,7 @@ static int32_t push_await(struct control_request *r, struct control_answer *a, u
 	if (rc != -EINPROGRESS)
 		return rc == 0
 			   ? 0
-			   : control_refuse(a, "too many pushes of this connection are under way");
+			   : control_refuse(a, "this connection has too many pushes in progress");
 	r->client->push_ms = monotonic_ms();
 	r->client->push_db = db_id;
 	return CONTROL_LATER;
@@ -145,7 +145,7 @@ int32_t control_push_record(struct control_request *r, struct control_answer *a)
 	int rc;
 
 	if (r->client == NULL)
-		return control_refuse(a, "records are pushed by clients of their owner's node");
+		return control_refuse(a, "a client can push records only from its own node");
 	if (ctdb_push_record_decode(&c, &p) != 0 || cursor_end(&c) != 0)
 		return control_refuse(a, "malformed record");
 	h = (struct record_header){ .rsn = p.header.rsn,
@@ -156,10 +156,9 @@ int32_t control_push_record(struct control_request *r, struct control_answer *a)
 		client_pause_congested(r->client);
 	if (rc >= 0)
 		return client_holds_key(r, &p) ? 0 : push_await(r, a, p.db_id);
-	log_warning("a record is not pushed to the other nodes | db=0x%08x error=%s", p.db_id,
+	log_warning("cannot push a record to the other nodes | db_id=0x%08x error=%s", p.db_id,
 		    strerror(-rc));
-	return control_refuse(a,
-			      "not a record of a volatile database that is attached, or too long");
+	return control_refuse(a, "the record is too long, or not in an attached volatile database");
 }
 
 /* For good, and on every node: the property is sent to all as an attach is */

@@ -27,10 +27,10 @@ int32_t control_db_detach(struct control_request *r, struct control_answer *a)
 	int32_t status;
 
 	if (r->client == NULL)
-		return control_refuse(a, "databases are detached by clients of their own node");
+		return control_refuse(a, "a client can detach databases only through its own node");
 	if (tunable_get(&s->tunables, TUNABLE_AllowClientDBAttach) != 0)
-		return control_refuse(
-		    a, "clients may attach databases: set AllowClientDBAttach to 0 on all nodes");
+		return control_refuse(a, "clients can still attach databases; set "
+					 "AllowClientDBAttach to 0 on all nodes");
 	status = control_db_find(r, a, &info);
 	if (status != 0)
 		return status;
@@ -39,7 +39,7 @@ int32_t control_db_detach(struct control_request *r, struct control_answer *a)
 			return control_refuse(a, "another client is detaching it");
 	struct detach_wait *wait = malloc(sizeof(*wait));
 	if (wait == NULL)
-		return control_refuse(a, "no memory");
+		return control_refuse(a, "out of memory");
 	*wait = (struct detach_wait){ s->detaching, r->client->id, r->reqid, info.db_id };
 	s->detaching = wait;
 	int rc = core_detach(r->engine->core, info.db_id);
@@ -50,30 +50,19 @@ int32_t control_db_detach(struct control_request *r, struct control_answer *a)
 	if (rc == -EINVAL)
 		return control_refuse(a, "database %s is not volatile", info.name);
 	return rc == -EAGAIN ? control_refuse_inactive(s, a)
-			     : control_refuse(a, "the database cannot be detached");
-}
-
-/* By its name, if it has one */
-static const char *node_of(const struct engine *e, uint32_t pnn, struct core_node_status *n)
-{
-	for (size_t i = 0; core_node_status(e->core, i, n) == 0; i++)
-		if (n->pnn.v == pnn && n->name[0] != '\0')
-			return n->name;
-	return "a node";
+			     : control_refuse(a, "cannot detach the database");
 }
 
 static void detach_text(const struct engine *e, int status, uint32_t pnn, const char *why,
 			char *text, size_t size)
 {
-	struct core_node_status n;
-
 	if (status == -EBUSY)
-		snprintf(text, size, "%.64s(%u) says no: %.160s", node_of(e, pnn, &n), pnn, why);
+		snprintf(text, size, "refused by %.80s: %.160s", engine_node(e, pnn).text, why);
 	else
 		snprintf(text, size, "%s",
-			 status == -EAGAIN     ? "the view of the cluster has changed: try again"
+			 status == -EAGAIN     ? "the cluster's membership changed; try again"
 			 : status == -EALREADY ? "another client is detaching it"
-					       : "it was detached already");
+					       : "it is already detached");
 }
 
 /* Takes it out of the list; there is at most one for a database */
@@ -116,14 +105,14 @@ bool clients_db_is_free(struct engine *e, uint32_t db_id, char *why, size_t size
 		struct client *cl = client_at(s, i);
 		if (cl == NULL || !client_has_attached(cl, db_id))
 			continue;
-		snprintf(why, size, "a client has attached it, process %d", (int)cl->pid);
+		snprintf(why, size, "process %d has attached it", (int)cl->pid);
 		return false;
 	}
 	pid = store_db_user(e, db_id);
 	if (pid > 0)
 		snprintf(why, size, "process %d has its file open", pid);
 	else if (pid < 0)
-		snprintf(why, size, "a process of another pid namespace has its file open");
+		snprintf(why, size, "a process in another pid namespace has its file open");
 	return pid == 0;
 }
 

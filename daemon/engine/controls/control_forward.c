@@ -190,7 +190,7 @@ void control_forward(struct client *cl, const struct packet_header *h, const str
 	if (has_reply) {
 		wait = calloc(1, sizeof(*wait));
 		if (wait == NULL) {
-			forward_unanswered(s, cl->id, h->reqid, m->opcode, "no memory");
+			forward_unanswered(s, cl->id, h->reqid, m->opcode, "out of memory");
 			return;
 		}
 		*wait = (struct control_wait){
@@ -218,8 +218,8 @@ void control_forward(struct client *cl, const struct packet_header *h, const str
 	if (rc != 0 && has_reply)
 		forward_unanswered(s, cl->id, h->reqid, m->opcode,
 				   rc == -EHOSTUNREACH ? "node is disconnected"
-				   : rc == -EMSGSIZE   ? "the control is too long for another node"
-						       : "the control cannot be forwarded");
+				   : rc == -EMSGSIZE   ? "the control is too long to forward"
+						       : "cannot forward the control");
 }
 
 void control_forward_all(struct client *cl, uint32_t destnode, const struct req_control *m)
@@ -258,7 +258,8 @@ static void forwarded_ask(struct clients *s, uint32_t from_pnn, struct cursor *c
 
 	if (cursor_u64(c, &ticket) || cursor_u32(c, &r.opcode) || cursor_u32(c, &r.flags) ||
 	    cursor_u64(c, &r.srvid) || cursor_block(c, CTDB_MAX_PACKET, &r.data) || cursor_end(c)) {
-		log_warning("a malformed control from another node was dropped | pnn=%u", from_pnn);
+		log_warning("dropped a malformed control from another node | node=%s",
+			    engine_node(s->engine, from_pnn).text);
 		return;
 	}
 	s->counters.forwarded_in++;
@@ -279,7 +280,8 @@ static void forwarded_answer(struct clients *s, uint32_t from_pnn, struct cursor
 	if (cursor_u64(c, &ticket) || cursor_u32(c, &status) ||
 	    cursor_block(c, CTDB_MAX_PACKET, &data) || cursor_block(c, sizeof(text) - 1, &why) ||
 	    cursor_end(c)) {
-		log_warning("a malformed answer from another node was dropped | pnn=%u", from_pnn);
+		log_warning("dropped a malformed reply from another node | node=%s",
+			    engine_node(s->engine, from_pnn).text);
 		return;
 	}
 	s->counters.forwarded_replies++;
@@ -305,7 +307,8 @@ void clients_forwarded(struct engine *e, uint32_t from_pnn, struct slice data)
 		return;
 	p = queue_reserve(&s->forwarded, &s->pool, data.len + 8);
 	if (p == NULL) {
-		log_error("no memory for a control from another node | pnn=%u", from_pnn);
+		log_error("out of memory for a control from another node | node=%s",
+			  engine_node(e, from_pnn).text);
 		return;
 	}
 	struct writer w = writer_of(p, data.len + 8);
@@ -326,7 +329,8 @@ static void forwarded_one(struct clients *s, uint32_t from_pnn, struct slice dat
 	else if (kind == FORWARD_ANSWER)
 		forwarded_answer(s, from_pnn, &c);
 	else
-		log_warning("something unknown from another node was dropped | pnn=%u", from_pnn);
+		log_warning("dropped a packet of an unknown type from another node | node=%s",
+			    engine_node(s->engine, from_pnn).text);
 }
 
 void control_forwarded(struct clients *s)

@@ -31,7 +31,7 @@ static int32_t health_later(struct control_request *r, struct control_answer *a)
 	struct health_wait *wait = s->health_waits_n < WAITS_MAX ? malloc(sizeof(*wait)) : NULL;
 
 	if (wait == NULL)
-		return control_refuse(a, "too many clients wait for this node");
+		return control_refuse(a, "too many clients are waiting for this node");
 	*wait = (struct health_wait){ s->health_waits, r->client->id, r->reqid };
 	s->health_waits = wait;
 	s->health_waits_n++;
@@ -46,9 +46,10 @@ int32_t control_db_get_health(struct control_request *r, struct control_answer *
 	if (status == 0 && is_locked_for(r->client, &info))
 		return health_later(r, a);
 	if (status == 0 && info.is_lost)
-		ctdb_text_encode(&a->data, info.content.is_damaged
-					       ? "its file is damaged, and no node has a good one"
-					       : "no node has a good copy");
+		ctdb_text_encode(&a->data,
+				 info.content.is_damaged
+				     ? "its file is damaged, and no node has a good replica"
+				     : "no node has a good replica");
 	return status;
 }
 

@@ -216,7 +216,7 @@ int32_t control_reclock_try(struct control_request *r, struct control_answer *a)
 	if (r->engine->options->text[OPTION_recovery_lock][0] == '\0')
 		return control_refuse(a, "no recovery lock is configured");
 	if (helpers_reclock_test(r->engine) != 0)
-		return control_refuse(a, "cotdb-reclock does not run");
+		return control_refuse(a, "cotdb-reclock is not running");
 	return 0;
 }
 
@@ -278,7 +278,7 @@ int32_t control_get_tunable(struct control_request *r, struct control_answer *a)
 	struct slice name;
 
 	if (cursor_block(&c, r->data.len, &name))
-		return control_refuse(a, "malformed name of a tunable");
+		return control_refuse(a, "malformed tunable name");
 	int id = tunable_by_name(name);
 	if (id < 0) {
 		control_refuse(a, "no such tunable");
@@ -298,7 +298,7 @@ int32_t control_set_tunable(struct control_request *r, struct control_answer *a)
 	int id = tunable_by_name(slice_of(t.name, strlen(t.name)));
 	if (id < 0)
 		return control_refuse(a, "no such tunable");
-	log_notice("a tunable was set by a client | name=%s value=%" PRIu32 " was=%" PRIu32,
+	log_notice("tunable set by a client | name=%s value=%" PRIu32 " was=%" PRIu32,
 		   tunable_table[id].name, t.value, r->clients->tunables.value[id]);
 	r->clients->tunables.value[id] = t.value;
 	tunables_apply(&r->clients->tunables, r->engine->core);
@@ -382,7 +382,7 @@ int32_t control_drain(struct control_request *r, struct control_answer *a)
 	uint32_t is_wanted;
 
 	if (cursor_u32(&c, &is_wanted) || is_wanted > 1)
-		return control_refuse(a, "malformed data of a control of cotdb's own");
+		return control_refuse(a, "malformed data");
 	core_drain(r->engine->core, is_wanted != 0);
 	return 0;
 }
@@ -393,11 +393,10 @@ int32_t control_begin(struct control_request *r, struct control_answer *a)
 
 	core_status(r->engine->core, &s);
 	if (s.is_active)
-		return control_refuse(a, "this node is active, and waits for nobody");
+		return control_refuse(a, "this node is already active");
 	if (s.reason != REASON_FIRST_START)
-		return control_refuse(
-		    a, "this node waits for something else than a first start: %.150s",
-		    reason_row(s.reason)->text);
+		return control_refuse(a, "this node is not waiting for a first start: %.150s",
+				      reason_row(s.reason)->text);
 	core_begin(r->engine->core);
 	return 0;
 }
@@ -405,27 +404,22 @@ int32_t control_begin(struct control_request *r, struct control_answer *a)
 int32_t control_confirm_off(struct control_request *r, struct control_answer *a)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
-	const char *name;
+	struct node_text node;
 	uint32_t pnn;
 	int rc;
 
 	if (cursor_u32(&c, &pnn))
-		return control_refuse(a, "malformed data of a control of cotdb's own");
-	name = core_node_name(r->engine->core, pnn_of(pnn));
+		return control_refuse(a, "malformed data");
+	node = engine_node(r->engine, pnn);
 	rc = core_confirm_off(r->engine->core, pnn_of(pnn));
 	if (rc == -EBUSY)
 		return control_refuse(
-		    a,
-		    "%s (pnn %u) is not taken for off: corosync sees it. It has to be fenced, "
-		    "or stopped",
-		    name, pnn);
+		    a, "%s is not off: corosync still sees it; fence it or stop it", node.text);
 	if (rc != 0)
 		return control_refuse(
-		    a,
-		    "%s (pnn %u) is not taken for off: this node does not wait for the fencing of "
-		    "any run of it",
-		    name, pnn);
-	log_notice("an admin has confirmed that a lost node is off | node=%s(%u)", name, pnn);
+		    a, "nothing to confirm: this node is not waiting for %s to be fenced",
+		    node.text);
+	log_notice("an admin confirmed that a lost node is off | node=%s", node.text);
 	return 0;
 }
 
@@ -435,7 +429,6 @@ int32_t control_confirm_off(struct control_request *r, struct control_answer *a)
 int32_t control_pacemaker_decides(struct control_request *r, struct control_answer *a)
 {
 	(void)r;
-	return control_refuse(a,
-			      "Pacemaker decides where this daemon runs: put the node on standby "
-			      "instead");
+	return control_refuse(
+	    a, "Pacemaker decides where this daemon runs; put the node on standby instead");
 }

@@ -59,10 +59,9 @@ void control_orphan_add(struct clients *s, const struct client *cl)
 		return;
 	one = malloc(sizeof(*one));
 	if (one == NULL) {
-		log_error(
-		    "no memory: a client that is gone is not told to exist until its commit has "
-		    "ended | pid=%d",
-		    (int)cl->pid);
+		log_error("out of memory: a client that has exited is reported as dead while its "
+			  "commit is still in progress | pid=%d",
+			  (int)cl->pid);
 		return;
 	}
 	*one = (struct client_orphan){ s->orphans, cl->id, cl->pid };
@@ -199,10 +198,9 @@ static bool silence_goes_on(struct clients *s, uint32_t pnn, uint64_t boot_id, u
 		return true;
 	if (!silence->is_told)
 		log_warning(
-		    "the processes of a node count as alive, and keep their files and locks: "
-		    "it does not answer, and is not known to have ended | pnn=%u "
-		    "waited_ms=%" PRIu64,
-		    pnn, now_ms - silence->since_ms);
+		    "no answer from a node that is not known to be down: its processes count as "
+		    "alive, and keep their open files and locks | node=%s waited_ms=%" PRIu64,
+		    engine_node(s->engine, pnn).text, now_ms - silence->since_ms);
 	silence->is_told = true;
 	return false;
 }

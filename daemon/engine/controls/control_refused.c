@@ -18,14 +18,14 @@ int32_t control_no_roles(struct control_request *r, struct control_answer *a)
 	if (cursor_u32(&c, &is_on) == 0 && is_on != 0)
 		return 0;
 	return control_refuse(
-	    a, "every node of cotdb may lead, and is an lmaster, while it is active");
+	    a, "roles cannot be set: in cotdb every active node can lead, and is an lmaster");
 }
 
 int32_t control_reload_nodes(struct control_request *r, struct control_answer *a)
 {
 	(void)r;
-	return control_refuse(a, "the nodes are those of corosync's nodelist: cotdb follows it by "
-				 "itself");
+	return control_refuse(
+	    a, "the nodes come from corosync's nodelist; cotdb follows changes automatically");
 }
 
 /* `ctdb recover`, and wipedb and restoredb when they fail: recovery is to begin. The command then waits for another
@@ -39,10 +39,12 @@ int32_t control_set_recmode(struct control_request *r, struct control_answer *a)
 		return control_refuse(a, "malformed recovery mode");
 	if (mode == CTDB_RECMODE_NORMAL && !r->clients->is_active)
 		return control_refuse(
-		    a, "recovery ends by itself: cotdb status tells what it waits for");
+		    a,
+		    "a recovery finishes automatically; cotdb status shows what it is waiting for");
 	if (mode != CTDB_RECMODE_NORMAL && core_recover(r->engine->core))
-		log_notice("a client asks for a new generation | pid=%d client_pnn=%u",
-			   r->client ? (int)r->client->pid : 0, r->from_pnn);
+		log_notice("a client requested a recovery | pid=%d client_node=%s",
+			   r->client ? (int)r->client->pid : 0,
+			   engine_node(r->engine, r->from_pnn).text);
 	return 0;
 }
 
@@ -53,8 +55,8 @@ int32_t control_refuse_inactive(const struct clients *s, struct control_answer *
 
 	core_status(s->engine->core, &status);
 	if (status.is_active)
-		return control_refuse(a, "the view of the cluster is changing: try again");
-	return control_refuse(a, "this node does not serve now: %.150s%s%.80s",
+		return control_refuse(a, "the cluster's membership is changing; try again");
+	return control_refuse(a, "this node is not active: %.150s%s%.80s",
 			      reason_row(status.reason)->text, status.text[0] ? ": " : "",
 			      status.text);
 }

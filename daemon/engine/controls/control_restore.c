@@ -34,20 +34,20 @@ bool control_restore_is_running(struct clients *s, uint32_t db_id)
 static int32_t restore_answer(struct control_answer *a, enum core_restore_verdict v)
 {
 	static const char *const why[] = {
-		[CORE_RESTORE_EXISTS] = "the database is being wiped or restored already",
+		[CORE_RESTORE_EXISTS] = "the database is already being wiped or restored",
 		[CORE_RESTORE_TOO_MANY] = "too many databases are being wiped or restored",
 		[CORE_RESTORE_NOT_FROZEN] =
 		    "the database is not frozen by this connection (DB_FREEZE)",
-		[CORE_RESTORE_OLD_GENERATION] = "the generation has changed: begin anew",
+		[CORE_RESTORE_OLD_GENERATION] = "the generation has changed; start again",
 		[CORE_RESTORE_NOT_BEGUN] = "no transaction has begun (DB_TRANSACTION_START)",
-		[CORE_RESTORE_ONLY_WIPED] = "a volatile database can be wiped, not restored",
-		[CORE_RESTORE_NOT_WIPED] = "records can be sent once, and after WIPE_DATABASE",
+		[CORE_RESTORE_ONLY_WIPED] = "a volatile database can be wiped, but not restored",
+		[CORE_RESTORE_NOT_WIPED] = "records can be sent only once, after WIPE_DATABASE",
 		[CORE_RESTORE_OTHER_PUSHES] =
-		    "another database is being restored: one after the other",
+		    "another database is being restored; restore one at a time",
 		[CORE_RESTORE_NOT_PUSHING] = "no records were announced (DB_PUSH_START)",
 		[CORE_RESTORE_NOT_WHOLE] =
-		    "only whole contents can be committed: WIPE_DATABASE, then the records",
-		[CORE_RESTORE_IS_BUSY] = "it is being wiped already",
+		    "only a whole database can be committed: WIPE_DATABASE, then the records",
+		[CORE_RESTORE_IS_BUSY] = "it is already being wiped",
 	};
 
 	return v == CORE_RESTORE_GRANTED ? 0 : control_refuse(a, "%s", why[v]);
@@ -93,10 +93,10 @@ int32_t control_db_freeze(struct control_request *r, struct control_answer *a)
 		return status;
 	v = core_restore_freeze(&r->clients->restores, &step, !db_flags_replicated(info.flags));
 	if (v == CORE_RESTORE_EXISTS)
-		return control_refuse(a, "database %s is being wiped or restored already",
+		return control_refuse(a, "database %s is already being wiped or restored",
 				      info.name);
 	if (v == CORE_RESTORE_GRANTED)
-		log_notice("a database is about to be wiped or restored | db=%s pid=%d", info.name,
+		log_notice("a client began to wipe or restore a database | db=%s pid=%d", info.name,
 			   r->client ? (int)r->client->pid : 0);
 	return restore_answer(a, v);
 }
@@ -148,7 +148,7 @@ int32_t control_db_push_start(struct control_request *r, struct control_answer *
 	if (x == NULL)
 		return -1;
 	if (ctdb_pulldb_ext_decode(&c, &push) != 0)
-		return control_refuse(a, "malformed");
+		return control_refuse(a, "malformed data");
 	status = restore_answer(a, core_restore_push(&r->clients->restores, x, push.srvid));
 	if (status == 0)
 		core_register(r->engine->core, CLIENT_ID_RESTORE, push.srvid);
@@ -173,7 +173,8 @@ void control_restore_message(struct clients *s, uint64_t srvid, struct slice dat
 			return;
 	records.len -= c.left; /* what is behind the last one */
 	if (core_restore_add(x, records, b.count, monotonic_ms()) != 0)
-		log_warning("the records of a backup are too many for one commit | db=0x%08" PRIx32,
+		log_warning("cannot restore a backup: too large for one commit; use cotdb db "
+			    "restore | db_id=0x%08" PRIx32,
 			    x->db_id);
 }
 
@@ -201,8 +202,8 @@ static int32_t restore_wipe(struct control_request *r, struct control_answer *a,
 		return control_refuse_inactive(r->clients, a);
 	return control_refuse(
 	    a, rc == -EOPNOTSUPP
-		   ? "a member runs an older version, which cannot wipe a volatile database"
-		   : "the database cannot be wiped");
+		   ? "a node runs an older release, which cannot wipe a volatile database"
+		   : "cannot wipe the database");
 }
 
 void clients_wiped(struct engine *e, uint32_t db_id, int status, uint32_t pnn, const char *why)
@@ -214,12 +215,13 @@ void clients_wiped(struct engine *e, uint32_t db_id, int status, uint32_t pnn, c
 	if (x == NULL)
 		return;
 	if (status == -EBUSY)
-		snprintf(text, sizeof(text), "node %" PRIu32 " says no: %.200s", pnn, why);
+		snprintf(text, sizeof(text), "refused by %.64s: %.170s", engine_node(e, pnn).text,
+			 why);
 	else if (status != 0)
 		snprintf(text, sizeof(text), "%s",
-			 status == -EAGAIN     ? "the view of the cluster has changed: try again"
-			 : status == -EALREADY ? "another client wipes or detaches it"
-					       : "there is no such database any more");
+			 status == -EAGAIN     ? "the cluster's membership changed; try again"
+			 : status == -EALREADY ? "another client is wiping or detaching it"
+					       : "the database no longer exists");
 	control_answer_later(e->clients, x->client, x->reqid, status == 0 ? 0 : -1,
 			     slice_of(NULL, 0), text);
 }
@@ -231,7 +233,7 @@ static int32_t restore_replace(struct control_request *r, struct control_answer 
 	struct writer w;
 
 	if (p == NULL)
-		return control_refuse(a, "no memory");
+		return control_refuse(a, "out of memory");
 	w = writer_of(p, 8 + x->len);
 	ctdb_rec_buffer_encode(&w, &(struct ctdb_rec_buffer){ x->db_id, x->count });
 	writer_bytes(&w, x->records, x->len);
@@ -266,7 +268,8 @@ int32_t control_db_replace(struct control_request *r, struct control_answer *a)
 	struct core_db_info info;
 
 	if (r->client == NULL)
-		return control_refuse(a, "a database is restored by a client of its own node");
+		return control_refuse(a,
+				      "a client can restore a database only through its own node");
 	if (ctdb_rec_buffer_decode(&c, &b) != 0)
 		return control_refuse(a, "malformed records");
 	if (control_db_find(r, a, &info) != 0) /* which a rec_buffer begins with */
@@ -274,9 +277,8 @@ int32_t control_db_replace(struct control_request *r, struct control_answer *a)
 	if (control_restore_is_running(r->clients, b.db_id))
 		return restore_answer(a, CORE_RESTORE_EXISTS);
 	if (core_replace_lost(r->engine->core, r->client->id, r->reqid, b.db_id, r->data) != 0)
-		return control_refuse(
-		    a, "a node that has it is back, and its content was not changed; "
-		       "cotdb db diff tells what this copy has besides");
+		return control_refuse(a, "not restored: a node with a good replica is back; cotdb "
+					 "db diff shows what else this file has");
 	return CONTROL_LATER;
 }
 
@@ -288,12 +290,12 @@ static void restore_give_up(struct clients *s, struct core_restore *x)
 	struct req_control m = { .opcode = CTDB_CONTROL_DB_THAW, .flags = CTDB_CONTROL_NOREPLY };
 	struct core_node_status n;
 
-	log_notice("%s | db=0x%08" PRIx32,
-		   x->state == CORE_RESTORE_WAITING
-		       ? "the command has ended while a database is being wiped"
-		       : "a database is neither wiped nor restored: the command has ended, "
-			 "or says nothing any more",
-		   x->db_id);
+	log_notice(
+	    "%s | db_id=0x%08" PRIx32,
+	    x->state == CORE_RESTORE_WAITING
+		? "the client exited while its database was being wiped"
+		: "cancelled the wipe or restore of a database: the client exited or timed out",
+	    x->db_id);
 	writer_u32(&w, x->db_id);
 	m.data = slice_of(w.p, w.len);
 	for (size_t i = 0; x->client != 0 && core_node_status(s->engine->core, i, &n) == 0; i++)

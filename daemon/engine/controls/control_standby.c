@@ -178,13 +178,12 @@ void control_shutdown_refused(const struct client *cl)
 static void wait_end(struct clients *s, struct standby_wait *wait, int error, const char *text)
 {
 	struct engine *e = s->engine;
-	const char *name = core_node_name(e->core, pnn_of(wait->pnn));
 	struct client *cl = client_find(s, wait->client);
 
 	if (error != 0) {
-		log_warning("a node could not be put on or off standby for the ctdb command: %s | "
-			    "node=%s(%" PRIu32 ")",
-			    text, name, wait->pnn);
+		log_warning(
+		    "cannot change a node's standby state for the ctdb command: %s | node=%s", text,
+		    engine_node(e, wait->pnn).text);
 	} else if (cl != NULL) {
 		cl->is_move_done = true;
 		cl->moved_pnn = wait->pnn;
@@ -231,7 +230,7 @@ static int32_t standby_ask(struct control_request *r, struct control_answer *a, 
 	struct standby_wait *wait = calloc(1, sizeof(*wait));
 
 	if (wait == NULL)
-		return control_refuse(a, "no memory");
+		return control_refuse(a, "out of memory");
 	*wait = (struct standby_wait){
 		.next = s->standby_waits,
 		.ticket = ++s->standby_ticket,
@@ -246,7 +245,7 @@ static int32_t standby_ask(struct control_request *r, struct control_answer *a, 
 	if (helpers_standby(r->engine, r->about_pnn, wanted, seconds, others, n_others,
 			    wait->ticket, standby_done) != 0) {
 		free(wait);
-		return control_refuse(a, "the process that talks to Pacemaker does not run");
+		return control_refuse(a, "the helper cotdb-pacemaker is not running");
 	}
 	s->standby_waits = wait;
 	return CONTROL_LATER;
@@ -256,9 +255,9 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 {
 	static const char *const words[] = {
 		[STANDBY_OFF] = "back into service",
-		[STANDBY_STOPPED] = "on standby: it is stopped",
-		[STANDBY_DISABLED] = "on standby: it is disabled",
-		[STANDBY_BANNED] = "on standby: it is banned",
+		[STANDBY_STOPPED] = "on standby (stopped)",
+		[STANDBY_DISABLED] = "on standby (disabled)",
+		[STANDBY_BANNED] = "on standby (banned)",
 	};
 	struct engine *e = r->engine;
 	struct cursor c = cursor_of(r->data.p, r->data.len);
@@ -272,7 +271,7 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 		return control_refuse(a,
 				      "the node where the ctdb command runs has ctdb_moves=false");
 	if (pnn >= CORE_MAX_NODES || cluster_node_by_pnn(e, pnn) == NULL)
-		return control_refuse(a, "this control is about one node of the cluster");
+		return control_refuse(a, "this control must be sent to a single node");
 	if (r->opcode == CTDB_CONTROL_SET_BAN_STATE) {
 		struct ctdb_ban_state ban;
 
@@ -287,19 +286,19 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 	case CHANGE_NONE:
 		return 0;
 	case CHANGE_REFUSED:
-		return control_refuse(a, "a node on standby is not banned: it would come back when "
-					 "the ban ends");
+		return control_refuse(a, "cannot ban a node that is on standby: it would come back "
+					 "when the ban expires");
 	case CHANGE_TO:
 		break;
 	}
 	if (wanted != STANDBY_OFF && is == STANDBY_OFF) {
 		n_others = others_staying(r->clients, pnn, others);
 		if (n_others == 0)
-			return control_refuse(a, "no other node is active: crm node standby stops "
-						 "the last one, too");
+			return control_refuse(a, "this is the last active node; to stop it anyway, "
+						 "use crm node standby");
 	}
-	log_notice("the ctdb command puts a node %s | node=%s(%" PRIu32 ") pid=%d", words[wanted],
-		   core_node_name(e->core, pnn_of(pnn)), pnn, (int)r->client->pid);
+	log_notice("the ctdb command puts a node %s | node=%s pid=%d", words[wanted],
+		   engine_node(e, pnn).text, (int)r->client->pid);
 	return standby_ask(r, a, wanted, seconds, others, n_others);
 }
 
@@ -346,7 +345,7 @@ void control_standby_client_gone(struct clients *s, const struct client *cl)
 
 void control_standby_second(struct clients *s, uint64_t now_ms)
 {
-	waits_end(s, 0, now_ms, ETIMEDOUT, "Pacemaker takes too long");
+	waits_end(s, 0, now_ms, ETIMEDOUT, "timeout waiting for Pacemaker");
 }
 
 void control_standby_close(struct clients *s)

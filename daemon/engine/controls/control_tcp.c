@@ -59,7 +59,7 @@ int32_t control_tcp_client(struct control_request *r, struct control_answer *a)
 	}
 	more = realloc(cl->tcp, (cl->tcp_n + 1) * sizeof(*more));
 	if (more == NULL)
-		return control_refuse(a, "no memory");
+		return control_refuse(a, "out of memory");
 	cl->tcp = more;
 	cl->tcp[cl->tcp_n++].c = t;
 	connections_opened(r->engine, cl->id, &t);
@@ -109,7 +109,7 @@ static int32_t refuse_fixed(struct control_answer *a, const struct ctdb_address 
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(ip, text);
-	return control_refuse(a, "%s is no address that moves with smbd", text);
+	return control_refuse(a, "%s is not a public address", text);
 }
 
 /* addtickle. ctdbd refuses other addresses, too. */
@@ -120,7 +120,7 @@ int32_t control_tcp_add(struct control_request *r, struct control_answer *a)
 	if (tcp_decode(r, &t) != 0)
 		return control_refuse(a, "malformed addresses");
 	if (!conn_normal(&t))
-		return control_refuse(a, "these are not two addresses of one family, with ports");
+		return control_refuse(a, "expected two addresses of the same family, with ports");
 	if (!addresses_is_movable(r->engine, &t.dst))
 		return refuse_fixed(a, &t.dst);
 	connections_added(r->engine, &t);
@@ -190,7 +190,8 @@ int32_t control_gratuitous_arp(struct control_request *r, struct control_answer 
 	if (connections_announce(r->engine, &i.address, i.iface))
 		return 0;
 	ctdb_address_text(&i.address, text);
-	return control_refuse(a, "%s cannot be announced on %s: it is not there", text, i.iface);
+	return control_refuse(
+	    a, "cannot announce %s on %s: the interface does not have that address", text, i.iface);
 }
 
 /* ---- between nodes ---- */
@@ -198,7 +199,7 @@ int32_t control_gratuitous_arp(struct control_request *r, struct control_answer 
 int32_t control_connections(struct control_request *r, struct control_answer *a)
 {
 	if (r->client != NULL)
-		return control_refuse(a, "nodes send each other this, no client does");
+		return control_refuse(a, "this control is for nodes, not for clients");
 	if (connections_received(r->engine, r->from_pnn, r->data) != 0)
 		return control_refuse(a, "malformed data");
 	return 0;

@@ -97,7 +97,7 @@ void clients_traverse_failed(struct engine *e, uint64_t client, uint32_t db_id, 
 	struct client *cl = client_find(e->clients, client);
 	char text[CONTROL_TEXT_SIZE];
 
-	snprintf(text, sizeof(text), "its traverse is not complete (database 0x%08x): %s", db_id,
+	snprintf(text, sizeof(text), "its traverse is incomplete (database 0x%08x): %s", db_id,
 		 why);
 	if (cl != NULL)
 		answer_disconnect(cl, ANSWER_TRAVERSE_INCOMPLETE, text);

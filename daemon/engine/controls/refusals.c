@@ -107,7 +107,8 @@ static struct refusal *refusal_place(struct refusals *all, const struct refusal 
 	return oldest;
 }
 
-static void refusal_log(struct refusals *all, struct refusal *r, uint64_t now_ms)
+static void refusal_log(const struct engine *e, struct refusals *all, struct refusal *r,
+			uint64_t now_ms)
 {
 	const struct control_row *row = control_row(r->opcode);
 	const char *command = command_of(r->opcode);
@@ -122,10 +123,11 @@ static void refusal_log(struct refusals *all, struct refusal *r, uint64_t now_ms
 		return;
 	all->lines++;
 	r->logged_ms = now_ms;
-	log_notice("%s%s was refused: %s | control=%s pnn=%u program=%s pid=%d client_pnn=%u",
+	log_notice("%s%s was refused: %s | control=%s node=%s program=%s pid=%d client_node=%s",
 		   command ? "ctdb " : "a client's control", command ? command : "", r->text,
-		   row ? row->name : "?", r->pnn, r->program[0] ? r->program : "?", (int)r->pid,
-		   r->client_pnn);
+		   row ? row->name : "?", engine_node(e, r->pnn).text,
+		   r->program[0] ? r->program : "?", (int)r->pid,
+		   engine_node(e, r->client_pnn).text);
 }
 
 /* like: what it is about */
@@ -155,7 +157,7 @@ void refusal_note(struct clients *s, pid_t pid, uint32_t client_pnn, uint32_t pn
 	if (is_routine(opcode))
 		return;
 	struct refusal *r = refusal_keep(all, &now, pid, text);
-	refusal_log(all, r, r->last_ms);
+	refusal_log(s->engine, all, r, r->last_ms);
 }
 
 void refusal_note_disconnect(const struct client *cl, enum answer_cause cause, const char *text)
@@ -167,8 +169,8 @@ void refusal_note_disconnect(const struct client *cl, enum answer_cause cause, c
 			       .client_pnn = pnn };
 	const struct refusal *r = refusal_keep(&cl->owner->control->refusals, &now, cl->pid, text);
 
-	log_warning("closing a client: %s | pid=%d program=%s answer=%s", r->text, (int)r->pid,
-		    r->program[0] ? r->program : "?", r->answer);
+	log_warning("disconnecting a client: %s | pid=%d program=%s answer=%s", r->text,
+		    (int)r->pid, r->program[0] ? r->program : "?", r->answer);
 }
 
 static json *refusal_json(const struct refusal *r, uint64_t now_ms)

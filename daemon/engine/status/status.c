@@ -233,5 +233,5 @@ int32_t control_status(struct control_request *r, struct control_answer *a)
 {
 	int rc = status_json(r->clients, &a->data);
 
-	return rc == 0 ? 0 : control_refuse(a, "the status cannot be told: %s", strerror(-rc));
+	return rc == 0 ? 0 : control_refuse(a, "cannot report the status: %s", strerror(-rc));
 }

@@ -91,7 +91,7 @@ void status_addresses_warn(json *warnings, const struct engine *e)
 			continue;
 		snprintf(
 		    text, sizeof(text),
-		    "no link on interface %s of %s: cotdb addresses shows which addresses need it",
+		    "no link on interface %s of %s; cotdb addresses shows which addresses need it",
 		    c->interface, core_node_name(e->core, pnn_of(c->pnn)));
 		json_object_array_add(warnings, json_object_new_string(text));
 	}

@@ -46,13 +46,14 @@ static void copy_warn(json *warnings, const struct kept *k)
 
 	if (k->is_damaged)
 		snprintf(text, sizeof(text),
-			 "a damaged file of %s was moved aside on this node: cotdb db show %s",
+			 "a damaged replica of %s was saved on this node; to inspect it: cotdb db "
+			 "show %s",
 			 k->database, k->file);
 	else
-		snprintf(
-		    text, sizeof(text),
-		    "this node's content of %s was replaced, and a copy is kept: cotdb db diff %s",
-		    k->database, k->file);
+		snprintf(text, sizeof(text),
+			 "this node's version of %s was replaced, and saved; to compare: cotdb db "
+			 "diff %s",
+			 k->database, k->file);
 	warn(warnings, text);
 }
 
@@ -68,11 +69,11 @@ static bool awaited_warn(struct engine *e, const struct core_db_info *info, json
 	if (!info->content.is_damaged)
 		(void)store_db_path(e, info->db_id, &path);
 	snprintf(text, sizeof(text),
-		 "%s IS NOT SERVED: what was stored last is on %s alone, which is not active: "
-		 "start that node, or, if it will not come back, %s: cotdb db restore %s",
+		 "%s IS NOT SERVED: the newest version is only on %s, which is not active; start "
+		 "that node, or, if it will not come back, %s: cotdb db restore %s",
 		 info->name, core_node_name(e->core, info->awaited.source),
-		 info->content.is_damaged ? "bring back a backup"
-					  : "go on with the older content of this one",
+		 info->content.is_damaged ? "restore a backup"
+					  : "continue with this node's older version",
 		 path);
 	warn(warnings, text);
 	return true;
@@ -99,9 +100,9 @@ static void lost_warn(struct engine *e, json *warnings)
 		why = store_db_damage(e, info.db_id);
 		snprintf(
 		    text, sizeof(text),
-		    "%s IS NOT SERVED: its file is damaged on all nodes that are here (%s): start "
-		    "a node that has a good one, or bring back a backup: cotdb db restore FILE%s%s",
-		    info.name, nodes, why != NULL ? ". What is wrong with this node's: " : "",
+		    "%s IS NOT SERVED: its replica is damaged on all active nodes (%s); start a "
+		    "node that has a good one, or restore a backup: cotdb db restore FILE%s%s",
+		    info.name, nodes, why != NULL ? ". The damage on this node: " : "",
 		    why != NULL ? why : "");
 		warn(warnings, text);
 	}
@@ -118,12 +119,11 @@ static void size_warn(struct engine *e, json *warnings)
 
 		if (bytes < SPACE_FILE_WARN)
 			continue;
-		snprintf(
-		    text, sizeof(text),
-		    "the file of %s has %llu MiB; commits that make it larger than %llu MiB are "
-		    "refused. Delete records; the file shrinks at the next start of cotdb if "
-		    "half of it is free",
-		    info.name, (unsigned long long)(bytes >> 20), SPACE_FILE_LIMIT >> 20);
+		snprintf(text, sizeof(text),
+			 "%s is near its size limit: the file has %llu MiB, and commits that grow "
+			 "it beyond %llu MiB are refused. Delete records; the file shrinks at the "
+			 "next start of cotdb if half of it is free",
+			 info.name, (unsigned long long)(bytes >> 20), SPACE_FILE_LIMIT >> 20);
 		warn(warnings, text);
 	}
 }
@@ -145,7 +145,7 @@ void status_kept_add(json *to, struct engine *e, json *warnings)
 			copy_warn(warnings, &list[i]);
 	}
 	if (told > COPIES_TOLD)
-		warn(warnings, "and more copies of databases are kept on this node: cotdb db list");
+		warn(warnings, "this node has more saved files; to list them: cotdb db list");
 	free(list);
 	add_text(to, "persistent_dir", dir);
 	json_object_object_add(to, "copies", copies);

@@ -7,8 +7,8 @@
 
 static void add_time(json *to, const char *name, uint64_t from_ms, uint64_t to_ms)
 {
-	json_object_object_add(to, name,
-			       to_ms != 0 ? json_object_new_uint64(ms_since(to_ms, from_ms)) : NULL);
+	json_object_object_add(
+	    to, name, to_ms != 0 ? json_object_new_uint64(ms_since(to_ms, from_ms)) : NULL);
 }
 
 static json *recovery_times_json(const struct core_recovery *r)

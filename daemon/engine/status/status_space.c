@@ -44,13 +44,14 @@ void status_space_warn(json *warnings, const struct engine *e)
 		if (s == NULL || s->level == SPACE_ENOUGH)
 			continue;
 		space_text(s, text, sizeof(text));
-		snprintf(all, sizeof(all), "%s: free some room there, or make it larger", text);
+		snprintf(all, sizeof(all),
+			 "low on disk space: %s; free some space there, or enlarge the file system",
+			 text);
 		json_object_array_add(warnings, json_object_new_string(all));
 	}
 	if (space_is_short(e))
 		json_object_array_add(
 		    warnings,
-		    json_object_new_string(
-			"this node has too little room to serve; it stays only because no other "
-			"active node has more"));
+		    json_object_new_string("this node has too little free space to serve; it stays "
+					   "active only because no other active node has more"));
 }

@@ -114,27 +114,26 @@ json *status_warnings_json(struct engine *e, const struct core_status *c)
 
 	if (!cluster_settings(e)->is_encrypted)
 		json_object_array_add(
-		    list, json_object_new_string(
-			      "corosync's own encryption is off (totem.crypto_cipher): the keys "
-			      "that prove "
-			      "this cluster's nodes to each other travel in clear text"));
-	if (e->options->number[OPTION_allow_unfenced])
-		json_object_array_add(
-		    list, json_object_new_string("allow_unfenced is on: lost nodes are taken for "
-						 "fenced, records may be lost or "
-						 "doubled"));
-	if (e->options->text[OPTION_recovery_lock][0] == '\0')
-		json_object_array_add(
 		    list,
 		    json_object_new_string(
-			"no recovery lock is configured: a node whose cluster file system is not "
-			"shared is not noticed"));
+			"corosync traffic is not encrypted: the keys that authenticate the nodes "
+			"are sent in clear text; set totem.crypto_cipher in corosync.conf"));
+	if (e->options->number[OPTION_allow_unfenced])
+		json_object_array_add(
+		    list, json_object_new_string("allow_unfenced is on: lost nodes are treated as "
+						 "fenced, so records may be lost or duplicated"));
+	if (e->options->text[OPTION_recovery_lock][0] == '\0')
+		json_object_array_add(
+		    list, json_object_new_string(
+			      "no recovery lock is configured: a node that does not share the "
+			      "cluster file system can join unnoticed; set recovery_lock"));
 	lock_warn(list, c);
 	status_space_warn(list, e);
 	status_addresses_warn(list, e);
 	if (e->clients->refused_elsewhere > 0)
 		json_object_array_add(
-		    list, json_object_new_string("Samba processes of another pid namespace than "
-						 "cotdbd's were refused: run both in one"));
+		    list,
+		    json_object_new_string("Samba processes were refused because they are not in "
+					   "cotdbd's pid namespace; run both in the same one"));
 	return list;
 }

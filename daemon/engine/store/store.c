@@ -68,13 +68,13 @@ int store_db_open(struct engine *e, uint32_t db_id, const char *name, uint32_t d
 		 ? store_db_create(s, db)
 		 : -ENAMETOOLONG;
 	if (rc != 0) {
-		log_error("database cannot be opened | name=%s file=%s error=%s", name, db->path,
+		log_error("cannot open a database | db=%s file=%s error=%s", name, db->path,
 			  strerror(-rc));
 		free(db);
 		return rc;
 	}
 	s->db[s->db_n++] = db;
-	log_info("database is open | name=%s id=0x%08x flags=0x%x tdb_flags=0x%x", name, db_id,
+	log_info("database opened | db=%s id=0x%08x flags=0x%x tdb_flags=0x%x", name, db_id,
 		 db_flags, (unsigned int)db->tdb_flags);
 	store_freeze_db_opened(s, db);
 	store_replica_db_opened(s, db);
@@ -223,7 +223,7 @@ int store_find_persistent(struct engine *e)
 		snprintf(name, sizeof(name), "%.*s", (int)(len - tail + 4), d->d_name);
 		rc = core_db_found(e->core, name, DB_PERSISTENT);
 		if (rc != 0)
-			log_error("a persistent database is not used | db=%s error=%s", name,
+			log_error("cannot use a persistent database | db=%s error=%s", name,
 				  strerror(-rc));
 		if (rc == -EEXIST || rc == -EINVAL) /* no cluster can have one of that name */
 			rc = 0;
@@ -275,8 +275,8 @@ int store_open(struct engine *e)
 	if (rc == 0)
 		rc = folder_make(persistent_dir, 0700);
 	if (rc != 0) {
-		log_error("folder of the databases cannot be used | dirs=%s,%s error=%s",
-			  volatile_dir, persistent_dir, strerror(-rc));
+		log_error("cannot use the database directories | dirs=%s,%s error=%s", volatile_dir,
+			  persistent_dir, strerror(-rc));
 		return rc;
 	}
 	if (!store_has_space(volatile_dir, STORE_SPACE_START))
@@ -285,7 +285,8 @@ int store_open(struct engine *e)
 	s->has_mutexes = tdb_runtime_check_for_robust_mutexes();
 	signal(SIGCHLD, SIG_IGN);
 	if (!s->has_mutexes)
-		log_warning("robust mutexes do not work here: chain locks are slower");
+		log_warning(
+		    "robust mutexes are not available: using fcntl locks, which are slower");
 	return store_wait_open(s);
 }
 

@@ -74,7 +74,7 @@ static int candidate_open(struct adoption *a, struct store_db *db, const char **
 
 	(void)snprintf(copy, sizeof(copy), "%s/adopted.%u" ASIDE_UNFINISHED, a->dir,
 		       a->store->engine->pnn);
-	*why = "its log or its checkpoint is damaged";
+	*why = "its write-ahead log or its checkpoint is damaged";
 	rc = wal_export(db->path, copy);
 	if (rc != 0 && rc != -ENOENT && rc != -EBADMSG)
 		a->rc = rc;
@@ -102,9 +102,9 @@ static void candidate_look(struct adoption *a, const char *file)
 	if (rc == 0)
 		rc = store_history_db_opened(a->store, db, &why);
 	if (rc != 0) {
-		log_warning("a database's file with another node's number is not used | file=%s "
-			    "why=\"%s\"",
-			    db->path, rc == -EBADMSG ? why : strerror(-rc));
+		log_warning(
+		    "ignoring a database file that is named for another pnn | file=%s why=\"%s\"",
+		    db->path, rc == -EBADMSG ? why : strerror(-rc));
 		candidate_close(db);
 		return;
 	}
@@ -166,12 +166,11 @@ static int best_copy(struct adoption *a, const char *path, bool replaces)
 	if (rc == 0 && replaces)
 		(void)chmod(aside, S_IRUSR);
 	if (rc == 0)
-		log_notice("this node has no file of a database, or an older one, and begins with "
-			   "a copy of one that has another node's number | db=%s from=%s file=%s "
-			   "older=%s",
+		log_notice("copied a database file that is named for another pnn: this node had "
+			   "none, or an older one | db=%s from=%s file=%s older=%s",
 			   db->name, db->path, path, aside);
 	else
-		log_error("a database's file with another node's number cannot be copied | db=%s "
+		log_error("cannot copy a database file that is named for another pnn | db=%s "
 			  "from=%s file=%s error=%s",
 			  db->name, db->path, path, strerror(-rc));
 	return rc;
@@ -212,8 +211,8 @@ int store_adopt(struct engine *e)
 		candidate_close(a.best);
 	}
 	if (others > 0)
-		log_notice("files of databases have other nodes' numbers, and are not used: this "
-			   "node has its own | dir=%s number=%u files=%zu",
+		log_notice("ignoring database files that are named for other pnns: this node has "
+			   "its own | dir=%s pnn=%u files=%zu",
 			   a.dir, e->pnn, others);
 	while (n > 0)
 		free(file[--n]);

@@ -60,8 +60,8 @@ bool store_has_space(const char *dir, uint64_t needed)
 	free_bytes = (uint64_t)v.f_bavail * v.f_frsize;
 	if (free_bytes >= needed)
 		return true;
-	log_error("not enough free space | dir=%s free=%" PRIu64 " needed=%" PRIu64, dir,
-		  free_bytes, needed);
+	log_error("not enough free space | dir=%s free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
+		  dir, free_bytes, needed);
 	return false;
 }
 
@@ -94,18 +94,18 @@ int store_db_judge(struct store_db *db, const char **why)
 		return rc == -EBADMSG ? 0 : rc;
 	*why = v.why;
 	if (rc == 0 && v.odd_bytes > 0) {
-		*why = "it has space that no list names, and that may have had records";
+		*why = "it has unreferenced space that may have held records";
 		rc = -EBADMSG;
 	}
 	if (rc == 0 && v.endless_n > 0) {
-		*why = "a free piece does not end with its size";
+		*why = "a free block has a wrong size tailer";
 		rc = -EBADMSG;
 	}
 	if (rc == 0)
-		log_notice("libtdb refuses a database's file for space that an interrupted commit "
-			   "has left; all records are there, and it is used | db=%s file=%s "
-			   "bytes=%" PRIu64,
-			   db->name, db->path, v.lost_bytes);
+		log_notice(
+		    "using a database file although tdb_check fails: an interrupted commit leaked "
+		    "some space, but all records are intact | db=%s file=%s bytes=%" PRIu64,
+		    db->name, db->path, v.lost_bytes);
 	return rc;
 }
 
@@ -122,9 +122,7 @@ static bool store_file_is_there(const char *path)
 	if (!S_ISREG(st.st_mode) || st.st_size > 0 || history_file_read(path, &note) != 0 ||
 	    note.n > 0 || unlink(path) != 0)
 		return true;
-	log_notice("the file of a database is empty, and nobody has committed to it: it is made "
-		   "anew | file=%s",
-		   path);
+	log_notice("recreating an empty database file that never had a commit | file=%s", path);
 	return false;
 }
 
@@ -182,7 +180,8 @@ int store_db_create(struct store *s, struct store_db *db)
 	const struct options *o = s->engine->options;
 	bool is_persistent = (db->flags & DB_PERSISTENT) != 0;
 	const char *dir = o->text[is_persistent ? OPTION_persistent_dir : OPTION_volatile_dir];
-	const char *why = "it was not closed, and its log or its checkpoint is damaged";
+	const char *why =
+	    "it was not closed cleanly, and its write-ahead log or its checkpoint is damaged";
 	int n, rc;
 
 	if (!store_name_is_usable(db->name))
@@ -202,8 +201,8 @@ int store_db_create(struct store *s, struct store_db *db)
 						   : file_create(s, db, dir);
 	if (rc != -EBADMSG)
 		return rc;
-	log_error("a database's file is damaged: it is left as it is, and not used | db=%s "
-		  "file=%s why=\"%s\"",
+	log_error("database file is damaged, and not used: it is replaced if another node has a "
+		  "good replica; see cotdb status | db=%s file=%s why=\"%s\"",
 		  db->name, db->path, why);
 	db->is_damaged = true;
 	snprintf(db->why, sizeof(db->why), "%s", why);
@@ -233,8 +232,8 @@ void store_db_settle(struct store_db *db)
 		(void)tdb_unlockall_read(db->tdb);
 	}
 	if (rc != 0)
-		log_warning("a database's log cannot be closed, and stays until the next start | "
-			    "db=%s file=%s error=%s",
+		log_warning("cannot close a write-ahead log; the next start recovers it | db=%s "
+			    "file=%s error=%s",
 			    db->name, db->path, strerror(-rc));
 }
 

@@ -63,9 +63,10 @@ static void freeze_packet(struct channel *ch, enum ipc_type type, struct cursor 
 		return;
 	}
 	if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text)))
-		log_error("a database cannot be frozen: %s | db=%s", text, w->frozen->name);
+		log_error("cannot freeze a database: %s | db=%s", text, w->frozen->name);
 	else
-		log_error("packet of a worker is not understood | type=%d", (int)type);
+		log_error("unknown or malformed message from a worker | message_type=%d",
+			  (int)type);
 	channel_close(&w->channel);
 	store_worker_ended(&w->channel);
 }
@@ -89,7 +90,7 @@ void store_freeze_db_opened(struct store *s, struct store_db *db)
 		return;
 	db->freezer = calloc(1, sizeof(*db->freezer));
 	if (db->freezer == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory to freeze a database");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for freezing a database");
 	db->freezer->frozen = db;
 	if (store_worker_start(db->freezer, s, &freeze_events, freeze_send) == 0)
 		freeze_send(db->freezer);
@@ -132,7 +133,7 @@ void store_freeze(struct engine *e)
 	if (!freeze_is_done(s) || s->is_report_armed)
 		return;
 	if (loop_timer_add(e->loop, 0, s, freeze_report_later, &s->report_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for a freeze");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a freeze");
 	s->is_report_armed = true;
 }
 

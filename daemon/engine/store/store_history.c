@@ -146,8 +146,8 @@ static bool name_is_own(struct store *s, struct store_db *db, struct core_conten
 		return false;
 	rc = history_file_read(db->path, &note);
 	if (rc != 0 && past == NULL)
-		log_warning("what is noted of a database's past cannot be used | db=%s "
-			    "file=%s" HISTORY_SUFFIX " error=%s",
+		log_warning("ignoring an unreadable history file | db=%s file=%s" HISTORY_SUFFIX
+			    " error=%s",
 			    db->name, db->path, rc == -EBADMSG ? "it is damaged" : strerror(-rc));
 	noted = history_find(&note, content->generation, content->tag);
 	if (noted != NULL && past != NULL)
@@ -169,7 +169,7 @@ int store_history_db_opened(struct store *s, struct store_db *db, const char **w
 	if (rc != 0 || r.headless <= r.all / 2)
 		return rc;
 	*why = "its records have no CTDB header: it comes from a Samba server without clustering. "
-	       "`ltdbtool convert -s0 OLD NEW` (package ctdb) makes a file that can be used";
+	       "Convert it with `ltdbtool convert -s0 OLD NEW` (package ctdb)";
 	return -EBADMSG;
 }
 

@@ -166,13 +166,13 @@ static void read_packet(struct channel *ch, enum ipc_type type, struct cursor *c
 	case IPC_WORK_FAILED:
 		if (cursor_text(c, text, sizeof(text)))
 			break;
-		log_error("a database cannot be read: %s | db=%s", text, x->db->name);
+		log_error("cannot read a database: %s | db=%s", text, x->db->name);
 		read_end(s, x, CORE_CHAIN_END, -EIO);
 		return;
 	default:
 		break;
 	}
-	log_error("a worker has told nonsense about a database | db=%s", x->db->name);
+	log_error("malformed records from a worker | db=%s", x->db->name);
 	read_end(s, x, CORE_CHAIN_END, -EBADMSG);
 }
 
@@ -285,7 +285,8 @@ static uint64_t read_turn_ms(struct store *s, const struct store_db *db)
 
 	if (busy.of_db_ms != UINT64_MAX)
 		return busy.of_db_ms;
-	if (busy.n == STORE_READERS && busy.stuck_of_db < READERS_OF_DB && busy.any_ms != UINT64_MAX)
+	if (busy.n == STORE_READERS && busy.stuck_of_db < READERS_OF_DB &&
+	    busy.any_ms != UINT64_MAX)
 		return busy.any_ms;
 	if (busy.stuck_of_db >= READERS_OF_DB)
 		read_give_way(s, db);
@@ -311,7 +312,7 @@ static void read_assign_at(struct store *s, uint64_t at_ms)
 		return;
 	if (loop_timer_add(s->engine->loop, (at_ms > now_ms ? at_ms - now_ms : 0), s,
 			   read_assign_late, &s->read_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for a traverse");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a traverse");
 	s->is_read_armed = true;
 }
 
@@ -361,7 +362,7 @@ void store_traverse_read(struct engine *e, const struct core_traverse_read *r)
 		return; /* closed: the node that waits for it gives it up in time */
 	x = calloc(1, sizeof(*x));
 	if (x == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a traverse");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a traverse");
 	x->db = db;
 	x->want = *r;
 	x->stuck_ms = READ_STUCK_MS;

@@ -47,7 +47,7 @@ void store_unlock(struct engine *e, uint32_t db_id, struct slice key)
 	struct store_db *db = store_db_by_id(e->store, db_id);
 
 	if (db == NULL || tdb_chainunlock(db->tdb, records_data(key)) != 0)
-		bug("a chain lock that is not held is given back | db=0x%08x", db_id);
+		bug("releasing a chain lock that is not held | db_id=0x%08x", db_id);
 }
 
 struct store_got {

@@ -33,12 +33,29 @@
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
 
+/* What follows "cannot" */
+static const char *job_text(enum ipc_type type)
+{
+	switch (type) {
+	case IPC_WORK_CHECK:
+		return "check a commit";
+	case IPC_WORK_APPLY:
+		return "store a commit";
+	case IPC_WORK_MEND:
+		return "repair a database file after an interrupted commit";
+	case IPC_WORK_DUMP:
+		return "read a database for a transfer";
+	default:
+		return "store a transfer from another node";
+	}
+}
+
 static struct store_job *job_alloc(void)
 {
 	struct store_job *x = calloc(1, sizeof(*x));
 
 	if (x == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a commit");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a commit");
 	return x;
 }
 
@@ -94,8 +111,7 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 	if (job_writes(x) || (x->flags & IPC_WRITE_MAY_LOG) != 0)
 		db->log_at = position;
 	if (rc != 0 && x->type != IPC_WORK_CHECK)
-		log_error("a worker could not do its work on a database | db=%s work=%d error=%s",
-			  db->name, (int)x->type, strerror(-rc));
+		log_error("cannot %s | db=%s error=%s", job_text(x->type), db->name, strerror(-rc));
 	job_unlink(s, x);
 	if (x->type == IPC_WORK_CHECK) {
 		core_commit_checked(core, db->id, x->ticket, rc);
@@ -109,14 +125,13 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		store_transfer_spooled(s, x, rc);
 	} else if (rc == 0) {
 		db->is_mend_due = false;
-		log_info("what an interrupted commit had left in a file is wiped | db=%s",
-			 db->name);
+		log_info("repaired a database file after an interrupted commit | db=%s", db->name);
 	} else if ((rc == -EIO || rc == -ENOSPC || rc == -EDQUOT) &&
 		   (db->flags & DB_PERSISTENT) != 0) {
 		char text[sizeof(db->name) + 32];
 
 		/* No later sync would tell what this one has lost. With this reason the log stays for the next start. */
-		(void)snprintf(text, sizeof(text), "the file of %s cannot be written", db->name);
+		(void)snprintf(text, sizeof(text), "cannot write the file of %s", db->name);
 		engine_stop(s->engine, REASON_ENGINE_RESTARTING, text);
 	}
 	job_free(x);
@@ -160,7 +175,8 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 		log_error("%s", text);
 		job_done(w->store, x, -EIO, 0);
 	} else {
-		log_error("packet of a worker is not understood | type=%d", (int)type);
+		log_error("unknown or malformed message from a worker | message_type=%d",
+			  (int)type);
 		return;
 	}
 	store_jobs_assign(w->store);
@@ -211,7 +227,7 @@ static void job_worker_ended(struct channel *ch)
 	db->deaths = 0;
 	while (x != NULL && (x->db != db || x->type == IPC_WORK_MEND))
 		x = x->next;
-	log_error("a database's work is given up: all workers that had it have died | db=%s",
+	log_error("giving up a job on a database: every worker that tried it has died | db=%s",
 		  db->name);
 	if (x != NULL)
 		job_done(s, x, -EIO, 0);
@@ -318,9 +334,9 @@ struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_t
 	struct store_job *x = job_alloc(), **tail = &s->jobs;
 
 	if (db == NULL)
-		bug("a job for a database that is not open | work=%d", (int)type);
+		bug("cannot %s: the database is not open", job_text(type));
 	if (data.len > 0 && (x->data = malloc(data.len)) == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a commit");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a commit");
 	x->db = db;
 	x->type = type;
 	x->ticket = ticket;

@@ -71,11 +71,9 @@ int store_shape(struct store *s, struct store_db *db)
 	aside_beside(db->path, ASIDE_UNFINISHED, tmp);
 	rc = shape_build(tmp, due, db->tdb_flags, copy_fill, db);
 	if (rc != 0) {
-		log_warning(
-		    "a database's file has an unfit number of hash chains or much free space, "
-		    "and cannot be copied to a new one | db=%s file=%s chains=%u "
-		    "records=%" PRIu64 " error=%s",
-		    db->name, db->path, is, db->records_n, strerror(-rc));
+		log_warning("cannot repack a database file; continuing with it as it is | db=%s "
+			    "file=%s chains=%u records=%" PRIu64 " error=%s",
+			    db->name, db->path, is, db->records_n, strerror(-rc));
 		return 0;
 	}
 	rc = aside_succeed(tmp, path, NULL, NULL);
@@ -83,8 +81,8 @@ int store_shape(struct store *s, struct store_db *db)
 		(void)unlink(tmp);
 		return rc;
 	}
-	log_notice("a database's file has got the size and the number of hash chains that its "
-		   "records need | db=%s file=%s chains=%u before=%u records=%" PRIu64,
+	log_notice("repacked a database file to fit its records | db=%s file=%s chains=%u "
+		   "before=%u records=%" PRIu64,
 		   db->name, db->path, due, is, db->records_n);
 	return store_db_reopen(s, db);
 }

@@ -55,7 +55,7 @@ static void sweep_failed(struct store *s, struct store_sweep *x)
 	x->chain = 0;
 	if (++x->failures < SWEEP_ATTEMPTS)
 		return;
-	snprintf(text, sizeof(text), "a database cannot be swept, so it is retired | db=%s",
+	snprintf(text, sizeof(text), "cannot read a database for the recovery | db=%s",
 		 x->db->name);
 	engine_stop(s->engine, REASON_ENGINE_RESTARTING, text);
 }
@@ -134,7 +134,7 @@ static void sweep_packet(struct channel *ch, enum ipc_type type, struct cursor *
 	case IPC_WORK_FAILED:
 		if (cursor_text(c, text, sizeof(text)))
 			break;
-		log_error("a database cannot be swept: %s | db=%s", text, x->db->name);
+		log_error("cannot read a database for the recovery: %s | db=%s", text, x->db->name);
 		break;
 	default:
 		break;
@@ -235,7 +235,7 @@ void store_sweep_start(struct engine *e, uint32_t db_id, uint64_t cookie)
 		s->entries = calloc(SWEEP_ENTRIES_MAX, sizeof(*s->entries));
 	x = calloc(1, sizeof(*x));
 	if (x == NULL || s->entries == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a sweep");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a recovery");
 	x->db = db;
 	x->cookie = cookie;
 	while (*tail != NULL)
@@ -243,7 +243,7 @@ void store_sweep_start(struct engine *e, uint32_t db_id, uint64_t cookie)
 	*tail = x;
 	if (s->sweep_timer == 0 &&
 	    loop_timer_add(e->loop, SWEEP_DELAY_MS, s, sweep_delay_over, &s->sweep_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for a sweep");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a recovery");
 }
 
 void store_sweep_progress(const struct engine *e, struct store_progress *p)

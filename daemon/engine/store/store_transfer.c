@@ -69,7 +69,7 @@ void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint
 		sending_remove(at);
 	t = malloc(sizeof(*t));
 	if (t == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a database");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a database transfer");
 	*t = (struct store_sending){ .next = db->sendings,
 				     .to_pnn = to_pnn,
 				     .cookie = cookie,
@@ -98,7 +98,8 @@ void store_transfer_read(struct store *s, const struct store_job *x, int rc, uin
 	if (t == NULL || t->cookie != x->ticket)
 		return;
 	if (rc != 0) { /* another start finds out what is wrong with the file */
-		engine_stop(s->engine, REASON_ENGINE_RESTARTING, "a database cannot be read");
+		engine_stop(s->engine, REASON_ENGINE_RESTARTING,
+			    "cannot read a database for a transfer");
 		return;
 	}
 	if (next_chain != CORE_CHAIN_END && core_transfer_is_wanted(core, t->cookie)) {
@@ -131,7 +132,7 @@ static void coming_add(struct store_coming *in, struct slice part)
 		in->size = (in->len + part.len) * 2;
 		in->data = realloc(in->data, in->size);
 		if (in->data == NULL)
-			fatal(REASON_ENGINE_RESTARTING, "no memory for a database");
+			fatal(REASON_ENGINE_RESTARTING, "out of memory for a database transfer");
 	}
 	if (part.len > 0)
 		memcpy(in->data + in->len, part.p, part.len);
@@ -193,7 +194,7 @@ void store_transfer_spooled(struct store *s, const struct store_job *x, int rc)
 {
 	if (rc != 0)
 		engine_stop(s->engine, rc == -ENOSPC ? REASON_NO_SPACE : REASON_ENGINE_RESTARTING,
-			    "a database of the cluster cannot be written here");
+			    "cannot write a database that another node is transferring");
 	else if (x->type == IPC_WORK_BUILD)
 		core_transfer_prepared(s->engine->core, x->db->id, x->ticket);
 	else

@@ -92,7 +92,7 @@ static uint8_t *wait_key_copy(const struct store_wait *x)
 	uint8_t *key = malloc(x->len + 1);
 
 	if (key == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a key");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a key");
 	memcpy(key, x->key, x->len);
 	return key;
 }
@@ -137,10 +137,10 @@ static void wait_locked(struct store_worker *w)
 
 	w->wait = NULL;
 	if (tdb_chainlock_mark(tdb, k) != 0)
-		bug("a chain lock that a worker holds cannot be marked | file=%s", tdb_name(tdb));
+		bug("cannot mark a chain lock that a worker holds | file=%s", tdb_name(tdb));
 	wait_granted(s, x);
 	if (tdb_chainlock_unmark(tdb, k) != 0)
-		bug("a marked chain lock cannot be unmarked | file=%s", tdb_name(tdb));
+		bug("cannot unmark a marked chain lock | file=%s", tdb_name(tdb));
 	free(key);
 	store_worker_unlock(w);
 }
@@ -149,7 +149,7 @@ static void wait_failed(struct store_worker *w, const char *text)
 {
 	struct store_wait *x = w->wait;
 
-	log_warning("a worker could not wait for a lock: %s | db=%s", text, x->db->name);
+	log_warning("cannot wait for a chain lock: %s | db=%s", text, x->db->name);
 	w->store->stats.lock_failures++;
 	w->wait = NULL;
 	x->worker = NULL;
@@ -177,7 +177,8 @@ static void wait_packet(struct channel *ch, enum ipc_type type, struct cursor *c
 	else if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text)))
 		wait_failed(w, text);
 	else
-		log_error("packet of a worker is not understood | type=%d", (int)type);
+		log_error("unknown or malformed message from a worker | message_type=%d",
+			  (int)type);
 	wait_assign(s);
 	wait_arm(s);
 }
@@ -252,7 +253,7 @@ static void wait_arm(struct store *s)
 	if (s->queue == NULL || s->is_poll_armed)
 		return;
 	if (loop_timer_add(s->engine->loop, WAIT_POLL_MS, s, wait_poll, &s->poll_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for waits");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for lock waits");
 	s->is_poll_armed = true;
 }
 

@@ -28,7 +28,7 @@ static void store_worker_again(void *data)
 static void store_worker_retry(struct store_worker *w, uint64_t ms)
 {
 	if (loop_timer_add(w->store->engine->loop, ms, w, store_worker_again, &w->retry_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for a worker");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer that restarts a worker");
 	w->is_retry_armed = true;
 }
 
@@ -70,7 +70,7 @@ void store_worker_ended(struct channel *ch)
 	struct store_worker *w = ch->owner;
 	bool has_lived = monotonic_ms() - w->started_ms >= WORKER_LIVED_MS;
 
-	log_warning("a worker has ended and is started again | pid=%d", (int)ch->pid);
+	log_warning("worker exited; restarting it | pid=%d", (int)ch->pid);
 	store_worker_retry(w, has_lived ? 0 : WORKER_LIVED_MS);
 }
 

@@ -109,7 +109,7 @@ static bool group_dispatch(struct pair *p)
 	cs_error_t err = cpg_dispatch(p->cpg, CS_DISPATCH_ALL);
 
 	if (err != CS_OK && err != CS_ERR_TRY_AGAIN)
-		cluster_lost(p->engine->cluster, "packets", err);
+		cluster_lost(p->engine->cluster, "receiving packets", err);
 	return !p->engine->is_stopping;
 }
 
@@ -122,7 +122,7 @@ static int32_t group_readable(int32_t fd, int32_t revents, void *data)
 	if (e->is_stopping)
 		return -1;
 	if ((revents & (POLLHUP | POLLERR)) != 0)
-		cluster_lost(e->cluster, "packets", CS_ERR_LIBRARY);
+		cluster_lost(e->cluster, "receiving packets", CS_ERR_LIBRARY);
 	else if (group_dispatch(p))
 		engine_after_event(e);
 	return e->is_stopping ? -1 : 0;
@@ -168,9 +168,9 @@ static void group_join(struct pair *p)
 	if (err == CS_ERR_TRY_AGAIN) {
 		pair_retry_later(p, PAIR_JOIN_MS);
 	} else if (err != CS_OK) {
-		log_warning("no group of corosync's for the packets to a node, they go over TCP | "
-			    "nodeid=%u error=%s",
-			    other, cs_strerror(err));
+		log_warning(
+		    "cannot join the CPG group for a node: using TCP instead | node=%s error=%s",
+		    engine_node(p->engine, p->pnn).text, cs_strerror(err));
 		pair_retry_later(p, PAIR_JOIN_FAILED_MS);
 	}
 }
@@ -195,7 +195,7 @@ void pair_retry_later(struct pair *p, uint32_t ms)
 	if (p->is_retry_armed)
 		loop_timer_del(p->engine->loop, p->retry_timer);
 	if (loop_timer_add(p->engine->loop, ms, p, pair_retry, &p->retry_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for a peer's packets");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for CPG packets");
 	p->is_retry_armed = true;
 }
 
@@ -342,7 +342,7 @@ static void cpg_links_changed(struct engine *e)
 {
 	transport_tcp.links_changed(e);
 	if (pairs_add(e) != 0)
-		log_warning("no memory for a new node's packets over corosync: they go over TCP");
+		log_warning("out of memory for a new node's CPG group: using TCP instead");
 }
 
 void pair_leave_tcp(struct pair *p)

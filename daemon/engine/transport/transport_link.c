@@ -74,8 +74,9 @@ static void link_tell(struct link *l, const char *why)
 		}
 		t->stranger_told_ms = now;
 	}
-	log_notice("connection is closed: %s | from=%s pnn=%d state=%s untold=%" PRIu64, why,
-		   l->from, (int)l->pnn, link_state_name[l->state], t->strangers_untold);
+	log_notice("connection closed: %s | address=%s node=%s state=%s suppressed=%" PRIu64, why,
+		   l->from, engine_node(t->engine, l->pnn).text, link_state_name[l->state],
+		   t->strangers_untold);
 	t->strangers_untold = 0;
 }
 
@@ -122,7 +123,7 @@ static void link_timed_out(void *data)
 	l->is_timer_armed = false;
 	if (e->is_stopping)
 		return;
-	link_fail(l, "the handshake takes too long");
+	link_fail(l, "handshake timeout");
 	engine_after_event(e);
 }
 
@@ -149,7 +150,7 @@ static void link_consume(struct link *l)
 		if (rc == 0)
 			return;
 		if (rc < 0) {
-			link_fail(l, "a malformed length");
+			link_fail(l, "invalid packet length");
 			return;
 		}
 		if (!was_up) {
@@ -169,7 +170,7 @@ static void link_consume(struct link *l)
 			return;
 		}
 		if (rc != CORE_TAKEN) {
-			link_fail(l, "a malformed packet");
+			link_fail(l, "malformed packet");
 			return;
 		}
 		l->start += packet.len;
@@ -218,17 +219,17 @@ static bool link_decrypt(struct link *l)
 	size_t len;
 
 	if (crypt_next(l->crypt, &len) != 0) {
-		link_fail(l, "a malformed length");
+		link_fail(l, "invalid packet length");
 		return false;
 	}
 	if (len == 0)
 		return false;
 	if (!link_make_room(l) || l->size - l->end < len) {
-		link_fail(l, "no room");
+		link_fail(l, "out of buffer space");
 		return false;
 	}
 	if (crypt_open(l->crypt, l->buf + l->end) != 0) {
-		link_fail(l, "what has come is not what was sent");
+		link_fail(l, "cannot decrypt: the data was changed in transit");
 		return false;
 	}
 	l->end += len;
@@ -265,7 +266,7 @@ static void link_input(struct link *l)
 	ssize_t n;
 
 	if (!link_make_room(l)) {
-		link_fail(l, "no room");
+		link_fail(l, "out of buffer space");
 		return;
 	}
 	n = link_read(l);

@@ -20,7 +20,7 @@ static bool link_send_small(struct link *l, const struct writer *w)
 
 	if (n >= 0 && (size_t)n == w->len)
 		return true;
-	link_fail(l, "the handshake cannot be sent");
+	link_fail(l, "cannot send the handshake");
 	return false;
 }
 
@@ -57,7 +57,8 @@ void link_connected(struct link *l)
 	if (getsockopt(l->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
 		error = errno;
 	if (error != 0) {
-		log_debug("cannot connect | pnn=%u error=%s", l->pnn, strerror(error));
+		log_debug("cannot connect to a node | node=%s error=%s",
+			  engine_node(l->transport->engine, l->pnn).text, strerror(error));
 		link_fail(l, NULL);
 		return;
 	}
@@ -80,7 +81,7 @@ static void link_answer(struct link *l, const struct peer *p)
 	}
 	link_prepare_hello(l, p);
 	if (l->theirs.version != l->own.version) {
-		link_fail(l, "another version than its state tells");
+		link_fail(l, "its protocol version differs from the one that it announced");
 		return;
 	}
 	if (link_mac(l, p, HANDSHAKE_ACCEPTOR, mac) != 0) {
@@ -122,7 +123,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 		p = transport_peer(t, l->pnn);
 		if (l->theirs.pnn != l->pnn || l->theirs.version != l->own.version ||
 		    !link_is_known(l, p))
-			link_fail(l, "another incarnation answers");
+			link_fail(l, "another instance of the daemon answered");
 		else
 			l->state = LINK_PROOF;
 		return;
@@ -207,7 +208,7 @@ static void link_got_proof(struct link *l, struct slice frame)
 
 	if (handshake_proof_decode(frame, &theirs) != 0 || !link_is_known(l, p) ||
 	    link_mac(l, p, other, mac) != 0 || !handshake_mac_equal(mac, theirs)) {
-		link_fail(l, "it cannot prove that it is a member");
+		link_fail(l, "authentication failed: it is not a member");
 		return;
 	}
 	/* Nothing may come in by an older link once RECEIVED has been sent */
@@ -218,7 +219,7 @@ static void link_got_proof(struct link *l, struct slice frame)
 	if (link_is_known(l, p))
 		link_tell_received(l, p, frame.len);
 	else
-		link_fail(l, "the core knows another incarnation");
+		link_fail(l, "the node's daemon has restarted meanwhile");
 }
 
 static void link_got_received(struct link *l, struct slice frame)
@@ -233,7 +234,7 @@ static void link_got_received(struct link *l, struct slice frame)
 	}
 	buf = malloc(LINK_BUFFER);
 	if (buf == NULL) {
-		link_fail(l, "no memory");
+		link_fail(l, "out of memory");
 		return;
 	}
 	/* Packets may have come right behind */
@@ -247,7 +248,7 @@ static void link_got_received(struct link *l, struct slice frame)
 	link_leave_half_open(l);
 	l->state = LINK_UP;
 	if (transport_link_up(l, received) != 0)
-		link_fail(l, "the core knows another incarnation");
+		link_fail(l, "the node's daemon has restarted meanwhile");
 }
 
 void link_handshake(struct link *l, struct slice frame)
@@ -263,7 +264,7 @@ void link_handshake(struct link *l, struct slice frame)
 		link_got_received(l, frame);
 		return;
 	default:
-		link_fail(l, "a frame that was not asked for");
+		link_fail(l, "unexpected handshake message");
 		return;
 	}
 }

@@ -57,7 +57,7 @@ static void transport_make_room(struct transport *t)
 		    (oldest == NULL || oldest->is_from_peer || !l->is_from_peer))
 			oldest = l;
 	if (oldest != NULL)
-		link_close(oldest, "too many connections that prove nothing");
+		link_close(oldest, "too many unauthenticated connections");
 }
 
 static bool address_is_peers(const struct transport *t, const char *from)
@@ -181,8 +181,8 @@ void transport_listen_anew(struct transport *t)
 			continue;
 		rc = listener_open(l, address, true);
 		if (rc != 0)
-			log_warning("cannot listen on the address of one of corosync's links | "
-				    "link=%u address=%s error=%s",
+			log_warning("cannot listen on the address of a corosync link | link=%u "
+				    "address=%s error=%s",
 				    i, address, strerror(-rc));
 	}
 }

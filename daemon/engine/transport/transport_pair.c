@@ -79,7 +79,8 @@ void pair_end(struct pair *p)
 
 static void pair_fail(struct pair *p, const char *why)
 {
-	log_warning("packets over corosync: %s; beginning anew | pnn=%u", why, p->pnn);
+	log_warning("resetting the CPG connection to a node: %s | node=%s", why,
+		    engine_node(p->engine, p->pnn).text);
 	pair_end(p);
 	pair_retry_later(p, PAIR_FAILED_MS);
 }
@@ -99,10 +100,11 @@ static void pair_up(struct pair *p)
 	pair_retry_cancel(p);
 	if (core_peer_up(p->engine->core, pnn_of(p->pnn), p->known.inc.boot_id, received) != 0) {
 		p->state = PAIR_DOWN;
-		pair_fail(p, "the core knows another incarnation");
+		pair_fail(p, "the node's daemon has restarted meanwhile");
 		return;
 	}
-	log_info("peer is connected | pnn=%u transport=cpg", p->pnn);
+	log_info("connected to a node | node=%s transport=cpg",
+		 engine_node(p->engine, p->pnn).text);
 }
 
 static bool pair_has_greeted(const struct pair *p)
@@ -148,7 +150,8 @@ static void pair_got_hello(struct pair *p, struct slice message)
 	if (cursor_skip(&c, 4) || cursor_u32(&c, &h.version) || cursor_u64(&c, &h.boot_id) ||
 	    cursor_u64(&c, &h.to_boot_id) || cursor_u64(&c, &h.link) ||
 	    cursor_u64(&c, &h.answers) || cursor_u64(&c, &h.received) || h.version == 0) {
-		log_debug("malformed HELLO over corosync | pnn=%u len=%zu", p->pnn, message.len);
+		log_debug("malformed HELLO over corosync | node=%s len=%zu",
+			  engine_node(p->engine, p->pnn).text, message.len);
 		return;
 	}
 	if (h.to_boot_id != p->engine->boot_id)
@@ -185,7 +188,7 @@ static void pair_hand_over(struct pair *p, struct slice *bytes)
 		if (p->state != PAIR_UP) /* the core has dropped the peer */
 			return;
 		if (rc != CORE_TAKEN) {
-			pair_fail(p, "a malformed packet");
+			pair_fail(p, "malformed packet");
 			return;
 		}
 		*bytes = slice_of(bytes->p + packet.len, bytes->len - packet.len);
@@ -207,7 +210,7 @@ static void pair_keep(struct pair *p, struct slice bytes)
 	if (size != p->size) {
 		p->buf = realloc(p->buf, size);
 		if (p->buf == NULL)
-			fatal(REASON_ENGINE_RESTARTING, "no memory for a peer's packets");
+			fatal(REASON_ENGINE_RESTARTING, "out of memory for CPG packets");
 		p->size = size;
 	}
 	memcpy(p->buf + p->end, bytes.p, bytes.len);

@@ -74,7 +74,7 @@ static void peer_retry_later(struct peer *p)
 		p->backoff_ms = TCP_RETRY_MAX_MS;
 	if (loop_timer_add(p->transport->engine->loop, p->backoff_ms, p, peer_retry,
 			   &p->retry_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "no timer for a connection");
+		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a connection");
 	p->is_retry_armed = true;
 }
 
@@ -111,7 +111,7 @@ static int peer_connect_socket(const struct peer *p)
 	socket_tune(t, fd);
 	if (socket_address_parse(transport_source(t, peer_route(p)), 0, &from, &from_len) == 0 &&
 	    from.ss_family == to.ss_family && bind(fd, (struct sockaddr *)&from, from_len) < 0)
-		log_debug("cannot connect from the own address | error=%s", strerror(errno));
+		log_debug("cannot bind to this node's address | error=%s", strerror(errno));
 	if (connect(fd, (struct sockaddr *)&to, len) < 0 && errno != EINPROGRESS) {
 		rc = -errno;
 		close(fd);
@@ -149,8 +149,9 @@ static void peer_connect(struct peer *p)
 	}
 	p->tries++;
 	if (!p->has_failed)
-		log_warning("cannot connect to a peer | pnn=%u address=%s error=%s",
-			    p->known.inc.pnn.v, address, fd < 0 ? strerror(-fd) : "no memory");
+		log_warning("cannot connect to a node | node=%s address=%s error=%s",
+			    engine_node(p->transport->engine, p->known.inc.pnn.v).text, address,
+			    fd < 0 ? strerror(-fd) : "out of memory");
 	p->has_failed = true;
 	peer_retry_later(p);
 }
@@ -223,8 +224,8 @@ int transport_link_up(struct link *l, uint64_t peer_received)
 	p->up_ms = monotonic_ms();
 	p->has_failed = false;
 	p->tries = 0;
-	log_info("peer is connected | pnn=%u address=%s is_encrypted=%d", l->pnn, l->from,
-		 l->crypt != NULL);
+	log_info("connected to a node | node=%s address=%s is_encrypted=%d",
+		 engine_node(l->transport->engine, l->pnn).text, l->from, l->crypt != NULL);
 	return 0;
 }
 
@@ -245,7 +246,9 @@ void transport_link_closed(struct link *l, enum link_state was)
 		p->attempt = NULL;
 		p->tries++;
 		if (!p->has_failed)
-			log_warning("cannot connect to a peer | pnn=%u address=%s", l->pnn, l->to);
+			log_warning("cannot connect to a node; check that its daemon runs and its "
+				    "TCP port is open | node=%s address=%s",
+				    engine_node(l->transport->engine, l->pnn).text, l->to);
 		p->has_failed = true;
 	}
 	/* The core may have dropped the peer just now */
@@ -370,7 +373,7 @@ static void tcp_peer_set(struct engine *e, uint32_t pnn, const struct core_peer 
 		return;
 	p = calloc(1, sizeof(*p));
 	if (p == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "no memory for a peer");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a node");
 	p->transport = t;
 	p->known = *known;
 	p->known.inc.pnn = pnn_of(pnn);

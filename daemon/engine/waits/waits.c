@@ -124,14 +124,14 @@ static const char *name_of_db(const struct engine *e, const struct wait *x)
 	return "a database";
 }
 
-/* "1 call of clients and process 300 (smbd) and node2" */
+/* "1 client request and process 300 (smbd) and node2" */
 static void who_text(const struct engine *e, const struct wait *x, char *text, size_t size)
 {
 	const char *and = "";
 
 	text[0] = '\0';
 	if (x->calls > 0) {
-		text_add(text, size, "%" PRIu64 " call%s of clients", x->calls,
+		text_add(text, size, "%" PRIu64 " client request%s", x->calls,
 			 x->calls > 1 ? "s" : "");
 		and = " and ";
 	}
@@ -183,13 +183,13 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 			 state_text(x->holder.state));
 		return;
 	case WAIT_RECORD:
-		text_add(text, size, "a record of %s: the node that has it has not said why",
+		text_add(text, size, "a record of %s: its owner has not reported why",
 			 name_of_db(e, x));
 		return;
 	case WAIT_ATTACH:
 		text_add(text, size, "the database %s", name_of_db(e, x));
 		if (x->pnn_from != CORE_UNKNOWN_PNN)
-			text_add(text, size, ", which is being fetched from %s",
+			text_add(text, size, ", which is being transferred from %s",
 				 name_of(e, x->pnn_from));
 		break;
 	case WAIT_RETRY:
@@ -204,7 +204,7 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 						: "a traverse of",
 			 name_of_db(e, x));
 		if (x->node_n > 0)
-			text_add(text, size, ", which has no answer yet from ");
+			text_add(text, size, ", not yet answered by ");
 		for (size_t i = 0; i < x->node_n; i++)
 			text_add(text, size, "%s%s", i > 0 ? ", " : "", name_of(e, x->node[i]));
 		break;
@@ -217,7 +217,7 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 		text_add(text, size, ": %s%s%s", reason_row(status.reason)->text,
 			 status.text[0] != '\0' ? ": " : "", status.text);
 	else if (x->kind == WAIT_TRAVERSE && status.is_recovering)
-		text_add(text, size, ": the recovery is not over");
+		text_add(text, size, ": a recovery is in progress");
 }
 
 static void cure_text(const struct clients *s, const struct wait *x, char *text, size_t size)
@@ -230,13 +230,13 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 	if (x->kind != WAIT_LOCK || x->holder.is_daemon)
 		return;
 	if (x->holder.state == 'D')
-		text_add(text, size, "if that does not end: stonith_admin --reboot %s", node);
+		text_add(text, size, "if this persists: stonith_admin --reboot %s", node);
 	else
-		text_add(text, size, "if that does not end, on %s: kill -9 %d", node,
+		text_add(text, size, "if this persists, on %s: kill -9 %d", node,
 			 (int)x->holder.pid);
 }
 
-/* "1 call of clients waits for ..." */
+/* "1 client request waits for ..." */
 static void sentence_text(const struct clients *s, const struct wait *x, char *text, size_t size)
 {
 	char why[512];
@@ -280,7 +280,7 @@ void waits_second(struct clients *s, uint64_t now_ms)
 			wait_log(s, x, now_ms);
 			w->list[n++] = *x;
 		} else if (x->logged_ms != 0) {
-			log_notice("a wait is over | db=%s kind=%s", name_of_db(s->engine, x),
+			log_notice("no longer waiting | db=%s kind=%s", name_of_db(s->engine, x),
 				   kind_name[x->kind]);
 		}
 	}

@@ -80,7 +80,7 @@ int32_t control_held(struct control_request *r, struct control_answer *a)
 	size_t n = 0;
 
 	if (r->client != NULL)
-		return control_refuse(a, "nodes tell each other this, no client does");
+		return control_refuse(a, "this control is for nodes, not for clients");
 	if (cursor_u32(&c, &db_id) || cursor_u32(&c, &h.pnn) || cursor_u32(&c, &pid) ||
 	    cursor_u8(&c, &state) || cursor_u8(&c, &h.hops) ||
 	    cursor_text(&c, h.process.program, sizeof(h.process.program)) ||

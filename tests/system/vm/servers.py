@@ -46,7 +46,7 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
 # In the journal: of Pacemaker, of cotdb, of systemd
 TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Unexpected result|"
-                     r"cotdb[\w-]*\[\d+\]: .*(?:to fence|is killed|not all records)|"
+                     r"cotdb[\w-]*\[\d+\]: .*(?:to fence|is killed|killing |not all records)|"
                      r"(?:pacemaker|corosync|sbd)\.service: .*(?:Failed|timed out|left-over|remains running)")
 
 
