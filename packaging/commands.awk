@@ -1,19 +1,31 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# commands.awk: awk -f commands.awk tools/common/commands.def TEMPLATE: the template, with a line "NAME|HELP|ARGUMENTS"
-# for each command in place of @commands@, which stands there in single quotes.
-FNR == 1 {
-	files++
+# commands.awk: awk -f rows.awk -f commands.awk tools/common/commands.def TEMPLATE: the template, with the common options
+# in place of @common@, and a line "NAME|HELP|ARGUMENTS" for each command in place of @commands@. Both stand there in
+# single quotes.
+function common(    i, text) {
+	for (i = 1; i <= rows["COMMON"]; i++)
+		text = text " --" cell["COMMON", i, 2] (cell["COMMON", i, 3] == "" ? "" : "=" cell["COMMON", i, 3])
+	return substr(text, 2)
 }
-files == 1 && /^COMMAND\(/ {
-	if (split($0, field, "\"") != 7 || index(field[2] field[6], "|")) {
-		print "commands.awk: not understood: " $0 >"/dev/stderr"
-		exit 1
+
+function commands(    i, k, words, text) {
+	for (i = 1; i <= rows["COMMAND"]; i++) {
+		words = cell["COMMAND", i, 3]
+		for (k = 1; k <= rows["OWN"]; k++)
+			if (takes(i, k))
+				words = words (words == "" ? "" : " ") "[--" cell["OWN", k, 2] \
+					(cell["OWN", k, 3] == "" ? "" : " " cell["OWN", k, 3]) "]"
+		if (index(cell["COMMAND", i, 7], "|"))
+			fail("the help of " cell["COMMAND", i, 2] " has a |")
+		text = text "\n" cell["COMMAND", i, 2] "|" cell["COMMAND", i, 7] "|" words
 	}
-	row = field[2] "|" field[6] "|" field[4]
-	gsub(/'/, "'\\''", row)
-	rows = rows (rows == "" ? "" : "\n") row
+	gsub(/'/, "'\\''", text)
+	return substr(text, 2)
 }
-files == 2 {
-	at = index($0, "@commands@")
-	print at ? substr($0, 1, at - 1) rows substr($0, at + 10) : $0
+
+match($0, /@(common|commands)@/) {
+	$0 = substr($0, 1, RSTART - 1) (/@common@/ ? common() : commands()) substr($0, RSTART + RLENGTH)
+}
+{
+	print
 }

@@ -18,11 +18,11 @@ dist_examples_DATA = packaging/logrotate/cotdb
 pkglibexec_SCRIPTS = packaging/before-removal
 CLEANFILES += packaging/before-removal $(bashcompletion_DATA) $(zshcompletion_DATA)
 
-packaging/bash/cotdb: packaging/bash/cotdb.in packaging/commands.awk tools/common/commands.def
-	$(AM_V_GEN)$(MKDIR_P) packaging/bash && $(AWK) -f $(srcdir)/packaging/commands.awk \
+packaging/bash/cotdb: packaging/bash/cotdb.in lib/rows.awk packaging/commands.awk tools/common/commands.def
+	$(AM_V_GEN)$(MKDIR_P) packaging/bash && $(AWK) -f $(srcdir)/lib/rows.awk -f $(srcdir)/packaging/commands.awk \
 		$(srcdir)/tools/common/commands.def $(srcdir)/packaging/bash/cotdb.in > $@.tmp && mv -f $@.tmp $@
-packaging/zsh/_cotdb: packaging/zsh/_cotdb.in packaging/commands.awk tools/common/commands.def
-	$(AM_V_GEN)$(MKDIR_P) packaging/zsh && $(AWK) -f $(srcdir)/packaging/commands.awk \
+packaging/zsh/_cotdb: packaging/zsh/_cotdb.in lib/rows.awk packaging/commands.awk tools/common/commands.def
+	$(AM_V_GEN)$(MKDIR_P) packaging/zsh && $(AWK) -f $(srcdir)/lib/rows.awk -f $(srcdir)/packaging/commands.awk \
 		$(srcdir)/tools/common/commands.def $(srcdir)/packaging/zsh/_cotdb.in > $@.tmp && mv -f $@.tmp $@
 packaging/before-removal: packaging/before-removal.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) packaging && sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' \

@@ -3,6 +3,7 @@
 noinst_LIBRARIES += libtools.a
 libtools_a_SOURCES = \
 	tools/common/clean.c tools/common/clean.h \
+	tools/common/command_line.c \
 	tools/common/commands.def \
 	tools/common/exit.def \
 	tools/common/json_print.c tools/common/json_print.h \

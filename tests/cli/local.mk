@@ -7,4 +7,4 @@ check_PROGRAMS += tests/cli/engine
 tests_cli_engine_SOURCES = tests/cli/engine.c
 tests_cli_engine_LDADD = libcotdb-base.a
 TESTS += tests/cli/arguments tests/cli/completion tests/cli/migrate tests/cli/migrate-agent tests/cli/packaging
-TESTS += tests/cli/metrics tests/cli/migrate-settings
+TESTS += tests/cli/command-lines tests/cli/metrics tests/cli/migrate-settings

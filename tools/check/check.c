@@ -86,40 +86,29 @@ static void print_json(const struct cib_findings *f, const struct cib_corosync *
 	(void)json_print(out, o, JSON_ON_LINES);
 }
 
-int check_fail(const struct check_options *o, enum check_result code, const char *text, FILE *out,
-	       FILE *err)
+int check_run(struct tool *t, const char *cib_file)
 {
-	struct json_object *answer;
-
-	if (!o->is_json) {
-		print_line(err, "cotdb: %s", text);
-		return code;
-	}
-	answer = json_object_new_object();
-	json_object_object_add(answer, "error", json_outcome(code, text));
-	(void)json_print(out, answer, JSON_ON_LINES);
-	return code;
-}
-
-int check_run(const struct check_options *o, FILE *out, FILE *err)
-{
-	const char *schema = o->schema != NULL ? o->schema : SCHEMA;
+	const char *schema =
+	    t->option[TOOL_OPTION_schema] != NULL ? t->option[TOOL_OPTION_schema] : SCHEMA;
+	/* A file is of whatever cluster: corosync is asked only about the running one */
+	bool has_corosync = cib_file == NULL && t->option[TOOL_OPTION_no_corosync] == NULL;
+	bool is_quiet = t->option[TOOL_OPTION_quiet] != NULL;
 	struct cib_corosync corosync = { .is_known = false };
 	struct cib_findings f = { 0 };
 	struct cib *cib = NULL;
 	char error[CIB_TEXT_SIZE];
 	int rc, code;
 
-	rc = o->cib_file != NULL ? cib_of_file(o->cib_file, &cib, error, sizeof(error))
-				 : cib_fetch(&cib, error, sizeof(error));
+	rc = cib_file != NULL ? cib_of_file(cib_file, &cib, error, sizeof(error))
+			      : cib_fetch(&cib, error, sizeof(error));
 	if (rc != 0)
-		return check_fail(o, CHECK_UNREADABLE, error, out, err);
-	if (!o->has_no_corosync && cib_corosync_read(&corosync) != 0 && !o->is_quiet)
-		fprintf(err, "cotdb: corosync does not answer; the CIB alone is checked\n");
+		return tool_fail(t, TOOL_EXIT_UNREADABLE, "%s", error);
+	if (has_corosync && cib_corosync_read(&corosync) != 0 && !is_quiet)
+		fprintf(stderr, "cotdb: corosync does not answer; the CIB alone is checked\n");
 	if (corosync.is_known)
 		cib_corosync_addresses(&corosync);
 	cib_check(cib, &corosync, NULL, &f);
-	if (o->cib_file == NULL) {
+	if (cib_file == NULL) {
 		check_space(cib, corosync.own_nodeid, &f);
 		check_daemons(cib, &f);
 		check_smbd(cib, corosync.own_nodeid, &f);
@@ -127,16 +116,16 @@ int check_run(const struct check_options *o, FILE *out, FILE *err)
 	}
 	rc = cib_schema_check(cib, schema, &f);
 	if (rc != 0)
-		fprintf(err, "cotdb: the schema %s cannot be used: %s\n", schema, strerror(-rc));
+		fprintf(stderr, "cotdb: the schema %s cannot be used: %s\n", schema, strerror(-rc));
 	if (f.n > 0)
 		qsort(f.list, f.n, sizeof(f.list[0]), compare);
-	if (o->is_json)
-		print_json(&f, &corosync, out);
-	else if (!o->is_quiet)
-		print_text(&f, out);
-	code = count(&f, CIB_ERROR) > 0	       ? CHECK_ERRORS
-	       : rc != 0 || f.is_out_of_memory ? CHECK_UNREADABLE
-					       : CHECK_OK;
+	if (t->is_json)
+		print_json(&f, &corosync, stdout);
+	else if (!is_quiet)
+		print_text(&f, stdout);
+	code = count(&f, CIB_ERROR) > 0	       ? TOOL_EXIT_FAILED
+	       : rc != 0 || f.is_out_of_memory ? TOOL_EXIT_UNREADABLE
+					       : TOOL_EXIT_OK;
 	cib_findings_free(&f);
 	cib_corosync_free(&corosync);
 	cib_free(cib);

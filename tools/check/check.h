@@ -7,21 +7,8 @@
 #define COTDB_CHECK_H
 
 #include <stdbool.h>
-#include <stdio.h>
 #include "findings.h"
-
-struct json_object;
-
-struct check_options {
-	const char *cib_file; /* "-": standard input; NULL: the running cluster's */
-	const char *schema;   /* NULL: the installed one */
-	bool is_json;
-	bool has_no_corosync; /* do not compare with corosync */
-	bool is_quiet;	      /* exit code only */
-};
-
-/* Exit codes of cotdb check; they do not clash with the others of cotdb (exit.def) */
-enum check_result { CHECK_OK = 0, CHECK_ERRORS = 1, CHECK_USAGE = 2, CHECK_UNREADABLE = 8 };
+#include "tools/common/tool.h"
 
 /* space.c: the folders and sockets that the CIB gives the daemon, lent from it; whatever the shell's
  * $CTDB_SOCKET says */
@@ -36,10 +23,8 @@ void check_in_force(const struct cib *cib, struct json_object *statuses, struct 
  * folder: that of its configuration, /etc/systemd/system */
 void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 		   struct cib_findings *f);
-/* Reads, checks, prints; an enum check_result. Warnings leave it CHECK_OK. */
-int check_run(const struct check_options *o, FILE *out, FILE *err);
-/* Says why it cannot check, a sentence without full stop: to err, or to out as JSON. Returns code.
- */
-int check_fail(const struct check_options *o, enum check_result code, const char *text, FILE *out,
-	       FILE *err);
+/* Reads, checks, prints; the exit code, which warnings leave 0. cib_file: "-" is standard input; NULL: the running
+ * cluster's */
+int check_run(struct tool *t, const char *cib_file);
+
 #endif

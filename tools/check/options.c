@@ -8,6 +8,7 @@
 #include "config.h"
 #include "check.h"
 
+#include <stdio.h>
 #include <string.h>
 #include "lib/status/field.h"
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "clean.h"
 #include "json_print.h"
+#include "lib/monotonic.h"
 
 int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code)
 {
@@ -42,16 +43,37 @@ int tool_fail(struct tool *t, enum tool_exit code, const char *format, ...)
 	return (int)code;
 }
 
-bool tool_option_is(const char *name, int argc, char **argv, int *i, const char **value)
+unsigned int tool_left_ms(const struct tool *t)
 {
-	size_t len = strlen(name);
+	uint64_t now = monotonic_ms();
 
-	if (strncmp(argv[*i], name, len) != 0 || (argv[*i][len] != '=' && argv[*i][len] != '\0'))
-		return false;
-	*value = argv[*i][len] == '=' ? argv[*i] + len + 1 : *i + 1 < argc ? argv[++*i] : NULL;
-	if (*value != NULL && **value == '\0')
-		*value = NULL;
-	return true;
+	return now < t->deadline_ms ? (unsigned int)(t->deadline_ms - now) : 0U;
+}
+
+void tool_default_timeout(struct tool *t, unsigned int ms)
+{
+	if (t->has_timeout)
+		return;
+	t->deadline_ms += ms - t->timeout_ms;
+	t->timeout_ms = ms;
+}
+
+int tool_fail_errno(struct tool *t, int error, const char *what)
+{
+	switch (-error) {
+	case ENOENT:
+	case ECONNREFUSED:
+		return tool_fail(t, TOOL_EXIT_NOT_RUNNING, "%s: no daemon runs on this node", what);
+	case EACCES:
+	case EPERM:
+		return tool_fail(t, TOOL_EXIT_NOT_PERMITTED,
+				 "%s: not permitted; the daemon's sockets belong to root", what);
+	case ETIMEDOUT:
+		return tool_fail(t, TOOL_EXIT_TIMEOUT, "%s: no answer within %u ms", what,
+				 t->timeout_ms);
+	default:
+		return tool_fail(t, TOOL_EXIT_FAILED, "%s: %s", what, strerror(-error));
+	}
 }
 
 /* In a build folder the programs lie side by side */
@@ -67,10 +89,10 @@ static void program_find(const char *name, char path[PATH_MAX])
 		(void)snprintf(path, PATH_MAX, "%s/%s", PKGLIBEXECDIR, name);
 }
 
-int tool_become(struct tool *t, const char *name, int argc, char **argv)
+int tool_become(struct tool *t, const char *name)
 {
-	char path[PATH_MAX], json[] = TOOL_AS_JSON;
-	char **args = calloc((size_t)argc + 2, sizeof(*args));
+	char path[PATH_MAX], json[] = "--output-as=json", end[] = "--";
+	char **args = calloc((size_t)t->arguments.n + 4, sizeof(*args));
 	int n = 0;
 
 	if (args == NULL)
@@ -79,8 +101,9 @@ int tool_become(struct tool *t, const char *name, int argc, char **argv)
 	args[n++] = path;
 	if (t->is_json)
 		args[n++] = json;
-	for (int i = 1; i < argc; i++)
-		args[n++] = argv[i];
+	args[n++] = end;
+	for (int i = 0; i < t->arguments.n; i++)
+		args[n++] = t->arguments.word[i];
 	(void)execv(path, args);
 	free(args);
 	return tool_fail(t, TOOL_EXIT_FAILED, "%s cannot be run: %s", path, strerror(errno));

@@ -2,7 +2,7 @@
 /*
  * tool.h: what the commands of the admin tool share.
  *
- * A command is a row of commands.def and a function command_NAME() in a file of its own. It prints
+ * A command is a row of commands.def and a function command_NAME() in tools/cotdb/commands. It prints
  * its result to stdout, as text or as one JSON object, and returns an exit code of exit.def. It
  * says that it failed through tool_fail(), so that a caller that asked for JSON always gets JSON.
  * Whatever it waits for is bounded by tool_left_ms().
@@ -21,7 +21,24 @@ enum tool_exit {
 #undef EXIT
 };
 
-struct tool_command;
+enum tool_option {
+#define COMMON(id, name, metavar, help) TOOL_OPTION_##id,
+#define OWN(id, name, metavar, help)	TOOL_OPTION_##id,
+#include "commands.def"
+	TOOL_OPTIONS
+};
+
+enum tool_command {
+#define COMMAND(function, name, operands, least, most, options, help) TOOL_COMMAND_##function,
+#include "commands.def"
+	TOOL_COMMANDS
+};
+
+/* Words of the command line, with NULL after the last */
+struct tool_words {
+	char **word;
+	int n;
+};
 
 /* What tool_fail() was told, for a command that goes on and reports it later */
 struct tool_failure {
@@ -31,7 +48,13 @@ struct tool_failure {
 
 /* One run of the tool */
 struct tool {
-	const struct tool_command *command;
+	enum tool_command command;
+	const char
+	    *option[TOOL_OPTIONS]; /* the last value of each; "" if it has none; NULL: not given */
+	struct tool_words operands;
+	struct tool_words list; /* the values of an option that takes several */
+	struct tool_words
+	    arguments; /* operands and the command's own options, as they were typed */
 	bool is_json;
 	uint64_t deadline_ms; /* monotonic: --timeout from the start */
 	unsigned int timeout_ms;
@@ -43,23 +66,20 @@ struct tool {
 	struct tool_failure *failure; /* where tool_fail() puts it; NULL: it is printed */
 };
 
-/* argv[0] is the command's last word; options of the tool itself are taken out already */
-struct tool_command {
-	const char *name, *args, *help;
-	int (*run)(struct tool *t, int argc, char **argv);
-};
-
-#define COMMAND(function, name, args, help)                                                        \
-	int command_##function(struct tool *t, int argc, char **argv);
-#include "commands.def"
-#undef COMMAND
+/* Reads the command line into *t, which borrows from it (command_line.c). command: the one that this program carries
+ * out, or NULL if the command line names it. Returns TOOL_CONTINUE, or the exit code after help or an error is printed. */
+#define TOOL_CONTINUE (-1)
+int tool_start(struct tool *t, const char *command, int argc, char **argv);
+void tool_end(struct tool *t);
+/* Reports the first of the command's options that is given and not in allowed, a set of TOOL_SET(); 0 if there is none.
+ * with: what it does not go with */
+#define TOOL_SET(id) (1U << TOOL_OPTION_##id)
+int tool_allow_only(struct tool *t, uint32_t allowed, const char *with);
 
 /* Reports a failure (a sentence without full stop): text on stderr, or a JSON object on stdout.
  * Returns code. */
 int tool_fail(struct tool *t, enum tool_exit code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* A command without arguments was given some: reports that. 0 when there are none */
-int tool_no_arguments(struct tool *t, int argc, char **argv);
 /* The exit code and sentence for a connection that failed with -errno; returns the code */
 int tool_fail_errno(struct tool *t, int error, const char *what);
 /* Milliseconds until the deadline, 0 when it is over */
@@ -69,11 +89,8 @@ void tool_default_timeout(struct tool *t, unsigned int ms);
 /* Prints object as the whole answer and drops it; returns code, or TOOL_EXIT_FAILED when stdout
  * does not take it */
 int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code);
-/* Is argv[*i] --NAME=VALUE or --NAME VALUE? *value is NULL when the value is missing or empty */
-bool tool_option_is(const char *name, int argc, char **argv, int *i, const char **value);
-/* Leaves the command to the program of that name in pkglibexecdir, with TOOL_AS_JSON as its first argument if JSON is
- * wanted. Returns only if it cannot be run, with the exit code. */
-#define TOOL_AS_JSON "--output-as=json"
-int tool_become(struct tool *t, const char *name, int argc, char **argv);
+/* Leaves the command to the program of that name in pkglibexecdir. Returns only if it cannot be run, with the exit
+ * code. */
+int tool_become(struct tool *t, const char *name);
 
 #endif

@@ -23,8 +23,5 @@ int ask_control_or_fail(struct tool *t, uint32_t opcode, uint32_t value);
 int ask_node_or_fail(struct tool *t, const char *node, uint32_t *pnn);
 /* Reports that the engine could not be asked; the exit code. Looks whether the daemon runs. */
 int ask_failed(struct tool *t, int error);
-/* A whole command that prints one member of the status, by print() or as JSON; commands/parts.c */
-int command_part(struct tool *t, int argc, char **argv, const char *name,
-		 void (*print)(struct json_object *status, FILE *out, const char *indent));
 
 #endif

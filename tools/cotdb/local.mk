@@ -5,6 +5,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/addresses.c \
 	tools/cotdb/commands/begin.c \
 	tools/cotdb/commands/check.c \
+	tools/cotdb/commands/commands.h \
 	tools/cotdb/commands/confirm_off.c \
 	tools/cotdb/commands/db.c \
 	tools/cotdb/commands/db_restore.c tools/cotdb/commands/db_restore.h \
@@ -13,7 +14,6 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/metrics.c \
 	tools/cotdb/commands/migrate.c \
 	tools/cotdb/commands/migrate_back.c \
-	tools/cotdb/commands/migrate_data.h \
 	tools/cotdb/commands/migrate_databases.c \
 	tools/cotdb/commands/parts.c \
 	tools/cotdb/commands/ping.c \

@@ -21,39 +21,27 @@ struct request {
 	bool has_no_cib, is_smb_conf;
 };
 
-static int option_read(struct tool *t, int argc, char **argv, int *i, struct request *r)
+static int request_read(struct tool *t, struct request *r)
 {
-	const char *name = argv[*i], *value = "";
+	const char *output = t->option[TOOL_OPTION_output];
+	int code = tool_allow_only(t, ~(TOOL_SET(databases) | TOOL_SET(replace) | TOOL_SET(back)),
+				   "with cotdb-migrate; run cotdb migrate");
 
-	if (strcmp(name, "--no-cib") == 0)
-		r->has_no_cib = true;
-	else if (strcmp(name, "--smb-conf") == 0)
-		r->is_smb_conf = true;
-	else if (tool_option_is("--cib", argc, argv, i, &value))
-		r->cib_file = value;
-	else if (tool_option_is("--config", argc, argv, i, &value))
-		r->wish.folder = value;
-	else if (tool_option_is("--filesystem", argc, argv, i, &value))
-		r->wish.filesystem = value;
-	else if (!tool_option_is("--output", argc, argv, i, &value))
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "migrate does not understand '%s'; see cotdb migrate --help",
-				 name);
-	else if (value != NULL && strcmp(value, "pcs") == 0)
+	if (code != 0)
+		return code;
+	r->wish.folder = t->option[TOOL_OPTION_config];
+	r->wish.filesystem = t->option[TOOL_OPTION_filesystem];
+	r->cib_file = t->option[TOOL_OPTION_cib];
+	r->has_no_cib = t->option[TOOL_OPTION_no_cib] != NULL;
+	r->is_smb_conf = t->option[TOOL_OPTION_smb_conf] != NULL;
+	if (output != NULL && strcmp(output, "pcs") == 0)
 		r->wish.output = MIGRATE_PCS;
-	else if (value == NULL || strcmp(value, "crm") != 0)
-		return tool_fail(t, TOOL_EXIT_USAGE, "--output is crm or pcs");
-	return value != NULL ? 0 : tool_fail(t, TOOL_EXIT_USAGE, "%s needs a value", name);
-}
-
-static int request_read(struct tool *t, int argc, char **argv, struct request *r)
-{
-	for (int i = 1; i < argc; i++) {
-		int code = option_read(t, argc, argv, &i, r);
-
-		if (code != 0)
-			return code;
-	}
+	else if (output != NULL && strcmp(output, "crm") != 0)
+		return tool_fail(t, TOOL_EXIT_USAGE, "--output must be crm or pcs");
+	if (r->wish.folder != NULL && *r->wish.folder == '\0')
+		return tool_fail(t, TOOL_EXIT_USAGE, "--config needs a value");
+	if (r->cib_file != NULL && *r->cib_file == '\0')
+		return tool_fail(t, TOOL_EXIT_USAGE, "--cib needs a value");
 	if (r->wish.filesystem != NULL && !migrate_is_name(r->wish.filesystem))
 		return tool_fail(t, TOOL_EXIT_USAGE,
 				 "--filesystem is the name of a clone in Pacemaker, as c_fs");
@@ -175,17 +163,27 @@ static int request_answer(struct tool *t, struct request *r, const struct cib *c
 	return code;
 }
 
-int main(int argc, char **argv)
+static int migrate_run(struct tool *t)
 {
-	struct tool t = { .is_json = argc > 1 && strcmp(argv[1], TOOL_AS_JSON) == 0 };
 	struct request r = { .cib_file = NULL };
 	struct cib *cib = NULL;
-	int code = request_read(&t, argc - t.is_json, argv + t.is_json, &r);
+	int code = request_read(t, &r);
 
 	if (code == 0)
-		code = cib_read(&t, &r, &cib);
+		code = cib_read(t, &r, &cib);
 	if (code == 0)
-		code = request_answer(&t, &r, cib);
+		code = request_answer(t, &r, cib);
 	cib_free(cib);
+	return code;
+}
+
+int main(int argc, char **argv)
+{
+	struct tool t;
+	int code = tool_start(&t, "migrate", argc, argv);
+
+	if (code == TOOL_CONTINUE)
+		code = migrate_run(&t);
+	tool_end(&t);
 	return code;
 }

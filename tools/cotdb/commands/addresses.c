@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* addresses.c: cotdb addresses: the addresses that move with smbd, and where each one is */
+#include "commands.h"
+
 #include <stdio.h>
 #include <string.h>
 #include "tools/cotdb/ask.h"
@@ -86,7 +88,7 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 	print_silent(status, out);
 }
 
-int command_addresses(struct tool *t, int argc, char **argv)
+int command_addresses(struct tool *t)
 {
-	return command_part(t, argc, argv, "addresses", print_addresses);
+	return command_part(t, "addresses", print_addresses);
 }

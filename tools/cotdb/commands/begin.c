@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* begin.c: cotdb begin: a first start goes on without the nodes that it waits for */
+#include "commands.h"
+
 #include "tools/cotdb/ask.h"
 #include "lib/protocol.h"
 
-int command_begin(struct tool *t, int argc, char **argv)
+int command_begin(struct tool *t)
 {
 	struct json_object *answer;
-	int code;
+	int code = ask_control_or_fail(t, COTDB_CONTROL_BEGIN, 1);
 
-	(void)argv;
-	if (argc > 1)
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "begin takes no argument; see cotdb begin --help");
-	code = ask_control_or_fail(t, COTDB_CONTROL_BEGIN, 1);
 	if (code != TOOL_EXIT_OK || !t->is_json)
 		return code;
 	answer = json_object_new_object();

@@ -4,20 +4,19 @@
  * cannot fence, mostly because it was taken out of the cluster. The engine judges whether it may be
  * so.
  */
+#include "commands.h"
+
 #include <stdio.h>
 #include "tools/cotdb/ask.h"
 #include "tools/common/clean.h"
 #include "lib/protocol.h"
 
-int command_confirm_off(struct tool *t, int argc, char **argv)
+int command_confirm_off(struct tool *t)
 {
+	const char *node = t->operands.word[0];
 	uint32_t pnn;
-	int code;
+	int code = ask_node_or_fail(t, node, &pnn);
 
-	if (argc != 2)
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "confirm-off takes one node: its name or pnn in cotdb status");
-	code = ask_node_or_fail(t, argv[1], &pnn);
 	if (code == TOOL_EXIT_OK)
 		code = ask_control_or_fail(t, COTDB_CONTROL_CONFIRM_OFF, pnn);
 	if (code != TOOL_EXIT_OK)
@@ -29,7 +28,6 @@ int command_confirm_off(struct tool *t, int argc, char **argv)
 		json_object_object_add(answer, "is_off", json_object_new_boolean(true));
 		return tool_print_json(t, answer, TOOL_EXIT_OK);
 	}
-	print_line(stdout, "%s (pnn %u) is taken for off: nobody waits for it any more", argv[1],
-		   pnn);
+	print_line(stdout, "%s (pnn %u) is taken for off: nobody waits for it any more", node, pnn);
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* db.c: cotdb db list, keep and remove: which databases there are, and which copies of them
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -95,13 +97,11 @@ static void copies_print(struct json_object *status, FILE *out)
 	fputs("See cotdb db diff COPY; then cotdb db restore, keep or remove COPY.\n", out);
 }
 
-int command_db_list(struct tool *t, int argc, char **argv)
+int command_db_list(struct tool *t)
 {
 	struct json_object *status = NULL, *answer;
 	int code;
 
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	code = ask_status_or_fail(t, &status);
 	if (code != TOOL_EXIT_OK)
 		return code;
@@ -138,11 +138,11 @@ static int decided_print(struct tool *t, const struct db_source *s, const char *
 }
 
 /* A copy that was kept, and nothing else: neither a database that is in use nor a backup */
-static int copy_find(struct tool *t, int argc, char **argv, struct db_source *s)
+static int copy_find(struct tool *t, struct db_source *s)
 {
 	struct db_args a;
 	struct kept k;
-	int code = db_args_read(t, argc, argv, 0, &a);
+	int code = db_args_read(t, &a);
 
 	*s = (struct db_source){ .file = "" };
 	if (code == 0)
@@ -155,10 +155,10 @@ static int copy_find(struct tool *t, int argc, char **argv, struct db_source *s)
 	return code;
 }
 
-int command_db_keep(struct tool *t, int argc, char **argv)
+int command_db_keep(struct tool *t)
 {
 	struct db_source s;
-	int code = copy_find(t, argc, argv, &s);
+	int code = copy_find(t, &s);
 
 	if (code == 0)
 		code = chmod(s.path, S_IRUSR) == 0
@@ -168,10 +168,10 @@ int command_db_keep(struct tool *t, int argc, char **argv)
 	return code;
 }
 
-int command_db_remove(struct tool *t, int argc, char **argv)
+int command_db_remove(struct tool *t)
 {
 	struct db_source s;
-	int code = copy_find(t, argc, argv, &s);
+	int code = copy_find(t, &s);
 
 	if (code == 0)
 		code = unlink(s.path) == 0

@@ -7,6 +7,8 @@
  * its own. One of which no node has a good file has nobody who uses it: the daemon takes a whole
  * content for it, and the damaged files are moved aside.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -459,10 +461,10 @@ int db_restore(struct tool *t, const struct db_args *a, struct db_restored *done
 	return code;
 }
 
-int command_db_restore(struct tool *t, int argc, char **argv)
+int command_db_restore(struct tool *t)
 {
 	struct restore r = { .t = t, .source = { .file = "" } };
-	int code = db_args_read(t, argc, argv, DB_MISSING | DB_ONLY | DB_DATABASE, &r.args);
+	int code = db_args_read(t, &r.args);
 
 	if (code != 0)
 		return code;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* db_show.c: cotdb db show and diff: what is in a copy, and how it differs from what is
  * served */
+#include "commands.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,11 +118,11 @@ static void show_text(const struct db_source *s, const struct db_args *a)
 		puts("\nPasswords and keys are hidden; --secrets shows them.");
 }
 
-int command_db_show(struct tool *t, int argc, char **argv)
+int command_db_show(struct tool *t)
 {
 	struct db_source s = { .file = "" };
 	struct db_args a;
-	int code = db_args_read(t, argc, argv, DB_SECRETS | DB_ONLY, &a);
+	int code = db_args_read(t, &a);
 
 	if (code != 0)
 		return code;
@@ -265,14 +267,14 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 	table_print(&table, stdout, "");
 }
 
-int command_db_diff(struct tool *t, int argc, char **argv)
+int command_db_diff(struct tool *t)
 {
 	struct db_source s = { .file = "" };
 	struct content served = { .n = 0 };
 	struct cotdb *h = NULL;
 	struct db_args a;
 	struct diff d = { .args = &a };
-	int code = db_args_read(t, argc, argv, DB_ONLY | DB_DATABASE, &a), rc;
+	int code = db_args_read(t, &a), rc;
 
 	if (code != 0)
 		return code;

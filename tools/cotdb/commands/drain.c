@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* drain.c: cotdb drain [--wait], and cotdb undrain */
+#include "commands.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -59,31 +61,24 @@ static int drain_wait(struct tool *t)
 	}
 }
 
-int command_drain(struct tool *t, int argc, char **argv)
+int command_drain(struct tool *t)
 {
-	bool is_waiting = argc == 2 && strcmp(argv[1], "--wait") == 0;
 	struct json_object *status = NULL;
-	int code;
+	int code = ask_control_or_fail(t, COTDB_CONTROL_DRAIN, 1);
 
-	if (argc > 1 && !is_waiting)
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "drain takes no argument but --wait; see cotdb drain --help");
-	code = ask_control_or_fail(t, COTDB_CONTROL_DRAIN, 1);
 	if (code != TOOL_EXIT_OK)
 		return code;
-	if (is_waiting)
+	if (t->option[TOOL_OPTION_wait] != NULL)
 		return drain_wait(t);
 	code = ask_status_or_fail(t, &status);
 	return code == TOOL_EXIT_OK ? drain_show(t, status, TOOL_EXIT_OK) : code;
 }
 
-int command_undrain(struct tool *t, int argc, char **argv)
+int command_undrain(struct tool *t)
 {
 	struct json_object *status = NULL;
 	int code;
 
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	code = ask_control_or_fail(t, COTDB_CONTROL_DRAIN, 0);
 	if (code == TOOL_EXIT_OK)
 		code = ask_status_or_fail(t, &status);

@@ -4,6 +4,8 @@
  * 0.0.4), as the textfile collector of node_exporter reads it. A daemon that does not run is a state, too:
  * the command fails only when it can say nothing. The metrics are the rows of lib/number.def.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -203,13 +205,11 @@ static int metrics_without_engine(struct tool *t, int error)
 	return code;
 }
 
-int command_metrics(struct tool *t, int argc, char **argv)
+int command_metrics(struct tool *t)
 {
 	struct json_object *status = NULL;
 	int rc, code;
 
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	if (t->is_json)
 		return tool_fail(
 		    t, TOOL_EXIT_USAGE,

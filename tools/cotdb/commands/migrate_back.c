@@ -9,6 +9,8 @@
  * file of before cotdb, with a number that cotdb did not go on from. So the number here is the time, which no count of
  * commits has reached.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -28,7 +30,6 @@
 #include "lib/jenkins.h"
 #include "lib/payload.h"
 #include "tools/common/quote.h"
-#include "migrate_data.h"
 
 #define SEQUENCE	 "__db_sequence_number__" /* with its NUL */
 #define VERSION		 3U			  /* of the format, which content.c describes */
@@ -292,7 +293,7 @@ int migrate_back(struct tool *t, const char *folder)
 	struct back b = { .t = t, .folder = folder };
 	int code, rc;
 
-	if (folder == NULL || *folder == '\0')
+	if (*folder == '\0')
 		return tool_fail(t, TOOL_EXIT_USAGE, "--back needs a folder for the files");
 	tool_default_timeout(t, BACK_MS);
 	code = ask_status_or_fail(t, &b.status);

@@ -7,6 +7,8 @@
  * already is passed over, and what an interruption has left partial (db/restore_commit.c) is gone on with, so the
  * command can be repeated. One that cannot be brought does not keep the others.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,7 +20,6 @@
 #include "tools/common/json_print.h"
 #include "lib/cotdb.h"
 #include "tools/cotdb/db/migrate_copies.h"
-#include "migrate_data.h"
 #include "tools/common/text_list.h"
 
 #define FOLDER	   "/var/lib/ctdb/persistent"
@@ -287,24 +288,13 @@ static int path_add(struct run *r, const char *path, struct migrate_copies *copi
 	return rc == 0 ? 0 : tool_fail(r->t, TOOL_EXIT_FAILED, "%s: %s", path, strerror(-rc));
 }
 
-static int copies_read(struct run *r, int argc, char **argv, struct migrate_copies *copies)
+static int copies_read(struct run *r, struct migrate_copies *copies)
 {
-	bool has_path = false;
 	int code = 0;
 
-	for (int i = 1; i < argc && code == 0; i++) {
-		if (strcmp(argv[i], "--replace") == 0) {
-			r->may_replace = true;
-		} else if (argv[i][0] == '-') {
-			return tool_fail(r->t, TOOL_EXIT_USAGE,
-					 "%s does not understand '%s'; see cotdb %s --help",
-					 r->t->command->name, argv[i], r->t->command->name);
-		} else {
-			has_path = true;
-			code = path_add(r, argv[i], copies);
-		}
-	}
-	if (code == 0 && !has_path)
+	for (int i = 0; i < r->t->operands.n && code == 0; i++)
+		code = path_add(r, r->t->operands.word[i], copies);
+	if (r->t->operands.n == 0)
 		code = path_add(r, FOLDER, copies);
 	if (code != 0)
 		return code;
@@ -377,11 +367,13 @@ static int run_end(struct run *r, const struct migrate_copies *copies)
 	return code;
 }
 
-int migrate_databases(struct tool *t, int argc, char **argv)
+int migrate_databases(struct tool *t)
 {
-	struct run r = { .t = t, .databases = json_object_new_array() };
+	struct run r = { .t = t,
+			 .may_replace = t->option[TOOL_OPTION_replace] != NULL,
+			 .databases = json_object_new_array() };
 	struct migrate_copies copies = { .n = 0 };
-	int code = copies_read(&r, argc, argv, &copies);
+	int code = copies_read(&r, &copies);
 
 	tool_default_timeout(t, MIGRATE_MS);
 	if (code == 0)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* parts.c: cotdb nodes and leader: parts of the engine's status */
+#include "commands.h"
+
 #include <stdio.h>
 #include "tools/cotdb/ask.h"
 #include "tools/common/clean.h"
@@ -16,14 +18,12 @@ static int print_member(struct tool *t, struct json_object *status, const char *
 	return tool_print_json(t, answer, code);
 }
 
-int command_part(struct tool *t, int argc, char **argv, const char *name,
+int command_part(struct tool *t, const char *name,
 		 void (*print)(struct json_object *, FILE *, const char *))
 {
 	struct json_object *status = NULL;
 	int code;
 
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	code = ask_status_or_fail(t, &status);
 	if (code != TOOL_EXIT_OK)
 		return code;
@@ -37,18 +37,16 @@ int command_part(struct tool *t, int argc, char **argv, const char *name,
 	return code;
 }
 
-int command_nodes(struct tool *t, int argc, char **argv)
+int command_nodes(struct tool *t)
 {
-	return command_part(t, argc, argv, "nodes", status_text_nodes);
+	return command_part(t, "nodes", status_text_nodes);
 }
 
-int command_leader(struct tool *t, int argc, char **argv)
+int command_leader(struct tool *t)
 {
 	struct json_object *status = NULL;
 	int code;
 
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	code = ask_status_or_fail(t, &status);
 	if (code != TOOL_EXIT_OK)
 		return code;

@@ -3,6 +3,8 @@
  * ping.c: cotdb ping [NODE]: a PING control to this node's engine, or through it and the
  * data plane to that of another node, whose answer proves that records could move too.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,7 +29,7 @@ static int ping_print(struct tool *t, uint32_t pnn, uint64_t latency_us)
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
-int command_ping(struct tool *t, int argc, char **argv)
+int command_ping(struct tool *t)
 {
 	struct cotdb_control c = { .opcode = (uint32_t)cotdb_control_number("PING") };
 	struct cotdb_reply reply = { 0 };
@@ -35,16 +37,14 @@ int command_ping(struct tool *t, int argc, char **argv)
 	uint64_t start_us;
 	int rc, code = TOOL_EXIT_OK;
 
-	if (argc > 2)
-		return tool_fail(t, TOOL_EXIT_USAGE, "ping takes one node at most");
-	if (argc == 2)
-		code = ask_node_or_fail(t, argv[1], &c.pnn);
+	if (t->operands.n > 0)
+		code = ask_node_or_fail(t, t->operands.word[0], &c.pnn);
 	if (code != TOOL_EXIT_OK)
 		return code;
 	rc = ask_connect(t, &h);
 	if (rc != 0)
 		return ask_failed(t, rc);
-	if (argc < 2)
+	if (t->operands.n == 0)
 		c.pnn = cotdb_pnn(h);
 	cotdb_set_timeout(h, (int)tool_left_ms(t));
 	start_us = monotonic_us();

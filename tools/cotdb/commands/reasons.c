@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* reasons.c: cotdb reasons, the table of lib/reason.def for admins and for scripts */
-#include "tools/common/tool.h"
+#include "commands.h"
+
 #include "tools/cotdb/output/table.h"
 #include "lib/reason.h"
 
@@ -23,12 +24,10 @@ static struct json_object *reasons_json(void)
 	return answer;
 }
 
-int command_reasons(struct tool *t, int argc, char **argv)
+int command_reasons(struct tool *t)
 {
 	struct table table;
 
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	if (t->is_json)
 		return tool_print_json(t, reasons_json(), TOOL_EXIT_OK);
 	table_init(&table, 4);

@@ -6,6 +6,8 @@
  * refused. After the first round the leader steps down, and the time until another node holds the lock is measured.
  * The second round then shows that the old leader is refused, too.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -284,22 +286,15 @@ static int test_run(struct test *t, bool has_takeover)
 	return code == TOOL_EXIT_OK && has_takeover ? takeover_run(t) : code;
 }
 
-int command_reclock_test(struct tool *tool, int argc, char **argv)
+int command_reclock_test(struct tool *tool)
 {
 	struct test t = { .tool = tool };
 	int code;
 
-	for (int i = 1; i < argc; i++)
-		if (strcmp(argv[i], "--no-takeover") != 0)
-			return tool_fail(
-			    tool, TOOL_EXIT_USAGE,
-			    "reclock test takes no argument '%s'; see cotdb reclock test "
-			    "--help",
-			    argv[i]);
 	tool_default_timeout(tool, TIMEOUT_MS);
 	(void)setvbuf(stdout, NULL, _IOLBF, 0); /* each line is progress */
 	t.answer = json_object_new_object();
-	code = test_run(&t, argc == 1);
+	code = test_run(&t, tool->option[TOOL_OPTION_no_takeover] == NULL);
 	if (code == TOOL_EXIT_OK && tool->is_json)
 		code = tool_print_json(tool, json_object_get(t.answer), TOOL_EXIT_OK);
 	else if (code == TOOL_EXIT_OK && puts("The recovery lock excludes across these nodes.") < 0)

@@ -4,6 +4,8 @@
  * recovery is over (it may be the one that is started again for it), so it is asked again and
  * again.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -24,27 +26,6 @@ struct recovery_wait {
 	bool is_terminal;
 	char told[RECOVERY_LINE_SIZE];
 };
-
-static int parse(struct tool *t, int argc, char **argv, unsigned int *wait_ms)
-{
-	const char *value = NULL;
-
-	*wait_ms = 0;
-	if (argc == 1)
-		return TOOL_EXIT_OK;
-	if (argc == 2 && strncmp(argv[1], "--wait=", 7) == 0)
-		value = argv[1] + 7;
-	else if (argc == 3 && strcmp(argv[1], "--wait") == 0)
-		value = argv[2];
-	else if (strcmp(argv[1], "--wait") != 0 || argc > 3)
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "recovery takes no argument '%s'; see cotdb recovery --help",
-				 argv[argc > 3 ? 3 : 1]);
-	if (value == NULL || duration_parse(value, wait_ms) != 0)
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "--wait needs a time such as 500ms, 5s or 2min, up to a day");
-	return TOOL_EXIT_OK;
-}
 
 /* On stderr, so that it is in nobody's way */
 static void tell(struct recovery_wait *w, const char *line)
@@ -93,15 +74,17 @@ static int wait_over(struct tool *t, struct recovery_wait *w, struct json_object
 	}
 }
 
-int command_recovery(struct tool *t, int argc, char **argv)
+int command_recovery(struct tool *t)
 {
 	struct recovery_wait w = { .is_terminal = isatty(STDERR_FILENO) == 1 };
 	struct json_object *status = NULL, *answer;
-	unsigned int wait_ms;
-	int code = parse(t, argc, argv, &wait_ms), rc;
+	const char *time = t->option[TOOL_OPTION_wait_for];
+	unsigned int wait_ms = 0;
+	int code = TOOL_EXIT_OK, rc;
 
-	if (code != TOOL_EXIT_OK)
-		return code;
+	if (time != NULL && duration_parse(time, &wait_ms) != 0)
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "--wait needs a time such as 500ms, 5s or 2min, up to a day");
 	w.end_ms = monotonic_ms() + wait_ms;
 	rc = wait_over(t, &w, &status);
 	if (w.is_terminal && w.told[0] != '\0')

@@ -3,6 +3,8 @@
  * status.c: cotdb status. The engine is asked first; where it does not answer, its
  * supervisor, which answers also while the engine hangs or is being started again.
  */
+#include "commands.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -46,14 +48,12 @@ static int supervisor_status(struct tool *t, const char *why, int error)
 	return tool_print_json(t, status, TOOL_EXIT_NOT_ACTIVE);
 }
 
-int command_status(struct tool *t, int argc, char **argv)
+int command_status(struct tool *t)
 {
 	struct json_object *status = NULL;
 	bool is_active;
 	int rc;
 
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	rc = ask_status_early(t, &status);
 	if (rc == -ENOENT || rc == -ECONNREFUSED)
 		return supervisor_status(t, "its socket is not there", rc);

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* version.c: cotdb version */
 #include "config.h"
-#include "tools/common/tool.h"
+#include "commands.h"
 
 #include <stdio.h>
 
-int command_version(struct tool *t, int argc, char **argv)
+int command_version(struct tool *t)
 {
-	if (tool_no_arguments(t, argc, argv) != 0)
-		return TOOL_EXIT_USAGE;
 	if (t->is_json) {
 		struct json_object *answer = json_object_new_object();
 

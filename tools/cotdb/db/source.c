@@ -14,43 +14,17 @@
 
 /* ---- arguments ---- */
 
-int db_args_read(struct tool *t, int argc, char **argv, unsigned int allowed, struct db_args *a)
+int db_args_read(struct tool *t, struct db_args *a)
 {
-	*a = (struct db_args){ .only = NULL };
-	for (int i = 1; i < argc; i++) {
-		const char *arg = argv[i];
-
-		if ((allowed & DB_SECRETS) != 0 && strcmp(arg, "--secrets") == 0) {
-			a->has_secrets = true;
-		} else if ((allowed & DB_MISSING) != 0 && strcmp(arg, "--missing") == 0) {
-			a->is_missing = true;
-		} else if ((allowed & DB_DATABASE) != 0 && strncmp(arg, "--database=", 11) == 0) {
-			a->database = arg + 11;
-		} else if ((allowed & DB_DATABASE) != 0 && strcmp(arg, "--database") == 0 &&
-			   i + 1 < argc) {
-			a->database = argv[++i];
-		} else if ((allowed & DB_ONLY) != 0 && strcmp(arg, "--only") == 0 &&
-			   a->only == NULL) {
-			a->only = &argv[i + 1];
-			while (i + 1 < argc && strncmp(argv[i + 1], "--", 2) != 0) {
-				a->only_n++;
-				i++;
-			}
-		} else if (arg[0] != '-' && a->file == NULL) {
-			a->file = arg;
-		} else {
-			return tool_fail(t, TOOL_EXIT_USAGE,
-					 "%s does not understand '%s'; see cotdb %s --help",
-					 t->command->name, arg, t->command->name);
-		}
-	}
-	if (a->file == NULL || *a->file == '\0')
-		return tool_fail(
-		    t, TOOL_EXIT_USAGE,
-		    "%s needs the name of a copy, before --only; cotdb db list names them",
-		    t->command->name);
-	if (a->only != NULL && a->only_n == 0)
-		return tool_fail(t, TOOL_EXIT_USAGE, "--only needs a pattern such as 'USER_*'");
+	*a = (struct db_args){ .file = t->operands.word[0],
+			       .only = t->list.word,
+			       .only_n = t->list.n,
+			       .has_secrets = t->option[TOOL_OPTION_secrets] != NULL,
+			       .is_missing = t->option[TOOL_OPTION_missing] != NULL,
+			       .database = t->option[TOOL_OPTION_database] };
+	if (*a->file == '\0')
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "the file name is empty; cotdb db list shows the saved files");
 	return 0;
 }
 

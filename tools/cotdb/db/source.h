@@ -10,13 +10,6 @@
 
 struct cotdb;
 
-enum db_option {
-	DB_SECRETS = 1,	 /* --secrets */
-	DB_ONLY = 2,	 /* --only PATTERN... */
-	DB_MISSING = 4,	 /* --missing */
-	DB_DATABASE = 8, /* --database NAME */
-};
-
 struct db_args {
 	const char *file;
 	char **only; /* patterns, in argv */
@@ -25,8 +18,8 @@ struct db_args {
 	const char *database;
 };
 
-/* allowed: enum db_option, added. 0, or the exit code of what was reported */
-int db_args_read(struct tool *t, int argc, char **argv, unsigned int allowed, struct db_args *a);
+/* 0, or the exit code of what was reported */
+int db_args_read(struct tool *t, struct db_args *a);
 /* Whether the patterns name this record, by its key or by what it is called; all do when there are
  * none */
 bool db_args_match(const struct db_args *a, const char *database, const struct content_record *r);
