@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_manual.c: every option, reason, command and exit code of the tables is in the manual, with
- * its default, OCF code and so on as the table has it */
+/* test_manual.c: the manual has every row of the tables, as the compiler reads it; doc/manual.awk reads them by itself */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,13 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "daemon/common/options.h"
 #include "lib/reason.h"
-#include "tools/common/tool.h"
 
 #define PAGE_SIZE (256U * 1024U)
 
-/* A page of the manual; make check says where the sources are */
+/* A page of the manual, from the build folder if it is made there; make check says where the sources are */
 static char *page_read(const char *name)
 {
 	const char *srcdir = getenv("srcdir");
@@ -24,7 +23,9 @@ static char *page_read(const char *name)
 	FILE *in;
 
 	assert_non_null(text);
-	(void)snprintf(path, sizeof(path), "%s/doc/%s", srcdir != NULL ? srcdir : ".", name);
+	(void)snprintf(path, sizeof(path), "doc/%s", name);
+	if (access(path, F_OK) != 0)
+		(void)snprintf(path, sizeof(path), "%s/doc/%s", srcdir != NULL ? srcdir : ".", name);
 	in = fopen(path, "r");
 	if (in == NULL)
 		fail_msg("%s cannot be read", path);
@@ -98,23 +99,43 @@ static void test_reasons(void **state)
 
 static void test_commands(void **state)
 {
-	static const struct {
-		const char *name, *args;
-	} row[] = {
-#define COMMAND(function, name, args, help) { name, args },
+	static const char *const lines[] = {
+#define COMMAND(function, name, operands, least, most, options, help) "\n.It Ic " name,
+#define COMMON(id, name, metavar, help) "\n.It Fl -" name,
+#define OWN(id, name, metavar, help) "\n.It Fl -" name,
 #include "tools/common/commands.def"
-#undef COMMAND
 	};
 	char *page = page_read("cotdb.8");
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(row) / sizeof(row[0]); i++) {
-		char line[256];
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+		if (strstr(page, lines[i]) == NULL)
+			fail_msg("the manual has no line%s", lines[i]);
+	free(page);
+}
 
-		(void)snprintf(line, sizeof(line), "\n.It Ic %s%s", row[i].name,
-			       *row[i].args != '\0' ? " " : "\n");
-		if (strstr(page, line) == NULL)
-			fail_msg("the manual has no command '%s'", row[i].name);
+static void test_findings(void **state)
+{
+	static const struct {
+		const char *line, *cure;
+	} row[] = {
+#define CHECK_RULE(id, name, severity, sentence, cure) { ".It Li " name " Pq ", "\nFix: " cure },
+#define CIB_RULE(id, name, severity, reason, sentence, cure) CHECK_RULE(id, name, severity, sentence, cure)
+#include "daemon/cib/cib_rules.def"
+#include "tools/check/rules.def"
+#undef CIB_RULE
+#undef CHECK_RULE
+	};
+	char *page = page_read("cotdb.8");
+
+	(void)state;
+	assert_non_null(strstr(page, "\n.Sh FINDINGS\n"));
+	for (size_t i = 0; i < sizeof(row) / sizeof(row[0]); i++) {
+		char *item = item_of(strstr(page, "\n.Sh FINDINGS\n"), row[i].line);
+
+		if (strstr(item, row[i].cure) == NULL)
+			fail_msg("the manual has another fix for%s", row[i].line);
+		free(item);
 	}
 	free(page);
 }
@@ -194,6 +215,7 @@ int main(void)
 		cmocka_unit_test(test_options),
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_commands),
+		cmocka_unit_test(test_findings),
 		cmocka_unit_test(test_exit_codes),
 		cmocka_unit_test(test_smb_probe),
 		cmocka_unit_test(test_keeper_reasons),

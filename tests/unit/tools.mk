@@ -16,6 +16,7 @@ tests_unit_test_manual_SOURCES = tests/unit/test_manual.c tools/common/tool.h \
 	tools/common/commands.def tools/common/exit.def lib/smbd/probe.def agent/keeper/reason.def
 tests_unit_test_manual_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_unit_test_manual_LDADD = libcommon.a libcotdb-base.a $(CMOCKA_LIBS)
+EXTRA_tests_unit_test_manual_DEPENDENCIES = $(man_MANS)
 tests_unit_test_smb_probe_SOURCES = tests/unit/test_smb_probe.c \
 	lib/smbd/probe.c lib/smbd/probe.def lib/smbd/probe.h
 tests_unit_test_smb_probe_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
