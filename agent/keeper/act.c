@@ -156,8 +156,8 @@ static void last_words(const struct keeper_options *o, int err, const struct see
 	}
 	log = log_of(o, seen, which);
 	if (f.words[0] != '\0' && log[0] != '\0')
-		(void)snprintf(text, size, "%s has ended; its log: %s", keeper_daemon_names[which],
-			       log);
+		(void)snprintf(text, size, "%s has exited; see its log: %s",
+			       keeper_daemon_names[which], log);
 	else
 		(void)snprintf(text, size, "%s%s%s", f.words,
 			       f.words[0] != '\0' && *line != '\0' ? ": " : "", line);
@@ -511,7 +511,7 @@ int keeper_stop(const struct keeper_options *o)
 		stop_keeper(o, f.keeper, deadline_ms);
 		error = keeper_file_read(o->run_dir, o->name, &f);
 		if (error == 0 && f.keeper != 0)
-			return say(o, KEEPER_NOT_STOPPED, "the keeper does not end");
+			return say(o, KEEPER_NOT_STOPPED, "the keeper does not exit");
 	}
 	if (error == 0)
 		error = keeper_kill_left(o, &f, &l, deadline_ms);

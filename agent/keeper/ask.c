@@ -54,7 +54,7 @@ static void say_nowhere(const struct keeper_file *f, const struct listen_list *l
 			       f->address, f->port, is_somewhere ? ", but at " : "", where);
 	else
 		(void)snprintf(a->text, sizeof(a->text),
-			       "it listens nowhere; see interfaces in smb.conf, and its log");
+			       "it is not listening; check interfaces in smb.conf, and its log");
 }
 
 int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned int timeout_ms,

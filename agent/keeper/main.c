@@ -136,7 +136,7 @@ int main(int argc, char **argv)
 			return usage(wrong);
 	}
 	if (optind >= argc)
-		return usage("a verb is missing");
+		return usage("the action is missing");
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
 		if (strcmp(argv[optind], verbs[i].name) != 0)
 			continue;
@@ -148,5 +148,5 @@ int main(int argc, char **argv)
 		o.more = argv + optind + 1;
 		return verbs[i].act(&o);
 	}
-	return usage("the verbs are start, status, stop, check and recall");
+	return usage("unknown action; use start, status, stop, check or recall");
 }

@@ -115,7 +115,7 @@ static void exec_program(int in, int out, char *const *argv)
 		_exit(127);
 	(void)close_range(STDERR_FILENO + 1, ~0U, 0);
 	(void)execvp(argv[0], argv);
-	dprintf(STDERR_FILENO, "%s cannot be started: %s\n", argv[0], strerror(errno));
+	dprintf(STDERR_FILENO, "cannot start %s: %s\n", argv[0], strerror(errno));
 	_exit(127);
 }
 
@@ -215,7 +215,7 @@ static void daemon_ended(struct keeper *k, int which, int status)
 		(void)snprintf(words, sizeof(words), "%s was killed by signal %d",
 			       keeper_daemon_names[which], WTERMSIG(status));
 	else
-		(void)snprintf(words, sizeof(words), "%s ended by itself with exit code %d",
+		(void)snprintf(words, sizeof(words), "%s exited with code %d",
 			       keeper_daemon_names[which], WEXITSTATUS(status));
 	end_begin(k, GRACE_FAILED_MS, words);
 }
@@ -377,8 +377,7 @@ static int daemons_start(struct keeper *k)
 static int daemons_restart(struct keeper *k)
 {
 	syslog(LOG_DAEMON | LOG_WARNING,
-	       "smbd is started again: it had ended with the engine of cotdbd | resource=%s",
-	       k->o->name);
+	       "restarting smbd: it exited because cotdbd's engine did | resource=%s", k->o->name);
 	k->restarted_ms = monotonic_ms();
 	k->restart_until_ms = k->end_since_ms = k->kill_since_ms = 0;
 	k->words[0] = '\0';
@@ -435,7 +434,7 @@ int keeper_run(const struct keeper_options *o, int err)
 	error = wait_ended(&k);
 	while (error == 0 && k.restart_until_ms != 0 && !k.is_asked) {
 		if (wait_engine(&k) && daemons_restart(&k) != 0)
-			end_begin(&k, GRACE_FAILED_MS, "smbd could not be started again");
+			end_begin(&k, GRACE_FAILED_MS, "cannot restart smbd");
 		error = wait_ended(&k);
 	}
 	(void)keeper_note(k.run_fd, o,

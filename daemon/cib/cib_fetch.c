@@ -35,7 +35,7 @@ int cib_fetch(struct cib **cib, char *error, size_t error_size)
 	if (rc == pcmk_ok) {
 		rc = cib_of_tree(answer, cib, error, error_size);
 	} else {
-		(void)snprintf(error, error_size, "Pacemaker's CIB cannot be read: %s",
+		(void)snprintf(error, error_size, "cannot read Pacemaker's CIB: %s",
 			       pcmk_strerror(rc));
 		rc = -ENOTCONN;
 	}

@@ -30,12 +30,12 @@ enum cib_refusal cib_corosync_waits(const struct cib_corosync *c, char *text, si
 			continue;
 		n = m->name[0] != '\0' ? snprintf(names + len, sizeof(names) - len, "%s%s",
 						  len > 0 ? ", " : "", m->name)
-				       : snprintf(names + len, sizeof(names) - len, "%snode id %u",
+				       : snprintf(names + len, sizeof(names) - len, "%snodeid=%u",
 						  len > 0 ? ", " : "", m->nodeid);
 		len += n > 0 ? (size_t)n : 0;
 	}
 	if (len == 0 || (!c->is_waiting_for_all && !c->is_without_quorum))
 		return CIB_REFUSAL_NONE;
-	(void)snprintf(text, size, "it waits for %s", names);
+	(void)snprintf(text, size, "waiting for %s", names);
 	return c->is_waiting_for_all ? CIB_REFUSAL_WAIT_FOR_ALL : CIB_REFUSAL_NO_QUORUM;
 }

@@ -57,7 +57,8 @@ static int cib_of_doc(xmlDoc *doc, struct cib **cib, char *error, size_t error_s
 	if (code == -ENOMEM)
 		(void)snprintf(error, error_size, "out of memory");
 	else if (code == -E2BIG)
-		(void)snprintf(error, error_size, "the CIB's references make too many settings");
+		(void)snprintf(error, error_size,
+			       "the CIB's id-ref references expand to too many settings");
 	else if (root != NULL && is_section((const char *)root->name))
 		(void)snprintf(error, error_size,
 			       "this is only the section <%s> of a CIB: " GET_IT
@@ -66,7 +67,7 @@ static int cib_of_doc(xmlDoc *doc, struct cib **cib, char *error, size_t error_s
 	else
 		(void)snprintf(
 		    error, error_size,
-		    "this is XML, but no CIB (no <cib> with a <configuration>): " GET_IT);
+		    "this is XML, but not a CIB (no <cib> with a <configuration>): " GET_IT);
 	cib_free(c);
 	return code;
 }
@@ -120,12 +121,12 @@ static void explain_no_xml(const char *text, size_t len, const xmlError *e, char
 		at++;
 	tool = at < text + len && *at != '<' ? tool_of(at, (size_t)(text + len - at)) : NULL;
 	if (tool != NULL)
-		(void)snprintf(error, error_size, "this is no XML, but the text of %s: " GET_IT,
+		(void)snprintf(error, error_size, "this is not XML, but output of %s: " GET_IT,
 			       tool);
 	else if (at == text + len)
-		(void)snprintf(error, error_size, "this is no XML: it is empty; " GET_IT);
+		(void)snprintf(error, error_size, "this is not XML: it is empty; " GET_IT);
 	else
-		(void)snprintf(error, error_size, "this is no XML: line %d: %.*s; " GET_IT,
+		(void)snprintf(error, error_size, "this is not XML: line %d: %.*s; " GET_IT,
 			       e != NULL ? e->line : 0,
 			       e != NULL && e->message != NULL ? (int)strcspn(e->message, "\n") : 0,
 			       e != NULL && e->message != NULL ? e->message : "");
@@ -153,7 +154,7 @@ int cib_of_text(const char *text, size_t len, struct cib **cib, char *error, siz
 				    XML_PARSE_NOCDATA);
 	if (parser->_private != NULL) {
 		(void)snprintf(error, error_size,
-			       "a document type declaration (DOCTYPE) has no place in a CIB");
+			       "a document type declaration (DOCTYPE) is not allowed in a CIB");
 		xmlFreeDoc(doc);
 	} else if (doc == NULL) {
 		explain_no_xml(text, len, xmlCtxtGetLastError(parser), error, error_size);
@@ -273,7 +274,7 @@ int cib_of_file(const char *path, struct cib **cib, char *error, size_t error_si
 		code = cib_of_text(b.data, code == 0 ? b.len : CIB_MAX_BYTES + 1, cib, error,
 				   error_size);
 	else
-		(void)snprintf(error, error_size, "%s cannot be read: %s",
+		(void)snprintf(error, error_size, "cannot read %s: %s",
 			       is_stdin ? "standard input" : path, strerror(-code));
 	free(b.data);
 	return code;

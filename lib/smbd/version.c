@@ -127,7 +127,7 @@ static void say_versions(struct asking *a, const char *own, const char *other, i
 	struct json_object *status;
 	char name[256], more[32] = "";
 
-	(void)snprintf(name, sizeof(name), "node number %u", pnn);
+	(void)snprintf(name, sizeof(name), "pnn %u", pnn);
 	limit(a);
 	(void)status_ask(a->h, cotdb_pnn(a->h), &status);
 	for (size_t i = 0; i < field_count(status, "nodes"); i++) {

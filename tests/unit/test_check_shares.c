@@ -26,7 +26,7 @@
 #define SHARE(path) "\n\n[s]\n\tpath = " path "\n"
 #define LACKS	    "fileid-missing [s]: 'vfs objects' lacks fileid;"
 #define LEFT_OUT                                                                                   \
-	"fileid-missing [s]: a list of fileid:fstype or fileid:mntdir leaves its filesystem out;"
+	"fileid-missing [s]: a fileid:fstype or fileid:mntdir list excludes its file system;"
 #define REPLACED    "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
 #define HANDLES	    GLOBAL "\tpersistent handles = Yes\n"
 #define ASKS	    "\tcontinuous availability = Yes\n"
@@ -34,7 +34,7 @@
 #define AVAILABLE   SHARE("/a") ASKS NO_POSIX
 #define ANNOUNCES   "\tsmb3 share cap:continuous availability = "
 #define CANNOT(why) "no-persistent-handles [s]: " why ";"
-#define OTHER_ID    CANNOT("a file may have another id on the next node")
+#define OTHER_ID    CANNOT("a file may have a different id on another node")
 
 static const struct {
 	const char *conf, *found;
@@ -65,12 +65,12 @@ static const struct {
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_all_inodes = on\n",
 	  "fileid-local [s]: fileid:nolock_all_inodes;" },
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:algorithm = fsname_nodirs\n",
-	  "fileid-partly [s]: all folders (fileid:nolock_all_dirs, or the algorithm "
+	  "fileid-partly [s]: all directories (fileid:nolock_all_dirs, or the algorithm "
 	  "fsname_nodirs);" },
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:algorithm = fsname_norootdir_ext\n",
-	  "fileid-partly [s]: the top folder (the algorithm fsname_norootdir);" },
+	  "fileid-partly [s]: the share's root directory (the algorithm fsname_norootdir);" },
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_paths = x\n",
-	  "fileid-partly [s]: those of fileid:nolock_paths;" },
+	  "fileid-partly [s]: the files in fileid:nolock_paths;" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a"), "" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a") "\t"
 						"read only = No\n",
@@ -151,7 +151,7 @@ static void settings(void **state)
 #define IGNORED(name, value)                                                                       \
 	DOING(name, value)                                                                         \
 	"Unknown parameter encountered: \"" name "\"\nIgnoring unknown parameter \"" name "\"\n"
-#define TOO_OLD CANNOT("this Samba does not know the setting")
+#define TOO_OLD CANNOT("this version of Samba does not know the setting")
 
 static void old_samba(void **state)
 {

@@ -89,7 +89,7 @@ static void test_services(void **state)
 	link_to("unit", "multi-user.target.wants/winbind.service");
 	expect_found(
 	    COTDB SMBD, "smbd nmbd winbind",
-	    "systemctl disable --now smbd nmbd winbind; then, if users are of a domain, have "
+	    "systemctl disable --now smbd nmbd winbind; then, if you have domain users, let "
 	    "Pacemaker start winbindd: crm resource param b set winbindd true; with pcs: "
 	    "pcs resource update b winbindd=true");
 	expect_found(COTDB BOTH, "smbd nmbd winbind", "systemctl disable --now smbd nmbd winbind");

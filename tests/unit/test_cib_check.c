@@ -537,7 +537,7 @@ static void waits_for_all(void **state)
 	corosync.is_waiting_for_all = true;
 	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)),
 			 CIB_REFUSAL_WAIT_FOR_ALL);
-	assert_string_equal(text, "it waits for node1");
+	assert_string_equal(text, "waiting for node1");
 	nodes[0].is_missing = false;
 	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_REFUSAL_NONE);
 }

@@ -43,13 +43,13 @@ static void assert_refused(const char *text, int code, const char *word)
 static void what_is_no_cib_is_refused(void **state)
 {
 	(void)state;
-	assert_refused("", -EBADMSG, "no XML");
-	assert_refused("not at all", -EBADMSG, "no XML");
-	assert_refused("<cib><configuration></cib>", -EBADMSG, "no XML");
-	assert_refused("<html/>", -EBADMSG, "no CIB");
-	assert_refused("<cib/>", -EBADMSG, "no CIB");
-	assert_refused("<cib><configuration/></cib", -EBADMSG, "no XML");
-	assert_refused("<cib><configuration>\xff\xfe</configuration></cib>", -EBADMSG, "no XML");
+	assert_refused("", -EBADMSG, "not XML");
+	assert_refused("not at all", -EBADMSG, "not XML");
+	assert_refused("<cib><configuration></cib>", -EBADMSG, "not XML");
+	assert_refused("<html/>", -EBADMSG, "not a CIB");
+	assert_refused("<cib/>", -EBADMSG, "not a CIB");
+	assert_refused("<cib><configuration/></cib", -EBADMSG, "not XML");
+	assert_refused("<cib><configuration>\xff\xfe</configuration></cib>", -EBADMSG, "not XML");
 }
 
 /* What people have instead of a CIB, and which command gives one */
@@ -60,11 +60,11 @@ static void right_command_is_named(void **state)
 	} cases[] = {
 		{ "<resources><primitive id=\"p\"/></resources>", "section <resources>" },
 		{ "<constraints/>", "without --scope" },
-		{ "node 1: a\nprimitive p ocf:cotdb:cotdbd\n", "text of crmsh" },
-		{ "\n\nCluster Name: c\nResources:\n", "text of pcs" },
-		{ "<cib><configuration>", "no XML: line 1" },
+		{ "node 1: a\nprimitive p ocf:cotdb:cotdbd\n", "output of crmsh" },
+		{ "\n\nCluster Name: c\nResources:\n", "output of pcs" },
+		{ "<cib><configuration>", "not XML: line 1" },
 		{ " \n", "empty" },
-		{ "<html/>", "no CIB" },
+		{ "<html/>", "not a CIB" },
 	};
 
 	(void)state;
@@ -86,7 +86,7 @@ static void no_document_type(void **state)
 	assert_refused("<!DOCTYPE cib [<!ENTITY x SYSTEM \"file:///etc/passwd\">]>"
 		       "<cib><configuration>&x;</configuration></cib>",
 		       -EBADMSG, "DOCTYPE");
-	assert_refused("<cib><configuration>&unknown;</configuration></cib>", -EBADMSG, "no XML");
+	assert_refused("<cib><configuration>&unknown;</configuration></cib>", -EBADMSG, "not XML");
 }
 
 static void size_and_depth_are_limited(void **state)
@@ -112,7 +112,7 @@ static void file_that_is_not_there(void **state)
 
 	(void)state;
 	assert_int_equal(cib_of_file("/nonexistent/cib.xml", &cib, error, sizeof(error)), -ENOENT);
-	assert_non_null(strstr(error, "/nonexistent/cib.xml cannot be read"));
+	assert_non_null(strstr(error, "cannot read /nonexistent/cib.xml"));
 	assert_int_equal(cib_of_file("/", &cib, error, sizeof(error)), -EISDIR);
 }
 

@@ -14,9 +14,11 @@ static void what_the_lock_needs_comes_first(void **state)
 {
 	static const struct row rows[] = {
 		{ LOCKED_BY("flock:/shared/lock"), "", NULL,
-		  "not-ordered c_cotdb after c_fs;not-placed c_cotdb with c_fs;" },
+		  "not-ordered c_cotdb must start after c_fs;not-placed c_cotdb must run with "
+		  "c_fs;" },
 		{ LOCKED_BY("dlm:cotdb/lock"), "", NULL,
-		  "not-ordered c_cotdb after c_dlm;not-placed c_cotdb with c_dlm;" },
+		  "not-ordered c_cotdb must start after c_dlm;not-placed c_cotdb must run with "
+		  "c_dlm;" },
 		{ LOCKED_BY("dlm:cotdb/lock"), BOTH("c_dlm", "c_fs") BOTH("c_fs", "c_cotdb"), NULL,
 		  "" },
 		{ LOCKED_BY("!/usr/libexec/ctdb/ctdb_etcd_lock"), "", NULL, "" },
@@ -33,35 +35,37 @@ static void orders_and_places(void **state)
 	static const struct row rows[] = {
 		{ THREE, ALL, NULL, "" },
 		{ THREE, "", NULL,
-		  "not-ordered c_cotdb after c_fs;not-placed c_cotdb with c_fs;"
-		  "not-ordered c_smbd after c_cotdb;not-placed c_smbd with c_cotdb;" },
+		  "not-ordered c_cotdb must start after c_fs;not-placed c_cotdb must run with c_fs;"
+		  "not-ordered c_smbd must start after c_cotdb;not-placed c_smbd must run with "
+		  "c_cotdb;" },
 		{ THREE, BOTH("c_fs", "c_cotdb") ORDER("c_cotdb", "c_smbd", ""), NULL,
-		  "not-placed c_smbd with c_cotdb;" },
+		  "not-placed c_smbd must run with c_cotdb;" },
 		/* the wrong way round */
 		{ THREE, ALL PLACE("c_fs", "c_cotdb", INF) ORDER("c_smbd", "c_fs", ""), NULL, "" },
 		{ THREE, BOTH("c_cotdb", "c_fs") BOTH("c_cotdb", "c_smbd"), NULL,
-		  "not-ordered c_cotdb after c_fs;not-placed c_cotdb with c_fs;" },
+		  "not-ordered c_cotdb must start after c_fs;not-placed c_cotdb must run with "
+		  "c_fs;" },
 		/* what does not hold always */
 		{ THREE,
 		  BOTH("c_fs", "c_cotdb") PLACE("c_smbd", "c_cotdb", INF)
 		      ORDER("c_cotdb", "c_smbd", " kind=\"Optional\""),
-		  NULL, "not-ordered c_smbd after c_cotdb;" },
+		  NULL, "not-ordered c_smbd must start after c_cotdb;" },
 		{ THREE,
 		  BOTH("c_fs", "c_cotdb") PLACE("c_smbd", "c_cotdb", INF)
 		      ORDER("c_cotdb", "c_smbd", " symmetrical=\"false\""),
-		  NULL, "not-ordered c_smbd after c_cotdb;" },
+		  NULL, "not-ordered c_smbd must start after c_cotdb;" },
 		{ THREE,
 		  BOTH("c_fs", "c_cotdb") ORDER("c_cotdb", "c_smbd", "")
 		      PLACE("c_smbd", "c_cotdb", " score=\"-INFINITY\""),
-		  NULL, "not-placed c_smbd with c_cotdb;" },
+		  NULL, "not-placed c_smbd must run with c_cotdb;" },
 		{ THREE,
 		  BOTH("c_fs", "c_cotdb") ORDER("c_cotdb", "c_smbd", "")
 		      PLACE("c_smbd", "c_cotdb", ""),
-		  NULL, "not-placed c_smbd with c_cotdb;" },
+		  NULL, "not-placed c_smbd must run with c_cotdb;" },
 		{ THREE,
 		  BOTH("c_fs", "c_cotdb") PLACE("c_smbd", "c_cotdb", INF)
 		      ORDER("c_cotdb", "c_smbd", " first-action=\"stop\""),
-		  NULL, "not-ordered c_smbd after c_cotdb;" },
+		  NULL, "not-ordered c_smbd must start after c_cotdb;" },
 		/* by the primitives, by way of another resource, by a group, by a cloned one */
 		{ THREE, BOTH("p_fs", "p_cotdb") BOTH("p_cotdb", "p_smbd"), NULL, "" },
 		{ CLONE("c_x", OCF("x", "pacemaker", "Dummy", "")) THREE,
@@ -70,13 +74,14 @@ static void orders_and_places(void **state)
 		{ CLONE("c_fs", FS) CLONE("c", GROUP("g", COTDB SMBD)), BOTH("c_fs", "c"), NULL,
 		  "" },
 		{ CLONE("c", GROUP("g", SMBD COTDB)), "", NULL,
-		  "not-ordered p_smbd after p_cotdb in their group;" },
+		  "not-ordered p_smbd must start after p_cotdb in their group;" },
 		/* Samba's other daemons, which end when it does */
 		{ THREE CLONE("c_n", SYSTEMD("n", "nmbd"))
 		      CLONE("c_w", SYSTEMD("w", "winbind.service")),
 		  ALL, NULL,
-		  "not-ordered c_n after c_cotdb;not-placed c_n with c_cotdb;"
-		  "not-ordered c_w after c_cotdb;not-placed c_w with c_cotdb;" },
+		  "not-ordered c_n must start after c_cotdb;not-placed c_n must run with c_cotdb;"
+		  "not-ordered c_w must start after c_cotdb;not-placed c_w must run with "
+		  "c_cotdb;" },
 		{ THREE CLONE("c_n", SYSTEMD("n", "nmbd")),
 		  ALL ORDER("c_cotdb", "c_n", "") PLACE("c_n", "c_smbd", INF), NULL, "" },
 		/* a filesystem that has nothing to do with it, or none */
@@ -110,9 +115,12 @@ static void sets_and_tags(void **state)
 		{ THREE,
 		  IN_ORDER(SET("", CHAIN))
 		      PLACED(SET("", REF("c_fs")) SET("", REF("c_cotdb")) SET("", REF("c_smbd"))),
-		  NULL, "not-placed c_cotdb with c_fs;not-placed c_smbd with c_cotdb;" },
+		  NULL,
+		  "not-placed c_cotdb must run with c_fs;not-placed c_smbd must run with "
+		  "c_cotdb;" },
 		{ THREE, IN_ORDER(SET(" sequential=\"false\"", CHAIN)) PLACED(SET("", CHAIN)), NULL,
-		  "not-ordered c_cotdb after c_fs;not-ordered c_smbd after c_cotdb;" },
+		  "not-ordered c_cotdb must start after c_fs;not-ordered c_smbd must start after "
+		  "c_cotdb;" },
 		{ THREE,
 		  IN_ORDER(SET(" sequential=\"false\"", REF("c_fs") REF("c_x")) SET(
 		      "", REF("c_cotdb"))) PLACE("c_cotdb", "c_fs", INF) BOTH("c_cotdb", "c_smbd"),
@@ -131,12 +139,12 @@ static void addresses(void **state)
 {
 	static const struct row rows[] = {
 		{ THREE IP("a"), ALL SERVED("a"), NULL, "" },
-		{ THREE IP("a"), ALL, NULL, "not-placed a with c_smbd;" },
+		{ THREE IP("a"), ALL, NULL, "not-placed a must run with c_smbd;" },
 		{ THREE IP("a"), ALL PLACE("a", "c_smbd", INF), NULL,
-		  "not-ordered a after c_smbd;" },
+		  "not-ordered a must start after c_smbd;" },
 		/* one for something else */
 		{ THREE IP("a") IP("b"), ALL SERVED("a"), NULL,
-		  "(info) not-placed b with c_smbd;" },
+		  "(info) not-placed b must run with c_smbd;" },
 		{ THREE IP("a") GROUP("g", OCF("web", "heartbeat", "nginx", "") IP("b")),
 		  ALL SERVED("a"), NULL, "" },
 		/* both in a group of their own */
@@ -266,9 +274,9 @@ static void failures(void **state)
 		{ NODE("", "",
 		       OF("p_cotdb",
 			  STARTED OP("monitor", "3", "10000", "1", " exit-reason=\"it is\""))),
-		  "resource-failed p_cotdb on two: monitor ended with exit code 1: it is;" },
+		  "resource-failed p_cotdb on two: monitor returned exit code 1: it is;" },
 		{ NODE("", "", OF("p_cotdb", STARTED OP("monitor", "3", "10000", "7", ""))),
-		  "resource-failed p_cotdb on two: monitor ended with exit code 7;" },
+		  "resource-failed p_cotdb on two: monitor returned exit code 7;" },
 		/* it runs again, or another instance is meant, or another resource, or the node has left */
 		{ NODE("", "",
 		       OF("p_cotdb",
@@ -276,17 +284,17 @@ static void failures(void **state)
 			      OP("start", "5", "0", "0", ""))),
 		  "" },
 		{ NODE("", "", OF("p_cotdb:1", OP("start", "3", "0", "5", ""))),
-		  "resource-failed p_cotdb on two: start ended with exit code 5;" },
+		  "resource-failed p_cotdb on two: start returned exit code 5;" },
 		{ NODE("", "", OF("unknown", OP("start", "3", "0", "1", ""))), "" },
 		{ NODE(" crmd=\"offline\"", "", OF("p_cotdb", OP("start", "3", "0", "1", ""))),
 		  "" },
 		{ NODE(" crmd=\"0\"", "", OF("p_cotdb", OP("start", "3", "0", "1", ""))), "" },
 		{ NODE(" crmd=\"1767225600\"", "", OF("p_cotdb", OP("start", "3", "0", "1", ""))),
-		  "resource-failed p_cotdb on two: start ended with exit code 1;" },
+		  "resource-failed p_cotdb on two: start returned exit code 1;" },
 		/* stopped after a failed start, and not tried again */
 		{ NODE("", V("fail-count-p_cotdb#start_0", "INFINITY"),
 		       OF("p_cotdb", OP("start", "3", "0", "6", "") OP("stop", "4", "0", "0", ""))),
-		  "resource-failed p_cotdb on two: start ended with exit code 6;" },
+		  "resource-failed p_cotdb on two: start returned exit code 6;" },
 		{ NODE("", V("fail-count-p_cotdb#start_0", "1"),
 		       OF("p_cotdb", OP("start", "3", "0", "6", "") OP("stop", "4", "0", "0", ""))),
 		  "" },
@@ -295,9 +303,9 @@ static void failures(void **state)
 		  "" },
 		/* on-fail=block */
 		{ NODE("", "", OF("p_smbd", OP("stop", "4", "0", "1", ""))),
-		  "resource-blocked p_smbd on two: stop ended with exit code 1;" },
+		  "resource-blocked p_smbd on two: stop returned exit code 1;" },
 		{ NODE("", "", OF("p_smbd", OP("start", "4", "0", "1", ""))),
-		  "resource-failed p_smbd on two: start ended with exit code 1;" },
+		  "resource-failed p_smbd on two: start returned exit code 1;" },
 	};
 	static const char resources[] = CLONE(
 	    "c", GROUP("g", COTDB "<primitive id=\"p_smbd\" class=\"ocf\" provider=\"cotdb\" "
@@ -316,11 +324,11 @@ static void not_installed(void **state)
 	"<rsc_location id=\"off\" rsc=\"" rsc "\" node=\"two\" score=\"" score "\"/>"
 	static const struct row rows[] = {
 		{ THREE, ALL, NULL,
-		  "resource-failed p_smbd on two: monitor ended with exit code 5;" },
+		  "resource-failed p_smbd on two: monitor returned exit code 5;" },
 		{ THREE, ALL OFF("c_smbd", "-INFINITY"), NULL, "" },
 		{ THREE, ALL OFF("c_fs", "-INFINITY"), NULL, "" },
 		{ THREE, ALL OFF("c_fs", "-100"), NULL,
-		  "resource-failed p_smbd on two: monitor ended with exit code 5;" },
+		  "resource-failed p_smbd on two: monitor returned exit code 5;" },
 	};
 
 	(void)state;
@@ -330,7 +338,7 @@ static void not_installed(void **state)
 			     rows[i].found, i);
 	expect_found(read_cib(THREE, ALL OFF("c_smbd", "-INFINITY"), NULL,
 			      NODE("", "", OF("p_smbd", OP("stop", "1", "0", "5", "")))),
-		     "resource-failed p_smbd on two: stop ended with exit code 5;", 0);
+		     "resource-failed p_smbd on two: stop returned exit code 5;", 0);
 }
 
 /* What runs smbd is watched, and started again after a failure, as the databases are */
@@ -495,11 +503,11 @@ static void witness(void **state)
 		  ALL SERVED("a") SERVED("b") LAST("a") LAST("b") PLACE("c_w", "c_smbd", INF), NULL,
 		  "" },
 		{ THREE IP("a") IP("b") WITNESS, ALL SERVED("a") SERVED("b") LAST("b"), NULL,
-		  "not-placed c_w with c_smbd;not-ordered c_w after a;" },
+		  "not-placed c_w must run with c_smbd;not-ordered c_w must start after a;" },
 		/* the wrong way round */
 		{ THREE IP("a") WITNESS,
 		  ALL SERVED("a") BOTH("c_smbd", "c_w") ORDER("c_w", "a", ""), NULL,
-		  "not-ordered c_w after a;" },
+		  "not-ordered c_w must start after a;" },
 		/* an address of something else */
 		{ THREE IP("a") GROUP("g", OCF("web", "heartbeat", "nginx", "") IP("b")) WITNESS,
 		  ALL SERVED("a") LAST("a") PLACE("c_w", "c_smbd", INF), NULL, "" },

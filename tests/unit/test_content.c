@@ -265,7 +265,7 @@ static void test_plan_second_rid(void **state)
 	assert_int_equal(p.n, 1);
 	assert_string_equal(step_of(&p, "RID_2"), "bo");
 	assert_int_equal(p.skipped_n, 1);
-	assert_string_equal(p.skipped[0], "al: it has another id now than RID_1");
+	assert_string_equal(p.skipped[0], "al: its id is no longer RID_1");
 	plan_free(&p);
 }
 

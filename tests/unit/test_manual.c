@@ -25,7 +25,8 @@ static char *page_read(const char *name)
 	assert_non_null(text);
 	(void)snprintf(path, sizeof(path), "doc/%s", name);
 	if (access(path, F_OK) != 0)
-		(void)snprintf(path, sizeof(path), "%s/doc/%s", srcdir != NULL ? srcdir : ".", name);
+		(void)snprintf(path, sizeof(path), "%s/doc/%s", srcdir != NULL ? srcdir : ".",
+			       name);
 	in = fopen(path, "r");
 	if (in == NULL)
 		fail_msg("%s cannot be read", path);
@@ -101,8 +102,8 @@ static void test_commands(void **state)
 {
 	static const char *const lines[] = {
 #define COMMAND(function, name, operands, least, most, options, help) "\n.It Ic " name,
-#define COMMON(id, name, metavar, help) "\n.It Fl -" name,
-#define OWN(id, name, metavar, help) "\n.It Fl -" name,
+#define COMMON(id, name, metavar, help)				      "\n.It Fl -" name,
+#define OWN(id, name, metavar, help)				      "\n.It Fl -" name,
 #include "tools/common/commands.def"
 	};
 	char *page = page_read("cotdb.8");
@@ -120,7 +121,8 @@ static void test_findings(void **state)
 		const char *line, *cure;
 	} row[] = {
 #define CHECK_RULE(id, name, severity, sentence, cure) { ".It Li " name " Pq ", "\nFix: " cure },
-#define CIB_RULE(id, name, severity, reason, sentence, cure) CHECK_RULE(id, name, severity, sentence, cure)
+#define CIB_RULE(id, name, severity, reason, sentence, cure)                                       \
+	CHECK_RULE(id, name, severity, sentence, cure)
 #include "daemon/cib/cib_rules.def"
 #include "tools/check/rules.def"
 #undef CIB_RULE
@@ -212,12 +214,9 @@ static void test_keeper_reasons(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_options),
-		cmocka_unit_test(test_reasons),
-		cmocka_unit_test(test_commands),
-		cmocka_unit_test(test_findings),
-		cmocka_unit_test(test_exit_codes),
-		cmocka_unit_test(test_smb_probe),
+		cmocka_unit_test(test_options),	       cmocka_unit_test(test_reasons),
+		cmocka_unit_test(test_commands),       cmocka_unit_test(test_findings),
+		cmocka_unit_test(test_exit_codes),     cmocka_unit_test(test_smb_probe),
 		cmocka_unit_test(test_keeper_reasons),
 	};
 

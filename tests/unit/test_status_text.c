@@ -82,14 +82,14 @@ static void test_good(void **state)
 		" encrypted\n",
 		"/clusterfs/.lock, not held by this node\n",
 		"draining: 70 records handed over, 3 left\n",
-		"2 of 9 were not complete",
+		"2 of 9 were incomplete",
 		"quorum   open\n",
 		("fencing  CLOSED  4 s    waiting until a departed node is fenced: node2(2) "
 		 "(fencing-pending)\n"),
-		"an earlier run of it waits for fencing; it got it\n",
+		"waiting for fencing of its previous run; it got it\n",
 		"n?[31m2",
-		("REFUSED\n5 s ago: ctdb stop of ctdb (pid 300): why\n"
-		 "1 min ago: control IPREALLOCATED of another node: that\n"
+		("REFUSED\n5 s ago: ctdb stop from ctdb (pid 300): why\n"
+		 "1 min ago: control IPREALLOCATED from another node: that\n"
 		 "1 min ago: disconnected smbd (pid 7): so\n"),
 	};
 	char *text = print_of(good, status_text);
@@ -113,9 +113,9 @@ static void test_encryption(void **state)
 		const char *status, *says;
 	} cases[] = {
 		{ STATUS("true", "true", "cpg"), " encrypted\n" },
-		{ STATUS("false", "true", "tcp"), "encrypted only to nodes that have" },
-		{ STATUS("false", "true", "cpg"), "encrypted over cpg, and to nodes that have" },
-		{ STATUS("false", "false", "cpg"), "encrypted only to nodes that have" },
+		{ STATUS("false", "true", "tcp"), "not encrypted (unless" },
+		{ STATUS("false", "true", "cpg"), "encrypted over cpg, not over TCP (unless" },
+		{ STATUS("false", "false", "cpg"), "not encrypted (unless" },
 	};
 
 	(void)state;
@@ -235,17 +235,16 @@ static void expect_recovery(const char *phase, bool is_over, int restarts, const
 static void test_recovery(void **state)
 {
 	(void)state;
-	expect_recovery("gather", false, 0, "A recovery has been going on for 2 s: waiting for");
-	expect_recovery("gather", false, 0, "waits for node2 (report), n?[31m (report).\n");
+	expect_recovery("gather", false, 0, "A recovery has been in progress for 2 s: waiting for");
+	expect_recovery("gather", false, 0, "waiting for node2 (report), n?[31m (report).\n");
 	expect_recovery("gates", false, 0, "fencing: a node is to be fenced: node3(3)");
 	expect_recovery("sweep", false, 0,
 			"3 of 12 databases, 25 % of the hash chains, 70 records");
-	expect_recovery("sweep", false, 2, "began anew 2 times");
+	expect_recovery("sweep", false, 2, "was restarted 2 times");
 	expect_recovery("sweep", false, 2, "fencing 310 ms, activation 4 ms, sweep -\n");
-	expect_recovery("adoption", false, 0, "taken over; 5 left");
-	expect_recovery("content", false, 0, "fetched from other nodes; 1 left");
-	expect_recovery("sweep", false, 0,
-			"70 records known, 5 to be taken over, 2 being looked for");
+	expect_recovery("adoption", false, 0, "departed nodes; 5 left");
+	expect_recovery("content", false, 0, "databases from other nodes; 1 left");
+	expect_recovery("sweep", false, 0, "70 records known, 5 to be taken over, 2 being located");
 	expect_recovery("over", true, 0,
 			"the last one, to generation 18, ended 2 s ago and took -.\n");
 	expect_recovery("of a later version", false, 0, "of a later version");

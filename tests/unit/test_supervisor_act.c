@@ -307,7 +307,7 @@ static void start_tells_why_the_daemon_ended(void **state)
 
 	(void)state;
 	assert_int_equal(act("start", 5000, "/nonexistent/cotdbd", NULL), OCF_ERR_INSTALLED);
-	assert_non_null(strstr(said, "cannot be started"));
+	assert_non_null(strstr(said, "cannot start"));
 	path_of(path, sizeof(path), "script");
 	script = fopen(path, "w");
 	assert_non_null(script);

@@ -119,7 +119,7 @@ static bool reply_take(struct fetch *f, struct fetch_client *c, const struct cot
 		if (t->reqid == 0 || t->reqid != e->reqid)
 			continue;
 		if (e->status != 0)
-			return bench_fail(c->h, "the daemon did not bring a record", -EREMOTEIO);
+			return bench_fail(c->h, "the daemon did not deliver a record", -EREMOTEIO);
 		error = record_increment(f, c, t->record);
 		if (error == -EAGAIN) /* somebody was faster */
 			return flight_begin(f, c, t);
@@ -144,7 +144,7 @@ static bool flights_wait(struct fetch *f, struct fetch_client *c, uint32_t most)
 		if (n == 0)
 			return bench_fail(c->h, "no answer from the daemon", -ETIMEDOUT);
 		if (n < 0)
-			return bench_fail(c->h, "the daemon is gone", n);
+			return bench_fail(c->h, "lost the connection to the daemon", n);
 		if (e.type == COTDB_EVENT_REPLY && !reply_take(f, c, &e))
 			return false;
 	}
@@ -182,7 +182,7 @@ static bool fetch_client_open(struct fetch *f, struct fetch_client *c, const cha
 	c->flights = calloc(f->o->depth, sizeof(*c->flights));
 	c->expected = malloc(f->o->records * sizeof(*c->expected));
 	if (c->flights == NULL || c->expected == NULL)
-		return bench_fail(c->h, "cannot begin", -ENOMEM);
+		return bench_fail(c->h, "cannot start", -ENOMEM);
 	memset(c->expected, 0xFF, f->o->records * sizeof(*c->expected));
 	return true;
 }

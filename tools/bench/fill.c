@@ -79,7 +79,7 @@ static bool answer_take(struct filler *f)
 		return request_begin(f, i);
 	f->reqid[i] = 0;
 	f->in_flight--;
-	return error == 0 ? true : bench_fail(f->c->h, "cannot make a record", error);
+	return error == 0 ? true : bench_fail(f->c->h, "cannot create a record", error);
 }
 
 static bool record_begin(struct filler *f, uint64_t number)
@@ -88,7 +88,7 @@ static bool record_begin(struct filler *f, uint64_t number)
 	uint32_t i = 0;
 
 	if (error != -EAGAIN)
-		return error == 0 ? true : bench_fail(f->c->h, "cannot make a record", error);
+		return error == 0 ? true : bench_fail(f->c->h, "cannot create a record", error);
 	while (f->reqid[i] != 0)
 		i++;
 	f->number[i] = number;

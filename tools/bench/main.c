@@ -110,55 +110,53 @@ static void usage(FILE *f)
 {
 	fputs(
 	    "Usage: cotdb-bench BENCHMARK [OPTION]...\n"
-	    "Measures how fast records and messages move between the nodes of a cluster.\n"
-	    "\n"
-	    "  ring     a token goes from node to node; each one that gets it locks a record "
+	    "Measures how fast records and messages move between the nodes of a cluster.\n\n"
+	    "  ring     a token goes from node to node; each node that gets it locks a record "
 	    "(which\n"
-	    "           thereby moves to it), increments it, and sends the token on\n"
+	    "           thereby moves to it), increments it, and passes the token on\n"
 	    "  message  the same without a record\n"
-	    "  fetch    locks, increments and unlocks records that other nodes have, or (--local)\n"
-	    "           that are on this node\n"
+	    "  fetch    locks, increments and unlocks records that are on other nodes, or "
+	    "(--local)\n"
+	    "           on this node\n"
 	    "  contend  all clients lock one record, many of them on the first socket's node: how\n"
-	    "           long they wait, and how evenly the nodes have it\n"
-	    "  readonly how long it takes to write a record of which all other nodes have copies\n"
-	    "  commit   transactions of persistent databases, each client's in one of its own\n"
-	    "  traverse the first socket's client is told the records of all nodes\n"
-	    "  recovery how long clients of the first socket's node wait while another node is\n"
-	    "           lost: start it with a socket of each node, and kill something on the\n"
-	    "           last one when it prints \"running\"\n"
-	    "\n"
+	    "           long they wait, and how fairly the nodes share it\n"
+	    "  readonly how long it takes to write a record that has read-only copies on all\n"
+	    "           other nodes\n"
+	    "  commit   transactions, each client in its own persistent database\n"
+	    "  traverse the first socket's client traverses the records of all nodes\n"
+	    "  recovery how long clients of the first socket's node wait when another node is\n"
+	    "           lost: start it with a socket of each node, and kill the last node or\n"
+	    "           its daemon when it prints \"running\"\n\n"
 	    "Start it once on each node (ring, message: with --nodes), or once with several "
-	    "sockets.\n"
-	    "\n"
+	    "sockets.\n\n"
 	    "  --socket PATH       socket of a daemon, may be repeated, one client each\n"
 	    "                      [$CTDB_SOCKET, else /run/ctdb/ctdbd.socket]\n"
-	    "  --seconds S         how long [10]\n"
-	    "  --json              result as JSON\n"
-	    "  --progress          a line about the progress, even if stderr is no terminal\n"
+	    "  --seconds S         duration of the run [10]\n"
+	    "  --json              print the result as JSON\n"
+	    "  --progress          print the progress even if stderr is not a terminal\n"
 	    "  --db NAME           database [cotdb-bench.tdb]\n"
-	    "  --name NAME         runs of different names do not meet [default]\n"
-	    "  --help              this text\n"
+	    "  --name NAME         runs with different names do not interfere [default]\n"
+	    "  --help              print this text\n"
 	    "  --version           print the version\n"
 	    "ring, message, fetch:\n"
-	    "  --size BYTES        size of a record, or of a message [as small as can be]\n"
+	    "  --size BYTES        size of a record, or of a message [as small as possible]\n"
 	    "ring, message:\n"
-	    "  --nodes N           begin when N clients are there [number of sockets]\n"
-	    "  --tokens N          tokens under way at the same time, each with its record [1]\n"
-	    "  --keep-going        go on with the nodes that are left when one is lost, and let\n"
-	    "                      one that comes join\n"
-	    "  --token-timeout MS  a token not seen for so long is sent again (--keep-going) "
-	    "[250]\n"
+	    "  --nodes N           start when N clients have joined [number of sockets]\n"
+	    "  --tokens N          tokens that circulate at the same time, each with its record "
+	    "[1]\n"
+	    "  --keep-going        continue with the remaining nodes when one is lost, and let\n"
+	    "                      new nodes join\n"
+	    "  --token-timeout MS  resend a token not seen for this long (--keep-going) [250]\n"
 	    "contend:\n"
 	    "  --clients N         clients of the first socket; the others have one each [100]\n"
 	    "fetch, recovery, traverse:\n"
-	    "  --records N         records to go round, or to fill the nodes with [1000]\n"
+	    "  --records N         records to use in turn, or to fill the nodes with [1000]\n"
 	    "fetch:\n"
 	    "  --depth N           requests in flight [1]\n"
-	    "  --local             records that are here already: the daemon is not asked\n"
-	    "  --once              each client takes each record once: new ones, or those of a\n"
-	    "                      run on another node before\n"
-	    "\n"
-	    "Exit code: 0, 1 when something failed or the records do not count what was done,\n"
+	    "  --local             use records that are already on this node, without the daemon\n"
+	    "  --once              each client takes each record once: new ones, or those of an\n"
+	    "                      earlier run on another node\n\n"
+	    "Exit code: 0; 1 if something failed or the records' counters are wrong;\n"
 	    "2 for wrong usage.\n",
 	    f);
 }
@@ -172,7 +170,7 @@ static uint32_t number(const char *option, const char *text, uint32_t min, uint3
 	errno = 0;
 	v = strtoul(text, &end, 10);
 	if (errno != 0 || *text < '0' || *text > '9' || *end != '\0' || v < min || v > max) {
-		fprintf(stderr, "cotdb-bench: --%s has to be a number from %u to %u\n", option, min,
+		fprintf(stderr, "cotdb-bench: --%s must be a number from %u to %u\n", option, min,
 			max);
 		exit(EXIT_USAGE);
 	}
@@ -185,7 +183,7 @@ static double seconds(const char *text)
 	double v = strtod(text, &end);
 
 	if (*end != '\0' || end == text || !(v > 0) || v > 1e6) {
-		fputs("cotdb-bench: --seconds has to be a number above 0\n", stderr);
+		fputs("cotdb-bench: --seconds must be a number above 0\n", stderr);
 		exit(EXIT_USAGE);
 	}
 	return v;

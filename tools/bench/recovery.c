@@ -268,7 +268,7 @@ static bool probes_run(const struct bench_options *o, struct probe_result result
 		pid_t pid;
 
 		if (pipe(to[i]) != 0 || pipe(from[i]) != 0)
-			return bench_fail(NULL, "cannot make a pipe", -errno);
+			return bench_fail(NULL, "cannot create a pipe", -errno);
 		pid = child_begin();
 		if (pid == 0) {
 			close(to[i][1]);

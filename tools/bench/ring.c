@@ -283,7 +283,7 @@ static void run_start(struct ring_client *r)
 
 	while (run == 0) {
 		if (getrandom(&run, sizeof(run), 0) != sizeof(run)) {
-			ring_fail(r, "no random number");
+			ring_fail(r, "cannot get a random number");
 			return;
 		}
 	}
@@ -316,7 +316,7 @@ static void hello_take(struct ring_client *r, const struct ring_packet *p)
 	if (m == NULL)
 		return;
 	if (m->instance != p->instance && m->pnn == r->pnn && p->instance != r->instance) {
-		ring_fail(r, "another cotdb-bench runs on this node (see --name)");
+		ring_fail(r, "another cotdb-bench is running on this node (see --name)");
 		return;
 	}
 	/* It was only late, or it is another one */
@@ -377,7 +377,7 @@ static void reply_take(struct ring_client *r, const struct cotdb_event *e)
 		else if (r->options->keeps_going)
 			t->wants_retry = true;
 		else
-			ring_fail(r, "the daemon did not bring the record");
+			ring_fail(r, "the daemon did not deliver the record");
 		return;
 	}
 }
@@ -392,7 +392,7 @@ void ring_client_events(struct ring_client *r)
 		if (n == 0)
 			return;
 		if (n < 0)
-			ring_fail(r, "the daemon is gone: %s", strerror(-n));
+			ring_fail(r, "lost the connection to the daemon: %s", strerror(-n));
 		else if (e.type == COTDB_EVENT_MESSAGE)
 			message_take(r, &e);
 		else
@@ -427,7 +427,7 @@ static void running_tick(struct ring_client *r, uint64_t now_ns)
 	}
 	if (!r->options->keeps_going && r->state == RING_RUN &&
 	    now_ns - r->last_increment_ns > NO_PROGRESS_NS)
-		ring_fail(r, "no token came for %llu s", NO_PROGRESS_NS / MS / 1000);
+		ring_fail(r, "no token received for %llu s", NO_PROGRESS_NS / MS / 1000);
 }
 
 uint64_t ring_client_tick(struct ring_client *r, uint64_t now_ns)
@@ -439,7 +439,7 @@ uint64_t ring_client_tick(struct ring_client *r, uint64_t now_ns)
 		hello_send(r, now_ns);
 	if (r->state == RING_GATHER) {
 		if (bench_is_interrupted())
-			ring_fail(r, "interrupted before all clients were there");
+			ring_fail(r, "interrupted before all clients had joined");
 		else if (ring_is_coordinator(r) && members_present(r) >= r->options->nodes)
 			run_start(r);
 	} else if (r->state == RING_RUN) {
@@ -483,7 +483,7 @@ bool ring_client_open(struct ring_client *r, const struct bench_options *o, cons
 	if (self == NULL)
 		error = -ENOMEM;
 	if (error != 0) {
-		ring_fail(r, "cannot begin: %s", strerror(-error));
+		ring_fail(r, "cannot start: %s", strerror(-error));
 		return false;
 	}
 	self->instance = r->instance;

@@ -196,5 +196,5 @@ void ring_stopped_tick(struct ring_client *r, uint64_t now_ns)
 	    reports_are_in(r, now_ns))
 		result_make(r);
 	if (r->state == RING_STOPPED && now_ns - r->stopped_ns > DONE_NS)
-		ring_fail(r, "no result came from node %" PRIu32, coordinator);
+		ring_fail(r, "no result received from node %" PRIu32, coordinator);
 }

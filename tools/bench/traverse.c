@@ -27,7 +27,7 @@ static bool traverse_begin(struct cotdb *h, struct cotdb_db *db)
 	error = cotdb_control(h, &c, &reply);
 	if (error == 0 && reply.status != 0)
 		error = -EREMOTEIO;
-	return error == 0 ? true : bench_fail(NULL, "cannot begin a traverse", error);
+	return error == 0 ? true : bench_fail(NULL, "cannot start a traverse", error);
 }
 
 /* One traverse; how many records it told */
@@ -43,12 +43,12 @@ static bool traverse_one(struct cotdb *h, struct cotdb_db *db, uint64_t *records
 		int got = cotdb_event_wait(h, &e, FILL_WAIT_MS);
 
 		if (got <= 0)
-			return bench_fail(NULL, "no record comes", got == 0 ? -ETIMEDOUT : got);
+			return bench_fail(NULL, "no record received", got == 0 ? -ETIMEDOUT : got);
 		if (e.type != COTDB_EVENT_MESSAGE || e.srvid != SRVID)
 			continue;
 		c = cursor_of(e.data, e.len_bytes);
 		if (ctdb_rec_data_decode(&c, &r) != 0)
-			return bench_fail(NULL, "a traverse was ended", -EBADMSG);
+			return bench_fail(NULL, "a traverse was aborted", -EBADMSG);
 		if (r.key.len == 0 && r.data.len == 0)
 			return true;
 		++*records;
@@ -77,7 +77,8 @@ static bool traverse_run(const struct bench_options *o, struct cotdb *h,
 		result->operations += records;
 		if (records < wanted) { /* others may be in the database, too */
 			fprintf(stderr,
-				"cotdb-bench: %" PRIu64 " records were told of %" PRIu64 "\n",
+				"cotdb-bench: %" PRIu64 " records were traversed, out of %" PRIu64
+				"\n",
 				records, wanted);
 			return false;
 		}

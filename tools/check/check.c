@@ -104,7 +104,7 @@ int check_run(struct tool *t, const char *cib_file)
 	if (rc != 0)
 		return tool_fail(t, TOOL_EXIT_UNREADABLE, "%s", error);
 	if (has_corosync && cib_corosync_read(&corosync) != 0 && !is_quiet)
-		fprintf(stderr, "cotdb: corosync does not answer; the CIB alone is checked\n");
+		fprintf(stderr, "cotdb: corosync does not answer; checking only the CIB\n");
 	if (corosync.is_known)
 		cib_corosync_addresses(&corosync);
 	cib_check(cib, &corosync, NULL, &f);
@@ -116,7 +116,7 @@ int check_run(struct tool *t, const char *cib_file)
 	}
 	rc = cib_schema_check(cib, schema, &f);
 	if (rc != 0)
-		fprintf(stderr, "cotdb: the schema %s cannot be used: %s\n", schema, strerror(-rc));
+		fprintf(stderr, "cotdb: cannot use the schema %s: %s\n", schema, strerror(-rc));
 	if (f.n > 0)
 		qsort(f.list, f.n, sizeof(f.list[0]), compare);
 	if (t->is_json)

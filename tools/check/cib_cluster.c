@@ -23,17 +23,17 @@ static void check_member(const struct check *c, const struct cib_member *m)
 
 	(void)snprintf(id, sizeof(id), "%u", m->nodeid);
 	if (m->nodeid > MAX_NODEID)
-		cib_findings_add(c->f, CIB_RULE_NODEID_TOO_HIGH, m->nodeid, "node %s has id %s",
+		cib_findings_add(c->f, CIB_RULE_NODEID_TOO_HIGH, m->nodeid, "%s has nodeid=%s",
 				 m->name, id);
 	if (m->name[0] == '\0')
-		cib_findings_add(c->f, CIB_RULE_NODE_NO_NAME, m->nodeid, "nodeid %s", id);
+		cib_findings_add(c->f, CIB_RULE_NODE_NO_NAME, m->nodeid, "nodeid=%s", id);
 	for (size_t i = 0; i < c->cib->n_nodes; i++) {
 		const struct cib_node *n = &c->cib->nodes[i];
 
 		is_found |= !n->is_remote && n->id != NULL && strcmp(n->id, id) == 0;
 	}
 	if (!is_found)
-		cib_findings_add(c->f, CIB_RULE_NODE_MISSING, m->nodeid, "%s (id %s)",
+		cib_findings_add(c->f, CIB_RULE_NODE_MISSING, m->nodeid, "%s, nodeid=%s",
 				 m->name[0] != '\0' ? m->name : "node", id);
 }
 
@@ -81,9 +81,9 @@ static void check_nodes(const struct check *c)
 		if (!c->corosync->can_encrypt)
 			cib_findings_cure(
 			    c->f, "%s",
-			    "corosync's transport cannot encrypt, and corosync ends when "
-			    "crypto_cipher is set with it: stop the cluster, set transport: "
-			    "knet on all nodes, and then crypto_cipher and crypto_hash");
+			    "corosync's transport cannot encrypt, and corosync exits if "
+			    "crypto_cipher is set with it: stop the cluster, set transport: knet "
+			    "on all nodes, and then set crypto_cipher and crypto_hash");
 	}
 	if (c->corosync->made_ids[0] != '\0')
 		cib_findings_add(c->f, CIB_RULE_NODEID_MADE, 0, "%s", c->corosync->made_ids);
@@ -190,8 +190,8 @@ static void check_fencing_names(const struct check *c)
 					     &open);
 		}
 		if (open.open_set != NULL)
-			cib_findings_add(c->f, CIB_RULE_OPEN_SETTING, 0, "%s, by the set %s", full,
-					 open.open_set);
+			cib_findings_add(c->f, CIB_RULE_OPEN_SETTING, 0,
+					 "%s, in the attribute set %s", full, open.open_set);
 	}
 }
 

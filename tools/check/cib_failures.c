@@ -86,15 +86,15 @@ static void report(const struct status *s, const xmlNode *node, const struct cib
 	char what[64] = "it failed too often";
 
 	if (op != NULL)
-		(void)snprintf(what, sizeof(what), "%.20s ended with exit code %ld",
+		(void)snprintf(what, sizeof(what), "%.20s returned exit code %ld",
 			       shown(attr_of(op, "operation")), number_of(op, "rc-code", 0));
 	cib_findings_add(s->c->f, is_stuck ? CIB_RULE_RESOURCE_BLOCKED : CIB_RULE_RESOURCE_FAILED,
 			 id != NULL ? (uint32_t)strtoul(id, NULL, 10) : 0, "%s on %s: %s%s%s",
 			 shown(p->id), shown(name), what, why != NULL && why[0] != '\0' ? ": " : "",
 			 why != NULL ? why : "");
 	cib_findings_cure(s->c->f,
-			  "when the cause is gone: crm resource cleanup %s %s; with pcs: pcs "
-			  "resource cleanup %s node=%s",
+			  "fix the cause, then: crm resource cleanup %s %s; with pcs: pcs resource "
+			  "cleanup %s node=%s",
 			  cib_word(p->id).text, cib_word(name).text, cib_word(p->id).text,
 			  cib_word(name).text);
 }

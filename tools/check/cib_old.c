@@ -82,19 +82,19 @@ void check_old(const struct check *c)
 				       p->is_in_bundle || !is_replaced(c->cib, i)))
 			continue;
 		address = address_of(c->cib, i);
-		cib_findings_add(
-		    c->f, CIB_RULE_OLD_RESOURCE, 0, "%s (%s:%s%s%s)%s%s", shown(p->id), p->cls,
-		    p->provider != NULL ? p->provider : "", p->provider != NULL ? ":" : "", p->type,
-		    address != NULL ? ", without which the address does not run: " : "",
-		    address != NULL ? shown(address->id) : "");
+		cib_findings_add(c->f, CIB_RULE_OLD_RESOURCE, 0, "%s (%s:%s%s%s)%s%s", shown(p->id),
+				 p->cls, p->provider != NULL ? p->provider : "",
+				 p->provider != NULL ? ":" : "", p->type,
+				 address != NULL ? "; this address depends on it: " : "",
+				 address != NULL ? shown(address->id) : "");
 		if (is_to_migrate)
-			cib_findings_cure(c->f, "%s",
-					  "cotdb migrate writes the commands that replace it; see "
-					  "migration.md");
+			cib_findings_cure(
+			    c->f, "%s",
+			    "cotdb migrate prints the commands that replace it; see migration.md");
 		else
 			cib_findings_cure(
 			    c->f,
-			    "tie what depends on it to the clone of ocf:cotdb:smbd; then: crm "
+			    "move its constraints to the clone of ocf:cotdb:smbd; then: crm "
 			    "resource stop %1$s && crm_resource --wait && crm configure delete "
 			    "%1$s; with pcs: pcs resource delete %1$s",
 			    cib_word(p->id).text);

@@ -22,9 +22,8 @@ void check_cure_clone_max(const struct check *c, const struct cib_primitive *p)
 
 	cib_findings_cure(
 	    c->f,
-	    "keep it off nodes that are not to serve by a location constraint, and then: "
-	    "crm resource meta %s delete clone-max; with pcs: pcs resource meta %s "
-	    "clone-max=",
+	    "ban it with a location constraint from nodes that should not serve, and then: crm "
+	    "resource meta %s delete clone-max; with pcs: pcs resource meta %s clone-max=",
 	    id.text, id.text);
 }
 
@@ -107,15 +106,14 @@ static void check_managed(const struct check *c, const struct cib_primitive *cot
 	if (why != CIB_MANAGED)
 		cib_findings_add(c->f, CIB_RULE_UNMANAGED, 0, "%s", cib_hands_off_text(why));
 	if (why == CIB_RESOURCE_MAINTENANCE)
-		cib_findings_cure(
-		    c->f,
-		    "when the work is done: crm resource maintenance %s off; with pcs: "
-		    "pcs resource meta %s maintenance=",
-		    id.text, id.text);
+		cib_findings_cure(c->f,
+				  "when the maintenance is finished: crm resource maintenance %s "
+				  "off; with pcs: pcs resource meta %s maintenance=",
+				  id.text, id.text);
 	if (why == CIB_RESOURCE_UNMANAGED)
 		cib_findings_cure(c->f,
-				  "when the work is done: crm resource manage %s; with pcs: pcs "
-				  "resource manage %s",
+				  "when the maintenance is finished: crm resource manage %s; with "
+				  "pcs: pcs resource manage %s",
 				  id.text, id.text);
 	for (size_t i = 0; i < c->cib->n_nodes && why == CIB_MANAGED; i++) {
 		const struct cib_node *n = &c->cib->nodes[i];
@@ -127,8 +125,8 @@ static void check_managed(const struct check *c, const struct cib_primitive *cot
 		cib_findings_add(c->f, CIB_RULE_UNMANAGED, cib_node_id(n), "%s is in maintenance",
 				 n->name);
 		cib_findings_cure(c->f,
-				  "when the work is done: crm node ready %s; with pcs: pcs node "
-				  "unmaintenance %s",
+				  "when the maintenance is finished: crm node ready %s; with pcs: "
+				  "pcs node unmaintenance %s",
 				  cib_word(n->name).text, cib_word(n->name).text);
 	}
 }

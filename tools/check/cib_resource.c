@@ -23,8 +23,8 @@
 static bool is_known(const struct check *c, const char *id, const char *name, struct cib_value v)
 {
 	if (v.open_set != NULL)
-		cib_findings_add(c->f, CIB_RULE_OPEN_SETTING, 0, "%s of %s, by the set %s", name,
-				 shown(id), v.open_set);
+		cib_findings_add(c->f, CIB_RULE_OPEN_SETTING, 0,
+				 "%s of %s, in the attribute set %s", name, shown(id), v.open_set);
 	return v.open_set == NULL;
 }
 
@@ -187,8 +187,9 @@ static void check_timeout(const struct check *c, const struct cib_primitive *p, 
 	if (!is_known(c, p->id, "timeout", v) || has_ms >= needed_ms)
 		return;
 	cib_findings_add(c->f, rule, 0, "%s has %" PRIu64 " s%s%s%s, %" PRIu64 " s are advised",
-			 shown(p->id), has_ms / 1000, is_none ? " (Pacemaker takes no '" : "",
-			 is_none ? v.text : "", is_none ? "' as a time-out)" : "", needed_s);
+			 shown(p->id), has_ms / 1000,
+			 is_none ? " (Pacemaker does not accept '" : "", is_none ? v.text : "",
+			 is_none ? "' as a timeout)" : "", needed_s);
 	(void)snprintf(needed, sizeof(needed), "%" PRIu64 "s", needed_s);
 	check_cure_op(c, p, op, name, "timeout", needed);
 }

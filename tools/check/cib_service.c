@@ -124,8 +124,8 @@ static void not_ordered(const struct service *s, const struct cib_primitive *p,
 {
 	struct cib_word a = cib_word(whole_of(first)), b = cib_word(whole_of(p));
 
-	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s after %s", shown(whole_of(p)),
-			 shown(whole_of(first)));
+	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must start after %s",
+			 shown(whole_of(p)), shown(whole_of(first)));
 	cib_findings_cure(s->c->f,
 			  "crm configure order o_%s_%s %s: %s %s; with pcs: pcs constraint order "
 			  "start %s then %s kind=%s",
@@ -137,7 +137,7 @@ static void not_placed(const struct service *s, const struct cib_primitive *p,
 {
 	struct cib_word a = cib_word(whole_of(where)), b = cib_word(whole_of(p));
 
-	cib_findings_add(s->c->f, CIB_RULE_NOT_PLACED, 0, "%s with %s", shown(whole_of(p)),
+	cib_findings_add(s->c->f, CIB_RULE_NOT_PLACED, 0, "%s must run with %s", shown(whole_of(p)),
 			 shown(whole_of(where)));
 	cib_findings_cure(s->c->f,
 			  "crm configure colocation l_%s_%s inf: %s %s; with pcs: pcs constraint "
@@ -149,10 +149,10 @@ static void not_placed(const struct service *s, const struct cib_primitive *p,
 static void not_in_order(const struct service *s, const struct cib_primitive *p,
 			 const struct cib_primitive *first)
 {
-	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s after %s in their group",
+	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must start after %s in their group",
 			 shown(p->id), shown(first->id));
 	cib_findings_cure(s->c->f,
-			  "write %s before %s in the group (crm configure edit %s); with pcs: pcs "
+			  "put %s before %s in the group (crm configure edit %s); with pcs: pcs "
 			  "resource group add %s %s --before %s",
 			  cib_word(first->id).text, cib_word(p->id).text,
 			  cib_word(p->group_id).text, cib_word(p->group_id).text,

@@ -103,9 +103,9 @@ void check_handles(const struct smb_conf *conf, size_t section, bool has_local_i
 		cause_add(&s, "gpfs:leases", "yes", "set 'gpfs:leases = no' in the share");
 	/* vfs_default_durable_reconnect() refuses a file that has another id than at its open */
 	if (has_local_ids)
-		cause_add(&s, "a file may have another id on the next node", NULL,
+		cause_add(&s, "a file may have a different id on another node", NULL,
 			  "add fileid to the share's 'vfs objects', with fileid:algorithm = fsname "
-			  "and no option that makes ids local");
+			  "and no option that makes file ids local to a node");
 }
 
 void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings *f)
@@ -114,7 +114,8 @@ void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings
 
 	while (smb_log_next_ignored(&reader, ASKS)) {
 		cib_findings_add(f, CIB_RULE_NO_PERSISTENT_HANDLES, nodeid,
-				 "[%s]: this Samba does not know the setting", reader.section);
+				 "[%s]: this version of Samba does not know the setting",
+				 reader.section);
 		cib_findings_cure(f, "install Samba 4.25 or later on all nodes");
 	}
 }

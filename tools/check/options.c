@@ -77,7 +77,7 @@ static bool nodes_with(struct json_object *statuses, size_t first, enum option_i
 static void failures_explain(const struct cib_primitive *p, const char *old, struct cib_findings *f)
 {
 	for (struct cib_finding *x = f->list; x < f->list + f->n; x++) {
-		char *blame = strstr(x->text, ": start ended with");
+		char *blame = strstr(x->text, ": start returned");
 		const char *id = x->text + strlen(cib_rule_row(x->rule)->sentence) + 2;
 
 		if (x->rule != CIB_RULE_RESOURCE_FAILED || blame == NULL ||
@@ -99,9 +99,8 @@ static void difference_cure(const struct cib_primitive *p, enum option_id id,
 		return;
 	cib_findings_cure(
 	    f,
-	    "a node that starts cannot join these, so restart all at once, which "
-	    "disconnects the clients: crm resource restart %s; with pcs: pcs resource "
-	    "restart %s",
+	    "a restarted node cannot join the others, so restart all nodes at once, which "
+	    "disconnects the clients: crm resource restart %s; with pcs: pcs resource restart %s",
 	    clone.text, clone.text);
 }
 

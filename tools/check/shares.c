@@ -121,7 +121,7 @@ static const char *device_number_counts(const struct share *s)
 		return "fileid:algorithm = next_module";
 	if (is_left_out(s, "fileid:fstype allow", "fileid:fstype deny", s->mount.type) ||
 	    is_left_out(s, "fileid:mntdir allow", "fileid:mntdir deny", s->mount.folder))
-		return "a list of fileid:fstype or fileid:mntdir leaves its filesystem out";
+		return "a fileid:fstype or fileid:mntdir list excludes its file system";
 	return NULL;
 }
 
@@ -153,13 +153,13 @@ static const char *some_are_local(const struct share *s)
 	if (!has_module(s, FILEID) || all_are_local(s) != NULL)
 		return NULL;
 	if (is_set(s, "fileid:nolock_all_dirs", strcmp(algorithm, "fsname_nodirs") == 0))
-		return "all folders (fileid:nolock_all_dirs, or the algorithm fsname_nodirs)";
+		return "all directories (fileid:nolock_all_dirs, or the algorithm fsname_nodirs)";
 	if (text_of(s, "fileid:nolock_paths", "")[0] != '\0')
-		return "those of fileid:nolock_paths";
+		return "the files in fileid:nolock_paths";
 	if (strcmp(text_of(s, "fileid:nolockinode", "0"), "0") != 0)
-		return "that of fileid:nolockinode";
+		return "the file in fileid:nolockinode";
 	if (strncmp(algorithm, "fsname_norootdir", 16) == 0)
-		return "the top folder (the algorithm fsname_norootdir)";
+		return "the share's root directory (the algorithm fsname_norootdir)";
 	return NULL;
 }
 

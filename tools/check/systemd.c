@@ -111,9 +111,8 @@ void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 	if (strstr(end, " winbind") != NULL && smbd != NULL)
 		(void)snprintf(
 		    instead, sizeof(instead),
-		    "; then, if users are of a domain, have Pacemaker start winbindd: crm "
-		    "resource param %s set winbindd true; with pcs: pcs resource update %s "
-		    "winbindd=true",
+		    "; then, if you have domain users, let Pacemaker start winbindd: crm resource "
+		    "param %s set winbindd true; with pcs: pcs resource update %s winbindd=true",
 		    cib_word(smbd->id).text, cib_word(smbd->id).text);
 	cib_findings_cure(f, "%s%s%s%s%s%s", *end != '\0' ? "systemctl disable --now" : "", end,
 			  *end != '\0' && *leave != '\0' ? "; " : "",

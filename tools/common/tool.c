@@ -106,5 +106,5 @@ int tool_become(struct tool *t, const char *name)
 		args[n++] = t->arguments.word[i];
 	(void)execv(path, args);
 	free(args);
-	return tool_fail(t, TOOL_EXIT_FAILED, "%s cannot be run: %s", path, strerror(errno));
+	return tool_fail(t, TOOL_EXIT_FAILED, "cannot run %s: %s", path, strerror(errno));
 }

@@ -76,18 +76,16 @@ int ask_failed(struct tool *t, int error)
 	bool is_absent = error == -ENOENT || error == -ECONNREFUSED;
 
 	if (error == -EOPNOTSUPP)
-		return tool_fail(
-		    t, TOOL_EXIT_FAILED,
-		    "the daemon that answers on %s is not cotdb, or of another version",
-		    t->client_socket);
+		return tool_fail(t, TOOL_EXIT_FAILED,
+				 "the daemon on %s is not cotdb, or is another version of it",
+				 t->client_socket);
 	if (error == -EBADMSG)
-		return tool_fail(t, TOOL_EXIT_FAILED, "the daemon's answer on %s cannot be read",
+		return tool_fail(t, TOOL_EXIT_FAILED, "cannot parse the daemon's answer on %s",
 				 t->client_socket);
 	if (is_absent && supervisor_is_locked(t->run_dir) == 1)
-		return tool_fail(
-		    t, TOOL_EXIT_NOT_ACTIVE,
-		    "the daemon runs, but its engine does not serve clients; see cotdb "
-		    "status");
+		return tool_fail(t, TOOL_EXIT_NOT_ACTIVE,
+				 "the daemon is running, but its engine does not accept clients; "
+				 "see cotdb status");
 	return tool_fail_errno(t, error, t->client_socket);
 }
 
@@ -143,10 +141,9 @@ int ask_node_or_fail(struct tool *t, const char *node, uint32_t *pnn)
 	}
 	json_object_put(status);
 	if (found > 1) /* a machine took over the name of one that was scrapped */
-		return tool_fail(t, TOOL_EXIT_USAGE, "'%s' is not one node only: use the pnn",
-				 node);
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "more than one node is called '%s': use the pnn", node);
 	if (found == 0)
-		return tool_fail(t, TOOL_EXIT_USAGE, "there is no node of the name or pnn '%s'",
-				 node);
+		return tool_fail(t, TOOL_EXIT_USAGE, "no node has the name or pnn '%s'", node);
 	return TOOL_EXIT_OK;
 }

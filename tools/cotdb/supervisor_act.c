@@ -135,7 +135,7 @@ static int say_silent(const struct supervisor_act *act, int error)
 	char text[256];
 
 	if (is_locked == 0)
-		return say(act, OCF_NOT_RUNNING, "the daemon does not run");
+		return say(act, OCF_NOT_RUNNING, "the daemon is not running");
 	(void)snprintf(text, sizeof(text), "the supervisor does not answer: %s",
 		       is_locked < 0 ? strerror(-is_locked) : strerror(-error));
 	return say(act, OCF_ERR_GENERIC, text);
@@ -196,7 +196,7 @@ static int say_ended(const struct supervisor_act *act, const struct started *s, 
 		(void)snprintf(text, sizeof(text), "cotdbd was killed by signal %d",
 			       WTERMSIG(status));
 	else if (len == 0)
-		(void)snprintf(text, sizeof(text), "cotdbd ended with exit code %d",
+		(void)snprintf(text, sizeof(text), "cotdbd exited with code %d",
 			       WEXITSTATUS(status));
 	if (WIFEXITED(status) && WEXITSTATUS(status) > 0 && WEXITSTATUS(status) < OCF_NOT_RUNNING)
 		return say(act, WEXITSTATUS(status), text);
@@ -277,7 +277,7 @@ static void exec_daemon(const struct supervisor_act *act, int err)
 	(void)close_range(STDERR_FILENO + 1, ~0U, 0);
 	if (chdir("/") == 0)
 		(void)execv(act->program, argv);
-	dprintf(STDERR_FILENO, "%s cannot be started: %s", act->program, strerror(errno));
+	dprintf(STDERR_FILENO, "cannot start %s: %s", act->program, strerror(errno));
 	_exit(OCF_ERR_INSTALLED);
 }
 
@@ -314,7 +314,7 @@ out:
 static int ended_code(const struct supervisor_act *act, bool is_ended)
 {
 	return is_ended ? say(act, OCF_SUCCESS, "stopped")
-			: say(act, OCF_ERR_GENERIC, "the daemon's processes did not end in time");
+			: say(act, OCF_ERR_GENERIC, "timeout: the daemon's processes did not exit");
 }
 
 /* Until nobody holds the run file's lock */
@@ -339,7 +339,7 @@ static int act_stop(const struct supervisor_act *act)
 	error = supervisor_ask(act->run_dir, "status", left_ms(deadline_ms, ASK_MS), &before);
 	if (error != 0) /* not running; or its socket is closed already, and its end is near */
 		return supervisor_is_locked(act->run_dir) == 0
-			   ? say(act, OCF_SUCCESS, "the daemon does not run")
+			   ? say(act, OCF_SUCCESS, "the daemon is not running")
 			   : ended_code(act, wait_unlocked(act, deadline_ms));
 	pidfd[0] = before.pid > 0 ? pidfd_open(before.pid, 0) : -1;
 	pidfd[1] = before.engine_pid > 0 ? pidfd_open(before.engine_pid, 0) : -1;
@@ -402,9 +402,9 @@ static int act_reload(const struct supervisor_act *act)
 	error = supervisor_ask(act->run_dir, request, act->timeout_ms, &a);
 	if (error == -ECONNRESET &&
 	    supervisor_ask(act->run_dir, "status", left_ms(deadline_ms, ASK_MS), &a) == 0)
-		return say(
-		    act, OCF_ERR_UNIMPLEMENTED,
-		    "the running daemon is of an older release: restart it to change options");
+		return say(act, OCF_ERR_UNIMPLEMENTED,
+			   "the running daemon is an older release and cannot reload: restart it "
+			   "to change options");
 	if (error != 0)
 		return say_silent(act, error);
 	if (a.refusal[0] != '\0')
@@ -428,13 +428,14 @@ static int act_link(const struct supervisor_act *act)
 		return say_silent(act, error);
 	/* Release 0.1 does not name its socket */
 	if (a.socket[0] != '\0' ? strcmp(a.socket, usual) != 0 : !socket_path_is_busy(usual))
-		return say(act, OCF_SUCCESS, "no link is made: the option socket is set");
+		return say(act, OCF_SUCCESS,
+			   "no link was created, because the option socket is set");
 	error = socket_path_link(act->options[0], usual);
 	if (error == -EADDRINUSE)
-		return say(act, OCF_ERR_GENERIC, "another daemon listens there");
+		return say(act, OCF_ERR_GENERIC, "another daemon is listening on that socket");
 	if (error != 0)
 		return say(act, OCF_ERR_GENERIC, strerror(-error));
-	return say(act, OCF_SUCCESS, "the path leads to the daemon");
+	return say(act, OCF_SUCCESS, "the path points to the daemon's socket");
 }
 
 int supervisor_act(const struct supervisor_act *act, const char *verb)
@@ -456,5 +457,5 @@ int supervisor_act(const struct supervisor_act *act, const char *verb)
 	if (strcmp(verb, "link") == 0)
 		return act_link(act);
 	return say(act, OCF_ERR_ARGS,
-		   "the verbs are status, start, wait, stop, reload, validate and link");
+		   "unknown action; use status, start, wait, stop, reload, validate or link");
 }

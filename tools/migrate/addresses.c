@@ -85,10 +85,11 @@ static void address(struct migrate_writer *w, size_t k, const struct migrate_ite
 		migrate_param(w, &p, *a->nic == '\0' ? interface : NULL, "nic", nic);
 	else
 		migrate_comment(
-		    w, "%s has no interface: IPaddr2 takes the one that has its network.", a->ip);
+		    w, "%s has no interface: IPaddr2 uses the one that has its network.", a->ip);
 	if (a->has_more)
 		migrate_comment(
-		    w, "%s has several interfaces, and IPaddr2 knows one: join them by bonding.",
+		    w,
+		    "%s has several interfaces, but IPaddr2 takes only one: join them by bonding.",
 		    a->ip);
 	migrate_write_primitive(w, &p);
 	migrate_address_tie(w, id, id + strlen("p_"),
@@ -138,30 +139,29 @@ void migrate_addresses(struct migrate_writer *w)
 		return;
 	}
 	if (migrate_is_true(migrate_find(c, MIGRATE_NO_ADDRESSES))) {
-		migrate_comment(w, "ctdbd did not move addresses, so these are left to what does:");
+		migrate_comment(
+		    w, "ctdbd did not move addresses, so this script does not configure these:");
 		for (size_t i = 0; i < c->addresses; i++)
 			migrate_comment(w, "    %s/%u %s", c->address[i].ip, c->address[i].bits,
 					c->address[i].nic);
 		return;
 	}
-	migrate_comment(
-	    w,
-	    "These are one node's. ctdbd read public_addresses on each: if another one has more, "
-	    "add them to a copy of this file (--config=DIR) first. Where a node must not have an "
-	    "address: %s",
-	    is_crm ? "location l_ip1_NODE p_ip1 -inf: NODE"
-		   : "pcs constraint location p_ip1 avoids NODE");
+	migrate_comment(w,
+			"These are the addresses of one node. Each node has its own "
+			"public_addresses: if another one has more, first add them to a copy of "
+			"this file (--config=DIR). To keep an address off a node: %s",
+			is_crm ? "location l_ip1_NODE p_ip1 -inf: NODE"
+			       : "pcs constraint location p_ip1 avoids NODE");
 	for (size_t i = 0; i < c->addresses; i++)
 		address(w, i, interface, meta);
-	migrate_comment(
-	    w, "Those of a lost node come up to two seconds earlier with this: configure.md, "
-	       "\"Addresses\".");
+	migrate_comment(w, "With this, the addresses of a lost node move up to two seconds "
+			   "earlier: configure.md, \"Addresses\".");
 	/* pcs knows no milliseconds */
 	fputs(is_crm ? "property transition-delay=300ms\n"
 		     : "pcs -f \"$cib\" property set transition-delay=300ms --force\n",
 	      w->out);
 	if (c->addresses > 1)
-		migrate_comment(w, "They are spread over the nodes.");
+		migrate_comment(w, "This spreads them over the nodes.");
 	for (size_t i = 0; i + 1 < c->addresses; i += APART_MOST)
 		apart(w, i, c->addresses - i < APART_MOST ? c->addresses : i + APART_MOST);
 }

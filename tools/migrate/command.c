@@ -112,12 +112,12 @@ void migrate_param(struct migrate_writer *w, struct migrate_primitive *p,
 	char *text;
 
 	if (i != NULL && i->is_open)
-		wrong = "a shell would put something into the value: write the value itself";
+		wrong = "the value needs shell expansion: write the expanded value instead";
 	else if (migrate_has_odd_characters(value))
-		wrong = "the value has a control character or a line's end in it, or is not in "
-			"UTF-8";
+		wrong =
+		    "the value contains a control character or a newline, or is not valid UTF-8";
 	else if (strstr(value, " #") != NULL)
-		wrong = "to ctdbd the comment is a part of the value: put it on a line of its own";
+		wrong = "ctdbd reads the comment as part of the value: put it on a line of its own";
 	else if (w->wish->output == MIGRATE_CRM && !migrate_crm_takes(value))
 		wrong = "crmsh changes or refuses such a value: use --output=pcs, or another name";
 	if (wrong != NULL) {

@@ -97,7 +97,8 @@ static bool is_among(const char *value, const char *a, const char *b, const char
 static void default_judge(struct migrate_item *i, bool is_default, bool *has_own)
 {
 	if (is_default && *has_own)
-		migrate_void(i, "To ctdbd, a line with the default does not undo an earlier line.");
+		migrate_void(
+		    i, "In ctdbd, a line with the default does not override an earlier line.");
 	*has_own |= !is_default;
 }
 
@@ -127,13 +128,13 @@ static void option_add(struct conf *f, const char *option, const char *value)
 	(void)snprintf(name, sizeof(name), "%.60s/%.120s", f->section, option);
 	i = migrate_add(f->c, MIGRATE_CONF, f->file, f->line, name, value, false);
 	if (i->row == NULL)
-		migrate_void(i,
-			     "It is not known here, nor to ctdbd 4.17 to 4.25, which ignores it.");
+		migrate_void(i, "Unknown setting; ctdbd 4.17 to 4.25 ignores it.");
 	else if (f->is_section_padded)
-		migrate_void(i,
-			     "ctdbd ignores it, for the blank within the brackets of its section.");
+		migrate_void(
+		    i,
+		    "ctdbd ignores it, because of the blank inside the brackets of its section.");
 	else if (strcmp(option, strchr(i->row->name, '/') + 1) != 0)
-		migrate_void(i, "ctdbd ignores it: the names of options are in lower case.");
+		migrate_void(i, "ctdbd ignores it: option names must be in lower case.");
 	else if (*value == '\0')
 		migrate_void(i, "ctdbd does not start with an empty value. It is left out here.");
 	else
@@ -146,8 +147,7 @@ static void conf_line(struct conf *f, char *p)
 
 	if (*p == '=' || (*p == '[' && end == NULL)) {
 		/* conf_load_internal() forgets all that it has read, and reports no error */
-		migrate_problem(f->c, f->file, f->line,
-				"%s, for which ctdbd ignores the whole file",
+		migrate_problem(f->c, f->file, f->line, "%s, so ctdbd ignores the whole file",
 				*p == '[' ? "this section has no ]" : "this option has no name");
 	} else if (*p == '[') {
 		*end = '\0';
@@ -158,7 +158,7 @@ static void conf_line(struct conf *f, char *p)
 		option_add(f, trimmed(p), unquoted(trimmed(end + 1)));
 	} else if (*trimmed(p) != '\0') {
 		migrate_void(migrate_add(f->c, MIGRATE_CONF, f->file, f->line, "", p, false),
-			     "It is no setting, and ctdbd ignores it.");
+			     "This is not a setting, and ctdbd ignores it.");
 	}
 }
 
@@ -184,12 +184,10 @@ static void tunable_judge(struct migrate_item *i)
 	uint32_t value;
 
 	if (i->row == NULL)
-		migrate_void(i,
-			     "It is not known here, nor to ctdbd 4.17 to 4.25, which ignores it.");
+		migrate_void(i, "Unknown setting; ctdbd 4.17 to 4.25 ignores it.");
 	else if (!migrate_tunable(i, &value))
-		migrate_void(i,
-			     "ctdbd ignores it: the value has to be a number alone, without quotes "
-			     "or a comment.");
+		migrate_void(i, "ctdbd ignores it: the value must be only a number, without quotes "
+				"or a comment.");
 	else if (i->row->use == MIGRATE_NO_ADDRESSES)
 		migrate_void(i, "ctdbd ignores it: from 4.9 on, that is [failover] disabled in "
 				"ctdb.conf.");
@@ -214,8 +212,8 @@ void migrate_parse_tunables(struct migrate_config *c, const char *file, char *te
 				     has_ended
 					 ? "ctdbd stops reading the file at a line without a name, "
 					   "or with [ and no ]."
-					 : "ctdbd ignores it: it is no tunable with a value, as "
-					   "MonitorInterval=20.");
+					 : "ctdbd ignores it: it is not a tunable with a value, "
+					   "such as MonitorInterval=20.");
 		}
 	}
 }

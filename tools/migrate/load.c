@@ -64,9 +64,10 @@ static char *file_read(struct migrate_config *c, const char *folder, const char 
 	path_join(path, folder, file);
 	if (stat(path, &st) != 0) {
 		if (errno == ENOENT && readlink(path, to, sizeof(to) - 1) > 0)
-			migrate_problem(
-			    c, file, 0,
-			    "is a link to %s, which is not here: put a copy in its place", to);
+			migrate_problem(c, file, 0,
+					"is a link to %s, which does not exist here: replace the "
+					"link with that file",
+					to);
 		else if (errno != ENOENT && errno != ENOTDIR)
 			migrate_problem(c, file, 0, "%s", strerror(errno));
 		return NULL;
@@ -143,10 +144,9 @@ static void list_parse(struct migrate_config *c, const char *folder, const char 
 	if (*name == '\0' || *i.value == '!' || i.is_open)
 		name = file;
 	if (!file_parse(c, folder, name, p))
-		migrate_problem(c, i.file, i.line, "%s is %s: %s %s/%s, and try again", i.name,
-				i.value,
-				*i.value == '!' ? "write what it prints to" : "copy that file to",
-				folder, name);
+		migrate_problem(
+		    c, i.file, i.line, "%s is %s: %s %s/%s, and try again", i.name, i.value,
+		    *i.value == '!' ? "write its output to" : "copy that file to", folder, name);
 }
 
 /* file: its path in the folder; name: the last part of that */
@@ -310,7 +310,7 @@ static void repeated_judge(struct migrate_config *c)
 
 		if (i->row != NULL && i->row->use != MIGRATE_NONE && !i->is_void &&
 		    (*migrate_number(&seen, i->row->name))++ > 0)
-			migrate_void(i, "A value that ctdbd reads later replaces it.");
+			migrate_void(i, "A value that ctdbd reads later overrides it.");
 	}
 	tdestroy(seen, free);
 }
@@ -339,8 +339,9 @@ void migrate_load(struct migrate_config *c, const char *folder)
 	has_conf = file_parse(c, folder, "ctdb.conf", migrate_parse_conf);
 	for (size_t i = 0; (has_conf || has_scripts) && i < olds; i++) /* both came with 4.9 */
 		if (c->item[i].row != NULL && c->item[i].row->use != MIGRATE_NONE)
-			migrate_void(&c->item[i], "ctdbd does not read it since 4.9, "
-						  "so it is not used here either.");
+			migrate_void(
+			    &c->item[i],
+			    "ctdbd has not read it since 4.9, so it is not used here either.");
 	(void)file_parse(c, folder, "ctdb.tunables", migrate_parse_tunables);
 	(void)folder_each(c, folder, "tunables.d", "*.tunables", tunables_file);
 	if (has_scripts)
@@ -355,5 +356,5 @@ void migrate_load(struct migrate_config *c, const char *folder)
 	if (!is_there && !has_conf && c->nodes == 0 && c->addresses == 0 && c->problems == 0)
 		migrate_problem(
 		    c, folder, 0,
-		    "has no configuration of ctdbd, as ctdb.conf, nodes or public_addresses");
+		    "has no ctdbd configuration, such as ctdb.conf, nodes or public_addresses");
 }

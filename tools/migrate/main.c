@@ -44,10 +44,10 @@ static int request_read(struct tool *t, struct request *r)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--cib needs a value");
 	if (r->wish.filesystem != NULL && !migrate_is_name(r->wish.filesystem))
 		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "--filesystem is the name of a clone in Pacemaker, as c_fs");
+				 "--filesystem needs the name of a Pacemaker clone, such as c_fs");
 	if (r->has_no_cib && (r->cib_file != NULL || r->is_smb_conf))
 		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "--no-cib does not go with --cib or --smb-conf");
+				 "--no-cib cannot be used with --cib or --smb-conf");
 	if (r->cib_file == NULL)
 		r->cib_file = cib_file_named();
 	return 0;
@@ -60,8 +60,9 @@ static int problems_print(struct tool *t, const struct migrate_config *c, bool h
 	if (!t->is_json) {
 		for (size_t i = 0; i < c->problems; i++)
 			print_line(stderr, "%s", c->problem[i]);
-		return tool_fail(t, TOOL_EXIT_FAILED, "no commands were written; correct that%s",
-				 has_old ? "" : ", or a copy (--config=DIR)");
+		return tool_fail(
+		    t, TOOL_EXIT_FAILED, "no commands were written; correct the problems above%s",
+		    has_old ? "" : ", if you like in a copy of the directory (--config=DIR)");
 	}
 	answer = json_object_new_object();
 	list = json_object_new_array();
@@ -95,10 +96,9 @@ static int cib_read(struct tool *t, struct request *r, struct cib **cib)
 		return 0;
 	if (r->cib_file != NULL || r->is_smb_conf)
 		return tool_fail(t, TOOL_EXIT_FAILED, "%s", error);
-	r->wish.cib_note =
-	    "Pacemaker's configuration could not be read. If Pacemaker has run ctdbd "
-	    "(ocf:heartbeat:CTDB), do not use this script: write it again, as root on "
-	    "a node where Pacemaker runs.";
+	r->wish.cib_note = "Pacemaker's configuration could not be read. If Pacemaker has run "
+			   "ctdbd (ocf:heartbeat:CTDB), do not use this script: run cotdb migrate "
+			   "again, as root on a node where Pacemaker is running.";
 	return 0;
 }
 
@@ -106,11 +106,9 @@ static const char *service_note(const struct cib *cib)
 {
 	for (size_t i = 0; i < cib->n_primitives; i++)
 		if (cib_is_ctdbd(&cib->primitives[i]))
-			return "Pacemaker runs ctdbd as a service of the system. Stop that "
-			       "resource "
-			       "and those of Samba, and delete them, before you run this script; "
-			       "then "
-			       "tie what depended on them to c_smbd.";
+			return "Pacemaker runs ctdbd as a system service. Stop and delete that "
+			       "resource and those of Samba before you run this script; then tie "
+			       "the resources that depended on them to c_smbd.";
 	return NULL;
 }
 
@@ -154,10 +152,9 @@ static int request_answer(struct tool *t, struct request *r, const struct cib *c
 	else if (has_old)
 		code = migrate_smb_conf(t, &old, r->cib_file == NULL);
 	else
-		code =
-		    tool_fail(t, TOOL_EXIT_FAILED,
-			      "the cluster has no resource of ocf:heartbeat:CTDB; if it has been "
-			      "replaced already, copy smb.conf from a node that serves");
+		code = tool_fail(t, TOOL_EXIT_FAILED,
+				 "the cluster has no ocf:heartbeat:CTDB resource; if it has "
+				 "already been replaced, copy smb.conf from a node that serves");
 	migrate_old_free(&old);
 	migrate_config_free(&c);
 	return code;

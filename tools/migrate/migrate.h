@@ -158,7 +158,7 @@ void migrate_load(struct migrate_config *c, const char *folder);
 
 enum migrate_output { MIGRATE_CRM, MIGRATE_PCS };
 
-#define MIGRATE_NAMES "the script takes only names of ASCII letters, digits and . _ -"
+#define MIGRATE_NAMES "the script accepts only names of ASCII letters, digits and . _ -"
 
 struct migrate_wish {
 	enum migrate_output output;

@@ -22,11 +22,11 @@
 		MIGRATE_PARAMETER, name, MIGRATE_##place, MIGRATE_##use, text                      \
 	}
 static const struct migrate_row parameters[] = {
-	PARAMETER("ctdb_recovery_lock", COTDB, LOCK, "Is the parameter recovery_lock."),
-	PARAMETER("ctdb_debuglevel", COTDB, LOG_LEVEL, "Is the parameter log_level."),
-	PARAMETER("ctdb_logfile", COTDB, LOG_FILE, "Is the parameter log_file."),
+	PARAMETER("ctdb_recovery_lock", COTDB, LOCK, "Corresponds to the parameter recovery_lock."),
+	PARAMETER("ctdb_debuglevel", COTDB, LOG_LEVEL, "Corresponds to the parameter log_level."),
+	PARAMETER("ctdb_logfile", COTDB, LOG_FILE, "Corresponds to the parameter log_file."),
 	PARAMETER("ctdb_dbdir", COTDB, NONE,
-		  "cotdb has folders of its own; this script brings the content over."),
+		  "cotdb has its own directories; this script imports the databases."),
 	PARAMETER(
 	    "ctdb_socket", COTDB, NONE,
 	    "ctdbd does not use it: it listens where Samba was built to look, as cotdb does."),
@@ -37,21 +37,21 @@ static const struct migrate_row parameters[] = {
 	PARAMETER("ctdb_timeout", COTDB, NONE, NO_PROGRAM),
 	PARAMETER("ctdb_monitor_free_memory", OTHER, NONE, "ctdbd does not use it."),
 	PARAMETER("ctdb_max_open_files", OTHER, NONE,
-		  "Is LimitNOFILE of pacemaker.service, whose limits its resources have."),
+		  "Corresponds to LimitNOFILE of pacemaker.service; resources inherit its limits."),
 	PARAMETER("ctdb_start_as_disabled", CLUSTER, NONE,
-		  "A node serves as soon as it can; standby keeps it from that."),
+		  "A node serves as soon as it can; use standby to prevent that."),
 	PARAMETER("ctdb_manages_samba", SMBD, NONE, "ocf:cotdb:smbd runs smbd."),
 	PARAMETER("ctdb_manages_winbind", SMBD, NONE,
 		  "If true, ocf:cotdb:smbd runs winbindd, too."),
 	PARAMETER("ctdb_service_smb", SMBD, NONE, NO_SERVICE),
 	PARAMETER("ctdb_service_winbind", SMBD, NONE, NO_SERVICE),
 	PARAMETER("ctdb_service_nmb", SMBD, NONE,
-		  "Is the service by which Pacemaker runs nmbd, if ctdbd ran it."),
-	PARAMETER("ctdb_samba_skip_share_check", SMBD, NONE,
-		  "ocf:cotdb:smbd asks smbd for an SMB answer, and does not look at the shares' "
-		  "folders."),
+		  "Names the service by which Pacemaker runs nmbd, if ctdbd ran it."),
+	PARAMETER(
+	    "ctdb_samba_skip_share_check", SMBD, NONE,
+	    "ocf:cotdb:smbd probes smbd over SMB, and does not check the shares' directories."),
 	PARAMETER("smb_conf", SMBD, NONE,
-		  "Is the parameter config, if ctdb_manages_samba is true."),
+		  "Corresponds to the parameter config, if ctdb_manages_samba is true."),
 	PARAMETER("smb_private_dir", SMBD, NONE, AS_BEFORE),
 	PARAMETER("smb_passdb_backend", SMBD, NONE, AS_BEFORE),
 	PARAMETER("smb_idmap_backend", SMBD, NONE, AS_BEFORE),
@@ -193,8 +193,8 @@ static bool is_touched(struct migrate_old *old, const xmlNode *by, const char *i
 		if (p != NULL && is_same(attr_of(element_of(p->xml, p->id), "template"), id))
 			migrate_problem(
 			    old->c, attr_of(by, "id"), 0,
-			    "it reaches %s by the template %s: name the resource instead", p->id,
-			    id);
+			    "it refers to %s through the template %s: name the resource instead",
+			    p->id, id);
 	}
 	return migrate_fate(old, id).is != OLD_UNTOUCHED;
 }
@@ -273,7 +273,7 @@ void migrate_ids_check(struct migrate_old *old, const struct migrate_writer *w)
 
 		if (*fate == ID_STAYS)
 			migrate_problem(old->c, w->made[i], 0,
-					"the script needs this name: rename what has it");
+					"the script needs this id: rename the element that has it");
 		*fate = ID_STAYS;
 	}
 	tdestroy(ids, free);
@@ -380,18 +380,17 @@ static void group_check(struct migrate_old *old, const struct cib_primitive *dae
 		return;
 	if (daemon->clone_id != NULL && other != NULL)
 		migrate_problem(old->c, daemon->group_id, 0,
-				"cotdb's clones cannot stand in the middle of a group: move %s to "
-				"a clone of its own",
+				"cotdb's clones cannot be in the middle of a group: move %s to a "
+				"clone of its own",
 				other->id);
 	for (size_t i = 0; i < old->cib->n_primitives && daemon->clone_id == NULL; i++) {
 		other = &old->cib->primitives[i];
 		if (migrate_is_in(other, daemon->group_id) && !cib_is_address(other) &&
 		    daemon_of(old, other) == OLD_DAEMONS)
-			migrate_problem(
-			    old->c, daemon->group_id, 0,
-			    "it has %s on one node with %s, and cotdb has Samba on all: "
-			    "take %s out of the group",
-			    daemon->id, other->id, daemon->id);
+			migrate_problem(old->c, daemon->group_id, 0,
+					"it puts %s on one node with %s, but cotdb runs Samba on "
+					"all nodes: take %s out of the group",
+					daemon->id, other->id, daemon->id);
 	}
 }
 
@@ -425,7 +424,7 @@ static void daemon_take(struct migrate_old *old, const struct cib_primitive *p)
 	    is_stopped(p->xml))
 		migrate_problem(
 		    old->c, p->clone_id, 0,
-		    "it is stopped, and cotdb needs the members that stay in it: start it");
+		    "it is stopped, but cotdb needs the members that remain in it: start it");
 	if (why != CIB_MANAGED)
 		migrate_problem(old->c, p->id, 0, "Pacemaker would not stop it: %s",
 				cib_hands_off_text(why));
@@ -437,10 +436,10 @@ static void agent_check(struct migrate_old *old)
 
 	if (cotdb != NULL)
 		migrate_problem(old->c, p->id, 0,
-				"the cluster has cotdb already, as %s: cotdb check says what to do",
+				"the cluster already has cotdb, as %s: cotdb check says what to do",
 				cotdb->id);
 	if (p->clone_id == NULL)
-		migrate_problem(old->c, p->id, 0, "it is no clone, so it runs on one node only");
+		migrate_problem(old->c, p->id, 0, "it is not a clone, so it runs on one node only");
 	for (size_t i = 0; i < p->n_params; i++) {
 		const char *name = p->params[i].name;
 

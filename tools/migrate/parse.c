@@ -51,7 +51,7 @@ void migrate_parse_nodes(struct migrate_config *c, const char *file, char *text)
 			continue;
 		if (!is_commented && address_read(p, strlen(p), ip) == 0) {
 			migrate_problem(c, file, line,
-					"'%.80s' is no address of a node, as 192.0.2.1", p);
+					"'%.80s' is not a node address such as 192.0.2.1", p);
 			continue;
 		}
 		c->node = migrate_grow(c->node, c->nodes, sizeof(*c->node));
@@ -97,7 +97,8 @@ static void address_parse(struct migrate_config *c, const char *file, unsigned i
 
 	if (bits == 0) {
 		migrate_problem(c, file, line,
-				"'%.80s' is no address with a netmask, as 192.0.2.1/24", prefix);
+				"'%.80s' is not an address with a netmask, such as 192.0.2.1/24",
+				prefix);
 		return;
 	}
 	if (nics != NULL && *nics != '#')
@@ -109,14 +110,13 @@ static void address_parse(struct migrate_config *c, const char *file, unsigned i
 			     "ctdbd ignores the third word of a line and all after it; "
 			     "several interfaces are written eth0,eth1.");
 	if (nic != NULL && is_altname(nic))
-		migrate_problem(
-		    c, file, line,
-		    "'%.80s' can only be an altname, which IPaddr2 does not take: write "
-		    "the name that ip link shows first",
-		    nic);
+		migrate_problem(c, file, line,
+				"'%.80s' can only be an altname, which IPaddr2 does not accept: "
+				"use the name that ip link shows first",
+				nic);
 	known = migrate_number(&c->by_ip, ip);
 	if (*known != 0)
-		migrate_problem(c, file, line, "%s is in line %zu already", ip, *known);
+		migrate_problem(c, file, line, "%s is already in line %zu", ip, *known);
 	*known = line;
 	c->address = migrate_grow(c->address, c->addresses, sizeof(*c->address));
 	c->address[c->addresses++] = (struct migrate_address){

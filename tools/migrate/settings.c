@@ -104,9 +104,8 @@ const char *migrate_item_text(const struct migrate_item *i)
 	if (i->row != NULL)
 		return i->row->text;
 	if (*i->name == '\0')
-		return "It is shell code, which was not run: see whether it changes a setting.";
-	return "It is not known here: see what it is for, and whether something has to take its "
-	       "place.";
+		return "This is shell code, which was not run: check whether it changes a setting.";
+	return "Unknown setting: check what it is for, and whether it needs a replacement.";
 }
 
 void migrate_problem(struct migrate_config *c, const char *file, unsigned int line,

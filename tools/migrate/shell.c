@@ -182,12 +182,11 @@ static bool assignment(struct shell *s, size_t len)
 		*migrate_number(s->names, name) = s->c->items;
 	} else if (value != NULL) {
 		migrate_problem(s->c, s->file, line,
-				"with the value of %.80s, variables have put more than 1 MiB into "
-				"the values of this file",
+				"at %.80s, the variables in this file expand to more than 1 MiB",
 				name);
 	} else {
-		migrate_problem(s->c, s->file, line,
-				"the value of %.80s begins with a quote that has no end", name);
+		migrate_problem(s->c, s->file, line, "the value of %.80s has an unterminated quote",
+				name);
 	}
 	free(name);
 	free(value);

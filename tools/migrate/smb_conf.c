@@ -92,7 +92,7 @@ static int file_read(struct file *f)
 	if (len < 0)
 		return tool_fail(f->t, TOOL_EXIT_FAILED, "%s: %s", f->path, strerror((int)-len));
 	if (strlen(f->text) != (size_t)f->st.st_size)
-		return tool_fail(f->t, TOOL_EXIT_FAILED, "%s: it is no text", f->path);
+		return tool_fail(f->t, TOOL_EXIT_FAILED, "%s: not a text file", f->path);
 	return 0;
 }
 
@@ -225,10 +225,12 @@ static int file_keep(struct file *f, bool *is_changed)
 {
 	const char *global = NULL;
 	char *section = section_make(f);
-	int code = section == NULL ? tool_fail(f->t, TOOL_EXIT_FAILED,
-					       "a parameter smb_* of ocf:heartbeat:CTDB has a "
-					       "backslash or a line's end in it")
-				   : file_read(f);
+	int code =
+	    section == NULL
+		? tool_fail(
+		      f->t, TOOL_EXIT_FAILED,
+		      "an smb_* parameter of ocf:heartbeat:CTDB contains a backslash or a newline")
+		: file_read(f);
 
 	if (code == 0)
 		code = global_find(f, &global);
@@ -239,12 +241,12 @@ static int file_keep(struct file *f, bool *is_changed)
 		if (rc == -EEXIST)
 			code =
 			    tool_fail(f->t, TOOL_EXIT_FAILED,
-				      "%s: its section [Global] has other settings than the agent "
-				      "has now; delete it and its comment, and try again",
+				      "%s: its section [Global] differs from the agent's current "
+				      "settings; delete it and its comment, and try again",
 				      f->path);
 		else if (rc != 0)
-			code = tool_fail(f->t, TOOL_EXIT_FAILED, "%s cannot be replaced: %s",
-					 f->path, strerror(-rc));
+			code = tool_fail(f->t, TOOL_EXIT_FAILED, "cannot replace %s: %s", f->path,
+					 strerror(-rc));
 		*is_changed = rc == 0;
 	}
 	free(section);
@@ -278,7 +280,7 @@ static int answer_print(const struct file *f, bool is_changed)
 		json_object_object_add(answer, "settings", list);
 		return tool_print_json(f->t, answer, TOOL_EXIT_OK);
 	}
-	print_line(stdout, is_changed ? "%s now keeps:" : "%s needs no change", f->path);
+	print_line(stdout, is_changed ? "%s now preserves:" : "%s needs no change", f->path);
 	for (size_t i = 0; i < f->n_lines && is_changed; i++)
 		print_line(stdout, "    %s", f->lines[i]);
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;

@@ -115,7 +115,8 @@ static void word(struct script *s, const char *text)
 
 	if (migrate_has_odd_characters(text))
 		migrate_problem(s->old->c, s->ctdbd, 0,
-				"'%.200s' has a control character in it, or is not in UTF-8", text);
+				"'%.200s' contains a control character, or is not valid UTF-8",
+				text);
 	fprintf(s->out, " %s", quoted);
 	free(quoted);
 }
@@ -198,14 +199,13 @@ static void head(struct script *s)
 	struct migrate_writer *w = &s->w;
 
 	fputs("#!/bin/sh\n", s->out);
-	migrate_comment(
-	    w,
-	    "Puts cotdb in the place of the resource %s (ocf:heartbeat:CTDB). Written by "
-	    "cotdb migrate from Pacemaker's configuration and %s.",
-	    s->ctdbd, w->wish->folder);
+	migrate_comment(w,
+			"Replaces the resource %s (ocf:heartbeat:CTDB) with cotdb. Written by "
+			"cotdb migrate from Pacemaker's configuration and %s.",
+			s->ctdbd, w->wish->folder);
 	migrate_comment(w, "%s", "");
-	migrate_comment(w, "Read it, and run it as root on one node where ctdbd runs. Keep it for "
-			   "the way back.");
+	migrate_comment(w, "Read it, and run it as root on one node where ctdbd is running. Keep "
+			   "it, in case you want to return to ctdbd.");
 	migrate_comment(w, "%s", "");
 	migrate_comment(w, "    sh SCRIPT               to cotdb, with the databases; then: %s",
 			s->is_crm ? "crm resource start c_smbd" : "pcs resource enable c_smbd");
@@ -314,8 +314,8 @@ static void others_stop(struct script *s)
 
 	if ((!s->old->starts_smbd && !s->old->starts_winbindd) || clone == NULL)
 		return;
-	migrate_comment(&s->w, "ctdbd stops Samba itself. This node comes last, so it has all that "
-			       "the others have stored.");
+	migrate_comment(&s->w, "ctdbd stops Samba itself. This node stops last, so it has "
+			       "everything that the others have stored.");
 	if (migrate_fate(s->old, clone).is == OLD_BELOW)
 		migrate_comment(&s->w,
 				"On the other nodes the rest of %s stops, too, and starts again.",
@@ -353,7 +353,7 @@ static void dbdir_set(struct script *s)
 static void databases(struct script *s)
 {
 	migrate_comment(
-	    &s->w, "The databases come from here, so cotdb need not wait for nodes that are off.");
+	    &s->w, "The databases come from this node, so cotdb need not wait for offline nodes.");
 	fputs("for _ in $(seq 30); do\n"
 	      "    if cotdb recovery --wait 2s; then break; fi\n"
 	      "    cotdb begin || true\n"
@@ -466,16 +466,17 @@ static void manages_set(struct script *s, bool is_on)
 
 static void back(struct script *s)
 {
-	migrate_comment(&s->w, "==== The way back. $1: a folder for the databases, or nothing");
+	migrate_comment(&s->w, "==== The way back. $1: a directory for the databases, or nothing");
 	fputs("replace_cotdb() {\n"
 	      "has p_cotdb cotdbd || fail \"the cluster has no resource p_cotdb\"\n"
 	      "if [ -n \"$1\" ] && [ \"$pending\" != none ]; then\n"
-	      "    fail \"cotdb has not got ctdbd's databases: run this script without arguments, "
+	      "    fail \"cotdb has not imported ctdbd's databases: run this script without "
+	      "arguments, "
 	      "or with --give-up. If you have brought them over yourself: crm_attribute "
 	      "--name " PENDING " --delete\"\n"
 	      "fi\n"
 	      "for file in ${1:+\"$1\"/*.bak}; do\n"
-	      "    [ ! -e \"$file\" ] || fail \"$1 has databases already: name another folder\"\n"
+	      "    [ ! -e \"$file\" ] || fail \"$1 has databases already: use another directory\"\n"
 	      "done\n"
 	      "on \"$cib\" set_on c_smbd --clear\ndelete",
 	      s->out);
@@ -486,7 +487,7 @@ static void back(struct script *s)
 	fputc('\n', s->out);
 	originals(s);
 	fprintf(s->out, "primitives_differ_by %d\n", daemons_count(s->old) - (int)s->w.ids);
-	migrate_comment(&s->w, "Samba waits until ctdbd has the databases, or it would give out "
+	migrate_comment(&s->w, "Samba waits until ctdbd has the databases, or it would allocate "
 			       "uids that are in use.");
 	for (size_t d = OLD_SMBD; d < OLD_DAEMONS; d++)
 		if (s->old->daemon[d] != NULL)
@@ -512,7 +513,7 @@ static void back(struct script *s)
 	      s->out);
 	word(s, migrate_old_param(s->old, "ctdb_binary", "ctdb"));
 	fputs(" restoredb \"$file\" || fail \"$file is not restored, so Samba stays stopped: run "
-	      "this again when ctdbd is well\"\ndone\ncopy\n",
+	      "this again when ctdbd is healthy\"\ndone\ncopy\n",
 	      s->out);
 	samba_names(s, "on \"$cib\" release");
 	manages_set(s, true);

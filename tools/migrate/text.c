@@ -42,7 +42,7 @@ const char *migrate_text(char *text, size_t len)
 	if (is_utf16(text, len) && !utf16_convert(text, &len))
 		return "it is in UTF-16: save it as UTF-8, and try again";
 	if (memchr(text, '\0', len) != NULL)
-		return "it is no text";
+		return "not a text file";
 	if (strncmp(text, MARK, strlen(MARK)) == 0)
 		i = strlen(MARK);
 	for (; i < len; i++) {

@@ -160,8 +160,8 @@ static void pairs_make(struct migrate_old *old, xmlNode *pairs, const xmlNode *c
 		if (f == &order && before.n > 1 &&
 		    !cib_is_true(attr_of(before.xml, "require-all"), true))
 			migrate_problem(old->c, attr_of(constraint, "id"), 0,
-					"a set with require-all=false cannot be taken apart: give "
-					"the resources of ctdbd and Samba orders of their own");
+					"cannot split a set with require-all=false: give the "
+					"resources of ctdbd and Samba their own order constraints");
 		/* The second set is ordered behind the first, but the first is placed where the second is */
 		if (before.xml != NULL)
 			pairs_between(pairs, constraint, f == &order ? &before : &now,
@@ -552,7 +552,7 @@ void migrate_ties_write(struct migrate_old *old, struct migrate_writer *w)
 	}
 	if (!needs_any)
 		migrate_comment(w,
-				"ctdbd was not tied to a filesystem. If a clone mounts it, cotdb "
+				"ctdbd was not tied to a file system. If a clone mounts it, cotdb "
 				"migrate --filesystem=CLONE adds the order and the colocation.");
 	addresses_write(old, w);
 }

@@ -68,11 +68,11 @@ char *migrate_lock(struct migrate_config *c, const struct migrate_item *i)
 	if (lock[*lock == '!'] == '/')
 		return lock;
 	if (*lock == '!')
-		migrate_problem(c, i->file, i->line, "'%.200s' needs the whole path of the helper",
-				lock);
+		migrate_problem(c, i->file, i->line,
+				"'%.200s' needs the absolute path of the helper", lock);
 	else
 		migrate_problem(c, i->file, i->line,
-				"'%.200s' is no path of a file, as /clusterfs/.ctdb.lock", lock);
+				"'%.200s' is not a file path such as /clusterfs/.ctdb.lock", lock);
 	free(lock);
 	return NULL;
 }
@@ -109,7 +109,8 @@ char *migrate_log_level(struct migrate_config *c, const struct migrate_item *i)
 
 	if (level == NULL)
 		migrate_problem(c, i->file, i->line,
-				"'%.80s' is no log level of ctdbd, as NOTICE or 0 to 10", i->value);
+				"'%.80s' is not a ctdbd log level, such as NOTICE or 0 to 10",
+				i->value);
 	return level != NULL && strcmp(level, "notice") != 0 ? text_copy(level) : NULL;
 }
 

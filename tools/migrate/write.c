@@ -24,17 +24,15 @@ static void head(struct migrate_writer *w)
 			"migrate from %s.",
 			w->wish->folder);
 	migrate_comment(w, "%s", "");
-	migrate_comment(
-	    w,
-	    "Read it, change what should be otherwise, and run it once, as root, on one node. "
-	    "corosync and Pacemaker have to run on all nodes. %s",
-	    w->wish->output == MIGRATE_CRM
-		? "Resources of the same names are replaced."
-		: "Nothing is changed if there are resources of the same names.");
+	migrate_comment(w,
+			"Read it, adjust it as needed, and run it once, as root, on one node. "
+			"corosync and Pacemaker must be running on all nodes. %s",
+			w->wish->output == MIGRATE_CRM
+			    ? "Resources of the same names are replaced."
+			    : "Nothing is changed if there are resources of the same names.");
 	migrate_comment(w, "%s", "");
-	migrate_comment(w, "Fencing has to be configured before, by you: which devices switch the "
-			   "machines off, ctdbd did "
-			   "not know either. cotdb does not start without it.");
+	migrate_comment(w, "Configure fencing first: cotdb does not start without it, and ctdbd's "
+			   "configuration does not name your fencing devices.");
 	if (w->wish->cib_note != NULL) {
 		migrate_comment(w, "%s", "");
 		migrate_comment(w, "%s", w->wish->cib_note);
@@ -49,7 +47,7 @@ static void nodes(struct migrate_writer *w)
 
 	migrate_comment(w, "---- corosync");
 	if (c->nodes == 0)
-		migrate_comment(w, "There is no file nodes: corosync.conf lists the nodes.");
+		migrate_comment(w, "There is no nodes file: corosync.conf lists the nodes.");
 	else
 		migrate_comment(
 		    w,
@@ -81,9 +79,10 @@ static void end(struct migrate_writer *w)
 	fputs(is_crm ? "END\n\n"
 		     : "\npcs cluster cib-push \"$cib\" diff-against=\"$cib.before\"\n\n",
 	      w->out);
-	migrate_comment(w,
-			"Next, the databases, from a folder with what ctdbd had, and then smbd:");
-	migrate_comment(w, "    cotdb migrate --databases FOLDER");
+	migrate_comment(
+	    w,
+	    "Next, import the databases from a directory with ctdbd's files, and then start smbd:");
+	migrate_comment(w, "    cotdb migrate --databases DIR");
 	migrate_comment(w, is_crm ? "    crm resource start c_smbd"
 				  : "    pcs resource enable c_smbd");
 	/* In one line, for doc/migration.md to run it. What needs others is deleted before them, or it would start. */
@@ -116,9 +115,9 @@ static bool setting_param(struct migrate_writer *w, struct migrate_primitive *p,
 static void lock_param(struct migrate_writer *w, struct migrate_primitive *p)
 {
 	if (!setting_param(w, p, "recovery_lock", MIGRATE_LOCK, migrate_lock))
-		migrate_comment(w,
-				"ctdbd had no lock. Add 'recovery_lock=FILE', an empty file on the "
-				"cluster filesystem: it proves that the nodes see one filesystem.");
+		migrate_comment(
+		    w, "ctdbd had no lock. Add 'recovery_lock=FILE', an empty file on the cluster "
+		       "file system: it proves that the nodes share that file system.");
 }
 
 static void log_params(struct migrate_writer *w, struct migrate_primitive *p)
@@ -140,7 +139,8 @@ static void tunables_param(struct migrate_writer *w, struct migrate_primitive *p
 		if (i->row == NULL || i->row->use != MIGRATE_TUNABLES || i->is_void)
 			continue;
 		if (!migrate_tunable(i, &value))
-			migrate_comment(w, "%s is left out: its value is no number.", i->row->name);
+			migrate_comment(w, "%s is left out: its value is not a number.",
+					i->row->name);
 		else
 			len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s=%" PRIu32,
 						len > 0 ? "," : "", i->row->name, value);
@@ -177,9 +177,9 @@ static void cotdb(struct migrate_writer *w)
 	if (w->carried.has_constraints)
 		return;
 	if (fs == NULL) {
-		migrate_comment(w, "The clone that mounts the cluster filesystem comes first: "
-				   "cotdb migrate --filesystem=CLONE "
-				   "adds the order and the colocation.");
+		migrate_comment(
+		    w, "The clone that mounts the cluster file system must start first: cotdb "
+		       "migrate --filesystem=CLONE adds the order and the colocation.");
 		return;
 	}
 	migrate_write_order(w, "o_fs_cotdb", "Mandatory", fs, "c_cotdb");
@@ -237,17 +237,17 @@ static void smbd(struct migrate_writer *w)
 	migrate_comment(w, "---- smbd");
 	migrate_explain(w, MIGRATE_SMBD);
 	if (!w->carried.has_smbd && !is_managed(w->c, MIGRATE_SAMBA, "samba"))
-		migrate_comment(w, "ctdbd did not start smbd, as far as can be seen: what did has "
-				   "to leave it to Pacemaker.");
+		migrate_comment(w, "ctdbd does not seem to have started smbd: disable whatever "
+				   "did, because Pacemaker starts it now.");
 	if (w->carried.has_winbindd || is_managed(w->c, MIGRATE_WINBIND, "winbind"))
 		migrate_param(w, &p, NULL, "winbindd", "true");
 	else
-		migrate_comment(w, "ctdbd did not start winbindd, as far as can be seen: add "
-				   "winbindd=true if it is wanted.");
+		migrate_comment(w, "ctdbd does not seem to have started winbindd: add "
+				   "winbindd=true if you need it.");
 	(void)setting_param(w, &p, "port", MIGRATE_PORT, migrate_port);
 	if (w->carried.smb_conf != NULL)
 		migrate_param(w, &p, NULL, "config", w->carried.smb_conf);
-	migrate_comment(w, "It stays stopped until the databases are there.");
+	migrate_comment(w, "It stays stopped until the databases are imported.");
 	migrate_write_primitive(w, &p);
 	migrate_write_clone(w, "c_smbd", p.id, "interleave=true target-role=Stopped");
 	migrate_write_order(w, "o_cotdb_smbd", "Mandatory", "c_cotdb", "c_smbd");
@@ -294,8 +294,8 @@ static void nmbd(struct migrate_writer *w)
 	};
 
 	if (!migrate_has_nmbd(w)) {
-		migrate_comment(w, "ctdbd did not start nmbd, as far as can be seen: if clients "
-				   "need NetBIOS names, see ocf_cotdb_smbd(7).");
+		migrate_comment(w, "ctdbd does not seem to have started nmbd: if clients need "
+				   "NetBIOS names, see ocf_cotdb_smbd(7).");
 		return;
 	}
 	if (w->carried.nmbd_agent != NULL) {
@@ -304,10 +304,11 @@ static void nmbd(struct migrate_writer *w)
 		   (size_t)snprintf(agent, sizeof(agent), "systemd:%s", name) >= sizeof(agent)) {
 		migrate_problem(w->c, service != NULL ? service->file : "ctdb_service_nmb",
 				service != NULL ? service->line : 0,
-				"'%.80s' is no name of a service", name);
+				"'%.80s' is not a valid service name", name);
 		return;
 	}
-	migrate_comment(w, "nmbd leads clients to its own node, so it runs only where smbd does.");
+	migrate_comment(w,
+			"nmbd directs clients to its own node, so it runs only where smbd does.");
 	migrate_write_primitive(w, &p);
 	migrate_write_clone(w, "c_nmbd", p.id, "interleave=true");
 	migrate_write_order(w, "o_cotdb_nmbd", "Mandatory", "c_cotdb", "c_nmbd");
@@ -317,7 +318,7 @@ static void nmbd(struct migrate_writer *w)
 void migrate_write_settings(struct migrate_writer *w)
 {
 	nodes(w);
-	migrate_comment(w, "---- what has no resource here");
+	migrate_comment(w, "---- settings that have no resource here");
 	migrate_explain(w, MIGRATE_OTHER);
 	fputc('\n', w->out);
 }

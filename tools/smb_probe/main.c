@@ -18,12 +18,13 @@
 static void print_help(void)
 {
 	printf("Usage: cotdb-smb-probe [OPTION...] [ADDRESS [PORT]]\n"
-	       "Asks the SMB server at ADDRESS (%s) and PORT (%u) to negotiate SMB2, as a client's "
-	       "first\npacket does, and says how it answers.\n\n"
+	       "Sends an SMB2 NEGOTIATE request to the server at ADDRESS (%s) and PORT (%u), and\n"
+	       "reports the result.\n\n"
 	       "  --timeout=TIME  how long to wait: 500ms, 5s, 2min or plain seconds (5s)\n"
 	       "  --quiet         print nothing\n"
-	       "  --help          this text\n"
-	       "  --version       print the version\n\nExit codes:\n",
+	       "  --help          print this text\n"
+	       "  --version       print the version\n\n"
+	       "Exit codes:\n",
 	       DEFAULT_ADDRESS, DEFAULT_PORT);
 	for (size_t i = 0; i < SMB_PROBE_RESULTS; i++)
 		printf("  %d  the server %s\n", smb_probe_table[i].code, smb_probe_table[i].text);
@@ -42,7 +43,7 @@ static int probe(const char *address, unsigned int port, unsigned int timeout_ms
 	char text[256];
 
 	if (smb_probe_ask(address, port, timeout_ms, &p) != 0)
-		return usage("not an address in numbers:", address);
+		return usage("not a numeric IP address:", address);
 	smb_probe_say(&p, text, sizeof(text));
 	if (!is_quiet)
 		printf("%s port %u %s\n", address, port, text);
@@ -65,7 +66,7 @@ int main(int argc, char **argv)
 	while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
 		if (option == 't') {
 			if (duration_parse(optarg, &timeout_ms) != 0)
-				return usage("--timeout is a time such as 500ms or 5s, not",
+				return usage("--timeout needs a time such as 500ms or 5s, not",
 					     optarg);
 		} else if (option == 'q') {
 			is_quiet = true;
@@ -80,7 +81,7 @@ int main(int argc, char **argv)
 		}
 	}
 	if (argc - optind > 2)
-		return usage("one argument too many:", argv[optind + 2]);
+		return usage("unexpected argument:", argv[optind + 2]);
 	if (argc - optind == 2) {
 		port = strtoul(argv[optind + 1], &end, 10);
 		if (*end != '\0' || port == 0 || port > UINT16_MAX)

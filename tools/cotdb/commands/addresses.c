@@ -32,8 +32,8 @@ static void print_silent(struct json_object *status, FILE *out)
 
 		if (is_silent(node))
 			print_line(out,
-				   "%s does not say which addresses it has: its daemon has only "
-				   "just started, or is of release 0.1.",
+				   "%s does not report its addresses: its daemon has only just "
+				   "started, or is release 0.1.",
 				   field_text(node, "name", "?"));
 	}
 }
@@ -60,10 +60,8 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 	struct table t;
 
 	if (n == 0) {
-		print_line(
-		    out,
-		    "No addresses move with smbd: Pacemaker's configuration ties none to it, and "
-		    "service_addresses names none.");
+		print_line(out, "There are no public addresses: Pacemaker's configuration ties "
+				"none to smbd, and service_addresses lists none.");
 		return;
 	}
 	table_init(&t, 5);

@@ -28,6 +28,8 @@ int command_confirm_off(struct tool *t)
 		json_object_object_add(answer, "is_off", json_object_new_boolean(true));
 		return tool_print_json(t, answer, TOOL_EXIT_OK);
 	}
-	print_line(stdout, "%s (pnn %u) is taken for off: nobody waits for it any more", node, pnn);
+	print_line(stdout,
+		   "%s (pnn %u) is confirmed to be off: the other nodes no longer wait for it",
+		   node, pnn);
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }

@@ -67,13 +67,13 @@ static void copies_print(struct json_object *status, FILE *out)
 		return;
 	fputc('\n', out);
 	print_line(out,
-		   "Copies kept on this node, in %s:", field_text(status, "persistent_dir", "?"));
+		   "Saved files on this node, in %s:", field_text(status, "persistent_dir", "?"));
 	table_init(&t, 5);
-	table_add(&t, "COPY");
+	table_add(&t, "FILE");
 	table_add(&t, "WHY");
 	table_add(&t, "BYTES");
 	table_add(&t, "RECORDS");
-	table_add(&t, "COMPARED WITH WHAT IS SERVED");
+	table_add(&t, "COMPARED WITH THE LIVE DATABASE");
 	for (size_t i = 0; i < n; i++) {
 		struct json_object *copy = field_at(status, "copies", i);
 		const char *error = field_text(copy, "error", NULL);
@@ -86,15 +86,15 @@ static void copies_print(struct json_object *status, FILE *out)
 		if (error != NULL)
 			table_add(&t, error);
 		else if (field(copy, "different") == NULL)
-			table_add(&t, "it is not served now");
+			table_add(&t, "the database is not being served");
 		else
-			table_addf(&t, "%s only here, %s only there, %s different",
+			table_addf(&t, "%s only in the file, %s only live, %s different",
 				   field_text(copy, "only_in_copy", "?"),
 				   field_text(copy, "only_served", "?"),
 				   field_text(copy, "different", "?"));
 	}
 	table_print(&t, out, "");
-	fputs("See cotdb db diff COPY; then cotdb db restore, keep or remove COPY.\n", out);
+	fputs("Run cotdb db diff FILE; then cotdb db restore, keep or remove FILE.\n", out);
 }
 
 int command_db_list(struct tool *t)
@@ -148,10 +148,9 @@ static int copy_find(struct tool *t, struct db_source *s)
 	if (code == 0)
 		code = db_source_find(t, a.file, s);
 	if (code == 0 && !kept_read_name(s->file, &k))
-		code = tool_fail(
-		    t, TOOL_EXIT_USAGE,
-		    "%s is not a copy that was kept (NAME.PNN.replaced-TIME or .damaged-TIME)",
-		    s->path);
+		code = tool_fail(t, TOOL_EXIT_USAGE,
+				 "%s is not a saved file (NAME.PNN.replaced-TIME or .damaged-TIME)",
+				 s->path);
 	return code;
 }
 

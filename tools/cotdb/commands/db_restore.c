@@ -118,7 +118,7 @@ static int copy_keep(struct restore *r, struct cotdb_db *db)
 		return 0;
 	r->kept[0] = '\0';
 	return tool_fail(r->t, TOOL_EXIT_FAILED,
-			 "nothing was changed: what is there now cannot be kept as a copy: %s",
+			 "nothing was changed: cannot save the current records first: %s",
 			 strerror(-rc));
 }
 
@@ -171,19 +171,20 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 					       : strerror(-rc));
 	if (c.done > 0)
 		return tool_fail(r->t, TOOL_EXIT_FAILED,
-				 "%s is not whole: %zu of %zu changes are on all nodes, then: %s; "
-				 "restore it again, which goes on from there%s%s",
+				 "%s is only partly restored: %zu of %zu changes are on all nodes; "
+				 "error: %s; run the restore again to finish it%s%s",
 				 r->source.content.database, c.done, r->plan.n, why,
-				 r->kept[0] != '\0' ? "; what was there before is in " : "",
+				 r->kept[0] != '\0' ? "; the previous records are saved in " : "",
 				 r->kept);
 	if (!c.is_unknown) {
 		copy_drop(r, db);
 		return tool_fail(r->t, TOOL_EXIT_FAILED, "nothing was changed: %s", why);
 	}
-	return tool_fail(
-	    r->t, TOOL_EXIT_FAILED,
-	    "the daemon did not say whether it has happened (%s): compare with cotdb db diff%s%s",
-	    why, r->kept[0] != '\0' ? "; what was there before is in " : "", r->kept);
+	return tool_fail(r->t, TOOL_EXIT_FAILED,
+			 "the result is unknown, because the daemon did not confirm the commit "
+			 "(%s): check with cotdb db diff%s%s",
+			 why, r->kept[0] != '\0' ? "; the previous records are saved in " : "",
+			 r->kept);
 }
 
 /* A database that is above the limit already may stay as large as it is */
@@ -242,7 +243,7 @@ static int restore_served(struct restore *r)
 		rc = cotdb_transaction_begin(db, &t);
 	if (rc == -EBUSY)
 		return tool_fail(r->t, TOOL_EXIT_TIMEOUT,
-				 "nothing was changed: another transaction on %s has not ended",
+				 "nothing was changed: another transaction on %s is still running",
 				 database);
 	if (rc == 0)
 		rc = content_of_db(&r->served, db);
@@ -315,7 +316,7 @@ static int whole_replace(struct restore *r, const struct content *c)
 	if (rc != 0)
 		code = tool_fail_errno(r->t, rc, database);
 	else if (reply.status != 0)
-		code = tool_fail(r->t, TOOL_EXIT_FAILED, "%s cannot be restored: %.*s", database,
+		code = tool_fail(r->t, TOOL_EXIT_FAILED, "cannot restore %s: %.*s", database,
 				 (int)(reply.text_len < 512 ? reply.text_len : 512),
 				 reply.text != NULL ? reply.text : "");
 	free(data);
@@ -334,10 +335,10 @@ static int restore_lost(struct restore *r)
 	int code;
 
 	if (!is_of_all(r))
-		return tool_fail(
-		    r->t, TOOL_EXIT_FAILED,
-		    "no node has a good file of %s: only all of a copy can be brought back",
-		    c->database);
+		return tool_fail(r->t, TOOL_EXIT_FAILED,
+				 "no node has a good replica of %s: restore the whole file, "
+				 "without --missing and --only",
+				 c->database);
 	code = size_check_new(r);
 	is_large = r->plan.bytes > RESTORE_COMMIT_BYTES;
 	if (code == 0)
@@ -355,13 +356,12 @@ static int restore_print(struct restore *r)
 	struct json_object *answer, *skipped;
 
 	if (!r->t->is_json) {
-		print_line(stdout,
-			   "%s: %zu records are back, %zu replaced, %zu deleted, on all nodes",
+		print_line(stdout, "%s: %zu records added, %zu replaced, %zu deleted, on all nodes",
 			   r->source.content.database, p->added, p->replaced, p->deleted);
 		for (size_t i = 0; i < p->skipped_n; i++)
 			print_line(stdout, "not restored: %s", p->skipped[i]);
 		if (r->kept[0] != '\0')
-			print_line(stdout, "What was there before is in %s", r->kept);
+			print_line(stdout, "The previous records are saved in %s", r->kept);
 		return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 	}
 	answer = json_object_new_object();
@@ -417,13 +417,13 @@ static int restore_run(struct restore *r)
 	if (state == NULL && r->args.database == NULL && !is_tdb_name(r->source.content.database))
 		return tool_fail(
 		    r->t, TOOL_EXIT_USAGE,
-		    "%s does not tell of which database it is: say so with --database NAME",
+		    "cannot determine which database %s belongs to: use --database NAME",
 		    r->source.path);
 	/* it would be made as a persistent one: smbd could not attach it, or would share no locks */
 	if (state == NULL && (r->source.content.flags & COTDB_DB_PERSISTENT) == 0)
 		return tool_fail(r->t, TOOL_EXIT_FAILED,
-				 "%s is of a volatile or replicated database, which Samba makes "
-				 "anew: nothing of it is brought back",
+				 "cannot restore %s: it is a volatile or replicated database, "
+				 "which Samba recreates by itself",
 				 r->source.path);
 	if (state != NULL && (strcmp(state, "lost") == 0 || strcmp(state, "damaged") == 0)) {
 		code = restore_lost(r);

@@ -141,7 +141,9 @@ int command_db_show(struct tool *t)
 
 enum where { IN_COPY, IN_SERVED, IN_BOTH, WHERES };
 static const char *const where_name[WHERES] = { "copy", "served", "both" };
-static const char *const where_text[WHERES] = { "Only in the copy", "Only served", "Different" };
+static const char *const where_column[WHERES] = { "file", "live", "both" };
+static const char *const where_text[WHERES] = { "Only in the file", "Only in the live database",
+						"Different" };
 
 struct diff {
 	const struct db_args *args;
@@ -234,13 +236,13 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 	struct table table;
 
 	if (d->is_partial)
-		printf("What is served is not whole: a restore was interrupted, and has to be "
-		       "given again.\n");
+		printf("The live database is only partly restored: run the interrupted restore "
+		       "again.\n");
 	if (d->n == 0) {
-		print_line(stdout, "%s has what is served of %s.", s->path, d->database);
+		print_line(stdout, "%s has the same records as the live %s.", s->path, d->database);
 		return;
 	}
-	print_line(stdout, "%s, compared with what is served of %s:", s->path, d->database);
+	print_line(stdout, "%s, compared with the live %s:", s->path, d->database);
 	for (enum where where = IN_COPY; where < WHERES; where++) {
 		printf("  %s: %zu\n", where_text[where], d->in[where]);
 		for (const struct kind *k = d->kind; k < d->kind + d->kinds; k++)
@@ -259,7 +261,7 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 		struct meaning m;
 
 		meaning_of(d->database, d->item[i].record, &m);
-		table_add(&table, where_name[d->item[i].where]);
+		table_add(&table, where_column[d->item[i].where]);
 		add_what(&table, &m);
 		meaning_text(d->item[i].record->key, key, sizeof(key));
 		table_add(&table, key);

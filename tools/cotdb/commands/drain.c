@@ -24,7 +24,7 @@ static int drain_show(struct tool *t, struct json_object *status, enum tool_exit
 	}
 	printf("%s: %s records handed over, %s left\n", field_text(draining, "state", "?"),
 	       field_text(draining, "given", "?"),
-	       field_number(draining, "passes", 0) == 0 ? "not known yet how many"
+	       field_number(draining, "passes", 0) == 0 ? "an unknown number"
 							: field_text(draining, "left", "?"));
 	rc = fflush(stdout) == 0 ? (int)code : TOOL_EXIT_FAILED;
 	json_object_put(status);
@@ -47,12 +47,12 @@ static int drain_wait(struct tool *t)
 			return drain_show(t, status, TOOL_EXIT_OK);
 		if (strcmp(state, "draining") != 0) {
 			json_object_put(status);
-			return tool_fail(t, TOOL_EXIT_FAILED, "this node drains no longer");
+			return tool_fail(t, TOOL_EXIT_FAILED, "this node is no longer draining");
 		}
 		if (!field_bool(status, "is_active", false)) {
 			json_object_put(status);
 			return tool_fail(t, TOOL_EXIT_NOT_ACTIVE,
-					 "this node is not active, and hands nothing over now");
+					 "this node is not active, so it cannot hand records over");
 		}
 		if (tool_left_ms(t) <= LOOK_MS)
 			return drain_show(t, status, TOOL_EXIT_TIMEOUT);

@@ -175,7 +175,7 @@ struct back {
 
 static int content_write(struct back *b, const struct content *c)
 {
-	char path[4096], why[256] = "it differs";
+	char path[4096], why[256] = "the records differ";
 	struct content written = { .n = 0 };
 	struct content_difference d;
 	struct json_object *object;
@@ -187,14 +187,14 @@ static int content_write(struct back *b, const struct content *c)
 	if (strlen(c->database) >= NAME_SIZE ||
 	    (size_t)snprintf(path, sizeof(path), "%s/%s.bak", b->folder, c->database) >=
 		sizeof(path))
-		return tool_fail(b->t, TOOL_EXIT_FAILED, "%s: ctdb has no room for such a name",
-				 c->database);
+		return tool_fail(b->t, TOOL_EXIT_FAILED,
+				 "%s: the name is too long for a ctdb backup", c->database);
 	file = backup_encode(c, seqnum, &len);
 	rc = file_write(path, file, len);
 	free(file);
 	if (rc == -EEXIST)
 		return tool_fail(b->t, TOOL_EXIT_FAILED,
-				 "%s is there already, and stays as it is: name a new folder",
+				 "%s already exists, and was not overwritten: use a new directory",
 				 path);
 	if (rc != 0)
 		return tool_fail(b->t, TOOL_EXIT_FAILED, "%s: %s", path, strerror(-rc));
@@ -204,15 +204,15 @@ static int content_write(struct back *b, const struct content *c)
 		rc = -EIO;
 	content_free(&written);
 	if (rc != 0)
-		return tool_fail(b->t, TOOL_EXIT_FAILED, "%s is not what was written to it: %s",
-				 path, why);
+		return tool_fail(b->t, TOOL_EXIT_FAILED, "verification of %s failed: %s", path,
+				 why);
 	object = json_object_new_object();
 	json_object_object_add(object, "name", json_object_new_string(c->database));
 	json_object_object_add(object, "file", json_object_new_string(path));
 	json_object_object_add(object, "records", json_object_new_uint64(c->n));
 	json_object_array_add(b->databases, object);
 	if (!b->t->is_json)
-		print_line(stdout, "%s: %zu records, read back and compared", path, c->n);
+		print_line(stdout, "%s: %zu records written and verified", path, c->n);
 	return 0;
 }
 
@@ -228,10 +228,9 @@ static int database_write(struct back *b, const char *database)
 	cotdb_close(h);
 	(void)snprintf(c.database, sizeof(c.database), "%s", database);
 	if (code == 0 && c.is_partial)
-		code = tool_fail(
-		    b->t, TOOL_EXIT_FAILED,
-		    "%s is not whole: a restore was interrupted, and has to be given again",
-		    database);
+		code = tool_fail(b->t, TOOL_EXIT_FAILED,
+				 "%s is only partly restored: run the interrupted restore again",
+				 database);
 	if (code == 0)
 		code = content_write(b, &c);
 	content_free(&c);
@@ -258,7 +257,7 @@ static void database_try(struct back *b, const char *database)
 	json_object_array_add(b->databases, object);
 	json_object_array_add(b->failed, json_object_new_string(database));
 	if (!b->t->is_json)
-		print_line(stdout, "%s is not saved: %s", database, failure.text);
+		print_line(stdout, "%s was not saved: %s", database, failure.text);
 }
 
 static int back_end(struct back *b)
@@ -280,8 +279,7 @@ static int back_end(struct back *b)
 	if (failed > 0)
 		return tool_fail(b->t, (enum tool_exit)b->code, "%s", why);
 	folder = migrate_quote(b->folder);
-	puts("On one node of the ctdbd, which has to run, while smbd and winbindd are stopped on "
-	     "all:");
+	puts("Start ctdbd, keep smbd and winbindd stopped on all nodes, and run this on one node:");
 	print_line(stdout, "    for file in %s/*.bak; do ctdb restoredb \"$file\" || break; done",
 		   folder);
 	free(folder);
@@ -294,7 +292,7 @@ int migrate_back(struct tool *t, const char *folder)
 	int code, rc;
 
 	if (*folder == '\0')
-		return tool_fail(t, TOOL_EXIT_USAGE, "--back needs a folder for the files");
+		return tool_fail(t, TOOL_EXIT_USAGE, "--back needs a directory for the files");
 	tool_default_timeout(t, BACK_MS);
 	code = ask_status_or_fail(t, &b.status);
 	if (code != 0)
@@ -314,7 +312,7 @@ int migrate_back(struct tool *t, const char *folder)
 	    field_number(b.status, "databases_count", 0) > field_count(b.status, "databases"))
 		code = tool_fail(t, TOOL_EXIT_FAILED,
 				 "the cluster has more databases than cotdb status lists: save the "
-				 "others by ctdb backupdb");
+				 "others with ctdb backupdb");
 	if (code == 0)
 		code = back_end(&b);
 	json_object_put(b.databases);

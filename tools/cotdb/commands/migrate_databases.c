@@ -72,9 +72,9 @@ static void copy_compare(struct run *r, struct report *to, const struct migrate_
 	if (d.only_a + d.only_b + d.other == 0)
 		return;
 	note(r, to,
-	     "%s is %s, and was not taken: %zu records are only there, %zu are missing there, %zu "
+	     "%s is %s, and was not used: %zu records are only in it, %zu are missing from it, %zu "
 	     "differ%s",
-	     copy->path, is_older ? "older" : "as new, but not the same", d.only_a, d.only_b,
+	     copy->path, is_older ? "older" : "equally new, but different", d.only_a, d.only_b,
 	     d.other, is_older ? "" : "; see cotdb db diff");
 }
 
@@ -92,7 +92,7 @@ static size_t copy_choose(struct run *r, struct report *to, const struct migrate
 	for (size_t i = 0; i < n; i++) {
 		is_good[i] = content_of_file(&c[i], copy[i].path, why, sizeof(why)) == 0;
 		if (!is_good[i]) {
-			note(r, to, "%s cannot be read: %s", copy[i].path, why);
+			note(r, to, "cannot read %s: %s", copy[i].path, why);
 			unreadable++;
 		} else if (chosen == n || migrate_copy_is_newer(&c[i], &c[chosen]))
 			chosen = i;
@@ -169,7 +169,7 @@ static void result(struct run *r, struct report *to, const struct content *c, co
 __attribute__((format(printf, 4, 5))) static void
 failed(struct run *r, struct report *to, const struct content *c, const char *format, ...)
 {
-	char text[1200] = "not brought: ";
+	char text[1200] = "not imported: ";
 	size_t len = strlen(text);
 	va_list args;
 
@@ -200,17 +200,16 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 		if (code != 0)
 			return code;
 		if (is_same(&served)) {
-			result(r, to, c, "is there already");
+			result(r, to, c, "already imported");
 			return 0;
 		}
 		if (served.is_partial) {
-			note(r, to,
-			     "an interrupted restore has left it partial: this goes on with it");
+			note(r, to, "resuming an interrupted restore");
 		} else if (served.n > 0 && !r->may_replace) {
 			r->refused++;
 			failed(r, to, c,
-			       "the cluster has %zu records of its own (%zu missing, %zu more, %zu "
-			       "different)",
+			       "the cluster already has %zu records (compared with the file: %zu "
+			       "missing, %zu extra, %zu different)",
 			       served.n, d->only_a, d->only_b, d->other);
 			return 0;
 		}
@@ -219,21 +218,21 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 	code = db_restore(r->t, &args, &done);
 	if (code != 0)
 		return code;
-	progress(r, c, "comparing", "with what is served");
+	progress(r, c, "comparing", "with the live database");
 	code = served_compare(r, c, &served);
 	if (code != 0)
 		return code;
 	if (!is_same(&served))
-		return tool_fail(r->t, TOOL_EXIT_FAILED,
-				 "%s has changed while it was brought: %zu records are missing, "
-				 "%zu are more, %zu differ; "
-				 "stop smbd and winbindd on all nodes, and try again",
-				 c->database, d->only_a, d->only_b, d->other);
-	(void)snprintf(text, sizeof(text), "%zu records are on all nodes, and were compared", c->n);
+		return tool_fail(
+		    r->t, TOOL_EXIT_FAILED,
+		    "%s was changed during the import: %zu records are missing, %zu are extra, %zu "
+		    "differ; stop smbd and winbindd on all nodes, and try again",
+		    c->database, d->only_a, d->only_b, d->other);
+	(void)snprintf(text, sizeof(text), "%zu records imported on all nodes, and verified", c->n);
 	result(r, to, c, text);
 	if (done.kept[0] != '\0') {
 		json_object_object_add(to->object, "kept", json_object_new_string(done.kept));
-		note(r, to, "what was there before is in %s", done.kept);
+		note(r, to, "the previous records are saved in %s", done.kept);
 	}
 	return 0;
 }
@@ -254,7 +253,8 @@ static void database(struct run *r, const struct migrate_copy *copy, size_t n)
 	if (chosen == n) {
 		r->unreadable++;
 		failed(r, &to, &c, "%s",
-		       n == 1 ? "it cannot be read" : "what cannot be read may be the newest copy");
+		       n == 1 ? "the file is unreadable"
+			      : "an unreadable file may be the newest one");
 		return;
 	}
 	copy += chosen;
@@ -264,7 +264,7 @@ static void database(struct run *r, const struct migrate_copy *copy, size_t n)
 		print_line(stdout, "    from %s", copy->path);
 	if ((c.flags & COTDB_DB_PERSISTENT) == 0)
 		result(r, &to, &c,
-		       "not needed: it is volatile or replicated, and Samba makes it anew");
+		       "not needed: it is volatile or replicated, and Samba recreates it");
 	else if (c.n == 0)
 		result(r, &to, &c, "it is empty");
 	else {
@@ -301,7 +301,7 @@ static int copies_read(struct run *r, struct migrate_copies *copies)
 	migrate_copies_sort(copies);
 	if (copies->n > 0)
 		return 0;
-	return tool_fail(r->t, TOOL_EXIT_FAILED, "no persistent database of ctdbd is there%s%s",
+	return tool_fail(r->t, TOOL_EXIT_FAILED, "found no persistent database of ctdbd%s%s",
 			 copies->skipped_n > 0 ? ": " : "",
 			 copies->skipped_n > 0 ? copies->skipped[0] : "");
 }
@@ -315,17 +315,17 @@ static char *failed_text(const struct run *r)
 
 	if (to == NULL)
 		abort();
-	fprintf(to, "%zu databases were not brought: ", r->failed_n);
+	fprintf(to, "%zu databases were not imported: ", r->failed_n);
 	for (size_t i = 0; i < r->failed_n; i++)
 		fprintf(to, "%s%s", i > 0 ? ", " : "", r->failed[i]);
 	if (r->refused > 0)
-		fputs("; with --replace what the cluster has itself is kept aside, and replaced",
+		fputs("; --replace moves the cluster's current records to a saved file, and "
+		      "replaces them",
 		      to);
 	if (r->unreadable > 0)
-		fputs(
-		    "; where others are to do without a copy that cannot be read, name their files "
-		    "instead of folders",
-		    to);
+		fputs("; to continue without an unreadable file, name the other files instead of "
+		      "directories",
+		      to);
 	if (fclose(to) != 0)
 		abort();
 	return text;
@@ -348,7 +348,7 @@ static int run_end(struct run *r, const struct migrate_copies *copies)
 
 	if (!r->t->is_json) {
 		for (size_t i = 0; i < copies->skipped_n; i++)
-			print_line(stdout, "left out: %s", copies->skipped[i]);
+			print_line(stdout, "skipped: %s", copies->skipped[i]);
 		if (code != 0)
 			(void)tool_fail(r->t, (enum tool_exit)code, "%s", why);
 		else if (fflush(stdout) != 0)

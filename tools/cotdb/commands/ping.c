@@ -52,8 +52,8 @@ int command_ping(struct tool *t)
 	if (rc != 0)
 		code = ask_failed(t, rc);
 	else if (reply.status < 0)
-		code = tool_fail(t, TOOL_EXIT_FAILED, "pnn %" PRIu32 " cannot be asked: %.*s",
-				 c.pnn, (int)(reply.text_len < 512 ? reply.text_len : 512),
+		code = tool_fail(t, TOOL_EXIT_FAILED, "pnn %" PRIu32 " is unreachable: %.*s", c.pnn,
+				 (int)(reply.text_len < 512 ? reply.text_len : 512),
 				 reply.text != NULL ? reply.text : "");
 	else
 		code = ping_print(t, c.pnn, monotonic_us() - start_us);

@@ -32,7 +32,7 @@ int command_reasons(struct tool *t)
 		return tool_print_json(t, reasons_json(), TOOL_EXIT_OK);
 	table_init(&table, 4);
 	table_add(&table, "REASON");
-	table_add(&table, "CURE");
+	table_add(&table, "KIND");
 	table_add(&table, "OCF");
 	table_add(&table, "TEXT");
 	for (unsigned int i = 0; i < REASON_COUNT; i++) {

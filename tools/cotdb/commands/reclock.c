@@ -140,10 +140,10 @@ static void try_print(json *try)
 	const char *node = field_text(try, "node", "?");
 
 	if (try_is(try, "refused"))
-		print_line(stdout, "  %s is refused, in %.1f ms", node,
+		print_line(stdout, "  %s was refused, in %.1f ms", node,
 			   (double)field_number(try, "latency_us", 0) / 1000);
 	else if (try_is(try, "granted"))
-		print_line(stdout, "  %s GETS IT, TOO", node);
+		print_line(stdout, "  %s ALSO GOT THE LOCK", node);
 	else
 		print_line(stdout, "  %s cannot try it: %s", node, field_text(try, "text", "?"));
 }
@@ -160,8 +160,8 @@ static int round_judge(struct test *t, size_t first)
 		if (try_is(try, "granted"))
 			return tool_fail(
 			    t->tool, TOOL_EXIT_FAILED,
-			    "the recovery lock does not exclude: %s got it while %s held it. "
-			    "Check the mounts of both; on OCFS2 use dlmfs: or flock:",
+			    "the recovery lock is not exclusive: %s got it while %s held it. Check "
+			    "the mounts on both; on OCFS2 use dlmfs: or flock:",
 			    field_text(try, "node", "?"), leader_name(t));
 		if (try_is(try, "refused"))
 			refused++;
@@ -205,7 +205,7 @@ static int round_run(struct test *t)
 		return ask_failed(t->tool, -ETIMEDOUT);
 	return tool_fail(
 	    t->tool, TOOL_EXIT_FAILED,
-	    "the cluster has changed during the test, which proves nothing: run it again");
+	    "the cluster changed during the test, so there is no result: run it again");
 }
 
 /* The leader may be the same again, if nobody else could take it */
@@ -223,7 +223,7 @@ static int takeover_await(struct test *t)
 		return ask_failed(t->tool, rc);
 	return tool_fail(
 	    t->tool, TOOL_EXIT_TIMEOUT,
-	    "no node has taken the recovery lock over yet; see cotdb status on the leader");
+	    "timeout: no node has taken over the recovery lock; see cotdb status on the leader");
 }
 
 static int takeover_run(struct test *t)
@@ -237,24 +237,24 @@ static int takeover_run(struct test *t)
 	snprintf(from_name, sizeof(from_name), "%s", leader_name(t));
 	if (!control_send(t, from, COTDB_CONTROL_STEP_DOWN, why, sizeof(why)))
 		return tool_fail(t->tool, TOOL_EXIT_FAILED,
-				 "%s cannot step down: %s; --no-takeover does without", from_name,
-				 why);
+				 "%s cannot step down: %s; --no-takeover skips this step",
+				 from_name, why);
 	if (!t->tool->is_json)
-		print_line(stdout, "%s lets it go", from_name);
+		print_line(stdout, "%s releases it", from_name);
 	code = takeover_await(t);
 	took_us = monotonic_us() - begin_us;
 	if (code != TOOL_EXIT_OK)
 		return code;
 	if (leader_of(t->status) == from)
 		return tool_fail(t->tool, TOOL_EXIT_FAILED,
-				 "no other node could take the recovery lock over; see their logs");
+				 "no other node could take over the recovery lock; see their logs");
 	takeover = json_object_new_object();
 	add_text(takeover, "from", from_name);
 	add_text(takeover, "to", leader_name(t));
 	add_number(takeover, "latency_us", took_us);
 	json_object_object_add(t->answer, "takeover", takeover);
 	if (!t->tool->is_json)
-		print_line(stdout, "  %s takes it over, and leads, after %.0f ms", leader_name(t),
+		print_line(stdout, "  %s holds it and is the leader, after %.0f ms", leader_name(t),
 			   (double)took_us / 1000);
 	return round_run(t);
 }
@@ -297,7 +297,8 @@ int command_reclock_test(struct tool *tool)
 	code = test_run(&t, tool->option[TOOL_OPTION_no_takeover] == NULL);
 	if (code == TOOL_EXIT_OK && tool->is_json)
 		code = tool_print_json(tool, json_object_get(t.answer), TOOL_EXIT_OK);
-	else if (code == TOOL_EXIT_OK && puts("The recovery lock excludes across these nodes.") < 0)
+	else if (code == TOOL_EXIT_OK &&
+		 puts("The recovery lock is exclusive across these nodes.") < 0)
 		code = TOOL_EXIT_FAILED;
 	json_object_put(t.answer);
 	json_object_put(t.status);

@@ -31,7 +31,7 @@ static int supervisor_status(struct tool *t, const char *why, int error)
 	answer = json_tokener_parse(text);
 	if (!json_object_is_type(answer, json_type_object)) {
 		json_object_put(answer);
-		return tool_fail(t, TOOL_EXIT_FAILED, "the supervisor's answer cannot be read");
+		return tool_fail(t, TOOL_EXIT_FAILED, "cannot parse the supervisor's answer");
 	}
 	if (!t->is_json) {
 		status_text_supervisor(answer, why, stdout);
@@ -56,7 +56,7 @@ int command_status(struct tool *t)
 
 	rc = ask_status_early(t, &status);
 	if (rc == -ENOENT || rc == -ECONNREFUSED)
-		return supervisor_status(t, "its socket is not there", rc);
+		return supervisor_status(t, "its socket does not exist", rc);
 	if (rc == -ETIMEDOUT)
 		return supervisor_status(t, "no answer in time", rc);
 	if (rc == -ECONNRESET || rc == -EPIPE)

@@ -182,8 +182,7 @@ static int content_of_backup(struct content *c, const char *path, char *why, siz
 		rc = backup_add(c, &b);
 	backup_close(&b);
 	if (rc == -EBADMSG)
-		(void)snprintf(why, why_size,
-			       "the backup is not whole: it is damaged, or was cut off");
+		(void)snprintf(why, why_size, "the backup is damaged or truncated");
 	return rc;
 }
 
@@ -233,10 +232,9 @@ static int tdb_read_all(struct content *c, const char *path, char *why, size_t w
 		(void)tdb_close(tdb);
 	if (w.has_no_header) {
 		w.rc = -EBADMSG;
-		(void)snprintf(
-		    why, why_size,
-		    "its records have no cluster's headers: it is the database of a Samba "
-		    "without a cluster, which ltdbtool convert turns into a cluster's");
+		(void)snprintf(why, why_size,
+			       "its records have no CTDB headers: it is from a non-clustered "
+			       "Samba; convert it with ltdbtool convert");
 	} else if (w.rc == -EBADMSG) {
 		(void)snprintf(why, why_size, "libtdb cannot read it");
 	}
@@ -282,7 +280,8 @@ static int content_of_tdb(struct content *c, int fd, struct slice file, char *wh
 
 	if (file.len < TDB_HEADER_BYTES ||
 	    memcmp(file.p, TDB_MAGIC_TEXT, sizeof(TDB_MAGIC_TEXT)) != 0) {
-		(void)snprintf(why, why_size, "it is neither a TDB file nor one of ctdb backupdb");
+		(void)snprintf(why, why_size,
+			       "it is neither a TDB file nor a backup by ctdb backupdb");
 		return -EBADMSG;
 	}
 	c->flags = tdb_file_flags(file);

@@ -65,11 +65,10 @@ static int add_folder(struct migrate_copies *c, const char *path, int depth)
 
 		below = text_format("%s%s%s", path, path[strlen(path) - 1] == '/' ? "" : "/", name);
 		if (strcmp(name, "volatile") == 0 || strcmp(name, "state") == 0)
-			text_list_add(
-			    &c->skipped, &c->skipped_n,
-			    "%s: not needed: Samba makes volatile databases anew, and cotdb has a "
-			    "state of its own",
-			    below);
+			text_list_add(&c->skipped, &c->skipped_n,
+				      "%s: not needed: Samba recreates volatile databases, and "
+				      "cotdb keeps its own state",
+				      below);
 		else if (name[0] != '.' && rc == 0)
 			rc = add(c, below, depth + 1);
 		free(below);
@@ -112,13 +111,14 @@ static int add(struct migrate_copies *c, const char *path, int depth)
 	is_backup = S_ISREG(st.st_mode) && name_of_backup(path, copy.database);
 	if (!is_backup && (!S_ISREG(st.st_mode) || !name_of_tdb(name, copy.database))) {
 		text_list_add(&c->skipped, &c->skipped_n,
-			      "%s: neither NAME.tdb.N nor a file of ctdb backupdb", path);
+			      "%s: neither NAME.tdb.N nor a backup by ctdb backupdb", path);
 		return 0;
 	}
 	if (!is_backup && is_beside_persistent(path, name)) {
-		text_list_add(&c->skipped, &c->skipped_n,
-			      "%s: volatile, as all that ctdbd had beside the folder persistent",
-			      path);
+		text_list_add(
+		    &c->skipped, &c->skipped_n,
+		    "%s: volatile, like all of ctdbd's files outside the directory persistent",
+		    path);
 		return 0;
 	}
 	/* `cotdb db restore` looks for a name without a slash among the cluster's own files */

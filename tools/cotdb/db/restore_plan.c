@@ -115,8 +115,7 @@ static void id_tell(struct some *s, const struct content_record *r)
 	meaning_text(r->value, mine, sizeof(mine));
 	meaning_text(now, its, sizeof(its));
 	text_list_add(&s->plan->skipped, &s->plan->skipped_n,
-		      now.len > 0 ? "%s: its %s is that of %s now"
-				  : "%s: it has another id now than %s",
+		      now.len > 0 ? "%s: its %s now belongs to %s" : "%s: its id is no longer %s",
 		      mine, id, its);
 }
 

@@ -48,8 +48,8 @@ int db_source_find(struct tool *t, const char *file, struct db_source *s)
 				 strerror(ENAMETOOLONG));
 	if (access(s->path, F_OK) != 0)
 		return tool_fail(t, TOOL_EXIT_FAILED,
-				 "%s: %s; cotdb db list names the copies on this node", s->path,
-				 strerror(errno));
+				 "%s: %s; cotdb db list shows the saved files on this node",
+				 s->path, strerror(errno));
 	s->file = strrchr(s->path, '/') + 1;
 	return 0;
 }
@@ -79,7 +79,7 @@ int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s)
 	char why[256];
 
 	if (content_of_file(&s->content, s->path, why, sizeof(why)) != 0)
-		return tool_fail(t, TOOL_EXIT_FAILED, "%s cannot be read: %s", s->path, why);
+		return tool_fail(t, TOOL_EXIT_FAILED, "cannot read %s: %s", s->path, why);
 	if (a->database != NULL)
 		(void)snprintf(s->content.database, sizeof(s->content.database), "%s", a->database);
 	else if (s->content.database[0] == '\0')
@@ -130,17 +130,16 @@ int db_is_served(struct tool *t, struct json_object *status, const char *databas
 				 "the cluster has no database %s; see cotdb db list", database);
 	if (strcmp(state, "") == 0)
 		return tool_fail(t, TOOL_EXIT_FAILED,
-				 "%s is volatile: nothing of it is kept or brought back", database);
+				 "%s is volatile: it cannot be saved or restored", database);
 	if (strcmp(state, "fetching") == 0)
 		return tool_fail(t, TOOL_EXIT_FAILED,
-				 "this node is still fetching %s from another one: try again soon",
+				 "this node is still fetching %s from another node: try again soon",
 				 database);
 	if (strcmp(state, "ok") != 0)
-		return tool_fail(
-		    t, TOOL_EXIT_FAILED,
-		    "%s is not served: no node has a good file of it; cotdb db restore COPY "
-		    "brings back all of a copy or backup",
-		    database);
+		return tool_fail(t, TOOL_EXIT_FAILED,
+				 "%s is not served: no node has a good replica of it; restore a "
+				 "whole saved file or backup with cotdb db restore FILE",
+				 database);
 	return 0;
 }
 

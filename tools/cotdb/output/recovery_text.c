@@ -19,10 +19,10 @@ static const struct {
 	{ "gather", "waiting for the members' state" },
 	{ "gates", "waiting for a gate" },
 	{ "activation", "waiting until the members have accepted the plan" },
-	{ "sweep", "active, the members report their records" },
-	{ "adoption", "all records are reported, those of departed nodes are taken over" },
-	{ "content", "databases are fetched from other nodes" },
-	{ "over", "over" },
+	{ "sweep", "active, the members are reporting their records" },
+	{ "adoption", "all records are reported, taking over those of departed nodes" },
+	{ "content", "fetching databases from other nodes" },
+	{ "over", "finished" },
 };
 
 static const char *phase_text(const char *phase)
@@ -101,7 +101,7 @@ void recovery_text_line(struct json_object *status, char *text, size_t size)
 		(void)snprintf(detail, sizeof(detail), "%s left",
 			       field_text(status, "recovery.fetching", "?"));
 	(void)snprintf(text, size, "%s%s%s%s%s", phase_text(phase), *detail != '\0' ? "; " : "",
-		       detail, *names != '\0' ? "; waits for " : "", names);
+		       detail, *names != '\0' ? "; waiting for " : "", names);
 }
 
 static void time_text(struct json_object *status, const char *path, char *text, size_t size)
@@ -123,15 +123,15 @@ static void print_headline(struct json_object *status, FILE *out)
 
 		time_text(status, "recovery.times.total_ms", total, sizeof(total));
 		fprintf(out,
-			"No recovery is going on; the last one, to generation %s, ended %s ago "
+			"No recovery is in progress; the last one, to generation %s, ended %s ago "
 			"and took %s.\n",
 			field_text(status, "recovery.generation", "?"), since, total);
 		return;
 	}
 	recovery_text_line(status, line, sizeof(line));
-	print_line(out, "A recovery has been going on for %s: %s.", since, line);
+	print_line(out, "A recovery has been in progress for %s: %s.", since, line);
 	if (restarts > 0)
-		fprintf(out, "It began anew %" PRIu64 " times, with a new view.\n", restarts);
+		fprintf(out, "It was restarted %" PRIu64 " times, by a new view.\n", restarts);
 }
 
 static void print_times(struct json_object *status, struct table *t)
@@ -147,7 +147,7 @@ static void print_times(struct json_object *status, struct table *t)
 	table_addf(t, "states %s, fencing %s, activation %s, sweep %s", text[0], text[1], text[2],
 		   text[3]);
 	table_add(t, "");
-	table_addf(t, "(before them corosync's detection, which has a token time-out of %s ms)",
+	table_addf(t, "(not including corosync's failure detection; its token timeout is %s ms)",
 		   field_text(status, "corosync.token_ms", "?"));
 }
 
@@ -157,29 +157,28 @@ void recovery_text(struct json_object *status, FILE *out)
 	struct table t;
 
 	if (field(status, "recovery") == NULL) {
-		fputs("The daemon is of another version, and tells nothing about recoveries.\n",
-		      out);
+		fputs("The daemon is another version, and does not report recoveries.\n", out);
 		return;
 	}
 	print_headline(status, out);
 	fputc('\n', out);
 	table_init(&t, 2);
 	names_text(status, "recovery.waits_for", text, sizeof(text));
-	table_add(&t, "Waits for");
+	table_add(&t, "Waiting for");
 	table_add(&t, *text != '\0' ? text : "no member");
 	names_text(status, "recovery.reported", text, sizeof(text));
-	table_add(&t, "Have reported");
+	table_add(&t, "Reported");
 	table_add(&t, *text != '\0' ? text : "none");
 	sweep_text(status, text, sizeof(text));
 	table_add(&t, "This node");
 	table_add(&t, text);
 	table_add(&t, "As lmaster");
-	table_addf(&t, "%s records known, %s to be taken over, %s being looked for",
+	table_addf(&t, "%s records known, %s to be taken over, %s being located",
 		   field_text(status, "records.locations", "?"),
 		   field_text(status, "recovery.orphans", "?"),
 		   field_text(status, "recovery.resolutions", "?"));
-	table_add(&t, "Whole databases");
-	table_addf(&t, "%s fetched, %s being written, %s sent to other nodes",
+	table_add(&t, "Transfers");
+	table_addf(&t, "%s databases being fetched, %s being written, %s being sent to other nodes",
 		   field_text(status, "recovery.fetching", "?"),
 		   field_text(status, "recovery.writing", "?"),
 		   field_text(status, "recovery.sending", "?"));

@@ -60,7 +60,7 @@ static void print_headline(struct json_object *status, FILE *out)
 				     sizeof(duration));
 		fprintf(out, "active for %s", duration);
 		if (field_bool(status, "is_recovering", false))
-			fputs(", recovery is going on", out);
+			fputs(", recovery in progress", out);
 	} else {
 		status_text_duration(field_number(status, "waiting_ms", 0), duration,
 				     sizeof(duration));
@@ -79,16 +79,16 @@ static void print_headline(struct json_object *status, FILE *out)
 static void print_unfenced(struct json_object *status, FILE *out)
 {
 	if (field_bool(status, "allow_unfenced", false))
-		fputs("WARNING: ALLOW_UNFENCED IS SET: a lost node is taken for dead without "
-		      "fencing; records may be lost or doubled\n",
+		fputs("WARNING: ALLOW_UNFENCED IS SET: a lost node is assumed to be dead without "
+		      "fencing; records may be lost or duplicated\n",
 		      out);
 }
 
 static void print_warnings(struct json_object *status, FILE *out)
 {
 	if (field_number(status, "format", 0) != STATUS_FORMAT)
-		fputs("WARNING: the daemon is of another version than this command; parts may be "
-		      "missing or mean something else\n",
+		fputs("WARNING: the daemon and this command are different versions; parts of the "
+		      "status may be missing or wrong\n",
 		      out);
 	print_unfenced(status, out);
 	for (size_t i = 0; i < field_count(status, "warnings"); i++) {
@@ -148,7 +148,7 @@ static void print_draining(struct json_object *status, struct table *t)
 	table_addf(t, "%s: %s records handed over, %s left", state,
 		   field_text(status, "draining.given", "?"),
 		   field_number(status, "draining.passes", 0) == 0
-		       ? "not known yet how many"
+		       ? "an unknown number"
 		       : field_text(status, "draining.left", "?"));
 }
 
@@ -168,8 +168,8 @@ static const char *encrypted_text(struct json_object *status)
 	for (size_t i = 0; i < field_count(status, "nodes"); i++)
 		has_cpg |= node_has_cpg(field_at(status, "nodes", i));
 	return has_cpg && field_bool(status, "corosync.is_encrypted", false)
-		   ? "encrypted over cpg, and to nodes that have encrypt=true"
-		   : "encrypted only to nodes that have encrypt=true";
+		   ? "encrypted over cpg, not over TCP (unless the other node has encrypt=true)"
+		   : "not encrypted (unless the other node has encrypt=true)";
 }
 
 static void print_summary(struct json_object *status, FILE *out)
@@ -213,20 +213,20 @@ static void print_summary(struct json_object *status, FILE *out)
 		    field_bool(status, "is_active", true) ? ""
 							  : field_text(status, "sentence", "?"));
 	table_add(&t, "Records");
-	table_addf(&t, "%s came, %s went, %s new, %s taken over from departed nodes%s",
+	table_addf(&t, "%s received, %s sent, %s created, %s taken over from departed nodes%s",
 		   field_text(status, "records.handoffs_in", "?"),
 		   field_text(status, "records.handoffs_out", "?"),
 		   field_text(status, "records.created", "?"),
 		   field_text(status, "records.adopted", "?"),
-		   field_number(status, "records.orphans", 0) > 0 ? ", more of them to come" : "");
+		   field_number(status, "records.orphans", 0) > 0 ? ", more pending" : "");
 	print_draining(status, &t);
 	table_add(&t, "Vacuuming");
-	table_addf(&t, "%s records deleted as their lmaster, %s to be looked at",
+	table_addf(&t, "%s records deleted as lmaster, %s pending",
 		   field_text(status, "vacuuming.deleted", "?"),
 		   field_text(status, "vacuuming.waiting", "?"));
 	if (field_number(status, "traverses.incomplete", 0) > 0) {
 		table_add(&t, "Traverses");
-		table_addf(&t, "%s of %s were not complete: see the log",
+		table_addf(&t, "%s of %s were incomplete: see the log",
 			   field_text(status, "traverses.incomplete", "?"),
 			   field_text(status, "traverses.begun", "?"));
 	}
@@ -255,7 +255,8 @@ static void print_gates(struct json_object *status, FILE *out)
 					     sizeof(duration));
 			reason_text(gate, reason, sizeof(reason));
 			if (strcmp(field_text(gate, "reason", ""), "none") == 0)
-				(void)snprintf(reason, sizeof(reason), "its turn has not come");
+				(void)snprintf(reason, sizeof(reason),
+					       "waiting for an earlier gate");
 		}
 		table_add(&t, field_text(gate, "name", "?"));
 		table_add(&t, is_open ? "open" : "CLOSED");
@@ -313,7 +314,7 @@ static void print_refused(struct json_object *status, FILE *out)
 		} else {
 			fputs(command ? "ctdb " : "control ", out);
 			print_clean(out, command ? command : field_text(one, "control", "?"));
-			fputs(" of ", out);
+			fputs(" from ", out);
 		}
 		print_clean(out, field_text(one, "program", pid ? "a process" : "another node"));
 		if (pid)
@@ -347,12 +348,12 @@ void status_text_nodes(struct json_object *status, FILE *out, const char *indent
 
 		if (is_pending && strcmp(field_text(node, "state", ""), "absent") == 0)
 			snprintf(pending, sizeof(pending),
-				 "waits for fencing; when it is off and cannot be fenced: cotdb "
+				 "waiting for fencing; if it is off and cannot be fenced: cotdb "
 				 "confirm-off %s",
 				 field_text(node, "pnn", "?"));
 		else if (is_pending)
 			snprintf(pending, sizeof(pending),
-				 "an earlier run of it waits for fencing");
+				 "waiting for fencing of its previous run");
 
 		table_add(&t, field_text(node, "name", "?"));
 		table_add(&t, field_text(node, "pnn", "?"));
@@ -392,7 +393,7 @@ void status_text_databases(struct json_object *status, FILE *out, const char *in
 	}
 	table_print(&t, out, indent);
 	if (all > told)
-		fprintf(out, "%sand %" PRIu64 " more, which the engine's answer has no room for\n",
+		fprintf(out, "%sand %" PRIu64 " more, which do not fit into the engine's answer\n",
 			indent, all - told);
 }
 
@@ -417,7 +418,7 @@ void status_text_supervisor(struct json_object *answer, const char *why, FILE *o
 
 	fputs("The engine does not answer (", out);
 	print_clean(out, why);
-	fputs("); this is what its supervisor says.\n", out);
+	fputs("); this is its supervisor's status.\n", out);
 	print_unfenced(answer, out);
 	fputc('\n', out);
 	table_init(&t, 2);
