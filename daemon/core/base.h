@@ -20,6 +20,8 @@
 
 #include "core.h"
 #include "daemon/common/list.h"
+#include "fsm.h"
+#include "invariant.h"
 #include "node.h"
 #include "parts.h"
 
@@ -37,6 +39,7 @@ struct core {
 	struct core_config config;
 	const struct core_ops *ops;
 	void *world;
+	struct fsm_log log;
 	struct pnn self;
 	uint64_t tick_ms; /* of the last core_tick(): the next is due 10 ms later at the earliest */
 	struct core_status count; /* counters only */
@@ -63,6 +66,8 @@ struct core {
 
 void core_log(struct core *c, enum core_log level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* fsm_move() for a state machine of the core, which is the owner that its invariant gets */
+#define CORE_MOVE(c, type, f, to, ...) fsm_move(type, f, to, &(c)->log, c, __VA_ARGS__)
 void *core_alloc(size_t size); /* zeroed; ends the process when there is no memory */
 uint64_t core_now(struct core *c);
 uint64_t core_hash(uint32_t db_id, struct slice key);

@@ -15,6 +15,7 @@ struct core *core_new(const struct core_config *config, const struct core_ops *o
 	c->config.past.active = NULL;
 	c->ops = ops;
 	c->world = world;
+	c->log = (struct fsm_log){ ops->log, ops->is_logged, world };
 	c->self = config->self.pnn;
 	core_fencing_rules(c, config->fences_at_once, config->allow_unfenced, config->has_two_node,
 			   config->nodes);

@@ -10,6 +10,8 @@ struct core_call;
 struct core_ops {
 	uint64_t (*now_ms)(void *world);
 	void (*log)(void *world, enum core_log level, const char *text);
+	/* Whether a line of that level is worth making. NULL: all are. */
+	bool (*is_logged)(void *world, enum core_log level);
 
 	/* Over CPG: to every member of the group, this node included, in one order */
 	void (*multicast)(void *world, const void *msg, size_t len);

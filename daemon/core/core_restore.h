@@ -8,6 +8,7 @@
 #define COTDB_CORE_RESTORE_H
 
 #include "core_types.h"
+#include "fsm.h"
 
 #define CORE_RESTORES_MAX 8
 
@@ -20,7 +21,8 @@ enum core_restore_state {
 	CORE_RESTORE_WAITING, /* for the end of the wipe of a volatile database */
 };
 struct core_restore {
-	enum core_restore_state state;
+	struct fsm fsm; /* enum core_restore_state */
+	const struct fsm_log *log;
 	uint32_t db_id;
 	struct pnn from_pnn;
 	uint64_t client; /* of this node; 0: the command is another's, and this node only counts */
@@ -61,6 +63,7 @@ struct core_restore_step {
 	bool has_generation;	 /* it names one: that of the command's node when it began */
 	uint32_t generation;
 	uint32_t active_generation; /* this node's */
+	const struct fsm_log *log;  /* for the moves, borrowed until the end; may be NULL */
 };
 
 enum core_restore_verdict core_restore_freeze(struct core_restores *all,

@@ -15,6 +15,7 @@ libcore_a_SOURCES = \
 	daemon/core/databases/wipe.c \
 	daemon/core/fsm.c daemon/core/fsm.h \
 	daemon/core/history_note.c daemon/core/history_note.h \
+	daemon/core/invariant.h \
 	daemon/core/membership/admission.c \
 	daemon/core/membership/asker.c \
 	daemon/core/membership/awaited.c \
@@ -67,6 +68,7 @@ libcore_a_SOURCES = \
 	daemon/core/replicas/choose.c \
 	daemon/core/replicas/commit.c \
 	daemon/core/replicas/commit_read.c \
+	daemon/core/replicas/commit_state.c \
 	daemon/core/replicas/db_state.c \
 	daemon/core/replicas/replica.c daemon/core/replicas/replica.h \
 	daemon/core/replicas/restore.c \

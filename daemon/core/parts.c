@@ -277,6 +277,7 @@ void parts_packet(struct core *c, struct pnn from, const struct packet *p)
 #include "daemon/core/wire/packet.def"
 	};
 
+	ASSERT(R1, p->generation == c->active.generation || !packet_is_of_generation(p->type));
 	if (handler[p->type] != NULL)
 		handler[p->type](c, from, p);
 }

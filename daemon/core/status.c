@@ -79,16 +79,16 @@ static void drain_status(const struct core *c, struct core_status *s)
 {
 	const struct drain *d = c->records->drain;
 
-	if (d == NULL || d->mode == DRAIN_OFF || d->mode == DRAIN_SHORT)
+	if (d == NULL || d->mode.state == DRAIN_OFF || d->mode.state == DRAIN_SHORT)
 		return;
-	s->drain = d->mode == DRAIN_LEAVING ? CORE_DRAIN_LEAVING
-		   : d->is_empty	    ? CORE_DRAIN_DRAINED
-					    : CORE_DRAIN_DRAINING;
+	s->drain = d->mode.state == DRAIN_LEAVING ? CORE_DRAIN_LEAVING
+		   : d->is_empty		  ? CORE_DRAIN_DRAINED
+						  : CORE_DRAIN_DRAINING;
 	s->drain_since_ms = d->begin_ms;
 	s->drain_given = d->total;
 	s->drain_left = d->left;
 	s->drain_passes = d->passes;
-	if (d->mode == DRAIN_LEAVING && s->reason == REASON_NONE)
+	if (d->mode.state == DRAIN_LEAVING && s->reason == REASON_NONE)
 		snprintf(s->text, sizeof(s->text), "%llu records handed over, %llu pending",
 			 (unsigned long long)d->total, (unsigned long long)d->left);
 }
@@ -162,7 +162,7 @@ void core_status(const struct core *c, struct core_status *s)
 	s->is_recovering = c->is_recovering;
 	s->generation = c->active.generation;
 	s->leader = c->is_active && !c->is_frozen ? c->active.leader : PNN_UNKNOWN;
-	s->has_lock_held = c->membership->reclock.state != RECLOCK_FREE;
+	s->has_lock_held = c->membership->reclock.fsm.state != RECLOCK_FREE;
 	s->since_ms = c->view->begin_ms;
 	if (s->last_recovery_start_ms != 0 && s->last_recovery_end_ms > s->last_recovery_start_ms)
 		s->last_recovery_ms = s->last_recovery_end_ms - s->last_recovery_start_ms;
@@ -278,7 +278,7 @@ void core_commit_waits(const struct core *c, uint64_t client, struct core_waiter
 	*w = (struct core_waiters){ 0 };
 	while (m != NULL && m->client != client)
 		m = LIST_NEXT(m, link);
-	for (size_t i = 0; m != NULL && m->state != COMMIT_WAITING && i < c->active.n; i++) {
+	for (size_t i = 0; m != NULL && commit_is_sent(m) && i < c->active.n; i++) {
 		struct pnn pnn = c->active.inc[i].pnn;
 
 		if (!node_set_has(&m->answered, pnn) && w->node_n < CORE_WAITERS_TOLD)

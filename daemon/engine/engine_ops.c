@@ -23,6 +23,12 @@ static void op_log(void *world, enum core_log level, const char *text)
 	log_at((int)level, "%s", text);
 }
 
+static bool op_is_logged(void *world, enum core_log level)
+{
+	(void)world;
+	return (int)level <= log_threshold();
+}
+
 static void op_multicast(void *world, const void *msg, size_t len)
 {
 	cluster_multicast(world, msg, len);
@@ -312,6 +318,7 @@ static void op_status_changed(void *world)
 const struct core_ops engine_ops = {
 	.now_ms = op_now_ms,
 	.log = op_log,
+	.is_logged = op_is_logged,
 	.multicast = op_multicast,
 	.peer_set = op_peer_set,
 	.peer_wake = op_peer_wake,

@@ -7,8 +7,8 @@
  * step puts the right one in; another one leaves the bytes as they are.
  *
  * Whatever a peer says, the node may drop it, close the connection or retire, but not read outside,
- * run into bug(), or own an impossible number of anything. Only the peer lies here: what comes from
- * oneself comes as it was multicast, and in order.
+ * run into bug(), or own an impossible number of anything. The peer lies here, and clients write anything into
+ * the file; what comes from oneself comes as it was multicast, and in order.
  *
  * With FUZZ_SEEDS=FOLDER it writes stories to begin with, one for each kind of message and packet,
  * and ends. Built and run by tests/fuzz/run.
@@ -45,6 +45,11 @@ enum step {
 	STEP_RECONNECT,	   /* the link is lost, and back */
 	STEP_STORE,	   /* the store has done all that it was asked for */
 	STEP_CLIENT,	   /* u8 enum wish */
+	STEP_RECORD, /* a client writes the file: a record header and a body, or (no bytes) no record */
+	STEP_FOUND,  /* the sweep, and the last read of a pass, find that record; bytes: its key */
+	STEP_FILE,   /* u8: 1 full, 2 unreadable, 4 unwritable, 8 not to be locked */
+	STEP_QUORUM, /* u8: whether there is */
+	STEP_RECLOCK, /* a recovery lock is configured, and its helper answers: u8 enum core_reclock_result */
 	STEP_COUNT
 };
 
@@ -193,6 +198,53 @@ static void step_store(struct core *c)
 				       0);
 }
 
+static void step_record(struct slice bytes)
+{
+	struct cursor s = cursor_of(bytes.p, bytes.len);
+
+	world.has_record = cursor_u64(&s, &world.header.rsn) == 0 &&
+			   cursor_u32(&s, &world.header.dmaster.v) == 0 &&
+			   cursor_u32(&s, &world.header.flags) == 0;
+	world.record_len = s.left < sizeof(world.record) ? s.left : sizeof(world.record);
+}
+
+static void step_found(struct core *c, struct slice key)
+{
+	const struct core_sweep_entry swept = { key, world.header };
+	uint8_t value[RECORD_HEADER_SIZE] = { 0 };
+	const struct core_traverse_entry read = { key, slice_of(value, sizeof(value)) };
+	struct core_db_info info;
+
+	if (core_db_info(c, 0, &info) == 0)
+		(void)core_sweep_batch(c, info.db_id, c->active.generation, &swept, 1);
+	memcpy(value, &world.header, sizeof(world.header));
+	if (world.reads > 0)
+		core_traverse_records(c, world.read[(world.reads - 1) % 8].cookie, &read, 1);
+}
+
+/* What befalls the node itself, whatever its peer says */
+static void step_local(struct core *c, enum step step, struct slice bytes)
+{
+	uint8_t what = bytes.len > 0 ? bytes.p[0] : 0;
+
+	if (step == STEP_RECORD) {
+		step_record(bytes);
+	} else if (step == STEP_FOUND) {
+		step_found(c, bytes);
+	} else if (step == STEP_FILE) {
+		world.is_full = what & 1;
+		world.is_unreadable = what & 2;
+		world.is_unwritable = what & 4;
+		world.is_broken = what & 8;
+	} else if (step == STEP_QUORUM) {
+		core_quorum(c, what != 0, c->view->ring, two_nodes, 2);
+	} else {
+		c->config.has_lock = true;
+		core_reclock_result(c, (enum core_reclock_result)(what % (CORE_RECLOCK_DOWN + 1)),
+				    (struct core_reclock_id){ .ino = 1 }, "");
+	}
+}
+
 static void step_commit(struct core *c, bool is_whole)
 {
 	uint8_t buf[256], value[RECORD_HEADER_SIZE + 8] = { 0 };
@@ -312,7 +364,8 @@ static void step_play(struct core *c, enum step step, uint8_t *p, size_t len)
 	case STEP_CLIENT:
 		step_client(c, (enum wish)(len > 0 ? p[0] % WISH_COUNT : 0));
 		break;
-	case STEP_COUNT:
+	default:
+		step_local(c, step, bytes);
 		break;
 	}
 	/* the link takes all that there is */
@@ -512,6 +565,13 @@ static void tell_packets(struct core *c)
 		tell(STEP_RECONNECT, "\1", 1);
 		tell(STEP_UNLOCKED, "key", 3);
 		tell_write("packet-late", (unsigned int)type);
+		/* an own record with the highest rsn and all marks */
+		tell(STEP_RECORD, "\xff\xff\xff\xff\xff\xff\xff\xff\0\0\0\0\xff\xff\xff\xff", 16);
+		tell(STEP_FOUND, "key", 3);
+		tell(STEP_PACKET_NEXT, w.p, w.len);
+		tell(STEP_CALL, "key", 3);
+		tell(STEP_TIME, "\x10", 1);
+		tell_write("packet-damaged", (unsigned int)type);
 	}
 }
 

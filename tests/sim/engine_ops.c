@@ -20,6 +20,14 @@ static void op_log(void *world, enum core_log level, const char *text)
 	sim_trace(e->sim, "node %u: %s", e->node->pnn, text);
 }
 
+static bool op_is_logged(void *world, enum core_log level)
+{
+	const struct vengine *e = world;
+
+	(void)level;
+	return e->sim->options.trace != NULL;
+}
+
 static void op_multicast(void *world, const void *msg, size_t len)
 {
 	struct vengine *e = world;
@@ -165,6 +173,7 @@ static void op_status_changed(void *world)
 const struct core_ops vengine_ops = {
 	.now_ms = op_now_ms,
 	.log = op_log,
+	.is_logged = op_is_logged,
 	.multicast = op_multicast,
 	.peer_set = op_peer_set,
 	.peer_wake = op_peer_wake,

@@ -16,6 +16,7 @@
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
+#include "daemon/common/fatal.h"
 #include "sim.h"
 
 enum { TAIL_LINES = 60, SEED_SECONDS = 60 };
@@ -59,6 +60,7 @@ static void usage(FILE *f)
 	      "  --tail N      lines of its trace that a failing seed prints (60)\n"
 	      "  --keep-going  one line for each failing seed, and on\n"
 	      "  --twice       run each seed twice: both must be the same\n"
+	      "  --unchecked   only the core's own assertions make a seed fail\n"
 	      "focus:",
 	      f);
 	for (int i = 0; i < FOCUSES; i++)
@@ -74,6 +76,8 @@ static void tell_command(const struct sim *s)
 		printf(" --nodes %u", s->options.nodes);
 	if (s->options.focus != SIM_FOCUS_NONE)
 		printf(" --focus %s", focuses[s->options.focus]);
+	if (s->options.is_unchecked)
+		printf(" --unchecked");
 	putchar('\n');
 }
 
@@ -81,6 +85,20 @@ static void tell_command(const struct sim *s)
 static void time_limit(time_t seconds)
 {
 	setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_sec = seconds }, NULL);
+}
+
+/* An assertion of the core has failed: the run cannot go on, nor be repeated in this process */
+static void on_bug(void *arg, const char *text)
+{
+	const struct sim *s = arg;
+
+	printf("seed %llu failed after %llu steps, %u nodes\nbug: %s", (unsigned long long)s->seed,
+	       (unsigned long long)s->step, s->n, text);
+	if (s->ignored > 0)
+		printf(" (after %s)", s->failure);
+	putchar('\n');
+	tell_command(s);
+	_exit(1);
 }
 
 static void crash_prepare(uint64_t seed, const struct sim_options *o)
@@ -129,7 +147,7 @@ static uint64_t run_seeds(struct sim *s, const struct arguments *a)
 
 	for (uint64_t seed = a->first; seed <= a->last; seed++) {
 		crash_prepare(seed, o);
-		if (sim_run(s, seed, o) != 0) {
+		if (sim_run(s, seed, o) != 0 && !o->is_unchecked) {
 			sim_free(s);
 			if (a->is_going_on) {
 				printf("seed %llu: %s\n", (unsigned long long)seed, s->failure);
@@ -224,6 +242,10 @@ static int parse(int argc, char **argv, struct arguments *a)
 			a->is_twice = true;
 			continue;
 		}
+		if (strcmp(argv[i], "--unchecked") == 0) {
+			a->options.is_unchecked = true;
+			continue;
+		}
 		if (strcmp(argv[i], "--keep-going") == 0) {
 			a->is_going_on = true;
 			continue;
@@ -279,6 +301,7 @@ int main(int argc, char **argv)
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)
 		return 2;
+	fatal_ways_set(&(struct fatal_ways){ .on_bug = on_bug, .arg = s });
 	if (a.is_trace) {
 		a.options.trace = &t;
 		crash_prepare(a.trace_seed, &a.options);

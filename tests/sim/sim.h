@@ -84,6 +84,7 @@ struct sim_options {
 	enum sim_focus focus;
 	uint32_t nodes; /* 0: drawn from the seed */
 	uint64_t steps;
+	bool is_unchecked;   /* the simulator's own checks do not end a run */
 	struct trace *trace; /* NULL: none */
 };
 /* A record on its way */
@@ -103,7 +104,8 @@ struct sim {
 	uint64_t seed;
 	struct event_queue queue;
 	uint64_t now_us, step;
-	uint64_t digest; /* of everything that happened, to compare two runs */
+	uint64_t digest;  /* of everything that happened, to compare two runs */
+	uint32_t ignored; /* violations, in a run that is unchecked */
 	bool has_failed;
 	char failure[512];
 

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include "sim.h"
 
+#define IGNORED_MAX 1000
+
 void sim_trace(struct sim *s, const char *format, ...)
 {
 	struct trace *t = s->options.trace;
@@ -31,7 +33,10 @@ void sim_fail(struct sim *s, const char *what, const char *format, ...)
 
 	if (s->has_failed)
 		return;
-	s->has_failed = true;
+	/* Not for ever: some loops end only by failing */
+	s->has_failed = !s->options.is_unchecked || ++s->ignored == IGNORED_MAX;
+	if (s->ignored > 1)
+		return;
 	n = snprintf(s->failure, sizeof(s->failure), "%s: ", what);
 	va_start(ap, format);
 	vsnprintf(s->failure + n, sizeof(s->failure) - (size_t)n, format, ap);

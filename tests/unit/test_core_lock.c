@@ -48,7 +48,7 @@ static void test_lock_never_comes(void **state)
 	c->membership->reclock.since_ms = w.now;
 	plan_in(&w, 2);
 	assert_true(c->is_active);
-	assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
+	assert_int_equal(c->membership->reclock.fsm.state, RECLOCK_FREE);
 	for (int i = 0; i < 100; i++) {
 		w.now += 100;
 		core_tick(c);
@@ -123,9 +123,9 @@ static void test_lock_of_a_past_view(void **state)
 	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
 	assert_int_equal(c->membership->reclock.asked_n, 1);
 	core_reclock_result(c, CORE_RECLOCK_HELD, id, "");
-	assert_int_not_equal(c->membership->reclock.state, RECLOCK_FREE);
+	assert_int_not_equal(c->membership->reclock.fsm.state, RECLOCK_FREE);
 	core_membership(c, both, 2, ring);
-	assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
+	assert_int_equal(c->membership->reclock.fsm.state, RECLOCK_FREE);
 	core_free(c);
 }
 
@@ -338,7 +338,7 @@ static void test_taken_too_late(void **state)
 	assert_int_equal(c->membership->reclock.asked[0].what, RECLOCK_Q_TRY);
 	c->view->candidate = pnn_of(1);
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
-	assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
+	assert_int_equal(c->membership->reclock.fsm.state, RECLOCK_FREE);
 	core_free(c);
 }
 
@@ -391,7 +391,7 @@ static void test_steps_down_in_time(void **state)
 		assert_int_equal(w.sent[0], MCAST_RESTART);
 		/* The late answer is older than the release */
 		core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
-		assert_int_equal(c->membership->reclock.state, RECLOCK_FREE);
+		assert_int_equal(c->membership->reclock.fsm.state, RECLOCK_FREE);
 		assert_int_equal(reason_of(c), REASON_NONE);
 		core_free(c);
 	}

@@ -467,6 +467,46 @@ static void test_wipe_with_peer(void **state)
 	core_free(c);
 }
 
+/* node2 asks for a wipe, always as its question 1, or votes on that */
+static void wipe_in(struct core *c, enum mcast_type type, bool is_yes)
+{
+	uint8_t buf[64];
+	struct writer m = writer_of(buf, sizeof(buf));
+
+	writer_u8(&m, (uint8_t)type);
+	writer_u32(&m, core_generation(c));
+	writer_u32(&m, a_id());
+	if (type == MCAST_WIPE_VOTE)
+		writer_u32(&m, 1);
+	writer_u64(&m, 1);
+	writer_u8(&m, is_yes);
+	writer_text(&m, "");
+	core_multicast(c, pnn_of(1), 9, slice_of(m.p, m.len));
+}
+
+/* A peer that repeated the number of its question had the vote on the first one counted for the second. All seemed
+ * frozen while this node was still freezing, which ended the engine. */
+static void test_wipe_number_repeated(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer_recovered(&w);
+
+	(void)state;
+	wipe_in(c, MCAST_WIPE, false);
+	core_db_frozen(c, a_id());
+	assert_int_equal(w.sent[0], MCAST_WIPE_VOTE);
+	wipe_in(c, MCAST_WIPE_VOTE, false);
+	wipe_in(c, MCAST_WIPE, false);
+	assert_int_equal(w.freezes, 2);
+	deliver(&w);
+	wipe_in(c, MCAST_WIPE_VOTE, true);
+	assert_int_equal(db_get(c, a_id())->wipe.fsm.state, WIPE_FREEZING);
+	core_db_frozen(c, a_id());
+	deliver(&w);
+	assert_int_equal(db_get(c, a_id())->wipe.fsm.state, WIPE_FROZEN);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -481,6 +521,7 @@ int main(void)
 		cmocka_unit_test(test_replace),
 		cmocka_unit_test(test_wipe),
 		cmocka_unit_test(test_wipe_with_peer),
+		cmocka_unit_test(test_wipe_number_repeated),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,6 +16,7 @@
 #include <qb/qblog.h>
 #include <cmocka.h>
 #include "daemon/core/fsm.h"
+#include "daemon/core/invariant.h"
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
 
@@ -184,27 +185,57 @@ static void count_log(void *world, enum core_log level, const char *line)
 {
 	(void)level;
 	(*(unsigned int *)world)++;
-	if (strcmp(line, "door: open to shut: the wind | force=9") != 0)
+	if (strcmp(line, "door changed from open to shut: the wind | force=9 moves=2") != 0)
 		_exit(97);
 }
 
+static unsigned int invariants_run;
+
+static void door_invariant(const void *owner, const struct fsm *f)
+{
+	const bool *is_blocked = owner;
+
+	invariants_run++;
+	ASSERT(door, f->state == 0 || !*is_blocked);
+}
+
+static const struct fsm_state door_states[] = {
+	[0] = { "open", FSM_TO(1) | FSM_TO(0) },
+	[1] = { "shut", FSM_TO(1) },
+};
+static const struct fsm_type door = { "door", door_states, CORE_LOG_INFO, door_invariant };
+
 static void do_moves(void)
 {
-	static const struct fsm_state door[] = {
-		[0] = { "open", FSM_TO(1) | FSM_TO(0) },
-		[1] = { "shut", FSM_TO(1) },
-	};
 	unsigned int lines = 0;
-	struct fsm f;
+	const struct fsm_log log = { .write = count_log, .world = &lines };
+	const bool is_blocked = false;
+	struct fsm f = { 0 };
 
-	fsm_init(&f, "door", door, 2, 0, count_log, &lines);
-	fsm_move(&f, 0, "nothing happens");
-	fsm_move(&f, 1, "the wind | force=%d", 9);
-	fsm_move(&f, 1, "nothing happens");
-	if (f.moves != 3 || lines != 1 || strcmp(fsm_state_name(&f), "shut") != 0)
+	fsm_move(&door, &f, 0, &log, &is_blocked, "nothing happens");
+	fsm_move(&door, &f, 1, &log, &is_blocked, "the wind | force=%d", 9);
+	fsm_move(&door, &f, 1, &log, &is_blocked, "nothing happens");
+	if (f.moves != 3 || invariants_run != 3 || lines != 1 || f.state != 1)
 		_exit(96);
 	if (freopen("/dev/null", "w", stderr) != NULL)
-		fsm_move(&f, 0, "it is locked");
+		fsm_move(&door, &f, 0, &log, &is_blocked, "it is locked");
+}
+
+static void do_blocked_move(void)
+{
+	const bool is_blocked = true;
+	struct fsm f = { 0 };
+
+	if (freopen("/dev/null", "w", stderr) != NULL)
+		fsm_move(&door, &f, 1, NULL, &is_blocked, "the wind");
+}
+
+static void a_move_against_the_invariant_is_a_bug(void **state)
+{
+	int status = status_of(do_blocked_move);
+
+	(void)state;
+	assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
 }
 
 static void a_move_against_the_table_is_a_bug(void **state)
@@ -224,6 +255,7 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(bug_writes_the_flight_recorder, set_up, tear_down),
 		cmocka_unit_test(a_move_against_the_table_is_a_bug),
+		cmocka_unit_test(a_move_against_the_invariant_is_a_bug),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

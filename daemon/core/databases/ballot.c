@@ -43,7 +43,7 @@ int ballot_begin(struct core *c, const struct question *q, struct ballot *b)
 		return -EAGAIN;
 	if (db == NULL)
 		return -ENOENT;
-	if (db_is_replicated(db) || db->detach.is_open || db->wipe.state != WIPE_NONE)
+	if (db_is_replicated(db) || db->detach.is_open || db->wipe.fsm.state != WIPE_NONE)
 		return -EALREADY;
 	*b = (struct ballot){ .is_open = true, .asker = q->from->pnn, .number = q->number };
 	return 0;

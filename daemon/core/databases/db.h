@@ -34,7 +34,7 @@ enum wipe_state {
 	WIPE_OWED,     /* a plan with the wipe was delivered; the next activation wipes */
 };
 struct wipe {
-	enum wipe_state state;
+	struct fsm fsm; /* enum wipe_state */
 	struct ballot ballot;
 	uint64_t until_ms; /* freezing: this node says no then */
 };

@@ -46,10 +46,22 @@ static const struct fsm_state wipe_states[] = {
 	[WIPE_OWED] = { "owed", FSM_TO(WIPE_NONE) },
 };
 
-static void wipe_move(struct db *db, enum wipe_state to)
+static void wipe_invariant(const void *owner, const struct fsm *f)
 {
-	fsm_check("wipe", wipe_states, db->wipe.state, to);
-	db->wipe.state = to;
+	const struct db *db = FSM_OBJECT(f, struct db, wipe.fsm);
+	bool is_voting =
+	    f->state == WIPE_WATCHED || f->state == WIPE_FREEZING || f->state == WIPE_VOTED;
+	const struct core *c = owner;
+
+	ASSERT(wipe, !db_is_replicated(db) && db->wipe.ballot.is_open == is_voting);
+	ASSERT(wipe, f->state != WIPE_FROZEN || node_set_has(&db->wipe.ballot.votes, c->self));
+}
+
+static const struct fsm_type wipe_fsm = { "wipedb", wipe_states, CORE_LOG_INFO, wipe_invariant };
+
+static void wipe_move(struct core *c, struct db *db, enum wipe_state to, const char *cause)
+{
+	CORE_MOVE(c, &wipe_fsm, &db->wipe.fsm, to, "%s | db=%s", cause, db->name);
 }
 
 int core_wipe(struct core *c, uint32_t db_id)
@@ -83,10 +95,11 @@ static void wipe_told(struct core *c, struct pnn asker, uint32_t db_id, int stat
 /* The clients of this node go on */
 static void wipe_end(struct core *c, struct db *db, int status, struct pnn pnn, const char *why)
 {
-	bool is_frozen = db->wipe.state != WIPE_WATCHED;
+	bool is_frozen = db->wipe.fsm.state != WIPE_WATCHED;
 
-	wipe_move(db, WIPE_NONE);
 	db->wipe.ballot.is_open = false;
+	wipe_move(c, db, WIPE_NONE,
+		  status == -EBUSY ? "a node has refused" : "the view has changed");
 	if (is_frozen)
 		c->ops->db_thaw(c->world, db->db_id);
 	wipe_told(c, db->wipe.ballot.asker, db->db_id, status, pnn, why);
@@ -121,12 +134,12 @@ void wipe_asked(struct core *c, const struct question *q)
 	db->wipe.ballot = ballot;
 	why = wipe_obstacle(c);
 	if (!view_member(c, c->self)->is_planned) {
-		wipe_move(db, WIPE_WATCHED);
+		wipe_move(c, db, WIPE_WATCHED, "this node is kept out");
 	} else if (why != NULL) {
-		wipe_move(db, WIPE_WATCHED);
+		wipe_move(c, db, WIPE_WATCHED, why);
 		wipe_vote(c, db, false, why);
 	} else {
-		wipe_move(db, WIPE_FREEZING);
+		wipe_move(c, db, WIPE_FREEZING, "a client has requested it");
 		db->wipe.until_ms = core_now(c) + FREEZE_MS;
 		c->ops->db_freeze(c->world, q->db_id);
 	}
@@ -136,9 +149,9 @@ void core_db_frozen(struct core *c, uint32_t db_id)
 {
 	struct db *db = db_get(c, db_id);
 
-	if (c->is_retired || db == NULL || db->wipe.state != WIPE_FREEZING)
+	if (c->is_retired || db == NULL || db->wipe.fsm.state != WIPE_FREEZING)
 		return;
-	wipe_move(db, WIPE_VOTED);
+	wipe_move(c, db, WIPE_VOTED, "the file is frozen");
 	wipe_vote(c, db, true, "");
 	core_run(c);
 }
@@ -149,7 +162,8 @@ static void wipe_agreed(struct core *c, struct db *db)
 	struct pnn asker = db->wipe.ballot.asker;
 
 	/* A node that is kept out has no records */
-	wipe_move(db, db->wipe.state == WIPE_WATCHED ? WIPE_NONE : WIPE_FROZEN);
+	wipe_move(c, db, db->wipe.fsm.state == WIPE_WATCHED ? WIPE_NONE : WIPE_FROZEN,
+		  "all nodes agree");
 	core_log(c, CORE_LOG_NOTICE,
 		 "a database is wiped with the next generation | db=%s asked_by=%s", db->name,
 		 node_label(c, asker).text);
@@ -159,9 +173,12 @@ static void wipe_agreed(struct core *c, struct db *db)
 void wipe_voted(struct core *c, const struct question *vote)
 {
 	struct db *db = db_get(c, vote->db_id);
-	enum ballot_result result =
-	    db != NULL ? ballot_count(c, &db->wipe.ballot, vote) : BALLOT_GOES_ON;
+	enum ballot_result result;
 
+	/* This node has not voted yet: that is its vote on an earlier question, whose number the asker has repeated */
+	if (db == NULL || (db->wipe.fsm.state == WIPE_FREEZING && node_is_self(c, vote->from->pnn)))
+		return;
+	result = ballot_count(c, &db->wipe.ballot, vote);
 	if (result == BALLOT_NO)
 		wipe_end(c, db, -EBUSY, vote->from->pnn, vote->why);
 	else if (result == BALLOT_YES)
@@ -179,7 +196,7 @@ void wipe_gather(struct core *c)
 
 bool wipe_is_told(const struct db *db)
 {
-	return db->wipe.state == WIPE_FROZEN || db->wipe.state == WIPE_OWED;
+	return db->wipe.fsm.state == WIPE_FROZEN || db->wipe.fsm.state == WIPE_OWED;
 }
 
 static bool member_tells_wipe(const struct member *m, uint32_t db_id)
@@ -196,7 +213,7 @@ void wipe_state_in(struct core *c)
 		struct db *db = c->databases->db[i];
 		bool is_told = true;
 
-		if (db->wipe.state != WIPE_FROZEN)
+		if (db->wipe.fsm.state != WIPE_FROZEN)
 			continue;
 		for (size_t k = 0; k < c->view->n; k++)
 			is_told &= c->view->member[k].is_joiner ||
@@ -209,8 +226,9 @@ void wipe_state_in(struct core *c)
 void wipe_promise(struct core *c)
 {
 	for (size_t i = 0; i < c->databases->n; i++)
-		if (c->databases->db[i]->wipe.state == WIPE_FROZEN)
-			wipe_move(c->databases->db[i], WIPE_OWED);
+		if (c->databases->db[i]->wipe.fsm.state == WIPE_FROZEN)
+			wipe_move(c, c->databases->db[i], WIPE_OWED,
+				  "the next generation is planned");
 }
 
 void wipe_activate(struct core *c)
@@ -219,7 +237,7 @@ void wipe_activate(struct core *c)
 		struct db *db = c->databases->db[i];
 		int rc;
 
-		if (db->wipe.state != WIPE_OWED)
+		if (db->wipe.fsm.state != WIPE_OWED)
 			continue;
 		rc = c->ops->db_wipe(c->world, db->db_id);
 		if (rc != 0) {
@@ -234,7 +252,7 @@ void wipe_activate(struct core *c)
 		core_log(c, CORE_LOG_NOTICE, "database wiped | db=%s id=0x%08x generation=%u",
 			 db->name, db->db_id, c->active.generation);
 		db->is_wipe_untold |= node_is_self(c, db->wipe.ballot.asker);
-		wipe_move(db, WIPE_NONE);
+		wipe_move(c, db, WIPE_NONE, "the file is empty");
 		c->ops->db_thaw(c->world, db->db_id);
 	}
 }
@@ -256,9 +274,9 @@ void wipe_tick(struct core *c)
 	for (size_t i = 0; i < c->databases->n; i++) {
 		struct db *db = c->databases->db[i];
 
-		if (db->wipe.state != WIPE_FREEZING || core_now(c) < db->wipe.until_ms)
+		if (db->wipe.fsm.state != WIPE_FREEZING || core_now(c) < db->wipe.until_ms)
 			continue;
-		wipe_move(db, WIPE_VOTED);
+		wipe_move(c, db, WIPE_VOTED, "the file cannot be frozen in time");
 		wipe_vote(c, db, false, "a client keeps a record locked");
 	}
 }
@@ -268,7 +286,7 @@ uint64_t wipe_deadline(const struct core *c)
 	uint64_t t = UINT64_MAX;
 
 	for (size_t i = 0; i < c->databases->n; i++)
-		if (c->databases->db[i]->wipe.state == WIPE_FREEZING &&
+		if (c->databases->db[i]->wipe.fsm.state == WIPE_FREEZING &&
 		    c->databases->db[i]->wipe.until_ms < t)
 			t = c->databases->db[i]->wipe.until_ms;
 	return t;

@@ -28,6 +28,7 @@ bool asker_may_ask(const struct core *c, struct pnn pnn)
 
 void asker_request(struct core *c, struct incarnation inc)
 {
+	ASSERT(I4, c->view->is_quorate); /* or both parts of a cluster might fence each other */
 	if (asker_may_ask(c, inc.pnn))
 		c->ops->fence_request(c->world, inc);
 }

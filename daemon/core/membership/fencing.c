@@ -190,30 +190,68 @@ static void departed_update(struct core *c)
 	c->membership->departed_n = n;
 }
 
-/* How long this may be left to others: to its supervisor; to its node, which may be slower in a cold
- * start, or start again; or to Pacemaker, which fences a node that corosync has lost, but may take
- * seconds to begin. If a node stays in the ring, but has lost its supervisor, too, Pacemaker notices
- * that only with the next monitor, and nothing can retire its databases meanwhile. In a cold start a
- * node that was waited for and fenced falls out of the ring, and an engine that is not known here might
- * be there: its grace is over. After a loss of quorum no node is fenced at once: the rest of the ring
- * may be about to come back, too. When a veto ends, Pacemaker has its turn first: it may start the daemon
- * there, or fence the node itself. */
+/* What is so about a departed incarnation and its node */
+enum {
+	LOSS_COLD = 1 << 0,	  /* no member of the view is active */
+	LOSS_ASKED = 1 << 1,	  /* its node's fencing was requested, with quorum ever since */
+	LOSS_VETOED = 1 << 2,	  /* the admin had ruled that out for a while */
+	LOSS_IN_RING = 1 << 3,	  /* its node is in corosync's ring */
+	LOSS_RETURNED = 1 << 4,	  /* ... but has left it in between */
+	LOSS_SUPERVISED = 1 << 5, /* its supervisor is there */
+	LOSS_AT_ONCE = 1 << 6,	  /* fence_at_once has effect */
+	LOSS_FROZEN = 1 << 7,	  /* this node has lost quorum in its generation */
+};
+enum wait { WAIT_AT_ONCE, WAIT_UNSUPERVISED, WAIT_REVOKE, WAIT_GRACE, WAIT_LONGEST };
+
+/* How long a fencing is left to others. The first row that fits counts. */
+static const struct fencing_wait {
+	unsigned int with, without;
+	enum wait wait;
+} fencing_waits[] = {
+	/* It was fenced and left the ring, but may have run another engine: it had its time */
+	{ LOSS_COLD | LOSS_ASKED, LOSS_IN_RING, WAIT_AT_ONCE },
+	/* Its node may be slower to start */
+	{ LOSS_COLD, 0, WAIT_LONGEST },
+	/* Pacemaker has its turn first: it may start the daemon there, or fence the node itself */
+	{ LOSS_VETOED, 0, WAIT_LONGEST },
+	/* Its supervisor should send REVOKED */
+	{ LOSS_IN_RING | LOSS_SUPERVISED, 0, WAIT_REVOKE },
+	/* Its node may be starting again */
+	{ LOSS_IN_RING | LOSS_RETURNED, 0, WAIT_GRACE },
+	/* Nothing can retire its databases, and Pacemaker notices that only with its next monitor */
+	{ LOSS_IN_RING | LOSS_AT_ONCE, 0, WAIT_AT_ONCE },
+	{ LOSS_IN_RING, 0, WAIT_UNSUPERVISED },
+	/* Pacemaker fences it anyway, but takes seconds to begin. After a loss of quorum it may come back. */
+	{ LOSS_AT_ONCE, LOSS_FROZEN, WAIT_AT_ONCE },
+	{ 0, 0, WAIT_GRACE },
+};
+
+static unsigned int departed_loss(const struct core *c, const struct departed *d,
+				  const struct node *n)
+{
+	return (view_is_cold(c) ? LOSS_COLD : 0) | (n->is_fence_asked ? LOSS_ASKED : 0) |
+	       (d->was_vetoed ? LOSS_VETOED : 0) | (n->is_in_ring ? LOSS_IN_RING : 0) |
+	       (d->has_left_ring ? LOSS_RETURNED : 0) | (n->has_supervisor ? LOSS_SUPERVISED : 0) |
+	       (c->config.fences_at_once ? LOSS_AT_ONCE : 0) | (c->is_frozen ? LOSS_FROZEN : 0);
+}
+
 static uint32_t departed_wait_ms(const struct core *c, const struct departed *d,
 				 const struct node *n)
 {
-	uint32_t grace_ms = c->config.fence_grace_ms, revoke_ms = c->config.revoke_timeout_ms;
+	const uint32_t grace_ms = c->config.fence_grace_ms, revoke_ms = c->config.revoke_timeout_ms;
+	const uint32_t wait_ms[] = {
+		[WAIT_AT_ONCE] = AT_ONCE_MS,
+		[WAIT_UNSUPERVISED] = UNSUPERVISED_MS,
+		[WAIT_REVOKE] = revoke_ms,
+		[WAIT_GRACE] = grace_ms,
+		[WAIT_LONGEST] = grace_ms > revoke_ms ? grace_ms : revoke_ms,
+	};
+	const struct fencing_wait *row = fencing_waits;
+	unsigned int loss = departed_loss(c, d, n);
 
-	if (view_is_cold(c) && n->is_fence_asked && !n->is_in_ring)
-		return AT_ONCE_MS; /* it had its time */
-	if (view_is_cold(c) || d->was_vetoed)
-		return grace_ms > revoke_ms ? grace_ms : revoke_ms;
-	if (n->is_in_ring && n->has_supervisor)
-		return revoke_ms;
-	if (n->is_in_ring)
-		return d->has_left_ring		  ? grace_ms
-		       : c->config.fences_at_once ? AT_ONCE_MS
-						  : UNSUPERVISED_MS;
-	return c->config.fences_at_once && !c->is_frozen ? AT_ONCE_MS : grace_ms;
+	while ((loss & row->with) != row->with || (loss & row->without) != 0)
+		row++;
+	return wait_ms[row->wait];
 }
 
 static void departed_wait_anew(struct core *c)
@@ -224,7 +262,7 @@ static void departed_wait_anew(struct core *c)
 	}
 }
 
-void fencing_wait(struct core *c)
+void fencing_reset_waits(struct core *c)
 {
 	departed_wait_anew(c);
 	for (size_t i = 0; i < CORE_MAX_NODES; i++)

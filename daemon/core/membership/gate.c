@@ -108,6 +108,34 @@ void core_topology(struct core *c, enum reason verdict, const char *text)
 
 /* ---- for all members ---- */
 
+/* The leader is about to send the plan. Only the leader can assert this: the others have to take its word. */
+void gate_assert_open(const struct core *c)
+{
+	const struct view *v = c->view;
+	const struct membership *all = c->membership;
+
+	ASSERT(I4, v->is_quorate && view_has_one_ring(v));
+	for (size_t i = 0; i < all->known_n && !c->config.allow_unfenced; i++) {
+		const struct incarnation inc = all->known[i];
+		const struct member *m = view_member(c, inc.pnn);
+
+		if (incarnation_equal(inc, c->config.self) || awaited_is_voter(c, inc))
+			continue;
+		ASSERT(I5, m == NULL ? fact_known(c, inc)
+				     : m->boot_id != inc.boot_id || m->kept_out != REASON_EVICTED);
+	}
+	for (size_t i = 0; i < v->n && c->config.has_lock && !c->is_retired; i++) {
+		const struct member *m = &v->member[i];
+
+		if (!m->is_joiner || m->kept_out != REASON_NONE)
+			continue;
+		if (node_is_self(c, m->pnn))
+			ASSERT(I7, all->reclock.fsm.state != RECLOCK_FREE);
+		else
+			ASSERT(I7, m->has_tried && all->reclock.fsm.state == RECLOCK_CHECKED);
+	}
+}
+
 void gate_observe(struct core *c)
 {
 	struct pnn who = c->view->candidate;

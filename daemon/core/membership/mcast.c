@@ -36,7 +36,6 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/common/fatal.h"
 #include "membership.h"
 
 struct writer mcast_begin(struct core *c, enum mcast_type type, size_t size)
@@ -125,6 +124,7 @@ void mcast_send_state(struct core *c)
 	struct node *self = c->node[c->self.v];
 	struct writer w;
 
+	ASSERT(I6, c->membership->writing_n == 0); /* STATE says what the files hold */
 	parts_history(c);
 	w = mcast_view(c, MCAST_STATE,
 		       2048 +
@@ -405,7 +405,7 @@ int mcast_activate_in(struct core *c, struct member *from, uint8_t type, struct 
 	if (cursor_u32(s, &generation) || cursor_u32(s, &n) || n > c->view->n)
 		return -EBADMSG;
 	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->plan_generation != 0 ||
-	    generation <= c->membership->generation)
+	    generation <= c->membership->generation || generation <= c->active.generation)
 		return 0; /* the second of two */
 	in = core_alloc((n + 1) * sizeof(*in));
 	for (uint32_t i = 0; i < n; i++)

@@ -5,7 +5,6 @@
 #define COTDB_CORE_MEMBERSHIP_MEMBERSHIP_H
 
 #include "daemon/core/content.h"
-#include "daemon/core/fsm.h"
 #include "daemon/core/wire/wire.h"
 #include "lib/veto.h"
 
@@ -87,7 +86,7 @@ enum reclock_state {
 	RECLOCK_CHECKED, /* it still did after the joiners of this view were refused */
 };
 struct reclock {
-	enum reclock_state state;
+	struct fsm fsm; /* enum reclock_state */
 	/* What the helper was asked and has not answered yet, oldest first */
 	struct reclock_asked {
 		enum reclock_question what;
@@ -321,6 +320,7 @@ uint64_t recover_deadline(const struct core *c);
 void gate_set(struct core *c, enum core_gate g, bool is_open, enum reason why, const char *format,
 	      ...) __attribute__((format(printf, 5, 6)));
 bool gate_quorum(struct core *c);
+void gate_assert_open(const struct core *c);
 void gate_observe(struct core *c); /* as a follower */
 void gate_freeze(struct core *c);  /* after a change of quorum */
 uint64_t gate_deadline(const struct core *c);
@@ -328,7 +328,7 @@ uint64_t gate_deadline(const struct core *c);
 /* fencing.c */
 bool fencing_check(struct core *c); /* is no node waited for? */
 bool gate_fencing(struct core *c);  /* and ask for it, if it is this node's turn; needs quorum */
-void fencing_wait(struct core *c);  /* without quorum: time does not count */
+void fencing_reset_waits(struct core *c); /* without quorum: time does not count */
 uint64_t fencing_deadline(const struct core *c);
 void fencing_begin(struct core *c); /* BEGIN was delivered */
 

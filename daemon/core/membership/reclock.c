@@ -31,10 +31,19 @@ static const struct fsm_state reclock_states[] = {
 					     FSM_TO(RECLOCK_CHECKED) },
 };
 
-static void reclock_move(struct core *c, enum reclock_state to)
+static void reclock_invariant(const void *owner, const struct fsm *f)
 {
-	fsm_check("recovery lock", reclock_states, c->membership->reclock.state, to);
-	c->membership->reclock.state = to;
+	const struct core *c = owner;
+
+	ASSERT(I7, f->state == RECLOCK_FREE || c->config.has_lock);
+}
+
+static const struct fsm_type reclock_fsm = { "recovery lock", reclock_states, CORE_LOG_INFO,
+					     reclock_invariant };
+
+static void reclock_move(struct core *c, enum reclock_state to, const char *cause)
+{
+	CORE_MOVE(c, &reclock_fsm, &c->membership->reclock.fsm, to, "%s", cause);
 }
 
 static bool reclock_is_asked(const struct core *c, enum reclock_question what)
@@ -86,17 +95,17 @@ static bool reclock_is_hung(struct core *c)
 
 void reclock_drop(struct core *c)
 {
-	if (c->membership->reclock.state == RECLOCK_FREE)
+	if (c->membership->reclock.fsm.state == RECLOCK_FREE)
 		return;
-	reclock_move(c, RECLOCK_FREE);
+	reclock_move(c, RECLOCK_FREE, "this node releases it");
 	c->ops->reclock_release(c->world);
 }
 
 /* A view begins */
 void reclock_gather(struct core *c)
 {
-	if (c->membership->reclock.state == RECLOCK_CHECKED)
-		reclock_move(c, RECLOCK_HELD);
+	if (c->membership->reclock.fsm.state == RECLOCK_CHECKED)
+		reclock_move(c, RECLOCK_HELD, "a new view begins");
 	c->membership->reclock.was_refused = false;
 	c->membership->reclock.since_ms = 0;
 	c->membership->reclock.error = REASON_NONE;
@@ -305,7 +314,7 @@ void reclock_tick(struct core *c)
 	is_due = core_now(c) >= l->look_ms;
 	if (is_due)
 		l->look_ms = core_now(c) + RECLOCK_LOOK_MS;
-	if (l->state == RECLOCK_FREE) {
+	if (l->fsm.state == RECLOCK_FREE) {
 		reclock_take_late(c);
 	} else if (reclock_is_hung(c)) {
 		reclock_wait(c, REASON_LOCK_HUNG);
@@ -325,7 +334,7 @@ bool gate_reclock(struct core *c)
 	}
 	if (step_down_declines(c))
 		return false;
-	if (c->membership->reclock.state == RECLOCK_FREE) {
+	if (c->membership->reclock.fsm.state == RECLOCK_FREE) {
 		enum reason why = reclock_take(c);
 
 		if (reclock_is_spared(c))
@@ -343,7 +352,7 @@ bool gate_reclock(struct core *c)
 	if (!admission_is_over(c))
 		return false;
 	/* Is it still held? Else the refusals prove nothing */
-	if (c->view->is_held_sent && c->membership->reclock.state != RECLOCK_CHECKED) {
+	if (c->view->is_held_sent && c->membership->reclock.fsm.state != RECLOCK_CHECKED) {
 		/* An active member never leaves the lead to a joiner, which would admit itself */
 		if (reclock_is_hung(c) && reclock_is_spared(c))
 			return reclock_go_without(c, REASON_LOCK_HUNG);
@@ -414,7 +423,7 @@ static void reclock_report(struct core *c, const struct reclock_asked *probe,
 static void reclock_lose(struct core *c, const char *text)
 {
 	core_log(c, CORE_LOG_ERROR, "the recovery lock is lost | error=%s", text);
-	reclock_move(c, RECLOCK_FREE);
+	reclock_move(c, RECLOCK_FREE, "it was lost");
 	c->membership->reclock.retry_ms = core_now(c) + RECLOCK_RETRY_MS;
 	if (view_is_leading(c) && c->view->is_held_sent)
 		mcast_send_restart(c); /* the refusals of joiners prove nothing */
@@ -426,12 +435,12 @@ static void reclock_lose(struct core *c, const char *text)
 static void reclock_checked(struct core *c, uint64_t digest, enum core_reclock_result r,
 			    const char *text)
 {
-	if (c->membership->reclock.state == RECLOCK_FREE)
+	if (c->membership->reclock.fsm.state == RECLOCK_FREE)
 		return; /* it was let go meanwhile */
 	if (r != CORE_RECLOCK_HELD)
 		reclock_lose(c, text);
 	else if (digest == c->view->digest)
-		reclock_move(c, RECLOCK_CHECKED);
+		reclock_move(c, RECLOCK_CHECKED, "this node still holds it");
 }
 
 static void reclock_taken(struct core *c, enum core_reclock_result r, struct core_reclock_id id)
@@ -446,7 +455,7 @@ static void reclock_taken(struct core *c, enum core_reclock_result r, struct cor
 									  : RECLOCK_RETRY_MS);
 		return;
 	}
-	reclock_move(c, RECLOCK_HELD);
+	reclock_move(c, RECLOCK_HELD, "this node has taken it");
 	l->since_ms = 0;
 	l->declined = REASON_NONE;
 	l->id = id;
@@ -522,7 +531,7 @@ void core_reclock_lost(struct core *c, const char *text)
 		return;
 	reclock_forget_asked(c);
 	l->retry_ms = l->probe_ms = core_now(c) + RECLOCK_RETRY_MS;
-	if (l->state != RECLOCK_FREE)
+	if (l->fsm.state != RECLOCK_FREE)
 		reclock_lose(c, text);
 	reclock_probe_owed(c);
 	view_tick(c);
@@ -539,7 +548,7 @@ static uint64_t sooner(uint64_t t, uint64_t other, uint64_t now)
 uint64_t reclock_deadline(const struct core *c)
 {
 	const struct reclock *l = &c->membership->reclock;
-	bool is_free = l->state == RECLOCK_FREE, is_leading = view_is_leading(c);
+	bool is_free = l->fsm.state == RECLOCK_FREE, is_leading = view_is_leading(c);
 	uint64_t t, now;
 
 	if (reclock_awaits_server(c))

@@ -62,7 +62,7 @@ const char *core_step_down(struct core *c)
 
 	if (obstacle != NULL)
 		return obstacle;
-	if (c->membership->reclock.state == RECLOCK_FREE)
+	if (c->membership->reclock.fsm.state == RECLOCK_FREE)
 		return "it does not hold the recovery lock";
 	core_log(c, CORE_LOG_NOTICE,
 		 "this node steps down as the leader, as was asked for | generation=%u",

@@ -51,18 +51,38 @@ static const struct fsm_state view_states[] = {
 	[CORE_VIEW_ACTIVE] = { "active", FSM_TO(CORE_VIEW_GATHER) | FSM_TO(CORE_VIEW_OUT) },
 };
 
+static void view_invariant(const void *owner, const struct fsm *f)
+{
+	const struct core *c = owner;
+	const struct view *v = c->view;
+
+	ASSERT(view, f->state == CORE_VIEW_OUT ? v->n == 0 : view_member(c, c->self) != NULL);
+	ASSERT(view, (v->plan_generation != 0) == (f->state == CORE_VIEW_ACTIVE));
+	for (size_t i = 0; i < v->n; i++)
+		ASSERT(view, v->member[i].has_state == (f->state != CORE_VIEW_GATHER));
+	if (f->state != CORE_VIEW_ACTIVE)
+		return;
+	/* Whoever may be active beside this node has the plan, and will report it after any crash */
+	for (size_t i = 0; i < v->n; i++)
+		ASSERT(I5, !v->member[i].is_planned || v->member[i].has_accepted);
+	ASSERT(I5, view_member(c, c->self)->is_planned);
+	ASSERT(R1, c->active.generation > c->active.before_generation);
+	ASSERT(I6, c->membership->writing_n == 0);
+}
+
+static const struct fsm_type view_fsm = { "view", view_states, CORE_LOG_INFO, view_invariant };
+
 void view_init(struct core *c)
 {
 	c->view = core_alloc(sizeof(*c->view));
-	fsm_init(&c->view->fsm, "view", view_states, 4, CORE_VIEW_OUT, c->ops->log, c->world);
 	c->view->candidate = PNN_UNKNOWN;
 	c->view->relead_ms = UINT64_MAX;
 }
 
 static void view_move(struct core *c, enum core_view to, const char *why)
 {
-	fsm_move(&c->view->fsm, to, "%s | members=%zu generation=%u", why, c->view->n,
-		 c->membership->generation);
+	CORE_MOVE(c, &view_fsm, &c->view->fsm, to, "%s | members=%zu generation=%u", why,
+		  c->view->n, c->membership->generation);
 	c->ops->status_changed(c->world);
 }
 
@@ -223,8 +243,9 @@ void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const s
 	c->view->is_quorate = is_quorate;
 	c->view->quorum_ring = ring;
 	if (!is_quorate)
-		fencing_wait(c);
+		fencing_reset_waits(c);
 	gate_freeze(c);
+	ASSERT(I4, is_quorate || !c->is_active || c->is_frozen);
 	view_lead(c);
 	core_run(c);
 }
@@ -360,6 +381,7 @@ void view_lead(struct core *c)
 	if (v->is_activate_sent || !gate_quorum(c) || !gate_fencing(c) || !gate_link(c) ||
 	    !gate_reclock(c))
 		return;
+	gate_assert_open(c);
 	v->is_activate_sent = true;
 	mcast_send_activate(c);
 }
@@ -436,7 +458,7 @@ static void view_activate(struct core *c)
 	c->active.leader = leader;
 	c->membership->reason = REASON_NONE;
 	c->membership->may_begin = false;
-	fencing_wait(c);
+	fencing_reset_waits(c);
 	free(c->membership->departed);
 	c->membership->departed = NULL;
 	c->membership->departed_n = 0;
@@ -454,6 +476,8 @@ static void view_activate(struct core *c)
 	progress_active(c);
 	if (!parts_activate(c))
 		return;
+	ASSERT(I4, v->is_quorate || c->is_frozen);
+	ASSERT(I7, node_is_self(c, leader) || c->membership->reclock.fsm.state == RECLOCK_FREE);
 	/* R1: what waited for this generation can be had now */
 	peers_resume(c);
 }

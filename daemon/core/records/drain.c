@@ -53,10 +53,21 @@ static const struct fsm_state drain_modes[] = {
 			  FSM_TO(DRAIN_OFF) | FSM_TO(DRAIN_STAYING) | FSM_TO(DRAIN_LEAVING) },
 };
 
-static void drain_move(struct drain *d, enum drain_mode to)
+static void drain_invariant(const void *owner, const struct fsm *f)
 {
-	fsm_check("drain", drain_modes, d->mode, to);
-	d->mode = to;
+	const struct core *c = owner;
+	const struct node *self = c->node[c->self.v];
+
+	ASSERT(drain, !c->records->drain->pass.is_reading);
+	ASSERT(drain, f->state == DRAIN_OFF ||
+			  (self->is_draining && self->is_leaving == (f->state == DRAIN_LEAVING)));
+}
+
+static const struct fsm_type drain_fsm = { "drain", drain_modes, CORE_LOG_INFO, drain_invariant };
+
+static void drain_move(struct core *c, enum drain_mode to, const char *cause)
+{
+	CORE_MOVE(c, &drain_fsm, &c->records->drain->mode, to, "%s", cause);
 }
 
 /* ---- its end, when leaving ---- */
@@ -71,8 +82,12 @@ static void drain_end(struct core *c, enum core_drain_end how)
 		[CORE_DRAIN_TIMED_OUT] = "not all records were handed over in drain_timeout",
 	};
 	struct drain *d = c->records->drain;
-	bool is_begun = d->pass_state == DRAIN_PASS_UNSURE || d->pass_state == DRAIN_PASS_SURE;
+	bool is_begun =
+	    d->pass_fsm.state == DRAIN_PASS_UNSURE || d->pass_fsm.state == DRAIN_PASS_SURE;
 
+	/* The files go now: all that was handed over has to be in those of others */
+	ASSERT(I3, how != CORE_DRAIN_DONE ||
+		       (d->awaited.n == 0 && d->asked_handoffs == drain_handoffs(c)));
 	pass_cancel(c, &d->pass);
 	if (how != CORE_DRAIN_TIMED_OUT)
 		core_log(c, CORE_LOG_NOTICE, "%s | given=%llu passes=%llu after_ms=%llu", told[how],
@@ -89,7 +104,7 @@ static void drain_end(struct core *c, enum core_drain_end how)
 			 (unsigned long long)d->locked, (unsigned long long)d->pending,
 			 (unsigned long long)d->homeless, (unsigned long long)d->unread, !is_begun,
 			 d->awaited.n, c->is_recovering);
-	drain_move(d, DRAIN_OFF);
+	drain_move(c, DRAIN_OFF, "the engine stops now");
 	d->has_asked = true;		       /* no other DRAIN is sent */
 	c->node[c->self.v]->is_leaving = true; /* until it is gone */
 	c->ops->drained(c->world, how);
@@ -99,7 +114,7 @@ static bool drain_is_done(struct core *c)
 {
 	struct drain *d = c->records->drain;
 
-	if (d->pass_state != DRAIN_PASS_CLEAN)
+	if (d->pass_fsm.state != DRAIN_PASS_CLEAN)
 		return false;
 	if (d->asked_handoffs != drain_handoffs(c))
 		drain_ask(c);
@@ -110,24 +125,24 @@ static void drain_go_on(struct core *c)
 {
 	struct drain *d = c->records->drain;
 
-	if (d->mode == DRAIN_LEAVING && (!c->is_active || c->is_frozen)) {
+	if (d->mode.state == DRAIN_LEAVING && (!c->is_active || c->is_frozen)) {
 		drain_end(c, CORE_DRAIN_NOT_ACTIVE);
 		return;
 	}
 	if (!c->is_active || c->is_frozen)
 		return;
-	if (d->mode == DRAIN_LEAVING && !drain_has_heir(c)) {
+	if (d->mode.state == DRAIN_LEAVING && !drain_has_heir(c)) {
 		drain_end(c, CORE_DRAIN_NOBODY);
 		return;
 	}
 	if (!d->has_asked)
 		drain_ask(c);
-	if (d->mode == DRAIN_OFF || d->mode == DRAIN_SHORT)
+	if (d->mode.state == DRAIN_OFF || d->mode.state == DRAIN_SHORT)
 		return;
 	drain_pass_go_on(c);
-	if (d->mode == DRAIN_LEAVING && drain_is_done(c))
+	if (d->mode.state == DRAIN_LEAVING && drain_is_done(c))
 		drain_end(c, CORE_DRAIN_DONE);
-	else if (d->mode == DRAIN_LEAVING && core_now(c) >= d->until_ms)
+	else if (d->mode.state == DRAIN_LEAVING && core_now(c) >= d->until_ms)
 		drain_end(c, CORE_DRAIN_TIMED_OUT);
 }
 
@@ -135,7 +150,7 @@ void drain_tick(struct core *c)
 {
 	drain_answer_all(c);
 	if (c->records->drain != NULL && !c->is_retired &&
-	    (c->records->drain->mode != DRAIN_OFF || !c->records->drain->has_asked))
+	    (c->records->drain->mode.state != DRAIN_OFF || !c->records->drain->has_asked))
 		drain_go_on(c);
 }
 
@@ -144,12 +159,12 @@ uint64_t drain_deadline(const struct core *c)
 	const struct drain *d = c->records->drain;
 	uint64_t t = c->records->drain_questions > 0 ? c->tick_ms + ANSWER_LATER_MS : UINT64_MAX;
 
-	if (d == NULL || d->mode == DRAIN_OFF || d->mode == DRAIN_SHORT || !c->is_active ||
-	    c->is_frozen)
+	if (d == NULL || d->mode.state == DRAIN_OFF || d->mode.state == DRAIN_SHORT ||
+	    !c->is_active || c->is_frozen)
 		return t;
-	if (d->pass_state != DRAIN_PASS_CLEAN && d->pass.due_ms < t)
+	if (d->pass_fsm.state != DRAIN_PASS_CLEAN && d->pass.due_ms < t)
 		t = d->pass.due_ms;
-	return d->mode == DRAIN_LEAVING && d->until_ms < t ? d->until_ms : t;
+	return d->mode.state == DRAIN_LEAVING && d->until_ms < t ? d->until_ms : t;
 }
 
 /* ---- its life ---- */
@@ -161,40 +176,42 @@ static struct drain *drain_get(struct core *c)
 	return c->records->drain;
 }
 
-static void drain_begin(struct core *c, enum drain_mode mode)
+static void drain_begin(struct core *c, enum drain_mode mode, const char *cause)
 {
 	struct drain *d = drain_get(c);
 
-	drain_move(d, mode);
 	pass_cancel(c, &d->pass);
-	*d = (struct drain){ .mode = mode, .ticket = d->ticket, .begin_ms = core_now(c) };
+	*d = (struct drain){ .mode = d->mode, .ticket = d->ticket, .begin_ms = core_now(c) };
 	c->node[c->self.v]->is_draining = mode != DRAIN_OFF;
 	c->node[c->self.v]->is_leaving = mode == DRAIN_LEAVING;
+	drain_move(c, mode, cause);
 	c->ops->status_changed(c->world);
 }
 
 void core_drain(struct core *c, bool is_wanted)
 {
-	bool is_so = c->records->drain != NULL && c->records->drain->mode == DRAIN_STAYING;
+	bool is_so = c->records->drain != NULL && c->records->drain->mode.state == DRAIN_STAYING;
 
 	if (c->is_retired || is_so == is_wanted || c->node[c->self.v]->is_leaving)
 		return;
 	core_log(c, CORE_LOG_NOTICE, "%s",
 		 is_wanted ? "this node drains: it hands over what it owns, and keeps nothing"
 			   : "this node drains no longer");
-	drain_begin(c, is_wanted ? DRAIN_STAYING : DRAIN_OFF);
+	drain_begin(c, is_wanted ? DRAIN_STAYING : DRAIN_OFF, "an admin has requested it");
 	drain_tick(c);
 	core_run(c);
 }
 
 void core_short(struct core *c, bool is_short)
 {
-	enum drain_mode mode = c->records->drain != NULL ? c->records->drain->mode : DRAIN_OFF;
+	enum drain_mode mode =
+	    c->records->drain != NULL ? c->records->drain->mode.state : DRAIN_OFF;
 
 	if (c->is_retired || mode != (is_short ? DRAIN_OFF : DRAIN_SHORT) ||
 	    c->node[c->self.v]->is_leaving) /* also when all is handed over, and its mode is off */
 		return;
-	drain_begin(c, is_short ? DRAIN_SHORT : DRAIN_OFF);
+	drain_begin(c, is_short ? DRAIN_SHORT : DRAIN_OFF,
+		    is_short ? "free space is low" : "there is enough free space again");
 	drain_tick(c);
 	core_run(c);
 }
@@ -203,8 +220,9 @@ bool core_can_leave(const struct core *c)
 {
 	const struct drain *d = c->records->drain;
 
-	if (c->is_retired || d == NULL || (d->mode != DRAIN_SHORT && d->mode != DRAIN_STAYING) ||
-	    !c->is_active || c->is_frozen || c->view->fsm.state != CORE_VIEW_ACTIVE)
+	if (c->is_retired || d == NULL ||
+	    (d->mode.state != DRAIN_SHORT && d->mode.state != DRAIN_STAYING) || !c->is_active ||
+	    c->is_frozen || c->view->fsm.state != CORE_VIEW_ACTIVE)
 		return false;
 	if (!d->has_asked || d->awaited.n > 0)
 		return false;
@@ -218,7 +236,7 @@ void core_leave(struct core *c, uint32_t timeout_ms)
 {
 	if (c->is_retired || c->node[c->self.v]->is_leaving)
 		return;
-	drain_begin(c, DRAIN_LEAVING);
+	drain_begin(c, DRAIN_LEAVING, "the engine is about to stop");
 	c->records->drain->until_ms = core_now(c) + timeout_ms;
 	drain_tick(c);
 	core_run(c);
@@ -240,7 +258,7 @@ void drain_activate(struct core *c)
 	c->records->drain_questions = 0;
 	if (d == NULL)
 		return;
-	d->has_asked = d->mode == DRAIN_OFF;
+	d->has_asked = d->mode.state == DRAIN_OFF;
 	node_set_clear(&d->awaited);
 	drain_pass_activate(c);
 	drain_tick(c);

@@ -19,7 +19,7 @@ enum drain_pass_state {
 	DRAIN_PASS_CLEAN,  /* such a pass has found nothing */
 };
 struct drain {
-	enum drain_mode mode;
+	struct fsm mode;	     /* enum drain_mode */
 	uint64_t begin_ms, until_ms; /* leaving: then it ends as it is */
 
 	/* PACKET_DRAIN: the last one, and the nodes that have not answered yet */
@@ -29,7 +29,7 @@ struct drain {
 	uint64_t asked_handoffs; /* of this node's hand-offs, those that were sent before */
 
 	/* drain_pass.c */
-	enum drain_pass_state pass_state;
+	struct fsm pass_fsm; /* enum drain_pass_state */
 	struct pass pass;
 	bool is_empty;	       /* the last that has ended has found nothing */
 	uint64_t found, given; /* in this pass */
@@ -47,7 +47,7 @@ void drain_free(struct core *c);
 /* This node is about to go: nothing may come to it */
 static inline bool drain_is_leaving(const struct core *c)
 {
-	return c->records->drain != NULL && c->records->drain->mode == DRAIN_LEAVING;
+	return c->records->drain != NULL && c->records->drain->mode.state == DRAIN_LEAVING;
 }
 
 /* ---- drain_ask.c ---- */

@@ -84,7 +84,7 @@ static void drain_asked(struct core *c, struct pnn from, const struct packet *p)
 void drain_ask(struct core *c)
 {
 	struct drain *d = c->records->drain;
-	struct packet p = { .type = PACKET_DRAIN, .drain = (uint8_t)d->mode };
+	struct packet p = { .type = PACKET_DRAIN, .drain = (uint8_t)d->mode.state };
 
 	p.ticket = ++d->ticket;
 	d->has_asked = true;
@@ -121,6 +121,6 @@ bool drain_is_sure(const struct core *c)
 {
 	const struct drain *d = c->records->drain;
 
-	return d->mode == DRAIN_LEAVING && d->has_asked && d->awaited.n == 0 &&
+	return d->mode.state == DRAIN_LEAVING && d->has_asked && d->awaited.n == 0 &&
 	       c->wire->loop.len == 0 && drain_is_settled(c);
 }

@@ -92,12 +92,12 @@ static void drain_record(struct core *c, uint32_t db_id, struct slice key)
 		return;
 	}
 	/* Not behind a client that holds it for long: the store waits for few locks at once */
-	rc = c->ops->chain_trylock(c->world, db_id, key);
+	rc = record_trylock(c, db_id, key);
 	if (rc != 0) {
 		d->locked++;
 		return;
 	}
-	c->ops->chain_unlock(c->world, db_id, key);
+	record_unlock(c, db_id, key);
 	packet_send(c, c->self, &p);
 }
 
@@ -105,7 +105,9 @@ static void drain_records(struct core *c, uint32_t db_id, const struct core_trav
 			  size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		drain_record(c, db_id, e[i].key);
+		if (e[i].key.len <=
+		    CORE_MAX_KEY) /* a client can write a longer one, but no packet holds it */
+			drain_record(c, db_id, e[i].key);
 	core_run(c);
 }
 
@@ -129,17 +131,31 @@ static const struct fsm_state pass_states[] = {
 	[DRAIN_PASS_CLEAN] = { "clean", FSM_TO(DRAIN_PASS_RESTS) },
 };
 
-static void drain_pass_move(struct drain *d, enum drain_pass_state to)
+static void drain_pass_invariant(const void *owner, const struct fsm *f)
 {
-	fsm_check("pass of a drain", pass_states, d->pass_state, to);
-	d->pass_state = to;
+	const struct core *c = owner;
+	const struct drain *d = c->records->drain;
+
+	/* Nothing can arrive any more: not from a member, and not by an adoption */
+	if (f->state == DRAIN_PASS_SURE || f->state == DRAIN_PASS_CLEAN)
+		ASSERT(I3, !c->is_recovering && c->records->locations.orphans == 0);
+	ASSERT(I3, f->state != DRAIN_PASS_SURE || d->awaited.n == 0);
+	ASSERT(I3, f->state != DRAIN_PASS_CLEAN || d->found + d->unread == 0);
+}
+
+static const struct fsm_type drain_pass_fsm = { "drain pass", pass_states, CORE_LOG_DEBUG,
+						drain_pass_invariant };
+
+static void drain_pass_move(struct core *c, enum drain_pass_state to, const char *cause)
+{
+	CORE_MOVE(c, &drain_pass_fsm, &c->records->drain->pass_fsm, to, "%s", cause);
 }
 
 static void drain_pass_begin(struct core *c)
 {
 	struct drain *d = c->records->drain;
 
-	drain_pass_move(d, drain_is_sure(c) ? DRAIN_PASS_SURE : DRAIN_PASS_UNSURE);
+	drain_pass_move(c, drain_is_sure(c) ? DRAIN_PASS_SURE : DRAIN_PASS_UNSURE, "a pass begins");
 	pass_rewind(&d->pass);
 	d->found = d->given = 0;
 	d->locked = d->pending = d->homeless = d->unread = 0;
@@ -154,14 +170,16 @@ static void drain_pass_end(struct core *c)
 	d->is_empty = d->found == 0 && d->unread == 0;
 	d->left = d->found > d->given ? d->found - d->given : 0;
 	d->left += d->unread;
-	drain_pass_move(d, d->pass_state == DRAIN_PASS_SURE && d->is_empty && drain_is_settled(c)
-			       ? DRAIN_PASS_CLEAN
-			       : DRAIN_PASS_RESTS);
-	if (d->mode == DRAIN_STAYING)
+	drain_pass_move(c,
+			d->pass_fsm.state == DRAIN_PASS_SURE && d->is_empty && drain_is_settled(c)
+			    ? DRAIN_PASS_CLEAN
+			    : DRAIN_PASS_RESTS,
+			"the pass is complete");
+	if (d->mode.state == DRAIN_STAYING)
 		d->pass.due_ms = core_now(c) + (d->found > 0 ? STAYING_REST_MS : DRAINED_REST_MS);
 	else
 		d->pass.due_ms = core_now(c) + (d->left > 0 || d->found == 0 ? LEAVING_REST_MS : 0);
-	if (d->mode == DRAIN_STAYING && was_empty != d->is_empty)
+	if (d->mode.state == DRAIN_STAYING && was_empty != d->is_empty)
 		core_log(c, CORE_LOG_NOTICE, "%s | given=%llu left=%llu passes=%llu",
 			 d->is_empty ? "this node is drained: it owns no record"
 				     : "this node drains: some records have stayed or come back",
@@ -175,7 +193,7 @@ void drain_pass_go_on(struct core *c)
 	struct drain *d = c->records->drain;
 	struct core_traverse_read r = { .dmaster = c->self, .with_empty = true };
 
-	if (core_now(c) < d->pass.due_ms || d->pass_state == DRAIN_PASS_CLEAN)
+	if (core_now(c) < d->pass.due_ms || d->pass_fsm.state == DRAIN_PASS_CLEAN)
 		return;
 	/* It takes too long: the chain that is kept waits for the next pass; what is behind it does not */
 	if (pass_cancel(c, &d->pass))
@@ -184,7 +202,7 @@ void drain_pass_go_on(struct core *c)
 		d->pass.due_ms = core_now(c) + CONGESTED_MS;
 		return;
 	}
-	if (d->pass_state == DRAIN_PASS_RESTS)
+	if (d->pass_fsm.state == DRAIN_PASS_RESTS)
 		drain_pass_begin(c);
 	if (pass_is_at_end(c, &d->pass))
 		drain_pass_end(c);
@@ -197,10 +215,10 @@ void drain_pass_activate(struct core *c)
 {
 	struct drain *d = c->records->drain;
 
-	if (d->pass_state == DRAIN_PASS_SURE)
-		drain_pass_move(d, DRAIN_PASS_UNSURE);
-	else if (d->pass_state == DRAIN_PASS_CLEAN)
-		drain_pass_move(d, DRAIN_PASS_RESTS);
+	if (d->pass_fsm.state == DRAIN_PASS_SURE)
+		drain_pass_move(c, DRAIN_PASS_UNSURE, "a new generation has begun");
+	else if (d->pass_fsm.state == DRAIN_PASS_CLEAN)
+		drain_pass_move(c, DRAIN_PASS_RESTS, "a new generation has begun");
 	if (!d->pass.is_reading)
 		d->pass.due_ms = core_now(c);
 }
@@ -211,9 +229,9 @@ void drain_db_closed(struct core *c, const struct db *db)
 	struct drain *d = c->records->drain;
 
 	(void)db;
-	if (d == NULL || d->mode == DRAIN_OFF)
+	if (d == NULL || d->mode.state == DRAIN_OFF)
 		return;
 	pass_cancel(c, &d->pass);
-	drain_pass_move(d, DRAIN_PASS_RESTS);
+	drain_pass_move(c, DRAIN_PASS_RESTS, "a database was detached");
 	d->pass.due_ms = core_now(c);
 }

@@ -119,7 +119,9 @@ static bool header_is_idle(const struct record_header *h, struct slice body)
 static enum erase_verdict record_forget(struct core *c, uint32_t db_id, struct slice key,
 					uint64_t rsn)
 {
-	if (c->ops->del(c->world, db_id, key) != 0)
+	ASSERT(R8,
+	       !c->is_recovering); /* until then a node may have a copy that is not known here */
+	if (record_del(c, db_id, key) != 0)
 		return ERASE_LATER;
 	location_forget(c, db_id, key, rsn);
 	c->count.vacuumed++;
@@ -134,9 +136,11 @@ static enum erase_verdict record_return(struct core *c, const struct candidate *
 
 	if (!node_takes_records(c->node[to.v]))
 		return ERASE_LATER;
+	ASSERT(I1, node_is_self(c, h.dmaster) && !node_is_self(c, to));
+	ASSERT(I2, h.rsn < UINT64_MAX);
 	h.rsn++;
 	h.dmaster = to;
-	if (c->ops->put(c->world, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
+	if (record_put(c, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
 		return ERASE_LATER;
 	c->count.vacuum_returned++;
 	batch_add(c, &c->records->vacuum->returns, to, k->db_id, h.rsn, h.flags, key);
@@ -155,7 +159,7 @@ static enum erase_verdict record_erase(struct core *c, const struct candidate *k
 	if (is_sole || c->active.n == 1)
 		return record_forget(c, k->db_id, key, h.rsn);
 	h.rsn++;
-	if (c->ops->put(c->world, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
+	if (record_put(c, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
 		return ERASE_LATER;
 	location_raise(c, k->db_id, key, h.rsn);
 	batch_add(c, &c->records->vacuum->erases, PNN_UNKNOWN, k->db_id, h.rsn, h.flags, key);
@@ -175,7 +179,7 @@ enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 		return ERASE_DONE; /* it was detached */
 	if (keystate_find(c, k->hash, k->db_id, key) != NULL)
 		return ERASE_LATER;
-	rc = c->ops->chain_trylock(c->world, k->db_id, key);
+	rc = record_trylock(c, k->db_id, key);
 	if (rc != 0)
 		return rc == -EAGAIN ? ERASE_LATER : ERASE_DONE;
 	if (c->ops->get(c->world, k->db_id, key, &h, &body) == 0 && header_is_idle(&h, body)) {
@@ -187,7 +191,7 @@ enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 		else if (node_is_self(c, h.dmaster))
 			verdict = record_erase(c, k, h);
 	}
-	c->ops->chain_unlock(c->world, k->db_id, key);
+	record_unlock(c, k->db_id, key);
 	return verdict;
 }
 
@@ -224,7 +228,7 @@ static bool record_erased(struct core *c, uint32_t db_id, const struct packet_en
 
 	if (keystate_find(c, hash, db_id, e->key) != NULL ||
 	    !location_is_settled(c, db_id, e->key, c->self, &is_sole) ||
-	    c->ops->chain_trylock(c->world, db_id, e->key) != 0)
+	    record_trylock(c, db_id, e->key) != 0)
 		return false;
 	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && node_is_self(c, h.dmaster) &&
 	    h.rsn == e->rsn && header_is_idle(&h, body) &&
@@ -232,7 +236,7 @@ static bool record_erased(struct core *c, uint32_t db_id, const struct packet_en
 		batch_add(c, &c->records->vacuum->deletes, PNN_UNKNOWN, db_id, h.rsn, 0, e->key);
 		is_done = true;
 	}
-	c->ops->chain_unlock(c->world, db_id, e->key);
+	record_unlock(c, db_id, e->key);
 	return is_done;
 }
 
@@ -241,6 +245,7 @@ static void erase_finish(struct core *c, struct erase *x)
 	struct cursor s = cursor_of(x->entries, x->len);
 	struct packet_entry e;
 
+	ASSERT(R8, x->awaited.n == 0);
 	for (uint32_t i = 0; i < x->n && packet_entry_next(&s, &e) == 0; i++) {
 		bool is_refused = (x->is_refused[i / 64] & 1ULL << i % 64) != 0;
 
@@ -314,7 +319,7 @@ static bool copy_erase(struct core *c, struct pnn lmaster, uint32_t db_id,
 	int rc;
 
 	if (keystate_find(c, core_hash(db_id, e->key), db_id, e->key) != NULL ||
-	    c->ops->chain_trylock(c->world, db_id, e->key) != 0)
+	    record_trylock(c, db_id, e->key) != 0)
 		return false;
 	rc = c->ops->get(c->world, db_id, e->key, &h, &body);
 	if (rc != 0) {
@@ -323,9 +328,9 @@ static bool copy_erase(struct core *c, struct pnn lmaster, uint32_t db_id,
 		is_done = false;
 	} else if (body.len > 0) {
 		h = (struct record_header){ .rsn = e->rsn, .dmaster = lmaster };
-		is_done = c->ops->put(c->world, db_id, e->key, &h, slice_of(NULL, 0)) == 0;
+		is_done = record_put(c, db_id, e->key, &h, slice_of(NULL, 0)) == 0;
 	}
-	c->ops->chain_unlock(c->world, db_id, e->key);
+	record_unlock(c, db_id, e->key);
 	return is_done;
 }
 
@@ -356,14 +361,14 @@ static void copy_delete(struct core *c, uint32_t db_id, const struct packet_entr
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
 
-	if ((k != NULL && k->is_blocked) || c->ops->chain_trylock(c->world, db_id, e->key) != 0) {
+	if ((k != NULL && k->is_blocked) || record_trylock(c, db_id, e->key) != 0) {
 		vacuum_schedule(c, hash, db_id, e->key, false, true);
 		return;
 	}
 	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && !node_is_self(c, h.dmaster) &&
 	    h.rsn <= e->rsn && body.len == 0)
-		c->ops->del(c->world, db_id, e->key);
-	c->ops->chain_unlock(c->world, db_id, e->key);
+		record_del(c, db_id, e->key);
+	record_unlock(c, db_id, e->key);
 }
 
 /* ---- packets ---- */

@@ -232,7 +232,7 @@ int keystate_lock(struct core *c, uint64_t hash, uint32_t db_id, struct slice ke
 	int rc;
 
 	*k = keystate_find(c, hash, db_id, key);
-	rc = *k != NULL && (*k)->is_blocked ? -EAGAIN : c->ops->chain_lock(c->world, db_id, key);
+	rc = *k != NULL && (*k)->is_blocked ? -EAGAIN : record_lock(c, db_id, key);
 	if (rc == -EAGAIN) {
 		*k = keystate_make(c, hash, db_id, key);
 		(*k)->is_blocked = true;

@@ -38,6 +38,7 @@ static void location_forward(struct core *c, const struct location *l, struct sl
 			    .forward = FORWARD_IS_DEFINITIVE,
 			    .key = key };
 
+	ASSERT(R3, l->is_definitive); /* the receiver will wait for the record on its word */
 	packet_send(c, location_holder(l), &p);
 }
 
@@ -61,6 +62,9 @@ static void location_adopt(struct core *c, struct location *l, struct pnn asking
 			    .key = location_key(l) };
 	uint64_t base = (uint64_t)c->active.generation << 32;
 
+	/* This makes an owner: so there is none, and every member has said so */
+	ASSERT(R2, !l->is_definitive);
+	ASSERT(R5, !c->is_recovering || (l->is_awaited && resolve_of(c, l)->awaited.n == 0));
 	c->records->locations.orphans -= location_is_orphan(l);
 	p.is_new = l->holder == LOCATION_NOBODY;
 	if (p.is_new)
@@ -71,6 +75,9 @@ static void location_adopt(struct core *c, struct location *l, struct pnn asking
 		l->rsn = base;
 	if (p.is_new && c->records->locations.forgotten_rsn >= l->rsn)
 		l->rsn = c->records->locations.forgotten_rsn + 1;
+	ASSERT(R8,
+	       !p.is_new || l->rsn > c->records->locations.forgotten_rsn ||
+		   c->records->locations.forgotten_rsn == UINT64_MAX); /* which a peer may claim */
 	l->is_sole = p.is_new;
 	l->is_definitive = true;
 	p.rsn = l->rsn;

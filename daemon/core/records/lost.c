@@ -58,6 +58,7 @@ static void lost_ask_all(struct core *c, struct keystate *k, uint64_t rsn)
 	struct missing *m = k->missing;
 
 	m->rsn = rsn;
+	m->has_asked_all = true;
 	packet_ask_all(c, &p, &m->awaited);
 }
 
@@ -106,7 +107,7 @@ static void lost_make(struct core *c, struct keystate *k, const struct packet *f
 			    .dmaster = c->self,
 			    .rsn = rsn,
 			    .key = f->key };
-	int rc = c->ops->put(c->world, f->db_id, f->key, &h, slice_of(NULL, 0));
+	int rc = record_put(c, f->db_id, f->key, &h, slice_of(NULL, 0));
 
 	if (rc != 0) {
 		record_refuse_all(c, k, f, "it is lost, and cannot be made anew", rc);
@@ -133,6 +134,7 @@ void lost_end(struct core *c, const struct packet *f, bool is_absent)
 
 	if (k == NULL || k->missing == NULL || k->missing->awaited.n > 0)
 		return;
+	ASSERT(R9, k->missing->has_asked_all);
 	rsn = k->missing->rsn + 1;
 	is_lost = is_absent && !k->missing->has_owner;
 	lost_forget(k);

@@ -274,7 +274,7 @@ static bool push_store(struct core *c, struct pnn from, const struct packet *p,
 
 	if (node_is_self(c, own->dmaster) || (pnn_is_known(own->dmaster) && own->rsn > p->rsn))
 		return true;
-	rc = c->ops->put(c->world, p->db_id, p->key, &h, p->data);
+	rc = record_put(c, p->db_id, p->key, &h, p->data);
 	if (rc != 0)
 		record_lose(c, p, rc); /* a client counts on it */
 	return rc == 0;

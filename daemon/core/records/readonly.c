@@ -142,6 +142,7 @@ static void revoke_end(struct core *c, struct keystate *k, const struct packet *
 	uint8_t *copy;
 	int rc;
 
+	ASSERT(I8, k->revoke->awaited.n == 0);
 	free(k->revoke);
 	k->revoke = NULL;
 	if (c->ops->get(c->world, p->db_id, p->key, &h, &body) != 0 ||
@@ -153,7 +154,7 @@ static void revoke_end(struct core *c, struct keystate *k, const struct packet *
 	}
 	copy = record_body_keep(&body);
 	h.flags &= ~RECORD_READONLY_FLAGS;
-	rc = c->ops->put(c->world, p->db_id, p->key, &h, body);
+	rc = record_put(c, p->db_id, p->key, &h, body);
 	if (rc == 0) {
 		readers_forget(c, k->hash);
 		c->count.revokes++;
@@ -198,7 +199,7 @@ static void readonly_copy(struct core *c, struct pnn from, const struct packet *
 	if (pnn_is_known(own.dmaster) && own.rsn > h.rsn)
 		core_log(c, CORE_LOG_ERROR, "a copy to read is older than what is here | db=0x%08x",
 			 p->db_id);
-	else if (c->ops->put(c->world, p->db_id, p->key, &h, p->data) != 0)
+	else if (record_put(c, p->db_id, p->key, &h, p->data) != 0)
 		core_log(c, CORE_LOG_WARNING, "a copy to read cannot be stored | db=0x%08x",
 			 p->db_id);
 	if (k != NULL)
@@ -219,7 +220,7 @@ int readonly_close(struct core *c, const struct packet *p)
 		return 0;
 	copy = record_body_keep(&body);
 	h.flags &= ~RECORD_READONLY_FLAGS;
-	rc = c->ops->put(c->world, p->db_id, p->key, &h, body);
+	rc = record_put(c, p->db_id, p->key, &h, body);
 	free(copy);
 	if (rc != 0)
 		record_lose(c, p, rc); /* it could be read for ever */

@@ -127,8 +127,9 @@ bool record_put_and_send(struct core *c, const struct packet *f, struct node *to
 	struct writer w;
 	int rc;
 
+	ASSERT(I3, p->rsn == h->rsn && p->data.len == body.len); /* both nodes have the same */
 	packet_prepare(c, to, p, &w);
-	rc = c->ops->put(c->world, f->db_id, f->key, h, body);
+	rc = record_put(c, f->db_id, f->key, h, body);
 	if (rc != 0) {
 		/* The number that was taken for the packet goes to the next */
 		to->session.next_seq--;
@@ -149,14 +150,26 @@ uint8_t *record_body_keep(struct slice *body)
 	return copy;
 }
 
-/* This node owns the record, h and body; the lock is held */
-static void record_give(struct core *c, const struct packet *f, struct record_header h,
-			struct slice body)
+/* was: the header that this node has read under the lock, and checked; h: the one that it is about to write */
+static void record_assert_handoff(const struct core *c, const struct packet *f,
+				  const struct keystate *k, const struct record_header *was,
+				  const struct record_header *h)
+{
+	ASSERT(I1, node_is_self(c, was->dmaster) && !node_is_self(c, h->dmaster));
+	ASSERT(I2, h->rsn > was->rsn);
+	ASSERT(I8, (was->flags & RECORD_IS_LENT) == 0 && (k == NULL || k->revoke == NULL));
+	ASSERT(R8, k == NULL || k->push == NULL);
+	ASSERT(R8, (was->flags & RECORD_IN_PROGRESS) == 0 || (f->forward & FORWARD_IS_PUSHED) != 0);
+}
+
+/* This node owns the record; the lock is held. k may be NULL. */
+static void record_give(struct core *c, const struct packet *f, struct keystate *k,
+			const struct record_header *was, struct slice body)
 {
 	struct node *to = record_receiver(c, f, body);
 	uint64_t hash = core_hash(f->db_id, f->key);
 	struct packet p = { .type = PACKET_GRANT, .db_id = f->db_id, .key = f->key, .data = body };
-	struct keystate *k;
+	struct record_header h = *was;
 
 	if (to == NULL)
 		return;
@@ -172,6 +185,7 @@ static void record_give(struct core *c, const struct packet *f, struct record_he
 		h.flags |= RECORD_MIGRATED_WITH_DATA;
 	p.rsn = h.rsn;
 	p.flags = h.flags;
+	record_assert_handoff(c, f, k, was, &h);
 	if (!record_put_and_send(c, f, to, &p, &h, body))
 		return; /* it is kept */
 	c->count.handoffs_out++;
@@ -183,7 +197,6 @@ static void record_give(struct core *c, const struct packet *f, struct record_he
 	packet_send(c, slot_lmaster(c, hash), &p);
 	if ((f->forward & FORWARD_IS_DRAIN) != 0)
 		drain_given(c);
-	k = keystate_find(c, hash, f->db_id, f->key);
 	if (k != NULL)
 		record_forward_parked(c, k, h.dmaster, h.rsn);
 }
@@ -211,7 +224,7 @@ static void record_ask_owner(struct core *c, const struct packet *f, const struc
 	} else if (push_is_due(f, h, k)) {
 		push_before_giving(c, f, h, body);
 	} else {
-		record_give(c, f, *h, body);
+		record_give(c, f, k, h, body);
 	}
 }
 
@@ -315,7 +328,7 @@ static void record_store(struct core *c, const struct packet *p, struct record_h
 	h->dmaster = c->self;
 	h->rsn = p->rsn;
 	h->flags &= ~RECORD_READONLY_FLAGS;
-	rc = c->ops->put(c->world, p->db_id, p->key, h, body);
+	rc = record_put(c, p->db_id, p->key, h, body);
 	if (rc != 0) {
 		/* a file that is broken is not kept for that */
 		if (p->type == PACKET_ADOPT && p->is_new && store_reason(rc) == REASON_NO_SPACE)
@@ -360,6 +373,7 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 	struct keystate *k;
 	int rc;
 
+	ASSERT(R1, p->generation == c->active.generation); /* also after a wait for the lock */
 	rc = keystate_lock(c, hash, p->db_id, p->key, &k);
 	if (rc == -EAGAIN) {
 		keystate_block_packet(k, from, p);
@@ -396,7 +410,7 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 		readonly_packet(c, from, p);
 		break;
 	}
-	c->ops->chain_unlock(c->world, p->db_id, p->key);
+	record_unlock(c, p->db_id, p->key);
 	k = keystate_find(c, hash, p->db_id, p->key);
 	if (k != NULL)
 		keystate_drop_if_idle(c, k);

@@ -41,7 +41,7 @@ struct revoke {
 struct missing {
 	struct node_set awaited;
 	uint64_t rsn; /* the highest that was reported */
-	bool has_owner;
+	bool has_asked_all, has_owner;
 };
 enum keys_due {
 	KEYS_HELD,  /* sticky.c: until then */
@@ -206,6 +206,7 @@ struct report {
 
 struct records {
 	struct keytable keys;
+	uint32_t locks_n; /* chain locks that the core holds */
 	struct keylist keys_due[KEYS_DUE_COUNT];
 	struct location_table locations;
 	size_t resolutions_n;
@@ -246,6 +247,39 @@ struct records {
 	struct moves moves[MOVES_COUNT];
 	struct visit visit[VISITS_COUNT];
 };
+
+/* The store's ops of the same names. A record changes only under its chain lock, which keeps clients away. */
+static inline int record_locked(struct core *c, int rc)
+{
+	if (rc == 0)
+		c->records->locks_n++;
+	return rc;
+}
+static inline int record_lock(struct core *c, uint32_t db_id, struct slice key)
+{
+	return record_locked(c, c->ops->chain_lock(c->world, db_id, key));
+}
+static inline int record_trylock(struct core *c, uint32_t db_id, struct slice key)
+{
+	return record_locked(c, c->ops->chain_trylock(c->world, db_id, key));
+}
+static inline void record_unlock(struct core *c, uint32_t db_id, struct slice key)
+{
+	ASSERT(I1, c->records->locks_n > 0);
+	c->records->locks_n--;
+	c->ops->chain_unlock(c->world, db_id, key);
+}
+static inline int record_put(struct core *c, uint32_t db_id, struct slice key,
+			     const struct record_header *h, struct slice body)
+{
+	ASSERT(I1, c->records->locks_n > 0);
+	return c->ops->put(c->world, db_id, key, h, body);
+}
+static inline int record_del(struct core *c, uint32_t db_id, struct slice key)
+{
+	ASSERT(I1, c->records->locks_n > 0);
+	return c->ops->del(c->world, db_id, key);
+}
 
 /* keystate.c */
 struct keystate *keystate_find(struct core *c, uint64_t hash, uint32_t db_id, struct slice key);

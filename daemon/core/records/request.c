@@ -179,7 +179,7 @@ int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core
 		c->ops->call_error(c->world, client, reqid, NULL, "the database cannot be locked");
 	} else {
 		call_do(c, hash, call, client, reqid, core_now(c));
-		c->ops->chain_unlock(c->world, call->db_id, call->key);
+		record_unlock(c, call->db_id, call->key);
 	}
 	core_run(c);
 	return core_is_congested(c);
@@ -211,9 +211,9 @@ void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
 
 		TAILQ_REMOVE(&k->ops, o, link);
 		if (o->is_call) {
-			if (c->ops->chain_lock(c->world, db_id, key) == 0) {
+			if (record_lock(c, db_id, key) == 0) {
 				blocked_call(c, k, o);
-				c->ops->chain_unlock(c->world, db_id, key);
+				record_unlock(c, db_id, key);
 			} else {
 				c->ops->call_error(c->world, o->client, o->reqid, NULL,
 						   "the database cannot be locked");

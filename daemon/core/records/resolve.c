@@ -87,6 +87,7 @@ void resolve_wait(struct core *c, struct location *l, uint32_t orig)
 {
 	struct resolution *r = resolve_of(c, l);
 
+	ASSERT(R2, !l->is_definitive);
 	if (r == NULL) {
 		r = core_alloc(sizeof(*r));
 		r->location = l;
@@ -134,7 +135,8 @@ void resolve_has(struct core *c, struct pnn from, const struct packet *p)
 	if (r == NULL || !node_set_remove(&r->awaited, from))
 		return;
 	if (p->has == HAS_IT) {
-		location_learn(c, p->db_id, p->key, from, p->rsn); /* ends it */
+		location_learn(c, p->db_id, p->key, from, p->rsn);
+		ASSERT(R4, l->is_definitive && !l->is_awaited);
 		return;
 	}
 	if (p->has == HAS_COPY)

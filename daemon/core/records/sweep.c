@@ -68,9 +68,11 @@ static void sweep_finished(struct core *c)
 {
 	struct packet p = { .type = PACKET_DONE };
 
+	ASSERT(I8, c->records->copies_n == 0);
 	c->records->is_swept = true;
 	for (size_t i = 0; i < c->active.n; i++) {
 		report_flush(c, c->active.inc[i].pnn);
+		ASSERT(R6, c->records->report[c->active.inc[i].pnn.v].n == 0);
 		packet_send(c, c->active.inc[i].pnn, &p);
 	}
 	sweep_free(c);
@@ -172,6 +174,10 @@ void sweep_done(struct core *c, struct pnn from, const struct packet *p)
 	(void)p;
 	if (!node_set_add(&c->records->done, from) || c->records->done.n < c->active.n)
 		return;
+	/* From here on an unknown record counts as new */
+	ASSERT(R6, c->is_recovering && c->records->is_swept);
+	for (size_t i = 0; i < c->active.n; i++)
+		ASSERT(R6, node_set_has(&c->records->done, c->active.inc[i].pnn));
 	c->is_recovering = false;
 	c->count.last_recovery_end_ms = core_now(c);
 	progress_swept(c);

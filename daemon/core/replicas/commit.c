@@ -3,7 +3,7 @@
  * commit.c: commits of this node's clients to persistent and replicated databases (I6), as their
  * coordinator; replica.c is the member's part.
  *
- *   WAITING    for a view in which all is agreed
+ *   WAITING    for a view in which all is agreed; PAUSED: for the next attempt
  *   PREPARING  PREPARE with the records went to every active member; each answers PREPARED when it
  *              holds them and may store them. One DECLINED, or none in time: ABORT, and the client
  *              is refused. Nobody has stored anything.
@@ -48,18 +48,6 @@
 
 static const char overtaken[] = "another commit came before it";
 
-static const struct fsm_state commit_states[] = {
-	[COMMIT_WAITING] = { "waiting", FSM_TO(COMMIT_WAITING) | FSM_TO(COMMIT_PREPARING) },
-	[COMMIT_PREPARING] = { "preparing", FSM_TO(COMMIT_WAITING) | FSM_TO(COMMIT_DECIDED) },
-	[COMMIT_DECIDED] = { "decided", FSM_TO(COMMIT_WAITING) },
-};
-
-static void commit_move(struct commit *m, enum commit_state to)
-{
-	fsm_check("commit", commit_states, m->state, to);
-	m->state = to;
-}
-
 static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq, uint64_t rsn)
 {
 	uint8_t value[RECORD_HEADER_SIZE + sizeof(seq)] = { 0 };
@@ -74,6 +62,12 @@ static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq
 
 static void commit_end(struct core *c, struct commit *m, int status, const char *text)
 {
+	ASSERT(I6, status != 0 || m->is_orphan ||
+		       (m->fsm.state == COMMIT_DECIDED && m->answered.n == c->active.n));
+	commit_move(c, m, COMMIT_ENDED,
+		    m->is_orphan  ? "its client is gone"
+		    : status == 0 ? "all members have stored it"
+				  : text);
 	LIST_REMOVE(m, link);
 	if (m->is_orphan)
 		message_client_gone(c, m->client);
@@ -126,7 +120,7 @@ static bool commit_is_blocked(const struct core *c, const struct commit *m)
 {
 	const struct replica *r = commit_replica(c, m);
 	const struct prepared *w = &r->prepared;
-	bool is_held = w->state != PREPARED_NONE && m->aim != COMMIT_SETTLES &&
+	bool is_held = w->fsm.state != PREPARED_NONE && m->aim.state != COMMIT_SETTLES &&
 		       (!node_is_self(c, w->coordinator) || w->id != m->id);
 
 	return (is_held || (r->is_behind && !r->is_lost)) && !m->is_whole;
@@ -138,14 +132,14 @@ static bool commit_is_overtaken(const struct core *c, const struct commit *m)
 {
 	const struct replica *r = commit_replica(c, m);
 
-	return m->aim == COMMIT_SETTLES && !m->is_whole && r->content.seq == m->seq &&
+	return m->aim.state == COMMIT_SETTLES && !m->is_whole && r->content.seq == m->seq &&
 	       (m->decided.generation == 0 || !content_covers(&r->content, &r->past, &m->decided));
 }
 
 /* Not all nodes at the same time */
-static void commit_retry(struct core *c, struct commit *m)
+static void commit_retry(struct core *c, struct commit *m, const char *cause)
 {
-	commit_move(m, COMMIT_WAITING);
+	commit_move(c, m, COMMIT_PAUSED, cause);
 	m->retry_ms = core_now(c) + COMMIT_RETRY_MS + c->self.v % COMMIT_RETRY_MS;
 }
 
@@ -155,10 +149,10 @@ static void commit_raise(struct core *c, struct commit *m)
 	struct ctdb_rec_buffer b = { .db_id = m->db_id, .count = 1 };
 	struct writer w = writer_of(m->records, m->size); /* which held that record among others */
 
-	m->aim = COMMIT_RAISES;
 	ctdb_rec_buffer_encode(&w, &b);
 	sequence_encode(c, &w, m->seq + 1, ++m->seq_rsn);
 	m->len = w.len;
+	commit_aim_at(c, m, COMMIT_RAISES, overtaken);
 }
 
 /* Begins it if the view allows; it may wait for that */
@@ -166,12 +160,12 @@ static void commit_begin(struct core *c, struct commit *m)
 {
 	if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE)
 		return;
-	if (m->aim == COMMIT_RAISES &&
+	if (m->aim.state == COMMIT_RAISES &&
 	    (commit_replica(c, m)->is_lost || commit_replica(c, m)->content.seq != m->seq)) {
 		commit_end(c, m, COMMIT_REFUSED, overtaken);
 		return;
 	}
-	if (m->aim == COMMIT_SETTLES && commit_replica(c, m)->is_lost) {
+	if (m->aim.state == COMMIT_SETTLES && commit_replica(c, m)->is_lost) {
 		/* no file to note it in, and nobody who reads one */
 		commit_end(c, m, COMMIT_VIEW_CHANGED,
 			   "the view has changed, and no node has a good copy");
@@ -186,16 +180,15 @@ static void commit_begin(struct core *c, struct commit *m)
 	/* What this node would decline is not even sent: the sessions have a limit, too */
 	if (commit_is_blocked(c, m) ||
 	    (!m->is_whole && m->len > PREPARED_BYTES - c->replicas->prepared_bytes)) {
-		commit_retry(c, m);
+		commit_retry(c, m, "another commit or a transfer is in progress");
 		return;
 	}
 	if (commit_is_overtaken(c, m))
 		commit_raise(c, m);
-	commit_move(m, COMMIT_PREPARING);
 	m->id = ++c->replicas->commit_id;
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
-	m->retry_ms = UINT64_MAX;
 	node_set_clear(&m->answered);
+	commit_move(c, m, COMMIT_PREPARING, "an attempt begins");
 	commit_prepare(c, m);
 }
 
@@ -205,8 +198,8 @@ static void commit_abort(struct core *c, struct commit *m, int status, const cha
 	bool is_overtaken;
 
 	commit_tell(c, m, PACKET_ABORT);
-	if (m->aim == COMMIT_SETTLES) {
-		commit_retry(c, m);
+	if (m->aim.state == COMMIT_SETTLES) {
+		commit_retry(c, m, text);
 		return;
 	}
 	if (m->is_whole) {
@@ -215,12 +208,12 @@ static void commit_abort(struct core *c, struct commit *m, int status, const cha
 	}
 	is_overtaken = commit_replica(c, m)->content.seq == m->seq;
 	if (!is_overtaken && !commit_is_blocked(c, m)) {
-		commit_end(c, m, status, m->aim == COMMIT_RAISES ? overtaken : text);
+		commit_end(c, m, status, m->aim.state == COMMIT_RAISES ? overtaken : text);
 		return;
 	}
 	if (is_overtaken) /* again, if it is raising already: what is there may have a higher rsn */
 		commit_raise(c, m);
-	commit_retry(c, m);
+	commit_retry(c, m, text);
 }
 
 static void commit_refuse(struct core *c, uint64_t client, uint32_t reqid, const char *why)
@@ -251,7 +244,6 @@ static struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid
 	m->reqid = reqid;
 	m->db_id = db_id;
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
-	m->retry_ms = UINT64_MAX;
 	m->push_number = c->records->push_number;
 	LIST_INSERT_HEAD(&c->replicas->commits, m, link);
 	return m;
@@ -376,9 +368,9 @@ static void commit_note(const struct core *c, struct commit *m)
 /* When all have prepared, and have what a client here had pushed to them before */
 static void commit_decide(struct core *c, struct commit *m)
 {
-	if (m->aim != COMMIT_SETTLES && push_is_pending(c, m->push_number))
+	if (m->aim.state != COMMIT_SETTLES && push_is_pending(c, m->push_number))
 		return;
-	commit_move(m, COMMIT_DECIDED);
+	commit_move(c, m, COMMIT_DECIDED, "nothing is left to wait for");
 	node_set_clear(&m->answered);
 	if (!view_active_speak(c, PROTOCOL_DECIDED)) {
 		commit_multicast(c, m);
@@ -388,10 +380,16 @@ static void commit_decide(struct core *c, struct commit *m)
 	}
 }
 
+static void commit_prepared(struct core *c, struct commit *m)
+{
+	commit_move(c, m, COMMIT_PREPARED, "all members hold it");
+	commit_decide(c, m);
+}
+
 void commit_pushed(struct core *c)
 {
 	LIST_EACH (m, &c->replicas->commits, link)
-		if (m->state == COMMIT_PREPARING && m->answered.n == c->active.n)
+		if (m->fsm.state == COMMIT_PREPARED)
 			commit_decide(c, m);
 }
 
@@ -402,8 +400,8 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 
 	while (m != NULL && (m->id != p->id || m->db_id != p->db_id))
 		m = LIST_NEXT(m, link);
-	if (m == NULL || m->state == COMMIT_WAITING ||
-	    (p->type == PACKET_APPLIED) != (m->state == COMMIT_DECIDED) ||
+	if (m == NULL ||
+	    m->fsm.state != (p->type == PACKET_APPLIED ? COMMIT_DECIDED : COMMIT_PREPARING) ||
 	    node_set_has(&m->answered, from))
 		return;
 	if (p->type == PACKET_DECLINED) {
@@ -417,15 +415,15 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 		return;
 	}
 	node_set_add(&m->answered, from);
-	if (m->state == COMMIT_PREPARING) {
+	if (m->fsm.state == COMMIT_PREPARING) {
 		if (m->answered.n == c->active.n)
-			commit_decide(c, m);
+			commit_prepared(c, m);
 	} else if (m->answered.n == c->active.n) {
 		commit_end(c, m,
-			   m->aim == COMMIT_RAISES    ? COMMIT_REFUSED
-			   : m->aim == COMMIT_SETTLES ? COMMIT_VIEW_CHANGED
-						      : 0,
-			   m->aim == COMMIT_RAISES
+			   m->aim.state == COMMIT_RAISES    ? COMMIT_REFUSED
+			   : m->aim.state == COMMIT_SETTLES ? COMMIT_VIEW_CHANGED
+							    : 0,
+			   m->aim.state == COMMIT_RAISES
 			       ? overtaken
 			       : "the view has changed: the database tells whether it "
 				 "was committed");
@@ -463,21 +461,28 @@ int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *
 
 /* ---- ends ---- */
 
+/* Whether a member of the old generation may have stored it. A whole content is not tried again: its sequence number
+ * may be out of date. */
+static bool commit_needs_settling(const struct commit *m)
+{
+	return m->aim.state != COMMIT_RAISES && commit_is_sent(m) &&
+	       (m->fsm.state == COMMIT_DECIDED || m->is_whole);
+}
+
 /* A new generation: what was begun in the old one is over, and to be settled */
 void commit_activate(struct core *c)
 {
 	LIST_EACH (m, &c->replicas->commits, link) {
-		if (m->is_orphan && m->aim == COMMIT_RAISES) {
+		bool needs_settling = commit_needs_settling(m);
+
+		if (m->is_orphan && m->aim.state == COMMIT_RAISES) {
 			commit_end(c, m, 0, "");
 			continue;
 		}
-		if (m->aim == COMMIT_RAISES || (m->state == COMMIT_PREPARING && !m->is_whole))
-			commit_move(m, COMMIT_WAITING);
-		m->retry_ms = UINT64_MAX;
-		if (m->state != COMMIT_WAITING) {
-			commit_move(m, COMMIT_WAITING);
-			m->aim = COMMIT_SETTLES;
+		commit_move(c, m, COMMIT_WAITING, "a new generation has begun");
+		if (needs_settling) {
 			m->len = 0;
+			commit_aim_at(c, m, COMMIT_SETTLES, "a new generation has begun");
 		}
 		commit_begin(c, m);
 	}
@@ -490,9 +495,9 @@ void commit_client_gone(struct core *c, uint64_t client)
 			continue;
 		m->is_orphan = true;
 		m->orphan_until_ms = core_now(c) + COMMIT_ORPHAN_MS;
-		if (m->aim == COMMIT_SETTLES || m->state == COMMIT_DECIDED)
+		if (m->aim.state == COMMIT_SETTLES || m->fsm.state == COMMIT_DECIDED)
 			continue;
-		if (m->state == COMMIT_PREPARING)
+		if (commit_is_sent(m))
 			commit_tell(c, m, PACKET_ABORT);
 		commit_end(c, m, 0, "");
 	}
@@ -510,11 +515,12 @@ bool core_is_committing(const struct core *c, uint64_t client)
 
 static uint64_t commit_due(const struct commit *m)
 {
-	if (m->state == COMMIT_DECIDED)
+	if (m->fsm.state == COMMIT_PAUSED)
+		return m->retry_ms;
+	if (m->fsm.state == COMMIT_DECIDED ||
+	    (m->fsm.state == COMMIT_WAITING && m->aim.state != COMMIT_STORES))
 		return UINT64_MAX;
-	return m->state == COMMIT_WAITING && (m->aim != COMMIT_STORES || m->retry_ms != UINT64_MAX)
-		   ? m->retry_ms
-		   : m->until_ms;
+	return m->until_ms;
 }
 
 void commit_tick(struct core *c)
@@ -522,11 +528,11 @@ void commit_tick(struct core *c)
 	LIST_EACH (m, &c->replicas->commits, link) {
 		if (commit_due(m) > core_now(c))
 			continue;
-		if (m->state == COMMIT_PREPARING)
+		if (commit_is_sent(m))
 			commit_abort(c, m, COMMIT_TIMED_OUT,
 				     "a node did not answer in time, and nothing was committed");
-		else if (m->retry_ms != UINT64_MAX) {
-			m->retry_ms = UINT64_MAX;
+		else if (m->fsm.state == COMMIT_PAUSED) {
+			commit_move(c, m, COMMIT_WAITING, "the pause is over");
 			commit_begin(c, m);
 		} else if (commit_is_blocked(c, m) || commit_replica(c, m)->content.seq == m->seq)
 			m->until_ms =

@@ -33,10 +33,31 @@ static const struct fsm_state prepared_states[] = {
 	[PREPARED_APPLYING] = { "applying", FSM_TO(PREPARED_NONE) },
 };
 
-static void prepared_move(struct prepared *w, enum prepared_state to)
+static void prepared_invariant(const void *owner, const struct fsm *f)
 {
-	fsm_check("prepared commit", prepared_states, w->state, to);
-	w->state = to;
+	const struct replica *r = FSM_OBJECT(f, struct replica, prepared.fsm);
+	const struct prepared *w = &r->prepared;
+
+	(void)owner;
+	if (f->state == PREPARED_NONE || f->state == PREPARED_COMING)
+		return;
+	ASSERT(I6, w->has_len == w->len);
+	if (f->state == PREPARED_WAITING)
+		return;
+	/* All members apply it to the same version, or it replaces whatever they have */
+	ASSERT(I6, !r->is_behind || (r->is_lost && w->is_whole));
+	ASSERT(I6, w->len == 0 || w->seq > r->content.seq);
+}
+
+static const struct fsm_type prepared_fsm = { "prepared commit", prepared_states, CORE_LOG_DEBUG,
+					      prepared_invariant };
+
+static void prepared_move(struct core *c, struct db *db, enum prepared_state to, const char *cause)
+{
+	struct prepared *w = &db->replica->prepared;
+
+	CORE_MOVE(c, &prepared_fsm, &w->fsm, to, "%s | db=%s coordinator_pnn=%u id=%llu", cause,
+		  db->name, w->coordinator.v, (unsigned long long)w->id);
 }
 
 int replica_attach_status(const struct db *db)
@@ -67,12 +88,14 @@ void replica_opened(struct core *c, struct db *db)
 		mcast_send_restart(c);
 }
 
-static void prepared_drop(struct core *c, struct prepared *w)
+static void prepared_drop(struct core *c, struct db *db, const char *cause)
 {
-	prepared_move(w, PREPARED_NONE);
+	struct prepared *w = &db->replica->prepared;
+
+	prepared_move(c, db, PREPARED_NONE, cause);
 	c->replicas->prepared_bytes -= w->len;
 	free(w->records);
-	*w = (struct prepared){ .state = PREPARED_NONE };
+	*w = (struct prepared){ .fsm = w->fsm };
 }
 
 void replica_closed(struct core *c, const struct db *db)
@@ -110,14 +133,14 @@ static void prepared_decline(struct core *c, struct db *db, const char *why)
 	struct prepared *w = &db->replica->prepared;
 
 	replica_answer(c, w->coordinator, db->db_id, w->id, PACKET_DECLINED, why);
-	prepared_drop(c, w);
+	prepared_drop(c, db, why);
 }
 
 static void prepared_hold(struct core *c, struct db *db)
 {
 	struct prepared *w = &db->replica->prepared;
 
-	prepared_move(w, PREPARED_HELD);
+	prepared_move(c, db, PREPARED_HELD, "it can be stored");
 	replica_answer(c, w->coordinator, db->db_id, w->id, PACKET_PREPARED, "");
 }
 
@@ -141,7 +164,7 @@ static void prepared_check(struct core *c, struct db *db)
 		prepared_decline(c, db, "the database has that sequence number already");
 		return;
 	}
-	prepared_move(w, PREPARED_CHECKING);
+	prepared_move(c, db, PREPARED_CHECKING, "its sequence number is new");
 	w->ticket = ++c->replicas->ticket;
 	c->ops->commit_check(c->world, db->db_id, w->ticket, slice_of(w->records, w->len),
 			     r->is_lost);
@@ -154,7 +177,7 @@ static bool prepared_begin(struct core *c, struct pnn from, struct db *db, const
 	struct prepared *w = &db->replica->prepared;
 	const char *why = NULL;
 
-	if (w->state != PREPARED_NONE)
+	if (w->fsm.state != PREPARED_NONE)
 		why = "another commit to this database is under way";
 	else if (len > CORE_MAX_COMMIT || len > PREPARED_BYTES - c->replicas->prepared_bytes)
 		why = "too much waits to be committed";
@@ -162,9 +185,9 @@ static bool prepared_begin(struct core *c, struct pnn from, struct db *db, const
 		replica_answer(c, from, db->db_id, p->id, PACKET_DECLINED, why);
 		return false;
 	}
-	prepared_move(w, PREPARED_COMING);
 	w->coordinator = from;
 	w->id = p->id;
+	prepared_move(c, db, PREPARED_COMING, "a coordinator sends it");
 	w->is_whole = p->is_whole != 0;
 	w->len = len;
 	w->records = core_alloc(w->len + 1);
@@ -180,7 +203,7 @@ static void replica_prepare(struct core *c, struct pnn from, struct db *db, cons
 	if ((!is_part || p->is_first != 0) &&
 	    !prepared_begin(c, from, db, p, is_part ? p->bytes : p->data.len))
 		return;
-	if (w->state != PREPARED_COMING || !pnn_equal(w->coordinator, from) || w->id != p->id)
+	if (w->fsm.state != PREPARED_COMING || !pnn_equal(w->coordinator, from) || w->id != p->id)
 		return;
 	if (p->data.len > w->len - w->has_len) {
 		prepared_decline(c, db, "malformed records");
@@ -191,7 +214,7 @@ static void replica_prepare(struct core *c, struct pnn from, struct db *db, cons
 	w->has_len += p->data.len;
 	if (w->has_len < w->len)
 		return;
-	prepared_move(w, PREPARED_WAITING);
+	prepared_move(c, db, PREPARED_WAITING, "all of it has arrived");
 	/* a whole content is the way out when no member has a good copy */
 	if (!db->replica->is_behind || (db->replica->is_lost && w->is_whole))
 		prepared_check(c, db);
@@ -204,7 +227,7 @@ void core_commit_checked(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 	struct db *db = db_get(c, db_id);
 	struct prepared *w = db != NULL ? &db->replica->prepared : NULL;
 
-	if (c->is_retired || w == NULL || w->state != PREPARED_CHECKING || w->ticket != ticket)
+	if (c->is_retired || w == NULL || w->fsm.state != PREPARED_CHECKING || w->ticket != ticket)
 		return;
 	if (rc == 0 || (rc == -EEXIST && w->is_whole)) /* then it does not matter what is there */
 		prepared_hold(c, db);
@@ -277,7 +300,7 @@ static void prepared_apply(struct core *c, struct db *db)
 				      .is_whole = w->is_whole,
 				      .deletes = view_active_speak(c, PROTOCOL_DECIDED) };
 
-	prepared_move(w, PREPARED_APPLYING);
+	prepared_move(c, db, PREPARED_APPLYING, "it was decided");
 	w->ticket = ++c->replicas->ticket;
 	c->membership->writing_n++;
 	r->coming = prepared_becomes(c, w);
@@ -291,7 +314,9 @@ void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint
 {
 	const struct prepared *w = &db->replica->prepared;
 
-	if (w->state == PREPARED_HELD && pnn_equal(w->coordinator, coordinator) && w->id == id)
+	ASSERT(I6, c->view->fsm.state ==
+		       CORE_VIEW_ACTIVE); /* else STATE has said what the file holds */
+	if (w->fsm.state == PREPARED_HELD && pnn_equal(w->coordinator, coordinator) && w->id == id)
 		prepared_apply(c, db);
 	else
 		replica_failed(c, db, REASON_ENGINE_RESTARTING,
@@ -300,6 +325,7 @@ void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint
 
 void replica_written(struct core *c)
 {
+	ASSERT(I6, c->membership->writing_n > 0);
 	if (--c->membership->writing_n == 0)
 		view_written(c);
 }
@@ -309,7 +335,7 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 	struct db *db = db_get(c, db_id);
 	struct prepared *w = db != NULL ? &db->replica->prepared : NULL;
 
-	if (c->is_retired || w == NULL || w->state != PREPARED_APPLYING || w->ticket != ticket)
+	if (c->is_retired || w == NULL || w->fsm.state != PREPARED_APPLYING || w->ticket != ticket)
 		return;
 	if (rc != 0) {
 		replica_failed(c, db, store_reason(rc), "a commit cannot be written");
@@ -318,16 +344,16 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 	db->replica->content = db->replica->coming;
 	db->replica->past = db->replica->coming_past;
 	replica_answer(c, w->coordinator, db_id, w->id, PACKET_APPLIED, "");
-	prepared_drop(c, w);
+	prepared_drop(c, db, "it is stored");
 	if (db->replica->is_lost)
-		replica_is_in(c, db);
+		replica_serve(c, db);
 	replica_written(c);
 	core_run(c);
 }
 
 /* ---- becoming equal ---- */
 
-void replica_is_in(struct core *c, struct db *db)
+void replica_serve(struct core *c, struct db *db)
 {
 	struct replica *r = db->replica;
 	bool was_behind = r->is_behind;
@@ -338,7 +364,7 @@ void replica_is_in(struct core *c, struct db *db)
 	if (!was_behind)
 		return;
 	c->ops->attached(c->world, db->db_id, 0);
-	if (r->prepared.state == PREPARED_WAITING)
+	if (r->prepared.fsm.state == PREPARED_WAITING)
 		prepared_check(c, db);
 }
 
@@ -382,7 +408,7 @@ static void replica_compare(struct core *c, struct db *db, uint32_t newest)
 	}
 	r->content = r->coming; /* with what others know of it */
 	r->past = r->coming_past;
-	replica_is_in(c, db);
+	replica_serve(c, db);
 }
 
 /* The generation in which any of the planned members was active last; 0: none was */
@@ -409,8 +435,9 @@ void replica_promise(struct core *c)
 		const struct core_content becomes = prepared_becomes(c, &r->prepared);
 		struct choice x;
 
-		if (r->prepared.state == PREPARED_HELD && !content_is_same(&r->content, &becomes) &&
-		    choose(c, db, plan_newest(c), &x) && content_is_same(&x.content, &becomes))
+		if (r->prepared.fsm.state == PREPARED_HELD &&
+		    !content_is_same(&r->content, &becomes) && choose(c, db, plan_newest(c), &x) &&
+		    content_is_same(&x.content, &becomes))
 			prepared_apply(c, db);
 	}
 }
@@ -424,8 +451,8 @@ void replica_activate(struct core *c)
 
 		if (!db_is_replicated(db))
 			continue;
-		if (db->replica->prepared.state != PREPARED_NONE)
-			prepared_drop(c, &db->replica->prepared);
+		if (db->replica->prepared.fsm.state != PREPARED_NONE)
+			prepared_drop(c, db, "a new generation has begun");
 		replica_compare(c, db, newest);
 	}
 }
@@ -453,9 +480,9 @@ void replica_packet(struct core *c, struct pnn from, const struct packet *p)
 			replica_decided(c, from, db, p->id);
 		break;
 	case PACKET_ABORT:
-		if (w->state != PREPARED_NONE && w->state != PREPARED_APPLYING &&
+		if (w->fsm.state != PREPARED_NONE && w->fsm.state != PREPARED_APPLYING &&
 		    pnn_equal(w->coordinator, from) && w->id == p->id)
-			prepared_drop(c, w);
+			prepared_drop(c, db, "the coordinator has aborted it");
 		break;
 	default:
 		transfer_packet(c, from, db, p);

@@ -17,7 +17,7 @@ enum prepared_state {
 	PREPARED_APPLYING, /* the decision has come; a worker stores the records */
 };
 struct prepared {
-	enum prepared_state state;
+	struct fsm fsm; /* enum prepared_state */
 	struct pnn coordinator;
 	uint64_t id, ticket, seq;
 	bool is_whole; /* the records replace all that is there */
@@ -42,35 +42,44 @@ struct replica {
 /* ---- commit.c: commits of this node's clients ---- */
 
 enum commit_state {
-	COMMIT_WAITING,	  /* for an active view, or for the next attempt */
-	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED of all */
-	COMMIT_DECIDED,	  /* the decision was sent; waits for APPLIED of all */
+	COMMIT_WAITING,	  /* for an active view */
+	COMMIT_PAUSED,	  /* an attempt was not possible, or has failed; waits for the next one */
+	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED from all members */
+	COMMIT_PREPARED,  /* all members hold it; waits for records that were pushed before */
+	COMMIT_DECIDED,	  /* waits for APPLIED from all members, or for the next generation */
+	COMMIT_ENDED,	  /* the client has its answer, or is gone */
 };
 #define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
 /* In DECLINED; the coordinator knows it by these words */
 #define DECLINED_FULL "the database has reached its size limit"
 /* What it is for; each goes through all states */
 enum commit_aim {
-	COMMIT_STORES,	/* the client's records */
-	COMMIT_SETTLES, /* the view has changed under it: then the client is told, not before */
-	COMMIT_RAISES,	/* the sequence number: it was overtaken */
+	COMMIT_STORES,	/* it stores the client's records */
+	COMMIT_SETTLES, /* the view has changed under it: it only notes the new generation */
+	COMMIT_RAISES,	/* it was overtaken: it only raises the sequence number */
 };
 struct commit {
 	LIST_ENTRY(commit) link;
-	enum commit_state state;
-	enum commit_aim aim;
+	struct fsm fsm, aim;	     /* enum commit_state, enum commit_aim */
 	bool is_whole;		     /* the records replace all that is there */
 	bool is_orphan;		     /* the client is gone, and the commit was decided */
 	struct core_content decided; /* what it made of the database, once the decision counted */
 	uint64_t seq, seq_rsn;	     /* the sequence number that it sets; not of a whole content */
 	uint64_t client, orphan_until_ms;
 	uint32_t reqid, db_id;
-	uint64_t id, until_ms, retry_ms;
+	uint64_t id, until_ms;
+	uint64_t retry_ms;    /* when a pause ends */
 	uint64_t push_number; /* not to be decided before those up to this one are through */
 	struct node_set answered;
 	uint8_t *records;
 	size_t len, size; /* in use, and there */
 };
+
+/* The members have been sent it, in this generation or in the one that is about to end */
+static inline bool commit_is_sent(const struct commit *m)
+{
+	return m->fsm.state != COMMIT_WAITING && m->fsm.state != COMMIT_PAUSED;
+}
 
 struct replicas {
 	LIST_HEAD(, commit) commits;
@@ -115,7 +124,7 @@ void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint
 void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
-void replica_is_in(struct core *c, struct db *db); /* this node has the content that counts */
+void replica_serve(struct core *c, struct db *db); /* this node has the content that counts */
 void replica_written(struct core *c);		   /* one of c->membership->writing_n has ended */
 /* This node cannot have what the others have: it retires */
 void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what);
@@ -127,6 +136,10 @@ void transfer_packet(struct core *c, struct pnn from, struct db *db, const struc
 /* commit_read.c. Copies the *n records to w, but for that of the sequence number, whose value is told; -EBADMSG */
 int commit_whole_read(struct slice records, uint32_t db_id, struct writer *w, uint32_t *n,
 		      uint64_t *seq);
+
+/* commit_state.c */
+void commit_move(struct core *c, struct commit *m, enum commit_state to, const char *cause);
+void commit_aim_at(struct core *c, struct commit *m, enum commit_aim aim, const char *cause);
 
 /* commit.c */
 void commit_packet(struct core *c, struct pnn from, const struct packet *p);

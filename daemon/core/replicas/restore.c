@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/core/core_restore.h"
-#include "daemon/core/fsm.h"
+#include "daemon/core/invariant.h"
 
 #define IDLE_MS 60000U
 
@@ -40,16 +40,27 @@ static const struct fsm_state restore_states[] = {
 				   FSM_TO(CORE_RESTORE_WIPED) | FSM_TO(CORE_RESTORE_NONE) },
 };
 
-static void restore_move(struct core_restore *x, enum core_restore_state to)
+static void restore_invariant(const void *owner, const struct fsm *f)
 {
-	fsm_check("restore", restore_states, x->state, to);
-	x->state = to;
+	const struct core_restore *x = owner;
+
+	ASSERT(restore, x->len <= x->size && (x->client != 0 || x->len == 0));
+	ASSERT(restore, f->state != CORE_RESTORE_PUSHING || !x->is_volatile);
+	ASSERT(restore, f->state != CORE_RESTORE_WAITING || (x->is_volatile && x->client != 0));
+}
+
+static const struct fsm_type restore_fsm = { "wipedb or restoredb", restore_states, CORE_LOG_INFO,
+					     restore_invariant };
+
+static void restore_move(struct core_restore *x, enum core_restore_state to, const char *cause)
+{
+	fsm_move(&restore_fsm, &x->fsm, to, x->log, x, "%s | db=0x%08x", cause, x->db_id);
 }
 
 static struct core_restore *restore_find(struct core_restores *all, uint32_t db_id)
 {
 	for (struct core_restore *x = all->restore; x < all->restore + CORE_RESTORES_MAX; x++)
-		if (x->state != CORE_RESTORE_NONE && x->db_id == db_id)
+		if (x->fsm.state != CORE_RESTORE_NONE && x->db_id == db_id)
 			return x;
 	return NULL;
 }
@@ -69,15 +80,16 @@ enum core_restore_verdict core_restore_freeze(struct core_restores *all,
 
 	if (restore_find(all, step->db_id) != NULL)
 		return CORE_RESTORE_EXISTS;
-	while (x < all->restore + CORE_RESTORES_MAX && x->state != CORE_RESTORE_NONE)
+	while (x < all->restore + CORE_RESTORES_MAX && x->fsm.state != CORE_RESTORE_NONE)
 		x++;
 	if (x == all->restore + CORE_RESTORES_MAX)
 		return CORE_RESTORE_TOO_MANY;
-	restore_move(x, CORE_RESTORE_FROZEN);
+	x->log = step->log;
 	x->db_id = step->db_id;
 	x->from_pnn = step->from_pnn;
 	x->client = step->client;
 	x->is_volatile = is_volatile;
+	restore_move(x, CORE_RESTORE_FROZEN, "DB_FREEZE received");
 	x->deadline_ms = step->now_ms + IDLE_MS;
 	return CORE_RESTORE_GRANTED;
 }
@@ -87,7 +99,7 @@ static bool restore_is_of_generation(const struct core_restore *x,
 				     const struct core_restore_step *step)
 {
 	return step->generation == step->active_generation ||
-	       (x->client == 0 && x->state != CORE_RESTORE_FROZEN &&
+	       (x->client == 0 && x->fsm.state != CORE_RESTORE_FROZEN &&
 		step->generation == x->generation);
 }
 
@@ -108,17 +120,17 @@ enum core_restore_verdict core_restore_of(struct core_restores *all,
 
 void core_restore_begin(struct core_restore *x, uint32_t active_generation)
 {
-	if (x->state == CORE_RESTORE_FROZEN)
-		restore_move(x, CORE_RESTORE_BEGUN);
+	if (x->fsm.state == CORE_RESTORE_FROZEN)
+		restore_move(x, CORE_RESTORE_BEGUN, "DB_TRANSACTION_START received");
 	x->generation = active_generation;
 }
 
 enum core_restore_verdict core_restore_wipe(struct core_restore *x)
 {
-	if (x->state == CORE_RESTORE_FROZEN)
+	if (x->fsm.state == CORE_RESTORE_FROZEN)
 		return CORE_RESTORE_NOT_BEGUN;
-	if (x->state == CORE_RESTORE_BEGUN)
-		restore_move(x, CORE_RESTORE_WIPED);
+	if (x->fsm.state == CORE_RESTORE_BEGUN)
+		restore_move(x, CORE_RESTORE_WIPED, "WIPE_DATABASE received");
 	x->count = 0;
 	x->len = 0;
 	return CORE_RESTORE_GRANTED;
@@ -129,35 +141,35 @@ enum core_restore_verdict core_restore_push(struct core_restores *all, struct co
 {
 	if (x->is_volatile)
 		return CORE_RESTORE_ONLY_WIPED;
-	if (x->state != CORE_RESTORE_WIPED)
+	if (x->fsm.state != CORE_RESTORE_WIPED)
 		return CORE_RESTORE_NOT_WIPED;
 	if (core_restore_pushing(all, srvid) != NULL)
 		return CORE_RESTORE_OTHER_PUSHES;
-	restore_move(x, CORE_RESTORE_PUSHING);
+	restore_move(x, CORE_RESTORE_PUSHING, "DB_PUSH_START received");
 	x->srvid = srvid;
 	return CORE_RESTORE_GRANTED;
 }
 
 enum core_restore_verdict core_restore_confirm(struct core_restore *x)
 {
-	if (x->state != CORE_RESTORE_PUSHING)
+	if (x->fsm.state != CORE_RESTORE_PUSHING)
 		return CORE_RESTORE_NOT_PUSHING;
-	restore_move(x, CORE_RESTORE_WIPED);
+	restore_move(x, CORE_RESTORE_WIPED, "DB_PUSH_CONFIRM received");
 	return CORE_RESTORE_GRANTED;
 }
 
 enum core_restore_verdict core_restore_commit(struct core_restore *x, uint32_t reqid,
 					      enum core_restore_duty *duty)
 {
-	if (x->state != CORE_RESTORE_WIPED && x->state != CORE_RESTORE_WAITING)
+	if (x->fsm.state != CORE_RESTORE_WIPED && x->fsm.state != CORE_RESTORE_WAITING)
 		return CORE_RESTORE_NOT_WHOLE;
-	if (x->state == CORE_RESTORE_WAITING)
+	if (x->fsm.state == CORE_RESTORE_WAITING)
 		return CORE_RESTORE_IS_BUSY;
 	*duty = x->client == 0	 ? CORE_RESTORE_COUNTS
 		: x->is_volatile ? CORE_RESTORE_WIPES
 				 : CORE_RESTORE_REPLACES;
 	if (*duty == CORE_RESTORE_WIPES) {
-		restore_move(x, CORE_RESTORE_WAITING);
+		restore_move(x, CORE_RESTORE_WAITING, "DB_TRANSACTION_COMMIT received");
 		x->reqid = reqid;
 	}
 	return CORE_RESTORE_GRANTED;
@@ -165,7 +177,7 @@ enum core_restore_verdict core_restore_commit(struct core_restore *x, uint32_t r
 
 bool core_restore_may_end(const struct core_restore *x)
 {
-	return x->state != CORE_RESTORE_WAITING;
+	return x->fsm.state != CORE_RESTORE_WAITING;
 }
 
 /* ---- what happens meanwhile ---- */
@@ -173,7 +185,7 @@ bool core_restore_may_end(const struct core_restore *x)
 struct core_restore *core_restore_pushing(struct core_restores *all, uint64_t srvid)
 {
 	for (struct core_restore *x = all->restore; x < all->restore + CORE_RESTORES_MAX; x++)
-		if (x->state == CORE_RESTORE_PUSHING && x->srvid == srvid)
+		if (x->fsm.state == CORE_RESTORE_PUSHING && x->srvid == srvid)
 			return x;
 	return NULL;
 }
@@ -212,9 +224,9 @@ struct core_restore *core_restore_wiped(struct core_restores *all, uint32_t db_i
 {
 	struct core_restore *x = restore_find(all, db_id);
 
-	if (x == NULL || x->state != CORE_RESTORE_WAITING)
+	if (x == NULL || x->fsm.state != CORE_RESTORE_WAITING)
 		return NULL;
-	restore_move(x, CORE_RESTORE_WIPED);
+	restore_move(x, CORE_RESTORE_WIPED, "the nodes have answered");
 	x->deadline_ms = now_ms + IDLE_MS;
 	return x;
 }
@@ -224,7 +236,7 @@ struct core_restore *core_restore_wiped(struct core_restores *all, uint32_t db_i
 struct core_restore *core_restore_abandoned(struct core_restores *all, uint64_t client)
 {
 	for (struct core_restore *x = all->restore; x < all->restore + CORE_RESTORES_MAX; x++)
-		if (x->state != CORE_RESTORE_NONE && x->client != 0 && x->client == client)
+		if (x->fsm.state != CORE_RESTORE_NONE && x->client != 0 && x->client == client)
 			return x;
 	return NULL;
 }
@@ -232,7 +244,7 @@ struct core_restore *core_restore_abandoned(struct core_restores *all, uint64_t 
 struct core_restore *core_restore_overdue(struct core_restores *all, uint64_t now_ms)
 {
 	for (struct core_restore *x = all->restore; x < all->restore + CORE_RESTORES_MAX; x++)
-		if (x->state != CORE_RESTORE_NONE && x->state != CORE_RESTORE_WAITING &&
+		if (x->fsm.state != CORE_RESTORE_NONE && x->fsm.state != CORE_RESTORE_WAITING &&
 		    x->deadline_ms <= now_ms)
 			return x;
 	return NULL;
@@ -240,7 +252,7 @@ struct core_restore *core_restore_overdue(struct core_restores *all, uint64_t no
 
 void core_restore_end(struct core_restore *x)
 {
-	restore_move(x, CORE_RESTORE_NONE);
+	restore_move(x, CORE_RESTORE_NONE, "the command is finished or abandoned");
 	free(x->records);
-	*x = (struct core_restore){ .state = CORE_RESTORE_NONE };
+	*x = (struct core_restore){ 0 };
 }

@@ -134,7 +134,7 @@ void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int 
 	core_log(c, CORE_LOG_NOTICE,
 		 "a database has come from another node | db=%s content=%u.%llu", db->name,
 		 r->content.generation, (unsigned long long)r->content.seq);
-	replica_is_in(c, db);
+	replica_serve(c, db);
 	replica_written(c);
 	c->ops->status_changed(c->world);
 	core_run(c);

@@ -26,6 +26,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/core/fsm.h"
+#include "daemon/core/invariant.h"
 
 #define RESTARTS_MAX	 256U /* a limit above this is taken for this */
 #define BACKOFF_FIRST_MS 250U
@@ -39,10 +40,12 @@ struct supervise {
 	const struct supervise_ops *ops;
 	void *world;
 	struct fsm fsm;
+	struct fsm_log log;
 	uint64_t boot_id;	/* of the engine that runs or is being retired; 0: none */
 	bool has_engine;	/* started and not ended */
 	bool is_wanted_stopped; /* by an admin, by Pacemaker, by failing */
 	bool is_left;		/* the engine ended because that was wanted */
+	bool is_retired;	/* no volatile file is left that a client could write */
 	bool has_killed_holders;
 	enum reason exit_reason; /* once it is clear that we end */
 	bool is_exit_decided;
@@ -71,6 +74,27 @@ static const struct fsm_state supervise_states[] = {
 				   FSM_TO(SUPERVISE_RUNNING) | FSM_TO(SUPERVISE_EXITING) },
 	[SUPERVISE_EXITING] = { "exiting", 0 },
 };
+
+static void supervise_invariant(const void *owner, const struct fsm *f)
+{
+	const struct supervise *s = owner;
+
+	/* A new incarnation says that the one before can write no more */
+	if (f->state == SUPERVISE_RUNNING || f->state == SUPERVISE_RESTARTING)
+		ASSERT(I5, s->is_retired && s->boot_id == 0);
+	if (f->state == SUPERVISE_EXITING)
+		ASSERT(I5, s->is_exit_decided &&
+			       (s->is_retired || !supervise_is_clean(s->exit_reason)));
+	else
+		ASSERT(supervisor, s->has_engine == (f->state == SUPERVISE_STOPPING ||
+						     f->state == SUPERVISE_ENDING));
+}
+
+static const struct fsm_type supervise_fsm = { "supervisor", supervise_states, CORE_LOG_INFO,
+					       supervise_invariant };
+
+#define SUPERVISE_MOVE(s, to, ...)                                                                 \
+	fsm_move(&supervise_fsm, &(s)->fsm, to, &(s)->log, s, __VA_ARGS__)
 
 static uint64_t now_ms(struct supervise *s)
 {
@@ -107,8 +131,8 @@ static void exit_decide(struct supervise *s, enum reason why)
 static void exit_now(struct supervise *s, const char *cause)
 {
 	s->deadline_ms = NEVER;
-	fsm_move(&s->fsm, SUPERVISE_EXITING, "%s | reason=%s", cause,
-		 reason_row(s->exit_reason)->name);
+	SUPERVISE_MOVE(s, SUPERVISE_EXITING, "%s | reason=%s", cause,
+		       reason_row(s->exit_reason)->name);
 	s->ops->state_changed(s->world);
 	s->ops->exit(s->world, s->exit_reason);
 }
@@ -144,7 +168,8 @@ static void engine_begin(struct supervise *s, const char *cause)
 	s->boot_id = 0;
 	s->has_engine = false;
 	s->deadline_ms = NEVER;
-	fsm_move(&s->fsm, SUPERVISE_RUNNING, "%s", cause);
+	SUPERVISE_MOVE(s, SUPERVISE_RUNNING, "%s", cause);
+	s->is_retired = false;
 	s->ops->state_changed(s->world);
 	s->ops->engine_start(s->world);
 }
@@ -152,7 +177,7 @@ static void engine_begin(struct supervise *s, const char *cause)
 static void engine_end(struct supervise *s, const char *cause)
 {
 	s->deadline_ms = now_ms(s) + s->config.stop_timeout_ms;
-	fsm_move(&s->fsm, SUPERVISE_ENDING, "%s", cause);
+	SUPERVISE_MOVE(s, SUPERVISE_ENDING, "%s", cause);
 	s->ops->state_changed(s->world);
 	s->ops->engine_kill(s->world);
 }
@@ -161,6 +186,7 @@ static void announce(struct supervise *s)
 {
 	struct incarnation inc = { .pnn = s->config.pnn, .boot_id = s->boot_id };
 
+	ASSERT(I5, s->is_retired && !s->has_engine);
 	if (s->boot_id == 0)
 		return;
 	s->ops->announce(s->world, inc, s->is_left);
@@ -209,7 +235,7 @@ static void wait_for_room(struct supervise *s)
 	uint32_t wait_ms = eviction_backoff_ms(s, now);
 
 	s->deadline_ms = now + (wait_ms > ROOM_MS ? wait_ms : ROOM_MS);
-	fsm_move(&s->fsm, SUPERVISE_RESTARTING, "retired, waits for room | wait_ms=%u", wait_ms);
+	SUPERVISE_MOVE(s, SUPERVISE_RESTARTING, "retired, waits for room | wait_ms=%u", wait_ms);
 	s->ops->state_changed(s->world);
 }
 
@@ -234,8 +260,8 @@ static void restart_or_give_up(struct supervise *s)
 		wait_ms = evicted_ms > wait_ms ? evicted_ms : wait_ms;
 	}
 	s->deadline_ms = now + wait_ms;
-	fsm_move(&s->fsm, SUPERVISE_RESTARTING, "retired | restarts=%u wait_ms=%u", s->restarts,
-		 wait_ms);
+	SUPERVISE_MOVE(s, SUPERVISE_RESTARTING, "retired | restarts=%u wait_ms=%u", s->restarts,
+		       wait_ms);
 	s->ops->state_changed(s->world);
 	if (wait_ms == 0)
 		engine_begin(s, "restart at once");
@@ -265,9 +291,7 @@ struct supervise *supervise_new(const struct supervise_config *config,
 	s->ops = ops;
 	s->world = world;
 	s->deadline_ms = s->kill_engine_ms = s->kill_holders_ms = NEVER;
-	fsm_init(&s->fsm, "supervisor", supervise_states,
-		 sizeof(supervise_states) / sizeof(supervise_states[0]),
-		 SUPERVISE_RETIRING_LEFTOVERS, ops->log, world);
+	s->log = (struct fsm_log){ .write = ops->log, .world = world };
 	return s;
 }
 
@@ -319,8 +343,8 @@ void supervise_engine_ended(struct supervise *s, enum reason why)
 		exit_decide(s, why);
 	s->is_left = s->is_wanted_stopped;
 	s->is_evicted = why == REASON_EVICTED;
-	fsm_move(&s->fsm, SUPERVISE_RETIRING, "the engine ended | said=%s boot_id=%016llx",
-		 reason_row(why)->name, (unsigned long long)s->boot_id);
+	SUPERVISE_MOVE(s, SUPERVISE_RETIRING, "the engine ended | said=%s boot_id=%016llx",
+		       reason_row(why)->name, (unsigned long long)s->boot_id);
 	s->ops->state_changed(s->world);
 	retire_begin(s, false);
 }
@@ -338,6 +362,7 @@ void supervise_retired(struct supervise *s, bool is_done)
 			retire_give_up(s, "the volatile databases could not be retired");
 		return;
 	}
+	s->is_retired = true;
 	if (state == SUPERVISE_RETIRING)
 		engine_retired(s);
 	else if (s->is_exit_decided)
@@ -352,7 +377,7 @@ void supervise_stop(struct supervise *s)
 	exit_decide(s, REASON_NONE);
 	if (s->fsm.state == SUPERVISE_RUNNING && s->has_engine) {
 		s->deadline_ms = now_ms(s) + s->config.drain_timeout_ms + s->config.stop_timeout_ms;
-		fsm_move(&s->fsm, SUPERVISE_STOPPING, "a stop was asked for");
+		SUPERVISE_MOVE(s, SUPERVISE_STOPPING, "a stop was asked for");
 		s->ops->state_changed(s->world);
 		s->ops->engine_ask_stop(s->world);
 	} else if (s->fsm.state == SUPERVISE_RESTARTING) {
@@ -452,7 +477,7 @@ bool supervise_is_clean(enum reason why)
 
 const char *supervise_state_name(const struct supervise *s)
 {
-	return fsm_state_name(&s->fsm);
+	return supervise_states[s->fsm.state].name;
 }
 
 uint32_t supervise_restarts(const struct supervise *s)

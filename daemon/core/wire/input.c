@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/common/fatal.h"
 #include "wire.h"
 
 void wire_init(struct core *c)
@@ -100,8 +99,7 @@ int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 		}
 	}
 	n->is_held = false;
-	s->received_seq = p.seq;
-	is_much_untold = session_received(c, s, raw.len);
+	is_much_untold = session_received(c, s, p.seq, raw.len);
 	c->count.packets_received++;
 	if (packet_is_of_generation(p.type) &&
 	    (p.generation != c->active.generation || parts_is_past(c, &p) || !c->is_active ||

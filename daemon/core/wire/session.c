@@ -74,6 +74,7 @@ void session_commit(struct core *c, struct node *n, const struct writer *w)
 	struct session *s = &n->session;
 	bool was_idle = s->sent == s->end;
 
+	ASSERT(R7, !w->failed && w->p == s->buf + s->end);
 	s->end += w->len;
 	s->untold_bytes = 0;
 	s->ack_due_ms = UINT64_MAX;
@@ -144,14 +145,25 @@ void session_acked(struct session *s, uint64_t seq)
 }
 
 /* One more of its packets is here, and has to be acknowledged; whether at once */
-bool session_received(struct core *c, struct session *s, size_t len)
+bool session_received(struct core *c, struct session *s, uint64_t seq, size_t len)
 {
+	ASSERT(R7, seq == s->received_seq + 1);
+	s->received_seq = seq;
 	s->untold_bytes += len;
 	if (s->ack_due_ms == UINT64_MAX) {
 		s->ack_due_ms = core_now(c) + ACK_MS;
 		session_due(c, s->ack_due_ms);
 	}
 	return s->untold_bytes >= ACK_BYTES;
+}
+
+/* The number of the oldest packet that can still be sent again, or of the next one */
+static uint64_t session_oldest_seq(const struct session *s)
+{
+	for (size_t at = s->acked; at < s->end; at += length_at(s->buf + at))
+		if (number_at(s->buf + at + SEQ_OFFSET) != 0)
+			return number_at(s->buf + at + SEQ_OFFSET);
+	return s->next_seq;
 }
 
 /* A new connection: go on behind what the peer has */
@@ -162,6 +174,8 @@ int session_resume(struct core *c, struct session *s, uint64_t peer_received)
 	s->sent = s->end;
 	session_acked(s, peer_received);
 	s->sent = s->acked;
+	/* Only what the peer has acknowledged was let go, and it may not take that back */
+	ASSERT(R7, session_oldest_seq(s) <= peer_received + 1);
 	c->wire->sessions.may_be_congested |= session_is_congested(s);
 	return 0;
 }

@@ -42,7 +42,7 @@ void session_acked(struct session *s, uint64_t seq);
 int session_resume(struct core *c, struct session *s, uint64_t peer_received);
 void session_due(struct core *c, uint64_t ms); /* core_tick() has to look at the sessions then */
 bool session_is_congested(const struct session *s);
-bool session_received(struct core *c, struct session *s, size_t len);
+bool session_received(struct core *c, struct session *s, uint64_t seq, size_t len);
 void session_tick(struct core *c, struct node *n);
 
 /* message.c */

@@ -20,7 +20,7 @@
 
 static void restore_end(struct clients *s, struct core_restore *x)
 {
-	if (x->state == CORE_RESTORE_PUSHING && !s->is_closing)
+	if (x->fsm.state == CORE_RESTORE_PUSHING && !s->is_closing)
 		core_deregister(s->engine->core, CLIENT_ID_RESTORE, x->srvid);
 	core_restore_end(x);
 }
@@ -53,11 +53,20 @@ static int32_t restore_answer(struct control_answer *a, enum core_restore_verdic
 	return v == CORE_RESTORE_GRANTED ? 0 : control_refuse(a, "%s", why[v]);
 }
 
+static void restore_log_write(void *world, enum core_log level, const char *text)
+{
+	(void)world;
+	log_at((int)level, "%s", text);
+}
+
+static const struct fsm_log restore_log = { .write = restore_log_write };
+
 /* The sizes of the data were checked: a database's id, and a generation in some */
 static struct core_restore_step restore_step(const struct control_request *r, bool has_generation)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
-	struct core_restore_step step = { .from_pnn = { r->from_pnn },
+	struct core_restore_step step = { .log = &restore_log,
+					  .from_pnn = { r->from_pnn },
 					  .client = r->client ? r->client->id : 0,
 					  .now_ms = monotonic_ms(),
 					  .has_generation = has_generation,
@@ -292,7 +301,7 @@ static void restore_give_up(struct clients *s, struct core_restore *x)
 
 	log_notice(
 	    "%s | db_id=0x%08" PRIx32,
-	    x->state == CORE_RESTORE_WAITING
+	    x->fsm.state == CORE_RESTORE_WAITING
 		? "the client exited while its database was being wiped"
 		: "cancelled the wipe or restore of a database: the client exited or timed out",
 	    x->db_id);
@@ -323,6 +332,6 @@ void control_restore_second(struct clients *s, uint64_t now_ms)
 void control_restore_close(struct clients *s)
 {
 	for (size_t i = 0; i < CORE_RESTORES_MAX; i++)
-		if (s->restores.restore[i].state != CORE_RESTORE_NONE)
+		if (s->restores.restore[i].fsm.state != CORE_RESTORE_NONE)
 			restore_end(s, &s->restores.restore[i]);
 }
