@@ -210,10 +210,10 @@ static void test_peer_malformed(void **state)
 			peer_sends_record(c, p.ticket, p.round, "short", RECORD_HEADER_SIZE - 1);
 			assert_true(peer_gets(c, PACKET_TRAVERSE_CANCEL, &cancel));
 			assert_int_equal(cancel.ticket, p.ticket);
-			check_failed(c, &w, 0, "what node1(1) has sent is malformed");
+			check_failed(c, &w, 0, "node1(1) has sent a malformed answer");
 		} else if (i == 1) { /* it does not get on */
 			peer_sends_u32_u8(c, PACKET_TRAVERSE_END, p.ticket, p.round, 0, 0);
-			check_failed(c, &w, 0, "what node1(1) has sent is malformed");
+			check_failed(c, &w, 0, "node1(1) has sent a malformed answer");
 		} else { /* records are missing: the rest is told, and then that */
 			peer_sends_u32_u8(c, PACKET_TRAVERSE_END, p.ticket, p.round, 9, 1);
 			assert_int_equal(w.failed, 0);
@@ -242,7 +242,7 @@ static void test_timeout(void **state)
 	core_tick(c);
 	assert_true(peer_gets(c, PACKET_TRAVERSE_CANCEL, &cancel));
 	assert_int_equal(cancel.ticket, p.ticket);
-	check_failed(c, &w, 0, "node1(1) does not answer in time");
+	check_failed(c, &w, 0, "node1(1) did not answer in time");
 	core_free(c);
 }
 

@@ -24,7 +24,7 @@ STEPS = {"noticed": "corosync has noticed that the node is lost",
          "idle reset": "idle client: its connection is reset",
          "idle looked": "idle client: it has an answer from the share"}
 LOGGED = (("noticed", "corosync/corosync.log", "Members left: "),
-          ("fenced", "cotdb.log", "an incarnation is known to have ended"),
+          ("fenced", "cotdb.log", "engine is confirmed gone"),
           ("active", "cotdb.log", "generation is active"))
 PAUSE = "the longest time in which no file was copied"
 

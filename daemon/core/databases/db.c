@@ -69,7 +69,7 @@ int db_learn(struct core *c, const char *name, uint32_t flags)
 		return -ENOSPC;
 	rc = c->ops->db_open(c->world, id, name, flags);
 	if (rc != 0) {
-		core_log(c, CORE_LOG_ERROR, "a database cannot be opened | db=%s error=%s", name,
+		core_log(c, CORE_LOG_ERROR, "cannot open a database | db=%s error=%s", name,
 			 strerror(-rc));
 		return rc;
 	}
@@ -98,7 +98,7 @@ void db_missing(struct core *c, int rc)
 		return;
 	c->is_retired = true;
 	c->ops->retire(c->world, store_reason(rc),
-		       "a database that the cluster has cannot be opened here");
+		       "cannot open a database that the other nodes have attached");
 }
 
 /* ---- when members meet ---- */
@@ -139,9 +139,8 @@ static int db_told(struct core *c, struct member *m, const struct db_told *t)
 		m->has_other_db = true;
 		core_log(
 		    c, CORE_LOG_ERROR,
-		    "a member has a database of another type than the cluster, and starts anew "
-		    "without it | db=%s flags=%u node=%s cluster_db=%s cluster_flags=%u "
-		    "told_by=%s",
+		    "database type conflict: the member restarts its engine without that database "
+		    "| db=%s flags=%u node=%s cluster_db=%s cluster_flags=%u reported_by=%s",
 		    t->name, t->flags, node_label(c, m->pnn).text, db->told->name, db->told->flags,
 		    node_label(c, db->teller).text);
 	}

@@ -62,7 +62,7 @@ static void detach_end(struct core *c, struct db *db, int status, struct pnn pnn
 static bool detach_is_possible(struct core *c, uint32_t db_id, char *why, size_t size)
 {
 	if (c->is_recovering) {
-		snprintf(why, size, "the cluster recovers: try again");
+		snprintf(why, size, "a recovery is in progress: try again");
 		return false;
 	}
 	return c->ops->db_is_free(c->world, db_id, why, size);
@@ -120,7 +120,7 @@ void detach_voted(struct core *c, const struct question *vote)
 void detach_attach_in(struct core *c, struct db *db, struct pnn from)
 {
 	if (db->detach.is_open)
-		detach_end(c, db, -EBUSY, from, "a client attaches it");
+		detach_end(c, db, -EBUSY, from, "a client is attaching it");
 }
 
 void detach_forget(struct core *c)

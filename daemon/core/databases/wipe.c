@@ -114,7 +114,7 @@ static void wipe_vote(struct core *c, const struct db *db, bool is_frozen, const
 static const char *wipe_obstacle(const struct core *c)
 {
 	if (c->is_recovering)
-		return "the cluster recovers: try again";
+		return "a recovery is in progress: try again";
 	if (c->is_frozen)
 		return "it has no quorum";
 	return c->node[c->self.v]->is_leaving ? "it is being stopped" : NULL;
@@ -165,9 +165,10 @@ static void wipe_agreed(struct core *c, struct db *db)
 	wipe_move(c, db, db->wipe.fsm.state == WIPE_WATCHED ? WIPE_NONE : WIPE_FROZEN,
 		  "all nodes agree");
 	core_log(c, CORE_LOG_NOTICE,
-		 "a database is wiped with the next generation | db=%s asked_by=%s", db->name,
-		 node_label(c, asker).text);
-	view_restart(c, "a database is to be wiped");
+		 "wipedb agreed: the database is emptied when the next generation begins | db=%s "
+		 "asked_by=%s",
+		 db->name, node_label(c, asker).text);
+	view_restart(c, "wipedb was agreed");
 }
 
 void wipe_voted(struct core *c, const struct question *vote)
@@ -241,11 +242,12 @@ void wipe_activate(struct core *c)
 			continue;
 		rc = c->ops->db_wipe(c->world, db->db_id);
 		if (rc != 0) {
-			core_log(c, CORE_LOG_ERROR, "a database cannot be wiped | db=%s error=%s",
-				 db->name, strerror(-rc));
+			core_log(c, CORE_LOG_ERROR,
+				 "cannot empty a database for wipedb | db=%s error=%s", db->name,
+				 strerror(-rc));
 			c->is_retired = true;
 			c->ops->retire(c->world, REASON_ENGINE_RESTARTING,
-				       "a database cannot be wiped");
+				       "cannot empty a database for wipedb");
 			return;
 		}
 		db->wiped_generation = c->active.generation;
@@ -277,7 +279,7 @@ void wipe_tick(struct core *c)
 		if (db->wipe.fsm.state != WIPE_FREEZING || core_now(c) < db->wipe.until_ms)
 			continue;
 		wipe_move(c, db, WIPE_VOTED, "the file cannot be frozen in time");
-		wipe_vote(c, db, false, "a client keeps a record locked");
+		wipe_vote(c, db, false, "a client holds a record lock");
 	}
 }
 

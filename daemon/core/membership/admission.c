@@ -133,24 +133,23 @@ static bool leader_is_odd(const struct core *c)
 bool admission_step_aside(struct core *c)
 {
 	static const char *const odd =
-	    "most nodes see another recovery lock than this one: its file is not on "
-	    "the shared cluster file system here, or its locks are local to the node";
+	    "recovery lock mismatch: most nodes see a different lock than this node, where the "
+	    "file is not on the shared cluster file system or its locks are local";
 
 	if (!leader_is_odd(c))
 		return false;
 	if (view_member(c, c->self)->is_joiner) {
 		if (!c->view->is_lock_failed_sent)
-			core_log(c, CORE_LOG_ERROR, "%s; another node leads", odd);
+			core_log(c, CORE_LOG_ERROR, "%s; another node becomes the leader", odd);
 		reclock_give_up(c, REASON_LOCK_NOT_SHARED);
 		return true;
 	}
 	if (!parts_may_step_aside(c)) {
 		core_log(c, CORE_LOG_ERROR,
-			 "%s; it goes on, because what was committed here is on no other node",
-			 odd);
+			 "%s; this node continues, because no other node has its commits", odd);
 		return false;
 	}
-	core_log(c, CORE_LOG_ERROR, "%s; it makes way for them", odd);
+	core_log(c, CORE_LOG_ERROR, "%s; this node leaves, so that the others can start", odd);
 	c->is_retired = true;
 	c->ops->retire(c->world, REASON_EVICTED, odd);
 	return true;

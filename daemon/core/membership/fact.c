@@ -52,7 +52,8 @@ void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
 			--c->membership->fact_n * sizeof(c->membership->fact[0]));
 	c->membership->fact[c->membership->fact_n++] = (struct fact){ .inc = inc, .kind = kind };
 	core_log(c, CORE_LOG_NOTICE,
-		 "an incarnation is known to have ended | node=%s boot=%016llx how=%s",
+		 "a node's engine is confirmed gone, so its records can be taken over | node=%s "
+		 "boot_id=%016llx how=%s",
 		 node_label(c, inc.pnn).text, (unsigned long long)inc.boot_id, fact_text(kind));
 	view_lead(c);
 }

@@ -333,7 +333,7 @@ void core_fencing_rules(struct core *c, bool fences_at_once, bool allow_unfenced
 	c->config.fences_at_once = fences_at_once && !has_two_node && nodes > 2;
 	c->config.allow_unfenced = allow_unfenced && !has_two_node;
 	if (allow_unfenced && has_two_node)
-		core_log(c, CORE_LOG_ERROR, "allow_unfenced has no effect any more: %s",
+		core_log(c, CORE_LOG_ERROR, "allow_unfenced no longer has any effect: %s",
 			 reason_row(REASON_UNFENCED_TWO_NODE)->text);
 }
 
@@ -384,7 +384,8 @@ bool fencing_check(struct core *c)
 		return false;
 	if (c->membership->departed_n == 0 && untold != NULL && !c->config.allow_unfenced) {
 		gate_set(c, CORE_GATE_FENCING, false, REASON_FENCING_PENDING,
-			 "%s has not told what it runs", node_name(c, untold->pnn));
+			 "%s has not reported whether it runs an engine",
+			 node_name(c, untold->pnn));
 		return false;
 	}
 	if (c->membership->departed_n == 0 || c->config.allow_unfenced) {

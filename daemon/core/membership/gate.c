@@ -68,13 +68,13 @@ void gate_freeze(struct core *c)
 	if (!c->view->is_quorate && !c->is_frozen) {
 		c->is_frozen = true;
 		core_log(c, CORE_LOG_WARNING,
-			 "quorum is lost: clients are stopped until it is back | generation=%u",
+			 "quorum lost: clients are blocked until it returns | generation=%u",
 			 c->membership->generation);
 		c->ops->freeze(c->world);
 		c->ops->status_changed(c->world);
 	} else if (c->view->is_quorate && c->is_frozen && c->view->fsm.state == CORE_VIEW_ACTIVE) {
 		c->is_frozen = false;
-		core_log(c, CORE_LOG_NOTICE, "quorum is back: clients go on | generation=%u",
+		core_log(c, CORE_LOG_NOTICE, "quorum regained: clients continue | generation=%u",
 			 c->membership->generation);
 		c->ops->unfreeze(c->world);
 		c->ops->status_changed(c->world);
@@ -153,7 +153,7 @@ void gate_observe(struct core *c)
 			 c->membership->reclock.failure != REASON_NONE
 			     ? c->membership->reclock.failure
 			     : REASON_LOCK_BUSY,
-			 "every member has failed%s%s",
+			 "no member could acquire it%s%s",
 			 c->membership->reclock.error_text[0] ? ", here: " : "",
 			 c->membership->reclock.error_text);
 }

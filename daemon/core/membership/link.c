@@ -382,8 +382,8 @@ static void link_judge(struct core *c)
 	if (victim == NULL)
 		return;
 	core_log(c, CORE_LOG_ERROR,
-		 "members agree that one is evicted: it cannot exchange data | node=%s "
-		 "address=%s with=%zu",
+		 "evicting a node that cannot exchange data with others: check its network | "
+		 "node=%s address=%s unreachable_nodes=%zu",
 		 node_label(c, victim->pnn).text, c->node[victim->pnn.v]->address, pairs);
 	if (node_is_self(c, victim->pnn)) {
 		char text[128];
@@ -484,7 +484,8 @@ static void link_report(struct core *c)
 		return;
 	if (cut.n > 0)
 		core_log(c, CORE_LOG_WARNING,
-			 "no data goes to or from active members: they are told so | is_due=%d",
+			 "cannot exchange data with some active nodes; reporting that to all "
+			 "members | is_due=%d",
 			 is_due);
 	v->told_cut = cut;
 	v->has_told_due |= is_due;

@@ -76,7 +76,7 @@ struct writer mcast_view(struct core *c, enum mcast_type type, size_t size)
 void mcast_send(struct core *c, const struct writer *w)
 {
 	if (w->failed) /* its members would drop the rest, and wait for the whole */
-		bug("a message has no room for what is in it: type=%u size=%zu", w->p[0], w->size);
+		bug("a multicast message overflows its buffer: type=%u size=%zu", w->p[0], w->size);
 	c->ops->multicast(c->world, w->p, w->len);
 }
 
@@ -231,7 +231,7 @@ int mcast_state_in(struct core *c, struct member *m, uint8_t type, struct cursor
 
 	(void)type;
 	if (m->has_state) {
-		view_restart(c, "a member's state of an earlier view came late");
+		view_restart(c, "a member's state from an earlier view arrived late");
 		return 0;
 	}
 	if (cursor_u64(s, &m->boot_id) || m->boot_id == 0 || cursor_u32(s, &min) ||
@@ -465,9 +465,10 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 	} else {
 		from->has_failed_lock = true;
 		core_log(c, why == STEP_DOWN_ASKED ? CORE_LOG_INFO : CORE_LOG_WARNING,
-			 "a member cannot take the recovery lock, %s | node=%s reason=%s",
-			 c->view->plan_generation == 0 ? "the next one may lead"
-						       : "but its plan is here already",
+			 "a member cannot acquire the recovery lock; %s | node=%s reason=%s",
+			 c->view->plan_generation == 0
+			     ? "the next member may become the leader"
+			     : "it has already announced the next generation",
 			 node_label(c, from->pnn).text, reason_row(why)->name);
 		/* plans anew; but a plan that was delivered is a promise */
 		if (c->view->fsm.state == CORE_VIEW_GATED && c->view->plan_generation == 0)
@@ -499,7 +500,7 @@ int mcast_begin_in(struct core *c, struct member *from, uint8_t type, struct cur
 int mcast_restart_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
 	(void)from, (void)type, (void)s;
-	view_restart(c, "a member asks for it");
+	view_restart(c, "a member has requested a new view");
 	return 0;
 }
 
@@ -533,10 +534,9 @@ void core_multicast(struct core *c, struct pnn from_pnn, uint32_t from_pid, stru
 		if (!pnn_equal(m->pnn, from_pnn) || m->pid != from_pid)
 			continue;
 		if (mcast_read(c, m, &s) != 0)
-			core_log(
-			    c, CORE_LOG_ERROR,
-			    "a malformed message came over CPG and is dropped | node=%s length=%zu",
-			    node_label(c, from_pnn).text, msg.len);
+			core_log(c, CORE_LOG_ERROR,
+				 "dropped a malformed CPG message | node=%s length=%zu",
+				 node_label(c, from_pnn).text, msg.len);
 		break;
 	}
 	core_run(c);

@@ -105,7 +105,8 @@ int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer
 	rc = session_resume(c, &n->session, peer_received);
 	if (rc != 0) {
 		core_log(c, CORE_LOG_ERROR,
-			 "a peer's session does not fit ours | peer=%s its=%llu ours=%llu..%llu",
+			 "cannot resume the session with a peer: sequence numbers do not match | "
+			 "peer=%s peer_received=%llu expected=%llu..%llu",
 			 node_label(c, pnn).text, (unsigned long long)peer_received,
 			 (unsigned long long)n->session.acked_seq,
 			 (unsigned long long)n->session.next_seq);

@@ -244,7 +244,7 @@ static bool reclock_go_without(struct core *c, enum reason why)
 			v->member[i].kept_out = REASON_LOCK_BUSY;
 	v->is_without_lock |= joiners > 0;
 	core_log(c, CORE_LOG_WARNING,
-		 "the nodes that were active go on, and joining ones wait for the recovery lock | "
+		 "recovery lock not acquired: active nodes continue, joining nodes wait for it | "
 		 "joining=%zu reason=%s",
 		 joiners, reason_row(why)->name);
 	return true;
@@ -377,7 +377,7 @@ void gate_reclock_probe(struct core *c, uint64_t digest, struct pnn holder)
 		c->membership->reclock.asked[c->membership->reclock.asked_n - 1].holder = holder;
 	} else {
 		core_log(c, CORE_LOG_ERROR,
-			 "the recovery lock cannot be tried yet: earlier tries hang | tries=%zu",
+			 "cannot test the recovery lock yet: earlier attempts hang | tries=%zu",
 			 c->membership->reclock.asked_n);
 		c->membership->reclock.owed_digest = digest;
 		c->membership->reclock.owed_holder = holder;
@@ -422,7 +422,7 @@ static void reclock_report(struct core *c, const struct reclock_asked *probe,
 
 static void reclock_lose(struct core *c, const char *text)
 {
-	core_log(c, CORE_LOG_ERROR, "the recovery lock is lost | error=%s", text);
+	core_log(c, CORE_LOG_ERROR, "recovery lock lost | error=%s", text);
 	reclock_move(c, RECLOCK_FREE, "it was lost");
 	c->membership->reclock.retry_ms = core_now(c) + RECLOCK_RETRY_MS;
 	if (view_is_leading(c) && c->view->is_held_sent)
@@ -455,7 +455,7 @@ static void reclock_taken(struct core *c, enum core_reclock_result r, struct cor
 									  : RECLOCK_RETRY_MS);
 		return;
 	}
-	reclock_move(c, RECLOCK_HELD, "this node has taken it");
+	reclock_move(c, RECLOCK_HELD, "this node has acquired it");
 	l->since_ms = 0;
 	l->declined = REASON_NONE;
 	l->id = id;
@@ -469,7 +469,7 @@ static void reclock_note_error(struct core *c, enum core_reclock_result r, const
 	if (reclock_error_of(r) == REASON_NONE)
 		text = "";
 	else if (strcmp(known, text) != 0)
-		core_log(c, CORE_LOG_ERROR, "the recovery lock cannot be used | error=%s", text);
+		core_log(c, CORE_LOG_ERROR, "cannot use the recovery lock | error=%s", text);
 	snprintf(known, sizeof(c->membership->reclock.error_text), "%s", text);
 }
 

@@ -28,7 +28,7 @@ void recover_tick(struct core *c)
 {
 	if (core_now(c) < recover_deadline(c))
 		return;
-	core_log(c, CORE_LOG_NOTICE, "a new generation begins, as was asked for | generation=%u",
+	core_log(c, CORE_LOG_NOTICE, "starting a recovery on request | generation=%u",
 		 c->membership->generation);
 	recover_gather(c);
 	recover_swept(c); /* until RESTART is delivered */

@@ -25,7 +25,7 @@ static const char *step_down_obstacle(const struct core *c)
 	if (!view_speaks(c, STEP_DOWN_PROTOCOL))
 		return "a node of release 0.1 is in the cluster";
 	if (!reclock_is_spared(c))
-		return "with allow_unfenced most nodes have to be active for that";
+		return "with allow_unfenced this needs a majority of active nodes";
 	return NULL;
 }
 
@@ -50,7 +50,7 @@ void step_down_for(struct core *c, enum reason why)
 		l->doublings++;
 	l->pause_end_ms = now + (pause_ms << l->doublings);
 	core_log(c, CORE_LOG_WARNING,
-		 "this node steps down as the leader: %s | reason=%s not_again_for_ms=%llu",
+		 "stepping down as the leader: %s | reason=%s not_again_for_ms=%llu",
 		 reason_row(why)->text, reason_row(why)->name,
 		 (unsigned long long)(l->pause_end_ms - now));
 	step_down(c, why);
@@ -64,8 +64,7 @@ const char *core_step_down(struct core *c)
 		return obstacle;
 	if (c->membership->reclock.fsm.state == RECLOCK_FREE)
 		return "it does not hold the recovery lock";
-	core_log(c, CORE_LOG_NOTICE,
-		 "this node steps down as the leader, as was asked for | generation=%u",
+	core_log(c, CORE_LOG_NOTICE, "stepping down as the leader on request | generation=%u",
 		 c->membership->generation);
 	step_down(c, STEP_DOWN_ASKED);
 	core_run(c);

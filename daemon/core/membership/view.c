@@ -325,8 +325,8 @@ static void view_plan(struct core *c)
 		c->is_retired = true;
 		c->ops->retire(c->world, REASON_EVICTED,
 			       self->has_other_db
-				   ? "a database here is not of the type that the cluster has"
-				   : "the cluster went on without this node");
+				   ? "a database has a different type here than on the other nodes"
+				   : "the cluster has continued without this node");
 	}
 }
 
@@ -357,7 +357,7 @@ void view_state_in(struct core *c)
 		return;
 	parts_state_in(c);
 	progress_gated(c);
-	view_move(c, CORE_VIEW_GATED, "every member has told its state");
+	view_move(c, CORE_VIEW_GATED, "every member has reported its state");
 	link_state_in(c);
 	view_lead(c);
 }

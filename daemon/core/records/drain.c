@@ -76,10 +76,10 @@ static void drain_end(struct core *c, enum core_drain_end how)
 {
 	static const char *const told[] = {
 		[CORE_DRAIN_DONE] = "all records were handed over",
-		[CORE_DRAIN_NOBODY] =
-		    "no records are handed over: there is no other active node that stays",
-		[CORE_DRAIN_NOT_ACTIVE] = "no records are handed over: this node is not active",
-		[CORE_DRAIN_TIMED_OUT] = "not all records were handed over in drain_timeout",
+		[CORE_DRAIN_NOBODY] = "no records handed over: no other active node remains",
+		[CORE_DRAIN_NOT_ACTIVE] = "no records handed over: this node is not active",
+		[CORE_DRAIN_TIMED_OUT] =
+		    "drain timed out: not all records were handed over within drain_timeout",
 	};
 	struct drain *d = c->records->drain;
 	bool is_begun =
@@ -195,8 +195,8 @@ void core_drain(struct core *c, bool is_wanted)
 	if (c->is_retired || is_so == is_wanted || c->node[c->self.v]->is_leaving)
 		return;
 	core_log(c, CORE_LOG_NOTICE, "%s",
-		 is_wanted ? "this node drains: it hands over what it owns, and keeps nothing"
-			   : "this node drains no longer");
+		 is_wanted ? "draining started: this node hands over all of its records"
+			   : "draining stopped");
 	drain_begin(c, is_wanted ? DRAIN_STAYING : DRAIN_OFF, "an admin has requested it");
 	drain_tick(c);
 	core_run(c);

@@ -182,7 +182,7 @@ static void drain_pass_end(struct core *c)
 	if (d->mode.state == DRAIN_STAYING && was_empty != d->is_empty)
 		core_log(c, CORE_LOG_NOTICE, "%s | given=%llu left=%llu passes=%llu",
 			 d->is_empty ? "this node is drained: it owns no record"
-				     : "this node drains: some records have stayed or come back",
+				     : "draining continues: some records have remained or returned",
 			 (unsigned long long)d->total, (unsigned long long)d->left,
 			 (unsigned long long)d->passes);
 	c->ops->status_changed(c->world);

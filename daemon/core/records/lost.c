@@ -110,15 +110,15 @@ static void lost_make(struct core *c, struct keystate *k, const struct packet *f
 	int rc = record_put(c, f->db_id, f->key, &h, slice_of(NULL, 0));
 
 	if (rc != 0) {
-		record_refuse_all(c, k, f, "it is lost, and cannot be made anew", rc);
+		record_refuse_all(c, k, f, "it has vanished, and cannot be created again", rc);
 		return;
 	}
 	c->count.lost++;
 	if (core_now(c) >= c->records->lost_log_ms) {
 		c->records->lost_log_ms = core_now(c) + LOST_LOG_MS;
 		core_log(c, CORE_LOG_ERROR,
-			 "a record of this node was not in its file any more, and begins anew, "
-			 "empty; did a client find no room to store it? | db=0x%08x lost=%llu",
+			 "record lost: it vanished from this node's file and was created again, "
+			 "empty; check the free space in volatile_dir | db=0x%08x lost=%llu",
 			 f->db_id, (unsigned long long)c->count.lost);
 	}
 	packet_send(c, slot_lmaster(c, k->hash), &p);

@@ -276,7 +276,7 @@ static bool push_store(struct core *c, struct pnn from, const struct packet *p,
 		return true;
 	rc = record_put(c, p->db_id, p->key, &h, p->data);
 	if (rc != 0)
-		record_lose(c, p, rc); /* a client counts on it */
+		record_lose(c, p, "cannot store a pushed record", rc); /* a client counts on it */
 	return rc == 0;
 }
 

@@ -197,10 +197,11 @@ static void readonly_copy(struct core *c, struct pnn from, const struct packet *
 	c->count.copies_in++;
 	/* One that cannot be stored does for those that wait for it now */
 	if (pnn_is_known(own.dmaster) && own.rsn > h.rsn)
-		core_log(c, CORE_LOG_ERROR, "a copy to read is older than what is here | db=0x%08x",
+		core_log(c, CORE_LOG_ERROR,
+			 "ignored a read-only copy that is older than the local record | db=0x%08x",
 			 p->db_id);
 	else if (record_put(c, p->db_id, p->key, &h, p->data) != 0)
-		core_log(c, CORE_LOG_WARNING, "a copy to read cannot be stored | db=0x%08x",
+		core_log(c, CORE_LOG_WARNING, "cannot store a read-only copy | db=0x%08x",
 			 p->db_id);
 	if (k != NULL)
 		request_answer(c, k, &h, p->data);
@@ -223,7 +224,8 @@ int readonly_close(struct core *c, const struct packet *p)
 	rc = record_put(c, p->db_id, p->key, &h, body);
 	free(copy);
 	if (rc != 0)
-		record_lose(c, p, rc); /* it could be read for ever */
+		record_lose(c, p, "cannot revoke a read-only copy",
+			    rc); /* it could be read for ever */
 	return rc;
 }
 

@@ -85,10 +85,8 @@ static void record_refuse(struct core *c, const struct packet *f, const char *wh
 	c->records->refused_n++;
 	if (core_now(c) >= c->records->refused_log_ms) {
 		core_log(c, CORE_LOG_ERROR,
-			 "a record cannot be given away: %s | db=0x%08x node=%s error=%s "
-			 "times=%u",
-			 why, f->db_id, node_label(c, orig).text, strerror(-rc),
-			 c->records->refused_n);
+			 "cannot hand over a record: %s | db=0x%08x node=%s error=%s times=%u", why,
+			 f->db_id, node_label(c, orig).text, strerror(-rc), c->records->refused_n);
 		c->records->refused_n = 0;
 		c->records->refused_log_ms = core_now(c) + REFUSED_LOG_MS;
 	}
@@ -115,7 +113,7 @@ struct node *record_receiver(struct core *c, const struct packet *f, struct slic
 	if (!node_takes_records(to))
 		return NULL; /* gone meanwhile */
 	if (body.len > CORE_MAX_RECORD) {
-		record_refuse(c, f, "it is too long", -EFBIG);
+		record_refuse(c, f, "it is too large", -EFBIG);
 		return NULL;
 	}
 	return to;
@@ -288,12 +286,12 @@ void record_arrived(struct core *c, const struct packet *p, const struct record_
 
 /* A record that came has no owner now, or what is here cannot be read: only a new generation, without
  * this engine's files, finds the newest copy of it */
-void record_lose(struct core *c, const struct packet *p, int rc)
+void record_lose(struct core *c, const struct packet *p, const char *what, int rc)
 {
-	core_log(c, CORE_LOG_ERROR, "a record that must be stored cannot be | db=0x%08x error=%s",
-		 p->db_id, strerror(-rc));
+	core_log(c, CORE_LOG_ERROR, "%s: %s; restarting the engine | db=0x%08x", what,
+		 strerror(-rc), p->db_id);
 	c->is_retired = true;
-	c->ops->retire(c->world, store_reason(rc), "a record that must be stored cannot be");
+	c->ops->retire(c->world, store_reason(rc), what);
 }
 
 int record_read(struct core *c, const struct packet *p, struct record_header *h, struct slice *body)
@@ -306,7 +304,7 @@ int record_read(struct core *c, const struct packet *p, struct record_header *h,
 	*body = slice_of(NULL, 0);
 	if (rc == -ENOENT)
 		return 0;
-	record_lose(c, p, rc);
+	record_lose(c, p, "cannot read a record", rc);
 	return rc;
 }
 
@@ -334,7 +332,7 @@ static void record_store(struct core *c, const struct packet *p, struct record_h
 		if (p->type == PACKET_ADOPT && p->is_new && store_reason(rc) == REASON_NO_SPACE)
 			record_refuse_new(c, p, rc);
 		else
-			record_lose(c, p, rc);
+			record_lose(c, p, "cannot store an incoming record", rc);
 		return;
 	}
 	if (body.len == 0)
@@ -383,7 +381,7 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 		if (p->type == PACKET_FORWARD)
 			record_refuse(c, p, "its database cannot be locked", rc);
 		else
-			record_lose(c, p, rc);
+			record_lose(c, p, "cannot lock a record", rc);
 		return;
 	}
 	switch (p->type) {

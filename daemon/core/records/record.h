@@ -346,8 +346,8 @@ void record_refuse_all(struct core *c, struct keystate *k, const struct packet *
 /* This node owns p's record now, and has stored it as h and body: what waits for it is served */
 void record_arrived(struct core *c, const struct packet *p, const struct record_header *h,
 		    struct slice body);
-/* A record cannot be stored that must be: the engine ends */
-void record_lose(struct core *c, const struct packet *p, int rc);
+/* The file fails where no request can be refused instead: the engine exits. what: the event, for the log */
+void record_lose(struct core *c, const struct packet *p, const char *what, int rc);
 /* What is here of p's record: 1; 0: nothing, and dmaster is CORE_UNKNOWN_PNN; -errno: it cannot be read,
  * and the engine ends: this node may own it, or clients may be reading a copy */
 int record_read(struct core *c, const struct packet *p, struct record_header *h,

@@ -103,7 +103,7 @@ void request_refused(struct core *c, struct pnn from, const struct packet *p)
 	(void)from;
 	if (k == NULL)
 		return;
-	keystate_fail_waiters(c, k, true, "the node that has the record cannot give it away");
+	keystate_fail_waiters(c, k, true, "the record's owner cannot hand it over");
 	k->asked_generation = 0;
 	lost_forget(k);
 	keystate_drop_if_idle(c, k);
@@ -168,7 +168,7 @@ int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core
 	c->count.calls++;
 	if (db_get(c, call->db_id) == NULL || call->key.len == 0 || call->key.len > CORE_MAX_KEY) {
 		c->ops->call_error(c->world, client, reqid, NULL,
-				   "no such database, or a key of no valid length");
+				   "no such database, or invalid key length");
 		return 0;
 	}
 	rc = keystate_lock(c, hash, call->db_id, call->key, &k);

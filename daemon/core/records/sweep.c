@@ -158,7 +158,7 @@ void sweep_report(struct core *c, struct pnn from, const struct packet *p)
 
 	for (uint32_t i = 0; i < p->n; i++) {
 		if (packet_entry_next(&s, &e) != 0) {
-			core_log(c, CORE_LOG_ERROR, "a malformed sweep report is dropped | node=%s",
+			core_log(c, CORE_LOG_ERROR, "dropped a malformed recovery report | node=%s",
 				 node_label(c, from).text);
 			return;
 		}
@@ -181,11 +181,11 @@ void sweep_done(struct core *c, struct pnn from, const struct packet *p)
 	c->is_recovering = false;
 	c->count.last_recovery_end_ms = core_now(c);
 	progress_swept(c);
-	core_log(
-	    c, CORE_LOG_NOTICE,
-	    "every member has reported its records | generation=%u locations=%zu after_ms=%llu",
-	    c->active.generation, c->records->locations.n,
-	    (unsigned long long)(core_now(c) - c->count.last_recovery_start_ms));
+	core_log(c, CORE_LOG_NOTICE,
+		 "recovery complete: every member has reported its records | generation=%u "
+		 "locations=%zu after_ms=%llu",
+		 c->active.generation, c->records->locations.n,
+		 (unsigned long long)(core_now(c) - c->count.last_recovery_start_ms));
 	push_all_swept(c);
 	resolve_settle(c);
 	parts_swept(c);

@@ -245,7 +245,7 @@ static void traverse_records_in(struct core *c, struct pnn from, const struct pa
 		if (cursor_block(&s, CORE_MAX_KEY, &key) ||
 		    cursor_block(&s, CORE_MAX_RECORD + RECORD_HEADER_SIZE, &value) ||
 		    value.len < RECORD_HEADER_SIZE) {
-			part_fail(c, t, part, "what %s has sent is malformed",
+			part_fail(c, t, part, "%s has sent a malformed answer",
 				  node_label(c, from).text);
 			traverse_go(c, t);
 			return;
@@ -266,7 +266,7 @@ static void traverse_end_in(struct core *c, struct pnn from, const struct packet
 	part->is_asked = false;
 	/* no further than before: it would never end */
 	if (p->chain != CORE_CHAIN_END && p->chain <= part->chain)
-		part_fail(c, t, part, "what %s has sent is malformed", node_label(c, from).text);
+		part_fail(c, t, part, "%s has sent a malformed answer", node_label(c, from).text);
 	part->chain = p->chain;
 	if (p->is_failed != 0 && t->why[0] == '\0')
 		snprintf(t->why, sizeof(t->why), "%.80s cannot read all of its records",
@@ -406,7 +406,7 @@ void traverse_tick(struct core *c)
 			if (part_deadline(t, part) > core_now(c))
 				continue;
 			c->count.traverse_timeouts++;
-			part_fail(c, t, part, "%s does not answer in time",
+			part_fail(c, t, part, "%s did not answer in time",
 				  node_label(c, part->inc.pnn).text);
 		}
 		traverse_go(c, t);

@@ -168,7 +168,7 @@ static void commit_begin(struct core *c, struct commit *m)
 	if (m->aim.state == COMMIT_SETTLES && commit_replica(c, m)->is_lost) {
 		/* no file to note it in, and nobody who reads one */
 		commit_end(c, m, COMMIT_VIEW_CHANGED,
-			   "the view has changed, and no node has a good copy");
+			   "the view has changed, and no node has an intact replica");
 		return;
 	}
 	if (m->len > CORE_MAX_RECORD && !view_active_speak(c, PROTOCOL_DECIDED)) {
@@ -235,8 +235,9 @@ static struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid
 	LIST_EACH (other, &c->replicas->commits, link) {
 		if (other->client != client && (other->db_id != db_id || other->is_orphan))
 			continue;
-		commit_refuse(c, client, reqid,
-			      "another commit of this connection or to this database is under way");
+		commit_refuse(
+		    c, client, reqid,
+		    "another commit of this connection or to this database is in progress");
 		return NULL;
 	}
 	m = core_alloc(sizeof(*m));
@@ -310,7 +311,7 @@ void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_i
 	if (c->is_retired)
 		return;
 	if (records.len > CORE_MAX_COMMIT - 256) {
-		commit_refuse(c, client, reqid, "the records are too many for one commit");
+		commit_refuse(c, client, reqid, "too many records for one commit");
 		return;
 	}
 	m = commit_new(c, client, reqid, db_id);
@@ -425,8 +426,8 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 							    : 0,
 			   m->aim.state == COMMIT_RAISES
 			       ? overtaken
-			       : "the view has changed: the database tells whether it "
-				 "was committed");
+			       : "the view has changed: the database's sequence number shows "
+				 "whether it was committed");
 	}
 }
 

@@ -178,9 +178,9 @@ static bool prepared_begin(struct core *c, struct pnn from, struct db *db, const
 	const char *why = NULL;
 
 	if (w->fsm.state != PREPARED_NONE)
-		why = "another commit to this database is under way";
+		why = "another commit to this database is in progress";
 	else if (len > CORE_MAX_COMMIT || len > PREPARED_BYTES - c->replicas->prepared_bytes)
-		why = "too much waits to be committed";
+		why = "too much data is waiting to be committed";
 	if (why != NULL) {
 		replica_answer(c, from, db->db_id, p->id, PACKET_DECLINED, why);
 		return false;
@@ -235,7 +235,7 @@ void core_commit_checked(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 		prepared_decline(c, db,
 				 rc == -EEXIST	 ? "the database has a newer record already"
 				 : rc == -EFBIG	 ? DECLINED_FULL
-				 : rc == -ENOSPC ? "a node's disk has no room for it"
+				 : rc == -ENOSPC ? "no space left on a node's disk"
 						 : strerror(-rc));
 	core_run(c);
 }
@@ -320,7 +320,7 @@ void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint
 		prepared_apply(c, db);
 	else
 		replica_failed(c, db, REASON_ENGINE_RESTARTING,
-			       "a commit was decided that this node does not hold");
+			       "cannot apply a commit: this node has not prepared it");
 }
 
 void replica_written(struct core *c)
@@ -338,7 +338,7 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 	if (c->is_retired || w == NULL || w->fsm.state != PREPARED_APPLYING || w->ticket != ticket)
 		return;
 	if (rc != 0) {
-		replica_failed(c, db, store_reason(rc), "a commit cannot be written");
+		replica_failed(c, db, store_reason(rc), "cannot write a commit");
 		return;
 	}
 	db->replica->content = db->replica->coming;
@@ -378,14 +378,15 @@ static void replica_lose(struct core *c, struct db *db, const struct core_awaite
 		r->awaited = *awaited;
 		core_log(
 		    c, CORE_LOG_ERROR,
-		    "a database is not served: what counts was on a node that is not here | db=%s "
-		    "node=%s its=%u.%llu mine=%u.%llu",
+		    "a database is not served: the newest version is on a node that is offline or "
+		    "not active | db=%s node=%s version=%u.%llu local_version=%u.%llu",
 		    db->name, node_label(c, awaited->source).text, awaited->content.generation,
 		    (unsigned long long)awaited->content.seq, r->content.generation,
 		    (unsigned long long)r->content.seq);
 	} else {
 		core_log(c, CORE_LOG_ERROR,
-			 "a database is not served: no node has a good copy of it | db=%s",
+			 "a database is not served: no node has an intact replica; restore a "
+			 "backup | db=%s",
 			 db->name);
 	}
 	c->ops->attached(c->world, db->db_id, -EUCLEAN);

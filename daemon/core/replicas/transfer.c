@@ -26,8 +26,8 @@ void transfer_begin(struct core *c, struct db *db, struct pnn source)
 	r->cookie = p.cookie =
 	    (uint64_t)c->active.generation << 32 | (uint32_t)++c->replicas->ticket;
 	core_log(c, CORE_LOG_NOTICE,
-		 "a database is fetched from another node | db=%s node=%s mine=%u.%llu%s "
-		 "its=%u.%llu",
+		 "fetching a database from another node | db=%s node=%s local_version=%u.%llu%s "
+		 "version=%u.%llu",
 		 db->name, node_label(c, source).text, r->content.generation,
 		 (unsigned long long)r->content.seq, r->content.is_damaged ? " (damaged)" : "",
 		 r->coming.generation, (unsigned long long)r->coming.seq);
@@ -46,12 +46,11 @@ static void transfer_write(struct core *c, struct db *db)
 			     &r->coming_past);
 	if (r->content.is_damaged || content_covers(&r->coming, &r->coming_past, &r->content))
 		return;
-	core_log(
-	    c, CORE_LOG_WARNING,
-	    "what this node has of a database is not among what replaces it, and is kept aside "
-	    "| db=%s mine=%u.%llu its=%u.%llu",
-	    db->name, r->content.generation, (unsigned long long)r->content.seq,
-	    r->coming.generation, (unsigned long long)r->coming.seq);
+	core_log(c, CORE_LOG_WARNING,
+		 "database versions have diverged: the local replica becomes a saved file before "
+		 "it is replaced | db=%s local_version=%u.%llu version=%u.%llu",
+		 db->name, r->content.generation, (unsigned long long)r->content.seq,
+		 r->coming.generation, (unsigned long long)r->coming.seq);
 	c->ops->transfer_keeps(c->world, db->db_id);
 }
 
@@ -125,15 +124,14 @@ void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int 
 		return;
 	if (rc != 0) {
 		replica_failed(c, db, store_reason(rc),
-			       "a database of the cluster cannot be written here");
+			       "cannot write a database that was fetched from another node");
 		return;
 	}
 	r->is_writing = false;
 	r->content = r->coming;
 	r->past = r->coming_past;
-	core_log(c, CORE_LOG_NOTICE,
-		 "a database has come from another node | db=%s content=%u.%llu", db->name,
-		 r->content.generation, (unsigned long long)r->content.seq);
+	core_log(c, CORE_LOG_NOTICE, "database fetched from another node | db=%s version=%u.%llu",
+		 db->name, r->content.generation, (unsigned long long)r->content.seq);
 	replica_serve(c, db);
 	replica_written(c);
 	c->ops->status_changed(c->world);

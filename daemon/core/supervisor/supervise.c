@@ -140,10 +140,10 @@ static void exit_now(struct supervise *s, const char *cause)
 /* What a client still holds cannot be taken away: silence, and let the node be fenced */
 static void retire_give_up(struct supervise *s, const char *cause)
 {
-	supervise_log(
-	    s, CORE_LOG_ERROR,
-	    "%s; nothing is announced, this node has to be fenced | pnn=%u boot_id=%016llx", cause,
-	    s->config.pnn.v, (unsigned long long)s->boot_id);
+	supervise_log(s, CORE_LOG_ERROR,
+		      "%s; the other nodes cannot take over until this node is fenced | pnn=%u "
+		      "boot_id=%016llx",
+		      cause, s->config.pnn.v, (unsigned long long)s->boot_id);
 	s->is_exit_decided = true;
 	s->exit_reason = REASON_RETIRE_FAILED;
 	exit_now(s, cause);
@@ -159,7 +159,7 @@ static void retire_begin(struct supervise *s, bool kill_holders)
 static void retire_second_try(struct supervise *s, const char *cause)
 {
 	supervise_log(s, CORE_LOG_WARNING,
-		      "%s; clients that hold locks in the volatile databases are killed", cause);
+		      "%s; killing the clients that hold locks in the volatile databases", cause);
 	retire_begin(s, true);
 }
 
@@ -235,7 +235,8 @@ static void wait_for_room(struct supervise *s)
 	uint32_t wait_ms = eviction_backoff_ms(s, now);
 
 	s->deadline_ms = now + (wait_ms > ROOM_MS ? wait_ms : ROOM_MS);
-	SUPERVISE_MOVE(s, SUPERVISE_RESTARTING, "retired, waits for room | wait_ms=%u", wait_ms);
+	SUPERVISE_MOVE(s, SUPERVISE_RESTARTING,
+		       "databases retired; waiting for free space | wait_ms=%u", wait_ms);
 	s->ops->state_changed(s->world);
 }
 
@@ -249,7 +250,7 @@ static void restart_or_give_up(struct supervise *s)
 	restarts_expire(s, now);
 	if (s->restarts >= limit) {
 		exit_decide(s, REASON_RESTART_LIMIT);
-		exit_now(s, "the engine ended too often");
+		exit_now(s, "the engine exited too often");
 		return;
 	}
 	s->restart_ms[s->restarts++] = now;
@@ -264,7 +265,7 @@ static void restart_or_give_up(struct supervise *s)
 		       wait_ms);
 	s->ops->state_changed(s->world);
 	if (wait_ms == 0)
-		engine_begin(s, "restart at once");
+		engine_begin(s, "restarting at once");
 }
 
 /* The one place from where LEFT and REVOKED go out */
@@ -317,7 +318,7 @@ void supervise_engine_started(struct supervise *s, uint64_t boot_id)
 	s->is_left = false;
 	s->heartbeat_ms = now_ms(s);
 	if (s->is_wanted_stopped)
-		engine_end(s, "a stop was wanted while the engine started");
+		engine_end(s, "a stop was requested while the engine was starting");
 }
 
 void supervise_engine_heartbeat(struct supervise *s)
@@ -343,7 +344,7 @@ void supervise_engine_ended(struct supervise *s, enum reason why)
 		exit_decide(s, why);
 	s->is_left = s->is_wanted_stopped;
 	s->is_evicted = why == REASON_EVICTED;
-	SUPERVISE_MOVE(s, SUPERVISE_RETIRING, "the engine ended | said=%s boot_id=%016llx",
+	SUPERVISE_MOVE(s, SUPERVISE_RETIRING, "the engine exited | reason=%s boot_id=%016llx",
 		       reason_row(why)->name, (unsigned long long)s->boot_id);
 	s->ops->state_changed(s->world);
 	retire_begin(s, false);
@@ -357,9 +358,9 @@ void supervise_retired(struct supervise *s, bool is_done)
 		return;
 	if (!is_done) {
 		if (!s->has_killed_holders)
-			retire_second_try(s, "the volatile databases could not be retired");
+			retire_second_try(s, "cannot retire the volatile databases");
 		else
-			retire_give_up(s, "the volatile databases could not be retired");
+			retire_give_up(s, "cannot retire the volatile databases");
 		return;
 	}
 	s->is_retired = true;
@@ -377,7 +378,7 @@ void supervise_stop(struct supervise *s)
 	exit_decide(s, REASON_NONE);
 	if (s->fsm.state == SUPERVISE_RUNNING && s->has_engine) {
 		s->deadline_ms = now_ms(s) + s->config.drain_timeout_ms + s->config.stop_timeout_ms;
-		SUPERVISE_MOVE(s, SUPERVISE_STOPPING, "a stop was asked for");
+		SUPERVISE_MOVE(s, SUPERVISE_STOPPING, "a stop was requested");
 		s->ops->state_changed(s->world);
 		s->ops->engine_ask_stop(s->world);
 	} else if (s->fsm.state == SUPERVISE_RESTARTING) {
@@ -428,25 +429,25 @@ void supervise_tick(struct supervise *s)
 	switch ((enum supervise_state)s->fsm.state) {
 	case SUPERVISE_RUNNING:
 		supervise_log(s, CORE_LOG_ERROR,
-			      "the engine does not answer and is killed | waited_ms=%u",
+			      "killing the engine: it does not answer | waited_ms=%u",
 			      s->config.hang_timeout_ms);
 		engine_end(s, "the engine hangs");
 		break;
 	case SUPERVISE_STOPPING:
 		supervise_log(s, CORE_LOG_WARNING,
-			      "the engine does not stop and is killed | is_hanging=%d",
+			      "killing the engine: it does not stop | is_hanging=%d",
 			      now_ms(s) < earlier_ms(s->deadline_ms, s->kill_engine_ms));
 		engine_end(s, "the engine does not stop");
 		break;
 	case SUPERVISE_ENDING:
-		retire_give_up(s, "the engine or a worker of it cannot be killed");
+		retire_give_up(s, "cannot kill the engine or one of its workers");
 		break;
 	case SUPERVISE_RETIRING_LEFTOVERS:
 	case SUPERVISE_RETIRING:
 		if (!s->has_killed_holders)
-			retire_second_try(s, "retiring takes too long");
+			retire_second_try(s, "timeout while retiring the volatile databases");
 		else
-			retire_give_up(s, "retiring takes too long");
+			retire_give_up(s, "timeout while retiring the volatile databases");
 		break;
 	case SUPERVISE_RESTARTING:
 		if (s->is_short && s->ops->has_room != NULL && !s->ops->has_room(s->world))
