@@ -13,12 +13,12 @@
 #define CORE_RESTORES_MAX 8
 
 enum core_restore_state {
-	CORE_RESTORE_NONE,    /* no command is at work */
+	CORE_RESTORE_NONE,    /* no command is running */
 	CORE_RESTORE_FROZEN,  /* commits of clients are refused */
 	CORE_RESTORE_BEGUN,   /* the command has started its transaction */
-	CORE_RESTORE_WIPED,   /* there is a whole content: nothing, or the records so far */
+	CORE_RESTORE_WIPED,   /* the new database is empty, or has the records so far */
 	CORE_RESTORE_PUSHING, /* records arrive */
-	CORE_RESTORE_WAITING, /* for the end of the wipe of a volatile database */
+	CORE_RESTORE_WAITING, /* until the wipe of a volatile database has finished */
 };
 struct core_restore {
 	struct fsm fsm; /* enum core_restore_state */

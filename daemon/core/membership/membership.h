@@ -82,8 +82,8 @@ enum reclock_question {
 };
 enum reclock_state {
 	RECLOCK_FREE,	 /* this node does not hold the lock */
-	RECLOCK_HELD,	 /* it does, as far as it knows */
-	RECLOCK_CHECKED, /* it still did after the joiners of this view were refused */
+	RECLOCK_HELD,	 /* it holds the lock, as far as it knows */
+	RECLOCK_CHECKED, /* it still held it after this view's joiners were refused */
 };
 struct reclock {
 	struct fsm fsm; /* enum reclock_state */

@@ -9,13 +9,13 @@
 enum drain_mode {
 	DRAIN_OFF,     /* the node keeps its records */
 	DRAIN_STAYING, /* it hands them over, and stays in the cluster */
-	DRAIN_LEAVING, /* it hands them over, and then ends */
-	DRAIN_SHORT,   /* it has reported that it is short of room; nothing is handed over yet */
+	DRAIN_LEAVING, /* it hands them over, and then exits */
+	DRAIN_SHORT,   /* it has reported that it is short of space; nothing is handed over yet */
 };
 enum drain_pass_state {
 	DRAIN_PASS_RESTS,  /* between two passes */
 	DRAIN_PASS_UNSURE, /* a pass is under way, and records may still arrive */
-	DRAIN_PASS_SURE,   /* a pass is under way that began when nothing could arrive any more */
+	DRAIN_PASS_SURE,   /* this pass began when nothing more could arrive */
 	DRAIN_PASS_CLEAN,  /* such a pass has found nothing */
 };
 struct drain {

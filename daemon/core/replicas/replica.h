@@ -10,11 +10,11 @@
 /* A commit that this member was asked to hold, or does. One for each database. replica.c has the moves. */
 enum prepared_state {
 	PREPARED_NONE,	   /* the member holds no commit */
-	PREPARED_COMING,   /* PREPARE comes in parts */
-	PREPARED_WAITING,  /* PREPARE has come; waits until this node has the database itself */
+	PREPARED_COMING,   /* PREPARE is arriving in parts */
+	PREPARED_WAITING,  /* PREPARE has arrived; waits until this replica is up to date */
 	PREPARED_CHECKING, /* a worker compares the records with the file */
 	PREPARED_HELD,	   /* the member has answered PREPARED */
-	PREPARED_APPLYING, /* the decision has come; a worker stores the records */
+	PREPARED_APPLYING, /* the decision has arrived; a worker stores the records */
 };
 struct prepared {
 	struct fsm fsm; /* enum prepared_state */
@@ -55,7 +55,7 @@ enum commit_state {
 /* What it is for; each goes through all states */
 enum commit_aim {
 	COMMIT_STORES,	/* it stores the client's records */
-	COMMIT_SETTLES, /* the view has changed under it: it only notes the new generation */
+	COMMIT_SETTLES, /* the view changed after the decision: it only notes the new generation */
 	COMMIT_RAISES,	/* it was overtaken: it only raises the sequence number */
 };
 struct commit {

@@ -19,10 +19,10 @@ struct supervise;
 enum supervise_state {
 	SUPERVISE_RETIRING_LEFTOVERS, /* files found at the start are being retired */
 	SUPERVISE_RUNNING,	      /* an engine runs */
-	SUPERVISE_STOPPING,	      /* the engine was asked to end */
+	SUPERVISE_STOPPING,	      /* the engine was asked to stop */
 	SUPERVISE_ENDING,	      /* it is being killed and reaped */
 	SUPERVISE_RETIRING,	      /* its files are being retired; then LEFT or REVOKED */
-	SUPERVISE_EXITING,	      /* after a stop, or a failure that no restart cures */
+	SUPERVISE_EXITING,	      /* after a stop, or a failure that a restart cannot fix */
 	SUPERVISE_RESTARTING,	      /* a pause before the next engine */
 };
 
