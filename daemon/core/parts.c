@@ -188,6 +188,8 @@ uint64_t parts_deadline(const struct core *c)
 	const uint64_t next_ms = c->tick_ms + TICK_MS;
 	uint64_t first = UINT64_MAX;
 
+	/* This runs after every event. Unrolled, it is a row of direct calls. */
+#pragma GCC unroll 32
 	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
 		uint64_t t = parts[i].deadline != NULL ? parts[i].deadline(c) : UINT64_MAX;
 
@@ -272,14 +274,17 @@ int parts_state_read(struct member *m, struct cursor *s)
 
 void parts_packet(struct core *c, struct pnn from, const struct packet *p)
 {
-	static void (*const handler[])(struct core *, struct pnn, const struct packet *) = {
-#define PACKET(name, of, handler, fields) [PACKET_##name] = handler,
+	static const struct {
+		enum packet_of of;
+		void (*handler)(struct core *c, struct pnn from, const struct packet *p);
+	} kind[] = {
+#define PACKET(name, of, handler, fields) [PACKET_##name] = { of, handler },
 #include "daemon/core/wire/packet.def"
 	};
 
-	ASSERT(R1, p->generation == c->active.generation || !packet_is_of_generation(p->type));
-	if (handler[p->type] != NULL)
-		handler[p->type](c, from, p);
+	ASSERT(R1, p->generation == c->active.generation || kind[p->type].of == OF_NOTHING);
+	if (kind[p->type].handler != NULL)
+		kind[p->type].handler(c, from, p);
 }
 
 bool parts_has_db(const struct core *c, uint32_t db_id)

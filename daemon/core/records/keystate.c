@@ -29,9 +29,11 @@ static struct keychain *table_chain(const struct keytable *t, uint64_t hash)
 
 struct keystate *keystate_find(struct core *c, uint64_t hash, uint32_t db_id, struct slice key)
 {
+	struct keystate *k;
+
 	if (c->records->keys.n == 0)
 		return NULL;
-	LIST_EACH (k, table_chain(&c->records->keys, hash), link)
+	LIST_FOREACH (k, table_chain(&c->records->keys, hash), link)
 		if (k->hash == hash && k->db_id == db_id && slice_equal(keystate_key(k), key))
 			return k;
 	return NULL;

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include "wire.h"
 
-enum { OF_NOTHING, OF_GENERATION, OF_DATABASE };
-
 static const uint8_t packet_of[] = {
 #define PACKET(name, of, handler, fields) [PACKET_##name] = of,
 #include "packet.def"

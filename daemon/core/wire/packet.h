@@ -36,6 +36,7 @@ static inline bool orig_is_readonly(uint32_t orig)
 }
 
 /* packet.c */
+enum packet_of { OF_NOTHING, OF_GENERATION, OF_DATABASE }; /* see packet.def */
 #define PACKET(name, of, handler, fields) PACKET_##name,
 enum packet_type {
 	PACKET_NONE,
