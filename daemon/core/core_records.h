@@ -38,7 +38,7 @@ struct core_db_info {
 	bool is_behind; /* others have another content: it is not served, but fetched from source */
 	bool is_lost;	/* ... and no member has a good one */
 	struct pnn source;
-	struct core_awaited awaited;  /* is_lost: the one that a node that is not here has;
+	struct core_awaited awaited; /* is_lost: the one that a node that is not here has;
 					 generation and tag are 0: none */
 	struct core_db_count count;
 };

@@ -45,7 +45,7 @@ enum step {
 	STEP_RECONNECT,	   /* the link is lost, and back */
 	STEP_STORE,	   /* the store has done all that it was asked for */
 	STEP_CLIENT,	   /* u8 enum wish */
-	STEP_RECORD, /* a client writes the file: a record header and a body, or (no bytes) no record */
+	STEP_RECORD,	   /* a client writes the file: struct record_header, and bytes of a body */
 	STEP_FOUND,  /* the sweep, and the last read of a pass, find that record; bytes: its key */
 	STEP_FILE,   /* u8: 1 full, 2 unreadable, 4 unwritable, 8 not to be locked */
 	STEP_QUORUM, /* u8: whether there is */
@@ -84,8 +84,7 @@ static struct own own[OWN_MAX];
 static size_t own_n;
 static uint64_t ring_seq;
 
-/* ---- the world: that of the unit tests, but for what a story has to remember -------------------
- */
+/* ---- the world: that of the unit tests, but for what a story has to remember ---- */
 
 static void own_drop(void)
 {
@@ -124,8 +123,7 @@ static void story_end(struct core *c)
 	core_free(c);
 }
 
-/* ---- steps
- * --------------------------------------------------------------------------------------- */
+/* ---- steps ---- */
 
 static void control_repair(const struct core *c, uint8_t *p, size_t len)
 {
@@ -200,12 +198,10 @@ static void step_store(struct core *c)
 
 static void step_record(struct slice bytes)
 {
-	struct cursor s = cursor_of(bytes.p, bytes.len);
-
-	world.has_record = cursor_u64(&s, &world.header.rsn) == 0 &&
-			   cursor_u32(&s, &world.header.dmaster.v) == 0 &&
-			   cursor_u32(&s, &world.header.flags) == 0;
-	world.record_len = s.left < sizeof(world.record) ? s.left : sizeof(world.record);
+	world.has_record = bytes.len >= sizeof(world.header);
+	if (world.has_record)
+		memcpy(&world.header, bytes.p, sizeof(world.header));
+	world.record_len = bytes.len % sizeof(world.header);
 }
 
 static void step_found(struct core *c, struct slice key)
@@ -222,7 +218,6 @@ static void step_found(struct core *c, struct slice key)
 		core_traverse_records(c, world.read[(world.reads - 1) % 8].cookie, &read, 1);
 }
 
-/* What befalls the node itself, whatever its peer says */
 static void step_local(struct core *c, enum step step, struct slice bytes)
 {
 	uint8_t what = bytes.len > 0 ? bytes.p[0] : 0;
@@ -416,8 +411,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 	return 0;
 }
 
-/* ---- stories to begin with
- * ------------------------------------------------------------------------ */
+/* ---- stories to begin with ---- */
 
 static const char *seeds;
 static struct writer tale;

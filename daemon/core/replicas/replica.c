@@ -178,7 +178,7 @@ static bool prepared_begin(struct core *c, struct pnn from, struct db *db, const
 	const char *why = NULL;
 
 	if (w->fsm.state != PREPARED_NONE)
-		why = "another commit to this database is in progress";
+		why = "another commit to this database is under way";
 	else if (len > CORE_MAX_COMMIT || len > PREPARED_BYTES - c->replicas->prepared_bytes)
 		why = "too much data is waiting to be committed";
 	if (why != NULL) {
