@@ -38,7 +38,6 @@ include agent/local.mk
 include cib-schema/local.mk
 include tools/local.mk
 include tests/unit/local.mk
-include tests/cli/local.mk
 include tests/sim/local.mk
 include tests/fuzz/local.mk
 include tests/bench/local.mk

@@ -2,7 +2,7 @@
 # parameters.awk: the rows of daemon/common/options.def as the agent's parameters.
 # mode=xml: <parameter> elements for the meta-data; mode=names: the names, one a line; mode=rng: what
 # the schema of the CIB (cib-schema/cotdb.rng.in) says about them.
-# tests/unit/test_agent_metadata.c compares the result with the table that the compiler sees.
+# tests/unit/agent/test_agent_metadata.c compares the result with the table that the compiler sees.
 function xml(text) {
 	gsub(/\\"/, "\"", text)
 	gsub(/&/, "\\&amp;", text)

@@ -2,7 +2,7 @@
 /*
  * fuzz_client.c: libFuzzer's entry for the client socket: its input is what one client sends.
  * Packets are cut from it and handled by the daemon's own code, in the world of
- * tests/unit/client_world.c, with a header that is right (so that the fuzzer need not guess the
+ * tests/unit/daemon/engine/clients/client_world.c, with a header that is right (so that the fuzzer need not guess the
  * magic). Built and run by tests/fuzz/test-client.
  */
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include "daemon/engine/clients/client_private.h"
 #include "daemon/common/log.h"
 #include "lib/codec.h"
-#include "tests/unit/client_world.h"
+#include "tests/unit/daemon/engine/clients/client_world.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);

@@ -2,7 +2,7 @@
 /*
  * fuzz_core.c: libFuzzer's entry for what comes to the core from other nodes: messages over CPG and
  * packets over the data plane. Its input is a story: steps that befall one node, which is active
- * beside a peer (tests/unit/core_world.c). A step is u8 what (enum step), u16 length, bytes. Where
+ * beside a peer (tests/unit/daemon/core/core_world.c). A step is u8 what (enum step), u16 length, bytes. Where
  * a fuzzer would have to guess a number that the node drew (name of the view, sequence number), a
  * step puts the right one in; another one leaves the bytes as they are.
  *
@@ -23,7 +23,7 @@
 #include "daemon/common/log.h"
 #include "lib/jenkins.h"
 #include "lib/payload.h"
-#include "tests/unit/core_world.h"
+#include "tests/unit/daemon/core/core_world.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);

@@ -21,7 +21,7 @@ from vmlab import CLUSTER_NET, Lab, at_once, base, expect, expect_equal, say, sm
 import server_disk
 from server_disk import HOSTS
 
-sys.path.append(base.SOURCE + "/tests/docs")
+sys.path.append(base.SOURCE + "/tests/system/docs")
 
 import page                                                                     # noqa: E402
 

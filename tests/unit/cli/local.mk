@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+check_PROGRAMS += tests/unit/cli/is_json
+tests_unit_cli_is_json_SOURCES = tests/unit/cli/is_json.c
+tests_unit_cli_is_json_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
+tests_unit_cli_is_json_LDADD = $(JSON_LIBS)
+check_PROGRAMS += tests/unit/cli/engine
+tests_unit_cli_engine_SOURCES = tests/unit/cli/engine.c
+tests_unit_cli_engine_LDADD = libcotdb-base.a
+TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migrate
+TESTS += tests/unit/cli/migrate-agent tests/unit/cli/packaging
+TESTS += tests/unit/cli/command-lines tests/unit/cli/metrics tests/unit/cli/migrate-settings

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_check_options.c: the CIB's parameters against the options in the status of each node */
+#include <json-c/json.h>
+#include "tests/unit/daemon/cib/cib_rows.h"
+#include "tools/check/check.h"
+
+#define NODE(name, options) "{'node':{'name':'" name "'},'options':{" options "}}"
+#define BY_NODE                                                                                    \
+	"</instance_attributes><instance_attributes id='r' score='1'><rule><expression "           \
+	"attribute='#uname' operation='eq' value='a'/></rule>"
+
+static void differences(void **state)
+{
+	static const struct {
+		const char *params, *statuses, *found;
+	} rows[] = {
+		{ V("port", "4380"), NODE("a", "'port':'4380','workers':'4','newer':'1'"), "" },
+		{ V("encrypt", "yes") V("lock_timeout", "8"),
+		  NODE("a", "'encrypt':'true','lock_timeout':'8000ms'"), "" },
+		{ V("workers", "8"),
+		  NODE("a", "'workers':'4'") "," NODE("b", "'workers':'8'") "," NODE(
+		      "c", "'workers':'4'") "," NODE("d", "'workers':'x'"),
+		  "workers is '8' in the CIB, but '4' on a, c;workers is '8' in the CIB, but 'x' "
+		  "on d;" },
+		{ "", NODE("a", "'log_level':'debug'"),
+		  "log_level is 'notice' by default, but 'debug' on a;" },
+		{ BY_NODE V("address", "192.0.2.1"), NODE("a", "'address':'192.0.2.1'"), "" },
+		/* release 0.2 reports the lock alone */
+		{ V("recovery_lock", "/new") V("workers", "8"),
+		  "{'node':{'name':'a'},'recovery_lock':{'path':null}}",
+		  "recovery_lock is '/new' in the CIB, but '' on a;" },
+	};
+	const size_t skip = strlen(cib_rule_row(CIB_RULE_NOT_IN_FORCE)->sentence) + 2;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct cib_findings f = { 0 };
+		struct json_object *statuses;
+		char text[2048];
+		struct cib *cib;
+
+		(void)snprintf(text, sizeof(text), OCF("p", "cotdb", "cotdbd", WITH("%s")),
+			       rows[i].params);
+		cib = read_cib(text, "", NULL, "");
+		(void)snprintf(text, sizeof(text), "[%s]", rows[i].statuses);
+		statuses = json_tokener_parse(text);
+		assert_non_null(statuses);
+		check_in_force(cib, statuses, &f);
+		text[0] = '\0';
+		for (size_t k = 0; k < f.n; k++) {
+			size_t len = strlen(text);
+
+			(void)snprintf(text + len, sizeof(text) - len, "%s;",
+				       f.list[k].text + skip);
+		}
+		assert_string_equal(text, rows[i].found);
+		json_object_put(statuses);
+		cib_findings_free(&f);
+		cib_free(cib);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = { cmocka_unit_test(differences) };
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
