@@ -132,7 +132,7 @@ static int record_store_timed(void *arg, const struct ctdb_rec_data *r)
 	f->slow_batches =
 	    is_small && f->batch_ns - begun_ns > SLOW_BATCH_NS ? f->slow_batches + 1 : 0;
 	if (f->slow_batches < SLOW_BATCHES || f->fillers == FILLERS_MAX ||
-	    f->fillers * FILLER_MIN_BYTES > 6 * f->need_bytes)
+	    f->fillers * FILLER_MIN_BYTES >= 6 * f->need_bytes)
 		return 0;
 	f->slow_batches = 0;
 	rc = space_to_head(f);
