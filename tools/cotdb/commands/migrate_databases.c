@@ -158,6 +158,7 @@ static bool is_same(const struct served *s)
 
 /* ---- one database ---- */
 
+/* Scripts can tell the outcome only by these words: "is there already", "it is empty" and "not brought: " must stay */
 static void result(struct run *r, struct report *to, const struct content *c, const char *what)
 {
 	json_object_object_add(to->object, "records", json_object_new_uint64(c->n));
@@ -169,7 +170,7 @@ static void result(struct run *r, struct report *to, const struct content *c, co
 __attribute__((format(printf, 4, 5))) static void
 failed(struct run *r, struct report *to, const struct content *c, const char *format, ...)
 {
-	char text[1200] = "not imported: ";
+	char text[1200] = "not brought: ";
 	size_t len = strlen(text);
 	va_list args;
 
@@ -200,7 +201,7 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 		if (code != 0)
 			return code;
 		if (is_same(&served)) {
-			result(r, to, c, "already imported");
+			result(r, to, c, "is there already");
 			return 0;
 		}
 		if (served.is_partial) {
