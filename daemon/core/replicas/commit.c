@@ -390,7 +390,7 @@ static void commit_prepared(struct core *c, struct commit *m)
 void commit_pushed(struct core *c)
 {
 	LIST_EACH (m, &c->replicas->commits, link)
-		if (m->fsm.state == COMMIT_PREPARED)
+		if (m->fsm.state == COMMIT_PREPARED && m->answered.n == c->active.n)
 			commit_decide(c, m);
 }
 
