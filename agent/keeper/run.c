@@ -377,7 +377,7 @@ static int daemons_start(struct keeper *k)
 static int daemons_restart(struct keeper *k)
 {
 	syslog(LOG_DAEMON | LOG_WARNING,
-	       "restarting smbd: it exited because cotdbd's engine did | resource=%s", k->o->name);
+	       "restarting smbd: it exited because cotdb-engine did | resource=%s", k->o->name);
 	k->restarted_ms = monotonic_ms();
 	k->restart_until_ms = k->end_since_ms = k->kill_since_ms = 0;
 	k->words[0] = '\0';

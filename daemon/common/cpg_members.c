@@ -43,8 +43,8 @@ bool cpg_members_ring(struct cpg_members *m, const uint32_t *nodeid, size_t n)
 		m->is_ghost[i] = is_ghost;
 		has_changed = true;
 		if (is_ghost)
-			log_warning("ignoring a CPG member whose node is not in corosync's ring | "
-				    "nodeid=%" PRIu32 " pid=%" PRIu32,
+			log_warning("ignoring a CPG member whose node is not in corosync's ring; "
+				    "it counts as offline | nodeid=%" PRIu32 " pid=%" PRIu32,
 				    m->address[i].nodeid, m->address[i].pid);
 	}
 	return has_changed;

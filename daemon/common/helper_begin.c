@@ -50,7 +50,8 @@ int helper_begin(int argc, char **argv, const char *ident, struct options *o)
 	}
 	/* An engine that died before this line is noticed by the channel, which has ended */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0)
-		log_warning("cannot arrange for this helper to exit with the engine | error=%s",
+		log_warning("cannot arrange for this process to be killed when cotdb-engine exits; "
+			    "continuing | error=%s",
 			    strerror(errno));
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)signal(SIGHUP, SIG_IGN);

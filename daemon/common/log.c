@@ -114,7 +114,9 @@ static void recorder_dump(void)
 static void log_bug(void *arg, const char *text)
 {
 	(void)arg;
-	log_error("internal error, aborting: %s | recorder=%s", text, log_state.recorder_path);
+	log_error(
+	    "internal error, aborting: %s; report this bug, with the recorder file | recorder=%s",
+	    text, log_state.recorder_path);
 	recorder_dump();
 }
 

@@ -67,7 +67,9 @@ int options_receive(const struct options *now, struct cursor *c, struct options 
 	if (cursor_text(c, lines, sizeof(lines)) == 0 &&
 	    options_next(now, lines, next, error, sizeof(error)) == 0)
 		return 0;
-	log_error("cannot apply the reloaded options: %s", error);
+	log_error("cannot apply the reloaded options: %s; this process keeps the old ones until "
+		  "cotdb is restarted",
+		  error);
 	return -EINVAL;
 }
 

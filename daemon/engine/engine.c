@@ -104,8 +104,8 @@ void engine_stop(struct engine *e, enum reason why, const char *text)
 	e->is_stopping = true;
 	e->stop_reason = why;
 	snprintf(e->stop_text, sizeof(e->stop_text), "%s", text);
-	log_at(why == REASON_STOPPING ? LOG_NOTICE : LOG_ERR, "engine exiting: %s | reason=%s",
-	       text, reason_row(why)->name);
+	log_at(why == REASON_STOPPING ? LOG_NOTICE : LOG_ERR,
+	       "cotdb-engine exiting: %s | reason=%s", text, reason_row(why)->name);
 	loop_stop(e->loop);
 }
 
@@ -433,7 +433,9 @@ static void engine_raise_limits(void)
 		return;
 	limit.rlim_cur = limit.rlim_max;
 	if (setrlimit(RLIMIT_NOFILE, &limit) < 0)
-		log_warning("cannot raise the limit of open files | error=%s", strerror(errno));
+		log_warning(
+		    "cannot raise the limit of open files; fewer clients can connect | error=%s",
+		    strerror(errno));
 }
 
 int main(int argc, char **argv)
@@ -465,7 +467,7 @@ int main(int argc, char **argv)
 	loop_signal_add(e.loop, SIGHUP, &e, engine_hung_up);
 
 	if (engine_start(&e)) {
-		log_notice("engine started | node=%s boot_id=%016" PRIx64,
+		log_notice("cotdb-engine started | node=%s boot_id=%016" PRIx64,
 			   node_text_of(e.node_name, e.pnn).text, e.boot_id);
 		monotonic_skip_pauses();
 		engine_after_event(&e);

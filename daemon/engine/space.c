@@ -157,7 +157,8 @@ static void watch_again(void *data)
 	if (w->is_short && core_can_leave(e->core))
 		watch_leave(e);
 	if (loop_timer_add(e->loop, LOOK_MS, e, watch_again, &w->timer) != 0)
-		log_error("cannot set a timer: free space is no longer monitored");
+		log_error("cannot set a timer: free space in the database directories is no longer "
+			  "monitored; restart cotdb on this node");
 	engine_after_event(e);
 }
 

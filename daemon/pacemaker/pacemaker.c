@@ -26,7 +26,7 @@ void pacemaker_send(const struct writer *w)
 
 	if (error == 0)
 		return;
-	log_notice("lost the connection to the engine: %s", strerror(-error));
+	log_notice("lost the connection to cotdb-engine: %s; exiting", strerror(-error));
 	_exit(0);
 }
 
@@ -101,7 +101,7 @@ void pacemaker_lost(struct pacemaker *p, const char *what)
 		return;
 	p->is_losing = true;
 	(void)g_snprintf(text, sizeof(text), "lost the connection to Pacemaker's %s", what);
-	log_warning("%s", text);
+	log_warning("%s; reconnecting", text);
 	tell_up(p, false, text);
 	(void)g_idle_add(close_all, p);
 }
@@ -257,7 +257,9 @@ static gboolean on_channel(gint fd, GIOCondition condition, gpointer arg)
 		break;
 	}
 	if (error != 0)
-		log_error("unknown or malformed message from the engine | message_type=%d", type);
+		log_error("ignoring an unknown or malformed message from cotdb-engine; restart "
+			  "cotdb on this node, and report a bug if this recurs | message_type=%d",
+			  type);
 	return G_SOURCE_CONTINUE;
 }
 

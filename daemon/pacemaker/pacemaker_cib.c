@@ -117,7 +117,7 @@ static int read_now(struct pacemaker *p)
 	rc = cib_of_tree(answer, &cib, error, sizeof(error));
 	free_xml(answer);
 	if (rc != 0) {
-		log_error("cannot read the CIB: %s", error);
+		log_error("cannot read the CIB: %s; retrying", error);
 		return rc;
 	}
 	cib_free(t->cib);
@@ -139,7 +139,7 @@ void topology_read(struct pacemaker *p)
 		return;
 	error = read_now(p);
 	if (error != 0) {
-		log_warning("cannot read the CIB: %s", pcmk_strerror(error));
+		log_warning("cannot read the CIB: %s; retrying", pcmk_strerror(error));
 		pacemaker_lost(p, "CIB manager");
 		return;
 	}

@@ -159,7 +159,7 @@ static void look(struct pacemaker *p, const char *notified)
 		return;
 	rc = st->cmds->history(st, st_opt_sync_call, NULL, &history, HISTORY_TIMEOUT_S);
 	if (rc != pcmk_ok) {
-		log_warning("cannot read the fencing history: %s", pcmk_strerror(rc));
+		log_warning("cannot read the fencing history: %s; retrying", pcmk_strerror(rc));
 		pacemaker_lost(p, "fencer");
 		return;
 	}
@@ -285,9 +285,9 @@ static struct fencer_node *node_add(struct pacemaker *p, uint32_t nodeid, uint64
 			(void)g_array_remove_index_fast(p->fencer.nodes, i - 1);
 	}
 	if (p->fencer.nodes->len >= PACEMAKER_MAX_INCARNATIONS) {
-		log_error("cannot watch for the fencing of a node: too many are being watched | "
-			  "nodeid=%u",
-			  nodeid);
+		log_error("cannot watch for the fencing of a node: too many are being watched; its "
+			  "fencing may go unnoticed; report this bug | nodeid=%u limit=%d",
+			  nodeid, PACEMAKER_MAX_INCARNATIONS);
 		return NULL;
 	}
 	(void)g_strlcpy(new.name, names_find(p, nodeid), sizeof(new.name));

@@ -65,7 +65,8 @@ static gboolean on_way_over(gpointer arg)
 static void run_ended(struct pacemaker *p, int status)
 {
 	if (status != 0)
-		log_warning("cannot set the node attribute for a link | error=%s",
+		log_warning("cannot set the node attribute for a link, by which Pacemaker places a "
+			    "public address; retrying | error=%s",
 			    program_failure(status));
 	links_settle(p);
 }

@@ -25,7 +25,9 @@ static void names_save(struct pacemaker *p)
 	int error = node_names_write(&p->names, dir);
 
 	if (error != 0)
-		log_warning("cannot save the node names: %s | dir=%s", strerror(-error), dir);
+		log_warning("cannot save the node names: %s; after a restart, offline nodes may be "
+			    "shown without one | dir=%s",
+			    strerror(-error), dir);
 }
 
 void names_open(struct pacemaker *p)

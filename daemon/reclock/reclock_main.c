@@ -104,7 +104,8 @@ int main(int argc, char **argv)
 			continue;
 		}
 		if (type < 0 || cursor_end(&c) || request_answer(&r, type) != 0) {
-			log_error("exiting: cannot communicate with the engine");
+			log_error("exiting: cannot communicate with cotdb-engine, which restarts "
+				  "this process if it still runs");
 			rc = 1;
 			break;
 		}

@@ -108,8 +108,10 @@ enum persist_writer_end persist_writer_reaped(struct persist_writer *w, const ch
 	if (w->kills > 0 && w->kills < KILLS_MAX)
 		return PERSIST_WRITER_KILLED;
 	if (error != 0)
-		log_error("cannot save the last generation | dir=%s generation=%u error=%s", dir,
-			  w->generation, strerror(error));
+		log_error(
+		    "cannot save the last generation; this node continues, but may wait for the "
+		    "wrong nodes at its next start; check the disk | dir=%s generation=%u error=%s",
+		    dir, w->generation, strerror(error));
 	return PERSIST_WRITER_OVER;
 }
 

@@ -124,7 +124,8 @@ static _Noreturn void job_main(const char *path)
 	int rc = retire_file(path);
 
 	if (rc != 0)
-		log_error("cannot retire (empty and remove) a volatile database | file=%s error=%s",
+		log_error("cannot retire (empty and remove) a volatile database; if the second try "
+			  "fails too, this node has to be fenced | file=%s error=%s",
 			  path, strerror(-rc));
 	_exit(rc == 0 ? 0 : 1);
 }
@@ -202,9 +203,10 @@ static _Noreturn void killer_main(const struct retire *r, const pid_t *known, si
 			const char *path = r->jobs[k].path;
 
 			if (r->jobs[k].pid != 0 && holder_kill(path, known[i]) == 1) {
-				log_warning("killing a client that holds a lock in a volatile "
-					    "database of the stopped engine | pid=%d file=%s",
-					    (int)known[i], path);
+				log_warning(
+				    "killing a client that holds a lock in a volatile database "
+				    "after cotdb-engine has exited | pid=%d file=%s",
+				    (int)known[i], path);
 				break;
 			}
 		}

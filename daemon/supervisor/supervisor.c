@@ -73,9 +73,10 @@ static void op_retire(void *world, bool kill_holders)
 		size_t n = retire_waiting(s->retire, &name);
 
 		if (n > 0)
-			log_warning("cannot retire the volatile databases yet: clients hold locks "
-				    "in them | databases=%zu first=%s clients=%zu",
-				    n, name, s->engine.clients_n);
+			log_warning(
+			    "cannot retire (empty and remove) the volatile databases yet: clients "
+			    "hold locks in them | databases=%zu first=%s clients=%zu",
+			    n, name, s->engine.clients_n);
 		rc = retire_kill_holders(s->retire, s->engine.clients, s->engine.clients_n);
 	}
 	s->retire_error = rc;
@@ -141,7 +142,9 @@ static void supervisor_persist(struct supervisor *s)
 
 	if (rc == 0)
 		return;
-	log_error("cannot save the last generation | dir=%s error=%s", dir, strerror(-rc));
+	log_error("cannot save the last generation; this node continues, but may wait for the "
+		  "wrong nodes at its next start | dir=%s error=%s",
+		  dir, strerror(-rc));
 	persist_is_over(s);
 }
 
@@ -236,8 +239,9 @@ static bool exit_is_due(const struct supervisor *s)
 	if (group_is_quiet(s) && past_is_written(&s->past) && !supervisor_lingers(s))
 		return true;
 	if (monotonic_ms() >= exit_deadline_ms(s)) {
-		log_warning("timeout while exiting: corosync has not delivered the last messages, "
-			    "or the state is not on disk yet");
+		log_warning(
+		    "timeout while exiting: corosync has not delivered the last messages, or the "
+		    "state is not on disk yet; exiting anyway, so this node may be fenced");
 		return true;
 	}
 	return false;
@@ -248,9 +252,9 @@ static void pause_log(struct supervisor *s)
 	uint64_t paused_ms = monotonic_pauses.skipped_ms - s->skipped_ms;
 
 	if (paused_ms >= PAUSE_LOG_MS)
-		log_warning("the supervisor was paused; that time does not count towards timeouts "
-			    "| paused_ms=%llu",
-			    (unsigned long long)paused_ms);
+		log_warning(
+		    "cotdbd was paused; that time does not count towards timeouts | paused_ms=%llu",
+		    (unsigned long long)paused_ms);
 	s->skipped_ms += paused_ms;
 }
 
@@ -320,7 +324,9 @@ static int32_t on_hangup(int32_t sig, void *data)
 	(void)sig;
 	(void)data;
 	if (rc != 0)
-		log_error("cannot reopen the log file | error=%s", strerror(-rc));
+		log_error(
+		    "cannot reopen the log file; log lines may be lost; check log_file | error=%s",
+		    strerror(-rc));
 	return 0;
 }
 

@@ -44,7 +44,8 @@ static void channel_close(struct supervisor *s)
 /* An engine that does not keep to the rules of the channel is as good as dead */
 static void engine_condemn(struct supervisor *s, const char *why)
 {
-	log_error("killing the engine: %s | pid=%d", why, (int)s->engine.pid);
+	log_error("killing cotdb-engine: %s; this node's clients are disconnected | pid=%d", why,
+		  (int)s->engine.pid);
 	channel_close(s);
 	engine_kill(s);
 }
@@ -59,7 +60,7 @@ static void engine_send(struct supervisor *s, const struct writer *w)
 	if (rc == -EPIPE || rc == -ECONNRESET)
 		return; /* its end is noticed otherwise */
 	if (rc != 0)
-		engine_condemn(s, "it does not read its supervisor's messages");
+		engine_condemn(s, "it does not read cotdbd's messages");
 }
 
 void engine_tell_resolved(struct supervisor *s, struct resolved r)
@@ -199,7 +200,7 @@ static void clients_forget_oldest(struct supervisor_engine *en)
 	size_t gone = en->clients_size / 16;
 
 	log_warning("too many client processes to track: if one of the oldest holds a lock when "
-		    "the engine exits, this node is fenced | clients=%zu forgotten=%zu",
+		    "cotdb-engine exits, this node is fenced | clients=%zu forgotten=%zu",
 		    en->clients_n, gone);
 	en->clients_n -= gone;
 	memmove(en->clients, en->clients + gone, en->clients_n * sizeof(*en->clients));
@@ -375,15 +376,16 @@ void engine_launch(struct supervisor *s)
 	if (rc == 0)
 		rc = loop_add(s->loop, en->fd, POLLIN, s, engine_readable);
 	if (rc != 0) {
-		log_error("cannot start the engine | path=%s error=%s", s->engine_path,
-			  strerror(-rc));
+		log_error("cannot start cotdb-engine; retrying up to restart_limit times | path=%s "
+			  "error=%s",
+			  s->engine_path, strerror(-rc));
 		if (en->pid != 0)
 			engine_condemn(s, "cannot watch its socket");
 		else
 			s->is_engine_ended = true;
 		return;
 	}
-	log_notice("starting the engine | pid=%d boot_id=%016llx", (int)en->pid,
+	log_notice("starting cotdb-engine | pid=%d boot_id=%016llx", (int)en->pid,
 		   (unsigned long long)boot_id);
 	engine_tell_all(s);
 }
@@ -415,11 +417,13 @@ bool engine_reaped(struct supervisor *s, pid_t pid, int status)
 	engine_drain(s); /* its last words */
 	channel_close(s);
 	if (WIFSIGNALED(status))
-		log_warning("engine killed by a signal | pid=%d signal=%d last_reason=%s", (int)pid,
-			    WTERMSIG(status), reason_row(en->last)->name);
+		log_warning("cotdb-engine killed by a signal; this node's clients are disconnected "
+			    "| pid=%d signal=%d last_reason=%s",
+			    (int)pid, WTERMSIG(status), reason_row(en->last)->name);
 	else
-		log_notice("engine exited | pid=%d exit_code=%d last_reason=%s%s%s", (int)pid,
-			   WEXITSTATUS(status), reason_row(en->last)->name,
+		log_notice("cotdb-engine exited; this node serves no clients until it runs again | "
+			   "pid=%d exit_code=%d last_reason=%s%s%s",
+			   (int)pid, WEXITSTATUS(status), reason_row(en->last)->name,
 			   en->last_text[0] != '\0' ? " text=" : "", en->last_text);
 	engine_kill(s);
 	return true;

@@ -67,16 +67,16 @@ static void group_deliver(cpg_handle_t handle, const struct cpg_name *group, uin
 	if (!node_pnn(nodeid, &pnn) || message_decode(cursor_of(msg, len), &m, &rest) != 0 ||
 	    !pnn_equal(m.inc.pnn, pnn) ||
 	    (m.type == GROUP_ROSTER && roster_message(&s->past.roster, pnn, rest) != 0)) {
-		log_warning(
-		    "ignoring a malformed message from another supervisor | nodeid=%u bytes=%zu",
-		    nodeid, len);
+		log_warning("ignoring a malformed message from another node's cotdbd; check that "
+			    "all nodes run a supported version | nodeid=%u bytes=%zu",
+			    nodeid, len);
 		return;
 	}
 	if (m.type == GROUP_LEFT || m.type == GROUP_REVOKED) {
 		const struct resolved r = { .inc = m.inc, .is_left = m.type == GROUP_LEFT };
 
-		log_notice("a node's engine has exited and its volatile databases are retired: no "
-			   "fencing is needed | nodeid=%u boot_id=%016llx as=%s",
+		log_notice("a node's cotdb-engine has exited and its volatile databases are "
+			   "removed: no fencing is needed | nodeid=%u boot_id=%016llx as=%s",
 			   nodeid, (unsigned long long)m.inc.boot_id,
 			   r.is_left ? "left" : "revoked");
 		(void)past_resolved(&s->past, r, monotonic_ms());
@@ -188,8 +188,8 @@ static void group_lost(struct supervisor *s)
 {
 	if (s->group.fd < 0)
 		return;
-	log_error(
-	    "lost the connection to corosync: stopping the engine and retiring its databases");
+	log_error("lost the connection to corosync: stopping cotdb on this node, disconnecting its "
+		  "clients and removing its volatile databases; persistent ones are kept");
 	loop_del(s->loop, s->group.fd);
 	cpg_finalize(s->group.handle);
 	s->group.fd = -1;
@@ -245,8 +245,10 @@ void group_retry(struct supervisor *s)
 		if (err == CS_ERR_TRY_AGAIN)
 			break;
 		if (err != CS_OK)
-			log_error("cannot send a supervisor's message through corosync | error=%s",
-				  cs_strerror(err));
+			log_error(
+			    "cannot send a message to the other nodes' cotdbd through corosync; it "
+			    "is dropped, so this node may be fenced needlessly | error=%s",
+			    cs_strerror(err));
 		done++;
 	}
 	g->outbox_n -= done;
@@ -261,8 +263,8 @@ static void group_queue(struct supervisor *s, const struct group_message *m)
 	if (g->fd < 0)
 		return;
 	if (g->outbox_n == SUPERVISOR_OUTBOX_MAX) {
-		log_error("send queue full: dropped a supervisor's message, because corosync "
-			  "accepts none");
+		log_error("send queue full: dropped a message to the other nodes' cotdbd, because "
+			  "corosync accepts none; this node may be fenced needlessly");
 		return;
 	}
 	g->outbox[g->outbox_n++] = *m;
@@ -313,7 +315,8 @@ void group_leave(struct supervisor *s, bool is_clean)
 	       monotonic_ms() < s->exit_begin_ms + GROUP_SYNC_MS)
 		pause_ms(GROUP_RETRY_MS);
 	if (err != CS_OK)
-		log_warning("cannot leave the CPG group | error=%s", cs_strerror(err));
+		log_warning("cannot leave the CPG group; exiting anyway | error=%s",
+			    cs_strerror(err));
 	cpg_finalize(s->group.handle);
 	s->group.fd = -1;
 }

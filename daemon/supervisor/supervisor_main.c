@@ -71,7 +71,8 @@ static int start_tell(const struct start_error *e, int ready_fd)
 	if (ready_fd < 0)
 		return e->why == REASON_NONE ? 0 : refusal_print(e);
 	if (write(ready_fd, e, sizeof(*e)) != (ssize_t)sizeof(*e))
-		log_warning("cannot report the start: the process that started cotdbd has exited");
+		log_warning("cannot report the start: the process that started cotdbd has exited; "
+			    "see cotdb status");
 	close(ready_fd);
 	return e->why == REASON_NONE ? 0 : row->ocf != 0 ? row->ocf : 1;
 }

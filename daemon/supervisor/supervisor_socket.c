@@ -171,7 +171,7 @@ static int client_request(struct supervisor *s, struct supervisor_client *c, con
 
 		client_answer(s, c, why != REASON_NONE ? e.text : NULL);
 	} else if (strcmp(request, "stop") == 0) {
-		log_notice("stop requested on the supervisor's socket");
+		log_notice("stop requested on cotdbd's control socket");
 		c->wants = WANTS_END;
 		supervise_stop(s->machine);
 	} else {
@@ -218,9 +218,9 @@ static int32_t supervisor_socket_readable(int32_t fd, int32_t revents, void *dat
 	if (s->clients_n == SOCKET_CLIENTS_MAX ||
 	    getsockopt(client, SOL_SOCKET, SO_PEERCRED, &cred, &len) != 0 || cred.uid != 0 ||
 	    loop_add(s->loop, client, POLLIN, s, client_readable) != 0) {
-		log_warning("refused a client of the supervisor's socket: not root, or too many "
-			    "clients | pid=%d uid=%u",
-			    (int)cred.pid, (unsigned int)cred.uid);
+		log_warning("refused a client of cotdbd's control socket: not root, or too many "
+			    "clients; Samba is not affected | pid=%d uid=%u limit=%u",
+			    (int)cred.pid, (unsigned int)cred.uid, SOCKET_CLIENTS_MAX);
 		close(client);
 		return 0;
 	}

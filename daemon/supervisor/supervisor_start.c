@@ -170,7 +170,8 @@ void start_pid_file(const struct supervisor *s)
 	snprintf(path, sizeof(path), "%s/" PID_NAME, s->options.text[OPTION_run_dir]);
 	f = fopen(path, "we");
 	if (f == NULL || fprintf(f, "%d\n", (int)getpid()) < 0)
-		log_warning("cannot write the pid file | file=%s error=%s", path, strerror(errno));
+		log_warning("cannot write the pid file; continuing without it | file=%s error=%s",
+			    path, strerror(errno));
 	if (f != NULL)
 		fclose(f);
 }
@@ -299,7 +300,8 @@ void start_protect(void)
 	if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
 		log_info("cannot lock memory | error=%s", strerror(errno));
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
-		log_warning("cannot become the subreaper of the engine's helpers | error=%s",
+		log_warning("cannot become the subreaper of cotdb-engine's child processes; "
+			    "continuing | error=%s",
 			    strerror(errno));
 	priority_raise();
 }

@@ -413,7 +413,8 @@ int main(int argc, char **argv)
 		if (type < 0 || work_decode(type, &c, &work) != 0 ||
 		    (work_has_data(work.type) && work_receive(&work) != 0) ||
 		    work_do(&wk, &work) != 0) {
-			log_error("exiting: cannot communicate with the engine");
+			log_error("exiting: cannot communicate with cotdb-engine, which restarts "
+				  "this process if it still runs");
 			rc = 1;
 			break;
 		}

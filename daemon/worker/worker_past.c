@@ -108,9 +108,10 @@ int worker_keep(struct tdb_context *tdb, struct slice records)
 		rc = aside_keep(tdb_fd(tdb), path, ASIDE_REPLACED, aside);
 	tdb_unlockall_read(tdb);
 	if (rc != 0)
-		log_error("cannot save this node's version of a database, so another node's does "
-			  "not replace it | db=%s file=%s error=%s",
-			  db, path, strerror(-rc));
+		log_error(
+		    "cannot save this node's version of a database, so another node's does not "
+		    "replace it; check the disk and its free space | db=%s file=%s error=%s",
+		    db, path, strerror(-rc));
 	else if (is_needed)
 		log_warning("replacing a database with another node's version, which lacks changes "
 			    "that this one has. This one is saved; to get it back: cotdb db "

@@ -69,7 +69,8 @@ int db_learn(struct core *c, const char *name, uint32_t flags)
 		return -ENOSPC;
 	rc = c->ops->db_open(c->world, id, name, flags);
 	if (rc != 0) {
-		core_log(c, CORE_LOG_ERROR, "cannot open a database | db=%s error=%s", name,
+		core_log(c, CORE_LOG_ERROR,
+			 "cannot open a database; this node cannot serve it | db=%s error=%s", name,
 			 strerror(-rc));
 		return rc;
 	}
@@ -137,12 +138,12 @@ static int db_told(struct core *c, struct member *m, const struct db_told *t)
 		db->teller = m->pnn;
 	} else if (db_is_other(db->told->name, db->told->flags, t)) {
 		m->has_other_db = true;
-		core_log(
-		    c, CORE_LOG_ERROR,
-		    "database type conflict: the member restarts its engine without that database "
-		    "| db=%s flags=%u node=%s cluster_db=%s cluster_flags=%u reported_by=%s",
-		    t->name, t->flags, node_label(c, m->pnn).text, db->told->name, db->told->flags,
-		    node_label(c, db->teller).text);
+		core_log(c, CORE_LOG_ERROR,
+			 "database type conflict: the member restarts its cotdb-engine without "
+			 "that database | db=%s flags=%u node=%s cluster_db=%s cluster_flags=%u "
+			 "reported_by=%s",
+			 t->name, t->flags, node_label(c, m->pnn).text, db->told->name,
+			 db->told->flags, node_label(c, db->teller).text);
 	}
 	return 0;
 }

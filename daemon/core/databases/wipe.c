@@ -243,8 +243,9 @@ void wipe_activate(struct core *c)
 		rc = c->ops->db_wipe(c->world, db->db_id);
 		if (rc != 0) {
 			core_log(c, CORE_LOG_ERROR,
-				 "cannot empty a database for wipedb | db=%s error=%s", db->name,
-				 strerror(-rc));
+				 "cannot empty a database for wipedb; restarting cotdb-engine | "
+				 "db=%s error=%s",
+				 db->name, strerror(-rc));
 			c->is_retired = true;
 			c->ops->retire(c->world, REASON_ENGINE_RESTARTING,
 				       "cannot empty a database for wipedb");

@@ -52,8 +52,8 @@ void fact_add(struct core *c, struct incarnation inc, enum fact_kind kind)
 			--c->membership->fact_n * sizeof(c->membership->fact[0]));
 	c->membership->fact[c->membership->fact_n++] = (struct fact){ .inc = inc, .kind = kind };
 	core_log(c, CORE_LOG_NOTICE,
-		 "a node's engine is confirmed gone, so its records can be taken over | node=%s "
-		 "boot_id=%016llx how=%s",
+		 "a node's cotdb-engine is confirmed gone, so its records can be taken over | "
+		 "node=%s boot_id=%016llx how=%s",
 		 node_label(c, inc.pnn).text, (unsigned long long)inc.boot_id, fact_text(kind));
 	view_lead(c);
 }
@@ -108,7 +108,9 @@ int core_confirm_off(struct core *c, struct pnn pnn)
 
 void core_fence_failed(struct core *c, struct incarnation inc, const char *text)
 {
-	core_log(c, CORE_LOG_ERROR, "fencing failed | node=%s error=%s",
+	core_log(c, CORE_LOG_ERROR,
+		 "fencing failed; if clients stay blocked, repair the fencing device or see cotdb "
+		 "status | node=%s error=%s",
 		 node_label(c, inc.pnn).text, text);
 	for (size_t i = 0; i < c->membership->departed_n; i++) {
 		struct departed *d = &c->membership->departed[i];

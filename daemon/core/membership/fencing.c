@@ -333,8 +333,10 @@ void core_fencing_rules(struct core *c, bool fences_at_once, bool allow_unfenced
 	c->config.fences_at_once = fences_at_once && !has_two_node && nodes > 2;
 	c->config.allow_unfenced = allow_unfenced && !has_two_node;
 	if (allow_unfenced && has_two_node)
-		core_log(c, CORE_LOG_ERROR, "allow_unfenced no longer has any effect: %s",
-			 reason_row(REASON_UNFENCED_TWO_NODE)->text);
+		core_log(
+		    c, CORE_LOG_ERROR,
+		    "allow_unfenced no longer has any effect: %s; a lost node has to be fenced",
+		    reason_row(REASON_UNFENCED_TWO_NODE)->text);
 }
 
 /* Without an active member, no node here knows what runs on a node whose supervisor has not

@@ -485,7 +485,7 @@ static void link_report(struct core *c)
 	if (cut.n > 0)
 		core_log(c, CORE_LOG_WARNING,
 			 "cannot exchange data with some active nodes; reporting that to all "
-			 "members | is_due=%d",
+			 "members, which may evict a node; check the network | is_due=%d",
 			 is_due);
 	v->told_cut = cut;
 	v->has_told_due |= is_due;

@@ -535,7 +535,8 @@ void core_multicast(struct core *c, struct pnn from_pnn, uint32_t from_pid, stru
 			continue;
 		if (mcast_read(c, m, &s) != 0)
 			core_log(c, CORE_LOG_ERROR,
-				 "dropped a malformed CPG message | node=%s length=%zu",
+				 "dropped a malformed CPG message; check that all nodes run a "
+				 "supported version | node=%s length=%zu",
 				 node_label(c, from_pnn).text, msg.len);
 		break;
 	}

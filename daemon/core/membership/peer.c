@@ -29,7 +29,8 @@ void peer_state_in(struct core *c, const struct member *m, struct core_peer *pee
 	memcpy(n->address, peer->address, sizeof(n->address));
 	if (!has_moved)
 		return;
-	core_log(c, CORE_LOG_NOTICE, "a peer has a new address | peer=%s address=%s",
+	core_log(c, CORE_LOG_NOTICE,
+		 "a peer has a new address for traffic between the nodes | peer=%s address=%s",
 		 node_label(c, n->pnn).text, n->address);
 	c->ops->peer_set(c->world, n->pnn, peer);
 }
@@ -39,8 +40,10 @@ void core_set_address(struct core *c, const char *address)
 {
 	if (c->is_retired || strcmp(c->config.address, address) == 0)
 		return;
-	core_log(c, CORE_LOG_NOTICE, "this node has a new address | address=%s before=%s", address,
-		 c->config.address);
+	core_log(c, CORE_LOG_NOTICE,
+		 "this node has a new address for traffic between the nodes, from corosync's "
+		 "nodelist | address=%s before=%s",
+		 address, c->config.address);
 	snprintf(c->config.address, sizeof(c->config.address), "%s", address);
 	if (c->view->n > 0)
 		mcast_send_restart(c);
@@ -105,8 +108,9 @@ int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer
 	rc = session_resume(c, &n->session, peer_received);
 	if (rc != 0) {
 		core_log(c, CORE_LOG_ERROR,
-			 "cannot resume the session with a peer: sequence numbers do not match | "
-			 "peer=%s peer_received=%llu expected=%llu..%llu",
+			 "cannot resume the session with a peer: sequence numbers do not match; "
+			 "the connection is refused; report a bug if this recurs | peer=%s "
+			 "peer_received=%llu expected=%llu..%llu",
 			 node_label(c, pnn).text, (unsigned long long)peer_received,
 			 (unsigned long long)n->session.acked_seq,
 			 (unsigned long long)n->session.next_seq);

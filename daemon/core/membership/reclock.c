@@ -377,7 +377,8 @@ void gate_reclock_probe(struct core *c, uint64_t digest, struct pnn holder)
 		c->membership->reclock.asked[c->membership->reclock.asked_n - 1].holder = holder;
 	} else {
 		core_log(c, CORE_LOG_ERROR,
-			 "cannot test the recovery lock yet: earlier attempts hang | tries=%zu",
+			 "cannot test the recovery lock yet: earlier attempts hang; retrying when "
+			 "they return; check the cluster file system | tries=%zu",
 			 c->membership->reclock.asked_n);
 		c->membership->reclock.owed_digest = digest;
 		c->membership->reclock.owed_holder = holder;
@@ -422,7 +423,10 @@ static void reclock_report(struct core *c, const struct reclock_asked *probe,
 
 static void reclock_lose(struct core *c, const char *text)
 {
-	core_log(c, CORE_LOG_ERROR, "recovery lock lost | error=%s", text);
+	core_log(c, CORE_LOG_ERROR,
+		 "recovery lock lost; active nodes continue, but no node can join until the leader "
+		 "has it again | error=%s",
+		 text);
 	reclock_move(c, RECLOCK_FREE, "it was lost");
 	c->membership->reclock.retry_ms = core_now(c) + RECLOCK_RETRY_MS;
 	if (view_is_leading(c) && c->view->is_held_sent)
@@ -469,7 +473,10 @@ static void reclock_note_error(struct core *c, enum core_reclock_result r, const
 	if (reclock_error_of(r) == REASON_NONE)
 		text = "";
 	else if (strcmp(known, text) != 0)
-		core_log(c, CORE_LOG_ERROR, "cannot use the recovery lock | error=%s", text);
+		core_log(c, CORE_LOG_ERROR,
+			 "cannot use the recovery lock; until this is fixed, this node cannot join "
+			 "or admit others; see cotdb status | error=%s",
+			 text);
 	snprintf(known, sizeof(c->membership->reclock.error_text), "%s", text);
 }
 

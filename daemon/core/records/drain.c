@@ -95,7 +95,8 @@ static void drain_end(struct core *c, enum core_drain_end how)
 			 (unsigned long long)(core_now(c) - d->begin_ms));
 	else
 		core_log(c, CORE_LOG_WARNING,
-			 "%s | given=%llu passes=%llu left=%llu locked=%llu in_use=%llu "
+			 "%s; the rest may be lost, as after a node failure; consider a longer "
+			 "drain_timeout | given=%llu passes=%llu left=%llu locked=%llu in_use=%llu "
 			 "without_target=%llu unread=%llu pass_is_whole=%d silent_nodes=%u "
 			 "recovering=%d",
 			 told[how], (unsigned long long)d->total, (unsigned long long)d->passes,

@@ -381,7 +381,8 @@ static void entries_in(struct core *c, struct pnn from, const struct packet *p)
 	for (uint32_t i = 0; i < p->n; i++) {
 		if (packet_entry_next(&s, &e) != 0) {
 			core_log(c, CORE_LOG_ERROR,
-				 "dropped a malformed vacuuming packet | node=%s",
+				 "dropped a malformed vacuuming packet; check that all nodes run a "
+				 "supported version | node=%s",
 				 node_label(c, from).text);
 			break;
 		}

@@ -198,10 +198,13 @@ static void readonly_copy(struct core *c, struct pnn from, const struct packet *
 	/* One that cannot be stored does for those that wait for it now */
 	if (pnn_is_known(own.dmaster) && own.rsn > h.rsn)
 		core_log(c, CORE_LOG_ERROR,
-			 "ignored a read-only copy that is older than the local record | db=0x%08x",
+			 "ignored a read-only copy that is older than the local record; the local "
+			 "record is kept | db=0x%08x",
 			 p->db_id);
 	else if (record_put(c, p->db_id, p->key, &h, p->data) != 0)
-		core_log(c, CORE_LOG_WARNING, "cannot store a read-only copy | db=0x%08x",
+		core_log(c, CORE_LOG_WARNING,
+			 "cannot store a read-only copy; the next read fetches it again; check the "
+			 "free space in volatile_dir | db=0x%08x",
 			 p->db_id);
 	if (k != NULL)
 		request_answer(c, k, &h, p->data);

@@ -85,8 +85,10 @@ static void record_refuse(struct core *c, const struct packet *f, const char *wh
 	c->records->refused_n++;
 	if (core_now(c) >= c->records->refused_log_ms) {
 		core_log(c, CORE_LOG_ERROR,
-			 "cannot hand over a record: %s | db=0x%08x node=%s error=%s times=%u", why,
-			 f->db_id, node_label(c, orig).text, strerror(-rc), c->records->refused_n);
+			 "cannot hand over a record: %s; it stays on this node, and Samba's "
+			 "request is retried | db=0x%08x node=%s error=%s times=%u",
+			 why, f->db_id, node_label(c, orig).text, strerror(-rc),
+			 c->records->refused_n);
 		c->records->refused_n = 0;
 		c->records->refused_log_ms = core_now(c) + REFUSED_LOG_MS;
 	}
@@ -288,8 +290,10 @@ void record_arrived(struct core *c, const struct packet *p, const struct record_
  * this engine's files, finds the newest copy of it */
 void record_lose(struct core *c, const struct packet *p, const char *what, int rc)
 {
-	core_log(c, CORE_LOG_ERROR, "%s: %s; restarting the engine | db=0x%08x", what,
-		 strerror(-rc), p->db_id);
+	core_log(
+	    c, CORE_LOG_ERROR,
+	    "%s: %s; restarting cotdb-engine, which disconnects this node's clients | db=0x%08x",
+	    what, strerror(-rc), p->db_id);
 	c->is_retired = true;
 	c->ops->retire(c->world, store_reason(rc), what);
 }

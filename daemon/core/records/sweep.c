@@ -158,7 +158,10 @@ void sweep_report(struct core *c, struct pnn from, const struct packet *p)
 
 	for (uint32_t i = 0; i < p->n; i++) {
 		if (packet_entry_next(&s, &e) != 0) {
-			core_log(c, CORE_LOG_ERROR, "dropped a malformed recovery report | node=%s",
+			core_log(c, CORE_LOG_ERROR,
+				 "dropped a malformed recovery report (a node's list of its "
+				 "volatile records); these may be lost or duplicated; check that "
+				 "all nodes run a supported version | node=%s",
 				 node_label(c, from).text);
 			return;
 		}

@@ -244,7 +244,9 @@ void core_commit_checked(struct core *c, uint32_t db_id, uint64_t ticket, int rc
  * others have. It comes back as another incarnation, and is given theirs. */
 void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what)
 {
-	core_log(c, CORE_LOG_ERROR, "%s | db=%s", what, db->name);
+	core_log(c, CORE_LOG_ERROR,
+		 "%s; restarting cotdb-engine, which disconnects this node's clients | db=%s", what,
+		 db->name);
 	c->is_retired = true;
 	c->ops->retire(c->world, why, what);
 }
@@ -376,13 +378,13 @@ static void replica_lose(struct core *c, struct db *db, const struct core_awaite
 	r->source = PNN_UNKNOWN;
 	if (content_is_named(&awaited->content)) {
 		r->awaited = *awaited;
-		core_log(
-		    c, CORE_LOG_ERROR,
-		    "a database is not served: the newest version is on a node that is offline or "
-		    "not active | db=%s node=%s version=%u.%llu local_version=%u.%llu",
-		    db->name, node_label(c, awaited->source).text, awaited->content.generation,
-		    (unsigned long long)awaited->content.seq, r->content.generation,
-		    (unsigned long long)r->content.seq);
+		core_log(c, CORE_LOG_ERROR,
+			 "a database is not served: the newest version is on a node that is "
+			 "offline or not active; start cotdb there | db=%s node=%s version=%u.%llu "
+			 "local_version=%u.%llu",
+			 db->name, node_label(c, awaited->source).text, awaited->content.generation,
+			 (unsigned long long)awaited->content.seq, r->content.generation,
+			 (unsigned long long)r->content.seq);
 	} else {
 		core_log(c, CORE_LOG_ERROR,
 			 "a database is not served: no node has an intact replica; restore a "

@@ -358,9 +358,11 @@ void supervise_retired(struct supervise *s, bool is_done)
 		return;
 	if (!is_done) {
 		if (!s->has_killed_holders)
-			retire_second_try(s, "cannot retire the volatile databases");
+			retire_second_try(
+			    s, "cannot retire (empty and remove) the volatile databases");
 		else
-			retire_give_up(s, "cannot retire the volatile databases");
+			retire_give_up(s,
+				       "cannot retire (empty and remove) the volatile databases");
 		return;
 	}
 	s->is_retired = true;
@@ -429,18 +431,19 @@ void supervise_tick(struct supervise *s)
 	switch ((enum supervise_state)s->fsm.state) {
 	case SUPERVISE_RUNNING:
 		supervise_log(s, CORE_LOG_ERROR,
-			      "killing the engine: it does not answer | waited_ms=%u",
+			      "killing cotdb-engine: it does not answer; this node's clients are "
+			      "disconnected | waited_ms=%u",
 			      s->config.hang_timeout_ms);
 		engine_end(s, "the engine hangs");
 		break;
 	case SUPERVISE_STOPPING:
 		supervise_log(s, CORE_LOG_WARNING,
-			      "killing the engine: it does not stop | is_hanging=%d",
+			      "killing cotdb-engine: it does not stop | is_hanging=%d",
 			      now_ms(s) < earlier_ms(s->deadline_ms, s->kill_engine_ms));
 		engine_end(s, "the engine does not stop");
 		break;
 	case SUPERVISE_ENDING:
-		retire_give_up(s, "cannot kill the engine or one of its workers");
+		retire_give_up(s, "cannot kill cotdb-engine or a cotdb-tdb-worker");
 		break;
 	case SUPERVISE_RETIRING_LEFTOVERS:
 	case SUPERVISE_RETIRING:

@@ -82,7 +82,8 @@ void session_commit(struct core *c, struct node *n, const struct writer *w)
 	c->wire->sessions.may_be_congested |= session_is_congested(s);
 	if (s->end - s->acked > SESSION_LIMIT && !c->is_retired) {
 		core_log(c, CORE_LOG_ERROR,
-			 "send queue full: a peer does not acknowledge | peer=%s bytes=%zu",
+			 "send queue full: a peer does not acknowledge; restarting cotdb-engine on "
+			 "this node; check the network | peer=%s bytes=%zu",
 			 node_label(c, n->pnn).text, s->end - s->acked);
 		c->is_retired = true;
 		c->ops->retire(c->world, REASON_EVICTED,

@@ -311,7 +311,8 @@ static void rival_second(const struct engine *e, struct book_address *a)
 	else if (++a->rival_seconds == RIVAL_SECONDS) {
 		ctdb_address_text(&a->ip, text);
 		log_warning("duplicate public address: two nodes have it; assuming the node that "
-			    "got it last | address=%s node=%s other=%s",
+			    "got it last; remove it where Pacemaker has not started it | "
+			    "address=%s node=%s other=%s",
 			    text, engine_node(e, a->pnn).text, engine_node(e, a->rival).text);
 	}
 }
@@ -361,7 +362,8 @@ void addresses_from_cib(struct engine *e, const struct cib_address *list, size_t
 	s->cib = copy;
 	s->cibs = n;
 	if (list_renew(s) != 0)
-		log_error("out of memory for the list of public addresses");
+		log_error("out of memory for the list of public addresses; clients of new ones may "
+			  "reconnect late after a move");
 	addresses_settle(e);
 }
 
@@ -385,7 +387,8 @@ void addresses_option_changed(struct engine *e)
 {
 	e->addresses->options = 0;
 	if (option_read(e->addresses, e->options->text[OPTION_service_addresses]) != 0)
-		log_error("out of memory for the list of public addresses");
+		log_error("out of memory for the list of public addresses; clients of new ones may "
+			  "reconnect late after a move");
 	addresses_settle(e);
 }
 
@@ -403,9 +406,10 @@ int addresses_open(struct engine *e)
 		return rc;
 	rc = kernel_watch_open(e->loop, &s->book, look_again, e, &s->watch);
 	if (rc != 0)
-		log_error("cannot watch this node's addresses: clients are not made to reconnect "
-			  "when a public address moves | error=%s",
-			  strerror(-rc));
+		log_error(
+		    "cannot watch this node's addresses: clients are not made to reconnect when a "
+		    "public address moves, until cotdb is restarted on this node | error=%s",
+		    strerror(-rc));
 	return 0;
 }
 

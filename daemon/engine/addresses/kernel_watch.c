@@ -164,7 +164,8 @@ void kernel_watch_second(struct kernel_watch *w)
 	int rc = w != NULL && w->fd < 0 ? watch_begin(w) : 0;
 
 	if (rc != 0)
-		log_warning("cannot list this node's addresses | error=%s", strerror(-rc));
+		log_warning("cannot list this node's addresses; retrying every second | error=%s",
+			    strerror(-rc));
 }
 
 int kernel_watch_open(struct loop *l, struct address_book *b, loop_due changed, void *data,

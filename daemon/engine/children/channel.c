@@ -67,9 +67,9 @@ void channel_watch(struct channel *c, uint64_t limit_ms)
 	} else if (c->stopped_ms == 0) {
 		c->stopped_ms = now_ms;
 	} else if (now_ms - c->stopped_ms >= limit_ms) {
-		log_warning("killing a helper that a signal or a debugger has stopped | pid=%d "
-			    "stopped_ms=%llu",
-			    (int)c->pid, (unsigned long long)(now_ms - c->stopped_ms));
+		log_warning("killing a child process that a signal or a debugger has stopped; it "
+			    "is restarted | pid=%d stopped_ms=%llu program=%s",
+			    (int)c->pid, (unsigned long long)(now_ms - c->stopped_ms), c->program);
 		(void)pidfd_send_signal(c->pidfd, SIGKILL, NULL, 0);
 	}
 }
@@ -122,7 +122,8 @@ static void channel_log(const struct channel *c, struct cursor *cursor)
 
 	if (cursor_u32(cursor, &level) || cursor_text(cursor, text, sizeof(text)) ||
 	    level > LOG_LEVEL_TRACE)
-		log_error("malformed log message from a helper | pid=%d", (int)c->pid);
+		log_error("malformed log message from %s; only that line is lost | pid=%d",
+			  c->program, (int)c->pid);
 	else
 		log_at((int)level, "%s%s from=%s[%d]", text,
 		       strstr(text, " | ") != NULL ? "" : " |", c->program, (int)c->pid);
@@ -271,7 +272,9 @@ int channel_child(struct channel *c, struct engine *e, const char *program, size
 	if (rc == 0)
 		rc = channel_open(c, e, pair[0], queue_max, events, owner);
 	if (rc != 0) {
-		log_error("cannot start a helper | program=%s error=%s", path, strerror(-rc));
+		log_error("cannot start a child process; retrying; check cotdb's installation | "
+			  "program=%s error=%s",
+			  path, strerror(-rc));
 		close(pair[0]);
 		c->fd = -1;
 		return rc;

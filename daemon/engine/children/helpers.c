@@ -51,7 +51,8 @@ static void helper_restart_later(struct helper *h)
 		h->backoff_ms = 0;
 	if (loop_timer_add(h->engine->loop, h->backoff_ms, h, helper_restart, &h->restart_timer) !=
 	    0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer that restarts a helper");
+		fatal(REASON_ENGINE_RESTARTING,
+		      "cannot set the timer that restarts a child process");
 	h->is_restart_armed = true;
 	h->backoff_ms = h->backoff_ms == 0 ? HELPER_BACKOFF_MIN_MS : h->backoff_ms * 2;
 	if (h->backoff_ms > HELPER_BACKOFF_MAX_MS)
@@ -72,8 +73,9 @@ void helper_start(struct helper *h)
 void helper_ended(struct helper *h)
 {
 	h->is_connected = false;
-	log_warning("helper exited; restarting it | program=%s pid=%d restarts=%u", h->program,
-		    (int)h->channel.pid, h->restarts);
+	log_warning("child process exited; restarting it; clients stay connected | program=%s "
+		    "pid=%d restarts=%u",
+		    h->program, (int)h->channel.pid, h->restarts);
 	helper_restart_later(h);
 }
 
@@ -153,7 +155,8 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 	default:
 		break;
 	}
-	log_error("ignoring an unknown or malformed message from the supervisor | message_type=%d",
+	log_error("ignoring an unknown or malformed message from cotdbd; restart cotdb on this "
+		  "node, and report a bug if this recurs | message_type=%d",
 		  (int)type);
 }
 

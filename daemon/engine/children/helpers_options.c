@@ -14,8 +14,8 @@ static void helper_tell(struct helper *h, const struct writer *w)
 	    h->is_configured && channel_is_open(&h->channel) ? channel_send(&h->channel, w) : 0;
 
 	if (rc != 0)
-		log_warning("cannot send the reloaded options to a helper; it keeps the old ones | "
-			    "program=%s error=%s",
+		log_warning("cannot send the reloaded options to a child process; it keeps the old "
+			    "ones until cotdb is restarted on this node | program=%s error=%s",
 			    h->program, strerror(-rc));
 }
 

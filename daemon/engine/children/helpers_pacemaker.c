@@ -30,7 +30,8 @@ static void pacemaker_send(struct engine *e, const struct writer *w)
 	/* Without a channel: it is sent when the helper has been started again */
 	if (p->helper.is_configured && channel_is_open(&p->helper.channel) &&
 	    channel_send(&p->helper.channel, w) != 0)
-		log_warning("cannot send to the helper cotdb-pacemaker");
+		log_warning("cannot send to cotdb-pacemaker; fencing may be delayed; restart cotdb "
+			    "on this node if this recurs");
 }
 
 static void pacemaker_tell_node(struct engine *e, enum ipc_type type, struct incarnation inc)
@@ -62,7 +63,8 @@ static void pacemaker_tell_nodes(struct engine *e)
 		writer_text(&w, nodes[i].name);
 	}
 	if (w.failed)
-		log_error("cannot check corosync's nodelist against the CIB: the list is too long");
+		log_error("cannot check corosync's nodelist against the CIB: the list is too long; "
+			  "a wrong node name or nodeid goes unnoticed");
 	else
 		pacemaker_send(e, &w);
 }
@@ -274,7 +276,7 @@ static int pacemaker_addresses(struct engine *e, struct cursor *c)
 		return 1;
 	list = calloc((size_t)n + 1, sizeof(*list));
 	if (list == NULL) {
-		log_error("out of memory for the list of public addresses");
+		log_error("out of memory for the list of public addresses; keeping the old list");
 		return 0;
 	}
 	for (uint32_t i = 0; i < n && !failed; i++)
@@ -350,8 +352,8 @@ static void pacemaker_packet(struct channel *ch, enum ipc_type type, struct curs
 		break;
 	}
 	if (failed)
-		log_error("ignoring an unknown or malformed message from cotdb-pacemaker | "
-			  "message_type=%d",
+		log_error("ignoring an unknown or malformed message from cotdb-pacemaker; restart "
+			  "cotdb on this node, and report a bug if this recurs | message_type=%d",
 			  (int)type);
 }
 

@@ -36,7 +36,9 @@ static void reclock_forget(struct reclock *r)
 
 static void reclock_kill(struct reclock *r, const char *why)
 {
-	log_warning("killing the recovery lock helper | waiting=%zu error=%s", r->requests_n, why);
+	log_warning("killing cotdb-reclock, which releases the recovery lock; it is restarted; "
+		    "check the cluster file system | waiting=%zu error=%s",
+		    r->requests_n, why);
 	channel_close(&r->helper.channel);
 	reclock_forget(r);
 	helper_ended(&r->helper);
@@ -79,7 +81,8 @@ static void reclock_answered(struct reclock *r, enum core_reclock_result result,
 	bool is_test = r->request[0].is_test;
 
 	if (r->requests_n == 0) {
-		log_error("unexpected answer from the recovery lock helper");
+		log_error("ignoring an unexpected answer from cotdb-reclock; report a bug if this "
+			  "recurs");
 		return;
 	}
 	memmove(&r->request[0], &r->request[1], --r->requests_n * sizeof(r->request[0]));
@@ -109,9 +112,9 @@ static void reclock_packet(struct channel *ch, enum ipc_type type, struct cursor
 	    cursor_u64(c, &id.ino) || cursor_u64(c, &id.size) ||
 	    cursor_u64(c, &r->last_latency_us) || cursor_text(c, h->text, sizeof(h->text)) ||
 	    result > CORE_RECLOCK_DOWN) {
-		log_error(
-		    "unknown or malformed message from the recovery lock helper | message_type=%d",
-		    (int)type);
+		log_error("ignoring an unknown or malformed message from cotdb-reclock; restart "
+			  "cotdb on this node, and report a bug if this recurs | message_type=%d",
+			  (int)type);
 		return;
 	}
 	reclock_answered(r, (enum core_reclock_result)result, id, h->text);

@@ -293,7 +293,8 @@ static void clients_second(void *data)
 	struct engine *e = s->engine;
 
 	if (loop_timer_add(e->loop, 1000, s, clients_second, &s->second_timer) != 0)
-		log_error("cannot set the timer for the clients' timeouts");
+		log_error("cannot set the timer for the clients' timeouts; their requests no "
+			  "longer time out; restart cotdb on this node");
 	s->has_leader_news = true;
 	control_second(s, monotonic_ms());
 	counters_second(s);

@@ -42,7 +42,9 @@ static void refuse_one(struct clients *s)
 	if (fd >= 0)
 		close(fd);
 	s->spare_fd = spare_open();
-	log_error("cannot accept a client: too many open files | clients=%zu", s->count);
+	log_error("cannot accept a client: too many open files; connected clients continue; raise "
+		  "cotdbd's limit of open files (ulimit -n) | clients=%zu",
+		  s->count);
 }
 
 static int socket_ready(int32_t fd, int32_t revents, void *data)

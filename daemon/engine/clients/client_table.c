@@ -59,8 +59,9 @@ struct client *client_accept(struct clients *s, int fd, pid_t pid)
 	return cl;
 
 failed:
-	log_error("cannot accept a client: out of memory, or too many clients | pid=%d clients=%zu",
-		  (int)pid, s->count);
+	log_error("cannot accept a client: out of memory, or too many clients; connected clients "
+		  "continue | pid=%d clients=%zu limit=%u",
+		  (int)pid, s->count, (SLOT_MASK + 1) / 2);
 	free(cl);
 	close(fd);
 	return NULL;

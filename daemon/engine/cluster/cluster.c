@@ -120,9 +120,9 @@ static void cpg_delivered(cpg_handle_t handle, const struct cpg_name *group, uin
 	if (c == NULL || c->engine->is_stopping)
 		return;
 	if (nodeid == 0 || nodeid > CORE_MAX_NODES) {
-		log_warning(
-		    "dropped a message from a node whose nodeid is out of range | nodeid=%u",
-		    nodeid);
+		log_warning("dropped a message from a node whose nodeid is out of range; it cannot "
+			    "join; use nodeids from 1 to %u in corosync.conf | nodeid=%u",
+			    CORE_MAX_NODES, nodeid);
 		return;
 	}
 	core_multicast(c->engine->core, nodeid_to_pnn(nodeid_of(nodeid)), pid, slice_of(msg, len));
@@ -378,7 +378,8 @@ int cluster_open(struct engine *e)
 	}
 	memcpy(e->node_name, self->name, sizeof(e->node_name));
 	if (e->node_name[0] == '\0' && gethostname(e->node_name, sizeof(e->node_name) - 1) != 0) {
-		log_error("cannot get this node's name | error=%s", strerror(errno));
+		log_error("cannot get this node's name; set it in corosync's nodelist | error=%s",
+			  strerror(errno));
 		return -errno;
 	}
 	if (!c->settings.is_encrypted)

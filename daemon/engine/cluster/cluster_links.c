@@ -104,7 +104,8 @@ static bool link_watch(struct cluster *c, const struct cluster_node *node, uint3
 	uint8_t is_connected;
 
 	if (c->stats_fd < 0 && links_open(c) != 0) {
-		log_warning("cannot get the state of a corosync link | node=%s link=%u",
+		log_warning("cannot get the state of a corosync link; assuming that it is up | "
+			    "node=%s link=%u",
 			    label_of(c, node->pnn).text, link);
 		return true;
 	}

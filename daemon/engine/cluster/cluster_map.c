@@ -187,7 +187,8 @@ static int map_read_nodes(struct cluster *c)
 		if (map_number(c->cmap, key, &node->nodeid) != 0 || node->nodeid == 0)
 			continue;
 		if (node->nodeid > CORE_MAX_NODES && node->nodeid != c->local_nodeid) {
-			log_warning("ignoring a node whose nodeid is above %u | nodeid=%u",
+			log_warning("ignoring a node whose nodeid is above %u; it cannot join; "
+				    "lower it in corosync.conf | nodeid=%u",
 				    CORE_MAX_NODES, node->nodeid);
 			continue;
 		}
@@ -267,7 +268,9 @@ static int32_t map_dispatch(int32_t fd, int32_t revents, void *data)
 		rc = map_read_nodes(c);
 		c->is_map_stale = rc != 0; /* then with the next change */
 		if (rc != 0)
-			log_error("cannot reload corosync's nodelist | error=%s", strerror(-rc));
+			log_error("cannot reload corosync's nodelist; retrying at its next change "
+				  "| error=%s",
+				  strerror(-rc));
 		log_notice("corosync's configuration changed | nodes=%zu two_node=%d", c->nodes_n,
 			   c->settings.has_two_node);
 		cluster_tell_names(c->engine);
@@ -303,7 +306,9 @@ int cluster_map_open(struct cluster *c)
 	int rc;
 
 	if (err != CS_OK) {
-		log_error("cannot connect to corosync (cmap) | error=%s", cs_strerror(err));
+		log_error(
+		    "cannot connect to corosync (cmap); check that corosync is running | error=%s",
+		    cs_strerror(err));
 		return cluster_errno(err);
 	}
 	if (map_read_local(c) != 0) {

@@ -53,7 +53,8 @@ void cluster_resolve_links(struct cluster *c)
 		return;
 	err = corosync_cfg_initialize(&cfg, NULL);
 	if (err != CS_OK) {
-		log_warning("cannot get the addresses of corosync's links | error=%s",
+		log_warning("cannot get the addresses of corosync's links; links that the nodelist "
+			    "gives as host names may not be used | error=%s",
 			    cs_strerror(err));
 		return;
 	}

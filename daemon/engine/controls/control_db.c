@@ -156,8 +156,9 @@ int32_t control_push_record(struct control_request *r, struct control_answer *a)
 		client_pause_congested(r->client);
 	if (rc >= 0)
 		return client_holds_key(r, &p) ? 0 : push_await(r, a, p.db_id);
-	log_warning("cannot push a record to the other nodes | db_id=0x%08x error=%s", p.db_id,
-		    strerror(-rc));
+	log_warning("cannot push a record to the other nodes; the client's request is refused | "
+		    "db_id=0x%08x error=%s",
+		    p.db_id, strerror(-rc));
 	return control_refuse(a, "the record is too long, or not in an attached volatile database");
 }
 

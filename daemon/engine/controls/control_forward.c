@@ -258,7 +258,8 @@ static void forwarded_ask(struct clients *s, uint32_t from_pnn, struct cursor *c
 
 	if (cursor_u64(c, &ticket) || cursor_u32(c, &r.opcode) || cursor_u32(c, &r.flags) ||
 	    cursor_u64(c, &r.srvid) || cursor_block(c, CTDB_MAX_PACKET, &r.data) || cursor_end(c)) {
-		log_warning("dropped a malformed control from another node | node=%s",
+		log_warning("dropped a malformed control from another node; the request times out "
+			    "there; check that all nodes run a supported version | node=%s",
 			    engine_node(s->engine, from_pnn).text);
 		return;
 	}
@@ -280,7 +281,8 @@ static void forwarded_answer(struct clients *s, uint32_t from_pnn, struct cursor
 	if (cursor_u64(c, &ticket) || cursor_u32(c, &status) ||
 	    cursor_block(c, CTDB_MAX_PACKET, &data) || cursor_block(c, sizeof(text) - 1, &why) ||
 	    cursor_end(c)) {
-		log_warning("dropped a malformed reply from another node | node=%s",
+		log_warning("dropped a malformed reply from another node; the request times out; "
+			    "check that all nodes run a supported version | node=%s",
 			    engine_node(s->engine, from_pnn).text);
 		return;
 	}
@@ -307,7 +309,8 @@ void clients_forwarded(struct engine *e, uint32_t from_pnn, struct slice data)
 		return;
 	p = queue_reserve(&s->forwarded, &s->pool, data.len + 8);
 	if (p == NULL) {
-		log_error("out of memory for a control from another node | node=%s",
+		log_error("out of memory for a control from another node; it is dropped, and the "
+			  "request times out | node=%s",
 			  engine_node(e, from_pnn).text);
 		return;
 	}
@@ -329,7 +332,8 @@ static void forwarded_one(struct clients *s, uint32_t from_pnn, struct slice dat
 	else if (kind == FORWARD_ANSWER)
 		forwarded_answer(s, from_pnn, &c);
 	else
-		log_warning("dropped a packet of an unknown type from another node | node=%s",
+		log_warning("dropped a packet of an unknown type from another node; check that all "
+			    "nodes run a supported version | node=%s",
 			    engine_node(s->engine, from_pnn).text);
 }
 

@@ -63,7 +63,8 @@ static void seqnum_arm(struct clients *s)
 	if (loop_timer_add(s->engine->loop, ms, s, seqnum_due, &s->seqnum_timer) == 0)
 		s->has_seqnum_timer = true;
 	else
-		log_error("cannot set the timer for the databases' sequence numbers");
+		log_error("cannot set the timer for the databases' sequence numbers; clients on "
+			  "other nodes may not notice changes; restart cotdb on this node");
 }
 
 void control_seqnum_close(struct clients *s)

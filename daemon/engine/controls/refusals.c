@@ -124,7 +124,7 @@ static void refusal_log(const struct engine *e, struct refusals *all, struct ref
 	all->lines++;
 	r->logged_ms = now_ms;
 	log_notice("%s%s was refused: %s | control=%s node=%s program=%s pid=%d client_node=%s",
-		   command ? "ctdb " : "a client's control", command ? command : "", r->text,
+		   command ? "ctdb " : "a client's request", command ? command : "", r->text,
 		   row ? row->name : "?", engine_node(e, r->pnn).text,
 		   r->program[0] ? r->program : "?", (int)r->pid,
 		   engine_node(e, r->client_pnn).text);

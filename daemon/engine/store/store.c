@@ -68,8 +68,9 @@ int store_db_open(struct engine *e, uint32_t db_id, const char *name, uint32_t d
 		 ? store_db_create(s, db)
 		 : -ENAMETOOLONG;
 	if (rc != 0) {
-		log_error("cannot open a database | db=%s file=%s error=%s", name, db->path,
-			  strerror(-rc));
+		log_error(
+		    "cannot open a database; this node cannot serve it | db=%s file=%s error=%s",
+		    name, db->path, strerror(-rc));
 		free(db);
 		return rc;
 	}
@@ -223,8 +224,10 @@ int store_find_persistent(struct engine *e)
 		snprintf(name, sizeof(name), "%.*s", (int)(len - tail + 4), d->d_name);
 		rc = core_db_found(e->core, name, DB_PERSISTENT);
 		if (rc != 0)
-			log_error("cannot use a persistent database | db=%s error=%s", name,
-				  strerror(-rc));
+			log_error("cannot use a persistent database; %s | db=%s error=%s",
+				  rc == -EEXIST || rc == -EINVAL ? "ignoring its file"
+								 : "this node cannot start",
+				  name, strerror(-rc));
 		if (rc == -EEXIST || rc == -EINVAL) /* no cluster can have one of that name */
 			rc = 0;
 	}
@@ -275,8 +278,9 @@ int store_open(struct engine *e)
 	if (rc == 0)
 		rc = folder_make(persistent_dir, 0700);
 	if (rc != 0) {
-		log_error("cannot use the database directories | dirs=%s,%s error=%s", volatile_dir,
-			  persistent_dir, strerror(-rc));
+		log_error("cannot use the database directories; this node cannot start; check "
+			  "volatile_dir and persistent_dir | dirs=%s,%s error=%s",
+			  volatile_dir, persistent_dir, strerror(-rc));
 		return rc;
 	}
 	if (!store_has_space(volatile_dir, STORE_SPACE_START))

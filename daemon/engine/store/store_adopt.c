@@ -170,7 +170,8 @@ static int best_copy(struct adoption *a, const char *path, bool replaces)
 			   "none, or an older one | db=%s from=%s file=%s older=%s",
 			   db->name, db->path, path, aside);
 	else
-		log_error("cannot copy a database file that is named for another pnn | db=%s "
+		log_error("cannot copy a database file that is named for another pnn (the number "
+			  "that ends its name); this node cannot start until that is fixed | db=%s "
 			  "from=%s file=%s error=%s",
 			  db->name, db->path, path, strerror(-rc));
 	return rc;

@@ -60,7 +60,8 @@ bool store_has_space(const char *dir, uint64_t needed)
 	free_bytes = (uint64_t)v.f_bavail * v.f_frsize;
 	if (free_bytes >= needed)
 		return true;
-	log_error("not enough free space | dir=%s free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
+	log_error("not enough free space for a database; free some space there, or enlarge the "
+		  "file system | dir=%s free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
 		  dir, free_bytes, needed);
 	return false;
 }

@@ -166,13 +166,17 @@ static void read_packet(struct channel *ch, enum ipc_type type, struct cursor *c
 	case IPC_WORK_FAILED:
 		if (cursor_text(c, text, sizeof(text)))
 			break;
-		log_error("cannot read a database: %s | db=%s", text, x->db->name);
+		log_error("cannot read a database: %s; the traverse is incomplete; repeat the "
+			  "command | db=%s",
+			  text, x->db->name);
 		read_end(s, x, CORE_CHAIN_END, -EIO);
 		return;
 	default:
 		break;
 	}
-	log_error("malformed records from a worker | db=%s", x->db->name);
+	log_error("malformed records from cotdb-tdb-worker; the traverse is incomplete; repeat the "
+		  "command | db=%s",
+		  x->db->name);
 	read_end(s, x, CORE_CHAIN_END, -EBADMSG);
 }
 

@@ -175,7 +175,9 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 		log_error("%s", text);
 		job_done(w->store, x, -EIO, 0);
 	} else {
-		log_error("unknown or malformed message from a worker | message_type=%d",
+		log_error("ignoring an unknown or malformed message from cotdb-tdb-worker; commits "
+			  "may hang; restart cotdb on this node, and report a bug if this recurs | "
+			  "message_type=%d",
 			  (int)type);
 		return;
 	}
@@ -227,7 +229,8 @@ static void job_worker_ended(struct channel *ch)
 	db->deaths = 0;
 	while (x != NULL && (x->db != db || x->type == IPC_WORK_MEND))
 		x = x->next;
-	log_error("giving up a job on a database: every worker that tried it has died | db=%s",
+	log_error("giving up a commit or transfer of a database: every cotdb-tdb-worker that tried "
+		  "it has died; check the disk and the free memory | db=%s",
 		  db->name);
 	if (x != NULL)
 		job_done(s, x, -EIO, 0);

@@ -134,7 +134,9 @@ static void sweep_packet(struct channel *ch, enum ipc_type type, struct cursor *
 	case IPC_WORK_FAILED:
 		if (cursor_text(c, text, sizeof(text)))
 			break;
-		log_error("cannot read a database for the recovery: %s | db=%s", text, x->db->name);
+		log_error("cannot read a database for the recovery: %s; retrying a few times, then "
+			  "restarting cotdb-engine | db=%s",
+			  text, x->db->name);
 		break;
 	default:
 		break;

@@ -149,7 +149,9 @@ static void wait_failed(struct store_worker *w, const char *text)
 {
 	struct store_wait *x = w->wait;
 
-	log_warning("cannot wait for a chain lock: %s | db=%s", text, x->db->name);
+	log_warning(
+	    "cannot wait for a chain lock: %s; polling for it instead, which is slower | db=%s",
+	    text, x->db->name);
 	w->store->stats.lock_failures++;
 	w->wait = NULL;
 	x->worker = NULL;
@@ -177,7 +179,8 @@ static void wait_packet(struct channel *ch, enum ipc_type type, struct cursor *c
 	else if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text)))
 		wait_failed(w, text);
 	else
-		log_error("unknown or malformed message from a worker | message_type=%d",
+		log_error("ignoring an unknown or malformed message from cotdb-tdb-worker; restart "
+			  "cotdb on this node, and report a bug if this recurs | message_type=%d",
 			  (int)type);
 	wait_assign(s);
 	wait_arm(s);

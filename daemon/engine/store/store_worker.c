@@ -28,7 +28,8 @@ static void store_worker_again(void *data)
 static void store_worker_retry(struct store_worker *w, uint64_t ms)
 {
 	if (loop_timer_add(w->store->engine->loop, ms, w, store_worker_again, &w->retry_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer that restarts a worker");
+		fatal(REASON_ENGINE_RESTARTING,
+		      "cannot set the timer that restarts cotdb-tdb-worker");
 	w->is_retry_armed = true;
 }
 
@@ -70,7 +71,8 @@ void store_worker_ended(struct channel *ch)
 	struct store_worker *w = ch->owner;
 	bool has_lived = monotonic_ms() - w->started_ms >= WORKER_LIVED_MS;
 
-	log_warning("worker exited; restarting it | pid=%d", (int)ch->pid);
+	log_warning("cotdb-tdb-worker exited; restarting it; clients stay connected | pid=%d",
+		    (int)ch->pid);
 	store_worker_retry(w, has_lived ? 0 : WORKER_LIVED_MS);
 }
 

@@ -84,7 +84,9 @@ static int32_t transport_acceptable(int32_t fd, int32_t revents, void *data)
 	s = accept4(fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (s < 0) {
 		if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-			log_warning("cannot accept a connection | error=%s", strerror(errno));
+			log_warning("cannot accept a connection from another node; retrying "
+				    "shortly | error=%s",
+				    strerror(errno));
 			transport_pause(t);
 		}
 		return 0;
@@ -181,9 +183,10 @@ void transport_listen_anew(struct transport *t)
 			continue;
 		rc = listener_open(l, address, true);
 		if (rc != 0)
-			log_warning("cannot listen on the address of a corosync link | link=%u "
-				    "address=%s error=%s",
-				    i, address, strerror(-rc));
+			log_warning(
+			    "cannot listen on the address of a corosync link; other nodes cannot "
+			    "connect through that link | link=%u address=%s error=%s",
+			    i, address, strerror(-rc));
 	}
 }
 

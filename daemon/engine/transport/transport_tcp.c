@@ -149,7 +149,7 @@ static void peer_connect(struct peer *p)
 	}
 	p->tries++;
 	if (!p->has_failed)
-		log_warning("cannot connect to a node | node=%s address=%s error=%s",
+		log_warning("cannot connect to a node; retrying | node=%s address=%s error=%s",
 			    engine_node(p->transport->engine, p->known.inc.pnn.v).text, address,
 			    fd < 0 ? strerror(-fd) : "out of memory");
 	p->has_failed = true;

@@ -174,7 +174,7 @@ def crashes(nodes):
     for k in range(1, nodes + 1):
         with open(f"{base.folder(k)}/var/log/cotdb.log", errors="replace") as f:
             for line in f:
-                if re.search(r"(ended|killed) by a signal .*signal=(?!9 )", line):
+                if re.search(r"(ended|killed) by a signal.*signal=(?!9 )", line):
                     yield f"node{k}: {line.strip()}"
 
 
