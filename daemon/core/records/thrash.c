@@ -7,7 +7,8 @@
  * a few, while they wait. Requests of other nodes are parked meanwhile, as for a sticky record.
  *
  * It is not kept from the start: a millisecond, the shortest time that the core knows, is ten times as long as a client
- * of Samba needs. doc/performance.md has the price.
+ * of Samba needs. Without all this, half of the calls for a contended record miss it, and the longest wait is four
+ * times as long. Keeping it after one miss makes SMB's byte-range locks slower by a fifth.
  *
  * No message says that a client has used a record, so a miss is a guess: the record leaves at once, and unchanged.
  * Only the moment of a hand-off depends on it. So the table is small, keyed by hash alone, and overwritten at will.
