@@ -31,7 +31,7 @@
 
 const struct keeper_row keeper_table[KEEPER_REASONS] = {
 #define REASON(id, ocf, text) [KEEPER_##id] = { ocf, text },
-#include "reason.def"
+#include "agent/keeper/reason.def"
 #undef REASON
 };
 

@@ -22,7 +22,7 @@
 
 enum keeper_reason {
 #define REASON(id, ocf, text) KEEPER_##id,
-#include "reason.def"
+#include "agent/keeper/reason.def"
 #undef REASON
 	KEEPER_REASONS
 };
