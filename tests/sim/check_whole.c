@@ -31,6 +31,10 @@ bool check_is_whole(struct sim *s, const char **why)
 		*why = "a node is frozen";
 		if (status.is_frozen)
 			return false;
+		/* A link that has healed a moment ago may still cost one of its ends an eviction */
+		*why = "a node reports that it cannot exchange data";
+		if (e->core->view->told_cut.n > 0)
+			return false;
 		if (i == 0)
 			first = status;
 		*why = "generation or leader differ";
