@@ -66,7 +66,7 @@ int log_threshold(void)
 static void log_fatal(void *arg, enum reason why, const char *text)
 {
 	(void)arg;
-	log_error("%s: %s | reason=%s", reason_row(why)->text, text, reason_row(why)->name);
+	log_error("%s; %s | reason=%s", text, reason_row(why)->text, reason_row(why)->name);
 }
 
 static void recorder_bytes(const char *text, size_t len)

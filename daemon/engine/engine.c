@@ -69,8 +69,7 @@ static void engine_arm(struct engine *e)
 	loop_timer_del(e->loop, e->tick);
 	if (loop_timer_add(e->loop, deadline > now ? deadline - now : 0, e, engine_tick,
 			   &e->tick) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the core's timer: %s",
-		      strerror(ENOMEM));
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for the main timer");
 	e->tick_at_ms = deadline;
 }
 

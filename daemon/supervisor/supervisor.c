@@ -75,7 +75,8 @@ static void op_retire(void *world, bool kill_holders)
 		if (n > 0)
 			log_warning(
 			    "cannot retire (empty and remove) the volatile databases yet: clients "
-			    "hold locks in them | databases=%zu first=%s clients=%zu",
+			    "hold locks in them; those clients are killed now | databases=%zu "
+			    "first=%s clients=%zu",
 			    n, name, s->engine.clients_n);
 		rc = retire_kill_holders(s->retire, s->engine.clients, s->engine.clients_n);
 	}
@@ -229,7 +230,7 @@ static void timer_arm(struct supervisor *s)
 	s->timer = 0;
 	if (at != SUPERVISOR_NEVER &&
 	    loop_timer_add(s->loop, (at > now ? at - now : 0), s, supervisor_timer, &s->timer) != 0)
-		fatal(REASON_RESTART_LIMIT, "cannot set a timer");
+		fatal(REASON_RESTART_LIMIT, "out of memory for a timer");
 }
 
 static bool exit_is_due(const struct supervisor *s)

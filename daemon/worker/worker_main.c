@@ -70,7 +70,7 @@ static int answer_failed(const struct work *work, const char *what, int error)
 	char text[512];
 
 	snprintf(text, sizeof(text), "%s: %.300s: %s", what, work->path, strerror(error));
-	log_warning("%s", text);
+	log_warning("%s; see cotdb-engine's next messages", text);
 	return answer(IPC_WORK_FAILED, work->cookie, text);
 }
 

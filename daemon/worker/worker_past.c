@@ -21,7 +21,9 @@ int worker_note(struct tdb_context *tdb, const char *path, const struct history_
 	if (next->generation == 0) /* not cotdb's own, and without a past */
 		return state_folder_sync(path);
 	if (rc == -EBADMSG)
-		log_warning("rewriting the damaged history file of a database | file=%s", path);
+		log_warning("rewriting the damaged history file of a database; no records are lost "
+			    "| file=%s",
+			    path);
 	else if (rc != 0)
 		return rc;
 	return history_advance(&note, now.generation, now.tag, next)

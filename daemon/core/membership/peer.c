@@ -120,7 +120,8 @@ int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer
 	n->is_held = false;
 	session_due(c, n->session.ack_due_ms);
 	link_up(c, n);
-	core_log(c, CORE_LOG_INFO, "link to a peer is up | peer=%s", node_label(c, pnn).text);
+	core_log(c, CORE_LOG_INFO, "data connection to a node is up | peer=%s",
+		 node_label(c, pnn).text);
 	if (n->session.sent < n->session.end)
 		c->ops->peer_wake(c->world, pnn);
 	c->ops->status_changed(c->world);
@@ -137,7 +138,9 @@ void core_peer_down(struct core *c, struct pnn pnn)
 	link_down(c, n);
 	peer_silent(c, n);
 	n->is_held = false;
-	core_log(c, CORE_LOG_NOTICE, "link to a peer is down | peer=%s unacknowledged_bytes=%zu",
+	core_log(c, CORE_LOG_NOTICE,
+		 "data connection to a node is down; retrying while it is a member | peer=%s "
+		 "unacknowledged_bytes=%zu",
 		 node_label(c, pnn).text, n->session.end - n->session.acked);
 	c->ops->status_changed(c->world);
 }

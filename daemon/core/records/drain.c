@@ -105,7 +105,7 @@ static void drain_end(struct core *c, enum core_drain_end how)
 			 (unsigned long long)d->locked, (unsigned long long)d->pending,
 			 (unsigned long long)d->homeless, (unsigned long long)d->unread, !is_begun,
 			 d->awaited.n, c->is_recovering);
-	drain_move(c, DRAIN_OFF, "the engine stops now");
+	drain_move(c, DRAIN_OFF, "cotdb-engine stops now");
 	d->has_asked = true;		       /* no other DRAIN is sent */
 	c->node[c->self.v]->is_leaving = true; /* until it is gone */
 	c->ops->drained(c->world, how);
@@ -237,7 +237,7 @@ void core_leave(struct core *c, uint32_t timeout_ms)
 {
 	if (c->is_retired || c->node[c->self.v]->is_leaving)
 		return;
-	drain_begin(c, DRAIN_LEAVING, "the engine is about to stop");
+	drain_begin(c, DRAIN_LEAVING, "cotdb-engine is about to stop");
 	c->records->drain->until_ms = core_now(c) + timeout_ms;
 	drain_tick(c);
 	core_run(c);

@@ -250,7 +250,7 @@ static void restart_or_give_up(struct supervise *s)
 	restarts_expire(s, now);
 	if (s->restarts >= limit) {
 		exit_decide(s, REASON_RESTART_LIMIT);
-		exit_now(s, "the engine exited too often");
+		exit_now(s, "cotdb-engine exited too often");
 		return;
 	}
 	s->restart_ms[s->restarts++] = now;
@@ -318,7 +318,7 @@ void supervise_engine_started(struct supervise *s, uint64_t boot_id)
 	s->is_left = false;
 	s->heartbeat_ms = now_ms(s);
 	if (s->is_wanted_stopped)
-		engine_end(s, "a stop was requested while the engine was starting");
+		engine_end(s, "a stop was requested while cotdb-engine was starting");
 }
 
 void supervise_engine_heartbeat(struct supervise *s)
@@ -344,7 +344,7 @@ void supervise_engine_ended(struct supervise *s, enum reason why)
 		exit_decide(s, why);
 	s->is_left = s->is_wanted_stopped;
 	s->is_evicted = why == REASON_EVICTED;
-	SUPERVISE_MOVE(s, SUPERVISE_RETIRING, "the engine exited | reason=%s boot_id=%016llx",
+	SUPERVISE_MOVE(s, SUPERVISE_RETIRING, "cotdb-engine exited | reason=%s boot_id=%016llx",
 		       reason_row(why)->name, (unsigned long long)s->boot_id);
 	s->ops->state_changed(s->world);
 	retire_begin(s, false);
@@ -369,7 +369,7 @@ void supervise_retired(struct supervise *s, bool is_done)
 	if (state == SUPERVISE_RETIRING)
 		engine_retired(s);
 	else if (s->is_exit_decided)
-		exit_now(s, "stopped before the engine was started");
+		exit_now(s, "stopped before cotdb-engine was started");
 	else
 		engine_begin(s, "no files are left from before");
 }
@@ -384,7 +384,7 @@ void supervise_stop(struct supervise *s)
 		s->ops->state_changed(s->world);
 		s->ops->engine_ask_stop(s->world);
 	} else if (s->fsm.state == SUPERVISE_RESTARTING) {
-		exit_now(s, "stopped before the engine was started again");
+		exit_now(s, "stopped before cotdb-engine was started again");
 	}
 }
 
@@ -434,13 +434,13 @@ void supervise_tick(struct supervise *s)
 			      "killing cotdb-engine: it does not answer; this node's clients are "
 			      "disconnected | waited_ms=%u",
 			      s->config.hang_timeout_ms);
-		engine_end(s, "the engine hangs");
+		engine_end(s, "cotdb-engine hangs");
 		break;
 	case SUPERVISE_STOPPING:
 		supervise_log(s, CORE_LOG_WARNING,
 			      "killing cotdb-engine: it does not stop | is_hanging=%d",
 			      now_ms(s) < earlier_ms(s->deadline_ms, s->kill_engine_ms));
-		engine_end(s, "the engine does not stop");
+		engine_end(s, "cotdb-engine does not stop");
 		break;
 	case SUPERVISE_ENDING:
 		retire_give_up(s, "cannot kill cotdb-engine or a cotdb-tdb-worker");

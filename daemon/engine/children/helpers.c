@@ -52,7 +52,7 @@ static void helper_restart_later(struct helper *h)
 	if (loop_timer_add(h->engine->loop, h->backoff_ms, h, helper_restart, &h->restart_timer) !=
 	    0)
 		fatal(REASON_ENGINE_RESTARTING,
-		      "cannot set the timer that restarts a child process");
+		      "out of memory for the timer that restarts a child process");
 	h->is_restart_armed = true;
 	h->backoff_ms = h->backoff_ms == 0 ? HELPER_BACKOFF_MIN_MS : h->backoff_ms * 2;
 	if (h->backoff_ms > HELPER_BACKOFF_MAX_MS)
@@ -214,7 +214,7 @@ static void supervisor_heartbeat(void *data)
 	reclock_watch(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
 			   &e->helpers->heartbeat_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the heartbeat timer");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for the heartbeat timer");
 	e->helpers->is_heartbeat_armed = true;
 }
 

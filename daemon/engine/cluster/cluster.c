@@ -87,7 +87,8 @@ void cluster_multicast(struct engine *e, const void *msg, size_t len)
 		return;
 	m = malloc(sizeof(*m) + len);
 	if (m == NULL)
-		fatal(REASON_ENGINE_RESTARTING, "out of memory for a CPG message | len=%zu", len);
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a CPG message of %zu bytes",
+		      len);
 	m->next = NULL;
 	m->len = len;
 	memcpy(m->data, msg, len);

@@ -134,7 +134,7 @@ void store_freeze(struct engine *e)
 	if (!freeze_is_done(s) || s->is_report_armed)
 		return;
 	if (loop_timer_add(e->loop, 0, s, freeze_report_later, &s->report_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a freeze");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a freeze's timer");
 	s->is_report_armed = true;
 }
 

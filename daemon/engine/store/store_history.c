@@ -146,8 +146,9 @@ static bool name_is_own(struct store *s, struct store_db *db, struct core_conten
 		return false;
 	rc = history_file_read(db->path, &note);
 	if (rc != 0 && past == NULL)
-		log_warning("ignoring an unreadable history file; the database itself is still "
-			    "used | db=%s file=%s" HISTORY_SUFFIX " error=%s",
+		log_warning("ignoring an unreadable history file (a database's earlier versions); "
+			    "no records are lost, at worst a file is saved needlessly | db=%s "
+			    "file=%s" HISTORY_SUFFIX " error=%s",
 			    db->name, db->path, rc == -EBADMSG ? "it is damaged" : strerror(-rc));
 	noted = history_find(&note, content->generation, content->tag);
 	if (noted != NULL && past != NULL)

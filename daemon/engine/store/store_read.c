@@ -316,7 +316,7 @@ static void read_assign_at(struct store *s, uint64_t at_ms)
 		return;
 	if (loop_timer_add(s->engine->loop, (at_ms > now_ms ? at_ms - now_ms : 0), s,
 			   read_assign_late, &s->read_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a traverse");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a traverse's timer");
 	s->is_read_armed = true;
 }
 

@@ -245,7 +245,7 @@ void store_sweep_start(struct engine *e, uint32_t db_id, uint64_t cookie)
 	*tail = x;
 	if (s->sweep_timer == 0 &&
 	    loop_timer_add(e->loop, SWEEP_DELAY_MS, s, sweep_delay_over, &s->sweep_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a recovery");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a recovery's timer");
 }
 
 void store_sweep_progress(const struct engine *e, struct store_progress *p)

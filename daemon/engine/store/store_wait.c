@@ -256,7 +256,7 @@ static void wait_arm(struct store *s)
 	if (s->queue == NULL || s->is_poll_armed)
 		return;
 	if (loop_timer_add(s->engine->loop, WAIT_POLL_MS, s, wait_poll, &s->poll_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for lock waits");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a lock wait's timer");
 	s->is_poll_armed = true;
 }
 

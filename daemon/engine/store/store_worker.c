@@ -29,7 +29,7 @@ static void store_worker_retry(struct store_worker *w, uint64_t ms)
 {
 	if (loop_timer_add(w->store->engine->loop, ms, w, store_worker_again, &w->retry_timer) != 0)
 		fatal(REASON_ENGINE_RESTARTING,
-		      "cannot set the timer that restarts cotdb-tdb-worker");
+		      "out of memory for the timer that restarts cotdb-tdb-worker");
 	w->is_retry_armed = true;
 }
 

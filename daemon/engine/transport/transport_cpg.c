@@ -195,7 +195,7 @@ void pair_retry_later(struct pair *p, uint32_t ms)
 	if (p->is_retry_armed)
 		loop_timer_del(p->engine->loop, p->retry_timer);
 	if (loop_timer_add(p->engine->loop, ms, p, pair_retry, &p->retry_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for CPG packets");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for the CPG retry timer");
 	p->is_retry_armed = true;
 }
 

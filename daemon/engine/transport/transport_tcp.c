@@ -74,7 +74,7 @@ static void peer_retry_later(struct peer *p)
 		p->backoff_ms = TCP_RETRY_MAX_MS;
 	if (loop_timer_add(p->transport->engine->loop, p->backoff_ms, p, peer_retry,
 			   &p->retry_timer) != 0)
-		fatal(REASON_ENGINE_RESTARTING, "cannot set the timer for a connection");
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a connection's timer");
 	p->is_retry_armed = true;
 }
 
