@@ -55,7 +55,7 @@ const char *node_name(const struct core *c, struct pnn pnn)
 {
 	const char *name = core_node_name(c, pnn);
 
-	return name[0] != '\0' ? name : "?";
+	return name[0] != '\0' ? name : "unknown";
 }
 
 struct node_label node_label(const struct core *c, struct pnn pnn)

@@ -71,7 +71,7 @@ void core_log(struct core *c, enum core_log level, const char *format, ...)
 void *core_alloc(size_t size); /* zeroed; ends the process when there is no memory */
 uint64_t core_now(struct core *c);
 uint64_t core_hash(uint32_t db_id, struct slice key);
-const char *node_name(const struct core *c, struct pnn pnn); /* "?" if unknown */
+const char *node_name(const struct core *c, struct pnn pnn); /* or "unknown" */
 /* A node as people see it, "node3(2)": the number is its pnn. The text lasts for the expression. */
 struct node_label {
 	char text[CORE_NAME_SIZE + 16];

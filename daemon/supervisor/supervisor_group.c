@@ -75,10 +75,10 @@ static void group_deliver(cpg_handle_t handle, const struct cpg_name *group, uin
 	if (m.type == GROUP_LEFT || m.type == GROUP_REVOKED) {
 		const struct resolved r = { .inc = m.inc, .is_left = m.type == GROUP_LEFT };
 
-		log_notice("a node's cotdb-engine has exited and its volatile databases are "
-			   "removed: no fencing is needed | nodeid=%u boot_id=%016llx as=%s",
-			   nodeid, (unsigned long long)m.inc.boot_id,
-			   r.is_left ? "left" : "revoked");
+		/* The engine logs this, too, with the node's name */
+		log_info("a node's cotdb-engine has exited and its volatile databases are "
+			 "removed: no fencing is needed | pnn=%u boot_id=%016llx as=%s",
+			 pnn.v, (unsigned long long)m.inc.boot_id, r.is_left ? "left" : "revoked");
 		(void)past_resolved(&s->past, r, monotonic_ms());
 		engine_tell_resolved(s, r);
 	}

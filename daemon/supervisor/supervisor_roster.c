@@ -19,8 +19,8 @@ static void op_multicast(void *world, const void *msg, size_t len)
 
 static void op_started(void *world, struct incarnation inc)
 {
-	log_info("another node has started cotdb-engine | nodeid=%u boot_id=%016llx",
-		 pnn_to_nodeid(inc.pnn).v, (unsigned long long)inc.boot_id);
+	log_info("another node has started cotdb-engine | pnn=%u boot_id=%016llx", inc.pnn.v,
+		 (unsigned long long)inc.boot_id);
 	engine_tell_started(world, inc);
 }
 

@@ -56,8 +56,8 @@ static void prepared_move(struct core *c, struct db *db, enum prepared_state to,
 {
 	struct prepared *w = &db->replica->prepared;
 
-	CORE_MOVE(c, &prepared_fsm, &w->fsm, to, "%s | db=%s coordinator_pnn=%u id=%llu", cause,
-		  db->name, w->coordinator.v, (unsigned long long)w->id);
+	CORE_MOVE(c, &prepared_fsm, &w->fsm, to, "%s | db=%s coordinator=%s id=%llu", cause,
+		  db->name, node_name(c, w->coordinator), (unsigned long long)w->id);
 }
 
 int replica_attach_status(const struct db *db)
