@@ -1,22 +1,41 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """conftest.py: the fixtures of tests that are Python functions, and the plugins in support/"""
-import contextlib
+import os
+import signal
+import sys
 
 import pytest
 
 pytest_plugins = ["selection", "scripts"]
+SECONDS = 300
+
+
+@pytest.fixture(autouse=True)
+def time_limit(request):
+    marker = request.node.get_closest_marker("seconds")
+    seconds = marker.args[0] if marker else SECONDS
+    before = signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"not done after {seconds} s"))
+    signal.alarm(seconds)
+    yield
+    signal.alarm(0)
+    signal.signal(signal.SIGALRM, before)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item, call):
+    report = (yield).get_result()
+    if call.when == "call":
+        item.has_passed = report.passed
 
 
 @pytest.fixture
-def cluster():
+def cluster(request):
     """cluster(3, "--no-pacemaker") starts a sandbox with these options of `tools/sandbox up`, and returns its
-    harness.Cluster. It is stopped after the test, and the end of its logs is shown if the test has failed."""
+    harness.Cluster. It is stopped after the test. If the test has failed, the nodes' logs are kept in $TESTS_LOGS."""
     import harness      # chooses the sandbox's directory for this process
+    import leftovers
 
-    with contextlib.ExitStack() as stack:
-        def start(nodes, *options):
-            c = stack.enter_context(harness.Cluster(nodes, *options))
-            stack.callback(c.dump)
-            return c
-
-        yield start
+    yield lambda nodes, *options: harness.Cluster(nodes, *options).__enter__()
+    logs, sandbox = os.environ.get("TESTS_LOGS"), os.environ["SANDBOX_DIR"]
+    keep = f"{logs}/{request.node.name}" if logs and not getattr(request.node, "has_passed", False) else None
+    leftovers.remove({**os.environ, "TMPDIR": sandbox}, sys.stdout, keep)

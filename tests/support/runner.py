@@ -91,7 +91,7 @@ def tests_run(ask, logs):
               *(f"--title={name}" for name in ask.names), *["--all"] * ask.all, *["-x"] * ask.stop]
     parts = {"junit-alone.xml": ["-m", "alone"],
              "junit.xml": ["-m", "not alone", f"--numprocesses={max(ask.jobs, 1)}", "--dist=loadgroup"]}
-    passed, failed, is_good = 0, set(), True
+    passed, failed, skipped, is_good = 0, set(), set(), True
     for report, options in parts.items():
         with contextlib.suppress(FileNotFoundError):
             os.remove(f"{logs}/{report}")
@@ -100,12 +100,15 @@ def tests_run(ask, logs):
             for case in ElementTree.parse(f"{logs}/{report}").iterfind(".//testcase[@name]"):
                 outcomes = {child.tag for child in case}
                 failed.update([case.get("name")] if outcomes & {"failure", "error"} else [])
+                skipped.update([case.get("name")] if "skipped" in outcomes else [])
                 passed += not outcomes & {"failure", "error", "skipped"}
         is_good = is_good and code in (0, NO_TESTS)
         if code not in (0, NO_TESTS) and (code != 1 or ask.stop):
+            print(f"incomplete: pytest stopped early, with exit code {code}")
             break
-    if failed:
-        print("failed:", *sorted(failed))
+    for what, names in ("not run:", skipped), ("failed:", failed):
+        if names:
+            print(what, *sorted(names))
     print(f"{passed} passed, {len(failed)} failed")
     return is_good
 
