@@ -182,7 +182,7 @@ def kill():
 
 
 def dead_and_back():
-    heading(f"{VICTIM} loses power while the work goes on, is fenced, and comes back")
+    heading(f"{VICTIM} loses power while the work continues, is fenced, and comes back")
     ring = Ring(30, "--keep-going")
     until(lambda: ring.line, 30, "progress of the ring")
     time.sleep(3)                       # some work to be seen before
@@ -200,8 +200,8 @@ def dead_and_back():
         say(f"So: detection {detected:.2f} s, fencing {fence - detected:.2f} s, recovery "
             f"{max(active - fence, 0):.2f} s.")
     if gap_ms is not None:
-        say(f"The clients on the other nodes stood still for {gap_ms / 1000:.2f} s, because the record that all "
-            "of them want\nwas lost with the node; what only they use goes on meanwhile. No count "
+        say(f"The clients on the other nodes waited for {gap_ms / 1000:.2f} s, because the record that all "
+            "of them want\nwas lost with the node; what only they use continues meanwhile. No count "
             "of a node that lived was lost.")
     type_in("node1", "stonith_admin", "--history", VICTIM, "-V")
     type_in("node3", "cotdb", "status")

@@ -20,7 +20,7 @@ PATIENCE = 30       # seconds until a client has to work again
 def configure():
     heading("Filesystem, cotdb, smbd and addresses under Pacemaker")
     say("Each layer is a clone that runs where the one below it runs; an address runs where smbd\n"
-        "does. The Filesystem here binds a folder of this machine to /clusterfs, which all nodes share;\n"
+        "does. The Filesystem here binds a directory of this machine to /clusterfs, which all nodes share;\n"
         "in a real cluster it mounts GFS2, CephFS, ... The share that clients see is in it.")
     put_under_pacemaker(smbd.crm_all(load_conf()))
     say(f"A user, once for all nodes (password: {smbd.PASSWORD}):")

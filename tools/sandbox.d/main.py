@@ -14,7 +14,7 @@
       --persistent-handles    with --samba: the share is continuously available. This needs Samba
                               4.25, as in `tests/in-release trixie-backports`
       --param NAME=VALUE      option of the daemon (several times)
-      --fs DIR                the folder that stands for the cluster file system
+      --fs DIR                the directory that stands for the cluster file system
       --disk MB               a disk of this size for each node's /var/lib/cotdb
       --preload LIBRARY       every program in the nodes loads this shared library first
       --token MS              corosync's token (1000)   --ipv6          addresses fd77::K
@@ -68,12 +68,12 @@ nodes/node1/run/ctdb/ctdbd.socket (the daemon sees their pid as 0).
 
 There is no systemd in a node, but `systemctl start|stop corosync|pacemaker` does there what their units do.
 
-/clusterfs is one folder shared by all nodes, and Samba's shares are in it. With --samba a Filesystem
+/clusterfs is one directory shared by all nodes, and Samba's shares are in it. With --samba a Filesystem
 resource of Pacemaker mounts it, as in a real cluster: device=/run/clusterfs, fstype=none,
 options=bind. With --bare that is yours to configure, and /clusterfs is empty until then.
 
 SANDBOX_DIR (default /tmp/cotdb-sandbox) holds all state: several sandboxes with different
-SANDBOX_DIRs run side by side. SANDBOX_BUILD: the build folder (default build/ of the checkout).
+SANDBOX_DIRs run side by side. SANDBOX_BUILD: the build directory (default build/ of the checkout).
 SANDBOX_INST: an installed tree to use instead of building. Missing Debian packages are installed.
 """
 import os, sys
