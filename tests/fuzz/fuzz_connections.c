@@ -37,9 +37,9 @@ static size_t counted(const struct conns *s)
 {
 	size_t n = 0;
 
-	for (const struct conn_place *p = s->table.places; p != NULL; p = p->next) {
+	LIST_EACH (p, &s->table.places, link) {
 		size_t at_place = 0;
-		for (const struct conn *x = p->first; x != NULL; x = x->next)
+		LIST_EACH (x, &p->conns, link)
 			at_place++;
 		if (at_place != p->n)
 			abort();
@@ -58,8 +58,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 	if (s == NULL || other == NULL)
 		abort();
 	(void)conns_received(s, SENDER, slice_of(p, half));
-	if (s->table.places != NULL) /* this node gets one of the addresses */
-		conns_came(s, &s->table.places->ip, "eth0");
+	if (!LIST_EMPTY(&s->table.places)) /* this node gets one of the addresses */
+		conns_came(s, &LIST_FIRST(&s->table.places)->ip, "eth0");
 	conns_flush(s);
 	(void)conns_received(s, SENDER, slice_of(p + half, len - half));
 	conns_node_gone(s, SENDER);

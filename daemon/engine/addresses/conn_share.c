@@ -108,7 +108,7 @@ static void place_look(struct conns *s, struct conn_place *p)
 	if (p->is_shared || !s->ops->is_movable(s->world, &p->ip))
 		return;
 	p->is_shared = true;
-	for (const struct conn *x = p->first; x != NULL; x = x->next)
+	LIST_EACH (x, &p->conns, link)
 		if (x->from == s->self)
 			tell(s, change_of(x), p, x);
 }
@@ -126,7 +126,7 @@ static void make_old(struct conns *s, struct conn *x)
 /* All that processes of that node have */
 static void make_old_of(struct conns *s, struct conn_place *p, uint32_t pnn)
 {
-	for (struct conn *x = p->first; x != NULL; x = x->next)
+	LIST_EACH (x, &p->conns, link)
 		if (x->state == CONN_OPEN && x->from == pnn)
 			make_old(s, x);
 }
@@ -136,7 +136,7 @@ static void place_hold(struct conns *s, struct conn_place *p)
 {
 	p->holder = s->self;
 	tell(s, CONN_SAYS_CAME, p, NULL);
-	for (struct conn *x = p->first; x != NULL; x = x->next)
+	LIST_EACH (x, &p->conns, link)
 		if (x->state == CONN_OPEN && x->from == s->self && x->owner != 0)
 			tell(s, CONN_SAYS_OPEN, p, x);
 		else
@@ -274,13 +274,9 @@ void conns_left(struct conns *s, const struct ctdb_address *ip)
 
 static void forget_old(struct conns *s, struct conn_place *p)
 {
-	struct conn *x = p->first, *next;
-
-	for (; x != NULL; x = next) {
-		next = x->next;
+	LIST_EACH (x, &p->conns, link)
 		if (x->state == CONN_OLD)
 			conn_free(&s->table, x);
-	}
 }
 
 void conns_tickled(struct conns *s, const struct ctdb_address *ip)
@@ -299,7 +295,7 @@ void conns_tickled(struct conns *s, const struct ctdb_address *ip)
 
 void conns_node_gone(struct conns *s, uint32_t pnn)
 {
-	for (struct conn_place *p = s->table.places; p != NULL; p = p->next)
+	LIST_EACH (p, &s->table.places, link)
 		place_lost(s, p, pnn);
 }
 
@@ -326,10 +322,10 @@ void conns_node_back(struct conns *s, uint32_t pnn)
 
 	news_send(s);
 	a.w = writer_of(s->news, sizeof(s->news)); /* it is empty, and nobody adds to it here */
-	for (const struct conn_place *p = s->table.places; p != NULL; p = p->next) {
+	LIST_EACH (p, &s->table.places, link) {
 		if (is_holder(s, p))
 			snapshot_add(&a, CONN_SAYS_CAME, p, NULL);
-		for (const struct conn *x = p->first; x != NULL; x = x->next)
+		LIST_EACH (x, &p->conns, link)
 			if (x->state != CONN_OPEN || (x->from == s->self && p->is_shared))
 				snapshot_add(&a, change_of(x), p, x);
 	}
@@ -343,7 +339,7 @@ static void take_came(struct conns *s, uint32_t from, struct conn_place *p)
 {
 	p->holder = from;
 	p->needs_tickle = p->is_tickling = false;
-	for (struct conn *x = p->first; x != NULL; x = x->next)
+	LIST_EACH (x, &p->conns, link)
 		if (x->from != s->self || p->has_left)
 			make_old(s, x);
 }
@@ -449,7 +445,7 @@ static void place_unshare(struct conns *s, struct conn_place *p)
 
 void conns_look(struct conns *s)
 {
-	for (struct conn_place *p = s->table.places; p != NULL; p = p->next) {
+	LIST_EACH (p, &s->table.places, link) {
 		place_look(s, p);
 		if (p->is_shared && !s->ops->is_movable(s->world, &p->ip))
 			place_unshare(s, p);
@@ -470,7 +466,7 @@ void conns_flush(struct conns *s)
 	if (!s->needs_tickle)
 		return;
 	s->needs_tickle = false;
-	for (struct conn_place *p = s->table.places; p != NULL; p = p->next)
+	LIST_EACH (p, &s->table.places, link)
 		if (p->needs_tickle) {
 			p->needs_tickle = false;
 			p->is_tickling = true;
@@ -478,12 +474,18 @@ void conns_flush(struct conns *s)
 		}
 }
 
+static const struct conn_place *place_of(const struct conns *s, const struct ctdb_address *ip)
+{
+	LIST_EACH (p, &s->table.places, link)
+		if (ctdb_address_same_ip(&p->ip, ip))
+			return p;
+	return NULL;
+}
+
 size_t conns_count(const struct conns *s, const struct ctdb_address *ip)
 {
-	const struct conn_place *p = s->table.places;
+	const struct conn_place *p = place_of(s, ip);
 
-	while (p != NULL && !ctdb_address_same_ip(&p->ip, ip))
-		p = p->next;
 	return p != NULL ? p->n : 0;
 }
 
@@ -491,12 +493,12 @@ void conns_each(const struct conns *s, const struct ctdb_address *ip,
 		void (*f)(void *arg, const struct ctdb_connection *c, enum conn_state state),
 		void *arg)
 {
-	const struct conn_place *p = s->table.places;
+	const struct conn_place *p = place_of(s, ip);
 	struct ctdb_connection c;
 
-	while (p != NULL && !ctdb_address_same_ip(&p->ip, ip))
-		p = p->next;
-	for (const struct conn *x = p != NULL ? p->first : NULL; x != NULL; x = x->next) {
+	if (p == NULL)
+		return;
+	LIST_EACH (x, &p->conns, link) {
 		conn_describe(x, &c);
 		f(arg, &c, x->state);
 	}

@@ -16,19 +16,17 @@
 int conn_table_open(struct conn_table *t, uint64_t seed)
 {
 	*t = (struct conn_table){ .seed = seed };
-	t->bucket = calloc(CONN_BUCKETS,
-			   sizeof(struct conn *)); /* pages that nothing is in take no memory */
+	t->bucket =
+	    calloc(CONN_BUCKETS, sizeof(*t->bucket)); /* pages that nothing is in take no memory */
 	return t->bucket != NULL ? 0 : -ENOMEM;
 }
 
 void conn_table_close(struct conn_table *t)
 {
-	struct conn_place *p;
-
-	while ((p = t->places) != NULL) {
-		while (p->first != NULL)
-			conn_free(t, p->first);
-		t->places = p->next;
+	LIST_EACH (p, &t->places, link) {
+		LIST_EACH (x, &p->conns, link)
+			conn_free(t, x);
+		LIST_REMOVE(p, link);
 		free(p);
 	}
 	free(t->bucket);
@@ -47,35 +45,29 @@ bool conn_normal(struct ctdb_connection *c)
 
 struct conn_place *conn_place_find(struct conn_table *t, const struct ctdb_address *ip, bool make)
 {
-	struct conn_place *p = t->places;
+	struct conn_place *p;
 
-	while (p != NULL && !ctdb_address_same_ip(&p->ip, ip))
-		p = p->next;
-	if (p != NULL || !make)
-		return p;
-	p = t->places_n < CONN_PLACES_MAX ? calloc(1, sizeof(*p)) : NULL;
+	LIST_FOREACH (p, &t->places, link)
+		if (ctdb_address_same_ip(&p->ip, ip))
+			return p;
+	p = make && t->places_n < CONN_PLACES_MAX ? calloc(1, sizeof(*p)) : NULL;
 	if (p == NULL)
 		return NULL;
 	p->ip.family = ip->family;
 	memcpy(p->ip.ip, ip->ip, sizeof(p->ip.ip));
 	p->number = ++t->last_number;
 	p->holder = CONN_NO_NODE;
-	p->next = t->places;
-	t->places = p;
+	LIST_INSERT_HEAD(&t->places, p, link);
 	t->places_n++;
 	return p;
 }
 
 void conn_places_tidy(struct conn_table *t)
 {
-	for (struct conn_place **at = &t->places; *at != NULL;) {
-		struct conn_place *p = *at;
-
-		if (p->is_shared || p->n > 0 || p->holder != CONN_NO_NODE) {
-			at = &p->next;
+	LIST_EACH (p, &t->places, link) {
+		if (p->is_shared || p->n > 0 || p->holder != CONN_NO_NODE)
 			continue;
-		}
-		*at = p->next;
+		LIST_REMOVE(p, link);
 		t->places_n--;
 		free(p);
 	}
@@ -83,8 +75,8 @@ void conn_places_tidy(struct conn_table *t)
 
 /* ---- connections ---- */
 
-static struct conn **bucket_of(const struct conn_table *t, const struct conn_place *p,
-			       const uint8_t client[16], uint16_t client_port, uint16_t port)
+static struct conn_list *bucket_of(const struct conn_table *t, const struct conn_place *p,
+				   const uint8_t client[16], uint16_t client_port, uint16_t port)
 {
 	uint8_t key[32];
 	struct writer w = writer_of(key, sizeof(key));
@@ -100,19 +92,19 @@ static struct conn **bucket_of(const struct conn_table *t, const struct conn_pla
 struct conn *conn_find(const struct conn_table *t, const struct conn_place *p,
 		       const struct ctdb_connection *c)
 {
-	struct conn *x = *bucket_of(t, p, c->src.ip, c->src.port, c->dst.port);
+	struct conn *x;
 
-	while (x != NULL &&
-	       (x->place != p || x->client_port != c->src.port || x->port != c->dst.port ||
-		memcmp(x->client, c->src.ip, sizeof(x->client)) != 0))
-		x = x->next_same;
-	return x;
+	LIST_FOREACH (x, bucket_of(t, p, c->src.ip, c->src.port, c->dst.port), chain)
+		if (x->place == p && x->client_port == c->src.port && x->port == c->dst.port &&
+		    memcmp(x->client, c->src.ip, sizeof(x->client)) == 0)
+			return x;
+	return NULL;
 }
 
 struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct ctdb_connection *c)
 {
 	struct conn *x = t->n < CONN_MAX ? malloc(sizeof(*x)) : NULL;
-	struct conn **at;
+	struct conn_list *bucket;
 
 	if (x == NULL) {
 		if (!t->is_full)
@@ -127,15 +119,11 @@ struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct 
 			    .from = CONN_NO_NODE,
 			    .state = CONN_OLD,
 			    .client_port = c->src.port,
-			    .port = c->dst.port,
-			    .next = p->first };
+			    .port = c->dst.port };
 	memcpy(x->client, c->src.ip, sizeof(x->client));
-	at = bucket_of(t, p, x->client, x->client_port, x->port);
-	x->next_same = *at;
-	*at = x;
-	if (p->first != NULL)
-		p->first->prev = x;
-	p->first = x;
+	bucket = bucket_of(t, p, x->client, x->client_port, x->port);
+	LIST_INSERT_HEAD(bucket, x, chain);
+	LIST_INSERT_HEAD(&p->conns, x, link);
 	p->n++;
 	t->n++;
 	return x;
@@ -143,19 +131,9 @@ struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct 
 
 void conn_free(struct conn_table *t, struct conn *x)
 {
-	struct conn_place *p = x->place;
-	struct conn **at = bucket_of(t, p, x->client, x->client_port, x->port);
-
-	while (*at != x)
-		at = &(*at)->next_same;
-	*at = x->next_same;
-	if (x->next != NULL)
-		x->next->prev = x->prev;
-	if (x->prev != NULL)
-		x->prev->next = x->next;
-	else
-		p->first = x->next;
-	p->n--;
+	LIST_REMOVE(x, chain);
+	LIST_REMOVE(x, link);
+	x->place->n--;
 	t->n--;
 	if (t->n < CONN_MAX / 10 * 9)
 		t->is_full = false;

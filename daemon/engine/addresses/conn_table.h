@@ -7,9 +7,10 @@
 #define COTDB_CONN_TABLE_H
 
 #include <stdbool.h>
+#include "daemon/common/list.h"
 #include "lib/payload.h"
 
-/* One takes 80 bytes: 8 MB at the most */
+/* One takes 96 bytes: 10 MB at the most */
 #define CONN_MAX 100000U
 /* Our addresses: more than the CIB may have that move (pacemaker_addresses.c). Each change looks through them. */
 #define CONN_PLACES_MAX 1024U
@@ -22,8 +23,8 @@ enum conn_state {
 };
 
 struct conn {
-	struct conn *next_same; /* with this hash */
-	struct conn *next, *prev;
+	LIST_ENTRY(conn) chain; /* those with this hash */
+	LIST_ENTRY(conn) link;	/* those of its place */
 	struct conn_place *place;
 	uint64_t owner; /* the process's connection with this engine; 0: it has none */
 	uint32_t from;	/* CONN_OPEN: the pnn */
@@ -32,13 +33,15 @@ struct conn {
 	uint16_t client_port, port;
 };
 
+LIST_HEAD(conn_list, conn);
+
 /* An address of ours, and its connections */
 struct conn_place {
-	struct conn_place *next;
+	LIST_ENTRY(conn_place) link;
 	struct ctdb_address ip; /* without port */
 	char interface[16];	/* where it came to this node last; "": it never did */
 	uint32_t number;
-	struct conn *first;
+	struct conn_list conns;
 	size_t n;
 	uint32_t holder;   /* the node that said last that it came there */
 	bool is_shared;	   /* it is on this node's list: others know of its connections here */
@@ -51,8 +54,8 @@ struct conn_place {
 
 struct conn_table {
 	uint64_t seed;
-	struct conn **bucket;
-	struct conn_place *places;
+	struct conn_list *bucket;
+	LIST_HEAD(, conn_place) places;
 	uint32_t places_n, last_number;
 	size_t n;
 	bool is_full; /* and the log says so */

@@ -42,6 +42,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "conn_table.h"
+#include "daemon/common/list.h"
 #include "daemon/common/log.h"
 #include "tickle_packet.h"
 
@@ -52,7 +53,7 @@ static const uint16_t round_ms[] = { 0, 100, 300, 520, 620, 820, 1040, 1560, 208
 #define SEQ_OTHER 0x80000000U
 
 struct job {
-	struct job *next;
+	LIST_ENTRY(job) link;
 	struct tickle *owner;
 	struct ctdb_address ip;
 	char interface[IFNAMSIZ];
@@ -69,7 +70,7 @@ struct tickle {
 	struct engine *engine;
 	void (*done)(void *data, const struct ctdb_address *ip);
 	void *data;
-	struct job *jobs;
+	LIST_HEAD(, job) jobs;
 	bool has_told; /* that there is no raw socket */
 };
 
@@ -222,11 +223,7 @@ static uint32_t job_send(struct job *job)
 
 static void job_free(struct tickle *t, struct job *job)
 {
-	struct job **at = &t->jobs;
-
-	while (*at != job)
-		at = &(*at)->next;
-	*at = job->next;
+	LIST_REMOVE(job, link);
 	loop_timer_del(t->engine->loop, job->timer);
 	if (job->fd >= 0)
 		close(job->fd);
@@ -286,11 +283,10 @@ static void job_go_on(void *data)
 
 static struct job *job_find(const struct tickle *t, const struct ctdb_address *ip)
 {
-	struct job *job = t->jobs;
-
-	while (job != NULL && !ctdb_address_same_ip(&job->ip, ip))
-		job = job->next;
-	return job;
+	LIST_EACH (job, &t->jobs, link)
+		if (ctdb_address_same_ip(&job->ip, ip))
+			return job;
+	return NULL;
 }
 
 bool tickle_is_running(const struct tickle *t, const struct ctdb_address *ip)
@@ -318,7 +314,6 @@ void tickle_begin(struct tickle *t, const struct ctdb_address *ip, const char *i
 		return;
 	}
 	*job = (struct job){
-		.next = t->jobs,
 		.owner = t,
 		.ip = *ip,
 		.list = connections,
@@ -327,7 +322,7 @@ void tickle_begin(struct tickle *t, const struct ctdb_address *ip, const char *i
 		.begin_ms = monotonic_ms(),
 	};
 	snprintf(job->interface, sizeof(job->interface), "%s", interface);
-	t->jobs = job;
+	LIST_INSERT_HEAD(&t->jobs, job, link);
 	ctdb_address_text(ip, text);
 	if (n > 0)
 		log_notice("sending tickle ACKs, so that the clients of a public address reconnect "
@@ -343,7 +338,7 @@ void tickle_free(struct tickle *t)
 {
 	if (t == NULL)
 		return;
-	while (t->jobs != NULL)
-		job_free(t, t->jobs);
+	LIST_EACH (job, &t->jobs, link)
+		job_free(t, job);
 	free(t);
 }

@@ -360,7 +360,7 @@ static void test_list_comes_late(void **state)
 	arrive();
 	is_fixed_movable = true;
 	conns_look(node[1].conns);
-	assert_int_equal(node[1].conns->table.places->holder, 0);
+	assert_int_equal(LIST_FIRST(&node[1].conns->table.places)->holder, 0);
 	arrive();
 	ended(0, 1, FIXED, 1000);
 	expect_known(FIXED, "0 0 0");
