@@ -56,16 +56,14 @@ static cs_error_t cluster_send(struct cluster *c, const void *msg, size_t len)
 
 static void cluster_drain(struct cluster *c)
 {
-	while (c->head != NULL && !c->engine->is_stopping) {
-		struct cluster_message *m = c->head;
+	while (!TAILQ_EMPTY(&c->queue) && !c->engine->is_stopping) {
+		struct cluster_message *m = TAILQ_FIRST(&c->queue);
 
 		if (cluster_send(c, m->data, m->len) != CS_OK) {
 			cluster_retry_later(c);
 			return;
 		}
-		c->head = m->next;
-		if (c->head == NULL)
-			c->tail = &c->head;
+		TAILQ_REMOVE(&c->queue, m, link);
 		c->queued--;
 		free(m);
 	}
@@ -81,7 +79,7 @@ void cluster_multicast(struct engine *e, const void *msg, size_t len)
 		return;
 	if (c->max_message != 0 && len > c->max_message)
 		bug("CPG message too long | len=%zu max=%u", len, c->max_message);
-	if (c->head == NULL)
+	if (TAILQ_EMPTY(&c->queue))
 		err = cluster_send(c, msg, len);
 	if (err != CS_ERR_TRY_AGAIN)
 		return;
@@ -89,11 +87,9 @@ void cluster_multicast(struct engine *e, const void *msg, size_t len)
 	if (m == NULL)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for a CPG message of %zu bytes",
 		      len);
-	m->next = NULL;
 	m->len = len;
 	memcpy(m->data, msg, len);
-	*c->tail = m;
-	c->tail = &m->next;
+	TAILQ_INSERT_TAIL(&c->queue, m, link);
 	c->queued++;
 	cluster_retry_later(c);
 }
@@ -358,7 +354,7 @@ int cluster_open(struct engine *e)
 		return -ENOMEM;
 	c->engine = e;
 	c->cmap_fd = c->cpg_fd = c->quorum_fd = c->stats_fd = -1;
-	c->tail = &c->head;
+	TAILQ_INIT(&c->queue);
 	e->cluster = c;
 	rc = cluster_map_open(c);
 	if (rc != 0)
@@ -416,12 +412,8 @@ void cluster_close(struct engine *e)
 		cpg_finalize(c->cpg);
 	cluster_links_close(c);
 	cluster_map_close(c);
-	while (c->head != NULL) {
-		struct cluster_message *m = c->head;
-
-		c->head = m->next;
+	TAILQ_EACH (m, &c->queue, link)
 		free(m);
-	}
 	free(c);
 	e->cluster = NULL;
 }

@@ -8,10 +8,11 @@
 #include <corosync/quorum.h>
 #include "cluster.h"
 #include "daemon/common/cpg_members.h"
+#include "daemon/common/list.h"
 
 /* A message that corosync has not taken yet */
 struct cluster_message {
-	struct cluster_message *next;
+	TAILQ_ENTRY(cluster_message) link;
 	size_t len;
 	uint8_t data[];
 };
@@ -53,7 +54,7 @@ struct cluster {
 	int quorum_fd;
 	bool is_quorate;
 
-	struct cluster_message *head, **tail;
+	TAILQ_HEAD(, cluster_message) queue;
 	size_t queued;
 	bool is_retry_armed;
 	loop_timer retry_timer;
