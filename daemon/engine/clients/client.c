@@ -71,7 +71,7 @@ void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struc
 		return;
 	struct writer w = writer_of(p, size);
 	reply_call_encode(&w, &h, &m);
-	if (cl->retries != NULL)
+	if (!LIST_EMPTY(&cl->retries))
 		retry_end(cl, reqid);
 	if (cl->timed_us && cl->timed_reqid == reqid) {
 		counters_add_call(&e->clients->counters, monotonic_us() - cl->timed_us);
@@ -312,6 +312,7 @@ int clients_open(struct engine *e, const char *path)
 	if (s == NULL)
 		return rc;
 	s->engine = e;
+	TAILQ_INIT(&s->health_waits);
 	s->listen_fd = s->spare_fd = -1;
 	s->leader = CORE_UNKNOWN_PNN;
 	s->generation = CTDB_GENERATION_INVALID;

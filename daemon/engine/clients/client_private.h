@@ -21,22 +21,16 @@
 #include "answer.h"
 #include "client.h"
 #include "daemon/common/ipc.h"
+#include "daemon/common/list.h"
 #include "client_queue.h"
 #include "daemon/engine/controls/counters.h"
 #include "daemon/engine/controls/tunable.h"
 
-struct attach_wait;
-struct detach_wait;
-struct health_wait;
 struct client_tcp;
-struct client_notify;
-struct control_late;
 struct control_state;
 struct client_blocked;
 struct waits;
 struct process_silence;
-struct retry;
-struct standby_wait;
 
 #define CLIENT_READ_SIZE (256U << 10)
 /* A client with so many bytes of answers to be written is not read from */
@@ -80,21 +74,21 @@ struct client {
 	bool is_polled;	 /* its descriptor is in the loop */
 	bool is_awaited; /* by its traverses: core_client_drained() is due when little is in out */
 	int poll_events;
-	struct client *next_dirty, *next_dying;
+	LIST_ENTRY(client) dirty_link, dying_link;
 	struct byte_queue in, out, held;
 	size_t reply_bytes; /* of what is in out, at most */
 	uint32_t *attached; /* ids of databases that were reported to it */
 	size_t attached_n;
 	struct client_tcp *tcp; /* control_tcp.c */
 	size_t tcp_n;
-	struct client_notify *notify;
+	LIST_HEAD(, client_notify) notify;
 	size_t notifies, notify_bytes;
 	struct client_blocked *blocked; /* waits_find.c; NULL: it was not found waiting */
 	uint64_t commit_ms;		/* since when it waits for a commit; 0: it does not */
 	uint64_t push_ms;		/* the same for a push */
 	uint32_t commit_db, push_db;
 	uint64_t commit_seq; /* that a commit of Samba sets; 0: it could never be stored */
-	struct retry *retries;
+	LIST_HEAD(, retry) retries;
 	bool is_retrying;
 	/* one call being timed: enough for a latency, since few clients have several at once */
 	uint32_t timed_reqid;
@@ -123,7 +117,7 @@ struct clients {
 	uint64_t serial;
 	size_t count;
 
-	struct client *dirty, *dying; /* lists */
+	LIST_HEAD(, client) dirty, dying;
 	bool has_congested, has_congested_peer, is_closing;
 	bool has_drained;	     /* some of those that are awaited */
 	unsigned int resume;	     /* bits of enum client_pause that have ended for some */
@@ -141,22 +135,22 @@ struct clients {
 	struct tunables tunables;
 	struct counters counters;
 	struct control_state *control;
-	struct attach_wait *attaching;	  /* control_attach.c */
-	struct detach_wait *detaching;	  /* control_detach.c */
-	struct core_restores restores;	  /* control_restore.c */
-	struct byte_queue answers;	  /* client_service.c: to what the tools have asked */
-	uint32_t told_generation;	  /* RECONFIGURE was sent for it */
-	struct client_orphan *orphans;	  /* control_process.c: gone, but not their commits */
-	struct process_silence *silences; /* ... of nodes, by pnn; NULL: none yet */
-	uint64_t refused_elsewhere;	  /* control_client.c: Samba of another pid namespace */
-	uint64_t waits_logged_ms;	  /* client_waits.c */
-	struct waits *waits;		  /* waits.c */
-	struct health_wait *health_waits; /* control_health.c */
+	LIST_HEAD(, attach_wait) attaching; /* control_attach.c */
+	LIST_HEAD(, detach_wait) detaching; /* control_detach.c */
+	struct core_restores restores;	    /* control_restore.c */
+	struct byte_queue answers;	    /* client_service.c: to what the tools have asked */
+	uint32_t told_generation;	    /* RECONFIGURE was sent for it */
+	LIST_HEAD(, client_orphan) orphans; /* control_process.c: gone, but not their commits */
+	struct process_silence *silences;   /* ... of nodes, by pnn; NULL: none yet */
+	uint64_t refused_elsewhere;	    /* control_client.c: Samba of another pid namespace */
+	uint64_t waits_logged_ms;	    /* client_waits.c */
+	struct waits *waits;		    /* waits.c */
+	TAILQ_HEAD(, health_wait) health_waits; /* control_health.c */
 	size_t health_waits_n;
-	struct control_late *late; /* control_late.c */
+	LIST_HEAD(, control_late) late; /* control_late.c */
 	uint32_t lates;
 	/* control_standby.c */
-	struct standby_wait *standby_waits;
+	LIST_HEAD(, standby_wait) standby_waits;
 	uint64_t standby_ticket;
 	uint32_t movers;	/* clients that has_moved is true of */
 	loop_timer leave_timer; /* 0: engine_leave() is not put off */

@@ -220,8 +220,7 @@ uint8_t *client_output(struct client *cl, size_t size, bool is_reply)
 	s->counters.packets_out++;
 	if (!cl->is_dirty && !(cl->poll_events & POLLOUT)) {
 		cl->is_dirty = true;
-		cl->next_dirty = s->dirty;
-		s->dirty = cl;
+		LIST_INSERT_HEAD(&s->dirty, cl, dirty_link);
 	}
 	if (is_reply) {
 		cl->reply_bytes += size;
@@ -288,8 +287,8 @@ void clients_flush(struct engine *e)
 		clients_tell_generation(s);
 	if (s->answers.len > 0)
 		clients_service_answer(s);
-	while (s->dirty || s->dying || s->resume || s->has_drained || s->forwarded.len > 0 ||
-	       s->has_address_news) {
+	while (!LIST_EMPTY(&s->dirty) || !LIST_EMPTY(&s->dying) || s->resume || s->has_drained ||
+	       s->forwarded.len > 0 || s->has_address_news) {
 		if (s->forwarded.len > 0)
 			control_forwarded(s);
 		if (s->has_address_news)
@@ -298,9 +297,9 @@ void clients_flush(struct engine *e)
 			clients_resume(s);
 		if (s->has_drained)
 			clients_drained(s);
-		while (s->dirty) {
-			struct client *cl = s->dirty;
-			s->dirty = cl->next_dirty;
+		while (!LIST_EMPTY(&s->dirty)) {
+			struct client *cl = LIST_FIRST(&s->dirty);
+			LIST_REMOVE(cl, dirty_link);
 			cl->is_dirty = false;
 			client_write_out(cl);
 		}

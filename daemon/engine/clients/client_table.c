@@ -157,9 +157,9 @@ void clients_resume(struct clients *s)
 
 void clients_reap(struct clients *s)
 {
-	while (s->dying) {
-		struct client *cl = s->dying;
-		s->dying = cl->next_dying;
+	while (!LIST_EMPTY(&s->dying)) { /* the end of one may kill others */
+		struct client *cl = LIST_FIRST(&s->dying);
+		LIST_REMOVE(cl, dying_link);
 		client_end(cl);
 	}
 }
@@ -171,8 +171,7 @@ void client_kill(struct client *cl, const char *why)
 	if (cl->is_dying)
 		return;
 	cl->is_dying = true;
-	cl->next_dying = s->dying;
-	s->dying = cl;
+	LIST_INSERT_HEAD(&s->dying, cl, dying_link);
 	if (why)
 		log_warning("disconnecting a client: %s | pid=%d client=%" PRIu64, why,
 			    (int)cl->pid, cl->id);
@@ -181,8 +180,8 @@ void client_kill(struct client *cl, const char *why)
 void client_end_all(struct clients *s)
 {
 	s->is_closing = true;
-	s->dirty = NULL;
-	s->dying = NULL;
+	LIST_INIT(&s->dirty);
+	LIST_INIT(&s->dying);
 	for (size_t i = 0; i < s->slots; i++)
 		if (s->slot[i])
 			client_end(s->slot[i]);

@@ -10,11 +10,10 @@
 
 static struct retry *retry_find(const struct client *cl, uint32_t reqid)
 {
-	struct retry *x = cl->retries;
-
-	while (x != NULL && (x->reqid != reqid || x->is_over))
-		x = x->next;
-	return x;
+	LIST_EACH (x, &cl->retries, link)
+		if (x->reqid == reqid && !x->is_over)
+			return x;
+	return NULL;
 }
 
 /* NULL: there is no need, or no memory */
@@ -28,12 +27,10 @@ static struct retry *retry_add(struct client *cl, uint32_t reqid, uint32_t db_id
 	x = malloc(sizeof(*x) + bytes.len);
 	if (x == NULL)
 		return NULL;
-	*x = (struct retry){
-		.next = cl->retries, .reqid = reqid, .db_id = db_id, .since_ms = monotonic_ms()
-	};
+	*x = (struct retry){ .reqid = reqid, .db_id = db_id, .since_ms = monotonic_ms() };
 	if (bytes.len > 0)
 		memcpy(x->bytes, bytes.p, bytes.len);
-	cl->retries = x;
+	LIST_INSERT_HEAD(&cl->retries, x, link);
 	return x;
 }
 
@@ -78,14 +75,10 @@ bool retry_later(struct client *cl, uint32_t reqid, enum answer_cause cause, con
 
 static void retries_drop_ended(struct client *cl)
 {
-	struct retry **at = &cl->retries, *x;
-
-	while ((x = *at) != NULL) {
-		if (!x->is_over) {
-			at = &x->next;
+	LIST_EACH (x, &cl->retries, link) {
+		if (!x->is_over)
 			continue;
-		}
-		*at = x->next;
+		LIST_REMOVE(x, link);
 		free(x);
 	}
 }
@@ -105,9 +98,11 @@ void retry_end(struct client *cl, uint32_t reqid)
 static void retries_run(struct client *cl)
 {
 	cl->is_retrying = true;
-	for (struct retry *x = cl->retries; x != NULL && !cl->is_shut; x = x->next) {
+	LIST_EACH (x, &cl->retries, link) {
 		struct packet_header h = { .destnode = CTDB_CURRENT_NODE, .reqid = x->reqid };
 
+		if (cl->is_shut)
+			break;
 		if (!x->is_due || x->is_over)
 			continue;
 		x->is_due = false;
@@ -125,14 +120,14 @@ void retry_second(struct clients *s)
 	for (size_t i = 0; i < s->slots; i++) {
 		struct client *cl = client_at(s, i);
 
-		if (cl != NULL && cl->retries != NULL)
+		if (cl != NULL && !LIST_EMPTY(&cl->retries))
 			retries_run(cl);
 	}
 }
 
 void retry_client_gone(struct client *cl)
 {
-	for (struct retry *x = cl->retries; x != NULL; x = x->next)
+	LIST_EACH (x, &cl->retries, link)
 		x->is_over = true;
 	retries_drop_ended(cl);
 }

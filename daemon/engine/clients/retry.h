@@ -8,7 +8,7 @@
 
 /* A request of a Samba process that is not answered yet */
 struct retry {
-	struct retry *next;
+	LIST_ENTRY(retry) link;
 	uint32_t reqid, db_id;
 	uint64_t since_ms;
 	bool has_failed; /* once at least; the last time: */

@@ -23,7 +23,7 @@
 #include "daemon/engine/store/store.h"
 
 struct attach_wait {
-	struct attach_wait *next;
+	LIST_ENTRY(attach_wait) link;
 	uint64_t client, since_ms, deadline_ms;
 	uint32_t reqid, db_id, db_flags;
 	bool has_begun;	  /* it was given to the core */
@@ -85,15 +85,14 @@ static bool is_good_name(const char *name)
 /* False: it was answered already, and is gone */
 static bool wait_remove(struct clients *s, struct attach_wait *wait)
 {
-	struct attach_wait **at = &s->attaching;
-
-	while (*at && *at != wait)
-		at = &(*at)->next;
-	if (*at == NULL)
-		return false;
-	*at = wait->next;
-	free(wait);
-	return true;
+	LIST_EACH (one, &s->attaching, link) {
+		if (one != wait)
+			continue;
+		LIST_REMOVE(one, link);
+		free(one);
+		return true;
+	}
+	return false;
 }
 
 /* Hands it to the core. It may be answered, and gone, on return. */
@@ -126,8 +125,7 @@ static struct attach_wait *wait_add(struct control_request *r, const char *name)
 	wait->since_ms = monotonic_ms();
 	wait->deadline_ms =
 	    wait->since_ms + tunable_get(&s->tunables, TUNABLE_DeferredAttachTO) * 1000ULL;
-	wait->next = s->attaching;
-	s->attaching = wait;
+	LIST_INSERT_HEAD(&s->attaching, wait, link);
 	return wait;
 }
 
@@ -227,11 +225,11 @@ static void attach_without_quorum(struct clients *s, struct attach_wait *wait)
 
 static void attaches_without_quorum(struct clients *s)
 {
-	if (s->attaching == NULL || !attach_lacks_quorum(s))
+	if (LIST_EMPTY(&s->attaching) || !attach_lacks_quorum(s))
 		return;
 	for (;;) { /* oldest first; others may be answered with it */
 		struct attach_wait *oldest = NULL;
-		for (struct attach_wait *wait = s->attaching; wait; wait = wait->next)
+		LIST_EACH (wait, &s->attaching, link)
 			if (!wait->is_tried)
 				oldest = wait;
 		if (oldest == NULL)
@@ -248,7 +246,7 @@ void control_attach_active(struct clients *s)
 	/* oldest first, so that all nodes attach in the order in which clients asked */
 	for (;;) {
 		struct attach_wait *oldest = NULL;
-		for (struct attach_wait *wait = s->attaching; wait; wait = wait->next)
+		LIST_EACH (wait, &s->attaching, link)
 			if (!wait->has_begun)
 				oldest = wait;
 		if (oldest == NULL)
@@ -280,19 +278,17 @@ static int attach_check_type(struct engine *e, const struct attach_wait *wait)
 void clients_attached(struct engine *e, uint32_t db_id, int status)
 {
 	struct clients *s = e->clients;
-	struct attach_wait **at = s ? &s->attaching : NULL;
 
-	while (at && *at) {
-		struct attach_wait *wait = *at;
+	if (s == NULL)
+		return;
+	LIST_EACH (wait, &s->attaching, link) {
 		int rc = -EINPROGRESS;
 
 		if (wait->has_begun && wait->db_id == db_id)
 			rc = status == 0 ? attach_check_type(e, wait) : status;
-		if (rc == -EINPROGRESS) {
-			at = &wait->next;
+		if (rc == -EINPROGRESS)
 			continue;
-		}
-		*at = wait->next;
+		LIST_REMOVE(wait, link);
 		attach_answer(s, wait, rc);
 		free(wait);
 	}
@@ -301,15 +297,10 @@ void clients_attached(struct engine *e, uint32_t db_id, int status)
 /* Drops those of a client (0: of none) and those that have waited too long */
 static void waits_drop(struct clients *s, uint64_t client, uint64_t now_ms)
 {
-	struct attach_wait **at = &s->attaching;
-
-	while (*at) {
-		struct attach_wait *wait = *at;
-		if (wait->client != client && wait->deadline_ms > now_ms) {
-			at = &wait->next;
+	LIST_EACH (wait, &s->attaching, link) {
+		if (wait->client != client && wait->deadline_ms > now_ms)
 			continue;
-		}
-		*at = wait->next;
+		LIST_REMOVE(wait, link);
 		control_fail_later(s, wait->client, wait->reqid, ANSWER_ATTACH_NOT_ACTIVE, -1,
 				   "this node did not become active in time (DeferredAttachTO)");
 		free(wait);
@@ -331,7 +322,7 @@ size_t control_attaching(const struct clients *s)
 {
 	size_t n = 0;
 
-	for (const struct attach_wait *wait = s->attaching; wait; wait = wait->next)
+	LIST_EACH (wait, &s->attaching, link)
 		n++;
 	return n;
 }
@@ -340,7 +331,7 @@ void control_attach_each(const struct clients *s,
 			 void (*f)(void *arg, uint32_t db_id, const char *name, uint64_t since_ms),
 			 void *arg)
 {
-	for (const struct attach_wait *wait = s->attaching; wait; wait = wait->next)
+	LIST_EACH (wait, &s->attaching, link)
 		f(arg, wait->db_id, wait->name, wait->since_ms);
 }
 

@@ -13,7 +13,7 @@ enum { NOTIFIES_MAX = 64, NOTIFY_BYTES_MAX = 64 << 10 };
 
 /* What a client wants to be sent to all when its connection ends */
 struct client_notify {
-	struct client_notify *next;
+	LIST_ENTRY(client_notify) link;
 	uint64_t srvid;
 	size_t len;
 	uint8_t data[];
@@ -63,7 +63,7 @@ int32_t control_register_notify(struct control_request *r, struct control_answer
 
 	if (ctdb_notify_data_decode(&c, &n) != 0)
 		return control_refuse(a, "malformed notification");
-	for (struct client_notify *one = r->client->notify; one; one = one->next)
+	LIST_EACH (one, &r->client->notify, link)
 		if (one->srvid == n.srvid)
 			return control_refuse(
 			    a, "this connection already has a notification with this srvid");
@@ -74,12 +74,11 @@ int32_t control_register_notify(struct control_request *r, struct control_answer
 	struct client_notify *one = malloc(sizeof(*one) + n.data.len);
 	if (one == NULL)
 		return control_refuse(a, "out of memory");
-	one->next = r->client->notify;
 	one->srvid = n.srvid;
 	one->len = n.data.len;
 	if (n.data.len > 0)
 		memcpy(one->data, n.data.p, n.data.len);
-	r->client->notify = one;
+	LIST_INSERT_HEAD(&r->client->notify, one, link);
 	r->client->notifies++;
 	r->client->notify_bytes += one->len;
 	return 0;
@@ -92,11 +91,10 @@ int32_t control_deregister_notify(struct control_request *r, struct control_answ
 
 	if (cursor_u64(&c, &srvid))
 		return control_refuse(a, "malformed srvid");
-	for (struct client_notify **at = &r->client->notify; *at; at = &(*at)->next) {
-		struct client_notify *one = *at;
+	LIST_EACH (one, &r->client->notify, link) {
 		if (one->srvid != srvid)
 			continue;
-		*at = one->next;
+		LIST_REMOVE(one, link);
 		r->client->notifies--;
 		r->client->notify_bytes -= one->len;
 		free(one);
@@ -107,9 +105,8 @@ int32_t control_deregister_notify(struct control_request *r, struct control_answ
 
 void control_notify_fire(struct clients *s, struct client *cl)
 {
-	while (cl->notify) {
-		struct client_notify *one = cl->notify;
-		cl->notify = one->next;
+	LIST_EACH (one, &cl->notify, link) {
+		LIST_REMOVE(one, link);
 		if (!s->is_closing)
 			core_message(s->engine->core, CORE_BROADCAST_CONNECTED, one->srvid,
 				     slice_of(one->data, one->len));

@@ -15,7 +15,7 @@
 #include "daemon/engine/store/store.h"
 
 struct detach_wait {
-	struct detach_wait *next;
+	LIST_ENTRY(detach_wait) link;
 	uint64_t client;
 	uint32_t reqid, db_id;
 };
@@ -34,18 +34,19 @@ int32_t control_db_detach(struct control_request *r, struct control_answer *a)
 	status = control_db_find(r, a, &info);
 	if (status != 0)
 		return status;
-	for (struct detach_wait *other = s->detaching; other; other = other->next)
+	LIST_EACH (other, &s->detaching, link)
 		if (other->db_id == info.db_id)
 			return control_refuse(a, "another client is detaching it");
 	struct detach_wait *wait = malloc(sizeof(*wait));
 	if (wait == NULL)
 		return control_refuse(a, "out of memory");
-	*wait = (struct detach_wait){ s->detaching, r->client->id, r->reqid, info.db_id };
-	s->detaching = wait;
+	*wait =
+	    (struct detach_wait){ .client = r->client->id, .reqid = r->reqid, .db_id = info.db_id };
+	LIST_INSERT_HEAD(&s->detaching, wait, link);
 	int rc = core_detach(r->engine->core, info.db_id);
 	if (rc == -EINPROGRESS)
 		return CONTROL_LATER;
-	s->detaching = wait->next;
+	LIST_REMOVE(wait, link);
 	free(wait);
 	if (rc == -EINVAL)
 		return control_refuse(a, "database %s is not volatile", info.name);
@@ -68,11 +69,10 @@ static void detach_text(const struct engine *e, int status, uint32_t pnn, const 
 /* Takes it out of the list; there is at most one for a database */
 static struct detach_wait *wait_take(struct clients *s, uint32_t db_id)
 {
-	for (struct detach_wait **at = &s->detaching; *at; at = &(*at)->next) {
-		struct detach_wait *wait = *at;
+	LIST_EACH (wait, &s->detaching, link) {
 		if (wait->db_id != db_id)
 			continue;
-		*at = wait->next;
+		LIST_REMOVE(wait, link);
 		return wait;
 	}
 	return NULL;
@@ -118,9 +118,8 @@ bool clients_db_is_free(struct engine *e, uint32_t db_id, char *why, size_t size
 
 void control_detach_close(struct clients *s)
 {
-	while (s->detaching) {
-		struct detach_wait *wait = s->detaching;
-		s->detaching = wait->next;
+	LIST_EACH (wait, &s->detaching, link) {
+		LIST_REMOVE(wait, link);
 		free(wait);
 	}
 }

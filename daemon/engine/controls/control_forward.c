@@ -23,7 +23,7 @@ enum { FORWARD_ASK = 1, FORWARD_ANSWER = 2 };
 #define FORWARD_FIXED 64U
 
 struct control_wait {
-	struct control_wait *next;
+	LIST_ENTRY(control_wait) link;
 	uint64_t ticket, client, deadline_ms, boot_id;
 	uint32_t reqid, pnn, opcode;
 };
@@ -210,8 +210,7 @@ void control_forward(struct client *cl, const struct packet_header *h, const str
 			free(wait);
 			return;
 		}
-		wait->next = state->waits;
-		state->waits = wait;
+		LIST_INSERT_HEAD(&state->waits, wait, link);
 		return;
 	}
 	free(wait);
@@ -238,10 +237,9 @@ void control_forward_all(struct client *cl, uint32_t destnode, const struct req_
 /* Takes the wait out of the list */
 static struct control_wait *wait_take(struct control_state *state, uint64_t ticket, uint32_t pnn)
 {
-	for (struct control_wait **at = &state->waits; *at; at = &(*at)->next) {
-		struct control_wait *wait = *at;
+	LIST_EACH (wait, &state->waits, link) {
 		if (wait->ticket == ticket && wait->pnn == pnn) {
-			*at = wait->next;
+			LIST_REMOVE(wait, link);
 			return wait;
 		}
 	}
@@ -354,29 +352,20 @@ void control_forwarded(struct clients *s)
 
 void control_forward_check(struct clients *s, uint64_t now_ms)
 {
-	struct control_wait **at = &s->control->waits;
-
-	while (*at) {
-		struct control_wait *wait = *at;
-
-		if (!wait_is_over(s, wait, now_ms)) {
-			at = &wait->next;
+	LIST_EACH (wait, &s->control->waits, link) {
+		if (!wait_is_over(s, wait, now_ms))
 			continue;
-		}
-		*at = wait->next;
+		LIST_REMOVE(wait, link);
 		free(wait);
 	}
 }
 
 void control_forward_client_gone(struct clients *s, uint64_t client)
 {
-	for (struct control_wait **at = &s->control->waits; *at;) {
-		struct control_wait *wait = *at;
-		if (wait->client != client) {
-			at = &wait->next;
+	LIST_EACH (wait, &s->control->waits, link) {
+		if (wait->client != client)
 			continue;
-		}
-		*at = wait->next;
+		LIST_REMOVE(wait, link);
 		free(wait);
 	}
 }
@@ -385,9 +374,8 @@ void control_forward_close(struct clients *s)
 {
 	struct control_state *state = s->control;
 
-	while (state->waits) {
-		struct control_wait *wait = state->waits;
-		state->waits = wait->next;
+	LIST_EACH (wait, &state->waits, link) {
+		LIST_REMOVE(wait, link);
 		free(wait);
 	}
 	free(state->forward);

@@ -6,15 +6,13 @@
 #include "control.h"
 #include "refusals.h"
 
-struct control_wait;
-
 struct control_state {
 	uint8_t *data; /* CONTROL_DATA_SIZE: of the answer being made */
 
 	/* control_forward.c */
-	struct control_wait *waits; /* for answers from other nodes */
-	uint64_t ticket;	    /* of the last one */
-	uint8_t *forward;	    /* packets to other nodes */
+	LIST_HEAD(, control_wait) waits; /* for answers from other nodes */
+	uint64_t ticket;		 /* of the last one */
+	uint8_t *forward;		 /* packets to other nodes */
 	size_t forward_size;
 
 	struct refusals refusals;

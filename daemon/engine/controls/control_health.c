@@ -14,7 +14,7 @@
 #define WAITS_MAX 1024U
 
 struct health_wait {
-	struct health_wait *next;
+	TAILQ_ENTRY(health_wait) link;
 	uint64_t client;
 	uint32_t reqid;
 };
@@ -32,8 +32,8 @@ static int32_t health_later(struct control_request *r, struct control_answer *a)
 
 	if (wait == NULL)
 		return control_refuse(a, "too many clients are waiting for this node");
-	*wait = (struct health_wait){ s->health_waits, r->client->id, r->reqid };
-	s->health_waits = wait;
+	*wait = (struct health_wait){ .client = r->client->id, .reqid = r->reqid };
+	TAILQ_INSERT_TAIL(&s->health_waits, wait, link);
 	s->health_waits_n++;
 	return CONTROL_LATER;
 }
@@ -53,44 +53,26 @@ int32_t control_db_get_health(struct control_request *r, struct control_answer *
 	return status;
 }
 
-/* Takes those of a client out; 0: of all */
-static struct health_wait *waits_take(struct clients *s, uint64_t client)
+static void wait_free(struct clients *s, struct health_wait *wait)
 {
-	struct health_wait **at = &s->health_waits, *taken = NULL;
-
-	while (*at != NULL) {
-		struct health_wait *wait = *at;
-
-		if (client != 0 && wait->client != client) {
-			at = &wait->next;
-			continue;
-		}
-		*at = wait->next;
-		wait->next = taken;
-		taken = wait;
-		s->health_waits_n--;
-	}
-	return taken;
+	TAILQ_REMOVE(&s->health_waits, wait, link);
+	s->health_waits_n--;
+	free(wait);
 }
 
 void control_health_active(struct clients *s)
 {
-	struct health_wait *wait = waits_take(s, 0), *next;
-
-	for (; wait != NULL; wait = next) {
-		next = wait->next;
+	TAILQ_EACH (wait, &s->health_waits, link) {
 		/* no text: it is good, as volatile ones are */
 		control_answer_later(s, wait->client, wait->reqid, 0, slice_of(NULL, 0), "");
-		free(wait);
+		wait_free(s, wait);
 	}
 }
 
+/* 0: all */
 void control_health_client_gone(struct clients *s, uint64_t client)
 {
-	struct health_wait *wait = waits_take(s, client), *next;
-
-	for (; wait != NULL; wait = next) {
-		next = wait->next;
-		free(wait);
-	}
+	TAILQ_EACH (wait, &s->health_waits, link)
+		if (client == 0 || wait->client == client)
+			wait_free(s, wait);
 }

@@ -12,7 +12,7 @@
 #define LATE_AT_MOST 1024U
 
 struct control_late {
-	struct control_late *next;
+	LIST_ENTRY(control_late) link;
 	uint64_t client;
 	uint32_t reqid;
 	int32_t status;
@@ -28,18 +28,17 @@ void control_late(struct clients *s, uint64_t client, uint32_t reqid, int32_t st
 		control_answer_later(s, client, reqid, status, slice_of(NULL, 0), text);
 		return;
 	}
-	*late = (struct control_late){ s->late, client, reqid, status, "" };
+	*late = (struct control_late){ .client = client, .reqid = reqid, .status = status };
 	snprintf(late->text, sizeof(late->text), "%s", text);
-	s->late = late;
+	LIST_INSERT_HEAD(&s->late, late, link);
 	s->lates++;
 }
 
 /* Those whose client is gone meanwhile are dropped by control_answer_later() */
 void control_late_second(struct clients *s)
 {
-	while (s->late) {
-		struct control_late *late = s->late;
-		s->late = late->next;
+	LIST_EACH (late, &s->late, link) {
+		LIST_REMOVE(late, link);
 		control_answer_later(s, late->client, late->reqid, late->status, slice_of(NULL, 0),
 				     late->text);
 		free(late);

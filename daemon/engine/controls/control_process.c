@@ -28,7 +28,7 @@
 #define PROCESS_WAIT_MS 10000U
 
 struct client_orphan {
-	struct client_orphan *next;
+	LIST_ENTRY(client_orphan) link;
 	uint64_t id;
 	pid_t pid;
 };
@@ -36,16 +36,10 @@ struct client_orphan {
 /* Those whose commit has ended are forgotten */
 static void orphans_forget(struct clients *s)
 {
-	struct client_orphan **at = &s->orphans;
-
-	while (*at != NULL) {
-		struct client_orphan *one = *at;
-
-		if (core_is_committing(s->engine->core, one->id)) {
-			at = &one->next;
+	LIST_EACH (one, &s->orphans, link) {
+		if (core_is_committing(s->engine->core, one->id))
 			continue;
-		}
-		*at = one->next;
+		LIST_REMOVE(one, link);
 		free(one);
 	}
 }
@@ -64,16 +58,14 @@ void control_orphan_add(struct clients *s, const struct client *cl)
 			  (int)cl->pid);
 		return;
 	}
-	*one = (struct client_orphan){ s->orphans, cl->id, cl->pid };
-	s->orphans = one;
+	*one = (struct client_orphan){ .id = cl->id, .pid = cl->pid };
+	LIST_INSERT_HEAD(&s->orphans, one, link);
 }
 
 void control_orphans_free(struct clients *s)
 {
-	struct client_orphan *one;
-
-	while ((one = s->orphans) != NULL) {
-		s->orphans = one->next;
+	LIST_EACH (one, &s->orphans, link) {
+		LIST_REMOVE(one, link);
 		free(one);
 	}
 }
@@ -87,7 +79,7 @@ static bool has_srvid(struct control_request *r, uint64_t client, const uint64_t
 static bool is_committing(struct control_request *r, int32_t pid, const uint64_t *srvid)
 {
 	orphans_forget(r->clients);
-	for (const struct client_orphan *one = r->clients->orphans; one != NULL; one = one->next)
+	LIST_EACH (one, &r->clients->orphans, link)
 		if (one->pid == pid && has_srvid(r, one->id, srvid))
 			return true;
 	/* Not by client_at(): one whose connection ends in this turn of the loop is no orphan before its end */

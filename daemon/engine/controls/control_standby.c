@@ -32,7 +32,7 @@
 #define ANSWER_MS     9000 /* the command waits for 10 s */
 
 struct standby_wait {
-	struct standby_wait *next;
+	LIST_ENTRY(standby_wait) link;
 	uint64_t ticket, client, deadline_ms;
 	uint32_t reqid, pnn, opcode;
 	pid_t pid;
@@ -140,11 +140,10 @@ static enum change change_of(uint32_t opcode, uint32_t ban_seconds, enum standby
 /* What a node is, or will be when Pacemaker has done what was asked of it last */
 static enum standby standby_next(const struct clients *s, uint32_t pnn)
 {
-	const struct standby_wait *wait = s->standby_waits; /* the newest is the first */
-
-	while (wait != NULL && wait->pnn != pnn)
-		wait = wait->next;
-	return wait != NULL ? wait->wanted : (enum standby)s->engine->standby[pnn];
+	LIST_EACH (wait, &s->standby_waits, link) /* the newest is the first */
+		if (wait->pnn == pnn)
+			return wait->wanted;
+	return (enum standby)s->engine->standby[pnn];
 }
 
 /* The other nodes that are active, and stay it as far as this one knows; how many */
@@ -203,16 +202,10 @@ static void wait_end(struct clients *s, struct standby_wait *wait, int error, co
 static void waits_end(struct clients *s, uint64_t ticket, uint64_t now_ms, int error,
 		      const char *text)
 {
-	struct standby_wait **at = &s->standby_waits;
-
-	while (*at != NULL) {
-		struct standby_wait *wait = *at;
-
-		if (wait->ticket != ticket && wait->deadline_ms > now_ms) {
-			at = &wait->next;
+	LIST_EACH (wait, &s->standby_waits, link) {
+		if (wait->ticket != ticket && wait->deadline_ms > now_ms)
 			continue;
-		}
-		*at = wait->next;
+		LIST_REMOVE(wait, link);
 		wait_end(s, wait, error, text);
 	}
 }
@@ -232,7 +225,6 @@ static int32_t standby_ask(struct control_request *r, struct control_answer *a, 
 	if (wait == NULL)
 		return control_refuse(a, "out of memory");
 	*wait = (struct standby_wait){
-		.next = s->standby_waits,
 		.ticket = ++s->standby_ticket,
 		.client = r->client->id,
 		.deadline_ms = monotonic_ms() + ANSWER_MS,
@@ -247,7 +239,7 @@ static int32_t standby_ask(struct control_request *r, struct control_answer *a, 
 		free(wait);
 		return control_refuse(a, "the helper cotdb-pacemaker is not running");
 	}
-	s->standby_waits = wait;
+	LIST_INSERT_HEAD(&s->standby_waits, wait, link);
 	return CONTROL_LATER;
 }
 
@@ -351,10 +343,8 @@ void control_standby_second(struct clients *s, uint64_t now_ms)
 void control_standby_close(struct clients *s)
 {
 	loop_timer_del(s->engine->loop, s->leave_timer);
-	while (s->standby_waits != NULL) {
-		struct standby_wait *wait = s->standby_waits;
-
-		s->standby_waits = wait->next;
+	LIST_EACH (wait, &s->standby_waits, link) {
+		LIST_REMOVE(wait, link);
 		free(wait);
 	}
 }

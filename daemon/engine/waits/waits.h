@@ -64,11 +64,10 @@ struct client_blocked {
 	bool is_seen;
 };
 
-struct waits_told;
 struct waits {
 	struct wait list[WAITS_MAX];
 	size_t n, more; /* more: that there was no room for */
-	struct waits_told *told;
+	LIST_HEAD(, waits_told) told;
 	size_t next_client;			     /* slot of the client to look at next */
 	struct client_blocked worker[WAITS_WORKERS]; /* of the daemon's own */
 	size_t worker_n;

@@ -294,7 +294,7 @@ static void find_retries(struct finding *f)
 
 		if (cl == NULL || cl->is_shut)
 			continue;
-		for (const struct retry *one = cl->retries; one != NULL; one = one->next)
+		LIST_EACH (one, &cl->retries, link)
 			find_retry(f, one);
 	}
 }

@@ -20,7 +20,7 @@
 #define HOPS_MAX    4U
 
 struct waits_told {
-	struct waits_told *next;
+	LIST_ENTRY(waits_told) link;
 	struct waits_holder holder;
 	uint64_t until_ms;
 	uint32_t db_id;
@@ -30,11 +30,10 @@ struct waits_told {
 
 static struct waits_told *told_find(const struct waits *w, uint32_t db_id, struct slice key)
 {
-	struct waits_told *t = w->told;
-
-	while (t != NULL && (t->db_id != db_id || !slice_equal(slice_of(t->key, t->len), key)))
-		t = t->next;
-	return t;
+	LIST_EACH (t, &w->told, link)
+		if (t->db_id == db_id && slice_equal(slice_of(t->key, t->len), key))
+			return t;
+	return NULL;
 }
 
 const struct waits_holder *waits_told_of(const struct waits *w, uint32_t db_id, struct slice key)
@@ -92,17 +91,16 @@ int32_t control_held(struct control_request *r, struct control_answer *a)
 		if ((unsigned char)*p < 0x20U || (unsigned char)*p > 0x7EU)
 			*p = '?';
 	t = told_find(w, db_id, key);
-	for (const struct waits_told *x = w->told; t == NULL && x != NULL; x = x->next)
-		n++;
 	if (t == NULL) {
+		LIST_EACH (x, &w->told, link)
+			n++;
 		t = n < TOLD_MAX ? malloc(sizeof(*t) + key.len) : NULL;
 		if (t == NULL)
 			return 0;
 		t->db_id = db_id;
 		t->len = key.len;
 		memcpy(t->key, key.p, key.len);
-		t->next = w->told;
-		w->told = t;
+		LIST_INSERT_HEAD(&w->told, t, link);
 	}
 	t->holder = h;
 	t->until_ms = monotonic_ms() + TOLD_FOR_MS;
@@ -114,27 +112,20 @@ void waits_told_each(struct clients *s, uint64_t now_ms,
 			       const struct waits_holder *h),
 		     void *arg)
 {
-	struct waits_told **at = &s->waits->told;
-
-	while (*at != NULL) {
-		struct waits_told *t = *at;
-
+	LIST_EACH (t, &s->waits->told, link) {
 		if (t->until_ms > now_ms) {
 			f(arg, t->db_id, slice_of(t->key, t->len), &t->holder);
-			at = &t->next;
 			continue;
 		}
-		*at = t->next;
+		LIST_REMOVE(t, link);
 		free(t);
 	}
 }
 
 void waits_told_free(struct waits *w)
 {
-	while (w->told != NULL) {
-		struct waits_told *t = w->told;
-
-		w->told = t->next;
+	LIST_EACH (t, &w->told, link) {
+		LIST_REMOVE(t, link);
 		free(t);
 	}
 }
