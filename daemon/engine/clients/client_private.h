@@ -179,7 +179,7 @@ struct client *client_at(struct clients *s, size_t i);
 /* That it uses a database, for as long as it is connected */
 void client_attached(struct client *cl, uint32_t db_id);
 bool client_has_attached(const struct client *cl, uint32_t db_id);
-/* clients_flush()'s work: ends the pauses in s->resume, and the dying (which must not be dirty) */
+/* clients_flush()'s work: ends the pauses in s->resume, and the dying */
 void clients_resume(struct clients *s);
 void clients_reap(struct clients *s);
 /* Ends all at once, for the end of the engine */

@@ -157,9 +157,11 @@ void clients_resume(struct clients *s)
 
 void clients_reap(struct clients *s)
 {
-	while (!LIST_EMPTY(&s->dying)) { /* the end of one may kill others */
+	while (!LIST_EMPTY(&s->dying)) { /* the end of one may write to others, and kill them */
 		struct client *cl = LIST_FIRST(&s->dying);
 		LIST_REMOVE(cl, dying_link);
+		if (cl->is_dirty)
+			LIST_REMOVE(cl, dirty_link);
 		client_end(cl);
 	}
 }

@@ -115,6 +115,28 @@ static void test_notify_bounds(void **state)
 	expect_well();
 }
 
+/* The first notification is queued for q, and the second one drops q, all while p is being freed. It takes
+ * make check-asan to see q used after that. */
+static void test_notify_drops_its_receiver(void **state)
+{
+	struct peer *p = peer_open(), *q = peer_open(), *other = peer_open();
+	struct answer a;
+
+	(void)state;
+	for (uint64_t srvid = 1; srvid <= 2; srvid++) {
+		peer_ask(q, 0, CTDB_CONTROL_REGISTER_SRVID, srvid, 0, NULL, 0);
+		peer_receive(q, &a);
+		assert_int_equal(notify_register(p, srvid, 30000), 0);
+	}
+	peer_set_tunable(other, "MaxQueueDropMsg", 10);
+	peer_close(p);
+	peer_expect_end(q);
+	assert_int_equal(peer_control(other, 0, CTDB_CONTROL_PING, NULL, 0, &a), 1);
+	peer_close(q);
+	peer_close(other);
+	expect_well();
+}
+
 /* A new one hears of the leader at once, everybody each second */
 static void test_leader(void **state)
 {
@@ -496,6 +518,7 @@ static int tests_run(void)
 		ACTIVE(test_registrations),
 		ACTIVE(test_notify),
 		ACTIVE(test_notify_bounds),
+		ACTIVE(test_notify_drops_its_receiver),
 		ACTIVE(test_leader),
 		ACTIVE(test_generation),
 		ACTIVE(test_addresses),
