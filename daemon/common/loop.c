@@ -22,6 +22,7 @@
 #include <unistd.h>
 #include "fatal.h"
 #include "lib/monotonic.h"
+#include "list.h"
 
 enum { LOOP_BATCH = 64, LOOP_SIGNALS = 8, LOOP_SKIPS = 3 };
 
@@ -33,7 +34,7 @@ struct entry {
 };
 
 struct timer {
-	struct timer *next;
+	TAILQ_ENTRY(timer) link;
 	loop_timer number;
 	uint64_t at_ms;
 	void *data;
@@ -54,7 +55,7 @@ struct loop {
 	void *end_data;
 	loop_due at_end;    /* of this turn; NULL: nothing */
 	unsigned int skips; /* turns in a row without those in the background */
-	struct timer *timers;
+	TAILQ_HEAD(, timer) timers;
 	loop_timer last_timer;
 	struct signal signal[LOOP_SIGNALS];
 	size_t signals;
@@ -180,29 +181,29 @@ static void turn_end(struct loop *l)
 
 int loop_timer_add(struct loop *l, uint64_t ms, void *data, loop_due due, loop_timer *timer)
 {
-	struct timer *t = malloc(sizeof(*t)), **at = &l->timers;
+	struct timer *t = malloc(sizeof(*t)), *later = TAILQ_FIRST(&l->timers);
 
 	if (t == NULL)
 		return -ENOMEM;
 	*t = (struct timer){
 		.number = ++l->last_timer, .at_ms = monotonic_ms() + ms, .data = data, .due = due
 	};
-	while (*at != NULL && (*at)->at_ms <= t->at_ms)
-		at = &(*at)->next;
-	t->next = *at;
-	*at = t;
+	while (later != NULL && later->at_ms <= t->at_ms)
+		later = TAILQ_NEXT(later, link);
+	if (later != NULL)
+		TAILQ_INSERT_BEFORE(later, t, link);
+	else
+		TAILQ_INSERT_TAIL(&l->timers, t, link);
 	*timer = t->number;
 	return 0;
 }
 
 void loop_timer_del(struct loop *l, loop_timer timer)
 {
-	for (struct timer **at = &l->timers; *at != NULL; at = &(*at)->next) {
-		struct timer *t = *at;
-
+	TAILQ_EACH (t, &l->timers, link) {
 		if (t->number != timer)
 			continue;
-		*at = t->next;
+		TAILQ_REMOVE(&l->timers, t, link);
 		free(t);
 		return;
 	}
@@ -216,8 +217,9 @@ static int timers_run(struct loop *l)
 	uint64_t now = monotonic_ms(); /* in each turn, or the wait would pass for a pause */
 	struct timer *t;
 
-	while ((t = l->timers) != NULL && t->at_ms <= now && t->number <= last && !l->is_stopping) {
-		l->timers = t->next;
+	while ((t = TAILQ_FIRST(&l->timers)) != NULL && t->at_ms <= now && t->number <= last &&
+	       !l->is_stopping) {
+		TAILQ_REMOVE(&l->timers, t, link);
 		t->due(t->data);
 		free(t);
 	}
@@ -287,6 +289,7 @@ struct loop *loop_new(void)
 
 	if (l == NULL)
 		return NULL;
+	TAILQ_INIT(&l->timers);
 	l->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	l->first_fd = epoll_create1(EPOLL_CLOEXEC);
 	if (l->epoll_fd >= 0 && l->first_fd >= 0)
@@ -303,8 +306,8 @@ void loop_free(struct loop *l)
 		close(signal_fd);
 		signal_fd = -1; /* what comes now is nobody's */
 	}
-	while (l->timers != NULL)
-		loop_timer_del(l, l->timers->number);
+	TAILQ_EACH (t, &l->timers, link)
+		free(t);
 	if (l->epoll_fd >= 0)
 		close(l->epoll_fd);
 	if (l->first_fd >= 0)

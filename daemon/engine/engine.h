@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include "daemon/core/core.h"
+#include "daemon/common/list.h"
 #include "daemon/common/loop.h"
 #include "daemon/common/options.h"
 #include "lib/monotonic.h"
@@ -27,7 +28,7 @@ struct engine {
 	struct core *core;
 	struct store *store;
 	struct transport *transport;
-	struct pair *pairs;
+	LIST_HEAD(, pair) pairs;
 	struct cluster *cluster;
 	struct clients *clients;
 	struct helpers *helpers;

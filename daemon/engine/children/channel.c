@@ -20,23 +20,18 @@
 #include "lib/proc.h"
 
 struct channel_packet {
-	struct channel_packet *next;
+	TAILQ_ENTRY(channel_packet) link;
 	size_t len;
 	uint8_t data[];
 };
 
 static int32_t channel_ready(int32_t fd, int32_t revents, void *data);
 
-static void channel_forget(struct channel *c)
+static void channel_dequeue(struct channel *c, struct channel_packet *p)
 {
-	while (c->head != NULL) {
-		struct channel_packet *p = c->head;
-
-		c->head = p->next;
-		free(p);
-	}
-	c->tail = &c->head;
-	c->queued = 0;
+	TAILQ_REMOVE(&c->queue, p, link);
+	c->queued--;
+	free(p);
 }
 
 void channel_close(struct channel *c)
@@ -51,8 +46,8 @@ void channel_close(struct channel *c)
 		close(c->pidfd);
 		c->pidfd = -1;
 	}
-	if (c->tail != NULL)
-		channel_forget(c);
+	TAILQ_EACH (p, &c->queue, link)
+		channel_dequeue(c, p);
 }
 
 void channel_watch(struct channel *c, uint64_t limit_ms)
@@ -94,23 +89,19 @@ void channel_pause(struct channel *c, bool is_paused)
 	if (!channel_is_open(c) || c->is_paused == is_paused)
 		return;
 	c->is_paused = is_paused;
-	channel_poll(c, c->head != NULL);
+	channel_poll(c, !TAILQ_EMPTY(&c->queue));
 }
 
 static int channel_drain(struct channel *c)
 {
-	while (c->head != NULL) {
-		struct channel_packet *p = c->head;
+	TAILQ_EACH (p, &c->queue, link) {
 		struct writer w = { .p = p->data, .len = p->len, .size = p->len };
 		int rc = ipc_send(c->fd, &w);
 
 		if (rc != 0)
 			return rc;
-		c->head = p->next;
-		c->queued--;
-		free(p);
+		channel_dequeue(c, p);
 	}
-	c->tail = &c->head;
 	channel_poll(c, false);
 	return 0;
 }
@@ -176,13 +167,11 @@ static int channel_queue(struct channel *c, const struct writer *w)
 	p = malloc(sizeof(*p) + w->len);
 	if (p == NULL)
 		return -ENOMEM;
-	p->next = NULL;
 	p->len = w->len;
 	memcpy(p->data, w->p, w->len);
-	if (c->head == NULL)
+	if (TAILQ_EMPTY(&c->queue))
 		channel_poll(c, true);
-	*c->tail = p;
-	c->tail = &p->next;
+	TAILQ_INSERT_TAIL(&c->queue, p, link);
 	c->queued++;
 	return 0;
 }
@@ -195,7 +184,7 @@ int channel_send(struct channel *c, const struct writer *w)
 		return -ENOTCONN;
 	if (w->failed)
 		return -EMSGSIZE;
-	if (c->head == NULL)
+	if (TAILQ_EMPTY(&c->queue))
 		rc = ipc_send(c->fd, w);
 	/* A broken channel is dealt with when the loop sees its end */
 	return rc == -EAGAIN ? channel_queue(c, w) : rc;
@@ -214,7 +203,7 @@ int channel_open(struct channel *c, struct engine *e, int fd, size_t queue_max,
 		.queue_max = queue_max,
 		.pidfd = -1,
 	};
-	c->tail = &c->head;
+	TAILQ_INIT(&c->queue);
 	rc = loop_add(e->loop, fd, POLLIN, c, channel_ready);
 	if (rc == 0 && events->is_background)
 		loop_set_background(e->loop, fd);

@@ -9,6 +9,7 @@
 
 #include <sys/types.h>
 #include "daemon/common/ipc.h"
+#include "daemon/common/list.h"
 #include "daemon/engine/engine.h"
 
 struct channel;
@@ -28,7 +29,7 @@ struct channel {
 	void *owner;
 	int fd; /* -1: closed */
 	bool is_paused;
-	struct channel_packet *head, **tail;
+	TAILQ_HEAD(, channel_packet) queue;
 	size_t queued, queue_max;
 	/* channel_child only */
 	const char *program; /* NULL: no child */

@@ -272,7 +272,10 @@ int store_open(struct engine *e)
 	s->engine = e;
 	s->hash_size = STORE_HASH_SIZE;
 	s->max_dead = STORE_MAX_DEAD;
-	s->queue_tail = &s->queue;
+	TAILQ_INIT(&s->queue);
+	TAILQ_INIT(&s->sweeps);
+	TAILQ_INIT(&s->reads);
+	TAILQ_INIT(&s->jobs);
 	e->store = s;
 	rc = folder_make(volatile_dir, 0700);
 	if (rc == 0)

@@ -239,7 +239,7 @@ void store_each_wait(struct engine *e, uint64_t least_ms,
 	uint64_t now_ms = monotonic_ms();
 
 	for (size_t i = 0; i < STORE_WAIT_BUCKETS && s->stats.lock_waits_now > 0; i++)
-		for (const struct store_wait *x = s->wait[i]; x != NULL; x = x->next_hash)
+		LIST_EACH (x, &s->wait[i], hash_link)
 			if (x->since_ms + least_ms <= now_ms)
 				f(arg, x->db->id, slice_of(x->key, x->len), x->since_ms);
 }

@@ -3,6 +3,7 @@
 #ifndef COTDB_STORE_PRIVATE_H
 #define COTDB_STORE_PRIVATE_H
 
+#include "daemon/common/list.h"
 #include "daemon/engine/children/channel.h"
 #include "daemon/files/history_file.h"
 #include "daemon/files/records.h"
@@ -28,8 +29,8 @@ struct store_worker {
 
 /* A key whose chain lock another process has */
 struct store_wait {
-	struct store_wait *next_hash;
-	struct store_wait *next, **prev; /* in the queue, while no worker waits for it */
+	LIST_ENTRY(store_wait) hash_link;
+	TAILQ_ENTRY(store_wait) queue_link; /* while no worker waits for it */
 	struct store_db *db;
 	struct store_worker *worker;
 	bool is_queued, is_polled_only;
@@ -40,7 +41,7 @@ struct store_wait {
 };
 
 struct store_sweep {
-	struct store_sweep *next;
+	TAILQ_ENTRY(store_sweep) link;
 	struct store_db *db;
 	uint64_t cookie;
 	unsigned int failures;
@@ -65,7 +66,7 @@ struct store_before {
 
 /* For a worker, on a persistent or replicated database */
 struct store_job {
-	struct store_job *next;
+	TAILQ_ENTRY(store_job) link;
 	struct store_db *db;
 	struct store_worker *worker;
 	enum ipc_type type;
@@ -98,7 +99,7 @@ struct store_db {
 	bool has_fingerprint; /* of the records that it was opened with */
 	uint32_t fingerprint; /* 0: there are none */
 	struct store_coming coming;
-	struct store_sending *sendings;
+	LIST_HEAD(, store_sending) sendings;
 	unsigned int deaths; /* store_replica.c: of workers that had its last job */
 	struct store_worker *freezer;
 	bool is_frozen, is_wiping; /* wiping: it is frozen for that, whatever the others are */
@@ -122,28 +123,28 @@ struct store {
 	/* store_wait.c */
 	struct store_worker *locker;
 	size_t locker_n;
-	struct store_wait *wait[STORE_WAIT_BUCKETS];
-	struct store_wait *queue, **queue_tail;
+	LIST_HEAD(, store_wait) wait[STORE_WAIT_BUCKETS];
+	TAILQ_HEAD(, store_wait) queue;
 	bool is_poll_armed;
 	loop_timer poll_timer;
 	struct store_stats stats;
 
 	/* store_sweep.c */
 	struct store_worker sweeper[STORE_SWEEPERS];
-	struct store_sweep *sweeps; /* oldest first */
-	loop_timer sweep_timer;	    /* until they begin; 0: they have */
+	TAILQ_HEAD(, store_sweep) sweeps; /* oldest first */
+	loop_timer sweep_timer;		  /* until they begin; 0: they have */
 	bool is_sweep_paused;
 	struct core_sweep_entry *entries;
 
 	/* store_read.c */
 	struct store_worker reader[STORE_READERS];
-	struct store_read *reads; /* oldest first */
+	TAILQ_HEAD(, store_read) reads; /* oldest first */
 	bool is_read_armed;
 	loop_timer read_timer;
 
 	/* store_replica.c */
 	struct store_worker committer[STORE_COMMITTERS];
-	struct store_job *jobs; /* oldest first */
+	TAILQ_HEAD(, store_job) jobs; /* oldest first */
 
 	/* store_freeze.c */
 	bool is_freezing, is_frozen_told, is_report_armed;

@@ -24,7 +24,7 @@ enum { READ_ENTRIES = 256, READ_STUCK_MS = 300, READ_SLOW_MS = 1200, READERS_OF_
 #define READ_ENTRY_MAX (8U + CORE_MAX_KEY + RECORD_HEADER_SIZE + CORE_MAX_RECORD)
 
 struct store_read {
-	struct store_read *next;
+	TAILQ_ENTRY(store_read) link;
 	struct store_db *db;
 	struct core_traverse_read want;
 	struct store_worker *worker;
@@ -38,11 +38,7 @@ static void read_assign(struct store *s);
 
 static void read_remove(struct store *s, struct store_read *x)
 {
-	struct store_read **p = &s->reads;
-
-	while (*p != x)
-		p = &(*p)->next;
-	*p = x->next;
+	TAILQ_REMOVE(&s->reads, x, link);
 	if (x->worker != NULL)
 		x->worker->read = NULL;
 	free(x->part);
@@ -228,7 +224,7 @@ static bool read_has_told(const struct store_read *x)
  * given more time then: it may be slow */
 static void read_give_way(struct store *s, const struct store_db *db)
 {
-	struct store_read *longest = NULL, **p = &s->reads;
+	struct store_read *longest = NULL;
 
 	for (size_t i = 0; i < STORE_READERS; i++) {
 		struct store_read *x = s->reader[i].read;
@@ -245,13 +241,8 @@ static void read_give_way(struct store *s, const struct store_db *db)
 	longest->len = 0;
 	if (longest->stuck_ms < READ_SLOW_MS)
 		longest->stuck_ms *= 2;
-	while (*p != longest)
-		p = &(*p)->next;
-	*p = longest->next;
-	longest->next = NULL;
-	while (*p != NULL)
-		p = &(*p)->next;
-	*p = longest;
+	TAILQ_REMOVE(&s->reads, longest, link);
+	TAILQ_INSERT_TAIL(&s->reads, longest, link);
 }
 
 struct readers_busy {
@@ -344,8 +335,10 @@ static bool read_begin(struct store *s, struct store_read *x)
 static void read_assign(struct store *s)
 {
 	uint64_t soonest_ms = UINT64_MAX;
+	struct store_read *x;
 
-	for (struct store_read *x = s->reads; x != NULL; x = x->next) {
+	/* Not TAILQ_EACH: read_give_way() moves another one to the end */
+	TAILQ_FOREACH (x, &s->reads, link) {
 		uint64_t at_ms = x->worker == NULL ? read_turn_ms(s, x->db) : UINT64_MAX;
 
 		if (at_ms < soonest_ms && at_ms != 0)
@@ -360,7 +353,7 @@ void store_traverse_read(struct engine *e, const struct core_traverse_read *r)
 {
 	struct store *s = e->store;
 	struct store_db *db = store_db_by_id(s, r->db_id);
-	struct store_read *x, **tail = &s->reads;
+	struct store_read *x;
 
 	if (db == NULL)
 		return; /* closed: the node that waits for it gives it up in time */
@@ -370,9 +363,7 @@ void store_traverse_read(struct engine *e, const struct core_traverse_read *r)
 	x->db = db;
 	x->want = *r;
 	x->stuck_ms = READ_STUCK_MS;
-	while (*tail != NULL)
-		tail = &(*tail)->next;
-	*tail = x;
+	TAILQ_INSERT_TAIL(&s->reads, x, link);
 	read_assign(s);
 }
 
@@ -388,10 +379,10 @@ static void read_give_up(struct store *s, struct store_read *x)
 void store_traverse_cancel(struct engine *e, uint64_t cookie)
 {
 	struct store *s = e->store;
-	struct store_read *x = s->reads;
+	struct store_read *x = TAILQ_FIRST(&s->reads);
 
 	while (x != NULL && x->want.cookie != cookie)
-		x = x->next;
+		x = TAILQ_NEXT(x, link);
 	if (x == NULL)
 		return;
 	read_give_up(s, x);
@@ -400,13 +391,9 @@ void store_traverse_cancel(struct engine *e, uint64_t cookie)
 
 void store_read_db_closed(struct store *s, struct store_db *db)
 {
-	struct store_read *x = s->reads, *next;
-
-	for (; x != NULL; x = next) {
-		next = x->next;
+	TAILQ_EACH (x, &s->reads, link)
 		if (x->db == db)
 			read_give_up(s, x);
-	}
 	read_assign(s);
 }
 
@@ -416,8 +403,8 @@ void store_read_close(struct store *s)
 		store_worker_stop(&s->reader[i]);
 	if (s->is_read_armed)
 		loop_timer_del(s->engine->loop, s->read_timer);
-	while (s->reads != NULL) {
-		s->reads->worker = NULL;
-		read_remove(s, s->reads);
+	TAILQ_EACH (x, &s->reads, link) {
+		x->worker = NULL;
+		read_remove(s, x);
 	}
 }

@@ -61,11 +61,7 @@ static struct store_job *job_alloc(void)
 
 static void job_unlink(struct store *s, struct store_job *x)
 {
-	struct store_job **at = &s->jobs;
-
-	while (*at != x)
-		at = &(*at)->next;
-	*at = x->next;
+	TAILQ_REMOVE(&s->jobs, x, link);
 	if (x->worker != NULL)
 		x->worker->job = NULL;
 }
@@ -187,14 +183,16 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 /* Before the other jobs of this database */
 static void job_mend(struct store *s, struct store_db *db)
 {
-	struct store_job *x = job_alloc(), **at = &s->jobs;
+	struct store_job *x = job_alloc(), *first = TAILQ_FIRST(&s->jobs);
 
 	x->db = db;
 	x->type = IPC_WORK_MEND;
-	while (*at != NULL && (*at)->db != db)
-		at = &(*at)->next;
-	x->next = *at;
-	*at = x;
+	while (first != NULL && first->db != db)
+		first = TAILQ_NEXT(first, link);
+	if (first != NULL)
+		TAILQ_INSERT_BEFORE(first, x, link);
+	else
+		TAILQ_INSERT_TAIL(&s->jobs, x, link);
 	db->is_mend_due = true;
 }
 
@@ -221,14 +219,14 @@ static void job_worker_ended(struct channel *ch)
 	struct store_worker *w = ch->owner;
 	struct store *s = w->store;
 	struct store_db *db = w->job != NULL ? w->job->db : NULL;
-	struct store_job *x = s->jobs;
+	struct store_job *x = TAILQ_FIRST(&s->jobs);
 
 	job_worker_lost(w);
 	if (db == NULL || ++db->deaths < REPLICA_DEATHS)
 		return;
 	db->deaths = 0;
 	while (x != NULL && (x->db != db || x->type == IPC_WORK_MEND))
-		x = x->next;
+		x = TAILQ_NEXT(x, link);
 	log_error("giving up a commit or transfer of a database: every cotdb-tdb-worker that tried "
 		  "it has died; check the disk and the free memory | db=%s",
 		  db->name);
@@ -255,7 +253,7 @@ static struct store_worker *job_worker(struct store *s)
 /* In order: one of a database waits for those before it */
 static bool job_is_next(const struct store *s, const struct store_job *x)
 {
-	for (const struct store_job *o = s->jobs; o != x; o = o->next)
+	for (const struct store_job *o = TAILQ_FIRST(&s->jobs); o != x; o = TAILQ_NEXT(o, link))
 		if (o->db == x->db)
 			return false;
 	return x->worker == NULL;
@@ -310,10 +308,12 @@ static int job_send(struct store_worker *w, struct store_job *x)
 
 void store_jobs_assign(struct store *s)
 {
+	struct store_job *x;
+
 	/* After a failure the next job might remove a log that is still needed */
 	if (s->engine->is_stopping)
 		return;
-	for (struct store_job *x = s->jobs; x != NULL; x = x->next) {
+	TAILQ_FOREACH (x, &s->jobs, link) {
 		struct store_worker *w;
 
 		if (!job_is_next(s, x))
@@ -334,7 +334,7 @@ void store_jobs_assign(struct store *s)
 struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_type type,
 				uint64_t ticket, struct slice data)
 {
-	struct store_job *x = job_alloc(), **tail = &s->jobs;
+	struct store_job *x = job_alloc();
 
 	if (db == NULL)
 		bug("cannot %s: the database is not open", job_text(type));
@@ -351,9 +351,7 @@ struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_t
 		db->before = (struct store_before){ 0 };
 		db->has_fingerprint = false;
 	}
-	while (*tail != NULL)
-		tail = &(*tail)->next;
-	*tail = x;
+	TAILQ_INSERT_TAIL(&s->jobs, x, link);
 	return x;
 }
 
@@ -401,10 +399,7 @@ void store_replica_db_opened(struct store *s, struct store_db *db)
 
 void store_replica_db_closed(struct store *s, struct store_db *db)
 {
-	struct store_job *x = s->jobs, *next;
-
-	for (; x != NULL; x = next) {
-		next = x->next;
+	TAILQ_EACH (x, &s->jobs, link) {
 		if (x->db != db)
 			continue;
 		if (x->worker != NULL)
@@ -420,10 +415,8 @@ void store_replica_close(struct store *s)
 {
 	for (size_t i = 0; i < STORE_COMMITTERS; i++)
 		store_worker_stop(&s->committer[i]);
-	while (s->jobs != NULL) {
-		struct store_job *x = s->jobs;
-
-		s->jobs = x->next;
+	TAILQ_EACH (x, &s->jobs, link) {
+		TAILQ_REMOVE(&s->jobs, x, link);
 		job_free(x);
 	}
 }

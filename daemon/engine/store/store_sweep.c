@@ -35,11 +35,7 @@ static void sweep_assign(struct store *s);
 
 static void sweep_remove(struct store *s, struct store_sweep *x)
 {
-	struct store_sweep **p = &s->sweeps;
-
-	while (*p != x)
-		p = &(*p)->next;
-	*p = x->next;
+	TAILQ_REMOVE(&s->sweeps, x, link);
 	if (x->worker != NULL)
 		x->worker->sweep = NULL;
 	free(x);
@@ -126,7 +122,7 @@ static void sweep_packet(struct channel *ch, enum ipc_type type, struct cursor *
 		sweep_cookie = x->cookie;
 		sweep_remove(s, x);
 		core_sweep_end(s->engine->core, db_id, sweep_cookie);
-		if (s->sweeps == NULL)
+		if (TAILQ_EMPTY(&s->sweeps))
 			sweeps_over(s);
 		else
 			sweep_assign(s);
@@ -171,7 +167,7 @@ static void sweep_assign(struct store *s)
 {
 	if (s->sweep_timer != 0)
 		return;
-	for (struct store_sweep *x = s->sweeps; x != NULL; x = x->next) {
+	TAILQ_EACH (x, &s->sweeps, link) {
 		uint8_t buf[IPC_MAX];
 		struct store_worker *w;
 		struct writer out;
@@ -192,10 +188,7 @@ static void sweep_assign(struct store *s)
 
 static void sweep_forget(struct store *s, const struct store_db *db)
 {
-	struct store_sweep *x = s->sweeps, *next;
-
-	for (; x != NULL; x = next) {
-		next = x->next;
+	TAILQ_EACH (x, &s->sweeps, link) {
 		if (x->db != db)
 			continue;
 		/* libtdb's robust mutexes survive the end of one that holds a chain */
@@ -208,10 +201,10 @@ static void sweep_forget(struct store *s, const struct store_db *db)
 
 void store_sweep_db_closed(struct store *s, struct store_db *db)
 {
-	bool has_swept = s->sweeps != NULL;
+	bool has_swept = !TAILQ_EMPTY(&s->sweeps);
 
 	sweep_forget(s, db);
-	if (has_swept && s->sweeps == NULL)
+	if (has_swept && TAILQ_EMPTY(&s->sweeps))
 		sweeps_over(s);
 }
 
@@ -228,7 +221,7 @@ void store_sweep_start(struct engine *e, uint32_t db_id, uint64_t cookie)
 {
 	struct store *s = e->store;
 	struct store_db *db = store_db_by_id(s, db_id);
-	struct store_sweep *x, **tail = &s->sweeps;
+	struct store_sweep *x;
 
 	if (db == NULL)
 		return;
@@ -240,9 +233,7 @@ void store_sweep_start(struct engine *e, uint32_t db_id, uint64_t cookie)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for a recovery");
 	x->db = db;
 	x->cookie = cookie;
-	while (*tail != NULL)
-		tail = &(*tail)->next;
-	*tail = x;
+	TAILQ_INSERT_TAIL(&s->sweeps, x, link);
 	if (s->sweep_timer == 0 &&
 	    loop_timer_add(e->loop, SWEEP_DELAY_MS, s, sweep_delay_over, &s->sweep_timer) != 0)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for a recovery's timer");
@@ -257,7 +248,7 @@ void store_sweep_progress(const struct engine *e, struct store_progress *p)
 		if (!db_flags_replicated(s->db[i]->flags) && s->db[i]->tdb != NULL)
 			p->chains += (uint64_t)tdb_hash_size(s->db[i]->tdb);
 	p->chains_done = p->chains;
-	for (const struct store_sweep *x = s->sweeps; x != NULL; x = x->next) {
+	TAILQ_EACH (x, &s->sweeps, link) {
 		uint64_t chains = (uint64_t)tdb_hash_size(x->db->tdb);
 
 		p->chains_done -= x->chain < chains ? chains - x->chain : 0;
@@ -270,11 +261,9 @@ void store_sweep_close(struct store *s)
 		loop_timer_del(s->engine->loop, s->sweep_timer);
 	for (size_t i = 0; i < STORE_SWEEPERS; i++)
 		store_worker_stop(&s->sweeper[i]);
-	while (s->sweeps != NULL) {
-		struct store_sweep *x = s->sweeps;
-
-		s->sweeps = x->next;
-		free(x);
+	TAILQ_EACH (x, &s->sweeps, link) {
+		x->worker = NULL;
+		sweep_remove(s, x);
 	}
 	free(s->entries);
 }

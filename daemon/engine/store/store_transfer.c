@@ -21,7 +21,7 @@
 #define UNPACED_BYTES (257U << 20)
 
 struct store_sending {
-	struct store_sending *next;
+	LIST_ENTRY(store_sending) link;
 	uint32_t to_pnn, chain;
 	uint64_t cookie, sent_bytes, allowed_bytes;
 	bool is_reading;
@@ -29,20 +29,17 @@ struct store_sending {
 
 /* ---- the source ---- */
 
-static struct store_sending **sending_find(struct store_db *db, uint32_t to_pnn)
+static struct store_sending *sending_find(struct store_db *db, uint32_t to_pnn)
 {
-	struct store_sending **at = &db->sendings;
-
-	while (*at != NULL && (*at)->to_pnn != to_pnn)
-		at = &(*at)->next;
-	return at;
+	LIST_EACH (t, &db->sendings, link)
+		if (t->to_pnn == to_pnn)
+			return t;
+	return NULL;
 }
 
-static void sending_remove(struct store_sending **at)
+static void sending_remove(struct store_sending *t)
 {
-	struct store_sending *t = *at;
-
-	*at = t->next;
+	LIST_REMOVE(t, link);
 	free(t);
 }
 
@@ -63,18 +60,17 @@ void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint
 			 bool is_paced)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
-	struct store_sending **at = sending_find(db, to_pnn), *t;
+	struct store_sending *t = sending_find(db, to_pnn);
 
-	if (*at != NULL)
-		sending_remove(at);
+	if (t != NULL)
+		sending_remove(t);
 	t = malloc(sizeof(*t));
 	if (t == NULL)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for a database transfer");
-	*t = (struct store_sending){ .next = db->sendings,
-				     .to_pnn = to_pnn,
+	*t = (struct store_sending){ .to_pnn = to_pnn,
 				     .cookie = cookie,
 				     .allowed_bytes = is_paced ? WINDOW_BYTES : UNPACED_BYTES };
-	db->sendings = t;
+	LIST_INSERT_HEAD(&db->sendings, t, link);
 	sending_go_on(e->store, db, t);
 }
 
@@ -82,7 +78,7 @@ void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uin
 			  uint64_t bytes)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
-	struct store_sending *t = *sending_find(db, to_pnn);
+	struct store_sending *t = sending_find(db, to_pnn);
 
 	if (t == NULL || t->cookie != cookie)
 		return;
@@ -92,7 +88,7 @@ void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uin
 
 void store_transfer_read(struct store *s, const struct store_job *x, int rc, uint32_t next_chain)
 {
-	struct store_sending **at = sending_find(x->db, x->to_pnn), *t = *at;
+	struct store_sending *t = sending_find(x->db, x->to_pnn);
 	struct core *core = s->engine->core;
 
 	if (t == NULL || t->cookie != x->ticket)
@@ -109,7 +105,7 @@ void store_transfer_read(struct store *s, const struct store_job *x, int rc, uin
 		sending_go_on(s, x->db, t);
 		return;
 	}
-	sending_remove(at);
+	sending_remove(t);
 	core_transfer_part(core, x->db->id, pnn_of(x->to_pnn), x->ticket, slice_of("", 0), true);
 }
 
@@ -118,8 +114,7 @@ size_t store_transfers(const struct engine *e)
 	size_t n = 0;
 
 	for (size_t i = 0; i < e->store->db_n; i++)
-		for (const struct store_sending *t = e->store->db[i]->sendings; t != NULL;
-		     t = t->next)
+		LIST_EACH (t, &e->store->db[i]->sendings, link)
 			n += core_transfer_is_wanted(e->core, t->cookie);
 	return n;
 }
@@ -207,8 +202,8 @@ void store_transfer_forget(struct store_db *db)
 {
 	char spool[ASIDE_SIZE];
 
-	while (db->sendings != NULL)
-		sending_remove(&db->sendings);
+	LIST_EACH (t, &db->sendings, link)
+		sending_remove(t);
 	free(db->coming.data);
 	db->coming = (struct store_coming){ 0 };
 	aside_beside(db->path, ASIDE_INCOMING, spool);

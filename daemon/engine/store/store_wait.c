@@ -30,20 +30,15 @@ enum { WAIT_POLL_MS = 20, WAIT_POLL_MAX = 64 };
 static struct store_wait *wait_find(struct store *s, struct store_db *db, struct slice key,
 				    uint32_t hash)
 {
-	struct store_wait *x = s->wait[hash % STORE_WAIT_BUCKETS];
-
-	while (x != NULL &&
-	       (x->db != db || x->hash != hash || !slice_equal(slice_of(x->key, x->len), key)))
-		x = x->next_hash;
-	return x;
+	LIST_EACH (x, &s->wait[hash % STORE_WAIT_BUCKETS], hash_link)
+		if (x->db == db && x->hash == hash && slice_equal(slice_of(x->key, x->len), key))
+			return x;
+	return NULL;
 }
 
 static void wait_enqueue(struct store *s, struct store_wait *x)
 {
-	x->next = NULL;
-	x->prev = s->queue_tail;
-	*s->queue_tail = x;
-	s->queue_tail = &x->next;
+	TAILQ_INSERT_TAIL(&s->queue, x, queue_link);
 	x->is_queued = true;
 	s->stats.lock_waits_queued++;
 }
@@ -52,11 +47,7 @@ static void wait_dequeue(struct store *s, struct store_wait *x)
 {
 	if (!x->is_queued)
 		return;
-	*x->prev = x->next;
-	if (x->next != NULL)
-		x->next->prev = x->prev;
-	else
-		s->queue_tail = x->prev;
+	TAILQ_REMOVE(&s->queue, x, queue_link);
 	x->is_queued = false;
 	s->stats.lock_waits_queued--;
 }
@@ -64,11 +55,7 @@ static void wait_dequeue(struct store *s, struct store_wait *x)
 /* Takes it out of all lists; the caller frees */
 static void wait_remove(struct store *s, struct store_wait *x)
 {
-	struct store_wait **p = &s->wait[x->hash % STORE_WAIT_BUCKETS];
-
-	while (*p != x)
-		p = &(*p)->next_hash;
-	*p = x->next_hash;
+	LIST_REMOVE(x, hash_link);
 	wait_dequeue(s, x);
 	s->stats.lock_waits_now--;
 }
@@ -102,7 +89,7 @@ static uint8_t *wait_key_copy(const struct store_wait *x)
 
 static void wait_assign(struct store *s)
 {
-	struct store_wait *x = s->queue, *next;
+	struct store_wait *x = TAILQ_FIRST(&s->queue), *next;
 
 	for (size_t i = 0; i < s->locker_n && x != NULL; i++) {
 		struct store_worker *w = &s->locker[i];
@@ -112,10 +99,10 @@ static void wait_assign(struct store *s)
 		if (w->wait != NULL || !channel_is_open(&w->channel))
 			continue;
 		while (x != NULL && x->is_polled_only)
-			x = x->next;
+			x = TAILQ_NEXT(x, queue_link);
 		if (x == NULL)
 			return;
-		next = x->next;
+		next = TAILQ_NEXT(x, queue_link);
 		out = store_worker_job(w, IPC_WORK_LOCK, x->db, buf);
 		writer_block(&out, x->key, x->len);
 		if (channel_send(&w->channel, &out) == 0) {
@@ -244,8 +231,8 @@ static void wait_poll(void *data)
 		return;
 	if (n > WAIT_POLL_MAX)
 		n = WAIT_POLL_MAX;
-	while (n-- > 0 && s->queue != NULL)
-		wait_try(s, s->queue);
+	while (n-- > 0 && !TAILQ_EMPTY(&s->queue))
+		wait_try(s, TAILQ_FIRST(&s->queue));
 	wait_assign(s);
 	wait_arm(s);
 	engine_after_event(s->engine);
@@ -253,7 +240,7 @@ static void wait_poll(void *data)
 
 static void wait_arm(struct store *s)
 {
-	if (s->queue == NULL || s->is_poll_armed)
+	if (TAILQ_EMPTY(&s->queue) || s->is_poll_armed)
 		return;
 	if (loop_timer_add(s->engine->loop, WAIT_POLL_MS, s, wait_poll, &s->poll_timer) != 0)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for a lock wait's timer");
@@ -280,8 +267,7 @@ int store_wait_add(struct store *s, struct store_db *db, struct slice key)
 	x->hash = hash;
 	x->len = key.len;
 	memcpy(x->key, key.p, key.len);
-	x->next_hash = s->wait[hash % STORE_WAIT_BUCKETS];
-	s->wait[hash % STORE_WAIT_BUCKETS] = x;
+	LIST_INSERT_HEAD(&s->wait[hash % STORE_WAIT_BUCKETS], x, hash_link);
 	s->stats.lock_waits++;
 	s->stats.lock_waits_now++;
 	wait_enqueue(s, x);
@@ -301,10 +287,7 @@ static void wait_drop(struct store *s, struct store_wait *x)
 void store_wait_db_closed(struct store *s, struct store_db *db)
 {
 	for (size_t i = 0; i < STORE_WAIT_BUCKETS; i++) {
-		struct store_wait *x = s->wait[i], *next;
-
-		for (; x != NULL; x = next) {
-			next = x->next_hash;
+		LIST_EACH (x, &s->wait[i], hash_link) {
 			if (x->db != db)
 				continue;
 			/* A worker that still waits for it is of no use any more */
@@ -338,9 +321,7 @@ void store_wait_close(struct store *s)
 	for (size_t i = 0; i < s->locker_n && s->locker != NULL; i++)
 		store_worker_stop(&s->locker[i]);
 	for (size_t i = 0; i < STORE_WAIT_BUCKETS; i++) {
-		while (s->wait[i] != NULL) {
-			struct store_wait *x = s->wait[i];
-
+		LIST_EACH (x, &s->wait[i], hash_link) {
 			x->worker = NULL;
 			wait_drop(s, x);
 		}

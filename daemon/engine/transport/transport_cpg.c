@@ -29,11 +29,10 @@ enum { PAIR_JOIN_MS = 100, PAIR_JOIN_FAILED_MS = 10000 };
 
 static struct pair *pair_of(const struct engine *e, uint32_t pnn)
 {
-	struct pair *p = e->pairs;
-
-	while (p != NULL && p->pnn != pnn)
-		p = p->next;
-	return p;
+	LIST_EACH (p, &e->pairs, entry)
+		if (p->pnn == pnn)
+			return p;
+	return NULL;
 }
 
 void pair_wake(struct pair *p)
@@ -209,10 +208,8 @@ void pair_retry_cancel(struct pair *p)
 
 static void pairs_close(struct engine *e)
 {
-	while (e->pairs != NULL) {
-		struct pair *p = e->pairs;
-
-		e->pairs = p->next;
+	LIST_EACH (p, &e->pairs, entry) {
+		LIST_REMOVE(p, entry);
 		if (p->is_retry_armed)
 			loop_timer_del(e->loop, p->retry_timer);
 		if (p->cpg != 0) {
@@ -228,7 +225,7 @@ static void pairs_close(struct engine *e)
 /* corosync does not encrypt any more */
 static void pairs_give_up(struct engine *e)
 {
-	for (struct pair *p = e->pairs; p != NULL; p = p->next) {
+	LIST_EACH (p, &e->pairs, entry) {
 		pair_end(p);
 		if (p->known.inc.boot_id != 0 && !p->is_tcp)
 			transport_tcp.peer_set(e, p->pnn, &p->known);
@@ -258,8 +255,7 @@ static int pairs_add(struct engine *e)
 			return -ENOMEM;
 		p->engine = e;
 		p->pnn = node[i].pnn;
-		p->next = e->pairs;
-		e->pairs = p;
+		LIST_INSERT_HEAD(&e->pairs, p, entry);
 		if (by_tcp != NULL) { /* the nodelist is late */
 			p->known = by_tcp->known;
 			p->is_tcp = true;
@@ -372,9 +368,11 @@ static void pair_settle(struct pair *p)
 
 static void cpg_flush(struct engine *e)
 {
-	for (struct pair *p = e->pairs; p != NULL && !e->is_stopping; p = p->next) {
+	LIST_EACH (p, &e->pairs, entry) {
 		bool is_resumed = p->is_resumed;
 
+		if (e->is_stopping)
+			break;
 		if (!p->is_woken)
 			continue;
 		p->is_woken = p->is_resumed = false;

@@ -47,14 +47,8 @@ void link_leave_half_open(struct link *l)
 {
 	struct transport *t = l->transport;
 
-	for (struct link **p = &t->half_open; *p != NULL; p = &(*p)->next) {
-		if (*p != l)
-			continue;
-		*p = l->next;
-		t->half_open_n--;
-		break;
-	}
-	l->next = NULL;
+	LIST_REMOVE(l, entry);
+	t->half_open_n--;
 	if (l->is_timer_armed)
 		loop_timer_del(t->engine->loop, l->timer);
 	l->is_timer_armed = false;
@@ -94,8 +88,7 @@ void link_close(struct link *l, const char *why)
 	close(l->fd);
 	l->fd = -1;
 	l->state = LINK_CLOSED;
-	l->next = t->closed;
-	t->closed = l;
+	LIST_INSERT_HEAD(&t->closed, l, entry);
 }
 
 void link_free(struct link *l)
@@ -399,8 +392,7 @@ struct link *link_new(struct transport *t, int fd, enum handshake_role role, uin
 	}
 	if (loop_timer_add(t->engine->loop, t->timeout_ms, l, link_timed_out, &l->timer) == 0)
 		l->is_timer_armed = true;
-	l->next = t->half_open;
-	t->half_open = l;
+	LIST_INSERT_HEAD(&t->half_open, l, entry);
 	t->half_open_n++;
 	return l;
 }

@@ -7,6 +7,7 @@
 #define COTDB_TRANSPORT_LINK_H
 
 #include <netinet/in.h>
+#include "daemon/common/list.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "transport.h"
 #include "transport_handshake.h"
@@ -45,12 +46,12 @@ struct transport {
 	bool is_listening_paused;
 	loop_timer listen_timer;
 	struct peer *peer[CORE_MAX_NODES];
-	struct peer *woken, **woken_tail;
-	struct link *half_open; /* newest first */
+	TAILQ_HEAD(, peer) woken;
+	LIST_HEAD(, link) half_open; /* all that are neither up nor closed, newest first */
 	size_t half_open_n;
 	uint64_t stranger_told_ms; /* when the last line about one was written */
 	uint64_t strangers_untold;
-	struct link *closed; /* freed when nothing on the stack can name them any more */
+	LIST_HEAD(, link) closed; /* freed when nothing on the stack can name them any more */
 };
 
 struct peer {
@@ -64,12 +65,12 @@ struct peer {
 	uint64_t up_ms;
 	bool is_retry_armed, is_woken, is_resumed, has_failed;
 	loop_timer retry_timer;
-	struct peer *next_woken;
+	TAILQ_ENTRY(peer) entry; /* in woken, while is_woken */
 };
 
 struct link {
 	struct transport *transport;
-	struct link *next; /* half_open or closed */
+	LIST_ENTRY(link) entry; /* in half_open or closed */
 	enum link_state state;
 	enum handshake_role role;
 	int fd;
@@ -107,7 +108,7 @@ void link_output(struct link *l);
  * peer has to know. link_handshake: one frame; the caller skips it unless the link went up. */
 void link_fail(struct link *l, const char *why);
 void link_poll(struct link *l, int32_t events);
-void link_leave_half_open(struct link *l);
+void link_leave_half_open(struct link *l); /* once, just before it is up or closed */
 void link_connected(struct link *l);
 void link_handshake(struct link *l, struct slice frame);
 

@@ -52,7 +52,7 @@ static void transport_make_room(struct transport *t)
 
 	if (t->half_open_n < TCP_HALF_OPEN_MAX)
 		return;
-	for (struct link *l = t->half_open; l != NULL; l = l->next)
+	LIST_EACH (l, &t->half_open, entry)
 		if (l->role == HANDSHAKE_ACCEPTOR &&
 		    (oldest == NULL || oldest->is_from_peer || !l->is_from_peer))
 			oldest = l;

@@ -19,6 +19,7 @@
 #ifndef COTDB_TRANSPORT_PAIR_H
 #define COTDB_TRANSPORT_PAIR_H
 
+#include "daemon/common/list.h"
 #include "daemon/engine/cluster/cluster_private.h"
 #include "transport.h"
 
@@ -52,8 +53,8 @@ enum pair_state {
 
 struct pair {
 	struct engine *engine;
-	struct pair *next;
-	uint32_t pnn; /* the other's */
+	LIST_ENTRY(pair) entry; /* in engine->pairs */
+	uint32_t pnn;		/* the other's */
 	/* transport_cpg.c */
 	struct cpg_members members;
 	bool is_joined;

@@ -42,10 +42,8 @@ struct peer *transport_peer(struct transport *t, uint32_t pnn)
 
 void transport_bury(struct transport *t)
 {
-	while (t->closed != NULL) {
-		struct link *l = t->closed;
-
-		t->closed = l->next;
+	LIST_EACH (l, &t->closed, entry) {
+		LIST_REMOVE(l, entry);
 		link_free(l);
 	}
 }
@@ -271,7 +269,7 @@ static int tcp_open(struct engine *e, const struct core_config *self)
 	t->self =
 	    (struct core_peer){ .inc = self->self, .port = self->port, .follows_links = true };
 	memcpy(t->self.address, self->address, sizeof(t->self.address));
-	t->woken_tail = &t->woken;
+	TAILQ_INIT(&t->woken);
 	t->timeout_ms = self->peer_timeout_ms;
 	memcpy(t->key, self->key, sizeof(t->key));
 	t->encrypts = self->encrypts;
@@ -289,14 +287,8 @@ static void peer_free(struct peer *p)
 		link_close(p->link, NULL);
 	if (p->attempt != NULL)
 		link_close(p->attempt, NULL);
-	for (struct peer **w = &t->woken; p->is_woken && *w != NULL; w = &(*w)->next_woken) {
-		if (*w != p)
-			continue;
-		*w = p->next_woken;
-		if (t->woken_tail == &p->next_woken)
-			t->woken_tail = w;
-		break;
-	}
+	if (p->is_woken)
+		TAILQ_REMOVE(&t->woken, p, entry);
 	t->peer[p->known.inc.pnn.v] = NULL;
 	sodium_memzero(&p->known, sizeof(p->known));
 	free(p);
@@ -309,8 +301,8 @@ static void tcp_close(struct engine *e)
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++)
 		if (t->peer[pnn] != NULL)
 			peer_free(t->peer[pnn]);
-	while (t->half_open != NULL)
-		link_close(t->half_open, NULL);
+	LIST_EACH (l, &t->half_open, entry)
+		link_close(l, NULL);
 	transport_bury(t);
 	transport_listen_end(t);
 	sodium_memzero(t, sizeof(*t));
@@ -327,9 +319,7 @@ static void peer_wake_up(struct peer *p)
 	if (p->is_woken)
 		return;
 	p->is_woken = true;
-	p->next_woken = NULL;
-	*t->woken_tail = p;
-	t->woken_tail = &p->next_woken;
+	TAILQ_INSERT_TAIL(&t->woken, p, entry);
 }
 
 static bool peer_is_same(const struct core_peer *a, const struct core_peer *b)
@@ -347,7 +337,7 @@ static void peer_mark(struct peer *p)
 	if (socket_address_parse(p->known.address, p->known.port, &address, &len) != 0)
 		return;
 	socket_address_text(&address, len, p->from);
-	for (struct link *l = p->transport->half_open; l != NULL; l = l->next)
+	LIST_EACH (l, &p->transport->half_open, entry)
 		if (p->from[0] != '\0' && strcmp(l->from, p->from) == 0)
 			l->is_from_peer = true;
 }
@@ -422,7 +412,7 @@ void transport_set_timeout(struct engine *e, uint32_t timeout_ms)
 	if (t == NULL || t->timeout_ms == timeout_ms)
 		return;
 	t->timeout_ms = timeout_ms;
-	for (const struct link *l = t->half_open; l != NULL; l = l->next)
+	LIST_EACH (l, &t->half_open, entry)
 		socket_tune(t, l->fd);
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++)
 		if (t->peer[pnn] != NULL && t->peer[pnn]->link != NULL)
@@ -433,31 +423,26 @@ void transport_set_timeout(struct engine *e, uint32_t timeout_ms)
 static void peer_begin(struct peer *p)
 {
 	struct transport *t = p->transport;
-	struct link *next;
 
 	if (peer_is_ours_to_connect(p)) {
 		if (!p->is_retry_armed)
 			peer_connect(p);
 		return;
 	}
-	for (struct link *l = t->half_open; l != NULL; l = next) {
-		next = l->next;
+	LIST_EACH (l, &t->half_open, entry)
 		if (l->state == LINK_STRANGER && l->pnn == p->known.inc.pnn.v)
 			link_peer_known(l);
-	}
 }
 
 static void tcp_flush(struct engine *e)
 {
 	struct transport *t = e->transport;
 
-	while (t->woken != NULL && !e->is_stopping) {
-		struct peer *p = t->woken;
+	while (!TAILQ_EMPTY(&t->woken) && !e->is_stopping) {
+		struct peer *p = TAILQ_FIRST(&t->woken);
 		bool is_resumed = p->is_resumed;
 
-		t->woken = p->next_woken;
-		if (t->woken == NULL)
-			t->woken_tail = &t->woken;
+		TAILQ_REMOVE(&t->woken, p, entry);
 		p->is_woken = p->is_resumed = false;
 		if (p->link == NULL) {
 			peer_begin(p);

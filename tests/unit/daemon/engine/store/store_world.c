@@ -148,7 +148,8 @@ int core_transfer_part(struct core *c, uint32_t db_id, struct pnn to_pnn, uint64
 	c->has_all = is_last;
 	if (c->kills_at != 0 && c->part_len >= c->kills_at) {
 		c->kills_at = 0;
-		assert_int_equal(kill(c->engine->store->jobs->worker->channel.pid, SIGKILL), 0);
+		assert_int_equal(
+		    kill(TAILQ_FIRST(&c->engine->store->jobs)->worker->channel.pid, SIGKILL), 0);
 	}
 	return 0;
 }

@@ -46,7 +46,7 @@ static void assert_filled(struct world *w)
 
 static bool is_idle(struct world *w)
 {
-	return w->engine.store->jobs == NULL;
+	return TAILQ_EMPTY(&w->engine.store->jobs);
 }
 
 /* What was sent comes back, into a database that is empty */

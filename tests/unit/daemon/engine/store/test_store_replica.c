@@ -242,8 +242,8 @@ static void test_failed_mend_stops_all_work(void **state)
 	    &w->engine, P, 7,
 	    &(struct core_change){ .records = records_of(buf, sizeof(buf), 4, "two", 4) });
 	assert_true(run_for(w, has_stopped, WAIT_MS));
-	assert_int_equal(w->engine.store->jobs->type, IPC_WORK_APPLY);
-	assert_null(w->engine.store->jobs->worker);
+	assert_int_equal(TAILQ_FIRST(&w->engine.store->jobs)->type, IPC_WORK_APPLY);
+	assert_null(TAILQ_FIRST(&w->engine.store->jobs)->worker);
 }
 
 /* The file has a list that was cut: the records behind are still there, but nobody finds them. It

@@ -242,7 +242,8 @@ static void expect_by(struct world *w, const char *name)
 static bool by_cpg(struct world *w)
 {
 	for (int i = 0; i < 2; i++)
-		if (w->node[i].engine.pairs == NULL || w->node[i].engine.pairs->is_tcp)
+		if (LIST_EMPTY(&w->node[i].engine.pairs) ||
+		    LIST_FIRST(&w->node[i].engine.pairs)->is_tcp)
 			return false;
 	return both_up(w);
 }
@@ -444,7 +445,7 @@ static void test_malformed(void **state)
 {
 	static const uint8_t text[PAIR_DATA_LEN + 64] = { 2 };
 	struct world *w = *state;
-	struct pair *p = w->node[1].engine.pairs;
+	struct pair *p = LIST_FIRST(&w->node[1].engine.pairs);
 
 	introduce(w);
 	assert_true(run_for(w, both_up, WAIT_MS));
