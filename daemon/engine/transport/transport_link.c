@@ -25,13 +25,47 @@
 #include <sys/uio.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/core/invariant.h"
 
-static const char *const link_state_name[] = {
-	[LINK_CONNECTING] = "connecting", [LINK_HELLO] = "hello",
-	[LINK_STRANGER] = "stranger",	  [LINK_PROOF] = "proof",
-	[LINK_RECEIVED] = "received",	  [LINK_UP] = "up",
-	[LINK_CLOSED] = "closed",
+static const struct fsm_state link_states[] = {
+	[LINK_CONNECTING] = { "connecting", FSM_TO(LINK_HELLO) | FSM_TO(LINK_CLOSED) },
+	[LINK_HELLO] = { "hello",
+			 FSM_TO(LINK_STRANGER) | FSM_TO(LINK_PROOF) | FSM_TO(LINK_CLOSED) },
+	[LINK_STRANGER] = { "stranger", FSM_TO(LINK_PROOF) | FSM_TO(LINK_CLOSED) },
+	[LINK_PROOF] = { "proof", FSM_TO(LINK_RECEIVED) | FSM_TO(LINK_CLOSED) },
+	[LINK_RECEIVED] = { "received", FSM_TO(LINK_UP) | FSM_TO(LINK_CLOSED) },
+	[LINK_UP] = { "up", FSM_TO(LINK_CLOSED) },
+	[LINK_CLOSED] = { "closed", 0 },
 };
+
+static void link_invariant(const void *owner, const struct fsm *f)
+{
+	const struct link *l = owner;
+
+	ASSERT(connection, (f->state == LINK_CLOSED) == (l->fd < 0));
+	ASSERT(connection, f->state != LINK_STRANGER || l->role == HANDSHAKE_ACCEPTOR);
+	ASSERT(connection, f->state != LINK_UP || (l->buf != l->small && !l->is_timer_armed));
+}
+
+static void link_log_write(void *world, enum core_log level, const char *text)
+{
+	(void)world;
+	log_at((int)level, "%s", text);
+}
+
+static const struct fsm_type link_fsm = { "connection", link_states, CORE_LOG_DEBUG,
+					  link_invariant };
+static const struct fsm_log link_log = { .write = link_log_write };
+
+void link_move(struct link *l, enum link_state to, const char *cause)
+{
+	/* As in link_tell(): whoever can reach the port must not fill the log */
+	bool is_stranger =
+	    l->role == HANDSHAKE_ACCEPTOR && l->fsm.state < LINK_RECEIVED && to != LINK_RECEIVED;
+
+	fsm_move(&link_fsm, &l->fsm, to, is_stranger ? NULL : &link_log, l, "%s | address=%s",
+		 cause, l->from);
+}
 
 static int32_t link_ready(int32_t fd, int32_t revents, void *data);
 
@@ -61,7 +95,7 @@ static void link_tell(struct link *l, const char *why)
 	struct transport *t = l->transport;
 	uint64_t now = monotonic_ms();
 
-	if (l->role == HANDSHAKE_ACCEPTOR && l->state != LINK_UP) {
+	if (l->role == HANDSHAKE_ACCEPTOR && l->fsm.state != LINK_UP) {
 		if (now < t->stranger_told_ms + 1000) {
 			t->strangers_untold++;
 			return;
@@ -69,7 +103,7 @@ static void link_tell(struct link *l, const char *why)
 		t->stranger_told_ms = now;
 	}
 	log_notice("connection closed: %s | address=%s node=%s state=%s suppressed=%" PRIu64, why,
-		   l->from, engine_node(t->engine, l->pnn).text, link_state_name[l->state],
+		   l->from, engine_node(t->engine, l->pnn).text, link_states[l->fsm.state].name,
 		   t->strangers_untold);
 	t->strangers_untold = 0;
 }
@@ -78,16 +112,16 @@ void link_close(struct link *l, const char *why)
 {
 	struct transport *t = l->transport;
 
-	if (l->state == LINK_CLOSED)
+	if (l->fsm.state == LINK_CLOSED)
 		return;
 	if (why != NULL)
 		link_tell(l, why);
-	if (l->state != LINK_UP)
+	if (l->fsm.state != LINK_UP)
 		link_leave_half_open(l);
 	loop_del(t->engine->loop, l->fd);
 	close(l->fd);
 	l->fd = -1;
-	l->state = LINK_CLOSED;
+	link_move(l, LINK_CLOSED, why != NULL ? why : "it is given up");
 	LIST_INSERT_HEAD(&t->closed, l, entry);
 }
 
@@ -102,7 +136,7 @@ void link_free(struct link *l)
 
 void link_fail(struct link *l, const char *why)
 {
-	enum link_state was = l->state;
+	enum link_state was = l->fsm.state;
 
 	link_close(l, why);
 	transport_link_closed(l, was);
@@ -127,7 +161,7 @@ static int link_frame(const struct link *l, struct slice *frame)
 {
 	struct slice bytes = slice_of(l->buf + l->start, l->end - l->start);
 
-	if (l->state == LINK_UP)
+	if (l->fsm.state == LINK_UP)
 		return transport_frame(bytes, CORE_PACKET_HEADER, CORE_MAX_PACKET, frame);
 	return transport_frame(bytes, HANDSHAKE_RECEIVED_LEN, HANDSHAKE_HELLO_LEN, frame);
 }
@@ -135,8 +169,8 @@ static int link_frame(const struct link *l, struct slice *frame)
 /* Hands over every whole frame and packet in the buffer */
 static void link_consume(struct link *l)
 {
-	while (l->state != LINK_CLOSED && !l->is_held) {
-		bool was_up = l->state == LINK_UP;
+	while (l->fsm.state != LINK_CLOSED && !l->is_held) {
+		bool was_up = l->fsm.state == LINK_UP;
 		struct slice packet;
 		int rc = link_frame(l, &packet);
 
@@ -148,14 +182,14 @@ static void link_consume(struct link *l)
 		}
 		if (!was_up) {
 			link_handshake(l, packet);
-			if (l->state != LINK_UP)
+			if (l->fsm.state != LINK_UP)
 				l->start += packet.len;
-			if (l->state == LINK_STRANGER)
+			if (l->fsm.state == LINK_STRANGER)
 				return;
 			continue;
 		}
 		rc = core_peer_input(l->transport->engine->core, pnn_of(l->pnn), packet);
-		if (l->state == LINK_CLOSED)
+		if (l->fsm.state == LINK_CLOSED)
 			return;
 		if (rc == CORE_HOLD) {
 			l->is_held = true;
@@ -174,7 +208,7 @@ static void link_consume(struct link *l)
 static bool link_make_room(struct link *l)
 {
 	size_t have = l->end - l->start;
-	size_t room = l->state == LINK_UP ? LINK_BUFFER / 4 : 1;
+	size_t room = l->fsm.state == LINK_UP ? LINK_BUFFER / 4 : 1;
 
 	if (have == 0) {
 		l->start = l->end = 0;
@@ -195,7 +229,7 @@ static bool link_make_room(struct link *l)
 		l->start = 0;
 		l->end = have;
 	}
-	if (l->state == LINK_UP && l->size - l->end < room) {
+	if (l->fsm.state == LINK_UP && l->size - l->end < room) {
 		uint8_t *buf = realloc(l->buf, l->size * 2);
 
 		if (buf == NULL)
@@ -234,7 +268,7 @@ static void link_take(struct link *l)
 {
 	do
 		link_consume(l);
-	while (l->state != LINK_CLOSED && !l->is_held && l->crypt != NULL && link_decrypt(l));
+	while (l->fsm.state != LINK_CLOSED && !l->is_held && l->crypt != NULL && link_decrypt(l));
 }
 
 static ssize_t link_read(struct link *l)
@@ -274,11 +308,11 @@ static void link_input(struct link *l)
 
 void link_resume(struct link *l)
 {
-	if (l->state != LINK_UP || !l->is_held)
+	if (l->fsm.state != LINK_UP || !l->is_held)
 		return;
 	l->is_held = false;
 	link_take(l);
-	if (l->state == LINK_UP && !l->is_held)
+	if (l->fsm.state == LINK_UP && !l->is_held)
 		link_poll(l, l->events | POLLIN);
 }
 
@@ -305,7 +339,7 @@ static size_t link_next(struct link *l, struct slice run[2])
 
 void link_output(struct link *l)
 {
-	while (l->state == LINK_UP) {
+	while (l->fsm.state == LINK_UP) {
 		struct slice run[2];
 		struct iovec iov[2];
 		size_t runs = link_next(l, run), offered = 0;
@@ -334,7 +368,7 @@ void link_output(struct link *l)
 			crypt_sent(l->crypt, (size_t)n);
 		else if (n > 0)
 			core_peer_sent(l->transport->engine->core, pnn_of(l->pnn), (size_t)n);
-		if (l->state != LINK_UP)
+		if (l->fsm.state != LINK_UP)
 			return;
 		if (n < 0 || (size_t)n < offered) {
 			link_poll(l, l->events | POLLOUT);
@@ -352,16 +386,16 @@ static int32_t link_ready(int32_t fd, int32_t revents, void *data)
 	struct engine *e = l->transport->engine;
 
 	(void)fd;
-	if (e->is_stopping || l->state == LINK_CLOSED)
+	if (e->is_stopping || l->fsm.state == LINK_CLOSED)
 		return 0;
-	if (l->state == LINK_CONNECTING)
+	if (l->fsm.state == LINK_CONNECTING)
 		link_connected(l);
 	else if ((l->events & POLLIN) == 0 && (revents & (POLLHUP | POLLERR)) != 0)
 		link_fail(l, "the other side closed it"); /* held: the session brings it again */
 	else {
 		if ((revents & POLLOUT) != 0)
 			link_output(l);
-		if (l->state != LINK_CLOSED && (l->events & POLLIN) != 0 &&
+		if (l->fsm.state != LINK_CLOSED && (l->events & POLLIN) != 0 &&
 		    (revents & (POLLIN | POLLHUP | POLLERR)) != 0)
 			link_input(l);
 	}
@@ -383,7 +417,7 @@ struct link *link_new(struct transport *t, int fd, enum handshake_role role, uin
 	l->pnn = pnn;
 	l->buf = l->small;
 	l->size = LINK_SMALL;
-	l->state = role == HANDSHAKE_CONNECTOR ? LINK_CONNECTING : LINK_HELLO;
+	l->fsm.state = role == HANDSHAKE_CONNECTOR ? LINK_CONNECTING : LINK_HELLO;
 	l->events = role == HANDSHAKE_CONNECTOR ? POLLOUT : POLLIN;
 	if (loop_add(t->engine->loop, fd, l->events, l, link_ready) != 0) {
 		close(fd);

@@ -8,6 +8,7 @@
 
 #include <netinet/in.h>
 #include "daemon/common/list.h"
+#include "daemon/core/fsm.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "transport.h"
 #include "transport_handshake.h"
@@ -71,7 +72,7 @@ struct peer {
 struct link {
 	struct transport *transport;
 	LIST_ENTRY(link) entry; /* in half_open or closed */
-	enum link_state state;
+	struct fsm fsm;		/* enum link_state */
 	enum handshake_role role;
 	int fd;
 	int32_t events; /* polled for */
@@ -107,6 +108,7 @@ void link_output(struct link *l);
 /* Between transport_link.c and transport_link_handshake.c. link_fail: closed from here, so that its
  * peer has to know. link_handshake: one frame; the caller skips it unless the link went up. */
 void link_fail(struct link *l, const char *why);
+void link_move(struct link *l, enum link_state to, const char *cause);
 void link_poll(struct link *l, int32_t events);
 void link_leave_half_open(struct link *l); /* once, just before it is up or closed */
 void link_connected(struct link *l);

@@ -63,7 +63,7 @@ void link_connected(struct link *l)
 		return;
 	}
 	link_prepare_hello(l, transport_peer(l->transport, l->pnn));
-	l->state = LINK_HELLO;
+	link_move(l, LINK_HELLO, "the other side accepted it");
 	link_poll(l, POLLIN);
 	handshake_hello_encode(&w, &l->own);
 	link_send_small(l, &w);
@@ -90,7 +90,7 @@ static void link_answer(struct link *l, const struct peer *p)
 	}
 	handshake_hello_encode(&w, &l->own);
 	handshake_proof_encode(&w, mac);
-	l->state = LINK_PROOF;
+	link_move(l, LINK_PROOF, "its HELLO is answered");
 	link_send_small(l, &w);
 }
 
@@ -103,7 +103,7 @@ void link_peer_known(struct link *l)
 {
 	const struct peer *p = transport_peer(l->transport, l->pnn);
 
-	if (l->state != LINK_STRANGER || !link_is_known(l, p))
+	if (l->fsm.state != LINK_STRANGER || !link_is_known(l, p))
 		return;
 	link_poll(l, POLLIN);
 	link_answer(l, p);
@@ -125,7 +125,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 		    !link_is_known(l, p))
 			link_fail(l, "another instance of the daemon answered");
 		else
-			l->state = LINK_PROOF;
+			link_move(l, LINK_PROOF, "its HELLO came");
 		return;
 	}
 	/* The lower pnn connects */
@@ -140,7 +140,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 		return;
 	}
 	/* The group will report it soon; until then only its end is of interest */
-	l->state = LINK_STRANGER;
+	link_move(l, LINK_STRANGER, "its HELLO is of an unknown daemon");
 	link_poll(l, 0);
 }
 
@@ -194,7 +194,7 @@ static void link_tell_received(struct link *l, const struct peer *p, size_t proo
 		crypt_sent(l->crypt, out.len);
 	}
 	writer_bytes(&w, out.p, out.len);
-	l->state = LINK_RECEIVED;
+	link_move(l, LINK_RECEIVED, "its PROOF is right");
 	link_send_small(l, &w);
 }
 
@@ -214,7 +214,7 @@ static void link_got_proof(struct link *l, struct slice frame)
 	/* Nothing may come in by an older link once RECEIVED has been sent */
 	transport_link_proved(l);
 	p = transport_peer(l->transport, l->pnn);
-	if (l->state == LINK_CLOSED)
+	if (l->fsm.state == LINK_CLOSED)
 		return;
 	if (link_is_known(l, p))
 		link_tell_received(l, p, frame.len);
@@ -246,14 +246,14 @@ static void link_got_received(struct link *l, struct slice frame)
 	l->start = 0;
 	l->end = rest;
 	link_leave_half_open(l);
-	l->state = LINK_UP;
+	link_move(l, LINK_UP, "its RECEIVED came");
 	if (transport_link_up(l, received) != 0)
 		link_fail(l, "the node's daemon has restarted meanwhile");
 }
 
 void link_handshake(struct link *l, struct slice frame)
 {
-	switch (l->state) {
+	switch (l->fsm.state) {
 	case LINK_HELLO:
 		link_got_hello(l, frame);
 		return;

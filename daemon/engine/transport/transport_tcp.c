@@ -217,7 +217,7 @@ int transport_link_up(struct link *l, uint64_t peer_received)
 	p = transport_peer(l->transport, l->pnn);
 	if (rc != 0 && p != NULL && p->link == l)
 		p->link = NULL;
-	if (rc != 0 || l->state != LINK_UP)
+	if (rc != 0 || l->fsm.state != LINK_UP)
 		return rc;
 	p->up_ms = monotonic_ms();
 	p->has_failed = false;
@@ -430,7 +430,7 @@ static void peer_begin(struct peer *p)
 		return;
 	}
 	LIST_EACH (l, &t->half_open, entry)
-		if (l->state == LINK_STRANGER && l->pnn == p->known.inc.pnn.v)
+		if (l->fsm.state == LINK_STRANGER && l->pnn == p->known.inc.pnn.v)
 			link_peer_known(l);
 }
 
