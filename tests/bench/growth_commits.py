@@ -72,5 +72,6 @@ def main(args):
         seconds = {what: statistics.median(r[what] for r in rounds) for what in rounds[0]}
         for what, s in seconds.items():
             ratio = f", {s / before[what]:.1f} times as long" if before else ""
-            print(f"{n} records: {what}: {s * 1000:.1f} ms{ratio}", flush=True)
+            low, high = (f(r[what] for r in rounds) * 1000 for f in (min, max))
+            print(f"{n} records: {what}: {s * 1000:.1f} ms ({low:.1f} to {high:.1f}){ratio}", flush=True)
         before = seconds
