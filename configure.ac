@@ -101,6 +101,13 @@ AS_IF([test "x$have_cmocka" = xno], [AC_MSG_WARN([cmocka 1.1 or later is missing
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 
 COTDB_CFLAGS="-std=gnu11 -Wall -Wextra -Wconversion -Wshadow -Wvla -Wstrict-prototypes -Wmissing-prototypes -Wno-sign-conversion"
+dnl gcc 10 takes a compound literal in a designated initializer for a forgotten member
+saved_CFLAGS=$CFLAGS
+CFLAGS="$CFLAGS -Werror=missing-field-initializers"
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[struct in { int v; }; struct out { struct in a; int b; };]],
+	[[struct out o = { .a = (struct in){ 1 } }; return o.b;]])],
+	[], [COTDB_CFLAGS="$COTDB_CFLAGS -Wno-missing-field-initializers"])
+CFLAGS=$saved_CFLAGS
 AS_IF([test "x$enable_fatal_warnings" = xyes], [COTDB_CFLAGS="$COTDB_CFLAGS -Werror"])
 AS_IF([test "x$with_sanitizers" != xno],
 	[COTDB_CFLAGS="$COTDB_CFLAGS -fsanitize=$with_sanitizers -fno-omit-frame-pointer -fno-sanitize-recover=all"])
