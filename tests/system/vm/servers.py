@@ -181,3 +181,8 @@ class Servers(Lab):
 
 class WithPcs(Servers):
     has_pcs = True
+
+    def install(self, k: int) -> None:
+        super().install(k)
+        # One request of `pcs cluster setup` has systemd reload its units several times, for seconds each
+        self.sh(k, "echo default_request_timeout = 600 >>/usr/lib/python3/dist-packages/pcs/settings.py")
