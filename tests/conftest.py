@@ -7,13 +7,14 @@ import sys
 import pytest
 
 pytest_plugins = ["selection", "scripts"]
-SECONDS = 300
 
 
 @pytest.fixture(autouse=True)
 def time_limit(request):
-    marker = request.node.get_closest_marker("seconds")
-    seconds = marker.args[0] if marker else SECONDS
+    import scripts      # not before pytest has loaded the plugins
+    import selection
+
+    seconds = selection.seconds(request.node) or scripts.SECONDS
     before = signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"not done after {seconds} s"))
     signal.alarm(seconds)
     yield
