@@ -20,6 +20,10 @@ bool sim_is_quiet(struct sim *s)
 
 		if (e != NULL && e->committer.state > VCOMMITTER_IDLE)
 			return false;
+		/* A commit outlives its client, and Samba's next one waits for it */
+		if (e != NULL && e->committer.dead_id != 0 &&
+		    core_is_committing(e->core, e->committer.dead_id))
+			return false;
 		for (uint32_t k = 0; e != NULL && k < SIM_CLIENTS; k++) {
 			if (e->client[k].state != VCLIENT_IDLE &&
 			    e->client[k].state != VCLIENT_NONE &&
