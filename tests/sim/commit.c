@@ -115,6 +115,8 @@ void check_replicas_equal(struct sim *s)
 
 /* ---- clients -------------------------------------------------------------------------------- */
 
+#define FIRST_CLIENT_ID (1ULL << 40) /* nobody else's */
+
 static void vcommitter_turn_later(struct sim *s, struct vcommitter *c, uint64_t delay_us);
 
 static void vcommitter_idle(struct sim *s, struct vcommitter *c)
@@ -239,6 +241,14 @@ static void vcommitter_turn_later(struct sim *s, struct vcommitter *c, uint64_t 
 	event_after(s, delay_us, vcommitter_on_turn, c, NULL, ++c->turn);
 }
 
+bool vcommit_has_orphan(const struct vengine *e)
+{
+	for (uint64_t id = FIRST_CLIENT_ID; id < e->committer.id; id++)
+		if (core_is_committing(e->core, id))
+			return true;
+	return false;
+}
+
 void vcommit_now(struct sim *s, struct vengine *e)
 {
 	e->committer.has_done = false;
@@ -347,7 +357,7 @@ void vcommit_start(struct sim *s, struct vengine *e)
 	struct vcommitter *c = &e->committer;
 
 	c->e = e;
-	c->id = 1ULL << 40; /* nobody else's */
+	c->id = FIRST_CLIENT_ID;
 	c->state = VCOMMITTER_IDLE;
 	vcommitter_turn_later(s, c, sim_delay(s, 5 * s->think_us));
 	event_after(s, sim_delay(s, 4 * s->fault_us), vcommitter_on_accident, e, NULL, 0);

@@ -21,8 +21,7 @@ bool sim_is_quiet(struct sim *s)
 		if (e != NULL && e->committer.state > VCOMMITTER_IDLE)
 			return false;
 		/* A commit outlives its client, and Samba's next one waits for it */
-		if (e != NULL && e->committer.dead_id != 0 &&
-		    core_is_committing(e->core, e->committer.dead_id))
+		if (e != NULL && vcommit_has_orphan(e))
 			return false;
 		for (uint32_t k = 0; e != NULL && k < SIM_CLIENTS; k++) {
 			if (e->client[k].state != VCLIENT_IDLE &&
@@ -70,6 +69,9 @@ static void sim_tell_unanswered(struct sim *s)
 			sim_fail(s, "liveness", "commit %u of node %u is not answered for %llu ms",
 				 e->committer.commit, i,
 				 (unsigned long long)((s->now_us - e->committer.since_us) / 1000));
+		if (e != NULL && vcommit_has_orphan(e))
+			sim_fail(s, "liveness", "a dead client's commit on node %u does not end",
+				 i);
 		for (uint32_t k = 0; e != NULL && k < SIM_CLIENTS; k++) {
 			const struct vclient *c = &e->client[k];
 
