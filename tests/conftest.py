@@ -3,6 +3,7 @@
 import os
 import signal
 import sys
+import tempfile
 
 import pytest
 
@@ -36,7 +37,13 @@ def cluster(request):
     import harness      # chooses the sandbox's directory for this process
     import leftovers
 
+    sandbox = os.environ["SANDBOX_DIR"]
+    assert not os.path.exists(sandbox + "/conf.json"), f"{sandbox} holds a sandbox already"
     yield lambda nodes, *options: harness.Cluster(nodes, *options).__enter__()
-    logs, sandbox = os.environ.get("TESTS_LOGS"), os.environ["SANDBOX_DIR"]
-    keep = f"{logs}/{request.node.name}" if logs and not getattr(request.node, "has_passed", False) else None
+    signal.alarm(0)     # the test's time limit must not interrupt the clean-up
+    keep = None
+    if not getattr(request.node, "has_passed", False):
+        keep = f"{os.environ.get('TESTS_LOGS') or tempfile.mkdtemp(prefix='cotdb-tests-')}/{request.node.name}"
+        print("the nodes' logs are kept in", keep)
     leftovers.remove({**os.environ, "TMPDIR": sandbox}, sys.stdout, keep)
+    assert not os.path.exists(sandbox + "/conf.json"), f"the sandbox in {sandbox} cannot be stopped"
