@@ -11,6 +11,9 @@
  * merges what is freed into a free neighbour on its left, wherever that is in the list. So a second filler stays there
  * until the end. A third one comes before both, and uses up a piece that is too short for two.
  *
+ * A machine may be slow for other reasons, such as page faults, and the fillers have to last until the last record. So
+ * new ones wait until the space of the previous ones is nearly used up, unless storing is very slow.
+ *
  * Only the time shows how far libtdb searches. tdb_freelist_size() must not be asked: it merges neighbours, and after
  * the last one it reads the file's magic as an offset, which fails the transaction (tdb_freelist_merge_adjacent()).
  */
@@ -31,8 +34,9 @@ enum {
 	OVERHEAD_BYTES = 32,
 	BATCH = 16,
 	SLOW_BATCH_NS = BATCH * 30000, /* as if each record passed some hundred holes */
-	SLOW_BATCHES = 3,	       /* in a row: one in which the file grows is slow, too */
-	FILLER_PARTS = 16,	       /* of the space that is needed */
+	VERY_SLOW_BATCH_NS = 16 * SLOW_BATCH_NS,
+	SLOW_BATCHES = 3,  /* in a row: one in which the file grows is slow, too */
+	FILLER_PARTS = 16, /* of the space that is needed */
 	FILLERS_MAX = 3 * 24,
 	/* For one of 100 KiB or less libtdb would add a hundred times its size to the file */
 	FILLER_MIN_BYTES = 128 << 10,
@@ -43,6 +47,9 @@ struct freelist {
 	struct tdb_context *tdb;
 	int (*store)(void *tdb, const struct ctdb_rec_data *r);
 	size_t need_bytes; /* of the records that are new or longer */
+	bool *is_longer;   /* which those are, by their number */
+	size_t number;	   /* of the next record */
+	size_t head_bytes; /* how much more of them the space at the head certainly takes */
 	size_t fillers;	   /* how many were stored; the middle one of each three is gone again */
 	bool may_fill;	   /* no record has a filler's key, and none has failed */
 	size_t batch;	   /* records since batch_ns */
@@ -60,7 +67,7 @@ static int length_get(TDB_DATA key, TDB_DATA value, void *len)
 static int hole_make(void *arg, const struct ctdb_rec_data *r)
 {
 	struct freelist *f = arg;
-	size_t len = 0;
+	size_t len = 0, number = f->number++;
 
 	if (r->key.len >= strlen(FILLER_PREFIX) &&
 	    memcmp(r->key.p, FILLER_PREFIX, strlen(FILLER_PREFIX)) == 0)
@@ -70,6 +77,7 @@ static int hole_make(void *arg, const struct ctdb_rec_data *r)
 	(void)tdb_parse_record(f->tdb, records_data(r->key), length_get, &len);
 	if (len >= r->data.len)
 		return 0;
+	f->is_longer[number] = true;
 	f->need_bytes += r->key.len + r->data.len + OVERHEAD_BYTES;
 	return len == 0 || tdb_delete(f->tdb, records_data(r->key)) == 0 ? 0 : tdb_rc(f->tdb);
 }
@@ -107,6 +115,7 @@ static int space_to_head(struct freelist *f)
 		f->fillers += f->may_fill;
 	}
 	free(value.dptr);
+	f->head_bytes = len - len / 10;
 	return f->may_fill ? filler_delete(f, f->fillers - 2) : 0;
 }
 
@@ -123,14 +132,16 @@ static int record_store_timed(void *arg, const struct ctdb_rec_data *r)
 {
 	struct freelist *f = arg;
 	bool is_small = r->key.len + r->data.len <= SMALL_BYTES;
-	uint64_t begun_ns = f->batch_ns;
+	size_t taken = f->is_longer[f->number++] ? r->key.len + r->data.len + OVERHEAD_BYTES : 0;
+	uint64_t begun_ns = f->batch_ns, slow_ns;
 	int rc = f->store(f->tdb, r);
 
+	f->head_bytes -= taken < f->head_bytes ? taken : f->head_bytes;
 	if (rc != 0 || (is_small && ++f->batch < BATCH))
 		return rc;
 	batch_begin(f);
-	f->slow_batches =
-	    is_small && f->batch_ns - begun_ns > SLOW_BATCH_NS ? f->slow_batches + 1 : 0;
+	slow_ns = f->head_bytes > 0 ? VERY_SLOW_BATCH_NS : SLOW_BATCH_NS;
+	f->slow_batches = is_small && f->batch_ns - begun_ns > slow_ns ? f->slow_batches + 1 : 0;
 	if (f->slow_batches < SLOW_BATCHES || f->fillers == FILLERS_MAX ||
 	    f->fillers * FILLER_MIN_BYTES >= 6 * f->need_bytes)
 		return 0;
@@ -152,14 +163,17 @@ int freelist_store(struct tdb_context *tdb, struct slice records,
 	/* Fillers may make the file longer than the records alone would */
 	if (ctdb_rec_buffer_decode(&c, &b) != 0 || b.count < MANY_RECORDS ||
 	    space_is_near_limit(tdb_fd(tdb), most_bytes) ||
-	    space_for_commit(tdb_fd(tdb), most_bytes, false) != 0)
+	    space_for_commit(tdb_fd(tdb), most_bytes, false) != 0 ||
+	    (f.is_longer = calloc(b.count, sizeof(*f.is_longer))) == NULL)
 		return records_each(records, store, tdb);
 	rc = records_each(records, hole_make, &f);
+	f.number = 0;
 	batch_begin(&f);
 	if (rc == 0)
 		rc = records_each(records, record_store_timed, &f);
 	for (size_t i = 0; rc == 0 && i < f.fillers; i++)
 		if (!filler_is_gone(&f, i))
 			rc = filler_delete(&f, i);
+	free(f.is_longer);
 	return rc;
 }

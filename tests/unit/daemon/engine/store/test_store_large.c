@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/space.h"
+#include "daemon/files/freelist.h"
 #include "daemon/files/records.h"
 
 enum { MIB = 1 << 20, LARGE = 400, LARGE_BYTES = 60000, PART = 50000 }; /* 23 MiB in all */
@@ -270,6 +271,53 @@ static void a_client_may_use_the_key_of_a_filler(void **state)
 	}
 }
 
+enum { SLOW_RECORDS = 8000, SLOW_NS = 50000 };
+static uint32_t last_filled; /* the last record before which fillers were stored */
+
+static uint64_t cpu_ns(void)
+{
+	struct timespec t = { 0 };
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+	return (uint64_t)t.tv_sec * 1000000000U + (uint64_t)t.tv_nsec;
+}
+
+static int store_slowly(void *tdb, const struct ctdb_rec_data *r)
+{
+	static unsigned int next; /* the number of the next filler that stays */
+	uint64_t end_ns = cpu_ns() + SLOW_NS;
+	char key[48];
+	int len = snprintf(key, sizeof(key), "__cotdb_filler_%u__", next);
+
+	if (tdb_exists(tdb, records_data(slice_of(key, (size_t)len)))) {
+		next += 3;
+		last_filled = r->reqid;
+	}
+	while (cpu_ns() < end_ns)
+		continue;
+	return records_store(tdb, r->key, r->data);
+}
+
+/* If they are used up early, each later record passes all holes, and a million take hours */
+static void fillers_last_on_a_slow_machine(void **state)
+{
+	static uint8_t buf[SLOW_RECORDS * (LONG_BYTES + 32)];
+	struct writer out = writer_of(buf, sizeof(buf));
+	struct world *w = *state;
+
+	assert_int_equal(opened(w).seq, 0);
+	ctdb_rec_buffer_encode(&out, &(struct ctdb_rec_buffer){ P, SLOW_RECORDS });
+	for (uint32_t key = 0; key < SLOW_RECORDS; key++)
+		ctdb_rec_data_encode(
+		    &out, &(struct ctdb_rec_data){ .reqid = key,
+						   .key = slice_of(&key, sizeof(key)),
+						   .data = slice_of(value_of(key).p, LONG_BYTES) });
+	assert_int_equal(tdb_transaction_start(tdb_of(w)), 0);
+	assert_int_equal(freelist_store(tdb_of(w), slice_of(buf, out.len), store_slowly), 0);
+	assert_int_equal(tdb_transaction_cancel(tdb_of(w)), 0);
+	assert_in_range(last_filled, SLOW_RECORDS * 9 / 10, SLOW_RECORDS);
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -278,6 +326,7 @@ static int tests_run(void)
 		WORLD(the_log_of_a_large_file_begins_before_the_decision),
 		WORLD(a_decided_commit_copies_no_large_file),
 		WORLD(many_records_change_in_one_commit),
+		WORLD(fillers_last_on_a_slow_machine),
 		WORLD(a_client_may_use_the_key_of_a_filler),
 		WORLD(a_file_at_its_limit_takes_what_fits),
 	};
