@@ -31,8 +31,18 @@ function flag(macro, i,    metavar) {
 	return "Fl -" cell[macro, i, 2] (metavar == "" ? "" : macro == "COMMON" ? " Ns = Ns Ar " : " Ar ") metavar
 }
 
-function commands_print(    i, k, head, own) {
+function commands_print(    g) {
+	for (g = 1; g <= rows["COMMAND_GROUP"]; g++) {
+		print ".Ss " cell["COMMAND_GROUP", g, 2] "\n.Bl -tag -width Ds"
+		group_print(cell["COMMAND_GROUP", g, 1])
+		print ".El"
+	}
+}
+
+function group_print(group,    i, k, head, own) {
 	for (i = 1; i <= rows["COMMAND"]; i++) {
+		if (cell["COMMAND", i, 8] != group)
+			continue
 		head = cell["COMMAND", i, 3] == "" ? "" : " Ar " cell["COMMAND", i, 3]
 		own = ""
 		for (k = 1; k <= rows["OWN"]; k++)
@@ -40,6 +50,8 @@ function commands_print(    i, k, head, own) {
 				own = own ".It " flag("OWN", k) "\n" sentence(cell["OWN", k, 4]) "\n"
 		print ".It Ic " cell["COMMAND", i, 2] head (own == "" ? "" : " Op Ar OPTION ...")
 		print sentence(cell["COMMAND", i, 7])
+		if (cell["COMMAND", i, 9] != "")
+			print ".Sy Caution:\n" plain(cell["COMMAND", i, 9]) "."
 		if (own != "")
 			print ".Bl -tag -width Ds\n" own ".El"
 		about_print(cell["COMMAND", i, 2], own == "" ? "" : ".Pp\n")
@@ -69,11 +81,9 @@ function rules_print(macro, text_column,    i) {
 	}
 }
 
-function list_print(kind,    i) {
+function items_print(kind,    i) {
 	print ".Bl -tag -width " (kind == "exit codes" ? "3n" : "Ds")
-	if (kind == "commands") {
-		commands_print()
-	} else if (kind == "options" || kind == "parameters") {
+	if (kind == "options" || kind == "parameters") {
 		options_print(kind == "options")
 	} else if (kind == "refusals") {
 		rules_print("CIB_RULE", 5)
@@ -103,6 +113,13 @@ function list_print(kind,    i) {
 		fail("there is no list of " kind)
 	}
 	print ".El"
+}
+
+function list_print(kind,    i) {
+	if (kind == "commands")
+		commands_print()
+	else
+		items_print(kind)
 	for (i in about)
 		fail("the list of " kind " has no " i)
 }

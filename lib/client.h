@@ -55,6 +55,8 @@ int client_packet(struct client_buffer *b, struct slice *packet);
 /* Waits for the answer to an even reqid; what else comes is kept as events */
 int client_wait_reply(struct cotdb *h, uint32_t reqid, struct cotdb_reply *reply);
 
+/* Sends a control whose answer is an event */
+int client_control_begin(struct cotdb *h, const struct cotdb_control *c, uint32_t *reqid);
 /* Sends a call; with is_event its answer is an event */
 int client_call_send(struct cotdb_db *db, struct cotdb_key key, uint32_t callid, uint32_t flags,
 		     bool is_event, uint32_t *reqid);

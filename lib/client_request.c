@@ -180,6 +180,12 @@ int cotdb_control(struct cotdb *h, const struct cotdb_control *c, struct cotdb_r
 	return r != 0 ? r : client_wait_reply(h, reqid, reply);
 }
 
+int client_control_begin(struct cotdb *h, const struct cotdb_control *c, uint32_t *reqid)
+{
+	*reqid = client_reqid(h, true);
+	return request_control(h, c, 0, *reqid);
+}
+
 int cotdb_control_send(struct cotdb *h, const struct cotdb_control *c)
 {
 	return request_control(h, c, CTDB_CONTROL_NOREPLY, client_reqid(h, false));

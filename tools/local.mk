@@ -3,9 +3,12 @@
 noinst_LIBRARIES += libtools.a
 libtools_a_SOURCES = \
 	tools/common/clean.c tools/common/clean.h \
+	tools/common/colour.c tools/common/colour.h \
 	tools/common/command_line.c \
+	tools/common/command_table.c tools/common/command_table.h \
 	tools/common/commands.def \
 	tools/common/exit.def \
+	tools/common/help.c tools/common/help.h \
 	tools/common/json_print.c tools/common/json_print.h \
 	tools/common/quote.c tools/common/quote.h \
 	tools/common/text_list.c tools/common/text_list.h \

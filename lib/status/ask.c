@@ -8,11 +8,11 @@
 
 #define STATUS_DEPTH 16
 
-/* One JSON object, with or without a NUL behind it */
-static int status_parse(const void *data, size_t len, struct json_object **status)
+int status_parse(const void *data, size_t len, struct json_object **status)
 {
 	struct json_tokener *tokener = json_tokener_new_ex(STATUS_DEPTH);
 
+	*status = NULL;
 	if (tokener == NULL)
 		return -ENOMEM;
 	if (len > 0 && len < INT32_MAX)

@@ -29,7 +29,7 @@ enum tool_option {
 };
 
 enum tool_command {
-#define COMMAND(function, name, operands, least, most, options, help) TOOL_COMMAND_##function,
+#define COMMAND(function, ...) TOOL_COMMAND_##function,
 #include "commands.def"
 	TOOL_COMMANDS
 };
@@ -73,8 +73,8 @@ int tool_start(struct tool *t, const char *command, int argc, char **argv);
 void tool_end(struct tool *t);
 /* Reports the first of the command's options that is given and not in allowed, a set of TOOL_SET(); 0 if there is none.
  * with: what it does not go with */
-#define TOOL_SET(id) (1U << TOOL_OPTION_##id)
-int tool_allow_only(struct tool *t, uint32_t allowed, const char *with);
+#define TOOL_SET(id) (UINT64_C(1) << TOOL_OPTION_##id)
+int tool_allow_only(struct tool *t, uint64_t allowed, const char *with);
 
 /* Reports a failure (a sentence without full stop): text on stderr, or a JSON object on stdout.
  * Returns code. */

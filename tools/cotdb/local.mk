@@ -2,6 +2,7 @@
 sbin_PROGRAMS += cotdb
 cotdb_SOURCES = \
 	tools/cotdb/ask.c tools/cotdb/ask.h \
+	tools/cotdb/ask_nodes.c tools/cotdb/ask_nodes.h \
 	tools/cotdb/commands/addresses.c \
 	tools/cotdb/commands/begin.c \
 	tools/cotdb/commands/check.c \
@@ -11,6 +12,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/db_restore.c tools/cotdb/commands/db_restore.h \
 	tools/cotdb/commands/db_show.c \
 	tools/cotdb/commands/drain.c \
+	tools/cotdb/commands/help.c \
 	tools/cotdb/commands/metrics.c \
 	tools/cotdb/commands/migrate.c \
 	tools/cotdb/commands/migrate_back.c \

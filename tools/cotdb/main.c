@@ -8,7 +8,7 @@
 int main(int argc, char **argv)
 {
 	static int (*const run[TOOL_COMMANDS])(struct tool *) = {
-#define COMMAND(function, name, operands, least, most, options, help) command_##function,
+#define COMMAND(function, ...) command_##function,
 #include "tools/common/commands.def"
 	};
 	struct tool t;

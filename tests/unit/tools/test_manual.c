@@ -101,9 +101,9 @@ static void test_reasons(void **state)
 static void test_commands(void **state)
 {
 	static const char *const lines[] = {
-#define COMMAND(function, name, operands, least, most, options, help) "\n.It Ic " name,
-#define COMMON(id, name, metavar, help)				      "\n.It Fl -" name,
-#define OWN(id, name, metavar, help)				      "\n.It Fl -" name,
+#define COMMAND(function, name, ...)	"\n.It Ic " name,
+#define COMMON(id, name, metavar, help) "\n.It Fl -" name,
+#define OWN(id, name, metavar, help)	"\n.It Fl -" name,
 #include "tools/common/commands.def"
 	};
 	char *page = page_read("cotdb.8");

@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include "tools/common/tool.h"
 
-#define COMMAND(function, name, operands, least, most, options, help)                              \
-	int command_##function(struct tool *t);
+#define COMMAND(function, ...) int command_##function(struct tool *t);
 #include "tools/common/commands.def"
 
 /* A whole command that prints one member of the status, by print() or as JSON */

@@ -33,14 +33,14 @@ void table_add(struct table *t, const char *text)
 	clean(copy);
 	if (t->cells == t->size) {
 		size_t size = t->size != 0 ? 2 * t->size : 8 * t->columns;
-		char **cell = realloc(t->cell, size * sizeof(*cell));
+		struct table_cell *cell = realloc(t->cell, size * sizeof(*cell));
 
 		if (cell == NULL)
 			abort();
 		t->cell = cell;
 		t->size = size;
 	}
-	t->cell[t->cells++] = copy;
+	t->cell[t->cells++] = (struct table_cell){ copy, COLOUR_NONE };
 }
 
 void table_addf(struct table *t, const char *format, ...)
@@ -54,12 +54,17 @@ void table_addf(struct table *t, const char *format, ...)
 	table_add(t, text);
 }
 
+void table_colour(struct table *t, enum colour which)
+{
+	t->cell[t->cells - 1].colour = which;
+}
+
 void table_print(struct table *t, FILE *out, const char *indent)
 {
 	size_t width[TABLE_COLUMNS] = { 0 };
 
 	for (size_t i = 0; i < t->cells; i++) {
-		size_t w = text_width(t->cell[i]);
+		size_t w = text_width(t->cell[i].text);
 
 		if (w > width[i % t->columns])
 			width[i % t->columns] = w;
@@ -69,10 +74,16 @@ void table_print(struct table *t, FILE *out, const char *indent)
 
 		fputs(indent, out);
 		for (size_t i = 0; i < t->columns && row + i < t->cells; i++) {
-			const char *text = t->cell[row + i];
+			const char *text = t->cell[row + i].text;
+			enum colour which = t->cell[row + i].colour;
 
 			if (*text != '\0') {
-				fprintf(out, "%*s%s", (int)blanks, "", text);
+				fprintf(out, "%*s", (int)blanks, "");
+				if (which == COLOUR_NONE)
+					fputs(text, out);
+				else
+					fprintf(out, "%s%s%s", colour(out, which), text,
+						colour(out, COLOUR_NONE));
 				blanks = 0;
 			}
 			blanks += width[i] - text_width(text) + 2;
@@ -80,7 +91,7 @@ void table_print(struct table *t, FILE *out, const char *indent)
 		fputc('\n', out);
 	}
 	for (size_t i = 0; i < t->cells; i++)
-		free(t->cell[i]);
+		free(t->cell[i].text);
 	free(t->cell);
 	*t = (struct table){ .columns = t->columns };
 }

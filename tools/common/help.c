@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* help.c: see help.h */
+#include "help.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include "colour.h"
+
+/* Longer than any name of commands.def: a longer word resembles none */
+#define NAME_SIZE 32
+
+/* ---- descriptions ---- */
+
+static void options_print(uint64_t set)
+{
+	for (int i = 0; i < TOOL_OPTIONS; i++) {
+		const struct tool_option_row *o = &option_rows[i];
+		const char *between = *o->metavar == '\0'		? ""
+				      : option_is_in(common_options, i) ? "="
+									: " ";
+		char both[64];
+
+		(void)snprintf(both, sizeof(both), "--%s%s%s", o->name, between, o->metavar);
+		if (option_is_in(set, i))
+			printf("  %-19s %s\n", both, o->help);
+	}
+}
+
+static void common_print(void)
+{
+	puts("\nOptions, before or after the command:");
+	options_print(common_options);
+}
+
+/* Whether the command's name is two words, and this is the first */
+static bool begins_with(const struct command_row *c, const char *word)
+{
+	size_t len = strlen(word);
+
+	return strncmp(c->name, word, len) == 0 && c->name[len] == ' ';
+}
+
+static bool is_first_word(const char *word)
+{
+	for (size_t i = 0; i < TOOL_COMMANDS; i++)
+		if (begins_with(&command_rows[i], word))
+			return true;
+	return false;
+}
+
+/* first_word NULL: all */
+static void commands_print(const char *first_word)
+{
+	const char *group = NULL;
+
+	puts("Usage: cotdb [OPTION...] COMMAND [ARGUMENT...]\n"
+	     "Inspects and controls the cotdb daemon of this node and its cluster.\n\n"
+	     "Commands: those marked with ! can destroy data or interrupt the service.");
+	for (const struct command_row *c = command_rows; c < command_rows + TOOL_COMMANDS; c++) {
+		if (first_word != NULL && !begins_with(c, first_word))
+			continue;
+		if (c->group != group)
+			printf("\n%s%s%s\n", colour(stdout, COLOUR_BOLD), c->group,
+			       colour(stdout, COLOUR_NONE));
+		group = c->group;
+		printf("  %-14s %s%c%s %s\n", c->name, colour(stdout, COLOUR_BAD),
+		       *c->danger != '\0' ? '!' : ' ', colour(stdout, COLOUR_NONE), c->help);
+	}
+	common_print();
+	puts("\nExit codes:");
+#define EXIT(id, code, text) printf("  %d  %s\n", code, text);
+#include "exit.def"
+#undef EXIT
+	puts("\nSee cotdb help COMMAND for its options and an example, and cotdb(8) for details.");
+}
+
+void help_command_print(const struct command_row *c)
+{
+	printf("Usage: cotdb [OPTION...] %s%s%s", c->name, *c->operands != '\0' ? " " : "",
+	       c->operands);
+	for (int i = 0; i < TOOL_OPTIONS; i++)
+		if (option_is_in(c->options, i))
+			printf(" [--%s%s%s]", option_rows[i].name,
+			       *option_rows[i].metavar != '\0' ? " " : "", option_rows[i].metavar);
+	printf("\n%c%s.\n", toupper((unsigned char)c->help[0]), c->help + 1);
+	if (*c->danger != '\0')
+		printf("%sCaution:%s %s.\n", colour(stdout, COLOUR_BAD),
+		       colour(stdout, COLOUR_NONE), c->danger);
+	if ((c->options & ~AS_TYPED) != 0)
+		putchar('\n');
+	options_print(c->options);
+	common_print();
+	printf("\nExample:\n  %s\n", c->example);
+}
+
+int help_print(struct tool *t, const struct tool_words *words)
+{
+	if (words->n == 0 || (words->n == 1 && is_first_word(words->word[0]))) {
+		commands_print(words->n == 0 ? NULL : words->word[0]);
+		return TOOL_EXIT_OK;
+	}
+	for (const struct command_row *c = command_rows; c < command_rows + TOOL_COMMANDS; c++) {
+		if (command_match(c, words) == 0)
+			continue;
+		help_command_print(c);
+		return TOOL_EXIT_OK;
+	}
+	return help_unknown_command(t, words);
+}
+
+/* ---- "did you mean" ---- */
+
+static size_t least_of(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
+/* How many letters have to be added, removed, replaced or swapped with their neighbour: the optimal string alignment
+ * distance. Both are shorter than NAME_SIZE. */
+static size_t edit_distance(const char *a, const char *b)
+{
+	size_t d[NAME_SIZE][NAME_SIZE] = { { 0 } }, len_a = strlen(a), len_b = strlen(b);
+
+	for (size_t i = 0; i <= len_a; i++) {
+		for (size_t k = 0; k <= len_b; k++) {
+			if (i == 0 || k == 0) {
+				d[i][k] = i + k;
+				continue;
+			}
+			d[i][k] = least_of(least_of(d[i - 1][k], d[i][k - 1]) + 1,
+					   d[i - 1][k - 1] + (a[i - 1] != b[k - 1]));
+			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1])
+				d[i][k] = least_of(d[i][k], d[i - 2][k - 2] + 1);
+		}
+	}
+	return d[len_a][len_b];
+}
+
+/* The best name so far */
+struct guess {
+	const char *name;
+	size_t distance;
+};
+
+/* Takes name if the typed text is like this part of it: a third of the letters may be wrong, or the end missing */
+static void guess_try(struct guess *g, const char *typed, const char *part, const char *name)
+{
+	size_t len = strlen(typed), distance;
+	char lower[NAME_SIZE];
+
+	if (len >= NAME_SIZE || strlen(part) >= NAME_SIZE)
+		return;
+	for (size_t i = 0; i <= len; i++)
+		lower[i] = (char)tolower((unsigned char)typed[i]);
+	distance = edit_distance(lower, part);
+	if (len >= 3 && strncmp(lower, part, len) == 0)
+		distance = least_of(distance, 1);
+	if (distance <= (len + 1) / 3 && (g->name == NULL || distance < g->distance))
+		*g = (struct guess){ name, distance };
+}
+
+int help_unknown_command(struct tool *t, const struct tool_words *words)
+{
+	const char *first = words->word[0], *second = words->n > 1 ? words->word[1] : NULL;
+	bool is_group = is_first_word(first);
+	struct guess g = { NULL, 0 };
+	char both[2 * NAME_SIZE];
+
+	if (is_group && second == NULL)
+		return tool_fail(t, TOOL_EXIT_USAGE, "%s: missing subcommand; see cotdb help %s",
+				 first, first);
+	(void)snprintf(both, sizeof(both), "%s %s", first, second != NULL ? second : "");
+	for (const struct command_row *c = command_rows; c < command_rows + TOOL_COMMANDS; c++) {
+		const char *blank = strchr(c->name, ' ');
+
+		if (!is_group)
+			guess_try(&g, first, blank != NULL ? blank + 1 : c->name, c->name);
+		if (is_group && begins_with(c, first))
+			guess_try(&g, second, blank + 1, c->name);
+		else if (!is_group && blank != NULL && second != NULL)
+			guess_try(&g, both, c->name, c->name);
+	}
+	if (g.name != NULL)
+		return tool_fail(t, TOOL_EXIT_USAGE, "unknown command '%s'; did you mean '%s'?",
+				 is_group ? both : first, g.name);
+	return tool_fail(t, TOOL_EXIT_USAGE, "unknown command '%s'; see cotdb help",
+			 is_group ? both : first);
+}
+
+int help_unknown_option(struct tool *t, const char *word)
+{
+	const struct command_row *c = &command_rows[t->command];
+	const char *name = word + strspn(word, "-");
+	struct guess g = { NULL, 0 };
+	char typed[NAME_SIZE + 1];
+
+	(void)snprintf(typed, sizeof(typed), "%.*s", (int)least_of(strcspn(name, "="), NAME_SIZE),
+		       name);
+	for (int i = 0; i < TOOL_OPTIONS; i++)
+		if (option_is_in(c->options | common_options, i))
+			guess_try(&g, typed, option_rows[i].name, option_rows[i].name);
+	if (g.name != NULL)
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "%s: unknown option '%s'; did you mean '--%s'?", c->name, word,
+				 g.name);
+	return tool_fail(t, TOOL_EXIT_USAGE, "%s: unknown option '%s'; see cotdb help %s", c->name,
+			 word, c->name);
+}
