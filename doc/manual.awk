@@ -101,6 +101,9 @@ function items_print(kind,    i) {
 			print sentence(cell["REASON", i, 5])
 			about_print(cell["REASON", i, 2])
 		}
+	} else if (kind == "events") {
+		for (i = 1; i <= rows["EVENT"]; i++)
+			print ".It Li " cell["EVENT", i, 2] " Pq " cell["EVENT", i, 3] "\n" sentence(cell["EVENT", i, 6])
 	} else if (kind == "keeper reasons") {
 		for (i = 1; i <= rows["REASON"]; i++) {
 			print ".It " cell["REASON", i, 3] " Pq " cell["REASON", i, 2]

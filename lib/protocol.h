@@ -68,8 +68,10 @@ enum ctdb_operation {
 #define CTDB_CONTROL_OPCODE_SPECIFIC_MASK 0xFFFF0000U
 
 /* REQ_TUNNEL flags; they mean nothing to a daemon */
-#define CTDB_TUNNEL_REQUEST 0x1U
-#define CTDB_TUNNEL_REPLY   0x2U
+#define CTDB_TUNNEL_REQUEST   0x1U
+#define CTDB_TUNNEL_REPLY     0x2U
+#define COTDB_EVENTS_WITH_LOG 1U /* in the data of COTDB_CONTROL_EVENTS */
+
 #define CTDB_TUNNEL_NOREPLY 0x10U
 
 /* Flags of a node in GET_NODEMAP */

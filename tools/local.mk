@@ -21,6 +21,7 @@ cotdb_smb_probe_SOURCES = tools/smb_probe/main.c
 cotdb_smb_probe_LDADD = libsmbd.a libcotdb-base.a
 
 include tools/cotdb/local.mk
+include tools/cotdb/report/local.mk
 include tools/check/local.mk
 include tools/migrate/local.mk
 include tools/bench/local.mk

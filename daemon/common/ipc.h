@@ -94,7 +94,8 @@ enum ipc_type {
 			   each IPC_ADDRESSES that has interfaces, and when they change */
 	/* Pacemaker helper -> engine */
 	IPC_FENCED =
-	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began */
+	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began. Then, which may be
+		    missing: text node that carried it out, text who asked for it */
 	IPC_FENCE_FAILED, /* u32 nodeid, u64 boot id, text */
 	IPC_TOPOLOGY,	  /* u32 reason, text: verdict, repeated when the CIB changes it */
 	IPC_PACEMAKER_UP, /* u32 is_connected, text: CIB and fencer */

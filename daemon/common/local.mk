@@ -9,6 +9,7 @@ libcommon_a_SOURCES = \
 	daemon/common/folder.c daemon/common/folder.h \
 	daemon/common/helper_begin.c daemon/common/helper_begin.h \
 	daemon/common/ipc.c daemon/common/ipc.h \
+	daemon/common/journal.c daemon/common/journal.h daemon/common/journal_json.c lib/event.def \
 	daemon/common/link_attribute.h \
 	daemon/common/kept.c daemon/common/kept.h \
 	daemon/common/list.h \
@@ -24,4 +25,4 @@ libcommon_a_SOURCES = \
 	daemon/common/tdb_header.h \
 	daemon/common/tdb_rc.h \
 	daemon/common/tunable.def daemon/common/tunable_table.c daemon/common/tunable_table.h
-libcommon_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(TDB_CFLAGS)
+libcommon_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(TDB_CFLAGS) $(JSON_CFLAGS)

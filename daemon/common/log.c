@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -109,6 +110,26 @@ static void recorder_dump(void)
 			fputc(c, f);
 	}
 	fclose(f);
+}
+
+char *log_recorder_text(void)
+{
+	size_t at = log_state.recorder_at, len = 0;
+	bool is_cut = log_state.recorder[at] != '\0';
+	char *text = malloc(RECORDER_BYTES + 1);
+
+	if (text == NULL)
+		return NULL;
+	for (size_t i = 0; i < RECORDER_BYTES; i++) {
+		char c = log_state.recorder[(at + i) % RECORDER_BYTES];
+
+		if (is_cut)
+			is_cut = c != '\n';
+		else if (c != '\0')
+			text[len++] = c;
+	}
+	text[len] = '\0';
+	return text;
 }
 
 static void log_bug(void *arg, const char *text)

@@ -42,6 +42,9 @@ int log_level(void);
 /* What is worth formatting: the level, and for the flight recorder at least LOG_INFO */
 int log_threshold(void);
 
+/* The flight recorder's whole lines, the oldest first: the caller's to free(). NULL: no memory */
+char *log_recorder_text(void);
+
 void log_write(int level, const char *file, unsigned int line, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 

@@ -30,6 +30,7 @@
 #include "daemon/common/log.h"
 #include "daemon/common/options_reload.h"
 #include "daemon/engine/controls/tunable.h"
+#include "daemon/engine/events/events.h"
 #include "engine_ops.h"
 #include "daemon/engine/children/helpers.h"
 #include "space.h"
@@ -85,6 +86,7 @@ void engine_after_event(struct engine *e)
 		}
 		if (e->has_status_changed) {
 			e->has_status_changed = false;
+			events_look(e);
 			helpers_status_changed(e);
 			clients_status_changed(e);
 		}
@@ -385,8 +387,10 @@ static bool engine_start(struct engine *e)
 		engine_reason_of(e, rc, REASON_ENGINE_RESTARTING, "the supervisor does not answer");
 		goto out;
 	}
-	if (!engine_start_cluster(e) || !engine_start_store(e) ||
-	    !engine_start_core(e, persisted) || !engine_start_clients(e))
+	if (events_open(e) != 0 || !engine_start_cluster(e))
+		goto out;
+	events_started(e);
+	if (!engine_start_store(e) || !engine_start_core(e, persisted) || !engine_start_clients(e))
 		goto out;
 	rc = addresses_open(e);
 	if (rc != 0) {
@@ -408,6 +412,7 @@ out:
 
 static void engine_close(struct engine *e)
 {
+	events_close(e);
 	if (e->clients != NULL)
 		clients_close(e);
 	addresses_close(e);

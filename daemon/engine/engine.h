@@ -21,6 +21,7 @@ struct helpers;	    /* helpers.h: channels to supervisor, reclock and Pacemaker 
 struct space_watch; /* space.h: the room that there is */
 struct addresses;   /* addresses.h: those that move with smbd */
 struct connections; /* connections.h: of clients, at addresses that move */
+struct events;	    /* events.h: what the journal has been told */
 
 struct engine {
 	struct loop *loop;
@@ -35,6 +36,7 @@ struct engine {
 	struct space_watch *space;
 	struct addresses *addresses;
 	struct connections *connections;
+	struct events *events;
 	uint32_t pnn;
 	bool is_kept_off[CORE_MAX_NODES]; /* by pnn: the CIB never lets cotdb run there */
 	uint8_t standby[CORE_MAX_NODES];  /* by pnn: enum standby, as the CIB has it */

@@ -19,6 +19,7 @@ libengine_a_SOURCES = \
 	daemon/engine/cluster/cluster_private.h \
 	daemon/engine/cluster/cluster_route.c \
 	daemon/engine/cluster/times.c daemon/engine/cluster/times.h \
+	daemon/engine/events/events.c daemon/engine/events/events.h \
 	daemon/engine/store/store.c daemon/engine/store/store.h \
 	daemon/engine/store/store_adopt.c \
 	daemon/engine/store/store_file.c \
@@ -78,6 +79,7 @@ libclients_a_SOURCES = \
 	daemon/engine/controls/control_commit.c \
 	daemon/engine/controls/control_db.c \
 	daemon/engine/controls/control_detach.c \
+	daemon/engine/controls/control_events.c \
 	daemon/engine/controls/control_forward.c daemon/engine/controls/control_forward.h \
 	daemon/engine/controls/control_handlers.h \
 	daemon/engine/controls/control_health.c \

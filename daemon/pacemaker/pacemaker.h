@@ -44,6 +44,7 @@ struct fencer_node {
 	bool is_in_ring;     /* as the engine has said with its last request */
 	guint ask_timer;     /* we are to ask, and wait for what others have asked for */
 	guint waited_ms;
+	char by[CIB_NAME_SIZE], requester[CIB_NAME_SIZE]; /* of its last fencing; "": not known */
 };
 
 struct fencer {

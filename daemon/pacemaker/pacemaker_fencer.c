@@ -60,6 +60,8 @@ static void tell_fenced(struct pacemaker *p, struct fencer_node *n)
 	n->is_requested = false;
 	writer_u32(&w, n->nodeid);
 	writer_u64(&w, n->boot_id);
+	writer_text(&w, n->by);
+	writer_text(&w, n->requester);
 	pacemaker_send(&w);
 }
 
@@ -129,6 +131,25 @@ static GArray *entries_of(const stonith_history_t *history)
 	return entries;
 }
 
+/* For people only. The history has a client as NAME.PID, which `stonith_admin --history` shows, too. */
+static void node_fencers_note(struct fencer_node *n, const stonith_history_t *history)
+{
+	const stonith_history_t *last = NULL;
+
+	for (const stonith_history_t *h = history; h != NULL; h = h->next)
+		if (h->state == st_done && fence_is_fencing(h->action) && h->target != NULL &&
+		    strcasecmp(h->target, n->name) == 0 &&
+		    (last == NULL || h->completed > last->completed))
+			last = h;
+	if (last == NULL)
+		return;
+	(void)g_strlcpy(n->by, last->delegate != NULL ? last->delegate : "", sizeof(n->by));
+	n->requester[0] = '\0';
+	if (last->client != NULL && last->origin != NULL)
+		(void)g_snprintf(n->requester, sizeof(n->requester), "%.*s on %s",
+				 (int)strcspn(last->client, "."), last->client, last->origin);
+}
+
 static gboolean look_again(gpointer arg);
 
 /* What was seen of the history so far was about another node, if it had a name */
@@ -174,6 +195,7 @@ static void look(struct pacemaker *p, const char *notified)
 			continue;
 		is_notified = notified != NULL && strcasecmp(notified, n->name) == 0;
 		was_based = n->watch.is_based;
+		node_fencers_note(n, history);
 		if (fence_watch_look(&n->watch, n->name,
 				     (struct fence_entry *)(void *)entries->data, entries->len,
 				     is_notified, (struct fence_stamp){ now.tv_sec, now.tv_nsec }))

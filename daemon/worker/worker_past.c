@@ -119,5 +119,5 @@ int worker_keep(struct tdb_context *tdb, struct slice records)
 			    "that this one has. This one is saved; to get it back: cotdb db "
 			    "restore %s | db=%s file=%s",
 			    aside, db, aside);
-	return rc;
+	return rc != 0 ? rc : is_needed;
 }

@@ -28,7 +28,7 @@ static int write_prepare(const struct worker_write *w, struct slice stream)
 	if (rc != 0 || !w->keeps || w->tdb == NULL)
 		return rc;
 	rc = worker_keep(w->tdb, stream);
-	return rc == 0 ? w->kept(w->arg) : rc;
+	return rc > 0 ? w->kept(w->arg) : rc;
 }
 
 /*

@@ -10,7 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 #include "clean.h"
+#include "command_table.h"
 #include "json_print.h"
+#include "text_list.h"
 #include "lib/monotonic.h"
 
 int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code)
@@ -89,10 +91,23 @@ static void program_find(const char *name, char path[PATH_MAX])
 		(void)snprintf(path, PATH_MAX, "%s/%s", PKGLIBEXECDIR, name);
 }
 
+int tool_options_pass(const struct tool *t, char *args[TOOL_PASSED])
+{
+	static const enum tool_option passed[] = { TOOL_OPTION_timeout, TOOL_OPTION_socket,
+						   TOOL_OPTION_run_dir };
+	int n = 0;
+
+	for (size_t i = 0; i < TOOL_PASSED; i++)
+		if (t->option[passed[i]] != NULL)
+			args[n++] = text_format("--%s=%s", option_rows[passed[i]].name,
+						t->option[passed[i]]);
+	return n;
+}
+
 int tool_become(struct tool *t, const char *name)
 {
 	char path[PATH_MAX], json[] = "--output-as=json", end[] = "--";
-	char **args = calloc((size_t)t->arguments.n + 4, sizeof(*args));
+	char **args = calloc((size_t)t->arguments.n + 4 + TOOL_PASSED, sizeof(*args));
 	int n = 0;
 
 	if (args == NULL)
@@ -101,6 +116,7 @@ int tool_become(struct tool *t, const char *name)
 	args[n++] = path;
 	if (t->is_json)
 		args[n++] = json;
+	n += tool_options_pass(t, args + n);
 	args[n++] = end;
 	for (int i = 0; i < t->arguments.n; i++)
 		args[n++] = t->arguments.word[i];

@@ -89,6 +89,10 @@ void tool_default_timeout(struct tool *t, unsigned int ms);
 /* Prints object as the whole answer and drops it; returns code, or TOOL_EXIT_FAILED when stdout
  * does not take it */
 int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code);
+/* Those of --timeout, --socket and --run-dir that were given, as words for another program, which the caller frees.
+ * Returns their number. */
+#define TOOL_PASSED 3
+int tool_options_pass(const struct tool *t, char *args[TOOL_PASSED]);
 /* Leaves the command to the program of that name in pkglibexecdir. Returns only if it cannot be run, with the exit
  * code. */
 int tool_become(struct tool *t, const char *name);

@@ -37,6 +37,7 @@ static bool reply_take(struct node_answers *a, const struct cotdb_event *e)
 	for (struct node_answer *one = a->of; one < a->of + a->n; one++) {
 		if (!is_awaited(one) || e->type != COTDB_EVENT_REPLY || e->reqid != one->reqid)
 			continue;
+		one->answered_us = monotonic_us();
 		one->error = e->status != 0 ? -EOPNOTSUPP
 					    : status_parse(e->data, e->len_bytes, &one->answer);
 		return true;
@@ -70,6 +71,17 @@ void ask_nodes(struct cotdb *h, struct json_object *status, const struct cotdb_c
 	for (size_t i = 0; i < a->n && rc < 0; i++)
 		if (is_awaited(&a->of[i]))
 			a->of[i].error = rc;
+}
+
+const char *node_answer_why(const struct node_answer *one)
+{
+	int error = one->error;
+
+	return error == -EHOSTDOWN    ? "cotdb does not run there, or it cannot be reached"
+	       : error == -ETIMEDOUT  ? "it does not answer"
+	       : error == -EOPNOTSUPP ? "it runs an older release, or has just left"
+	       : error == -EBADMSG    ? "its answer cannot be parsed"
+				      : "the connection to this node's daemon has failed";
 }
 
 void node_answers_free(struct node_answers *a)

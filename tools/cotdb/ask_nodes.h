@@ -11,6 +11,7 @@ struct node_answer {
 	const char *name;	    /* lent by the status */
 	struct json_object *node;   /* its element of the status's "nodes"; lent */
 	struct json_object *answer; /* NULL: see error */
+	uint64_t answered_us;	    /* monotonic_us() */
 	/* -EHOSTDOWN: it is no member, and was not asked. -ETIMEDOUT. -EOPNOTSUPP: refused, by an older release or because it
 	 * cannot be reached. -EBADMSG: no JSON object. Or -errno of the connection. */
 	int error;
@@ -26,5 +27,7 @@ struct node_answers {
 void ask_nodes(struct cotdb *h, struct json_object *status, const struct cotdb_control *c,
 	       uint64_t deadline_ms, struct node_answers *a);
 void node_answers_free(struct node_answers *a);
+/* Its error, as a sentence about that node */
+const char *node_answer_why(const struct node_answer *one);
 
 #endif

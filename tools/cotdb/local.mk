@@ -12,6 +12,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/db_restore.c tools/cotdb/commands/db_restore.h \
 	tools/cotdb/commands/db_show.c \
 	tools/cotdb/commands/drain.c \
+	tools/cotdb/commands/events.c \
 	tools/cotdb/commands/help.c \
 	tools/cotdb/commands/metrics.c \
 	tools/cotdb/commands/migrate.c \
@@ -22,6 +23,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/reasons.c \
 	tools/cotdb/commands/reclock.c \
 	tools/cotdb/commands/recovery.c \
+	tools/cotdb/commands/report.c \
 	tools/cotdb/commands/status.c \
 	tools/cotdb/commands/supervisor.c \
 	tools/cotdb/commands/version.c \
@@ -33,6 +35,9 @@ cotdb_SOURCES = \
 	tools/cotdb/db/restore_commit.c tools/cotdb/db/restore_commit.h \
 	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h \
 	tools/cotdb/db/source.c tools/cotdb/db/source.h \
+	tools/cotdb/events/ask_events.c tools/cotdb/events/ask_events.h \
+	tools/cotdb/events/since.c tools/cotdb/events/since.h \
+	tools/cotdb/events/timeline.c tools/cotdb/events/timeline.h \
 	tools/cotdb/main.c \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h \
@@ -42,4 +47,4 @@ cotdb_SOURCES = \
 cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(TDB_CFLAGS)
 cotdb_LDADD = libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a \
 	$(JSON_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
-EXTRA_cotdb_DEPENDENCIES = cotdb-migrate$(EXEEXT)
+EXTRA_cotdb_DEPENDENCIES = cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT)

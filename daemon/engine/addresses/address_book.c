@@ -93,6 +93,7 @@ int book_set_list(struct address_book *b, const struct cib_address *list, size_t
 			*a = *known;
 		else
 			*a = (struct book_address){ .pnn = CORE_UNKNOWN_PNN,
+						    .last_pnn = CORE_UNKNOWN_PNN,
 						    .rival = CORE_UNKNOWN_PNN };
 		a->ip = list[i].ip;
 		a->ip.port = 0;

@@ -39,6 +39,7 @@ struct book_address {
 	char here[KERNEL_NAME_SIZE];	  /* the interface of this node */
 	unsigned int change;	    /* bits of enum address_change, by the last book_settle() */
 	uint32_t before_pnn;	    /* who had it before that */
+	uint32_t last_pnn;	    /* for addresses.c: the last node that had it */
 	unsigned int rival_seconds; /* for addresses.c */
 	int promote_error; /* the same: why promote_secondaries is off at `here`; 0: it is not */
 	struct address_link link;

@@ -22,6 +22,7 @@
 #include <sys/socket.h>
 #include "address_book.h"
 #include "connections.h"
+#include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/clients/client.h"
@@ -94,11 +95,25 @@ static void address_came(struct engine *e, const struct book_address *a)
 	clients_tell_address(e, CTDB_SRVID_TAKE_IP, &a->ip);
 }
 
-static void address_moved(const struct engine *e, const struct book_address *a)
+static void address_journal(const struct engine *e, struct book_address *a, const char *text)
+{
+	struct event event = { .kind = EVENT_ADDRESS_MOVED,
+			       .node = core_node_name(e->core, pnn_of(a->pnn)),
+			       .peer = core_node_name(e->core, pnn_of(a->last_pnn)),
+			       .subject = text };
+
+	if (a->last_pnn != CORE_UNKNOWN_PNN && a->last_pnn != a->pnn)
+		journal_add(&event, "%s moved from %s to %s", text, event.peer, event.node);
+	a->last_pnn = a->pnn;
+}
+
+static void address_moved(const struct engine *e, struct book_address *a)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(&a->ip, text);
+	if (a->pnn != CORE_UNKNOWN_PNN)
+		address_journal(e, a, text);
 	if (a->pnn == CORE_UNKNOWN_PNN)
 		log_info("public address is on no node | address=%s", text);
 	else if (a->pnn != e->pnn)

@@ -16,7 +16,9 @@
 #include <sys/time.h>
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/common/fatal.h"
+#include "daemon/common/journal.h"
 #include "daemon/common/log.h"
+#include "daemon/engine/events/events.h"
 #include "daemon/engine/store/store.h"
 
 enum {
@@ -76,6 +78,12 @@ void helper_ended(struct helper *h)
 	log_warning("child process exited; restarting it; clients stay connected | program=%s "
 		    "pid=%d restarts=%u",
 		    h->program, (int)h->channel.pid, h->restarts);
+	/* One that exits again and again would push all other events out */
+	if (h->restarts == 0 || monotonic_ms() - h->started_ms >= HELPER_LIVED_MS)
+		journal_add(&(struct event){ .kind = EVENT_HELPER_RESTARTED,
+					     .node = h->engine->node_name,
+					     .subject = h->program },
+			    "%s exited on %s, and is restarted", h->program, h->engine->node_name);
 	helper_restart_later(h);
 }
 
@@ -132,6 +140,7 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 		if (cursor_u32(c, &inc.pnn.v) || cursor_u64(c, &inc.boot_id) ||
 		    cursor_u32(c, &flag))
 			break;
+		events_resolved(e, inc, flag != 0);
 		if (flag != 0)
 			core_left(e->core, inc);
 		else
@@ -140,6 +149,8 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 	case IPC_SUPERVISOR:
 		if (cursor_u32(c, &inc.pnn.v) || cursor_u32(c, &flag))
 			break;
+		if (flag == 0)
+			events_supervisor_gone(e, inc.pnn);
 		core_supervisor(e->core, inc.pnn, flag != 0, flag == 2);
 		return;
 	case IPC_STARTED:
@@ -212,6 +223,7 @@ static void supervisor_heartbeat(void *data)
 	channel_watch(&e->helpers->pacemaker.helper.channel,
 		      e->options->number[OPTION_hang_timeout]);
 	reclock_watch(e);
+	events_look(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
 			   &e->helpers->heartbeat_timer) != 0)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for the heartbeat timer");

@@ -14,6 +14,7 @@
 #include "daemon/engine/addresses/addresses.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/common/log.h"
+#include "daemon/engine/events/events.h"
 
 enum { PACEMAKER_QUEUE = 8192 };
 #define HELPER_ENDED "the helper cotdb-pacemaker has exited"
@@ -127,11 +128,16 @@ static int pacemaker_incarnation(struct cursor *c, struct incarnation *inc)
 
 static int pacemaker_fenced(struct engine *e, struct cursor *c)
 {
+	char by[CORE_NAME_SIZE] = "", requester[CORE_NAME_SIZE] = "";
 	struct incarnation inc;
 	struct fence_watch *watch;
 
 	if (pacemaker_incarnation(c, &inc))
 		return 1;
+	/* The fencing counts without them */
+	if (cursor_text(c, by, sizeof(by)) || cursor_text(c, requester, sizeof(requester)))
+		by[0] = requester[0] = '\0';
+	events_fenced(e, inc, by, requester);
 	watch = &pacemaker_of(e)->watch[inc.pnn.v];
 	if (watch->requested_boot_id == inc.boot_id)
 		watch->requested_boot_id = 0;
@@ -165,6 +171,7 @@ static int pacemaker_fence_failed(struct engine *e, struct cursor *c)
 		return 1;
 	if (pacemaker_of(e)->watch[inc.pnn.v].requested_boot_id == inc.boot_id)
 		pacemaker_of(e)->watch[inc.pnn.v].requested_boot_id = 0;
+	events_fencing_failed(e, inc, text);
 	core_fence_failed(e->core, inc, text);
 	return 0;
 }

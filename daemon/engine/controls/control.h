@@ -14,6 +14,7 @@
  *   control_process.c  about the processes behind connections, here and on other nodes
  *   control_tcp.c      TCP connections of Samba's clients, and their tickles
  *   control_db.c       about databases
+ *   control_events.c   the journal of events, and the flight recorder
  *   control_health.c   whether one is good
  *   control_attach.c, control_detach.c, control_restore.c
  *                      attaching and detaching them; wiping and restoring

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/cluster/cluster.h"
+#include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 #include "lib/compat.h"
 
@@ -420,6 +421,10 @@ int32_t control_confirm_off(struct control_request *r, struct control_answer *a)
 		    a, "nothing to confirm: this node is not waiting for %s to be fenced",
 		    node.text);
 	log_notice("an admin confirmed that a lost node is off | node=%s", node.text);
+	struct event event = { .kind = EVENT_NODE_CONFIRMED_OFF,
+			       .node = core_node_name(r->engine->core, pnn_of(pnn)),
+			       .peer = r->engine->node_name };
+	journal_add(&event, "an admin on %s confirmed that %s is off", event.peer, event.node);
 	return 0;
 }
 

@@ -75,6 +75,7 @@
  *                   "ago_ms": 5000, "times": 1, "pnn": 0 (the node that was asked), "client_pnn": 0 (whose
  *                   client asked), "pid": 300 (0: not of this node), "program": "ctdb" (null: not known) },
  *                 ... (the last ones of an hour, 16 at most) ],
+ *    "events": { "node-joined": 3, ... (how many of each row of lib/event.def this node has recorded) },
  *    "recovery": { "phase": "out" | "gather" | "gates" | "activation" | "sweep" | "adoption"
  *                  | "content" | "over" (enum core_phase),
  *                  "is_over": true, "generation": 17 (that it has led to, 0: none yet),
@@ -96,6 +97,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "config.h"
+#include "daemon/common/journal.h"
 #include "daemon/engine/controls/refusals.h"
 #include "status_json.h"
 
@@ -187,6 +189,15 @@ static json *gates_json(const struct core_status *c, uint64_t now_ms)
 	return list;
 }
 
+static json *event_counts_json(void)
+{
+	json *to = json_object_new_object();
+
+	for (enum event_kind kind = 0; kind < EVENT_KINDS; kind++)
+		add_number(to, event_rows[kind].name, journal_count(kind));
+	return to;
+}
+
 /* -ENOMEM, or -ENOSPC if the text does not fit */
 static int status_json(struct clients *s, struct writer *w)
 {
@@ -219,6 +230,7 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "clients", status_clients_json(s, now_ms));
 	json_object_object_add(to, "waiting", status_waiting_json(s, now_ms));
 	json_object_object_add(to, "refused", refusals_json(s, now_ms));
+	json_object_object_add(to, "events", event_counts_json());
 	json_object_object_add(to, "recovery", status_recovery_json(e, &c, now_ms));
 	status_numbers_add(to, e, &c);
 	const char *text = json_object_to_json_string_ext(to, JSON_STYLE);

@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/store_judge.h"
@@ -205,6 +206,10 @@ int store_db_create(struct store *s, struct store_db *db)
 	log_error("database file is damaged, and not used: it is replaced if another node has a "
 		  "good replica; see cotdb status | db=%s file=%s why=\"%s\"",
 		  db->name, db->path, why);
+	journal_add(&(struct event){ .kind = EVENT_DATABASE_DAMAGED,
+				     .node = s->engine->node_name,
+				     .subject = db->name },
+		    "%s is damaged on %s: %s", db->name, s->engine->node_name, why);
 	db->is_damaged = true;
 	snprintf(db->why, sizeof(db->why), "%s", why);
 	return 0;

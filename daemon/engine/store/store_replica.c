@@ -24,6 +24,7 @@
 #include "daemon/files/aside.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/wal.h"
+#include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 
 #define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
@@ -77,6 +78,17 @@ static bool job_writes(const struct store_job *x)
 	return x->type == IPC_WORK_APPLY || x->type == IPC_WORK_REPLACE;
 }
 
+static void replaced_journal(const struct store *s, const struct store_db *db, const char *how)
+{
+	struct event event = { .kind = EVENT_DATABASE_REPLACED,
+			       .node = s->engine->node_name,
+			       .subject = db->name };
+
+	journal_add(&event,
+		    "the %s file of %s on %s was saved and replaced; see cotdb db list there", how,
+		    db->name, event.node);
+}
+
 /* The worker has put a new file in the place of the damaged one, unless it has failed, or is of an older release,
  * which leaves it beside that */
 static int damaged_replaced(struct store *s, struct store_db *db, int rc)
@@ -91,6 +103,7 @@ static int damaged_replaced(struct store *s, struct store_db *db, int rc)
 		return rc;
 	}
 	db->is_damaged = false;
+	replaced_journal(s, db, "damaged");
 	return store_db_reopen(s, db);
 }
 
@@ -108,6 +121,9 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		db->log_at = position;
 	if (rc != 0 && x->type != IPC_WORK_CHECK)
 		log_error("cannot %s | db=%s error=%s", job_text(x->type), db->name, strerror(-rc));
+	if (rc == 0 && x->type == IPC_WORK_APPLY && x->change.is_whole)
+		journal_add(&(struct event){ .kind = EVENT_DATABASE_RESTORED, .subject = db->name },
+			    "%s was restored or wiped as a whole", db->name);
 	job_unlink(s, x);
 	if (x->type == IPC_WORK_CHECK) {
 		core_commit_checked(core, db->id, x->ticket, rc);
@@ -160,6 +176,7 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 	}
 	if (type == IPC_WORK_KEPT) {
 		x->before.keeps = false; /* whoever does the job again need not */
+		replaced_journal(w->store, x->db, "outdated or diverged");
 		return;
 	}
 	if (x->type != IPC_WORK_MEND) /* which follows each death */

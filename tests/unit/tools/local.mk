@@ -35,6 +35,17 @@ tests_unit_tools_test_content_SOURCES = tests/unit/tools/test_content.c tools/co
 tests_unit_tools_test_content_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(TDB_CFLAGS)
 tests_unit_tools_test_content_LDADD = libcotdb.la libcommon.a libcotdb-base.a $(CMOCKA_LIBS) $(TDB_LIBS)
 
+unit_tests += tests/unit/tools/test_events
+tests_unit_tools_test_events_SOURCES = tests/unit/tools/test_events.c tools/cotdb/events/since.c \
+	tools/cotdb/events/timeline.c
+tests_unit_tools_test_events_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_unit_tools_test_events_LDADD = libtools.a libstatus.a libcotdb-base.a $(CMOCKA_LIBS) $(JSON_LIBS)
+
+unit_tests += tests/unit/tools/test_report
+tests_unit_tools_test_report_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_tools_test_report_LDADD = libreport.a libtools.a libcommon.a libcotdb-base.a $(CMOCKA_LIBS) $(JSON_LIBS) \
+	$(XML_LIBS)
+
 unit_tests += tests/unit/tools/test_manual
 tests_unit_tools_test_manual_SOURCES = tests/unit/tools/test_manual.c tools/common/tool.h \
 	tools/common/commands.def tools/common/exit.def lib/smbd/probe.def agent/keeper/reason.def

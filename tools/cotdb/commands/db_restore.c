@@ -29,6 +29,7 @@
 #include "tools/common/clean.h"
 #include "db_restore.h"
 #include "tools/cotdb/db/restore_commit.h"
+#include "tools/cotdb/events/ask_events.h"
 #include "tools/cotdb/db/restore_plan.h"
 #include "tools/cotdb/db/source.h"
 #include "lib/status/field.h"
@@ -159,8 +160,10 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 	int rc = restore_commit(&c, &r->plan);
 	char why[600];
 
-	if (rc == 0)
+	if (rc == 0) {
+		events_tell_restored(r->h, r->source.content.database);
 		return 0;
+	}
 	if (rc == -EREMOTEIO && c.reply.text != NULL)
 		(void)snprintf(why, sizeof(why), "%.*s",
 			       (int)(c.reply.text_len < 512 ? c.reply.text_len : 512),

@@ -161,6 +161,22 @@ static void copies_kept_print(const struct metric *m, const struct subject *s)
 	printf("cotdb_%s %zu\n", m->name, n);
 }
 
+static void events_print(const struct metric *m, const struct subject *s)
+{
+	struct json_object *counts = field(s->status, "events");
+
+	if (!json_object_is_type(counts, json_type_object))
+		return;
+	head_print(m);
+	json_object_object_foreach(counts, name, count)
+	{
+		printf("cotdb_%s{", m->name);
+		label_print("event", name);
+		putchar('}');
+		value_print("", count);
+	}
+}
+
 /* ---- all ---- */
 
 static const struct {

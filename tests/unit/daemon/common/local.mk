@@ -12,6 +12,10 @@ unit_tests += tests/unit/daemon/common/test_loop
 tests_unit_daemon_common_test_loop_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_daemon_common_test_loop_LDADD = libcommon.a libcotdb-base.a $(QB_LIBS) $(CMOCKA_LIBS)
 
+unit_tests += tests/unit/daemon/common/test_journal
+tests_unit_daemon_common_test_journal_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_unit_daemon_common_test_journal_LDADD = libcommon.a libcotdb-base.a $(CMOCKA_LIBS) $(JSON_LIBS)
+
 unit_tests += tests/unit/daemon/common/test_options
 tests_unit_daemon_common_test_options_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_daemon_common_test_options_LDADD = libcommon.a libcotdb-base.a $(CMOCKA_LIBS)

@@ -181,6 +181,20 @@ static void bug_writes_the_flight_recorder(void **state)
 	assert_non_null(strstr(text, "two owners of a record"));
 }
 
+/* Half a line could begin in the middle of a secret, where `cotdb report` would not find it */
+static void the_recorder_gives_whole_lines(void **state)
+{
+	char *lines;
+
+	(void)state;
+	for (int i = 0; i < 1000; i++)
+		log_write(LOG_LEVEL_TRACE, "file.c", 1, "%01000d", i);
+	lines = log_recorder_text();
+	assert_non_null(memmem(lines, strcspn(lines, "\n"), " trace file.c:1: ", 17));
+	assert_string_equal(lines + strlen(lines) - 5, "0999\n");
+	free(lines);
+}
+
 static void count_log(void *world, enum core_log level, const char *line)
 {
 	(void)level;
@@ -254,6 +268,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(fatal_ends_with_the_code_of_the_reason, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(bug_writes_the_flight_recorder, set_up, tear_down),
+		cmocka_unit_test(the_recorder_gives_whole_lines),
 		cmocka_unit_test(a_move_against_the_table_is_a_bug),
 		cmocka_unit_test(a_move_against_the_invariant_is_a_bug),
 	};

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/mount.h>
 #include <unistd.h>
+#include "daemon/common/journal.h"
 
 static void test_kept(void **state)
 {
@@ -20,6 +21,7 @@ static void test_kept(void **state)
 	TDB_DATA value;
 	struct tdb_context *tdb;
 	struct slice records;
+	uint64_t events = journal_count(EVENT_DATABASE_REPLACED);
 
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
@@ -49,6 +51,7 @@ static void test_kept(void **state)
 	assert_value(w, "value 1");
 	assert_past(past_of(w), past);
 	assert_int_equal(files_like(w, ".replaced-????????T??????Z", kept, sizeof(kept)), 1);
+	assert_int_equal(journal_count(EVENT_DATABASE_REPLACED), events + 1);
 	tdb = tdb_open(kept, 0, 0, O_RDONLY, 0);
 	assert_non_null(tdb);
 	value = tdb_fetch(tdb, records_data(KEY));

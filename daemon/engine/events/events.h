@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* events.h: the events that follow from the states of the nodes and of the core. Others go to the journal directly. */
+#ifndef COTDB_EVENTS_H
+#define COTDB_EVENTS_H
+
+#include "daemon/engine/engine.h"
+
+/* Before anything can happen: 0 or -ENOMEM */
+int events_open(struct engine *e);
+void events_started(struct engine *e);
+/* Records why the engine ends */
+void events_close(struct engine *e);
+/* After each change of the core's status, and each second for changes that it does not announce */
+void events_look(struct engine *e);
+
+/* A supervisor has retired that incarnation */
+void events_resolved(struct engine *e, struct incarnation inc, bool is_left);
+void events_supervisor_gone(struct engine *e, struct pnn pnn);
+/* by: the node that carried it out; requester: Pacemaker's client and its node. "": not known */
+void events_fenced(struct engine *e, struct incarnation inc, const char *by, const char *requester);
+void events_fencing_failed(struct engine *e, struct incarnation inc, const char *why);
+
+#endif

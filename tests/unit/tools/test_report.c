@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_report.c: what a report leaves out and what it keeps, and the bounds of its child processes */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+#include <stdlib.h>
+#include <string.h>
+#include "tools/cotdb/report/redact.h"
+#include "tools/cotdb/report/run.h"
+
+static int begin(void **state)
+{
+	*state = redactor_new();
+	return 0;
+}
+
+static int end(void **state)
+{
+	redactor_free(*state);
+	return 0;
+}
+
+static void expect(void **state, redact_filter *filter, const char *text, const char *wanted)
+{
+	char *shown = filter(*state, text);
+
+	assert_string_equal(shown, wanted);
+	free(shown);
+}
+
+static void test_cib(void **state)
+{
+	expect(state, redact_cib,
+	       "<!-- a --><cib><node uname='store-17'/>b<![CDATA[c]]><!-- d -->"
+	       "<nvpair name='plug' value='store-17'/><nvpair name='passwd' value='4711'/>"
+	       "<nvpair name='options' value='ro,password=tiger'/>"
+	       "<nvpair name='device' value='//me:lion@nas/share'/><recipient value='e'/>"
+	       "<lrm_resource provider='cotdb'><op exit-reason='no quorum' "
+	       "op-digest='f'/></lrm_resource>"
+	       "<lrm_resource><op exit-reason='no quorum'/></lrm_resource></cib>",
+	       "<cib>\n  <node uname=\"store-17\"/>\n"
+	       "  <nvpair name=\"plug\" value=\"REMOVED\"/>\n"
+	       "  <nvpair name=\"passwd\" value=\"REMOVED\"/>\n"
+	       "  <nvpair name=\"options\" value=\"REMOVED\"/>\n"
+	       "  <nvpair name=\"device\" value=\"//REMOVED@nas/share\"/>\n"
+	       "  <recipient value=\"REMOVED\"/>\n"
+	       "  <lrm_resource provider=\"cotdb\">\n"
+	       "    <op exit-reason=\"no quorum\" op-digest=\"REMOVED\"/>\n  </lrm_resource>\n"
+	       "  <lrm_resource>\n    <op exit-reason=\"REMOVED\"/>\n  </lrm_resource>\n</cib>\n");
+	expect(state, redact_text, "store-17 sent 4711 and tiger, not 147110",
+	       "store-17 sent REMOVED and REMOVED, not 147110");
+}
+
+static void test_what_cannot_be_parsed_is_not_shown(void **state)
+{
+	assert_null(redact_cib(*state, "<cib><nvpair value='tiger'"));
+	assert_null(redact_cib(*state, "<!DOCTYPE cib [<!ENTITY e 'tiger'>]><cib id='&e;'/>"));
+	assert_null(redact_json(*state, "{ \"key\": \"tiger"));
+}
+
+static void test_recovery_lock(void **state)
+{
+	expect(state, redact_json, "{ \"recovery_lock\": \"!/bin/lock -u tiger\" }",
+	       "{\n  \"recovery_lock\": \"!/bin/lock REMOVED\"\n}\n");
+	expect(
+	    state, redact_text,
+	    "cannot log in as tiger\nrecovery_lock is '!/bin/lock -u tig\n"
+	    "the helper exited: lion\nmutex helper | text=lion\nsee https://host/lion \033[2J\n",
+	    "cannot log in as REMOVED\nrecovery_lock is '!/bin/lock REMOVED\n"
+	    "the helper exited: REMOVED\nmutex helper | text=REMOVED\nsee https://REMOVED ?[2J\n");
+}
+
+static void test_files(void **state)
+{
+	expect(state, redact_corosync, "totem {\n\t# a\n\tkey: b {\n\ttoken:  3000\n\tc\n}\n",
+	       "totem {\n\tkey: REMOVED\n\ttoken: 3000\n}\n");
+	expect(
+	    state, redact_samba,
+	    "# a\n[s]\n\tpath = /srv\n\tbrowseable = No\n\tmodule:pin = No\n\tpreexec = b\n",
+	    "[s]\n\tpath = /srv\n\tbrowseable = No\n\tmodule:pin = REMOVED\n\tpreexec = REMOVED\n");
+	expect(state, redact_top,
+	       "{ \"node\": \"a\", \"path\": \"b\", \"key\": \"c\", \"moves\": 1 }",
+	       "{\n  \"node\": \"a\",\n  \"path\": \"REMOVED\",\n  \"key\": \"REMOVED\",\n"
+	       "  \"moves\": 1\n}\n");
+}
+
+static void run_expect(const char *script, unsigned int timeout_ms, const char *output,
+		       const char *failure)
+{
+	struct run r = run_program((const char *const[]){ "sh", "-c", script, NULL },
+				   slice_of("input", 5), timeout_ms);
+
+	assert_string_equal(r.output != NULL ? r.output : "none", output);
+	assert_string_equal(r.failure, failure);
+	free(r.output);
+}
+
+static void test_children(void **state)
+{
+	(void)state;
+	run_expect("cat; echo secret >&2", 60000, "input", "");
+	run_expect("printf a; exit 2", 60000, "a", "exit code 2");
+	run_expect("no-such-program", 60000, "", "not installed");
+	run_expect("printf a; kill -9 $$", 60000, "none", "signal 9");
+	run_expect("printf a; sleep 1000", 100, "none", "killed after 100 ms");
+	run_expect("exec >&-; sleep 1000", 100, "none", "killed after 100 ms");
+	run_expect("cat /dev/zero", 60000, "none", "File too large");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(test_cib, begin, end),
+		cmocka_unit_test_setup_teardown(test_what_cannot_be_parsed_is_not_shown, begin,
+						end),
+		cmocka_unit_test_setup_teardown(test_recovery_lock, begin, end),
+		cmocka_unit_test_setup_teardown(test_files, begin, end),
+		cmocka_unit_test(test_children),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
