@@ -219,10 +219,15 @@ static int each_parse(struct tdb_context *tdb, TDB_DATA key, TDB_DATA data, void
 int cotdb_each(struct cotdb_db *db, int (*each)(void *arg, const struct cotdb_record *r), void *arg)
 {
 	struct each x = { .db = db, .each = each, .arg = arg };
+	bool has_commits = db->type != COTDB_DB_VOLATILE;
 
-	/* libtdb keeps out transactions while it reads so */
-	if (tdb_traverse_read(db->tdb, each_parse, &x) < 0)
+	/* A traverse alone lets a commit in between two chains (Samba's commit f80076fe43f, of 2017) */
+	if (has_commits && tdb_lockall_read(db->tdb) != 0)
 		return tdb_errno(db->tdb);
+	if (tdb_traverse_read(db->tdb, each_parse, &x) < 0)
+		x.answer = tdb_errno(db->tdb);
+	if (has_commits)
+		(void)tdb_unlockall_read(db->tdb);
 	return x.answer;
 }
 

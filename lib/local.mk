@@ -18,8 +18,10 @@ cotdb_base_sources = \
 	lib/proc.c lib/proc.h \
 	lib/protocol.c lib/protocol.h \
 	lib/reason.c lib/reason.def lib/reason.h \
+	lib/shell_word.c lib/shell_word.h \
 	lib/slice.h \
 	lib/text.h \
+	lib/utf8.h \
 	lib/veto.c lib/veto.def lib/veto.h
 libcotdb_base_a_SOURCES = $(cotdb_base_sources)
 

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "shell_word.h"
 
 #define NODE "NODE"
 
@@ -28,9 +29,10 @@ void veto_text(const struct veto_row *veto, const char *node, bool is_in_ring, c
 {
 	const char *word = strstr(veto->cure, NODE);
 	size_t before = word != NULL ? (size_t)(word - veto->cure) : strlen(veto->cure);
+	const struct shell_word quoted = shell_word(node);
 
 	(void)snprintf(text, size, "%s is not fenced: %s; to continue: %.*s%s%s%s", node,
-		       veto->cause, (int)before, veto->cure, word != NULL ? node : "",
+		       veto->cause, (int)before, veto->cure, word != NULL ? quoted.text : "",
 		       is_in_ring ? "" : ", or if it is off: cotdb confirm-off ",
-		       is_in_ring ? "" : node);
+		       is_in_ring ? "" : quoted.text);
 }

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What an installation has besides programs, and what packages are made from. There is no systemd unit:
-# Pacemaker starts the daemon.
+# What an installation has besides programs, and what packages are made from. The daemon has no systemd unit:
+# Pacemaker starts it.
 bashcompletiondir = $(datadir)/bash-completion/completions
 zshcompletiondir = $(datadir)/zsh/site-functions
 firewalldservicedir = $(prefix)/lib/firewalld/services
+unitdir = $(prefix)/lib/systemd/system
 ctdbservicedir = $(prefix)/lib/systemd/system/ctdb.service.d
 apparmordir = $(sysconfdir)/apparmor.d/abstractions/samba.d
 selinuxdir = $(datadir)/selinux/packages
@@ -11,6 +12,7 @@ examplesdir = $(docdir)/examples/logrotate.d
 bashcompletion_DATA = packaging/bash/cotdb
 zshcompletion_DATA = packaging/zsh/_cotdb
 dist_firewalldservice_DATA = packaging/firewalld/cotdb.xml
+dist_unit_DATA = packaging/systemd/cotdb-backup.service packaging/systemd/cotdb-backup.timer
 dist_ctdbservice_DATA = packaging/systemd/cotdb.conf
 dist_apparmor_DATA = packaging/apparmor/cotdb
 dist_selinux_DATA = packaging/selinux/cotdb.cil

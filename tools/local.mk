@@ -10,6 +10,8 @@ libtools_a_SOURCES = \
 	tools/common/exit.def \
 	tools/common/help.c tools/common/help.h \
 	tools/common/json_print.c tools/common/json_print.h \
+	tools/common/name.c tools/common/name.h \
+	tools/common/progress.c tools/common/progress.h \
 	tools/common/quote.c tools/common/quote.h \
 	tools/common/text_list.c tools/common/text_list.h \
 	tools/common/tool.c tools/common/tool.h

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <libxml/tree.h>
 #include <crm/crm.h>
 #include <crm/cib.h>
@@ -35,8 +36,9 @@ int cib_fetch(struct cib **cib, char *error, size_t error_size)
 	if (rc == pcmk_ok) {
 		rc = cib_of_tree(answer, cib, error, error_size);
 	} else {
-		(void)snprintf(error, error_size, "cannot read Pacemaker's CIB: %s",
-			       pcmk_strerror(rc));
+		(void)snprintf(error, error_size, "cannot read Pacemaker's CIB: %s%s",
+			       pcmk_strerror(rc),
+			       geteuid() != 0 ? "; it needs root, or the group haclient" : "");
 		rc = -ENOTCONN;
 	}
 	if (answer != NULL)

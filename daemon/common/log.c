@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "fatal.h"
+#include "lib/utf8.h"
 
 #define RECORDER_BYTES (128 * 1024)
 
@@ -188,6 +189,7 @@ void log_write(int level, const char *file, unsigned int line, const char *forma
 	va_start(ap, format);
 	vsnprintf(text, sizeof(text), format, ap);
 	va_end(ap);
+	utf8_clean(text); /* it has names that clients have chosen */
 	recorder_line(level, file, line, text);
 	if (level > log_state.level)
 		return;

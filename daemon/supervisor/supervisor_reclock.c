@@ -17,6 +17,7 @@
 #include "daemon/common/child.h"
 #include "daemon/common/log.h"
 #include "daemon/common/reclock_spec.h"
+#include "lib/shell_word.h"
 #include "supervisor.h"
 
 static pid_t leave_start(const struct supervisor *s)
@@ -48,7 +49,7 @@ static void leave_warn(const struct supervisor *s, const char *error)
 	else
 		log_warning("cannot release the recovery lock; if no other node gets it, run `rm "
 			    "%s` on this node | error=%s",
-			    spec.target, error);
+			    shell_word(spec.target).text, error);
 }
 
 void reclock_leave_begin(struct supervisor *s, pid_t engine_group)

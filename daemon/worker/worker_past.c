@@ -9,6 +9,7 @@
 #include "daemon/files/records.h"
 #include "daemon/common/log.h"
 #include "daemon/common/space.h"
+#include "lib/shell_word.h"
 
 /* The folder is brought to disk in any case: libtdb does that with the file only, which may be new
  */
@@ -118,6 +119,6 @@ int worker_keep(struct tdb_context *tdb, struct slice records)
 		log_warning("replacing a database with another node's version, which lacks changes "
 			    "that this one has. This one is saved; to get it back: cotdb db "
 			    "restore %s | db=%s file=%s",
-			    aside, db, aside);
+			    shell_word(aside).text, db, aside);
 	return rc != 0 ? rc : is_needed;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
+#include "lib/shell_word.h"
 #include "lib/status/ask.h"
 
 #define ASK_MS 5000
@@ -32,7 +33,7 @@ static void copies_look(struct json_object *status, struct cib_findings *f)
 			cib_findings_add(f, CIB_RULE_DATABASE_COPY,
 					 (uint32_t)field_number(status, "node.nodeid", 0),
 					 "%s has %s", field_text(status, "node.name", "?"),
-					 field_text(copy, "file", "?"));
+					 shell_word(field_text(copy, "file", "?")).text);
 	}
 }
 

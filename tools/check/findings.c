@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "lib/shell_word.h"
 #include "lib/text.h"
 
 static const struct cib_rule_row rules[CIB_RULE_COUNT] = {
@@ -74,26 +75,11 @@ const char *cib_finding_cure(const struct cib_finding *finding)
 
 struct cib_word cib_word(const char *text)
 {
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-				    "_-.:/@%+,";
-	struct cib_word w = { "'" };
-	size_t len = 1;
+	const struct shell_word word = shell_word(text != NULL ? text : "NAME");
+	struct cib_word w = { "NAME" }; /* to be filled in by hand */
 
-	if (text == NULL || strlen(text) >= sizeof(w.text))
-		return (struct cib_word){ "NAME" }; /* to be filled in by hand */
-	if (text[0] != '\0' && text[strspn(text, plain)] == '\0') {
-		memcpy(w.text, text, strlen(text) + 1);
-		return w;
-	}
-	for (; *text != '\0'; text++) {
-		const char *as = *text == '\'' ? "'\\''" : (char[]){ *text, '\0' };
-
-		if (len + strlen(as) + 2 > sizeof(w.text))
-			return (struct cib_word){ "NAME" };
-		memcpy(w.text + len, as, strlen(as));
-		len += strlen(as);
-	}
-	memcpy(w.text + len, "'", 2);
+	if (strlen(word.text) < sizeof(w.text))
+		memcpy(w.text, word.text, strlen(word.text) + 1);
 	return w;
 }
 

@@ -8,8 +8,6 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Bytes from there on that are in UTF-8 */
-size_t utf8_length(const char *text);
 /* Bytes of the UTF-8 character at p that a terminal may be given; 0: none */
 size_t clean_character(const uint8_t *p, size_t left);
 /* Puts '?' in place of all others */

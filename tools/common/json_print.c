@@ -3,6 +3,7 @@
 #include "json_print.h"
 
 #include "clean.h"
+#include "lib/utf8.h"
 
 bool json_print(FILE *out, struct json_object *object, int style)
 {
@@ -10,14 +11,17 @@ bool json_print(FILE *out, struct json_object *object, int style)
 	bool is_there = text != NULL;
 
 	while (is_there && *text != '\0') {
-		size_t len = utf8_length(text);
+		uint32_t c = 0;
+		size_t len = utf8_character((const uint8_t *)text, 4, &c);
 
-		fwrite(text, 1, len, out);
-		text += len;
-		if (*text != '\0') {
+		/* json-c escapes only the control characters below the space */
+		if (len == 0)
 			fputc('?', out);
-			text++;
-		}
+		else if (c > '~' && clean_character((const uint8_t *)text, len) == 0)
+			fprintf(out, "\\u%04x", c);
+		else
+			fwrite_unlocked(text, 1, len, out);
+		text += len > 0 ? len : 1;
 	}
 	fputc('\n', out);
 	json_object_put(object);

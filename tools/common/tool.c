@@ -14,6 +14,7 @@
 #include "json_print.h"
 #include "text_list.h"
 #include "lib/monotonic.h"
+#include "progress.h"
 
 int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code)
 {
@@ -29,6 +30,7 @@ int tool_fail(struct tool *t, enum tool_exit code, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
+	progress_clear();
 	if (t->failure != NULL) {
 		t->failure->code = code;
 		memcpy(t->failure->text, text, sizeof(text));

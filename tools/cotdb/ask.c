@@ -8,11 +8,13 @@
 #include "lib/status/field.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include "lib/cursor.h"
 #include "lib/cotdb.h"
 #include "lib/status/ask.h"
 #include "daemon/common/supervisor_ask.h"
+#include "tools/common/name.h"
 
 /* Enough of --timeout for the supervisor, which answers at once or not at all */
 #define SUPERVISOR_SHARE 3
@@ -73,7 +75,8 @@ int ask_status_early(struct tool *t, struct json_object **status)
 
 int ask_failed(struct tool *t, int error)
 {
-	bool is_absent = error == -ENOENT || error == -ECONNREFUSED;
+	int is_locked =
+	    error == -ENOENT || error == -ECONNREFUSED ? supervisor_is_locked(t->run_dir) : 0;
 
 	if (error == -EOPNOTSUPP)
 		return tool_fail(t, TOOL_EXIT_FAILED,
@@ -82,7 +85,9 @@ int ask_failed(struct tool *t, int error)
 	if (error == -EBADMSG)
 		return tool_fail(t, TOOL_EXIT_FAILED, "cannot parse the daemon's answer on %s",
 				 t->client_socket);
-	if (is_absent && supervisor_is_locked(t->run_dir) == 1)
+	if (is_locked == -EACCES) /* it may be running, with another socket */
+		return tool_fail_errno(t, is_locked, t->run_dir);
+	if (is_locked == 1)
 		return tool_fail(t, TOOL_EXIT_NOT_ACTIVE,
 				 "the daemon is running, but its engine does not accept clients; "
 				 "see cotdb status");
@@ -122,28 +127,65 @@ int ask_status_or_fail(struct tool *t, struct json_object **status)
 	return rc == 0 ? TOOL_EXIT_OK : ask_failed(t, rc);
 }
 
-int ask_node_or_fail(struct tool *t, const char *node, uint32_t *pnn)
+/* How many nodes are called so; *pnn is that of the last. The daemon's messages call a node without a name "pnn 2". */
+static size_t nodes_find(struct json_object *status, const char *node, bool ignores_case,
+			 uint32_t *pnn)
 {
-	struct json_object *status = NULL;
-	int code = ask_status_or_fail(t, &status);
+	const char *number = strncmp(node, "pnn ", 4) == 0 ? node + 4 : node;
 	size_t found = 0;
 
-	if (code != TOOL_EXIT_OK)
-		return code;
 	for (size_t i = 0; i < field_count(status, "nodes"); i++) {
 		struct json_object *one = field_at(status, "nodes", i);
+		const char *name = field_text(one, "name", "");
 
-		if (strcmp(field_text(one, "name", ""), node) != 0 &&
-		    strcmp(field_text(one, "pnn", ""), node) != 0)
+		if (!(ignores_case ? name_equal(name, node) : strcmp(name, node) == 0) &&
+		    strcmp(field_text(one, "pnn", ""), number) != 0)
 			continue;
 		*pnn = (uint32_t)field_number(one, "pnn", 0);
 		found++;
 	}
+	return found;
+}
+
+int ask_node_or_fail(struct tool *t, const char *node, uint32_t *pnn)
+{
+	struct json_object *status = NULL;
+	int code = ask_status_or_fail(t, &status);
+	size_t found;
+
+	if (code != TOOL_EXIT_OK)
+		return code;
+	found = nodes_find(status, node, false, pnn);
+	if (found == 0)
+		found = nodes_find(status, node, true, pnn);
 	json_object_put(status);
 	if (found > 1) /* a machine took over the name of one that was scrapped */
 		return tool_fail(t, TOOL_EXIT_USAGE,
 				 "more than one node is called '%s': use the pnn", node);
 	if (found == 0)
-		return tool_fail(t, TOOL_EXIT_USAGE, "no node has the name or pnn '%s'", node);
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "no node has the name or pnn '%s'; see cotdb nodes", node);
 	return TOOL_EXIT_OK;
+}
+
+struct asked_node ask_node_name(struct tool *t, uint32_t pnn)
+{
+	struct asked_node node = { .name = "" };
+	struct json_object *status = NULL;
+
+	(void)ask_status(t, &status);
+	for (size_t i = 0; i < field_count(status, "nodes"); i++) {
+		struct json_object *one = field_at(status, "nodes", i);
+
+		if (field_number(one, "pnn", UINT64_MAX) == pnn)
+			(void)snprintf(node.name, sizeof(node.name), "%s",
+				       field_text(one, "name", ""));
+	}
+	json_object_put(status);
+	if (node.name[0] != '\0')
+		(void)snprintf(node.label, sizeof(node.label), "%s (pnn %" PRIu32 ")", node.name,
+			       pnn);
+	else
+		(void)snprintf(node.label, sizeof(node.label), "pnn %" PRIu32, pnn);
+	return node;
 }

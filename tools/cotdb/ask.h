@@ -19,8 +19,13 @@ int ask_status_early(struct tool *t, struct json_object **status);
 int ask_status_or_fail(struct tool *t, struct json_object **status);
 /* A control of cotdb's own that has no answer but its status: 0, or the exit code of what was reported */
 int ask_control_or_fail(struct tool *t, uint32_t opcode, uint32_t value);
-/* The pnn of the node with this name or pnn: 0, or the exit code of what was reported */
+/* The pnn of the node with this name, in any case, or pnn: 0, or the exit code of what was reported */
 int ask_node_or_fail(struct tool *t, const char *node, uint32_t *pnn);
+struct asked_node {
+	char name[256];	 /* "": it is not known */
+	char label[280]; /* "fs2 (pnn 1)", or "pnn 1" */
+};
+struct asked_node ask_node_name(struct tool *t, uint32_t pnn);
 /* Reports that the engine could not be asked; the exit code. Looks whether the daemon runs. */
 int ask_failed(struct tool *t, int error);
 

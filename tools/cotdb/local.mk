@@ -9,6 +9,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/commands.h \
 	tools/cotdb/commands/confirm_off.c \
 	tools/cotdb/commands/db.c \
+	tools/cotdb/commands/db_backup.c \
 	tools/cotdb/commands/db_restore.c tools/cotdb/commands/db_restore.h \
 	tools/cotdb/commands/db_show.c \
 	tools/cotdb/commands/drain.c \
@@ -28,12 +29,17 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/supervisor.c \
 	tools/cotdb/commands/version.c \
 	tools/cotdb/db/args.c \
+	tools/cotdb/db/archive.c tools/cotdb/db/archive.h \
 	tools/cotdb/db/backup_file.c tools/cotdb/db/backup_file.h \
+	tools/cotdb/db/backup_target.c tools/cotdb/db/backup_target.h \
+	tools/cotdb/db/backup_write.c tools/cotdb/db/backup_write.h \
 	tools/cotdb/db/content.c tools/cotdb/db/content.h \
+	tools/cotdb/db/each.c tools/cotdb/db/each.h \
 	tools/cotdb/db/meaning.c tools/cotdb/db/meaning.def tools/cotdb/db/meaning.h \
 	tools/cotdb/db/migrate_copies.c tools/cotdb/db/migrate_copies.h \
 	tools/cotdb/db/restore_commit.c tools/cotdb/db/restore_commit.h \
 	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h \
+	tools/cotdb/db/snapshot.c tools/cotdb/db/snapshot.h \
 	tools/cotdb/db/source.c tools/cotdb/db/source.h \
 	tools/cotdb/events/ask_events.c tools/cotdb/events/ask_events.h \
 	tools/cotdb/events/since.c tools/cotdb/events/since.h \
@@ -44,7 +50,7 @@ cotdb_SOURCES = \
 	tools/cotdb/output/table.c tools/cotdb/output/table.h \
 	tools/cotdb/quorum_wait.c tools/cotdb/quorum_wait.h \
 	tools/cotdb/supervisor_act.c tools/cotdb/supervisor_act.h
-cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(TDB_CFLAGS)
+cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(TDB_CFLAGS)
 cotdb_LDADD = libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a \
-	$(JSON_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
+	$(JSON_LIBS) $(SODIUM_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
 EXTRA_cotdb_DEPENDENCIES = cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT)

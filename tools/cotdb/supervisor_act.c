@@ -34,6 +34,7 @@
 #include "lib/exit_reason.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
+#include "tools/common/clean.h"
 #include "tools/common/json_print.h"
 #include "daemon/common/supervisor_ask.h"
 
@@ -105,7 +106,7 @@ static int say(const struct supervisor_act *act, int code, const char *text)
 	if (!act->is_json) {
 		(void)snprintf(reason, sizeof(reason), "%s", text);
 		exit_reason_fit(reason, EXIT_REASON_MAX);
-		fprintf(act->out, "%s\n", reason);
+		print_line(act->out, "%s", reason);
 		return code;
 	}
 	answer = said = json_outcome(code, text);
@@ -136,6 +137,9 @@ static int say_silent(const struct supervisor_act *act, int error)
 
 	if (is_locked == 0)
 		return say(act, OCF_NOT_RUNNING, "the daemon is not running");
+	if (is_locked == -EACCES || error == -EACCES)
+		return say(act, OCF_ERR_GENERIC,
+			   "not permitted; the daemon's sockets belong to root");
 	(void)snprintf(text, sizeof(text), "the supervisor does not answer: %s",
 		       is_locked < 0 ? strerror(-is_locked) : strerror(-error));
 	return say(act, OCF_ERR_GENERIC, text);
@@ -159,7 +163,7 @@ static int act_status(const struct supervisor_act *act)
 	if (error != 0)
 		return say_silent(act, error);
 	if (act->is_json)
-		fprintf(act->out, "%s\n", text);
+		(void)json_print(act->out, json_tokener_parse(text), JSON_C_TO_STRING_SPACED);
 	else
 		(void)say_answer(act, OCF_SUCCESS, &a);
 	switch (a.state) {
@@ -226,6 +230,8 @@ static int act_wait(const struct supervisor_act *act, struct started *s, bool is
 		(void)snprintf(request, sizeof(request), "wait %u", slice_ms);
 		error = supervisor_ask(act->run_dir, request,
 				       slice_ms + left_ms(deadline_ms, ASK_MS), &a);
+		if (error == -EACCES)
+			return say_silent(act, error);
 		if (error == 0 && a.state == SUPERVISOR_ACTIVE)
 			return say(act, OCF_SUCCESS, a.text);
 		if (error == 0 && (a.is_final || a.state == SUPERVISOR_FAILED))
@@ -337,6 +343,8 @@ static int act_stop(const struct supervisor_act *act)
 	char text[256];
 
 	error = supervisor_ask(act->run_dir, "status", left_ms(deadline_ms, ASK_MS), &before);
+	if (error == -EACCES)
+		return say_silent(act, error);
 	if (error != 0) /* not running; or its socket is closed already, and its end is near */
 		return supervisor_is_locked(act->run_dir) == 0
 			   ? say(act, OCF_SUCCESS, "the daemon is not running")

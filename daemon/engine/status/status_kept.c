@@ -17,6 +17,7 @@
 #include "daemon/common/kept.h"
 #include "daemon/common/space.h"
 #include "daemon/engine/store/store.h"
+#include "lib/shell_word.h"
 #include "status_json.h"
 
 #define COPIES_LISTED 256U
@@ -40,20 +41,24 @@ static void copy_add(json *list, const struct kept *k)
 	json_object_array_add(list, to);
 }
 
-static void copy_warn(json *warnings, const struct kept *k)
+static void copy_warn(json *warnings, const char *dir, const struct kept *k)
 {
-	char text[2 * KEPT_FILE_SIZE + 256];
+	char text[KEPT_FILE_SIZE + sizeof(struct shell_word) + 256];
+	bool needs_dir = k->file[0] == '-'; /* or it would be taken for an option */
+	struct shell_word file;
 
+	snprintf(text, sizeof(text), "%s%s%s", needs_dir ? dir : "", needs_dir ? "/" : "", k->file);
+	file = shell_word(text);
 	if (k->is_damaged)
 		snprintf(text, sizeof(text),
 			 "a damaged replica of %s was saved on this node; to inspect it: cotdb db "
 			 "show %s",
-			 k->database, k->file);
+			 k->database, file.text);
 	else
 		snprintf(text, sizeof(text),
 			 "this node's version of %s was replaced, and saved; to compare: cotdb db "
 			 "diff %s",
-			 k->database, k->file);
+			 k->database, file.text);
 	warn(warnings, text);
 }
 
@@ -62,7 +67,7 @@ static void copy_warn(json *warnings, const struct kept *k)
 static bool awaited_warn(struct engine *e, const struct core_db_info *info, json *warnings)
 {
 	const char *path = "FILE";
-	char text[1024];
+	char text[sizeof(struct shell_word) + 1024];
 
 	if (info->awaited.content.generation == 0 && info->awaited.content.tag == 0)
 		return false;
@@ -74,7 +79,7 @@ static bool awaited_warn(struct engine *e, const struct core_db_info *info, json
 		 info->name, core_node_name(e->core, info->awaited.source),
 		 info->content.is_damaged ? "restore a backup"
 					  : "continue with this node's older version",
-		 path);
+		 shell_word(path).text);
 	warn(warnings, text);
 	return true;
 }
@@ -142,7 +147,7 @@ void status_kept_add(json *to, struct engine *e, json *warnings)
 		if (i < COPIES_LISTED)
 			copy_add(copies, &list[i]);
 		if (!list[i].is_acknowledged && told++ < COPIES_TOLD)
-			copy_warn(warnings, &list[i]);
+			copy_warn(warnings, dir, &list[i]);
 	}
 	if (told > COPIES_TOLD)
 		warn(warnings, "this node has more saved files; to list them: cotdb db list");

@@ -25,6 +25,7 @@
 #include "lib/json_add.h"
 #include "lib/monotonic.h"
 #include "lib/reason.h"
+#include "lib/shell_word.h"
 
 static const char *const kind_name[WAIT_KINDS] = {
 	[WAIT_LOCK] = "lock",	  [WAIT_RECORD] = "record", [WAIT_VIEW] = "view",
@@ -230,7 +231,8 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 	if (x->kind != WAIT_LOCK || x->holder.is_daemon)
 		return;
 	if (x->holder.state == 'D')
-		text_add(text, size, "if this persists: stonith_admin --reboot %s", node);
+		text_add(text, size, "if this persists: stonith_admin --reboot %s",
+			 shell_word(node).text);
 	else
 		text_add(text, size, "if this persists, on %s: kill -9 %d", node,
 			 (int)x->holder.pid);

@@ -1,5 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 if HAVE_CMOCKA
+unit_tests += tests/unit/tools/test_archive
+tests_unit_tools_test_archive_SOURCES = tests/unit/tools/test_archive.c tools/cotdb/db/archive.c \
+	tools/cotdb/db/backup_file.c tools/cotdb/db/backup_write.c lib/status/field.c
+tests_unit_tools_test_archive_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS)
+tests_unit_tools_test_archive_LDADD = libcotdb-base.a $(CMOCKA_LIBS) $(JSON_LIBS) $(SODIUM_LIBS)
+
 unit_tests += tests/unit/tools/test_bench
 tests_unit_tools_test_bench_SOURCES = tests/unit/tools/test_bench.c tools/bench/histogram.c \
 	tools/bench/ring_packet.c tools/bench/tally.c
@@ -31,8 +37,8 @@ tests_unit_tools_test_content_SOURCES = tests/unit/tools/test_content.c tools/co
 	tools/cotdb/db/backup_file.h tools/cotdb/db/content.c tools/cotdb/db/content.h tools/cotdb/db/args.c \
 	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h tools/common/clean.c tools/common/clean.h \
 	tools/cotdb/db/source.h tools/cotdb/db/meaning.c tools/cotdb/db/meaning.def tools/cotdb/db/meaning.h \
-	tools/common/text_list.c tools/common/text_list.h daemon/files/store_judge.c daemon/files/store_judge.h
-tests_unit_tools_test_content_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(TDB_CFLAGS)
+	tools/common/name.c tools/common/text_list.c tools/common/text_list.h daemon/files/store_judge.c daemon/files/store_judge.h
+tests_unit_tools_test_content_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(TDB_CFLAGS)
 tests_unit_tools_test_content_LDADD = libcotdb.la libcommon.a libcotdb-base.a $(CMOCKA_LIBS) $(TDB_LIBS)
 
 unit_tests += tests/unit/tools/test_events
@@ -75,7 +81,7 @@ tests_unit_tools_test_status_text_SOURCES = tests/unit/tools/test_status_text.c 
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h tools/common/clean.c tools/common/clean.h \
 	tools/cotdb/output/table.c tools/cotdb/output/table.h tools/common/colour.c
 tests_unit_tools_test_status_text_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
-tests_unit_tools_test_status_text_LDADD = $(CMOCKA_LIBS) $(JSON_LIBS)
+tests_unit_tools_test_status_text_LDADD = libcotdb-base.a $(CMOCKA_LIBS) $(JSON_LIBS)
 
 unit_tests += tests/unit/tools/test_supervisor_act
 tests_unit_tools_test_supervisor_act_SOURCES = tests/unit/tools/test_supervisor_act.c \

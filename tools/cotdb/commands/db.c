@@ -15,6 +15,7 @@
 #include "tools/cotdb/db/source.h"
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
+#include "lib/shell_word.h"
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 
@@ -78,7 +79,7 @@ static void copies_print(struct json_object *status, FILE *out)
 		struct json_object *copy = field_at(status, "copies", i);
 		const char *error = field_text(copy, "error", NULL);
 
-		table_add(&t, field_text(copy, "file", "?"));
+		table_add(&t, shell_word(field_text(copy, "file", "?")).text);
 		table_addf(&t, "%s%s", field_text(copy, "why", "?"),
 			   field_bool(copy, "is_acknowledged", false) ? ", acknowledged" : "");
 		table_add(&t, field_text(copy, "bytes", "?"));

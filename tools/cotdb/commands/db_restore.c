@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * db_restore.c: cotdb db restore: brings a copy or backup back, on all nodes in one commit.
+ * db_restore.c: cotdb db restore: brings a copy or backup back, on all nodes, in one commit for each database.
  *
  * A database that is served is changed by one transaction, as Samba does it: its processes wait
  * meanwhile, and no commit of theirs is lost. What is there before is first written to a copy of
@@ -27,18 +27,19 @@
 #include "daemon/common/state_file.h"
 #include "daemon/common/tdb_rc.h"
 #include "tools/common/clean.h"
+#include "tools/common/progress.h"
 #include "db_restore.h"
 #include "tools/cotdb/db/restore_commit.h"
 #include "tools/cotdb/events/ask_events.h"
 #include "tools/cotdb/db/restore_plan.h"
-#include "tools/cotdb/db/source.h"
+#include "tools/cotdb/db/each.h"
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
 #include "lib/jenkins.h"
+#include "lib/json_add.h"
 #include "lib/payload.h"
 
-#define SEQUENCE       "__db_sequence_number__" /* with its NUL */
-#define RESTORE_MS     60000U			/* all nodes write to their disks */
+#define RESTORE_MS     60000U /* all nodes write to their disks */
 #define MOST_BYTES     CORE_MAX_RECORD
 #define RECORDS_LIMIT  (SPACE_FILE_LIMIT / 7 * 6) /* a file grows in steps of a tenth */
 #define RECORDS_A_HASH 5
@@ -46,7 +47,7 @@
 struct restore {
 	struct tool *t;
 	struct db_args args;
-	struct db_source source;
+	const struct db_source *source;
 	struct content served;
 	struct plan plan;
 	struct cotdb *h;
@@ -109,11 +110,12 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 static int copy_keep(struct restore *r, struct cotdb_db *db)
 {
 	const char *path =
-	    field_text(db_in_status(r->source.status, r->source.content.database), "path", NULL);
+	    field_text(db_in_status(r->source->status, r->source->content.database), "path", NULL);
 	int rc;
 
 	if (r->served.n == 0)
 		return 0;
+	progress_show(r->t, "saving the live", r->source->content.database, 0, 0);
 	rc = path != NULL ? copy_write(r, db, path) : -ENOENT;
 	if (rc == 0)
 		return 0;
@@ -144,24 +146,29 @@ static void restore_progress(void *arg, size_t done)
 {
 	const struct restore *r = arg;
 
-	if (!r->t->is_json)
+	if (progress_is_shown(r->t))
+		progress_show(r->t, "restoring", r->source->content.database, done, r->plan.n);
+	else if (!r->t->is_json)
 		print_line(stderr, "%s: %zu of %zu changes are on all nodes",
-			   r->source.content.database, done, r->plan.n);
+			   r->source->content.database, done, r->plan.n);
 }
 
 static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transaction *t)
 {
 	struct restore_commit c = { .transaction = t,
-				    .source = r->source.path,
+				    .source = r->source->path,
 				    .is_partial = r->served.is_partial,
 				    .makes_whole = is_of_all(r),
 				    .progress = restore_progress,
 				    .arg = r };
-	int rc = restore_commit(&c, &r->plan);
 	char why[600];
+	int rc;
 
+	progress_show(r->t, "restoring", r->source->content.database, 0, r->plan.n);
+	rc = restore_commit(&c, &r->plan);
 	if (rc == 0) {
-		events_tell_restored(r->h, r->source.content.database);
+		progress_show(r->t, "restoring", r->source->content.database, 1, 1);
+		events_tell_restored(r->h, r->source->content.database);
 		return 0;
 	}
 	if (rc == -EREMOTEIO && c.reply.text != NULL)
@@ -176,7 +183,7 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 		return tool_fail(r->t, TOOL_EXIT_FAILED,
 				 "%s is only partly restored: %zu of %zu changes are on all nodes; "
 				 "error: %s; run the restore again to finish it%s%s",
-				 r->source.content.database, c.done, r->plan.n, why,
+				 r->source->content.database, c.done, r->plan.n, why,
 				 r->kept[0] != '\0' ? "; the previous records are saved in " : "",
 				 r->kept);
 	if (!c.is_unknown) {
@@ -203,24 +210,27 @@ static int limit_check(struct restore *r, const char *database, uint64_t bytes, 
 
 static int size_check(struct restore *r)
 {
-	return limit_check(r, r->source.content.database, r->plan.bytes, r->plan.bytes_now);
+	return limit_check(r, r->source->content.database, r->plan.bytes, r->plan.bytes_now);
 }
 
 /* By the lengths alone, before gigabytes are read. Other faults of the file are reported when it is read. */
 static int size_check_backup(struct restore *r)
 {
 	struct backup b;
-	const char *database = r->args.database != NULL ? r->args.database : b.database;
+	const char *database = r->source->member != NULL  ? r->source->member->database
+			       : r->args.database != NULL ? r->args.database
+							  : b.database;
 	uint64_t bytes = 0;
-	int rc = backup_open(&b, r->source.path);
+	int rc = db_source_backup(r->source, &b);
 
 	while (rc >= 0 && (rc = backup_next(&b)) > 0)
 		bytes += plan_record_bytes(b.key_len, b.data_len - CTDB_RECORD_HEADER_SIZE);
 	backup_close(&b);
 	if (rc != 0)
 		return 0;
-	return limit_check(r, database, bytes,
-			   field_number(db_in_status(r->source.status, database), "file_bytes", 0));
+	return limit_check(
+	    r, database, bytes,
+	    field_number(db_in_status(r->source->status, database), "file_bytes", 0));
 }
 
 /* For a database that is not there, before it is made */
@@ -228,13 +238,13 @@ static int size_check_new(struct restore *r)
 {
 	const struct content nothing = { .n = 0 };
 
-	plan_make(&r->plan, &r->args, &r->source.content, &nothing);
+	plan_make(&r->plan, &r->args, &r->source->content, &nothing);
 	return size_check(r);
 }
 
 static int restore_served(struct restore *r)
 {
-	const char *database = r->source.content.database;
+	const char *database = r->source->content.database;
 	struct cotdb_transaction *t = NULL;
 	struct cotdb_db *db = NULL;
 	int rc = cotdb_attach(r->h, database, COTDB_DB_PERSISTENT, &db), code;
@@ -255,7 +265,7 @@ static int restore_served(struct restore *r)
 		return tool_fail_errno(r->t, rc, database);
 	}
 	plan_free(&r->plan);
-	plan_make(&r->plan, &r->args, &r->source.content, &r->served);
+	plan_make(&r->plan, &r->args, &r->source->content, &r->served);
 	code = size_check(r);
 	if (r->plan.n > 0 || (r->served.is_partial && is_of_all(r))) {
 		if (code == 0)
@@ -279,7 +289,7 @@ static int whole_encode(const struct content *c, uint32_t db_id, struct writer *
 		return -ENOMEM;
 	ctdb_rec_buffer_encode(w, &b);
 	for (size_t i = 0; i <= c->n; i++) {
-		struct slice key = slice_of(SEQUENCE, sizeof(SEQUENCE));
+		struct slice key = slice_of(CONTENT_SEQUENCE, sizeof(CONTENT_SEQUENCE));
 		struct slice body = slice_of(&c->seqnum, sizeof(c->seqnum));
 		struct writer one = writer_of(value, CTDB_RECORD_HEADER_SIZE + MOST_BYTES);
 
@@ -299,7 +309,7 @@ static int whole_encode(const struct content *c, uint32_t db_id, struct writer *
 /* 0, or the exit code of what was reported */
 static int whole_replace(struct restore *r, const struct content *c)
 {
-	const char *database = r->source.content.database;
+	const char *database = r->source->content.database;
 	struct cotdb_control control = { .pnn = cotdb_pnn(r->h),
 					 .opcode = COTDB_CONTROL_DB_REPLACE };
 	struct cotdb_reply reply = { .status = 0 };
@@ -326,22 +336,32 @@ static int whole_replace(struct restore *r, const struct content *c)
 	return code;
 }
 
+/* Whether a database in that state can take this restore; 0, or the exit code of what was reported */
+static int state_check(struct restore *r, const char *database)
+{
+	if (db_state(r->source->status, database) == NULL)
+		return 0; /* one that nobody has attached yet is made */
+	if (!db_is_lost(r->source->status, database))
+		return db_is_served(r->t, r->source->status, database);
+	if (is_of_all(r))
+		return 0;
+	return tool_fail(r->t, TOOL_EXIT_FAILED,
+			 "no node has a good replica of %s: restore all of it, without --missing "
+			 "and --only",
+			 database);
+}
+
 static int restore_lost(struct restore *r)
 {
-	const struct content *c = &r->source.content;
+	const struct content *c = &r->source->content;
 	struct content_record partial = {
 		slice_of(CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL)),
-		slice_of(r->source.path, strlen(r->source.path)),
+		slice_of(r->source->path, strlen(r->source->path)),
 	};
 	const struct content begin = { .seqnum = c->seqnum, .record = &partial, .n = 1 };
 	bool is_large;
 	int code;
 
-	if (!is_of_all(r))
-		return tool_fail(r->t, TOOL_EXIT_FAILED,
-				 "no node has a good replica of %s: restore the whole file, "
-				 "without --missing and --only",
-				 c->database);
 	code = size_check_new(r);
 	is_large = r->plan.bytes > RESTORE_COMMIT_BYTES;
 	if (code == 0)
@@ -353,33 +373,36 @@ static int restore_lost(struct restore *r)
 
 /* ---- the command ---- */
 
-static int restore_print(struct restore *r)
+static void restore_text(const struct restore *r)
 {
+	const char *database = r->source->content.database;
 	const struct plan *p = &r->plan;
-	struct json_object *answer, *skipped;
 
-	if (!r->t->is_json) {
-		print_line(stdout, "%s: %zu records added, %zu replaced, %zu deleted, on all nodes",
-			   r->source.content.database, p->added, p->replaced, p->deleted);
-		for (size_t i = 0; i < p->skipped_n; i++)
-			print_line(stdout, "not restored: %s", p->skipped[i]);
-		if (r->kept[0] != '\0')
-			print_line(stdout, "The previous records are saved in %s", r->kept);
-		return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
-	}
-	answer = json_object_new_object();
-	skipped = json_object_new_array();
-	json_object_object_add(answer, "database",
-			       json_object_new_string(r->source.content.database));
-	json_object_object_add(answer, "added", json_object_new_uint64(p->added));
-	json_object_object_add(answer, "replaced", json_object_new_uint64(p->replaced));
-	json_object_object_add(answer, "deleted", json_object_new_uint64(p->deleted));
-	json_object_object_add(answer, "kept",
-			       r->kept[0] != '\0' ? json_object_new_string(r->kept) : NULL);
+	print_line(stdout, "%s: %zu records added, %zu replaced, %zu deleted, on all nodes",
+		   database, p->added, p->replaced, p->deleted);
+	for (size_t i = 0; i < p->skipped_n; i++)
+		print_line(stdout, "not restored: %s", p->skipped[i]);
+	if (r->kept[0] != '\0')
+		print_line(stdout, "The previous records are saved in %s", r->kept);
+	if (strcmp(database, "secrets.tdb") == 0 && p->added + p->replaced > 0)
+		puts("In a domain, the machine account's password may have changed since the "
+		     "backup: "
+		     "check it with net ads testjoin.");
+}
+
+static void restore_json(const struct restore *r, struct json_object *answer)
+{
+	struct json_object *skipped = json_object_new_array();
+	const struct plan *p = &r->plan;
+
+	add_text(answer, "database", r->source->content.database);
+	add_number(answer, "added", p->added);
+	add_number(answer, "replaced", p->replaced);
+	add_number(answer, "deleted", p->deleted);
+	add_text(answer, "kept", r->kept[0] != '\0' ? r->kept : NULL);
 	for (size_t i = 0; i < p->skipped_n; i++)
 		json_object_array_add(skipped, json_object_new_string(p->skipped[i]));
 	json_object_object_add(answer, "skipped", skipped);
-	return tool_print_json(r->t, answer, TOOL_EXIT_OK);
 }
 
 /* All that the copy has is served now: it needs no more warning */
@@ -389,60 +412,37 @@ static bool copy_is_settled(const struct restore *r)
 		return false;
 	return !r->args.is_missing ||
 	       (r->plan.skipped_n == 0 &&
-		content_difference(&r->source.content, &r->served).other == 0);
-}
-
-/* As all of Samba's are called: another name is that of a file that has been renamed */
-static bool is_tdb_name(const char *name)
-{
-	size_t len = strlen(name);
-
-	return len > 4 && strcmp(name + len - 4, ".tdb") == 0;
+		content_difference(&r->source->content, &r->served).other == 0);
 }
 
 static int restore_run(struct restore *r)
 {
-	const char *state;
+	const struct db_source *s = r->source;
+	const char *database = s->content.database;
+	bool is_new = db_state(s->status, database) == NULL;
+	int rc = ask_connect(r->t, &r->h), code;
 	struct kept k;
-	int code = db_source_find(r->t, r->args.file, &r->source), rc;
 
-	if (code == 0 && is_of_all(r))
-		code = size_check_backup(r);
-	if (code == 0)
-		code = db_source_read(r->t, &r->args, &r->source);
-	if (code != 0)
-		return code;
-	rc = ask_connect(r->t, &r->h);
 	if (rc != 0)
 		return ask_failed(r->t, rc);
 	cotdb_set_timeout(r->h, (int)tool_left_ms(r->t));
-	state = db_state(r->source.status, r->source.content.database);
-	if (state == NULL && r->args.database == NULL && !is_tdb_name(r->source.content.database))
+	/* another name is that of a file that has been renamed */
+	if (is_new && s->member == NULL && r->args.database == NULL && !db_is_tdb_name(database))
 		return tool_fail(
 		    r->t, TOOL_EXIT_USAGE,
-		    "cannot determine which database %s belongs to: use --database NAME",
-		    r->source.path);
+		    "cannot determine which database %s belongs to: use --database NAME", s->path);
 	/* it would be made as a persistent one: smbd could not attach it, or would share no locks */
-	if (state == NULL && (r->source.content.flags & COTDB_DB_PERSISTENT) == 0)
+	if (is_new && (s->content.flags & COTDB_DB_PERSISTENT) == 0)
 		return tool_fail(r->t, TOOL_EXIT_FAILED,
 				 "cannot restore %s: it is a volatile or replicated database, "
 				 "which Samba recreates by itself",
-				 r->source.path);
-	if (state != NULL && (strcmp(state, "lost") == 0 || strcmp(state, "damaged") == 0)) {
-		code = restore_lost(r);
-	} else {
-		/* one that nobody has attached yet is made */
-		code = state != NULL
-			   ? db_is_served(r->t, r->source.status, r->source.content.database)
-			   : size_check_new(r);
-		if (code == 0)
-			code = restore_served(r);
-	}
-	if (code != 0)
-		return code;
-	if (copy_is_settled(r) && kept_read_name(r->source.file, &k))
-		(void)chmod(r->source.path, S_IRUSR);
-	return 0;
+				 s->path);
+	code = is_new ? size_check_new(r) : state_check(r, database);
+	if (code == 0)
+		code = db_is_lost(s->status, database) ? restore_lost(r) : restore_served(r);
+	if (code == 0 && copy_is_settled(r) && kept_read_name(s->file, &k))
+		(void)chmod(s->path, S_IRUSR);
+	return code;
 }
 
 static void restore_end(struct restore *r)
@@ -450,31 +450,57 @@ static void restore_end(struct restore *r)
 	cotdb_close(r->h);
 	plan_free(&r->plan);
 	content_free(&r->served);
-	db_source_close(&r->source);
+}
+
+static int restore_check(struct tool *t, const struct db_args *a, const struct db_source *s)
+{
+	struct restore r = { .t = t, .args = *a, .source = s };
+	int code = is_of_all(&r) ? size_check_backup(&r) : 0;
+
+	return code != 0 || s->member == NULL ? code : state_check(&r, s->member->database);
+}
+
+static int restore_one(struct tool *t, const struct db_args *a, const struct db_source *s,
+		       struct json_object *answer)
+{
+	struct restore r = { .t = t, .args = *a, .source = s };
+	int code = restore_run(&r);
+
+	progress_clear();
+	if (code == 0 && t->is_json)
+		restore_json(&r, answer);
+	else if (code == 0)
+		restore_text(&r);
+	restore_end(&r);
+	return code;
 }
 
 int db_restore(struct tool *t, const struct db_args *a, struct db_restored *done)
 {
-	struct restore r = { .t = t, .args = *a, .source = { .file = "" } };
-	int code = restore_run(&r);
+	struct db_source s;
+	struct restore r = { .t = t, .args = *a, .source = &s };
+	int code = db_source_find(t, a->file, &s);
 
+	if (code == 0)
+		code = restore_check(t, a, &s);
+	if (code == 0)
+		code = db_source_read(t, a, &s);
+	if (code == 0)
+		code = restore_run(&r);
 	*done = (struct db_restored){ r.plan.added, r.plan.replaced, r.plan.deleted, "" };
 	memcpy(done->kept, r.kept, sizeof(done->kept));
 	restore_end(&r);
+	db_source_close(&s);
 	return code;
 }
 
 int command_db_restore(struct tool *t)
 {
-	struct restore r = { .t = t, .source = { .file = "" } };
-	int code = db_args_read(t, &r.args);
+	static const struct db_action restore = { .needs_cluster = true,
+						  .failure = "restored",
+						  .check = restore_check,
+						  .run = restore_one };
 
-	if (code != 0)
-		return code;
 	tool_default_timeout(t, RESTORE_MS);
-	code = restore_run(&r);
-	if (code == 0)
-		code = restore_print(&r);
-	restore_end(&r);
-	return code;
+	return db_each(t, &restore);
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 #include "tools/cotdb/ask.h"
 #include "tools/common/clean.h"
-#include "tools/cotdb/db/source.h"
+#include "tools/cotdb/db/each.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
 #include "tools/cotdb/db/meaning.h"
@@ -56,9 +56,10 @@ static void add_what(struct table *table, const struct meaning *m)
 
 /* ---- show ---- */
 
-static struct json_object *show_json(const struct db_source *s, const struct db_args *a)
+static void show_json(const struct db_source *s, const struct db_args *a,
+		      struct json_object *answer)
 {
-	struct json_object *answer = json_object_new_object(), *list = json_object_new_array();
+	struct json_object *list = json_object_new_array();
 
 	add_text(answer, "file", s->path);
 	add_text(answer, "database", s->content.database);
@@ -79,7 +80,6 @@ static struct json_object *show_json(const struct db_source *s, const struct db_
 		json_object_array_add(list, one);
 	}
 	json_object_object_add(answer, "records", list);
-	return answer;
 }
 
 static void show_text(const struct db_source *s, const struct db_args *a)
@@ -87,6 +87,8 @@ static void show_text(const struct db_source *s, const struct db_args *a)
 	struct table table;
 	bool has_hidden = false;
 
+	if (s->member != NULL && a->database == NULL)
+		putchar('\n');
 	print_line(stdout, "%s: %zu records of %s, sequence number %" PRIu64, s->path, s->content.n,
 		   s->content.database, s->content.seqnum);
 	putchar('\n');
@@ -118,23 +120,21 @@ static void show_text(const struct db_source *s, const struct db_args *a)
 		puts("\nPasswords and keys are hidden; --secrets shows them.");
 }
 
+static int show_run(struct tool *t, const struct db_args *a, const struct db_source *s,
+		    struct json_object *answer)
+{
+	if (t->is_json)
+		show_json(s, a, answer);
+	else
+		show_text(s, a);
+	return 0;
+}
+
 int command_db_show(struct tool *t)
 {
-	struct db_source s = { .file = "" };
-	struct db_args a;
-	int code = db_args_read(t, &a);
+	static const struct db_action show = { .failure = "read", .run = show_run };
 
-	if (code != 0)
-		return code;
-	code = db_source_open(t, &a, &s);
-	if (code == 0 && t->is_json) {
-		code = tool_print_json(t, show_json(&s, &a), TOOL_EXIT_OK);
-	} else if (code == 0) {
-		show_text(&s, &a);
-		code = fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
-	}
-	db_source_close(&s);
-	return code;
+	return db_each(t, &show);
 }
 
 /* ---- diff ---- */
@@ -208,9 +208,9 @@ static void diff_add(void *arg, const struct content_change *c)
 	diff_count(d, where, &m);
 }
 
-static struct json_object *diff_json(const struct db_source *s, const struct diff *d)
+static void diff_json(const struct db_source *s, const struct diff *d, struct json_object *answer)
 {
-	struct json_object *answer = json_object_new_object(), *list = json_object_new_array();
+	struct json_object *list = json_object_new_array();
 
 	add_text(answer, "file", s->path);
 	add_text(answer, "database", d->database);
@@ -228,7 +228,6 @@ static struct json_object *diff_json(const struct db_source *s, const struct dif
 		json_object_array_add(list, one);
 	}
 	json_object_object_add(answer, "records", list);
-	return answer;
 }
 
 static void diff_text(const struct db_source *s, const struct diff *d)
@@ -267,39 +266,49 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 		table_add(&table, key);
 	}
 	table_print(&table, stdout, "");
+	if (s->member != NULL && d->args->database == NULL)
+		putchar('\n');
+}
+
+/* A database that a restore of the whole backup would create is compared as an empty one */
+static int live_read(struct tool *t, const struct db_source *s, struct content *live)
+{
+	struct cotdb *h = NULL;
+	int rc, code;
+
+	if (s->member != NULL && db_state(s->status, s->content.database) == NULL)
+		return 0;
+	rc = ask_connect(t, &h);
+	code = rc == 0 ? db_served(t, h, s->status, s->content.database, live) : ask_failed(t, rc);
+	cotdb_close(h);
+	return code;
+}
+
+static int diff_run(struct tool *t, const struct db_args *a, const struct db_source *s,
+		    struct json_object *answer)
+{
+	struct diff d = { .args = a, .database = s->content.database };
+	struct content served = { .n = 0 };
+	int code = live_read(t, s, &served);
+
+	if (code == 0) {
+		d.is_partial = served.is_partial;
+		content_compare(&s->content, &served, diff_add, &d);
+		if (t->is_json)
+			diff_json(s, &d, answer);
+		else
+			diff_text(s, &d);
+	}
+	free(d.item);
+	content_free(&served);
+	return code;
 }
 
 int command_db_diff(struct tool *t)
 {
-	struct db_source s = { .file = "" };
-	struct content served = { .n = 0 };
-	struct cotdb *h = NULL;
-	struct db_args a;
-	struct diff d = { .args = &a };
-	int code = db_args_read(t, &a), rc;
+	static const struct db_action diff = {
+		.needs_cluster = true, .matches_live = true, .failure = "compared", .run = diff_run
+	};
 
-	if (code != 0)
-		return code;
-	code = db_source_open(t, &a, &s);
-	if (code == 0) {
-		rc = ask_connect(t, &h);
-		code = rc == 0 ? db_served(t, h, s.status, s.content.database, &served)
-			       : ask_failed(t, rc);
-	}
-	if (code == 0) {
-		d.database = s.content.database;
-		d.is_partial = served.is_partial;
-		content_compare(&s.content, &served, diff_add, &d);
-		if (t->is_json) {
-			code = tool_print_json(t, diff_json(&s, &d), TOOL_EXIT_OK);
-		} else {
-			diff_text(&s, &d);
-			code = fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
-		}
-	}
-	free(d.item);
-	cotdb_close(h);
-	content_free(&served);
-	db_source_close(&s);
-	return code;
+	return db_each(t, &diff);
 }

@@ -2,10 +2,13 @@
 /* drain.c: cotdb drain [--wait], and cotdb undrain */
 #include "commands.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include "tools/cotdb/ask.h"
+#include "tools/common/clean.h"
+#include "tools/common/progress.h"
 #include "lib/status/field.h"
 #include "lib/protocol.h"
 
@@ -17,18 +20,31 @@ static int drain_show(struct tool *t, struct json_object *status, enum tool_exit
 	struct json_object *draining = field(status, "draining");
 	int rc;
 
+	progress_clear();
 	if (t->is_json) {
 		json_object_get(draining);
 		json_object_put(status);
 		return tool_print_json(t, draining, code);
 	}
-	printf("%s: %s records handed over, %s left\n", field_text(draining, "state", "?"),
-	       field_text(draining, "given", "?"),
-	       field_number(draining, "passes", 0) == 0 ? "an unknown number"
-							: field_text(draining, "left", "?"));
+	print_line(stdout, "%s: %s records handed over, %s left",
+		   field_text(draining, "state", "?"), field_text(draining, "given", "?"),
+		   field_number(draining, "passes", 0) == 0 ? "an unknown number"
+							    : field_text(draining, "left", "?"));
 	rc = fflush(stdout) == 0 ? (int)code : TOOL_EXIT_FAILED;
 	json_object_put(status);
 	return rc;
+}
+
+/* How many records are left is known after the first pass */
+static void drain_progress(const struct tool *t, struct json_object *status)
+{
+	uint64_t given = field_number(status, "draining.given", 0);
+	bool is_known = field_number(status, "draining.passes", 0) > 0;
+	char text[64];
+
+	(void)snprintf(text, sizeof(text), "%" PRIu64 " records handed over", given);
+	progress_show(t, "draining:", text, given,
+		      is_known ? given + field_number(status, "draining.left", 0) : 0);
 }
 
 static int drain_wait(struct tool *t)
@@ -56,6 +72,7 @@ static int drain_wait(struct tool *t)
 		}
 		if (tool_left_ms(t) <= LOOK_MS)
 			return drain_show(t, status, TOOL_EXIT_TIMEOUT);
+		drain_progress(t, status);
 		json_object_put(status);
 		(void)nanosleep(&pause, NULL);
 	}

@@ -22,30 +22,24 @@
 #include "tools/cotdb/ask.h"
 #include "tools/common/clean.h"
 #include "daemon/common/folder.h"
+#include "tools/cotdb/db/backup_write.h"
 #include "tools/cotdb/db/source.h"
 #include "lib/status/field.h"
 #include "tools/common/json_print.h"
 #include "lib/cotdb.h"
 #include "lib/fd.h"
-#include "lib/jenkins.h"
-#include "lib/payload.h"
-#include "tools/common/quote.h"
+#include "lib/shell_word.h"
+#include "tools/common/progress.h"
 
-#define SEQUENCE	 "__db_sequence_number__" /* with its NUL */
-#define VERSION		 3U			  /* of the format, which content.c describes */
-#define HEADER_SIZE	 104U
-#define NAME_SIZE	 64U
-#define BUFFER_HEAD_SIZE 16U
-#define BUFFER_MOST	 1000000U /* bytes: RecBufferSizeLimit, as ctdb backupdb does */
-#define BACK_MS		 600000U  /* for all of them */
+#define BACK_MS 600000U /* for all of them */
 
 /* ---- the file ---- */
 
-struct backup {
+struct file {
+	struct tool *t;
 	const struct content *c;
-	uint64_t seqnum;
-	size_t next; /* 0: the sequence number; then records from 0 */
-	uint64_t buffers;
+	uint64_t seqnum, done_bytes, all_bytes;
+	int fd;
 };
 
 static uint64_t seqnum_make(const struct content *c)
@@ -58,108 +52,58 @@ static uint64_t seqnum_make(const struct content *c)
 	return c->seqnum > ms ? c->seqnum : ms;
 }
 
-/* A record as ctdbd stores it; the value's memory is room */
-static struct ctdb_rec_data record(const struct backup *b, size_t i, uint8_t *room, size_t size)
+static int file_each(void *arg, backup_record_fn *record, void *record_arg)
 {
-	const struct content *c = b->c;
-	struct slice key = slice_of(SEQUENCE, sizeof(SEQUENCE)),
-		     value = slice_of(&b->seqnum, sizeof(b->seqnum));
-	struct ctdb_record_header header = { .rsn = 1 };
-	struct writer w = writer_of(room, size);
+	const struct file *f = arg;
+	struct cotdb_record r = { .key = { CONTENT_SEQUENCE, sizeof(CONTENT_SEQUENCE) },
+				  .rsn = 1,
+				  .data = &f->seqnum,
+				  .len_bytes = sizeof(f->seqnum) };
+	int rc = record(record_arg, &r);
 
-	if (i > 0) {
-		key = c->record[i - 1].key;
-		value = c->record[i - 1].value;
+	for (size_t i = 0; i < f->c->n && rc == 0; i++) {
+		const struct content_record *one = &f->c->record[i];
+
+		r.key = (struct cotdb_key){ one->key.p, one->key.len };
+		r.data = one->value.p;
+		r.len_bytes = one->value.len;
+		rc = record(record_arg, &r);
 	}
-	ctdb_record_header_encode(&w, &header);
-	writer_bytes(&w, value.p, value.len);
-	return (struct ctdb_rec_data){ .key = key, .data = slice_of(room, w.len) };
+	return rc;
 }
 
-static size_t value_most(const struct content *c)
+static int file_begin(void *arg, uint64_t len_bytes)
 {
-	size_t most = sizeof(c->seqnum);
-
-	for (size_t i = 0; i < c->n; i++)
-		if (c->record[i].value.len > most)
-			most = c->record[i].value.len;
-	return most + CTDB_RECORD_HEADER_SIZE;
+	((struct file *)arg)->all_bytes = len_bytes;
+	return 0;
 }
 
-/* One buffer of records */
-static void buffer_encode(struct backup *b, struct writer *w, uint8_t *room, size_t size)
+static int file_put(void *arg, const void *p, size_t len)
 {
-	size_t head = w->len, begin;
-	uint32_t count = 0;
-	struct writer patch;
+	struct file *f = arg;
 
-	writer_zero(w, BUFFER_HEAD_SIZE);
-	begin = w->len;
-	while (b->next <= b->c->n && !w->failed) {
-		struct ctdb_rec_data r = record(b, b->next, room, size);
-
-		if (count > 0 && w->len - begin + ctdb_rec_data_size(&r) > BUFFER_MOST)
-			break;
-		ctdb_rec_data_encode(w, &r);
-		b->next++;
-		count++;
-	}
-	if (w->failed)
-		return;
-	patch = writer_of(w->p + head, BUFFER_HEAD_SIZE);
-	writer_u32(&patch, jenkins_db_id(b->c->database));
-	writer_u32(&patch, count);
-	writer_u64(&patch, w->len - begin);
-	b->buffers++;
-}
-
-/* The whole file; the caller's to free() */
-static uint8_t *backup_encode(const struct content *c, uint64_t seqnum, size_t *len)
-{
-	struct backup b = { .c = c, .seqnum = seqnum };
-	size_t most = value_most(c), size = HEADER_SIZE + 2 * BUFFER_HEAD_SIZE;
-	uint8_t *room = malloc(most), *file;
-	struct writer w, head;
-
-	if (room == NULL)
-		abort();
-	for (size_t i = 0; i <= c->n; i++) {
-		struct ctdb_rec_data r = record(&b, i, room, most);
-
-		size += ctdb_rec_data_size(&r) + BUFFER_HEAD_SIZE; /* at most one buffer each */
-	}
-	file = malloc(size);
-	if (file == NULL)
-		abort();
-	w = writer_of(file, size);
-	writer_zero(&w, HEADER_SIZE);
-	while (b.next <= c->n && !w.failed)
-		buffer_encode(&b, &w, room, most);
-	head = writer_of(file, HEADER_SIZE);
-	writer_u64(&head, VERSION);
-	writer_u64(&head, (uint64_t)time(NULL));
-	writer_u64(&head, CTDB_DB_PERSISTENT);
-	writer_u64(&head, b.buffers);
-	writer_u64(&head, c->n + 1);
-	writer_bytes(&head, c->database, strlen(c->database) + 1);
-	free(room);
-	if (w.failed)
-		abort(); /* the size was counted above */
-	*len = w.len;
-	return file;
+	f->done_bytes += len;
+	progress_show(f->t, "saving", f->c->database, f->done_bytes, f->all_bytes);
+	return fd_write(f->fd, p, len);
 }
 
 /* On the disk when this returns 0 */
-static int file_write(const char *path, const uint8_t *p, size_t len)
+static int file_write(struct file *f, const char *path)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), /* passwords */
-	    rc = fd < 0 ? -errno : fd_write(fd, p, len);
+	const struct backup_write w = { f->c->database, (uint64_t)time(NULL),
+					file_each,	file_begin,
+					file_put,	f };
+	int rc;
 
-	if (rc == 0 && fsync(fd) != 0)
+	f->fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600); /* passwords */
+	if (f->fd < 0)
+		return -errno;
+	rc = backup_write(&w);
+	if (rc == 0 && fsync(f->fd) != 0)
 		rc = -errno;
-	if (fd >= 0 && close(fd) != 0 && rc == 0)
+	if (close(f->fd) != 0 && rc == 0)
 		rc = -errno;
-	if (rc != 0 && fd >= 0)
+	if (rc != 0)
 		(void)unlink(path);
 	return rc;
 }
@@ -179,30 +123,28 @@ static int content_write(struct back *b, const struct content *c)
 	struct content written = { .n = 0 };
 	struct content_difference d;
 	struct json_object *object;
-	uint64_t seqnum = seqnum_make(c);
-	uint8_t *file;
-	size_t len;
+	struct file file = { .t = b->t, .c = c, .seqnum = seqnum_make(c) };
 	int rc;
 
-	if (strlen(c->database) >= NAME_SIZE ||
+	if (strlen(c->database) >= BACKUP_NAME_SIZE ||
 	    (size_t)snprintf(path, sizeof(path), "%s/%s.bak", b->folder, c->database) >=
 		sizeof(path))
 		return tool_fail(b->t, TOOL_EXIT_FAILED,
 				 "%s: the name is too long for a ctdb backup", c->database);
-	file = backup_encode(c, seqnum, &len);
-	rc = file_write(path, file, len);
-	free(file);
+	rc = file_write(&file, path);
 	if (rc == -EEXIST)
 		return tool_fail(b->t, TOOL_EXIT_FAILED,
 				 "%s already exists, and was not overwritten: use a new directory",
 				 path);
 	if (rc != 0)
 		return tool_fail(b->t, TOOL_EXIT_FAILED, "%s: %s", path, strerror(-rc));
+	progress_show(b->t, "verifying", c->database, 0, 0);
 	rc = content_of_file(&written, path, why, sizeof(why));
 	d = content_difference(c, &written);
-	if (rc != 0 || d.only_a + d.only_b + d.other > 0 || written.seqnum != seqnum)
+	if (rc != 0 || d.only_a + d.only_b + d.other > 0 || written.seqnum != file.seqnum)
 		rc = -EIO;
 	content_free(&written);
+	progress_clear();
 	if (rc != 0)
 		return tool_fail(b->t, TOOL_EXIT_FAILED, "verification of %s failed: %s", path,
 				 why);
@@ -224,6 +166,7 @@ static int database_write(struct back *b, const char *database)
 
 	if (rc != 0)
 		return ask_failed(b->t, rc);
+	progress_show(b->t, "reading", database, 0, 0);
 	code = db_served(b->t, h, b->status, database, &c);
 	cotdb_close(h);
 	(void)snprintf(c.database, sizeof(c.database), "%s", database);
@@ -264,7 +207,7 @@ static int back_end(struct back *b)
 {
 	struct json_object *answer;
 	size_t failed = json_object_array_length(b->failed);
-	char why[100], *folder;
+	char why[100];
 
 	(void)snprintf(why, sizeof(why), "%zu of %zu databases were not saved", failed,
 		       json_object_array_length(b->databases));
@@ -278,11 +221,9 @@ static int back_end(struct back *b)
 	}
 	if (failed > 0)
 		return tool_fail(b->t, (enum tool_exit)b->code, "%s", why);
-	folder = migrate_quote(b->folder);
 	puts("Start ctdbd, keep smbd and winbindd stopped on all nodes, and run this on one node:");
 	print_line(stdout, "    for file in %s/*.bak; do ctdb restoredb \"$file\" || break; done",
-		   folder);
-	free(folder);
+		   shell_path(b->folder).text);
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 

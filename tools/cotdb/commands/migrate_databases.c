@@ -20,6 +20,7 @@
 #include "tools/common/json_print.h"
 #include "lib/cotdb.h"
 #include "tools/cotdb/db/migrate_copies.h"
+#include "tools/common/progress.h"
 #include "tools/common/text_list.h"
 
 #define FOLDER	   "/var/lib/ctdb/persistent"
@@ -51,13 +52,16 @@ __attribute__((format(printf, 3, 4))) static void note(struct run *r, struct rep
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	json_object_array_add(to->notes, json_object_new_string(text));
+	progress_clear();
 	if (!r->t->is_json)
 		print_line(stdout, "    %s", text);
 }
 
 static void progress(struct run *r, const struct content *c, const char *what, const char *where)
 {
-	if (!r->t->is_json && c->n >= MANY)
+	if (progress_is_shown(r->t))
+		progress_show(r->t, what, c->database, 0, 0);
+	else if (!r->t->is_json && c->n >= MANY)
 		print_line(stderr, "%s: %s %zu records %s", c->database, what, c->n, where);
 }
 
@@ -90,6 +94,7 @@ static size_t copy_choose(struct run *r, struct report *to, const struct migrate
 	if (c == NULL || is_good == NULL)
 		abort();
 	for (size_t i = 0; i < n; i++) {
+		progress_show(r->t, "reading", copy->database, i, n);
 		is_good[i] = content_of_file(&c[i], copy[i].path, why, sizeof(why)) == 0;
 		if (!is_good[i]) {
 			note(r, to, "cannot read %s: %s", copy[i].path, why);
@@ -163,6 +168,7 @@ static void result(struct run *r, struct report *to, const struct content *c, co
 {
 	json_object_object_add(to->object, "records", json_object_new_uint64(c->n));
 	json_object_object_add(to->object, "result", json_object_new_string(what));
+	progress_clear();
 	if (!r->t->is_json)
 		print_line(stdout, "    %s", what);
 }
@@ -194,7 +200,7 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 	int code = 0;
 
 	/* of one that is damaged on all nodes nothing is served; one that is new is made by this */
-	if (state == NULL || (strcmp(state, "lost") != 0 && strcmp(state, "damaged") != 0)) {
+	if (!db_is_lost(r->status, c->database)) {
 		code = state != NULL ? db_is_served(r->t, r->status, c->database) : 0;
 		if (code == 0)
 			code = served_compare(r, c, &served);
@@ -251,6 +257,7 @@ static void database(struct run *r, const struct migrate_copy *copy, size_t n)
 	if (!r->t->is_json)
 		print_line(stdout, "%s", copy->database);
 	chosen = copy_choose(r, &to, copy, n, &c);
+	progress_clear();
 	if (chosen == n) {
 		r->unreadable++;
 		failed(r, &to, &c, "%s",

@@ -11,21 +11,25 @@
 #include <stdlib.h>
 #include <string.h>
 #include "tools/cotdb/ask.h"
-#include "lib/status/field.h"
+#include "tools/common/clean.h"
+#include "lib/json_add.h"
 #include "lib/cotdb.h"
 #include "lib/monotonic.h"
 
 static int ping_print(struct tool *t, uint32_t pnn, uint64_t latency_us)
 {
+	const struct asked_node node = ask_node_name(t, pnn);
+
 	if (t->is_json) {
 		struct json_object *answer = json_object_new_object();
 
 		json_object_object_add(answer, "pnn", json_object_new_int64(pnn));
+		add_text(answer, "name", node.name[0] != '\0' ? node.name : NULL);
 		json_object_object_add(answer, "latency_us", json_object_new_uint64(latency_us));
 		return tool_print_json(t, answer, TOOL_EXIT_OK);
 	}
-	printf("pnn %" PRIu32 " answered in %" PRIu64 ".%03" PRIu64 " ms\n", pnn, latency_us / 1000,
-	       latency_us % 1000);
+	print_line(stdout, "%s answered in %" PRIu64 ".%03" PRIu64 " ms", node.label,
+		   latency_us / 1000, latency_us % 1000);
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
@@ -34,7 +38,8 @@ int command_ping(struct tool *t)
 	struct cotdb_control c = { .opcode = (uint32_t)cotdb_control_number("PING") };
 	struct cotdb_reply reply = { 0 };
 	struct cotdb *h = NULL;
-	uint64_t start_us;
+	uint64_t start_us, latency_us;
+	char why[513] = "";
 	int rc, code = TOOL_EXIT_OK;
 
 	if (t->operands.n > 0)
@@ -49,14 +54,15 @@ int command_ping(struct tool *t)
 	cotdb_set_timeout(h, (int)tool_left_ms(t));
 	start_us = monotonic_us();
 	rc = cotdb_control(h, &c, &reply);
-	if (rc != 0)
-		code = ask_failed(t, rc);
-	else if (reply.status < 0)
-		code = tool_fail(t, TOOL_EXIT_FAILED, "pnn %" PRIu32 " is unreachable: %.*s", c.pnn,
-				 (int)(reply.text_len < 512 ? reply.text_len : 512),
-				 reply.text != NULL ? reply.text : "");
-	else
-		code = ping_print(t, c.pnn, monotonic_us() - start_us);
+	latency_us = monotonic_us() - start_us;
+	if (rc == 0 && reply.text != NULL)
+		(void)snprintf(why, sizeof(why), "%.*s",
+			       (int)(reply.text_len < 512 ? reply.text_len : 512), reply.text);
 	cotdb_close(h);
-	return code;
+	if (rc != 0)
+		return ask_failed(t, rc);
+	if (reply.status < 0)
+		return tool_fail(t, TOOL_EXIT_FAILED, "%s is unreachable: %s",
+				 ask_node_name(t, c.pnn).label, why);
+	return ping_print(t, c.pnn, latency_us);
 }

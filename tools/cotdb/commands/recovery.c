@@ -10,8 +10,9 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 #include "tools/cotdb/ask.h"
+#include "tools/common/clean.h"
+#include "tools/common/colour.h"
 #include "lib/status/field.h"
 #include "lib/duration.h"
 #include "lib/monotonic.h"
@@ -28,10 +29,11 @@ struct recovery_wait {
 };
 
 /* On stderr, so that it is in nobody's way */
-static void tell(struct recovery_wait *w, const char *line)
+static void tell(struct recovery_wait *w, char *line)
 {
 	uint64_t now = monotonic_ms();
 
+	clean(line);
 	if (strcmp(line, w->told) == 0 || (!w->is_terminal && now - w->told_ms < TELL_MS))
 		return;
 	w->told_ms = now;
@@ -76,7 +78,7 @@ static int wait_over(struct tool *t, struct recovery_wait *w, struct json_object
 
 int command_recovery(struct tool *t)
 {
-	struct recovery_wait w = { .is_terminal = isatty(STDERR_FILENO) == 1 };
+	struct recovery_wait w = { .is_terminal = is_terminal(stderr) };
 	struct json_object *status = NULL, *answer;
 	const char *time = t->option[TOOL_OPTION_wait_for];
 	unsigned int wait_ms = 0;

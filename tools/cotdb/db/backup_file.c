@@ -1,35 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/*
- * backup_file.c: see backup_file.h.
- *
- * The format is what ctdb restoredb reads (ctdb/tools/ctdb.c and ctdb/protocol/protocol_types.c): a header, then
- * buffers of records. backupdb does not empty a file that is there already, so the end of an older and longer backup
- * may follow them.
- */
+/* backup_file.c: see backup_file.h */
 #include "backup_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define BACKUP_VERSION 3U
-
-struct file_header {
-	uint64_t version, time, flags, buffers, records;
-	char database[BACKUP_NAME_SIZE];
-};
-
-struct buffer_header {
-	uint32_t db_id, records;
-	uint64_t bytes;
-};
-
-struct record_header {
-	uint32_t bytes, reqid, key_len, data_len;
-};
 
 static int bytes_read(struct backup *b, void *to, size_t len)
 {
@@ -47,11 +26,10 @@ static int bytes_skip(struct backup *b, uint64_t len)
 	return fseeko(b->file, (off_t)len, SEEK_CUR) == 0 ? 0 : -errno;
 }
 
-int backup_open(struct backup *b, const char *path)
+/* Takes fd */
+static int backup_begin(struct backup *b, int fd, uint64_t offset, uint64_t len_bytes)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	struct file_header h;
-	struct stat st;
+	struct backup_file_header h;
 
 	*b = (struct backup){ .file = fd >= 0 ? fdopen(fd, "r") : NULL };
 	if (b->file == NULL) {
@@ -61,22 +39,36 @@ int backup_open(struct backup *b, const char *path)
 			(void)close(fd);
 		return rc;
 	}
-	if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size < (off_t)sizeof(h) ||
+	if (len_bytes < sizeof(h) || fseeko(b->file, (off_t)offset, SEEK_SET) != 0 ||
 	    bytes_read(b, &h, sizeof(h)) != 0 || h.version != BACKUP_VERSION)
 		return -ENOMSG;
 	if (memchr(h.database, '\0', sizeof(h.database)) == NULL)
 		return -EBADMSG;
 	memcpy(b->database, h.database, sizeof(b->database));
 	b->flags = (uint32_t)h.flags;
-	b->file_left = (uint64_t)st.st_size - sizeof(h);
+	b->file_left = len_bytes - sizeof(h);
 	b->buffers_left = h.buffers;
 	b->records_left = h.records;
 	return 0;
 }
 
+int backup_open(struct backup *b, const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	struct stat st;
+	bool is_file = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode);
+
+	return backup_begin(b, fd, 0, is_file ? (uint64_t)st.st_size : 0);
+}
+
+int backup_open_part(struct backup *b, int fd, uint64_t offset, uint64_t len_bytes)
+{
+	return backup_begin(b, fcntl(fd, F_DUPFD_CLOEXEC, 0), offset, len_bytes);
+}
+
 static int buffer_begin(struct backup *b)
 {
-	struct buffer_header h;
+	struct backup_buffer_header h;
 	int rc = b->file_left >= sizeof(h) ? bytes_read(b, &h, sizeof(h)) : -EBADMSG;
 
 	if (rc != 0)
@@ -93,7 +85,7 @@ static int buffer_begin(struct backup *b)
 
 int backup_next(struct backup *b)
 {
-	struct record_header h;
+	struct backup_record_header h;
 	int rc = bytes_skip(b, b->unread);
 
 	b->unread = 0;

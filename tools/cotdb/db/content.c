@@ -23,9 +23,8 @@
 #include "lib/cotdb.h"
 #include "lib/payload.h"
 
-#define SEQUENCE       "__db_sequence_number__" /* with its NUL */
-#define RECOVERY_MAGIC 0xf53bc0e7U		/* libtdb's, of an area that holds something */
-#define FILE_MAX_BYTES (1LL << 32)		/* the most that a TDB can have */
+#define RECOVERY_MAGIC 0xf53bc0e7U /* libtdb's, of an area that holds something */
+#define FILE_MAX_BYTES (1LL << 32) /* the most that a TDB can have */
 
 /* ---- records ---- */
 
@@ -34,7 +33,7 @@ static int content_add(struct content *c, struct slice key, struct slice value)
 	struct content_record *r;
 	uint8_t *p;
 
-	if (slice_equal(key, slice_of(SEQUENCE, sizeof(SEQUENCE)))) {
+	if (slice_equal(key, slice_of(CONTENT_SEQUENCE, sizeof(CONTENT_SEQUENCE)))) {
 		if (value.len == sizeof(c->seqnum))
 			memcpy(&c->seqnum, value.p, sizeof(c->seqnum));
 		return 0;
@@ -168,18 +167,26 @@ static int backup_add(struct content *c, struct backup *b)
 	return content_add(c, r.key, body);
 }
 
+int content_of_backup(struct content *c, struct backup *b)
+{
+	int rc = 0;
+
+	memcpy(c->database, b->database, sizeof(b->database));
+	c->flags = b->flags;
+	while (rc == 0 && (rc = backup_next(b)) > 0)
+		rc = backup_add(c, b);
+	content_sort(c);
+	return rc;
+}
+
 /* -ENOMSG: it is none */
-static int content_of_backup(struct content *c, const char *path, char *why, size_t why_size)
+static int content_of_backup_file(struct content *c, const char *path, char *why, size_t why_size)
 {
 	struct backup b;
 	int rc = backup_open(&b, path);
 
-	if (rc == 0) {
-		memcpy(c->database, b.database, sizeof(b.database));
-		c->flags = b.flags;
-	}
-	while (rc == 0 && (rc = backup_next(&b)) > 0)
-		rc = backup_add(c, &b);
+	if (rc == 0)
+		rc = content_of_backup(c, &b);
 	backup_close(&b);
 	if (rc == -EBADMSG)
 		(void)snprintf(why, why_size, "the backup is damaged or truncated");
@@ -360,12 +367,13 @@ static int content_of_copy(struct content *c, const char *path, char *why, size_
 
 int content_of_file(struct content *c, const char *path, char *why, size_t why_size)
 {
-	int rc = content_of_backup(c, path, why, why_size);
+	int rc = content_of_backup_file(c, path, why, why_size);
 
-	if (rc == -ENOMSG)
+	if (rc == -ENOMSG) {
 		rc = content_of_copy(c, path, why, why_size);
+		content_sort(c);
+	}
 	if (rc != 0 && rc != -EBADMSG)
 		(void)snprintf(why, why_size, "%s", strerror(-rc));
-	content_sort(c);
 	return rc;
 }

@@ -11,10 +11,13 @@
 #include <stdint.h>
 #include "lib/slice.h"
 
+struct backup;
 struct cotdb_db;
 
 #define CONTENT_NAME_SIZE 256
 
+/* The key, with its NUL, of the sequence number */
+#define CONTENT_SEQUENCE "__db_sequence_number__"
 /* The key, with its NUL, of a record that a database has while a restore in several commits has not ended
  * (restore_commit.c). Its value names what was restored. */
 #define CONTENT_PARTIAL "__cotdb_partial__"
@@ -38,6 +41,8 @@ struct content {
  * will do. 0, or -errno, for why a sentence without full stop. A TDB file is not changed: it is
  * read as it is at one moment. */
 int content_of_file(struct content *c, const char *path, char *why, size_t why_size);
+/* The rest of a backup that is open; 0 or -errno */
+int content_of_backup(struct content *c, struct backup *b);
 /* What this node's file has, at one moment */
 int content_of_db(struct content *c, struct cotdb_db *db);
 void content_free(struct content *c);

@@ -15,10 +15,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include "daemon/core/core.h"
 #include "source.h"
 #include "meaning.h"
+#include "tools/common/name.h"
 #include "tools/common/text_list.h"
 
 static void *plan_grow(void *p, size_t n, size_t size)
@@ -231,7 +231,7 @@ static bool list_has(struct slice list, const char *name, size_t len, struct sli
 		size_t n = end != NULL ? (size_t)(end - list.p) - at : list.len - at;
 
 		*as = slice_of(list.p + at, n);
-		if (n == len && strncasecmp((const char *)as->p, name, len) == 0)
+		if (name_equal_bytes(*as, slice_of(name, len)))
 			return true;
 		at += n + 1;
 	}

@@ -3,14 +3,18 @@
 #include "source.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 #include "tools/cotdb/ask.h"
 #include "daemon/common/kept.h"
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
+#include "lib/json_add.h"
+#include "tools/common/progress.h"
 
 /* ---- arguments ---- */
 
@@ -28,6 +32,39 @@ int db_args_read(struct tool *t, struct db_args *a)
 	return 0;
 }
 
+/* ---- a file of cotdb db backup ---- */
+
+static void verify_progress(void *arg, uint64_t done_bytes, uint64_t all_bytes)
+{
+	progress_show(arg, "verifying", "the backup", done_bytes, all_bytes);
+}
+
+int db_archive_verify(struct tool *t, struct archive *archive, const char *path)
+{
+	struct archive_reading reading = { .progress = verify_progress, .arg = t };
+
+	if (archive_read(archive, &reading) != 0)
+		return tool_fail(t, TOOL_EXIT_FAILED, "verification of %s failed: %s", path,
+				 reading.why);
+	progress_clear();
+	return 0;
+}
+
+struct json_object *db_archive_json(const struct archive *archive, const char *path)
+{
+	struct json_object *to = json_object_new_object();
+	time_t when = (time_t)archive->time_s;
+	char text[32] = "";
+	struct tm tm;
+
+	if (gmtime_r(&when, &tm) != NULL)
+		(void)strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm);
+	add_text(to, "file", path);
+	add_text(to, "node", archive->node);
+	add_text(to, "time", text);
+	return to;
+}
+
 /* ---- the file ---- */
 
 int db_source_find(struct tool *t, const char *file, struct db_source *s)
@@ -41,15 +78,17 @@ int db_source_find(struct tool *t, const char *file, struct db_source *s)
 	len = strchr(file, '/') == NULL ? snprintf(s->path, sizeof(s->path), "%s/%s", dir, file)
 					: snprintf(s->path, sizeof(s->path), "%s", file);
 	if (len >= 0 && (size_t)len < sizeof(s->path) && access(s->path, F_OK) != 0 &&
-	    errno == ENOENT && strchr(file, '/') == NULL && access(file, F_OK) == 0)
+	    (errno == ENOENT || errno == EACCES) && strchr(file, '/') == NULL &&
+	    access(file, F_OK) == 0)
 		len = snprintf(s->path, sizeof(s->path), "./%s", file);
 	if (len < 0 || (size_t)len >= sizeof(s->path))
 		return tool_fail(t, TOOL_EXIT_FAILED, "%.200s...: %s", file,
 				 strerror(ENAMETOOLONG));
 	if (access(s->path, F_OK) != 0)
-		return tool_fail(t, TOOL_EXIT_FAILED,
-				 "%s: %s; cotdb db list shows the saved files on this node",
-				 s->path, strerror(errno));
+		return tool_fail(t, TOOL_EXIT_FAILED, "%s: %s; %s", s->path, strerror(errno),
+				 errno == EACCES
+				     ? "saved files and backups belong to root"
+				     : "cotdb db list shows the saved files on this node");
 	s->file = strrchr(s->path, '/') + 1;
 	return 0;
 }
@@ -74,34 +113,87 @@ static void name_of_file(const char *file, char name[CONTENT_NAME_SIZE])
 	(void)snprintf(name, CONTENT_NAME_SIZE, "%.*s", (int)len, file);
 }
 
-int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s)
+int db_source_open(struct tool *t, const char *file, struct db_source *s)
 {
-	char why[256];
+	int code = db_source_find(t, file, s);
+	int fd = code == 0 ? open(s->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1;
 
-	if (content_of_file(&s->content, s->path, why, sizeof(why)) != 0)
-		return tool_fail(t, TOOL_EXIT_FAILED, "cannot read %s: %s", s->path, why);
-	if (a->database != NULL)
-		(void)snprintf(s->content.database, sizeof(s->content.database), "%s", a->database);
-	else if (s->content.database[0] == '\0')
-		name_of_file(s->file, s->content.database);
-	return 0;
+	if (fd < 0) /* db_source_read() says why */
+		return code;
+	if (archive_is(fd)) {
+		tool_default_timeout(t, DB_ARCHIVE_MS);
+		s->archive.fd = fd;
+		code = db_archive_verify(t, &s->archive, s->path);
+	}
+	if (s->archive.n == 0)
+		(void)close(fd);
+	return code;
 }
 
-int db_source_open(struct tool *t, const struct db_args *a, struct db_source *s)
+void db_source_select(struct db_source *s, const struct archive_member *m)
 {
-	int code = db_source_find(t, a->file, s);
+	if (s->member == m)
+		return;
+	content_free(&s->content);
+	s->is_read = false;
+	s->member = m;
+}
 
-	return code != 0 ? code : db_source_read(t, a, s);
+int db_source_backup(const struct db_source *s, struct backup *b)
+{
+	return s->member != NULL ? archive_member_open(&s->archive, s->member, b)
+				 : backup_open(b, s->path);
+}
+
+static int member_read(struct db_source *s, char *why, size_t why_size)
+{
+	struct backup b;
+	int rc = db_source_backup(s, &b);
+
+	if (rc == 0)
+		rc = content_of_backup(&s->content, &b);
+	backup_close(&b);
+	(void)snprintf(why, why_size, "%s", strerror(-rc));
+	return rc;
+}
+
+int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s)
+{
+	const char *database = s->member != NULL ? s->member->database : a->database;
+	char why[256];
+
+	if (s->is_read)
+		return 0;
+	progress_show(t, "reading", database != NULL ? database : s->file, 0, 0);
+	if ((s->member != NULL ? member_read(s, why, sizeof(why))
+			       : content_of_file(&s->content, s->path, why, sizeof(why))) != 0)
+		return tool_fail(t, TOOL_EXIT_FAILED, "cannot read %s: %s", s->path, why);
+	if (database != NULL)
+		(void)snprintf(s->content.database, sizeof(s->content.database), "%s", database);
+	else if (s->content.database[0] == '\0')
+		name_of_file(s->file, s->content.database);
+	s->is_read = true;
+	return 0;
 }
 
 void db_source_close(struct db_source *s)
 {
+	if (s->archive.n > 0)
+		(void)close(s->archive.fd);
+	archive_free(&s->archive);
 	content_free(&s->content);
 	json_object_put(s->status);
 	s->status = NULL;
 }
 
 /* ---- what is served ---- */
+
+bool db_is_tdb_name(const char *name)
+{
+	size_t len = strlen(name);
+
+	return len > 4 && strcmp(name + len - 4, ".tdb") == 0;
+}
 
 struct json_object *db_in_status(struct json_object *status, const char *database)
 {
@@ -119,6 +211,13 @@ const char *db_state(struct json_object *status, const char *database)
 	struct json_object *db = db_in_status(status, database);
 
 	return db != NULL ? field_text(db, "state", "") : NULL;
+}
+
+bool db_is_lost(struct json_object *status, const char *database)
+{
+	const char *state = db_state(status, database);
+
+	return state != NULL && (strcmp(state, "lost") == 0 || strcmp(state, "damaged") == 0);
 }
 
 int db_is_served(struct tool *t, struct json_object *status, const char *database)

@@ -5,10 +5,13 @@
 #define COTDB_DB_SOURCE_H
 
 #include <json-c/json.h>
+#include "archive.h"
 #include "content.h"
 #include "tools/common/tool.h"
 
 struct cotdb;
+
+#define DB_ARCHIVE_MS 600000U /* the default of --timeout for all databases together */
 
 struct db_args {
 	const char *file;
@@ -23,28 +26,46 @@ int db_args_read(struct tool *t, struct db_args *a);
 /* Whether the patterns name this record, by its key or by what it is called; all do when there are
  * none */
 bool db_args_match(const struct db_args *a, const char *database, const struct content_record *r);
+/* Whether they name any record of c. Sets has_matched[i] for each pattern that does. */
+bool db_args_find(const struct db_args *a, const char *database, const struct content *c,
+		  bool *has_matched);
 
 struct db_source {
 	char path[4096];
-	const char *file; /* its name in path */
+	const char *file;		     /* its name in path */
+	struct archive archive;		     /* n is 0 unless the file is of `cotdb db backup` */
+	const struct archive_member *member; /* the selected one of its databases */
 	struct content content;
+	bool is_read;
 	struct json_object *status; /* of the daemon; NULL: it does not answer */
 };
 
 /* Finds the file: a path, or a name in persistent_dir or here. 0, or the exit code of what was
  * reported. What is in s is to be closed whatever is answered. */
 int db_source_find(struct tool *t, const char *file, struct db_source *s);
-/* Reads the file that was found. content.database is known then. */
+/* The same, and verifies it if it is of `cotdb db backup` */
+int db_source_open(struct tool *t, const char *file, struct db_source *s);
+void db_source_select(struct db_source *s, const struct archive_member *m);
+/* Reads the file, or the selected database in it, unless it has been read. content.database is known then. */
 int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s);
-/* Both */
-int db_source_open(struct tool *t, const struct db_args *a, struct db_source *s);
+/* As backup_open(), for the same */
+int db_source_backup(const struct db_source *s, struct backup *b);
 void db_source_close(struct db_source *s);
 
+/* archive_read() with a progress bar; 0, or the exit code of what was reported */
+int db_archive_verify(struct tool *t, struct archive *archive, const char *path);
+/* A new object with "file", "node" and "time" */
+struct json_object *db_archive_json(const struct archive *archive, const char *path);
+
+/* Whether it ends as all of Samba's do */
+bool db_is_tdb_name(const char *name);
 /* Its member of "databases"; NULL: the cluster does not have it */
 struct json_object *db_in_status(struct json_object *status, const char *database);
 /* "ok", "fetching", "lost", "damaged"; NULL: the cluster does not have that database, "": it is
  * volatile */
 const char *db_state(struct json_object *status, const char *database);
+/* Whether no active node has a good replica of its newest version */
+bool db_is_lost(struct json_object *status, const char *database);
 /* Refuses to go on with a database that is not served now; 0, or the exit code of what was reported
  */
 int db_is_served(struct tool *t, struct json_object *status, const char *database);

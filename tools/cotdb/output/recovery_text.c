@@ -122,10 +122,11 @@ static void print_headline(struct json_object *status, FILE *out)
 		char total[DURATION_SIZE];
 
 		time_text(status, "recovery.times.total_ms", total, sizeof(total));
-		fprintf(out,
-			"No recovery is in progress; the last one, to generation %s, ended %s ago "
-			"and took %s.\n",
-			field_text(status, "recovery.generation", "?"), since, total);
+		print_line(
+		    out,
+		    "No recovery is in progress; the last one, to generation %s, ended %s ago "
+		    "and took %s.",
+		    field_text(status, "recovery.generation", "?"), since, total);
 		return;
 	}
 	recovery_text_line(status, line, sizeof(line));

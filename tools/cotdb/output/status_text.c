@@ -10,6 +10,7 @@
 #include <string.h>
 #include "tools/common/clean.h"
 #include "lib/status/field.h"
+#include "lib/shell_word.h"
 #include "table.h"
 
 #define STATUS_FORMAT 1
@@ -325,6 +326,24 @@ static void print_refused(struct json_object *status, FILE *out)
 	}
 }
 
+/* What `cotdb confirm-off` takes for this node alone: its name, unless that could be misread */
+static struct shell_word node_operand(struct json_object *status, struct json_object *node)
+{
+	const char *name = field_text(node, "name", "");
+	struct shell_word word = shell_word(name);
+	size_t called_so = 0;
+
+	for (size_t i = 0; i < field_count(status, "nodes"); i++) {
+		struct json_object *one = field_at(status, "nodes", i);
+
+		called_so += strcmp(field_text(one, "name", ""), name) == 0 ||
+			     strcmp(field_text(one, "pnn", ""), name) == 0;
+	}
+	if (called_so == 1 && name[0] != '\0' && name[0] != '-' && strlen(word.text) < 300)
+		return word;
+	return shell_word(field_text(node, "pnn", "?"));
+}
+
 void status_text_nodes(struct json_object *status, FILE *out, const char *indent)
 {
 	struct table t;
@@ -349,8 +368,8 @@ void status_text_nodes(struct json_object *status, FILE *out, const char *indent
 		if (is_pending && strcmp(field_text(node, "state", ""), "absent") == 0)
 			snprintf(pending, sizeof(pending),
 				 "waiting for fencing; if it is off and cannot be fenced: cotdb "
-				 "confirm-off %s",
-				 field_text(node, "pnn", "?"));
+				 "confirm-off %.300s",
+				 node_operand(status, node).text);
 		else if (is_pending)
 			snprintf(pending, sizeof(pending),
 				 "waiting for fencing of its previous run");

@@ -1,0 +1,262 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""cotdb db backup, the commands that take its file, and what an admin sees of them at a terminal."""
+import configparser
+import json
+import os
+import re
+import shlex
+import shutil
+import struct
+import subprocess
+
+import pytest
+from backup import backup
+
+UNITS = os.path.normpath(os.path.dirname(os.path.realpath(__file__)) + "/../../../packaging/systemd")
+DIR = "/var/lib/cotdb/persistent"
+ALL = "/clusterfs/all.tar"
+ODD = "-a b$(touch ran)'\x9b31m.tdb"     # the daemon refuses ESC in a name, but not CSI
+SHARES = b"HKLM\\SOFTWARE\\SAMBA\\SMBCONF"
+BAR = r"\r%s[^\r]* \[[# ]+\] +\d+%%"
+
+
+def put(c, name, rows):
+    c.shared_file("one").write_bytes(backup(name, 1, rows))
+    c.sh(1, "cotdb db restore /clusterfs/one --database=" + shlex.quote(name))
+
+
+def db(c, k, arguments):
+    return json.loads(c.sh(k, f"cotdb db {arguments} --json"))
+
+
+def records(c, k, file):
+    """{database: {key: value}} of a backup"""
+    return {one["database"]: {bytes.fromhex(r["key_hex"]): bytes.fromhex(r["value_hex"]) for r in one["records"]}
+            for one in db(c, k, f"show {file} --secrets")["databases"]}
+
+
+def live(c, k):
+    c.sh(k, "cotdb db backup /tmp/live.tar")
+    return records(c, k, "/tmp/live.tar")
+
+
+def refused(c, command, why, code=1):
+    done = c.run(1, command)
+    assert done.returncode == code and why in done.stderr, done.stdout + done.stderr
+
+
+def restart(c, meanwhile):
+    for k in 1, 2:
+        c.sh(k, "cotdb --timeout=30 supervisor stop")
+    for k in 1, 2:
+        meanwhile(k)
+    c.sandbox("daemon")
+    c.wait_active(1, 2)
+
+
+def unit_command(name):
+    """A command of the service, for a shell"""
+    unit = configparser.ConfigParser(interpolation=None)
+    unit.read(UNITS + "/cotdb-backup.service")
+    variables = unit["Service"]["Environment"].replace("/var/", "/tmp/")       # /var/backups is the host's
+    return f"export {variables}; " + unit["Service"][name].replace("$$", "$")
+
+
+def shares(*names):
+    """As Samba's registry has them: keys in upper case, and their names as they were typed"""
+    return {SHARES + b"\0": struct.pack("<I", len(names)) + b"".join(name.encode() + b"\0" for name in names),
+            **{SHARES + b"\\" + name.upper().encode() + b"\0": bytes(4) for name in names}}
+
+
+ROWS = {"passdb.tdb": {b"USER_alice\0": b"a", b"USER_bob\0": b"b"}, "registry.tdb": shares("one", "Büro"),
+        "locking_persistent.tdb": {b"handle": b"open"}, "no-suffix": {b"key": b"value"}, "empty.tdb": {},
+        ODD: {b"key": b"value"}}
+
+
+def all_are_saved(c):
+    """Also those that no client has attached since the start"""
+    for name, rows in ROWS.items():
+        put(c, name, rows)
+
+    def timer_is_skipped(k):
+        assert c.run(k, unit_command("ExecCondition")).returncode == 1
+
+    restart(c, timer_is_skipped)
+    answer = db(c, 2, f"backup {ALL}")
+    assert {one["database"]: one["records"] for one in answer["databases"]} == {n: len(r) for n, r in ROWS.items()}
+    assert c.shared_file("all.tar").stat().st_mode & 0o777 == 0o600
+    assert records(c, 1, ALL) == ROWS
+
+
+def standard_tools_read_it(c):
+    assert c.sh(1, f"mkdir /tmp/x && cd /tmp/x && tar xf {ALL} && b2sum -c B2SUMS").count("OK") == len(ROWS) + 1
+    put(c, "passdb.tdb", {b"USER_carol\0": b"c"})
+    c.sh(1, "ctdb restoredb /tmp/x/passdb.tdb.bak")
+    assert live(c, 2) == ROWS
+
+
+def nothing_changes_after_a_refusal(c):
+    put(c, "passdb.tdb", {b"USER_carol\0": b"c"})
+    put(c, "registry.tdb", shares("one"))
+    before, whole = live(c, 1), c.shared_file("all.tar").read_bytes()
+    for damaged, why in (whole[:-1024], "truncated"), (whole.replace("Büro".encode(), b"Buero"), "at registry.tdb.bak"):
+        c.shared_file("bad.tar").write_bytes(damaged)
+        for command in "show", "diff", "restore", "restore --database passdb.tdb":
+            refused(c, f"cotdb db {command} /clusterfs/bad.tar", why)
+    refused(c, f"cotdb db restore {ALL} --only alice alcie", "'alcie' matches no record")
+    refused(c, f"cotdb db restore {ALL} --only carol", "'carol' matches no record")
+    refused(c, f"cotdb db diff {ALL} --only alcie", "'alcie' matches no record")
+    refused(c, f"cotdb db restore {ALL} --database other.tdb", "has no database")
+    assert live(c, 1) == before
+
+
+def parts_come_back(c):
+    only, = db(c, 1, f"diff {ALL} --only carol")["databases"]
+    assert (only["database"], only["only_served"]) == ("passdb.tdb", 1)
+    c.sh(1, f"LC_ALL=C cotdb db restore {ALL} --only ALICE büro")
+    now = live(c, 2)
+    assert now["passdb.tdb"].keys() == {b"USER_alice\0", b"USER_carol\0"}
+    assert now["registry.tdb"] == ROWS["registry.tdb"]
+    assert db(c, 1, f"restore {ALL} --database PassDB.tdb")["deleted"] == 1
+    assert live(c, 2) == ROWS
+
+
+def earlier_backups_stay(c):
+    whole = c.shared_file("all.tar").read_bytes()
+    refused(c, f"ulimit -f 4; cotdb db backup {ALL}", "File too large")
+    refused(c, f"cotdb db backup {DIR}/passdb.tdb.0", "is not a backup")
+    assert c.shared_file("all.tar").read_bytes() == whole and ".tmp" not in c.sh(1, "ls /clusterfs")
+
+    old = [f"cotdb-{c.name(1)}-{year}0101T000000Z.tar" for year in (2001, 2002, 2003)]
+    others = ["cotdb-other-20000101T000000Z.tar", old[0] + ".gz", "notes"]
+    c.sh(1, f"mkdir /tmp/d && cd /tmp/d && touch -d 2001-01-01 {' '.join(old + others)} {old[2]}.abcdef.tmp")
+    refused(c, "ulimit -f 4; cotdb db backup /tmp/d --keep 1", "File too large")
+    new = os.path.basename(db(c, 1, "backup /tmp/d --keep 2")["file"])
+    assert sorted(c.sh(1, "ls /tmp/d").split()) == sorted([new, old[2], *others])
+
+    c.sh(1, unit_command("ExecCondition"))
+    c.sh(1, unit_command("ExecStart"))
+    assert c.sh(1, "stat -c %a /tmp/backups/cotdb /tmp/backups/cotdb/*") == "700\n600\n"
+
+
+def at_terminal(c, command):
+    """What it writes to one; a carriage return is a \\r"""
+    c.sh(1, f"TERM=xterm script -qec {shlex.quote(command)} /dev/null >/clusterfs/screen")
+    return c.shared_file("screen").read_bytes().decode()
+
+
+def progress_is_shown(c):
+    put(c, "passdb.tdb", {b"USER_carol\0": b"c"})
+    for command, label in [("db backup /tmp/p.tar", "saving"), (f"db restore {ALL}", "restoring passdb.tdb"),
+                           ("migrate --back /tmp/back", "saving"),
+                           ("migrate --databases /clusterfs/one --replace", "restoring passdb.tdb")]:
+        screen = at_terminal(c, "cotdb " + command)
+        assert re.search(BAR % label, screen), screen
+        assert not re.search("\033(?!\\[K)|\x9b", screen), "a name has sent an escape sequence"
+        assert not re.search(r"\d%\033\[K(?!\r)", screen), "a bar was left on the screen"
+    assert "\033" not in at_terminal(c, "cotdb db backup /tmp/p.tar --json")
+    assert c.run(1, "TERM=xterm cotdb db backup /tmp/p.tar").stderr == ""
+
+
+def offered_commands_can_be_pasted(c):
+    file = shlex.quote(f"{DIR}/{ODD}.0")
+    c.sh(1, f"rm {DIR}/*.replaced-*; cp {file} {file}.replaced-20261218T174000Z")
+    command, = re.findall("cotdb db diff .*", c.sh(1, "cotdb status"))
+    assert "has the same records" in c.sh(1, f"cd /tmp && bash -c {shlex.quote(command)} && test ! -e ran")
+    log = c.sh(1, "cat /var/log/cotdb.log")
+    assert "touch ran" in log and "\x9b" not in log
+
+
+def root_is_asked_for(c):
+    for command in ("status", "check", "ping", "drain", "supervisor stop", "supervisor start", "supervisor wait",
+                    "supervisor status", "status --socket=/none", "db list", "db backup /tmp/nobody.tar",
+                    f"db restore {ALL}", "db keep passdb.tdb.0.replaced-20261218T174000Z",
+                    "migrate --back /tmp/nobody"):
+        done = c.run(1, f"setpriv --reuid=65534 --regid=65534 --clear-groups cotdb {command} 2>&1")
+        assert done.returncode != 0 and re.search("root|Permission denied", done.stdout), (command, done.stdout)
+
+
+def a_lost_database_is_a_failure(c):
+    whole = c.shared_file("all.tar").read_bytes()
+    restart(c, lambda k: c.sh(k, f"printf garbage | dd of={DIR}/registry.tdb.{k - 1} conv=notrunc status=none"))
+    refused(c, f"cotdb db backup {ALL}", "registry.tdb is not served")
+    assert c.shared_file("all.tar").read_bytes() == whole
+    refused(c, f"cotdb db restore {ALL} --missing", "no node has a good replica of registry.tdb")
+    assert "USER_alice" not in c.sh(1, "ctdb catdb passdb.tdb"), "which comes before it, and is unchanged"
+    c.sh(1, f"cotdb db restore {ALL}")
+    assert live(c, 2) == ROWS
+
+
+def a_new_cluster_takes_it(c):
+    restart(c, lambda k: c.sh(k, "rm -r /var/lib/cotdb/*"))
+    refused(c, "cotdb db backup /tmp/none.tar", "no persistent database")
+    assert sum(one["only_in_copy"] for one in db(c, 1, f"diff {ALL}")["databases"]) == 7
+    assert [one["database"] for one in db(c, 1, f"restore {ALL}")["skipped"]] == ["locking_persistent.tdb"]
+    assert live(c, 2) == {name: rows for name, rows in ROWS.items() if name != "locking_persistent.tdb"}
+    c.sh(1, f"cotdb db restore {ALL} --database locking_persistent.tdb")
+    assert live(c, 2) == ROWS
+
+
+def test_backup_and_restore(cluster):
+    c = cluster(2, "--no-pacemaker", "--token", "3000", "--param", "log_level=info")
+    c.wait_active(1, 2)
+    for step in (all_are_saved, standard_tools_read_it, nothing_changes_after_a_refusal, parts_come_back,
+                 earlier_backups_stay, progress_is_shown, offered_commands_can_be_pasted, root_is_asked_for,
+                 a_lost_database_is_a_failure, a_new_cluster_takes_it):
+        step(c)
+
+
+def test_systemd_accepts_the_units(tmp_path):
+    if not shutil.which("systemd-analyze"):
+        pytest.skip("systemd-analyze is not installed")
+    for name in "cotdb-backup.service", "cotdb-backup.timer":  # it looks for cotdb, which is not installed
+        with open(f"{UNITS}/{name}") as f:
+            (tmp_path / name).write_text(f.read().replace("ExecStart=cotdb", "ExecStart=true"))
+    done = subprocess.run(["systemd-analyze", "verify", "--man=no", *map(str, tmp_path.iterdir())], capture_output=True,
+                          text=True, check=False)
+    assert done.returncode == 0 and "cotdb-backup" not in done.stderr, done.stderr
+
+
+@pytest.mark.long
+def test_beside_commits(cluster):
+    """Each commit changes all records, so a backup that is no snapshot has two values."""
+    c = cluster(2, "--no-pacemaker", "--token", "3000")
+    c.wait_active(1, 2)
+    for value in "ab":
+        c.shared_file(value).write_bytes(backup("busy.tdb", 1, {b"%d" % i: value.encode() for i in range(2000)}))
+    c.sh(1, "cotdb db restore /clusterfs/a")
+    writer = c.start(2, "until [ -e /clusterfs/end ]; do for v in b a; do cotdb db restore /clusterfs/$v >/dev/null || "
+                        f"exit; rm {DIR}/*.replaced-*; done; done")
+    seen = [set(live(c, 1)["busy.tdb"].values()) for _ in range(40)]
+    compared = c.sh(1, "for i in $(seq 100); do cotdb db diff /clusterfs/a | grep Different; done; true")
+    c.shared_file("end").touch()
+    assert writer.wait(60) == 0, writer.stdout.read()
+    assert {frozenset(values) for values in seen} == {frozenset([b"a"]), frozenset([b"b"])}
+    assert set(re.findall(r"\d+", compared)) == {"2000"}, "cotdb_each() has seen a part of a commit"
+
+
+@pytest.mark.long
+def test_a_large_database_and_a_backup_that_hangs(cluster):
+    c = cluster(1, "--no-pacemaker", "--token", "3000")
+    c.wait_active(1)
+    put(c, "large.tdb", {b"%d" % i: bytes(100000) for i in range(2000)})
+    c.sh(1, "ulimit -d 16384; cotdb db backup /clusterfs/large.tar")       # 200 MB of records in 16 MiB of memory
+
+    def stopped_in_the_middle():
+        """Its process, and the pid of that"""
+        process = c.start(1, "cotdb db backup /clusterfs/next.tar & pid=$!\n"
+                             "until [ -n \"$(find /clusterfs/ -name 'next.tar.*.tmp' -size +1M)\" ]; do :; done\n"
+                             "kill -STOP $pid; echo $pid; wait $pid")
+        return process, int(process.stdout.readline())
+
+    process, pid = stopped_in_the_middle()
+    refused(c, "cotdb db backup /clusterfs/second.tar --timeout=1", "within --timeout", 4)
+    c.sh(1, "ctdb -T 100 -t 60 pstore large.tdb key value", 120)           # it waits, but not for ever
+    c.sh(1, f"kill -CONT {pid}")
+    assert process.wait(60) == 1 and "stalled" in process.stdout.read()
+
+    process, pid = stopped_in_the_middle()
+    c.sh(1, f"kill -TERM {pid}; kill -CONT {pid}")
+    process.wait(60)
+    assert not re.search("next|second", c.sh(1, "ls /clusterfs"))
+    c.sh(1, "ctdb pstore large.tdb key other")

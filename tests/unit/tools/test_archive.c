@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_archive.c: the file of `cotdb db backup`, written and read back, whole and damaged */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+#include <cmocka.h>
+#include "tools/cotdb/db/archive.h"
+#include "tools/cotdb/db/backup_write.h"
+
+/* A database whose record i has the key i and a value of len[i] bytes i */
+struct database {
+	const char *name;
+	size_t len[5], n;
+	size_t growth; /* of the first value, after each pass */
+	struct archive *archive;
+	struct archive_member *member;
+};
+
+static int database_each(void *arg, backup_record_fn *record, void *record_arg)
+{
+	static uint8_t value[3U << 20];
+	struct database *d = arg;
+	int rc = 0;
+
+	for (uint8_t i = 0; i < d->n && rc == 0; i++) {
+		memset(value, i, d->len[i]);
+		rc = record(record_arg, &(struct cotdb_record){ .key = { &i, 1 },
+								.data = value,
+								.len_bytes = d->len[i] });
+	}
+	d->len[0] += d->growth;
+	return rc;
+}
+
+static int database_begin(void *arg, uint64_t len_bytes)
+{
+	struct database *d = arg;
+
+	return archive_member_begin(d->archive, d->member, len_bytes);
+}
+
+static int database_put(void *arg, const void *p, size_t len)
+{
+	return archive_member_put(((struct database *)arg)->archive, p, len);
+}
+
+/* A descriptor, or -errno */
+static int archive_make(struct database *d, size_t n)
+{
+	struct archive a = { .fd = memfd_create("archive", MFD_CLOEXEC),
+			     .time_s = 1797615600,
+			     .node = "fs1" };
+	int rc = 0;
+
+	for (size_t i = 0; i < n; i++)
+		assert_int_equal(archive_add(&a, d[i].name), 0);
+	assert_int_equal(archive_write_begin(&a), 0);
+	for (size_t i = 0; i < n && rc == 0; i++) {
+		d[i].archive = &a;
+		d[i].member = &a.member[i];
+		rc = backup_write(&(struct backup_write){ d[i].name, 0, database_each,
+							  database_begin, database_put, &d[i] });
+		assert_int_equal(archive_member_end(&a, &a.member[i]), 0);
+	}
+	assert_int_equal(archive_write_end(&a), 0);
+	archive_free(&a);
+	if (rc != 0)
+		close(a.fd);
+	return rc != 0 ? rc : a.fd;
+}
+
+static int archive_try(int fd)
+{
+	struct archive_reading reading = { .progress = NULL };
+	struct archive a = { .fd = fd };
+	int rc = archive_read(&a, &reading);
+
+	assert_int_equal(rc != 0, reading.why[0] != '\0');
+	archive_free(&a);
+	return rc;
+}
+
+static void member_expect(const struct archive *a, const struct archive_member *m,
+			  const struct database *d)
+{
+	struct ctdb_rec_data r;
+	struct backup b;
+	size_t records = 0;
+
+	assert_string_equal(m->database, d->name);
+	assert_int_equal(archive_member_open(a, m, &b), 0);
+	for (size_t i = 0; i < d->n; i++) {
+		if (d->len[i] == 0)
+			continue;
+		records++;
+		assert_int_equal(backup_next(&b), 1);
+		assert_int_equal(backup_record(&b, &r), 0);
+		assert_int_equal(r.key.p[0], i);
+		assert_int_equal(r.data.len, CTDB_RECORD_HEADER_SIZE + d->len[i]);
+		assert_int_equal(r.data.p[r.data.len - 1], i);
+	}
+	assert_int_equal(backup_next(&b), 0);
+	assert_int_equal(m->records, records);
+	backup_close(&b);
+}
+
+static void test_all_comes_back(void **state)
+{
+	char longest[CONTENT_NAME_SIZE] = "";
+	struct database d[] = {
+		{ .name = "passdb.tdb", .len = { 10, 0, 600000, 3U << 20, 600000 }, .n = 5 },
+		{ .name = "empty.tdb" },
+		{ .name = "-a \"b\"\n\\\033\xfc.tdb", .len = { 1 }, .n = 1 },
+		{ .name = memset(longest, 'x', sizeof(longest) - 1), .len = { 1 }, .n = 1 }
+	};
+	struct archive_reading reading = { .progress = NULL };
+	struct archive a = { .fd = archive_make(d, 4) };
+
+	(void)state;
+	assert_true(archive_is(a.fd));
+	assert_int_equal(archive_read(&a, &reading), 0);
+	assert_string_equal(a.node, "fs1");
+	assert_int_equal(a.time_s, 1797615600);
+	assert_int_equal(a.n, 4);
+	for (size_t i = 0; i < a.n; i++)
+		member_expect(&a, &a.member[i], &d[i]);
+	assert_string_equal(a.member[0].file, "passdb.tdb.bak");
+	assert_string_equal(a.member[2].file, "database+3.bak");
+	archive_free(&a);
+	close(a.fd);
+}
+
+static void test_any_change_is_refused(void **state)
+{
+	struct database d[] = { { .name = "a.tdb", .len = { 10, 20 }, .n = 2 },
+				{ .name = "b.tdb" } };
+	int fd = archive_make(d, 2);
+	off_t len = lseek(fd, 0, SEEK_END);
+
+	(void)state;
+	for (off_t at = 0; at < len; at++) {
+		uint8_t byte, other;
+
+		assert_int_equal(pread(fd, &byte, 1, at), 1);
+		other = (uint8_t)(byte ^ 1U << at % 8);
+		assert_int_equal(pwrite(fd, &other, 1, at), 1);
+		assert_int_equal(archive_try(fd), -EBADMSG);
+		assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+	}
+	assert_int_equal(archive_try(fd), 0);
+	for (off_t cut = len + 1; cut >= 0; cut--) {
+		assert_int_equal(ftruncate(fd, cut), 0);
+		assert_int_equal(archive_try(fd), cut == len ? 0 : -EBADMSG);
+	}
+	close(fd);
+}
+
+static void test_a_change_between_the_passes_is_noticed(void **state)
+{
+	struct database d = { .name = "a.tdb", .len = { 10 }, .n = 1, .growth = 1 };
+
+	(void)state;
+	assert_int_equal(archive_make(&d, 1), -EAGAIN);
+}
+
+static void test_names_that_no_database_has(void **state)
+{
+	struct archive a = { .fd = -1 };
+
+	(void)state;
+	assert_int_equal(archive_add(&a, "a.tdb"), 0);
+	assert_int_equal(archive_add(&a, "a.tdb"), -EEXIST);
+	assert_int_equal(archive_add(&a, "../a.tdb"), -EINVAL);
+	assert_int_equal(archive_add(&a, ""), -EINVAL);
+	archive_free(&a);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_all_comes_back),
+		cmocka_unit_test(test_any_change_is_refused),
+		cmocka_unit_test(test_a_change_between_the_passes_is_noticed),
+		cmocka_unit_test(test_names_that_no_database_has),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

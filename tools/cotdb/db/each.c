@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * each.c: see each.h.
+ *
+ * Whatever can be refused is refused before the first database is run: a damaged file, an unknown --database, a pattern
+ * that matches nothing, and what the action's check() finds. After that, a database that fails does not keep the others.
+ * One database is in memory at a time.
+ */
+#include "each.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include "lib/cotdb.h"
+#include "lib/json_add.h"
+#include "lib/status/field.h"
+#include "tools/common/clean.h"
+#include "tools/common/json_print.h"
+#include "tools/common/name.h"
+#include "tools/common/progress.h"
+#include "tools/cotdb/ask.h"
+
+/* Databases that describe what was running at the time. An old version of them does harm: Samba brings the handles
+ * back with their locks (db_ctdb_migrate_persistent_recs() in source3/lib/dbwrap/dbwrap_ctdb.c), and decides by the
+ * nodes' records whether the level can be raised (source3/lib/cluster_level_db.c). */
+static const struct {
+	const char *pattern, *what;
+} runtime_rows[] = {
+	{ "*_persistent.tdb", "the files that clients had open" },
+	{ "cluster_level.tdb", "the functional levels of the Samba that was running" },
+	{ "ctdb.tdb", "the NFS clients that held locks" },
+};
+
+struct each {
+	struct tool *t;
+	const struct db_action *action;
+	struct db_args args;
+	struct db_source source;
+	bool is_many;
+	bool is_chosen[ARCHIVE_MAX_DATABASES]; /* by member; [0] for a file of one database */
+	size_t n;
+	bool *has_matched; /* by pattern */
+};
+
+/* ---- which databases ---- */
+
+/* Why a database is taken only if --database names it; NULL: it is always taken */
+static const char *runtime_what(const struct each *e, const char *database)
+{
+	if (!e->is_many || !e->action->needs_cluster)
+		return NULL;
+	for (size_t i = 0; i < sizeof(runtime_rows) / sizeof(runtime_rows[0]); i++)
+		if (fnmatch(runtime_rows[i].pattern, database, 0) == 0)
+			return runtime_rows[i].what;
+	return NULL;
+}
+
+static const char *known_name(const struct db_source *s, size_t i)
+{
+	return s->archive.n > 0 ? s->archive.member[i].database
+				: field_text(field_at(s->status, "databases", i), "name", "");
+}
+
+/* Spells --database as the backup does, or else the cluster. A file of one database may get a new name. */
+static int database_resolve(struct each *e)
+{
+	const struct db_source *s = &e->source;
+	size_t n = s->archive.n > 0 ? s->archive.n : field_count(s->status, "databases"), found = 0;
+	const char *typed = e->args.database;
+
+	for (size_t i = 0; i < n; i++) {
+		if (!name_equal(known_name(s, i), typed))
+			continue;
+		e->args.database = known_name(s, i);
+		if (strcmp(e->args.database, typed) == 0)
+			return 0;
+		found++;
+	}
+	if (found > 1)
+		return tool_fail(e->t, TOOL_EXIT_USAGE,
+				 "more than one database is called '%s': type it in its exact case",
+				 typed);
+	if (found == 0 && s->archive.n > 0)
+		return tool_fail(e->t, TOOL_EXIT_FAILED, "%s has no database '%s'", s->path, typed);
+	return 0;
+}
+
+static int databases_choose(struct each *e)
+{
+	const struct archive *archive = &e->source.archive;
+	int code = e->args.database != NULL ? database_resolve(e) : 0;
+
+	e->is_many = archive->n > 0 && e->args.database == NULL;
+	e->n = archive->n > 0 ? archive->n : 1;
+	e->is_chosen[0] = true;
+	for (size_t i = 0; i < archive->n; i++)
+		e->is_chosen[i] = e->is_many
+				      ? runtime_what(e, archive->member[i].database) == NULL
+				      : strcmp(archive->member[i].database, e->args.database) == 0;
+	return code;
+}
+
+/* Makes it the one that the source stands for; false: it is not chosen */
+static bool database_enter(struct each *e, size_t i)
+{
+	if (e->is_chosen[i] && e->source.archive.n > 0)
+		db_source_select(&e->source, &e->source.archive.member[i]);
+	return e->is_chosen[i];
+}
+
+/* ---- the patterns ---- */
+
+/* Whether any pattern matches a record of the live database. If that cannot be read, run() will say so. */
+static bool live_match(struct each *e)
+{
+	const char *database = e->source.content.database;
+	struct content live = { .n = 0 };
+	struct cotdb_db *db = NULL;
+	struct cotdb *h = NULL;
+	bool has_match;
+
+	if (db_state(e->source.status, database) == NULL) /* attaching would create it */
+		return false;
+	has_match = strcmp(db_state(e->source.status, database), "ok") == 0 &&
+		    ask_connect(e->t, &h) == 0 &&
+		    cotdb_attach(h, database, COTDB_DB_PERSISTENT, &db) == 0 &&
+		    content_of_db(&live, db) == 0 &&
+		    db_args_find(&e->args, database, &live, e->has_matched);
+	cotdb_close(h);
+	content_free(&live);
+	return has_match;
+}
+
+/* Leaves chosen only the databases in which something matches */
+static int patterns_check(struct each *e)
+{
+	const struct content *c = &e->source.content;
+
+	for (size_t i = 0; i < e->n; i++) {
+		int code;
+
+		if (!database_enter(e, i))
+			continue;
+		code = db_source_read(e->t, &e->args, &e->source);
+		if (code != 0)
+			return code;
+		e->is_chosen[i] = db_args_find(&e->args, c->database, c, e->has_matched);
+		if (e->action->matches_live && live_match(e))
+			e->is_chosen[i] = true;
+	}
+	for (int i = 0; i < e->args.only_n; i++)
+		if (!e->has_matched[i])
+			return tool_fail(
+			    e->t, TOOL_EXIT_FAILED,
+			    "--only '%.200s' matches no record in %s%s; cotdb db show lists them",
+			    e->args.only[i], e->source.path,
+			    e->action->matches_live ? ", and no live one" : "");
+	return 0;
+}
+
+static int each_prepare(struct each *e)
+{
+	struct db_source *s = &e->source;
+	int code = db_source_open(e->t, e->args.file, s);
+
+	if (code == 0 && s->status == NULL && e->action->needs_cluster &&
+	    (s->archive.n > 0 || e->args.only_n > 0))
+		code = ask_status_or_fail(e->t, &s->status);
+	if (code == 0)
+		code = databases_choose(e);
+	if (code == 0 && e->args.only_n > 0)
+		code = patterns_check(e);
+	for (size_t i = 0; i < e->n && code == 0 && e->action->check != NULL; i++)
+		if (database_enter(e, i))
+			code = e->action->check(e->t, &e->args, s);
+	return code;
+}
+
+/* ---- running ---- */
+
+static int database_run(struct each *e, json *answer)
+{
+	int code = db_source_read(e->t, &e->args, &e->source);
+
+	progress_clear();
+	return code != 0 ? code : e->action->run(e->t, &e->args, &e->source, answer);
+}
+
+static int database_try(struct each *e, json *list)
+{
+	const char *database = e->source.member->database;
+	struct tool_failure failure = { .code = 0 };
+	json *one = json_object_new_object();
+	int code;
+
+	add_text(one, "database", database);
+	json_object_array_add(list, one);
+	e->t->failure = &failure;
+	code = database_run(e, one);
+	e->t->failure = NULL;
+	if (code == 0)
+		return 0;
+	json_object_object_add(one, "error", json_outcome(code, failure.text));
+	if (!e->t->is_json)
+		print_line(stdout, "%s was not %s: %s", database, e->action->failure, failure.text);
+	return code;
+}
+
+static void skipped_add(const struct each *e, json *list, const char *database, const char *why)
+{
+	json *one = json_object_new_object();
+
+	add_text(one, "database", database);
+	add_text(one, "why", why);
+	json_object_array_add(list, one);
+	if (!e->t->is_json)
+		print_line(stdout, "%s was skipped: %s", database, why);
+}
+
+static bool archive_has(const struct archive *archive, const char *database)
+{
+	for (size_t i = 0; i < archive->n; i++)
+		if (strcmp(archive->member[i].database, database) == 0)
+			return true;
+	return false;
+}
+
+/* What an admin might take for done, of the backup's databases and of the cluster's */
+static json *skipped_tell(const struct each *e)
+{
+	const struct db_source *s = &e->source;
+	json *list = json_object_new_array();
+	char why[200];
+
+	if (!e->action->needs_cluster || e->args.only_n > 0)
+		return list;
+	for (size_t i = 0; i < e->n; i++) {
+		const char *what = runtime_what(e, s->archive.member[i].database);
+
+		if (what == NULL)
+			continue;
+		(void)snprintf(why, sizeof(why), "it has %s; --database includes it", what);
+		skipped_add(e, list, s->archive.member[i].database, why);
+	}
+	for (size_t i = 0; i < field_count(s->status, "databases"); i++) {
+		json *db = field_at(s->status, "databases", i);
+
+		if (strcmp(field_text(db, "type", ""), "persistent") == 0 &&
+		    !archive_has(&s->archive, field_text(db, "name", "")))
+			skipped_add(e, list, field_text(db, "name", ""), "it is not in the backup");
+	}
+	return list;
+}
+
+static int many_run(struct each *e, json *answer)
+{
+	json *list = json_object_new_array();
+	size_t failed = 0;
+	char why[100];
+	int code = 0;
+
+	progress_clear();
+	if (!e->t->is_json)
+		print_line(stdout, "%s is a backup of %zu databases, made on %s at %s.",
+			   e->source.path, e->n, e->source.archive.node,
+			   field_text(answer, "time", "?"));
+	for (size_t i = 0; i < e->n; i++) {
+		int its = database_enter(e, i) ? database_try(e, list) : 0;
+
+		failed += its != 0;
+		code = code != 0 ? code : its;
+	}
+	json_object_object_add(answer, "databases", list);
+	json_object_object_add(answer, "skipped", skipped_tell(e));
+	if (code == 0)
+		return 0;
+	(void)snprintf(why, sizeof(why), "%zu of %zu databases were not %s", failed,
+		       json_object_array_length(list), e->action->failure);
+	json_object_object_add(answer, "error", json_outcome(code, why));
+	return e->t->is_json ? code : tool_fail(e->t, (enum tool_exit)code, "%s", why);
+}
+
+static int each_run(struct each *e)
+{
+	json *answer = e->is_many ? db_archive_json(&e->source.archive, e->source.path)
+				  : json_object_new_object();
+	int code = e->is_many ? many_run(e, answer) : 0;
+
+	for (size_t i = 0; i < e->n && !e->is_many; i++)
+		if (database_enter(e, i))
+			code = database_run(e, answer);
+	if (e->t->is_json && (code == 0 || e->is_many))
+		return tool_print_json(e->t, answer, (enum tool_exit)code);
+	json_object_put(answer);
+	return code != 0 ? code : fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+}
+
+int db_each(struct tool *t, const struct db_action *action)
+{
+	struct each e = { .t = t, .action = action };
+	int code = db_args_read(t, &e.args);
+
+	if (code != 0)
+		return code;
+	e.has_matched = calloc((size_t)e.args.only_n + 1, sizeof(*e.has_matched));
+	if (e.has_matched == NULL)
+		return tool_fail(t, TOOL_EXIT_FAILED, "out of memory");
+	code = each_prepare(&e);
+	if (code == 0)
+		code = each_run(&e);
+	db_source_close(&e.source);
+	free(e.has_matched);
+	return code;
+}

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * snapshot.c: see snapshot.h.
+ *
+ * The records are read from this node's file, inside a transaction that commits nothing. So Samba's transactions wait
+ * before they begin, and not in the middle of a commit, where the other nodes would wait for this one; and a restore
+ * in several commits is not seen half done.
+ *
+ * Whoever holds that lock must not wait for the backup's disk or for a terminal, either of which may hang. So a child
+ * process holds it, and writes to a pipe: first the length as a u64, then the file. It gives up when the pipe stays
+ * full, and its exit code is an errno. The parent kills it at the deadline, since libtdb waits for locks without one.
+ */
+#include "snapshot.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "backup_write.h"
+#include "content.h"
+#include "lib/fd.h"
+#include "lib/monotonic.h"
+#include "tools/cotdb/ask.h"
+
+#define STALL_MS   20000U
+#define PIPE_BYTES (1 << 20)
+/* Exit codes of the child that stand for no error of the system */
+#define IS_PARTIAL  EINPROGRESS
+#define HAS_STALLED ETIME
+
+/* ---- the child ---- */
+
+struct source {
+	struct cotdb_db *db;
+	int fd;
+	backup_record_fn *record;
+	void *record_arg;
+};
+
+static int source_record(void *arg, const struct cotdb_record *r)
+{
+	const struct source *s = arg;
+
+	if (r->len_bytes > 0 && slice_equal(slice_of(r->key.p, r->key.len_bytes),
+					    slice_of(CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL))))
+		return -IS_PARTIAL;
+	return s->record(s->record_arg, r);
+}
+
+static int source_each(void *arg, backup_record_fn *record, void *record_arg)
+{
+	struct source *s = arg;
+
+	s->record = record;
+	s->record_arg = record_arg;
+	return cotdb_each(s->db, source_record, s);
+}
+
+static int source_put(void *arg, const void *p, size_t len)
+{
+	const struct source *s = arg;
+
+	for (size_t done = 0; done < len;) {
+		ssize_t n = write(s->fd, (const char *)p + done, len - done);
+
+		if (n >= 0)
+			done += (size_t)n;
+		else if (errno != EAGAIN && errno != EINTR)
+			return -errno;
+		else if (fd_wait(s->fd, POLLOUT, monotonic_ms() + STALL_MS) != 0)
+			return -HAS_STALLED;
+	}
+	return 0;
+}
+
+static int source_begin(void *arg, uint64_t len_bytes)
+{
+	return source_put(arg, &len_bytes, sizeof(len_bytes));
+}
+
+static int source_run(struct tool *t, const char *database, uint64_t time_s, int fd)
+{
+	struct source s = { .fd = fd };
+	const struct backup_write w = {
+		database, time_s, source_each, source_begin, source_put, &s
+	};
+	struct cotdb_transaction *transaction = NULL;
+	struct cotdb *h = NULL;
+	int rc;
+
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	(void)signal(SIGTSTP, SIG_IGN); /* Ctrl-Z would stop it with the lock */
+	(void)signal(SIGTTOU, SIG_IGN);
+	rc = ask_connect(t, &h);
+	if (rc == 0)
+		rc = cotdb_attach(h, database, COTDB_DB_PERSISTENT, &s.db);
+	if (rc == 0)
+		rc = cotdb_transaction_begin(s.db, &transaction);
+	if (rc == 0)
+		rc = backup_write(&w);
+	cotdb_transaction_end(transaction);
+	cotdb_close(h);
+	return rc;
+}
+
+/* ---- the parent ---- */
+
+static int snapshot_fail(const struct snapshot *s, int error)
+{
+	const char *why;
+
+	switch (-error) {
+	case EBUSY:
+	case ETIMEDOUT:
+		return tool_fail(s->tool, TOOL_EXIT_TIMEOUT,
+				 "cannot save %s within --timeout (%u ms): a transaction or a "
+				 "recovery may be in progress; see cotdb status",
+				 s->database, s->tool->timeout_ms);
+	case EACCES:
+		return tool_fail_errno(s->tool, error, s->database);
+	case EREMOTEIO:
+		why = "the daemon does not serve it; see cotdb status";
+		break;
+	case IS_PARTIAL:
+		why = "it is only partly restored; run the interrupted restore again";
+		break;
+	case HAS_STALLED:
+		why = "writing the backup stalled, and Samba cannot wait any longer; use a faster "
+		      "disk";
+		break;
+	case EAGAIN:
+		why = "it was replaced meanwhile; try again";
+		break;
+	default:
+		why = strerror(-error);
+	}
+	return tool_fail(s->tool, TOOL_EXIT_FAILED, "cannot save %s: %s", s->database, why);
+}
+
+/* As read(). At the end of the pipe the child has exited: 0, or its error. */
+static ssize_t pipe_read(struct snapshot *s, void *p, size_t len)
+{
+	int rc =
+	    tool_left_ms(s->tool) > 0 ? fd_wait(s->fd, POLLIN, s->tool->deadline_ms) : -ETIMEDOUT;
+	ssize_t n = rc == 0 ? read(s->fd, p, len) : -1;
+	int status;
+
+	if (n != 0)
+		return n > 0 ? n : rc != 0 ? rc : -errno;
+	if (waitpid(s->pid, &status, 0) != s->pid)
+		return -errno;
+	s->pid = 0;
+	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EINTR;
+}
+
+int snapshot_read(struct snapshot *s, void *p, size_t len)
+{
+	for (size_t done = 0; done < len;) {
+		ssize_t n = pipe_read(s, (char *)p + done, len - done);
+
+		if (n <= 0)
+			return snapshot_fail(s, n < 0 ? (int)n : -EIO);
+		done += (size_t)n;
+	}
+	return 0;
+}
+
+int snapshot_open(struct snapshot *s, struct tool *t, const char *database, uint64_t time_s)
+{
+	int fd[2], rc;
+
+	*s = (struct snapshot){ .tool = t, .database = database, .fd = -1 };
+	if (pipe2(fd, O_CLOEXEC | O_NONBLOCK) != 0)
+		return snapshot_fail(s, -errno);
+	(void)fcntl(fd[0], F_SETPIPE_SZ, PIPE_BYTES);
+	(void)signal(SIGCHLD, SIG_DFL); /* inherited as ignored, it would discard the exit code */
+	s->fd = fd[0];
+	s->pid = fork();
+	if (s->pid == 0) {
+		(void)close(fd[0]);
+		_exit(-source_run(t, database, time_s, fd[1]));
+	}
+	rc = s->pid < 0 ? -errno : 0;
+	(void)close(fd[1]);
+	return rc != 0 ? snapshot_fail(s, rc)
+		       : snapshot_read(s, &s->len_bytes, sizeof(s->len_bytes));
+}
+
+int snapshot_finish(struct snapshot *s)
+{
+	char more;
+	ssize_t n = pipe_read(s, &more, sizeof(more));
+
+	return n == 0 ? 0 : snapshot_fail(s, n < 0 ? (int)n : -EAGAIN);
+}
+
+void snapshot_close(struct snapshot *s)
+{
+	if (s->pid > 0) {
+		(void)kill(s->pid, SIGKILL);
+		(void)waitpid(s->pid, NULL, 0);
+	}
+	if (s->fd >= 0)
+		(void)close(s->fd);
+}
