@@ -162,6 +162,7 @@ fi
 %{_prefix}/lib/ocf/resource.d/cotdb/*
 %{_prefix}/lib/firewalld/services/cotdb.xml
 %{_prefix}/lib/systemd/system/ctdb.service.d/
+%{_prefix}/lib/systemd/system/cotdb-*
 
 %files -n %{libs}
 %license COPYING

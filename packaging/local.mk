@@ -12,11 +12,13 @@ examplesdir = $(docdir)/examples/logrotate.d
 bashcompletion_DATA = packaging/bash/cotdb
 zshcompletion_DATA = packaging/zsh/_cotdb
 dist_firewalldservice_DATA = packaging/firewalld/cotdb.xml
-dist_unit_DATA = packaging/systemd/cotdb-backup.service packaging/systemd/cotdb-backup.timer
+dist_unit_DATA = packaging/systemd/cotdb-backup.service packaging/systemd/cotdb-backup.timer \
+	packaging/systemd/cotdb-metrics.service packaging/systemd/cotdb-metrics.timer
 dist_ctdbservice_DATA = packaging/systemd/cotdb.conf
 dist_apparmor_DATA = packaging/apparmor/cotdb
 dist_selinux_DATA = packaging/selinux/cotdb.cil
 dist_examples_DATA = packaging/logrotate/cotdb
+dist_pkgdata_DATA += packaging/monitoring/cotdb-alerts.yml packaging/monitoring/cotdb-dashboard.json
 pkglibexec_SCRIPTS = packaging/before-removal
 CLEANFILES += packaging/before-removal $(bashcompletion_DATA) $(zshcompletion_DATA)
 
