@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 if HAVE_CMOCKA
 unit_tests += tests/unit/tools/test_archive
-tests_unit_tools_test_archive_SOURCES = tests/unit/tools/test_archive.c tools/cotdb/db/archive.c \
+tests_unit_tools_test_archive_SOURCES = tests/unit/tools/test_archive.c tools/cotdb/db/archive.c tools/common/tar.c \
 	tools/cotdb/db/backup_file.c tools/cotdb/db/backup_write.c lib/status/field.c
 tests_unit_tools_test_archive_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS)
 tests_unit_tools_test_archive_LDADD = libcotdb-base.a $(CMOCKA_LIBS) $(JSON_LIBS) $(SODIUM_LIBS)

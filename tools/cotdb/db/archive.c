@@ -17,6 +17,7 @@
 #include "lib/fd.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
+#include "tools/common/tar.h"
 
 #define FORMAT		   1
 #define MANIFEST	   "cotdb-backup.json"
@@ -24,44 +25,20 @@
 #define SUMS		   "B2SUMS"
 #define SUM_LINE_SIZE	   (2 * ARCHIVE_SUM_BYTES + ARCHIVE_FILE_SIZE + 3)
 #define PLAIN		   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
-#define BLOCK		   512U
 #define NUMBER_MAX	   077777777777ULL /* of a length or time in a header */
 
 /* ---- what writer and reader both make ---- */
 
-struct ustar {
-	char name[ARCHIVE_FILE_SIZE], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8];
-	char type, link[100], magic[6], version[2], user[32], group[32], unused[183];
-};
-_Static_assert(sizeof(struct ustar) == BLOCK, "POSIX's header");
+static const uint8_t zeros[2 * TAR_BLOCK_BYTES];
 
-static const uint8_t zeros[2 * BLOCK];
-
-static struct ustar header_make(const struct archive *a, const struct archive_member *m)
+static struct tar_header header_make(const struct archive *a, const struct archive_member *m)
 {
-	struct ustar h = { .mode = "0000600",
-			   .uid = "0000000",
-			   .gid = "0000000",
-			   .type = '0',
-			   .magic = "ustar",
-			   .version = { '0', '0' },
-			   .user = "root",
-			   .group = "root" };
-	unsigned int sum = 0;
-
-	memcpy(h.name, m->file, strlen(m->file));
-	(void)snprintf(h.size, sizeof(h.size), "%011llo", m->len_bytes & NUMBER_MAX);
-	(void)snprintf(h.mtime, sizeof(h.mtime), "%011llo", a->time_s & NUMBER_MAX);
-	memset(h.checksum, ' ', sizeof(h.checksum));
-	for (size_t i = 0; i < sizeof(h); i++)
-		sum += ((const uint8_t *)&h)[i];
-	(void)snprintf(h.checksum, sizeof(h.checksum) - 1, "%06o", sum & 0777777U);
-	return h;
+	return tar_header("", m->file, m->len_bytes, a->time_s);
 }
 
 static size_t padding_bytes(const struct archive_member *m)
 {
-	return (size_t)((BLOCK - m->len_bytes % BLOCK) % BLOCK);
+	return (size_t)((TAR_BLOCK_BYTES - m->len_bytes % TAR_BLOCK_BYTES) % TAR_BLOCK_BYTES);
 }
 
 /* Line i of the checksums, as b2sum prints it: 0 is the manifest's */
@@ -126,7 +103,7 @@ void archive_free(struct archive *a)
 
 int archive_member_begin(struct archive *a, struct archive_member *m, uint64_t len_bytes)
 {
-	struct ustar h;
+	struct tar_header h;
 
 	if (len_bytes > NUMBER_MAX)
 		return -EFBIG;
@@ -249,7 +226,7 @@ static int bytes_expect(struct reader *r, const void *p, size_t len, const struc
 }
 
 /* Takes the member's place and length from it */
-static int header_read(struct reader *r, struct archive_member *m, struct ustar *h)
+static int header_read(struct reader *r, struct archive_member *m, struct tar_header *h)
 {
 	int rc = bytes_read(r, h, sizeof(*h));
 
@@ -260,9 +237,10 @@ static int header_read(struct reader *r, struct archive_member *m, struct ustar 
 	return rc;
 }
 
-static int header_check(struct reader *r, const struct archive_member *m, const struct ustar *h)
+static int header_check(struct reader *r, const struct archive_member *m,
+			const struct tar_header *h)
 {
-	const struct ustar wanted = header_make(r->a, m);
+	const struct tar_header wanted = header_make(r->a, m);
 
 	return memcmp(h, &wanted, sizeof(wanted)) == 0 ? 0 : refuse_damaged(r, m);
 }
@@ -291,7 +269,7 @@ static int manifest_take(struct reader *r, json *manifest)
 static int manifest_read(struct reader *r)
 {
 	struct archive_member *m = &r->a->manifest;
-	struct ustar h;
+	struct tar_header h;
 	char *text;
 	int rc;
 
@@ -318,7 +296,7 @@ static int manifest_read(struct reader *r)
 static int member_read(struct reader *r, struct archive_member *m)
 {
 	uint8_t part[1U << 16];
-	struct ustar h;
+	struct tar_header h;
 	int rc = header_read(r, m, &h);
 
 	if (rc == 0)
@@ -339,7 +317,7 @@ static int member_read(struct reader *r, struct archive_member *m)
 static int sums_read(struct reader *r)
 {
 	const struct archive_member sums = sums_member(r->a);
-	const struct ustar h = header_make(r->a, &sums);
+	const struct tar_header h = header_make(r->a, &sums);
 	char line[SUM_LINE_SIZE];
 	int rc = bytes_expect(r, &h, sizeof(h), &sums);
 

@@ -6,8 +6,7 @@ libreport_a_SOURCES = \
 	tools/cotdb/report/redact_cib.c \
 	tools/cotdb/report/redact_files.c \
 	tools/cotdb/report/redact_text.c \
-	tools/cotdb/report/run.c tools/cotdb/report/run.h \
-	tools/cotdb/report/tar.c tools/cotdb/report/tar.h
+	tools/cotdb/report/run.c tools/cotdb/report/run.h
 libreport_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
 
 # cotdb report

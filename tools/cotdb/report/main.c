@@ -15,7 +15,7 @@
 #include "lib/json_add.h"
 #include "lib/status/field.h"
 #include "run.h"
-#include "tar.h"
+#include "tools/common/tar.h"
 #include "tools/common/clean.h"
 #include "tools/common/text_list.h"
 

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* tar.h: writes archives in the ustar format of POSIX (see pax in that standard) */
+#ifndef COTDB_TAR_H
+#define COTDB_TAR_H
+
+#include <stdint.h>
+#include <stdio.h>
+#include <time.h>
+
+#define TAR_BLOCK_BYTES 512U
+
+/* Numbers are octal digits */
+struct tar_header {
+	char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type;
+	char link[100], magic[6], version[2], user[32], group[32], major[8], minor[8];
+	char prefix[155], unused[12];
+};
+_Static_assert(sizeof(struct tar_header) == TAR_BLOCK_BYTES, "a header is one block");
+
+/* Of the file FOLDER/NAME, which only root may read. They are cut to 154 and 99 bytes; folder may be "". The reader of
+ * backups compares these bytes, so they must not change. */
+struct tar_header tar_header(const char *folder, const char *name, uint64_t len_bytes,
+			     uint64_t modified_s);
+/* A file that has this text */
+void tar_add(FILE *out, const char *folder, const char *name, const char *text, time_t modified);
+void tar_end(FILE *out);
+
+#endif
