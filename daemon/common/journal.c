@@ -22,6 +22,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include "lib/cursor.h"
@@ -140,6 +141,7 @@ static void file_read(int fd)
 int journal_open(const char *run_dir, bool may_write)
 {
 	char path[PATH_MAX];
+	struct stat st;
 	int fd;
 
 	if (journal.has_file)
@@ -149,9 +151,15 @@ int journal_open(const char *run_dir, bool may_write)
 	memset(journal.count, 0, sizeof(journal.count));
 	journal.boot = boot_read();
 	(void)snprintf(path, sizeof(path), "%s/" JOURNAL_FILE, run_dir);
-	fd = open(path, (may_write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NOFOLLOW, 0600);
+	fd = open(path,
+		  (may_write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK,
+		  0600);
 	if (fd < 0)
 		return -errno;
+	if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) {
+		close(fd);
+		return -EINVAL;
+	}
 	file_read(fd);
 	if (!may_write)
 		return close(fd);

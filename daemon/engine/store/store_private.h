@@ -79,6 +79,7 @@ struct store_job {
 	uint32_t flags;		    /* enum ipc_write */
 	struct core_change change;  /* IPC_WORK_APPLY: name and is_whole */
 	bool is_new;		    /* done in a new file: the database's is damaged */
+	bool has_kept;		    /* its worker has saved the old file */
 	struct store_before before; /* of those that write; of a check: keeps */
 	uint8_t *data;
 	size_t len;

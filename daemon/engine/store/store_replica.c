@@ -121,6 +121,8 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		db->log_at = position;
 	if (rc != 0 && x->type != IPC_WORK_CHECK)
 		log_error("cannot %s | db=%s error=%s", job_text(x->type), db->name, strerror(-rc));
+	if (rc == 0 && x->has_kept)
+		replaced_journal(s, db, "outdated or diverged");
 	if (rc == 0 && x->type == IPC_WORK_APPLY && x->change.is_whole)
 		journal_add(&(struct event){ .kind = EVENT_DATABASE_RESTORED, .subject = db->name },
 			    "%s was restored or wiped as a whole", db->name);
@@ -176,7 +178,7 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 	}
 	if (type == IPC_WORK_KEPT) {
 		x->before.keeps = false; /* whoever does the job again need not */
-		replaced_journal(w->store, x->db, "outdated or diverged");
+		x->has_kept = true;
 		return;
 	}
 	if (x->type != IPC_WORK_MEND) /* which follows each death */

@@ -12,6 +12,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
@@ -63,6 +64,10 @@ static const char *program_add_with(struct report *r, const char *name, redact_f
 		free(run.output);
 		run.output = NULL;
 	}
+	/* A log has runs of NULs after a power loss */
+	for (size_t i = 0; run.output != NULL && i < run.len_bytes; i++)
+		if (run.output[i] == '\0')
+			run.output[i] = '?';
 	return part_add(r, name, source, run.output, run.failure, filter);
 }
 
@@ -141,6 +146,20 @@ static void crm_mon_add(struct report *r, const char *cib)
 	free(shown);
 }
 
+static time_t path_modified(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 ? st.st_mtime : 0;
+}
+
+static int newest_first(const void *a, const void *b)
+{
+	time_t of_a = path_modified(*(char *const *)a), of_b = path_modified(*(char *const *)b);
+
+	return (of_a < of_b) - (of_a > of_b);
+}
+
 /* Also of cotdbd and the helpers, and of engines that have ended. log_file: NULL or "" for syslog */
 static void logs_add(struct report *r, const char *log_file)
 {
@@ -155,7 +174,8 @@ static void logs_add(struct report *r, const char *log_file)
 				  ARGV("journalctl", "-q", "-o", "short-iso-precise", "-n",
 				       LOG_LINES, "-t", "cotdbd", "-t", "cotdb-engine", "-t",
 				       "cotdb-pacemaker"));
-	(void)glob(pattern, 0, NULL, &found);
+	if (glob(pattern, 0, NULL, &found) == 0)
+		qsort(found.gl_pathv, found.gl_pathc, sizeof(*found.gl_pathv), newest_first);
 	/* The first line of each is cut, perhaps in the middle of a secret */
 	for (size_t i = 0; i < found.gl_pathc && i < RECORDERS_MOST; i++)
 		(void)program_add(r, strrchr(found.gl_pathv[i], '/') + 1, redact_text,

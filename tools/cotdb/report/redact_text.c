@@ -162,7 +162,8 @@ char *redact_setting(struct redactor *r, const char *name, const char *value, bo
 {
 	char *shown;
 
-	if (value[0] == '!')
+	/* A helper's arguments, also if its '!' was forgotten */
+	if (value[0] == '!' || strstr(name, "recovery_lock") != NULL)
 		arguments_learn(r, value + strcspn(value, " "));
 	if (is_public) {
 		shown = redact_text(r, value);
