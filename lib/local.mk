@@ -10,6 +10,7 @@ cotdb_base_sources = \
 	lib/duration.c lib/duration.h \
 	lib/exit_reason.c lib/exit_reason.def lib/exit_reason.h \
 	lib/fd.c lib/fd.h \
+	lib/hex.h lib/histogram.h \
 	lib/jenkins.c lib/jenkins.h \
 	lib/json_add.h \
 	lib/monotonic.c lib/monotonic.h \
@@ -50,6 +51,7 @@ lib_libcotdb_so_la_LDFLAGS = -avoid-version -shrext .0
 # For the tools and the agents: how they ask the daemon for its status, and what they know of a running smbd
 noinst_LIBRARIES += libstatus.a libsmbd.a
 libstatus_a_SOURCES = \
+	lib/status/histogram_field.h \
 	daemon/common/supervisor_ask.c daemon/common/supervisor_ask.h \
 	lib/status/ask.c lib/status/ask.h \
 	lib/status/field.c lib/status/field.h

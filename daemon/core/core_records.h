@@ -44,6 +44,9 @@ struct core_db_info {
 };
 /* Database number i, in the order of attaching; -ENOENT behind the last */
 int core_db_info(const struct core *c, size_t i, struct core_db_info *info);
+/* A database's histograms, which the world reads and adds to, also inside an op. Lent until the next event;
+ * NULL: no such database */
+struct core_db_times *core_db_times(struct core *c, uint32_t db_id);
 /* The lmaster of a key, or CORE_UNKNOWN_PNN outside a view */
 struct pnn core_lmaster(const struct core *c, uint32_t db_id, struct slice key);
 

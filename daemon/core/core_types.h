@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "lib/cursor.h"
+#include "lib/histogram.h"
 #include "lib/reason.h"
 #include "pnn.h"
 
@@ -168,6 +169,11 @@ enum core_drain_end {
 /* What is counted for each database */
 struct core_db_count {
 #define DATABASE_NUMBER(member, ...) uint64_t member;
+#include "lib/number.def"
+};
+/* ... and what the world measures. It is apart because core_db_info() copies the counters, and is called often. */
+struct core_db_times {
+#define DATABASE_HISTOGRAM(member, ...) struct histogram member;
 #include "lib/number.def"
 };
 

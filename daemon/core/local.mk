@@ -44,6 +44,7 @@ libcore_a_SOURCES = \
 	daemon/core/records/drain_pass.c \
 	daemon/core/records/erase.c \
 	daemon/core/records/hint.c \
+	daemon/core/records/hot.c daemon/core/core_hot.h \
 	daemon/core/records/keys_due.c \
 	daemon/core/records/keystate.c \
 	daemon/core/records/location.c \

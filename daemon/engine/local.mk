@@ -83,6 +83,7 @@ libclients_a_SOURCES = \
 	daemon/engine/controls/control_forward.c daemon/engine/controls/control_forward.h \
 	daemon/engine/controls/control_handlers.h \
 	daemon/engine/controls/control_health.c \
+	daemon/engine/controls/control_hot.c \
 	daemon/engine/controls/control_late.c \
 	daemon/engine/controls/control_node.c \
 	daemon/engine/controls/control_process.c \

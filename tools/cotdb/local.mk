@@ -27,6 +27,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/report.c \
 	tools/cotdb/commands/status.c \
 	tools/cotdb/commands/supervisor.c \
+	tools/cotdb/commands/top.c \
 	tools/cotdb/commands/version.c \
 	tools/cotdb/db/args.c \
 	tools/cotdb/db/archive.c tools/cotdb/db/archive.h \
@@ -48,6 +49,15 @@ cotdb_SOURCES = \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h \
 	tools/cotdb/output/table.c tools/cotdb/output/table.h \
+	tools/cotdb/top/hot.c \
+	tools/cotdb/top/job.c tools/cotdb/top/job.h \
+	tools/cotdb/top/locks.c \
+	tools/cotdb/top/names.c \
+	tools/cotdb/top/rates.c \
+	tools/cotdb/top/samba_record.c tools/cotdb/top/samba_record.h \
+	tools/cotdb/top/screen.c tools/cotdb/top/screen.h \
+	tools/cotdb/top/text.c \
+	tools/cotdb/top/top.c tools/cotdb/top/top.h \
 	tools/cotdb/quorum_wait.c tools/cotdb/quorum_wait.h \
 	tools/cotdb/supervisor_act.c tools/cotdb/supervisor_act.h
 cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(TDB_CFLAGS)

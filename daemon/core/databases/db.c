@@ -21,10 +21,16 @@ void databases_init(struct core *c)
 	c->databases = core_alloc(sizeof(*c->databases));
 }
 
+void db_free(struct db *db)
+{
+	free(db->hot);
+	free(db);
+}
+
 void databases_free(struct core *c)
 {
 	for (size_t i = 0; i < c->databases->n; i++)
-		free(c->databases->db[i]);
+		db_free(c->databases->db[i]);
 	free(c->databases);
 }
 
@@ -34,6 +40,13 @@ struct db *db_get(const struct core *c, uint32_t db_id)
 		if (c->databases->db[i]->db_id == db_id)
 			return c->databases->db[i];
 	return NULL;
+}
+
+struct core_db_times *core_db_times(struct core *c, uint32_t db_id)
+{
+	struct db *db = db_get(c, db_id);
+
+	return db != NULL ? &db->times : NULL;
 }
 
 size_t db_index(const struct core *c, const struct db *db)

@@ -50,6 +50,8 @@ struct db {
 	uint32_t wiped_generation; /* records with an rsn of before do not count */
 	bool is_swept;		   /* by this node, in this generation */
 	struct core_db_count count;
+	struct core_db_times times;
+	struct hot_table *hot;	    /* of records/; NULL: no record has arrived yet */
 	const struct db_told *told; /* what counts of it; inside db_settle() only */
 	struct pnn teller;
 };
@@ -69,6 +71,7 @@ static inline bool db_is_replicated(const struct db *db)
 /* db.c */
 void databases_init(struct core *c);
 void databases_free(struct core *c);
+void db_free(struct db *db);
 struct db *db_get(const struct core *c, uint32_t db_id);
 size_t db_index(const struct core *c, const struct db *db);	/* in c->databases->db */
 int db_learn(struct core *c, const char *name, uint32_t flags); /* from STATE or ATTACH */

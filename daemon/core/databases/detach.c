@@ -99,7 +99,7 @@ static void detach_close(struct core *c, struct db *db)
 	c->databases->n--;
 	core_log(c, CORE_LOG_NOTICE, "database detached | db=%s id=0x%08x asked_by=%s", db->name,
 		 db->db_id, node_label(c, db->detach.asker).text);
-	free(db);
+	db_free(db);
 }
 
 void detach_voted(struct core *c, const struct question *vote)

@@ -162,14 +162,40 @@ static void record_assert_handoff(const struct core *c, const struct packet *f,
 	ASSERT(R8, (was->flags & RECORD_IN_PROGRESS) == 0 || (f->forward & FORWARD_IS_PUSHED) != 0);
 }
 
+/* A request does not say how often it was forwarded, but its sender shows the least number: the lmaster forwards it
+ * once, and a former owner only has it from the lmaster. What comes from this node itself was parked, or it is the
+ * lmaster. */
+static void record_count_given(struct core *c, struct pnn from, const struct packet *f,
+			       struct pnn lmaster)
+{
+	struct db *db = db_get(c, f->db_id);
+	int hops = pnn_equal(from, orig_pnn(f->orig))
+		       ? 0
+		       : !node_is_self(c, from) + !pnn_equal(from, lmaster);
+
+	c->count.handoffs_out++;
+	db->count.handoffs_out++;
+	if (hops == 0) {
+		c->count.hops_0++;
+		db->count.hops_0++;
+	} else if (hops == 1) {
+		c->count.hops_1++;
+		db->count.hops_1++;
+	} else {
+		c->count.hops_2++;
+		db->count.hops_2++;
+	}
+}
+
 /* This node owns the record; the lock is held. k may be NULL. */
-static void record_give(struct core *c, const struct packet *f, struct keystate *k,
+static void record_give(struct core *c, struct pnn from, const struct packet *f, struct keystate *k,
 			const struct record_header *was, struct slice body)
 {
 	struct node *to = record_receiver(c, f, body);
 	uint64_t hash = core_hash(f->db_id, f->key);
 	struct packet p = { .type = PACKET_GRANT, .db_id = f->db_id, .key = f->key, .data = body };
 	struct record_header h = *was;
+	struct pnn lmaster = slot_lmaster(c, hash);
 
 	if (to == NULL)
 		return;
@@ -188,13 +214,13 @@ static void record_give(struct core *c, const struct packet *f, struct keystate 
 	record_assert_handoff(c, f, k, was, &h);
 	if (!record_put_and_send(c, f, to, &p, &h, body))
 		return; /* it is kept */
-	c->count.handoffs_out++;
+	record_count_given(c, from, f, lmaster);
 	p = (struct packet){ .type = PACKET_LOCATION,
 			     .db_id = f->db_id,
 			     .dmaster = orig_pnn(f->orig),
 			     .rsn = h.rsn,
 			     .key = f->key };
-	packet_send(c, slot_lmaster(c, hash), &p);
+	packet_send(c, lmaster, &p);
 	if ((f->forward & FORWARD_IS_DRAIN) != 0)
 		drain_given(c);
 	if (k != NULL)
@@ -202,8 +228,8 @@ static void record_give(struct core *c, const struct packet *f, struct keystate 
 }
 
 /* This node owns the record */
-static void record_ask_owner(struct core *c, const struct packet *f, const struct record_header *h,
-			     struct slice body)
+static void record_ask_owner(struct core *c, struct pnn from, const struct packet *f,
+			     const struct record_header *h, struct slice body)
 {
 	uint64_t hash = core_hash(f->db_id, f->key);
 	struct keystate *k = keystate_find(c, hash, f->db_id, f->key);
@@ -224,7 +250,7 @@ static void record_ask_owner(struct core *c, const struct packet *f, const struc
 	} else if (push_is_due(f, h, k)) {
 		push_before_giving(c, f, h, body);
 	} else {
-		record_give(c, f, k, h, body);
+		record_give(c, from, f, k, h, body);
 	}
 }
 
@@ -248,7 +274,7 @@ static void record_forward(struct core *c, struct pnn from, const struct packet 
 		h = (struct record_header){ .dmaster = PNN_UNKNOWN };
 	is_coming = f->forward != 0 && f->rsn > h.rsn;
 	if (node_is_self(c, h.dmaster)) {
-		record_ask_owner(c, f, &h, body);
+		record_ask_owner(c, from, f, &h, body);
 	} else if ((f->forward & FORWARD_IS_LOST) != 0) {
 		if (node_is_self(c, from))
 			lost_end(c, f, rc == -ENOENT);
@@ -373,6 +399,7 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 	uint64_t hash = core_hash(p->db_id, p->key);
 	struct record_header h = { 0 };
 	struct keystate *k;
+	struct db *db;
 	int rc;
 
 	ASSERT(R1, p->generation == c->active.generation); /* also after a wait for the lock */
@@ -395,8 +422,11 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 	case PACKET_GRANT:
 		h.flags = p->flags;
 		c->count.handoffs_in++;
+		db = db_get(c, p->db_id);
+		db->count.handoffs_in++;
+		hot_arrived(c, db, hash, p->key, k);
 		hint_learn(c, hash, from);
-		sticky_arrived(c, p);
+		sticky_arrived(c, db, p);
 		record_store(c, p, &h, p->data);
 		break;
 	case PACKET_ADOPT:

@@ -3,6 +3,7 @@
 #ifndef COTDB_CORE_RECORD_H
 #define COTDB_CORE_RECORD_H
 
+#include "daemon/core/core_hot.h"
 #include "daemon/core/databases/db.h"
 
 /* In a record's header, as clients know them (lib/protocol.h) */
@@ -408,9 +409,13 @@ void thrash_tick(struct core *c);
 uint64_t thrash_deadline(const struct core *c);
 
 /* sticky.c */
-void sticky_arrived(struct core *c, const struct packet *p); /* by GRANT */
+void sticky_arrived(struct core *c, const struct db *db, const struct packet *p); /* by GRANT */
 void sticky_tick(struct core *c);
 uint64_t sticky_deadline(const struct core *c);
+
+/* hot.c: by GRANT, before the calls that wait at k are answered. k may be NULL. */
+void hot_arrived(struct core *c, struct db *db, uint64_t hash, struct slice key,
+		 const struct keystate *k);
 
 /* crowd.c */
 bool crowd_waits(const struct core *c, const struct keystate *k); /* more than are answered first */

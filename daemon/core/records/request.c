@@ -100,7 +100,7 @@ void request_refused(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct keystate *k = keystate_find(c, core_hash(p->db_id, p->key), p->db_id, p->key);
 
-	(void)from;
+	c->count.refusals += !node_is_self(c, from);
 	if (k == NULL)
 		return;
 	keystate_fail_waiters(c, k, true, "the record's owner cannot hand it over");
@@ -138,10 +138,10 @@ static void call_wait(struct core *c, uint64_t hash, const struct core_call *cal
 }
 
 /* With the chain lock held */
-static void call_do(struct core *c, uint64_t hash, const struct core_call *call, uint64_t client,
-		    uint32_t reqid, uint64_t since_ms)
+static void call_do(struct core *c, const struct db *db, uint64_t hash,
+		    const struct core_call *call, uint64_t client, uint32_t reqid,
+		    uint64_t since_ms)
 {
-	struct db *db = db_get(c, call->db_id);
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
 	int rc = c->ops->get(c->world, call->db_id, call->key, &h, &body);
@@ -160,17 +160,19 @@ static void call_do(struct core *c, uint64_t hash, const struct core_call *call,
 int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core_call *call)
 {
 	uint64_t hash = core_hash(call->db_id, call->key);
+	struct db *db = db_get(c, call->db_id);
 	struct keystate *k;
 	int rc;
 
 	if (c->is_retired)
 		return 0;
 	c->count.calls++;
-	if (db_get(c, call->db_id) == NULL || call->key.len == 0 || call->key.len > CORE_MAX_KEY) {
+	if (db == NULL || call->key.len == 0 || call->key.len > CORE_MAX_KEY) {
 		c->ops->call_error(c->world, client, reqid, NULL,
 				   "no such database, or invalid key length");
 		return 0;
 	}
+	db->count.calls++;
 	rc = keystate_lock(c, hash, call->db_id, call->key, &k);
 	if (rc == -EAGAIN) {
 		keystate_block_call(k, client, reqid, call->callid, call_is_readonly(c, call),
@@ -178,7 +180,7 @@ int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core
 	} else if (rc != 0) {
 		c->ops->call_error(c->world, client, reqid, NULL, "the database cannot be locked");
 	} else {
-		call_do(c, hash, call, client, reqid, core_now(c));
+		call_do(c, db, hash, call, client, reqid, core_now(c));
 		record_unlock(c, call->db_id, call->key);
 	}
 	core_run(c);
@@ -194,7 +196,7 @@ static void blocked_call(struct core *c, struct keystate *k, const struct op *o)
 				  .callid = o->callid,
 				  .key = keystate_key(k) };
 
-	call_do(c, k->hash, &call, o->client, o->reqid, o->since_ms);
+	call_do(c, db_get(c, k->db_id), k->hash, &call, o->client, o->reqid, o->since_ms);
 }
 
 void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)

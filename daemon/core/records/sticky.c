@@ -36,14 +36,15 @@ static bool sticky_is(struct core *c, uint64_t hash, uint64_t rsn)
 	return now < m->until_ms;
 }
 
-void sticky_arrived(struct core *c, const struct packet *p)
+void sticky_arrived(struct core *c, const struct db *db, const struct packet *p)
 {
-	const struct db *db = db_get(c, p->db_id);
-	uint64_t hash = core_hash(p->db_id, p->key);
 	struct keystate *k;
+	uint64_t hash;
 
-	if (db == NULL || (db->flags & DB_STICKY) == 0 || c->records->sticky.pindown_ms == 0 ||
-	    !sticky_is(c, hash, p->rsn))
+	if ((db->flags & DB_STICKY) == 0 || c->records->sticky.pindown_ms == 0)
+		return;
+	hash = core_hash(p->db_id, p->key);
+	if (!sticky_is(c, hash, p->rsn))
 		return;
 	k = keystate_make(c, hash, p->db_id, p->key);
 	keys_due_add(c, KEYS_HELD, k, c->records->sticky.pindown_ms);

@@ -85,7 +85,7 @@ void message_deliver(struct core *c, uint64_t srvid, struct slice data)
 
 void message_packet(struct core *c, struct pnn from, const struct packet *p)
 {
-	(void)from;
+	c->count.messages += !node_is_self(c, from);
 	message_deliver(c, p->srvid, p->data);
 }
 

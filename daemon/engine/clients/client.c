@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include "client_private.h"
+#include "daemon/core/core_hot.h"
 #include "daemon/engine/addresses/addresses.h"
 #include "daemon/engine/controls/control.h"
 #include "daemon/common/log.h"
@@ -40,6 +41,8 @@ static void call_fail(struct client *cl, uint32_t reqid, enum answer_cause cause
 
 	if (answer_decide(cl, reqid, cause, text) != ACTION_ERROR)
 		return;
+	if (cl->timed_reqid == reqid)
+		cl->timed_us = 0;
 	uint8_t *p = client_output(cl, size, true);
 	if (p) {
 		struct writer w = writer_of(p, size);
@@ -74,7 +77,7 @@ void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struc
 	if (!LIST_EMPTY(&cl->retries))
 		retry_end(cl, reqid);
 	if (cl->timed_us && cl->timed_reqid == reqid) {
-		counters_add_call(&e->clients->counters, monotonic_us() - cl->timed_us);
+		counters_add_call(e->clients, cl->timed_db, monotonic_us() - cl->timed_us);
 		cl->timed_us = 0;
 	}
 }
@@ -122,6 +125,7 @@ static void call_take(struct client *cl, uint32_t reqid, const struct req_call *
 	if (cl->timed_us == 0) {
 		cl->timed_us = monotonic_us();
 		cl->timed_reqid = reqid;
+		cl->timed_db = m->db_id;
 	}
 	client_call(cl, reqid, &call);
 }
@@ -298,6 +302,7 @@ static void clients_second(void *data)
 	s->has_leader_news = true;
 	control_second(s, monotonic_ms());
 	counters_second(s);
+	core_hot_second(e->core);
 	engine_after_event(e);
 }
 

@@ -85,13 +85,14 @@ struct client {
 	size_t notifies, notify_bytes;
 	struct client_blocked *blocked; /* waits_find.c; NULL: it was not found waiting */
 	uint64_t commit_ms;		/* since when it waits for a commit; 0: it does not */
+	uint64_t commit_us;		/* the same, to measure it */
 	uint64_t push_ms;		/* the same for a push */
 	uint32_t commit_db, push_db;
 	uint64_t commit_seq; /* that a commit of Samba sets; 0: it could never be stored */
 	LIST_HEAD(, retry) retries;
 	bool is_retrying;
 	/* one call being timed: enough for a latency, since few clients have several at once */
-	uint32_t timed_reqid;
+	uint32_t timed_reqid, timed_db;
 	uint64_t timed_us;
 	struct client_asked asked[CLIENT_ASKED]; /* the last ones, in a ring */
 	unsigned int asked_next;

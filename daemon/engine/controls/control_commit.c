@@ -36,6 +36,7 @@ int32_t control_trans3_commit(struct control_request *r, struct control_answer *
 		return CONTROL_LATER;
 	}
 	cl->commit_ms = monotonic_ms();
+	cl->commit_us = monotonic_us();
 	core_commit(r->engine->core, cl->id, r->reqid, b.db_id, r->data);
 	return CONTROL_LATER;
 }
@@ -71,6 +72,8 @@ void clients_committed(struct engine *e, uint64_t client, uint32_t reqid, int st
 
 	if (cl == NULL)
 		return;
+	if (status == 0 && cl->commit_ms != 0)
+		counters_add_commit(s, cl->commit_db, monotonic_us() - cl->commit_us);
 	cl->commit_ms = 0;
 	if (status == 0)
 		control_answer_later(s, client, reqid, 0, slice_of(NULL, 0), "");

@@ -198,14 +198,10 @@ int32_t control_get_db_seqnum(struct control_request *r, struct control_answer *
 
 int32_t control_get_db_statistics(struct control_request *r, struct control_answer *a)
 {
-	struct ctdb_db_statistics t = { 0 };
 	struct core_db_info info;
 	int32_t status = control_db_find(r, a, &info);
 
-	if (status != 0)
-		return status;
-	t.ro_delegations = (uint32_t)info.count.copies_out;
-	t.ro_revokes = (uint32_t)info.count.revokes;
-	ctdb_db_statistics_encode(&a->data, &t);
-	return 0;
+	if (status == 0)
+		counters_db_write(r->clients, &info, &a->data);
+	return status;
 }

@@ -6,13 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 #include "daemon/engine/store/store.h"
+#include "lib/status/histogram_field.h"
 #include "status_json.h"
 
 /* Of text, so that the longest names of the most databases leave room for all else in the answer */
 #define DATABASES_LISTED_BYTES (CONTROL_DATA_SIZE / 2)
 
 /* field: as number.def has it. The object in front of a dot is made if it is not there yet. */
-static void number_add(json *to, const char *field, uint64_t n)
+static void value_add(json *to, const char *field, json *value)
 {
 	const char *dot = strchr(field, '.');
 
@@ -22,15 +23,22 @@ static void number_add(json *to, const char *field, uint64_t n)
 		snprintf(name, sizeof(name), "%.*s", (int)(dot - field), field);
 		if (json_object_object_get(to, name) == NULL)
 			json_object_object_add(to, name, json_object_new_object());
-		add_number(json_object_object_get(to, name), dot + 1, n);
-	} else if (field[0] != '\0') {
-		add_number(to, field, n);
+		json_object_object_add(json_object_object_get(to, name), dot + 1, value);
+	} else {
+		json_object_object_add(to, field, value);
 	}
+}
+
+static void number_add(json *to, const char *field, uint64_t n)
+{
+	if (field[0] != '\0')
+		value_add(to, field, json_object_new_uint64(n));
 }
 
 static json *database_json(struct engine *e, const struct core_db_info *info)
 {
 	json *to = json_object_new_object();
+	const struct core_db_times *times = core_db_times(e->core, info->db_id);
 	const char *path = NULL;
 	char id[11];
 
@@ -51,8 +59,12 @@ static json *database_json(struct engine *e, const struct core_db_info *info)
 		add_number(to, "seqnum", info->content.seq);
 		add_number(to, "commit_generation", info->content.generation);
 	}
-#define DATABASE_NUMBER(member, field, ...) number_add(to, field, info->count.member);
+#define DATABASE_NUMBER(member, field, ...)    number_add(to, field, info->count.member);
+#define DATABASE_HISTOGRAM(member, field, ...) value_add(to, field, histogram_json(&times->member));
 #include "lib/number.def"
+	/* A histogram is twenty series for Prometheus, and one of the two would stay empty */
+	json_object_object_del(to, db_flags_replicated(info->flags) ? "call_duration"
+								    : "commit_duration");
 	return to;
 }
 
@@ -84,7 +96,8 @@ void status_numbers_add(json *to, const struct engine *e, const struct core_stat
 	struct store_stats store;
 
 	store_stats(e, &store);
-#define CORE_NUMBER(member, field, ...)	 number_add(to, field, c->member);
-#define STORE_NUMBER(member, field, ...) number_add(to, field, store.member);
+#define CORE_NUMBER(member, field, ...)	    number_add(to, field, c->member);
+#define STORE_NUMBER(member, field, ...)    number_add(to, field, store.member);
+#define STORE_HISTOGRAM(member, field, ...) value_add(to, field, histogram_json(&store.member));
 #include "lib/number.def"
 }

@@ -134,9 +134,17 @@ void store_each_worker(struct engine *e, void (*f)(void *arg, enum store_work wo
 
 /* Counters for `ctdb statistics` and `cotdb status` */
 struct store_stats {
-#define STORE_NUMBER(member, ...) uint64_t member;
+#define STORE_NUMBER(member, ...)    uint64_t member;
+#define STORE_HISTOGRAM(member, ...) struct histogram member;
 #include "lib/number.def"
 };
 void store_stats(const struct engine *e, struct store_stats *s);
+/* The waits for chain locks of one database (0: of all) since store_locks_reset(), for `ctdb dbstatistics` */
+struct store_locks {
+	uint64_t begun, now, queued, failed, min_us, max_us;
+	struct histogram duration;
+};
+void store_locks(const struct engine *e, uint32_t db_id, struct store_locks *l);
+void store_locks_reset(struct engine *e);
 
 #endif

@@ -105,6 +105,7 @@ struct store_db {
 	struct store_worker *freezer;
 	bool is_frozen, is_wiping; /* wiping: it is frozen for that, whatever the others are */
 	uint32_t seqnum;	   /* store_seqnum.c: what was sent to the other nodes */
+	struct store_locks locks;  /* store_wait.c */
 };
 
 enum { STORE_WAIT_BUCKETS = 256, STORE_SWEEPERS = 2, STORE_READERS = 8, STORE_COMMITTERS = 4 };

@@ -60,6 +60,14 @@ static void wait_remove(struct store *s, struct store_wait *x)
 	s->stats.lock_waits_now--;
 }
 
+static void locks_widen(struct store_locks *l, uint64_t min_us, uint64_t max_us)
+{
+	if (max_us > 0 && (l->max_us == 0 || min_us < l->min_us))
+		l->min_us = min_us;
+	if (max_us > l->max_us)
+		l->max_us = max_us;
+}
+
 /* The lock is held by this process, for the core to use: it may wait for the same key anew */
 static void wait_granted(struct store *s, struct store_wait *x)
 {
@@ -69,6 +77,9 @@ static void wait_granted(struct store *s, struct store_wait *x)
 	s->stats.lock_wait_us_total += us;
 	if (us > s->stats.lock_wait_us_max)
 		s->stats.lock_wait_us_max = us;
+	histogram_add(&s->stats.lock_wait_duration, us);
+	histogram_add(&x->db->locks.duration, us);
+	locks_widen(&x->db->locks, us, us);
 	core_key_unlocked(s->engine->core, x->db->id, slice_of(x->key, x->len));
 	free(x);
 }
@@ -140,6 +151,7 @@ static void wait_failed(struct store_worker *w, const char *text)
 	    "cannot wait for a chain lock: %s; polling for it instead, which is slower | db=%s",
 	    text, x->db->name);
 	w->store->stats.lock_failures++;
+	x->db->locks.failed++;
 	w->wait = NULL;
 	x->worker = NULL;
 	x->is_polled_only = true;
@@ -182,6 +194,7 @@ static void wait_worker_ended(struct channel *ch)
 	w->wait = NULL;
 	if (x != NULL) {
 		w->store->stats.lock_failures++;
+		x->db->locks.failed++;
 		x->worker = NULL;
 		wait_enqueue(w->store, x);
 		wait_arm(w->store);
@@ -269,6 +282,7 @@ int store_wait_add(struct store *s, struct store_db *db, struct slice key)
 	memcpy(x->key, key.p, key.len);
 	LIST_INSERT_HEAD(&s->wait[hash % STORE_WAIT_BUCKETS], x, hash_link);
 	s->stats.lock_waits++;
+	db->locks.begun++;
 	s->stats.lock_waits_now++;
 	wait_enqueue(s, x);
 	wait_assign(s);
@@ -301,6 +315,37 @@ void store_wait_db_closed(struct store *s, struct store_db *db)
 			wait_drop(s, x);
 		}
 	}
+}
+
+void store_locks(const struct engine *e, uint32_t db_id, struct store_locks *l)
+{
+	struct store *s = e->store;
+
+	*l = (struct store_locks){ 0 };
+	for (size_t i = 0; i < s->db_n; i++) {
+		const struct store_locks *one = &s->db[i]->locks;
+
+		if (db_id != 0 && s->db[i]->id != db_id)
+			continue;
+		l->begun += one->begun;
+		l->failed += one->failed;
+		locks_widen(l, one->min_us, one->max_us);
+		histogram_merge(&l->duration, &one->duration);
+	}
+	for (size_t i = 0; i < STORE_WAIT_BUCKETS; i++) {
+		LIST_EACH (x, &s->wait[i], hash_link) {
+			if (db_id != 0 && x->db->id != db_id)
+				continue;
+			l->now++;
+			l->queued += x->is_queued;
+		}
+	}
+}
+
+void store_locks_reset(struct engine *e)
+{
+	for (size_t i = 0; i < e->store->db_n; i++)
+		e->store->db[i]->locks = (struct store_locks){ 0 };
 }
 
 int store_wait_open(struct store *s)

@@ -153,6 +153,35 @@ or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused
 | state | |
 |---|---|
 """
+TAIL = """
+## Statistics
+
+`statistics` and `dbstatistics` have ctdbd's fields. cotdb works differently, so these mean something else:
+
+| field | on cotdb |
+|---|---|
+| `node.req_call` | requests of other nodes that this node has served, or sent back to the lmaster |
+| `node.reply_call` | read-only copies received |
+| `node.req_dmaster`, `node.reply_dmaster` | records sent, and records received |
+| `node.reply_error` | requests that the record's owner has refused |
+| `childwrite_calls`, `pending_childwrite_calls`, `childwrite_latency` | commits of this node's clients |
+| `hop_count_buckets`, `max_hop_count` | for each record sent, how often its request was forwarded at least: \
+0, 1 or 2 times |
+| `Hot Keys` | the ten records that have moved to this node most often, hottest first; \
+`Count` is the peak in moves per second, and a key is cut after 128 bytes |
+
+`cotdb top` shows the hot keys as shares and paths.
+
+These fields are always 0:
+
+| field | why |
+|---|---|
+| `keepalive_packets_sent`, `keepalive_packets_recv` | corosync watches the nodes |
+| `node.req_tunnel` | there are no tunnels |
+| `timeouts.call` | a request for a record has no timeout |
+| `reclock_ctdbd`, `reclock_recd` | `cotdb status` has the latency of the recovery lock |
+| `vacuum_latency` | empty records are deleted continuously, not in runs |
+"""
 
 
 def page(ours):
@@ -169,7 +198,7 @@ def page(ours):
         late = [state for state in commands.STATES
                 if any(ours[key].is_late for key in ours if key[0] == state and key[1].split()[0] == row.name)]
         lines.append(f"| `{row.name}` | {row.does} | {other} | {', '.join(late)} |\n")
-    return HEAD + "".join(lines)
+    return HEAD + "".join(lines) + TAIL
 
 
 def check(theirs, is_writing=False):

@@ -7,7 +7,7 @@ import sys
 import page
 
 Row = collections.namedtuple("Row", "heading field type metric help")
-ROW = re.compile(r'(\w+)_NUMBER\((?:\w+, )?(?:"([\w.\[\]]*)", )?(counter|gauge), "(\w*)", "(.+)"\)')
+ROW = re.compile(r'(\w+)_(?:NUMBER|HISTOGRAM)\((?:\w+, )?(?:"([\w.\[\]]*)", )?(?:(counter|gauge), )?"(\w*)", "(.+)"\)')
 
 
 def read():
@@ -15,8 +15,9 @@ def read():
     for line in page.read("lib/number.def").splitlines():
         if found := re.fullmatch(r"/\* ---- (.+) ---- \*/", line):
             heading = found[1]
-        elif re.match(r"\w+_NUMBER\(", line):
+        elif re.match(r"\w+_(NUMBER|HISTOGRAM)\(", line):
             found = ROW.fullmatch(line) or sys.exit(f"number.def: not a row of one line: {line}")
-            kind, field, *rest = found.groups("")
-            rows.append(Row(heading, f"databases[].{field}" if kind == "DATABASE" and field else field, *rest))
+            owner, field, kind, *rest = found.groups("")
+            field = f"databases[].{field}" if owner == "DATABASE" and field else field
+            rows.append(Row(heading, field, kind or "histogram", *rest))
     return rows

@@ -9,4 +9,4 @@ tests_unit_cli_engine_LDADD = libcotdb-base.a
 TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migrate
 TESTS += tests/unit/cli/migrate-agent tests/unit/cli/packaging
 TESTS += tests/unit/cli/command-lines tests/unit/cli/metrics tests/unit/cli/migrate-settings
-TESTS += tests/unit/cli/names
+TESTS += tests/unit/cli/names tests/unit/cli/top

@@ -75,6 +75,12 @@ tests_unit_tools_test_restore_commit_SOURCES = tests/unit/tools/test_restore_com
 tests_unit_tools_test_restore_commit_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_tools_test_restore_commit_LDADD = libcotdb-base.a $(CMOCKA_LIBS)
 
+unit_tests += tests/unit/tools/test_samba_record
+tests_unit_tools_test_samba_record_SOURCES = tests/unit/tools/test_samba_record.c \
+	tools/cotdb/top/samba_record.c tools/cotdb/top/samba_record.h
+tests_unit_tools_test_samba_record_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_tools_test_samba_record_LDADD = libcotdb-base.a $(CMOCKA_LIBS)
+
 unit_tests += tests/unit/tools/test_status_text
 tests_unit_tools_test_status_text_SOURCES = tests/unit/tools/test_status_text.c lib/status/field.c \
 	lib/status/field.h tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \

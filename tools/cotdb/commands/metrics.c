@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "tools/cotdb/ask.h"
-#include "lib/status/field.h"
+#include "lib/status/histogram_field.h"
 #include "lib/reason.h"
 #include "daemon/common/supervisor_ask.h"
 
@@ -58,15 +58,29 @@ static void label_print(const char *label, const char *text)
 	putchar('"');
 }
 
-/* cotdb_NAME{LABEL="...",OTHER="..."} */
-static void series_print(const struct metric *m, const struct list *list, struct json_object *one)
+/* What a series is about: an element of a list, or with list NULL the node */
+struct element {
+	const struct list *list;
+	struct json_object *object;
+};
+
+/* cotdb_NAMESUFFIX{LABEL="...",OTHER="...",le="..."}; le may be NULL */
+static void series_print(const struct metric *m, const char *suffix, struct element of,
+			 const char *le)
 {
-	printf("cotdb_%s", m->name);
-	for (size_t i = 0; i < 2; i++) {
-		putchar(i == 0 ? '{' : ',');
-		label_print(list->label[i], field_text(one, list->field[i], ""));
+	char before = '{';
+
+	printf("cotdb_%s%s", m->name, suffix);
+	for (size_t i = 0; of.list != NULL && i < 2; i++, before = ',') {
+		putchar(before);
+		label_print(of.list->label[i], field_text(of.object, of.list->field[i], ""));
 	}
-	putchar('}');
+	if (le != NULL) {
+		putchar(before);
+		label_print("le", le);
+	}
+	if (of.list != NULL || le != NULL)
+		putchar('}');
 }
 
 /* ---- fields of the status. What an older or newer daemon does not report is left out. ---- */
@@ -76,10 +90,36 @@ static bool ends_with(const char *text, const char *end)
 	return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
 }
 
-static void value_print(const char *path, struct json_object *value)
+static void histogram_print(const struct metric *m, struct element of, struct json_object *value)
 {
+	struct histogram h = histogram_of_field(value);
+	unsigned long long n = 0;
+
+	for (size_t i = 0; i < HISTOGRAM_BUCKETS; i++) {
+		char le[32] = "+Inf";
+
+		if (i + 1 < HISTOGRAM_BUCKETS)
+			snprintf(le, sizeof(le), "%g", (double)histogram_limit_us[i] / 1e6);
+		n += h.bucket[i];
+		series_print(m, "_bucket", of, le);
+		printf(" %llu\n", n);
+	}
+	series_print(m, "_sum", of, NULL);
+	printf(" %.15g\n", (double)h.sum_us / 1e6);
+	series_print(m, "_count", of, NULL);
+	printf(" %llu\n", n);
+}
+
+static void value_print(const struct metric *m, struct element of, const char *path)
+{
+	struct json_object *value = field(of.object, path);
 	uint64_t n = json_object_get_uint64(value);
 
+	if (strcmp(m->type, "histogram") == 0) {
+		histogram_print(m, of, value);
+		return;
+	}
+	series_print(m, "", of, NULL);
 	if (ends_with(path, "_ms"))
 		printf(" %.15g\n", (double)n / 1e3);
 	else if (ends_with(path, "_us"))
@@ -101,8 +141,7 @@ static void list_print(const struct metric *m, struct json_object *status, const
 		if (!has_head)
 			head_print(m);
 		has_head = true;
-		series_print(m, list, one);
-		value_print(path, field(one, path));
+		value_print(m, (struct element){ list, one }, path);
 	}
 }
 
@@ -119,8 +158,7 @@ static void field_print(const struct metric *m, struct json_object *status, cons
 	if (field(status, path) == NULL)
 		return;
 	head_print(m);
-	printf("cotdb_%s", m->name);
-	value_print(path, field(status, path));
+	value_print(m, (struct element){ NULL, status }, path);
 }
 
 /* ---- the rows DERIVED_NUMBER ---- */
@@ -146,7 +184,7 @@ static void node_active_print(const struct metric *m, const struct subject *s)
 
 		if (i == 0)
 			head_print(m);
-		series_print(m, &lists[LIST_NODES], node);
+		series_print(m, "", (struct element){ &lists[LIST_NODES], node }, NULL);
 		printf(" %d\n", strcmp(field_text(node, "state", ""), "active") == 0);
 	}
 }
@@ -168,12 +206,10 @@ static void events_print(const struct metric *m, const struct subject *s)
 	if (!json_object_is_type(counts, json_type_object))
 		return;
 	head_print(m);
-	json_object_object_foreach(counts, name, count)
-	{
+	json_object_object_foreach (counts, name, count) {
 		printf("cotdb_%s{", m->name);
 		label_print("event", name);
-		putchar('}');
-		value_print("", count);
+		printf("} %llu\n", (unsigned long long)json_object_get_uint64(count));
 	}
 }
 
@@ -188,6 +224,9 @@ static const struct {
 #define CORE_NUMBER(member, ...)		 STATUS_NUMBER(__VA_ARGS__)
 #define STORE_NUMBER(member, ...)		 STATUS_NUMBER(__VA_ARGS__)
 #define DATABASE_NUMBER(member, field, ...)	 STATUS_NUMBER("databases[]." field, __VA_ARGS__)
+#define STORE_HISTOGRAM(member, field, ...)	 STATUS_NUMBER(field, histogram, __VA_ARGS__)
+#define DATABASE_HISTOGRAM(member, field, ...)                                                     \
+	DATABASE_NUMBER(member, field, histogram, __VA_ARGS__)
 #define DERIVED_NUMBER(name, type, metric, help) { { metric, #type, help }, NULL, name##_print },
 #include "lib/number.def"
 };

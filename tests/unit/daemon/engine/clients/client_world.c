@@ -142,6 +142,28 @@ void store_stats(const struct engine *e, struct store_stats *s)
 	*s = (struct store_stats){ 0 };
 }
 
+int store_trylock(struct engine *e, uint32_t db_id, struct slice key)
+{
+	(void)e, (void)db_id, (void)key;
+	return 0;
+}
+
+void store_unlock(struct engine *e, uint32_t db_id, struct slice key)
+{
+	(void)e, (void)db_id, (void)key;
+}
+
+void store_locks(const struct engine *e, uint32_t db_id, struct store_locks *l)
+{
+	(void)e, (void)db_id;
+	*l = (struct store_locks){ 0 };
+}
+
+void store_locks_reset(struct engine *e)
+{
+	(void)e;
+}
+
 bool world_is_ctdb;
 
 void store_process(pid_t pid, struct store_holder *h)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "daemon/common/ipc.h"
+#include "daemon/core/core_hot.h"
 #include "daemon/engine/clients/client.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "lib/cursor.h"
@@ -426,6 +427,36 @@ void world_detach(struct core *c)
 		i++;
 	c->db[i] = c->db[--c->dbs];
 	clients_detached(c->engine, db_id, 0, 0, "");
+}
+
+struct core_db_times *core_db_times(struct core *c, uint32_t db_id)
+{
+	static struct core_db_times of_all;
+
+	(void)c, (void)db_id;
+	return &of_all;
+}
+
+void core_hot_second(struct core *c)
+{
+	(void)c;
+}
+
+size_t core_hot(struct core *c, struct core_hot *list, size_t size)
+{
+	(void)c, (void)list, (void)size;
+	return 0;
+}
+
+size_t core_hot_peaks(struct core *c, uint32_t db_id, struct core_hot list[CORE_HOT_PEAKS])
+{
+	(void)c, (void)db_id, (void)list;
+	return 0;
+}
+
+void core_statistics_reset(struct core *c)
+{
+	(void)c;
 }
 
 int core_db_info(const struct core *c, size_t i, struct core_db_info *info)

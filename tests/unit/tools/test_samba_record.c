@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_samba_record.c: records of locking.tdb, and what only looks like one. samba/top has those of a real smbd. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <cmocka.h>
+#include "tools/cotdb/top/samba_record.h"
+
+static uint8_t buffer[1024];
+
+static void process_write(struct writer *w, uint32_t pid)
+{
+	writer_u64(w, pid);
+	writer_u32(w, 0);
+	writer_u32(w, pid % 10);
+	writer_u64(w, pid * 1000ULL);
+}
+
+static void string_write(struct writer *w, const char *text)
+{
+	writer_zero(w, (4 - w->len % 4) % 4);
+	writer_u32(w, (uint32_t)strlen(text) + 1);
+	writer_u32(w, 0);
+	writer_block(w, text, strlen(text) + 1);
+}
+
+/* One waiter, one exclusive and one shared holder. fixed_bytes: of share_mode_data, which differ between versions */
+static struct slice record_of(size_t fixed_bytes, const char *directory)
+{
+	uint8_t ndr[512];
+	struct writer w = writer_of(buffer, sizeof(buffer)), data = writer_of(ndr, sizeof(ndr));
+
+	writer_zero(&data, fixed_bytes);
+	string_write(&data, directory);
+	string_write(&data, "a/b.txt");
+	writer_u32(&w, 1);
+	process_write(&w, 301);
+	writer_u64(&w, 7);
+	process_write(&w, 402);
+	writer_u64(&w, 8);
+	writer_u64(&w, 9);
+	writer_u32(&w, 1);
+	process_write(&w, 503);
+	writer_block(&w, ndr, data.len);
+	return slice_of(buffer, w.len);
+}
+
+static int file_of(struct slice record, struct samba_file *file)
+{
+	struct samba_lock lock;
+	int rc = samba_lock_parse(record, &lock);
+
+	return rc != 0 ? rc : samba_file_parse(lock.data, file);
+}
+
+static void test_lock(void **state)
+{
+	struct samba_process p;
+	struct samba_lock lock;
+
+	(void)state;
+	assert_int_equal(samba_lock_parse(record_of(40, "/fs"), &lock), 0);
+	assert_int_equal(lock.exclusive.pid, 402);
+	assert_int_equal(lock.exclusive.pnn, 2);
+	assert_int_equal(lock.exclusive.unique_id, 402000);
+	assert_true(samba_waiter_next(&lock.waiters, &p) && p.pid == 301 && p.instance == 7);
+	assert_false(samba_waiter_next(&lock.waiters, &p));
+	assert_true(samba_holder_next(&lock.shared, &p) && p.pid == 503);
+	assert_false(samba_holder_next(&lock.shared, &p));
+	memset(buffer, 0xFF, 4); /* the number of waiters */
+	assert_int_equal(samba_lock_parse(slice_of(buffer, sizeof(buffer)), &lock), -EBADMSG);
+}
+
+static void test_file(void **state)
+{
+	struct samba_file file = { 0 };
+
+	(void)state;
+	for (size_t fixed_bytes = 24; fixed_bytes < 128; fixed_bytes += 4) {
+		assert_int_equal(file_of(record_of(fixed_bytes, "/fs/x"), &file), 0);
+		assert_string_equal(file.directory, "/fs/x");
+		assert_string_equal(file.path, "a/b.txt");
+	}
+}
+
+static void test_no_file(void **state)
+{
+	struct slice record = record_of(40, "/fs");
+	struct samba_file file;
+
+	(void)state;
+	for (size_t len = 0; len < record.len; len++)
+		assert_int_equal(file_of(slice_of(record.p, len), &file), -EBADMSG);
+	buffer[record.len - 1] = 'x'; /* the path's NUL */
+	assert_int_equal(file_of(record, &file), -EBADMSG);
+	assert_int_equal(file_of(record_of(40, "relative"), &file), -EBADMSG);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_lock),
+		cmocka_unit_test(test_file),
+		cmocka_unit_test(test_no_file),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* job.h: work that may be slow or hang, done now and then by a child process that nobody waits for */
+#ifndef COTDB_JOB_H
+#define COTDB_JOB_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+struct job {
+	pid_t pid; /* 0: it is not running */
+	int fd;	   /* what it has printed */
+	uint64_t begin_ms, next_ms;
+};
+
+/* It is not running, and has rested: ten times as long as its last run took, and two seconds at least */
+bool job_is_due(const struct job *j);
+/* In a child, work() prints its result and returns an exit code. It is killed if it takes ten seconds. */
+void job_start(struct job *j, int (*work)(const void *arg), const void *arg);
+/* Whether it has ended just now. Then *output is the caller's to free(), and NULL if it has failed. */
+bool job_has_ended(struct job *j, char **output);
+void job_cancel(struct job *j);
+
+#endif

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * samba_record.c: a record of g_lock.tdb or locking.tdb is
+ *
+ *   u32 n, n x (server_id, u64)   waiters: dbwrap_watch_rec_parse(), source3/lib/dbwrap/dbwrap_watch.c
+ *   server_id, 2 x u64            the exclusive holder, and epochs: g_lock_parse(), source3/lib/g_lock.c
+ *   u32 n, n x server_id          shared holders
+ *   data
+ *
+ * A server_id is u64 pid, u32 task, u32 vnn, u64 unique_id (server_id_get(), lib/util/server_id.c).
+ *
+ * In locking.tdb the data are a u32 length and a share_mode_data in NDR, then the opens (locking_tdb_data_parse(),
+ * source3/locking/share_mode_lock.c). The fixed part of that structure differs between versions. But NDR puts its strings
+ * behind it, each with its length twice, and servicepath and base_name have always been the first
+ * (source3/librpc/idl/open_files.idl). So they are searched for, and only taken if all of that fits.
+ */
+#include "samba_record.h"
+
+#include <errno.h>
+
+#define SERVER_ID_BYTES 24U
+#define WAITER_BYTES	(SERVER_ID_BYTES + 8U)
+#define FIXED_BYTES_MAX 256U
+
+bool samba_holder_next(struct cursor *shared, struct samba_process *p)
+{
+	uint64_t pid;
+
+	*p = (struct samba_process){ 0 };
+	if (cursor_u64(shared, &pid) || cursor_skip(shared, 4) || cursor_u32(shared, &p->pnn) ||
+	    cursor_u64(shared, &p->unique_id) || pid > INT32_MAX)
+		return false;
+	p->pid = (int32_t)pid;
+	return true;
+}
+
+bool samba_waiter_next(struct cursor *waiters, struct samba_process *p)
+{
+	return samba_holder_next(waiters, p) && !cursor_u64(waiters, &p->instance);
+}
+
+static int list_read(struct cursor *in, size_t element_bytes, struct cursor *list)
+{
+	struct slice bytes;
+	uint32_t n;
+
+	if (cursor_u32(in, &n) || n > in->left / element_bytes ||
+	    cursor_bytes(in, n * element_bytes, &bytes))
+		return 1;
+	*list = cursor_of(bytes.p, bytes.len);
+	return 0;
+}
+
+int samba_lock_parse(struct slice record, struct samba_lock *lock)
+{
+	struct cursor in = cursor_of(record.p, record.len);
+
+	*lock = (struct samba_lock){ 0 };
+	if (list_read(&in, WAITER_BYTES, &lock->waiters))
+		return -EBADMSG;
+	if (in.left == 0) /* only waiters */
+		return 0;
+	if (!samba_holder_next(&in, &lock->exclusive) || cursor_u64(&in, &lock->epoch) ||
+	    cursor_skip(&in, 8) || list_read(&in, SERVER_ID_BYTES, &lock->shared) ||
+	    cursor_bytes(&in, in.left, &lock->data))
+		return -EBADMSG;
+	return 0;
+}
+
+/* u32 size, u32 0, u32 size again, the text with its NUL, and padding to 4 bytes. NULL: there is none */
+static const char *ndr_string(struct cursor *in)
+{
+	uint32_t size, offset, again;
+	struct slice text;
+
+	if (cursor_u32(in, &size) || cursor_u32(in, &offset) || cursor_u32(in, &again) ||
+	    size == 0 || offset != 0 || again != size || cursor_bytes(in, size, &text) ||
+	    memchr(text.p, '\0', size) != text.p + size - 1)
+		return NULL;
+	(void)cursor_skip(in, (4 - size % 4) % 4); /* the last one has none */
+	return (const char *)text.p;
+}
+
+int samba_file_parse(struct slice data, struct samba_file *file)
+{
+	struct cursor in = cursor_of(data.p, data.len);
+	uint32_t len;
+
+	if (cursor_u32(&in, &len))
+		return -EBADMSG;
+	if (len < in.left)
+		in.left = len;
+	for (size_t at = 0; at < FIXED_BYTES_MAX && !cursor_skip(&in, 4); at += 4) {
+		struct cursor strings = in;
+
+		file->directory = ndr_string(&strings);
+		if (file->directory == NULL || file->directory[0] != '/')
+			continue;
+		file->path = ndr_string(&strings);
+		return file->path != NULL ? 0 : -EBADMSG;
+	}
+	return -EBADMSG;
+}
+
+/* struct file_id: devid, inode, extid (source3/librpc/idl/file_id.idl) */
+uint64_t samba_file_inode(struct slice key)
+{
+	struct cursor in = cursor_of(key.p, key.len);
+	uint64_t inode;
+
+	return cursor_skip(&in, 8) || cursor_u64(&in, &inode) ? 0 : inode;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* samba_record.h: what Samba 4.17 to 4.25 keep in g_lock.tdb and locking.tdb. All results are lent by the record. */
+#ifndef COTDB_SAMBA_RECORD_H
+#define COTDB_SAMBA_RECORD_H
+
+#include <stdbool.h>
+#include "lib/cursor.h"
+
+#define SAMBA_FILE_ID_BYTES 24U
+
+struct samba_process {
+	int32_t pid; /* 0: none */
+	uint32_t pnn;
+	uint64_t unique_id; /* a srvid that the process registers */
+	uint64_t instance;  /* of a waiter: the same for as long as it waits */
+};
+
+/* A record of either database */
+struct samba_lock {
+	struct samba_process exclusive;
+	struct cursor shared, waiters; /* for samba_holder_next() and samba_waiter_next() */
+	uint64_t epoch;		       /* changes when the lock does */
+	struct slice data;
+};
+
+struct samba_file {
+	const char *directory; /* of the share */
+	const char *path;      /* below it */
+};
+
+/* 0, or -EBADMSG: it is empty, or has another format. The record may be cut off inside its data. */
+int samba_lock_parse(struct slice record, struct samba_lock *lock);
+/* False: there are no more */
+bool samba_holder_next(struct cursor *shared, struct samba_process *p);
+bool samba_waiter_next(struct cursor *waiters, struct samba_process *p);
+/* From the data of a lock in locking.tdb. 0, or -EBADMSG: nobody has the file open, or another format */
+int samba_file_parse(struct slice data, struct samba_file *file);
+/* From a key of locking.tdb */
+uint64_t samba_file_inode(struct slice key);
+
+#endif

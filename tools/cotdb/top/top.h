@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * top.h: what `cotdb top` knows about the cluster, and its parts.
+ *
+ *   top.c           takes samples, lets the others work in between, and makes the report
+ *   rates.c         requests, moves and latencies between two samples
+ *   hot.c           the hottest records of all nodes, and the files that they belong to
+ *   locks.c         holders and waiters of Samba's own locks
+ *   names.c         users and shares, from Samba's tools
+ *   samba_record.c  the formats of Samba's records
+ *   job.c           whatever may be slow, in a child process
+ *   text.c          the report as text
+ *   screen.c        the terminal
+ */
+#ifndef COTDB_TOP_H
+#define COTDB_TOP_H
+
+#include <stdio.h>
+#include "job.h"
+#include "lib/json_add.h"
+#include "lib/slice.h"
+#include "lib/status/field.h"
+#include "tools/cotdb/ask_nodes.h"
+
+#define TOP_INTERVAL_MS 1000U
+#define TOP_POLL_MS	25U
+
+/* The status of all nodes at one time */
+struct sample {
+	json *status; /* this node's; NULL: there is no sample */
+	struct node_answers nodes;
+	uint64_t at_ms;
+};
+
+enum name_source { NAMES_USERS, NAMES_CONNECTED, NAMES_CONFIGURED, NAME_SOURCES };
+struct names {
+	struct job job;
+	json *index; /* lists of names, by process or directory; NULL: not read */
+	uint64_t read_ms;
+	bool is_wanted, has_failed;
+};
+
+enum { LOCK_DATABASES = 2 };
+struct locks {
+	struct job job;
+	json *found; /* by the last search; NULL: none has ended */
+};
+
+struct top {
+	struct tool *tool;
+	struct cotdb *h; /* NULL: not connected */
+	struct sample before, now;
+	json *records;	  /* hot.c */
+	size_t next_peek; /* of those */
+	bool is_peek_late;
+	struct names names[NAME_SOURCES];
+	struct locks locks[LOCK_DATABASES];
+};
+
+/* ---- top.c ---- */
+
+/* Waits so long for each of this node and the others. 0, or -errno: this node's engine does not answer */
+int top_sample(struct top *t, unsigned int wait_ms);
+/* Between samples, each TOP_POLL_MS. True: the report would have news. */
+bool top_poll(struct top *t);
+/* Whether a child process is at work */
+bool top_is_busy(const struct top *t);
+/* The caller's to put; top.c describes it */
+json *top_report(struct top *t);
+void top_free(struct top *t);
+/* The element of "databases" in a status whose member has that text; NULL: there is none */
+json *database_find(json *status, const char *member, const char *text);
+/* Whether a status is of a release that counts by database, and knows hot records */
+bool status_has_details(json *status);
+
+/* ---- rates.c ---- */
+
+/* "nodes" and "databases" */
+void rates_report(const struct top *t, json *report);
+
+/* ---- hot.c ---- */
+
+void hot_sample(struct top *t, unsigned int wait_ms);
+bool hot_poll(struct top *t);
+/* "records" and "advice" */
+void hot_report(struct top *t, json *report);
+/* "key", and "key_text" if it is a text */
+void key_add(json *to, struct slice key);
+
+/* ---- locks.c ---- */
+
+bool locks_poll(struct top *t);
+void locks_report(struct top *t, json *waits, json *notes);
+
+/* ---- names.c ---- */
+
+/* These answer with what is known. What is not is looked up by the next names_poll(). */
+/* Adds "node" and "users" to each of a list of processes, which have "pnn" and "pid" */
+void names_add_users(struct top *t, json *processes);
+/* Adds "share" to a record with a "directory", which these processes use */
+void names_add_share(struct top *t, json *record, json *processes);
+bool names_poll(struct top *t);
+void names_report(const struct top *t, json *notes);
+
+/* ---- text.c ---- */
+
+/* For so many columns and rows; 0: there is no limit */
+void top_text(json *report, FILE *out, unsigned int columns, unsigned int rows);
+
+/* ---- lists ---- */
+
+#define EACH_IN(one, list)                                                                         \
+	for (size_t one##_i = 0; ((one) = list_at(list, one##_i)) != NULL; one##_i++)
+
+static inline json *list_at(json *list, size_t i)
+{
+	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
+							  : NULL;
+}
+
+/* A new, empty list in an object; lent */
+static inline json *add_list(json *to, const char *name)
+{
+	json *list = json_object_new_array();
+
+	json_object_object_add(to, name, list);
+	return list;
+}
+
+/* A new, empty object at the end of a list; lent */
+static inline json *list_add_object(json *list)
+{
+	json *element = json_object_new_object();
+
+	json_object_array_add(list, element);
+	return element;
+}
+
+bool list_has_text(json *list, const char *text);
+/* Unless the list has that text already */
+void list_add_text(json *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+#endif
