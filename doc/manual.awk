@@ -13,7 +13,7 @@ function plain(text) {
 
 # Names of programs, settings and values keep their case
 function sentence(text) {
-	if (text ~ /^[a-z]+:? / && text !~ /^(corosync|cotdb|crm|smbd|systemctl|systemd|text) /)
+	if (text ~ /^[a-z]+:? / && text !~ /^(corosync|cotdb|crm|smbd|systemctl|systemd|text|ctdb) /)
 		text = toupper(substr(text, 1, 1)) substr(text, 2)
 	return plain(text) (text ~ /\?\)$/ ? "" : ".")
 }
@@ -81,6 +81,17 @@ function rules_print(macro, text_column,    i) {
 	}
 }
 
+function problems_print(    i) {
+	for (i = 1; i <= rows["PROBLEM"]; i++) {
+		print ".It Li " cell["PROBLEM", i, 2] " Pq " tolower(cell["PROBLEM", i, 3])
+		print sentence(cell["PROBLEM", i, 4])
+		print ".br\nAffects: " plain(cell["PROBLEM", i, 5]) "."
+		print ".br\nFix: " plain(cell["PROBLEM", i, 6]) (cell["PROBLEM", i, 7] == "" ? "." : ":")
+		if (cell["PROBLEM", i, 7] != "")
+			print ".Dl " cell["PROBLEM", i, 7]
+	}
+}
+
 function items_print(kind,    i) {
 	print ".Bl -tag -width " (kind == "exit codes" ? "3n" : "Ds")
 	if (kind == "options" || kind == "parameters") {
@@ -89,6 +100,8 @@ function items_print(kind,    i) {
 		rules_print("CIB_RULE", 5)
 	} else if (kind == "findings") {
 		rules_print("CHECK_RULE", 4)
+	} else if (kind == "problems") {
+		problems_print()
 	} else if (kind == "common options") {
 		for (i = 1; i <= rows["COMMON"]; i++) {
 			print ".It " flag("COMMON", i) "\n" sentence(cell["COMMON", i, 4])

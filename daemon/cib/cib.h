@@ -180,6 +180,9 @@ bool cib_lacks_link_rule(const struct cib *cib, const struct cib_primitive *p);
 /* Nodes (cib_node.c); NULL: there is none such */
 const struct cib_node *cib_node_of(const struct cib *cib, uint32_t nodeid);
 const struct cib_node *cib_node_named(const struct cib *cib, const char *name);
+/* LOST: it has gone without a word, and is not fenced yet. OFFLINE: it was shut down, or has never been seen. */
+enum cib_presence { CIB_NODE_ONLINE, CIB_NODE_LOST, CIB_NODE_FENCED, CIB_NODE_OFFLINE };
+enum cib_presence cib_node_presence(const struct cib_node *node);
 /* The attribute that counts now, transient or permanent */
 const char *cib_node_value(const struct cib_node *node, const char *name);
 /* The name of the remote or guest node that this resource makes, and that node's #kind */
@@ -203,9 +206,10 @@ const char *cib_hands_off_text(enum cib_hands_off why);
 /* What Pacemaker has noted of a resource on a node (cib_status.c); nothing, if the CIB came without its status */
 struct cib_history {
 	bool is_probed, is_started, has_failed;
-	bool is_stopped; /* the last action was a stop that has succeeded */
-	bool is_absent;	 /* ... was a probe that has found nothing */
-	bool is_unfit;	 /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
+	bool is_stopped;   /* the last action was a stop that has succeeded */
+	bool is_absent;	   /* ... was a probe that has found nothing */
+	bool is_unfit;	   /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
+	int64_t changed_s; /* when the last action's result changed, since 1970; 0: not known */
 };
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);
 

@@ -83,6 +83,21 @@ bool cib_node_is_online(const struct cib_node *node)
 	return state != NULL && strcmp(state, "offline") != 0 && strcmp(state, "0") != 0;
 }
 
+/* A node is expected to be down after a shutdown and after a fencing (determine_online_status_fencing()). Only the
+ * latter erases its history (send_stonith_update()). */
+enum cib_presence cib_node_presence(const struct cib_node *node)
+{
+	const char *expected = node->state != NULL ? attr_of(node->state, "expected") : NULL;
+
+	if (cib_node_is_online(node))
+		return CIB_NODE_ONLINE;
+	if (expected == NULL)
+		return CIB_NODE_OFFLINE;
+	if (strcasecmp(expected, "down") != 0)
+		return CIB_NODE_LOST;
+	return child_of(node->state, "lrm") != NULL ? CIB_NODE_OFFLINE : CIB_NODE_FENCED;
+}
+
 const char *cib_remote_node(const struct cib *cib, const struct cib_primitive *p, const char **kind)
 {
 	bool is_connection = p->provider != NULL && p->type != NULL &&

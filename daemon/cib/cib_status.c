@@ -46,6 +46,7 @@ struct cib_history cib_history(const struct cib_node *node, const struct cib_pri
 	}
 	if (last == NULL)
 		return h;
+	h.changed_s = number_of(last, "last-rc-change", 0);
 	h.is_probed = call_of(last) != LONG_MAX || !is_probe(last);
 	h.is_stopped = call_of(last) != LONG_MAX && !has_failed(last) && is_stop(last);
 	h.is_absent = call_of(last) != LONG_MAX && is_probe(last) &&

@@ -28,6 +28,9 @@
 #include "lib/cursor.h"
 #include "lib/reason.h"
 
+/* In the environment of an engine that is not the first one of its supervisor */
+#define IPC_ENV_RESTARTED "COTDB_ENGINE_RESTARTED"
+
 #define IPC_FD		3
 #define IPC_MAX		65536
 #define FENCE_BASE_SIZE 32

@@ -39,6 +39,7 @@ struct core_node_status {
 	bool is_draining;  /* as it has reported */
 	enum core_owes owes;
 	uint64_t queued_bytes;
+	uint64_t silent_since_ms; /* when it last acknowledged data; 0: it does, or never has */
 };
 /* Where a recovery is; the later ones happen beside the work, without a call that waits for them */
 enum core_phase {
@@ -74,7 +75,7 @@ struct core_status {
 	enum reason
 	    reason; /* why it is not active: the first closed gate; REASON_NONE when active */
 	char text[256];
-	uint64_t since_ms; /* when the view began to wait, or became active */
+	uint64_t since_ms; /* when this node began to wait, or to serve */
 	struct core_gate_status gate[CORE_GATE_COUNT];
 	uint64_t last_recovery_start_ms, last_recovery_end_ms;
 	enum core_phase phase;

@@ -163,7 +163,7 @@ void core_status(const struct core *c, struct core_status *s)
 	s->generation = c->active.generation;
 	s->leader = c->is_active && !c->is_frozen ? c->active.leader : PNN_UNKNOWN;
 	s->has_lock_held = c->membership->reclock.fsm.state != RECLOCK_FREE;
-	s->since_ms = c->view->begin_ms;
+	s->since_ms = s->is_active ? c->view->serving_ms : c->view->begin_ms;
 	if (s->last_recovery_start_ms != 0 && s->last_recovery_end_ms > s->last_recovery_start_ms)
 		s->last_recovery_ms = s->last_recovery_end_ms - s->last_recovery_start_ms;
 	s->locations = c->records->locations.n;
@@ -202,6 +202,7 @@ static void node_status(const struct core *c, const struct node *n, struct core_
 	s->is_draining = n->is_draining;
 	s->owes = progress_owes(c, n);
 	s->queued_bytes = n->session.end - n->session.acked;
+	s->silent_since_ms = link_is_silent(c, n) ? n->moved_ms : 0;
 	s->reason = n->is_member ? n->kept_out : REASON_NONE;
 	s->state = !n->is_member		  ? CORE_NODE_ABSENT
 		   : n->is_active && c->is_active ? CORE_NODE_ACTIVE

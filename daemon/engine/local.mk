@@ -17,6 +17,7 @@ libengine_a_SOURCES = \
 	daemon/engine/cluster/cluster_lost.c \
 	daemon/engine/cluster/cluster_map.c \
 	daemon/engine/cluster/cluster_private.h \
+	daemon/engine/cluster/cluster_probe.c \
 	daemon/engine/cluster/cluster_route.c \
 	daemon/engine/cluster/times.c daemon/engine/cluster/times.h \
 	daemon/engine/events/events.c daemon/engine/events/events.h \
@@ -103,6 +104,7 @@ libclients_a_SOURCES = \
 	daemon/engine/status/status_json.h \
 	daemon/engine/status/status_kept.c \
 	daemon/engine/status/status_nodes.c \
+	daemon/engine/status/status_processes.c \
 	daemon/engine/status/status_records.c \
 	daemon/engine/status/status_recovery.c \
 	daemon/engine/status/status_space.c \

@@ -336,6 +336,8 @@ static pid_t engine_exec(struct supervisor *s, uint64_t boot_id, int fd)
 	while (argv[n] != NULL)
 		n++;
 	argv[n] = boot;
+	if (supervise_restarts(s->machine) > 0)
+		(void)setenv(IPC_ENV_RESTARTED, "1", 1);
 	pid = child_exec(s->engine_path, argv, fd, ENGINE_OOM_SCORE);
 	free(argv);
 	return pid;

@@ -172,6 +172,18 @@ size_t cluster_queued(const struct engine *e)
 	return 0;
 }
 
+uint64_t cluster_undelivered_ms(const struct engine *e)
+{
+	(void)e;
+	return 0;
+}
+
+uint8_t cluster_links_down(const struct engine *e, uint32_t pnn)
+{
+	(void)e, (void)pnn;
+	return 0;
+}
+
 void engines_agree(void)
 {
 	struct message *m;

@@ -15,10 +15,7 @@
 #include "tools/common/json_print.h"
 #include "lib/json_add.h"
 
-#define SCHEMA	PKGDATADIR "/cotdb.rng"
-#define SYSTEMD "/etc/systemd/system"
-
-static const char *node_of(const struct cib_corosync *c, uint32_t nodeid)
+const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid)
 {
 	for (size_t i = 0; i < c->n_members; i++) {
 		if (c->members[i].nodeid == nodeid)
@@ -59,14 +56,11 @@ static void print_text(const struct cib_findings *f, FILE *out)
 	fprintf(out, "%zu errors, %zu warnings\n", count(f, CIB_ERROR), count(f, CIB_WARNING));
 }
 
-static void print_json(const struct cib_findings *f, const struct cib_corosync *corosync, FILE *out)
+struct json_object *check_findings_json(const struct cib_findings *f,
+					const struct cib_corosync *corosync)
 {
-	struct json_object *o = json_object_new_object(), *list = json_object_new_array();
+	struct json_object *list = json_object_new_array();
 
-	json_object_object_add(o, "errors", json_object_new_int64((int64_t)count(f, CIB_ERROR)));
-	json_object_object_add(o, "warnings",
-			       json_object_new_int64((int64_t)count(f, CIB_WARNING)));
-	json_object_object_add(o, "has_corosync", json_object_new_boolean(corosync->is_known));
 	for (size_t i = 0; i < f->n; i++) {
 		const struct cib_finding *now = &f->list[i];
 		struct json_object *finding = json_object_new_object();
@@ -78,18 +72,29 @@ static void print_json(const struct cib_findings *f, const struct cib_corosync *
 		if (now->nodeid != 0) {
 			json_object_object_add(finding, "nodeid",
 					       json_object_new_int64((int64_t)now->nodeid));
-			add_text(finding, "node", node_of(corosync, now->nodeid));
+			add_text(finding, "node", check_node_name(corosync, now->nodeid));
 		}
 		json_object_array_add(list, finding);
 	}
-	json_object_object_add(o, "findings", list);
+	return list;
+}
+
+static void print_json(const struct cib_findings *f, const struct cib_corosync *corosync, FILE *out)
+{
+	struct json_object *o = json_object_new_object();
+
+	json_object_object_add(o, "errors", json_object_new_int64((int64_t)count(f, CIB_ERROR)));
+	json_object_object_add(o, "warnings",
+			       json_object_new_int64((int64_t)count(f, CIB_WARNING)));
+	json_object_object_add(o, "has_corosync", json_object_new_boolean(corosync->is_known));
+	json_object_object_add(o, "findings", check_findings_json(f, corosync));
 	(void)json_print(out, o, JSON_ON_LINES);
 }
 
 int check_run(struct tool *t, const char *cib_file)
 {
 	const char *schema =
-	    t->option[TOOL_OPTION_schema] != NULL ? t->option[TOOL_OPTION_schema] : SCHEMA;
+	    t->option[TOOL_OPTION_schema] != NULL ? t->option[TOOL_OPTION_schema] : CHECK_SCHEMA;
 	/* A file is of whatever cluster: corosync is asked only about the running one */
 	bool has_corosync = cib_file == NULL && t->option[TOOL_OPTION_no_corosync] == NULL;
 	bool is_quiet = t->option[TOOL_OPTION_quiet] != NULL;
@@ -112,7 +117,7 @@ int check_run(struct tool *t, const char *cib_file)
 		check_space(cib, corosync.own_nodeid, &f);
 		check_daemons(cib, &f);
 		check_smbd(cib, corosync.own_nodeid, &f);
-		check_systemd(cib, SYSTEMD, corosync.own_nodeid, &f);
+		check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
 	}
 	rc = cib_schema_check(cib, schema, &f);
 	if (rc != 0)

@@ -10,6 +10,9 @@
 #include "findings.h"
 #include "tools/common/tool.h"
 
+#define CHECK_SCHEMA  PKGDATADIR "/cotdb.rng"
+#define CHECK_SYSTEMD "/etc/systemd/system"
+
 /* space.c: the folders and sockets that the CIB gives the daemon, lent from it; whatever the shell's
  * $CTDB_SOCKET says */
 void check_paths(const struct cib *cib, struct options *o);
@@ -26,5 +29,12 @@ void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 /* Reads, checks, prints; the exit code, which warnings leave 0. cib_file: "-" is standard input; NULL: the running
  * cluster's */
 int check_run(struct tool *t, const char *cib_file);
+/* The list in its JSON, the caller's to put */
+struct json_object *check_findings_json(const struct cib_findings *f,
+					const struct cib_corosync *corosync);
+/* In corosync's nodelist; "": none */
+const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid);
+/* survey.c: prints what `cotdb health` needs; cib_file as above */
+void check_survey(const char *cib_file);
 
 #endif

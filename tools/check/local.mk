@@ -22,6 +22,7 @@ libcheck_a_SOURCES = \
 	tools/check/smbd.c tools/check/smbd.h \
 	tools/check/smbd_addresses.c \
 	tools/check/space.c \
+	tools/check/survey.c \
 	tools/check/systemd.c
 libcheck_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS)
 

@@ -7,14 +7,21 @@
 #include "config.h"
 #include "check.h"
 
+#include <string.h>
 #include "daemon/cib/cib_fetch.h"
 #include "tools/common/tool.h"
 
 int main(int argc, char **argv)
 {
 	struct tool t;
-	int code = tool_start(&t, "check", argc, argv);
+	int code;
 
+	/* As cotdb health runs it, through tool_become() */
+	if (argc == 3 && strcmp(argv[2], "--survey") == 0) {
+		check_survey(cib_file_named());
+		return TOOL_EXIT_OK;
+	}
+	code = tool_start(&t, "check", argc, argv);
 	if (code == TOOL_CONTINUE)
 		code = check_run(&t, t.option[TOOL_OPTION_cib] != NULL ? t.option[TOOL_OPTION_cib]
 								       : cib_file_named());

@@ -14,6 +14,7 @@ cotdb_SOURCES = \
 	tools/cotdb/commands/db_show.c \
 	tools/cotdb/commands/drain.c \
 	tools/cotdb/commands/events.c \
+	tools/cotdb/commands/health.c \
 	tools/cotdb/commands/help.c \
 	tools/cotdb/commands/metrics.c \
 	tools/cotdb/commands/migrate.c \
@@ -45,6 +46,17 @@ cotdb_SOURCES = \
 	tools/cotdb/events/ask_events.c tools/cotdb/events/ask_events.h \
 	tools/cotdb/events/since.c tools/cotdb/events/since.h \
 	tools/cotdb/events/timeline.c tools/cotdb/events/timeline.h \
+	tools/cotdb/health/count.c \
+	tools/cotdb/health/gather.c \
+	tools/cotdb/health/health.h \
+	tools/cotdb/health/judge.c tools/cotdb/health/judge.h \
+	tools/cotdb/health/judge_daemons.c \
+	tools/cotdb/health/judge_databases.c \
+	tools/cotdb/health/judge_nodes.c \
+	tools/cotdb/health/judge_samba.c \
+	tools/cotdb/health/metrics.c \
+	tools/cotdb/health/problems.def \
+	tools/cotdb/health/text.c \
 	tools/cotdb/main.c \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h \
@@ -61,6 +73,6 @@ cotdb_SOURCES = \
 	tools/cotdb/quorum_wait.c tools/cotdb/quorum_wait.h \
 	tools/cotdb/supervisor_act.c tools/cotdb/supervisor_act.h
 cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(TDB_CFLAGS)
-cotdb_LDADD = libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a \
+cotdb_LDADD = libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a \
 	$(JSON_LIBS) $(SODIUM_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
-EXTRA_cotdb_DEPENDENCIES = cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT)
+EXTRA_cotdb_DEPENDENCIES = cotdb-check$(EXEEXT) cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT)

@@ -461,6 +461,13 @@ static void link_look(struct core *c, struct node *n, bool has_slept)
 		probe_send(c, n);
 }
 
+bool link_is_silent(const struct core *c, const struct node *n)
+{
+	if (node_is_self(c, n->pnn))
+		return false;
+	return !n->is_member || n->moved_ms < c->membership->link_looked_ms;
+}
+
 static void link_report(struct core *c)
 {
 	struct view *v = c->view;
@@ -504,6 +511,7 @@ void link_tick(struct core *c)
 	/* A node that stood still itself knows nothing about the others */
 	has_slept = now - c->membership->link_due_ms >= 2 * link_interval_ms(c);
 	c->membership->link_due_ms = now + link_interval_ms(c);
+	c->membership->link_looked_ms = now;
 	for (size_t i = 0; i < v->n; i++)
 		if (!node_is_self(c, v->member[i].pnn))
 			link_look(c, c->node[v->member[i].pnn.v], has_slept);

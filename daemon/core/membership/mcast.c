@@ -33,6 +33,8 @@
  *   FENCER       u64 LATER_MARK, u8: whether the sender reaches Pacemaker's fencer (asker.c)
  *   WIPE         as DETACH: is it to be wiped? (wipe.c)
  *   WIPE_VOTE    as VOTE
+ *
+ * Type 255 is taken by the engine, whose probes do not reach the core (cluster_probe.c).
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -140,6 +140,7 @@ struct view {
 	bool has_told_links, has_told_due, has_asked_again;
 	/* begin: since when no view has been active; gather: since when this one is being made */
 	uint64_t begin_ms, gather_ms, held_ms, relead_ms, silent_ms, settle_ms;
+	uint64_t serving_ms; /* since when this node has served without a break that it reports */
 	/* when a node came into the ring, or its daemon went: that may be about to come */
 	uint64_t company_ms;
 	uint32_t silent_turn;		  /* of those that owe an answer */
@@ -187,6 +188,7 @@ struct membership {
 	size_t writing_n;	   /* files being written: STATE and ACCEPT wait for them */
 	uint64_t tick_settled_ms;  /* the settle_ms that status_changed() reported the end of */
 	uint64_t link_due_ms;	   /* when link_tick() has to look */
+	uint64_t link_looked_ms;   /* the last look at all links */
 	uint32_t link_asks;	   /* of a joiner that was kept out for want of one */
 
 	/* What corosync's and Pacemaker's configuration say */
@@ -385,6 +387,8 @@ void link_up(struct core *c, struct node *n);
 void link_tell(struct core *c); /* a link may have become usable */
 void link_down(struct core *c, struct node *n);
 void link_tick(struct core *c);
+/* Whether it has left, or nothing had moved at the last look */
+bool link_is_silent(const struct core *c, const struct node *n);
 uint64_t link_deadline(const struct core *c);
 
 /* probe.c */

@@ -122,7 +122,9 @@ static void cpg_delivered(cpg_handle_t handle, const struct cpg_name *group, uin
 			    CORE_MAX_NODES, nodeid);
 		return;
 	}
-	core_multicast(c->engine->core, nodeid_to_pnn(nodeid_of(nodeid)), pid, slice_of(msg, len));
+	if (!cluster_probe_take(c, nodeid, slice_of(msg, len)))
+		core_multicast(c->engine->core, nodeid_to_pnn(nodeid_of(nodeid)), pid,
+			       slice_of(msg, len));
 }
 
 static void cluster_tell_members(struct cluster *c)
@@ -391,6 +393,7 @@ int cluster_join(struct engine *e)
 
 	c->step_deadline_ms = monotonic_ms() + CLUSTER_JOIN_TIMEOUT_MS;
 	cluster_advance(c);
+	cluster_probe_start(c);
 	return e->is_stopping ? -EIO : 0;
 }
 
@@ -402,6 +405,8 @@ void cluster_close(struct engine *e)
 		return;
 	if (c->is_retry_armed)
 		loop_timer_del(e->loop, c->retry_timer);
+	if (c->is_probe_armed)
+		loop_timer_del(e->loop, c->probe_timer);
 	if (c->quorum_fd >= 0)
 		loop_del(e->loop, c->quorum_fd);
 	if (c->quorum != 0)

@@ -67,5 +67,9 @@ bool cluster_has_address(const struct engine *e, const char *address);
 void cluster_multicast(struct engine *e, const void *msg, size_t len);
 /* Messages that wait for corosync */
 size_t cluster_queued(const struct engine *e);
+/* For how long corosync has not delivered a message that this node has sent; normally 0 */
+uint64_t cluster_undelivered_ms(const struct engine *e);
+/* The set of corosync's links to that node that are down; empty if it has only one */
+uint8_t cluster_links_down(const struct engine *e, uint32_t pnn);
 
 #endif

@@ -139,6 +139,11 @@ void cluster_links_read(struct cluster *c)
 	links_tell(c);
 }
 
+uint8_t cluster_links_down(const struct engine *e, uint32_t pnn)
+{
+	return e->cluster->links_down[pnn];
+}
+
 void cluster_links_close(struct cluster *c)
 {
 	if (c->stats_fd >= 0)

@@ -58,6 +58,11 @@ struct cluster {
 	size_t queued;
 	bool is_retry_armed;
 	loop_timer retry_timer;
+
+	/* cluster_probe.c */
+	uint64_t probe_ms; /* when the one that is under way was sent; 0: none is */
+	bool is_probe_armed;
+	loop_timer probe_timer;
 };
 
 /* Connects to cmap, reads everything, tracks changes of the nodelist. 0 or -errno */
@@ -69,6 +74,9 @@ void cluster_resolve_links(struct cluster *c);
 /* The nodelist was read: watches the links that it has */
 void cluster_links_read(struct cluster *c);
 void cluster_links_close(struct cluster *c);
+void cluster_probe_start(struct cluster *c);
+/* For each message that is delivered: whether it is a probe, and so not for the core */
+bool cluster_probe_take(struct cluster *c, uint32_t nodeid, struct slice msg);
 /* -errno of a corosync error */
 int cluster_errno(cs_error_t err);
 /* corosync is gone: ends the engine */

@@ -16,7 +16,7 @@
  *        long, 0 when active)
  *    "draining": { "state": "off" | "draining" | "drained" (nothing was found that this node owns) |
  *                  "leaving" (the daemon is being stopped), "for_ms": 0 },
- *    "active_ms": 1000,                        (0 when not active)
+ *    "active_ms": 1000,                        (without a break, whatever the generations; 0 when not active)
  *    "generation": 17,
  *    "leader": { "pnn": 0, "name": "node1" },  (null: none is known)
  *    "gates": [ { "name": "quorum" | "fencing" | "link" | "recovery-lock" | "topology", "is_open": true,
@@ -34,7 +34,7 @@
  *    "timeouts_ms": { "state_timeout": 15000, ... }, (in force: some follow corosync's token)
  *    "corosync": { "is_quorate": true, "is_encrypted": true, "has_two_node": false,
  *                  "has_auto_tie_breaker": false, "token_ms": 1000, "consensus_ms": 1200,
- *                  "queued_messages": 0 },
+ *                  "queued_messages": 0, "undelivered_ms": 0 (since this node sent what is not back yet) },
  *    "warnings": [ "a sentence", ... ],
  *    "space": [ { "option": "volatile_dir" | "persistent_dir" | "state_dir" | "log_file", "folder": "/run/...",
  *                 "state": "enough" | "low" | "short", "size_bytes": 0, "free_bytes": 0, "needed_bytes": 0,
@@ -45,6 +45,9 @@
  *                 "sentence": "active", "boot_id": "...", "is_connected": true,
  *                 "transport": "tcp" | "cpg" (null: none),
  *                 "is_fencing_pending": false, "is_draining": false, "queued_bytes": 0,
+ *                 "is_standby": false, "is_kept_off": false (the CIB never lets cotdb run there),
+ *                 "silent_ms": 0 (active: for which it has acknowledged nothing; absent: since it last did; 0: it
+ *                 does, or never has), "corosync_links_down": [ 1, ... ] (only if it has several),
  *                 "tells_addresses": true (it has said which addresses it has; release 0.1 does not) }, ... ],
  *    "addresses": [ { "address": "192.0.2.10", "resource": "p_ip1" (null: only service_addresses names it),
  *                     "node": { "pnn": 0, "name": "node1" } (that has it; null: no node reports it),
@@ -65,6 +68,10 @@
  *                 "paused": [ "congested" | "output" | "held" | "peer", ... ],
  *                 "tcp": [ "192.0.2.77:40000 192.0.2.1:445", ... (4 at most) ] }, ... (256 at most)
  * ] },
+ *    "processes": [ { "program": "cotdbd" | "cotdb-engine" | "cotdb-reclock" | "cotdb-pacemaker" | "cotdb-tdb-worker"
+ *                     | "smbd" | "winbindd" (the main process), "pid": 122, "age_ms": 5000,
+ *                     "is_suspended": false (by a signal), "is_restarted": false (after a failure) }, ... ],
+ *    "samba": { "version": "4.22.4" (null: ocf:cotdb:smbd has not started it), "connections": 2 (of SMB clients) },
  *    "waiting": { "calls": 0, "waited_ms": 0 (of the oldest), "kept": 0 (clients whose calls wait for
  *                 the first view), "limit_ms": 0 (calls have no time limit),
  *                 "processes": 0 (that wait by themselves, inside libtdb),
@@ -228,6 +235,8 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "addresses", status_addresses_json(e));
 	status_databases_add(to, e);
 	json_object_object_add(to, "clients", status_clients_json(s, now_ms));
+	json_object_object_add(to, "processes", status_processes_json(s));
+	json_object_object_add(to, "samba", status_samba_json(s));
 	json_object_object_add(to, "waiting", status_waiting_json(s, now_ms));
 	json_object_object_add(to, "refused", refusals_json(s, now_ms));
 	json_object_object_add(to, "events", event_counts_json());

@@ -13,6 +13,9 @@ struct clients;
 
 #define JSON_STYLE (JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)
 
+/* A link or corosync that has moved nothing for so long is worth a warning */
+#define STALLED_MS 3000U
+
 static inline void add_boot_id(json *to, uint64_t boot_id)
 {
 	char text[17];
@@ -44,8 +47,12 @@ json *status_options_json(const struct engine *e);
 json *status_timeouts_json(const struct engine *e); /* "timeouts_ms" */
 json *status_corosync_json(struct engine *e);
 json *status_warnings_json(struct engine *e, const struct core_status *c);
-/* status_nodes.c */
+/* status_nodes.c, with sentences for "warnings" */
 json *status_nodes_json(struct engine *e);
+void status_nodes_warn(json *warnings, const struct engine *e);
+/* status_processes.c */
+json *status_processes_json(struct clients *s);
+json *status_samba_json(struct clients *s);
 /* status_addresses.c, with sentences for "warnings" */
 json *status_addresses_json(const struct engine *e);
 void status_addresses_warn(json *warnings, const struct engine *e);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* status_nodes.c: the cluster's nodes, for status.c */
+#include "daemon/common/ipc.h"
 #include "daemon/engine/addresses/addresses.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/engine/transport/transport.h"
@@ -12,6 +13,16 @@ static const char *peer_transport(const struct engine *e, const struct core_node
 	if (n->pnn.v == e->pnn || !n->is_connected)
 		return NULL;
 	return ops->name_for == NULL ? ops->name : ops->name_for(e, n->pnn.v);
+}
+
+static json *links_down_json(const struct engine *e, uint32_t pnn)
+{
+	json *list = json_object_new_array();
+
+	for (int link = 0; link < CLUSTER_LINKS; link++)
+		if (cluster_links_down(e, pnn) & 1U << link)
+			json_object_array_add(list, json_object_new_int(link));
+	return list;
 }
 
 static json *peer_json(struct engine *e, const struct core_node_status *n)
@@ -37,7 +48,11 @@ static json *peer_json(struct engine *e, const struct core_node_status *n)
 	add_text(to, "transport", peer_transport(e, n));
 	add_bool(to, "is_fencing_pending", n->is_pending);
 	add_bool(to, "is_draining", n->is_draining);
+	add_bool(to, "is_standby", e->standby[n->pnn.v] != STANDBY_OFF);
+	add_bool(to, "is_kept_off", e->is_kept_off[n->pnn.v]);
 	add_number(to, "queued_bytes", n->queued_bytes);
+	add_number(to, "silent_ms", ms_since(monotonic_ms(), n->silent_since_ms));
+	json_object_object_add(to, "corosync_links_down", links_down_json(e, n->pnn.v));
 	add_bool(to, "tells_addresses", addresses_has_told(e, n->pnn.v));
 	return to;
 }
@@ -64,5 +79,23 @@ json *status_nodes_json(struct engine *e)
 		if (n.state != CORE_NODE_ABSENT || n.is_pending ||
 		    cluster_node_by_pnn(e, n.pnn.v) != NULL)
 			json_object_array_add(list, peer_json(e, &n));
+	}
+}
+
+void status_nodes_warn(json *warnings, const struct engine *e)
+{
+	char text[CORE_NAME_SIZE + 160];
+	struct core_node_status n;
+
+	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++) {
+		uint64_t silent_ms = ms_since(monotonic_ms(), n.silent_since_ms);
+
+		if (n.state != CORE_NODE_ACTIVE || silent_ms < STALLED_MS)
+			continue;
+		snprintf(text, sizeof(text),
+			 "%s has acknowledged no data for %" PRIu64 " s; if it does not hang, "
+			 "check the firewalls and the MTU between the nodes",
+			 n.name, silent_ms / 1000);
+		json_object_array_add(warnings, json_object_new_string(text));
 	}
 }

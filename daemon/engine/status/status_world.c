@@ -92,6 +92,7 @@ json *status_corosync_json(struct engine *e)
 	add_number(to, "token_ms", c->token_ms);
 	add_number(to, "consensus_ms", c->consensus_ms);
 	add_number(to, "queued_messages", cluster_queued(e));
+	add_number(to, "undelivered_ms", cluster_undelivered_ms(e));
 	return to;
 }
 
@@ -105,6 +106,20 @@ static void lock_warn(json *list, const struct core_status *c)
 		return;
 	snprintf(text, sizeof(text), "no node can join: %s (%s)", reason_row(why)->text,
 		 c->gate[CORE_GATE_LOCK].text);
+	json_object_array_add(list, json_object_new_string(text));
+}
+
+static void corosync_warn(json *list, const struct engine *e)
+{
+	uint64_t ms = cluster_undelivered_ms(e);
+	char text[256];
+
+	if (ms < STALLED_MS)
+		return;
+	snprintf(text, sizeof(text),
+		 "corosync has delivered no message for %" PRIu64 " s; if its log repeats "
+		 "\"Retransmit List\", check the MTU between the nodes",
+		 ms / 1000);
 	json_object_array_add(list, json_object_new_string(text));
 }
 
@@ -128,6 +143,8 @@ json *status_warnings_json(struct engine *e, const struct core_status *c)
 			      "no recovery lock is configured: a node that does not share the "
 			      "cluster file system can join unnoticed; set recovery_lock"));
 	lock_warn(list, c);
+	corosync_warn(list, e);
+	status_nodes_warn(list, e);
 	status_space_warn(list, e);
 	status_addresses_warn(list, e);
 	if (e->clients->refused_elsewhere > 0)

@@ -318,6 +318,28 @@ void store_watch(struct engine *e, uint64_t limit_ms)
 			workers_watch(s->db[i]->freezer, 1, limit_ms);
 }
 
+void store_each_process(struct engine *e, void (*f)(void *arg, pid_t pid, bool is_restarted),
+			void *arg)
+{
+	const struct store *s = e->store;
+	const struct {
+		const struct store_worker *first;
+		size_t n;
+	} pools[] = { { s->locker, s->locker_n },
+		      { s->sweeper, STORE_SWEEPERS },
+		      { s->reader, STORE_READERS },
+		      { s->committer, STORE_COMMITTERS } };
+
+	for (size_t i = 0; i < sizeof(pools) / sizeof(pools[0]); i++) {
+		for (size_t k = 0; k < pools[i].n; k++) {
+			const struct store_worker *w = &pools[i].first[k];
+
+			if (w->store != NULL && channel_is_open(&w->channel))
+				f(arg, w->channel.pid, w->is_restarted);
+		}
+	}
+}
+
 void store_close(struct engine *e)
 {
 	struct store *s = e->store;

@@ -91,6 +91,10 @@ void store_unfreeze(struct engine *e);
 /* Ends those of its workers that were stopped (SIGSTOP) for as long; they are started again */
 void store_watch(struct engine *e, uint64_t limit_ms);
 
+/* The workers of all pools; is_restarted: in place of one that has ended by itself */
+void store_each_process(struct engine *e, void (*f)(void *arg, pid_t pid, bool is_restarted),
+			void *arg);
+
 /* Hash chains of all volatile databases, and those of them that no sweep has still to read */
 struct store_progress {
 	uint64_t chains, chains_done;

@@ -15,7 +15,7 @@ struct store_db;
 struct store_worker {
 	struct store *store;
 	struct channel channel;
-	bool is_retry_armed;
+	bool is_retry_armed, is_restarted;
 	loop_timer retry_timer;
 	uint64_t started_ms, cookie; /* of its job; an answer with another cookie is late */
 	/* It has ended by itself and has been started again: its job is to be given out anew */

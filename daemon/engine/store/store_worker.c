@@ -20,6 +20,7 @@ static void store_worker_again(void *data)
 	w->is_retry_armed = false;
 	if (e->is_stopping)
 		return;
+	w->is_restarted = true;
 	if (store_worker_start(w, w->store, w->channel.events, w->restarted) == 0)
 		w->restarted(w);
 	engine_after_event(e);

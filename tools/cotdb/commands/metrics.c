@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "tools/cotdb/ask.h"
+#include "tools/cotdb/health/health.h"
 #include "lib/status/histogram_field.h"
 #include "lib/reason.h"
 #include "daemon/common/supervisor_ask.h"
@@ -252,6 +253,7 @@ static int metrics_without_engine(struct tool *t, int error)
 
 	if (rc != 0 && rc != -ENOENT && rc != -ECONNREFUSED)
 		return ask_failed(t, error);
+	health_metrics_print(t, NULL);
 	status = json_object_new_object();
 	json_object_object_add(status, "is_active", json_object_new_boolean(0));
 	code =
@@ -274,6 +276,7 @@ int command_metrics(struct tool *t)
 		return ask_failed(t, rc);
 	if (rc != 0)
 		return metrics_without_engine(t, rc);
+	health_metrics_print(t, status);
 	code = metrics_print(status, field_text(status, "reason", "none"), true);
 	json_object_put(status);
 	return code;

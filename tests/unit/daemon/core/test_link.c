@@ -233,6 +233,29 @@ static void test_idle_pair(void **state)
 }
 
 /* One of an older version, which could not read it, is sent none, also while the STATE of a new view is not in */
+static uint64_t peer_silent_ms(const struct world *w)
+{
+	struct core_node_status peer;
+
+	assert_int_equal(core_node_status(w->core, 1, &peer), 0);
+	return peer.silent_since_ms != 0 ? w->now - peer.silent_since_ms : 0;
+}
+
+static void test_silence_is_reported(void **state)
+{
+	struct world w;
+	struct core *c = with_active(&w);
+
+	(void)state;
+	wait_said_while(&w, PEER_TIMEOUT, true);
+	assert_int_equal(peer_silent_ms(&w), 0);
+	wait_said(&w, PEER_TIMEOUT / 2);
+	assert_in_range(peer_silent_ms(&w), PEER_TIMEOUT / 4, PEER_TIMEOUT * 3 / 4);
+	wait_said_while(&w, PEER_TIMEOUT / 4, true);
+	assert_int_equal(peer_silent_ms(&w), 0);
+	core_free(c);
+}
+
 static void test_old_peer(void **state)
 {
 	struct world w;
@@ -457,6 +480,7 @@ int main(void)
 		cmocka_unit_test(test_pair_mends),
 		cmocka_unit_test(test_named),
 		cmocka_unit_test(test_idle_pair),
+		cmocka_unit_test(test_silence_is_reported),
 		cmocka_unit_test(test_old_peer),
 		cmocka_unit_test(test_own_pause),
 		cmocka_unit_test(test_tried_for_nothing),

@@ -245,6 +245,24 @@ size_t cluster_queued(const struct engine *e)
 	return 0;
 }
 
+uint64_t cluster_undelivered_ms(const struct engine *e)
+{
+	(void)e;
+	return 0;
+}
+
+uint8_t cluster_links_down(const struct engine *e, uint32_t pnn)
+{
+	(void)e, (void)pnn;
+	return 0;
+}
+
+void store_each_process(struct engine *e, void (*f)(void *arg, pid_t pid, bool is_restarted),
+			void *arg)
+{
+	(void)e, (void)f, (void)arg;
+}
+
 void helpers_client(struct engine *e, uint32_t pid, bool is_connected)
 {
 	(void)e, (void)pid, (void)is_connected;

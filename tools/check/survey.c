@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * survey.c: what `cotdb health` needs to know of Pacemaker, corosync and the configuration. It kills this program when
+ * its time is up, so each result is printed at once, as a JSON object on a line of its own:
+ *
+ *  { "pacemaker": { "nodes": [ { "pnn": 0, "name": "node1", "state": "online" | "lost" | "fenced" | "offline",
+ *                                "is_voter": false, "is_standby": false, "is_banned": false, "is_in_maintenance": false,
+ *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long) }
+ *                                   (null: it is not configured, or never runs there) }, ... ],
+ *                   "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ] } }, or { "pacemaker_error": "why" }
+ *     (RESOURCE: { "resource": "c_smbd", "is_disabled": false, "stopped_ms": 5000 (on all online nodes) })
+ *  { "corosync": { "pnn": 0, "name": "node1" (of this node), "is_quorate": true } }
+ *  { "findings": [ as cotdb check prints them ] }, again when there may be more; and at last { "is_checked": true }
+ */
+#include "config.h"
+#include "check.h"
+
+#include <string.h>
+#include <time.h>
+#include "daemon/cib/cib_corosync.h"
+#include "daemon/cib/cib_fetch.h"
+#include "lib/json_add.h"
+#include "smbd.h"
+#include "tools/common/json_print.h"
+
+/* Takes the value */
+static void line_print(const char *name, json *value)
+{
+	json *line = json_object_new_object();
+
+	json_object_object_add(line, name, value);
+	(void)json_print(stdout, line, JSON_ON_A_LINE);
+}
+
+static void stopped_add(json *to, const struct cib_history *h)
+{
+	int64_t now_s = time(NULL);
+
+	if (!h->is_started && h->changed_s > 0 && h->changed_s < now_s)
+		add_number(to, "stopped_ms", (uint64_t)(now_s - h->changed_s) * 1000);
+}
+
+static bool runs_winbindd(const struct cib_primitive *p)
+{
+	return cib_is_winbindd(p) ||
+	       (cib_is_smbd(p) && cib_is_true(cib_param(p, "winbindd").text, false));
+}
+
+static json *service_json(const struct cib *cib, const struct cib_node *node,
+			  bool (*is_it)(const struct cib_primitive *p))
+{
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		const struct cib_primitive *p = &cib->primitives[i];
+		struct cib_history history;
+		json *to;
+
+		if (!is_it(p) || cib_keeps_off(cib, i, node->name))
+			continue;
+		history = cib_history(node, p);
+		to = json_object_new_object();
+		add_bool(to, "is_started", history.is_started);
+		stopped_add(to, &history);
+		return to;
+	}
+	return NULL;
+}
+
+static json *node_json(const struct cib *cib, const struct cib_node *node)
+{
+	static const char *const states[] = { [CIB_NODE_ONLINE] = "online",
+					      [CIB_NODE_LOST] = "lost",
+					      [CIB_NODE_FENCED] = "fenced",
+					      [CIB_NODE_OFFLINE] = "offline" };
+	json *to = json_object_new_object();
+	struct cib_standby standby;
+
+	cib_standby(cib, cib_node_id(node), time(NULL), &standby);
+	add_number(to, "pnn", cib_node_id(node) - 1);
+	add_text(to, "name", node->name);
+	add_text(to, "state", states[cib_node_presence(node)]);
+	add_bool(to, "is_voter", cib_keeps_cotdb_off(cib, node->name));
+	add_bool(to, "is_standby", standby.is != STANDBY_OFF);
+	add_bool(to, "is_banned", standby.is == STANDBY_BANNED);
+	add_bool(to, "is_in_maintenance", standby.hands_off != CIB_MANAGED);
+	json_object_object_add(to, "cotdb", service_json(cib, node, cib_is_cotdb));
+	json_object_object_add(to, "smbd", service_json(cib, node, cib_is_smbd));
+	json_object_object_add(to, "winbindd", service_json(cib, node, runs_winbindd));
+	return to;
+}
+
+static json *resource_json(const struct cib *cib, const struct cib_primitive *p)
+{
+	json *to = json_object_new_object();
+	struct cib_history last = { .is_started = false };
+
+	for (size_t i = 0; i < cib->n_nodes && !last.is_started; i++) {
+		struct cib_history there = cib_history(&cib->nodes[i], p);
+
+		if (there.is_started || there.changed_s > last.changed_s)
+			last = there;
+	}
+	add_text(to, "resource", p->clone_id != NULL ? p->clone_id : p->id);
+	add_bool(to, "is_disabled", p->is_stopped);
+	stopped_add(to, &last);
+	return to;
+}
+
+static json *pacemaker_json(const struct cib *cib)
+{
+	json *to = json_object_new_object(), *nodes = json_object_new_array();
+	json *addresses = json_object_new_array(), *smbd = NULL;
+
+	for (size_t i = 0; i < cib->n_nodes; i++)
+		if (cib_node_id(&cib->nodes[i]) != 0 && cib->nodes[i].name != NULL)
+			json_object_array_add(nodes, node_json(cib, &cib->nodes[i]));
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		const struct cib_primitive *p = &cib->primitives[i];
+
+		if (cib_is_address(p))
+			json_object_array_add(addresses, resource_json(cib, p));
+		if (cib_is_smbd(p) && smbd == NULL)
+			smbd = resource_json(cib, p);
+	}
+	json_object_object_add(to, "nodes", nodes);
+	json_object_object_add(to, "smbd", smbd);
+	json_object_object_add(to, "addresses", addresses);
+	return to;
+}
+
+static json *corosync_json(const struct cib_corosync *c)
+{
+	const char *name = check_node_name(c, c->own_nodeid);
+	json *to = json_object_new_object();
+
+	if (c->own_nodeid != 0)
+		add_number(to, "pnn", c->own_nodeid - 1);
+	add_text(to, "name", name[0] != '\0' ? name : NULL);
+	add_bool(to, "is_quorate", !c->is_without_quorum);
+	return to;
+}
+
+/* The steps that may wait for Samba or for other nodes come last */
+static void findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live)
+{
+	struct cib_findings f = { 0 };
+
+	if (corosync->is_known)
+		cib_corosync_addresses(corosync);
+	cib_check(cib, corosync, NULL, &f);
+	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
+	if (is_live) {
+		check_space(cib, corosync->own_nodeid, &f);
+		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, &f);
+		line_print("findings", check_findings_json(&f, corosync));
+		check_smbd(cib, corosync->own_nodeid, &f);
+		line_print("findings", check_findings_json(&f, corosync));
+		check_daemons(cib, &f);
+	}
+	line_print("findings", check_findings_json(&f, corosync));
+	line_print("is_checked", json_object_new_boolean(1));
+	cib_findings_free(&f);
+}
+
+void check_survey(const char *cib_file)
+{
+	struct cib_corosync corosync = { .is_known = false };
+	char error[CIB_TEXT_SIZE];
+	struct cib *cib = NULL;
+	int rc = cib_file != NULL ? cib_of_file(cib_file, &cib, error, sizeof(error))
+				  : cib_fetch(&cib, error, sizeof(error));
+
+	if (rc == 0)
+		line_print("pacemaker", pacemaker_json(cib));
+	else
+		line_print("pacemaker_error", json_object_new_string(error));
+	if (cib_file == NULL && cib_corosync_read(&corosync) == 0)
+		line_print("corosync", corosync_json(&corosync));
+	if (rc == 0) {
+		findings_print(cib, &corosync, cib_file == NULL);
+		cib_free(cib);
+	}
+	cib_corosync_free(&corosync);
+}

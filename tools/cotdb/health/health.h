@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * health.h: whether users can work. Facts are gathered, judged, and printed; only the first step has any I/O.
+ *
+ * The facts are one JSON object. A member is missing if its source has not answered in time.
+ *
+ *   "time"          seconds since 1970
+ *   "status"        of this node's engine (daemon/engine/status/status.c), or else
+ *   "engine_error"  an errno
+ *   "peers"         the statuses of the other nodes that have answered
+ *   "supervisor"    its status
+ *   "files"         by db_id, of this node: { "size_bytes", "records" }
+ *   "pacemaker", "pacemaker_error", "corosync", "findings", "is_checked": see tools/check/survey.c
+ *
+ * The report is what `cotdb health --json` prints; cotdb(8) describes it.
+ */
+#ifndef COTDB_HEALTH_H
+#define COTDB_HEALTH_H
+
+#include <stdio.h>
+#include "lib/json_add.h"
+#include "tools/common/tool.h"
+
+/* With the start and the end of the command, that is less than a second */
+#define HEALTH_WAIT_MS 800U
+
+/* The exit codes of a monitoring plugin (Monitoring Plugins Development Guidelines, "Plugin Return Codes") */
+enum health_status { HEALTH_OK, HEALTH_WARNING, HEALTH_CRITICAL, HEALTH_UNKNOWN };
+
+enum problem {
+#define PROBLEM(id, ...) PROBLEM_##id,
+#include "problems.def"
+#undef PROBLEM
+	PROBLEM_COUNT
+};
+
+struct problem_row {
+	const char *name;
+	enum health_status severity;
+	const char *summary, *affected, *advice, *command;
+};
+extern const struct problem_row problem_table[PROBLEM_COUNT];
+/* "ok", "warning", "critical", "unknown" */
+extern const char *const health_status_names[HEALTH_UNKNOWN + 1];
+
+/* gather.c: the facts that can be had until t's deadline; the caller's to put */
+json *health_gather(struct tool *t);
+/* count.c: an element of "files" for this element of the status's "databases", or NULL. Opens the file, so the caller
+ * must have no lock in it; and may not return, if the file changes under it. */
+json *health_count(json *database, uint32_t pnn);
+/* judge.c: the report, which is the caller's to put. Borrows the facts, which may be anything. */
+json *health_judge(json *facts);
+/* text.c */
+void health_text(json *report, FILE *out);
+/* metrics.c: gathers, judges, and prints the rows HEALTH_NUMBER of lib/number.def, within HEALTH_WAIT_MS and t's
+ * deadline. status: the engine's if the caller has it, or NULL; borrowed. */
+void health_metrics_print(const struct tool *t, json *status);
+
+#endif

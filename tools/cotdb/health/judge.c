@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * judge.c: from the facts to the report, without I/O or a clock.
+ *
+ * A source that was late is no problem, or a busy node would raise alarms: the report lists it under "unknown". What
+ * hangs is known from the engines instead, which watch each other and corosync all the time.
+ */
+#include "config.h"
+#include "judge.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <time.h>
+#include "tools/common/quote.h"
+#include "tools/common/text_list.h"
+
+const struct problem_row problem_table[PROBLEM_COUNT] = {
+#define PROBLEM(id, name, severity, ...) [PROBLEM_##id] = { name, HEALTH_##severity, __VA_ARGS__ },
+#include "problems.def"
+#undef PROBLEM
+};
+
+const char *const health_status_names[HEALTH_UNKNOWN + 1] = { "ok", "warning", "critical",
+							      "unknown" };
+
+json *field_find(json *object, const char *path, const char *member, const char *value)
+{
+	FOR_EACH_IN (one, object, path)
+		if (field(one, member) != NULL && field_is(one, member, value))
+			return one;
+	return NULL;
+}
+
+/* ---- problems ---- */
+
+/* The caller's to free */
+static char *command_of(const char *command, const char *word)
+{
+	const char *last = strrchr(command, ' ');
+	char *quoted, *whole;
+
+	if (word == NULL || last == NULL || last[1] < 'A' || last[1] > 'Z')
+		return text_copy(command);
+	quoted = migrate_quote(word);
+	whole = text_format("%.*s %s", (int)(last - command), command, quoted);
+	free(quoted);
+	return whole;
+}
+
+static void time_add(const struct judge *j, json *problem, uint64_t for_ms)
+{
+	time_t since = (time_t)(field_number(j->facts, "time", 0) - for_ms / 1000);
+	char text[32];
+	struct tm tm;
+
+	if (for_ms <= field_number(problem, "for_ms", 0) || gmtime_r(&since, &tm) == NULL ||
+	    strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm) == 0)
+		return;
+	add_text(problem, "since", text);
+	add_number(problem, "for_ms", for_ms);
+}
+
+static json *problem_new(const struct problem_row *row, struct instance one, const char *command)
+{
+	json *to = json_object_new_object();
+
+	add_text(to, "name", row->name);
+	add_text(to, "severity", health_status_names[row->severity]);
+	add_text(to, "summary", row->summary);
+	json_object_object_add(to, "nodes", json_object_new_array());
+	add_text(to, "detail", one.detail[0] != '\0' ? one.detail : NULL);
+	add_text(to, "since", NULL);
+	add_text(to, "for_ms", NULL);
+	add_text(to, "affected", row->affected);
+	add_text(to, "advice", one.advice != NULL ? one.advice : row->advice);
+	add_text(to, "command", command[0] != '\0' ? command : NULL);
+	return to;
+}
+
+static void name_add(json *problem, const char *name)
+{
+	FOR_EACH_IN (known, problem, "nodes")
+		if (strcmp(json_object_get_string(known), name) == 0)
+			return;
+	json_object_array_add(field(problem, "nodes"), json_object_new_string(name));
+}
+
+void problem_add(struct judge *j, enum problem which, struct instance one)
+{
+	const struct problem_row *row = &problem_table[which];
+	char *command = command_of(one.advice != NULL ? "" : row->command, one.word);
+	json *list = j->problems[which], *problem = NULL;
+
+	if (one.detail == NULL)
+		one.detail = "";
+	for (size_t i = 0; i < json_object_array_length(list) && problem == NULL; i++) {
+		json *other = json_object_array_get_idx(list, i);
+
+		if (field_is(other, "detail", one.detail) && field_is(other, "command", command))
+			problem = other;
+	}
+	if (problem == NULL) {
+		problem = problem_new(row, one, command);
+		json_object_array_add(list, problem);
+	}
+	if (one.node != NULL)
+		name_add(problem, one.node);
+	time_add(j, problem, one.for_ms);
+	free(command);
+}
+
+void problem_addf(struct judge *j, enum problem which, struct instance one, const char *format, ...)
+{
+	va_list args;
+	char *detail;
+
+	va_start(args, format);
+	one.detail = detail = text_vformat(format, args);
+	va_end(args);
+	problem_add(j, which, one);
+	free(detail);
+}
+
+/* ---- what `cotdb check` finds ---- */
+
+/* PROBLEM_COUNT: it is none, or it is judged from the statuses, for all nodes */
+static enum problem finding_problem(const struct judge *j, json *finding)
+{
+	static const struct {
+		const char *rule;
+		enum problem problem;
+	} special[] = {
+		{ "unmanaged", PROBLEM_MAINTENANCE },
+		{ "resource-failed", PROBLEM_RESOURCE_FAILED },
+		{ "resource-blocked", PROBLEM_RESOURCE_FAILED },
+		{ "smbd-address", PROBLEM_ADDRESS_DOWN },
+		{ "wait-for-all", PROBLEM_NO_QUORUM },
+		{ "no-quorum", PROBLEM_COUNT },
+		{ "database-lost", PROBLEM_COUNT },
+		{ "database-copy", PROBLEM_COUNT },
+	};
+
+	for (size_t i = 0; i < sizeof(special) / sizeof(special[0]); i++)
+		if (field_is(finding, "rule", special[i].rule))
+			return special[i].problem;
+	if (field_is(finding, "rule", "low-space"))
+		return j->own == NULL ? PROBLEM_LOW_SPACE : PROBLEM_COUNT;
+	/* testparm needs the daemon to read the registry */
+	if (field_is(finding, "rule", "smb-conf-unread") && !field_bool(j->own, "is_active", false))
+		return PROBLEM_COUNT;
+	return field_is(finding, "severity", "error")	  ? PROBLEM_CONFIG_ERROR
+	       : field_is(finding, "severity", "warning") ? PROBLEM_CONFIG_WARNING
+							  : PROBLEM_COUNT;
+}
+
+static void judge_findings(struct judge *j)
+{
+	FOR_EACH_IN (finding, j->facts, "findings") {
+		enum problem which = finding_problem(j, finding);
+		struct instance one = { .node = field_text(finding, "node", NULL),
+					.advice = field_text(finding, "cure", NULL) };
+
+		if (which != PROBLEM_COUNT)
+			problem_addf(j, which, one, "%s [%s]", field_text(finding, "text", "?"),
+				     field_text(finding, "rule", "?"));
+	}
+}
+
+/* ---- the report ---- */
+
+/* Takes the text */
+static void unknown_add(json *list, char *text)
+{
+	json_object_array_add(list, json_object_new_string(text));
+	free(text);
+}
+
+static json *unknown_json(const struct judge *j)
+{
+	const char *error = field_text(j->facts, "pacemaker_error", "no answer in time");
+	json *list = json_object_new_array();
+
+	if (j->own == NULL)
+		unknown_add(list, text_copy("databases, and the other nodes' daemons: this node's "
+					    "engine is needed to ask them"));
+	FOR_EACH_NODE (n, j)
+		if (j->own != NULL && n->status == NULL && n->state <= NODE_JOINING)
+			unknown_add(list, text_format("details of %s: no answer in time", n->name));
+	if (field(j->facts, "pacemaker") == NULL)
+		unknown_add(list, text_format("Pacemaker's state and configuration: %s", error));
+	else if (!field_bool(j->facts, "is_checked", false))
+		unknown_add(list, text_copy("some findings of cotdb check: no answer in time"));
+	return list;
+}
+
+static void tables_add(json *report, const struct judge *j)
+{
+	json *nodes = json_object_new_array(), *databases = json_object_new_array();
+	uint64_t servers = 0, serving = 0, connections = 0;
+
+	FOR_EACH_NODE (n, j) {
+		json *row = node_json(n);
+
+		node_samba_add(row, j, n);
+		json_object_array_add(nodes, row);
+		servers += n->state != NODE_VOTER;
+		serving += node_serves(n);
+		connections += field_number(row, "smb_connections", 0);
+	}
+	FOR_EACH_IN (database, j->own, "databases")
+		json_object_array_add(databases, database_json(j, database));
+	add_number(report, "nodes_expected", servers);
+	add_number(report, "nodes_serving", serving);
+	add_number(report, "smb_connections", connections);
+	json_object_object_add(report, "nodes", nodes);
+	json_object_object_add(report, "databases", databases);
+}
+
+/* Why the engine cannot be asked, if that is not the cluster's fault; else NULL */
+static const char *refusal_of(json *facts)
+{
+	switch (field(facts, "status") == NULL ? field_number(facts, "engine_error", 0) : 0) {
+	case EACCES:
+	case EPERM:
+		return "not permitted; the daemon's sockets belong to root";
+	case EOPNOTSUPP:
+	case EBADMSG:
+		return "the daemon on the socket is not cotdb, or its answer cannot be parsed";
+	default:
+		return NULL;
+	}
+}
+
+json *health_judge(json *facts)
+{
+	struct judge j = { .facts = facts, .own = field(facts, "status") };
+	json *report = json_object_new_object(), *problems = json_object_new_array();
+	const char *refusal = refusal_of(facts);
+	enum health_status status = HEALTH_OK;
+
+	for (size_t i = 0; i < PROBLEM_COUNT; i++)
+		j.problems[i] = json_object_new_array();
+	if (refusal == NULL) {
+		judge_nodes(&j);
+		judge_daemons(&j);
+		judge_samba(&j);
+		judge_databases(&j);
+		judge_findings(&j);
+	}
+	for (size_t i = 0; i < PROBLEM_COUNT; i++) {
+		for (size_t k = 0; k < json_object_array_length(j.problems[i]); k++) {
+			json_object_array_add(
+			    problems, json_object_get(json_object_array_get_idx(j.problems[i], k)));
+			if (problem_table[i].severity > status)
+				status = problem_table[i].severity;
+		}
+		json_object_put(j.problems[i]);
+	}
+	if (status == HEALTH_OK && j.own == NULL)
+		status = HEALTH_UNKNOWN;
+	add_text(report, "status", health_status_names[status]);
+	add_number(report, "code", status);
+	json_object_object_add(report, "problems", problems);
+	json_object_object_add(report, "unknown",
+			       refusal == NULL ? unknown_json(&j) : json_object_new_array());
+	if (refusal != NULL)
+		unknown_add(field(report, "unknown"), text_copy(refusal));
+	tables_add(report, &j);
+	free(j.nodes);
+	return report;
+}

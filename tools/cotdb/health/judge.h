@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* judge.h: what the files judge*.c share */
+#ifndef COTDB_HEALTH_JUDGE_H
+#define COTDB_HEALTH_JUDGE_H
+
+#include <string.h>
+#include "health.h"
+#include "lib/status/field.h"
+
+/* What is shorter happens in a healthy cluster under load */
+#define STALLED_MS   3000U
+#define LONG_WAIT_MS 5000U
+
+/* In the first four a node serves; in the next two it has clients, which wait */
+enum node_state {
+	NODE_ONLINE,
+	NODE_MAINTENANCE,
+	NODE_DRAINING,
+	NODE_STOPPING,
+	NODE_BLOCKED,
+	NODE_UNRESPONSIVE,
+	NODE_JOINING,
+	NODE_STOPPED,
+	NODE_STANDBY,
+	NODE_BANNED,
+	NODE_LOST,
+	NODE_FENCED,
+	NODE_OFFLINE,
+	NODE_VOTER,
+	NODE_STATES
+};
+extern const char *const node_state_names[NODE_STATES];
+
+/* The objects are lent by the facts; NULL: that source has nothing about the node */
+struct node {
+	uint32_t pnn;
+	const char *name;
+	bool is_self;
+	json *status; /* its own engine's */
+	json *seen;   /* in the "nodes" of this node's engine */
+	json *cib;    /* in Pacemaker's */
+	enum node_state state;
+};
+
+struct judge {
+	json *facts, *own; /* own: the status of this node's engine, or NULL */
+	struct node *nodes;
+	size_t nodes_n;
+	bool awaits_fencing;	       /* that is reported, and not what follows from it */
+	json *problems[PROBLEM_COUNT]; /* a list for each */
+};
+
+#define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
+/* Over a list in an object; both may be missing */
+#define FOR_EACH_IN(one, object, path)                                                             \
+	for (size_t one##_at = 0, one##_once = 1; one##_at < field_count(object, path);            \
+	     one##_at++, one##_once = 1)                                                           \
+		for (json *one = field_at(object, path, one##_at); one##_once; one##_once = 0)
+
+static inline bool field_is(json *object, const char *path, const char *text)
+{
+	return strcmp(field_text(object, path, ""), text) == 0;
+}
+
+/* The first element of the list whose member is this text or number; NULL: there is none */
+json *field_find(json *object, const char *path, const char *member, const char *value);
+
+/* One case of a problem. All members are optional. */
+struct instance {
+	const char *node;
+	uint64_t for_ms;    /* for how long it has been so, at least */
+	const char *word;   /* for the command's placeholder */
+	const char *advice; /* in place of the row's advice and command */
+	const char *detail;
+};
+/* Cases that differ only in their node and time become one. Copies the texts. */
+void problem_add(struct judge *j, enum problem which, struct instance one);
+/* The same with a detail from a format */
+void problem_addf(struct judge *j, enum problem which, struct instance one, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* These add problems. judge_nodes.c comes first and fills j->nodes, which the caller frees. */
+void judge_nodes(struct judge *j);
+void judge_daemons(struct judge *j);
+void judge_samba(struct judge *j);
+void judge_databases(struct judge *j);
+
+/* Elements of the report's tables, the caller's to put */
+json *node_json(const struct node *n);
+void node_samba_add(json *to, const struct judge *j, const struct node *n);
+json *database_json(const struct judge *j, json *database);
+
+static inline bool node_serves(const struct node *n)
+{
+	return n->state <= NODE_STOPPING;
+}
+
+static inline bool node_has_clients(const struct node *n)
+{
+	return n->state <= NODE_UNRESPONSIVE;
+}
+
+#endif

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* judge_daemons.c: what each engine reports about its processes, corosync, Pacemaker, the recovery lock and long waits */
+#include "config.h"
+#include "judge.h"
+
+#define SLOW_RECOVERY_MS 60000U
+
+static void processes_judge(struct judge *j, const struct node *n)
+{
+	uint64_t window_ms = field_number(n->status, "timeouts_ms.restart_window", 0);
+
+	FOR_EACH_IN (process, n->status, "processes") {
+		const char *program = field_text(process, "program", "?");
+		struct instance one = { .node = n->name,
+					.word = field_text(process, "pid", NULL),
+					.detail = program };
+
+		if (field_bool(process, "is_suspended", false))
+			problem_add(j,
+				    strncmp(program, "cotdb", 5) == 0 ? PROBLEM_PROCESS_SUSPENDED
+								      : PROBLEM_SMBD_SUSPENDED,
+				    one);
+		one.for_ms = field_number(process, "age_ms", 0);
+		if (field_bool(process, "is_restarted", false) && one.for_ms < window_ms)
+			problem_add(j,
+				    strcmp(program, "cotdb-engine") == 0 ? PROBLEM_ENGINE_RESTARTED
+									 : PROBLEM_HELPER_RESTARTED,
+				    one);
+	}
+}
+
+static void corosync_judge(struct judge *j, const struct node *n)
+{
+	struct instance one = { .node = n->name };
+
+	FOR_EACH_IN (peer, n->status, "nodes") {
+		/* All links to a node are down when it is */
+		if (field_is(peer, "state", "absent"))
+			continue;
+		FOR_EACH_IN (link, peer, "corosync_links_down")
+			problem_addf(j, PROBLEM_COROSYNC_LINK_DOWN, one, "link %d to %s",
+				     json_object_get_int(link), field_text(peer, "name", "?"));
+	}
+	one.for_ms = field_number(n->status, "corosync.undelivered_ms", 0);
+	if (one.for_ms >= STALLED_MS)
+		problem_add(j, PROBLEM_COROSYNC_STALLED, one);
+}
+
+/* The gate may be closed on an active node, whose view began without the lock */
+static void recovery_lock_judge(struct judge *j, const struct node *n)
+{
+	json *gate = field_find(n->status, "gates", "name", "recovery-lock");
+	struct instance one = { .node = n->name,
+				.for_ms = field_number(n->status, "recovery_lock.waiting_ms", 0) };
+
+	if (one.for_ms > field_number(n->status, "recovery_lock.timeout_ms", UINT64_MAX)) {
+		problem_addf(j, PROBLEM_RECOVERY_LOCK, one, "no answer from %s",
+			     field_text(n->status, "recovery_lock.path", "?"));
+	} else if (field_is(n->status, "view", "active") && !field_bool(gate, "is_open", true) &&
+		   !field_is(gate, "reason", "none") && !field_is(gate, "reason", "lock-pending")) {
+		one.for_ms = field_number(gate, "waiting_ms", 0);
+		problem_addf(j, PROBLEM_RECOVERY_LOCK, one, "%s: %s",
+			     field_text(gate, "sentence", "?"), field_text(gate, "text", ""));
+	}
+}
+
+/* The holder's node and the nodes that wait for it report the same lock */
+static void wait_judge(struct judge *j, const struct node *n, json *wait)
+{
+	struct instance one = { .node = n->name, .for_ms = field_number(wait, "waited_ms", 0) };
+	const char *cure = field_text(wait, "cure", "");
+
+	if (one.for_ms < LONG_WAIT_MS)
+		return;
+	/* No cure: the holder is the daemon. In state D no signal ends it. */
+	if (field(wait, "holder") != NULL && cure[0] != '\0' &&
+	    !field_is(wait, "holder.state", "D")) {
+		one.node = field_text(wait, "holder.node", NULL);
+		one.word = field_text(wait, "holder.pid", NULL);
+		problem_addf(j, PROBLEM_LOCK_HELD, one, "process %s (%s) has a lock in %s%s",
+			     field_text(wait, "holder.pid", "?"),
+			     field_text(wait, "holder.program", "?"),
+			     field_text(wait, "database", "?"),
+			     field_is(wait, "holder.state", "T") ? ", and is suspended" : "");
+	} else if (node_serves(n)) { /* else that is the reason, and has been reported */
+		one.advice = cure[0] != '\0' ? cure : NULL;
+		one.detail = field_text(wait, "sentence", NULL);
+		problem_add(j, PROBLEM_LONG_WAIT, one);
+	}
+}
+
+static void daemon_judge(struct judge *j, const struct node *n)
+{
+	struct instance one = { .node = n->name };
+
+	processes_judge(j, n);
+	corosync_judge(j, n);
+	recovery_lock_judge(j, n);
+	FOR_EACH_IN (wait, n->status, "waiting.list")
+		wait_judge(j, n, wait);
+	if (!node_serves(n))
+		return;
+	if (!field_bool(n->status, "pacemaker.is_connected", true))
+		problem_addf(j, PROBLEM_PACEMAKER_DOWN, one, "%s",
+			     field_text(n->status, "pacemaker.text", ""));
+	one.for_ms = field_number(n->status, "recovery.since_ms", 0);
+	if (!field_bool(n->status, "recovery.is_over", true) && one.for_ms >= SLOW_RECOVERY_MS)
+		problem_addf(j, PROBLEM_SLOW_RECOVERY, one, "in phase %s",
+			     field_text(n->status, "recovery.phase", "?"));
+}
+
+void judge_daemons(struct judge *j)
+{
+	const char *version = field_text(j->own, "version", "?");
+
+	FOR_EACH_NODE (n, j) {
+		const char *other = field_text(n->status, "version", version);
+
+		daemon_judge(j, n);
+		if (strcmp(other, version) != 0)
+			problem_addf(j, PROBLEM_MIXED_VERSIONS,
+				     (struct instance){ .node = n->name },
+				     "%s, while this node has %s", other, version);
+	}
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* judge_databases.c: the databases, their saved files, and the space for them */
+#include "config.h"
+#include "judge.h"
+
+#include <inttypes.h>
+#include <time.h>
+#include "daemon/common/space.h"
+
+static bool database_is_lost(json *database)
+{
+	return field_is(database, "state", "lost") || field_is(database, "state", "damaged");
+}
+
+static void database_judge(struct judge *j, const struct node *n, json *database)
+{
+	const char *name = field_text(database, "name", "?");
+	/* The replicas are compared in each recovery */
+	struct instance lost = { .for_ms = field_number(n->status, "recovery.since_ms", 0) };
+
+	if (field_is(database, "state", "damaged"))
+		problem_addf(j, PROBLEM_DATABASE_LOST, lost, "%s is damaged on all active nodes",
+			     name);
+	if (field_is(database, "state", "lost"))
+		problem_addf(j, PROBLEM_DATABASE_LOST, lost,
+			     "no active node has the newest version of %s", name);
+	if (field_number(database, "file_bytes", 0) >= SPACE_FILE_WARN)
+		problem_add(j, PROBLEM_DATABASE_LARGE,
+			    (struct instance){ .node = n->name, .detail = name });
+}
+
+static void copy_judge(struct judge *j, const struct node *n, json *copy)
+{
+	const char *file = field_text(copy, "file", NULL);
+	struct instance one = { .node = n->name, .word = file, .detail = file };
+	time_t now = (time_t)field_number(j->facts, "time", 0);
+	struct tm tm = { 0 };
+
+	if (strptime(field_text(copy, "time", ""), "%Y-%m-%dT%H:%M:%SZ", &tm) != NULL &&
+	    timegm(&tm) < now)
+		one.for_ms = (uint64_t)(now - timegm(&tm)) * 1000;
+	problem_add(j, PROBLEM_DATABASE_COPY, one);
+}
+
+static void space_judge(struct judge *j, const struct node *n, json *space)
+{
+	const char *folder = field_text(space, "folder", "?");
+
+	problem_addf(j, PROBLEM_LOW_SPACE, (struct instance){ .node = n->name, .word = folder },
+		     "%s has %" PRIu64 " MiB free, and needs %" PRIu64, folder,
+		     field_number(space, "free_bytes", 0) >> 20,
+		     field_number(space, "needed_bytes", 0) >> 20);
+}
+
+void judge_databases(struct judge *j)
+{
+	FOR_EACH_NODE (n, j) {
+		FOR_EACH_IN (database, node_has_clients(n) ? n->status : NULL, "databases")
+			database_judge(j, n, database);
+		FOR_EACH_IN (copy, n->status, "copies")
+			if (!field_bool(copy, "is_acknowledged", false))
+				copy_judge(j, n, copy);
+		FOR_EACH_IN (space, n->status, "space")
+			if (field_is(space, "state", "low") || field_is(space, "state", "short"))
+				space_judge(j, n, space);
+	}
+}
+
+json *database_json(const struct judge *j, json *database)
+{
+	json *file = field(field(j->facts, "files"), field_text(database, "db_id", ""));
+	json *to = json_object_new_object();
+	bool is_active = field_bool(j->own, "is_active", false);
+
+	add_text(to, "name", field_text(database, "name", "?"));
+	add_text(to, "db_id", field_text(database, "db_id", "?"));
+	add_text(to, "type", field_text(database, "type", "?"));
+	add_text(to, "state",
+		 is_active || database_is_lost(database) ? field_text(database, "state", "ok")
+							 : "waiting");
+	add_bool(to, "is_served", is_active && !database_is_lost(database));
+	json_object_object_add(to, "records", json_object_get(field(file, "records")));
+	json_object_object_add(to, "size_bytes",
+			       json_object_get(field(file, "size_bytes") != NULL
+						   ? field(file, "size_bytes")
+						   : field(database, "file_bytes")));
+	return to;
+}

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* judge_samba.c: whether smbd and winbindd run where they should, and whether clients reach them at the public addresses */
+#include "config.h"
+#include "judge.h"
+
+enum service { SERVICE_UNKNOWN, SERVICE_DOWN, SERVICE_SUSPENDED, SERVICE_UP };
+
+/* An engine sees which processes are connected to it. For an older one, or a silent one, Pacemaker's word is taken. */
+static enum service service_of(const struct node *n, const char *program)
+{
+	json *process = field_find(n->status, "processes", "program", program);
+	json *resource = field(n->cib, program);
+
+	if (process != NULL)
+		return field_bool(process, "is_suspended", false) ? SERVICE_SUSPENDED : SERVICE_UP;
+	if (field(n->status, "processes") != NULL || !node_has_clients(n))
+		return SERVICE_DOWN;
+	if (resource == NULL || n->state == NODE_UNRESPONSIVE)
+		return SERVICE_UNKNOWN;
+	return field_bool(resource, "is_started", false) ? SERVICE_UP : SERVICE_DOWN;
+}
+
+/* Also without Pacemaker's answer: smbd attaches this database when it starts (smbXsrv_version_global_init()) */
+static bool has_smbd(const struct judge *j)
+{
+	return field(j->facts, "pacemaker.smbd") != NULL ||
+	       field_find(j->own, "databases", "name", "smbXsrv_version_global.tdb") != NULL;
+}
+
+/* Whether some node has clients, and none of those has an smbd */
+static bool smbd_is_nowhere(const struct judge *j)
+{
+	bool is_any = false;
+
+	FOR_EACH_NODE (n, j) {
+		if (node_has_clients(n) && service_of(n, "smbd") != SERVICE_DOWN)
+			return false;
+		is_any |= node_has_clients(n);
+	}
+	return is_any;
+}
+
+/* For how long a resource has run nowhere, at least: it may have run on a node that has gone since */
+static uint64_t resource_stopped_ms(const struct judge *j, json *resource)
+{
+	uint64_t ms = field_number(resource, "stopped_ms", 0);
+
+	FOR_EACH_NODE (n, j) {
+		uint64_t gone_ms = field_number(n->seen, "silent_ms", 0);
+
+		if ((n->state == NODE_LOST || n->state == NODE_FENCED) && gone_ms < ms)
+			ms = gone_ms;
+	}
+	return ms;
+}
+
+static void services_judge(struct judge *j, const struct node *n)
+{
+	struct instance one = { .node = n->name, .word = n->name };
+
+	if (service_of(n, "smbd") == SERVICE_DOWN && field(n->cib, "smbd") != NULL) {
+		one.for_ms = field_number(n->cib, "smbd.stopped_ms", 0);
+		problem_add(j, PROBLEM_SMBD_DOWN, one);
+	} else if (service_of(n, "smbd") == SERVICE_UP && field(n->cib, "winbindd") != NULL &&
+		   service_of(n, "winbindd") == SERVICE_DOWN) {
+		problem_add(j, PROBLEM_WINBINDD_DOWN, one);
+	}
+}
+
+static bool node_has_address(const struct node *n, json *address)
+{
+	return field_number(address, "node.pnn", UINT64_MAX) == n->pnn ||
+	       field_number(address, "also_on.pnn", UINT64_MAX) == n->pnn;
+}
+
+/* Whether an address that no node reports is on none: release 0.1 reports none at all */
+static bool addresses_are_known(const struct judge *j)
+{
+	FOR_EACH_NODE (n, j)
+		if (node_has_clients(n) && !n->is_self &&
+		    !field_bool(n->seen, "tells_addresses", false))
+			return false;
+	return field_bool(j->own, "was_active", false) &&
+	       field_bool(j->own, "corosync.is_quorate", false);
+}
+
+static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
+{
+	const char *text = field_text(address, "address", "?");
+	struct instance one = { .word = field_text(address, "resource", NULL) };
+	json *cib = field_find(j->facts, "pacemaker.addresses", "resource",
+			       one.word != NULL ? one.word : "");
+
+	FOR_EACH_IN (node, address, "no_link_on") {
+		const char *interface = field_text(node, "interface", "?");
+
+		problem_add(j, PROBLEM_INTERFACE_DOWN,
+			    (struct instance){ .node = field_text(node, "name", NULL),
+					       .word = interface,
+					       .detail = interface });
+	}
+	FOR_EACH_NODE (n, j) {
+		one.node = n->name;
+		if (node_has_address(n, address) && field(address, "also_on") != NULL)
+			problem_addf(j, PROBLEM_ADDRESS_DUPLICATE, one, "%s", text);
+		if (node_has_address(n, address) && has_smbd(j) && !is_smbd_nowhere &&
+		    service_of(n, "smbd") == SERVICE_DOWN)
+			problem_addf(j, PROBLEM_ADDRESS_DOWN, one, "has %s, but no smbd", text);
+	}
+	one.node = NULL;
+	one.for_ms = resource_stopped_ms(j, cib);
+	if (field(address, "node") == NULL && addresses_are_known(j) && !is_smbd_nowhere &&
+	    !j->awaits_fencing && !field_bool(cib, "is_disabled", false))
+		problem_addf(j, PROBLEM_ADDRESS_DOWN, one, "no node has %s", text);
+}
+
+void judge_samba(struct judge *j)
+{
+	json *smbd = field(j->facts, "pacemaker.smbd");
+	struct instance all = { .for_ms = resource_stopped_ms(j, smbd),
+				.word = field_text(smbd, "resource", NULL) };
+	bool is_nowhere = has_smbd(j) && smbd_is_nowhere(j);
+
+	if (is_nowhere)
+		problem_add(j,
+			    field_bool(smbd, "is_disabled", false) ? PROBLEM_SMBD_DISABLED
+								   : PROBLEM_NO_SMBD,
+			    all);
+	FOR_EACH_NODE (n, j)
+		if (!is_nowhere && node_serves(n) && n->state != NODE_STOPPING)
+			services_judge(j, n);
+	FOR_EACH_IN (address, j->own, "addresses")
+		address_judge(j, address, is_nowhere);
+}
+
+void node_samba_add(json *to, const struct judge *j, const struct node *n)
+{
+	static const char *const names[] = { NULL, "down", "suspended", "up" };
+	enum service smbd = service_of(n, "smbd");
+	json *addresses = json_object_new_array();
+
+	FOR_EACH_IN (address, j->own, "addresses")
+		if (node_has_address(n, address))
+			json_object_array_add(addresses,
+					      json_object_get(field(address, "address")));
+	add_text(to, "samba_version",
+		 smbd != SERVICE_DOWN ? field_text(n->status, "samba.version", NULL) : NULL);
+	add_text(to, "smbd", names[smbd]);
+	add_text(to, "winbindd", names[service_of(n, "winbindd")]);
+	json_object_object_add(to, "addresses", addresses);
+	if (field(n->status, "samba.connections") != NULL || !node_has_clients(n))
+		add_number(to, "smb_connections", field_number(n->status, "samba.connections", 0));
+	else
+		add_text(to, "smb_connections", NULL);
+}
