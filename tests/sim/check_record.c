@@ -55,7 +55,8 @@ void check_del(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
 	if (old->n > 0)
 		sim_fail(s, "I3 (lost write)", "node %u deletes db %u key %u, which is not empty",
 			 e->node->pnn, db, key);
-	if (content_missing(s->deleted[db][key], old->body) < 0)
+	/* What a fenced node does after the others have gone on is not their past */
+	if (!e->is_taken_over && content_missing(s->deleted[db][key], old->body) < 0)
 		memcpy(s->deleted[db][key], old->body, sizeof(old->body));
 	s->vacuumed++;
 }
