@@ -197,7 +197,7 @@ int cotdb_call_begin(struct cotdb_db *db, struct cotdb_key key, uint32_t callid,
 int cotdb_read(struct cotdb_db *db, struct cotdb_key key, void **data, size_t *len_bytes);
 
 /* Calls each() for every record of this node's file, as they are at one moment: nobody commits
- * meanwhile, so do not wait for anybody. r is lent until each() returns; one without data is
+ * meanwhile, so do not wait for anybody, nor call cotdb_each() on the same database. r is lent until each() returns; one without data is
  * deleted. Ends with the first answer of each() that is not 0, and answers that; -errno when the
  * file cannot be read. */
 int cotdb_each(struct cotdb_db *db, int (*each)(void *arg, const struct cotdb_record *r),

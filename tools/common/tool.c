@@ -58,7 +58,7 @@ void tool_default_timeout(struct tool *t, unsigned int ms)
 {
 	if (t->has_timeout)
 		return;
-	t->deadline_ms += ms - t->timeout_ms;
+	t->deadline_ms = t->deadline_ms - t->timeout_ms + ms;
 	t->timeout_ms = ms;
 }
 

@@ -26,8 +26,10 @@
 #include "lib/monotonic.h"
 #include "tools/cotdb/ask.h"
 
-#define STALL_MS   20000U
-#define PIPE_BYTES (1 << 20)
+#define STALL_MS	     20000U
+#define SLOWEST_BYTES_PER_MS 20000U /* a disk that is slower has stalled, too */
+#define LOCK_MS		     10000
+#define PIPE_BYTES	     (1 << 20)
 /* Exit codes of the child that stand for no error of the system */
 #define IS_PARTIAL  EINPROGRESS
 #define HAS_STALLED ETIME
@@ -37,6 +39,7 @@
 struct source {
 	struct cotdb_db *db;
 	int fd;
+	uint64_t patience_ms; /* for all further waits together */
 	backup_record_fn *record;
 	void *record_arg;
 };
@@ -60,9 +63,22 @@ static int source_each(void *arg, backup_record_fn *record, void *record_arg)
 	return cotdb_each(s->db, source_record, s);
 }
 
+static int source_wait(struct source *s)
+{
+	uint64_t began_ms = monotonic_ms(), waited_ms;
+	int rc = fd_wait(s->fd, POLLOUT,
+			 began_ms + (s->patience_ms < STALL_MS ? s->patience_ms : STALL_MS));
+
+	waited_ms = monotonic_ms() - began_ms;
+	if (rc != 0 || waited_ms >= s->patience_ms)
+		return -HAS_STALLED;
+	s->patience_ms -= waited_ms;
+	return 0;
+}
+
 static int source_put(void *arg, const void *p, size_t len)
 {
-	const struct source *s = arg;
+	struct source *s = arg;
 
 	for (size_t done = 0; done < len;) {
 		ssize_t n = write(s->fd, (const char *)p + done, len - done);
@@ -71,7 +87,7 @@ static int source_put(void *arg, const void *p, size_t len)
 			done += (size_t)n;
 		else if (errno != EAGAIN && errno != EINTR)
 			return -errno;
-		else if (fd_wait(s->fd, POLLOUT, monotonic_ms() + STALL_MS) != 0)
+		else if (source_wait(s) != 0)
 			return -HAS_STALLED;
 	}
 	return 0;
@@ -79,7 +95,23 @@ static int source_put(void *arg, const void *p, size_t len)
 
 static int source_begin(void *arg, uint64_t len_bytes)
 {
-	return source_put(arg, &len_bytes, sizeof(len_bytes));
+	struct source *s = arg;
+
+	s->patience_ms = STALL_MS + len_bytes / SLOWEST_BYTES_PER_MS;
+	return source_put(s, &len_bytes, sizeof(len_bytes));
+}
+
+/* A Samba process that dies in a transaction leaves its lock behind until Samba's next one, which may be days later.
+ * Then the records are read without the lock: cotdb_each() sees no half commit. */
+static int transaction_try(struct cotdb *h, struct cotdb_db *db, struct cotdb_transaction **t)
+{
+	int rc;
+
+	cotdb_set_timeout(h, LOCK_MS);
+	do {
+		rc = cotdb_transaction_begin(db, t);
+	} while (rc == -ETIMEDOUT); /* as in a recovery; the parent has the deadline */
+	return rc == -EBUSY ? 0 : rc;
 }
 
 static int source_run(struct tool *t, const char *database, uint64_t time_s, int fd)
@@ -99,7 +131,7 @@ static int source_run(struct tool *t, const char *database, uint64_t time_s, int
 	if (rc == 0)
 		rc = cotdb_attach(h, database, COTDB_DB_PERSISTENT, &s.db);
 	if (rc == 0)
-		rc = cotdb_transaction_begin(s.db, &transaction);
+		rc = transaction_try(h, s.db, &transaction);
 	if (rc == 0)
 		rc = backup_write(&w);
 	cotdb_transaction_end(transaction);
@@ -114,7 +146,6 @@ static int snapshot_fail(const struct snapshot *s, int error)
 	const char *why;
 
 	switch (-error) {
-	case EBUSY:
 	case ETIMEDOUT:
 		return tool_fail(s->tool, TOOL_EXIT_TIMEOUT,
 				 "cannot save %s within --timeout (%u ms): a transaction or a "
