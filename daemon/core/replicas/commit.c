@@ -69,7 +69,7 @@ static void commit_end(struct core *c, struct commit *m, int status, const char 
 		    : status == 0 ? "all members have stored it"
 				  : text);
 	LIST_REMOVE(m, link);
-	db_get(c, m->db_id)->count.commits += status == 0;
+	db_get(c, m->db_id)->count.commits += status == 0 && !m->is_orphan;
 	if (m->is_orphan)
 		message_client_gone(c, m->client);
 	else

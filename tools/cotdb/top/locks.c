@@ -24,6 +24,7 @@
 #define TRAVERSE_MS   1500U
 #define LASTING_MS    300
 #define ALIVE_MS      300
+#define LARGE_REST_MS 60000U /* ending a traverse early costs each node a worker process */
 #define HEADER_BYTES  24U
 
 static const char *const database[LOCK_DATABASES] = { "g_lock.tdb", "locking.tdb" };
@@ -32,6 +33,7 @@ struct search {
 	const char *socket;
 	uint32_t db_id;
 	bool has_files;
+	const struct node_answers *nodes;
 	struct cotdb *h;
 	json *before, *now; /* locks, by their key and state */
 };
@@ -155,6 +157,16 @@ static int database_search(struct search *s)
 	return rc;
 }
 
+/* A question about a lost node's process would use up the time for which the engine lets smbd wait for the fencing
+ * (control_process.c) */
+static bool node_answers(const struct search *s, uint32_t pnn)
+{
+	for (size_t i = 0; i < s->nodes->n; i++)
+		if (s->nodes->of[i].pnn == pnn)
+			return s->nodes->of[i].answer != NULL;
+	return false;
+}
+
 /* Samba leaves dead processes in a record until somebody needs the lock. If a node does not say, they count as alive. */
 static void processes_drop_dead(struct search *s, json *list)
 {
@@ -172,7 +184,7 @@ static void processes_drop_dead(struct search *s, json *list)
 
 		ctdb_pid_srvid_encode(&w, &p);
 		json_object_object_del(one, "unique_id");
-		if (s->h != NULL && c.pnn < CTDB_MAX_NODES &&
+		if (s->h != NULL && node_answers(s, c.pnn) &&
 		    cotdb_control(s->h, &c, &reply) != 0) {
 			cotdb_close(s->h);
 			s->h = NULL;
@@ -223,6 +235,8 @@ bool locks_poll(struct top *t)
 			json_object_put(l->found);
 			l->found = json_tokener_parse(text != NULL ? text : "{ \"error\": 1 }");
 			free(text);
+			if (field_number(l->found, "error", 0) == E2BIG)
+				l->job.next_ms = monotonic_ms() + LARGE_REST_MS;
 			has_news = true;
 		} else if (job_is_due(&l->job) && field_bool(t->now.status, "is_active", false) &&
 			   (db = database_find(t->now.status, "name", database[i])) != NULL) {
@@ -230,6 +244,7 @@ bool locks_poll(struct top *t)
 				.socket = t->tool->client_socket,
 				.db_id = (uint32_t)strtoul(field_text(db, "db_id", ""), NULL, 16),
 				.has_files = strcmp(database[i], "locking.tdb") == 0,
+				.nodes = &t->now.nodes,
 			};
 
 			job_start(&l->job, search_run, &s);

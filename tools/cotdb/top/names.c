@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include "lib/monotonic.h"
 
+#define REREADS_MAX  3U /* in a row, for keys that may never appear */
 #define FRESH_MS     60000U
 #define PROCESS_SIZE 48
 
@@ -130,8 +131,14 @@ static json *names_of(struct names *n, const char *key, bool may_be_new)
 {
 	json *list = n->index != NULL ? json_object_object_get(n->index, key) : NULL;
 
-	n->is_wanted |= n->read_ms == 0 || monotonic_ms() > n->read_ms + FRESH_MS ||
-			(list == NULL && may_be_new && !n->has_failed);
+	if (n->read_ms == 0 || monotonic_ms() > n->read_ms + FRESH_MS) {
+		n->is_wanted = true;
+		n->rereads = 0;
+	} else if (list == NULL && may_be_new && !n->has_failed && !n->is_wanted &&
+		   n->rereads < REREADS_MAX) {
+		n->is_wanted = true;
+		n->rereads++;
+	}
 	return list;
 }
 

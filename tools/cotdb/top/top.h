@@ -37,6 +37,7 @@ struct names {
 	struct job job;
 	json *index; /* lists of names, by process or directory; NULL: not read */
 	uint64_t read_ms;
+	unsigned int rereads; /* before they were stale */
 	bool is_wanted, has_failed;
 };
 
