@@ -36,7 +36,7 @@ static void stopped_add(json *to, const struct cib_history *h)
 {
 	int64_t now_s = time(NULL);
 
-	if (!h->is_started && h->changed_s > 0 && h->changed_s < now_s)
+	if (!h->is_started && h->changed_s > 0 && h->changed_s <= now_s)
 		add_number(to, "stopped_ms", (uint64_t)(now_s - h->changed_s) * 1000);
 }
 

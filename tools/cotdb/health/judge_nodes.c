@@ -134,6 +134,10 @@ static enum node_state state_without_daemon(const struct node *n)
 	return n->cib != NULL || n->is_self ? NODE_STOPPED : NODE_OFFLINE;
 }
 
+/* It may only be slow, which is no reason to have it fenced */
+#define OWN_ENGINE_ADVICE                                                                          \
+	"check this node's load, and try a longer --timeout; cotdbd restarts an engine that hangs"
+
 /* It neither answers nor refuses */
 static bool own_engine_hangs(const struct judge *j)
 {
@@ -230,6 +234,8 @@ static void node_judge(struct judge *j, const struct node *n)
 		break;
 	case NODE_UNRESPONSIVE:
 		one.for_ms = for_ms;
+		if (n->is_self)
+			one.advice = OWN_ENGINE_ADVICE;
 		problem_add(j, PROBLEM_NODE_UNRESPONSIVE, one);
 		break;
 	case NODE_JOINING:
@@ -285,9 +291,10 @@ static void without_engine_judge(struct judge *j)
 				    (struct instance){ .node = n->name, .word = n->name });
 	}
 	if (!has_self)
-		problem_add(j,
-			    own_engine_hangs(j) ? PROBLEM_NODE_UNRESPONSIVE : PROBLEM_DAEMON_DOWN,
-			    (struct instance){ .detail = "this node" });
+		problem_add(
+		    j, own_engine_hangs(j) ? PROBLEM_NODE_UNRESPONSIVE : PROBLEM_DAEMON_DOWN,
+		    (struct instance){ .detail = "this node",
+				       .advice = own_engine_hangs(j) ? OWN_ENGINE_ADVICE : NULL });
 }
 
 void judge_nodes(struct judge *j)

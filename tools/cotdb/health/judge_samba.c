@@ -84,6 +84,15 @@ static bool addresses_are_known(const struct judge *j)
 	       field_bool(j->own, "corosync.is_quorate", false);
 }
 
+/* An address that no node has may be disabled, or on its way to another node. Only Pacemaker knows. */
+static bool may_be_meant(const struct judge *j, json *address, json *cib)
+{
+	if (field(j->facts, "pacemaker") == NULL)
+		return field(address, "resource") != NULL;
+	return field_bool(cib, "is_disabled", false) ||
+	       field_number(cib, "stopped_ms", LONG_WAIT_MS) < LONG_WAIT_MS;
+}
+
 static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 {
 	const char *text = field_text(address, "address", "?");
@@ -110,7 +119,7 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 	one.node = NULL;
 	one.for_ms = resource_stopped_ms(j, cib);
 	if (field(address, "node") == NULL && addresses_are_known(j) && !is_smbd_nowhere &&
-	    !j->awaits_fencing && !field_bool(cib, "is_disabled", false))
+	    !j->awaits_fencing && !may_be_meant(j, address, cib))
 		problem_addf(j, PROBLEM_ADDRESS_DOWN, one, "no node has %s", text);
 }
 
