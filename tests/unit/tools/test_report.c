@@ -62,6 +62,8 @@ static void test_what_cannot_be_parsed_is_not_shown(void **state)
 
 static void test_recovery_lock(void **state)
 {
+	expect(state, redact_json, "{ \"recovery_lock\": \"/bin/mistyped puma\" }",
+	       "{\n  \"recovery_lock\": \"/bin/mistyped REMOVED\"\n}\n");
 	expect(state, redact_json, "{ \"recovery_lock\": \"!/bin/lock -u tiger\" }",
 	       "{\n  \"recovery_lock\": \"!/bin/lock REMOVED\"\n}\n");
 	expect(
