@@ -13,6 +13,16 @@ groups:
           summary: Users of clustered Samba are affected by a problem.
           description: "{{ $labels.problem }}: run cotdb health on any node to see who is affected, and the fix."
 
+      # A node on which corosync does not run cannot know whether the others serve
+      - alert: CotdbNoNodeActive
+        expr: max without (instance) (cotdb_active) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: cotdb is not active on any node that delivers metrics.
+          description: Run cotdb health and crm_mon to see why.
+
       - alert: CotdbWarning
         expr: max without (instance) (cotdb_problem{severity="warning"}) > 0
         for: 10m

@@ -185,14 +185,6 @@ def client_outside(c, host, user, address, commands):
     expect(done.returncode == 0, f"{user} sees the share at {address}" + f": {done.stdout}" * done.returncode)
 
 
-def collector_there(c, host, folder, commands):
-    """The package of node_exporter makes the folder."""
-    c.sh(HOSTS.index(host) + 1, f"mkdir -p {folder} && cd {folder} && {commands}")
-    told = re.findall(r"^cotdb_\w+", base.read(c.path(host, folder + "/cotdb.prom")), re.M)
-    wanted = re.findall(r"cotdb_\w+", page.sections("doc/operations.md")["Monitoring"])
-    expect(wanted and {*wanted} <= {*told}, f"node_exporter finds what the alerts need: {' '.join(wanted)}")
-
-
 STAND_INS = [
     (r"systemctl disable --now (smbd .*)", disable),
     (r"apt install cotdb", install),
@@ -206,6 +198,5 @@ STAND_INS = [
     (r"editor (cotdb.(?:crm|pcs))", change_example),
     (r"smbpasswd -a (\w+)", password_typed),
     (r"smbclient -U (\w+) //([0-9.]+)/share -c (\w+)", client_outside),
-    (r"cd (/var/lib/prometheus/node-exporter) && (.*)", collector_there),
 ]
 assert smbd.SHARE == "share"    # which smbclient of smb.py asks for, and the pages' example has

@@ -63,6 +63,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="CotdbMetricsStale"}', value: 2}
 
+  - name: Pacemaker is stopped on all nodes of one cluster, and on one of another
+    interval: 15s
+    input_series:
+      - {series: 'cotdb_up{instance="a"}', values: 0x20}
+      - {series: 'cotdb_active{cluster="x",instance="a"}', values: 0x20}
+      - {series: 'cotdb_active{cluster="y",instance="b"}', values: 0x20}
+      - {series: 'cotdb_active{cluster="y",instance="c"}', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="CotdbNoNodeActive",cluster="x"}', value: 1}
+
   - name: all nodes are gone
     interval: 15s
     input_series:
