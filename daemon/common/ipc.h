@@ -65,7 +65,7 @@ enum ipc_type {
 	IPC_STOP,	    /* (none) */
 	IPC_RESOLVED, /* u32 pnn, u64 boot id, u32 is_left: a supervisor has said LEFT or REVOKED */
 	IPC_SUPERVISOR, /* u32 pnn, u32: a supervisor is not in the group (0), is (1), has told what
-			   it runs (2) */
+			   it runs (2); u32 is_lost (not from older ones): it left without a word */
 	IPC_STARTED,	/* u32 pnn, u64 boot id: an incarnation that may be active */
 	IPC_WRITTEN,	/* u32 generation: IPC_PERSIST is done, or has failed and was logged */
 	IPC_OPTIONS =

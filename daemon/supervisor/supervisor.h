@@ -166,7 +166,7 @@ void engine_check_ended(struct supervisor *s);
 /* Reads what is in the channel now */
 void engine_drain(struct supervisor *s);
 void engine_tell_resolved(struct supervisor *s, struct resolved r);
-void engine_tell_supervisor(struct supervisor *s, uint32_t pnn, bool is_present, bool has_told);
+void engine_tell_supervisor(struct supervisor *s, struct pnn pnn, bool is_present, bool has_told);
 void engine_tell_started(struct supervisor *s, struct incarnation inc);
 void engine_tell_written(struct supervisor *s, uint32_t generation);
 void engine_tell_options(struct supervisor *s, const char *lines);

@@ -74,13 +74,14 @@ void engine_tell_resolved(struct supervisor *s, struct resolved r)
 	engine_send(s, &w);
 }
 
-void engine_tell_supervisor(struct supervisor *s, uint32_t pnn, bool is_present, bool has_told)
+void engine_tell_supervisor(struct supervisor *s, struct pnn pnn, bool is_present, bool has_told)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_SUPERVISOR);
 
-	writer_u32(&w, pnn);
+	writer_u32(&w, pnn.v);
 	writer_u32(&w, !is_present ? 0 : !has_told ? 1 : 2);
+	writer_u32(&w, !is_present && !node_set_has(&s->past.roster.left, pnn));
 	engine_send(s, &w);
 }
 

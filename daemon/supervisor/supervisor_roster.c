@@ -31,7 +31,7 @@ static void op_resolved(void *world, struct incarnation inc, bool is_left)
 
 static void op_supervisor(void *world, struct pnn pnn, bool is_present, bool has_told)
 {
-	engine_tell_supervisor(world, pnn.v, is_present, has_told);
+	engine_tell_supervisor(world, pnn, is_present, has_told);
 }
 
 static const struct roster_ops supervisor_roster_ops = {

@@ -127,7 +127,7 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 {
 	struct engine *e = ch->engine;
 	struct incarnation inc;
-	uint32_t flag;
+	uint32_t flag, is_lost;
 
 	switch (type) {
 	case IPC_STOP:
@@ -150,7 +150,8 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 		if (cursor_u32(c, &inc.pnn.v) || cursor_u32(c, &flag))
 			break;
 		if (flag == 0)
-			events_supervisor_gone(e, inc.pnn);
+			events_supervisor_gone(e, inc.pnn,
+					       cursor_u32(c, &is_lost) == 0 && is_lost != 0);
 		core_supervisor(e->core, inc.pnn, flag != 0, flag == 2);
 		return;
 	case IPC_STARTED:

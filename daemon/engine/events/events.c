@@ -172,12 +172,14 @@ void events_resolved(struct engine *e, struct incarnation inc, bool is_left)
 		    event.node);
 }
 
-void events_supervisor_gone(struct engine *e, struct pnn pnn)
+void events_supervisor_gone(struct engine *e, struct pnn pnn, bool is_lost)
 {
 	struct events_node *was = node_of(e, pnn);
 	struct event event;
 
-	if (was == NULL || !was->is_running || was->lost_generation != 0 || pnn.v == e->pnn)
+	if (was == NULL || was->active_boot_id == 0 || was->lost_generation != 0 || pnn.v == e->pnn)
+		return;
+	if (!is_lost && !was->is_running)
 		return;
 	was->lost_generation = core_generation(e->core);
 	event = event_about(e, EVENT_NODE_LOST, (struct incarnation){ pnn, was->active_boot_id });

@@ -185,6 +185,17 @@ def test_follow_through_restarts(cluster):
 
 
 @pytest.mark.long
+def test_lost_between_two_engines(cluster):
+    c = cluster(3, "--token", "3000", "--no-pacemaker")
+    c.wait_active()
+    c.sh(3, f"iptables -A INPUT -p tcp -j DROP && kill -9 {c.daemon(3)['engine_pid']}")      # the next one cannot join
+    c.wait("node1 records the failure", lambda: named(events(c, 1, "--timeout 1"), "engine-failed"), 20, step=0.5)
+    c.kill(3, hold=True)
+    lost = c.wait("and the loss", lambda: named(events(c, 1, "--timeout 1"), "node-lost"), 20, step=0.5)
+    assert [e["node"] for e in lost] == [c.name(3)]
+
+
+@pytest.mark.long
 def test_databases(cluster):
     c = cluster(2, "--token", "3000", "--no-pacemaker")
 
