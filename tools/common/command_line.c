@@ -184,8 +184,10 @@ int tool_start(struct tool *t, const char *command, int argc, char **argv)
 	size_t each = (size_t)argc + 1;
 	char **words = calloc(3 * each, sizeof(*words)), **left;
 	const char *error;
+	bool is_known;
 
 	*t = (struct tool){
+		.command = TOOL_COMMANDS,
 		.timeout_ms = DEFAULT_TIMEOUT_MS,
 		.client_socket = option_table[OPTION_socket].dflt,
 		.run_dir = option_table[OPTION_run_dir].dflt,
@@ -199,10 +201,11 @@ int tool_start(struct tool *t, const char *command, int argc, char **argv)
 	*left++ = argv[0]; /* getopt_long() wants a word in front */
 	t->arguments.word = left;
 	error = common_read(t, argc, argv);
+	is_known = command_find(t, command);
 	if (error != NULL)
 		return tool_fail(t, TOOL_EXIT_USAGE, "%s", error);
 	t->deadline_ms = monotonic_ms() + t->timeout_ms;
-	if (command == NULL && t->arguments.n == 0) {
+	if (!is_known && command == NULL && t->arguments.n == 0) {
 		t->command = TOOL_COMMAND_version;
 		if (t->option[TOOL_OPTION_version] != NULL)
 			return TOOL_CONTINUE;
@@ -210,7 +213,7 @@ int tool_start(struct tool *t, const char *command, int argc, char **argv)
 			return tool_fail(t, TOOL_EXIT_USAGE, "missing command; see cotdb --help");
 		return help_print(t, &t->arguments);
 	}
-	if (!command_find(t, command))
+	if (!is_known)
 		return t->option[TOOL_OPTION_help] != NULL ? help_print(t, &t->arguments)
 							   : help_unknown_command(t, &t->arguments);
 	if (t->option[TOOL_OPTION_help] == NULL)
