@@ -220,15 +220,17 @@ def test_systemd_accepts_the_units(tmp_path):
 @pytest.mark.long
 def test_a_transaction_lock_that_was_left_behind(cluster):
     """By a Samba process that was killed"""
-    c = cluster(1, "--no-pacemaker", "--token", "3000")
-    c.wait_active(1)
-    put(c, "passdb.tdb", ROWS["passdb.tdb"])
-    databases = {one["name"]: one for one in db(c, 1, "list")["databases"]}
-    key = f"transaction_db_{databases['passdb.tdb']['db_id']}\0".encode()
-    c.sh(1, f"ctdb tstore {databases['g_lock.tdb']['path']} 0x{key.hex()} held {2 ** 31 - 1} 0 0")
-    c.shared_file("other").write_bytes(backup("passdb.tdb", 1, {b"USER_carol\0": b"c"}))
-    assert c.run(1, "cotdb db restore /clusterfs/other --timeout=1").returncode != 0, "the lock is held"
-    assert live(c, 1) == {"passdb.tdb": ROWS["passdb.tdb"]}
+    c = cluster(1, "--samba", "--token", "3000")
+    put(c, "own.tdb", {b"old": b"1"})
+    db_id = next(one["db_id"] for one in db(c, 1, "list")["databases"] if one["name"] == "own.tdb")
+    c.run(1, f"net g_lock do transaction_db_{db_id} 10000 'kill -9 $PPID'")
+    assert live(c, 1)["own.tdb"] == {b"old": b"1"}
+    c.shared_file("other").write_bytes(backup("own.tdb", 1, {b"new": b"2"}))
+    done = c.run(1, "cotdb db restore /clusterfs/other --timeout=1")
+    assert done.returncode == 4, done.stderr
+    c.sh(1, done.stderr.partition("with: ")[2])
+    c.sh(1, "cotdb db restore /clusterfs/other")
+    assert live(c, 1)["own.tdb"] == {b"new": b"2"}
 
 
 @pytest.mark.long

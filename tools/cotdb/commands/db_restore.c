@@ -256,8 +256,10 @@ static int restore_served(struct restore *r)
 		rc = cotdb_transaction_begin(db, &t);
 	if (rc == -EBUSY)
 		return tool_fail(r->t, TOOL_EXIT_TIMEOUT,
-				 "nothing was changed: another transaction on %s is still running",
-				 database);
+				 "nothing was changed: another transaction on %s is still running; "
+				 "if its process has died, release the lock with: net g_lock do "
+				 "transaction_db_0x%08x 10000 true",
+				 database, cotdb_db_id(db));
 	if (rc == 0)
 		rc = content_of_db(&r->served, db);
 	if (rc != 0) {
