@@ -59,8 +59,13 @@ size_t field_count(struct json_object *object, const char *path)
 	return json_object_is_type(value, json_type_array) ? json_object_array_length(value) : 0;
 }
 
+struct json_object *list_at(struct json_object *list, size_t i)
+{
+	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
+							  : NULL;
+}
+
 struct json_object *field_at(struct json_object *object, const char *path, size_t i)
 {
-	return i < field_count(object, path) ? json_object_array_get_idx(field(object, path), i)
-					     : NULL;
+	return list_at(field(object, path), i);
 }

@@ -20,5 +20,18 @@ bool field_bool(struct json_object *object, const char *path, bool missing);
 /* Elements of a list; 0 for what is none */
 size_t field_count(struct json_object *object, const char *path);
 struct json_object *field_at(struct json_object *object, const char *path, size_t i);
+/* The same of a list that is at hand */
+struct json_object *list_at(struct json_object *list, size_t i);
+
+struct list_walk {
+	struct json_object *list;
+	size_t i;
+};
+
+/* Declares `one`, and goes over a list, which may be missing, up to its end or a null */
+#define FOR_EACH_IN(one, of)                                                                       \
+	for (struct list_walk one##_at = { of, 0 }; one##_at.list != NULL; one##_at.list = NULL)   \
+		for (struct json_object * one; (one = list_at(one##_at.list, one##_at.i)) != NULL; \
+		     one##_at.i++)
 
 #endif

@@ -26,7 +26,7 @@ const char *const health_status_names[HEALTH_UNKNOWN + 1] = { "ok", "warning", "
 
 json *field_find(json *object, const char *path, const char *member, const char *value)
 {
-	FOR_EACH_IN (one, object, path)
+	FOR_EACH_IN (one, field(object, path))
 		if (field(one, member) != NULL && field_is(one, member, value))
 			return one;
 	return NULL;
@@ -80,7 +80,7 @@ static json *problem_new(const struct problem_row *row, struct instance one, con
 
 static void name_add(json *problem, const char *name)
 {
-	FOR_EACH_IN (known, problem, "nodes")
+	FOR_EACH_IN (known, field(problem, "nodes"))
 		if (strcmp(json_object_get_string(known), name) == 0)
 			return;
 	json_object_array_add(field(problem, "nodes"), json_object_new_string(name));
@@ -156,7 +156,7 @@ static enum problem finding_problem(const struct judge *j, json *finding)
 
 static void judge_findings(struct judge *j)
 {
-	FOR_EACH_IN (finding, j->facts, "findings") {
+	FOR_EACH_IN (finding, field(j->facts, "findings")) {
 		enum problem which = finding_problem(j, finding);
 		struct instance one = { .node = field_text(finding, "node", NULL),
 					.advice = field_text(finding, "cure", NULL) };
@@ -208,7 +208,7 @@ static void tables_add(json *report, const struct judge *j)
 		serving += node_serves(n);
 		connections += field_number(row, "smb_connections", 0);
 	}
-	FOR_EACH_IN (database, j->own, "databases")
+	FOR_EACH_IN (database, field(j->own, "databases"))
 		json_object_array_add(databases, database_json(j, database));
 	add_number(report, "nodes_expected", servers);
 	add_number(report, "nodes_serving", serving);

@@ -51,11 +51,6 @@ struct judge {
 };
 
 #define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
-/* Over a list in an object; both may be missing */
-#define FOR_EACH_IN(one, object, path)                                                             \
-	for (size_t one##_at = 0, one##_once = 1; one##_at < field_count(object, path);            \
-	     one##_at++, one##_once = 1)                                                           \
-		for (json *one = field_at(object, path, one##_at); one##_once; one##_once = 0)
 
 static inline bool field_is(json *object, const char *path, const char *text)
 {

@@ -9,7 +9,7 @@ static void processes_judge(struct judge *j, const struct node *n)
 {
 	uint64_t window_ms = field_number(n->status, "timeouts_ms.restart_window", 0);
 
-	FOR_EACH_IN (process, n->status, "processes") {
+	FOR_EACH_IN (process, field(n->status, "processes")) {
 		const char *program = field_text(process, "program", "?");
 		struct instance one = { .node = n->name,
 					.word = field_text(process, "pid", NULL),
@@ -33,11 +33,11 @@ static void corosync_judge(struct judge *j, const struct node *n)
 {
 	struct instance one = { .node = n->name };
 
-	FOR_EACH_IN (peer, n->status, "nodes") {
+	FOR_EACH_IN (peer, field(n->status, "nodes")) {
 		/* All links to a node are down when it is */
 		if (field_is(peer, "state", "absent"))
 			continue;
-		FOR_EACH_IN (link, peer, "corosync_links_down")
+		FOR_EACH_IN (link, field(peer, "corosync_links_down"))
 			problem_addf(j, PROBLEM_COROSYNC_LINK_DOWN, one, "link %d to %s",
 				     json_object_get_int(link), field_text(peer, "name", "?"));
 	}
@@ -96,7 +96,7 @@ static void daemon_judge(struct judge *j, const struct node *n)
 	processes_judge(j, n);
 	corosync_judge(j, n);
 	recovery_lock_judge(j, n);
-	FOR_EACH_IN (wait, n->status, "waiting.list")
+	FOR_EACH_IN (wait, field(n->status, "waiting.list"))
 		wait_judge(j, n, wait);
 	if (!node_serves(n))
 		return;

@@ -55,12 +55,12 @@ static void space_judge(struct judge *j, const struct node *n, json *space)
 void judge_databases(struct judge *j)
 {
 	FOR_EACH_NODE (n, j) {
-		FOR_EACH_IN (database, node_has_clients(n) ? n->status : NULL, "databases")
+		FOR_EACH_IN (database, field(node_has_clients(n) ? n->status : NULL, "databases"))
 			database_judge(j, n, database);
-		FOR_EACH_IN (copy, n->status, "copies")
+		FOR_EACH_IN (copy, field(n->status, "copies"))
 			if (!field_bool(copy, "is_acknowledged", false))
 				copy_judge(j, n, copy);
-		FOR_EACH_IN (space, n->status, "space")
+		FOR_EACH_IN (space, field(n->status, "space"))
 			if (field_is(space, "state", "low") || field_is(space, "state", "short"))
 				space_judge(j, n, space);
 	}

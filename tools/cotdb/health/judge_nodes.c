@@ -57,14 +57,14 @@ static void nodes_list(struct judge *j)
 	j->nodes = calloc(CTDB_MAX_NODES, sizeof(*j->nodes));
 	if (j->nodes == NULL)
 		abort();
-	FOR_EACH_IN (cib, j->facts, "pacemaker.nodes")
+	FOR_EACH_IN (cib, field(j->facts, "pacemaker.nodes"))
 		if ((n = node_of(j, cib)) != NULL)
 			n->cib = cib;
 	/* An engine that has not joined yet takes all nodes for absent */
-	FOR_EACH_IN (seen, j->own, "nodes")
+	FOR_EACH_IN (seen, field(j->own, "nodes"))
 		if ((n = node_of(j, seen)) != NULL && !field_is(j->own, "view", "out"))
 			n->seen = seen;
-	FOR_EACH_IN (status, j->facts, "peers")
+	FOR_EACH_IN (status, field(j->facts, "peers"))
 		if ((n = node_of(j, field(status, "node"))) != NULL)
 			n->status = status;
 	n = node_of(j, field(j->own, "node"));
@@ -84,7 +84,7 @@ static void nodes_list(struct judge *j)
 /* For how long n has acknowledged nothing of what the sender sent it; 0 unless that is a problem */
 static uint64_t link_stalled_ms(const struct node *sender, const struct node *n)
 {
-	FOR_EACH_IN (seen, sender->status, "nodes") {
+	FOR_EACH_IN (seen, field(sender->status, "nodes")) {
 		uint64_t ms = field_number(seen, "silent_ms", 0);
 
 		if (field_number(seen, "pnn", CTDB_MAX_NODES) == n->pnn)
@@ -183,7 +183,7 @@ static bool fencing_judge(struct judge *j)
 		if (field_is(n->status, "reason", problem_table[which].name))
 			status = n->status;
 	}
-	FOR_EACH_IN (seen, status, "nodes") {
+	FOR_EACH_IN (seen, field(status, "nodes")) {
 		const char *name = field_text(seen, "name", field_text(seen, "pnn", "?"));
 
 		if (field_bool(seen, "is_fencing_pending", false))

@@ -100,7 +100,7 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 	json *cib = field_find(j->facts, "pacemaker.addresses", "resource",
 			       one.word != NULL ? one.word : "");
 
-	FOR_EACH_IN (node, address, "no_link_on") {
+	FOR_EACH_IN (node, field(address, "no_link_on")) {
 		const char *interface = field_text(node, "interface", "?");
 
 		problem_add(j, PROBLEM_INTERFACE_DOWN,
@@ -138,7 +138,7 @@ void judge_samba(struct judge *j)
 	FOR_EACH_NODE (n, j)
 		if (!is_nowhere && node_serves(n) && n->state != NODE_STOPPING)
 			services_judge(j, n);
-	FOR_EACH_IN (address, j->own, "addresses")
+	FOR_EACH_IN (address, field(j->own, "addresses"))
 		address_judge(j, address, is_nowhere);
 }
 
@@ -148,7 +148,7 @@ void node_samba_add(json *to, const struct judge *j, const struct node *n)
 	enum service smbd = service_of(n, "smbd");
 	json *addresses = json_object_new_array();
 
-	FOR_EACH_IN (address, j->own, "addresses")
+	FOR_EACH_IN (address, field(j->own, "addresses"))
 		if (node_has_address(n, address))
 			json_object_array_add(addresses,
 					      json_object_get(field(address, "address")));

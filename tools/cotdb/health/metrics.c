@@ -42,7 +42,7 @@ static void node_print(struct metric *m, json *node, uint64_t value)
 
 static void databases_print(struct metric *m, json *report, const char *member)
 {
-	FOR_EACH_IN (database, report, "databases") {
+	FOR_EACH_IN (database, field(report, "databases")) {
 		const char *const labels[] = { "database", field_text(database, "name", ""),
 					       "db_id", field_text(database, "db_id", "") };
 
@@ -69,7 +69,7 @@ static void problem_print(struct metric *m, json *report)
 					       health_status_names[row->severity] };
 		uint64_t n = 0;
 
-		FOR_EACH_IN (problem, report, "problems") {
+		FOR_EACH_IN (problem, field(report, "problems")) {
 			size_t nodes = field_count(problem, "nodes");
 
 			if (field_is(problem, "name", row->name))
@@ -81,14 +81,14 @@ static void problem_print(struct metric *m, json *report)
 
 static void smbd_up_print(struct metric *m, json *report)
 {
-	FOR_EACH_IN (node, report, "nodes")
+	FOR_EACH_IN (node, field(report, "nodes"))
 		if (field(node, "smbd") != NULL)
 			node_print(m, node, field_is(node, "smbd", "up"));
 }
 
 static void connections_print(struct metric *m, json *report)
 {
-	FOR_EACH_IN (node, report, "nodes")
+	FOR_EACH_IN (node, field(report, "nodes"))
 		if (field(node, "smb_connections") != NULL)
 			node_print(m, node, field_number(node, "smb_connections", 0));
 }

@@ -35,7 +35,7 @@ static void states_print(json *report, FILE *out)
 	for (size_t i = 0; i < NODE_STATES; i++) {
 		size_t n = 0;
 
-		FOR_EACH_IN (node, report, "nodes")
+		FOR_EACH_IN (node, field(report, "nodes"))
 			n += field_is(node, "state", node_state_names[i]);
 		if (n > 0 && is_first)
 			fprintf(out, "%zu node%s %s", n, n > 1 ? "s" : "", node_state_names[i]);
@@ -58,7 +58,7 @@ static void headline_print(json *report, FILE *out)
 
 	status_print(field_text(report, "status", "unknown"), out);
 	fputs(": ", out);
-	FOR_EACH_IN (problem, report, "problems") {
+	FOR_EACH_IN (problem, field(report, "problems")) {
 		critical += field_is(problem, "severity", "critical");
 		if (field_is(problem, "name", last))
 			continue;
@@ -145,7 +145,7 @@ static void nodes_print(json *report, FILE *out)
 	struct table t;
 
 	heading_add(&t, titles, sizeof(titles) / sizeof(titles[0]));
-	FOR_EACH_IN (node, report, "nodes") {
+	FOR_EACH_IN (node, field(report, "nodes")) {
 		char *addresses = list_text(node, "addresses");
 		const char *samba = field_text(node, "samba_version", "-");
 		bool is_bad = field_is(node, "state", "lost") ||
@@ -190,7 +190,7 @@ static void databases_print(json *report, FILE *out)
 	struct table t;
 
 	heading_add(&t, titles, sizeof(titles) / sizeof(titles[0]));
-	FOR_EACH_IN (database, report, "databases") {
+	FOR_EACH_IN (database, field(report, "databases")) {
 		table_add(&t, field_text(database, "name", "?"));
 		table_add(&t, field_text(database, "type", "?"));
 		table_add(&t, field_text(database, "state", "?"));
@@ -207,11 +207,11 @@ static void databases_print(json *report, FILE *out)
 void health_text(json *report, FILE *out)
 {
 	headline_print(report, out);
-	FOR_EACH_IN (problem, report, "problems")
+	FOR_EACH_IN (problem, field(report, "problems"))
 		problem_print(problem, out);
 	if (field_count(report, "unknown") > 0)
 		fputc('\n', out);
-	FOR_EACH_IN (unknown, report, "unknown")
+	FOR_EACH_IN (unknown, field(report, "unknown"))
 		print_line(out, "Not known: %s", json_object_get_string(unknown));
 	if (field_count(report, "nodes") > 0)
 		nodes_print(report, out);

@@ -51,9 +51,7 @@ static bool record_is_of_file(json *record)
 /* To its records in both databases */
 static void path_set(json *records, json *record, const struct samba_file *file)
 {
-	json *one;
-
-	EACH_IN (one, records) {
+	FOR_EACH_IN (one, records) {
 		if (!record_is_of_file(one) ||
 		    !json_object_equal(field(one, "key"), field(record, "key")))
 			continue;
@@ -126,9 +124,7 @@ bool hot_poll(struct top *t)
 
 static json *record_find(json *records, json *like)
 {
-	json *one;
-
-	EACH_IN (one, records)
+	FOR_EACH_IN (one, records)
 		if (json_object_equal(field(one, "key"), field(like, "key")) &&
 		    json_object_equal(field(one, "db_id"), field(like, "db_id")))
 			return one;
@@ -163,7 +159,7 @@ static void record_merge(const struct top *t, json *records, const struct node_a
 			 json *told)
 {
 	uint64_t moves = field_number(told, "moves_per_second", 0);
-	json *to = record_find(records, told), *node, *process;
+	json *to = record_find(records, told), *node;
 
 	if (to == NULL)
 		to = record_new(t, records, told);
@@ -173,7 +169,7 @@ static void record_merge(const struct top *t, json *records, const struct node_a
 	add_number(node, "pnn", from->pnn);
 	add_text(node, "state", field_text(from->node, "state", ""));
 	add_number(node, "moves_per_second", moves);
-	EACH_IN (process, field(told, "processes")) {
+	FOR_EACH_IN (process, field(told, "processes")) {
 		if (!json_object_is_type(process, json_type_object))
 			continue;
 		add_number(process, "pnn", from->pnn);
@@ -192,7 +188,7 @@ static int record_compare(const void *a, const void *b)
 void hot_sample(struct top *t, unsigned int wait_ms)
 {
 	json *asked = json_object_new_object(), *nodes = add_list(asked, "nodes");
-	json *records = json_object_new_array(), *one;
+	json *records = json_object_new_array();
 	struct node_answers a;
 	uint64_t deadline_ms;
 
@@ -203,7 +199,7 @@ void hot_sample(struct top *t, unsigned int wait_ms)
 	ask_nodes(t->h, asked, &(struct cotdb_control){ .opcode = COTDB_CONTROL_HOT_RECORDS },
 		  monotonic_ms() + wait_ms, &a);
 	for (size_t i = 0; i < a.n; i++)
-		EACH_IN (one, field(a.of[i].answer, "records"))
+		FOR_EACH_IN (one, field(a.of[i].answer, "records"))
 			record_merge(t, records, &a.of[i], one);
 	node_answers_free(&a);
 	json_object_put(asked);
@@ -216,7 +212,7 @@ void hot_sample(struct top *t, unsigned int wait_ms)
 	t->records = records;
 	t->is_peek_late = false;
 	deadline_ms = monotonic_ms() + PEEK_MS;
-	EACH_IN (one, records) /* also those with a path: the file may have been renamed */
+	FOR_EACH_IN (one, records) /* also those with a path: the file may have been renamed */
 		(void)path_look(t, one, deadline_ms);
 }
 
@@ -245,16 +241,16 @@ static void advice_add(json *advice, json *record)
 
 void hot_report(struct top *t, json *report)
 {
-	json *records = add_list(report, "records"), *record, *process, *user;
+	json *records = add_list(report, "records");
 
-	EACH_IN (record, t->records) {
+	FOR_EACH_IN (record, t->records) {
 		json *users = add_list(record, "users"), *clients = add_list(record, "clients");
 		json *processes = field(record, "processes");
 
 		names_add_users(t, processes);
 		names_add_share(t, record, processes);
-		EACH_IN (process, processes) {
-			EACH_IN (user, field(process, "users"))
+		FOR_EACH_IN (process, processes) {
+			FOR_EACH_IN (user, field(process, "users"))
 				list_add_text(users, "%s", json_object_get_string(user));
 			if (field(process, "client") != NULL)
 				list_add_text(clients, "%s", field_text(process, "client", ""));

@@ -279,9 +279,7 @@ void locks_report(struct top *t, json *waits, json *notes)
 	}
 	for (size_t i = 0; i < LOCK_DATABASES; i++) {
 		uint64_t error = field_number(t->locks[i].found, "error", 0);
-		json *lock;
-
-		EACH_IN (lock, field(t->locks[i].found, "locks")) {
+		FOR_EACH_IN (lock, field(t->locks[i].found, "locks")) {
 			lock_report(t, lock, database[i]);
 			json_object_array_add(waits, json_object_get(lock));
 		}

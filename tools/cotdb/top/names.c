@@ -152,9 +152,7 @@ static json *names_of_process(struct names *n, json *process)
 
 void names_add_users(struct top *t, json *processes)
 {
-	json *process;
-
-	EACH_IN (process, processes) {
+	FOR_EACH_IN (process, processes) {
 		json *users = names_of_process(&t->names[NAMES_USERS], process);
 
 		add_text(process, "node", "?");
@@ -171,15 +169,14 @@ void names_add_users(struct top *t, json *processes)
 static const char *share_in_common(struct names *n, json *processes, json *configured)
 {
 	const char *found = NULL;
-	json *share, *process;
 
 	if (list_at(processes, 0) == NULL)
 		return NULL;
-	EACH_IN (share, names_of_process(n, list_at(processes, 0))) {
+	FOR_EACH_IN (share, names_of_process(n, list_at(processes, 0))) {
 		const char *name = json_object_get_string(share);
 		bool is_common = configured == NULL || list_has_text(configured, name);
 
-		EACH_IN (process, processes)
+		FOR_EACH_IN (process, processes)
 			is_common = is_common && list_has_text(names_of_process(n, process), name);
 		if (is_common && found != NULL)
 			return NULL;

@@ -31,11 +31,9 @@ static void sentence_print(FILE *out, const char *text, unsigned int columns)
 
 static void sentences_print(FILE *out, const char *heading, json *list, unsigned int columns)
 {
-	json *one;
-
 	if (list_at(list, 0) != NULL)
 		fprintf(out, "\n%s\n", heading);
-	EACH_IN (one, list)
+	FOR_EACH_IN (one, list)
 		sentence_print(out, json_object_get_string(one), columns);
 }
 
@@ -80,7 +78,7 @@ static json *record_name(json *record)
 
 static void records_print(FILE *out, json *records, size_t most)
 {
-	json *record, *process;
+	json *record;
 
 	fputs("\nHOTTEST RECORDS\n", out);
 	if (list_at(records, 0) == NULL)
@@ -92,7 +90,7 @@ static void records_print(FILE *out, json *records, size_t most)
 			   field_number(record, "moves_per_second", 0),
 			   field_text(record, "database", ""),
 			   json_object_get_string(list_at(name, 0)));
-		EACH_IN (process, field(record, "processes"))
+		FOR_EACH_IN (process, field(record, "processes"))
 			if (field(process, "client") == NULL)
 				list_add_text(programs, "%s", field_text(process, "program", "?"));
 		names_print(out, "        on ", field(record, "nodes"), "name");
@@ -107,9 +105,7 @@ static void records_print(FILE *out, json *records, size_t most)
 
 static void processes_print(FILE *out, const char *label, json *processes)
 {
-	json *process;
-
-	EACH_IN (process, processes) {
+	FOR_EACH_IN (process, processes) {
 		fprintf(out, "    %s process %" PRIu64 " on ", label,
 			field_number(process, "pid", 0));
 		print_clean(out, field_text(process, "node", "?"));
@@ -143,11 +139,9 @@ static void lock_print(FILE *out, json *lock)
 
 static void waits_print(FILE *out, json *waits, unsigned int columns)
 {
-	json *wait;
-
 	if (list_at(waits, 0) != NULL)
 		fputs("\nWAITS\n", out);
-	EACH_IN (wait, waits) {
+	FOR_EACH_IN (wait, waits) {
 		const char *cure = field_text(wait, "cure", "");
 		char text[2048], duration[32];
 
@@ -181,14 +175,13 @@ static void loads_print(FILE *out, const char *heading, json *list)
 	static const char *const column[] = { "",     "CALLS/S", "IN/S",      "OUT/S",
 					      "MEAN", "P99",	 "COMMITS/S", "MEAN" };
 	struct table t;
-	json *one;
 
 	if (list_at(list, 0) == NULL)
 		return;
 	table_init(&t, sizeof(column) / sizeof(column[0]));
 	for (size_t i = 0; i < t.columns; i++)
 		table_add(&t, i == 0 ? heading : column[i]);
-	EACH_IN (one, list) {
+	FOR_EACH_IN (one, list) {
 		const char *state = field_text(one, "state", "active");
 
 		if (strcmp(state, "active") == 0)
@@ -213,9 +206,8 @@ void top_text(json *report, FILE *out, unsigned int columns, unsigned int rows)
 	size_t active = 0, records = rows == 0		       ? SIZE_MAX
 				     : rows > ROWS_OF_REST + 2 ? (rows - ROWS_OF_REST) / 2
 							       : 1;
-	json *node;
 
-	EACH_IN (node, field(report, "nodes")) {
+	FOR_EACH_IN (node, field(report, "nodes")) {
 		active += strcmp(field_text(node, "state", ""), "active") == 0;
 		calls += field_number(node, "calls_per_second", 0);
 		moves += field_number(node, "received_per_second", 0);

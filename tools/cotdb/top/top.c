@@ -34,9 +34,7 @@
 
 bool list_has_text(json *list, const char *text)
 {
-	json *one;
-
-	EACH_IN (one, list)
+	FOR_EACH_IN (one, list)
 		if (strcmp(json_object_get_string(one), text) == 0)
 			return true;
 	return false;
@@ -58,9 +56,9 @@ void list_add_text(json *list, const char *format, ...)
 
 json *database_find(json *status, const char *member, const char *text)
 {
-	json *db, *list = field(status, "databases");
+	json *list = field(status, "databases");
 
-	EACH_IN (db, list)
+	FOR_EACH_IN (db, list)
 		if (strcmp(field_text(db, member, ""), text) == 0)
 			return db;
 	return NULL;
@@ -123,14 +121,12 @@ bool top_is_busy(const struct top *t)
 
 static void node_report(const struct node_answer *node, json *waits, json *notes)
 {
-	json *wait;
-
 	if (node->answer != NULL && !status_has_details(node->answer))
 		list_add_text(notes,
 			      "%s runs an older cotdb, which reports no hot records, latencies or "
 			      "rates by database.",
 			      node->name);
-	EACH_IN (wait, field(node->answer, "waiting.list")) {
+	FOR_EACH_IN (wait, field(node->answer, "waiting.list")) {
 		if (!json_object_is_type(wait, json_type_object))
 			continue;
 		add_text(wait, "node", node->name);

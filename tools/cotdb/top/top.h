@@ -110,15 +110,6 @@ void top_text(json *report, FILE *out, unsigned int columns, unsigned int rows);
 
 /* ---- lists ---- */
 
-#define EACH_IN(one, list)                                                                         \
-	for (size_t one##_i = 0; ((one) = list_at(list, one##_i)) != NULL; one##_i++)
-
-static inline json *list_at(json *list, size_t i)
-{
-	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
-							  : NULL;
-}
-
 /* A new, empty list in an object; lent */
 static inline json *add_list(json *to, const char *name)
 {
