@@ -128,6 +128,8 @@ def main(args):
         sys.exit("tests/run: this needs root (sudo tests/run): the cluster tests make namespaces")
     logs = os.path.abspath(os.environ.get("TESTS_LOGS") or tempfile.mkdtemp(prefix="cotdb-tests-"))
     os.makedirs(logs, exist_ok=True)
+    if os.environ.get("SANDBOX_INST") == logs + "/inst":        # a test calls: that run goes on using its folder
+        logs = tempfile.mkdtemp(prefix=f"{ask.release or 'run'}-", dir=logs)
     os.environ["TESTS_LOGS"] = logs
     if ask.release:
         argv = [TESTS + "/run", *ask.names, f"--times={ask.times}", f"--jobs={ask.jobs}", *["--all"] * ask.all,
