@@ -16,6 +16,8 @@
 #include "lib/monotonic.h"
 #include "progress.h"
 
+#define PLUGIN_UNKNOWN 3 /* what a monitoring plugin exits with on wrong usage; 2 is CRITICAL */
+
 int tool_print_json(struct tool *t, struct json_object *object, enum tool_exit code)
 {
 	(void)t;
@@ -31,6 +33,8 @@ int tool_fail(struct tool *t, enum tool_exit code, const char *format, ...)
 	(void)vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	progress_clear();
+	if (code == TOOL_EXIT_USAGE && t->command == TOOL_COMMAND_health)
+		code = PLUGIN_UNKNOWN;
 	if (t->failure != NULL) {
 		t->failure->code = code;
 		memcpy(t->failure->text, text, sizeof(text));

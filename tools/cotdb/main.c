@@ -4,7 +4,6 @@
 
 #include <signal.h>
 #include "commands/commands.h"
-#include "health/health.h"
 
 int main(int argc, char **argv)
 {
@@ -19,8 +18,6 @@ int main(int argc, char **argv)
 	code = tool_start(&t, NULL, argc, argv);
 	if (code == TOOL_CONTINUE)
 		code = run[t.command](&t);
-	else if (code == TOOL_EXIT_USAGE && t.command == TOOL_COMMAND_health)
-		code = HEALTH_UNKNOWN; /* to Nagios, 2 means CRITICAL */
 	tool_end(&t);
 	return code;
 }
