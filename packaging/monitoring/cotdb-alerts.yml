@@ -23,6 +23,15 @@ groups:
           summary: cotdb is not active on any node that delivers metrics.
           description: Run cotdb health and crm_mon to see why.
 
+      # It is over in less than a second, too soon for the other rules
+      - alert: CotdbEngineRestarted
+        expr: max without (instance) (cotdb_problem{problem="engine-restarted"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A node's engine was restarted, which has disconnected that node's clients.
+          description: Run cotdb events to see on which node, and why.
+
       - alert: CotdbWarning
         expr: max without (instance) (cotdb_problem{severity="warning"}) > 0
         for: 10m

@@ -8,6 +8,7 @@
 
 #include <string.h>
 #include "daemon/common/fatal.h"
+#include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 
 enum { WORKER_LIVED_MS = 1000, WORKER_QUEUE = 16 };
@@ -71,9 +72,16 @@ void store_worker_ended(struct channel *ch)
 {
 	struct store_worker *w = ch->owner;
 	bool has_lived = monotonic_ms() - w->started_ms >= WORKER_LIVED_MS;
+	const char *node = w->store->engine->node_name;
 
 	log_warning("cotdb-tdb-worker exited; restarting it; clients stay connected | pid=%d",
 		    (int)ch->pid);
+	/* One that exits again and again would push all other events out */
+	if (has_lived || !w->is_restarted)
+		journal_add(&(struct event){ .kind = EVENT_HELPER_RESTARTED,
+					     .node = node,
+					     .subject = "cotdb-tdb-worker" },
+			    "cotdb-tdb-worker exited on %s, and is restarted", node);
 	store_worker_retry(w, has_lived ? 0 : WORKER_LIVED_MS);
 }
 

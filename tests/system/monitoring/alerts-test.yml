@@ -36,6 +36,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="CotdbWarning",problem="q"}', value: 1}
 
+  - name: an engine that crashes once
+    interval: 15s
+    input_series:
+      - {series: 'cotdb_up{instance="a"}', values: 1x20}
+      - {series: 'cotdb_problem{instance="a",problem="engine-restarted",severity="warning"}', values: 0 1 1 1 0x16}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15s
+        exp_samples:
+          - {labels: '{alertname="CotdbEngineRestarted"}', value: 1}
+
   - name: slow requests, and a node that comes and goes
     interval: 15s
     input_series:

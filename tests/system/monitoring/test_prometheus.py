@@ -105,7 +105,14 @@ def standby_is_no_emergency(c, prometheus):
     assert prometheus.ever('ALERTS{alertstate="firing"}', began) == []
 
 
-def lost_node_is_one(c, prometheus):
+def crash_is_noticed(c, prometheus):
+    pid = c.daemon(2)["engine_pid"]
+    c.sh(2, f"kill -9 {pid}")
+    c.wait("it fires", lambda: prometheus.now('ALERTS{alertname="CotdbEngineRestarted",alertstate="firing"}'), 30, 1)
+    c.wait("the node serves again", lambda: c.active_anew(2, pid), 30)
+
+
+def lost_node_is_an_emergency(c, prometheus):
     c.sandbox("fencing", "fails")
     c.kill(3, hold=True)
     c.wait("the alert fires", lambda: prometheus.now('ALERTS{alertname="CotdbCritical",alertstate="firing"}'), 60, 1)
@@ -135,7 +142,8 @@ def test_through_a_failure(cluster, tmp_path):
     try:
         healthy_under_load(c, prometheus, TOOL, tmp_path)
         standby_is_no_emergency(c, prometheus)
-        lost_node_is_one(c, prometheus)
+        crash_is_noticed(c, prometheus)
+        lost_node_is_an_emergency(c, prometheus)
         stale_metrics_are_noticed(c, prometheus)
         for title, query, labels in dashboard_queries():
             series = prometheus.ever(query)
