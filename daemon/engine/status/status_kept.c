@@ -12,6 +12,7 @@
  * and a sentence in "warnings" for each copy that is not acknowledged (the first 16), and for each
  * such database.
  */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/common/kept.h"
@@ -28,11 +29,14 @@ static void warn(json *warnings, const char *text)
 	json_object_array_add(warnings, json_object_new_string(text));
 }
 
-static void copy_add(json *list, const struct kept *k)
+static void copy_add(json *list, const char *dir, const struct kept *k)
 {
 	json *to = json_object_new_object();
+	char path[PATH_MAX + KEPT_FILE_SIZE];
 
+	snprintf(path, sizeof(path), "%s/%s", dir, k->file);
 	add_text(to, "file", k->file);
+	add_text(to, "path", path);
 	add_text(to, "database", k->database);
 	add_text(to, "why", k->is_damaged ? "damaged" : "replaced");
 	add_text(to, "time", k->when);
@@ -145,7 +149,7 @@ void status_kept_add(json *to, struct engine *e, json *warnings)
 	(void)kept_list(dir, &list, &n); /* without the folder nothing can be in it */
 	for (size_t i = 0; i < n; i++) {
 		if (i < COPIES_LISTED)
-			copy_add(copies, &list[i]);
+			copy_add(copies, dir, &list[i]);
 		if (!list[i].is_acknowledged && told++ < COPIES_TOLD)
 			copy_warn(warnings, dir, &list[i]);
 	}

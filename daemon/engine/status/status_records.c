@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include "daemon/common/journal.h"
 #include "daemon/engine/store/store.h"
 #include "lib/status/histogram_field.h"
 #include "status_json.h"
@@ -35,6 +36,18 @@ static void number_add(json *to, const char *field, uint64_t n)
 		value_add(to, field, json_object_new_uint64(n));
 }
 
+/* 0: not known */
+static uint64_t lost_ms(const char *name)
+{
+	const struct journal_entry *entry;
+	uint64_t at_us = 0;
+
+	for (size_t i = 0; (entry = journal_at(i)) != NULL; i++)
+		if (entry->kind == EVENT_DATABASE_LOST && strcmp(entry->subject, name) == 0)
+			at_us = entry->at_us;
+	return at_us != 0 ? ms_since(journal_now_us() / 1000, at_us / 1000) : 0;
+}
+
 static json *database_json(struct engine *e, const struct core_db_info *info)
 {
 	json *to = json_object_new_object();
@@ -55,6 +68,8 @@ static json *database_json(struct engine *e, const struct core_db_info *info)
 			 info->is_lost	   ? info->content.is_damaged ? "damaged" : "lost"
 			 : info->is_behind ? "fetching"
 					   : "ok");
+		if (info->is_lost)
+			add_number(to, "lost_ms", lost_ms(info->name));
 		add_number(to, "file_bytes", store_db_bytes(e, info->db_id));
 		add_number(to, "seqnum", info->content.seq);
 		add_number(to, "commit_generation", info->content.generation);

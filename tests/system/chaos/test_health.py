@@ -126,6 +126,7 @@ def test_samba(cluster):
         c.sh(k, f"dd if=/dev/zero of=/var/lib/cotdb/persistent/passdb.tdb.{k - 1} bs=4096 count=3 conv=notrunc")
     c.sh(1, "crm resource start c_cotdb")
     named(c, 1, "database-lost", detail="passdb.tdb", seconds=30)
+    c.wait("and since when", lambda: named(c, 1, "database-lost", detail="passdb.tdb")["since"], 5, 0.3)
     assert re.search(r'^cotdb_database_served{database="passdb.tdb".* 0$', c.sh(2, "cotdb metrics"), re.M)
 
 
@@ -141,6 +142,7 @@ def test_processes(cluster):
     for kind, program in ("worker", "tdb-worker"), ("lock-helper", "reclock"), ("pacemaker-helper", "pacemaker"):
         make(c, kind, 3)
         named(c, 1, "helper-restarted", 3, program)
+        assert f"{program} exited on {c.name(3)}" in c.sh(1, "cotdb events")
 
     undo = make(c, "stop-engine", 3)        # and stop-briefly
     for k in 1, 3:

@@ -12,7 +12,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <time.h>
-#include "tools/common/quote.h"
+#include "lib/shell_word.h"
 #include "tools/common/text_list.h"
 
 const struct problem_row problem_table[PROBLEM_COUNT] = {
@@ -38,14 +38,10 @@ json *field_find(json *object, const char *path, const char *member, const char 
 static char *command_of(const char *command, const char *word)
 {
 	const char *last = strrchr(command, ' ');
-	char *quoted, *whole;
 
 	if (word == NULL || last == NULL || last[1] < 'A' || last[1] > 'Z')
 		return text_copy(command);
-	quoted = migrate_quote(word);
-	whole = text_format("%.*s %s", (int)(last - command), command, quoted);
-	free(quoted);
-	return whole;
+	return text_format("%.*s %s", (int)(last - command), command, shell_word(word).text);
 }
 
 static void time_add(const struct judge *j, json *problem, uint64_t for_ms)
@@ -257,7 +253,9 @@ json *health_judge(json *facts)
 		}
 		json_object_put(j.problems[i]);
 	}
-	if (status == HEALTH_OK && j.own == NULL)
+	/* Without both, nothing says that any other node serves */
+	if (j.own == NULL && (status == HEALTH_OK ||
+			      (status == HEALTH_WARNING && field(facts, "pacemaker") == NULL)))
 		status = HEALTH_UNKNOWN;
 	add_text(report, "status", health_status_names[status]);
 	add_number(report, "code", status);

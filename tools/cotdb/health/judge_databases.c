@@ -15,8 +15,7 @@ static bool database_is_lost(json *database)
 static void database_judge(struct judge *j, const struct node *n, json *database)
 {
 	const char *name = field_text(database, "name", "?");
-	/* The replicas are compared in each recovery */
-	struct instance lost = { .for_ms = field_number(n->status, "recovery.since_ms", 0) };
+	struct instance lost = { .for_ms = field_number(database, "lost_ms", 0) };
 
 	if (field_is(database, "state", "damaged"))
 		problem_addf(j, PROBLEM_DATABASE_LOST, lost, "%s is damaged on all active nodes",
@@ -31,8 +30,10 @@ static void database_judge(struct judge *j, const struct node *n, json *database
 
 static void copy_judge(struct judge *j, const struct node *n, json *copy)
 {
-	const char *file = field_text(copy, "file", NULL);
-	struct instance one = { .node = n->name, .word = file, .detail = file };
+	const char *file = field_text(copy, "file", "FILE");
+	/* A leading '-' would be taken for an option */
+	const char *word = file[0] == '-' ? field_text(copy, "path", NULL) : file;
+	struct instance one = { .node = n->name, .word = word, .detail = file };
 	time_t now = (time_t)field_number(j->facts, "time", 0);
 	struct tm tm = { 0 };
 

@@ -137,6 +137,8 @@ static enum node_state state_without_daemon(const struct node *n)
 /* It may only be slow, which is no reason to have it fenced */
 #define OWN_ENGINE_ADVICE                                                                          \
 	"check this node's load, and try a longer --timeout; cotdbd restarts an engine that hangs"
+#define START_ADVICE                                                                               \
+	"ask another node whether users can work; to start this one: systemctl start pacemaker"
 
 /* It neither answers nor refuses */
 static bool own_engine_hangs(const struct judge *j)
@@ -281,6 +283,7 @@ static void links_judge(struct judge *j, const struct node *sender)
 static void without_engine_judge(struct judge *j)
 {
 	bool is_quorate = field_bool(j->facts, "corosync.is_quorate", true), has_self = false;
+	bool hangs = own_engine_hangs(j);
 
 	FOR_EACH_NODE (n, j) {
 		has_self |= n->is_self;
@@ -292,9 +295,9 @@ static void without_engine_judge(struct judge *j)
 	}
 	if (!has_self)
 		problem_add(
-		    j, own_engine_hangs(j) ? PROBLEM_NODE_UNRESPONSIVE : PROBLEM_DAEMON_DOWN,
+		    j, hangs ? PROBLEM_NODE_UNRESPONSIVE : PROBLEM_DAEMON_DOWN,
 		    (struct instance){ .detail = "this node",
-				       .advice = own_engine_hangs(j) ? OWN_ENGINE_ADVICE : NULL });
+				       .advice = hangs ? OWN_ENGINE_ADVICE : START_ADVICE });
 }
 
 void judge_nodes(struct judge *j)
