@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """conftest.py: the fixtures of tests that are Python functions, and the plugins in support/"""
+import faulthandler
 import os
 import signal
 import sys
 import tempfile
+import threading
 
 import pytest
 
@@ -16,6 +18,12 @@ def time_limit(request):
     import selection
 
     seconds = selection.seconds(request.node) or scripts.SECONDS
+    if threading.current_thread() is not threading.main_thread():
+        # Under load execnet may run a worker of xdist in a second thread, which gets no signals
+        faulthandler.dump_traceback_later(seconds, exit=True, file=sys.__stderr__)
+        yield
+        faulthandler.cancel_dump_traceback_later()
+        return
     before = signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"not done after {seconds} s"))
     signal.alarm(seconds)
     yield
