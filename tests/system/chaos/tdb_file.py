@@ -27,9 +27,9 @@ def dump(node, pattern):
     """{path: {key: header and value}} of all files of a node (a row of request("status")) of this name. tdbdump
     takes no locks, and is too slow to finish between two commits: so it reads a copy during which the file did not
     change. It refuses one that a transaction was being written to: then another is made."""
-    command = (f'copy=$(mktemp); for f in {pattern}; do [ ! -e "$f" ] || {{ echo "FILE $f"; n=0; '
+    command = (f'copy=/tmp/dump.$$; for f in {pattern}; do [ ! -e "$f" ] || {{ echo "FILE $f"; n=0; '
                'until out=$({ cp "$f" $copy && cmp "$f" $copy && tdbdump $copy; } 2>&1) || [ $((n += 1)) = 100 ]; '
-               'do sleep 0.05; done; printf "%s\\n" "$out"; }; done; rm $copy')
+               'do sleep 0.05; done; printf "%s\\n" "$out"; }; done; rm -f $copy')
     out = subprocess.run(base.enter(node, ["sh", "-c", command]), stdin=-3, stdout=-1, check=True, timeout=60).stdout
     parts = re.split(rb"^FILE (.*)\n", out, flags=re.M)
     return {path.decode(): parse(text) for path, text in zip(parts[1::2], parts[2::2])}
