@@ -125,7 +125,8 @@ class Faults:
 
     def kill(self, *processes):
         for p in processes:
-            signal.pidfd_send_signal(p, signal.SIGKILL)
+            with contextlib.suppress(ProcessLookupError):       # an engine ends with its supervisor
+                signal.pidfd_send_signal(p, signal.SIGKILL)
         for p in processes:
             os.close(p)
 
