@@ -64,8 +64,12 @@ def plant(c):
     c.sh(2, "ctdb attach users.tdb persistent; ctdb pstore users.tdb plantedname plantedhash; ctdb attach locks.tdb")
     for k in 1, 2, 3, 1:
         c.writekey(k, "locks.tdb", "plantedpath", "plantedrecord")
-    c.wait("the CIB has all of its secrets", lambda: set(re.findall(r"planted-?([a-z]+)", c.sh(1, "cibadmin -Q"))) >= {
-        "lock", "url", "description", "fence", "inside", "attribute", "reason"}, 10)
+    secrets = {"lock", "url", "description", "fence", "inside", "attribute"}
+    # Pacemaker 3 rewrites the history of resources soon after cibadmin has changed it
+    if c.sh(1, "pacemakerd --version").startswith("Pacemaker 2."):
+        secrets.add("reason")
+    c.wait("the CIB has all of its secrets",
+           lambda: set(re.findall(r"planted-?([a-z]+)", c.sh(1, "cibadmin -Q"))) >= secrets, 10)
     assert "plantedlock" in c.sh(1, "cat /var/log/cotdb.log")
     assert c.sh(1, "testparm -s").count("planted") == 3
 
