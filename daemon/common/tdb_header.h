@@ -23,6 +23,14 @@
 #define TDB_ALL_MUTEX	    TDB_HEADER_BYTES
 #define TDB_CHAIN_MUTEXES   (TDB_ALL_MUTEX + sizeof(pthread_mutex_t) + sizeof(void *))
 
+/* Behind the header come the head of the free list, those of the hash chains, and then pieces that begin like this */
+struct piece {
+	uint32_t next, len, key_len, data_len, hash, magic;
+};
+#define PIECE_USED 0x26011999U
+#define PIECE_FREE (~PIECE_USED)
+#define PIECE_DEAD 0xFEE1DEADU
+
 /* The word there: u32 */
 static inline uint32_t tdb_word(const uint8_t *bytes, size_t offset)
 {

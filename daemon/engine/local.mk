@@ -24,6 +24,7 @@ libengine_a_SOURCES = \
 	daemon/engine/store/store.c daemon/engine/store/store.h \
 	daemon/engine/store/store_adopt.c \
 	daemon/engine/store/store_file.c \
+	daemon/engine/store/store_freelist.c \
 	daemon/engine/store/store_freeze.c \
 	daemon/engine/store/store_history.c \
 	daemon/engine/store/store_holder.c \

@@ -48,16 +48,9 @@ enum {
 	WORD = sizeof(uint32_t), /* pieces and their lengths are aligned to that */
 	LOOKS = 64,		 /* how often each byte of lost space is looked at, at most */
 };
-#define PIECE_USED	 0x26011999U
-#define PIECE_FREE	 (~PIECE_USED)
-#define PIECE_DEAD	 0xFEE1DEADU
 #define RECOVERY	 0xf53bc0e7U
 #define RECOVERY_INVALID 0U
 #define PAD		 0x42424242U
-
-struct piece {
-	uint32_t next, len, key_len, data_len, hash, magic;
-};
 
 struct span {
 	uint32_t begin;

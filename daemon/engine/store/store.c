@@ -27,10 +27,7 @@
 #include "daemon/common/log.h"
 #include "daemon/files/wal.h"
 
-enum {
-	STORE_HASH_SIZE = 100001,
-	STORE_MAX_DEAD = 5,
-};
+enum { STORE_HASH_SIZE = 100001 };
 #define STORE_SPACE_START (64ULL << 20)
 
 /* ---- databases ---------------------------------------------------------------------------------
@@ -85,6 +82,7 @@ int store_db_open(struct engine *e, uint32_t db_id, const char *name, uint32_t d
 static void store_db_free(struct store_db *db)
 {
 	store_transfer_forget(db);
+	store_freelist_unmap(&db->freelist);
 	if (db->tdb != NULL)
 		tdb_close(db->tdb);
 	free(db);
@@ -239,10 +237,9 @@ int store_find_persistent(struct engine *e)
 	return rc;
 }
 
-void store_tune(struct engine *e, uint32_t hash_size, uint32_t max_dead)
+void store_tune(struct engine *e, uint32_t hash_size)
 {
 	e->store->hash_size = hash_size;
-	e->store->max_dead = max_dead;
 }
 
 const char *store_db_damage(const struct engine *e, uint32_t db_id)
@@ -271,7 +268,6 @@ int store_open(struct engine *e)
 		return -ENOMEM;
 	s->engine = e;
 	s->hash_size = STORE_HASH_SIZE;
-	s->max_dead = STORE_MAX_DEAD;
 	TAILQ_INIT(&s->queue);
 	TAILQ_INIT(&s->sweeps);
 	TAILQ_INIT(&s->reads);

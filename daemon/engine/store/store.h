@@ -15,9 +15,8 @@
 int store_open(struct engine *e);
 void store_close(struct engine *e);
 
-/* CTDB's tunables DatabaseHashSize (of volatile databases; else see daemon/files/shape.c) and DatabaseMaxDead, for
- * databases opened from now on */
-void store_tune(struct engine *e, uint32_t hash_size, uint32_t max_dead);
+/* The number of hash chains of volatile databases that are opened from now on; for others see daemon/files/shape.c */
+void store_tune(struct engine *e, uint32_t hash_size);
 
 /* Reports the persistent databases that are on this node's disk to the core: before it joins. 0, or
  * -errno for one that cannot be opened now: without it this node would pass for one that has

@@ -139,7 +139,6 @@ int store_db_open_file(struct store *s, struct store_db *db, int open_flags)
 	db->tdb = tdb_open_ex(db->path, (int)chains, db->tdb_flags, open_flags, 0600, &log, NULL);
 	if (db->tdb == NULL)
 		return errno != 0 ? -errno : -EIO;
-	tdb_set_max_dead(db->tdb, (int)s->max_dead);
 	return 0;
 }
 

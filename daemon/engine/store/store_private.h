@@ -85,6 +85,13 @@ struct store_job {
 	size_t len;
 };
 
+/* store_freelist.c */
+struct store_freelist {
+	uint8_t *file; /* mapped; NULL: not yet */
+	size_t file_bytes;
+	uint32_t pieces, changes; /* at the last sort, and since */
+};
+
 struct store_db {
 	uint32_t id, flags;
 	int tdb_flags; /* what a client has to open it with */
@@ -106,6 +113,7 @@ struct store_db {
 	bool is_frozen, is_wiping; /* wiping: it is frozen for that, whatever the others are */
 	uint32_t seqnum;	   /* store_seqnum.c: what was sent to the other nodes */
 	struct store_locks locks;  /* store_wait.c */
+	struct store_freelist freelist;
 };
 
 enum { STORE_WAIT_BUCKETS = 256, STORE_SWEEPERS = 2, STORE_READERS = 8, STORE_COMMITTERS = 4 };
@@ -114,7 +122,7 @@ struct store {
 	struct engine *engine;
 	bool has_mutexes;
 	bool has_started; /* store_find_persistent() is over */
-	uint32_t hash_size, max_dead;
+	uint32_t hash_size;
 	struct store_db *db[CORE_MAX_DBS];
 	size_t db_n;
 	struct store_db *last; /* found last */
@@ -236,5 +244,9 @@ int store_adopt(struct engine *e);
 void store_freeze_close(struct store *s);
 void store_freeze_db_opened(struct store *s, struct store_db *db);
 void store_freeze_db_closed(struct store *s, struct store_db *db);
+
+/* store_freelist.c. changed: a record was added or deleted, and its chain lock is still held */
+void store_freelist_changed(struct store_db *db);
+void store_freelist_unmap(struct store_freelist *f);
 
 #endif

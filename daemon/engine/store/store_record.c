@@ -148,6 +148,7 @@ int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct r
 	errno = 0;
 	if (tdb_storev(db->tdb, records_data(key), part, 2, 0) != 0)
 		return tdb_rc(db->tdb);
+	store_freelist_changed(db);
 	return 0;
 }
 
@@ -158,7 +159,8 @@ int store_del(struct engine *e, uint32_t db_id, struct slice key)
 	if (db == NULL || db->tdb == NULL)
 		return -ENOENT;
 	errno = 0;
-	if (tdb_delete(db->tdb, records_data(key)) == 0)
-		return 0;
-	return tdb_error(db->tdb) == TDB_ERR_NOEXIST ? -ENOENT : tdb_rc(db->tdb);
+	if (tdb_delete(db->tdb, records_data(key)) != 0)
+		return tdb_error(db->tdb) == TDB_ERR_NOEXIST ? -ENOENT : tdb_rc(db->tdb);
+	store_freelist_changed(db);
+	return 0;
 }

@@ -385,7 +385,7 @@ int world_setup(void **state)
 	assert_int_equal(store_open(&w->engine), 0);
 	/* The clients here are waited for */
 	signal(SIGCHLD, SIG_DFL);
-	store_tune(&w->engine, 1009, 5);
+	store_tune(&w->engine, 1009);
 	assert_int_equal(store_db_open(&w->engine, DB, "test.tdb", 0), 0);
 	*state = w;
 	return 0;

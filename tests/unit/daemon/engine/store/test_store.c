@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "daemon/common/tdb_header.h"
 
 static void test_files(void **state)
 {
@@ -176,12 +177,65 @@ static void test_records(void **state)
 	assert_int_equal(store_lock(e, 77, KEY), -ENOENT);
 }
 
+/* Stores a record of that many bytes; 0 deletes it */
+static void churn_one(struct world *w, uint32_t number, size_t bytes)
+{
+	static const uint8_t body[4096];
+	const struct record_header h = { .rsn = 1 };
+	const struct slice key = slice_of(&number, sizeof(number));
+
+	assert_int_equal(store_lock(&w->engine, DB, key), 0);
+	assert_int_equal(bytes > 0 ? store_put(&w->engine, DB, key, &h, slice_of(body, bytes))
+				   : store_del(&w->engine, DB, key),
+			 0);
+	store_unlock(&w->engine, DB, key);
+}
+
+/* How many free pieces libtdb passes before it finds one of that size */
+static unsigned int pieces_before(struct tdb_context *tdb, uint32_t bytes)
+{
+	struct piece p = { 0 };
+	unsigned int n = 0;
+	uint32_t skip;
+
+	assert_int_equal(pread(tdb_fd(tdb), &skip, 4, TDB_MUTEX_OFFSET), 4);
+	assert_int_equal(pread(tdb_fd(tdb), &p.next, 4, skip + TDB_HEADER_BYTES), 4);
+	for (; p.next != 0 && p.len < bytes; n++)
+		assert_int_equal(pread(tdb_fd(tdb), &p, sizeof(p), skip + p.next), sizeof(p));
+	return n;
+}
+
+/* While records of many sizes come and go, the file's size and the search for space level off */
+static void test_ageing(void **state)
+{
+	enum { LIVE = 2000, TOTAL = 60000, MEAN_BYTES = 1600, LOOK_EVERY = 100 };
+	struct world *w = *state;
+	struct tdb_context *tdb = store_db_by_id(w->engine.store, DB)->tdb;
+	uint32_t live[LIVE] = { 0 };
+	unsigned int seed = 1, passed = 0;
+
+	for (uint32_t number = 1; number <= TOTAL; number++) {
+		uint32_t *place = &live[rand_r(&seed) % LIVE];
+
+		if (*place != 0)
+			churn_one(w, *place, 0);
+		*place = number;
+		churn_one(w, number, 1 + (size_t)rand_r(&seed) % (2 * MEAN_BYTES));
+		if (number % LOOK_EVERY == 0)
+			passed += pieces_before(tdb, 4096);
+	}
+	assert_in_range(tdb_map_size(tdb), 0, 2 * LIVE * MEAN_BYTES);
+	assert_in_range(passed / (TOTAL / LOOK_EVERY), 0, 100);
+	assert_int_equal(tdb_check(tdb, NULL, NULL), 0); /* also that no free piece is lost */
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
 		WORLD_WITHOUT_WORKERS(test_files),
 		WORLD_WITHOUT_WORKERS(test_seqnum),
 		WORLD_WITHOUT_WORKERS(test_records),
+		WORLD_WITHOUT_WORKERS(test_ageing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
