@@ -172,6 +172,7 @@ void core_status(const struct core *c, struct core_status *s)
 	s->traverses_now = traverse_count(c);
 	drain_status(c, s);
 	s->vacuum_candidates = c->records->vacuum != NULL ? c->records->vacuum->n : 0;
+	s->vacuum_cached = c->records->vacuum != NULL ? c->records->vacuum->cached_n : 0;
 	for (int g = 0; g < CORE_GATE_COUNT; g++) {
 		const struct gate *gate = &c->membership->gate[g];
 

@@ -239,6 +239,19 @@ void engine_settings_changed(struct engine *e)
 				   cluster_settings(e)->has_two_node, engine_nodes(e));
 }
 
+/* Samba's keys in these are a file's device and inode, or a client's lease key. Those of its sessions, tree connects
+ * and opens are random, and never come again. */
+static void engine_cache_renew(struct engine *e)
+{
+	static const char *const dbs[] = { "locking.tdb", "brlock.tdb", "leases.tdb", NULL };
+	const struct core_cache cache = { .dbs = dbs,
+					  .records = e->options->number[OPTION_cache_records],
+					  .idle_ms = e->options->number[OPTION_cache_time] };
+
+	if (e->core != NULL)
+		core_cache(e->core, &cache);
+}
+
 void engine_reload(struct engine *e, const struct options *next)
 {
 	tunables_reload(e, next->text[OPTION_tunables]);
@@ -248,6 +261,7 @@ void engine_reload(struct engine *e, const struct options *next)
 	if (e->child_argv == NULL)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for the reloaded options");
 	engine_settings_changed(e);
+	engine_cache_renew(e);
 	addresses_option_changed(e);
 	e->has_status_changed = true;
 }
@@ -304,6 +318,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	randombytes_buf(config.table_key, sizeof(config.table_key));
 	e->past_generation = persisted->generation;
 	e->core = core_new(&config, &engine_ops, e);
+	engine_cache_renew(e);
 	cluster_tell_names(e);
 	helpers_busy(e, true);
 	rc = store_find_persistent(e);

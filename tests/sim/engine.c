@@ -211,6 +211,7 @@ struct vengine *vengine_start(struct sim *s, struct vnode *n, uint64_t boot_id)
 		  (unsigned long long)e->boot_id, e->number);
 	e->core = vengine_core_new(e);
 	core_vacuum_tune(e->core, s->vacuum_delay_ms, s->vacuum_interval_ms);
+	core_cache(e->core, &s->cache);
 	core_sticky(e->core, &(struct core_sticky){ 10, 2000, 20 });
 	if (n->pfile.exists)
 		core_db_found(e->core, SIM_PERSISTENT, DB_PERSISTENT);

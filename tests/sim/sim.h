@@ -121,6 +121,7 @@ struct sim {
 	uint32_t timeout_ms; /* base of the daemon's own time-outs */
 	uint32_t drain_timeout_ms;
 	uint32_t vacuum_delay_ms, vacuum_interval_ms;
+	struct core_cache cache;
 	uint32_t empty_percent; /* how much of what clients write is nothing */
 	bool is_rolling; /* daemons are stopped one after the other, and little else happens */
 	bool is_orderly; /* all daemons are stopped and started again, and nothing else happens */

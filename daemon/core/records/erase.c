@@ -37,14 +37,13 @@
 #include <stdlib.h>
 #include "vacuum.h"
 
-#define BATCH_BYTES	  (32U * 1024U)
-#define ENTRY_FIXED	  16U
-#define BATCH_ROOM	  (BATCH_BYTES + CORE_MAX_KEY + ENTRY_FIXED)
-#define ERASES_MAX	  8U
-#define FLAGS_READONLY	  0x0F000000U /* copies for reading have been given out, or this is one */
-#define FLAGS_KEPT	  0xFFU	      /* Samba's own */
-#define FLAG_WAS_MIGRATED 0x00010000U
-#define RSN_LIMIT	  (UINT64_MAX / 2) /* not of our making */
+#define BATCH_BYTES    (32U * 1024U)
+#define ENTRY_FIXED    16U
+#define BATCH_ROOM     (BATCH_BYTES + CORE_MAX_KEY + ENTRY_FIXED)
+#define ERASES_MAX     8U
+#define FLAGS_READONLY 0x0F000000U	/* copies for reading have been given out, or this is one */
+#define FLAGS_KEPT     0xFFU		/* Samba's own */
+#define RSN_LIMIT      (UINT64_MAX / 2) /* not of our making */
 
 /* ---- packets with many entries ---- */
 
@@ -186,6 +185,8 @@ enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 		if (!node_is_self(c, h.dmaster) && k->is_orphan)
 			batch_add(c, &c->records->vacuum->orphans, lmaster, k->db_id, h.rsn, 0,
 				  key);
+		else if (node_is_self(c, h.dmaster) && vacuum_may_cache(c, k, &h))
+			verdict = ERASE_CACHE;
 		else if (node_is_self(c, h.dmaster) && !node_is_self(c, lmaster))
 			verdict = record_return(c, k, lmaster, h);
 		else if (node_is_self(c, h.dmaster))
@@ -292,7 +293,7 @@ static void returned_in(struct core *c, struct pnn from, uint32_t db_id,
 		struct packet p = { .type = PACKET_GRANT,
 				    .db_id = db_id,
 				    .rsn = e->rsn,
-				    .flags = e->flags | FLAG_WAS_MIGRATED,
+				    .flags = e->flags | RECORD_MIGRATED_WITH_DATA,
 				    .key = e->key };
 
 		packet_send(c, c->self, &p);

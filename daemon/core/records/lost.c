@@ -101,7 +101,9 @@ void lost_has(struct core *c, struct pnn from, const struct packet *p, bool is_o
 /* Step 3, with the chain lock held */
 static void lost_make(struct core *c, struct keystate *k, const struct packet *f, uint64_t rsn)
 {
-	struct record_header h = { .rsn = rsn, .dmaster = c->self };
+	struct record_header h = { .rsn = rsn,
+				   .dmaster = c->self,
+				   .flags = RECORD_MIGRATED_WITH_DATA };
 	struct packet p = { .type = PACKET_LOCATION,
 			    .db_id = f->db_id,
 			    .dmaster = c->self,

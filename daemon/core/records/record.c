@@ -385,10 +385,12 @@ static void record_adopt(struct core *c, const struct packet *p)
 		body.len = 0;
 		h.flags = 0;
 	}
-	if (p->is_new)
+	if (p->is_new) {
 		c->count.created++;
-	else
+	} else {
 		c->count.adopted++;
+		h.flags |= RECORD_MIGRATED_WITH_DATA; /* older copies may have some */
+	}
 	record_store(c, p, &h, body);
 	free(copy);
 }

@@ -212,6 +212,7 @@ struct records {
 	struct location_table locations;
 	size_t resolutions_n;
 	struct core_sticky sticky;
+	struct core_cache cache;
 	uint64_t parked_due_ms;	 /* when parked_tick() has to look, UINT64_MAX: none is parked */
 	uint64_t refused_log_ms; /* requests that were refused: not to be logged before */
 	uint32_t refused_n;	 /* ... since the last that was */

@@ -5,6 +5,10 @@
  * candidate, and is looked at when it has rested for a while: a record that is used again soon is
  * worth more than its room. How it is deleted is in erase.c.
  *
+ * The cache. An empty record that this node owns is a cached lock: its clients can use it again without asking. So in
+ * databases whose keys recur, a candidate that has rested is kept, until it is too old or the oldest of too many. For
+ * the protocol this is only a later deletion.
+ *
  * The set of candidates is bounded. What does not fit, or could not be dealt with, is found by a
  * pass over the files: a worker reads some hash chains at a time and reports the empty records in
  * them. So does what a change of the view has left half done, and copies without an owner.
@@ -17,7 +21,8 @@
 #define CANDIDATES_MAX	    65536U
 #define CANDIDATE_KEY_BYTES (16UL << 20)
 #define CANDIDATE_TRIES	    8U
-#define CANDIDATE_BUCKETS   16384U
+#define CANDIDATE_BUCKETS   65536U
+#define CACHED_KEY_BYTES    64U /* at most; Samba's have 24 or 32 */
 #define PASS_WAIT_MS	    100U
 #define PASS_READ_MS	    60000U /* a client may hold one of the chains */
 #define PASS_IDLE	    60U	   /* intervals between passes when nothing is known to be left */
@@ -43,28 +48,30 @@ static struct candidate *candidate_find(const struct vacuum *v, uint64_t hash, u
 	return NULL;
 }
 
-static void candidate_enqueue(struct core *c, struct candidate *k, bool is_soon)
+static void candidate_enqueue(struct core *c, struct candidate *k, enum candidate_place place)
 {
 	struct vacuum *v = c->records->vacuum;
-	struct candidate_queue *q = is_soon ? &v->soon : &v->resting;
 
-	k->is_soon = is_soon;
-	k->due_ms = core_now(c) + (is_soon ? 0 : v->delay_ms);
-	TAILQ_INSERT_TAIL(q, k, in_queue);
+	k->place = place;
+	k->since_ms = core_now(c);
+	TAILQ_INSERT_TAIL(&v->queue[place], k, in_queue);
+	if (place == CANDIDATE_CACHED) {
+		v->cached_n++;
+	} else {
+		v->n++;
+		v->key_bytes += k->keylen;
+	}
 }
 
 static void candidate_dequeue(struct vacuum *v, struct candidate *k)
 {
-	struct candidate_queue *q = k->is_soon ? &v->soon : &v->resting;
-
-	TAILQ_REMOVE(q, k, in_queue);
-}
-
-static void candidate_free(struct vacuum *v, struct candidate *k)
-{
-	v->n--;
-	v->key_bytes -= k->keylen;
-	free(k);
+	TAILQ_REMOVE(&v->queue[k->place], k, in_queue);
+	if (k->place == CANDIDATE_CACHED) {
+		v->cached_n--;
+	} else {
+		v->n--;
+		v->key_bytes -= k->keylen;
+	}
 }
 
 /* is_fresh: it was used just now, so that it begins to rest anew */
@@ -73,6 +80,7 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 {
 	struct vacuum *v = c->records->vacuum;
 	const struct db *db = db_get(c, db_id);
+	const enum candidate_place place = is_soon ? CANDIDATE_SOON : CANDIDATE_RESTING;
 	struct candidate *k;
 
 	if (v == NULL || v->interval_ms == 0 || db == NULL || db_is_replicated(db) ||
@@ -81,9 +89,13 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 	k = candidate_find(v, hash, db_id, key);
 	if (k != NULL) {
 		k->is_orphan |= is_orphan;
-		if (is_fresh || (is_soon && !k->is_soon)) {
+		if (is_fresh) {
+			k->is_evicted = false;
+			k->tries = 0;
+		}
+		if (is_fresh || (is_soon && k->place != place)) {
 			candidate_dequeue(v, k);
-			candidate_enqueue(c, k, is_soon);
+			candidate_enqueue(c, k, place);
 		}
 		return;
 	}
@@ -99,14 +111,17 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 	k->keylen = key.len;
 	memcpy(k->key, key.p, key.len);
 	LIST_INSERT_HEAD(candidate_chain(v, hash), k, in_bucket);
-	v->n++;
-	v->key_bytes += key.len;
-	candidate_enqueue(c, k, is_soon);
+	candidate_enqueue(c, k, place);
 }
 
 void vacuum_arrived(struct core *c, uint64_t hash, uint32_t db_id, struct slice key)
 {
-	candidate_add(c, hash, db_id, key, false, false, false);
+	const struct vacuum *v = c->records->vacuum;
+	const struct candidate *k = v != NULL ? candidate_find(v, hash, db_id, key) : NULL;
+
+	/* One that was cached has been away, and may have left data behind */
+	if (k == NULL || k->place == CANDIDATE_CACHED)
+		candidate_add(c, hash, db_id, key, false, false, true);
 }
 
 void vacuum_schedule(struct core *c, uint64_t hash, uint32_t db_id, struct slice key, bool is_soon,
@@ -123,61 +138,109 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 	candidate_add(c, core_hash(db_id, key), db_id, key, false, false, true);
 }
 
+/* ---- the cache ---- */
+
+void core_cache(struct core *c, const struct core_cache *cache)
+{
+	c->records->cache = *cache;
+}
+
+/* Not while other nodes may have stale records with data, which only a deletion empties: if this node were lost, a
+ * closed file's old state, such as delete-on-close, would come back (I3). Samba sets the same flag on a record that
+ * it has pushed (prepare_local_header_for_push_record() in its dbwrap_ctdb.c). */
+bool vacuum_may_cache(const struct core *c, const struct candidate *k,
+		      const struct record_header *h)
+{
+	const struct core_cache *cache = &c->records->cache;
+	const char *name = db_get(c, k->db_id)->name;
+
+	if (cache->records == 0 || k->is_evicted || k->keylen > CACHED_KEY_BYTES ||
+	    (h->flags & RECORD_MIGRATED_WITH_DATA) != 0)
+		return false;
+	for (const char *const *cached = cache->dbs; *cached != NULL; cached++)
+		if (strcmp(*cached, name) == 0)
+			return true;
+	return false;
+}
+
 /* ---- a slice ---- */
 
-static struct candidate *candidate_next(const struct vacuum *v)
+/* When the first of a queue is due */
+static uint64_t queue_due_ms(const struct core *c, enum candidate_place place)
 {
-	return TAILQ_FIRST(TAILQ_EMPTY(&v->soon) ? &v->resting : &v->soon);
+	const struct vacuum *v = c->records->vacuum;
+	const struct core_cache *cache = &c->records->cache;
+	const struct candidate *k = TAILQ_FIRST(&v->queue[place]);
+
+	if (k == NULL)
+		return UINT64_MAX;
+	if (place == CANDIDATE_RESTING)
+		return k->since_ms + v->delay_ms;
+	if (place == CANDIDATE_CACHED && v->cached_n <= cache->records)
+		return k->since_ms + cache->idle_ms;
+	return k->since_ms;
 }
 
-/* Out of the table while it is looked at */
+/* Out of the table while it is looked at. The cache is trimmed before more is added to it. */
 static struct candidate *candidate_take_due(struct core *c)
 {
+	static const enum candidate_place order[] = { CANDIDATE_SOON, CANDIDATE_CACHED,
+						      CANDIDATE_RESTING };
 	struct vacuum *v = c->records->vacuum;
-	struct candidate *k = candidate_next(v);
+	const uint64_t now = core_now(c);
 
-	if (k == NULL || k->due_ms > core_now(c))
-		return NULL;
-	candidate_dequeue(v, k);
-	LIST_REMOVE(k, in_bucket);
-	return k;
+	for (size_t i = 0; i < CANDIDATE_PLACES; i++) {
+		struct candidate *k = TAILQ_FIRST(&v->queue[order[i]]);
+
+		if (k == NULL || queue_due_ms(c, order[i]) > now)
+			continue;
+		k->is_evicted |= k->place == CANDIDATE_CACHED;
+		candidate_dequeue(v, k);
+		LIST_REMOVE(k, in_bucket);
+		return k;
+	}
+	return NULL;
 }
 
-static void candidate_put_back(struct core *c, struct candidate *k)
+/* Takes it */
+static void candidate_put_back(struct core *c, struct candidate *k, enum erase_verdict verdict)
 {
 	struct vacuum *v = c->records->vacuum;
 
-	if (++k->tries >= CANDIDATE_TRIES) {
+	if (verdict == ERASE_LATER && ++k->tries >= CANDIDATE_TRIES) {
 		v->is_something_left = true;
-		candidate_free(v, k);
-		return;
+		verdict = ERASE_DONE;
 	}
 	/* It may have become one again meanwhile */
-	if (candidate_find(v, k->hash, k->db_id, candidate_key(k)) != NULL) {
-		candidate_free(v, k);
+	if (verdict == ERASE_DONE ||
+	    candidate_find(v, k->hash, k->db_id, candidate_key(k)) != NULL) {
+		free(k);
 		return;
 	}
 	LIST_INSERT_HEAD(candidate_chain(v, k->hash), k, in_bucket);
-	candidate_enqueue(c, k, false);
+	candidate_enqueue(c, k, verdict == ERASE_CACHE ? CANDIDATE_CACHED : CANDIDATE_RESTING);
 }
 
-/* Those of one database and one lmaster together: they share packets */
-static int candidate_order(const void *a, const void *b)
-{
-	const struct candidate *x = *(struct candidate *const *)a,
-			       *y = *(struct candidate *const *)b;
+struct due {
+	struct candidate *candidate;
+	uint64_t group; /* its database and its lmaster: those of one group share packets */
+};
 
-	if (x->db_id != y->db_id)
-		return x->db_id < y->db_id ? -1 : 1;
-	if (x->hash == y->hash)
-		return 0;
-	return x->hash < y->hash ? -1 : 1;
+static int due_order(const void *a, const void *b)
+{
+	const struct due *x = a, *y = b;
+
+	if (x->group != y->group)
+		return x->group < y->group ? -1 : 1;
+	return (x->candidate->hash > y->candidate->hash) -
+	       (x->candidate->hash < y->candidate->hash);
 }
 
 static void vacuum_slice(struct core *c)
 {
 	struct vacuum *v = c->records->vacuum;
-	struct candidate *k[VACUUM_SLICE];
+	struct due due[VACUUM_SLICE];
+	struct candidate *k;
 	size_t n = 0;
 
 	if (erase_is_full(v) || core_now(c) < v->pause_ms)
@@ -186,16 +249,16 @@ static void vacuum_slice(struct core *c)
 		v->pause_ms = core_now(c) + PASS_WAIT_MS;
 		return;
 	}
-	while (n < VACUUM_SLICE && (k[n] = candidate_take_due(c)) != NULL)
-		n++;
-	qsort(k, n, sizeof(k[0]), candidate_order);
-	for (size_t i = 0; i < n; i++) {
-		if (erase_candidate(c, k[i]) == ERASE_LATER)
-			candidate_put_back(c, k[i]);
-		else
-			candidate_free(v, k[i]);
-	}
+	while (n < VACUUM_SLICE && (k = candidate_take_due(c)) != NULL)
+		due[n++] = (struct due){ k, (uint64_t)k->db_id << 32 | slot_lmaster(c, k->hash).v };
+	qsort(due, n, sizeof(due[0]), due_order);
+	for (size_t i = 0; i < n; i++)
+		candidate_put_back(c, due[i].candidate, erase_candidate(c, due[i].candidate));
 	erase_flush(c);
+	/* Let the next slice fill: each one wakes this engine and the lmasters */
+	if (n > 0 && n < VACUUM_SLICE)
+		v->pause_ms = core_now(c) +
+			      (v->delay_ms / 16 < PASS_WAIT_MS ? v->delay_ms / 16 : PASS_WAIT_MS);
 }
 
 /* ---- the pass over the files ---- */
@@ -259,8 +322,8 @@ void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms)
 	if (v == NULL) {
 		v = c->records->vacuum = core_alloc(sizeof(*v));
 		v->bucket = core_alloc(CANDIDATE_BUCKETS * sizeof(*v->bucket));
-		TAILQ_INIT(&v->soon);
-		TAILQ_INIT(&v->resting);
+		for (int i = 0; i < CANDIDATE_PLACES; i++)
+			TAILQ_INIT(&v->queue[i]);
 		erase_init(v);
 	}
 	v->delay_ms = delay_ms;
@@ -324,8 +387,9 @@ uint64_t vacuum_deadline(const struct core *c)
 	if (!vacuum_may_work(c))
 		return UINT64_MAX;
 	if (!erase_is_full(v)) { /* if it is, an answer makes room, and time goes on */
-		if (candidate_next(v) != NULL)
-			t = candidate_next(v)->due_ms;
+		for (enum candidate_place place = 0; place < CANDIDATE_PLACES; place++)
+			if (queue_due_ms(c, place) < t)
+				t = queue_due_ms(c, place);
 		if (t < v->pause_ms)
 			t = v->pause_ms;
 	}
@@ -338,8 +402,8 @@ void vacuum_free(struct core *c)
 
 	if (v == NULL)
 		return;
-	for (size_t i = 0; i < CANDIDATE_BUCKETS; i++)
-		LIST_EACH (k, &v->bucket[i], in_bucket)
+	for (int i = 0; i < CANDIDATE_PLACES; i++)
+		TAILQ_EACH (k, &v->queue[i], in_queue)
 			free(k);
 	erase_free(v);
 	free(v->bucket);

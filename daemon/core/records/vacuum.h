@@ -7,14 +7,22 @@
 
 #define VACUUM_SLICE 128U /* records that are looked at in one turn, and that a packet holds */
 
+enum candidate_place {
+	CANDIDATE_SOON,	   /* it is due */
+	CANDIDATE_RESTING, /* it may be used again in a moment */
+	CANDIDATE_CACHED,  /* it was found empty, and is kept for its next use */
+	CANDIDATE_PLACES
+};
+
 /* A record that may be empty: to be looked at when it is due */
 struct candidate {
 	LIST_ENTRY(candidate) in_bucket;
 	TAILQ_ENTRY(candidate) in_queue;
-	uint64_t hash, due_ms;
+	uint64_t hash, since_ms; /* in its queue */
 	uint32_t db_id, tries;
-	bool is_soon;	/* in which of the two queues it is */
-	bool is_orphan; /* an empty copy that this node does not own: its lmaster is asked */
+	enum candidate_place place;
+	bool is_evicted; /* from the cache, and not used since */
+	bool is_orphan;	 /* an empty copy that this node does not own: its lmaster is asked */
 	size_t keylen;
 	uint8_t key[];
 };
@@ -44,8 +52,9 @@ struct erase {
 struct vacuum {
 	uint32_t delay_ms, interval_ms; /* 0: nothing is done */
 	struct candidate_chain *bucket;
-	size_t n, key_bytes;
-	struct candidate_queue soon, resting; /* the latter by due_ms */
+	size_t n, key_bytes; /* of those that are not cached */
+	size_t cached_n;
+	struct candidate_queue queue[CANDIDATE_PLACES]; /* the oldest first */
 	uint64_t pause_ms;
 	bool
 	    is_something_left; /* one did not fit, or could not be dealt with: the next pass comes soon */
@@ -66,6 +75,9 @@ void vacuum_arrived(struct core *c, uint64_t hash, uint32_t db_id, struct slice 
 /* To be looked at: at once, or when it has rested. is_orphan as in struct candidate */
 void vacuum_schedule(struct core *c, uint64_t hash, uint32_t db_id, struct slice key, bool is_soon,
 		     bool is_orphan);
+/* Whether this node should keep its empty record, which has that header */
+bool vacuum_may_cache(const struct core *c, const struct candidate *k,
+		      const struct record_header *h);
 void vacuum_activate(struct core *c);
 void vacuum_db_closed(struct core *c, const struct db *db);
 void vacuum_tick(struct core *c);
@@ -74,7 +86,7 @@ void vacuum_free(struct core *c);
 
 /* ---- erase.c ---- */
 
-enum erase_verdict { ERASE_DONE, ERASE_LATER };
+enum erase_verdict { ERASE_DONE, ERASE_LATER, ERASE_CACHE };
 enum erase_verdict erase_candidate(struct core *c, const struct candidate *k);
 void erase_flush(struct core *c); /* at the end of each event in which something was collected */
 bool erase_is_full(const struct vacuum *v);

@@ -222,9 +222,10 @@ static void print_summary(struct json_object *status, FILE *out)
 		   field_number(status, "records.orphans", 0) > 0 ? ", more pending" : "");
 	print_draining(status, &t);
 	table_add(&t, "Vacuuming");
-	table_addf(&t, "%s records deleted as lmaster, %s pending",
+	table_addf(&t, "%s records deleted as lmaster, %s pending, %s cached",
 		   field_text(status, "vacuuming.deleted", "?"),
-		   field_text(status, "vacuuming.waiting", "?"));
+		   field_text(status, "vacuuming.waiting", "?"),
+		   field_text(status, "vacuuming.cached", "0"));
 	if (field_number(status, "traverses.incomplete", 0) > 0) {
 		table_add(&t, "Traverses");
 		table_addf(&t, "%s of %s were incomplete: see the log",

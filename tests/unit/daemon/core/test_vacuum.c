@@ -160,6 +160,90 @@ static void test_pass(void **state)
 	core_free(c);
 }
 
+/* ---- the cache ---- */
+
+enum { CACHE_MS = 50 * DELAY_MS };
+
+static void cache_set(struct core *c, const char *db, uint64_t records)
+{
+	static const char *dbs[2];
+
+	dbs[0] = db;
+	core_cache(c, &(struct core_cache){ dbs, records, CACHE_MS });
+}
+
+/* A node with one empty record, which has not rested yet */
+static struct core *caching(struct world *w, struct core_call *call, uint64_t records)
+{
+	struct core *c = alone(w, call);
+
+	cache_set(c, db_get(c, call->db_id)->name, records);
+	core_call(c, 1, 5, call);
+	return c;
+}
+
+static void test_cached_until_idle(void **state)
+{
+	struct world w;
+	struct core_call call;
+	struct core *c = caching(&w, &call, 10);
+
+	(void)state;
+	for (int uses = 0; uses < 3; uses++) {
+		core_vacuum_schedule(c, call.db_id, call.key);
+		time_goes(&w, DELAY_MS);
+		time_goes(&w, CACHE_MS - 1);
+		assert_true(w.has_record);
+		assert_int_equal(status_of(c).vacuum_cached, 1);
+		assert_int_equal(status_of(c).vacuum_candidates, 0);
+	}
+	time_goes(&w, 1);
+	assert_false(w.has_record);
+	assert_int_equal(status_of(c).vacuum_cached, 0);
+	core_free(c);
+}
+
+/* This world's file has the same record for every key, but only the first has a location and can be deleted */
+static void test_cache_evicts_oldest(void **state)
+{
+	struct world w;
+	struct core_call call;
+	struct core *c = caching(&w, &call, 2);
+
+	(void)state;
+	time_goes(&w, DELAY_MS);
+	for (uint32_t i = 0; i < 2; i++) {
+		assert_true(w.has_record);
+		core_vacuum_schedule(c, call.db_id, slice_of(&i, sizeof(i)));
+		time_goes(&w, DELAY_MS);
+		time_goes(&w, DELAY_MS);
+		assert_int_equal(status_of(c).vacuum_cached, 2);
+	}
+	assert_false(w.has_record);
+	cache_set(c, NULL, 0);
+	time_goes(&w, DELAY_MS);
+	assert_int_equal(status_of(c).vacuum_cached, 0);
+	core_free(c);
+}
+
+static void test_not_cached(void **state)
+{
+	struct world w;
+	struct core_call call;
+	struct core *c = caching(&w, &call, 10);
+
+	(void)state;
+	w.header.flags |= RECORD_MIGRATED_WITH_DATA;
+	time_goes(&w, DELAY_MS);
+	assert_false(w.has_record);
+	cache_set(c, "other.tdb", 10);
+	core_call(c, 1, 6, &call);
+	assert_true(w.has_record);
+	time_goes(&w, DELAY_MS);
+	assert_false(w.has_record);
+	core_free(c);
+}
+
 /* ---- with a peer ---- */
 
 struct peer {
@@ -444,10 +528,9 @@ static void test_sole(void **state)
 	struct peer *p = peer_begin();
 	struct grant g = { .call = &p->mine };
 	struct packet made, gone;
-	struct packet ask = { .type = PACKET_REQUEST,
-			      .db_id = p->mine.db_id,
-			      .orig = 1,
-			      .key = p->mine.key };
+	struct packet ask = {
+		.type = PACKET_REQUEST, .db_id = p->mine.db_id, .orig = 1, .key = p->mine.key
+	};
 
 	(void)state;
 	location_request(p->c, pnn_of(0), &ask);
@@ -531,6 +614,9 @@ int main(void)
 		cmocka_unit_test(test_readonly_copies),
 		cmocka_unit_test(test_bounded),
 		cmocka_unit_test(test_pass),
+		cmocka_unit_test(test_cached_until_idle),
+		cmocka_unit_test(test_cache_evicts_oldest),
+		cmocka_unit_test(test_not_cached),
 		cmocka_unit_test(test_erase),
 		cmocka_unit_test(test_erase_given_up),
 		cmocka_unit_test(test_other_lmaster),
