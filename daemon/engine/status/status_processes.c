@@ -97,6 +97,25 @@ static void version_add(json *to, const struct engine *e)
 	add_text(to, "version", line[0] != '\0' ? line : NULL);
 }
 
+/* The names of the databases that a process has attached, on any of its connections; pid 0: none */
+static json *attached_json(struct clients *s, pid_t pid)
+{
+	json *list = json_object_new_array();
+	struct core_db_info db;
+
+	for (size_t k = 0; pid > 0 && core_db_info(s->engine->core, k, &db) == 0; k++) {
+		for (size_t i = 0; i < s->slots; i++) {
+			const struct client *cl = client_at(s, i);
+
+			if (cl != NULL && cl->pid == pid && client_has_attached(cl, db.db_id)) {
+				json_object_array_add(list, json_object_new_string(db.name));
+				break;
+			}
+		}
+	}
+	return list;
+}
+
 json *status_samba_json(struct clients *s)
 {
 	json *to = json_object_new_object();
@@ -110,5 +129,6 @@ json *status_samba_json(struct clients *s)
 	}
 	version_add(to, s->engine);
 	add_number(to, "connections", connections);
+	json_object_object_add(to, "databases", attached_json(s, samba_find(s, "smbd")));
 	return to;
 }
