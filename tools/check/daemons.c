@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* daemons.c: what the daemons that run have to say: persistent databases that an admin has to decide about,
- * what they could not set, and their options (check.h) */
+ * what they could not set, their options, and what their smbds have attached (check.h) */
 #include "config.h"
 #include "check.h"
 
@@ -9,6 +9,7 @@
 #include "lib/cotdb.h"
 #include "lib/shell_word.h"
 #include "lib/status/ask.h"
+#include "smbd.h"
 
 #define ASK_MS 5000
 
@@ -88,5 +89,6 @@ void check_daemons(const struct cib *cib, struct cib_findings *f)
 		secondaries_look(json_object_array_get_idx(statuses, i), f);
 	}
 	check_in_force(cib, statuses, f);
+	check_databases_agree(statuses, f);
 	json_object_put(statuses);
 }

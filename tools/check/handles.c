@@ -38,7 +38,7 @@ static const struct setting {
 	{ ANNOUNCES, true, true, SHARE },
 	/* db_open_ex(): the other nodes have to know the handle, its share mode and its locks */
 	{ "clustering", false, true, GLOBAL },
-	{ "ctdb:smbXsrv_open_global.tdb", true, true, GLOBAL },
+	{ CLUSTERED_OPENS, true, true, GLOBAL },
 	{ "ctdb:locking.tdb", true, true, GLOBAL },
 	{ "ctdb:brlock.tdb", true, true, GLOBAL },
 	/* open_file_ntcreate(): without it the handle survives, but not what was written to the node's cache */
@@ -92,6 +92,14 @@ void check_handles(const struct smb_conf *conf, size_t section, bool has_local_i
 
 	if (!s.asks && !smb_conf_bool(conf, section, ANNOUNCES, false))
 		return;
+	/* smbd grants them all the same. They never go stale (share_entry_stale_pid()), and only a node that has the
+	 * open can expire them (cleanup_ph()). */
+	if (smb_conf_bool(conf, 0, "persistent handles", false) &&
+	    !smb_conf_bool(conf, 0, CLUSTERED_OPENS, true)) {
+		cib_findings_add(f, CIB_RULE_LOCAL_OPENS_PERSISTENT, nodeid, "[%.80s]",
+				 conf->sections[section].name);
+		return;
+	}
 	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++)
 		setting_check(&s, &settings[i]);
 	/* smbd_smb2_request_process_negprot() */

@@ -13,6 +13,7 @@ libcheck_a_SOURCES = \
 	tools/check/cib_service.c \
 	tools/check/corosync_addresses.c \
 	tools/check/daemons.c \
+	tools/check/databases.c \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/handles.c \
 	tools/check/options.c \

@@ -72,6 +72,15 @@ static void mount_find(FILE *mounts, const char *path, struct mount *m)
 	}
 }
 
+static bool mount_is_shared(const struct mount *m)
+{
+	static const char *const types[] = { "gfs2",   "ocfs2",	   "ceph", "fuse", "fuse.*",
+					     "nfs",    "nfs4",	   "cifs", "smb3", "gpfs",
+					     "beegfs", "virtiofs", NULL };
+
+	return matches(m->type, types);
+}
+
 /* ---- the rules: each gives the cause, or NULL -------------------------------------------------------
  */
 
@@ -94,11 +103,7 @@ static const char *algorithm_of(const struct share *s)
  * it appears. A DRBD device has the number that is in its name. */
 static bool has_own_numbers(const struct mount *m)
 {
-	static const char *const types[] = { "gfs2",   "ocfs2",	   "ceph", "fuse", "fuse.*",
-					     "nfs",    "nfs4",	   "cifs", "smb3", "gpfs",
-					     "beegfs", "virtiofs", NULL };
-
-	return matches(m->type, types) && strncmp(m->source, "/dev/drbd", 9) != 0;
+	return mount_is_shared(m) && strncmp(m->source, "/dev/drbd", 9) != 0;
 }
 
 static const char *device_number_counts(const struct share *s)
@@ -185,16 +190,17 @@ static const struct {
 /* ---- all of smb.conf --------------------------------------------------------------------------------
  */
 
-/* db_open() in source3/lib/dbwrap/dbwrap_open.c */
-static void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f)
+/* Local opens are in a file in that directory, whose mutexes work only within one kernel */
+static void check_lock_directory(const struct smb_conf *conf, FILE *mounts, uint32_t nodeid,
+				 struct cib_findings *f)
 {
-	static const char *const names[] = { "clustering", "ctdb:locking.tdb", "ctdb:brlock.tdb",
-					     "ctdb:leases.tdb", "ctdb:g_lock.tdb" };
+	const char *path = smb_conf_text(conf, 0, "lock directory", "");
+	struct mount m;
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		if (!smb_conf_bool(conf, 0, names[i], i > 0))
-			cib_findings_add(f, CIB_RULE_NOT_CLUSTERED, nodeid, "%s = no", names[i]);
-	}
+	mount_find(mounts, path, &m);
+	if (!smb_conf_bool(conf, 0, CLUSTERED_OPENS, true) && mount_is_shared(&m))
+		cib_findings_add(f, CIB_RULE_LOCAL_OPENS_DIRECTORY, nodeid, "%.160s is on %s", path,
+				 m.type);
 }
 
 void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
@@ -204,6 +210,7 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 	struct share s = { .conf = conf };
 
 	check_databases(conf, nodeid, f);
+	check_lock_directory(conf, mounts, nodeid, f);
 	for (s.section = 1; s.section < conf->n_sections; s.section++) {
 		if (is_set(&s, "printable", false) || !is_set(&s, "available", true) ||
 		    strcmp(conf->sections[s.section].name, "IPC$") == 0)

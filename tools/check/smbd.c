@@ -17,12 +17,15 @@
 #include "lib/smbd/version.h"
 #include "check.h"
 #include "daemon/common/socket_path.h"
+#include "lib/cotdb.h"
 #include "lib/monotonic.h"
+#include "lib/status/ask.h"
 
 #define SMBD	   "/usr/sbin/smbd"
 #define CONFIG	   "/etc/samba/smb.conf"
 #define MOUNTS	   "/proc/self/mounts"
 #define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
+#define STATUS_MS  1000
 
 extern char **environ;
 
@@ -143,6 +146,21 @@ static void check_version(const char *socket, const struct cib_primitive *smbd, 
 		cib_findings_add(f, CIB_RULE_SMBD_VERSION, nodeid, "%s", text);
 }
 
+static void check_restarted(const char *socket, const struct smb_conf *conf, uint32_t nodeid,
+			    struct cib_findings *f)
+{
+	struct json_object *status;
+	struct cotdb *h = NULL;
+
+	if (cotdb_connect(&h, socket, STATUS_MS) != 0)
+		return;
+	if (status_ask(h, cotdb_pnn(h), &status) == 0) {
+		check_databases_in_force(conf, status, nodeid, f);
+		json_object_put(status);
+	}
+	cotdb_close(h);
+}
+
 /* All that was written to the file, the caller's to free; NULL if it cannot be read */
 static char *text_of(int fd)
 {
@@ -191,6 +209,7 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd, u
 	}
 	check_shares(&conf, MOUNTS, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
+	check_restarted(o.text[OPTION_socket], &conf, nodeid, f);
 	if (is_ours)
 		check_socket(o.text[OPTION_socket], smbd, &conf, nodeid, f);
 	if (is_ours && !smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))

@@ -7,6 +7,11 @@
 #include "findings.h"
 #include "smb_conf.h"
 
+struct json_object;
+
+/* The setting that is "no" for local opens */
+#define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
+
 /* Findings about each resource of smbd, as it runs and is configured on this node */
 void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
 
@@ -18,6 +23,14 @@ void check_smbd_addresses(const struct cib *cib, const struct cib_primitive *smb
 /* Its locks and handles alone; mounts_path: the table of this node's mounts, as /proc/self/mounts */
 void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
 		  struct cib_findings *f);
+
+/* databases.c: the databases that smb.conf keeps out of the cluster */
+void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);
+/* Whether the running smbd keeps the same ones out; status: of this node's daemon, or NULL */
+void check_databases_in_force(const struct smb_conf *conf, struct json_object *status,
+			      uint32_t nodeid, struct cib_findings *f);
+/* Whether all running smbds keep the same ones out; statuses: a list, one for each node */
+void check_databases_agree(struct json_object *statuses, struct cib_findings *f);
 
 /* handles.c: whether that share has the continuous availability that it asks for. has_local_ids: nodes may
  * have different ids for one of its files */

@@ -12,6 +12,11 @@ tests_unit_tools_test_bench_SOURCES = tests/unit/tools/test_bench.c tools/bench/
 tests_unit_tools_test_bench_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_tools_test_bench_LDADD = libcotdb-base.a $(CMOCKA_LIBS)
 
+unit_tests += tests/unit/tools/test_check_databases
+tests_unit_tools_test_check_databases_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_unit_tools_test_check_databases_LDADD = libcheck.a libstatus.a libcotdb-cib.a libcommon.a libcotdb-base.a \
+	$(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
+
 unit_tests += tests/unit/tools/test_check_options
 tests_unit_tools_test_check_options_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_unit_tools_test_check_options_LDADD = libcheck.a libstatus.a libcotdb-cib.a libcommon.a libcotdb-base.a \
@@ -19,8 +24,8 @@ tests_unit_tools_test_check_options_LDADD = libcheck.a libstatus.a libcotdb-cib.
 
 unit_tests += tests/unit/tools/test_check_shares
 tests_unit_tools_test_check_shares_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_tools_test_check_shares_LDADD = libcheck.a libcotdb-cib.a libcommon.a libcotdb-base.a $(XML_LIBS) \
-	$(BZ2_LIBS) $(CMOCKA_LIBS)
+tests_unit_tools_test_check_shares_LDADD = libcheck.a libstatus.a libcotdb-cib.a libcommon.a libcotdb-base.a \
+	$(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMOCKA_LIBS)
 
 unit_tests += tests/unit/tools/test_check_smbd
 tests_unit_tools_test_check_smbd_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -35,6 +35,8 @@
 #define ANNOUNCES   "\tsmb3 share cap:continuous availability = "
 #define CANNOT(why) "no-persistent-handles [s]: " why ";"
 #define OTHER_ID    CANNOT("a file may have a different id on another node")
+#define LOCAL_OPENS "\tctdb:smbxsrv_open_global.tdb = no\n"
+#define ARE_LOCAL   "local-opens ctdb:smbXsrv_open_global.tdb = no;"
 
 static const struct {
 	const char *conf, *found;
@@ -92,8 +94,19 @@ static const struct {
 	{ HANDLES "\tserver max protocol = SMB2_10\n" AVAILABLE,
 	  CANNOT("server max protocol = SMB2_10") },
 	{ HANDLES "\tserver max protocol = SMB3_00\n" AVAILABLE, "" },
-	{ HANDLES "\tctdb:smbXsrv_open_global.tdb = no\n" AVAILABLE,
-	  CANNOT("ctdb:smbXsrv_open_global.tdb = no") },
+	{ HANDLES LOCAL_OPENS SHARE("/a"), ARE_LOCAL },
+	{ HANDLES LOCAL_OPENS AVAILABLE, ARE_LOCAL "local-opens-persistent [s];" },
+	{ HANDLES LOCAL_OPENS SHARE("/a") ANNOUNCES "yes\n",
+	  ARE_LOCAL "local-opens-persistent [s];" },
+	{ GLOBAL LOCAL_OPENS AVAILABLE,
+	  ARE_LOCAL CANNOT("persistent handles = no") CANNOT("ctdb:smbXsrv_open_global.tdb = no") },
+	{ GLOBAL SHARE("/a") LOCAL_OPENS, "" },
+	{ GLOBAL LOCAL_OPENS "\tlock directory = /run/samba\n", ARE_LOCAL },
+	{ GLOBAL LOCAL_OPENS "\tlock directory = /drbd/lock\n",
+	  ARE_LOCAL "local-opens-directory /drbd/lock is on ocfs2;" },
+	{ GLOBAL "\tlock directory = /drbd/lock\n", "" },
+	{ GLOBAL "\tctdb:group_mapping.tdb = off\n",
+	  "local-database ctdb:group_mapping.tdb = no, so groups may differ between nodes;" },
 	{ HANDLES "\tctdb:locking.tdb = no\n" AVAILABLE,
 	  "not-clustered ctdb:locking.tdb = no;" CANNOT("ctdb:locking.tdb = no") },
 	/* Samba opens these without asking smb.conf, and reads no "ctdb:" of a share */
