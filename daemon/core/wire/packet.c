@@ -162,6 +162,9 @@ void packet_send(struct core *c, struct pnn pnn, const struct packet *p)
 		return; /* gone: the next generation asks again */
 	packet_prepare(c, n, p, &w);
 	session_commit(c, n, &w);
+	if (p->type == PACKET_ACK || p->type == PACKET_PROBE || p->type == PACKET_ECHO ||
+	    p->type == PACKET_ECHOED)
+		c->count.upkeep_sent++;
 }
 
 void packet_ask_others(struct core *c, const struct packet *p, struct node_set *awaited)

@@ -145,6 +145,7 @@ static void packet_call(struct client *cl, const struct packet_header *h, struct
 	struct req_call m;
 
 	cl->owner->counters.req_call++;
+	cl->owner->counters.questions++;
 	if (req_call_decode(body, &m) != 0)
 		call_fail(cl, h->reqid, ANSWER_CALL_IMPOSSIBLE, "malformed record request");
 	else if (m.key.len == 0 || m.key.len > CORE_MAX_KEY)
@@ -162,6 +163,7 @@ static void packet_message(struct client *cl, const struct packet_header *h, str
 	struct req_message m;
 
 	s->counters.req_message++;
+	s->counters.notes++;
 	if (req_message_decode(body, &m) != 0) {
 		log_info("dropped a malformed message from a client | pid=%d", (int)cl->pid);
 		return;
@@ -182,10 +184,15 @@ static void packet_control(struct client *cl, const struct packet_header *h, str
 	struct req_control m;
 
 	cl->owner->counters.req_control++;
-	if (req_control_decode(body, &m) != 0)
+	if (req_control_decode(body, &m) != 0) {
 		control_malformed(cl, h);
+		return;
+	}
+	if (m.flags & CTDB_CONTROL_NOREPLY)
+		cl->owner->counters.notes++;
 	else
-		control_request(cl, h, &m);
+		cl->owner->counters.questions++;
+	control_request(cl, h, &m);
 }
 
 void client_take_packet(struct client *cl, struct slice packet)

@@ -21,6 +21,7 @@ struct latency_counter {
 /* Counted by the parts of the client socket; each only grows */
 struct counters {
 	uint32_t req_call, req_message, req_control, req_tunnel;
+	uint64_t questions, notes; /* lib/number.def */
 	uint32_t packets_in, packets_out;
 	uint32_t commits, control_timeouts;
 	uint32_t forwarded_in, forwarded_replies;

@@ -68,6 +68,8 @@ json *status_clients_json(struct clients *s, uint64_t now_ms)
 	}
 	add_number(to, "count", s->count);
 	add_number(to, "attaching", control_attaching(s));
+	add_number(to, "questions", s->counters.questions);
+	add_number(to, "notes", s->counters.notes);
 	json_object_object_add(to, "list", list);
 	return to;
 }
