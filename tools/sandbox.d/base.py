@@ -44,7 +44,7 @@ def until(test, seconds, what, step=0.01):
 
 def load_conf():
     """What `up` was told: n, names and ids of the hosts, pacemaker, daemon (run it?), params, fs, boot_delay,
-    ipv6, has_spare_network, crypto, samba, persistent_handles, cgroup, inst."""
+    ipv6, has_spare_network, crypto, samba, persistent_handles, local_opens, cgroup, inst."""
     return json.loads(read(SANDBOX + "/conf.json"))
 
 

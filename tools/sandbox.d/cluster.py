@@ -129,6 +129,7 @@ def up(args):
     crypto = not option(args, "--no-crypto", False)
     with_samba = bool(option(args, "--samba", False))
     persistent_handles = bool(option(args, "--persistent-handles", False))
+    local_opens = bool(option(args, "--local-opens", False))
     names, ids, disk_mb = option(args, "--names"), option(args, "--ids"), int(option(args, "--disk", "0"))
     preload = option(args, "--preload")
     has_names = not option(args, "--no-nodelist-names", False)
@@ -139,6 +140,8 @@ def up(args):
         die(f"--preload {preload}: there is no such file")
     if persistent_handles and not with_samba:
         die("--persistent-handles needs --samba")
+    if local_opens and not with_samba:
+        die("--local-opens needs --samba")
     build.packages("sandbox", *["samba"] * with_samba)
     if persistent_handles and not smbd.has_persistent_handles():
         die("--persistent-handles: this Samba has none, they came with 4.25. "
@@ -151,7 +154,7 @@ def up(args):
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
                 has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,
-                cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
+                local_opens=local_opens, cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
     conf["inst"] = build.installed() if install else None
     begin = time.monotonic()

@@ -130,6 +130,6 @@ def write_nodes(conf, token, preload):
             shutil.copy(preload, d + "var/lib/sandbox-preload.so")
             write(d + "etc/ld.so.preload", "/var/lib/sandbox-preload.so\n")
         if conf["samba"]:
-            smbd.write_node(d, conf["persistent_handles"])
+            smbd.write_node(d, conf["persistent_handles"], conf["local_opens"])
         write(d + "var/lib/pacemaker/cib/cib.xml", cib, 0o600)
         os.chown(d + "var/lib/pacemaker/cib/cib.xml", uid, gid)

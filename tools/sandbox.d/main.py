@@ -13,6 +13,7 @@
                               only their configuration)
       --persistent-handles    with --samba: the share is continuously available. This needs Samba
                               4.25, as in `tests/in-release trixie-backports`
+      --local-opens           with --samba: each node keeps smbXsrv_open_global.tdb to itself
       --param NAME=VALUE      option of the daemon (several times)
       --fs DIR                the directory that stands for the cluster file system
       --disk MB               a disk of this size for each node's /var/lib/cotdb

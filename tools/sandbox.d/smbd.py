@@ -49,6 +49,12 @@ persistent handles = yes
 continuous availability = yes
 """
 
+# For `up --local-opens`
+LOCAL_OPENS_CONF = """
+[global]
+ctdb:smbXsrv_open_global.tdb = no
+"""
+
 # A client outside the nodes touches no file of theirs, and none of the host's
 CLIENT_CONF = """[global]
 client min protocol = NT1
@@ -71,13 +77,14 @@ def write_client(folder):
     return path
 
 
-def write_node(folder: str, persistent_handles: bool = False) -> None:
+def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False) -> None:
     """Files of one node before its first boot; folder: what is laid over its /."""
     for sub in "etc/samba", "var/lib/samba/private", "var/cache/samba", "var/log/samba":
         os.makedirs(folder + sub)
     for sub in "etc/samba", "var/lib/samba", "var/cache/samba":
         os.setxattr(folder + sub, "trusted.overlay.opaque", b"y")
-    write(folder + "etc/samba/smb.conf", SMB_CONF + PERSISTENT_CONF * persistent_handles)
+    write(folder + "etc/samba/smb.conf",
+          SMB_CONF + PERSISTENT_CONF * persistent_handles + LOCAL_OPENS_CONF * local_opens)
     write(folder + "etc/passwd", read("/etc/passwd") + f"{USER}:x:{UID}:{UID}:SMB user:/:/bin/false\n")
     write(folder + "etc/group", read("/etc/group") + f"{USER}:x:{UID}:\n")
 
