@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """load.py - a client that opens and closes files over SMB as fast as it can
 
-  load.py --conf FILE --user NAME%PASSWORD --seconds S [OPTIONS] //ADDRESS/SHARE...
+  load.py --conf FILE --user NAME%PASSWORD --seconds S|--laps N [OPTIONS] //ADDRESS/SHARE...
 
   --file NAME        what is opened (load); with --own NAME.PID.NUMBER, another one for each client
   --files N          that many of them in turn
@@ -12,17 +12,23 @@
          create      create, close and delete it
          write       open, write 4 KiB, read them again and compare, close
          rename      give a file another name, and back the next time
+         office, tree, logins   work as users do it, each client in a folder of its own: see users.py
+  --laps N           end after so many operations; of users' work, after so many laps
+  --pause            wait for a line of input before the work, and for another before cleaning up
   --keep-going       a lost connection is made again, for the whole time
 
 A client for each share named, all at once. Prints "running" when all are connected, and in the end
 one JSON object: how many, per second, the longest
 that one took (with connecting again if it came to that), and the errors that were seen."""
-import argparse, json, os, struct, sys, time
+import argparse, json, math, os, struct, sys, time
 
 from samba.credentials import Credentials, DONT_USE_KERBEROS
 from samba.samba3 import libsmb_samba_internal as libsmb
 from samba.samba3 import param
 from samba import NTSTATUSError
+
+import users
+from smb_files import Files
 
 READ_WRITE, DELETE, SHARE_ALL, OPEN_IF, DELETE_ON_CLOSE = 0x3, 0x10000, 7, 3, 0x1000
 BATCH_OPLOCK = 0x6      # libsmb's create flags
@@ -75,20 +81,28 @@ def step(conn, args, name, number):
     return conn.close(fnum)
 
 
-def client(args, unc, number, out):
-    """What one client saw. A line tells that it begins."""
+def client(args, unc, number, out, gate):
+    """Writes a line when it is ready, and one with what it saw. With --pause it waits at the gate after each."""
     host, share = unc.strip("/").split("/")
-    name = f"{args.file}.{os.getpid()}.{number}" if args.own else args.file
-    count, longest, when, errors = 0, 0.0, 0.0, {}
-    conn = connect(args, host, share)       # not counted: what it takes says nothing about the others
+    name = f"{args.file}.{os.getpid()}.{number}" if args.own or args.kind in users.KINDS else args.file
+    count, laps, longest, when, errors = 0, 0, 0.0, 0.0, {}
+    # Not counted: what the first connection takes says nothing about the others
+    user = users.KINDS[args.kind](lambda: Files(host, share, args.user), name) if args.kind in users.KINDS else None
+    conn = None if user else connect(args, host, share)
     print(file=out, flush=True)
+    if args.pause and not os.read(gate, 1):
+        return
     end = time.monotonic() + args.seconds
     last = begin = time.monotonic()
-    while last < end:
+    while last < end and laps < args.laps:
         try:
-            conn = conn or connect(args, host, share)
-            step(conn, args, name if args.files == 1 else f"{name}.{count % args.files}", count)
-            count += 1
+            if user:
+                count += user.lap()
+            else:
+                conn = conn or connect(args, host, share)
+                step(conn, args, name if args.files == 1 else f"{name}.{count % args.files}", count)
+                count += 1
+            laps += 1
         except NTSTATUSError as e:
             errors[e.args[1]] = errors.get(e.args[1], 0) + 1
             if not args.keep_going:
@@ -101,38 +115,61 @@ def client(args, unc, number, out):
         if now - last > longest:
             longest, when = now - last, last - begin
         last = now
-    return dict(unc=unc, count=count, per_second=round(count / (last - begin), 1), began=begin, ended=last,
-                longest_ms=round(longest * 1000, 1), longest_at_s=round(when, 3), errors=errors)
+    row = dict(unc=unc, count=count, per_second=round(count / (last - begin), 1), began=begin, ended=last,
+               longest_ms=round(longest * 1000, 1), longest_at_s=round(when, 3), errors=errors)
+    print(json.dumps(row), file=out, flush=True)
+    if args.pause:
+        os.read(gate, 1)
+    if user:
+        user.end()
 
 
 def main():
     a = argparse.ArgumentParser(usage=__doc__)
     a.add_argument("--conf", required=True)
     a.add_argument("--user", required=True)
-    a.add_argument("--seconds", type=float, required=True)
+    amount = a.add_mutually_exclusive_group(required=True)
+    amount.add_argument("--seconds", type=float, default=math.inf)
+    amount.add_argument("--laps", type=int, default=math.inf)
+    a.add_argument("--pause", action="store_true")
     a.add_argument("--file", default="load")
     a.add_argument("--files", type=int, default=1)
     a.add_argument("--own", action="store_true")
-    a.add_argument("--kind", default="open", choices=("open", "persistent", "create", "write", "rename"))
+    a.add_argument("--kind", default="open", choices=("open", "persistent", "create", "write", "rename", *users.KINDS))
     a.add_argument("--oplock", action="store_true")
     a.add_argument("--keep-going", action="store_true")
     a.add_argument("uncs", nargs="+")
     args = a.parse_args()
-    pipes = []
+    pipes, gates = [], []
     for number, unc in enumerate(args.uncs):
-        r, w = os.pipe()
+        (r, w), (gate, opener) = os.pipe(), os.pipe()
+        gates.append(opener)
         if os.fork() == 0:
-            with os.fdopen(w, "w") as out:
-                json.dump(client(args, unc, number, out), out)
+            for opener in gates:
+                os.close(opener)
+            client(args, unc, number, os.fdopen(w, "w", closefd=False), gate)
             os._exit(0)
         os.close(w)
         pipes.append(os.fdopen(r))
-    if all([p.readline() for p in pipes]):
-        print("running", flush=True)
-    rows = [json.loads(p.read() or "null") for p in pipes]
-    if None in rows:
-        sys.exit("load.py: a client died")
-    print(json.dumps(dict(per_second=round(sum(x["per_second"] for x in rows), 1), clients=rows)))
+
+    def hear_all() -> list[str]:
+        lines = [p.readline() for p in pipes]
+        return lines if all(lines) else sys.exit("load.py: a client died")
+
+    def pause() -> None:
+        if args.pause:
+            sys.stdin.readline()
+            for opener in gates:
+                os.write(opener, b".")
+
+    hear_all()
+    print("running", flush=True)
+    pause()
+    rows = [json.loads(line) for line in hear_all()]
+    print(json.dumps(dict(per_second=round(sum(x["per_second"] for x in rows), 1), clients=rows)), flush=True)
+    pause()
+    if any([os.wait()[1] for _ in pipes]):
+        sys.exit("load.py: a client could not clean up")
 
 
 if __name__ == "__main__":
