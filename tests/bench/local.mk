@@ -5,6 +5,8 @@ tests_bench_limit_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 tests_bench_limit_LDADD = libcotdb-base.a $(TDB_LIBS)
 noinst_PROGRAMS += tests/bench/ring-limit
 tests_bench_ring_limit_SOURCES = tests/bench/ring-limit.c
+noinst_PROGRAMS += tests/bench/delay-line
+tests_bench_delay_line_SOURCES = tests/bench/delay-line.c
 
 # Three engines in one process, for test-instructions
 noinst_PROGRAMS += tests/bench/operations

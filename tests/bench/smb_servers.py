@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""smb_servers.py: the servers that smb-plain compares, each in a process and a sandbox of its own"""
+import json
+import os
+import subprocess
+import sys
+from typing import NoReturn
+
+import smbd
+from base import SOURCE
+from loads import Counts
+
+TOOL = SOURCE + "/tools/sandbox"
+
+
+class Server:
+    def __init__(self, folder: str, kind: str, nodes: int, installed: str, options: list[str]) -> None:
+        """Begins to start it. It is named after its folder. kind and options are those of smb.py."""
+        self.name, self.folder = os.path.basename(folder), folder
+        self.nodes = [f"node{k}" for k in range(1, nodes + 1)]
+        self.addresses = [f"10.77.0.{k}" for k in range(1, nodes + 1)]
+        os.mkdir(folder)
+        self.env = {**os.environ, "SANDBOX_DIR": folder + "/sandbox", "TMPDIR": folder, "SANDBOX_INST": installed}
+        self.conf = smbd.write_client(folder)
+        self.proc = subprocess.Popen([SOURCE + "/tests/system/samba/smb.py", kind, str(nodes), *options], env=self.env,
+                                     stdin=-1, stdout=-1, text=True)
+
+    def wait_serving(self) -> None:
+        if "serving\n" not in self.proc.stdout:
+            self.fail("did not start")
+
+    def end(self) -> None:
+        self.proc.communicate(timeout=300)
+        if self.proc.returncode:    # smb.py leaves a sandbox that has failed
+            self.sandbox("down")
+
+    def fail(self, output: str) -> NoReturn:
+        sys.exit(f"smb-plain: {self.name}: {output[-2000:]}")
+
+    def sandbox(self, *args: str) -> str:
+        done = subprocess.run([TOOL, *args], env=self.env, stdin=-3, stdout=-1, stderr=-2, text=True, timeout=120)
+        if done.returncode:
+            self.fail(done.stdout)
+        return done.stdout
+
+    def on_all(self, command: str) -> list[str]:
+        return [self.sandbox("exec", node, "sh", "-c", command) for node in self.nodes]
+
+    def stop(self, program: str) -> None:
+        self.on_all(f"start-stop-daemon --stop --retry 30 --pidfile /run/samba/{program}.pid")
+
+    def upgrade(self, installed: str) -> None:
+        self.stop("smbd")
+        self.stop("winbindd")
+        self.on_all("cotdb --timeout=30s supervisor stop")
+        for node in self.nodes:
+            self.sandbox("install", node, installed)
+        self.sandbox("daemon")
+        self.on_all("smbd -D && winbindd -D && until ss -Hltn sport = 445 | grep -q .; do sleep 0.1; done")
+
+    def counts(self) -> Counts:
+        return Counts.of(map(json.loads, self.on_all("cotdb status --output-as=json")))
