@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What one operation of each load costs in questions to the daemon, notes, and packets between nodes (loads.py).
+
+The counts must not depend on the machine. So all clients use the first of three nodes, vacuuming is postponed, and the
+share is on a tmpfs, which never gives a new file the inode number, and with it the record, of a deleted one."""
+import json
+import subprocess
+
+import pytest
+
+from harness import SOURCE, TOOL, base, cotdb_status
+from loads import LOADS, Counts
+import smbd
+
+NODES = 1, 2, 3
+SAMBA = "4.17"
+# load: laps, then (questions, notes, packets) with the usual smb.conf, and with smbXsrv_open_global.tdb kept local
+EXPECTED = {
+    "open": (800, (1, 2, 1.33), (0, 1, 0)),
+    "oplock": (800, (1, 2, 1.33), (0, 1, 0)),
+    "own": (400, (1, 2, 1.33), (0, 1, 0)),
+    "shared": (400, (1, None, 1.33), (0, None, 0)),     # only the last of overlapping opens leaves an empty record
+    "create": (500, (3, 2, 4), (2, 1, 2.67)),
+    "rename": (800, (1, 2, 1.33), (0, 1, 0)),
+    "write": (800, (1, 2, 1.33), (0, 1, 0)),
+    "many": (1000, (1, 2, 1.33), (0, 1, 0)),
+    "office": (1, (0.51, 0.75, 0.68), (0.07, 0.31, 0.09)),
+    "tree": (2, (5.23, 7.29, 6.97), (3.09, 5.15, 4.12)),
+    "logins": (40, (26.1, 25.2, 20.3), (19.1, 18.2, 11)),
+}
+# Packets vary most: chance decides whether the client's node is the lmaster of a new record
+TOLERANCE = Counts(questions=0.03, notes=0.03, packets=0.15)
+FIRST_OPENS = 0.03      # their share in an operation
+
+
+@pytest.fixture
+def tmpfs(tmp_path):
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "share", tmp_path], check=True)
+    yield tmp_path
+    subprocess.run(["umount", "--lazy", tmp_path], check=True)
+
+
+def start(cluster, vacuum_interval_s, *options):
+    """Without the two broadcasts that come once a second, however many files are opened: the sequence numbers of
+    changed databases, and that of Samba's notifyd. It sends even without change notify, so it is suspended."""
+    c = cluster(3, "--no-pacemaker", "--samba", "--bare", "--install", "--token", "3000", *options)
+    c.sandbox("daemon", "--param", f"tunables=VacuumInterval={vacuum_interval_s},SeqnumInterval=3600000")
+    for k in NODES:
+        c.sh(k, r"printf '[global]\nchange notify = no\n' >>/etc/samba/smb.conf")
+    smbd.start_directly([c.node(k) for k in NODES])
+    for k in NODES:
+        c.sh(k, "kill -STOP $(pgrep --parent $(cat /run/samba/smbd.pid) notifyd)")
+    return c
+
+
+def totals(c):
+    return Counts.of(cotdb_status(c, k) for k in NODES)
+
+
+def count(c, conf, name, laps):
+    """Runs a load. The counts for one operation, without the first login and the clean-up."""
+    load = LOADS[name]
+    with subprocess.Popen([TOOL, "client", SOURCE + "/tests/system/samba/load.py", "--conf", conf, "--user",
+                           smbd.CREDENTIALS, "--pause", f"--laps={laps}", *load.options.split(),
+                           *[f"//10.77.0.1/{smbd.SHARE}"] * load.clients], stdin=-1, stdout=-1, text=True) as clients:
+        assert clients.stdout.readline() == "running\n"
+        c.wait("every other smbd has ended", lambda: cotdb_status(c, 1)["samba"]["connections"] == load.clients, 10)
+        before = totals(c)
+        print(file=clients.stdin, flush=True)
+        rows = json.loads(clients.stdout.readline())["clients"]
+        counts = totals(c).per_operation(before, sum(row["count"] for row in rows), c.n)
+    assert clients.returncode == 0 and not any(row["errors"] for row in rows)
+    print(f"{name}: {counts}")
+    return counts
+
+
+def differences(name, counts, expected):
+    return [f"{name}: {found:.2f} {what}, not {wanted}"
+            for what, found, wanted, tolerance in zip(Counts._fields, counts, expected, TOLERANCE)
+            if wanted is not None and abs(found - wanted) > wanted * tolerance + FIRST_OPENS]
+
+
+@pytest.mark.parametrize("has_local_opens", [False, True], ids=["usual", "local"])
+def test_counts(tmpfs, cluster, has_local_opens):
+    if not subprocess.check_output(["smbd", "-V"], env={"PATH": base.PATH}, text=True).startswith(f"Version {SAMBA}."):
+        pytest.skip(f"the counts are those of Samba {SAMBA}")
+    c = start(cluster, 3600, "--fs", tmpfs / "fs", *["--local-opens"] * has_local_opens)
+    conf = smbd.write_client(str(tmpfs))
+    count(c, conf, "many", 500)     # creates its files
+    wrong = []
+    for name in LOADS:
+        laps, *expected = EXPECTED[name]
+        wrong += differences(name, count(c, conf, name, laps), expected[has_local_opens])
+    assert not wrong, "\n".join(wrong)
+
+
+def test_opening_again_asks_nothing(cluster):
+    """Vacuuming has its chance between two opens of a file, and must leave the file's empty records where they are."""
+    from smb import Samba   # not while tests are collected: these need Samba
+    from smb2 import OK, Connection
+
+    c = start(cluster, 1, "--local-opens")
+    client = Connection(Samba(c.n), 1)
+
+    def open_all():
+        """The questions, and the packets including those of vacuuming"""
+        before = totals(c)
+        for number in range(500):
+            assert client.open(f"file{number}") == OK and client.close() == OK
+        questions = totals(c).per_operation(before, 1, c.n).questions
+        packets = c.wait_rest("a whole VacuumInterval without packets", lambda: totals(c).packets, 10, rest=1.5)
+        return questions, packets - before.packets
+
+    assert min(open_all()) >= 500
+    for _ in range(4):      # Samba's idle helpers ask a few questions when they exit
+        cost = open_all()
+        assert max(cost) < 200
+        if cost == (0, 0):
+            break
+    assert cost == (0, 0)
