@@ -142,6 +142,7 @@ struct core_traverse {
 	bool with_empty;
 	bool
 	    is_patient; /* it has no time-out, and begins when all nodes have finished their recovery */
+	bool is_for_people;  /* though patient, it ends as incomplete if a member stays in doubt */
 	uint32_t timeout_ms; /* for a node to send its next batch */
 };
 /* The records of all active nodes, or, of a database that is not volatile, of this node's file.

@@ -63,6 +63,15 @@ struct core_recovery {
 	uint64_t unfenced_ms, fenced_ms; /* departed ones were waited for; no more */
 	uint64_t active_ms, swept_ms;
 };
+/* One member is lost and not fenced yet (doc/design/doubt.md) */
+struct core_doubt {
+	bool
+	    is_serving; /* this node serves all but that member's records and commits; else the rest is 0 */
+	bool is_counted; /* records is final */
+	struct pnn lost;
+	uint64_t since_ms;
+	uint64_t records; /* that may wait for it, in the whole cluster */
+};
 enum core_drain { CORE_DRAIN_OFF, CORE_DRAIN_DRAINING, CORE_DRAIN_DRAINED, CORE_DRAIN_LEAVING };
 struct core_status {
 	enum core_view view;
@@ -80,6 +89,7 @@ struct core_status {
 	uint64_t last_recovery_start_ms, last_recovery_end_ms;
 	enum core_phase phase;
 	struct core_recovery recovery;
+	struct core_doubt doubt;
 	enum core_drain
 	    drain; /* DRAINED: the last look at all files has found nothing that this node owns */
 	uint64_t drain_since_ms;

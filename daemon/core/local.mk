@@ -39,6 +39,10 @@ libcore_a_SOURCES = \
 	daemon/core/parts.c daemon/core/parts.h \
 	daemon/core/pnn.h \
 	daemon/core/records/crowd.c \
+	daemon/core/records/deputy.c \
+	daemon/core/records/doubt.c \
+	daemon/core/records/doubt.h \
+	daemon/core/records/doubt_count.c \
 	daemon/core/records/drain.c daemon/core/records/drain.h \
 	daemon/core/records/drain_ask.c \
 	daemon/core/records/drain_pass.c \

@@ -29,6 +29,9 @@ struct node {
 	uint16_t port;
 	uint32_t protocol_max; /* in its last STATE */
 	bool is_member, is_active, is_connected, has_supervisor, is_untold, is_held;
+	/* It has left the view, or is in doubt: no packets of this generation go there or are taken from there, even
+	 * if it comes back. Some were dropped meanwhile, and later ones would rely on them (R7). */
+	bool is_shunned;
 	bool is_in_ring;     /* corosync's */
 	bool is_fence_asked; /* with quorum ever since */
 	bool is_draining;    /* as it has reported in this generation (drain.c) */
@@ -49,7 +52,7 @@ static inline bool node_is_there(const struct node *n)
 /* Whether a record may go to it */
 static inline bool node_takes_records(const struct node *n)
 {
-	return node_is_there(n) && !n->is_leaving;
+	return node_is_there(n) && !n->is_leaving && !n->is_shunned;
 }
 
 #endif

@@ -9,6 +9,7 @@
 #include "parts.h"
 
 #include <stddef.h>
+#include "daemon/core/records/doubt.h"
 #include "daemon/core/records/drain.h"
 #include "daemon/core/records/traverse.h"
 #include "daemon/core/records/vacuum.h"
@@ -58,6 +59,12 @@ static const struct part parts[] = {
 	  .swept = wipe_swept,
 	  .tick = wipe_tick,
 	  .deadline = wipe_deadline },
+	/* The slots are assigned anew by now */
+	{ .activate = doubt_activate,
+	  .db_closed = doubt_count_db_closed,
+	  .tick = doubt_tick,
+	  .deadline = doubt_deadline,
+	  .free = doubt_free },
 	{ .activate = readonly_activate },
 	/* Forgets all locations: before anything asks for one */
 	{ .activate = sweep_activate, .free = sweep_free },

@@ -2,6 +2,7 @@
 /* status.c: what the node is doing, for people and for the controls. */
 #include <errno.h>
 #include <stdio.h>
+#include "daemon/core/records/doubt.h"
 #include "daemon/core/records/drain.h"
 #include "daemon/core/replicas/replica.h"
 #include "daemon/core/records/traverse.h"
@@ -171,6 +172,7 @@ void core_status(const struct core *c, struct core_status *s)
 	progress_status(c, s);
 	s->traverses_now = traverse_count(c);
 	drain_status(c, s);
+	doubt_status(c, &s->doubt);
 	s->vacuum_candidates = c->records->vacuum != NULL ? c->records->vacuum->n : 0;
 	s->vacuum_cached = c->records->vacuum != NULL ? c->records->vacuum->cached_n : 0;
 	for (int g = 0; g < CORE_GATE_COUNT; g++) {

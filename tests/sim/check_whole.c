@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* check_whole.c: what the cluster has to come to when the faults are over */
-#include "daemon/core/membership/membership.h" /* what is known to have ended */
+#include <string.h>
+#include "daemon/core/records/record.h" /* what is known to have ended, and traces */
 #include "scenario.h"
 
 bool check_is_whole(struct sim *s, const char **why)
@@ -178,8 +179,13 @@ static bool vacuumed_is_key(struct sim *s, uint32_t db, uint32_t key)
 	bool is_full = false, is_copied = false;
 
 	for (uint32_t i = 0; i < s->n; i++) {
-		const struct vrecord *r = vrecord_of(s->node[i].engine, db, key);
+		struct vengine *e = s->node[i].engine;
+		const struct vrecord *r = vrecord_of(e, db, key);
 
+		is_copied |=
+		    e->core != NULL &&
+		    location_trace_is_known(e->core, e->file.db[db].db_id,
+					    slice_of(s->key_name[key], strlen(s->key_name[key])));
 		if (!r->is_present)
 			continue;
 		is_copied = true;

@@ -411,6 +411,12 @@ void fault_begin(struct sim *s)
 		s->faults = 1U << FAULT_POWER | 1U << FAULT_KILL_ENGINE | 1U << FAULT_STOP_DAEMON;
 	if (s->has_hangs)
 		s->faults = 1U << FAULT_PAUSE_ENGINE;
+	if (s->has_doubts && !s->is_rolling) {
+		s->faults =
+		    (s->faults & (1U << FAULT_POWER | 1U << FAULT_PAUSE | 1U << FAULT_SLOW)) |
+		    1U << FAULT_CUT | 1U << FAULT_STALL_COROSYNC;
+		s->fencing = sim_chance(s, 75) ? VFENCING_FAILING : VFENCING_LATE;
+	}
 	if (s->has_wipes) /* a vote may reach some only */
 		s->faults |= 1U << FAULT_CUT;
 	if (s->is_rolling) /* and only what loses nothing */

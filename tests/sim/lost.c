@@ -4,14 +4,15 @@
  * and then gone instead: libtdb has deleted it, and has no place for the new one (R9,
  * daemon/core/records/lost.c).
  *
- * As long as the generation lasts it may come back only at its owner, and empty. In a later one, or
+ * As long as the generation lasts it may come back only empty, and at its owner unless a member is in doubt.
+ * In a later one, or
  * when it was lost before its owner had reported it, the newest copy of the others may come back,
  * too, or nothing: what was known of it is taken back to that.
  *
  * Its own generator, so that the story of a seed without that stays as it is.
  */
 #include <string.h>
-#include "daemon/core/base.h"
+#include "daemon/core/records/record.h"
 #include "sim.h"
 
 void vlost_set_up(struct sim *s)
@@ -74,7 +75,7 @@ void vlost_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32_t key)
 	s->loser[db][key] = (struct vloser){ 0 };
 	if (core_generation(e->core) != was.generation || !vengine_can_write(was.engine))
 		vlost_take_back(s, db, key, r->body);
-	else if (e != was.engine || r->n > 0)
+	else if ((e != was.engine && e->core->records->doubt == NULL) || r->n > 0)
 		sim_fail(s, "R9 (lost record)",
 			 "node %u becomes owner of db %u key %u rsn %llu, which node %u has lost "
 			 "in the same generation",

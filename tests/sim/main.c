@@ -26,6 +26,7 @@ static const char *const focuses[] = {
 	[SIM_FOCUS_LEAVERS] = "leavers", [SIM_FOCUS_LINKS] = "links",
 	[SIM_FOCUS_WIPES] = "wipes",	 [SIM_FOCUS_DETACHES] = "detaches",
 	[SIM_FOCUS_LOSSES] = "losses",	 [SIM_FOCUS_SOURCES] = "sources",
+	[SIM_FOCUS_DOUBTS] = "doubts",
 };
 enum { FOCUSES = sizeof(focuses) / sizeof(focuses[0]) };
 

@@ -29,9 +29,12 @@ static void sim_set_up(struct sim *s)
 	s->has_hangs = s->seed % 16 == 7;
 	if (s->has_hangs && s->options.nodes == 0)
 		s->n = 2; /* whom one that hangs could take along */
+	s->has_doubts = s->seed % 8 == 5 || s->options.focus == SIM_FOCUS_DOUBTS;
+	if (s->has_doubts && s->n < 3 && s->options.nodes == 0)
+		s->n = 3;
 	s->is_two_node = s->n == 2;
 	s->dbs = 1 + sim_below(s, SIM_DBS);
-	s->keys = 1 + sim_below(s, SIM_KEYS);
+	s->keys = s->has_doubts ? SIM_KEYS : 1 + sim_below(s, SIM_KEYS);
 	s->chains = 1 + sim_below(s, s->keys);
 	for (uint32_t i = 0; i < s->dbs; i++)
 		snprintf(s->db_name[i], sizeof(s->db_name[i]), "db%u.tdb", i);
@@ -61,6 +64,11 @@ static void sim_set_up(struct sim *s)
 		s->fault_us /= 4;
 	if (s->has_hangs)
 		s->fault_us = 8000ULL * s->timeout_ms;
+	if (s->has_doubts) {
+		s->think_us += 40000; /* records are deleted between their uses */
+		s->empty_percent += 30;
+		s->fault_us += 1000ULL * s->timeout_ms;
+	}
 	s->has_lock = sim_chance(s, 80);
 	s->is_lock_hung_without_quorum = sim_chance(s, 50);
 	s->is_commit_lock_loose = sim_chance(s, 25);
@@ -136,6 +144,8 @@ int sim_run(struct sim *s, uint64_t seed, const struct sim_options *options)
 	s->has_broken_lock =
 	    random_next(&s->locks) % 8 == 0 && s->n > 1 && s->has_lock && !s->is_rolling;
 	s->has_server_down = random_next(&s->locks) % 4 == 0 && s->has_lock && !s->is_rolling;
+	s->has_lasting_doubt =
+	    (random_next(&s->locks) % 4 == 0 || s->has_doubts) && s->n > 2 && !s->is_rolling;
 	s->has_lasting_cut =
 	    (random_next(&s->links) % 4 == 0 || options->focus == SIM_FOCUS_LINKS) && s->n > 1 &&
 	    !s->is_rolling;

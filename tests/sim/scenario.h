@@ -18,6 +18,8 @@ bool sim_run_until(struct sim *s, uint64_t until_us, bool (*is_done)(struct sim 
 bool sim_is_whole(struct sim *s);
 /* No client waits for anything */
 bool sim_is_quiet(struct sim *s);
+/* A client of node i that does nothing */
+struct vclient *sim_idle_client(struct sim *s, uint32_t i);
 /* All faults end, and all has to become whole, and to work */
 void sim_finish(struct sim *s);
 
@@ -36,6 +38,10 @@ void sim_outlast_cut(struct sim *s);
 void sim_outlast_rest(struct sim *s);
 /* With some focuses a packet may take longer than peer_timeout. Those under way can still have nodes evicted. */
 void sim_outlast_slow_links(struct sim *s);
+
+/* ---- scenario_doubt.c ---- */
+
+void sim_outlast_doubt(struct sim *s); /* clients are quiet after it */
 
 /* ---- scenario_server.c ---- */
 

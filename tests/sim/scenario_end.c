@@ -118,8 +118,7 @@ static void sim_send_messages(struct sim *s)
 	}
 }
 
-/* A client of node i that does nothing */
-static struct vclient *sim_idle_client(struct sim *s, uint32_t i)
+struct vclient *sim_idle_client(struct sim *s, uint32_t i)
 {
 	struct vengine *e = s->node[i].engine;
 
@@ -257,6 +256,8 @@ void sim_finish(struct sim *s)
 	if (!sim_becomes_whole(s))
 		return;
 	sim_outlast_rest(s);
+	if (s->has_failed)
+		return;
 	generations = s->generations_begun;
 	detached = s->detached;
 	sim_settle(s);

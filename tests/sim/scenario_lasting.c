@@ -286,6 +286,8 @@ void sim_outlast_rest(struct sim *s)
 		sim_start_with_odd(s);
 	if (!s->has_failed && s->has_cold_cut)
 		sim_start_cut(s);
+	if (!s->has_failed && s->has_lasting_doubt)
+		sim_outlast_doubt(s);
 	s->is_quiet = true;
 	if (!s->has_failed && s->has_server_down && s->engines_n < SIM_WRITERS / 2)
 		sim_outlast_server(s);

@@ -9,6 +9,7 @@
  *   scenario.c          one run: its temper, then faults
  *   scenario_end.c      then all has to become whole, and to work
  *   scenario_lasting.c  what goes wrong at that time
+ *   scenario_doubt.c    a node that is lost at that time, and cannot be fenced
  *   scenario_server.c   a lock server that is down at that time
  * event.h: what a virtual world is made of
  *   event.c             what happens when
@@ -79,6 +80,7 @@ enum sim_focus {
 	SIM_FOCUS_DETACHES, /* a database that comes and goes */
 	SIM_FOCUS_LOSSES,   /* records that a file has lost */
 	SIM_FOCUS_SOURCES,  /* databases that are long on their way, from nodes that are lost */
+	SIM_FOCUS_DOUBTS, /* nodes that are lost, alive and not fenced, while records come and go */
 };
 struct sim_options {
 	enum sim_focus focus;
@@ -130,6 +132,7 @@ struct sim {
 	bool has_vetoes; /* fencing that is forbidden */
 	bool has_bad_files; /* a record cannot be given away, taken in, or read now and then */
 	bool has_detaches;
+	bool has_doubts;		   /* see SIM_FOCUS_DOUBTS */
 	bool has_disks, has_changed_disks; /* they are emptied, restored, and get files of others */
 	bool has_drains;
 	bool has_hangs; /* engines of two nodes stand still, and little else happens */
@@ -144,12 +147,14 @@ struct sim {
 	/* what comes when all faults are over (scenario_lasting.c) */
 	bool is_healing, is_quiet, is_emptying;
 	uint64_t heal_us;
-	bool has_lasting_cut;  /* one that outlives the other faults */
-	bool has_broken_lock;  /* in the end it fails or hangs, on some nodes or on all */
-	bool has_lasting_lock; /* the leader dies in the end, and its lock stays for long */
-	bool has_cold_cut;     /* ... and some exchange no data from the start */
-	bool has_odd_lock;     /* all start again in the end, and one has a lock file of its own */
-	bool has_server_down;  /* the lock's, for some nodes or for all */
+	bool has_lasting_cut;	/* one that outlives the other faults */
+	bool has_broken_lock;	/* in the end it fails or hangs, on some nodes or on all */
+	bool has_lasting_lock;	/* the leader dies in the end, and its lock stays for long */
+	bool has_cold_cut;	/* ... and some exchange no data from the start */
+	bool has_odd_lock;	/* all start again in the end, and one has a lock file of its own */
+	bool has_server_down;	/* the lock's, for some nodes or for all */
+	bool has_lasting_doubt; /* a node is lost in the end, and cannot be fenced */
+	struct vnode *doubted;
 	uint32_t waiting_for_server; /* set of the nodes that have started without it */
 
 	/* nodes and engines */

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include "daemon/core/records/pass.h" /* only a pass reads others' records */
 #include "lib/cursor.h"
 #include "sim.h"
 
@@ -127,7 +128,8 @@ void vtraverse_read(void *world, const struct core_traverse_read *want)
 	for (; r.db < e->sim->files; r.db++)
 		if (e->file.db[r.db].is_open && e->file.db[r.db].db_id == want->db_id)
 			break;
-	if (r.db == e->sim->files || (want->dmaster.v != e->node->pnn && !want->only_empty)) {
+	if (r.db == e->sim->files ||
+	    (want->dmaster.v != e->node->pnn && pass_find(e->core, want->cookie) == NULL)) {
 		sim_fail(e->sim, "traverse", "node %u is to read what does not exist",
 			 e->node->pnn);
 		return;

@@ -146,7 +146,7 @@ void fencing_begin(struct core *c)
 	view_lead(c);
 }
 
-static const struct departed *departed_find(const struct core *c, struct incarnation inc)
+const struct departed *departed_find(const struct core *c, struct incarnation inc)
 {
 	for (size_t i = 0; i < c->membership->departed_n; i++)
 		if (incarnation_equal(c->membership->departed[i].inc, inc))

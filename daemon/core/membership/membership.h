@@ -183,13 +183,15 @@ struct gate {
 struct membership {
 	struct gate gate[CORE_GATE_COUNT];
 	struct reclock reclock;
-	enum reason reason;	   /* why kept out by the last ACTIVATE */
-	uint16_t slot[SLOT_COUNT]; /* of the active generation */
-	size_t writing_n;	   /* files being written: STATE and ACCEPT wait for them */
-	uint64_t tick_settled_ms;  /* the settle_ms that status_changed() reported the end of */
-	uint64_t link_due_ms;	   /* when link_tick() has to look */
-	uint64_t link_looked_ms;   /* the last look at all links */
-	uint32_t link_asks;	   /* of a joiner that was kept out for want of one */
+	enum reason reason;	     /* why kept out by the last ACTIVATE */
+	uint16_t slot[SLOT_COUNT];   /* of the active generation */
+	uint16_t deputy[SLOT_COUNT]; /* the same as slot: it has inherited that one */
+	bool has_deputies;
+	size_t writing_n;	  /* files being written: STATE and ACCEPT wait for them */
+	uint64_t tick_settled_ms; /* the settle_ms that status_changed() reported the end of */
+	uint64_t link_due_ms;	  /* when link_tick() has to look */
+	uint64_t link_looked_ms;  /* the last look at all links */
+	uint32_t link_asks;	  /* of a joiner that was kept out for want of one */
 
 	/* What corosync's and Pacemaker's configuration say */
 	enum reason topology;
@@ -328,6 +330,7 @@ void gate_freeze(struct core *c);  /* after a change of quorum */
 uint64_t gate_deadline(const struct core *c);
 
 /* fencing.c */
+const struct departed *departed_find(const struct core *c, struct incarnation inc); /* or NULL */
 bool fencing_check(struct core *c); /* is no node waited for? */
 bool gate_fencing(struct core *c);  /* and ask for it, if it is this node's turn; needs quorum */
 void fencing_reset_waits(struct core *c); /* without quorum: time does not count */
@@ -443,6 +446,14 @@ bool fact_known(const struct core *c, struct incarnation inc);
 /* slot.c */
 void slot_assign(struct core *c);
 struct pnn slot_lmaster(const struct core *c, uint64_t hash);
+static inline bool slot_has_deputies(const struct core *c)
+{
+	return c->membership->has_deputies;
+}
+struct pnn slot_deputy(const struct core *c, uint64_t hash); /* CORE_UNKNOWN_PNN: it has none */
+/* Until the generation ends, the deputies are the lmasters of that member's slots */
+void slot_inherit(struct core *c, struct pnn lost);
+bool slot_is_inherited(const struct core *c, uint64_t hash);
 /* The active node that would be, if there were no others than those that may; CORE_UNKNOWN_PNN: none */
 struct pnn slot_best(const struct core *c, uint64_t hash,
 		     bool (*may)(const struct core *c, struct pnn pnn));

@@ -198,6 +198,7 @@ void core_membership(struct core *c, const struct core_member *m, size_t n, stru
 			continue;
 		/* Its session stays: it may come back as the incarnation that it was */
 		node->is_member = node->is_connected = node->is_held = false;
+		node->is_shunned = true;
 		c->ops->peer_set(c->world, node->pnn, NULL);
 	}
 	c->node[c->self.v]->is_member = true;
@@ -400,7 +401,7 @@ static void view_forget(struct core *c)
 			session_reset(&n->session);
 			n->boot_id = 0;
 		}
-		n->is_active = false;
+		n->is_active = n->is_shunned = false;
 	}
 }
 
@@ -474,6 +475,7 @@ static void view_activate(struct core *c)
 	link_activate(c);
 	reclock_activate(c);
 	slot_assign(c);
+	c->membership->has_deputies = n >= 3 && view_active_speak(c, PROTOCOL_DEPUTY);
 	c->count.last_recovery_start_ms = self->is_joiner ? v->gather_ms : v->begin_ms;
 	progress_active(c);
 	if (!parts_activate(c))

@@ -24,7 +24,7 @@ static bool target_is_possible(const struct core *c, struct pnn pnn)
 {
 	const struct node *n = c->node[pnn.v];
 
-	return node_is_other(c, n) && n->is_connected && !n->is_leaving &&
+	return node_is_other(c, n) && n->is_connected && node_takes_records(n) &&
 	       !core_is_peer_congested(c, pnn);
 }
 

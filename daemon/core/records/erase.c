@@ -35,15 +35,17 @@
  */
 #include <errno.h>
 #include <stdlib.h>
+#include "doubt.h"
 #include "vacuum.h"
 
-#define BATCH_BYTES    (32U * 1024U)
-#define ENTRY_FIXED    16U
-#define BATCH_ROOM     (BATCH_BYTES + CORE_MAX_KEY + ENTRY_FIXED)
-#define ERASES_MAX     8U
-#define FLAGS_READONLY 0x0F000000U	/* copies for reading have been given out, or this is one */
-#define FLAGS_KEPT     0xFFU		/* Samba's own */
-#define RSN_LIMIT      (UINT64_MAX / 2) /* not of our making */
+#define BATCH_BYTES	(32U * 1024U)
+#define ENTRY_FIXED	16U
+#define BATCH_ROOM	(BATCH_BYTES + CORE_MAX_KEY + ENTRY_FIXED)
+#define ERASES_MAX	8U
+#define FLAGS_READONLY	0x0F000000U /* copies for reading have been given out, or this is one */
+#define FLAGS_KEPT	0xFFU	    /* Samba's own */
+#define FLAG_TRACE_ONLY 1U	    /* in DELETE to a deputy, whose file never had the record */
+#define RSN_LIMIT	(UINT64_MAX / 2) /* not of our making */
 
 /* ---- packets with many entries ---- */
 
@@ -146,6 +148,20 @@ static enum erase_verdict record_return(struct core *c, const struct candidate *
 	return ERASE_DONE;
 }
 
+/* This lmaster has made it for itself, so its deputy has a trace */
+static enum erase_verdict record_forget_sole(struct core *c, const struct candidate *k,
+					     uint64_t rsn)
+{
+	const struct slice key = slice_of(k->key, k->keylen);
+	const struct pnn deputy = deputy_of(c, k->hash);
+	enum erase_verdict verdict = record_forget(c, k->db_id, key, rsn);
+
+	if (verdict == ERASE_DONE && pnn_is_known(deputy))
+		batch_add(c, &c->records->vacuum->deletes, deputy, k->db_id, rsn, FLAG_TRACE_ONLY,
+			  key);
+	return verdict;
+}
+
 /* Step 1 */
 static enum erase_verdict record_erase(struct core *c, const struct candidate *k,
 				       struct record_header h)
@@ -156,7 +172,9 @@ static enum erase_verdict record_erase(struct core *c, const struct candidate *k
 	if (!location_is_settled(c, k->db_id, key, c->self, &is_sole))
 		return ERASE_LATER;
 	if (is_sole || c->active.n == 1)
-		return record_forget(c, k->db_id, key, h.rsn);
+		return record_forget_sole(c, k, h.rsn);
+	if (c->records->doubt != NULL)
+		return ERASE_DONE; /* one member would not answer; the next generation's pass finds it */
 	h.rsn++;
 	if (record_put(c, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
 		return ERASE_LATER;
@@ -304,6 +322,8 @@ static void returned_in(struct core *c, struct pnn from, uint32_t db_id,
 
 static void orphan_in(struct core *c, struct pnn from, uint32_t db_id, const struct packet_entry *e)
 {
+	if (doubt_is_inherited(c, db_id, e->key))
+		return; /* it may be the only trace (R11) */
 	if (!c->is_recovering && location_orphan(c, db_id, e->key, from, e->rsn))
 		batch_add(c, &c->records->vacuum->deletes, from, db_id, e->rsn, 0, e->key);
 }
@@ -362,6 +382,9 @@ static void copy_delete(struct core *c, uint32_t db_id, const struct packet_entr
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
 
+	location_trace_remove(c, db_id, e->key);
+	if (e->flags == FLAG_TRACE_ONLY)
+		return;
 	if ((k != NULL && k->is_blocked) || record_trylock(c, db_id, e->key) != 0) {
 		vacuum_schedule(c, hash, db_id, e->key, false, true);
 		return;

@@ -27,7 +27,8 @@ struct pnn hint_giver(struct core *c, uint64_t hash)
 {
 	const struct hint *h = hint_of(c, hash);
 
-	if (h->hash != hash || !h->is_steady || !node_is_there(c->node[h->giver]))
+	if (h->hash != hash || !h->is_steady || !node_is_there(c->node[h->giver]) ||
+	    c->node[h->giver]->is_shunned)
 		return PNN_UNKNOWN;
 	return pnn_of(h->giver);
 }

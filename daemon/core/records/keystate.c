@@ -113,7 +113,8 @@ void keystate_drop_if_idle(struct core *c, struct keystate *k)
 {
 	if (!TAILQ_EMPTY(&k->ops) || !TAILQ_EMPTY(&k->waiters) || k->parked_n > 0 ||
 	    k->is_blocked || k->revoke != NULL || k->push != NULL || k->is_push_due ||
-	    k->missing != NULL || keystate_is_held(k) || k->due[KEYS_CROWD].at_ms != 0)
+	    k->missing != NULL || k->claim_rsn != 0 || keystate_is_held(k) ||
+	    k->due[KEYS_CROWD].at_ms != 0)
 		return;
 	keystate_free(c, k);
 }
@@ -147,6 +148,7 @@ static void keystate_fail(struct core *c, struct keystate *k, const char *why)
 	k->revoke = NULL;
 	k->push = NULL;
 	k->is_push_due = false;
+	k->claim_rsn = 0;
 	lost_forget(k);
 	keystate_drop_if_idle(c, k);
 }

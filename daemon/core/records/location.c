@@ -9,7 +9,8 @@
  * rsn. An offer is the best copy that a member reported of a record that it does not own. Then:
  *
  *   definitive                   -> forward the request there, as definitive
- *   not, sweep not done          -> all members are asked for this record (resolve.c)
+ *   not, sweep not done          -> (or the slot is inherited: doubt.c)
+ *                                   all members are asked for this record (resolve.c)
  *   offered, sweep done          -> an orphan: the holder of its highest rsn adopts it
  *   unknown, sweep done          -> the record is new: the asking node creates it
  *
@@ -17,7 +18,7 @@
  * beside the work: only a record with an owner is reported by a traverse, and deleted when it is
  * empty.
  */
-#include "record.h"
+#include "doubt.h"
 
 #define ADOPT_SLICE   128U   /* in one tick */
 #define ADOPT_BUCKETS 16384U /* that are looked through for them */
@@ -81,7 +82,8 @@ static void location_adopt(struct core *c, struct location *l, struct pnn asking
 	l->is_sole = p.is_new;
 	l->is_definitive = true;
 	p.rsn = l->rsn;
-	packet_send(c, location_holder(l), &p);
+	if (!p.is_new || !node_is_self(c, asking) || !deputy_claim(c, &p))
+		packet_send(c, location_holder(l), &p);
 	location_settle(c, l);
 }
 
@@ -94,12 +96,12 @@ void location_request(struct core *c, struct pnn from, const struct packet *p)
 	struct pnn asking = orig_pnn(p->orig);
 
 	if (!pnn_is_valid(asking) || c->node[asking.v] == NULL || !c->node[asking.v]->is_active ||
-	    c->node[asking.v]->is_leaving)
+	    c->node[asking.v]->is_leaving || c->node[asking.v]->is_shunned)
 		return;
 	l = location_get(c, p->db_id, p->key);
 	if (!l->is_definitive)
 		location_name(c, l, p->key);
-	if (!l->is_definitive && c->is_recovering) {
+	if (!l->is_definitive && (c->is_recovering || doubt_is_inherited(c, p->db_id, p->key))) {
 		resolve_wait(c, l, p->orig);
 		return;
 	}

@@ -16,6 +16,8 @@
  *
  *   entries live in chunks, which are freed without a look at what is in them when a generation
  *   begins. What an entry may own is listed elsewhere: its resolution (resolve.c), and its key
+ *
+ * A deputy's traces (deputy.c) are in a second table of this kind.
  */
 #include <sodium/crypto_shorthash_siphash24.h>
 #include <stdlib.h>
@@ -60,9 +62,8 @@ static void db_put(struct core *c, struct location_db *d, uint32_t db_id)
 }
 
 /* Makes it when it is not known yet */
-static uint16_t db_number(struct core *c, uint32_t db_id)
+static uint16_t db_number(struct core *c, struct location_table *t, uint32_t db_id)
 {
-	struct location_table *t = &c->records->locations;
 	size_t i, spare = t->dbs;
 
 	if (t->db_last < t->dbs && t->db[t->db_last].db_id == db_id)
@@ -87,12 +88,13 @@ uint32_t location_db_id(const struct core *c, const struct location *l)
 	return c->records->locations.db[l->db].db_id;
 }
 
-static struct print print_of(struct core *c, uint32_t db_id, struct slice key)
+static struct print print_of(struct core *c, struct location_table *t, uint32_t db_id,
+			     struct slice key)
 {
-	struct print p = { .db = db_number(c, db_id) };
+	struct print p = { .db = db_number(c, t, db_id) };
 	uint8_t hash[crypto_shorthash_siphashx24_BYTES];
 
-	crypto_shorthash_siphashx24(hash, key.p, key.len, c->records->locations.db[p.db].key);
+	crypto_shorthash_siphashx24(hash, key.p, key.len, t->db[p.db].key);
 	memcpy(&p.print, hash, sizeof(p.print));
 	memcpy(&p.rest, hash + sizeof(p.print), sizeof(p.rest));
 	return p;
@@ -232,21 +234,21 @@ static uint32_t *table_find(const struct location_table *t, const struct print *
 	return at;
 }
 
-struct location *location_known(struct core *c, uint32_t db_id, struct slice key)
+static struct location *table_known(struct core *c, struct location_table *t, uint32_t db_id,
+				    struct slice key)
 {
-	struct location_table *t = &c->records->locations;
 	struct print p;
 
 	if (t->n == 0)
 		return NULL;
-	p = print_of(c, db_id, key);
+	p = print_of(c, t, db_id, key);
 	return entry_at(t, *table_find(t, &p));
 }
 
-struct location *location_get(struct core *c, uint32_t db_id, struct slice key)
+static struct location *table_get(struct core *c, struct location_table *t, uint32_t db_id,
+				  struct slice key)
 {
-	struct location_table *t = &c->records->locations;
-	struct print p = print_of(c, db_id, key);
+	struct print p = print_of(c, t, db_id, key);
 	struct location *l;
 	uint32_t *at;
 
@@ -265,9 +267,8 @@ struct location *location_get(struct core *c, uint32_t db_id, struct slice key)
 	return l;
 }
 
-static void entry_remove(struct core *c, uint32_t *at)
+static void entry_remove(struct core *c, struct location_table *t, uint32_t *at)
 {
-	struct location_table *t = &c->records->locations;
 	uint32_t number = *at;
 	struct location *l = entry_at(t, number);
 
@@ -281,38 +282,33 @@ static void entry_remove(struct core *c, uint32_t *at)
 	t->spare = number;
 }
 
-void location_remove(struct core *c, const struct location *l)
+static void table_remove(struct core *c, struct location_table *t, const struct location *l)
 {
-	struct location_table *t = &c->records->locations;
 	uint32_t *at = table_bucket(t, l->print);
 
 	while (entry_at(t, *at) != l)
 		at = &entry_at(t, *at)->next;
-	entry_remove(c, at);
+	entry_remove(c, t, at);
 }
 
-void location_db_closed(struct core *c, const struct db *db)
+static void table_db_closed(struct core *c, struct location_table *t, const struct db *db)
 {
-	struct location_table *t = &c->records->locations;
-	uint16_t number = db_number(c, db->db_id);
+	uint16_t number = db_number(c, t, db->db_id);
 
 	for (size_t i = 0; i < t->buckets && t->db[number].n > 0; i++) {
 		uint32_t *at = &t->bucket[i];
 
 		while (*at != NOTHING) {
 			if (entry_at(t, *at)->db == number)
-				entry_remove(c, at);
+				entry_remove(c, t, at);
 			else
 				at = &entry_at(t, *at)->next;
 		}
 	}
 }
 
-void location_reset(struct core *c)
+static void table_reset(struct location_table *t)
 {
-	struct location_table *t = &c->records->locations;
-
-	resolve_forget_all(c);
 	LIST_EACH (x, &t->names, link)
 		free(x);
 	while (t->chunks > 0)
@@ -321,4 +317,78 @@ void location_reset(struct core *c)
 	free(t->bucket);
 	free(t->db);
 	memset(t, 0, sizeof(*t));
+}
+
+static uint64_t table_count(const struct location_table *t, struct pnn holder, size_t first,
+			    size_t end)
+{
+	uint64_t n = 0;
+
+	for (size_t i = first; i < end && i < t->buckets; i++)
+		for (const struct location *l = entry_at(t, t->bucket[i]); l != NULL;
+		     l = entry_at(t, l->next))
+			n += l->holder == holder.v;
+	return n;
+}
+
+/* ---- the two tables ---- */
+
+struct location *location_known(struct core *c, uint32_t db_id, struct slice key)
+{
+	return table_known(c, &c->records->locations, db_id, key);
+}
+
+struct location *location_get(struct core *c, uint32_t db_id, struct slice key)
+{
+	return table_get(c, &c->records->locations, db_id, key);
+}
+
+void location_remove(struct core *c, const struct location *l)
+{
+	table_remove(c, &c->records->locations, l);
+}
+
+void location_trace_add(struct core *c, uint32_t db_id, struct slice key, struct pnn holder)
+{
+	struct location *l = table_get(c, &c->records->traces, db_id, key);
+
+	l->holder = holder.v & LOCATION_NOBODY;
+	l->is_definitive = true; /* it is no orphan */
+}
+
+bool location_trace_is_known(struct core *c, uint32_t db_id, struct slice key)
+{
+	return table_known(c, &c->records->traces, db_id, key) != NULL;
+}
+
+void location_trace_remove(struct core *c, uint32_t db_id, struct slice key)
+{
+	const struct location *l = table_known(c, &c->records->traces, db_id, key);
+
+	if (l != NULL)
+		table_remove(c, &c->records->traces, l);
+}
+
+size_t location_count(const struct core *c, struct pnn holder, size_t first, size_t buckets,
+		      uint64_t *n)
+{
+	const struct records *r = c->records;
+	size_t end = first + buckets;
+
+	*n += table_count(&r->locations, holder, first, end) +
+	      table_count(&r->traces, holder, first, end);
+	return end < r->locations.buckets || end < r->traces.buckets ? end : SIZE_MAX;
+}
+
+void location_db_closed(struct core *c, const struct db *db)
+{
+	table_db_closed(c, &c->records->locations, db);
+	table_db_closed(c, &c->records->traces, db);
+}
+
+void location_reset(struct core *c)
+{
+	resolve_forget_all(c);
+	table_reset(&c->records->locations);
+	table_reset(&c->records->traces);
 }

@@ -21,6 +21,7 @@
  * older copy counts only when the owner is gone, and its clients with it (I3).
  */
 #include <stdlib.h>
+#include "doubt.h"
 #include "vacuum.h"
 
 #define LOST_LOG_MS 10000U
@@ -40,7 +41,8 @@ bool lost_begin(struct core *c, struct keystate *k)
 			    .orig = orig_of(c->self),
 			    .key = keystate_key(k) };
 
-	if (c->node[c->self.v]->is_leaving || k->is_blocked || !TAILQ_EMPTY(&k->ops))
+	if (c->node[c->self.v]->is_leaving || k->is_blocked || !TAILQ_EMPTY(&k->ops) ||
+	    k->claim_rsn != 0)
 		return false;
 	for (size_t i = 0; i < k->parked_n; i++)
 		if (node_is_self(c, orig_pnn(k->parked[i])))
@@ -59,6 +61,7 @@ static void lost_ask_all(struct core *c, struct keystate *k, uint64_t rsn)
 
 	m->rsn = rsn;
 	m->has_asked_all = true;
+	deputy_tell(c, k, 0);
 	packet_ask_all(c, &p, &m->awaited);
 }
 

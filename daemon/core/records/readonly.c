@@ -196,16 +196,19 @@ static void readonly_copy(struct core *c, struct pnn from, const struct packet *
 		return; /* cannot be: the owner gives it away behind this, on the same stream */
 	c->count.copies_in++;
 	/* One that cannot be stored does for those that wait for it now */
-	if (pnn_is_known(own.dmaster) && own.rsn > h.rsn)
+	if (pnn_is_known(own.dmaster) && own.rsn > h.rsn) {
 		core_log(c, CORE_LOG_ERROR,
 			 "ignored a read-only copy that is older than the local record; the local "
 			 "record is kept | db=0x%08x",
 			 p->db_id);
-	else if (record_put(c, p->db_id, p->key, &h, p->data) != 0)
+	} else if (record_put(c, p->db_id, p->key, &h, p->data) != 0) {
+		/* libtdb may have deleted the stale record, which was a trace (R10) */
+		location_trace_add(c, p->db_id, p->key, from);
 		core_log(c, CORE_LOG_WARNING,
 			 "cannot store a read-only copy; the next read fetches it again; check the "
 			 "free space in volatile_dir | db=0x%08x",
 			 p->db_id);
+	}
 	if (k != NULL)
 		request_answer(c, k, &h, p->data);
 }

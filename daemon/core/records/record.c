@@ -29,6 +29,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
+#include "doubt.h"
 #include "drain.h"
 #include "vacuum.h"
 
@@ -430,6 +431,7 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 		hint_learn(c, hash, from);
 		sticky_arrived(c, db, p);
 		record_store(c, p, &h, p->data);
+		doubt_arrived(c, p);
 		break;
 	case PACKET_ADOPT:
 		record_adopt(c, p);

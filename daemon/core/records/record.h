@@ -60,7 +60,8 @@ struct keystate {
 	bool is_blocked;      /* the store will call core_key_unlocked() */
 	TAILQ_HEAD(, waiter) waiters;
 	uint32_t asked_generation; /* the lmaster was asked in it, 0: not */
-	uint32_t *parked;	   /* those whose forward came before the record, or has to wait */
+	uint64_t claim_rsn; /* deputy.c: it is created here when the deputy has answered; 0: no */
+	uint32_t *parked;   /* those whose forward came before the record, or has to wait */
 	size_t parked_n;
 	uint64_t parked_ms;	 /* when they go back to the lmaster */
 	bool is_absent;		 /* nothing of the record was here when they came */
@@ -155,6 +156,7 @@ struct resolution {
 	TAILQ_ENTRY(resolution) link;
 	struct location *location;
 	struct node_set awaited; /* not answered yet whether they have it */
+	bool has_trace;		 /* the member in doubt may have it */
 	uint32_t n;
 	uint32_t *orig; /* the n requests */
 };
@@ -210,6 +212,9 @@ struct records {
 	uint32_t locks_n; /* chain locks that the core holds */
 	struct keylist keys_due[KEYS_DUE_COUNT];
 	struct location_table locations;
+	struct location_table
+	    traces;	     /* of records that their lmaster, the holder, may have (deputy.c) */
+	struct doubt *doubt; /* NULL: no member is in doubt */
 	size_t resolutions_n;
 	struct core_sticky sticky;
 	struct core_cache cache;
@@ -452,6 +457,12 @@ void location_unname(struct location *l);
 /* The entries of a bucket: NULL behind the last one */
 struct location *location_in_bucket(const struct core *c, size_t bucket);
 struct location *location_next(const struct core *c, const struct location *l);
+/* Adds to *n the entries and traces with that holder in so many buckets. Returns the next bucket, or SIZE_MAX. */
+size_t location_count(const struct core *c, struct pnn holder, size_t first, size_t buckets,
+		      uint64_t *n);
+void location_trace_add(struct core *c, uint32_t db_id, struct slice key, struct pnn holder);
+bool location_trace_is_known(struct core *c, uint32_t db_id, struct slice key);
+void location_trace_remove(struct core *c, uint32_t db_id, struct slice key);
 
 /* location.c */
 void location_request(struct core *c, struct pnn from, const struct packet *p);

@@ -244,6 +244,7 @@ static void request_again(struct core *c, struct keystate *k)
 	free(k->revoke);
 	k->revoke = NULL;
 	k->push = NULL;
+	k->claim_rsn = 0;
 	lost_forget(k);
 	if (!TAILQ_EMPTY(&k->waiters))
 		request_ask(c, k);

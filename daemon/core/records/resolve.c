@@ -17,11 +17,14 @@
  * only from an owner. That one has not answered yet, and will report it; or it has given the record
  * away before it answered, and then its LOCATION came before its answer, on the same stream.
  *
+ * A deputy searches in the same way for each record of a slot that it has inherited (doubt.c), among the survivors. But
+ * nothing is adopted there: a copy or a trace without an owner means that the member in doubt may own the record.
+ *
  * Copies that were lent by a lost owner can be read until they are closed. So each node that is asked
  * closes its copy, before the record is adopted and can be written.
  */
 #include <stdlib.h>
-#include "record.h"
+#include "doubt.h"
 
 enum has { HAS_NOTHING, HAS_COPY, HAS_IT };
 
@@ -65,11 +68,17 @@ void resolve_forget_all(struct core *c)
 			resolve_forget(c, r->location);
 }
 
+static bool resolve_is_inherited(const struct core *c, const struct resolution *r)
+{
+	return doubt_is_inherited(c, location_db_id(c, r->location), location_key(r->location));
+}
+
 void resolve_settle(struct core *c)
 {
 	for (size_t i = 0; i < RESOLUTION_BUCKETS && c->records->resolutions_n > 0; i++)
 		TAILQ_EACH (r, &c->records->resolution[i], link)
-			location_decide(c, r->location);
+			if (!resolve_is_inherited(c, r))
+				location_decide(c, r->location);
 }
 
 static void resolve_ask(struct core *c, struct resolution *r)
@@ -80,6 +89,8 @@ static void resolve_ask(struct core *c, struct resolution *r)
 			    .key = location_key(l) };
 
 	packet_ask_all(c, &p, &r->awaited);
+	if (resolve_is_inherited(c, r))
+		node_set_remove(&r->awaited, c->records->doubt->lost);
 	c->count.resolutions++;
 }
 
@@ -122,6 +133,8 @@ void resolve_whohas(struct core *c, struct pnn from, const struct packet *p)
 		answer.has = node_is_self(c, h.dmaster) ? HAS_IT : HAS_COPY;
 		if (readonly_close(c, p) != 0)
 			return;
+	} else if (doubt_has_trace(c, p->db_id, p->key)) {
+		answer.has = HAS_COPY;
 	}
 	packet_send(c, from, &answer);
 }
@@ -132,6 +145,9 @@ void resolve_has(struct core *c, struct pnn from, const struct packet *p)
 	struct resolution *r = l != NULL ? resolve_of(c, l) : NULL;
 
 	lost_has(c, from, p, p->has == HAS_IT);
+	if (r != NULL && resolve_is_inherited(c, r) &&
+	    node_set_has(&c->records->doubt->awaited, from))
+		return; /* it answers an earlier question of lost.c, and the sender did not shun yet */
 	if (r == NULL || !node_set_remove(&r->awaited, from))
 		return;
 	if (p->has == HAS_IT) {
@@ -139,8 +155,10 @@ void resolve_has(struct core *c, struct pnn from, const struct packet *p)
 		ASSERT(R4, l->is_definitive && !l->is_awaited);
 		return;
 	}
-	if (p->has == HAS_COPY)
+	if (p->has == HAS_COPY && resolve_is_inherited(c, r))
+		r->has_trace = true;
+	else if (p->has == HAS_COPY)
 		location_offer(c, p->db_id, p->key, from, p->rsn);
-	if (r->awaited.n == 0)
+	if (r->awaited.n == 0 && !r->has_trace)
 		location_decide(c, l);
 }

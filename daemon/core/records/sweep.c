@@ -11,7 +11,7 @@
  * giver's LOCATION. A database attached since ACTIVATE holds nothing from before.
  */
 #include <stdlib.h>
-#include "record.h"
+#include "doubt.h"
 
 #define REPORT_BYTES (32 * 1024)
 
@@ -19,6 +19,8 @@
  * them are on their way than a node works off in some milliseconds, and, as it acknowledges each
  * 256 KiB at once, no less than keeps it at work. */
 #define REPORTS_AHEAD_BYTES (512 * 1024)
+
+enum report_kind { REPORT_STALE, REPORT_OWNED, REPORT_TRACE };
 
 static void report_flush(struct core *c, struct pnn lmaster)
 {
@@ -35,23 +37,36 @@ static void report_flush(struct core *c, struct pnn lmaster)
 	r->len = 0;
 }
 
-static void report_add(struct core *c, uint32_t db_id, const struct core_sweep_entry *e)
+static void report_append(struct core *c, struct pnn to, uint32_t db_id,
+			  const struct core_sweep_entry *e, enum report_kind kind)
 {
-	struct pnn lmaster = slot_lmaster(c, core_hash(db_id, e->key));
-	struct report *r = &c->records->report[lmaster.v];
+	struct report *r = &c->records->report[to.v];
 	struct writer w;
 
 	if (r->db_id != db_id || r->len + e->key.len + 16 > REPORT_BYTES)
-		report_flush(c, lmaster);
+		report_flush(c, to);
 	if (r->buf == NULL)
 		r->buf = core_alloc(REPORT_BYTES + CORE_MAX_KEY);
 	r->db_id = db_id;
 	w = writer_of(r->buf + r->len, REPORT_BYTES + CORE_MAX_KEY - r->len);
 	writer_u64(&w, e->header.rsn);
-	writer_u8(&w, node_is_self(c, e->header.dmaster));
+	writer_u8(&w, (uint8_t)kind);
 	writer_block(&w, e->key.p, e->key.len);
 	r->len += w.len;
 	r->n++;
+}
+
+static void report_add(struct core *c, uint32_t db_id, const struct core_sweep_entry *e)
+{
+	uint64_t hash = core_hash(db_id, e->key);
+	struct pnn deputy = deputy_of(c, hash);
+
+	if (slot_is_inherited(c, hash))
+		return; /* a newer LOCATION may have gone to the lost lmaster */
+	report_append(c, slot_lmaster(c, hash), db_id, e,
+		      node_is_self(c, e->header.dmaster) ? REPORT_OWNED : REPORT_STALE);
+	if (pnn_is_known(deputy))
+		report_append(c, deputy, db_id, e, REPORT_TRACE);
 }
 
 void sweep_free(struct core *c)
@@ -165,7 +180,9 @@ void sweep_report(struct core *c, struct pnn from, const struct packet *p)
 				 node_label(c, from).text);
 			return;
 		}
-		if (e.is_owner)
+		if (e.report == REPORT_TRACE)
+			location_trace_add(c, p->db_id, e.key, from);
+		else if (e.report == REPORT_OWNED)
 			location_learn(c, p->db_id, e.key, from, e.rsn);
 		else
 			location_offer(c, p->db_id, e.key, from, e.rsn);

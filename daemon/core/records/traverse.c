@@ -25,11 +25,14 @@
  * orphan (scan.c; older releases answer at once). So the records of a lost node have their new
  * owners before any is read, and a node that is lost and not noticed yet holds up the traverse before
  * its client has got anything. Until then it begins anew in each generation.
+ *
+ * A member in doubt (doubt.c) will not answer in this generation. Only patient traverses of servers wait for the next.
  */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "doubt.h"
 #include "traverse.h"
 
 #define PARTS_AT_ONCE	    4U
@@ -162,8 +165,18 @@ static void part_ask(struct core *c, const struct traverse *t, struct part *part
 	packet_send(c, part->inc.pnn, &p);
 }
 
-static uint64_t part_deadline(const struct traverse *t, const struct part *part)
+static bool part_is_in_doubt(const struct core *c, const struct part *part)
 {
+	return part->is_asked && c->records->doubt != NULL &&
+	       pnn_equal(c->records->doubt->lost, part->inc.pnn);
+}
+
+static uint64_t part_deadline(const struct core *c, const struct traverse *t,
+			      const struct part *part)
+{
+	/* A quick fencing is worth waiting for */
+	if (part_is_in_doubt(c, part) && (!t->ask.is_patient || t->ask.is_for_people))
+		return c->records->doubt->since_ms + (t->ask.is_patient ? SETTLE_MS : 0);
 	return part->is_asked && !t->ask.is_patient && t->ask.timeout_ms != 0
 		   ? part->asked_ms + t->ask.timeout_ms
 		   : UINT64_MAX;
@@ -394,21 +407,32 @@ void traverse_activate(struct core *c)
 	}
 }
 
+static void part_overdue(struct core *c, struct traverse *t, struct part *part)
+{
+	const struct node_label node = node_label(c, part->inc.pnn);
+
+	if (!part_is_in_doubt(c, part)) {
+		c->count.traverse_timeouts++;
+		part_fail(c, t, part, "%s did not answer in time", node.text);
+	} else if (!t->is_roll_call) {
+		part_fail(c, t, part, "%s is lost and not fenced yet", node.text);
+	} else { /* the survivors' records come first */
+		for (size_t i = 0; i < t->part_n; i++) {
+			part_cancel(c, t, &t->part[i]);
+			t->part[i].has_ended = true;
+		}
+	}
+}
+
 void traverse_tick(struct core *c)
 {
 	if (c->records->traverses == NULL || traverse_deadline(c) > core_now(c))
 		return;
 	scan_tick(c);
 	TAILQ_EACH (t, &c->records->traverses->list, link) {
-		for (size_t i = 0; i < t->part_n; i++) {
-			struct part *part = &t->part[i];
-
-			if (part_deadline(t, part) > core_now(c))
-				continue;
-			c->count.traverse_timeouts++;
-			part_fail(c, t, part, "%s did not answer in time",
-				  node_label(c, part->inc.pnn).text);
-		}
+		for (size_t i = 0; i < t->part_n; i++)
+			if (part_deadline(c, t, &t->part[i]) <= core_now(c))
+				part_overdue(c, t, &t->part[i]);
 		traverse_go(c, t);
 	}
 }
@@ -422,8 +446,8 @@ uint64_t traverse_deadline(const struct core *c)
 	first = scan_deadline(c);
 	TAILQ_EACH (t, &c->records->traverses->list, link)
 		for (size_t i = 0; i < t->part_n; i++)
-			if (part_deadline(t, &t->part[i]) < first)
-				first = part_deadline(t, &t->part[i]);
+			if (part_deadline(c, t, &t->part[i]) < first)
+				first = part_deadline(c, t, &t->part[i]);
 	return first;
 }
 

@@ -16,6 +16,7 @@
  * All is done in slices, from core_tick(): at most VACUUM_SLICE records in each.
  */
 #include <stdlib.h>
+#include "doubt.h"
 #include "vacuum.h"
 
 #define CANDIDATES_MAX	    65536U
@@ -223,8 +224,15 @@ static void candidate_put_back(struct core *c, struct candidate *k, enum erase_v
 
 struct due {
 	struct candidate *candidate;
-	uint64_t group; /* its database and its lmaster: those of one group share packets */
+	uint64_t group; /* its database, lmaster and deputy: those of one group share packets */
 };
+
+static struct due due_of(const struct core *c, struct candidate *k)
+{
+	uint32_t nodes = slot_lmaster(c, k->hash).v << 16 | (uint16_t)deputy_of(c, k->hash).v;
+
+	return (struct due){ k, (uint64_t)k->db_id << 32 | nodes };
+}
 
 static int due_order(const void *a, const void *b)
 {
@@ -250,7 +258,7 @@ static void vacuum_slice(struct core *c)
 		return;
 	}
 	while (n < VACUUM_SLICE && (k = candidate_take_due(c)) != NULL)
-		due[n++] = (struct due){ k, (uint64_t)k->db_id << 32 | slot_lmaster(c, k->hash).v };
+		due[n++] = due_of(c, k);
 	qsort(due, n, sizeof(due[0]), due_order);
 	for (size_t i = 0; i < n; i++)
 		candidate_put_back(c, due[i].candidate, erase_candidate(c, due[i].candidate));

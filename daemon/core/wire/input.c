@@ -93,7 +93,7 @@ int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 			return CORE_HOLD;
 		}
 		if (p.generation == c->active.generation && packet_is_of_database(p.type) &&
-		    !parts_is_past(c, &p) && !parts_has_db(c, p.db_id)) {
+		    !parts_is_past(c, &p) && !parts_has_db(c, p.db_id) && !n->is_shunned) {
 			n->is_held = true;
 			return CORE_HOLD;
 		}
@@ -103,7 +103,7 @@ int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 	c->count.packets_received++;
 	if (packet_is_of_generation(p.type) &&
 	    (p.generation != c->active.generation || parts_is_past(c, &p) || !c->is_active ||
-	     !n->is_active))
+	     !n->is_active || n->is_shunned))
 		return CORE_TAKEN;
 	parts_packet(c, pnn, &p);
 	if (is_much_untold)

@@ -158,7 +158,8 @@ void packet_send(struct core *c, struct pnn pnn, const struct packet *p)
 		packet_loop(c, p);
 		return;
 	}
-	if (n == NULL || n->boot_id == 0 || !n->is_member)
+	if (n == NULL || n->boot_id == 0 || !n->is_member ||
+	    (n->is_shunned && packet_is_of_generation(p->type)))
 		return; /* gone: the next generation asks again */
 	packet_prepare(c, n, p, &w);
 	session_commit(c, n, &w);

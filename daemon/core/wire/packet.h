@@ -10,13 +10,14 @@ struct node;
 
 /* Between nodes. 1 was what came before the first release. */
 #define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 9
+#define CORE_PROTOCOL_MAX 10
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
 #define PROTOCOL_ECHO	  8 /* ... answer ECHO */
 #define PROTOCOL_DECIDED                                                                           \
 	9 /* ... know DECIDED, PREPARE_PART and TAKEN, and remove deleted records */
+#define PROTOCOL_DEPUTY 10 /* ... keep traces for each other, and know DOUBT */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 
@@ -67,8 +68,8 @@ int packet_decode(struct slice raw, struct packet *p);
 struct packet_entry {
 	uint64_t rsn;
 	union {
-		uint8_t is_owner; /* in REPORT */
-		uint8_t flags;	  /* in the others: the low byte of the record's flags */
+		uint8_t report; /* in REPORT: enum report_kind (sweep.c) */
+		uint8_t flags;	/* in the others: the low byte of the record's flags */
 	};
 	struct slice key;
 };

@@ -204,7 +204,7 @@ bool core_is_congested(const struct core *c)
 	for (size_t i = 0; c->wire->sessions.may_be_congested && i < c->active.n; i++) {
 		const struct node *n = c->node[c->active.inc[i].pnn.v];
 
-		if (n != NULL && session_is_congested(&n->session))
+		if (n != NULL && n->is_member && session_is_congested(&n->session))
 			return true;
 	}
 	return c->wire->sessions.is_held_up;

@@ -127,6 +127,12 @@ tests_unit_daemon_core_test_hot_SOURCES = tests/unit/daemon/core/test_hot.c \
 tests_unit_daemon_core_test_hot_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_daemon_core_test_hot_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
 
+unit_tests += tests/unit/daemon/core/test_doubt
+tests_unit_daemon_core_test_doubt_SOURCES = tests/unit/daemon/core/test_doubt.c \
+	tests/unit/daemon/core/core_world.c tests/unit/daemon/core/core_world.h
+tests_unit_daemon_core_test_doubt_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_daemon_core_test_doubt_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
+
 unit_tests += tests/unit/daemon/core/test_vacuum
 tests_unit_daemon_core_test_vacuum_SOURCES = tests/unit/daemon/core/test_vacuum.c \
 	tests/unit/daemon/core/core_world.c tests/unit/daemon/core/core_world.h

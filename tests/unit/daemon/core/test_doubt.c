@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_doubt.c: orders of events around a member in doubt that the simulator rarely meets (R10, R11) */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <cmocka.h>
+#include "core_world.h"
+#include "daemon/core/records/doubt.h"
+
+enum { SELF, PEER, LOST };
+
+static struct world w;
+static struct core *c;
+static struct core_call call;
+
+/* Of a packet about the key of call */
+static void hear(uint32_t from, struct packet p)
+{
+	p.generation = c->active.generation;
+	p.db_id = call.db_id;
+	p.key = call.key;
+	parts_packet(c, pnn_of(from), &p);
+	core_run(c);
+}
+
+static void hear_doubt(uint32_t from, uint32_t of)
+{
+	hear(from, (struct packet){ .type = PACKET_DOUBT, .dmaster = { of } });
+}
+
+/* How many of that type were sent there; *last is lent until the next event */
+static int sent(uint32_t to, uint8_t type, struct packet *last)
+{
+	const struct session *s = &c->node[to]->session;
+	struct packet p;
+	int n = 0;
+
+	for (size_t at = s->acked; at < s->end; at += p.raw.len) {
+		uint32_t len;
+
+		memcpy(&len, s->buf + at, sizeof(len));
+		assert_int_equal(packet_decode(slice_of(s->buf + at, len), &p), 0);
+		n += p.type == type;
+		if (p.type == type && last != NULL)
+			*last = p;
+	}
+	return n;
+}
+
+static void key_with(uint32_t lmaster, uint32_t deputy)
+{
+	static char key[16];
+	uint64_t hash;
+	unsigned int i = 0;
+
+	do {
+		snprintf(key, sizeof(key), "key%u", i++);
+		call = call_of(c, key);
+		hash = core_hash(call.db_id, call.key);
+	} while (slot_lmaster(c, hash).v != lmaster || slot_deputy(c, hash).v != deputy);
+}
+
+/* A third member is added to the generation by hand. Only its DONE is missing. */
+static int setup_unswept(void **state)
+{
+	struct node *third;
+
+	(void)state;
+	c = node_with_peer(&w);
+	third = node_get(c, pnn_of(LOST));
+	third->boot_id = 5;
+	third->is_member = third->is_active = true;
+	c->active.inc = realloc(c->active.inc, 3 * sizeof(*c->active.inc));
+	assert_non_null(c->active.inc);
+	c->active.inc[c->active.n++] = (struct incarnation){ third->pnn, third->boot_id };
+	slot_assign(c);
+	c->membership->has_deputies = true;
+	key_with(LOST, SELF);
+	core_sweep_end(c, call.db_id, c->active.generation);
+	hear(PEER, (struct packet){ .type = PACKET_DONE });
+	return 0;
+}
+
+static int setup(void **state)
+{
+	setup_unswept(state);
+	hear(LOST, (struct packet){ .type = PACKET_DONE });
+	assert_false(c->is_recovering);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	core_free(c);
+	return 0;
+}
+
+static void test_claim_needs_its_answer(void **state)
+{
+	struct packet claim = { 0 };
+
+	(void)state;
+	key_with(SELF, PEER);
+	core_call(c, 1, 1, &call);
+	assert_int_equal(sent(PEER, PACKET_CLAIM, &claim), 1);
+	hear(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn - 1 });
+	assert_false(w.has_record);
+	hear(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn });
+	assert_int_equal(w.replies, 1);
+	w.record_len = 3;
+	hear(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn });
+	assert_int_equal(w.record_len, 3);
+}
+
+/* No survivor has anything of the record: is it served? */
+static bool is_new(void)
+{
+	hear_doubt(PEER, LOST);
+	core_call(c, 1, 1, &call);
+	assert_int_equal(w.replies, 0);
+	hear(PEER, (struct packet){ .type = PACKET_HAS });
+	return w.replies == 1;
+}
+
+static void test_new(void **state)
+{
+	(void)state;
+	assert_true(is_new());
+	assert_int_equal(sent(LOST, PACKET_WHOHAS, NULL), 0);
+}
+
+static void test_nothing_new_before_done(void **state)
+{
+	(void)state;
+	assert_false(is_new());
+}
+
+static void test_claimed_waits_and_is_counted(void **state)
+{
+	struct packet count = { 0 };
+
+	(void)state;
+	hear(LOST, (struct packet){ .type = PACKET_CLAIM, .rsn = 7 });
+	assert_false(is_new());
+	doubt_tick(c);
+	doubt_tick(c);
+	core_traverse_read_end(c, w.read[0].cookie, CORE_CHAIN_END, 0);
+	assert_int_equal(sent(PEER, PACKET_DOUBT_COUNT, &count), 1);
+	assert_int_equal(count.n, 1);
+}
+
+/* Its giver has sent LOCATION to the lost lmaster */
+static void test_arrival_is_reported(void **state)
+{
+	struct packet location = { 0 };
+
+	(void)state;
+	key_with(LOST, PEER);
+	hear_doubt(PEER, LOST);
+	hear(PEER, (struct packet){ .type = PACKET_GRANT, .rsn = 9 });
+	assert_int_equal(sent(PEER, PACKET_LOCATION, &location), 1);
+	assert_int_equal(location.rsn, 9);
+}
+
+static void test_impossible_doubts(void **state)
+{
+	(void)state;
+	hear_doubt(PEER, SELF);
+	hear_doubt(PEER, PEER);
+	hear_doubt(PEER, 7);
+	hear_doubt(PEER, UINT32_MAX);
+	c->membership->has_deputies = false;
+	hear_doubt(PEER, LOST);
+	assert_null(c->records->doubt);
+}
+
+/* A LOCATION or REPORT that was dropped while it was away must not be followed by a HAS or DONE (R7) */
+static void test_no_packet_after_a_gap(void **state)
+{
+	struct states s;
+
+	(void)state;
+	c = node_with_peer(&w);
+	core_membership(c, both, 1, ring);
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	states_in(c, &s);
+	assert_true(node_is_there(c->node[PEER]));
+	core_sweep_end(c, call_of(c, "k").db_id, c->active.generation);
+	assert_true(c->records->is_swept);
+	assert_int_equal(sent(PEER, PACKET_DONE, NULL), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(test_claim_needs_its_answer, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_new, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_nothing_new_before_done, setup_unswept,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_claimed_waits_and_is_counted, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_arrival_is_reported, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_impossible_doubts, setup, teardown),
+		cmocka_unit_test_teardown(test_no_packet_after_a_gap, teardown),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
