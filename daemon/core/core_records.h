@@ -101,11 +101,17 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key);
  * be left (else it is 60 times as long). Without a call, or with an interval of 0, nothing of this
  * node's is deleted. */
 void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms);
+enum core_use { CORE_USE_NONE, CORE_USE_FETCHED, CORE_USE_EMPTIED };
+struct core_cached_db {
+	const char *name;
+	enum core_use use; /* that a record must have had at least */
+};
 /* Which of this node's empty records are kept for their next use. Before the first call: none. */
 struct core_cache {
-	const char *const *dbs; /* names, then NULL; borrowed for the life of the core */
-	uint64_t records;	/* at most, in all of them */
-	uint64_t idle_ms;	/* how long one is kept after it was last emptied */
+	const struct core_cached_db
+	    *dbs;	  /* until one without a name; borrowed for the life of the core */
+	uint64_t records; /* at most, in all of them */
+	uint64_t idle_ms; /* how long one is kept after it was last emptied */
 };
 void core_cache(struct core *c, const struct core_cache *cache);
 bool core_is_congested(const struct core *c);

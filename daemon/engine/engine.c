@@ -243,7 +243,13 @@ void engine_settings_changed(struct engine *e)
  * and opens are random, and never come again. */
 static void engine_cache_renew(struct engine *e)
 {
-	static const char *const dbs[] = { "locking.tdb", "brlock.tdb", "leases.tdb", NULL };
+	static const struct core_cached_db dbs[] = {
+		/* A listing fetches the record of each file, which would then wait if this node were lost */
+		{ "locking.tdb", CORE_USE_EMPTIED },
+		{ "brlock.tdb", CORE_USE_FETCHED }, /* most opens only read it */
+		{ "leases.tdb", CORE_USE_EMPTIED },
+		{ 0 },
+	};
 	const struct core_cache cache = { .dbs = dbs,
 					  .records = e->options->number[OPTION_cache_records],
 					  .idle_ms = e->options->number[OPTION_cache_time] };

@@ -118,7 +118,9 @@ int sim_run(struct sim *s, uint64_t seed, const struct sim_options *options)
 	s->empty_percent = 6;
 	s->has_vacuum = random_next(&s->vacuums) % 4 != 0;
 	if (s->has_vacuum) {
-		static const char *const cached[] = { "db0.tdb", SIM_DETACHED, NULL };
+		static const struct core_cached_db cached[] = { { "db0.tdb", CORE_USE_FETCHED },
+								{ SIM_DETACHED, CORE_USE_EMPTIED },
+								{ 0 } };
 
 		s->cache = (struct core_cache){ cached, seed / 4 % 3, 10U << seed / 12 % 6 };
 		s->vacuum_delay_ms = 1U << random_next(&s->vacuums) % 9;

@@ -50,6 +50,8 @@ void doubt_count_tick(struct core *c)
 	}
 	if (pass_cancel(c, &d->pass))
 		pass_avoid(&d->pass);
+	while (!pass_is_at_end(c, &d->pass) && wipe_is_told(db_get(c, pass_db_id(c, &d->pass))))
+		pass_skip_db(&d->pass); /* frozen until the next generation */
 	if (!pass_is_at_end(c, &d->pass)) {
 		pass_read(c, &d->pass, &doubt_reader, r, READ_MS);
 		return;

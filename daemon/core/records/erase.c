@@ -170,7 +170,7 @@ static enum erase_verdict record_erase(struct core *c, const struct candidate *k
 	bool is_sole = false;
 
 	if (!location_is_settled(c, k->db_id, key, c->self, &is_sole))
-		return ERASE_LATER;
+		return slot_is_inherited(c, k->hash) ? ERASE_DONE : ERASE_LATER;
 	if (is_sole || c->active.n == 1)
 		return record_forget_sole(c, k, h.rsn);
 	if (c->records->doubt != NULL)

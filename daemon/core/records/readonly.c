@@ -32,7 +32,7 @@
  * REVOKE never overtakes the copy that it is about, nor REVOKED the end of it.
  */
 #include <stdlib.h>
-#include "record.h"
+#include "doubt.h"
 
 /* ---- which nodes it was lent to ---- */
 
@@ -203,7 +203,8 @@ static void readonly_copy(struct core *c, struct pnn from, const struct packet *
 			 p->db_id);
 	} else if (record_put(c, p->db_id, p->key, &h, p->data) != 0) {
 		/* libtdb may have deleted the stale record, which was a trace (R10) */
-		if (pnn_equal(from, slot_lmaster(c, core_hash(p->db_id, p->key))))
+		if (pnn_equal(from, slot_lmaster(c, core_hash(p->db_id, p->key))) ||
+		    doubt_is_inherited(c, p->db_id, p->key))
 			location_trace_add(c, p->db_id, p->key, from);
 		core_log(c, CORE_LOG_WARNING,
 			 "cannot store a read-only copy; the next read fetches it again; check the "

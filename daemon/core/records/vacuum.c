@@ -75,9 +75,9 @@ static void candidate_dequeue(struct vacuum *v, struct candidate *k)
 	}
 }
 
-/* is_fresh: it was used just now, so that it begins to rest anew */
+/* A client's write makes it rest anew. So does a return to the cache: it may have left data behind. */
 static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct slice key,
-			  bool is_soon, bool is_orphan, bool is_fresh)
+			  bool is_soon, bool is_orphan, enum core_use use)
 {
 	struct vacuum *v = c->records->vacuum;
 	const struct db *db = db_get(c, db_id);
@@ -89,9 +89,12 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 		return;
 	k = candidate_find(v, hash, db_id, key);
 	if (k != NULL) {
+		bool is_fresh = use == CORE_USE_EMPTIED ||
+				(use == CORE_USE_FETCHED && k->place == CANDIDATE_CACHED);
+
 		k->is_orphan |= is_orphan;
 		if (is_fresh) {
-			k->is_evicted = false;
+			k->use = use;
 			k->tries = 0;
 		}
 		if (is_fresh || (is_soon && k->place != place)) {
@@ -109,6 +112,7 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 	k->hash = hash;
 	k->db_id = db_id;
 	k->is_orphan = is_orphan;
+	k->use = use;
 	k->keylen = key.len;
 	memcpy(k->key, key.p, key.len);
 	LIST_INSERT_HEAD(candidate_chain(v, hash), k, in_bucket);
@@ -117,18 +121,13 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 
 void vacuum_arrived(struct core *c, uint64_t hash, uint32_t db_id, struct slice key)
 {
-	const struct vacuum *v = c->records->vacuum;
-	const struct candidate *k = v != NULL ? candidate_find(v, hash, db_id, key) : NULL;
-
-	/* One that was cached has been away, and may have left data behind */
-	if (k == NULL || k->place == CANDIDATE_CACHED)
-		candidate_add(c, hash, db_id, key, false, false, true);
+	candidate_add(c, hash, db_id, key, false, false, CORE_USE_FETCHED);
 }
 
 void vacuum_schedule(struct core *c, uint64_t hash, uint32_t db_id, struct slice key, bool is_soon,
 		     bool is_orphan)
 {
-	candidate_add(c, hash, db_id, key, is_soon, is_orphan, false);
+	candidate_add(c, hash, db_id, key, is_soon, is_orphan, CORE_USE_NONE);
 }
 
 void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
@@ -136,7 +135,7 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 	if (c->is_retired)
 		return;
 	c->count.vacuum_scheduled++;
-	candidate_add(c, core_hash(db_id, key), db_id, key, false, false, true);
+	candidate_add(c, core_hash(db_id, key), db_id, key, false, false, CORE_USE_EMPTIED);
 }
 
 /* ---- the cache ---- */
@@ -155,12 +154,12 @@ bool vacuum_may_cache(const struct core *c, const struct candidate *k,
 	const struct core_cache *cache = &c->records->cache;
 	const char *name = db_get(c, k->db_id)->name;
 
-	if (cache->records == 0 || k->is_evicted || k->keylen > CACHED_KEY_BYTES ||
+	if (cache->records == 0 || k->keylen > CACHED_KEY_BYTES ||
 	    (h->flags & RECORD_MIGRATED_WITH_DATA) != 0)
 		return false;
-	for (const char *const *cached = cache->dbs; *cached != NULL; cached++)
-		if (strcmp(*cached, name) == 0)
-			return true;
+	for (const struct core_cached_db *db = cache->dbs; db->name != NULL; db++)
+		if (strcmp(db->name, name) == 0)
+			return k->use >= db->use;
 	return false;
 }
 
@@ -195,7 +194,8 @@ static struct candidate *candidate_take_due(struct core *c)
 
 		if (k == NULL || queue_due_ms(c, order[i]) > now)
 			continue;
-		k->is_evicted |= k->place == CANDIDATE_CACHED;
+		if (k->place == CANDIDATE_CACHED)
+			k->use = CORE_USE_NONE;
 		candidate_dequeue(v, k);
 		LIST_REMOVE(k, in_bucket);
 		return k;

@@ -21,8 +21,8 @@ struct candidate {
 	uint64_t hash, since_ms; /* in its queue */
 	uint32_t db_id, tries;
 	enum candidate_place place;
-	bool is_evicted; /* from the cache, and not used since */
-	bool is_orphan;	 /* an empty copy that this node does not own: its lmaster is asked */
+	enum core_use use; /* since it came here, or was evicted from the cache */
+	bool is_orphan;	   /* an empty copy that this node does not own: its lmaster is asked */
 	size_t keylen;
 	uint8_t key[];
 };

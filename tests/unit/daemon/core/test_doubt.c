@@ -165,6 +165,18 @@ static void test_arrival_is_reported(void **state)
 	assert_int_equal(location.rsn, 9);
 }
 
+/* The copy had waited for its chain lock. A store that fails has deleted the stale record. */
+static void test_failed_copy_leaves_trace(void **state)
+{
+	(void)state;
+	hear_doubt(PEER, LOST);
+	w.is_full = true;
+	hear(LOST, (struct packet){ .type = PACKET_COPY, .rsn = 9 });
+	w.is_full = false;
+	assert_false(w.has_record);
+	assert_false(is_new());
+}
+
 static void test_impossible_doubts(void **state)
 {
 	(void)state;
@@ -203,6 +215,7 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(test_claimed_waits_and_is_counted, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_arrival_is_reported, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_failed_copy_leaves_trace, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_impossible_doubts, setup, teardown),
 		cmocka_unit_test_teardown(test_no_packet_after_a_gap, teardown),
 	};

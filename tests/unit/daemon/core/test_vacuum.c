@@ -166,9 +166,9 @@ enum { CACHE_MS = 50 * DELAY_MS };
 
 static void cache_set(struct core *c, const char *db, uint64_t records)
 {
-	static const char *dbs[2];
+	static struct core_cached_db dbs[2];
 
-	dbs[0] = db;
+	dbs[0] = (struct core_cached_db){ db, CORE_USE_EMPTIED };
 	core_cache(c, &(struct core_cache){ dbs, records, CACHE_MS });
 }
 
@@ -179,6 +179,7 @@ static struct core *caching(struct world *w, struct core_call *call, uint64_t re
 
 	cache_set(c, db_get(c, call->db_id)->name, records);
 	core_call(c, 1, 5, call);
+	core_vacuum_schedule(c, call->db_id, call->key);
 	return c;
 }
 
@@ -236,8 +237,12 @@ static void test_not_cached(void **state)
 	w.header.flags |= RECORD_MIGRATED_WITH_DATA;
 	time_goes(&w, DELAY_MS);
 	assert_false(w.has_record);
+	core_call(c, 1, 6, &call); /* it is only looked up */
+	time_goes(&w, DELAY_MS);
+	assert_false(w.has_record);
 	cache_set(c, "other.tdb", 10);
-	core_call(c, 1, 6, &call);
+	core_call(c, 1, 7, &call);
+	core_vacuum_schedule(c, call.db_id, call.key);
 	assert_true(w.has_record);
 	time_goes(&w, DELAY_MS);
 	assert_false(w.has_record);
