@@ -187,6 +187,8 @@ static void fault_on_heal(struct sim *s, void *object, void *data, uint64_t numb
 	(void)object;
 	(void)data;
 	(void)number;
+	if (s->doubted != NULL)
+		return; /* that cut has to last */
 	s->parted_us = s->now_us;
 	for (uint32_t i = 0; i < s->n; i++) {
 		s->node[i].corosync.part = 0;
