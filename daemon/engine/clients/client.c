@@ -282,6 +282,7 @@ void clients_status_changed(struct engine *e)
 	bool has_new_leader = leader != s->leader;
 	s->leader = leader;
 	s->is_active = status.is_active;
+	s->is_serving = status.is_active || status.doubt.is_serving;
 	s->generation = status.is_active ? status.generation : CTDB_GENERATION_INVALID;
 	if (has_new_leader)
 		s->has_leader_news = true;

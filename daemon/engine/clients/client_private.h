@@ -128,6 +128,7 @@ struct clients {
 
 	/* what core_status() returned last: looked at for each packet */
 	bool is_active, was_active;
+	bool is_serving; /* active, or serving all that a node in doubt cannot have */
 	uint32_t generation, leader;
 	bool has_leader_news;	  /* LEADER is to be sent */
 	bool has_generation_news; /* ... and RECONFIGURE */

@@ -297,7 +297,7 @@ void control_second(struct clients *s, uint64_t now_ms)
 
 void control_status_changed(struct clients *s)
 {
-	if (s->is_active)
+	if (s->is_serving)
 		control_health_active(s);
 	control_forward_check(s, 0);
 }

@@ -3,7 +3,7 @@
  * control_health.c: DB_GET_HEALTH, whether a database is good. Only the ctdb command asks that: to show it, and about
  * each database that it has attached before it uses it.
  *
- * While this node is not active its volatile databases are locked, and the command would wait inside libtdb without a
+ * While this node does not serve, its volatile databases are locked, and the command would wait inside libtdb without a
  * limit. So the answer waits for the node instead, and the command goes on then, or gives up when its own limit is over
  * (-t). With ctdbd it is the attach that waits so; here Samba has to get that answer at once.
  */
@@ -21,7 +21,7 @@ struct health_wait {
 
 static bool is_locked_for(const struct client *cl, const struct core_db_info *info)
 {
-	return cl != NULL && !cl->owner->is_active && !db_flags_replicated(info->flags) &&
+	return cl != NULL && !cl->owner->is_serving && !db_flags_replicated(info->flags) &&
 	       client_has_attached(cl, info->db_id);
 }
 

@@ -46,7 +46,7 @@ static void seqnum_due(void *data)
 	struct clients *s = data;
 
 	s->has_seqnum_timer = false;
-	if (s->is_active)
+	if (s->is_serving)
 		store_seqnum_changed(s->engine, seqnum_tell, s);
 	seqnum_arm(s);
 	engine_after_event(s->engine);
