@@ -8,7 +8,9 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include "daemon/engine/clients/retry.h"
+#include "daemon/engine/store/store.h"
 
 /* Its files are frozen until quorum is back, which may be never */
 static bool traverse_is_frozen(const struct engine *e, uint32_t db_id)
@@ -23,12 +25,22 @@ static bool traverse_is_frozen(const struct engine *e, uint32_t db_id)
 	return false;
 }
 
+/* An admin would rather see these fail than hang. Any other program may be a server, which a disconnect would end. */
+static bool client_is_admin_tool(const struct client *cl)
+{
+	struct store_holder process = { 0 };
+
+	store_process(cl->pid, &process);
+	return strcmp(process.program, "smbstatus") == 0 || strcmp(process.program, "net") == 0;
+}
+
 static int32_t traverse_start(struct control_request *r, struct control_answer *a,
 			      struct core_traverse *t)
 {
 	uint32_t timeout_s = tunable_get(&r->clients->tunables, TUNABLE_TraverseTimeout);
 
 	t->is_patient = answer_action(r->client, ANSWER_TRAVERSE_SLOW) == ACTION_QUEUE;
+	t->is_for_people = t->is_patient && client_is_admin_tool(r->client);
 	t->timeout_ms = timeout_s < UINT32_MAX / 1000 ? timeout_s * 1000 : UINT32_MAX;
 	retry_keep_control(r, t->db_id, NULL);
 	switch (traverse_is_frozen(r->engine, t->db_id)

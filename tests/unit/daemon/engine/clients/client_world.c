@@ -164,13 +164,13 @@ void store_locks_reset(struct engine *e)
 	(void)e;
 }
 
-bool world_is_ctdb;
+const char *world_program;
 
 void store_process(pid_t pid, struct store_holder *h)
 {
 	*h = (struct store_holder){ .pid = pid, .state = 'S', .program = "program" };
-	if (world_is_ctdb)
-		strcpy(h->program, "ctdb");
+	if (world_program != NULL)
+		snprintf(h->program, sizeof(h->program), "%s", world_program);
 }
 
 void store_key_holder(struct engine *e, uint32_t db_id, struct slice key, struct store_holder *h)

@@ -35,6 +35,8 @@ enum world_command {
 	WORLD_CTDB_ASKS,      /* from now on the clients' program is the ctdb command */
 	WORLD_NODE_2_STANDBY, /* by an admin */
 	WORLD_NO_QUORUM,      /* for long, and found.tdb, which is empty, is on this node's disk */
+	WORLD_DOUBT,	      /* of node 2, for which 1204 records wait */
+	WORLD_SMBSTATUS_ASKS,
 };
 
 #define WORLD_ADDRESS "192.0.2.210"

@@ -19,6 +19,7 @@ void core_status(const struct core *c, struct core_status *s)
 		.view = c->is_active ? CORE_VIEW_ACTIVE : CORE_VIEW_GATED,
 		.is_active = c->is_active,
 		.is_frozen = c->is_frozen,
+		.doubt = c->doubt,
 		.generation = 17 + c->generations,
 		.leader = { c->is_active ? 0 : CORE_UNKNOWN_PNN },
 		.reason = c->is_active ? REASON_NONE : REASON_NO_QUORUM,
@@ -127,7 +128,11 @@ static void world_command(struct core *c, struct slice data)
 		world_options.number[OPTION_ctdb_moves] = 1;
 		break;
 	case WORLD_CTDB_ASKS:
-		world_is_ctdb = true;
+	case WORLD_SMBSTATUS_ASKS:
+		world_program = command == WORLD_CTDB_ASKS ? "ctdb" : "smbstatus";
+		break;
+	case WORLD_DOUBT:
+		c->doubt = (struct core_doubt){ true, true, .lost = { 2 }, .records = 1204 };
 		break;
 	case WORLD_NODE_2_STANDBY:
 		c->engine->standby[2] = STANDBY_ADMIN;
@@ -233,6 +238,11 @@ void core_client_drained(struct core *c, uint64_t client)
 	uint8_t record[16 + 1024] = { 0 };
 	struct core_traverse *t = &c->traverse;
 
+	if (c->doubt.is_serving) {
+		if (t->is_for_people)
+			clients_traverse_failed(c->engine, client, t->db_id, "a node is in doubt");
+		return;
+	}
 	while (c->records_left > 0 && client == c->traverse_client &&
 	       !clients_is_full(c->engine, client)) {
 		struct writer w = writer_of(record, 16);

@@ -26,6 +26,7 @@ struct core {
 	uint32_t detaching, wiping; /* 0: none */
 	struct registration reg[MAX_REGISTRATIONS];
 	size_t regs;
+	struct core_doubt doubt;
 	struct core_traverse traverse; /* the last one */
 	uint64_t traverse_client;
 	uint32_t records_left;
@@ -38,7 +39,7 @@ struct core {
 
 /* client_world.c */
 extern struct options world_options;
-extern bool world_is_ctdb;
+extern const char *world_program;
 
 /* client_world_core.c: answers the client that has asked core_detach() or core_wipe() */
 void world_detach(struct core *c);

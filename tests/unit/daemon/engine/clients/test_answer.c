@@ -272,6 +272,26 @@ static void test_congested(void **state)
 	peer_close(q);
 }
 
+/* A server's traverse waits for a node in doubt, and that of smbstatus fails */
+static void test_traverse_in_doubt(void **state)
+{
+	struct peer *p = samba_open();
+	struct ctdb_traverse_start_ext t = { .db_id = peer_attach(p, "a.tdb"), .reqid = 2 };
+	uint8_t data[24];
+	struct writer w = writer_of(data, sizeof(data));
+	struct answer a;
+
+	(void)state;
+	ctdb_traverse_start_ext_encode(&w, &t);
+	peer_command(p, WORLD_DOUBT);
+	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_TRAVERSE_START, data, 16, &a), 0);
+	assert_int_equal(peer_control(p, 0, COTDB_CONTROL_STATUS, NULL, 0, &a), 0);
+	peer_command(p, WORLD_SMBSTATUS_ASKS);
+	peer_ask(p, 0, CTDB_CONTROL_TRAVERSE_START, 0, CTDB_CONTROL_NOREPLY, data, 16);
+	peer_expect_end(p);
+	peer_close(p);
+}
+
 /* A disconnected process holds its locks until it has noticed, and nothing that it sends counts */
 static void test_exists_until_it_closes(void **state)
 {
@@ -309,6 +329,7 @@ static int tests_run(void)
 		ACTIVE(test_no_other_error),
 		ACTIVE(test_message_too_large),
 		ACTIVE(test_congested),
+		ACTIVE(test_traverse_in_doubt),
 		ACTIVE(test_exists_until_it_closes),
 	};
 
