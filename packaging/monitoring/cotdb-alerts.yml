@@ -20,7 +20,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: cotdb is not active on any node that delivers metrics.
+          summary: cotdb is not fully active on any node that delivers metrics.
           description: Run cotdb health and crm_mon to see why.
 
       # It is over in less than a second, too soon for the other rules

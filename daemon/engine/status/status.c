@@ -14,6 +14,9 @@
  *    "reason": "none", "sentence": "active", "text": "", "waiting_ms": 0,
  *       (reason.def: why it is not active; text: which node or what it waits for; waiting_ms: for how
  *        long, 0 when active)
+ *    "doubt": { "node": "node3", "pnn": 2, "for_ms": 4000, "records": 1204 (at most; missing: not counted yet) },
+ *       (that node is lost and not fenced yet, and this one serves all but its records and commits, even if
+ *        is_active is false; otherwise null)
  *    "draining": { "state": "off" | "draining" | "drained" (nothing was found that this node owns) |
  *                  "leaving" (the daemon is being stopped), "for_ms": 0 },
  *    "active_ms": 1000,                        (without a break, whatever the generations; 0 when not active)
@@ -150,6 +153,23 @@ static void add_view(json *to, const struct clients *s, const struct core_status
 	add_number(to, "generation", c->generation);
 }
 
+static json *doubt_json(const struct engine *e, const struct core_doubt *d, uint64_t now_ms)
+{
+	struct core_node_status n;
+
+	if (!d->is_serving)
+		return NULL;
+	json *to = json_object_new_object();
+	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
+		if (n.pnn.v == d->lost.v)
+			add_text(to, "node", n.name[0] != '\0' ? n.name : NULL);
+	add_number(to, "pnn", d->lost.v);
+	add_number(to, "for_ms", ms_since(now_ms, d->since_ms));
+	if (d->is_counted)
+		add_number(to, "records", d->records);
+	return to;
+}
+
 static json *draining_json(const struct core_status *c, uint64_t now_ms)
 {
 	static const char *const state[] = {
@@ -219,6 +239,7 @@ static int status_json(struct clients *s, struct writer *w)
 	add_text(to, "version", PACKAGE_VERSION);
 	json_object_object_add(to, "node", node_json(e));
 	add_view(to, s, &c, now_ms);
+	json_object_object_add(to, "doubt", doubt_json(e, &c.doubt, now_ms));
 	json_object_object_add(to, "draining", draining_json(&c, now_ms));
 	json_object_object_add(to, "leader", leader_json(e, s->leader));
 	json_object_object_add(to, "gates", gates_json(&c, now_ms));

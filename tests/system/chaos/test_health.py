@@ -83,7 +83,7 @@ def test_its_commands_fix_the_problems(cluster):
     make(c, "no-fencing")
     c.kill(3, hold=True)
     command = named(c, 1, "fencing-failed", 3)["command"]
-    assert states(c, 1) == ["blocked", "blocked", "lost"]
+    assert states(c, 1) == ["online", "online", "lost"]
     c.sh(1, command)
     named(c, 1, "node-down", 3)
 
@@ -185,7 +185,7 @@ def test_lost_node(cluster, kind):
     make(c, "no-fencing")
     make(c, kind, 3)
     named(c, 1, "fencing-failed", 3, seconds=30)
-    assert states(c, 2) == ["blocked", "blocked", "lost"]
+    assert states(c, 2) == ["online", "online", "lost"]
     if kind == "cut":
         named(c, 3, "no-quorum", 3)
 

@@ -316,6 +316,29 @@ static void test_table(void **state)
 	free(text);
 }
 
+static void test_doubt(void **state)
+{
+	static const char *const cases[][2] = {
+		{ "{'doubt':{'node':'c','records':1002034}}",
+		  "\nc is lost and not fenced yet: 1,002,034 records wait for it at most, " },
+		{ "{'doubt':{'records':0}}", ": 0 records wait for" },
+		{ "{'doubt':{'records':1}}", ": 1 record waits for" },
+		{ "{'doubt':{}}", ": its records wait for it, " },
+		{ "{'doubt':{}}", " is PARTLY ACTIVE " },
+		{ "{'doubt':{'node':'a b'}}", "confirm-off 'a b'\n" },
+		{ "{'doubt':null,'reason':'fencing-failed'}", "\nClients wait for the fencing" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		char *text = print_of(cases[i][0], status_text);
+
+		if (strstr(text, cases[i][1]) == NULL)
+			fail_msg("no \"%s\" in: %s", cases[i][1], text);
+		free(text);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -324,6 +347,7 @@ int main(void)
 		cmocka_unit_test(test_odd),	   cmocka_unit_test(test_supervisor),
 		cmocka_unit_test(test_recovery),   cmocka_unit_test(test_duration),
 		cmocka_unit_test(test_field),	   cmocka_unit_test(test_table),
+		cmocka_unit_test(test_doubt),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -68,7 +68,7 @@ static json *problem_new(const struct problem_row *row, struct instance one, con
 	add_text(to, "detail", one.detail[0] != '\0' ? one.detail : NULL);
 	add_text(to, "since", NULL);
 	add_text(to, "for_ms", NULL);
-	add_text(to, "affected", row->affected);
+	add_text(to, "affected", one.affected != NULL ? one.affected : row->affected);
 	add_text(to, "advice", one.advice != NULL ? one.advice : row->advice);
 	add_text(to, "command", command[0] != '\0' ? command : NULL);
 	return to;

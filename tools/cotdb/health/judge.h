@@ -67,6 +67,7 @@ struct instance {
 	const char *word;   /* for the command's placeholder */
 	const char *advice; /* in place of the row's advice and command */
 	const char *detail;
+	const char *affected; /* in place of the row's */
 };
 /* Cases that differ only in their node and time become one. Copies the texts. */
 void problem_add(struct judge *j, enum problem which, struct instance one);
@@ -84,6 +85,12 @@ void judge_databases(struct judge *j);
 json *node_json(const struct node *n);
 void node_samba_add(json *to, const struct judge *j, const struct node *n);
 json *database_json(const struct judge *j, json *database);
+
+/* In full, or all that a node in doubt cannot have */
+static inline bool status_serves(json *status)
+{
+	return field_bool(status, "is_active", false) || field(status, "doubt") != NULL;
+}
 
 static inline bool node_serves(const struct node *n)
 {

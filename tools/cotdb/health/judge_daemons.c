@@ -82,7 +82,7 @@ static void wait_judge(struct judge *j, const struct node *n, json *wait)
 			     field_text(wait, "holder.program", "?"),
 			     field_text(wait, "database", "?"),
 			     field_is(wait, "holder.state", "T") ? ", and is suspended" : "");
-	} else if (node_serves(n)) { /* else that is the reason, and has been reported */
+	} else if (node_serves(n) && !j->awaits_fencing) { /* else the cause has been reported */
 		one.advice = cure[0] != '\0' ? cure : NULL;
 		one.detail = field_text(wait, "sentence", NULL);
 		problem_add(j, PROBLEM_LONG_WAIT, one);
@@ -103,7 +103,7 @@ static void daemon_judge(struct judge *j, const struct node *n)
 	if (!field_bool(n->status, "pacemaker.is_connected", true))
 		problem_addf(j, PROBLEM_PACEMAKER_DOWN, one, "%s",
 			     field_text(n->status, "pacemaker.text", ""));
-	one.for_ms = field_number(n->status, "recovery.since_ms", 0);
+	one.for_ms = j->awaits_fencing ? 0 : field_number(n->status, "recovery.since_ms", 0);
 	if (!field_bool(n->status, "recovery.is_over", true) && one.for_ms >= SLOW_RECOVERY_MS)
 		problem_addf(j, PROBLEM_SLOW_RECOVERY, one, "in phase %s",
 			     field_text(n->status, "recovery.phase", "?"));

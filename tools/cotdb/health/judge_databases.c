@@ -71,15 +71,15 @@ json *database_json(const struct judge *j, json *database)
 {
 	json *file = field(field(j->facts, "files"), field_text(database, "db_id", ""));
 	json *to = json_object_new_object();
-	bool is_active = field_bool(j->own, "is_active", false);
+	bool is_serving = status_serves(j->own);
 
 	add_text(to, "name", field_text(database, "name", "?"));
 	add_text(to, "db_id", field_text(database, "db_id", "?"));
 	add_text(to, "type", field_text(database, "type", "?"));
 	add_text(to, "state",
-		 is_active || database_is_lost(database) ? field_text(database, "state", "ok")
-							 : "waiting");
-	add_bool(to, "is_served", is_active && !database_is_lost(database));
+		 is_serving || database_is_lost(database) ? field_text(database, "state", "ok")
+							  : "waiting");
+	add_bool(to, "is_served", is_serving && !database_is_lost(database));
 	json_object_object_add(to, "records", json_object_get(field(file, "records")));
 	json_object_object_add(to, "size_bytes",
 			       json_object_get(field(file, "size_bytes") != NULL

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "lib/protocol.h"
+#include "tools/cotdb/output/status_text.h"
 
 const char *const node_state_names[NODE_STATES] = {
 	[NODE_ONLINE] = "online",     [NODE_MAINTENANCE] = "maintenance",
@@ -148,7 +149,7 @@ static bool own_engine_hangs(const struct judge *j)
 
 static enum node_state state_of(const struct judge *j, const struct node *n)
 {
-	if (field_bool(n->status, "is_active", false))
+	if (status_serves(n->status))
 		return state_of_serving(n);
 	if (n->status != NULL)
 		return field_bool(n->status, "was_active", false) ? NODE_BLOCKED : NODE_JOINING;
@@ -158,9 +159,9 @@ static enum node_state state_of(const struct judge *j, const struct node *n)
 		return field(j->facts, "supervisor") != NULL ? NODE_JOINING
 							     : state_without_daemon(n);
 	if (field_is(n->seen, "state", "active"))
-		return node_is_cut_off(j, n)			? NODE_UNRESPONSIVE
-		       : field_bool(j->own, "is_active", false) ? state_of_serving(n)
-								: NODE_BLOCKED;
+		return node_is_cut_off(j, n)   ? NODE_UNRESPONSIVE
+		       : status_serves(j->own) ? state_of_serving(n)
+					       : NODE_BLOCKED;
 	if (field_is(n->seen, "state", "absent") ||
 	    (n->seen == NULL && !field_bool(n->cib, "cotdb.is_started", false)))
 		return state_without_daemon(n);
@@ -173,11 +174,26 @@ static enum node_state state_of(const struct judge *j, const struct node *n)
 
 /* ---- problems ---- */
 
+/* Of a node that serves beside one in doubt; NULL: there is none, or another node's clients are blocked */
+static json *doubt_status(const struct judge *j)
+{
+	json *status = NULL;
+
+	FOR_EACH_NODE (n, j) {
+		if (n->state == NODE_BLOCKED)
+			return NULL;
+		if (field(n->status, "doubt") != NULL && field(status, "doubt.records") == NULL)
+			status = n->status;
+	}
+	return status;
+}
+
 /* By the status of one node that waits for a fencing, or rather of one that has seen it fail. False: no node is named. */
 static bool fencing_judge(struct judge *j)
 {
 	enum problem which = PROBLEM_FENCING_PENDING;
 	json *status = NULL;
+	char *doubt = status_text_doubt(doubt_status(j));
 
 	FOR_EACH_NODE (n, j) {
 		if (field_is(n->status, "reason", "fencing-failed"))
@@ -190,10 +206,12 @@ static bool fencing_judge(struct judge *j)
 
 		if (field_bool(seen, "is_fencing_pending", false))
 			problem_add(j, which,
-				    (struct instance){
-					name, field_number(status, "waiting_ms", 0), .word = name,
-					.detail = field_text(status, "text", NULL) });
+				    (struct instance){ name, field_number(status, "waiting_ms", 0),
+						       .word = name,
+						       .detail = field_text(status, "text", NULL),
+						       .affected = doubt });
 	}
+	free(doubt);
 	return json_object_array_length(j->problems[which]) > 0;
 }
 

@@ -7,6 +7,7 @@
 #include "status_text.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include "tools/common/clean.h"
 #include "lib/status/field.h"
@@ -48,6 +49,71 @@ static void reason_text(struct json_object *of, char *text, size_t size)
 		       *detail != '\0' ? ": " : "", detail, field_text(of, "reason", "unknown"));
 }
 
+/* "1,204" */
+static void print_count(FILE *out, uint64_t n)
+{
+	uint64_t unit = 1;
+
+	while (n / unit >= 1000)
+		unit *= 1000;
+	fprintf(out, "%" PRIu64, n / unit);
+	while ((unit /= 1000) > 0)
+		fprintf(out, ",%03" PRIu64, n / unit % 1000);
+}
+
+static const char *doubt_node(struct json_object *status)
+{
+	return field_text(status, "doubt.node", field_text(status, "doubt.pnn", "?"));
+}
+
+char *status_text_doubt(struct json_object *status)
+{
+	uint64_t records = field_number(status, "doubt.records", UINT64_MAX);
+	char *text = NULL;
+	size_t len;
+	FILE *out;
+
+	if (field(status, "doubt") == NULL)
+		return NULL;
+	out = open_memstream(&text, &len);
+	if (out == NULL)
+		abort();
+	print_clean(out, doubt_node(status));
+	fputs(" is lost and not fenced yet: ", out);
+	if (records == UINT64_MAX) {
+		fputs("its records wait for it", out);
+	} else {
+		print_count(out, records);
+		fprintf(out, " %s for it at most", records == 1 ? "record waits" : "records wait");
+	}
+	fputs(", as do changes to persistent databases; all other records are served", out);
+	if (fclose(out) != 0)
+		abort();
+	return text;
+}
+
+/* Who waits for a fencing, and what to do */
+static void print_fencing(struct json_object *status, FILE *out)
+{
+	const char *reason = field_text(status, "reason", "");
+	char *doubt = status_text_doubt(status);
+
+	if (doubt != NULL) {
+		fprintf(out, "%s.\n", doubt);
+		fputs(
+		    "If this lasts, bring it back or repair its fencing; or, only if you are sure "
+		    "that it is powered off: cotdb confirm-off ",
+		    out);
+		print_clean(out, shell_word(doubt_node(status)).text);
+		fputc('\n', out);
+	} else if (strcmp(reason, "fencing-pending") == 0 ||
+		   strcmp(reason, "fencing-failed") == 0) {
+		fputs("Clients wait for the fencing, also for new sessions and unrelated files.\n",
+		      out);
+	}
+	free(doubt);
+}
+
 static void print_headline(struct json_object *status, FILE *out)
 {
 	char duration[DURATION_SIZE], reason[1024];
@@ -65,7 +131,9 @@ static void print_headline(struct json_object *status, FILE *out)
 	} else {
 		status_text_duration(field_number(status, "waiting_ms", 0), duration,
 				     sizeof(duration));
-		fprintf(out, "NOT ACTIVE for %s: ", duration);
+		fprintf(out,
+			"%s ACTIVE for %s: ", field(status, "doubt") != NULL ? "PARTLY" : "NOT",
+			duration);
 		reason_text(status, reason, sizeof(reason));
 		print_clean(out, reason);
 	}
@@ -420,6 +488,7 @@ void status_text_databases(struct json_object *status, FILE *out, const char *in
 void status_text(struct json_object *status, FILE *out)
 {
 	print_headline(status, out);
+	print_fencing(status, out);
 	print_warnings(status, out);
 	fputc('\n', out);
 	print_summary(status, out);

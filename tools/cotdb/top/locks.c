@@ -274,7 +274,10 @@ static void lock_report(struct top *t, json *lock, const char *db)
 void locks_report(struct top *t, json *waits, json *notes)
 {
 	if (!field_bool(t->now.status, "is_active", false)) {
-		list_add_text(notes, "Samba's own locks are not shown: this node is not active.");
+		list_add_text(
+		    notes, field(t->now.status, "doubt") != NULL
+			       ? "Samba's own locks are not shown: a lost node is not fenced yet."
+			       : "Samba's own locks are not shown: this node is not active.");
 		return;
 	}
 	for (size_t i = 0; i < LOCK_DATABASES; i++) {

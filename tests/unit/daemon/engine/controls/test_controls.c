@@ -302,6 +302,7 @@ static void test_status_numbers(void **state)
 
 	(void)state;
 	peer_attach(p, "a.tdb");
+	peer_command(p, WORLD_DOUBT);
 	assert_int_equal(peer_control(p, 0, COTDB_CONTROL_STATUS, NULL, 0, &a), 0);
 	status = json_tokener_parse(ctdb_text_decode(a.control.data));
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
