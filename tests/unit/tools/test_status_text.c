@@ -325,7 +325,7 @@ static void test_doubt(void **state)
 		{ "{'doubt':{'records':1}}", ": 1 record waits for" },
 		{ "{'doubt':{}}", ": its records wait for it, " },
 		{ "{'doubt':{}}", " is PARTLY ACTIVE " },
-		{ "{'doubt':{'node':'a b'}}", "confirm-off 'a b'\n" },
+		{ "{'doubt':{'node':'a b'}}", "--confirm 'a b'\n" },
 		{ "{'doubt':null,'reason':'fencing-failed'}", "\nClients wait for the fencing" },
 	};
 

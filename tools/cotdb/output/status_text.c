@@ -102,7 +102,7 @@ static void print_fencing(struct json_object *status, FILE *out)
 		fprintf(out, "%s.\n", doubt);
 		fputs(
 		    "If this lasts, bring it back or repair its fencing; or, only if you are sure "
-		    "that it is powered off: cotdb confirm-off ",
+		    "that it is powered off: stonith_admin --confirm ",
 		    out);
 		print_clean(out, shell_word(doubt_node(status)).text);
 		fputc('\n', out);
