@@ -16,20 +16,20 @@ NODES = 1, 2, 3
 SAMBA = "4.17"
 # load: laps, then (questions, notes, packets) with the usual smb.conf, and with smbXsrv_open_global.tdb kept local
 EXPECTED = {
-    "open": (800, (1, 2, 1.33), (0, 1, 0)),
-    "oplock": (800, (1, 2, 1.33), (0, 1, 0)),
-    "own": (400, (1, 2, 1.33), (0, 1, 0)),
-    "shared": (400, (1, None, 1.33), (0, None, 0)),     # only the last of overlapping opens leaves an empty record
-    "create": (500, (3, 2, 4), (2, 1, 2.67)),
-    "rename": (800, (1, 2, 1.33), (0, 1, 0)),
-    "write": (800, (1, 2, 1.33), (0, 1, 0)),
-    "many": (1000, (1, 2, 1.33), (0, 1, 0)),
-    "office": (1, (0.51, 0.75, 0.68), (0.07, 0.31, 0.09)),
-    "tree": (2, (5.23, 7.29, 6.97), (3.09, 5.15, 4.12)),
-    "logins": (40, (26.1, 25.2, 20.3), (19.1, 18.2, 11)),
+    "open": (800, (1, 2, 2), (0, 1, 0)),
+    "oplock": (800, (1, 2, 2), (0, 1, 0)),
+    "own": (400, (1, 2, 2), (0, 1, 0)),
+    "shared": (400, (1, None, 2), (0, None, 0)),     # only the last of overlapping opens leaves an empty record
+    "create": (500, (3, 2, 6), (2, 1, 4)),
+    "rename": (800, (1, 2, 2), (0, 1, 0)),
+    "write": (800, (1, 2, 2), (0, 1, 0)),
+    "many": (1000, (1, 2, 2), (0, 1, 0)),
+    "office": (1, (0.51, 0.75, 1.02), (0.07, 0.31, 0.14)),
+    "tree": (2, (5.23, 7.29, 10.46), (3.09, 5.15, 6.18)),
+    "logins": (40, (26.1, 25.2, 30), (19.1, 18.2, 16)),
 }
-# Packets vary most: chance decides whether the client's node is the lmaster of a new record
-TOLERANCE = Counts(questions=0.03, notes=0.03, packets=0.15)
+# A new record costs two packets: REQUEST and ADOPT, or CLAIM and CLAIMED if the client's node is its lmaster
+TOLERANCE = Counts(questions=0.03, notes=0.03, packets=0.05)
 FIRST_OPENS = 0.03      # their share in an operation
 
 
