@@ -116,7 +116,7 @@ class Connection:
              contexts: dict[bytes, bytes] | None = None) -> tuple[int, bytes]:
         """The status, and the handle"""
         path, start = name.encode("utf-16le"), HEADER.size + 56
-        padded, extra = path + bytes(-len(path) % 8), contexts_packed(contexts or {})
+        padded, extra = path + bytes(-len(path) % 8 if path else 8), contexts_packed(contexts or {})
         status = self.call(CREATE, struct.pack(
             "<HBBI16xIIIIIHHII", 57, 0, WITH_LEASE * (b"RqLs" in (contexts or {})), IMPERSONATION, access, 0, sharing,
             OPEN_IF, options, start, len(path), start + len(padded) if extra else 0, len(extra)) + padded + extra)

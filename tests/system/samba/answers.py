@@ -53,7 +53,7 @@ def begin(request, *args):
     def run():
         try:
             future.set_result(request(*args))
-        except OSError as e:
+        except (OSError, AssertionError) as e:
             future.set_exception(e)
 
     threading.Thread(target=run, daemon=True).start()

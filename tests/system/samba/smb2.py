@@ -4,28 +4,38 @@ process, on a socket of the nodes' network. Requests return their NT status."""
 import socket
 import subprocess
 import sys
+from collections.abc import Iterator
 
-from smb import smbd
+from smb import Samba, smbd
 import smb3     # of the sandbox, which smb.py knows the way to
 
 OK, SHARING_VIOLATION, LOCK_CONFLICT = smb3.SUCCESS, smb3.SHARING_VIOLATION, smb3.LOCK_CONFLICT
 ACCESS_DENIED, INSUFFICIENT_RESOURCES = 0xC0000022, 0xC000009A
 SHARE_ALL, DELETE, DIRECTORY = smb3.SHARE_ALL, 0x10000, 1
-NEW_SOCKET = "from socket import *; s = socket(); send_fds(socket(fileno=0), [b'.'], [s.fileno()])"
+NEW_SOCKETS = "from socket import *; send_fds(socket(fileno=0), [b'.'], [socket().detach() for _ in range({})])"
+
+
+def sockets_outside(c: Samba, batch: int = 64) -> Iterator[socket.socket]:
+    """Endless. Each batch costs a process, which takes longer than a login."""
+    while True:
+        mine, theirs = socket.socketpair()
+        with mine, theirs:
+            subprocess.run(c.argv(sys.executable, "-ESc", NEW_SOCKETS.format(batch)), stdin=theirs, check=True,
+                           timeout=60)
+            fds = socket.recv_fds(mine, 1, batch)[1]
+        yield from [socket.socket(fileno=fd) for fd in fds]
 
 
 def socket_outside(c):
-    mine, theirs = socket.socketpair()
-    with mine, theirs:
-        subprocess.run(c.argv(sys.executable, "-ESc", NEW_SOCKET), stdin=theirs, check=True, timeout=60)
-        return socket.socket(fileno=socket.recv_fds(mine, 1, 1)[1][0])
+    return next(sockets_outside(c, 1))
 
 
 class Connection:
     """Logged in on node k; the requests about a file are about the one that was opened last"""
 
-    def __init__(self, c, k, share=smbd.SHARE):
-        self.smb = smb3.Connection(c.address(k), socket_outside(c))
+    def __init__(self, c, k, share=smbd.SHARE, sockets=None):
+        """sockets: from sockets_outside()"""
+        self.smb = smb3.Connection(c.address(k), next(sockets) if sockets else socket_outside(c))
         self.smb.socket.settimeout(300)
         self.tree_connect, self.disconnect = self.smb.tree_connect, self.smb.socket.close
         status = self.smb.log_in(smbd.USER, smbd.PASSWORD, share)
