@@ -61,6 +61,9 @@ struct core_call {
 /* Ends with call_reply or call_error, perhaps before it returns. 0, or 1: taken, but the peer it
  * goes to has much queued; read no more from this client until core_is_congested() is false. */
 int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core_call *call);
+/* A client that begins to use a record of the first database soon wants the same key in the next: both are fetched at
+ * once. It begins if it wants to write, and this node's file has no data for the key. */
+void core_prefetch(struct core *c, uint32_t first_db_id, uint32_t next_db_id);
 void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key);
 /* The calls that are not answered yet, and since when the oldest one waits (0: none) */
 struct core_waiting {

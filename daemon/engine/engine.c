@@ -36,6 +36,7 @@
 #include "space.h"
 #include "daemon/engine/store/store.h"
 #include "daemon/engine/cluster/times.h"
+#include "lib/jenkins.h"
 #include "daemon/engine/transport/transport.h"
 
 #define BOOT_ID_OPTION	  "--boot_id="
@@ -325,6 +326,8 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	e->past_generation = persisted->generation;
 	e->core = core_new(&config, &engine_ops, e);
 	engine_cache_renew(e);
+	/* An open locks the share modes, then calls Samba's file_has_brlocks(); both keys are the file_id */
+	core_prefetch(e->core, jenkins_db_id("locking.tdb"), jenkins_db_id("brlock.tdb"));
 	cluster_tell_names(e);
 	helpers_busy(e, true);
 	rc = store_find_persistent(e);

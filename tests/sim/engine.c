@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/core/base.h" /* whether a sweep goes on */
+#include "lib/jenkins.h"
 #include "sim.h"
 
 enum { HEARTBEAT_US = 50000 };
@@ -212,6 +213,8 @@ struct vengine *vengine_start(struct sim *s, struct vnode *n, uint64_t boot_id)
 	e->core = vengine_core_new(e);
 	core_vacuum_tune(e->core, s->vacuum_delay_ms, s->vacuum_interval_ms);
 	core_cache(e->core, &s->cache);
+	if (s->seed % 7 < 2)
+		core_prefetch(e->core, jenkins_db_id("db0.tdb"), jenkins_db_id("db1.tdb"));
 	core_sticky(e->core, &(struct core_sticky){ 10, 2000, 20 });
 	if (n->pfile.exists)
 		core_db_found(e->core, SIM_PERSISTENT, DB_PERSISTENT);

@@ -218,6 +218,9 @@ struct records {
 	size_t resolutions_n;
 	struct core_sticky sticky;
 	struct core_cache cache;
+	struct {
+		uint32_t first_db_id, next_db_id;
+	} prefetch;
 	uint64_t parked_due_ms;	 /* when parked_tick() has to look, UINT64_MAX: none is parked */
 	uint64_t refused_log_ms; /* requests that were refused: not to be logged before */
 	uint32_t refused_n;	 /* ... since the last that was */

@@ -15,7 +15,7 @@ static bool waiters_are_readonly(const struct keystate *k)
 	TAILQ_EACH (w, &k->waiters, link)
 		if (!w->is_readonly)
 			return false;
-	return true;
+	return !TAILQ_EMPTY(&k->waiters);
 }
 
 void request_ask(struct core *c, struct keystate *k)
@@ -137,6 +137,34 @@ static void call_wait(struct core *c, uint64_t hash, const struct core_call *cal
 		request_ask(c, k);
 }
 
+void core_prefetch(struct core *c, uint32_t first_db_id, uint32_t next_db_id)
+{
+	c->records->prefetch.first_db_id = first_db_id;
+	c->records->prefetch.next_db_id = next_db_id;
+}
+
+/* Like the call of a client that is gone at once */
+static void request_prefetch(struct core *c, struct slice key)
+{
+	const struct db *db = db_get(c, c->records->prefetch.next_db_id);
+	struct record_header h = { 0 };
+	struct slice body = { 0 };
+	const uint64_t hash = core_hash(c->records->prefetch.next_db_id, key);
+	struct keystate *k;
+	int rc;
+
+	if (db == NULL || db_is_replicated(db) || keystate_find(c, hash, db->db_id, key) != NULL ||
+	    record_trylock(c, db->db_id, key) != 0)
+		return;
+	rc = c->ops->get(c->world, db->db_id, key, &h, &body);
+	record_unlock(c, db->db_id, key);
+	if (rc == 0 && (node_is_self(c, h.dmaster) || (db->flags & DB_READONLY) != 0))
+		return; /* a copy may do */
+	k = keystate_make(c, hash, db->db_id, key);
+	request_ask(c, k);
+	keystate_drop_if_idle(c, k);
+}
+
 /* With the chain lock held */
 static void call_do(struct core *c, const struct db *db, uint64_t hash,
 		    const struct core_call *call, uint64_t client, uint32_t reqid,
@@ -151,10 +179,13 @@ static void call_do(struct core *c, const struct db *db, uint64_t hash,
 
 	if ((db != NULL && db_is_replicated(db)) ||
 	    (is_owner && (!is_lent || call_is_read(call))) ||
-	    (is_copy && call_is_readonly(c, call)))
+	    (is_copy && call_is_readonly(c, call))) {
 		call_answer(c, client, reqid, call->callid, &h, body);
-	else
-		call_wait(c, hash, call, client, reqid, is_lent, since_ms);
+		return;
+	}
+	call_wait(c, hash, call, client, reqid, is_lent, since_ms);
+	if (call->db_id == c->records->prefetch.first_db_id && body.len == 0 && !call_is_read(call))
+		request_prefetch(c, call->key);
 }
 
 int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core_call *call)

@@ -2,13 +2,13 @@
 /*
  * store_freelist.c: keeps allocation in a volatile database fast, however long records have come and gone.
  *
- * libtdb searches one free list from its head until a piece fits (tdb_allocate_from_freelist() in its freelist.c). What
+ * libtdb searches one free list from its head until a piece fits (its tdb_allocate_from_freelist()). What
  * is left of a piece keeps its place, so scraps collect at the head, and in the end each allocation passes tens of
  * thousands. libtdb's only cure, tdb_repack(), stops all clients while it copies the database twice. Here the list is
  * sorted instead, large pieces first. Only its links change, and libtdb assumes nothing about their order.
  *
  * libtdb has no function that takes the list's lock. It is the first of the chain mutexes, and is held for every use
- * of the list, except under the all-record lock (tdb_mutex_lock() in its mutex.c). The caller's chain lock rules that
+ * of the list, except under the all-record lock (its tdb_mutex_lock()). The caller's chain lock rules that
  * one out. A file without mutexes is left as it is.
  */
 #include "store_private.h"

@@ -525,9 +525,35 @@ static void test_grant_without_lock(void **state)
 	core_free(c);
 }
 
+/* A writer's call creates the record of the next database, too; a reader's does not */
+static void test_prefetch(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+	struct core_call call = call_of(c, "k");
+	struct core_db_info next;
+
+	(void)state;
+	core_attach(c, "b.tdb", 0);
+	deliver(&w);
+	assert_int_equal(core_db_info(c, 1, &next), 0);
+	core_prefetch(c, call.db_id, next.db_id);
+	core_call(c, 1, 1, &call);
+	assert_non_null(location_known(c, next.db_id, call.key));
+	w.has_record = false;
+	call = call_of(c, "listed");
+	call.callid = CALL_FETCH;
+	core_call(c, 1, 2, &call);
+	assert_null(location_known(c, next.db_id, call.key));
+	assert_int_equal(w.replies, 2);
+	assert_int_equal(c->records->keys.n, 0);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_prefetch),
 		cmocka_unit_test(test_alone),
 		cmocka_unit_test(test_no_leader_without_quorum),
 		cmocka_unit_test(test_busy_chain),
