@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What one operation of each load costs in questions to the daemon, notes, and packets between nodes (loads.py).
 
-The counts must not depend on the machine. So all clients use the first of three nodes, vacuuming is postponed, and the
+The counts must not depend on the machine. So all clients use the first node, vacuuming is postponed, and the
 share is on a tmpfs, which never gives a new file the inode number, and with it the record, of a deleted one."""
 import json
 import subprocess
@@ -12,7 +12,6 @@ from harness import SOURCE, TOOL, base, cotdb_status
 from loads import LOADS, Counts
 import smbd
 
-NODES = 1, 2, 3
 SAMBA = "4.17"
 # load: laps, then (questions, notes, packets) with the usual smb.conf, and with smbXsrv_open_global.tdb kept local
 EXPECTED = {
@@ -20,14 +19,17 @@ EXPECTED = {
     "oplock": (800, (1, 2, 2), (0, 1, 0)),
     "own": (400, (1, 2, 2), (0, 1, 0)),
     "shared": (400, (1, None, 2), (0, None, 0)),     # only the last of overlapping opens leaves an empty record
-    "create": (500, (3, 2, 6), (2, 1, 4)),
+    "create": (500, (2, 2, 6), (1, 1, 4)),
     "rename": (800, (1, 2, 2), (0, 1, 0)),
     "write": (800, (1, 2, 2), (0, 1, 0)),
     "many": (1000, (1, 2, 2), (0, 1, 0)),
-    "office": (1, (0.51, 0.75, 1.02), (0.07, 0.31, 0.14)),
-    "tree": (2, (5.23, 7.29, 10.46), (3.09, 5.15, 6.18)),
+    "office": (1, (0.48, 0.75, 1.02), (0.04, 0.31, 0.14)),
+    "tree": (2, (4.19, 7.29, 10.46), (2.05, 5.15, 6.18)),
     "logins": (40, (26.1, 25.2, 30), (19.1, 18.2, 16)),
 }
+# Records of brlock.tdb that are fetched before smbd asks. On a single node they are always in time. One that comes late
+# from another node costs a question and two packets more.
+PREFETCHED = {"create": 1, "office": 0.03, "tree": 1.04}
 # A new record costs two packets: REQUEST and ADOPT, or CLAIM and CLAIMED if the client's node is its lmaster
 TOLERANCE = Counts(questions=0.03, notes=0.03, packets=0.05)
 FIRST_OPENS = 0.03      # their share in an operation
@@ -40,21 +42,21 @@ def tmpfs(tmp_path):
     subprocess.run(["umount", "--lazy", tmp_path], check=True)
 
 
-def start(cluster, vacuum_interval_s, *options):
+def start(cluster, nodes, vacuum_interval_s, *options):
     """Without the two broadcasts that come once a second, however many files are opened: the sequence numbers of
     changed databases, and that of Samba's notifyd. It sends even without change notify, so it is suspended."""
-    c = cluster(3, "--no-pacemaker", "--samba", "--bare", "--install", "--token", "3000", *options)
+    c = cluster(nodes, "--no-pacemaker", "--samba", "--bare", "--install", "--token", "3000", *options)
     c.sandbox("daemon", "--param", f"tunables=VacuumInterval={vacuum_interval_s},SeqnumInterval=3600000")
-    for k in NODES:
+    for k in range(1, c.n + 1):
         c.sh(k, r"printf '[global]\nchange notify = no\n' >>/etc/samba/smb.conf")
-    smbd.start_directly([c.node(k) for k in NODES])
-    for k in NODES:
+    smbd.start_directly([c.node(k) for k in range(1, c.n + 1)])
+    for k in range(1, c.n + 1):
         c.sh(k, "kill -STOP $(pgrep --parent $(cat /run/samba/smbd.pid) notifyd)")
     return c
 
 
 def totals(c):
-    return Counts.of(cotdb_status(c, k) for k in NODES)
+    return Counts.of(cotdb_status(c, k) for k in range(1, c.n + 1))
 
 
 def count(c, conf, name, laps):
@@ -74,23 +76,25 @@ def count(c, conf, name, laps):
     return counts
 
 
-def differences(name, counts, expected):
-    return [f"{name}: {found:.2f} {what}, not {wanted}"
-            for what, found, wanted, tolerance in zip(Counts._fields, counts, expected, TOLERANCE)
-            if wanted is not None and abs(found - wanted) > wanted * tolerance + FIRST_OPENS]
+def differences(name, nodes, counts, expected):
+    late = PREFETCHED.get(name, 0) * (nodes > 1)
+    expected = expected if nodes > 1 else (*expected[:2], 0)
+    rows = zip(Counts._fields, counts, expected, (late, 0, 2 * late), TOLERANCE)
+    return [f"{name}: {found:.2f} {what}, not {wanted}" for what, found, wanted, more, tolerance in rows
+            if wanted is not None and max(wanted - found, found - wanted - more) > wanted * tolerance + FIRST_OPENS]
 
 
-@pytest.mark.parametrize("has_local_opens", [False, True], ids=["usual", "local"])
-def test_counts(tmpfs, cluster, has_local_opens):
+@pytest.mark.parametrize("nodes, has_local_opens", [(3, False), (3, True), (1, True)], ids=["usual", "local", "alone"])
+def test_counts(tmpfs, cluster, nodes, has_local_opens):
     if not subprocess.check_output(["smbd", "-V"], env={"PATH": base.PATH}, text=True).startswith(f"Version {SAMBA}."):
         pytest.skip(f"the counts are those of Samba {SAMBA}")
-    c = start(cluster, 3600, "--fs", tmpfs / "fs", *["--local-opens"] * has_local_opens)
+    c = start(cluster, nodes, 3600, "--fs", tmpfs / "fs", *["--local-opens"] * has_local_opens)
     conf = smbd.write_client(str(tmpfs))
     count(c, conf, "many", 500)     # creates its files
     wrong = []
-    for name in LOADS:
+    for name in LOADS if nodes > 1 else PREFETCHED:
         laps, *expected = EXPECTED[name]
-        wrong += differences(name, count(c, conf, name, laps), expected[has_local_opens])
+        wrong += differences(name, nodes, count(c, conf, name, laps), expected[has_local_opens])
     assert not wrong, "\n".join(wrong)
 
 
@@ -99,7 +103,7 @@ def test_opening_again_asks_nothing(cluster):
     from smb import Samba   # not while tests are collected: these need Samba
     from smb2 import OK, Connection
 
-    c = start(cluster, 1, "--local-opens")
+    c = start(cluster, 3, 1, "--local-opens")
     client = Connection(Samba(c.n), 1)
 
     def open_all():
