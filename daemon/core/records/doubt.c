@@ -57,8 +57,7 @@ static void doubt_begin(struct core *c, struct pnn lost)
 	slot_inherit(c, lost);
 	if (c->records->locations.forgotten_rsn < above_rsn)
 		c->records->locations.forgotten_rsn = above_rsn;
-	if (c->records->vacuum != NULL)
-		erase_drop_all(c->records->vacuum);
+	vacuum_activate(c); /* what is under way there may wait for its answer */
 	keystate_each(c, doubt_ask_again);
 }
 

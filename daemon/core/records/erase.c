@@ -6,6 +6,8 @@
  * is what counts. So a record may be forgotten only when every copy of it is empty, too. Where its
  * owner is another node than its lmaster, it first goes home: RETURN is a hand-off to the lmaster
  * without a request (GRANT and LOCATION in one; nothing but the key is in it).
+ * One that went to a dead lmaster would wait for its fencing (doubt.c), and corosync takes seconds to
+ * notice. So where there are deputies, RETURN follows only the lmaster's answer to an OFFER.
  *
  * At the lmaster, in a generation in which all have reported what they have:
  *
@@ -98,6 +100,7 @@ void erase_flush(struct core *c)
 {
 	struct vacuum *v = c->records->vacuum;
 
+	batch_send(c, &v->offers);
 	batch_send(c, &v->returns);
 	batch_send(c, &v->orphans);
 	batch_send(c, &v->erases);
@@ -137,6 +140,10 @@ static enum erase_verdict record_return(struct core *c, const struct candidate *
 
 	if (!node_takes_records(c->node[to.v]))
 		return ERASE_LATER;
+	if (slot_has_deputies(c) && !k->is_wanted) {
+		batch_add(c, &c->records->vacuum->offers, to, k->db_id, h.rsn, 0, key);
+		return ERASE_DONE;
+	}
 	ASSERT(I1, node_is_self(c, h.dmaster) && !node_is_self(c, to));
 	ASSERT(I2, h.rsn < UINT64_MAX);
 	h.rsn++;
@@ -295,6 +302,15 @@ static void erased_in(struct core *c, struct pnn from, const struct packet *p)
 	free(x);
 }
 
+static void offer_in(struct core *c, struct pnn from, const struct packet *p)
+{
+	struct packet answer = {
+		.type = PACKET_WANTED, .db_id = p->db_id, .n = p->n, .data = p->data
+	};
+
+	packet_send(c, from, &answer);
+}
+
 /* A record comes home. If it never was anywhere else, that was its end. */
 static void returned_in(struct core *c, struct pnn from, uint32_t db_id,
 			const struct packet_entry *e)
@@ -412,6 +428,8 @@ static void entries_in(struct core *c, struct pnn from, const struct packet *p)
 		}
 		if (p->type == PACKET_RETURN)
 			returned_in(c, from, p->db_id, &e);
+		else if (p->type == PACKET_WANTED)
+			vacuum_wanted(c, p->db_id, e.key);
 		else if (p->type == PACKET_ORPHAN)
 			orphan_in(c, from, p->db_id, &e);
 		else
@@ -425,6 +443,8 @@ void erase_packet(struct core *c, struct pnn from, const struct packet *p)
 		core_vacuum_tune(c, 0, 0);
 	if (p->type == PACKET_ERASE)
 		erase_in(c, from, p);
+	else if (p->type == PACKET_OFFER)
+		offer_in(c, from, p);
 	else if (p->type == PACKET_ERASED)
 		erased_in(c, from, p);
 	else
@@ -436,6 +456,7 @@ void erase_packet(struct core *c, struct pnn from, const struct packet *p)
 
 void erase_init(struct vacuum *v)
 {
+	v->offers.type = PACKET_OFFER;
 	v->returns.type = PACKET_RETURN;
 	v->orphans.type = PACKET_ORPHAN;
 	v->erases.type = PACKET_ERASE;
@@ -453,6 +474,7 @@ void erase_drop_all(struct vacuum *v)
 void erase_free(struct vacuum *v)
 {
 	erase_drop_all(v);
+	free(v->offers.buf);
 	free(v->returns.buf);
 	free(v->orphans.buf);
 	free(v->erases.buf);

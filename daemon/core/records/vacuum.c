@@ -49,6 +49,17 @@ static struct candidate *candidate_find(const struct vacuum *v, uint64_t hash, u
 	return NULL;
 }
 
+static struct candidate *candidate_new(uint64_t hash, uint32_t db_id, struct slice key)
+{
+	struct candidate *k = core_alloc(sizeof(*k) + key.len);
+
+	k->hash = hash;
+	k->db_id = db_id;
+	k->keylen = key.len;
+	memcpy(k->key, key.p, key.len);
+	return k;
+}
+
 static void candidate_enqueue(struct core *c, struct candidate *k, enum candidate_place place)
 {
 	struct vacuum *v = c->records->vacuum;
@@ -56,6 +67,8 @@ static void candidate_enqueue(struct core *c, struct candidate *k, enum candidat
 	k->place = place;
 	k->since_ms = core_now(c);
 	TAILQ_INSERT_TAIL(&v->queue[place], k, in_queue);
+	if (place == CANDIDATE_SOON)
+		v->pause_ms = 0;
 	if (place == CANDIDATE_CACHED) {
 		v->cached_n++;
 	} else {
@@ -108,13 +121,9 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 		c->count.vacuum_overflows++;
 		return;
 	}
-	k = core_alloc(sizeof(*k) + key.len);
-	k->hash = hash;
-	k->db_id = db_id;
+	k = candidate_new(hash, db_id, key);
 	k->is_orphan = is_orphan;
 	k->use = use;
-	k->keylen = key.len;
-	memcpy(k->key, key.p, key.len);
 	LIST_INSERT_HEAD(candidate_chain(v, hash), k, in_bucket);
 	candidate_enqueue(c, k, place);
 }
@@ -377,6 +386,21 @@ static bool vacuum_may_work(const struct core *c)
 	return c->records->vacuum != NULL && c->records->vacuum->interval_ms != 0 && c->is_active &&
 	       !c->is_recovering && !c->is_frozen && !c->is_retired &&
 	       !c->node[c->self.v]->is_leaving;
+}
+
+void vacuum_wanted(struct core *c, uint32_t db_id, struct slice key)
+{
+	const uint64_t hash = core_hash(db_id, key);
+	struct candidate *k = candidate_find(c->records->vacuum, hash, db_id, key);
+
+	if ((k != NULL && k->use != CORE_USE_NONE) || key.len == 0 ||
+	    db_is_replicated(db_get(c, db_id)))
+		return; /* it was used meanwhile, or never offered */
+	k = candidate_new(hash, db_id, key);
+	k->is_wanted = true;
+	if (!vacuum_may_work(c) || erase_candidate(c, k) == ERASE_LATER)
+		vacuum_schedule(c, hash, db_id, key, false, false);
+	free(k);
 }
 
 void vacuum_tick(struct core *c)

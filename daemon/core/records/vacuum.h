@@ -23,6 +23,7 @@ struct candidate {
 	enum candidate_place place;
 	enum core_use use; /* since it came here, or was evicted from the cache */
 	bool is_orphan;	   /* an empty copy that this node does not own: its lmaster is asked */
+	bool is_wanted;	   /* its lmaster has answered OFFER just now */
 	size_t keylen;
 	uint8_t key[];
 };
@@ -62,7 +63,7 @@ struct vacuum {
 	struct pass pass; /* over the files */
 
 	/* erase.c */
-	struct batch returns, orphans, erases, deletes;
+	struct batch offers, returns, orphans, erases, deletes;
 	LIST_HEAD(, erase) erasing;
 	size_t erase_n;
 	uint64_t last_ticket;
@@ -75,6 +76,8 @@ void vacuum_arrived(struct core *c, uint64_t hash, uint32_t db_id, struct slice 
 /* To be looked at: at once, or when it has rested. is_orphan as in struct candidate */
 void vacuum_schedule(struct core *c, uint64_t hash, uint32_t db_id, struct slice key, bool is_soon,
 		     bool is_orphan);
+/* Its lmaster has answered OFFER: it is looked at now */
+void vacuum_wanted(struct core *c, uint32_t db_id, struct slice key);
 /* Whether this node should keep its empty record, which has that header */
 bool vacuum_may_cache(const struct core *c, const struct candidate *k,
 		      const struct record_header *h);

@@ -28,8 +28,7 @@ class Worker:
         self.result = begin(self.run)
 
     def open(self, name: str) -> bytes:
-        """With a lock that stays. Records that become empty have their own test in test_doubt.py."""
-        assert (self.client.open(name), self.client.lock(100 + self.k, 1)) == (OK, OK)
+        assert self.client.open(name) == OK
         return self.client.file
 
     def logins(self, _lap: int) -> list[int]:

@@ -51,7 +51,6 @@ def test_only_its_files_wait(cluster):
 
 
 @pytest.mark.long
-@pytest.mark.xfail(strict=True, raises=TimeoutError, reason="vacuuming returns empty records to the lost lmaster")
 def test_locks_released_before_the_loss_is_noticed(cluster):
     """A record that has moved with data is not cached, so it is due for deletion before corosync notices the loss."""
     from answers import begin
@@ -71,5 +70,4 @@ def test_locks_released_before_the_loss_is_noticed(cluster):
     c.wait("node3 is in doubt", lambda: cotdb_status(c, 1)["doubt"], 20, 0.3)
     done, waiting = wait([begin(x.lock, 0, 1) for x in clients], 3 * PATIENCE)
     assert {x.result() for x in done} == {OK}
-    if waiting:
-        raise TimeoutError(f"{len(waiting)} of {TIMES} locks wait: {cotdb_status(c, 1)['waiting']['list']}")
+    assert not waiting, cotdb_status(c, 1)["waiting"]["list"]

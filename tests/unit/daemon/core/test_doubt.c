@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include "core_world.h"
 #include "daemon/core/records/doubt.h"
+#include "daemon/core/records/vacuum.h"
 
 enum { SELF, PEER, LOST };
 
@@ -177,6 +178,27 @@ static void test_failed_copy_leaves_trace(void **state)
 	assert_false(is_new());
 }
 
+/* Otherwise a file that the lmaster never used would wait for its fencing */
+static void test_no_return_to_a_silent_lmaster(void **state)
+{
+	struct packet offer = { 0 };
+	uint8_t entries[64];
+
+	(void)state;
+	core_vacuum_tune(c, 0, 1000);
+	hear(PEER, (struct packet){ .type = PACKET_GRANT, .rsn = 9 });
+	vacuum_tick(c);
+	assert_int_equal(sent(LOST, PACKET_OFFER, &offer), 1);
+	assert_int_equal(w.header.dmaster.v, SELF);
+	assert_in_range(offer.data.len, 1, sizeof(entries));
+	for (size_t i = 0; i < offer.data.len; i++)
+		entries[i] = offer.data.p[i];
+	hear(LOST, (struct packet){
+		       .type = PACKET_WANTED, .n = 1, .data = slice_of(entries, offer.data.len) });
+	assert_int_equal(sent(LOST, PACKET_RETURN, NULL), 1);
+	assert_int_equal(w.header.dmaster.v, LOST);
+}
+
 static void test_impossible_doubts(void **state)
 {
 	(void)state;
@@ -216,6 +238,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_claimed_waits_and_is_counted, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_arrival_is_reported, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_failed_copy_leaves_trace, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_no_return_to_a_silent_lmaster, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(test_impossible_doubts, setup, teardown),
 		cmocka_unit_test_teardown(test_no_packet_after_a_gap, teardown),
 	};
