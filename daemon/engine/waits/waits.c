@@ -243,7 +243,7 @@ static void sentence_text(const struct clients *s, const struct wait *x, char *t
 {
 	char why[512];
 	size_t nodes = x->kind == WAIT_LOCK ? x->node_n : 0;
-	bool is_one = x->calls + x->processes + nodes == 1 && x->work == 0;
+	bool is_one = x->calls + x->processes + nodes + (size_t)__builtin_popcount(x->work) == 1;
 
 	who_text(s->engine, x, text, size);
 	why_text(s, x, why, sizeof(why));
