@@ -208,7 +208,8 @@ static void record_give(struct core *c, struct pnn from, const struct packet *f,
 	h.rsn++;
 	h.dmaster = orig_pnn(f->orig);
 	h.flags &= ~RECORD_READONLY_FLAGS;
-	if (body.len > 0)
+	/* A drained record gets the flag too, so that a node which never used it does not cache it */
+	if (body.len > 0 || (f->forward & FORWARD_IS_DRAIN) != 0)
 		h.flags |= RECORD_MIGRATED_WITH_DATA;
 	p.rsn = h.rsn;
 	p.flags = h.flags;

@@ -143,7 +143,7 @@ void core_prefetch(struct core *c, uint32_t first_db_id, uint32_t next_db_id)
 	c->records->prefetch.next_db_id = next_db_id;
 }
 
-/* Like the call of a client that is gone at once */
+/* Like the call of a client that is gone at once: a call that comes before the record asks again */
 static void request_prefetch(struct core *c, struct slice key)
 {
 	const struct db *db = db_get(c, c->records->prefetch.next_db_id);

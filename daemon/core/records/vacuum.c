@@ -106,7 +106,7 @@ static void candidate_add(struct core *c, uint64_t hash, uint32_t db_id, struct 
 				(use == CORE_USE_FETCHED && k->place == CANDIDATE_CACHED);
 
 		k->is_orphan |= is_orphan;
-		if (is_fresh) {
+		if (is_fresh || use > k->use) {
 			k->use = use;
 			k->tries = 0;
 		}
@@ -395,7 +395,7 @@ void vacuum_wanted(struct core *c, uint32_t db_id, struct slice key)
 
 	if ((k != NULL && k->use != CORE_USE_NONE) || key.len == 0 ||
 	    db_is_replicated(db_get(c, db_id)))
-		return; /* it was used meanwhile, or never offered */
+		return; /* it was used meanwhile, or cannot be a candidate */
 	k = candidate_new(hash, db_id, key);
 	k->is_wanted = true;
 	if (!vacuum_may_work(c) || erase_candidate(c, k) == ERASE_LATER)

@@ -199,6 +199,18 @@ static void test_no_return_to_a_silent_lmaster(void **state)
 	assert_int_equal(w.header.dmaster.v, LOST);
 }
 
+static void test_drained_is_not_cached(void **state)
+{
+	struct packet grant = { 0 };
+
+	(void)state;
+	hear(LOST, (struct packet){ .type = PACKET_ADOPT, .rsn = 9, .is_new = true });
+	hear(SELF,
+	     (struct packet){ .type = PACKET_FORWARD, .orig = PEER, .forward = FORWARD_IS_DRAIN });
+	assert_int_equal(sent(PEER, PACKET_GRANT, &grant), 1);
+	assert_int_equal(grant.flags, RECORD_MIGRATED_WITH_DATA);
+}
+
 static void test_impossible_doubts(void **state)
 {
 	(void)state;
@@ -240,6 +252,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_failed_copy_leaves_trace, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_no_return_to_a_silent_lmaster, setup,
 						teardown),
+		cmocka_unit_test_setup_teardown(test_drained_is_not_cached, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_impossible_doubts, setup, teardown),
 		cmocka_unit_test_teardown(test_no_packet_after_a_gap, teardown),
 	};

@@ -249,6 +249,23 @@ static void test_not_cached(void **state)
 	core_free(c);
 }
 
+/* As in brlock.tdb; a pass has found an empty stale record before */
+static void test_lookup_cached(void **state)
+{
+	static const struct core_cached_db dbs[] = { { "a.tdb", CORE_USE_FETCHED }, { 0 } };
+	struct world w;
+	struct core_call call;
+	struct core *c = alone(&w, &call);
+
+	(void)state;
+	core_cache(c, &(struct core_cache){ dbs, 10, CACHE_MS });
+	vacuum_schedule(c, core_hash(call.db_id, call.key), call.db_id, call.key, false, true);
+	core_call(c, 1, 5, &call);
+	time_goes(&w, DELAY_MS);
+	assert_int_equal(status_of(c).vacuum_cached, 1);
+	core_free(c);
+}
+
 /* ---- with a peer ---- */
 
 struct peer {
@@ -622,6 +639,7 @@ int main(void)
 		cmocka_unit_test(test_cached_until_idle),
 		cmocka_unit_test(test_cache_evicts_oldest),
 		cmocka_unit_test(test_not_cached),
+		cmocka_unit_test(test_lookup_cached),
 		cmocka_unit_test(test_erase),
 		cmocka_unit_test(test_erase_given_up),
 		cmocka_unit_test(test_other_lmaster),
