@@ -326,6 +326,7 @@ static void test_doubt(void **state)
 		{ "{'doubt':{}}", ": its records wait for it, " },
 		{ "{'doubt':{}}", " is PARTLY ACTIVE " },
 		{ "{'doubt':{'node':'a b'}}", "--confirm 'a b'\n" },
+		{ "{'doubt':{'pnn':2}}", "cotdb confirm-off 2\n" },
 		{ "{'doubt':null,'reason':'fencing-failed'}", "\nClients wait for the fencing" },
 	};
 

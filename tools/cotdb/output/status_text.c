@@ -92,6 +92,19 @@ char *status_text_doubt(struct json_object *status)
 	return text;
 }
 
+static void print_doubt_advice(struct json_object *status, FILE *out)
+{
+	if (strstr(field_text(status, "text", ""), "confirm-off") != NULL)
+		return; /* fencing is ruled out, and the headline has said what to do */
+	fprintf(out,
+		"If this lasts, bring it back or repair its fencing; or, only if you are sure that "
+		"it is powered off: %s ",
+		field(status, "doubt.node") != NULL ? "stonith_admin --confirm"
+						    : "cotdb confirm-off");
+	print_clean(out, shell_word(doubt_node(status)).text);
+	fputc('\n', out);
+}
+
 /* Who waits for a fencing, and what to do */
 static void print_fencing(struct json_object *status, FILE *out)
 {
@@ -100,12 +113,7 @@ static void print_fencing(struct json_object *status, FILE *out)
 
 	if (doubt != NULL) {
 		fprintf(out, "%s.\n", doubt);
-		fputs(
-		    "If this lasts, bring it back or repair its fencing; or, only if you are sure "
-		    "that it is powered off: stonith_admin --confirm ",
-		    out);
-		print_clean(out, shell_word(doubt_node(status)).text);
-		fputc('\n', out);
+		print_doubt_advice(status, out);
 	} else if (strcmp(reason, "fencing-pending") == 0 ||
 		   strcmp(reason, "fencing-failed") == 0) {
 		fputs("Clients wait for the fencing, also for new sessions and unrelated files.\n",
