@@ -110,7 +110,12 @@ void location_request(struct core *c, struct pnn from, const struct packet *p)
 		if (pnn_equal(location_holder(l), asking))
 			return; /* ADOPT is the answer */
 	}
-	location_forward(c, l, p->key, p->orig);
+	/* The member in doubt may have given it away just before, and a later LOCATION may show that */
+	if (c->records->doubt != NULL && pnn_equal(location_holder(l), c->records->doubt->lost))
+		keystate_park(c, keystate_make(c, core_hash(p->db_id, p->key), p->db_id, p->key),
+			      p->orig);
+	else
+		location_forward(c, l, p->key, p->orig);
 }
 
 void location_learn(struct core *c, uint32_t db_id, struct slice key, struct pnn dmaster,

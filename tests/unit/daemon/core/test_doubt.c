@@ -211,6 +211,21 @@ static void test_drained_is_not_cached(void **state)
 	assert_int_equal(grant.flags, RECORD_MIGRATED_WITH_DATA);
 }
 
+/* The lost member's GRANT has arrived, but not its LOCATION */
+static void test_request_outlives_an_old_location(void **state)
+{
+	(void)state;
+	key_with(SELF, PEER);
+	hear(PEER, (struct packet){ .type = PACKET_LOCATION, .dmaster = { LOST }, .rsn = 5 });
+	hear_doubt(PEER, LOST);
+	core_call(c, 1, 1, &call);
+	hear(PEER, (struct packet){ .type = PACKET_LOCATION, .dmaster = { PEER }, .rsn = 7 });
+	w.now += 1000;
+	parked_tick(c);
+	core_run(c);
+	assert_int_equal(sent(PEER, PACKET_FORWARD, NULL), 1);
+}
+
 static void test_impossible_doubts(void **state)
 {
 	(void)state;
@@ -253,6 +268,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_no_return_to_a_silent_lmaster, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_drained_is_not_cached, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_request_outlives_an_old_location, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(test_impossible_doubts, setup, teardown),
 		cmocka_unit_test_teardown(test_no_packet_after_a_gap, teardown),
 	};
