@@ -141,10 +141,11 @@ static void vadmin_on_news(struct sim *s, void *object, void *data, uint64_t num
 /* The fencing of an engine that runs on is not over before that is evicted for it */
 void vadmin_news(struct sim *s, struct incarnation inc, uint64_t delay_us)
 {
-	const struct vengine *e = sim_engine_of(s, inc);
+	struct vengine *e = sim_engine_of(s, inc);
 
 	if (e == NULL || !e->is_running)
 		return;
+	e->is_fenced |= s->has_fabric; /* it may have been announced then, and started since */
 	s->fencings_now++;
 	event_after(s, delay_us + 250ULL * s->timeout_ms, vadmin_on_news, NULL, NULL, 0);
 }

@@ -115,6 +115,8 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 
 void check_multicast(struct sim *s, struct vengine *e, bool is_activate)
 {
+	if (is_activate)
+		s->planned_us = s->now_us;
 	if (is_activate && (!e->is_quorate || e->ring.node.v != e->quorum_ring.node.v ||
 			    e->ring.seq != e->quorum_ring.seq))
 		sim_fail(s, "I4 (quorum)", "node %u activates a view without quorum", e->node->pnn);

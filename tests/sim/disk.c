@@ -117,9 +117,9 @@ void check_first(struct sim *s, uint32_t nodes)
 		const struct vnode *n = &s->node[i];
 		struct commits has = { 0 };
 
-		/* of one that has just gone the others may not know yet */
+		/* of one that had just gone the leader may not have known yet */
 		if ((nodes & 1U << i) != 0 || n->is_up ||
-		    s->now_us < n->off_us + 4000ULL * s->timeout_ms)
+		    s->planned_us < n->off_us + 4000ULL * s->timeout_ms)
 			continue;
 		commits_add(&has, &n->pfile);
 		for (uint32_t k = 1; k < SIM_COMMITS; k++)

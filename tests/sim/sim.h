@@ -215,6 +215,7 @@ struct sim {
 	/* generations */
 	struct vgeneration *generations;
 	size_t generations_n, generations_size;
+	uint64_t planned_us; /* when a leader last sent ACTIVATE */
 	uint32_t last_nodes; /* set of the nodes in the one that began last */
 	bool has_histories;  /* one began without any of those before it */
 
