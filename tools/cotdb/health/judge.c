@@ -85,7 +85,8 @@ static void name_add(json *problem, const char *name)
 void problem_add(struct judge *j, enum problem which, struct instance one)
 {
 	const struct problem_row *row = &problem_table[which];
-	char *command = command_of(one.advice != NULL ? "" : row->command, one.word);
+	const char *own_command = one.command != NULL ? one.command : "";
+	char *command = command_of(one.advice != NULL ? own_command : row->command, one.word);
 	json *list = j->problems[which], *problem = NULL;
 
 	if (one.detail == NULL)

@@ -65,9 +65,10 @@ struct instance {
 	const char *node;
 	uint64_t for_ms;    /* for how long it has been so, at least */
 	const char *word;   /* for the command's placeholder */
-	const char *advice; /* in place of the row's advice and command */
+	const char *advice; /* in place of the row's, whose command is then left out */
 	const char *detail;
 	const char *affected; /* in place of the row's */
+	const char *command;  /* goes with advice */
 };
 /* Cases that differ only in their node and time become one. Copies the texts. */
 void problem_add(struct judge *j, enum problem which, struct instance one);

@@ -203,13 +203,18 @@ static bool fencing_judge(struct judge *j)
 	}
 	FOR_EACH_IN (seen, field(status, "nodes")) {
 		const char *name = field_text(seen, "name", field_text(seen, "pnn", "?"));
+		struct instance one = { name, field_number(status, "waiting_ms", 0), .word = name,
+					.detail = field_text(status, "text", NULL),
+					.affected = doubt };
 
+		/* A pnn must not reach Pacemaker's tools: as a node ID it is another node's */
+		if (field(seen, "name") == NULL || status_text_advises_confirm_off(status)) {
+			one.advice =
+			    "bring the node back; or, only if you are sure that it is powered off";
+			one.command = "cotdb confirm-off NODE";
+		}
 		if (field_bool(seen, "is_fencing_pending", false))
-			problem_add(j, which,
-				    (struct instance){ name, field_number(status, "waiting_ms", 0),
-						       .word = name,
-						       .detail = field_text(status, "text", NULL),
-						       .affected = doubt });
+			problem_add(j, which, one);
 	}
 	free(doubt);
 	return json_object_array_length(j->problems[which]) > 0;

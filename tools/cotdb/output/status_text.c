@@ -92,10 +92,15 @@ char *status_text_doubt(struct json_object *status)
 	return text;
 }
 
+bool status_text_advises_confirm_off(struct json_object *status)
+{
+	return strstr(field_text(status, "text", ""), "confirm-off") != NULL;
+}
+
 static void print_doubt_advice(struct json_object *status, FILE *out)
 {
-	if (strstr(field_text(status, "text", ""), "confirm-off") != NULL)
-		return; /* fencing is ruled out, and the headline has said what to do */
+	if (status_text_advises_confirm_off(status))
+		return; /* the headline has said what to do */
 	fprintf(out,
 		"If this lasts, bring it back or repair its fencing; or, only if you are sure that "
 		"it is powered off: %s ",
