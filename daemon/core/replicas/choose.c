@@ -140,14 +140,24 @@ static const struct candidate *candidates_highest(const struct candidate *list, 
 	return best;
 }
 
+/* a's history is full, and begins after b. Members of older protocols do not consider that. */
+static bool candidate_may_cover(const struct core *c, const struct candidate *a,
+				const struct candidate *b)
+{
+	return view_speaks(c, PROTOCOL_DEPUTY) && a->past->n == CORE_HISTORY_MAX &&
+	       b->content.generation < a->past->epoch[0].generation;
+}
+
 /* Of one that is kept out: has it more than all others, and all that they have? */
-static bool told_is_ahead(const struct db_told *t, const struct candidate *list, size_t n)
+static bool told_is_ahead(const struct core *c, const struct db_told *t,
+			  const struct candidate *list, size_t n)
 {
 	const struct candidate own = { .content = t->content,
 				       .past = t->past != NULL ? t->past : &no_past };
 
 	for (const struct candidate *x = list; x < list + n; x++)
-		if (candidate_covers(x, &own) || !candidate_covers(&own, x))
+		if (candidate_covers(x, &own) ||
+		    !(candidate_covers(&own, x) || candidate_may_cover(c, &own, x)))
 			return false;
 	return n > 0 && !t->content.is_damaged;
 }
@@ -166,7 +176,7 @@ static bool candidates_await(const struct core *c, uint32_t db_id, struct candid
 		const struct member *m = &c->view->member[i];
 		const struct db_told *t = member_told(m, db_id);
 
-		if (t != NULL && !m->is_planned && told_is_ahead(t, list, n)) {
+		if (t != NULL && !m->is_planned && told_is_ahead(c, t, list, n)) {
 			*missing = (struct core_awaited){ t->content, m->pnn };
 			return true;
 		}

@@ -239,6 +239,26 @@ static void test_newest_is_out(void **state)
 	assert_int_equal(CHOSEN(equal), 0);
 }
 
+/* ... and its history no longer reaches back to what the others have */
+static void test_newest_is_far_ahead(void **state)
+{
+	struct has has[] = {
+		{ .content = { .generation = 3, .tag = 1, .seq = 9 } },
+		{ .content = { .generation = 3, .tag = 1, .seq = 9 }, .is_out = true },
+	};
+
+	(void)state;
+	for (size_t i = 0; i <= CORE_HISTORY_MAX; i++) {
+		history_next(&has[1].past, &has[1].content);
+		has[1].content.generation++;
+		has[1].content.seq++;
+	}
+	assert_int_equal(CHOSEN(has), UINT32_MAX);
+	assert_int_equal(chosen_of(has, 2, PROTOCOL_DEPUTY - 1), 0);
+	has[0].content = (struct core_content){ .generation = 5, .tag = 2, .seq = 10 };
+	assert_int_equal(CHOSEN(has), 0); /* known to have diverged */
+}
+
 static void test_past(void **state)
 {
 	struct core_history past = { .n = 0 }, read;
@@ -278,10 +298,15 @@ static void test_past(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_empty_gives_way), cmocka_unit_test(test_history_decides),
-		cmocka_unit_test(test_untold_commit),	cmocka_unit_test(test_damaged),
-		cmocka_unit_test(test_awaited),		cmocka_unit_test(test_past),
-		cmocka_unit_test(test_recalled),	cmocka_unit_test(test_newest_is_out),
+		cmocka_unit_test(test_empty_gives_way),
+		cmocka_unit_test(test_history_decides),
+		cmocka_unit_test(test_untold_commit),
+		cmocka_unit_test(test_damaged),
+		cmocka_unit_test(test_awaited),
+		cmocka_unit_test(test_past),
+		cmocka_unit_test(test_recalled),
+		cmocka_unit_test(test_newest_is_out),
+		cmocka_unit_test(test_newest_is_far_ahead),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
