@@ -56,8 +56,6 @@ static void sim_set_up(struct sim *s)
 	/* What is only on its way takes long; of records there are more by more calls */
 	if (s->options.focus == SIM_FOCUS_LOSSES || s->options.focus == SIM_FOCUS_SOURCES)
 		s->latency_us *= 10;
-	if (s->options.focus == SIM_FOCUS_LOSSES)
-		s->think_us /= 8;
 	if (s->options.focus == SIM_FOCUS_LINKS)
 		s->think_us *= 30; /* some pairs are idle */
 	if (s->options.focus == SIM_FOCUS_READERS)
@@ -69,6 +67,8 @@ static void sim_set_up(struct sim *s)
 		s->empty_percent += 30;
 		s->fault_us += 1000ULL * s->timeout_ms;
 	}
+	if (s->options.focus == SIM_FOCUS_LOSSES)
+		s->think_us /= 8; /* last, because fault_end() undoes it */
 	s->has_lock = sim_chance(s, 80);
 	s->is_lock_hung_without_quorum = sim_chance(s, 50);
 	s->is_commit_lock_loose = sim_chance(s, 25);
