@@ -140,12 +140,13 @@ static const struct candidate *candidates_highest(const struct candidate *list, 
 	return best;
 }
 
-/* a's history is full, and begins after b. Members of older protocols do not consider that. */
+/* a's history does not reach back to b. Members of older protocols do not consider that. */
 static bool candidate_may_cover(const struct core *c, const struct candidate *a,
 				const struct candidate *b)
 {
-	return view_speaks(c, PROTOCOL_DEPUTY) && a->past->n == CORE_HISTORY_MAX &&
-	       b->content.generation < a->past->epoch[0].generation;
+	uint32_t first = a->past->n > 0 ? a->past->epoch[0].generation : a->content.generation;
+
+	return view_speaks(c, PROTOCOL_DEPUTY) && b->content.generation < first;
 }
 
 /* Of one that is kept out: has it more than all others, and all that they have? */

@@ -256,7 +256,13 @@ static void test_newest_is_far_ahead(void **state)
 	assert_int_equal(CHOSEN(has), UINT32_MAX);
 	assert_int_equal(chosen_of(has, 2, PROTOCOL_DEPUTY - 1), 0);
 	has[0].content = (struct core_content){ .generation = 5, .tag = 2, .seq = 10 };
-	assert_int_equal(CHOSEN(has), 0); /* known to have diverged */
+	assert_int_equal(CHOSEN(has), 0);			    /* known to have diverged */
+	has[1].past = (struct core_history){ { { 6, 1, 12 } }, 1 }; /* begun late */
+	assert_int_equal(CHOSEN(has), UINT32_MAX);
+	has[1].past.n = 0; /* missing */
+	assert_int_equal(CHOSEN(has), UINT32_MAX);
+	has[1].content.generation = 4;
+	assert_int_equal(CHOSEN(has), 0);
 }
 
 static void test_past(void **state)
