@@ -37,6 +37,8 @@ struct core_node_status {
 	bool is_connected; /* the transport has a link (this node: true) */
 	bool is_pending;   /* an earlier incarnation still waits for fencing */
 	bool is_draining;  /* as it has reported */
+	const char *veto;  /* the name of what rules out a pending fencing, or NULL */
+	char veto_text[512];
 	enum core_owes owes;
 	uint64_t queued_bytes;
 	uint64_t silent_since_ms; /* when it last acknowledged data; 0: it does, or never has */

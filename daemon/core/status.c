@@ -195,6 +195,8 @@ static bool node_is_pending(const struct core *c, struct pnn pnn)
 
 static void node_status(const struct core *c, const struct node *n, struct core_node_status *s)
 {
+	const struct veto_row *veto = asker_veto(c, n->pnn);
+
 	memset(s, 0, sizeof(*s));
 	s->pnn = n->pnn;
 	s->boot_id = n->boot_id;
@@ -202,6 +204,10 @@ static void node_status(const struct core *c, const struct node *n, struct core_
 	memcpy(s->address, n->address, sizeof(s->address));
 	s->is_connected = n->is_connected;
 	s->is_pending = node_is_pending(c, n->pnn);
+	if (s->is_pending && veto != NULL) {
+		s->veto = veto->name;
+		(void)asker_text(c, n->pnn, s->veto_text, sizeof(s->veto_text));
+	}
 	s->is_draining = n->is_draining;
 	s->owes = progress_owes(c, n);
 	s->queued_bytes = n->session.end - n->session.acked;

@@ -48,6 +48,7 @@
  *                 "sentence": "active", "boot_id": "...", "is_connected": true,
  *                 "transport": "tcp" | "cpg" (null: none),
  *                 "is_fencing_pending": false, "is_draining": false, "queued_bytes": 0,
+ *                 "fencing_veto": { "name": "maintenance-mode", "text": "..." } (null: none, or not pending),
  *                 "is_standby": false, "is_kept_off": false (the CIB never lets cotdb run there),
  *                 "silent_ms": 0 (active: for which it has acknowledged nothing; absent: since it last did; 0: it
  *                 does, or never has), "corosync_links_down": [ 1, ... ] (only if it has several),

@@ -25,6 +25,18 @@ static json *links_down_json(const struct engine *e, uint32_t pnn)
 	return list;
 }
 
+static json *veto_json(const struct core_node_status *n)
+{
+	json *to;
+
+	if (n->veto == NULL)
+		return NULL;
+	to = json_object_new_object();
+	add_text(to, "name", n->veto);
+	add_text(to, "text", n->veto_text);
+	return to;
+}
+
 static json *peer_json(struct engine *e, const struct core_node_status *n)
 {
 	static const char *const state[] = {
@@ -47,6 +59,7 @@ static json *peer_json(struct engine *e, const struct core_node_status *n)
 	add_bool(to, "is_connected", n->is_connected);
 	add_text(to, "transport", peer_transport(e, n));
 	add_bool(to, "is_fencing_pending", n->is_pending);
+	json_object_object_add(to, "fencing_veto", veto_json(n));
 	add_bool(to, "is_draining", n->is_draining);
 	add_bool(to, "is_standby", e->standby[n->pnn.v] != STANDBY_OFF);
 	add_bool(to, "is_kept_off", e->is_kept_off[n->pnn.v]);

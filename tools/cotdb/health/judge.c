@@ -69,7 +69,7 @@ static json *problem_new(const struct problem_row *row, struct instance one, con
 	add_text(to, "since", NULL);
 	add_text(to, "for_ms", NULL);
 	add_text(to, "affected", one.affected != NULL ? one.affected : row->affected);
-	add_text(to, "advice", one.advice != NULL ? one.advice : row->advice);
+	add_text(to, "advice", one.advice);
 	add_text(to, "command", command[0] != '\0' ? command : NULL);
 	return to;
 }
@@ -91,10 +91,13 @@ void problem_add(struct judge *j, enum problem which, struct instance one)
 
 	if (one.detail == NULL)
 		one.detail = "";
+	if (one.advice == NULL)
+		one.advice = row->advice;
 	for (size_t i = 0; i < json_object_array_length(list) && problem == NULL; i++) {
 		json *other = json_object_array_get_idx(list, i);
 
-		if (field_is(other, "detail", one.detail) && field_is(other, "command", command))
+		if (field_is(other, "detail", one.detail) &&
+		    field_is(other, "advice", one.advice) && field_is(other, "command", command))
 			problem = other;
 	}
 	if (problem == NULL) {

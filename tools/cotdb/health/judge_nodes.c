@@ -188,6 +188,17 @@ static json *doubt_status(const struct judge *j)
 	return status;
 }
 
+/* Without a name there is only a pnn, which Pacemaker's tools would take for another node's ID */
+static bool pacemaker_may_know(const struct judge *j, json *seen)
+{
+	const char *pnn = field_text(seen, "pnn", "");
+
+	if (field(seen, "name") == NULL)
+		return false;
+	return field(j->facts, "pacemaker.nodes") == NULL ||
+	       field_find(j->facts, "pacemaker.nodes", "pnn", pnn) != NULL;
+}
+
 /* By the status of one node that waits for a fencing, or rather of one that has seen it fail. False: no node is named. */
 static bool fencing_judge(struct judge *j)
 {
@@ -207,8 +218,10 @@ static bool fencing_judge(struct judge *j)
 					.detail = field_text(status, "text", NULL),
 					.affected = doubt };
 
-		/* A pnn must not reach Pacemaker's tools: as a node ID it is another node's */
-		if (field(seen, "name") == NULL || status_text_advises_confirm_off(status)) {
+		if (field(seen, "fencing_veto") != NULL) {
+			one.detail = field_text(seen, "fencing_veto.name", NULL);
+			one.advice = field_text(seen, "fencing_veto.text", "bring the node back");
+		} else if (!pacemaker_may_know(j, seen)) {
 			one.advice =
 			    "bring the node back; or, only if you are sure that it is powered off";
 			one.command = "cotdb confirm-off NODE";

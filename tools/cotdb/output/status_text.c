@@ -92,15 +92,19 @@ char *status_text_doubt(struct json_object *status)
 	return text;
 }
 
-bool status_text_advises_confirm_off(struct json_object *status)
+/* It has if fencing is ruled out, or if Pacemaker does not know the lost node */
+static bool headline_has_advice(struct json_object *status)
 {
+	for (size_t i = 0; i < field_count(status, "nodes"); i++)
+		if (field(field_at(status, "nodes", i), "fencing_veto") != NULL)
+			return true;
 	return strstr(field_text(status, "text", ""), "confirm-off") != NULL;
 }
 
 static void print_doubt_advice(struct json_object *status, FILE *out)
 {
-	if (status_text_advises_confirm_off(status))
-		return; /* the headline has said what to do */
+	if (headline_has_advice(status))
+		return;
 	fprintf(out,
 		"If this lasts, bring it back or repair its fencing; or, only if you are sure that "
 		"it is powered off: %s ",

@@ -3,7 +3,6 @@
 #ifndef COTDB_STATUS_TEXT_H
 #define COTDB_STATUS_TEXT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <json-c/json.h>
 
@@ -16,8 +15,6 @@ void status_text_databases(struct json_object *status, FILE *out, const char *in
 void status_text_supervisor(struct json_object *answer, const char *why, FILE *out);
 /* What waits for a lost node, by the status's "doubt". The caller's to free; NULL: it has none. */
 char *status_text_doubt(struct json_object *status);
-/* The daemon does so if fencing is ruled out, or Pacemaker does not know the lost node */
-bool status_text_advises_confirm_off(struct json_object *status);
 /* "340 ms", "12 s", "5 min 3 s", "3 h 4 min", "2 d 4 h" */
 void status_text_duration(uint64_t ms, char *text, size_t size);
 
