@@ -67,6 +67,9 @@ void check_replaced(struct sim *s, const struct vnode *n, const struct vpfile *o
 		if (was.has[i] && !is.has[i] && s->is_stored[i])
 			lost = i;
 		has_own |= is.has[i] && !was.has[i];
+		/* It has only raised the sequence number where the old one has a client's commit */
+		has_own |= i == n->pfile.n && i <= old->n && n->pfile.commit[i] == 0 &&
+			   old->commit[i] != 0;
 	}
 	if (lost == 0)
 		return;
