@@ -14,8 +14,8 @@
  * does not count then, and the entry has "all" (CORE_EPOCH_ALL) in place of a number. A file that
  * was found on a disk may lack commits that were reported: it may have come from a backup.
  *
- * What is not certain is no ancestor: a past that was forgotten or never noted costs a copy that is
- * kept aside, and loses nothing.
+ * What is not certain is no ancestor: if a past was forgotten or never noted, the content that is
+ * replaced becomes a saved file.
  */
 #include <errno.h>
 #include "content.h"

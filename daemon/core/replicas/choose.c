@@ -163,6 +163,25 @@ static bool told_is_ahead(const struct core *c, const struct db_told *t,
 	return n > 0 && !t->content.is_damaged;
 }
 
+/* Of several the highest is awaited, since what is awaited wins when they join */
+static bool kept_out_is_ahead(const struct core *c, uint32_t db_id, const struct candidate *list,
+			      size_t n, struct core_awaited *highest)
+{
+	bool is_any = false;
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
+		const struct db_told *t = member_told(m, db_id);
+
+		if (t == NULL || m->is_planned || !told_is_ahead(c, t, list, n))
+			continue;
+		if (!is_any || content_is_higher(&t->content, &highest->content))
+			*highest = (struct core_awaited){ t->content, m->pnn };
+		is_any = true;
+	}
+	return is_any;
+}
+
 /* Where nobody serves the database: what members await counts as served. True: nobody here has it
  */
 static bool candidates_await(const struct core *c, uint32_t db_id, struct candidate *list, size_t n,
@@ -173,14 +192,12 @@ static bool candidates_await(const struct core *c, uint32_t db_id, struct candid
 	for (const struct candidate *x = list; x < list + n; x++)
 		if (x->is_served)
 			return false;
+	if (kept_out_is_ahead(c, db_id, list, n, missing))
+		return true;
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
 		const struct db_told *t = member_told(m, db_id);
 
-		if (t != NULL && !m->is_planned && told_is_ahead(c, t, list, n)) {
-			*missing = (struct core_awaited){ t->content, m->pnn };
-			return true;
-		}
 		if (!m->is_planned || t == NULL || !content_is_named(&t->awaited.content))
 			continue;
 		*missing = t->awaited;

@@ -265,6 +265,25 @@ static void test_newest_is_far_ahead(void **state)
 	assert_int_equal(CHOSEN(has), 0);
 }
 
+static void test_highest_is_awaited(void **state)
+{
+	const struct has has[] = {
+		{ .content = { .generation = 3, .tag = 1, .seq = 9 } },
+		{ .content = { .generation = 5, .tag = 1, .seq = 10 }, .is_out = true },
+		{ .content = { .generation = 7, .tag = 1, .seq = 12 }, .is_out = true },
+		{ .content = { .generation = 6, .tag = 1, .seq = 11 }, .is_out = true },
+	};
+	struct core *c = core_alloc(sizeof(*c));
+	struct choice x;
+
+	(void)state;
+	members_set(c, has, 4, CORE_PROTOCOL_MAX);
+	assert_false(choose(c, &(const struct db){ .db_id = DB }, 0, &x));
+	assert_int_equal(x.awaited.content.generation, 7);
+	membership_free(c);
+	free(c);
+}
+
 static void test_past(void **state)
 {
 	struct core_history past = { .n = 0 }, read;
@@ -313,6 +332,7 @@ int main(void)
 		cmocka_unit_test(test_recalled),
 		cmocka_unit_test(test_newest_is_out),
 		cmocka_unit_test(test_newest_is_far_ahead),
+		cmocka_unit_test(test_highest_is_awaited),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
