@@ -204,7 +204,8 @@ static void node_status(const struct core *c, const struct node *n, struct core_
 	memcpy(s->address, n->address, sizeof(s->address));
 	s->is_connected = n->is_connected;
 	s->is_pending = node_is_pending(c, n->pnn);
-	if (s->is_pending && veto != NULL) {
+	/* Without Pacemaker the vetoes are out of date */
+	if (s->is_pending && veto != NULL && !c->membership->lacks_fencer) {
 		s->veto = veto->name;
 		(void)asker_text(c, n->pnn, s->veto_text, sizeof(s->veto_text));
 	}

@@ -199,6 +199,21 @@ static bool pacemaker_may_know(const struct judge *j, json *seen)
 	       field_find(j->facts, "pacemaker.nodes", "pnn", pnn) != NULL;
 }
 
+/* From any status: nodes without Pacemaker, or of an older release, report none */
+static json *veto_of(const struct judge *j, json *seen)
+{
+	const char *pnn = field_text(seen, "pnn", "");
+
+	FOR_EACH_NODE (n, j) {
+		json *veto = field(field_find(n->status, "nodes", "pnn", pnn), "fencing_veto");
+
+		/* "starting" only keeps the reporting node from asking */
+		if (veto != NULL && !field_is(veto, "name", "starting"))
+			return veto;
+	}
+	return field(seen, "fencing_veto");
+}
+
 /* By the status of one node that waits for a fencing, or rather of one that has seen it fail. False: no node is named. */
 static bool fencing_judge(struct judge *j)
 {
@@ -217,10 +232,11 @@ static bool fencing_judge(struct judge *j)
 		struct instance one = { name, field_number(status, "waiting_ms", 0), .word = name,
 					.detail = field_text(status, "text", NULL),
 					.affected = doubt };
+		json *veto = veto_of(j, seen);
 
-		if (field(seen, "fencing_veto") != NULL) {
-			one.detail = field_text(seen, "fencing_veto.name", NULL);
-			one.advice = field_text(seen, "fencing_veto.text", "bring the node back");
+		if (veto != NULL) {
+			one.detail = field_text(veto, "name", NULL);
+			one.advice = field_text(veto, "text", "bring the node back");
 		} else if (!pacemaker_may_know(j, seen)) {
 			one.advice =
 			    "bring the node back; or, only if you are sure that it is powered off";
