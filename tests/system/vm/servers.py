@@ -44,7 +44,7 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
                         f"-e 's/recovery_lock=/{PATIENT} &/' "
                         r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
-# In the journal: of Pacemaker, of cotdb, of systemd. pacemaker-based forks to write the CIB (based_io.c), and that
+# In the journal: of Pacemaker, of cotdb, of systemd. pacemaker-based forks a "disk-writer" for the CIB, and that
 # child can outlive the unit.
 TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Unexpected result|"
                      r"cotdb[\w-]*\[\d+\]: .*(?:to fence|is killed|killing |not all records)|"
