@@ -243,7 +243,7 @@ static void vcommitter_turn_later(struct sim *s, struct vcommitter *c, uint64_t 
 
 bool vcommit_has_orphan(const struct vengine *e)
 {
-	for (uint64_t id = FIRST_CLIENT_ID; id < e->committer.id; id++)
+	for (uint64_t id = FIRST_CLIENT_ID; e->core != NULL && id < e->committer.id; id++)
 		if (core_is_committing(e->core, id))
 			return true;
 	return false;

@@ -36,7 +36,8 @@ void sim_stop_daemons(struct sim *s, uint32_t nodes);
 void sim_outlast_cut(struct sim *s);
 /* All is whole: the other lasting faults of this run, one after the other */
 void sim_outlast_rest(struct sim *s);
-/* With some focuses a packet may take longer than peer_timeout. Those under way can still have nodes evicted. */
+/* To a slow node, and with some focuses, a packet may take longer than peer_timeout. Those under way can still have
+ * nodes evicted. */
 void sim_outlast_slow_links(struct sim *s);
 
 /* ---- scenario_doubt.c ---- */

@@ -20,7 +20,13 @@ static bool sim_is_whole_but_cut(struct sim *s)
 
 void sim_outlast_slow_links(struct sim *s)
 {
-	if (s->options.focus == SIM_FOCUS_LOSSES || s->options.focus == SIM_FOCUS_SOURCES)
+	bool is_slow =
+	    s->options.focus == SIM_FOCUS_LOSSES || s->options.focus == SIM_FOCUS_SOURCES;
+
+	for (uint32_t i = 0; i < s->n; i++)
+		for (uint32_t k = 0; k < s->n; k++)
+			is_slow |= s->blocked_us[i][k] > s->now_us + 500ULL * s->timeout_ms;
+	if (is_slow)
 		sim_run_until(s, s->now_us + 6000ULL * s->timeout_ms, sim_is_never);
 }
 
