@@ -195,7 +195,7 @@ static bool node_is_pending(const struct core *c, struct pnn pnn)
 
 static void node_status(const struct core *c, const struct node *n, struct core_node_status *s)
 {
-	const struct veto_row *veto = asker_veto(c, n->pnn);
+	const struct veto_row *veto;
 
 	memset(s, 0, sizeof(*s));
 	s->pnn = n->pnn;
@@ -205,7 +205,8 @@ static void node_status(const struct core *c, const struct node *n, struct core_
 	s->is_connected = n->is_connected;
 	s->is_pending = node_is_pending(c, n->pnn);
 	/* Without Pacemaker the vetoes are out of date */
-	if (s->is_pending && veto != NULL && !c->membership->lacks_fencer) {
+	veto = s->is_pending && !c->membership->lacks_fencer ? asker_veto(c, n->pnn) : NULL;
+	if (veto != NULL) {
 		s->veto = veto->name;
 		(void)asker_text(c, n->pnn, s->veto_text, sizeof(s->veto_text));
 	}

@@ -232,8 +232,11 @@ static bool fencing_judge(struct judge *j)
 		struct instance one = { name, field_number(status, "waiting_ms", 0), .word = name,
 					.detail = field_text(status, "text", NULL),
 					.affected = doubt };
-		json *veto = veto_of(j, seen);
+		json *veto;
 
+		if (!field_bool(seen, "is_fencing_pending", false))
+			continue;
+		veto = veto_of(j, seen);
 		if (veto != NULL) {
 			one.detail = field_text(veto, "name", NULL);
 			one.advice = field_text(veto, "text", "bring the node back");
@@ -242,8 +245,7 @@ static bool fencing_judge(struct judge *j)
 			    "bring the node back; or, only if you are sure that it is powered off";
 			one.command = "cotdb confirm-off NODE";
 		}
-		if (field_bool(seen, "is_fencing_pending", false))
-			problem_add(j, which, one);
+		problem_add(j, which, one);
 	}
 	free(doubt);
 	return json_object_array_length(j->problems[which]) > 0;
