@@ -175,7 +175,7 @@ struct sim {
 	/* links */
 	struct vconn *conns;
 	bool is_blocked[SIM_NODES][SIM_NODES];	   /* what the first sends to the second */
-	uint64_t blocked_us[SIM_NODES][SIM_NODES]; /* when they were last */
+	uint64_t blocked_us[SIM_NODES][SIM_NODES]; /* until when they last were, or are slow */
 	const struct vnode *cut_off;		   /* it exchanges no data with any other */
 	/* when nothing was on its way any more, and what was acknowledged then */
 	uint64_t cut_off_us, cut_acked[SIM_NODES][2], cut_generations;
