@@ -84,3 +84,11 @@ bool reclock_spec_needs_leave(const char *value)
 	(void)reclock_spec_parse(value, &spec);
 	return spec.kind == RECLOCK_DLM || spec.kind == RECLOCK_DLMFS;
 }
+
+bool reclock_spec_is_file(const char *value)
+{
+	struct reclock_spec spec;
+
+	(void)reclock_spec_parse(value, &spec);
+	return spec.kind == RECLOCK_FCNTL || spec.kind == RECLOCK_OFD || spec.kind == RECLOCK_FLOCK;
+}

@@ -29,5 +29,7 @@ struct reclock_spec {
 const char *reclock_spec_parse(const char *value, struct reclock_spec *spec);
 /* Whether the kernel keeps something of this lock, so that RECLOCK_LEAVE has to follow each engine */
 bool reclock_spec_needs_leave(const char *value);
+/* Whether it is a file on the cluster filesystem */
+bool reclock_spec_is_file(const char *value);
 
 #endif

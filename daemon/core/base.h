@@ -59,6 +59,7 @@ struct core {
 	struct databases *databases;
 	struct records *records;
 	struct replicas *replicas;
+	struct floors *floors; /* of replicas/, too */
 
 	struct node *node[CORE_MAX_NODES];
 	char *named[CORE_MAX_NODES]; /* core_node_named(); NULL: never */

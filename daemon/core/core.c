@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* core.c: one node's life: its making and its end, time, and clients that are gone. */
 #include <stdlib.h>
-#include "daemon/core/replicas/replica.h"
+#include "daemon/core/replicas/floor.h"
 
 struct core *core_new(const struct core_config *config, const struct core_ops *ops, void *world)
 {
@@ -30,6 +30,7 @@ struct core *core_new(const struct core_config *config, const struct core_ops *o
 	databases_init(c);
 	records_init(c);
 	replicas_init(c);
+	floors_init(c);
 	return c;
 }
 

@@ -15,6 +15,7 @@
 #define COTDB_CORE_H
 
 #include "core_commits.h"
+#include "core_floors.h"
 #include "core_membership.h"
 #include "core_ops.h"
 #include "core_peers.h"
@@ -31,6 +32,7 @@ struct core_config {
 	uint8_t key[CORE_KEY_SIZE];
 	uint8_t table_key[CORE_TABLE_KEY_SIZE]; /* random, and never sent (location_table.c) */
 	bool has_lock;				/* a recovery lock is configured */
+	bool has_witness;			/* ... and is a file, which can keep the floors */
 	bool encrypts;				/* no connection to a node that cannot */
 	/* As options and corosync's configuration say; core_fencing_rules() decides what comes of it */
 	bool allow_unfenced; /* departed nodes are taken for fenced */

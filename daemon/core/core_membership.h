@@ -57,8 +57,8 @@ void core_fenced(struct core *c, struct incarnation inc);
 void core_fencer(struct core *c, bool is_there);
 /* By pnn, what in Pacemaker's configuration forbids a fencing (lib/veto.h); borrowed until return */
 void core_fencing_vetoes(struct core *c, const uint16_t vetoes[CORE_MAX_NODES]);
-/* An admin confirms that the absent nodes have nothing that has to be kept: the nodes that are
- * here, and remember nothing, begin without them (REASON_FIRST_START) */
+/* An admin confirms that the absent nodes have nothing that has to be kept: the data gate opens, and
+ * the best replicas of the nodes that are here are served */
 void core_begin(struct core *c);
 /* An admin wants a new generation, which begins at once, or a while after the last one if others are asked for all
  * the time. False: this changes nothing, since one is to begin in any case. */

@@ -116,6 +116,14 @@ struct core_ops {
 	 * those that come. When that fails nothing is replaced, and core_transfer_written() has the
 	 * error. */
 	void (*transfer_keeps)(void *world, uint32_t db_id);
+	/* Of the keys and values in a persistent database's file, while nothing is being written; 0: not known */
+	uint64_t (*db_checksum)(void *world, uint32_t db_id);
+	/* Floors; a table is lent until return. floors_save: replace this node's file durably, then core_floors_saved().
+	 * The witness gets one question at a time, which core_witness_answered() answers. witness_write: keep the table
+	 * durably under that number, if it is the highest. */
+	void (*floors_save)(void *world, struct slice table);
+	void (*witness_read)(void *world);
+	void (*witness_write)(void *world, uint64_t number, struct slice table);
 	/* What core_commit() was asked for has ended: 0, or CTDB's status and why */
 	void (*committed)(void *world, uint64_t client, uint32_t reqid, int status,
 			  const char *text);

@@ -17,6 +17,7 @@ enum core_gate {
 	CORE_GATE_LINK,
 	CORE_GATE_LOCK,
 	CORE_GATE_TOPOLOGY,
+	CORE_GATE_DATA,
 	CORE_GATE_COUNT
 };
 struct core_gate_status {

@@ -128,6 +128,11 @@ struct core_history {
 	struct core_epoch epoch[CORE_HISTORY_MAX];
 	size_t n;
 };
+/* False: it is all 0 */
+static inline bool content_is_set(const struct core_content *a)
+{
+	return a->generation != 0 || a->tag != 0 || a->seq != 0;
+}
 bool content_is_same(const struct core_content *a, const struct core_content *b);
 /* Is everything in b that was reported to a client as stored also in a, which has that past? */
 bool content_covers(const struct core_content *a, const struct core_history *past,

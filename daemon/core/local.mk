@@ -6,7 +6,7 @@ libcore_a_SOURCES = \
 	daemon/core/base.c daemon/core/base.h \
 	daemon/core/content.c daemon/core/content.h \
 	daemon/core/core.c daemon/core/core.h \
-	daemon/core/core_commits.h daemon/core/core_membership.h daemon/core/core_ops.h \
+	daemon/core/core_commits.h daemon/core/core_floors.h daemon/core/core_membership.h daemon/core/core_ops.h \
 	daemon/core/core_peers.h daemon/core/core_records.h daemon/core/core_restore.h daemon/core/core_status.h \
 	daemon/core/core_types.h \
 	daemon/core/databases/ballot.c \
@@ -32,6 +32,7 @@ libcore_a_SOURCES = \
 	daemon/core/membership/probe.c \
 	daemon/core/membership/progress.c \
 	daemon/core/membership/silent.c \
+	daemon/core/membership/speaks.c \
 	daemon/core/membership/slot.c \
 	daemon/core/membership/step_down.c \
 	daemon/core/membership/view.c \
@@ -70,7 +71,10 @@ libcore_a_SOURCES = \
 	daemon/core/records/traverse.c daemon/core/records/traverse.h \
 	daemon/core/records/vacuum.c daemon/core/records/vacuum.h \
 	daemon/core/records/waiting.c \
-	daemon/core/replicas/choose.c \
+	daemon/core/replicas/floor.c daemon/core/replicas/floor.h \
+	daemon/core/replicas/floor_table.c daemon/core/replicas/floor_write.c \
+	daemon/core/replicas/loss.c daemon/core/replicas/proof.c \
+	daemon/core/replicas/choose.c daemon/core/replicas/choose.h daemon/core/replicas/choose_older.c \
 	daemon/core/replicas/commit.c \
 	daemon/core/replicas/commit_read.c \
 	daemon/core/replicas/commit_state.c \

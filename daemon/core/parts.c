@@ -13,7 +13,7 @@
 #include "daemon/core/records/drain.h"
 #include "daemon/core/records/traverse.h"
 #include "daemon/core/records/vacuum.h"
-#include "daemon/core/replicas/replica.h"
+#include "daemon/core/replicas/floor.h"
 
 struct part {
 	void (*gather)(struct core *c);
@@ -82,11 +82,19 @@ static const struct part parts[] = {
 	  .tick = traverse_tick,
 	  .deadline = traverse_deadline,
 	  .free = traverse_free },
+	{ .gather = proof_forget, .state_in = proof_forget },
+	/* The choice of a version starts from its floor */
+	{ .promise = floor_promise,
+	  .activate = floor_write,
+	  .tick = floor_tick,
+	  .deadline = floor_deadline,
+	  .free = floors_free },
 	{ .promise = replica_promise,
 	  .activate = replica_activate,
 	  .db_opened = replica_opened,
 	  .db_closed = replica_closed,
 	  .free = replica_free_all },
+	{ .activate = loss_activate },
 	/* Goes on with the databases that replicas have settled */
 	{ .activate = commit_activate,
 	  .pushed = commit_pushed,
@@ -139,7 +147,9 @@ void parts_state_in(struct core *c)
 
 void parts_promise(struct core *c)
 {
-	EACH(promise, c);
+	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]) && !c->is_retired; i++)
+		if (parts[i].promise != NULL)
+			parts[i].promise(c);
 }
 
 void parts_swept(struct core *c)
@@ -150,6 +160,11 @@ void parts_swept(struct core *c)
 void parts_pushed(struct core *c)
 {
 	EACH(pushed, c);
+}
+
+void parts_lock_helper_ended(struct core *c)
+{
+	floor_write_forget(c);
 }
 
 void parts_db_opened(struct core *c, struct db *db)
@@ -222,6 +237,13 @@ bool parts_may_step_aside(const struct core *c)
 	return choose_is_all_elsewhere(c);
 }
 
+bool parts_data_gate(struct core *c, bool are_others_open)
+{
+	if (!are_others_open)
+		proof_reset(c);
+	return are_others_open && proof_gate(c);
+}
+
 int parts_attach_status(const struct db *db)
 {
 	return replica_attach_status(db);
@@ -248,6 +270,9 @@ static const struct mcast_kind mcast_kinds[] = {
 	[MCAST_HISTORY] = { true, db_history_in },
 	[MCAST_BEGIN] = { false, mcast_begin_in },
 	[MCAST_FENCER] = { false, mcast_fencer_in },
+	[MCAST_FLOORS] = { true, db_floors_in },
+	[MCAST_WITNESS] = { true, proof_witness_in },
+	[MCAST_LOSS] = { true, loss_in },
 };
 
 const struct mcast_kind *parts_mcast(uint8_t type)

@@ -26,6 +26,7 @@ void parts_promise(struct core *c);  /* ACTIVATE was delivered */
 bool parts_activate(struct core *c); /* the generation has begun; false: this node retires */
 void parts_swept(struct core *c);    /* every member has reported its records */
 void parts_pushed(struct core *c);   /* a push is through */
+void parts_lock_helper_ended(struct core *c);
 void parts_db_opened(struct core *c, struct db *db);
 void parts_db_closed(struct core *c, const struct db *db); /* it is about to be, for ever */
 void parts_client_gone(struct core *c, uint64_t client);
@@ -37,6 +38,7 @@ void parts_free(struct core *c);
 struct pnn parts_member(const struct core *c,
 			size_t i);		 /* of the view; CORE_UNKNOWN_PNN after the last */
 bool parts_may_step_aside(const struct core *c); /* as the leader, and lose no commit */
+bool parts_data_gate(struct core *c, bool are_others_open); /* the members know the floors */
 /* 0: clients may use it; -EINPROGRESS: its content is being fetched; -EUCLEAN: no member has one */
 int parts_attach_status(const struct db *db);
 

@@ -85,6 +85,23 @@ static inline bool node_set_remove(struct node_set *s, struct pnn pnn)
 	return node_set_put(s, pnn, false);
 }
 
+static inline void node_set_join(struct node_set *s, const struct node_set *other)
+{
+	for (size_t i = 0; i < CORE_MAX_NODES / 64; i++) {
+		s->n += (uint32_t)__builtin_popcountll(other->bits[i] & ~s->bits[i]);
+		s->bits[i] |= other->bits[i];
+	}
+}
+
+/* The lowest; PNN_UNKNOWN if the set is empty */
+static inline struct pnn node_set_first(const struct node_set *s)
+{
+	for (uint32_t i = 0; i < CORE_MAX_NODES / 64; i++)
+		if (s->bits[i] != 0)
+			return pnn_of(i * 64 + (uint32_t)__builtin_ctzll(s->bits[i]));
+	return PNN_UNKNOWN;
+}
+
 static inline void node_set_clear(struct node_set *s)
 {
 	*s = (struct node_set){ 0 };

@@ -67,8 +67,13 @@ static enum reason status_reason(const struct core *c, const char **text)
 		*text = c->membership->topology_text;
 		return c->membership->topology;
 	}
+	/* It comes last, but only the leader sees the recovery lock's gate open */
+	if (gate_is_closed(c, CORE_GATE_DATA)) {
+		*text = c->membership->gate[CORE_GATE_DATA].text;
+		return c->membership->gate[CORE_GATE_DATA].reason;
+	}
 	for (int g = 0; g < CORE_GATE_COUNT; g++) {
-		if (c->membership->gate[g].is_open || c->membership->gate[g].since_ms == 0)
+		if (!gate_is_closed(c, (enum core_gate)g))
 			continue;
 		*text = c->membership->gate[g].text;
 		return c->membership->gate[g].reason;
@@ -290,6 +295,8 @@ void core_commit_waits(const struct core *c, uint64_t client, struct core_waiter
 	*w = (struct core_waiters){ 0 };
 	while (m != NULL && m->client != client)
 		m = LIST_NEXT(m, link);
+	if (m != NULL && commit_awaits_floor(c, m))
+		w->node[w->node_n++] = c->active.leader;
 	for (size_t i = 0; m != NULL && commit_is_sent(m) && i < c->active.n; i++) {
 		struct pnn pnn = c->active.inc[i].pnn;
 

@@ -29,6 +29,7 @@
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
 #include "daemon/common/options_reload.h"
+#include "daemon/common/reclock_spec.h"
 #include "daemon/engine/controls/tunable.h"
 #include "daemon/engine/events/events.h"
 #include "engine_ops.h"
@@ -269,6 +270,7 @@ void engine_reload(struct engine *e, const struct options *next)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for the reloaded options");
 	engine_settings_changed(e);
 	engine_cache_renew(e);
+	core_accept_losses(e->core, e->options->number[OPTION_accept_loss] != 0);
 	addresses_option_changed(e);
 	e->has_status_changed = true;
 }
@@ -291,6 +293,7 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 		.self = { .pnn = { e->pnn }, .boot_id = e->boot_id },
 		.port = (uint16_t)o->number[OPTION_port],
 		.has_lock = o->text[OPTION_recovery_lock][0] != '\0',
+		.has_witness = reclock_spec_is_file(o->text[OPTION_recovery_lock]),
 		.encrypts = o->number[OPTION_encrypt] != 0,
 		.allow_unfenced = o->number[OPTION_allow_unfenced] != 0,
 		.fences_at_once = o->number[OPTION_fence_at_once] != 0,
@@ -325,6 +328,8 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 	randombytes_buf(config.table_key, sizeof(config.table_key));
 	e->past_generation = persisted->generation;
 	e->core = core_new(&config, &engine_ops, e);
+	helpers_floors_load(e);
+	core_accept_losses(e->core, o->number[OPTION_accept_loss] != 0);
 	engine_cache_renew(e);
 	/* An open locks the share modes, then calls Samba's file_has_brlocks(); both keys are the file_id */
 	core_prefetch(e->core, jenkins_db_id("locking.tdb"), jenkins_db_id("brlock.tdb"));

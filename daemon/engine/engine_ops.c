@@ -280,6 +280,27 @@ static void op_reclock_release(void *world)
 	helpers_reclock_release(world);
 }
 
+static uint64_t op_db_checksum(void *world, uint32_t db_id)
+{
+	(void)world, (void)db_id;
+	return 0;
+}
+
+static void op_floors_save(void *world, struct slice table)
+{
+	helpers_floors_save(world, table);
+}
+
+static void op_witness_read(void *world)
+{
+	helpers_witness_read(world);
+}
+
+static void op_witness_write(void *world, uint64_t number, struct slice table)
+{
+	helpers_witness_write(world, number, table);
+}
+
 static void op_fence_watch(void *world, struct incarnation inc)
 {
 	helpers_fence_watch(world, inc);
@@ -357,6 +378,10 @@ const struct core_ops engine_ops = {
 	.db_history = op_db_history,
 	.history_note = op_history_note,
 	.transfer_keeps = op_transfer_keeps,
+	.db_checksum = op_db_checksum,
+	.floors_save = op_floors_save,
+	.witness_read = op_witness_read,
+	.witness_write = op_witness_write,
 	.committed = op_committed,
 	.pushed = op_pushed,
 	.freeze = op_freeze,

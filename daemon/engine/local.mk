@@ -7,6 +7,7 @@ libengine_a_SOURCES = \
 	daemon/engine/space.c daemon/engine/space.h \
 	daemon/engine/children/channel.c daemon/engine/children/channel.h \
 	daemon/engine/children/helpers.c daemon/engine/children/helpers.h \
+	daemon/engine/children/helpers_floors.c \
 	daemon/engine/children/helpers_options.c \
 	daemon/engine/children/helpers_pacemaker.c \
 	daemon/engine/children/helpers_private.h \

@@ -8,7 +8,8 @@ cotdb_reclock_SOURCES = \
 	daemon/reclock/backend_mutex.c \
 	daemon/reclock/lock_file.c daemon/reclock/lock_file.h \
 	daemon/reclock/reclock.c daemon/reclock/reclock.h \
-	daemon/reclock/reclock_main.c
+	daemon/reclock/reclock_main.c \
+	daemon/reclock/witness.c daemon/reclock/witness.h
 if WITH_DLM
 cotdb_reclock_SOURCES += daemon/reclock/backend_dlm.c
 else

@@ -76,8 +76,7 @@ static struct core_reclock_id id_of(const struct stat *st)
 	return (struct core_reclock_id){ st->st_dev, st->st_ino, (uint64_t)st->st_size };
 }
 
-enum core_reclock_result lock_file_take(struct reclock *r, bool is_shared,
-					int (*lock)(const struct reclock *r, bool is_shared))
+enum core_reclock_result lock_file_open(struct reclock *r)
 {
 	char note[NOTE_SIZE];
 	const char *mount = mount_recall(r, note);
@@ -98,6 +97,16 @@ enum core_reclock_result lock_file_take(struct reclock *r, bool is_shared,
 		return CORE_RECLOCK_NOT_EMPTY;
 	}
 	mount_remember(r);
+	return CORE_RECLOCK_HELD;
+}
+
+enum core_reclock_result lock_file_take(struct reclock *r, bool is_shared,
+					int (*lock)(const struct reclock *r, bool is_shared))
+{
+	enum core_reclock_result result = lock_file_open(r);
+
+	if (result != CORE_RECLOCK_HELD)
+		return result;
 	if (lock(r, is_shared) == 0)
 		return lock_file_check(r);
 	if (errno == EAGAIN || errno == EACCES)

@@ -5,6 +5,8 @@
 
 #include "backend.h"
 
+/* Only while it is not open. HELD: it is now, but not locked. lock_file_close() follows any result. */
+enum core_reclock_result lock_file_open(struct reclock *r);
 /* Opens it, made if need be, and calls lock(), which returns 0 or sets errno as fcntl() does */
 enum core_reclock_result lock_file_take(struct reclock *r, bool is_shared,
 					int (*lock)(const struct reclock *r, bool is_shared));

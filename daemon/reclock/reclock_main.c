@@ -11,10 +11,11 @@
 #include "daemon/common/log.h"
 #include "daemon/common/options_reload.h"
 #include "lib/monotonic.h"
+#include "witness.h"
 
 #define SLOW_US 1000000U
 
-static int request_answer(struct reclock *r, int type)
+static int lock_answer(struct reclock *r, int type)
 {
 	static const char *const names[] = { "held",	  "refused", "error",
 					     "not-empty", "timeout", "down" };
@@ -56,6 +57,32 @@ static int request_answer(struct reclock *r, int type)
 	writer_u64(&w, took);
 	writer_text(&w, r->text);
 	return ipc_send(IPC_FD, &w);
+}
+
+static int witness_answer(struct core_witness_answer a)
+{
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_WITNESS_RESULT);
+
+	writer_u32(&w, (uint32_t)a.result);
+	writer_u64(&w, a.number);
+	writer_block(&w, a.table.p, a.table.len);
+	writer_text(&w, a.error);
+	return ipc_send(IPC_FD, &w);
+}
+
+static int request_answer(struct reclock *r, int type, struct cursor *c)
+{
+	struct slice table;
+	uint64_t number;
+
+	if (type == IPC_WITNESS_READ)
+		return witness_answer(witness_read(r));
+	if (type != IPC_WITNESS_WRITE)
+		return cursor_end(c) ? -1 : lock_answer(r, type);
+	if (cursor_u64(c, &number) || cursor_block(c, IPC_MAX, &table))
+		return -1;
+	return witness_answer(witness_write(r, number, table));
 }
 
 /* For the supervisor, when an engine has ended */
@@ -103,7 +130,7 @@ int main(int argc, char **argv)
 			(void)options_reload(&o, &c);
 			continue;
 		}
-		if (type < 0 || cursor_end(&c) || request_answer(&r, type) != 0) {
+		if (type < 0 || request_answer(&r, type, &c) != 0) {
 			log_error("exiting: cannot communicate with cotdb-engine, which restarts "
 				  "this process if it still runs");
 			rc = 1;

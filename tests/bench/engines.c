@@ -258,6 +258,18 @@ NOTHING(helpers_reclock_try)
 NOTHING(helpers_reclock_probe)
 NOTHING(helpers_reclock_check)
 NOTHING(helpers_reclock_release)
+NOTHING(helpers_witness_read)
+NOTHING(helpers_floors_load)
+
+void helpers_floors_save(struct engine *e, struct slice table)
+{
+	(void)e, (void)table;
+}
+
+void helpers_witness_write(struct engine *e, uint64_t number, struct slice table)
+{
+	(void)e, (void)number, (void)table;
+}
 
 int helpers_standby(struct engine *e, uint32_t pnn, enum standby wanted, uint32_t seconds,
 		    const uint32_t *others, size_t n_others, uint64_t ticket,
@@ -383,6 +395,7 @@ static bool engines_start(void)
 			if (world.persisted[i] != 0)
 				core_persisted(e->core, world.persisted[i]);
 			world.persisted[i] = 0;
+			core_floors_saved(e->core, 0);
 			engine_after_event(e);
 			loop_timers(e->loop);
 			loop_turn(e->loop, 1);

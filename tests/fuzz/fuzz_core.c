@@ -333,7 +333,7 @@ static void step_play(struct core *c, enum step step, uint8_t *p, size_t len)
 		step_group(c, both, 1);
 		break;
 	case STEP_PERSISTED:
-		core_persisted(c, world.persist_generation);
+		plan_saved(&world);
 		break;
 	case STEP_SWEPT:
 		for (size_t i = 0; i < c->databases->n; i++)

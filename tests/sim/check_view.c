@@ -17,18 +17,28 @@ static bool active_has(const struct incarnation *active, size_t n, const struct 
 	return false;
 }
 
+/* Its place among all that have begun, from 1; 0: it has not */
+static size_t check_generation_number(const struct sim *s, uint32_t generation,
+				      const struct incarnation *active, size_t n)
+{
+	for (size_t i = s->generations_n; i-- > 0;) {
+		const struct vgeneration *g = &s->generations[i];
+
+		if (g->generation == generation && g->n == n &&
+		    memcmp(g->active, active, n * sizeof(*active)) == 0)
+			return i + 1;
+	}
+	return 0;
+}
+
 /* Whether somebody was told of this very view before */
 static bool check_generation_known(struct sim *s, uint32_t generation,
 				   const struct incarnation *active, size_t n)
 {
 	struct vgeneration *g;
 
-	for (size_t i = s->generations_n; i-- > 0;) {
-		g = &s->generations[i];
-		if (g->generation == generation && g->n == n &&
-		    memcmp(g->active, active, n * sizeof(*active)) == 0)
-			return true;
-	}
+	if (check_generation_number(s, generation, active, n) != 0)
+		return true;
 	if (s->generations_n == s->generations_size) {
 		s->generations_size = s->generations_size ? 2 * s->generations_size : 16;
 		s->generations = realloc(s->generations, s->generations_size * sizeof(*g));
@@ -105,6 +115,7 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 					 v->node->pnn);
 		}
 	}
+	e->activated_at = check_generation_number(s, generation, list, n);
 	if (s->has_lock && !e->has_tried_lock)
 		sim_fail(s, "admission",
 			 "node %u is active, and has neither taken the lock nor been refused it",
@@ -115,8 +126,6 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 
 void check_multicast(struct sim *s, struct vengine *e, bool is_activate)
 {
-	if (is_activate)
-		s->planned_us = s->now_us;
 	if (is_activate && (!e->is_quorate || e->ring.node.v != e->quorum_ring.node.v ||
 			    e->ring.seq != e->quorum_ring.seq))
 		sim_fail(s, "I4 (quorum)", "node %u activates a view without quorum", e->node->pnn);

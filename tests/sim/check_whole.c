@@ -73,6 +73,8 @@ bool check_is_whole_but_cut(struct sim *s, const char **why)
 	uint32_t generation = 0;
 	bool is_active[SIM_NODES] = { 0 };
 
+	if (vfloors_await_kept_out(s))
+		return true;
 	*why = "corosync is not one ring";
 	if (!corosync_is_whole(s))
 		return false;

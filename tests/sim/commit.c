@@ -13,11 +13,8 @@
  *   - in the end all files are equal;
  *   - who has the lock does not find the sequence number that it has asked for with the commit of
  *     another client, which it would take for its own.
- * One limit: a generation that begins without any node that has it cannot know of it. Corosync's
- * quorum does not keep that from happening: the only nodes with an active daemon may be down, while
- * others that had none make a quorum. Then there are two histories, and when they meet one is kept
- * aside (disk.c checks that): from there on only what is told is checked, and that all become
- * equal.
+ * So this is I9 too. What was told is forgotten only as doc/limits.md says: when an admin accepts a loss (floors.c),
+ * for some disks that are put back (disk.c), and beside an older release, which may begin without any node that has it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -77,7 +74,7 @@ void check_replica(struct sim *s, struct vengine *e)
 			 (unsigned long long)info.content.seq, e->node->pfile.generation,
 			 e->node->pfile.n);
 	for (size_t i = 0; i < s->told_n; i++)
-		if (s->told[i].generation <= core_generation(e->core))
+		if (s->told[i].at <= e->activated_at)
 			check_told(s, &e->node->pfile, e->node->pnn, &s->told[i]);
 }
 
@@ -85,12 +82,13 @@ void check_replica_generation(struct sim *s, const struct incarnation *active, s
 {
 	uint32_t nodes = 0;
 
+	if (!s->has_older)
+		return;
 	for (size_t i = 0; i < n; i++)
 		nodes |= 1U << active[i].pnn.v;
 	s->has_histories |= s->last_nodes != 0 && (s->last_nodes & nodes) == 0;
 	s->last_nodes = nodes;
 	s->has_histories |= s->has_changed_disks;
-	check_first(s, nodes);
 	for (size_t i = 0; i < s->told_n; i++)
 		s->has_histories |= (s->told[i].holders & nodes) == 0;
 	if (s->has_histories)
@@ -104,7 +102,7 @@ void check_replicas_equal(struct sim *s)
 	for (uint32_t i = 0; i < s->n && !s->has_failed; i++) {
 		const struct vpfile *f = &s->node[i].pfile;
 
-		if (f->n != a->n || f->deletes != a->deletes ||
+		if (f->n != a->n || f->deletes != a->deletes || f->is_altered != a->is_altered ||
 		    memcmp(f->commit, a->commit, (a->n + 1) * sizeof(a->commit[0])) != 0)
 			sim_fail(s, "I6 (equal)", "nodes 0 and %u hold different files: %u and %u",
 				 i, a->n, f->n);
@@ -189,8 +187,8 @@ static bool vreplica_is_served(struct vengine *e)
 	       !info.is_behind;
 }
 
-/* All nodes are here, and none has what is awaited: its disk was replaced. An admin goes on
- * without. */
+/* All nodes are here, and none has what is awaited: its disk was replaced. An admin restores a
+ * backup, or accepts the loss (floors.c). */
 static bool vreplica_is_given_up(const struct sim *s, const struct vengine *e)
 {
 	struct core_db_info info;
@@ -198,7 +196,8 @@ static bool vreplica_is_given_up(const struct sim *s, const struct vengine *e)
 	for (uint32_t i = 0; i < s->n; i++)
 		if (!core_node_is_active(e->core, pnn_of(i)))
 			return false;
-	return s->is_healing && vreplica_info(e, &info) && info.is_lost;
+	return s->is_healing && vloss_is_excused(s) && vreplica_info(e, &info) && info.is_lost &&
+	       (s->seed % 2 == 0 || s->has_older || info.content.is_damaged);
 }
 
 static void vcommitter_begin(struct sim *s, struct vcommitter *c)
@@ -214,7 +213,8 @@ static void vcommitter_begin(struct sim *s, struct vcommitter *c)
 		return;
 	}
 	c->commit = ++s->next_commit;
-	c->is_whole = random_next(&s->restores) % 10 == 0 || vreplica_is_given_up(s, c->e);
+	c->is_whole = (random_next(&s->restores) % 10 == 0 && vreplica_is_served(c->e)) ||
+		      vreplica_is_given_up(s, c->e);
 	c->n = c->e->node->pfile.n + 1 + c->is_whole;
 	c->since_us = s->now_us;
 	c->tries = 0;
@@ -263,14 +263,12 @@ void vcommit_now(struct sim *s, struct vengine *e)
 static void vcommitter_told(struct sim *s, struct vcommitter *c, bool is_done)
 {
 	struct vengine *e = c->e;
-	struct vtold t = { c->commit, c->n, core_generation(e->core), is_done, 0 };
+	struct vtold t = { c->commit, c->n, core_generation(e->core), e->activated_at, is_done, 0 };
 
 	if (is_done)
 		vdisk_told(s, c->commit);
-	if (s->has_changed_disks)
-		return;
 	for (uint32_t i = 0; i < s->n; i++) {
-		if (e->nodes & 1U << i)
+		if ((e->nodes & 1U << i) != 0 && !s->has_changed_disks)
 			check_told(s, &s->node[i].pfile, i, &t);
 	}
 	if (s->told_n < SIM_COMMITS && !s->has_histories)

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * disk.c: disks of nodes that are off. In a quarter of the seeds one is new now and then, or gets
- * the database of a backup, or one that another daemon had.
+ * disk.c: disks of nodes that are off. In a quarter of the seeds one is new now and then, or is put back to a
+ * snapshot; or its database is damaged, altered, taken from a backup, or replaced by that of another daemon.
  *
- * Checked in every run: what a client was told is stored is served or kept aside on some node, for
- * ever, unless this file has taken the last disk that had it. No content takes the place of one
- * that has all that it has, and more. And nodes that remember nothing do not begin while one that
- * is off has something.
+ * Checked in every run: what a client was told is stored is served or kept aside on some node, for ever, unless this
+ * file has taken the last disk that had it. No content takes the place of one that has all that it has, and more.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -85,7 +83,7 @@ void check_awaited(struct sim *s, const struct vengine *e)
 {
 	struct commits awaited = { 0 }, is = { 0 };
 
-	if (!e->replica.awaits)
+	if (!e->replica.awaits || s->has_rolled_back)
 		return;
 	commits_add(&awaited, &e->replica.awaited);
 	commits_add(&is, &e->node->pfile);
@@ -95,45 +93,6 @@ void check_awaited(struct sim *s, const struct vengine *e)
 			    s, "history",
 			    "node %u serves %u.%u, and was told that one with commit %u counts",
 			    e->node->pnn, e->node->pfile.generation, e->node->pfile.n, i);
-}
-
-void check_first(struct sim *s, uint32_t nodes)
-{
-	uint32_t new_nodes = 0;
-
-	for (uint32_t i = 0; i < s->n; i++) {
-		if ((nodes & 1U << i) == 0)
-			continue;
-		new_nodes |= (uint32_t)s->node[i].is_new << i;
-		s->node[i].is_new = false; /* from here on it remembers this one */
-	}
-	if (new_nodes != nodes)
-		return;
-	/* with one that remembers, and is kept out, it is a cold start like others */
-	for (uint32_t i = 0; i < s->n; i++) {
-		const struct vengine *e = s->node[i].engine;
-
-		if ((nodes & 1U << i) == 0 && e != NULL && e->is_running && !s->node[i].is_new)
-			return;
-	}
-	for (uint32_t i = 0; i < s->n; i++) {
-		const struct vnode *n = &s->node[i];
-		struct commits has = { 0 };
-
-		/* of one that had just gone the leader may not have known yet */
-		if ((nodes & 1U << i) != 0 || n->is_up ||
-		    s->planned_us < n->off_us + 4000ULL * s->timeout_ms)
-			continue;
-		commits_add(&has, &n->pfile);
-		for (uint32_t k = 1; k < SIM_COMMITS; k++)
-			if (s->is_stored[k] && has.has[k]) {
-				sim_fail(s, "first start",
-					 "nodes that remember nothing begin while node %u is off, "
-					 "and has commit %u",
-					 i, k);
-				return;
-			}
-	}
 }
 
 /* ---- what becomes of a disk -------------------------------------------------------------------
@@ -157,6 +116,30 @@ static void vdisk_empty(struct sim *s, struct vnode *n)
 	n->pfile = (struct vpfile){ 0 };
 	vreplica_free(n);
 	n->disk = (struct persist){ 0 };
+	/* With no table left anywhere, the cluster is a new one */
+	for (uint32_t i = 0; i < s->n; i++)
+		if (s->node[i].pdisk.floors.len > 0)
+			return;
+	if (s->witness_kind != VWITNESS_GOOD || s->was_lock_local)
+		s->told_n = 0;
+}
+
+static void vdisk_damage(struct sim *s, struct vnode *n)
+{
+	sim_trace(s, "fault: the database of node %u is damaged", n->pnn);
+	vdisk_forget(s, n);
+	n->pfile = (struct vpfile){ .exists = true, .is_damaged = true };
+}
+
+/* The floor follows a generation's later commits only after a moment, and not at all without a witness */
+static void told_forget_after(struct sim *s, const struct vpfile *f)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < s->told_n; i++)
+		if (s->told[i].generation != f->generation || s->told[i].n <= f->n)
+			s->told[kept++] = s->told[i];
+	s->told_n = kept;
 }
 
 static void vdisk_restore(struct sim *s, struct vnode *n)
@@ -168,6 +151,10 @@ static void vdisk_restore(struct sim *s, struct vnode *n)
 	vdisk_forget(s, n);
 	n->pfile = n->backup.file;
 	n->pdisk.note = n->backup.note;
+	/* Only a witness can expose a table that is put back too */
+	if (s->witness_kind == VWITNESS_GOOD && random_next(&s->disks) % 2 == 0)
+		n->pdisk.floors = n->backup.floors;
+	told_forget_after(s, &n->pfile);
 	for (uint32_t i = 1; i <= n->pfile.n && i < SIM_COMMITS; i++)
 		s->is_stored[n->pfile.commit[i]] |= s->was_told[n->pfile.commit[i]];
 }
@@ -176,6 +163,7 @@ static void vdisk_back_up(struct vnode *n)
 {
 	n->backup = (struct vbackup){ .exists = n->pfile.exists, .file = n->pfile };
 	n->backup.note = n->pdisk.note;
+	n->backup.floors = n->pdisk.floors;
 }
 
 static void vdisk_take_over(struct sim *s, struct vnode *n)
@@ -212,13 +200,20 @@ static void vdisk_on_next(struct sim *s, void *object, void *data, uint64_t numb
 			vdisk_back_up(n);
 		return;
 	}
-	switch (random_next(&s->disks) % 4) {
+	switch (random_next(&s->disks) % 7) {
 	case 0:
 	case 1:
 		vdisk_empty(s, n);
 		break;
 	case 2:
+	case 3:
 		vdisk_restore(s, n);
+		break;
+	case 4:
+		vdisk_damage(s, n);
+		break;
+	case 5:
+		n->pfile.is_altered |= n->pfile.n > 0 && !s->has_older;
 		break;
 	default:
 		vdisk_take_over(s, n);
@@ -228,7 +223,8 @@ static void vdisk_on_next(struct sim *s, void *object, void *data, uint64_t numb
 void vdisk_begin(struct sim *s)
 {
 	random_seed(&s->disks, s->seed ^ 0xD15C);
-	s->has_disks = random_next(&s->disks) % 4 == 0 && !s->is_rolling;
+	s->has_disks =
+	    random_next(&s->disks) % 4 == 0 && !s->is_rolling && s->witness_kind != VWITNESS_FAULTY;
 	if (s->has_disks)
 		event_after(s, random_next(&s->disks) % (4 * s->fault_us), vdisk_on_next, NULL,
 			    NULL, 0);

@@ -166,6 +166,7 @@ static struct core *vengine_core_new(struct vengine *e)
 	for (size_t i = 0; i < sizeof(config->key); i++)
 		config->key[i] = (uint8_t)(e->boot_id >> (8 * (i % 8)));
 	config->has_lock = s->has_lock;
+	config->has_witness = s->witness_kind != VWITNESS_NONE;
 	config->state_timeout_ms = config->peer_timeout_ms = config->lock_timeout_ms =
 	    s->timeout_ms;
 	config->recover_pause_ms = s->timeout_ms / 4;
@@ -176,12 +177,17 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->thrashing_misses = s->seed % 3 == 1;
 	config->probe_bytes = SIM_MTU_BYTES;
 	/* Some nodes, some of the time, decide commits as release 0.2 does */
-	config->protocol = s->seed % 5 == 2 && e->boot_id % 3 == 0 ? 8 : 0;
+	config->protocol = s->has_older && e->boot_id % 3 == 0 ? 8 : 0;
 	config->part_bytes = s->seed % 7 == 3 ? 50 : 0;
 	config->nodes = s->n;
 	config->past =
 	    (struct core_past){ disk->generation, disk->is_outside, disk->active, disk->n };
 	core = core_new(config, &vengine_ops, e);
+	for (uint32_t i = 0; i < s->n; i++)
+		core_node_listed(core, pnn_of(i), true);
+	if (config->protocol == 0)
+		(void)core_floors_found(core, slice_of(n->pdisk.floors.bytes, n->pdisk.floors.len));
+	core_accept_losses(core, s->accepts_losses);
 	free(config);
 	return core;
 }
@@ -207,7 +213,6 @@ struct vengine *vengine_start(struct sim *s, struct vnode *n, uint64_t boot_id)
 	e->tick_at_ms = UINT64_MAX;
 	e->is_running = true;
 	n->engine = e;
-	n->is_new = n->supervisor.past.disk.generation == 0 && n->pfile.n == 0;
 	sim_trace(s, "node %u: engine starts, boot %llx, incarnation %u", n->pnn,
 		  (unsigned long long)e->boot_id, e->number);
 	e->core = vengine_core_new(e);

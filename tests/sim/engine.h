@@ -28,7 +28,7 @@ struct vwatch {
 	struct incarnation inc;
 	uint64_t since; /* number of the first fencing that counts */
 };
-enum vlock_request { VLOCK_TRY, VLOCK_PROBE, VLOCK_CHECK, VLOCK_RELEASE };
+enum vlock_request { VLOCK_TRY, VLOCK_PROBE, VLOCK_CHECK, VLOCK_RELEASE, VLOCK_READ, VLOCK_WRITE };
 struct vpeer {
 	bool is_wanted;
 	uint64_t boot_id;
@@ -97,6 +97,8 @@ struct vengine {
 	bool is_lock_helper_gone;
 	uint64_t lock_begun_us; /* since when it works on the oldest */
 	bool has_tried_lock;	/* it took it, or was refused it as a joiner */
+	bool was_lock_local;	/* when it was admitted */
+	uint64_t activated_at;	/* generations that had begun by then, in the whole run */
 	bool has_stale_lock; /* its node was cut off: the lock is another's, and it does not know */
 	uint16_t seen[SIM_FILES][SIM_KEYS][SIM_WRITERS]; /* what its clients made or saw */
 };

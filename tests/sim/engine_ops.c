@@ -36,6 +36,9 @@ static void op_multicast(void *world, const void *msg, size_t len)
 		  len > 0 ? *(const uint8_t *)msg : 0);
 	e->sim->restarts += len > 0 && *(const uint8_t *)msg == MCAST_RESTART;
 	check_multicast(e->sim, e, len > 0 && *(const uint8_t *)msg == MCAST_ACTIVATE);
+	if (len > 0 &&
+	    (*(const uint8_t *)msg == MCAST_BEGIN || *(const uint8_t *)msg == MCAST_LOSS))
+		vloss_accepted(e->sim, e, *(const uint8_t *)msg == MCAST_BEGIN);
 	vengine_join(e); /* nothing is sent before */
 	corosync_send(e->sim, e->node, VENTRY_MESSAGE, VGROUP_ENGINES, e->pid, msg, len);
 }
@@ -153,10 +156,6 @@ static void op_persist(void *world, const struct core_past *past)
 {
 	struct vengine *e = world;
 
-	/* It was in an earlier plan, which others may have activated: that is a generation to remember */
-	for (size_t i = 0; i < e->plan_n && past->generation > e->plan_generation; i++)
-		if (e->plan[i].pnn.v == e->node->pnn && e->plan[i].boot_id == e->boot_id)
-			e->node->is_new = false;
 	vsupervisor_persist(e->sim, e->node, past);
 	e->plan_generation = past->generation;
 	e->plan_n = past->n < SIM_NODES ? past->n : SIM_NODES;
@@ -212,6 +211,10 @@ const struct core_ops vengine_ops = {
 	.db_history = vreplica_history,
 	.history_note = vreplica_note,
 	.transfer_keeps = vreplica_keeps,
+	.db_checksum = vreplica_checksum,
+	.floors_save = vfloors_save,
+	.witness_read = vwitness_read,
+	.witness_write = vwitness_write,
 	.committed = vcommit_ended,
 	.pushed = vpush_answered,
 	.freeze = vstore_freeze,

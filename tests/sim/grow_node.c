@@ -371,6 +371,18 @@ static void op_persist(void *world, const struct core_past *past)
 	node_do(((struct engine *)world)->pnn, persisted, past->generation);
 }
 
+static void floors_saved(uint32_t pnn, uint64_t number)
+{
+	(void)number;
+	core_floors_saved(engine[pnn].core, 0);
+}
+
+static void op_floors_save(void *world, struct slice table)
+{
+	(void)table;
+	node_do(((struct engine *)world)->pnn, floors_saved, 0);
+}
+
 static void op_retire(void *world, enum reason why, const char *text)
 {
 	(void)why;
@@ -412,6 +424,7 @@ static const struct core_ops ops = {
 	.retire = op_retire,
 	.fence_watch = op_incarnation,
 	.fence_request = op_incarnation,
+	.floors_save = op_floors_save,
 	.persist = op_persist,
 	.status_changed = op_nothing,
 };

@@ -93,6 +93,12 @@ static void vlock_on_answer(struct sim *s, void *object, void *data, uint64_t he
 		vlock_begin(s, e);
 	if (e->node->corosync.is_quorate)
 		e->has_stale_lock = false;
+	if (what == VLOCK_READ || what == VLOCK_WRITE) {
+		vwitness_answer(s, e, what);
+		return;
+	}
+	if (e->generation == 0)
+		e->was_lock_local = e->node->is_local_lock;
 	result = vlock_do(s, e, what);
 	if (what == VLOCK_RELEASE)
 		return;
@@ -126,6 +132,8 @@ void vlock_ask(struct vengine *e, enum vlock_request what)
 
 void vlock_engine_gone(struct sim *s, struct vengine *e)
 {
+	if (e->lock_requests > 0 && e->lock_request[0] == VLOCK_WRITE)
+		vwitness_abandon(s, e);
 	e->lock_helper++;
 	e->lock_requests = 0;
 	e->has_stale_lock = false;

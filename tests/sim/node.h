@@ -68,7 +68,6 @@ struct vnode {
 	struct vpdisk pdisk;
 	struct vbackup backup;
 	uint64_t off_us; /* when it lost power last */
-	bool is_new;	 /* the engine remembered nothing when it was started last */
 	struct vsupervisor supervisor;
 	struct vengine *engine; /* the newest one, running or not; NULL before the first */
 	bool is_wanted;		/* Pacemaker is to run the daemon here */
@@ -88,6 +87,21 @@ void vlock_engine_gone(struct sim *s, struct vengine *e);
 void vlock_lose(struct vengine *e); /* its helper ends, and is started again; e may be NULL */
 enum vlock_server vlock_draw_outage(struct sim *s);
 void vlock_move(struct sim *s); /* the file system takes the lock from a node it has lost */
+
+/* ---- floors.c: tables of floors, and losses that are accepted -------------------------------- */
+
+enum vwitness_kind { VWITNESS_NONE, VWITNESS_UNSUPPORTED, VWITNESS_FAULTY, VWITNESS_GOOD };
+void vfloors_begin(struct sim *s);
+void vfloors_save(void *world, struct slice table);
+bool vfloors_are_awaited(const struct vengine *e); /* its data gate waits for nodes */
+/* No witness vouches, and a node that is needed instead is kept out: rightly, nobody is active */
+bool vfloors_await_kept_out(struct sim *s);
+void vwitness_read(void *world);
+void vwitness_write(void *world, uint64_t number, struct slice table);
+void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what);
+void vwitness_abandon(struct sim *s, const struct vengine *e); /* its helper ends in a write */
+bool vloss_is_excused(const struct sim *s); /* something has happened that needs an admin */
+void vloss_accepted(struct sim *s, const struct vengine *e, bool is_start);
 
 /* ---- fencer.c: Pacemaker --------------------------------------------------------------------- */
 

@@ -40,12 +40,22 @@ void vreplica_db_content(void *world, uint32_t db_id, struct core_content *conte
 
 	(void)db_id;
 	*content = (struct core_content){ .seq = f->n };
-	if (f->is_foreign) {
+	if (f->is_damaged) {
+		*content = (struct core_content){ .is_damaged = true };
+	} else if (f->is_foreign) {
 		content->tag = vpfile_fingerprint(f);
 	} else {
 		content->generation = f->generation;
 		content->tag = f->tag;
 	}
+}
+
+uint64_t vreplica_checksum(void *world, uint32_t db_id)
+{
+	const struct vpfile *f = &((struct vengine *)world)->node->pfile;
+
+	(void)db_id;
+	return f->is_damaged ? 0 : (uint64_t)vpfile_fingerprint(f) << 1 | f->is_altered;
 }
 
 /* ---- its past, and what is kept of it ------------------------------------------------------- */
@@ -204,11 +214,11 @@ static void vreplica_on_apply(struct sim *s, void *object, void *data, uint64_t 
 	if (w->keeps)
 		vpfile_keep(s, e->node);
 	if (w->is_whole)
-		e->replica.awaits = false;
+		e->replica.awaits = f->is_damaged = f->is_altered = false;
 	if (w->is_whole && vreplica_info(e, &info) && info.is_lost) {
 		/* the nodes had different files, which nobody served */
 		memset(f->commit, 0, sizeof(f->commit));
-		s->has_histories = true;
+		s->has_rolled_back = true;
 		s->told_n = 0;
 		f->n = w->n - 2;
 	}

@@ -15,15 +15,25 @@
 /* A node's file. It survives everything; each commit has a number of its own in the run. */
 struct vpfile {
 	bool exists;
-	bool is_foreign;  /* not committed to by cotdb yet: generation and tag are anything */
+	bool is_foreign; /* not committed to by cotdb yet: generation and tag are anything */
+	bool is_damaged;
+	bool
+	    is_altered; /* a record has changed behind the daemon's back, and only its checksum shows it */
 	bool is_stamped;  /* its generation has settled a commit, and stored nothing since */
 	uint32_t deletes; /* of its commits, so many have removed deleted records */
 	uint32_t generation, tag, n;  /* n: CTDB's sequence number */
 	uint32_t commit[SIM_COMMITS]; /* in the order of the sequence number, from 1 */
 };
+/* A table of floors; in a witness it has a number */
+struct vtable {
+	uint64_t number;
+	size_t len;
+	uint8_t bytes[192];
+};
 /* What else is on a node's disk: the file's past, and copies that were kept aside */
 struct vpdisk {
 	struct history_note note;
+	struct vtable floors, witness; /* the second: of its local lock */
 	struct vpfile *kept;
 	size_t kept_n;
 };
@@ -34,6 +44,7 @@ struct vreplica {
 	uint32_t checked_generation; /* it was found good in */
 	bool awaits;		     /* another node was asked for this one, and it has not come */
 	struct vpfile awaited;
+	struct vtable saving, witnessing;
 	uint64_t cookie; /* of what comes */
 	struct pipe_bytes coming;
 	struct {
@@ -44,6 +55,7 @@ struct vreplica {
 void vreplica_history(void *world, uint32_t db_id, struct core_history *h);
 void vreplica_note(void *world, uint32_t db_id, uint32_t generation, uint32_t tag,
 		   const struct core_history *h);
+uint64_t vreplica_checksum(void *world, uint32_t db_id);
 void vreplica_keeps(void *world, uint32_t db_id);
 void vreplica_free(struct vnode *n);
 void vreplica_db_content(void *world, uint32_t db_id, struct core_content *content);
@@ -63,6 +75,7 @@ bool vreplica_info(const struct vengine *e, struct core_db_info *info);
 struct vbackup {
 	bool exists;
 	struct vpfile file;
+	struct vtable floors;
 	struct history_note note;
 };
 void vdisk_begin(struct sim *s);
@@ -74,8 +87,6 @@ void check_awaited(struct sim *s, const struct vengine *e);
 void check_replaced(struct sim *s, const struct vnode *n, const struct vpfile *old);
 /* What clients were told is stored is on some disk */
 void check_stored(struct sim *s);
-/* A generation has begun with these nodes */
-void check_first(struct sim *s, uint32_t nodes);
 
 /* ---- commit.c: clients that commit ----------------------------------------------------------- */
 
@@ -94,6 +105,7 @@ struct vcommitter {
 /* What a client was told of */
 struct vtold {
 	uint32_t commit, n, generation;
+	uint64_t at;	  /* generations that had begun by then */
 	bool is_done;	  /* it was committed, or else it was not */
 	uint32_t holders; /* set of the nodes whose file was found to be so */
 };

@@ -48,4 +48,8 @@ void sim_outlast_doubt(struct sim *s); /* clients are quiet after it */
 
 void sim_outlast_server(struct sim *s);
 
+/* ---- scenario_standby.c ---- */
+
+void sim_take_turns(struct sim *s);
+
 #endif

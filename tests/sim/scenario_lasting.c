@@ -48,7 +48,8 @@ void sim_outlast_cut(struct sim *s)
 	if (s->evictions != evictions)
 		sim_fail(s, "eviction", "%u members are evicted after the one that it took",
 			 s->evictions - evictions);
-	if (!check_is_whole_but_cut(s, &why))
+	if (!check_is_whole_but_cut(s, &why) &&
+	    !sim_run_until(s, s->now_us + limit_us, vfloors_await_kept_out))
 		sim_fail(s, "liveness", "it does not stay whole with links that are cut: %s", why);
 	fault_heal_links(s);
 }
@@ -205,6 +206,7 @@ static void sim_start_with_odd(struct sim *s)
 	for (uint32_t i = 0; i < s->n; i++)
 		s->node[i].is_wanted = true;
 	if (!sim_goes_on_without(s, odd->pnn, limit_us, &why) &&
+	    !sim_run_until(s, s->now_us + limit_us / 6, vfloors_await_kept_out) &&
 	    (s->next_commit == commits || odd->engine == NULL ||
 	     odd->engine->first_generation == 0))
 		sim_fail(s, "odd leader",
@@ -297,6 +299,9 @@ void sim_outlast_rest(struct sim *s)
 	s->is_quiet = true;
 	if (!s->has_failed && s->has_server_down && s->engines_n < SIM_WRITERS / 2)
 		sim_outlast_server(s);
+	if (!s->has_failed && s->n > 1 && !s->has_older && !s->is_rolling &&
+	    s->engines_n < SIM_WRITERS / 2 && random_next(&s->floors) % 3 == 0)
+		sim_take_turns(s);
 	/* who is kept out for good is started again and again here */
 	if (!s->has_failed && s->has_odd_lock && s->engines_n < SIM_WRITERS / 2)
 		sim_start_unmounted(s);

@@ -11,6 +11,7 @@
  *   scenario_lasting.c  what goes wrong at that time
  *   scenario_doubt.c    a node that is lost at that time, and cannot be fenced
  *   scenario_server.c   a lock server that is down at that time
+ *   scenario_standby.c  nodes that then serve in turn
  * event.h: what a virtual world is made of
  *   event.c             what happens when
  *   random.c            the generator
@@ -21,6 +22,7 @@
  *   supervisor.c        a struct supervise, a struct past and their world
  *   corosync.c          rings, groups, quorum
  *   lock.c              the recovery lock
+ *   floors.c            tables of floors, and losses that are accepted
  *   fencer.c            Pacemaker
  * engine.h: engines
  *   engine.c            a core, from its start to its end
@@ -113,8 +115,8 @@ struct sim {
 
 	/* The first generator decides most. Where a subject has its own, a change there leaves the
 	 * story of each seed without it as it was. */
-	struct random random, admins, bad_files, delays, detaches, disks, drains, links, locks,
-	    losses, pushes, readers, recovers, restores, traverses, vacuums, wipes;
+	struct random random, admins, bad_files, delays, detaches, disks, drains, floors, links,
+	    locks, losses, pushes, readers, recovers, restores, traverses, vacuums, wipes;
 
 	/* this run's temper, drawn from the seed */
 	uint32_t faults; /* set of enum fault_kind that may happen */
@@ -138,6 +140,7 @@ struct sim {
 	bool has_hangs; /* engines of two nodes stand still, and little else happens */
 	bool has_long_sweeps;
 	bool has_losses;  /* clients find no room for their records now and then */
+	bool has_older;	  /* some engines stand in for an older release */
 	bool has_pushes;  /* clients have records pushed to all nodes now and then */
 	bool has_readers; /* databases in read-only mode, and clients that only read */
 	bool has_traverses;
@@ -215,9 +218,15 @@ struct sim {
 	/* generations */
 	struct vgeneration *generations;
 	size_t generations_n, generations_size;
-	uint64_t planned_us; /* when a leader last sent ACTIVATE */
 	uint32_t last_nodes; /* set of the nodes in the one that began last */
-	bool has_histories;  /* one began without any of those before it */
+
+	/* floors */
+	enum vwitness_kind witness_kind;
+	struct vtable witness;
+	bool accepts_losses;  /* the option accept_loss */
+	bool has_overruled;   /* an admin has given a command for that */
+	bool has_rolled_back; /* ... or restored a backup, and it has had effect */
+	bool has_histories;   /* nodes may serve without knowing of each other: see commit.c */
 
 	/* commits, and the lock that clients hold while they commit */
 	uint32_t next_commit;

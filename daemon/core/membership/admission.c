@@ -173,7 +173,7 @@ enum reason admission_verdict(struct core *c, enum reason why)
 		return why;
 	snprintf(c->membership->reclock.text, sizeof(c->membership->reclock.text),
 		 "here or on %.200s", node_name(c, v->plan_leader));
-	return v->n < awaited_servers(c).n ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
+	return v->n < awaited_servers(c) ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
 }
 
 uint64_t admission_deadline(const struct core *c)

@@ -82,17 +82,18 @@ static bool node_is_voter(const struct core *c, struct pnn pnn)
 	return node_set_has(&c->membership->kept_off, pnn) && view_member(c, pnn) == NULL;
 }
 
-struct servers awaited_servers(const struct core *c)
+bool awaited_is_server(const struct core *c, struct pnn pnn)
 {
-	struct servers all = { .n = c->config.nodes };
+	return node_is_listed(c, pnn) && !node_is_voter(c, pnn);
+}
 
-	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
-		if (!node_is_voter(c, i))
-			all.in_ring += core_node_is_in_ring(c, i);
-		else if (node_is_listed(c, i) && all.n > 0)
-			all.n--;
-	}
-	return all;
+uint32_t awaited_servers(const struct core *c)
+{
+	uint32_t n = c->config.nodes;
+
+	for (struct pnn i = { 0 }; pnn_is_valid(i) && c->membership->kept_off.n > 0; i.v++)
+		n -= n > 0 && node_is_listed(c, i) && node_is_voter(c, i);
+	return n;
 }
 
 /* A real incarnation is waited for wherever it ran: the constraint may be newer than it */
@@ -101,21 +102,23 @@ bool awaited_is_voter(const struct core *c, struct incarnation inc)
 	return (inc.boot_id & BOOT_ID_MADE_UP) != 0 && node_is_voter(c, inc.pnn);
 }
 
-void awaited_listed(const struct core *c, char *text, size_t size)
+static const char *node_absence(const struct core *c, struct pnn pnn)
+{
+	const struct member *m = view_member(c, pnn);
+
+	if (m != NULL)
+		return m->kept_out != REASON_NONE ? " (kept out)" : " (its disk is new)";
+	return core_node_is_in_ring(c, pnn) ? " (on, but cotdb does not run there)" : " (off)";
+}
+
+void awaited_nodes(const struct core *c, const struct node_set *nodes, char *text, size_t size)
 {
 	struct sentence s = { .text = text, .size = size };
 
 	text[0] = '\0';
-	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
-		const struct member *m = view_member(c, i);
-		bool is_on = core_node_is_in_ring(c, i);
-
-		if (node_is_listed(c, i) && !node_is_voter(c, i) && (m == NULL || !m->has_state))
-			sentence_add_node(&s, c, i,
-					  m != NULL ? " (starting)"
-					  : is_on   ? " (on, but cotdb does not run there)"
-						    : " (off)");
-	}
+	for (struct pnn i = { 0 }; s.names < nodes->n; i.v++)
+		if (node_set_has(nodes, i))
+			sentence_add_node(&s, c, i, node_absence(c, i));
 	sentence_end(&s);
 }
 

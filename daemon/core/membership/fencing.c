@@ -59,91 +59,12 @@ static size_t view_takes_part(const struct core *c)
 	return n;
 }
 
-/* This node was not in the newest generation that it knows, and no node is here that was: what was
- * committed in that is not here either. A node that knows it only from others, too, does not
- * count. */
-static bool view_is_behind(const struct core *c)
-{
-	if (!c->membership->was_outside)
-		return false;
-	for (size_t i = 0; i < c->view->n; i++) {
-		const struct member *m = &c->view->member[i];
-
-		if (m->has_state && !m->is_outside &&
-		    m->last_generation >= c->membership->generation)
-			return false;
-	}
-	return true;
-}
-
-/* Does more than half of the servers take part? Fewer may lack what the others have committed since.
- * One of two may go on alone: with two_node, a voter or a quorum device it has quorum. With two_node corosync has
- * waited for both (wait_for_all); otherwise nothing has, so one that knows that it is behind does not go on. */
-static bool view_is_majority(const struct core *c)
-{
-	size_t n = view_takes_part(c), servers = awaited_servers(c).n;
-
-	return n > servers / 2 ||
-	       (servers == 2 && n > 0 && (c->config.has_two_node || !view_is_behind(c)));
-}
-
+/* A few nodes that start must not fence the many, which an admin may have stopped. One of two is not few: it has quorum
+ * by two_node, a voter or a quorum device. */
 static bool view_is_few(const struct core *c)
 {
-	return view_is_cold(c) && !view_is_majority(c);
-}
-
-/* Was it in the newest generation that it knows, or has it anything that was stored for good? */
-static bool member_remembers(const struct member *m)
-{
-	const struct core_content none = { 0 };
-
-	if (m->active_generation != 0 || (m->last_generation != 0 && !m->is_outside))
-		return true;
-	for (size_t i = 0; i < m->dbs_n; i++)
-		if (!content_is_same(&m->dbs[i].content, &none))
-			return true;
-	return false;
-}
-
-/* None of the nodes that would begin remembers anything: their disks are new, or the cluster is.
- * Others may have what was committed, so all servers of the nodelist are waited for: those that are
- * off until they come, or an admin confirms that they have nothing (core_begin()); those that are
- * in the ring, and run no daemon, for as long as one may take to start. */
-static bool first_is_awaiting(struct core *c)
-{
-	struct servers servers;
-	char missing[AWAITED_SIZE];
-
-	c->membership->first_due_ms = 0;
-	for (size_t i = 0; i < c->view->n; i++)
-		if (c->view->member[i].kept_out == REASON_NONE &&
-		    member_remembers(&c->view->member[i]))
-			return false;
-	servers = awaited_servers(c);
-	if (c->membership->may_begin || view_takes_part(c) >= servers.n)
-		return false;
-	if (servers.in_ring >= servers.n) {
-		c->membership->first_due_ms = view_company_ms(c) + c->config.fence_grace_ms;
-		if (core_now(c) >= c->membership->first_due_ms)
-			return false;
-	}
-	awaited_listed(c, missing, sizeof(missing));
-	gate_set(c, CORE_GATE_FENCING, false, REASON_FIRST_START,
-		 "missing: %s; %zu of %u nodes take part", missing, view_takes_part(c), servers.n);
-	return true;
-}
-
-void core_begin(struct core *c)
-{
-	if (!c->is_retired)
-		mcast_send_begin(c);
-	core_run(c);
-}
-
-void fencing_begin(struct core *c)
-{
-	c->membership->may_begin = true;
-	view_lead(c);
+	return view_is_cold(c) && awaited_servers(c) > 2 &&
+	       view_takes_part(c) <= awaited_servers(c) / 2;
 }
 
 const struct departed *departed_find(const struct core *c, struct incarnation inc)
@@ -375,15 +296,6 @@ bool fencing_check(struct core *c)
 	char missing[AWAITED_SIZE];
 
 	departed_update(c);
-	if (is_few && view_is_behind(c) && !c->config.allow_unfenced) {
-		awaited_listed(c, missing, sizeof(missing));
-		gate_set(c, CORE_GATE_FENCING, false, REASON_COLD_START,
-			 "no node here was active in the last generation, %u; missing: %s",
-			 c->membership->generation, missing);
-		return false;
-	}
-	if (first_is_awaiting(c))
-		return false;
 	if (c->membership->departed_n == 0 && untold != NULL && !c->config.allow_unfenced) {
 		gate_set(c, CORE_GATE_FENCING, false, REASON_FENCING_PENDING,
 			 "%s has not reported whether it runs an engine",
@@ -403,7 +315,7 @@ bool fencing_check(struct core *c)
 		 : view_is_cold(c)	 ? REASON_COLD_START
 					 : REASON_FENCING_PENDING,
 		 "missing: %s; %zu of %u nodes take part; requests=%u%s%s", missing,
-		 view_takes_part(c), awaited_servers(c).n, d->tries,
+		 view_takes_part(c), awaited_servers(c), d->tries,
 		 d->result[0] ? " last_error=" : "", d->result);
 	return false;
 }
@@ -426,9 +338,6 @@ uint64_t fencing_deadline(const struct core *c)
 {
 	uint64_t t = UINT64_MAX;
 
-	if (c->membership->first_due_ms != 0 &&
-	    c->membership->gate[CORE_GATE_FENCING].reason == REASON_FIRST_START)
-		t = c->membership->first_due_ms;
 	for (size_t i = 0; i < c->membership->departed_n; i++)
 		if (c->membership->departed[i].request_ms != 0 &&
 		    c->membership->departed[i].request_ms < t)

@@ -8,6 +8,7 @@
  *   fencing   what was active and is gone can write no more (fencing.c)
  *   link      a joiner has a link to each active member (link.c), or is kept out
  *   lock      the leader holds the recovery lock, and every joiner's try was refused (admission.c)
+ *   data      the members know the floors of the persistent databases (replicas/proof.c)
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -39,6 +40,11 @@ void gate_set(struct core *c, enum core_gate which, bool is_open, enum reason wh
 	g->reason = is_open ? REASON_NONE : why;
 	memcpy(g->text, text, sizeof(g->text));
 	c->ops->status_changed(c->world);
+}
+
+bool gate_is_closed(const struct core *c, enum core_gate g)
+{
+	return !c->membership->gate[g].is_open && c->membership->gate[g].since_ms != 0;
 }
 
 /* ---- quorum ---- */
@@ -106,6 +112,15 @@ void core_topology(struct core *c, enum reason verdict, const char *text)
 	core_run(c);
 }
 
+/* ---- data ---- */
+
+void core_begin(struct core *c)
+{
+	if (!c->is_retired)
+		mcast_send_begin(c);
+	core_run(c);
+}
+
 /* ---- for all members ---- */
 
 /* The leader is about to send the plan. Only the leader can assert this: the others have to take its word. */
@@ -139,11 +154,13 @@ void gate_assert_open(const struct core *c)
 void gate_observe(struct core *c)
 {
 	struct pnn who = c->view->candidate;
+	bool is_open = false;
 
 	if (gate_quorum(c))
-		gate_fencing(c); /* the leader may have no fencer */
+		is_open = gate_fencing(c); /* the leader may have no fencer */
 	else
 		fencing_check(c);
+	(void)parts_data_gate(c, is_open);
 	gate_link_observe(c);
 	if (c->config.has_lock && pnn_is_known(who))
 		gate_set(c, CORE_GATE_LOCK, false, REASON_LOCK_PENDING, "leader=%s",

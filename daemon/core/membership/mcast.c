@@ -29,10 +29,13 @@
  *                number of what it awaits, u32 n, n x (u32 generation, u32 tag, u64 sequence number)) pasts:
  *                of the databases in the sender's STATE, which follows with that round; in several
  *                messages when they are many. The view's name is XORed with LATER_MARK.
- *   BEGIN        u64 LATER_MARK: an admin has nodes that remember nothing begin without the others
+ *   BEGIN        u64 LATER_MARK: an admin opens the data gate
  *   FENCER       u64 LATER_MARK, u8: whether the sender reaches Pacemaker's fencer (asker.c)
  *   WIPE         as DETACH: is it to be wiped? (wipe.c)
  *   WIPE_VOTE    as VOTE
+ *   FLOORS       u64 round, block table of floors, u32 n, n x u64 checksum of the databases in STATE; as HISTORY
+ *   WITNESS      u64 attempt, u8 is supported, block table: what the leader has read (proof.c)
+ *   LOSS         u8 kind, u32 db (loss.c). In these two the view's name is XORed with LATER_MARK.
  *
  * Type 255 is taken by the engine, whose probes do not reach the core (cluster_probe.c).
  */
@@ -62,8 +65,10 @@ uint64_t mcast_view_name(const struct core *c, uint8_t type)
 {
 	bool is_early = type == MCAST_STATE || type == MCAST_RESTART;
 
-	if (type == MCAST_HISTORY)
+	if (type == MCAST_HISTORY || type == MCAST_FLOORS)
 		return c->view->group ^ LATER_MARK;
+	if (type == MCAST_WITNESS || type == MCAST_LOSS)
+		return c->view->digest ^ LATER_MARK;
 	return is_early ? c->view->group : c->view->digest;
 }
 
@@ -359,6 +364,8 @@ void mcast_send_activate(struct core *c)
 	struct writer w = mcast_view(c, MCAST_ACTIVATE, 16 + v->n * 20);
 	uint32_t in = 0, generation = c->membership->generation + 1;
 
+	if (generation <= v->least_generation)
+		generation = v->least_generation + 1;
 	for (size_t i = 0; i < v->n; i++)
 		in += v->member[i].kept_out == REASON_NONE;
 	writer_u32(&w, generation < 2 ? 2 : generation); /* 0 and 1 mean none to clients */
@@ -495,7 +502,8 @@ int mcast_fact_in(struct core *c, struct member *from, uint8_t type, struct curs
 int mcast_begin_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
 	(void)from, (void)type, (void)s;
-	fencing_begin(c);
+	c->view->may_begin |= gate_is_closed(c, CORE_GATE_DATA);
+	view_lead(c);
 	return 0;
 }
 

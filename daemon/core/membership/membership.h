@@ -24,6 +24,7 @@ struct db_told {
 	const struct core_history
 	    *past; /* of that; in the member's pasts, NULL: it has sent none */
 	struct core_awaited awaited;
+	uint64_t checksum; /* of its records; 0: not known */
 	bool is_behind;
 	bool is_wiping; /* its file is frozen for a wipe */
 };
@@ -52,7 +53,11 @@ struct member {
 	struct past_told *pasts; /* in the order of dbs */
 	size_t pasts_n;
 	uint64_t pasts_round; /* of the STATE that follows them */
-	bool has_other_db;    /* than the cluster has under this name or id: evicted (db.c) */
+	/* Its FLOORS: the table is one allocation, the checksums are in the order of dbs */
+	struct floor_table *floors;
+	uint64_t *checksums, floors_round;
+	size_t checksums_n;
+	bool has_other_db; /* than the cluster has under this name or id: evicted (db.c) */
 	uint32_t protocol_max;
 	bool has_told_links; /* as joiner */
 	struct node_set cut; /* it cannot exchange data with these */
@@ -128,6 +133,7 @@ struct view {
 	bool is_held_sent, is_activate_sent, is_lock_failed_sent;
 	size_t got_lock_n;    /* joiners that had got the lock before the last HELD */
 	bool is_without_lock; /* this leader keeps joiners out until it has the recovery lock */
+	uint32_t least_generation; /* the plan's is above this one, too */
 	uint32_t plan_generation;
 	struct pnn plan_leader; /* ACTIVATE was delivered; 0: not yet */
 	bool owes_accept;	/* until the plan is on disk, and the files are */
@@ -145,6 +151,7 @@ struct view {
 	uint64_t company_ms;
 	uint32_t silent_turn;		  /* of those that owe an answer */
 	char silent_text[GATE_TEXT_SIZE]; /* why one that is overdue is not fenced; "": none is */
+	bool may_begin;			  /* an admin has opened the data gate */
 	bool is_recover_asked;
 	uint64_t recover_ms; /* before that no new generation begins only for being asked for */
 };
@@ -217,8 +224,6 @@ struct membership {
 	size_t fact_n;
 	struct departed *departed;
 	size_t departed_n;
-	bool may_begin; /* an admin has said so: nodes that remember nothing, without the others */
-	uint64_t first_due_ms; /* when those have waited long enough; 0: for as long as it takes */
 };
 
 enum mcast_type {
@@ -239,7 +244,10 @@ enum mcast_type {
 	MCAST_WIPE_VOTE,
 	MCAST_HISTORY,
 	MCAST_BEGIN,
-	MCAST_FENCER
+	MCAST_FENCER,
+	MCAST_FLOORS,
+	MCAST_WITNESS,
+	MCAST_LOSS
 };
 
 /* membership.c */
@@ -254,17 +262,27 @@ void view_restart(struct core *c, const char *why);
 /* Since when nodes that are in the ring, and have no daemon here, are waited for */
 uint64_t view_company_ms(const struct core *c);
 struct member *view_member(const struct core *c, struct pnn pnn);
-/* All members know this version of the protocol, but those that are kept out for theirs */
-bool view_speaks(const struct core *c, uint32_t protocol);
-/* The same of the members of the active generation, all of which find the same */
-bool view_active_speak(const struct core *c, uint32_t protocol);
 /* Nothing is being written any more: what waited for that is sent */
 void view_written(struct core *c);
 /* Of an active set: no other has the same incarnations. All know it in the same order. */
 uint32_t view_tag(const struct incarnation *in, size_t n);
 void view_lead(struct core *c); /* take the next step as leader, if this node is to lead */
 bool view_is_leading(const struct core *c);
+/* The view is active, and this node is its leader */
+static inline bool view_is_led_here(const struct core *c)
+{
+	return c->view->fsm.state == CORE_VIEW_ACTIVE && node_is_self(c, c->active.leader) &&
+	       !c->is_retired;
+}
 void view_free(struct core *c);
+
+/* speaks.c: who knows this version of the protocol */
+bool self_speaks(const struct core *c, uint32_t protocol);
+/* All members, but those that are kept out for their versions */
+bool view_speaks(const struct core *c, uint32_t protocol);
+bool plan_speaks(const struct core *c, uint32_t protocol); /* all that are in the plan */
+/* All members of the active generation, each of which finds the same */
+bool view_active_speak(const struct core *c, uint32_t protocol);
 
 /* mcast.c: what members multicast */
 /* The type is in it. size: of the whole message at most, the byte of the type included. Lent until the next one */
@@ -323,6 +341,7 @@ uint64_t recover_deadline(const struct core *c);
 /* gate.c */
 void gate_set(struct core *c, enum core_gate g, bool is_open, enum reason why, const char *format,
 	      ...) __attribute__((format(printf, 5, 6)));
+bool gate_is_closed(const struct core *c, enum core_gate g); /* and has been looked at */
 bool gate_quorum(struct core *c);
 void gate_assert_open(const struct core *c);
 void gate_observe(struct core *c); /* as a follower */
@@ -335,7 +354,6 @@ bool fencing_check(struct core *c); /* is no node waited for? */
 bool gate_fencing(struct core *c);  /* and ask for it, if it is this node's turn; needs quorum */
 void fencing_reset_waits(struct core *c); /* without quorum: time does not count */
 uint64_t fencing_deadline(const struct core *c);
-void fencing_begin(struct core *c); /* BEGIN was delivered */
 
 /* asker.c */
 void asker_gather(struct core *c);
@@ -348,15 +366,13 @@ bool asker_text(const struct core *c, struct pnn pnn, char *text, size_t size);
 
 /* awaited.c: those of corosync's nodelist that do not take part; those whose end is not certain */
 #define AWAITED_SIZE 192
-/* Nodes of the nodelist on which the daemon may run, or does; of them, those in the ring */
-struct servers {
-	uint32_t n, in_ring;
-};
-struct servers awaited_servers(const struct core *c);
+/* A server is a node of the nodelist on which the daemon may run, or does */
+bool awaited_is_server(const struct core *c, struct pnn pnn);
+uint32_t awaited_servers(const struct core *c);
 /* It stands for whatever a node may have run, and that node never runs the daemon */
 bool awaited_is_voter(const struct core *c, struct incarnation inc);
 void awaited_name(const struct core *c, struct pnn pnn, char *text, size_t size);
-void awaited_listed(const struct core *c, char *text, size_t size);
+void awaited_nodes(const struct core *c, const struct node_set *nodes, char *text, size_t size);
 void awaited_departed(const struct core *c, char *text, size_t size);
 
 /* peer.c */

@@ -272,12 +272,6 @@ static void reclock_got(struct core *c)
 	mcast_send_restart(c);
 }
 
-static bool reclock_is_kept_here(const struct core *c)
-{
-	return c->view->fsm.state == CORE_VIEW_ACTIVE && node_is_self(c, c->active.leader) &&
-	       !c->is_retired;
-}
-
 /* This joiner is kept out because its lock manager or server was down or silent, and has nothing under way about that */
 static bool reclock_awaits_server(const struct core *c)
 {
@@ -309,7 +303,7 @@ void reclock_tick(struct core *c)
 
 	if (reclock_awaits_server(c) && core_now(c) >= l->probe_ms)
 		reclock_ask_helper(c, RECLOCK_Q_IS_UP, c->view->digest);
-	if (!c->config.has_lock || !reclock_is_kept_here(c) || c->view->is_lock_failed_sent)
+	if (!c->config.has_lock || !view_is_led_here(c) || c->view->is_lock_failed_sent)
 		return;
 	is_due = core_now(c) >= l->look_ms;
 	if (is_due)
@@ -537,6 +531,7 @@ void core_reclock_lost(struct core *c, const char *text)
 	if (c->is_retired)
 		return;
 	reclock_forget_asked(c);
+	parts_lock_helper_ended(c);
 	l->retry_ms = l->probe_ms = core_now(c) + RECLOCK_RETRY_MS;
 	if (l->fsm.state != RECLOCK_FREE)
 		reclock_lose(c, text);
@@ -560,9 +555,9 @@ uint64_t reclock_deadline(const struct core *c)
 
 	if (reclock_awaits_server(c))
 		return l->probe_ms;
-	if (!c->config.has_lock || (!is_leading && !reclock_is_kept_here(c)))
+	if (!c->config.has_lock || (!is_leading && !view_is_led_here(c)))
 		return UINT64_MAX;
-	t = is_leading ? admission_deadline(c) : UINT64_MAX;
+	t = is_leading && !gate_is_closed(c, CORE_GATE_DATA) ? admission_deadline(c) : UINT64_MAX;
 	if (c->view->is_lock_failed_sent)
 		return t;
 	if (!is_leading)

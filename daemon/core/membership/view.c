@@ -107,6 +107,8 @@ static void member_forget(struct member *m)
 	free(m->started);
 	free(m->dbs);
 	free(m->pasts);
+	free(m->floors);
+	free(m->checksums);
 }
 
 static void view_gather(struct core *c, const char *why)
@@ -125,7 +127,7 @@ static void view_gather(struct core *c, const char *why)
 		*m = (struct member){ .pnn = m->pnn, .pid = m->pid };
 	}
 	v->plan_generation = 0;
-	v->owes_accept = v->is_plan_active = false;
+	v->owes_accept = v->is_plan_active = v->may_begin = false;
 	v->candidate = PNN_UNKNOWN;
 	v->is_held_sent = v->is_activate_sent = v->is_lock_failed_sent = false;
 	v->relead_ms = UINT64_MAX;
@@ -257,22 +259,6 @@ void view_restart(struct core *c, const char *why)
 	view_gather(c, why);
 }
 
-bool view_speaks(const struct core *c, uint32_t protocol)
-{
-	for (size_t i = 0; i < c->view->n; i++)
-		if (c->view->member[i].is_compatible && c->view->member[i].protocol_max < protocol)
-			return false;
-	return true;
-}
-
-bool view_active_speak(const struct core *c, uint32_t protocol)
-{
-	for (size_t i = 0; i < c->active.n; i++)
-		if (c->node[c->active.inc[i].pnn.v]->protocol < protocol)
-			return false;
-	return true;
-}
-
 static bool member_was_active(const struct core *c, const struct member *m)
 {
 	return m->active_generation != 0 && !known_is_evicted(c, m);
@@ -379,8 +365,8 @@ void view_lead(struct core *c)
 		gate_observe(c);
 		return;
 	}
-	if (v->is_activate_sent || !gate_quorum(c) || !gate_fencing(c) || !gate_link(c) ||
-	    !gate_reclock(c))
+	if (v->is_activate_sent || !parts_data_gate(c, gate_quorum(c) && gate_fencing(c) &&
+							   gate_link(c) && gate_reclock(c)))
 		return;
 	gate_assert_open(c);
 	v->is_activate_sent = true;
@@ -460,7 +446,6 @@ static void view_activate(struct core *c)
 	c->is_active = true;
 	c->active.leader = leader;
 	c->membership->reason = REASON_NONE;
-	c->membership->may_begin = false;
 	fencing_reset_waits(c);
 	free(c->membership->departed);
 	c->membership->departed = NULL;

@@ -1,40 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * choose.c: members meet, and have different contents of a persistent or replicated database: which
- * one counts? Every member computes it from the same STATE, and so comes to the same.
+ * choose.c: which version of a persistent or replicated database counts when members meet. Every member computes it
+ * from the same STATE, and so comes to the same.
  *
- * History decides (content.c): a content that another one covers, and that does not cover it in
- * turn, is out, whoever has it. So a database that is empty, or old, gives way to the one that has
- * its commits, also where it is served already. Of those that are left, which no member can put in
- * an order, the one that is served counts, because clients go on with it; then the one with the
- * highest name. Who has another one than that keeps a copy of its own before it is replaced
- * (replica.c).
- *
- * A member may have been told that another content counts, and may have lost its source before that
- * had come. Then nothing that lacks what it awaits is served in its place, unless others serve
- * something: the database waits for a node that has it, or for a backup. The same goes for what a
- * node has that is kept out, if all others have is only the past of that.
- *
- * A member of protocol 5 knows no history, and would choose for itself: while one is here all
- * choose as it does. The members that were active in the newest generation, and had the database
- * themselves, decide: they have every commit that a client was told of there. Without such members
- * the highest name counts. Such a member tells no past; but one that this node was active with
- * before it was started anew, and that has gone on ever since, has all that was committed in their
- * generation.
+ * Only a version that covers the floor may be chosen (I9). Where a member serves the database, its version is the
+ * floor. Among the rest history decides (content.c): a version that another one covers, and that does not cover it in
+ * turn, is out. Then the one that is served counts, and then the highest. A member whose version the chosen one does
+ * not cover saves its file before it is replaced (transfer.c).
  */
+#include "choose.h"
+
 #include <stdlib.h>
-#include "replica.h"
 
-struct candidate {
-	const struct member *source; /* the first that has it */
-	struct core_content content;
-	const struct core_history *past;
-	bool is_served;
-};
-
-static const struct core_history no_past;
-
-static const struct db_told *member_told(const struct member *m, uint32_t db_id)
+const struct db_told *member_told(const struct member *m, uint32_t db_id)
 {
 	for (size_t i = 0; i < m->dbs_n; i++)
 		if (m->dbs[i].db_id == db_id)
@@ -77,32 +55,81 @@ static size_t candidate_add(struct candidate *list, size_t n, const struct candi
 	return n;
 }
 
-static size_t candidates_find(const struct core *c, const struct db *db, uint32_t newest,
-			      struct candidate *list)
+uint32_t plan_newest(const struct core *c)
 {
-	size_t n = 0;
+	uint32_t newest = 0;
 
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
-		const struct db_told *t = member_told(m, db->db_id);
-		struct candidate x = { .source = m, .past = &no_past };
 
-		if (!m->is_planned || (t != NULL && t->content.is_damaged))
-			continue;
-		if (t != NULL) {
-			x.content = t->content;
-			x.past = t->past != NULL ? t->past : &no_past;
-		}
-		x.is_served =
-		    newest != 0 && m->active_generation == newest && (t == NULL || !t->is_behind);
-		n = candidate_add(list, n, &x);
+		if (m->is_planned && m->active_generation > newest)
+			newest = m->active_generation;
+	}
+	return newest;
+}
+
+struct candidate candidate_of(const struct member *m, uint32_t db_id, uint32_t newest)
+{
+	static const struct core_history no_past;
+	const struct db_told *t = member_told(m, db_id);
+	struct candidate x = { .source = m, .past = &no_past };
+
+	if (t != NULL) {
+		x.content = t->content;
+		x.past = t->past != NULL ? t->past : &no_past;
+	}
+	x.is_served = newest != 0 && m->active_generation == newest && (t == NULL || !t->is_behind);
+	return x;
+}
+
+static size_t candidates_find(const struct core *c, const struct db *db, bool with_kept_out,
+			      struct candidate *list)
+{
+	const uint32_t newest = plan_newest(c);
+	size_t n = 0;
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct candidate x = candidate_of(&c->view->member[i], db->db_id, newest);
+
+		if ((with_kept_out || x.source->is_planned) && !x.content.is_damaged)
+			n = candidate_add(list, n, &x);
 	}
 	return n;
 }
 
-static bool candidate_covers(const struct candidate *a, const struct candidate *b)
+/* An empty database has a floor after its first commit was settled as not stored. That commit must not come back. */
+static bool candidate_reaches(const struct candidate *x, const struct core_content *floor)
 {
-	return content_covers(&a->content, a->past, &b->content);
+	const struct core_content *own = &x->content;
+
+	if (floor->seq == 0 && own->seq != 0 && own->generation != 0 &&
+	    own->generation < floor->generation)
+		return false;
+	return content_is_same(own, floor) || content_covers(own, x->past, floor);
+}
+
+bool member_covers(const struct member *m, const struct db *db, const struct core_content *floor)
+{
+	const struct candidate x = candidate_of(m, db->db_id, 0);
+
+	return !x.content.is_damaged && candidate_reaches(&x, floor);
+}
+
+/* Removes those that are below the floor */
+static size_t candidates_prove(struct candidate *list, size_t n, struct core_content floor)
+{
+	bool is_served = false;
+	size_t kept = 0;
+
+	for (const struct candidate *x = list; x < list + n; x++) {
+		if (x->is_served && (!is_served || content_is_higher(&x->content, &floor)))
+			floor = x->content;
+		is_served |= x->is_served;
+	}
+	for (size_t i = 0; i < n; i++)
+		if (candidate_reaches(&list[i], &floor))
+			list[kept++] = list[i];
+	return kept;
 }
 
 static bool candidate_is_out(const struct candidate *list, size_t n, const struct candidate *x)
@@ -113,13 +140,13 @@ static bool candidate_is_out(const struct candidate *list, size_t n, const struc
 	return false;
 }
 
-static bool candidate_is_better(const struct candidate *a, const struct candidate *b)
+bool candidate_is_better(const struct candidate *a, const struct candidate *b)
 {
 	return a->is_served != b->is_served ? a->is_served
 					    : content_is_higher(&a->content, &b->content);
 }
 
-static const struct candidate *candidates_best(const struct candidate *list, size_t n)
+const struct candidate *candidates_best(const struct candidate *list, size_t n)
 {
 	const struct candidate *best = NULL;
 
@@ -129,130 +156,81 @@ static const struct candidate *candidates_best(const struct candidate *list, siz
 	return best;
 }
 
-/* As a member of protocol 5 does: only the names count, of those that serve it if there are any */
-static const struct candidate *candidates_highest(const struct candidate *list, size_t n)
+struct choice choice_of(const struct candidate *x)
 {
-	const struct candidate *best = NULL;
+	struct choice choice = { .source = PNN_UNKNOWN, .awaited.source = PNN_UNKNOWN };
 
-	for (const struct candidate *x = list; x < list + n; x++)
-		if (best == NULL || candidate_is_better(x, best))
-			best = x;
-	return best;
+	if (x != NULL) {
+		choice.source = x->source->pnn;
+		choice.content = x->content;
+		choice.past = *x->past;
+	}
+	return choice;
 }
 
-/* a's history does not reach back to b. Members of older protocols do not consider that. */
-static bool candidate_may_cover(const struct core *c, const struct candidate *a,
-				const struct candidate *b)
+/* 0: it has another version, or does not know */
+static uint64_t member_checksum(const struct member *m, const struct db *db, const struct choice *x)
 {
-	uint32_t first = a->past->n > 0 ? a->past->epoch[0].generation : a->content.generation;
+	const struct db_told *t = member_told(m, db->db_id);
 
-	return view_speaks(c, PROTOCOL_DEPUTY) && b->content.generation < first;
+	return m->is_planned && t != NULL && content_is_same(&t->content, &x->content) ? t->checksum
+										       : 0;
 }
 
-/* Of one that is kept out: has it more than all others, and all that they have? */
-static bool told_is_ahead(const struct core *c, const struct db_told *t,
-			  const struct candidate *list, size_t n)
+/* Each replica has passed its own check when it was opened, unless it came without a checksum. So if two of one version
+ * differ, the records that most members have count, and in a tie those that are served. */
+static void choice_compare(const struct core *c, const struct db *db, struct choice *x)
 {
-	const struct candidate own = { .content = t->content,
-				       .past = t->past != NULL ? t->past : &no_past };
+	const uint32_t newest = plan_newest(c);
+	uint64_t own = member_checksum(view_member(c, c->self), db, x), *sum;
+	size_t most = 0;
 
-	for (const struct candidate *x = list; x < list + n; x++)
-		if (candidate_covers(x, &own) ||
-		    !(candidate_covers(&own, x) || candidate_may_cover(c, &own, x)))
-			return false;
-	return n > 0 && !t->content.is_damaged;
-}
-
-/* Of several the highest is awaited, since what is awaited wins when they join */
-static bool kept_out_is_ahead(const struct core *c, uint32_t db_id, const struct candidate *list,
-			      size_t n, struct core_awaited *highest)
-{
-	bool is_any = false;
-
+	sum = core_alloc(c->view->n * sizeof(*sum));
+	for (size_t i = 0; i < c->view->n; i++)
+		sum[i] = member_checksum(&c->view->member[i], db, x);
 	for (size_t i = 0; i < c->view->n; i++) {
-		const struct member *m = &c->view->member[i];
-		const struct db_told *t = member_told(m, db_id);
+		size_t votes = candidate_of(&c->view->member[i], db->db_id, newest).is_served;
 
-		if (t == NULL || m->is_planned || !told_is_ahead(c, t, list, n))
+		for (size_t k = 0; k < c->view->n; k++)
+			votes += sum[k] == sum[i] ? 2 : 0;
+		if (sum[i] == 0 || votes <= most)
 			continue;
-		if (!is_any || content_is_higher(&t->content, &highest->content))
-			*highest = (struct core_awaited){ t->content, m->pnn };
-		is_any = true;
+		most = votes;
+		x->source = c->view->member[i].pnn;
+		x->is_outvoted = own != 0 && own != sum[i];
 	}
-	return is_any;
+	free(sum);
 }
 
-/* Where nobody serves the database: what members await counts as served. True: nobody here has it
- */
-static bool candidates_await(const struct core *c, uint32_t db_id, struct candidate *list, size_t n,
-			     struct core_awaited *missing)
-{
-	bool is_missing = false, is_here = false;
-
-	for (const struct candidate *x = list; x < list + n; x++)
-		if (x->is_served)
-			return false;
-	if (kept_out_is_ahead(c, db_id, list, n, missing))
-		return true;
-	for (size_t i = 0; i < c->view->n; i++) {
-		const struct member *m = &c->view->member[i];
-		const struct db_told *t = member_told(m, db_id);
-
-		if (!m->is_planned || t == NULL || !content_is_named(&t->awaited.content))
-			continue;
-		*missing = t->awaited;
-		is_missing = true;
-		for (struct candidate *x = list; x < list + n; x++) {
-			if (!content_covers(&x->content, x->past, &t->awaited.content))
-				continue;
-			x->is_served = is_here = true;
-		}
-	}
-	return is_missing && !is_here;
-}
-
-/* So no copy of that is kept when a node comes back into a cluster of the first release */
-static void choice_recall(const struct core *c, const struct db *db, uint32_t newest,
-			  struct choice *x)
-{
-	for (size_t i = 0; i < c->view->n && newest != 0 && c->membership->past_n > 0; i++) {
-		const struct member *m = &c->view->member[i];
-		const struct db_told *t = member_told(m, db->db_id);
-
-		if (m->active_generation != newest || t == NULL || t->is_behind ||
-		    !content_is_same(&t->content, &x->content) ||
-		    !incarnation_is_in(c->membership->past, c->membership->past_n,
-				       (struct incarnation){ m->pnn, m->boot_id }))
-			continue;
-		history_add(&x->past, (struct core_epoch){
-					  c->config.past.generation,
-					  view_tag(c->membership->past, c->membership->past_n),
-					  CORE_EPOCH_ALL });
-		return;
-	}
-}
-
-bool choose(struct core *c, const struct db *db, uint32_t newest, struct choice *choice)
+bool choose(struct core *c, const struct db *db, const struct core_content *floor,
+	    struct choice *choice)
 {
 	struct candidate *list = core_alloc((c->view->n + 1) * sizeof(*list));
-	size_t n = candidates_find(c, db, newest, list);
-	bool by_name = !view_speaks(c, PROTOCOL_HISTORY);
-	struct core_awaited awaited;
-	bool is_awaited = !by_name && candidates_await(c, db->db_id, list, n, &awaited);
-	const struct candidate *best =
-	    by_name ? candidates_highest(list, n) : candidates_best(list, n);
+	size_t n = candidates_find(c, db, false, list);
 
-	*choice = (struct choice){ .source = PNN_UNKNOWN };
-	if (is_awaited)
-		choice->awaited = awaited;
-	else if (best != NULL)
-		*choice = (struct choice){ .source = best->source->pnn,
-					   .content = best->content,
-					   .past = *best->past };
-	if (best != NULL && by_name)
-		choice_recall(c, db, newest, choice);
+	if (plan_speaks(c, PROTOCOL_FLOOR)) {
+		*choice = choice_of(candidates_best(list, candidates_prove(list, n, *floor)));
+		if (pnn_is_known(choice->source))
+			choice_compare(c, db, choice);
+		else
+			choice->awaited.content = *floor;
+	} else {
+		*choice = choose_as_older(c, db, list, n);
+	}
 	free(list);
 	return pnn_is_known(choice->source);
+}
+
+struct core_content choose_among_all(const struct core *c, const struct db *db,
+				     const struct core_content *floor)
+{
+	struct candidate *list = core_alloc((c->view->n + 1) * sizeof(*list));
+	size_t n = candidates_prove(list, candidates_find(c, db, true, list), *floor);
+	const struct candidate *best = candidates_best(list, n);
+	const struct core_content version = best != NULL ? best->content : *floor;
+
+	free(list);
+	return version;
 }
 
 bool choose_is_told(const struct core *c, const struct db *db)
@@ -264,20 +242,10 @@ bool choose_is_told(const struct core *c, const struct db *db)
 
 static bool content_is_elsewhere(const struct core *c, const struct db *db)
 {
-	static const struct core_history none;
-
-	for (size_t i = 0; i < c->view->n; i++) {
-		const struct member *m = &c->view->member[i];
-
-		for (size_t k = 0; k < m->dbs_n && member_got_lock(m); k++) {
-			const struct db_told *t = &m->dbs[k];
-
-			if (t->db_id == db->db_id && !t->content.is_damaged &&
-			    content_covers(&t->content, t->past != NULL ? t->past : &none,
-					   &db->replica->content))
-				return true;
-		}
-	}
+	for (size_t i = 0; i < c->view->n; i++)
+		if (member_got_lock(&c->view->member[i]) &&
+		    member_covers(&c->view->member[i], db, &db->replica->content))
+			return true;
 	return false;
 }
 

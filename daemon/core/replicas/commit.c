@@ -8,7 +8,8 @@
  *              holds them and may store them. One DECLINED, or none in time: ABORT, and the client
  *              is refused. Nobody has stored anything.
  *   DECIDED    all have prepared, and were sent DECIDED. Each member stores the records, and
- *              answers APPLIED when they are on its disk. Then the client is told.
+ *              answers APPLIED when they are on its disk. The client is told when the database's
+ *              floor is in this generation, too (floor.c).
  *
  * The decision counts only where it arrives before a change of the view. Members that have missed it
  * catch up before the next generation begins (replica_promise()). Older releases do not, so while one
@@ -38,7 +39,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "replica.h"
+#include "floor.h"
 #include "lib/payload.h"
 
 #define COMMIT_RETRY_MS	  20
@@ -395,6 +396,23 @@ void commit_pushed(struct core *c)
 			commit_decide(c, m);
 }
 
+static void commit_answer(struct core *c, struct commit *m)
+{
+	if (m->aim.state == COMMIT_RAISES)
+		commit_end(c, m, COMMIT_REFUSED, overtaken);
+	else
+		commit_end(c, m, m->aim.state == COMMIT_SETTLES ? COMMIT_VIEW_CHANGED : 0,
+			   "the view has changed: the database's sequence number shows whether it "
+			   "was committed");
+}
+
+void commit_floor_raised(struct core *c, const struct db *db)
+{
+	LIST_EACH (m, &c->replicas->commits, link)
+		if (m->db_id == db->db_id && commit_awaits_floor(c, m))
+			commit_answer(c, m);
+}
+
 void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct commit *m = LIST_FIRST(&c->replicas->commits);
@@ -421,14 +439,9 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 		if (m->answered.n == c->active.n)
 			commit_prepared(c, m);
 	} else if (m->answered.n == c->active.n) {
-		commit_end(c, m,
-			   m->aim.state == COMMIT_RAISES    ? COMMIT_REFUSED
-			   : m->aim.state == COMMIT_SETTLES ? COMMIT_VIEW_CHANGED
-							    : 0,
-			   m->aim.state == COMMIT_RAISES
-			       ? overtaken
-			       : "the view has changed: the database's sequence number shows "
-				 "whether it was committed");
+		m->stored_ms = core_now(c);
+		if (floor_follow(c, db_get(c, m->db_id)))
+			commit_answer(c, m);
 	}
 }
 

@@ -1,19 +1,64 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * db_state.c: what a member reports of its databases when a view begins: their names and contents in STATE, and their
- * pasts in HISTORY before it. mcast.c has the fields of the messages; choose.c decides by them.
+ * pasts in HISTORY and their floors and checksums in FLOORS before it. mcast.c has the fields of the messages.
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "replica.h"
+#include "floor.h"
 
 /* Corosync takes up to 1 MiB in one piece */
 #define HISTORY_BYTES 262144
+
+static void db_floors_send(struct core *c)
+{
+	struct writer table = floor_table_encode(c->floors->table);
+	struct writer w = mcast_view(c, MCAST_FLOORS, 16 + table.len + 8 * c->databases->n);
+	bool has_any = table.len > 0;
+
+	writer_u64(&w, c->view->round);
+	writer_block(&w, table.p, table.len);
+	writer_u32(&w, (uint32_t)c->databases->n);
+	for (size_t i = 0; i < c->databases->n; i++) {
+		const struct db *db = c->databases->db[i];
+		uint64_t checksum =
+		    (db->flags & DB_PERSISTENT) != 0 ? c->ops->db_checksum(c->world, db->db_id) : 0;
+
+		writer_u64(&w, checksum);
+		has_any |= checksum != 0;
+	}
+	if (has_any)
+		mcast_send(c, &w);
+	free(table.p);
+}
+
+int db_floors_in(struct core *c, struct member *m, uint8_t type, struct cursor *s)
+{
+	struct slice table;
+	uint32_t n;
+
+	(void)c, (void)type;
+	if (m->has_state)
+		return 0; /* the one that follows begins the view anew */
+	if (cursor_u64(s, &m->floors_round) || cursor_block(s, CORE_FLOORS_MAX, &table) ||
+	    cursor_u32(s, &n) || n > CORE_MAX_DBS)
+		return -EBADMSG;
+	free(m->floors);
+	free(m->checksums);
+	m->floors = floor_table_decode(table);
+	m->checksums = core_alloc((n + 1) * sizeof(*m->checksums));
+	for (m->checksums_n = 0; m->checksums_n < n; m->checksums_n++)
+		if (cursor_u64(s, &m->checksums[m->checksums_n]))
+			return -EBADMSG;
+	return m->floors != NULL ? 0 : -EBADMSG;
+}
 
 void db_history_send(struct core *c)
 {
 	size_t size = HISTORY_BYTES + sizeof(struct past_told), at = 0;
 
+	if (self_speaks(c, PROTOCOL_FLOOR))
+		db_floors_send(c);
 	do {
 		struct writer w = mcast_view(c, MCAST_HISTORY, size), head;
 		uint32_t n = 0;
@@ -59,7 +104,7 @@ void db_state_write(const struct core *c, struct writer *w)
 		writer_u32(w, r->content.generation);
 		writer_u32(w, r->content.tag);
 		writer_u64(w, r->content.seq);
-		writer_u8(w, (uint8_t)(r->content.is_damaged | r->is_behind << 1 |
+		writer_u8(w, (uint8_t)(r->content.is_damaged | r->is_outvoted | r->is_behind << 1 |
 				       wipe_is_told(c->databases->db[i]) << 2));
 	}
 }
@@ -135,6 +180,8 @@ int db_state_read(struct member *m, struct cursor *s)
 		t->is_behind = (is & 2) != 0;
 		t->is_wiping = (is & 4) != 0;
 		state_read_past(m, t, &past);
+		if (m->floors_round == m->round && m->checksums_n == n)
+			t->checksum = m->checksums[m->dbs_n];
 	}
 	return 0;
 }

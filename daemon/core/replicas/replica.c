@@ -20,7 +20,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "replica.h"
+#include "floor.h"
 
 /* Until the decision has come it may be declined, aborted, or dropped with its generation */
 static const struct fsm_state prepared_states[] = {
@@ -345,6 +345,8 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 	}
 	db->replica->content = db->replica->coming;
 	db->replica->past = db->replica->coming_past;
+	if (node_is_self(c, w->coordinator))
+		db->replica->coordinated = db->replica->content;
 	replica_answer(c, w->coordinator, db_id, w->id, PACKET_APPLIED, "");
 	prepared_drop(c, db, "it is stored");
 	if (db->replica->is_lost)
@@ -360,7 +362,7 @@ void replica_serve(struct core *c, struct db *db)
 	struct replica *r = db->replica;
 	bool was_behind = r->is_behind;
 
-	r->is_behind = r->is_lost = false;
+	r->is_behind = r->is_lost = r->is_outvoted = false;
 	r->awaited = (struct core_awaited){ 0 };
 	r->source = c->self;
 	if (!was_behind)
@@ -370,62 +372,55 @@ void replica_serve(struct core *c, struct db *db)
 		prepared_check(c, db);
 }
 
-static void replica_lose(struct core *c, struct db *db, const struct core_awaited *awaited)
+static void replica_lose(struct core *c, struct db *db, const struct core_held *floor)
 {
 	struct replica *r = db->replica;
 
 	r->is_behind = r->is_lost = true;
 	r->source = PNN_UNKNOWN;
-	if (content_is_named(&awaited->content)) {
-		r->awaited = *awaited;
+	r->awaited = (struct core_awaited){ floor->version, node_set_first(&floor->holders) };
+	if (floor->holders.n > 0)
 		core_log(c, CORE_LOG_ERROR,
 			 "a database is not served: the newest version is on a node that is "
 			 "offline or not active; start cotdb there | db=%s node=%s version=%u.%llu "
 			 "local_version=%u.%llu",
-			 db->name, node_label(c, awaited->source).text, awaited->content.generation,
-			 (unsigned long long)awaited->content.seq, r->content.generation,
+			 db->name, node_label(c, r->awaited.source).text, floor->version.generation,
+			 (unsigned long long)floor->version.seq, r->content.generation,
 			 (unsigned long long)r->content.seq);
-	} else {
+	else
 		core_log(c, CORE_LOG_ERROR,
-			 "a database is not served: no node has an intact replica; restore a "
-			 "backup | db=%s",
+			 "a database is not served: no node has an intact replica of the newest "
+			 "version; restore a backup, or see cotdb accept-loss | db=%s",
 			 db->name);
-	}
 	c->ops->attached(c->world, db->db_id, -EUCLEAN);
 }
 
-static void replica_compare(struct core *c, struct db *db, uint32_t newest)
+static void replica_compare(struct core *c, struct db *db)
 {
+	const struct core_held floor = floor_of(c, db);
 	struct replica *r = db->replica;
 	struct choice x;
 
-	if (!choose(c, db, newest, &x) || (r->is_behind && !choose_is_told(c, db))) {
-		replica_lose(c, db, &x.awaited);
+	if (!choose(c, db, &floor.version, &x) || (r->is_behind && !choose_is_told(c, db))) {
+		replica_lose(c, db, &floor);
 		return;
 	}
+	if (x.is_outvoted)
+		core_log(
+		    c, CORE_LOG_ERROR,
+		    "checksum mismatch: this node's replica has other records than the same "
+		    "version elsewhere, and is replaced; check this node's disk | db=%s node=%s",
+		    db->name, node_label(c, x.source).text);
+	r->is_outvoted |= x.is_outvoted;
 	r->coming = x.content;
 	r->coming_past = x.past;
-	if (!content_is_same(&r->content, &r->coming)) {
+	if (r->is_outvoted || !content_is_same(&r->content, &r->coming)) {
 		transfer_begin(c, db, x.source);
 		return;
 	}
 	r->content = r->coming; /* with what others know of it */
 	r->past = r->coming_past;
 	replica_serve(c, db);
-}
-
-/* The generation in which any of the planned members was active last; 0: none was */
-static uint32_t plan_newest(const struct core *c)
-{
-	uint32_t newest = 0;
-
-	for (size_t i = 0; i < c->view->n; i++) {
-		const struct member *m = &c->view->member[i];
-
-		if (m->is_planned && m->active_generation > newest)
-			newest = m->active_generation;
-	}
-	return newest;
 }
 
 /* Whoever has the content that the held commit makes has it from that commit: no other of its generation can have been
@@ -436,10 +431,11 @@ void replica_promise(struct core *c)
 		struct db *db = c->databases->db[i];
 		const struct replica *r = db->replica;
 		const struct core_content becomes = prepared_becomes(c, &r->prepared);
+		const struct core_held floor = floor_of(c, db);
 		struct choice x;
 
 		if (r->prepared.fsm.state == PREPARED_HELD &&
-		    !content_is_same(&r->content, &becomes) && choose(c, db, plan_newest(c), &x) &&
+		    !content_is_same(&r->content, &becomes) && choose(c, db, &floor.version, &x) &&
 		    content_is_same(&x.content, &becomes))
 			prepared_apply(c, db);
 	}
@@ -447,8 +443,6 @@ void replica_promise(struct core *c)
 
 void replica_activate(struct core *c)
 {
-	uint32_t newest = plan_newest(c);
-
 	for (size_t i = 0; i < c->databases->n; i++) {
 		struct db *db = c->databases->db[i];
 
@@ -456,7 +450,7 @@ void replica_activate(struct core *c)
 			continue;
 		if (db->replica->prepared.fsm.state != PREPARED_NONE)
 			prepared_drop(c, db, "a new generation has begun");
-		replica_compare(c, db, newest);
+		replica_compare(c, db);
 	}
 }
 

@@ -33,9 +33,15 @@ struct replica {
 	struct core_content coming; /* what source has, or what is being applied leads to */
 	struct core_history past, coming_past; /* of the two */
 	uint64_t cookie;
-	/* This one was to take the file's place, and has not come yet: nothing older is served
-	 * instead. Its generation and tag are 0: none is awaited */
+	bool
+	    is_outvoted; /* others have different records under the same version: it counts as damaged */
+	/* The floor while it is not served, as older releases need it in HISTORY; all 0 otherwise */
 	struct core_awaited awaited;
+	/* floor.c: what this node's last commit has made; the same when all have it, until the leader is told */
+	struct core_content coordinated, everywhere;
+	uint32_t floor_generation; /* the floor is durably in this one */
+	uint64_t
+	    floor_change; /* on the leader: RAISED is due when this change of the table is durable */
 	struct prepared prepared;
 };
 
@@ -46,7 +52,7 @@ enum commit_state {
 	COMMIT_PAUSED,	  /* an attempt was not possible, or has failed; waits for the next one */
 	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED from all members */
 	COMMIT_PREPARED,  /* all members hold it; waits for records that were pushed before */
-	COMMIT_DECIDED,	  /* waits for APPLIED from all members, or for the next generation */
+	COMMIT_DECIDED,	  /* waits for APPLIED from all and the floor, or for the next generation */
 	COMMIT_ENDED,	  /* the client has its answer, or is gone */
 };
 #define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
@@ -69,6 +75,7 @@ struct commit {
 	uint32_t reqid, db_id;
 	uint64_t id, until_ms;
 	uint64_t retry_ms;    /* when a pause ends */
+	uint64_t stored_ms;   /* since when it waits only for the floor */
 	uint64_t push_number; /* not to be decided before those up to this one are through */
 	struct node_set answered;
 	uint8_t *records;
@@ -79,6 +86,11 @@ struct commit {
 static inline bool commit_is_sent(const struct commit *m)
 {
 	return m->fsm.state != COMMIT_WAITING && m->fsm.state != COMMIT_PAUSED;
+}
+
+static inline bool commit_awaits_floor(const struct core *c, const struct commit *m)
+{
+	return m->fsm.state == COMMIT_DECIDED && m->answered.n == c->active.n;
 }
 
 struct replicas {
@@ -93,10 +105,17 @@ struct choice {
 	struct core_content content;
 	struct core_history past;
 	struct core_awaited awaited; /* nobody: because of this one, if it is named */
+	bool is_outvoted;	     /* this node has that version, with other records */
 };
-/* Which of the planned members' contents counts; newest: the generation in which any of them was
- * active last, 0: none was. False: nobody has a good one. */
-bool choose(struct core *c, const struct db *db, uint32_t newest, struct choice *choice);
+/* Which of the planned members' versions counts. False: none covers the floor. */
+bool choose(struct core *c, const struct db *db, const struct core_content *floor,
+	    struct choice *choice);
+/* The version that would count if no member were kept out, or the floor */
+struct core_content choose_among_all(const struct core *c, const struct db *db,
+				     const struct core_content *floor);
+bool member_covers(const struct member *m, const struct db *db, const struct core_content *floor);
+/* The generation in which any of the planned members was active last; 0: none was */
+uint32_t plan_newest(const struct core *c);
 /* The highest sequence number that a member has: of a lost database each has its own */
 uint64_t choose_highest_seq(const struct core *c, const struct db *db);
 /* This node's STATE has told of the database */
@@ -110,6 +129,7 @@ size_t db_state_size(const struct core *c);
 void db_state_write(const struct core *c, struct writer *w);
 int db_state_read(struct member *m, struct cursor *s);
 int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
+int db_floors_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
 
 /* replica.c */
 void replicas_init(struct core *c);
@@ -146,6 +166,7 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p);
 int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 void commit_activate(struct core *c);
 void commit_pushed(struct core *c); /* a push is through: commits may go on */
+void commit_floor_raised(struct core *c, const struct db *db);
 void commit_client_gone(struct core *c, uint64_t client);
 void commit_tick(struct core *c);
 uint64_t commit_deadline(const struct core *c);

@@ -10,7 +10,7 @@ struct node;
 
 /* Between nodes. 1 was what came before the first release. */
 #define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 10
+#define CORE_PROTOCOL_MAX 11
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
@@ -18,6 +18,7 @@ struct node;
 #define PROTOCOL_DECIDED                                                                           \
 	9 /* ... know DECIDED, PREPARE_PART and TAKEN, and remove deleted records */
 #define PROTOCOL_DEPUTY 10 /* ... keep traces for each other, and know DOUBT */
+#define PROTOCOL_FLOOR	11 /* ... keep floors, and compare checksums */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 

@@ -223,6 +223,7 @@ static void supervisor_heartbeat(void *data)
 	store_watch(e, e->options->number[OPTION_hang_timeout]);
 	channel_watch(&e->helpers->pacemaker.helper.channel,
 		      e->options->number[OPTION_hang_timeout]);
+	channel_watch(&e->helpers->floors.helper.channel, e->options->number[OPTION_hang_timeout]);
 	reclock_watch(e);
 	events_look(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
@@ -283,6 +284,7 @@ int helpers_start(struct engine *e)
 {
 	if (e->options->text[OPTION_recovery_lock][0] != '\0')
 		reclock_open(e);
+	floors_open(e);
 	pacemaker_open(e);
 	supervisor_heartbeat(e);
 	return e->is_stopping ? -EIO : 0;
@@ -296,6 +298,8 @@ void helpers_close(struct engine *e)
 		return;
 	if (h->is_heartbeat_armed)
 		loop_timer_del(e->loop, h->heartbeat_timer);
+	helper_close(&h->floors.helper);
+	free(h->floors.table);
 	helper_close(&h->reclock.helper);
 	helper_close(&h->pacemaker.helper);
 	channel_close(&h->supervisor);

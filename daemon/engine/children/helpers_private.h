@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* helpers_private.h: what helpers.c, helpers_reclock.c and helpers_pacemaker.c share */
+/* helpers_private.h: what helpers.c and the files of each helper share */
 #ifndef COTDB_HELPERS_PRIVATE_H
 #define COTDB_HELPERS_PRIVATE_H
 
@@ -64,10 +64,18 @@ struct pacemaker {
 	helpers_standby_done standby_done; /* NULL: nobody has asked yet */
 };
 
+struct floors_file {
+	struct helper helper;
+	uint8_t *table; /* that is being written; NULL: none */
+	size_t len;
+	unsigned int deaths;
+};
+
 struct helpers {
 	struct channel supervisor;
 	loop_timer heartbeat_timer;
 	bool is_heartbeat_armed;
+	struct floors_file floors;
 	struct reclock reclock;
 	struct pacemaker pacemaker;
 	/* What the supervisor was last sent */
@@ -79,6 +87,7 @@ struct helpers {
 
 /* IPC_OPTIONS */
 void helpers_options_packet(struct engine *e, struct cursor *c);
+void floors_open(struct engine *e);
 void reclock_open(struct engine *e);
 /* Every second: kills a helper that hangs with a lock that it is to release */
 void reclock_watch(struct engine *e);

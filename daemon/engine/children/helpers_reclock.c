@@ -50,18 +50,16 @@ static uint64_t reclock_waiting_ms(const struct reclock *r)
 }
 
 /* Whether it is on its way */
-static bool reclock_ask(struct engine *e, enum ipc_type type)
+static bool reclock_send(struct engine *e, enum ipc_type type, const struct writer *w)
 {
 	struct reclock *r = reclock_of(e);
-	uint8_t buf[IPC_MAX];
-	struct writer w = ipc_begin(buf, type);
 	int rc;
 
 	if (!r->helper.is_configured)
 		return false;
 	if (!channel_is_open(&r->helper.channel))
 		return false; /* being started again: reclock_started() puts it right */
-	rc = r->requests_n == RECLOCK_REQUESTS ? -EAGAIN : channel_send(&r->helper.channel, &w);
+	rc = r->requests_n == RECLOCK_REQUESTS ? -EAGAIN : channel_send(&r->helper.channel, w);
 	if (rc != 0) {
 		reclock_kill(r, strerror(-rc));
 		return false;
@@ -73,6 +71,43 @@ static bool reclock_ask(struct engine *e, enum ipc_type type)
 	return true;
 }
 
+static bool reclock_ask(struct engine *e, enum ipc_type type)
+{
+	uint8_t buf[IPC_MAX];
+	const struct writer w = ipc_begin(buf, type);
+
+	return reclock_send(e, type, &w);
+}
+
+/* Removes the oldest request. False: there is none */
+static bool request_end(struct reclock *r)
+{
+	if (r->requests_n == 0) {
+		log_error("ignoring an unexpected answer from cotdb-reclock; report a bug if this "
+			  "recurs");
+		return false;
+	}
+	memmove(&r->request[0], &r->request[1], --r->requests_n * sizeof(r->request[0]));
+	r->answered_ms = monotonic_ms();
+	return true;
+}
+
+/* False: it is malformed */
+static bool witness_answered(struct reclock *r, struct cursor *c)
+{
+	char error[256];
+	struct core_witness_answer a = { .error = error };
+	uint32_t result;
+
+	if (cursor_u32(c, &result) || result > CORE_WITNESS_FAILED || cursor_u64(c, &a.number) ||
+	    cursor_block(c, IPC_WITNESS_MAX, &a.table) || cursor_text(c, error, sizeof(error)))
+		return false;
+	a.result = (enum core_witness_result)result;
+	if (request_end(r))
+		core_witness_answered(r->helper.engine->core, &a);
+	return true;
+}
+
 static void reclock_answered(struct reclock *r, enum core_reclock_result result,
 			     struct core_reclock_id id, const char *text)
 {
@@ -80,13 +115,8 @@ static void reclock_answered(struct reclock *r, enum core_reclock_result result,
 	enum ipc_type type = r->request[0].type;
 	bool is_test = r->request[0].is_test;
 
-	if (r->requests_n == 0) {
-		log_error("ignoring an unexpected answer from cotdb-reclock; report a bug if this "
-			  "recurs");
+	if (!request_end(r))
 		return;
-	}
-	memmove(&r->request[0], &r->request[1], --r->requests_n * sizeof(r->request[0]));
-	r->answered_ms = monotonic_ms();
 	if (type == IPC_LOCK_TRY || type == IPC_LOCK_CHECK)
 		r->is_holding = result == CORE_RECLOCK_HELD;
 	else if (type == IPC_LOCK_RELEASE)
@@ -108,6 +138,8 @@ static void reclock_packet(struct channel *ch, enum ipc_type type, struct cursor
 	struct core_reclock_id id;
 	uint32_t result;
 
+	if (type == IPC_WITNESS_RESULT && witness_answered(r, c))
+		return;
 	if (type != IPC_LOCK_RESULT || cursor_u32(c, &result) || cursor_u64(c, &id.dev) ||
 	    cursor_u64(c, &id.ino) || cursor_u64(c, &id.size) ||
 	    cursor_u64(c, &r->last_latency_us) || cursor_text(c, h->text, sizeof(h->text)) ||
@@ -174,6 +206,21 @@ void helpers_reclock_probe(struct engine *e)
 void helpers_reclock_check(struct engine *e)
 {
 	reclock_ask(e, IPC_LOCK_CHECK);
+}
+
+void helpers_witness_read(struct engine *e)
+{
+	reclock_ask(e, IPC_WITNESS_READ);
+}
+
+void helpers_witness_write(struct engine *e, uint64_t number, struct slice table)
+{
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_WITNESS_WRITE);
+
+	writer_u64(&w, number);
+	writer_block(&w, table.p, table.len <= IPC_WITNESS_MAX ? table.len : IPC_WITNESS_MAX + 1);
+	reclock_send(e, IPC_WITNESS_WRITE, &w);
 }
 
 static bool reclock_is_releasing(const struct reclock *r)

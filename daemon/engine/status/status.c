@@ -201,7 +201,7 @@ static json *gates_json(const struct core_status *c, uint64_t now_ms)
 	static const char *const name[CORE_GATE_COUNT] = {
 		[CORE_GATE_QUORUM] = "quorum",	   [CORE_GATE_FENCING] = "fencing",
 		[CORE_GATE_LINK] = "link",	   [CORE_GATE_LOCK] = "recovery-lock",
-		[CORE_GATE_TOPOLOGY] = "topology",
+		[CORE_GATE_TOPOLOGY] = "topology", [CORE_GATE_DATA] = "data",
 	};
 	json *list = json_object_new_array();
 

@@ -302,6 +302,27 @@ static void w_persist(void *v, const struct core_past *past)
 	((struct world *)v)->persist_is_outside = past->is_outside;
 }
 
+static uint64_t w_checksum(void *v, uint32_t db_id)
+{
+	(void)v, (void)db_id;
+	return 0;
+}
+static void table_keep(struct table *t, struct slice bytes)
+{
+	t->len = bytes.len < sizeof(t->bytes) ? bytes.len : sizeof(t->bytes);
+	memcpy(t->bytes, bytes.p, t->len);
+	t->writes++;
+}
+static void w_floors_save(void *v, struct slice table)
+{
+	table_keep(&((struct world *)v)->saved, table);
+}
+static void w_witness_write(void *v, uint64_t number, struct slice table)
+{
+	((struct world *)v)->witness_number = number;
+	table_keep(&((struct world *)v)->witnessed, table);
+}
+
 static void w_drained(void *v, enum core_drain_end how)
 {
 	struct world *w = v;
@@ -351,6 +372,10 @@ static const struct core_ops ops = {
 	.db_history = w_history,
 	.history_note = w_note,
 	.transfer_keeps = w_keeps,
+	.db_checksum = w_checksum,
+	.floors_save = w_floors_save,
+	.witness_read = w_nothing,
+	.witness_write = w_witness_write,
 	.committed = w_committed,
 	.pushed = w_pushed,
 	.freeze = w_nothing,
@@ -381,12 +406,18 @@ void deliver(struct world *w)
 	core_multicast(w->core, pnn_of(0), 1, slice_of(buf, len));
 }
 
+void plan_saved(struct world *w)
+{
+	core_floors_saved(w->core, 0);
+	core_persisted(w->core, w->persist_generation);
+}
+
 void plan_in(struct world *w, uint32_t pid)
 {
 	assert_int_equal(w->sent[0], MCAST_ACTIVATE);
 	core_multicast(w->core, pnn_of(0), pid, slice_of(w->sent, w->sent_len));
 	assert_int_not_equal(w->sent[0], MCAST_ACCEPT); /* not before it is on disk */
-	core_persisted(w->core, w->persist_generation);
+	plan_saved(w);
 	assert_int_equal(w->sent[0], MCAST_ACCEPT);
 	core_multicast(w->core, pnn_of(0), pid, slice_of(w->sent, w->sent_len));
 }

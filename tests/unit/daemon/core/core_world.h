@@ -8,6 +8,13 @@
 
 #include "daemon/core/replicas/replica.h"
 
+/* A table of floors that was to be written */
+struct table {
+	uint8_t bytes[1024];
+	size_t len;
+	unsigned int writes;
+};
+
 struct world {
 	uint64_t now;
 	uint8_t sent[65536]; /* the last multicast */
@@ -32,6 +39,8 @@ struct world {
 	struct core_content content, becomes;
 	struct core_history history, noted;
 	struct core_epoch noted_of;
+	struct table saved, witnessed;
+	uint64_t witness_number;
 	unsigned int keeps;
 	uint64_t checking, applying, sending, receiving; /* tickets and cookies */
 	size_t applied_len, received_len;
@@ -64,6 +73,8 @@ struct core *node_cold(struct world *w);
 struct core *node_new(struct world *w, uint32_t nodes);
 /* node1's last multicast is delivered to itself */
 void deliver(struct world *w);
+/* The plan that was delivered is on disk */
+void plan_saved(struct world *w);
 /* The last multicast, node1's ACTIVATE, is delivered, and then its ACCEPT: the last one now */
 void plan_in(struct world *w, uint32_t pid);
 /* A call for a record of that database. Borrows key. */

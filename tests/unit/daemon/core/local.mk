@@ -12,6 +12,12 @@ tests_unit_daemon_core_test_commit_SOURCES = tests/unit/daemon/core/test_commit.
 tests_unit_daemon_core_test_commit_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_daemon_core_test_commit_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
 
+unit_tests += tests/unit/daemon/core/test_floor
+tests_unit_daemon_core_test_floor_SOURCES = tests/unit/daemon/core/test_floor.c \
+	tests/unit/daemon/core/core_world.c tests/unit/daemon/core/core_world.h
+tests_unit_daemon_core_test_floor_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_daemon_core_test_floor_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
+
 unit_tests += tests/unit/daemon/core/test_core
 tests_unit_daemon_core_test_core_SOURCES = tests/unit/daemon/core/test_core.c \
 	tests/unit/daemon/core/core_peer.c tests/unit/daemon/core/core_peer.h tests/unit/daemon/core/core_world.c \

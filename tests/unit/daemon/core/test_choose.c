@@ -14,7 +14,8 @@ struct has {
 	struct core_history past;
 	uint32_t active_generation;
 	bool is_behind;
-	struct core_content awaited;
+	struct core_content awaited; /* the first member's is the floor */
+	uint64_t checksum;
 	bool is_out;
 };
 
@@ -39,6 +40,7 @@ static void members_set(struct core *c, const struct has *has, size_t n, uint32_
 		m->dbs_n = 1;
 		m->dbs[0] = (struct db_told){ .db_id = DB,
 					      .content = has[i].content,
+					      .checksum = has[i].checksum,
 					      .past = &has[i].past,
 					      .awaited.content = has[i].awaited,
 					      .is_behind = has[i].is_behind };
@@ -51,20 +53,17 @@ static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
 	struct core *c = core_alloc(sizeof(*c));
 	const struct db db = { .db_id = DB };
 	struct choice x = { .source = { UINT32_MAX } };
-	uint32_t newest = 0;
 
 	members_set(c, has, n, protocol);
-	for (size_t i = 0; i < n; i++)
-		if (has[i].active_generation > newest)
-			newest = has[i].active_generation;
-	if (!choose(c, &db, newest, &x))
+	if (!choose(c, &db, &has[0].awaited, &x))
 		x.source = pnn_of(UINT32_MAX);
 	membership_free(c);
 	free(c);
 	return x.source.v;
 }
 
-#define CHOSEN(has) chosen_of(has, sizeof(has) / sizeof((has)[0]), CORE_PROTOCOL_MAX)
+#define CHOSEN(has)	   chosen_of(has, sizeof(has) / sizeof((has)[0]), CORE_PROTOCOL_MAX)
+#define CHOSEN_BY_0_3(has) chosen_of(has, sizeof(has) / sizeof((has)[0]), PROTOCOL_DEPUTY)
 
 static void test_empty_gives_way(void **state)
 {
@@ -159,12 +158,12 @@ static void test_recalled(void **state)
 	c->membership->past = memcpy(core_alloc(sizeof(past)), past, sizeof(past));
 	c->membership->past_n = 2;
 	c->view->member[1].boot_id = 72;
-	assert_true(choose(c, &db, 6, &x));
+	assert_true(choose(c, &db, &(struct core_content){ 0 }, &x));
 	assert_int_equal(x.source.v, 1);
 	assert_true(content_covers(&x.content, &x.past, &mine));
 	assert_false(content_covers(&x.content, &x.past, &other)); /* of another part */
 	c->view->member[1].boot_id = 73; /* it was started anew, and may have missed some */
-	assert_true(choose(c, &db, 6, &x));
+	assert_true(choose(c, &db, &(struct core_content){ 0 }, &x));
 	assert_false(content_covers(&x.content, &x.past, &mine));
 	membership_free(c);
 	free(c);
@@ -207,6 +206,9 @@ static void test_awaited(void **state)
 	assert_int_equal(CHOSEN(left), UINT32_MAX);
 	assert_int_equal(CHOSEN(back), 1);
 	assert_int_equal(CHOSEN(others_serve), 0);
+	assert_int_equal(CHOSEN_BY_0_3(left), UINT32_MAX);
+	assert_int_equal(CHOSEN_BY_0_3(back), 1);
+	assert_int_equal(CHOSEN_BY_0_3(others_serve), 0);
 }
 
 /* All start together, and the one that has what was stored last is kept out */
@@ -233,10 +235,10 @@ static void test_newest_is_out(void **state)
 	};
 
 	(void)state;
-	assert_int_equal(CHOSEN(behind), UINT32_MAX);
-	assert_int_equal(CHOSEN(served), 0);
-	assert_int_equal(CHOSEN(apart), 0);
-	assert_int_equal(CHOSEN(equal), 0);
+	assert_int_equal(CHOSEN_BY_0_3(behind), UINT32_MAX);
+	assert_int_equal(CHOSEN_BY_0_3(served), 0);
+	assert_int_equal(CHOSEN_BY_0_3(apart), 0);
+	assert_int_equal(CHOSEN_BY_0_3(equal), 0);
 }
 
 /* ... and its history no longer reaches back to what the others have */
@@ -253,16 +255,16 @@ static void test_newest_is_far_ahead(void **state)
 		has[1].content.generation++;
 		has[1].content.seq++;
 	}
-	assert_int_equal(CHOSEN(has), UINT32_MAX);
+	assert_int_equal(CHOSEN_BY_0_3(has), UINT32_MAX);
 	assert_int_equal(chosen_of(has, 2, PROTOCOL_DEPUTY - 1), 0);
 	has[0].content = (struct core_content){ .generation = 5, .tag = 2, .seq = 10 };
-	assert_int_equal(CHOSEN(has), 0);			    /* known to have diverged */
+	assert_int_equal(CHOSEN_BY_0_3(has), 0);		    /* known to have diverged */
 	has[1].past = (struct core_history){ { { 6, 1, 12 } }, 1 }; /* begun late */
-	assert_int_equal(CHOSEN(has), UINT32_MAX);
+	assert_int_equal(CHOSEN_BY_0_3(has), UINT32_MAX);
 	has[1].past.n = 0; /* missing */
-	assert_int_equal(CHOSEN(has), UINT32_MAX);
+	assert_int_equal(CHOSEN_BY_0_3(has), UINT32_MAX);
 	has[1].content.generation = 4;
-	assert_int_equal(CHOSEN(has), 0);
+	assert_int_equal(CHOSEN_BY_0_3(has), 0);
 }
 
 static void test_highest_is_awaited(void **state)
@@ -277,11 +279,30 @@ static void test_highest_is_awaited(void **state)
 	struct choice x;
 
 	(void)state;
-	members_set(c, has, 4, CORE_PROTOCOL_MAX);
-	assert_false(choose(c, &(const struct db){ .db_id = DB }, 0, &x));
+	members_set(c, has, 4, PROTOCOL_DEPUTY);
+	assert_false(choose(c, &(const struct db){ .db_id = DB }, &has[0].awaited, &x));
 	assert_int_equal(x.awaited.content.generation, 7);
 	membership_free(c);
 	free(c);
+}
+
+/* Records that differ under one version: the most members count, then those that serve */
+static void test_checksums(void **state)
+{
+	const struct core_content same = { .generation = 3, .tag = 1, .seq = 9 };
+	struct has has[] = {
+		{ .content = same, .checksum = 7, .active_generation = 4 },
+		{ .content = same, .checksum = 8 },
+		{ .content = same, .checksum = 8 },
+	};
+
+	(void)state;
+	assert_int_equal(CHOSEN(has), 1);
+	has[1].checksum = 0; /* not known */
+	assert_int_equal(CHOSEN(has), 0);
+	has[0].active_generation = 0;
+	has[2].active_generation = 4;
+	assert_int_equal(CHOSEN(has), 2);
 }
 
 static void test_past(void **state)
@@ -328,6 +349,7 @@ int main(void)
 		cmocka_unit_test(test_untold_commit),
 		cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_awaited),
+		cmocka_unit_test(test_checksums),
 		cmocka_unit_test(test_past),
 		cmocka_unit_test(test_recalled),
 		cmocka_unit_test(test_newest_is_out),

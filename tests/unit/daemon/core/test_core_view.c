@@ -135,7 +135,7 @@ static void test_old_view(void **state)
 	assert_int_equal(c->view->plan_generation, 0);
 	core_multicast(c, pnn_of(0), 1, slice_of(plan, len));
 	assert_int_not_equal(c->view->plan_generation, 0);
-	core_persisted(c, w.persist_generation);
+	plan_saved(&w);
 	core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* ACCEPT */
 	memcpy(accept, old_plan, sizeof(accept));
 	accept[0] = MCAST_ACCEPT;
@@ -325,7 +325,7 @@ static void test_numbers(void **state)
 {
 	(void)state;
 	assert_int_equal(CORE_PROTOCOL_MIN, 2);
-	assert_int_equal(CORE_PROTOCOL_MAX, 10);
+	assert_int_equal(CORE_PROTOCOL_MAX, 11);
 	assert_int_equal(PACKET_ACK, 1);
 	assert_int_equal(PACKET_LOCATION, 11);
 	assert_int_equal(PACKET_FOREIGN, 16);

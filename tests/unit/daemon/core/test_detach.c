@@ -361,6 +361,7 @@ static void test_replace(void **state)
 	assert_true(w.is_whole);
 	assert_int_equal(w.becomes.seq, 2);
 	core_commit_applied(c, p, w.applying, 0);
+	core_floors_saved(c, 0);
 	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, 0);
 	/* a backup with a higher number, then one with a lower */
@@ -438,6 +439,7 @@ static void test_wipe(void **state)
 	wipe_frozen(&w);
 	deliver(&w);
 	deliver(&w); /* the plan */
+	core_floors_saved(c, 0);
 	core_membership(c, both, 1, ring);
 	assert_int_equal(w.thaws, 2);
 	deliver(&w);

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* core_floors.h: the floors of persistent databases, their witness, and losses that an admin accepts */
+#ifndef COTDB_CORE_FLOORS_H
+#define COTDB_CORE_FLOORS_H
+
+#include "core_types.h"
+
+#define CORE_FLOORS_MAX (768U << 10) /* bytes of a table of floors */
+
+/* Before the group is joined: what floors_save() was given last. 0, or -EBADMSG: it is damaged, and ignored. */
+int core_floors_found(struct core *c, struct slice table);
+/* The answer to floors_save(): 0 or -errno */
+void core_floors_saved(struct core *c, int rc);
+
+enum core_witness_result {
+	CORE_WITNESS_DONE,
+	CORE_WITNESS_OUTDATED, /* not written: it has a table of that number, or of a higher one */
+	CORE_WITNESS_FULL,     /* the table does not fit, and the witness has none now */
+	CORE_WITNESS_UNSUPPORTED, /* the filesystem keeps no extended attributes */
+	CORE_WITNESS_FAILED,
+};
+struct core_witness_answer {
+	enum core_witness_result result;
+	uint64_t number;    /* the highest that it has; 0: none */
+	struct slice table; /* that was read */
+	const char *error;
+};
+/* The answer to witness_read() or witness_write(), borrowed until return. None comes after core_reclock_lost(). */
+void core_witness_answered(struct core *c, const struct core_witness_answer *a);
+
+#define CORE_ALL_DBS 0U
+/* An admin has the best replica of the active nodes served, though it is below the floor. A new generation follows,
+ * unless the view changes first: then nothing has happened. While the data gate is closed, core_begin() does this.
+ * 0; -ENOENT: no such database waits for a version; -EAGAIN: the view is not active; -EOPNOTSUPP: a member runs an
+ * older release. */
+int core_accept_loss(struct core *c, uint32_t db_id);
+/* The same to stop reporting an accepted loss, because the missing version will never come back. With CORE_ALL_DBS the
+ * skipped nodes are forgotten too. */
+int core_forget_loss(struct core *c, uint32_t db_id);
+/* The option accept_loss: the leader accepts a loss when it has waited for fence_grace */
+void core_accept_losses(struct core *c, bool is_on);
+
+/* A version of a database, and the nodes that had it last. A version of all 0 is none. */
+struct core_held {
+	struct core_content version;
+	struct node_set holders;
+};
+struct core_floor {
+	char name[CORE_NAME_SIZE];
+	uint32_t db_id;
+	/* While the database waits, the holders are the nodes to start; none: no node has the version any more */
+	struct core_held floor;
+	struct core_held given_up; /* an accepted loss that is not reconciled */
+};
+/* Database number i of those that have either; NULL after the last. Lent until the next event. */
+const struct core_floor *core_floor(const struct core *c, size_t i);
+
+struct core_floors_status {
+	bool has_witness;	 /* the witness is in use, as far as this node knows */
+	struct node_set awaited; /* by the data gate, if that is closed */
+	struct node_set
+	    skipped;	 /* a cold start was forced without these, and they have not joined since */
+	uint32_t losses; /* how often this engine has seen a loss accepted */
+	bool was_by_option; /* the last one: by accept_loss, and not by a command */
+	uint64_t
+	    waiting_since_ms; /* a commit of this node waits for the leader to raise a floor; 0: none */
+	char error[256];      /* on the leader: why it cannot write the floors; "": it can */
+};
+void core_floors_status(const struct core *c, struct core_floors_status *s);
+
+#endif

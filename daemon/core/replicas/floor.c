@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * floor.c: a persistent database is served only from a replica that covers its floor (I9).
+ *
+ * Every member stores every commit before a client hears of it. So a replica that has one commit of a generation has
+ * all that were acknowledged in it, and the floor has to rise only once in each: after the first commit is on all
+ * members' disks, so that none of them falls below it, and before that commit is acknowledged. The coordinator asks
+ * the leader for that (RAISE, RAISED).
+ *
+ * Later commits do not wait. The floor follows them after a moment, which exposes a disk that is put back to a snapshot
+ * from the same generation.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include "floor.h"
+
+#define FOLLOW_MS 2000
+
+void floors_init(struct core *c)
+{
+	c->floors = core_alloc(sizeof(*c->floors));
+	c->floors->table = floor_table_new(0);
+}
+
+void floors_free(struct core *c)
+{
+	free(c->floors->table);
+	free(c->floors->witness);
+	free(c->floors);
+}
+
+static void table_replace(struct core *c, struct floor_table *t)
+{
+	free(c->floors->table);
+	c->floors->table = t;
+}
+
+int core_floors_found(struct core *c, struct slice table)
+{
+	struct floor_table *t = floor_table_decode(table);
+
+	if (t == NULL)
+		return -EBADMSG;
+	table_replace(c, t);
+	return 0;
+}
+
+struct core_held floor_of(const struct core *c, const struct db *db)
+{
+	const struct core_floor *f = floor_find(c->floors->table, db->db_id);
+
+	return f != NULL ? f->floor : (struct core_held){ 0 };
+}
+
+static struct core_floor floor_named(const struct db *db)
+{
+	struct core_floor f = { .db_id = db->db_id };
+
+	memcpy(f.name, db->name, sizeof(f.name));
+	return f;
+}
+
+/* ---- when a generation is planned ---- */
+
+static void held_move(struct core_held *h, const struct core_content *to)
+{
+	if (!content_is_same(&h->version, to))
+		*h = (struct core_held){ .version = { to->generation, to->tag, to->seq, false,
+						      false } };
+}
+
+/* The floor rises to the chosen version, which every member of the plan has or fetches. A loss is reconciled when its
+ * version is among them: it is either chosen, or becomes a saved file. */
+static void floor_plan(struct core *c, const struct db *db, struct core_floor *f,
+		       bool counts_kept_out)
+{
+	const struct core_content least =
+	    counts_kept_out ? choose_among_all(c, db, &f->floor.version) : f->floor.version;
+	struct choice x;
+	bool is_served = choose(c, db, &least, &x);
+
+	held_move(&f->floor, is_served ? &x.content : &x.awaited.content);
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
+
+		node_set_put(&f->floor.holders, m->pnn,
+			     m->is_planned ? is_served : member_covers(m, db, &f->floor.version));
+		if (m->is_planned && member_covers(m, db, &f->given_up.version))
+			f->given_up = (struct core_held){ 0 };
+	}
+	if (!is_served)
+		node_set_add(&f->floor.holders, x.awaited.source);
+}
+
+void floor_promise(struct core *c)
+{
+	bool counts_kept_out;
+	struct floor_table *from = proof_floors(c, &counts_kept_out), *t;
+
+	/* A database of which no member has a file must not begin empty at its next attach */
+	for (size_t i = 0; i < from->n && plan_speaks(c, PROTOCOL_FLOOR); i++) {
+		int rc = db_learn(c, from->db[i].name, DB_PERSISTENT);
+
+		if (rc != 0) {
+			db_missing(c, rc);
+			free(from);
+			return;
+		}
+	}
+	t = floor_table_new(c->databases->n);
+	t->generation = c->membership->generation;
+	t->least_witness = from->least_witness;
+	t->has_witness = from->has_witness;
+	t->skipped = from->skipped;
+	for (size_t i = 0; i < c->membership->known_n; i++) {
+		node_set_add(&t->members, c->membership->known[i].pnn);
+		node_set_remove(&t->skipped, c->membership->known[i].pnn);
+	}
+	for (size_t i = 0; i < c->databases->n; i++) {
+		const struct db *db = c->databases->db[i];
+		const struct core_floor *old = floor_find(from, db->db_id);
+		struct core_floor *f = &t->db[t->n];
+
+		if ((db->flags & DB_PERSISTENT) == 0)
+			continue;
+		db->replica->floor_change = 0;
+		*f = old != NULL ? *old : floor_named(db);
+		floor_plan(c, db, f, counts_kept_out);
+		t->n += content_is_set(&f->floor.version) || content_is_set(&f->given_up.version);
+	}
+	free(from);
+	table_replace(c, t);
+	floor_write_plan(c);
+}
+
+/* ---- as a coordinator ---- */
+
+static void floor_ask(struct core *c, const struct db *db)
+{
+	packet_send(c, c->active.leader,
+		    &(struct packet){ .type = PACKET_RAISE,
+				      .db_id = db->db_id,
+				      .rsn = db->replica->everywhere.seq });
+	db->replica->everywhere = (struct core_content){ 0 };
+}
+
+bool floor_follow(struct core *c, struct db *db)
+{
+	struct replica *r = db->replica;
+
+	/* A file from ctdbd without a sequence number keeps its version when a commit is only settled */
+	if ((db->flags & DB_PERSISTENT) == 0 || !view_active_speak(c, PROTOCOL_FLOOR) ||
+	    r->coordinated.generation != c->active.generation)
+		return true;
+	r->everywhere = r->coordinated;
+	if (r->floor_generation != c->active.generation) {
+		floor_ask(c, db);
+		return false;
+	}
+	if (c->floors->follow_ms == 0 && c->config.has_witness)
+		c->floors->follow_ms = core_now(c) + FOLLOW_MS;
+	return true;
+}
+
+/* ---- as the leader ---- */
+
+static struct core_floor *floor_add(struct core *c, const struct db *db)
+{
+	const struct floor_table *old = c->floors->table;
+	struct floor_table *t = floor_table_new(old->n + 1);
+
+	memcpy(t, old, sizeof(*old) + old->n * sizeof(old->db[0]));
+	t->db[t->n] = floor_named(db);
+	table_replace(c, t);
+	return &t->db[t->n++];
+}
+
+static void floor_raise(struct core *c, struct db *db, uint64_t seq)
+{
+	const struct core_content to = { c->active.generation, c->active.tag, seq, false, false };
+	struct core_floor *f = floor_find(c->floors->table, db->db_id);
+	struct replica *r = db->replica;
+
+	if (!content_covers(&r->content, &r->past, &to) || seq > r->content.seq)
+		return;
+	if (f == NULL)
+		f = floor_add(c, db);
+	if (f->floor.version.generation == to.generation && f->floor.version.tag == to.tag &&
+	    f->floor.version.seq >= seq)
+		return;
+	f->floor = (struct core_held){ to, c->floors->table->members };
+	c->floors->change++;
+	if (r->floor_change == 0 && r->floor_generation != c->active.generation)
+		r->floor_change = c->floors->to_save = c->floors->change;
+	floor_write(c);
+}
+
+void floor_written(struct core *c, uint64_t change)
+{
+	for (size_t i = 0; i < c->databases->n; i++) {
+		const struct db *db = c->databases->db[i];
+		const struct packet p = { .type = PACKET_RAISED, .db_id = db->db_id };
+
+		if (db->replica->floor_change == 0 || db->replica->floor_change > change)
+			continue;
+		db->replica->floor_change = 0;
+		for (size_t k = 0; k < c->active.n; k++)
+			packet_send(c, c->active.inc[k].pnn, &p);
+	}
+}
+
+void floor_packet(struct core *c, struct pnn from, const struct packet *p)
+{
+	struct db *db = db_get(c, p->db_id);
+
+	if ((db->flags & DB_PERSISTENT) == 0)
+		return;
+	if (p->type == PACKET_RAISED && pnn_equal(from, c->active.leader)) {
+		db->replica->floor_generation = c->active.generation;
+		commit_floor_raised(c, db);
+	} else if (p->type == PACKET_RAISE && view_is_led_here(c)) {
+		floor_raise(c, db, p->rsn); /* otherwise the next generation settles the commit */
+	}
+}
+
+/* ---- time ---- */
+
+void floor_tick(struct core *c)
+{
+	struct floors *all = c->floors;
+
+	if (all->follow_ms != 0 && core_now(c) >= all->follow_ms) {
+		all->follow_ms = 0;
+		for (size_t i = 0; i < c->databases->n; i++)
+			if (c->databases->db[i]->replica->everywhere.generation ==
+			    c->active.generation)
+				floor_ask(c, c->databases->db[i]);
+	}
+	if (all->retry_ms != 0 && core_now(c) >= all->retry_ms) {
+		all->retry_ms = 0;
+		floor_write(c);
+	}
+	loss_tick(c);
+}
+
+uint64_t floor_deadline(const struct core *c)
+{
+	const struct floors *all = c->floors;
+	const uint64_t due_ms[] = { all->follow_ms, all->retry_ms, all->accept_ms,
+				    all->gate_due_ms };
+	uint64_t t = UINT64_MAX;
+
+	for (size_t i = 0; i < sizeof(due_ms) / sizeof(due_ms[0]); i++)
+		if (due_ms[i] != 0 && due_ms[i] < t)
+			t = due_ms[i];
+	return t;
+}
+
+/* ---- status ---- */
+
+const struct core_floor *core_floor(const struct core *c, size_t i)
+{
+	const struct floors *all = c->floors;
+	const struct floor_table *t =
+	    all->witness != NULL && all->witness->generation > all->table->generation ? all->witness
+										      : all->table;
+
+	return i < t->n ? &t->db[i] : NULL;
+}
+
+void core_floors_status(const struct core *c, struct core_floors_status *s)
+{
+	const struct floors *all = c->floors;
+
+	*s = (struct core_floors_status){ .has_witness = all->table->has_witness,
+					  .skipped = all->table->skipped,
+					  .losses = all->losses,
+					  .was_by_option = all->was_by_option };
+	if (!c->membership->gate[CORE_GATE_DATA].is_open)
+		s->awaited = all->awaited;
+	memcpy(s->error, all->error, sizeof(s->error));
+	LIST_EACH (m, &c->replicas->commits, link)
+		if (commit_awaits_floor(c, m) &&
+		    (s->waiting_since_ms == 0 || m->stored_ms < s->waiting_since_ms))
+			s->waiting_since_ms = m->stored_ms;
+}

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* floor.h: the floors of persistent databases (I9; doc/design/floors.md) */
+#ifndef COTDB_CORE_FLOOR_H
+#define COTDB_CORE_FLOOR_H
+
+#include "replica.h"
+
+/* One allocation, for free() */
+struct floor_table {
+	uint32_t generation; /* of the plan that has made it; 0: it is empty */
+	uint32_t
+	    least_witness; /* a witness that was written before this generation is out of date */
+	bool has_witness;  /* one has been written, so any server may have started alone since */
+	struct node_set members, skipped;
+	size_t n;
+	struct core_floor db[];
+};
+
+enum witness_question { WITNESS_IDLE, WITNESS_READING, WITNESS_WRITING };
+
+struct floors {
+	struct floor_table *table; /* from this node's disk, then of the last plan */
+
+	/* floor_write.c. Changes of the table are counted, and these are numbers of changes. */
+	uint64_t change;
+	uint64_t plan_change; /* that has made the table anew */
+	uint64_t to_save, saving,
+	    saved;			/* to this node's disk; saving is 0 if none is on its way */
+	uint64_t witnessing, witnessed; /* the witness has it, or cannot keep it */
+	uint64_t must_save;		/* up to here, a change counts only when it is saved too */
+	bool owes_plan;			/* ACCEPT waits until plan_change is saved */
+	bool has_new_members;		/* that the file does not list yet */
+	enum witness_question asked;
+	uint64_t witness_number, retry_ms;
+	char error[256];
+	uint64_t
+	    follow_ms; /* floor.c: when the floors follow this node's later commits; 0: there are none */
+
+	/* proof.c: in a cold start */
+	uint64_t attempt; /* to open the gate; what was read for an earlier one does not count */
+	uint64_t read_attempt;
+	uint64_t
+	    gate_due_ms; /* when the leader gives up a read, or begins the view again; 0: never */
+	struct floor_table *witness; /* as the leader has multicast it; NULL: not yet */
+	uint64_t witness_attempt;
+	bool can_witness; /* the leader's filesystem has extended attributes */
+	struct node_set awaited;
+
+	/* loss.c */
+	bool accepts_losses, is_forced, was_by_option;
+	uint32_t losses;
+	uint64_t accept_ms; /* when the option accept_loss acts; 0: nothing waits */
+};
+
+/* floor_table.c */
+struct floor_table *floor_table_new(size_t room);
+struct core_floor *floor_find(const struct floor_table *t, uint32_t db_id); /* or NULL */
+/* The caller frees its p. An empty table has no bytes. */
+struct writer floor_table_encode(const struct floor_table *t);
+struct floor_table *floor_table_decode(struct slice bytes); /* NULL: it is malformed */
+
+/* floor.c */
+void floors_init(struct core *c);
+void floors_free(struct core *c);
+struct core_held floor_of(const struct core *c, const struct db *db);
+void floor_promise(struct core *c);
+/* All members have stored a commit of this node. False: its client has to wait for commit_floor_raised(). */
+bool floor_follow(struct core *c, struct db *db);
+void floor_packet(struct core *c, struct pnn from, const struct packet *p);
+void floor_written(struct core *c, uint64_t change); /* the changes up to that one are durable */
+void floor_tick(struct core *c);
+uint64_t floor_deadline(const struct core *c);
+
+/* floor_write.c */
+void floor_write_plan(struct core *c);	 /* the table is that of a new plan */
+void floor_write(struct core *c);	 /* whatever is due */
+void floor_write_forget(struct core *c); /* the witness will not answer */
+
+/* proof.c */
+/* The floors that the plan starts from; the caller frees them. counts_kept_out: a member that is kept out may have
+ * acknowledged commits above them. */
+struct floor_table *proof_floors(struct core *c, bool *counts_kept_out);
+bool proof_gate(struct core *c);
+void proof_reset(struct core *c);  /* another gate is closed */
+void proof_forget(struct core *c); /* the view or its leader has changed */
+void proof_read(struct core *c, const struct core_witness_answer *a);
+int proof_witness_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
+
+/* loss.c */
+void loss_await(struct core *c); /* something waits that the option accept_loss may end */
+void loss_activate(struct core *c);
+int loss_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
+void loss_tick(struct core *c);
+
+#endif

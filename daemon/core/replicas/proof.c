@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * proof.c: the data gate. A generation begins only when its members know the floors, from the first of these that
+ * applies:
+ *
+ *   an active member  No generation can have begun without it.
+ *   the witness       The leader reads it when all other gates are open, so nothing can be acknowledged any more.
+ *   the last members  Each node's table lists the members of its last plan. If all of these are here, and all that
+ *                     their tables list in turn, there has been no later generation: it would have needed one of them.
+ *
+ * The last argument fails if a witness has been in use, because any server may have started alone with that, and for
+ * an older release, which keeps no table. Then all servers are needed.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include "floor.h"
+
+static const struct floor_table no_floors;
+
+static const struct floor_table *member_floors(const struct member *m)
+{
+	return m->floors != NULL && m->floors_round == m->round ? m->floors : &no_floors;
+}
+
+/* What the members' tables say together */
+struct survey {
+	const struct floor_table *newest;
+	uint32_t least_witness, least_table;
+	bool has_witness, is_witness_good;
+};
+
+/* A replica from a later generation than its node's table was written by an older release, after a downgrade */
+static uint32_t member_downgraded(const struct member *m)
+{
+	uint32_t newest = 0;
+
+	for (size_t i = 0; i < m->dbs_n; i++)
+		if (m->dbs[i].content.generation > newest)
+			newest = m->dbs[i].content.generation;
+	return newest > member_floors(m)->generation ? newest : 0;
+}
+
+static uint32_t higher(uint32_t a, uint32_t b)
+{
+	return a > b ? a : b;
+}
+
+static struct survey survey_of(const struct core *c)
+{
+	const struct floor_table *witness = c->floors->witness;
+	struct survey s = { .newest = &no_floors };
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct floor_table *t = member_floors(&c->view->member[i]);
+
+		s.least_table = higher(s.least_table, member_downgraded(&c->view->member[i]));
+		s.least_witness = higher(s.least_witness, t->least_witness);
+		s.has_witness |= t->has_witness;
+		if (t->generation > s.newest->generation)
+			s.newest = t;
+	}
+	if (s.newest->generation < s.least_table)
+		s.newest = &no_floors;
+	s.is_witness_good = witness != NULL && witness->generation != 0 &&
+			    witness->generation >= higher(s.least_witness, s.least_table);
+	s.has_witness |= witness != NULL && witness->generation != 0;
+	return s;
+}
+
+/* ---- who is missing ---- */
+
+/* It was in the newest generation that it knows, or has stored something */
+static bool member_remembers(const struct member *m)
+{
+	for (size_t i = 0; i < m->dbs_n; i++)
+		if (content_is_set(&m->dbs[i].content) || m->dbs[i].content.is_damaged)
+			return true;
+	return (m->last_generation != 0 && !m->is_outside) ||
+	       node_set_has(&member_floors(m)->members, m->pnn);
+}
+
+static bool view_remembers(const struct core *c)
+{
+	for (size_t i = 0; i < c->view->n; i++)
+		if (c->view->member[i].kept_out == REASON_NONE &&
+		    member_remembers(&c->view->member[i]))
+			return true;
+	return false;
+}
+
+static struct node_set last_members(const struct core *c, const struct survey *s)
+{
+	struct node_set last = { 0 };
+	uint32_t before;
+
+	do {
+		before = last.n;
+		for (size_t i = 0; i < c->view->n && s->newest->generation != 0; i++) {
+			const struct floor_table *t = member_floors(&c->view->member[i]);
+
+			if (t->generation == s->newest->generation ||
+			    node_set_has(&last, c->view->member[i].pnn))
+				node_set_join(&last, &t->members);
+		}
+	} while (last.n != before);
+	return last;
+}
+
+/* A node that is kept out may see another lock, and so a witness that this generation would leave out of date */
+static void servers_await(const struct core *c, bool must_join, struct node_set *missing)
+{
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
+		const struct member *m = view_member(c, i);
+
+		if (m == NULL ? awaited_is_server(c, i)
+			      : !m->is_compatible || (must_join && m->kept_out != REASON_NONE))
+			node_set_add(missing, i);
+	}
+}
+
+/* One of the last members has to be in the plan, or they could later start again without knowing of it */
+static struct node_set members_await(const struct core *c, const struct survey *s)
+{
+	const struct node_set last = last_members(c, s);
+	struct node_set missing = last;
+	bool needs_all = s->has_witness || last.n == 0, is_handed_on = false;
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
+		bool has_table = member_floors(m)->generation != 0;
+
+		if (!node_set_has(&last, m->pnn) || (!has_table && !member_remembers(m)))
+			continue;
+		node_set_remove(&missing, m->pnn);
+		needs_all |= !has_table || member_downgraded(m) != 0;
+		is_handed_on |= m->kept_out == REASON_NONE;
+	}
+	if (!is_handed_on)
+		missing = last;
+	if (needs_all)
+		servers_await(c, s->has_witness, &missing);
+	return missing;
+}
+
+/* Nodes with new disks could serve nothing of what the witness lists, so they wait here too */
+static struct node_set proof_missing(const struct core *c, const struct survey *s)
+{
+	struct node_set missing = { 0 };
+
+	if (!s->is_witness_good)
+		return members_await(c, s);
+	if (c->floors->witness->n > 0 && !view_remembers(c))
+		servers_await(c, false, &missing);
+	return missing;
+}
+
+/* ---- the floors ---- */
+
+static void table_merge(struct floor_table *to, const struct floor_table *from)
+{
+	node_set_join(&to->skipped, &from->skipped);
+	for (size_t i = 0; i < from->n; i++) {
+		struct core_floor *f = floor_find(to, from->db[i].db_id);
+
+		if (f == NULL)
+			to->db[to->n++] = from->db[i];
+		else if (content_is_higher(&from->db[i].floor.version, &f->floor.version))
+			*f = from->db[i];
+	}
+}
+
+/* Of the members whose tables are the newest, only the leader's has the floors that were raised since the plan */
+static void tables_merge(const struct core *c, const struct survey *s, struct floor_table *to)
+{
+	const uint32_t active = plan_newest(c);
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct member *m = &c->view->member[i];
+		const struct floor_table *t = member_floors(m);
+
+		if (active != 0 ? !m->is_planned || m->active_generation != active
+				: t->generation != s->newest->generation)
+			continue;
+		table_merge(to, t);
+		to->least_witness = higher(to->least_witness, t->least_witness);
+		to->has_witness |= t->has_witness;
+	}
+}
+
+struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
+{
+	const struct survey s = survey_of(c);
+	const bool is_cold = plan_newest(c) == 0, is_witnessed = is_cold && s.is_witness_good;
+	size_t room = is_witnessed ? c->floors->witness->n : 0;
+	struct floor_table *t;
+
+	for (size_t i = 0; i < c->view->n; i++)
+		room += member_floors(&c->view->member[i])->n;
+	t = floor_table_new(room);
+	if (is_witnessed) {
+		table_merge(t, c->floors->witness);
+		t->least_witness = c->floors->witness->generation;
+	} else {
+		tables_merge(c, &s, t);
+	}
+	if (is_cold)
+		t->has_witness =
+		    s.has_witness && c->floors->witness != NULL && c->floors->can_witness;
+	if ((is_cold && !is_witnessed) || !plan_speaks(c, PROTOCOL_FLOOR))
+		t->least_witness = c->membership->generation;
+	*counts_kept_out = is_cold && !is_witnessed;
+	c->floors->is_forced = is_cold && c->view->may_begin && proof_missing(c, &s).n > 0 &&
+			       (t->n > 0 || view_remembers(c));
+	if (c->floors->is_forced && !is_witnessed) {
+		const struct node_set missing = proof_missing(c, &s);
+
+		node_set_join(&t->skipped, &missing);
+	}
+	return t;
+}
+
+/* ---- reading the witness ---- */
+
+void proof_reset(struct core *c)
+{
+	c->floors->attempt++;
+	c->floors->gate_due_ms = 0;
+	gate_set(c, CORE_GATE_DATA, true, REASON_NONE, "%s", "");
+}
+
+void proof_forget(struct core *c)
+{
+	if (c->view->restarts == 0) /* the members are others */
+		c->floors->accept_ms = 0;
+	free(c->floors->witness);
+	c->floors->witness = NULL;
+	proof_reset(c);
+}
+
+/* Another member may be able to read it. When all have failed they begin again. */
+static void witness_give_up(struct core *c, const char *error)
+{
+	snprintf(c->membership->reclock.error_text, sizeof(c->membership->reclock.error_text),
+		 "cannot read the floors from its file: %s", error);
+	c->floors->gate_due_ms = 0;
+	reclock_give_up(c, REASON_LOCK_HUNG);
+}
+
+/* True when this attempt's table has come back through corosync */
+static bool witness_await(struct core *c)
+{
+	struct floors *all = c->floors;
+
+	if (all->witness != NULL && all->witness_attempt == all->attempt)
+		return true;
+	if (c->view->is_lock_failed_sent ||
+	    (all->read_attempt == all->attempt && all->asked == WITNESS_IDLE))
+		return false;
+	if (all->gate_due_ms == 0)
+		all->gate_due_ms = core_now(c) + c->config.lock_timeout_ms;
+	gate_set(c, CORE_GATE_DATA, false, REASON_LOCK_PENDING, "%s", "reading its floors");
+	if (all->asked == WITNESS_IDLE) {
+		all->asked = WITNESS_READING;
+		all->read_attempt = all->attempt;
+		c->ops->witness_read(c->world);
+	} else if (core_now(c) >= all->gate_due_ms) {
+		witness_give_up(c, "no answer within lock_timeout");
+	}
+	return false;
+}
+
+void proof_read(struct core *c, const struct core_witness_answer *a)
+{
+	struct writer w;
+
+	if (c->floors->read_attempt != c->floors->attempt || !view_is_leading(c) ||
+	    c->view->is_lock_failed_sent)
+		return;
+	c->floors->gate_due_ms = 0;
+	if (a->result == CORE_WITNESS_FAILED) {
+		witness_give_up(c, a->error);
+		return;
+	}
+	w = mcast_view(c, MCAST_WITNESS, 13 + a->table.len);
+	writer_u64(&w, c->floors->attempt);
+	writer_u8(&w, a->result == CORE_WITNESS_DONE);
+	writer_block(&w, a->table.p, a->table.len);
+	mcast_send(c, &w);
+}
+
+int proof_witness_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
+{
+	struct floors *all = c->floors;
+	struct slice table;
+	uint64_t attempt;
+	uint8_t can_witness;
+
+	(void)type;
+	if (cursor_u64(s, &attempt) || cursor_u8(s, &can_witness) ||
+	    cursor_block(s, CORE_FLOORS_MAX, &table))
+		return -EBADMSG;
+	if (!pnn_equal(from->pnn, c->view->candidate) || c->view->plan_generation != 0)
+		return 0;
+	free(all->witness);
+	all->witness = floor_table_decode(table);
+	if (all->witness == NULL)
+		all->witness = floor_table_new(0);
+	all->witness_attempt = attempt;
+	all->can_witness = can_witness != 0;
+	view_lead(c);
+	return 0;
+}
+
+/* ---- the gate ---- */
+
+/* The witness is missing here, and a joiner sees another lock: the filesystem is probably not mounted on this node */
+static bool leader_lacks_witness(const struct core *c, const struct survey *s)
+{
+	for (size_t i = 0; i < c->view->n && s->has_witness && !s->is_witness_good; i++)
+		if (member_got_lock(&c->view->member[i]) && !c->view->member[i].has_failed_lock)
+			return true;
+	return false;
+}
+
+/* A member that is kept out asks for a new view only once there is a plan. Until then the leader does. */
+static void gate_retry(struct core *c)
+{
+	if (!view_is_leading(c) || admission_joiners(c) == c->view->n)
+		return;
+	if (c->floors->gate_due_ms == 0) {
+		c->floors->gate_due_ms = core_now(c) + c->config.peer_timeout_ms;
+	} else if (core_now(c) >= c->floors->gate_due_ms) {
+		c->floors->gate_due_ms = UINT64_MAX;
+		mcast_send_restart(c);
+	}
+}
+
+static bool gate_judge(struct core *c, const struct survey *s)
+{
+	struct floors *all = c->floors;
+	char missing[AWAITED_SIZE];
+
+	all->awaited = proof_missing(c, s);
+	if (all->awaited.n == 0 || c->view->may_begin) {
+		all->gate_due_ms = 0;
+		gate_set(c, CORE_GATE_DATA, true, REASON_NONE, "%s", "");
+		return true;
+	}
+	if (view_is_leading(c) && leader_lacks_witness(c, s)) {
+		reclock_give_up(c, REASON_LOCK_UNDECIDED);
+		return false;
+	}
+	gate_retry(c);
+	awaited_nodes(c, &all->awaited, missing, sizeof(missing));
+	if (!view_remembers(c)) {
+		gate_set(c, CORE_GATE_DATA, false, REASON_FIRST_START, "missing: %s", missing);
+		return false;
+	}
+	gate_set(c, CORE_GATE_DATA, false, REASON_COLD_START,
+		 "missing: %s; newer data may be there, see cotdb accept-loss", missing);
+	loss_await(c);
+	return false;
+}
+
+bool proof_gate(struct core *c)
+{
+	const struct survey s = survey_of(c);
+
+	/* Tables are ordered by their generations, also when the members' disks are new */
+	c->view->least_generation =
+	    higher(higher(s.newest->generation, s.least_table),
+		   c->floors->witness != NULL ? c->floors->witness->generation : 0);
+	for (size_t i = 0; i < c->view->n; i++)
+		if (!c->view->member[i].is_joiner)
+			return true;
+	if (c->view->plan_generation != 0 || !pnn_is_known(c->view->candidate))
+		return false;
+	if (c->config.has_witness &&
+	    !(view_is_leading(c) ? witness_await(c) : c->floors->witness != NULL))
+		return false;
+	return gate_judge(c, &s);
+}

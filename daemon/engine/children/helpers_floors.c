@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* helpers_floors.c: this node's file of floors. The engine reads it when it starts, and cotdb-floors writes it. */
+#include "helpers_private.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "daemon/common/fatal.h"
+#include "daemon/common/log.h"
+#include "daemon/common/state_file.h"
+
+#define PART_BYTES (IPC_MAX - 64U)
+#define DEATHS_MAX 3 /* while one table is written; then that has failed */
+
+static void *table_alloc(size_t size)
+{
+	void *p = malloc(size);
+
+	if (p == NULL)
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for the table of floors");
+	return p;
+}
+
+void helpers_floors_load(struct engine *e)
+{
+	char path[PATH_MAX + sizeof(FLOORS_FILE)], *table = table_alloc(CORE_FLOORS_MAX);
+	size_t len;
+	int rc;
+
+	snprintf(path, sizeof(path), "%s/" FLOORS_FILE, e->options->text[OPTION_state_dir]);
+	rc = state_file_read(path, table, CORE_FLOORS_MAX, &len);
+	if (rc == 0)
+		rc = core_floors_found(e->core, slice_of(table, len));
+	if (rc != 0 && rc != -ENOENT)
+		log_warning("ignoring this node's file of floors; a cold start may wait for all "
+			    "servers | file=%s error=%s",
+			    path, rc == -EBADMSG ? "it is damaged" : strerror(-rc));
+	free(table);
+}
+
+/* The queue has room for any table. If the process has ended, the next one is sent all of it. */
+static void floors_send(struct helper *h)
+{
+	const struct floors_file *f = &h->engine->helpers->floors;
+
+	for (size_t at = 0; f->table != NULL && at < f->len; at += PART_BYTES) {
+		bool is_last = f->len - at <= PART_BYTES;
+		uint8_t buf[IPC_MAX];
+		struct writer w = ipc_begin(buf, IPC_FLOORS_PART);
+
+		writer_u8(&w, is_last);
+		writer_block(&w, f->table + at, is_last ? f->len - at : PART_BYTES);
+		if (channel_send(&h->channel, &w) != 0)
+			return;
+	}
+}
+
+void helpers_floors_save(struct engine *e, struct slice table)
+{
+	struct floors_file *f = &e->helpers->floors;
+
+	f->table = memcpy(table_alloc(table.len), table.p, table.len);
+	f->len = table.len;
+	f->deaths = 0;
+	floors_send(&f->helper);
+}
+
+static void floors_saved(struct engine *e, int rc)
+{
+	free(e->helpers->floors.table);
+	e->helpers->floors.table = NULL;
+	core_floors_saved(e->core, rc);
+}
+
+static void floors_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
+{
+	uint32_t error;
+
+	floors_saved(ch->engine, type != IPC_FLOORS_SAVED || cursor_u32(c, &error) || error > 4095
+				     ? -EBADMSG
+				     : -(int)error);
+}
+
+static void floors_ended(struct channel *ch)
+{
+	struct floors_file *f = &ch->engine->helpers->floors;
+
+	helper_ended(&f->helper);
+	if (f->table != NULL && ++f->deaths >= DEATHS_MAX)
+		floors_saved(ch->engine, -ECHILD);
+}
+
+void floors_open(struct engine *e)
+{
+	static const struct channel_events events = { .packet = floors_packet,
+						      .ended = floors_ended };
+
+	e->helpers->floors.helper = (struct helper){
+		.engine = e,
+		.program = "cotdb-floors",
+		.events = &events,
+		.started = floors_send,
+		.queue_max = CORE_FLOORS_MAX / PART_BYTES + 1,
+		.is_configured = true,
+	};
+	helper_start(&e->helpers->floors.helper);
+}

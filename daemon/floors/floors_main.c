@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * floors_main.c: libexec/cotdb/cotdb-floors writes this node's table of floors to state_dir. Each generation waits for
+ * that, so it is not left to a process that may be waiting for a client or for the cluster filesystem.
+ */
+#include <limits.h>
+#include <stdio.h>
+#include "daemon/common/helper_begin.h"
+#include "daemon/common/ipc.h"
+#include "daemon/common/log.h"
+#include "daemon/common/state_file.h"
+#include "daemon/core/core_floors.h"
+
+static int table_save(const struct options *o, const struct writer *table)
+{
+	const struct state_text text = { (char *)table->p, table->len, table->size, table->failed };
+	char path[PATH_MAX + sizeof(FLOORS_FILE)];
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_FLOORS_SAVED);
+
+	snprintf(path, sizeof(path), "%s/" FLOORS_FILE, o->text[OPTION_state_dir]);
+	writer_u32(&w, (uint32_t)-state_file_replace(path, &text));
+	return ipc_send(IPC_FD, &w);
+}
+
+int main(int argc, char **argv)
+{
+	static uint8_t bytes[CORE_FLOORS_MAX], buf[IPC_MAX];
+	struct writer table = writer_of(bytes, sizeof(bytes));
+	struct options o;
+	struct slice part;
+	struct cursor c;
+	uint8_t is_last;
+	int type, rc = helper_begin(argc, argv, "cotdb-floors", &o);
+
+	if (rc != 0)
+		return rc;
+	while ((type = ipc_receive(IPC_FD, buf, &c)) == IPC_FLOORS_PART &&
+	       !cursor_u8(&c, &is_last) && !cursor_block(&c, IPC_MAX, &part)) {
+		writer_bytes(&table, part.p, part.len);
+		if (is_last == 0)
+			continue;
+		if (table_save(&o, &table) != 0)
+			break;
+		table = writer_of(bytes, sizeof(bytes));
+	}
+	log_close();
+	return type != 0;
+}

@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * floors.c: where tables of floors are kept, and an admin who accepts losses.
+ *
+ * The witness belongs to the lock's file, so a node with a local lock has one of its own. A write whose helper has ended
+ * may still arrive much later. In some runs it fails, is full, or loses its table; in others it keeps none.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include "daemon/core/replicas/floor.h"
+#include "sim.h"
+
+static struct vtable vtable_of(uint64_t number, struct slice bytes)
+{
+	struct vtable t = { .number = number, .len = bytes.len };
+
+	if (bytes.len > sizeof(t.bytes))
+		abort();
+	memcpy(t.bytes, bytes.p, bytes.len);
+	return t;
+}
+
+/* ---- a node's file --------------------------------------------------------------------------- */
+
+static void vfloors_on_saved(struct sim *s, void *object, void *data, uint64_t is_on_disk)
+{
+	struct vengine *e = object;
+
+	(void)data;
+	if (!e->is_running || e->is_quitting)
+		return;
+	if (!vengine_can_run(e)) {
+		event_after(s, 5000, vfloors_on_saved, e, NULL, is_on_disk);
+	} else if (is_on_disk == 0) {
+		e->node->pdisk.floors = e->replica.saving;
+		event_after(s, sim_delay(s, s->store_us), vfloors_on_saved, e, NULL, 1);
+	} else {
+		core_floors_saved(e->core, 0);
+		vengine_after(e);
+	}
+}
+
+void vfloors_save(void *world, struct slice table)
+{
+	struct vengine *e = world;
+
+	e->replica.saving = vtable_of(0, table);
+	event_after(e->sim, sim_delay(e->sim, 2000), vfloors_on_saved, e, NULL, 0);
+}
+
+/* ---- the witness ----------------------------------------------------------------------------- */
+
+/* No member falls below a floor that its own generation raises: it has to be able to take over */
+static void check_floor_stored(struct sim *s, const struct vengine *e)
+{
+	const struct core_floor *f = core_floor(e->core, 0);
+
+	if (f == NULL || f->floor.version.generation != e->generation || s->has_changed_disks ||
+	    core_generation(e->core) != e->generation || e->is_taken_over)
+		return;
+	for (uint32_t i = 0; i < s->n; i++)
+		if ((e->nodes & 1U << i) != 0 && s->node[i].pfile.n < f->floor.version.seq)
+			sim_fail(s, "I9 (take-over)", "the floor rises to %u.%llu, above node %u",
+				 e->generation, (unsigned long long)f->floor.version.seq, i);
+}
+
+void vwitness_read(void *world)
+{
+	vlock_ask(world, VLOCK_READ);
+}
+
+void vwitness_write(void *world, uint64_t number, struct slice table)
+{
+	struct vengine *e = world;
+
+	check_floor_stored(e->sim, e);
+	e->replica.witnessing = vtable_of(number, table);
+	vlock_ask(e, VLOCK_WRITE);
+}
+
+static bool vwitness_strikes(struct sim *s)
+{
+	return s->witness_kind == VWITNESS_FAULTY && !s->is_healing &&
+	       random_next(&s->floors) % 8 == 0;
+}
+
+void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
+{
+	struct vnode *n = e->node;
+	struct vtable *t = n->is_local_lock ? &n->pdisk.witness : &s->witness;
+	struct core_witness_answer a = { .result = CORE_WITNESS_DONE, .error = "a fault" };
+
+	if (s->witness_kind == VWITNESS_UNSUPPORTED) {
+		a.result = CORE_WITNESS_UNSUPPORTED;
+	} else if (n->is_lock_broken || n->lock_server != VLOCK_SERVER_UP || e->is_fenced ||
+		   n->is_local_lock != e->was_lock_local || vwitness_strikes(s)) {
+		a.result = CORE_WITNESS_FAILED;
+	} else if (what == VLOCK_WRITE && e->replica.witnessing.number <= t->number) {
+		a.result = CORE_WITNESS_OUTDATED;
+	} else if (what == VLOCK_WRITE) {
+		*t = e->replica.witnessing;
+		a.result = vwitness_strikes(s) ? CORE_WITNESS_FULL : CORE_WITNESS_DONE;
+	}
+	if (a.result == CORE_WITNESS_FULL || (what == VLOCK_READ && vwitness_strikes(s)))
+		t->len = 0;
+	a.number = t->number;
+	a.table = slice_of(t->bytes, what == VLOCK_READ ? t->len : 0);
+	sim_trace(s, "node %u: %s the witness: result %d, number %llu, %zu bytes", n->pnn,
+		  what == VLOCK_READ ? "reads" : "writes", (int)a.result,
+		  (unsigned long long)t->number, t->len);
+	core_witness_answered(e->core, &a);
+	vengine_after(e);
+}
+
+static void vwitness_on_late(struct sim *s, void *object, void *data, uint64_t number)
+{
+	const struct vtable *t = data;
+
+	(void)object, (void)number;
+	sim_trace(s, "a late write reaches the witness: number %llu",
+		  (unsigned long long)t->number);
+	if (t->number > s->witness.number)
+		s->witness = *t;
+}
+
+void vwitness_abandon(struct sim *s, const struct vengine *e)
+{
+	struct vtable *t;
+
+	if (e->node->is_local_lock || e->was_lock_local || e->is_fenced ||
+	    s->witness_kind == VWITNESS_UNSUPPORTED)
+		return;
+	t = malloc(sizeof(*t));
+	if (t == NULL)
+		abort();
+	*t = e->replica.witnessing;
+	event_after(s, random_next(&s->floors) % (8000ULL * s->timeout_ms), vwitness_on_late, NULL,
+		    t, 0);
+}
+
+/* ---- the admin ------------------------------------------------------------------------------- */
+
+void vloss_accepted(struct sim *s, const struct vengine *e, bool is_start)
+{
+	if (!s->accepts_losses && !s->has_overruled)
+		sim_fail(s, "I9 (admin)", "node %u accepts a loss by itself", e->node->pnn);
+	s->told_n = 0;
+	s->has_rolled_back = true;
+	/* Without a witness, the nodes that were skipped may start on their own, too */
+	s->has_histories |= is_start && (s->witness_kind != VWITNESS_GOOD || s->was_lock_local);
+}
+
+/* A node that a plan has named, and that has stopped before it saved anything, looks as if its disk were new */
+bool vloss_is_excused(const struct sim *s)
+{
+	for (uint32_t i = 0; i < s->n; i++)
+		if (s->node[i].pdisk.floors.len == 0)
+			return true;
+	return s->has_changed_disks || s->has_older || s->has_rolled_back;
+}
+
+/* When the faults are over and all nodes are here, waiting cannot help */
+static void vloss_on_look(struct sim *s, void *object, void *data, uint64_t number)
+{
+	struct vengine *e = s->node[number % s->n].engine;
+
+	(void)object, (void)data;
+	event_after(s, 2000ULL * s->timeout_ms, vloss_on_look, NULL, NULL, number + 1);
+	if (!s->is_healing || e == NULL || !vengine_serves(e) || e->core->view->n < s->n ||
+	    !vloss_is_excused(s))
+		return;
+	s->has_overruled = true;
+	if (vfloors_are_awaited(e))
+		core_begin(e->core);
+	else if (e->core->active.n == s->n)
+		(void)core_accept_loss(e->core, CORE_ALL_DBS);
+	vengine_after(e);
+}
+
+bool vfloors_are_awaited(const struct vengine *e)
+{
+	enum reason why = e->core->membership->gate[CORE_GATE_DATA].reason;
+
+	return why == REASON_COLD_START || why == REASON_FIRST_START;
+}
+
+bool vfloors_await_kept_out(struct sim *s)
+{
+	if (s->witness_kind == VWITNESS_GOOD && s->witness.len > 0 && !s->has_older &&
+	    !s->was_lock_local)
+		return false;
+	for (uint32_t i = 0; i < s->n; i++) {
+		const struct vengine *e = s->node[i].engine;
+		const struct member *m;
+
+		if (e == NULL || !e->is_running || !vfloors_are_awaited(e))
+			continue;
+		m = view_member(e->core, node_set_first(&e->core->floors->awaited));
+		if (m != NULL && m->kept_out != REASON_NONE)
+			return true;
+	}
+	return false;
+}
+
+void vfloors_begin(struct sim *s)
+{
+	static const enum vwitness_kind kinds[] = { VWITNESS_GOOD,	  VWITNESS_GOOD,
+						    VWITNESS_GOOD,	  VWITNESS_GOOD,
+						    VWITNESS_UNSUPPORTED, VWITNESS_FAULTY };
+
+	random_seed(&s->floors, s->seed ^ 0xF1002);
+	s->witness_kind = s->has_lock ? kinds[random_next(&s->floors) % 6] : VWITNESS_NONE;
+	s->accepts_losses = random_next(&s->floors) % 10 == 0;
+	event_after(s, 0, vloss_on_look, NULL, NULL, 0);
+}

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_floor.c: the table of floors, and one node of two with its witness. Whole clusters are the simulator's work. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <cmocka.h>
+#include "core_world.h"
+#include "daemon/core/replicas/floor.h"
+#include "lib/jenkins.h"
+#include "lib/payload.h"
+
+#define P_ID jenkins_db_id("p.tdb")
+
+/* Format 1: node2 alone in generation 7, where p.tdb has got the version 7.5 */
+static const uint8_t golden[] = "cotdb-floors 1\n"
+				"\1\0\0\0\7\0\0\0\6\0\0\0\1\1\0\1\0\0\0"
+				"\5\0\0\0p.tdb\1\7\0\0\0\11\0\0\0\5\0\0\0\0\0\0\0\1\0\1\0\0"
+				"\xe8\xce\x85\x00\x7d\x73\xf3\x4d";
+static const struct slice stored = { golden, sizeof(golden) - 1 };
+static const struct core_content newest = { .generation = 7, .tag = 9, .seq = 5 },
+				 older = { .generation = 3, .tag = 1, .seq = 4 };
+
+static void test_format(void **state)
+{
+	struct floor_table *t = floor_table_decode(stored);
+	struct writer w;
+
+	(void)state;
+	assert_non_null(t);
+	assert_true(content_is_same(&floor_find(t, P_ID)->floor.version, &newest));
+	w = floor_table_encode(t);
+	assert_int_equal(w.len, stored.len);
+	assert_memory_equal(w.p, stored.p, w.len);
+	for (size_t len = 1; len < w.len; len++)
+		assert_null(floor_table_decode(slice_of(w.p, len)));
+	for (size_t bit = 0; bit < 8 * w.len; bit++) {
+		w.p[bit / 8] ^= (uint8_t)(1U << bit % 8);
+		assert_null(floor_table_decode(slice_of(w.p, w.len)));
+		w.p[bit / 8] = golden[bit / 8];
+	}
+	free(w.p);
+	free(t);
+}
+
+static void witness_answers(struct world *w, enum core_witness_result result, struct slice table)
+{
+	core_witness_answered(
+	    w->core, &(struct core_witness_answer){ result, w->witness_number, table, "no way" });
+}
+
+static void witness_keeps(struct world *w)
+{
+	witness_answers(w, CORE_WITNESS_DONE, slice_of("", 0));
+}
+
+/* node1 starts alone with that replica, or none, and reads the witness */
+static struct core *started(struct world *w, const struct core_content *own, struct slice witness)
+{
+	struct core *c = node_cold(w);
+
+	c->config.has_witness = true;
+	c->config.lock_timeout_ms = 5000;
+	w->content = own != NULL ? *own : w->content;
+	if (own != NULL)
+		assert_int_equal(core_db_found(c, "p.tdb", DB_PERSISTENT), 0);
+	core_node_listed(c, pnn_of(0), true);
+	core_node_listed(c, pnn_of(1), true);
+	core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
+	core_quorum(c, true, ring, two_nodes, 2);
+	core_membership(c, both, 1, ring);
+	deliver(w);
+	w->witness_number = 40;
+	witness_answers(w, CORE_WITNESS_DONE, witness);
+	assert_int_equal(w->sent[0], MCAST_WITNESS);
+	deliver(w);
+	return c;
+}
+
+static struct core *serving(struct world *w)
+{
+	struct core *c = started(w, &newest, stored);
+
+	plan_in(w, 1);
+	assert_int_equal(core_generation(c), 8); /* its own disk says 3 */
+	assert_int_equal(w->witness_number, 41);
+	witness_keeps(w);
+	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), 0);
+	return c;
+}
+
+static void commit(struct world *w, uint8_t seq)
+{
+	uint8_t buf[256], value[RECORD_HEADER_SIZE + 8] = { [RECORD_HEADER_SIZE] = seq };
+	struct writer out = writer_of(buf, sizeof(buf));
+
+	ctdb_rec_buffer_encode(&out, &(struct ctdb_rec_buffer){ P_ID, 1 });
+	ctdb_rec_data_encode(
+	    &out, &(struct ctdb_rec_data){ .key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY)),
+					   .data = slice_of(value, sizeof(value)) });
+	core_commit(w->core, 1, 1, P_ID, slice_of(buf, out.len));
+	core_commit_checked(w->core, P_ID, w->checking, 0);
+	core_commit_applied(w->core, P_ID, w->applying, 0);
+}
+
+static uint64_t floor_in(const struct table *table)
+{
+	struct floor_table *t = floor_table_decode(slice_of(table->bytes, table->len));
+	uint64_t seq = floor_find(t, P_ID)->floor.version.seq;
+
+	free(t);
+	return seq;
+}
+
+static void test_below_the_floor(void **state)
+{
+	const struct core_content damaged = { .is_damaged = true },
+				  put_back = { .generation = 7, .tag = 9, .seq = 4 },
+				  foreign = { .tag = 5, .seq = 900 };
+	const struct core_content *own[] = { NULL, &older, &damaged, &put_back, &foreign };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++) {
+		struct world w;
+		struct core *c = started(&w, own[i], stored);
+
+		plan_in(&w, 1);
+		(void)wait_for_request(&w);
+		assert_int_equal(w.fence_requests, 0);
+		assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EUCLEAN);
+		assert_int_equal(node_set_first(&core_floor(c, 0)->floor.holders).v, 1);
+		assert_int_equal(floor_in(&w.saved), 5);
+		assert_int_equal(floor_in(&w.witnessed), 5);
+		core_free(c);
+	}
+}
+
+/* The witness is empty or damaged, or an older release has committed since it was written */
+static void test_witness_cannot_vouch(void **state)
+{
+	const struct core_content downgraded = { .generation = 9, .tag = 2, .seq = 6 };
+	const struct slice table[] = { slice_of("", 0), slice_of(golden, 20), stored };
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++) {
+		struct core_floors_status status;
+		struct world w;
+		struct core *c = started(&w, &downgraded, table[i]);
+
+		(void)wait_for_request(&w);
+		assert_int_equal(w.fence_requests, 0);
+		assert_int_equal(reason_of(c), REASON_COLD_START);
+		core_begin(c);
+		deliver(&w);
+		plan_in(&w, 1);
+		assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), 0);
+		core_floors_status(c, &status);
+		assert_int_equal(status.losses, 1);
+		assert_true(node_set_has(&status.skipped, pnn_of(1)));
+		core_free(c);
+	}
+}
+
+static void test_only_first_commit_waits(void **state)
+{
+	struct world w;
+	struct core *c = serving(&w);
+
+	(void)state;
+	commit(&w, 6);
+	assert_int_equal(w.committed, 0);
+	witness_keeps(&w);
+	assert_int_equal(w.committed, 1);
+	commit(&w, 7);
+	commit(&w, 8);
+	assert_int_equal(w.committed, 3);
+	assert_int_equal(floor_in(&w.witnessed), 6);
+	w.now += 2000;
+	core_tick(c);
+	assert_int_equal(floor_in(&w.witnessed), 8);
+	assert_int_equal(w.witnessed.writes, 3);
+	core_free(c);
+}
+
+static void test_failed_write_is_no_success(void **state)
+{
+	const enum core_witness_result result[] = { CORE_WITNESS_OUTDATED, CORE_WITNESS_FAILED,
+						    CORE_WITNESS_UNSUPPORTED, CORE_WITNESS_FULL };
+	struct core_floors_status status;
+	struct world w;
+	struct core *c = serving(&w);
+
+	(void)state;
+	commit(&w, 6);
+	for (size_t i = 0; i < 4; i++) {
+		assert_int_equal(w.witnessed.writes, 2 + i);
+		witness_answers(&w, result[i], slice_of("", 0));
+		w.now += 1000;
+		core_tick(c);
+	}
+	core_floors_saved(c, -EIO); /* which has to stand in for the full witness */
+	core_floors_status(c, &status);
+	assert_int_equal(w.committed, 0);
+	assert_int_equal(status.waiting_since_ms, 1000);
+	assert_non_null(strstr(status.error, strerror(EIO)));
+	w.now += 1000;
+	core_tick(c);
+	core_floors_saved(c, 0);
+	core_floors_status(c, &status);
+	assert_int_equal(w.committed, 1);
+	assert_string_equal(status.error, "");
+	core_free(c);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_format),
+		cmocka_unit_test(test_below_the_floor),
+		cmocka_unit_test(test_witness_cannot_vouch),
+		cmocka_unit_test(test_only_first_commit_waits),
+		cmocka_unit_test(test_failed_write_is_no_success),
+	};
+
+	return cmocka_run_group_tests_name("floor", tests, NULL, NULL);
+}
