@@ -20,11 +20,21 @@ static uint64_t vadmin_below(struct sim *s, uint64_t n)
 
 /* ---- fencing that is forbidden ---- */
 
-void vadmin_tell(struct sim *s, struct vengine *e)
+static void vadmin_tell(struct sim *s, struct vengine *e)
 {
 	if (s->has_vetoes && e != NULL && e->is_running)
 		vengine_ipc(s, e, VIPC_PACEMAKER, (struct incarnation){ 0 },
 			    1 + vadmin_below(s, 20000));
+}
+
+/* An engine relies on it when Pacemaker says that it has stopped a daemon */
+static uint16_t vadmin_vetoes(const struct vnode *n)
+{
+	const uint16_t stopped = VETO_BIT(VETO_DAEMON_STOPPED);
+
+	if (vnode_has_daemon(n) || (n->engine != NULL && vengine_has_files(n->engine)))
+		return n->vetoes & (uint16_t)~stopped;
+	return n->is_wanted ? n->vetoes : n->vetoes | stopped;
 }
 
 void vadmin_told(struct sim *s, struct vengine *e)
@@ -32,14 +42,14 @@ void vadmin_told(struct sim *s, struct vengine *e)
 	uint16_t vetoes[CORE_MAX_NODES] = { 0 };
 
 	for (uint32_t i = 0; i < s->n && !e->node->lacks_pacemaker; i++)
-		e->vetoes[i] = s->node[i].vetoes;
+		e->vetoes[i] = vadmin_vetoes(&s->node[i]);
 	memcpy(vetoes, e->vetoes, sizeof(e->vetoes));
 	core_fencing_vetoes(e->core, vetoes);
 	e->lacks_fencer = e->node->lacks_pacemaker;
 	core_fencer(e->core, !e->lacks_fencer);
 }
 
-static void vadmin_tell_all(struct sim *s)
+void vadmin_tell_all(struct sim *s)
 {
 	for (uint32_t i = 0; i < s->n; i++)
 		vadmin_tell(s, s->node[i].engine);

@@ -109,6 +109,15 @@ static void vdisk_forget(struct sim *s, const struct vnode *n)
 	s->has_changed_disks = true;
 }
 
+void vdisk_check_tables(struct sim *s)
+{
+	for (uint32_t i = 0; i < s->n; i++)
+		if (s->node[i].pdisk.floors.len > 0)
+			return;
+	s->told_n = 0;
+	s->has_histories |= s->has_changed_disks && s->was_lock_local;
+}
+
 static void vdisk_empty(struct sim *s, struct vnode *n)
 {
 	sim_trace(s, "fault: node %u has a new disk", n->pnn);
@@ -116,12 +125,8 @@ static void vdisk_empty(struct sim *s, struct vnode *n)
 	n->pfile = (struct vpfile){ 0 };
 	vreplica_free(n);
 	n->disk = (struct persist){ 0 };
-	/* With no table left anywhere, the cluster is a new one */
-	for (uint32_t i = 0; i < s->n; i++)
-		if (s->node[i].pdisk.floors.len > 0)
-			return;
 	if (s->witness_kind != VWITNESS_GOOD || s->was_lock_local)
-		s->told_n = 0;
+		vdisk_check_tables(s);
 }
 
 static void vdisk_damage(struct sim *s, struct vnode *n)

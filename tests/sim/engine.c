@@ -226,7 +226,7 @@ struct vengine *vengine_start(struct sim *s, struct vnode *n, uint64_t boot_id)
 	event_after(s, sim_delay(s, 5000), vengine_on_topology, e, NULL, 0);
 	event_after(s, sim_delay(s, 5000), vengine_on_join, e, NULL, 0);
 	event_after(s, HEARTBEAT_US, vengine_on_heartbeat, e, NULL, 0);
-	vadmin_tell(s, e);
+	vadmin_tell_all(s);
 	vengine_attach_all(s, e);
 	vengine_tell_quorum(s, e);
 	vclient_start_all(s, e);

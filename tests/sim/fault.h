@@ -23,8 +23,8 @@ void fault_stop_for_a_while(struct sim *s, struct vnode *n);
 
 void vadmin_begin(struct sim *s);
 void vadmin_end(struct sim *s);
-/* The engine is to learn how Pacemaker is configured, and whether it runs; it does so */
-void vadmin_tell(struct sim *s, struct vengine *e);
+/* The engines are to learn how Pacemaker is configured, and whether it runs; one does so */
+void vadmin_tell_all(struct sim *s);
 void vadmin_told(struct sim *s, struct vengine *e);
 bool vadmin_forbids(uint16_t vetoes, bool is_in_ring);
 /* If a generation is beginning on e: fenced engines that are not in it count no longer */

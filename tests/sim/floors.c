@@ -104,6 +104,8 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 	}
 	if (a.result == CORE_WITNESS_FULL || (what == VLOCK_READ && vwitness_strikes(s)))
 		t->len = 0;
+	if (n->is_local_lock)
+		vdisk_check_tables(s);
 	a.number = t->number;
 	a.table = slice_of(t->bytes, what == VLOCK_READ ? t->len : 0);
 	sim_trace(s, "node %u: %s the witness: result %d, number %llu, %zu bytes", n->pnn,

@@ -107,8 +107,12 @@ void sim_outlast_server(struct sim *s)
 		s->node[i].lock_server = (down & 1U << i) != 0 ? how : VLOCK_SERVER_UP;
 		s->node[i].is_wanted = true;
 	}
-	server_expect_outlasted(s, limit_us, "it is down");
-	server_watch(s, (uint32_t)__builtin_popcount(down & ~starting));
+	sim_run_until(s, s->now_us + limit_us, server_is_outlasted);
+	if (server_is_outlasted(s) ||
+	    !sim_run_until(s, s->now_us + limit_us, vfloors_await_kept_out)) {
+		server_expect_outlasted(s, 1, "it is down");
+		server_watch(s, (uint32_t)__builtin_popcount(down & ~starting));
+	}
 	sim_trace(s, "the lock's server is back");
 	for (uint32_t i = 0; i < s->n; i++)
 		s->node[i].lock_server = VLOCK_SERVER_UP;

@@ -23,21 +23,6 @@ static bool sim_wanted_serve(struct sim *s)
 	return check_is_whole_but(s, out, &why);
 }
 
-/* They do not know that the others have stopped, and are too few to have them fenced */
-static bool sim_awaits_fencing(const struct sim *s)
-{
-	struct core_status status;
-
-	for (uint32_t i = 0; i < s->n; i++) {
-		if (!s->node[i].is_wanted || !s->node[i].engine->is_running)
-			continue;
-		core_status(s->node[i].engine->core, &status);
-		if (status.gate[CORE_GATE_FENCING].reason != REASON_NONE)
-			return true;
-	}
-	return false;
-}
-
 static void sim_turn_of(struct sim *s, uint32_t nodes, bool must_serve)
 {
 	uint64_t timeout_us = 1000ULL * s->timeout_ms;
@@ -47,7 +32,7 @@ static void sim_turn_of(struct sim *s, uint32_t nodes, bool must_serve)
 	sim_stop_daemons(s, ~nodes);
 	if (!sim_run_until(s, s->now_us + (must_serve ? SIM_HEAL_TIMEOUTS : 12) * timeout_us,
 			   sim_wanted_serve) &&
-	    must_serve && !sim_awaits_fencing(s))
+	    must_serve)
 		sim_fail(s, "I9 (take-over)", "the nodes %#x have every commit, and do not serve",
 			 nodes);
 }
@@ -71,6 +56,7 @@ void sim_take_turns(struct sim *s)
 	const char *why = "";
 
 	sim_hurry(s);
+	s->has_vetoes = true; /* engines learn where Pacemaker has stopped the daemon */
 	if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
 		return;
 	sim_commit_on(s, &s->node[first]);

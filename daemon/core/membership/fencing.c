@@ -8,7 +8,7 @@
  * Pacemaker fences lost nodes by itself. With quorum one member asks for it, too, unless the admin has ruled
  * that out (asker.c): at once where the lost ones cannot have quorum and do the same, or a node lives without
  * its daemon; else late, when a supervisor is there that should have revoked its engine by now, or when nothing
- * has happened. But in a cold start only where more than half of the servers take part.
+ * has happened. But a cold start has running nodes fenced only if more than half of the servers take part.
  */
 #include <stdlib.h>
 #include "membership.h"
@@ -59,11 +59,15 @@ static size_t view_takes_part(const struct core *c)
 	return n;
 }
 
-/* A few nodes that start must not fence the many, which an admin may have stopped. One of two is not few: it has quorum
- * by two_node, a voter or a quorum device. */
+/* A few nodes that start must not fence others that are running, and on which an admin may have stopped cotdb. One of
+ * two is not few. */
 static bool view_is_few(const struct core *c)
 {
-	return view_is_cold(c) && awaited_servers(c) > 2 &&
+	bool is_any_on = false;
+
+	for (size_t i = 0; i < c->membership->departed_n; i++)
+		is_any_on |= core_node_is_in_ring(c, c->membership->departed[i].inc.pnn);
+	return is_any_on && view_is_cold(c) && awaited_servers(c) > 2 &&
 	       view_takes_part(c) <= awaited_servers(c) / 2;
 }
 
@@ -292,10 +296,11 @@ bool fencing_check(struct core *c)
 {
 	const struct node *untold = untold_find(c);
 	const struct departed *d;
-	bool is_few = view_is_few(c);
+	bool is_few;
 	char missing[AWAITED_SIZE];
 
 	departed_update(c);
+	is_few = view_is_few(c);
 	if (c->membership->departed_n == 0 && untold != NULL && !c->config.allow_unfenced) {
 		gate_set(c, CORE_GATE_FENCING, false, REASON_FENCING_PENDING,
 			 "%s has not reported whether it runs an engine",
@@ -320,10 +325,38 @@ bool fencing_check(struct core *c)
 	return false;
 }
 
+/*
+ * A node that was stopped first has not heard the others' LEFT, but Pacemaker has seen their stops succeed, which they do
+ * only with the databases retired. The CIB may lag, so this counts only for an incarnation that is older than any CIB
+ * that this engine has read: it is from this node's disk, and no supervisor has reported it since.
+ */
+static bool departed_was_stopped(struct core *c, struct incarnation inc)
+{
+	const struct membership *all = c->membership;
+	const struct node *n = node_get(c, inc.pnn);
+	uint16_t vetoes = all->vetoes[inc.pnn.v] & (uint16_t)~VETO_BIT(VETO_ON_FAIL);
+
+	/* With any other veto Pacemaker may not know what runs there */
+	if (vetoes != (VETO_BIT(VETO_DAEMON_STOPPED) | VETO_BIT(VETO_STOPPED)) &&
+	    (vetoes != VETO_BIT(VETO_DAEMON_STOPPED) || !n->is_in_ring))
+		return false;
+	return view_is_cold(c) && !all->lacks_fencer && !c->node[c->self.v]->is_untold &&
+	       !n->has_supervisor && n->started_boot_id == 0 &&
+	       incarnation_is_in(all->past, all->past_n, inc);
+}
+
 bool gate_fencing(struct core *c)
 {
 	if (fencing_check(c))
 		return true;
+	for (size_t i = 0; i < c->membership->departed_n; i++) {
+		struct departed *d = &c->membership->departed[i];
+
+		if (d->is_stop_sent || !departed_was_stopped(c, d->inc))
+			continue;
+		d->is_stop_sent = true;
+		mcast_send_fact(c, d->inc, FACT_LEFT);
+	}
 	if (view_is_few(c) || !asker_is_self(c)) {
 		departed_wait_anew(c);
 		return false;

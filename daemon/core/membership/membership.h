@@ -177,6 +177,7 @@ struct departed {
 	uint64_t asked_ms;  /* for a fencing that has not failed since; 0: no */
 	bool has_left_ring; /* its node did: it may be starting again */
 	bool was_vetoed;    /* the admin has ruled out its fencing for a while */
+	bool is_stop_sent;  /* the fact that Pacemaker has stopped it */
 	char result[160];
 };
 

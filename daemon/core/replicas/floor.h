@@ -16,7 +16,7 @@ struct floor_table {
 	struct core_floor db[];
 };
 
-enum witness_question { WITNESS_IDLE, WITNESS_READING, WITNESS_WRITING };
+enum witness_question { WITNESS_IDLE, WITNESS_READING, WITNESS_CHECKING, WITNESS_WRITING };
 
 struct floors {
 	struct floor_table *table; /* from this node's disk, then of the last plan */
@@ -31,6 +31,8 @@ struct floors {
 	bool owes_plan;			/* ACCEPT waits until plan_change is saved */
 	bool has_new_members;		/* that the file does not list yet */
 	enum witness_question asked;
+	bool is_outdated; /* witness_number is: the witness is read before the next write */
+	uint32_t first_generation; /* in which this engine was active */
 	uint64_t witness_number, retry_ms;
 	char error[256];
 	uint64_t

@@ -48,6 +48,8 @@ void floor_write_plan(struct core *c)
 		return;
 	all->plan_change = all->to_save = ++all->change;
 	all->retry_ms = 0;
+	if (!c->is_active)
+		all->first_generation = all->table->generation;
 	if (view_member(c, c->self)->is_planned && !all->owes_plan) {
 		all->owes_plan = true;
 		c->membership->writing_n++;
@@ -100,8 +102,14 @@ static bool witness_is_kept_here(const struct core *c)
 static void witness_write(struct core *c)
 {
 	struct floors *all = c->floors;
-	struct writer w = floor_table_encode(all->table);
+	struct writer w;
 
+	if (all->is_outdated) {
+		all->asked = WITNESS_CHECKING;
+		c->ops->witness_read(c->world);
+		return;
+	}
+	w = floor_table_encode(all->table);
 	all->asked = WITNESS_WRITING;
 	all->witnessing = all->change;
 	c->ops->witness_write(c->world, all->witness_number + 1,
@@ -124,7 +132,8 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 	struct floors *all = c->floors;
 	struct floor_table *t = all->table;
 
-	if (a->result == CORE_WITNESS_OUTDATED || all->witnessing < all->plan_change)
+	all->is_outdated = a->result == CORE_WITNESS_OUTDATED;
+	if (all->is_outdated || all->witnessing < all->plan_change)
 		return;
 	/* Other nodes may be able to read the table that it has */
 	if (a->result == CORE_WITNESS_FAILED ||
@@ -147,6 +156,29 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 	}
 }
 
+/* Another node has written it, usually the previous leader. But after a fabric fencing, or with allow_unfenced, this
+ * engine may have outlived a whole generation without it, whose floors it must not replace. */
+static void witness_checked(struct core *c, const struct core_witness_answer *a)
+{
+	struct floor_table *t;
+
+	if (a->result != CORE_WITNESS_DONE) {
+		write_failed(c, "cannot read the floors from the recovery lock's file", a->error);
+		step_down_for(c, REASON_LOCK_ERROR);
+		return;
+	}
+	c->floors->is_outdated = false;
+	t = floor_table_decode(a->table);
+	if (t != NULL && t->generation > c->floors->first_generation &&
+	    !node_set_has(&t->members, c->self)) {
+		c->is_retired = true;
+		c->ops->retire(
+		    c->world, REASON_EVICTED,
+		    "the witness shows that the cluster has continued without this node");
+	}
+	free(t);
+}
+
 void core_witness_answered(struct core *c, const struct core_witness_answer *a)
 {
 	struct floors *all = c->floors;
@@ -155,9 +187,12 @@ void core_witness_answered(struct core *c, const struct core_witness_answer *a)
 	if (c->is_retired || asked == WITNESS_IDLE)
 		return;
 	all->asked = WITNESS_IDLE;
-	all->witness_number = a->number;
+	if (a->result == CORE_WITNESS_DONE || a->result == CORE_WITNESS_FULL)
+		all->witness_number = a->number;
 	if (asked == WITNESS_READING)
 		proof_read(c, a);
+	else if (asked == WITNESS_CHECKING)
+		witness_checked(c, a);
 	else
 		witness_written(c, a);
 	floor_write(c);

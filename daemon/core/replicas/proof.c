@@ -70,14 +70,19 @@ static struct survey survey_of(const struct core *c)
 
 /* ---- who is missing ---- */
 
-/* It was in the newest generation that it knows, or has stored something */
+/* Its state_dir is not new */
+static bool member_was_planned(const struct member *m)
+{
+	return (m->last_generation != 0 && !m->is_outside) ||
+	       node_set_has(&member_floors(m)->members, m->pnn);
+}
+
 static bool member_remembers(const struct member *m)
 {
 	for (size_t i = 0; i < m->dbs_n; i++)
 		if (content_is_set(&m->dbs[i].content) || m->dbs[i].content.is_damaged)
 			return true;
-	return (m->last_generation != 0 && !m->is_outside) ||
-	       node_set_has(&member_floors(m)->members, m->pnn);
+	return member_was_planned(m);
 }
 
 static bool view_remembers(const struct core *c)
@@ -130,7 +135,9 @@ static struct node_set members_await(const struct core *c, const struct survey *
 		const struct member *m = &c->view->member[i];
 		bool has_table = member_floors(m)->generation != 0;
 
-		if (!node_set_has(&last, m->pnn) || (!has_table && !member_remembers(m)))
+		if (!node_set_has(&last, m->pnn) ||
+		    (!has_table && !(m->protocol_max < PROTOCOL_FLOOR ? member_remembers(m)
+								      : member_was_planned(m))))
 			continue;
 		node_set_remove(&missing, m->pnn);
 		needs_all |= !has_table || member_downgraded(m) != 0;

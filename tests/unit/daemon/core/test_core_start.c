@@ -146,6 +146,39 @@ static void test_first_start(void **state)
 	}
 }
 
+/* Pacemaker's word that cotdb is stopped on node2 counts only where Pacemaker can know it */
+static void test_stopped_by_pacemaker(void **state)
+{
+	const uint16_t stopped = VETO_BIT(VETO_DAEMON_STOPPED), down = VETO_BIT(VETO_STOPPED);
+	const struct {
+		uint16_t vetoes;
+		bool is_on, was_seen, counts;
+	} rows[] = {
+		{ stopped, true, false, true },
+		{ stopped | down, false, false, true },
+		{ stopped, false, false, false },
+		{ stopped, true, true, false },
+		{ down, false, false, false },
+		{ stopped | VETO_BIT(VETO_NODE_MAINTENANCE), true, false, false },
+		{ stopped | VETO_BIT(VETO_UNMANAGED), true, false, false },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct world w;
+		struct core *c = node_cold(&w);
+
+		if (rows[i].was_seen)
+			core_started(c, (struct incarnation){ { 1 }, PEER_BOOT });
+		core_fencing_vetoes(c, (const uint16_t[CORE_MAX_NODES]){ 0, rows[i].vetoes });
+		core_quorum(c, true, ring, two_nodes, 1U + rows[i].is_on);
+		core_membership(c, both, 1, ring);
+		deliver(&w);
+		assert_int_equal(w.sent[0], rows[i].counts ? MCAST_FACT : MCAST_STATE);
+		core_free(c);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -153,6 +186,7 @@ int main(void)
 		cmocka_unit_test(test_fencing_by_few),
 		cmocka_unit_test(test_voter),
 		cmocka_unit_test(test_first_start),
+		cmocka_unit_test(test_stopped_by_pacemaker),
 	};
 
 	return cmocka_run_group_tests_name("core_start", tests, NULL, NULL);

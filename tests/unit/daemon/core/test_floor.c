@@ -196,6 +196,8 @@ static void test_failed_write_is_no_success(void **state)
 	for (size_t i = 0; i < 4; i++) {
 		assert_int_equal(w.witnessed.writes, 2 + i);
 		witness_answers(&w, result[i], slice_of("", 0));
+		if (result[i] == CORE_WITNESS_OUTDATED)
+			witness_answers(&w, CORE_WITNESS_DONE, stored);
 		w.now += 1000;
 		core_tick(c);
 	}
@@ -213,6 +215,28 @@ static void test_failed_write_is_no_success(void **state)
 	core_free(c);
 }
 
+/* It was fenced from the storage only, and node2 has had a generation of its own since */
+static void test_outlived(void **state)
+{
+	struct floor_table *t = floor_table_decode(stored);
+	struct world w;
+	struct core *c = serving(&w);
+	struct writer later;
+
+	(void)state;
+	t->generation = core_generation(c) + 1;
+	later = floor_table_encode(t);
+	commit(&w, 6);
+	witness_answers(&w, CORE_WITNESS_OUTDATED, slice_of("", 0));
+	witness_answers(&w, CORE_WITNESS_DONE, slice_of(later.p, later.len));
+	assert_int_equal(w.retired, 1);
+	assert_int_equal(w.committed, 0);
+	assert_int_equal(w.witnessed.writes, 2);
+	free(later.p);
+	free(t);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -221,6 +245,7 @@ int main(void)
 		cmocka_unit_test(test_witness_cannot_vouch),
 		cmocka_unit_test(test_only_first_commit_waits),
 		cmocka_unit_test(test_failed_write_is_no_success),
+		cmocka_unit_test(test_outlived),
 	};
 
 	return cmocka_run_group_tests_name("floor", tests, NULL, NULL);
