@@ -182,6 +182,14 @@ class Cluster:
         who = " ".join(f"node{k}" for k in numbers or range(1, self.n + 1))
         self.wait(f"{who} active in one generation", lambda: self.active(*numbers), seconds)
 
+    def begin_without_others(self, *numbers):
+        """A new cluster waits for all of its servers, until an admin has these begin."""
+        def begun():
+            if all((self.daemon(k) or {}).get("reason") == "first-start" for k in numbers):
+                self.run(numbers[0], "cotdb begin")
+            return self.active(*numbers)
+        self.wait("the first start goes on without the others", begun, 60, 0.2)
+
     # ---- the daemon ----------------------------------------------------------------------------------
 
     def daemon(self, k):

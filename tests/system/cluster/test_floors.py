@@ -1,0 +1,249 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An acknowledged commit is never rolled back, and a node that has missed none takes over without an admin."""
+import os
+import shutil
+
+import pytest
+
+from harness import base, cotdb_status, lock_on_host
+
+DB = "kept.tdb"
+QUICK = "--param", "fence_grace=12s", "--param", "revoke_timeout=11s"
+
+
+def put(c, k, value):
+    c.sh(k, f"ctdb attach {DB} persistent && ctdb pstore {DB} key {value}")
+
+
+def get(c, k):
+    done = c.run(k, f"timeout 5 ctdb pfetch {DB} key")
+    return done.stdout.strip() if done.returncode == 0 else None
+
+
+def standby(c, *numbers):
+    for k in numbers:
+        c.sh(k, f"crm_standby -N {c.name(k)} -v on")
+        c.wait(f"node{k} is on standby", lambda: not c.daemon(k) and f"node{k}" not in c.clone_on(k), 40, 0.2)
+
+
+def online(c, *numbers):
+    for k in numbers:
+        c.sh(k, f"crm_standby -N {c.name(k)} -D")
+
+
+def disk(k):
+    return f"{base.SANDBOX}/nodes/node{k}/var/lib/cotdb"
+
+
+def expect_served(c, value, *numbers):
+    c.wait_active(*numbers)
+    for k in numbers:
+        assert c.wait(f"node{k} serves", lambda: get(c, k), 20) == value
+
+
+def expect_database_waits(c, k, holder=None):
+    c.wait_active(k)
+    assert get(c, k) is None
+    warning, = (w for w in cotdb_status(c, k)["warnings"] if DB in w and "NOT SERVED" in w)
+    if holder:
+        assert c.name(holder) in warning
+        assert any(DB in line and c.name(holder) in line for line in c.run(k, "cotdb health").stdout.splitlines())
+
+
+def expect_start_waits(c, k, awaited):
+    c.wait(f"node{k} waits for the data of node{awaited}",
+           lambda: c.daemon(k) and any(gate["name"] == "data" and c.name(awaited) in gate["text"]
+                                       for gate in cotdb_status(c, k).get("gates", [])), 40, 0.2)
+    assert not c.active(k)
+
+
+def test_standby_in_turn(cluster):
+    c = cluster(2)
+    put(c, 1, "old")
+    standby(c, 2, 1)
+    online(c, 2)
+    expect_served(c, "old", 2)
+    put(c, 2, "new")
+    standby(c, 2)
+    online(c, 1)
+    expect_database_waits(c, 1, holder=2)
+    online(c, 2)
+    expect_served(c, "new", 1, 2)
+    assert c.fencings() == []
+    assert os.path.getsize(lock_on_host()) == 0
+
+
+@pytest.mark.long
+def test_takes_over_from_standby_after_a_crash(cluster):
+    c = cluster(3, *QUICK)
+    put(c, 1, "value")
+    standby(c, 2, 3)
+    c.kill(1, hold=True)
+    c.wait("node1 is fenced", c.fencings, 30)
+    online(c, 2)
+    expect_served(c, "value", 2)
+    assert {whom for _, whom in c.fencings()} == {"node1"}
+
+
+@pytest.mark.long
+def test_power_loss_and_one_stays_dead(cluster):
+    c = cluster(3, *QUICK)
+    put(c, 1, "old")
+    put(c, 1, "new")
+    for k in 1, 2, 3:
+        c.kill(k, hold=True)
+    for k in 2, 3:
+        c.sandbox("start", f"node{k}")
+    expect_served(c, "new", 2, 3)
+
+
+@pytest.mark.long
+def test_off_in_turn_beside_a_voter(cluster):
+    c = cluster(3, "--bare", "--install")
+    c.sh(1, f"cibadmin --create -o constraints -X '<rsc_location id=\"l_votes_only\" rsc-pattern=\"^c_\" "
+            f"node=\"{c.name(3)}\" score=\"-INFINITY\" resource-discovery=\"never\"/>'")
+    c.sandbox("daemon", "node1", "node2", *QUICK)
+    put(c, 1, "old")
+    c.sandbox("stop", "node2")
+    put(c, 1, "new")
+    c.kill(1, hold=True)
+    c.sandbox("start", "node2")
+    expect_database_waits(c, 2, holder=1)
+    c.sandbox("start", "node1")
+    expect_served(c, "new", 1, 2)
+
+
+@pytest.mark.long
+def test_newest_replica_goes_bad(cluster):
+    """The file is damaged, removed, or put back with its whole disk. The other node's old replica never stands in."""
+    c = cluster(2)
+    file = f"{disk(1)}/persistent/{DB}.0"
+
+    def put_back(name):
+        c.sh(1, f"rm -r /var/lib/cotdb/* && cp -a /var/lib/{name}/* /var/lib/cotdb")
+
+    put(c, 1, "old")
+    standby(c, 2, 1)
+    c.sh(1, "cp -a /var/lib/cotdb /var/lib/old")
+    online(c, 1)
+    c.wait_active(1)
+    put(c, 1, "new")
+    standby(c, 1)
+    c.sh(1, "cp -a /var/lib/cotdb /var/lib/new")
+    for fault in (lambda: os.truncate(file, 100), lambda: c.sh(1, "rm /var/lib/cotdb/persistent/*"),
+                  lambda: put_back("old")):
+        fault()
+        online(c, 1, 2)
+        c.wait_active()
+        for k in 1, 2:
+            expect_database_waits(c, k)
+        standby(c, 1, 2)
+    put_back("new")
+    online(c, 1, 2)
+    expect_served(c, "new", 1, 2)
+
+
+@pytest.mark.long
+def test_newest_node_cannot_start(cluster):
+    c = cluster(2, "--disk", "200", *QUICK)
+    put(c, 1, "old")
+    standby(c, 2)
+    put(c, 1, "new")
+    standby(c, 1)
+    online(c, 2)
+    expect_database_waits(c, 2, holder=1)
+    c.run(1, "cat /dev/zero >/var/lib/cotdb/filler")
+    online(c, 1)
+    c.wait("node1's start fails", lambda: c.failures(2), 40, 0.5)
+    expect_database_waits(c, 2, holder=1)
+    c.sh(1, "rm /var/lib/cotdb/filler && crm_resource --cleanup")
+    expect_served(c, "new", 1, 2)
+    assert c.fencings() == []
+
+
+@pytest.mark.long
+def test_second_newest_is_not_enough(cluster):
+    c = cluster(3)
+    for k, value in enumerate(("one", "two", "three"), 1):
+        put(c, k, value)
+        standby(c, k)
+    online(c, 1)
+    expect_database_waits(c, 1, holder=3)
+    online(c, 2)
+    c.wait_active(1, 2)
+    expect_database_waits(c, 2, holder=3)
+    online(c, 3)
+    expect_served(c, "three", 1, 2, 3)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_further_ahead_than_the_history_reaches(cluster):
+    c = cluster(2, "--param", "restart_limit=100", "--param", "restart_window=1s")
+    put(c, 1, "old")
+    standby(c, 2)
+    for step in range(66):
+        before = c.daemon(1)
+        c.sh(1, f"kill -9 {before['engine_pid']}")
+        c.wait("a new generation", lambda: c.active(1) and c.generation(1) > before["generation"], 20)
+        put(c, 1, f"step{step}")
+    standby(c, 1)
+    online(c, 2)
+    expect_database_waits(c, 2, holder=1)
+    online(c, 1)
+    expect_served(c, "step65", 1, 2)
+
+
+@pytest.mark.long
+def test_lock_file_is_removed(cluster):
+    """node1's own disk says that it was active last, but node2 has taken over with the witness since."""
+    c = cluster(2)
+    put(c, 1, "old")
+    standby(c, 2, 1)
+    online(c, 2)
+    c.wait_active(2)
+    put(c, 2, "new")
+    standby(c, 2)
+    os.unlink(lock_on_host())
+    online(c, 1)
+    expect_start_waits(c, 1, awaited=2)
+    online(c, 2)
+    expect_served(c, "new", 1, 2)
+    assert c.fencings() == []
+
+
+@pytest.mark.long
+def test_without_a_witness(cluster):
+    c = cluster(2, "--param", "recovery_lock=")
+    put(c, 1, "old")
+    standby(c, 2)
+    put(c, 1, "new")
+    standby(c, 1)
+    online(c, 2)
+    expect_start_waits(c, 2, awaited=1)
+    standby(c, 2)
+    online(c, 1)
+    expect_served(c, "new", 1)
+    c.sandbox("stop", "node1")
+    shutil.rmtree(disk(1))
+    c.sandbox("start", "node1")
+    online(c, 2)
+    c.wait("both have met", lambda: "its disk is new" in (c.daemon(2) or {}).get("text", ""), 60)
+    c.sh(2, "cotdb accept-loss --yes")
+    expect_served(c, "old", 1, 2)
+
+
+@pytest.mark.long
+def test_more_floors_than_the_witness_takes(cluster):
+    """They need more than 60,000 bytes."""
+    c = cluster(2)
+    put(c, 1, "old")
+    c.sh(1, f"for i in $(seq 270); do db={'x' * 200}$i; ctdb attach $db persistent && ctdb pstore $db a b || exit;"
+            "done", 250)
+    standby(c, 2)
+    put(c, 1, "new")
+    standby(c, 1)
+    online(c, 2)
+    expect_start_waits(c, 2, awaited=1)
+    online(c, 1)
+    expect_served(c, "new", 1, 2)
