@@ -155,7 +155,7 @@ enum ipc_type {
 	/* TDB worker -> engine */
 	IPC_WORK_LOCKED =
 	    224,	 /* u64 cookie: the chain lock (or all-record lock) is held by the worker */
-	IPC_WORK_FAILED, /* u64 cookie, text */
+	IPC_WORK_FAILED, /* u64 cookie, text, u32 errno (not up to release 0.3) */
 	IPC_WORK_RECORDS,   /* u64 cookie, u32 next chain, u32 n, n x (u64 rsn, u32 dmaster, u32
 			       flags, bytes key) */
 	IPC_WORK_SWEPT,	    /* u64 cookie: all records were read */

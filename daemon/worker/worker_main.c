@@ -54,24 +54,27 @@ static bool work_has_data(enum ipc_type type)
 	       type == IPC_WORK_BUILD;
 }
 
-static int answer(enum ipc_type type, uint64_t cookie, const char *text)
+static int answer(enum ipc_type type, uint64_t cookie)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, type);
 
 	writer_u64(&w, cookie);
-	if (text != NULL)
-		writer_text(&w, text);
 	return ipc_send(IPC_FD, &w);
 }
 
 static int answer_failed(const struct work *work, const char *what, int error)
 {
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_WORK_FAILED);
 	char text[512];
 
 	snprintf(text, sizeof(text), "%s: %.300s: %s", what, work->path, strerror(error));
 	log_warning("%s; see cotdb-engine's next messages", text);
-	return answer(IPC_WORK_FAILED, work->cookie, text);
+	writer_u64(&w, work->cookie);
+	writer_text(&w, text);
+	writer_u32(&w, (uint32_t)error);
+	return ipc_send(IPC_FD, &w);
 }
 
 static int tdb_errno(struct tdb_context *tdb)
@@ -126,7 +129,7 @@ static int work_lock(struct worker *wk, const struct work *work, struct worker_f
 	if (rc != 0)
 		return answer_failed(work, "cannot take the chain lock", tdb_errno(f->tdb));
 	wk->locked = f;
-	return answer(IPC_WORK_LOCKED, work->cookie, NULL);
+	return answer(IPC_WORK_LOCKED, work->cookie);
 }
 
 static int work_freeze(const struct work *work, struct worker_file *f)
@@ -134,7 +137,7 @@ static int work_freeze(const struct work *work, struct worker_file *f)
 	if (!f->is_frozen && tdb_lockall(f->tdb) != 0)
 		return answer_failed(work, "cannot freeze the database", tdb_errno(f->tdb));
 	f->is_frozen = true;
-	return answer(IPC_WORK_LOCKED, work->cookie, NULL);
+	return answer(IPC_WORK_LOCKED, work->cookie);
 }
 
 static int work_sweep(const struct work *work, struct worker_file *f)
@@ -145,7 +148,7 @@ static int work_sweep(const struct work *work, struct worker_file *f)
 		return rc;
 	if (rc != 0)
 		return answer_failed(work, "cannot read the records", -rc);
-	return answer(IPC_WORK_SWEPT, work->cookie, NULL);
+	return answer(IPC_WORK_SWEPT, work->cookie);
 }
 
 static int work_read(const struct work *work, struct worker_file *f)
@@ -203,7 +206,7 @@ static int answer_kept(void *arg)
 {
 	const struct work *work = arg;
 
-	return answer(IPC_WORK_KEPT, work->cookie, NULL);
+	return answer(IPC_WORK_KEPT, work->cookie);
 }
 
 /* An engine that names no chain takes all at once */

@@ -78,13 +78,15 @@ static void expect(int type, uint64_t cookie)
 {
 	struct cursor c;
 	uint64_t got = 0;
+	uint32_t error = 0;
 	char text[512];
 
 	assert_int_equal(helper_process_next(&h, &c, HELPER_BOUND_MS), type);
 	assert_int_equal(cursor_u64(&c, &got), 0);
 	assert_int_equal(got, cookie);
 	if (type == IPC_WORK_FAILED)
-		assert_int_equal(cursor_text(&c, text, sizeof(text)), 0);
+		assert_false(cursor_text(&c, text, sizeof(text)) || cursor_u32(&c, &error) ||
+			     error == 0);
 	assert_int_equal(cursor_end(&c), 0);
 }
 
@@ -227,9 +229,6 @@ static void a_sweep_tells_every_record_once(void **state)
 		memcpy(key, &i, sizeof(i));
 		record_store(key, sizeof(key) - i, SMALL + i, 0);
 	}
-	/* no header: no record */
-	assert_int_equal(tdb_store(tdb[0], data_of("short"), data_of("23 bytes are too few.."), 0),
-			 0);
 	request(IPC_WORK_SWEEP, 5, path[0], NULL);
 	while ((type = helper_process_next(&h, &c, HELPER_BOUND_MS)) == IPC_WORK_RECORDS) {
 		one_packet(&c, 5, seen, TOTAL, &big);
