@@ -19,6 +19,7 @@ struct node;
 	9 /* ... know DECIDED, PREPARE_PART and TAKEN, and remove deleted records */
 #define PROTOCOL_DEPUTY 10 /* ... keep traces for each other, and know DOUBT */
 #define PROTOCOL_FLOOR	11 /* ... keep floors, and compare checksums */
+#define PROTOCOL_VOID	11 /* ... know VOID */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 
