@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * own.pml: the ownership protocol of one record on three nodes: hand-off, views, lazy recovery,
- * the sweep, vacuuming. README tells what is modelled, what was checked and which rule each
+ * the sweep, vacuuming, voiding. README tells what is modelled, what was checked and which rule each
  * macro below switches off.
  *
  * A message is type, gen, a, b (mostly an rsn), c; queue q[from*3+to] is one FIFO connection, and
@@ -73,6 +73,18 @@
 #ifndef LOSSASK     /* 1: all are asked before the record is taken for lost */
 #define LOSSASK 1
 #endif
+#ifndef VOID        /* 1: a node whose client has emptied the record has older stale records emptied */
+#define VOID 0
+#endif
+#ifndef VOIDRSN     /* 1: only those up to the rsn of the emptying */
+#define VOIDRSN 1
+#endif
+#ifndef VOIDUSED    /* 1: also if the record is in use again */
+#define VOIDUSED 1
+#endif
+#ifndef VOIDAGAIN   /* 1: an unanswered VOID is sent again in the next generation */
+#define VOIDAGAIN 1
+#endif
 #define MAXG (2+CRASHES+RESTARTS+NULLS)
 #ifndef QL
 #define QL 10
@@ -91,6 +103,8 @@
 #define DEL 11
 #define DELOK 12
 #define DEL2 13
+#define VOIDIT 14
+#define VOIDED 15
 #ifndef TOMB        /* 1: vacuuming first replaces every old copy by the empty record, then deletes */
 #define TOMB 1
 #endif
@@ -115,6 +129,8 @@ byte gbase;                                /* ghost: content at the last emptyin
 byte t, g, a, b, c, i, j, k, x, y;
 byte losses, loser = NONE, lostg;          /* ghost: whose file lost it, in which generation that counts */
 byte ls[3], lsm[3], lsr[3];                /* looking for a lost record: 1 the lmaster, 2 all were asked */
+byte vdr[3], vdm[3];                       /* rsn of an emptying that is pending; mask of missing answers, 0: unsent */
+byte vdw[3], voided;                       /* ghost: its content; that of the last one which is through */
 
 #define BIT(n) (1<<(n))
 #define W(v,n) (((v)>>((n)*2))&3)
@@ -141,6 +157,9 @@ inline acquired(n) {
 	assert(!up[0] || LEQ(seen[0],w[n]));                                  /* I3 */
 	assert(!up[1] || LEQ(seen[1],w[n]));
 	assert(!up[2] || LEQ(seen[2],w[n]));
+#if VOID
+	assert(emp[n] || voided==0 || !LEQ(w[n],voided));                     /* R12 */
+#endif
 	seen[n] = w[n];
 	pend[n] = 0
 }
@@ -287,6 +306,19 @@ inline decide(n) {
 	:: else -> res[n] = 0; loc[n] = NONE; locr[n] = 0; locg[n] = gen[n]
 	fi
 }
+#if VOID
+inline voidend(n) { voided = vdw[n]; vdr[n] = 0; vdw[n] = 0 }
+inline voidall(n) {
+	if :: VOIDUSED || emp[n] -> vdm[n] = mem[gen[n]]&(7-BIT(n)) :: else fi;
+	i = 0; do :: i<3 -> if :: vdm[n]&BIT(i) -> send(n,i,VOIDIT,0,vdr[n],vdw[n]) :: else fi; i++ :: else -> break od;
+	if :: vdm[n]==0 -> voidend(n) :: else fi
+}
+#define VOIDNOTE(n) vdr[n] = rsn[n]; vdw[n] = w[n]; vdm[n] = 0
+#define VOIDACT(n) :: d_step { SE && up[n] && vdr[n] && vdm[n]==0 -> voidall(n); clr() }
+#else
+#define VOIDNOTE(n) skip
+#define VOIDACT(n)
+#endif
 inline handle(f,n) {
 	if
 	:: t==REQ -> lmreq(n,a,0)
@@ -295,7 +327,7 @@ inline handle(f,n) {
 	:: t==GRANT ->
 		dm[n] = n; rsn[n] = b; w[n] = c; emp[n] = a; givegen[n] = 0; acquired(n)
 	:: t==ADOPT ->
-		if :: a || ((VAC || LOSS) && emp[n]) -> w[n] = gbase; emp[n] = 1 :: else fi; /* empty is empty: ghost */
+		if :: a || ((VAC || LOSS || VOID) && emp[n]) -> w[n] = gbase; emp[n] = 1 :: else fi; /* empty is empty: ghost */
 		assert(a || dm[n]!=NONE);
 		dm[n] = n; rsn[n] = b; givegen[n] = 0; acquired(n)
 	:: t==LOC ->
@@ -328,6 +360,16 @@ inline handle(f,n) {
 		fi
 	:: t==COPY -> known[n] = 1
 	:: t==DONE -> done[n] = done[n]|BIT(f)
+#if VOID
+	:: t==VOIDIT ->
+		if :: dm[n]!=n && dm[n]!=NONE && !emp[n] && (rsn[n]<=b || !VOIDRSN) -> emp[n] = 1; w[n] = c :: else fi;
+		send(n,f,VOIDED,0,b,c)
+	:: t==VOIDED ->      /* c serves as the ticket */
+		if
+		:: vdm[n] && vdw[n]==c -> vdm[n] = vdm[n]&(7-BIT(f)); if :: vdm[n]==0 -> voidend(n) :: else fi
+		:: else
+		fi
+#endif
 #if VAC
 	:: t==DEL ->
 		if
@@ -374,10 +416,13 @@ inline purge(n) { skip }
 inline drain(z) { do :: len(q[z])>0 -> q[z]?t,g,a,b,c :: else -> break od }
 inline wipe(n) {
 	dm[n] = NONE; rsn[n] = 0; w[n] = 0; givegen[n] = 0; emp[n] = 0; pend[n] = 0;
-	loc[n] = NONE; locr[n] = 0; locg[n] = 0; seen[n] = 0;
+	loc[n] = NONE; locr[n] = 0; locg[n] = 0; seen[n] = 0; vdr[n] = 0; vdm[n] = 0; vdw[n] = 0;
 	soft(n)
 }
 inline soft(n) {
+#if VOID
+	if :: vdm[n] && !VOIDAGAIN -> voidend(n) :: else fi; vdm[n] = 0;
+#endif
 	res[n] = 0; ans[n] = 0; best[n] = 0; bestr[n] = 0; bestw[n] = 0; waitm[n] = 0; parked[n] = 0;
 	swp[n] = 0; done[n] = 0; known[n] = 0; vac[n] = 0; vacr[n] = 0; ls[n] = 0
 }
@@ -401,7 +446,7 @@ inline soft(n) {
 	/* ACTIVATE */ \
 	:: d_step { SE && up[n] && gen[n]<V -> gen[n]++; fresh[n] = 0; soft(n); purge(n); clr(); \
 		if :: pend[n] -> send(n,lm[gen[n]],REQ,n,0,0) :: else fi; clr() } \
-	SWEEPACT(n) VACACT(n) LOSSACT(n) \
+	SWEEPACT(n) VACACT(n) LOSSACT(n) VOIDACT(n) \
 	/* faults */ \
 	:: d_step { SE && up[n] && crashes<CRASHES -> crashes++; up[n] = 0; fresh[n] = 0; wipe(n); gen[n] = 0; \
 		drain(n); drain(3+n); drain(6+n); clr() } \
@@ -433,9 +478,13 @@ inline soft(n) {
 #else
 #define SWEEPACT(n)
 #endif
-#if VAC
+#if VAC || VOID
 #define WEMPTY(n) :: d_step { SE && OWN(n) && !fresh[n] && !emp[n] && writes<WRITES && made[n]<3 -> writes++; made[n]++; \
-		w[n] = (w[n] & (255-(3<<(n*2)))) | (made[n]<<(n*2)); seen[n] = w[n]; emp[n] = 1; gbase = w[n] }
+		w[n] = (w[n] & (255-(3<<(n*2)))) | (made[n]<<(n*2)); seen[n] = w[n]; emp[n] = 1; gbase = w[n]; VOIDNOTE(n) }
+#else
+#define WEMPTY(n)
+#endif
+#if VAC
 #ifndef VACBUMP     /* 1: the owner raises its rsn before it vacuums */
 #define VACBUMP 1
 #endif
@@ -465,7 +514,6 @@ inline sdel2(n) { i = 0; do :: i<3 -> if :: i!=n && (mem[gen[n]]&BIT(i)) -> send
 		if :: OWN(n) && emp[n] && rsn[n]==vacr[n] -> GONE(n) :: else fi; vacr[n] = 0 }
 #endif
 #else
-#define WEMPTY(n)
 #define VACACT(n)
 #endif
 
