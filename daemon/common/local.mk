@@ -22,6 +22,7 @@ libcommon_a_SOURCES = \
 	daemon/common/socket_path.c daemon/common/socket_path.h \
 	daemon/common/space.c daemon/common/space.h \
 	daemon/common/state_file.c daemon/common/state_file.h \
+	daemon/common/tdb_chain.h \
 	daemon/common/tdb_header.h \
 	daemon/common/tdb_rc.h \
 	daemon/common/tunable.def daemon/common/tunable_table.c daemon/common/tunable_table.h

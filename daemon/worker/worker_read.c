@@ -11,6 +11,7 @@
 #include <errno.h>
 #include "daemon/core/core.h"
 #include "daemon/common/ipc.h"
+#include "daemon/common/tdb_chain.h"
 #include "lib/monotonic.h"
 #include "worker_buffer.h"
 
@@ -33,7 +34,7 @@ static bool record_is_wanted(const struct worker_read *want, TDB_DATA value)
 	uint32_t dmaster;
 
 	if (value.dsize < RECORD_HEADER_SIZE || cursor_u64(&c, &rsn) || cursor_u32(&c, &dmaster))
-		return false; /* shorter than a header: no record for anybody */
+		return false; /* only in a persistent database that was taken over */
 	if (want->dmaster != CORE_UNKNOWN_PNN && dmaster != want->dmaster)
 		return false;
 	if (value.dsize == RECORD_HEADER_SIZE)
@@ -85,8 +86,7 @@ int worker_read(int fd, struct tdb_context *tdb, uint64_t cookie, const struct w
 	for (; b.rc == 0 && chain < end && b.stream.len < READ_ENOUGH_BYTES; chain++) {
 		if (chain != r->chain && chain % CLOCK_CHAINS == 0 && monotonic_ns() >= end_ns)
 			break;
-		if (tdb_traverse_chain(tdb, chain, batch_record, &b) < 0 && b.rc == 0)
-			b.rc = -EIO;
+		b.rc = chain_read(tdb, chain, batch_record, &b);
 	}
 	if (chain < chains)
 		result->next_chain = chain;

@@ -14,6 +14,7 @@
 #include <string.h>
 #include "daemon/core/core.h"
 #include "daemon/common/ipc.h"
+#include "daemon/common/tdb_chain.h"
 #include "worker_buffer.h"
 
 #define ENTRY_BYTES(key_len) (8U + 4U + 4U + 4U + (key_len))
@@ -49,14 +50,14 @@ static int sweep_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, v
 
 	(void)tdb;
 	if (header_read(value, &h))
-		return 0; /* shorter than a header: no record for anybody */
+		return -EUCLEAN;
 	/* A client can write any key into the file, but nobody can ask for one that is too long: no
 	 * record for anybody, and no reason to hold up the recovery of all others */
 	if (key.dsize > CORE_MAX_KEY)
 		return 0;
 	s->rc = worker_buffer_grow(&s->entries, ENTRY_BYTES(key.dsize));
 	if (s->rc != 0)
-		return -1;
+		return s->rc;
 	w = writer_of(s->entries.p + s->entries.len, ENTRY_BYTES(key.dsize));
 	writer_u64(&w, h.rsn);
 	writer_u32(&w, h.dmaster.v);
@@ -111,8 +112,7 @@ int worker_sweep(int fd, struct tdb_context *tdb, uint64_t cookie)
 	unsigned int chains = (unsigned int)tdb_hash_size(tdb);
 
 	for (unsigned int chain = 0; s.rc == 0 && chain < chains; chain++) {
-		if (tdb_traverse_chain(tdb, chain, sweep_record, &s) < 0 && s.rc == 0)
-			s.rc = -EIO;
+		s.rc = chain_read(tdb, chain, sweep_record, &s);
 		s.chain = chain + 1;
 		if (s.rc == 0 && s.entries.len >= SEND_ABOVE_BYTES)
 			s.rc = sweep_send(&s);

@@ -268,6 +268,10 @@ static void record_forward(struct core *c, struct pnn from, const struct packet 
 	if (!pnn_is_valid(orig_pnn(f->orig)))
 		return;
 	rc = c->ops->get(c->world, f->db_id, f->key, &h, &body);
+	if (rc == -EUCLEAN) { /* the file is damaged */
+		record_lose(c, f, "cannot read a record", rc);
+		return;
+	}
 	if (rc != 0 && rc != -ENOENT) {
 		record_refuse(c, f, "it cannot be read", rc);
 		return;

@@ -177,6 +177,10 @@ static void call_do(struct core *c, const struct db *db, uint64_t hash,
 	bool is_lent = is_owner && (h.flags & RECORD_IS_LENT) != 0;
 	bool is_copy = rc == 0 && !is_owner && (h.flags & RECORD_IS_COPY) != 0;
 
+	if (rc != 0 && rc != -ENOENT && db != NULL && db_is_replicated(db)) {
+		c->ops->call_error(c->world, client, reqid, NULL, "the record cannot be read");
+		return;
+	}
 	if ((db != NULL && db_is_replicated(db)) ||
 	    (is_owner && (!is_lent || call_is_read(call))) ||
 	    (is_copy && call_is_readonly(c, call))) {

@@ -143,7 +143,7 @@ static void read_packet(struct channel *ch, enum ipc_type type, struct cursor *c
 	struct store_worker *w = ch->owner;
 	struct store *s = w->store;
 	struct store_read *x = w->read;
-	uint32_t next_chain, is_incomplete;
+	uint32_t next_chain, is_incomplete, error;
 	uint64_t cookie;
 	char text[256];
 
@@ -162,6 +162,9 @@ static void read_packet(struct channel *ch, enum ipc_type type, struct cursor *c
 	case IPC_WORK_FAILED:
 		if (cursor_text(c, text, sizeof(text)))
 			break;
+		if (cursor_u32(c, &error) == 0 &&
+		    store_stop_if_damaged(s->engine, x->db, -(int)error))
+			return;
 		log_error("cannot read a database: %s; the traverse is incomplete; repeat the "
 			  "command | db=%s",
 			  text, x->db->name);

@@ -2,13 +2,18 @@
 /*
  * store_record.c: the records in the databases' files, and the locks of their hash chains. Nothing here
  * waits: a busy chain lock becomes a wait (store_wait.c).
+ *
+ * A damaged file in volatile_dir stops the engine, whoever finds it. The node cannot tell which records it has lost, and
+ * others may take them over only when its clients are gone (I3). A stopping engine sends nothing more.
  */
 #include "store_private.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/common/fatal.h"
+#include "daemon/common/tdb_chain.h"
 #include "daemon/common/tdb_rc.h"
 
 enum {
@@ -16,6 +21,29 @@ enum {
 	STORE_SCRATCH_KEEP = 1024 * 1024,
 	STORE_BODY_ROOM = 256, /* for a record of an open file */
 };
+
+bool store_stop_if_damaged(struct engine *e, const struct store_db *db, int rc)
+{
+	char text[sizeof(e->stop_text)];
+
+	if (rc != -EUCLEAN || (db->flags & DB_PERSISTENT) != 0)
+		return false;
+	snprintf(text, sizeof(text),
+		 "%.100s is damaged, perhaps by a process that was killed while writing it; "
+		 "discarding this node's volatile databases, which disconnects its clients",
+		 db->name);
+	engine_stop(e, REASON_ENGINE_RESTARTING, text);
+	return true;
+}
+
+/* Why a write has failed */
+static int store_write_failed(struct engine *e, const struct store_db *db)
+{
+	int rc = tdb_error(db->tdb) == TDB_ERR_CORRUPT ? -EUCLEAN : tdb_rc(db->tdb);
+
+	(void)store_stop_if_damaged(e, db, rc);
+	return rc;
+}
 
 static int store_lock_now(struct store_db *db, struct slice key)
 {
@@ -84,7 +112,7 @@ static int store_parse(TDB_DATA key, TDB_DATA data, void *private_data)
 	(void)key;
 	if (cursor_u64(&c, &h->rsn) || cursor_u32(&c, &h->dmaster.v) || cursor_u32(&c, &unused) ||
 	    cursor_u32(&c, &h->flags) || cursor_u32(&c, &unused)) {
-		got->rc = -ENOENT;
+		got->rc = -EUCLEAN;
 		return 0;
 	}
 	if (!store_scratch_fits(got->store, c.left)) {
@@ -98,6 +126,28 @@ static int store_parse(TDB_DATA key, TDB_DATA data, void *private_data)
 	return 0;
 }
 
+/* A record with the key that libtdb did not find: its stored hash is wrong */
+static int store_refuse_key(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, void *arg)
+{
+	const struct slice *missing = arg;
+
+	(void)tdb, (void)value;
+	return slice_equal(slice_of(key.dptr, key.dsize), *missing) ? -EUCLEAN : 0;
+}
+
+/* tdb_parse_record() reports TDB_ERR_NOEXIST whatever has ended its search. Only an intact chain proves absence. */
+static int store_why_missing(struct tdb_context *tdb, struct slice key)
+{
+	const TDB_DATA k = records_data(key);
+	int rc;
+
+	if (chain_is_checked(tdb))
+		rc = chain_read(tdb, chain_of_key(tdb, k), store_refuse_key, &key);
+	else
+		rc = tdb_traverse_key_chain(tdb, k, store_refuse_key, &key) < 0 ? -EIO : 0;
+	return rc != 0 ? rc : -ENOENT;
+}
+
 int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_header *h,
 	      struct slice *body)
 {
@@ -107,7 +157,8 @@ int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_
 	if (db == NULL || db->tdb == NULL)
 		return -ENOENT;
 	if (tdb_parse_record(db->tdb, records_data(key), store_parse, &got) != 0)
-		return tdb_error(db->tdb) == TDB_ERR_NOEXIST ? -ENOENT : -EIO;
+		got.rc = store_why_missing(db->tdb, key);
+	(void)store_stop_if_damaged(e, db, got.rc);
 	return got.rc;
 }
 
@@ -147,7 +198,7 @@ int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct r
 	store_make_room(db, key, part);
 	errno = 0;
 	if (tdb_storev(db->tdb, records_data(key), part, 2, 0) != 0)
-		return tdb_rc(db->tdb);
+		return store_write_failed(e, db);
 	store_freelist_changed(db);
 	return 0;
 }
@@ -160,7 +211,7 @@ int store_del(struct engine *e, uint32_t db_id, struct slice key)
 		return -ENOENT;
 	errno = 0;
 	if (tdb_delete(db->tdb, records_data(key)) != 0)
-		return tdb_error(db->tdb) == TDB_ERR_NOEXIST ? -ENOENT : tdb_rc(db->tdb);
+		return tdb_error(db->tdb) == TDB_ERR_NOEXIST ? -ENOENT : store_write_failed(e, db);
 	store_freelist_changed(db);
 	return 0;
 }

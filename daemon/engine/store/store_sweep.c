@@ -107,7 +107,7 @@ static void sweep_packet(struct channel *ch, enum ipc_type type, struct cursor *
 	struct store *s = w->store;
 	struct store_sweep *x = w->sweep;
 	uint64_t cookie, sweep_cookie;
-	uint32_t db_id;
+	uint32_t db_id, error;
 	char text[256];
 
 	if (cursor_u64(c, &cookie) || cookie != w->cookie || x == NULL)
@@ -130,6 +130,9 @@ static void sweep_packet(struct channel *ch, enum ipc_type type, struct cursor *
 	case IPC_WORK_FAILED:
 		if (cursor_text(c, text, sizeof(text)))
 			break;
+		if (cursor_u32(c, &error) == 0 &&
+		    store_stop_if_damaged(s->engine, x->db, -(int)error))
+			return;
 		log_error("cannot read a database for the recovery: %s; retrying a few times, then "
 			  "restarting cotdb-engine | db=%s",
 			  text, x->db->name);

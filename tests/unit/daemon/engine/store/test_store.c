@@ -173,7 +173,7 @@ static void test_records(void **state)
 	free(large);
 
 	assert_int_equal(client_run(w, "short"), 0);
-	assert_int_equal(store_get(e, DB, KEY, &g, &body), -ENOENT);
+	assert_int_equal(store_get(e, DB, KEY, &g, &body), -EUCLEAN);
 	assert_int_equal(store_lock(e, 77, KEY), -ENOENT);
 }
 
