@@ -100,6 +100,8 @@ void core_client_gone(struct core *c, uint64_t client);
 bool core_is_committing(const struct core *c, uint64_t client);
 /* A client has emptied this record: it is deleted when it has not been used for a while */
 void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key);
+/* The same, with the header that the record had then: its older stale records become void, even if it is used again */
+void core_emptied(struct core *c, uint32_t db_id, struct slice key, const struct record_header *h);
 /* How long an empty record rests, and the time between two passes over the files when something may
  * be left (else it is 60 times as long). Without a call, or with an interval of 0, nothing of this
  * node's is deleted. */

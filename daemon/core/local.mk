@@ -70,6 +70,7 @@ libcore_a_SOURCES = \
 	daemon/core/records/thrash.c \
 	daemon/core/records/traverse.c daemon/core/records/traverse.h \
 	daemon/core/records/vacuum.c daemon/core/records/vacuum.h \
+	daemon/core/records/void.c \
 	daemon/core/records/waiting.c \
 	daemon/core/replicas/floor.c daemon/core/replicas/floor.h \
 	daemon/core/replicas/floor_table.c daemon/core/replicas/floor_write.c \

@@ -256,7 +256,9 @@ static void step_commit(struct core *c, bool is_whole)
 
 static void step_client(struct core *c, enum wish wish)
 {
-	const struct record_header h = { .rsn = 7, .dmaster = c->self };
+	const struct record_header h = { .rsn = 7,
+					 .dmaster = c->self,
+					 .flags = RECORD_MIGRATED_WITH_DATA };
 	struct core_db_info info = { 0 };
 
 	(void)core_db_info(c, 0, &info);
@@ -278,6 +280,7 @@ static void step_client(struct core *c, enum wish wish)
 		break;
 	case WISH_PUSH:
 		(void)core_push(c, info.db_id, slice_of("key", 3), &h, slice_of("body", 4));
+		core_emptied(c, info.db_id, slice_of("key", 3), &h);
 		break;
 	case WISH_TRAVERSE:
 		(void)core_traverse(c, CLIENT, &(struct core_traverse){ .db_id = info.db_id });

@@ -25,6 +25,8 @@
  *      be stored, and all are asked once more, behind the last hand-off. (One that has gone further
  *      from there and is dropped on its way is in its giver's file, I3.)
  *
+ * The node also waits for the answers to its VOIDs (void.c), which no other node would send again.
+ *
  * All of that is of one generation; in a new one it begins anew. Copies of what others own are not
  * kept: their owner lives, and has all that is in them and more. Locations are found anew by the
  * sweeps of the generation without this node (R6), orphans have been adopted.
@@ -98,13 +100,14 @@ static void drain_end(struct core *c, enum core_drain_end how)
 			 "%s; the rest may be lost, as after a node failure; consider a longer "
 			 "drain_timeout | given=%llu passes=%llu left=%llu locked=%llu in_use=%llu "
 			 "without_target=%llu unread=%llu pass_is_whole=%d silent_nodes=%u "
-			 "recovering=%d",
+			 "recovering=%d voids_pending=%llu",
 			 told[how], (unsigned long long)d->total, (unsigned long long)d->passes,
 			 (unsigned long long)(is_begun && d->found > d->given ? d->found - d->given
 									      : d->left),
 			 (unsigned long long)d->locked, (unsigned long long)d->pending,
 			 (unsigned long long)d->homeless, (unsigned long long)d->unread, !is_begun,
-			 d->awaited.n, c->is_recovering);
+			 d->awaited.n, c->is_recovering,
+			 (unsigned long long)c->count.voids_pending);
 	drain_move(c, DRAIN_OFF, "cotdb-engine stops now");
 	d->has_asked = true;		       /* no other DRAIN is sent */
 	c->node[c->self.v]->is_leaving = true; /* until it is gone */
@@ -119,7 +122,7 @@ static bool drain_is_done(struct core *c)
 		return false;
 	if (d->asked_handoffs != drain_handoffs(c))
 		drain_ask(c);
-	return d->awaited.n == 0;
+	return d->awaited.n == 0 && c->count.voids_pending == 0;
 }
 
 static void drain_go_on(struct core *c)

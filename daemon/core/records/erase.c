@@ -254,7 +254,7 @@ static bool record_erased(struct core *c, uint32_t db_id, const struct packet_en
 
 	if (keystate_find(c, hash, db_id, e->key) != NULL ||
 	    !location_is_settled(c, db_id, e->key, c->self, &is_sole) ||
-	    record_trylock(c, db_id, e->key) != 0)
+	    void_is_pending(c, db_id, e->key) || record_trylock(c, db_id, e->key) != 0)
 		return false;
 	if (c->ops->get(c->world, db_id, e->key, &h, &body) == 0 && node_is_self(c, h.dmaster) &&
 	    h.rsn == e->rsn && header_is_idle(&h, body) &&
@@ -356,7 +356,7 @@ static bool copy_erase(struct core *c, struct pnn lmaster, uint32_t db_id,
 	int rc;
 
 	if (keystate_find(c, core_hash(db_id, e->key), db_id, e->key) != NULL ||
-	    record_trylock(c, db_id, e->key) != 0)
+	    void_is_pending(c, db_id, e->key) || record_trylock(c, db_id, e->key) != 0)
 		return false;
 	rc = c->ops->get(c->world, db_id, e->key, &h, &body);
 	if (rc != 0) {

@@ -128,6 +128,7 @@ static void lost_make(struct core *c, struct keystate *k, const struct packet *f
 	}
 	packet_send(c, slot_lmaster(c, k->hash), &p);
 	vacuum_arrived(c, k->hash, f->db_id, f->key);
+	void_schedule(c, f->db_id, f->key, rsn);
 	record_arrived(c, &p, &h, slice_of(NULL, 0));
 }
 

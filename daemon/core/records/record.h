@@ -228,6 +228,7 @@ struct records {
 	struct traverses *traverses;
 	LIST_HEAD(, pass) passes; /* those that are reading (pass.h) */
 	struct vacuum *vacuum;
+	struct voids *voids;
 
 	/* drain.c, drain_ask.c */
 	struct drain *drain;

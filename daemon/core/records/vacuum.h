@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* vacuum.h: what vacuum.c and erase.c share, and what the rest of the core calls in them */
+/* vacuum.h: what vacuum.c, erase.c and void.c share, and what the rest of the core calls in them */
 #ifndef COTDB_CORE_VACUUM_H
 #define COTDB_CORE_VACUUM_H
 
@@ -97,5 +97,19 @@ void erase_packet(struct core *c, struct pnn from, const struct packet *p);
 void erase_drop_all(struct vacuum *v);
 void erase_init(struct vacuum *v);
 void erase_free(struct vacuum *v);
+
+/* ---- void.c ---- */
+
+/* The record was empty here at that rsn */
+void void_schedule(struct core *c, uint32_t db_id, struct slice key, uint64_t rsn);
+/* Then the record must not be forgotten: a deputy could create it again with a lower rsn, which a late VOID would hit */
+bool void_is_pending(const struct core *c, uint32_t db_id, struct slice key);
+void void_packet(struct core *c, struct pnn from, const struct packet *p);
+void void_answered(struct core *c, struct pnn from, const struct packet *p);
+void void_activate(struct core *c);
+void void_db_closed(struct core *c, const struct db *db); /* NULL: all */
+void void_tick(struct core *c);
+uint64_t void_deadline(const struct core *c);
+void void_free(struct core *c);
 
 #endif

@@ -77,8 +77,7 @@ int32_t control_db_open_flags(struct control_request *r, struct control_answer *
 	return 0;
 }
 
-/* An empty reason: it is healthy. One that is fetched from another node will be. */
-/* The header is not looked at: the record is, when it has rested */
+/* Samba sends the header that the record had when it was emptied (db_ctdb_send_schedule_for_deletion() in dbwrap_ctdb.c) */
 int32_t control_schedule_for_deletion(struct control_request *r, struct control_answer *a)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
@@ -93,9 +92,14 @@ int32_t control_schedule_for_deletion(struct control_request *r, struct control_
 	status = control_db_find(r, a, &info);
 	if (status == 0 && db_flags_replicated(info.flags))
 		return control_refuse(a, "database %s is not volatile", info.name);
-	if (status == 0)
-		core_vacuum_schedule(r->engine->core, k.db_id, k.key);
-	return status;
+	if (status != 0)
+		return status;
+	core_emptied(r->engine->core, k.db_id, k.key,
+		     &(struct record_header){ .rsn = k.header.rsn,
+					      .dmaster = pnn_of(k.header.dmaster),
+					      .flags = k.header.flags });
+	core_vacuum_schedule(r->engine->core, k.db_id, k.key);
+	return 0;
 }
 
 /* A push begins when the engine gets the record's chain lock. smbd has released that. `ctdb pushrecord` keeps it until

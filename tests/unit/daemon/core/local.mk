@@ -144,4 +144,11 @@ tests_unit_daemon_core_test_vacuum_SOURCES = tests/unit/daemon/core/test_vacuum.
 	tests/unit/daemon/core/core_world.c tests/unit/daemon/core/core_world.h
 tests_unit_daemon_core_test_vacuum_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_daemon_core_test_vacuum_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
+
+unit_tests += tests/unit/daemon/core/test_void
+tests_unit_daemon_core_test_void_SOURCES = tests/unit/daemon/core/test_void.c \
+	tests/unit/daemon/core/core_peer.c tests/unit/daemon/core/core_peer.h \
+	tests/unit/daemon/core/core_world.c tests/unit/daemon/core/core_world.h
+tests_unit_daemon_core_test_void_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_daemon_core_test_void_LDADD = libcore.a libcommon.a libcotdb-base.a $(SODIUM_LIBS) $(CMOCKA_LIBS)
 endif

@@ -332,6 +332,11 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 	(void)c, (void)db_id, (void)key;
 }
 
+void core_emptied(struct core *c, uint32_t db_id, struct slice key, const struct record_header *h)
+{
+	(void)c, (void)db_id, (void)key, (void)h;
+}
+
 int core_push(struct core *c, uint32_t db_id, struct slice key, const struct record_header *h,
 	      struct slice body)
 {
