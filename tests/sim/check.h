@@ -13,7 +13,7 @@
  *       a copy that is read is as the owner has the record
  *   I4  no view becomes active without quorum, and who is told that it is lost freezes
  *   I5  no view becomes active without an incarnation that was active and whose file counts
- * I6, of persistent databases, is checked in commit.c; what was pushed, in push.c.
+ * I6, of persistent databases, is checked in commit.c; what was pushed, in push.c; R12, in void.c.
  */
 #ifndef COTDB_SIM_CHECK_H
 #define COTDB_SIM_CHECK_H

@@ -24,6 +24,10 @@ static void check_content_of_empty(struct sim *s, struct vengine *e, uint32_t db
 	uint32_t n = s->given_n[db][key];
 	bool is_owner = r->header.dmaster.v == e->node->pnn; /* it was given to it, not lent */
 
+	if (old->n > 0 && old->header.rsn == r->header.rsn) {
+		check_voided(s, e, db, key, old);
+		n = 0;
+	}
 	if (s->loser[db][key].engine == e) /* it begins anew */
 		n = 0;
 	for (uint32_t i = 0; i < 16 && i < n; i++) {
@@ -277,6 +281,8 @@ void check_write(struct sim *s, struct vengine *e, uint32_t db, uint32_t key, bo
 	if (is_emptied) {
 		if (!is_lost)
 			memcpy(s->emptied[db][key], r->body, sizeof(r->body));
+		vvoid_note_empty(s, db, key, r->body);
+		r->header.flags &= ~RECORD_IS_PERSISTENT; /* as Samba does */
 		r->n = 0;
 		return;
 	}

@@ -134,27 +134,6 @@ void vclient_locked(struct sim *s, struct vclient *c)
 	event_after(s, sim_delay(s, s->store_us), vclient_on_call, c, NULL, c->turn);
 }
 
-static void vclient_on_schedule(struct sim *s, void *object, void *data, uint64_t number)
-{
-	struct vengine *e = object;
-	uint32_t db = (uint32_t)(number >> 8), key = number & 0xFF;
-
-	(void)data;
-	if (!vengine_serves(e))
-		return; /* the pass finds it */
-	core_vacuum_schedule(e->core, e->file.db[db].db_id,
-			     slice_of(s->key_name[key], strlen(s->key_name[key])));
-	vengine_after(e);
-}
-
-/* It has emptied a record, and tells the daemon; one in eight does not come that far */
-static void vclient_schedule(struct sim *s, struct vclient *c)
-{
-	if (s->has_vacuum && random_next(&s->vacuums) % 8 != 0)
-		event_after(s, random_next(&s->vacuums) % 500, vclient_on_schedule, c->e, NULL,
-			    (uint64_t)c->db << 8 | c->key);
-}
-
 struct vpush {
 	uint32_t db, key, n;
 	uint64_t wiped; /* how often the database was, when it was written */
@@ -189,6 +168,7 @@ static void vclient_on_push(struct sim *s, void *object, void *data, uint64_t nu
 		return;
 	}
 	e->pushes_coming[p->db][p->key]--;
+	s->epoch[p->db][p->key]++;
 	rc = core_push(e->core, e->file.db[p->db].db_id,
 		       slice_of(s->key_name[p->key], strlen(s->key_name[p->key])), &p->header,
 		       slice_of(p->body, p->n * sizeof(p->body[0])));
@@ -224,6 +204,7 @@ static void vclient_push(struct sim *s, struct vclient *c)
 	r->header.rsn++;
 	r->header.flags |= RECORD_IS_PERSISTENT | RECORD_IN_PROGRESS | RECORD_MIGRATED_WITH_DATA;
 	c->e->pushes_coming[c->db][c->key]++;
+	s->epoch[c->db][c->key]++;
 	event_after(s, random_next(&s->pushes) % 500, vclient_on_push, c->e, p, 0);
 }
 
@@ -240,10 +221,10 @@ static void vclient_finish(struct sim *s, struct vclient *c)
 		check_write(s, c->e, c->db, c->key, what < s->empty_percent);
 	if (what < 75)
 		vclient_push(s, c);
+	if (what < 75 && what < s->empty_percent)
+		vvoid_emptied(s, c);
 	c->is_unkillable = false;
 	vstore_client_unlock(s, c);
-	if (what < s->empty_percent)
-		vclient_schedule(s, c);
 	c->tries = 0;
 	c->state = VCLIENT_IDLE;
 	c->turn++;

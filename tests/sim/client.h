@@ -108,6 +108,23 @@ void vwipe_done(struct sim *s, struct vengine *e, uint32_t db);
 bool vwipe_is_old(const struct sim *s, uint32_t db, uint32_t key, const uint16_t *content);
 bool check_wipe(struct sim *s, const char **why);
 
+/* ---- void.c: records that clients have emptied ----------------------------------------------- */
+
+struct vrecord;
+struct vemptied {
+	uint32_t epoch;
+	uint16_t content[SIM_WRITERS];
+};
+/* This client has emptied the record that it holds, and reports that */
+void vvoid_emptied(struct sim *s, const struct vclient *c);
+/* The record was empty after these writes */
+void vvoid_note_empty(struct sim *s, uint32_t db, uint32_t key, const uint16_t *content);
+void check_void(struct sim *s, struct vengine *e); /* after each event */
+/* The core has emptied a stale record, and kept its rsn */
+void check_voided(struct sim *s, const struct vengine *e, uint32_t db, uint32_t key,
+		  const struct vrecord *old);
+bool check_is_voided(struct sim *s); /* every report has been checked */
+
 /* ---- lost.c: records that find no room ------------------------------------------------------- */
 
 /* Whose file had a record, and in which generation that was; 0: its lmaster may not have heard of

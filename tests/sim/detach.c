@@ -103,6 +103,8 @@ void vdetach_closed(struct vengine *e)
 			 SIM_DETACHED);
 	memset(e->seen[s->dbs], 0, sizeof(e->seen[s->dbs]));
 	memset(s->written[s->dbs], 0, sizeof(s->written[s->dbs]));
+	for (uint32_t k = 0; k < s->keys; k++)
+		s->epoch[s->dbs][k]++;
 	s->detached++;
 	s->restarts++;
 	if (vdetach_chance(s, 50))

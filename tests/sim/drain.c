@@ -31,6 +31,7 @@ void vdrain_ended(void *world, enum core_drain_end how)
 	sim_trace(e->sim, "node %u: engine has drained: %d", e->node->pnn, (int)how);
 	e->is_drained = how == CORE_DRAIN_DONE;
 	e->sim->drained += e->is_drained;
+	check_void(e->sim, e);
 	if (how == CORE_DRAIN_TIMED_OUT && e->sim->is_rolling)
 		sim_fail(e->sim, "liveness", "node %u does not get rid of what it owns",
 			 e->node->pnn);

@@ -76,6 +76,7 @@ void vengine_after(struct vengine *e)
 		return;
 	check_freeze(s, e);
 	check_leaving(s, e);
+	check_void(s, e);
 	deadline_ms = core_deadline_ms(e->core);
 	if (deadline_ms == UINT64_MAX || deadline_ms == e->tick_at_ms ||
 	    (e->tick_at_ms != UINT64_MAX && e->tick_at_ms < deadline_ms))

@@ -66,6 +66,8 @@ struct vengine {
 	struct vpushed pushed[SIM_FILES][SIM_KEYS];
 	struct vpushed awaited[SIM_FILES][SIM_KEYS]; /* when a client began to wait for them */
 	bool awaits_push;
+	struct vemptied reported[SIM_FILES][SIM_KEYS]; /* and not checked yet */
+	bool has_reports;
 	uint32_t pushes_coming[SIM_FILES][SIM_KEYS]; /* the engine has not heard of */
 	struct vpeer peer[SIM_NODES];
 	struct vwatch watch[SIM_FACTS];

@@ -32,6 +32,8 @@ bool vlost_now(struct sim *s, const struct vclient *c)
 	sim_trace(s, "fault: node %u loses db %u key %u rsn %llu", e->node->pnn, c->db, c->key,
 		  (unsigned long long)r->header.rsn);
 	memcpy(s->emptied[c->db][c->key], r->body, sizeof(r->body));
+	vvoid_note_empty(s, c->db, c->key, r->body);
+	s->epoch[c->db][c->key]++;
 	*r = (struct vrecord){ 0 };
 	memset(e->seen[c->db][c->key], 0,
 	       sizeof(e->seen[c->db][c->key])); /* no copy stays behind */

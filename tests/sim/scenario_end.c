@@ -188,6 +188,9 @@ static void sim_settle(struct sim *s)
 		check_is_owned(s, &why);
 		sim_fail(s, "liveness", "nobody owns %s", why);
 	}
+	if (!s->has_failed && !sim_run_until(s, s->now_us + limit_us, check_is_voided))
+		sim_fail(s, "liveness",
+			 "the stale records of an emptied record do not become void");
 	if (!s->has_failed && !sim_run_until(s, s->now_us + limit_us, sim_is_everywhere)) {
 		check_is_everywhere(s, &why);
 		sim_fail(s, "push", "%s was pushed, and not every node has a copy", why);
@@ -279,8 +282,8 @@ void sim_finish(struct sim *s)
 		sim_fail(s, "message", "not every message has arrived");
 	if (!s->has_failed && !check_is_whole(s, &why))
 		sim_fail(s, "liveness", "it does not stay whole: %s", why);
-	if (!s->has_failed && s->generations_begun > generations + SIM_LATE_GENERATIONS &&
-	    s->detached == detached)
+	if (!s->has_failed &&
+	    s->generations_begun > generations + SIM_LATE_GENERATIONS + (s->detached - detached))
 		sim_fail(s, "liveness", "%llu generations begin when all is whole",
 			 (unsigned long long)(s->generations_begun - generations));
 }

@@ -42,6 +42,7 @@
  *   push.c              who has records copied to all nodes
  *   detach.c            a database that comes and goes
  *   wipe.c              databases that lose all of their records
+ *   void.c              records that clients have emptied
  *   lost.c              records that find no room
  * replica.h: a persistent database
  *   replica.c           the nodes' files
@@ -207,6 +208,9 @@ struct sim {
 	uint16_t written[SIM_FILES][SIM_KEYS][SIM_WRITERS]; /* all that there ever was */
 	uint16_t emptied[SIM_FILES][SIM_KEYS][SIM_WRITERS]; /* written at last by emptying */
 	uint16_t deleted[SIM_FILES][SIM_KEYS][SIM_WRITERS]; /* its last content, by the daemon */
+	uint16_t ever_emptied[SIM_FILES][SIM_KEYS][SIM_WRITERS];
+	/* Counts pushes, losses and detaches, whose own checks then say what other nodes may have */
+	uint32_t epoch[SIM_FILES][SIM_KEYS];
 	/* those up to it are of before the last wipe */
 	uint16_t wiped_writes[SIM_FILES][SIM_KEYS][SIM_WRITERS];
 	struct vgiven given[SIM_FILES][SIM_KEYS][16]; /* the last hand-offs */
