@@ -47,6 +47,20 @@ static void sim_commit_on(struct sim *s, const struct vnode *n)
 	sim_run_until(s, s->now_us + limit_us, sim_is_quiet);
 }
 
+/* A record changes in a node's file while it is on standby */
+static void sim_return_altered(struct sim *s, struct vnode *n)
+{
+	uint64_t limit_us = 1000ULL * SIM_HEAL_TIMEOUTS * s->timeout_ms;
+	const bool as_others = n->pfile.is_altered;
+
+	sim_stop_daemons(s, 1U << n->pnn);
+	n->pfile.is_altered = !as_others;
+	sim_stop_daemons(s, 0);
+	if (!sim_run_until(s, s->now_us + limit_us, sim_wanted_serve) ||
+	    n->pfile.is_altered != as_others)
+		sim_fail(s, "I6 (equal)", "the altered replica of node %u is not replaced", n->pnn);
+}
+
 void sim_take_turns(struct sim *s)
 {
 	uint64_t limit_us = 1000ULL * SIM_HEAL_TIMEOUTS * s->timeout_ms;
@@ -60,6 +74,8 @@ void sim_take_turns(struct sim *s)
 	if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
 		return;
 	sim_commit_on(s, &s->node[first]);
+	if (random_next(&s->floors) % 4 == 0)
+		sim_return_altered(s, &s->node[first]);
 	sim_stop_daemons(s, 1U << first);
 	sim_run_until(s, s->now_us + limit_us, sim_wanted_serve);
 	if (misses) {
