@@ -1,6 +1,6 @@
 dnl SPDX-License-Identifier: GPL-3.0-or-later
 AC_PREREQ([2.69])
-AC_INIT([cotdb], [0.3.0~dev])
+AC_INIT([cotdb], [0.4.0~dev])
 AC_CONFIG_SRCDIR([daemon/core/core.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])

@@ -16,7 +16,7 @@
 %endif
 
 Name:           cotdb
-Version:        0.3.0~dev
+Version:        0.4.0~dev
 Release:        1%{?dist}
 Summary:        Samba's clustered database on corosync and Pacemaker
 License:        GPL-3.0-or-later
@@ -175,5 +175,5 @@ fi
 %{_libdir}/pkgconfig/libcotdb.pc
 
 %changelog
-* Sat Dec 26 2026 cotdb developers <cotdb@example.org> - 0.3.0~dev-1
+* Sat Dec 26 2026 cotdb developers <cotdb@example.org> - 0.4.0~dev-1
 - In development; NEWS tells what is new.
