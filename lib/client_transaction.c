@@ -11,6 +11,9 @@
  * The commit is what Samba's is (source3/lib/dbwrap/dbwrap_ctdb.c): each record with a higher rsn,
  * and the next sequence number among them. When the daemon says that it failed, the number in this
  * node's file tells whether it has happened: as nobody else commits, it is the old one or ours.
+ *
+ * After a wipe, the commit takes the steps of `ctdb restoredb`, but only on this node, whose daemon makes one commit
+ * of them for all nodes (daemon/core/replicas/restore.c).
  */
 #include <errno.h>
 #include <poll.h>
@@ -33,6 +36,7 @@ struct cotdb_transaction {
 	uint8_t *records;      /* as in a rec_buffer, behind room for its head */
 	size_t len, size;
 	uint32_t count;
+	bool is_wiped;
 };
 
 /* A process can have the file open once */
@@ -169,9 +173,108 @@ int cotdb_transaction_store(struct cotdb_transaction *t, struct cotdb_key key, c
 	rc = client_db_find(t->db, key, &r);
 	if (rc != 0 && rc != -ENOENT)
 		return rc;
-	is_same = slice_equal(slice_of(r.data, r.len_bytes), slice_of(data, len_bytes));
+	is_same = t->is_wiped
+		      ? len_bytes == 0
+		      : slice_equal(slice_of(r.data, r.len_bytes), slice_of(data, len_bytes));
 	free(r.buffer);
 	return is_same ? 0 : records_add(t, key, r.rsn + 1, data, len_bytes);
+}
+
+/* What was noted, as a rec_buffer; it is committed once */
+static struct slice records_take(struct cotdb_transaction *t)
+{
+	uint8_t head[HEAD_SIZE];
+	struct writer w = writer_of(head, sizeof(head));
+
+	ctdb_rec_buffer_encode(&w, &(struct ctdb_rec_buffer){ t->db->db_id, t->count });
+	memcpy(t->records + HEAD_SIZE - w.len, head, w.len);
+	t->count = 0;
+	return slice_of(t->records + HEAD_SIZE - w.len, w.len + t->len);
+}
+
+void cotdb_transaction_wipe(struct cotdb_transaction *t)
+{
+	t->is_wiped = true;
+	t->len = 0;
+	t->count = 0;
+}
+
+/* Controls to this node, up to the first that fails */
+struct steps {
+	struct cotdb *h;
+	struct cotdb_reply *reply;
+	int rc;
+};
+
+/* Returns the u32 that the answer begins with, or 0 */
+static uint32_t step_take(struct steps *s, uint32_t opcode, const void *data, size_t len)
+{
+	const struct cotdb_control c = {
+		.pnn = CTDB_CURRENT_NODE, .opcode = opcode, .data = data, .len_bytes = len
+	};
+	struct cursor answer;
+	uint32_t n;
+
+	if (s->rc == 0)
+		s->rc = cotdb_control(s->h, &c, s->reply);
+	if (s->rc == 0 && s->reply->status != 0)
+		s->rc = -EREMOTEIO;
+	if (s->rc != 0)
+		return 0;
+	answer = cursor_of(s->reply->data, s->reply->len_bytes);
+	return cursor_u32(&answer, &n) == 0 ? n : 0;
+}
+
+static void whole_send(struct cotdb_transaction *t, struct steps *s)
+{
+	const uint32_t db_id = t->db->db_id, count = t->count;
+	const uint32_t in_generation[2] = { db_id, step_take(s, CTDB_CONTROL_GETVNNMAP, NULL, 0) };
+	const struct ctdb_pulldb_ext push = { .db_id = db_id, .srvid = CTDB_SRVID_CLIENT | db_id };
+	const struct slice records = records_take(t);
+	uint8_t data[sizeof(push)];
+	struct writer w = writer_of(data, sizeof(data));
+
+	ctdb_pulldb_ext_encode(&w, &push);
+	(void)step_take(s, CTDB_CONTROL_DB_TRANSACTION_START, in_generation, sizeof(in_generation));
+	(void)step_take(s, CTDB_CONTROL_WIPE_DATABASE, in_generation, sizeof(in_generation));
+	(void)step_take(s, CTDB_CONTROL_DB_PUSH_START, data, w.len);
+	if (s->rc == 0)
+		s->rc = cotdb_message_send(s->h, s->h->pnn, push.srvid, records.p, records.len);
+	if (step_take(s, CTDB_CONTROL_DB_PUSH_CONFIRM, &db_id, sizeof(db_id)) != count &&
+	    s->rc == 0)
+		s->rc = -EMSGSIZE;
+	(void)step_take(s, CTDB_CONTROL_DB_TRANSACTION_COMMIT, in_generation,
+			sizeof(in_generation));
+}
+
+static int whole_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
+{
+	const struct cotdb_control thaw = { .pnn = CTDB_CURRENT_NODE,
+					    .opcode = CTDB_CONTROL_DB_THAW,
+					    .data = &t->db->db_id,
+					    .len_bytes = sizeof(t->db->db_id) };
+	struct steps s = { t->db->h, reply, records_room(t, 0) };
+	uint64_t before = t->seq;
+	int rc;
+
+	/* ctdbd, which lacks this control, would change only this node's file */
+	(void)step_take(&s, COTDB_CONTROL_STATUS, NULL, 0);
+	if (s.rc == -EREMOTEIO)
+		return -EOPNOTSUPP;
+	(void)step_take(&s, CTDB_CONTROL_DB_FREEZE, thaw.data, thaw.len_bytes);
+	if (s.rc != 0)
+		return s.rc;
+	s.rc = sequence_read(t->db, &t->seq, &t->seq_rsn);
+	if (s.rc == 0 && t->seq != before) /* `ctdb restoredb` takes no lock */
+		s.rc = -ESTALE;
+	whole_send(t, &s);
+	t->is_wiped = false;
+	t->len = 0;
+	(void)cotdb_control_send(s.h, &thaw); /* an answer would overwrite the reply */
+	rc = sequence_read(t->db, &t->seq, &t->seq_rsn);
+	if (s.rc == -EREMOTEIO && (rc != 0 || t->seq != before))
+		return -ESTALE;
+	return s.rc != 0 ? s.rc : rc;
 }
 
 int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
@@ -181,29 +284,25 @@ int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *re
 	struct cotdb_control c = { .pnn = CTDB_CURRENT_NODE,
 				   .opcode = CTDB_CONTROL_TRANS3_COMMIT,
 				   .srvid = t->db->db_id };
-	struct ctdb_rec_buffer b = { .db_id = t->db->db_id };
 	uint64_t seq = t->seq + 1, now, rsn;
 	struct cotdb_reply mine;
-	uint8_t head[HEAD_SIZE];
-	struct writer w;
+	struct slice records;
 	int rc;
 
 	if (reply == NULL)
 		reply = &mine;
 	*reply = (struct cotdb_reply){ .status = 0 };
+	if (t->is_wiped)
+		return whole_commit(t, reply);
 	if (t->count == 0)
 		return 0;
 	rc = records_add(t, (struct cotdb_key){ SEQUENCE, sizeof(SEQUENCE) }, t->seq_rsn + 1, &seq,
 			 sizeof(seq));
 	if (rc != 0)
 		return rc;
-	b.count = t->count;
-	w = writer_of(head, sizeof(head));
-	ctdb_rec_buffer_encode(&w, &b);
-	memcpy(t->records + HEAD_SIZE - w.len, head, w.len);
-	c.data = t->records + HEAD_SIZE - w.len;
-	c.len_bytes = w.len + t->len;
-	t->count = 0; /* it is committed once */
+	records = records_take(t);
+	c.data = records.p;
+	c.len_bytes = records.len;
 	for (;;) {
 		rc = cotdb_control(h, &c, reply);
 		if (rc != 0)

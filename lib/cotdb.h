@@ -221,6 +221,9 @@ int cotdb_transaction_begin(struct cotdb_db *db, struct cotdb_transaction **t);
  * What the database has like this already is left out. */
 int cotdb_transaction_store(struct cotdb_transaction *t, struct cotdb_key key, const void *data,
 			    size_t len_bytes);
+/* Forgets what was noted, and lets the next commit replace all records with those noted from now on. Unlike a deletion,
+ * this leaves no empty records. With ctdbd, that commit fails with -EOPNOTSUPP. */
+void cotdb_transaction_wipe(struct cotdb_transaction *t);
 /* Commits what was noted. 0: it is on all nodes; -EREMOTEIO: it has not happened (reply->text says
  * why); another error of the connection: whether it has happened is not known. reply is lent and
  * may be NULL. After 0 more can be noted and committed: nobody else's commit comes between. */
