@@ -139,6 +139,9 @@ static int word_refuse(struct tool *t, const char *word)
 {
 	const char *name = command_rows[t->command].name;
 
+	if (strcmp(word, "-") == 0 && (command_rows[t->command].options & TOOL_SET(database)) != 0)
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "%s: to read from a pipe, use /dev/stdin instead of '-'", name);
 	if (word[0] == '-')
 		return help_unknown_option(t, word);
 	return tool_fail(t, TOOL_EXIT_USAGE, "%s: unexpected argument '%s'; see cotdb help %s",
