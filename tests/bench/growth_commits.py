@@ -61,7 +61,8 @@ def one_size(n):
         c.wait_active(1, 2)
         with open(base.load_conf()["fs"] + "/backup", "wb") as out:
             out.write(backup("restored.tdb", 1, mappings(0, n)))
-        restore = seconds_of(lambda: c.sh(1, f"cotdb --timeout={WAIT_S}s db restore /clusterfs/backup", WAIT_S))
+        command = f"cotdb --timeout={WAIT_S}s db restore /clusterfs/backup --database restored.tdb"
+        restore = seconds_of(lambda: c.sh(1, command, WAIT_S))
         return {"restore": restore, **commits(c, n), "a node fetches both databases": join(c)}
 
 

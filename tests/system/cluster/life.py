@@ -77,6 +77,6 @@ class Life(Cluster):
                    f"node{k}'s check names {copy}")
         expect(copy in self.run(holder, "cotdb status").stdout, "so does the status there")
         expect(copy in base.read(f"{base.SANDBOX}/nodes/node{holder}/var/log/cotdb.log"), "and the log")
-        self.sh(holder, f"cotdb db restore {copy} --missing")
+        self.sh(holder, f"cotdb db restore {copy} --missing --database {DB}")
         self.expect_all_have(*keys)
         expect_equal(self.copies(holder), [], "nothing is left to be decided")

@@ -220,7 +220,7 @@ def test_databases(cluster):
     expected = []
     c.wait_active()
     c.shared_file("backup").write_bytes(backup("users.tdb", 1, {b"name": b"alice"}))
-    c.sh(1, "cotdb db restore /clusterfs/backup")
+    c.sh(1, "cotdb db restore /clusterfs/backup --database users.tdb")
     expect_next("restored")
     damage(2)
     expect_next("damaged", "replaced")

@@ -9,5 +9,5 @@ def test_all_nodes_store_it(cluster):
     for length in 100, 200, 500:
         rows = {b"key%d" % i: b"x" * length for i in range(1000)}
         c.shared_file("backup").write_bytes(backup("grown.tdb", 1, rows))
-        c.sh(1, "cotdb db restore /clusterfs/backup")
+        c.sh(1, "cotdb db restore /clusterfs/backup --database grown.tdb")
         assert c.run(2, "cotdb db diff /clusterfs/backup").returncode == 0
