@@ -69,14 +69,18 @@ static bool folded_agree(struct slice a, struct slice b, int (*compare)(const ch
 	return agree;
 }
 
-bool name_equal_bytes(struct slice a, struct slice b)
+char *name_folded(struct slice name)
 {
-	return folded_agree(a, b, strcmp);
+	locale_t before = locale_enter();
+	char *folded = name_fold(name);
+
+	(void)uselocale(before);
+	return folded;
 }
 
 bool name_equal(const char *a, const char *b)
 {
-	return name_equal_bytes(slice_of(a, strlen(a)), slice_of(b, strlen(b)));
+	return folded_agree(slice_of(a, strlen(a)), slice_of(b, strlen(b)), strcmp);
 }
 
 bool name_match(const char *pattern, const char *name)

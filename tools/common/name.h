@@ -7,8 +7,8 @@
 #include "lib/slice.h"
 
 bool name_equal(const char *a, const char *b);
-/* The same for names without a NUL at their end */
-bool name_equal_bytes(struct slice a, struct slice b);
+/* A text that is the same for all names that are equal; the caller's to free() */
+char *name_folded(struct slice name);
 /* pattern: as a shell's, but a backslash stands for itself, as it does in the registry's keys */
 bool name_match(const char *pattern, const char *name);
 

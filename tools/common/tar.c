@@ -13,6 +13,27 @@ static void octal_put(char *field, size_t size, unsigned long long n)
 		field[--size] = (char)('0' + (n & 7));
 }
 
+static bool octal_read(const char *field, size_t size, uint64_t *n)
+{
+	size_t i = 0;
+
+	for (*n = 0; i < size && field[i] >= '0' && field[i] <= '7'; i++)
+		*n = *n << 3 | (uint64_t)(field[i] - '0');
+	while (i < size && (field[i] == ' ' || field[i] == '\0'))
+		i++;
+	return i == size;
+}
+
+static unsigned int header_sum(struct tar_header h)
+{
+	unsigned int sum = 0;
+
+	memset(h.checksum, ' ', sizeof(h.checksum));
+	for (size_t i = 0; i < sizeof(h); i++)
+		sum += ((const unsigned char *)&h)[i];
+	return sum;
+}
+
 struct tar_header tar_header(const char *folder, const char *name, uint64_t len_bytes,
 			     uint64_t modified_s)
 {
@@ -21,7 +42,6 @@ struct tar_header tar_header(const char *folder, const char *name, uint64_t len_
 				.version = { '0', '0' },
 				.user = "root",
 				.group = "root" };
-	unsigned int sum = 0;
 
 	(void)snprintf(h.prefix, sizeof(h.prefix), "%s", folder);
 	(void)snprintf(h.name, sizeof(h.name), "%s", name);
@@ -31,10 +51,16 @@ struct tar_header tar_header(const char *folder, const char *name, uint64_t len_
 	octal_put(h.size, sizeof(h.size), len_bytes);
 	octal_put(h.mtime, sizeof(h.mtime), modified_s);
 	memset(h.checksum, ' ', sizeof(h.checksum));
-	for (size_t i = 0; i < sizeof(h); i++)
-		sum += ((const unsigned char *)&h)[i];
-	octal_put(h.checksum, sizeof(h.checksum) - 1, sum);
+	octal_put(h.checksum, sizeof(h.checksum) - 1, header_sum(h));
 	return h;
+}
+
+bool tar_header_read(const struct tar_header *h, uint64_t *len_bytes)
+{
+	uint64_t sum;
+
+	return octal_read(h->checksum, sizeof(h->checksum), &sum) && sum == header_sum(*h) &&
+	       octal_read(h->size, sizeof(h->size), len_bytes);
 }
 
 void tar_add(FILE *out, const char *folder, const char *name, const char *text, time_t modified)

@@ -37,10 +37,13 @@ cotdb_SOURCES = \
 	tools/cotdb/db/backup_write.c tools/cotdb/db/backup_write.h \
 	tools/cotdb/db/content.c tools/cotdb/db/content.h \
 	tools/cotdb/db/each.c tools/cotdb/db/each.h \
+	tools/cotdb/db/input.c tools/cotdb/db/input.h \
 	tools/cotdb/db/meaning.c tools/cotdb/db/meaning.def tools/cotdb/db/meaning.h \
 	tools/cotdb/db/migrate_copies.c tools/cotdb/db/migrate_copies.h \
 	tools/cotdb/db/restore_commit.c tools/cotdb/db/restore_commit.h \
+	tools/cotdb/db/restore_ids.c \
 	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h \
+	tools/cotdb/db/restore_registry.c tools/cotdb/db/restore_rules.h \
 	tools/cotdb/db/snapshot.c tools/cotdb/db/snapshot.h \
 	tools/cotdb/db/source.c tools/cotdb/db/source.h \
 	tools/cotdb/events/ask_events.c tools/cotdb/events/ask_events.h \

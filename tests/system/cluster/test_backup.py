@@ -121,6 +121,23 @@ def parts_come_back(c):
     assert live(c, 2) == ROWS
 
 
+def kinds_are_respected(c):
+    c.shared_file("own").write_bytes(backup("no-suffix", 1, {b"other": b"value"}))
+    c.shared_file("new").write_bytes(backup("new.tdb", 1, {b"other": b"value"}))
+    c.sh(1, f"cp {DIR}/passdb.tdb.0 /tmp/old.tdb; cp /tmp/old.tdb /tmp/registry.tdb.0; "
+            f"cp {DIR}/no-suffix.0 /tmp/passdb.tdb")
+    for arguments, why, code in [("/clusterfs/own --missing", "merges", 2), ("/clusterfs/new", "creates", 2),
+                                 ("/clusterfs/own --only other", "merges", 2),
+                                 ("/tmp/old.tdb", "--database passdb.tdb", 2),
+                                 ("/tmp/registry.tdb.0", "holds users", 1), ("/tmp/passdb.tdb", "unknown kind", 1),
+                                 ("/tmp/old.tdb --database secrets.tdb", "holds users", 1)]:
+        refused(c, "cotdb db restore " + arguments, why, code)
+    assert live(c, 2) == ROWS
+    assert db(c, 1, "restore /clusterfs/own --missing --database no-suffix")["added"] == 1
+    c.sh(1, f"tar czf - /tmp/x | cotdb db restore /dev/stdin && cotdb db restore {ALL} --missing")
+    assert live(c, 2) == ROWS
+
+
 def earlier_backups_stay(c):
     whole = c.shared_file("all.tar").read_bytes()
     refused(c, f"ulimit -f 4; cotdb db backup {ALL}", "File too large")
@@ -191,9 +208,11 @@ def a_new_cluster_takes_it(c):
     restart(c, lambda k: c.sh(k, "rm -r /var/lib/cotdb/*"))
     refused(c, "cotdb db backup /tmp/none.tar", "no persistent database")
     assert sum(one["only_in_copy"] for one in db(c, 1, f"diff {ALL}")["databases"]) == 7
-    assert [one["database"] for one in db(c, 1, f"restore {ALL}")["skipped"]] == ["locking_persistent.tdb"]
-    assert live(c, 2) == {name: rows for name, rows in ROWS.items() if name != "locking_persistent.tdb"}
-    c.sh(1, f"cotdb db restore {ALL} --database locking_persistent.tdb")
+    skipped = {one["database"] for one in db(c, 1, f"restore {ALL}")["skipped"]}
+    assert skipped == {"locking_persistent.tdb", "no-suffix", ODD}
+    assert live(c, 2) == {name: rows for name, rows in ROWS.items() if name not in skipped}
+    for name in skipped:
+        c.sh(1, f"cotdb db restore {ALL} --database={shlex.quote(name)}")
     assert live(c, 2) == ROWS
 
 
@@ -201,8 +220,8 @@ def test_backup_and_restore(cluster):
     c = cluster(2, "--no-pacemaker", "--token", "3000", "--param", "log_level=info")
     c.wait_active(1, 2)
     for step in (all_are_saved, standard_tools_read_it, nothing_changes_after_a_refusal, parts_come_back,
-                 earlier_backups_stay, progress_is_shown, offered_commands_can_be_pasted, root_is_asked_for,
-                 a_lost_database_is_a_failure, a_new_cluster_takes_it):
+                 kinds_are_respected, earlier_backups_stay, progress_is_shown, offered_commands_can_be_pasted,
+                 root_is_asked_for, a_lost_database_is_a_failure, a_new_cluster_takes_it):
         step(c)
 
 
@@ -240,7 +259,7 @@ def test_beside_commits(cluster):
     c.wait_active(1, 2)
     for value in "ab":
         c.shared_file(value).write_bytes(backup("busy.tdb", 1, {b"%d" % i: value.encode() for i in range(2000)}))
-    c.sh(1, "cotdb db restore /clusterfs/a")
+    c.sh(1, "cotdb db restore /clusterfs/a --database busy.tdb")
     writer = c.start(2, "until [ -e /clusterfs/end ]; do for v in b a; do cotdb db restore /clusterfs/$v >/dev/null || "
                         f"exit; rm {DIR}/*.replaced-*; done; done")
     seen = [set(live(c, 1)["busy.tdb"].values()) for _ in range(40)]
@@ -276,3 +295,13 @@ def test_a_large_database_and_a_backup_that_hangs(cluster):
     process.wait(60)
     assert not re.search("next|second", c.sh(1, "ls /clusterfs"))
     c.sh(1, "ctdb pstore large.tdb key other")
+
+
+@pytest.mark.long
+def test_id_mappings_that_are_too_many_for_one_wipe(cluster):
+    c = cluster(1, "--no-pacemaker", "--token", "3000")
+    c.wait_active(1)
+    put(c, "idmap2.tdb", {b"UID 1\0": b"S-1\0", b"S-1\0": b"UID 1\0"})
+    put(c, "idmap2.tdb", {b"GID %d\0" % i: bytes(1 << 20) for i in range(260)})
+    diff = db(c, 1, "diff /clusterfs/one --timeout=1min")
+    assert (diff["records"], diff["empty_mappings"], diff["is_partial"]) == ([], 0, False)

@@ -41,6 +41,7 @@ unit_tests += tests/unit/tools/test_content
 tests_unit_tools_test_content_SOURCES = tests/unit/tools/test_content.c tools/cotdb/db/backup_file.c \
 	tools/cotdb/db/backup_file.h tools/cotdb/db/content.c tools/cotdb/db/content.h tools/cotdb/db/args.c \
 	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h tools/common/clean.c tools/common/clean.h \
+	tools/cotdb/db/restore_ids.c tools/cotdb/db/restore_registry.c \
 	tools/cotdb/db/source.h tools/cotdb/db/meaning.c tools/cotdb/db/meaning.def tools/cotdb/db/meaning.h \
 	tools/common/name.c tools/common/text_list.c tools/common/text_list.h daemon/files/store_judge.c daemon/files/store_judge.h
 tests_unit_tools_test_content_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(TDB_CFLAGS)

@@ -293,6 +293,56 @@ static void test_plan_second_uid(void **state)
 	}
 }
 
+/* S-1's gid is claimed by a SID without the reverse record; S-2 lacks its own, and its gid is taken too */
+static void test_plan_half_pairs(void **state)
+{
+	struct content_record a[] = { record("GID 5", "S-1"), record("S-1", "GID 5"),
+				      record("S-2", "GID 6") };
+	struct content_record b[] = { record("GID 6", "S-9"), record("S-8", "GID 5") };
+	struct content copy = { "any", .record = a, .n = 3 },
+		       served = { "any", .record = b, .n = 2 };
+	struct plan p;
+
+	(void)state;
+	plan_make(&p, &(struct db_args){ .is_missing = true }, &copy, &served);
+	assert_int_equal(p.n, 0);
+	assert_int_equal(p.skipped_n, 2);
+	plan_free(&p);
+}
+
+static void test_plan_autorid_layout(void **state)
+{
+	static const struct {
+		const char *alloc, *config;
+		bool agrees;
+	} live[] = { { "001", "minvalue:1 rangesize:2 maxranges:10", true },
+		     { "001", "minvalue:1 rangesize:3 maxranges:9", false },
+		     { "002", "minvalue:1 rangesize:2 maxranges:9", false } };
+	struct content_record a[] = { record("ALLOC", "001"),
+				      record("CONFIG", "minvalue:1 rangesize:2 maxranges:9"),
+				      record("NEXT RANGE", "003") };
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++) {
+		struct content_record b[] = { record("ALLOC", live[i].alloc),
+					      record("CONFIG", live[i].config),
+					      record("NEXT RANGE", "004") };
+		struct content copy = { "any", .record = a, .n = 3 },
+			       served = { "any", .record = b, .n = 3 };
+		struct plan p;
+
+		plan_make(&p, &(struct db_args){ .is_missing = true }, &copy, &served);
+		assert_int_equal(p.refusal == NULL, live[i].agrees);
+		plan_free(&p);
+		plan_make(&p, &(struct db_args){ .is_missing = false }, &copy, &served);
+		assert_int_equal(p.n, live[i].agrees ? 0 : 2);
+		plan_free(&p);
+		plan_make(&p, &(struct db_args){ .is_import = true }, &copy, &served);
+		assert_int_equal(p.n, 2);
+		plan_free(&p);
+	}
+}
+
 static void test_plan_registry(void **state)
 {
 	static const char both[] = "\2\0\0\0One\0Two", one[] = "\1\0\0\0One";
@@ -358,6 +408,8 @@ int main(void)
 		cmocka_unit_test(test_plan_users),
 		cmocka_unit_test(test_plan_second_uid),
 		cmocka_unit_test(test_plan_second_rid),
+		cmocka_unit_test(test_plan_half_pairs),
+		cmocka_unit_test(test_plan_autorid_layout),
 		cmocka_unit_test(test_plan_registry),
 		cmocka_unit_test(test_text),
 		cmocka_unit_test(test_names),

@@ -29,6 +29,12 @@ int cotdb_transaction_store(struct cotdb_transaction *t, struct cotdb_key key, c
 	return 0;
 }
 
+void cotdb_transaction_wipe(struct cotdb_transaction *t)
+{
+	(void)t;
+	memset(&noted, 0, sizeof(noted));
+}
+
 int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
 {
 	(void)t, (void)reply;
@@ -143,11 +149,32 @@ static void test_large_file(void **state)
 	}
 }
 
+/* The wipe takes the mark of an interrupted restore with it, which only a restore of all records may do */
+static void test_wipe(void **state)
+{
+	struct plan_step step = { .key = slice_of("", 1), .value = slice_of("x", 1) };
+	const struct plan plan = { .step = &step, .n = 1, .wipes = true };
+
+	(void)state;
+	commits_most = SIZE_MAX;
+	for (int is_of_all = 0; is_of_all < 2; is_of_all++) {
+		struct restore_commit c = { .source = "/backup",
+					    .is_partial = true,
+					    .makes_whole = is_of_all };
+
+		noted.is_partial = noted.is_stored[1] = true;
+		assert_int_equal(restore_commit(&c, &plan), 0);
+		assert_int_equal(stored(), 1);
+		assert_int_equal(database.is_partial, !is_of_all);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_one),
 		cmocka_unit_test(test_parts),
+		cmocka_unit_test(test_wipe),
 		cmocka_unit_test(test_large_file),
 	};
 

@@ -43,12 +43,13 @@
 #define MOST_BYTES     CORE_MAX_RECORD
 #define RECORDS_LIMIT  (SPACE_FILE_LIMIT / 7 * 6) /* a file grows in steps of a tenth */
 #define RECORDS_A_HASH 5
+#define RELATED_MAX    4 /* passdb.tdb, and those of three idmap backends */
 
 struct restore {
 	struct tool *t;
 	struct db_args args;
 	const struct db_source *source;
-	struct content served;
+	struct content served, related[RELATED_MAX];
 	struct plan plan;
 	struct cotdb *h;
 	char kept[ASIDE_SIZE]; /* the copy of what was there before; "": none */
@@ -168,7 +169,8 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 	rc = restore_commit(&c, &r->plan);
 	if (rc == 0) {
 		progress_show(r->t, "restoring", r->source->content.database, 1, 1);
-		events_tell_restored(r->h, r->source->content.database);
+		if (!r->plan.wipes) /* the daemon has noted that by itself */
+			events_tell_restored(r->h, r->source->content.database);
 		return 0;
 	}
 	if (rc == -EREMOTEIO && c.reply.text != NULL)
@@ -242,6 +244,20 @@ static int size_check_new(struct restore *r)
 	return size_check(r);
 }
 
+/* Whether the file belongs into a database that has, or should have, that kind */
+static int kind_check(struct restore *r, enum db_kind kind)
+{
+	const struct db_source *s = r->source;
+
+	if (r->args.is_import || !kind_is_known(kind) || s->kind == kind || s->kind == KIND_BLANK ||
+	    (s->kind == KIND_UNKNOWN && !s->is_name_guessed))
+		return 0;
+	return tool_fail(
+	    r->t, TOOL_EXIT_FAILED,
+	    "nothing was changed: %s holds %s, but %s is for %s; name its database with --database",
+	    s->path, kind_text(s->kind), s->content.database, kind_text(kind));
+}
+
 static int restore_served(struct restore *r)
 {
 	const char *database = r->source->content.database;
@@ -268,7 +284,12 @@ static int restore_served(struct restore *r)
 	}
 	plan_free(&r->plan);
 	plan_make(&r->plan, &r->args, &r->source->content, &r->served);
-	code = size_check(r);
+	code = kind_expected(database) == KIND_UNKNOWN ? kind_check(r, kind_of(&r->served)) : 0;
+	if (code == 0 && r->plan.refusal != NULL)
+		code =
+		    tool_fail(r->t, TOOL_EXIT_FAILED, "nothing was changed: %s", r->plan.refusal);
+	if (code == 0)
+		code = size_check(r);
 	if (r->plan.n > 0 || (r->served.is_partial && is_of_all(r))) {
 		if (code == 0)
 			code = copy_keep(r, db);
@@ -384,9 +405,16 @@ static void restore_text(const struct restore *r)
 		   database, p->added, p->replaced, p->deleted);
 	for (size_t i = 0; i < p->skipped_n; i++)
 		print_line(stdout, "not restored: %s", p->skipped[i]);
+	if (p->mappings_kept > 0)
+		printf("%zu newer mappings were kept, so that nobody else gets their ids.\n",
+		       p->mappings_kept);
+	if (p->counters_kept > 0)
+		puts("The next free id was not lowered, so that no id is given out twice.");
+	if ((kind_is_idmap(p->kind) || p->kind == KIND_GROUPS) && p->n > 0)
+		puts("Samba caches id mappings: run net cache flush on every node.");
 	if (r->kept[0] != '\0')
 		print_line(stdout, "The previous records are saved in %s", r->kept);
-	if (strcmp(database, "secrets.tdb") == 0 && p->added + p->replaced > 0)
+	if (p->kind == KIND_SECRETS && p->added + p->replaced > 0)
 		puts("In a domain, the machine account's password may have changed since the "
 		     "backup: "
 		     "check it with net ads testjoin.");
@@ -401,6 +429,8 @@ static void restore_json(const struct restore *r, struct json_object *answer)
 	add_number(answer, "added", p->added);
 	add_number(answer, "replaced", p->replaced);
 	add_number(answer, "deleted", p->deleted);
+	add_number(answer, "counters_kept", p->counters_kept);
+	add_number(answer, "mappings_kept", p->mappings_kept);
 	add_text(answer, "kept", r->kept[0] != '\0' ? r->kept : NULL);
 	for (size_t i = 0; i < p->skipped_n; i++)
 		json_object_array_add(skipped, json_object_new_string(p->skipped[i]));
@@ -417,10 +447,45 @@ static bool copy_is_settled(const struct restore *r)
 		content_difference(&r->source->content, &r->served).other == 0);
 }
 
+/* For a merge: the other databases in which the file's ids may belong to someone */
+static int related_read(struct restore *r)
+{
+	struct json_object *status = r->source->status;
+	size_t n = 0;
+	int code = 0;
+
+	for (size_t i = 0; i < field_count(status, "databases") && n < RELATED_MAX && code == 0;
+	     i++) {
+		const char *name = field_text(field_at(status, "databases", i), "name", "");
+
+		if (!kinds_share_ids(r->source->kind, kind_expected(name)))
+			continue;
+		code = db_served(r->t, r->h, status, name, &r->related[n]);
+		r->related[n].related = r->served.related;
+		r->served.related = &r->related[n++];
+	}
+	return code;
+}
+
+/* Why the admin has to name the database; NULL: there is no need */
+static const char *restore_why_unasked(const struct db_args *a, const struct db_source *s)
+{
+	if (s->kind != KIND_UNKNOWN || a->database != NULL)
+		return NULL;
+	if (db_state(s->status, s->content.database) == NULL)
+		return "its kind is unknown, and the cluster has no such database; --database with "
+		       "its name creates it";
+	if (a->is_missing || a->only_n > 0)
+		return "its kind is unknown, so its records may depend on each other; --database "
+		       "with its name merges them anyway";
+	return NULL;
+}
+
 static int restore_run(struct restore *r)
 {
 	const struct db_source *s = r->source;
 	const char *database = s->content.database;
+	const char *why = restore_why_unasked(&r->args, s);
 	bool is_new = db_state(s->status, database) == NULL;
 	int rc = ask_connect(r->t, &r->h), code;
 	struct kept k;
@@ -428,18 +493,21 @@ static int restore_run(struct restore *r)
 	if (rc != 0)
 		return ask_failed(r->t, rc);
 	cotdb_set_timeout(r->h, (int)tool_left_ms(r->t));
-	/* another name is that of a file that has been renamed */
-	if (is_new && s->member == NULL && r->args.database == NULL && !db_is_tdb_name(database))
-		return tool_fail(
-		    r->t, TOOL_EXIT_USAGE,
-		    "cannot determine which database %s belongs to: use --database NAME", s->path);
 	/* it would be made as a persistent one: smbd could not attach it, or would share no locks */
 	if (is_new && (s->content.flags & COTDB_DB_PERSISTENT) == 0)
 		return tool_fail(r->t, TOOL_EXIT_FAILED,
 				 "cannot restore %s: it is a volatile or replicated database, "
 				 "which Samba recreates by itself",
 				 s->path);
+	if (is_new && s->is_name_guessed && kind_expected(database) == KIND_UNKNOWN)
+		return db_source_unnamed(r->t, s, TOOL_EXIT_USAGE);
 	code = is_new ? size_check_new(r) : state_check(r, database);
+	if (code == 0 && why != NULL)
+		code = tool_fail(r->t, TOOL_EXIT_USAGE, "%s was not restored: %s", database, why);
+	if (code == 0)
+		code = kind_check(r, kind_expected(database));
+	if (code == 0 && !is_of_all(r))
+		code = related_read(r);
 	if (code == 0)
 		code = db_is_lost(s->status, database) ? restore_lost(r) : restore_served(r);
 	if (code == 0 && copy_is_settled(r) && kept_read_name(s->file, &k))
@@ -452,12 +520,14 @@ static void restore_end(struct restore *r)
 	cotdb_close(r->h);
 	plan_free(&r->plan);
 	content_free(&r->served);
+	for (size_t i = 0; i < RELATED_MAX; i++)
+		content_free(&r->related[i]);
 }
 
 static int restore_check(struct tool *t, const struct db_args *a, const struct db_source *s)
 {
 	struct restore r = { .t = t, .args = *a, .source = s };
-	int code = is_of_all(&r) ? size_check_backup(&r) : 0;
+	int code = a->only_n == 0 ? size_check_backup(&r) : 0;
 
 	return code != 0 || s->member == NULL ? code : state_check(&r, s->member->database);
 }
@@ -481,7 +551,7 @@ int db_restore(struct tool *t, const struct db_args *a, struct db_restored *done
 {
 	struct db_source s;
 	struct restore r = { .t = t, .args = *a, .source = &s };
-	int code = db_source_find(t, a->file, &s);
+	int code = db_source_open(t, a->file, &s);
 
 	if (code == 0)
 		code = restore_check(t, a, &s);
@@ -501,6 +571,7 @@ int command_db_restore(struct tool *t)
 	static const struct db_action restore = { .needs_cluster = true,
 						  .failure = "restored",
 						  .check = restore_check,
+						  .why_skipped = restore_why_unasked,
 						  .run = restore_one };
 
 	tool_default_timeout(t, RESTORE_MS);

@@ -69,9 +69,9 @@ static void show_json(const struct db_source *s, const struct db_args *a,
 		struct json_object *one;
 		struct meaning m;
 
-		if (!db_args_match(a, s->content.database, r))
+		if (!db_args_match(a, s->kind, r))
 			continue;
-		meaning_of(s->content.database, r, &m);
+		meaning_of(s->kind, r, &m);
 		one = record_json(r, &m);
 		json_object_object_add(one, "is_secret", json_object_new_boolean(m.is_secret));
 		json_object_object_add(one, "value_bytes", json_object_new_uint64(r->value.len));
@@ -101,9 +101,9 @@ static void show_text(const struct db_source *s, const struct db_args *a)
 		char text[KEY_TEXT_SIZE];
 		struct meaning m;
 
-		if (!db_args_match(a, s->content.database, r))
+		if (!db_args_match(a, s->kind, r))
 			continue;
-		meaning_of(s->content.database, r, &m);
+		meaning_of(s->kind, r, &m);
 		add_what(&table, &m);
 		meaning_text(r->key, text, sizeof(text));
 		table_add(&table, text);
@@ -117,7 +117,7 @@ static void show_text(const struct db_source *s, const struct db_args *a)
 	}
 	table_print(&table, stdout, "");
 	if (has_hidden)
-		puts("\nPasswords and keys are hidden; --secrets shows them.");
+		puts("\nPasswords, keys and unknown values are hidden; --secrets shows them.");
 }
 
 static int show_run(struct tool *t, const struct db_args *a, const struct db_source *s,
@@ -148,7 +148,9 @@ static const char *const where_text[WHERES] = { "Only in the file", "Only in the
 struct diff {
 	const struct db_args *args;
 	const char *database;
-	bool is_partial; /* what is served */
+	enum db_kind db_kind;
+	bool is_partial;       /* what is served */
+	size_t empty_mappings; /* in what is served */
 	struct item {
 		enum where where;
 		const struct content_record *record;
@@ -191,7 +193,7 @@ static void diff_add(void *arg, const struct content_change *c)
 	enum where where = c->b == NULL ? IN_COPY : c->a == NULL ? IN_SERVED : IN_BOTH;
 	struct meaning m;
 
-	if (!db_args_match(d->args, d->database, r))
+	if (!db_args_match(d->args, d->db_kind, r))
 		return;
 	if (d->n == d->size) {
 		size_t size = d->size != 0 ? 2 * d->size : 64;
@@ -204,7 +206,7 @@ static void diff_add(void *arg, const struct content_change *c)
 	}
 	d->item[d->n++] = (struct item){ where, r };
 	d->in[where]++;
-	meaning_of(d->database, r, &m);
+	meaning_of(d->db_kind, r, &m);
 	diff_count(d, where, &m);
 }
 
@@ -215,6 +217,7 @@ static void diff_json(const struct db_source *s, const struct diff *d, struct js
 	add_text(answer, "file", s->path);
 	add_text(answer, "database", d->database);
 	json_object_object_add(answer, "is_partial", json_object_new_boolean(d->is_partial));
+	add_number(answer, "empty_mappings", d->empty_mappings);
 	json_object_object_add(answer, "only_in_copy", json_object_new_uint64(d->in[IN_COPY]));
 	json_object_object_add(answer, "only_served", json_object_new_uint64(d->in[IN_SERVED]));
 	json_object_object_add(answer, "different", json_object_new_uint64(d->in[IN_BOTH]));
@@ -222,7 +225,7 @@ static void diff_json(const struct db_source *s, const struct diff *d, struct js
 		struct json_object *one;
 		struct meaning m;
 
-		meaning_of(d->database, d->item[i].record, &m);
+		meaning_of(d->db_kind, d->item[i].record, &m);
 		one = record_json(d->item[i].record, &m);
 		add_text(one, "in", where_name[d->item[i].where]);
 		json_object_array_add(list, one);
@@ -237,6 +240,11 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 	if (d->is_partial)
 		printf("The live database is only partly restored: run the interrupted restore "
 		       "again.\n");
+	if (d->empty_mappings > 0)
+		print_line(stdout,
+			   "The live %s has %zu empty records, whose SIDs winbindd cannot map: "
+			   "a restore removes them, also with --missing.",
+			   d->database, d->empty_mappings);
 	if (d->n == 0) {
 		print_line(stdout, "%s has the same records as the live %s.", s->path, d->database);
 		return;
@@ -259,7 +267,7 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 		char key[KEY_TEXT_SIZE];
 		struct meaning m;
 
-		meaning_of(d->database, d->item[i].record, &m);
+		meaning_of(d->db_kind, d->item[i].record, &m);
 		table_add(&table, where_column[d->item[i].where]);
 		add_what(&table, &m);
 		meaning_text(d->item[i].record->key, key, sizeof(key));
@@ -278,6 +286,10 @@ static int live_read(struct tool *t, const struct db_source *s, struct content *
 
 	if (s->member != NULL && db_state(s->status, s->content.database) == NULL)
 		return 0;
+	if (s->is_name_guessed && s->status != NULL &&
+	    db_state(s->status, s->content.database) == NULL &&
+	    kind_expected(s->content.database) == KIND_UNKNOWN)
+		return db_source_unnamed(t, s, TOOL_EXIT_FAILED);
 	rc = ask_connect(t, &h);
 	code = rc == 0 ? db_served(t, h, s->status, s->content.database, live) : ask_failed(t, rc);
 	cotdb_close(h);
@@ -293,6 +305,8 @@ static int diff_run(struct tool *t, const struct db_args *a, const struct db_sou
 
 	if (code == 0) {
 		d.is_partial = served.is_partial;
+		d.db_kind = kind_of_both(&s->content, &served);
+		d.empty_mappings = kind_is_idmap(d.db_kind) ? served.empty_n : 0;
 		content_compare(&s->content, &served, diff_add, &d);
 		if (t->is_json)
 			diff_json(s, &d, answer);

@@ -192,7 +192,7 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 		 const struct content *c)
 {
 	const char *state = db_state(r->status, c->database);
-	struct db_args args = { .file = copy->path, .database = c->database };
+	struct db_args args = { .file = copy->path, .database = c->database, .is_import = true };
 	struct served served = { .n = 0 };
 	const struct content_difference *d = &served.difference;
 	struct db_restored done;

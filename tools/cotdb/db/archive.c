@@ -2,9 +2,8 @@
 /*
  * archive.c: see archive.h.
  *
- * This is no general reader of tar. It parses the manifest and the members' lengths; all else it makes as the writer
- * does, and compares. So it notices a change of any byte, also where tar and b2sum would not, and no name in the
- * file is ever used as a path.
+ * Another tar may have repacked the files, in any order and directory, and beside others. So the reader first lists
+ * the archive, and then looks for each file by the last part of its name. No name in it is ever used as a path.
  */
 #include "archive.h"
 
@@ -22,6 +21,7 @@
 #define FORMAT		   1
 #define MANIFEST	   "cotdb-backup.json"
 #define MANIFEST_MAX_BYTES (4U << 20)
+#define ENTRIES_MAX	   (8 * ARCHIVE_MAX_DATABASES)
 #define SUMS		   "B2SUMS"
 #define SUM_LINE_SIZE	   (2 * ARCHIVE_SUM_BYTES + ARCHIVE_FILE_SIZE + 3)
 #define PLAIN		   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
@@ -178,10 +178,17 @@ int archive_write_end(struct archive *a)
 
 /* ---- reading ---- */
 
+struct entry {
+	char file[ARCHIVE_FILE_SIZE + 1];
+	uint64_t offset, len_bytes;
+};
+
 struct reader {
 	struct archive *a;
 	struct archive_reading *reading;
-	uint64_t offset, all_bytes;
+	uint64_t offset, done_bytes, all_bytes;
+	struct entry *entry; /* the regular files in the archive */
+	size_t n;
 };
 
 __attribute__((format(printf, 2, 3))) static int refuse(struct reader *r, const char *format, ...)
@@ -211,8 +218,9 @@ static int bytes_read(struct reader *r, void *p, size_t len)
 		done += (size_t)n;
 		r->offset += (uint64_t)n;
 	}
+	r->done_bytes += len;
 	if (r->reading->progress != NULL)
-		r->reading->progress(r->reading->arg, r->offset, r->all_bytes);
+		r->reading->progress(r->reading->arg, r->done_bytes, r->all_bytes);
 	return 0;
 }
 
@@ -225,24 +233,66 @@ static int bytes_expect(struct reader *r, const void *p, size_t len, const struc
 	return rc != 0 ? rc : memcmp(found, p, len) == 0 ? 0 : refuse_damaged(r, m);
 }
 
-/* Takes the member's place and length from it */
-static int header_read(struct reader *r, struct archive_member *m, struct tar_header *h)
+/* After the first block of zeros comes a second, and as many more as tar's blocking factor asks for */
+static int end_read(struct reader *r)
 {
-	int rc = bytes_read(r, h, sizeof(*h));
+	uint8_t block[TAR_BLOCK_BYTES];
+	int rc;
 
-	m->offset = r->offset;
-	m->len_bytes = 0;
-	for (size_t i = 0; rc == 0 && i < sizeof(h->size) - 1; i++)
-		m->len_bytes = m->len_bytes << 3 | ((uint8_t)h->size[i] & 7U);
+	do {
+		rc = bytes_read(r, block, sizeof(block));
+		if (rc == 0 &&
+		    (memcmp(block, zeros, sizeof(block)) != 0 || r->all_bytes % sizeof(block) != 0))
+			rc = refuse(r, "the backup was altered: it has more bytes after its end");
+	} while (rc == 0 && r->offset < r->all_bytes);
 	return rc;
 }
 
-static int header_check(struct reader *r, const struct archive_member *m,
-			const struct tar_header *h)
+static int entries_read(struct reader *r)
 {
-	const struct tar_header wanted = header_make(r->a, m);
+	for (unsigned int i = 0; i < ENTRIES_MAX; i++) {
+		struct entry *e = &r->entry[r->n];
+		struct tar_header h;
+		const char *name;
+		size_t len;
+		int rc = bytes_read(r, &h, sizeof(h));
 
-	return memcmp(h, &wanted, sizeof(wanted)) == 0 ? 0 : refuse_damaged(r, m);
+		if (rc != 0)
+			return rc;
+		if (memcmp(&h, zeros, sizeof(h)) == 0)
+			return end_read(r);
+		if (!tar_header_read(&h, &e->len_bytes))
+			return refuse(r, "the backup is damaged, or was altered, at byte %" PRIu64,
+				      r->offset - sizeof(h));
+		len = strnlen(h.name, sizeof(h.name));
+		name = memrchr(h.name, '/', len);
+		name = name != NULL ? name + 1 : h.name;
+		(void)snprintf(e->file, sizeof(e->file), "%.*s", (int)(h.name + len - name), name);
+		e->offset = r->offset;
+		r->offset += e->len_bytes + -e->len_bytes % TAR_BLOCK_BYTES;
+		r->n += h.type == '0' || h.type == '\0';
+	}
+	return refuse(
+	    r,
+	    "the archive has too many files for a backup; extract the backup from it with tar xf");
+}
+
+/* Goes to the member's data, and notes their place and length */
+static int member_find(struct reader *r, struct archive_member *m)
+{
+	size_t found = 0;
+
+	for (size_t i = 0; i < r->n; i++) {
+		if (strcmp(r->entry[i].file, m->file) != 0)
+			continue;
+		r->offset = m->offset = r->entry[i].offset;
+		m->len_bytes = r->entry[i].len_bytes;
+		found++;
+	}
+	if (found == 1)
+		return 0;
+	return refuse(r, "the archive has %s %s; extract it with tar xf, and name one of its files",
+		      found == 0 ? "no" : "more than one", m->file);
 }
 
 static int manifest_take(struct reader *r, json *manifest)
@@ -269,12 +319,11 @@ static int manifest_take(struct reader *r, json *manifest)
 static int manifest_read(struct reader *r)
 {
 	struct archive_member *m = &r->a->manifest;
-	struct tar_header h;
 	char *text;
 	int rc;
 
 	*m = (struct archive_member){ .file = MANIFEST };
-	rc = header_read(r, m, &h);
+	rc = member_find(r, m);
 	if (rc != 0 || m->len_bytes > MANIFEST_MAX_BYTES)
 		return rc != 0 ? rc : refuse_damaged(r, m);
 	text = calloc((size_t)m->len_bytes + 1, 1);
@@ -288,19 +337,14 @@ static int manifest_read(struct reader *r)
 		json_object_put(manifest);
 	}
 	free(text);
-	if (rc == 0)
-		rc = header_check(r, m, &h);
 	return rc != 0 ? rc : bytes_expect(r, zeros, padding_bytes(m), m);
 }
 
 static int member_read(struct reader *r, struct archive_member *m)
 {
 	uint8_t part[1U << 16];
-	struct tar_header h;
-	int rc = header_read(r, m, &h);
+	int rc = member_find(r, m);
 
-	if (rc == 0)
-		rc = header_check(r, m, &h);
 	(void)crypto_generichash_init(&r->a->hash, NULL, 0, ARCHIVE_SUM_BYTES);
 	for (uint64_t left = m->len_bytes; left > 0 && rc == 0;) {
 		size_t len = left < sizeof(part) ? (size_t)left : sizeof(part);
@@ -316,23 +360,18 @@ static int member_read(struct reader *r, struct archive_member *m)
 
 static int sums_read(struct reader *r)
 {
-	const struct archive_member sums = sums_member(r->a);
-	const struct tar_header h = header_make(r->a, &sums);
+	struct archive_member sums = { .file = SUMS };
 	char line[SUM_LINE_SIZE];
-	int rc = bytes_expect(r, &h, sizeof(h), &sums);
+	int rc = member_find(r, &sums);
 
+	if (rc == 0 && sums.len_bytes != sums_member(r->a).len_bytes)
+		rc = refuse_damaged(r, &sums);
 	for (size_t i = 0; i <= r->a->n && rc == 0; i++) {
 		const struct archive_member *m = sum_line(r->a, i, line);
 
 		rc = bytes_expect(r, line, strlen(line), m);
 	}
-	if (rc == 0)
-		rc = bytes_expect(r, zeros, padding_bytes(&sums), &sums);
-	if (rc == 0)
-		rc = bytes_expect(r, zeros, sizeof(zeros), &sums);
-	if (rc == 0 && r->offset != r->all_bytes)
-		rc = refuse(r, "the backup was altered: it has more bytes after its end");
-	return rc;
+	return rc != 0 ? rc : bytes_expect(r, zeros, padding_bytes(&sums), &sums);
 }
 
 /* A checksum does not say that the writer was cotdb */
@@ -375,14 +414,18 @@ int archive_read(struct archive *a, struct archive_reading *reading)
 	reading->why[0] = '\0';
 	if (rc == 0) {
 		r.all_bytes = (uint64_t)st.st_size;
-		rc = manifest_read(&r);
+		r.entry = calloc((size_t)ENTRIES_MAX, sizeof(*r.entry));
+		rc = r.entry != NULL ? entries_read(&r) : -ENOMEM;
 	}
+	if (rc == 0)
+		rc = manifest_read(&r);
 	for (size_t i = 0; i < a->n && rc == 0; i++)
 		rc = member_read(&r, &a->member[i]);
 	if (rc == 0)
 		rc = sums_read(&r);
 	for (size_t i = 0; i < a->n && rc == 0; i++)
 		rc = records_count(&r, &a->member[i]);
+	free(r.entry);
 	if (rc != 0 && reading->why[0] == '\0')
 		(void)snprintf(reading->why, sizeof(reading->why), "%s", strerror(-rc));
 	return rc;

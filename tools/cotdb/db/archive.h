@@ -49,7 +49,7 @@ int archive_member_put(struct archive *a, const void *p, size_t len);
 int archive_member_end(struct archive *a, struct archive_member *m);
 int archive_write_end(struct archive *a);
 
-/* Whether the file begins as one does */
+/* Whether the file begins as one that cotdb wrote */
 bool archive_is(int fd);
 
 struct archive_reading {
@@ -57,8 +57,8 @@ struct archive_reading {
 	void *arg;
 	char why[400]; /* of an error: a sentence without full stop */
 };
-/* Reads and verifies all of the file, which may have any bytes, in bounded memory. -EBADMSG: it is not as it was
- * written. */
+/* Reads and verifies all of the file, which may have any bytes, in bounded memory. -EBADMSG: its files are not as
+ * they were written. */
 int archive_read(struct archive *a, struct archive_reading *r);
 /* As backup_open(), for a member of one that was read */
 int archive_member_open(const struct archive *a, const struct archive_member *m, struct backup *b);

@@ -5,15 +5,15 @@
 #include "tools/common/name.h"
 
 /* Whether any pattern matches. has_matched: NULL, or gets true for each that does */
-static bool record_match(const struct db_args *a, const char *database,
-			 const struct content_record *r, bool *has_matched)
+static bool record_match(const struct db_args *a, enum db_kind kind, const struct content_record *r,
+			 bool *has_matched)
 {
 	bool has_any = false;
 	char key[1024];
 	struct meaning m;
 
 	meaning_text(r->key, key, sizeof(key));
-	meaning_of(database, r, &m);
+	meaning_of(kind, r, &m);
 	for (int i = 0; i < a->only_n; i++) {
 		if (!name_match(a->only[i], key) &&
 		    (m.name[0] == '\0' || !name_match(a->only[i], m.name)))
@@ -25,17 +25,17 @@ static bool record_match(const struct db_args *a, const char *database,
 	return has_any;
 }
 
-bool db_args_match(const struct db_args *a, const char *database, const struct content_record *r)
+bool db_args_match(const struct db_args *a, enum db_kind kind, const struct content_record *r)
 {
-	return a->only_n == 0 || record_match(a, database, r, NULL);
+	return a->only_n == 0 || record_match(a, kind, r, NULL);
 }
 
-bool db_args_find(const struct db_args *a, const char *database, const struct content *c,
+bool db_args_find(const struct db_args *a, enum db_kind kind, const struct content *c,
 		  bool *has_matched)
 {
 	bool has_any = false;
 
 	for (size_t i = 0; i < c->n; i++)
-		has_any |= record_match(a, database, &c->record[i], has_matched);
+		has_any |= record_match(a, kind, &c->record[i], has_matched);
 	return has_any;
 }

@@ -125,6 +125,21 @@ int backup_record(struct backup *b, struct ctdb_rec_data *r)
 	return bytes_read(b, b->bytes, len);
 }
 
+int backup_check(struct backup *b)
+{
+	struct backup ahead = *b;
+	off_t at = ftello(b->file);
+	uint64_t bytes = 0;
+	int rc;
+
+	while ((rc = backup_next(&ahead)) > 0) {
+		bytes += sizeof(struct backup_record_header) + ahead.unread;
+		if (bytes > UINT32_MAX || ahead.unread > CTDB_MAX_PACKET)
+			return -EFBIG;
+	}
+	return rc != 0 || fseeko(b->file, at, SEEK_SET) == 0 ? rc : -errno;
+}
+
 void backup_close(struct backup *b)
 {
 	if (b->file != NULL)

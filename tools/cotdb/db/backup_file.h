@@ -53,6 +53,9 @@ int backup_open_part(struct backup *b, int fd, uint64_t offset, uint64_t len_byt
 int backup_next(struct backup *b);
 /* Reads the current record, once. It is lent until the next call. */
 int backup_record(struct backup *b, struct ctdb_rec_data *r);
+/* Checks the lengths of the remaining records without reading them, and stays where it is. -EFBIG: they would not fit
+ * into a TDB file, or one of them into a packet. */
+int backup_check(struct backup *b);
 void backup_close(struct backup *b);
 
 #endif

@@ -25,6 +25,7 @@
 
 #define RECOVERY_MAGIC 0xf53bc0e7U /* libtdb's, of an area that holds something */
 #define FILE_MAX_BYTES (1LL << 32) /* the most that a TDB can have */
+#define SMALL_BYTES    (16U << 20) /* a longer file is also judged before it is copied */
 
 /* ---- records ---- */
 
@@ -38,10 +39,12 @@ static int content_add(struct content *c, struct slice key, struct slice value)
 			memcpy(&c->seqnum, value.p, sizeof(c->seqnum));
 		return 0;
 	}
-	if (key.len == 0 || value.len == 0) /* deleted */
-		return 0;
 	if (slice_equal(key, slice_of(CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL)))) {
-		c->is_partial = true;
+		c->is_partial = value.len > 0;
+		return 0;
+	}
+	if (key.len == 0 || value.len == 0) {
+		c->empty_n++;
 		return 0;
 	}
 	if (c->n == c->size) {
@@ -63,7 +66,7 @@ static int content_add(struct content *c, struct slice key, struct slice value)
 	return 0;
 }
 
-static int key_order(struct slice a, struct slice b)
+int content_key_order(struct slice a, struct slice b)
 {
 	size_t len = a.len < b.len ? a.len : b.len;
 	int order = memcmp(a.p, b.p, len);
@@ -75,7 +78,7 @@ static int record_order(const void *a, const void *b)
 {
 	const struct content_record *x = a, *y = b;
 
-	return key_order(x->key, y->key);
+	return content_key_order(x->key, y->key);
 }
 
 static void content_sort(struct content *c)
@@ -99,6 +102,13 @@ const struct content_record *content_find(const struct content *c, struct slice 
 	return c->n > 0 ? bsearch(&x, c->record, c->n, sizeof(x), record_order) : NULL;
 }
 
+struct slice content_value(const struct content *c, struct slice key)
+{
+	const struct content_record *r = content_find(c, key);
+
+	return r != NULL ? r->value : slice_of(NULL, 0);
+}
+
 void content_compare(const struct content *a, const struct content *b,
 		     void (*change)(void *arg, const struct content_change *c), void *arg)
 {
@@ -107,7 +117,7 @@ void content_compare(const struct content *a, const struct content *b,
 	while (i < a->n || k < b->n) {
 		int order = i == a->n	? 1
 			    : k == b->n ? -1
-					: key_order(a->record[i].key, b->record[k].key);
+					: content_key_order(a->record[i].key, b->record[k].key);
 		struct content_change c = { order <= 0 ? &a->record[i++] : NULL,
 					    order >= 0 ? &b->record[k++] : NULL };
 
@@ -169,7 +179,7 @@ static int backup_add(struct content *c, struct backup *b)
 
 int content_of_backup(struct content *c, struct backup *b)
 {
-	int rc = 0;
+	int rc = backup_check(b);
 
 	memcpy(c->database, b->database, sizeof(b->database));
 	c->flags = b->flags;
@@ -277,20 +287,23 @@ static uint32_t tdb_file_flags(struct slice file)
 	return tdb_word(file.p, TDB_RWLOCKS_OFFSET) == 0 ? CTDB_DB_PERSISTENT : 0;
 }
 
+static int file_judge(struct slice file, char *why, size_t why_size)
+{
+	struct store_verdict v = { 0 };
+	int rc = store_judge(file.p, file.len, &v, NULL);
+
+	if (rc == -EBADMSG)
+		(void)snprintf(why, why_size, "the file is damaged: %s", v.why);
+	return rc;
+}
+
 static int content_of_tdb(struct content *c, int fd, struct slice file, char *why, size_t why_size)
 {
 	const struct tdb_logging_context log = { .log_fn = tdb_silent };
-	struct store_verdict v = { 0 };
 	char path[32];
 	struct stat st;
 	int rc;
 
-	if (file.len < TDB_HEADER_BYTES ||
-	    memcmp(file.p, TDB_MAGIC_TEXT, sizeof(TDB_MAGIC_TEXT)) != 0) {
-		(void)snprintf(why, why_size,
-			       "it is neither a TDB file nor a backup by ctdb backupdb");
-		return -EBADMSG;
-	}
 	c->flags = tdb_file_flags(file);
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	if (has_rollback(file)) {
@@ -304,39 +317,58 @@ static int content_of_tdb(struct content *c, int fd, struct slice file, char *wh
 		if ((size_t)st.st_size < file.len) /* it was shortened to what it was */
 			file.len = (size_t)st.st_size;
 	}
-	rc = store_judge(file.p, file.len, &v, NULL);
-	if (rc == -EBADMSG)
-		(void)snprintf(why, why_size, "the file is damaged: %s", v.why);
-	if (rc != 0)
-		return rc;
-	return tdb_read_all(c, path, why, why_size);
+	rc = file_judge(file, why, why_size);
+	return rc != 0 ? rc : tdb_read_all(c, path, why, why_size);
+}
+
+/* Refuses what is not worth a copy in memory */
+static int file_check(int fd, char *why, size_t why_size)
+{
+	uint8_t head[TDB_HEADER_BYTES];
+	struct stat st;
+	size_t len;
+	void *p;
+	int rc;
+
+	if (fstat(fd, &st) != 0)
+		return -errno;
+	if (!S_ISREG(st.st_mode))
+		return S_ISDIR(st.st_mode) ? -EISDIR : -EINVAL;
+	len = (size_t)st.st_size;
+	if (pread(fd, head, sizeof(head), 0) != (ssize_t)sizeof(head) ||
+	    memcmp(head, TDB_MAGIC_TEXT, sizeof(TDB_MAGIC_TEXT)) != 0) {
+		(void)snprintf(why, why_size, "%s",
+			       len == 0 ? "the file is empty"
+					: "it is neither a TDB file nor a backup by ctdb backupdb");
+		return -EBADMSG;
+	}
+	if (st.st_size > FILE_MAX_BYTES)
+		return -EFBIG;
+	if (len <= SMALL_BYTES)
+		return 0;
+	p = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0);
+	if (p == MAP_FAILED) /* not on every filesystem; the copy is judged anyway */
+		return 0;
+	rc = has_rollback(slice_of(p, len)) ? 0 : file_judge(slice_of(p, len), why, why_size);
+	(void)munmap(p, len);
+	return rc;
 }
 
 /* All of the file in memory that nobody else has: a descriptor, or -errno */
-static int file_copy(const char *path, size_t *len)
+static int file_copy(int from, size_t *len)
 {
-	int from = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY), to, rc = 0;
-	struct stat st;
+	int to = memfd_create("cotdb-content", MFD_CLOEXEC), rc = to >= 0 ? 0 : -errno;
 	static char part[1U << 16];
 	ssize_t n;
 
-	*len = 0;
-	if (from < 0)
-		return -errno;
-	to = memfd_create("cotdb-content", MFD_CLOEXEC);
-	if (to < 0 || fstat(from, &st) != 0)
-		rc = -errno;
-	else if (!S_ISREG(st.st_mode))
-		rc = S_ISDIR(st.st_mode) ? -EISDIR : -EINVAL;
-	else if (st.st_size > FILE_MAX_BYTES)
-		rc = -EFBIG;
 	while (rc == 0 && (n = read(from, part, sizeof(part))) != 0) {
 		if (n < 0 || write(to, part, (size_t)n) != n)
 			rc = errno != 0 ? -errno : -EIO;
 		else if ((*len += (size_t)n) > FILE_MAX_BYTES)
 			rc = -EFBIG;
 	}
-	(void)close(from);
+	if (rc == 0 && *len < TDB_HEADER_BYTES)
+		rc = -EIO;
 	if (rc != 0 && to >= 0)
 		(void)close(to);
 	return rc != 0 ? rc : to;
@@ -344,17 +376,17 @@ static int file_copy(const char *path, size_t *len)
 
 static int content_of_copy(struct content *c, const char *path, char *why, size_t why_size)
 {
-	size_t len;
-	int fd = file_copy(path, &len), rc;
+	int from = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY), fd, rc;
+	size_t len = 0;
 	void *p;
 
+	if (from < 0)
+		return -errno;
+	rc = file_check(from, why, why_size);
+	fd = rc == 0 ? file_copy(from, &len) : rc;
+	(void)close(from);
 	if (fd < 0)
 		return fd;
-	if (len == 0) {
-		(void)snprintf(why, why_size, "the file is empty");
-		(void)close(fd);
-		return -EBADMSG;
-	}
 	p = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0); /* libtdb may change it */
 	rc = p == MAP_FAILED ? -errno : content_of_tdb(c, fd, slice_of(p, len), why, why_size);
 	if (p != MAP_FAILED)
@@ -365,6 +397,13 @@ static int content_of_copy(struct content *c, const char *path, char *why, size_
 
 /* ---- either ---- */
 
+const char *content_strerror(int rc)
+{
+	return rc == -EFBIG
+		   ? "it is too large: the limit is 4 GiB for a database, and 256 MiB for a record"
+		   : strerror(-rc);
+}
+
 int content_of_file(struct content *c, const char *path, char *why, size_t why_size)
 {
 	int rc = content_of_backup_file(c, path, why, why_size);
@@ -374,6 +413,6 @@ int content_of_file(struct content *c, const char *path, char *why, size_t why_s
 		content_sort(c);
 	}
 	if (rc != 0 && rc != -EBADMSG)
-		(void)snprintf(why, why_size, "%s", strerror(-rc));
+		(void)snprintf(why, why_size, "%s", content_strerror(rc));
 	return rc;
 }

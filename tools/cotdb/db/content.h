@@ -32,16 +32,21 @@ struct content {
 	struct content_record
 	    *record; /* by key; without that of the sequence number and CONTENT_PARTIAL */
 	size_t n, size;
+	size_t empty_n;	     /* deleted records whose headers remain; they are not among the n */
 	uint64_t newest_rsn; /* of a file: the highest in its records' headers */
 	bool is_partial;     /* it has the record CONTENT_PARTIAL */
 	uint32_t flags;	     /* of a file: CTDB_DB_*, as it tells of the database */
+	/* Of a live database that is merged into: the next one that has ids of the same sort, or NULL. Borrowed. */
+	const struct content *related;
 };
 
 /* *c starts zeroed and is the caller's until content_free(), whatever is answered. File: any bytes
  * will do. 0, or -errno, for why a sentence without full stop. A TDB file is not changed: it is
  * read as it is at one moment. */
 int content_of_file(struct content *c, const char *path, char *why, size_t why_size);
-/* The rest of a backup that is open; 0 or -errno */
+/* The text for an error of these functions */
+const char *content_strerror(int rc);
+/* A backup that was just opened; 0 or -errno */
 int content_of_backup(struct content *c, struct backup *b);
 /* What this node's file has, at one moment */
 int content_of_db(struct content *c, struct cotdb_db *db);
@@ -49,6 +54,11 @@ void content_free(struct content *c);
 
 /* NULL when there is none */
 const struct content_record *content_find(const struct content *c, struct slice key);
+
+/* Empty when there is none */
+struct slice content_value(const struct content *c, struct slice key);
+/* The order of keys, as memcmp() answers */
+int content_key_order(struct slice a, struct slice b);
 
 /* What differs between two contents, in the order of keys */
 struct content_change {

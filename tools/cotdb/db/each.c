@@ -125,7 +125,7 @@ static bool live_match(struct each *e)
 		    ask_connect(e->t, &h) == 0 &&
 		    cotdb_attach(h, database, COTDB_DB_PERSISTENT, &db) == 0 &&
 		    content_of_db(&live, db) == 0 &&
-		    db_args_find(&e->args, database, &live, e->has_matched);
+		    db_args_find(&e->args, kind_of(&live), &live, e->has_matched);
 	cotdb_close(h);
 	content_free(&live);
 	return has_match;
@@ -144,7 +144,7 @@ static int patterns_check(struct each *e)
 		code = db_source_read(e->t, &e->args, &e->source);
 		if (code != 0)
 			return code;
-		e->is_chosen[i] = db_args_find(&e->args, c->database, c, e->has_matched);
+		e->is_chosen[i] = db_args_find(&e->args, e->source.kind, c, e->has_matched);
 		if (e->action->matches_live && live_match(e))
 			e->is_chosen[i] = true;
 	}
@@ -186,26 +186,6 @@ static int database_run(struct each *e, json *answer)
 	return code != 0 ? code : e->action->run(e->t, &e->args, &e->source, answer);
 }
 
-static int database_try(struct each *e, json *list)
-{
-	const char *database = e->source.member->database;
-	struct tool_failure failure = { .code = 0 };
-	json *one = json_object_new_object();
-	int code;
-
-	add_text(one, "database", database);
-	json_object_array_add(list, one);
-	e->t->failure = &failure;
-	code = database_run(e, one);
-	e->t->failure = NULL;
-	if (code == 0)
-		return 0;
-	json_object_object_add(one, "error", json_outcome(code, failure.text));
-	if (!e->t->is_json)
-		print_line(stdout, "%s was not %s: %s", database, e->action->failure, failure.text);
-	return code;
-}
-
 static void skipped_add(const struct each *e, json *list, const char *database, const char *why)
 {
 	json *one = json_object_new_object();
@@ -217,6 +197,36 @@ static void skipped_add(const struct each *e, json *list, const char *database, 
 		print_line(stdout, "%s was skipped: %s", database, why);
 }
 
+static int database_try(struct each *e, json *list, json *skipped)
+{
+	const char *database = e->source.member->database, *why = NULL;
+	struct tool_failure failure = { .code = 0 };
+	json *one = json_object_new_object();
+	int code;
+
+	add_text(one, "database", database);
+	e->t->failure = &failure;
+	code = db_source_read(e->t, &e->args, &e->source);
+	progress_clear();
+	if (code == 0 && e->action->why_skipped != NULL)
+		why = e->action->why_skipped(&e->args, &e->source);
+	if (code == 0 && why == NULL)
+		code = database_run(e, one);
+	e->t->failure = NULL;
+	if (why != NULL) {
+		json_object_put(one);
+		skipped_add(e, skipped, database, why);
+		return 0;
+	}
+	json_object_array_add(list, one);
+	if (code == 0)
+		return 0;
+	json_object_object_add(one, "error", json_outcome(code, failure.text));
+	if (!e->t->is_json)
+		print_line(stdout, "%s was not %s: %s", database, e->action->failure, failure.text);
+	return code;
+}
+
 static bool archive_has(const struct archive *archive, const char *database)
 {
 	for (size_t i = 0; i < archive->n; i++)
@@ -226,14 +236,13 @@ static bool archive_has(const struct archive *archive, const char *database)
 }
 
 /* What an admin might take for done, of the backup's databases and of the cluster's */
-static json *skipped_tell(const struct each *e)
+static void skipped_tell(const struct each *e, json *list)
 {
 	const struct db_source *s = &e->source;
-	json *list = json_object_new_array();
 	char why[200];
 
 	if (!e->action->needs_cluster || e->args.only_n > 0)
-		return list;
+		return;
 	for (size_t i = 0; i < e->n; i++) {
 		const char *what = runtime_what(e, s->archive.member[i].database);
 
@@ -249,12 +258,11 @@ static json *skipped_tell(const struct each *e)
 		    !archive_has(&s->archive, field_text(db, "name", "")))
 			skipped_add(e, list, field_text(db, "name", ""), "it is not in the backup");
 	}
-	return list;
 }
 
 static int many_run(struct each *e, json *answer)
 {
-	json *list = json_object_new_array();
+	json *list = json_object_new_array(), *skipped = json_object_new_array();
 	size_t failed = 0;
 	char why[100];
 	int code = 0;
@@ -265,13 +273,14 @@ static int many_run(struct each *e, json *answer)
 			   e->source.path, e->n, e->source.archive.node,
 			   field_text(answer, "time", "?"));
 	for (size_t i = 0; i < e->n; i++) {
-		int its = database_enter(e, i) ? database_try(e, list) : 0;
+		int its = database_enter(e, i) ? database_try(e, list, skipped) : 0;
 
 		failed += its != 0;
 		code = code != 0 ? code : its;
 	}
 	json_object_object_add(answer, "databases", list);
-	json_object_object_add(answer, "skipped", skipped_tell(e));
+	skipped_tell(e, skipped);
+	json_object_object_add(answer, "skipped", skipped);
 	if (code == 0)
 		return 0;
 	(void)snprintf(why, sizeof(why), "%zu of %zu databases were not %s", failed,

@@ -7,20 +7,116 @@
 #include <string.h>
 #include "tools/common/clean.h"
 
-enum name_from { NONE, KEY, VALUE };
+enum evidence { OWN, SHARED };
+enum name_from { NONE, REST, KEY, VALUE };
 enum value_kind { OPEN, SECRET };
 
+static const struct {
+	const char *text, *database[2];
+} kinds[KINDS] = {
+#define KIND(kind, text, ...) [KIND_##kind] = { text, { __VA_ARGS__ } },
+#include "meaning.def"
+};
+
 static const struct row {
-	const char *database, *prefix, *kind;
+	const char *key, *what;
+	size_t key_len, offset;
+	enum db_kind kind;
+	enum evidence evidence;
+	enum meaning_role role;
 	enum name_from from;
-	size_t offset;
 	enum value_kind value;
 } rows[] = {
-#define MEANING(database, prefix, kind, from, offset, value)                                       \
-	{ database, prefix, kind, from, offset, value },
+#define MEANING(kind, key, evidence, role, what, from, offset, value)                              \
+	{ key, what, sizeof(key) - 1, offset, KIND_##kind, evidence, ROLE_##role, from, value },
 #include "meaning.def"
-#undef MEANING
 };
+#define ROWS (sizeof(rows) / sizeof(rows[0]))
+
+static bool row_fits(const struct row *row, struct slice key)
+{
+	size_t last = row->key_len - 1, digits = 0;
+
+	if (key.len > 1 && key.p[key.len - 1] == '\0')
+		key.len--;
+	if (row->key[last] == '*')
+		return key.len >= last && memcmp(key.p, row->key, last) == 0;
+	if (row->key[last] != '#')
+		return slice_equal(key, slice_of(row->key, row->key_len));
+	while (digits < key.len && key.p[digits] >= '0' && key.p[digits] <= '9')
+		digits++;
+	return digits == key.len;
+}
+
+static const struct row *row_find(enum db_kind kind, struct slice key)
+{
+	for (const struct row *row = rows; row < rows + ROWS; row++)
+		if ((row->kind == kind || row->kind == KIND_BLANK) && row_fits(row, key))
+			return row;
+	return NULL;
+}
+
+enum db_kind kind_of(const struct content *c)
+{
+	size_t explained[KINDS] = { 0 }, all;
+	bool has_own[KINDS] = { false };
+	enum db_kind best = KIND_UNKNOWN;
+
+	for (size_t i = 0; i < c->n; i++) {
+		enum db_kind counted = KIND_UNKNOWN;
+
+		for (const struct row *row = rows; row < rows + ROWS; row++) {
+			if (row->kind == counted || row->key[0] == '*' ||
+			    !row_fits(row, c->record[i].key))
+				continue;
+			counted = row->kind;
+			explained[counted]++;
+			has_own[counted] |= row->evidence == OWN;
+		}
+	}
+	for (enum db_kind kind = KIND_UNKNOWN; kind < KINDS; kind++)
+		if (has_own[kind] && explained[kind] > explained[best])
+			best = kind;
+	all = c->n - explained[KIND_BLANK];
+	return all == 0 ? KIND_BLANK : 2 * explained[best] >= all ? best : KIND_UNKNOWN;
+}
+
+enum db_kind kind_of_both(const struct content *file, const struct content *live)
+{
+	enum db_kind kind = kind_of(file);
+
+	return kind_is_known(kind) ? kind : kind_of(live);
+}
+
+enum db_kind kind_expected(const char *database)
+{
+	for (enum db_kind kind = KIND_UNKNOWN; kind < KINDS; kind++)
+		for (size_t i = 0; i < 2 && kinds[kind].database[i] != NULL; i++)
+			if (strcmp(kinds[kind].database[i], database) == 0)
+				return kind;
+	return KIND_UNKNOWN;
+}
+
+const char *kind_text(enum db_kind kind)
+{
+	return kinds[kind].text;
+}
+
+const char *kind_database(enum db_kind kind, const struct content *c)
+{
+	static const char version[] = "IDMAP_VERSION"; /* only idmap_tdb writes it */
+	bool is_tdb2 =
+	    kind == KIND_IDMAP && content_find(c, slice_of(version, sizeof(version))) == NULL;
+
+	return kinds[kind].database[is_tdb2];
+}
+
+enum meaning_role meaning_role(enum db_kind kind, struct slice key)
+{
+	const struct row *row = row_find(kind, key);
+
+	return row != NULL ? row->role : ROLE_PLAIN;
+}
 
 void meaning_text(struct slice bytes, char *text, size_t size)
 {
@@ -57,30 +153,21 @@ void meaning_value(struct slice value, char *text, size_t size)
 	(void)snprintf(text, size, "%u", number);
 }
 
-void meaning_of(const char *database, const struct content_record *r, struct meaning *m)
+void meaning_of(enum db_kind kind, const struct content_record *r, struct meaning *m)
 {
-	*m = (struct meaning){ .kind = "record" };
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		const struct row *row = &rows[i];
-		size_t len = strlen(row->prefix);
-		struct slice from = r->value;
-		const uint8_t *end;
+	const struct row *row = row_find(kind, r->key);
+	struct slice from;
+	size_t offset;
 
-		if (strcmp(row->database, database) != 0 || r->key.len < len ||
-		    memcmp(r->key.p, row->prefix, len) != 0)
-			continue;
-		m->kind = row->kind;
-		m->is_secret = row->value == SECRET;
-		if (row->from == KEY)
-			from = slice_of(r->key.p + len, r->key.len - len);
-		else if (row->from == VALUE && from.len > row->offset)
-			from = slice_of(from.p + row->offset, from.len - row->offset);
-		else
-			return;
-		end = from.len > 0 ? memchr(from.p, '\0', from.len) : NULL;
-		if (end != NULL)
-			from.len = (size_t)(end - from.p);
-		meaning_text(from, m->name, sizeof(m->name));
+	*m = (struct meaning){ .kind = "record", .is_secret = true };
+	if (row == NULL)
 		return;
-	}
+	m->kind = row->what;
+	m->is_secret = row->value == SECRET;
+	from = row->from == VALUE ? r->value : r->key;
+	offset = row->from == REST ? row->key_len - 1 : row->offset;
+	if (row->from == NONE || from.len <= offset)
+		return;
+	from = slice_of(from.p + offset, strnlen((const char *)from.p + offset, from.len - offset));
+	meaning_text(from, m->name, sizeof(m->name));
 }

@@ -9,13 +9,62 @@
 
 #define MEANING_NAME_SIZE 256
 
+enum db_kind {
+#define KIND(kind, ...) KIND_##kind,
+#include "meaning.def"
+	KINDS
+};
+
+/* The kind that explains most of its keys, and at least half of them */
+enum db_kind kind_of(const struct content *c);
+/* Of a file and the live database: the file's, if that is one of Samba's */
+enum db_kind kind_of_both(const struct content *file, const struct content *live);
+/* What Samba expects in a database of this name */
+enum db_kind kind_expected(const char *database);
+/* "users" */
+const char *kind_text(enum db_kind kind);
+/* Samba's default name for such a database, or NULL */
+const char *kind_database(enum db_kind kind, const struct content *c);
+
+static inline bool kind_is_known(enum db_kind kind)
+{
+	return kind != KIND_UNKNOWN && kind != KIND_BLANK;
+}
+
+/* Whether it is winbindd's, which takes an empty record for an invalid one and never maps that SID again
+ * (idmap_tdb_common_sid_to_unixid() in Samba's source3/winbindd/idmap_tdb_common.c) */
+static inline bool kind_is_idmap(enum db_kind kind)
+{
+	return kind == KIND_IDMAP || kind == KIND_AUTORID;
+}
+
+/* Whether databases of two different kinds have ids of the same sort: a group has a RID and a gid */
+static inline bool kinds_share_ids(enum db_kind a, enum db_kind b)
+{
+	enum db_kind other = a == KIND_GROUPS ? b : b == KIND_GROUPS ? a : KIND_UNKNOWN;
+
+	return other == KIND_PASSDB || kind_is_idmap(other);
+}
+
+enum meaning_role {
+	ROLE_PLAIN,
+	ROLE_SID,     /* half of a pair: its value is the key of a ROLE_ID, or a range as u32 */
+	ROLE_ID,      /* the other half: its value is the key of the ROLE_SID */
+	ROLE_RID,     /* half of a pair: "USER_" and its value are the key of the other */
+	ROLE_GROUP,   /* its value begins with a gid as u32 */
+	ROLE_COUNTER, /* the next free id, as u32 */
+	ROLE_LAYOUT,  /* says which ids a range has */
+	ROLE_LIST,    /* a key of the registry: its value lists the subkeys */
+};
+enum meaning_role meaning_role(enum db_kind kind, struct slice key);
+
 struct meaning {
 	const char *kind;	      /* "user"; lent for good; "record" where nothing is known */
 	char name[MEANING_NAME_SIZE]; /* "alice", or "" */
-	bool is_secret;		      /* the value is a password, or has one in it */
+	bool is_secret;		      /* the value may have a password in it */
 };
 
-void meaning_of(const char *database, const struct content_record *r, struct meaning *m);
+void meaning_of(enum db_kind kind, const struct content_record *r, struct meaning *m);
 
 /* Bytes as text: without the NUL at the end that most of Samba's keys have; what is no printable
  * UTF-8 as \xNN. At most size, then it ends in "..." */

@@ -64,7 +64,16 @@ int restore_commit(struct restore_commit *c, const struct plan *p)
 
 	for (size_t i = 0; i < p->n; i++)
 		most += step_bytes(&p->step[i]);
-	most = most > RESTORE_COMMIT_BYTES ? PART_BYTES : RESTORE_COMMIT_BYTES;
+	/* After an interrupted wipe, only a restore of all records could finish the job */
+	if (p->wipes && (most <= RESTORE_WIPE_BYTES || !c->makes_whole))
+		most = most_steps = SIZE_MAX;
+	else
+		most = most > RESTORE_COMMIT_BYTES ? PART_BYTES : RESTORE_COMMIT_BYTES;
+	if (p->wipes) {
+		cotdb_transaction_wipe(c->transaction);
+		c->is_partial = !ends_partial;
+		rc = c->is_partial ? partial_store(c, c->source) : 0;
+	}
 	for (size_t i = 0; i < p->n && rc == 0; i++) {
 		const struct plan_step *s = &p->step[i];
 

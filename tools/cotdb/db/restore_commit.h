@@ -24,5 +24,7 @@ int restore_commit(struct restore_commit *c, const struct plan *p);
 
 /* More bytes of records than this go in parts */
 #define RESTORE_COMMIT_BYTES (60U << 20) /* releases 0.1 and 0.2 take 64 MiB */
+/* The same for a plan that wipes, because between its parts Samba would miss records that do not even change */
+#define RESTORE_WIPE_BYTES (250U << 20)
 
 #endif

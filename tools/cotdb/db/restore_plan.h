@@ -3,7 +3,7 @@
 #ifndef COTDB_DB_RESTORE_PLAN_H
 #define COTDB_DB_RESTORE_PLAN_H
 
-#include "content.h"
+#include "meaning.h"
 
 struct db_args;
 
@@ -19,11 +19,15 @@ struct plan {
 	size_t bytes_now, bytes; /* that the records take, and will take, in the database's file */
 	char **skipped;		 /* what is not restored, and why */
 	size_t skipped_n;
+	size_t counters_kept, mappings_kept; /* by a restore of all, although the file differs */
+	enum db_kind kind;
+	bool wipes;	     /* the steps are all records that the database will have */
+	const char *refusal; /* why there is no plan, or NULL */
 };
 
 /* From the copy to what is served, both lent until plan_free(). With --missing only what is not
  * served, with --only what the patterns name, and what that needs; otherwise all becomes as in the
- * copy. */
+ * copy, except for what keeps an id from being given out twice. */
 void plan_make(struct plan *p, const struct db_args *a, const struct content *copy,
 	       const struct content *served);
 void plan_free(struct plan *p);

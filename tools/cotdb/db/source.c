@@ -3,7 +3,6 @@
 #include "source.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,18 +115,14 @@ static void name_of_file(const char *file, char name[CONTENT_NAME_SIZE])
 int db_source_open(struct tool *t, const char *file, struct db_source *s)
 {
 	int code = db_source_find(t, file, s);
-	int fd = code == 0 ? open(s->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1;
 
-	if (fd < 0) /* db_source_read() says why */
+	if (code == 0)
+		code = input_open(&s->input, t, s->path);
+	if (code != 0 || !s->input.is_tar)
 		return code;
-	if (archive_is(fd)) {
-		tool_default_timeout(t, DB_ARCHIVE_MS);
-		s->archive.fd = fd;
-		code = db_archive_verify(t, &s->archive, s->path);
-	}
-	if (s->archive.n == 0)
-		(void)close(fd);
-	return code;
+	tool_default_timeout(t, DB_ARCHIVE_MS);
+	s->archive.fd = s->input.fd;
+	return db_archive_verify(t, &s->archive, s->path);
 }
 
 void db_source_select(struct db_source *s, const struct archive_member *m)
@@ -142,7 +137,7 @@ void db_source_select(struct db_source *s, const struct archive_member *m)
 int db_source_backup(const struct db_source *s, struct backup *b)
 {
 	return s->member != NULL ? archive_member_open(&s->archive, s->member, b)
-				 : backup_open(b, s->path);
+				 : backup_open(b, s->input.path);
 }
 
 static int member_read(struct db_source *s, char *why, size_t why_size)
@@ -153,7 +148,7 @@ static int member_read(struct db_source *s, char *why, size_t why_size)
 	if (rc == 0)
 		rc = content_of_backup(&s->content, &b);
 	backup_close(&b);
-	(void)snprintf(why, why_size, "%s", strerror(-rc));
+	(void)snprintf(why, why_size, "%s", content_strerror(rc));
 	return rc;
 }
 
@@ -165,21 +160,33 @@ int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s)
 	if (s->is_read)
 		return 0;
 	progress_show(t, "reading", database != NULL ? database : s->file, 0, 0);
-	if ((s->member != NULL ? member_read(s, why, sizeof(why))
-			       : content_of_file(&s->content, s->path, why, sizeof(why))) != 0)
+	if ((s->member != NULL
+		 ? member_read(s, why, sizeof(why))
+		 : content_of_file(&s->content, s->input.path, why, sizeof(why))) != 0)
 		return tool_fail(t, TOOL_EXIT_FAILED, "cannot read %s: %s", s->path, why);
+	s->kind = kind_of(&s->content);
+	s->is_name_guessed = database == NULL && s->content.database[0] == '\0';
 	if (database != NULL)
 		(void)snprintf(s->content.database, sizeof(s->content.database), "%s", database);
-	else if (s->content.database[0] == '\0')
+	else if (s->is_name_guessed)
 		name_of_file(s->file, s->content.database);
 	s->is_read = true;
 	return 0;
 }
 
+int db_source_unnamed(struct tool *t, const struct db_source *s, enum tool_exit code)
+{
+	const char *usual = kind_database(s->kind, &s->content);
+
+	return tool_fail(
+	    t, code,
+	    "cannot determine which database %s belongs to: it holds %s; use --database %s",
+	    s->path, kind_text(s->kind), usual != NULL ? usual : "NAME");
+}
+
 void db_source_close(struct db_source *s)
 {
-	if (s->archive.n > 0)
-		(void)close(s->archive.fd);
+	input_close(&s->input);
 	archive_free(&s->archive);
 	content_free(&s->content);
 	json_object_put(s->status);

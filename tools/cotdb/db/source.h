@@ -7,6 +7,8 @@
 #include <json-c/json.h>
 #include "archive.h"
 #include "content.h"
+#include "input.h"
+#include "meaning.h"
 #include "tools/common/tool.h"
 
 struct cotdb;
@@ -18,6 +20,7 @@ struct db_args {
 	char **only; /* patterns, in argv */
 	int only_n;
 	bool has_secrets, is_missing;
+	bool is_import; /* the database becomes exactly as the file, whatever its kind */
 	const char *database;
 };
 
@@ -25,30 +28,35 @@ struct db_args {
 int db_args_read(struct tool *t, struct db_args *a);
 /* Whether the patterns name this record, by its key or by what it is called; all do when there are
  * none */
-bool db_args_match(const struct db_args *a, const char *database, const struct content_record *r);
+bool db_args_match(const struct db_args *a, enum db_kind kind, const struct content_record *r);
 /* Whether they name any record of c. Sets has_matched[i] for each pattern that does. */
-bool db_args_find(const struct db_args *a, const char *database, const struct content *c,
+bool db_args_find(const struct db_args *a, enum db_kind kind, const struct content *c,
 		  bool *has_matched);
 
 struct db_source {
 	char path[4096];
-	const char *file;		     /* its name in path */
+	const char *file; /* its name in path */
+	struct input input;
 	struct archive archive;		     /* n is 0 unless the file is of `cotdb db backup` */
 	const struct archive_member *member; /* the selected one of its databases */
 	struct content content;
+	enum db_kind kind; /* of the content */
 	bool is_read;
+	bool is_name_guessed;	    /* content.database is from the name of the file */
 	struct json_object *status; /* of the daemon; NULL: it does not answer */
 };
 
 /* Finds the file: a path, or a name in persistent_dir or here. 0, or the exit code of what was
  * reported. What is in s is to be closed whatever is answered. */
 int db_source_find(struct tool *t, const char *file, struct db_source *s);
-/* The same, and verifies it if it is of `cotdb db backup` */
+/* The same, then opens it, and verifies it if it is of `cotdb db backup` */
 int db_source_open(struct tool *t, const char *file, struct db_source *s);
 void db_source_select(struct db_source *s, const struct archive_member *m);
 /* Reads the file, or the selected database in it, unless it has been read. content.database is known then. */
 int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s);
-/* As backup_open(), for the same */
+/* Reports that the file's name does not say which database it is; returns `code` */
+int db_source_unnamed(struct tool *t, const struct db_source *s, enum tool_exit code);
+/* As backup_open(), for the file or the selected database */
 int db_source_backup(const struct db_source *s, struct backup *b);
 void db_source_close(struct db_source *s);
 

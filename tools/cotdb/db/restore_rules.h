@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* restore_rules.h: what a restore observes for records that depend on each other; private to restore_plan.c */
+#ifndef COTDB_DB_RESTORE_RULES_H
+#define COTDB_DB_RESTORE_RULES_H
+
+#include "restore_plan.h"
+
+/* As realloc(), for n items; aborts without memory */
+void *plan_grow(void *p, size_t n, size_t size);
+/* The step is lent until the next call */
+struct plan_step *plan_add(struct plan *p, struct slice key, struct slice value);
+
+/* Some records of one content go into another */
+struct merge {
+	struct plan *plan;
+	const struct content *from, *into;
+	bool *is_wanted; /* for each record of `from` */
+};
+
+/* Both correct is_wanted, and may add steps of their own. */
+void ids_merge(struct merge *m);
+void registry_merge(struct merge *m);
+
+/* Whether a range and an allocated id mean the same in two databases of idmap_autorid */
+bool ids_have_one_layout(const struct content *a, const struct content *b);
+
+#endif
