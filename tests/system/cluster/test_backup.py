@@ -205,7 +205,7 @@ def a_lost_database_is_a_failure(c):
 
 
 def a_new_cluster_takes_it(c):
-    restart(c, lambda k: c.sh(k, "rm -r /var/lib/cotdb/*"))
+    restart(c, lambda k: c.sh(k, "rm -rf /var/lib/cotdb/* /clusterfs/.cotdb.lock"))     # the lock file has the floors
     refused(c, "cotdb db backup /tmp/none.tar", "no persistent database")
     assert sum(one["only_in_copy"] for one in db(c, 1, f"diff {ALL}")["databases"]) == 7
     skipped = {one["database"] for one in db(c, 1, f"restore {ALL}")["skipped"]}
