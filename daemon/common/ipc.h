@@ -164,8 +164,9 @@ enum ipc_type {
 	IPC_WORK_READ_DONE, /* u64 cookie, u32 next chain, u32: 1 if a record was too long to be
 			       told */
 	IPC_WORK_PART,	    /* u64 cookie, bytes: of a whole database */
-	IPC_WORK_DONE,	    /* u64 cookie, u32 errno, u64 position: in the log, or the next chain */
-	IPC_WORK_KEPT,	    /* u64 cookie: the copy that IPC_WORK_REPLACE wants is on disk */
+	IPC_WORK_DONE, /* u64 cookie, u32 errno, u64 position: in the log, or the next chain; if known, u64
+			       checksum: of the database that was written, or of the batch */
+	IPC_WORK_KEPT, /* u64 cookie: the copy that IPC_WORK_REPLACE wants is on disk */
 	/* reclock helper, TDB worker -> engine, at any time */
 	IPC_LOG = 256, /* u32 level (syslog's, and LOG_LEVEL_TRACE), text: to be logged */
 };

@@ -45,7 +45,8 @@ enum {
 
 struct freelist {
 	struct tdb_context *tdb;
-	int (*store)(void *tdb, const struct ctdb_rec_data *r);
+	struct records_edit *edit;
+	int (*store)(void *edit, const struct ctdb_rec_data *r);
 	size_t need_bytes; /* of the records that are new or longer */
 	bool *is_longer;   /* which those are, by their number */
 	size_t number;	   /* of the next record */
@@ -79,7 +80,7 @@ static int hole_make(void *arg, const struct ctdb_rec_data *r)
 		return 0;
 	f->is_longer[number] = true;
 	f->need_bytes += r->key.len + r->data.len + OVERHEAD_BYTES;
-	return len == 0 || tdb_delete(f->tdb, records_data(r->key)) == 0 ? 0 : tdb_rc(f->tdb);
+	return len == 0 ? 0 : records_delete(f->edit, r->key);
 }
 
 static TDB_DATA filler_key(size_t number, char key[FILLER_KEY_SIZE])
@@ -134,7 +135,7 @@ static int record_store_timed(void *arg, const struct ctdb_rec_data *r)
 	bool is_small = r->key.len + r->data.len <= SMALL_BYTES;
 	size_t taken = f->is_longer[f->number++] ? r->key.len + r->data.len + OVERHEAD_BYTES : 0;
 	uint64_t begun_ns = f->batch_ns, slow_ns;
-	int rc = f->store(f->tdb, r);
+	int rc = f->store(f->edit, r);
 
 	f->head_bytes -= taken < f->head_bytes ? taken : f->head_bytes;
 	if (rc != 0 || (is_small && ++f->batch < BATCH))
@@ -151,11 +152,12 @@ static int record_store_timed(void *arg, const struct ctdb_rec_data *r)
 	return rc;
 }
 
-int freelist_store(struct tdb_context *tdb, struct slice records,
-		   int (*store)(void *tdb, const struct ctdb_rec_data *r))
+int freelist_store(struct records_edit *edit, struct slice records,
+		   int (*store)(void *edit, const struct ctdb_rec_data *r))
 {
+	struct tdb_context *tdb = edit->tdb;
 	struct cursor c = cursor_of(records.p, records.len);
-	struct freelist f = { .tdb = tdb, .store = store, .may_fill = true };
+	struct freelist f = { .tdb = tdb, .edit = edit, .store = store, .may_fill = true };
 	size_t most_bytes = 2 * records.len + 3 * (size_t)FILLER_MIN_BYTES;
 	struct ctdb_rec_buffer b;
 	int rc;
@@ -165,7 +167,7 @@ int freelist_store(struct tdb_context *tdb, struct slice records,
 	    space_is_near_limit(tdb_fd(tdb), most_bytes) ||
 	    space_for_commit(tdb_fd(tdb), most_bytes, false) != 0 ||
 	    (f.is_longer = calloc(b.count, sizeof(*f.is_longer))) == NULL)
-		return records_each(records, store, tdb);
+		return records_each(records, store, edit);
 	rc = records_each(records, hole_make, &f);
 	f.number = 0;
 	batch_begin(&f);

@@ -7,7 +7,7 @@
 
 /* Calls store() for each record of the rec_buffer, in a transaction that has begun. Those that it will make longer may
  * be deleted before. 0, -errno, or store's */
-int freelist_store(struct tdb_context *tdb, struct slice records,
-		   int (*store)(void *tdb, const struct ctdb_rec_data *r));
+int freelist_store(struct records_edit *edit, struct slice records,
+		   int (*store)(void *edit, const struct ctdb_rec_data *r));
 
 #endif

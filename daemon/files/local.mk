@@ -3,6 +3,7 @@
 noinst_LIBRARIES += libfiles.a
 libfiles_a_SOURCES = \
 	daemon/files/aside.c daemon/files/aside.h \
+	daemon/files/checksum.c daemon/files/checksum.h \
 	daemon/files/freelist.c daemon/files/freelist.h \
 	daemon/files/history_file.c daemon/files/history_file.h \
 	daemon/files/mend.c daemon/files/mend.h \

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/common/tdb_rc.h"
+#include "checksum.h"
 #include "freelist.h"
 
 struct core_content records_name_of(struct slice value)
@@ -74,29 +75,47 @@ int records_rename(struct tdb_context *tdb, uint32_t generation, uint32_t tag)
 	return records_store(tdb, records_sequence_key(), slice_of(value, sizeof(value)));
 }
 
-static int record_store(void *tdb, const struct ctdb_rec_data *r)
+int records_delete(struct records_edit *edit, struct slice key)
 {
-	return records_store(tdb, r->key, r->data);
-}
+	struct tdb_context *tdb = edit->tdb;
 
-/* Clients delete a record by storing its header alone (db_ctdb_delete_transaction() in Samba's dbwrap_ctdb.c) */
-static int record_store_or_delete(void *tdb, const struct ctdb_rec_data *r)
-{
-	if (r->data.len > RECORD_HEADER_SIZE)
-		return record_store(tdb, r);
-	return tdb_delete(tdb, records_data(r->key)) == 0 || tdb_error(tdb) == TDB_ERR_NOEXIST
+	edit->checksum -= checksum_of_key(tdb, key);
+	return tdb_delete(tdb, records_data(key)) == 0 || tdb_error(tdb) == TDB_ERR_NOEXIST
 		   ? 0
 		   : tdb_rc(tdb);
 }
 
+static int record_store(void *arg, const struct ctdb_rec_data *r)
+{
+	struct records_edit *edit = arg;
+
+	edit->checksum -= checksum_of_key(edit->tdb, r->key);
+	edit->checksum += checksum_of_record(records_data(r->key), records_data(r->data));
+	return records_store(edit->tdb, r->key, r->data);
+}
+
+/* Clients delete a record by storing its header alone (db_ctdb_delete_transaction() in Samba's dbwrap_ctdb.c) */
+static int record_store_or_delete(void *edit, const struct ctdb_rec_data *r)
+{
+	return r->data.len > RECORD_HEADER_SIZE ? record_store(edit, r)
+						: records_delete(edit, r->key);
+}
+
 int records_change(struct tdb_context *tdb, const struct core_change *change)
 {
-	int rc = change->is_whole && tdb_wipe_all(tdb) != 0 ? tdb_rc(tdb) : 0;
+	struct records_edit edit = { .tdb = tdb };
+	int rc;
 
+	if (change->is_whole)
+		rc = tdb_wipe_all(tdb) != 0 ? tdb_rc(tdb) : 0;
+	else
+		rc = checksum_get(tdb, &edit.checksum);
 	if (rc == 0)
-		rc = freelist_store(tdb, change->records,
+		rc = freelist_store(&edit, change->records,
 				    change->deletes ? record_store_or_delete : record_store);
-	return rc == 0 ? records_rename(tdb, change->generation, change->tag) : rc;
+	if (rc == 0)
+		rc = records_rename(tdb, change->generation, change->tag);
+	return rc == 0 ? checksum_store(tdb, edit.checksum) : rc;
 }
 
 int records_end(struct tdb_context *tdb, int rc)

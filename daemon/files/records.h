@@ -33,7 +33,14 @@ struct core_content records_name(struct tdb_context *tdb);
 int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),
 		 void *arg);
 
-/* These three are for a transaction that has begun. 0 or -errno */
+/* A file that is being changed, and the checksum of its records so far (checksum.h) */
+struct records_edit {
+	struct tdb_context *tdb;
+	uint64_t checksum;
+};
+
+/* These four are for a transaction that has begun. 0 or -errno */
+int records_delete(struct records_edit *edit, struct slice key);
 int records_store(struct tdb_context *tdb, struct slice key, struct slice value);
 int records_rename(struct tdb_context *tdb, uint32_t generation, uint32_t tag);
 int records_change(struct tdb_context *tdb, const struct core_change *change);

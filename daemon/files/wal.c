@@ -21,6 +21,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "aside.h"
+#include "checksum.h"
 #include "daemon/common/log.h"
 #include "history_file.h"
 #include "mend.h"
@@ -62,6 +63,7 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 {
 	size_t from = may_be_torn ? wal_file_checkpoint_bytes(f) : 0;
 	struct tdb_context *tdb;
+	uint64_t sum;
 	int rc;
 
 	if (may_be_torn)
@@ -76,6 +78,8 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 		rc = 0;
 	if (rc == 0)
 		rc = wal_file_replay(f, tdb);
+	if (rc == 0 && may_be_torn) /* before it replaces a file that may be better */
+		rc = checksum_verify(tdb, &sum);
 	if (rc == 0)
 		*last = records_name(tdb);
 	(void)tdb_close(tdb);

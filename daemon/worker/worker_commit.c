@@ -12,6 +12,7 @@
 #include "daemon/common/log.h"
 #include "daemon/common/space.h"
 #include "daemon/common/tdb_rc.h"
+#include "daemon/files/checksum.h"
 #include "daemon/files/wal.h"
 
 /* ---- before the decision ---- */
@@ -47,6 +48,9 @@ static int record_check(void *arg, const struct ctdb_rec_data *r)
 {
 	struct check *c = arg;
 
+	/* A backup may have it without a value. A value would be overwritten. */
+	if (slice_equal(r->key, checksum_key()))
+		return r->data.len > RECORD_HEADER_SIZE ? -EBADMSG : 0;
 	c->value = r->data;
 	return tdb_parse_record(c->tdb, records_data(r->key), record_conflicts, c) > 0 ? -EEXIST
 										       : 0;

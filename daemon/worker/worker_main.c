@@ -22,6 +22,7 @@
 #include "worker_sweep.h"
 #include "worker_transfer.h"
 #include "worker_write.h"
+#include "daemon/files/checksum.h"
 #include "daemon/files/mend.h"
 #include "daemon/common/log.h"
 
@@ -191,7 +192,7 @@ static int work_receive(struct work *work)
 	return 0;
 }
 
-static int answer_done(const struct work *work, int rc, uint64_t position)
+static int answer_done(const struct work *work, int rc, uint64_t position, const uint64_t *checksum)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_WORK_DONE);
@@ -199,6 +200,8 @@ static int answer_done(const struct work *work, int rc, uint64_t position)
 	writer_u64(&w, work->cookie);
 	writer_u32(&w, (uint32_t)-rc);
 	writer_u64(&w, position);
+	if (checksum != NULL)
+		writer_u64(&w, *checksum);
 	return ipc_send(IPC_FD, &w);
 }
 
@@ -213,18 +216,31 @@ static int answer_kept(void *arg)
 static int work_dump(const struct work *work, struct worker_file *f)
 {
 	uint32_t chain = work->read.chain;
+	uint64_t checksum = 0;
 	int rc;
 
 	do
-		rc = worker_dump(IPC_FD, f->tdb, work->cookie, &chain);
+		rc = worker_dump(IPC_FD, f->tdb, work->cookie, &chain, &checksum);
 	while (rc == 0 && !work->is_batch && chain != CORE_CHAIN_END);
-	return answer_done(work, rc, chain);
+	return answer_done(work, rc, chain, &checksum);
+}
+
+/* Whether the checksum is known after a write. If the file was replaced, this closes the old one, which frees its space. */
+static bool written_checksum(struct worker *wk, const struct work *work, uint64_t *checksum)
+{
+	struct worker_file *f;
+
+	return (work->type == IPC_WORK_APPLY || work->type == IPC_WORK_REPLACE) &&
+	       (work->write.new_chains == 0 || work->write.installs) &&
+	       worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f) == 0 &&
+	       checksum_get(f->tdb, checksum) == 0;
 }
 
 /* tdb: NULL if the file is damaged, or not needed */
-static int work_write(const struct work *work, struct tdb_context *tdb)
+static int work_write(struct worker *wk, const struct work *work, struct tdb_context *tdb)
 {
 	struct worker_write w = work->write;
+	uint64_t checksum;
 	int rc;
 
 	w.path = work->path;
@@ -243,7 +259,8 @@ static int work_write(const struct work *work, struct tdb_context *tdb)
 		rc = worker_write_build(&w);
 	else
 		rc = worker_write_content(&w);
-	return answer_done(work, rc, w.position);
+	return answer_done(work, rc, w.position,
+			   rc == 0 && written_checksum(wk, work, &checksum) ? &checksum : NULL);
 }
 
 /* What reads or writes whole databases does not run before the clients, as all else of the daemon does.
@@ -270,9 +287,9 @@ static int work_do_now(struct worker *wk, const struct work *work)
 		return answer_done(work,
 				   worker_spool(work->path, work->write.position,
 						slice_of(work->data, work->total)),
-				   0);
+				   0, NULL);
 	if (work->write.new_chains != 0 || work->type == IPC_WORK_BUILD)
-		return work_write(work, NULL);
+		return work_write(wk, work, NULL);
 	rc = worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f);
 	if (rc != 0)
 		return answer_failed(work, "cannot open the database", -rc);
@@ -286,17 +303,12 @@ static int work_do_now(struct worker *wk, const struct work *work)
 	case IPC_WORK_SWEEP:
 		return work_sweep(work, f);
 	case IPC_WORK_MEND:
-		return answer_done(work, mend_file(f->tdb, 0), 0);
+		return answer_done(work, mend_file(f->tdb, 0), 0, NULL);
 	case IPC_WORK_DUMP:
 		return work_dump(work, f);
 	default:
-		break;
+		return work_write(wk, work, f->tdb);
 	}
-	rc = work_write(work, f->tdb);
-	/* A file that was replaced keeps its room as long as it is open */
-	if (work->type == IPC_WORK_REPLACE)
-		(void)worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f);
-	return rc;
 }
 
 static int work_do(struct worker *wk, const struct work *work)

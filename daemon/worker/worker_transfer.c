@@ -8,8 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/ipc.h"
+#include "daemon/common/log.h"
 #include "daemon/common/tdb_rc.h"
 #include "daemon/files/aside.h"
+#include "daemon/files/checksum.h"
 #include "daemon/files/shape.h"
 #include "daemon/core/core.h"
 #include "lib/fd.h"
@@ -22,6 +24,7 @@
 
 struct batch {
 	struct worker_buffer stream;
+	uint64_t checksum;
 	int rc;
 };
 
@@ -30,6 +33,7 @@ static int batch_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, v
 	struct batch *b = arg;
 
 	(void)tdb;
+	b->checksum += checksum_of_record(key, value);
 	b->rc = worker_buffer_add(&b->stream, key, value);
 	return b->rc;
 }
@@ -50,7 +54,8 @@ static int batch_read(struct tdb_context *tdb, struct batch *b, uint32_t *chain)
 	return b->rc;
 }
 
-int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chain)
+int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chain,
+		uint64_t *checksum)
 {
 	struct batch b = { 0 };
 	uint8_t buf[IPC_MAX];
@@ -64,6 +69,7 @@ int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chai
 		writer_block(&w, b.stream.p + at, n);
 		rc = ipc_send(fd, &w);
 	}
+	*checksum += b.checksum;
 	free(b.stream.p);
 	return rc;
 }
@@ -140,16 +146,26 @@ static int content_fill(struct tdb_context *to, void *arg)
 	const struct content *content = arg;
 	struct cursor c = cursor_of(content->stream.p, content->stream.len);
 	struct slice key, value;
-	int rc = 0;
+	uint64_t sum = 0, stored;
 
-	while (rc == 0 && c.left > 0) {
-		rc = stream_next(&c, &key, &value);
+	while (c.left > 0) {
+		int rc = stream_next(&c, &key, &value);
+
 		if (rc == 0)
 			rc = shape_add(to, records_data(key), records_data(value));
+		if (rc != 0)
+			return rc;
+		sum += checksum_of_record(records_data(key), records_data(value));
 	}
-	if (rc == 0 && content->is_foreign && tdb_exists(to, records_data(records_sequence_key())))
-		rc = records_rename(to, 0, 0);
-	return rc;
+	if (checksum_is_stored(to, &stored) && stored != sum) {
+		log_error("refusing a database from another node: its records do not match their "
+			  "checksum; check the disks of both nodes | file=%s",
+			  tdb_name(to));
+		return -EBADMSG;
+	}
+	if (content->is_foreign && tdb_exists(to, records_data(records_sequence_key())))
+		return records_rename(to, 0, 0);
+	return checksum_store(to, sum);
 }
 
 int worker_replace(struct tdb_context *tdb, struct slice stream, bool is_foreign)

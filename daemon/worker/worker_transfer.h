@@ -9,8 +9,9 @@
 #include "daemon/files/records.h"
 
 /* Sends a batch of the stream as IPC_WORK_PART: whole hash chains from *chain on, which then is the next one, or
- * CORE_CHAIN_END. */
-int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chain);
+ * CORE_CHAIN_END. Adds the checksum of these records to *checksum. */
+int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chain,
+		uint64_t *checksum);
 
 /* Adds to what has come of the stream for the database at path, in a file beside it: at is where these bytes begin */
 int worker_spool(const char *path, uint64_t at, struct slice bytes);

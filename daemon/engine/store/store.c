@@ -7,6 +7,7 @@
  * While the engine serves, only workers sync, copy or rename a database's file. The engine itself waits for the disk
  *   - at its start, before it joins: store_find_persistent() recovers, checks and reshapes the persistent databases;
  *   - at a clean stop, when its clients are gone: store_close() closes their logs;
+ *   - when it stops because a replica has gone bad: store_db_condemn() may store a checksum;
  *   - at the first attach of a persistent database whose file the start has not seen, because it was put there later
  *     or its name does not end in .tdb: it is checked, and recovered if it has a log; the latter is also reshaped.
  * It also creates, opens, closes and removes files, and reads and writes their mappings, without a sync.

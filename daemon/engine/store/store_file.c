@@ -18,6 +18,7 @@
 #include <unistd.h>
 #include "daemon/common/journal.h"
 #include "daemon/common/log.h"
+#include "daemon/files/checksum.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/files/wal.h"
@@ -171,6 +172,7 @@ static int file_take(struct store *s, struct store_db *db, const char **why)
 
 static int file_create(struct store *s, struct store_db *db, const char *dir)
 {
+	db->checksum.is_known = db_flags_replicated(db->flags);
 	return store_has_space(dir, STORE_SPACE_DB)
 		   ? store_db_open_file(s, db, O_RDWR | O_CLOEXEC | O_CREAT | O_EXCL)
 		   : -ENOSPC;
@@ -240,6 +242,20 @@ void store_db_settle(struct store_db *db)
 		log_warning("cannot close a write-ahead log; the next start recovers it | db=%s "
 			    "file=%s error=%s",
 			    db->name, db->path, strerror(-rc));
+}
+
+/* Only a file that was last written by an older release has no checksum of its own */
+void store_db_condemn(struct store_db *db)
+{
+	uint64_t stored;
+	bool is_stored;
+
+	if (tdb_lockall_nonblock(db->tdb) != 0) /* a client would hold up the transaction */
+		return;
+	is_stored = checksum_is_stored(db->tdb, &stored);
+	(void)tdb_unlockall(db->tdb);
+	if (!is_stored && tdb_transaction_start_nonblock(db->tdb) == 0)
+		(void)records_end(db->tdb, checksum_store(db->tdb, db->checksum.sum));
 }
 
 bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags)

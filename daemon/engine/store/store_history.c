@@ -14,17 +14,16 @@
  *
  * Everything else is a content that cotdb has not committed to. It gets generation 0 and a
  * fingerprint of its records as the tag, so that equal names are equal contents there, too. A node
- * compares it with the other nodes', so how it is made never changes: see record_add().
+ * compares it with the other nodes', so how it is made never changes: see checksum_of_record().
  *
  * A replicated database needs no note: it is made anew by each engine, and the core knows its past.
  */
 #include "store_private.h"
 
 #include <errno.h>
-#include <sodium.h>
 #include <string.h>
 #include "daemon/common/log.h"
-#include "daemon/files/records.h"
+#include "daemon/files/checksum.h"
 
 struct records {
 	uint64_t sum;
@@ -48,31 +47,6 @@ static bool has_header(const uint8_t *value, size_t len)
 	       (flags & ~CTDB_RECORD_FLAGS) == 0;
 }
 
-static uint64_t hash_of(const void *p, size_t len)
-{
-	static const uint8_t key[crypto_shorthash_KEYBYTES];
-	uint8_t out[crypto_shorthash_BYTES] = { 0 };
-	struct cursor c = cursor_of(out, sizeof(out));
-	uint64_t h = 0;
-
-	crypto_shorthash(out, p, len, key);
-	(void)cursor_u64(&c, &h);
-	return h;
-}
-
-/* SipHash-2-4 with a key of zeros, of the hashes of key and body, added up: in any order the same
- */
-static void record_add(struct records *r, TDB_DATA key, struct slice body)
-{
-	uint8_t both[16];
-	struct writer w = writer_of(both, sizeof(both));
-
-	writer_u64(&w, hash_of(key.dptr, key.dsize));
-	writer_u64(&w, hash_of(body.p, body.len));
-	r->sum += hash_of(both, sizeof(both));
-	r->n++;
-}
-
 static int record_look(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, void *arg)
 {
 	struct records *r = arg;
@@ -82,11 +56,8 @@ static int record_look(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, vo
 		return 0;
 	r->all++;
 	r->headless += !has_header(value.dptr, value.dsize);
-	/* one without a body was deleted, and may have gone elsewhere */
-	if (value.dsize > RECORD_HEADER_SIZE)
-		record_add(
-		    r, key,
-		    slice_of(value.dptr + RECORD_HEADER_SIZE, value.dsize - RECORD_HEADER_SIZE));
+	r->n += value.dsize > RECORD_HEADER_SIZE;
+	r->sum += checksum_of_record(key, value);
 	return 0;
 }
 
@@ -162,10 +133,12 @@ int store_history_db_opened(struct store *s, struct store_db *db, const char **w
 {
 	struct core_content content;
 	struct records r;
-	int rc;
+	int rc = checksum_verify(db->tdb, &db->checksum.sum);
 
-	if (name_is_own(s, db, &content, NULL))
-		return 0;
+	db->checksum.is_known = rc == 0;
+	*why = "its records do not match their checksum";
+	if (rc != 0 || name_is_own(s, db, &content, NULL))
+		return rc;
 	rc = records_read(db, &r);
 	if (rc != 0 || r.headless <= r.all / 2)
 		return rc;
@@ -193,6 +166,15 @@ void store_db_content(struct engine *e, uint32_t db_id, struct core_content *con
 {
 	store_history_name(e->store, store_db_by_id(e->store, db_id), content,
 			   &(struct core_history){ 0 });
+}
+
+uint64_t store_db_checksum(struct engine *e, uint32_t db_id)
+{
+	const struct store_db *db = store_db_by_id(e->store, db_id);
+
+	if (db == NULL || db->is_damaged || !db->checksum.is_known)
+		return 0;
+	return db->checksum.sum != 0 ? db->checksum.sum : 1;
 }
 
 void store_db_history(struct engine *e, uint32_t db_id, struct core_history *h)

@@ -64,6 +64,12 @@ struct store_before {
 	struct history_of past;
 };
 
+/* daemon/files/checksum.h. A worker of an older release reports none. */
+struct store_checksum {
+	bool is_known;
+	uint64_t sum;
+};
+
 /* For a worker, on a persistent or replicated database */
 struct store_job {
 	TAILQ_ENTRY(store_job) link;
@@ -73,14 +79,15 @@ struct store_job {
 	uint64_t ticket; /* or cookie */
 	uint64_t
 	    position; /* IPC_WORK_DUMP: the first chain; of what has come: the bytes before these */
-	uint32_t to_pnn;	    /* IPC_WORK_DUMP, as the next two */
-	uint64_t passed_bytes;	    /* to the core */
-	uint64_t read_bytes;	    /* from its present worker */
-	uint32_t flags;		    /* enum ipc_write */
-	struct core_change change;  /* IPC_WORK_APPLY: name and is_whole */
-	bool is_new;		    /* done in a new file: the database's is damaged */
-	bool has_kept;		    /* its worker has saved the old file */
-	struct store_before before; /* of those that write; of a check: keeps */
+	uint32_t to_pnn;		/* IPC_WORK_DUMP, as the next two */
+	uint64_t passed_bytes;		/* to the core */
+	uint64_t read_bytes;		/* from its present worker */
+	uint32_t flags;			/* enum ipc_write */
+	struct core_change change;	/* IPC_WORK_APPLY: name and is_whole */
+	bool is_new;			/* done in a new file: the database's is damaged */
+	bool has_kept;			/* its worker has saved the old file */
+	struct store_before before;	/* of those that write; of a check: keeps */
+	struct store_checksum checksum; /* from its worker's answer */
 	uint8_t *data;
 	size_t len;
 };
@@ -106,6 +113,7 @@ struct store_db {
 	struct store_before before;
 	bool has_fingerprint; /* of the records that it was opened with */
 	uint32_t fingerprint; /* 0: there are none */
+	struct store_checksum checksum;
 	struct store_coming coming;
 	LIST_HEAD(, store_sending) sendings;
 	unsigned int deaths; /* store_replica.c: of workers that had its last job */
@@ -207,6 +215,8 @@ int store_db_open_file(struct store *s, struct store_db *db, int open_flags);
 int store_db_reopen(struct store *s, struct store_db *db);
 /* Leaves a whole file on disk, without a log. No worker may be at it, unless it was killed. */
 void store_db_settle(struct store_db *db);
+/* For an engine that is stopping because the records no longer match db->checksum: has the next start find that too */
+void store_db_condemn(struct store_db *db);
 /* Whether libtdb can work with a file that is there already; such a one is never made anew. 0;
  * -EBADMSG: it is damaged, for *why; another error: it is not known. */
 int store_db_judge(struct store_db *db, const char **why);
@@ -230,7 +240,7 @@ void store_replica_db_opened(struct store *s, struct store_db *db);
 void store_replica_db_closed(struct store *s, struct store_db *db);
 
 /* store_history.c. Of a file that is there already and that libtdb can use: 0; -EBADMSG: its
- * records are none of a cluster's databases, for *why */
+ * records do not match their checksum, or are none of a cluster's databases, for *why */
 int store_history_db_opened(struct store *s, struct store_db *db, const char **why);
 /* As the core's ops have it (core_ops.h), of a file that may be none of this node's own */
 void store_history_name(struct store *s, struct store_db *db, struct core_content *content,

@@ -119,6 +119,8 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		rc = store_db_reopen(s, db);
 	if (job_writes(x) || (x->flags & IPC_WRITE_MAY_LOG) != 0)
 		db->log_at = position;
+	if (job_writes(x))
+		db->checksum = x->checksum;
 	if (rc != 0 && x->type != IPC_WORK_CHECK)
 		log_error("cannot %s | db=%s error=%s", job_text(x->type), db->name, strerror(-rc));
 	if (rc == 0 && x->has_kept)
@@ -185,7 +187,10 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 		x->db->deaths = 0;
 	if (type == IPC_WORK_DONE && !cursor_u32(c, &error) && error < 4096) {
 		/* A worker of an older release, after a downgrade, answers checks without one */
-		job_done(w->store, x, -(int)error, cursor_u64(c, &position) == 0 ? position : 0);
+		if (cursor_u64(c, &position) != 0)
+			position = 0;
+		x->checksum.is_known = cursor_u64(c, &x->checksum.sum) == 0;
+		job_done(w->store, x, -(int)error, position);
 	} else if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text))) {
 		log_error("%s", text);
 		job_done(w->store, x, -EIO, 0);

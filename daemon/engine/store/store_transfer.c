@@ -5,10 +5,14 @@
  * The source reads a batch at a time, and only so far ahead of what the receiver has reported as taken. The batches are
  * of one content, because no commit is decided before the receiver has all of it. The receiver has a worker write what
  * comes to a file, and the new content is made from that.
+ *
+ * The source adds up the checksum of what it reads. If that is wrong, it does not send the last part, without which
+ * the receiver stores nothing.
  */
 #include "store_private.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,6 +28,7 @@ struct store_sending {
 	LIST_ENTRY(store_sending) link;
 	uint32_t to_pnn, chain;
 	uint64_t cookie, sent_bytes, allowed_bytes;
+	struct store_checksum checksum; /* of the batches so far */
 	bool is_reading;
 };
 
@@ -69,6 +74,7 @@ void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for a database transfer");
 	*t = (struct store_sending){ .to_pnn = to_pnn,
 				     .cookie = cookie,
+				     .checksum.is_known = true,
 				     .allowed_bytes = is_paced ? WINDOW_BYTES : UNPACED_BYTES };
 	LIST_INSERT_HEAD(&db->sendings, t, link);
 	sending_go_on(e->store, db, t);
@@ -86,6 +92,18 @@ void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uin
 	sending_go_on(e->store, db, t);
 }
 
+/* Clients have the file open. The next engine recovers it from its log, or reports it as damaged. */
+static void source_stop(struct store *s, struct store_db *db)
+{
+	char text[sizeof(db->name) + 80];
+
+	(void)snprintf(text, sizeof(text),
+		       "the records of %s do not match their checksum; check this node's disk",
+		       db->name);
+	engine_stop(s->engine, REASON_ENGINE_RESTARTING, text);
+	store_db_condemn(db);
+}
+
 void store_transfer_read(struct store *s, const struct store_job *x, int rc, uint32_t next_chain)
 {
 	struct store_sending *t = sending_find(x->db, x->to_pnn);
@@ -96,6 +114,13 @@ void store_transfer_read(struct store *s, const struct store_job *x, int rc, uin
 	if (rc != 0) { /* another start finds out what is wrong with the file */
 		engine_stop(s->engine, REASON_ENGINE_RESTARTING,
 			    "cannot read a database for a transfer");
+		return;
+	}
+	t->checksum.sum += x->checksum.sum;
+	t->checksum.is_known &= x->checksum.is_known && x->db->checksum.is_known;
+	if (next_chain == CORE_CHAIN_END && core_transfer_is_wanted(core, t->cookie) &&
+	    t->checksum.is_known && t->checksum.sum != x->db->checksum.sum) {
+		source_stop(s, x->db);
 		return;
 	}
 	if (next_chain != CORE_CHAIN_END && core_transfer_is_wanted(core, t->cookie)) {

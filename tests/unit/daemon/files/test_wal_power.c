@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/files/checksum.h"
 #include "daemon/files/mend.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/files/wal.h"
@@ -56,8 +57,11 @@ static bool file_has(struct tdb_context *t, const struct content *c)
 	struct core_content name = records_name(t);
 	uint8_t value[RECORD_HEADER_SIZE + VALUE_MAX];
 	bool is_same = content_is_same(&name, &c->name);
-	int n = c->name.seq != 0;
+	int n = c->name.seq != 0 ? 2 : 0; /* sequence number and checksum */
+	uint64_t sum;
 
+	if (n != 0 && (!checksum_is_stored(t, &sum) || checksum_verify(t, &sum) != 0))
+		return false;
 	for (uint32_t key = 0; key < KEYS && is_same; key++) {
 		TDB_DATA is = tdb_fetch(t, records_data(slice_of(&key, sizeof(key))));
 
