@@ -10,6 +10,7 @@ libfiles_a_SOURCES = \
 	daemon/files/records.c daemon/files/records.h \
 	daemon/files/shape.c daemon/files/shape.h \
 	daemon/files/store_judge.c daemon/files/store_judge.h \
+	daemon/files/sync.c daemon/files/sync.h \
 	daemon/files/wal.c daemon/files/wal.h \
 	daemon/files/wal_file.c daemon/files/wal_file.h
 libfiles_a_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS) $(SODIUM_CFLAGS)

@@ -10,6 +10,7 @@
 #include "daemon/common/tdb_header.h"
 #include "daemon/common/tdb_rc.h"
 #include "store_judge.h"
+#include "sync.h"
 
 /* ---- the length ---- */
 
@@ -110,8 +111,8 @@ static int mend_turns(int fd, const struct mend *m)
 		for (size_t i = 0; i < m->n && rc == 0; i++)
 			if (m->part[i].turn == turn)
 				rc = mend_zero(fd, m->part[i].at, m->part[i].len);
-		if (rc == 0 && m->n > 0 && fdatasync(fd) != 0)
-			rc = -errno;
+		if (rc == 0 && m->n > 0)
+			rc = sync_file(fd);
 	}
 	return rc;
 }

@@ -8,6 +8,7 @@
 #include "daemon/common/tdb_rc.h"
 #include "checksum.h"
 #include "freelist.h"
+#include "sync.h"
 
 struct core_content records_name_of(struct slice value)
 {
@@ -124,8 +125,7 @@ int records_end(struct tdb_context *tdb, int rc)
 		(void)tdb_transaction_cancel(tdb);
 		return rc;
 	}
-	errno = 0;
-	return tdb_transaction_commit(tdb) == 0 ? 0 : tdb_rc(tdb);
+	return sync_commit(tdb);
 }
 
 int records_commit(struct tdb_context *tdb, const struct core_change *change)

@@ -7,7 +7,8 @@
  * is a second TDB. Recovery is the same as any checkpoint, and then the checkpoint takes the place of PATH.
  *
  * The checkpoint is on disk before the log is, and is the first to go in a recovery. So a log without a checkpoint
- * is what a finished recovery has left, and a checkpoint without a log is of no use. Either way PATH is whole.
+ * is what a finished recovery has left, and a checkpoint without a log is of no use. Either way PATH is whole, unless
+ * somebody has removed one of the two. So each commit looks for both, and goes without the log if one is missing.
  *
  * Somebody who knows nothing of the log may have been at PATH before the recovery: an older release, or an admin with
  * a backup. Whatever is replaced or passed over is therefore kept aside, unless the other side has all of it.
@@ -26,6 +27,7 @@
 #include "history_file.h"
 #include "mend.h"
 #include "store_judge.h"
+#include "sync.h"
 #include "wal_file.h"
 
 /* Where the database's name is a link, all three lie beside its target */
@@ -80,6 +82,9 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 		rc = wal_file_replay(f, tdb);
 	if (rc == 0 && may_be_torn) /* before it replaces a file that may be better */
 		rc = checksum_verify(tdb, &sum);
+	if (rc == 0 &&
+	    may_be_torn) /* an earlier attempt may have stored all commits, and failed to sync them */
+		rc = sync_file(tdb_fd(tdb));
 	if (rc == 0)
 		*last = records_name(tdb);
 	(void)tdb_close(tdb);
@@ -91,12 +96,11 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 int wal_close(struct tdb_context *tdb)
 {
 	struct wal_paths p;
+	/* Linux writes pages that were changed through a mapping, too (fsync(2), msync(2)) */
+	int rc = sync_file(tdb_fd(tdb));
 
 	paths_make(&p, tdb_name(tdb));
-	/* Linux writes pages that were changed through a mapping, too (fsync(2), msync(2)) */
-	if (!is_missing(p.log) && fsync(tdb_fd(tdb)) != 0)
-		return -errno;
-	return files_remove(&p);
+	return rc == 0 ? files_remove(&p) : rc;
 }
 
 int wal_begin(struct tdb_context *tdb, uint64_t *at)
@@ -146,10 +150,11 @@ int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64
 		rc = wal_checkpoint(&f, &p, &now, end);
 		end = WAL_BLOCK;
 	}
-	if (rc == 0 && end == WAL_BLOCK && stat(p.checkpoint, &st) != 0)
+	if (rc == 0 && stat(p.checkpoint, &st) != 0)
 		rc = -errno;
 	if (rc == 0)
-		rc = wal_file_write(&f, &end, &now, change, (uint32_t)st.st_size);
+		rc = wal_file_write(&f, &end, &now, change,
+				    end == WAL_BLOCK ? (uint32_t)st.st_size : 0);
 	(void)close(f.fd);
 	if (rc == 0)
 		*at = end;
@@ -261,6 +266,29 @@ static int checkpoint_install(const char *path, const struct wal_paths *p,
 	return rc;
 }
 
+/* Of a log and its checkpoint only one is there. -EBADMSG: the log shows that the file has lost commits */
+static int file_keep(const struct wal_paths *p)
+{
+	uint8_t value[SEQUENCE_BYTES] = { 0 };
+	int fd = open(p->file, O_RDWR | O_CLOEXEC), rc;
+	struct wal_file f;
+
+	if (fd < 0)
+		return errno == ENOENT ? 0 : -errno;
+	rc = sync_file(fd);
+	if (rc == 0 && store_judge_find(fd, records_sequence_key(), value, sizeof(value)) != 0 &&
+	    wal_file_open(&f, p->log, O_RDONLY) == 0) {
+		const struct core_content version = records_name_of(slice_of(value, sizeof(value)));
+		const struct core_content stored = wal_file_stored(&f);
+
+		if (version.seq < stored.seq && name_is_between(&version, &f.first, &stored))
+			rc = -EBADMSG;
+		(void)close(f.fd);
+	}
+	(void)close(fd);
+	return rc;
+}
+
 static int log_recover(const char *path)
 {
 	struct core_content last;
@@ -271,12 +299,17 @@ static int log_recover(const char *path)
 	paths_make(&p, path);
 	if (is_missing(p.log) || is_missing(p.checkpoint)) {
 		mend_length(p.file, 0);
-		return files_remove(&p);
+		rc = is_missing(p.log) && is_missing(p.checkpoint) ? 0 : file_keep(&p);
+		return rc == 0 ? files_remove(&p) : rc;
 	}
 	rc = wal_file_open(&f, p.log, O_RDONLY);
 	if (rc != 0)
 		return rc;
 	rc = checkpoint_advance(&f, p.checkpoint, true, &last);
+	if (rc == 0 &&
+	    last.seq <
+		wal_file_stored(&f).seq) /* an entry is damaged, or the checkpoint is an old one */
+		rc = -EBADMSG;
 	(void)close(f.fd);
 	if (rc == 0)
 		rc = checkpoint_install(path, &p, &f.first, &last);

@@ -32,7 +32,7 @@ int wal_begin(struct tdb_context *tdb, uint64_t *at);
 /* Brings a change to disk that goes into tdb next. It must not be of the whole content. */
 int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at);
 /* Brings the file of tdb to disk, and removes its log, if it has one. Nobody may write to the file meanwhile.
- * After an error the log has to be recovered: Linux reports a failed write to one fsync() only, and the next succeeds. */
+ * After an error the log has to be recovered. */
 int wal_close(struct tdb_context *tdb);
 
 /* Before a file is opened that this process has not written: if it has a log, the database is made anew from that.

@@ -177,6 +177,17 @@ uint32_t wal_file_checkpoint_bytes(const struct wal_file *f)
 	return entry_read(f, WAL_BLOCK, &e) == 0 ? e.checkpoint_bytes : 0;
 }
 
+struct core_content wal_file_stored(const struct wal_file *f)
+{
+	struct core_content stored = f->first;
+	struct entry e;
+
+	for (uint64_t at = WAL_BLOCK; entry_read(f, at, &e) == 0; at += entry_bytes(e.len))
+		if (e.before.seq > stored.seq)
+			stored = e.before;
+	return stored;
+}
+
 /* Stores the entry at *at if it follows the content of tdb, adds its length to *stored then, and moves on. -ENODATA:
  * there is none that is whole */
 static int entry_replay(const struct wal_file *f, uint64_t *at, struct tdb_context *tdb,

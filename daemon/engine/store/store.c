@@ -5,7 +5,7 @@
  * opened once in this process; the workers have their own handles.
  *
  * While the engine serves, only workers sync, copy or rename a database's file. The engine itself waits for the disk
- *   - at its start, before it joins: store_find_persistent() recovers, checks and reshapes the persistent databases;
+ *   - at its start, before it joins: store_find_persistent() recovers, checks, reshapes and syncs the replicas;
  *   - at a clean stop, when its clients are gone: store_close() closes their logs;
  *   - when it stops because a replica has gone bad: store_db_condemn() may store a checksum;
  *   - at the first attach of a persistent database whose file the start has not seen, because it was put there later
@@ -26,6 +26,7 @@
 #include <unistd.h>
 #include "daemon/common/folder.h"
 #include "daemon/common/log.h"
+#include "daemon/files/sync.h"
 #include "daemon/files/wal.h"
 
 enum { STORE_HASH_SIZE = 100001 };
@@ -200,6 +201,29 @@ static void orphan_recover(const struct engine *e, const char *dir, const char *
 		(void)wal_recover(path);
 }
 
+/* This node is about to report their versions. The last engine may have ended before a sync, or because one failed. */
+static int replicas_sync(const struct store *s)
+{
+	for (size_t i = 0; i < s->db_n; i++) {
+		const struct store_db *db = s->db[i];
+		int rc;
+
+		if ((db->flags & DB_PERSISTENT) == 0 || db->tdb == NULL)
+			continue;
+		rc = sync_file(tdb_fd(db->tdb));
+		if (rc == 0)
+			rc = state_folder_sync(db->path);
+		if (rc != 0) {
+			log_error(
+			    "cannot sync a persistent database; this node cannot start; check "
+			    "the disk | file=%s error=%s",
+			    db->path, strerror(-rc));
+			return rc;
+		}
+	}
+	return 0;
+}
+
 int store_find_persistent(struct engine *e)
 {
 	const char *path = e->options->text[OPTION_persistent_dir];
@@ -235,7 +259,7 @@ int store_find_persistent(struct engine *e)
 	if (dir != NULL)
 		closedir(dir);
 	e->store->has_started = true;
-	return rc;
+	return rc == 0 ? replicas_sync(e->store) : rc;
 }
 
 void store_tune(struct engine *e, uint32_t hash_size)
