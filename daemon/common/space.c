@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #define MIB	       (1ULL << 20)
 #define VOLATILE_BYTES (16 * MIB) /* a new database takes 4.3 MB before its first record */
@@ -134,7 +135,8 @@ int space_look(const struct options *o, enum space_folder folder, const struct s
 	s->free_inodes = v.f_files != 0 ? v.f_ffree : UINT64_MAX;
 	s->need_bytes = folder_needs(folder, files);
 	s->need_inodes = INODES;
-	if (s->free_bytes < s->need_bytes || s->free_inodes < s->need_inodes)
+	s->write_error = (v.f_flag & ST_RDONLY) != 0 ? EROFS : 0;
+	if (s->write_error != 0 || s->free_bytes < s->need_bytes || s->free_inodes < s->need_inodes)
 		s->level = folder == SPACE_LOG ? SPACE_LOW : SPACE_SHORT;
 	else if (folder != SPACE_LOG && (s->free_bytes < LOW_TIMES * s->need_bytes ||
 					 s->free_inodes < LOW_TIMES * s->need_inodes))
@@ -144,7 +146,10 @@ int space_look(const struct options *o, enum space_folder folder, const struct s
 
 void space_text(const struct space *s, char *text, size_t size)
 {
-	if (s->free_inodes < LOW_TIMES * s->need_inodes && s->free_bytes >= s->need_bytes)
+	if (s->write_error != 0)
+		snprintf(text, size, "cannot write to %s (%s): %s", s->path, s->name,
+			 strerror(s->write_error));
+	else if (s->free_inodes < LOW_TIMES * s->need_inodes && s->free_bytes >= s->need_bytes)
 		snprintf(text, size,
 			 "%" PRIu64 " inodes are free in %s (%s), %" PRIu64 " are needed",
 			 s->free_inodes, s->path, s->name, s->need_inodes);
@@ -152,6 +157,30 @@ void space_text(const struct space *s, char *text, size_t size)
 		snprintf(text, size, "%.1f MiB are free in %s (%s), %.1f MiB are needed",
 			 (double)s->free_bytes / MIB, s->path, s->name,
 			 (double)s->need_bytes / MIB);
+}
+
+void space_advice(const struct space *s, char *text, size_t size)
+{
+	char what[sizeof(s->path) + 200];
+
+	space_text(s, what, sizeof(what));
+	if (s->write_error != 0)
+		snprintf(text, size, "%s; check the disk and the kernel's log", what);
+	else
+		snprintf(text, size,
+			 "%s disk space: %s; free some space there, or enlarge the file system",
+			 s->level == SPACE_SHORT ? "out of" : "low on", what);
+}
+
+/* A filesystem that has shut down after an error need not show that in its flags */
+static int folder_write_error(const char *path)
+{
+	int fd = open(path, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return errno == EROFS || errno == EIO ? errno : 0;
+	close(fd);
+	return 0;
 }
 
 /* The volatile databases will be made anew, smaller than they were perhaps: what can never be free
@@ -177,7 +206,10 @@ bool space_is_back(const struct options *o, const struct space_files *had, char 
 			continue; /* starting tells what is wrong */
 		s.need_bytes = back_bytes(&s, i, had);
 		s.need_inodes *= BACK_TIMES;
-		if (s.free_bytes >= s.need_bytes && s.free_inodes >= s.need_inodes)
+		if (s.write_error == 0)
+			s.write_error = folder_write_error(s.path);
+		if (s.write_error == 0 && s.free_bytes >= s.need_bytes &&
+		    s.free_inodes >= s.need_inodes)
 			continue;
 		space_text(&s, text, size);
 		return false;
@@ -194,7 +226,7 @@ static int file_space(int fd, uint64_t *file_bytes, uint64_t *free_bytes)
 		return -errno;
 	*file_bytes = (uint64_t)st.st_size;
 	*free_bytes = (uint64_t)v.f_bavail * v.f_frsize;
-	return 0;
+	return (v.f_flag & ST_RDONLY) != 0 ? -EROFS : 0;
 }
 
 /* libtdb keeps the old content until the transaction has ended */

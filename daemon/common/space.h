@@ -28,6 +28,7 @@ struct space {
 	uint64_t size_bytes, free_bytes, need_bytes;
 	uint64_t free_inodes, need_inodes; /* UINT64_MAX free: the filesystem has no limit */
 	enum space_level level;
+	int write_error; /* not 0: the errno with which it refuses writes, which counts as SPACE_SHORT */
 };
 
 /* What this node's files in that folder take; all 0 where it cannot be read */
@@ -39,8 +40,10 @@ int space_look(const struct options *o, enum space_folder folder, const struct s
 /* "12 MiB are free in /run/cotdb/volatile (volatile_dir), 16 MiB are needed": without a full stop
  */
 void space_text(const struct space *s, char *text, size_t size);
+/* "low on disk space: ...; free some space there, ...": that text between what is wrong and what helps */
+void space_advice(const struct space *s, char *text, size_t size);
 /* Whether an engine that had to leave for want of room may be started again: with the files that it
- * had then, all folders have twice of what they need. If not, text says what is missing. */
+ * had then, all folders have twice of what they need, and can be written. If not, text says what is missing. */
 bool space_is_back(const struct options *o, const struct space_files *had, char *text, size_t size);
 
 /* Whether a transaction with so many bytes of records fits on the disk of this database, keeps:

@@ -175,7 +175,8 @@ static void engine_reason_of(struct engine *e, int rc, enum reason reason, const
 	char text[256];
 
 	snprintf(text, sizeof(text), "%s: %s", what, strerror(-rc));
-	engine_stop(e, rc == -ENOSPC || rc == -EDQUOT ? REASON_NO_SPACE : reason, text);
+	engine_stop(e, rc == -ENOSPC || rc == -EDQUOT || rc == -EROFS ? REASON_NO_SPACE : reason,
+		    text);
 }
 
 static bool engine_start_cluster(struct engine *e)

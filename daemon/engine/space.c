@@ -8,6 +8,8 @@
  * handing over what it owns, if there is another one that has room (core_can_leave()). Its
  * supervisor starts it again when there is room here.
  *
+ * A disk that refuses writes counts as short: otherwise this node would decline the commits of all nodes for ever.
+ *
  * Some room is reserved in the folder of the volatile databases, by a file without a name, and
  * given back when the rest is short: so that clients find some until they are gone.
  */
@@ -19,6 +21,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/engine/store/store.h"
 
 #define LOOK_MS	      250U
 #define FILES_MS      10000U  /* so often are the databases' sizes looked at */
@@ -78,21 +81,25 @@ static void folder_tell(struct space_watch *w, enum space_folder folder, enum sp
 	if (s->level <= before && now_ms - w->told_ms[folder] < TELL_MS)
 		return;
 	w->told_ms[folder] = now_ms;
-	space_text(s, text, sizeof(text));
-	log_at(s->level == SPACE_SHORT ? LOG_ERR : LOG_WARNING,
-	       "%s: %s; free some space there, or enlarge the file system",
-	       s->level == SPACE_SHORT ? "out of disk space" : "low on disk space", text);
+	space_advice(s, text, sizeof(text));
+	log_at(s->level == SPACE_SHORT ? LOG_ERR : LOG_WARNING, "%s", text);
 }
 
 static bool folder_look(struct engine *e, enum space_folder folder, uint64_t now_ms)
 {
 	struct space_watch *w = e->space;
 	enum space_level before = w->seen[folder].level;
+	int error = folder == SPACE_PERSISTENT ? store_disk_error(e) : 0;
 
 	w->is_seen[folder] =
 	    space_look(e->options, folder,
 		       folder == SPACE_VOLATILE ? &w->volatile_files : &w->persistent_files,
 		       &w->seen[folder]) == 0;
+	if (error != 0 && w->seen[folder].write_error == 0) {
+		w->seen[folder].write_error = error;
+		w->seen[folder].level = SPACE_SHORT;
+		w->is_seen[folder] = true;
+	}
 	if (w->is_seen[folder])
 		folder_tell(w, folder, before, now_ms);
 	return w->seen[folder].level != before;
@@ -107,7 +114,7 @@ static bool watch_is_short(const struct space_watch *w)
 
 		if (w->is_short && i == SPACE_VOLATILE && w->reserve_fd < 0)
 			bytes += w->reserve_bytes;
-		if (w->is_seen[i] && (s->free_bytes < bytes || s->free_inodes < s->need_inodes))
+		if (w->is_seen[i] && (s->level == SPACE_SHORT || s->free_bytes < bytes))
 			return true;
 	}
 	return false;
@@ -121,7 +128,7 @@ static void watch_leave(struct engine *e)
 	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_LOG && text[0] == '\0'; i++)
 		if (w->is_seen[i] && w->seen[i].level == SPACE_SHORT)
 			space_text(&w->seen[i], text, sizeof(text));
-	log_error("leaving the cluster until there is enough free space again: %s", text);
+	log_error("leaving the cluster until this node can store data again: %s", text);
 	engine_leave(e, REASON_NO_SPACE, text);
 }
 

@@ -3,7 +3,7 @@
 #include "daemon/engine/space.h"
 #include "status_json.h"
 
-#include <stdio.h>
+#include <string.h>
 
 json *status_space_json(const struct engine *e)
 {
@@ -29,6 +29,8 @@ json *status_space_json(const struct engine *e)
 		add_number(one, "needed_bytes", s->need_bytes);
 		if (s->free_inodes != UINT64_MAX)
 			add_number(one, "free_inodes", s->free_inodes);
+		if (s->write_error != 0)
+			add_text(one, "write_error", strerror(s->write_error));
 		json_object_array_add(list, one);
 	}
 	return list;
@@ -36,18 +38,15 @@ json *status_space_json(const struct engine *e)
 
 void status_space_warn(json *warnings, const struct engine *e)
 {
-	char text[4400], all[4600];
+	char text[4600];
 
 	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_FOLDERS; i++) {
 		const struct space *s = space_seen(e, i);
 
 		if (s == NULL || s->level == SPACE_ENOUGH)
 			continue;
-		space_text(s, text, sizeof(text));
-		snprintf(all, sizeof(all),
-			 "low on disk space: %s; free some space there, or enlarge the file system",
-			 text);
-		json_object_array_add(warnings, json_object_new_string(all));
+		space_advice(s, text, sizeof(text));
+		json_object_array_add(warnings, json_object_new_string(text));
 	}
 	if (space_is_short(e))
 		json_object_array_add(

@@ -163,6 +163,8 @@ struct store {
 	/* store_replica.c */
 	struct store_worker committer[STORE_COMMITTERS];
 	TAILQ_HEAD(, store_job) jobs; /* oldest first */
+	int disk_error;
+	uint64_t disk_error_ms;
 
 	/* store_freeze.c */
 	bool is_freezing, is_frozen_told, is_report_armed;

@@ -29,7 +29,8 @@
 
 #define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
 #define REPLICA_CHUNK (IPC_MAX - 64U)
-#define RECORD_BYTES  128U /* about, on the way: for the number of hash chains */
+#define DISK_ERROR_MS 10000U /* so long an error counts; a declined commit is retried each second */
+#define RECORD_BYTES  128U   /* about, on the way: for the number of hash chains */
 #define REPLICA_DEATHS                                                                             \
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
@@ -128,6 +129,11 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 	if (rc == 0 && x->type == IPC_WORK_APPLY && x->change.is_whole)
 		journal_add(&(struct event){ .kind = EVENT_DATABASE_RESTORED, .subject = db->name },
 			    "%s was restored or wiped as a whole", db->name);
+	if (x->type == IPC_WORK_CHECK && (rc == -EIO || rc == -EROFS) &&
+	    (db->flags & DB_PERSISTENT) != 0) {
+		s->disk_error = -rc;
+		s->disk_error_ms = monotonic_ms();
+	}
 	job_unlink(s, x);
 	if (x->type == IPC_WORK_CHECK) {
 		core_commit_checked(core, db->id, x->ticket, rc);
@@ -384,6 +390,13 @@ struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_t
 static bool db_is_of_handles(const struct store_db *db)
 {
 	return fnmatch("*_persistent.tdb", db->name, 0) == 0;
+}
+
+int store_disk_error(const struct engine *e)
+{
+	const struct store *s = e->store;
+
+	return monotonic_ms() - s->disk_error_ms < DISK_ERROR_MS ? s->disk_error : 0;
 }
 
 /* ---- the core's ops ---- */
