@@ -35,6 +35,7 @@ libengine_a_SOURCES = \
 	daemon/engine/store/store_replica.c \
 	daemon/engine/store/store_seqnum.c \
 	daemon/engine/store/store_shape.c \
+	daemon/engine/store/store_stall.c \
 	daemon/engine/store/store_sweep.c \
 	daemon/engine/store/store_transfer.c \
 	daemon/engine/store/store_wait.c \

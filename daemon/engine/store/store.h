@@ -95,6 +95,9 @@ void store_unfreeze(struct engine *e);
 /* Ends those of its workers that were stopped (SIGSTOP) for as long; they are started again */
 void store_watch(struct engine *e, uint64_t limit_ms);
 
+/* store_stall.c. Each second: ends processes whose locks keep this node from answering a view change */
+void store_stall_watch(struct engine *e, bool is_view_changing);
+
 /* The workers of all pools; is_restarted: in place of one that has ended by itself */
 void store_each_process(struct engine *e, void (*f)(void *arg, pid_t pid, bool is_restarted),
 			void *arg);

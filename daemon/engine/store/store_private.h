@@ -126,6 +126,17 @@ struct store_db {
 
 enum { STORE_WAIT_BUCKETS = 256, STORE_SWEEPERS = 2, STORE_READERS = 8, STORE_COMMITTERS = 4 };
 
+/* store_stall.c: since when a view change waits for a write (0: it does not), and who was in the way at the last look */
+enum { STORE_STALLERS = 64 };
+struct store_stall {
+	uint64_t since_ms;
+	struct store_staller {
+		pid_t pid;
+		uint64_t since_ms;
+	} holder[STORE_STALLERS];
+	size_t n;
+};
+
 struct store {
 	struct engine *engine;
 	bool has_mutexes;
@@ -165,6 +176,7 @@ struct store {
 	TAILQ_HEAD(, store_job) jobs; /* oldest first */
 	int disk_error;
 	uint64_t disk_error_ms;
+	struct store_stall stall;
 
 	/* store_freeze.c */
 	bool is_freezing, is_frozen_told, is_report_armed;
@@ -237,6 +249,8 @@ void store_transfer_forget(struct store_db *db);
 struct store_job *store_job_new(struct store *s, struct store_db *db, enum ipc_type type,
 				uint64_t ticket, struct slice data);
 void store_jobs_assign(struct store *s);
+/* Whether a commit or a transfer has yet to be stored */
+bool store_is_writing(const struct store *s);
 void store_replica_close(struct store *s);
 void store_replica_db_opened(struct store *s, struct store_db *db);
 void store_replica_db_closed(struct store *s, struct store_db *db);

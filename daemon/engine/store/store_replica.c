@@ -392,6 +392,14 @@ static bool db_is_of_handles(const struct store_db *db)
 	return fnmatch("*_persistent.tdb", db->name, 0) == 0;
 }
 
+bool store_is_writing(const struct store *s)
+{
+	TAILQ_EACH (x, &s->jobs, link)
+		if (job_writes(x))
+			return true;
+	return false;
+}
+
 int store_disk_error(const struct engine *e)
 {
 	const struct store *s = e->store;

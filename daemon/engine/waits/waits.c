@@ -269,8 +269,11 @@ static void wait_log(const struct clients *s, struct wait *x, uint64_t now_ms)
 void waits_second(struct clients *s, uint64_t now_ms)
 {
 	struct waits *w = s->waits;
+	struct core_status status;
 	size_t n = 0;
 
+	core_status(s->engine->core, &status);
+	store_stall_watch(s->engine, status.view != CORE_VIEW_ACTIVE);
 	for (size_t i = 0; i < w->n; i++)
 		w->list[i].is_seen = false;
 	w->more = 0;

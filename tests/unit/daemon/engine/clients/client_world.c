@@ -192,6 +192,11 @@ void store_each_wait(struct engine *e, uint64_t least_ms,
 	(void)e, (void)least_ms, (void)f, (void)arg;
 }
 
+void store_stall_watch(struct engine *e, bool is_view_changing)
+{
+	(void)e, (void)is_view_changing;
+}
+
 void store_each_worker(struct engine *e, void (*f)(void *arg, enum store_work work, pid_t pid),
 		       void *arg)
 {
