@@ -5,13 +5,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "daemon/common/child.h"
 #include "daemon/common/ipc.h"
-#include "daemon/common/log.h"
 #include "lib/compat.h"
 #include "lib/fd.h"
 
@@ -93,8 +91,7 @@ bool persist_writer_is_busy(const struct persist_writer *w)
 	return w->pid != 0 && w->fd < 0;
 }
 
-enum persist_writer_end persist_writer_reaped(struct persist_writer *w, const char *dir, pid_t pid,
-					      int status)
+enum persist_writer_end persist_writer_reaped(struct persist_writer *w, pid_t pid, int status)
 {
 	bool was_busy = persist_writer_is_busy(w);
 	int error = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
@@ -107,11 +104,7 @@ enum persist_writer_end persist_writer_reaped(struct persist_writer *w, const ch
 	w->kills = WIFEXITED(status) ? 0 : w->kills + 1;
 	if (w->kills > 0 && w->kills < KILLS_MAX)
 		return PERSIST_WRITER_KILLED;
-	if (error != 0)
-		log_error(
-		    "cannot save the last generation; this node continues, but may wait for the "
-		    "wrong nodes at its next start; check the disk | dir=%s generation=%u error=%s",
-		    dir, w->generation, strerror(error));
+	w->error = error;
 	return PERSIST_WRITER_OVER;
 }
 

@@ -11,8 +11,10 @@
 #include "persist.h"
 
 struct persist_writer {
-	pid_t pid; /* 0: none is there */
-	int fd;	   /* where it takes what it shall write; -1: it has it */
+	pid_t pid;     /* 0: none is there */
+	int fd;	       /* where it takes what it shall write; -1: it has it */
+	bool has_plan; /* the engine waits for this write; set by the caller */
+	int error;     /* the errno of the last write that is over */
 	uint32_t generation;
 	unsigned int kills; /* of those that wrote, in a row */
 };
@@ -25,8 +27,7 @@ bool persist_writer_is_busy(const struct persist_writer *w);
 /* A child has ended. It was the one that wrote: what failed is logged, and is over; or it was killed, and
  * it is to be written again. */
 enum persist_writer_end { PERSIST_WRITER_NONE, PERSIST_WRITER_OVER, PERSIST_WRITER_KILLED };
-enum persist_writer_end persist_writer_reaped(struct persist_writer *w, const char *dir, pid_t pid,
-					      int status);
+enum persist_writer_end persist_writer_reaped(struct persist_writer *w, pid_t pid, int status);
 void persist_writer_close(struct persist_writer *w);
 
 #endif

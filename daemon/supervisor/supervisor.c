@@ -129,24 +129,39 @@ static const struct supervise_ops supervisor_ops = {
 /* ---- after every event
  * ---------------------------------------------------------------------------- */
 
-static void persist_is_over(struct supervisor *s)
+/* The engine must not accept a plan that is not on disk. Only a full disk is an exception, so that nodes that are all
+ * full keep serving. */
+static void persist_is_over(struct supervisor *s, int error)
 {
+	bool is_refused = error != 0 && error != ENOSPC && error != EDQUOT;
+	bool ends_engine = is_refused && s->writer.has_plan;
+
 	past_written(&s->past, true);
-	engine_tell_written(s, s->writer.generation);
+	if (error != 0)
+		log_error(
+		    "cannot save the last generation; %s; check the disk | dir=%s generation=%u "
+		    "error=%s",
+		    ends_engine
+			? "restarting cotdb-engine, which disconnects this node's clients"
+			: "this node continues, but may wait for the wrong nodes at its next start",
+		    s->options.text[OPTION_state_dir], s->writer.generation, strerror(error));
+	if (ends_engine)
+		engine_kill(s);
+	else if (!is_refused)
+		engine_tell_written(s, s->writer.generation);
 }
 
 static void supervisor_persist(struct supervisor *s)
 {
+	bool has_plan = s->past.is_write_wanted;
 	const struct persist *disk = past_write(&s->past, monotonic_ms(), s->is_exiting);
 	const char *dir = s->options.text[OPTION_state_dir];
 	int rc = disk != NULL ? persist_writer_begin(&s->writer, dir, disk) : 0;
 
-	if (rc == 0)
-		return;
-	log_error("cannot save the last generation; this node continues, but may wait for the "
-		  "wrong nodes at its next start | dir=%s error=%s",
-		  dir, strerror(-rc));
-	persist_is_over(s);
+	if (disk != NULL)
+		s->writer.has_plan = has_plan;
+	if (rc != 0)
+		persist_is_over(s, -rc);
 }
 
 /* One thing that was asked for; whether there was one */
@@ -289,10 +304,9 @@ static int32_t on_child(int32_t sig, void *data)
 			continue;
 		if (s->retire != NULL && retire_reaped(s->retire, pid, status))
 			continue;
-		switch (persist_writer_reaped(&s->writer, s->options.text[OPTION_state_dir], pid,
-					      status)) {
+		switch (persist_writer_reaped(&s->writer, pid, status)) {
 		case PERSIST_WRITER_OVER:
-			persist_is_over(s);
+			persist_is_over(s, s->writer.error);
 			break;
 		case PERSIST_WRITER_KILLED:
 			past_written(&s->past, false);
