@@ -51,6 +51,6 @@ void status_space_warn(json *warnings, const struct engine *e)
 	if (space_is_short(e))
 		json_object_array_add(
 		    warnings,
-		    json_object_new_string("this node has too little free space to serve; it stays "
-					   "active only because no other active node has more"));
+		    json_object_new_string("this node cannot store more data; it stays active only "
+					   "because no other active node can take over"));
 }

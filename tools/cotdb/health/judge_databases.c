@@ -46,7 +46,13 @@ static void copy_judge(struct judge *j, const struct node *n, json *copy)
 static void space_judge(struct judge *j, const struct node *n, json *space)
 {
 	const char *folder = field_text(space, "folder", "?");
+	const char *error = field_text(space, "write_error", NULL);
 
+	if (error != NULL) {
+		problem_addf(j, PROBLEM_DISK_UNWRITABLE, (struct instance){ .node = n->name },
+			     "%s: %s", folder, error);
+		return;
+	}
 	problem_addf(j, PROBLEM_LOW_SPACE, (struct instance){ .node = n->name, .word = folder },
 		     "%s has %" PRIu64 " MiB free, and needs %" PRIu64, folder,
 		     field_number(space, "free_bytes", 0) >> 20,
