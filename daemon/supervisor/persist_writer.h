@@ -24,7 +24,7 @@ void persist_writer_prepare(struct persist_writer *w, const char *dir);
 /* Not while one writes. 0 or -errno */
 int persist_writer_begin(struct persist_writer *w, const char *dir, const struct persist *p);
 bool persist_writer_is_busy(const struct persist_writer *w);
-/* A child has ended. It was the one that wrote: what failed is logged, and is over; or it was killed, and
+/* A child has ended. It was the one that wrote: that is over, and w->error says how; or it was killed, and
  * it is to be written again. */
 enum persist_writer_end { PERSIST_WRITER_NONE, PERSIST_WRITER_OVER, PERSIST_WRITER_KILLED };
 enum persist_writer_end persist_writer_reaped(struct persist_writer *w, pid_t pid, int status);

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "daemon/common/log.h"
 
 struct file_lock {
@@ -48,9 +49,9 @@ static bool lock_next(FILE *locks, struct file_lock *l)
 
 static bool lock_blocks(const struct file_lock *held, const struct file_lock *wanted)
 {
-	return wanted->is_awaited && !held->is_awaited && (held->is_write || wanted->is_write) &&
-	       held->first <= wanted->last && wanted->first <= held->last &&
-	       strcmp(held->file, wanted->file) == 0;
+	return wanted->is_awaited && !held->is_awaited && held->pid != wanted->pid &&
+	       (held->is_write || wanted->is_write) && held->first <= wanted->last &&
+	       wanted->first <= held->last && strcmp(held->file, wanted->file) == 0;
 }
 
 static struct store_staller *staller_find(struct store_stall *stall, pid_t pid)
@@ -70,15 +71,14 @@ static void staller_found(struct store *s, struct store_stall *now, pid_t pid,
 	uint64_t now_ms = monotonic_ms(), since_ms = before != NULL ? before->since_ms : now_ms;
 	struct store_holder h;
 
-	if (pid <= 0 || now->n == STORE_STALLERS || staller_find(now, pid) != NULL)
-		return;
-	store_process(pid, &h);
-	if (h.is_daemon)
+	if (pid <= 0 || pid == getpid() || now->n == STORE_STALLERS ||
+	    staller_find(now, pid) != NULL)
 		return;
 	now->holder[now->n++] = (struct store_staller){ pid, since_ms };
 	if (now_ms - since_ms < o->number[OPTION_retire_timeout] &&
 	    now_ms - since_ms < o->number[OPTION_state_timeout] / 4)
 		return;
+	store_process(pid, &h);
 	log_warning("killing a process that keeps a database locked: a commit and a membership "
 		    "change wait for it | db=%s pid=%d program=%s",
 		    db->name, (int)pid, h.program);

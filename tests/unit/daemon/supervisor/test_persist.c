@@ -154,7 +154,7 @@ static enum persist_writer_end reap(void)
 	pid_t pid = waitpid(-1, &status, 0);
 
 	assert_true(pid > 0);
-	return persist_writer_reaped(&writer, dir, pid, status);
+	return persist_writer_reaped(&writer, pid, status);
 }
 
 static void the_writer_writes(void **state)

@@ -19,6 +19,11 @@ tests_unit_daemon_engine_store_test_store_damage_CFLAGS = $(store_test_cflags)
 tests_unit_daemon_engine_store_test_store_damage_LDADD = tests/unit/daemon/engine/store/libstore_world.a \
 	$(io_test_libs)
 
+unit_tests += tests/unit/daemon/engine/store/test_store_checksum
+tests_unit_daemon_engine_store_test_store_checksum_CFLAGS = $(store_test_cflags)
+tests_unit_daemon_engine_store_test_store_checksum_LDADD = tests/unit/daemon/engine/store/libstore_world.a \
+	$(io_test_libs)
+
 unit_tests += tests/unit/daemon/engine/store/test_store_history
 tests_unit_daemon_engine_store_test_store_history_CFLAGS = $(store_test_cflags)
 tests_unit_daemon_engine_store_test_store_history_LDADD = tests/unit/daemon/engine/store/libstore_world.a \

@@ -32,6 +32,7 @@ static void fill(struct world *w)
 	for (uint32_t key = 0; key < LARGE; key++)
 		assert_int_equal(
 		    records_store(tdb_of(w), slice_of(&key, sizeof(key)), value_of(key)), 0);
+	assert_false(opened(w).is_damaged); /* or they would have appeared without a commit */
 }
 
 static void assert_filled(struct world *w)
@@ -282,8 +283,9 @@ static uint64_t cpu_ns(void)
 	return (uint64_t)t.tv_sec * 1000000000U + (uint64_t)t.tv_nsec;
 }
 
-static int store_slowly(void *tdb, const struct ctdb_rec_data *r)
+static int store_slowly(void *edit, const struct ctdb_rec_data *r)
 {
+	struct tdb_context *tdb = ((struct records_edit *)edit)->tdb;
 	static unsigned int next; /* the number of the next filler that stays */
 	uint64_t end_ns = cpu_ns() + SLOW_NS;
 	char key[48];
@@ -313,7 +315,9 @@ static void fillers_last_on_a_slow_machine(void **state)
 						   .key = slice_of(&key, sizeof(key)),
 						   .data = slice_of(value_of(key).p, LONG_BYTES) });
 	assert_int_equal(tdb_transaction_start(tdb_of(w)), 0);
-	assert_int_equal(freelist_store(tdb_of(w), slice_of(buf, out.len), store_slowly), 0);
+	assert_int_equal(freelist_store(&(struct records_edit){ .tdb = tdb_of(w) },
+					slice_of(buf, out.len), store_slowly),
+			 0);
 	assert_int_equal(tdb_transaction_cancel(tdb_of(w)), 0);
 	assert_in_range(last_filled, SLOW_RECORDS * 9 / 10, SLOW_RECORDS);
 }

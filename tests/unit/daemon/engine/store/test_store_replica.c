@@ -126,6 +126,56 @@ static void test_transfer(void **state)
 	assert_int_equal(system(command), 0);
 }
 
+static bool is_unstalled(struct world *w)
+{
+	store_stall_watch(&w->engine, true);
+	return is_applied(w) || w->stops > 0;
+}
+
+static bool is_applied_in_this_view(struct world *w)
+{
+	store_stall_watch(&w->engine, false);
+	return is_applied(w);
+}
+
+static void stalled_apply(struct world *w)
+{
+	uint8_t buf[512];
+
+	w->options.number[OPTION_retire_timeout] = 10;
+	store_commit_apply(
+	    &w->engine, P, 6,
+	    &(struct core_change){ 9, 7, records_of(buf, sizeof(buf), 1, "one", 1), false, false });
+	assert_false(run_for(w, is_applied_in_this_view, 300));
+	assert_true(run_for(w, is_unstalled, WAIT_MS));
+}
+
+static void test_staller_is_killed_for_a_view_change(void **state)
+{
+	struct world *w = *state;
+	struct client bystander = client_hold(w), staller;
+	char x;
+
+	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
+	staller = client_start(w, "hold p");
+	assert_int_equal(read(staller.out, &x, 1), 1);
+	stalled_apply(w);
+	assert_int_equal(w->stops, 0);
+	assert_int_equal(client_end(&staller), -1);
+	assert_int_equal(client_end(&bystander), 0);
+}
+
+static void test_engine_exits_if_the_lock_stays(void **state)
+{
+	struct world *w = *state;
+
+	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
+	assert_int_equal(tdb_lockall_read(store_db_by_id(w->engine.store, P)->tdb), 0);
+	w->options.number[OPTION_state_timeout] = 200;
+	stalled_apply(w);
+	assert_int_equal(w->stops, 1);
+}
+
 static bool is_mend_due(struct world *w)
 {
 	return store_db_by_id(w->engine.store, P)->is_mend_due;
@@ -280,9 +330,14 @@ static void test_cut_list(void **state)
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
-		WORLD(test_commit),	WORLD(test_transfer),
-		WORLD(test_lost_space), WORLD(test_worker_killed),
-		WORLD(test_cut_list),	WORLD(test_failed_mend_stops_all_work),
+		WORLD(test_commit),
+		WORLD(test_staller_is_killed_for_a_view_change),
+		WORLD(test_engine_exits_if_the_lock_stays),
+		WORLD(test_transfer),
+		WORLD(test_lost_space),
+		WORLD(test_worker_killed),
+		WORLD(test_cut_list),
+		WORLD(test_failed_mend_stops_all_work),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,24 +1,46 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * test_store_syncs.c: an engine that has started leaves syncs to its workers, and a damaged file is replaced whatever
- * becomes of the worker. The workers are other programs, so only the engine's own calls are counted.
+ * becomes of the worker. The workers are other programs, so only the engine's own calls are counted. No
+ * sync fails unnoticed.
  */
 #include "persistent_world.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "daemon/files/wal.h"
 
-static unsigned int syncs;
+static unsigned int syncs, failing; /* the sync with that number fails */
+static size_t rewritten_bytes;
+
+static bool sync_fails(void)
+{
+	if (++syncs != failing)
+		return false;
+	errno = EIO;
+	rewritten_bytes = 0;
+	return true;
+}
 
 int fsync(int fd)
 {
-	syncs++;
-	return (int)syscall(SYS_fsync, fd);
+	return sync_fails() ? -1 : (int)syscall(SYS_fsync, fd);
+}
+
+int msync(void *p, size_t len, int flags)
+{
+	return sync_fails() ? -1 : (int)syscall(SYS_msync, p, len, flags);
+}
+
+ssize_t pwrite(int fd, const void *p, size_t len, off_t at)
+{
+	rewritten_bytes += len;
+	return syscall(SYS_pwrite64, fd, p, len, at);
 }
 
 int fdatasync(int fd)
@@ -180,9 +202,62 @@ static void a_file_that_appears_later_is_not_reshaped(void **state)
 	assert_value(w, "late");
 }
 
+/* libtdb itself ignores the last two */
+static void each_failed_sync_fails_a_transaction(void **state)
+{
+	struct world *w = *state;
+	uint8_t buf[512];
+	const struct core_change change = { 9, 7, records_of(buf, sizeof(buf), 1, "new", 1), false,
+					    false };
+
+	for (failing = 1; failing <= 9; failing++) {
+		struct made m = made_new(path_of(w));
+
+		syncs = 0;
+		assert_int_equal(records_commit(m.tdb, &change), failing <= 8 ? -EIO : 0);
+		assert_true(rewritten_bytes >= tdb_map_size(m.tdb));
+		(void)tdb_close(m.tdb);
+		assert_int_equal(unlink(path_of(w)), 0);
+	}
+	failing = 0;
+}
+
+static void each_failed_sync_fails_a_recovery(void **state)
+{
+	struct world *w = *state;
+	int rc = -EIO;
+
+	leave_log(w);
+	for (unsigned int n = 1; rc != 0; n++) {
+		shell("cp -a %s/killed/* %s/persistent", w->dir, w->dir);
+		syncs = 0;
+		failing = n;
+		rc = wal_recover(path_of(w));
+		failing = 0;
+		assert_int_equal(rc, syncs >= n ? -EIO : 0);
+		assert_int_equal(opened(w).seq, 2);
+		store_db_close(&w->engine, P);
+	}
+}
+
+static void a_start_reports_no_version_that_it_cannot_sync(void **state)
+{
+	struct world *w = *state;
+
+	(void)opened(w);
+	for (failing = 1; failing <= 2; failing++) {
+		syncs = 0;
+		assert_int_equal(store_find_persistent(&w->engine), -EIO);
+	}
+	failing = 0;
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
+		WORLD(each_failed_sync_fails_a_transaction),
+		WORLD(each_failed_sync_fails_a_recovery),
+		WORLD(a_start_reports_no_version_that_it_cannot_sync),
 		WORLD(a_worker_restores_a_damaged_database),
 		WORLD(a_worker_replaces_it_by_a_transfer),
 		WORLD(the_worker_dies_before_it_has_answered),

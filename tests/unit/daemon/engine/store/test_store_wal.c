@@ -217,6 +217,42 @@ static void commits_go_on_when_the_log_cannot_be_written(void **state)
 	assert_int_equal(opened(w).seq, 5);
 }
 
+static void no_commit_goes_into_a_log_without_a_checkpoint(void **state)
+{
+	struct world *w = *state;
+
+	assert_int_equal(opened(w).seq, 0);
+	commits(w, 1, 3);
+	shell("rm %s" WAL_CHECKPOINT_SUFFIX, path_of(w));
+	commits(w, 4, 4);
+	assert_alone(w);
+}
+
+static void commits_that_cannot_be_recovered_are_damage(void **state)
+{
+	static const struct {
+		const char *command;
+		bool is_damage;
+	} rows[] = {
+		{ "rm p.tdb.2.checkpoint", false },
+		{ "rm p.tdb.2.checkpoint; cp ../first p.tdb.2", true },
+		{ "LC_ALL=C sed -i 's/value 3/VALUE 3/' p.tdb.2.wal", true },
+		{ "LC_ALL=C sed -i 's/value 5/VALUE 5/' p.tdb.2.wal", false }, /* as if torn */
+		{ "LC_ALL=C sed -i 's/value 1/VALUE 1/' p.tdb.2.checkpoint", true },
+	};
+	struct world *w = *state;
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		leave_log(w);
+		shell("cd %s/persistent; %s; md5sum p.tdb.2 >../before", w->dir, rows[i].command);
+		assert_int_equal(opened(w).is_damaged, rows[i].is_damage);
+		if (rows[i].is_damage)
+			shell("cd %s/persistent; md5sum --quiet -c ../before", w->dir);
+		store_db_close(&w->engine, P);
+		shell("rm -r %s/persistent/* %s/killed", w->dir, w->dir);
+	}
+}
+
 static bool stays_when_deleted(struct world *w, const char *name, bool all_agree)
 {
 	uint8_t buf[512];
@@ -251,6 +287,8 @@ static int tests_run(void)
 		WORLD(a_damaged_database_can_be_removed),
 		WORLD(the_log_of_another_number_counts),
 		WORLD(commits_go_on_when_the_log_cannot_be_written),
+		WORLD(no_commit_goes_into_a_log_without_a_checkpoint),
+		WORLD(commits_that_cannot_be_recovered_are_damage),
 		WORLD(a_closed_handle_leaves_the_file_if_all_agree),
 	};
 
