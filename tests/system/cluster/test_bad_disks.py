@@ -57,7 +57,7 @@ def test_a_lost_write_is_not_passed_on(cluster, is_open):
 
 def test_the_last_sync_of_a_transaction_fails(cluster, failing_sync):
     c = cluster(1, "--no-pacemaker", *failing_sync)
-    c.sh(1, f"printf '5 {DIR}/kept.tdb.0' >/var/lib/failing")     # one comes before libtdb's four
+    c.sh(1, f"printf '6 {DIR}/kept.tdb.0' >/var/lib/failing")     # two come before libtdb's four
     assert not put(c, 1, "new")
     assert "failed to remove recovery magic" in log(c, 1)
 

@@ -96,7 +96,8 @@ ALL_ROWS = [
     Row("setdbsticky", [f"setdbsticky {A}"], "keeps busy records on a node for a while"),
     Row("backupdb", [f"backupdb {P} backup"], "writes a backup of a database",
         {"frozen": READS}),
-    Row("dumpdbbackup", [f"dumpdbbackup {BACKUP}"], "prints a backup"),
+    Row("dumpdbbackup", [f"dumpdbbackup {BACKUP}"],
+        "prints a backup; cotdb's have the empty record `__cotdb_checksum__`"),
     Row("restoredb", [f"restoredb {BACKUP}"], "replaces a database with a backup",
         {"frozen": STEP}, changes=True),
     Row("wipedb", [f"wipedb {P}", f"wipedb {A}"],
@@ -240,6 +241,9 @@ def same(arguments, text):
         return [re.sub(r"\d+", "N", text).strip()]
     if name in WHOLE and text:
         return [WHOLE[name]]
+    if name == "dumpdbbackup":
+        text, n = re.subn(r'key\(19\) = "__cotdb_checksum__\\00"\n(.+\n){3}data\(0\) = ""\n', "", text)
+        text = re.sub(r"(?<=Dumped )\d+", lambda count: str(int(count[0]) - n), text)
     lines = text.rstrip("\n").split("\n") if text else []
     for pattern, to in LINES:
         lines = [pattern.sub(to, line) for line in lines]
