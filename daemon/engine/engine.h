@@ -57,6 +57,9 @@ struct engine {
 	bool is_flushing, has_output, has_status_changed;
 	enum reason stop_reason;
 	char stop_text[256];
+	/* The errno with which persistent_dir last made this node decline a commit, other than for space, and when */
+	int disk_error;
+	uint64_t disk_error_ms;
 };
 
 /* A node as people see it, "node3(2)": its name and its pnn */

@@ -21,11 +21,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
-#include "daemon/engine/store/store.h"
 
 #define LOOK_MS	      250U
 #define FILES_MS      10000U  /* so often are the databases' sizes looked at */
 #define TELL_MS	      600000U /* and so often is it logged again */
+#define ERROR_MS      10000U /* so long a disk's error counts; a declined commit is retried sooner */
 #define RESERVE_BYTES (16ULL << 20)
 #define RESERVE_SHARE 8U /* of the filesystem at most */
 
@@ -89,7 +89,8 @@ static bool folder_look(struct engine *e, enum space_folder folder, uint64_t now
 {
 	struct space_watch *w = e->space;
 	enum space_level before = w->seen[folder].level;
-	int error = folder == SPACE_PERSISTENT ? store_disk_error(e) : 0;
+	int error =
+	    folder == SPACE_PERSISTENT && now_ms - e->disk_error_ms < ERROR_MS ? e->disk_error : 0;
 
 	w->is_seen[folder] =
 	    space_look(e->options, folder,

@@ -7,7 +7,7 @@
  *
  * libtdb ignores a failure of the sync that removes its recovery mark, although a power loss then rolls the transaction
  * back. It also ignores all failures of the repack that may follow, which overwrites tdb_error()
- * (tdb_transaction_commit() in its transaction.c). Only its log has each of them (transaction_sync()).
+ * (tdb_transaction_commit()). Only its log has each of them (transaction_sync()).
  */
 #include "sync.h"
 

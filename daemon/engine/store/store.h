@@ -26,9 +26,6 @@ int store_find_persistent(struct engine *e);
 /* Whether there is room for the file of a database, if it is not open here already */
 bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags);
 
-/* The errno with which the disk has lately made this node decline a commit, other than for space; 0: it has not */
-int store_disk_error(const struct engine *e);
-
 /* For the clients' controls. path lent until the database is closed; -ENOENT */
 int store_db_path(struct engine *e, uint32_t db_id, const char **path);
 /* A client has attached it, and may have its file open from now on */

@@ -174,8 +174,6 @@ struct store {
 	/* store_replica.c */
 	struct store_worker committer[STORE_COMMITTERS];
 	TAILQ_HEAD(, store_job) jobs; /* oldest first */
-	int disk_error;
-	uint64_t disk_error_ms;
 	struct store_stall stall;
 
 	/* store_freeze.c */

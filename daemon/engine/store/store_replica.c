@@ -29,8 +29,7 @@
 
 #define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
 #define REPLICA_CHUNK (IPC_MAX - 64U)
-#define DISK_ERROR_MS 10000U /* so long an error counts; a declined commit is retried each second */
-#define RECORD_BYTES  128U   /* about, on the way: for the number of hash chains */
+#define RECORD_BYTES  128U /* about, on the way: for the number of hash chains */
 #define REPLICA_DEATHS                                                                             \
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
@@ -131,8 +130,8 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 			    "%s was restored or wiped as a whole", db->name);
 	if (x->type == IPC_WORK_CHECK && (rc == -EIO || rc == -EROFS) &&
 	    (db->flags & DB_PERSISTENT) != 0) {
-		s->disk_error = -rc;
-		s->disk_error_ms = monotonic_ms();
+		s->engine->disk_error = -rc;
+		s->engine->disk_error_ms = monotonic_ms();
 	}
 	job_unlink(s, x);
 	if (x->type == IPC_WORK_CHECK) {
@@ -398,13 +397,6 @@ bool store_is_writing(const struct store *s)
 		if (job_writes(x))
 			return true;
 	return false;
-}
-
-int store_disk_error(const struct engine *e)
-{
-	const struct store *s = e->store;
-
-	return monotonic_ms() - s->disk_error_ms < DISK_ERROR_MS ? s->disk_error : 0;
 }
 
 /* ---- the core's ops ---- */
