@@ -282,8 +282,7 @@ static void op_reclock_release(void *world)
 
 static uint64_t op_db_checksum(void *world, uint32_t db_id)
 {
-	(void)world, (void)db_id;
-	return 0;
+	return store_db_checksum(world, db_id);
 }
 
 static void op_floors_save(void *world, struct slice table)
