@@ -15,6 +15,8 @@ enum veto {
 };
 /* A set of vetoes is a uint16_t of these */
 #define VETO_BIT(veto) ((uint16_t)(1U << (veto)))
+/* Comes with the vetoes, and forbids nothing: the last action of cotdb's resource there was a stop that succeeded */
+#define VETO_STOP_IS_PROVEN VETO_BIT(15)
 
 struct veto_row {
 	const char *name; /* "maintenance-mode": stable, for scripts */

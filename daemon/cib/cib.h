@@ -212,6 +212,8 @@ struct cib_history {
 	int64_t changed_s; /* when the last action's result changed, since 1970; 0: not known */
 };
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);
+/* Also of a node that is offline */
+struct cib_history cib_last_history(const struct cib_node *node, const struct cib_primitive *p);
 
 /* What keeps a node from running resources (cib_standby.c) */
 #define CIB_STANDBY_OURS "yes" /* the value of "standby" beside which the word counts */

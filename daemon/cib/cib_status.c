@@ -29,12 +29,12 @@ static long call_of(const xmlNode *op)
 							       : number_of(op, "call-id", 0);
 }
 
-struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p)
+struct cib_history cib_last_history(const struct cib_node *node, const struct cib_primitive *p)
 {
 	const xmlNode *lrm = child_of(child_of(node->state, "lrm"), "lrm_resources"), *last = NULL;
 	struct cib_history h = { .is_probed = false };
 
-	FOR_EACH_CHILD (resource, cib_node_is_online(node) ? lrm : NULL, "lrm_resource") {
+	FOR_EACH_CHILD (resource, lrm, "lrm_resource") {
 		const xmlNode *own = is_history_of(resource, p->id) ? resource : NULL;
 
 		FOR_EACH_CHILD (op, own, "lrm_rsc_op") {
@@ -54,4 +54,10 @@ struct cib_history cib_history(const struct cib_node *node, const struct cib_pri
 	h.is_started = call_of(last) != LONG_MAX && !has_failed(last) && !is_stop(last) &&
 		       number_of(last, "rc-code", 0) != OCF_NOT_RUNNING;
 	return h;
+}
+
+struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p)
+{
+	return cib_node_is_online(node) ? cib_last_history(node, p)
+					: (struct cib_history){ .is_probed = false };
 }

@@ -131,6 +131,15 @@ static bool daemon_has_stopped(const struct cib *cib, const struct cib_node *nod
 		(h.is_absent && cib_is_true(cib_node_value(node, "standby"), false)));
 }
 
+/* A probe is no proof: it also finds nothing where the daemon was killed, and clients still have its databases */
+static bool stop_is_proven(const struct cib *cib, const struct cib_node *node)
+{
+	return node != NULL && cib_cotdb(cib) != NULL &&
+	       (cib_node_is_online(node) || node_has_stopped(node->state)) &&
+	       cib_last_history(node, cib_cotdb(cib)).is_stopped &&
+	       !cib_last_history(node, cib_cotdb(cib)).has_failed;
+}
+
 uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid)
 {
 	uint16_t vetoes = 0;
@@ -145,5 +154,7 @@ uint16_t cib_node_vetoes(const struct cib *cib, uint32_t nodeid)
 		vetoes |= VETO_BIT(VETO_UNSEEN);
 	if (daemon_has_stopped(cib, cib_node_of(cib, nodeid)))
 		vetoes |= VETO_BIT(VETO_DAEMON_STOPPED);
+	if (stop_is_proven(cib, cib_node_of(cib, nodeid)))
+		vetoes |= VETO_STOP_IS_PROVEN;
 	return vetoes;
 }

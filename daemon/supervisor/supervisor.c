@@ -407,7 +407,8 @@ int supervisor_run(struct supervisor *s)
 	persist_writer_close(&s->writer);
 	group_leave(s, supervise_is_clean(s->exit_reason));
 	snprintf(path, sizeof(path), "%s/cotdbd.pid", s->options.text[OPTION_run_dir]);
-	(void)unlink(path);
+	if (s->exit_reason != REASON_RETIRE_FAILED) /* the agent's stop tries again */
+		(void)unlink(path);
 	supervisor_socket_close(s);
 	shutdown_allow(s);
 	supervise_free(s->machine);

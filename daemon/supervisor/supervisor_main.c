@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,16 +83,60 @@ static int usage(void)
 	static char help[16384];
 
 	options_help(help, sizeof(help));
-	printf("Usage: cotdbd [OPTION]...\n"
-	       "Clustered database daemon for Samba: supervisor and engine.\n\n"
-	       "  --foreground\n        stay in the foreground, log to standard error\n"
-	       "  --help\n        this text\n"
-	       "  --version\n        print the version\n"
-	       "%s\n"
-	       "Exit status: 0 when started (in the foreground: stopped cleanly), else the OCF\n"
-	       "code of the reason, which is printed as one sentence.\n",
-	       help);
+	printf(
+	    "Usage: cotdbd [OPTION]...\n"
+	    "Clustered database daemon for Samba: supervisor and engine.\n\n"
+	    "  --foreground\n        stay in the foreground, log to standard error\n"
+	    "  --retire\n        only retire the volatile databases that a killed daemon has left\n"
+	    "  --help\n        this text\n"
+	    "  --version\n        print the version\n"
+	    "%s\n"
+	    "Exit status: 0 when started (in the foreground: stopped cleanly), else the OCF\n"
+	    "code of the reason, which is printed as one sentence.\n",
+	    help);
 	return 0;
+}
+
+static void retire_give_up(int number)
+{
+	static const char text[] =
+	    "cotdbd: cannot retire the volatile databases: a client still holds a lock\n";
+
+	(void)number;
+	(void)fd_write(STDERR_FILENO, text, sizeof(text) - 1);
+	_exit(1);
+}
+
+/* For the agent: other nodes take a stop that has succeeded for proof that no client can use a record here */
+static int retire_only(const struct options *o)
+{
+	const struct flock whole = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	struct retire *r = NULL;
+	char path[4200];
+	int status, fd, rc;
+	pid_t pid;
+
+	/* The lock keeps a daemon from starting meanwhile */
+	snprintf(path, sizeof(path), "%s/" SUPERVISOR_RUN_FILE, o->text[OPTION_run_dir]);
+	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+	if (fd < 0 || fcntl(fd, F_SETLK, &whole) != 0)
+		rc = fd < 0 ? -errno : -EBUSY;
+	else
+		rc = retire_begin(o->text[OPTION_volatile_dir], &r);
+	(void)signal(SIGALRM, retire_give_up);
+	(void)alarm((unsigned int)(o->number[OPTION_revoke_timeout] / 1000 + 1));
+	while (rc == 0 && (rc = retire_result(r)) == 0 && (pid = wait(&status)) > 0)
+		(void)retire_reaped(r, pid, status);
+	retire_free(r);
+	snprintf(path, sizeof(path), "%s/cotdbd.pid", o->text[OPTION_run_dir]);
+	if (rc == 1)
+		(void)unlink(path);
+	if (fd >= 0)
+		close(fd);
+	if (rc < 0)
+		fprintf(stderr, "cotdbd: cannot retire the volatile databases: %s\n",
+			rc == -EBUSY ? "the daemon is running" : strerror(-rc));
+	return rc != 1;
 }
 
 int main(int argc, char **argv)
@@ -100,7 +145,7 @@ int main(int argc, char **argv)
 		.socket_fd = -1, .run_lock_fd = -1, .engine = { .fd = -1 }, .group = { .fd = -1 }
 	};
 	struct start_error e = { .why = REASON_BAD_OPTION };
-	bool is_foreground = false;
+	bool is_foreground = false, only_retires = false;
 	int ready_fd = -1, rc;
 
 	options_init(&s.options);
@@ -115,6 +160,10 @@ int main(int argc, char **argv)
 			is_foreground = true;
 			continue;
 		}
+		if (strcmp(argv[i], "--retire") == 0) {
+			only_retires = true;
+			continue;
+		}
 		if (options_parse(&s.options, argv[i], e.text, sizeof(e.text)) != 0)
 			return refusal_print(&e);
 	}
@@ -123,6 +172,8 @@ int main(int argc, char **argv)
 	s.engine.state.leader_pnn = CORE_UNKNOWN_PNN;
 	if (start_options_check(&s.options, &e) != REASON_NONE)
 		return refusal_print(&e);
+	if (only_retires)
+		return retire_only(&s.options);
 	if (compat_kernel_lack() != NULL) {
 		fprintf(stderr, "cotdbd: %s\n", compat_kernel_lack());
 		return 5; /* OCF_ERR_INSTALLED */

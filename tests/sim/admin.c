@@ -30,11 +30,10 @@ static void vadmin_tell(struct sim *s, struct vengine *e)
 /* An engine relies on it when Pacemaker says that it has stopped a daemon */
 static uint16_t vadmin_vetoes(const struct vnode *n)
 {
-	const uint16_t stopped = VETO_BIT(VETO_DAEMON_STOPPED);
-
-	if (vnode_has_daemon(n) || (n->engine != NULL && vengine_has_files(n->engine)))
-		return n->vetoes & (uint16_t)~stopped;
-	return n->is_wanted ? n->vetoes : n->vetoes | stopped;
+	if (n->is_wanted || vnode_has_daemon(n) ||
+	    (n->engine != NULL && vengine_has_files(n->engine)))
+		return n->vetoes;
+	return n->vetoes | VETO_BIT(VETO_DAEMON_STOPPED) | VETO_STOP_IS_PROVEN;
 }
 
 void vadmin_told(struct sim *s, struct vengine *e)

@@ -334,11 +334,13 @@ static bool departed_was_stopped(struct core *c, struct incarnation inc)
 {
 	const struct membership *all = c->membership;
 	const struct node *n = node_get(c, inc.pnn);
-	uint16_t vetoes = all->vetoes[inc.pnn.v] & (uint16_t)~VETO_BIT(VETO_ON_FAIL);
+	const uint16_t vetoes = all->vetoes[inc.pnn.v], harmless = VETO_BIT(VETO_DAEMON_STOPPED) |
+								   VETO_BIT(VETO_STOPPED) |
+								   VETO_BIT(VETO_ON_FAIL);
 
-	/* With any other veto Pacemaker may not know what runs there */
-	if (vetoes != (VETO_BIT(VETO_DAEMON_STOPPED) | VETO_BIT(VETO_STOPPED)) &&
-	    (vetoes != VETO_BIT(VETO_DAEMON_STOPPED) || !n->is_in_ring))
+	/* With any other veto, or if the node is lost, Pacemaker may not know what runs there */
+	if ((vetoes & ~harmless) != VETO_STOP_IS_PROVEN ||
+	    (!n->is_in_ring && (vetoes & VETO_BIT(VETO_STOPPED)) == 0))
 		return false;
 	return view_is_cold(c) && !all->lacks_fencer && !c->node[c->self.v]->is_untold &&
 	       !n->has_supervisor && n->started_boot_id == 0 &&

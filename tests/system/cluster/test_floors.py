@@ -86,6 +86,17 @@ def test_takes_over_from_standby_after_a_crash(cluster):
 
 
 @pytest.mark.long
+def test_takes_over_from_standby_after_a_shutdown(cluster):
+    c = cluster(2)
+    put(c, 1, "value")
+    standby(c, 2)
+    c.sandbox("stop", "node1")
+    online(c, 2)
+    expect_served(c, "value", 2)
+    assert c.fencings() == []
+
+
+@pytest.mark.long
 def test_power_loss_and_one_stays_dead(cluster):
     c = cluster(3, *QUICK)
     put(c, 1, "old")

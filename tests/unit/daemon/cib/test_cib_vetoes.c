@@ -31,6 +31,7 @@
 struct row {
 	const char *properties, *node, *clone, *primitive, *defaults, *status;
 	const char *if_lost, *if_failed; /* the veto while it is out of the ring, and in it */
+	bool is_proven;
 };
 
 static const struct row rows[] = {
@@ -81,7 +82,15 @@ static const struct row rows[] = {
 	  .if_failed = "startup-fencing" },
 	{ .properties = PROPERTY(V("startup-fencing", "false")) },
 	{ .status = FIRST },
+	{ .status =
+	      FIRST "<node_state id=\"2\" uname=\"two\" crmd=\"offline\" expected=\"down\"><lrm>"
+		    "<lrm_resources><lrm_resource id=\"p\">" OP(
+			"stop", "9", "0") "</lrm_resource></lrm_resources></lrm></node_state>",
+	  .is_proven = true,
+	  .if_lost = "stopped",
+	  .if_failed = "stopped" },
 	{ .status = HISTORY(OP("stop", "9", "0")),
+	  .is_proven = true,
 	  .if_lost = "daemon-stopped",
 	  .if_failed = "daemon-stopped" },
 	{ .status = HISTORY(OP("stop", "9", "0") OP("start", "10", "0")) },
@@ -135,6 +144,7 @@ static void test_rows(void **state)
 
 		if (strcmp(is, should) != 0)
 			fail_msg("row %zu, in the ring %zu: %s, not %s", i / 2, i % 2, is, should);
+		assert_int_equal((vetoes_of(r) & VETO_STOP_IS_PROVEN) != 0, r->is_proven);
 	}
 }
 

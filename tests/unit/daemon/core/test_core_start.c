@@ -149,13 +149,15 @@ static void test_first_start(void **state)
 /* Pacemaker's word that cotdb is stopped on node2 counts only where Pacemaker can know it */
 static void test_stopped_by_pacemaker(void **state)
 {
-	const uint16_t stopped = VETO_BIT(VETO_DAEMON_STOPPED), down = VETO_BIT(VETO_STOPPED);
+	const uint16_t stopped = VETO_BIT(VETO_DAEMON_STOPPED) | VETO_STOP_IS_PROVEN,
+		       down = VETO_BIT(VETO_STOPPED);
 	const struct {
 		uint16_t vetoes;
 		bool is_on, was_seen, counts;
 	} rows[] = {
 		{ stopped, true, false, true },
-		{ stopped | down, false, false, true },
+		{ VETO_STOP_IS_PROVEN | down, false, false, true },
+		{ VETO_BIT(VETO_DAEMON_STOPPED), true, false, false },
 		{ stopped, false, false, false },
 		{ stopped, true, true, false },
 		{ down, false, false, false },
