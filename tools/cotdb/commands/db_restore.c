@@ -88,7 +88,7 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 
 	(void)snprintf(part, sizeof(part), "%.4180s.part", path);
 	(void)unlink(part);
-	tdb = tdb_open(part, (int)(r->served.n / RECORDS_A_HASH) + 131, TDB_DEFAULT,
+	tdb = tdb_open(part, (int)(r->served.n / RECORDS_A_HASH) + 131, TDB_NOSYNC,
 		       O_RDWR | O_CREAT | O_EXCL, 0600);
 	if (tdb == NULL)
 		return errno != 0 ? -errno : -EIO;
@@ -98,6 +98,8 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 		rc = tdb_rc(tdb);
 	/* who restores knows of it */
 	if (rc == 0 && fchmod(tdb_fd(tdb), S_IRUSR) != 0)
+		rc = -errno;
+	if (rc == 0 && fsync(tdb_fd(tdb)) != 0) /* libtdb would ignore a failure of its last one */
 		rc = -errno;
 	(void)tdb_close(tdb);
 	if (rc == 0)
