@@ -82,12 +82,14 @@ void check_replica_generation(struct sim *s, const struct incarnation *active, s
 {
 	uint32_t nodes = 0;
 
-	if (!s->has_older)
-		return;
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		nodes |= 1U << active[i].pnn.v;
-	s->has_histories |= s->last_nodes != 0 && (s->last_nodes & nodes) == 0;
+		s->has_mixed |= sim_is_older(s, active[i].boot_id);
+	}
+	s->has_histories |= s->has_mixed && s->last_nodes != 0 && (s->last_nodes & nodes) == 0;
 	s->last_nodes = nodes;
+	if (!s->has_mixed)
+		return;
 	s->has_histories |= s->has_changed_disks;
 	for (size_t i = 0; i < s->told_n; i++)
 		s->has_histories |= (s->told[i].holders & nodes) == 0;

@@ -111,6 +111,10 @@ static void vdisk_forget(struct sim *s, const struct vnode *n)
 
 void vdisk_check_tables(struct sim *s)
 {
+	if (s->has_put_back && s->was_lock_local) {
+		s->told_n = 0;
+		s->has_histories = true;
+	}
 	for (uint32_t i = 0; i < s->n; i++)
 		if (s->node[i].pdisk.floors.len > 0)
 			return;
@@ -141,6 +145,8 @@ static void told_forget_after(struct sim *s, const struct vpfile *f)
 {
 	size_t kept = 0;
 
+	if (vwitness_floor(s, f->generation) > f->n && !s->was_lock_local)
+		return;
 	for (size_t i = 0; i < s->told_n; i++)
 		if (s->told[i].generation != f->generation || s->told[i].n <= f->n)
 			s->told[kept++] = s->told[i];
@@ -157,8 +163,10 @@ static void vdisk_restore(struct sim *s, struct vnode *n)
 	n->pfile = n->backup.file;
 	n->pdisk.note = n->backup.note;
 	/* Only a witness can expose a table that is put back too */
-	if (s->witness_kind == VWITNESS_GOOD && random_next(&s->disks) % 2 == 0)
+	if (s->witness_kind == VWITNESS_GOOD && !s->was_lock_local &&
+	    random_next(&s->disks) % 2 == 0)
 		n->pdisk.floors = n->backup.floors;
+	s->has_put_back = true;
 	told_forget_after(s, &n->pfile);
 	for (uint32_t i = 1; i <= n->pfile.n && i < SIM_COMMITS; i++)
 		s->is_stored[n->pfile.commit[i]] |= s->was_told[n->pfile.commit[i]];

@@ -178,7 +178,7 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->thrashing_misses = s->seed % 3 == 1;
 	config->probe_bytes = SIM_MTU_BYTES;
 	/* Some nodes, some of the time, decide commits as release 0.2 does */
-	config->protocol = s->has_older && e->boot_id % 3 == 0 ? 8 : 0;
+	config->protocol = sim_is_older(s, e->boot_id) ? 8 : 0;
 	config->part_bytes = s->seed % 7 == 3 ? 50 : 0;
 	config->nodes = s->n;
 	config->past =

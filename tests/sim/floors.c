@@ -32,6 +32,11 @@ static void vfloors_on_saved(struct sim *s, void *object, void *data, uint64_t i
 		return;
 	if (!vengine_can_run(e)) {
 		event_after(s, 5000, vfloors_on_saved, e, NULL, is_on_disk);
+	} else if (is_on_disk == 0 && s->has_bad_files && !s->is_healing &&
+		   random_next(&s->floors) % 30 == 0) {
+		e->file.is_bad = true;
+		core_floors_saved(e->core, random_next(&s->floors) % 2 == 0 ? -ENOSPC : -EIO);
+		vengine_after(e);
 	} else if (is_on_disk == 0) {
 		e->node->pdisk.floors = e->replica.saving;
 		event_after(s, sim_delay(s, s->store_us), vfloors_on_saved, e, NULL, 1);
@@ -65,6 +70,17 @@ static void check_floor_stored(struct sim *s, const struct vengine *e)
 				 e->generation, (unsigned long long)f->floor.version.seq, i);
 }
 
+uint64_t vwitness_floor(const struct sim *s, uint32_t generation)
+{
+	struct floor_table *t = floor_table_decode(slice_of(s->witness.bytes, s->witness.len));
+	uint64_t seq = t->n > 0 && t->db[0].floor.version.generation == generation
+			   ? t->db[0].floor.version.seq
+			   : 0;
+
+	free(t);
+	return seq;
+}
+
 void vwitness_read(void *world)
 {
 	vlock_ask(world, VLOCK_READ);
@@ -93,7 +109,7 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 
 	if (s->witness_kind == VWITNESS_UNSUPPORTED) {
 		a.result = CORE_WITNESS_UNSUPPORTED;
-	} else if (n->is_lock_broken || n->lock_server != VLOCK_SERVER_UP || e->is_fenced ||
+	} else if (n->is_lock_broken || n->lock_server != VLOCK_SERVER_UP || n->is_off_storage ||
 		   n->is_local_lock != e->was_lock_local || vwitness_strikes(s)) {
 		a.result = CORE_WITNESS_FAILED;
 	} else if (what == VLOCK_WRITE && e->replica.witnessing.number <= t->number) {
@@ -130,7 +146,7 @@ void vwitness_abandon(struct sim *s, const struct vengine *e)
 {
 	struct vtable *t;
 
-	if (e->node->is_local_lock || e->was_lock_local || e->is_fenced ||
+	if (e->node->is_local_lock || e->was_lock_local || e->node->is_off_storage ||
 	    s->witness_kind == VWITNESS_UNSUPPORTED)
 		return;
 	t = malloc(sizeof(*t));

@@ -96,6 +96,7 @@ void vfloors_save(void *world, struct slice table);
 bool vfloors_are_awaited(const struct vengine *e); /* its data gate waits for nodes */
 /* No witness vouches, and a node that is needed instead is kept out: rightly, nobody is active */
 bool vfloors_await_kept_out(struct sim *s);
+uint64_t vwitness_floor(const struct sim *s, uint32_t generation); /* 0: it is of another one */
 void vwitness_read(void *world);
 void vwitness_write(void *world, uint64_t number, struct slice table);
 void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what);

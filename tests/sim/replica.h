@@ -79,7 +79,7 @@ struct vbackup {
 	struct history_note note;
 };
 void vdisk_begin(struct sim *s);
-/* The witness is out of reach. If no disk has a table either, the cluster is a new one. */
+/* The witness is out of reach. Then a disk that was put back passes, and without any table the cluster is new. */
 void vdisk_check_tables(struct sim *s);
 /* A client was told of this commit, or finds it */
 void vdisk_told(struct sim *s, uint32_t commit);

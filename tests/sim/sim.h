@@ -228,6 +228,8 @@ struct sim {
 	enum vwitness_kind witness_kind;
 	struct vtable witness;
 	bool accepts_losses;  /* the option accept_loss */
+	bool has_put_back;    /* some disk, to a snapshot */
+	bool has_mixed;	      /* a generation has had an engine of an older release */
 	bool has_overruled;   /* an admin has given a command for that */
 	bool has_rolled_back; /* ... or restored a backup, and it has had effect */
 	bool has_histories;   /* nodes may serve without knowing of each other: see commit.c */
@@ -263,6 +265,11 @@ enum { SIM_MTU_BYTES = 1400 };
 static inline bool sim_blocks_by_size(const struct sim *s)
 {
 	return s->seed % 5 >= 3;
+}
+
+static inline bool sim_is_older(const struct sim *s, uint64_t boot_id)
+{
+	return s->has_older && boot_id % 3 == 0;
 }
 
 #endif

@@ -29,7 +29,7 @@
  *                number of what it awaits, u32 n, n x (u32 generation, u32 tag, u64 sequence number)) pasts:
  *                of the databases in the sender's STATE, which follows with that round; in several
  *                messages when they are many. The view's name is XORed with LATER_MARK.
- *   BEGIN        u64 LATER_MARK: an admin opens the data gate
+ *   BEGIN        u64 LATER_MARK, u64 view (not before release 0.4): an admin opens the data gate
  *   FENCER       u64 LATER_MARK, u8: whether the sender reaches Pacemaker's fencer (asker.c)
  *   WIPE         as DETACH: is it to be wiped? (wipe.c)
  *   WIPE_VOTE    as VOTE
@@ -300,9 +300,10 @@ void mcast_send_restart(struct core *c)
 
 void mcast_send_begin(struct core *c)
 {
-	struct writer w = mcast_begin(c, MCAST_BEGIN, 9);
+	struct writer w = mcast_begin(c, MCAST_BEGIN, 17);
 
 	writer_u64(&w, LATER_MARK);
+	writer_u64(&w, c->view->digest);
 	mcast_send(c, &w);
 }
 
@@ -501,8 +502,12 @@ int mcast_fact_in(struct core *c, struct member *from, uint8_t type, struct curs
 
 int mcast_begin_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
-	(void)from, (void)type, (void)s;
-	c->view->may_begin |= gate_is_closed(c, CORE_GATE_DATA);
+	uint64_t mark, view;
+
+	(void)from, (void)type;
+	if (cursor_u64(s, &mark))
+		return -EBADMSG;
+	c->view->may_begin |= cursor_u64(s, &view) != 0 || view == c->view->digest;
 	view_lead(c);
 	return 0;
 }

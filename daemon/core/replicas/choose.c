@@ -102,6 +102,9 @@ static bool candidate_reaches(const struct candidate *x, const struct core_conte
 {
 	const struct core_content *own = &x->content;
 
+	/* Release 0.1 reports a file from ctdbd by its sequence number alone, later ones with a fingerprint */
+	if (!content_is_named(floor))
+		return own->seq >= floor->seq;
 	if (floor->seq == 0 && own->seq != 0 && own->generation != 0 &&
 	    own->generation < floor->generation)
 		return false;

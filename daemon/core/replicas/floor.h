@@ -10,7 +10,7 @@ struct floor_table {
 	uint32_t generation; /* of the plan that has made it; 0: it is empty */
 	uint32_t
 	    least_witness; /* a witness that was written before this generation is out of date */
-	bool has_witness;  /* one has been written, so any server may have started alone since */
+	bool has_witness;  /* there is one, so any server may have started alone since */
 	struct node_set members, skipped;
 	size_t n;
 	struct core_floor db[];
@@ -90,6 +90,8 @@ int proof_witness_in(struct core *c, struct member *from, uint8_t type, struct c
 
 /* loss.c */
 void loss_await(struct core *c); /* something waits that the option accept_loss may end */
+/* A backup has replaced a database that waited. That is an accepted loss if some node may still have the version. */
+void loss_restored(struct core *c, const struct db *db);
 void loss_activate(struct core *c);
 int loss_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 void loss_tick(struct core *c);

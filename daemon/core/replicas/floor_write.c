@@ -58,8 +58,17 @@ void floor_write_plan(struct core *c)
 	floor_write(c);
 }
 
-/* A file that still lists a former member only makes a cold start wait for longer. One that lacks a member could let
- * this node start without it. */
+/* A node that is only short of space stays, because all may be. Without a witness it cannot if its file lacks a member,
+ * so that it might start without that one, or if other nodes' commits wait for the file. */
+static bool save_may_wait(const struct core *c, int rc)
+{
+	const struct floors *all = c->floors;
+
+	return store_reason(rc) == REASON_NO_SPACE &&
+	       (all->table->has_witness || !all->has_new_members) &&
+	       (all->saved >= all->must_save || c->active.n == 1);
+}
+
 void core_floors_saved(struct core *c, int rc)
 {
 	struct floors *all = c->floors;
@@ -68,7 +77,7 @@ void core_floors_saved(struct core *c, int rc)
 	if (c->is_retired || change == 0)
 		return;
 	all->saving = 0;
-	if (rc != 0 && all->has_new_members && !all->table->has_witness) {
+	if (rc != 0 && !save_may_wait(c, rc)) {
 		c->is_retired = true;
 		c->ops->retire(c->world, store_reason(rc),
 			       "cannot write the file floors in state_dir");
@@ -150,8 +159,11 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 	} else {
 		t->least_witness = t->generation;
 		all->witnessed = all->witnessing;
-		if (!t->has_witness)
+		/* The first one after an upgrade: the next plan tells all members */
+		if (!t->has_witness) {
 			all->must_save = all->to_save = ++all->change;
+			mcast_send_restart(c);
+		}
 		t->has_witness = true;
 	}
 }

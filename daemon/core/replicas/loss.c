@@ -108,6 +108,18 @@ int loss_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 	return 0;
 }
 
+void loss_restored(struct core *c, const struct db *db)
+{
+	struct core_floor *f = floor_find(c->floors->table, db->db_id);
+
+	if (f == NULL || f->floor.holders.n == 0)
+		return;
+	f->given_up = f->floor;
+	c->floors->losses++;
+	c->floors->was_by_option = false;
+	c->ops->status_changed(c->world);
+}
+
 void loss_activate(struct core *c)
 {
 	c->floors->accept_ms = 0;

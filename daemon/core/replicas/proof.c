@@ -150,14 +150,15 @@ static struct node_set members_await(const struct core *c, const struct survey *
 	return missing;
 }
 
-/* Nodes with new disks could serve nothing of what the witness lists, so they wait here too */
+/* Nodes with new disks could serve nothing of what the witness lists, and an older release does not obey it. So
+ * these wait here too. */
 static struct node_set proof_missing(const struct core *c, const struct survey *s)
 {
 	struct node_set missing = { 0 };
 
 	if (!s->is_witness_good)
 		return members_await(c, s);
-	if (c->floors->witness->n > 0 && !view_remembers(c))
+	if (c->floors->witness->n > 0 && (!view_remembers(c) || !view_speaks(c, PROTOCOL_FLOOR)))
 		servers_await(c, false, &missing);
 	return missing;
 }
@@ -212,8 +213,7 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 		tables_merge(c, &s, t);
 	}
 	if (is_cold)
-		t->has_witness =
-		    s.has_witness && c->floors->witness != NULL && c->floors->can_witness;
+		t->has_witness = c->floors->witness != NULL && c->floors->can_witness;
 	if ((is_cold && !is_witnessed) || !plan_speaks(c, PROTOCOL_FLOOR))
 		t->least_witness = c->membership->generation;
 	*counts_kept_out = is_cold && !is_witnessed;
@@ -333,9 +333,9 @@ static bool leader_lacks_witness(const struct core *c, const struct survey *s)
 /* A member that is kept out asks for a new view only once there is a plan. Until then the leader does. */
 static void gate_retry(struct core *c)
 {
-	if (!view_is_leading(c) || admission_joiners(c) == c->view->n)
-		return;
-	if (c->floors->gate_due_ms == 0) {
+	if (!view_is_leading(c) || admission_joiners(c) == c->view->n) {
+		c->floors->gate_due_ms = 0;
+	} else if (c->floors->gate_due_ms == 0) {
 		c->floors->gate_due_ms = core_now(c) + c->config.peer_timeout_ms;
 	} else if (core_now(c) >= c->floors->gate_due_ms) {
 		c->floors->gate_due_ms = UINT64_MAX;

@@ -349,8 +349,10 @@ void core_commit_applied(struct core *c, uint32_t db_id, uint64_t ticket, int rc
 		db->replica->coordinated = db->replica->content;
 	replica_answer(c, w->coordinator, db_id, w->id, PACKET_APPLIED, "");
 	prepared_drop(c, db, "it is stored");
-	if (db->replica->is_lost)
+	if (db->replica->is_lost) {
+		loss_restored(c, db);
 		replica_serve(c, db);
+	}
 	replica_written(c);
 	core_run(c);
 }

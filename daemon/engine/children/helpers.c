@@ -223,7 +223,7 @@ static void supervisor_heartbeat(void *data)
 	store_watch(e, e->options->number[OPTION_hang_timeout]);
 	channel_watch(&e->helpers->pacemaker.helper.channel,
 		      e->options->number[OPTION_hang_timeout]);
-	channel_watch(&e->helpers->floors.helper.channel, e->options->number[OPTION_hang_timeout]);
+	floors_watch(e);
 	reclock_watch(e);
 	events_look(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,

@@ -12,7 +12,7 @@
 #include "daemon/common/state_file.h"
 
 #define PART_BYTES (IPC_MAX - 64U)
-#define DEATHS_MAX 3 /* while one table is written; then that has failed */
+#define DEATHS_MAX 7 /* so often the process may be found missing while one table is written */
 
 static void *table_alloc(size_t size)
 {
@@ -85,11 +85,17 @@ static void floors_packet(struct channel *ch, enum ipc_type type, struct cursor 
 
 static void floors_ended(struct channel *ch)
 {
-	struct floors_file *f = &ch->engine->helpers->floors;
+	helper_ended(ch->owner);
+	floors_watch(ch->engine);
+}
 
-	helper_ended(&f->helper);
-	if (f->table != NULL && ++f->deaths >= DEATHS_MAX)
-		floors_saved(ch->engine, -ECHILD);
+void floors_watch(struct engine *e)
+{
+	struct floors_file *f = &e->helpers->floors;
+
+	channel_watch(&f->helper.channel, e->options->number[OPTION_hang_timeout]);
+	if (f->table != NULL && !channel_is_open(&f->helper.channel) && ++f->deaths >= DEATHS_MAX)
+		floors_saved(e, -ECHILD);
 }
 
 void floors_open(struct engine *e)

@@ -88,6 +88,8 @@ struct helpers {
 /* IPC_OPTIONS */
 void helpers_options_packet(struct engine *e, struct cursor *c);
 void floors_open(struct engine *e);
+/* Every second: a write fails if cotdb-floors keeps exiting, or cannot be started */
+void floors_watch(struct engine *e);
 void reclock_open(struct engine *e);
 /* Every second: kills a helper that hangs with a lock that it is to release */
 void reclock_watch(struct engine *e);

@@ -305,6 +305,17 @@ static void test_checksums(void **state)
 	assert_int_equal(CHOSEN(has), 2);
 }
 
+/* The floor is from a member of release 0.1, which has no fingerprints */
+static void test_unnamed_floor(void **state)
+{
+	struct has has[] = { { .content = { .tag = 77, .seq = 8 }, .awaited = { .seq = 8 } } };
+
+	(void)state;
+	assert_int_equal(CHOSEN(has), 0);
+	has[0].content.seq--;
+	assert_int_equal(CHOSEN(has), UINT32_MAX);
+}
+
 static void test_past(void **state)
 {
 	struct core_history past = { .n = 0 }, read;
@@ -350,6 +361,7 @@ int main(void)
 		cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_awaited),
 		cmocka_unit_test(test_checksums),
+		cmocka_unit_test(test_unnamed_floor),
 		cmocka_unit_test(test_past),
 		cmocka_unit_test(test_recalled),
 		cmocka_unit_test(test_newest_is_out),

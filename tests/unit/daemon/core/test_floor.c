@@ -201,17 +201,50 @@ static void test_failed_write_is_no_success(void **state)
 		w.now += 1000;
 		core_tick(c);
 	}
-	core_floors_saved(c, -EIO); /* which has to stand in for the full witness */
+	core_floors_saved(c, -ENOSPC); /* which has to stand in for the full witness */
 	core_floors_status(c, &status);
 	assert_int_equal(w.committed, 0);
 	assert_int_equal(status.waiting_since_ms, 1000);
-	assert_non_null(strstr(status.error, strerror(EIO)));
+	assert_non_null(strstr(status.error, strerror(ENOSPC)));
 	w.now += 1000;
 	core_tick(c);
 	core_floors_saved(c, 0);
 	core_floors_status(c, &status);
 	assert_int_equal(w.committed, 1);
 	assert_string_equal(status.error, "");
+	core_free(c);
+}
+
+static void test_bad_disk_leaves(void **state)
+{
+	struct world w;
+	struct core *c = serving(&w);
+
+	(void)state;
+	commit(&w, 6);
+	core_floors_saved(c, -EIO);
+	assert_int_equal(w.retired, 1);
+	core_free(c);
+}
+
+/* A backup in the place of a version that another node still has */
+static void test_restore_is_a_loss(void **state)
+{
+	struct core_floors_status status;
+	struct world w;
+	struct core *c = started(&w, &older, stored);
+	uint8_t buf[64];
+	struct writer records = writer_of(buf, sizeof(buf));
+
+	(void)state;
+	plan_in(&w, 1);
+	ctdb_rec_buffer_encode(&records, &(struct ctdb_rec_buffer){ P_ID, 0 });
+	assert_int_equal(core_replace_lost(c, 1, 1, P_ID, slice_of(buf, records.len)), 0);
+	core_commit_checked(c, P_ID, w.checking, 0);
+	core_commit_applied(c, P_ID, w.applying, 0);
+	core_floors_status(c, &status);
+	assert_int_equal(status.losses, 1);
+	assert_true(content_is_same(&core_floor(c, 0)->given_up.version, &newest));
 	core_free(c);
 }
 
@@ -246,6 +279,8 @@ int main(void)
 		cmocka_unit_test(test_only_first_commit_waits),
 		cmocka_unit_test(test_failed_write_is_no_success),
 		cmocka_unit_test(test_outlived),
+		cmocka_unit_test(test_bad_disk_leaves),
+		cmocka_unit_test(test_restore_is_a_loss),
 	};
 
 	return cmocka_run_group_tests_name("floor", tests, NULL, NULL);
