@@ -13,8 +13,9 @@ HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [HERE, HERE + "/../cluster", HERE + "/../chaos"]
 from harness import SOURCE, base, build, say, skip                              # noqa: E402
 
-COMMITS = {"0.1": "46be3a9", "0.2": "ed9de02"}
-CREW = "tests/chaos/crew"       # its path in those releases: a program of clients that was built with their libcotdb
+COMMITS = {"0.1": "46be3a9", "0.2": "ed9de02", "0.3": "67e602b"}
+# A program of clients, which is built with the release's libcotdb
+CREWS = {"0.1": "tests/chaos/crew", "0.2": "tests/chaos/crew", "0.3": "tests/system/chaos/crew"}
 CONFIGURE = [*build.CONFIGURE[:-1], "CFLAGS=-O2"]
 
 
@@ -38,7 +39,7 @@ def extract(commit, folder):
 
 def old_release(version="0.1"):
     """Where that release is installed. Builds it when it is not, and keeps it: that takes minutes."""
-    commit = COMMITS[version]
+    commit, crew = COMMITS[version], CREWS[version]
     inst = f"{build.BUILD}/release-{commit}"
     with open(inst + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -47,12 +48,12 @@ def old_release(version="0.1"):
             with tempfile.TemporaryDirectory(prefix="cotdb-release-") as folder, open(inst + ".log", "w") as log:
                 extract(commit, folder)
                 say(f"release {commit} is being built")
-                make = ["make", f"-j{os.cpu_count() or 1}", f"DESTDIR={inst}.new", f"noinst_PROGRAMS={CREW}"]
+                make = ["make", f"-j{os.cpu_count() or 1}", f"DESTDIR={inst}.new", f"noinst_PROGRAMS={crew}"]
                 shutil.rmtree(inst + ".new", ignore_errors=True)
                 build.step("autogen.sh", ["./autogen.sh"], folder, log)
                 build.step("configure", ["./configure", *CONFIGURE], folder, log)
                 build.step("make install", [*make, "install"], folder, log)
-                shutil.copy(f"{folder}/{CREW}", inst + ".new/crew")
+                shutil.copy(f"{folder}/{crew}", inst + ".new/crew")
             os.rename(inst + ".new", inst)
             say(f"release {commit} is built after {time.monotonic() - begin:.0f} s")
     return inst
