@@ -2,6 +2,7 @@
 /*
  * witness.c: see witness.h. A table is the extended attribute user.cotdb.floors.NUMBER, so the file stays empty (I7).
  * The highest number counts. A write creates its attribute exclusively, syncs, and only then removes the lower ones.
+ * doc/design/witness.md says what each filesystem guarantees. CephFS needs fsync(): fdatasync() skips attributes there.
  */
 #include "witness.h"
 
@@ -17,6 +18,7 @@
 #include "lock_file.h"
 
 #define PREFIX "user.cotdb.floors."
+#define TRIES  3
 
 static const struct slice cleared = { (const uint8_t *)"-", 1 }; /* no table */
 
@@ -51,8 +53,9 @@ static int tables_list(uint64_t *highest, uint64_t keep)
 			continue;
 		if (number > *highest)
 			*highest = number;
-		if (number < keep)
-			(void)fremovexattr(lock_file_fd(), name); /* the next write tries again */
+		if (number < keep && fremovexattr(lock_file_fd(), name) != 0 && errno != ENODATA &&
+		    errno != ENOSPC)
+			return -errno;
 	}
 	return 0;
 }
@@ -65,6 +68,23 @@ static int table_set(uint64_t number, struct slice table, int flags)
 	if (fsetxattr(lock_file_fd(), name_of(number).text, table.p, table.len, flags) == 0)
 		return 0;
 	return errno == E2BIG || errno == ERANGE || errno == EDQUOT ? -ENOSPC : -errno;
+}
+
+/* GlusterFS lists attributes from one brick, which may have missed writes, but sets them on all. A table that can be
+ * created again was removed by a later write, so the list was stale. The brick that disagreed is then no longer read
+ * (afr_set_in_flight_sb_status() in GlusterFS), and the next write removes what was created here. */
+static int tables_find_highest(uint64_t *highest)
+{
+	for (int i = 0; i < TRIES; i++) {
+		int rc = tables_list(highest, 0);
+
+		if (rc != 0 || *highest == 0)
+			return rc;
+		rc = table_set(*highest, cleared, XATTR_CREATE);
+		if (rc != 0)
+			return rc == -EEXIST || rc == -ENOSPC ? 0 : rc;
+	}
+	return -ESTALE;
 }
 
 /* A full filesystem must not hold up commits, and the old table must not outlast them. So that one is cleared first,
@@ -84,7 +104,7 @@ static int table_squeeze(uint64_t number, struct slice table, uint64_t highest, 
 
 static int table_write(uint64_t number, struct slice table, uint64_t *highest, bool *is_full)
 {
-	int rc = tables_list(highest, 0);
+	int rc = tables_find_highest(highest);
 
 	if (rc != 0 || *highest >= number)
 		return rc != 0 ? rc : -EEXIST;
@@ -104,7 +124,7 @@ static int table_write(uint64_t number, struct slice table, uint64_t *highest, b
 static int table_read(uint64_t *highest, struct slice *table)
 {
 	static uint8_t value[XATTR_SIZE_MAX];
-	int rc = tables_list(highest, 0);
+	int rc = tables_find_highest(highest);
 	ssize_t len;
 
 	if (rc != 0 || *highest == 0)
