@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The witness on GlusterFS."""
+import re
+
+import pytest
+
+import attributes
+import sites
+import witness
+
+pytestmark = [pytest.mark.long, pytest.mark.seconds(1500)]
+
+
+def test_attributes_on_glusterfs(cluster):
+    site = sites.GlusterFS(cluster)
+    attributes.are_shared(site)
+    attributes.outlive_the_writer(site)
+
+
+def test_witness_on_glusterfs(cluster):
+    witness.after_loss_of_one(sites.GlusterFS(cluster))
+
+
+def test_brick_that_missed_a_floor(cluster):
+    """node2 reads from its own brick, and learns only by a lookup that this brick has missed a write."""
+    site = sites.GlusterFS(cluster)
+    c = site.nodes
+    # The brick stays behind, and lookups are cached for longer than the default second. More than a minute needs the
+    # clients' half of cache invalidation; the bricks' half stays off.
+    for option in "self-heal-daemon off", "performance.cache-invalidation on", "md-cache-timeout 600":
+        c.sh(3, "gluster volume set files " + option)
+    witness.start(site)
+    port = re.search(r"--brick-port (\d+)", c.sh(2, "pgrep -a glusterfsd"))[1]
+    c.sh(2, f"iptables -A INPUT -s {sites.NET}.1 -p tcp --dport {port} -j REJECT --reject-with tcp-reset")
+    witness.standby(site, 2)
+    witness.store(site, 1, "missed")
+    # Its brick stays up: clients look at all files anew when they lose one
+    c.sh(1, "systemctl stop pacemaker && systemctl stop corosync")
+    witness.online(site, 2)
+    site.wait_sh(2, "node1 counts as off", f"cotdb confirm-off {site.name(1)}")
+    witness.expect_node2_waits(site)
