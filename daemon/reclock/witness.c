@@ -121,6 +121,16 @@ static int table_write(uint64_t number, struct slice table, uint64_t *highest, b
 	return rc == 0 && *highest > number ? -EEXIST : rc;
 }
 
+/* A filesystem without user attributes may still list none, so only a write shows it. No table has the number 0. */
+static int attributes_try(void)
+{
+	int rc = table_set(0, cleared, 0);
+
+	if (rc == 0)
+		(void)fremovexattr(lock_file_fd(), name_of(0).text);
+	return rc == -ENOSPC ? 0 : rc;
+}
+
 static int table_read(uint64_t *highest, struct slice *table)
 {
 	static uint8_t value[XATTR_SIZE_MAX];
@@ -128,7 +138,7 @@ static int table_read(uint64_t *highest, struct slice *table)
 	ssize_t len;
 
 	if (rc != 0 || *highest == 0)
-		return rc;
+		return rc != 0 ? rc : attributes_try();
 	len = fgetxattr(lock_file_fd(), name_of(*highest).text, value, sizeof(value));
 	if (len < 0)
 		return -errno;

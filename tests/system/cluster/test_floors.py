@@ -245,6 +245,18 @@ def test_without_a_witness(cluster):
 
 
 @pytest.mark.long
+def test_lock_moves_to_a_filesystem_without_attributes(cluster):
+    c = cluster(1)
+    put(c, 1, "old")
+    standby(c, 1)
+    c.sh(1, "mount -t ramfs none /clusterfs")
+    online(c, 1)
+    expect_served(c, "old", 1)
+    put(c, 1, "new")
+    assert get(c, 1) == "new"
+
+
+@pytest.mark.long
 def test_more_floors_than_the_witness_takes(cluster):
     """They need more than 60,000 bytes."""
     c = cluster(2)

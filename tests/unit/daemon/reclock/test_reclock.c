@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <syslog.h>
 #include <cmocka.h>
 #include "daemon/core/core.h"
@@ -109,6 +110,45 @@ static void one_holds_it_and_the_other_is_refused(void **state)
 	assert_int_equal(id.dev, st.st_dev);
 	assert_int_equal(id.ino, st.st_ino);
 	assert_int_equal(id.size, 0);
+}
+
+/* Writes that table, or with NULL reads one into text */
+static uint32_t witness(struct helper_process *h, uint64_t number, const char *table)
+{
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, table != NULL ? IPC_WITNESS_WRITE : IPC_WITNESS_READ);
+	uint32_t result = 99;
+	struct cursor c;
+
+	if (table != NULL) {
+		writer_u64(&w, number);
+		writer_text(&w, table);
+	}
+	assert_int_equal(ipc_send(h->fd, &w), 0);
+	assert_int_equal(helper_process_next(h, &c, HELPER_BOUND_MS), IPC_WITNESS_RESULT);
+	assert_false(cursor_u32(&c, &result) || cursor_u64(&c, &number) ||
+		     cursor_text(&c, text, sizeof(text)));
+	return result;
+}
+
+static void a_late_table_replaces_no_newer_one(void **state)
+{
+	(void)state;
+	assert_int_equal(ask(&a, IPC_LOCK_TRY), CORE_RECLOCK_HELD);
+	if (setxattr(path, "user.other", "x", 1, 0) != 0) { /* a package may be built on tmpfs */
+		assert_int_equal(witness(&a, 0, NULL), CORE_WITNESS_UNSUPPORTED);
+		return;
+	}
+	assert_int_equal(witness(&b, 1, "one"), CORE_WITNESS_DONE);
+	assert_int_equal(witness(&a, 2, "two"), CORE_WITNESS_DONE);
+	for (uint64_t number = 1; number <= 2; number++)
+		assert_int_equal(witness(&b, number, "late"), CORE_WITNESS_OUTDATED);
+	assert_int_equal(witness(&b, 0, NULL), CORE_WITNESS_DONE);
+	assert_string_equal(text, "two");
+	assert_int_equal(getxattr(path, "user.cotdb.floors.1", NULL, 0), -1);
+	assert_int_equal(ask(&b, IPC_LOCK_PROBE), CORE_RECLOCK_REFUSED);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(witness(&a, 3, "unseen"), CORE_WITNESS_FAILED);
 }
 
 static void exactly_one_byte_is_locked(void **state)
@@ -407,6 +447,7 @@ int main(void)
 {
 	const struct CMUnitTest file[] = {
 		TEST(one_holds_it_and_the_other_is_refused),
+		TEST(a_late_table_replaces_no_newer_one),
 		TEST(a_probe_lets_go_at_once),
 		TEST(a_probe_of_the_holder_keeps_it),
 		TEST(probes_do_not_refuse_each_other),
