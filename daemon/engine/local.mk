@@ -89,6 +89,7 @@ libclients_a_SOURCES = \
 	daemon/engine/controls/control_health.c \
 	daemon/engine/controls/control_hot.c \
 	daemon/engine/controls/control_late.c \
+	daemon/engine/controls/control_loss.c \
 	daemon/engine/controls/control_node.c \
 	daemon/engine/controls/control_process.c \
 	daemon/engine/controls/control_refused.c \
@@ -104,6 +105,7 @@ libclients_a_SOURCES = \
 	daemon/engine/status/status.c \
 	daemon/engine/status/status_addresses.c \
 	daemon/engine/status/status_clients.c \
+	daemon/engine/status/status_floors.c \
 	daemon/engine/status/status_json.h \
 	daemon/engine/status/status_kept.c \
 	daemon/engine/status/status_nodes.c \

@@ -16,6 +16,7 @@
  *   control_db.c       about databases
  *   control_events.c   the journal of events, and the flight recorder
  *   control_health.c   whether one is good
+ *   control_loss.c     continuing without the data of missing nodes
  *   control_hot.c      the hottest records, for cotdb top
  *   control_attach.c, control_detach.c, control_restore.c
  *                      attaching and detaching them; wiping and restoring

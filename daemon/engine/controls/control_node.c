@@ -388,20 +388,6 @@ int32_t control_drain(struct control_request *r, struct control_answer *a)
 	return 0;
 }
 
-int32_t control_begin(struct control_request *r, struct control_answer *a)
-{
-	struct core_status s;
-
-	core_status(r->engine->core, &s);
-	if (s.is_active)
-		return control_refuse(a, "this node is already active");
-	if (s.reason != REASON_FIRST_START)
-		return control_refuse(a, "this node is not waiting for a first start: %.150s",
-				      reason_row(s.reason)->text);
-	core_begin(r->engine->core);
-	return 0;
-}
-
 int32_t control_confirm_off(struct control_request *r, struct control_answer *a)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);

@@ -30,7 +30,7 @@ struct events {
 	struct events_node node[CORE_MAX_NODES];
 	uint32_t lost_db[CORE_MAX_DBS];
 	size_t lost_dbs;
-	uint32_t recovered_generation;
+	uint32_t recovered_generation, losses;
 	bool was_active, was_quorate, has_lost_quorum;
 };
 
@@ -142,6 +142,20 @@ static void database_look(struct events *v, const struct core_db_info *db)
 	}
 }
 
+static void losses_look(struct engine *e)
+{
+	struct event event = { .kind = EVENT_LOSS_ACCEPTED };
+	struct core_floors_status s;
+
+	core_floors_status(e->core, &s);
+	event.subject = s.was_by_option ? "option" : "command";
+	for (; e->events->losses < s.losses; e->events->losses++)
+		journal_add(
+		    &event,
+		    "%s accepted a loss: persistent databases may lack acknowledged changes",
+		    s.was_by_option ? "the option accept_loss" : "an admin");
+}
+
 void events_look(struct engine *e)
 {
 	struct core_db_info db;
@@ -152,6 +166,7 @@ void events_look(struct engine *e)
 	core_status(e->core, &s);
 	quorum_look(e);
 	nodes_look(e, &s);
+	losses_look(e);
 	for (size_t i = 0; s.view == CORE_VIEW_ACTIVE && core_db_info(e->core, i, &db) == 0; i++)
 		database_look(e->events, &db);
 	recovery_look(e, &s);

@@ -22,7 +22,7 @@
  *    "active_ms": 1000,                        (without a break, whatever the generations; 0 when not active)
  *    "generation": 17,
  *    "leader": { "pnn": 0, "name": "node1" },  (null: none is known)
- *    "gates": [ { "name": "quorum" | "fencing" | "link" | "recovery-lock" | "topology", "is_open": true,
+ *    "gates": [ { "name": "quorum" | "fencing" | "link" | "recovery-lock" | "topology" | "data", "is_open": true,
  *                 "reason": "none", "sentence": "active", "text": "", "waiting_ms": 0 }, ... ],
  *    "recovery_lock": { "path": "/clusterfs/.cotdb.lock" (the option, of any backend; null: none),
  *                       "is_held_here": true, "timeout_ms": 5000, HELPER,
@@ -42,6 +42,7 @@
  *    "space": [ { "option": "volatile_dir" | "persistent_dir" | "state_dir" | "log_file", "folder": "/run/...",
  *                 "state": "enough" | "low" | "short", "size_bytes": 0, "free_bytes": 0, "needed_bytes": 0,
  *                 "free_inodes": 0 (missing: no limit) }, ... ],
+ *    "floors": { ... },                        (status_floors.c)
  *    "persistent_dir": "...", "copies": [ ... ],   (status_kept.c)
  *    "nodes": [ { "pnn": 0, "nodeid": 1, "name": "node1", "address": "192.0.2.1", "is_self": true,
  *                 "state": "absent" | "member" | "kept-out" | "active", "reason": "none",
@@ -253,6 +254,9 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "corosync", status_corosync_json(e));
 	json_object_object_add(to, "warnings", status_warnings_json(e, &c));
 	json_object_object_add(to, "space", status_space_json(e));
+	json_object_object_add(
+	    to, "floors",
+	    status_floors_json(e, &c, json_object_object_get(to, "warnings"), now_ms));
 	status_kept_add(to, e, json_object_object_get(to, "warnings"));
 	json_object_object_add(to, "nodes", status_nodes_json(e));
 	json_object_object_add(to, "addresses", status_addresses_json(e));

@@ -67,6 +67,9 @@ json *status_recovery_json(struct engine *e, const struct core_status *c, uint64
 /* status_space.c, with sentences for "warnings" */
 json *status_space_json(const struct engine *e);
 void status_space_warn(json *warnings, const struct engine *e);
+/* status_floors.c, which adds sentences to the list of warnings */
+json *status_floors_json(struct engine *e, const struct core_status *c, json *warnings,
+			 uint64_t now_ms);
 /* status_kept.c: "persistent_dir", "copies", and sentences of its own in the list of warnings */
 void status_kept_add(json *to, struct engine *e, json *warnings);
 

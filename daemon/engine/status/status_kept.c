@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * status_kept.c: what the status reports about persistent databases that an admin has to decide
- * about: copies that are kept on this node (daemon/common/kept.h), and databases of which no node
- * has a good file. Members:
+ * about: copies that are kept on this node (daemon/common/kept.h), and databases that are near
+ * their size limit. Members:
  *
  *  "persistent_dir": "/var/lib/cotdb/persistent",
  *  "copies": [ { "file": "passdb.tdb.0.replaced-20261218T174000Z", "database": "passdb.tdb",
@@ -66,57 +66,6 @@ static void copy_warn(json *warnings, const char *dir, const struct kept *k)
 	warn(warnings, text);
 }
 
-/* What was to replace this node's file is on a node that was lost before it had been fetched. The
- * file itself may be restored, if it is good: so the admin decides whether what is older does. */
-static bool awaited_warn(struct engine *e, const struct core_db_info *info, json *warnings)
-{
-	const char *path = "FILE";
-	char text[sizeof(struct shell_word) + 1024];
-
-	if (info->awaited.content.generation == 0 && info->awaited.content.tag == 0)
-		return false;
-	if (!info->content.is_damaged)
-		(void)store_db_path(e, info->db_id, &path);
-	snprintf(text, sizeof(text),
-		 "%s IS NOT SERVED: the newest version is only on %s, which is not active; start "
-		 "that node, or, if it will not come back, %s: cotdb db restore %s",
-		 info->name, core_node_name(e->core, info->awaited.source),
-		 info->content.is_damaged ? "restore a backup"
-					  : "continue with this node's older version",
-		 shell_word(path).text);
-	warn(warnings, text);
-	return true;
-}
-
-/* Of a view in which all members have compared what they have: none has a good one */
-static void lost_warn(struct engine *e, json *warnings)
-{
-	char nodes[512] = "", text[1024 + 256];
-	const char *why;
-	struct core_node_status node;
-	struct core_db_info info;
-	size_t len = 0;
-
-	for (size_t i = 0; core_node_status(e->core, i, &node) == 0 && len < sizeof(nodes); i++)
-		if (node.state == CORE_NODE_ACTIVE)
-			len += (size_t)snprintf(nodes + len, sizeof(nodes) - len, "%s%s",
-						len > 0 ? ", " : "", node.name);
-	for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++) {
-		if (!info.is_lost)
-			continue;
-		if (awaited_warn(e, &info, warnings))
-			continue;
-		why = store_db_damage(e, info.db_id);
-		snprintf(
-		    text, sizeof(text),
-		    "%s IS NOT SERVED: its replica is damaged on all active nodes (%s); start a "
-		    "node that has a good one, or restore a backup: cotdb db restore FILE%s%s",
-		    info.name, nodes, why != NULL ? ". The damage on this node: " : "",
-		    why != NULL ? why : "");
-		warn(warnings, text);
-	}
-}
-
 static void size_warn(struct engine *e, json *warnings)
 {
 	struct core_db_info info;
@@ -144,7 +93,6 @@ void status_kept_add(json *to, struct engine *e, json *warnings)
 	struct kept *list = NULL;
 	size_t n = 0, told = 0;
 
-	lost_warn(e, warnings);
 	size_warn(e, warnings);
 	(void)kept_list(dir, &list, &n); /* without the folder nothing can be in it */
 	for (size_t i = 0; i < n; i++) {

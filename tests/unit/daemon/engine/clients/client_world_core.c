@@ -327,6 +327,29 @@ void core_begin(struct core *c)
 	c->is_active = true;
 }
 
+const struct core_floor *core_floor(const struct core *c, size_t i)
+{
+	(void)c, (void)i;
+	return NULL;
+}
+
+void core_floors_status(const struct core *c, struct core_floors_status *s)
+{
+	(void)c;
+	*s = (struct core_floors_status){ 0 };
+}
+
+int core_accept_loss(struct core *c, uint32_t db_id)
+{
+	(void)c;
+	return db_id == CORE_ALL_DBS ? -EOPNOTSUPP : -EAGAIN;
+}
+
+int core_forget_loss(struct core *c, uint32_t db_id)
+{
+	return core_accept_loss(c, db_id);
+}
+
 void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 {
 	(void)c, (void)db_id, (void)key;

@@ -391,6 +391,20 @@ static void test_begin(void **state)
 	peer_close(p);
 }
 
+/* The mock has an older member for all databases, and a view change for a single one */
+static void test_accept_loss(void **state)
+{
+	struct peer *p = peer_open();
+	uint32_t all = CORE_ALL_DBS, one = 1;
+	struct answer a;
+
+	(void)state;
+	assert_int_equal(peer_control(p, 0, COTDB_CONTROL_ACCEPT_LOSS, &all, 4, &a), -1);
+	assert_int_equal(peer_control(p, 0, COTDB_CONTROL_FORGET_LOSS, &all, 4, &a), -1);
+	assert_int_equal(peer_control(p, 0, COTDB_CONTROL_ACCEPT_LOSS, &one, 4, &a), 0);
+	peer_close(p);
+}
+
 /* ---- what is not cotdb's ---- */
 static void test_refused(void **state)
 {
@@ -463,14 +477,23 @@ static void test_many_refusals(void **state)
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
-		ACTIVE(test_all_opcodes),     ACTIVE(test_sizes),
-		ACTIVE(test_own_sizes),	      ACTIVE(test_same_on_other_node),
-		ACTIVE(test_other_node_goes), ACTIVE(test_other_node_is_silent),
-		ACTIVE(test_nodemap),	      ACTIVE(test_tunables),
-		ACTIVE(test_status_json),     ACTIVE(test_status_numbers),
-		ACTIVE(test_status_of_many),  ACTIVE(test_lost_database),
-		ACTIVE(test_drain),	      ACTIVE(test_begin),
-		ACTIVE(test_refused),	      ACTIVE(test_refusals_in_status),
+		ACTIVE(test_all_opcodes),
+		ACTIVE(test_sizes),
+		ACTIVE(test_own_sizes),
+		ACTIVE(test_same_on_other_node),
+		ACTIVE(test_other_node_goes),
+		ACTIVE(test_other_node_is_silent),
+		ACTIVE(test_nodemap),
+		ACTIVE(test_tunables),
+		ACTIVE(test_status_json),
+		ACTIVE(test_status_numbers),
+		ACTIVE(test_status_of_many),
+		ACTIVE(test_lost_database),
+		ACTIVE(test_drain),
+		ACTIVE(test_begin),
+		ACTIVE(test_accept_loss),
+		ACTIVE(test_refused),
+		ACTIVE(test_refusals_in_status),
 		ACTIVE(test_many_refusals),
 	};
 

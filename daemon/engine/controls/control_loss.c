@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* control_loss.c: an admin ends the wait for nodes that have, or may have, newer persistent databases */
+#include "control_handlers.h"
+
+#include <errno.h>
+#include "lib/reason.h"
+
+static bool gate_awaits_data(const struct core *c)
+{
+	struct core_floors_status s;
+
+	core_floors_status(c, &s);
+	return s.awaited.n > 0;
+}
+
+static bool has_floors(const struct core *c)
+{
+	const struct core_floor *f;
+
+	for (size_t i = 0; (f = core_floor(c, i)) != NULL; i++)
+		if (content_is_set(&f->floor.version))
+			return true;
+	return false;
+}
+
+int32_t control_begin(struct control_request *r, struct control_answer *a)
+{
+	struct core *core = r->engine->core;
+	struct core_status s;
+
+	core_status(core, &s);
+	if (s.is_active)
+		return control_refuse(a, "this node is already active");
+	if (gate_awaits_data(core) && (s.reason == REASON_COLD_START || has_floors(core)))
+		return control_refuse(a, "this cluster is not new: start the missing nodes, or "
+					 "give up their data with cotdb accept-loss");
+	if (s.reason != REASON_FIRST_START)
+		return control_refuse(a, "this node is not waiting for a first start: %.150s",
+				      reason_row(s.reason)->text);
+	core_begin(core);
+	return 0;
+}
+
+/* A view change can drop even a request that the core has taken, so the client has to watch the status anyway. Only
+ * what asking again cannot mend is an error. */
+static int32_t loss_answer(struct control_answer *a, int rc)
+{
+	if (rc == -EOPNOTSUPP)
+		return control_refuse(
+		    a, "an active node runs an older release: upgrade or stop it first");
+	return 0;
+}
+
+int32_t control_accept_loss(struct control_request *r, struct control_answer *a)
+{
+	struct cursor c = cursor_of(r->data.p, r->data.len);
+	struct core *core = r->engine->core;
+	uint32_t db_id;
+
+	if (cursor_u32(&c, &db_id))
+		return control_refuse(a, "malformed data");
+	if (!gate_awaits_data(core))
+		return loss_answer(a, core_accept_loss(core, db_id));
+	if (db_id != CORE_ALL_DBS)
+		return control_refuse(a, "a start can be forced only for all databases");
+	core_begin(core);
+	return 0;
+}
+
+int32_t control_forget_loss(struct control_request *r, struct control_answer *a)
+{
+	struct cursor c = cursor_of(r->data.p, r->data.len);
+	uint32_t db_id;
+
+	if (cursor_u32(&c, &db_id))
+		return control_refuse(a, "malformed data");
+	return loss_answer(a, core_forget_loss(r->engine->core, db_id));
+}
