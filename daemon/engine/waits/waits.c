@@ -171,6 +171,15 @@ static const char *state_text(char state)
 	}
 }
 
+static bool wait_is_for_floor(const struct clients *s, const struct wait *x)
+{
+	struct core_floors_status floors;
+
+	core_floors_status(s->engine->core, &floors);
+	return x->kind == WAIT_COMMIT && floors.waiting_since_ms != 0 && x->node_n == 1 &&
+	       x->node[0] == s->leader;
+}
+
 static void why_text(const struct clients *s, const struct wait *x, char *text, size_t size)
 {
 	const struct engine *e = s->engine;
@@ -208,6 +217,8 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 			text_add(text, size, ", not yet answered by ");
 		for (size_t i = 0; i < x->node_n; i++)
 			text_add(text, size, "%s%s", i > 0 ? ", " : "", name_of(e, x->node[i]));
+		if (wait_is_for_floor(s, x))
+			text_add(text, size, ", which has to write the floors");
 		break;
 	default:
 		text_add(text, size, "%s", name_of_db(e, x));
@@ -228,6 +239,9 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 	text[0] = '\0';
 	if (x->kind == WAIT_RETRY)
 		text_add(text, size, "%s", answer_row(x->cause)->cure);
+	if (wait_is_for_floor(s, x))
+		text_add(text, size, "check the cluster file system and state_dir on %s",
+			 name_of(s->engine, s->leader));
 	if (x->kind != WAIT_LOCK || x->holder.is_daemon)
 		return;
 	if (x->holder.state == 'D')
