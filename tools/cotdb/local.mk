@@ -3,6 +3,7 @@ sbin_PROGRAMS += cotdb
 cotdb_SOURCES = \
 	tools/cotdb/ask.c tools/cotdb/ask.h \
 	tools/cotdb/ask_nodes.c tools/cotdb/ask_nodes.h \
+	tools/cotdb/commands/accept_loss.c \
 	tools/cotdb/commands/addresses.c \
 	tools/cotdb/commands/begin.c \
 	tools/cotdb/commands/check.c \

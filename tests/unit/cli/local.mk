@@ -12,7 +12,7 @@ tests_unit_cli_judge_SOURCES = tests/unit/cli/judge.c tools/cotdb/health/judge.c
 	tools/cotdb/health/text.c tools/cotdb/output/status_text.c tools/cotdb/output/table.c
 tests_unit_cli_judge_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 tests_unit_cli_judge_LDADD = libtools.a libsmbd.a libstatus.a libcotdb-base.a $(JSON_LIBS)
-TESTS += tests/unit/cli/health
+TESTS += tests/unit/cli/health tests/unit/cli/accept-loss
 TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migrate
 TESTS += tests/unit/cli/migrate-agent tests/unit/cli/packaging
 TESTS += tests/unit/cli/command-lines tests/unit/cli/metrics tests/unit/cli/migrate-settings

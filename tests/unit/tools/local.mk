@@ -91,7 +91,7 @@ unit_tests += tests/unit/tools/test_status_text
 tests_unit_tools_test_status_text_SOURCES = tests/unit/tools/test_status_text.c lib/status/field.c \
 	lib/status/field.h tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h tools/common/clean.c tools/common/clean.h \
-	tools/cotdb/output/table.c tools/cotdb/output/table.h tools/common/colour.c
+	tools/cotdb/output/table.c tools/cotdb/output/table.h tools/common/colour.c tools/common/text_list.c
 tests_unit_tools_test_status_text_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_unit_tools_test_status_text_LDADD = libcotdb-base.a $(CMOCKA_LIBS) $(JSON_LIBS)
 

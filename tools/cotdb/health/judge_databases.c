@@ -4,25 +4,73 @@
 #include "judge.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <time.h>
 #include "daemon/common/space.h"
+#include "tools/cotdb/output/status_text.h"
 
 static bool database_is_lost(json *database)
 {
 	return field_is(database, "state", "lost") || field_is(database, "state", "damaged");
 }
 
+static void lost_judge(struct judge *j, const struct node *n, json *database)
+{
+	const char *name = field_text(database, "name", "?");
+	json *missing = field_find(n->status, "floors.missing", "database", name);
+	struct instance one = { .for_ms = field_number(database, "lost_ms", 0) };
+	char *holders = status_text_list(field(missing, "nodes"), ", ");
+
+	if (holders[0] != '\0') {
+		one.advice = "start cotdb on a node that has it; or, only if that is impossible";
+		one.command = "cotdb accept-loss";
+		problem_addf(j, PROBLEM_DATABASE_LOST, one, "the newest version of %s is on %s",
+			     name, holders);
+	} else if (field(missing, "version") != NULL) {
+		one.advice =
+		    "continue with an older replica (cotdb accept-loss), or restore a backup";
+		one.command = "cotdb db restore FILE";
+		problem_addf(j, PROBLEM_DATABASE_LOST, one,
+			     "the newest version of %s is damaged or gone on all nodes", name);
+	} else if (field_is(database, "state", "damaged")) {
+		problem_addf(j, PROBLEM_DATABASE_LOST, one, "%s is damaged on all active nodes",
+			     name);
+	} else {
+		problem_addf(j, PROBLEM_DATABASE_LOST, one,
+			     "no active node has the newest version of %s", name);
+	}
+	free(holders);
+}
+
+static void floors_judge(struct judge *j, const struct node *n)
+{
+	const char *error = field_text(n->status, "floors.write_error", NULL);
+
+	if (error != NULL)
+		problem_add(j, PROBLEM_FLOORS_UNWRITTEN,
+			    (struct instance){ .node = n->name, .detail = error });
+	if (!node_has_clients(n)) /* its table may be out of date */
+		return;
+	FOR_EACH_IN (loss, field(n->status, "floors.given_up")) {
+		char *holders = status_text_list(field(loss, "nodes"), ", ");
+
+		problem_addf(j, PROBLEM_LOSS_ACCEPTED, (struct instance){ 0 },
+			     "version %s of %s was given up, and is on %s",
+			     field_text(loss, "version", "?"), field_text(loss, "database", "?"),
+			     holders[0] != '\0' ? holders : "no node");
+		free(holders);
+	}
+	FOR_EACH_IN (node, field(n->status, "floors.skipped"))
+		problem_addf(j, PROBLEM_LOSS_ACCEPTED, (struct instance){ 0 },
+			     "the cluster was started without %s", json_object_get_string(node));
+}
+
 static void database_judge(struct judge *j, const struct node *n, json *database)
 {
 	const char *name = field_text(database, "name", "?");
-	struct instance lost = { .for_ms = field_number(database, "lost_ms", 0) };
 
-	if (field_is(database, "state", "damaged"))
-		problem_addf(j, PROBLEM_DATABASE_LOST, lost, "%s is damaged on all active nodes",
-			     name);
-	if (field_is(database, "state", "lost"))
-		problem_addf(j, PROBLEM_DATABASE_LOST, lost,
-			     "no active node has the newest version of %s", name);
+	if (database_is_lost(database))
+		lost_judge(j, n, database);
 	if (field_number(database, "file_bytes", 0) >= SPACE_FILE_WARN)
 		problem_add(j, PROBLEM_DATABASE_LARGE,
 			    (struct instance){ .node = n->name, .detail = name });
@@ -64,6 +112,7 @@ void judge_databases(struct judge *j)
 	FOR_EACH_NODE (n, j) {
 		FOR_EACH_IN (database, field(node_has_clients(n) ? n->status : NULL, "databases"))
 			database_judge(j, n, database);
+		floors_judge(j, n);
 		FOR_EACH_IN (copy, field(n->status, "copies"))
 			if (!field_bool(copy, "is_acknowledged", false))
 				copy_judge(j, n, copy);

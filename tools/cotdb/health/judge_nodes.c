@@ -251,12 +251,34 @@ static bool fencing_judge(struct judge *j)
 	return json_object_array_length(j->problems[which]) > 0;
 }
 
+/* Both the fencing gate and the data gate give the reason cold-start, and each is overruled in its own way */
+static void start_judge(struct judge *j, json *status, struct instance *one)
+{
+	struct instance awaited = { .for_ms = one->for_ms };
+
+	if (field_count(status, "floors.awaited") == 0) {
+		if (field_is(field_find(status, "gates", "name", "fencing"), "reason",
+			     "cold-start"))
+			one->advice = "start the missing nodes, or wait until they are fenced";
+		return;
+	}
+	if (field_is(status, "reason", "first-start") &&
+	    field_count(status, "floors.missing") == 0) {
+		awaited.advice = "start cotdb on the missing nodes; or, only if the cluster is new";
+		awaited.command = "cotdb begin";
+	}
+	char *nodes = status_text_list(field(status, "floors.awaited"), ", ");
+	problem_addf(j, PROBLEM_DATA_AWAITED, awaited, "missing: %s", nodes);
+	free(nodes);
+}
+
 /* of: an object with a reason */
 static void waiting_judge(struct judge *j, const struct node *n, enum problem which, json *of)
 {
 	struct instance one = { .node = n->name, .for_ms = field_number(of, "waiting_ms", 0) };
 	const char *text = field_text(of, "text", "");
 
+	start_judge(j, of, &one);
 	if (field_is(of, "reason", "no-quorum"))
 		problem_add(j, PROBLEM_NO_QUORUM, one);
 	else if (field_is(of, "reason", "none"))

@@ -130,6 +130,8 @@ void judge_samba(struct judge *j)
 				.word = field_text(smbd, "resource", NULL) };
 	bool is_nowhere = has_smbd(j) && smbd_is_nowhere(j);
 
+	if (field_count(j->own, "floors.missing") > 0 && !field_bool(smbd, "is_disabled", false))
+		all.advice = "Pacemaker starts it when the persistent databases are served";
 	if (is_nowhere)
 		problem_add(j,
 			    field_bool(smbd, "is_disabled", false) ? PROBLEM_SMBD_DISABLED

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "tools/common/clean.h"
+#include "tools/common/text_list.h"
 #include "lib/status/field.h"
 #include "lib/shell_word.h"
 #include "table.h"
@@ -258,6 +259,17 @@ static const char *encrypted_text(struct json_object *status)
 		   : "not encrypted (unless the other node has encrypt=true)";
 }
 
+static void print_floors(struct json_object *status, struct table *t)
+{
+	if (field(status, "floors") == NULL || !field_bool(status, "was_active", false))
+		return;
+	table_add(t, "Data witness");
+	table_add(t, field(status, "floors.has_witness") == NULL ? "see cotdb status on the leader"
+		     : field_bool(status, "floors.has_witness", false)
+			 ? "the recovery lock's file"
+			 : "none: a cold start waits for the nodes that were active last");
+}
+
 static void print_summary(struct json_object *status, FILE *out)
 {
 	struct table t;
@@ -283,6 +295,7 @@ static void print_summary(struct json_object *status, FILE *out)
 		table_add(&t, encrypted_text(status));
 	}
 	print_lock(status, &t);
+	print_floors(status, &t);
 	print_pacemaker(status, &t);
 	table_add(&t, "Clients");
 	if (field_number(status, "waiting.calls", 0) == 0)
@@ -428,6 +441,20 @@ static struct shell_word node_operand(struct json_object *status, struct json_ob
 	if (called_so == 1 && name[0] != '\0' && name[0] != '-' && strlen(word.text) < 300)
 		return word;
 	return shell_word(field_text(node, "pnn", "?"));
+}
+
+char *status_text_list(struct json_object *list, const char *between)
+{
+	char *text = text_copy("");
+
+	FOR_EACH_IN (one, list) {
+		char *longer = text_format("%s%s%s", text, text[0] != '\0' ? between : "",
+					   json_object_get_string(one));
+
+		free(text);
+		text = longer;
+	}
+	return text;
 }
 
 void status_text_nodes(struct json_object *status, FILE *out, const char *indent)
