@@ -554,3 +554,14 @@ int keeper_check(const struct keeper_options *o)
 	(void)snprintf(text, sizeof(text), "smb.conf needs: ctdbd socket = %s", a.socket);
 	return say(o, KEEPER_SOCKET, text);
 }
+
+/* An engine that does not answer is left to the start. That is safe: it disconnects whoever attaches such a database. */
+int keeper_ready(const struct keeper_options *o)
+{
+	unsigned int timeout_ms = (unsigned int)keeper_earlier(o->timeout_ms, CHECK_MS);
+	char text[1024];
+
+	if (keeper_engine_lacks_data(o->run_dir, timeout_ms, text, sizeof(text)) > 0)
+		return say(o, KEEPER_DATABASE_WAITS, text);
+	return say(o, KEEPER_READY, "");
+}

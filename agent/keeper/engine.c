@@ -199,3 +199,41 @@ enum keeper_holdup keeper_engine_holdup(const char *run_dir, unsigned int timeou
 	return a.socket[0] != '\0' ? engine_look(a.socket, deadline_ms, text, size)
 				   : KEEPER_HOLDUP_NONE;
 }
+
+/* ---- databases that wait ---- */
+
+/* One that is damaged everywhere, and whose loss has been accepted, does not count: Samba may not need it */
+static bool missing_look(struct json_object *status, char *text, size_t size)
+{
+	FOR_EACH_IN (missing, field(status, "floors.missing")) {
+		const char *node = json_object_get_string(field_at(missing, "nodes", 0));
+
+		if (field(missing, "version") == NULL && field_bool(missing, "is_damaged", false))
+			continue;
+		(void)snprintf(text, size, "the newest %s is on %s; see cotdb health",
+			       field_text(missing, "database", "?"),
+			       node != NULL ? node : "no node");
+		return true;
+	}
+	return false;
+}
+
+int keeper_engine_lacks_data(const char *run_dir, unsigned int timeout_ms, char *text, size_t size)
+{
+	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
+	struct json_object *status = NULL;
+	struct supervisor_answer a;
+	struct cotdb *h = NULL;
+	int rc = supervisor_ask(run_dir, "status", timeout_ms, &a);
+
+	if (rc != 0 || a.socket[0] == '\0') /* release 0.1 names no socket, and has no floors */
+		return rc;
+	rc = cotdb_connect(&h, a.socket, left_ms(deadline_ms));
+	if (rc == 0)
+		rc = status_ask(h, cotdb_pnn(h), &status);
+	if (rc == 0)
+		rc = missing_look(status, text, size);
+	json_object_put(status);
+	cotdb_close(h);
+	return rc;
+}

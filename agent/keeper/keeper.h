@@ -63,11 +63,13 @@ struct keeper_options {
  * status  whether smbd runs, and it and the others answer
  * stop    ends every process of this smbd, by force what does not go; an smbd that was not started
  *         here is told of and left alone
- * recall  has Pacemaker start smbd anew when the daemon is active; returns at once, and says nothing
+ * ready   fails while a persistent database waits for its newest version
+ * recall  has Pacemaker start smbd anew when the daemon is active and ready; returns at once, and says nothing
  * check   whether smbd looks for the daemon where that listens; also if none runs */
 int keeper_start(const struct keeper_options *o);
 int keeper_status(const struct keeper_options *o);
 int keeper_stop(const struct keeper_options *o);
+int keeper_ready(const struct keeper_options *o);
 int keeper_recall(const struct keeper_options *o);
 int keeper_check(const struct keeper_options *o);
 
@@ -155,5 +157,7 @@ enum keeper_holdup {
 /* What keeps the daemon's clients waiting now; ends within timeout_ms */
 enum keeper_holdup keeper_engine_holdup(const char *run_dir, unsigned int timeout_ms, char *text,
 					size_t size);
+/* 1: a persistent database waits for its newest version, and text says which; 0: none does; or -errno */
+int keeper_engine_lacks_data(const char *run_dir, unsigned int timeout_ms, char *text, size_t size);
 
 #endif

@@ -50,11 +50,9 @@ static const struct {
 	const char *name;
 	int (*act)(const struct keeper_options *o);
 	bool is_start;
-} verbs[] = { { "start", keeper_start, true },
-	      { "status", keeper_status, false },
-	      { "stop", keeper_stop, false },
-	      { "check", keeper_check, false },
-	      { "recall", keeper_recall, false } };
+} verbs[] = { { "start", keeper_start, true },	{ "status", keeper_status, false },
+	      { "stop", keeper_stop, false },	{ "check", keeper_check, false },
+	      { "ready", keeper_ready, false }, { "recall", keeper_recall, false } };
 
 /* 0, or the name of what is wrong with its value */
 static const char *take(struct keeper_options *o, int option, const char *value)
@@ -148,5 +146,5 @@ int main(int argc, char **argv)
 		o.more = argv + optind + 1;
 		return verbs[i].act(&o);
 	}
-	return usage("unknown action; use start, status, stop, check or recall");
+	return usage("unknown action; use start, status, stop, check, ready or recall");
 }

@@ -7,6 +7,9 @@
  * the start has to give up soon. Pacemaker would try it again after the failure-timeout, long after the
  * daemon is active: so a process stays behind that waits for the daemon and then has Pacemaker forget
  * the failure. It belongs to no smbd, and the stop that follows a failed start leaves it alone.
+ *
+ * It also waits for persistent databases whose newest version is missing. That may take an admin hours, so it has no
+ * timeout, and ends with the daemon.
  */
 #include "config.h"
 #include "keeper.h"
@@ -18,29 +21,38 @@
 #include "lib/fd.h"
 #include "daemon/common/supervisor_ask.h"
 
-#define RECALL_MS  600000U /* who waits longer waits for an admin */
-#define NOTED_MS   2000U   /* until Pacemaker has noted the failure that it is to forget */
+#define NOTED_MS   2000U /* until Pacemaker has noted the failure that it is to forget */
 #define REQUEST_MS 1000U
 
-/* Whether the daemon is active before the time is up */
-static bool wait_active(const char *run_dir, uint64_t deadline_ms)
+static bool lacks_data(const char *run_dir)
+{
+	char text[1];
+
+	return keeper_engine_lacks_data(run_dir, 2 * REQUEST_MS, text, sizeof(text)) > 0;
+}
+
+/* False: the daemon was stopped. If the cause of the failure is over and data is missing instead, the next start has to
+ * fail again, so that crm_mon shows the new cause. */
+static bool wait_ready(const char *run_dir)
 {
 	struct supervisor_answer a;
 	char request[32];
+	bool is_for_data = supervisor_ask(run_dir, "status", REQUEST_MS, &a) == 0 &&
+			   a.state == SUPERVISOR_ACTIVE && lacks_data(run_dir);
 
 	(void)snprintf(request, sizeof(request), "wait %u", REQUEST_MS);
-	while (monotonic_ms() < deadline_ms) {
+	for (;;) {
 		uint64_t next_ms = monotonic_ms() + REQUEST_MS;
 		int error = supervisor_ask(run_dir, request, 2 * REQUEST_MS, &a);
 
-		if (error == 0 && a.state == SUPERVISOR_ACTIVE)
+		if (error == 0 && a.state == SUPERVISOR_ACTIVE &&
+		    !(is_for_data && lacks_data(run_dir)))
 			return true;
 		if (error != 0 && error != -ETIMEDOUT && supervisor_is_locked(run_dir) == 0)
 			return false; /* it was stopped: its next start is followed by one of smbd */
 		/* Where waiting does not help, it answers at once: an admin may still mend it */
 		(void)process_wait(-1, next_ms);
 	}
-	return false;
 }
 
 static void recall(const struct keeper_options *o)
@@ -56,7 +68,7 @@ static void recall(const struct keeper_options *o)
 
 	if (setsid() < 0 || chdir("/") < 0 || fd_detach(-1) != 0)
 		return;
-	if (!wait_active(o->run_dir, begin_ms + RECALL_MS))
+	if (!wait_ready(o->run_dir))
 		return;
 	(void)process_wait(-1, begin_ms + NOTED_MS);
 	(void)execvp(argv[0], argv);
