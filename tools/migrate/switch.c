@@ -356,7 +356,7 @@ static void databases(struct script *s)
 	    &s->w, "The databases come from this node, so cotdb need not wait for offline nodes.");
 	fputs("for _ in $(seq 30); do\n"
 	      "    if cotdb recovery --wait 2s; then break; fi\n"
-	      "    cotdb begin || true\n"
+	      "    cotdb begin || cotdb accept-loss --yes || true\n"
 	      "done >/dev/null 2>&1\n"
 	      "cotdb migrate --databases --replace \"$dbdir/persistent\" ||\n"
 	      "    fail \"do not start Samba yet: run this script again, or go back with "
