@@ -70,8 +70,8 @@ static void held_move(struct core_held *h, const struct core_content *to)
 }
 
 /* The floor rises to the chosen version, which every member of the plan has or fetches. A loss is reconciled when its
- * version is among them: it is either chosen, or becomes a saved file. */
-static void floor_plan(struct core *c, const struct db *db, struct core_floor *f,
+ * version is among them: it is either chosen, or becomes a saved file. False: the database has to wait. */
+static bool floor_plan(struct core *c, const struct db *db, struct core_floor *f,
 		       bool counts_kept_out)
 {
 	const struct core_content least =
@@ -90,10 +90,13 @@ static void floor_plan(struct core *c, const struct db *db, struct core_floor *f
 	}
 	if (!is_served)
 		node_set_add(&f->floor.holders, x.awaited.source);
+	return is_served;
 }
 
 void floor_promise(struct core *c)
 {
+	const bool is_forced =
+	    c->view->may_begin && plan_newest(c) == 0 && plan_speaks(c, PROTOCOL_FLOOR);
 	bool counts_kept_out;
 	struct floor_table *from = proof_floors(c, &counts_kept_out), *t;
 
@@ -125,7 +128,12 @@ void floor_promise(struct core *c)
 			continue;
 		db->replica->floor_change = 0;
 		*f = old != NULL ? *old : floor_named(db);
-		floor_plan(c, db, f, counts_kept_out);
+		if (!floor_plan(c, db, f, counts_kept_out) && is_forced &&
+		    content_is_set(&f->floor.version)) {
+			loss_give_up(c, f);
+			(void)floor_plan(c, db, f, false);
+			c->floors->is_forced = true;
+		}
 		t->n += content_is_set(&f->floor.version) || content_is_set(&f->given_up.version);
 	}
 	free(from);
@@ -272,7 +280,9 @@ void core_floors_status(const struct core *c, struct core_floors_status *s)
 {
 	const struct floors *all = c->floors;
 
-	*s = (struct core_floors_status){ .has_witness = all->table->has_witness,
+	*s = (struct core_floors_status){ .has_witness = all->table->has_witness &&
+							 !all->is_witness_full &&
+							 view_active_speak(c, PROTOCOL_FLOOR),
 					  .skipped = all->table->skipped,
 					  .losses = all->losses,
 					  .was_by_option = all->was_by_option };

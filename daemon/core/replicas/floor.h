@@ -31,7 +31,8 @@ struct floors {
 	bool owes_plan;			/* ACCEPT waits until plan_change is saved */
 	bool has_new_members;		/* that the file does not list yet */
 	enum witness_question asked;
-	bool is_outdated; /* witness_number is: the witness is read before the next write */
+	bool is_witness_full; /* for status */
+	bool is_outdated;     /* witness_number is: the witness is read before the next write */
 	uint32_t first_generation; /* in which this engine was active */
 	uint64_t witness_number, retry_ms;
 	char error[256];
@@ -92,6 +93,7 @@ int proof_witness_in(struct core *c, struct member *from, uint8_t type, struct c
 void loss_await(struct core *c); /* something waits that the option accept_loss may end */
 /* A backup has replaced a database that waited. That is an accepted loss if some node may still have the version. */
 void loss_restored(struct core *c, const struct db *db);
+void loss_give_up(struct core *c, struct core_floor *f);
 void loss_activate(struct core *c);
 int loss_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 void loss_tick(struct core *c);

@@ -144,6 +144,7 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 	all->is_outdated = a->result == CORE_WITNESS_OUTDATED;
 	if (all->is_outdated || all->witnessing < all->plan_change)
 		return;
+	all->is_witness_full = a->result == CORE_WITNESS_FULL;
 	/* Other nodes may be able to read the table that it has */
 	if (a->result == CORE_WITNESS_FAILED ||
 	    (a->result == CORE_WITNESS_UNSUPPORTED && t->has_witness)) {

@@ -7,13 +7,7 @@
 #include <errno.h>
 #include "floor.h"
 
-enum loss_kind {
-	LOSS_BY_COMMAND,
-	LOSS_BY_OPTION,
-	LOSS_BY_FORCED_START, /* part of a decision that has been counted */
-	LOSS_FORGET,
-	LOSS_KINDS
-};
+enum loss_kind { LOSS_BY_COMMAND, LOSS_BY_OPTION, LOSS_FORGET, LOSS_KINDS };
 
 static bool loss_concerns(const struct core *c, const struct core_floor *f, enum loss_kind kind,
 			  uint32_t db_id)
@@ -68,7 +62,7 @@ int core_forget_loss(struct core *c, uint32_t db_id)
 	return loss_ask(c, LOSS_FORGET, db_id);
 }
 
-static void floor_give_up(struct core *c, struct core_floor *f)
+void loss_give_up(struct core *c, struct core_floor *f)
 {
 	core_log(c, CORE_LOG_WARNING,
 		 "loss accepted: an older version of a database will be served | db=%s "
@@ -89,18 +83,18 @@ int loss_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 	(void)from, (void)type;
 	if (cursor_u8(s, &kind) || kind >= LOSS_KINDS || cursor_u32(s, &db_id))
 		return -EBADMSG;
-	if (kind == LOSS_BY_COMMAND || kind == LOSS_BY_OPTION)
+	if (kind != LOSS_FORGET)
 		all->was_by_option = kind == LOSS_BY_OPTION;
 	if (c->view->fsm.state != CORE_VIEW_ACTIVE || !loss_is_any(c, kind, db_id))
 		return 0;
-	all->losses += kind == LOSS_BY_COMMAND || kind == LOSS_BY_OPTION;
+	all->losses += kind != LOSS_FORGET;
 	for (struct core_floor *f = all->table->db; f < all->table->db + all->table->n; f++) {
 		if (!loss_concerns(c, f, kind, db_id))
 			continue;
 		if (kind == LOSS_FORGET)
 			f->given_up = (struct core_held){ 0 };
 		else
-			floor_give_up(c, f);
+			loss_give_up(c, f);
 	}
 	if (kind == LOSS_FORGET && db_id == CORE_ALL_DBS)
 		node_set_clear(&all->table->skipped);
@@ -129,8 +123,6 @@ void loss_activate(struct core *c)
 			 "loss accepted: this generation has begun without nodes that may have "
 			 "newer persistent databases | generation=%u",
 			 c->active.generation);
-		if (view_is_led_here(c))
-			(void)loss_ask(c, LOSS_BY_FORCED_START, CORE_ALL_DBS);
 	}
 	if (loss_is_any(c, LOSS_BY_OPTION, CORE_ALL_DBS))
 		loss_await(c);

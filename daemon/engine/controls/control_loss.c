@@ -13,16 +13,6 @@ static bool gate_awaits_data(const struct core *c)
 	return s.awaited.n > 0;
 }
 
-static bool has_floors(const struct core *c)
-{
-	const struct core_floor *f;
-
-	for (size_t i = 0; (f = core_floor(c, i)) != NULL; i++)
-		if (content_is_set(&f->floor.version))
-			return true;
-	return false;
-}
-
 int32_t control_begin(struct control_request *r, struct control_answer *a)
 {
 	struct core *core = r->engine->core;
@@ -31,7 +21,7 @@ int32_t control_begin(struct control_request *r, struct control_answer *a)
 	core_status(core, &s);
 	if (s.is_active)
 		return control_refuse(a, "this node is already active");
-	if (gate_awaits_data(core) && (s.reason == REASON_COLD_START || has_floors(core)))
+	if (gate_awaits_data(core) && s.reason == REASON_COLD_START)
 		return control_refuse(a, "this cluster is not new: start the missing nodes, or "
 					 "give up their data with cotdb accept-loss");
 	if (s.reason != REASON_FIRST_START)

@@ -245,6 +245,22 @@ def test_without_a_witness(cluster):
 
 
 @pytest.mark.long
+def test_commit_waits_for_the_witness(cluster):
+    c = cluster(1)
+    put(c, 1, "old")
+    c.sh(1, f"chattr +i {base.LOCK_FILE}")
+    try:
+        commit = c.start(1, "ctdb attach other.tdb persistent && ctdb pstore other.tdb key value")
+        c.wait("health says why", lambda: "floors-unwritten" in c.run(1, "cotdb health --json").stdout, 20, 0.5)
+        c.wait("status shows the wait", lambda: "floor" in c.run(1, "cotdb status").stdout.partition("WAITS")[2], 20)
+        put(c, 1, "new")    # its floor is in this generation already
+        assert commit.poll() is None
+    finally:
+        c.sh(1, f"chattr -i {base.LOCK_FILE}")
+    assert commit.wait(30) == 0
+
+
+@pytest.mark.long
 def test_lock_moves_to_a_filesystem_without_attributes(cluster):
     c = cluster(1)
     put(c, 1, "old")

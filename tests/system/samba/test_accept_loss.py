@@ -85,7 +85,6 @@ def test_new_disk(cluster):
     c.sandbox("start", "node2")
     expect_smbd_waits(c, 2, c.name(1))
     c.wait("health names node1", lambda: c.name(1) in problem(c, 2, "data-awaited"), 60, 1)
-    assert "accept-loss" in c.sh(2, "! cotdb begin 2>&1")
     assert "secrets.tdb" in c.sh(2, "! cotdb accept-loss")
     online(c, 1)
     expect_login(c, "secret", 1, 2)
