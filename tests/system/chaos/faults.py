@@ -8,6 +8,7 @@ from harness import base, lock_on_host
 import disk        # of the sandbox, which harness.py knows the way to
 
 SUPERVISOR, ENGINE, WORKER, LOCK_HELPER = "cotdbd", "cotdb-engine", "cotdb-tdb-worker", "cotdb-reclock"
+FLOORS_HELPER = "cotdb-floors"
 DATA_PORT = 4379
 RUN_S = 10
 ROOM_BYTES = 64 << 10       # what is left when a disk becomes full
@@ -312,6 +313,13 @@ class Faults:
 
     def do_pacemaker_helper(self, f):
         self.kill(*self.processes(f.node, "cotdb-pacemaker"))
+
+    def do_floors_helper(self, f):
+        self.kill(*self.processes(f.node, FLOORS_HELPER))
+
+    def do_hang_floors(self, f):
+        """The next generation waits for it"""
+        return self.stop(*self.processes(f.node, FLOORS_HELPER))
 
     def do_full(self, f):
         """The file system of the volatile databases has no room left, for anybody on the node"""

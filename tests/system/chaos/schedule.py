@@ -19,12 +19,12 @@ HARD = {                # its node may lose its engine
     "stop-engine": (8, 1, 14), "stop-supervisor": (5, 1, 14), "pause": (8, 0.3, 6), "restart": (8, 0.5, 6),
     "cut": (8, 0.3, 8), "cut-in": (4, 0.3, 8), "cut-out": (4, 0.3, 8), "corosync": (3, 0, 0),
     "full": (4, 2, 8), "full-disk": (4, 2, 8), "stop-worker": (3, 1, 8), "stop-locked": (8, 0.2, 8),
-    "reinstall": (5, 0.5, 10), "remove": (3, 1, 8),
+    "reinstall": (5, 0.5, 10), "remove": (3, 1, 8), "hang-floors": (4, 1, 12),
 }
 SOFT = {                # and these befall the anchor, too
     "cut-data": (6, 0.5, 8), "cut-data-in": (4, 0.5, 8), "hang-lock": (5, 1, 12), "hold-lock": (3, 2, 10),
     "worker": (4, 0, 0), "pacemaker-helper": (3, 0, 0), "lock-helper": (3, 0, 0), "stop-briefly": (4, 0.2, 4),
-    "client": (5, 0, 0), "stop-client": (4, 0.5, 6), "kill-locked": (8, 0, 0),
+    "client": (5, 0, 0), "stop-client": (4, 0.5, 6), "kill-locked": (8, 0, 0), "floors-helper": (3, 0, 0),
     "slow-fencing": (4, 2, 15), "no-fencing": (3, 2, 15),      # of all nodes
 }
 SOFT_SHARE = 0.25           # of the faults of the other nodes

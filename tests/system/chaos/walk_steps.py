@@ -36,6 +36,7 @@ FAULTS = {kind: Kind(*row, True) for kind, row in {
     "engine": (4, 0, 0, OWN), "supervisor": (2, 0, 0, OWN), "engine-and-supervisor": (3, 0, 0, OWN),
     "stop-engine": (2, 1, 14, OWN), "stop-supervisor": (1, 1, 14, OWN), "worker": (1, 0, 0, OWN),
     "pacemaker-helper": (1, 0, 0, OWN), "lock-helper": (1, 0, 0, OWN), "hang-lock": (1, 1, 12, OWN),
+    "floors-helper": (1, 0, 0, OWN), "hang-floors": (1, 1, 12, OWN),
 }.items()}
 ALONE = {               # of 100 rounds, so many are this and nothing else
     "replace-link": Kind(4, 12, 20, NONE, False),
