@@ -11,10 +11,9 @@ is the truth. Then:
    names as tail leaves. A half commit, a change that got lost, one that was made twice, or upon what was
    not there, is one image that is not.
 3. *Told means done.* A transaction whose client was told of success ("done"), or found it in its file after
-   it was told of a failure ("found"), is in the chain; or, where the cluster had to begin without the node that had
-   it, in a copy of the file that was kept aside. One that was told of a failure and found nothing
-   ("missing") is not in the chain: not then, not later. Of a client that was told nothing ("unknown")
-   either may be true.
+   it was told of a failure ("found"), is in the chain (I9). A saved file that has it is no excuse. One that was
+   told of a failure and found nothing ("missing") is not in the chain: not then, not later. Of a client that was
+   told nothing ("unknown") either may be true.
 4. *Sequence numbers grow* along the chain. (They may jump: cotdbd raises them by itself.)
 5. *Nothing is stale.* Who is told of success may tell a client of another node, which has to find it. An image
    of a node's file has everything of which a client was told before it, wherever, if that node's
@@ -37,7 +36,6 @@ class Bank:
         self.transfers = sorted(history.transfers, key=lambda t: t.begin)
         self.by_name = {t.name: t for t in self.transfers}
         self.place = {"-": 0}           # in the chain, by name
-        self.kept = set()               # names in no chain but that of a copy that was kept aside
         self.last_of = {}               # slot: {name: its last one, seen from there}
 
     def violate(self, kind, text, event):
@@ -98,16 +96,11 @@ class Bank:
             name = self.before(name)
         self.place.update({name: n for n, name in enumerate(reversed(chain), 1)})
         self.chain = chain[::-1]
-        for image in self.history.kept:
-            name = image.tail
-            while name not in self.place and name not in self.kept:
-                self.kept.add(name)
-                name = self.before(name)
         return True
 
     def check_fates(self):
         for t in self.transfers:
-            if t.fate in ("done", "found") and t.name not in self.place and t.name not in self.kept:
+            if t.fate in ("done", "found") and t.name not in self.place:
                 self.violate("lost commit", f"{t.name}: {t.fate}, and it has not happened", t)
             if t.fate == "missing" and t.name in self.place:
                 self.violate("undead commit", f"{t.name} was found missing, and has happened", t)
@@ -160,4 +153,4 @@ def check(history, nodes):
     for t in history.transfers:
         fates[t.fate] = fates.get(t.fate, 0) + 1
     return violations, dict(transfers=len(history.transfers), **fates,
-                            happened=len(bank.place) - 1, kept_aside=len(bank.kept), images=len(history.images))
+                            happened=len(bank.place) - 1, saved_files=len(history.kept), images=len(history.images))
