@@ -5,10 +5,9 @@ A run is a row of rounds. A round is some faults within SPAN_S seconds, many of 
 another, so that they meet recoveries; then everything is healed, and has to become whole; then the next
 one. How many rounds a run has depends on the machine, what each is does not.
 
-Each round has an *anchor*, a node that nothing is done to that could cost it its engine. So there is always
-somebody in every new generation who has all that clients were told of: that is what a cluster needs
-(doc/design/transactions.md, "When the newest version is missing", names the limit), and it is all that is spared. Some
-rounds are one fault of all nodes, without an anchor; where disks are replaced, one node keeps its own."""
+No round destroys the last replica that has all commits, because only an admin could end the wait for it. So a round
+that replaces a disk has an *anchor*, a node that gets no fault that could cost it its engine. Some rounds are one fault
+of all nodes; where that replaces disks, one node keeps its own."""
 import random
 
 SPAN_S = 12
@@ -28,6 +27,8 @@ SOFT = {                # and these befall the anchor, too
     "slow-fencing": (4, 2, 15), "no-fencing": (3, 2, 15),      # of all nodes
 }
 SOFT_SHARE = 0.25           # of the faults of the other nodes
+ANCHOR_SHARE = 0.5          # of the rounds
+KEEPS_DISK = {kind: row for kind, row in HARD.items() if kind != "reinstall"}
 # Of 100 rounds, so many are this alone
 EVERYBODY = {"every-engine": (5, 0, 0), "every-power": (2, 0, 0), "new-disks": (3, 2, 30)}
 
@@ -72,10 +73,11 @@ def rounds(seed, nodes):
             if 0 <= dice < share:
                 yield Round(None, [Fault(0, kind, None, length(rng, EVERYBODY[kind]), rng.random())], rng.uniform(1, 3))
             dice -= share
-        anchor, faults, at = rng.choice(numbers), [], rng.uniform(0, 1)
+        anchor = rng.choice(numbers) if rng.random() < ANCHOR_SHARE else None
+        hard, faults, at = HARD if anchor else KEEPS_DISK, [], rng.uniform(0, 1)
         for _ in range(rng.choice((1, 2, 2, 3, 4, 6))):
             node = rng.choice(numbers)
-            kind, seconds = choose(rng, SOFT if node == anchor or rng.random() < SOFT_SHARE else HARD)
+            kind, seconds = choose(rng, SOFT if node == anchor or rng.random() < SOFT_SHARE else hard)
             faults.append(Fault(at, kind, node, seconds, rng.random()))
             # at once, or while the one before is being dealt with
             at += rng.choice((0, rng.uniform(0, 0.3), rng.uniform(0, 3), rng.uniform(2, 6)))
