@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""check_locks.py: what SMB clients were told about share modes and byte-range locks, and which users are stored.
+"""check_locks.py: what SMB clients were told about share modes and byte-range locks.
 
 Nobody sees when smbd grants or drops a lock, so each hold has two spans. It is *certain* from the answer that granted
 it until the client sent the last request that was answered, the release at the latest. It is *possible* from the
@@ -9,7 +9,6 @@ cluster has been whole again, and GRACE_S have passed.
     passed      no two holds are certain at once, and no lock or write is granted within another client's certain hold
     outlived    each refusal meets a possible hold of another client
     error       a session that goes on gets no answer but success or a conflict
-    user-lost   each list has all users that were added before
 
 A node that is cut off or paused keeps its locks: it is the cluster's task to end its smbd before it gives them away.
 A node that fabric fencing has isolated does not: see History.counts_until()."""
@@ -97,15 +96,6 @@ def check_errors(history, session):
             yield violation("error", f"{r.session} got the status {r.result} for {r.verb} {r.lock}", r.begin, told(r))
 
 
-def check_users(history):
-    added = [e for e in history.events["user"] if history.counts_until(e.node, e.begin) > e.end]
-    for listing in history.events["users"]:
-        listed = set(listing.words)
-        if lost := [e for e in added if e.end < listing.begin and e.words[0] not in listed]:
-            yield violation("user-lost", f"node{listing.node} lacks {len(lost)} users, the first is {lost[0].words[0]}",
-                            lost[0].begin, (lost[0].begin, str(lost[0])), (listing.begin, "it is not in the list"))
-
-
 def check(history):
     """The violations, and some numbers"""
     sessions, requests, holds = (collections.defaultdict(list) for _ in range(3))
@@ -113,7 +103,7 @@ def check(history):
         sessions[r.session].append(r)
         if r.verb in ("take", "write"):
             requests[r.lock].append(r)
-    found = list(check_users(history))
+    found = []
     for session in sessions.values():
         found += check_errors(history, session)
         for hold in holds_of(history, session):
@@ -122,5 +112,4 @@ def check(history):
         found += check_lock(history, requests[lock], holds[lock])
     results = collections.Counter((r.verb, r.result) for r in history.requests)
     return found, {"sessions": len(sessions), "holds": results["take", "ok"], "writes": results["write", "ok"],
-                   "refusals": results["take", "refused"] + results["write", "refused"],
-                   "users": len(history.events["user"])}
+                   "refusals": results["take", "refused"] + results["write", "refused"]}

@@ -10,6 +10,8 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
                                       refused (a conflict), lost (no answer, and the connection is gone) or a status
     user K NAME                       smbpasswd has added this user on node K
     users K NAME...                   pdbedit has listed these on node K
+    sid K SID                         the server's SID on node K
+    unanswered K users|sid            node K could not say that
     step K KIND, undo K KIND          the admin or a fault (walk_steps.py)
     whole 0 ENGINE...                 all was well from BEGIN to END; a word for each node that names its engine
     cib K SETTING...                  node K's CIB has these from now on, as KIND or KIND:NODE

@@ -1,43 +1,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_run.py: one walk: a cluster with Samba, its clients, the steps of a seed, and the checks."""
-import collections, contextlib, itertools, os, shutil, subprocess, sys, threading, time
+import collections, itertools, os, shutil, subprocess, sys, time
 import xml.etree.ElementTree as ET
 
-import check_locks, check_nodes, walk_steps
+import check_locks, check_nodes, check_users, walk_steps
 from faults import NotNow
 from harness import PATIENCE, Cluster, base, daemon, say
 from run import Failure, crashes, keep
-from walk_admin import MONITOR_S, TOKEN_MS, Admin
+from walk_admin import MONITOR_S, TOKEN_MS
 from walk_history import History
+from walk_replicas import ReplicaAdmin
 from walk_watch import Watch
 import smbd        # of the sandbox, which harness.py knows the way to
 
 HERE = os.path.dirname(os.path.realpath(__file__))
-WHOLE_S, CLEAN_UP_S, ONCE_S, LIST_S = 100, 20, 20, 20
+WHOLE_S, CLEAN_UP_S, ONCE_S = 100, 20, 20
 STEADY_S = 2            # for so long all has to be well
-USER_EVERY_S, FIRST_UID = 4, 20000
 TOLD = 2                # so many violations of a kind are printed in full
-
-
-class Users(threading.Thread):
-    """Adds users on one node, which changes only while the cluster is whole. So each commit builds on all before it:
-    contents that have grown apart are a limit of cotdb (doc/design/transactions.md)."""
-
-    def __init__(self, admin, watch):
-        super().__init__(daemon=True)
-        self.admin, self.watch, self.node, self.ending = admin, watch, 1, threading.Event()
-
-    def run(self):
-        for uid in itertools.count(FIRST_UID):
-            if self.ending.wait(USER_EVERY_S):
-                return
-            k, name, begin = self.node, f"user{uid}", time.monotonic()
-            try:
-                self.admin.run(k, f"echo {name}:x:{uid}:{smbd.UID}::/:/bin/false >>/etc/passwd && "
-                                  f"printf 'secret\\nsecret\\n' | timeout -s KILL 8 smbpasswd -s -a {name}")
-                self.watch.note(begin, "user", k, name)
-            except NotNow:
-                pass
 
 
 class Walk:
@@ -47,8 +26,9 @@ class Walk:
         cluster.sh(1, "crm configure <<END\n" + "".join(
             f"set {r}.monitor.timeout {MONITOR_S}s\n" for r in (daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2"))
             + "commit\nEND")
-        self.watch, self.admin = Watch(self.path), Admin(cluster, lambda text: say("  " + " ".join(text.split())))
-        self.users = Users(self.admin, self.watch)
+        self.watch = Watch(self.path)
+        self.admin = ReplicaAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, seed)
+        self.users = self.admin.users
         self.watch.start()
         self.users.start()
         self.clients = self.start_clients(seed)
@@ -79,6 +59,10 @@ class Walk:
         except (NotNow, ET.ParseError) as e:
             return f"Pacemaker does not answer: {e}"
 
+    def users_lack(self):
+        if silent := [f"node{k}" for k in self.nodes if not self.users.read(k)]:
+            return "the users or the SID cannot be read on " + " ".join(silent)
+
     def lacks(self):
         """What keeps the cluster from being whole; None if it is, which is written down"""
         is_put_back, begin = self.admin.put_back(), time.monotonic()
@@ -88,6 +72,8 @@ class Walk:
             return text
         if not is_put_back:
             return "not everything could be put back"
+        if text := self.users_lack():
+            return text
         time.sleep(STEADY_S)
         try:
             base.until(lambda: not self.unserved(begin), STEADY_S * PATIENCE, "answer", 0.2)
@@ -107,7 +93,7 @@ class Walk:
     def wait_whole(self):
         begin = cleaned = time.monotonic()
         while text := self.lacks():
-            if not self.watch.is_alive() or self.clients.poll() is not None:
+            if not self.watch.is_alive() or not self.users.is_alive() or self.clients.poll() is not None:
                 raise Failure("the walk's own watch or clients have ended")
             if time.monotonic() - begin > WHOLE_S * PATIENCE:
                 raise Failure(f"not whole {WHOLE_S * PATIENCE} s after everything was put back: {text}\n"
@@ -119,14 +105,8 @@ class Walk:
             time.sleep(1.5)
         say(f"  whole after {time.monotonic() - begin:.1f} s")
 
-    def list_users(self, k):
-        begin = time.monotonic()
-        names = [line.partition(":")[0] for line in self.c.sh(k, "pdbedit -L", LIST_S * PATIENCE).splitlines()]
-        self.watch.note(begin, "users", k, *names)
-
     def one_round(self, r, number):
         say(f"round {number}: {r}")
-        self.users.node = r.writer
         for wait_s, step, is_end in r.moves():
             time.sleep(wait_s)
             self.watch.note(time.monotonic(), "undo" if is_end else "step", step.node, step.kind)
@@ -134,8 +114,6 @@ class Walk:
         time.sleep(r.rest_s)
         self.admin.heal()
         self.wait_whole()
-        with contextlib.suppress(SystemExit, subprocess.TimeoutExpired):    # the last lists have to succeed
-            self.list_users(r.writer % self.c.n + 1)
 
     def end_clients(self):
         """Whether each has got its answer"""
@@ -161,8 +139,8 @@ class Walk:
         except subprocess.TimeoutExpired:
             self.clients.kill()
             raise Failure("the cluster is whole, and the last client waits")
-        for k in self.nodes:
-            self.list_users(k)
+        if text := self.users_lack():
+            raise Failure("the cluster is whole, and " + text)
 
 
 def check(path):
@@ -170,7 +148,7 @@ def check(path):
     with open(path) as f:
         history = History(f)
     violations, kinds = [], collections.Counter()
-    for one in check_locks.check, check_nodes.check:
+    for one in check_locks.check, check_users.check, check_nodes.check:
         found, numbers = one(history)
         say(", ".join(f"{k} {v}" for k, v in numbers.items()))
         violations += found

@@ -3,7 +3,8 @@
 
 A walk is a row of rounds. In a round the admin makes some *settings*; then he *acts*, or *faults* come, more often
 those that the settings are meant for; each step is undone after its time, in whatever order that gives. Then he puts
-everything back, and the cluster has to become whole. What each step is: walk_admin.py and faults.py."""
+everything back, and the cluster has to become whole. Some rounds have an *opening* before all that, which leaves nodes
+with old replicas. What each step is: walk_admin.py, walk_replicas.py and faults.py."""
 import collections, random
 
 from schedule import Fault, length
@@ -42,17 +43,23 @@ ALONE = {               # of 100 rounds, so many are this and nothing else
     "replace-link": Kind(4, 12, 20, NONE, False),
     "every-engine": Kind(2, 0, 0, ANY, False), "every-power": Kind(1, 0, 0, ANY, False),
 }
-KINDS = {**SETTINGS, **ACTS, **FAULTS, **ALONE}
-TROUBLE = {*FAULTS, "every-engine", "every-power"}
+OPENINGS = {            # of 100 other rounds, so many begin with this; it needs a whole cluster
+    "in-turn": Kind(6, 1, 15, ANY, True),
+    "new-disk": Kind(3, 0.5, 5, OWN, True), "new-disk-alone": Kind(3, 1, 15, ANY, True),
+    "old-disk": Kind(3, 0.5, 5, OWN, True), "old-disk-alone": Kind(3, 1, 15, ANY, True),
+}
+KINDS = {**SETTINGS, **ACTS, **FAULTS, **ALONE, **OPENINGS}
+TROUBLE = {*FAULTS, "every-engine", "every-power", "in-turn"}
 CALM_SHARE = 0.3        # of the rounds have no fault
+BARE_SHARE = 0.5        # of the openings are the whole round
 MEANT_SHARE = 0.6       # of the acts and faults are what a setting is meant for
 
 
 class Round:
-    """writer: the node on which users are added; rest_s: from its last step until everything is put back"""
+    """rest_s: from its last step until everything is put back"""
 
-    def __init__(self, writer, steps, rest_s):
-        self.writer, self.steps, self.rest_s = writer, steps, rest_s
+    def __init__(self, steps, rest_s):
+        self.steps, self.rest_s = steps, rest_s
 
     def __str__(self):
         return ", ".join(f"+{s.at:.1f} {s}" for s in self.steps)
@@ -74,10 +81,13 @@ def step(rng, at, kind, node):
 
 
 def one_round(rng, nodes):
-    writer = rng.randint(1, nodes)
     if rng.uniform(0, 100) < sum(row.weight for row in ALONE.values()):
-        return Round(writer, [step(rng, 0, draw(rng, ALONE), None)], rng.uniform(1, 3))
-    settings, steps, at = [], [], 0.0
+        return Round([step(rng, 0, draw(rng, ALONE), None)], rng.uniform(1, 3))
+    opening, settings, steps, at = [], [], [], 0.0
+    if rng.uniform(0, 100) < sum(row.weight for row in OPENINGS.values()):
+        opening = [step(rng, 0, draw(rng, OPENINGS), rng.randint(1, nodes))]
+        if rng.random() < BARE_SHARE:
+            return Round(opening, rng.uniform(1, 3))
     possible = [*ACTS] if rng.random() < CALM_SHARE else [*ACTS, *FAULTS]
     useful = [kind for kind, row in SETTINGS.items() if set(row.meant_for) & set(possible)]
     for _ in range(rng.choice((0, 1, 1, 1, 2, 2, 3))):
@@ -93,7 +103,7 @@ def one_round(rng, nodes):
     has_fault = any(s.kind in FAULTS for s in steps)
     for s in settings:      # mostly until corosync has noticed the fault, and cotdb has waited for a while
         s.seconds = at - s.at + (rng.uniform(10, 22) if has_fault and rng.random() < 0.8 else rng.uniform(0.1, 8))
-    return Round(writer, settings + steps, rng.uniform(0.5, 3 if settings else 10))
+    return Round(opening + settings + steps, rng.uniform(0.5, 3 if settings else 10))
 
 
 def rounds(seed, nodes):

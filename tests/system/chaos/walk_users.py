@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""walk_users.py: changes and reads Samba's persistent databases on any node at any time, for check_users.py."""
+import itertools
+import random
+import threading
+import time
+
+from faults import Faults, NotNow
+from walk_watch import Watch
+import smbd        # of the sandbox, which harness.py knows the way to
+
+EVERY_S, FIRST_UID = 4, 20000
+BOUNDED = "timeout -s KILL 8"
+
+
+class Users(threading.Thread):
+    def __init__(self, nodes: Faults, watch: Watch, seed: int) -> None:
+        super().__init__(daemon=True)
+        self.nodes, self.watch, self.dice = nodes, watch, random.Random(f"users {seed}")
+        self.uids, self.ending = itertools.count(FIRST_UID), threading.Event()
+
+    def add(self, k: int) -> bool:
+        """Whether node k has acknowledged a new user"""
+        uid, begin = next(self.uids), time.monotonic()
+        try:
+            self.nodes.run(k, f"echo user{uid}:x:{uid}:{smbd.UID}::/:/bin/false >>/etc/passwd && "
+                              f"printf 'secret\\nsecret\\n' | {BOUNDED} smbpasswd -s -a user{uid}")
+        except NotNow:
+            return False
+        self.watch.note(begin, "user", k, f"user{uid}")
+        return True
+
+    def ask(self, k: int, what: str, command: str, field: int) -> bool:
+        begin = time.monotonic()
+        try:
+            lines = self.nodes.run(k, f"{BOUNDED} {command}").splitlines()
+        except NotNow:
+            self.watch.note(begin, "unanswered", k, what)
+            return False
+        self.watch.note(begin, what, k, *(line.split(":")[field] for line in lines))
+        return True
+
+    def read(self, k: int) -> bool:
+        """Whether node k serves both passdb.tdb and secrets.tdb"""
+        return all([self.ask(k, "users", "pdbedit -L", 0), self.ask(k, "sid", "net getlocalsid", -1)])
+
+    def run(self) -> None:
+        while not self.ending.wait(EVERY_S):
+            self.add(self.dice.choice(self.nodes.everybody()))
+            self.read(self.dice.choice(self.nodes.everybody()))
