@@ -18,7 +18,7 @@ import disk        # of the sandbox, which harness.py knows the way to
 SNAPSHOT = "/var/lib/cotdb-snapshot"
 WIPE = f"find {disk.PLACE} -mindepth 1 -delete"
 WAIT_S = 20
-GATE_S = 20             # a start that takes longer is taken to wait for other nodes
+GATE_S = 45             # above fence_grace; a start that takes longer is taken to wait for other nodes
 
 Undo = Callable[[], object]
 
@@ -50,12 +50,15 @@ class ReplicaAdmin(Admin):
     def commit(self, k: int) -> None:
         self.wait(f"new user on node{k}", lambda: self.users.add(k))
 
+    def awaits_servers(self, k: int) -> bool:
+        return (self.c.daemon(k) or {}).get("reason") == "first-start"
+
     def start_outdated(self, *nodes: int) -> None:
         """Gives them the chance to serve their old replicas, and to commit to them"""
         self.online(*nodes)
         self.wait("start of cotdb", lambda: all(map(self.c.daemon, nodes)))
         with contextlib.suppress(NotNow):
-            self.wait("generation", lambda: self.c.active(*nodes), GATE_S)
+            self.wait("generation", lambda: self.c.active(*nodes) or all(map(self.awaits_servers, nodes)), GATE_S)
         for k in nodes:
             reads, commits = self.users.read(k), self.users.add(k)
             says = self.c.daemon(k) or {}
