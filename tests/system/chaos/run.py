@@ -3,7 +3,7 @@
 import os, re, shutil, subprocess, sys, time
 
 import check_bank, check_handles, check_records, schedule, tdb_file
-from faults import Faults
+from faults import Faults, NotNow
 from handles import HISTORY, HandleClients
 from harness import PATIENCE, Cluster, base, build, say
 from history import read_folder
@@ -101,6 +101,15 @@ class Run:
         self.tick()
         return self.c.active() and all(crew.proc and crew.proc.poll() is None for crew in self.crews.values())
 
+    def all_have_bank(self):
+        """An active node may still be fetching it, from a disk that the next round replaces"""
+        try:
+            for k in self.crews:
+                self.faults.run(k, f"timeout 5 ctdb attach {BANK} persistent")
+        except NotNow:
+            return False
+        return True
+
     def unserved(self, since):
         return self.handles.unserved(since) if self.handles else []
 
@@ -113,7 +122,7 @@ class Run:
             if time.monotonic() >= online_at:
                 self.faults.help_up()
                 online_at = time.monotonic() + ONLINE_S
-            return self.is_whole() and not self.unserved(begin)
+            return self.is_whole() and not self.unserved(begin) and self.all_have_bank()
 
         try:
             base.until(is_whole, WHOLE_S * PATIENCE, "end of the recovery", 0.1)
@@ -121,7 +130,7 @@ class Run:
             says = "\n".join(f"node{k}: {self.c.node(k)['state']} {self.c.daemon(k)}" for k in self.crews)
             if unserved := self.unserved(begin):
                 says += "\nSMB clients that are not served: " + " ".join(unserved)
-            raise Failure(f"not all nodes are active again: {e}\n{says}")
+            raise Failure(f"not all nodes are active and serve the bank again: {e}\n{says}")
         self.log(f"all are active, {time.monotonic() - begin:.1f} s after the faults have ended")
 
     def look_for_kept(self):
