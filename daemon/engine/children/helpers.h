@@ -82,6 +82,7 @@ struct helper_status {
 	char text[256];		  /* its last words about itself */
 };
 void helpers_reclock_status(const struct engine *e, struct helper_status *s);
+void helpers_floors_status(const struct engine *e, struct helper_status *s);
 void helpers_pacemaker_status(const struct engine *e, struct helper_status *s);
 
 #endif

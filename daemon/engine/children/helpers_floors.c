@@ -113,3 +113,8 @@ void floors_open(struct engine *e)
 	};
 	helper_start(&e->helpers->floors.helper);
 }
+
+void helpers_floors_status(const struct engine *e, struct helper_status *s)
+{
+	helper_status(&e->helpers->floors.helper, s);
+}

@@ -74,6 +74,7 @@
  *                 "tcp": [ "192.0.2.77:40000 192.0.2.1:445", ... (4 at most) ] }, ... (256 at most)
  * ] },
  *    "processes": [ { "program": "cotdbd" | "cotdb-engine" | "cotdb-reclock" | "cotdb-pacemaker" | "cotdb-tdb-worker"
+ *                                | "cotdb-floors"
  *                     | "smbd" | "winbindd" (the main process), "pid": 122, "age_ms": 5000,
  *                     "is_suspended": false (by a signal), "is_restarted": false (after a failure) }, ... ],
  *    "samba": { "version": "4.22.4" (null: ocf:cotdb:smbd has not started it), "connections": 2 (of SMB clients),

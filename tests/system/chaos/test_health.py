@@ -134,12 +134,14 @@ def test_samba(cluster):
 def test_processes(cluster):
     c = cluster(3, *PATIENT, *(word for param in ("hang_timeout=2min", "state_timeout=3min", "restart_window=20s")
                                for word in ("--param", param)))
-    for kind, program in ("stop-supervisor", "cotdbd"), ("hang-lock", "cotdb-reclock"), ("stop-worker", "tdb-worker"):
+    for kind, program in (("stop-supervisor", "cotdbd"), ("hang-lock", "cotdb-reclock"), ("stop-worker", "tdb-worker"),
+                          ("hang-floors", "cotdb-floors")):
         undo = make(c, kind, 3)
         c.sh(3, named(c, 1, "process-suspended", 3, program)["command"])
         wait_ok(c)
         undo()      # for the supervisor's children
-    for kind, program in ("worker", "tdb-worker"), ("lock-helper", "reclock"), ("pacemaker-helper", "pacemaker"):
+    for kind, program in (("worker", "tdb-worker"), ("lock-helper", "reclock"), ("pacemaker-helper", "pacemaker"),
+                          ("floors-helper", "floors")):
         make(c, kind, 3)
         named(c, 1, "helper-restarted", 3, program)
         assert f"{program} exited on {c.name(3)}" in c.sh(1, "cotdb events")

@@ -338,6 +338,11 @@ void helpers_reclock_status(const struct engine *e, struct helper_status *s)
 	*s = (struct helper_status){ 0 };
 }
 
+void helpers_floors_status(const struct engine *e, struct helper_status *s)
+{
+	helpers_reclock_status(e, s);
+}
+
 void helpers_pacemaker_status(const struct engine *e, struct helper_status *s)
 {
 	(void)e;
