@@ -34,6 +34,11 @@ static enum reason status_reason(const struct core *c, const char **text)
 		return REASON_NONE;
 	if (c->view->fsm.state == CORE_VIEW_OUT)
 		return REASON_JOINING;
+	/* The last gate: only the leader sees the lock's gate open, and an earlier plan's verdict is out of date */
+	if (gate_is_closed(c, CORE_GATE_DATA) && c->membership->topology == REASON_NONE) {
+		*text = c->membership->gate[CORE_GATE_DATA].text;
+		return c->membership->gate[CORE_GATE_DATA].reason;
+	}
 	if (!c->is_active && c->membership->reason != REASON_STARTING &&
 	    c->membership->reason != REASON_NONE) {
 		*text = link_is_reason(c->membership->reason)
@@ -66,11 +71,6 @@ static enum reason status_reason(const struct core *c, const char **text)
 	     !pnn_is_known(c->view->candidate))) {
 		*text = c->membership->topology_text;
 		return c->membership->topology;
-	}
-	/* It comes last, but only the leader sees the recovery lock's gate open */
-	if (gate_is_closed(c, CORE_GATE_DATA)) {
-		*text = c->membership->gate[CORE_GATE_DATA].text;
-		return c->membership->gate[CORE_GATE_DATA].reason;
 	}
 	for (int g = 0; g < CORE_GATE_COUNT; g++) {
 		if (!gate_is_closed(c, (enum core_gate)g))

@@ -30,7 +30,8 @@ struct survey {
 	bool has_witness, is_witness_good;
 };
 
-/* A replica from a later generation than its node's table was written by an older release, after a downgrade */
+/* A replica from a later generation than its node's table was written by an older release, after a downgrade. Unless
+ * the node does not know that generation at all: then the replica was copied there. */
 static uint32_t member_downgraded(const struct member *m)
 {
 	uint32_t newest = 0;
@@ -38,7 +39,7 @@ static uint32_t member_downgraded(const struct member *m)
 	for (size_t i = 0; i < m->dbs_n; i++)
 		if (m->dbs[i].content.generation > newest)
 			newest = m->dbs[i].content.generation;
-	return newest > member_floors(m)->generation ? newest : 0;
+	return newest > member_floors(m)->generation && newest <= m->last_generation ? newest : 0;
 }
 
 static uint32_t higher(uint32_t a, uint32_t b)
@@ -375,9 +376,8 @@ bool proof_gate(struct core *c)
 	const struct survey s = survey_of(c);
 
 	/* Tables are ordered by their generations, also when the members' disks are new */
-	c->view->least_generation =
-	    higher(higher(s.newest->generation, s.least_table),
-		   c->floors->witness != NULL ? c->floors->witness->generation : 0);
+	c->view->least_generation = higher(
+	    s.newest->generation, c->floors->witness != NULL ? c->floors->witness->generation : 0);
 	for (size_t i = 0; i < c->view->n; i++)
 		if (!c->view->member[i].is_joiner)
 			return true;

@@ -62,6 +62,8 @@ static struct core *started(struct world *w, const struct core_content *own, str
 
 	c->config.has_witness = true;
 	c->config.lock_timeout_ms = 5000;
+	if (own != NULL && own->generation > newest.generation)
+		c->membership->generation = own->generation;
 	w->content = own != NULL ? *own : w->content;
 	if (own != NULL)
 		assert_int_equal(core_db_found(c, "p.tdb", DB_PERSISTENT), 0);
