@@ -106,11 +106,13 @@ void check_voided(struct sim *s, const struct vengine *e, uint32_t db, uint32_t 
 {
 	uint16_t needed[SIM_WRITERS];
 
-	/* The owner's own writes are here only by a push, which counts if its client has asked for it */
+	/* The owner's own writes are here only by a push, which counts if its client has asked for it. One that the
+	 * owner's loss has cut short may be passed over by the recovery. */
 	memcpy(needed, old->body, sizeof(needed));
 	for (const struct vengine *v = s->engines; v != NULL; v = v->next)
 		if (v->node->pnn == old->header.dmaster.v &&
-		    (old->header.flags & RECORD_IS_PERSISTENT) == 0)
+		    ((old->header.flags & RECORD_IS_PERSISTENT) == 0 ||
+		     (!vengine_can_write(v) && !v->is_drained && v->generation < e->generation)))
 			needed[v->number] = 0;
 	if (content_missing(needed, s->ever_emptied[db][key]) >= 0)
 		sim_fail(s, "R12 (new data)",
