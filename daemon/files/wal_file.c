@@ -177,14 +177,19 @@ uint32_t wal_file_checkpoint_bytes(const struct wal_file *f)
 	return entry_read(f, WAL_BLOCK, &e) == 0 ? e.checkpoint_bytes : 0;
 }
 
+/* It also looks behind a damaged block. The entries of earlier laps have lower sequence numbers. */
 struct core_content wal_file_stored(const struct wal_file *f)
 {
 	struct core_content stored = f->first;
+	const off_t end = lseek(f->fd, 0, SEEK_END);
 	struct entry e;
 
-	for (uint64_t at = WAL_BLOCK; entry_read(f, at, &e) == 0; at += entry_bytes(e.len))
-		if (e.before.seq > stored.seq)
+	for (uint64_t at = WAL_BLOCK; (off_t)at < end; at += entry_bytes(e.len)) {
+		if (entry_read(f, at, &e) != 0)
+			e.len = 0;
+		else if (e.before.seq > stored.seq)
 			stored = e.before;
+	}
 	return stored;
 }
 

@@ -237,6 +237,7 @@ static void commits_that_cannot_be_recovered_are_damage(void **state)
 		{ "rm p.tdb.2.checkpoint", false },
 		{ "rm p.tdb.2.checkpoint; cp ../first p.tdb.2", true },
 		{ "LC_ALL=C sed -i 's/value 3/VALUE 3/' p.tdb.2.wal", true },
+		{ "dd if=/dev/zero of=p.tdb.2.wal bs=4k seek=2 count=1 conv=notrunc", true },
 		{ "LC_ALL=C sed -i 's/value 5/VALUE 5/' p.tdb.2.wal", false }, /* as if torn */
 		{ "LC_ALL=C sed -i 's/value 1/VALUE 1/' p.tdb.2.checkpoint", true },
 	};
