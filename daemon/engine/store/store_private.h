@@ -129,6 +129,7 @@ enum { STORE_WAIT_BUCKETS = 256, STORE_SWEEPERS = 2, STORE_READERS = 8, STORE_CO
 /* store_stall.c: since when a view change waits for a write (0: it does not), and who was in the way at the last look */
 enum { STORE_STALLERS = 64 };
 struct store_stall {
+	bool is_blocked; /* a worker waited for a lock at the last look */
 	uint64_t since_ms;
 	struct store_staller {
 		pid_t pid;

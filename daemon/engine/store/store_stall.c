@@ -118,6 +118,7 @@ void store_stall_watch(struct engine *e, bool is_view_changing)
 	struct store *s = e->store;
 	struct store_stall now = { .since_ms = s->stall.since_ms };
 	char text[CORE_NAME_SIZE + 80];
+	const bool was_blocked = s->stall.is_blocked;
 	const struct store_db *db;
 
 	if (!is_view_changing || !store_is_writing(s)) {
@@ -127,8 +128,9 @@ void store_stall_watch(struct engine *e, bool is_view_changing)
 	if (now.since_ms == 0)
 		now.since_ms = monotonic_ms();
 	db = stallers_look(s, &now);
+	now.is_blocked = db != NULL;
 	s->stall = now;
-	if (db == NULL ||
+	if (db == NULL || !was_blocked ||
 	    monotonic_ms() - now.since_ms < e->options->number[OPTION_state_timeout] / 5 * 3)
 		return;
 	(void)snprintf(text, sizeof(text),
