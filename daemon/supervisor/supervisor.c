@@ -377,7 +377,11 @@ int supervisor_begin(struct supervisor *s, struct start_error *e)
 		group_leave(s, true);
 		return e->why = REASON_RESTART_LIMIT;
 	}
-	start_pid_file(s);
+	if (start_pid_file(s, e) != REASON_NONE) {
+		s->exit_begin_ms = monotonic_ms();
+		group_leave(s, true);
+		return e->why;
+	}
 	start_protect();
 	s->since_ms = monotonic_ms();
 	return REASON_NONE;

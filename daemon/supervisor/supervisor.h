@@ -153,7 +153,7 @@ int start_run_lock(struct supervisor *s, struct start_error *e);
 int start_world_check(struct supervisor *s, struct start_error *e);
 int start_corosync(struct supervisor *s, struct start_error *e);
 void start_protect(void);
-void start_pid_file(const struct supervisor *s);
+int start_pid_file(const struct supervisor *s, struct start_error *e);
 
 /* supervisor_engine.c */
 void engine_launch(struct supervisor *s); /* reports to the state machine */

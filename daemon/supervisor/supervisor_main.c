@@ -103,7 +103,7 @@ static void retire_give_up(int number)
 	    "cotdbd: cannot retire the volatile databases: a client still holds a lock\n";
 
 	(void)number;
-	(void)fd_write(STDERR_FILENO, text, sizeof(text) - 1);
+	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
 	_exit(1);
 }
 

@@ -162,18 +162,19 @@ int start_run_lock(struct supervisor *s, struct start_error *e)
 	return REASON_NONE;
 }
 
-void start_pid_file(const struct supervisor *s)
+/* The agent's stop needs the file, even an empty one, to see that a daemon was killed */
+int start_pid_file(const struct supervisor *s, struct start_error *e)
 {
 	char path[4200];
 	FILE *f;
 
 	snprintf(path, sizeof(path), "%s/" PID_NAME, s->options.text[OPTION_run_dir]);
 	f = fopen(path, "we");
-	if (f == NULL || fprintf(f, "%d\n", (int)getpid()) < 0)
-		log_warning("cannot write the pid file; continuing without it | file=%s error=%s",
-			    path, strerror(errno));
-	if (f != NULL)
-		fclose(f);
+	if (f == NULL)
+		return refuse(e, REASON_NO_FOLDER, "%s: %s", path, strerror(errno));
+	(void)fprintf(f, "%d\n", (int)getpid());
+	(void)fclose(f);
+	return REASON_NONE;
 }
 
 int start_world_check(struct supervisor *s, struct start_error *e)
