@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 
+from backup import backup
 from harness import base, cotdb_status, lock_on_host
 
 DB = "kept.tdb"
@@ -286,3 +287,18 @@ def test_more_floors_than_the_witness_takes(cluster):
     expect_start_waits(c, 2, awaited=1)
     online(c, 1)
     expect_served(c, "new", 1, 2)
+
+
+@pytest.mark.long
+def test_restore_of_a_waiting_database_keeps_its_ids(cluster):
+    c = cluster(2)
+    for name, next_uid in ("monday", 1000), ("tuesday", 2000), ("wednesday", 2001):
+        c.shared_file(name).write_bytes(backup("idmap2.tdb", 1, {b"USER HWM\0": next_uid.to_bytes(4, "little")}))
+    c.sh(1, "cotdb db restore /clusterfs/tuesday")
+    standby(c, 2)
+    c.sh(1, "cotdb db restore /clusterfs/wednesday")
+    standby(c, 1)
+    online(c, 2)
+    c.wait_active(2)
+    assert "given out twice" in c.sh(2, "! cotdb db restore /clusterfs/monday 2>&1")
+    assert "not lowered" in c.sh(2, "cotdb accept-loss --yes && cotdb db restore /clusterfs/monday")

@@ -304,33 +304,6 @@ static int restore_served(struct restore *r)
 
 /* ---- one that no node has a good file of ---- */
 
-static int whole_encode(const struct content *c, uint32_t db_id, struct writer *w)
-{
-	struct ctdb_rec_buffer b = { .db_id = db_id, .count = (uint32_t)c->n + 1 };
-	struct ctdb_record_header header = { .rsn = 1 };
-	uint8_t *value = malloc(CTDB_RECORD_HEADER_SIZE + MOST_BYTES);
-
-	if (value == NULL)
-		return -ENOMEM;
-	ctdb_rec_buffer_encode(w, &b);
-	for (size_t i = 0; i <= c->n; i++) {
-		struct slice key = slice_of(CONTENT_SEQUENCE, sizeof(CONTENT_SEQUENCE));
-		struct slice body = slice_of(&c->seqnum, sizeof(c->seqnum));
-		struct writer one = writer_of(value, CTDB_RECORD_HEADER_SIZE + MOST_BYTES);
-
-		if (i < c->n) {
-			key = c->record[i].key;
-			body = c->record[i].value;
-		}
-		ctdb_record_header_encode(&one, &header);
-		writer_bytes(&one, body.p, body.len);
-		ctdb_rec_data_encode(
-		    w, &(struct ctdb_rec_data){ .key = key, .data = slice_of(value, one.len) });
-	}
-	free(value);
-	return w->failed ? -EMSGSIZE : 0;
-}
-
 /* 0, or the exit code of what was reported */
 static int whole_replace(struct restore *r, const struct content *c)
 {
@@ -345,7 +318,7 @@ static int whole_replace(struct restore *r, const struct content *c)
 	if (data == NULL)
 		return tool_fail(r->t, TOOL_EXIT_FAILED, "out of memory");
 	w = writer_of(data, MOST_BYTES);
-	rc = whole_encode(c, jenkins_db_id(database), &w);
+	rc = restore_encode_whole(c, jenkins_db_id(database), &w);
 	if (rc == 0) {
 		control.data = data;
 		control.len_bytes = w.len;
@@ -376,6 +349,25 @@ static int state_check(struct restore *r, const char *database)
 			 database);
 }
 
+/* This node's replica is out of date, but may still know of ids that were given out after the backup */
+static bool lost_has_newer_ids(struct restore *r)
+{
+	const struct content *c = &r->source->content;
+	const char *path = field_text(db_in_status(r->source->status, c->database), "path", NULL);
+	struct content local = { .n = 0 };
+	struct plan plan = { .n = 0 };
+	char why[256];
+	bool has_newer;
+
+	if (path != NULL && kind_is_known(r->source->kind) &&
+	    content_of_file(&local, path, why, sizeof(why)) == 0)
+		plan_make(&plan, &r->args, c, &local);
+	has_newer = plan.counters_kept + plan.mappings_kept > 0;
+	plan_free(&plan);
+	content_free(&local);
+	return has_newer;
+}
+
 static int restore_lost(struct restore *r)
 {
 	const struct content *c = &r->source->content;
@@ -387,6 +379,12 @@ static int restore_lost(struct restore *r)
 	bool is_large;
 	int code;
 
+	if (strcmp(db_state(r->source->status, c->database), "lost") == 0 && lost_has_newer_ids(r))
+		return tool_fail(
+		    r->t, TOOL_EXIT_FAILED,
+		    "nothing was changed: this node's older replica of %s has newer ids than the "
+		    "file, which would be given out twice; run cotdb accept-loss first",
+		    c->database);
 	code = size_check_new(r);
 	is_large = r->plan.bytes > RESTORE_COMMIT_BYTES;
 	if (code == 0)
@@ -458,11 +456,21 @@ static int related_read(struct restore *r)
 
 	for (size_t i = 0; i < field_count(status, "databases") && n < RELATED_MAX && code == 0;
 	     i++) {
-		const char *name = field_text(field_at(status, "databases", i), "name", "");
+		struct json_object *db = field_at(status, "databases", i);
+		const char *name = field_text(db, "name", "");
+		enum db_kind kind = kind_expected(name);
 
-		if (!kinds_share_ids(r->source->kind, kind_expected(name)))
+		if (kind == KIND_UNKNOWN ? strcmp(field_text(db, "type", ""), "persistent") != 0 ||
+					       db_is_lost(status, name)
+					 : !kinds_share_ids(r->source->kind, kind))
 			continue;
 		code = db_served(r->t, r->h, status, name, &r->related[n]);
+		if (kind == KIND_UNKNOWN &&
+		    !kinds_share_ids(r->source->kind, kind_of(&r->related[n]))) {
+			content_free(&r->related[n]);
+			r->related[n] = (struct content){ .n = 0 };
+			continue;
+		}
 		r->related[n].related = r->served.related;
 		r->served.related = &r->related[n++];
 	}
@@ -508,7 +516,8 @@ static int restore_run(struct restore *r)
 		code = tool_fail(r->t, TOOL_EXIT_USAGE, "%s was not restored: %s", database, why);
 	if (code == 0)
 		code = kind_check(r, kind_expected(database));
-	if (code == 0 && !is_of_all(r))
+	if (code == 0 && !is_of_all(r) &&
+	    (s->kind == KIND_GROUPS || kinds_share_ids(s->kind, KIND_GROUPS)))
 		code = related_read(r);
 	if (code == 0)
 		code = db_is_lost(s->status, database) ? restore_lost(r) : restore_served(r);

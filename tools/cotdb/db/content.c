@@ -18,6 +18,7 @@
 #include <tdb.h>
 #include <unistd.h>
 #include "backup_file.h"
+#include "daemon/files/checksum.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/common/tdb_header.h"
 #include "lib/cotdb.h"
@@ -44,7 +45,7 @@ static int content_add(struct content *c, struct slice key, struct slice value)
 		return 0;
 	}
 	if (key.len == 0 || value.len == 0) {
-		c->empty_n++;
+		c->empty_n += !slice_equal(key, slice_of(CHECKSUM_KEY, sizeof(CHECKSUM_KEY)));
 		return 0;
 	}
 	if (c->n == c->size) {

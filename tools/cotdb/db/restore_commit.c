@@ -9,7 +9,9 @@
 #include "restore_commit.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+#include "lib/payload.h"
 #include "lib/payload.h"
 
 #define PART_BYTES (16U << 20)
@@ -94,4 +96,31 @@ int restore_commit(struct restore_commit *c, const struct plan *p)
 	if (rc == 0)
 		c->done = p->n;
 	return rc;
+}
+
+int restore_encode_whole(const struct content *c, uint32_t db_id, struct writer *w)
+{
+	struct ctdb_rec_buffer b = { .db_id = db_id, .count = (uint32_t)c->n + 1 };
+	struct ctdb_record_header header = { .rsn = 1 };
+	uint8_t *value = malloc(CTDB_RECORD_HEADER_SIZE + w->size);
+
+	if (value == NULL)
+		return -ENOMEM;
+	ctdb_rec_buffer_encode(w, &b);
+	for (size_t i = 0; i <= c->n; i++) {
+		struct slice key = slice_of(CONTENT_SEQUENCE, sizeof(CONTENT_SEQUENCE));
+		struct slice body = slice_of(&c->seqnum, sizeof(c->seqnum));
+		struct writer one = writer_of(value, CTDB_RECORD_HEADER_SIZE + w->size);
+
+		if (i < c->n) {
+			key = c->record[i].key;
+			body = c->record[i].value;
+		}
+		ctdb_record_header_encode(&one, &header);
+		writer_bytes(&one, body.p, body.len);
+		ctdb_rec_data_encode(
+		    w, &(struct ctdb_rec_data){ .key = key, .data = slice_of(value, one.len) });
+	}
+	free(value);
+	return w->failed ? -EMSGSIZE : 0;
 }

@@ -27,4 +27,8 @@ int restore_commit(struct restore_commit *c, const struct plan *p);
 /* The same for a plan that wipes, because between its parts Samba would miss records that do not even change */
 #define RESTORE_WIPE_BYTES (250U << 20)
 
+struct writer;
+/* All records as the request of DB_REPLACE. 0, -ENOMEM or -EMSGSIZE */
+int restore_encode_whole(const struct content *c, uint32_t db_id, struct writer *w);
+
 #endif
