@@ -58,13 +58,13 @@ const struct core_floor *core_floor(const struct core *c, size_t i);
 struct core_floors_status {
 	bool has_witness;	 /* the witness is in use, as far as this node knows */
 	struct node_set awaited; /* by the data gate, if that is closed */
-	struct node_set
-	    skipped;	 /* a cold start was forced without these, and they have not joined since */
-	uint32_t losses; /* how often this engine has seen a loss accepted */
+	/* A cold start was forced without these, and they have not joined since */
+	struct node_set skipped;
+	uint32_t losses;    /* how often this engine has seen a loss accepted */
 	bool was_by_option; /* the last one: by accept_loss, and not by a command */
-	uint64_t
-	    waiting_since_ms; /* a commit of this node waits for the leader to raise a floor; 0: none */
-	char error[256];      /* on the leader: why it cannot write the floors; "": it can */
+	/* A commit of this node waits for the leader to raise a floor; 0: none */
+	uint64_t waiting_since_ms;
+	char error[256]; /* on the leader: why it cannot write the floors; "": it can */
 };
 void core_floors_status(const struct core *c, struct core_floors_status *s);
 

@@ -17,8 +17,8 @@ struct vpfile {
 	bool exists;
 	bool is_foreign; /* not committed to by cotdb yet: generation and tag are anything */
 	bool is_damaged;
-	bool
-	    is_altered; /* a record has changed behind the daemon's back, and only its checksum shows it */
+	/* A record has changed behind the daemon's back, and only its checksum shows it */
+	bool is_altered;
 	bool is_stamped;  /* its generation has settled a commit, and stored nothing since */
 	uint32_t deletes; /* of its commits, so many have removed deleted records */
 	uint32_t generation, tag, n;  /* n: CTDB's sequence number */

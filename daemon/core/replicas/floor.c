@@ -152,6 +152,13 @@ static void floor_ask(struct core *c, const struct db *db)
 	db->replica->everywhere = (struct core_content){ 0 };
 }
 
+/* A commit that was only settled can leave a database empty, and its floor with it. The next one has to wait again. */
+static bool floor_is_raised(const struct core *c, const struct replica *r)
+{
+	return r->floor_generation == c->active.generation &&
+	       (!r->is_floor_empty || r->coordinated.seq == 0);
+}
+
 bool floor_follow(struct core *c, struct db *db)
 {
 	struct replica *r = db->replica;
@@ -161,7 +168,7 @@ bool floor_follow(struct core *c, struct db *db)
 	    r->coordinated.generation != c->active.generation)
 		return true;
 	r->everywhere = r->coordinated;
-	if (r->floor_generation != c->active.generation) {
+	if (!floor_is_raised(c, r)) {
 		floor_ask(c, db);
 		return false;
 	}
@@ -188,17 +195,19 @@ static void floor_raise(struct core *c, struct db *db, uint64_t seq)
 	const struct core_content to = { c->active.generation, c->active.tag, seq, false, false };
 	struct core_floor *f = floor_find(c->floors->table, db->db_id);
 	struct replica *r = db->replica;
+	bool is_first;
 
 	if (!content_covers(&r->content, &r->past, &to) || seq > r->content.seq)
 		return;
 	if (f == NULL)
 		f = floor_add(c, db);
-	if (f->floor.version.generation == to.generation && f->floor.version.tag == to.tag &&
-	    f->floor.version.seq >= seq)
+	is_first = f->floor.version.generation != to.generation || f->floor.version.tag != to.tag;
+	if (!is_first && f->floor.version.seq >= seq)
 		return;
+	is_first |= f->floor.version.seq == 0;
 	f->floor = (struct core_held){ to, c->floors->table->members };
 	c->floors->change++;
-	if (r->floor_change == 0 && r->floor_generation != c->active.generation)
+	if (is_first)
 		r->floor_change = c->floors->to_save = c->floors->change;
 	floor_write(c);
 }
@@ -207,11 +216,12 @@ void floor_written(struct core *c, uint64_t change)
 {
 	for (size_t i = 0; i < c->databases->n; i++) {
 		const struct db *db = c->databases->db[i];
-		const struct packet p = { .type = PACKET_RAISED, .db_id = db->db_id };
+		struct packet p = { .type = PACKET_RAISED, .db_id = db->db_id };
 
 		if (db->replica->floor_change == 0 || db->replica->floor_change > change)
 			continue;
 		db->replica->floor_change = 0;
+		p.is_new = floor_of(c, db).version.seq == 0;
 		for (size_t k = 0; k < c->active.n; k++)
 			packet_send(c, c->active.inc[k].pnn, &p);
 	}
@@ -225,7 +235,9 @@ void floor_packet(struct core *c, struct pnn from, const struct packet *p)
 		return;
 	if (p->type == PACKET_RAISED && pnn_equal(from, c->active.leader)) {
 		db->replica->floor_generation = c->active.generation;
-		commit_floor_raised(c, db);
+		db->replica->is_floor_empty = p->is_new != 0;
+		if (floor_is_raised(c, db->replica))
+			commit_floor_raised(c, db);
 	} else if (p->type == PACKET_RAISE && view_is_led_here(c)) {
 		floor_raise(c, db, p->rsn); /* otherwise the next generation settles the commit */
 	}

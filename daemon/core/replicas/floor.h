@@ -8,9 +8,9 @@
 /* One allocation, for free() */
 struct floor_table {
 	uint32_t generation; /* of the plan that has made it; 0: it is empty */
-	uint32_t
-	    least_witness; /* a witness that was written before this generation is out of date */
-	bool has_witness;  /* there is one, so any server may have started alone since */
+	/* A witness that was written before this generation is out of date */
+	uint32_t least_witness;
+	bool has_witness; /* there is one, so any server may have started alone since */
 	struct node_set members, skipped;
 	size_t n;
 	struct core_floor db[];
@@ -24,8 +24,8 @@ struct floors {
 	/* floor_write.c. Changes of the table are counted, and these are numbers of changes. */
 	uint64_t change;
 	uint64_t plan_change; /* that has made the table anew */
-	uint64_t to_save, saving,
-	    saved;			/* to this node's disk; saving is 0 if none is on its way */
+	/* To this node's disk; saving is 0 if none is on its way */
+	uint64_t to_save, saving, saved;
 	uint64_t witnessing, witnessed; /* the witness has it, or cannot keep it */
 	uint64_t must_save;		/* up to here, a change counts only when it is saved too */
 	bool owes_plan;			/* ACCEPT waits until plan_change is saved */
@@ -36,14 +36,14 @@ struct floors {
 	uint32_t first_generation; /* in which this engine was active */
 	uint64_t witness_number, retry_ms;
 	char error[256];
-	uint64_t
-	    follow_ms; /* floor.c: when the floors follow this node's later commits; 0: there are none */
+	/* floor.c: when the floors follow this node's later commits; 0: there are none */
+	uint64_t follow_ms;
 
 	/* proof.c: in a cold start */
 	uint64_t attempt; /* to open the gate; what was read for an earlier one does not count */
 	uint64_t read_attempt;
-	uint64_t
-	    gate_due_ms; /* when the leader gives up a read, or begins the view again; 0: never */
+	/* When the leader gives up a read, or begins the view again; 0: never */
+	uint64_t gate_due_ms;
 	struct floor_table *witness; /* as the leader has multicast it; NULL: not yet */
 	uint64_t witness_attempt;
 	bool can_witness; /* the leader's filesystem has extended attributes */

@@ -33,15 +33,16 @@ struct replica {
 	struct core_content coming; /* what source has, or what is being applied leads to */
 	struct core_history past, coming_past; /* of the two */
 	uint64_t cookie;
-	bool
-	    is_outvoted; /* others have different records under the same version: it counts as damaged */
+	/* Others have different records under the same version: it counts as damaged */
+	bool is_outvoted;
 	/* The floor while it is not served, as older releases need it in HISTORY; all 0 otherwise */
 	struct core_awaited awaited;
 	/* floor.c: what this node's last commit has made; the same when all have it, until the leader is told */
 	struct core_content coordinated, everywhere;
 	uint32_t floor_generation; /* the floor is durably in this one */
-	uint64_t
-	    floor_change; /* on the leader: RAISED is due when this change of the table is durable */
+	bool is_floor_empty;	   /* ... with the sequence number 0 */
+	/* On the leader: RAISED is due when this change of the table is durable */
+	uint64_t floor_change;
 	struct prepared prepared;
 };
 

@@ -217,6 +217,25 @@ static void test_failed_write_is_no_success(void **state)
 	core_free(c);
 }
 
+/* Any empty replica covers the floor that a settled commit leaves in an empty database */
+static void test_empty_floor_is_not_enough(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
+	deliver(&w);
+	floor_packet(c, c->self, &(struct packet){ .type = PACKET_RAISE, .db_id = P_ID });
+	core_floors_saved(c, 0);
+	commit(&w, 1);
+	assert_int_equal(w.committed, 0);
+	core_floors_saved(c, 0);
+	assert_int_equal(w.committed, 1);
+	assert_int_equal(floor_in(&w.saved), 1);
+	core_free(c);
+}
+
 static void test_bad_disk_leaves(void **state)
 {
 	struct world w;
@@ -281,6 +300,7 @@ int main(void)
 		cmocka_unit_test(test_only_first_commit_waits),
 		cmocka_unit_test(test_failed_write_is_no_success),
 		cmocka_unit_test(test_outlived),
+		cmocka_unit_test(test_empty_floor_is_not_enough),
 		cmocka_unit_test(test_bad_disk_leaves),
 		cmocka_unit_test(test_restore_is_a_loss),
 	};
