@@ -17,6 +17,12 @@ class Life(Cluster):
         for key in keys:
             self.sh(k, f"ctdb attach {DB} persistent && ctdb pstore {DB} {key} 'value of {key}'")
 
+    def commit_waiting(self, k, key):
+        """Begins a generation's first commit while the witness is out of reach: the running process."""
+        process = self.start(k, f"exec ctdb pstore {DB} {key} 'value of {key}'")
+        self.wait("the commit waits for the witness", lambda: cotdb_status(self, k)["floors"]["waiting_ms"], 20)
+        return process
+
     def has(self, k, *keys):
         return all(f"value of {key}" in self.run(k, f"ctdb pfetch {DB} {key}").stdout for key in keys)
 
