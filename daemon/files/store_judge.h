@@ -21,6 +21,7 @@ struct store_verdict {
 	/* Free pieces that do not end with their size, by which libtdb goes when it joins them with
 	 * the next ones. A killed client leaves that. */
 	size_t endless_n;
+	bool is_rollback_due; /* libtdb will undo a transaction when it opens the file */
 };
 
 /* Gets the parts of traced_bytes: to be filled with 0 before the next commit, those of turn 0

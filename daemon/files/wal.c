@@ -289,9 +289,31 @@ static int file_keep(const struct wal_paths *p)
 	return rc;
 }
 
+/* Whether the file proves by its checksum that it has every commit of the log, as it does unless the power was lost */
+static bool file_is_whole(const struct wal_paths *p, const struct core_content *stored)
+{
+	int fd = open(p->file, O_RDONLY | O_CLOEXEC);
+	struct store_verdict v;
+	struct tdb_context *tdb;
+	uint64_t sum;
+	bool is_whole;
+
+	if (fd < 0)
+		return false;
+	is_whole = store_judge_file(fd, &v, NULL) == 0 && !v.is_rollback_due;
+	(void)close(fd);
+	tdb = is_whole ? tdb_open(p->file, 0, TDB_DEFAULT, O_RDWR | O_CLOEXEC, 0) : NULL;
+	if (tdb == NULL)
+		return false;
+	is_whole = records_name(tdb).seq > stored->seq && checksum_is_stored(tdb, &sum) &&
+		   checksum_verify(tdb, &sum) == 0 && sync_file(tdb_fd(tdb)) == 0;
+	(void)tdb_close(tdb);
+	return is_whole;
+}
+
 static int log_recover(const char *path)
 {
-	struct core_content last;
+	struct core_content last, stored;
 	struct wal_paths p;
 	struct wal_file f;
 	int rc;
@@ -306,11 +328,18 @@ static int log_recover(const char *path)
 	if (rc != 0)
 		return rc;
 	rc = checkpoint_advance(&f, p.checkpoint, true, &last);
-	if (rc == 0 &&
-	    last.seq <
-		wal_file_stored(&f).seq) /* an entry is damaged, or the checkpoint is an old one */
-		rc = -EBADMSG;
+	stored = wal_file_stored(&f);
 	(void)close(f.fd);
+	if (rc == 0 &&
+	    last.seq < stored.seq) /* an entry is damaged, or the checkpoint is an old one */
+		rc = -EBADMSG;
+	if (rc == -EBADMSG && file_is_whole(&p, &stored)) {
+		log_warning(
+		    "saved a damaged write-ahead log; its database is intact; check the disk "
+		    "| file=%s",
+		    p.file);
+		return wal_discard(path);
+	}
 	if (rc == 0)
 		rc = checkpoint_install(path, &p, &f.first, &last);
 	return rc == 0 ? files_remove(&p) : rc;

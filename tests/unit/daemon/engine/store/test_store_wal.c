@@ -162,6 +162,7 @@ static void a_damaged_log_or_checkpoint_is_damage(void **state)
 		leave_log(w);
 		shell("printf garbage | dd of=%s%s conv=notrunc status=none", path_of(w),
 		      suffix[i]);
+		shell("LC_ALL=C sed -i 's/value 5/value 4/g' %s", path_of(w));
 		assert_true(opened(w).is_damaged);
 		assert_non_null(strstr(store_db_damage(&w->engine, P), "its write-ahead log"));
 		assert_int_equal(replace(w, slice_of("", 0)), 0);
@@ -228,6 +229,7 @@ static void no_commit_goes_into_a_log_without_a_checkpoint(void **state)
 	assert_alone(w);
 }
 
+/* Unless the file itself has all of them, by its checksum */
 static void commits_that_cannot_be_recovered_are_damage(void **state)
 {
 	static const struct {
@@ -236,16 +238,25 @@ static void commits_that_cannot_be_recovered_are_damage(void **state)
 	} rows[] = {
 		{ "rm p.tdb.2.checkpoint", false },
 		{ "rm p.tdb.2.checkpoint; cp ../first p.tdb.2", true },
-		{ "LC_ALL=C sed -i 's/value 3/VALUE 3/' p.tdb.2.wal", true },
-		{ "dd if=/dev/zero of=p.tdb.2.wal bs=4k seek=2 count=1 conv=notrunc", true },
-		{ "LC_ALL=C sed -i 's/value 5/VALUE 5/' p.tdb.2.wal", false }, /* as if torn */
-		{ "LC_ALL=C sed -i 's/value 1/VALUE 1/' p.tdb.2.checkpoint", true },
+		{ "sed -i 's/value 3/VALUE 3/' p.tdb.2.wal", false },
+		{ "sed -i 's/value 3/VALUE 3/' p.tdb.2.wal; cp ../first p.tdb.2", true },
+		{ "sed -i 's/value [35]/VALUE 0/g' p.tdb.2 p.tdb.2.checkpoint; "
+		  "sed -i 's/value 3/VALUE 3/' p.tdb.2.wal",
+		  true },
+		{ "dd if=/dev/zero of=p.tdb.2.wal bs=4k seek=2 count=1 conv=notrunc", false },
+		{ "dd if=/dev/zero of=p.tdb.2.wal bs=4k seek=2 count=1 conv=notrunc; "
+		  "cp ../first p.tdb.2",
+		  true },
+		{ "sed -i 's/value 5/VALUE 5/' p.tdb.2.wal", false }, /* as if torn */
+		{ "sed -i 's/value 1/VALUE 1/' p.tdb.2.checkpoint", false },
+		{ "sed -i 's/value 1/VALUE 1/' p.tdb.2.checkpoint; cp ../first p.tdb.2", true },
 	};
 	struct world *w = *state;
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		leave_log(w);
-		shell("cd %s/persistent; %s; md5sum p.tdb.2 >../before", w->dir, rows[i].command);
+		shell("cd %s/persistent; export LC_ALL=C; %s; md5sum p.tdb.2 >../before", w->dir,
+		      rows[i].command);
 		assert_int_equal(opened(w).is_damaged, rows[i].is_damage);
 		if (rows[i].is_damage)
 			shell("cd %s/persistent; md5sum --quiet -c ../before", w->dir);
