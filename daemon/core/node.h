@@ -37,6 +37,7 @@ struct node {
 	bool is_draining;    /* as it has reported in this generation (drain.c) */
 	uint32_t
 	    protocol; /* the newest that it knows, as STATE reported when this generation began */
+	bool is_staying;      /* ... that an admin has it drain */
 	bool is_leaving;      /* ... and that it is about to go: it gets no records any more */
 	enum reason kept_out; /* REASON_NONE unless the last ACTIVATE left it out */
 	uint64_t silent_ms;   /* a member without a link: when to log that (again) */

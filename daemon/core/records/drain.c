@@ -40,6 +40,7 @@
  * (SHORT), and may go when all have answered and one of them does not drain. Of two that are short
  * at once, at least one knows about the other: a node that answers before it sends its own SHORT
  * has received the other's; otherwise its SHORT arrives there before its answer. So one stays.
+ * A member that an admin drains will do too: it leaves only for a node that is not short.
  */
 #include <stdlib.h>
 #include "drain.h"
@@ -230,9 +231,13 @@ bool core_can_leave(const struct core *c)
 		return false;
 	if (!d->has_asked || d->awaited.n > 0)
 		return false;
-	for (size_t i = 0; i < c->active.n; i++)
-		if (drain_is_target(c, c->active.inc[i].pnn))
+	for (size_t i = 0; i < c->active.n; i++) {
+		const struct pnn pnn = c->active.inc[i].pnn;
+
+		if (drain_is_target(c, pnn) ||
+		    (d->mode.state == DRAIN_SHORT && c->node[pnn.v]->is_staying))
 			return true;
+	}
 	return false;
 }
 
@@ -256,7 +261,7 @@ void drain_activate(struct core *c)
 
 		if (n == NULL || node_is_self(c, n->pnn))
 			continue;
-		n->is_draining = n->is_leaving = false;
+		n->is_draining = n->is_staying = n->is_leaving = false;
 		c->records->drain_ticket[i] = 0;
 	}
 	c->records->drain_questions = 0;

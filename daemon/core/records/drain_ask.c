@@ -71,6 +71,7 @@ static void drain_asked(struct core *c, struct pnn from, const struct packet *p)
 	if (p->ticket == 0) /* no node asks with it */
 		return;
 	n->is_draining = p->drain != DRAIN_OFF;
+	n->is_staying = p->drain == DRAIN_STAYING;
 	n->is_leaving = p->drain == DRAIN_LEAVING;
 	if (c->records->drain_ticket[n->pnn.v] == 0)
 		c->records->drain_questions++;

@@ -397,7 +397,8 @@ static void test_by_hand(void **state)
 	assert_int_equal(status_of(p->c).drain, CORE_DRAIN_DRAINING);
 	pass_reads(p);
 	assert_true(peer_hears(p, PACKET_GRANT, &grant));
-	assert_int_equal(status_of(p->c).drain, CORE_DRAIN_DRAINING); /* what else may have come meanwhile? */
+	assert_int_equal(status_of(p->c).drain,
+			 CORE_DRAIN_DRAINING); /* what else may have come meanwhile? */
 	time_goes(p, 2000);
 	pass_reads(p);
 	assert_int_equal(status_of(p->c).drain, CORE_DRAIN_DRAINED);
@@ -437,18 +438,39 @@ static void test_old_peer(void **state)
 	core_free(p->c);
 }
 
+/* A node whose disk refuses writes declines all commits, so it must not stay for a peer that an admin drains */
+static void test_short_beside_a_peer(void **state)
+{
+	static const bool may_leave[] = { [DRAIN_OFF] = true,
+					  [DRAIN_STAYING] = true,
+					  [DRAIN_LEAVING] = false,
+					  [DRAIN_SHORT] = false };
+
+	(void)state;
+	for (uint8_t mode = 0; mode < 4; mode++) {
+		struct peer *p = peer_begin_owned();
+		struct packet ask;
+
+		core_short(p->c, true);
+		assert_true(peer_hears(p, PACKET_DRAIN, &ask));
+		peer_say(p, PACKET_DRAIN, drain_fields,
+			 (struct fields){ .number = 1, .mode = mode });
+		assert_false(core_can_leave(p->c));
+		peer_say(p, PACKET_DRAINED, drained_fields,
+			 (struct fields){ .number = ask.ticket });
+		assert_int_equal(core_can_leave(p->c), may_leave[mode]);
+		core_free(p->c);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_nobody),
-		cmocka_unit_test(test_leave),
-		cmocka_unit_test(test_timeout),
-		cmocka_unit_test(test_answer),
-		cmocka_unit_test(test_by_hand),
-		cmocka_unit_test(test_old_peer),
-		cmocka_unit_test(test_rsn_at_its_end),
-		cmocka_unit_test(test_kept_chain),
-		cmocka_unit_test(test_peer_takes_nothing),
+		cmocka_unit_test(test_nobody),	   cmocka_unit_test(test_leave),
+		cmocka_unit_test(test_timeout),	   cmocka_unit_test(test_answer),
+		cmocka_unit_test(test_by_hand),	   cmocka_unit_test(test_short_beside_a_peer),
+		cmocka_unit_test(test_old_peer),   cmocka_unit_test(test_rsn_at_its_end),
+		cmocka_unit_test(test_kept_chain), cmocka_unit_test(test_peer_takes_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
