@@ -73,6 +73,9 @@
 #ifndef LOSSASK     /* 1: all are asked before the record is taken for lost */
 #define LOSSASK 1
 #endif
+#ifndef LOSSQUIT    /* 1: a node that has lost a record with data stops; 0: it makes the record again */
+#define LOSSQUIT 1
+#endif
 #ifndef VOID        /* 1: a node whose client has emptied the record has older stale records emptied */
 #define VOID 0
 #endif
@@ -85,7 +88,7 @@
 #ifndef VOIDAGAIN   /* 1: an unanswered VOID is sent again in the next generation */
 #define VOIDAGAIN 1
 #endif
-#define MAXG (2+CRASHES+RESTARTS+NULLS)
+#define MAXG (2+CRASHES+RESTARTS+NULLS+LOSS)
 #ifndef QL
 #define QL 10
 #endif
@@ -128,7 +131,8 @@ byte seen[3];                              /* ghost: what the clients of a node 
 byte gbase;                                /* ghost: content at the last emptying write */
 byte t, g, a, b, c, i, j, k, x, y;
 byte losses, loser = NONE, lostg;          /* ghost: whose file lost it, in which generation that counts */
-byte ls[3], lsm[3], lsr[3];                /* looking for a lost record: 1 the lmaster, 2 all were asked */
+bit  lostseen;                             /* ghost: it had data, on which clients rely */
+byte ls[3], lsm[3], lsr[3];                /* looking for a lost record: 1 the lmaster, 2 all were asked, 3 stops */
 byte vdr[3], vdm[3];                       /* rsn of an emptying that is pending; mask of missing answers, 0: unsent */
 byte vdw[3], voided;                       /* ghost: its content; that of the last one which is through */
 
@@ -147,12 +151,12 @@ inline check() {
 inline acquired(n) {
 	check();
 #if LOSS
-	assert(loser==NONE || gen[n]!=lostg || n==loser);                     /* R9 */
+	assert(loser==NONE || gen[n]!=lostg || (n==loser && !lostseen));      /* R9 */
 	if
 	:: loser!=NONE && gen[n]!=lostg -> seen[0] = MIN(seen[0],w[n]); seen[1] = MIN(seen[1],w[n]); seen[2] = MIN(seen[2],w[n])
 	:: else
 	fi;
-	loser = NONE; ls[n] = 0;
+	loser = NONE; lostseen = 0; ls[n] = 0;
 #endif
 	assert(!up[0] || LEQ(seen[0],w[n]));                                  /* I3 */
 	assert(!up[1] || LEQ(seen[1],w[n]));
@@ -230,9 +234,13 @@ inline lmreq(n,orig,bounced) {
 	fi
 }
 #if LOSS
-inline anew(n) {             /* it is lost */
-	ls[n] = 0; dm[n] = n; rsn[n] = lsr[n]+1; w[n] = gbase; emp[n] = 1; givegen[n] = 0;
-	acquired(n); send(n,lm[gen[n]],LOC,n,rsn[n],0)
+inline anew(n) {             /* it is lost; one without data stands for one that was never stored */
+	if
+	:: LOSSQUIT && lostseen -> ls[n] = 3
+	:: else ->
+		ls[n] = 0; dm[n] = n; rsn[n] = lsr[n]+1; w[n] = gbase; emp[n] = 1; givegen[n] = 0;
+		acquired(n); send(n,lm[gen[n]],LOC,n,rsn[n],0)
+	fi
 }
 inline lookall(n,ptr) {
 	ls[n] = 2; lsm[n] = 0; lsr[n] = ptr;
@@ -261,12 +269,13 @@ inline lookans(f,n) {
 }
 /* the file loses it; requests have waited for a while */
 #define LOSSACT(n) \
-	:: d_step { SE && OWN(n) && !fresh[n] && losses<LOSS -> losses++; loser = n; gbase = w[n]; \
+	:: d_step { SE && OWN(n) && !fresh[n] && losses<LOSS -> losses++; loser = n; gbase = w[n]; lostseen = (w[n]!=0 && !emp[n]); \
 		if :: gen[lm[gen[n]]]==gen[n] && locg[lm[gen[n]]]==gen[n] && loc[lm[gen[n]]]==n -> lostg = gen[n] \
 		:: else -> lostg = 0 fi; \
 		dm[n] = NONE; rsn[n] = 0; w[n] = 0; emp[n] = 0; givegen[n] = 0; seen[n] = 0 } \
 	:: d_step { SE && up[n] && !fresh[n] && parked[n] && dm[n]==NONE && ls[n]==0 -> \
-		ls[n] = 1; parked[n] = parked[n]&(7-BIT(n)); send(n,lm[gen[n]],REQ,n,0,0) }
+		ls[n] = 1; parked[n] = parked[n]&(7-BIT(n)); send(n,lm[gen[n]],REQ,n,0,0) } \
+	:: d_step { SE && ls[n]==3 -> up[n] = 0; wipe(n); gen[n] = 0; drain(n); drain(3+n); drain(6+n); clr() }
 #else
 #define LOSSACT(n)
 #endif

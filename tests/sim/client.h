@@ -130,12 +130,16 @@ bool check_is_voided(struct sim *s); /* every report has been checked */
 /* Whose file had a record, and in which generation that was; 0: its lmaster may not have heard of
  * it */
 struct vloser {
-	const struct vengine *engine;
+	struct vengine *engine;
 	uint32_t generation;
 };
 void vlost_set_up(struct sim *s);
 /* This client stores the record that it holds: whether that fails, and the record is gone */
 bool vlost_now(struct sim *s, const struct vclient *c);
+/* The running engine whose file has lost that record, or NULL */
+struct vengine *vlost_engine(const struct sim *s, uint32_t db, uint32_t key);
+/* These end now, as they would at the record's next use */
+void vlost_end_engines(struct sim *s);
 /* Of each record that gets an owner */
 void vlost_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32_t key);
 

@@ -4,10 +4,9 @@
  * and then gone instead: libtdb has deleted it, and has no place for the new one (R9,
  * daemon/core/records/lost.c).
  *
- * As long as the generation lasts it may come back only empty, and at its owner unless a member is in doubt.
- * In a later one, or
- * when it was lost before its owner had reported it, the newest copy of the others may come back,
- * too, or nothing: what was known of it is taken back to that.
+ * As long as the generation lasts it must not come back, unless a member is in doubt: its owner's engine has to end.
+ * In a later one, or when it was lost before its owner had reported it, the newest copy of the others may come back,
+ * or nothing: what was known of it is taken back to that.
  *
  * Its own generator, so that the story of a seed without that stays as it is.
  */
@@ -40,10 +39,25 @@ bool vlost_now(struct sim *s, const struct vclient *c)
 	s->loser[c->db][c->key].engine = e;
 	s->loser[c->db][c->key].generation =
 	    e->core != NULL && !e->core->is_recovering ? core_generation(e->core) : 0;
-	s->has_lost = true;
+	s->has_lost = e->file.is_bad = true;
 	s->lost++;
 	vtraverse_moved(s, c->db, c->key);
 	return true;
+}
+
+struct vengine *vlost_engine(const struct sim *s, uint32_t db, uint32_t key)
+{
+	struct vengine *e = s->loser[db][key].engine;
+
+	return e != NULL && e->is_running && !e->is_quitting ? e : NULL;
+}
+
+void vlost_end_engines(struct sim *s)
+{
+	for (uint32_t d = 0; d < s->files; d++)
+		for (uint32_t k = 0; k < s->keys; k++)
+			if (vlost_engine(s, d, k) != NULL)
+				vengine_quit(vlost_engine(s, d, k), REASON_ENGINE_RESTARTING);
 }
 
 static void vlost_lower(uint16_t *known, const uint16_t *content)
@@ -77,7 +91,7 @@ void vlost_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32_t key)
 	s->loser[db][key] = (struct vloser){ 0 };
 	if (core_generation(e->core) != was.generation || !vengine_can_write(was.engine))
 		vlost_take_back(s, db, key, r->body);
-	else if ((e != was.engine && e->core->records->doubt == NULL) || r->n > 0)
+	else if (e == was.engine || e->core->records->doubt == NULL || r->n > 0)
 		sim_fail(s, "R9 (lost record)",
 			 "node %u becomes owner of db %u key %u rsn %llu, which node %u has lost "
 			 "in the same generation",

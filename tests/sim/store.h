@@ -42,7 +42,7 @@ struct vfile {
 	struct vdb db[SIM_FILES];
 	bool is_freezing, is_frozen;
 	bool is_retiring, is_retired; /* retired: wiped, no client can write any more */
-	bool is_bad; /* it could not be read, or not take a record in: its engine ends */
+	bool is_bad; /* it could not be read or written, or has lost a record: its engine may end */
 	uint64_t freeze_round, retire_round;
 	uint32_t core_locks; /* held by the core: none when an event is over */
 };

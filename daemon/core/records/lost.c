@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * lost.c: a record that this node owned, and that is not in its file any more (rule R9). libtdb
- * deletes a record before it looks for room for a longer one, so a client's store into a full
- * folder loses the record. To its owner that looks like one that is still on its way here (rule
- * R3), for which requests wait. The two are told apart, when something has waited for a while:
+ * deletes a record before it looks for room for a longer one, so a client loses the record if it is
+ * killed just then, or finds no room. To its owner that looks like one that is still on its way here
+ * (rule R3), for which requests wait. The two are told apart, when something has waited for a while:
  *
  *   1. REQUEST to the lmaster, as if for this node. If the record is elsewhere, or deleted, it
  *      comes, or a new one does. If not, the lmaster answers with a definitive FORWARD: it is here,
@@ -13,18 +13,33 @@
  *   2. WHOHAS to all members, this node included. A node that gave the record away did so before
  *      the lmaster knew, and its answer comes behind its GRANT, on one session. So when all have
  *      answered, and it is still not here, it is lost.
- *   3. It is made anew, empty, with an rsn above that of the lmaster and of every copy. Those that
- *      were lent are closed by the question (resolve.c).
+ *   3. The engine exits, as for a damaged file. This node's clients rely on the share modes and locks
+ *      that only the lost record had. When they are gone, the newest stale record is right (I3).
  *
- * Empty, and not with the content of the newest copy: an older copy may name clients of this and of
- * other nodes, which live and have removed their entries since. Nothing would remove them again. An
- * older copy counts only when the owner is gone, and its clients with it (I3).
+ * A new record that could not be stored looks the same, but no client has ever seen it. That one is
+ * created instead, with an rsn above the lmaster's.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include "doubt.h"
 #include "vacuum.h"
 
-#define LOST_LOG_MS 10000U
+/* An entry that another one displaces only costs an exit of the engine */
+static uint64_t *unstored_entry(struct core *c, uint64_t hash)
+{
+	return &c->records->unstored[hash % UNSTORED_N];
+}
+
+void lost_note_unstored(struct core *c, uint64_t hash)
+{
+	*unstored_entry(c, hash) = hash;
+}
+
+void lost_note_stored(struct core *c, uint64_t hash)
+{
+	if (*unstored_entry(c, hash) == hash)
+		*unstored_entry(c, hash) = 0;
+}
 
 void lost_forget(struct keystate *k)
 {
@@ -101,7 +116,7 @@ void lost_has(struct core *c, struct pnn from, const struct packet *p, bool is_o
 		packet_send(c, c->self, &f); /* in line for the chain lock */
 }
 
-/* Step 3, with the chain lock held */
+/* With the chain lock held */
 static void lost_make(struct core *c, struct keystate *k, const struct packet *f, uint64_t rsn)
 {
 	struct record_header h = { .rsn = rsn,
@@ -115,16 +130,8 @@ static void lost_make(struct core *c, struct keystate *k, const struct packet *f
 	int rc = record_put(c, f->db_id, f->key, &h, slice_of(NULL, 0));
 
 	if (rc != 0) {
-		record_refuse_all(c, k, f, "it has vanished, and cannot be created again", rc);
+		record_refuse_all(c, k, f, "it is new, and cannot be stored", rc);
 		return;
-	}
-	c->count.lost++;
-	if (core_now(c) >= c->records->lost_log_ms) {
-		c->records->lost_log_ms = core_now(c) + LOST_LOG_MS;
-		core_log(c, CORE_LOG_ERROR,
-			 "record lost: it vanished from this node's file and was created again, "
-			 "empty; check the free space in volatile_dir | db=0x%08x lost=%llu",
-			 f->db_id, (unsigned long long)c->count.lost);
 	}
 	packet_send(c, slot_lmaster(c, k->hash), &p);
 	vacuum_arrived(c, k->hash, f->db_id, f->key);
@@ -145,8 +152,10 @@ void lost_end(struct core *c, const struct packet *f, bool is_absent)
 	is_lost = is_absent && !k->missing->has_owner;
 	lost_forget(k);
 	k->asked_generation = 0;
-	if (is_lost)
+	if (is_lost && *unstored_entry(c, k->hash) == k->hash)
 		lost_make(c, k, f, rsn);
+	else if (is_lost)
+		record_lose(c, f, "a record has vanished from this node's file", -EUCLEAN);
 	else if (!TAILQ_EMPTY(&k->waiters))
 		request_ask(c, k); /* and the parked are looked at again */
 }

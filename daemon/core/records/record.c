@@ -304,8 +304,10 @@ static void record_forward(struct core *c, struct pnn from, const struct packet 
 void record_arrived(struct core *c, const struct packet *p, const struct record_header *h,
 		    struct slice body)
 {
-	struct keystate *k = keystate_find(c, core_hash(p->db_id, p->key), p->db_id, p->key);
+	const uint64_t hash = core_hash(p->db_id, p->key);
+	struct keystate *k = keystate_find(c, hash, p->db_id, p->key);
 
+	lost_note_stored(c, hash);
 	if (k == NULL)
 		return;
 	lost_forget(k);
@@ -348,8 +350,10 @@ int record_read(struct core *c, const struct packet *p, struct record_header *h,
  * refused, and for later requests lost.c makes it */
 static void record_refuse_new(struct core *c, const struct packet *p, int rc)
 {
-	struct keystate *k = keystate_find(c, core_hash(p->db_id, p->key), p->db_id, p->key);
+	const uint64_t hash = core_hash(p->db_id, p->key);
+	struct keystate *k = keystate_find(c, hash, p->db_id, p->key);
 
+	lost_note_unstored(c, hash);
 	if (k != NULL)
 		record_refuse_all(c, k, p, "it is new, and cannot be stored", rc);
 }

@@ -37,6 +37,7 @@ struct waiter { /* a call that waits for the record */
 struct revoke {
 	struct node_set awaited; /* not confirmed yet that they have none */
 };
+#define UNSTORED_N 256
 /* The record should be here, and is not (lost.c): the answers of all members are awaited; before they
  * are asked, the lmaster's */
 struct missing {
@@ -224,7 +225,8 @@ struct records {
 	uint64_t parked_due_ms;	 /* when parked_tick() has to look, UINT64_MAX: none is parked */
 	uint64_t refused_log_ms; /* requests that were refused: not to be logged before */
 	uint32_t refused_n;	 /* ... since the last that was */
-	uint64_t lost_log_ms;	 /* the same for lost records */
+	/* lost.c: the hashes of new records that found no room */
+	uint64_t unstored[UNSTORED_N];
 	struct traverses *traverses;
 	LIST_HEAD(, pass) passes; /* those that are reading (pass.h) */
 	struct vacuum *vacuum;
@@ -514,6 +516,9 @@ bool lost_forward(struct core *c, struct pnn from, const struct packet *f);
 void lost_end(struct core *c, const struct packet *f, bool is_absent);
 void lost_has(struct core *c, struct pnn from, const struct packet *p, bool is_owner);
 void lost_forget(struct keystate *k);
+/* A new record has found no room; and any record has been stored as this node's own */
+void lost_note_unstored(struct core *c, uint64_t hash);
+void lost_note_stored(struct core *c, uint64_t hash);
 
 /* parked.c */
 void parked_begin(struct core *c, struct keystate *k);

@@ -2,7 +2,7 @@
 """Whatever finds a damaged volatile record, its node retires its databases, and the newest stale record counts."""
 import pytest
 
-from damage import damage, expect_retired
+from damage import DELETED, damage, expect_retired
 from harness import cotdb_status
 
 READERS = {
@@ -27,5 +27,22 @@ def test_every_reader(cluster):
         engine_pid = c.daemon(1)["engine_pid"]
         damage(c, 1, db, b"key")
         c.run(k, "timeout 20 " + command.format(db=db))
-        expect_retired(c, 1, db, engine_pid)
+        expect_retired(c, 1, f"{db} is damaged", engine_pid)
         assert c.readkey(1, db, "key") == "node2 has it open"
+
+
+@pytest.mark.long
+def test_a_record_has_vanished(cluster):
+    """As when smbd is killed while libtdb replaces a record by a longer one"""
+    c = cluster(2, "--no-pacemaker", "--token", "3000")
+    c.sh(2, "ctdb attach open.tdb")
+    for asker in 1, 2:
+        key = f"key{asker}"
+        c.writekey(2, "open.tdb", key, "node2 has it open")
+        c.writekey(1, "open.tdb", key, "both have it open")
+        c.wait("no sweep is under way", lambda: not cotdb_status(c, 1)["is_recovering"], 10)
+        engine_pid = c.daemon(1)["engine_pid"]
+        damage(c, 1, "open.tdb", key.encode(), DELETED)
+        assert "size:0" not in c.run(asker, f"timeout 10 ctdb readkey open.tdb {key}").stdout
+        expect_retired(c, 1, "a record has vanished", engine_pid)
+        assert c.readkey(1, "open.tdb", key) == "node2 has it open"

@@ -55,11 +55,11 @@ def test_damaged_exclusive_open(cluster, is_found_locally):
     if is_found_locally:
         with contextlib.suppress(OSError):
             assert neighbour.open("book", 0) != OK
-        expect_retired(c, 1, "locking.tdb", engine_pid)
+        expect_retired(c, 1, "locking.tdb is damaged", engine_pid)
     assert two.open("book", 0) == OK
     with pytest.raises(OSError):
         one.smb.echo()
-    expect_retired(c, 1, "locking.tdb", engine_pid)
+    expect_retired(c, 1, "locking.tdb is damaged", engine_pid)
     assert "book" in c.sh(2, "smbstatus -L")
     c.wait("health reports it", lambda: "engine-restarted" in c.run(2, "cotdb health --json").stdout, 30, 0.5)
     assert not c.fencings()

@@ -597,15 +597,12 @@ static void has_copy_fields(struct writer *w, void *arg)
 	writer_block(w, g->call->key.p, g->call->key.len);
 }
 
-/* A record that is not here, and does not come, is looked for: at the lmaster, then on all nodes;
- * and it begins anew above every copy, for who waits (R9) */
-static void test_lost(void **state)
+/* A record that is not here, and does not come, is looked for: at the lmaster, then on all nodes (R9) */
+static void look_for(struct peer *p)
 {
-	struct peer *p = peer_begin();
 	struct grant g = { .call = &p->theirs, .rsn = 50 };
 	struct packet heard;
 
-	(void)state;
 	peer_say(p, PACKET_FORWARD, forward_fields, &g);
 	assert_int_equal(p->c->records->keys.n, 1);
 	assert_true(core_deadline_ms(p->c) <= p->w.now + 1000);
@@ -616,15 +613,49 @@ static void test_lost(void **state)
 	assert_int_equal(heard.orig, 0);
 	peer_say(p, PACKET_FORWARD, forward_back_fields, &g);
 	assert_true(peer_hears(p, PACKET_WHOHAS, &heard));
-	assert_int_equal(status_of(p->c).lost, 0); /* the peer has not answered */
+	assert_true(p->w.retired == 0 && !p->w.has_record); /* the peer has not answered */
 	g.rsn = 60;
 	peer_say(p, PACKET_HAS, has_copy_fields, &g);
-	assert_int_equal(status_of(p->c).lost, 1);
+}
+
+static void adopt_new_fields(struct writer *w, void *arg)
+{
+	has_copy_fields(w, arg); /* the same layout, and 1 means new */
+}
+
+/* An empty record in its place would let other clients pass the locks that it had */
+static void test_lost(void **state)
+{
+	struct peer *p = peer_begin();
+
+	(void)state;
+	look_for(p);
+	assert_int_equal(p->w.retired, 1);
+	assert_false(p->w.has_record);
+	core_free(p->c);
+}
+
+/* A new record that found no room never had any locks. Once it is stored, it may. */
+static void test_never_stored(void **state)
+{
+	struct peer *p = peer_begin();
+	struct packet heard;
+
+	(void)state;
+	p->w.is_full = true;
+	peer_say(p, PACKET_ADOPT, adopt_new_fields,
+		 &(struct grant){ .call = &p->theirs, .rsn = 50 });
+	p->w.is_full = false;
+	look_for(p);
+	assert_int_equal(p->w.retired, 0);
 	assert_true(peer_hears(p, PACKET_LOCATION, &heard));
 	assert_int_equal(heard.rsn, 61);
 	assert_true(peer_hears(p, PACKET_GRANT, &heard));
 	assert_int_equal(heard.rsn, 62);
 	assert_int_equal(heard.data.len, 0);
+	p->w.has_record = false;
+	look_for(p);
+	assert_int_equal(p->w.retired, 1);
 	core_free(p->c);
 }
 
@@ -646,6 +677,7 @@ int main(void)
 		cmocka_unit_test(test_unreadable_copy),
 		cmocka_unit_test(test_sole),
 		cmocka_unit_test(test_lost),
+		cmocka_unit_test(test_never_stored),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
