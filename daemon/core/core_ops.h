@@ -116,8 +116,8 @@ struct core_ops {
 	 * those that come. When that fails nothing is replaced, and core_transfer_written() has the
 	 * error. */
 	void (*transfer_keeps)(void *world, uint32_t db_id);
-	/* Of the keys and values in a persistent database's file, while nothing is being written; 0: not known */
-	uint64_t (*db_checksum)(void *world, uint32_t db_id);
+	/* Of a persistent database's file, while nothing is being written */
+	struct core_checksum (*db_checksum)(void *world, uint32_t db_id);
 	/* Floors; a table is lent until return. floors_save: replace this node's file durably, then core_floors_saved().
 	 * The witness gets one question at a time, which core_witness_answered() answers. witness_write: keep the table
 	 * durably under that number, if it is the highest. */

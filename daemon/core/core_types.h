@@ -107,6 +107,13 @@ struct core_content {
 	bool has_all; /* every commit of that generation that was reported to a client is in it */
 };
 
+/* Of the keys and values in a replica */
+struct core_checksum {
+	uint64_t sum; /* 0: not known */
+	bool
+	    is_stored; /* the file has it too, so it is more than the sum of whatever was found there */
+};
+
 /* What a commit does to a database */
 struct core_change {
 	uint32_t generation, tag; /* of the content that it makes */

@@ -280,7 +280,7 @@ static void op_reclock_release(void *world)
 	helpers_reclock_release(world);
 }
 
-static uint64_t op_db_checksum(void *world, uint32_t db_id)
+static struct core_checksum op_db_checksum(void *world, uint32_t db_id)
 {
 	return store_db_checksum(world, db_id);
 }

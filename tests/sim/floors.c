@@ -117,6 +117,8 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 	} else if (what == VLOCK_WRITE) {
 		*t = e->replica.witnessing;
 		a.result = vwitness_strikes(s) ? CORE_WITNESS_FULL : CORE_WITNESS_DONE;
+		if (t->len > 0 && s->witness_kind == VWITNESS_GOOD && !s->was_lock_local)
+			s->has_mixed = false; /* the upgrade is over */
 	}
 	if (a.result == CORE_WITNESS_FULL || (what == VLOCK_READ && vwitness_strikes(s)))
 		t->len = 0;
@@ -189,9 +191,9 @@ static void vloss_on_look(struct sim *s, void *object, void *data, uint64_t numb
 	    !vloss_is_excused(s))
 		return;
 	s->has_overruled = true;
-	if (vfloors_are_awaited(e))
+	if (vfloors_are_awaited(e) && number % 3 == 0)
 		core_begin(e->core);
-	else if (e->core->active.n == s->n)
+	else if (vfloors_are_awaited(e) || e->core->active.n == s->n)
 		(void)core_accept_loss(e->core, CORE_ALL_DBS);
 	vengine_after(e);
 }

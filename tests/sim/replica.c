@@ -50,12 +50,14 @@ void vreplica_db_content(void *world, uint32_t db_id, struct core_content *conte
 	}
 }
 
-uint64_t vreplica_checksum(void *world, uint32_t db_id)
+struct core_checksum vreplica_checksum(void *world, uint32_t db_id)
 {
 	const struct vpfile *f = &((struct vengine *)world)->node->pfile;
 
 	(void)db_id;
-	return f->is_damaged ? 0 : (uint64_t)vpfile_fingerprint(f) << 1 | f->is_altered;
+	if (f->is_damaged)
+		return (struct core_checksum){ 0 };
+	return (struct core_checksum){ (uint64_t)vpfile_fingerprint(f) << 1 | f->is_altered, true };
 }
 
 /* ---- its past, and what is kept of it ------------------------------------------------------- */

@@ -55,7 +55,7 @@ struct vreplica {
 void vreplica_history(void *world, uint32_t db_id, struct core_history *h);
 void vreplica_note(void *world, uint32_t db_id, uint32_t generation, uint32_t tag,
 		   const struct core_history *h);
-uint64_t vreplica_checksum(void *world, uint32_t db_id);
+struct core_checksum vreplica_checksum(void *world, uint32_t db_id);
 void vreplica_keeps(void *world, uint32_t db_id);
 void vreplica_free(struct vnode *n);
 void vreplica_db_content(void *world, uint32_t db_id, struct core_content *content);

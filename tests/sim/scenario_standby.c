@@ -47,6 +47,26 @@ static void sim_commit_on(struct sim *s, const struct vnode *n)
 	sim_run_until(s, s->now_us + limit_us, sim_is_quiet);
 }
 
+static bool sim_floor_has_followed(struct sim *s)
+{
+	return vwitness_floor(s, s->node[0].pfile.generation) == s->node[0].pfile.n;
+}
+
+/* The witness learns of a generation's later commits too, within the time that doc/limits.md names */
+static void sim_commit_again(struct sim *s, const struct vnode *n)
+{
+	const uint32_t generation = n->pfile.generation;
+
+	if (s->witness_kind != VWITNESS_GOOD || s->has_older || s->was_lock_local)
+		return;
+	sim_commit_on(s, n);
+	if (!sim_run_until(s, s->now_us + 2000000 + 1000ULL * s->timeout_ms,
+			   sim_floor_has_followed) &&
+	    n->engine != NULL && n->engine->generation == generation)
+		sim_fail(s, "I9 (snapshot)", "the floor does not follow commit %u.%u", generation,
+			 n->pfile.n);
+}
+
 /* A record changes in a node's file while it is on standby */
 static void sim_return_altered(struct sim *s, struct vnode *n)
 {
@@ -74,6 +94,8 @@ void sim_take_turns(struct sim *s)
 	if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
 		return;
 	sim_commit_on(s, &s->node[first]);
+	if (random_next(&s->floors) % 4 == 0)
+		sim_commit_again(s, &s->node[first]);
 	if (random_next(&s->floors) % 4 == 0)
 		sim_return_altered(s, &s->node[first]);
 	sim_stop_daemons(s, 1U << first);

@@ -24,7 +24,7 @@ struct db_told {
 	const struct core_history
 	    *past; /* of that; in the member's pasts, NULL: it has sent none */
 	struct core_awaited awaited;
-	uint64_t checksum; /* of its records; 0: not known */
+	struct core_checksum checksum;
 	bool is_behind;
 	bool is_wiping; /* its file is frozen for a wipe */
 };
@@ -55,7 +55,8 @@ struct member {
 	uint64_t pasts_round; /* of the STATE that follows them */
 	/* Its FLOORS: the table is one allocation, the checksums are in the order of dbs */
 	struct floor_table *floors;
-	uint64_t *checksums, floors_round;
+	struct core_checksum *checksums;
+	uint64_t floors_round;
 	size_t checksums_n;
 	bool has_other_db; /* than the cluster has under this name or id: evicted (db.c) */
 	uint32_t protocol_max;
@@ -152,6 +153,7 @@ struct view {
 	uint32_t silent_turn;		  /* of those that owe an answer */
 	char silent_text[GATE_TEXT_SIZE]; /* why one that is overdue is not fenced; "": none is */
 	bool may_begin;			  /* an admin has opened the data gate */
+	bool is_loss_accepted;		  /* ... knowing that the cluster is not new */
 	bool is_recover_asked;
 	uint64_t recover_ms; /* before that no new generation begins only for being asked for */
 };

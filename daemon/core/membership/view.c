@@ -127,7 +127,7 @@ static void view_gather(struct core *c, const char *why)
 		*m = (struct member){ .pnn = m->pnn, .pid = m->pid };
 	}
 	v->plan_generation = 0;
-	v->owes_accept = v->is_plan_active = v->may_begin = false;
+	v->owes_accept = v->is_plan_active = v->may_begin = v->is_loss_accepted = false;
 	v->candidate = PNN_UNKNOWN;
 	v->is_held_sent = v->is_activate_sent = v->is_lock_failed_sent = false;
 	v->relead_ms = UINT64_MAX;

@@ -171,38 +171,46 @@ struct choice choice_of(const struct candidate *x)
 	return choice;
 }
 
-/* 0: it has another version, or does not know */
-static uint64_t member_checksum(const struct member *m, const struct db *db, const struct choice *x)
+/* Its sum is 0 if the member has another version, or does not know */
+static struct core_checksum member_checksum(const struct member *m, const struct db *db,
+					    const struct choice *x)
 {
 	const struct db_told *t = member_told(m, db->db_id);
 
-	return m->is_planned && t != NULL && content_is_same(&t->content, &x->content) ? t->checksum
-										       : 0;
+	return m->is_planned && t != NULL && content_is_same(&t->content, &x->content)
+		   ? t->checksum
+		   : (struct core_checksum){ 0 };
 }
 
-/* Each replica has passed its own check when it was opened, unless it came without a checksum. So if two of one version
- * differ, the records that most members have count, and in a tie those that are served. */
+/* Replicas of one version differ. The records that most members have count; then those that have passed a check against
+ * their stored checksum, which a lost write can take along; then those that are served. The last is no evidence, so who
+ * loses by it may yet turn out to have the good replica. */
 static void choice_compare(const struct core *c, const struct db *db, struct choice *x)
 {
 	const uint32_t newest = plan_newest(c);
-	uint64_t own = member_checksum(view_member(c, c->self), db, x), *sum;
-	size_t most = 0;
+	const uint64_t own = member_checksum(view_member(c, c->self), db, x).sum;
+	struct core_checksum *all = core_alloc(c->view->n * sizeof(*all));
+	size_t best = 0, own_evidence = 0;
 
-	sum = core_alloc(c->view->n * sizeof(*sum));
 	for (size_t i = 0; i < c->view->n; i++)
-		sum[i] = member_checksum(&c->view->member[i], db, x);
+		all[i] = member_checksum(&c->view->member[i], db, x);
 	for (size_t i = 0; i < c->view->n; i++) {
-		size_t votes = candidate_of(&c->view->member[i], db->db_id, newest).is_served;
+		size_t evidence = all[i].is_stored, rank;
 
 		for (size_t k = 0; k < c->view->n; k++)
-			votes += sum[k] == sum[i] ? 2 : 0;
-		if (sum[i] == 0 || votes <= most)
+			evidence += all[k].sum == all[i].sum ? 2 : 0;
+		if (all[i].sum == own && evidence > own_evidence)
+			own_evidence = evidence;
+		rank =
+		    2 * evidence + candidate_of(&c->view->member[i], db->db_id, newest).is_served;
+		if (all[i].sum == 0 || rank <= best)
 			continue;
-		most = votes;
+		best = rank;
 		x->source = c->view->member[i].pnn;
-		x->is_outvoted = own != 0 && own != sum[i];
+		x->differs = own != 0 && own != all[i].sum;
 	}
-	free(sum);
+	x->is_outvoted = x->differs && own_evidence < best / 2;
+	free(all);
 }
 
 bool choose(struct core *c, const struct db *db, const struct core_content *floor,

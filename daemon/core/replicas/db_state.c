@@ -13,7 +13,7 @@
 static void db_floors_send(struct core *c)
 {
 	struct writer table = floor_table_encode(c->floors->table);
-	struct writer w = mcast_view(c, MCAST_FLOORS, 16 + table.len + 8 * c->databases->n);
+	struct writer w = mcast_view(c, MCAST_FLOORS, 16 + table.len + 9 * c->databases->n);
 	bool has_any = table.len > 0;
 
 	writer_u64(&w, c->view->round);
@@ -21,11 +21,13 @@ static void db_floors_send(struct core *c)
 	writer_u32(&w, (uint32_t)c->databases->n);
 	for (size_t i = 0; i < c->databases->n; i++) {
 		const struct db *db = c->databases->db[i];
-		uint64_t checksum =
-		    (db->flags & DB_PERSISTENT) != 0 ? c->ops->db_checksum(c->world, db->db_id) : 0;
+		struct core_checksum checksum = { 0 };
 
-		writer_u64(&w, checksum);
-		has_any |= checksum != 0;
+		if ((db->flags & DB_PERSISTENT) != 0)
+			checksum = c->ops->db_checksum(c->world, db->db_id);
+		writer_u64(&w, checksum.sum);
+		writer_u8(&w, checksum.is_stored);
+		has_any |= checksum.sum != 0;
 	}
 	if (has_any)
 		mcast_send(c, &w);
@@ -47,9 +49,13 @@ int db_floors_in(struct core *c, struct member *m, uint8_t type, struct cursor *
 	free(m->checksums);
 	m->floors = floor_table_decode(table);
 	m->checksums = core_alloc((n + 1) * sizeof(*m->checksums));
-	for (m->checksums_n = 0; m->checksums_n < n; m->checksums_n++)
-		if (cursor_u64(s, &m->checksums[m->checksums_n]))
+	for (m->checksums_n = 0; m->checksums_n < n; m->checksums_n++) {
+		uint8_t is_stored;
+
+		if (cursor_u64(s, &m->checksums[m->checksums_n].sum) || cursor_u8(s, &is_stored))
 			return -EBADMSG;
+		m->checksums[m->checksums_n].is_stored = is_stored != 0;
+	}
 	return m->floors != NULL ? 0 : -EBADMSG;
 }
 

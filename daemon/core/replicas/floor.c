@@ -62,24 +62,28 @@ static struct core_floor floor_named(const struct db *db)
 
 /* ---- when a generation is planned ---- */
 
-static void held_move(struct core_held *h, const struct core_content *to)
+/* All members of a generation have its commits, until they are seen without */
+static void held_move(struct core_held *h, const struct core_content *to,
+		      const struct floor_table *from)
 {
-	if (!content_is_same(&h->version, to))
-		*h = (struct core_held){ .version = { to->generation, to->tag, to->seq, false,
-						      false } };
+	if (content_is_same(&h->version, to))
+		return;
+	*h = (struct core_held){ .version = { to->generation, to->tag, to->seq, false, false } };
+	if (to->generation == from->generation)
+		h->holders = from->members;
 }
 
 /* The floor rises to the chosen version, which every member of the plan has or fetches. A loss is reconciled when its
  * version is among them: it is either chosen, or becomes a saved file. False: the database has to wait. */
 static bool floor_plan(struct core *c, const struct db *db, struct core_floor *f,
-		       bool counts_kept_out)
+		       const struct floor_table *from, bool counts_kept_out)
 {
 	const struct core_content least =
 	    counts_kept_out ? choose_among_all(c, db, &f->floor.version) : f->floor.version;
 	struct choice x;
 	bool is_served = choose(c, db, &least, &x);
 
-	held_move(&f->floor, is_served ? &x.content : &x.awaited.content);
+	held_move(&f->floor, is_served ? &x.content : &x.awaited.content, from);
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
 
@@ -128,10 +132,10 @@ void floor_promise(struct core *c)
 			continue;
 		db->replica->floor_change = 0;
 		*f = old != NULL ? *old : floor_named(db);
-		if (!floor_plan(c, db, f, counts_kept_out) && is_forced &&
+		if (!floor_plan(c, db, f, from, counts_kept_out) && is_forced &&
 		    content_is_set(&f->floor.version)) {
 			loss_give_up(c, f);
-			(void)floor_plan(c, db, f, false);
+			(void)floor_plan(c, db, f, from, false);
 			c->floors->is_forced = true;
 		}
 		t->n += content_is_set(&f->floor.version) || content_is_set(&f->given_up.version);

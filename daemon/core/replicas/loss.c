@@ -52,9 +52,22 @@ static int loss_ask(struct core *c, enum loss_kind kind, uint32_t db_id)
 	return 0;
 }
 
+/* While the data gate is closed, LOSS only says that it is a loss, and who has decided */
+static void loss_open_gate(struct core *c, enum loss_kind kind)
+{
+	loss_send(c, kind, CORE_ALL_DBS);
+	mcast_send_begin(c);
+}
+
 int core_accept_loss(struct core *c, uint32_t db_id)
 {
-	return loss_ask(c, LOSS_BY_COMMAND, db_id);
+	if (c->is_retired || c->membership->gate[CORE_GATE_DATA].is_open ||
+	    c->floors->awaited.n == 0)
+		return loss_ask(c, LOSS_BY_COMMAND, db_id);
+	if (db_id != CORE_ALL_DBS)
+		return -EINVAL;
+	loss_open_gate(c, LOSS_BY_COMMAND);
+	return 0;
 }
 
 int core_forget_loss(struct core *c, uint32_t db_id)
@@ -83,8 +96,10 @@ int loss_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 	(void)from, (void)type;
 	if (cursor_u8(s, &kind) || kind >= LOSS_KINDS || cursor_u32(s, &db_id))
 		return -EBADMSG;
-	if (kind != LOSS_FORGET)
+	if (kind != LOSS_FORGET) {
 		all->was_by_option = kind == LOSS_BY_OPTION;
+		c->view->is_loss_accepted = true;
+	}
 	if (c->view->fsm.state != CORE_VIEW_ACTIVE || !loss_is_any(c, kind, db_id))
 		return 0;
 	all->losses += kind != LOSS_FORGET;
@@ -149,11 +164,9 @@ void loss_tick(struct core *c)
 	if (c->floors->accept_ms == 0 || core_now(c) < c->floors->accept_ms)
 		return;
 	c->floors->accept_ms = 0;
-	if (view_is_led_here(c)) {
+	if (view_is_led_here(c))
 		(void)loss_ask(c, LOSS_BY_OPTION, CORE_ALL_DBS);
-	} else if (view_is_leading(c) &&
-		   c->membership->gate[CORE_GATE_DATA].reason == REASON_COLD_START) {
-		loss_send(c, LOSS_BY_OPTION, CORE_ALL_DBS); /* only says who has decided */
-		mcast_send_begin(c);
-	}
+	else if (view_is_leading(c) &&
+		 c->membership->gate[CORE_GATE_DATA].reason == REASON_COLD_START)
+		loss_open_gate(c, LOSS_BY_OPTION);
 }

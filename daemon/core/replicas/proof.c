@@ -168,6 +168,10 @@ static struct node_set proof_missing(const struct core *c, const struct survey *
 
 static void table_merge(struct floor_table *to, const struct floor_table *from)
 {
+	if (from->generation > to->generation) {
+		to->generation = from->generation;
+		to->members = from->members;
+	}
 	node_set_join(&to->skipped, &from->skipped);
 	for (size_t i = 0; i < from->n; i++) {
 		struct core_floor *f = floor_find(to, from->db[i].db_id);
@@ -213,13 +217,16 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 	} else {
 		tables_merge(c, &s, t);
 	}
-	if (is_cold)
-		t->has_witness = c->floors->witness != NULL && c->floors->can_witness;
+	/* A leader of an older release has not read it, and it still has to be cleared */
+	if (is_cold && c->floors->witness == NULL)
+		t->has_witness = s.has_witness && !plan_speaks(c, PROTOCOL_FLOOR);
+	else if (is_cold)
+		t->has_witness = c->floors->can_witness;
 	if ((is_cold && !is_witnessed) || !plan_speaks(c, PROTOCOL_FLOOR))
 		t->least_witness = c->membership->generation;
 	*counts_kept_out = is_cold && !is_witnessed;
 	c->floors->is_forced = is_cold && c->view->may_begin && proof_missing(c, &s).n > 0 &&
-			       (t->n > 0 || view_remembers(c));
+			       (t->n > 0 || view_remembers(c) || c->view->is_loss_accepted);
 	if (c->floors->is_forced && !is_witnessed) {
 		const struct node_set missing = proof_missing(c, &s);
 
@@ -362,7 +369,9 @@ static bool gate_judge(struct core *c, const struct survey *s)
 	gate_retry(c);
 	awaited_nodes(c, &all->awaited, missing, sizeof(missing));
 	if (!view_remembers(c)) {
-		gate_set(c, CORE_GATE_DATA, false, REASON_FIRST_START, "missing: %s", missing);
+		gate_set(c, CORE_GATE_DATA, false, REASON_FIRST_START, "missing: %s%s", missing,
+			 s->is_witness_good ? "; the cluster is not new, see cotdb accept-loss"
+					    : "");
 		return false;
 	}
 	gate_set(c, CORE_GATE_DATA, false, REASON_COLD_START,

@@ -407,16 +407,17 @@ static void replica_compare(struct core *c, struct db *db)
 		replica_lose(c, db, &floor);
 		return;
 	}
-	if (x.is_outvoted)
+	if (x.differs)
 		core_log(
 		    c, CORE_LOG_ERROR,
 		    "checksum mismatch: this node's replica has other records than the same "
-		    "version elsewhere, and is replaced; check this node's disk | db=%s node=%s",
+		    "version elsewhere, and is replaced; check both nodes' disks | db=%s node=%s",
 		    db->name, node_label(c, x.source).text);
 	r->is_outvoted |= x.is_outvoted;
+	r->differs = x.differs || r->is_outvoted;
 	r->coming = x.content;
 	r->coming_past = x.past;
-	if (r->is_outvoted || !content_is_same(&r->content, &r->coming)) {
+	if (r->differs || !content_is_same(&r->content, &r->coming)) {
 		transfer_begin(c, db, x.source);
 		return;
 	}

@@ -33,8 +33,8 @@ struct replica {
 	struct core_content coming; /* what source has, or what is being applied leads to */
 	struct core_history past, coming_past; /* of the two */
 	uint64_t cookie;
-	/* Others have different records under the same version: it counts as damaged */
-	bool is_outvoted;
+	/* The source has other records under the same version. If outvoted, this replica counts as damaged. */
+	bool differs, is_outvoted;
 	/* The floor while it is not served, as older releases need it in HISTORY; all 0 otherwise */
 	struct core_awaited awaited;
 	/* floor.c: what this node's last commit has made; the same when all have it, until the leader is told */
@@ -106,7 +106,8 @@ struct choice {
 	struct core_content content;
 	struct core_history past;
 	struct core_awaited awaited; /* nobody: because of this one, if it is named */
-	bool is_outvoted;	     /* this node has that version, with other records */
+	bool differs;		     /* this node has that version, with other records */
+	bool is_outvoted;	     /* ... and the evidence is against them */
 };
 /* Which of the planned members' versions counts. False: none covers the floor. */
 bool choose(struct core *c, const struct db *db, const struct core_content *floor,

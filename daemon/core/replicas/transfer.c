@@ -45,7 +45,7 @@ static void transfer_write(struct core *c, struct db *db)
 	c->ops->history_note(c->world, db->db_id, r->coming.generation, r->coming.tag,
 			     &r->coming_past);
 	if (r->content.is_damaged ||
-	    (!r->is_outvoted && content_covers(&r->coming, &r->coming_past, &r->content)))
+	    (!r->differs && content_covers(&r->coming, &r->coming_past, &r->content)))
 		return;
 	core_log(c, CORE_LOG_WARNING,
 		 "database versions have diverged: the local replica becomes a saved file before "

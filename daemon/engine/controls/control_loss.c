@@ -38,23 +38,19 @@ static int32_t loss_answer(struct control_answer *a, int rc)
 	if (rc == -EOPNOTSUPP)
 		return control_refuse(
 		    a, "an active node runs an older release: upgrade or stop it first");
+	if (rc == -EINVAL)
+		return control_refuse(a, "a start can be forced only for all databases");
 	return 0;
 }
 
 int32_t control_accept_loss(struct control_request *r, struct control_answer *a)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
-	struct core *core = r->engine->core;
 	uint32_t db_id;
 
 	if (cursor_u32(&c, &db_id))
 		return control_refuse(a, "malformed data");
-	if (!gate_awaits_data(core))
-		return loss_answer(a, core_accept_loss(core, db_id));
-	if (db_id != CORE_ALL_DBS)
-		return control_refuse(a, "a start can be forced only for all databases");
-	core_begin(core);
-	return 0;
+	return loss_answer(a, core_accept_loss(r->engine->core, db_id));
 }
 
 int32_t control_forget_loss(struct control_request *r, struct control_answer *a)

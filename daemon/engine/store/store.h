@@ -76,7 +76,7 @@ void store_transfer_receive(struct engine *e, uint32_t db_id, uint64_t cookie, s
 			    bool is_last);
 /* store_history.c. checksum: of the keys and values, as of the open or the last finished write. It reads no file.
  * 0: it is not known, as for a damaged replica. */
-uint64_t store_db_checksum(struct engine *e, uint32_t db_id);
+struct core_checksum store_db_checksum(struct engine *e, uint32_t db_id);
 void store_db_history(struct engine *e, uint32_t db_id, struct core_history *h);
 void store_history_note(struct engine *e, uint32_t db_id, uint32_t generation, uint32_t tag,
 			const struct core_history *h);

@@ -133,9 +133,11 @@ int store_history_db_opened(struct store *s, struct store_db *db, const char **w
 {
 	struct core_content content;
 	struct records r;
+	uint64_t stored;
 	int rc = checksum_verify(db->tdb, &db->checksum.sum);
 
 	db->checksum.is_known = rc == 0;
+	db->checksum.is_unchecked = !checksum_is_stored(db->tdb, &stored);
 	*why = "its records do not match their checksum";
 	if (rc != 0 || name_is_own(s, db, &content, NULL))
 		return rc;
@@ -168,13 +170,14 @@ void store_db_content(struct engine *e, uint32_t db_id, struct core_content *con
 			   &(struct core_history){ 0 });
 }
 
-uint64_t store_db_checksum(struct engine *e, uint32_t db_id)
+struct core_checksum store_db_checksum(struct engine *e, uint32_t db_id)
 {
 	const struct store_db *db = store_db_by_id(e->store, db_id);
 
 	if (db == NULL || db->is_damaged || !db->checksum.is_known)
-		return 0;
-	return db->checksum.sum != 0 ? db->checksum.sum : 1;
+		return (struct core_checksum){ 0 };
+	return (struct core_checksum){ db->checksum.sum != 0 ? db->checksum.sum : 1,
+				       !db->checksum.is_unchecked };
 }
 
 void store_db_history(struct engine *e, uint32_t db_id, struct core_history *h)

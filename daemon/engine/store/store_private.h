@@ -67,6 +67,8 @@ struct store_before {
 /* daemon/files/checksum.h. A worker of an older release reports none. */
 struct store_checksum {
 	bool is_known;
+	bool
+	    is_unchecked; /* the file had none when it was opened, and has not been written since */
 	uint64_t sum;
 };
 

@@ -7,25 +7,37 @@
 #include "lib/protocol.h"
 #include "lib/status/field.h"
 
+/* Whether the witness lists databases that only the missing nodes have */
+static int begin_is_loss(struct tool *t, bool *is_loss)
+{
+	struct json_object *status;
+	int code = ask_status_or_fail(t, &status);
+
+	if (code != TOOL_EXIT_OK)
+		return code;
+	*is_loss =
+	    field_count(status, "floors.awaited") > 0 && field_count(status, "floors.missing") > 0;
+	json_object_put(status);
+	return TOOL_EXIT_OK;
+}
+
 int command_begin(struct tool *t)
 {
 	struct json_object *answer;
-	int code;
+	bool is_loss;
+	int code = begin_is_loss(t, &is_loss);
 
+	if (code != TOOL_EXIT_OK)
+		return code;
 	/* A person sees first what is known to be missing. Scripts continue without a question. */
-	if (!t->is_json && isatty(STDIN_FILENO)) {
-		bool is_loss;
-
-		code = ask_status_or_fail(t, &answer);
-		if (code != TOOL_EXIT_OK)
-			return code;
-		is_loss = field_count(answer, "floors.awaited") > 0 &&
-			  field_count(answer, "floors.missing") > 0;
-		json_object_put(answer);
-		if (is_loss)
-			return command_accept_loss(t);
-	}
+	if (is_loss && !t->is_json && isatty(STDIN_FILENO))
+		return command_accept_loss(t);
 	code = ask_control_or_fail(t, COTDB_CONTROL_BEGIN, 1);
+	if (code == TOOL_EXIT_OK && is_loss)
+		(void)fputs(
+		    "cotdb: warning: this cluster was not new; the databases of the missing "
+		    "nodes were given up; see cotdb health\n",
+		    stderr);
 	if (code != TOOL_EXIT_OK || !t->is_json)
 		return code;
 	answer = json_object_new_object();

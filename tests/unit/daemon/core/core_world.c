@@ -22,6 +22,8 @@ static void w_multicast(void *v, const void *msg, size_t len)
 	struct world *w = v;
 
 	assert_true(len <= sizeof(w->sent));
+	w->sent_before_len = w->sent_len < sizeof(w->sent_before) ? w->sent_len : 0;
+	memcpy(w->sent_before, w->sent, w->sent_before_len);
 	memcpy(w->sent, msg, len);
 	w->sent_len = len;
 	w->multicasts++;
@@ -302,10 +304,10 @@ static void w_persist(void *v, const struct core_past *past)
 	((struct world *)v)->persist_is_outside = past->is_outside;
 }
 
-static uint64_t w_checksum(void *v, uint32_t db_id)
+static struct core_checksum w_checksum(void *v, uint32_t db_id)
 {
 	(void)v, (void)db_id;
-	return 0;
+	return (struct core_checksum){ 0 };
 }
 static void table_keep(struct table *t, struct slice bytes)
 {

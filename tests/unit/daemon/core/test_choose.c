@@ -15,7 +15,7 @@ struct has {
 	uint32_t active_generation;
 	bool is_behind;
 	struct core_content awaited; /* the first member's is the floor */
-	uint64_t checksum;
+	struct core_checksum checksum;
 	bool is_out;
 };
 
@@ -47,8 +47,8 @@ static void members_set(struct core *c, const struct has *has, size_t n, uint32_
 	}
 }
 
-/* Whose content counts; UINT32_MAX: nobody's */
-static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
+/* As the first member sees it */
+static struct choice choice_for(const struct has *has, size_t n, uint32_t protocol)
 {
 	struct core *c = core_alloc(sizeof(*c));
 	const struct db db = { .db_id = DB };
@@ -59,7 +59,13 @@ static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
 		x.source = pnn_of(UINT32_MAX);
 	membership_free(c);
 	free(c);
-	return x.source.v;
+	return x;
+}
+
+/* Whose content counts; UINT32_MAX: nobody's */
+static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
+{
+	return choice_for(has, n, protocol).source.v;
 }
 
 #define CHOSEN(has)	   chosen_of(has, sizeof(has) / sizeof((has)[0]), CORE_PROTOCOL_MAX)
@@ -287,18 +293,36 @@ static void test_highest_is_awaited(void **state)
 }
 
 /* Records that differ under one version: the most members count, then those that serve */
+/* A lost write can take the stored checksum along. And a replica that loses a mere tie may be the good one. */
+static void test_checksums_of_two(void **state)
+{
+	const struct core_content same = { .generation = 3, .tag = 1, .seq = 9 };
+	struct has has[] = {
+		{ .content = same, .checksum = { 7, false }, .active_generation = 4 },
+		{ .content = same, .checksum = { 8, true }, .active_generation = 4 },
+	};
+	struct choice x = choice_for(has, 2, CORE_PROTOCOL_MAX);
+
+	(void)state;
+	assert_true(x.source.v == 1 && x.differs && x.is_outvoted);
+	has[0].checksum.is_stored = true;
+	has[0].active_generation = 0;
+	x = choice_for(has, 2, CORE_PROTOCOL_MAX);
+	assert_true(x.source.v == 1 && x.differs && !x.is_outvoted);
+}
+
 static void test_checksums(void **state)
 {
 	const struct core_content same = { .generation = 3, .tag = 1, .seq = 9 };
 	struct has has[] = {
-		{ .content = same, .checksum = 7, .active_generation = 4 },
-		{ .content = same, .checksum = 8 },
-		{ .content = same, .checksum = 8 },
+		{ .content = same, .checksum.sum = 7, .active_generation = 4 },
+		{ .content = same, .checksum.sum = 8 },
+		{ .content = same, .checksum.sum = 8 },
 	};
 
 	(void)state;
 	assert_int_equal(CHOSEN(has), 1);
-	has[1].checksum = 0; /* not known */
+	has[1].checksum.sum = 0; /* not known */
 	assert_int_equal(CHOSEN(has), 0);
 	has[0].active_generation = 0;
 	has[2].active_generation = 4;
@@ -361,6 +385,7 @@ int main(void)
 		cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_awaited),
 		cmocka_unit_test(test_checksums),
+		cmocka_unit_test(test_checksums_of_two),
 		cmocka_unit_test(test_unnamed_floor),
 		cmocka_unit_test(test_past),
 		cmocka_unit_test(test_recalled),

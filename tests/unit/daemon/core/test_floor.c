@@ -164,6 +164,52 @@ static void test_witness_cannot_vouch(void **state)
 	}
 }
 
+/* Only an admin can know that a cluster with new disks and an empty witness is not new */
+static void test_loss_of_the_unknown(void **state)
+{
+	(void)state;
+	for (unsigned int is_loss = 0; is_loss < 2; is_loss++) {
+		struct core_floors_status status;
+		struct world w;
+		struct core *c = node_new(&w, 2);
+
+		core_node_listed(c, pnn_of(0), true);
+		core_node_listed(c, pnn_of(1), true);
+		core_quorum(c, true, ring, two_nodes, 2);
+		core_membership(c, both, 1, ring);
+		deliver(&w);
+		(void)wait_for_request(&w);
+		assert_int_equal(reason_of(c), REASON_FIRST_START);
+		assert_int_equal(core_accept_loss(c, P_ID), -EINVAL);
+		if (is_loss) {
+			assert_int_equal(core_accept_loss(c, CORE_ALL_DBS), 0);
+			core_multicast(c, pnn_of(0), 1, slice_of(w.sent_before, w.sent_before_len));
+		} else {
+			core_begin(c);
+		}
+		deliver(&w);
+		plan_in(&w, 1);
+		core_floors_status(c, &status);
+		assert_int_equal(status.losses, is_loss);
+		assert_int_equal(node_set_has(&status.skipped, pnn_of(1)), is_loss);
+		core_free(c);
+	}
+}
+
+/* The floor moves to a later commit of the generation that it was in. node2 was a member of that. */
+static void test_holders_stay(void **state)
+{
+	const struct core_content later = { .generation = 7, .tag = 9, .seq = 6 };
+	struct world w;
+	struct core *c = started(&w, &later, stored);
+
+	(void)state;
+	plan_in(&w, 1);
+	assert_int_equal(core_floor(c, 0)->floor.version.seq, 6);
+	assert_true(node_set_has(&core_floor(c, 0)->floor.holders, pnn_of(1)));
+	core_free(c);
+}
+
 static void test_only_first_commit_waits(void **state)
 {
 	struct world w;
@@ -297,6 +343,8 @@ int main(void)
 		cmocka_unit_test(test_format),
 		cmocka_unit_test(test_below_the_floor),
 		cmocka_unit_test(test_witness_cannot_vouch),
+		cmocka_unit_test(test_loss_of_the_unknown),
+		cmocka_unit_test(test_holders_stay),
 		cmocka_unit_test(test_only_first_commit_waits),
 		cmocka_unit_test(test_failed_write_is_no_success),
 		cmocka_unit_test(test_outlived),

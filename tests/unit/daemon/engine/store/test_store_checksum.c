@@ -7,7 +7,7 @@
 
 static uint64_t sum_of(struct world *w)
 {
-	return store_db_checksum(&w->engine, P);
+	return store_db_checksum(&w->engine, P).sum;
 }
 
 static struct tdb_context *tdb_of(struct world *w)
@@ -55,6 +55,7 @@ static void assert_kept_up(struct world *w)
 	assert_false(opened(w).is_damaged);
 	assert_int_equal(sum_of(w), reported);
 	assert_true(checksum_is_stored(tdb_of(w), &stored));
+	assert_true(store_db_checksum(&w->engine, P).is_stored);
 }
 
 static void a_lost_write_is_damage(void **state)
@@ -113,7 +114,9 @@ static void commits_of_others_are_no_damage(void **state)
 		begin(w);
 		older_commit(w, versions[i][0], versions[i][1], versions[i][2]);
 		assert_false(opened(w).is_damaged);
+		assert_false(store_db_checksum(&w->engine, P).is_stored);
 		assert_int_equal(apply(w, 4, 10, 7), 0);
+		assert_true(store_db_checksum(&w->engine, P).is_stored);
 		assert_kept_up(w);
 	}
 }
