@@ -136,10 +136,8 @@ struct vloser {
 void vlost_set_up(struct sim *s);
 /* This client stores the record that it holds: whether that fails, and the record is gone */
 bool vlost_now(struct sim *s, const struct vclient *c);
-/* The running engine whose file has lost that record, or NULL */
-struct vengine *vlost_engine(const struct sim *s, uint32_t db, uint32_t key);
-/* These end now, as they would at the record's next use */
-void vlost_end_engines(struct sim *s);
+/* A lost record is a fault that strikes at its next use. Afterwards no running engine has one. */
+void vlost_outlast(struct sim *s);
 /* Of each record that gets an owner */
 void vlost_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32_t key);
 

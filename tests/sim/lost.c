@@ -12,7 +12,7 @@
  */
 #include <string.h>
 #include "daemon/core/records/record.h"
-#include "sim.h"
+#include "scenario.h"
 
 void vlost_set_up(struct sim *s)
 {
@@ -45,15 +45,29 @@ bool vlost_now(struct sim *s, const struct vclient *c)
 	return true;
 }
 
-struct vengine *vlost_engine(const struct sim *s, uint32_t db, uint32_t key)
+static struct vengine *vlost_engine(const struct sim *s, uint32_t db, uint32_t key)
 {
 	struct vengine *e = s->loser[db][key].engine;
 
 	return e != NULL && e->is_running && !e->is_quitting ? e : NULL;
 }
 
-void vlost_end_engines(struct sim *s)
+static bool vlost_is_unwanted(struct sim *s)
 {
+	for (const struct vengine *e = s->engines; e != NULL; e = e->next)
+		for (const struct vclient *c = e->client; c < e->client + SIM_CLIENTS; c++)
+			if (e->is_running && c->state == VCLIENT_WAITING &&
+			    vlost_engine(s, c->db, c->key) != NULL)
+				return false;
+	return true;
+}
+
+void vlost_outlast(struct sim *s)
+{
+	uint64_t limit_us = 1000ULL * SIM_HEAL_TIMEOUTS * s->timeout_ms;
+
+	if (!s->has_lasting_cut && !sim_run_until(s, s->now_us + limit_us, vlost_is_unwanted))
+		sim_fail(s, "liveness", "a client waits for a lost record for ever");
 	for (uint32_t d = 0; d < s->files; d++)
 		for (uint32_t k = 0; k < s->keys; k++)
 			if (vlost_engine(s, d, k) != NULL)

@@ -245,28 +245,6 @@ static bool sim_becomes_whole(struct sim *s)
 	return true;
 }
 
-/* A lost record is a fault that strikes when somebody asks for it. False: the cluster is not whole afterwards. */
-static bool sim_find_lost(struct sim *s)
-{
-	uint64_t limit_us = (uint64_t)SIM_HEAL_TIMEOUTS * s->timeout_ms * 1000;
-
-	for (uint32_t d = 0; d < s->files; d++) {
-		for (uint32_t k = 0; k < s->keys; k++) {
-			const struct vengine *e = vlost_engine(s, d, k);
-
-			if (e == NULL || d >= vdetach_use_all(s))
-				continue;
-			if (vlost_engine(s, d, k) != NULL)
-				vclient_fetch(s, sim_idle_client(s, e->node->pnn), d, k);
-			if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
-				sim_tell_unanswered(s);
-			if (s->has_failed || !sim_becomes_whole(s))
-				return false;
-		}
-	}
-	return true;
-}
-
 void sim_finish(struct sim *s)
 {
 	uint64_t limit_us = (uint64_t)SIM_QUIET_TIMEOUTS * s->timeout_ms * 1000;
@@ -275,12 +253,11 @@ void sim_finish(struct sim *s)
 	uint32_t detached;
 
 	fault_end(s);
-	if (s->has_lasting_cut)
-		vlost_end_engines(s);
+	vlost_outlast(s);
 	sim_outlast_slow_links(s);
 	if (s->has_lasting_cut)
 		sim_outlast_cut(s);
-	if (!sim_becomes_whole(s) || !sim_find_lost(s))
+	if (!sim_becomes_whole(s))
 		return;
 	sim_outlast_rest(s);
 	if (s->has_failed)
