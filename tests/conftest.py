@@ -9,7 +9,7 @@ import threading
 
 import pytest
 
-pytest_plugins = ["selection", "scripts"]
+pytest_plugins = ["selection", "scripts", "results"]
 
 
 @pytest.fixture(autouse=True)

@@ -64,7 +64,7 @@ def copy_sources(copy):
 def run(release, groups, argv, binds=()):
     """Run argv in the checkout inside that release, with these groups of packages; its exit code as a shell has it."""
     copy = f"{SOURCE}/build-{stable(release)}"
-    env = {**ENV, **{name: os.environ[name] for name in PASSED if name in os.environ}}
+    env = {**ENV, "IN_DEBIAN_ROOT": release, **{name: os.environ[name] for name in PASSED if name in os.environ}}
     root = DebianRoot(release, groups, [(copy, SOURCE), *binds])
     copy_sources(copy)
     with root:
@@ -87,7 +87,7 @@ def run_or_say(release, argv, binds=()):
         return NOT_RUN
 
 
-def move_to(release):
+def move_to(release, binds=()):
     """This program is run once more, inside that release, and ends with the exit code of that run."""
     logs = [(os.environ["TESTS_LOGS"],) * 2] if os.path.isdir(os.environ.get("TESTS_LOGS", "")) else []
-    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]], logs))
+    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]], [*logs, *binds]))

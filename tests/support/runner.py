@@ -1,74 +1,133 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """tests/run - run cotdb's tests
 
-  sudo tests/run            the quick tier (half an hour)
-  sudo tests/run --all      everything
-  sudo tests/run NAME...    these; NAME is a test, or a directory of them, as --list prints them
-  tests/run --list          their names; those that run with --all only are marked
-  --release NAME            the same inside another Debian on this machine: bookworm, trixie, or
-                            trixie-backports, which has Samba 4.25; tests/in-release runs other programs there
-  --stop                    begin no more tests after the first failure
-  --times N                 each test N times
-  --jobs N                  so many tests at once (default 2: most of them wait most of the time);
-                            "unit", "bench/ring", "samba/kill" and those with virtual machines run alone
+  sudo tests/run              unit tests with sanitizers, linters, the simulator and some real clusters (under 10 min)
+  sudo tests/run --full       also the other quick tests (half an hour); --rest runs only these
+  sudo tests/run --all        also long faults, upgrades, packages and virtual machines (hours). It runs only the tests
+                              without a result for the files as they are now, and so continues an interrupted run.
+  sudo tests/run --soak TIME  new seeds, fuzzing, chaos and the admin's walk, for about that long: 90s, 45m or 8h
+  sudo tests/run NAME...      these; NAME is a test, or a directory of them, as --list prints them
+  tests/run --list            their names, and the option that a test needs
+  --allow-not-run             a test that cannot run on this machine does not fail the run
+  --release NAME              the same inside another Debian on this machine: bookworm, trixie, or
+                              trixie-backports, which has Samba 4.25; tests/in-release runs other programs there
+  --without NAME              leave out this test or directory
+  --stop                      begin no more tests after the first failure
+  --times N                   each test N times
+  --jobs N                    so many tests at once (default 2: most of them wait most of the time);
+                              "unit", "bench/ring", "samba/kill" and those with virtual machines run alone
 
 It installs missing Debian packages, builds (in build/, or $SANDBOX_BUILD), and calls pytest: first for the tests that
-run alone, then for the others. Its last line is "N passed, N failed".
+run alone, then for the others. It ends with the tests that were retried, did not run or failed, each with the reason,
+and the line "N passed, N failed". --all does not repeat a test that has failed: run it by its name.
 
 What stays on the machine, and may be deleted when no test runs:
-  build/, and the Debian packages
+  build/, and the Debian packages; build/results has the results that --all goes by
   the logs and JUnit reports, in the directory that is printed first ($TESTS_LOGS, or a new one in $TMPDIR)
   build-RELEASE/ and 2 GB or more in /var/cache/cotdb-tests ($COTDB_ROOTS), if another Debian was
   needed: for --release, debian/... and packages/...
 
 A new test is a function in a file test_NAME.py, with the fixtures of tests/conftest.py and the markers of
-tests/pytest.ini. Its name is DIRECTORY/NAME.
+tests/pytest.ini. Its name is DIRECTORY/NAME. tests/support/selection.py lists those that run without an option, and
+tests/support/inputs.py says which files a result depends on.
 
-Executables are tests, too: DIRECTORY/run is the test DIRECTORY; DIRECTORY/test-NAME is DIRECTORY/NAME, and so is
-long-NAME, which runs with --all only. One passes by exit code 0, and is skipped by 77 (its last line says why). It may
-take 300 s, or what a line "# seconds: N" in it says. Its environment has:
+Executables are tests, too: DIRECTORY/run is the test DIRECTORY; DIRECTORY/test-NAME is DIRECTORY/NAME, and so are
+long-NAME, for --all, and soak-NAME. One passes by exit code 0, and has not run by 77 (its last line says why). It may
+take 300 s, or what a line "# seconds: N" in it says. It prints "retried: WHAT" for whatever it tries again. Its
+environment has:
   TMPDIR                      its own, and deleted afterwards
   SANDBOX_DIR                 its own; a sandbox that it leaves is stopped, and the logs are kept if it has failed
   SANDBOX_INST                cotdb, installed
   SANDBOX_BUILD, COTDB_BUILD  the build directory
+  SOAK_SECONDS                its share of --soak, which it may take on top of its limit
   TESTS_LOGS                  the directory of the logs
 """
 import argparse
 import contextlib
+import json
+import math
 import os
+import re
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
-from xml.etree import ElementTree
+import uuid
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 TESTS = os.path.dirname(HERE)
-sys.path[:0] = [HERE, TESTS + "/../tools/sandbox.d"]
+SOURCE = os.path.dirname(TESTS)
+sys.path[:0] = [HERE, SOURCE + "/tools/sandbox.d"]
 import build                                                                    # noqa: E402
+import debian_root                                                              # noqa: E402
 import in_release                                                               # noqa: E402
+import results                                                                  # noqa: E402
+from inputs import Inputs                                                       # noqa: E402
 
 PYTEST = ["/usr/bin/python3", "-EsB", "-m", "pytest", TESTS]
-NO_TESTS = 5    # pytest's exit code
+FAILURES, NO_TESTS = 1, 5   # pytest's exit codes
+GROUPS = "build", "sandbox", "tests"
+RESULTS = build.BUILD + "/results"
+
+
+def duration(text):
+    found = re.fullmatch(r"([1-9]\d{0,5})([smh])", text)
+    if not found:
+        raise argparse.ArgumentTypeError(f"{text} is no time like 90s, 45m or 8h")
+    return int(found[1]) * {"s": 1, "m": 60, "h": 3600}[found[2]]
 
 
 def parse(args):
-    p = argparse.ArgumentParser(prog="tests/run", add_help=False)
+    p = argparse.ArgumentParser(prog="tests/run", add_help=False, allow_abbrev=False)
     p.add_argument("names", nargs="*")
-    for flag in "--all", "--list", "--stop", "--help":
+    tiers = p.add_mutually_exclusive_group()
+    for tier in "full", "rest", "all":
+        tiers.add_argument("--" + tier, dest="tier", action="store_const", const=tier)
+    tiers.add_argument("--soak", type=duration)
+    for flag in "--allow-not-run", "--list", "--stop", "--help":
         p.add_argument(flag, action="store_true")
     p.add_argument("--release")
+    p.add_argument("--without", action="append", default=[])
     p.add_argument("--times", type=int, default=1)
     p.add_argument("--jobs", type=int, default=2)
-    return p.parse_args(args)
+    ask = p.parse_intermixed_args(args)
+    ask.resumes = ask.tier == "all"
+    ask.tier = "soak" if ask.soak else ask.tier or ("all" if ask.names else "short")
+    ask.jobs = max(ask.jobs, 1)
+    return ask
 
 
-def listing():
-    done = subprocess.run([*PYTEST, "--titles", "-qq", "--collect-only"], stdout=subprocess.PIPE, text=True)
-    if done.returncode != NO_TESTS:
-        sys.exit(f"{done.stdout}tests/run: pytest cannot collect the tests")
-    return done.stdout.strip()
+def listing(*options):
+    """The tests that pytest chooses with these options, as selection.describe() has them"""
+    with tempfile.NamedTemporaryFile("r") as file:
+        done = subprocess.run([*PYTEST, *options, f"--listing={file.name}", "-qq", "--collect-only"],
+                              stdout=subprocess.PIPE, text=True)
+        if done.returncode not in (0, NO_TESTS):
+            sys.exit(f"{done.stdout}tests/run: pytest cannot collect the tests")
+        return json.load(file)
+
+
+def print_list():
+    marks = {"short": "", "full": "  (--full)", "all": "  (--all)", "soak": "  (--soak)"}
+    tests = listing("--tier=all") + listing("--tier=soak")
+    print(*sorted({test["title"] + marks[test["tier"]] for test in tests}), sep="\n")
+
+
+def host_only(names):
+    """Inside another Debian, the tests that would need a further one, unless they are asked for by name"""
+    if names or not debian_root.is_inside():
+        return []
+    return ["debian", *["lint", "release"] * (debian_root.host_release() != "bookworm")]
+
+
+def input_hashes(tests):
+    """{node id: the hash of its files, and of the versions of the packages that all tests use}"""
+    names = subprocess.run([debian_root.INSTALL, "--list", *GROUPS], stdout=-1, text=True, check=True).stdout.split()
+    versions = subprocess.run(["dpkg-query", "--show", *names], capture_output=True, text=True).stdout
+    inputs = Inputs(SOURCE, in_release.sources(), versions)
+    hashes = {path: inputs.hash(os.path.relpath(path, SOURCE)) for path in {test["path"] for test in tests}}
+    return {test["id"]: hashes[test["path"]] for test in tests}
 
 
 def pytest_run(options):
@@ -85,32 +144,49 @@ def pytest_run(options):
     return child.wait()
 
 
-def tests_run(ask, logs):
-    """Whether all went well"""
-    common = ["-v", "-rs", "--no-header", "--tb=short", "-o", "console_output_style=classic", f"--times={ask.times}",
-              *(f"--title={name}" for name in ask.names), *["--all"] * ask.all, *["-x"] * ask.stop]
-    parts = {"junit-alone.xml": ["-m", "alone"],
-             "junit.xml": ["-m", "not alone", f"--numprocesses={max(ask.jobs, 1)}", "--dist=loadgroup"]}
-    passed, failed, skipped, is_good = 0, set(), set(), True
-    for report, options in parts.items():
-        with contextlib.suppress(FileNotFoundError):
-            os.remove(f"{logs}/{report}")
-        code = pytest_run([*common, *options, f"--junitxml={logs}/{report}"])
-        with contextlib.suppress(FileNotFoundError):
-            for case in ElementTree.parse(f"{logs}/{report}").iterfind(".//testcase[@name]"):
-                outcomes = {child.tag for child in case}
-                failed.update([case.get("name")] if outcomes & {"failure", "error"} else [])
-                skipped.update([case.get("name")] if "skipped" in outcomes else [])
-                passed += not outcomes & {"failure", "error", "skipped"}
-        is_good = is_good and code in (0, NO_TESTS)
-        if code not in (0, NO_TESTS) and (code != 1 or ask.stop):
+def parts_run(ask, options, tests, plan, logs):
+    """Whether pytest has got through all of them"""
+    with open(logs + "/plan.json", "w") as f:
+        json.dump(plan, f)
+    common = [*options, f"--plan={logs}/plan.json", "-v", "--no-header", "--tb=short", "-o",
+              "console_output_style=classic", *["-x"] * ask.stop]
+    parts = {True: ["-m", "alone", f"--junitxml={logs}/junit-alone.xml"],
+             False: ["-m", "not alone", f"--junitxml={logs}/junit.xml", f"--numprocesses={ask.jobs}",
+                     "--dist=loadgroup"]}
+    for is_alone, part in parts.items():
+        code = pytest_run([*common, *part]) if any(test["is_alone"] == is_alone for test in tests) else 0
+        if code != 0 and (code != FAILURES or ask.stop):
             print(f"incomplete: pytest stopped early, with exit code {code}")
-            break
-    for what, names in ("not run:", skipped), ("failed:", failed):
-        if names:
-            print(what, *sorted(names))
-    print(f"{passed} passed, {len(failed)} failed")
-    return is_good
+            return False
+    return True
+
+
+def tests_run(ask, options, tests, logs):
+    """Whether all went well"""
+    inputs, run = input_hashes(tests), uuid.uuid4().hex
+    kept = results.latest(results.read(RESULTS), inputs) if ask.resumes else {}
+    due = [test for test in tests if test["id"] not in kept or kept[test["id"]].outcome == results.NOT_RUN]
+    if len(due) < len(tests):
+        print(f"{len(tests) - len(due)} of {len(tests)} tests have a result for these files; {len(due)} are to run",
+              flush=True)
+    if ask.soak:
+        os.environ["SOAK_SECONDS"] = str(math.ceil(ask.soak / math.ceil(len(due) / ask.jobs)))
+    plan = {"run": run, "results": RESULTS, "inputs": {test["id"]: inputs[test["id"]] for test in due}}
+    is_through = parts_run(ask, options, due, plan, logs)
+    if ask.resumes:
+        found = results.latest(results.read(RESULTS), input_hashes(tests))
+    else:
+        found = {result.test: result for result in results.read(RESULTS) if result.run == run}
+    return results.verdict({test["id"]: test["name"] for test in tests}, found, ask.allow_not_run) and is_through
+
+
+def logs_make(ask):
+    logs = os.path.abspath(os.environ.get("TESTS_LOGS") or tempfile.mkdtemp(prefix="cotdb-tests-"))
+    os.makedirs(logs, exist_ok=True)
+    if os.environ.get("SANDBOX_INST") == logs + "/inst":        # a test calls: that run goes on using its folder
+        logs = tempfile.mkdtemp(prefix=f"{ask.release or 'run'}-", dir=logs)
+    os.environ["TESTS_LOGS"] = logs
+    return logs
 
 
 def main(args):
@@ -118,32 +194,30 @@ def main(args):
     if ask.help:
         return print(__doc__, end="")
     build.packages("pytest")
-    known = listing()
     if ask.list:
-        return print(known)
+        return print_list()
+    without = [*ask.without, *host_only(ask.names)]
+    options = [f"--tier={ask.tier}", f"--times={ask.times}", *(f"--title={name}" for name in ask.names),
+               *(f"--without={name}" for name in without)]
+    tests = listing(*options)
     for name in ask.names:
-        if not any(f"{title}/".startswith(name.rstrip("/") + "/") for title in known.split()):
-            sys.exit(f"tests/run: there is no test {name} (see --list)")
+        if not any(f"{test['title']}/".startswith(name.rstrip("/") + "/") for test in tests):
+            sys.exit(f"tests/run: there is no test {name} with these options (see --list)")
+    if not tests:
+        sys.exit("tests/run: these options leave no test (see --list)")
     if os.getuid():
         sys.exit("tests/run: this needs root (sudo tests/run): the cluster tests make namespaces")
-    logs = os.path.abspath(os.environ.get("TESTS_LOGS") or tempfile.mkdtemp(prefix="cotdb-tests-"))
-    os.makedirs(logs, exist_ok=True)
-    if os.environ.get("SANDBOX_INST") == logs + "/inst":        # a test calls: that run goes on using its folder
-        logs = tempfile.mkdtemp(prefix=f"{ask.release or 'run'}-", dir=logs)
-    os.environ["TESTS_LOGS"] = logs
-    if ask.release:
-        argv = [TESTS + "/run", *ask.names, f"--times={ask.times}", f"--jobs={ask.jobs}", *["--all"] * ask.all,
-                *["--stop"] * ask.stop]
-        return in_release.run_or_say(ask.release, argv, [(logs, logs)])
-    # Another Debian installs them for each run
-    needs_linters = not ask.names or any(name.startswith(("lint", "fuzz")) for name in ask.names)
-    build.packages("build", "sandbox", "tests", *["lint"] * needs_linters, *["fuzz"] * ask.all)
-    print(f"logs in {logs}", flush=True)
+    logs = logs_make(ask)
+    if ask.release and os.environ.get("IN_DEBIAN_ROOT") != ask.release:
+        return in_release.run_or_say(ask.release, [TESTS + "/run", *args], [(logs, logs)])
+    needs = {test["title"].partition("/")[0] for test in tests} & {"lint", "fuzz"}
+    build.packages(*GROUPS, *sorted(needs))
+    print(f"logs in {logs}" + f"\nleft out: {' '.join(without)}" * bool(without), flush=True)
     build.build(logs + "/inst")
     os.environ.update(SANDBOX_INST=logs + "/inst", SANDBOX_BUILD=build.BUILD, COTDB_BUILD=build.BUILD)
     os.environ.pop("SANDBOX_DIR", None)
     try:
-        return not tests_run(ask, logs)
+        return not tests_run(ask, options, tests, logs)
     finally:
         shutil.rmtree(logs + "/inst", ignore_errors=True)
 

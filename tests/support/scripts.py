@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""scripts.py: a plugin of pytest that collects executables named run, test-NAME or long-NAME, and runs each as a test.
-`tests/run --help` says what they may rely on."""
+"""scripts.py: a plugin of pytest that collects executables named run, test-NAME, long-NAME or soak-NAME, and runs each
+as a test. `tests/run --help` says what they may rely on."""
 import contextlib
 import os
 import re
@@ -16,12 +16,11 @@ from selection import repetitions
 
 SECONDS, NOT_RUN, TAIL_LINES = 300, 77, 25
 ALONE = "unit", "bench/ring", "samba/kill", "vm", "packages/apparmor", "packages/selinux"
-# In the quick tier, and with --all
-ARGUMENTS = {"sim": (["--seeds", "1-1000"], ["--new", "20000"])}
+ARGUMENTS = {"sim": ["--seeds", "1-1000"]}
 
 
 def pytest_collect_file(file_path, parent):
-    if re.fullmatch(r"run|(test|long)-.+", file_path.name) and os.access(file_path, os.X_OK) \
+    if re.fullmatch(r"run|(test|long|soak)-.+", file_path.name) and os.access(file_path, os.X_OK) \
             and file_path.parent != parent.config.rootpath:
         return ScriptFile.from_parent(parent, path=file_path)
     return None
@@ -41,8 +40,8 @@ class ScriptFile(pytest.File):
             item = Script.from_parent(self, name=f"{title}.{number}" if number else title)
             item.title = title
             item.add_marker(pytest.mark.seconds(seconds_of(self.path)))
-            if tier == "long":
-                item.add_marker("long")
+            if tier in ("long", "soak"):
+                item.add_marker(tier)
             if title in ALONE or self.path.parent.name in ALONE:
                 item.add_marker("alone")
             yield item
@@ -64,7 +63,9 @@ class Script(pytest.Item):
                 code = self.execute(env, out)
             finally:
                 leftovers.remove(env, out, None if code in (0, NOT_RUN) else str(log.with_suffix("")))
-        tail = log.read_text(errors="replace").splitlines()[-TAIL_LINES:]
+        lines = log.read_text(errors="replace").splitlines()
+        print("".join(line + "\n" for line in lines if "retried: " in line), end="")    # for the verdict
+        tail = lines[-TAIL_LINES:]
         if code == NOT_RUN:
             pytest.skip(tail[-1] if tail else "?")
         if code != 0:
@@ -72,8 +73,8 @@ class Script(pytest.Item):
 
     def execute(self, env, out):
         """The exit code. Nothing in the script's process group outlives it."""
-        seconds = self.get_closest_marker("seconds").args[0]
-        arguments = ARGUMENTS.get(self.title, ([], []))[self.config.getoption("all")]
+        seconds = self.get_closest_marker("seconds").args[0] + int(env.get("SOAK_SECONDS", 0))
+        arguments = ARGUMENTS.get(self.title, [])
         proc = subprocess.Popen([self.path, *arguments], cwd=leftovers.SOURCE, env=env, stdin=subprocess.DEVNULL,
                                 stdout=out, stderr=out, start_new_session=True)
         try:

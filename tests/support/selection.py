@@ -1,13 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""selection.py: a plugin of pytest that chooses and orders the tests as tests/run is asked to, by their titles"""
+"""selection.py: a plugin of pytest that chooses and orders the tests as tests/run is asked to, by tiers and titles"""
+import json
+
 import pytest
+
+# The tier of README's command, which has to stay below ten minutes. An entry that ends with / is a whole directory.
+SHORT = """unit lint sim support/ docs/pages docs/tables
+    agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut cluster/cli cluster/records
+    ctdb/persistent ctdb/samba samba/serve samba/moves""".split()
+TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
+         "soak": {"soak"}}
 
 
 def pytest_addoption(parser):
-    parser.addoption("--all", action="store_true", help="also run the tests that are marked long")
-    parser.addoption("--title", action="append", default=[], help="run this test or directory, long or not")
+    parser.addoption("--tier", choices=TIERS, help="full by default, and all for the tests that --title names")
+    parser.addoption("--title", action="append", default=[], help="run only this test or directory")
+    parser.addoption("--without", action="append", default=[], help="leave out this test or directory")
     parser.addoption("--times", type=int, default=1, help="run each test so many times")
-    parser.addoption("--titles", action="store_true", help="print the titles of all tests instead")
+    parser.addoption("--listing", help="write the chosen tests into this file, as JSON")
 
 
 def repetitions(config):
@@ -26,6 +36,15 @@ def title(item):
         f"{item.path.parent.name}/{item.path.stem.removeprefix('test_').replace('_', '-')}"
 
 
+def tier(item):
+    """The first one that has it"""
+    if item.get_closest_marker("soak"):
+        return "soak"
+    if item.get_closest_marker("long"):
+        return "all"
+    return "short" if title(item) in SHORT or title(item).partition("/")[0] + "/" in SHORT else "full"
+
+
 def is_in(one, titles):
     return any(one == x or one.startswith(x.rstrip("/") + "/") for x in titles)
 
@@ -35,16 +54,22 @@ def seconds(item):
     return marker.args[0] if marker else 0
 
 
+def describe(item):
+    name = item.name if hasattr(item, "title") else f"{title(item)} {item.name}"
+    return {"id": item.nodeid, "title": title(item), "name": name, "tier": tier(item), "path": str(item.path),
+            "is_alone": bool(item.get_closest_marker("alone"))}
+
+
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
     titles = config.getoption("title")
-    if config.getoption("titles"):
-        print(*sorted({title(x) + "  (--all)" * bool(x.get_closest_marker("long")) for x in items}), sep="\n")
-        items.clear()
-    elif titles:
-        items[:] = [x for x in items if is_in(title(x), titles)]
-    elif not config.getoption("all"):
-        items[:] = [x for x in items if not x.get_closest_marker("long")]
+    tiers = TIERS[config.getoption("tier") or ("all" if titles else "full")]
+    items[:] = [x for x in items if tier(x) in tiers and (not titles or is_in(title(x), titles))
+                and not is_in(title(x), config.getoption("without"))]
     items.sort(key=seconds, reverse=True)       # so that no long one is left alone at the end
+    if config.getoption("listing"):
+        with open(config.getoption("listing"), "w") as f:
+            json.dump([describe(x) for x in items], f)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -38,9 +38,11 @@ def test_the_exit_code_decides(run):
 
 
 def test_long_ones_run_only_when_asked_for(run):
-    scripts = {"test-a": "true", "long-b": "true", "helper": "false"}
+    scripts = {"test-a": "true", "long-b": "true", "soak-c": "true", "helper": "false"}
     assert set(run(scripts)) == {"some/a"}
-    assert set(run(scripts, "--all")) == {"some/a", "some/b"}
+    assert set(run(scripts, "--tier=all")) == set(run(scripts, "--title=some")) == {"some/a", "some/b"}
+    assert set(run(scripts, "--tier=all", "--without=some/a")) == {"some/b"}
+    assert set(run(scripts, "--tier=soak")) == {"some/c"}
     assert set(run(scripts, "--title=some/b", "--times=2")) == {"some/b", "some/b.1"}
 
 

@@ -10,7 +10,8 @@ import tempfile
 import time
 
 HERE = os.path.dirname(os.path.realpath(__file__))
-sys.path[:0] = [HERE, HERE + "/../cluster", HERE + "/../chaos"]
+sys.path[:0] = [HERE, HERE + "/../cluster", HERE + "/../chaos", HERE + "/../../support"]
+import in_release                                                               # noqa: E402
 from harness import SOURCE, base, build, say, skip                              # noqa: E402
 
 COMMITS = {"0.1": "46be3a9", "0.2": "ed9de02", "0.3": "67e602b"}
@@ -25,10 +26,7 @@ def git(*words, **options):
 
 
 def extract(commit, folder):
-    """The sources of that commit; ends the test where they are not to be had, or of no use."""
-    has_pacemaker_3 = subprocess.run(["pkg-config", "--atleast-version=3", "pacemaker"], stdin=-3).returncode == 0
-    if has_pacemaker_3 and commit == COMMITS["0.1"]:
-        skip(f"release {commit} does not build with Pacemaker 3")
+    """The sources of that commit; ends the test where they are not to be had."""
     if not shutil.which("git") or git("rev-parse", "--git-dir", stdout=-3, stderr=-3).returncode:
         skip(f"release {commit} is built from the repository's history, and this is no git repository")
     if git("cat-file", "-e", commit + "^{commit}", stderr=-3).returncode:
@@ -40,6 +38,9 @@ def extract(commit, folder):
 def old_release(version="0.1"):
     """Where that release is installed. Builds it when it is not, and keeps it: that takes minutes."""
     commit, crew = COMMITS[version], CREWS[version]
+    has_pacemaker_3 = subprocess.run(["pkg-config", "--atleast-version=3", "pacemaker"], stdin=-3).returncode == 0
+    if has_pacemaker_3 and version == "0.1":    # which does not build with it
+        in_release.move_to("bookworm", [(SOURCE + "/.git",) * 2] * os.path.isdir(SOURCE + "/.git"))
     inst = f"{build.BUILD}/release-{commit}"
     with open(inst + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
