@@ -275,7 +275,8 @@ static void start_judge(struct judge *j, json *status, struct instance *one)
 /* of: an object with a reason */
 static void waiting_judge(struct judge *j, const struct node *n, enum problem which, json *of)
 {
-	struct instance one = { .node = n->name, .for_ms = field_number(of, "waiting_ms", 0) };
+	const char *duration = of == field(j->facts, "supervisor") ? "since_ms" : "waiting_ms";
+	struct instance one = { .node = n->name, .for_ms = field_number(of, duration, 0) };
 	const char *text = field_text(of, "text", "");
 
 	start_judge(j, of, &one);
