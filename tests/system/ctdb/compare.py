@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""compare.py: what ctdbd's answers are (answers-RELEASE, kept here), where cotdb's are others, and the page about that.
+"""compare.py: what ctdbd answers (kept in ctdbd-answers), where cotdb answers otherwise, and the page about that.
 
-A file of answers has, for each try of commands.py and each different answer to it: the states in which it is given,
-the arguments, the exit code, and what is printed. "late": the command ended only because its time (-T) was up, or
-failed when it had tried for long.
+The first line of ctdbd-answers lists the releases of Samba that it covers. Then it has, for each try of commands.py and
+each different answer to it:
+
+    [RELEASE... STATE...] ARGUMENTS     who gives this answer, and when; without a RELEASE, all releases do
+    exit CODE                           with "late": the command ended only because its time (-T) was up, or failed
+                                        when it had tried for long
+    | LINE                              what is printed
 """
 import errno, re, signal, subprocess, textwrap
 from typing import NamedTuple
@@ -11,6 +15,7 @@ from typing import NamedTuple
 import clusters, commands
 
 HERE = clusters.HERE
+ANSWERS = HERE + "/ctdbd-answers"
 PAGE = HERE + "/../../../doc/ctdb-commands.md"
 
 
@@ -37,26 +42,33 @@ def reduced(asked):
             for state, tried in asked.items() for arguments, (code, out, _, took, _) in tried.items()}
 
 
-def write_answers(path, answers):
-    with open(path, "w") as f:
-        for arguments in dict.fromkeys(arguments for _, arguments in answers):
-            same = {}
-            for state in commands.STATES:
-                if (state, arguments) in answers:
-                    same.setdefault(answers[state, arguments], []).append(state)
-            for answer, states in same.items():
-                f.write(f"[{' '.join(states)}] {arguments}\n{answer.text()}")
-
-
-def read_answers(path):
-    answers = {}
-    with open(path) as f:
-        text = f.read()
-    for states, arguments, code, late, lines in re.findall(
+def read_answers():
+    """{release: {(state, arguments): Answer}}"""
+    heading, _, text = clusters.base.read(ANSWERS).partition("\n")
+    kept = {release: {} for release in heading.split()[1:]}
+    for marks, arguments, code, late, lines in re.findall(
             r"^\[(.*?)\] (.*)\nexit (\d+)( late)?\n((?:\|.*\n)*)", text, re.M):
         answer = Answer(int(code), bool(late), tuple(line[2:] for line in lines.splitlines()))
-        answers.update({(state, arguments): answer for state in states.split()})
-    return answers
+        states = [word for word in marks.split() if word in commands.STATES]
+        for release in [word for word in marks.split() if word not in states] or kept:
+            kept[release].update({(state, arguments): answer for state in states})
+    return kept
+
+
+def write_answers(kept):
+    """What read_answers() returns. The tries are in the order of the newest release."""
+    releases = sorted(kept, key=lambda release: [*map(int, release.split("."))])
+    text = f"releases: {' '.join(releases)}\n"
+    for arguments in dict.fromkeys(arguments for release in reversed(releases) for _, arguments in kept[release]):
+        same = {}
+        for state in commands.STATES:
+            given = {r: kept[r][state, arguments] for r in releases if (state, arguments) in kept[r]}
+            for answer in dict.fromkeys(given.values()):
+                who = [release for release in given if given[release] == answer]
+                same.setdefault((answer, *(who if who != releases else ())), []).append(state)
+        for (answer, *who), states in same.items():
+            text += f"[{' '.join(who + states)}] {arguments}\n{answer.text()}"
+    clusters.base.write(ANSWERS, text)
 
 
 def stripped(answer):
