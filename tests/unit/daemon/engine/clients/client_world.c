@@ -39,10 +39,7 @@ bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags)
 
 const struct space *space_seen(const struct engine *e, enum space_folder folder)
 {
-	static const struct space enough = { .name = "volatile_dir", .path = "/run/volatile" };
-
-	(void)e;
-	return folder == SPACE_VOLATILE ? &enough : NULL;
+	return folder == SPACE_VOLATILE ? &e->core->space : NULL;
 }
 
 bool space_is_short(const struct engine *e)
@@ -57,7 +54,8 @@ int store_db_path(struct engine *e, uint32_t db_id, const char **path)
 
 	for (size_t i = 0; i < e->core->dbs; i++)
 		if (e->core->db[i].db_id == db_id) {
-			snprintf(text, sizeof(text), WORLD_FOLDER "/%s.0", e->core->db[i].name);
+			snprintf(text, sizeof(text), "%s/%s.0", e->core->folder,
+				 e->core->db[i].name);
 			*path = text;
 			return 0;
 		}
@@ -138,8 +136,7 @@ int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_
 
 void store_stats(const struct engine *e, struct store_stats *s)
 {
-	(void)e;
-	*s = (struct store_stats){ 0 };
+	*s = e->core->store;
 }
 
 int store_trylock(struct engine *e, uint32_t db_id, struct slice key)
@@ -258,8 +255,7 @@ uint64_t cluster_undelivered_ms(const struct engine *e)
 
 uint8_t cluster_links_down(const struct engine *e, uint32_t pnn)
 {
-	(void)e, (void)pnn;
-	return 0;
+	return pnn == 1 ? e->core->links_down : 0;
 }
 
 void store_each_process(struct engine *e, void (*f)(void *arg, pid_t pid, bool is_restarted),
@@ -334,8 +330,7 @@ int helpers_reclock_test(struct engine *e)
 
 void helpers_reclock_status(const struct engine *e, struct helper_status *s)
 {
-	(void)e;
-	*s = (struct helper_status){ 0 };
+	*s = e->core->helper;
 }
 
 void helpers_floors_status(const struct engine *e, struct helper_status *s)
@@ -384,10 +379,12 @@ void kernel_watch_close(struct kernel_watch *w)
 	(void)w;
 }
 
+int world_promote_error;
+
 int kernel_promote_secondaries(const char *interface)
 {
 	(void)interface;
-	return 0;
+	return -world_promote_error;
 }
 
 void world_address(struct engine *e, bool is_here)
@@ -501,6 +498,8 @@ struct engine *world_open(const char *path, bool is_active, int *error)
 	c->engine = e;
 	c->is_active = is_active;
 	c->has_node_2 = true;
+	c->folder = WORLD_FOLDER;
+	c->space = (struct space){ .name = "volatile_dir", .path = "/run/volatile" };
 	e->start_time_us = (int64_t)time(NULL) * 1000000;
 	e->loop = loop_new();
 	*error = clients_open(e, path);

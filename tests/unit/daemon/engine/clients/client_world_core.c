@@ -20,6 +20,8 @@ void core_status(const struct core *c, struct core_status *s)
 		.is_active = c->is_active,
 		.is_frozen = c->is_frozen,
 		.doubt = c->doubt,
+		.phase = c->phase,
+		.recovery = c->recovery,
 		.generation = 17 + c->generations,
 		.leader = { c->is_active ? 0 : CORE_UNKNOWN_PNN },
 		.reason = c->is_active ? REASON_NONE : REASON_NO_QUORUM,
@@ -42,6 +44,10 @@ int core_node_status(const struct core *c, size_t i, struct core_node_status *s)
 	s->state = c->is_active ? CORE_NODE_ACTIVE : CORE_NODE_MEMBER;
 	if (i == 2 && !c->has_node_2)
 		s->state = CORE_NODE_ABSENT;
+	s->is_connected = i == 1 && c->is_connected;
+	s->owes = i == 1 ? c->owes : CORE_OWES_NOTHING;
+	s->veto = i == 2 ? c->veto : NULL;
+	s->is_pending = s->veto != NULL;
 	return 0;
 }
 
@@ -329,14 +335,12 @@ void core_begin(struct core *c)
 
 const struct core_floor *core_floor(const struct core *c, size_t i)
 {
-	(void)c, (void)i;
-	return NULL;
+	return i == 0 && c->floor.name[0] != '\0' ? &c->floor : NULL;
 }
 
 void core_floors_status(const struct core *c, struct core_floors_status *s)
 {
-	(void)c;
-	*s = (struct core_floors_status){ 0 };
+	*s = c->floors;
 }
 
 int core_accept_loss(struct core *c, uint32_t db_id)

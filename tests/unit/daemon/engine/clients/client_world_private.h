@@ -4,7 +4,10 @@
 #define COTDB_CLIENT_WORLD_PRIVATE_H
 
 #include "client_world.h"
+#include "daemon/common/space.h"
+#include "daemon/engine/children/helpers.h"
 #include "daemon/engine/engine.h"
+#include "daemon/engine/store/store.h"
 
 #define MAX_REGISTRATIONS 4096
 
@@ -35,11 +38,26 @@ struct core {
 	uint64_t committing;	    /* the client; 0: none */
 	bool is_draining;
 	uint64_t quorum_since_ms;
+
+	/* What only the status reports */
+	const char *folder;  /* of the databases' files */
+	const char *veto;    /* against the fencing of node 2, which is then pending */
+	enum core_owes owes; /* node 1 */
+	enum core_phase phase;
+	struct core_recovery recovery;
+	struct core_floor floor; /* without a name: there is none */
+	struct core_floors_status floors;
+	struct space space;
+	struct helper_status helper;
+	struct store_stats store;
+	bool is_connected; /* to node 1 */
+	uint8_t links_down;
 };
 
 /* client_world.c */
 extern struct options world_options;
 extern const char *world_program;
+extern int world_promote_error; /* errno of kernel_promote_secondaries() */
 
 /* client_world_core.c: answers the client that has asked core_detach() or core_wipe() */
 void world_detach(struct core *c);
