@@ -1,24 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""run.py: one chaos run: a cluster, its clients, the faults of a seed, and the checks."""
-import os, re, shutil, subprocess, sys, time
+"""run.py: one chaos run, for seeded.py: its clients, a round of faults, and the checks."""
+import os, shutil, subprocess, sys, time
 
-import check_bank, check_handles, check_records, schedule, tdb_file
+import check_bank, check_handles, check_records, schedule, seeded, tdb_file
 from faults import Faults, NotNow
 from handles import HISTORY, HandleClients
-from harness import PATIENCE, Cluster, base, build, say
+from harness import PATIENCE, base, build, say
 from history import read_folder
+from seeded import Failure
 import disk        # of the sandbox, which harness.py knows the way to
 
 CLIENTS = 4             # of each node
 FOLDER = "/var/log/chaos"
 BANK, ACCOUNTS = "chaos-bank.tdb", 8    # as transfers.c has them
-DISK_MB, SAMBA_DISK_MB = 32, 400        # of each node, for persistent databases
 WHOLE_S, ONLINE_S, END_S, ONCE_S = 60, 10, 20, 60
-TOLD = 3                # so many violations are printed in full
-
-
-class Failure(Exception):
-    """Text for a reader"""
 
 
 def bank_line(rows):
@@ -78,15 +73,18 @@ class Crew:
                           base.read(self.host_folder + "/errors")[-1000:])
 
 
-class Run:
-    def __init__(self, cluster, seed, with_handles):
-        self.c, self.seed = cluster, seed
+class Chaos(seeded.Run):
+    name, rounds = "chaos", staticmethod(schedule.rounds)
+
+    def __init__(self, cluster, args):
+        self.c = cluster
         self.crews = {k: Crew(cluster, k, CLIENTS) for k in range(1, cluster.n + 1)}
         self.folder = f"{base.SANDBOX}/nodes"
         self.log_file = open(f"{self.folder}/node1{FOLDER}/history/faults", "w", buffering=1)
         self.faults = Faults(cluster, self.crews, self.log)
         self.kept = set()       # (node, path) of copies that were kept aside
-        self.handles = with_handles and HandleClients(self.crews[1].host_folder, seed, cluster.n)
+        self.handles = args.handles and HandleClients(self.crews[1].host_folder, args.seed, cluster.n)
+        self.tick()
 
     def log(self, text):
         text = " ".join(text.split("\n")).rstrip()
@@ -158,17 +156,7 @@ class Run:
         self.wait_whole()
         self.look_for_kept()
 
-    def go_on(self, seconds, only):
-        """All rounds that begin in this time (or the one with the number `only`, again and again), and what has to be
-        true then; raises Failure"""
-        until = time.monotonic() + seconds
-        for number, r in enumerate(schedule.rounds(self.seed, self.c.n), 1):
-            while only in (None, number) and time.monotonic() < until:
-                self.one_round(r, number)
-                if not only:
-                    break
-            if time.monotonic() >= until:
-                break
+    def finish(self):
         waiting = "".join(crew.end() for crew in self.crews.values())
         if waiting:
             raise Failure("all nodes are active, and clients wait:\n" + waiting)
@@ -177,70 +165,26 @@ class Run:
                 crew.once(what)
         say("every client could do everything on every record")
 
+    def end(self):
+        for crew in self.crews.values():
+            crew.end()
+        if self.handles:
+            self.handles.end()
 
-def crashes(nodes):
-    """Engines that ended by a signal that no fault has sent"""
-    for k in range(1, nodes + 1):
-        with open(f"{base.folder(k)}/var/log/cotdb.log", errors="replace") as f:
-            for line in f:
-                if re.search(r"(ended|killed) by a signal.*signal=(?!9 )", line):
-                    yield f"node{k}: {line.strip()}"
+    def check(self, is_finished):
+        return check(self.folder, self.c.n if is_finished else None)
 
 
 def check(folder, nodes):
-    """The number of violations in the histories below the folder; prints them. nodes: how many tell in the end what
-    they have; None: it has not come to that"""
-    history, violations = read_folder(folder), []
-    checks = [(check_records.check, history), (check_bank.check, history, nodes)]
+    """The kinds of violations in the histories below the folder, with their numbers; prints them. nodes: how many tell
+    in the end what they have; None: it has not come to that"""
+    history = read_folder(folder)
+    results = [check_records.check(history), check_bank.check(history, nodes)]
     for path in f"{folder}/node1{FOLDER}/{HISTORY}", f"{folder}/node1/chaos/{HISTORY}":    # in a sandbox; kept
         if os.path.exists(path):
-            checks.append((check_handles.check, base.read(path).splitlines()))
-    for one, *args in checks:
-        found, numbers = one(*args)
-        say(", ".join(f"{k} {v}" for k, v in numbers.items()))
-        violations += found
+            results.append(check_handles.check(base.read(path).splitlines()))
+    violations = seeded.violations_of(*results)
     if history.slow:
         time_ns, ms, record, client = max(history.slow, key=lambda s: s[1])
         say(f"the longest that a client waited: {ms} ms, {client} for {record}, until {time_ns / 1e9:.3f}")
-    for v in violations[:TOLD]:
-        print(v.tell([(t, "fault: " + text) for t, text in history.faults]), flush=True)
-    if len(violations) > TOLD:
-        print(f"and {len(violations) - TOLD} more: " + ", ".join(sorted({v.kind for v in violations})))
-    return len(violations)
-
-
-def keep(name, nodes):
-    """Histories and logs, where they outlive the sandbox"""
-    folder = f"{os.environ.get('TESTS_LOGS', '/var/tmp')}/cotdb-{name}-{nodes}-{os.getpid()}"
-    for k in range(1, nodes + 1):
-        shutil.copytree(f"{base.SANDBOX}/nodes/node{k}/var/log", f"{folder}/node{k}", ignore_dangling_symlinks=True,
-                        ignore=shutil.ignore_patterns("crew"))
-    shutil.copy(base.SANDBOX + "/log", folder)
-    return folder
-
-
-def chaos(seed, nodes, seconds, only=None, with_handles=False):
-    """One run; ends the program when it fails"""
-    say(f"seed {seed}: tests/system/chaos/chaos --seed {seed} --nodes {nodes} --seconds {seconds}"
-        + f" --only {only}" * bool(only) + " --handles" * with_handles)
-    options = ["--disk", SAMBA_DISK_MB, "--samba", "--persistent-handles"] if with_handles else ["--disk", DISK_MB]
-    with Cluster(nodes, "--timeout", "180", *options) as c:
-        run, failures = Run(c, seed, with_handles), []
-        run.is_whole()
-        try:
-            run.wait_whole()
-            run.go_on(seconds, only)
-        except Failure as e:
-            failures.append(str(e))
-            for crew in run.crews.values():
-                crew.end()
-        if run.handles:
-            run.handles.end()
-        say(f"fenced: {' '.join(sorted(n for _, n in c.fencings())) or 'nobody'}")
-        violations = check(run.folder, None if failures else nodes)
-        failures += crashes(nodes)
-        if failures or violations:
-            print("\n".join(failures))
-            sys.exit(f"seed {seed}, {nodes} nodes: {violations} violations, {len(failures)} failures; "
-                     f"kept in {keep(f'chaos-{seed}', nodes)}")
-        say(f"seed {seed}, {nodes} nodes: all is well")
+    return seeded.tell(violations, [(t, "fault: " + text) for t, text in history.faults])

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""walk_run.py: one walk: a cluster with Samba, its clients, the steps of a seed, and the checks."""
-import collections, itertools, os, shutil, subprocess, sys, time
+"""walk_run.py: one walk, for seeded.py: its SMB clients, a round of steps, and the checks."""
+import os, subprocess, time
 import xml.etree.ElementTree as ET
 
-import check_locks, check_nodes, check_users, walk_steps
+import check_locks, check_nodes, check_users, seeded, walk_steps
 from faults import NotNow
-from harness import PATIENCE, Cluster, base, daemon, say
-from run import Failure, crashes, keep
-from walk_admin import MONITOR_S, TOKEN_MS
+from harness import PATIENCE, base, daemon, say
+from seeded import Failure
+from walk_admin import MONITOR_S
 from walk_history import History
 from walk_replicas import ReplicaAdmin
 from walk_watch import Watch
@@ -16,22 +16,23 @@ import smbd        # of the sandbox, which harness.py knows the way to
 HERE = os.path.dirname(os.path.realpath(__file__))
 WHOLE_S, CLEAN_UP_S, ONCE_S = 100, 20, 20
 STEADY_S = 2            # for so long all has to be well
-TOLD = 2                # so many violations of a kind are printed in full
 
 
-class Walk:
-    def __init__(self, cluster, seed):
-        self.c, self.seed, self.path = cluster, seed, base.SANDBOX + "/history"
-        self.nodes = range(1, cluster.n + 1)
+class Walk(seeded.Run):
+    name, rounds = "walk", staticmethod(walk_steps.rounds)
+
+    def __init__(self, cluster, args):
+        self.c, self.path = cluster, base.SANDBOX + "/history"
+        self.nodes, self.files = range(1, cluster.n + 1), [self.path]
         cluster.sh(1, "crm configure <<END\n" + "".join(
             f"set {r}.monitor.timeout {MONITOR_S}s\n" for r in (daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2"))
             + "commit\nEND")
         self.watch = Watch(self.path)
-        self.admin = ReplicaAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, seed)
+        self.admin = ReplicaAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, args.seed)
         self.users = self.admin.users
         self.watch.start()
         self.users.start()
-        self.clients = self.start_clients(seed)
+        self.clients = self.start_clients(args.seed)
 
     def start_clients(self, how):
         return subprocess.Popen([*base.SELF, "client", "/usr/bin/python3", "-EB", HERE + "/walk_clients.py", self.path,
@@ -121,14 +122,7 @@ class Walk:
         self.clients.stdin.close()
         return self.clients.wait() == 0
 
-    def go_on(self, seconds, only):
-        """All rounds that begin in this time (or the one with the number `only`, again and again); raises Failure"""
-        self.wait_whole()
-        until, rounds = time.monotonic() + seconds, enumerate(walk_steps.rounds(self.seed, self.c.n), 1)
-        for number, r in itertools.repeat(next(itertools.islice(rounds, only - 1, None))) if only else rounds:
-            if time.monotonic() >= until:
-                break
-            self.one_round(r, number)
+    def finish(self):
         if not self.end_clients():
             raise Failure("the cluster is whole, and clients wait")
         self.watch.note(time.monotonic(), "whole", 0, *self.engines() or ["none"] * self.c.n)
@@ -142,47 +136,19 @@ class Walk:
         if text := self.users_lack():
             raise Failure("the cluster is whole, and " + text)
 
+    def end(self):
+        self.end_clients()
+        self.watch.end()
+
+    def check(self, is_finished):
+        return check(self.path)
+
 
 def check(path):
     """The kinds of violations, with their numbers; prints them"""
     with open(path) as f:
         history = History(f)
-    violations, kinds = [], collections.Counter()
-    for one in check_locks.check, check_users.check, check_nodes.check:
-        found, numbers = one(history)
-        say(", ".join(f"{k} {v}" for k, v in numbers.items()))
-        violations += found
-    start = history.events["whole"][0].end if violations else 0
-    for v in sorted(violations, key=lambda v: v.at):
-        kinds[v.kind] += 1
-        if kinds[v.kind] <= TOLD or v.kind in ("spared", "needless", "restarted", "blamed"):
-            v.text += f" ({v.at / 1e9 - start:.0f} s into the walk)"
-            print(v.tell(history.story() if kinds[v.kind] <= TOLD else []), flush=True)
-    return kinds
-
-
-def walk(seed, nodes, seconds, only=None):
-    """One run; ends the program when it fails"""
-    say(f"seed {seed}: tests/system/chaos/walk --seed {seed} --nodes {nodes} --seconds {seconds}"
-        + f" --only {only}" * bool(only))
-    with Cluster(nodes, "--samba", "--spare-network", "--token", TOKEN_MS, "--timeout", "180") as c:
-        run, failures = Walk(c, seed), []
-        try:
-            run.go_on(seconds, only)
-        except (Failure, SystemExit, subprocess.TimeoutExpired) as e:
-            failures.append(str(e))
-        except KeyboardInterrupt:
-            failures.append("the walk was interrupted")
-        finally:
-            run.end_clients()
-            run.watch.end()
-        kinds = check(run.path)
-        failures += crashes(nodes)
-        if failures or kinds:
-            folder = keep(f"walk-{seed}", nodes)
-            shutil.copy(run.path, folder)
-            print("\n".join(failures))
-    if failures or kinds:
-        sys.exit(f"seed {seed}, {nodes} nodes: " + "".join(f"{n} {kind}, " for kind, n in kinds.items())
-                 + f"{len(failures)} failures; kept in {folder}")
-    say(f"seed {seed}, {nodes} nodes: all is well")
+    violations = seeded.violations_of(*(one.check(history) for one in (check_locks, check_users, check_nodes)))
+    for v in violations:
+        v.text += f" ({v.at / 1e9 - history.events['whole'][0].end:.0f} s into the walk)"
+    return seeded.tell(violations, history.story(), always=("spared", "needless", "restarted", "blamed"))
