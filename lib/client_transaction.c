@@ -23,10 +23,11 @@
 #include "jenkins.h"
 #include "payload.h"
 
-#define LOCK_DB	  "g_lock.tdb"
-#define SEQUENCE  "__db_sequence_number__" /* with its NUL */
-#define AGAIN_MS  20
-#define HEAD_SIZE 64U /* more than that of a rec_buffer */
+#define LOCK_DB	   "g_lock.tdb"
+#define SEQUENCE   "__db_sequence_number__" /* with its NUL */
+#define AGAIN_MS   20
+#define HEAD_SIZE  64U	      /* more than that of a rec_buffer */
+#define PUSH_BYTES (4U << 20) /* the daemon disconnects a client for a message above 64 MiB */
 
 struct cotdb_transaction {
 	struct cotdb_db *db;
@@ -180,16 +181,16 @@ int cotdb_transaction_store(struct cotdb_transaction *t, struct cotdb_key key, c
 	return is_same ? 0 : records_add(t, key, r.rsn + 1, data, len_bytes);
 }
 
-/* What was noted, as a rec_buffer; it is committed once */
-static struct slice records_take(struct cotdb_transaction *t)
+/* Makes a rec_buffer of noted records. Its head overwrites what is in front of them. */
+static struct slice records_wrap(struct cotdb_transaction *t, size_t offset, size_t len,
+				 uint32_t count)
 {
-	uint8_t head[HEAD_SIZE];
+	uint8_t head[HEAD_SIZE], *first = t->records + HEAD_SIZE + offset;
 	struct writer w = writer_of(head, sizeof(head));
 
-	ctdb_rec_buffer_encode(&w, &(struct ctdb_rec_buffer){ t->db->db_id, t->count });
-	memcpy(t->records + HEAD_SIZE - w.len, head, w.len);
-	t->count = 0;
-	return slice_of(t->records + HEAD_SIZE - w.len, w.len + t->len);
+	ctdb_rec_buffer_encode(&w, &(struct ctdb_rec_buffer){ t->db->db_id, count });
+	memcpy(first - w.len, head, w.len);
+	return slice_of(first - w.len, w.len + len);
 }
 
 void cotdb_transaction_wipe(struct cotdb_transaction *t)
@@ -225,12 +226,32 @@ static uint32_t step_take(struct steps *s, uint32_t opcode, const void *data, si
 	return cursor_u32(&answer, &n) == 0 ? n : 0;
 }
 
+static int records_push(struct cotdb_transaction *t, uint64_t srvid)
+{
+	struct cotdb *h = t->db->h;
+	struct cursor c = cursor_of(t->records + HEAD_SIZE, t->len);
+	int rc = 0;
+
+	while (rc == 0 && c.left > 0) {
+		const size_t left = c.left;
+		struct ctdb_rec_data r;
+		struct slice part;
+		uint32_t count = 0;
+
+		for (; c.left > 0 && left - c.left < PUSH_BYTES; count++)
+			if (ctdb_rec_data_decode(&c, &r) != 0)
+				return -EMSGSIZE;
+		part = records_wrap(t, t->len - left, left - c.left, count);
+		rc = cotdb_message_send(h, h->pnn, srvid, part.p, part.len);
+	}
+	return rc;
+}
+
 static void whole_send(struct cotdb_transaction *t, struct steps *s)
 {
 	const uint32_t db_id = t->db->db_id, count = t->count;
 	const uint32_t in_generation[2] = { db_id, step_take(s, CTDB_CONTROL_GETVNNMAP, NULL, 0) };
 	const struct ctdb_pulldb_ext push = { .db_id = db_id, .srvid = CTDB_SRVID_CLIENT | db_id };
-	const struct slice records = records_take(t);
 	uint8_t data[sizeof(push)];
 	struct writer w = writer_of(data, sizeof(data));
 
@@ -239,7 +260,7 @@ static void whole_send(struct cotdb_transaction *t, struct steps *s)
 	(void)step_take(s, CTDB_CONTROL_WIPE_DATABASE, in_generation, sizeof(in_generation));
 	(void)step_take(s, CTDB_CONTROL_DB_PUSH_START, data, w.len);
 	if (s->rc == 0)
-		s->rc = cotdb_message_send(s->h, s->h->pnn, push.srvid, records.p, records.len);
+		s->rc = records_push(t, push.srvid);
 	if (step_take(s, CTDB_CONTROL_DB_PUSH_CONFIRM, &db_id, sizeof(db_id)) != count &&
 	    s->rc == 0)
 		s->rc = -EMSGSIZE;
@@ -270,6 +291,7 @@ static int whole_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
 	whole_send(t, &s);
 	t->is_wiped = false;
 	t->len = 0;
+	t->count = 0;
 	(void)cotdb_control_send(s.h, &thaw); /* an answer would overwrite the reply */
 	rc = sequence_read(t->db, &t->seq, &t->seq_rsn);
 	if (s.rc == -EREMOTEIO && (rc != 0 || t->seq != before))
@@ -300,7 +322,8 @@ int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *re
 			 sizeof(seq));
 	if (rc != 0)
 		return rc;
-	records = records_take(t);
+	records = records_wrap(t, 0, t->len, t->count);
+	t->count = 0;
 	c.data = records.p;
 	c.len_bytes = records.len;
 	for (;;) {
