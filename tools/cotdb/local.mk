@@ -43,6 +43,7 @@ cotdb_SOURCES = \
 	tools/cotdb/db/migrate_copies.c tools/cotdb/db/migrate_copies.h \
 	tools/cotdb/db/restore_commit.c tools/cotdb/db/restore_commit.h \
 	tools/cotdb/db/restore_ids.c \
+	tools/cotdb/db/restore_lost.c tools/cotdb/db/restore_lost.h \
 	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h \
 	tools/cotdb/db/restore_registry.c tools/cotdb/db/restore_rules.h \
 	tools/cotdb/db/snapshot.c tools/cotdb/db/snapshot.h \

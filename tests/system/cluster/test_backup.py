@@ -211,9 +211,24 @@ def a_new_cluster_takes_it(c):
     skipped = {one["database"] for one in db(c, 1, f"restore {ALL}")["skipped"]}
     assert skipped == {"locking_persistent.tdb", "no-suffix", ODD}
     assert live(c, 2) == {name: rows for name, rows in ROWS.items() if name not in skipped}
-    for name in skipped:
-        c.sh(1, f"cotdb db restore {ALL} --database={shlex.quote(name)}")
+    c.sh(1, f"cotdb db restore {ALL} --database=locking_persistent.tdb")
+    commands = c.sh(1, f"cotdb db restore {ALL}").partition("NOT restored. To restore them, run:")[2]
+    c.sh(1, "bash -ec " + shlex.quote(commands))
     assert live(c, 2) == ROWS
+
+
+def a_bad_replica_is_no_source(c):
+    """With an empty record, even --missing writes all records again"""
+    rows = {b"UID 1\0": b"S-1-5-1234\0", b"S-1-5-1234\0": b"UID 1\0"}
+    put(c, "idmap2.tdb", rows)
+    c.sh(1, "ctdb pstore idmap2.tdb gone x && ctdb pdelete idmap2.tdb gone")
+    c.sh(1, f"for at in $(grep -abo S-1-5-1234 {DIR}/idmap2.tdb.0 | cut -d: -f1); do printf S-1-5-6666 | "
+            f"dd of={DIR}/idmap2.tdb.0 bs=1 seek=$at conv=notrunc status=none; done")
+    refused(c, "cotdb db restore /clusterfs/one --missing", "does not match its checksum")
+    assert live(c, 2)["idmap2.tdb"] == rows
+    restart(c, lambda k: None)
+    c.wait("node1 has fetched it", lambda: c.run(1, "cotdb db restore /clusterfs/one --missing").returncode == 0, 20)
+    assert live(c, 1)["idmap2.tdb"] == rows
 
 
 def test_backup_and_restore(cluster):
@@ -221,7 +236,7 @@ def test_backup_and_restore(cluster):
     c.wait_active(1, 2)
     for step in (all_are_saved, standard_tools_read_it, nothing_changes_after_a_refusal, parts_come_back,
                  kinds_are_respected, earlier_backups_stay, progress_is_shown, offered_commands_can_be_pasted,
-                 root_is_asked_for, a_lost_database_is_a_failure, a_new_cluster_takes_it):
+                 root_is_asked_for, a_lost_database_is_a_failure, a_new_cluster_takes_it, a_bad_replica_is_no_source):
         step(c)
 
 
@@ -305,3 +320,41 @@ def test_id_mappings_that_are_too_many_for_one_wipe(cluster):
     put(c, "idmap2.tdb", {b"GID %d\0" % i: bytes(1 << 20) for i in range(260)})
     diff = db(c, 1, "diff /clusterfs/one --timeout=1min")
     assert (diff["records"], diff["empty_mappings"], diff["is_partial"]) == ([], 0, False)
+
+
+@pytest.mark.long
+def test_id_mappings_of_more_than_64_mib(cluster):
+    c = cluster(1, "--no-pacemaker", "--token", "3000")
+    c.wait_active(1)
+    first = {b"GROUP HWM\0": struct.pack("<I", 70), b"IDMAP_VERSION\0": struct.pack("<I", 2)}
+    rows = {**first, **{b"GID %d\0" % i: b"S-%d\0" % i + bytes(1 << 20) for i in range(66)}}
+    put(c, "own.tdb", {b"UID 1\0": b"S-1\0"})
+
+    # The database is lost, and its restore ends after the first commit, at a key that is too long
+    c.sh(1, f"cotdb --timeout=30 supervisor stop && printf garbage | dd of={DIR}/own.tdb.0 conv=notrunc status=none")
+    c.sandbox("daemon")
+    c.wait_active(1)
+    c.shared_file("bad").write_bytes(backup("own.tdb", 1, {**rows, b"A" * 65000: b"x"}))
+    refused(c, "cotdb db restore /clusterfs/bad", "only partly restored")
+    served = c.sh(1, "ctdb catdb own.tdb")
+    assert all(key[:-1].decode() in served for key in first) and "GID" not in served
+
+    # One commit wipes it, and has all records
+    c.sh(1, "ctdb pstore own.tdb gone x")
+    c.shared_file("good").write_bytes(backup("own.tdb", 1, rows))
+    assert not db(c, 1, "restore /clusterfs/good")["has_empty_mappings"]
+    diff = db(c, 1, "diff /clusterfs/good")
+    assert (diff["records"], diff["empty_mappings"], diff["is_partial"]) == ([], 0, False)
+
+
+@pytest.mark.long
+def test_a_merge_loads_only_databases_with_ids(cluster):
+    c = cluster(1, "--no-pacemaker", "--token", "3000")
+    c.wait_active(1)
+    put(c, "xattr.tdb", {b"%d" % i: bytes(10000) for i in range(3000)})
+    put(c, "own.tdb", {b"GID 5\0": b"S-1-5-13\0", b"S-1-5-13\0": b"GID 5\0"})
+    groups = {b"UNIXGROUP/S-1-5-32-%d\0" % gid: struct.pack("<II", gid, 4) + b"name\0" for gid in (5, 6)}
+    c.shared_file("groups").write_bytes(backup("group_mapping.tdb", 1, groups))
+    done = json.loads(c.sh(1, "ulimit -d 16384; cotdb db restore /clusterfs/groups --only name --json"))
+    assert (done["added"], done["skipped"]) == (1, ["S-1-5-32-5: its GID 5 now belongs to S-1-5-13"])
+    assert db(c, 1, "restore /clusterfs/one --missing")["added"] == 0, "own.tdb is sampled, and then merged into"

@@ -110,6 +110,21 @@ def test_power_loss_and_one_stays_dead(cluster):
 
 
 @pytest.mark.long
+def test_power_loss_and_one_of_two_stays_dead(cluster):
+    """corosync waits for both nodes until an admin ends that. No loss has to be accepted then."""
+    c = cluster(2, *QUICK)
+    put(c, 1, "old")
+    put(c, 1, "new")
+    for k in 1, 2:
+        c.kill(k, hold=True)
+    c.sandbox("start", "node2")
+    c.wait("corosync waits for node1", lambda: "wait_for_all" in c.run(2, "cotdb status").stderr, 30, 0.5)
+    c.sh(2, "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1")
+    expect_served(c, "new", 2)
+    assert cotdb_status(c, 2)["floors"]["given_up"] == []
+
+
+@pytest.mark.long
 def test_off_in_turn_beside_a_voter(cluster):
     c = cluster(3, "--bare", "--install")
     c.sh(1, f"cibadmin --create -o constraints -X '<rsc_location id=\"l_votes_only\" rsc-pattern=\"^c_\" "
@@ -186,6 +201,49 @@ def test_second_newest_is_not_enough(cluster):
     expect_database_waits(c, 2, holder=3)
     online(c, 3)
     expect_served(c, "three", 1, 2, 3)
+
+
+@pytest.mark.long
+def test_newest_node_is_kept_out_and_leaves(cluster):
+    """With cotdb's port closed, the nodes see each other's versions but cannot fetch them."""
+    c = cluster(3)
+    for k, value in enumerate(("one", "two", "three"), 1):
+        put(c, k, value)
+        standby(c, k)
+    for k in 2, 3:
+        c.sandbox("cut", f"node{k}", "--port", "4379")
+    c.sh(1, "crm_attribute -n stop-all-resources -v true")
+    online(c, 1, 2, 3)
+    c.sh(1, "crm_attribute -n stop-all-resources -D")
+    c.wait("node2 and node3 are kept out",
+           lambda: c.active(1) and all(c.daemon(k) and not c.active(k) for k in (2, 3)), 90, 0.5)
+    expect_database_waits(c, 1, holder=3)
+    standby(c, 3)
+    expect_database_waits(c, 1, holder=3)
+    c.sandbox("heal")
+    c.wait_active(1, 2, seconds=90)
+    for k in 1, 2:
+        expect_database_waits(c, k, holder=3)
+    online(c, 3)
+    expect_served(c, "three", 1, 2, 3)
+
+
+@pytest.mark.long
+def test_newest_node_has_a_damaged_history(cluster):
+    """Nothing shows that node1's version covers node2's, which has been active since."""
+    c = cluster(2, *QUICK)
+    put(c, 1, "old")
+    standby(c, 2)
+    put(c, 1, "new")
+    c.kill(1, hold=True)
+    c.wait("node1 is fenced", c.fencings, 60)
+    with open(f"{disk(1)}/persistent/{DB}.0.history", "r+b") as f:
+        f.write(b"garbage")
+    online(c, 2)
+    expect_database_waits(c, 2, holder=1)
+    c.sandbox("start", "node1")
+    expect_served(c, "new", 1, 2)
+    assert c.sh(2, f"ls /var/lib/cotdb/persistent/{DB}.1.replaced-*")
 
 
 @pytest.mark.long
@@ -289,16 +347,44 @@ def test_more_floors_than_the_witness_takes(cluster):
     expect_served(c, "new", 1, 2)
 
 
-@pytest.mark.long
-def test_restore_of_a_waiting_database_keeps_its_ids(cluster):
-    c = cluster(2)
+def leave_ids_behind(c):
+    """Of three backups, node2 has the second, and node1 the third"""
     for name, next_uid in ("monday", 1000), ("tuesday", 2000), ("wednesday", 2001):
         c.shared_file(name).write_bytes(backup("idmap2.tdb", 1, {b"USER HWM\0": next_uid.to_bytes(4, "little")}))
     c.sh(1, "cotdb db restore /clusterfs/tuesday")
     standby(c, 2)
     c.sh(1, "cotdb db restore /clusterfs/wednesday")
-    standby(c, 1)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("replica", ["older", "damaged"])
+def test_restore_while_the_holder_is_dead(cluster, replica):
+    c = cluster(2, *QUICK)
+    leave_ids_behind(c)
+    c.kill(1, hold=True)
+    c.wait("node1 is fenced", c.fencings, 60)
+    if replica == "damaged":
+        os.truncate(f"{disk(2)}/persistent/idmap2.tdb.1", 100)
     online(c, 2)
     c.wait_active(2)
-    assert "given out twice" in c.sh(2, "! cotdb db restore /clusterfs/monday 2>&1")
+    refusal = c.sh(2, "! cotdb db restore /clusterfs/tuesday 2>&1")
+    assert "start cotdb on " + c.name(1) in refusal
+    accepted = c.run(2, refusal.rpartition(": ")[2].strip() + " --yes")
+    assert "cotdb db restore" in accepted.stderr if replica == "damaged" else accepted.returncode == 0
+    assert ("not lowered" in c.sh(2, "cotdb db restore /clusterfs/monday")) == (replica == "older")
+    assert "USER HWM" in c.sh(2, "ctdb catdb idmap2.tdb")
+    assert "loss-accepted" in c.run(2, "cotdb health --json").stdout
+
+
+@pytest.mark.long
+def test_restore_keeps_the_ids_of_an_older_replica(cluster):
+    """The newest version is gone on all nodes"""
+    c = cluster(2)
+    leave_ids_behind(c)
+    standby(c, 1)
+    os.truncate(f"{disk(1)}/persistent/idmap2.tdb.0", 100)
+    online(c, 1, 2)
+    c.wait_active()
+    for k in 1, 2:
+        assert "given out twice" in c.sh(k, "! cotdb db restore /clusterfs/monday 2>&1")
     assert "not lowered" in c.sh(2, "cotdb accept-loss --yes && cotdb db restore /clusterfs/monday")

@@ -310,6 +310,27 @@ static void test_plan_half_pairs(void **state)
 	plan_free(&p);
 }
 
+static void test_plan_first_steps(void **state)
+{
+	struct content_record a[] = { record("0", "S-1"),	   record("1", "ALLOC"),
+				      record("ALLOC", "001"),	   record("CONFIG", "c"),
+				      record("GID 1", "S-2"),	   record("NEXT ALLOC GID", "002"),
+				      record("NEXT RANGE", "002"), record("S-1", "000"),
+				      record("S-2", "GID 1") };
+	static const char *const first[] = { "1", "ALLOC", "CONFIG", "NEXT ALLOC GID",
+					     "NEXT RANGE" };
+	struct content copy = { "any", .record = a, .n = 9 }, nothing = { .n = 0 };
+	struct plan p;
+
+	(void)state;
+	plan_make(&p, &(struct db_args){ .is_missing = false }, &copy, &nothing);
+	assert_int_equal(p.n, 9);
+	assert_int_equal(p.first_n, 5);
+	for (size_t i = 0; i < 5; i++)
+		assert_string_equal(p.step[i].key.p, first[i]);
+	plan_free(&p);
+}
+
 static void test_plan_autorid_layout(void **state)
 {
 	static const struct {
@@ -409,6 +430,7 @@ int main(void)
 		cmocka_unit_test(test_plan_second_uid),
 		cmocka_unit_test(test_plan_second_rid),
 		cmocka_unit_test(test_plan_half_pairs),
+		cmocka_unit_test(test_plan_first_steps),
 		cmocka_unit_test(test_plan_autorid_layout),
 		cmocka_unit_test(test_plan_registry),
 		cmocka_unit_test(test_text),

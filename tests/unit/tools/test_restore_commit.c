@@ -7,6 +7,7 @@
 #include <cmocka.h>
 #include <errno.h>
 #include <string.h>
+#include "lib/protocol.h"
 #include "tools/cotdb/db/restore_commit.h"
 
 /* ---- libcotdb's transactions, on one flag for each record ---- */
@@ -16,6 +17,7 @@ static struct {
 	bool is_partial, is_stored[RECORDS];
 } database, noted;
 static size_t noted_bytes, commits, commits_most;
+static bool is_wiped;
 
 int cotdb_transaction_store(struct cotdb_transaction *t, struct cotdb_key key, const void *data,
 			    size_t len_bytes)
@@ -33,11 +35,21 @@ void cotdb_transaction_wipe(struct cotdb_transaction *t)
 {
 	(void)t;
 	memset(&noted, 0, sizeof(noted));
+	is_wiped = true;
 }
 
 int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
 {
-	(void)t, (void)reply;
+	bool is_refused = is_wiped && noted_bytes > 64 << 20; /* as beside release 0.2 */
+
+	(void)t;
+	is_wiped = false;
+	*reply = (struct cotdb_reply){ .status = is_refused ? CTDB_COMMIT_TOO_LARGE : 0 };
+	if (is_refused) {
+		noted = database;
+		noted_bytes = 0;
+		return -EREMOTEIO;
+	}
 	assert_in_range(noted_bytes, 0, 64 << 20); /* the daemon takes no more */
 	if (commits == commits_most)
 		return -ECONNRESET;
@@ -62,7 +74,7 @@ static int restore(size_t n, size_t most, struct restore_commit *c)
 {
 	static uint8_t key[RECORDS], value[VALUE_BYTES];
 	struct plan_step step[RECORDS];
-	const struct plan plan = { .step = step, .n = n };
+	struct plan plan = { .step = step, .n = n };
 
 	for (size_t i = 0; i < n; i++) {
 		key[i] = (uint8_t)i;
@@ -153,7 +165,7 @@ static void test_large_file(void **state)
 static void test_wipe(void **state)
 {
 	struct plan_step step = { .key = slice_of("", 1), .value = slice_of("x", 1) };
-	const struct plan plan = { .step = &step, .n = 1, .wipes = true };
+	struct plan plan = { .step = &step, .n = 1, .wipes = true };
 
 	(void)state;
 	commits_most = SIZE_MAX;
@@ -169,12 +181,36 @@ static void test_wipe(void **state)
 	}
 }
 
+static void test_wipe_is_too_large(void **state)
+{
+	static uint8_t key[RECORDS], value[VALUE_BYTES];
+	struct plan_step step[RECORDS];
+	struct plan plan = { .step = step, .n = RECORDS, .wipes = true };
+	struct restore_commit c = { .source = "/backup", .makes_whole = true };
+
+	(void)state;
+	memset(&database, 0, sizeof(database));
+	for (size_t i = 0; i < RECORDS; i++) {
+		key[i] = (uint8_t)i;
+		database.is_stored[i] = i % 10 != 0;
+		step[i] = (struct plan_step){ .key = slice_of(&key[i], 1),
+					      .value = slice_of(value, sizeof(value)),
+					      .is_for_wipe = database.is_stored[i] };
+	}
+	noted = database;
+	commits = noted_bytes = 0;
+	commits_most = 1;
+	assert_int_equal(restore_commit(&c, &plan), 0);
+	assert_int_equal(stored(), RECORDS);
+	assert_false(database.is_partial);
+	assert_true(plan.leaves_empty);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_one),
-		cmocka_unit_test(test_parts),
-		cmocka_unit_test(test_wipe),
+		cmocka_unit_test(test_one),	   cmocka_unit_test(test_parts),
+		cmocka_unit_test(test_wipe),	   cmocka_unit_test(test_wipe_is_too_large),
 		cmocka_unit_test(test_large_file),
 	};
 

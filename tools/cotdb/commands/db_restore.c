@@ -19,8 +19,6 @@
 #include <tdb.h>
 #include <unistd.h>
 #include "tools/cotdb/ask.h"
-#include "tools/cotdb/db/backup_file.h"
-#include "daemon/core/core.h"
 #include "daemon/files/aside.h"
 #include "daemon/common/kept.h"
 #include "daemon/common/space.h"
@@ -31,16 +29,15 @@
 #include "db_restore.h"
 #include "tools/cotdb/db/restore_commit.h"
 #include "tools/cotdb/events/ask_events.h"
+#include "tools/cotdb/db/restore_lost.h"
 #include "tools/cotdb/db/restore_plan.h"
 #include "tools/cotdb/db/each.h"
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
-#include "lib/jenkins.h"
 #include "lib/json_add.h"
 #include "lib/payload.h"
 
-#define RESTORE_MS     60000U /* all nodes write to their disks */
-#define MOST_BYTES     CORE_MAX_RECORD
+#define RESTORE_MS     60000U			  /* all nodes write to their disks */
 #define RECORDS_LIMIT  (SPACE_FILE_LIMIT / 7 * 6) /* a file grows in steps of a tenth */
 #define RECORDS_A_HASH 5
 #define RELATED_MAX    4 /* passdb.tdb, and those of three idmap backends */
@@ -53,6 +50,9 @@ struct restore {
 	struct plan plan;
 	struct cotdb *h;
 	char kept[ASIDE_SIZE]; /* the copy of what was there before; "": none */
+	bool
+	    has_begun; /* a lost database is served again, but only begun_n of its records are back */
+	size_t begun_n;
 };
 
 static bool is_of_all(const struct restore *r)
@@ -116,7 +116,7 @@ static int copy_keep(struct restore *r, struct cotdb_db *db)
 	    field_text(db_in_status(r->source->status, r->source->content.database), "path", NULL);
 	int rc;
 
-	if (r->served.n == 0)
+	if (r->served.n == r->begun_n)
 		return 0;
 	progress_show(r->t, "saving the live", r->source->content.database, 0, 0);
 	rc = path != NULL ? copy_write(r, db, path) : -ENOENT;
@@ -183,13 +183,13 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 		(void)snprintf(why, sizeof(why), "%s",
 			       rc == -EMSGSIZE ? "a record is too large for a commit"
 					       : strerror(-rc));
-	if (c.done > 0)
-		return tool_fail(r->t, TOOL_EXIT_FAILED,
-				 "%s is only partly restored: %zu of %zu changes are on all nodes; "
-				 "error: %s; run the restore again to finish it%s%s",
-				 r->source->content.database, c.done, r->plan.n, why,
-				 r->kept[0] != '\0' ? "; the previous records are saved in " : "",
-				 r->kept);
+	if (c.done > 0 || r->has_begun)
+		return tool_fail(
+		    r->t, TOOL_EXIT_FAILED,
+		    "%s is only partly restored: %zu of %zu changes are on all nodes; "
+		    "error: %s; run the restore again to finish it%s%s",
+		    r->source->content.database, r->begun_n + c.done, r->begun_n + r->plan.n, why,
+		    r->kept[0] != '\0' ? "; the previous records are saved in " : "", r->kept);
 	if (!c.is_unknown) {
 		copy_drop(r, db);
 		return tool_fail(r->t, TOOL_EXIT_FAILED, "nothing was changed: %s", why);
@@ -215,26 +215,6 @@ static int limit_check(struct restore *r, const char *database, uint64_t bytes, 
 static int size_check(struct restore *r)
 {
 	return limit_check(r, r->source->content.database, r->plan.bytes, r->plan.bytes_now);
-}
-
-/* By the lengths alone, before gigabytes are read. Other faults of the file are reported when it is read. */
-static int size_check_backup(struct restore *r)
-{
-	struct backup b;
-	const char *database = r->source->member != NULL  ? r->source->member->database
-			       : r->args.database != NULL ? r->args.database
-							  : b.database;
-	uint64_t bytes = 0;
-	int rc = db_source_backup(r->source, &b);
-
-	while (rc >= 0 && (rc = backup_next(&b)) > 0)
-		bytes += plan_record_bytes(b.key_len, b.data_len - CTDB_RECORD_HEADER_SIZE);
-	backup_close(&b);
-	if (rc != 0)
-		return 0;
-	return limit_check(
-	    r, database, bytes,
-	    field_number(db_in_status(r->source->status, database), "file_bytes", 0));
 }
 
 /* For a database that is not there, before it is made */
@@ -286,7 +266,10 @@ static int restore_served(struct restore *r)
 	}
 	plan_free(&r->plan);
 	plan_make(&r->plan, &r->args, &r->source->content, &r->served);
-	code = kind_expected(database) == KIND_UNKNOWN ? kind_check(r, kind_of(&r->served)) : 0;
+	code = db_verify(r->t, db,
+			 database); /* the plan relies on it, and a wipe sends it to all nodes */
+	if (code == 0 && kind_expected(database) == KIND_UNKNOWN)
+		code = kind_check(r, kind_of(&r->served));
 	if (code == 0 && r->plan.refusal != NULL)
 		code =
 		    tool_fail(r->t, TOOL_EXIT_FAILED, "nothing was changed: %s", r->plan.refusal);
@@ -304,43 +287,15 @@ static int restore_served(struct restore *r)
 
 /* ---- one that no node has a good file of ---- */
 
-/* 0, or the exit code of what was reported */
-static int whole_replace(struct restore *r, const struct content *c)
-{
-	const char *database = r->source->content.database;
-	struct cotdb_control control = { .pnn = cotdb_pnn(r->h),
-					 .opcode = COTDB_CONTROL_DB_REPLACE };
-	struct cotdb_reply reply = { .status = 0 };
-	uint8_t *data = malloc(MOST_BYTES);
-	struct writer w;
-	int rc, code = 0;
-
-	if (data == NULL)
-		return tool_fail(r->t, TOOL_EXIT_FAILED, "out of memory");
-	w = writer_of(data, MOST_BYTES);
-	rc = restore_encode_whole(c, jenkins_db_id(database), &w);
-	if (rc == 0) {
-		control.data = data;
-		control.len_bytes = w.len;
-		rc = cotdb_control(r->h, &control, &reply);
-	}
-	if (rc != 0)
-		code = tool_fail_errno(r->t, rc, database);
-	else if (reply.status != 0)
-		code = tool_fail(r->t, TOOL_EXIT_FAILED, "cannot restore %s: %.*s", database,
-				 (int)(reply.text_len < 512 ? reply.text_len : 512),
-				 reply.text != NULL ? reply.text : "");
-	free(data);
-	return code;
-}
-
 /* Whether a database in that state can take this restore; 0, or the exit code of what was reported */
 static int state_check(struct restore *r, const char *database)
 {
-	if (db_state(r->source->status, database) == NULL)
+	struct json_object *status = r->source->status;
+
+	if (db_state(status, database) == NULL)
 		return 0; /* one that nobody has attached yet is made */
-	if (!db_is_lost(r->source->status, database))
-		return db_is_served(r->t, r->source->status, database);
+	if (!db_is_lost(status, database) || db_is_awaited(status, database))
+		return db_is_served(r->t, status, database);
 	if (is_of_all(r))
 		return 0;
 	return tool_fail(r->t, TOOL_EXIT_FAILED,
@@ -349,49 +304,24 @@ static int state_check(struct restore *r, const char *database)
 			 database);
 }
 
-/* This node's replica is out of date, but may still know of ids that were given out after the backup */
-static bool lost_has_newer_ids(struct restore *r)
-{
-	const struct content *c = &r->source->content;
-	const char *path = field_text(db_in_status(r->source->status, c->database), "path", NULL);
-	struct content local = { .n = 0 };
-	struct plan plan = { .n = 0 };
-	char why[256];
-	bool has_newer;
-
-	if (path != NULL && kind_is_known(r->source->kind) &&
-	    content_of_file(&local, path, why, sizeof(why)) == 0)
-		plan_make(&plan, &r->args, c, &local);
-	has_newer = plan.counters_kept + plan.mappings_kept > 0;
-	plan_free(&plan);
-	content_free(&local);
-	return has_newer;
-}
-
 static int restore_lost(struct restore *r)
 {
-	const struct content *c = &r->source->content;
-	struct content_record partial = {
-		slice_of(CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL)),
-		slice_of(r->source->path, strlen(r->source->path)),
-	};
-	const struct content begin = { .seqnum = c->seqnum, .record = &partial, .n = 1 };
-	bool is_large;
-	int code;
+	int code = lost_check(r->t, r->h, &r->args, r->source);
 
-	if (strcmp(db_state(r->source->status, c->database), "lost") == 0 && lost_has_newer_ids(r))
-		return tool_fail(
-		    r->t, TOOL_EXIT_FAILED,
-		    "nothing was changed: this node's older replica of %s has newer ids than the "
-		    "file, which would be given out twice; run cotdb accept-loss first",
-		    c->database);
-	code = size_check_new(r);
-	is_large = r->plan.bytes > RESTORE_COMMIT_BYTES;
 	if (code == 0)
-		code = whole_replace(r, is_large ? &begin : c);
-	if (code != 0 || !is_large)
+		code = size_check_new(r);
+	if (code != 0)
 		return code;
-	return restore_served(r); /* it is, now */
+	if (r->plan.bytes <= RESTORE_COMMIT_BYTES)
+		return lost_replace(r->t, r->h, &r->source->content);
+	code = lost_begin(r->t, r->h, r->source, &r->plan);
+	if (code != 0)
+		return code;
+	r->has_begun = true;
+	r->begun_n = r->plan.first_n;
+	code = restore_served(r); /* it is, now */
+	r->plan.added += r->begun_n;
+	return code;
 }
 
 /* ---- the command ---- */
@@ -405,6 +335,11 @@ static void restore_text(const struct restore *r)
 		   database, p->added, p->replaced, p->deleted);
 	for (size_t i = 0; i < p->skipped_n; i++)
 		print_line(stdout, "not restored: %s", p->skipped[i]);
+	if (p->leaves_empty)
+		puts("Empty records remain, and winbindd cannot map their SIDs: the commit that "
+		     "removes them was "
+		     "too large. Restore again when all nodes run this release and have enough "
+		     "free space.");
 	if (p->mappings_kept > 0)
 		printf("%zu newer mappings were kept, so that nobody else gets their ids.\n",
 		       p->mappings_kept);
@@ -431,6 +366,7 @@ static void restore_json(const struct restore *r, struct json_object *answer)
 	add_number(answer, "deleted", p->deleted);
 	add_number(answer, "counters_kept", p->counters_kept);
 	add_number(answer, "mappings_kept", p->mappings_kept);
+	add_bool(answer, "has_empty_mappings", p->leaves_empty);
 	add_text(answer, "kept", r->kept[0] != '\0' ? r->kept : NULL);
 	for (size_t i = 0; i < p->skipped_n; i++)
 		json_object_array_add(skipped, json_object_new_string(p->skipped[i]));
@@ -456,21 +392,14 @@ static int related_read(struct restore *r)
 
 	for (size_t i = 0; i < field_count(status, "databases") && n < RELATED_MAX && code == 0;
 	     i++) {
-		struct json_object *db = field_at(status, "databases", i);
-		const char *name = field_text(db, "name", "");
+		const char *name = field_text(field_at(status, "databases", i), "name", "");
 		enum db_kind kind = kind_expected(name);
 
-		if (kind == KIND_UNKNOWN ? strcmp(field_text(db, "type", ""), "persistent") != 0 ||
-					       db_is_lost(status, name)
-					 : !kinds_share_ids(r->source->kind, kind))
+		if (kind == KIND_UNKNOWN)
+			code = db_kind_sample(r->t, status, name, &kind);
+		if (code != 0 || !kinds_share_ids(r->source->kind, kind))
 			continue;
 		code = db_served(r->t, r->h, status, name, &r->related[n]);
-		if (kind == KIND_UNKNOWN &&
-		    !kinds_share_ids(r->source->kind, kind_of(&r->related[n]))) {
-			content_free(&r->related[n]);
-			r->related[n] = (struct content){ .n = 0 };
-			continue;
-		}
 		r->related[n].related = r->served.related;
 		r->served.related = &r->related[n++];
 	}
@@ -491,6 +420,15 @@ static const char *restore_why_unasked(const struct db_args *a, const struct db_
 	return NULL;
 }
 
+/* It would be made as a persistent one: smbd could not attach it, or would share no locks */
+static int volatile_fail(struct tool *t, const struct db_source *s)
+{
+	return tool_fail(t, TOOL_EXIT_FAILED,
+			 "cannot restore %s: it is a volatile or replicated database, which Samba "
+			 "recreates by itself",
+			 s->path);
+}
+
 static int restore_run(struct restore *r)
 {
 	const struct db_source *s = r->source;
@@ -503,12 +441,8 @@ static int restore_run(struct restore *r)
 	if (rc != 0)
 		return ask_failed(r->t, rc);
 	cotdb_set_timeout(r->h, (int)tool_left_ms(r->t));
-	/* it would be made as a persistent one: smbd could not attach it, or would share no locks */
 	if (is_new && (s->content.flags & COTDB_DB_PERSISTENT) == 0)
-		return tool_fail(r->t, TOOL_EXIT_FAILED,
-				 "cannot restore %s: it is a volatile or replicated database, "
-				 "which Samba recreates by itself",
-				 s->path);
+		return volatile_fail(r->t, s);
 	if (is_new && s->is_name_guessed && kind_expected(database) == KIND_UNKNOWN)
 		return db_source_unnamed(r->t, s, TOOL_EXIT_USAGE);
 	code = is_new ? size_check_new(r) : state_check(r, database);
@@ -535,12 +469,23 @@ static void restore_end(struct restore *r)
 		content_free(&r->related[i]);
 }
 
+/* By headers and lengths alone, before gigabytes are read */
 static int restore_check(struct tool *t, const struct db_args *a, const struct db_source *s)
 {
 	struct restore r = { .t = t, .args = *a, .source = s };
-	int code = a->only_n == 0 ? size_check_backup(&r) : 0;
+	struct db_outline o;
+	json *live;
+	int code;
 
-	return code != 0 || s->member == NULL ? code : state_check(&r, s->member->database);
+	if (!db_source_outline(s, a, RECORDS_LIMIT, &o))
+		return 0;
+	live = db_in_status(s->status, o.database);
+	if (s->status != NULL && live == NULL && (o.flags & COTDB_DB_PERSISTENT) == 0)
+		return volatile_fail(t, s);
+	code = a->only_n == 0
+		   ? limit_check(&r, o.database, o.bytes, field_number(live, "file_bytes", 0))
+		   : 0;
+	return code != 0 ? code : state_check(&r, o.database);
 }
 
 static int restore_one(struct tool *t, const struct db_args *a, const struct db_source *s,

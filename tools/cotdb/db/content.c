@@ -24,9 +24,11 @@
 #include "lib/cotdb.h"
 #include "lib/payload.h"
 
-#define RECOVERY_MAGIC 0xf53bc0e7U /* libtdb's, of an area that holds something */
-#define FILE_MAX_BYTES (1LL << 32) /* the most that a TDB can have */
-#define SMALL_BYTES    (16U << 20) /* a longer file is also judged before it is copied */
+#define RECOVERY_MAGIC	 0xf53bc0e7U /* libtdb's, of an area that holds something */
+#define FILE_MAX_BYTES	 (1LL << 32) /* the most that a TDB can have */
+#define SMALL_BYTES	 (16U << 20) /* a longer file is also judged before it is copied */
+#define SAMPLE_KEYS	 1000U
+#define SAMPLE_KEY_BYTES 256U
 
 /* ---- records ---- */
 
@@ -322,6 +324,12 @@ static int content_of_tdb(struct content *c, int fd, struct slice file, char *wh
 	return rc != 0 ? rc : tdb_read_all(c, path, why, why_size);
 }
 
+static bool head_read(int fd, uint8_t head[TDB_HEADER_BYTES])
+{
+	return pread(fd, head, TDB_HEADER_BYTES, 0) == (ssize_t)TDB_HEADER_BYTES &&
+	       memcmp(head, TDB_MAGIC_TEXT, sizeof(TDB_MAGIC_TEXT)) == 0;
+}
+
 /* Refuses what is not worth a copy in memory */
 static int file_check(int fd, char *why, size_t why_size)
 {
@@ -336,8 +344,7 @@ static int file_check(int fd, char *why, size_t why_size)
 	if (!S_ISREG(st.st_mode))
 		return S_ISDIR(st.st_mode) ? -EISDIR : -EINVAL;
 	len = (size_t)st.st_size;
-	if (pread(fd, head, sizeof(head), 0) != (ssize_t)sizeof(head) ||
-	    memcmp(head, TDB_MAGIC_TEXT, sizeof(TDB_MAGIC_TEXT)) != 0) {
+	if (!head_read(fd, head)) {
 		(void)snprintf(why, why_size, "%s",
 			       len == 0 ? "the file is empty"
 					: "it is neither a TDB file nor a backup by ctdb backupdb");
@@ -353,6 +360,22 @@ static int file_check(int fd, char *why, size_t why_size)
 	rc = has_rollback(slice_of(p, len)) ? 0 : file_judge(slice_of(p, len), why, why_size);
 	(void)munmap(p, len);
 	return rc;
+}
+
+int content_outline_tdb(int fd, uint64_t harmless_bytes, uint32_t *flags, uint64_t *bytes)
+{
+	uint8_t head[TDB_HEADER_BYTES];
+	struct store_verdict v = { 0 };
+	struct stat st;
+	int rc;
+
+	if (fstat(fd, &st) != 0 || st.st_size > FILE_MAX_BYTES || !head_read(fd, head))
+		return -EBADMSG;
+	*flags = tdb_file_flags(slice_of(head, sizeof(head)));
+	/* Most of a long file may be free */
+	rc = (uint64_t)st.st_size > harmless_bytes ? store_judge_file(fd, &v, NULL) : 0;
+	*bytes = rc == 0 ? v.records_bytes : 0;
+	return 0;
 }
 
 /* All of the file in memory that nobody else has: a descriptor, or -errno */
@@ -394,6 +417,52 @@ static int content_of_copy(struct content *c, const char *path, char *why, size_
 		(void)munmap(p, len);
 	(void)close(fd);
 	return rc;
+}
+
+/* ---- a sample of keys ---- */
+
+/* A traverse goes by hash, so the first keys are as good as any. 1: the sample is complete; 0; -ENOMEM */
+static int sample_add(struct content *c, struct slice key, size_t value_len)
+{
+	int rc;
+
+	if (key.len > SAMPLE_KEY_BYTES)
+		key.len = SAMPLE_KEY_BYTES;
+	rc = content_add(c, key, slice_of("", value_len > 0));
+	return rc != 0 ? rc : c->n == SAMPLE_KEYS;
+}
+
+static int sample_db_record(void *arg, const struct cotdb_record *r)
+{
+	return sample_add(arg, slice_of(r->key.p, r->key.len_bytes), r->len_bytes);
+}
+
+int content_sample_db(struct content *c, struct cotdb_db *db)
+{
+	int rc = cotdb_each(db, sample_db_record, c);
+
+	content_sort(c);
+	return rc < 0 ? rc : 0;
+}
+
+static int sample_tdb_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA data, void *c)
+{
+	(void)tdb;
+	return data.dsize > CTDB_RECORD_HEADER_SIZE &&
+	       sample_add(c, slice_of(key.dptr, key.dsize), data.dsize - CTDB_RECORD_HEADER_SIZE);
+}
+
+void content_sample_file(struct content *c, const char *path)
+{
+	const struct tdb_logging_context log = { .log_fn = tdb_silent };
+	struct tdb_context *tdb =
+	    tdb_open_ex(path, 0, TDB_NOLOCK | TDB_NOMMAP, O_RDONLY, 0, &log, NULL);
+
+	if (tdb == NULL)
+		return;
+	(void)tdb_traverse_read(tdb, sample_tdb_record, c);
+	(void)tdb_close(tdb);
+	content_sort(c);
 }
 
 /* ---- either ---- */

@@ -44,12 +44,19 @@ struct content {
  * will do. 0, or -errno, for why a sentence without full stop. A TDB file is not changed: it is
  * read as it is at one moment. */
 int content_of_file(struct content *c, const char *path, char *why, size_t why_size);
+/* What the headers in a TDB file say: its CTDB_DB_* flags, and the space that its records take. That is 0 if the file
+ * is damaged, or not longer than harmless_bytes. 0, or -EBADMSG: it is no TDB file. */
+int content_outline_tdb(int fd, uint64_t harmless_bytes, uint32_t *flags, uint64_t *bytes);
 /* The text for an error of these functions */
 const char *content_strerror(int rc);
 /* A backup that was just opened; 0 or -errno */
 int content_of_backup(struct content *c, struct backup *b);
 /* What this node's file has, at one moment */
 int content_of_db(struct content *c, struct cotdb_db *db);
+/* Enough keys to tell the kind; the values are made up. 0 or -errno */
+int content_sample_db(struct content *c, struct cotdb_db *db);
+/* The same of a TDB file, without a lock, as far as it can be read */
+void content_sample_file(struct content *c, const char *path);
 void content_free(struct content *c);
 
 /* NULL when there is none */

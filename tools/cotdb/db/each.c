@@ -13,6 +13,7 @@
 #include <string.h>
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
+#include "lib/shell_word.h"
 #include "lib/status/field.h"
 #include "tools/common/clean.h"
 #include "tools/common/json_print.h"
@@ -39,7 +40,7 @@ struct each {
 	bool is_many;
 	bool is_chosen[ARCHIVE_MAX_DATABASES]; /* by member; [0] for a file of one database */
 	size_t n;
-	bool *has_matched; /* by pattern */
+	bool *has_matched, *has_matched_skipped; /* by pattern */
 };
 
 /* ---- which databases ---- */
@@ -131,6 +132,61 @@ static bool live_match(struct each *e)
 	return has_match;
 }
 
+/* Why the database that has been read is not run; NULL: it is */
+static const char *why_skipped(const struct each *e)
+{
+	return e->is_many && e->action->why_skipped != NULL
+		   ? e->action->why_skipped(&e->args, &e->source)
+		   : NULL;
+}
+
+/* The command that restores a skipped database; the caller's to free */
+static char *command_naming(const struct each *e, const char *database)
+{
+	char *text = NULL;
+	size_t len;
+	FILE *to = open_memstream(&text, &len);
+
+	if (to == NULL)
+		abort();
+	fprintf(to, "cotdb db restore %s", shell_path(e->source.path).text);
+	fprintf(to, " --database=%s%s", shell_word(database).text,
+		e->args.is_missing ? " --missing" : "");
+	for (int i = 0; i < e->args.only_n; i++)
+		fprintf(to, "%s %s", i == 0 ? " --only" : "", shell_word(e->args.only[i]).text);
+	if (fclose(to) != 0)
+		abort();
+	return text;
+}
+
+/* A pattern matches only in databases that are skipped: names the first of them */
+static int skipped_fail(struct each *e, int pattern)
+{
+	struct db_source *s = &e->source;
+	char *command;
+	int code = 0;
+
+	e->args.only += pattern;
+	e->args.only_n = 1;
+	for (size_t i = 0; i < e->n && code == 0; i++) {
+		if (!database_enter(e, i))
+			continue;
+		code = db_source_read(e->t, &e->args, s);
+		if (code == 0 && db_args_find(&e->args, s->kind, &s->content, e->has_matched))
+			break;
+	}
+	if (code != 0)
+		return code;
+	command = command_naming(e, s->content.database);
+	code = tool_fail(e->t, TOOL_EXIT_USAGE,
+			 "nothing was changed: --only '%.200s' matches only in %s, whose kind is "
+			 "unknown; to restore "
+			 "that anyway: %s",
+			 e->args.only[0], s->content.database, command);
+	free(command);
+	return code;
+}
+
 /* Leaves chosen only the databases in which something matches */
 static int patterns_check(struct each *e)
 {
@@ -144,18 +200,34 @@ static int patterns_check(struct each *e)
 		code = db_source_read(e->t, &e->args, &e->source);
 		if (code != 0)
 			return code;
-		e->is_chosen[i] = db_args_find(&e->args, e->source.kind, c, e->has_matched);
+		e->is_chosen[i] =
+		    db_args_find(&e->args, e->source.kind, c,
+				 why_skipped(e) != NULL ? e->has_matched_skipped : e->has_matched);
 		if (e->action->matches_live && live_match(e))
 			e->is_chosen[i] = true;
 	}
-	for (int i = 0; i < e->args.only_n; i++)
-		if (!e->has_matched[i])
-			return tool_fail(
-			    e->t, TOOL_EXIT_FAILED,
-			    "--only '%.200s' matches no record in %s%s; cotdb db show lists them",
-			    e->args.only[i], e->source.path,
-			    e->action->matches_live ? ", and no live one" : "");
+	for (int i = 0; i < e->args.only_n; i++) {
+		if (e->has_matched[i])
+			continue;
+		if (e->has_matched_skipped[i])
+			return skipped_fail(e, i);
+		return tool_fail(
+		    e->t, TOOL_EXIT_FAILED,
+		    "--only '%.200s' matches no record in %s%s; cotdb db show lists them",
+		    e->args.only[i], e->source.path,
+		    e->action->matches_live ? ", and no live one" : "");
+	}
 	return 0;
+}
+
+static int databases_check(struct each *e)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < e->n && code == 0 && e->action->check != NULL; i++)
+		if (database_enter(e, i))
+			code = e->action->check(e->t, &e->args, &e->source);
+	return code;
 }
 
 static int each_prepare(struct each *e)
@@ -168,12 +240,12 @@ static int each_prepare(struct each *e)
 		code = ask_status_or_fail(e->t, &s->status);
 	if (code == 0)
 		code = databases_choose(e);
+	/* The patterns have the records read. Of many databases, they say which ones to check. */
+	if (code == 0 && !e->is_many)
+		code = databases_check(e);
 	if (code == 0 && e->args.only_n > 0)
 		code = patterns_check(e);
-	for (size_t i = 0; i < e->n && code == 0 && e->action->check != NULL; i++)
-		if (database_enter(e, i))
-			code = e->action->check(e->t, &e->args, s);
-	return code;
+	return code == 0 && e->is_many ? databases_check(e) : code;
 }
 
 /* ---- running ---- */
@@ -186,7 +258,8 @@ static int database_run(struct each *e, json *answer)
 	return code != 0 ? code : e->action->run(e->t, &e->args, &e->source, answer);
 }
 
-static void skipped_add(const struct each *e, json *list, const char *database, const char *why)
+/* Returns its element of the list */
+static json *skipped_add(const struct each *e, json *list, const char *database, const char *why)
 {
 	json *one = json_object_new_object();
 
@@ -195,6 +268,7 @@ static void skipped_add(const struct each *e, json *list, const char *database, 
 	json_object_array_add(list, one);
 	if (!e->t->is_json)
 		print_line(stdout, "%s was skipped: %s", database, why);
+	return one;
 }
 
 static int database_try(struct each *e, json *list, json *skipped)
@@ -208,14 +282,17 @@ static int database_try(struct each *e, json *list, json *skipped)
 	e->t->failure = &failure;
 	code = db_source_read(e->t, &e->args, &e->source);
 	progress_clear();
-	if (code == 0 && e->action->why_skipped != NULL)
-		why = e->action->why_skipped(&e->args, &e->source);
+	if (code == 0)
+		why = why_skipped(e);
 	if (code == 0 && why == NULL)
 		code = database_run(e, one);
 	e->t->failure = NULL;
 	if (why != NULL) {
+		char *command = command_naming(e, database);
+
 		json_object_put(one);
-		skipped_add(e, skipped, database, why);
+		add_text(skipped_add(e, skipped, database, why), "command", command);
+		free(command);
 		return 0;
 	}
 	json_object_array_add(list, one);
@@ -260,6 +337,21 @@ static void skipped_tell(const struct each *e, json *list)
 	}
 }
 
+/* At the end, where it is not overlooked */
+static void commands_print(json *skipped)
+{
+	size_t n = 0;
+
+	FOR_EACH_IN (one, skipped) {
+		if (field(one, "command") == NULL)
+			continue;
+		if (n++ == 0)
+			puts("\nDatabases of an unknown kind were NOT restored. To restore them, "
+			     "run:");
+		print_line(stdout, "  %s", field_text(one, "command", ""));
+	}
+}
+
 static int many_run(struct each *e, json *answer)
 {
 	json *list = json_object_new_array(), *skipped = json_object_new_array();
@@ -280,6 +372,8 @@ static int many_run(struct each *e, json *answer)
 	}
 	json_object_object_add(answer, "databases", list);
 	skipped_tell(e, skipped);
+	if (!e->t->is_json)
+		commands_print(skipped);
 	json_object_object_add(answer, "skipped", skipped);
 	if (code == 0)
 		return 0;
@@ -311,9 +405,10 @@ int db_each(struct tool *t, const struct db_action *action)
 
 	if (code != 0)
 		return code;
-	e.has_matched = calloc((size_t)e.args.only_n + 1, sizeof(*e.has_matched));
+	e.has_matched = calloc(2 * (size_t)e.args.only_n + 1, sizeof(*e.has_matched));
 	if (e.has_matched == NULL)
 		return tool_fail(t, TOOL_EXIT_FAILED, "out of memory");
+	e.has_matched_skipped = e.has_matched + e.args.only_n;
 	code = each_prepare(&e);
 	if (code == 0)
 		code = each_run(&e);

@@ -12,7 +12,7 @@ struct db_action {
 	const char *failure; /* "compared": what a database was not, if run() fails */
 	/* May be NULL. For all databases, before any is run; s->content has not been read. */
 	int (*check)(struct tool *t, const struct db_args *a, const struct db_source *s);
-	/* May be NULL. Why the database in s->content, one of many, is run only if --database names it; or NULL */
+	/* May be NULL. Why the database in s->content, one of many, is restored only if --database names it; or NULL */
 	const char *(*why_skipped)(const struct db_args *a, const struct db_source *s);
 	/* For the database in s->content: prints text, or with --json adds members to answer */
 	int (*run)(struct tool *t, const struct db_args *a, const struct db_source *s,

@@ -54,6 +54,7 @@ enum meaning_role {
 	ROLE_GROUP,   /* its value begins with a gid as u32 */
 	ROLE_COUNTER, /* the next free id, as u32 */
 	ROLE_LAYOUT,  /* says which ids a range has */
+	ROLE_VERSION, /* of the database's format */
 	ROLE_LIST,    /* a key of the registry: its value lists the subkeys */
 };
 enum meaning_role meaning_role(enum db_kind kind, struct slice key);

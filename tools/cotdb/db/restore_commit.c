@@ -5,6 +5,9 @@
  * What fits into one commit is on all nodes, or on none. More than that goes in parts, under one lock, so that nobody
  * else commits between them. The first part has a record that says that the database is partial (CONTENT_PARTIAL), the
  * last one deletes it: an interruption leaves a database that tells so, and the next restore goes on with it.
+ *
+ * A wipe may be too large for the cluster: beside release 0.1 or 0.2, a commit has at most 64 MiB. Then only the changes
+ * are stored, without the wipe. Empty records do less harm than a database that lacks most mappings for a while.
  */
 #include "restore_commit.h"
 
@@ -12,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/payload.h"
-#include "lib/payload.h"
+#include "lib/protocol.h"
 
 #define PART_BYTES (16U << 20)
 /* libtdb saves some pages for each record that a commit changes, and a file near its limit has little space for them */
@@ -56,16 +59,23 @@ static int part_commit(struct restore_commit *c, size_t done)
 	return 0;
 }
 
-int restore_commit(struct restore_commit *c, const struct plan *p)
+static size_t steps_bytes(const struct plan *p)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < p->n; i++)
+		bytes += step_bytes(&p->step[i]);
+	return bytes;
+}
+
+static int steps_commit(struct restore_commit *c, const struct plan *p)
 {
 	bool ends_partial = c->makes_whole || !c->is_partial;
 	bool is_large = p->bytes_now > LARGE_BYTES || (p->bytes > LARGE_BYTES && p->added < p->n);
 	size_t most_steps = is_large ? LARGE_PART_STEPS : SIZE_MAX;
-	size_t most = 0, part = 0;
+	size_t most = steps_bytes(p), part = 0;
 	int rc = 0;
 
-	for (size_t i = 0; i < p->n; i++)
-		most += step_bytes(&p->step[i]);
 	/* After an interrupted wipe, only a restore of all records could finish the job */
 	if (p->wipes && (most <= RESTORE_WIPE_BYTES || !c->makes_whole))
 		most = most_steps = SIZE_MAX;
@@ -96,6 +106,26 @@ int restore_commit(struct restore_commit *c, const struct plan *p)
 	if (rc == 0)
 		c->done = p->n;
 	return rc;
+}
+
+int restore_commit(struct restore_commit *c, struct plan *p)
+{
+	const bool was_partial = c->is_partial;
+	int rc = steps_commit(c, p);
+	bool is_too_large =
+	    rc == -EMSGSIZE || (rc == -EREMOTEIO && c->reply.status == CTDB_COMMIT_TOO_LARGE);
+	size_t n = 0;
+
+	if (!p->wipes || !is_too_large || c->done > 0 || steps_bytes(p) <= RESTORE_COMMIT_BYTES)
+		return rc;
+	for (size_t i = 0; i < p->n; i++)
+		if (!p->step[i].is_for_wipe)
+			p->step[n++] = p->step[i];
+	p->n = n;
+	p->wipes = false;
+	p->leaves_empty = true;
+	c->is_partial = was_partial;
+	return steps_commit(c, p);
 }
 
 int restore_encode_whole(const struct content *c, uint32_t db_id, struct writer *w)

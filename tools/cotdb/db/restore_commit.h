@@ -19,8 +19,8 @@ struct restore_commit {
 	struct cotdb_reply reply;
 };
 
-/* 0, or as cotdb_transaction_store() and _commit() answer */
-int restore_commit(struct restore_commit *c, const struct plan *p);
+/* 0, or as cotdb_transaction_store() and _commit() answer. A plan whose wipe is too large becomes one without. */
+int restore_commit(struct restore_commit *c, struct plan *p);
 
 /* More bytes of records than this go in parts */
 #define RESTORE_COMMIT_BYTES (60U << 20) /* releases 0.1 and 0.2 take 64 MiB */

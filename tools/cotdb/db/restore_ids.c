@@ -238,6 +238,15 @@ bool ids_have_one_layout(const struct content *a, const struct content *b)
 
 /* ---- all of them ---- */
 
+bool ids_come_first(enum db_kind kind, const struct plan_step *s)
+{
+	enum meaning_role role = meaning_role(kind, s->key);
+
+	return role == ROLE_COUNTER || role == ROLE_LAYOUT || role == ROLE_VERSION ||
+	       (kind == KIND_AUTORID &&
+		slice_equal(role == ROLE_ID ? s->value : s->key, key_of(ALLOC)));
+}
+
 void ids_merge(struct merge *m)
 {
 	const struct content_record *alloc = content_find(m->from, key_of(ALLOC));

@@ -151,23 +151,22 @@ static void plan_wipe(struct plan *p, const struct content *served)
 	}
 	for (size_t i = 0; i < served->n; i++)
 		if (!has_step[i])
-			(void)plan_add(p, served->record[i].key, served->record[i].value);
+			plan_add(p, served->record[i].key, served->record[i].value)->is_for_wipe =
+			    true;
 	free(has_step);
 	p->wipes = true;
 }
 
 /* If only some of the steps are done, no id is given out that comes back with the others */
-static void counters_first(struct plan *p)
+static void plan_order(struct plan *p)
 {
-	size_t first = 0;
-
 	for (size_t i = 0; i < p->n; i++) {
 		struct plan_step step = p->step[i];
 
-		if (meaning_role(p->kind, step.key) != ROLE_COUNTER)
+		if (!ids_come_first(p->kind, &step))
 			continue;
-		p->step[i] = p->step[first];
-		p->step[first++] = step;
+		p->step[i] = p->step[p->first_n];
+		p->step[p->first_n++] = step;
 	}
 }
 
@@ -190,5 +189,5 @@ void plan_make(struct plan *p, const struct db_args *a, const struct content *co
 	if (kind_is_idmap(p->kind) &&
 	    (p->deleted > 0 || (served->empty_n > 0 && p->bytes <= RESTORE_WIPE_BYTES)))
 		plan_wipe(p, served);
-	counters_first(p);
+	plan_order(p);
 }

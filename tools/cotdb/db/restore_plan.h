@@ -10,11 +10,13 @@ struct db_args;
 struct plan_step {
 	struct slice key, value; /* value: empty to delete it */
 	uint8_t *own;		 /* the plan's memory behind both, or NULL: they are a content's */
+	bool is_for_wipe;	 /* the record does not change */
 };
 
 struct plan {
 	struct plan_step *step;
 	size_t n, size;
+	size_t first_n; /* steps at the front, without which the database must not be served */
 	size_t added, replaced, deleted;
 	size_t bytes_now, bytes; /* that the records take, and will take, in the database's file */
 	char **skipped;		 /* what is not restored, and why */
@@ -22,6 +24,7 @@ struct plan {
 	size_t counters_kept, mappings_kept; /* by a restore of all, although the file differs */
 	enum db_kind kind;
 	bool wipes;	     /* the steps are all records that the database will have */
+	bool leaves_empty;   /* it should wipe, but the cluster has refused that */
 	const char *refusal; /* why there is no plan, or NULL */
 };
 

@@ -21,6 +21,8 @@ struct merge {
 void ids_merge(struct merge *m);
 void registry_merge(struct merge *m);
 
+/* Whether Samba would allocate wrong ids, or convert the database, if it found other records without this one */
+bool ids_come_first(enum db_kind kind, const struct plan_step *s);
 /* Whether a range and an allocated id mean the same in two databases of idmap_autorid */
 bool ids_have_one_layout(const struct content *a, const struct content *b);
 

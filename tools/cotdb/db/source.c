@@ -9,11 +9,17 @@
 #include <time.h>
 #include <unistd.h>
 #include "tools/cotdb/ask.h"
+#include "backup_file.h"
+#include "restore_plan.h"
 #include "daemon/common/kept.h"
+#include "daemon/files/checksum.h"
+#include "lib/client.h"
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
+#include "lib/shell_word.h"
 #include "tools/common/progress.h"
+#include "tools/cotdb/output/status_text.h"
 
 /* ---- arguments ---- */
 
@@ -134,7 +140,7 @@ void db_source_select(struct db_source *s, const struct archive_member *m)
 	s->member = m;
 }
 
-int db_source_backup(const struct db_source *s, struct backup *b)
+static int source_backup(const struct db_source *s, struct backup *b)
 {
 	return s->member != NULL ? archive_member_open(&s->archive, s->member, b)
 				 : backup_open(b, s->input.path);
@@ -143,7 +149,7 @@ int db_source_backup(const struct db_source *s, struct backup *b)
 static int member_read(struct db_source *s, char *why, size_t why_size)
 {
 	struct backup b;
-	int rc = db_source_backup(s, &b);
+	int rc = source_backup(s, &b);
 
 	if (rc == 0)
 		rc = content_of_backup(&s->content, &b);
@@ -172,6 +178,28 @@ int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s)
 		name_of_file(s->file, s->content.database);
 	s->is_read = true;
 	return 0;
+}
+
+bool db_source_outline(const struct db_source *s, const struct db_args *a, uint64_t harmless_bytes,
+		       struct db_outline *o)
+{
+	const char *database = s->member != NULL ? s->member->database : a->database;
+	struct backup b;
+	int rc = source_backup(s, &b);
+
+	*o = (struct db_outline){ .flags = b.flags };
+	if (database == NULL && rc == 0 && b.database[0] != '\0')
+		database = b.database;
+	if (database != NULL)
+		(void)snprintf(o->database, sizeof(o->database), "%s", database);
+	else
+		name_of_file(s->file, o->database);
+	while (rc >= 0 && (rc = backup_next(&b)) > 0)
+		o->bytes += plan_record_bytes(b.key_len, b.data_len - CTDB_RECORD_HEADER_SIZE);
+	backup_close(&b);
+	if (rc == -ENOMSG && s->member == NULL)
+		rc = content_outline_tdb(s->input.fd, harmless_bytes, &o->flags, &o->bytes);
+	return rc == 0;
 }
 
 int db_source_unnamed(struct tool *t, const struct db_source *s, enum tool_exit code)
@@ -227,6 +255,35 @@ bool db_is_lost(struct json_object *status, const char *database)
 	return state != NULL && (strcmp(state, "lost") == 0 || strcmp(state, "damaged") == 0);
 }
 
+struct json_object *db_missing(struct json_object *status, const char *database)
+{
+	FOR_EACH_IN (missing, field(status, "floors.missing"))
+		if (strcmp(field_text(missing, "database", ""), database) == 0)
+			return missing;
+	return NULL;
+}
+
+/* Without a version there is no floor, and nothing that `cotdb accept-loss` could give up */
+bool db_is_awaited(struct json_object *status, const char *database)
+{
+	json *missing = db_missing(status, database);
+
+	return field(missing, "version") != NULL && field_count(missing, "nodes") > 0;
+}
+
+static int awaited_fail(struct tool *t, struct json_object *status, const char *database)
+{
+	char *nodes = status_text_list(field(db_missing(status, database), "nodes"), " or ");
+	int code = tool_fail(
+	    t, TOOL_EXIT_FAILED,
+	    "%s is waiting for its newest version: start cotdb on %s; or, only if that is "
+	    "impossible, give that version up: cotdb accept-loss %s",
+	    database, nodes, shell_word(database).text);
+
+	free(nodes);
+	return code;
+}
+
 int db_is_served(struct tool *t, struct json_object *status, const char *database)
 {
 	const char *state = db_state(status, database);
@@ -241,6 +298,8 @@ int db_is_served(struct tool *t, struct json_object *status, const char *databas
 		return tool_fail(t, TOOL_EXIT_FAILED,
 				 "this node is still fetching %s from another node: try again soon",
 				 database);
+	if (db_is_lost(status, database) && db_is_awaited(status, database))
+		return awaited_fail(t, status, database);
 	if (strcmp(state, "ok") != 0)
 		return tool_fail(t, TOOL_EXIT_FAILED,
 				 "%s is not served: no node has a good replica of it; restore a "
@@ -264,4 +323,53 @@ int db_served(struct tool *t, struct cotdb *h, struct json_object *status, const
 		return tool_fail(t, TOOL_EXIT_FAILED,
 				 "the daemon does not serve %s; see cotdb status", database);
 	return rc == 0 ? 0 : tool_fail_errno(t, rc, database);
+}
+
+int db_verify(struct tool *t, struct cotdb_db *db, const char *database)
+{
+	uint64_t sum;
+	int rc = checksum_verify(db->tdb, &sum);
+
+	if (rc != -EBADMSG)
+		return rc == 0 ? 0 : tool_fail_errno(t, rc, database);
+	return tool_fail(t, TOOL_EXIT_FAILED,
+			 "nothing was changed: this node's replica of %s does not match its "
+			 "checksum; restart cotdb "
+			 "on this node, which replaces the replica or sets it aside, and try again",
+			 database);
+}
+
+/* On a connection of its own, because a process can attach a database only once at a time */
+static int served_sample(struct tool *t, const char *database, struct content *sample)
+{
+	struct cotdb_db *db = NULL;
+	struct cotdb *h = NULL;
+	int rc = ask_connect(t, &h);
+
+	if (rc == 0)
+		rc = cotdb_attach(h, database, COTDB_DB_PERSISTENT, &db);
+	if (rc == 0)
+		rc = content_sample_db(sample, db);
+	cotdb_close(h);
+	return rc == 0 ? 0 : tool_fail_errno(t, rc, database);
+}
+
+int db_kind_sample(struct tool *t, struct json_object *status, const char *database,
+		   enum db_kind *kind)
+{
+	json *listed = db_in_status(status, database);
+	const char *state = field_text(listed, "state", "");
+	struct content sample = { .n = 0 };
+	int code = 0;
+
+	if (strcmp(field_text(listed, "type", ""), "persistent") != 0)
+		return 0;
+	/* An attach would wait for the transfer, and the older file is of the same kind */
+	if (strcmp(state, "fetching") == 0)
+		content_sample_file(&sample, field_text(listed, "path", ""));
+	else if (strcmp(state, "ok") == 0)
+		code = served_sample(t, database, &sample);
+	*kind = kind_of(&sample);
+	content_free(&sample);
+	return code;
 }

@@ -56,8 +56,18 @@ void db_source_select(struct db_source *s, const struct archive_member *m);
 int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s);
 /* Reports that the file's name does not say which database it is; returns `code` */
 int db_source_unnamed(struct tool *t, const struct db_source *s, enum tool_exit code);
-/* As backup_open(), for the file or the selected database */
-int db_source_backup(const struct db_source *s, struct backup *b);
+
+struct db_outline {
+	char database[CONTENT_NAME_SIZE];
+	uint32_t flags; /* CTDB_DB_* */
+	uint64_t
+	    bytes; /* that its records take in a database's file; may be 0 if that is below harmless_bytes */
+};
+/* What headers and lengths say of the file or the selected database, without reading a value. False: it has a fault,
+ * which db_source_read() reports. */
+bool db_source_outline(const struct db_source *s, const struct db_args *a, uint64_t harmless_bytes,
+		       struct db_outline *o);
+
 void db_source_close(struct db_source *s);
 
 /* archive_read() with a progress bar; 0, or the exit code of what was reported */
@@ -74,11 +84,20 @@ struct json_object *db_in_status(struct json_object *status, const char *databas
 const char *db_state(struct json_object *status, const char *database);
 /* Whether no active node has a good replica of its newest version */
 bool db_is_lost(struct json_object *status, const char *database);
+/* Its member of "floors.missing", or NULL */
+struct json_object *db_missing(struct json_object *status, const char *database);
+/* Of a lost one: whether a node that is not active has that version */
+bool db_is_awaited(struct json_object *status, const char *database);
 /* Refuses to go on with a database that is not served now; 0, or the exit code of what was reported
  */
 int db_is_served(struct tool *t, struct json_object *status, const char *database);
 /* All that is served of it now; the same */
 int db_served(struct tool *t, struct cotdb *h, struct json_object *status, const char *database,
 	      struct content *c);
+/* Refuses to go on if this node's replica does not match its checksum; the same */
+int db_verify(struct tool *t, struct cotdb_db *db, const char *database);
+/* Sets *kind if the database is persistent, by a sample of this node's keys. It must not be attached yet. The same */
+int db_kind_sample(struct tool *t, struct json_object *status, const char *database,
+		   enum db_kind *kind);
 
 #endif

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* restore_lost.h: restores a database that is not served, because no active node has its newest version */
+#ifndef COTDB_DB_RESTORE_LOST_H
+#define COTDB_DB_RESTORE_LOST_H
+
+#include "restore_plan.h"
+#include "source.h"
+
+/* All return 0, or the exit code of what was reported. */
+
+/* Refuses if a node has changes or ids that the restore of s->content would drop unasked */
+int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const struct db_source *s);
+/* Has c->database served with these records, in one commit */
+int lost_replace(struct tool *t, struct cotdb *h, const struct content *c);
+/* The same with only the plan's first steps, and marked as partial */
+int lost_begin(struct tool *t, struct cotdb *h, const struct db_source *s, const struct plan *p);
+
+#endif
