@@ -8,13 +8,13 @@ import subprocess
 
 import pytest
 
-from harness import SOURCE, TOOL, base, cotdb_status
+from harness import SOURCE, TOOL, cotdb_status
 from loads import LOADS, Counts
+import samba_release
 import smbd
 
-SAMBA = "4.17"
 # load: laps, then (questions, notes, packets) with the usual smb.conf, and with smbXsrv_open_global.tdb kept local
-EXPECTED = {
+WITH_4_17 = {
     "open": (800, (1, 2, 2), (0, 1, 0)),
     "oplock": (800, (1, 2, 2), (0, 1, 0)),
     "own": (400, (1, 2, 2), (0, 1, 0)),
@@ -26,6 +26,16 @@ EXPECTED = {
     "office": (1, (0.48, 0.75, 1.02), (0.04, 0.31, 0.14)),
     "tree": (2, (4.19, 7.29, 10.46), (2.05, 5.15, 6.18)),
     "logins": (40, (26.1, 25.2, 30), (19.1, 18.2, 16)),
+}
+# By Samba's release: those of Debian 12 and 13
+EXPECTED = {
+    "4.17": WITH_4_17,
+    "4.22": {
+        **WITH_4_17,
+        "rename": (800, (1, 3, 2), (0, 2, 0)),
+        "tree": (2, (4.21, 6.28, 10.46), (2.07, 4.14, 6.18)),
+        "logins": (40, (27, 25, 30), (20, 18, 16)),
+    },
 }
 # Records of brlock.tdb that are fetched before smbd asks. On a single node they are always in time. One that comes late
 # from another node costs a question and two packets more.
@@ -86,14 +96,14 @@ def differences(name, nodes, counts, expected):
 
 @pytest.mark.parametrize("nodes, has_local_opens", [(3, False), (3, True), (1, True)], ids=["usual", "local", "alone"])
 def test_counts(tmpfs, cluster, nodes, has_local_opens):
-    if not subprocess.check_output(["smbd", "-V"], env={"PATH": base.PATH}, text=True).startswith(f"Version {SAMBA}."):
-        pytest.skip(f"the counts are those of Samba {SAMBA}")
+    if (release := samba_release.installed()) not in EXPECTED:
+        pytest.skip(f"the counts of Samba {release} are not known")
     c = start(cluster, nodes, 3600, "--fs", tmpfs / "fs", *["--local-opens"] * has_local_opens)
     conf = smbd.write_client(str(tmpfs))
     count(c, conf, "many", 500)     # creates its files
     wrong = []
     for name in LOADS if nodes > 1 else PREFETCHED:
-        laps, *expected = EXPECTED[name]
+        laps, *expected = EXPECTED[release][name]
         wrong += differences(name, nodes, count(c, conf, name, laps), expected[has_local_opens])
     assert not wrong, "\n".join(wrong)
 
