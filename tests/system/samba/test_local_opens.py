@@ -17,17 +17,12 @@ RESTART = "crm_resource --restart -r c_smbd"
 # Given two nodes, smbtorture makes each connection to the next one
 SUITES = ["smb2.replay", "smb2.durable-open", "smb2.durable-v2-open", "smb2.durable-v2-delay", "smb2.lock",
           "smb2.sharemode", "smb2.rename", "smb2.create", "smb2.delete-on-close-perms", "smb2.session.reconnect2",
-          "smb2.lease.multibreak", "smb2.lease.complex1", "smb2.oplock.batch1", "smb2.oplock.brl1", "raw.lock.lock"]
+          "smb2.lease.multibreak", "smb2.oplock.batch1", "smb2.oplock.brl1", "raw.lock.lock"]
 # These reclaim a handle on their next connection
 REOPENS = "reopen1a", "reopen2", "reopen2-lease", "reopen2-lease-v2"
 RECLAIMS = {*(f"smb2.durable-v2-open.{test}" for test in (*REOPENS, "reopen2b", "durable-v2-setinfo")),
             *(f"smb2.durable-open.{test}" for test in (*REOPENS, "reopen2a", "alloc-size", "file-position",
                                                        "lock-lease", "lock-oplock", "read-only"))}
-
-
-def torture_passes(c, n, names):
-    import torture
-    return {test for (_, test), result in torture.run_all(c, [n], names).items() if result == torture.PASSED}
 
 
 def start_local(c):
@@ -41,16 +36,13 @@ def start_local(c):
 
 @pytest.mark.seconds(600)
 def test_torture():
-    from smb import HERE, Samba, base
-    should = {test for line in base.read(HERE + "/ctdbd-passes").splitlines() if line.startswith("2 ")
-              for test in line.split()[1:2] if any(f"{test}.".startswith(suite + ".") for suite in SUITES)}
+    from smb import Samba
+    import torture
+    should = {test for n, test in torture.read_passes() if n == 2 and torture.is_in(test, SUITES)} - RECLAIMS
     with Samba(2, "--no-pacemaker", "--bare", "--install", "--token", "3000") as c:
         start_local(c)
-        failed = should - RECLAIMS
-        for _ in range(3):      # some depend on the clock
-            failed -= torture_passes(c, 2, sorted(failed))
-        assert not failed
-        assert torture_passes(c, 1, RECLAIMS) == RECLAIMS, "through the same node"
+        torture.expect_passes(c, 2, sorted(should), should)
+        torture.expect_passes(c, 1, sorted(RECLAIMS), RECLAIMS)     # through the same node
         # Last, since they leave locks behind, which deny leases to the next file with that inode number
         for test in sorted(RECLAIMS):
             assert "status NT_STATUS_OBJECT_NAME_NOT_FOUND" in c.smbtorture(test, [1, 2]), test

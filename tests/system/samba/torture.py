@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """torture.py: Samba's own test suite for SMB servers (smbtorture), run against a cluster; what it
-says is read into {test: result}."""
-import concurrent.futures, queue, re, subprocess, tempfile
+says is read into {test: result}, and compared with what passes over ctdbd."""
+import concurrent.futures, functools, os, queue, re, subprocess, tempfile
 
 import base, smbd
+from harness import expect, say
 
 KINDS = "smb2", "raw", "base"
 
@@ -25,6 +26,24 @@ LEFT_OUT = {
     **{f"smb2.persistent-open{s}": "see persistent.py" for s in ("", "-failover", "-reconnect-contended")},
 }
 
+# The only tests that get another try: a busy machine can miss their deadlines. The reasons are from Samba's
+# source4/torture.
+DEPEND_ON_CLOCK = {
+    "base.delete.deltest21": "gives smbd 0.2 s to notice a disconnect and delete the file",
+    "smb2.session.bind2": "gives smbd 0.5 s to notice a disconnect and close the file",
+    "smb2.lease.multibreak": "gives two breaks 0.25 s to arrive",
+    "smb2.oplock.levelii501": "orders two opens and the answer to a break by timers of 0.2 and 0.5 s",
+    "smb2.multichannel.bugs.bug_15346": "often times out in Samba's own CI (selftest/flapping.d/smb2-multichannel)",
+    **{f"raw.oplock.{test}": "gives the break of a level II oplock, for which smbd does not wait, 0.1 s to arrive"
+       for test in "batch1 batch6 batch9 batch9a batch10 brl1 brl2 brl3 level_ii_1".split()},
+    **{f"{kind}.notify.{test}": "gives notifications 0.2 s to arrive"
+       for kind, tests in (("raw", "basedir dir mask recursive"), ("smb2", "basedir dir mask"))
+       for test in tests.split()},
+}
+RETRIES = 2
+
+STORED = os.path.dirname(os.path.realpath(__file__)) + "/ctdbd-passes"      # by compare-torture --write
+STORED_SAMBA = "4.17"
 PASSED = "success"
 SECONDS = 300       # for a suite
 
@@ -38,18 +57,40 @@ def suites():
 
 def results(suite, text):
     """{SUITE.TEST: success, failure, error, skip, or "no end"}; suite: also the name of one test"""
-    found, began = {}, None
-    for line in text.splitlines():
-        m = re.match(r"(test|success|failure|error|skip): (\S+)", line)
-        if not m:
-            continue
-        name = suite if suite.endswith("." + m.group(2)) else f"{suite}.{m.group(2)}"
-        if m.group(1) == "test":
-            began = name
-            found.setdefault(name, "no end")
-        elif name == began or name in found:
-            found[name] = m.group(1)
-    return found or {suite: "did not run"}
+    found = {}
+    for word, test in re.findall(r"^(test|success|failure|error|skip): (.+?)(?: \[.*)?$", text, re.M):
+        if word == "test":
+            found.setdefault(test, "no end")
+        elif test in found:
+            found[test] = word
+    return {suite if len(found) == 1 and suite.endswith("." + test) else f"{suite}.{test}": result
+            for test, result in found.items()} or {suite: "did not run"}
+
+
+def is_in(test, names):
+    """names: of suites or tests"""
+    return any(f"{test}.".startswith(name + ".") for name in names)
+
+
+def read_passes(path=STORED):
+    """{(nodes, test)}"""
+    return {(int(n), test) for n, test in (line.split(" ", 1) for line in base.read(path).splitlines())}
+
+
+def failures(should, got, run_again):
+    """Those (nodes, test) of should that have not passed in got, nor in the retries that they are allowed.
+    run_again(nodes, test) returns the result of one."""
+    failed = []
+    for n, test in sorted(should):
+        result = got.get((n, test), "did not run")
+        for _ in range(RETRIES if test in DEPEND_ON_CLOCK else 0):
+            if result != PASSED:
+                print(f"{n} {test}: {result}; it {DEPEND_ON_CLOCK[test]}\nretried: {test}", flush=True)
+                result = run_again(n, test)
+        if result != PASSED:
+            print(f"{n} {test}: {result}", flush=True)
+            failed.append((n, test))
+    return failed
 
 
 def run(cluster, suite, n, share, seconds=SECONDS, log=None):
@@ -59,6 +100,10 @@ def run(cluster, suite, n, share, seconds=SECONDS, log=None):
     if log:
         base.write(f"{log}/{suite}.{n}", text)
     return results(suite, text)
+
+
+def run_test(cluster, n, test):
+    return run(cluster, test, n, smbd.SHARE).get(test, "did not run")
 
 
 def run_all(cluster, sizes, names, told=lambda *_: None, log=None):
@@ -82,3 +127,13 @@ def run_all(cluster, sizes, names, told=lambda *_: None, log=None):
         for part in pool.map(one, [(n, suite) for n in sizes for suite in names]):
             found.update(part)
     return found
+
+
+def expect_passes(cluster, n, names, should, log=None):
+    """Runs these suites or tests on n nodes. should: the tests among them that have to pass."""
+    idle = [name for name in names if not any(is_in(test, [name]) for test in should)]
+    assert not idle, f"nothing in {idle} has to pass"
+    got = run_all(cluster, [n], names, lambda _, suite, results: say(f"{suite}: {len(results)} tests"), log)
+    failed = failures({(n, test) for test in should}, got, functools.partial(run_test, cluster))
+    expect(not failed, f"all {len(should)} tests pass on {n} node{'s' * (n > 1)}"
+           + "".join(f"; not {test}" for _, test in failed))
