@@ -5,16 +5,11 @@
 import os
 import re
 import shlex
-import shutil
 import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../cluster")
-from harness import LOCK_FILE, PATIENCE, Cluster, expect, expect_equal, say, skip  # noqa: E402,F401
-
-for program, package in ("smbd", "samba"), ("winbindd", "winbind"), ("smbclient", "smbclient"):
-    if not shutil.which(program, path="/usr/sbin:/usr/bin"):
-        skip(f"{program} is not installed (package {package})")
+from harness import LOCK_FILE, PATIENCE, Cluster, expect, expect_equal, say        # noqa: E402,F401
 
 AGENT = "/usr/lib/ocf/resource.d/cotdb/"
 SUCCESS, GENERIC, INSTALLED, CONFIGURED, NOT_RUNNING, DEGRADED = 0, 1, 5, 6, 7, 190

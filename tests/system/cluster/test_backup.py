@@ -5,7 +5,6 @@ import json
 import os
 import re
 import shlex
-import shutil
 import struct
 import subprocess
 
@@ -241,8 +240,6 @@ def test_backup_and_restore(cluster):
 
 
 def test_systemd_accepts_the_units(tmp_path):
-    if not shutil.which("systemd-analyze"):
-        pytest.skip("systemd-analyze is not installed")
     for name in "cotdb-backup.service", "cotdb-backup.timer":  # it looks for cotdb, which is not installed
         with open(f"{UNITS}/{name}") as f:
             (tmp_path / name).write_text(f.read().replace("ExecStart=cotdb", "ExecStart=true"))

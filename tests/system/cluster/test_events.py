@@ -65,9 +65,10 @@ def plant(c):
     for k in 1, 2, 3, 1:
         c.writekey(k, "locks.tdb", "plantedpath", "plantedrecord")
     secrets = {"lock", "url", "description", "fence", "inside", "attribute"}
-    # Pacemaker 3 rewrites the history of resources soon after cibadmin has changed it
     if c.sh(1, "pacemakerd --version").startswith("Pacemaker 2."):
         secrets.add("reason")
+    else:
+        print("does not apply to Pacemaker 3: a secret in an exit reason, which it soon overwrites")
     c.wait("the CIB has all of its secrets",
            lambda: set(re.findall(r"planted-?([a-z]+)", c.sh(1, "cibadmin -Q"))) >= secrets, 10)
     assert "plantedlock" in c.sh(1, "cat /var/log/cotdb.log")

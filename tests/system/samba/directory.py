@@ -6,14 +6,11 @@
 
 The controller is Debian's samba outside the nodes, with pid and mount namespaces of its own, so that nothing of the
 host's Samba is seen or changed. It is the nodes' name server, too."""
-import os, shutil, subprocess, sys, tempfile
+import os, subprocess, sys, tempfile
 
 from smb import Samba, smbd
-from harness import TOOL, skip
+from harness import TOOL
 import base
-
-if not shutil.which("samba-tool") or not os.path.isdir("/usr/share/samba/setup/ad-schema"):
-    skip("Samba cannot be a domain controller here (tools/install-packages tests)")
 
 DOMAIN, REALM, PASSWORD = "AD", "AD.TEST", "Secret-12345"
 ADMINISTRATOR = f"Administrator%{PASSWORD}"

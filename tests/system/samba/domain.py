@@ -12,12 +12,8 @@ together."""
 import os, shutil, subprocess, sys, tempfile
 
 from smb import Samba, smbd
-from harness import TOOL, say, skip
+from harness import TOOL, say
 import base
-
-for program in "nmbd", "nmblookup", "net", "wbinfo":
-    if not shutil.which(program, path=base.PATH):
-        skip(f"{program} is not installed (tools/install-packages tests)")
 
 DOMAIN, USER, PASSWORD = "DOMAIN", "domuser", "secret"
 ACCOUNT = rf"{DOMAIN}\{USER}"

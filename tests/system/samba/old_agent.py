@@ -2,14 +2,13 @@
 """old_agent.py: Debian's ctdbd under the real ocf:heartbeat:CTDB, and its way to cotdb by doc/migration.md.
 
 No node has systemd, so Samba's daemons are run by their init scripts (lsb:smbd) where the guides have systemd:smb."""
-import os
 import shutil
 import threading
 import time
 
 from migration import Manual, base, smbd
 from smb import Samba
-from harness import expect, expect_equal, say, skip
+from harness import expect, expect_equal, say
 
 ADDRESS = smbd.ADDRESSES[0]
 SIDS = "S-1-5-13,S-1-3-1"       # well known, so winbindd maps them without a domain; smbd itself does not
@@ -22,9 +21,6 @@ primitive ctdb ocf:heartbeat:CTDB params ctdb_recovery_lock=/clusterfs/ctdb.lock
     op monitor interval=10 timeout=30 op start timeout=90 interval=0 op stop timeout=100 interval=0
 """
 SERVICES = {"nmb": "nmbd", "winbind": "winbind", "smb": "smbd"}
-
-if not os.path.exists("/usr/lib/ocf/resource.d/heartbeat/CTDB"):
-    skip("ocf:heartbeat:CTDB is not installed")
 
 
 def services(*names):

@@ -2,7 +2,6 @@
 """No restore gives an id twice or leaves a SID without one, as winbindd sees it; and what else Samba makes of one."""
 import json
 import re
-import shutil
 
 import pytest
 from backup import backup
@@ -132,8 +131,6 @@ def test_ten_times_the_shares(cluster):
         assert sorted(c.sh(1, "net conf listshares").split()) == [f"Project{i + 1:05}" for i in range(n)]
         return int(re.search(r"I +refs: +([\d,]+)", text)[1].replace(",", ""))
 
-    if not shutil.which("valgrind"):
-        pytest.skip("valgrind is not installed")
     c = start(cluster, 1)
     c.sh(1, "net conf list && ctdb backupdb registry.tdb /tmp/none")
     assert instructions(100) * 13 > instructions(1000)
