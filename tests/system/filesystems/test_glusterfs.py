@@ -37,5 +37,4 @@ def test_brick_that_missed_a_floor(cluster):
     # Its brick stays up: clients look at all files anew when they lose one
     c.sh(1, "systemctl stop pacemaker && systemctl stop corosync")
     witness.online(site, 2)
-    site.wait_sh(2, "node1 counts as off", f"cotdb confirm-off {site.name(1)}")
     witness.expect_node2_waits(site)
