@@ -17,8 +17,8 @@ struct table {
 
 struct world {
 	uint64_t now;
-	uint8_t sent[65536];	 /* the last multicast */
-	uint8_t sent_before[64]; /* the one before it, if that is short */
+	uint8_t sent[65536];	  /* the last multicast */
+	uint8_t sent_before[256]; /* the one before it, if that is short */
 	size_t sent_len, sent_before_len;
 	bool is_error_passing; /* the last call that failed may be made again */
 	unsigned int multicasts, replies, errors, messages, retired, peers, wakes, resumes,

@@ -55,11 +55,13 @@ static void witness_keeps(struct world *w)
 	witness_answers(w, CORE_WITNESS_DONE, slice_of("", 0));
 }
 
-/* node1 starts alone with that replica, or none, and reads the witness */
-static struct core *started(struct world *w, const struct core_content *own, struct slice witness)
+/* node1 starts alone with that replica, or none, and that table on its disk, and reads the witness */
+static struct core *started_with(struct world *w, const struct core_content *own,
+				 struct slice table, struct slice witness)
 {
 	struct core *c = node_cold(w);
 
+	assert_int_equal(core_floors_found(c, table), 0);
 	c->config.has_witness = true;
 	c->config.lock_timeout_ms = 5000;
 	if (own != NULL && own->generation > newest.generation)
@@ -72,12 +74,19 @@ static struct core *started(struct world *w, const struct core_content *own, str
 	core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
 	core_quorum(c, true, ring, two_nodes, 2);
 	core_membership(c, both, 1, ring);
+	if (table.len > 0) /* FLOORS */
+		core_multicast(c, pnn_of(0), 1, slice_of(w->sent_before, w->sent_before_len));
 	deliver(w);
 	w->witness_number = 40;
 	witness_answers(w, CORE_WITNESS_DONE, witness);
 	assert_int_equal(w->sent[0], MCAST_WITNESS);
 	deliver(w);
 	return c;
+}
+
+static struct core *started(struct world *w, const struct core_content *own, struct slice witness)
+{
+	return started_with(w, own, slice_of("", 0), witness);
 }
 
 static struct core *serving(struct world *w)
@@ -160,6 +169,26 @@ static void test_witness_cannot_vouch(void **state)
 		core_floors_status(c, &status);
 		assert_int_equal(status.losses, 1);
 		assert_true(node_set_has(&status.skipped, pnn_of(1)));
+		core_free(c);
+	}
+}
+
+/* This node knows of a later write to the witness, so the one that it reads is from a backup, or another file's */
+static void test_witness_is_out_of_date(void **state)
+{
+	(void)state;
+	for (uint32_t later = 0; later < 2; later++) {
+		struct floor_table *t = floor_table_decode(stored);
+		struct writer own;
+		struct world w;
+		struct core *c;
+
+		t->least_witness = t->generation += later;
+		own = floor_table_encode(t);
+		c = started_with(&w, &newest, slice_of(own.p, own.len), stored);
+		assert_int_equal(w.sent[0] == MCAST_ACTIVATE, !later);
+		free(own.p);
+		free(t);
 		core_free(c);
 	}
 }
@@ -343,6 +372,7 @@ int main(void)
 		cmocka_unit_test(test_format),
 		cmocka_unit_test(test_below_the_floor),
 		cmocka_unit_test(test_witness_cannot_vouch),
+		cmocka_unit_test(test_witness_is_out_of_date),
 		cmocka_unit_test(test_loss_of_the_unknown),
 		cmocka_unit_test(test_holders_stay),
 		cmocka_unit_test(test_only_first_commit_waits),
