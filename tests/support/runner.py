@@ -15,7 +15,7 @@
   --stop                      begin no more tests after the first failure
   --times N                   each test N times
   --jobs N                    so many tests at once (default 2: most of them wait most of the time);
-                              "unit", "bench/ring", "samba/kill" and those with virtual machines run alone
+                              "unit", "samba/kill" and those with virtual machines run alone
 
 It installs missing Debian packages, builds (in build/, or $SANDBOX_BUILD), and calls pytest: first for the tests that
 run alone, then for the others. It ends with the tests that were retried, did not run or failed, each with the reason,

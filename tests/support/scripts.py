@@ -15,7 +15,7 @@ import leftovers
 from selection import repetitions
 
 SECONDS, NOT_RUN, TAIL_LINES = 300, 77, 25
-ALONE = "unit", "bench/ring", "samba/kill", "vm", "packages/apparmor", "packages/selinux"
+ALONE = "unit", "samba/kill", "vm", "packages/apparmor", "packages/selinux"
 ARGUMENTS = {"sim": ["--seeds", "1-1000"]}
 
 
