@@ -16,7 +16,7 @@ import os
 import re
 import subprocess
 
-PAGE = re.compile(r"(README|HACKING|NEWS|doc/(?!examples/).*\.(md|\d|in)|tests/.*/README)")
+PAGE = re.compile(r"(README|HACKING|NEWS|doc/(?!examples/).*\.(md|\d|in)|tests/(.*/)?README)")
 TEST = re.compile(r"tests/.+/(run|(test|long|soak)-[^/]+|test_\w+\.py)")
 RUNNER = re.compile(r"tests/([^/]+|support/(?!test_).+)")
 
