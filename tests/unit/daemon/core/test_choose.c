@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "core_world.h"
+#include "daemon/core/history_note.h"
 
 #define DB 5
 
@@ -376,6 +377,33 @@ static void test_past(void **state)
 	assert_int_not_equal(history_read(&c, &read), 0);
 }
 
+/* The database's first commit was settled as not stored, and a node that has it returns */
+static void test_empty_floor(void **state)
+{
+	struct has has[] = { { .content = { .generation = 4, .tag = 4, .seq = 1 },
+			       .awaited = { .generation = 5, .tag = 5 } } };
+
+	(void)state;
+	assert_int_equal(CHOSEN(has), UINT32_MAX);
+	has[0].content = (struct core_content){ .generation = 6, .tag = 6, .seq = 1 };
+	assert_int_equal(CHOSEN(has), 0);
+}
+
+/* A past learns that it has more of an epoch, never less, and its note is written again then */
+static void test_past_grows(void **state)
+{
+	struct history_of of = { 9, 9, { .epoch = { { 3, 3, 5 } }, .n = 1 } };
+	struct history_note note = { .content = { of }, .n = 1 };
+
+	(void)state;
+	history_add(&of.past, (struct core_epoch){ 3, 3, 4 });
+	assert_false(history_advance(&note, 9, 9, &of));
+	history_add(&of.past, (struct core_epoch){ 3, 3, 6 });
+	assert_true(history_advance(&note, 9, 9, &of));
+	assert_int_equal(history_find(&note, 9, 9)->n, 1);
+	assert_int_equal(history_find(&note, 9, 9)->epoch[0].seq, 6);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -392,6 +420,8 @@ int main(void)
 		cmocka_unit_test(test_newest_is_out),
 		cmocka_unit_test(test_newest_is_far_ahead),
 		cmocka_unit_test(test_highest_is_awaited),
+		cmocka_unit_test(test_empty_floor),
+		cmocka_unit_test(test_past_grows),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

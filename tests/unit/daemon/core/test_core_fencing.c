@@ -2,6 +2,7 @@
 /*
  * test_core_fencing.c: when a node asks for the fencing of another, and when it waits
  */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -400,6 +401,25 @@ static void test_fenced_member_retires(void **state)
 	core_free(c);
 }
 
+/* An admin's word replaces the fencing only for a node that corosync does not see */
+static void test_confirm_off(void **state)
+{
+	const struct incarnation peer = { { 1 }, PEER_BOOT };
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	assert_int_equal(core_confirm_off(c, peer.pnn), -ENOENT);
+	core_membership(c, both, 1, ring);
+	deliver(&w);
+	assert_int_equal(core_confirm_off(c, peer.pnn), -EBUSY);
+	assert_false(fact_known(c, peer));
+	core_quorum(c, true, ring, two_nodes, 1);
+	assert_int_equal(core_confirm_off(c, peer.pnn), 0);
+	assert_true(fact_known(c, peer));
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -416,6 +436,7 @@ int main(void)
 		cmocka_unit_test(test_veto_for_the_silent),
 		cmocka_unit_test(test_who_asks),
 		cmocka_unit_test(test_fenced_member_retires),
+		cmocka_unit_test(test_confirm_off),
 	};
 
 	return cmocka_run_group_tests_name("core_fencing", tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_core_lock.c: the recovery lock: who has to have it, and what is done without it */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -412,6 +413,32 @@ static void test_leads_on_beside_release_0_1(void **state)
 	core_free(c);
 }
 
+/* Two joiners share another lock than the only active node. It makes way, unless its commits would be lost. */
+static void test_odd_leader_leaves(void **state)
+{
+	(void)state;
+	for (unsigned int is_elsewhere = 0; is_elsewhere < 2; is_elsewhere++) {
+		struct world w;
+		struct core *c = node_alone(&w);
+
+		w.content = (struct core_content){ .generation = 1, .tag = 1, .seq = 5 };
+		assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
+		deliver(&w);
+		two_joiners_in(&w);
+		view_member(c, pnn_of(1))->dbs[1].content.seq = 4;
+		view_member(c, pnn_of(2))->dbs[1].content.seq = 4 + is_elsewhere;
+		core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ .ino = 1 }, "");
+		for (uint32_t pnn = 1; pnn <= 2; pnn++) {
+			mcast_send_tried(c, c->view->digest, pnn_of(0), REASON_LOCK_NOT_SHARED, 2);
+			core_multicast(c, pnn_of(pnn), 9, slice_of(w.sent, w.sent_len));
+		}
+		core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ .ino = 1 }, "");
+		assert_int_equal(w.retired, is_elsewhere);
+		assert_int_equal(w.sent[0] == MCAST_ACTIVATE, !is_elsewhere);
+		core_free(c);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -430,6 +457,7 @@ int main(void)
 		cmocka_unit_test(test_busy_lock_is_not_passed_on),
 		cmocka_unit_test(test_steps_down_in_time),
 		cmocka_unit_test(test_leads_on_beside_release_0_1),
+		cmocka_unit_test(test_odd_leader_leaves),
 	};
 
 	return cmocka_run_group_tests_name("core_lock", tests, NULL, NULL);

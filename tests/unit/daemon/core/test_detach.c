@@ -509,6 +509,48 @@ static void test_wipe_number_repeated(void **state)
 	core_free(c);
 }
 
+/* The other nodes have emptied theirs, so its records must not be served again */
+static void test_wipe_fails(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
+	deliver(&w);
+	assert_int_equal(core_wipe(c, jenkins_db_id("p.tdb")), -EINVAL);
+	assert_int_equal(core_detach(c, jenkins_db_id("p.tdb")), -EINVAL);
+	wipe_frozen(&w);
+	deliver(&w);
+	w.is_broken = true;
+	plan_in(&w, 1);
+	assert_int_equal(w.retired, 1);
+	assert_int_equal(w.thaws, 0);
+	assert_int_equal(w.wipes_ended, 0);
+	core_free(c);
+}
+
+static void test_detached_in_a_traverse(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	core_sweep_end(c, a_id(), core_generation(c));
+	assert_int_equal(
+	    core_traverse(c, 1, &(struct core_traverse){ .db_id = a_id(), .timeout_ms = 5000 }), 0);
+	core_client_drained(c, 1);
+	assert_int_equal(w.reads, 1);
+	assert_int_equal(core_detach(c, a_id()), -EINPROGRESS);
+	deliver(&w);
+	deliver(&w);
+	assert_int_equal(w.closed, 1);
+	assert_int_equal(w.cancels, 1);
+	assert_int_equal(w.failed, 1);
+	assert_non_null(strstr(w.why, "detached"));
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -524,6 +566,8 @@ int main(void)
 		cmocka_unit_test(test_wipe),
 		cmocka_unit_test(test_wipe_with_peer),
 		cmocka_unit_test(test_wipe_number_repeated),
+		cmocka_unit_test(test_wipe_fails),
+		cmocka_unit_test(test_detached_in_a_traverse),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -366,6 +366,58 @@ static void test_outlived(void **state)
 	core_free(c);
 }
 
+/* kind: 0 accepts, 2 forgets */
+static void loss_deliver(struct core *c, uint8_t kind, uint32_t db_id)
+{
+	struct writer m = mcast_view(c, MCAST_LOSS, 5);
+
+	writer_u8(&m, kind);
+	writer_u32(&m, db_id);
+	mcast_send(c, &m);
+	deliver(c->world);
+}
+
+static void test_loss_is_accepted_and_forgotten(void **state)
+{
+	struct world w;
+	struct core *c = started(&w, &older, stored);
+
+	(void)state;
+	plan_in(&w, 1);
+	assert_int_equal(core_accept_loss(c, P_ID + 1), -ENOENT);
+	assert_int_equal(core_forget_loss(c, CORE_ALL_DBS), -ENOENT);
+	loss_deliver(c, 0, P_ID);
+	assert_true(content_is_same(&core_floor(c, 0)->given_up.version, &newest));
+	assert_false(content_is_set(&core_floor(c, 0)->floor.version));
+	loss_deliver(c, 2, P_ID + 1);
+	assert_true(content_is_set(&core_floor(c, 0)->given_up.version));
+	loss_deliver(c, 2, CORE_ALL_DBS);
+	assert_false(content_is_set(&core_floor(c, 0)->given_up.version));
+	core_free(c);
+}
+
+/* Another member may be able to read it */
+static void test_witness_does_not_answer(void **state)
+{
+	struct world w;
+	struct core *c = node_cold(&w);
+
+	(void)state;
+	c->config.has_witness = true;
+	c->config.lock_timeout_ms = 5000;
+	core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
+	core_quorum(c, true, ring, two_nodes, 2);
+	core_membership(c, both, 1, ring);
+	deliver(&w);
+	w.now += 4999;
+	core_tick(c);
+	assert_int_equal(w.sent[0], MCAST_STATE);
+	w.now += 10;
+	core_tick(c);
+	assert_int_equal(w.sent[0], MCAST_LOCK_FAILED);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -381,6 +433,8 @@ int main(void)
 		cmocka_unit_test(test_empty_floor_is_not_enough),
 		cmocka_unit_test(test_bad_disk_leaves),
 		cmocka_unit_test(test_restore_is_a_loss),
+		cmocka_unit_test(test_loss_is_accepted_and_forgotten),
+		cmocka_unit_test(test_witness_does_not_answer),
 	};
 
 	return cmocka_run_group_tests_name("floor", tests, NULL, NULL);

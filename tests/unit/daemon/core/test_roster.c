@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_roster.c: what a supervisor marks on disk, and whose last word it waits for. The roster as a
  * whole is tested by the simulator. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -131,6 +132,16 @@ static void a_mark_counts_in_sight(void **state)
 	assert_false(roster_is_in_sight(&r, (struct incarnation){ { CORE_MAX_NODES }, 1 }));
 }
 
+static void truncated_messages_are_refused(void **state)
+{
+	static const uint8_t whole[4 + 4 + 12] = { 1, [4] = 1, [8] = 1, [12] = 101 };
+
+	(void)state;
+	for (size_t len = 0; len <= sizeof(whole); len++)
+		assert_int_equal(roster_message(&r, pnn_of(1), slice_of(whole, len)),
+				 len < sizeof(whole) ? -EBADMSG : 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -140,6 +151,7 @@ int main(void)
 		cmocka_unit_test_setup(waits_for_those_who_are_here, set_up),
 		cmocka_unit_test_setup(leaves_once, set_up),
 		cmocka_unit_test_setup(a_mark_counts_in_sight, set_up),
+		cmocka_unit_test_setup(truncated_messages_are_refused, set_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
