@@ -222,6 +222,20 @@ static void test_any_word(void **state)
 	tdb_close(tdb);
 }
 
+/* A recovery area behind the end of a file that is damaged otherwise, too: the admin gets the file as it was */
+static void test_damaged_file_keeps_its_length(void **state)
+{
+	struct tdb_context *tdb = db_new();
+	off_t len = lseek(tdb_fd(tdb), 0, SEEK_END);
+
+	(void)state;
+	put(tdb, TDB_RECOVERY_OFFSET, (uint32_t)len);
+	put(tdb, get(tdb, chain_with(tdb, 1)) + PIECE_MAGIC, 0);
+	mend_length(db_path, 0);
+	assert_int_equal(lseek(tdb_fd(tdb), 0, SEEK_END), len);
+	tdb_close(tdb);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -229,6 +243,7 @@ int main(void)
 		cmocka_unit_test(test_area_without_header),
 		cmocka_unit_test(test_area_half_written),
 		cmocka_unit_test(test_any_word),
+		cmocka_unit_test(test_damaged_file_keeps_its_length),
 	};
 
 	return cmocka_run_group_tests(tests, judge_setup, judge_teardown);

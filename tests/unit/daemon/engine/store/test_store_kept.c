@@ -8,9 +8,12 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include "daemon/common/journal.h"
+#include "daemon/files/aside.h"
 
 static void test_kept(void **state)
 {
@@ -243,6 +246,45 @@ static void test_full(void **state)
 	shell("umount -l %s", other);
 }
 
+static bool lacks_noreplace;
+
+/* Takes the place of libc's. Some filesystems refuse RENAME_NOREPLACE. */
+int renameat2(int from_dir, const char *from, int to_dir, const char *to, unsigned int flags)
+{
+	if (!lacks_noreplace)
+		return (int)syscall(SYS_renameat2, from_dir, from, to_dir, to, flags);
+	errno = EINVAL;
+	return -1;
+}
+
+/* The kernel does not copy from a memfd to another filesystem, so the bytes are read and written here */
+static void a_copy_is_whole_and_replaces_nothing(void **state)
+{
+	enum { BYTES = 300000 };
+	struct world *w = *state;
+	int fd = memfd_create("source", 0), folder = open(w->dir, O_RDONLY);
+	char aside[ASIDE_SIZE];
+
+	shell("mkdir -p %s/persistent", w->dir);
+	for (int i = 0; i < 2; i++) {
+		lacks_noreplace = i;
+		shell("head -c %d /dev/urandom | tee %s/source >/dev/fd/%d", BYTES, w->dir, fd);
+		assert_int_equal(aside_copy(folder, path_of(w), NULL), -EISDIR);
+		assert_int_equal(files_like(w, "*", NULL, 0), 0);
+		assert_int_equal(aside_copy(fd, path_of(w), NULL), 0);
+		assert_int_equal(ftruncate(fd, 1), 0);
+		assert_int_equal(aside_copy(fd, path_of(w), NULL), -EEXIST);
+		assert_int_equal(files_like(w, "*", NULL, 0), 1);
+		assert_int_equal(aside_succeed("/none", path_of(w), NULL, aside), -ENOENT);
+		assert_int_equal(aside_replace("/none", path_of(w), ASIDE_REPLACED, aside),
+				 -ENOENT);
+		shell("cmp %s/source %s && rm %s*", w->dir, path_of(w), path_of(w));
+	}
+	lacks_noreplace = false;
+	(void)close(folder);
+	(void)close(fd);
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -252,6 +294,7 @@ static int tests_run(void)
 		WORLD(test_restored),
 		WORLD(test_restored_in_little_room),
 		WORLD(test_full),
+		WORLD(a_copy_is_whole_and_replaces_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

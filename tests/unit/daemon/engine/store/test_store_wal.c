@@ -286,6 +286,71 @@ static void a_closed_handle_leaves_the_file_if_all_agree(void **state)
 	assert_false(stays_when_deleted(*state, "locking_persistent.tdb", true));
 }
 
+/* The entries that the next lap overwrites would be the only way from the checkpoint to the file */
+static void a_full_log_is_reused_only_if_the_checkpoint_has_caught_up(void **state)
+{
+	struct world *w = *state;
+
+	leave_log(w);
+	for (int is_behind = 0; is_behind < 2; is_behind++) {
+		struct tdb_context *tdb;
+		uint64_t at = WAL_BYTES;
+
+		if (is_behind)
+			commit_without_log(w, 6, 10);
+		tdb = tdb_open(path_of(w), 0, 0, O_RDWR, 0);
+		assert_non_null(tdb);
+		assert_int_equal(
+		    wal_append(tdb, &(struct core_change){ .generation = 9, .tag = 7 }, &at),
+		    is_behind ? -EBADMSG : 0);
+		assert_int_equal(at == 0, is_behind);
+		(void)tdb_close(tdb);
+	}
+}
+
+static void a_log_that_its_file_has_overtaken_is_not_exported(void **state)
+{
+	struct world *w = *state;
+	char to[320];
+
+	(void)snprintf(to, sizeof(to), "%s/exported", w->dir);
+	leave_log(w);
+	assert_int_equal(wal_export(path_of(w), to), 0);
+	commit_without_log(w, 6, 9);
+	assert_int_equal(wal_export(path_of(w), to), -ENOENT);
+	assert_int_equal(access(to, F_OK), -1);
+}
+
+static void a_log_without_file_and_checkpoint_goes(void **state)
+{
+	struct world *w = *state;
+
+	leave_log(w);
+	shell("rm %s %s" WAL_CHECKPOINT_SUFFIX, path_of(w), path_of(w));
+	assert_int_equal(wal_recover(path_of(w)), 0);
+	assert_int_equal(files_like(w, WAL_SUFFIX "*", NULL, 0), 0);
+}
+
+static void a_commit_that_fails_halfway_changes_nothing(void **state)
+{
+	struct world *w = *state;
+	uint8_t buf[512];
+	struct core_change change = { 9, 7, records_of(buf, sizeof(buf), 6, "half", 6), false,
+				      false };
+	struct tdb_context *tdb;
+
+	leave_log(w);
+	shell("cp %s %s/before", path_of(w), w->dir);
+	tdb = tdb_open(path_of(w), 0, TDB_DISALLOW_NESTING, O_RDWR, 0);
+	assert_non_null(tdb);
+	change.records.len--; /* the first record is whole */
+	assert_int_equal(records_commit(tdb, &change), -EBADMSG);
+	shell("cmp %s %s/before", path_of(w), w->dir);
+	change.records.len++;
+	assert_int_equal(records_commit(tdb, &change), 0);
+	(void)tdb_close(tdb);
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -302,6 +367,10 @@ static int tests_run(void)
 		WORLD(no_commit_goes_into_a_log_without_a_checkpoint),
 		WORLD(commits_that_cannot_be_recovered_are_damage),
 		WORLD(a_closed_handle_leaves_the_file_if_all_agree),
+		WORLD(a_full_log_is_reused_only_if_the_checkpoint_has_caught_up),
+		WORLD(a_log_that_its_file_has_overtaken_is_not_exported),
+		WORLD(a_log_without_file_and_checkpoint_goes),
+		WORLD(a_commit_that_fails_halfway_changes_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
