@@ -178,6 +178,45 @@ static void test_names_that_no_database_has(void **state)
 	archive_free(&a);
 }
 
+/* Its checksums are right, but a restore would put one database's records into another */
+static void test_a_member_of_another_database_is_refused(void **state)
+{
+	struct archive a = { .fd = memfd_create("archive", MFD_CLOEXEC), .node = "fs1" };
+	struct database d = { .name = "b.tdb", .len = { 10 }, .n = 1, .archive = &a };
+
+	(void)state;
+	assert_int_equal(archive_add(&a, "a.tdb"), 0);
+	assert_int_equal(archive_write_begin(&a), 0);
+	d.member = &a.member[0];
+	assert_int_equal(backup_write(&(struct backup_write){ d.name, 0, database_each,
+							      database_begin, database_put, &d }),
+			 0);
+	assert_int_equal(archive_member_end(&a, d.member), 0);
+	assert_int_equal(archive_write_end(&a), 0);
+	assert_int_equal(archive_try(a.fd), -EBADMSG);
+	archive_free(&a);
+	close(a.fd);
+}
+
+static void test_a_later_format_is_named(void **state)
+{
+	struct database d = { .name = "a.tdb" };
+	struct archive_reading reading = { .progress = NULL };
+	struct archive a = { .fd = archive_make(&d, 1) };
+	char head[1024];
+	const char *at;
+
+	(void)state;
+	assert_int_equal(pread(a.fd, head, sizeof(head), 0), sizeof(head));
+	at = memmem(head, sizeof(head), "\"format\"", 8);
+	assert_non_null(at);
+	assert_int_equal(pwrite(a.fd, "2", 1, strchr(at, '1') - head), 1);
+	assert_int_equal(archive_read(&a, &reading), -EBADMSG);
+	assert_string_equal(reading.why, "the backup has format 2, which needs a newer cotdb");
+	archive_free(&a);
+	close(a.fd);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -185,6 +224,8 @@ int main(void)
 		cmocka_unit_test(test_any_change_is_refused),
 		cmocka_unit_test(test_a_change_between_the_passes_is_noticed),
 		cmocka_unit_test(test_names_that_no_database_has),
+		cmocka_unit_test(test_a_member_of_another_database_is_refused),
+		cmocka_unit_test(test_a_later_format_is_named),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

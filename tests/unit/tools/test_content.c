@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -200,6 +201,52 @@ static void test_backup(void **state)
 	content_free(&c);
 }
 
+/* Copied when half of a commit was in the file: it is read as before that commit, and stays as it is */
+static void test_tdb_in_a_commit(void **state)
+{
+	struct content c = { .n = 0 };
+	struct tdb_context *tdb;
+	uint8_t *p, *after;
+	size_t len, after_len;
+
+	(void)state;
+	(void)unlink(path);
+	tdb = tdb_open(path, 3, 0, O_RDWR | O_CREAT, 0600);
+	assert_non_null(tdb);
+	put(tdb, "USER_a", "old value", 10, true);
+	put(tdb, CONTENT_PARTIAL, "a backup", 8, true);
+	assert_int_equal(tdb_transaction_start(tdb), 0);
+	put(tdb, "USER_a", "new value", 10, true);
+	assert_int_equal(tdb_transaction_prepare_commit(tdb), 0);
+	p = file_read(&len);
+	(void)tdb_transaction_cancel(tdb);
+	assert_int_equal(tdb_close(tdb), 0);
+	memcpy(memmem(p, len, "old value", 10), "new", 3); /* the recovery area comes behind it */
+	file_write(p, len);
+
+	assert_int_equal(content_of_file(&c, path, why, sizeof(why)), 0);
+	assert_string_equal(content_value(&c, slice_of("USER_a", 7)).p, "old value");
+	assert_true(c.is_partial);
+	assert_int_equal(c.n, 1);
+	content_free(&c);
+	after = file_read(&after_len);
+	assert_int_equal(after_len, len);
+	assert_memory_equal(after, p, len);
+	free(after);
+	free(p);
+}
+
+static void test_not_a_file(void **state)
+{
+	struct content c = { .n = 0 };
+
+	(void)state;
+	(void)unlink(path);
+	assert_int_equal(content_of_file(&c, path, why, sizeof(why)), -ENOENT);
+	assert_int_equal(content_of_file(&c, dir, why, sizeof(why)), -EISDIR);
+	content_free(&c);
+}
+
 /* ---- which records come back ---- */
 
 static struct content_record record(const char *key, const char *value)
@@ -386,6 +433,65 @@ static void test_plan_registry(void **state)
 	plan_free(&p);
 }
 
+/* al was made anew, and comes back as in the copy: the newer RID must not lead to al any more */
+static void test_plan_owner_gives_up_its_id(void **state)
+{
+	static char only[] = "al", *only_list[] = { only };
+	struct content_record a[] = { record("RID_1", "al"), record("USER_al", "A1") };
+	struct content_record b[] = { record("RID_7", "al"), record("USER_al", "A7") };
+	struct content copy = { "passdb.tdb", .record = a, .n = 2 },
+		       served = { "passdb.tdb", .record = b, .n = 2 };
+	struct plan p;
+
+	(void)state;
+	plan_make(&p, &(struct db_args){ .only = only_list, .only_n = 1 }, &copy, &served);
+	assert_int_equal(p.n, 3);
+	assert_string_equal(step_of(&p, "USER_al"), "A1");
+	assert_string_equal(step_of(&p, "RID_1"), "al");
+	assert_string_equal(step_of(&p, "RID_7"), "");
+	plan_free(&p);
+}
+
+/* A group in another database has al's RID by now */
+static void test_plan_rid_of_a_group(void **state)
+{
+	struct content_record a[] = { record("RID_000003e9", "al"), record("USER_al", "A") };
+	struct content_record g[] = { record("UNIXGROUP/S-1-5-21-1-2-3-1001", "any gid") };
+	struct content groups = { "group_mapping.tdb", .record = g, .n = 1 },
+		       copy = { "passdb.tdb", .record = a, .n = 2 },
+		       served = { "passdb.tdb", .related = &groups };
+	struct plan p;
+
+	(void)state;
+	plan_make(&p, &(struct db_args){ .is_missing = true }, &copy, &served);
+	assert_int_equal(p.n, 0);
+	assert_int_equal(p.skipped_n, 1);
+	assert_string_equal(p.skipped[0],
+			    "al: its RID_000003e9 now belongs to S-1-5-21-1-2-3-1001");
+	plan_free(&p);
+}
+
+/* The key is lost, but its parent still lists it. No list is above a hive. */
+static void test_plan_registry_listed_key(void **state)
+{
+	struct content_record a[] = { { slice_of("HKLM\\S", 7), slice_of("\0\0\0\0", 4) } };
+	struct content_record b[] = { { slice_of("HKLM", 5), slice_of("\1\0\0\0s", 6) } };
+	struct content copy = { "registry.tdb", .record = a, .n = 1 };
+
+	(void)state;
+	for (size_t has_parent = 0; has_parent < 2; has_parent++) {
+		struct content served = { "registry.tdb", .record = b, .n = has_parent };
+		struct plan p;
+
+		plan_make(&p, &(struct db_args){ .is_missing = true }, &copy, &served);
+		assert_int_equal(p.n, 2 - has_parent);
+		assert_non_null(step_of(&p, "HKLM\\S"));
+		if (!has_parent)
+			assert_memory_equal(step_of(&p, "HKLM"), "\1\0\0\0S", 6);
+		plan_free(&p);
+	}
+}
+
 /* ---- text and names ---- */
 
 static void test_text(void **state)
@@ -435,6 +541,11 @@ int main(void)
 		cmocka_unit_test(test_plan_registry),
 		cmocka_unit_test(test_text),
 		cmocka_unit_test(test_names),
+		cmocka_unit_test(test_tdb_in_a_commit),
+		cmocka_unit_test(test_not_a_file),
+		cmocka_unit_test(test_plan_owner_gives_up_its_id),
+		cmocka_unit_test(test_plan_rid_of_a_group),
+		cmocka_unit_test(test_plan_registry_listed_key),
 	};
 
 	return cmocka_run_group_tests(tests, folder_make, folder_remove);
