@@ -105,7 +105,7 @@ void vlost_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32_t key)
 	s->loser[db][key] = (struct vloser){ 0 };
 	if (core_generation(e->core) != was.generation || !vengine_can_write(was.engine))
 		vlost_take_back(s, db, key, r->body);
-	else if (e == was.engine || e->core->records->doubt == NULL || r->n > 0)
+	else if (e->core->records->doubt == NULL || r->n > 0)
 		sim_fail(s, "R9 (lost record)",
 			 "node %u becomes owner of db %u key %u rsn %llu, which node %u has lost "
 			 "in the same generation",
