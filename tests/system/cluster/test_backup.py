@@ -109,6 +109,22 @@ def nothing_changes_after_a_refusal(c):
     assert live(c, 1) == before
 
 
+def nothing_changes_after_a_failure(c):
+    """Of saving the live records, or of the commit"""
+    before, files = live(c, 1), c.sh(1, f"ls {DIR} | grep -e replaced -e part")
+    c.shared_file("long").write_bytes(backup("passdb.tdb", 1, {b"USER_" + b"k" * 65000: b"no daemon takes this key"}))
+    c.sh(1, "ctdb attach volatile.tdb")
+    refused(c, f"trap '' XFSZ; ulimit -f 4; cotdb db restore {ALL} --database passdb.tdb", "cannot save the current")
+    refused(c, "cotdb db restore /clusterfs/long", "nothing was changed")
+    refused(c, "cotdb db restore /clusterfs/long --database volatile.tdb", "is volatile")
+    assert (live(c, 1), c.sh(1, f"ls {DIR} | grep -e replaced -e part")) == (before, files)
+    c.sh(1, f"mkdir {DIR}/passdb.tdb.0.part")
+    refused(c, f"cotdb db restore {ALL}", "1 of 5 databases were not restored")
+    c.sh(1, f"rmdir {DIR}/passdb.tdb.0.part")
+    assert live(c, 2) == {**ROWS, "passdb.tdb": before["passdb.tdb"]}
+    put(c, "registry.tdb", before["registry.tdb"])
+
+
 def parts_come_back(c):
     only, = db(c, 1, f"diff {ALL} --only carol")["databases"]
     assert (only["database"], only["only_served"]) == ("passdb.tdb", 1)
@@ -141,6 +157,8 @@ def earlier_backups_stay(c):
     whole = c.shared_file("all.tar").read_bytes()
     refused(c, f"ulimit -f 4; cotdb db backup {ALL}", "File too large")
     refused(c, f"cotdb db backup {DIR}/passdb.tdb.0", "is not a backup")
+    refused(c, f"ln -s {ALL} /tmp/link; cotdb db backup /tmp/link", "is not a backup")
+    refused(c, "cotdb db backup /none/all.tar", "cannot create")
     assert c.shared_file("all.tar").read_bytes() == whole and ".tmp" not in c.sh(1, "ls /clusterfs")
 
     old = [f"cotdb-{c.name(1)}-{year}0101T000000Z.tar" for year in (2001, 2002, 2003)]
@@ -233,9 +251,10 @@ def a_bad_replica_is_no_source(c):
 def test_backup_and_restore(cluster):
     c = cluster(2, "--no-pacemaker", "--token", "3000", "--param", "log_level=info")
     c.wait_active(1, 2)
-    for step in (all_are_saved, standard_tools_read_it, nothing_changes_after_a_refusal, parts_come_back,
-                 kinds_are_respected, earlier_backups_stay, progress_is_shown, offered_commands_can_be_pasted,
-                 root_is_asked_for, a_lost_database_is_a_failure, a_new_cluster_takes_it, a_bad_replica_is_no_source):
+    for step in (all_are_saved, standard_tools_read_it, nothing_changes_after_a_refusal,
+                 nothing_changes_after_a_failure, parts_come_back, kinds_are_respected, earlier_backups_stay,
+                 progress_is_shown, offered_commands_can_be_pasted, root_is_asked_for, a_lost_database_is_a_failure,
+                 a_new_cluster_takes_it, a_bad_replica_is_no_source):
         step(c)
 
 
