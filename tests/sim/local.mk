@@ -20,9 +20,3 @@ tests_sim_sim_LDADD = libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(SODIUM_
 TESTS += tests/sim/sim
 # What it has to find
 TESTS += tests/sim/test-mutants
-
-noinst_PROGRAMS += tests/sim/grow
-tests_sim_grow_SOURCES = tests/sim/grow.c tests/sim/grow.h tests/sim/grow_file.c tests/sim/grow_node.c \
-	tests/sim/grow_time.c
-tests_sim_grow_LDADD = libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(SODIUM_LIBS)
-TESTS += tests/sim/grow

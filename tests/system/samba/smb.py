@@ -6,7 +6,7 @@
     with Ctdbd(3) as c:                     # the same on Debian's ctdbd, to compare with
 
 Clients run outside the nodes, on their network: c.client(...). As a program for the benchmarks, so that two clusters
-can be up at once, each in its SANDBOX_DIR: smb.py plain|limit|ctdbd|cotdb N [OPTION of sandbox up...]: makes one,
+can be up at once, each in its SANDBOX_DIR: smb.py plain|ctdbd|cotdb N [OPTION of sandbox up...]: makes one,
 prints "serving", and ends it when its input ends. There ctdbd has its real-time priority."""
 import os
 import shutil
@@ -164,29 +164,7 @@ class Plain(Samba):
         return self
 
 
-class Limit(Samba):
-    """On one node, of cotdb with the fastest daemon that could be before it (tests/bench/limit.c)"""
-
-    SOCKET = "/run/ctdb/ctdbd.socket"
-
-    def __init__(self, _n=1):
-        super().__init__(1, "--no-pacemaker", "--bare", "--install")
-
-    def __enter__(self):
-        super().__enter__()
-        self.sandbox("daemon")
-        self.copy_program("tests/bench/limit", 1, "/limit")
-        # With cotdbd's priority, which decides whether a daemon that is woken has to wait for a processor
-        self.limit = self.start(1, "exec setsid --wait sh -c 'echo -15 >/proc/self/autogroup; "
-                                   f"exec nice -n -15 /limit /run/limit {self.SOCKET}'")
-        self.wait("it listens", lambda: self.run(1, "[ -S /run/limit ]").returncode == 0, 10)
-        conf = f"{base.SANDBOX}/nodes/node1/root/etc/samba/smb.conf"
-        base.write(conf, base.read(conf).replace(self.SOCKET, "/run/limit"))
-        smbd.start_directly([self.node(1)])
-        return self
-
-
-CLUSTERS = {"plain": Plain, "limit": Limit, "ctdbd": Ctdbd,
+CLUSTERS = {"plain": Plain, "ctdbd": Ctdbd,
             "cotdb": lambda n, *options: Samba(n, "--no-pacemaker", *options)}
 
 if __name__ == "__main__":
