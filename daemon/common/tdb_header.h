@@ -30,6 +30,8 @@ struct piece {
 #define PIECE_USED 0x26011999U
 #define PIECE_FREE (~PIECE_USED)
 #define PIECE_DEAD 0xFEE1DEADU
+/* A recovery area whose transaction has to be rolled back */
+#define PIECE_RECOVERY 0xf53bc0e7U
 
 /* The word there: u32 */
 static inline uint32_t tdb_word(const uint8_t *bytes, size_t offset)

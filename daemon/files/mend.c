@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
@@ -52,6 +53,48 @@ void mend_length(const char *path, size_t from)
 	     posix_fallocate(fd, st.st_size, end - st.st_size) != 0))
 		(void)!ftruncate(fd, st.st_size);
 	(void)close(fd);
+}
+
+/* ---- the recovery area ---- */
+
+/* Its entries are (u32 offset, u32 length, bytes) */
+static bool has_overlong_entry(const uint8_t *file, size_t size)
+{
+	enum { ENTRY_HEAD = 8, ENTRY_LEN = 4 };
+	uint64_t at = tdb_word(file, TDB_RECOVERY_OFFSET), end;
+	struct piece area;
+
+	if (tdb_word(file, TDB_VERSION_OFFSET) != TDB_VERSION_NUMBER ||
+	    (tdb_word(file, TDB_FLAGS_OFFSET) & TDB_HAS_MUTEXES) != 0 || at == 0 ||
+	    at + sizeof(area) > size)
+		return false;
+	memcpy(&area, file + at, sizeof(area));
+	at += sizeof(area);
+	end = at + area.data_len;
+	if (area.magic != PIECE_RECOVERY || end > size) /* libtdb notices these itself */
+		return false;
+	while (at + ENTRY_HEAD < end)
+		at += ENTRY_HEAD + (uint64_t)tdb_word(file, (size_t)at + ENTRY_LEN);
+	return at > end;
+}
+
+bool mend_is_area_torn(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	void *file = MAP_FAILED;
+	struct stat st;
+	bool is_torn;
+
+	if (fd < 0)
+		return false;
+	if (fstat(fd, &st) == 0 && st.st_size >= TDB_HEADER_BYTES)
+		file = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, fd, 0);
+	(void)close(fd);
+	if (file == MAP_FAILED)
+		return false;
+	is_torn = has_overlong_entry(file, (size_t)st.st_size);
+	(void)munmap(file, (size_t)st.st_size);
+	return is_torn;
 }
 
 /* ---- lost space ---- */

@@ -6,12 +6,16 @@
 #ifndef COTDB_MEND_H
 #define COTDB_MEND_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 #include <tdb.h>
 
 /* Before libtdb opens it, which fails if the recovery area lies behind the file's end. A file that is damaged in any
  * other way stays as it is. */
 void mend_length(const char *path, size_t from);
+/* Whether an entry of its recovery area reaches beyond the area. libtdb must not open such a file: it trusts the
+ * lengths, and would copy memory behind its buffer into the file, or crash. */
+bool mend_is_area_torn(const char *path);
 /* Before the next transaction: fills the traces of one that was rolled back with 0 (store_judge.c says why). 0, -EBADMSG: the file is damaged, or -errno */
 int mend_file(struct tdb_context *tdb, size_t from);
 

@@ -48,7 +48,6 @@ enum {
 	WORD = sizeof(uint32_t), /* pieces and their lengths are aligned to that */
 	LOOKS = 64,		 /* how often each byte of lost space is looked at, at most */
 };
-#define RECOVERY	 0xf53bc0e7U
 #define RECOVERY_INVALID 0U
 #define PAD		 0x42424242U
 
@@ -187,7 +186,7 @@ static int chains_follow(struct judge *j)
 
 static bool is_recovery(uint32_t magic)
 {
-	return magic == RECOVERY || magic == RECOVERY_INVALID;
+	return magic == PIECE_RECOVERY || magic == RECOVERY_INVALID;
 }
 
 /* One without its header is not one to libtdb either, and lost space */

@@ -68,8 +68,11 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 	uint64_t sum;
 	int rc;
 
-	if (may_be_torn)
+	if (may_be_torn) {
 		mend_length(path, from);
+		if (mend_is_area_torn(path))
+			return -EBADMSG;
+	}
 	errno = 0;
 	tdb = tdb_open(path, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
 	if (tdb == NULL) /* libtdb says EIO of a file that is no TDB */
