@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# How tests/fuzz/run builds fuzz_NAME from each tests/fuzz/fuzz_NAME.c, in a directory of its own. top is the source.
+vpath %.c $(top)
+CC = clang
+CFLAGS = -std=gnu11 -g -O1 -fsanitize=address,undefined -fno-sanitize-recover=all
+CPPFLAGS := -D_GNU_SOURCE -DCONN_BUCKETS=64 -I. -I$(top) -I$(top)/lib $(shell pkg-config --cflags libxml-2.0 json-c)
+LDLIBS = -lqb -lsodium -ljson-c -ltdb -lxml2 -lbz2 -lcmocka
+
+# objects PATTERN...: of these sources
+objects = $(patsubst $(top)/%.c,%.o,$(wildcard $(1:%=$(top)/%.c)))
+
+# Nothing that talks to corosync or Pacemaker, and nothing that configure finds out
+tested := $(filter-out %/cib_corosync.o %/cib_fetch.o %/cib_schema.o,$(call objects, \
+	$(addprefix lib/,address codec cursor duration fd jenkins monotonic payload* proc protocol reason shell_word \
+		veto smbd/claim smbd/probe status/field) \
+	$(addprefix daemon/common/,fatal folder journal* kept log loop options reclock_spec socket_path space \
+		tunable_table) \
+	$(addprefix daemon/engine/,addresses/[ac]* addresses/kernel_message clients/* controls/* status/* waits/* \
+		transport/transport_crypt transport/transport_handshake) \
+	daemon/core/* daemon/core/*/* daemon/cib/* daemon/files/store_judge \
+	$(addprefix tools/,check/cib_* check/findings common/tar cotdb/db/archive cotdb/db/backup_file \
+		cotdb/db/backup_write cotdb/top/samba_record)))
+fuzzers := $(basename $(notdir $(call objects,tests/fuzz/fuzz_*)))
+
+all: $(fuzzers)
+fuzz_client: $(call objects,tests/unit/daemon/engine/clients/client_world*)
+fuzz_core: tests/unit/daemon/core/core_world.o
+fuzz_decode: tests/fuzz/decode_all.o
+
+$(fuzzers): %: tests/fuzz/%.o tested.a
+	$(CC) $(CFLAGS) -fsanitize=fuzzer -o $@ $(filter %.o,$^) tested.a $(LDLIBS)
+
+tested.a: $(tested)
+	rm -f $@ && $(AR) rc $@ $^
+
+%.o: %.c config.h
+	mkdir -p $(@D) && $(CC) $(CPPFLAGS) $(CFLAGS) -fsanitize=fuzzer-no-link -MMD -MP -c -o $@ $<
+
+# Everything is built again when this file changes
+config.h: $(top)/tests/fuzz/fuzzers.mk
+	echo '#define PACKAGE_VERSION "fuzz"' >$@
+
+-include $(shell find . -name '*.d')
