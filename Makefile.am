@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # One non-recursive make; each folder lists its own files in local.mk.
 ACLOCAL_AMFLAGS = -I m4
+# All targets have the same flags. One with flags of its own would compile its sources again.
 AM_CFLAGS = $(COTDB_CFLAGS)
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_srcdir)/lib \
 	-DRUNDIR=\"$(runstatedir)\" -DLOCALSTATEDIR=\"$(localstatedir)\" \
 	-DPKGLIBEXECDIR=\"$(libexecdir)/cotdb\" -DPKGDATADIR=\"$(datadir)/cotdb\" \
-	-DSBINDIR=\"$(sbindir)\"
+	-DSBINDIR=\"$(sbindir)\" \
+	$(QB_CFLAGS) $(CFG_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS) $(TDB_CFLAGS) $(PACEMAKER_CFLAGS) \
+	$(GLIB_CFLAGS) $(XML_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(CMOCKA_CFLAGS)
 
 # distcheck installs as any user, into a prefix of its own: the folder of OCF agents, which belongs
 # to the system and not to the prefix, has to follow it there
@@ -37,8 +40,8 @@ include daemon/local.mk
 include agent/local.mk
 include cib-schema/local.mk
 include tools/local.mk
-include tests/unit/local.mk
 include tests/sim/local.mk
+include tests/unit/local.mk
 include tests/fuzz/local.mk
 include tests/bench/local.mk
 include tests/system/local.mk

@@ -39,5 +39,4 @@ cotdb_smbd_keeper_SOURCES = \
 	agent/keeper/reason.def \
 	agent/keeper/recall.c \
 	agent/keeper/run.c
-cotdb_smbd_keeper_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 cotdb_smbd_keeper_LDADD = libsmbd.a libstatus.a libcotdb-client.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)

@@ -31,13 +31,13 @@ libcotdb_base_a_SOURCES = $(cotdb_base_sources)
 noinst_LIBRARIES += libcotdb-client.a
 cotdb_client_sources = lib/client.c lib/client.h lib/client_db.c lib/client_request.c lib/client_transaction.c lib/cotdb.h
 libcotdb_client_a_SOURCES = $(cotdb_client_sources)
-libcotdb_client_a_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 
 # libcotdb: the client library; only cotdb_* is seen from outside
 lib_LTLIBRARIES += libcotdb.la
 include_HEADERS += lib/cotdb.h
 libcotdb_la_SOURCES = $(cotdb_base_sources) $(cotdb_client_sources)
-libcotdb_la_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
+# flags of its own keep its objects, which are position-independent, apart from those of the programs
+libcotdb_la_CFLAGS = $(AM_CFLAGS)
 libcotdb_la_LIBADD = $(TDB_LIBS)
 libcotdb_la_LDFLAGS = -version-info 1:0:0 -export-symbols-regex '^cotdb_'
 pkgconfig_DATA = lib/libcotdb.pc
@@ -55,7 +55,6 @@ libstatus_a_SOURCES = \
 	daemon/common/supervisor_ask.c daemon/common/supervisor_ask.h \
 	lib/status/ask.c lib/status/ask.h \
 	lib/status/field.c lib/status/field.h
-libstatus_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 libsmbd_a_SOURCES = \
 	lib/smbd/claim.c lib/smbd/claim.h \
 	lib/smbd/keeper_file.c lib/smbd/keeper_file.h \
@@ -63,4 +62,3 @@ libsmbd_a_SOURCES = \
 	lib/smbd/probe.c lib/smbd/probe.def lib/smbd/probe.h \
 	lib/smbd/process.c lib/smbd/process.h \
 	lib/smbd/version.c lib/smbd/version.h
-libsmbd_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)

@@ -16,7 +16,6 @@ libtools_a_SOURCES = \
 	tools/common/tar.c tools/common/tar.h \
 	tools/common/text_list.c tools/common/text_list.h \
 	tools/common/tool.c tools/common/tool.h
-libtools_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 
 # does an SMB server answer?
 sbin_PROGRAMS += cotdb-smb-probe

@@ -24,5 +24,4 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_verdict.c \
 	daemon/cib/cib_vetoes.c \
 	daemon/cib/cib_xml.h
-libcotdb_cib_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS) $(PACEMAKER_CFLAGS) $(GLIB_CFLAGS)
 libcotdb_cib_libs = $(PACEMAKER_LIBS) $(GLIB_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)

@@ -26,4 +26,3 @@ libcommon_a_SOURCES = \
 	daemon/common/tdb_header.h \
 	daemon/common/tdb_rc.h \
 	daemon/common/tunable.def daemon/common/tunable_table.c daemon/common/tunable_table.h
-libcommon_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(TDB_CFLAGS) $(JSON_CFLAGS)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 noinst_LIBRARIES += libcore.a
 # A layer does not see the functions of a higher one (base.h)
-libcore_a_CFLAGS = $(AM_CFLAGS) -Werror=implicit-function-declaration $(SODIUM_CFLAGS)
+libcore_a_CFLAGS = $(AM_CFLAGS) -Werror=implicit-function-declaration
 libcore_a_SOURCES = \
 	daemon/core/base.c daemon/core/base.h \
 	daemon/core/content.c daemon/core/content.h \

@@ -50,8 +50,6 @@ libengine_a_SOURCES = \
 	daemon/engine/transport/transport_pair.c daemon/engine/transport/transport_pair.h \
 	daemon/engine/transport/transport_socket.c daemon/engine/transport/transport_socket.h \
 	daemon/engine/transport/transport_tcp.c
-libengine_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CFG_CFLAGS) $(CMAP_CFLAGS) \
-	$(TDB_CFLAGS) $(SODIUM_CFLAGS)
 
 # The client socket and the controls: for cotdb-engine and for the tests
 noinst_LIBRARIES += libclients.a
@@ -117,11 +115,9 @@ libclients_a_SOURCES = \
 	daemon/engine/waits/waits.c daemon/engine/waits/waits.h \
 	daemon/engine/waits/waits_find.c \
 	daemon/engine/waits/waits_told.c
-libclients_a_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(TDB_CFLAGS) $(JSON_CFLAGS)
 
 pkglibexec_PROGRAMS += cotdb-engine
 cotdb_engine_SOURCES = daemon/engine/engine.c
-cotdb_engine_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(TDB_CFLAGS) $(SODIUM_CFLAGS)
 cotdb_engine_LDADD = libengine.a libclients.a libengine.a libfiles.a libcore.a libcommon.a libcotdb-base.a \
 	$(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CFG_LIBS) $(CMAP_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) \
 	-lcorosync_common

@@ -13,4 +13,3 @@ libfiles_a_SOURCES = \
 	daemon/files/sync.c daemon/files/sync.h \
 	daemon/files/wal.c daemon/files/wal.h \
 	daemon/files/wal_file.c daemon/files/wal_file.h
-libfiles_a_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS) $(SODIUM_CFLAGS)

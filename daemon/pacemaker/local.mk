@@ -11,7 +11,6 @@ cotdb_pacemaker_SOURCES = \
 	daemon/pacemaker/pacemaker_program.c \
 	daemon/pacemaker/pacemaker_standby.c \
 	daemon/pacemaker/pacemaker_vetoes.c
-cotdb_pacemaker_CFLAGS = $(AM_CFLAGS) $(QB_CFLAGS) $(PACEMAKER_CFLAGS) $(GLIB_CFLAGS) $(XML_CFLAGS)
 cotdb_pacemaker_LDADD = libpacemaker.a libcotdb-cib.a libcommon.a libcotdb-base.a $(libcotdb_cib_libs) $(QB_LIBS)
 
 # Its parts that are tested by themselves

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 pkglibexec_PROGRAMS += cotdb-tdb-worker
 cotdb_tdb_worker_SOURCES = daemon/worker/worker_main.c
-cotdb_tdb_worker_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 cotdb_tdb_worker_LDADD = libworker.a libfiles.a libcore.a libcommon.a libcotdb-base.a $(TDB_LIBS) $(SODIUM_LIBS)
 
 # Its parts that are tested by themselves
@@ -15,4 +14,3 @@ libworker_a_SOURCES = \
 	daemon/worker/worker_sweep.c daemon/worker/worker_sweep.h \
 	daemon/worker/worker_transfer.c daemon/worker/worker_transfer.h \
 	daemon/worker/worker_write.c daemon/worker/worker_write.h
-libworker_a_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)

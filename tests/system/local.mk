@@ -10,15 +10,12 @@ tests_system_cluster_many_records_LDADD = libcotdb.la
 tests_system_cluster_many_records_LDFLAGS = -no-install
 noinst_PROGRAMS += tests/system/samba/judge-db
 tests_system_samba_judge_db_SOURCES = tests/system/samba/judge-db.c
-tests_system_samba_judge_db_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 tests_system_samba_judge_db_LDADD = libfiles.a libcotdb-base.a $(TDB_LIBS)
 noinst_PROGRAMS += tests/system/ctdb/fill-db
 tests_system_ctdb_fill_db_SOURCES = tests/system/ctdb/fill-db.c
-tests_system_ctdb_fill_db_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 tests_system_ctdb_fill_db_LDADD = libcotdb-base.a $(TDB_LIBS)
 noinst_PROGRAMS += tests/system/ctdb/delete-many
 tests_system_ctdb_delete_many_SOURCES = tests/system/ctdb/delete-many.c
-tests_system_ctdb_delete_many_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 tests_system_ctdb_delete_many_LDADD = libcotdb.la $(TDB_LIBS)
 tests_system_ctdb_delete_many_LDFLAGS = -no-install
 
@@ -31,23 +28,19 @@ noinst_PROGRAMS += tests/system/chaos/crew
 tests_system_chaos_crew_SOURCES = tests/system/chaos/chaos.h tests/system/chaos/client.c \
 	tests/system/chaos/crew.c tests/system/chaos/history.c \
 	tests/system/chaos/holds.c tests/system/chaos/transfers.c
-tests_system_chaos_crew_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
 tests_system_chaos_crew_LDADD = libcotdb.la libcotdb-base.a $(TDB_LIBS)
 # no wrapper script: as hold-lock
 tests_system_chaos_crew_LDFLAGS = -no-install
 
 # Beside `make check`: the simulator with more seeds and the mutants, all of `make check` with
-# sanitizers (in a build folder of its own), and the tests that need a cluster, as root
+# sanitizers (in asan/), and the tests that need a cluster, as root
 .PHONY: check-sim check-asan check-cluster
 check-sim: tests/sim/sim
 	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/sim/run --seeds 1-1000
 	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/sim/long-mutants-found
 check-asan:
-	$(MKDIR_P) asan
-	test -f asan/Makefile || \
-		(cd asan && $(abs_srcdir)/configure --with-sanitizers=address,undefined)
-	cd asan && $(MAKE) && $(MAKE) check
+	SANDBOX_BUILD=$(abs_builddir) $(srcdir)/tests/unit/run
 check-cluster:
 	SANDBOX_BUILD=$(abs_builddir) $(srcdir)/tests/run cluster ctdb agent
 clean-local:
-	rm -rf asan
+	rm -rf asan fuzz

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-bin_PROGRAMS += cotdb-bench
-cotdb_bench_SOURCES = \
+noinst_LIBRARIES += libbench.a
+libbench_a_SOURCES = \
 	tools/bench/bench.h \
 	tools/bench/commit.c \
 	tools/bench/contend.c \
@@ -8,7 +8,6 @@ cotdb_bench_SOURCES = \
 	tools/bench/fetch.c \
 	tools/bench/fill.c tools/bench/fill.h \
 	tools/bench/histogram.c \
-	tools/bench/main.c \
 	tools/bench/readonly.c \
 	tools/bench/recovery.c \
 	tools/bench/report.c \
@@ -18,5 +17,7 @@ cotdb_bench_SOURCES = \
 	tools/bench/ring_report.c \
 	tools/bench/tally.c tools/bench/tally.h \
 	tools/bench/traverse.c
-cotdb_bench_CFLAGS = $(AM_CFLAGS) $(TDB_CFLAGS)
-cotdb_bench_LDADD = libcotdb.la libcotdb-base.a $(TDB_LIBS)
+
+bin_PROGRAMS += cotdb-bench
+cotdb_bench_SOURCES = tools/bench/main.c
+cotdb_bench_LDADD = libbench.a libcotdb.la libcotdb-base.a $(TDB_LIBS)

@@ -25,12 +25,10 @@ libcheck_a_SOURCES = \
 	tools/check/space.c \
 	tools/check/survey.c \
 	tools/check/systemd.c
-libcheck_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS)
 
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
-cotdb_check_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 cotdb_check_LDADD = libcheck.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a \
 	libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
 

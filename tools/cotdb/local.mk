@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-sbin_PROGRAMS += cotdb
-cotdb_SOURCES = \
+# The command's parts without main(): for cotdb, cotdb-report and the tests
+noinst_LIBRARIES += libcommand.a
+libcommand_a_SOURCES = \
 	tools/cotdb/ask.c tools/cotdb/ask.h \
 	tools/cotdb/ask_nodes.c tools/cotdb/ask_nodes.h \
 	tools/cotdb/commands/accept_loss.c \
@@ -62,7 +63,6 @@ cotdb_SOURCES = \
 	tools/cotdb/health/metrics.c \
 	tools/cotdb/health/problems.def \
 	tools/cotdb/health/text.c \
-	tools/cotdb/main.c \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h \
 	tools/cotdb/output/table.c tools/cotdb/output/table.h \
@@ -77,7 +77,9 @@ cotdb_SOURCES = \
 	tools/cotdb/top/top.c tools/cotdb/top/top.h \
 	tools/cotdb/quorum_wait.c tools/cotdb/quorum_wait.h \
 	tools/cotdb/supervisor_act.c tools/cotdb/supervisor_act.h
-cotdb_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(TDB_CFLAGS)
-cotdb_LDADD = libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a \
-	$(JSON_LIBS) $(SODIUM_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
+
+sbin_PROGRAMS += cotdb
+cotdb_SOURCES = tools/cotdb/main.c
+cotdb_LDADD = libcommand.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a \
+	libcotdb-base.a $(JSON_LIBS) $(SODIUM_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
 EXTRA_cotdb_DEPENDENCIES = cotdb-check$(EXEEXT) cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT)

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # cotdb migrate, for the configuration; the databases are the work of cotdb itself
-pkglibexec_PROGRAMS += cotdb-migrate
-cotdb_migrate_SOURCES = \
+noinst_LIBRARIES += libmigrate.a
+libmigrate_a_SOURCES = \
 	tools/migrate/addresses.c tools/migrate/addresses.h \
 	tools/migrate/command.c \
 	tools/migrate/ini.c \
 	tools/migrate/load.c \
-	tools/migrate/main.c \
 	tools/migrate/migrate.h \
 	tools/migrate/old.c tools/migrate/old.h \
 	tools/migrate/parse.c \
@@ -19,5 +18,8 @@ cotdb_migrate_SOURCES = \
 	tools/migrate/ties.c \
 	tools/migrate/values.c \
 	tools/migrate/write.c tools/migrate/write.h
-cotdb_migrate_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
-cotdb_migrate_LDADD = libtools.a libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(libcotdb_cib_libs)
+
+pkglibexec_PROGRAMS += cotdb-migrate
+cotdb_migrate_SOURCES = tools/migrate/main.c
+cotdb_migrate_LDADD = libmigrate.a libtools.a libcotdb-cib.a libcommon.a libcotdb-base.a \
+	$(JSON_LIBS) $(libcotdb_cib_libs)

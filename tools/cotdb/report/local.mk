@@ -7,14 +7,11 @@ libreport_a_SOURCES = \
 	tools/cotdb/report/redact_files.c \
 	tools/cotdb/report/redact_text.c \
 	tools/cotdb/report/run.c tools/cotdb/report/run.h
-libreport_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
 
 # cotdb report
 pkglibexec_PROGRAMS += cotdb-report
 cotdb_report_SOURCES = \
-	tools/cotdb/ask.c tools/cotdb/ask_nodes.c \
 	tools/cotdb/report/collect.c tools/cotdb/report/collect.h \
 	tools/cotdb/report/main.c
-cotdb_report_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
-cotdb_report_LDADD = libreport.a libtools.a libstatus.a libcotdb-client.a libcommon.a libcotdb-base.a \
+cotdb_report_LDADD = libreport.a libcommand.a libtools.a libstatus.a libcotdb-client.a libcommon.a libcotdb-base.a \
 	$(JSON_LIBS) $(TDB_LIBS) $(XML_LIBS)

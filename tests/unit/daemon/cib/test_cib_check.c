@@ -7,14 +7,15 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
 #include "tools/check/findings.h"
 
-#define GOOD   SRCDIR "/tests/unit/daemon/cib/samples/crmsh-clone.xml"
-#define POOR   SRCDIR "/tests/unit/daemon/cib/samples/crmsh-poor.xml"
+#define GOOD   sample("crmsh-clone.xml")
+#define POOR   sample("crmsh-poor.xml")
 #define SCHEMA "cib-schema/cotdb.rng"
 
 static struct cib_member two[] = { { 1, "node1", false }, { 2, "node2", false } };
@@ -50,6 +51,17 @@ static void assert_rules(const struct cib_findings *f, const enum cib_rule *rule
 #define RULES(f, ...)                                                                              \
 	assert_rules(f, (const enum cib_rule[]){ __VA_ARGS__ },                                    \
 		     sizeof((const enum cib_rule[]){ __VA_ARGS__ }) / sizeof(enum cib_rule))
+
+/* Its path, until the next call; make check says where the sources are */
+static const char *sample(const char *name)
+{
+	static char path[PATH_MAX];
+	const char *srcdir = getenv("srcdir");
+
+	(void)snprintf(path, sizeof(path), "%s/tests/unit/daemon/cib/samples/%s",
+		       srcdir != NULL ? srcdir : ".", name);
+	return path;
+}
 
 static char *slurp(const char *path)
 {

@@ -3,6 +3,7 @@
 #include "store_world.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -141,7 +142,11 @@ int core_transfer_part(struct core *c, uint32_t db_id, struct pnn to_pnn, uint64
 	assert_int_equal(db_id, P);
 	assert_int_equal(to_pnn.v, 1);
 	assert_int_equal(cookie, 77);
-	c->part = realloc(c->part, c->part_len + part.len + 1);
+	/* By doubling: AddressSanitizer's realloc() always copies */
+	if (c->part == NULL || c->part_len + part.len >= c->part_size) {
+		c->part_size = 2 * (c->part_len + part.len) + 1;
+		c->part = realloc(c->part, c->part_size);
+	}
 	assert_non_null(c->part);
 	memcpy(c->part + c->part_len, part.p, part.len);
 	c->part_len += part.len;
@@ -414,8 +419,12 @@ int world_teardown(void **state)
 
 int world_main(int argc, char **argv, int (*tests)(void))
 {
+	char here[PATH_MAX];
+
 	if (argc == 4 && strcmp(argv[1], "client") == 0)
 		return client_main(argv[2], argv[3]);
-	setenv("COTDB_LIBEXECDIR", TEST_LIBEXECDIR, 1);
+	/* Tests run in the build folder, which has the worker */
+	if (getcwd(here, sizeof(here)) == NULL || setenv("COTDB_LIBEXECDIR", here, 1) != 0)
+		return EXIT_FAILURE;
 	return tests();
 }

@@ -36,7 +36,7 @@ struct core {
 	int rc, found_rc;
 	uint64_t ticket;
 	uint8_t *part; /* all that was sent */
-	size_t part_len;
+	size_t part_len, part_size;
 	size_t kills_at; /* the worker that has sent so much, once */
 	uint64_t taken;
 	bool has_all;
