@@ -64,7 +64,8 @@ bool vadmin_forbids(uint16_t vetoes, bool is_in_ring)
 static void vadmin_on_turn(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vnode *n = &s->node[vadmin_below(s, s->n)];
-	uint16_t veto = vadmin_below(s, 2) == 0 ? 0 : VETO_BIT(vadmin_below(s, VETO_COUNT));
+	uint16_t veto =
+	    (uint16_t)(vadmin_below(s, 2) == 0 ? 0 : VETO_BIT(vadmin_below(s, VETO_COUNT)));
 	uint64_t what = vadmin_below(s, 4);
 
 	(void)object;

@@ -5,10 +5,17 @@ cotdb=${COTDB:-./cotdb}
 dir=$(mktemp -d) || exit 1
 trap 'rm -rf "$dir"' EXIT
 failed=0
+is_complete=true
 
 fail() {
 	echo "FAILED: $*"
 	failed=1
+}
+
+# not_run WHAT WHY: a part is left out
+not_run() {
+	echo "not run: $1: $2"
+	is_complete=false
 }
 
 # new_config NAME: an empty folder for a configuration
@@ -41,5 +48,6 @@ has() {
 }
 
 finish() {
+	[ $failed = 1 ] || $is_complete || exit 77
 	exit $failed
 }

@@ -158,7 +158,7 @@ static void do_bug(void)
 
 static void bug_writes_the_flight_recorder(void **state)
 {
-	char path[128], name[128] = "";
+	char path[160], name[128] = "";
 	int status = status_of(do_bug);
 	FILE *ls;
 

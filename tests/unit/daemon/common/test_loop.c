@@ -39,6 +39,8 @@ static struct world *w;
 /* The loop's */
 int epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms)
 {
+	if (w == NULL) /* the test has a loop of its own */
+		return epoll_pwait(fd, events, max, timeout_ms, NULL);
 	if (timeout_ms > w->longest_wait_ms)
 		w->longest_wait_ms = timeout_ms;
 	if (w->wait_errors > 0) {
@@ -136,6 +138,7 @@ static int teardown(void **state)
 	}
 	loop_free(w->loop);
 	free(w);
+	w = NULL;
 	return 0;
 }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 #include "daemon/common/space.h"
+#include "tests/unit/not_run.h"
 
 #define MIB (1ULL << 20)
 
@@ -66,7 +67,7 @@ static void low_before_short(void **state)
 
 	(void)state;
 	if (free_now() < 200 * MIB)
-		skip();
+		not_run("/tmp has less than 200 MiB free");
 	assert_int_equal(space_look(&o, SPACE_VOLATILE, &files, &s), 0);
 	assert_int_equal(s.level, SPACE_LOW);
 }
@@ -100,7 +101,7 @@ static void back_with_what_it_had(void **state)
 	assert_false(space_is_back(&o, &had, text, sizeof(text)));
 	assert_non_null(strstr(text, "are needed"));
 	if (free_now() < 200 * MIB)
-		skip();
+		not_run("/tmp has less than 200 MiB free");
 	had = (struct space_files){ 0 };
 	assert_true(space_is_back(&o, &had, text, sizeof(text)));
 }

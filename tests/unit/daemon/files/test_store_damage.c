@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
 #include "daemon/files/mend.h"
+#include "tests/unit/not_run.h"
 
 enum {
 	FREE_HEAD = 168,
@@ -166,7 +167,7 @@ static void test_area_half_written(void **state)
 
 	(void)state;
 	if (sysconf(_SC_PAGESIZE) != 4096)
-		skip();
+		not_run("it needs pages of 4096 bytes");
 	assert_int_equal(fstat(tdb_fd(tdb), &st), 0);
 	at = (uint32_t)st.st_size;
 	for (uint32_t written = 200; written <= sizeof(area); written += 1000) {

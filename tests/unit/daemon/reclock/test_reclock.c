@@ -22,6 +22,7 @@
 #include "daemon/core/core.h"
 #include "tests/unit/daemon/helper_process.h"
 #include "lib/monotonic.h"
+#include "tests/unit/not_run.h"
 
 static const char *backend = "";
 static char path[128], option[1400], text[256];
@@ -301,7 +302,7 @@ static void a_node_without_a_dlm_may_get_one(void **state)
 {
 	(void)state;
 	if (access("/dev/misc/dlm-control", F_OK) == 0)
-		skip();
+		not_run("it needs a machine without /dev/misc/dlm-control");
 	(void)helper_process_end(&a, true);
 	strcpy(option, "--recovery_lock=dlm:cotdb/lock");
 	start(&a);

@@ -25,6 +25,7 @@
 #include "daemon/common/child.h"
 #include "lib/compat.h"
 #include "lib/reason.h"
+#include "tests/unit/not_run.h"
 
 #define ARGS_MAX 16
 #define BOUND_MS 20000
@@ -141,7 +142,7 @@ static void an_old_kernel_is_named(void **state)
 		code = run(OPTIONS("--foreground"));
 		lacking_call = 0;
 		if (code == 126)
-			skip(); /* no seccomp */
+			not_run("the kernel has no seccomp filters");
 		assert_int_equal(code, 5);
 		assert_non_null(strstr(said, calls[i].name));
 		assert_non_null(strstr(said, "Linux 5.9"));
@@ -207,9 +208,8 @@ static void a_daemon_on_the_client_socket_is_noticed(void **state)
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	(void)state;
-	if (snprintf(sun.sun_path, sizeof(sun.sun_path), "%.90s/socket", dir) < 0 ||
-	    strlen(dir) > 90)
-		skip();
+	assert_in_range(strlen(dir), 1, 90);
+	(void)snprintf(sun.sun_path, sizeof(sun.sun_path), "%.90s/socket", dir);
 	assert_int_equal(bind(fd, (struct sockaddr *)&sun, sizeof(sun)), 0);
 	assert_int_equal(listen(fd, 1), 0);
 	refused(REASON_SOCKET_BUSY, OPTIONS());

@@ -302,7 +302,7 @@ int main(void)
 	if (unshare(CLONE_NEWNET) != 0 ||
 	    /* NOLINTNEXTLINE(cert-env33-c) */
 	    system("PATH=$PATH:/usr/sbin:/sbin ip link add pub type veth peer name cable") != 0) {
-		puts("skipped: needs root, ip(8) and veth interfaces");
+		puts("not run: all of it: it needs root, ip(8) and veth interfaces");
 		return 77;
 	}
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/payload.h"
+#include "tests/unit/not_run.h"
 
 static void test_registrations(void **state)
 {
@@ -428,7 +429,7 @@ static void test_pid_namespace(void **state)
 	register_srvid(p, CTDB_SRVID_SAMBA_PROCESS);
 	peer_close(p);
 	if (status < 0)
-		skip();
+		not_run("it needs root, to make a pid namespace");
 	assert_int_equal(status, 0);
 }
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include "daemon/common/journal.h"
 #include "daemon/files/aside.h"
+#include "tests/unit/not_run.h"
 
 static void test_kept(void **state)
 {
@@ -175,7 +176,7 @@ static void test_restored_in_little_room(void **state)
 	struct slice records = records_of(buf, sizeof(buf), 5, "restored", 5);
 
 	if (!has_own_mounts())
-		skip();
+		not_run("it needs root, to mount a tmpfs");
 	shell("mount -t tmpfs -o size=20m none %s/persistent", w->dir);
 	assert_int_equal(opened(w).tag, 0);
 	store_db_close(&w->engine, P);
@@ -218,7 +219,7 @@ static void test_full(void **state)
 	char other[128];
 
 	if (!has_own_mounts())
-		skip();
+		not_run("it needs root, to mount a tmpfs");
 	store_db_close(&w->engine, P);
 	shell("mount -t tmpfs -o size=17m none %s/persistent", w->dir);
 	assert_int_equal(opened(w).tag, 0);

@@ -10,6 +10,7 @@
 #include "daemon/common/space.h"
 #include "daemon/files/freelist.h"
 #include "daemon/files/records.h"
+#include "tests/unit/not_run.h"
 
 enum { MIB = 1 << 20, LARGE = 400, LARGE_BYTES = 60000, PART = 50000 }; /* 23 MiB in all */
 
@@ -121,11 +122,14 @@ static void a_worker_that_is_killed_sends_nothing_twice(void **state)
 	receive(w, false);
 }
 
+/* Near the limit libtdb tries to grow the file by a quarter, and fills nearly 1 GiB of memory for that */
+enum { CHECK_MS = 120000 };
+
 static int check(struct world *w, struct slice records)
 {
 	w->core.checked = 0;
 	store_commit_check(&w->engine, P, 5, records, false);
-	assert_true(run_for(w, is_checked, WAIT_MS));
+	assert_true(run_for(w, is_checked, CHECK_MS));
 	return w->core.rc;
 }
 
@@ -146,7 +150,7 @@ static void a_file_at_its_limit_takes_what_fits(void **state)
 	assert_int_equal(check(w, slice_of(buf, large.len)), 0);
 	assert_int_equal(truncate(path_of(w), (off_t)SPACE_FILE_LIMIT - 4096), 0);
 	if (space_for_commit(tdb_fd(tdb_of(w)), large.len, false) != 0)
-		skip();
+		not_run("/tmp has no room for a commit to a database of the largest size");
 	assert_int_equal(check(w, slice_of(buf, large.len)), -EFBIG);
 	assert_int_equal(store_db_bytes(&w->engine, P), SPACE_FILE_LIMIT - 4096);
 	assert_int_equal(space_for_undo(tdb_fd(tdb_of(w)), MIB, 10000), 0);

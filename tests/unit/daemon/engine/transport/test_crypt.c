@@ -182,7 +182,7 @@ static void test_changed(void **state)
 		wire_send(w, 20);
 		wire_send(w, 20);
 		assert_int_equal(w->sent_len, len);
-		w->sent[i] ^= 1U << i % 8;
+		w->sent[i] ^= (uint8_t)(1U << i % 8);
 		rc = wire_arrive(w, w->sent, len);
 		assert_int_equal(w->got_len, i < CRYPT_EXTRA + 20 ? 0 : 20);
 		if (rc == 0)
