@@ -336,10 +336,22 @@ static int tests_run(void)
 		WORLD(many_records_change_in_one_commit),
 		WORLD(fillers_last_on_a_slow_machine),
 		WORLD(a_client_may_use_the_key_of_a_filler),
-		WORLD(a_file_at_its_limit_takes_what_fits),
 	};
+	const struct CMUnitTest at_limit[] = { WORLD(a_file_at_its_limit_takes_what_fits) };
+	int failed = cmocka_run_group_tests(tests, NULL, NULL);
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+#ifdef __SANITIZE_ADDRESS__
+	/* libtdb reallocates a table of 7 MiB for each of 200,000 new pages, and AddressSanitizer's realloc() always
+	 * copies. So this test needs the worker of a build without it, which tests/unit/run names. */
+	const char *plain = getenv("COTDB_PLAIN_BUILD");
+
+	if (plain == NULL || setenv("COTDB_LIBEXECDIR", plain, 1) != 0) {
+		print_message("not run: %s: COTDB_PLAIN_BUILD names no build without sanitizers\n",
+			      at_limit[0].name);
+		return failed != 0 ? failed : 77;
+	}
+#endif
+	return failed + cmocka_run_group_tests(at_limit, NULL, NULL);
 }
 
 int main(int argc, char **argv)
