@@ -207,7 +207,7 @@ static int recovery_follow(struct judge *j)
 	if (rc == 0) {
 		j->area = at;
 		j->old_end = p.key_len;
-		j->v->is_rollback_due = p.magic == RECOVERY;
+		j->v->is_rollback_due = p.magic == PIECE_RECOVERY;
 	}
 	return rc;
 }
