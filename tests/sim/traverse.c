@@ -27,11 +27,12 @@ static uint64_t vtraverse_below(struct sim *s, uint64_t n)
 	return random_next(&s->traverses) % n;
 }
 
+/* No long pauses at the end of a run, where a traverse has a time limit */
 static uint64_t vtraverse_delay(struct sim *s, uint64_t typical_us)
 {
 	uint64_t us = vtraverse_below(s, 2 * typical_us + 1);
 
-	return vtraverse_below(s, 16) == 0 ? 20 * us : us;
+	return vtraverse_below(s, 16) == 0 && !s->is_quiet ? 20 * us : us;
 }
 
 /* ---- what this node reads for others ------------------------------------------------------- */
