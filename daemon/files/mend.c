@@ -97,6 +97,16 @@ bool mend_is_area_torn(const char *path)
 	return is_torn;
 }
 
+struct tdb_context *mend_open(const char *path)
+{
+	if (mend_is_area_torn(path)) {
+		errno = EIO;
+		return NULL;
+	}
+	errno = 0;
+	return tdb_open(path, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+}
+
 /* ---- lost space ---- */
 
 struct mend_part {

@@ -16,6 +16,8 @@ void mend_length(const char *path, size_t from);
 /* Whether an entry of its recovery area reaches beyond the area. libtdb must not open such a file: it trusts the
  * lengths, and would copy memory behind its buffer into the file, or crash. */
 bool mend_is_area_torn(const char *path);
+/* tdb_open() for writing, of a file that a power loss may have left. It refuses a torn area with errno EIO. */
+struct tdb_context *mend_open(const char *path);
 /* Before the next transaction: fills the traces of one that was rolled back with 0 (store_judge.c says why). 0, -EBADMSG: the file is damaged, or -errno */
 int mend_file(struct tdb_context *tdb, size_t from);
 

@@ -68,13 +68,9 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 	uint64_t sum;
 	int rc;
 
-	if (may_be_torn) {
+	if (may_be_torn)
 		mend_length(path, from);
-		if (mend_is_area_torn(path))
-			return -EBADMSG;
-	}
-	errno = 0;
-	tdb = tdb_open(path, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+	tdb = mend_open(path);
 	if (tdb == NULL) /* libtdb says EIO of a file that is no TDB */
 		return errno == 0 || errno == EIO || errno == EINVAL ? -EBADMSG : -errno;
 	rc = may_be_torn ? mend_file(tdb, from) : 0;
@@ -359,8 +355,7 @@ int wal_recover(const char *path)
 /* Its node may be running, where all have one folder. If libtdb cannot open it, the copy may still be mended. */
 static int checkpoint_copy(const struct wal_paths *p, const char *to)
 {
-	struct tdb_context *tdb =
-	    tdb_open(p->checkpoint, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+	struct tdb_context *tdb = mend_open(p->checkpoint);
 	int fd = tdb != NULL ? tdb_fd(tdb) : open(p->checkpoint, O_RDONLY | O_CLOEXEC), rc;
 
 	if (fd < 0)

@@ -20,6 +20,7 @@
 #include <unistd.h>
 #include "daemon/files/aside.h"
 #include "daemon/common/log.h"
+#include "daemon/files/mend.h"
 #include "daemon/files/wal.h"
 
 /* Where the number begins in NAME.tdb.NUMBER; 0: it is no such file */
@@ -80,8 +81,7 @@ static int candidate_open(struct adoption *a, struct store_db *db, const char **
 		a->rc = rc;
 	if (rc != 0 && rc != -ENOENT)
 		return rc;
-	db->tdb =
-	    tdb_open(rc == 0 ? copy : db->path, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+	db->tdb = mend_open(rc == 0 ? copy : db->path);
 	(void)unlink(copy);
 	return store_db_judge(db, why);
 }
@@ -133,7 +133,7 @@ static bool best_is_later(struct adoption *a, const char *own)
 	db->flags = DB_PERSISTENT;
 	(void)snprintf(db->path, sizeof(db->path), "%s", own);
 	if (wal_recover(own) == 0)
-		db->tdb = tdb_open(own, 0, TDB_DISALLOW_NESTING, O_RDWR | O_CLOEXEC, 0);
+		db->tdb = mend_open(own);
 	if (store_db_judge(db, &why) == 0 && store_history_db_opened(a->store, db, &why) == 0) {
 		store_history_name(a->store, db, &content, &past);
 		is_later = content_covers(&a->content, &a->past, &content) &&

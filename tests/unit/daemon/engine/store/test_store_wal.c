@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "daemon/common/tdb_header.h"
 #include "daemon/files/wal.h"
 
 static void commits(struct world *w, uint64_t first, uint64_t last)
@@ -171,6 +172,31 @@ static void a_damaged_log_or_checkpoint_is_damage(void **state)
 		store_db_close(&w->engine, P);
 		shell("rm -r %s/persistent/* %s/killed", w->dir, w->dir);
 	}
+}
+
+/* libtdb would roll it back with whatever lies behind its buffer */
+static void a_torn_recovery_area_leaves_the_file_as_it_is(void **state)
+{
+	const uint32_t entry[] = { 4096, 2000 }; /* offset and length */
+	struct world *w = *state;
+	struct piece area;
+	uint32_t at;
+	int fd;
+
+	assert_int_equal(opened(w).seq, 0);
+	commits(w, 1, 1);
+	store_db_close(&w->engine, P);
+	fd = open(path_of(w), O_RDWR);
+	assert_int_equal(pread(fd, &at, sizeof(at), TDB_RECOVERY_OFFSET), sizeof(at));
+	assert_int_equal(pread(fd, &area, sizeof(area), at), sizeof(area));
+	area.magic = PIECE_RECOVERY;
+	area.data_len = 16;
+	assert_int_equal(pwrite(fd, &area, sizeof(area), at), sizeof(area));
+	assert_int_equal(pwrite(fd, entry, sizeof(entry), at + (off_t)sizeof(area)), sizeof(entry));
+	(void)close(fd);
+	shell("md5sum %s >%s/before", path_of(w), w->dir);
+	assert_true(opened(w).is_damaged);
+	shell("md5sum --quiet -c %s/before", w->dir);
 }
 
 static void a_damaged_database_can_be_removed(void **state)
@@ -361,6 +387,7 @@ static int tests_run(void)
 		WORLD(a_file_from_elsewhere_is_kept),
 		WORLD(the_log_of_a_removed_file_is_kept),
 		WORLD(a_damaged_log_or_checkpoint_is_damage),
+		WORLD(a_torn_recovery_area_leaves_the_file_as_it_is),
 		WORLD(a_damaged_database_can_be_removed),
 		WORLD(the_log_of_another_number_counts),
 		WORLD(commits_go_on_when_the_log_cannot_be_written),
