@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+import textwrap
 from pathlib import Path
 
 import pytest
@@ -43,7 +44,7 @@ class Tree:
     def finish(self, process):
         """Its exit code, its output, and the last words of the scripts that ran"""
         output = process.communicate()[0]
-        print(output)
+        print(textwrap.indent(output, "| "))     # its retries are not this test's
         return process.returncode, output, {line.split()[-1] for line in self.ran.read_text().splitlines()}
 
     def run(self, *args):

@@ -224,23 +224,23 @@ static void call_and_wait(struct core *c, const struct core_call *call)
 	}
 }
 
-static void test_vanished_record_finds_no_room(void **state)
+static void test_new_record_finds_no_room(void **state)
 {
 	struct core *c = watched(node_alone(&w));
 	const struct core_call call = { .db_id = A_ID, .callid = CALL_NULL, .key = NAME };
 
 	(void)state;
 	core_sweep_end(c, A_ID, core_generation(c));
-	core_call(c, 1, 1, &call);
-	w.has_record = false;
 	w.is_full = true;
-	call_and_wait(c, &call);
-	assert_int_equal(w.errors, 1);
-	assert_true(w.is_error_passing);
+	for (unsigned int errors = 1; errors <= 2; errors++) {
+		call_and_wait(c, &call);
+		assert_int_equal(w.errors, errors);
+		assert_true(w.is_error_passing);
+	}
 	w.is_full = false;
 	call_and_wait(c, &call);
-	assert_int_equal(w.replies, 2);
-	assert_int_equal(c->count.lost, 1);
+	assert_int_equal(w.replies, 1);
+	assert_int_equal(w.retired, 0);
 	core_free(c);
 }
 
@@ -528,7 +528,7 @@ int main(void)
 		cmocka_unit_test(test_too_many_databases),
 		cmocka_unit_test(test_send_queue_full),
 		cmocka_unit_test(test_record_cannot_be_vacuumed),
-		cmocka_unit_test(test_vanished_record_finds_no_room),
+		cmocka_unit_test(test_new_record_finds_no_room),
 	};
 
 	return cmocka_run_group_tests_name("failures", tests, NULL, NULL);
