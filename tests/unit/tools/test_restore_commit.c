@@ -23,6 +23,8 @@ int cotdb_transaction_store(struct cotdb_transaction *t, struct cotdb_key key, c
 			    size_t len_bytes)
 {
 	(void)t, (void)data;
+	if (noted_bytes + len_bytes > 256 << 20)
+		return -EMSGSIZE;
 	if (key.len_bytes == sizeof(CONTENT_PARTIAL))
 		noted.is_partial = len_bytes > 0;
 	else
@@ -161,6 +163,30 @@ static void test_large_file(void **state)
 	}
 }
 
+/* A merge into a database that no commit holds must not wipe it, and store only what fits */
+static void test_too_large_to_wipe(void **state)
+{
+	static uint8_t value[3 * VALUE_BYTES], key[RECORDS];
+	struct plan_step step[RECORDS];
+	struct plan plan = { .step = step, .n = RECORDS, .wipes = true };
+	struct restore_commit c = { .source = "/backup" };
+
+	(void)state;
+	for (size_t i = 0; i < RECORDS; i++) {
+		key[i] = (uint8_t)i;
+		database.is_stored[i] = i > 0;
+		step[i] = (struct plan_step){ .key = slice_of(&key[i], 1),
+					      .value = slice_of(value, i > 0 ? sizeof(value) : 1),
+					      .is_for_wipe = i > 0 };
+	}
+	noted = database;
+	commits = noted_bytes = 0;
+	commits_most = SIZE_MAX;
+	assert_int_equal(restore_commit(&c, &plan), 0);
+	assert_int_equal(stored(), RECORDS);
+	assert_true(plan.leaves_empty);
+}
+
 /* The wipe takes the mark of an interrupted restore with it, which only a restore of all records may do */
 static void test_wipe(void **state)
 {
@@ -209,8 +235,11 @@ static void test_wipe_is_too_large(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_one),	   cmocka_unit_test(test_parts),
-		cmocka_unit_test(test_wipe),	   cmocka_unit_test(test_wipe_is_too_large),
+		cmocka_unit_test(test_one),
+		cmocka_unit_test(test_parts),
+		cmocka_unit_test(test_wipe),
+		cmocka_unit_test(test_too_large_to_wipe),
+		cmocka_unit_test(test_wipe_is_too_large),
 		cmocka_unit_test(test_large_file),
 	};
 

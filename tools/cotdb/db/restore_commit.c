@@ -76,8 +76,7 @@ static int steps_commit(struct restore_commit *c, const struct plan *p)
 	size_t most = steps_bytes(p), part = 0;
 	int rc = 0;
 
-	/* After an interrupted wipe, only a restore of all records could finish the job */
-	if (p->wipes && (most <= RESTORE_WIPE_BYTES || !c->makes_whole))
+	if (p->wipes && most <= RESTORE_WIPE_BYTES)
 		most = most_steps = SIZE_MAX;
 	else
 		most = most > RESTORE_COMMIT_BYTES ? PART_BYTES : RESTORE_COMMIT_BYTES;
@@ -108,22 +107,32 @@ static int steps_commit(struct restore_commit *c, const struct plan *p)
 	return rc;
 }
 
-int restore_commit(struct restore_commit *c, struct plan *p)
+static void plan_keep_empty(struct plan *p)
 {
-	const bool was_partial = c->is_partial;
-	int rc = steps_commit(c, p);
-	bool is_too_large =
-	    rc == -EMSGSIZE || (rc == -EREMOTEIO && c->reply.status == CTDB_COMMIT_TOO_LARGE);
 	size_t n = 0;
 
-	if (!p->wipes || !is_too_large || c->done > 0 || steps_bytes(p) <= RESTORE_COMMIT_BYTES)
-		return rc;
 	for (size_t i = 0; i < p->n; i++)
 		if (!p->step[i].is_for_wipe)
 			p->step[n++] = p->step[i];
 	p->n = n;
 	p->wipes = false;
 	p->leaves_empty = true;
+}
+
+int restore_commit(struct restore_commit *c, struct plan *p)
+{
+	const bool was_partial = c->is_partial;
+	int rc;
+
+	/* After an interrupted wipe, only a restore of all records could finish the job */
+	if (p->wipes && !c->makes_whole && steps_bytes(p) > RESTORE_WIPE_BYTES)
+		plan_keep_empty(p);
+	rc = steps_commit(c, p);
+	/* Only a commit that the daemon has refused leaves the transaction empty, and without its wipe */
+	if (rc != -EREMOTEIO || c->reply.status != CTDB_COMMIT_TOO_LARGE || !p->wipes ||
+	    c->done > 0 || steps_bytes(p) <= RESTORE_COMMIT_BYTES)
+		return rc;
+	plan_keep_empty(p);
 	c->is_partial = was_partial;
 	return steps_commit(c, p);
 }
