@@ -78,16 +78,16 @@ def run(release, groups, argv, binds=()):
     return code if code >= 0 else 128 - code
 
 
-def run_or_say(release, argv, binds=()):
+def run_or_say(release, argv, binds=(), groups=GROUPS):
     """As run(), with the packages of the tests. Where there can be no such Debian: says why, and returns NOT_RUN."""
     try:
-        return run(release, GROUPS, argv, binds)
+        return run(release, groups, argv, binds)
     except NoRoot as e:
         print(e)
         return NOT_RUN
 
 
-def move_to(release, binds=()):
+def move_to(release, binds=(), groups=GROUPS):
     """This program is run once more, inside that release, and ends with the exit code of that run."""
     logs = [(os.environ["TESTS_LOGS"],) * 2] if os.path.isdir(os.environ.get("TESTS_LOGS", "")) else []
-    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]], [*logs, *binds]))
+    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]], [*logs, *binds], groups))

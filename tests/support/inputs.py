@@ -6,7 +6,8 @@ Every test depends on the product and on the runner. Beyond that it depends on
 * its own file, the Python modules that this imports, the pages and programs that it names, and theirs in turn.
   Comments and docstrings do not count;
 * the files on its side of tests/, which is either tests/system or the rest, that are neither tests nor Python modules;
-* what matches a line "# reads: PATTERN..." in its file. HEAD there means that it tests the last commit.
+* what matches a line "# reads: PATTERN..." in its file, with their modules. HEAD there means that it tests the last
+  commit.
 """
 import ast
 import fnmatch
@@ -57,7 +58,7 @@ class Inputs:
     def names_in(self, path: str) -> set[str]:
         """A name without a directory is looked for beside the file, and otherwise among the pages"""
         text = self.text(path)
-        if path in self.pages or not (path in self.modules or text.startswith("#!")):
+        if path in self.pages or not (path.endswith(".py") or text.startswith("#!")):
             return set()
         modules, code = words_of(text)
         here = os.path.dirname(path)
@@ -79,13 +80,15 @@ class Inputs:
         return " ".join(re.findall(r"(?m)^# reads: (.*)", self.text(test))).split()
 
     def of(self, test: str) -> set[str]:
+        is_system = test.startswith("tests/system/")
         found, waiting = set(), {test}
+        if is_system and test.endswith(".py"):      # for its fixtures
+            waiting.add("tests/conftest.py")
+        for pattern in self.patterns(test):
+            waiting.update(fnmatch.filter(self.files, pattern))
         while waiting:
             found |= waiting
             waiting = set().union(*map(self.named_by, waiting)) - found
-        for pattern in self.patterns(test):
-            found.update(fnmatch.filter(self.files, pattern))
-        is_system = test.startswith("tests/system/")
         return found | self.common | {path for path in self.shared if path.startswith("tests/system/") == is_system}
 
     def hash(self, test: str) -> str:

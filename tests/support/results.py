@@ -33,8 +33,8 @@ def read(path: str) -> list[Result]:
     return found
 
 
-def latest(results: list[Result], inputs: dict[str, str]) -> dict[str, Result]:
-    """Of each test that has run with these inputs. One that has passed after failing counts as retried."""
+def latest(results: list[Result], inputs: dict[str, str], may_flake: bool = False) -> dict[str, Result]:
+    """Of each test that has run with these inputs. A pass does not undo a failure, unless may_flake."""
     found: dict[str, Result] = {}
     has_failed = set()
     for result in results:
@@ -42,8 +42,11 @@ def latest(results: list[Result], inputs: dict[str, str]) -> dict[str, Result]:
             continue
         if result.outcome == FAILED:
             has_failed.add(result.test)
-        elif result.outcome == PASSED and result.test in has_failed:
+        elif result.test in has_failed and may_flake:
             result.retried = [*result.retried, "the whole test, which has also failed with the same files"]
+        elif result.test in has_failed:
+            result.outcome = FAILED
+            result.why = "it is flaky: it has failed before with the same files; find out why, or see --allow-flaky"
         found[result.test] = result
     return found
 

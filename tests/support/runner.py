@@ -9,6 +9,8 @@
   sudo tests/run NAME...      these; NAME is a test, or a directory of them, as --list prints them
   tests/run --list            their names, and the option that a test needs
   --allow-not-run             a test that cannot run on this machine does not fail the run
+  --allow-flaky               with --all: a test that has failed, and has since passed by its name, counts as retried;
+                              for failures that the machine has caused
   --release NAME              the same inside another Debian on this machine: bookworm, trixie, or
                               trixie-backports, which has Samba 4.25; tests/in-release runs other programs there
   --without NAME              leave out this test or directory
@@ -19,7 +21,7 @@
 
 It installs missing Debian packages, builds (in build/, or $SANDBOX_BUILD), and calls pytest: first for the tests that
 run alone, then for the others. It ends with the tests that were retried, did not run or failed, each with the reason,
-and the line "N passed, N failed". --all does not repeat a test that has failed: run it by its name.
+and the line "N passed, N failed". For --all, a failure stands until the test's files change.
 
 What stays on the machine, and may be deleted when no test runs:
   build/, and the Debian packages; build/results has the results that --all goes by
@@ -44,6 +46,7 @@ environment has:
 """
 import argparse
 import contextlib
+import glob
 import json
 import math
 import os
@@ -85,7 +88,7 @@ def parse(args):
     for tier in "full", "rest", "all":
         tiers.add_argument("--" + tier, dest="tier", action="store_const", const=tier)
     tiers.add_argument("--soak", type=duration)
-    for flag in "--allow-not-run", "--list", "--stop", "--help":
+    for flag in "--allow-not-run", "--allow-flaky", "--list", "--stop", "--help":
         p.add_argument(flag, action="store_true")
     p.add_argument("--release")
     p.add_argument("--without", action="append", default=[])
@@ -125,6 +128,8 @@ def input_hashes(tests):
     """{node id: the hash of its files, and of the versions of the packages that all tests use}"""
     names = subprocess.run([debian_root.INSTALL, "--list", *GROUPS], stdout=-1, text=True, check=True).stdout.split()
     versions = subprocess.run(["dpkg-query", "--show", *names], capture_output=True, text=True).stdout
+    if "COTDB_PACKAGES" in os.environ:      # some tests then do not test this tree
+        versions += str([(deb, os.stat(deb).st_mtime) for deb in glob.glob(os.environ["COTDB_PACKAGES"] + "/*.deb")])
     inputs = Inputs(SOURCE, in_release.sources(), versions)
     hashes = {path: inputs.hash(os.path.relpath(path, SOURCE)) for path in {test["path"] for test in tests}}
     return {test["id"]: hashes[test["path"]] for test in tests}
@@ -174,7 +179,7 @@ def tests_run(ask, options, tests, logs):
     plan = {"run": run, "results": RESULTS, "inputs": {test["id"]: inputs[test["id"]] for test in due}}
     is_through = parts_run(ask, options, due, plan, logs)
     if ask.resumes:
-        found = results.latest(results.read(RESULTS), input_hashes(tests))
+        found = results.latest(results.read(RESULTS), input_hashes(tests), ask.allow_flaky)
     else:
         found = {result.test: result for result in results.read(RESULTS) if result.run == run}
     return results.verdict({test["id"]: test["name"] for test in tests}, found, ask.allow_not_run) and is_through

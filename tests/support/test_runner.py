@@ -87,7 +87,9 @@ def test_all_continues(tree, tmp_path):
     assert tree.run("some/second")[0] == 0
     tree.put("doc/page.md", "two")
     code, output, ran = tree.run("--all")
-    assert (code, ran) == (0, {"long-first"}) and "retried: some/second: " in output
+    assert (code, ran) == (1, {"long-first"}) and "failed: some/second: it is flaky" in output
+    code, output, ran = tree.run("--all", "--allow-flaky")
+    assert (code, ran) == (0, set()) and "retried: some/second: " in output
     assert output.endswith("3 passed, 0 failed\n")
 
 
@@ -100,7 +102,8 @@ def test_inputs_of_real_tests():
     assert operations & inputs.pages == {"doc/install.md", "doc/operations.md", "doc/monitoring.md"}
     assert "doc/ctdb-commands.md" in inputs.of("tests/system/ctdb/test-subcommands")
     assert "tests/system/chaos/faults.py" in inputs.of("tests/system/chaos/test-quick")
-    assert {"tests/sim/main.c", "tests/unit/cli/health", "NEWS"} <= inputs.of("tests/unit/run")
+    assert {"tests/sim/main.c", "tests/system/docs/number_rows.py", "NEWS"} <= inputs.of("tests/unit/run")
+    assert "tests/system/cluster/harness.py" in inputs.of("tests/system/cluster/test_growing_records.py")
     assert inputs.pages <= inputs.of("tests/lint/run")
 
 
