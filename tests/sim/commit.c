@@ -189,6 +189,13 @@ static bool vreplica_is_served(struct vengine *e)
 	       !info.is_behind;
 }
 
+bool vreplica_is_lost(const struct vengine *e)
+{
+	struct core_db_info info;
+
+	return vreplica_info(e, &info) && info.is_lost;
+}
+
 /* All nodes are here, and none has what is awaited: its disk was replaced. An admin restores a
  * backup, or accepts the loss (floors.c). */
 static bool vreplica_is_given_up(const struct sim *s, const struct vengine *e)
@@ -223,6 +230,13 @@ static void vcommitter_begin(struct sim *s, struct vcommitter *c)
 	vcommitter_send(s, c);
 }
 
+/* A real engine spaces out the commits that are declined. Here they would congest a slow link until it counts as cut. */
+static bool vcommitter_must_wait(const struct sim *s, const struct vengine *e)
+{
+	return (!e->replica.is_attached || (s->is_healing && vreplica_is_lost(e))) &&
+	       !vreplica_is_given_up(s, e);
+}
+
 static void vcommitter_on_turn(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vcommitter *c = object;
@@ -231,8 +245,8 @@ static void vcommitter_on_turn(struct sim *s, void *object, void *data, uint64_t
 	if (c->turn != number || c->state != VCOMMITTER_IDLE || !c->e->is_running || s->is_quiet)
 		return;
 	/* One of the whole takes two numbers, and so does one that was overtaken */
-	if ((!c->e->replica.is_attached && !vreplica_is_given_up(s, c->e)) ||
-	    s->next_commit >= SIM_COMMITS - 50 || c->e->node->pfile.n >= SIM_COMMITS - 50)
+	if (vcommitter_must_wait(s, c->e) || s->next_commit >= SIM_COMMITS - 50 ||
+	    c->e->node->pfile.n >= SIM_COMMITS - 50)
 		vcommitter_turn_later(s, c, 10000 + sim_delay(s, s->think_us));
 	else
 		vcommitter_begin(s, c);

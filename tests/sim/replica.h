@@ -114,6 +114,7 @@ struct vtold {
 void vcommit_start(struct sim *s, struct vengine *e);
 void vcommit_engine_gone(struct sim *s, struct vengine *e);
 void vcommit_engine_leaves(struct sim *s, struct vengine *e);
+bool vreplica_is_lost(const struct vengine *e);	    /* the database waits for its newest version */
 void vcommit_now(struct sim *s, struct vengine *e); /* an idle one, at once */
 bool vcommit_has_orphan(const struct vengine *e);   /* of a client that has died */
 void vcommit_ended(void *world, uint64_t client, uint32_t reqid, int status, const char *text);

@@ -213,6 +213,11 @@ static void sim_fetch_all(struct sim *s)
 	}
 }
 
+static bool sim_has_data(struct sim *s)
+{
+	return sim_is_whole(s) && !vreplica_is_lost(s->node[0].engine);
+}
+
 /* Each node commits */
 static void sim_commit_all(struct sim *s)
 {
@@ -262,6 +267,8 @@ void sim_finish(struct sim *s)
 	sim_outlast_rest(s);
 	if (s->has_failed)
 		return;
+	/* The admin of floors.c looks only now and then */
+	sim_run_until(s, s->now_us + limit_us, sim_has_data);
 	generations = s->generations_begun;
 	detached = s->detached;
 	sim_settle(s);
