@@ -34,7 +34,7 @@ static void vfloors_on_saved(struct sim *s, void *object, void *data, uint64_t i
 		event_after(s, 5000, vfloors_on_saved, e, NULL, is_on_disk);
 	} else if (is_on_disk == 0 && s->has_bad_files && !s->is_healing &&
 		   random_next(&s->floors) % 30 == 0) {
-		e->file.is_bad = true;
+		e->file.is_bad = s->was_table_unsaved = true;
 		core_floors_saved(e->core, random_next(&s->floors) % 2 == 0 ? -ENOSPC : -EIO);
 		vengine_after(e);
 	} else if (is_on_disk == 0) {
@@ -208,7 +208,7 @@ bool vfloors_are_awaited(const struct vengine *e)
 bool vfloors_await_kept_out(struct sim *s)
 {
 	if (s->witness_kind == VWITNESS_GOOD && s->witness.len > 0 && !s->has_older &&
-	    !s->was_lock_local)
+	    !s->was_lock_local && !s->was_table_unsaved)
 		return false;
 	for (uint32_t i = 0; i < s->n; i++) {
 		const struct vengine *e = s->node[i].engine;

@@ -288,6 +288,8 @@ void sim_finish(struct sim *s)
 	sim_send_messages(s);
 	if (!sim_run_until(s, s->now_us + limit_us, sim_has_messages))
 		sim_fail(s, "message", "not every message has arrived");
+	if (s->generations_begun > generations) /* a late one may still be recovering */
+		sim_run_until(s, s->now_us + limit_us, sim_is_whole);
 	if (!s->has_failed && !check_is_whole(s, &why))
 		sim_fail(s, "liveness", "it does not stay whole: %s", why);
 	if (!s->has_failed &&

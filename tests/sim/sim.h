@@ -190,7 +190,8 @@ struct sim {
 	bool is_lock_alien; /* somebody else has it */
 	bool is_lock_kept;  /* the file system keeps it for a dead holder */
 	bool is_lock_hung_without_quorum;
-	bool was_lock_local; /* some node has used a file of its own */
+	bool was_lock_local;	/* some node has used a file of its own */
+	bool was_table_unsaved; /* its node then looks downgraded, which outdates the witness */
 
 	/* fencer */
 	enum vfencing fencing;
