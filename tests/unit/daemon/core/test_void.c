@@ -92,6 +92,21 @@ static void test_unsent(void **state)
 	core_free(c);
 }
 
+/* A push is sent again in the next generation, to a member that may know VOID */
+static void test_push_beside_an_older_peer(void **state)
+{
+	struct world w;
+	struct core *c = begin(&w);
+
+	(void)state;
+	c->node[1]->protocol = PROTOCOL_VOID - 1;
+	assert_int_equal(core_push(c, DB, KEY, &w.header, slice_of("old", 3)), 0);
+	core_emptied(c, DB, KEY, &w.header);
+	assert_int_equal(heard(&w, PACKET_VOID).n, 0);
+	assert_int_equal(c->count.voids_pending, 1);
+	core_free(c);
+}
+
 /* Reports merge, and the record is not forgotten before the right answer has come */
 static void test_round(void **state)
 {
@@ -155,6 +170,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_unsent),
+		cmocka_unit_test(test_push_beside_an_older_peer),
 		cmocka_unit_test(test_round),
 		cmocka_unit_test(test_silent_peer),
 		cmocka_unit_test(test_receiver),
