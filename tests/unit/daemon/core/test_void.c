@@ -169,10 +169,8 @@ static void test_receiver(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_unsent),
-		cmocka_unit_test(test_push_beside_an_older_peer),
-		cmocka_unit_test(test_round),
-		cmocka_unit_test(test_silent_peer),
+		cmocka_unit_test(test_unsent),	 cmocka_unit_test(test_push_beside_an_older_peer),
+		cmocka_unit_test(test_round),	 cmocka_unit_test(test_silent_peer),
 		cmocka_unit_test(test_receiver),
 	};
 
