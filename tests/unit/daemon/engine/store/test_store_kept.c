@@ -264,8 +264,9 @@ static void a_copy_is_whole_and_replaces_nothing(void **state)
 	enum { BYTES = 300000 };
 	struct world *w = *state;
 	int fd = memfd_create("source", 0), folder = open(w->dir, O_RDONLY);
-	char aside[ASIDE_SIZE];
+	char aside[ASIDE_SIZE], missing[ASIDE_SIZE];
 
+	(void)snprintf(missing, sizeof(missing), "%s/none", w->dir); /* on the same filesystem */
 	shell("mkdir -p %s/persistent", w->dir);
 	for (int i = 0; i < 2; i++) {
 		lacks_noreplace = i;
@@ -276,8 +277,8 @@ static void a_copy_is_whole_and_replaces_nothing(void **state)
 		assert_int_equal(ftruncate(fd, 1), 0);
 		assert_int_equal(aside_copy(fd, path_of(w), NULL), -EEXIST);
 		assert_int_equal(files_like(w, "*", NULL, 0), 1);
-		assert_int_equal(aside_succeed("/none", path_of(w), NULL, aside), -ENOENT);
-		assert_int_equal(aside_replace("/none", path_of(w), ASIDE_REPLACED, aside),
+		assert_int_equal(aside_succeed(missing, path_of(w), NULL, aside), -ENOENT);
+		assert_int_equal(aside_replace(missing, path_of(w), ASIDE_REPLACED, aside),
 				 -ENOENT);
 		shell("cmp %s/source %s && rm %s*", w->dir, path_of(w), path_of(w));
 	}
