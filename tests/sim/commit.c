@@ -240,12 +240,15 @@ static bool vcommitter_must_wait(const struct sim *s, const struct vengine *e)
 static void vcommitter_on_turn(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vcommitter *c = object;
+	uint32_t reserve;
 
 	(void)data;
 	if (c->turn != number || c->state != VCOMMITTER_IDLE || !c->e->is_running || s->is_quiet)
 		return;
+	/* Commits that were declined must leave some numbers for a restore */
+	reserve = vreplica_is_given_up(s, c->e) ? 35 : 50;
 	/* One of the whole takes two numbers, and so does one that was overtaken */
-	if (vcommitter_must_wait(s, c->e) || s->next_commit >= SIM_COMMITS - 50 ||
+	if (vcommitter_must_wait(s, c->e) || s->next_commit + reserve >= SIM_COMMITS ||
 	    c->e->node->pfile.n >= SIM_COMMITS - 50)
 		vcommitter_turn_later(s, c, 10000 + sim_delay(s, s->think_us));
 	else
