@@ -24,7 +24,6 @@
 #include "lib/cotdb.h"
 #include "lib/payload.h"
 
-#define RECOVERY_MAGIC	 0xf53bc0e7U /* libtdb's, of an area that holds something */
 #define FILE_MAX_BYTES	 (1LL << 32) /* the most that a TDB can have */
 #define SMALL_BYTES	 (16U << 20) /* a longer file is also judged before it is copied */
 #define SAMPLE_KEYS	 1000U
@@ -271,7 +270,7 @@ static bool has_rollback(struct slice file)
 	struct cursor c;
 
 	if (at < TDB_HEADER_BYTES || file.len < PIECE || at > file.len - PIECE ||
-	    tdb_word(file.p, at + MAGIC) != RECOVERY_MAGIC ||
+	    tdb_word(file.p, at + MAGIC) != PIECE_RECOVERY ||
 	    tdb_word(file.p, at + DATA_LEN) > file.len - at - PIECE)
 		return false;
 	c = cursor_of(file.p + at + PIECE, tdb_word(file.p, at + DATA_LEN));
