@@ -40,6 +40,7 @@ bool vlost_now(struct sim *s, const struct vclient *c)
 	s->loser[c->db][c->key].generation =
 	    e->core != NULL && !e->core->is_recovering ? core_generation(e->core) : 0;
 	s->has_lost = e->file.is_bad = true;
+	s->was_lost[c->db][c->key] = true;
 	s->lost++;
 	vtraverse_moved(s, c->db, c->key);
 	return true;

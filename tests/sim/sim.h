@@ -217,6 +217,7 @@ struct sim {
 	struct vgiven given[SIM_FILES][SIM_KEYS][16]; /* the last hand-offs */
 	uint32_t given_n[SIM_FILES][SIM_KEYS];
 	struct vloser loser[SIM_FILES][SIM_KEYS]; /* engine: NULL: it is not lost */
+	bool was_lost[SIM_FILES][SIM_KEYS];
 	bool has_lost; /* an engine that was active has ended, and had not handed over all */
 	uint64_t traverse_clients;
 
