@@ -339,7 +339,7 @@ static void restore_text(const struct restore *r)
 		puts("Empty records remain, and winbindd cannot map their SIDs: the commit that "
 		     "removes them was "
 		     "too large. Restore again when all nodes run this release and have enough "
-		     "free space.");
+		     "free space. Above 250 MiB that does not help: see doc/limits.md.");
 	if (p->mappings_kept > 0)
 		printf("%zu newer mappings were kept, so that nobody else gets their ids.\n",
 		       p->mappings_kept);
