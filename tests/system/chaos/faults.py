@@ -257,7 +257,8 @@ class Faults:
         return add
 
     def write_nodelist(self):
-        """corosync.conf on all nodes, and told to those that run"""
+        """Writes corosync.conf on all nodes, and has those that run read it. Each is asked, because a reload travels
+        through corosync's ring, and a node that the others do not list has a ring of its own."""
         for k in self.everybody():
             host_file = f"{base.folder(k)}/etc/corosync/corosync.conf"
             whole = self.conf.setdefault(k, base.read(host_file))
@@ -268,7 +269,9 @@ class Faults:
                 base.write(host_file, text)
             else:
                 self.run(k, f"cat >/etc/corosync/corosync.conf <<'END'\n{text}END")
-        self.on_one("corosync-cfgtool -R")
+        for k in self.everybody():
+            with contextlib.suppress(NotNow):       # its corosync reads the file when it starts
+                self.run(k, "corosync-cfgtool -R")
 
     def help_up(self):
         """What the end of a fault could not do, where its node was off or paused; again and again until all is well"""
