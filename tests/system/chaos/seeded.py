@@ -124,7 +124,7 @@ def main(kind, args, sandbox_options, own_options=""):
         violations = sum(run.check(is_finished=not failures).values())
         failures += crashes(args.nodes)
         if failures or violations:
-            print("\n".join(failures))
-            sys.exit(f"seed {args.seed}, {args.nodes} nodes: {violations} violations, {len(failures)} failures; "
-                     f"kept in {keep(run, args)}")
+            # The message comes after the nodes' logs, so the end of the output has the cause
+            sys.exit("\n".join([*failures, f"seed {args.seed}, {args.nodes} nodes: {violations} violations, "
+                                f"{len(failures)} failures; kept in {keep(run, args)}"]))
     say(f"seed {args.seed}, {args.nodes} nodes: all is well")
