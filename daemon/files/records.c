@@ -38,6 +38,18 @@ struct core_content records_name(struct tdb_context *tdb)
 	return records_name_of(slice_of(value, sizeof(value)));
 }
 
+/* tdb_parse_record() reports every failure of its search as TDB_ERR_NOEXIST, so the lock is taken before it */
+int records_name_read(struct tdb_context *tdb, struct core_content *name)
+{
+	const TDB_DATA key = records_data(records_sequence_key());
+
+	if (tdb_chainlock_read(tdb, key) != 0)
+		return -EIO;
+	*name = records_name(tdb);
+	(void)tdb_chainunlock_read(tdb, key);
+	return 0;
+}
+
 int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),
 		 void *arg)
 {

@@ -28,6 +28,8 @@ static inline struct slice records_sequence_key(void)
 /* The name in a value of the sequence number's record, or in the file's, whoever has written it; all 0: there is none */
 struct core_content records_name_of(struct slice value);
 struct core_content records_name(struct tdb_context *tdb);
+/* The same outside a transaction, where that would take a lock that fails for a missing record. 0 or -EIO */
+int records_name_read(struct tdb_context *tdb, struct core_content *name);
 
 /* Calls f for each record of a rec_buffer, until that is not 0. 0, -EBADMSG, or f's */
 int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),

@@ -96,16 +96,13 @@ static int span_add(struct judge *j, uint32_t begin, uint64_t end)
 	return 0;
 }
 
-/* Takes a piece that a list names */
-static int piece_take(struct judge *j, uint32_t at, struct piece *p)
+/* Of a piece that a list names */
+static int piece_read(struct judge *j, uint32_t at, struct piece *p)
 {
-	uint64_t end;
-
 	if (at < pieces_begin(j) || at % WORD != 0 || at > j->size - sizeof(*p))
 		return judge_fail(j, "a list points outside the file");
 	memcpy(p, j->base + at, sizeof(*p));
-	end = (uint64_t)at + sizeof(*p) + p->len;
-	if (end > j->size)
+	if ((uint64_t)at + sizeof(*p) + p->len > j->size)
 		return judge_fail(j, "a block is longer than the file");
 	if (p->len % WORD != 0)
 		return judge_fail(j, "a block's length is not aligned");
@@ -113,7 +110,14 @@ static int piece_take(struct judge *j, uint32_t at, struct piece *p)
 	j->taken_bytes += sizeof(*p) + p->len;
 	if (j->taken_bytes > j->size)
 		return judge_fail(j, "a list reaches a block twice");
-	return span_add(j, at, end);
+	return 0;
+}
+
+static int piece_take(struct judge *j, uint32_t at, struct piece *p)
+{
+	int rc = piece_read(j, at, p);
+
+	return rc == 0 ? span_add(j, at, (uint64_t)at + sizeof(*p) + p->len) : rc;
 }
 
 static int free_list_follow(struct judge *j)
@@ -474,16 +478,15 @@ int store_judge(const void *file, size_t len, struct store_verdict *v,
 	return rc;
 }
 
+/* *map is NULL for an empty file */
 static int file_map(int fd, void **map, size_t *len)
 {
 	struct stat st;
 
 	if (fstat(fd, &st) != 0)
 		return -errno;
-	if (st.st_size <= 0)
-		return -EIO;
 	*len = (size_t)st.st_size;
-	*map = mmap(NULL, *len, PROT_READ, MAP_SHARED, fd, 0);
+	*map = *len > 0 ? mmap(NULL, *len, PROT_READ, MAP_SHARED, fd, 0) : NULL;
 	return *map == MAP_FAILED ? -errno : 0;
 }
 
@@ -497,7 +500,8 @@ int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *l
 	if (rc != 0)
 		return rc;
 	rc = store_judge(map, len, v, lost);
-	munmap(map, len);
+	if (map != NULL)
+		munmap(map, len);
 	return rc;
 }
 
@@ -506,7 +510,7 @@ static size_t chain_find(struct judge *j, uint32_t hash, struct slice key, void 
 	size_t head = TDB_HEADER_BYTES + (hash % j->hash_size + 1) * (size_t)WORD;
 	struct piece p;
 
-	for (uint32_t at = tdb_word(j->base, head); at != 0 && piece_take(j, at, &p) == 0;
+	for (uint32_t at = tdb_word(j->base, head); at != 0 && piece_read(j, at, &p) == 0;
 	     at = p.next) {
 		const unsigned char *bytes = j->base + at + sizeof(p);
 
@@ -520,22 +524,22 @@ static size_t chain_find(struct judge *j, uint32_t hash, struct slice key, void 
 	return 0;
 }
 
-size_t store_judge_find(int fd, struct slice key, void *value, size_t len)
+int store_judge_find(int fd, struct slice key, void *value, size_t len, size_t *at)
 {
 	struct store_verdict v;
 	struct judge j = { .v = &v };
 	void *map = NULL;
-	size_t at = 0;
+	int rc = file_map(fd, &map, &j.file_len);
 
-	if (file_map(fd, &map, &j.file_len) != 0)
-		return 0;
+	*at = 0;
+	if (rc != 0 || map == NULL)
+		return rc;
 	j.file = map;
 	if (header_read(&j) == 0) {
-		at = chain_find(&j, hash_old(key.p, (uint32_t)key.len), key, value, len);
-		if (at == 0)
-			at = chain_find(&j, jenkins_hash(key), key, value, len);
+		*at = chain_find(&j, hash_old(key.p, (uint32_t)key.len), key, value, len);
+		if (*at == 0)
+			*at = chain_find(&j, jenkins_hash(key), key, value, len);
 	}
-	free(j.span);
 	munmap(map, j.file_len);
-	return at;
+	return 0;
 }

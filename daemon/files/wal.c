@@ -85,7 +85,7 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 	    may_be_torn) /* an earlier attempt may have stored all commits, and failed to sync them */
 		rc = sync_file(tdb_fd(tdb));
 	if (rc == 0)
-		*last = records_name(tdb);
+		rc = records_name_read(tdb, last);
 	(void)tdb_close(tdb);
 	return rc;
 }
@@ -104,12 +104,14 @@ int wal_close(struct tdb_context *tdb)
 
 int wal_begin(struct tdb_context *tdb, uint64_t *at)
 {
-	const struct core_content now = records_name(tdb);
+	struct core_content now;
 	struct wal_paths p;
 	int rc;
 
 	paths_make(&p, tdb_name(tdb));
 	rc = is_missing(p.log) ? files_remove(&p) : -EEXIST;
+	if (rc == 0)
+		rc = records_name_read(tdb, &now);
 	if (rc == 0)
 		rc = aside_copy(tdb_fd(tdb), p.checkpoint, NULL);
 	if (rc == 0)
@@ -133,7 +135,7 @@ static int wal_checkpoint(const struct wal_file *f, const struct wal_paths *p,
 
 int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at)
 {
-	const struct core_content now = records_name(tdb);
+	struct core_content now;
 	uint64_t end = *at;
 	struct wal_paths p;
 	struct wal_file f;
@@ -142,7 +144,9 @@ int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64
 
 	paths_make(&p, tdb_name(tdb));
 	*at = 0;
-	rc = wal_file_open(&f, p.log, O_RDWR);
+	rc = records_name_read(tdb, &now);
+	if (rc == 0)
+		rc = wal_file_open(&f, p.log, O_RDWR);
 	if (rc != 0)
 		return rc;
 	if (end > WAL_BLOCK && end + change->records.len >= WAL_BYTES) {
@@ -211,7 +215,7 @@ static int file_look(const char *path, const struct wal_paths *p, const struct c
 		     const struct core_content *last, struct core_content *name, enum file_is *is)
 {
 	uint8_t value[SEQUENCE_BYTES] = { 0 };
-	int fd = open(p->file, O_RDONLY | O_CLOEXEC), rc = 0;
+	int fd = open(p->file, O_RDONLY | O_CLOEXEC), rc;
 	struct store_verdict v;
 	bool is_good = false;
 	size_t at;
@@ -219,9 +223,9 @@ static int file_look(const char *path, const struct wal_paths *p, const struct c
 	*is = FILE_REMOVED;
 	if (fd < 0)
 		return errno == ENOENT ? 0 : -errno;
-	at = store_judge_find(fd, records_sequence_key(), value, sizeof(value));
+	rc = store_judge_find(fd, records_sequence_key(), value, sizeof(value), &at);
 	*name = records_name_of(slice_of(value, sizeof(value)));
-	if (at == 0 || !name_is_between(name, first, last)) {
+	if (rc == 0 && (at == 0 || !name_is_between(name, first, last))) {
 		rc = store_judge_file(fd, &v, NULL);
 		is_good = rc == 0 && v.odd_bytes == 0 && v.records_n > 0;
 	}
@@ -230,7 +234,7 @@ static int file_look(const char *path, const struct wal_paths *p, const struct c
 		*is = is_good && !name_may_be_torn(path, at, name, last) ? FILE_LATER : FILE_OTHER;
 	else
 		*is = is_good ? FILE_OTHER : FILE_TORN;
-	return rc == -EBADMSG || rc == -EIO ? 0 : rc;
+	return rc == -EBADMSG ? 0 : rc;
 }
 
 /* The checkpoint has all commits now */
@@ -265,27 +269,38 @@ static int checkpoint_install(const char *path, const struct wal_paths *p,
 	return rc;
 }
 
-/* Of a log and its checkpoint only one is there. -EBADMSG: the log shows that the file has lost commits */
+/* -EBADMSG: the log shows that a file of this version has lost commits */
+static int log_compare(const struct wal_paths *p, const struct core_content *version)
+{
+	struct core_content stored;
+	struct wal_file f;
+	int rc = wal_file_open(&f, p->log, O_RDONLY);
+
+	if (rc != 0)
+		return rc == -ENOENT || rc == -EBADMSG ? 0 : rc;
+	rc = wal_file_stored(&f, &stored);
+	(void)close(f.fd);
+	if (version->seq < stored.seq && name_is_between(version, &f.first, &stored))
+		rc = -EBADMSG;
+	return rc;
+}
+
+/* Of a log and its checkpoint only one is there */
 static int file_keep(const struct wal_paths *p)
 {
 	uint8_t value[SEQUENCE_BYTES] = { 0 };
 	int fd = open(p->file, O_RDWR | O_CLOEXEC), rc;
-	struct wal_file f;
+	struct core_content version;
+	size_t at = 0;
 
 	if (fd < 0)
 		return errno == ENOENT ? 0 : -errno;
 	rc = sync_file(fd);
-	if (rc == 0 && store_judge_find(fd, records_sequence_key(), value, sizeof(value)) != 0 &&
-	    wal_file_open(&f, p->log, O_RDONLY) == 0) {
-		const struct core_content version = records_name_of(slice_of(value, sizeof(value)));
-		const struct core_content stored = wal_file_stored(&f);
-
-		if (version.seq < stored.seq && name_is_between(&version, &f.first, &stored))
-			rc = -EBADMSG;
-		(void)close(f.fd);
-	}
+	if (rc == 0)
+		rc = store_judge_find(fd, records_sequence_key(), value, sizeof(value), &at);
 	(void)close(fd);
-	return rc;
+	version = records_name_of(slice_of(value, sizeof(value)));
+	return at != 0 ? log_compare(p, &version) : rc;
 }
 
 /* Whether the file proves by its checksum that it has every commit of the log, as it does unless the power was lost */
@@ -327,7 +342,7 @@ static int log_recover(const char *path)
 	if (rc != 0)
 		return rc;
 	rc = checkpoint_advance(&f, p.checkpoint, true, &last);
-	stored = wal_file_stored(&f);
+	(void)wal_file_stored(&f, &stored); /* the replay has read what counts, or has failed */
 	(void)close(f.fd);
 	if (rc == 0 &&
 	    last.seq < stored.seq) /* an entry is damaged, or the checkpoint is an old one */

@@ -178,19 +178,24 @@ uint32_t wal_file_checkpoint_bytes(const struct wal_file *f)
 }
 
 /* It also looks behind a damaged block. The entries of earlier laps have lower sequence numbers. */
-struct core_content wal_file_stored(const struct wal_file *f)
+int wal_file_stored(const struct wal_file *f, struct core_content *stored)
 {
-	struct core_content stored = f->first;
 	const off_t end = lseek(f->fd, 0, SEEK_END);
+	int error = end < 0 ? -errno : 0;
 	struct entry e;
 
+	*stored = f->first;
 	for (uint64_t at = WAL_BLOCK; (off_t)at < end; at += entry_bytes(e.len)) {
-		if (entry_read(f, at, &e) != 0)
+		int rc = entry_read(f, at, &e);
+
+		if (rc != 0)
 			e.len = 0;
-		else if (e.before.seq > stored.seq)
-			stored = e.before;
+		else if (e.before.seq > stored->seq)
+			*stored = e.before;
+		if (rc != 0 && rc != -ENODATA)
+			error = rc;
 	}
-	return stored;
+	return error;
 }
 
 /* Stores the entry at *at if it follows the content of tdb, adds its length to *stored then, and moves on. -ENODATA:

@@ -23,8 +23,9 @@ int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_con
 		   const struct core_change *change, uint32_t checkpoint_bytes);
 /* checkpoint_bytes of the first entry: the checkpoint's length before any of these entries went into it; or 0 */
 uint32_t wal_file_checkpoint_bytes(const struct wal_file *f);
-/* The highest version that an entry changes, or f->first. It was stored, even if that entry is torn. */
-struct core_content wal_file_stored(const struct wal_file *f);
+/* The highest version that an entry changes, or f->first. It was stored, even if that entry is torn. After an error
+ * it is that of the entries that could be read. */
+int wal_file_stored(const struct wal_file *f, struct core_content *stored);
 /* Stores all entries that carry the content of tdb on, in transactions of whole entries */
 int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb);
 

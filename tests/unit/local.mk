@@ -169,6 +169,7 @@ $(transport_tests): libtransport_world.a
 
 # Damaged files, and the log
 files_tests =
+files_tests += tests/unit/daemon/files/test_failing_calls
 files_tests += tests/unit/daemon/files/test_store_damage
 files_tests += tests/unit/daemon/files/test_store_judge
 files_tests += tests/unit/daemon/files/test_wal_power
@@ -186,6 +187,10 @@ tests_unit_daemon_engine_addresses_test_conn_share_SOURCES = tests/unit/daemon/e
 tests_unit_daemon_engine_addresses_test_kernel_watch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=recvmsg
 tests_unit_lib_test_codec_SOURCES = tests/unit/lib/test_codec.c tests/fuzz/decode_all.c tests/fuzz/decode_all.h
 tests_unit_lib_test_libcotdb_LDADD = libcotdb.la libcotdb-base.a $(CMOCKA_LIBS)
+tests_unit_daemon_files_test_failing_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+tests_unit_daemon_files_test_failing_calls_LDADD = $(LDADD) -ldl
+tests_unit_daemon_files_test_failing_calls_SOURCES = tests/unit/daemon/files/test_failing_calls.c \
+	tests/unit/daemon/files/failing_call.c tests/unit/daemon/files/failing_call.h
 # with a short log
 tests_unit_daemon_files_test_wal_power_CPPFLAGS = $(AM_CPPFLAGS) -DWAL_BYTES=32768U
 tests_unit_daemon_files_test_wal_power_SOURCES = tests/unit/daemon/files/test_wal_power.c \

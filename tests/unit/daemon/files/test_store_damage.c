@@ -124,7 +124,8 @@ static void test_damaged(void **state)
 
 	assert_int_equal(ftruncate(tdb_fd(tdb), 100), 0);
 	assert_int_equal(db_judge(tdb, &v), -EBADMSG);
-	assert_int_equal(store_judge(NULL, 0, &v, NULL), -EBADMSG);
+	assert_int_equal(ftruncate(tdb_fd(tdb), 0), 0);
+	assert_int_equal(db_judge(tdb, &v), -EBADMSG);
 	tdb_close(tdb);
 }
 
@@ -197,6 +198,70 @@ static void test_area_half_written(void **state)
 	tdb_close(tdb);
 }
 
+/* Bytes behind the file's old end are explained only by a recovery area whose saved bytes are those of the file */
+static void test_area_must_match(void **state)
+{
+	enum { AREA = 64, JUNK = 0x6a6a6a6a };
+	static const struct {
+		uint32_t offset, len, data_len;
+		bool is_explained;
+	} cases[] = {
+		{ 32, 16, 28, true },
+		{ 32, 16, AREA + 4, false },	   /* more than the area holds */
+		{ 32, 24, 28, false },		   /* more than was written */
+		{ 32, 0, 28, false },		   /* nothing */
+		{ 28, 20, 32, false },		   /* other bytes */
+		{ 32, 14, 28, false },		   /* a part of the word that names the area */
+		{ UINT32_MAX - 3, 16, 28, false }, /* from outside the file */
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct tdb_context *tdb = db_new();
+		uint32_t at = (uint32_t)lseek(tdb_fd(tdb), 0, SEEK_END);
+		uint32_t entry = at + PIECE_KEY, old_end = entry + AREA;
+		const struct piece area = { 0, AREA, old_end, cases[i].data_len, 0, 0 };
+		struct store_verdict v;
+
+		assert_int_equal(pwrite(tdb_fd(tdb), &area, sizeof(area), at), sizeof(area));
+		put(tdb, entry, cases[i].offset);
+		put(tdb, entry + 4, cases[i].len);
+		for (uint32_t k = 0; k < 16; k += 4)
+			put(tdb, entry + 8 + k, get(tdb, 32 + k));
+		put(tdb, old_end, JUNK);
+		put(tdb, TDB_RECOVERY_OFFSET, at);
+		assert_int_equal(db_judge(tdb, &v), 0);
+		assert_int_equal(v.traced_bytes, cases[i].is_explained ? 4 : 0);
+		assert_int_equal(v.odd_bytes, cases[i].is_explained ? 0 : 4);
+		tdb_close(tdb);
+	}
+}
+
+/* The same for an area without a header: what it has begun to save must be a page of the file */
+static void test_half_written_area_must_match(void **state)
+{
+	static const uint32_t cases[][2] = { { UINT32_MAX - 3, 8 }, { 0, UINT32_MAX }, { 0, 12 } };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct tdb_context *tdb = db_new();
+		uint32_t at = (uint32_t)lseek(tdb_fd(tdb), 0, SEEK_END), entry = at + PIECE_KEY;
+		struct store_verdict v;
+
+		put(tdb, entry, cases[i][0]);
+		put(tdb, entry + 4, cases[i][1]);
+		put(tdb, entry + 8, get(tdb, 0));
+		put(tdb, entry + 12, get(tdb, 4));
+		put(tdb, TDB_RECOVERY_OFFSET, at);
+		assert_int_equal(db_judge(tdb, &v), 0);
+		assert_int_equal(v.odd_bytes, 16);
+		put(tdb, entry, 0);
+		put(tdb, entry + 4, 8);
+		expect_whole(tdb);
+		tdb_close(tdb);
+	}
+}
+
 /* Whatever a word is, there is an answer */
 static void test_any_word(void **state)
 {
@@ -243,6 +308,8 @@ int main(void)
 		cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_area_without_header),
 		cmocka_unit_test(test_area_half_written),
+		cmocka_unit_test(test_area_must_match),
+		cmocka_unit_test(test_half_written_area_must_match),
 		cmocka_unit_test(test_any_word),
 		cmocka_unit_test(test_damaged_file_keeps_its_length),
 	};

@@ -1,0 +1,524 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * test_failing_calls.c: each job on the files of a database is done again and again, and another of its system calls
+ * and allocations fails each time. A job may fail then, but it must not lose a commit, or report what it has not done.
+ *
+ * Version N of the database has the sequence number N, and N in each record.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <cmocka.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "daemon/common/log.h"
+#include "daemon/files/aside.h"
+#include "daemon/files/checksum.h"
+#include "daemon/files/history_file.h"
+#include "daemon/files/mend.h"
+#include "daemon/files/shape.h"
+#include "daemon/files/store_judge.h"
+#include "daemon/files/wal.h"
+#include "daemon/worker/worker_commit.h"
+#include "failing_call.h"
+
+#define FILE_NAME "p.tdb.0"
+#define COPY	  "copy"
+
+enum { KEYS = 2, VALUE_BYTES = 3000, NONE = -1, DAMAGED = -2 };
+
+static struct tdb_context *tdb;
+static uint64_t log_at, got_sum;
+static uint8_t first[1 << 20]; /* the file at version 1 */
+static size_t first_len;
+static char aside[ASIDE_SIZE];
+
+/* ---- versions ---- */
+
+static struct core_change change_to(uint64_t version, bool is_whole)
+{
+	static uint8_t buf[(KEYS + 1) * (VALUE_BYTES + 100)], value[VALUE_BYTES];
+	struct writer w = writer_of(buf, sizeof(buf));
+	struct ctdb_rec_data r = { .data = slice_of(value, sizeof(value)) };
+
+	memcpy(value + RECORD_HEADER_SIZE, &version, sizeof(version));
+	ctdb_rec_buffer_encode(&w, &(struct ctdb_rec_buffer){ 1, KEYS + 1 });
+	for (uint32_t key = 0; key < KEYS; key++) {
+		r.key = slice_of(&key, sizeof(key));
+		ctdb_rec_data_encode(&w, &r);
+	}
+	r.key = records_sequence_key();
+	r.data.len = SEQUENCE_BYTES;
+	ctdb_rec_data_encode(&w, &r);
+	return (struct core_change){ 1, 1, slice_of(buf, w.len), is_whole, true };
+}
+
+static int commit(uint64_t version, bool is_whole, uint64_t *at)
+{
+	struct core_change change = change_to(version, is_whole);
+
+	return worker_apply(tdb, &change, at);
+}
+
+static int version_of(const char *path)
+{
+	struct tdb_context *t = mend_open(path);
+	uint64_t version, sum;
+	bool is_good;
+
+	if (t == NULL)
+		return errno == ENOENT ? NONE : DAMAGED;
+	version = records_name(t).seq;
+	is_good = checksum_is_stored(t, &sum) && checksum_verify(t, &sum) == 0;
+	for (uint32_t key = 0; key < KEYS; key++) {
+		TDB_DATA value = tdb_fetch(t, records_data(slice_of(&key, sizeof(key))));
+
+		is_good &= value.dsize == VALUE_BYTES &&
+			   memcmp(value.dptr + RECORD_HEADER_SIZE, &version, sizeof(version)) == 0;
+		free(value.dptr);
+	}
+	(void)tdb_close(t);
+	return is_good ? (int)version : DAMAGED;
+}
+
+/* Whether a file that matches has this version */
+static bool has(const char *pattern, int version)
+{
+	bool is_found = false;
+	glob_t g = { 0 };
+
+	(void)glob(pattern, 0, NULL, &g);
+	for (size_t i = 0; i < g.gl_pathc; i++)
+		is_found |= version_of(g.gl_pathv[i]) == version;
+	globfree(&g);
+	return is_found;
+}
+
+static bool is_there(const char *path)
+{
+	return access(path, F_OK) == 0;
+}
+
+static void file_close(void)
+{
+	if (tdb != NULL)
+		(void)tdb_close(tdb);
+	tdb = NULL;
+}
+
+/* Nothing that was written to the file beside a log has reached the disk */
+static void power_fails(void)
+{
+	int fd;
+
+	file_close();
+	if (!is_there(FILE_NAME WAL_SUFFIX) || !is_there(FILE_NAME WAL_CHECKPOINT_SUFFIX))
+		return;
+	fd = open(FILE_NAME, O_WRONLY | O_TRUNC);
+	assert_int_equal(write(fd, first, first_len), first_len);
+	assert_int_equal(close(fd), 0);
+}
+
+static int recover(void)
+{
+	return wal_recover(FILE_NAME);
+}
+
+/* ---- before a job ---- */
+
+static void at_1(void)
+{
+	tdb = tdb_open(FILE_NAME, 7, TDB_DISALLOW_NESTING, O_RDWR | O_CREAT, 0600);
+	assert_non_null(tdb);
+	log_at = 0;
+	assert_int_equal(commit(1, true, NULL), 0);
+	first_len = (size_t)pread(tdb_fd(tdb), first, sizeof(first), 0);
+	assert_in_range(first_len, 1, sizeof(first) - 1);
+}
+
+static void at_3_without_log(void)
+{
+	at_1();
+	assert_int_equal(commit(3, false, NULL), 0);
+}
+
+static void at_3(void)
+{
+	at_1();
+	assert_int_equal(commit(2, false, &log_at) | commit(3, false, &log_at), 0);
+}
+
+static void with_full_log(void)
+{
+	at_3();
+	log_at = 3 * WAL_BYTES;
+}
+
+static void after_power_loss(void)
+{
+	at_3();
+	power_fails();
+}
+
+/* An older release has committed, and knows nothing of the log */
+static void at_4_beside_log(void)
+{
+	at_3();
+	assert_int_equal(commit(4, false, NULL), 0);
+	file_close();
+}
+
+static void without_checkpoint(void)
+{
+	after_power_loss();
+	assert_int_equal(unlink(FILE_NAME WAL_CHECKPOINT_SUFFIX), 0);
+}
+
+static void with_empty_file(void)
+{
+	after_power_loss();
+	assert_int_equal(truncate(FILE_NAME, 0), 0);
+}
+
+static void with_damaged_checkpoint(void)
+{
+	at_3();
+	file_close();
+	assert_int_equal(truncate(FILE_NAME WAL_CHECKPOINT_SUFFIX, 200), 0);
+}
+
+static void with_copy_of_1(void)
+{
+	at_1();
+	assert_int_equal(aside_copy(tdb_fd(tdb), COPY, NULL) | commit(3, false, NULL), 0);
+}
+
+/* A record of that name with a value is no checksum */
+static void without_checksum(void)
+{
+	static const uint8_t value[RECORD_HEADER_SIZE + 1];
+
+	at_3_without_log();
+	assert_int_equal(records_store(tdb, checksum_key(), slice_of(value, sizeof(value))), 0);
+}
+
+static void on_plain_filesystem(void)
+{
+	with_copy_of_1();
+	is_plain_filesystem = true;
+}
+
+static void with_wrong_checksum(void)
+{
+	at_1();
+	assert_int_equal(checksum_store(tdb, 1), 0);
+}
+
+/* A transaction that is cut short has left bytes behind the end */
+static void with_traces(void)
+{
+	at_1();
+	assert_int_equal(pwrite(tdb_fd(tdb), "junk", 4, (off_t)first_len), 4);
+}
+
+/* ---- jobs, each followed by what has to hold after it ---- */
+
+static int commit_4(void)
+{
+	return commit(4, false, &log_at);
+}
+
+static int commit_4_whole(void)
+{
+	return commit(4, true, &log_at);
+}
+
+static bool is_committed(int rc)
+{
+	bool is_served = rc != 0 || records_name(tdb).seq == 4;
+
+	power_fails();
+	return is_served && recover() == 0 && (has(FILE_NAME, 4) || (rc != 0 && has(FILE_NAME, 3)));
+}
+
+static bool is_recovered(int rc)
+{
+	return (rc == 0 || recover() == 0) && has(FILE_NAME, 3) && !is_there(FILE_NAME WAL_SUFFIX);
+}
+
+/* A checkpoint that cannot be read counts as damaged */
+static bool keeps_both(int rc)
+{
+	return (rc == 0 || recover() == 0) && has(FILE_NAME, 4) &&
+	       (has(FILE_NAME ".replaced-*", 3) ||
+		has(FILE_NAME WAL_CHECKPOINT_SUFFIX ".damaged-*", 1));
+}
+
+static bool is_found_damaged(int rc)
+{
+	return rc != 0 && recover() == -EBADMSG;
+}
+
+static int export(void)
+{
+	return wal_export(FILE_NAME, COPY);
+}
+
+static bool is_exported(int rc)
+{
+	return rc != -ENOENT && (rc != 0 || has(COPY, 3)) && has(FILE_NAME, 1) && is_recovered(-1);
+}
+
+static bool is_not_exported(int rc)
+{
+	return rc != 0 && has(FILE_NAME, 4);
+}
+
+static int keep(void)
+{
+	return aside_keep(tdb_fd(tdb), FILE_NAME, ASIDE_DAMAGED, aside);
+}
+
+static bool is_kept(int rc)
+{
+	file_close();
+	return (rc != 0 || has(aside, 3)) && !has(FILE_NAME ".damaged-*", DAMAGED);
+}
+
+static int copy_over(void)
+{
+	return aside_copy(tdb_fd(tdb), COPY, aside);
+}
+
+static bool is_copied_over(int rc)
+{
+	return rc == 0 ? has(COPY, 3) && has(aside, 1) : has(COPY "*", 1) && !has(COPY, DAMAGED);
+}
+
+static int fill(struct tdb_context *to, void *arg)
+{
+	struct core_change change = change_to(5, true);
+
+	(void)arg;
+	return records_change(to, &change);
+}
+
+static int build(void)
+{
+	return shape_build(COPY, 7, 0, fill, NULL);
+}
+
+static bool is_built(int rc)
+{
+	return rc != 0 || has(COPY, 5);
+}
+
+static int verify(void)
+{
+	uint64_t sum;
+
+	return checksum_verify(tdb, &sum);
+}
+
+static int sum_get(void)
+{
+	return checksum_get(tdb, &got_sum);
+}
+
+static bool is_summed(int rc)
+{
+	uint64_t sum;
+
+	return checksum_verify(tdb, &sum) == 0 && (rc != 0 || got_sum == sum);
+}
+
+static bool has_failed(int rc)
+{
+	return rc != 0;
+}
+
+static int mend(void)
+{
+	return mend_file(tdb, first_len);
+}
+
+static bool is_mended(int rc)
+{
+	struct store_verdict v;
+	bool is_clean = (rc == 0 || mend() == 0) && store_judge_file(tdb_fd(tdb), &v, NULL) == 0;
+
+	file_close();
+	return is_clean && v.odd_bytes + v.traced_bytes == 0 && has(FILE_NAME, 1);
+}
+
+static int note(void)
+{
+	static const struct history_note one = { .n = 1, .content = { { .generation = 1 } } };
+
+	return history_file_write(FILE_NAME, &one);
+}
+
+static bool is_noted(int rc)
+{
+	static struct history_note found;
+
+	return history_file_read(FILE_NAME, &found) == 0 && (rc != 0 || found.n == 1);
+}
+
+static const struct job {
+	const char *name;
+	void (*prepare)(void);
+	int (*run)(void);
+	bool (*holds)(int rc);
+	int rc; /* if no call fails */
+} jobs[] = {
+	{ "a commit that begins a log", at_3_without_log, commit_4, is_committed, 0 },
+	{ "a commit into a log", at_3, commit_4, is_committed, 0 },
+	{ "a commit into a full log", with_full_log, commit_4, is_committed, 0 },
+	{ "a commit that ends a log", at_3, commit_4_whole, is_committed, 0 },
+	{ "a recovery", after_power_loss, recover, is_recovered, 0 },
+	{ "a recovery of an empty file", with_empty_file, recover, is_recovered, 0 },
+	{ "a recovery of a later file", at_4_beside_log, recover, keeps_both, 0 },
+	{ "a recovery without a checkpoint", without_checkpoint, recover, is_found_damaged,
+	  -EBADMSG },
+	{ "a recovery of an intact file", with_damaged_checkpoint, recover, is_recovered, 0 },
+	{ "an export", after_power_loss, export, is_exported, 0 },
+	{ "an export of a later file", at_4_beside_log, export, is_not_exported, -ENOENT },
+	{ "keeping a copy", at_3_without_log, keep, is_kept, 0 },
+	{ "replacing a copy", with_copy_of_1, copy_over, is_copied_over, 0 },
+	{ "that without hard links", on_plain_filesystem, copy_over, is_copied_over, 0 },
+	{ "building a file", with_copy_of_1, build, is_built, 0 },
+	{ "verifying a wrong checksum", with_wrong_checksum, verify, has_failed, -EBADMSG },
+	{ "computing a checksum", without_checksum, sum_get, is_summed, 0 },
+	{ "mending", with_traces, mend, is_mended, 0 },
+	{ "noting a history", at_1, note, is_noted, 0 },
+};
+
+/* ---- */
+
+static void folder_empty(void)
+{
+	glob_t g = { 0 };
+
+	file_close();
+	is_plain_filesystem = false;
+	(void)glob("*", 0, NULL, &g);
+	for (size_t i = 0; i < g.gl_pathc; i++)
+		assert_int_equal(unlink(g.gl_pathv[i]), 0);
+	globfree(&g);
+}
+
+static unsigned int descriptors(void)
+{
+	unsigned int n = 0;
+
+	for (int fd = 0; fd < 16; fd++)
+		n += fcntl(fd, F_GETFD, NULL) >= 0;
+	return n;
+}
+
+/* How often it went wrong */
+static unsigned int job_try(const struct job *job, bool is_lasting)
+{
+	const unsigned int open_n = descriptors();
+	unsigned int wrong = 0, n = 0;
+	const char *call;
+	int rc;
+
+	do {
+		bool holds;
+
+		job->prepare();
+		failing_call_begin(++n, is_lasting);
+		rc = job->run();
+		call = failing_call_end();
+		holds = rc <= 0 && job->holds(rc);
+		folder_empty();
+		if (!holds) {
+			print_message("%s goes wrong, with result %d, if call %u fails: %s%s\n",
+				      job->name, rc, n, call != NULL ? call : "none",
+				      is_lasting ? ", and all after it" : "");
+			wrong++;
+		}
+		assert_int_equal(descriptors(), open_n);
+	} while (call != NULL);
+	assert_int_equal(rc, job->rc);
+	assert_true(n > 1);
+	return wrong;
+}
+
+static void jobs_try(bool is_lasting)
+{
+	unsigned int wrong = 0;
+
+	for (size_t i = 0; i < sizeof(jobs) / sizeof(jobs[0]); i++)
+		wrong += job_try(&jobs[i], is_lasting);
+	assert_int_equal(wrong, 0);
+}
+
+static void one_call_fails(void **state)
+{
+	(void)state;
+	jobs_try(false);
+}
+
+static void all_calls_fail_from_one_on(void **state)
+{
+	(void)state;
+	jobs_try(true);
+}
+
+/* Also where only access() can tell that the name is taken */
+static void no_copy_replaces_another(void **state)
+{
+	char name[ASIDE_SIZE] = "";
+
+	(void)state;
+	on_plain_filesystem();
+	assert_int_equal(aside_copy(tdb_fd(tdb), COPY, NULL), -EEXIST);
+	memset(name, 'x', sizeof(name) - 1);
+	assert_int_equal(aside_copy(tdb_fd(tdb), name, NULL), -ENAMETOOLONG);
+	assert_int_equal(aside_move(COPY, name, ASIDE_REPLACED, aside), -ENAMETOOLONG);
+	assert_true(has(COPY, 1) && !is_there(COPY ASIDE_UNFINISHED));
+	folder_empty();
+}
+
+static void truncated_records_change_nothing(void **state)
+{
+	(void)state;
+	at_1();
+	for (size_t len = 1; len < change_to(2, false).records.len; len += 1000) {
+		struct core_change change = change_to(2, false);
+
+		change.records.len = len;
+		assert_int_equal(records_commit(tdb, &change), -EBADMSG);
+	}
+	file_close();
+	assert_true(has(FILE_NAME, 1));
+	folder_empty();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(one_call_fails),
+		cmocka_unit_test(all_calls_fail_from_one_on),
+		cmocka_unit_test(no_copy_replaces_another),
+		cmocka_unit_test(truncated_records_change_nothing),
+	};
+	char folder[] = "/tmp/cotdb-test-calls-XXXXXX";
+	int failed;
+
+	if (mkdtemp(folder) == NULL || chdir(folder) != 0)
+		return 1;
+	log_level_set(LOG_ERR);
+	failed = cmocka_run_group_tests(tests, NULL, NULL);
+	folder_empty();
+	return rmdir(folder) != 0 || failed;
+}
