@@ -6,6 +6,7 @@
 #include <string.h>
 #include <cmocka.h>
 #include "core_peer.h"
+#include "lib/jenkins.h"
 
 size_t peer_output(struct core *c, uint8_t *buf, size_t size)
 {
@@ -41,4 +42,49 @@ int peer_input(struct core *c, struct writer *w)
 
 	memcpy(w->p, &len, sizeof(len));
 	return core_peer_input(c, pnn_of(1), slice_of(w->p, w->len));
+}
+
+int peer_say(struct core *c, struct packet p)
+{
+	uint8_t buf[512];
+	struct writer out =
+	    peer_packet(buf, sizeof(buf), p.type, core_generation(c),
+			p.type == PACKET_ACK ? 0 : core_peer_received(c, pnn_of(1)) + 1);
+
+	memcpy(buf + out.len - sizeof(p.ack), &p.ack, sizeof(p.ack));
+	p.db_id = p.db_id != 0 ? p.db_id : jenkins_db_id("a.tdb");
+	p.key = p.key.len != 0 ? p.key : slice_of("key", 3);
+	switch (p.type) {
+#define U8(field)  writer_u8(&out, p.field);
+#define U32(field) writer_u32(&out, p.field);
+#define U64(field) writer_u64(&out, p.field);
+#define KEY	   writer_block(&out, p.key.p, p.key.len);
+#define DATA	   writer_block(&out, p.data.p, p.data.len);
+#define ENTRIES	   writer_bytes(&out, p.data.p, p.data.len);
+#define PACKET(name, of, handler, fields)                                                          \
+	case PACKET_##name:                                                                        \
+		fields break;
+#include "daemon/core/wire/packet.def"
+	default:
+		fail();
+	}
+	return peer_input(c, &out);
+}
+
+unsigned int peer_heard(struct core *c, uint8_t type)
+{
+	static uint8_t out[65536];
+	size_t len = peer_output(c, out, sizeof(out));
+	unsigned int n = 0;
+	struct packet p;
+
+	core_peer_sent(c, pnn_of(1), len);
+	for (size_t at = 0; at < len; at += p.raw.len) {
+		uint32_t size;
+
+		memcpy(&size, out + at, sizeof(size));
+		assert_int_equal(packet_decode(slice_of(out + at, size), &p), 0);
+		n += p.type == type;
+	}
+	return n;
 }

@@ -13,5 +13,9 @@ struct writer peer_packet(uint8_t *buf, size_t size, uint8_t type, uint32_t gene
 			  uint64_t seq);
 /* Gives it to node1, with its length. As core_peer_input() */
 int peer_input(struct core *c, struct writer *w);
+/* The same for node2's next packet. Its database is a.tdb and its key "key", unless it names others. */
+int peer_say(struct core *c, struct packet p);
+/* How many packets of this type node1 has sent to node2 since the previous call */
+unsigned int peer_heard(struct core *c, uint8_t type);
 
 #endif

@@ -10,7 +10,7 @@
 #include "daemon/core/records/doubt.h"
 #include "daemon/core/records/vacuum.h"
 
-enum { SELF, PEER, LOST };
+enum { SELF, PEER, LOST, FOURTH };
 
 static struct world w;
 static struct core *c;
@@ -63,22 +63,33 @@ static void key_with(uint32_t lmaster, uint32_t deputy)
 	} while (slot_lmaster(c, hash).v != lmaster || slot_deputy(c, hash).v != deputy);
 }
 
-/* A third member is added to the generation by hand. Only its DONE is missing. */
-static int setup_unswept(void **state)
+/* To the generation, by hand. It gets no slots. */
+static void member_add(void)
 {
-	struct node *third;
+	struct node *n = node_get(c, pnn_of((uint32_t)c->active.n));
 
+	n->boot_id = 5;
+	n->is_member = n->is_active = true;
+	c->active.inc = realloc(c->active.inc, (c->active.n + 1) * sizeof(*c->active.inc));
+	assert_non_null(c->active.inc);
+	c->active.inc[c->active.n++] = (struct incarnation){ n->pnn, n->boot_id };
+}
+
+static int setup_sweeping(void **state)
+{
 	(void)state;
 	c = node_with_peer(&w);
-	third = node_get(c, pnn_of(LOST));
-	third->boot_id = 5;
-	third->is_member = third->is_active = true;
-	c->active.inc = realloc(c->active.inc, 3 * sizeof(*c->active.inc));
-	assert_non_null(c->active.inc);
-	c->active.inc[c->active.n++] = (struct incarnation){ third->pnn, third->boot_id };
+	member_add();
 	slot_assign(c);
 	c->membership->has_deputies = true;
 	key_with(LOST, SELF);
+	return 0;
+}
+
+/* Only the third member's DONE is missing */
+static int setup_unswept(void **state)
+{
+	setup_sweeping(state);
 	core_sweep_end(c, call.db_id, c->active.generation);
 	hear(PEER, (struct packet){ .type = PACKET_DONE });
 	return 0;
@@ -226,6 +237,110 @@ static void test_request_outlives_an_old_location(void **state)
 	assert_int_equal(sent(PEER, PACKET_FORWARD, NULL), 1);
 }
 
+/* That one has given the slots of another member to their deputies */
+static void test_two_members_in_doubt(void **state)
+{
+	(void)state;
+	member_add();
+	hear_doubt(PEER, LOST);
+	hear_doubt(FOURTH, PEER);
+	assert_true(c->node[FOURTH]->is_shunned);
+	assert_false(c->node[PEER]->is_shunned);
+	assert_false(doubt_is_agreed(c));
+}
+
+/* Until its DOUBT, that survivor may still get the record from the lost member */
+static void test_answer_before_doubt_does_not_count(void **state)
+{
+	(void)state;
+	member_add();
+	hear_doubt(FOURTH, LOST);
+	core_call(c, 1, 1, &call);
+	hear(FOURTH, (struct packet){ .type = PACKET_HAS });
+	hear(PEER, (struct packet){ .type = PACKET_HAS });
+	hear_doubt(PEER, LOST);
+	assert_int_equal(w.replies, 0);
+	hear(PEER, (struct packet){ .type = PACKET_HAS });
+	assert_int_equal(w.replies, 1);
+}
+
+/* Of an inherited slot a newer LOCATION may have gone to the lost lmaster. No daemon serves the long key. */
+static void test_sweep_leaves_out(void **state)
+{
+	static const uint8_t too_long[CORE_MAX_KEY + 1];
+	struct core_sweep_entry e = { .key = slice_of(too_long, sizeof(too_long)) };
+	struct packet report = { 0 };
+
+	(void)state;
+	core_sweep_batch(c, call.db_id, c->active.generation, &e, 1);
+	key_with(LOST, PEER);
+	hear_doubt(PEER, LOST);
+	e.key = call.key;
+	core_sweep_batch(c, call.db_id, c->active.generation, &e, 1);
+	key_with(PEER, SELF);
+	e.key = call.key;
+	core_sweep_batch(c, call.db_id, c->active.generation, &e, 1);
+	core_sweep_end(c, call.db_id, c->active.generation);
+	assert_int_equal(sent(PEER, PACKET_REPORT, &report), 1);
+	assert_int_equal(report.n, 1);
+}
+
+static void test_nothing_is_counted_twice(void **state)
+{
+	const struct packet theirs = { .type = PACKET_DOUBT_COUNT, .n = 10 };
+	const struct core_traverse_entry no_header = { call.key, slice_of("x", 1) };
+
+	(void)state;
+	hear(PEER, theirs); /* before any doubt */
+	hear(LOST, (struct packet){ .type = PACKET_CLAIM, .rsn = 7 });
+	hear_doubt(PEER, LOST);
+	hear(PEER, theirs);
+	hear(PEER, theirs);
+	for (unsigned int reads = 1; reads <= 2; reads++) {
+		if (reads == 2) /* the pass begins again */
+			doubt_count_db_closed(c, db_get(c, call.db_id));
+		w.now += 500;
+		doubt_tick(c);
+		doubt_tick(c);
+		assert_int_equal(w.reads, reads);
+	}
+	core_traverse_records(c, w.read[1].cookie, &no_header, 1);
+	core_traverse_read_end(c, w.read[1].cookie, CORE_CHAIN_END, 0);
+	assert_int_equal(c->records->doubt->records, 11);
+}
+
+/* Its locks are held until the next generation */
+static void test_count_skips_a_frozen_database(void **state)
+{
+	(void)state;
+	hear_doubt(PEER, LOST);
+	db_get(c, call.db_id)->wipe.fsm.state = WIPE_FROZEN;
+	doubt_tick(c);
+	doubt_tick(c);
+	assert_int_equal(w.reads, 0);
+	assert_int_equal(sent(PEER, PACKET_DOUBT_COUNT, NULL), 1);
+}
+
+/* The owner remembers only so many of them. No doubt is involved, but it takes many members. */
+static void test_all_of_many_copies_are_revoked(void **state)
+{
+	(void)state;
+	while (c->active.n < READERS_MAX + 3)
+		member_add();
+	w.has_record = true;
+	for (uint32_t i = 1; i < c->active.n; i++) {
+		hear(PEER, (struct packet){ .type = PACKET_FORWARD, .orig = i | ORIG_READONLY });
+		assert_int_equal(sent(i, PACKET_COPY, NULL), 1);
+	}
+	core_call(c, 1, 1, &call);
+	for (uint32_t i = 1; i < c->active.n; i++) {
+		assert_int_equal(sent(i, PACKET_REVOKE, NULL), 1);
+		assert_int_equal(w.replies, 0);
+		hear(i, (struct packet){ .type = PACKET_REVOKED });
+	}
+	assert_int_equal(w.replies, 1);
+}
+
 static void test_impossible_doubts(void **state)
 {
 	(void)state;
@@ -269,6 +384,15 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(test_drained_is_not_cached, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_request_outlives_an_old_location, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_two_members_in_doubt, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_answer_before_doubt_does_not_count, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_sweep_leaves_out, setup_sweeping, teardown),
+		cmocka_unit_test_setup_teardown(test_nothing_is_counted_twice, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_count_skips_a_frozen_database, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_all_of_many_copies_are_revoked, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_impossible_doubts, setup, teardown),
 		cmocka_unit_test_teardown(test_no_packet_after_a_gap, teardown),

@@ -70,32 +70,6 @@ static void record_set(uint32_t dmaster, uint32_t flags)
 	memcpy(w.record, "here", w.record_len = 4);
 }
 
-/* From the peer, with the key NAME. Its database is a.tdb unless it names one. */
-static int say(struct core *c, struct packet p)
-{
-	uint8_t buf[512];
-	struct writer out = peer_packet(buf, sizeof(buf), p.type, core_generation(c),
-					core_peer_received(c, PEER) + 1);
-
-	memcpy(buf + out.len - sizeof(p.ack), &p.ack, sizeof(p.ack));
-	p.db_id = p.db_id != 0 ? p.db_id : A_ID;
-	switch (p.type) {
-#define U8(field)  writer_u8(&out, p.field);
-#define U32(field) writer_u32(&out, p.field);
-#define U64(field) writer_u64(&out, p.field);
-#define KEY	   writer_block(&out, NAME.p, NAME.len);
-#define DATA	   writer_block(&out, p.data.p, p.data.len);
-#define ENTRIES	   writer_bytes(&out, p.data.p, p.data.len);
-#define PACKET(name, of, handler, fields)                                                          \
-	case PACKET_##name:                                                                        \
-		fields break;
-#include "daemon/core/wire/packet.def"
-	default:
-		fail();
-	}
-	return peer_input(c, &out);
-}
-
 /* The type of the last packet for the peer since the previous call, or 0 */
 static uint8_t heard(struct core *c)
 {
@@ -153,7 +127,7 @@ static void test_no_answer_from_a_failing_file(void **state)
 		record_set(1, RECORD_IS_COPY);
 		(void)heard(c);
 		*cases[i].fault = true;
-		(void)say(c, (struct packet){ .type = cases[i].type, .rsn = 30 });
+		(void)peer_say(c, (struct packet){ .type = cases[i].type, .rsn = 30 });
 		assert_int_equal(seen.retired, cases[i].why);
 		assert_int_equal(heard(c), 0);
 		assert_int_equal(w.header.rsn, 20);
@@ -176,12 +150,12 @@ static void test_record_cannot_be_given(void **state)
 	(void)state;
 	record_set(0, 0);
 	w.record_len = CORE_MAX_RECORD + 1;
-	assert_int_equal(say(c, ask), CORE_TAKEN);
+	assert_int_equal(peer_say(c, ask), CORE_TAKEN);
 	assert_int_equal(heard(c), PACKET_REFUSED);
 	assert_int_equal(w.header.dmaster.v, 0);
 	assert_int_equal(seen.retired, REASON_NONE);
 	ops.get = get_damaged; /* it would refuse for ever */
-	(void)say(c, ask);
+	(void)peer_say(c, ask);
 	assert_int_equal(seen.retired, REASON_ENGINE_RESTARTING);
 	assert_int_equal(heard(c), 0);
 	core_free(c);
@@ -305,7 +279,8 @@ static void test_transfer_cannot_be_written(void **state)
 	assert_int_equal(w.status, COMMIT_REFUSED);
 	assert_int_equal(core_replace_lost(c, 1, 2, P_ID, records_of(8)), -EEXIST);
 	assert_int_equal(
-	    say(c,
+	    peer_say(
+		c,
 		(struct packet){ .type = PACKET_PART, .db_id = P_ID, .cookie = 5, .is_last = 1 }),
 	    CORE_TAKEN);
 	core_transfer_written(c, P_ID, 4, -EIO); /* an earlier one */
@@ -334,7 +309,7 @@ static void test_retired_node_does_nothing(void **state)
 	core_replace(c, 1, 3, P_ID, records_of(8));
 	core_message(c, CORE_BROADCAST_ALL, 7, NAME);
 	core_vacuum_schedule(c, A_ID, NAME);
-	(void)say(c, (struct packet){ .type = PACKET_GRANT });
+	(void)peer_say(c, (struct packet){ .type = PACKET_GRANT });
 	deliver(&w);
 	core_peer_down(c, PEER);
 	core_supervisor(c, PEER, false, false);
@@ -343,6 +318,14 @@ static void test_retired_node_does_nothing(void **state)
 	core_membership(c, both, 1, ring);
 	core_set_address(c, "127.0.0.2");
 	core_leave(c, 1000);
+	core_started(c, (struct incarnation){ PEER, 5 });
+	core_revoked(c, (struct incarnation){ PEER, PEER_BOOT });
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	core_witness_answered(c, &(struct core_witness_answer){ .result = CORE_WITNESS_DONE });
+	core_push(c, A_ID, NAME, &w.header, NAME);
+	core_sweep_batch(c, A_ID, generation, &(struct core_sweep_entry){ .key = NAME }, 1);
+	core_client_drained(c, 1);
+	core_traverse_read_end(c, 1, CORE_CHAIN_END, 0);
 	assert_int_equal(core_generation(c), generation);
 	core_free(c);
 }
@@ -355,12 +338,15 @@ static void test_copy_replaces_nothing_better(void **state)
 
 	(void)state;
 	record_set(0, 0);
-	assert_int_equal(say(c, (struct packet){ .type = PACKET_COPY, .rsn = 30 }), CORE_TAKEN);
+	assert_int_equal(peer_say(c, (struct packet){ .type = PACKET_COPY, .rsn = 30 }),
+			 CORE_TAKEN);
 	assert_int_equal(w.header.dmaster.v, 0);
 	record_set(1, 0);
-	assert_int_equal(say(c, (struct packet){ .type = PACKET_COPY, .rsn = 19 }), CORE_TAKEN);
+	assert_int_equal(peer_say(c, (struct packet){ .type = PACKET_COPY, .rsn = 19 }),
+			 CORE_TAKEN);
 	assert_int_equal(w.header.rsn, 20);
-	assert_int_equal(say(c, (struct packet){ .type = PACKET_COPY, .rsn = 21 }), CORE_TAKEN);
+	assert_int_equal(peer_say(c, (struct packet){ .type = PACKET_COPY, .rsn = 21 }),
+			 CORE_TAKEN);
 	assert_int_equal(w.header.rsn, 21);
 	core_free(c);
 }
@@ -381,7 +367,7 @@ static void test_bad_commits_are_declined(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < CASES; i++) {
-		assert_int_equal(say(c, cases[i]), CORE_TAKEN);
+		assert_int_equal(peer_say(c, cases[i]), CORE_TAKEN);
 		assert_int_equal(heard(c), PACKET_DECLINED);
 		assert_int_equal(c->replicas->prepared_bytes, 0);
 	}
@@ -402,12 +388,14 @@ static void test_malformed_packets(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < CASES; i++) {
-		assert_int_equal(say(c, (struct packet){ .type = cases[i], .n = 2, .data = NAME }),
-				 CORE_TAKEN);
+		assert_int_equal(
+		    peer_say(c, (struct packet){ .type = cases[i], .n = 2, .data = NAME }),
+		    CORE_TAKEN);
 		assert_int_equal(seen.malformed, i + 1);
 	}
 	/* It acknowledges what was never sent */
-	assert_int_equal(say(c, (struct packet){ .type = PACKET_DONE, .ack = 1000 }), -EBADMSG);
+	assert_int_equal(peer_say(c, (struct packet){ .type = PACKET_DONE, .ack = 1000 }),
+			 -EBADMSG);
 	assert_int_equal(seen.retired, REASON_NONE);
 	core_free(c);
 }

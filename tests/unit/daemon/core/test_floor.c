@@ -366,6 +366,20 @@ static void test_outlived(void **state)
 	core_free(c);
 }
 
+/* Otherwise it would begin empty at its next attach */
+static void test_no_room_for_a_database_with_a_floor(void **state)
+{
+	struct world w;
+	struct core *c = started(&w, NULL, stored);
+
+	(void)state;
+	w.is_full = true;
+	deliver(&w);
+	assert_int_equal(w.retired, 1);
+	assert_false(core_node_is_active(c, pnn_of(0)));
+	core_free(c);
+}
+
 /* kind: 0 accepts, 2 forgets */
 static void loss_deliver(struct core *c, uint8_t kind, uint32_t db_id)
 {
@@ -422,6 +436,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_format),
+		cmocka_unit_test(test_no_room_for_a_database_with_a_floor),
 		cmocka_unit_test(test_below_the_floor),
 		cmocka_unit_test(test_witness_cannot_vouch),
 		cmocka_unit_test(test_witness_is_out_of_date),

@@ -177,6 +177,11 @@ static void test_answered_when_all_have_it(void **state)
 	assert_int_equal(who.node_n, 1);
 	assert_int_equal(who.node[0].v, 1);
 	assert_int_equal(w.pushed, 0);
+	for (uint32_t i = 0; i <= 64; i++)
+		assert_int_equal(core_push_await(c, 3, i), i < 64 ? -EINPROGRESS : -EBUSY);
+	core_client_gone(c, 3);
+	core_push_waits(c, 3, &who);
+	assert_int_equal(who.node_n, 0);
 	peer_has(c, p.ticket);
 	assert_int_equal(w.pushed, 1);
 	core_free(c);

@@ -44,6 +44,60 @@ static void test_session_resumes(void **state)
 	core_free(c);
 }
 
+/* The peer is always some packets behind, so the queue is never empty: its front has to be used again */
+static void test_queue_stays_small(void **state)
+{
+	enum { BEHIND = 5 };
+	static uint8_t buf[2 << 20];
+	struct world w;
+	struct core *c = node_with_peer(&w);
+	const struct session *s = &c->node[1]->session;
+	struct packet p;
+
+	(void)state;
+	(void)peer_heard(c, 0);
+	for (uint64_t i = 0; i < 1000; i++) {
+		core_message(c, 1, i, slice_of(buf, 1000));
+		assert_int_equal(peer_heard(c, PACKET_MESSAGE), 1);
+		if (i >= BEHIND)
+			peer_say(c, (struct packet){ .ack = s->next_seq - 1 - BEHIND,
+						     .type = PACKET_ACK });
+	}
+	assert_in_range(s->size, 1, 65536);
+	core_peer_down(c, pnn_of(1));
+	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, s->next_seq - 2), 0);
+	assert_int_equal(packet_decode(slice_of(buf, peer_output(c, buf, sizeof(buf))), &p), 0);
+	assert_int_equal(p.srvid, 999);
+	(void)peer_heard(c, 0);
+
+	/* A large packet stays until all of it is sent, whatever the peer says. Then its memory is freed. */
+	core_message(c, 1, 7, slice_of(buf, sizeof(buf)));
+	core_peer_sent(c, pnn_of(1), 100);
+	peer_say(c, (struct packet){ .type = PACKET_ACK, .ack = s->next_seq - 1 });
+	assert_int_equal(s->sent - s->acked, 100);
+	core_peer_sent(c, pnn_of(1), s->end - s->sent);
+	core_message(c, 1, 7, slice_of(buf, 1));
+	(void)peer_heard(c, 0);
+	peer_say(c, (struct packet){ .type = PACKET_ACK, .ack = s->next_seq - 1 });
+	assert_int_equal(s->size, 0);
+	core_free(c);
+}
+
+/* No time passes here */
+static void test_much_is_acknowledged_at_once(void **state)
+{
+	static const uint8_t data[400];
+	const struct packet p = { .type = PACKET_MESSAGE, .data = slice_of(data, sizeof(data)) };
+	struct world w;
+	struct core *c = node_with_peer(&w);
+
+	(void)state;
+	for (size_t i = 0; i < (256 << 10) / sizeof(data); i++)
+		assert_int_equal(peer_say(c, p), CORE_TAKEN);
+	assert_int_equal(peer_heard(c, PACKET_ACK), 1);
+	core_free(c);
+}
+
 /* Nobody acknowledges an ACK: while all packets go the other way, none is kept */
 static void test_session_one_way(void **state)
 {
@@ -249,6 +303,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_session_resumes),
+		cmocka_unit_test(test_queue_stays_small),
+		cmocka_unit_test(test_much_is_acknowledged_at_once),
 		cmocka_unit_test(test_session_one_way),
 		cmocka_unit_test(test_session_of_joiner),
 		cmocka_unit_test(test_sweep_waits_for_peer),

@@ -510,6 +510,24 @@ static void without_corosync_the_engine_is_killed_and_retired(void **state)
 	end(&f, "RSKRLXno-corosync");
 }
 
+static void without_corosync_a_pause_ends_the_daemon(void **state)
+{
+	enum reason why;
+	struct fake f;
+
+	(void)state;
+	begin_running(&f);
+	supervise_engine_ended(f.s, REASON_NO_SPACE);
+	supervise_engine_ended(f.s, REASON_STOPPING); /* there is none any more */
+	supervise_retired(f.s, true);
+	assert_false(supervise_is_ending(f.s, &why));
+	supervise_fail(f.s, REASON_NO_COROSYNC);
+	assert_true(supervise_is_ending(f.s, &why));
+	assert_int_equal(why, REASON_NO_COROSYNC);
+	supervise_tick(f.s);
+	end(&f, "RSRVXno-corosync");
+}
+
 /* Of any other end the supervisors hear that nothing is left behind */
 static void only_a_failed_retiring_leaves_something_behind(void **state)
 {
@@ -541,6 +559,7 @@ int main(void)
 		cmocka_unit_test(a_final_reason_ends_the_daemon),
 		cmocka_unit_test(an_engine_that_was_told_to_stop_stops_the_daemon),
 		cmocka_unit_test(without_corosync_the_engine_is_killed_and_retired),
+		cmocka_unit_test(without_corosync_a_pause_ends_the_daemon),
 		cmocka_unit_test(only_a_failed_retiring_leaves_something_behind),
 	};
 
