@@ -364,6 +364,45 @@ def test_id_mappings_of_more_than_64_mib(cluster):
 
 
 @pytest.mark.long
+def test_a_restore_fails_between_its_parts(cluster):
+    """At its last key, which is too long. The same command finishes it, and so does a restore of all records."""
+    c = cluster(1, "--no-pacemaker", "--token", "3000")
+    c.wait_active(1)
+    put(c, "own.tdb", {b"old": b"1"})
+    c.shared_file("small").write_bytes(backup("own.tdb", 1, {b"small": b"2"}))
+
+    def restore(file, options):
+        return f"cotdb db restore /clusterfs/{file} --database own.tdb {options}"
+
+    def fail(options, fill):
+        rows = {fill + b"%d" % i: fill * (1 << 20) for i in range(62)}
+        c.shared_file("large").write_bytes(backup("own.tdb", 1, {**rows, b"z" * 65000: b"x"}))
+        done = c.run(1, restore("large", options))
+        assert done.returncode == 1 and re.search(r"only partly restored: [1-9]\d of \d+ changes", done.stderr), done
+        c.sh(1, "test -f " + done.stderr.partition("are saved in ")[2].split()[0])
+        c.shared_file("large").write_bytes(backup("own.tdb", 1, rows))
+
+    def is_partial():
+        return db(c, 1, "diff /clusterfs/small")["is_partial"]
+
+    fail("--missing", b"a")
+    refused(c, "cotdb db backup /tmp/live.tar", "only partly restored")
+    c.sh(1, restore("small", "--missing"))
+    assert is_partial(), "another merge does not finish it"
+    c.sh(1, restore("large", "--missing"))
+    assert not is_partial()
+    assert [db(c, 1, f"diff /clusterfs/{file}")["only_in_copy"] for file in ("one", "small", "large")] == [0, 0, 0]
+
+    fail("--missing", b"b")
+    fail("", b"A")
+    c.shared_file("large").write_bytes(c.shared_file("small").read_bytes())
+    c.sh(1, restore("large", "--missing"))
+    assert is_partial(), "nor does that merge finish the restore that came after it"
+    c.sh(1, restore("small", ""))
+    assert live(c, 1) == {"own.tdb": {b"small": b"2"}}
+
+
+@pytest.mark.long
 def test_a_merge_loads_only_databases_with_ids(cluster):
     c = cluster(1, "--no-pacemaker", "--token", "3000")
     c.wait_active(1)

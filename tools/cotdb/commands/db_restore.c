@@ -34,6 +34,7 @@
 #include "tools/cotdb/db/each.h"
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
+#include "lib/jenkins.h"
 #include "lib/json_add.h"
 #include "lib/payload.h"
 
@@ -53,6 +54,8 @@ struct restore {
 	bool
 	    has_begun; /* a lost database is served again, but only begun_n of its records are back */
 	size_t begun_n;
+	char mark[8192]; /* for CONTENT_PARTIAL */
+	bool is_repeat;	 /* the database has that mark */
 };
 
 static bool is_of_all(const struct restore *r)
@@ -156,12 +159,29 @@ static void restore_progress(void *arg, size_t done)
 			   r->source->content.database, done, r->plan.n);
 }
 
+/* A merge is finished by the same merge, so its mark has its options. With the path alone, it takes a restore of all
+ * records: that is the mark of a merge which finds another restore unfinished. */
+static void mark_make(struct restore *r)
+{
+	size_t len = (size_t)snprintf(r->mark, sizeof(r->mark), "%s%s", r->source->path,
+				      r->args.is_missing ? " --missing" : "");
+
+	for (int i = 0; i < r->args.only_n && len < sizeof(r->mark); i++)
+		len += (size_t)snprintf(r->mark + len, sizeof(r->mark) - len, " --only %s",
+					r->args.only[i]);
+	r->is_repeat = r->served.is_partial &&
+		       r->served.partial_hash == jenkins_hash(slice_of(r->mark, strlen(r->mark)));
+	if (r->served.is_partial && !r->is_repeat)
+		r->mark[strlen(r->source->path)] = '\0';
+}
+
 static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transaction *t)
 {
 	struct restore_commit c = { .transaction = t,
-				    .source = r->source->path,
+				    .source = r->mark,
 				    .is_partial = r->served.is_partial,
 				    .makes_whole = is_of_all(r),
+				    .is_repeat = r->is_repeat,
 				    .progress = restore_progress,
 				    .arg = r };
 	char why[600];
@@ -275,7 +295,8 @@ static int restore_served(struct restore *r)
 		    tool_fail(r->t, TOOL_EXIT_FAILED, "nothing was changed: %s", r->plan.refusal);
 	if (code == 0)
 		code = size_check(r);
-	if (r->plan.n > 0 || (r->served.is_partial && is_of_all(r))) {
+	mark_make(r);
+	if (r->plan.n > 0 || r->is_repeat || (r->served.is_partial && is_of_all(r))) {
 		if (code == 0)
 			code = copy_keep(r, db);
 		if (code == 0)

@@ -21,6 +21,7 @@
 #include "daemon/files/checksum.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/common/tdb_header.h"
+#include "lib/jenkins.h"
 #include "lib/cotdb.h"
 #include "lib/payload.h"
 
@@ -43,6 +44,7 @@ static int content_add(struct content *c, struct slice key, struct slice value)
 	}
 	if (slice_equal(key, slice_of(CONTENT_PARTIAL, sizeof(CONTENT_PARTIAL)))) {
 		c->is_partial = value.len > 0;
+		c->partial_hash = jenkins_hash(value);
 		return 0;
 	}
 	if (key.len == 0 || value.len == 0) {

@@ -32,10 +32,11 @@ struct content {
 	struct content_record
 	    *record; /* by key; without that of the sequence number and CONTENT_PARTIAL */
 	size_t n, size;
-	size_t empty_n;	     /* deleted records whose headers remain; they are not among the n */
-	uint64_t newest_rsn; /* of a file: the highest in its records' headers */
-	bool is_partial;     /* it has the record CONTENT_PARTIAL */
-	uint32_t flags;	     /* of a file: CTDB_DB_*, as it tells of the database */
+	size_t empty_n;	       /* deleted records whose headers remain; they are not among the n */
+	uint64_t newest_rsn;   /* of a file: the highest in its records' headers */
+	bool is_partial;       /* it has the record CONTENT_PARTIAL */
+	uint32_t partial_hash; /* jenkins_hash() of its value */
+	uint32_t flags;	       /* of a file: CTDB_DB_*, as it tells of the database */
 	/* Of a live database that is merged into: the next one that has ids of the same sort, or NULL. Borrowed. */
 	const struct content *related;
 };

@@ -47,7 +47,7 @@ static int commit(struct restore_commit *c)
 /* All so far, with more to come */
 static int part_commit(struct restore_commit *c, size_t done)
 {
-	int rc = c->is_partial ? 0 : partial_store(c, c->source);
+	int rc = partial_store(c, c->source);
 
 	if (rc == 0)
 		rc = commit(c);
@@ -70,7 +70,7 @@ static size_t steps_bytes(const struct plan *p)
 
 static int steps_commit(struct restore_commit *c, const struct plan *p)
 {
-	bool ends_partial = c->makes_whole || !c->is_partial;
+	bool ends_partial = c->makes_whole || c->is_repeat || !c->is_partial;
 	bool is_large = p->bytes_now > LARGE_BYTES || (p->bytes > LARGE_BYTES && p->added < p->n);
 	size_t most_steps = is_large ? LARGE_PART_STEPS : SIZE_MAX;
 	size_t most = steps_bytes(p), part = 0;

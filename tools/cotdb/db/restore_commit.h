@@ -8,9 +8,10 @@
 
 struct restore_commit {
 	struct cotdb_transaction *transaction;
-	const char *source; /* of the records: what is to be restored again after an interruption */
+	const char *source; /* what has to be restored again after an interruption */
 	bool is_partial;    /* the database is, from a restore that was interrupted */
-	bool makes_whole;   /* it is not any more behind this one */
+	bool makes_whole;   /* this one is of all records, which finishes any other */
+	bool is_repeat;	    /* it is the one that was interrupted */
 	void (*progress)(void *arg, size_t done); /* after each of several commits */
 	void *arg;
 	/* the answer */
