@@ -49,23 +49,15 @@ class Holder:
             self.report("disconnected")
 
     def connected(self, until: float) -> smb3.Connection:
-        user, _, password = self.login.partition("%")
         while not self.smb:
             if time.monotonic() > until:
                 raise Lost(f"no server within {KEPT_S} s")
-            smb = None
-            try:
-                smb = self.dial()
-                smb.socket.settimeout(ANSWER_S)
-                if not smb.log_in(user, password, self.share, self.guid, self.session):
-                    self.smb, self.session = smb, smb.session_id
-                    self.report(f"connected {smb.host}")
-                    break
-            except OSError:
-                pass
-            if smb:
-                smb.socket.close()
-            time.sleep(AGAIN_S)
+            self.smb = smb3.logged_in(self.dial, self.login, self.share, self.guid, self.session, ANSWER_S)
+            if self.smb:
+                self.session = self.smb.session_id
+                self.report(f"connected {self.smb.host}")
+            else:
+                time.sleep(AGAIN_S)
         return self.smb
 
     def create(self, smb: smb3.Connection, context: bytes, data: bytes) -> tuple[int, bytes]:

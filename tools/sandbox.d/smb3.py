@@ -4,10 +4,12 @@ has neither byte-range locks nor durable handles. A request returns the server's
 raises OSError."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
+import contextlib
 import functools
 import os
 import socket
 import struct
+from collections.abc import Callable
 
 from samba import credentials, gensec, param
 
@@ -154,3 +156,16 @@ class Connection:
 
     def echo(self) -> int:
         return self.call(ECHO, struct.pack("<HH", 4, 0))
+
+
+def logged_in(dial: Callable[[], Connection], login: str, share: str, guid: bytes = b"", previous_session: int = 0,
+              answer_s: float | None = None) -> Connection | None:
+    """One attempt of a client that reconnects. None if there is no server, or it refuses USER%PASSWORD."""
+    user, _, password = login.partition("%")
+    with contextlib.suppress(OSError), contextlib.ExitStack() as undo:
+        smb = dial()
+        undo.enter_context(smb.socket).settimeout(answer_s)
+        if not smb.log_in(user, password, share, guid, previous_session):
+            undo.pop_all()
+            return smb
+    return None

@@ -16,27 +16,22 @@ more, prints "ended N" (how many those were), and ends."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
 import argparse
-import hashlib
+import functools
+import itertools
 import os
 import select
 import socket
 import sys
 import time
 
-from samba import NTSTATUSError
-from samba.credentials import DONT_USE_KERBEROS, Credentials
-from samba.samba3 import libsmb_samba_internal as libsmb
-from samba.samba3 import param
-
 import smb3
 from holder import PERSISTENT, Holder, Lost
+from samba_client import Conn, Link, is_in_use, login
 
-PORT = 445
 FILES = 50              # that are written in turn
-PATIENCE_MS = 60000     # for one answer, as Windows has it
+ANSWER_S = 60           # as Windows has it
 TRY_S = 0.2             # for one SYN: TCP itself would repeat it after 1, 3 and 7 s
 LEDGER, LINE, LINE_S = "ledger", b"%07d\n", 0.05
-SHARING_VIOLATION = 0xC0000043      # whoever served the lost connection still has the file open for it
 
 
 def say(what: str, last: list[str] = []) -> None:
@@ -52,7 +47,7 @@ def is_over() -> bool:
 def is_there(host: str) -> bool:
     """Whether somebody takes connections at this address, found out in a short time."""
     try:
-        socket.create_connection((host, PORT), TRY_S).close()
+        socket.create_connection((host, smb3.PORT), TRY_S).close()
         return True
     except ConnectionError:
         time.sleep(0.02)            # refused, which takes no time: not in a tight loop
@@ -61,76 +56,13 @@ def is_there(host: str) -> bool:
     return False
 
 
-class Client:
-    def __init__(self, args: argparse.Namespace) -> None:
-        self.host, self.share = args.unc.strip("/").split("/")
-        self.lp = param.get_context()
-        self.lp.load(args.conf)
-        user, _, password = args.user.partition("%")
-        self.creds = Credentials()
-        self.creds.guess(self.lp)
-        self.creds.set_kerberos_state(DONT_USE_KERBEROS)
-        self.creds.set_username(user)
-        self.creds.set_password(password)
-        self.conn: libsmb.Conn | None = None
-        self.digests: dict[str, bytes] = {}     # of what is in the share
-
-    def connect(self) -> libsmb.Conn:
-        """The connection, or a new one; NTSTATUSError."""
-        if not self.conn:
-            while not is_there(self.host):
-                if is_over():
-                    sys.exit("ended without a connection")
-            self.conn = libsmb.Conn(self.host, self.share, self.lp, self.creds)
-            self.conn.settimeout(PATIENCE_MS)
-            say("connected")
-        return self.conn
-
-    def failed(self, error: NTSTATUSError) -> None:
-        if error.args[0] & 0xFFFFFFFF == SHARING_VIOLATION:
-            say(f"refused {error.args[1]}")
-        else:
-            self.conn = None
-            say(f"lost {error.args[1]}")
-        time.sleep(0.01)            # what is refused is not tried in a tight loop
-
-    def matches(self, name: str) -> bool:
-        is_same = hashlib.sha256(self.connect().loadfile(name)).digest() == self.digests[name]
-        if not is_same:
-            say(f"differs {name}")
-        return is_same
-
-    def copy(self, name: str, data: bytes) -> None:
-        """Until it has succeeded, or the input has ended and nobody waits for that"""
-        self.digests[name] = hashlib.sha256(data).digest()
-        while True:
-            try:
-                self.connect().savefile(name, data)
-                if self.matches(name):
-                    say("copied")
-                return
-            except NTSTATUSError as e:
-                self.failed(e)
-                if is_over():
-                    del self.digests[name]
-                    return
-
-    def compare_all(self) -> None:
-        left = list(self.digests)
-        while left:
-            try:
-                self.matches(left[-1])
-                left.pop()
-            except NTSTATUSError as e:
-                self.failed(e)
-
-    def look(self) -> None:
-        while True:
-            try:
-                self.connect().list("")
-                return say("looked")
-            except NTSTATUSError as e:
-                self.failed(e)
+def dial(conf: str, user: str, host: str, share: str) -> Conn:
+    while not is_there(host):
+        if is_over():
+            sys.exit("ended without a connection")
+    conn = login(conf, user, host, share, ANSWER_S)
+    say("connected")
+    return conn
 
 
 def connection_of(host: str) -> int:
@@ -146,23 +78,38 @@ def connection_of(host: str) -> int:
     raise LookupError(f"no connection to {host}")
 
 
-def idle(client: Client) -> None:
+def idle(link: Link, host: str) -> int:
     while True:
-        client.look()
-        fd = connection_of(client.host)
-        ready = select.select([fd, sys.stdin], [], [])[0]
-        if sys.stdin in ready:
-            return
+        link.ask(lambda conn: conn.list(""))
+        say("looked")
+        if sys.stdin in select.select([connection_of(host), sys.stdin], [], [])[0]:
+            return 0
         say("lost its idle connection")
-        client.conn = None
+        link.conn = None
 
 
-def copy(client: Client, size: int) -> None:
-    count = 0
-    while not is_over():
-        client.copy(f"file{count % FILES}", os.urandom(size))
-        count += 1
-    client.compare_all()
+def copy(link: Link, size: int) -> int:
+    """How many files it has compared in the end"""
+    files: dict[str, bytes] = {}        # what is in the share
+
+    def matches(name: str, conn: Conn) -> bool:
+        if not (is_same := conn.loadfile(name) == files[name]):
+            say(f"differs {name}")
+        return is_same
+
+    def store(name: str, conn: Conn) -> None:
+        conn.savefile(name, files[name])
+        if matches(name, conn):
+            say("copied")
+
+    for count in itertools.takewhile(lambda _: not is_over(), itertools.count()):
+        name = f"file{count % FILES}"
+        files[name] = os.urandom(size)
+        if not link.ask(functools.partial(store, name), is_over):
+            del files[name]
+    for name in files:
+        link.ask(functools.partial(matches, name))
+    return len(files)
 
 
 def hold(holder: Holder) -> int:
@@ -191,18 +138,15 @@ def main() -> None:
     a.add_argument("--hold", action="store_true")
     a.add_argument("unc")
     args = a.parse_args()
+    host, share = args.unc.strip("/").split("/")
     if args.hold:
-        host, share = args.unc.strip("/").split("/")
         try:
             return say(f"ended {hold(Holder(lambda: smb3.Connection(host), args.user, share, say))}")
         except Lost as e:
             sys.exit(f"{LEDGER}: {e}")
-    client = Client(args)
-    if args.idle:
-        idle(client)
-    else:
-        copy(client, args.kib << 10)
-    say(f"ended {len(client.digests)}")
+    link = Link(lambda: dial(args.conf, args.user, host, share),
+                lambda error: say(f"{'refused' if is_in_use(error) else 'lost'} {error.args[1]}"), 0.01)
+    say(f"ended {idle(link, host) if args.idle else copy(link, args.kib << 10)}")
 
 
 main()

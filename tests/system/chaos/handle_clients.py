@@ -13,6 +13,7 @@ Each node has a *rival*, which opens the files that are held, and writes to the 
 locked."""
 from __future__ import annotations
 
+import contextlib
 import itertools
 import os
 import random
@@ -139,17 +140,12 @@ class Rival(Client):
             smb.close(handle)
 
     def run(self) -> None:
-        user, _, password = self.login.partition("%")
         while not ending.wait(RIVAL_S[1]):
-            try:
-                smb = smb3.Connection(self.address)
-                with smb.socket:
-                    is_in = not smb.log_in(user, password, SHARE)
-                    while is_in and not ending.wait(self.dice.uniform(*RIVAL_S)):
+            if smb := smb3.logged_in(lambda: smb3.Connection(self.address), self.login, SHARE):
+                with contextlib.suppress(OSError), smb.socket:
+                    while not ending.wait(self.dice.uniform(*RIVAL_S)):
                         if files := list(held.values()):
                             self.attempt(smb, self.dice.choice(files))
-            except OSError:
-                pass
         self.note(time.monotonic(), "ended", "-")
 
 

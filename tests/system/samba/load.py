@@ -20,34 +20,20 @@
 A client for each share named, all at once. Prints "running" when all are connected, and in the end
 one JSON object: how many, per second, the longest
 that one took (with connecting again if it came to that), and the errors that were seen."""
-import argparse, json, math, os, struct, sys, time
-
-from samba.credentials import Credentials, DONT_USE_KERBEROS
-from samba.samba3 import libsmb_samba_internal as libsmb
-from samba.samba3 import param
-from samba import NTSTATUSError
+import argparse, collections, json, math, os, struct, sys, time
 
 import users
 from smb_files import Files
+from samba_client import Link, login    # of the sandbox, which smb_files.py knows the way to
 
 READ_WRITE, DELETE, SHARE_ALL, OPEN_IF, DELETE_ON_CLOSE = 0x3, 0x10000, 7, 3, 0x1000
 BATCH_OPLOCK = 0x6      # libsmb's create flags
 DURABLE_V2, PERSISTENT = b"DH2Q", 2     # a create context and its flag: MS-SMB2 2.2.13.2.11, 2.2.14.2.12
-PATIENCE_MS = 20000     # of the client library for one answer
+ANSWER_S = 20
 
 
 def connect(args, host, share):
-    lp = param.get_context()
-    lp.load(args.conf)
-    user, _, password = args.user.partition("%")
-    creds = Credentials()
-    creds.guess(lp)
-    creds.set_kerberos_state(DONT_USE_KERBEROS)
-    creds.set_username(user)
-    creds.set_password(password)
-    conn = libsmb.Conn(host, share, lp, creds)
-    conn.settimeout(PATIENCE_MS)
-    return conn
+    return login(args.conf, args.user, host, share, ANSWER_S)
 
 
 def open_persistent(conn, name):
@@ -85,32 +71,29 @@ def client(args, unc, number, out, gate):
     """Writes a line when it is ready, and one with what it saw. With --pause it waits at the gate after each."""
     host, share = unc.strip("/").split("/")
     name = f"{args.file}.{os.getpid()}.{number}" if args.own or args.kind in users.KINDS else args.file
-    count, laps, longest, when, errors = 0, 0, 0.0, 0.0, {}
+    count, laps, longest, when, errors = 0, 0, 0.0, 0.0, collections.Counter()
     # Not counted: what the first connection takes says nothing about the others
     user = users.KINDS[args.kind](lambda: Files(host, share, args.user), name) if args.kind in users.KINDS else None
-    conn = None if user else connect(args, host, share)
+    link = Link(lambda: connect(args, host, share), lambda error: errors.update([error.args[1]]))
+    if not user:
+        link.connected()
     print(file=out, flush=True)
     if args.pause and not os.read(gate, 1):
         return
     end = time.monotonic() + args.seconds
     last = begin = time.monotonic()
+
+    def operate(conn):
+        step(conn, args, name if args.files == 1 else f"{name}.{count % args.files}", count)
+
     while last < end and laps < args.laps:
-        try:
-            if user:
-                count += user.lap()
-            else:
-                conn = conn or connect(args, host, share)
-                step(conn, args, name if args.files == 1 else f"{name}.{count % args.files}", count)
-                count += 1
-            laps += 1
-        except NTSTATUSError as e:
-            errors[e.args[1]] = errors.get(e.args[1], 0) + 1
-            if not args.keep_going:
-                break
-            conn = None
-            time.sleep(0.02)        # whoever refuses connections is not asked in a tight loop
-            if time.monotonic() < end:
-                continue
+        if user:
+            count += user.lap()
+        elif link.ask(operate, lambda: not args.keep_going or time.monotonic() >= end):
+            count += 1
+        elif not args.keep_going:
+            break
+        laps += 1
         now = time.monotonic()
         if now - last > longest:
             longest, when = now - last, last - begin

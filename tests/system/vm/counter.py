@@ -8,13 +8,11 @@ import contextlib
 import sys
 import time
 
-from samba import NTSTATUSError
-from samba.samba3 import libsmb_samba_internal as libsmb
-
-from share import login, open_alone
+from share import ANSWER_S, open_alone, smbd
+from samba_client import Conn, Link, NTSTATUSError, login
 
 
-def draw(connection: libsmb.Conn) -> None:
+def draw(connection: Conn) -> None:
     handle = open_alone(connection, "counter")
     if handle is not None:
         number = 1
@@ -25,16 +23,8 @@ def draw(connection: libsmb.Conn) -> None:
         print(number, flush=True)
 
 
-while True:
-    try:
-        server = login(*sys.argv[1:])
-    except NTSTATUSError:
-        time.sleep(1)
-        continue
-    try:
-        while True:
-            draw(server)
-            time.sleep(0.5)
-    except NTSTATUSError as e:
-        print("lost", e, flush=True)
-        server.settimeout(100)      # the module logs off when a connection is freed
+conf, address, credentials = sys.argv[1:]
+link: Link = Link(lambda: login(conf, credentials, address, smbd.SHARE, ANSWER_S),
+                  lambda error: link.conn and print("lost", error, flush=True), again_s=1)
+while link.ask(draw):
+    time.sleep(0.5)

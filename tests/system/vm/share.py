@@ -3,15 +3,12 @@
 import os
 import subprocess
 
-from samba import NTSTATUSError
-from samba.credentials import DONT_USE_KERBEROS, Credentials
 from samba.dcerpc.security import SEC_FILE_ALL
-from samba.ntstatus import NT_STATUS_SHARING_VIOLATION
-from samba.samba3 import libsmb_samba_internal as libsmb
-from samba.samba3 import param
 
 from vmlab import CLUSTER_NET, Lab, expect, expect_equal, smbd
+from samba_client import Conn, NTSTATUSError, is_in_use, login      # of the sandbox, which vmlab.py knows the way to
 
+ANSWER_S = 120
 OPEN_OR_CREATE = 3      # FILE_OPEN_IF of [MS-SMB2]
 
 
@@ -27,27 +24,16 @@ def serve(lab: Lab, mount_point: str) -> None:
     lab.settle()
 
 
-def login(smb_conf: str, address: str, credentials: str) -> libsmb.Conn:
-    settings, user = param.get_context(), Credentials()
-    settings.load(smb_conf)
-    user.guess(settings)
-    user.set_kerberos_state(DONT_USE_KERBEROS)
-    user.parse_string(credentials)
-    connection = libsmb.Conn(address, smbd.SHARE, settings, user)
-    connection.settimeout(120_000)
-    return connection
+def connect(lab: Lab, k: int) -> Conn:
+    return login(smbd.write_client(lab.folder), smbd.CREDENTIALS, f"{CLUSTER_NET}.{k}", smbd.SHARE, ANSWER_S)
 
 
-def connect(lab: Lab, k: int) -> libsmb.Conn:
-    return login(smbd.write_client(lab.folder), f"{CLUSTER_NET}.{k}", smbd.CREDENTIALS)
-
-
-def open_alone(connection: libsmb.Conn, name: str) -> int | None:
+def open_alone(connection: Conn, name: str) -> int | None:
     """A handle that shares the file with nobody; None if somebody has it open."""
     try:
         return connection.create(name, DesiredAccess=SEC_FILE_ALL, ShareAccess=0, CreateDisposition=OPEN_OR_CREATE)
     except NTSTATUSError as e:
-        if e.args[0] & 0xFFFFFFFF != NT_STATUS_SHARING_VIOLATION:
+        if not is_in_use(e):
             raise
         return None
 
