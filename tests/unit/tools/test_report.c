@@ -5,8 +5,10 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include "tools/cotdb/report/redact.h"
 #include "tools/cotdb/report/run.h"
 
@@ -88,6 +90,40 @@ static void test_files(void **state)
 	       "  \"moves\": 1\n}\n");
 }
 
+static void test_long_and_overlapping_values(void **state)
+{
+	char value[301] = "", text[400];
+
+	for (size_t i = 0; i < sizeof(value) - 1; i++)
+		value[i] = (char)('a' + i * i % 23);
+	free(redact_setting(*state, "preexec", value, false));
+	(void)snprintf(text, sizeof(text), "<%s>", value);
+	expect(state, redact_text, text, "<REMOVED>");
+	free(redact_setting(*state, "comment", "tigerlily", false));
+	free(redact_setting(*state, "comment", "tigerlilypad", false));
+	free(redact_setting(*state, "comment", "lilypond", false));
+	redact_publish(*state, "tigerlilypad");
+	expect(state, redact_text, "tigerlilypond, tigerlilypad, tiger",
+	       "REMOVED, REMOVEDpad, tiger");
+}
+
+/* To search each path for each comment takes minutes. The timer counts only this process's own CPU time, and kills it. */
+static void test_many_shares(void **state)
+{
+	enum { SHARES = 60000 };
+	char text[64];
+
+	assert_int_equal(
+	    setitimer(ITIMER_VIRTUAL, &(struct itimerval){ .it_value.tv_sec = 20 }, NULL), 0);
+	for (int i = 0; i < SHARES; i++) {
+		(void)snprintf(text, sizeof(text), "Project-%d. of team-%05d.", i, i);
+		free(redact_setting(*state, "comment", text, false));
+		(void)snprintf(text, sizeof(text), "/Project-%d./x", i / 2);
+		expect(state, redact_text, text, "/REMOVED/x");
+	}
+	assert_int_equal(setitimer(ITIMER_VIRTUAL, &(struct itimerval){ 0 }, NULL), 0);
+}
+
 static void run_expect(const char *script, unsigned int timeout_ms, const char *output,
 		       const char *failure)
 {
@@ -119,6 +155,8 @@ int main(void)
 						end),
 		cmocka_unit_test_setup_teardown(test_recovery_lock, begin, end),
 		cmocka_unit_test_setup_teardown(test_files, begin, end),
+		cmocka_unit_test_setup_teardown(test_long_and_overlapping_values, begin, end),
+		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
 		cmocka_unit_test(test_children),
 	};
 

@@ -11,19 +11,18 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
-#include <json-c/json.h>
 #include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/common/options.h"
+#include "terms.h"
 #include "tools/common/text_list.h"
 
 #define SECRET_NAME "pass|pwd|secret|key|token|community|credential|auth"
 #define SEPARATORS  " \t\n=:@/,;&?\"'"
 #define LETTERS	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define SHORTEST    3U /* bytes of a term */
-#define DISTINCT    7U /* from so many on, a term does not occur by chance, even inside a word */
 
 /* In each line, what the last group matches is removed */
 static const char *const forms[] = {
@@ -38,7 +37,7 @@ static const char *const forms[] = {
 #define FORMS (sizeof(forms) / sizeof(forms[0]))
 
 struct redactor {
-	struct json_object *terms, *published; /* sets: only the members' names count */
+	struct terms terms;
 	regex_t secret_name, form[FORMS];
 };
 
@@ -51,8 +50,6 @@ struct redactor *redactor_new(void)
 	for (size_t i = 0; i < FORMS; i++)
 		if (regcomp(&r->form[i], forms[i], REG_EXTENDED | REG_ICASE) != 0)
 			abort();
-	r->terms = json_object_new_object();
-	r->published = json_object_new_object();
 	redact_publish(r, REDACTED);
 	/* The usual names of a helper's pool or user */
 	redact_publish(r, "ctdb");
@@ -65,8 +62,7 @@ void redactor_free(struct redactor *r)
 	regfree(&r->secret_name);
 	for (size_t i = 0; i < FORMS; i++)
 		regfree(&r->form[i]);
-	json_object_put(r->terms);
-	json_object_put(r->published);
+	terms_free(&r->terms);
 	free(r);
 }
 
@@ -116,12 +112,12 @@ static bool suggests_secret(const struct redactor *r, const char *name)
 static void term_add(struct redactor *r, const char *term)
 {
 	if (strlen(term) >= SHORTEST)
-		json_object_object_add(r->terms, term, NULL);
+		terms_add(&r->terms, term, TERM_SECRET);
 }
 
 static bool word_is_mixed(const char *word)
 {
-	return strlen(word) >= DISTINCT && strpbrk(word, LETTERS) != NULL &&
+	return strlen(word) >= TERM_DISTINCT && strpbrk(word, LETTERS) != NULL &&
 	       word[strspn(word, LETTERS ".")] != '\0';
 }
 
@@ -155,7 +151,7 @@ static void arguments_learn(struct redactor *r, const char *arguments)
 
 void redact_publish(struct redactor *r, const char *value)
 {
-	json_object_object_add(r->published, value, NULL);
+	terms_add(&r->terms, value, TERM_PUBLIC);
 }
 
 char *redact_setting(struct redactor *r, const char *name, const char *value, bool is_public)
@@ -171,23 +167,13 @@ char *redact_setting(struct redactor *r, const char *name, const char *value, bo
 			redact_publish(r, value);
 		return shown;
 	}
-	if (strlen(value) >= DISTINCT || suggests_secret(r, name))
+	if (strlen(value) >= TERM_DISTINCT || suggests_secret(r, name))
 		term_add(r, value);
 	words_learn(r, value, false);
 	return text_copy(value[0] != '\0' ? REDACTED : "");
 }
 
 /* ---- free text. All that is found is marked first, so that one secret cannot hide another. ---- */
-
-static void term_mark(const char *text, const char *term, char *marks)
-{
-	size_t len = strlen(term);
-
-	for (const char *at = text; (at = strstr(at, term)) != NULL; at++)
-		if (len >= DISTINCT || ((at == text || !isalnum((unsigned char)at[-1])) &&
-					!isalnum((unsigned char)at[len])))
-			memset(marks + (at - text), 1, len);
-}
 
 static void form_mark(const regex_t *form, const char *line, char *marks)
 {
@@ -217,9 +203,7 @@ char *redact_text(struct redactor *r, const char *text)
 
 	if (marks == NULL || out == NULL)
 		abort();
-	for (struct lh_entry *e = json_object_get_object(r->terms)->head; e != NULL; e = e->next)
-		if (!json_object_object_get_ex(r->published, lh_entry_k(e), NULL))
-			term_mark(text, lh_entry_k(e), marks);
+	terms_mark(&r->terms, text, marks);
 	forms_mark(r, text, marks);
 	for (size_t i = 0; text[i] != '\0'; i++) {
 		/* Somebody will read it at a terminal */
