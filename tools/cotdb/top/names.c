@@ -44,9 +44,24 @@ static int source_run(const void *arg)
 
 static void index_add(json *index, const char *key, const char *name)
 {
-	json *list = json_object_object_get(index, key);
+	json *set = json_object_object_get(index, key);
 
-	list_add_text(list != NULL ? list : add_list(index, key), "%s", name);
+	if (set == NULL) {
+		set = json_object_new_object();
+		json_object_object_add(index, key, set);
+	}
+	json_object_object_add(set, name, NULL);
+}
+
+/* These two take NULL for an empty set */
+static struct lh_entry *set_first(json *set)
+{
+	return set != NULL ? json_object_get_object(set)->head : NULL;
+}
+
+static bool set_has(json *set, const char *name)
+{
+	return json_object_object_get_ex(set, name, NULL);
 }
 
 static void process_key(json *process, const char *pnn, char key[PROCESS_SIZE])
@@ -129,17 +144,17 @@ bool names_poll(struct top *t)
 /* may_be_new: a key that is missing is a reason to read them again */
 static json *names_of(struct names *n, const char *key, bool may_be_new)
 {
-	json *list = n->index != NULL ? json_object_object_get(n->index, key) : NULL;
+	json *set = n->index != NULL ? json_object_object_get(n->index, key) : NULL;
 
 	if (n->read_ms == 0 || monotonic_ms() > n->read_ms + FRESH_MS) {
 		n->is_wanted = true;
 		n->rereads = 0;
-	} else if (list == NULL && may_be_new && !n->has_failed && !n->is_wanted &&
+	} else if (set == NULL && may_be_new && !n->has_failed && !n->is_wanted &&
 		   n->rereads < REREADS_MAX) {
 		n->is_wanted = true;
 		n->rereads++;
 	}
-	return list;
+	return set;
 }
 
 static json *names_of_process(struct names *n, json *process)
@@ -153,15 +168,15 @@ static json *names_of_process(struct names *n, json *process)
 void names_add_users(struct top *t, json *processes)
 {
 	FOR_EACH_IN (process, processes) {
-		json *users = names_of_process(&t->names[NAMES_USERS], process);
+		json *set = names_of_process(&t->names[NAMES_USERS], process), *users;
 
 		add_text(process, "node", "?");
 		for (size_t i = 0; i < t->now.nodes.n; i++)
 			if (t->now.nodes.of[i].pnn == field_number(process, "pnn", UINT64_MAX))
 				add_text(process, "node", t->now.nodes.of[i].name);
-		json_object_object_add(process, "users",
-				       users != NULL ? json_object_get(users)
-						     : json_object_new_array());
+		users = add_list(process, "users");
+		for (struct lh_entry *user = set_first(set); user != NULL; user = user->next)
+			json_object_array_add(users, json_object_new_string(lh_entry_k(user)));
 	}
 }
 
@@ -172,12 +187,13 @@ static const char *share_in_common(struct names *n, json *processes, json *confi
 
 	if (list_at(processes, 0) == NULL)
 		return NULL;
-	FOR_EACH_IN (share, names_of_process(n, list_at(processes, 0))) {
-		const char *name = json_object_get_string(share);
-		bool is_common = configured == NULL || list_has_text(configured, name);
+	for (struct lh_entry *share = set_first(names_of_process(n, list_at(processes, 0)));
+	     share != NULL; share = share->next) {
+		const char *name = lh_entry_k(share);
+		bool is_common = configured == NULL || set_has(configured, name);
 
 		FOR_EACH_IN (process, processes)
-			is_common = is_common && list_has_text(names_of_process(n, process), name);
+			is_common = is_common && set_has(names_of_process(n, process), name);
 		if (is_common && found != NULL)
 			return NULL;
 		if (is_common)
@@ -193,8 +209,8 @@ void names_add_share(struct top *t, json *record, json *processes)
 	json *configured = directory != NULL ? names_of(configuration, directory, false) : NULL;
 
 	/* Several shares may have one directory, and a path with %U or a symbolic link is not found */
-	if (configured != NULL && json_object_array_length(configured) == 1)
-		share = json_object_get_string(list_at(configured, 0));
+	if (configured != NULL && json_object_object_length(configured) == 1)
+		share = lh_entry_k(set_first(configured));
 	else if (directory != NULL && configuration->read_ms != 0)
 		share = share_in_common(&t->names[NAMES_CONNECTED], processes, configured);
 	if (share != NULL)

@@ -32,7 +32,7 @@
 #include "lib/status/ask.h"
 #include "tools/cotdb/ask.h"
 
-bool list_has_text(json *list, const char *text)
+static bool list_has_text(json *list, const char *text)
 {
 	FOR_EACH_IN (one, list)
 		if (strcmp(json_object_get_string(one), text) == 0)

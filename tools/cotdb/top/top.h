@@ -35,7 +35,7 @@ struct sample {
 enum name_source { NAMES_USERS, NAMES_CONNECTED, NAMES_CONFIGURED, NAME_SOURCES };
 struct names {
 	struct job job;
-	json *index; /* lists of names, by process or directory; NULL: not read */
+	json *index; /* sets of names (objects), by process or directory; NULL: not read */
 	uint64_t read_ms;
 	unsigned int rereads; /* before they were stale */
 	bool is_wanted, has_failed;
@@ -128,7 +128,6 @@ static inline json *list_add_object(json *list)
 	return element;
 }
 
-bool list_has_text(json *list, const char *text);
 /* Unless the list has that text already */
 void list_add_text(json *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
