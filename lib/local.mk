@@ -19,6 +19,7 @@ cotdb_base_sources = \
 	lib/proc.c lib/proc.h \
 	lib/protocol.c lib/protocol.h \
 	lib/reason.c lib/reason.def lib/reason.h \
+	lib/run_file.c lib/run_file.h \
 	lib/shell_word.c lib/shell_word.h \
 	lib/slice.h \
 	lib/text.h \

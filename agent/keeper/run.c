@@ -38,6 +38,7 @@
 #include <unistd.h>
 #include "lib/smbd/process.h"
 #include "lib/compat.h"
+#include "lib/run_file.h"
 
 #define GRACE_ASKED_MS	 5000U /* until KILL, when a stop was asked for */
 #define GRACE_FAILED_MS	 1000U /* when smbd has ended by itself */
@@ -58,6 +59,8 @@ struct keeper {
 	struct keeper_id id;
 	char mark[KEEPER_MARK]; /* in the environment */
 	int run_fd, err, signal_fd;
+	int version_fd; /* of the file in which the agent has noted smbd's version; -1: none */
+	char version_path[PATH_MAX];
 	int alive[2];		   /* the pipe that is the daemons' standard input */
 	pid_t pid[KEEPER_DAEMONS]; /* 0: not started, or gone */
 	pid_t teller;		   /* crm_resource */
@@ -315,6 +318,18 @@ static bool is_told(struct keeper *k)
 	return k->teller == 0 && k->tells_left == 0;
 }
 
+/* Without the run file the agent would report smbd as stopped, and could neither stop nor start it */
+static void files_restore(struct keeper *k)
+{
+	if (keeper_file_restore(&k->run_fd, k->o->run_dir, k->o->name) > 0)
+		syslog(
+		    LOG_DAEMON | LOG_WARNING,
+		    "the run file of smbd was removed or replaced; created it again | resource=%s",
+		    k->o->name);
+	if (k->version_fd >= 0 && k->end_since_ms == 0)
+		(void)run_file_restore(&k->version_fd, k->version_path, false);
+}
+
 /* Until nothing is left below the keeper, and Pacemaker knows; 0, or -EBUSY when something cannot
  * be ended */
 static int wait_ended(struct keeper *k)
@@ -323,8 +338,9 @@ static int wait_ended(struct keeper *k)
 		struct pollfd p = { .fd = k->signal_fd, .events = POLLIN };
 		bool is_empty, has_told;
 
-		if (poll(&p, 1, k->end_since_ms != 0 ? (int)PASS_MS : -1) > 0)
+		if (poll(&p, 1, (int)(k->end_since_ms != 0 ? PASS_MS : RUN_FILE_LOOK_MS)) > 0)
 			on_signal(k);
+		files_restore(k);
 		if (k->end_since_ms == 0)
 			continue;
 		is_empty = end_pass(k);
@@ -399,6 +415,8 @@ static int prepare(struct keeper *k)
 	k->run_fd = keeper_file_lock(k->o->run_dir, k->o->name);
 	if (k->run_fd < 0)
 		return k->run_fd;
+	(void)snprintf(k->version_path, sizeof(k->version_path), "%s/samba-version", k->o->run_dir);
+	k->version_fd = open(k->version_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || pipe2(k->alive, O_CLOEXEC) < 0)
 		return -errno;
 	(void)sigemptyset(&mask);
@@ -418,7 +436,9 @@ static int prepare(struct keeper *k)
 
 int keeper_run(const struct keeper_options *o, int err)
 {
-	struct keeper k = { .o = o, .err = err, .run_fd = -1, .engine.pidfd = -1 };
+	struct keeper k = {
+		.o = o, .err = err, .run_fd = -1, .version_fd = -1, .engine.pidfd = -1
+	};
 	int error = prepare(&k);
 
 	if (error == 0)

@@ -28,6 +28,7 @@
 #include "lib/cursor.h"
 #include "lib/fd.h"
 #include "lib/jenkins.h"
+#include "lib/run_file.h"
 #include "lib/text.h"
 
 #define SLOT_BYTES 512U
@@ -50,6 +51,7 @@ static struct {
 	uint32_t boot;
 	bool has_file;
 	int fd;
+	char path[PATH_MAX];
 } journal;
 
 uint64_t journal_now_us(void)
@@ -140,7 +142,6 @@ static void file_read(int fd)
 
 int journal_open(const char *run_dir, bool may_write)
 {
-	char path[PATH_MAX];
 	struct stat st;
 	int fd;
 
@@ -150,8 +151,8 @@ int journal_open(const char *run_dir, bool may_write)
 	journal.first = journal.n = 0;
 	memset(journal.count, 0, sizeof(journal.count));
 	journal.boot = boot_read();
-	(void)snprintf(path, sizeof(path), "%s/" JOURNAL_FILE, run_dir);
-	fd = open(path,
+	(void)snprintf(journal.path, sizeof(journal.path), "%s/" JOURNAL_FILE, run_dir);
+	fd = open(journal.path,
 		  (may_write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK,
 		  0600);
 	if (fd < 0)
@@ -169,6 +170,12 @@ int journal_open(const char *run_dir, bool may_write)
 	for (size_t i = 0; i < journal.n; i++)
 		slot_write(&journal.ring[i]);
 	return ftruncate(fd, (off_t)journal.n * SLOT_BYTES) == 0 ? 0 : -errno;
+}
+
+void journal_restore(void)
+{
+	if (journal.has_file)
+		(void)run_file_restore(&journal.fd, journal.path, false);
 }
 
 /* Without what JSON would have to escape, so that the whole journal fits the answer to a control */

@@ -42,6 +42,8 @@ struct journal_entry {
 /* Forgets all events, and reads those in the file. With may_write, new ones go there too. 0 or -errno; the journal
  * works without its file. */
 int journal_open(const char *run_dir, bool may_write);
+/* Makes the file again if it has been removed from a run_dir that exists */
+void journal_restore(void);
 /* Borrows *e until return. The sentence is for an admin, and never has the key or the value of a record. */
 void journal_add(const struct event *e, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -51,6 +51,53 @@ int socket_path_prepare(const char *path)
 	return rc;
 }
 
+int socket_path_listen(struct socket_listener *l, const char *path, int type, int backlog)
+{
+	struct sockaddr_un addr = { .sun_family = AF_UNIX };
+	int fd,
+	    rc = strlen(path) < sizeof(addr.sun_path) ? socket_path_prepare(path) : -ENAMETOOLONG;
+	struct stat st;
+	mode_t mask;
+
+	if (rc != 0)
+		return rc;
+	memcpy(addr.sun_path, path, strlen(path));
+	fd = socket(AF_UNIX, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -errno;
+	mask = umask(0077);
+	rc = bind(fd, (const struct sockaddr *)&addr, sizeof(addr)) == 0 ? 0 : -errno;
+	umask(mask);
+	if (rc == 0 && chmod(path, 0700) == 0 && stat(path, &st) == 0 && listen(fd, backlog) == 0) {
+		*l = (struct socket_listener){ .fd = fd, .dev = st.st_dev, .ino = st.st_ino };
+		return 0;
+	}
+	if (rc == 0) {
+		rc = -errno;
+		(void)unlink(path);
+	}
+	(void)close(fd);
+	return rc;
+}
+
+bool socket_path_is_ours(const struct socket_listener *l, const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && st.st_dev == l->dev && st.st_ino == l->ino;
+}
+
+int socket_path_listen_again(struct socket_listener *l, const char *path, int type, int backlog)
+{
+	int rc = socket_path_listen(l, path, type, backlog);
+	char aside[PATH_MAX];
+
+	if (rc != -EEXIST)
+		return rc;
+	(void)snprintf(aside, sizeof(aside), "%s" SOCKET_DISPLACED, path);
+	return rename(path, aside) == 0 ? socket_path_listen(l, path, type, backlog) : -errno;
+}
+
 static bool is_one_file(const char *a, const char *b)
 {
 	struct stat x, y;

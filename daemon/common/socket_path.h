@@ -1,9 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* socket_path.h: the names of the socket for Samba in the file system */
+/* socket_path.h: the names of the daemon's sockets in the file system */
 #ifndef COTDB_SOCKET_PATH_H
 #define COTDB_SOCKET_PATH_H
 
 #include <stdbool.h>
+#include <sys/types.h>
+
+#define SOCKET_DISPLACED ".displaced"
+
+struct socket_listener {
+	int fd; /* -1: none */
+	dev_t dev;
+	ino_t ino; /* of its file; no other file gets this number while fd is open */
+};
 
 /* Whether a process accepts connections there, or could: a full backlog is a living daemon, too */
 bool socket_path_is_busy(const char *path);
@@ -12,5 +21,12 @@ bool socket_path_is_busy(const char *path);
 int socket_path_prepare(const char *path);
 /* Lets path lead to the socket at target, which need not be there just now. 0, or as socket_path_prepare() */
 int socket_path_link(const char *path, const char *target);
+
+/* Listens there, with mode 0700 and without blocking. 0, or as socket_path_prepare(): then *l is unchanged */
+int socket_path_listen(struct socket_listener *l, const char *path, int type, int backlog);
+/* Whether path still leads to that socket */
+bool socket_path_is_ours(const struct socket_listener *l, const char *path);
+/* As socket_path_listen(), at a path that was ours. A file that is no socket is kept, as PATH.displaced. */
+int socket_path_listen_again(struct socket_listener *l, const char *path, int type, int backlog);
 
 #endif

@@ -8,6 +8,7 @@ libsupervisor_a_SOURCES = \
 	daemon/supervisor/retire.c daemon/supervisor/retire.h \
 	daemon/supervisor/supervisor.c daemon/supervisor/supervisor.h \
 	daemon/supervisor/supervisor_engine.c \
+	daemon/supervisor/supervisor_files.c \
 	daemon/supervisor/supervisor_group.c \
 	daemon/supervisor/supervisor_reclock.c \
 	daemon/supervisor/supervisor_reload.c \

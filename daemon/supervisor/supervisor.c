@@ -229,6 +229,8 @@ static void timer_arm(struct supervisor *s)
 
 	if (answer_ms < at)
 		at = answer_ms;
+	if (s->files_look_ms < at)
+		at = s->files_look_ms;
 	if (past_deadline_ms(&s->past) < at)
 		at = past_deadline_ms(&s->past);
 	if (s->group.outbox_n > 0 && s->group.retry_ms < at)
@@ -277,6 +279,7 @@ static void pause_log(struct supervisor *s)
 void supervisor_after_event(struct supervisor *s)
 {
 	pause_log(s);
+	supervisor_files_restore(s);
 	reclock_leave_progress(s);
 	while (work_do(s)) {
 	}
@@ -410,7 +413,7 @@ int supervisor_run(struct supervisor *s)
 	retire_free(s->retire);
 	persist_writer_close(&s->writer);
 	group_leave(s, supervise_is_clean(s->exit_reason));
-	snprintf(path, sizeof(path), "%s/cotdbd.pid", s->options.text[OPTION_run_dir]);
+	snprintf(path, sizeof(path), "%s/" SUPERVISOR_PID_FILE, s->options.text[OPTION_run_dir]);
 	if (s->exit_reason != REASON_RETIRE_FAILED) /* the agent's stop tries again */
 		(void)unlink(path);
 	supervisor_socket_close(s);

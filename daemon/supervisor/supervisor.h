@@ -8,6 +8,7 @@
  *   supervisor.c          the loop, and the state machine's hands
  *   supervisor_start.c    what has to be so before anything is started
  *   supervisor_engine.c   the engine: start, channel, end, reaping
+ *   supervisor_files.c    makes its files in run_dir again when they have been removed
  *   supervisor_group.c    the CPG group of the supervisors: LEFT and REVOKED
  *   supervisor_roster.c   ... and what each of them runs
  *   supervisor_reclock.c  what an engine leaves behind of the recovery lock
@@ -32,6 +33,7 @@
 #include "retire.h"
 #include "daemon/common/loop.h"
 #include "daemon/common/options.h"
+#include "daemon/common/socket_path.h"
 #include "daemon/common/space.h"
 #include "lib/monotonic.h"
 
@@ -41,6 +43,7 @@
  * its exec/votequorum.c) */
 #define GROUP_SYNC_MS	      35000U
 #define SUPERVISOR_OUTBOX_MAX 64U
+#define SUPERVISOR_PID_FILE   "cotdbd.pid"
 
 /* What the engine reports about itself */
 struct engine_state {
@@ -105,6 +108,9 @@ struct supervisor {
 	struct supervise *machine;
 
 	int run_lock_fd; /* closing it would give the run-file lock away */
+	int pid_fd;
+	uint64_t files_look_ms; /* when to look at run_dir again */
+	int files_error;	/* as last logged */
 	struct supervisor_engine engine;
 	struct supervisor_group group;
 	struct past past;
@@ -112,7 +118,7 @@ struct supervisor {
 	struct reclock_leave leave;
 	struct supervisor_shutdown shutdown;
 
-	int socket_fd;
+	struct socket_listener listener;
 	struct supervisor_client *clients;
 	size_t clients_n;
 
@@ -153,7 +159,7 @@ int start_run_lock(struct supervisor *s, struct start_error *e);
 int start_world_check(struct supervisor *s, struct start_error *e);
 int start_corosync(struct supervisor *s, struct start_error *e);
 void start_protect(void);
-int start_pid_file(const struct supervisor *s, struct start_error *e);
+int start_pid_file(struct supervisor *s, struct start_error *e);
 
 /* supervisor_engine.c */
 void engine_launch(struct supervisor *s); /* reports to the state machine */
@@ -172,6 +178,9 @@ void engine_tell_written(struct supervisor *s, uint32_t generation);
 void engine_tell_options(struct supervisor *s, const char *lines);
 uint64_t engine_boot_id_make(void);
 void engine_forget_clients(struct supervisor *s);
+
+/* supervisor_files.c */
+void supervisor_files_restore(struct supervisor *s); /* after every event */
 
 /* supervisor_group.c */
 /* Whether a start that began at begin_ms asks corosync again after this answer; if so, pauses */
@@ -217,6 +226,8 @@ static inline uint64_t shutdown_limit_ms(const struct supervisor *s, uint64_t de
 /* supervisor_socket.c */
 int supervisor_socket_open(struct supervisor *s, struct start_error *e);
 int supervisor_socket_watch(struct supervisor *s);
+/* 0: its file is still there; 1: it was made again; -errno */
+int supervisor_socket_restore(struct supervisor *s);
 void supervisor_socket_progress(struct supervisor *s); /* answers what waits, when it is time */
 uint64_t supervisor_socket_deadline_ms(const struct supervisor *s);
 /* Answers all that wait, with how it ends */

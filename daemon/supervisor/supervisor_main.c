@@ -128,7 +128,7 @@ static int retire_only(const struct options *o)
 	while (rc == 0 && (rc = retire_result(r)) == 0 && (pid = wait(&status)) > 0)
 		(void)retire_reaped(r, pid, status);
 	retire_free(r);
-	snprintf(path, sizeof(path), "%s/cotdbd.pid", o->text[OPTION_run_dir]);
+	snprintf(path, sizeof(path), "%s/" SUPERVISOR_PID_FILE, o->text[OPTION_run_dir]);
 	if (rc == 1)
 		(void)unlink(path);
 	if (fd >= 0)
@@ -141,9 +141,11 @@ static int retire_only(const struct options *o)
 
 int main(int argc, char **argv)
 {
-	static struct supervisor s = {
-		.socket_fd = -1, .run_lock_fd = -1, .engine = { .fd = -1 }, .group = { .fd = -1 }
-	};
+	static struct supervisor s = { .listener.fd = -1,
+				       .run_lock_fd = -1,
+				       .pid_fd = -1,
+				       .engine = { .fd = -1 },
+				       .group = { .fd = -1 } };
 	struct start_error e = { .why = REASON_BAD_OPTION };
 	bool is_foreground = false, only_retires = false;
 	int ready_fd = -1, rc;

@@ -4,19 +4,19 @@
  * command. It answers whatever the engine does: that is why it is not the engine's.
  */
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 #include "supervisor.h"
 #include "daemon/common/log.h"
 #include "lib/json_add.h"
 
 #define SOCKET_CLIENTS_MAX 64U
+#define BACKLOG		   16
 #define REQUEST_MAX	   OPTIONS_LINES_SIZE
 #define WAIT_MAX_MS	   86400000UL
 
@@ -228,23 +228,22 @@ static int32_t supervisor_socket_readable(int32_t fd, int32_t revents, void *dat
 	return 0;
 }
 
+static const char *socket_name(const struct supervisor *s, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/" SUPERVISOR_SOCKET, s->options.text[OPTION_run_dir]);
+	return path;
+}
+
 int supervisor_socket_open(struct supervisor *s, struct start_error *e)
 {
-	struct sockaddr_un sun = { .sun_family = AF_UNIX };
-	mode_t mask = umask(077);
-	int n = snprintf(sun.sun_path, sizeof(sun.sun_path), "%s/" SUPERVISOR_SOCKET,
-			 s->options.text[OPTION_run_dir]);
-	int rc = n < 0 || (size_t)n >= sizeof(sun.sun_path) ? -ENAMETOOLONG : 0;
+	char path[PATH_MAX];
+	int rc = -ENOMEM;
 
-	s->clients = calloc(SOCKET_CLIENTS_MAX, sizeof(*s->clients));
-	s->socket_fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	/* whatever lies there is of a supervisor before us: we hold the run-file lock */
-	if (rc == 0 && (s->clients == NULL || s->socket_fd < 0 ||
-			(unlink(sun.sun_path) != 0 && errno != ENOENT) ||
-			bind(s->socket_fd, (struct sockaddr *)&sun, sizeof(sun)) != 0 ||
-			listen(s->socket_fd, 16) != 0))
-		rc = errno != 0 ? -errno : -ENOMEM;
-	umask(mask);
+	(void)unlink(socket_name(s, path));
+	s->clients = calloc(SOCKET_CLIENTS_MAX, sizeof(*s->clients));
+	if (s->clients != NULL)
+		rc = socket_path_listen(&s->listener, path, SOCK_SEQPACKET, BACKLOG);
 	if (rc == 0)
 		return REASON_NONE;
 	snprintf(e->text, sizeof(e->text), "cannot create the supervisor's socket in %s: %s",
@@ -254,7 +253,29 @@ int supervisor_socket_open(struct supervisor *s, struct start_error *e)
 
 int supervisor_socket_watch(struct supervisor *s)
 {
-	return loop_add(s->loop, s->socket_fd, POLLIN, s, supervisor_socket_readable);
+	return loop_add(s->loop, s->listener.fd, POLLIN, s, supervisor_socket_readable);
+}
+
+int supervisor_socket_restore(struct supervisor *s)
+{
+	const struct socket_listener old = s->listener;
+	char path[PATH_MAX];
+	int rc;
+
+	if (socket_path_is_ours(&old, socket_name(s, path)))
+		return 0;
+	rc = socket_path_listen_again(&s->listener, path, SOCK_SEQPACKET, BACKLOG);
+	if (rc != 0)
+		return rc;
+	rc = supervisor_socket_watch(s);
+	if (rc != 0) {
+		close(s->listener.fd);
+		s->listener = old;
+		return rc;
+	}
+	loop_del(s->loop, old.fd);
+	close(old.fd);
+	return 1;
 }
 
 /* The log: a new state as a notice, another reason for the same one at level info */
@@ -302,12 +323,12 @@ uint64_t supervisor_socket_deadline_ms(const struct supervisor *s)
 
 void supervisor_socket_close(struct supervisor *s)
 {
-	char path[256];
+	char path[PATH_MAX];
 
 	for (size_t i = 0; i < s->clients_n; i++) {
 		if (s->clients[i].wants != WANTS_NOTHING)
 			client_answer(s, &s->clients[i], NULL);
 	}
-	snprintf(path, sizeof(path), "%s/" SUPERVISOR_SOCKET, s->options.text[OPTION_run_dir]);
-	(void)unlink(path);
+	if (socket_path_is_ours(&s->listener, socket_name(s, path)))
+		(void)unlink(path);
 }

@@ -30,7 +30,6 @@
 /* A database file of the usual hash size takes 4.3 MB before the first record, and Samba has about
  * a dozen */
 #define VOLATILE_MIN_BYTES (64ULL << 20)
-#define PID_NAME	   "cotdbd.pid"
 #define PRIORITY_NICE	   (-15)
 
 static int refuse(struct start_error *e, enum reason why, const char *format, ...)
@@ -163,17 +162,15 @@ int start_run_lock(struct supervisor *s, struct start_error *e)
 }
 
 /* The agent's stop needs the file, even an empty one, to see that a daemon was killed */
-int start_pid_file(const struct supervisor *s, struct start_error *e)
+int start_pid_file(struct supervisor *s, struct start_error *e)
 {
 	char path[4200];
-	FILE *f;
 
-	snprintf(path, sizeof(path), "%s/" PID_NAME, s->options.text[OPTION_run_dir]);
-	f = fopen(path, "we");
-	if (f == NULL)
+	snprintf(path, sizeof(path), "%s/" SUPERVISOR_PID_FILE, s->options.text[OPTION_run_dir]);
+	s->pid_fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+	if (s->pid_fd < 0)
 		return refuse(e, REASON_NO_FOLDER, "%s: %s", path, strerror(errno));
-	(void)fprintf(f, "%d\n", (int)getpid());
-	(void)fclose(f);
+	(void)dprintf(s->pid_fd, "%d\n", (int)getpid());
 	return REASON_NONE;
 }
 

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "lib/run_file.h"
 
 #define FILE_SIZE (PATH_MAX + 512)
 
@@ -142,6 +143,16 @@ int keeper_file_lock(const char *run_dir, const char *name)
 	error = errno == EACCES || errno == EAGAIN ? -EBUSY : -errno;
 	(void)close(fd);
 	return error;
+}
+
+int keeper_file_restore(int *fd, const char *run_dir, const char *name)
+{
+	char path[PATH_MAX];
+	int rc = path_of(run_dir, name, path, sizeof(path));
+
+	if (rc == 0)
+		rc = run_file_restore(fd, path, true);
+	return rc == -ENOENT && mkdir(run_dir, 0755) == 0 ? run_file_restore(fd, path, true) : rc;
 }
 
 int keeper_file_write(int fd, const struct keeper_file *f)

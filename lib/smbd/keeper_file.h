@@ -50,6 +50,8 @@ struct keeper_file {
 int keeper_file_read(const char *run_dir, const char *name, struct keeper_file *f);
 /* Takes the lock: the file descriptor, or -errno (-EBUSY: another keeper has it) */
 int keeper_file_lock(const char *run_dir, const char *name);
+/* As run_file_restore(), for the descriptor of keeper_file_lock() */
+int keeper_file_restore(int *fd, const char *run_dir, const char *name);
 /* All but f->keeper and f->is_older. 0 or -errno */
 int keeper_file_write(int fd, const struct keeper_file *f);
 

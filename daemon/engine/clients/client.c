@@ -308,6 +308,8 @@ static void clients_second(void *data)
 		log_error("cannot set the timer for the clients' timeouts; their requests no "
 			  "longer time out; restart cotdb on this node");
 	s->has_leader_news = true;
+	clients_check_files(s);
+	client_socket_restore(s);
 	control_second(s, monotonic_ms());
 	counters_second(s);
 	core_hot_second(e->core);
@@ -326,7 +328,7 @@ int clients_open(struct engine *e, const char *path)
 		return rc;
 	s->engine = e;
 	TAILQ_INIT(&s->health_waits);
-	s->listen_fd = s->spare_fd = -1;
+	s->listener.fd = s->spare_fd = -1;
 	s->leader = CORE_UNKNOWN_PNN;
 	s->generation = CTDB_GENERATION_INVALID;
 	tunables_init(&s->tunables, e->options->text[OPTION_tunables]);

@@ -22,6 +22,7 @@
 #include "client.h"
 #include "daemon/common/ipc.h"
 #include "daemon/common/list.h"
+#include "daemon/common/socket_path.h"
 #include "client_queue.h"
 #include "daemon/engine/controls/counters.h"
 #include "daemon/engine/controls/tunable.h"
@@ -106,9 +107,10 @@ struct client {
 
 struct clients {
 	struct engine *engine;
-	int listen_fd, spare_fd;
+	struct socket_listener listener;
+	int spare_fd;
 	char *path;
-	uint64_t path_dev, path_ino;
+	int path_error; /* why the socket could not be made again, as last logged */
 
 	/* id = serial << CLIENT_SLOT_BITS | slot: found without a search, and never used twice */
 	struct client **slot;
@@ -244,6 +246,11 @@ void client_waits_second(struct clients *s, uint64_t now_ms);
 /* Calls that were kept before the first view */
 size_t client_waits_held(const struct clients *s);
 
+/* ---- client_files.c ---- */
+
+/* Each second: if the file of a volatile database has been removed, kills the clients and stops the engine */
+void clients_check_files(struct clients *s);
+
 /* ---- client_socket.c
  * ------------------------------------------------------------------------------- */
 
@@ -251,6 +258,8 @@ size_t client_waits_held(const struct clients *s);
  */
 bool client_is_elsewhere(const struct client *cl);
 int client_socket_open(struct clients *s, const char *path);
+/* Each second: listens again if the socket's file has been removed or replaced */
+void client_socket_restore(struct clients *s);
 void client_socket_close(struct clients *s);
 
 #endif

@@ -5,6 +5,9 @@
  * Which processes may connect is decided by the file's mode alone, as CTDB does it. A socket file
  * that no process listens on is left over and removed; where one does, this daemon must not start,
  * since Samba would find one of two daemons.
+ *
+ * The file may vanish while the daemon runs: systemd removes /run/ctdb when ctdb.service ends, for example. Connected
+ * clients do not notice, but every new smbd process fails. So the engine makes it again.
  */
 #include "client_private.h"
 
@@ -15,11 +18,8 @@
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
-#include "daemon/common/socket_path.h"
 #include "lib/proc.h"
 
 #define BACKLOG 1024
@@ -38,7 +38,7 @@ static void refuse_one(struct clients *s)
 	if (s->spare_fd < 0)
 		return;
 	close(s->spare_fd);
-	int fd = accept4(s->listen_fd, NULL, NULL, SOCK_CLOEXEC);
+	int fd = accept4(s->listener.fd, NULL, NULL, SOCK_CLOEXEC);
 	if (fd >= 0)
 		close(fd);
 	s->spare_fd = spare_open();
@@ -47,26 +47,32 @@ static void refuse_one(struct clients *s)
 		  s->count);
 }
 
+/* False: nobody waits, or no more can be taken now */
+static bool accept_one(struct clients *s)
+{
+	struct ucred cred = { 0 };
+	socklen_t len = sizeof(cred);
+	int fd = accept4(s->listener.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+	if (fd < 0) {
+		if (errno == EMFILE || errno == ENFILE)
+			refuse_one(s);
+		return false;
+	}
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &len) == 0)
+		client_accept(s, fd, cred.pid);
+	else
+		close(fd);
+	return true;
+}
+
 static int socket_ready(int32_t fd, int32_t revents, void *data)
 {
 	struct clients *s = data;
 
-	(void)revents;
-	for (int i = 0; i < ACCEPT_AT_ONCE; i++) {
-		struct ucred cred = { 0 };
-		socklen_t len = sizeof(cred);
-		int one = accept4(fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-		if (one < 0) {
-			if (errno == EMFILE || errno == ENFILE)
-				refuse_one(s);
-			break;
-		}
-		if (getsockopt(one, SOL_SOCKET, SO_PEERCRED, &cred, &len) != 0) {
-			close(one);
-			continue;
-		}
-		client_accept(s, one, cred.pid);
-	}
+	(void)fd, (void)revents;
+	for (int i = 0; i < ACCEPT_AT_ONCE && accept_one(s); i++)
+		;
 	engine_after_event(s->engine);
 	return 0;
 }
@@ -101,66 +107,77 @@ bool client_is_elsewhere(const struct client *cl)
 	return cl->pid == 0 || pid_numbers(cl->pid) > pid_numbers(getpid());
 }
 
+/* Takes the new one, and closes the old one if there is any */
+static int listener_replace(struct clients *s, const struct socket_listener *next)
+{
+	int rc = loop_add(s->engine->loop, next->fd, POLLIN, s, socket_ready);
+
+	if (rc != 0) {
+		unlink(s->path);
+		close(next->fd);
+		return rc;
+	}
+	if (s->listener.fd >= 0) {
+		for (int i = 0; i < BACKLOG && accept_one(s); i++)
+			;
+		loop_del(s->engine->loop, s->listener.fd);
+		close(s->listener.fd);
+	}
+	s->listener = *next;
+	return 0;
+}
+
 int client_socket_open(struct clients *s, const char *path)
 {
-	struct sockaddr_un addr = { .sun_family = AF_UNIX };
-	struct stat st;
+	struct socket_listener first;
 	int rc;
 
-	s->listen_fd = -1;
-	s->spare_fd = spare_open();
-	if (strlen(path) >= sizeof(addr.sun_path))
-		return -ENAMETOOLONG;
-	memcpy(addr.sun_path, path, strlen(path));
-	rc = socket_path_prepare(path);
-	if (rc != 0)
-		return rc;
 	descriptors_raise();
-	s->listen_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (s->listen_fd < 0)
-		return -errno;
-	mode_t mask = umask(0077);
-	rc = bind(s->listen_fd, (struct sockaddr *)&addr, sizeof(addr)) == 0 ? 0 : -errno;
-	umask(mask);
-	if (rc != 0)
-		goto failed;
-	if (chmod(path, 0700) != 0 || stat(path, &st) != 0 || listen(s->listen_fd, BACKLOG) != 0) {
-		rc = -errno;
-		unlink(path);
-		goto failed;
-	}
+	s->spare_fd = spare_open();
 	s->path = strdup(path);
-	s->path_dev = st.st_dev;
-	s->path_ino = st.st_ino;
-	rc = loop_add(s->engine->loop, s->listen_fd, POLLIN, s, socket_ready);
-	if (rc == 0 && s->path)
-		return 0;
-	rc = rc ? rc : -ENOMEM;
-	client_socket_close(s);
-	return rc;
+	rc = s->path != NULL ? socket_path_listen(&first, path, SOCK_STREAM, BACKLOG) : -ENOMEM;
+	return rc == 0 ? listener_replace(s, &first) : rc;
+}
 
-failed:
-	close(s->listen_fd);
-	s->listen_fd = -1;
-	return rc;
+void client_socket_restore(struct clients *s)
+{
+	struct socket_listener next;
+	int rc;
+
+	if (s->listener.fd < 0 || socket_path_is_ours(&s->listener, s->path)) {
+		s->path_error = 0;
+		return;
+	}
+	rc = socket_path_listen_again(&next, s->path, SOCK_STREAM, BACKLOG);
+	if (rc == 0)
+		rc = listener_replace(s, &next);
+	if (rc == 0)
+		log_warning("the socket for Samba was removed or replaced; created it again | "
+			    "socket=%s",
+			    s->path);
+	else if (rc != s->path_error && rc == -EADDRINUSE)
+		log_error("another process has taken over the socket for Samba; new clients "
+			  "connect to it instead of cotdb; stop it, for example ctdbd | socket=%s",
+			  s->path);
+	else if (rc != s->path_error)
+		log_error("cannot create the socket for Samba again; new clients cannot connect; "
+			  "retrying | socket=%s error=%s",
+			  s->path, strerror(-rc));
+	s->path_error = rc;
 }
 
 void client_socket_close(struct clients *s)
 {
-	struct stat st;
-
 	if (s->spare_fd >= 0)
 		close(s->spare_fd);
 	s->spare_fd = -1;
-	if (s->listen_fd < 0)
-		return;
-	loop_del(s->engine->loop, s->listen_fd);
-	close(s->listen_fd);
-	s->listen_fd = -1;
-	/* only if it is still ours: another daemon may have taken the path meanwhile */
-	if (s->path && lstat(s->path, &st) == 0 && st.st_dev == s->path_dev &&
-	    st.st_ino == s->path_ino)
-		unlink(s->path);
+	if (s->listener.fd >= 0) {
+		if (socket_path_is_ours(&s->listener, s->path))
+			unlink(s->path);
+		loop_del(s->engine->loop, s->listener.fd);
+		close(s->listener.fd);
+	}
+	s->listener.fd = -1;
 	free(s->path);
 	s->path = NULL;
 }

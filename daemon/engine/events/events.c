@@ -163,6 +163,7 @@ void events_look(struct engine *e)
 
 	if (e->events == NULL)
 		return;
+	journal_restore();
 	core_status(e->core, &s);
 	quorum_look(e);
 	nodes_look(e, &s);

@@ -26,6 +26,9 @@ int store_find_persistent(struct engine *e);
 /* Whether there is room for the file of a database, if it is not open here already */
 bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags);
 
+/* The path of a volatile database that no longer leads to its file, lent until it is closed; NULL: there is none */
+const char *store_find_removed(struct engine *e);
+
 /* For the clients' controls. path lent until the database is closed; -ENOENT */
 int store_db_path(struct engine *e, uint32_t db_id, const char **path);
 /* A client has attached it, and may have its file open from now on */

@@ -268,3 +268,20 @@ bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags)
 		   e->options->text[is_persistent ? OPTION_persistent_dir : OPTION_volatile_dir],
 		   STORE_SPACE_DB);
 }
+
+const char *store_find_removed(struct engine *e)
+{
+	for (size_t i = 0; i < e->store->db_n; i++) {
+		const struct store_db *db = e->store->db[i];
+		struct stat held, named;
+
+		if ((db->flags & DB_PERSISTENT) != 0 || db->tdb == NULL ||
+		    fstat(tdb_fd(db->tdb), &held) != 0)
+			continue;
+		if (stat(db->path, &named) != 0
+			? errno == ENOENT || errno == ENOTDIR
+			: named.st_dev != held.st_dev || named.st_ino != held.st_ino)
+			return db->path;
+	}
+	return NULL;
+}

@@ -108,6 +108,35 @@ static void another_spelling_gets_no_link_to_itself(void **state)
 	assert_int_equal(lstat(own, &st), -1);
 }
 
+static void a_socket_is_made_again_unless_another_daemon_has_the_path(void **state)
+{
+	struct socket_listener first, second;
+	char aside[80];
+	int fd;
+
+	(void)state;
+	assert_int_equal(socket_path_listen(&first, own, SOCK_STREAM, 16), 0);
+	assert_true(socket_path_is_ours(&first, own));
+	assert_int_equal(unlink(own), 0);
+	assert_false(socket_path_is_ours(&first, own));
+	fd = listener(own);
+	assert_false(socket_path_is_ours(&first, own));
+	assert_int_equal(socket_path_listen_again(&second, own, SOCK_STREAM, 16), -EADDRINUSE);
+	close(fd);
+	assert_int_equal(socket_path_listen_again(&second, own, SOCK_STREAM, 16), 0);
+	assert_true(socket_path_is_ours(&second, own) && socket_path_is_busy(own));
+	close(second.fd);
+
+	assert_int_equal(unlink(own), 0);
+	assert_int_equal(close(creat(own, 0600)), 0);
+	assert_int_equal(socket_path_listen(&second, own, SOCK_STREAM, 16), -EEXIST);
+	assert_int_equal(socket_path_listen_again(&second, own, SOCK_STREAM, 16), 0);
+	(void)snprintf(aside, sizeof(aside), "%s" SOCKET_DISPLACED, own);
+	assert_int_equal(access(aside, F_OK), 0);
+	close(second.fd);
+	close(first.fd);
+}
+
 #define IN_FOLDER(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -117,6 +146,7 @@ int main(void)
 		IN_FOLDER(another_daemon_keeps_its_socket),
 		IN_FOLDER(a_file_is_not_replaced),
 		IN_FOLDER(another_spelling_gets_no_link_to_itself),
+		IN_FOLDER(a_socket_is_made_again_unless_another_daemon_has_the_path),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

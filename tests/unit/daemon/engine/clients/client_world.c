@@ -107,6 +107,18 @@ int store_db_user(struct engine *e, uint32_t db_id)
 	return 0;
 }
 
+const char *store_find_removed(struct engine *e)
+{
+	(void)e;
+	return NULL;
+}
+
+void engine_stop(struct engine *e, enum reason why, const char *text)
+{
+	(void)why, (void)text;
+	e->is_stopping = true;
+}
+
 int store_db_enable_seqnum(struct engine *e, uint32_t db_id)
 {
 	(void)e, (void)db_id;
