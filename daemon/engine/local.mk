@@ -33,6 +33,7 @@ libengine_a_SOURCES = \
 	daemon/engine/store/store_read.c \
 	daemon/engine/store/store_record.c \
 	daemon/engine/store/store_replica.c \
+	daemon/engine/store/store_scan.c daemon/engine/store/store_scan.h \
 	daemon/engine/store/store_seqnum.c \
 	daemon/engine/store/store_shape.c \
 	daemon/engine/store/store_stall.c \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* fuzz_samba_record.c: any bytes as a record of locking.tdb, and as the data in one */
 #include <stdlib.h>
-#include "tools/cotdb/top/samba_record.h"
+#include "lib/samba_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 
@@ -18,9 +18,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
 	struct samba_process process;
 	struct samba_lock lock;
+	uint32_t db_id;
 
 	file_try(slice_of(p, len));
-	if (samba_lock_parse(slice_of(p, len), &lock) != 0)
+	(void)samba_transaction_key(slice_of(p, len), &db_id);
+	if (samba_lock_parse(len > 0 ? p[len - 1] : 0, slice_of(p, len), &lock) != 0)
 		return 0;
 	while (samba_holder_next(&lock.shared, &process) ||
 	       samba_waiter_next(&lock.waiters, &process))

@@ -71,7 +71,6 @@ libcommand_a_SOURCES = \
 	tools/cotdb/top/locks.c \
 	tools/cotdb/top/names.c \
 	tools/cotdb/top/rates.c \
-	tools/cotdb/top/samba_record.c tools/cotdb/top/samba_record.h \
 	tools/cotdb/top/screen.c tools/cotdb/top/screen.h \
 	tools/cotdb/top/text.c \
 	tools/cotdb/top/top.c tools/cotdb/top/top.h \

@@ -10,7 +10,9 @@
  *                 }, ... ] }
  *
  * PEEK, this node's copy of a volatile record, which may be stale. It is not moved, and no lock is waited for:
- *  { "rsn": 7, "is_owner": true, "data": "..." (its first PEEK_BYTES) }, or { } if there is none or it is locked
+ *  { "rsn": 7, "is_owner": true, "flags": 0, "data": "..." (its first PEEK_BYTES),
+ *    "behind": "..." (what follows the data in the file), "room": 256 (so many bytes of both are never another record's) },
+ * or { } if there is none or it is locked
  */
 #include "control_handlers.h"
 
@@ -18,12 +20,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/core/core_hot.h"
-#include "daemon/engine/store/store.h"
+#include "daemon/engine/store/store_scan.h"
 #include "lib/hex.h"
 #include "lib/json_add.h"
 
-#define HOT_LISTED 32
-#define PEEK_BYTES (32U << 10)
+#define HOT_LISTED   32
+#define PEEK_BYTES   (32U << 10)
+#define BEHIND_BYTES (8U << 10)
 
 /* Takes the object */
 static int32_t answer_json(struct control_answer *a, json *object)
@@ -101,6 +104,7 @@ int32_t control_peek(struct control_request *r, struct control_answer *a)
 	struct ctdb_key_data k;
 	struct record_header h;
 	struct slice body;
+	uint8_t behind[BEHIND_BYTES];
 	json *to;
 
 	if (ctdb_key_data_decode(&c, &k) != 0 || k.key.len == 0 || k.key.len > CORE_MAX_KEY)
@@ -117,6 +121,10 @@ int32_t control_peek(struct control_request *r, struct control_answer *a)
 		add_bool(to, "is_owner", h.dmaster.v == e->pnn);
 		add_hex(to, "data",
 			slice_of(body.p, body.len < PEEK_BYTES ? body.len : PEEK_BYTES));
+		add_number(to, "flags", h.flags);
+		add_hex(to, "behind",
+			slice_of(behind, store_behind(e, k.db_id, k.key, behind, sizeof(behind))));
+		add_number(to, "room", STORE_BODY_ROOM);
 	}
 	store_unlock(e, k.db_id, k.key);
 	return answer_json(a, to);

@@ -11,6 +11,9 @@
 #include <tdb.h>
 #include "daemon/engine/engine.h"
 
+#define STORE_BODY_ROOM                                                                            \
+	256U /* that a new record gets, filled with zeros: enough for that of an open file */
+
 /* Makes the folders, checks free space, starts the workers. 0 or -errno, with the reason logged */
 int store_open(struct engine *e);
 void store_close(struct engine *e);

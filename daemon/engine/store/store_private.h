@@ -267,7 +267,9 @@ void store_history_name(struct store *s, struct store_db *db, struct core_conten
  * node. 0; -errno: there is one, and it cannot be copied: an empty one must not take its place */
 int store_adopt(struct engine *e);
 
-/* store_record.c. Stops the engine if rc, the result of using a file in volatile_dir, is -EUCLEAN */
+/* store_record.c. Not 0: the value is too short */
+int store_header_read(struct cursor *c, struct record_header *h);
+/* Stops the engine if rc, the result of using a file in volatile_dir, is -EUCLEAN */
 bool store_stop_if_damaged(struct engine *e, const struct store_db *db, int rc);
 
 /* store_freeze.c */

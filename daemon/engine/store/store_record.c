@@ -19,7 +19,6 @@
 enum {
 	STORE_SCRATCH = 64 * 1024,
 	STORE_SCRATCH_KEEP = 1024 * 1024,
-	STORE_BODY_ROOM = 256, /* for a record of an open file */
 };
 
 bool store_stop_if_damaged(struct engine *e, const struct store_db *db, int rc)
@@ -102,16 +101,19 @@ static bool store_scratch_fits(struct store *s, size_t len)
 	return true;
 }
 
+int store_header_read(struct cursor *c, struct record_header *h)
+{
+	return cursor_u64(c, &h->rsn) || cursor_u32(c, &h->dmaster.v) || cursor_skip(c, 4) ||
+	       cursor_u32(c, &h->flags) || cursor_skip(c, 4);
+}
+
 static int store_parse(TDB_DATA key, TDB_DATA data, void *private_data)
 {
 	struct store_got *got = private_data;
 	struct cursor c = cursor_of(data.dptr, data.dsize);
-	struct record_header *h = got->header;
-	uint32_t unused;
 
 	(void)key;
-	if (cursor_u64(&c, &h->rsn) || cursor_u32(&c, &h->dmaster.v) || cursor_u32(&c, &unused) ||
-	    cursor_u32(&c, &h->flags) || cursor_u32(&c, &unused)) {
+	if (store_header_read(&c, got->header) != 0) {
 		got->rc = -EUCLEAN;
 		return 0;
 	}

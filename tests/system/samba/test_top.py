@@ -18,6 +18,17 @@ assert first.lock(first.open("locked", 7)[1], 0) == 0
 threading.Thread(target=second.lock, args=[second.open("locked", 7)[1], 0, 2], daemon=True).start()
 sys.stdin.read()
 """
+# Each file is closed again before the other node opens it
+IN_TURN = """
+import os, sys, threading, time, hot_clients
+both = hot_clients.connect(0), hot_clients.connect(1)
+threading.Thread(target=lambda: (sys.stdin.read(), os._exit(0))).start()
+while True:
+    for name in range(6):
+        for one in both:
+            hot_clients.touch(one, f"turn{name}")
+    time.sleep(0.1)
+"""
 
 
 def report(c, command="cotdb"):
@@ -87,6 +98,18 @@ def check_locks(c):
     assert waiter.wait(60) == 0
 
 
+def check_closed_files(c):
+    def files():
+        found = [r for r in report(c)["records"] if r["database"] == "locking.tdb"]
+        inodes = {path.stat().st_ino: path.name for path in c.shared_file("share").glob("turn*")}
+        found = [(r.get("path"), inodes[r["inode"]]) for r in found if r["inode"] in inodes]
+        return len(found) >= 4 and found
+
+    with subprocess.Popen([TOOL, "client", "env", "-C", HERE, sys.executable, "-Bc", IN_TURN], stdin=-1):
+        found = c.wait("the files are hot", files, 30)
+    assert all(shown == name for shown, name in found), found
+
+
 def check_hung_node(c):
     engine = cotdb_status(c, 3)["node"]["pid"]
     c.sh(3, f"kill -STOP {engine}")
@@ -101,5 +124,6 @@ def test_top(cluster):
         check_report(c)
         check_without_samba(c)
         check_terminal(c)
+    check_closed_files(c)
     check_locks(c)
     check_hung_node(c)

@@ -6,6 +6,9 @@
  * A file's path is in its record of locking.tdb, but only while somebody has the file open. `net tdb locking` would
  * move the record once more, and often find it empty. So the engines are asked for their copies (PEEK), again and again
  * until one has the path. It is remembered for as long as the record is hot.
+ *
+ * A file that is open only for moments is rarely caught so. But libtdb writes a shorter value over the longer one
+ * (its tdb_update_hash()), so the path of the last open is still behind the end of the record.
  */
 #include "top.h"
 
@@ -15,7 +18,7 @@
 #include "lib/monotonic.h"
 #include "lib/payload.h"
 #include "lib/protocol.h"
-#include "samba_record.h"
+#include "lib/samba_record.h"
 
 #define RECORDS_MAX   10
 #define PEEK_MS	      300U
@@ -60,20 +63,30 @@ static void path_set(json *records, json *record, const struct samba_file *file)
 	}
 }
 
+/* Lent until the next call */
+static bool copy_file(json *copy, struct samba_file *file)
+{
+	static uint8_t data[COPY_BYTES];
+	struct slice body = hex_decode(field_text(copy, "data", ""), data, sizeof(data));
+	struct slice behind =
+	    hex_decode(field_text(copy, "behind", ""), data + body.len, sizeof(data) - body.len);
+	struct samba_lock lock;
+
+	return (samba_lock_parse((uint32_t)field_number(copy, "flags", 0), body, &lock) == 0 &&
+		samba_file_parse(lock.data, file) == 0) ||
+	       samba_file_search(slice_of(data, body.len + behind.len),
+				 field_number(copy, "room", 0), file) == 0;
+}
+
 /* From the newest copy that has one */
 static bool path_take(json *records, json *record, const struct node_answers *copies)
 {
-	static uint8_t data[COPY_BYTES];
 	uint64_t newest = 0;
 
 	for (const struct node_answer *one = copies->of; one < copies->of + copies->n; one++) {
-		struct slice body =
-		    hex_decode(field_text(one->answer, "data", ""), data, sizeof(data));
-		struct samba_lock lock;
 		struct samba_file file;
 
-		if (field_number(one->answer, "rsn", 0) <= newest ||
-		    samba_lock_parse(body, &lock) != 0 || samba_file_parse(lock.data, &file) != 0)
+		if (field_number(one->answer, "rsn", 0) <= newest || !copy_file(one->answer, &file))
 			continue;
 		newest = field_number(one->answer, "rsn", 0);
 		path_set(records, record, &file);

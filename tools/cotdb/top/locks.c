@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * locks.c: who holds Samba's own locks, and who waits for them. These are the contents of records in g_lock.tdb and
- * locking.tdb, and the daemon sees nobody wait. So a child process traverses each database, which moves no record.
+ * locking.tdb, of which the daemon reports only those that hold up others for seconds (waits_samba.c). So a child process
+ * traverses each database, which moves no record.
  *
  * Most locks are held for microseconds. If it finds any, it looks again a little later, and reports those that have not
  * changed. It gives up on a database with many records, whose traverse would be a load of its own.
@@ -15,7 +16,7 @@
 #include "lib/monotonic.h"
 #include "lib/payload.h"
 #include "lib/protocol.h"
-#include "samba_record.h"
+#include "lib/samba_record.h"
 
 #define RECORDS_MAX   20000U
 #define LOCKS_MAX     32U
@@ -25,7 +26,7 @@
 #define LASTING_MS    300
 #define ALIVE_MS      300
 #define LARGE_REST_MS 60000U /* ending a traverse early costs each node a worker process */
-#define HEADER_BYTES  24U
+#define FLAGS_AT      16U    /* in a record's header */
 
 static const char *const database[LOCK_DATABASES] = { "g_lock.tdb", "locking.tdb" };
 
@@ -76,17 +77,19 @@ static json *lock_json(const struct search *s, struct slice key, struct samba_lo
 	return to;
 }
 
-static void record_look(struct search *s, struct slice key, struct slice body)
+static void record_look(struct search *s, struct slice key, struct slice value)
 {
 	/* One smbd_cleanupd holds it, and those of all other nodes wait for ever (source3/smbd/smbd_cleanupd.c) */
 	static const char cleanupd[] = "cleanupd";
 	struct samba_process first;
 	struct samba_lock lock;
-	struct cursor waiters;
+	struct cursor waiters, in = cursor_of(value.p, value.len);
+	uint32_t flags;
 	char state[3 * KEY_BYTES];
 	json *found;
 
-	if (samba_lock_parse(body, &lock) != 0 ||
+	if (cursor_skip(&in, FLAGS_AT) || cursor_u32(&in, &flags) || cursor_skip(&in, 4) ||
+	    samba_lock_parse(flags, slice_of(in.p, in.left), &lock) != 0 ||
 	    slice_equal(key, slice_of(cleanupd, sizeof(cleanupd))))
 		return;
 	waiters = lock.waiters;
@@ -136,9 +139,7 @@ static int database_traverse(struct search *s)
 			return -EBADMSG;
 		if (r.key.len == 0)
 			return 0;
-		if (r.data.len > HEADER_BYTES)
-			record_look(s, r.key,
-				    slice_of(r.data.p + HEADER_BYTES, r.data.len - HEADER_BYTES));
+		record_look(s, r.key, r.data);
 	}
 	return -E2BIG;
 }

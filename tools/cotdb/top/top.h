@@ -7,7 +7,6 @@
  *   hot.c           the hottest records of all nodes, and the files that they belong to
  *   locks.c         holders and waiters of Samba's own locks
  *   names.c         users and shares, from Samba's tools
- *   samba_record.c  the formats of Samba's records
  *   job.c           whatever may be slow, in a child process
  *   text.c          the report as text
  *   screen.c        the terminal

@@ -26,7 +26,7 @@
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/space.h"
-#include "daemon/engine/store/store.h"
+#include "daemon/engine/store/store_scan.h"
 
 /* ---- store
  * ------------------------------------------------------------------------------------------- */
@@ -144,6 +144,24 @@ int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_
 {
 	(void)e, (void)db_id, (void)key, (void)h, (void)body;
 	return -ENOENT;
+}
+
+void store_scan(struct engine *e, const char *name, struct store_scan *scan, uint64_t limit_us,
+		store_scan_each *each, void *arg)
+{
+	(void)e, (void)name, (void)scan, (void)limit_us, (void)each, (void)arg;
+}
+
+void store_scan_end(struct store_scan *scan)
+{
+	(void)scan;
+}
+
+size_t store_behind(struct engine *e, uint32_t db_id, struct slice key, uint8_t *bytes, size_t size)
+{
+	(void)e, (void)db_id, (void)key;
+	memset(bytes, 0, size);
+	return 0;
 }
 
 void store_stats(const struct engine *e, struct store_stats *s)

@@ -2,6 +2,8 @@
 /*
  * samba_record.c: a record of g_lock.tdb or locking.tdb is
  *
+ *   server_id                     only with CTDB_RECORD_PERSISTENT_PROGRESS: who is storing a persistent handle;
+ *                                 db_ctdb_can_use_local_hdr(), source3/lib/dbwrap/dbwrap_ctdb.c
  *   u32 n, n x (server_id, u64)   waiters: dbwrap_watch_rec_parse(), source3/lib/dbwrap/dbwrap_watch.c
  *   server_id, 2 x u64            the exclusive holder, and epochs: g_lock_parse(), source3/lib/g_lock.c
  *   u32 n, n x server_id          shared holders
@@ -17,6 +19,9 @@
 #include "samba_record.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include "protocol.h"
 
 #define SERVER_ID_BYTES 24U
 #define WAITER_BYTES	(SERVER_ID_BYTES + 8U)
@@ -51,11 +56,13 @@ static int list_read(struct cursor *in, size_t element_bytes, struct cursor *lis
 	return 0;
 }
 
-int samba_lock_parse(struct slice record, struct samba_lock *lock)
+int samba_lock_parse(uint32_t flags, struct slice record, struct samba_lock *lock)
 {
 	struct cursor in = cursor_of(record.p, record.len);
 
 	*lock = (struct samba_lock){ 0 };
+	if ((flags & CTDB_RECORD_PERSISTENT_PROGRESS) != 0 && cursor_skip(&in, SERVER_ID_BYTES))
+		return -EBADMSG;
 	if (list_read(&in, WAITER_BYTES, &lock->waiters))
 		return -EBADMSG;
 	if (in.left == 0) /* only waiters */
@@ -81,16 +88,11 @@ static const char *ndr_string(struct cursor *in)
 	return (const char *)text.p;
 }
 
-int samba_file_parse(struct slice data, struct samba_file *file)
+int samba_file_search(struct slice bytes, size_t within, struct samba_file *file)
 {
-	struct cursor in = cursor_of(data.p, data.len);
-	uint32_t len;
+	struct cursor in = cursor_of(bytes.p, bytes.len);
 
-	if (cursor_u32(&in, &len))
-		return -EBADMSG;
-	if (len < in.left)
-		in.left = len;
-	for (size_t at = 0; at < FIXED_BYTES_MAX && !cursor_skip(&in, 4); at += 4) {
+	for (size_t at = 4; at < within && !cursor_skip(&in, 4); at += 4) {
 		struct cursor strings = in;
 
 		file->directory = ndr_string(&strings);
@@ -100,6 +102,28 @@ int samba_file_parse(struct slice data, struct samba_file *file)
 		return file->path != NULL ? 0 : -EBADMSG;
 	}
 	return -EBADMSG;
+}
+
+int samba_file_parse(struct slice data, struct samba_file *file)
+{
+	struct cursor in = cursor_of(data.p, data.len);
+	uint32_t len;
+
+	if (cursor_u32(&in, &len))
+		return -EBADMSG;
+	return samba_file_search(slice_of(in.p, len < in.left ? len : in.left), FIXED_BYTES_MAX,
+				 file);
+}
+
+/* db_ctdb_transaction_start(), source3/lib/dbwrap/dbwrap_ctdb.c */
+bool samba_transaction_key(struct slice key, uint32_t *db_id)
+{
+	char text[sizeof("transaction_db_0x12345678")];
+
+	if (key.len != sizeof(text) || key.p[key.len - 1] != '\0')
+		return false;
+	memcpy(text, key.p, sizeof(text));
+	return sscanf(text, "transaction_db_0x%8" SCNx32, db_id) == 1;
 }
 
 /* struct file_id: devid, inode, extid (source3/librpc/idl/file_id.idl) */

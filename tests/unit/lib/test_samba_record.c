@@ -5,7 +5,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
-#include "tools/cotdb/top/samba_record.h"
+#include "lib/protocol.h"
+#include "lib/samba_record.h"
 
 static uint8_t buffer[1024];
 
@@ -49,7 +50,7 @@ static struct slice record_of(size_t fixed_bytes, const char *directory)
 static int file_of(struct slice record, struct samba_file *file)
 {
 	struct samba_lock lock;
-	int rc = samba_lock_parse(record, &lock);
+	int rc = samba_lock_parse(0, record, &lock);
 
 	return rc != 0 ? rc : samba_file_parse(lock.data, file);
 }
@@ -60,7 +61,7 @@ static void test_lock(void **state)
 	struct samba_lock lock;
 
 	(void)state;
-	assert_int_equal(samba_lock_parse(record_of(40, "/fs"), &lock), 0);
+	assert_int_equal(samba_lock_parse(0, record_of(40, "/fs"), &lock), 0);
 	assert_int_equal(lock.exclusive.pid, 402);
 	assert_int_equal(lock.exclusive.pnn, 2);
 	assert_int_equal(lock.exclusive.unique_id, 402000);
@@ -69,7 +70,7 @@ static void test_lock(void **state)
 	assert_true(samba_holder_next(&lock.shared, &p) && p.pid == 503);
 	assert_false(samba_holder_next(&lock.shared, &p));
 	memset(buffer, 0xFF, 4); /* the number of waiters */
-	assert_int_equal(samba_lock_parse(slice_of(buffer, sizeof(buffer)), &lock), -EBADMSG);
+	assert_int_equal(samba_lock_parse(0, slice_of(buffer, sizeof(buffer)), &lock), -EBADMSG);
 }
 
 static void test_file(void **state)
@@ -97,12 +98,60 @@ static void test_no_file(void **state)
 	assert_int_equal(file_of(record_of(40, "relative"), &file), -EBADMSG);
 }
 
+static void test_persistent_store_in_progress(void **state)
+{
+	struct slice record = record_of(40, "/fs");
+	uint8_t marked[sizeof(buffer)];
+	struct writer w = writer_of(marked, sizeof(marked));
+	struct samba_lock lock;
+	struct samba_file file;
+
+	(void)state;
+	process_write(&w, 604);
+	memcpy(marked + w.len, record.p, record.len);
+	assert_int_equal(samba_lock_parse(CTDB_RECORD_PERSISTENT_PROGRESS,
+					  slice_of(marked, w.len + record.len), &lock),
+			 0);
+	assert_int_equal(lock.exclusive.pid, 402);
+	assert_int_equal(samba_file_parse(lock.data, &file), 0);
+	assert_string_equal(file.path, "a/b.txt");
+	assert_int_equal(
+	    samba_lock_parse(CTDB_RECORD_PERSISTENT_PROGRESS, slice_of(marked, w.len - 1), &lock),
+	    -EBADMSG);
+}
+
+static void test_name_behind_a_shorter_record(void **state)
+{
+	struct slice record = record_of(40, "/fs");
+	struct samba_file file;
+
+	(void)state;
+	memset(buffer, 0, 48);
+	assert_int_equal(samba_file_search(record, 256, &file), 0);
+	assert_string_equal(file.path, "a/b.txt");
+	assert_int_equal(samba_file_search(record, 100, &file), -EBADMSG);
+}
+
+static void test_transaction_key(void **state)
+{
+	uint32_t id = 0;
+
+	(void)state;
+	assert_true(samba_transaction_key(slice_of("transaction_db_0x3ef19640", 26), &id));
+	assert_int_equal(id, 0x3ef19640);
+	assert_false(samba_transaction_key(slice_of("transaction_db_0x3ef19640", 25), &id));
+	assert_false(samba_transaction_key(slice_of("cleanupd", 9), &id));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_lock),
 		cmocka_unit_test(test_file),
 		cmocka_unit_test(test_no_file),
+		cmocka_unit_test(test_persistent_store_in_progress),
+		cmocka_unit_test(test_name_behind_a_shorter_record),
+		cmocka_unit_test(test_transaction_key),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
