@@ -125,6 +125,9 @@ static enum keeper_holdup waits_look(struct json_object *status, uint32_t own, c
 		struct json_object *wait = field_at(status, "waiting.list", i);
 		bool is_here = field_number(wait, "holder.pnn", CTDB_MAX_NODES) == own;
 
+		/* smbd answers a negotiation without these locks */
+		if (strcmp(field_text(wait, "kind", ""), "samba-lock") == 0)
+			continue;
 		if (is_here && is_recovering && wait_holds_up_recovery(wait))
 			return KEEPER_HOLDUP_HERE;
 		has_holder |= is_here;

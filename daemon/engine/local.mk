@@ -116,6 +116,7 @@ libclients_a_SOURCES = \
 	daemon/engine/status/status_world.c \
 	daemon/engine/waits/waits.c daemon/engine/waits/waits.h \
 	daemon/engine/waits/waits_find.c \
+	daemon/engine/waits/waits_samba.c \
 	daemon/engine/waits/waits_told.c
 
 pkglibexec_PROGRAMS += cotdb-engine

@@ -6,10 +6,11 @@
  * Each is reported as a sentence: what waits for what, which process has it, and what ends that if
  * it does not end by itself. As JSON, in the list "waiting.list" of the status:
  *
- *  { "kind": "lock" | "record" | "view" | "attach" | "commit" | "push" | "traverse" | "retry",
+ *  { "kind": "lock" | "record" | "view" | "attach" | "commit" | "push" | "traverse" | "retry" | "samba-lock",
+ *    "locked_file": "/clusterfs/share/a.txt" (of a samba-lock; else null. Reports remove it, so no sentence has it),
  *    "answer": "call-refused" (of a retry: its row of answer.def; else null), "database": "locking.tdb",
  *    "waited_ms": 12000, "calls": 1 (of this node's clients), "processes": 2 (that wait inside
- * libtdb), "pids": [ 300, ... (the first ones) ], "nodes": [ "node2", ... (that wait for this one;
+ * libtdb, or for Samba's lock), "pids": [ 300, ... (the first ones) ], "nodes": [ "node2", ... (that wait for this one;
  * of a commit, a push or a traverse: that it waits for) ], "work": [ "freeze", ... (of the daemon) ], "holder": { "pnn":
  * 0, "node": "node1", "pid": 1234, "program": "smbd", "state": "T" (as in /proc/PID/stat) } (null:
  * it is not known, or no process), "sentence": "...", "cure": "..." ("": it ends by itself) }
@@ -30,7 +31,7 @@
 static const char *const kind_name[WAIT_KINDS] = {
 	[WAIT_LOCK] = "lock",	  [WAIT_RECORD] = "record", [WAIT_VIEW] = "view",
 	[WAIT_ATTACH] = "attach", [WAIT_COMMIT] = "commit", [WAIT_TRAVERSE] = "traverse",
-	[WAIT_PUSH] = "push",	  [WAIT_RETRY] = "retry",
+	[WAIT_PUSH] = "push",	  [WAIT_RETRY] = "retry",   [WAIT_SAMBA] = "samba-lock",
 };
 static const struct {
 	const char *name, *text;
@@ -82,12 +83,18 @@ void wait_add_node(struct wait *x, uint32_t pnn)
 		x->node[x->node_n++] = pnn;
 }
 
+static bool wait_has_holder(const struct wait *x)
+{
+	return x->kind == WAIT_LOCK || x->kind == WAIT_SAMBA;
+}
+
 uint64_t waits_processes(const struct clients *s)
 {
 	uint64_t n = 0;
 
 	for (size_t i = 0; i < s->waits->n; i++)
-		n += s->waits->list[i].processes;
+		if (s->waits->list[i].kind != WAIT_SAMBA)
+			n += s->waits->list[i].processes;
 	return n;
 }
 
@@ -192,6 +199,11 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 			 (int)x->holder.pid, x->holder.program, name_of(e, x->pnn),
 			 state_text(x->holder.state));
 		return;
+	case WAIT_SAMBA:
+		text_add(text, size, "%s: process %d (%s) on %s holds it%s", x->text,
+			 (int)x->holder.pid, x->holder.program, name_of(e, x->pnn),
+			 state_text(x->holder.state));
+		return;
 	case WAIT_RECORD:
 		text_add(text, size, "a record of %s: its owner has not reported why",
 			 name_of_db(e, x));
@@ -242,7 +254,7 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 	if (wait_is_for_floor(s, x))
 		text_add(text, size, "check the cluster file system and state_dir on %s",
 			 name_of(s->engine, s->leader));
-	if (x->kind != WAIT_LOCK || x->holder.is_daemon)
+	if (!wait_has_holder(x) || x->holder.is_daemon)
 		return;
 	if (x->holder.state == 'D')
 		text_add(text, size, "if this persists: stonith_admin --reboot %s",
@@ -313,7 +325,7 @@ static json *holder_json(const struct engine *e, const struct wait *x)
 	char state[2] = { x->holder.state, '\0' };
 	json *to;
 
-	if (x->kind != WAIT_LOCK)
+	if (!wait_has_holder(x))
 		return NULL;
 	to = json_object_new_object();
 	add_number(to, "pnn", x->pnn);
@@ -333,6 +345,7 @@ static json *wait_json(const struct clients *s, const struct wait *x, uint64_t n
 	add_text(to, "kind", kind_name[x->kind]);
 	add_text(to, "answer", x->kind == WAIT_RETRY ? answer_row(x->cause)->name : NULL);
 	add_text(to, "database", name_of_db(s->engine, x));
+	add_text(to, "locked_file", x->file[0] != '\0' ? x->file : NULL);
 	add_number(to, "waited_ms", ms_since(now_ms, x->since_ms));
 	add_number(to, "calls", x->calls);
 	add_number(to, "processes", x->processes);
@@ -377,6 +390,8 @@ void waits_close(struct clients *s)
 	if (s->waits == NULL)
 		return;
 	waits_told_free(s->waits);
+	for (size_t i = 0; i < SAMBA_DATABASES; i++)
+		store_scan_end(&s->waits->scan[i]);
 	free(s->waits);
 	s->waits = NULL;
 }

@@ -5,6 +5,7 @@
  *
  *   waits.c       the list: made anew each second; the log and `cotdb status` show it
  *   waits_find.c  what goes into it
+ *   waits_samba.c those of them that wait for one of Samba's own locks
  *   waits_told.c  what the node that keeps others waiting sends them
  */
 #ifndef COTDB_WAITS_H
@@ -12,7 +13,8 @@
 
 #include <json-c/json.h>
 #include "daemon/engine/controls/control.h"
-#include "daemon/engine/store/store.h"
+#include "daemon/engine/store/store_scan.h"
+#include "lib/samba_record.h"
 
 /* What has waited for less is no news */
 #define WAITS_TOLD_MS 3000U
@@ -26,10 +28,12 @@ enum wait_kind {
 	WAIT_PUSH,     /* members have not stored a copy */
 	WAIT_TRAVERSE, /* nodes have not sent their records */
 	WAIT_RETRY,    /* a request of Samba has failed, and is tried again */
+	WAIT_SAMBA,    /* a process holds one of Samba's own locks */
 	WAIT_KINDS
 };
 
-enum { WAIT_NAMED = 8, WAITS_MAX = 32, WAITS_WORKERS = 64 };
+enum { WAIT_NAMED = 8, WAITS_MAX = 32, WAITS_WORKERS = 64, WAIT_FILE_SIZE = 512 };
+enum { SAMBA_DATABASES = 2, SAMBA_LOCKS_MAX = 16, SAMBA_KEY_MAX = 32 };
 
 /* Waits for one thing that one process has are one */
 struct wait {
@@ -41,11 +45,12 @@ struct wait {
 	char name[CORE_NAME_SIZE]; /* the database's */
 	enum answer_cause cause;   /* WAIT_RETRY: why the oldest one has failed */
 	char text[CONTROL_TEXT_SIZE];
+	char file[WAIT_FILE_SIZE]; /* WAIT_SAMBA: that is locked; "": none, or it is not known */
 
-	uint64_t since_ms;		  /* the oldest */
-	uint64_t calls;			  /* of this node's clients */
-	uint64_t processes;		  /* that wait by themselves, inside libtdb */
-	pid_t pid[WAIT_NAMED];		  /* the first of them */
+	uint64_t since_ms;     /* the oldest */
+	uint64_t calls;	       /* of this node's clients */
+	uint64_t processes;    /* that wait by themselves, inside libtdb or for Samba's lock */
+	pid_t pid[WAIT_NAMED]; /* the first of them */
 	uint32_t node[CORE_WAITERS_TOLD]; /* others that wait for this one; of a commit or a
 					     traverse: that it waits for */
 	size_t node_n;
@@ -64,6 +69,18 @@ struct client_blocked {
 	bool is_seen;
 };
 
+/* One of Samba's locks that a process of this node was found waiting for */
+struct samba_suspect {
+	uint32_t db_id;
+	uint8_t key[SAMBA_KEY_MAX];
+	size_t key_len;
+	struct samba_process holder;
+	uint64_t epoch, rsn;
+	uint64_t first_ms,
+	    proven_ms; /* it was held from the one to the other; 0: it is only a hint yet */
+	uint64_t looked_ms;
+};
+
 struct waits {
 	struct wait list[WAITS_MAX];
 	size_t n, more; /* more: that there was no room for */
@@ -71,6 +88,9 @@ struct waits {
 	size_t next_client;			     /* slot of the client to look at next */
 	struct client_blocked worker[WAITS_WORKERS]; /* of the daemon's own */
 	size_t worker_n;
+	struct store_scan scan[SAMBA_DATABASES];
+	struct samba_suspect suspect[SAMBA_LOCKS_MAX];
+	size_t suspect_n;
 };
 
 /* ---- waits.c ---- */
@@ -90,6 +110,12 @@ uint64_t waits_processes(const struct clients *s);
 
 void waits_find(struct clients *s, uint64_t now_ms);
 
+/* ---- waits_samba.c ---- */
+
+void waits_samba_find(struct clients *s, uint64_t now_ms);
+/* A process of this node that holds a lock. h->pid is 0 if it is not the cause: it has ended, or it waits itself. */
+void waits_samba_holder(struct clients *s, pid_t pid, struct store_holder *h);
+
 /* ---- waits_told.c ---- */
 
 /* The holder of a key that others wait for, as it is reported to them */
@@ -102,6 +128,8 @@ void waits_tell(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice ke
 		const struct waits_holder *h);
 /* What was reported to this node about a key lately; NULL: nothing */
 const struct waits_holder *waits_told_of(const struct waits *w, uint32_t db_id, struct slice key);
+/* Asks another node for its waits_samba_holder(), and returns its last answer; NULL: there is none */
+const struct waits_holder *waits_ask(struct clients *s, uint32_t pnn, pid_t pid);
 /* Forgets what is old, and calls f for the others */
 void waits_told_each(struct clients *s, uint64_t now_ms,
 		     void (*f)(void *arg, uint32_t db_id, struct slice key,

@@ -312,4 +312,5 @@ void waits_find(struct clients *s, uint64_t now_ms)
 	find_commits(&f);
 	core_traverse_waits(s->engine->core, now_ms - WAITS_TOLD_MS, find_traverse, &f);
 	find_retries(&f);
+	waits_samba_find(s, now_ms);
 }

@@ -9,6 +9,9 @@
  * It is sent again each second while it lasts, and forgotten when it is not. A node that has
  * received it passes it on to the nodes that it keeps waiting itself; hops ends that where nodes
  * wait for each other.
+ *
+ * With db 0 it is about a process, whose pnn and pid are the key. If that is a process of the receiver, it is a question,
+ * and the answer is what waits_samba_holder() says. An earlier release does not answer.
  */
 #include "waits.h"
 
@@ -18,6 +21,7 @@
 #define TOLD_FOR_MS 3500U /* one may be late */
 #define TOLD_MAX    1024U
 #define HOPS_MAX    4U
+#define DB_PROCESS  0U
 
 struct waits_told {
 	LIST_ENTRY(waits_told) link;
@@ -43,11 +47,11 @@ const struct waits_holder *waits_told_of(const struct waits *w, uint32_t db_id, 
 	return t != NULL ? &t->holder : NULL;
 }
 
-void waits_tell(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
-		const struct waits_holder *h)
+static void held_send(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
+		      const struct waits_holder *h)
 {
 	size_t size = 64 + sizeof(h->process.program) + key.len;
-	uint8_t *data = h->hops < HOPS_MAX && pnn != h->pnn ? malloc(size) : NULL;
+	uint8_t *data = malloc(size);
 	struct req_control m = { .opcode = COTDB_CONTROL_HELD, .flags = CTDB_CONTROL_NOREPLY };
 	struct writer w = writer_of(data, size);
 
@@ -65,6 +69,25 @@ void waits_tell(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice ke
 	m.data = slice_of(w.p, w.len);
 	control_tell(s, pnn, &m);
 	free(data);
+}
+
+void waits_tell(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
+		const struct waits_holder *h)
+{
+	if (h->hops < HOPS_MAX && pnn != h->pnn)
+		held_send(s, pnn, db_id, key, h);
+}
+
+const struct waits_holder *waits_ask(struct clients *s, uint32_t pnn, pid_t pid)
+{
+	uint8_t key[8];
+	struct writer w = writer_of(key, sizeof(key));
+
+	writer_u32(&w, pnn);
+	writer_u32(&w, (uint32_t)pid);
+	held_send(s, pnn, DB_PROCESS, slice_of(key, w.len),
+		  &(struct waits_holder){ .pnn = pnn, .process.pid = pid });
+	return waits_told_of(s->waits, DB_PROCESS, slice_of(key, w.len));
 }
 
 int32_t control_held(struct control_request *r, struct control_answer *a)
@@ -85,6 +108,11 @@ int32_t control_held(struct control_request *r, struct control_answer *a)
 	    cursor_text(&c, h.process.program, sizeof(h.process.program)) ||
 	    cursor_block(&c, CORE_MAX_KEY, &key) || h.pnn >= CORE_MAX_NODES || pid > INT32_MAX)
 		return control_refuse(a, "malformed data");
+	if (db_id == DB_PROCESS && h.pnn == r->engine->pnn) {
+		waits_samba_holder(r->clients, (pid_t)pid, &h.process);
+		waits_tell(r->clients, r->from_pnn, db_id, key, &h);
+		return 0;
+	}
 	h.process.pid = (pid_t)pid;
 	h.process.state = (char)state;
 	for (char *p = h.process.program; *p != '\0'; p++)
@@ -114,7 +142,8 @@ void waits_told_each(struct clients *s, uint64_t now_ms,
 {
 	LIST_EACH (t, &s->waits->told, link) {
 		if (t->until_ms > now_ms) {
-			f(arg, t->db_id, slice_of(t->key, t->len), &t->holder);
+			if (t->db_id != DB_PROCESS)
+				f(arg, t->db_id, slice_of(t->key, t->len), &t->holder);
 			continue;
 		}
 		LIST_REMOVE(t, link);

@@ -118,6 +118,7 @@ static void clients_trouble(struct engine *e)
 	lock->processes = 1;
 	lock->work = 1U << STORE_WORK_SWEEP;
 	wait_add_node(lock, 1);
+	strcpy(lock->file, "/clusterfs/share/a.txt");
 	waits_get(e->clients->waits, WAIT_RETRY, LOCKING_ID, 0, 0, 1)->calls = 1;
 	refusal_note(e->clients, getpid(), 0, 0, CTDB_CONTROL_STOP_NODE, "no");
 	refusal_note_disconnect(client_add(e), ANSWER_OTHER, "no");

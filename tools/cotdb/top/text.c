@@ -155,6 +155,8 @@ static void waits_print(FILE *out, json *waits, unsigned int columns)
 			 duration, field_text(wait, "sentence", ""), cure[0] != '\0' ? "; " : "",
 			 cure);
 		sentence_print(out, text, columns);
+		if (field(wait, "locked_file") != NULL)
+			print_line(out, "    file: %s", field_text(wait, "locked_file", ""));
 	}
 }
 
