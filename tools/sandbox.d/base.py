@@ -11,7 +11,9 @@ SANDBOX = os.path.abspath(os.environ.get("SANDBOX_DIR") or "/tmp/cotdb-sandbox")
 SELF = ["/usr/bin/python3", "-ESB", HERE + "/main.py"]
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 MAX_NODES = 16
+STORAGE = 100               # the number of the machine "storage", which serves a filesystem and is not a node
 LOCK_FILE = "/clusterfs/.cotdb.lock"
+STORE = "/run/clusterfs"    # the host's directory in a node, where that is not /clusterfs itself
 
 
 def die(text: str) -> NoReturn:
@@ -44,7 +46,7 @@ def until(test, seconds, what, step=0.01):
 
 def load_conf():
     """What `up` was told: n, names and ids of the hosts, pacemaker, daemon (run it?), params, fs, boot_delay,
-    ipv6, has_spare_network, crypto, samba, persistent_handles, local_opens, cgroup, inst."""
+    ipv6, has_spare_network, crypto, samba, persistent_handles, local_opens, filesystem, has_fs_defaults, cgroup, inst."""
     return json.loads(read(SANDBOX + "/conf.json"))
 
 
@@ -71,6 +73,10 @@ def find(rows: list[dict], name: str) -> dict | None:
     """The row (of request("status")) of the node with this name, or of the K-th for nodeK; None."""
     return next((r for r in rows if r["name"] == name), None) or \
         next((r for r in rows if name == f"node{r['number']}"), None)
+
+
+def host_name(conf: dict, k: int) -> str:
+    return "storage" if k == STORAGE else conf["names"][k - 1]
 
 
 def client_address(conf):

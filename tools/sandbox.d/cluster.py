@@ -5,8 +5,8 @@ from __future__ import annotations      # Debian 11 has Python 3.9
 import os, re, shutil, socket, subprocess, time
 import xml.etree.ElementTree as ET
 
-import build, conf as configuration, daemon, smbd
-from base import MAX_NODES, SANDBOX, SELF, die, enter, environment, find, folder, load_conf, read, request, \
+import build, conf as configuration, daemon, filesystem, smbd
+from base import MAX_NODES, SANDBOX, SELF, STORAGE, die, enter, environment, find, folder, load_conf, read, request, \
     run_in, save_conf, until, write
 
 OVERLAYFS = 0x794C7630
@@ -81,9 +81,10 @@ def wait(names, timeout, boots=0, no_daemon=False):
     if conf["daemon"]:
         what += " and cotdb active on them"
     try:
-        until(lambda: online(conf, names, boots), timeout, what, 0.1)
+        until(lambda: online(conf, names, boots), timeout, what, 1 if filesystem.of(conf) else 0.1)
     except TimeoutError as e:
-        die(f"{e}\n{report()}")
+        hint = f"\nThe filesystem's start is logged in {SANDBOX}/nodes/*/var/log/sandbox-boot.out"
+        die(f"{e}\n{report()}{hint if filesystem.of(conf) else ''}")
     return time.monotonic() - start
 
 
@@ -121,10 +122,12 @@ def nodelist(n: int, names: str | None, ids: str | None) -> dict[str, list]:
 def up(args):
     bare, pacemaker = option(args, "--bare", False), not option(args, "--no-pacemaker", False)
     install = not bare or option(args, "--install", False)
-    fs, token = option(args, "--fs", SANDBOX + "/fs"), int(option(args, "--token", "1000"))
+    kind, has_fs_defaults = option(args, "--filesystem"), bool(option(args, "--fs-defaults", False))
+    fs, token = option(args, "--fs", SANDBOX + "/fs"), int(option(args, "--token", "3000" if kind else "1000"))
     # As with real machines, corosync has noticed a fenced node's loss before the node is back. Else Pacemaker tells it
     # that it was fenced when it is here again, and it leaves for good.
-    delay, timeout = float(option(args, "--boot-delay", str(3 * token / 1000))), float(option(args, "--timeout", "90"))
+    delay = float(option(args, "--boot-delay", str(3 * token / 1000)))
+    timeout = float(option(args, "--timeout", "300" if kind else "90"))
     ipv6, params = bool(option(args, "--ipv6", False)), take_params(args)
     crypto = not option(args, "--no-crypto", False)
     with_samba = bool(option(args, "--samba", False))
@@ -142,7 +145,17 @@ def up(args):
         die("--persistent-handles needs --samba")
     if local_opens and not with_samba:
         die("--local-opens needs --samba")
-    build.packages("sandbox", *["samba"] * with_samba)
+    if kind is not None and kind not in filesystem.KINDS:
+        die(f"--filesystem {kind}: choose one of {', '.join(filesystem.KINDS)}")
+    if has_fs_defaults and not kind:
+        die("--fs-defaults needs --filesystem")
+    if kind and kind.startswith("vfs_") and not with_samba:
+        die(f"--filesystem {kind} needs --samba")
+    if kind and ipv6:
+        die("--filesystem does not work with --ipv6")
+    if kind and os.path.isdir(fs) and os.listdir(fs):
+        die(f"--filesystem keeps its data in {fs}, which is not empty (sandbox down ends an earlier sandbox)")
+    build.packages("sandbox", *["samba"] * with_samba, *([filesystem.KINDS[kind].packages] if kind else []))
     if persistent_handles and not smbd.has_persistent_handles():
         die("--persistent-handles: this Samba has none, they came with 4.25. "
             "`sudo tests/in-release trixie-backports` starts a shell in a Debian that has it")
@@ -154,7 +167,8 @@ def up(args):
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
                 has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,
-                local_opens=local_opens, cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
+                local_opens=local_opens, filesystem=kind, has_fs_defaults=has_fs_defaults,
+                cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
     conf["inst"] = build.installed() if install else None
     begin = time.monotonic()
@@ -219,7 +233,7 @@ def down():
             s.sendall(b'["down"]\n')
         until(lambda: not alive(), 60, "end of the supervisor")
     cgroup = load_conf()["cgroup"]
-    for k in range(1, MAX_NODES + 1):
+    for k in *range(1, MAX_NODES + 1), STORAGE:
         d = f"{cgroup}/node{k}"
         if os.path.isdir(d):
             write(d + "/cgroup.kill", "1")
@@ -244,7 +258,7 @@ def set_fencing(how: str) -> None:
 # ---- looking ------------------------------------------------------------------------------------
 
 def exec_in(name, argv, only=None):
-    node = row_named(request("status"), name)
+    node = request("row", name)
     if node["state"] in ("off", "booting"):
         die(f"{name} is not on")
     shell = 'cd "$1" 2>/dev/null || cd /; shift; exec "$@"'
@@ -280,10 +294,13 @@ def daemon_line(node):
 def report():
     """A line for each node."""
     lines = []
-    for n in request("status"):
+    rows = request("status")
+    if STORAGE in filesystem.machines(load_conf()):
+        rows.append(request("row", "storage"))
+    for n in rows:
         cpu = int(read(n["cgroup"] + "/cpu.stat").split()[1]) / 1e6
         alias = f"node{n['number']}"
-        name = n["name"] + f" ({alias})" * (n["name"] != alias)
+        name = n["name"] + f" ({alias})" * (n["name"] != alias and n["number"] != STORAGE)
         lines.append(f"{name:7} {n['state']:8} boots {n['boots']:<3} {memory(n['cgroup']):4} MiB "
                      f"{cpu:6.1f} s" + " held" * n["hold"] + " isolated" * n["is_isolated"] + daemon_line(n)
                      + ("  cut from " + " ".join(n["cut"]) if n["cut"] else ""))

@@ -3,8 +3,8 @@
 list of nodes. Each node has its own /etc, /var/lib and /var/cache over the host's."""
 import glob, grp, os, pwd, re, shutil
 
-import smbd
-from base import address, folder, write
+import filesystem, smbd
+from base import address, folder, host_name, write
 
 COROSYNC_CONF = """totem {{
     version: 2
@@ -97,14 +97,15 @@ def newest_schema() -> int:
 def write_nodes(conf, token, preload):
     """The private folder of every node. preload: a shared library for all of its programs, or None."""
     numbers = range(1, conf["n"] + 1)
-    hosts = "127.0.0.1 localhost\n" + "".join(f"{address(conf, k)} {conf['names'][k - 1]}\n" for k in numbers)
+    real, machines = filesystem.of(conf), filesystem.machines(conf)
+    hosts = "127.0.0.1 localhost\n" + "".join(f"{address(conf, k)} {host_name(conf, k)}\n" for k in machines)
     addresses = "".join(f"{address(conf, k)}\n" for k in numbers)
     corosync, key = corosync_conf(conf, token), os.urandom(256)
     cib = CIB.format(names=" ".join(conf["names"]), schema=newest_schema())
     uid, gid = pwd.getpwnam("hacluster").pw_uid, grp.getgrnam("haclient").gr_gid
-    if conf["samba"]:
+    if conf["samba"] and not real:
         smbd.write_shares(conf["fs"])
-    for k in numbers:
+    for k in machines:
         d = folder(k) + "/"
         for sub in "mnt", "etc", "var/lib", "var/cache/sandbox-home", "work/etc", "work/var/lib", \
                 "work/var/cache", "var/log/corosync", "var/log/crmsh":
@@ -120,7 +121,7 @@ def write_nodes(conf, token, preload):
             os.chown(d + "var/" + sub, uid, gid)
             os.chmod(d + "var/" + sub, 0o770 if "log" in sub else 0o750)
         write(d + "etc/hosts", hosts)
-        write(d + "etc/hostname", conf["names"][k - 1] + "\n")
+        write(d + "etc/hostname", host_name(conf, k) + "\n")
         if not os.path.lexists("/etc/mtab"):    # of a system that was never booted; resource-agents 4.12 reads it
             os.symlink("../proc/self/mounts", d + "etc/mtab")
         write(d + "etc/ctdb/nodes", addresses)
@@ -130,6 +131,8 @@ def write_nodes(conf, token, preload):
             shutil.copy(preload, d + "var/lib/sandbox-preload.so")
             write(d + "etc/ld.so.preload", "/var/lib/sandbox-preload.so\n")
         if conf["samba"]:
-            smbd.write_node(d, conf["persistent_handles"], conf["local_opens"])
+            smbd.write_node(d, conf["persistent_handles"], conf["local_opens"], real)
+        if real:
+            real.write(k, f"install -d -o {smbd.UID} -g {smbd.UID} {' '.join(smbd.SHARES)}")
         write(d + "var/lib/pacemaker/cib/cib.xml", cib, 0o600)
         os.chown(d + "var/lib/pacemaker/cib/cib.xml", uid, gid)

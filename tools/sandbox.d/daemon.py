@@ -3,6 +3,7 @@
 (without Pacemaker) started directly; and asking its supervisors how they are."""
 import json, shlex, socket
 
+import filesystem
 from base import LOCK_FILE, die, run_in
 
 RESOURCE, CLONE = "p_cotdb", "c_cotdb"
@@ -13,6 +14,8 @@ def parameters(conf):
     chosen = {"recovery_lock": LOCK_FILE, "log_file": "/var/log/cotdb.log"}
     if not conf["pacemaker"]:
         chosen["allow_unfenced"] = "true"       # nobody fences
+    if real := filesystem.of(conf):
+        chosen.update(real.parameters())
     chosen.update(conf["params"])
     return chosen
 

@@ -3,11 +3,10 @@
 what runs on it, reaps, and shuts down cleanly on SIGTERM. usr/bin/systemctl has it start what was stopped."""
 import ctypes, os, signal, socket, sys, time
 
-import disk
-from base import PATH, SANDBOX, SOURCE, address, folder, ip, load_conf, read, spare_address
+import disk, filesystem
+from base import PATH, SANDBOX, SOURCE, STORAGE, STORE, address, folder, host_name, ip, load_conf, read, spare_address
 from daemon import command_line
 from install import layers
-from smbd import STORE
 
 PCMK_ENV = {"PCMK_logfile": "/var/log/pacemaker/pacemaker.log", "PCMK_logfacility": "none",
             "PCMK_panic_action": "reboot"}
@@ -58,8 +57,8 @@ def make_root(conf: dict, k: int) -> None:
     disk.attach(conf, k, root)
     mount(mine + "/var/log", root + "/var/log", None, BIND)
     mount(SANDBOX + "/sock", root + "/run/sandbox", None, BIND)
-    # with Samba under Pacemaker a Filesystem resource puts it on /clusterfs
-    store = STORE if conf["samba"] and conf["pacemaker"] else "/clusterfs"
+    # with Samba under Pacemaker a Filesystem resource puts it on /clusterfs; a real filesystem keeps its data in it
+    store = STORE if conf["samba"] and conf["pacemaker"] or filesystem.of(conf) else "/clusterfs"
     os.makedirs(root + store, exist_ok=True)
     mount(conf["fs"], root + store, None, BIND)
     os.chdir(root)
@@ -82,7 +81,7 @@ def spawn(path, *args):
 def node_main(k):
     conf = load_conf()
     make_root(conf, k)
-    socket.sethostname(conf["names"][k - 1])
+    socket.sethostname(host_name(conf, k))
     if not sys.stdin.read(1):           # the supervisor plugs in eth0, then says so
         sys.exit("no supervisor")
     ip(f"link set lo up\naddr add {address(conf, k)}/{'64 nodad' if conf['ipv6'] else '24'} dev eth0\n"
@@ -104,6 +103,8 @@ def node_main(k):
                 and os.waitstatus_to_exitcode(status) not in (0, 100):
             time.sleep(1)               # as pacemaker.service: Restart=on-failure
             start_pacemaker()
+        if what == "boot script" and status == 0 and not stopping:
+            start_services()
         return pid != 0
 
     def start_corosync() -> None:
@@ -117,6 +118,14 @@ def node_main(k):
     def start_pacemaker() -> None:
         if "pacemakerd" not in running.values():
             running[spawn("/usr/sbin/pacemakerd")] = "pacemakerd"
+
+    def start_services() -> None:
+        if k == STORAGE:
+            return
+        if conf["pacemaker"]:
+            start_pacemaker()
+        elif conf["daemon"]:
+            running[spawn(*command_line(conf))] = "cotdbd"
 
     def end(pid, alive):
         os.kill(pid, signal.SIGTERM)
@@ -140,12 +149,12 @@ def node_main(k):
     stopping = []
     signal.signal(signal.SIGTERM, stop)
     signal.pthread_sigmask(signal.SIG_BLOCK, AWAITED)
-    start_corosync()
-    if conf["pacemaker"]:
-        start_pacemaker()
-    elif conf["daemon"]:
-        argv = command_line(conf)
-        running[spawn(*argv)] = "cotdbd"
+    if k != STORAGE:
+        start_corosync()
+    if filesystem.of(conf):
+        running[spawn(filesystem.BOOT)] = "boot script"
+    else:
+        start_services()
     while True:
         what = signal.sigwaitinfo(AWAITED).si_signo
         while reap():

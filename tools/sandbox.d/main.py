@@ -16,6 +16,10 @@
       --local-opens           with --samba: each node keeps smbXsrv_open_global.tdb to itself
       --param NAME=VALUE      option of the daemon (several times)
       --fs DIR                the directory that stands for the cluster file system
+      --filesystem KIND       a real one instead, with the settings of doc/filesystems.md: glusterfs or
+                              cephfs (mounted), vfs_glusterfs or vfs_ceph (with --samba: through Samba's
+                              modules). --token is then 3000, and --timeout 300
+      --fs-defaults           with --filesystem: it keeps its own defaults, which lose writes
       --disk MB               a disk of this size for each node's /var/lib/cotdb
       --preload LIBRARY       every program in the nodes loads this shared library first
       --token MS              corosync's token (1000)   --ipv6          addresses fd77::K
@@ -72,6 +76,12 @@ There is no systemd in a node, but `systemctl start|stop corosync|pacemaker` doe
 /clusterfs is one directory shared by all nodes, and Samba's shares are in it. With --samba a Filesystem
 resource of Pacemaker mounts it, as in a real cluster: device=/run/clusterfs, fstype=none,
 options=bind. With --bare that is yours to configure, and /clusterfs is empty until then.
+
+With --filesystem, /clusterfs is the GlusterFS volume or the CephFS named "files", and the directory of --fs
+holds its servers' data. Servers and mounts come back when their machine boots. GlusterFS has a brick on
+each of the first three nodes; with --samba Pacemaker mounts it. Ceph's monitor, OSD and MDSs (a and b)
+run on one more machine, "storage", which exec, kill, start, reboot, pause, resume and cut accept as a
+NODE or PEER. ceph-fuse mounts it from fstab before Pacemaker starts; with vfs_ceph nothing is mounted.
 
 SANDBOX_DIR (default /tmp/cotdb-sandbox) holds all state: several sandboxes with different
 SANDBOX_DIRs run side by side. SANDBOX_BUILD: the build directory (default build/ of the checkout).

@@ -3,7 +3,9 @@
 kills the nodes, and does what the command line and fence_sandbox ask through SANDBOX/sock/ctl."""
 import json, os, select, signal, socket, struct, subprocess, sys, time
 
-from base import SANDBOX, SELF, address, client_address, find, folder, ip, load_conf, read, stamp, until, write
+import filesystem
+from base import SANDBOX, SELF, address, client_address, find, folder, host_name, ip, load_conf, read, stamp, until, \
+    write
 
 
 def log(text):
@@ -16,7 +18,7 @@ class Node:
     is_isolated = False                 # by fabric fencing
 
     def __init__(self, power, k):
-        self.power, self.k, self.name = power, k, power.conf["names"][k - 1]
+        self.power, self.k, self.name = power, k, host_name(power.conf, k)
         self.cgroup = f"{power.conf['cgroup']}/node{k}"
         os.mkdir(self.cgroup)
 
@@ -111,13 +113,14 @@ class Node:
     def row(self):
         return dict(name=self.name, number=self.k, state=self.state, init=self.init, boots=self.boots,
                     cgroup=self.cgroup, hold=self.hold, is_isolated=self.is_isolated,
-                    cut=[self.power.conf["names"][p - 1] + (f":{port}" if port else "") for p, port in self.cuts()])
+                    cut=[host_name(self.power.conf, p) + (f":{port}" if port else "") for p, port in self.cuts()])
 
 
 class Power:
     def __init__(self):
         self.conf, self.cuts = load_conf(), set()
-        self.nodes = [Node(self, k) for k in range(1, self.conf["n"] + 1)]
+        self.machines = [Node(self, k) for k in filesystem.machines(self.conf)]
+        self.nodes = self.machines[:self.conf["n"]]
 
     def sender(self, conn):
         """Who asks: a node's name, "host", or None if the process is no more (its node was killed)."""
@@ -130,10 +133,10 @@ class Power:
 
     def named(self, who: str, name: str) -> Node:
         """The node of this name. Fence agents ask from inside the nodes, and get no other for nodeK."""
-        row = find([n.row() for n in self.nodes], name)
+        row = find([n.row() for n in self.machines], name)
         if not row or who != "host" and row["name"] != name:
             raise ValueError(f"there is no {name}")
-        return self.nodes[row["number"] - 1]
+        return next(n for n in self.machines if n.k == row["number"])
 
     def handle(self, who, cmd, name=None, *args):
         """Do one command; the result goes back as JSON."""
@@ -142,12 +145,14 @@ class Power:
         node = self.named(who, name) if name else None
         if cmd == "state":
             return node.state
+        if cmd == "row":
+            return node.row()
         if any(n.is_isolated for n in self.nodes if n.name == who):
             raise ValueError(f"{who} is fenced itself")
         log(" ".join([who + ":", cmd, node.name if node else "", *map(str, args)]))
         if cmd == "heal":
             self.cuts = {c for c in self.cuts if node and node.k not in c[0]}
-            for n in self.nodes:
+            for n in self.machines:
                 n.firewall()
             return "healed"
         if cmd in ("off", "reboot"):    # off/on/reboot are what fence_sandbox asks for, too
@@ -197,21 +202,21 @@ class Power:
 
     def run(self, server):
         try:
-            for node in self.nodes:
+            for node in self.machines:
                 node.start()
             while True:
                 if select.select([server], [], [], 0.1)[0]:
                     with server.accept()[0] as conn:
                         if not self.serve(conn):
                             return
-                for node in self.nodes:
+                for node in self.machines:
                     try:
                         node.tick()
                     except Exception as e:
                         log(f"{node.name}: {e!r}")
                         node.kill()
         finally:
-            for node in self.nodes:
+            for node in self.machines:
                 node.kill()
 
 

@@ -4,22 +4,26 @@ filesystem, one user. As a clone under Pacemaker (with a Filesystem below and ad
 started directly.
 
 All nodes share one kernel, so file locks, oplocks, share modes and inotify would work between them
-with no daemon at all: smb.conf turns the kernel's off, and what works then works by the daemon."""
+with no daemon at all: smb.conf turns the kernel's off, and what works then works by the daemon. On a real
+filesystem each node has a mount of its own, so Samba keeps its defaults there."""
+from __future__ import annotations      # Debian 11 has Python 3.9
+
 import os
 import shutil
 import subprocess
 
 import daemon
-from base import PATH, die, load_conf, read, request, run_in, until, write
+import filesystem
+import manual
+from base import PATH, STORE, die, load_conf, read, request, run_in, until, write
 
 SHARE, USER, PASSWORD = "share", "smbuser", "secret"
 SHARES = [SHARE, "share2", "share3", "share4"]  # so that tests need not share theirs
 UID = 5000
 CREDENTIALS = f"{USER}%{PASSWORD}"
 ADDRESSES = ["10.77.0.201", "10.77.0.202"]      # what clients use: they move between the nodes
-STORE = "/run/clusterfs"                        # where the Filesystem resource takes /clusterfs from
 
-SMB_CONF = """[global]
+GLOBAL_CONF = """[global]
 clustering = yes
 ctdbd socket = /run/ctdb/ctdbd.socket
 netbios name = CLUSTER
@@ -34,11 +38,14 @@ disable spoolss = yes
 printcap name = /dev/null
 server min protocol = NT1
 client min protocol = NT1
-posix locking = no
+"""
+NO_KERNEL_CONF = """posix locking = no
 kernel oplocks = no
 kernel share modes = no
 kernel change notify = no
-""" + "".join(f"\n[{share}]\npath = /clusterfs/{share}\nread only = no\n" for share in SHARES)
+"""
+SMB_CONF = GLOBAL_CONF + NO_KERNEL_CONF + "".join(f"\n[{share}]\npath = /clusterfs/{share}\nread only = no\n"
+                                                  for share in SHARES)
 
 # Behind it, for `up --persistent-handles`. These need the kernel's locks off, too.
 PERSISTENT_CONF = f"""
@@ -77,14 +84,23 @@ def write_client(folder):
     return path
 
 
-def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False) -> None:
+def conf_on(real: filesystem.Filesystem, persistent_handles: bool) -> str:
+    """smb.conf with the manual's file ids and shares."""
+    file_ids = [line.strip() + "\n" for line in manual.block("[share]", "doc/install.md").splitlines()
+                if "fileid" in line]
+    return GLOBAL_CONF + NO_KERNEL_CONF * persistent_handles + "".join(file_ids) + \
+        "".join("\n" + real.share(share) for share in SHARES)
+
+
+def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False,
+               real: filesystem.Filesystem | None = None) -> None:
     """Files of one node before its first boot; folder: what is laid over its /."""
     for sub in "etc/samba", "var/lib/samba/private", "var/cache/samba", "var/log/samba":
         os.makedirs(folder + sub)
     for sub in "etc/samba", "var/lib/samba", "var/cache/samba":
         os.setxattr(folder + sub, "trusted.overlay.opaque", b"y")
-    write(folder + "etc/samba/smb.conf",
-          SMB_CONF + PERSISTENT_CONF * persistent_handles + LOCAL_OPENS_CONF * local_opens)
+    text = conf_on(real, persistent_handles) if real else SMB_CONF
+    write(folder + "etc/samba/smb.conf", text + PERSISTENT_CONF * persistent_handles + LOCAL_OPENS_CONF * local_opens)
     write(folder + "etc/passwd", read("/etc/passwd") + f"{USER}:x:{UID}:{UID}:SMB user:/:/bin/false\n")
     write(folder + "etc/group", read("/etc/group") + f"{USER}:x:{UID}:\n")
 
@@ -158,7 +174,9 @@ def crm_samba():
 
 
 def crm_all(conf):
-    return [*crm_filesystem(), *daemon.crm_commands(conf), *crm_samba()]
+    real = filesystem.of(conf)
+    mount = real.crm_commands() if real else crm_filesystem()
+    return [*mount, *daemon.crm_commands(conf), *(c for c in crm_samba() if mount or "c_fs" not in c)]
 
 
 def serve(timeout):

@@ -73,12 +73,13 @@ class Cluster:
 
     def __enter__(self):
         build.prepared()        # which may take long, unlike a cluster's start
+        seconds = 600 if "--filesystem" in self.options else 200
         try:
-            say(self.sandbox("up", str(self.n), *self.options, timeout=200).strip())
+            say(self.sandbox("up", str(self.n), *self.options, timeout=seconds).strip())
         except (subprocess.TimeoutExpired, SystemExit) as e:
             if IS_OURS:
                 self.sandbox("down")    # nobody else would
-            sys.exit(f"expected: the sandbox is up within 200 s: {e}")
+            sys.exit(f"expected: the sandbox is up within {seconds} s: {e}")
         return self
 
     def __exit__(self, kind, value, trace):
@@ -107,7 +108,8 @@ class Cluster:
     # ---- nodes: by number from 1 -----------------------------------------------------------------
 
     def node(self, k):
-        return base.request("status")[k - 1]
+        """k may also be "storage", the machine of Ceph's servers."""
+        return base.request("row", k) if k == "storage" else base.request("status")[k - 1]
 
     def name(self, k):
         """Its host name, which is its name in Pacemaker and cotdb, too."""
