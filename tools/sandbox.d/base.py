@@ -46,7 +46,8 @@ def until(test, seconds, what, step=0.01):
 
 def load_conf():
     """What `up` was told: n, names and ids of the hosts, pacemaker, daemon (run it?), params, fs, boot_delay,
-    ipv6, has_spare_network, crypto, samba, persistent_handles, local_opens, filesystem, has_fs_defaults, cgroup, inst."""
+    ipv6, has_spare_network, crypto, samba, persistent_handles, local_opens, filesystem, has_fs_defaults, cgroup,
+    inst."""
     return json.loads(read(SANDBOX + "/conf.json"))
 
 

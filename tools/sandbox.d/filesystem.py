@@ -69,9 +69,14 @@ class GlusterFS(Filesystem):
 
     packages, module = "glusterfs", "glusterfs"
 
+    def mount_parameters(self) -> dict[str, str]:
+        """Those of p_fs."""
+        found = dict(word.split("=", 1) for word in manual.block("fstype=glusterfs").split()[1:])
+        return {**found, "options": "defaults"} if self.conf["has_fs_defaults"] else found
+
     def resource(self) -> list[list[str]]:
         """The example's p_fs, with the page's changes."""
-        return [manual.block("fstype=glusterfs").split() if line[0] == "params" else
+        return [["params", *map("=".join, self.mount_parameters().items())] if line[0] == "params" else
                 line + ["OCF_CHECK_LEVEL=20"] * (line[:2] == ["op", "monitor"]) for line in manual.primitive("p_fs")]
 
     def crm_commands(self) -> list[list[str]]:
@@ -90,7 +95,8 @@ gluster volume start files
 """
 
     def files(self, k: int, fill: str) -> dict[str, str]:
-        mount = f"retry 'mountpoint -q {MOUNT_POINT} || mount -t glusterfs localhost:/files {MOUNT_POINT}'\n"
+        mount = "retry 'mountpoint -q {directory} || mount -t {fstype} -o {options} {device} {directory}'\n".format(
+            **self.mount_parameters())
         script = PROLOGUE + "glusterd\n"
         if k == 1:
             script += once(self.create() + mount + fill + f"umount {MOUNT_POINT}\n")
