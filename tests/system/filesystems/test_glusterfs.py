@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The witness on GlusterFS."""
+# reads: doc/filesystems.md
 import re
 
 import pytest
@@ -12,18 +13,18 @@ pytestmark = [pytest.mark.long, pytest.mark.seconds(1500)]
 
 
 def test_attributes_on_glusterfs(cluster):
-    site = sites.GlusterFS(cluster)
+    site = sites.Sandbox(cluster, "glusterfs")
     attributes.are_shared(site)
     attributes.outlive_the_writer(site)
 
 
 def test_witness_on_glusterfs(cluster):
-    witness.after_loss_of_one(sites.GlusterFS(cluster))
+    witness.after_loss_of_one(sites.Sandbox(cluster, "glusterfs"))
 
 
 def test_brick_that_missed_a_floor(cluster):
     """node2 reads from its own brick, and learns only by a lookup that this brick has missed a write."""
-    site = sites.GlusterFS(cluster)
+    site = sites.Sandbox(cluster, "glusterfs")
     c = site.nodes
     # The brick stays behind, and lookups are cached for longer than the default second. More than a minute needs the
     # clients' half of cache invalidation; the bricks' half stays off.
