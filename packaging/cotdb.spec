@@ -58,6 +58,12 @@ Requires:       resource-agents
 Recommends:     ctdb
 Recommends:     logrotate
 Recommends:     samba
+# for cotdb verify
+%if 0%{?suse_version}
+Recommends:     samba-python3
+%else
+Recommends:     python3-samba
+%endif
 
 %description
 When Samba serves one cluster filesystem from several nodes, its processes

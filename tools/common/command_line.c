@@ -24,6 +24,24 @@
 
 #define NO_OPTION (-1)
 
+/* option_read() for "-U VALUE" and "-UVALUE" */
+static int letter_read(uint64_t set, int argc, char **argv, int *i, char **value)
+{
+	static const char *const letters[TOOL_OPTIONS] = {
+#define LETTER(id, letter) [TOOL_OPTION_##id] = letter,
+#include "commands.def"
+	};
+
+	for (int k = 0; k < TOOL_OPTIONS; k++) {
+		if (!option_is_in(set, k) || letters[k] == NULL ||
+		    strncmp(argv[*i], letters[k], 2) != 0)
+			continue;
+		*value = argv[*i][2] != '\0' ? argv[*i] + 2 : *i + 1 < argc ? argv[++*i] : NULL;
+		return k;
+	}
+	return NO_OPTION;
+}
+
 /* Which option of the set argv[*i] is. Then *i is its last word, and *value is NULL if it needs one and has none.
  * Abbreviations are refused: --output of one command would be taken for --output-as. argv[*i - 1] has to exist. */
 static int option_read(uint64_t set, int argc, char **argv, int *i, char **value)
@@ -38,7 +56,7 @@ static int option_read(uint64_t set, int argc, char **argv, int *i, char **value
 		return TOOL_OPTION_help;
 	}
 	if (strncmp(argv[*i], "--", 2) != 0)
-		return NO_OPTION;
+		return letter_read(set, argc, argv, i, value);
 	for (int k = 0; k < TOOL_OPTIONS; k++)
 		if (option_is_in(set, k))
 			known[n++] =

@@ -31,6 +31,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/commands/status.c \
 	tools/cotdb/commands/supervisor.c \
 	tools/cotdb/commands/top.c \
+	tools/cotdb/commands/verify.c \
 	tools/cotdb/commands/version.c \
 	tools/cotdb/db/args.c \
 	tools/cotdb/db/archive.c tools/cotdb/db/archive.h \

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb verify --failover` moves an address only if it may and can, and leaves the CIB as it was, even if killed."""
+import shlex
+
+import pytest
+
+from verifying import LOGIN, account_write, expect_proved, files, found, smbd, verify
+
+pytestmark = pytest.mark.long
+
+ADDRESS = smbd.ADDRESSES[0]
+MOVE = f"share --failover --address {ADDRESS}"
+CONSTRAINTS = "cibadmin --query --scope constraints"
+EXPIRED = ('<rsc_location id="cotdb-verify-0" rsc="p_ip1"><rule id="r" score="-INFINITY">'
+           '<date_expression id="d" operation="lt" end="2020-01-01 00:00:00Z"/></rule></rsc_location>')
+
+
+def answer(c, word):
+    """At a terminal"""
+    return c.run(1, f"echo {word} | script -qec {shlex.quote(f'cotdb verify {LOGIN} {MOVE}')} /dev/null", 200)
+
+
+def check_move(c):
+    source = smbd.where(ADDRESS)
+    done = answer(c, "no")
+    assert (done.returncode, smbd.where(ADDRESS)) == (9, source) and "Type yes to continue" in done.stdout
+    done = answer(c, "yes")
+    print(done.stdout)
+    assert done.returncode == 0 and "The client waited" in done.stdout and smbd.where(ADDRESS) != source
+    c.sh(1, f"cibadmin --create --scope constraints --xml-text '{EXPIRED}'")
+    source = smbd.where(ADDRESS)
+    report = verify(c, MOVE + " --yes")
+    expect_proved(report, ["share"])
+    assert [route["name"] for route in report["routes"] if route["kind"] == "address"] == smbd.ADDRESSES
+    move = report["failover"]
+    assert (move["from"], move["to"], move["now_on"]) == (source, *[smbd.where(ADDRESS)] * 2)
+    assert move["to"] != source and move["waited_ms"] > 0
+
+
+def check_refusals(c):
+    source = smbd.where(ADDRESS)
+    other = next(name for name in (c.name(1), c.name(2)) if name != source)
+    for do, undo, words in (
+            (f"crm_resource -r p_ip1 --ban --node {other}", "crm_resource -r p_ip1 --clear", "no other node"),
+            ("crm_attribute -n maintenance-mode -v true", "crm_attribute -n maintenance-mode -D", "does not manage")):
+        c.sh(1, do)
+        report = verify(c, MOVE + " --yes")
+        assert found(report) == {"failover-not-tried": []} and words in report["findings"][0]["text"]
+        assert smbd.where(ADDRESS) == source
+        c.sh(1, undo)
+
+
+def check_interruptions(c):
+    for name in "TERM", "KILL":
+        c.sh(1, f"setsid cotdb verify {LOGIN} {MOVE} --yes & until {CONSTRAINTS} | grep -q cotdb-verify; do "
+                f"kill -0 $! || exit; done; kill -{name} -$!; ! wait $!", 200)
+        c.wait("the constraint and the file are gone", lambda: "cotdb-verify" not in c.sh(1, CONSTRAINTS)
+               and not files(c), 10)
+        c.sh(1, "crm_resource --wait", 120)
+        assert smbd.where(ADDRESS)
+
+
+@pytest.mark.seconds(600)
+def test_failover(cluster):
+    c = cluster(2, "--samba", "--token", "3000")
+    account_write(c)
+    c.sh(1, "crm_resource --wait", 120)
+    before = c.sh(1, CONSTRAINTS)
+    for check in check_move, check_refusals, check_interruptions:
+        check(c)
+        assert (c.sh(1, CONSTRAINTS), files(c)) == (before, [])

@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""All that verify can find, each with its fix. Scripts rely on the names."""
+from __future__ import annotations
+
+from typing import NamedTuple
+
+FAILED, UNKNOWN, NOTE = "failed", "unknown", "note"
+
+FILE_IDS = ("Give these nodes the same clustering, vfs objects and fileid settings in smb.conf (compare testparm -s), "
+            "so that a file has one ID on all of them. With fileid:algorithm = fsname, mount the same source on each. "
+            "See doc/filesystems.md.")
+HEALTH = "Run cotdb health, and read smbd's log on that node."
+
+# name: severity, text, fix
+TABLE = {
+    "node-inactive": (UNKNOWN, "{node} was not tested: it is {state}.", "{fix}"),
+    "unreachable": (FAILED, "No SMB server answers through {route}: {status}.",
+                    "Run cotdb health. Check that smbd runs and listens there (bind interfaces only), and that "
+                    "TCP port 445 is open to this node."),
+    "login-refused": (FAILED, "The login through {route} has failed: {status}.", "{fix}"),
+    "login-not-tried": (UNKNOWN, "No login was tried through {routes}, so that the account is not locked.",
+                        "Correct the login, and run verify again."),
+    "one-node": (NOTE, "Only {node} was tested, with two connections. Nothing is proved across nodes.", ""),
+    "shares-unlisted": (UNKNOWN, "Cannot list the shares of {route}: {status}. It may have some that were not tested.",
+                        "Check that samba-dcerpcd can start there, or name the shares: cotdb verify -U USER SHARE..."),
+    "no-shares": (UNKNOWN, "There is no share to test.", "Add a share to smb.conf on all nodes."),
+    "no-file-share": (NOTE, "Not tested: {reason}.", ""),
+    "share-missing": (FAILED, "Clients cannot connect through {routes}: NT_STATUS_BAD_NETWORK_NAME.",
+                      "On those nodes, check that smb.conf has the share (testparm -s), that its filesystem is "
+                      "mounted, and that its path exists."),
+    "no-home": (UNKNOWN, "This user has no home directory.",
+                "Give the user one (getent passwd USER) and create it on the cluster filesystem, or run verify as "
+                "another user."),
+    "access-denied": (UNKNOWN, "This user may not enter, so nothing is proved.",
+                      "Run verify as a user who may, or name only the other shares. If this user should have access, "
+                      "check valid users, hosts allow and the directory's permissions."),
+    "write-denied": (UNKNOWN, "This user may not create a file here, so only listing is proved.",
+                     "Name a directory in which the user may write, as in cotdb verify -U USER SHARE/DIRECTORY, or "
+                     "run verify as another user."),
+    "read-only": (NOTE, "Read-only for all users: only listing was tested.", ""),
+    "access-differs": (FAILED, "The user's rights depend on the node: {rights}.",
+                       "Compare the share's settings (testparm -s) and the user's ids (id USER) on these nodes, and "
+                       "check that each has mounted the filesystem."),
+    "no-answer": (FAILED, "No answer through {route} within {seconds:g} s, while {step}.",
+                  "Check that the share's filesystem answers on that node, and run cotdb health. If it is only slow, "
+                  "raise --timeout."),
+    "given-up": (UNKNOWN, "Not tested through {route}, where {count} shares have not answered.",
+                 "Repair those, or name only the other shares."),
+    "request-failed": (FAILED, "{status} through {route}, while {step}.", "{fix}"),
+    "not-shared": (FAILED, "A new file is missing on another node ({pairs}).",
+                   "Mount the cluster filesystem on these nodes, and give the share the same path on it everywhere."),
+    "open-not-refused": (FAILED, "A file that is open exclusively can be opened through another node ({pairs}).",
+                         FILE_IDS),
+    "lock-not-refused": (FAILED, "Two clients get the same byte-range lock ({pairs}).",
+                         "Remove locking = no from smb.conf, if it is there. " + FILE_IDS),
+    "oplock-not-broken": (FAILED, "A client keeps caching a file that another one opens ({pairs}).",
+                          "Remove fake oplocks = yes from smb.conf, if it is there. " + FILE_IDS),
+    "no-oplocks": (NOTE, "No oplock was granted, so none had to be broken.", ""),
+    "lost-updates": (FAILED, "Updates are lost: a client that holds a lock does not read what the previous holder "
+                     "wrote.", "{fix}"),
+    "file-left": (UNKNOWN, "The test file {file} may be left.", "Delete it when the share works again."),
+    "client-failed": (UNKNOWN, "The test itself has failed: {status}.",
+                      "Run verify again. If this repeats, report it with cotdb report and Samba's version."),
+    "failover-not-tried": (UNKNOWN, "No address was moved: {reason}.", "{fix}"),
+    "failover-failed": (FAILED, "The failover of {address} has failed: {reason}.",
+                        "See crm_mon -1rf for failed actions and fail counts, and run cotdb health."),
+    "constraint-left": (FAILED, "Cannot remove the constraint {id}, which bans {resource} from {node} until {end}.",
+                        "Run: {command}"),
+}
+
+LOGIN_FIXES = {
+    "NT_STATUS_LOGON_FAILURE": "Check the password, and the name: DOMAIN/USER in a domain. If other nodes accept them, "
+                               "compare passdb backend and id USER on the nodes.",
+    "NT_STATUS_ACCOUNT_LOCKED_OUT": "Unlock the account, or use another one.",
+    "NT_STATUS_ACCOUNT_DISABLED": "Enable the account, or use another one.",
+    "NT_STATUS_PASSWORD_EXPIRED": "Change the password.",
+    "NT_STATUS_PASSWORD_MUST_CHANGE": "Change the password.",
+    "NT_STATUS_NO_LOGON_SERVERS": "Check that winbindd runs on that node and reaches the domain: wbinfo --ping-dc",
+    "NT_STATUS_NTLM_BLOCKED": "Add --kerberos.",
+    "logged in as guest": "Check the user's name: Samba does not know it, and has applied map to guest.",
+}
+KERBEROS_FIX = "Check the password or the ticket (klist), /etc/krb5.conf, the clocks, and the join: net ads testjoin"
+REQUEST_FIXES = {
+    "NT_STATUS_DISK_FULL": "Free space on the share's filesystem, or raise the user's quota.",
+    "NT_STATUS_MEDIA_WRITE_PROTECTED": "The share's filesystem is read-only on that node: mount it for writing.",
+    "NT_STATUS_OBJECT_NAME_NOT_FOUND": "Check that the directory exists, and that veto files allows *.tmp.",
+    "NT_STATUS_OBJECT_PATH_NOT_FOUND": "Check that the directory exists.",
+    "NT_STATUS_INSUFFICIENT_RESOURCES": "Check the share's max connections.",
+}
+
+
+class Finding(NamedTuple):
+    name: str
+    severity: str
+    text: str
+    fix: str
+
+
+def finding(name: str, **values: object) -> Finding:
+    severity, text, fix = TABLE[name]
+    return Finding(name, severity, text.format(**values), fix.format(**values))
+
+
+def verdict(findings: list[Finding]) -> str:
+    severities = {one.severity for one in findings}
+    return FAILED if FAILED in severities else UNKNOWN if UNKNOWN in severities else "ok"
+
+
+class Findings:
+    """Each finding once, with the shares that have it"""
+
+    def __init__(self) -> None:
+        self.shares: dict[Finding, list[str]] = {}
+
+    def add(self, one: Finding, share: str | None = None) -> None:
+        self.shares.setdefault(one, []).extend([] if share is None else [share])
+
+    def verdict(self) -> str:
+        return verdict(list(self.shares))
+
+    def in_order(self) -> list[tuple[Finding, list[str]]]:
+        """The worst last, where they stay on the screen"""
+        return sorted(((one, sorted(shares)) for one, shares in self.shares.items()),
+                      key=lambda pair: [NOTE, UNKNOWN, FAILED].index(pair[0].severity))

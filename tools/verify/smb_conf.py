@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""This node's smb.conf. It names the hidden shares and explains what a client sees, but proves nothing."""
+from __future__ import annotations
+
+import functools
+import os
+import re
+import shlex
+import socket
+
+from .job import Job, run
+from .pacemaker import smbd_config
+
+GLUSTER_CURE = "Run on a GlusterFS server: gluster volume set {} group samba"
+CEPH_CURE = "Set fuse_disable_pagecache = true under [client] in ceph.conf on all nodes, and mount CephFS again"
+
+
+class SmbConf:
+    """testparm prints a setting in [global] if it is not Samba's default, and in a share if [global] has another."""
+
+    def __init__(self, text: str) -> None:
+        self.sections: dict[str, dict[str, str]] = {}
+        section: dict[str, str] = {}
+        for line in text.split("\n"):
+            if line.startswith("["):
+                section = self.sections.setdefault(line[1:-1], {})
+            elif line.startswith("\t"):
+                name, _, value = line.partition("=")
+                section[name.strip().lower()] = value.strip()
+        self.globals = self.sections.pop("global", {})
+
+    @classmethod
+    def load(cls, job: Job) -> SmbConf:
+        return cls(run(["testparm", "--suppress-prompt", "--", *smbd_config(job)], job.patience_s))
+
+    def get(self, share: str, name: str, default: str = "") -> str:
+        return self.sections.get(share, {}).get(name, self.globals.get(name, default))
+
+    def server_name(self) -> str:
+        return self.globals.get("netbios name") or socket.gethostname().partition(".")[0]
+
+    def is_read_only_for_all(self, share: str) -> bool:
+        return share in self.sections and self.get(share, "read only", "Yes") == "Yes" and \
+            not self.get(share, "write list")
+
+    def why_no_files(self, share: str) -> str | None:
+        if self.get(share, "printable") == "Yes":
+            return "a printer"
+        if self.get(share, "available") == "No":
+            return "switched off by available = no"
+        return "a referral to another server" if self.get(share, "msdfs proxy") else None
+
+    def coherence_cure(self, share: str) -> str:
+        """For a filesystem that serves old data from a cache"""
+        source, kind = mount_of(self.get(share, "path"))
+        if re.search(r"\bglusterfs\b", self.get(share, "vfs objects")):
+            return GLUSTER_CURE.format(shlex.quote(self.get(share, "glusterfs:volume", share)))
+        if kind == "fuse.glusterfs":
+            return GLUSTER_CURE.format(shlex.quote(source.rpartition(":")[2].strip("/").partition("/")[0]))
+        if kind in ("fuse.ceph-fuse", "fuse.ceph"):
+            return CEPH_CURE + "."
+        return (f"Turn off the filesystem's client caches; see doc/filesystems.md. With ceph-fuse: {CEPH_CURE}. "
+                f"With GlusterFS: {GLUSTER_CURE.format('VOLUME')}")
+
+
+@functools.lru_cache(maxsize=None)
+def mounts() -> dict[str, tuple[str, str]]:
+    with open("/proc/self/mounts", encoding="utf-8", errors="surrogateescape") as f:
+        rows = [[re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), word) for word in line.split(" ")]
+                for line in f]
+    return {row[1]: (row[0], row[2]) for row in rows}
+
+
+def mount_of(path: str) -> tuple[str, str]:
+    """Source and type. Symbolic links are not followed, because the filesystem may hang."""
+    path = os.path.normpath("/" + path.lstrip("/"))
+    while path not in mounts() and path != "/":
+        path = os.path.dirname(path)
+    return mounts().get(path, ("", ""))
