@@ -16,11 +16,15 @@
 int worker_note(struct tdb_context *tdb, const char *path, const struct history_of *next)
 {
 	static struct history_note note;
-	struct core_content now = tdb != NULL ? records_name(tdb) : (struct core_content){ 0 };
-	int rc = history_file_read(path, &note);
+	struct core_content now = { 0 };
+	int rc;
 
 	if (next->generation == 0) /* not cotdb's own, and without a past */
 		return state_folder_sync(path);
+	rc = tdb != NULL ? records_name_read(tdb, &now) : 0;
+	if (rc != 0)
+		return rc;
+	rc = history_file_read(path, &note);
 	if (rc == -EBADMSG)
 		log_warning("rewriting the damaged history file of a database; no records are lost "
 			    "| file=%s",

@@ -22,6 +22,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
 #include "daemon/files/checksum.h"
 
@@ -110,7 +111,9 @@ static bool name_is_own(struct store *s, struct store_db *db, struct core_conten
 		past->n = 0;
 	if (db->tdb == NULL)
 		return true;
-	*content = records_name(db->tdb);
+	if (records_name_read(db->tdb, content) != 0) /* version 0 would let an older replica win */
+		fatal(REASON_ENGINE_RESTARTING, "cannot read the version of %s: %s", db->name,
+		      tdb_errorstr(db->tdb));
 	if ((db->flags & DB_PERSISTENT) == 0)
 		return true;
 	if (content->generation == 0 || !is_committed_to(db, content))
