@@ -7,6 +7,7 @@
  *        ├─ cotdb-reclock                         fd 3: SOCK_SEQPACKET to the engine
  *        ├─ cotdb-floors                          fd 3: SOCK_SEQPACKET to the engine
  *        ├─ cotdb-pacemaker                       fd 3: SOCK_SEQPACKET to the engine
+ *        ├─ cotdb-watch                           fd 3: SOCK_SEQPACKET to the engine
  *        └─ cotdb-tdb-worker (a fixed pool)       fd 3: SOCK_SEQPACKET to the engine
  *
  * Each packet is a u32 type and the fields listed here, written with struct writer and read with
@@ -105,6 +106,7 @@ enum ipc_type {
 	IPC_VETOES_WANTED, /* (none): this engine understands IPC_FENCING_VETOES */
 	IPC_LINKS_DOWN, /* to the end, text address: all that are to stay off this node, the most urgent first. After
 			   each IPC_ADDRESSES that has interfaces, and when they change */
+	IPC_SMBD_WANTED, /* (none): this engine understands IPC_SMBD */
 	/* Pacemaker helper -> engine */
 	IPC_FENCED =
 	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began. Then, which may be
@@ -125,6 +127,7 @@ enum ipc_type {
 	IPC_NODE_STANDBY,   /* u32 nodeid, u32 enum standby: now, and when it changes */
 	IPC_STANDBY_DONE,   /* u64 ticket, u32 errno, text why not */
 	IPC_FENCING_VETOES, /* 1024 x u16: by nodeid, a set of lib/veto.h; now, and when it changes */
+	IPC_SMBD, /* u8 enum smbd_state, text path of its smb.conf: now, and after each change of the CIB */
 	/* engine -> TDB worker */
 	IPC_WORK_LOCK =
 	    192, /* u64 cookie, text path, u32 tdb flags, bytes key: wait for the chain lock */
@@ -169,6 +172,12 @@ enum ipc_type {
 	IPC_WORK_KEPT, /* u64 cookie: the copy that IPC_WORK_REPLACE wants is on disk */
 	/* reclock helper, TDB worker -> engine, at any time */
 	IPC_LOG = 256, /* u32 level (syslog's, and LOG_LEVEL_TRACE), text: to be logged */
+	/* engine -> cotdb-watch, each second: u32 pnn, u8 is_active, the data of IPC_SMBD, three u64 that change with the
+	   CIB, the registry and the accounts, and the other nodes' shared mounts as struct serving_tests */
+	IPC_WATCH_STATE = 288,
+	/* cotdb-watch -> engine, each second (serving.h) */
+	IPC_WATCH_FACTS, /* u8 enum serving_part, u8 is_last, bytes: the next piece of that part */
+	IPC_WATCH_TESTS, /* struct serving_tests */
 };
 
 /* Sends one packet; 0 or -errno (-EAGAIN on a full non-blocking channel) */

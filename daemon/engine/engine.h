@@ -10,6 +10,7 @@
 #include "daemon/common/list.h"
 #include "daemon/common/loop.h"
 #include "daemon/common/options.h"
+#include "daemon/common/serving.h"
 #include "lib/monotonic.h"
 
 struct store;	    /* store.h: the TDB files and the workers that wait for their locks */
@@ -37,6 +38,7 @@ struct engine {
 	struct addresses *addresses;
 	struct connections *connections;
 	struct events *events;
+	struct serving_facts facts; /* from cotdb-watch */
 	uint32_t pnn;
 	bool is_kept_off[CORE_MAX_NODES]; /* by pnn: the CIB never lets cotdb run there */
 	uint8_t standby[CORE_MAX_NODES];  /* by pnn: enum standby, as the CIB has it */

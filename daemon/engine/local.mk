@@ -12,6 +12,7 @@ libengine_a_SOURCES = \
 	daemon/engine/children/helpers_pacemaker.c \
 	daemon/engine/children/helpers_private.h \
 	daemon/engine/children/helpers_reclock.c \
+	daemon/engine/children/helpers_watch.c \
 	daemon/engine/cluster/cluster.c daemon/engine/cluster/cluster.h \
 	daemon/engine/cluster/cluster_links.c \
 	daemon/engine/cluster/cluster_resolve.c \
@@ -57,6 +58,7 @@ noinst_LIBRARIES += libclients.a
 libclients_a_SOURCES = \
 	daemon/engine/addresses/address_book.c daemon/engine/addresses/address_book.h \
 	daemon/engine/addresses/address_link.c \
+	daemon/engine/addresses/address_serving.c \
 	daemon/engine/addresses/addresses.c daemon/engine/addresses/addresses.h \
 	daemon/engine/addresses/kernel_message.c daemon/engine/addresses/kernel_message.h \
 	daemon/engine/addresses/kernel_watch.c daemon/engine/addresses/kernel_watch.h \
@@ -112,6 +114,7 @@ libclients_a_SOURCES = \
 	daemon/engine/status/status_processes.c \
 	daemon/engine/status/status_records.c \
 	daemon/engine/status/status_recovery.c \
+	daemon/engine/status/status_serving.c \
 	daemon/engine/status/status_space.c \
 	daemon/engine/status/status_world.c \
 	daemon/engine/waits/waits.c daemon/engine/waits/waits.h \

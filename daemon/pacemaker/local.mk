@@ -9,6 +9,7 @@ cotdb_pacemaker_SOURCES = \
 	daemon/pacemaker/pacemaker_links.c \
 	daemon/pacemaker/pacemaker_names.c \
 	daemon/pacemaker/pacemaker_program.c \
+	daemon/pacemaker/pacemaker_smbd.c \
 	daemon/pacemaker/pacemaker_standby.c \
 	daemon/pacemaker/pacemaker_vetoes.c
 cotdb_pacemaker_LDADD = libpacemaker.a libcotdb-cib.a libcommon.a libcotdb-base.a $(libcotdb_cib_libs) $(QB_LIBS)

@@ -247,6 +247,11 @@ static gboolean on_channel(gint fd, GIOCondition condition, gpointer arg)
 		vetoes_want(p);
 		error = 0;
 		break;
+	case IPC_SMBD_WANTED:
+		p->wants_smbd = true;
+		smbd_tell(p);
+		error = 0;
+		break;
 	case IPC_LINKS_DOWN:
 		error = on_links(p, &c);
 		break;

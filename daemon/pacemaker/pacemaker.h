@@ -146,6 +146,7 @@ struct pacemaker {
 	struct vetoes vetoes;
 	struct node_names names;
 	bool is_kept_off[CIB_MAX_NODES]; /* by nodeid - 1, as the engine was told */
+	bool wants_smbd;		 /* the engine understands IPC_SMBD */
 	bool is_up;
 	bool is_losing; /* pacemaker_lost() was called, the connections are about to be closed */
 	guint connect_timer, backoff_ms;
@@ -174,6 +175,9 @@ void fencer_names_changed(struct pacemaker *p);
 void vetoes_want(struct pacemaker *p);
 void vetoes_learn_cib(struct pacemaker *p);
 const struct veto_row *vetoes_find(const struct pacemaker *p, uint32_t nodeid, bool is_in_ring);
+
+/* pacemaker_smbd.c: the CIB was read */
+void smbd_tell(struct pacemaker *p);
 
 /* pacemaker_names.c: by the CIB, on which nodes cotdb never runs */
 void names_tell_places(struct pacemaker *p);

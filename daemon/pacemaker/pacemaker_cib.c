@@ -128,6 +128,7 @@ static int read_now(struct pacemaker *p)
 	addresses_tell(p);
 	links_settle(p);
 	standby_tell(p);
+	smbd_tell(p);
 	return 0;
 }
 

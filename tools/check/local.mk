@@ -17,9 +17,9 @@ libcheck_a_SOURCES = \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/handles.c \
 	tools/check/options.c \
+	tools/check/own_findings.c \
 	tools/check/rules.def \
 	tools/check/shares.c \
-	tools/check/smb_conf.c tools/check/smb_conf.h \
 	tools/check/smbd.c tools/check/smbd.h \
 	tools/check/smbd_addresses.c \
 	tools/check/space.c \
@@ -30,7 +30,7 @@ libcheck_a_SOURCES = \
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
 cotdb_check_LDADD = libcheck.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a \
-	libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
+	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
 
 # one of its rules alone, for the log of smbd's agent: which addresses smbd does not serve
 pkglibexec_PROGRAMS += cotdb-smbd-addresses

@@ -7,26 +7,22 @@
  * by a hash of the mount's source; some of its options then make ids local on purpose (fileid_connect(), the same in
  * Samba 4.17 and 4.25).
  *
- * The mount of a share is found by the text of its path, for a cluster filesystem may hang while a node is fenced.
+ * The mount of a share is found as cotdb-watch finds it, without touching a cluster filesystem, which may hang.
  */
 #include "config.h"
 #include "smbd.h"
 
 #include <fnmatch.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <string.h>
+#include "daemon/samba/share.h"
 
 #define FILEID "fileid"
-
-struct mount {
-	char source[256], folder[1024], type[64]; /* "": not known */
-};
 
 struct share {
 	const struct smb_conf *conf;
 	size_t section;
-	struct mount mount;
+	const struct mount *mount;
 };
 
 static const char *text_of(const struct share *s, const char *name, const char *dflt)
@@ -51,52 +47,12 @@ static bool matches(const char *text, const char *const *patterns)
 	return *patterns != NULL;
 }
 
-/* The last of the mounts that are nearest above the path */
-static void mount_find(FILE *mounts, const char *path, struct mount *m)
-{
-	const struct mntent *e;
-
-	memset(m, 0, sizeof(*m));
-	if (mounts == NULL || path[0] != '/')
-		return;
-	rewind(mounts);
-	while ((e = getmntent(mounts)) != NULL) {
-		size_t len = strlen(e->mnt_dir);
-
-		if (len < strlen(m->folder) || strncmp(path, e->mnt_dir, len) != 0 ||
-		    (len > 1 && path[len] != '/' && path[len] != '\0'))
-			continue;
-		(void)snprintf(m->source, sizeof(m->source), "%s", e->mnt_fsname);
-		(void)snprintf(m->folder, sizeof(m->folder), "%s", e->mnt_dir);
-		(void)snprintf(m->type, sizeof(m->type), "%s", e->mnt_type);
-	}
-}
-
-static bool mount_is_shared(const struct mount *m)
-{
-	static const char *const types[] = { "gfs2",   "ocfs2",	   "ceph", "fuse", "fuse.*",
-					     "nfs",    "nfs4",	   "cifs", "smb3", "gpfs",
-					     "beegfs", "virtiofs", NULL };
-
-	return matches(m->type, types);
-}
-
 /* ---- the rules: each gives the cause, or NULL -------------------------------------------------------
  */
 
-/* fileid_mount_entry_allowed() */
-static bool is_left_out(const struct share *s, const char *allow, const char *deny,
-			const char *word)
-{
-	const char *allowed = text_of(s, allow, NULL);
-
-	return word[0] != '\0' && (smb_list_has(text_of(s, deny, ""), word) ||
-				   (allowed != NULL && !smb_list_has(allowed, word)));
-}
-
 static const char *algorithm_of(const struct share *s)
 {
-	return text_of(s, "fileid:algorithm", text_of(s, "fileid:mapping", "fsname"));
+	return share_fileid_algorithm(s->conf, s->section);
 }
 
 /* A filesystem without a block device gets the next free number at its mount, and a disk or a logical volume when
@@ -116,16 +72,15 @@ static const char *device_number_counts(const struct share *s)
 		if (has_module(s, modules[i]))
 			return NULL;
 	}
-	if (!has_module(s, FILEID) && is_wanted && strncmp(s->mount.source, "/dev/drbd", 9) != 0)
+	if (!has_module(s, FILEID) && is_wanted && strncmp(s->mount->source, "/dev/drbd", 9) != 0)
 		return "its 'vfs objects' lacks the fileid that [global] has";
-	if (!has_own_numbers(&s->mount))
+	if (!has_own_numbers(s->mount))
 		return NULL;
 	if (!has_module(s, FILEID))
 		return "'vfs objects' lacks fileid";
 	if (strcmp(algorithm_of(s), "next_module") == 0)
 		return "fileid:algorithm = next_module";
-	if (is_left_out(s, "fileid:fstype allow", "fileid:fstype deny", s->mount.type) ||
-	    is_left_out(s, "fileid:mntdir allow", "fileid:mntdir deny", s->mount.folder))
+	if (share_fileid_skips(s->conf, s->section, s->mount))
 		return "a fileid:fstype or fileid:mntdir list excludes its file system";
 	return NULL;
 }
@@ -137,9 +92,9 @@ static const char *source_counts(const struct share *s)
 					     "/dev/dm-*", "/dev/rbd*", "/dev/nbd*", NULL };
 
 	if (!has_module(s, FILEID) || strncmp(algorithm_of(s), "fsname", 6) != 0 ||
-	    !has_own_numbers(&s->mount) || !matches(s->mount.source, names))
+	    !has_own_numbers(s->mount) || !matches(s->mount->source, names))
 		return NULL;
-	return s->mount.source;
+	return s->mount->source;
 }
 
 static const char *all_are_local(const struct share *s)
@@ -171,9 +126,9 @@ static const char *some_are_local(const struct share *s)
 /* It is usual, and harmless, where nobody writes */
 static const char *locking_is_off(const struct share *s)
 {
-	bool is_written = !is_set(s, "read only", true) || text_of(s, "write list", "")[0] != '\0';
-
-	return is_written && !is_set(s, "locking", true) ? "locking = no" : NULL;
+	return share_is_writable(s->conf, s->section) && !is_set(s, "locking", true)
+		   ? "locking = no"
+		   : NULL;
 }
 
 static const struct {
@@ -190,32 +145,42 @@ static const struct {
 /* ---- all of smb.conf --------------------------------------------------------------------------------
  */
 
+static const struct mount *mount_of(const struct mounts *mounts, const char *path)
+{
+	char resolved[PATH_MAX] = "";
+
+	if (path[0] == '/')
+		mounts_resolve(mounts, path, resolved);
+	return mounts_find(mounts, resolved);
+}
+
 /* Local opens are in a file in that directory, whose mutexes work only within one kernel */
-static void check_lock_directory(const struct smb_conf *conf, FILE *mounts, uint32_t nodeid,
-				 struct cib_findings *f)
+static void check_lock_directory(const struct smb_conf *conf, const struct mounts *mounts,
+				 uint32_t nodeid, struct cib_findings *f)
 {
 	const char *path = smb_conf_text(conf, 0, "lock directory", "");
-	struct mount m;
+	const struct mount *m = mount_of(mounts, path);
 
-	mount_find(mounts, path, &m);
-	if (!smb_conf_bool(conf, 0, CLUSTERED_OPENS, true) && mount_is_shared(&m))
+	if (!smb_conf_bool(conf, 0, CLUSTERED_OPENS, true) && mount_is_shared(m))
 		cib_findings_add(f, CIB_RULE_LOCAL_OPENS_DIRECTORY, nodeid, "%.160s is on %s", path,
-				 m.type);
+				 m->type);
 }
 
 void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
 		  struct cib_findings *f)
 {
-	FILE *mounts = setmntent(mounts_path, "re");
 	struct share s = { .conf = conf };
+	struct mounts mounts;
+	char path[PATH_MAX];
 
+	(void)mounts_read(mounts_path, &mounts);
 	check_databases(conf, nodeid, f);
-	check_lock_directory(conf, mounts, nodeid, f);
+	check_lock_directory(conf, &mounts, nodeid, f);
 	for (s.section = 1; s.section < conf->n_sections; s.section++) {
-		if (is_set(&s, "printable", false) || !is_set(&s, "available", true) ||
-		    strcmp(conf->sections[s.section].name, "IPC$") == 0)
+		if (!share_has_files(conf, s.section))
 			continue;
-		mount_find(mounts, text_of(&s, "path", ""), &s.mount);
+		(void)share_path(conf, s.section, path);
+		s.mount = mount_of(&mounts, path);
 		for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
 			const char *cause = rules[i].cause(&s);
 
@@ -227,6 +192,5 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL, nodeid,
 			      f);
 	}
-	if (mounts != NULL)
-		(void)endmntent(mounts);
+	mounts_free(&mounts);
 }

@@ -17,13 +17,12 @@
 #include "lib/smbd/version.h"
 #include "check.h"
 #include "daemon/common/socket_path.h"
+#include "daemon/samba/mounts.h"
 #include "lib/cotdb.h"
 #include "lib/monotonic.h"
 #include "lib/status/ask.h"
 
 #define SMBD	   "/usr/sbin/smbd"
-#define CONFIG	   "/etc/samba/smb.conf"
-#define MOUNTS	   "/proc/self/mounts"
 #define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
 #define STATUS_MS  1000
 
@@ -173,13 +172,10 @@ static char *text_of(int fd)
 	return NULL;
 }
 
-/* Whether that has worked; *log is the caller's to free in any case. The checks of testparm itself would look into
- * folders of the cluster filesystem. */
+/* Whether that has worked; *log is the caller's to free in any case */
 static bool conf_read(const char *path, struct smb_conf *conf, char **log)
 {
-	const char *const argv[] = { "testparm", "--suppress-prompt", "--skip-logic-checks",
-				     "-d",	 SMB_LOG_LEVEL,	      path,
-				     NULL };
+	const char *const argv[] = SMB_TESTPARM(path);
 	int err = memfd_create("testparm", MFD_CLOEXEC);
 	char *text;
 
@@ -191,10 +187,18 @@ static bool conf_read(const char *path, struct smb_conf *conf, char **log)
 	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
 }
 
-static void check_one(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
-		      struct cib_findings *f)
+static bool conf_copy(const struct testparm_run *run, struct smb_conf *conf, char **log)
 {
-	const char *path = param(smbd, "config", CONFIG);
+	char *text = strdup(run->dump);
+
+	*log = strdup(run->log);
+	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
+}
+
+static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
+		      const struct testparm_run *run, uint32_t nodeid, struct cib_findings *f)
+{
+	const char *path = param(smbd, "config", SMB_CONF_PATH);
 	bool is_ours = strcmp(smbd->cls, "ocf") == 0;
 	struct smb_conf conf = { .text = NULL };
 	char *log = NULL;
@@ -203,11 +207,12 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd, u
 	check_paths(cib, &o);
 	if (is_ours)
 		check_smbd_addresses(cib, smbd, nodeid, f);
-	if (!conf_read(path, &conf, &log)) {
+	if (strcmp(path, run->path) == 0 ? !conf_copy(run, &conf, &log)
+					 : !conf_read(path, &conf, &log)) {
 		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s", path);
 		goto out;
 	}
-	check_shares(&conf, MOUNTS, nodeid, f);
+	check_shares(&conf, MOUNTS_PATH, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
 	check_restarted(o.text[OPTION_socket], &conf, nodeid, f);
 	if (is_ours)
@@ -220,13 +225,19 @@ out:
 }
 
 /* An arbitrator may have any smb.conf, or no Samba */
-void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+void check_smbd_after(const struct cib *cib, const struct testparm_run *run, uint32_t nodeid,
+		      struct cib_findings *f)
 {
 	const struct cib_node *own = cib_node_of(cib, nodeid);
 
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		if (cib_is_smbd(&cib->primitives[i]) &&
 		    (own == NULL || own->name == NULL || !cib_keeps_off(cib, i, own->name)))
-			check_one(cib, &cib->primitives[i], nodeid, f);
+			check_one(cib, &cib->primitives[i], run, nodeid, f);
 	}
+}
+
+void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+{
+	check_smbd_after(cib, &(struct testparm_run){ .path = "" }, nodeid, f);
 }

@@ -4,8 +4,8 @@
 #ifndef COTDB_CHECK_SMBD_H
 #define COTDB_CHECK_SMBD_H
 
+#include "daemon/samba/smb_conf.h"
 #include "findings.h"
-#include "smb_conf.h"
 
 struct json_object;
 
@@ -14,6 +14,13 @@ struct json_object;
 
 /* Findings about each resource of smbd, as it runs and is configured on this node */
 void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
+/* What testparm has printed for the file at `path`, and its log; dump is "" if it has failed */
+struct testparm_run {
+	const char *path, *dump, *log;
+};
+/* The same, without another run of testparm for that file */
+void check_smbd_after(const struct cib *cib, const struct testparm_run *run, uint32_t nodeid,
+		      struct cib_findings *f);
 
 /* The addresses alone, of one such resource. Its smbd listens at addresses that were there at its
  * start ("bind interfaces only = yes"), and Pacemaker keeps others where it runs */

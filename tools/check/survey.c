@@ -161,7 +161,7 @@ static void findings_print(const struct cib *cib, struct cib_corosync *corosync,
 	cib_findings_free(&f);
 }
 
-void check_survey(const char *cib_file)
+static void survey_print(const char *cib_file, bool with_findings)
 {
 	struct cib_corosync corosync = { .is_known = false };
 	char error[CIB_TEXT_SIZE];
@@ -175,9 +175,18 @@ void check_survey(const char *cib_file)
 		line_print("pacemaker_error", json_object_new_string(error));
 	if (cib_file == NULL && cib_corosync_read(&corosync) == 0)
 		line_print("corosync", corosync_json(&corosync));
-	if (rc == 0) {
+	if (rc == 0 && with_findings)
 		findings_print(cib, &corosync, cib_file == NULL);
-		cib_free(cib);
-	}
+	cib_free(cib);
 	cib_corosync_free(&corosync);
+}
+
+void check_survey(const char *cib_file)
+{
+	survey_print(cib_file, true);
+}
+
+void check_state(const char *cib_file)
+{
+	survey_print(cib_file, false);
 }

@@ -11,7 +11,8 @@
  * (lvs_support).
  *
  * A report is u32 n, n x block (address, text interface): what the node has. If it has no link for some addresses, a
- * second such list follows with these, which release 0.2 neither sends nor reads.
+ * second such list follows with these, which release 0.2 neither sends nor reads. If it has tests of what it serves, the
+ * second list is there in any case, and then come u8 has_given_up and the tests, which older releases do not read.
  */
 #include "address_book.h"
 
@@ -33,6 +34,10 @@ void book_init(struct address_book *b, uint32_t self)
 
 void book_free(struct address_book *b)
 {
+	for (size_t i = 0; i < b->nodes; i++)
+		free(b->node[i].tests.list);
+	free(b->node);
+	free(b->own.tests.list);
 	free(b->list);
 	free(b->claim);
 	free(b->link);
@@ -141,6 +146,7 @@ static int link_set(struct address_book *b, const struct kernel_message *m)
 	}
 	*l = (struct book_link){ .index = m->interface,
 				 .mark = b->mark,
+				 .alternatives = m->alternatives,
 				 .is_up = m->is_up,
 				 .is_set_up = m->is_set_up,
 				 .is_loopback = m->is_loopback };
@@ -339,7 +345,7 @@ static void report_list(const struct address_book *b, enum claim_kind kind, stru
 
 	for (size_t i = 0; i < b->claims; i++)
 		n += b->claim[i].kind == kind && b->claim[i].pnn == b->self;
-	if (n > 0 || kind == CLAIM_HAS)
+	if (n > 0 || kind == CLAIM_HAS || b->own.tests.n > 0)
 		writer_u32(w, n);
 	for (size_t i = 0; i < b->claims; i++)
 		if (b->claim[i].kind == kind && b->claim[i].pnn == b->self)
@@ -348,13 +354,18 @@ static void report_list(const struct address_book *b, enum claim_kind kind, stru
 
 size_t book_report_size(const struct address_book *b)
 {
-	return 2 * (4 + b->n * (4 + ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE));
+	return 2 * (4 + b->n * (4 + ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE)) + 1 +
+	       SERVING_TESTS_BYTES;
 }
 
 void book_report(const struct address_book *b, struct writer *w)
 {
 	report_list(b, CLAIM_HAS, w);
 	report_list(b, CLAIM_NO_LINK, w);
+	if (b->own.tests.n == 0)
+		return;
+	writer_u8(w, b->own.has_given_up);
+	serving_tests_write(&b->own.tests, w);
 }
 
 static int report_next(struct cursor *c, struct ctdb_address *ip, char interface[KERNEL_NAME_SIZE])
@@ -418,6 +429,31 @@ static int list_take(struct address_book *b, enum claim_kind kind, uint32_t pnn,
 	return 0;
 }
 
+static int tests_take(struct address_book *b, uint32_t pnn, struct cursor *c)
+{
+	struct book_node *n = book_node_find(b, pnn);
+	uint8_t has_given_up = 0;
+	int rc = 0;
+
+	if (n == NULL && c->left == 0)
+		return 0;
+	if (n == NULL) {
+		struct book_node *more = array_grow(b->node, b->nodes, sizeof(*more));
+		if (more == NULL)
+			return -ENOMEM;
+		b->node = more;
+		n = &b->node[b->nodes++];
+		*n = (struct book_node){ .pnn = pnn };
+	}
+	if (cursor_u8(c, &has_given_up))
+		n->tests.n = 0;
+	else
+		rc = serving_tests_read(&n->tests, c);
+	if (rc >= 0)
+		n->has_given_up = has_given_up != 0;
+	return rc < 0 ? rc : 0;
+}
+
 /* A malformed report changes nothing */
 int book_take_report(struct address_book *b, uint32_t pnn, struct slice report)
 {
@@ -427,7 +463,9 @@ int book_take_report(struct address_book *b, uint32_t pnn, struct slice report)
 
 	if (list_check(&c, &has) != 0 || list_check(&c, &no_link) != 0)
 		return -EBADMSG;
-	rc = list_take(b, CLAIM_HAS, pnn, has);
+	rc = tests_take(b, pnn, &c);
+	if (rc == 0)
+		rc = list_take(b, CLAIM_HAS, pnn, has);
 	return rc != 0 ? rc : list_take(b, CLAIM_NO_LINK, pnn, no_link);
 }
 

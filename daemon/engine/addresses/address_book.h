@@ -4,6 +4,7 @@
 #define COTDB_ADDRESS_BOOK_H
 
 #include "addresses.h"
+#include "daemon/common/serving.h"
 #include "daemon/core/core_types.h"
 #include "kernel_message.h"
 
@@ -28,6 +29,14 @@ struct address_link {
 	uint64_t since_ms;
 };
 
+/* Whether this node leaves an address to others, because it cannot serve (address_serving.c) */
+struct address_serving {
+	bool should_give_up; /* now, and since since_ms */
+	bool is_given_up;    /* Pacemaker is to keep the address off this node */
+	bool is_unwanted;    /* no other node has taken it */
+	uint64_t since_ms, placed_ms;
+};
+
 /* One that moves */
 struct book_address {
 	struct ctdb_address ip;
@@ -43,6 +52,7 @@ struct book_address {
 	unsigned int rival_seconds; /* for addresses.c */
 	int promote_error; /* the same: why promote_secondaries is off at `here`; 0: it is not */
 	struct address_link link;
+	struct address_serving serving;
 };
 
 /* A node says that it has an address, or that it has no link for one */
@@ -58,6 +68,7 @@ struct book_claim {
 struct book_link {
 	uint32_t index, mark;
 	char name[KERNEL_NAME_SIZE];
+	struct kernel_alternatives alternatives;
 	bool is_up, is_set_up, is_loopback;
 };
 
@@ -68,19 +79,31 @@ struct book_local {
 	bool is_usable;
 };
 
+/* What a node has found by testing what it serves */
+struct book_node {
+	uint32_t pnn;
+	struct serving_tests tests;
+	bool has_given_up; /* some address */
+	uint64_t heard_ms;
+	bool is_no_worse, is_better; /* than this node; address_serving.c's own */
+};
+
 struct address_book {
 	uint32_t self;
+	struct book_node own, *node; /* node: the others that have ever sent tests */
+	size_t nodes;
 	struct book_address *list;
 	struct book_claim *claim;
 	struct book_link *link;	  /* this node's interfaces */
 	struct book_local *local; /* ... and all its addresses */
 	size_t n, claims, links, locals;
 	uint64_t clock;
-	uint32_t mark;	      /* the list from the kernel that is being read, or was last */
-	bool is_known;	      /* the kernel has listed everything at least once */
-	bool has_other_list;  /* since the last book_settle() */
-	uint32_t version;     /* grows when this node has something else to report */
-	uint32_t bar_version; /* ... and with each list, and each change of an is_barred */
+	uint32_t mark;	     /* the list from the kernel that is being read, or was last */
+	bool is_known;	     /* the kernel has listed everything at least once */
+	bool has_other_list; /* since the last book_settle() */
+	uint32_t version;    /* grows when this node has something else to report */
+	uint32_t
+	    bar_version; /* ... and with each list, and each change of is_barred or is_given_up */
 };
 
 void book_init(struct address_book *b, uint32_t self);
@@ -109,6 +132,20 @@ bool book_settle(struct address_book *b);
 #define LINK_HOLD_MS  5000U
 uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,
 			   uint64_t now_ms);
+/* address_serving.c: the same for the addresses that this node gives up; to be called at least each second */
+#define SERVING_GRACE_MS   12000U
+#define SERVING_HOLD_MS	   15000U
+#define SERVING_RECENT_MS  4000U
+#define SERVING_NOWHERE_MS 30000U
+void book_serving_settle(struct address_book *b, const uint32_t *others, size_t n_others,
+			 uint64_t now_ms);
+/* Of another node; NULL: it has sent no tests */
+struct book_node *book_node_find(const struct address_book *b, uint32_t pnn);
+/* Whether a test of that node fails; in any case text says why it would have given up addresses */
+#define BOOK_FAULT_SIZE (SERVING_NAME_SIZE + SERVING_WHY_SIZE)
+bool book_node_fault(const struct book_node *n, char text[BOOK_FAULT_SIZE]);
+bool book_has_fault_elsewhere(const struct address_book *b);
+
 /* This node's claim of kind CLAIM_NO_LINK, at that interface; NULL: it makes none */
 void book_claim_no_link(struct address_book *b, const struct ctdb_address *ip,
 			const char *interface);

@@ -52,6 +52,16 @@ static const struct book_link *network_link(const struct address_book *b,
 	return best;
 }
 
+/* The interface's own name, if that is an alternative one */
+static const char *nic_name(const struct address_book *b, const char *nic)
+{
+	for (size_t i = 0; i < b->links && nic[0] != '\0'; i++)
+		for (size_t k = 0; k < KERNEL_ALTERNATIVES; k++)
+			if (strcmp(b->link[i].alternatives.name[k], nic) == 0)
+				return b->link[i].name;
+	return nic;
+}
+
 /* The last one stays if there is none now: an interface that is set down or removed takes its networks along */
 static void interface_choose(const struct address_book *b, struct book_address *a)
 {
@@ -61,7 +71,7 @@ static void interface_choose(const struct address_book *b, struct book_address *
 	if (a->is_here)
 		memcpy(l->interface, a->here, sizeof(l->interface));
 	else if (l->how == NIC_NAMED)
-		memcpy(l->interface, l->nic, sizeof(l->interface));
+		memcpy(l->interface, nic_name(b, l->nic), sizeof(l->interface));
 	else if (l->how == NIC_BY_NETWORK && (link = network_link(b, a)) != NULL)
 		memcpy(l->interface, link->name, sizeof(l->interface));
 }

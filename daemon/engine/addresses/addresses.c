@@ -47,6 +47,7 @@ struct addresses {
 	struct address_peer peer[CORE_MAX_NODES];
 	loop_timer link_timer;
 	uint32_t told_bar_version;
+	uint64_t tested_ms; /* when cotdb-watch last reported */
 };
 
 /* ---- clients ---- */
@@ -200,6 +201,31 @@ static void bar_log(const struct address_book *b, struct book_address *a)
 		    text, resource_of(a));
 }
 
+static void serving_settle(struct engine *e, const uint32_t *others, size_t count, uint64_t now_ms)
+{
+	struct address_book *b = &e->addresses->book;
+	struct event event = { .kind = EVENT_NODE_SERVING, .node = e->node_name };
+	bool had_given_up = b->own.has_given_up;
+	char why[BOOK_FAULT_SIZE];
+
+	if (b->own.tests.n > 0 && now_ms - e->addresses->tested_ms >= SERVING_RECENT_MS) {
+		b->own.tests.n = 0;
+		b->version++;
+	}
+	book_serving_settle(b, others, count, now_ms);
+	if (b->own.has_given_up == had_given_up)
+		return;
+	(void)book_node_fault(&b->own, why);
+	if (had_given_up) {
+		log_notice("this node takes public addresses again");
+		journal_add(&event, "%s takes public addresses again", e->node_name);
+		return;
+	}
+	event.kind = EVENT_NODE_NOT_SERVING;
+	log_warning("giving up the public addresses, because only other nodes can serve: %s", why);
+	journal_add(&event, "%s gives up its public addresses: %s", e->node_name, why);
+}
+
 static void links_settle(struct engine *e)
 {
 	struct addresses *s = e->addresses;
@@ -213,6 +239,7 @@ static void links_settle(struct engine *e)
 	for (size_t i = 0; count < CORE_MAX_NODES && core_node_status(e->core, i, &n) == 0; i++)
 		if (n.pnn.v != e->pnn && n.state == CORE_NODE_ACTIVE)
 			others[count++] = n.pnn.v;
+	serving_settle(e, others, count, now_ms);
 	due_ms = book_links_settle(&s->book, others, count, now_ms);
 	loop_timer_del(e->loop, s->link_timer);
 	s->link_timer = 0;
@@ -304,8 +331,24 @@ int addresses_told(struct engine *e, uint32_t pnn, struct slice data)
 	rc = book_take_report(&s->book, pnn, data);
 	if (rc == 0)
 		s->peer[pnn].told_boot_id = boot_id;
+	if (rc == 0 && book_node_find(&s->book, pnn) != NULL)
+		book_node_find(&s->book, pnn)->heard_ms = monotonic_ms();
 	addresses_settle(e);
 	return rc;
+}
+
+/* A node that has a fault needs to hear again and again that this one works */
+int addresses_tested(struct engine *e, struct cursor *c)
+{
+	struct addresses *s = e->addresses;
+	int rc = serving_tests_read(&s->book.own.tests, c);
+
+	if (rc < 0)
+		return rc;
+	s->tested_ms = monotonic_ms();
+	s->book.version += rc > 0 || book_has_fault_elsewhere(&s->book);
+	addresses_settle(e);
+	return 0;
 }
 
 void addresses_status_changed(struct engine *e)
@@ -472,7 +515,8 @@ static void barred_write(const struct address_book *b, bool is_here, struct writ
 	for (size_t i = 0; i < b->n; i++) {
 		const struct book_address *a = &b->list[i];
 
-		if (!a->link.is_barred || a->is_here != is_here || a->resource[0] == '\0')
+		if (!(a->link.is_barred || a->serving.is_given_up) || a->is_here != is_here ||
+		    a->resource[0] == '\0')
 			continue;
 		ctdb_address_text(&a->ip, text);
 		writer_text(w, text);
@@ -483,6 +527,26 @@ void addresses_write_barred(const struct engine *e, struct writer *w)
 {
 	barred_write(&e->addresses->book, true, w);
 	barred_write(&e->addresses->book, false, w);
+}
+
+void addresses_write_mounts(const struct engine *e, struct writer *w)
+{
+	const struct address_book *b = &e->addresses->book;
+	struct serving_test list[SERVING_TESTS_MAX];
+	struct serving_tests all = { list, 0 };
+
+	for (const struct book_node *n = b->node; n != NULL && n < b->node + b->nodes; n++) {
+		for (size_t i = 0; i < n->tests.n && all.n < SERVING_TESTS_MAX; i++) {
+			const struct serving_test *t = &n->tests.list[i];
+			const struct serving_test *known = serving_test_find(&all, t->name);
+
+			if (t->is_shared && known == NULL)
+				list[all.n++] = *t;
+			else if (t->is_shared && t->result == SERVING_WORKS)
+				list[known - list] = *t;
+		}
+	}
+	serving_tests_write(&all, w);
 }
 
 bool addresses_is_movable(const struct engine *e, const struct ctdb_address *ip)

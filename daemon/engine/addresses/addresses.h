@@ -6,6 +6,7 @@
  *   kernel_watch.c    the socket on which it says that
  *   address_book.c    the list, and all decisions: who has what, and what has changed
  *   address_link.c    which addresses have to stay off this node, because it has no link for them
+ *   address_serving.c ... or because it cannot serve what another node can
  *   addresses.c       connects the book to the kernel, to other nodes, and to clients
  *
  * doc/design/pacemaker.md has the whole picture.
@@ -44,6 +45,10 @@ void addresses_status_changed(struct engine *e);
 void addresses_second(struct engine *e);
 /* What another node has said that it has (COTDB_CONTROL_ADDRESSES); 0 or -EBADMSG */
 int addresses_told(struct engine *e, uint32_t pnn, struct slice data);
+/* IPC_WATCH_TESTS; 0 or -errno */
+int addresses_tested(struct engine *e, struct cursor *c);
+/* The shared mounts of the other nodes, as struct serving_tests */
+void addresses_write_mounts(const struct engine *e, struct writer *w);
 
 /* The ports do not matter */
 bool addresses_is_movable(const struct engine *e, const struct ctdb_address *ip);

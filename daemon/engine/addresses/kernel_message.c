@@ -20,6 +20,8 @@
 #define HEADER_SIZE	 16U
 #define ATTRIBUTE_HEADER 4U
 #define INTERRUPTED	 0x10U /* NLM_F_DUMP_INTR */
+#define PROPERTIES	 52    /* IFLA_PROP_LIST, since Linux 5.5 */
+#define ALTERNATIVE_NAME 53    /* IFLA_ALT_IFNAME */
 
 /* The next attribute; 0: there are no more, or -EBADMSG */
 static int attribute_next(struct cursor *c, uint16_t *type, struct slice *data)
@@ -33,6 +35,21 @@ static int attribute_next(struct cursor *c, uint16_t *type, struct slice *data)
 		return -EBADMSG;
 	size_t pad = -(size_t)len & 3U;
 	return cursor_skip(c, pad < c->left ? pad : c->left) ? -EBADMSG : 1;
+}
+
+static int alternatives_read(struct slice list, struct kernel_alternatives *to)
+{
+	struct cursor c = cursor_of(list.p, list.len);
+	const size_t most = sizeof(to->name[0]) - 1;
+	struct slice data;
+	uint16_t type;
+	size_t n = 0;
+	int rc;
+
+	while ((rc = attribute_next(&c, &type, &data)) > 0)
+		if (type == ALTERNATIVE_NAME && n < KERNEL_ALTERNATIVES)
+			memcpy(to->name[n++], data.p, data.len < most ? data.len : most);
+	return rc;
 }
 
 static int link_read(struct cursor *c, struct kernel_message *m)
@@ -54,6 +71,9 @@ static int link_read(struct cursor *c, struct kernel_message *m)
 	m->is_up = m->is_set_up && (flags & IFF_RUNNING) != 0;
 	m->is_loopback = (flags & IFF_LOOPBACK) != 0;
 	while ((rc = attribute_next(c, &type, &data)) > 0) {
+		if ((type & ~NLA_F_NESTED) == PROPERTIES &&
+		    alternatives_read(data, &m->alternatives) < 0)
+			return -EBADMSG;
 		if (type != IFLA_IFNAME)
 			continue;
 		if (data.len >= sizeof(m->name))

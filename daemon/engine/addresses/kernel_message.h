@@ -7,6 +7,12 @@
 
 #define KERNEL_NAME_SIZE 18 /* of an interface, as in struct ctdb_iface; the kernel's are shorter */
 
+/* The first alternative names of an interface. They may be long, and are cut where the nic of a resource is. */
+#define KERNEL_ALTERNATIVES 8
+struct kernel_alternatives {
+	char name[KERNEL_ALTERNATIVES][KERNEL_NAME_SIZE - 1];
+};
+
 enum kernel_kind {
 	KERNEL_OTHER, /* something that is not asked about here */
 	KERNEL_LINK,  /* an interface is there, or has changed */
@@ -24,6 +30,7 @@ struct kernel_message {
 	bool is_interrupted; /* the list has changed while it was read: read it again */
 	uint32_t interface;  /* its index */
 	char name[KERNEL_NAME_SIZE];
+	struct kernel_alternatives alternatives;
 	bool is_up;	/* has a link */
 	bool is_set_up; /* by `ip link set up`, with a link or without */
 	bool is_loopback;

@@ -225,6 +225,7 @@ static void supervisor_heartbeat(void *data)
 		      e->options->number[OPTION_hang_timeout]);
 	floors_watch(e);
 	reclock_watch(e);
+	watch_second(e);
 	events_look(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
 			   &e->helpers->heartbeat_timer) != 0)
@@ -285,6 +286,7 @@ int helpers_start(struct engine *e)
 	if (e->options->text[OPTION_recovery_lock][0] != '\0')
 		reclock_open(e);
 	floors_open(e);
+	watch_open(e);
 	pacemaker_open(e);
 	supervisor_heartbeat(e);
 	return e->is_stopping ? -EIO : 0;
@@ -302,6 +304,8 @@ void helpers_close(struct engine *e)
 	free(h->floors.table);
 	helper_close(&h->reclock.helper);
 	helper_close(&h->pacemaker.helper);
+	helper_close(&h->watch.helper);
+	serving_facts_free(&e->facts);
 	channel_close(&h->supervisor);
 	free(h);
 	e->helpers = NULL;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * helpers.h: the engine's channels to the processes that may block: its supervisor (fd 3), the
- * reclock helper and the Pacemaker helper. A helper that dies is started again with back-off.
+ * reclock helper, the Pacemaker helper and cotdb-watch. A helper that dies is started again with back-off.
  */
 #ifndef COTDB_HELPERS_H
 #define COTDB_HELPERS_H
@@ -84,5 +84,6 @@ struct helper_status {
 void helpers_reclock_status(const struct engine *e, struct helper_status *s);
 void helpers_floors_status(const struct engine *e, struct helper_status *s);
 void helpers_pacemaker_status(const struct engine *e, struct helper_status *s);
+void helpers_watch_status(const struct engine *e, struct helper_status *s);
 
 #endif

@@ -97,6 +97,8 @@ static void pacemaker_started(struct helper *h)
 	/* Now it knows which node this is, on which the interfaces of addresses may depend */
 	wanted = ipc_begin(buf, IPC_ADDRESSES_WANTED);
 	pacemaker_send(e, &wanted);
+	wanted = ipc_begin(buf, IPC_SMBD_WANTED);
+	pacemaker_send(e, &wanted);
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++) {
 		const struct fence_watch *watch = &p->watch[pnn];
 
@@ -345,6 +347,9 @@ static void pacemaker_packet(struct channel *ch, enum ipc_type type, struct curs
 		break;
 	case IPC_ADDRESSES:
 		failed = pacemaker_addresses(h->engine, c);
+		break;
+	case IPC_SMBD:
+		failed = watch_smbd_packet(h->engine, c);
 		break;
 	case IPC_NODE_STANDBY:
 		failed = pacemaker_node_standby(h->engine, c);

@@ -3,6 +3,7 @@
 #ifndef COTDB_HELPERS_PRIVATE_H
 #define COTDB_HELPERS_PRIVATE_H
 
+#include <limits.h>
 #include "channel.h"
 #include "helpers.h"
 
@@ -71,6 +72,14 @@ struct floors_file {
 	unsigned int deaths;
 };
 
+struct watcher {
+	struct helper helper;
+	/* From the Pacemaker helper */
+	uint8_t smbd; /* enum smbd_state */
+	char config_path[PATH_MAX];
+	uint64_t cib_version;
+};
+
 struct helpers {
 	struct channel supervisor;
 	loop_timer heartbeat_timer;
@@ -78,6 +87,7 @@ struct helpers {
 	struct floors_file floors;
 	struct reclock reclock;
 	struct pacemaker pacemaker;
+	struct watcher watch;
 	/* What the supervisor was last sent */
 	enum reason told_reason;
 	bool is_told, told_active;
@@ -95,5 +105,9 @@ void reclock_open(struct engine *e);
 void reclock_watch(struct engine *e);
 void pacemaker_open(struct engine *e);
 void pacemaker_status_changed(struct engine *e, const struct core_status *s);
+void watch_open(struct engine *e);
+void watch_second(struct engine *e);
+/* IPC_SMBD; not 0: it is malformed */
+int watch_smbd_packet(struct engine *e, struct cursor *c);
 
 #endif

@@ -61,6 +61,9 @@
  *                     "no_link_on": [ { "pnn": 1, "name": "node2", "interface": "eth0" }, ... ] (nodes that have
  *                     no link for it, or have had it back for less than 5 s), "promote_error": null (or why this
  *                     node, which has it, cannot turn promote_secondaries on) }, ... ],
+ *    "not_serving": [ { "pnn": 1, "name": "node2", "why": "/clusterfs does not answer", "has_fault": true (false: it
+ *                       has ended, and the node is about to take them again) }, ... ],
+ *       (the nodes that have given up their addresses: addresses/address_serving.c)
  *    "databases": [ { "name": "locking.tdb", "db_id": "0x7132c184",
  *                     "type": "volatile" | "persistent" | "replicated",
  *                     "path": "/run/cotdb/volatile/locking.tdb.0" (null: not open yet),
@@ -74,7 +77,7 @@
  *                 "tcp": [ "192.0.2.77:40000 192.0.2.1:445", ... (4 at most) ] }, ... (256 at most)
  * ] },
  *    "processes": [ { "program": "cotdbd" | "cotdb-engine" | "cotdb-reclock" | "cotdb-pacemaker" | "cotdb-tdb-worker"
- *                                | "cotdb-floors"
+ *                                | "cotdb-floors" | "cotdb-watch"
  *                     | "smbd" | "winbindd" (the main process), "pid": 122, "age_ms": 5000,
  *                     "is_suspended": false (by a signal), "is_restarted": false (after a failure) }, ... ],
  *    "samba": { "version": "4.22.4" (null: ocf:cotdb:smbd has not started it), "connections": 2 (of SMB clients),
@@ -261,6 +264,7 @@ static int status_json(struct clients *s, struct writer *w)
 	status_kept_add(to, e, json_object_object_get(to, "warnings"));
 	json_object_object_add(to, "nodes", status_nodes_json(e));
 	json_object_object_add(to, "addresses", status_addresses_json(e));
+	json_object_object_add(to, "not_serving", status_not_serving_json(e));
 	status_databases_add(to, e);
 	json_object_object_add(to, "clients", status_clients_json(s, now_ms));
 	json_object_object_add(to, "processes", status_processes_json(s));

@@ -69,6 +69,37 @@ json *status_addresses_json(const struct engine *e)
 	return list;
 }
 
+/* Number i of the nodes that have sent tests, after this one; NULL behind the last */
+static const struct book_node *node_at(const struct address_book *b, size_t i, uint32_t *pnn)
+{
+	if (b == NULL || i > b->nodes)
+		return NULL;
+	*pnn = i == 0 ? b->self : b->node[i - 1].pnn;
+	return i == 0 ? &b->own : &b->node[i - 1];
+}
+
+json *status_not_serving_json(const struct engine *e)
+{
+	json *list = json_object_new_array();
+	const struct book_node *n;
+	char why[BOOK_FAULT_SIZE];
+	uint32_t pnn;
+
+	for (size_t i = 0; (n = node_at(addresses_book(e), i, &pnn)) != NULL; i++) {
+		json *node;
+
+		if (!n->has_given_up)
+			continue;
+		node = json_object_new_object();
+		add_number(node, "pnn", pnn);
+		add_node_name(node, e->core, pnn);
+		add_bool(node, "has_fault", book_node_fault(n, why));
+		add_text(node, "why", why);
+		json_object_array_add(list, node);
+	}
+	return list;
+}
+
 /* Whether it is the first such claim about its node's interface */
 static bool is_first_no_link(const struct address_book *b, const struct book_claim *c)
 {
@@ -82,8 +113,17 @@ static bool is_first_no_link(const struct address_book *b, const struct book_cla
 void status_addresses_warn(json *warnings, const struct engine *e)
 {
 	const struct address_book *b = addresses_book(e);
-	char text[CORE_NAME_SIZE + 128];
+	char text[CORE_NAME_SIZE + BOOK_FAULT_SIZE + 64], why[BOOK_FAULT_SIZE];
+	const struct book_node *n;
+	uint32_t pnn;
 
+	for (size_t i = 0; (n = node_at(b, i, &pnn)) != NULL; i++) {
+		if (!n->has_given_up || !book_node_fault(n, why))
+			continue;
+		snprintf(text, sizeof(text), "%s has given up its public addresses: %s",
+			 core_node_name(e->core, pnn_of(pnn)), why);
+		json_object_array_add(warnings, json_object_new_string(text));
+	}
 	for (size_t i = 0; b != NULL && i < b->claims; i++) {
 		const struct book_claim *c = &b->claim[i];
 

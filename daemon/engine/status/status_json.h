@@ -55,6 +55,7 @@ json *status_processes_json(struct clients *s);
 json *status_samba_json(struct clients *s);
 /* status_addresses.c, with sentences for "warnings" */
 json *status_addresses_json(const struct engine *e);
+json *status_not_serving_json(const struct engine *e);
 void status_addresses_warn(json *warnings, const struct engine *e);
 /* status_clients.c */
 json *status_clients_json(struct clients *s, uint64_t now_ms);

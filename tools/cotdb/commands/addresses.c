@@ -54,6 +54,13 @@ static void print_no_link(struct json_object *status, FILE *out)
 	}
 }
 
+static void print_not_serving(struct json_object *status, FILE *out)
+{
+	FOR_EACH_IN (node, field(status, "not_serving"))
+		print_line(out, "%s takes no addresses: %s.", field_text(node, "name", "?"),
+			   field_text(node, "why", "?"));
+}
+
 static void print_addresses(struct json_object *status, FILE *out, const char *indent)
 {
 	size_t n = field_count(status, "addresses");
@@ -83,6 +90,7 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 	}
 	table_print(&t, out, indent);
 	print_no_link(status, out);
+	print_not_serving(status, out);
 	print_silent(status, out);
 }
 

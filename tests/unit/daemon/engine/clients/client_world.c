@@ -368,6 +368,11 @@ void helpers_floors_status(const struct engine *e, struct helper_status *s)
 	helpers_reclock_status(e, s);
 }
 
+void helpers_watch_status(const struct engine *e, struct helper_status *s)
+{
+	helpers_reclock_status(e, s);
+}
+
 void helpers_pacemaker_status(const struct engine *e, struct helper_status *s)
 {
 	(void)e;

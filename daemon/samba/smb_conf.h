@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define SMB_CONF_PATH "/etc/samba/smb.conf"
+
 struct smb_setting {
 	const char *name, *value;
 };
@@ -33,9 +35,19 @@ const char *smb_conf_text(const struct smb_conf *conf, size_t section, const cha
 bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name, bool dflt);
 /* Whether a list of Samba's has this word. A module's may have ":parameters" behind it. */
 bool smb_list_has(const char *list, const char *word);
+/* Where in the list; NULL: nowhere */
+const char *smb_list_find(const char *list, const char *word);
+/* Its words, with one space between them; cut to fit */
+void smb_list_join(const char *list, char *text, size_t size);
 
 /* testparm leaves out of its output what its Samba does not know. Its log has that, at SMB_LOG_LEVEL. */
 #define SMB_LOG_LEVEL "5"
+/* The command line. The checks of testparm itself would look into folders of the cluster filesystem. */
+#define SMB_TESTPARM(path)                                                                         \
+	{                                                                                          \
+		"testparm", "--suppress-prompt", "--skip-logic-checks", "-d", SMB_LOG_LEVEL, path, \
+		    NULL                                                                           \
+	}
 
 struct smb_log_reader {
 	const char *rest; /* of the log */
@@ -44,5 +56,7 @@ struct smb_log_reader {
 
 /* Goes on to the next place where a setting of that name is true, and is ignored; false at the end of the log */
 bool smb_log_next_ignored(struct smb_log_reader *r, const char *name);
+/* The same for the next file that is included, whether it exists or not; its name is as it was written */
+bool smb_log_next_file(struct smb_log_reader *r, char *name, size_t size);
 
 #endif

@@ -99,7 +99,7 @@ bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name
 	return value[0] == '\0' ? dflt : is_true(value);
 }
 
-bool smb_list_has(const char *list, const char *word)
+const char *smb_list_find(const char *list, const char *word)
 {
 	size_t wanted = strlen(word);
 
@@ -108,9 +108,25 @@ bool smb_list_has(const char *list, const char *word)
 		len = strcspn(list, LIST_SEPARATORS);
 		if (len >= wanted && strncmp(list, word, wanted) == 0 &&
 		    (len == wanted || list[wanted] == ':'))
-			return true;
+			return list;
 	}
-	return false;
+	return NULL;
+}
+
+bool smb_list_has(const char *list, const char *word)
+{
+	return smb_list_find(list, word) != NULL;
+}
+
+void smb_list_join(const char *list, char *text, size_t size)
+{
+	text[0] = '\0';
+	for (size_t len, n = 0; n < size && *(list += strspn(list, LIST_SEPARATORS)) != '\0';
+	     list += len) {
+		len = strcspn(list, LIST_SEPARATORS);
+		n += (size_t)snprintf(text + n, size - n, "%s%.*s", n > 0 ? " " : "", (int)len,
+				      list);
+	}
 }
 
 /* The lines are those of lp_do_section(), do_parameter() and lp_do_parameter(), in Samba 4.17 to 4.24 */
@@ -131,6 +147,26 @@ bool smb_log_next_ignored(struct smb_log_reader *r, const char *name)
 			return true;
 		if (sscanf(line, "doing parameter %63[^=]= %7s", setting, value) > 0)
 			is_wanted = is_same_name(setting, name) && is_true(value);
+	}
+	return false;
+}
+
+bool smb_log_next_file(struct smb_log_reader *r, char *name, size_t size)
+{
+	static const char doing[] = "doing parameter ";
+	const char *line;
+
+	while ((line = strstr(r->rest, doing)) != NULL) {
+		size_t len = strcspn(line += strlen(doing), "=\n");
+		const char *value = line + len + strspn(line + len, "= ");
+		char setting[32];
+
+		r->rest = strchrnul(line, '\n');
+		(void)snprintf(setting, sizeof(setting), "%.*s", (int)len, line);
+		if (is_same_name(setting, "include") || is_same_name(setting, "config file")) {
+			(void)snprintf(name, size, "%.*s", (int)(r->rest - value), value);
+			return true;
+		}
 	}
 	return false;
 }

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* serving.c: see serving.h */
+#include "serving.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void text_drop(struct serving_text *t)
+{
+	free(t->p);
+	*t = (struct serving_text){ NULL, 0 };
+}
+
+static int report_end(struct serving_facts *f, uint64_t now_ms)
+{
+	for (struct serving_text *t = f->next; t < f->next + SERVING_PARTS; t++)
+		if (t->len > 0 && (t->len < 2 || t->p[0] != '{' || t->p[t->len - 1] != '}'))
+			return -EBADMSG;
+	for (size_t i = 0; i < SERVING_PARTS; i++) {
+		if (f->next[i].len == 0)
+			continue;
+		text_drop(&f->part[i]);
+		f->part[i] = f->next[i];
+		f->next[i] = (struct serving_text){ NULL, 0 };
+	}
+	f->reported_ms = now_ms;
+	return 0;
+}
+
+int serving_facts_take(struct serving_facts *f, struct cursor *c, uint64_t now_ms)
+{
+	struct serving_text *t;
+	struct slice bytes;
+	uint8_t part, is_last;
+	char *grown;
+
+	if (cursor_u8(c, &part) || cursor_u8(c, &is_last) || part >= SERVING_PARTS ||
+	    cursor_block(c, SERVING_FACTS_MAX - f->next[part].len, &bytes) || bytes.len == 0)
+		return -EBADMSG;
+	t = &f->next[part];
+	grown = realloc(t->p, t->len + bytes.len);
+	if (grown == NULL)
+		return -ENOMEM;
+	memcpy(grown + t->len, bytes.p, bytes.len);
+	*t = (struct serving_text){ grown, t->len + bytes.len };
+	return part == PART_NOW && is_last != 0 ? report_end(f, now_ms) : 0;
+}
+
+void serving_facts_write(const struct serving_facts *f, const char *head, struct writer *w)
+{
+	writer_bytes(w, head, strlen(head) - 1);
+	for (const struct serving_text *t = f->part; t < f->part + SERVING_PARTS; t++) {
+		if (t->len <= 2)
+			continue;
+		writer_u8(w, ',');
+		writer_bytes(w, t->p + 1, t->len - 2);
+	}
+	writer_bytes(w, "}", 2);
+}
+
+void serving_facts_free(struct serving_facts *f)
+{
+	for (size_t i = 0; i < SERVING_PARTS; i++) {
+		text_drop(&f->part[i]);
+		text_drop(&f->next[i]);
+	}
+	f->reported_ms = 0;
+}
+
+void serving_tests_write(const struct serving_tests *t, struct writer *w)
+{
+	writer_u32(w, (uint32_t)t->n);
+	for (size_t i = 0; i < t->n; i++) {
+		uint8_t one[SERVING_NAME_SIZE + SERVING_WHY_SIZE + 12];
+		struct writer inner = writer_of(one, sizeof(one));
+
+		writer_text(&inner, t->list[i].name);
+		writer_text(&inner, t->list[i].why);
+		writer_u8(&inner, (uint8_t)t->list[i].result);
+		writer_u8(&inner, t->list[i].is_shared);
+		writer_block(w, one, inner.len);
+	}
+}
+
+static bool test_read(struct cursor *c, struct serving_test *t)
+{
+	uint8_t result, is_shared;
+	struct cursor inner;
+	struct slice one;
+
+	if (cursor_block(c, c->left, &one))
+		return false;
+	inner = cursor_of(one.p, one.len);
+	if (cursor_text(&inner, t->name, sizeof(t->name)) ||
+	    cursor_text(&inner, t->why, sizeof(t->why)) || cursor_u8(&inner, &result) ||
+	    cursor_u8(&inner, &is_shared))
+		return false;
+	t->result = result <= SERVING_FAILS ? (enum serving_result)result : SERVING_UNKNOWN;
+	t->is_shared = is_shared != 0;
+	return true;
+}
+
+static bool is_same(const struct serving_test *a, const struct serving_test *b)
+{
+	return strcmp(a->name, b->name) == 0 && strcmp(a->why, b->why) == 0 &&
+	       a->result == b->result && a->is_shared == b->is_shared;
+}
+
+int serving_tests_read(struct serving_tests *t, struct cursor *c)
+{
+	struct serving_test *list;
+	bool has_changed;
+	uint32_t n;
+
+	if (cursor_u32(c, &n) || n > SERVING_TESTS_MAX)
+		return -EBADMSG;
+	list = calloc(n + 1, sizeof(*list));
+	if (list == NULL)
+		return -ENOMEM;
+	has_changed = n != t->n;
+	for (size_t i = 0; i < n; i++) {
+		if (!test_read(c, &list[i])) {
+			free(list);
+			return -EBADMSG;
+		}
+		has_changed = has_changed || !is_same(&list[i], &t->list[i]);
+	}
+	free(t->list);
+	*t = (struct serving_tests){ list, n };
+	return has_changed;
+}
+
+const struct serving_test *serving_test_find(const struct serving_tests *t, const char *name)
+{
+	for (size_t i = 0; i < t->n; i++)
+		if (strcmp(t->list[i].name, name) == 0)
+			return &t->list[i];
+	return NULL;
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * serving.h: what cotdb-watch reports to the engine (doc/design/serving.md).
+ *
+ * The facts are for people and for `cotdb health`. They come as JSON objects, each when it has changed, and the engine
+ * joins them without parsing them. The tests are the little of this that decides about addresses; they also go to the
+ * other nodes.
+ */
+#ifndef COTDB_SERVING_H
+#define COTDB_SERVING_H
+
+#include <stdbool.h>
+#include "lib/cursor.h"
+
+/* What Pacemaker has noted of smbd on this node. NONE: it never runs here. */
+enum smbd_state { SMBD_UNKNOWN, SMBD_NONE, SMBD_STOPPED, SMBD_STARTED };
+
+/* ---- facts ---- */
+
+/* PART_NOW ends each report */
+enum serving_part {
+	PART_NOW,
+	PART_SETTINGS,
+	PART_ACCOUNTS,
+	PART_SHARES,
+	PART_FINDINGS,
+	SERVING_PARTS = 16 /* with room for a newer cotdb-watch */
+};
+#define SERVING_FACTS_MAX (1000U << 10) /* all parts; they fit the answer to a control */
+
+struct serving_text {
+	char *p;
+	size_t len;
+};
+
+/* All 0: there are none */
+struct serving_facts {
+	struct serving_text part[SERVING_PARTS], next[SERVING_PARTS];
+	uint64_t reported_ms; /* 0: never */
+};
+
+/* The data of IPC_WATCH_FACTS. All parts of a report take effect together. 0, -EBADMSG, -ENOMEM */
+int serving_facts_take(struct serving_facts *f, struct cursor *c, uint64_t now_ms);
+/* One JSON object with the members of `head`, which has some, and of all parts; and a NUL */
+void serving_facts_write(const struct serving_facts *f, const char *head, struct writer *w);
+void serving_facts_free(struct serving_facts *f);
+
+/* ---- tests ---- */
+
+#define SERVING_TESTS_MAX 128U
+#define SERVING_NAME_SIZE 256
+#define SERVING_WHY_SIZE  64
+/* The names of the tests that are not about a mount */
+#define SERVING_SOCKET "socket"
+#define SERVING_SHARES "shares"
+
+enum serving_result { SERVING_UNKNOWN, SERVING_WORKS, SERVING_FAILS };
+
+struct serving_test {
+	char name[SERVING_NAME_SIZE]; /* a mount's folder, or one of the above */
+	char why[SERVING_WHY_SIZE];   /* it fails: "does not answer" */
+	enum serving_result result;
+	bool is_shared; /* a shared filesystem is mounted there */
+};
+
+/* None: smbd does not run on that node, or nothing is known */
+struct serving_tests {
+	struct serving_test *list;
+	size_t n;
+};
+
+#define SERVING_TESTS_BYTES (4 + SERVING_TESTS_MAX * (SERVING_NAME_SIZE + SERVING_WHY_SIZE + 16))
+/* u32 n, n x block (text name, text why, u8 result, u8 is_shared) */
+void serving_tests_write(const struct serving_tests *t, struct writer *w);
+/* Replaces *t, whose list is the caller's to free. 1: they are other ones; 0; -EBADMSG or -ENOMEM, and no change */
+int serving_tests_read(struct serving_tests *t, struct cursor *c);
+const struct serving_test *serving_test_find(const struct serving_tests *t, const char *name);
+
+#endif

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* pacemaker_smbd.c: tells the engine, for cotdb-watch, that the CIB has changed, and what it says of this node's smbd */
+#include "config.h"
+#include "pacemaker.h"
+
+#include <limits.h>
+#include <string.h>
+#include "daemon/common/serving.h"
+#include "daemon/samba/smb_conf.h"
+
+void smbd_tell(struct pacemaker *p)
+{
+	const struct cib *cib = p->topology.cib;
+	const struct cib_node *own =
+	    cib != NULL ? cib_node_of(cib, p->topology.corosync.own_nodeid) : NULL;
+	enum smbd_state state = SMBD_NONE;
+	const char *path = "";
+	struct writer w;
+
+	if (!p->wants_smbd || own == NULL || own->name == NULL)
+		return;
+	/* Of several resources the first one that runs here, or else the first one that may */
+	for (size_t i = 0; i < cib->n_primitives && state != SMBD_STARTED; i++) {
+		const struct cib_primitive *smbd = &cib->primitives[i];
+		bool is_started = cib_is_smbd(smbd) && cib_history(own, smbd).is_started;
+
+		if (!is_started &&
+		    (state != SMBD_NONE || !cib_is_smbd(smbd) || cib_keeps_off(cib, i, own->name)))
+			continue;
+		state = is_started ? SMBD_STARTED : SMBD_STOPPED;
+		path = cib_pair_value(smbd->params, smbd->n_params, "config");
+		if (path == NULL || path[0] == '\0' || strlen(path) >= PATH_MAX)
+			path = SMB_CONF_PATH;
+	}
+	w = pacemaker_begin(p, IPC_SMBD);
+	writer_u8(&w, (uint8_t)state);
+	writer_text(&w, path);
+	pacemaker_send(&w);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* mounts.h: this node's mounts, and which of them a path is on. Nothing here touches a cluster filesystem. */
+#ifndef COTDB_MOUNTS_H
+#define COTDB_MOUNTS_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#define MOUNTS_PATH "/proc/self/mounts"
+
+struct mount {
+	char *folder, *source, *type;
+	const struct mount *lowest; /* at this folder: itself, unless it was mounted over another */
+	size_t line;
+};
+
+struct mounts {
+	struct mount *list; /* by folder, then by line */
+	size_t n;
+};
+
+/* *m is the caller's until mounts_free(), also after an error. 0 or -errno */
+int mounts_read(const char *path, struct mounts *m);
+void mounts_free(struct mounts *m);
+/* The topmost of the mounts that are nearest above a resolved path; lent. If there is none, one whose texts are "". */
+const struct mount *mounts_find(const struct mounts *m, const char *path);
+/* As realpath(), for an absolute path that need not exist. Symbolic links on a shared filesystem are not followed,
+ * because it may hang. */
+void mounts_resolve(const struct mounts *m, const char *path, char resolved[PATH_MAX]);
+
+/* Whether its type is one that several machines can have mounted */
+bool mount_is_shared(const struct mount *m);
+/* Whether a resolved path is that folder, or below it */
+bool path_is_below(const char *path, const char *folder);
+
+#endif

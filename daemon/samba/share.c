@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* share.c: see share.h. The functions that are named are Samba's, in its source3. */
+#include "config.h"
+#include "share.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+const char *share_reach_name(enum share_reach reach)
+{
+	static const char *const names[] = {
+		[SHARE_PARENT] = "parent-only",
+		[SHARE_VARIABLES] = "variables",
+		[SHARE_HOMES] = "homes",
+		[SHARE_NO_PATH] = "no-path",
+		[SHARE_PROXY] = "msdfs-proxy",
+		[SHARE_VFS_CEPH] = "vfs-ceph",
+		[SHARE_VFS_GLUSTERFS] = "vfs-glusterfs",
+	};
+
+	return names[reach];
+}
+
+bool share_has_files(const struct smb_conf *conf, size_t section)
+{
+	return !smb_conf_bool(conf, section, "printable", false) &&
+	       smb_conf_bool(conf, section, "available", true) &&
+	       strcmp(conf->sections[section].name, "IPC$") != 0;
+}
+
+bool share_is_writable(const struct smb_conf *conf, size_t section)
+{
+	return !smb_conf_bool(conf, section, "read only", true) ||
+	       smb_conf_text(conf, section, "write list", "")[0] != '\0';
+}
+
+/* ---- the path ---- */
+
+/* Quotes stay if there are more of them inside (loadparm_s3_global_substitution_fn()) */
+static size_t quotes_trim(const char **text)
+{
+	const char *inner = *text + strspn(*text, "\"");
+	size_t len = strlen(inner);
+
+	while (len > 0 && inner[len - 1] == '"')
+		len--;
+	if (memchr(inner, '"', len) != NULL)
+		return strlen(*text);
+	*text = inner;
+	return len;
+}
+
+/* The variables are those of talloc_sub_basic() and talloc_sub_advanced(), which leave any other '%' alone */
+bool smb_text_expand(const char *text, const char *share, char expanded[PATH_MAX])
+{
+	size_t len = quotes_trim(&text), n = 0;
+	char host[HOST_NAME_MAX + 1] = "";
+
+	expanded[0] = '\0';
+	for (size_t i = 0; i < len && n < PATH_MAX - 1; i++) {
+		int name = text[i] == '%' && i + 1 < len ? text[i + 1] : ' ';
+
+		if (name == 'h' && gethostname(host, sizeof(host) - 1) == 0)
+			host[strcspn(host, ".")] = '\0';
+		if (name == 'h' || (name == 'S' && share != NULL)) {
+			n += (size_t)snprintf(expanded + n, PATH_MAX - n, "%s",
+					      name == 'h' ? host : share);
+			i++;
+		} else if (strchr("$DGHIJLMNPRSTUVadgijmptuvw", name) != NULL) {
+			return false;
+		} else {
+			expanded[n++] = text[i];
+			expanded[n] = '\0';
+		}
+	}
+	return true;
+}
+
+enum share_reach share_path(const struct smb_conf *conf, size_t section, char path[PATH_MAX])
+{
+	const char *name = conf->sections[section].name;
+	const char *text = smb_conf_text(conf, section, "path", "");
+	const char *modules = smb_conf_text(conf, section, "vfs objects", "");
+	bool is_homes = strcasecmp(name, "homes") == 0, is_whole;
+
+	path[0] = '\0';
+	if (smb_list_has(modules, "ceph") || smb_list_has(modules, "ceph_new"))
+		return SHARE_VFS_CEPH;
+	if (smb_list_has(modules, "glusterfs"))
+		return SHARE_VFS_GLUSTERFS;
+	if (smb_conf_text(conf, section, "msdfs proxy", "")[0] != '\0')
+		return SHARE_PROXY;
+	/* lp_add_home() */
+	if (is_homes && strcmp(text, smb_conf_text(conf, 0, "path", "")) == 0)
+		return SHARE_HOMES;
+	is_whole = smb_text_expand(text, is_homes ? NULL : name, path);
+	if (path[0] != '/')
+		path[0] = '\0';
+	if (is_whole)
+		return path[0] != '\0' ? SHARE_WHOLE : SHARE_NO_PATH;
+	if (path[0] != '\0')
+		*strrchr(path, '/') = '\0';
+	return path[0] != '\0' ? SHARE_PARENT : SHARE_VARIABLES;
+}
+
+/* ---- file ids ---- */
+
+const char *share_fileid_algorithm(const struct smb_conf *conf, size_t section)
+{
+	return smb_conf_text(conf, section, "fileid:algorithm",
+			     smb_conf_text(conf, section, "fileid:mapping", "fsname"));
+}
+
+static bool is_left_out(const char *allowed, const char *denied, const char *word)
+{
+	return word[0] != '\0' &&
+	       (smb_list_has(denied, word) || (allowed != NULL && !smb_list_has(allowed, word)));
+}
+
+/* fileid_mount_entry_allowed() */
+bool share_fileid_skips(const struct smb_conf *conf, size_t section, const struct mount *m)
+{
+	return is_left_out(smb_conf_text(conf, section, "fileid:fstype allow", NULL),
+			   smb_conf_text(conf, section, "fileid:fstype deny", ""), m->type) ||
+	       is_left_out(smb_conf_text(conf, section, "fileid:mntdir allow", NULL),
+			   smb_conf_text(conf, section, "fileid:mntdir deny", ""), m->folder);
+}
+
+/* The old hash of TDB, in 64 bits, which both modules use */
+static uint64_t name_hash(const char *name)
+{
+	uint64_t sum = UINT64_C(0x238F13AF) * strlen(name);
+
+	for (unsigned int shift = 0; *name != '\0'; shift = (shift + 5) % 24)
+		sum += (uint64_t)(unsigned char)*name++ << shift;
+	return sum * 1103515243U + 12345U;
+}
+
+/* Both modules take the first line of the table whose folder has the file's st_dev. That is so for all mounts at one
+ * folder, so a mount over another one, such as over autofs, goes by the source of the lower one. */
+static uint64_t fileid_of_mount(const struct smb_conf *conf, size_t section,
+				const struct mount *top, uint64_t dev, const uint64_t *fsid)
+{
+	for (const struct mount *m = top->lowest; m <= top; m++) {
+		if (share_fileid_skips(conf, section, m))
+			continue;
+		if (fsid != NULL)
+			return *fsid;
+		return name_hash(m->source + (strncmp(m->source, "/dev/", 5) == 0 ? 5 : 0));
+	}
+	return dev;
+}
+
+/* fileid_connect() */
+static int fileid_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
+			    uint64_t dev, uint64_t fsid, uint64_t *id)
+{
+	const char *algorithm = share_fileid_algorithm(conf, section);
+	char host[HOST_NAME_MAX + 1] = "", text[sizeof(host) + 24];
+
+	if (smb_list_has("fsname fsname_nodirs fsname_norootdir fsname_norootdir_ext", algorithm)) {
+		*id = fileid_of_mount(conf, section, m, dev, NULL);
+	} else if (strcmp(algorithm, "fsid") == 0) {
+		*id = fileid_of_mount(conf, section, m, dev, &fsid);
+	} else if (strcmp(algorithm, "hostname") == 0) {
+		(void)gethostname(host, sizeof(host) - 1);
+		(void)snprintf(text, sizeof(text), "%s%" PRIu64, host, dev);
+		*id = name_hash(text);
+	} else {
+		return -EINVAL;
+	}
+	return 0;
+}
+
+/* The first module of the list that makes ids has the last word */
+int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
+		    uint64_t dev, uint64_t fsid, uint64_t *id)
+{
+	const char *modules = smb_conf_text(conf, section, "vfs objects", "");
+	const char *fileid = smb_list_find(modules, "fileid");
+	const char *gluster = smb_list_find(modules, "glusterfs_fuse");
+	const char *volume = strrchr(m->lowest->source, ':');
+	int rc = 0;
+
+	*id = dev;
+	if (fileid != NULL && strcmp(share_fileid_algorithm(conf, section), "next_module") == 0)
+		fileid = NULL;
+	if (fileid != NULL)
+		rc = fileid_device_id(conf, section, m, dev, fsid, id);
+	/* vfs_glusterfs_fuse_load_devices() */
+	if (gluster != NULL && (fileid == NULL || gluster < fileid))
+		*id = name_hash(volume != NULL ? volume + 1 : m->lowest->source);
+	return rc;
+}

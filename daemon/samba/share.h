@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* share.h: what smbd makes of a share's settings: the directory that it serves, and the ids of its files */
+#ifndef COTDB_SHARE_H
+#define COTDB_SHARE_H
+
+#include <stdint.h>
+#include "mounts.h"
+#include "smb_conf.h"
+
+/* How much of a share's directory can be known without a client */
+enum share_reach {
+	SHARE_WHOLE,
+	SHARE_PARENT, /* its path depends on the client; the directory above that does not */
+	/* These have no path */
+	SHARE_VARIABLES,
+	SHARE_HOMES,
+	SHARE_NO_PATH,
+	SHARE_PROXY,
+	SHARE_VFS_CEPH,
+	SHARE_VFS_GLUSTERFS,
+};
+/* For JSON: "vfs-ceph". NULL for SHARE_WHOLE. */
+const char *share_reach_name(enum share_reach reach);
+
+/* Whether clients can connect to that section for files */
+bool share_has_files(const struct smb_conf *conf, size_t section);
+bool share_is_writable(const struct smb_conf *conf, size_t section);
+/* path gets an absolute one, which is not resolved yet, or "" */
+enum share_reach share_path(const struct smb_conf *conf, size_t section, char path[PATH_MAX]);
+/* Takes off the quotes, and replaces %h, and %S if there is a share. Whether no other variable is left; if one is,
+ * the text ends before it. */
+bool smb_text_expand(const char *text, const char *share, char expanded[PATH_MAX]);
+
+const char *share_fileid_algorithm(const struct smb_conf *conf, size_t section);
+/* Whether the share's lists keep vfs_fileid from using that mount */
+bool share_fileid_skips(const struct smb_conf *conf, size_t section, const struct mount *m);
+/* What stands for the device in the ids of files on that mount, whose st_dev and f_fsid are given. 0, or -EINVAL: smbd
+ * refuses the share, because it does not know the algorithm. */
+int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
+		    uint64_t dev, uint64_t fsid, uint64_t *id);
+
+#endif

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * config.c: Samba's configuration, as testparm prints it.
+ *
+ * That takes seconds with thousands of shares in the registry, so it is run only after a change: of the registry's
+ * version, which the engine reports, or of the stamp of a file that testparm's log has named. Files may be on the cluster
+ * filesystem, so a job takes the stamps. If testparm fails, the last configuration stays, as it does in smbd.
+ */
+#include "config.h"
+#include "watch.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILES_MAX 10000
+
+static void stamp_print(const char *path)
+{
+	struct stat st = { 0 };
+
+	(void)stat(path, &st);
+	printf("%jx %jx %jx.%lx\n", (uintmax_t)st.st_ino, (uintmax_t)st.st_size,
+	       (uintmax_t)st.st_ctim.tv_sec, (unsigned long)st.st_ctim.tv_nsec);
+}
+
+static int stamps_print(void *arg)
+{
+	const struct watch *w = arg;
+
+	stamp_print("/etc/passwd");
+	stamp_print(w->config_path);
+	for (struct lh_entry *e = lh_table_head(json_object_get_object(w->files)); e != NULL;
+	     e = lh_entry_next(e))
+		stamp_print(lh_entry_k(e));
+	return 0;
+}
+
+static void stamps_take(struct watch *w)
+{
+	char *now = job_text(w->stamp.job.out, NULL);
+	size_t first = strcspn(now, "\n");
+	bool is_good = w->stamp.job.status == 0 && now[first] != '\0';
+
+	task_end(&w->stamp, is_good, w->now_ms);
+	if (!is_good) {
+		free(now);
+		return;
+	}
+	if (w->stamps == NULL || strncmp(now, w->stamps, first + 1) != 0)
+		task_request(&w->accounts, w->now_ms);
+	if (w->stamps == NULL || strcmp(now + first, strchr(w->stamps, '\n')) != 0)
+		task_request(&w->config, w->now_ms);
+	free(w->stamps);
+	w->stamps = now;
+}
+
+static int testparm_run(void *arg)
+{
+	const struct watch *w = arg;
+	const char *const argv[] = SMB_TESTPARM(w->config_path);
+
+	(void)execvp(argv[0], (char *const *)(uintptr_t)argv);
+	perror(argv[0]);
+	return 1;
+}
+
+/* A name with a variable of the client is not known here, and testparm does not read that file either */
+static void files_note(struct watch *w)
+{
+	struct smb_log_reader reader = { .rest = w->log };
+	char written[PATH_MAX], path[PATH_MAX];
+
+	json_object_put(w->files);
+	w->files = json_object_new_object();
+	while (smb_log_next_file(&reader, written, sizeof(written)) &&
+	       json_object_object_length(w->files) < FILES_MAX)
+		if (smb_text_expand(written, NULL, path) && strcasecmp(path, "registry") != 0)
+			json_object_object_add(w->files, path, NULL);
+}
+
+static void conf_replace(struct watch *w, const struct smb_conf *conf, char *dump)
+{
+	smb_conf_free(&w->conf);
+	w->conf = *conf;
+	free(w->dump);
+	w->dump = dump;
+	watch_changed(w, PART_SETTINGS);
+	task_request(&w->accounts, w->now_ms);
+	shares_renew(w);
+}
+
+int config_take(struct watch *w, char *dump, char *log)
+{
+	struct smb_conf conf;
+	int rc = smb_conf_parse(must_copy(dump), &conf);
+
+	free(w->log);
+	w->log = log;
+	files_note(w);
+	if (rc == 0 && (w->dump == NULL || strcmp(w->dump, dump) != 0)) {
+		conf_replace(w, &conf, dump);
+		return 0;
+	}
+	smb_conf_free(&conf);
+	free(dump);
+	return rc;
+}
+
+static void testparm_take(struct watch *w)
+{
+	const struct job *j = &w->config.job;
+	bool was_news = w->config.outdated_ms != 0, had_failed = w->config.error[0] != '\0';
+	int rc = config_take(w, j->status == 0 ? job_text(j->out, NULL) : must_copy(""),
+			     job_text(j->err, NULL));
+
+	task_end(&w->config, rc == 0, w->now_ms);
+	if (rc == 0 || was_news || !had_failed)
+		task_request(&w->check, w->now_ms);
+}
+
+void config_settle(struct watch *w)
+{
+	if (task_has_ended(&w->stamp, w->now_ms))
+		stamps_take(w);
+	if (task_has_ended(&w->config, w->now_ms))
+		testparm_take(w);
+	if (w->smbd < SMBD_STOPPED)
+		return;
+	task_start_if_due(&w->stamp, stamps_print, w, w->now_ms);
+	/* The stamps are from before it reads. For the registry it needs an active node. */
+	if (w->stamps != NULL && w->is_active)
+		task_start_if_due(&w->config, testparm_run, w, w->now_ms);
+}
+
+/* Every use of the registry turns this setting on (process_registry_globals() of Samba) */
+void config_registry_changed(struct watch *w)
+{
+	if (w->conf.n_sections > 0 ? smb_conf_bool(&w->conf, 0, "registry shares", false)
+				   : w->config.job.pid != 0)
+		task_request(&w->config, w->now_ms);
+}
+
+const char *config_netbios_name(const struct watch *w)
+{
+	static char name[PATH_MAX];
+
+	(void)smb_text_expand(smb_conf_text(&w->conf, 0, "netbios name", "%h"), NULL, name);
+	name[15] = '\0';
+	for (char *c = name; *c != '\0'; c++)
+		*c = (char)toupper((unsigned char)*c);
+	return name;
+}
+
+void config_init(struct watch *w)
+{
+	static const struct task_rules stamp = { "stat() of Samba's configuration files", 10000,
+						 1500, 500 };
+	static const struct task_rules config = { "testparm", 120000, 600000, 2000 };
+
+	w->stamp = (struct task){ .rules = &stamp };
+	w->config = (struct task){ .rules = &config };
+	w->files = json_object_new_object();
+}
+
+void config_forget(struct watch *w)
+{
+	job_drop(&w->stamp.job);
+	job_drop(&w->config.job);
+	json_object_put(w->files);
+	free(w->stamps);
+	free(w->log);
+	w->stamps = w->log = NULL;
+	config_init(w);
+	conf_replace(w, &(struct smb_conf){ .text = NULL }, NULL);
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * findings.c: has `cotdb-check --findings` apply its rules to this node, after each change of the CIB or of Samba's
+ * configuration. Some rules look at other things, such as free space, so it also runs now and then.
+ */
+#include "config.h"
+#include "watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+#include "lib/fd.h"
+
+#define GATHER_MS 1000U /* changes of the CIB come in bursts */
+
+static int text_write(int fd, const char *text)
+{
+	return fd_write(fd, text, strlen(text) + 1);
+}
+
+/* Its input is what check_findings() describes */
+static int check_run(void *arg)
+{
+	const struct watch *w = arg;
+	const char *folder = getenv("COTDB_LIBEXECDIR");
+	bool is_read = w->dump != NULL && w->config.error[0] == '\0';
+	int in = memfd_create("input", 0);
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/cotdb-check",
+		       folder != NULL ? folder : PKGLIBEXECDIR);
+	if (in >= 0 && text_write(in, w->config_path) == 0 &&
+	    text_write(in, is_read ? w->dump : "") == 0 &&
+	    text_write(in, is_read ? w->log : "") == 0 && dup2(in, STDIN_FILENO) >= 0)
+		(void)execl(path, path, "--findings", (char *)NULL);
+	perror(path);
+	return 1;
+}
+
+static bool is_ready(const struct watch *w)
+{
+	if (w->check.requested_ms != 0 && w->now_ms - w->check.requested_ms < GATHER_MS)
+		return false;
+	return w->smbd == SMBD_NONE || (w->smbd != SMBD_UNKNOWN && w->log != NULL);
+}
+
+void findings_settle(struct watch *w)
+{
+	if (task_has_ended(&w->check, w->now_ms))
+		task_take_json(w, &w->check, &w->findings_json, PART_FINDINGS);
+	if (is_ready(w))
+		task_start_if_due(&w->check, check_run, w, w->now_ms);
+}
+
+void findings_init(struct watch *w)
+{
+	static const struct task_rules rules = { "cotdb-check", 120000, 20000, 400 };
+
+	w->check.rules = &rules;
+}

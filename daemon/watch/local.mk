@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+pkglibexec_PROGRAMS += cotdb-watch
+cotdb_watch_SOURCES = daemon/watch/watch_main.c
+cotdb_watch_LDADD = libwatch.a libsamba-conf.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)
+
+# Its parts without main(), also for the tests
+noinst_LIBRARIES += libwatch.a
+libwatch_a_SOURCES = \
+	daemon/watch/accounts.c \
+	daemon/watch/config.c \
+	daemon/watch/findings.c \
+	daemon/watch/job.c daemon/watch/job.h \
+	daemon/watch/probe.c \
+	daemon/watch/report.c \
+	daemon/watch/shares.c \
+	daemon/watch/storage.c \
+	daemon/watch/watch.h

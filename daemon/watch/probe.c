@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * probe.c: one test of a storage and of some of its shares, in a process of its own. It writes nothing there.
+ *
+ * stat() alone proves little, because the kernel and the filesystem's client answer from their caches. These do not:
+ *
+ *   statfs()                  always goes to a FUSE daemon, Gluster's bricks, an NFS server or Ceph's monitors
+ *   a name that is not there  has to be looked up, and is another one each time
+ *   ceph.dir.rentries         makes both of Ceph's clients ask the MDS, even if they hold capabilities for the directory
+ *                             (VXATTR_FLAG_RSTAT in Linux's fs/ceph/xattr.c, VXATTR_RSTAT in Ceph's Client.cc)
+ */
+#include "config.h"
+#include "watch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/monotonic.h"
+
+static bool is_ceph(const struct storage *s)
+{
+	return strstr(s->type, "ceph") != NULL;
+}
+
+/* NFS may squash root, and FUSE may admit only one user. But Ceph's kernel client says this after its eviction. */
+bool probe_is_denied(const struct storage *s, int error)
+{
+	return (error == EACCES || error == EPERM) && !is_ceph(s);
+}
+
+static int filesystem_look(const char *path, struct probe_result *r)
+{
+	struct statfs fs;
+
+	if (statfs(path, &fs) != 0)
+		return errno;
+	memcpy(&r->fsid, &fs.f_fsid, sizeof(r->fsid));
+	r->is_read_only = (fs.f_flags & ST_RDONLY) != 0;
+	r->free_bytes = (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize;
+	return 0;
+}
+
+static int directory_look(const char *path, struct probe_result *r)
+{
+	struct statx st;
+
+	if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_INO | STATX_BTIME, &st) != 0)
+		return errno;
+	r->dev = makedev(st.stx_dev_major, st.stx_dev_minor);
+	r->inode = st.stx_ino;
+	r->birth_ns = (st.stx_mask & STATX_BTIME) == 0
+			  ? 0
+			  : (uint64_t)st.stx_btime.tv_sec * 1000000000U + st.stx_btime.tv_nsec;
+	return S_ISDIR(st.stx_mode) ? 0 : ENOTDIR;
+}
+
+static int servers_ask(const struct storage *s)
+{
+	char name[PATH_MAX], value[32];
+	struct stat st;
+
+	if (is_ceph(s) && getxattr(s->folder, "ceph.dir.rentries", value, sizeof(value)) < 0 &&
+	    errno != ENODATA && errno != EOPNOTSUPP)
+		return errno;
+	(void)snprintf(name, sizeof(name), "%s/.cotdb-probe-%" PRIx64, s->folder, monotonic_ns());
+	return lstat(name, &st) == 0 || errno == ENOENT ? 0 : errno;
+}
+
+/* While it has the folder open, whoever wants to unmount can find this process and kill it, as
+ * ocf:heartbeat:Filesystem does. O_PATH asks the filesystem nothing. */
+static int storage_test(const struct storage *s, struct probe_result *r)
+{
+	int error = open(s->folder, O_PATH | O_CLOEXEC) < 0 ? errno : filesystem_look(s->folder, r);
+
+	if (error == 0)
+		error = directory_look(s->folder, r);
+	if (error == 0 && s->is_shared)
+		error = servers_ask(s);
+	return probe_is_denied(s, error) ? 0 : error;
+}
+
+static uint32_t mount_index(const struct watch *w, const char *path)
+{
+	const struct mount *m = mounts_find(&w->mounts, path);
+
+	return m->folder[0] != '\0' ? (uint32_t)(m - w->mounts.list) : UINT32_MAX;
+}
+
+/* A link on a shared filesystem may lead to another one */
+static int share_test(const struct watch *w, const struct share *s, struct probe_result *r)
+{
+	uint64_t storage_dev = r->dev;
+	int error = directory_look(s->path, r);
+	char path[PATH_MAX];
+
+	if (error != 0 || r->dev == storage_dev)
+		return error;
+	if (realpath(s->path, path) == NULL)
+		return errno;
+	r->mount = mount_index(w, path);
+	return filesystem_look(path, r);
+}
+
+int probe_run(const struct watch *w, const struct storage *s, size_t count)
+{
+	struct probe_result storage = { .share = PROBE_STORAGE,
+					.mount = mount_index(w, s->folder) };
+	const struct share *share = s->turn;
+	int rc;
+
+	storage.error = storage_test(s, &storage);
+	rc = fd_write(STDOUT_FILENO, &storage, sizeof(storage));
+	for (; count > 0 && rc == 0 && storage.error == 0; count--) {
+		struct probe_result r = storage;
+
+		r.share = (uint32_t)(share - w->shares);
+		r.error = share_test(w, share, &r);
+		rc = fd_write(STDOUT_FILENO, &r, sizeof(r));
+		share = share->next != NULL ? share->next : s->first;
+	}
+	return rc;
+}

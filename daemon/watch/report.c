@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* report.c: what cotdb-watch knows, as the JSON of doc/design/serving.md, and as the tests that decide about addresses */
+#include "config.h"
+#include "watch.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include "lib/monotonic.h"
+
+/* With the limits of users and findings, these keep the facts below SERVING_FACTS_MAX */
+#define SHARES_BYTES  (560U << 10)
+#define STORAGE_BYTES (64U << 10)
+#define PATHS_MAX     20 /* in a group */
+
+static const char *const state_names[] = {
+	[STATE_UNTESTED] = "untested",	 [STATE_OK] = "ok",
+	[STATE_UNCHECKED] = "unchecked", [STATE_MISSING] = "missing",
+	[STATE_READ_ONLY] = "read-only", [STATE_FAILED] = "failed",
+	[STATE_HANGS] = "hangs",	 [STATE_NOT_MOUNTED] = "not-mounted",
+};
+
+/* null: never */
+static void add_age(json *to, const char *name, const struct watch *w, uint64_t then_ms)
+{
+	json_object_object_add(
+	    to, name, then_ms != 0 ? json_object_new_uint64(ms_since(w->now_ms, then_ms)) : NULL);
+}
+
+static size_t json_bytes(json *value)
+{
+	return strlen(json_object_to_json_string_ext(value, REPORT_STYLE));
+}
+
+/* ---- each second ---- */
+
+/* input: the task on whose result it depends */
+static json *task_json(const struct watch *w, const struct task *t, const struct task *input)
+{
+	const char *error = t->error[0] != '\0' ? t->error : input->error;
+	json *to = json_object_new_object();
+
+	add_age(to, "age_ms", w, t->done_ms);
+	add_age(to, "outdated_ms", w, t->outdated_ms != 0 ? t->outdated_ms : input->outdated_ms);
+	add_text(to, "error", error[0] != '\0' ? error : NULL);
+	return to;
+}
+
+static bool has_socket(const struct watch *w)
+{
+	struct stat st;
+
+	return stat(w->options.text[OPTION_socket], &st) == 0 && S_ISSOCK(st.st_mode);
+}
+
+static json *storage_json(const struct watch *w, const struct storage *s)
+{
+	json *to = json_object_new_object();
+
+	add_text(to, "mount", s->folder);
+	add_text(to, "type", s->is_mounted ? s->type : NULL);
+	add_text(to, "source", s->is_mounted ? s->source : NULL);
+	add_bool(to, "is_shared", s->is_shared);
+	add_text(to, "state", state_names[s->state]);
+	add_text(to, "error", s->state == STATE_FAILED ? strerror(s->seen.error) : NULL);
+	add_age(to, "for_ms", w, s->state_ms);
+	add_age(to, "age_ms", w, s->answered_ms);
+	add_number(to, "waiting_ms", ms_since(w->now_ms, s->progress_ms));
+	add_number(to, "shares", s->n_shares);
+	json_object_object_add(to, "free_bytes",
+			       s->state == STATE_OK ? json_object_new_uint64(s->seen.free_bytes)
+						    : NULL);
+	return to;
+}
+
+/* Those that are not ok come first, in case there is no room for all */
+static json *storages_json(const struct watch *w)
+{
+	json *list = json_object_new_array();
+	size_t bytes = 0;
+
+	for (int is_ok = 0; is_ok <= 1; is_ok++) {
+		TAILQ_EACH (s, &w->storages, link) {
+			json *one;
+
+			if ((s->state == STATE_OK) != is_ok || bytes >= STORAGE_BYTES)
+				continue;
+			one = storage_json(w, s);
+			bytes += json_bytes(one);
+			json_object_array_add(list, one);
+		}
+	}
+	return list;
+}
+
+static json *now_json(const struct watch *w)
+{
+	static const char *const smbd[] = { "unknown", "none", "stopped", "started" };
+	json *to = json_object_new_object(), *socket = json_object_new_object();
+	json *config = task_json(w, &w->config, &w->stamp), *check;
+	struct task input = { .outdated_ms =
+				  w->config.error[0] == '\0' ? w->config.outdated_ms : 0 };
+
+	add_text(to, "smbd", smbd[w->smbd]);
+	add_text(socket, "path", w->options.text[OPTION_socket]);
+	add_bool(socket, "is_there", has_socket(w));
+	json_object_object_add(to, "socket", socket);
+	add_text(config, "path", w->config_path[0] != '\0' ? w->config_path : NULL);
+	json_object_object_add(to, "config", config);
+	json_object_object_add(to, "accounts", task_json(w, &w->accounts, &w->accounts));
+	check = task_json(w, &w->check, &input);
+	json_object_object_add(to, "check", check);
+	json_object_object_add(to, "storage", storages_json(w));
+	return to;
+}
+
+/* ---- settings ---- */
+
+/* Samba ignores case and spaces in a name. Without `config`: "idmap config * : range" becomes "idmap *:range". */
+static void idmap_add(json *to, const struct smb_setting *s)
+{
+	static const char prefix[] = "idmapconfig";
+	char name[256], shown[sizeof(name) + 16];
+	size_t n = 0;
+
+	for (const char *c = s->name; *c != '\0' && n < sizeof(name) - 1; c++)
+		if (!isspace((unsigned char)*c))
+			name[n++] = (char)tolower((unsigned char)*c);
+	name[n] = '\0';
+	if (strncmp(name, prefix, strlen(prefix)) != 0 || json_object_object_length(to) >= 200)
+		return;
+	(void)snprintf(shown, sizeof(shown), "idmap config %s", name + strlen(prefix));
+	n = 0;
+	for (const char *c = s->value; *c != '\0' && n < sizeof(name) - 1; c++)
+		if (!isspace((unsigned char)*c))
+			name[n++] = *c;
+	name[n] = '\0';
+	add_text(to, shown, name);
+}
+
+static json *settings_json(const struct watch *w)
+{
+	/* With Samba's defaults, which testparm leaves out. A passdb backend may have a node's own server behind it. */
+	static const struct smb_setting agreed[] = {
+		{ "workgroup", "WORKGROUP" },
+		{ "realm", "" },
+		{ "clustering", "No" },
+		{ "passdb backend", "tdbsam" },
+	};
+	json *to = json_object_new_object();
+	const char *security = smb_conf_text(&w->conf, 0, "security", "AUTO");
+	char value[256];
+
+	add_text(to, "netbios name", config_netbios_name(w));
+	add_text(to, "security", strcasecmp(security, "AUTO") == 0 ? "USER" : security);
+	for (size_t i = 0; i < sizeof(agreed) / sizeof(agreed[0]); i++) {
+		(void)snprintf(value, sizeof(value), "%s",
+			       smb_conf_text(&w->conf, 0, agreed[i].name, agreed[i].value));
+		value[strcspn(value, ":")] = '\0';
+		add_text(to, agreed[i].name, value);
+	}
+	for (size_t i = 0; i < w->conf.sections[0].n; i++)
+		idmap_add(to, &w->conf.sections[0].settings[i]);
+	return to;
+}
+
+/* ---- shares ---- */
+
+static bool has_ids(enum state state)
+{
+	return state == STATE_OK || state == STATE_READ_ONLY;
+}
+
+static json *id_json(bool is_known, uint64_t id)
+{
+	char text[17];
+
+	(void)snprintf(text, sizeof(text), "%016" PRIx64, id);
+	return is_known ? json_object_new_string(text) : NULL;
+}
+
+/* The one that has all but the names in common with this share; by_key finds it again */
+static json *group_of(const struct watch *w, const struct share *s, json *groups, json *by_key,
+		      size_t *bytes)
+{
+	const char *why = share_why(s), *mount = s->storage != NULL ? s->storage->folder : NULL;
+	enum state state = share_state(s);
+	char modules[512], key[PATH_MAX + 1024];
+	json *group;
+
+	smb_list_join(smb_conf_text(&w->conf, s->section, "vfs objects", ""), modules,
+		      sizeof(modules));
+	(void)snprintf(key, sizeof(key), "%d %" PRIx64 " %s\n%s\n%s", (int)state,
+		       has_ids(state) ? s->device_id : 0, why != NULL ? why : "", modules,
+		       mount != NULL ? mount : "");
+	if (json_object_object_get_ex(by_key, key, &group))
+		return group;
+	group = json_object_new_object();
+	add_text(group, "state", state_names[state]);
+	add_text(group, "why", why);
+	add_text(group, "mount", mount);
+	add_text(group, "modules", modules);
+	json_object_object_add(group, "device_id", id_json(has_ids(state), s->device_id));
+	json_object_object_add(group, "names", json_object_new_object());
+	json_object_object_add(group, "paths", json_object_new_object());
+	*bytes += json_bytes(group) + 1;
+	json_object_object_add(by_key, key, json_object_get(group));
+	json_object_array_add(groups, group);
+	return group;
+}
+
+/* At most, in JSON */
+static size_t text_bytes(const char *text)
+{
+	size_t n = 4;
+
+	for (; *text != '\0'; text++)
+		n += (unsigned char)*text < ' ' ? 6 : *text == '"' || *text == '\\' ? 2 : 1;
+	return n;
+}
+
+static void share_add(const struct watch *w, const struct share *s, json *group, size_t *bytes)
+{
+	const char *name = w->conf.sections[s->section].name;
+	json *paths = json_object_object_get(group, "paths");
+
+	json_object_object_add(json_object_object_get(group, "names"), name,
+			       id_json(has_ids(share_state(s)), s->directory_id));
+	*bytes += text_bytes(name) + 18;
+	if (s->path[0] == '\0' || json_object_object_length(paths) >= PATHS_MAX)
+		return;
+	add_text(paths, name, s->path);
+	*bytes += text_bytes(name) + text_bytes(s->path);
+}
+
+static void shares_add(json *to, const struct watch *w)
+{
+	json *groups = json_object_new_array(), *by_key = json_object_new_object();
+	size_t bytes = 0, omitted = 0;
+
+	for (int is_ok = 0; is_ok <= 1; is_ok++) {
+		for (size_t i = 0; i < w->n_shares; i++) {
+			const struct share *s = &w->shares[i];
+
+			if ((share_state(s) == STATE_OK) != is_ok)
+				continue;
+			if (bytes < SHARES_BYTES)
+				share_add(w, s, group_of(w, s, groups, by_key, &bytes), &bytes);
+			else
+				omitted++;
+		}
+	}
+	json_object_put(by_key);
+	json_object_object_add(to, "shares", groups);
+	add_number(to, "shares_omitted", omitted);
+}
+
+json *report_part(const struct watch *w, enum serving_part part)
+{
+	json *kept = part == PART_FINDINGS			       ? w->findings_json
+		     : part == PART_ACCOUNTS && w->conf.n_sections > 0 ? w->accounts_json
+								       : NULL;
+	json *to;
+
+	if (part == PART_NOW)
+		return now_json(w);
+	if (kept != NULL)
+		return json_object_get(kept);
+	to = json_object_new_object();
+	if (part == PART_SETTINGS && w->conf.n_sections > 0)
+		json_object_object_add(to, "settings", settings_json(w));
+	if (part == PART_SHARES && w->conf.n_sections > 0)
+		shares_add(to, w);
+	return to;
+}
+
+void task_take_json(struct watch *w, struct task *t, json **result, enum serving_part part)
+{
+	char *text = job_text(t->job.out, NULL);
+	json *parsed = t->job.status == 0 ? json_tokener_parse(text) : NULL;
+	bool is_good = json_object_is_type(parsed, json_type_object);
+
+	free(text);
+	task_end(t, is_good, w->now_ms);
+	json_object_put(is_good ? *result : parsed);
+	if (!is_good)
+		return;
+	*result = parsed;
+	watch_changed(w, part);
+}
+
+/* ---- tests ---- */
+
+static void test_add(struct serving_tests *t, const char *name, enum serving_result result,
+		     const char *why, bool is_shared)
+{
+	struct serving_test *one = &t->list[t->n];
+
+	if (t->n == SERVING_TESTS_MAX || strlen(name) >= sizeof(one->name))
+		return;
+	*one = (struct serving_test){ .result = result, .is_shared = is_shared };
+	(void)snprintf(one->name, sizeof(one->name), "%s", name);
+	(void)snprintf(one->why, sizeof(one->why), "%s", result == SERVING_FAILS ? why : "");
+	t->n++;
+}
+
+struct tally {
+	size_t of[STATE_NOT_MOUNTED + 1];
+};
+
+static void storage_test_add(const struct watch *w, const struct storage *s,
+			     struct serving_tests *t)
+{
+	const char *why = NULL;
+	struct tally n = { { 0 } };
+	char text[SERVING_WHY_SIZE];
+
+	for (const struct share *share = s->first; share != NULL; share = share->next)
+		n.of[share->state]++;
+	(void)snprintf(text, sizeof(text), "has failed (%.48s)", strerror(s->seen.error));
+	if (s->state > STATE_OK)
+		why = s->state == STATE_HANGS	 ? "does not answer"
+		      : s->state == STATE_FAILED ? text
+						 : "is not mounted";
+	else if (s->state == STATE_OK && n.of[STATE_READ_ONLY] > 0)
+		why = "is read-only";
+	/* A single one may be misspelt */
+	else if (s->state == STATE_OK && n.of[STATE_MISSING] + n.of[STATE_FAILED] > 1 &&
+		 n.of[STATE_OK] + n.of[STATE_UNTESTED] == 0)
+		why = "has none of its shares";
+	test_add(t, s->folder,
+		 why != NULL ? SERVING_FAILS
+		 : s->state == STATE_OK && ms_since(w->now_ms, s->progress_ms) < PROBE_SLOW_MS
+		     ? SERVING_WORKS
+		     : SERVING_UNKNOWN,
+		 why, s->is_shared);
+}
+
+static int test_compare(const void *a, const void *b)
+{
+	return strcmp(((const struct serving_test *)a)->name,
+		      ((const struct serving_test *)b)->name);
+}
+
+void report_tests(const struct watch *w, struct serving_tests *t)
+{
+	struct tally n = { { 0 } };
+
+	t->n = 0;
+	if (w->smbd != SMBD_STARTED)
+		return;
+	for (size_t i = 0; i < w->n_shares; i++)
+		n.of[share_state(&w->shares[i])]++;
+	test_add(t, SERVING_SOCKET, has_socket(w) ? SERVING_WORKS : SERVING_FAILS,
+		 "cotdb's socket is missing", false);
+	test_add(t, SERVING_SHARES,
+		 n.of[STATE_OK] > 0					 ? SERVING_WORKS
+		 : w->n_shares > 0 && n.of[STATE_MISSING] == w->n_shares ? SERVING_FAILS
+									 : SERVING_UNKNOWN,
+		 "no share has its directory", false);
+	for (int is_ok = 0; is_ok <= 1; is_ok++)
+		TAILQ_EACH (s, &w->storages, link)
+			if ((s->state == STATE_OK) == is_ok)
+				storage_test_add(w, s, t);
+	qsort(t->list, t->n, sizeof(*t->list), test_compare);
+}

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * shares.c: which share is on which storage. A job resolves the paths, and the table of mounts says the rest.
+ *
+ * A mount point with nothing mounted looks like any other directory. It is recognized because another node has a shared
+ * filesystem there.
+ */
+#include "config.h"
+#include "watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The deepest one above the path that this node lacks; NULL: none */
+static const char *mount_lacking(const struct watch *w, const char *path, const struct mount *m)
+{
+	const char *folder = m->folder;
+
+	if (strcmp(m->type, "autofs") == 0) /* the probe will mount it */
+		return NULL;
+	for (size_t i = 0; i < w->elsewhere.n; i++) {
+		const char *other = w->elsewhere.list[i].name;
+
+		if (path_is_below(path, other) && strlen(other) > strlen(folder))
+			folder = other;
+	}
+	return folder != m->folder ? folder : NULL;
+}
+
+static bool is_current(const struct watch *w, const struct storage *s)
+{
+	const struct mount *m = mounts_find(&w->mounts, s->folder);
+
+	if (strcmp(m->folder, s->folder) != 0)
+		return !s->is_mounted;
+	return strcmp(m->source, s->source) == 0 && strcmp(m->type, s->type) == 0;
+}
+
+/* by_folder has the storages as the user data of its members */
+static void storage_index(json *by_folder, struct storage *s)
+{
+	json *entry = json_object_new_object();
+
+	json_object_set_userdata(entry, s, NULL);
+	json_object_object_add(by_folder, s->folder, entry);
+}
+
+static struct storage *storage_of(struct watch *w, json *by_folder, const char *path)
+{
+	const struct mount *m = mounts_find(&w->mounts, path);
+	const char *lacking = mount_lacking(w, path, m);
+	const char *folder = lacking != NULL ? lacking : m->folder[0] != '\0' ? m->folder : "/";
+	struct storage *s = json_object_get_userdata(json_object_object_get(by_folder, folder));
+
+	if (s == NULL) {
+		s = storage_new(w, folder, lacking != NULL ? NULL : m);
+		storage_index(by_folder, s);
+	}
+	return s;
+}
+
+/* What is known of a storage or a share stays, if it is the same one as before */
+static void shares_place(struct watch *w)
+{
+	json *by_folder = json_object_new_object();
+	const char *path = w->resolved;
+
+	if (path == NULL && w->n_shares > 0) {
+		json_object_put(by_folder);
+		return;
+	}
+	TAILQ_EACH (s, &w->storages, link) {
+		s->first = s->turn = NULL;
+		s->n_shares = 0;
+		if (is_current(w, s))
+			storage_index(by_folder, s);
+	}
+	for (size_t i = 0; i < w->n_shares; i++, path += strlen(path) + 1) {
+		struct share *share = &w->shares[i];
+		struct storage *s = path[0] != '\0' ? storage_of(w, by_folder, path) : NULL;
+
+		if (s == NULL)
+			continue;
+		if (s != share->storage) {
+			share->state = STATE_UNTESTED;
+			s->wants_all = true;
+			s->all_due_ms = s->started_ms = 0;
+		}
+		share->storage = s;
+		share->next = s->first;
+		s->first = share;
+		s->n_shares++;
+	}
+	TAILQ_EACH (s, &w->storages, link)
+		if (s->n_shares == 0)
+			storage_free(w, s);
+	json_object_put(by_folder);
+	watch_changed(w, PART_SHARES);
+}
+
+static int paths_print(void *arg)
+{
+	const struct watch *w = arg;
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < w->n_shares; i++) {
+		path[0] = '\0';
+		if (w->shares[i].path[0] != '\0')
+			mounts_resolve(&w->mounts, w->shares[i].path, path);
+		(void)fwrite(path, strlen(path) + 1, 1, stdout);
+	}
+	return ferror(stdout);
+}
+
+static void paths_take(struct watch *w)
+{
+	size_t len, n = 0;
+	char *paths = job_text(w->resolve.job.out, &len);
+	bool is_good;
+
+	for (size_t i = 0; i < len; i++)
+		n += paths[i] == '\0';
+	is_good = w->resolve.job.status == 0 && n == w->n_shares;
+	task_end(&w->resolve, is_good, w->now_ms);
+	if (!is_good || (w->resolved != NULL && len == w->resolved_len &&
+			 memcmp(paths, w->resolved, len) == 0)) {
+		free(paths);
+		return;
+	}
+	free(w->resolved);
+	w->resolved = paths;
+	w->resolved_len = len;
+	shares_place(w);
+}
+
+void shares_settle(struct watch *w)
+{
+	if (task_has_ended(&w->resolve, w->now_ms))
+		paths_take(w);
+	if (w->n_shares > 0 && w->smbd == SMBD_STARTED)
+		task_start_if_due(&w->resolve, paths_print, w, w->now_ms);
+}
+
+void shares_renew(struct watch *w)
+{
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < w->n_shares; i++)
+		free(w->shares[i].path);
+	free(w->shares);
+	free(w->resolved);
+	w->resolved = NULL;
+	w->shares = must_alloc(w->conf.n_sections, sizeof(*w->shares));
+	w->n_shares = 0;
+	for (size_t section = 1; section < w->conf.n_sections; section++) {
+		struct share *s = &w->shares[w->n_shares];
+
+		if (!share_has_files(&w->conf, section))
+			continue;
+		s->section = section;
+		s->reach = share_path(&w->conf, section, path);
+		s->path = must_copy(path);
+		w->n_shares++;
+	}
+	TAILQ_EACH (s, &w->storages, link)
+		s->first = s->turn = NULL;
+	w->plan++;
+	job_drop(&w->resolve.job);
+	task_request(&w->resolve, w->now_ms);
+	shares_place(w);
+	watch_changed(w, PART_SHARES);
+}
+
+void shares_mounts_changed(struct watch *w, const char *mounts_path)
+{
+	struct mounts mounts;
+
+	if (mounts_read(mounts_path, &mounts) != 0)
+		return;
+	mounts_free(&w->mounts);
+	w->mounts = mounts;
+	w->plan++;
+	task_request(&w->resolve, w->now_ms);
+	task_request(&w->check, w->now_ms);
+	shares_place(w);
+	storages_mounts_changed(w);
+}
+
+/* A mount counts once it has worked there, and then for as long as it is there */
+void shares_elsewhere(struct watch *w, struct serving_tests *mounts)
+{
+	bool has_new = false;
+	size_t n = 0;
+
+	for (size_t i = 0; i < mounts->n; i++) {
+		bool is_known = serving_test_find(&w->elsewhere, mounts->list[i].name) != NULL;
+
+		if (!is_known && mounts->list[i].result != SERVING_WORKS)
+			continue;
+		has_new |= !is_known;
+		mounts->list[n++] = mounts->list[i];
+	}
+	has_new |= n != w->elsewhere.n;
+	free(w->elsewhere.list);
+	w->elsewhere = (struct serving_tests){ mounts->list, n };
+	if (has_new)
+		shares_place(w);
+}
+
+void shares_init(struct watch *w)
+{
+	static const struct task_rules rules = { "the lookup of the shares' paths", 60000, 10000,
+						 1000 };
+
+	w->resolve.rules = &rules;
+	TAILQ_INIT(&w->storages);
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * watch.h: cotdb-watch tests what this node serves, and reports it to the engine (doc/design/serving.md). The process
+ * itself touches no filesystem that could hang; its jobs do.
+ *
+ *   config.c    reads Samba's configuration when it has changed
+ *   accounts.c  the server's SID, and the uids of its users
+ *   findings.c  this node's findings of `cotdb check`
+ *   shares.c    which share is on which storage
+ *   storage.c   starts the probes, and judges their results
+ *   probe.c     what a probe does
+ *   report.c    all of this as JSON, and as tests for the engine
+ */
+#ifndef COTDB_WATCH_H
+#define COTDB_WATCH_H
+
+#include "daemon/common/options.h"
+#include "daemon/common/serving.h"
+#include "daemon/samba/share.h"
+#include "job.h"
+#include "lib/json_add.h"
+
+#define PROBE_EVERY_MS 2000U
+#define PROBE_SLOW_MS  2000U /* without an answer: the storage is no longer known to work */
+#define PROBE_HANG_MS  5000U
+
+/* Of a share or a storage */
+enum state {
+	STATE_UNTESTED,
+	STATE_OK,
+	STATE_UNCHECKED, /* it cannot be tested */
+	STATE_MISSING,
+	STATE_READ_ONLY,
+	STATE_FAILED,
+	STATE_HANGS,
+	STATE_NOT_MOUNTED,
+};
+
+#define PROBE_STORAGE UINT32_MAX
+/* A probe writes one about its storage, and then one for each share */
+struct probe_result {
+	uint32_t share; /* its index, or PROBE_STORAGE */
+	int32_t error;	/* an errno */
+	uint32_t mount; /* index of the one that the directory is really on */
+	uint32_t is_read_only;
+	uint64_t dev, fsid, inode, birth_ns, free_bytes;
+};
+
+struct share {
+	size_t section;
+	enum share_reach reach;
+	char *path;		 /* as configured, with its variables replaced */
+	struct storage *storage; /* NULL: it has no path, or that is not resolved yet */
+	struct share *next;	 /* on that storage */
+
+	/* By the last probe; share_state() also looks at the storage */
+	struct probe_result seen;
+	enum state state;
+	const char *why;
+	uint64_t device_id, directory_id;
+};
+
+/* A mount that has shares */
+struct storage {
+	TAILQ_ENTRY(storage) link;
+	char *folder, *source, *type;
+	bool is_shared, is_mounted;
+	struct share *first, *turn; /* turn: the next one to be tested */
+	size_t n_shares;
+
+	struct job probe;
+	size_t read_bytes;    /* of its output */
+	uint64_t probe_plan;  /* the plan that it was started with */
+	uint64_t progress_ms; /* since when an answer is awaited; 0: none is */
+	uint64_t answered_ms, started_ms, all_due_ms;
+	bool wants_all; /* shares in one probe */
+
+	struct probe_result seen;
+	enum state state;
+	uint64_t state_ms;
+};
+
+struct watch {
+	struct options options;
+	uint64_t now_ms;
+	unsigned int changed; /* a bit for each enum serving_part */
+
+	/* From the engine */
+	uint32_t pnn;
+	bool is_active;
+	enum smbd_state smbd;
+	char config_path[PATH_MAX];
+	uint64_t cib_version, registry_version, accounts_version;
+	struct serving_tests elsewhere; /* the shared mounts of other nodes */
+
+	/* config.c */
+	struct task stamp, config;
+	char *stamps, *dump, *log; /* the last outputs */
+	json *files;		   /* its names are those of the files to watch */
+	struct smb_conf conf;	   /* no sections: not read yet */
+
+	struct task accounts, check;
+	json *accounts_json, *findings_json;
+
+	/* shares.c */
+	struct task resolve;
+	struct mounts mounts;
+	struct share *shares;
+	size_t n_shares;
+	char *resolved; /* the shares' paths, each with its NUL; NULL: not yet */
+	size_t resolved_len;
+	uint64_t plan; /* grows when the indexes of shares or mounts change */
+	TAILQ_HEAD(, storage) storages;
+
+	/* storage.c */
+	uint64_t second_ms;
+	unsigned int probes; /* started since then */
+};
+
+static inline void watch_changed(struct watch *w, enum serving_part part)
+{
+	w->changed |= 1U << part;
+}
+
+/* Each NAME_settle() takes the results of the jobs that have ended, and starts those that are due */
+
+void config_init(struct watch *w);
+void config_settle(struct watch *w);
+/* Forgets all that was read, because smbd has another file, or none */
+void config_forget(struct watch *w);
+/* Takes what testparm has printed, and its log. 0 or -EBADMSG */
+int config_take(struct watch *w, char *dump, char *log);
+void config_registry_changed(struct watch *w);
+/* The name that the server has; lent until the next call */
+const char *config_netbios_name(const struct watch *w);
+
+void accounts_init(struct watch *w);
+void accounts_settle(struct watch *w);
+
+void findings_init(struct watch *w);
+void findings_settle(struct watch *w);
+
+void shares_init(struct watch *w);
+void shares_settle(struct watch *w);
+/* w->conf is another one */
+void shares_renew(struct watch *w);
+void shares_mounts_changed(struct watch *w, const char *mounts_path);
+/* Takes the list */
+void shares_elsewhere(struct watch *w, struct serving_tests *mounts);
+
+/* Without shares; mount: NULL if nothing is mounted at the folder */
+struct storage *storage_new(struct watch *w, const char *folder, const struct mount *mount);
+void storage_free(struct watch *w, struct storage *s);
+void storages_settle(struct watch *w);
+void storages_mounts_changed(struct watch *w);
+enum state share_state(const struct share *s);
+/* Of a share that is not ok, or only partly tested; NULL: there is no more to say */
+const char *share_why(const struct share *s);
+
+/* In a job: tests the storage, and `count` shares from s->turn on */
+int probe_run(const struct watch *w, const struct storage *s, size_t count);
+/* Whether that error only means that root has no rights there */
+bool probe_is_denied(const struct storage *s, int error);
+
+#define REPORT_STYLE (JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)
+/* Ends a task whose output is a JSON object, which replaces *result and is that part of the facts */
+void task_take_json(struct watch *w, struct task *t, json **result, enum serving_part part);
+/* The caller's to put */
+json *report_part(const struct watch *w, enum serving_part part);
+/* t->list has room for SERVING_TESTS_MAX */
+void report_tests(const struct watch *w, struct serving_tests *t);
+
+#endif

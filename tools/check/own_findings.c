@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* own_findings.c: this node's findings, which cotdb-watch publishes (check.h) */
+#include "config.h"
+#include "check.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "daemon/cib/cib_corosync.h"
+#include "daemon/cib/cib_fetch.h"
+#include "lib/json_add.h"
+#include "smbd.h"
+#include "tools/common/json_print.h"
+
+/* Thousands of shares may have the same fault */
+#define FINDINGS_PER_RULE 20
+#define FINDINGS_MAX	  100
+
+/* The caller's to free, with the texts of *run; NULL if it cannot be read */
+static char *input_read(struct testparm_run *run)
+{
+	off_t len = lseek(STDIN_FILENO, 0, SEEK_END);
+	char *text = len >= 0 ? calloc((size_t)len + 3, 1) : NULL;
+
+	if (text == NULL || pread(STDIN_FILENO, text, (size_t)len, 0) != len) {
+		free(text);
+		return NULL;
+	}
+	run->path = text;
+	run->dump = run->path + strlen(run->path) + 1;
+	run->log = run->dump + strlen(run->dump) + 1;
+	return text;
+}
+
+/* Returns how many are dropped. The first one of each rule always stays. */
+static size_t findings_thin(struct cib_findings *f)
+{
+	size_t of_rule[CIB_RULE_COUNT] = { 0 }, all = f->n;
+
+	f->n = 0;
+	for (size_t i = 0; i < all; i++)
+		if (of_rule[f->list[i].rule]++ < (f->n < FINDINGS_MAX ? FINDINGS_PER_RULE : 1))
+			f->list[f->n++] = f->list[i];
+	return all - f->n;
+}
+
+int check_findings(void)
+{
+	struct cib_corosync corosync = { .is_known = false };
+	char error[CIB_TEXT_SIZE] = "cannot read standard input";
+	struct cib_findings f = { 0 };
+	struct testparm_run run;
+	char *input = input_read(&run);
+	struct cib *cib = NULL;
+	json *to;
+	bool is_done;
+
+	if (input == NULL || cib_fetch(&cib, error, sizeof(error)) != 0) {
+		fprintf(stderr, "%s\n", error);
+		free(input);
+		return TOOL_EXIT_UNREADABLE;
+	}
+	if (cib_corosync_read(&corosync) == 0)
+		cib_corosync_addresses(&corosync);
+	cib_check(cib, &corosync, NULL, &f);
+	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
+	check_space(cib, corosync.own_nodeid, &f);
+	check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
+	check_smbd_after(cib, &run, corosync.own_nodeid, &f);
+	to = json_object_new_object();
+	add_number(to, "findings_omitted", findings_thin(&f));
+	json_object_object_add(to, "findings", check_findings_json(&f, &corosync));
+	is_done = json_print(stdout, to, JSON_ON_A_LINE) && !f.is_out_of_memory;
+	cib_findings_free(&f);
+	cib_corosync_free(&corosync);
+	cib_free(cib);
+	free(input);
+	return is_done ? TOOL_EXIT_OK : TOOL_EXIT_UNREADABLE;
+}
