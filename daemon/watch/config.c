@@ -115,12 +115,12 @@ int config_take(struct watch *w, char *dump, char *log)
 static void testparm_take(struct watch *w)
 {
 	const struct job *j = &w->config.job;
-	bool was_news = w->config.outdated_ms != 0, had_failed = w->config.error[0] != '\0';
+	bool had_failed = w->config.error[0] != '\0';
 	int rc = config_take(w, j->status == 0 ? job_text(j->out, NULL) : must_copy(""),
 			     job_text(j->err, NULL));
 
 	task_end(&w->config, rc == 0, w->now_ms);
-	if (rc == 0 || was_news || !had_failed)
+	if (rc == 0 || !had_failed)
 		task_request(&w->check, w->now_ms);
 }
 

@@ -43,6 +43,8 @@ unit_tests += tests/unit/daemon/common/test_space
 unit_tests += tests/unit/daemon/engine/test_times
 unit_tests += tests/unit/daemon/engine/addresses/test_address_book
 unit_tests += tests/unit/daemon/engine/addresses/test_address_link
+unit_tests += tests/unit/daemon/engine/addresses/test_address_serving
+unit_tests += tests/unit/daemon/samba/test_share
 unit_tests += tests/unit/daemon/engine/addresses/test_conn_share
 unit_tests += tests/unit/daemon/engine/addresses/test_kernel_watch
 unit_tests += tests/unit/daemon/engine/addresses/test_tickle_packet
@@ -177,6 +179,11 @@ files_tests += tests/unit/daemon/files/test_failing_calls
 files_tests += tests/unit/daemon/files/test_store_damage
 files_tests += tests/unit/daemon/files/test_store_judge
 files_tests += tests/unit/daemon/files/test_wal_power
+unit_tests += tests/unit/daemon/watch/test_watch
+check_LIBRARIES += libwatch_world.a
+libwatch_world_a_SOURCES = tests/unit/daemon/watch/watch_world.c tests/unit/daemon/watch/watch_world.h
+EXTRA_tests_unit_daemon_watch_test_watch_DEPENDENCIES = libwatch_world.a
+
 check_LIBRARIES += libfiles_world.a
 libfiles_world_a_SOURCES = \
 	tests/unit/daemon/files/judge_world.c tests/unit/daemon/files/judge_world.h

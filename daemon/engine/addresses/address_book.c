@@ -354,8 +354,8 @@ static void report_list(const struct address_book *b, enum claim_kind kind, stru
 
 size_t book_report_size(const struct address_book *b)
 {
-	return 2 * (4 + b->n * (4 + ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE)) + 1 +
-	       SERVING_TESTS_BYTES;
+	return 2 * (4 + b->n * (4 + ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE)) +
+	       (b->own.tests.n > 0 ? 1 + SERVING_TESTS_BYTES : 0);
 }
 
 void book_report(const struct address_book *b, struct writer *w)

@@ -108,6 +108,7 @@ static void address_trouble(struct engine *e)
 
 	book_claim_no_link(book, &book->list[0].ip, "eth0");
 	book->claim[book->claims - 1].pnn = 2; /* this node would withdraw its own */
+	book->own.has_given_up = book->list[0].serving.is_given_up = true;
 }
 
 static void clients_trouble(struct engine *e)

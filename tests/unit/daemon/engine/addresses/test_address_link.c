@@ -103,6 +103,23 @@ static void begin_with_address(void)
 		assert_int_equal(book[1].list[0].link.is_barred, second);                          \
 	} while (0)
 
+/* udev gives such names, and IPaddr2 takes them */
+static void test_alternative_name(void **state)
+{
+	struct kernel_message m = { .kind = KERNEL_LINK,
+				    .interface = ETH0,
+				    .name = "eth0",
+				    .is_set_up = true,
+				    .is_up = true,
+				    .alternatives.name = { "ens18", "enp0s18" } };
+
+	(void)state;
+	begin(resource(MOVES, NIC_NAMED, "enp0s18"), UP);
+	assert_int_equal(book_kernel(&book[0], &m), 0);
+	EXPECT_BARRED(0, false, true);
+	assert_string_equal(book[0].list[0].link.interface, "eth0");
+}
+
 static void test_lost_and_back(void **state)
 {
 	(void)state;
@@ -271,13 +288,10 @@ static void test_report_cut(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lost_and_back),
-		cmocka_unit_test(test_all_nodes),
-		cmocka_unit_test(test_named),
-		cmocka_unit_test(test_by_network),
-		cmocka_unit_test(test_banned_elsewhere),
-		cmocka_unit_test(test_nowhere),
-		cmocka_unit_test(test_unknown),
+		cmocka_unit_test(test_lost_and_back), cmocka_unit_test(test_alternative_name),
+		cmocka_unit_test(test_all_nodes),     cmocka_unit_test(test_named),
+		cmocka_unit_test(test_by_network),    cmocka_unit_test(test_banned_elsewhere),
+		cmocka_unit_test(test_nowhere),	      cmocka_unit_test(test_unknown),
 		cmocka_unit_test(test_report_cut),
 	};
 	int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_watch.c: what cotdb-watch reports about shares, storage and accounts */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <cmocka.h>
+#include <fcntl.h>
+#include <tdb.h>
+#include "lib/status/field.h"
+#include "watch_world.h"
+
+#define GLOBAL		  "[global]\n\tclustering = Yes\n"
+#define SHARE(name, path) "[" name "]\n\tpath = " path "\n"
+#define GLUSTER		  "localhost:/v @/fs fuse.glusterfs rw 0 0\n"
+
+static struct watch *w;
+static json *facts;
+
+static void look(uint64_t ms)
+{
+	static char text[SERVING_FACTS_MAX];
+	struct writer out = writer_of(text, sizeof(text));
+	struct serving_facts all = { 0 };
+
+	watch_world_pass(w, ms);
+	watch_world_report(w, &all);
+	serving_facts_write(&all, "{\"format\":1}", &out);
+	serving_facts_free(&all);
+	assert_false(out.failed);
+	json_object_put(facts);
+	facts = json_tokener_parse(text);
+	assert_non_null(facts);
+}
+
+static json *group_of(const char *share)
+{
+	FOR_EACH_IN (group, field(facts, "shares"))
+		if (json_object_object_get_ex(field(group, "names"), share, NULL))
+			return group;
+	return NULL;
+}
+
+#define EXPECT(share, member, text)                                                                \
+	assert_string_equal(field_text(group_of(share), member, "-"), text)
+
+/* "-": none fails */
+static const char *first_fault(void)
+{
+	static struct serving_test list[SERVING_TESTS_MAX];
+	struct serving_tests t = { list, 0 };
+
+	report_tests(w, &t);
+	for (size_t i = 0; i < t.n; i++)
+		if (list[i].result == SERVING_FAILS && strcmp(list[i].name, SERVING_SOCKET) != 0)
+			return list[i].why;
+	return "-";
+}
+
+static int begin(void **state)
+{
+	(void)state;
+	w = watch_world_open();
+	watch_world_shell("mkdir -p @/fs/a @/fs/b && ln -s fs/a @/link && touch @/fs/file");
+	watch_world_mount(w, GLUSTER);
+	return 0;
+}
+
+static int end(void **state)
+{
+	(void)state;
+	watch_world_close(w);
+	return 0;
+}
+
+static void test_states(void **state)
+{
+	(void)state;
+	watch_world_configure(
+	    w, GLOBAL SHARE("a", "@/fs/a") SHARE("linked", "\"@//link\"") SHARE("b", "@/fs/%S")
+		   SHARE("user", "@/fs/b/%U") SHARE("typo", "@/fs/c") SHARE("file", "@/fs/file")
+		       SHARE("made", "@/fs/c") "\troot preexec = mkdir %P\n"
+					       "[ceph]\n\tvfs objects = ceph\n[homes]\n"
+					       "[paper]\n\tprintable = Yes\n");
+	look(0);
+	EXPECT("a", "state", "ok");
+	assert_ptr_equal(group_of("linked"), group_of("a"));
+	EXPECT("a", "names.linked", field_text(group_of("a"), "names.a", "?"));
+	assert_string_not_equal(field_text(group_of("b"), "names.b", "?"),
+				field_text(group_of("a"), "names.a", "?"));
+	EXPECT("b", "state", "ok");
+	EXPECT("user", "why", "parent-only");
+	EXPECT("typo", "state", "missing");
+	EXPECT("file", "why", "Not a directory");
+	EXPECT("made", "state", "unchecked");
+	EXPECT("ceph", "why", "vfs-ceph");
+	EXPECT("homes", "why", "homes");
+	assert_null(group_of("paper"));
+	assert_string_equal(first_fault(), "-");
+
+	w->smbd = SMBD_STOPPED;
+	look(0);
+	EXPECT("a", "state", "untested");
+}
+
+static void test_what_is_a_fault(void **state)
+{
+	(void)state;
+	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a") SHARE("b", "@/fs/b")
+				     SHARE("local", "@") SHARE("typo", "@/sf/a"));
+	watch_world_shell("rmdir @/fs/a");
+	look(0);
+	assert_string_equal(first_fault(), "-");
+	watch_world_shell("rmdir @/fs/b");
+	look(PROBE_EVERY_MS);
+	assert_string_equal(first_fault(), "has none of its shares");
+	watch_world_shell("rm -r @/fs");
+	look(PROBE_EVERY_MS);
+	EXPECT("a", "state", "failed");
+	assert_string_equal(first_fault(), "has failed (No such file or directory)");
+	watch_world_shell("mkdir -p @/fs/a");
+	look(PROBE_EVERY_MS);
+	assert_string_equal(first_fault(), "-");
+
+	watch_world_configure(w, GLOBAL SHARE("typo", "@/sf/a"));
+	look(PROBE_EVERY_MS);
+	assert_string_equal(first_fault(), "no share has its directory");
+}
+
+static void elsewhere(size_t n, enum serving_result result)
+{
+	struct serving_tests t = { must_alloc(1, sizeof(*t.list)), n };
+
+	(void)snprintf(t.list->name, sizeof(t.list->name), "%s", watch_world_text("@/fs"));
+	t.list->result = result;
+	shares_elsewhere(w, &t);
+	look(PROBE_EVERY_MS);
+}
+
+static void test_empty_mount_point(void **state)
+{
+	char id[32];
+
+	(void)state;
+	watch_world_configure(w, GLOBAL SHARE("a", "@/link"));
+	elsewhere(1, SERVING_WORKS);
+	(void)snprintf(id, sizeof(id), "%s", field_text(group_of("a"), "names.a", "?"));
+	watch_world_mount(w, "");
+	look(0);
+	EXPECT("a", "state", "not-mounted");
+	assert_string_equal(first_fault(), "is not mounted");
+	elsewhere(1, SERVING_FAILS); /* it stalls there */
+	EXPECT("a", "state", "not-mounted");
+	elsewhere(0, SERVING_UNKNOWN);
+	EXPECT("a", "state", "ok");
+	assert_string_not_equal(field_text(group_of("a"), "names.a", id), id);
+	elsewhere(1, SERVING_FAILS); /* it has never worked there */
+	EXPECT("a", "state", "ok");
+	watch_world_mount(w, "node2:v @/fs fuse.glusterfs rw 0 0\n");
+	look(0);
+	EXPECT("a", "names.a", id);
+}
+
+static void many_configure(size_t n)
+{
+	char *dump = NULL;
+	size_t len;
+	FILE *f = open_memstream(&dump, &len);
+
+	fputs(GLOBAL, f);
+	for (size_t i = 0; i < n; i++)
+		fprintf(f, SHARE("project%zu", "@/fs/a"), i);
+	assert_int_equal(fclose(f), 0);
+	watch_world_configure(w, dump);
+	free(dump);
+}
+
+static size_t shares_in(const char *state)
+{
+	size_t n = 0;
+
+	FOR_EACH_IN (group, field(facts, "shares"))
+		if (strcmp(field_text(group, "state", ""), state) == 0)
+			n += (size_t)json_object_object_length(field(group, "names"));
+	return n;
+}
+
+static void test_many_shares(void **state)
+{
+	(void)state;
+	many_configure(5000);
+	look(0);
+	assert_int_equal(shares_in("ok"), 5000);
+	watch_world_shell("rmdir @/fs/a");
+	look(60000);
+	assert_in_range(shares_in("missing"), 1, 200);
+	look(PROBE_EVERY_MS);
+	assert_int_equal(shares_in("missing"), 5000);
+	many_configure(30000);
+	look(60000);
+	assert_int_equal(shares_in("missing") + field_number(facts, "shares_omitted", 0), 30000);
+	assert_in_range(shares_in("missing"), 15000, 29999);
+}
+
+static void record_store(const char *file, const char *key, size_t key_len, const void *data,
+			 size_t len)
+{
+	struct tdb_context *tdb = tdb_open(watch_world_text(file), 0, 0, O_RDWR | O_CREAT, 0600);
+	unsigned char record[128] = { 0 }, name[64];
+
+	memcpy(record + 24, data, len);
+	memcpy(name, key, key_len);
+	assert_int_equal(
+	    tdb_store(tdb, (TDB_DATA){ name, key_len }, (TDB_DATA){ record, 24 + len }, 0), 0);
+	assert_int_equal(tdb_close(tdb), 0);
+}
+
+static void test_settings_and_accounts(void **state)
+{
+	static const uint8_t sid[68] = { 1, 2, 0, 0, 0, 0, 0, 5, 21, 0, 0, 0, 0, 1 };
+
+	(void)state;
+	record_store("@/secrets.tdb.0", "SECRETS/SID/FILES", 17, sid, sizeof(sid));
+	record_store("@/passdb.tdb.0", "USER_root", 10, "x", 1);
+	record_store("@/passdb.tdb.0", "USER_no such", 13, "x", 1);
+	record_store("@/passdb.tdb.0", "USER_deleted", 13, "", 0);
+	watch_world_configure(w,
+			      GLOBAL "\tnetbios name = files\n\tIdmap Config * : range = 1 - 9\n");
+	look(0);
+	assert_string_equal(field_text(facts, "sid", "-"), "S-1-5-21-256");
+	assert_int_equal(field_number(facts, "users.root", 1), 0);
+	assert_true(json_object_object_get_ex(field(facts, "users"), "no such", NULL));
+	assert_int_equal(json_object_object_length(field(facts, "users")), 2);
+	assert_string_equal(field_text(facts, "settings.idmap config *:range", "-"), "1-9");
+	assert_string_equal(field_text(facts, "settings.workgroup", "-"), "WORKGROUP");
+}
+
+static void test_world_facts(void **state)
+{
+	struct serving_facts all = { 0 };
+
+	(void)state;
+	watch_world_facts(&all, true);
+	assert_non_null(memmem(all.part[PART_SHARES].p, all.part[PART_SHARES].len, "failed", 6));
+	serving_facts_free(&all);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(test_states, begin, end),
+		cmocka_unit_test_setup_teardown(test_what_is_a_fault, begin, end),
+		cmocka_unit_test_setup_teardown(test_empty_mount_point, begin, end),
+		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
+		cmocka_unit_test_setup_teardown(test_settings_and_accounts, begin, end),
+		cmocka_unit_test(test_world_facts),
+	};
+
+	(void)setvbuf(stdout, NULL, _IONBF, 0); /* or the jobs would print what is in the buffer */
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

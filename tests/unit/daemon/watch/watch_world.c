@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* watch_world.c: see watch_world.h */
+#include "config.h"
+#include "watch_world.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include "lib/monotonic.h"
+
+static char folder[32];
+
+const char *watch_world_text(const char *text)
+{
+	static char *kept;
+	size_t len;
+	FILE *f;
+
+	free(kept);
+	f = open_memstream(&kept, &len);
+	for (; f != NULL && *text != '\0'; text++)
+		(void)(*text == '@' ? fputs(folder, f) : fputc(*text, f));
+	if (f == NULL || fclose(f) != 0)
+		abort();
+	return kept;
+}
+
+void watch_world_shell(const char *command)
+{
+	if (system(watch_world_text(command)) != 0)
+		abort();
+}
+
+struct watch *watch_world_open(void)
+{
+	struct watch *w = must_alloc(1, sizeof(*w));
+
+	(void)snprintf(folder, sizeof(folder), "/tmp/cotdb-watch-XXXXXX");
+	if (mkdtemp(folder) == NULL)
+		abort();
+	(void)fflush(stdout);
+	options_init(&w->options);
+	w->options.text[OPTION_persistent_dir] = folder;
+	w->now_ms = 1000000;
+	w->smbd = SMBD_STARTED;
+	config_init(w);
+	accounts_init(w);
+	findings_init(w);
+	shares_init(w);
+	watch_world_mount(w, "");
+	return w;
+}
+
+void watch_world_close(struct watch *w)
+{
+	config_forget(w);
+	mounts_free(&w->mounts);
+	json_object_put(w->files);
+	json_object_put(w->accounts_json);
+	json_object_put(w->findings_json);
+	free(w->elsewhere.list);
+	free(w->shares);
+	free(w);
+	watch_world_shell("rm -rf @");
+}
+
+void watch_world_configure(struct watch *w, const char *dump)
+{
+	if (config_take(w, must_copy(watch_world_text(dump)), must_copy("")) != 0)
+		abort();
+}
+
+void watch_world_mount(struct watch *w, const char *mounts)
+{
+	FILE *f = fopen(watch_world_text("@/mounts"), "we");
+
+	if (f == NULL || fprintf(f, "/dev/sda1 / ext4 rw 0 0\n%s", watch_world_text(mounts)) < 0 ||
+	    fclose(f) != 0)
+		abort();
+	shares_mounts_changed(w, watch_world_text("@/mounts"));
+}
+
+void watch_world_pass(struct watch *w, uint64_t ms)
+{
+	siginfo_t ended;
+
+	w->now_ms += ms;
+	do {
+		jobs_reap();
+		accounts_settle(w);
+		shares_settle(w);
+		storages_settle(w);
+	} while (waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT) == 0);
+}
+
+void watch_world_report(const struct watch *w, struct serving_facts *to)
+{
+	static uint8_t buf[SERVING_FACTS_MAX];
+
+	for (int part = SERVING_PARTS - 1; part >= 0; part--) {
+		json *object = report_part(w, (enum serving_part)part);
+		struct writer packet = writer_of(buf, sizeof(buf));
+		struct cursor c;
+
+		writer_u8(&packet, (uint8_t)part);
+		writer_u8(&packet, true);
+		writer_text(&packet, json_object_to_json_string_ext(object, REPORT_STYLE));
+		c = cursor_of(buf, packet.len);
+		if (serving_facts_take(to, &c, monotonic_ms()) != 0)
+			abort();
+		json_object_put(object);
+	}
+}
+
+void watch_world_facts(struct serving_facts *to, bool is_troubled)
+{
+	struct watch *w = watch_world_open();
+	struct task *tasks[] = { &w->config, &w->accounts, &w->check };
+
+	w->options.text[OPTION_socket] = is_troubled ? "none" : "socket";
+	(void)snprintf(w->config_path, sizeof(w->config_path), SMB_CONF_PATH);
+	watch_world_shell("mkdir -p @/fs/share");
+	watch_world_mount(w, "localhost:/a @/fs fuse.glusterfs rw 0 0\n"
+			     "localhost:/b @/dead fuse.glusterfs rw 0 0\n");
+	watch_world_configure(w, is_troubled ? "[global]\n[share]\n\tpath = @/dead/share\n"
+					     : "[global]\n[share]\n\tpath = @/fs/share\n");
+	watch_world_pass(w, 0);
+	json_object_put(w->accounts_json);
+	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "
+					      "\"alice\": 1000 }, \"users_omitted\": 0 }");
+	w->findings_json = json_tokener_parse("{ \"findings\": [], \"findings_omitted\": 0 }");
+	for (size_t i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++) {
+		tasks[i]->done_ms = w->now_ms;
+		tasks[i]->outdated_ms = is_troubled ? w->now_ms : 0;
+		(void)snprintf(tasks[i]->error, sizeof(tasks[i]->error), "%s",
+			       is_troubled ? "it has failed" : "");
+	}
+	watch_world_report(w, to);
+	watch_world_close(w);
+}
