@@ -39,15 +39,13 @@ static const char *behind(const char *text, const char *prefix)
 									  : NULL;
 }
 
-/* cotdb's, where a constraint with rsc-pattern may have %0 or %1 for the id; or the default of ocf:heartbeat:ethmonitor
- * or ocf:pacemaker:ping, by which an admin has taken care of it */
+/* A constraint with rsc-pattern may have %0 or %1 for the id. The attributes of ocf:heartbeat:ethmonitor and
+ * ocf:pacemaker:ping do not replace this one, which is also set when a node cannot serve. */
 static bool is_link_attribute(const char *name, const struct cib_primitive *p)
 {
 	const char *id = behind(name, LINK_ATTRIBUTE);
 
-	if (id != NULL)
-		return strcmp(id, p->id) == 0 || strchr(id, '%') != NULL;
-	return behind(name, "ethmonitor-") != NULL || behind(name, "ping") != NULL;
+	return id != NULL && (strcmp(id, p->id) == 0 || strchr(id, '%') != NULL);
 }
 
 static bool asks_for_link(const xmlNode *rule, const struct cib_primitive *p)

@@ -19,6 +19,7 @@ libcheck_a_SOURCES = \
 	tools/check/options.c \
 	tools/check/own_findings.c \
 	tools/check/rules.def \
+	tools/check/share_mounts.c \
 	tools/check/shares.c \
 	tools/check/smbd.c tools/check/smbd.h \
 	tools/check/smbd_addresses.c \

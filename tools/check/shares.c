@@ -22,6 +22,7 @@
 struct share {
 	const struct smb_conf *conf;
 	size_t section;
+	enum share_reach reach;
 	const struct mount *mount;
 };
 
@@ -131,6 +132,13 @@ static const char *locking_is_off(const struct share *s)
 		   : NULL;
 }
 
+static const char *mount_is_unknown(const struct share *s)
+{
+	return s->reach == SHARE_HOMES	     ? "it serves the users' home directories"
+	       : s->reach == SHARE_VARIABLES ? "its path begins with a variable"
+					     : NULL;
+}
+
 static const struct {
 	enum cib_rule rule;
 	const char *(*cause)(const struct share *s);
@@ -140,6 +148,7 @@ static const struct {
 	{ CIB_RULE_FILEID_LOCAL, all_are_local },
 	{ CIB_RULE_FILEID_PARTLY, some_are_local },
 	{ CIB_RULE_NO_LOCKING, locking_is_off },
+	{ CIB_RULE_SHARE_UNCHECKED, mount_is_unknown },
 };
 
 /* ---- all of smb.conf --------------------------------------------------------------------------------
@@ -179,7 +188,7 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 	for (s.section = 1; s.section < conf->n_sections; s.section++) {
 		if (!share_has_files(conf, s.section))
 			continue;
-		(void)share_path(conf, s.section, path);
+		s.reach = share_path(conf, s.section, path);
 		s.mount = mount_of(&mounts, path);
 		for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
 			const char *cause = rules[i].cause(&s);

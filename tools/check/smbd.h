@@ -31,6 +31,11 @@ void check_smbd_addresses(const struct cib *cib, const struct cib_primitive *smb
 void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
 		  struct cib_findings *f);
 
+/* share_mounts.c: whether that smbd is tied to the resources that mount its shares */
+void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
+			const struct smb_conf *conf, const char *mounts_path,
+			struct cib_findings *f);
+
 /* databases.c: the databases that smb.conf keeps out of the cluster */
 void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);
 /* Whether the running smbd keeps the same ones out; status: of this node's daemon, or NULL */

@@ -46,6 +46,10 @@ static const struct {
 	{ GLOBAL SHARE("/lv"), LACKS },
 	{ GLOBAL SHARE("/lv/gluster/%U"), LACKS },
 	{ GLOBAL SHARE("/the ceph/a") "\tvfs objects = fileid2\n", LACKS },
+	{ GLOBAL SHARE("\"/lv/a\""), LACKS },
+	{ GLOBAL SHARE("//lv2/../lv/a"), LACKS },
+	{ GLOBAL "[homes]\n", "share-unchecked [homes]: it serves the users' home directories;" },
+	{ GLOBAL SHARE("%H/a"), "share-unchecked [s]: its path begins with a variable;" },
 	{ GLOBAL SHARE("/lv2"), "" },
 	{ GLOBAL SHARE("/drbd/a"), "" },
 	{ GLOBAL SHARE("/lv") "\tprintable = Yes\n", "" },
@@ -159,6 +163,48 @@ static void settings(void **state)
 	(void)unlink(mounts);
 }
 
+#define CLONE(id, agent, name, value)                                                              \
+	"<clone id='c_" id "'><primitive id='p_" id "' class='ocf' " agent                         \
+	"><instance_attributes id='" id "'><nvpair id='n" id "' name='" name "' value='" value     \
+	"'/></instance_attributes></primitive></clone>"
+#define FILESYSTEM(id) CLONE(id, "provider='heartbeat' type='Filesystem'", "directory", "/" id "/")
+#define CIB(constraints)                                                                           \
+	"<cib><configuration><resources>" CLONE("smbd", "provider='cotdb' type='smbd'", "a", "b")  \
+	    CLONE("cotdb", "provider='cotdb' type='cotdbd'", "recovery_lock", "/lock/file")        \
+		FILESYSTEM("lock") FILESYSTEM("data") "</resources><constraints>" constraints      \
+						      "</constraints></configuration></cib>"
+#define ORDER	  "<rsc_order id='o' first='c_data' then='c_smbd'/>"
+#define WITH	  "<rsc_colocation id='l' rsc='c_smbd' with-rsc='c_data' score='INFINITY'/>"
+#define UNORDERED "not-ordered c_smbd must start after c_data, which has [s];"
+#define UNPLACED  "not-placed c_smbd must run with c_data, which has [s];"
+
+static void mounts_of_pacemaker(void **state)
+{
+	static const char *const cases[][3] = {
+		{ CIB(""), GLOBAL SHARE("/data/a") SHARE("/data"), UNORDERED UNPLACED },
+		{ CIB(ORDER), GLOBAL SHARE("/data/%U"), UNPLACED },
+		{ CIB(WITH), GLOBAL SHARE("/data"), UNORDERED },
+		{ CIB(ORDER WITH), GLOBAL SHARE("/data"), "" },
+		{ CIB(""), GLOBAL SHARE("/lock/a") SHARE("/data2"), "" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct cib_findings f = { 0 };
+		char error[CIB_TEXT_SIZE];
+		struct smb_conf conf;
+		struct cib *cib;
+
+		assert_int_equal(
+		    cib_of_text(cases[i][0], strlen(cases[i][0]), &cib, error, sizeof(error)), 0);
+		assert_int_equal(smb_conf_parse(strdup(cases[i][1]), &conf), 0);
+		check_share_mounts(cib, &cib->primitives[0], &conf, "/dev/null", &f);
+		findings_expect(&f, i, cases[i][2]);
+		smb_conf_free(&conf);
+		cib_free(cib);
+	}
+}
+
 #define SECTION(name)	   "Processing section \"[" name "]\"\n"
 #define DOING(name, value) "doing parameter " name " = " value "\n"
 #define IGNORED(name, value)                                                                       \
@@ -206,7 +252,8 @@ static void no_dump(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(settings), cmocka_unit_test(old_samba),
-					    cmocka_unit_test(no_dump) };
+					    cmocka_unit_test(no_dump),
+					    cmocka_unit_test(mounts_of_pacemaker) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

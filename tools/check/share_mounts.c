@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * share_mounts.c: a filesystem that Pacemaker mounts for a share has to be tied to smbd (smbd.h). Otherwise smbd also runs
+ * where it is not mounted, and serves the directory below the mount point. The one with the recovery lock is tied to smbd
+ * through cotdb, which cib_service.c checks.
+ */
+#include "config.h"
+#include "smbd.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "daemon/cib/cib_graph.h"
+#include "daemon/common/reclock_spec.h"
+#include "daemon/samba/share.h"
+
+/* What a clone of ocf:heartbeat:Filesystem mounts */
+struct managed {
+	size_t primitive;
+	char folder[PATH_MAX];
+	const char *share; /* the first one on it */
+};
+
+static bool is_filesystem(const struct cib_primitive *p)
+{
+	const char *folder = cib_param(p, "directory").text;
+
+	return p->clone_id != NULL && p->provider != NULL && p->type != NULL && folder != NULL &&
+	       folder[0] == '/' && strcmp(p->provider, "heartbeat") == 0 &&
+	       strcmp(p->type, "Filesystem") == 0;
+}
+
+static bool has_lock(const struct cib *cib, const struct mounts *mounts, const char *folder)
+{
+	const struct cib_primitive *cotdb = cib_cotdb(cib);
+	const char *lock = cotdb != NULL ? cib_param(cotdb, "recovery_lock").text : NULL;
+	struct reclock_spec spec;
+	char path[PATH_MAX];
+
+	if (lock == NULL || reclock_spec_parse(lock, &spec) != NULL || spec.target[0] != '/')
+		return false;
+	mounts_resolve(mounts, spec.target, path);
+	return path_is_below(path, folder);
+}
+
+/* Whether smbd has that relation to the primitive; also if that cannot be told */
+static bool is_tied(const struct cib *cib, enum cib_relation relation, size_t smbd, size_t to,
+		    struct cib_findings *f)
+{
+	bool *from = calloc(2 * cib->n_primitives, sizeof(*from)), is_so = true;
+	struct cib_graph *graph = from != NULL ? cib_graph_new(cib, relation) : NULL;
+
+	if (from != NULL)
+		from[to] = true;
+	if (graph != NULL && cib_graph_reach(graph, from, from + cib->n_primitives) == 0)
+		is_so = from[cib->n_primitives + smbd];
+	else
+		f->is_out_of_memory = true;
+	cib_graph_free(graph);
+	free(from);
+	return is_so;
+}
+
+static void ties_check(const struct cib *cib, const struct cib_primitive *smbd,
+		       const struct managed *m, struct cib_findings *f)
+{
+	const char *then = smbd->clone_id != NULL   ? smbd->clone_id
+			   : smbd->group_id != NULL ? smbd->group_id
+						    : smbd->id;
+	const char *first = cib->primitives[m->primitive].clone_id;
+	const struct cib_word a = cib_word(first), b = cib_word(then);
+	const size_t i = (size_t)(smbd - cib->primitives);
+
+	if (!is_tied(cib, CIB_NEEDS, i, m->primitive, f)) {
+		cib_findings_add(f, CIB_RULE_NOT_ORDERED, 0,
+				 "%s must start after %s, which has [%.80s]", b.text, a.text,
+				 m->share);
+		cib_findings_cure(f,
+				  "crm configure order o_%s_%s Mandatory: %s %s; with pcs: pcs "
+				  "constraint order start %s then %s kind=Mandatory",
+				  a.text, b.text, a.text, b.text, a.text, b.text);
+	}
+	if (!is_tied(cib, CIB_WITH, i, m->primitive, f)) {
+		cib_findings_add(f, CIB_RULE_NOT_PLACED, 0,
+				 "%s must run with %s, which has [%.80s]", b.text, a.text,
+				 m->share);
+		cib_findings_cure(f,
+				  "crm configure colocation l_%s_%s inf: %s %s; with pcs: pcs "
+				  "constraint colocation add %s with %s",
+				  b.text, a.text, b.text, a.text, b.text, a.text);
+	}
+}
+
+static void shares_assign(const struct smb_conf *conf, const struct mounts *mounts,
+			  struct managed *list, size_t n)
+{
+	char written[PATH_MAX], path[PATH_MAX];
+
+	for (size_t section = 1; n > 0 && section < conf->n_sections; section++) {
+		if (!share_has_files(conf, section) ||
+		    share_path(conf, section, written) > SHARE_PARENT)
+			continue;
+		mounts_resolve(mounts, written, path);
+		for (struct managed *m = list; m < list + n; m++)
+			if (m->share == NULL && path_is_below(path, m->folder))
+				m->share = conf->sections[section].name;
+	}
+}
+
+void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
+			const struct smb_conf *conf, const char *mounts_path,
+			struct cib_findings *f)
+{
+	struct managed *list = calloc(cib->n_primitives, sizeof(*list));
+	struct mounts mounts;
+	size_t n = 0;
+
+	if (list == NULL) {
+		f->is_out_of_memory = true;
+		return;
+	}
+	(void)mounts_read(mounts_path, &mounts);
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		if (!is_filesystem(&cib->primitives[i]))
+			continue;
+		list[n].primitive = i;
+		mounts_resolve(&mounts, cib_param(&cib->primitives[i], "directory").text,
+			       list[n].folder);
+		n += !has_lock(cib, &mounts, list[n].folder);
+	}
+	shares_assign(conf, &mounts, list, n);
+	for (size_t i = 0; i < n; i++)
+		if (list[i].share != NULL)
+			ties_check(cib, smbd, &list[i], f);
+	mounts_free(&mounts);
+	free(list);
+}
