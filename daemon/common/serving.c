@@ -43,7 +43,8 @@ int serving_facts_take(struct serving_facts *f, struct cursor *c, uint64_t now_m
 	if (grown == NULL)
 		return -ENOMEM;
 	memcpy(grown + t->len, bytes.p, bytes.len);
-	*t = (struct serving_text){ grown, t->len + bytes.len };
+	t->p = grown;
+	t->len += bytes.len;
 	return part == PART_NOW && is_last != 0 ? report_end(f, now_ms) : 0;
 }
 

@@ -7,7 +7,7 @@
  *   statfs()                  always goes to a FUSE daemon, Gluster's bricks, an NFS server or Ceph's monitors
  *   a name that is not there  has to be looked up, and is another one each time
  *   ceph.dir.rentries         makes both of Ceph's clients ask the MDS, even if they hold capabilities for the directory
- *                             (VXATTR_FLAG_RSTAT in Linux's fs/ceph/xattr.c, VXATTR_RSTAT in Ceph's Client.cc)
+ *                             (Linux's __ceph_getxattr() forces a getattr for such a name)
  */
 #include "config.h"
 #include "watch.h"

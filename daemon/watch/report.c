@@ -15,6 +15,7 @@
 /* With the limits of users and findings, these keep the facts below SERVING_FACTS_MAX */
 #define SHARES_BYTES  (560U << 10)
 #define STORAGE_BYTES (64U << 10)
+#define SETTINGS_MAX  200
 #define PATHS_MAX     20 /* in a group */
 
 static const char *const state_names[] = {
@@ -120,26 +121,31 @@ static json *now_json(const struct watch *w)
 
 /* ---- settings ---- */
 
-/* Samba ignores case and spaces in a name. Without `config`: "idmap config * : range" becomes "idmap *:range". */
+static void spaces_drop(const char *text, char *to, size_t size)
+{
+	size_t n = 0;
+
+	for (; *text != '\0' && n < size - 1; text++)
+		if (!isspace((unsigned char)*text))
+			to[n++] = *text;
+	to[n] = '\0';
+}
+
+/* Samba ignores case and spaces in a name, so "Idmap Config * : range" becomes "idmap config *:range" */
 static void idmap_add(json *to, const struct smb_setting *s)
 {
 	static const char prefix[] = "idmapconfig";
-	char name[256], shown[sizeof(name) + 16];
-	size_t n = 0;
+	char bare[128], name[sizeof(bare) + 16], value[128];
 
-	for (const char *c = s->name; *c != '\0' && n < sizeof(name) - 1; c++)
-		if (!isspace((unsigned char)*c))
-			name[n++] = (char)tolower((unsigned char)*c);
-	name[n] = '\0';
-	if (strncmp(name, prefix, strlen(prefix)) != 0 || json_object_object_length(to) >= 200)
+	spaces_drop(s->name, bare, sizeof(bare));
+	for (char *c = bare; *c != '\0'; c++)
+		*c = (char)tolower((unsigned char)*c);
+	if (strncmp(bare, prefix, strlen(prefix)) != 0 ||
+	    json_object_object_length(to) >= SETTINGS_MAX)
 		return;
-	(void)snprintf(shown, sizeof(shown), "idmap config %s", name + strlen(prefix));
-	n = 0;
-	for (const char *c = s->value; *c != '\0' && n < sizeof(name) - 1; c++)
-		if (!isspace((unsigned char)*c))
-			name[n++] = *c;
-	name[n] = '\0';
-	add_text(to, shown, name);
+	(void)snprintf(name, sizeof(name), "idmap config %s", bare + strlen(prefix));
+	spaces_drop(s->value, value, sizeof(value));
+	add_text(to, name, value);
 }
 
 static json *settings_json(const struct watch *w)

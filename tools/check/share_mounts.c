@@ -93,15 +93,15 @@ static void ties_check(const struct cib *cib, const struct cib_primitive *smbd,
 static void shares_assign(const struct smb_conf *conf, const struct mounts *mounts,
 			  struct managed *list, size_t n)
 {
-	char written[PATH_MAX], path[PATH_MAX];
+	char path[PATH_MAX], resolved[PATH_MAX];
 
 	for (size_t section = 1; n > 0 && section < conf->n_sections; section++) {
 		if (!share_has_files(conf, section) ||
-		    share_path(conf, section, written) > SHARE_PARENT)
+		    share_path(conf, section, path) > SHARE_PARENT)
 			continue;
-		mounts_resolve(mounts, written, path);
+		mounts_resolve(mounts, path, resolved);
 		for (struct managed *m = list; m < list + n; m++)
-			if (m->share == NULL && path_is_below(path, m->folder))
+			if (m->share == NULL && path_is_below(resolved, m->folder))
 				m->share = conf->sections[section].name;
 	}
 }
