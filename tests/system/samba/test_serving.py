@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each node tests what it serves, and one that alone cannot serve loses its addresses (doc/design/serving.md).
+
+The shares are on FUSE mounts, whose daemons can be killed and stopped. The mounts cache attributes for an hour."""
+import contextlib
+import json
+
+import pytest
+
+from harness import cotdb_status
+from link import barred, no_link, where
+from smb import Samba
+from smb2 import OK, Connection
+
+ADDRESSES = "10.77.0.201", "10.77.0.202"
+MOUNT = ("mkdir -p /run/data && (bindfs -f -o attr_timeout=3600,entry_timeout=3600,negative_timeout=3600 "
+         "/run/clusterfs/data /run/data </dev/null >/dev/null 2>&1 & echo $! >/run/bindfs.pid) && "
+         "until grep -q ' /run/data ' /proc/mounts; do kill -0 $(cat /run/bindfs.pid) || exit; sleep 0.05; done")
+SHARES = "[docs]\npath = /run/data/docs\nread only = no\nvfs objects = fileid\n"
+# COTDB_CONTROL_SERVING, through libcotdb
+ASK = """python3 -c '
+import ctypes as c, sys
+lib, h = c.CDLL("libcotdb.so.1"), c.c_void_p()
+class Control(c.Structure):
+    _fields_ = [("pnn", c.c_uint32), ("opcode", c.c_uint32), ("rest", c.c_uint64 * 3)]
+class Reply(c.Structure):
+    _fields_ = [("status", c.c_int32), ("data", c.c_char_p), ("rest", c.c_uint64 * 3)]
+r = Reply()
+assert lib.cotdb_connect(c.byref(h), None, 20000) == 0
+assert lib.cotdb_control(h, c.byref(Control(int(sys.argv[1]), 0x434F001C)), c.byref(r)) == 0 and r.status == 0
+print(r.data.decode())' """
+
+
+def facts(c, k):
+    """Of node k, as node1 gets them"""
+    return json.loads(c.sh(1, ASK + str(k - 1)))
+
+
+def group(c, k, share):
+    return next((g for g in facts(c, k).get("shares", []) if share in g["names"]), {})
+
+
+def wait_state(c, state, *nodes, share="docs"):
+    c.wait(f"[{share}] is {state} on {nodes}", lambda: all(group(c, k, share).get("state") == state for k in nodes),
+           60, 0.5)
+
+
+def configure(c, k, text):
+    c.sh(k, f"cat >>/etc/samba/smb.conf <<'END'\n{text}\nEND\nsmbcontrol smbd reload-config")
+
+
+@pytest.fixture
+def begin():
+    """begin(3): so many nodes, on which [docs] works"""
+    def cluster(n):
+        c = stack.enter_context(Samba(n, "--token", "3000"))
+        c.sh(1, "install -d -o smbuser /clusterfs/data/docs && touch /clusterfs/data/docs/marker")
+        for k in range(1, n + 1):
+            c.sh(k, MOUNT)
+            configure(c, k, SHARES)
+        wait_state(c, "ok", *range(1, n + 1))
+        return c
+
+    with contextlib.ExitStack() as stack:
+        yield cluster
+
+
+def signal(c, name, *nodes):
+    for k in nodes:
+        c.sh(k, f"kill -{name} $(cat /run/bindfs.pid)")
+
+
+def places(c):
+    return [where(c, address) for address in ADDRESSES]
+
+
+def wait_served_without(c, k):
+    c.wait(f"the addresses leave node{k}", lambda: all(len(p) == 1 and k not in p for p in places(c)), 60, 0.5)
+    for address in ADDRESSES:
+        assert "marker" in c.sh(k, f"smbclient -U smbuser%secret //{address}/docs -c ls")
+
+
+def wait_taken_again(c, k):
+    wait_state(c, "ok", k)
+    c.wait(f"node{k} takes addresses again", lambda: barred(c, k) == [], 60, 0.5)
+
+
+def test_dead_mount(begin):
+    c = begin(2)
+    victim, = where(c, ADDRESSES[0])
+    signal(c, "KILL", victim)
+    wait_served_without(c, victim)
+    why = "/run/data has failed (Transport endpoint is not connected)"
+    assert [n["why"] for n in cotdb_status(c, 3 - victim)["not_serving"]] == [why]
+    for command in "cotdb addresses", "cotdb events", "cotdb status":
+        said = c.run(3 - victim, command).stdout
+        assert why in " ".join(said.split()) and "no link" not in said.lower()
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_stalls_and_empty_mount_point(begin):
+    c = begin(3)
+    before = places(c)
+    victim, = before[0]
+
+    signal(c, "STOP", 1, 2, 3)
+    wait_state(c, "hangs", 1, 2, 3)
+    c.wait("the stall outlasts the grace",
+           lambda: all(facts(c, k)["storage"][0]["for_ms"] > 20000 for k in (1, 2, 3)), 60, 2)
+    assert int(c.sh(victim, "pgrep -c cotdb-watch")) <= 4, "probes do not pile up"
+    assert places(c) == before and [barred(c, k) for k in (1, 2, 3)] == [[], [], []]
+
+    signal(c, "CONT", *{1, 2, 3} - {victim})
+    wait_served_without(c, victim)
+    signal(c, "CONT", victim)
+    wait_taken_again(c, victim)
+
+    victim, = where(c, ADDRESSES[0])
+    c.sh(victim, "umount -l /run/data && mkdir /run/data/docs")
+    wait_state(c, "not-mounted", victim)
+    wait_served_without(c, victim)
+    c.sh(victim, "rmdir /run/data/docs && " + MOUNT)
+    wait_taken_again(c, victim)
+
+    # A probe that hangs does not keep the node from stopping
+    signal(c, "STOP", victim)
+    wait_state(c, "hangs", victim)
+    c.sh(victim, f"crm_standby --node {c.name(victim)} --update on && crm_resource --wait", timeout=120)
+    assert c.run(victim, "pgrep cotdb-watch").stdout == ""
+    signal(c, "CONT", victim)
+    assert c.fencings() == [] and c.failures(1) == []
+
+
+@pytest.mark.long
+def test_facts(begin):
+    c = begin(2)
+    c.wait("the users are known", lambda: facts(c, 2).get("users") == {"smbuser": 5000}, 30, 0.5)
+    one, two = facts(c, 1), facts(c, 2)
+    assert one["settings"] == two["settings"] and one["settings"]["netbios name"] == "CLUSTER"
+    assert two["sid"] == c.sh(1, "net getlocalsid").split()[-1]
+    assert group(c, 1, "docs") == group(c, 2, "docs")
+
+    # The file ids are those of smbd
+    modules = {"plain": "", "name": "fileid", "gluster": "glusterfs_fuse", "id": "fileid\nfileid:algorithm = fsid",
+               "host": "fileid\nfileid:algorithm = hostname"}
+    configure(c, 1, "".join(f"[{name}]\ncopy = docs\nvfs objects = {m}\n" for name, m in modules.items()))
+    wait_state(c, "ok", 1, share="host")
+    for name in modules:
+        user = Connection(c, 1, name)
+        assert user.open(name) == OK
+        file, = json.loads(c.sh(1, "smbstatus --locks --json"))["open_files"].values()
+        # smbstatus of Samba 4.17 prints only the low 32 bits
+        assert (file["fileid"]["devid"] - int(group(c, 1, name)["device_id"], 16)) % 2 ** 32 == 0, name
+        assert user.close() == OK
+
+    # Changes of an included file, of the registry and of the CIB are noticed
+    configure(c, 2, "[global]\nregistry shares = yes\ninclude = /etc/samba/%h.conf")
+    c.wait("smb.conf is read", lambda: facts(c, 2)["config"]["outdated_ms"] is None, 30, 0.5)
+    c.sh(2, "printf '[typo]\\npath = /run/data/dosc\\n' >/etc/samba/$(hostname -s).conf")
+    wait_state(c, "missing", 2, share="typo")
+    c.sh(1, "net conf addshare added /run/data/docs")
+    wait_state(c, "ok", 2, share="added")
+    c.sh(1, "crm_attribute --name no-quorum-policy --update ignore")
+    c.wait("a finding comes", lambda: "no-quorum-ignore" in [f["rule"] for f in facts(c, 2)["findings"]], 30, 0.5)
+
+    # What is old says so, and another process takes over
+    c.sh(2, "kill -STOP $(pgrep -o cotdb-watch)")
+    c.wait("the facts grow old", lambda: (facts(c, 2)["age_ms"] or 0) > 3000, 30, 0.5)
+    c.wait("they are fresh again", lambda: (facts(c, 2)["age_ms"] or 9999) < 1500, 60, 0.5)
+    wait_state(c, "missing", 2, share="typo")
+    assert barred(c, 2) == []
+
+
+@pytest.mark.long
+def test_alternative_name_of_interface(cluster):
+    c = cluster(1, "--samba")
+    c.sh(1, "crm_resource -r p_ip1 --meta -p target-role -v Stopped && crm_resource --wait")
+    c.sh(1, "crm_resource -r p_ip1 -p nic -v enp0s18")
+    c.wait("there is no such interface", lambda: no_link(c, 1, ADDRESSES[0]), 30, 0.2)
+    c.sh(1, "ip link property add dev eth0 altname enp0s18")
+    c.wait("it is found by that name", lambda: not no_link(c, 1, ADDRESSES[0]), 30, 0.2)
