@@ -330,6 +330,7 @@ static int log_recover(const char *path)
 	struct core_content last, stored;
 	struct wal_paths p;
 	struct wal_file f;
+	bool is_all_read;
 	int rc;
 
 	paths_make(&p, path);
@@ -342,12 +343,13 @@ static int log_recover(const char *path)
 	if (rc != 0)
 		return rc;
 	rc = checkpoint_advance(&f, p.checkpoint, true, &last);
-	(void)wal_file_stored(&f, &stored); /* the replay has read what counts, or has failed */
+	is_all_read =
+	    wal_file_stored(&f, &stored) == 0; /* a replay that succeeds has what counts */
 	(void)close(f.fd);
 	if (rc == 0 &&
 	    last.seq < stored.seq) /* an entry is damaged, or the checkpoint is an old one */
 		rc = -EBADMSG;
-	if (rc == -EBADMSG && file_is_whole(&p, &stored)) {
+	if (rc == -EBADMSG && is_all_read && file_is_whole(&p, &stored)) {
 		log_warning(
 		    "saved a damaged write-ahead log; its database is intact; check the disk "
 		    "| file=%s",

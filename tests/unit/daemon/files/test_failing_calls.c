@@ -193,6 +193,18 @@ static void with_damaged_checkpoint(void)
 	assert_int_equal(truncate(FILE_NAME WAL_CHECKPOINT_SUFFIX, 200), 0);
 }
 
+/* The file is whole, but lacks the last commit */
+static void at_2_with_damaged_checkpoint(void)
+{
+	at_1();
+	assert_int_equal(commit(2, false, &log_at), 0);
+	first_len = (size_t)pread(tdb_fd(tdb), first, sizeof(first), 0);
+	assert_in_range(first_len, 1, sizeof(first) - 1);
+	assert_int_equal(commit(3, false, &log_at), 0);
+	power_fails();
+	assert_int_equal(truncate(FILE_NAME WAL_CHECKPOINT_SUFFIX, 200), 0);
+}
+
 static void with_copy_of_1(void)
 {
 	at_1();
@@ -388,6 +400,8 @@ static const struct job {
 	{ "a recovery without a checkpoint", without_checkpoint, recover, is_found_damaged,
 	  -EBADMSG },
 	{ "a recovery of an intact file", with_damaged_checkpoint, recover, is_recovered, 0 },
+	{ "a recovery of an old file", at_2_with_damaged_checkpoint, recover, is_found_damaged,
+	  -EBADMSG },
 	{ "an export", after_power_loss, export, is_exported, 0 },
 	{ "an export of a later file", at_4_beside_log, export, is_not_exported, -ENOENT },
 	{ "keeping a copy", at_3_without_log, keep, is_kept, 0 },
