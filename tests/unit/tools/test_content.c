@@ -357,6 +357,27 @@ static void test_plan_half_pairs(void **state)
 	plan_free(&p);
 }
 
+/* The first attempt has stored only the records that match */
+static void test_plan_repeated(void **state)
+{
+	struct content_record a[] = { record("GID 5", "S-1"), record("GID 6", "S-3"),
+				      record("S-1", "GID 5"), record("S-2", "UID 7"),
+				      record("S-3", "GID 6"), record("UID 7", "S-2") };
+	struct content_record b[] = { record("GID 5", "S-1"), record("GID 6", "S-3"),
+				      record("S-2", "UID 7") };
+	struct content copy = { "any", .record = a, .n = 6 },
+		       served = { "any", .record = b, .n = 3, .is_partial = true };
+	char gid[] = "GID 5", sid[] = "S-2", *only[] = { gid, sid };
+	struct plan p;
+
+	(void)state;
+	plan_make(&p, &(struct db_args){ .only = only, .only_n = 2 }, &copy, &served);
+	assert_int_equal(p.n, 2);
+	assert_string_equal(step_of(&p, "S-1"), "GID 5");
+	assert_string_equal(step_of(&p, "UID 7"), "S-2");
+	plan_free(&p);
+}
+
 static void test_plan_first_steps(void **state)
 {
 	struct content_record a[] = { record("0", "S-1"),	   record("1", "ALLOC"),
@@ -536,6 +557,7 @@ int main(void)
 		cmocka_unit_test(test_plan_second_uid),
 		cmocka_unit_test(test_plan_second_rid),
 		cmocka_unit_test(test_plan_half_pairs),
+		cmocka_unit_test(test_plan_repeated),
 		cmocka_unit_test(test_plan_first_steps),
 		cmocka_unit_test(test_plan_autorid_layout),
 		cmocka_unit_test(test_plan_registry),

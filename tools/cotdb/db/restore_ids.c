@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "source.h"
 #include "tools/common/text_list.h"
 
 #define ID_SIZE 32
@@ -73,6 +74,20 @@ static void id_bring_owner(struct merge *m, const struct content_record *id)
 
 	if (owner != NULL && content_find(m->into, owner->key) == NULL)
 		*wanted(m, owner) = true;
+}
+
+void ids_complete(struct merge *m, const struct db_args *a)
+{
+	for (const struct content_record *id = m->from->record; id < m->from->record + m->from->n;
+	     id++) {
+		const struct content_record *half[] = { id, id_owner(m, id) };
+
+		for (size_t i = 0; i < 2 && half[1] != NULL; i++)
+			if (content_find(m->into, half[1 - i]->key) == NULL &&
+			    slice_equal(content_value(m->into, half[i]->key), half[i]->value) &&
+			    db_args_match(a, m->plan->kind, half[i]))
+				*wanted(m, half[1 - i]) = true;
+	}
 }
 
 static void id_decide(struct merge *m, const struct content_record *id)

@@ -68,6 +68,8 @@ static void plan_some(struct plan *p, const struct db_args *a, const struct cont
 		    (now.len == 0 || (!a->is_missing && !slice_equal(now, r->value))) &&
 		    db_args_match(a, p->kind, r);
 	}
+	if (served->is_partial)
+		ids_complete(&m, a);
 	ids_merge(&m);
 	registry_merge(&m);
 	for (size_t i = 0; i < copy->n; i++)

@@ -17,6 +17,8 @@ struct merge {
 	bool *is_wanted; /* for each record of `from` */
 };
 
+/* After an interrupted restore: wants the other half of each pair of which only the half that `a` asks for has come */
+void ids_complete(struct merge *m, const struct db_args *a);
 /* Both correct is_wanted, and may add steps of their own. */
 void ids_merge(struct merge *m);
 void registry_merge(struct merge *m);
