@@ -27,8 +27,8 @@ CONNECT_MOST_S = 0.5
 
 
 def address_choose(job: Job) -> dict | None:
-    """The one that disturbs the fewest clients. One of another node is preferred, because the connection to an own
-    address may start from that address too, and then is not reset."""
+    """Of those on other nodes, the one that disturbs the fewest clients. An own address comes last, because the
+    connection to it may start from that address too, and then is not reset."""
     movable = [one for one in job.status.get("addresses", []) if one["resource"]]
     if job.address is not None:
         try:
@@ -38,7 +38,7 @@ def address_choose(job: Job) -> dict | None:
             raise Error(f"verify: Pacemaker has no public address '{job.address}'; see cotdb addresses",
                         EXIT_USAGE) from None
     own = next((node["pnn"] for node in job.status["nodes"] if node["is_self"]), None)
-    return min(movable, default=None, key=lambda one: (one["connections"], (one["node"] or {}).get("pnn") == own))
+    return min(movable, default=None, key=lambda one: ((one["node"] or {}).get("pnn") == own, one["connections"]))
 
 
 class Writer:

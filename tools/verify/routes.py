@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 from dataclasses import dataclass, field
 
-from .client import Account, Session, SmbError
+from .client import DISCONNECTED, Account, Session, SmbError
 from .findings import HEALTH, KERBEROS_FIX, LOGIN_FIXES, Finding, Findings, finding
 from .job import Job
 from .output import Progress
@@ -14,6 +14,9 @@ from .workers import Died, bounded, each
 SMB_PORT = 445
 CONNECT_S = 5       # at most, for each address of a route
 AT_ONCE = 8
+# How smbd turns away a network that "hosts allow" lacks: it answers the negotiation with a NetBIOS refusal, and closes
+# (smbd_process(), source3/smbd). No password was sent, so the route's next address may be tried.
+DROPPED = "NT_STATUS_INVALID_NETWORK_RESPONSE", "NT_STATUS_CONNECTION_RESET", DISCONNECTED
 REFUSALS = 2        # without a success. One may be a node's fault; many would lock the account.
 
 
@@ -54,7 +57,7 @@ def smb_address(host: str, seconds: float) -> str:
 
 
 def log_in(job: Job, account: Account, route: Route) -> str | Finding:
-    errors = []
+    errors, dropped = [], None
     for host in route.hosts:
         try:
             with bounded(job.timeout_s + CONNECT_S):        # for the name service
@@ -66,8 +69,12 @@ def log_in(job: Job, account: Account, route: Route) -> str | Finding:
         except SmbError as e:
             fix = LOGIN_FIXES.get(e.status, HEALTH + " Check hosts allow in smb.conf.")
             is_ticket = account.uses_kerberos and not e.status.startswith(("NT_STATUS_ACCOUNT", "NT_STATUS_PASSWORD"))
-            return finding("login-refused", route=route.name, status=e.status, fix=KERBEROS_FIX if is_ticket else fix)
-    return finding("unreachable", route=route.name, status=errors[0])
+            refusal = finding("login-refused", route=route.name, status=e.status,
+                              fix=KERBEROS_FIX if is_ticket else fix)
+            if e.status not in DROPPED:
+                return refusal
+            dropped = dropped or refusal
+    return dropped or finding("unreachable", route=route.name, status=errors[0])
 
 
 def routes_log_in(job: Job, account: Account, routes: list[Route], findings: Findings, progress: Progress) -> None:

@@ -11,7 +11,7 @@ from .findings import Findings, finding
 from .job import EXIT_USAGE, Error, Job
 from .output import Progress
 from .routes import AT_ONCE, Route
-from .smb_conf import SmbConf
+from .smb_conf import UNAVAILABLE, SmbConf
 from .workers import Died, bounded, each
 
 TYPE_MASK, TYPE_DISK, TYPE_PRINTER = 0xFF, 0, 1
@@ -68,7 +68,9 @@ def shares_find(job: Job, account: Account, conf: SmbConf, routes: list[Route], 
             if kind & TYPE_MASK == TYPE_PRINTER:
                 known[name.lower()] = Share(name, "a printer")
             elif kind & TYPE_MASK == TYPE_DISK and not (name.lower() == user and "homes" in known):
-                known.setdefault(name.lower(), Share(name))
+                listed = known.get(name.lower())
+                if listed is None or listed.why_no_files == UNAVAILABLE:    # so it is only here
+                    known[name.lower()] = Share(name)
     chosen = [] if job.shares else list(known.values())
     for word in job.shares:
         matches = [share for share in shares_select(known, word) if not share.why_no_files]

@@ -11,6 +11,7 @@ import socket
 from .job import Job, run
 from .pacemaker import smbd_config
 
+UNAVAILABLE = "switched off by available = no"
 GLUSTER_CURE = "Run on a GlusterFS server: gluster volume set {} group samba"
 CEPH_CURE = "Set fuse_disable_pagecache = true under [client] in ceph.conf on all nodes, and mount CephFS again"
 
@@ -47,7 +48,7 @@ class SmbConf:
         if self.get(share, "printable") == "Yes":
             return "a printer"
         if self.get(share, "available") == "No":
-            return "switched off by available = no"
+            return UNAVAILABLE
         return "a referral to another server" if self.get(share, "msdfs proxy") else None
 
     def coherence_cure(self, share: str) -> str:

@@ -97,6 +97,9 @@ def check_differences(c):
     assert found(verify(c)) == {"not-shared": ["share"], "access-differs": ["share2"], "lock-not-refused": ["share3"],
                                 "oplock-not-broken": ["share4"], "share-missing": ["extra"]}
     assert c.sh(3, "ls /run/local") == ""
+    configure(c, (1,), "[share2]\navailable = no")
+    configure(c, (3,))
+    assert found(verify(c)) == {"share-missing": ["share2"]}
 
 
 def check_logins(c):
@@ -111,6 +114,12 @@ def check_logins(c):
     account_write(c, user="nemo")
     assert "login-refused" in found(verify(c))
     account_write(c)
+    # Only the node's name, which stands for another of its addresses, gets a client in
+    c.sh(3, "ip address add 10.77.0.103/24 dev eth0")
+    c.sh(1, f"ip address add 10.77.0.101/24 dev eth0; ip route add 10.77.0.103 dev eth0 src 10.77.0.101; "
+            f"{{ echo 10.77.0.103 {c.name(3)}; grep -vw {c.name(3)} /etc/hosts; }} >/run/hosts; cp /run/hosts /etc")
+    configure(c, (3,), settings="hosts deny = 10.77.0.1")
+    expect_proved(verify(c))
 
 
 def check_many(c):
