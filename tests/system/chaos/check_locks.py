@@ -8,10 +8,10 @@ cluster has been whole again, and GRACE_S have passed.
 
     passed      no two holds are certain at once, and no lock or write is granted within another client's certain hold
     outlived    each refusal meets a possible hold of another client
-    error       a session that goes on gets no answer but success or a conflict
+    error       a session that goes on gets no answer but success or a conflict, unless the walk has broken its share
 
 A node that is cut off or paused keeps its locks: it is the cluster's task to end its smbd before it gives them away.
-A node that fabric fencing has isolated does not: see History.counts_until()."""
+A node that fabric fencing has isolated does not, nor one with other file ids: see History.counts_until()."""
 import bisect, collections, itertools
 
 from walk_history import NEVER, violation
@@ -92,7 +92,8 @@ def check_lock(history, requests, holds):
 
 def check_errors(history, session):
     for r in signs_of_life(session)[:-1]:
-        if r.result not in ("ok", "refused") and history.counts_until(r.node, r.begin) > r.end:
+        if r.result not in ("ok", "refused") and history.counts_until(r.node, r.begin) > r.end and \
+                not history.may_fail(session[0], r):
             yield violation("error", f"{r.session} got the status {r.result} for {r.verb} {r.lock}", r.begin, told(r))
 
 

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""check_nodes.py: what cotdb has done to nodes. Whom Pacemaker fences by itself is its own business.
+"""check_nodes.py: what cotdb has done to nodes. Whom Pacemaker fences by itself is mostly its own business.
 
     spared      cotdb asks for no fencing while fencing is disabled, the cluster or the target is in maintenance-mode,
                 or the resource is unmanaged and the target is in corosync's ring
     needless    nor does it ask while nothing is wrong: since the cluster was whole there was no fault, corosync has
                 missed nobody, and Pacemaker has had nobody fenced. So a stop in good order is no loss.
+    overdone    nobody asks, not even Pacemaker, while only the shares' mounts or an smb.conf have been broken
     restarted   from one time that the cluster is whole to the next, the engine of a healthy node goes on
     blamed      and no monitor of cotdb or smbd fails there
 
@@ -15,7 +16,7 @@ A setting counts if the asking node's own CIB had it from GRACE_S before the req
 admin had not begun to take it back. So a request may be under way when a setting is made, and a node that is cut off
 need not know of it."""
 from walk_history import violation
-from walk_steps import ANY, KINDS, OWN, TROUBLE
+from walk_steps import ANY, KINDS, OWN, SHARE_BREAKS, TROUBLE
 
 GRACE_S = 2
 # After these Pacemaker finds the daemon running, and then restarts it instead of a reload (doc/configure.md)
@@ -56,13 +57,20 @@ def is_troubled(history, begin, end):
         any(e.words[0] in TROUBLE for e in between(history, "step", begin, end))
 
 
+def has_only_broken_shares(history, begin, end):
+    kinds = {e.words[0] for e in between(history, "step", begin, end)}
+    return bool(kinds) and kinds <= set(SHARE_BREAKS) and not between(history, "token-lost", begin, end)
+
+
 def check_requests(history):
     for r in history.events["request"]:
-        if r.words[0] != "cotdb":
-            continue
-        text = f"cotdb on node{r.node} asked to fence node{r.words[1]}"
+        text = f"{r.words[0]} on node{r.node} asked to fence node{r.words[1]}"
         since = max((e.begin for e in history.events["whole"] if e.end < r.begin), default=0)
-        if setting := spared_by(history, r):
+        if has_only_broken_shares(history, since, r.end):
+            yield violation("overdone", f"{text} although only shares were broken", r.begin)
+        elif r.words[0] != "cotdb":
+            continue
+        elif setting := spared_by(history, r):
             yield violation("spared", f"{text} in spite of {setting}", r.begin)
         elif not is_troubled(history, since, r.end) and not between(history, "fenced", since, r.begin) and \
                 all(e.words[0] == "cotdb" for e in between(history, "request", since, r.end)):

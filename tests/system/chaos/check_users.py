@@ -15,7 +15,7 @@ from walk_history import History, violation
 
 def check_lists(history: History) -> Iterator[Violation]:
     for listing in history.events["users"]:
-        listed, due = set(listing.words), min(listing.begin, history.counts_until(listing.node, listing.begin))
+        listed, due = set(listing.words), min(listing.begin, history.isolated_from(listing.node, listing.begin))
         if lost := [e for e in history.events["user"] if e.end < due and e.words[0] not in listed]:
             yield violation("user-lost", f"node{listing.node} lacks {len(lost)} users, the first is {lost[0].words[0]}",
                             listing.begin, (lost[0].begin, str(lost[0])), (listing.begin, "it is not in the list"))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_admin.py: how each step of the admin is made and undone; the faults are those of faults.py. What cannot be done
 now is passed over, as there. put_back() undoes whatever is left, and may be called again and again."""
-import contextlib, re, subprocess, time
+import contextlib, json, re, shlex, subprocess, time
 import xml.etree.ElementTree as ET
 
 from faults import Faults, NotNow
@@ -225,6 +225,21 @@ class Admin(Faults):
         except (NotNow, OSError, subprocess.SubprocessError):
             return False
         return is_done and self.is_reloaded
+
+    def acknowledge(self):
+        """What health goes on warning of until an admin has seen it (doc/limits.md): failures that Pacemaker remembers,
+        and saved files. Whether Pacemaker has to act."""
+        is_any = False
+        with contextlib.suppress(NotNow):
+            for k in self.everybody():
+                for copy in json.loads(self.run(k, "cotdb status --json")).get("copies", []):
+                    if not copy["is_acknowledged"]:
+                        self.run(k, "cotdb db keep " + shlex.quote(copy["path"]))
+                        self.log(f"{copy['file']} is kept on node{k}")
+            if re.search("<failure |fail-count=", self.on_one("timeout 5 crm_mon -1f --output-as=xml")):
+                is_any = True
+                self.clean_up()
+        return is_any
 
     def clean_up(self):
         """Pacemaker does not try a start again that has failed, nor a fencing after ten failures"""

@@ -8,6 +8,9 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
     smb K SESSION VERB LOCK RESULT    a client's request to node K. VERB is take, release or write for a LOCK; else
                                       login, open, close, echo, or leave, which ends each session. RESULT is ok,
                                       refused (a conflict), lost (no answer, and the connection is gone) or a status
+    visit 0 ADDRESS|all RESULT        a new client's attempt (walk_visitors.py); RESULT as above, or shared
+    health K STATUS PROBLEM...        the verdict of `cotdb health` on node K; silent if there was none
+    broken K files|locks              from now on node K may refuse its files, or not see the other nodes' locks
     user K NAME                       smbpasswd has added this user on node K
     users K NAME...                   pdbedit has listed these on node K
     sid K SID                         the server's SID on node K
@@ -51,15 +54,27 @@ class History:
         for e in self.events["fenced"]:
             if e.words == ["isolate"]:
                 self.isolations[e.node].append((e.begin, self.next_whole(e.end)))
+        self.breaks = collections.defaultdict(list)     # by node and harm
+        for e in self.events["broken"]:
+            self.breaks[e.node, e.words[0]].append((e.begin, self.next_whole(e.end)))
 
     def next_whole(self, time):
         """When the cluster had been found whole again"""
         return next((e.end for e in self.events["whole"] if e.begin > time), NEVER)
 
-    def counts_until(self, node, time):
+    def isolated_from(self, node, time):
         """Fabric fencing takes the storage from a node, and what its clients do then harms nobody. When that next
         happens to the node; no later than `time` if it is so then."""
         return min((begin for begin, end in self.isolations[node] if end > time), default=NEVER)
+
+    def counts_until(self, node, time):
+        """The same for its locks, which also mean nothing while its smb.conf gives files other ids"""
+        begins = [begin for begin, end in self.breaks[node, "locks"] if end > time]
+        return min([self.isolated_from(node, time), *begins])
+
+    def may_fail(self, login, request):
+        """Whether the node's files were broken at some time since the login: smbd stays on a mount that has died"""
+        return any(begin <= request.end and login.begin < end for begin, end in self.breaks[request.node, "files"])
 
     def story(self):
         """What a reader wants to see around a violation, as Violation.tell() takes it"""

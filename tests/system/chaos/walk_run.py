@@ -3,13 +3,14 @@
 import os, subprocess, time
 import xml.etree.ElementTree as ET
 
-import check_locks, check_nodes, check_users, seeded, walk_steps
+import check_health, check_locks, check_nodes, check_users, seeded, walk_steps
 from faults import NotNow
 from harness import PATIENCE, base, daemon, say
 from seeded import Failure
 from walk_admin import MONITOR_S
+from walk_health import Health
 from walk_history import History
-from walk_replicas import ReplicaAdmin
+from walk_storage import StorageAdmin
 from walk_watch import Watch
 import smbd        # of the sandbox, which harness.py knows the way to
 
@@ -28,16 +29,20 @@ class Walk(seeded.Run):
             f"set {r}.monitor.timeout {MONITOR_S}s\n" for r in (daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2"))
             + "commit\nEND")
         self.watch = Watch(self.path)
-        self.admin = ReplicaAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, args.seed)
-        self.users = self.admin.users
-        self.watch.start()
-        self.users.start()
+        self.admin = StorageAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, args.seed)
+        self.users, self.health = self.admin.users, Health(self.admin, self.watch)
+        for thread in self.watch, self.users, self.health:
+            thread.start()
         self.clients = self.start_clients(args.seed)
+        self.visitors = self.start("walk_visitors.py", smbd.CREDENTIALS, ",".join(map(self.admin.address, self.nodes)),
+                                   ",".join(smbd.ADDRESSES))
+
+    def start(self, program, *args):
+        return subprocess.Popen([*base.SELF, "client", "/usr/bin/python3", "-EB", f"{HERE}/{program}", self.path,
+                                 *args], stdin=-1, start_new_session=True)
 
     def start_clients(self, how):
-        return subprocess.Popen([*base.SELF, "client", "/usr/bin/python3", "-EB", HERE + "/walk_clients.py", self.path,
-                                 str(how), smbd.CREDENTIALS, *map(self.admin.address, self.nodes)], stdin=-1,
-                                start_new_session=True)
+        return self.start("walk_clients.py", str(how), smbd.CREDENTIALS, *map(self.admin.address, self.nodes))
 
     def engines(self):
         """A word for each node's engine, if all are active together"""
@@ -91,10 +96,11 @@ class Walk(seeded.Run):
         return [client for client, at in served.items() if at < since] + \
             [f"node{k}" for k in self.nodes if not any(client.endswith(f"@{k}") for client in served)]
 
-    def wait_whole(self):
+    def wait_served(self):
         begin = cleaned = time.monotonic()
         while text := self.lacks():
-            if not self.watch.is_alive() or not self.users.is_alive() or self.clients.poll() is not None:
+            if not all(thread.is_alive() for thread in (self.watch, self.users, self.health, self.admin.fstab)) or \
+                    self.clients.poll() is not None or self.visitors.poll() is not None:
                 raise Failure("the walk's own watch or clients have ended")
             if time.monotonic() - begin > WHOLE_S * PATIENCE:
                 raise Failure(f"not whole {WHOLE_S * PATIENCE} s after everything was put back: {text}\n"
@@ -105,6 +111,17 @@ class Walk(seeded.Run):
                 cleaned = time.monotonic()
             time.sleep(1.5)
         say(f"  whole after {time.monotonic() - begin:.1f} s")
+
+    def wait_whole(self):
+        """And until health agrees, for as long as check_health.py allows"""
+        self.wait_served()
+        if self.admin.acknowledge():
+            self.wait_served()
+        begin = time.monotonic()
+        reports = self.health.wait_ok(begin)
+        say(f"  health is {'not ' * bool(reports)}OK after {time.monotonic() - begin:.1f} s")
+        for k, report in reports.items():
+            say(f"  node{k}: {report['status']} {report['problems']} {report.get('unknown')}")
 
     def one_round(self, r, number):
         say(f"round {number}: {r}")
@@ -120,6 +137,8 @@ class Walk(seeded.Run):
         """Whether each has got its answer"""
         self.users.ending.set()
         self.clients.stdin.close()
+        self.visitors.stdin.close()
+        self.visitors.wait()
         return self.clients.wait() == 0
 
     def finish(self):
@@ -138,6 +157,9 @@ class Walk(seeded.Run):
 
     def end(self):
         self.end_clients()
+        for thread, ending in (self.health, self.health.ending), (self.admin.fstab, self.admin.ending):
+            ending.set()
+            thread.join()
         self.watch.end()
 
     def check(self, is_finished):
@@ -148,7 +170,8 @@ def check(path):
     """The kinds of violations, with their numbers; prints them"""
     with open(path) as f:
         history = History(f)
-    violations = seeded.violations_of(*(one.check(history) for one in (check_locks, check_users, check_nodes)))
+    checks = check_locks, check_users, check_nodes, check_health
+    violations = seeded.violations_of(*(one.check(history) for one in checks))
     for v in violations:
         v.text += f" ({v.at / 1e9 - history.events['whole'][0].end:.0f} s into the walk)"
-    return seeded.tell(violations, history.story(), always=("spared", "needless", "restarted", "blamed"))
+    return seeded.tell(violations, history.story(), always=("spared", "needless", "overdone", "restarted", "blamed"))

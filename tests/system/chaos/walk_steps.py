@@ -4,7 +4,8 @@
 A walk is a row of rounds. In a round the admin makes some *settings*; then he *acts*, or *faults* come, more often
 those that the settings are meant for; each step is undone after its time, in whatever order that gives. Then he puts
 everything back, and the cluster has to become whole. Some rounds have an *opening* before all that, which leaves nodes
-with old replicas. What each step is: walk_admin.py, walk_replicas.py and faults.py."""
+with old replicas, and some only *break* a mount, a disk or an smb.conf. What each step is: walk_admin.py,
+walk_replicas.py, walk_storage.py and faults.py."""
 import collections, random
 
 from schedule import Fault, length
@@ -39,6 +40,19 @@ FAULTS = {kind: Kind(*row, True) for kind, row in {
     "pacemaker-helper": (1, 0, 0, OWN), "lock-helper": (1, 0, 0, OWN), "hang-lock": (1, 1, 12, OWN),
     "floors-helper": (1, 0, 0, OWN), "hang-floors": (1, 1, 12, OWN),
 }.items()}
+SHARE_BREAKS = {kind: Kind(weight, 5, 60, NONE, not kind.startswith("every-")) for kind, weight in {
+    "mount-dead": 2, "mount-stalled": 2, "unmounted": 2, "mount-read-only": 1,
+    "every-mount-dead": 1, "every-mount-stalled": 2, "every-unmounted": 1,
+    "conf-path": 1, "conf-name": 1, "conf-access": 1, "conf-file-ids": 1,
+}.items()}
+DISK_BREAKS = {
+    "full-disk": Kind(1, 5, 60, OWN, True), "failed-disk": Kind(1, 5, 60, OWN, True),
+    "every-full-disk": Kind(1, 5, 60, ANY, False),
+}
+FAULTS |= SHARE_BREAKS | DISK_BREAKS
+# Never beside other steps: without the lock's file, nothing keeps an old replica out (doc/limits.md)
+LOCK_BREAKS = {"lock-unmounted": Kind(1, 5, 60, OWN, True), "every-lock-unmounted": Kind(1, 5, 60, ANY, False)}
+BREAKS = SHARE_BREAKS | DISK_BREAKS | LOCK_BREAKS
 ALONE = {               # of 100 rounds, so many are this and nothing else
     "replace-link": Kind(4, 12, 20, NONE, False),
     "every-engine": Kind(2, 0, 0, ANY, False), "every-power": Kind(1, 0, 0, ANY, False),
@@ -48,9 +62,11 @@ OPENINGS = {            # of 100 other rounds, so many begin with this; it needs
     "new-disk": Kind(3, 0.5, 5, OWN, True), "new-disk-alone": Kind(3, 1, 15, ANY, True),
     "old-disk": Kind(3, 0.5, 5, OWN, True), "old-disk-alone": Kind(3, 1, 15, ANY, True),
 }
-KINDS = {**SETTINGS, **ACTS, **FAULTS, **ALONE, **OPENINGS}
-TROUBLE = {*FAULTS, "every-engine", "every-power", "in-turn"}
-CALM_SHARE = 0.3        # of the rounds have no fault
+KINDS = {**SETTINGS, **ACTS, **FAULTS, **BREAKS, **ALONE, **OPENINGS}
+TROUBLE = {*FAULTS, *BREAKS, "every-engine", "every-power", "in-turn"}
+BREAK_SHARE = 0.2       # of the rounds are one break, which lasts long enough for health to have to notice it
+BREAK_S = 48, 60
+CALM_SHARE = 0.3        # of the other rounds have no fault
 BARE_SHARE = 0.5        # of the openings are the whole round
 MEANT_SHARE = 0.6       # of the acts and faults are what a setting is meant for
 
@@ -81,6 +97,10 @@ def step(rng, at, kind, node):
 
 
 def one_round(rng, nodes):
+    if rng.random() < BREAK_SHARE:
+        only = step(rng, 0, draw(rng, BREAKS), rng.randint(1, nodes))
+        only.seconds = rng.uniform(*BREAK_S)
+        return Round([only], rng.uniform(1, 3))
     if rng.uniform(0, 100) < sum(row.weight for row in ALONE.values()):
         return Round([step(rng, 0, draw(rng, ALONE), None)], rng.uniform(1, 3))
     opening, settings, steps, at = [], [], [], 0.0

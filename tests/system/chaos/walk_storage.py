@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""walk_storage.py: the steps that break a node's mounts, its disk or its smb.conf.
+
+The shares of a walk are on a FUSE mount of each node, as with GlusterFS or ceph-fuse; bindfs makes it from the
+directory that all nodes have. It is mounted at boot as if by fstab, so Pacemaker neither monitors nor repairs it. The
+recovery lock stays on /clusterfs, which Pacemaker mounts: by default bindfs keeps locks to one node."""
+import contextlib
+import subprocess
+import threading
+import time
+from collections.abc import Callable
+
+from faults import FILLER, RUN_S, NotNow
+from harness import Cluster, base
+from schedule import Fault
+from walk_replicas import ReplicaAdmin, Undo
+from walk_watch import Watch
+import disk, smbd       # of the sandbox, which harness.py knows the way to
+
+MOUNT, PID_FILE, SMB_CONF = "/shares", "/run/bindfs.pid", "/etc/samba/smb.conf"
+PATH = f"path = {MOUNT}/{smbd.SHARE}\n"
+# Each node's mount has its own device number
+FILE_IDS = "[global]\nvfs objects = fileid\nfileid:algorithm = fsname\n"
+KILL = f"{{ ! test -s {PID_FILE} || kill -KILL $(cat {PID_FILE}); rm -f {PID_FILE}; }}"
+UNMOUNT = f"{KILL}; umount --lazy --no-canonicalize {MOUNT}"
+RELOAD = "! pidof smbd || timeout 5 smbcontrol smbd reload-config"
+DISCONNECT = "! pidof smbd || timeout 5 smbcontrol smbd kill-client-ip 10.77.0.254"
+BOOT_S = 0.5            # so often it looks for nodes that have booted
+
+
+def mount_shares(node: dict, options: str = "rw") -> None:
+    """bindfs stays out of the node's cgroup: a node cannot be paused while one of its processes waits for a paused
+    bindfs. It ends with the node all the same, because it is in its pid namespace."""
+    command = f"""mkdir -p {MOUNT}
+        setsid bindfs -f -o {options} {smbd.STORE} {MOUNT} >>/var/log/bindfs.out 2>&1 &
+        echo $! >{PID_FILE}
+        until grep -q ' {MOUNT} fuse' /proc/mounts; do kill -0 $! || exit 1; sleep 0.05; done"""
+    try:
+        subprocess.run(["nsenter", "-t", str(node["init"]), "-m", "-p", "sh", "-c", command], stdin=subprocess.DEVNULL,
+                       env=base.environment(), timeout=RUN_S, check=True)
+    except subprocess.SubprocessError:
+        raise NotNow(f"bindfs has not mounted {MOUNT} on {node['name']}")
+
+
+class StorageAdmin(ReplicaAdmin):
+    def __init__(self, cluster: Cluster, log: Callable[[str], None], watch: Watch, seed: int) -> None:
+        super().__init__(cluster, log, watch, seed)
+        self.watch, self.ending = watch, threading.Event()
+        self.repairs: dict[tuple[int, str], Undo] = {}      # by node and part, until they have succeeded
+        self.mounted: dict[int, int] = {}                   # node: the boot in which that was last done
+        self.mounting = threading.Lock()
+        self.smb_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") + FILE_IDS
+        for k in self.everybody():
+            self.mount_at_boot(k)
+            self.write_conf(k, self.smb_conf)
+        self.fstab = threading.Thread(target=self.follow_boots, daemon=True)
+        self.fstab.start()
+
+    def mount_at_boot(self, k: int) -> None:
+        with self.mounting:
+            node = self.c.node(k)
+            if node["state"] == "on" and self.mounted.get(k) != node["boots"]:
+                self.root(node)
+                mount_shares(node)
+                self.mounted[k] = node["boots"]
+
+    def follow_boots(self) -> None:
+        while not self.ending.wait(BOOT_S):
+            for k in self.everybody():
+                with contextlib.suppress(NotNow):
+                    self.mount_at_boot(k)
+
+    def breaks(self, k: int, part: str, repair: Callable[[], object], outlives_boot: bool = False) -> Undo:
+        """To be called before a part is broken, so that put_back() also repairs what was half done; what undoes it"""
+        def undo() -> None:
+            if self.repairs.get((k, part)) is undo:
+                if outlives_boot or self.c.boots(k) == boots:
+                    repair()
+                del self.repairs[k, part]
+
+        self.run(k, "true")
+        if (k, part) in self.repairs:
+            raise NotNow(f"the {part} of node{k} is broken already")
+        boots, self.repairs[k, part] = self.c.boots(k), undo
+        return undo
+
+    def everywhere(self, s: Fault, do: Callable[[Fault], Undo]) -> Undo:
+        def undo() -> None:
+            for one in undos:
+                one()
+
+        undos = []
+        for k in self.everybody():
+            with contextlib.suppress(NotNow):
+                undos.append(do(Fault(s.at, s.kind, k, s.seconds, s.dice)))
+        return undo
+
+    def put_back(self) -> bool:
+        for (k, part), undo in list(self.repairs.items()):
+            with contextlib.suppress(NotNow):
+                undo()
+                self.log(f"the {part} of node{k} is repaired")
+        return super().put_back() and not self.repairs
+
+    # ---- mounts -------------------------------------------------------------------------------------
+
+    def mount_again(self, k: int, options: str = "rw") -> None:
+        with self.mounting:
+            self.run(k, UNMOUNT + "; true")
+            mount_shares(self.c.node(k), options)
+            self.mounted[k] = self.c.boots(k)
+
+    def lose_mount(self, k: int, command: str) -> Undo:
+        self.mount_at_boot(k)
+        undo = self.breaks(k, "mount", lambda: self.mount_again(k))
+        self.watch.note(time.monotonic(), "broken", k, "files")
+        self.run(k, command)
+        return undo
+
+    def do_mount_dead(self, s: Fault) -> Undo:
+        """Transport endpoint is not connected"""
+        return self.lose_mount(s.node, KILL)
+
+    def do_unmounted(self, s: Fault) -> Undo:
+        """The share's directory may also exist below the mount point, where users may not write"""
+        below = f"{MOUNT}/{smbd.SHARE}"
+        return self.lose_mount(s.node, f"{UNMOUNT} && mkdir -p {below}" + f" && rmdir {below}" * (s.dice < 0.5))
+
+    def do_mount_read_only(self, s: Fault) -> Undo:
+        undo = self.do_mount_dead(s)
+        self.mount_again(s.node, "ro")
+        return undo
+
+    def do_mount_stalled(self, s: Fault) -> Undo:
+        self.mount_at_boot(s.node)
+        undo = self.breaks(s.node, "mount", lambda: self.run(s.node, f"kill -CONT $(cat {PID_FILE})"))
+        self.run(s.node, f"kill -STOP $(cat {PID_FILE})")
+        return undo
+
+    def do_pause(self, s: Fault) -> Undo:
+        if self.run(s.node, f"grep -s '^State:.T' /proc/$(cat {PID_FILE})/status || true"):
+            raise NotNow("a process that waits for a stalled mount cannot be paused")
+        return super().do_pause(s)
+
+    def do_lock_unmounted(self, s: Fault) -> Undo:
+        """Pacemaker may be the first to mount it again"""
+        mount = f"mountpoint -q /clusterfs || mount --bind {smbd.STORE} /clusterfs"
+        undo = self.breaks(s.node, "lock's mount", lambda: self.run(s.node, mount))
+        self.run(s.node, "umount --lazy /clusterfs")
+        return undo
+
+    def do_every_mount_dead(self, s: Fault) -> Undo:
+        return self.everywhere(s, self.do_mount_dead)
+
+    def do_every_mount_stalled(self, s: Fault) -> Undo:
+        return self.everywhere(s, self.do_mount_stalled)
+
+    def do_every_unmounted(self, s: Fault) -> Undo:
+        return self.everywhere(s, self.do_unmounted)
+
+    def do_every_lock_unmounted(self, s: Fault) -> Undo:
+        return self.everywhere(s, self.do_lock_unmounted)
+
+    # ---- the disk of the persistent databases -------------------------------------------------------
+
+    def do_full_disk(self, s: Fault) -> Undo:
+        undo = self.breaks(s.node, "disk", lambda: self.run(s.node, "rm -f " + FILLER), outlives_boot=True)
+        super().do_full_disk(s)
+        return undo
+
+    def do_every_full_disk(self, s: Fault) -> Undo:
+        return self.everywhere(s, self.do_full_disk)
+
+    def do_failed_disk(self, s: Fault) -> Undo:
+        """ext4 gives up, as after an I/O error. Then the node needs a reboot (doc/limits.md)."""
+        def reboot() -> None:
+            self.switch_off(s.node)
+            base.request("on", f"node{s.node}", "force")
+
+        undo = self.breaks(s.node, "disk", reboot)
+        self.run(s.node, f"mount -o remount,abort {disk.PLACE}")
+        return undo
+
+    # ---- smb.conf -----------------------------------------------------------------------------------
+
+    def write_conf(self, k: int, text: str) -> None:
+        self.run(k, f"cat >{SMB_CONF}.new <<'END' && mv {SMB_CONF}.new {SMB_CONF}\n{text}END\n{RELOAD}")
+
+    def edit_conf(self, k: int, old: str, new: str, harm: str = "files") -> Undo:
+        def repair() -> None:
+            self.write_conf(k, self.smb_conf)
+            if harm == "locks":     # a connection keeps its file ids
+                self.run(k, DISCONNECT)
+
+        assert old in self.smb_conf
+        undo = self.breaks(k, "smb.conf", repair, outlives_boot=True)
+        self.watch.note(time.monotonic(), "broken", k, harm)
+        self.write_conf(k, self.smb_conf.replace(old, new))
+        return undo
+
+    def do_conf_path(self, s: Fault) -> Undo:
+        return self.edit_conf(s.node, PATH, f"path = {MOUNT}/misspelt\n")
+
+    def do_conf_name(self, s: Fault) -> Undo:
+        return self.edit_conf(s.node, f"[{smbd.SHARE}]", "[misspelt]")
+
+    def do_conf_access(self, s: Fault) -> Undo:
+        line = "valid users = nobody" if s.dice < 0.3 else "available = no" if s.dice < 0.6 else "read only = yes"
+        self.log(line)
+        return self.edit_conf(s.node, FILE_IDS, f"{FILE_IDS}[{smbd.SHARE}]\n{line}\n")
+
+    def do_conf_file_ids(self, s: Fault) -> Undo:
+        return self.edit_conf(s.node, FILE_IDS, FILE_IDS.replace("fsname", "fsid") * (s.dice < 0.5), "locks")
