@@ -20,7 +20,7 @@ import disk, smbd       # of the sandbox, which harness.py knows the way to
 MOUNT, PID_FILE, SMB_CONF = "/shares", "/run/bindfs.pid", "/etc/samba/smb.conf"
 PATH = f"path = {MOUNT}/{smbd.SHARE}\n"
 # Each node's mount has its own device number
-FILE_IDS = "[global]\nvfs objects = fileid\nfileid:algorithm = fsname\n"
+FILE_IDS = "vfs objects = fileid\nfileid:algorithm = fsname\n"
 KILL = f"{{ ! test -s {PID_FILE} || kill -KILL $(cat {PID_FILE}); rm -f {PID_FILE}; }}"
 UNMOUNT = f"{KILL}; umount --lazy --no-canonicalize {MOUNT}"
 RELOAD = "! pidof smbd || timeout 5 smbcontrol smbd reload-config"
@@ -34,7 +34,7 @@ def mount_shares(node: dict, options: str = "rw") -> None:
     command = f"""mkdir -p {MOUNT}
         setsid bindfs -f -o {options} {smbd.STORE} {MOUNT} >>/var/log/bindfs.out 2>&1 &
         echo $! >{PID_FILE}
-        until grep -q ' {MOUNT} fuse' /proc/mounts; do kill -0 $! || exit 1; sleep 0.05; done"""
+        until grep -q ' {MOUNT} fuse' /proc/mounts; do kill -0 $! 2>/dev/null || exit 1; sleep 0.05; done"""
     try:
         subprocess.run(["nsenter", "-t", str(node["init"]), "-m", "-p", "sh", "-c", command], stdin=subprocess.DEVNULL,
                        env=base.environment(), timeout=RUN_S, check=True)
@@ -49,7 +49,8 @@ class StorageAdmin(ReplicaAdmin):
         self.repairs: dict[tuple[int, str], Undo] = {}      # by node and part, until they have succeeded
         self.mounted: dict[int, int] = {}                   # node: the boot in which that was last done
         self.mounting = threading.Lock()
-        self.smb_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") + FILE_IDS
+        self.smb_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") \
+            .replace("[global]\n", "[global]\n" + FILE_IDS, 1)
         for k in self.everybody():
             self.mount_at_boot(k)
             self.write_conf(k, self.smb_conf)
@@ -106,7 +107,7 @@ class StorageAdmin(ReplicaAdmin):
 
     def mount_again(self, k: int, options: str = "rw") -> None:
         with self.mounting:
-            self.run(k, UNMOUNT + "; true")
+            self.run(k, f"{UNMOUNT}; rmdir {MOUNT}/{smbd.SHARE}; true")      # FUSE wants an empty mount point
             mount_shares(self.c.node(k), options)
             self.mounted[k] = self.c.boots(k)
 
@@ -207,7 +208,8 @@ class StorageAdmin(ReplicaAdmin):
     def do_conf_access(self, s: Fault) -> Undo:
         line = "valid users = nobody" if s.dice < 0.3 else "available = no" if s.dice < 0.6 else "read only = yes"
         self.log(line)
-        return self.edit_conf(s.node, FILE_IDS, f"{FILE_IDS}[{smbd.SHARE}]\n{line}\n")
+        return self.edit_conf(s.node, PATH + "read only = no\n", f"{PATH}read only = no\n{line}\n")
 
     def do_conf_file_ids(self, s: Fault) -> Undo:
-        return self.edit_conf(s.node, FILE_IDS, FILE_IDS.replace("fsname", "fsid") * (s.dice < 0.5), "locks")
+        other = "vfs objects =\n" if s.dice < 0.5 else FILE_IDS.replace("fsname", "fsid")
+        return self.edit_conf(s.node, FILE_IDS, other, "locks")
