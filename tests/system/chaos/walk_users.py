@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_users.py: changes and reads Samba's persistent databases on any node at any time, for check_users.py."""
+import contextlib
 import itertools
 import random
 import threading
@@ -10,6 +11,7 @@ from walk_watch import Watch
 import smbd        # of the sandbox, which harness.py knows the way to
 
 EVERY_S, FIRST_UID = 4, 20000
+AHEAD = 100             # so many Unix accounts are made before they are needed, also for a node that is away then
 BOUNDED = "timeout -s KILL 8"
 
 
@@ -18,13 +20,23 @@ class Users(threading.Thread):
         super().__init__(daemon=True)
         self.nodes, self.watch, self.dice = nodes, watch, random.Random(f"users {seed}")
         self.uids, self.ending = itertools.count(FIRST_UID), threading.Event()
+        self.accounts = dict.fromkeys(nodes.everybody(), FIRST_UID)     # by node: the first uid that it lacks
+
+    def make_accounts(self, uid: int) -> None:
+        """The same on all nodes, or health warns"""
+        for k, first in self.accounts.items():
+            if first < uid + AHEAD:
+                with contextlib.suppress(NotNow):
+                    self.nodes.run(k, f"seq {first} {uid + 2 * AHEAD - 1} | "
+                                      f"sed 's,.*,user&:x:&:{smbd.UID}::/:/bin/false,' >>/etc/passwd")
+                    self.accounts[k] = uid + 2 * AHEAD
 
     def add(self, k: int) -> bool:
         """Whether node k has acknowledged a new user"""
         uid, begin = next(self.uids), time.monotonic()
+        self.make_accounts(uid)
         try:
-            self.nodes.run(k, f"echo user{uid}:x:{uid}:{smbd.UID}::/:/bin/false >>/etc/passwd && "
-                              f"printf 'secret\\nsecret\\n' | {BOUNDED} smbpasswd -s -a user{uid}")
+            self.nodes.run(k, f"printf 'secret\\nsecret\\n' | {BOUNDED} smbpasswd -s -a user{uid}")
         except NotNow:
             return False
         self.watch.note(begin, "user", k, f"user{uid}")
