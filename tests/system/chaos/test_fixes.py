@@ -1,0 +1,458 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Every command that `cotdb health` prints is tried. A case makes the problem, runs the command as it is printed, and
+sees the problem go and an SMB client work. The cases of a group share a cluster, and each leaves it healthy.
+FIXES=NAME,... in the environment runs only the cases of these problems."""
+import collections
+import os
+import pathlib
+import re
+import subprocess
+
+import pytest
+
+from faults import FILLER
+from fix_reader import BACKUP, Reader
+from harness import SOURCE, base, say
+from schedule import Fault
+from walk_replicas import WIPE
+import disk, smbd       # of the sandbox, which harness.py knows the way to
+
+# Neither cotdb nor Pacemaker repairs anything by itself before a case is over
+PATIENT = "hang_timeout=10min peer_timeout=80s state_timeout=20min fence_grace=10min restart_window=15s"
+NO_RETRY = "".join(f"crm_resource -r {r} --meta -p failure-timeout -v 1d && " for r in ("p_cotdb", "p_smbd")) + "true"
+NODES = {"samba": 2, "processes": 2, "databases": 2, "network": 3, "nodes": 3}
+CASES = collections.defaultdict(list)       # by group: (problem, function, commands)
+
+
+def case(group, problem, *commands):
+    """commands: it runs these, which a rule prints in place of its row's; without a last word in capitals"""
+    return lambda function: CASES[group].append((problem, function, commands))
+
+
+def make(r, kind, k=None):
+    """A step of the walk; returns what undoes it"""
+    return getattr(r, "do_" + kind.replace("-", "_"))(Fault(0, kind, k, 0, 0))
+
+
+def standby(r, *nodes):
+    for k in nodes:
+        r.c.sh(k, f"crm_standby -N {r.c.name(k)} -v on")
+        r.c.wait(f"node{k} is on standby", lambda: not r.c.daemon(k) and f"node{k}" not in r.c.clone_on(k), 30, 0.5)
+
+
+def online(r, *nodes):
+    r.c.sh(nodes[0], " && ".join(f"crm_standby -N {r.c.name(k)} -D" for k in nodes))
+
+
+def wait_failed(r, resource, *nodes):
+    r.c.wait(f"the start of {resource} has failed", lambda: {f"node{k}" for k in nodes} <= {
+        f["node"] for f in r.c.failures(nodes[0]) if f["op_key"] == resource + "_start_0"}, 30, 1)
+    r.c.sh(nodes[0], "crm_resource --wait")
+
+
+def fail_start(r, resource, spoil, mend, *nodes):
+    """Returns what removes the cause"""
+    standby(r, *nodes)
+    for k in nodes:
+        r.c.sh(k, spoil)
+    online(r, *nodes)
+    wait_failed(r, resource, *nodes)
+    return lambda: [r.c.sh(k, mend) for k in nodes]
+
+
+def fail_smbd(r, *nodes):
+    return fail_start(r, "p_smbd", "mount --bind /bin/false /usr/sbin/smbd", "umount /usr/sbin/smbd", *nodes)
+
+
+def fail_cotdb(r, *nodes):
+    state = disk.PLACE + "/state"
+    return fail_start(r, "p_cotdb", f"mv {state} {state}.aside && touch {state}",
+                      f"rm {state} && mv {state}.aside {state}", *nodes)
+
+
+def hold_lock(r, k):
+    """A client that is suspended while it has a chain lock"""
+    r.c.copy_program("tests/system/cluster/hold-lock", k, "/tmp/hold-lock")
+    holder = r.c.start(k, "/tmp/hold-lock held.tdb key late & echo $! >/tmp/holder; wait $!")
+    assert holder.stdout.readline() == "locked\n"
+    return holder
+
+
+# ---- Samba and its addresses --------------------------------------------------------------------------------
+
+@case("samba", "smbd-disabled")
+def _(r):
+    r.c.sh(1, "crm resource stop c_smbd && crm_resource --wait")
+    r.follow("smbd-disabled")
+
+
+@case("samba", "address-disabled")
+def _(r):
+    r.c.sh(1, "crm resource stop p_ip1 && crm_resource --wait")
+    r.follow("address-disabled")
+
+
+@case("samba", "no-smbd")
+def _(r):
+    r.follow("no-smbd", first=fail_smbd(r, 1, 2))
+
+
+@case("samba", "smbd-down")
+def _(r):
+    r.follow("smbd-down", first=fail_smbd(r, 2))
+
+
+@case("samba", "smbd-suspended")
+def _(r):
+    r.c.sh(2, "kill -STOP $(cat /run/samba/smbd.pid)")
+    r.follow("smbd-suspended", on=2)
+
+
+@case("samba", "winbindd-down")
+def _(r):
+    manage = make(r, "node-maintenance", 2)
+    r.c.sh(1, "crm_resource --wait")
+    r.kill(*r.processes(2, "winbindd"))
+    r.look("winbindd-down", "p_smbd", then=manage)
+    r.c.sh(1, "crm_resource --cleanup")
+
+
+@case("samba", "address-down")
+def _(r):
+    agent = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
+    broken = f"sed '1a test $1 = start && exit 1' {agent} >/tmp/agent && chmod +x /tmp/agent"
+    r.c.sh(1, "crm resource stop p_ip1 && crm_resource --wait")
+    for k in 1, 2:
+        r.c.sh(k, f"{broken} && mount --bind /tmp/agent {agent}")
+    r.c.sh(1, "crm resource start p_ip1")
+    wait_failed(r, "p_ip1", 1, 2)
+    r.follow("address-down", first=lambda: [r.c.sh(k, "umount --lazy " + agent) for k in (1, 2)])
+
+
+@case("samba", "address-duplicate")
+def _(r):
+    address, holder = smbd.ADDRESSES[0], smbd.where(smbd.ADDRESSES[0])
+    other = 1 if holder != r.c.name(1) else 2
+    r.c.sh(other, f"ip address add {address}/24 dev eth0")
+    r.look("address-duplicate", holder, then=lambda: r.c.sh(other, f"ip address del {address}/24 dev eth0"))
+
+
+@case("samba", "interface-down")
+def _(r):
+    for k in 1, 2:
+        r.c.sh(k, "ip link add pub0 up type veth peer name cable && ip link set cable up")
+    r.c.sh(1, """crm configure load update - <<'END'
+primitive p_ip3 IPaddr2 params ip=192.0.2.11 cidr_netmask=24 nic=pub0 op monitor interval=10s timeout=20s
+colocation l_ip3_smbd inf: p_ip3 c_smbd
+location l_ip3_link p_ip3 rule -inf: cotdb-link-p_ip3 eq down
+END
+crm_resource --wait""")
+    r.c.sh(2, "ip link set cable down")
+    r.look("interface-down", "NO-CARRIER", on=2, then=lambda: r.c.sh(2, "ip link set cable up"))
+    r.c.sh(1, "crm resource stop p_ip3 && crm_resource --wait && crm configure delete p_ip3")
+
+
+# ---- cotdb's processes --------------------------------------------------------------------------------------
+
+@case("processes", "process-suspended")
+def _(r):
+    make(r, "hang-floors", 2)
+    r.follow("process-suspended", on=2)
+
+
+@case("processes", "helper-restarted")
+def _(r):
+    """The nodes have no journal, so that shows nothing"""
+    make(r, "worker", 2)
+    r.follow("helper-restarted", on=2)
+
+
+@case("processes", "engine-restarted")
+def _(r):
+    make(r, "engine", 2)
+    r.follow("engine-restarted", on=2)
+    r.c.sh(1, "crm_resource --cleanup")
+
+
+@case("processes", "lock-held")
+def _(r):
+    with hold_lock(r, 2), r.c.start(1, "ctdb attach held.tdb && ctdb -t 100 readkey held.tdb key") as waiter:
+        try:
+            r.follow("lock-held", on=2)
+        except BaseException:
+            r.c.run(2, "kill -KILL $(cat /tmp/holder)")
+            raise
+    assert waiter.returncode == 0
+
+
+@case("processes", "recovery-lock")
+def _(r):
+    undos = [make(r, "hang-lock", k) for k in (1, 2)]
+    r.follow("recovery-lock", first=lambda: [undo() for undo in undos])
+
+
+@case("processes", "node-draining")
+def _(r):
+    r.c.sh(2, "cotdb drain")
+    r.follow("node-draining", on=2)
+
+
+@case("processes", "pacemaker-down")
+def _(r):
+    manage = make(r, "maintenance")
+    r.c.sh(2, "crm_resource --wait && systemctl stop pacemaker")
+    r.follow("pacemaker-down", on=2)
+    manage()
+
+
+@case("processes", "slow-recovery")
+def _(r):
+    """The sweep waits for the chain lock"""
+    holder = hold_lock(r, 1)
+    standby(r, 2)
+    r.c.wait("a minute of recovery", lambda: any(p["name"] == "slow-recovery" for p in r.problems(1)), 60, 5)
+    r.look("slow-recovery", "waiting for " + r.c.name(1), may_fail=True,
+           then=lambda: (r.c.sh(1, "kill -CONT $(cat /tmp/holder)"), holder.wait(30), online(r, 2)))
+
+
+@case("processes", "daemon-down")
+def _(r):
+    r.follow("daemon-down", first=fail_cotdb(r, 2))
+
+
+@case("processes", "cluster-down")
+def _(r):
+    mend = fail_cotdb(r, 1, 2)
+    r.look("cluster-down", "p_cotdb", then=lambda: (mend(), r.c.sh(1, "crm_resource --cleanup")))
+
+
+@case("processes", "cluster-down", "crm resource start")
+def _(r):
+    r.c.sh(1, "crm resource stop c_cotdb && crm_resource --wait")
+    r.follow("cluster-down")
+
+
+# ---- databases and their disks ------------------------------------------------------------------------------
+
+def leave_node2_behind(r):
+    """It runs alone, and has missed a commit"""
+    standby(r, 2)
+    r.c.sh(1, f"printf '{smbd.PASSWORD}\\n{smbd.PASSWORD}\\n' | smbpasswd -s {smbd.USER}")
+    standby(r, 1)
+    online(r, 2)
+
+
+@case("databases", "database-copy")
+def _(r):
+    copy = "passdb.tdb.0.replaced-20201218T174000Z"
+    r.c.sh(1, f"cd {disk.PLACE}/persistent && cp passdb.tdb.0 {copy} && pdbedit -u {smbd.USER} -f Renamed")
+    r.look("database-copy", smbd.USER, ask=2, on=1, may_fail=True, then=lambda: r.c.sh(1, "cotdb db keep " + copy))
+
+
+@case("databases", "low-space")
+def _(r):
+    r.c.sh(2, f"fallocate -l $(( $(df -B1 --output=avail {disk.PLACE} | tail -1) - (24 << 20) )) {FILLER}")
+    r.look("low-space", disk.PLACE, on=2, then=lambda: r.c.sh(2, "rm " + FILLER))
+
+
+@case("databases", "database-lost", "cotdb db restore", "cotdb db show")
+def _(r):
+    r.c.sh(1, "cotdb db backup " + BACKUP)
+    standby(r, 2, 1)
+    for k in 1, 2:
+        r.c.sh(k, f"dd if=/dev/zero of={disk.PLACE}/persistent/passdb.tdb.{k - 1} bs=4096 count=3 conv=notrunc")
+    online(r, 1, 2)
+    r.c.wait_active()
+    r.follow("database-lost", like="db restore")
+    r.type(1, r.read(1, "database-copy", "db show passdb.tdb.0"), shows="damaged", may_fail=True)
+    r.acknowledge()
+
+
+@case("databases", "loss-accepted", "cotdb accept-loss")
+def _(r):
+    leave_node2_behind(r)
+    r.follow("database-lost", ask=2, like="accept-loss", serving=(2,))
+    r.follow("loss-accepted", ask=2, serving=(2,))
+    online(r, 1)
+    r.c.wait_active()
+    r.acknowledge()
+
+
+@case("databases", "data-awaited")
+def _(r):
+    """Without a witness"""
+    standby(r, 2, 1)
+    r.c.shared_file(os.path.basename(base.LOCK_FILE)).unlink()
+    online(r, 2)
+    r.follow("data-awaited", ask=2, like="accept-loss", serving=(2,))
+    online(r, 1)
+    r.c.wait_active()
+    r.acknowledge()
+
+
+@case("databases", "data-awaited", "cotdb begin")
+def _(r):
+    """A new cluster"""
+    standby(r, 2, 1)
+    r.c.shared_file(os.path.basename(base.LOCK_FILE)).unlink()
+    for k in 1, 2:
+        r.c.sh(k, WIPE)
+    online(r, 2)
+    r.type(2, r.read(2, "data-awaited", "begin"))
+    r.c.wait_active(2)
+    smbd.add_user(r.c.node(2))
+    r.expect_cured(2, "data-awaited", serving=(2,))
+    online(r, 1)
+
+
+@case("databases", "disk-unwritable")
+def _(r):
+    """Only the last active node stays with such a disk. dmesg shows the whole machine, so any text will do."""
+    state = disk.PLACE + "/state"
+    standby(r, 1)
+    r.c.sh(2, f"mount --bind -o ro {state} {state}")
+    r.follow("disk-unwritable", ask=2, first=lambda: r.c.sh(2, "umount " + state), serving=(2,))
+    online(r, 1)
+
+
+# ---- the network ----------------------------------------------------------------------------------------------
+
+@case("network", "link-stalled")
+def _(r):
+    r.look("link-stalled", "no answer", may_fail=True, then=r.filter(3, [f"INPUT -s {r.address(1)} -p tcp"]))
+
+
+@case("network", "long-wait")
+def _(r):
+    """For the record of a file that was last used on node3"""
+    put = f"smbclient -U {smbd.CREDENTIALS} -t 100 //127.0.0.1/{smbd.SHARE} -c 'put /etc/hostname far'"
+    r.c.sh(3, put)
+    heal = r.filter(3, [f"INPUT -s {r.address(1)} -p tcp"])
+    waiter = r.c.start(1, put)
+    r.look("long-wait", "WAITS", may_fail=True, then=heal)
+    assert waiter.wait(30) == 0
+
+
+@case("network", "node-inactive")
+def _(r):
+    standby(r, 3)
+    heal = r.filter(3, [f"INPUT -p tcp --{end} 4379" for end in ("sport", "dport")])
+    online(r, 3)
+    r.c.wait("node3 waits for its links", lambda: "link" in (r.c.daemon(3) or {}).get("reason", ""), 30)
+    r.look("node-inactive", "link", on=3, may_fail=True, then=heal)
+
+
+@case("network", "corosync-link-down")
+def _(r):
+    r.reload_corosync(links=[0, 1])
+    r.look("corosync-link-down", "disconnected", may_fail=True, then=r.filter(3, [f"INPUT -d {base.spare_address(3)}"]))
+    r.reload_corosync(links=[0])
+
+
+@case("network", "corosync-stalled")
+def _(r):
+    heals = [r.filter(k, ["INPUT -p udp -m length --length 1401:65535"]) for k in r.everybody()]
+    r.c.run(1, "timeout 3 crm_attribute --name note --update $(head -c 3000 /dev/urandom | base64 -w 0)")
+    r.look("corosync-stalled", "mtu", then=lambda: [heal() for heal in heals])
+
+
+@case("network", "node-blocked")
+def _(r):
+    """A new generation waits for each member's floors"""
+    resume = make(r, "hang-floors", 2)
+    make(r, "engine", 3)
+    r.look("node-blocked", r.c.name(2), may_fail=True, then=resume)
+    r.c.sh(1, "crm_resource --cleanup")
+
+
+# ---- whole nodes ----------------------------------------------------------------------------------------------
+
+@case("nodes", "node-standby")
+def _(r):
+    standby(r, 3)
+    r.follow("node-standby")
+
+
+@case("nodes", "node-banned")
+def _(r):
+    r.c.sh(1, "ctdb ban 600 -n 2 && crm_resource --wait")
+    r.follow("node-banned")
+
+
+@case("nodes", "node-down")
+def _(r):
+    r.c.sh(3, "systemctl stop corosync")
+    r.follow("node-down", on=3)
+
+
+@case("nodes", "no-quorum")
+def _(r):
+    for k in 3, 2:
+        r.c.sh(k, "systemctl stop corosync")
+    r.look("no-quorum", "Activity blocked", may_fail=True,
+           then=lambda: [r.c.sh(k, "systemctl start pacemaker") for k in (2, 3)])
+
+
+@case("nodes", "fencing-failed")
+def _(r):
+    repair = make(r, "no-fencing")
+    r.c.kill(3, hold=True)
+    r.follow("fencing-failed", serving=(1, 2))
+    repair()
+    r.c.sandbox("start", "node3")
+
+
+@case("nodes", "fencing-pending")
+def _(r):
+    """Pacemaker does not know what has happened to the daemon"""
+    r.c.sh(1, "crm configure set p_cotdb.monitor.interval 1h")
+    r.wait(1, "all monitors are changed", lambda: r.c.sh(1, "cibadmin -Q").count('id="p_cotdb_monitor_3600000"') == 3)
+    make(r, "engine-and-supervisor", 3)
+    r.follow("fencing-pending", like="stonith_admin")
+
+
+@case("nodes", "node-unresponsive")
+def _(r):
+    make(r, "stop-engine", 3)
+    r.follow("node-unresponsive")
+
+
+@case("nodes", "fencing-failed", "cotdb confirm-off")
+def _(r):
+    """The node is scrapped before it is fenced, so this case comes last"""
+    make(r, "no-fencing")
+    r.c.kill(3, hold=True)
+    r.read(1, "fencing-failed")
+    make(r, "remove", 3)
+    r.follow("fencing-failed", like="confirm-off", serving=(1, 2))
+
+
+@pytest.mark.long
+@pytest.mark.seconds(1200)
+@pytest.mark.parametrize("group", NODES)
+def test_fixes(cluster, group):
+    c = cluster(NODES[group], "--samba", "--token", "3000", "--timeout", "150", "--disk", "300", "--spare-network",
+                "--param", "ctdb_moves=true", *(word for param in PATIENT.split() for word in ("--param", param)))
+    c.sh(1, NO_RETRY)
+    r = Reader(c)
+    for problem, function, commands in CASES[group]:
+        if problem in os.environ.get("FIXES", problem).split(","):
+            say(f"---- {problem}")
+            r.followed.clear()
+            function(r)
+            assert problem in (name for name, _ in r.followed), "the case has not run the problem's command"
+            assert all(any(line.startswith(command) for _, line in r.followed) for command in commands)
+            r.wait(1, "health is content", lambda: all(p["name"] == "config-warning" for p in r.problems(1)), 60)
+
+
+def test_each_command_has_a_case():
+    """The preprocessor reads the table, however its rows are laid out"""
+    rows = subprocess.run(["cpp", "-P", "-DPROBLEM(id,name,severity,summary,affected,advice,command)=@name command",
+                           SOURCE + "/tools/cotdb/health/problems.def"], capture_output=True, text=True, check=True)
+    with_command = set(re.findall(r'@\s*"([^"]+)"\s+"[^"]', rows.stdout))
+    assert with_command
+    assert with_command - {problem for group in NODES for problem, *_ in CASES[group]} == set()
+    rules = "".join(path.read_text() for path in pathlib.Path(SOURCE, "tools/cotdb/health").glob("*.[ch]"))
+    of_rules = set(re.findall(r'(?:\.|->)command\s*=\s*"([^"]+?)(?: [A-Z]+)?"', rules))
+    assert of_rules
+    assert of_rules - {command for group in NODES for *_, commands in CASES[group] for command in commands} == set()
