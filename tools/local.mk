@@ -13,6 +13,7 @@ libtools_a_SOURCES = \
 	tools/common/name.c tools/common/name.h \
 	tools/common/progress.c tools/common/progress.h \
 	tools/common/quote.c tools/common/quote.h \
+	tools/common/run.c tools/common/run.h \
 	tools/common/tar.c tools/common/tar.h \
 	tools/common/text_list.c tools/common/text_list.h \
 	tools/common/tool.c tools/common/tool.h

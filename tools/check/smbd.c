@@ -4,90 +4,43 @@
 #include "config.h"
 #include "smbd.h"
 
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include "lib/smbd/version.h"
 #include "check.h"
 #include "daemon/common/socket_path.h"
 #include "daemon/samba/mounts.h"
 #include "lib/cotdb.h"
-#include "lib/monotonic.h"
 #include "lib/status/ask.h"
+#include "tools/common/run.h"
 
 #define SMBD	   "/usr/sbin/smbd"
 #define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
 #define STATUS_MS  1000
 
-extern char **environ;
+struct program {
+	const char *const *argv;
+	int err; /* its standard error; -1: none */
+};
 
-/* Whether the end came in time */
-static bool output_copy(int fd, FILE *to)
+static int program_exec(const void *arg)
 {
-	uint64_t end_ms = monotonic_ms() + PROGRAM_MS, now_ms;
-	struct pollfd p = { .fd = fd, .events = POLLIN };
-	char part[4096];
+	const struct program *p = arg;
 
-	while ((now_ms = monotonic_ms()) < end_ms && poll(&p, 1, (int)(end_ms - now_ms)) > 0) {
-		ssize_t len = read(fd, part, sizeof(part));
-
-		if (len <= 0 || fwrite(part, (size_t)len, 1, to) != 1)
-			return len == 0;
-	}
-	return false;
+	return p->err < 0 || dup2(p->err, STDERR_FILENO) >= 0 ? run_exec(p->argv) : EXIT_FAILURE;
 }
 
-/* With those descriptors as its standard output and error (-1: none); 0: it cannot be started */
-static pid_t program_start(const char *const *argv, int out, int err)
-{
-	posix_spawn_file_actions_t actions;
-	pid_t pid;
-
-	(void)posix_spawn_file_actions_init(&actions);
-	(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	(void)posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO);
-	if (err >= 0)
-		(void)posix_spawn_file_actions_adddup2(&actions, err, STDERR_FILENO);
-	else
-		(void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null",
-						       O_WRONLY, 0);
-	if (posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ) !=
-	    0)
-		pid = 0;
-	(void)posix_spawn_file_actions_destroy(&actions);
-	return pid;
-}
-
-/* What a program prints, the caller's to free; NULL where it fails. One that takes too long is not waited for: in a
- * cluster filesystem that hangs it cannot even be killed. */
+/* What a program prints, the caller's to free; NULL where it fails */
 static char *output_of(const char *const *argv, int err)
 {
-	int out[2], status = -1;
-	char *text = NULL;
-	size_t len;
-	FILE *to;
-	pid_t pid;
+	struct run r = run_function(program_exec, &(struct program){ argv, err }, PROGRAM_MS);
 
-	if (pipe2(out, O_CLOEXEC) < 0)
-		return NULL;
-	pid = program_start(argv, out[1], err);
-	(void)close(out[1]);
-	to = open_memstream(&text, &len);
-	if (pid > 0 && to != NULL && output_copy(out[0], to))
-		(void)waitpid(pid, &status, 0);
-	else if (pid > 0)
-		(void)kill(pid, SIGKILL);
-	(void)close(out[0]);
-	if (to != NULL && fclose(to) == 0 && status == 0)
-		return text;
-	free(text);
+	if (r.failure[0] == '\0')
+		return r.output;
+	free(r.output);
 	return NULL;
 }
 

@@ -75,7 +75,6 @@ libcommand_a_SOURCES = \
 	tools/cotdb/top/screen.c tools/cotdb/top/screen.h \
 	tools/cotdb/top/text.c \
 	tools/cotdb/top/top.c tools/cotdb/top/top.h \
-	tools/cotdb/quorum_wait.c tools/cotdb/quorum_wait.h \
 	tools/cotdb/supervisor_act.c tools/cotdb/supervisor_act.h
 
 sbin_PROGRAMS += cotdb

@@ -17,16 +17,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include "tools/common/clean.h"
 #include "daemon/common/state_file.h"
 #include "lib/fd.h"
 #include "lib/json_add.h"
+#include "tools/common/run.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
 
@@ -254,16 +253,14 @@ static int file_keep(struct file *f, bool *is_changed)
 }
 
 /* The script asks each node for it before it stops anything */
-static bool attribute_set(void)
+static bool attribute_set(const struct tool *t)
 {
 	const char *const argv[] = { "attrd_updater", "--name", MIGRATE_KEPT,
 				     "--update",      "kept",	NULL };
-	int status = -1;
-	pid_t pid;
+	struct run r = run_function(run_exec, argv, t->timeout_ms);
 
-	if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)(uintptr_t)argv, environ) == 0)
-		(void)waitpid(pid, &status, 0);
-	return status == 0;
+	free(r.output);
+	return r.failure[0] == '\0';
 }
 
 static int answer_print(const struct file *f, bool is_changed)
@@ -296,7 +293,7 @@ int migrate_smb_conf(struct tool *t, const struct migrate_old *old, bool is_live
 	f.n_lines = migrate_smb_conf_lines(old, &f.lines);
 	if (f.n_lines > 0)
 		code = file_keep(&f, &is_changed);
-	if (code == 0 && f.n_lines > 0 && is_live && !attribute_set())
+	if (code == 0 && f.n_lines > 0 && is_live && !attribute_set(t))
 		code = tool_fail(
 		    t, TOOL_EXIT_FAILED,
 		    "%s is ready, but attrd_updater could not set the node attribute " MIGRATE_KEPT

@@ -7,6 +7,8 @@
 #include "config.h"
 #include "facts.h"
 
+#include <sys/prctl.h>
+
 #define cib_fetch	       mock_cib_fetch
 #define cib_corosync_read      mock_corosync_read
 #define cib_corosync_addresses mock_corosync_addresses

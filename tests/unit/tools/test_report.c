@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/time.h>
 #include "tools/cotdb/report/redact.h"
-#include "tools/cotdb/report/run.h"
+#include "tools/common/run.h"
 
 static int begin(void **state)
 {

@@ -7,12 +7,42 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include "daemon/cib/cib_corosync.h"
 #include "tools/cotdb/ask.h"
 #include "lib/status/field.h"
-#include "tools/cotdb/quorum_wait.h"
+#include "tools/common/run.h"
 #include "tools/cotdb/output/status_text.h"
 #include "daemon/common/supervisor_ask.h"
+
+/* Prints for which nodes corosync waits, if it does. libcmap has no time-out, so this runs in a child. */
+static int quorum_wait_print(const void *arg)
+{
+	struct cib_corosync c = { .is_known = false };
+	char who[CIB_TEXT_SIZE];
+	enum cib_refusal rule = cib_corosync_read(&c) == 0
+				    ? cib_corosync_waits(&c, who, sizeof(who))
+				    : CIB_REFUSAL_NONE;
+
+	(void)arg;
+	if (rule != CIB_REFUSAL_NONE)
+		printf("%s: %s; %s", cib_refusal_row(rule)->sentence, who,
+		       cib_refusal_row(rule)->cure);
+	return 0;
+}
+
+static int without_daemon(struct tool *t, int error)
+{
+	struct run quorum = run_function(quorum_wait_print, NULL, tool_left_ms(t));
+	int code = quorum.len_bytes > 0
+		       ? tool_fail(t, TOOL_EXIT_NOT_RUNNING, "no daemon runs on this node: %s",
+				   quorum.output)
+		       : ask_failed(t, error);
+
+	free(quorum.output);
+	return code;
+}
 
 static int supervisor_status(struct tool *t, const char *why, int error)
 {
@@ -23,9 +53,8 @@ static int supervisor_status(struct tool *t, const char *why, int error)
 				     sizeof(text));
 
 	if (rc != 0 && (error == -ENOENT || error == -ECONNREFUSED) &&
-	    supervisor_is_locked(t->run_dir) != 1 &&
-	    quorum_waits(tool_left_ms(t), text, sizeof(text)))
-		return tool_fail(t, TOOL_EXIT_NOT_RUNNING, "no daemon runs on this node: %s", text);
+	    supervisor_is_locked(t->run_dir) != 1)
+		return without_daemon(t, error);
 	if (rc != 0)
 		return ask_failed(t, error);
 	answer = json_tokener_parse(text);

@@ -9,25 +9,20 @@
 #include "config.h"
 #include "health.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include "daemon/common/supervisor_ask.h"
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
+#include "tools/common/run.h"
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/ask_nodes.h"
 
 #define HANDOVER_MS	 80U /* for a source to pass on what it has, when it stops waiting */
-#define SOURCE_MAX_BYTES (64U << 20)
 #define LARGE_FILE_BYTES (16U << 20)
 
 /* ---- the sources, each in its own process ---- */
@@ -109,88 +104,26 @@ static void configuration_survey(struct tool *t)
 	static char survey[] = "--survey", *words[] = { survey, NULL };
 	static struct tool_failure failure;
 
-	t->arguments = (struct tool_words){ words, 1 };
-	t->is_json = false;
-	t->failure = &failure;
+	/* It takes none of the command's options */
+	*t = (struct tool){ .arguments = { words, 1 }, .failure = &failure };
 	(void)tool_become(t, "cotdb-check");
 	fact_send("pacemaker_error", json_object_new_string(failure.text));
 }
 
-static void (*const source_run[])(struct tool *t) = { configuration_survey, engines_ask,
-						      supervisor_look, files_count };
-enum { SOURCES = sizeof(source_run) / sizeof(source_run[0]) };
-
-/* ---- their parent ---- */
-
 struct source {
-	pid_t pid;
-	int fd; /* -1: it has finished */
-	char *text;
-	size_t len;
+	void (*ask)(struct tool *t);
+	struct tool tool;
 };
 
-/* It gets a process group, for what it starts; and none of our output, whose reader would wait for it */
-static struct source source_start(struct tool *t, void (*run)(struct tool *t))
+static int source_run(const void *arg)
 {
-	struct source s = { .fd = -1 };
-	int fd[2];
+	struct source s = *(const struct source *)arg;
 
-	if (pipe2(fd, O_CLOEXEC) != 0)
-		return s;
-	s.pid = fork();
-	if (s.pid == 0) {
-		(void)setpgid(0, 0);
-		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-		(void)dup2(fd[1], STDOUT_FILENO);
-		(void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
-		run(t);
-		_exit(0);
-	}
-	if (s.pid > 0)
-		(void)setpgid(s.pid, s.pid); /* whoever comes first */
-	(void)close(fd[1]);
-	s.fd = fd[0];
-	return s;
+	s.ask(&s.tool);
+	return 0;
 }
 
-static void source_read(struct source *s)
-{
-	enum { PART_BYTES = 64 << 10 };
-	char *grown = s->len < SOURCE_MAX_BYTES ? realloc(s->text, s->len + PART_BYTES) : NULL;
-	ssize_t n = grown != NULL ? read(s->fd, grown + s->len, PART_BYTES) : -1;
-
-	if (grown != NULL)
-		s->text = grown;
-	if (n > 0) {
-		s->len += (size_t)n;
-		return;
-	}
-	if (n < 0 && s->pid > 0)
-		(void)kill(-s->pid, SIGKILL);
-	(void)close(s->fd);
-	s->fd = -1;
-}
-
-static void sources_wait(struct source *sources, const struct tool *t)
-{
-	for (;;) {
-		struct pollfd p[SOURCES];
-		unsigned int left_ms = tool_left_ms(t);
-		bool is_any_open = false;
-
-		for (size_t i = 0; i < SOURCES; i++) {
-			p[i] = (struct pollfd){ .fd = sources[i].fd, .events = POLLIN };
-			is_any_open |= sources[i].fd >= 0;
-		}
-		if (!is_any_open || poll(p, SOURCES, (int)left_ms) <= 0)
-			return;
-		for (size_t i = 0; i < SOURCES; i++)
-			if (p[i].revents != 0)
-				source_read(&sources[i]);
-		if (left_ms == 0)
-			return;
-	}
-}
+/* ---- their parent ---- */
 
 static void line_take(const char *text, size_t len, json *facts)
 {
@@ -207,35 +140,30 @@ static void line_take(const char *text, size_t len, json *facts)
 	json_object_put(line);
 }
 
-/* One that hangs in the kernel cannot be killed, so it is not waited for */
-static void source_end(struct source *s, json *facts)
+static void lines_take(const char *text, json *facts)
 {
-	const char *end;
-
-	if (s->fd >= 0) {
-		if (s->pid > 0)
-			(void)kill(-s->pid, SIGKILL);
-		(void)close(s->fd);
-	}
-	if (s->pid > 0)
-		(void)waitpid(s->pid, NULL, s->fd >= 0 ? WNOHANG : 0);
-	for (size_t at = 0; at < s->len && (end = memchr(s->text + at, '\n', s->len - at)) != NULL;
-	     at = (size_t)(end - s->text) + 1)
-		line_take(s->text + at, (size_t)(end - s->text) - at, facts);
-	free(s->text);
+	for (const char *end; (end = strchr(text, '\n')) != NULL; text = end + 1)
+		line_take(text, (size_t)(end - text), facts);
 }
 
-json *health_gather(struct tool *t)
+json *health_gather(const struct tool *t)
 {
+	static void (*const asks[])(struct tool *t) = { configuration_survey, engines_ask,
+							supervisor_look, files_count };
+	enum { SURVEY, SOURCES = sizeof(asks) / sizeof(asks[0]) };
 	json *facts = json_object_new_object();
-	struct source sources[SOURCES];
+	struct run runs[SOURCES];
 
-	(void)fflush(stdout);
 	for (size_t i = 0; i < SOURCES; i++)
-		sources[i] = source_start(t, source_run[i]);
-	sources_wait(sources, t);
-	for (size_t i = 0; i < SOURCES; i++)
-		source_end(&sources[i], facts);
+		runs[i] = run_start(source_run, &(struct source){ asks[i], *t });
+	for (size_t i = 0; i < SOURCES; i++) {
+		(void)run_wait(&runs[i], t->deadline_ms);
+		run_end(&runs[i]);
+		lines_take(runs[i].output, facts);
+		free(runs[i].output);
+	}
+	if (runs[SURVEY].failure[0] != '\0' && field(facts, "pacemaker_error") == NULL)
+		add_text(facts, "pacemaker_error", runs[SURVEY].failure);
 	add_number(facts, "time", (uint64_t)time(NULL));
 	return facts;
 }

@@ -44,7 +44,7 @@ extern const struct problem_row problem_table[PROBLEM_COUNT];
 extern const char *const health_status_names[HEALTH_UNKNOWN + 1];
 
 /* gather.c: the facts that can be had until t's deadline; the caller's to put */
-json *health_gather(struct tool *t);
+json *health_gather(const struct tool *t);
 /* count.c: an element of "files" for this element of the status's "databases", or NULL. Opens the file, so the caller
  * must have no lock in it; and may not return, if the file changes under it. */
 json *health_count(json *database, uint32_t pnn);

@@ -18,7 +18,7 @@
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
-#include "run.h"
+#include "tools/common/run.h"
 #include "tools/common/clean.h"
 #include "tools/common/text_list.h"
 #include "tools/cotdb/ask.h"

@@ -6,7 +6,6 @@ libreport_a_SOURCES = \
 	tools/cotdb/report/redact_cib.c \
 	tools/cotdb/report/redact_files.c \
 	tools/cotdb/report/redact_text.c \
-	tools/cotdb/report/run.c tools/cotdb/report/run.h \
 	tools/cotdb/report/terms.c tools/cotdb/report/terms.h
 
 # cotdb report

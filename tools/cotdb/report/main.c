@@ -14,7 +14,7 @@
 #include "lib/fd.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
-#include "run.h"
+#include "tools/common/run.h"
 #include "tools/common/tar.h"
 #include "tools/common/clean.h"
 #include "tools/common/text_list.h"

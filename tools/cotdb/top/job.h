@@ -3,14 +3,11 @@
 #ifndef COTDB_JOB_H
 #define COTDB_JOB_H
 
-#include <stdbool.h>
-#include <stdint.h>
-#include <sys/types.h>
+#include "tools/common/run.h"
 
 struct job {
-	pid_t pid; /* 0: it is not running */
-	int fd;	   /* what it has printed */
-	uint64_t begin_ms, next_ms;
+	struct run run; /* pid 0: it is not running */
+	uint64_t next_ms;
 };
 
 /* It is not running, and has rested: ten times as long as its last run took, and two seconds at least */

@@ -6,7 +6,6 @@
 #include "top.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 #include "lib/monotonic.h"
 
 #define REREADS_MAX  3U /* in a row, for keys that may never appear */
@@ -34,13 +33,6 @@ static const struct source {
 };
 
 /* ---- reading ---- */
-
-static int source_run(const void *arg)
-{
-	const struct source *s = arg;
-
-	return execvp(s->argv[0], (char *const *)s->argv);
-}
 
 static void index_add(json *index, const char *key, const char *name)
 {
@@ -133,7 +125,7 @@ bool names_poll(struct top *t)
 			n->read_ms = monotonic_ms();
 			has_news = true;
 		} else if (n->is_wanted && job_is_due(&n->job)) {
-			job_start(&n->job, source_run, s);
+			job_start(&n->job, run_exec, s->argv);
 		}
 	}
 	return has_news;

@@ -113,9 +113,9 @@ bool top_is_busy(const struct top *t)
 	bool is_busy = false;
 
 	for (size_t i = 0; i < NAME_SOURCES; i++)
-		is_busy |= t->names[i].job.pid != 0;
+		is_busy |= t->names[i].job.run.pid != 0;
 	for (size_t i = 0; i < LOCK_DATABASES; i++)
-		is_busy |= t->locks[i].job.pid != 0 && t->locks[i].found == NULL;
+		is_busy |= t->locks[i].job.run.pid != 0 && t->locks[i].found == NULL;
 	return is_busy;
 }
 
