@@ -17,6 +17,16 @@ const struct cib_rule_row *cib_refusal_row(enum cib_refusal rule)
 	return &rules[rule];
 }
 
+/* Whether the nodes that are here would have quorum without wait_for_all, if each has one vote (votequorum(5)) */
+static bool votes_suffice(const struct cib_corosync *c)
+{
+	size_t here = 0;
+
+	for (size_t i = 0; i < c->n_members; i++)
+		here += !c->members[i].is_missing;
+	return 2 * here + (c->is_two_node || c->has_auto_tie_breaker) > c->n_members;
+}
+
 enum cib_refusal cib_corosync_waits(const struct cib_corosync *c, char *text, size_t size)
 {
 	char names[256] = "";
@@ -37,5 +47,6 @@ enum cib_refusal cib_corosync_waits(const struct cib_corosync *c, char *text, si
 	if (len == 0 || (!c->is_waiting_for_all && !c->is_without_quorum))
 		return CIB_REFUSAL_NONE;
 	(void)snprintf(text, size, "waiting for %s", names);
-	return c->is_waiting_for_all ? CIB_REFUSAL_WAIT_FOR_ALL : CIB_REFUSAL_NO_QUORUM;
+	return c->is_waiting_for_all && votes_suffice(c) ? CIB_REFUSAL_WAIT_FOR_ALL
+							 : CIB_REFUSAL_NO_QUORUM;
 }

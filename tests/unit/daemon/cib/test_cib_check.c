@@ -547,6 +547,9 @@ static void waits_for_all(void **state)
 	corosync.is_without_quorum = true;
 	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_REFUSAL_NO_QUORUM);
 	corosync.is_waiting_for_all = true;
+	/* One vote of two is too few anyway */
+	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)), CIB_REFUSAL_NO_QUORUM);
+	corosync.is_two_node = true;
 	assert_int_equal(cib_corosync_waits(&corosync, text, sizeof(text)),
 			 CIB_REFUSAL_WAIT_FOR_ALL);
 	assert_string_equal(text, "waiting for node1");
