@@ -41,6 +41,16 @@ groups:
           summary: Clustered Samba works, but has a problem that needs attention.
           description: "{{ $labels.problem }}: run cotdb health on any node to see the details, and the fix."
 
+      # A node without a daemon, such as one that only votes, never knows
+      - alert: CotdbUnknown
+        expr: max without (instance) (cotdb_health_status == 3 and cotdb_up == 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A node cannot tell whether users can work.
+          description: Run cotdb health to see what is not known, and why.
+
       - alert: CotdbSlowRequests
         expr: >-
           histogram_quantile(0.99, sum without (db_id) (rate(cotdb_call_duration_seconds_bucket[5m]))) > 1

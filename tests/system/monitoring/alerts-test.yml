@@ -87,6 +87,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="CotdbNoNodeActive",cluster="x"}', value: 1}
 
+  - name: a server that knows too little, and in another cluster a node that only votes
+    interval: 15s
+    input_series:
+      - {series: 'cotdb_up{cluster="x",instance="a"}', values: 1x30}
+      - {series: 'cotdb_health_status{cluster="x",instance="a"}', values: 3x30}
+      - {series: 'cotdb_up{cluster="y",instance="b"}', values: 0x30}
+      - {series: 'cotdb_health_status{cluster="y",instance="b"}', values: 3x30}
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="CotdbUnknown",cluster="x"}', value: 1}
+
   - name: all nodes are gone
     interval: 15s
     input_series:

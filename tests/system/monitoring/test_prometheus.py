@@ -30,6 +30,20 @@ def test_rules():
     assert {*re.findall(r"- alert: (\w+)", RULES.read_text())} == {*re.findall(r'alertname="(\w+)"', tested)}
 
 
+def test_the_dashboard_shows_the_worst(tmp_path):
+    """Each node is its health status, and whether its daemon runs"""
+    query = next(query for title, query, _ in dashboard_queries() if title == "Health")
+    cases = {((0, 1), (0, 1)): 0, ((2, 1), (3, 1)): 2, ((2, 1), (1, 1)): 2, ((1, 1), (3, 1)): 1, ((0, 1), (3, 1)): 3,
+             ((0, 1), (3, 0)): 0, ((3, 0), (3, 0)): 3, ((2, 0), (3, 0)): 2}
+    tests = [{"interval": "1m",
+              "input_series": [{"series": f'cotdb_{metric}{{instance="{k}"}}', "values": str(value)}
+                               for k, node in enumerate(nodes) for metric, value in zip(("health_status", "up"), node)],
+              "promql_expr_test": [{"expr": query, "exp_samples": [{"labels": "{}", "value": shown}]}]}
+             for nodes, shown in cases.items()]
+    (tmp_path / "test.yml").write_text(json.dumps({"tests": tests}))
+    subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], check=True)
+
+
 class Prometheus:
     """On the clients' network of a sandbox"""
 
