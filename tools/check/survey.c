@@ -7,7 +7,8 @@
  *                                "is_voter": false, "is_standby": false, "is_banned": false, "is_in_maintenance": false,
  *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long) }
  *                                   (null: it is not configured, or never runs there) }, ... ],
- *                   "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ] } }, or { "pacemaker_error": "why" }
+ *                   "cotdb", "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ] } },
+ *     or { "pacemaker_error": "why" }
  *     (RESOURCE: { "resource": "c_smbd", "is_disabled": false, "stopped_ms": 5000 (on all online nodes) })
  *  { "corosync": { "pnn": 0, "name": "node1" (of this node), "is_quorate": true } }
  *  { "findings": [ as cotdb check prints them ] }, again when there may be more; and at last { "is_checked": true }
@@ -108,7 +109,7 @@ static json *resource_json(const struct cib *cib, const struct cib_primitive *p)
 static json *pacemaker_json(const struct cib *cib)
 {
 	json *to = json_object_new_object(), *nodes = json_object_new_array();
-	json *addresses = json_object_new_array(), *smbd = NULL;
+	json *addresses = json_object_new_array(), *cotdb = NULL, *smbd = NULL;
 
 	for (size_t i = 0; i < cib->n_nodes; i++)
 		if (cib_node_id(&cib->nodes[i]) != 0 && cib->nodes[i].name != NULL)
@@ -118,10 +119,13 @@ static json *pacemaker_json(const struct cib *cib)
 
 		if (cib_is_address(p))
 			json_object_array_add(addresses, resource_json(cib, p));
+		if (cib_is_cotdb(p) && cotdb == NULL)
+			cotdb = resource_json(cib, p);
 		if (cib_is_smbd(p) && smbd == NULL)
 			smbd = resource_json(cib, p);
 	}
 	json_object_object_add(to, "nodes", nodes);
+	json_object_object_add(to, "cotdb", cotdb);
 	json_object_object_add(to, "smbd", smbd);
 	json_object_object_add(to, "addresses", addresses);
 	return to;

@@ -61,7 +61,6 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_databases.c \
 	tools/cotdb/health/judge_nodes.c \
 	tools/cotdb/health/judge_samba.c \
-	tools/cotdb/health/metrics.c \
 	tools/cotdb/health/problems.def \
 	tools/cotdb/health/text.c \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \

@@ -13,9 +13,6 @@ struct clients;
 
 #define JSON_STYLE (JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)
 
-/* A link or corosync that has moved nothing for so long is worth a warning */
-#define STALLED_MS 3000U
-
 static inline void add_boot_id(json *to, uint64_t boot_id)
 {
 	char text[17];
@@ -46,17 +43,15 @@ json *status_pacemaker_json(struct engine *e);
 json *status_options_json(const struct engine *e);
 json *status_timeouts_json(const struct engine *e); /* "timeouts_ms" */
 json *status_corosync_json(struct engine *e);
-json *status_warnings_json(struct engine *e, const struct core_status *c);
-/* status_nodes.c, with sentences for "warnings" */
+json *status_warnings_json(struct engine *e);
+/* status_nodes.c */
 json *status_nodes_json(struct engine *e);
-void status_nodes_warn(json *warnings, const struct engine *e);
 /* status_processes.c */
 json *status_processes_json(struct clients *s);
 json *status_samba_json(struct clients *s);
-/* status_addresses.c, with sentences for "warnings" */
+/* status_addresses.c */
 json *status_addresses_json(const struct engine *e);
 json *status_not_serving_json(const struct engine *e);
-void status_addresses_warn(json *warnings, const struct engine *e);
 /* status_clients.c */
 json *status_clients_json(struct clients *s, uint64_t now_ms);
 json *status_waiting_json(struct clients *s, uint64_t now_ms);
@@ -65,13 +60,11 @@ void status_databases_add(json *to, struct engine *e);
 void status_numbers_add(json *to, const struct engine *e, const struct core_status *c);
 /* status_recovery.c */
 json *status_recovery_json(struct engine *e, const struct core_status *c, uint64_t now_ms);
-/* status_space.c, with sentences for "warnings" */
+/* status_space.c */
 json *status_space_json(const struct engine *e);
-void status_space_warn(json *warnings, const struct engine *e);
-/* status_floors.c, which adds sentences to the list of warnings */
-json *status_floors_json(struct engine *e, const struct core_status *c, json *warnings,
-			 uint64_t now_ms);
-/* status_kept.c: "persistent_dir", "copies", and sentences of its own in the list of warnings */
-void status_kept_add(json *to, struct engine *e, json *warnings);
+/* status_floors.c */
+json *status_floors_json(struct engine *e, const struct core_status *c, uint64_t now_ms);
+/* status_kept.c: "persistent_dir" and "copies" */
+void status_kept_add(json *to, struct engine *e);
 
 #endif

@@ -94,21 +94,3 @@ json *status_nodes_json(struct engine *e)
 			json_object_array_add(list, peer_json(e, &n));
 	}
 }
-
-void status_nodes_warn(json *warnings, const struct engine *e)
-{
-	char text[CORE_NAME_SIZE + 160];
-	struct core_node_status n;
-
-	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++) {
-		uint64_t silent_ms = ms_since(monotonic_ms(), n.silent_since_ms);
-
-		if (n.state != CORE_NODE_ACTIVE || silent_ms < STALLED_MS)
-			continue;
-		snprintf(text, sizeof(text),
-			 "%s has acknowledged no data for %" PRIu64 " s; if it does not hang, "
-			 "check the firewalls and the MTU between the nodes",
-			 n.name, silent_ms / 1000);
-		json_object_array_add(warnings, json_object_new_string(text));
-	}
-}

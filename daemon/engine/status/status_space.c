@@ -35,22 +35,3 @@ json *status_space_json(const struct engine *e)
 	}
 	return list;
 }
-
-void status_space_warn(json *warnings, const struct engine *e)
-{
-	char text[4600];
-
-	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_FOLDERS; i++) {
-		const struct space *s = space_seen(e, i);
-
-		if (s == NULL || s->level == SPACE_ENOUGH)
-			continue;
-		space_advice(s, text, sizeof(text));
-		json_object_array_add(warnings, json_object_new_string(text));
-	}
-	if (space_is_short(e))
-		json_object_array_add(
-		    warnings,
-		    json_object_new_string("this node cannot store more data; it stays active only "
-					   "because no other active node can take over"));
-}

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* status_world.c: what the engine depends on: its helpers, Pacemaker, corosync; and warnings of it, for status.c */
-#include <stdio.h>
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/clients/client_private.h"
 #include "daemon/engine/cluster/cluster.h"
+#include "daemon/engine/space.h"
 #include "status_json.h"
 
 static void add_helper(json *to, const struct helper_status *h)
@@ -96,34 +96,8 @@ json *status_corosync_json(struct engine *e)
 	return to;
 }
 
-/* The node is active all the same, so nothing else would draw an admin's eye to it */
-static void lock_warn(json *list, const struct core_status *c)
-{
-	enum reason why = c->gate[CORE_GATE_LOCK].reason;
-	char text[640];
-
-	if (c->view != CORE_VIEW_ACTIVE || why == REASON_NONE || why == REASON_LOCK_PENDING)
-		return;
-	snprintf(text, sizeof(text), "no node can join: %s (%s)", reason_row(why)->text,
-		 c->gate[CORE_GATE_LOCK].text);
-	json_object_array_add(list, json_object_new_string(text));
-}
-
-static void corosync_warn(json *list, const struct engine *e)
-{
-	uint64_t ms = cluster_undelivered_ms(e);
-	char text[256];
-
-	if (ms < STALLED_MS)
-		return;
-	snprintf(text, sizeof(text),
-		 "corosync has delivered no message for %" PRIu64 " s; if its log repeats "
-		 "\"Retransmit List\", check the MTU between the nodes",
-		 ms / 1000);
-	json_object_array_add(list, json_object_new_string(text));
-}
-
-json *status_warnings_json(struct engine *e, const struct core_status *c)
+/* What no field shows. `cotdb status` adds what the rules of `cotdb health` find in the fields. */
+json *status_warnings_json(struct engine *e)
 {
 	json *list = json_object_new_array();
 
@@ -142,11 +116,11 @@ json *status_warnings_json(struct engine *e, const struct core_status *c)
 		    list, json_object_new_string(
 			      "no recovery lock is configured: a node that does not share the "
 			      "cluster file system can join unnoticed; set recovery_lock"));
-	lock_warn(list, c);
-	corosync_warn(list, e);
-	status_nodes_warn(list, e);
-	status_space_warn(list, e);
-	status_addresses_warn(list, e);
+	if (space_is_short(e))
+		json_object_array_add(
+		    list,
+		    json_object_new_string("this node cannot store more data; it stays active only "
+					   "because no other active node can take over"));
 	if (e->clients->refused_elsewhere > 0)
 		json_object_array_add(
 		    list,

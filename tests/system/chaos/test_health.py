@@ -222,7 +222,7 @@ def test_links(cluster):
         c.sh(k, "iptables -A INPUT -p udp -m length --length 1401:65535 -j DROP")
     c.run(1, "timeout 3 crm_attribute --name note --update $(head -c 3000 /dev/urandom | base64 -w 0)")
     named(c, 2, "corosync-stalled")
-    assert "corosync has delivered no message" in c.run(2, "cotdb status").stdout
+    assert "corosync delivers no messages" in c.run(2, "cotdb status").stdout
 
 
 @pytest.mark.long

@@ -45,7 +45,7 @@ def expect_served(c, value, *numbers):
 def expect_database_waits(c, k, holder=None):
     c.wait_active(k)
     assert get(c, k) is None
-    warning, = (w for w in cotdb_status(c, k)["warnings"] if DB in w and "NOT SERVED" in w)
+    warning, = (w for w in cotdb_status(c, k)["warnings"] if DB in w and "is not served" in w)
     if holder:
         assert c.name(holder) in warning
         assert any(DB in line and c.name(holder) in line for line in c.run(k, "cotdb health").stdout.splitlines())

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * judge.c: judge json|text|status READS: for each line of facts on standard input, what cotdb health makes of them,
- * or what cotdb status and cotdb recovery print.
+ * judge.c: judge json|text|status|warnings READS: for each line of facts on standard input, what cotdb health makes of them,
+ * or what cotdb status and cotdb recovery print; "warnings" only reads what cotdb status needs for those.
  *
  * The functions of field.h are replaced by ones that also write a line to the file READS: the function, the place of
  * the object in the facts or in the report ("-": neither), and the path. real_fields.py checks these lines.
@@ -128,6 +128,8 @@ int main(int argc, char **argv)
 		place_set(facts, text_copy(""));
 		if (strcmp(argv[1], "status") == 0)
 			status_print(facts);
+		else if (strcmp(argv[1], "warnings") == 0)
+			health_warnings_add(field(facts, "status"));
 		else
 			health_print(facts, strcmp(argv[1], "text") == 0);
 		json_object_put(facts);

@@ -2,22 +2,16 @@
 /* health.c: cotdb health. Its exit codes are those of a monitoring plugin, not of exit.def. */
 #include "commands.h"
 
-#include "lib/monotonic.h"
 #include "lib/status/field.h"
 #include "tools/common/json_print.h"
 #include "tools/cotdb/health/health.h"
 
 int command_health(struct tool *t)
 {
-	json *facts, *report;
+	json *facts, *report = health_report(t, &facts);
+	int code = (int)field_number(report, "code", HEALTH_UNKNOWN);
 	bool is_printed;
-	int code;
 
-	if (!t->has_timeout)
-		t->deadline_ms = monotonic_ms() + HEALTH_WAIT_MS;
-	facts = health_gather(t);
-	report = health_judge(facts);
-	code = (int)field_number(report, "code", HEALTH_UNKNOWN);
 	if (t->is_json) {
 		is_printed = json_print(stdout, json_object_get(report), JSON_ON_LINES);
 	} else {

@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 #include "tools/cotdb/ask.h"
-#include "tools/cotdb/health/health.h"
+#include "tools/cotdb/health/judge.h"
 #include "lib/status/histogram_field.h"
-#include "lib/reason.h"
+#include "lib/utf8.h"
 #include "daemon/common/supervisor_ask.h"
 
 struct metric {
@@ -21,12 +21,12 @@ struct metric {
 
 /* What is reported */
 struct subject {
-	struct json_object *status;
+	struct json_object *status, *report;
 	const char *reason;
 	bool is_up;
 };
 
-/* A list of the status, and the labels of its elements with their fields. Prometheus takes no series twice, but two
+/* A list of the status or of health's report, and the labels of its elements with their fields. Prometheus takes no series twice, but two
  * nodes may have one name, or two options one folder: the second label tells them apart. */
 struct list {
 	const char *name;
@@ -44,17 +44,21 @@ static void head_print(const struct metric *m)
 	printf("# HELP cotdb_%s %s\n# TYPE cotdb_%s %s\n", m->name, m->help, m->name, m->type);
 }
 
+/* One byte that is not UTF-8 would make Prometheus refuse all metrics */
 static void label_print(const char *label, const char *text)
 {
 	printf("%s=\"", label);
-	for (; *text != '\0'; text++) {
-		if (*text == '\n') {
-			fputs("\\n", stdout);
-			continue;
-		}
-		if (*text == '\\' || *text == '"')
-			putchar('\\');
-		putchar(*text);
+	while (*text != '\0') {
+		uint32_t c = 0;
+		size_t len = utf8_character((const uint8_t *)text, 4, &c);
+
+		if (len == 0)
+			putchar('?');
+		else if (c == '\\' || c == '"' || c == '\n')
+			printf("\\%c", c == '\n' ? 'n' : *text);
+		else
+			fwrite(text, 1, len, stdout);
+		text += len > 0 ? len : 1;
 	}
 	putchar('"');
 }
@@ -129,8 +133,9 @@ static void value_print(const struct metric *m, struct element of, const char *p
 		printf(" %llu\n", (unsigned long long)n);
 }
 
+/* With a text, the value is whether the field has that text */
 static void list_print(const struct metric *m, struct json_object *status, const struct list *list,
-		       const char *path)
+		       const char *path, const char *text)
 {
 	bool has_head = false;
 
@@ -142,7 +147,12 @@ static void list_print(const struct metric *m, struct json_object *status, const
 		if (!has_head)
 			head_print(m);
 		has_head = true;
-		value_print(m, (struct element){ list, one }, path);
+		if (text == NULL) {
+			value_print(m, (struct element){ list, one }, path);
+			continue;
+		}
+		series_print(m, "", (struct element){ list, one }, NULL);
+		printf(" %d\n", field_is(one, path, text));
 	}
 }
 
@@ -154,7 +164,7 @@ static void field_print(const struct metric *m, struct json_object *status, cons
 		size_t len = strlen(list->name);
 
 		if (strncmp(path, list->name, len) == 0 && strncmp(path + len, "[].", 3) == 0)
-			list_print(m, status, list, path + len + 3);
+			list_print(m, status, list, path + len + 3, NULL);
 	}
 	if (field(status, path) == NULL)
 		return;
@@ -180,14 +190,7 @@ static void reason_print(const struct metric *m, const struct subject *s)
 
 static void node_active_print(const struct metric *m, const struct subject *s)
 {
-	for (size_t i = 0; i < field_count(s->status, "nodes"); i++) {
-		struct json_object *node = field_at(s->status, "nodes", i);
-
-		if (i == 0)
-			head_print(m);
-		series_print(m, "", (struct element){ &lists[LIST_NODES], node }, NULL);
-		printf(" %d\n", strcmp(field_text(node, "state", ""), "active") == 0);
-	}
+	list_print(m, s->status, &lists[LIST_NODES], "state", "active");
 }
 
 static void copies_kept_print(const struct metric *m, const struct subject *s)
@@ -214,6 +217,56 @@ static void events_print(const struct metric *m, const struct subject *s)
 	}
 }
 
+/* ---- the rows HEALTH_NUMBER. What is not known has no series. ---- */
+
+static void status_print(const struct metric *m, const struct subject *s)
+{
+	field_print(m, s->report, "code");
+}
+
+static void problem_print(const struct metric *m, const struct subject *s)
+{
+	head_print(m);
+	for (const struct problem_row *row = problem_table; row < problem_table + PROBLEM_COUNT;
+	     row++) {
+		size_t n = 0;
+
+		FOR_EACH_IN (problem, field(s->report, "problems")) {
+			size_t nodes = field_count(problem, "nodes");
+
+			if (field_is(problem, "name", row->name))
+				n += nodes > 0 ? nodes : 1;
+		}
+		printf("cotdb_%s{problem=\"%s\",severity=\"%s\"} %zu\n", m->name, row->name,
+		       health_status_names[row->severity], n);
+	}
+}
+
+static void smbd_up_print(const struct metric *m, const struct subject *s)
+{
+	list_print(m, s->report, &lists[LIST_NODES], "smbd", "up");
+}
+
+static void connections_print(const struct metric *m, const struct subject *s)
+{
+	field_print(m, s->report, "nodes[].smb_connections");
+}
+
+static void served_print(const struct metric *m, const struct subject *s)
+{
+	field_print(m, s->report, "databases[].is_served");
+}
+
+static void records_print(const struct metric *m, const struct subject *s)
+{
+	field_print(m, s->report, "databases[].records");
+}
+
+static void size_print(const struct metric *m, const struct subject *s)
+{
+	field_print(m, s->report, "databases[].size_bytes");
+}
+
 /* ---- all ---- */
 
 static const struct {
@@ -229,55 +282,55 @@ static const struct {
 #define DATABASE_HISTOGRAM(member, field, ...)                                                     \
 	DATABASE_NUMBER(member, field, histogram, __VA_ARGS__)
 #define DERIVED_NUMBER(name, type, metric, help) { { metric, #type, help }, NULL, name##_print },
+#define HEALTH_NUMBER(...)			 DERIVED_NUMBER(__VA_ARGS__)
 #include "lib/number.def"
 };
 
-static int metrics_print(struct json_object *status, const char *reason, bool is_up)
+static int metrics_print(const struct subject *s)
 {
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		if (rows[i].print != NULL)
-			rows[i].print(&rows[i].metric, &(struct subject){ status, reason, is_up });
+			rows[i].print(&rows[i].metric, s);
 		else
-			field_print(&rows[i].metric, status, rows[i].path);
+			field_print(&rows[i].metric, s->status, rows[i].path);
 	}
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
 /* The engine does not answer: its supervisor may, and else nobody is there */
-static int metrics_without_engine(struct tool *t, int error)
+static int metrics_without_engine(struct tool *t, json *facts, json *report)
 {
-	struct supervisor_answer answer;
-	struct json_object *status;
-	unsigned int left_ms = tool_left_ms(t);
-	int rc = supervisor_ask(t->run_dir, "status", left_ms != 0 ? left_ms : 1, &answer), code;
+	int error = -(int)field_number(facts, "engine_error", ETIMEDOUT), code;
+	json *supervisor = field(facts, "supervisor"), *status;
 
-	if (rc != 0 && rc != -ENOENT && rc != -ECONNREFUSED)
+	if (error == -EACCES || error == -EPERM || error == -EOPNOTSUPP || error == -EBADMSG ||
+	    (supervisor == NULL && supervisor_is_locked(t->run_dir) != 0))
 		return ask_failed(t, error);
-	health_metrics_print(t, NULL);
 	status = json_object_new_object();
-	json_object_object_add(status, "is_active", json_object_new_boolean(0));
-	code =
-	    metrics_print(status, rc == 0 ? reason_row(answer.reason)->name : "stopped", rc == 0);
+	add_bool(status, "is_active", false);
+	code = metrics_print(&(struct subject){
+	    status, report, field_text(supervisor, "reason", "stopped"), supervisor != NULL });
 	json_object_put(status);
 	return code;
 }
 
 int command_metrics(struct tool *t)
 {
-	struct json_object *status = NULL;
-	int rc, code;
+	json *facts, *report, *status;
+	int code;
 
 	if (t->is_json)
 		return tool_fail(
 		    t, TOOL_EXIT_USAGE,
 		    "metrics has a format of its own; status reports the same as JSON");
-	rc = ask_status_early(t, &status);
-	if (rc == -EACCES || rc == -EPERM || rc == -EOPNOTSUPP || rc == -EBADMSG)
-		return ask_failed(t, rc);
-	if (rc != 0)
-		return metrics_without_engine(t, rc);
-	health_metrics_print(t, status);
-	code = metrics_print(status, field_text(status, "reason", "none"), true);
-	json_object_put(status);
+	report = health_report(t, &facts);
+	status = field(facts, "status");
+	if (status != NULL)
+		code = metrics_print(&(struct subject){
+		    status, report, field_text(status, "reason", "none"), true });
+	else
+		code = metrics_without_engine(t, facts, report);
+	json_object_put(report);
+	json_object_put(facts);
 	return code;
 }

@@ -13,6 +13,7 @@
 #include "tools/cotdb/ask.h"
 #include "lib/status/field.h"
 #include "tools/common/run.h"
+#include "tools/cotdb/health/health.h"
 #include "tools/cotdb/output/status_text.h"
 #include "daemon/common/supervisor_ask.h"
 
@@ -92,6 +93,7 @@ int command_status(struct tool *t)
 		return supervisor_status(t, "it closed the connection", rc);
 	if (rc != 0)
 		return ask_failed(t, rc);
+	health_warnings_add(status);
 	is_active = field_bool(status, "is_active", false);
 	if (t->is_json)
 		return tool_print_json(t, status, is_active ? TOOL_EXIT_OK : TOOL_EXIT_NOT_ACTIVE);

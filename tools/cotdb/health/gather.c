@@ -22,7 +22,8 @@
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/ask_nodes.h"
 
-#define HANDOVER_MS	 80U /* for a source to pass on what it has, when it stops waiting */
+#define BRIEF_MS	 800U /* with the start and the end of the command, less than a second */
+#define HANDOVER_MS	 80U  /* for a source to pass on what it has, when it stops waiting */
 #define LARGE_FILE_BYTES (16U << 20)
 
 /* ---- the sources, each in its own process ---- */
@@ -148,8 +149,8 @@ static void lines_take(const char *text, json *facts)
 
 json *health_gather(const struct tool *t)
 {
-	static void (*const asks[])(struct tool *t) = { configuration_survey, engines_ask,
-							supervisor_look, files_count };
+	static void (*const asks[])(struct tool * t) = { configuration_survey, engines_ask,
+							 supervisor_look, files_count };
 	enum { SURVEY, SOURCES = sizeof(asks) / sizeof(asks[0]) };
 	json *facts = json_object_new_object();
 	struct run runs[SOURCES];
@@ -166,4 +167,30 @@ json *health_gather(const struct tool *t)
 		add_text(facts, "pacemaker_error", runs[SURVEY].failure);
 	add_number(facts, "time", (uint64_t)time(NULL));
 	return facts;
+}
+
+/* Whether a longer wait could change the verdict. A silent engine may only be slow. */
+static bool verdict_is_open(json *facts, json *report)
+{
+	return field_count(report, "unknown") > 0 &&
+	       (field_number(report, "code", 0) != HEALTH_CRITICAL ||
+		field(facts, "status") == NULL);
+}
+
+/* A node that hangs should not delay a critical verdict, and one that is busy should not make it unknown */
+json *health_report(const struct tool *t, json **facts)
+{
+	struct tool round = *t;
+
+	if (!t->has_timeout)
+		round.deadline_ms = monotonic_ms() + BRIEF_MS;
+	for (;; round = *t) {
+		json *report = health_judge(*facts = health_gather(&round));
+		bool is_late = tool_left_ms(&round) <= HANDOVER_MS;
+
+		if (!is_late || !verdict_is_open(*facts, report) || tool_left_ms(t) < BRIEF_MS)
+			return report;
+		json_object_put(report);
+		json_object_put(*facts);
+	}
 }

@@ -21,9 +21,6 @@
 #include "lib/json_add.h"
 #include "tools/common/tool.h"
 
-/* With the start and the end of the command, that is less than a second */
-#define HEALTH_WAIT_MS 800U
-
 /* The exit codes of a monitoring plugin (Monitoring Plugins Development Guidelines, "Plugin Return Codes") */
 enum health_status { HEALTH_OK, HEALTH_WARNING, HEALTH_CRITICAL, HEALTH_UNKNOWN };
 
@@ -43,17 +40,18 @@ extern const struct problem_row problem_table[PROBLEM_COUNT];
 /* "ok", "warning", "critical", "unknown" */
 extern const char *const health_status_names[HEALTH_UNKNOWN + 1];
 
-/* gather.c: the facts that can be had until t's deadline; the caller's to put */
+/* gather.c: gathers and judges, until t's deadline at most. The report and *facts are the caller's to put. */
+json *health_report(const struct tool *t, json **facts);
+/* The facts that can be had until t's deadline; the caller's to put */
 json *health_gather(const struct tool *t);
 /* count.c: an element of "files" for this element of the status's "databases", or NULL. Opens the file, so the caller
  * must have no lock in it; and may not return, if the file changes under it. */
 json *health_count(json *database, uint32_t pnn);
 /* judge.c: the report, which is the caller's to put. Borrows the facts, which may be anything. */
 json *health_judge(json *facts);
+/* Appends to the "warnings" of an engine's status what the same rules find in that status alone */
+void health_warnings_add(json *status);
 /* text.c */
 void health_text(json *report, FILE *out);
-/* metrics.c: gathers, judges, and prints the rows HEALTH_NUMBER of lib/number.def, within HEALTH_WAIT_MS and t's
- * deadline. status: the engine's if the caller has it, or NULL; borrowed. */
-void health_metrics_print(const struct tool *t, json *status);
 
 #endif

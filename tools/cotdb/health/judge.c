@@ -2,8 +2,8 @@
 /*
  * judge.c: from the facts to the report, without I/O or a clock.
  *
- * A source that was late is no problem, or a busy node would raise alarms: the report lists it under "unknown". What
- * hangs is known from the engines instead, which watch each other and corosync all the time.
+ * A source that was late is no problem: the report lists it under "unknown", and is then not OK. What hangs is known from
+ * the engines instead, which watch each other and corosync all the time.
  */
 #include "config.h"
 #include "judge.h"
@@ -14,6 +14,9 @@
 #include <time.h>
 #include "lib/shell_word.h"
 #include "tools/common/text_list.h"
+#include "tools/cotdb/output/status_text.h"
+
+#define WARNINGS_MAX 16U /* of one problem */
 
 const struct problem_row problem_table[PROBLEM_COUNT] = {
 #define PROBLEM(id, name, severity, ...) [PROBLEM_##id] = { name, HEALTH_##severity, __VA_ARGS__ },
@@ -169,29 +172,32 @@ static void judge_findings(struct judge *j)
 
 /* ---- the report ---- */
 
-/* Takes the text */
-static void unknown_add(json *list, char *text)
+void unknown_addf(struct judge *j, const char *format, ...)
 {
-	json_object_array_add(list, json_object_new_string(text));
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	text = text_vformat(format, args);
+	va_end(args);
+	json_object_array_add(j->unknown, json_object_new_string(text));
 	free(text);
 }
 
-static json *unknown_json(const struct judge *j)
+static void judge_sources(struct judge *j)
 {
 	const char *error = field_text(j->facts, "pacemaker_error", "no answer in time");
-	json *list = json_object_new_array();
 
 	if (j->own == NULL)
-		unknown_add(list, text_copy("databases, and the other nodes' daemons: this node's "
-					    "engine is needed to ask them"));
+		unknown_addf(j, "databases, and the other nodes' daemons: this node's engine is "
+				"needed to ask them");
 	FOR_EACH_NODE (n, j)
 		if (j->own != NULL && n->status == NULL && n->state <= NODE_JOINING)
-			unknown_add(list, text_format("details of %s: no answer in time", n->name));
+			unknown_addf(j, "details of %s: no answer in time", n->name);
 	if (field(j->facts, "pacemaker") == NULL)
-		unknown_add(list, text_format("Pacemaker's state and configuration: %s", error));
+		unknown_addf(j, "Pacemaker's state and configuration: %s", error);
 	else if (!field_bool(j->facts, "is_checked", false))
-		unknown_add(list, text_copy("some findings of cotdb check: no answer in time"));
-	return list;
+		unknown_addf(j, "some findings of cotdb check: %s", error);
 }
 
 static void tables_add(json *report, const struct judge *j)
@@ -234,7 +240,9 @@ static const char *refusal_of(json *facts)
 
 json *health_judge(json *facts)
 {
-	struct judge j = { .facts = facts, .own = field(facts, "status") };
+	struct judge j = { .facts = facts,
+			   .own = field(facts, "status"),
+			   .unknown = json_object_new_array() };
 	json *report = json_object_new_object(), *problems = json_object_new_array();
 	const char *refusal = refusal_of(facts);
 	enum health_status status = HEALTH_OK;
@@ -247,6 +255,9 @@ json *health_judge(json *facts)
 		judge_samba(&j);
 		judge_databases(&j);
 		judge_findings(&j);
+		judge_sources(&j);
+	} else {
+		unknown_addf(&j, "%s", refusal);
 	}
 	for (size_t i = 0; i < PROBLEM_COUNT; i++) {
 		for (size_t k = 0; k < json_object_array_length(j.problems[i]); k++) {
@@ -257,18 +268,69 @@ json *health_judge(json *facts)
 		}
 		json_object_put(j.problems[i]);
 	}
+	if (status == HEALTH_OK && json_object_array_length(j.unknown) > 0)
+		status = HEALTH_UNKNOWN;
 	/* Without both, nothing says that any other node serves */
-	if (j.own == NULL && (status == HEALTH_OK ||
-			      (status == HEALTH_WARNING && field(facts, "pacemaker") == NULL)))
+	if (status == HEALTH_WARNING && j.own == NULL && field(facts, "pacemaker") == NULL)
 		status = HEALTH_UNKNOWN;
 	add_text(report, "status", health_status_names[status]);
 	add_number(report, "code", status);
 	json_object_object_add(report, "problems", problems);
-	json_object_object_add(report, "unknown",
-			       refusal == NULL ? unknown_json(&j) : json_object_new_array());
-	if (refusal != NULL)
-		unknown_add(field(report, "unknown"), text_copy(refusal));
+	json_object_object_add(report, "unknown", j.unknown);
 	tables_add(report, &j);
 	free(j.nodes);
 	return report;
+}
+
+/* ---- the warnings of `cotdb status` ---- */
+
+/* The other problems need more than one status, or are in its headline or its WAITS */
+static const enum problem status_problems[] = {
+	PROBLEM_NODE_UNRESPONSIVE, PROBLEM_LINK_STALLED,    PROBLEM_COROSYNC_STALLED,
+	PROBLEM_DATABASE_LOST,	   PROBLEM_RECOVERY_LOCK,   PROBLEM_FLOORS_UNWRITTEN,
+	PROBLEM_INTERFACE_DOWN,	   PROBLEM_DISK_UNWRITABLE, PROBLEM_LOW_SPACE,
+	PROBLEM_DATABASE_LARGE,	   PROBLEM_LOSS_ACCEPTED,   PROBLEM_DATABASE_COPY,
+};
+
+/* The caller's to free */
+static char *warning_of(json *problem)
+{
+	const char *detail = field_text(problem, "detail", ""),
+		   *command = field_text(problem, "command", "");
+	char *nodes = status_text_list(field(problem, "nodes"), ", ");
+	char *text =
+	    text_format("%s%s%s%s%s; %s%s%s", field_text(problem, "summary", ""),
+			nodes[0] != '\0' ? ": " : "", nodes, detail[0] != '\0' ? ": " : "", detail,
+			field_text(problem, "advice", ""), command[0] != '\0' ? ": " : "", command);
+
+	free(nodes);
+	return text;
+}
+
+void health_warnings_add(json *status)
+{
+	json *facts = json_object_new_object(), *warnings = field(status, "warnings"), *report;
+
+	json_object_object_add(facts, "status", json_object_get(status));
+	if (!json_object_is_type(warnings, json_type_array))
+		json_object_object_add(status, "warnings", warnings = json_object_new_array());
+	report = health_judge(facts);
+	for (size_t i = 0; i < sizeof(status_problems) / sizeof(status_problems[0]); i++) {
+		const struct problem_row *row = &problem_table[status_problems[i]];
+		size_t n = 0;
+
+		FOR_EACH_IN (problem, field(report, "problems")) {
+			char *text;
+
+			if (!field_is(problem, "name", row->name) || n++ > WARNINGS_MAX)
+				continue;
+			text = n <= WARNINGS_MAX
+				   ? warning_of(problem)
+				   : text_format("%s; cotdb health lists more cases", row->summary);
+			json_object_array_add(warnings, json_object_new_string(text));
+			free(text);
+		}
+	}
+	json_object_put(report);
+	json_object_put(facts);
 }

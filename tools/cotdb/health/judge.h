@@ -48,6 +48,7 @@ struct judge {
 	size_t nodes_n;
 	bool awaits_fencing;	       /* that is reported, and not what follows from it */
 	json *problems[PROBLEM_COUNT]; /* a list for each */
+	json *unknown;		       /* sentences */
 };
 
 #define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
@@ -75,6 +76,18 @@ void problem_add(struct judge *j, enum problem which, struct instance one);
 /* The same with a detail from a format */
 void problem_addf(struct judge *j, enum problem which, struct instance one, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+
+/* Of a RESOURCE of the survey whose target-role is Stopped */
+static inline struct instance instance_disabled(json *resource)
+{
+	return (struct instance){ .for_ms = field_number(resource, "stopped_ms", 0),
+				  .word = field_text(resource, "resource", NULL),
+				  .advice = "start it (with pcs: pcs resource enable)",
+				  .command = "crm resource start RESOURCE" };
+}
+
+/* "WHAT: WHY" of something that is not known */
+void unknown_addf(struct judge *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* These add problems. judge_nodes.c comes first and fills j->nodes, which the caller frees. */
 void judge_nodes(struct judge *j);

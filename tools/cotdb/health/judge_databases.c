@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 #include "daemon/common/space.h"
+#include "tools/common/text_list.h"
 #include "tools/cotdb/output/status_text.h"
 
 static bool database_is_lost(json *database)
@@ -14,38 +15,64 @@ static bool database_is_lost(json *database)
 	return field_is(database, "state", "lost") || field_is(database, "state", "damaged");
 }
 
+/* The caller's to free */
+static char *active_nodes_text(const struct judge *j)
+{
+	json *names = json_object_new_array();
+	char *text;
+
+	FOR_EACH_NODE (n, j)
+		if (node_has_clients(n))
+			json_object_array_add(names, json_object_new_string(n->name));
+	text = status_text_list(names, ", ");
+	json_object_put(names);
+	return text;
+}
+
 static void lost_judge(struct judge *j, const struct node *n, json *database)
 {
 	const char *name = field_text(database, "name", "?");
 	json *missing = field_find(n->status, "floors.missing", "database", name);
+	const char *damage =
+	    field_text(field_find(j->own, "floors.missing", "database", name), "damage", "");
 	struct instance one = { .for_ms = field_number(database, "lost_ms", 0) };
-	char *holders = status_text_list(field(missing, "nodes"), ", ");
+	char *holders = status_text_list(field(missing, "nodes"), ", "),
+	     *active = active_nodes_text(j), *what;
 
 	if (holders[0] != '\0') {
 		one.advice = "start cotdb on a node that has it; or, only if that is impossible";
-		one.command = "cotdb accept-loss";
-		problem_addf(j, PROBLEM_DATABASE_LOST, one, "the newest version of %s is on %s",
-			     name, holders);
+		one.command = "cotdb accept-loss DATABASE";
+		one.word = name;
+		what = text_format("the newest version of %s is on %s", name, holders);
 	} else if (field(missing, "version") != NULL) {
 		one.advice =
 		    "continue with an older replica (cotdb accept-loss), or restore a backup";
 		one.command = "cotdb db restore FILE";
-		problem_addf(j, PROBLEM_DATABASE_LOST, one,
-			     "the newest version of %s is damaged or gone on all nodes", name);
+		what = text_format("the newest version of %s is damaged or gone on all nodes (%s)",
+				   name, active);
 	} else if (field_is(database, "state", "damaged")) {
-		problem_addf(j, PROBLEM_DATABASE_LOST, one, "%s is damaged on all active nodes",
-			     name);
+		what = text_format("%s is damaged on all active nodes (%s)", name, active);
 	} else {
-		problem_addf(j, PROBLEM_DATABASE_LOST, one,
-			     "no active node has the newest version of %s", name);
+		what = text_format("no active node has the newest version of %s", name);
 	}
+	problem_addf(j, PROBLEM_DATABASE_LOST, one, "%s%s%s", what,
+		     damage[0] != '\0' ? "; the damage on this node: " : "", damage);
+	free(what);
+	free(active);
 	free(holders);
 }
 
 static void floors_judge(struct judge *j, const struct node *n)
 {
 	const char *error = field_text(n->status, "floors.write_error", NULL);
+	uint64_t waiting_ms = field_number(n->status, "floors.waiting_ms", 0);
 
+	if (waiting_ms >= STALLED_MS)
+		problem_add(j, PROBLEM_FLOORS_UNWRITTEN,
+			    (struct instance){
+				.node = field_text(n->status, "leader.name", NULL),
+				.for_ms = waiting_ms,
+				.detail = "a commit waits for the leader to write the floors" });
 	if (error != NULL)
 		problem_add(j, PROBLEM_FLOORS_UNWRITTEN,
 			    (struct instance){ .node = n->name, .detail = error });
@@ -85,6 +112,10 @@ static void copy_judge(struct judge *j, const struct node *n, json *copy)
 	time_t now = (time_t)field_number(j->facts, "time", 0);
 	struct tm tm = { 0 };
 
+	if (field_is(copy, "why", "damaged")) {
+		one.advice = "keep or remove the file with cotdb db; to inspect it, on that node";
+		one.command = "cotdb db show FILE";
+	}
 	if (strptime(field_text(copy, "time", ""), "%Y-%m-%dT%H:%M:%SZ", &tm) != NULL &&
 	    timegm(&tm) < now)
 		one.for_ms = (uint64_t)(now - timegm(&tm)) * 1000;
@@ -98,12 +129,14 @@ static void space_judge(struct judge *j, const struct node *n, json *space)
 
 	if (error != NULL) {
 		problem_addf(j, PROBLEM_DISK_UNWRITABLE, (struct instance){ .node = n->name },
-			     "%s: %s", folder, error);
+			     "cannot write to %s: %s", folder, error);
 		return;
 	}
 	problem_addf(j, PROBLEM_LOW_SPACE, (struct instance){ .node = n->name, .word = folder },
-		     "%s has %" PRIu64 " MiB free, and needs %" PRIu64, folder,
+		     "%s (%s) has %" PRIu64 " MiB and %s inodes free, and needs %" PRIu64 " MiB",
+		     folder, field_text(space, "option", "?"),
 		     field_number(space, "free_bytes", 0) >> 20,
+		     field_text(space, "free_inodes", "unlimited"),
 		     field_number(space, "needed_bytes", 0) >> 20);
 }
 

@@ -324,7 +324,8 @@ static void node_judge(struct judge *j, const struct node *n)
 						: n->seen);
 		break;
 	case NODE_STOPPED:
-		problem_add(j, PROBLEM_DAEMON_DOWN, one);
+		if (!field_bool(j->facts, "pacemaker.cotdb.is_disabled", false))
+			problem_add(j, PROBLEM_DAEMON_DOWN, one);
 		break;
 	case NODE_STANDBY:
 		problem_add(j, PROBLEM_NODE_STANDBY, one);
@@ -377,6 +378,18 @@ static void without_engine_judge(struct judge *j)
 				       .advice = hangs ? OWN_ENGINE_ADVICE : START_ADVICE });
 }
 
+static void cluster_down_judge(struct judge *j)
+{
+	json *cotdb = field(j->facts, "pacemaker.cotdb");
+	struct instance one = { .for_ms = field_number(j->own, "waiting_ms", 0) };
+
+	if (field_bool(cotdb, "is_disabled", false)) {
+		one = instance_disabled(cotdb);
+		one.detail = "its resource is stopped";
+	}
+	problem_add(j, PROBLEM_CLUSTER_DOWN, one);
+}
+
 void judge_nodes(struct judge *j)
 {
 	bool has_clients = false;
@@ -394,8 +407,7 @@ void judge_nodes(struct judge *j)
 	if (j->own == NULL)
 		without_engine_judge(j);
 	if (!has_clients && field(j->facts, "pacemaker") != NULL)
-		problem_add(j, PROBLEM_CLUSTER_DOWN,
-			    (struct instance){ .for_ms = field_number(j->own, "waiting_ms", 0) });
+		cluster_down_judge(j);
 }
 
 json *node_json(const struct node *n)

@@ -84,13 +84,26 @@ static bool addresses_are_known(const struct judge *j)
 	       field_bool(j->own, "corosync.is_quorate", false);
 }
 
-/* An address that no node has may be disabled, or on its way to another node. Only Pacemaker knows. */
-static bool may_be_meant(const struct judge *j, json *address, json *cib)
+/* An address that no node has may be on its way to another node. Only Pacemaker knows. */
+static bool may_be_moving(const struct judge *j, json *address, json *cib)
 {
 	if (field(j->facts, "pacemaker") == NULL)
 		return field(address, "resource") != NULL;
-	return field_bool(cib, "is_disabled", false) ||
-	       field_number(cib, "stopped_ms", LONG_WAIT_MS) < LONG_WAIT_MS;
+	return field_number(cib, "stopped_ms", LONG_WAIT_MS) < LONG_WAIT_MS;
+}
+
+/* One address may be about to be deleted; but without any, nobody is served */
+static void disabled_addresses_judge(struct judge *j)
+{
+	enum problem which = PROBLEM_ADDRESS_DOWN;
+
+	FOR_EACH_IN (cib, field(j->facts, "pacemaker.addresses"))
+		if (!field_bool(cib, "is_disabled", false))
+			which = PROBLEM_ADDRESS_DISABLED;
+	FOR_EACH_IN (cib, field(j->facts, "pacemaker.addresses"))
+		if (field_bool(cib, "is_disabled", false))
+			problem_addf(j, which, instance_disabled(cib), "%s is stopped",
+				     field_text(cib, "resource", "?"));
 }
 
 static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
@@ -119,7 +132,8 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 	one.node = NULL;
 	one.for_ms = resource_stopped_ms(j, cib);
 	if (field(address, "node") == NULL && addresses_are_known(j) && !is_smbd_nowhere &&
-	    !j->awaits_fencing && !may_be_meant(j, address, cib))
+	    !j->awaits_fencing && !field_bool(cib, "is_disabled", false) &&
+	    !may_be_moving(j, address, cib))
 		problem_addf(j, PROBLEM_ADDRESS_DOWN, one, "no node has %s", text);
 }
 
@@ -142,6 +156,7 @@ void judge_samba(struct judge *j)
 			services_judge(j, n);
 	FOR_EACH_IN (address, field(j->own, "addresses"))
 		address_judge(j, address, is_nowhere);
+	disabled_addresses_judge(j);
 }
 
 void node_samba_add(json *to, const struct judge *j, const struct node *n)

@@ -49,17 +49,14 @@ static void states_print(json *report, FILE *out)
 		fputs("; not all is known", out);
 }
 
-static void headline_print(json *report, FILE *out)
+static void verdict_print(json *report, FILE *out)
 {
-	uint64_t serving = field_number(report, "nodes_serving", 0);
-	uint64_t expected = field_number(report, "nodes_expected", 0);
-	size_t names = 0, critical = 0;
 	const char *last = "";
+	size_t names = 0;
 
 	status_print(field_text(report, "status", "unknown"), out);
 	fputs(": ", out);
 	FOR_EACH_IN (problem, field(report, "problems")) {
-		critical += field_is(problem, "severity", "critical");
 		if (field_is(problem, "name", last))
 			continue;
 		last = field_text(problem, "name", "?");
@@ -70,6 +67,16 @@ static void headline_print(json *report, FILE *out)
 	}
 	fputs(names > 0 ? "; " : "", out);
 	states_print(report, out);
+}
+
+static void performance_print(json *report, FILE *out)
+{
+	uint64_t serving = field_number(report, "nodes_serving", 0);
+	uint64_t expected = field_number(report, "nodes_expected", 0);
+	size_t critical = 0;
+
+	FOR_EACH_IN (problem, field(report, "problems"))
+		critical += field_is(problem, "severity", "critical");
 	fprintf(out, " | critical=%zu warning=%zu", critical,
 		field_count(report, "problems") - critical);
 	if (expected > 0)
@@ -78,30 +85,11 @@ static void headline_print(json *report, FILE *out)
 	fputc('\n', out);
 }
 
-/* A list of texts with commas; the caller's to free */
-static char *list_text(json *object, const char *path)
-{
-	char *text = NULL;
-	size_t len;
-	FILE *to = open_memstream(&text, &len);
-
-	if (to == NULL)
-		abort();
-	for (size_t i = 0; i < field_count(object, path); i++) {
-		const char *one = json_object_get_string(field_at(object, path, i));
-
-		fprintf(to, "%s%s", i > 0 ? ", " : "", one != NULL ? one : "?");
-	}
-	if (fclose(to) != 0)
-		abort();
-	return text;
-}
-
 static void problem_print(json *problem, FILE *out)
 {
 	const char *detail = field_text(problem, "detail", "");
 	const char *command = field_text(problem, "command", NULL);
-	char *nodes = list_text(problem, "nodes"), duration[32];
+	char *nodes = status_text_list(field(problem, "nodes"), ", "), duration[32];
 
 	fputc('\n', out);
 	status_print(field_text(problem, "severity", "?"), out);
@@ -146,7 +134,7 @@ static void nodes_print(json *report, FILE *out)
 
 	heading_add(&t, titles, sizeof(titles) / sizeof(titles[0]));
 	FOR_EACH_IN (node, field(report, "nodes")) {
-		char *addresses = list_text(node, "addresses");
+		char *addresses = status_text_list(field(node, "addresses"), ", ");
 		const char *samba = field_text(node, "samba_version", "-");
 		bool is_bad = field_is(node, "state", "lost") ||
 			      field_is(node, "state", "blocked") ||
@@ -206,7 +194,8 @@ static void databases_print(json *report, FILE *out)
 
 void health_text(json *report, FILE *out)
 {
-	headline_print(report, out);
+	verdict_print(report, out);
+	performance_print(report, out);
 	FOR_EACH_IN (problem, field(report, "problems"))
 		problem_print(problem, out);
 	if (field_count(report, "unknown") > 0)
@@ -215,6 +204,10 @@ void health_text(json *report, FILE *out)
 		print_line(out, "Not known: %s", json_object_get_string(unknown));
 	if (field_count(report, "nodes") > 0)
 		nodes_print(report, out);
-	if (field_count(report, "databases") > 0)
+	/* On a small screen this long table would push the problems out of sight */
+	if (field_count(report, "databases") > 0 && field_count(report, "problems") == 0)
 		databases_print(report, out);
+	fputc('\n', out); /* the first line may have scrolled away */
+	verdict_print(report, out);
+	fputc('\n', out);
 }

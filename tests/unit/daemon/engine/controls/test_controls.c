@@ -347,11 +347,10 @@ static void test_lost_database(void **state)
 
 	(void)state;
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_DB_ATTACH_PERSISTENT, "p.tdb", 6, &a), 0);
-	assert_false(status_says(p, "IS NOT SERVED"));
+	assert_false(status_says(p, "\"damage\""));
 	peer_command(p, WORLD_LOST);
-	assert_true(
-	    status_says(p, "p.tdb IS NOT SERVED: its replica is damaged on all active nodes "));
-	assert_true(status_says(p, ". The damage on this node: it was made so\""));
+	assert_true(status_says(p, "\"missing\":[{\"database\":\"p.tdb\""));
+	assert_true(status_says(p, "\"damage\":\"it was made so\""));
 	peer_close(p);
 }
 
