@@ -36,7 +36,7 @@ struct json_object *check_findings_json(const struct cib_findings *f,
 const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid);
 /* survey.c: prints what `cotdb health` needs; cib_file as above */
 void check_survey(const char *cib_file);
-/* The same without the findings */
+/* The same without the findings that cotdb-watch publishes */
 void check_state(const char *cib_file);
 /* own_findings.c: prints, for cotdb-watch, those that need no daemon's status; the exit code. Standard input is a file
  * with the three texts of struct testparm_run, each with its NUL. */

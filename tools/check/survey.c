@@ -143,29 +143,39 @@ static json *corosync_json(const struct cib_corosync *c)
 	return to;
 }
 
-/* The steps that may wait for Samba or for other nodes come last */
-static void findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live)
+/* What cotdb-watch publishes. The step that may wait for Samba comes last. */
+static void own_findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live,
+			       struct cib_findings *f)
+{
+	if (corosync->is_known)
+		cib_corosync_addresses(corosync);
+	cib_check(cib, corosync, NULL, f);
+	(void)cib_schema_check(cib, CHECK_SCHEMA, f);
+	if (is_live) {
+		check_space(cib, corosync->own_nodeid, f);
+		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
+		line_print("findings", check_findings_json(f, corosync));
+		check_smbd(cib, corosync->own_nodeid, f);
+		line_print("findings", check_findings_json(f, corosync));
+	}
+}
+
+/* Nobody publishes those that compare the daemons with each other and with the CIB */
+static void findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live,
+			   bool with_own)
 {
 	struct cib_findings f = { 0 };
 
-	if (corosync->is_known)
-		cib_corosync_addresses(corosync);
-	cib_check(cib, corosync, NULL, &f);
-	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
-	if (is_live) {
-		check_space(cib, corosync->own_nodeid, &f);
-		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, &f);
-		line_print("findings", check_findings_json(&f, corosync));
-		check_smbd(cib, corosync->own_nodeid, &f);
-		line_print("findings", check_findings_json(&f, corosync));
+	if (with_own)
+		own_findings_print(cib, corosync, is_live, &f);
+	if (is_live)
 		check_daemons(cib, &f);
-	}
 	line_print("findings", check_findings_json(&f, corosync));
 	line_print("is_checked", json_object_new_boolean(1));
 	cib_findings_free(&f);
 }
 
-static void survey_print(const char *cib_file, bool with_findings)
+static void survey_print(const char *cib_file, bool with_own)
 {
 	struct cib_corosync corosync = { .is_known = false };
 	char error[CIB_TEXT_SIZE];
@@ -179,8 +189,8 @@ static void survey_print(const char *cib_file, bool with_findings)
 		line_print("pacemaker_error", json_object_new_string(error));
 	if (cib_file == NULL && cib_corosync_read(&corosync) == 0)
 		line_print("corosync", corosync_json(&corosync));
-	if (rc == 0 && with_findings)
-		findings_print(cib, &corosync, cib_file == NULL);
+	if (rc == 0)
+		findings_print(cib, &corosync, cib_file == NULL, with_own);
 	cib_free(cib);
 	cib_corosync_free(&corosync);
 }

@@ -57,10 +57,12 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/gather.c \
 	tools/cotdb/health/health.h \
 	tools/cotdb/health/judge.c tools/cotdb/health/judge.h \
+	tools/cotdb/health/judge_agreement.c \
 	tools/cotdb/health/judge_daemons.c \
 	tools/cotdb/health/judge_databases.c \
 	tools/cotdb/health/judge_nodes.c \
 	tools/cotdb/health/judge_samba.c \
+	tools/cotdb/health/judge_serving.c \
 	tools/cotdb/health/problems.def \
 	tools/cotdb/health/text.c \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \

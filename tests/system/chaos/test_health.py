@@ -131,6 +131,67 @@ def test_samba(cluster):
 
 
 @pytest.mark.long
+def test_stopped_resources(cluster):
+    c = cluster(2, "--samba", *PATIENT)
+    c.sh(1, "crm resource stop p_ip1")
+    named(c, 2, "address-disabled")
+    c.sh(1, "crm resource stop p_ip2")
+    for resource in "p_ip1", "p_ip2":
+        command = named(c, 2, "address-down" if resource == "p_ip1" else "address-disabled", detail=resource)["command"]
+        c.sh(1, command)
+    wait_ok(c)
+    c.sh(1, "crm resource stop c_cotdb && crm_resource --wait", 120)
+    c.sh(1, named(c, 1, "cluster-down")["command"])
+    wait_ok(c)
+    assert connects(c, smbd.ADDRESSES[0])
+
+
+def connects(c, server, share=smbd.SHARE):
+    return c.run(1, f"smbclient -U {smbd.CREDENTIALS} //{server}/{share} -c ls").returncode == 0
+
+
+def all_name(c, name, about=None, detail=""):
+    """Each node reports it, in the same words"""
+    one, other = (named(c, k, name, about, detail, 30) for k in (1, 2))
+    assert one["detail"] == other["detail"]
+
+
+def test_shares(cluster):
+    c = cluster(2, "--samba", *PATIENT)
+    wait_ok(c)
+    c.sh(1, "mv /clusterfs/share2 /clusterfs/moved")
+    assert not connects(c, smbd.ADDRESSES[0], "share2")
+    all_name(c, "share-unusable", detail="share share2: /clusterfs/share2 does not exist")
+    c.sh(1, "mv /clusterfs/moved /clusterfs/share2")
+    wait_ok(c)
+    assert connects(c, smbd.ADDRESSES[0], "share2")
+
+
+@pytest.mark.long
+def test_nodes_differ(cluster):
+    c = cluster(2, "--samba", *PATIENT)
+    c.sh(2, "cp /etc/samba/smb.conf /tmp/conf && cp /etc/passwd /tmp/passwd")
+    for change, name, about, detail in (
+            ("sed -i '1a vfs objects = fileid' /etc/samba/smb.conf", "files-differ", 2, "file ids"),
+            ("sed -i 's,/clusterfs/share3,/tmp,' /etc/samba/smb.conf", "settings-differ", 2, "share3"),
+            ("sed -i 's/.share4.$/[other]/' /etc/samba/smb.conf", "share-unusable", 2, "share4: not configured"),
+            ("sed -i 's/1000000-/1500000-/' /etc/samba/smb.conf", "settings-differ", 2, "1500000"),
+            (f"sed -i 's/:{smbd.UID}:/:5001:/' /etc/passwd", "settings-differ", 2, "uid of " + smbd.USER),
+            ("sed -i '1a locking = no' /etc/samba/smb.conf", "config-warning", 2, "[no-locking]")):
+        wait_ok(c)
+        c.sh(2, change)
+        all_name(c, name, about, detail)
+        c.sh(2, "cp /tmp/conf /etc/samba/smb.conf && cp /tmp/passwd /etc/passwd")
+    wait_ok(c)
+
+    pid, = (p["pid"] for p in json.loads(c.sh(2, "cotdb status --json"))["processes"] if p["program"] == "cotdb-watch")
+    c.sh(2, f"kill -STOP {pid}")
+    c.wait("its silence is noticed", lambda: any(c.name(2) in what for what in health(c, 1)["unknown"]), 30, 1)
+    c.sh(2, named(c, 1, "process-suspended", 2, "cotdb-watch")["command"])
+    wait_ok(c)
+
+
+@pytest.mark.long
 def test_processes(cluster):
     c = cluster(3, *PATIENT, *(word for param in ("hang_timeout=2min", "state_timeout=3min", "restart_window=20s")
                                for word in ("--param", param)))
@@ -159,7 +220,8 @@ def test_processes(cluster):
 
     tool = faults.Faults(c, {}, say)
     undo = tool.stop(*tool.processes(1, "pacemaker-based"))
-    assert any("Pacemaker" in what for what in health(c, 1)["unknown"])
+    report = health(c, 1)
+    assert report["code"] != 0 and any("Pacemaker" in what for what in report["unknown"])
     undo()
     c.sh(1, "crm node maintenance " + c.name(2))
     named(c, 1, "maintenance", 2)

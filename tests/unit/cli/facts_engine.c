@@ -20,6 +20,7 @@
 #include "daemon/engine/transport/transport.h"
 #include "daemon/engine/waits/waits.h"
 #include "tests/unit/daemon/engine/clients/client_world_private.h"
+#include "tests/unit/daemon/watch/watch_world.h"
 
 enum { LOCKING_ID = 1, PASSDB_ID };
 
@@ -150,6 +151,7 @@ void facts_engine_serve(bool is_troubled, int ready_fd)
 		address_trouble(e);
 		clients_trouble(e);
 	}
+	watch_world_facts(&e->facts, is_troubled);
 	engine_after_event(e);
 	(void)close(ready_fd);
 	loop_run(e->loop);

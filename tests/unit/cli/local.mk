@@ -4,7 +4,8 @@ check_PROGRAMS += tests/unit/cli/engine
 check_PROGRAMS += tests/unit/cli/judge
 check_PROGRAMS += tests/unit/cli/facts
 tests_unit_cli_facts_SOURCES = tests/unit/cli/facts.c tests/unit/cli/facts_engine.c tests/unit/cli/facts.h \
-	tests/unit/daemon/engine/clients/client_world.c tests/unit/daemon/engine/clients/client_world_core.c
+	tests/unit/daemon/engine/clients/client_world.c tests/unit/daemon/engine/clients/client_world_core.c \
+	tests/unit/daemon/watch/watch_world.c
 tests_unit_cli_facts_LDADD = $(LDADD) $(PACEMAKER_LIBS) $(GLIB_LIBS)
 TESTS += tests/unit/cli/health tests/unit/cli/accept-loss tests/unit/cli/fields
 TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migrate

@@ -39,8 +39,9 @@ def facts(state):
 
 
 def plain(place):
-    """A peer's status is a status, and the members of "files" are named by data"""
-    return re.sub(r"^files\.[^.]*", "files.*", re.sub(r"^peers\[\]", "status", place.lstrip(".")))
+    """A peer's status is a status, published findings are findings, and some members are named by data"""
+    place = re.sub(r"^serving\[\]\.findings\b", "findings", re.sub(r"^peers\[\]", "status", place.lstrip(".")))
+    return re.sub(r"^(files|serving\[\]\.(?:settings|users|shares\[\]\.(?:names|paths)))\.[^.]*", r"\1.*", place)
 
 
 def fields_of(value, place=""):

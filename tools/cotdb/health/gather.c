@@ -7,22 +7,26 @@
  * facts. Those that have not finished at the deadline are killed.
  */
 #include "config.h"
-#include "health.h"
+#include "judge.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/supervisor_ask.h"
+#include "lib/fd.h"
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
 #include "tools/common/run.h"
+#include "tools/common/text_list.h"
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/ask_nodes.h"
 
 #define BRIEF_MS	 800U /* with the start and the end of the command, less than a second */
+#define PAUSE_MS	 400U /* between two rounds */
 #define HANDOVER_MS	 80U  /* for a source to pass on what it has, when it stops waiting */
 #define LARGE_FILE_BYTES (16U << 20)
 
@@ -64,6 +68,29 @@ static void engines_ask(struct tool *t)
 	fact_send("peers", peers);
 }
 
+/* An older release refuses the question */
+static void serving_ask(struct tool *t)
+{
+	const struct cotdb_control question = { .opcode = COTDB_CONTROL_SERVING };
+	json *status = NULL, *list = json_object_new_array();
+	struct node_answers answers;
+	struct cotdb *h = NULL;
+
+	if (ask_status(t, &status) != 0 || ask_connect(t, &h) != 0)
+		return;
+	ask_nodes(h, status, &question, t->deadline_ms - HANDOVER_MS, &answers);
+	for (struct node_answer *one = answers.of; one < answers.of + answers.n; one++) {
+		if (one->error == -EOPNOTSUPP) {
+			one->answer = json_object_new_object();
+			add_number(one->answer, "pnn", one->pnn);
+			add_bool(one->answer, "is_refused", true);
+		}
+		if (one->answer != NULL)
+			json_object_array_add(list, one->answer);
+	}
+	fact_send("serving", list);
+}
+
 static void supervisor_look(struct tool *t)
 {
 	static char text[SUPERVISOR_ANSWER_SIZE];
@@ -100,15 +127,25 @@ static void files_count(struct tool *t)
 	}
 }
 
-static void configuration_survey(struct tool *t)
+static void check_become(struct tool *t, const char *option)
 {
-	static char survey[] = "--survey", *words[] = { survey, NULL };
+	char *words[] = { text_copy(option), NULL };
 	static struct tool_failure failure;
 
 	/* It takes none of the command's options */
 	*t = (struct tool){ .arguments = { words, 1 }, .failure = &failure };
 	(void)tool_become(t, "cotdb-check");
 	fact_send("pacemaker_error", json_object_new_string(failure.text));
+}
+
+static void pacemaker_look(struct tool *t)
+{
+	check_become(t, "--state");
+}
+
+static void configuration_survey(struct tool *t)
+{
+	check_become(t, "--survey");
 }
 
 struct source {
@@ -147,50 +184,91 @@ static void lines_take(const char *text, json *facts)
 		line_take(text, (size_t)(end - text), facts);
 }
 
+static struct run source_start(const struct tool *t, void (*ask)(struct tool *t))
+{
+	return run_start(source_run, &(struct source){ ask, *t });
+}
+
+/* error: the fact that says why it has failed, or NULL */
+static void source_end(struct run *r, const struct tool *t, json *facts, const char *error)
+{
+	(void)run_wait(r, t->deadline_ms);
+	run_end(r);
+	lines_take(r->output, facts);
+	free(r->output);
+	if (error != NULL && r->failure[0] != '\0' && field(facts, error) == NULL)
+		add_text(facts, error, r->failure);
+}
+
+/* A node that has not been active cannot read Samba's registry, and so has not looked yet */
+static bool publishes_findings(json *facts)
+{
+	json *own = field_find(facts, "serving", "pnn", field_text(facts, "status.node.pnn", ""));
+
+	return field_bool(facts, "status.was_active", false) &&
+	       !field_bool(own, "is_refused", false);
+}
+
 json *health_gather(const struct tool *t)
 {
-	static void (*const asks[])(struct tool * t) = { configuration_survey, engines_ask,
-							 supervisor_look, files_count };
-	enum { SURVEY, SOURCES = sizeof(asks) / sizeof(asks[0]) };
+	struct run pacemaker = source_start(t, pacemaker_look),
+		   engines = source_start(t, engines_ask);
+	struct run serving = source_start(t, serving_ask),
+		   supervisor = source_start(t, supervisor_look);
+	struct run files = source_start(t, files_count);
 	json *facts = json_object_new_object();
-	struct run runs[SOURCES];
 
-	for (size_t i = 0; i < SOURCES; i++)
-		runs[i] = run_start(source_run, &(struct source){ asks[i], *t });
-	for (size_t i = 0; i < SOURCES; i++) {
-		(void)run_wait(&runs[i], t->deadline_ms);
-		run_end(&runs[i]);
-		lines_take(runs[i].output, facts);
-		free(runs[i].output);
+	source_end(&engines, t, facts, NULL);
+	source_end(&serving, t, facts, NULL);
+	source_end(&pacemaker, t, facts, "pacemaker_error");
+	if (!publishes_findings(facts) && field(facts, "pacemaker") != NULL) {
+		struct run survey = source_start(t, configuration_survey);
+
+		json_object_object_del(facts, "is_checked");
+		source_end(&survey, t, facts, "pacemaker_error");
 	}
-	if (runs[SURVEY].failure[0] != '\0' && field(facts, "pacemaker_error") == NULL)
-		add_text(facts, "pacemaker_error", runs[SURVEY].failure);
+	source_end(&supervisor, t, facts, NULL);
+	source_end(&files, t, facts, NULL);
 	add_number(facts, "time", (uint64_t)time(NULL));
 	return facts;
 }
 
-/* Whether a longer wait could change the verdict. A silent engine may only be slow. */
-static bool verdict_is_open(json *facts, json *report)
+/* Without an answer, this node's engine may only be slow */
+static bool is_surely_critical(json *facts, json *report)
 {
-	return field_count(report, "unknown") > 0 &&
-	       (field_number(report, "code", 0) != HEALTH_CRITICAL ||
-		field(facts, "status") == NULL);
+	return field_number(report, "code", 0) == HEALTH_CRITICAL && field(facts, "status") != NULL;
 }
 
-/* A node that hangs should not delay a critical verdict, and one that is busy should not make it unknown */
+/* Asks again while a source is late or a node is looking again, unless the verdict is critical anyway. The first round is
+ * brief, so that a node that hangs does not delay that. */
 json *health_report(const struct tool *t, json **facts)
 {
 	struct tool round = *t;
+	json *report = NULL;
 
 	if (!t->has_timeout)
 		round.deadline_ms = monotonic_ms() + BRIEF_MS;
-	for (;; round = *t) {
-		json *report = health_judge(*facts = health_gather(&round));
-		bool is_late = tool_left_ms(&round) <= HANDOVER_MS;
+	for (*facts = NULL;; round = *t) {
+		json *new_facts = health_gather(&round), *new_report = health_judge(new_facts);
+		bool is_critical = is_surely_critical(new_facts, new_report);
+		bool is_late =
+		    tool_left_ms(&round) <= HANDOVER_MS && field_count(new_report, "unknown") > 0;
 
-		if (!is_late || !verdict_is_open(*facts, report) || tool_left_ms(t) < BRIEF_MS)
+		/* A round that had only the last moment does not replace one that knew more */
+		if (report != NULL && is_late && !is_critical &&
+		    field_count(new_report, "unknown") > field_count(report, "unknown")) {
+			json_object_put(new_report);
+			json_object_put(new_facts);
 			return report;
+		}
 		json_object_put(report);
 		json_object_put(*facts);
+		report = new_report;
+		*facts = new_facts;
+		if (is_critical || !(is_late || field_bool(report, "is_pending", false)) ||
+		    tool_left_ms(t) < PAUSE_MS + BRIEF_MS)
+			return report;
+		if (!is_late)
+			(void)fd_wait(-1, 0, monotonic_ms() + PAUSE_MS);
 	}
 }

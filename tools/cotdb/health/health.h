@@ -8,6 +8,7 @@
  *   "status"        of this node's engine (daemon/engine/status/status.c), or else
  *   "engine_error"  an errno
  *   "peers"         the statuses of the other nodes that have answered
+ *   "serving"       what each node that has answered publishes (doc/design/serving.md), or { "pnn", "is_refused": true }
  *   "supervisor"    its status
  *   "files"         by db_id, of this node: { "size_bytes", "records" }
  *   "pacemaker", "pacemaker_error", "corosync", "findings", "is_checked": see tools/check/survey.c

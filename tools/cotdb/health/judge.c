@@ -90,23 +90,20 @@ void problem_add(struct judge *j, enum problem which, struct instance one)
 	const struct problem_row *row = &problem_table[which];
 	const char *own_command = one.command != NULL ? one.command : "";
 	char *command = command_of(one.advice != NULL ? own_command : row->command, one.word);
-	json *list = j->problems[which], *problem = NULL;
+	json *problem;
+	char *key;
 
 	if (one.detail == NULL)
 		one.detail = "";
 	if (one.advice == NULL)
 		one.advice = row->advice;
-	for (size_t i = 0; i < json_object_array_length(list) && problem == NULL; i++) {
-		json *other = json_object_array_get_idx(list, i);
-
-		if (field_is(other, "detail", one.detail) &&
-		    field_is(other, "advice", one.advice) && field_is(other, "command", command))
-			problem = other;
-	}
-	if (problem == NULL) {
+	key = text_format("%s\n%s\n%s\n%s", row->name, one.detail, one.advice, command);
+	if (!json_object_object_get_ex(j->cases, key, &problem)) {
 		problem = problem_new(row, one, command);
-		json_object_array_add(list, problem);
+		json_object_array_add(j->problems[which], problem);
+		json_object_object_add(j->cases, key, json_object_get(problem));
 	}
+	free(key);
 	if (one.node != NULL)
 		name_add(problem, one.node);
 	time_add(j, problem, one.for_ms);
@@ -128,7 +125,7 @@ void problem_addf(struct judge *j, enum problem which, struct instance one, cons
 /* ---- what `cotdb check` finds ---- */
 
 /* PROBLEM_COUNT: it is none, or it is judged from the statuses, for all nodes */
-static enum problem finding_problem(const struct judge *j, json *finding)
+static enum problem finding_problem(json *status, json *finding)
 {
 	static const struct {
 		const char *rule;
@@ -138,7 +135,8 @@ static enum problem finding_problem(const struct judge *j, json *finding)
 		{ "resource-failed", PROBLEM_RESOURCE_FAILED },
 		{ "resource-blocked", PROBLEM_RESOURCE_FAILED },
 		{ "smbd-address", PROBLEM_ADDRESS_DOWN },
-		{ "wait-for-all", PROBLEM_NO_QUORUM },
+		{ "failover-blocked", PROBLEM_FAILOVER_BLOCKED },
+		{ "failover-quorum", PROBLEM_FAILOVER_QUORUM },
 		{ "no-quorum", PROBLEM_COUNT },
 		{ "database-lost", PROBLEM_COUNT },
 		{ "database-copy", PROBLEM_COUNT },
@@ -148,19 +146,22 @@ static enum problem finding_problem(const struct judge *j, json *finding)
 		if (field_is(finding, "rule", special[i].rule))
 			return special[i].problem;
 	if (field_is(finding, "rule", "low-space"))
-		return j->own == NULL ? PROBLEM_LOW_SPACE : PROBLEM_COUNT;
+		return status == NULL ? PROBLEM_LOW_SPACE : PROBLEM_COUNT;
+	if (field_is(finding, "rule", "wait-for-all"))
+		return field_bool(status, "corosync.is_quorate", false) ? PROBLEM_COUNT
+									: PROBLEM_NO_QUORUM;
 	/* testparm needs the daemon to read the registry */
-	if (field_is(finding, "rule", "smb-conf-unread") && !field_bool(j->own, "is_active", false))
+	if (field_is(finding, "rule", "smb-conf-unread") && !field_bool(status, "is_active", false))
 		return PROBLEM_COUNT;
 	return field_is(finding, "severity", "error")	  ? PROBLEM_CONFIG_ERROR
 	       : field_is(finding, "severity", "warning") ? PROBLEM_CONFIG_WARNING
 							  : PROBLEM_COUNT;
 }
 
-static void judge_findings(struct judge *j)
+void judge_findings(struct judge *j, json *status, json *findings)
 {
-	FOR_EACH_IN (finding, field(j->facts, "findings")) {
-		enum problem which = finding_problem(j, finding);
+	FOR_EACH_IN (finding, findings) {
+		enum problem which = finding_problem(status, finding);
 		struct instance one = { .node = field_text(finding, "node", NULL),
 					.advice = field_text(finding, "cure", NULL) };
 
@@ -172,16 +173,31 @@ static void judge_findings(struct judge *j)
 
 /* ---- the report ---- */
 
+/* Takes the text */
+static void sentence_add(struct judge *j, json *list, char *text)
+{
+	if (!json_object_object_get_ex(j->cases, text, NULL))
+		json_object_array_add(list, json_object_new_string(text));
+	json_object_object_add(j->cases, text, NULL);
+	free(text);
+}
+
 void unknown_addf(struct judge *j, const char *format, ...)
 {
 	va_list args;
-	char *text;
 
 	va_start(args, format);
-	text = text_vformat(format, args);
+	sentence_add(j, j->unknown, text_vformat(format, args));
 	va_end(args);
-	json_object_array_add(j->unknown, json_object_new_string(text));
-	free(text);
+}
+
+void not_tested_addf(struct judge *j, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	sentence_add(j, j->not_tested, text_vformat(format, args));
+	va_end(args);
 }
 
 static void judge_sources(struct judge *j)
@@ -242,7 +258,9 @@ json *health_judge(json *facts)
 {
 	struct judge j = { .facts = facts,
 			   .own = field(facts, "status"),
-			   .unknown = json_object_new_array() };
+			   .cases = json_object_new_object(),
+			   .unknown = json_object_new_array(),
+			   .not_tested = json_object_new_array() };
 	json *report = json_object_new_object(), *problems = json_object_new_array();
 	const char *refusal = refusal_of(facts);
 	enum health_status status = HEALTH_OK;
@@ -254,7 +272,9 @@ json *health_judge(json *facts)
 		judge_daemons(&j);
 		judge_samba(&j);
 		judge_databases(&j);
-		judge_findings(&j);
+		judge_serving(&j);
+		judge_agreement(&j);
+		judge_findings(&j, j.own, field(facts, "findings"));
 		judge_sources(&j);
 	} else {
 		unknown_addf(&j, "%s", refusal);
@@ -277,7 +297,10 @@ json *health_judge(json *facts)
 	add_number(report, "code", status);
 	json_object_object_add(report, "problems", problems);
 	json_object_object_add(report, "unknown", j.unknown);
+	json_object_object_add(report, "not_tested", j.not_tested);
+	add_bool(report, "is_pending", j.is_pending);
 	tables_add(report, &j);
+	json_object_put(j.cases);
 	free(j.nodes);
 	return report;
 }
@@ -290,6 +313,7 @@ static const enum problem status_problems[] = {
 	PROBLEM_DATABASE_LOST,	   PROBLEM_RECOVERY_LOCK,   PROBLEM_FLOORS_UNWRITTEN,
 	PROBLEM_INTERFACE_DOWN,	   PROBLEM_DISK_UNWRITABLE, PROBLEM_LOW_SPACE,
 	PROBLEM_DATABASE_LARGE,	   PROBLEM_LOSS_ACCEPTED,   PROBLEM_DATABASE_COPY,
+	PROBLEM_NODE_UNFIT,
 };
 
 /* The caller's to free */

@@ -36,10 +36,12 @@ struct node {
 	uint32_t pnn;
 	const char *name;
 	bool is_self;
-	json *status; /* its own engine's */
-	json *seen;   /* in the "nodes" of this node's engine */
-	json *cib;    /* in Pacemaker's */
+	json *status;  /* its own engine's */
+	json *seen;    /* in the "nodes" of this node's engine */
+	json *cib;     /* in Pacemaker's */
+	json *serving; /* what it publishes */
 	enum node_state state;
+	bool is_tested, has_accounts; /* these parts of `serving` count */
 };
 
 struct judge {
@@ -48,7 +50,9 @@ struct judge {
 	size_t nodes_n;
 	bool awaits_fencing;	       /* that is reported, and not what follows from it */
 	json *problems[PROBLEM_COUNT]; /* a list for each */
-	json *unknown;		       /* sentences */
+	json *cases;		       /* the same problems, by what tells them apart */
+	json *unknown, *not_tested;    /* sentences */
+	bool is_pending;	       /* a node is looking again after a change */
 };
 
 #define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
@@ -56,6 +60,22 @@ struct judge {
 static inline bool field_is(json *object, const char *path, const char *text)
 {
 	return strcmp(field_text(object, path, ""), text) == 0;
+}
+
+/* Of an object whose members are named by data, and which may be missing */
+static inline struct lh_entry *first_member(json *object)
+{
+	return json_object_is_type(object, json_type_object)
+		   ? lh_table_head(json_object_get_object(object))
+		   : NULL;
+}
+
+#define FOR_EACH_MEMBER(m, object)                                                                 \
+	for (struct lh_entry *m = first_member(object); m != NULL; m = lh_entry_next(m))
+
+static inline const char *member_name(struct lh_entry *m)
+{
+	return lh_entry_k(m);
 }
 
 /* The first element of the list whose member is this text or number; NULL: there is none */
@@ -88,12 +108,30 @@ static inline struct instance instance_disabled(json *resource)
 
 /* "WHAT: WHY" of something that is not known */
 void unknown_addf(struct judge *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* What no node can ever test. It is named, and does not change the verdict. */
+void not_tested_addf(struct judge *j, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+#define NAMES_SHOWN 4U
+struct names {
+	size_t n, len;
+	char text[NAMES_SHOWN * 104 + 32]; /* "a, b, c, d and 96 more" */
+};
+void names_add(struct names *names, const char *name);
 
 /* These add problems. judge_nodes.c comes first and fills j->nodes, which the caller frees. */
 void judge_nodes(struct judge *j);
 void judge_daemons(struct judge *j);
 void judge_samba(struct judge *j);
 void judge_databases(struct judge *j);
+void judge_serving(struct judge *j);
+void judge_agreement(struct judge *j); /* after judge_serving() */
+/* A list of `cotdb check`; status: of the engine on the node that has found them, or NULL */
+void judge_findings(struct judge *j, json *status, json *findings);
+
+bool node_has_address(const struct node *n, json *address);
+/* Whether it publishes a share that cannot be used */
+bool node_has_fault(const struct node *n);
 
 /* Elements of the report's tables, the caller's to put */
 json *node_json(const struct node *n);

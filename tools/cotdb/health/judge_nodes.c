@@ -68,6 +68,10 @@ static void nodes_list(struct judge *j)
 	FOR_EACH_IN (status, field(j->facts, "peers"))
 		if ((n = node_of(j, field(status, "node"))) != NULL)
 			n->status = status;
+	FOR_EACH_IN (serving, field(j->facts, "serving"))
+		FOR_EACH_NODE (known, j)
+			if (field_number(serving, "pnn", CTDB_MAX_NODES) == known->pnn)
+				known->serving = serving;
 	n = node_of(j, field(j->own, "node"));
 	if (n == NULL)
 		n = node_get(j, field_number(supervisor, "pnn", CTDB_MAX_NODES),

@@ -67,7 +67,7 @@ static void services_judge(struct judge *j, const struct node *n)
 	}
 }
 
-static bool node_has_address(const struct node *n, json *address)
+bool node_has_address(const struct node *n, json *address)
 {
 	return field_number(address, "node.pnn", UINT64_MAX) == n->pnn ||
 	       field_number(address, "also_on.pnn", UINT64_MAX) == n->pnn;

@@ -47,6 +47,8 @@ static void states_print(json *report, FILE *out)
 		fputs("nothing is known about the cluster", out);
 	else if (field_count(report, "unknown") > 0)
 		fputs("; not all is known", out);
+	else if (field_count(report, "not_tested") > 0)
+		fputs("; some shares cannot be tested", out);
 }
 
 static void verdict_print(json *report, FILE *out)
@@ -198,10 +200,13 @@ void health_text(json *report, FILE *out)
 	performance_print(report, out);
 	FOR_EACH_IN (problem, field(report, "problems"))
 		problem_print(problem, out);
-	if (field_count(report, "unknown") > 0)
+	if (field_count(report, "unknown") + field_count(report, "not_tested") > 0)
 		fputc('\n', out);
 	FOR_EACH_IN (unknown, field(report, "unknown"))
 		print_line(out, "Not known: %s", json_object_get_string(unknown));
+	FOR_EACH_IN (share, field(report, "not_tested"))
+		print_line(out, "Not tested: %s; cotdb verify tests as a client",
+			   json_object_get_string(share));
 	if (field_count(report, "nodes") > 0)
 		nodes_print(report, out);
 	/* On a small screen this long table would push the problems out of sight */

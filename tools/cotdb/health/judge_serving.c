@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * judge_serving.c: whether each node can serve its shares, by what it publishes (doc/design/serving.md).
+ *
+ * A node looks again after each change, which takes a moment. Meanwhile its last facts still count, and the report is
+ * pending, so that the command can wait for the new ones. Facts that are missing or stay out of date are unknown.
+ */
+#include "config.h"
+#include "judge.h"
+
+#define SILENT_MS   10000U /* cotdb-watch reports every second */
+#define OUTDATED_MS 20000U
+
+void names_add(struct names *names, const char *name)
+{
+	char *end = names->text + names->len;
+	size_t room = sizeof(names->text) - names->len;
+
+	if (++names->n <= NAMES_SHOWN)
+		names->len +=
+		    (size_t)snprintf(end, room, "%s%.100s", names->n > 1 ? ", " : "", name);
+	else
+		(void)snprintf(end, room, " and %zu more", names->n - NAMES_SHOWN);
+}
+
+static struct names names_of(json *group)
+{
+	struct names names = { 0 };
+
+	FOR_EACH_MEMBER(share, field(group, "names"))
+	names_add(&names, member_name(share));
+	return names;
+}
+
+/* ---- what is known ---- */
+
+/* Whether the result of that task still counts */
+static bool task_judge(struct judge *j, const struct node *n, json *task, const char *what)
+{
+	const char *error = field_text(task, "error", NULL);
+	bool is_first = field(task, "age_ms") == NULL;
+
+	j->is_pending |= error == NULL && (is_first || field(task, "outdated_ms") != NULL);
+	if (error == NULL && !is_first && field_number(task, "outdated_ms", 0) < OUTDATED_MS)
+		return true;
+	unknown_addf(j, "%s of %s: %s", what, n->name,
+		     error != NULL ? error
+		     : is_first	   ? "not read yet"
+				   : "not read since the last change");
+	return false;
+}
+
+/* Whether its facts are recent */
+static bool publishes(struct judge *j, const struct node *n)
+{
+	uint64_t age_ms = field_number(n->serving, "age_ms", UINT64_MAX);
+
+	if (field_bool(n->serving, "is_refused", false)) {
+		problem_add(j, PROBLEM_NODE_UNTESTED, (struct instance){ .node = n->name });
+		return false;
+	}
+	if (age_ms < SILENT_MS)
+		return true;
+	j->is_pending |= n->serving != NULL && age_ms == UINT64_MAX;
+	unknown_addf(j, "what %s serves: %s", n->name,
+		     n->serving == NULL	    ? "no answer in time"
+		     : age_ms == UINT64_MAX ? "its cotdb-watch has not reported yet"
+					    : "its cotdb-watch has stopped reporting; see its log");
+	return false;
+}
+
+/* Whether it has results for its shares. They are tested while Pacemaker has smbd started there. */
+static bool tests_shares(struct judge *j, const struct node *n)
+{
+	bool has_smbd = field_find(n->status, "processes", "program", "smbd") != NULL;
+
+	if (field_is(n->serving, "smbd", "started")) {
+		/* The last one is still tested: the file may be on the storage that hangs */
+		(void)task_judge(j, n, field(n->serving, "config"), "Samba's configuration");
+		return true;
+	}
+	if (has_smbd && field_is(n->serving, "smbd", "none")) {
+		not_tested_addf(j, "all shares: smbd is not a resource of Pacemaker");
+	} else if (has_smbd) {
+		unknown_addf(j, "the shares of %s: Pacemaker has not reported smbd as started",
+			     n->name);
+		j->is_pending = true;
+	}
+	return false;
+}
+
+static void gaps_judge(struct judge *j, const struct node *n)
+{
+	FOR_EACH_IN (group, field(n->serving, "shares")) {
+		if (field_is(group, "state", "unchecked"))
+			not_tested_addf(j, "%s (%s)", names_of(group).text,
+					field_text(group, "why", "?"));
+		if (!field_is(group, "state", "untested"))
+			continue;
+		unknown_addf(j, "%s on %s: not tested yet", names_of(group).text, n->name);
+		j->is_pending = true;
+	}
+	if (field_number(n->serving, "shares_omitted", 0) > 0)
+		not_tested_addf(j, "whether the nodes agree on all shares: there are too many");
+}
+
+/* ---- what does not work ---- */
+
+static const struct fault {
+	const char *state, *what, *advice;
+	bool is_of_mount;
+} faults[] = {
+	{ "hangs", "does not answer",
+	  "repair the storage, its servers or its network; users continue when it answers", true },
+	{ "not-mounted", "is not mounted",
+	  "mount it; if Pacemaker should do that, crm_mon -1rf shows why it has not", true },
+	{ "read-only", "is read-only",
+	  "repair the file system and mount it for writing, or set 'read only = yes' for the share",
+	  true },
+	{ "missing", "does not exist", "restore the directory, or correct the share's path",
+	  false },
+	{ "failed", "cannot be used", NULL, false },
+};
+
+/* NULL: none. A state of a newer release counts as the last. */
+static const struct fault *fault_of(json *group)
+{
+	const struct fault *f = faults, *last = faults + sizeof(faults) / sizeof(faults[0]) - 1;
+
+	if (field_is(group, "state", "ok") || field_is(group, "state", "unchecked") ||
+	    field_is(group, "state", "untested"))
+		return NULL;
+	while (f < last && !field_is(group, "state", f->state))
+		f++;
+	return f;
+}
+
+bool node_has_fault(const struct node *n)
+{
+	FOR_EACH_IN (group, field(n->serving, "shares"))
+		if (fault_of(group) != NULL)
+			return true;
+	return !field_bool(n->serving, "socket.is_there", true);
+}
+
+/* Without public addresses, clients use the nodes' own */
+static bool node_is_in_use(const struct judge *j, const struct node *n)
+{
+	FOR_EACH_IN (address, field(j->own, "addresses"))
+		if (node_has_address(n, address) || field(address, "node") == NULL)
+			return true;
+	return field_count(j->own, "addresses") == 0 ||
+	       field_number(n->status, "samba.connections", 0) > 0;
+}
+
+static void group_judge(struct judge *j, const struct node *n, enum problem which, json *group)
+{
+	const struct fault *f = fault_of(group);
+	const char *place = field_text(group, "mount", "?"), *why = field_text(group, "why", "");
+	json *storage = field_find(n->serving, "storage", "mount", place);
+	struct lh_entry *path = first_member(field(group, "paths"));
+	struct instance one = { .node = n->name, .advice = f->advice };
+	struct names names = names_of(group);
+
+	if (!field_is(storage, "state", "ok"))
+		one.for_ms = field_number(storage, "for_ms", 0);
+	else if (!f->is_of_mount && path != NULL && lh_entry_v(path) != NULL)
+		place = json_object_get_string(lh_entry_v(path));
+	if (f->advice != NULL)
+		why = "";
+	problem_addf(j, which, one, "%s %s: %s %s%s%s", names.n > 1 ? "shares" : "share",
+		     names.text, place, f->what, why[0] != '\0' ? ": " : "", why);
+}
+
+static void faults_judge(struct judge *j, const struct node *n, enum problem which)
+{
+	FOR_EACH_IN (group, field(n->serving, "shares"))
+		if (fault_of(group) != NULL)
+			group_judge(j, n, which, group);
+	if (!field_bool(n->serving, "socket.is_there", true))
+		problem_addf(j, which,
+			     (struct instance){
+				 .node = n->name,
+				 .advice = "keep other programs from removing it; if it does not "
+					   "come back, restart cotdb on that node" },
+			     "all shares: cotdb's socket %s is missing",
+			     field_text(n->serving, "socket.path", "?"));
+}
+
+/* All engines know this, also `cotdb status` */
+static void given_up_judge(struct judge *j, const struct node *n)
+{
+	FOR_EACH_IN (node, field(j->own, "not_serving"))
+		if (field_number(node, "pnn", UINT64_MAX) == n->pnn &&
+		    field_bool(node, "has_fault", false))
+			problem_addf(j, PROBLEM_NODE_UNFIT, (struct instance){ .node = n->name },
+				     "it has given up its public addresses: %s",
+				     field_text(node, "why", "?"));
+}
+
+void judge_serving(struct judge *j)
+{
+	enum problem which = PROBLEM_NODE_UNFIT;
+
+	FOR_EACH_NODE (n, j) {
+		if (n->status == NULL || !node_has_clients(n) || !publishes(j, n))
+			continue;
+		if (task_judge(j, n, field(n->serving, "check"), "the findings"))
+			judge_findings(j, n->status, field(n->serving, "findings"));
+		n->is_tested = tests_shares(j, n);
+		if (!n->is_tested)
+			continue;
+		n->has_accounts = task_judge(j, n, field(n->serving, "accounts"), "the users");
+		gaps_judge(j, n);
+		if (node_has_fault(n) && node_is_in_use(j, n))
+			which = PROBLEM_SHARE_UNUSABLE;
+	}
+	FOR_EACH_NODE (n, j) {
+		if (n->is_tested && node_has_fault(n))
+			faults_judge(j, n, which);
+		else
+			given_up_judge(j, n);
+	}
+}
