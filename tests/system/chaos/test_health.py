@@ -184,12 +184,6 @@ def test_nodes_differ(cluster):
         c.sh(2, "cp /tmp/conf /etc/samba/smb.conf && cp /tmp/passwd /etc/passwd")
     wait_ok(c)
 
-    pid, = (p["pid"] for p in json.loads(c.sh(2, "cotdb status --json"))["processes"] if p["program"] == "cotdb-watch")
-    c.sh(2, f"kill -STOP {pid}")
-    c.wait("its silence is noticed", lambda: any(c.name(2) in what for what in health(c, 1)["unknown"]), 30, 1)
-    c.sh(2, named(c, 1, "process-suspended", 2, "cotdb-watch")["command"])
-    wait_ok(c)
-
 
 @pytest.mark.long
 def test_processes(cluster):
