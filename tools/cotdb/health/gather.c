@@ -244,6 +244,7 @@ static bool is_surely_critical(json *facts, json *report)
 json *health_report(const struct tool *t, json **facts)
 {
 	struct tool round = *t;
+	bool was_complete = false;
 	json *report = NULL;
 
 	if (!t->has_timeout)
@@ -254,9 +255,8 @@ json *health_report(const struct tool *t, json **facts)
 		bool is_late =
 		    tool_left_ms(&round) <= HANDOVER_MS && field_count(new_report, "unknown") > 0;
 
-		/* A round that had only the last moment does not replace one that knew more */
-		if (report != NULL && is_late && !is_critical &&
-		    field_count(new_report, "unknown") > field_count(report, "unknown")) {
+		/* A round that was cut short does not replace one that was complete */
+		if (is_late && was_complete && !is_critical) {
 			json_object_put(new_report);
 			json_object_put(new_facts);
 			return report;
@@ -268,7 +268,8 @@ json *health_report(const struct tool *t, json **facts)
 		if (is_critical || !(is_late || field_bool(report, "is_pending", false)) ||
 		    tool_left_ms(t) < PAUSE_MS + BRIEF_MS)
 			return report;
-		if (!is_late)
+		was_complete = !is_late;
+		if (was_complete)
 			(void)fd_wait(-1, 0, monotonic_ms() + PAUSE_MS);
 	}
 }
