@@ -39,6 +39,7 @@ static void control_answer(int fd, struct slice packet)
 /* One client after the other, until the process is ended */
 static void serve(int listener)
 {
+	(void)signal(SIGPIPE, SIG_IGN); /* a client may give up, and ask again */
 	for (;;) {
 		int fd = accept(listener, NULL, NULL);
 		size_t len = 0;
