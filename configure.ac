@@ -53,6 +53,8 @@ dnl corosync_cfg_trackstart() came with 3.1.1, quorum_model_initialize() with 3.
 PKG_CHECK_MODULES([CFG], [libcfg >= 3.1.1], [], [COTDB_LACKS_COROSYNC([libcfg], [to stop before corosync does])])
 PKG_CHECK_MODULES([CPG], [libcpg >= 3.1.1], [], [COTDB_LACKS_COROSYNC([libcpg], [for membership and messages])])
 PKG_CHECK_MODULES([QUORUM], [libquorum >= 3.1.1], [], [COTDB_LACKS_COROSYNC([libquorum], [for quorum])])
+PKG_CHECK_MODULES([VOTEQUORUM], [libvotequorum >= 3.1.1], [],
+	[COTDB_LACKS_COROSYNC([libvotequorum], [to check the votes])])
 PKG_CHECK_MODULES([CMAP], [libcmap >= 3.1.1], [], [COTDB_LACKS_COROSYNC([libcmap], [to read the list of nodes])])
 PKG_CHECK_MODULES([TDB], [tdb >= 1.4.3], [],
 	[COTDB_LACKS([libtdb 1.4.3 or later], [for the database files], [libtdb-dev], [libtdb-devel], [libtdb-devel])])

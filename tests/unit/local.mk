@@ -9,7 +9,7 @@ LDADD = $(filter %_world.a,$^) libcommand.a libreport.a libcheck.a libmigrate.a 
 	libwatch.a libsamba-conf.a \
 	libcotdb-cib.a libfiles.a libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) \
 	$(CFG_LIBS) $(CMAP_LIBS) -lcorosync_common $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) \
-	$(CMOCKA_LIBS)
+	$(VOTEQUORUM_LIBS) $(CMOCKA_LIBS)
 
 include tests/unit/cli/local.mk
 
@@ -72,10 +72,12 @@ unit_tests += tests/unit/lib/test_samba_record
 unit_tests += tests/unit/tools/test_archive
 unit_tests += tests/unit/tools/test_bench
 unit_tests += tests/unit/tools/test_check_databases
+unit_tests += tests/unit/tools/test_check_failover
 unit_tests += tests/unit/tools/test_check_options
 unit_tests += tests/unit/tools/test_check_shares
 unit_tests += tests/unit/tools/test_check_smbd
 unit_tests += tests/unit/tools/test_check_systemd
+unit_tests += tests/unit/tools/test_check_votes
 unit_tests += tests/unit/tools/test_content
 unit_tests += tests/unit/tools/test_events
 unit_tests += tests/unit/tools/test_manual

@@ -9,6 +9,7 @@
 #include <string.h>
 #include "smbd.h"
 #include "tools/common/clean.h"
+#include "failover.h"
 #include "findings.h"
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
@@ -113,6 +114,7 @@ int check_run(struct tool *t, const char *cib_file)
 	if (corosync.is_known)
 		cib_corosync_addresses(&corosync);
 	cib_check(cib, &corosync, NULL, &f);
+	check_failover(cib, &corosync, -1, &f);
 	if (cib_file == NULL) {
 		check_space(cib, corosync.own_nodeid, &f);
 		check_daemons(cib, &f);

@@ -281,6 +281,8 @@ void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
 			check_resource(&c, &cib->primitives[i]);
 		else if (cib_is_smbd(&cib->primitives[i]))
 			check_smbd_resource(&c, &cib->primitives[i]);
+		else
+			check_filesystem_resource(&c, &cib->primitives[i]);
 	}
 	if (first != NULL)
 		check_places(&c, first);

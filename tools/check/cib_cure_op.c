@@ -71,10 +71,20 @@ static struct words options_of(const struct cib_primitive *p, const struct cib_o
 	return w;
 }
 
+void check_cure_op_alone(const struct check *c, const struct cib_op *op, const char *option,
+			 const char *value)
+{
+	const struct cib_word id = cib_word(attr_of(op->xml, "id"));
+
+	if (id.text[0] != '\'') /* no valid id has anything to quote */
+		cib_findings_cure(c->f, "cibadmin --modify --xml-text '<op id=\"%s\" %s=\"%s\"/>'",
+				  id.text, option, value);
+}
+
 void check_cure_op(const struct check *c, const struct cib_primitive *p, const struct cib_op *op,
 		   const char *op_name, const char *option, const char *value)
 {
-	struct cib_word id = cib_word(p->id), own;
+	struct cib_word id = cib_word(p->id);
 	struct words w;
 
 	if (op == NULL) {
@@ -85,13 +95,11 @@ void check_cure_op(const struct check *c, const struct cib_primitive *p, const s
 		return;
 	}
 	w = options_of(p, op, option, value);
-	own = cib_word(attr_of(op->xml, "id"));
 	if (w.is_whole)
 		cib_findings_cure(c->f,
 				  "crm configure set %s.%s.%s %s; with pcs: pcs resource update %s "
 				  "op %s%s",
 				  id.text, op_name, option, value, id.text, op_name, w.text);
-	else if (own.text[0] != '\'') /* no valid id has anything to quote */
-		cib_findings_cure(c->f, "cibadmin --modify --xml-text '<op id=\"%s\" %s=\"%s\"/>'",
-				  own.text, option, value);
+	else
+		check_cure_op_alone(c, op, option, value);
 }

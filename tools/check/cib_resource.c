@@ -14,13 +14,11 @@
 #include <strings.h>
 #include "daemon/common/reclock_spec.h"
 
-#define DEFAULT_TIMEOUT_MS 20000U /* of an operation, Pacemaker's */
-#define START_MARGIN_MS	   10000U /* processes, corosync, TDB files; the agent's own 3 s */
-#define STOP_MARGIN_MS	   5000U
-#define LEFT_WAIT_MS	   35000U /* that a supervisor waits for corosync at its end: GROUP_SYNC_MS */
+#define START_MARGIN_MS 10000U /* processes, corosync, TDB files; the agent's own 3 s */
+#define STOP_MARGIN_MS	5000U
+#define LEFT_WAIT_MS	35000U /* that a supervisor waits for corosync at its end: GROUP_SYNC_MS */
 
-/* Whether the value is known; else that it is not is reported */
-static bool is_known(const struct check *c, const char *id, const char *name, struct cib_value v)
+bool check_is_known(const struct check *c, const char *id, const char *name, struct cib_value v)
 {
 	if (v.open_set != NULL)
 		cib_findings_add(c->f, CIB_RULE_OPEN_SETTING, 0,
@@ -36,14 +34,14 @@ static const char *clone_value(const struct check *c, const struct cib_primitive
 {
 	struct cib_value v = cib_clone_meta(c->cib, p, name);
 
-	return is_known(c, p->clone_id, name, v) ? v.text : NULL;
+	return check_is_known(c, p->clone_id, name, v) ? v.text : NULL;
 }
 
 void check_interleave(const struct check *c, const struct cib_primitive *p)
 {
 	struct cib_value v = cib_clone_meta(c->cib, p, "interleave");
 
-	if (!is_known(c, p->clone_id, "interleave", v) || cib_is_true(v.text, false))
+	if (!check_is_known(c, p->clone_id, "interleave", v) || cib_is_true(v.text, false))
 		return;
 	cib_findings_add(c->f, CIB_RULE_NOT_INTERLEAVED, 0, "%s", p->clone_id);
 	cib_findings_cure(c->f,
@@ -102,12 +100,19 @@ static const struct cib_op *op_of(const struct cib_primitive *p, const char *nam
 	return NULL;
 }
 
+bool check_is_monitor(const struct cib_op *op)
+{
+	return op->name != NULL && strcmp(op->name, "monitor") == 0 && op->is_enabled &&
+	       cib_time_ms(op->interval, 0) != 0 &&
+	       (op->role == NULL || strcasecmp(op->role, "Stopped") != 0);
+}
+
 static void check_monitor(const struct check *c, const struct cib_primitive *p,
 			  const struct cib_op *op)
 {
 	struct cib_value v = cib_op_value(c->cib, p, op, "monitor", "on-fail");
 
-	if (!is_known(c, p->id, "on-fail", v) ||
+	if (!check_is_known(c, p->id, "on-fail", v) ||
 	    (v.text != NULL && strcasecmp(v.text, "fence") == 0))
 		return;
 	cib_findings_add(c->f, CIB_RULE_MONITOR_ON_FAIL, 0, "%s, monitor every %s: on-fail is %s",
@@ -144,9 +149,7 @@ static void check_monitors(const struct check *c, const struct cib_primitive *p)
 	for (size_t i = 0; i < p->n_ops; i++) {
 		const struct cib_op *op = &p->ops[i];
 
-		if (op->name == NULL || strcmp(op->name, "monitor") != 0 || !op->is_enabled ||
-		    cib_time_ms(op->interval, 0) == 0 ||
-		    (op->role != NULL && strcasecmp(op->role, "Stopped") == 0))
+		if (!check_is_monitor(op))
 			continue;
 		has_monitor = true;
 		check_monitor_timeout(c, p, op);
@@ -184,7 +187,7 @@ static void check_timeout(const struct check *c, const struct cib_primitive *p, 
 
 	if (has_ms == 0)
 		has_ms = DEFAULT_TIMEOUT_MS;
-	if (!is_known(c, p->id, "timeout", v) || has_ms >= needed_ms)
+	if (!check_is_known(c, p->id, "timeout", v) || has_ms >= needed_ms)
 		return;
 	cib_findings_add(c->f, rule, 0, "%s has %" PRIu64 " s%s%s%s, %" PRIu64 " s are advised",
 			 shown(p->id), has_ms / 1000,
@@ -194,11 +197,11 @@ static void check_timeout(const struct check *c, const struct cib_primitive *p, 
 	check_cure_op(c, p, op, name, "timeout", needed);
 }
 
-static void check_start_retry(const struct check *c, const struct cib_primitive *p)
+void check_start_retry(const struct check *c, const struct cib_primitive *p)
 {
 	struct cib_value v = cib_meta(c->cib, p, "failure-timeout");
 
-	if (!is_known(c, p->id, "failure-timeout", v) || cib_time_ms(v.text, 0) > 0 ||
+	if (!check_is_known(c, p->id, "failure-timeout", v) || cib_time_ms(v.text, 0) > 0 ||
 	    !cib_is_true(cib_property(c->cib, "start-failure-is-fatal"), true))
 		return;
 	cib_findings_add(c->f, CIB_RULE_START_RETRY, 0, "%s", shown(p->id));
@@ -225,7 +228,7 @@ static void check_operations(const struct check *c, const struct cib_primitive *
 
 	check_monitors(c, p);
 	check_start_retry(c, p);
-	if (is_known(c, p->id, "on-fail", v) && v.text != NULL &&
+	if (check_is_known(c, p->id, "on-fail", v) && v.text != NULL &&
 	    strcasecmp(v.text, "fence") != 0) {
 		cib_findings_add(c->f, CIB_RULE_STOP_ON_FAIL, 0, "%s has on-fail=%s on stop",
 				 shown(p->id), v.text);
@@ -293,7 +296,7 @@ void check_options(const struct check *c, const struct cib_primitive *p, struct 
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++) {
 		struct cib_value v = cib_param(p, option_table[i].name);
 
-		if (is_known(c, p->id, option_table[i].name, v) && v.text != NULL &&
+		if (check_is_known(c, p->id, option_table[i].name, v) && v.text != NULL &&
 		    check_option(c, p, option_table[i].name, v.text, options))
 			options->text[i] = v.text;
 	}
@@ -314,7 +317,7 @@ void check_resource(const struct check *c, const struct cib_primitive *p)
 
 	check_clone(c, p);
 	check_operations(c, p);
-	if (is_known(c, p->id, "recovery_lock", lock) &&
+	if (check_is_known(c, p->id, "recovery_lock", lock) &&
 	    (lock.text == NULL || lock.text[0] == '\0'))
 		cib_findings_add(c->f, CIB_RULE_NO_RECOVERY_LOCK, 0, "%s", shown(p->id));
 }

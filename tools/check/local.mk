@@ -6,6 +6,7 @@ libcheck_a_SOURCES = \
 	tools/check/cib_cluster.c \
 	tools/check/cib_cure_op.c \
 	tools/check/cib_failures.c \
+	tools/check/cib_filesystem.c tools/check/cib_filesystem.h \
 	tools/check/cib_old.c \
 	tools/check/cib_places.c \
 	tools/check/cib_resource.c \
@@ -14,24 +15,31 @@ libcheck_a_SOURCES = \
 	tools/check/corosync_addresses.c \
 	tools/check/daemons.c \
 	tools/check/databases.c \
+	tools/check/failover.c tools/check/failover.h \
+	tools/check/failover_memory.c \
+	tools/check/failover_model.c \
+	tools/check/failover_obstacles.c \
+	tools/check/failover_private.h \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/handles.c \
 	tools/check/options.c \
 	tools/check/own_findings.c \
 	tools/check/rules.def \
+	tools/check/scheduler.c tools/check/scheduler.h \
 	tools/check/share_mounts.c \
 	tools/check/shares.c \
 	tools/check/smbd.c tools/check/smbd.h \
 	tools/check/smbd_addresses.c \
 	tools/check/space.c \
 	tools/check/survey.c \
-	tools/check/systemd.c
+	tools/check/systemd.c \
+	tools/check/votes.c tools/check/votes.h
 
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
 cotdb_check_LDADD = libcheck.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a \
-	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
+	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
 
 # one of its rules alone, for the log of smbd's agent: which addresses smbd does not serve
 pkglibexec_PROGRAMS += cotdb-smbd-addresses

@@ -15,6 +15,7 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include "cib_filesystem.h"
 #include "daemon/samba/share.h"
 
 #define FILEID "fileid"
@@ -181,6 +182,7 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 	struct share s = { .conf = conf };
 	struct mounts mounts;
 	char path[PATH_MAX];
+	unsigned int caches = 0;
 
 	(void)mounts_read(mounts_path, &mounts);
 	check_databases(conf, nodeid, f);
@@ -197,6 +199,7 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 				cib_findings_add(f, rules[i].rule, nodeid, "[%.80s]: %s",
 						 conf->sections[s.section].name, cause);
 		}
+		check_share_caches(conf, s.section, s.mount->type, &caches, nodeid, f);
 		check_handles(conf, s.section,
 			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL, nodeid,
 			      f);

@@ -25,6 +25,7 @@
 #define FILEID	    "\tvfs objects = fileid\n"
 #define SHARE(path) "\n\n[s]\n\tpath = " path "\n"
 #define LACKS	    "fileid-missing [s]: 'vfs objects' lacks fileid;"
+#define CACHES(on)  "filesystem-caches [s] is on " on ";"
 #define LEFT_OUT                                                                                   \
 	"fileid-missing [s]: a fileid:fstype or fileid:mntdir list excludes its file system;"
 #define REPLACED    "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
@@ -44,8 +45,8 @@ static const struct {
 	{ GLOBAL FILEID "\tfileid:algorithm = fsname\n" SHARE("/lv/a"), "" },
 	{ GLOBAL SHARE("/lv/a") "\tvfs objects = fruit, fileid:x\n", "" },
 	{ GLOBAL SHARE("/lv"), LACKS },
-	{ GLOBAL SHARE("/lv/gluster/%U"), LACKS },
-	{ GLOBAL SHARE("/the ceph/a") "\tvfs objects = fileid2\n", LACKS },
+	{ GLOBAL SHARE("/lv/gluster/%U"), LACKS CACHES("GlusterFS") },
+	{ GLOBAL SHARE("/the ceph/a") "\tvfs objects = fileid2\n", LACKS CACHES("CephFS") },
 	{ GLOBAL SHARE("\"/lv/a\""), LACKS },
 	{ GLOBAL SHARE("//lv2/../lv/a"), LACKS },
 	{ GLOBAL "[homes]\n", "share-unchecked [homes]: it serves the users' home directories;" },
@@ -53,7 +54,8 @@ static const struct {
 	{ GLOBAL SHARE("/lv2"), "" },
 	{ GLOBAL SHARE("/drbd/a"), "" },
 	{ GLOBAL SHARE("/lv") "\tprintable = Yes\n", "" },
-	{ GLOBAL FILEID SHARE("/lv") "\tvfs objects = ceph\n", "" },
+	{ GLOBAL FILEID SHARE("/lv") "\tvfs objects = ceph\n", CACHES("CephFS") },
+	{ GLOBAL FILEID SHARE("/lv/gluster/a") SHARE("/lv/gluster/b"), CACHES("GlusterFS") },
 	{ GLOBAL FILEID SHARE("/anywhere") "\tvfs objects = catia fruit\n", REPLACED },
 	{ GLOBAL FILEID "[s]\n\tvfs objects = \n", REPLACED },
 	{ GLOBAL FILEID "\tfileid:fstype deny = nfs gfs2\n" SHARE("/lv"), LEFT_OUT },

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * failover.c: see failover.h. A node can be spared if the others keep quorum (votes.c), and if Pacemaker's scheduler,
+ * asked about a CIB in which that node is lost, puts each address on a node with smbd. That needs no list of causes.
+ *
+ * The cause is found by asking again. Whatever might be in the way is taken out of the CIB, and if the addresses are
+ * served then, as much of it is put back as leaves them so. What remains out is the cause, and the scheduler has
+ * already confirmed that removing it helps. Putting back halves at a time takes about 2 log n trials for each cause.
+ *
+ * Addresses that the admin has stopped, or that do not move with smbd, are not asked about.
+ */
+#include "config.h"
+#include "failover.h"
+#include "failover_private.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include "lib/monotonic.h"
+#include "votes.h"
+
+#define RECHECK_S                                                                                  \
+	900 /* as Pacemaker does by default, for rules whose next change it does not compute */
+#define RETRY_S 60 /* after a trial has failed */
+
+/* Addresses that are not served without a node */
+struct loss {
+	const struct cib_node *node; /* NULL: even with all nodes */
+	bool *is_down;		     /* by primitive */
+	bool *is_served;	     /* room for a trial's result */
+};
+
+/* ---- the cause ---- */
+
+static bool is_cured(struct simulation *s, const struct loss *l)
+{
+	if (monotonic_ms() >= s->deadline_ms || !model_try(s, l->node, l->is_served))
+		return false;
+	for (size_t i = 0; i < s->cib->n_primitives; i++) {
+		if (l->is_down[i] && !l->is_served[i])
+			return false;
+	}
+	return true;
+}
+
+/* Puts back those of these n lifted obstacles that do no harm. is_needed: at least one is known to do harm. Returns
+ * whether all were put back. */
+static bool obstacles_narrow(struct simulation *s, const struct loss *l, const size_t *lifted,
+			     size_t n, bool is_needed)
+{
+	if (!is_needed) {
+		for (size_t i = 0; i < n; i++)
+			s->obstacles[lifted[i]].is_lifted = false;
+		if (is_cured(s, l))
+			return true;
+		for (size_t i = 0; i < n; i++)
+			s->obstacles[lifted[i]].is_lifted = true;
+	}
+	if (n > 1)
+		(void)obstacles_narrow(s, l, lifted + n / 2, n - n / 2,
+				       obstacles_narrow(s, l, lifted, n / 2, false));
+	return false;
+}
+
+/*
+ * Leaves the cause lifted, and returns its classes; 0: none was found. What nobody wanted is suspected first, and
+ * the admin's own constraints last. Those are never lifted together with attributes: a rule may need one to be set.
+ */
+static unsigned int cause_find(struct simulation *s, const struct loss *l)
+{
+	static const unsigned int attempts[] = {
+		OBSTACLE_LEFTOVER,
+		OBSTACLE_LEFTOVER | OBSTACLE_ATTRIBUTE,
+		OBSTACLE_KNOWN,
+		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER,
+		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER | OBSTACLE_ATTRIBUTE,
+		OBSTACLE_LEFTOVER | OBSTACLE_CONSTRAINT,
+		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER | OBSTACLE_CONSTRAINT,
+	};
+	size_t *lifted = calloc(s->n_obstacles + 1, sizeof(*lifted));
+	unsigned int tried = 1, cause = 0; /* tried: a bit for each set of classes */
+	bool is_found = false;
+
+	for (size_t k = 0;
+	     k < sizeof(attempts) / sizeof(attempts[0]) && lifted != NULL && !is_found; k++) {
+		unsigned int classes = 0;
+		size_t n = 0;
+
+		for (size_t i = 0; i < s->n_obstacles; i++) {
+			s->obstacles[i].is_lifted = (s->obstacles[i].class & attempts[k]) != 0;
+			if (s->obstacles[i].is_lifted) {
+				classes |= s->obstacles[i].class;
+				lifted[n++] = i;
+			}
+		}
+		is_found = (tried & 1U << classes) == 0 && is_cured(s, l);
+		tried |= 1U << classes;
+		if (is_found)
+			(void)obstacles_narrow(s, l, lifted, n, true);
+	}
+	free(lifted);
+	/* A search that was cut short would blame what is harmless */
+	is_found = is_found && monotonic_ms() < s->deadline_ms;
+	for (size_t i = 0; i < s->n_obstacles; i++) {
+		s->obstacles[i].is_lifted = s->obstacles[i].is_lifted && is_found;
+		cause |= s->obstacles[i].is_lifted ? s->obstacles[i].class : 0;
+	}
+	return cause;
+}
+
+static void loss_report(struct simulation *s, const struct loss *l, struct cib_findings *f)
+{
+	struct cib_names addresses = { .n = 0 };
+	char causes[CIB_TEXT_SIZE] = "";
+	unsigned int cause;
+
+	for (size_t i = 0; i < s->cib->n_primitives; i++) {
+		if (l->is_down[i])
+			cib_names_add(&addresses, s->cib->primitives[i].id);
+	}
+	if (addresses.n == 0)
+		return;
+	cause = cause_find(s, l);
+	for (size_t i = 0, len = 0; i < s->n_obstacles; i++, len = strlen(causes)) {
+		if (s->obstacles[i].is_lifted)
+			(void)snprintf(causes + len, sizeof(causes) - len, "%s%s",
+				       len == 0 ? "; cause: " : ", and ", s->obstacles[i].what);
+	}
+	if (l->node != NULL) {
+		cib_findings_add(f,
+				 cause == OBSTACLE_KNOWN ? CIB_RULE_FAILOVER_SUSPENDED
+							 : CIB_RULE_FAILOVER_BLOCKED,
+				 cib_node_id(l->node), "%s without %s%s", addresses.text,
+				 l->node->name, causes);
+		cib_findings_cure(f,
+				  "look for what keeps it from the other nodes: crm_simulate "
+				  "--live-check --run --show-scores --node-fail %s",
+				  cib_word(l->node->name).text);
+	} else if ((cause & ~(unsigned int)OBSTACLE_KNOWN) != 0) {
+		cib_findings_add(f, CIB_RULE_ADDRESS_NOWHERE, 0, "%s%s", addresses.text, causes);
+	} else {
+		return; /* health says that it is down, and there is nothing to add */
+	}
+	if (cause != 0)
+		obstacles_cure(s, f);
+}
+
+/* ---- each node ---- */
+
+/* Fills l->is_down for the addresses that are wanted; whether the scheduler has answered */
+static bool loss_try(struct simulation *s, struct loss *l, struct cib_findings *f)
+{
+	if (!model_try(s, l->node, l->is_served)) {
+		cib_findings_add(f, CIB_RULE_FAILOVER_UNKNOWN, 0, "%s", s->error);
+		return false;
+	}
+	for (size_t i = 0; i < s->cib->n_primitives; i++)
+		l->is_down[i] = s->is_wanted[i] && !l->is_served[i];
+	return true;
+}
+
+/* losses[0] is that of no node. All are tried before any cause is looked for, since time may run out. */
+static bool losses_try(struct simulation *s, struct loss *losses, struct cib_findings *f)
+{
+	const xmlNode *status = child_of(xmlDocGetRootElement(s->model), "status");
+	bool is_answered = loss_try(s, &losses[0], f);
+	size_t n = 1;
+
+	if (!is_answered || !s->has_smbd)
+		return is_answered;
+	FOR_EACH_CHILD (state, status, "node_state") {
+		const char *name = attr_of(state, "uname");
+		struct loss *l = &losses[n];
+
+		if (!is_answered || n > s->cib->n_nodes || name == NULL || !model_is_up(state))
+			continue;
+		l->node = cib_node_named(s->cib, name);
+		if (l->node == NULL || cib_node_id(l->node) == 0)
+			continue;
+		is_answered = loss_try(s, l, f);
+		for (size_t i = 0; i < s->cib->n_primitives; i++)
+			l->is_down[i] = l->is_down[i] && !losses[0].is_down[i];
+		n++;
+	}
+	obstacles_find(s);
+	for (size_t k = 0; k < n; k++)
+		loss_report(s, &losses[k], f);
+	obstacles_free(s);
+	return is_answered && monotonic_ms() < s->deadline_ms;
+}
+
+static void simulate(struct simulation *s, struct cib_findings *f)
+{
+	size_t n = s->cib->n_nodes + 1, width = s->cib->n_primitives;
+	struct loss *losses = calloc(n + 1, sizeof(*losses));
+	bool *rows = calloc(n + 1, width * sizeof(bool));
+
+	f->is_out_of_memory |= losses == NULL || rows == NULL;
+	for (size_t k = 0; k < n && !f->is_out_of_memory; k++)
+		losses[k] = (struct loss){ NULL, rows + k * width, rows + n * width };
+	if (!f->is_out_of_memory && !losses_try(s, losses, f) && s->end_s > time(NULL) + RETRY_S)
+		s->end_s = time(NULL) + RETRY_S;
+	free(losses);
+	free(rows);
+}
+
+/* ---- what is asked, and whether it was asked before ---- */
+
+/* A node that cotdb is kept off for good only votes. One that it is banned from for now is still a server. */
+static size_t servers_find(struct simulation *s)
+{
+	xmlDoc *copy = xmlCopyDoc(s->model, 1);
+	xmlNode *root = xmlDocGetRootElement(copy);
+	char error[CIB_TEXT_SIZE];
+	struct cib *lasting = NULL;
+	size_t n = 0;
+
+	for (xmlNode *c = child_of(child_of(child_of(root, "configuration"), "constraints"), NULL),
+		     *next;
+	     c != NULL; c = next) {
+		next = next_of(c->next, NULL);
+		if (obstacle_is_temporary(c))
+			element_remove(c);
+	}
+	if (root != NULL)
+		(void)cib_of_tree(root, &lasting, error, sizeof(error));
+	for (size_t k = 0; k < s->cib->n_nodes; k++) {
+		const struct cib_node *node = &s->cib->nodes[k];
+
+		s->is_server[k] =
+		    cib_node_id(node) != 0 && node->name != NULL &&
+		    !cib_keeps_cotdb_off(lasting != NULL ? lasting : s->cib, node->name);
+		n += s->is_server[k];
+	}
+	cib_free(lasting);
+	xmlFreeDoc(copy);
+	return n;
+}
+
+static size_t addresses_find(struct simulation *s, struct cib_findings *f)
+{
+	size_t n = 0;
+
+	f->is_out_of_memory |= cib_movable(s->cib, s->is_wanted) != 0;
+	for (size_t i = 0; i < s->cib->n_primitives; i++) {
+		s->is_wanted[i] = s->is_wanted[i] && !s->cib->primitives[i].is_stopped;
+		n += s->is_wanted[i];
+	}
+	return n;
+}
+
+static void answer_find(struct simulation *s, struct cib_findings *f)
+{
+	size_t n_servers = addresses_find(s, f) > 0 ? servers_find(s) : 0;
+
+	for (size_t k = 0; k < s->cib->n_nodes && n_servers == 1; k++) {
+		if (s->is_server[k])
+			cib_findings_add(f, CIB_RULE_ONE_SERVER, cib_node_id(&s->cib->nodes[k]),
+					 "%s", s->cib->nodes[k].name);
+	}
+	if (n_servers > 1)
+		simulate(s, f);
+}
+
+static void check_placement(const struct cib *cib, int memory_fd, struct cib_findings *f)
+{
+	struct simulation s = { .cib = cib,
+				.model = model_new(cib),
+				.is_server = calloc(cib->n_nodes + 1, sizeof(bool)),
+				.is_wanted = calloc(cib->n_primitives + 1, sizeof(bool)),
+				.deadline_ms = monotonic_ms() + FAILOVER_TIMEOUT_MS,
+				.end_s = time(NULL) + RECHECK_S };
+	char digest[MEMORY_DIGEST_SIZE];
+	size_t first = f->n;
+
+	if (s.model == NULL || s.is_server == NULL || s.is_wanted == NULL ||
+	    !memory_digest(s.model, digest)) {
+		f->is_out_of_memory = true;
+	} else if (!memory_recall(memory_fd, digest, f)) {
+		answer_find(&s, f);
+		memory_keep(memory_fd, digest, s.end_s, f, first);
+	}
+	xmlFreeDoc(s.model);
+	free(s.is_server);
+	free(s.is_wanted);
+}
+
+void check_failover(const struct cib *cib, const struct cib_corosync *corosync, int memory_fd,
+		    struct cib_findings *f)
+{
+	size_t n_nodes = 0;
+
+	for (size_t k = 0; k < cib->n_nodes; k++)
+		n_nodes += cib_node_id(&cib->nodes[k]) != 0;
+	if (corosync->is_known)
+		check_votes(corosync, f);
+	else if (n_nodes > 1)
+		cib_findings_add(f, CIB_RULE_VOTES_UNCHECKED, 0, "%s", "");
+	/* Without quorum, and in maintenance-mode, nothing moves: no-quorum and unmanaged say so */
+	if (n_nodes > 1 && !corosync->is_without_quorum &&
+	    cib_hands_off(cib, NULL, NULL) == CIB_MANAGED)
+		check_placement(cib, memory_fd, f);
+}

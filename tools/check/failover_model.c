@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * failover_model.c: the CIB that the scheduler is asked about, and what its answer means for the addresses.
+ *
+ * The model lacks what changes without effect on placement: version numbers, and transient attributes that neither
+ * Pacemaker nor a rule reads. Equal models therefore have equal answers, until a rule or a failure-timeout runs out.
+ *
+ * An address is served if it runs on a node where smbd runs. A resource runs there after the transition if the graph
+ * starts it, or if it runs now and the graph does not stop it. The graph has no action that cannot be carried out.
+ */
+#include "config.h"
+#include "failover_private.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <libxml/hash.h>
+#include "daemon/cib/cib_operation.h"
+
+/* For a file that does not say; Pacemaker knows it from 2.0 on */
+#define SCHEMA "pacemaker-3.0"
+
+static void attr_unset(xmlNode *n, const char *name)
+{
+	(void)xmlUnsetProp(n, (const xmlChar *)name);
+}
+
+static xmlNode *element_add(xmlNode *parent, const char *name)
+{
+	return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
+}
+
+/* ---- the model ---- */
+
+/* Pacemaker's later versions write times instead, and still read these words (unpack_node_member()) */
+static void state_set(xmlNode *state, bool is_up)
+{
+	attr_set(state, "in_ccm", is_up ? "true" : "false");
+	attr_set(state, "crmd", is_up ? "online" : "offline");
+	attr_set(state, "join", is_up ? "member" : "down");
+	attr_set(state, "expected", is_up ? "member" : "down");
+}
+
+bool model_is_up(const xmlNode *state)
+{
+	const char *peer = attr_of(state, "crmd");
+
+	FOR_EACH_CHILD (set, child_of(state, "transient_attributes"), "instance_attributes") {
+		FOR_EACH_CHILD (v, set, "nvpair") {
+			const char *name = attr_of(v, "name");
+
+			if (name != NULL && strcmp(name, "shutdown") == 0 &&
+			    number_of(v, "value", 0) != 0)
+				return false;
+		}
+	}
+	return (has_prefix(peer, "online") || number_of(state, "crmd", 0) > 0) &&
+	       has_prefix(attr_of(state, "join"), "member") &&
+	       has_prefix(attr_of(state, "expected"), "member");
+}
+
+/* Those that the scheduler reads by itself ("Special Node Attributes" in Pacemaker Explained) */
+static bool is_pacemakers(const char *attribute)
+{
+	static const char *const prefixes[] = {
+		"#",	       "fail-count-", "last-failure-",
+		"maintenance", "master-",     "resource-discovery-enabled",
+		"shutdown",    "site-name",   "standby",
+		"terminate"
+	};
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+		if (has_prefix(attribute, prefixes[i]))
+			return true;
+	}
+	return false;
+}
+
+bool model_is_for_rules(const char *attribute)
+{
+	return !is_pacemakers(attribute) || has_prefix(attribute, "#health");
+}
+
+/* Collects the node attributes that the configuration names. False: they cannot be listed, as when rsc-pattern's
+ * matches are part of a name (%1). */
+static bool names_collect(const xmlNode *configuration, xmlHashTable *names)
+{
+	static const char *const uses[] = { "attribute", "score-attribute", "node-attribute" };
+
+	FOR_EACH_BELOW (n, configuration) {
+		for (size_t i = 0; i < sizeof(uses) / sizeof(uses[0]); i++) {
+			const char *name = attr_of(n, uses[i]);
+
+			if (name != NULL && strchr(name, '%') != NULL)
+				return false;
+			if (name != NULL)
+				(void)xmlHashAddEntry(names, (const xmlChar *)name, n);
+		}
+	}
+	return true;
+}
+
+/* The graph does not repeat an action that is under way, so it is taken to end as expected. Its transition-key is
+ * "action:transition:expected exit code:controller". */
+static void pending_end(xmlNode *op)
+{
+	const char *key = attr_of(op, "transition-key");
+	char code[8];
+
+	if (number_of(op, "op-status", 0) != -1 || key == NULL ||
+	    sscanf(key, "%*[^:]:%*[^:]:%7[0-9]", code) != 1)
+		return;
+	attr_set(op, "op-status", "0");
+	attr_set(op, "rc-code", code);
+	attr_set(op, "call-id", number_of(op, "interval", 0) == 0 ? "2000000001" : "2000000000");
+}
+
+static void status_prune(xmlNode *status, const xmlNode *configuration)
+{
+	xmlHashTable *names = xmlHashCreate(64);
+	bool are_listed = names != NULL && names_collect(configuration, names);
+
+	for (xmlNode *n = child_of(status, NULL), *next; n != NULL; n = next) {
+		const char *name = is_element(n, "nvpair") ? attr_of(n, "name") : NULL;
+
+		next = element_after(n, status, name == NULL);
+		attr_unset(n, "crm-debug-origin");
+		if (is_element(n, "lrm_rsc_op"))
+			pending_end(n);
+		if (name != NULL && are_listed && !is_pacemakers(name) &&
+		    xmlHashLookup(names, (const xmlChar *)name) == NULL)
+			element_remove(n);
+	}
+	xmlHashFree(names, NULL);
+}
+
+/* A configuration without any status is judged with all nodes up */
+static void states_add(const struct cib *cib, xmlNode *status)
+{
+	bool is_up = child_of(status, "node_state") == NULL;
+
+	for (const struct cib_node *n = cib->nodes; n < cib->nodes + cib->n_nodes; n++) {
+		xmlNode *state;
+
+		if (n->state != NULL || n->is_remote || n->id == NULL || n->name == NULL)
+			continue;
+		state = element_add(status, "node_state");
+		attr_set(state, "id", n->id);
+		attr_set(state, "uname", n->name);
+		state_set(state, is_up);
+	}
+}
+
+xmlDoc *model_new(const struct cib *cib)
+{
+	static const char *const kept[] = { "validate-with", "crm_feature_set", "execution-date" };
+	const xmlNode *from = xmlDocGetRootElement(cib->doc);
+	xmlNode *old_status = child_of(from, "status"), *root, *configuration, *status;
+	xmlDoc *model = xmlNewDoc((const xmlChar *)"1.0");
+
+	root = model != NULL ? xmlNewDocNode(model, NULL, (const xmlChar *)"cib", NULL) : NULL;
+	(void)xmlDocSetRootElement(model, root);
+	configuration = xmlAddChild(
+	    root, xmlDocCopyNode((xmlNode *)(uintptr_t)cib_configuration(cib), model, 1));
+	status = old_status != NULL ? xmlAddChild(root, xmlDocCopyNode(old_status, model, 1))
+				    : element_add(root, "status");
+	if (configuration == NULL || status == NULL) {
+		xmlFreeDoc(model);
+		return NULL;
+	}
+	attr_set(root, "admin_epoch", "0");
+	attr_set(root, "epoch", "1");
+	attr_set(root, "num_updates", "0");
+	attr_set(root, "have-quorum", "1"); /* votes.c judges that */
+	attr_set(root, "validate-with", SCHEMA);
+	for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+		if (attr_of(from, kept[i]) != NULL)
+			attr_set(root, kept[i], attr_of(from, kept[i]));
+	}
+	status_prune(status, configuration);
+	states_add(cib, status);
+	return model;
+}
+
+/* ---- a trial ---- */
+
+/* A lifted obstacle's elements go, but a node that was away comes back as after a boot */
+static void obstacles_lift(const struct simulation *s, xmlNode *root)
+{
+	for (xmlNode *n = child_of(root, NULL), *next; n != NULL; n = next) {
+		size_t i = (size_t)number_of(n, OBSTACLE_MARK, -1);
+		bool is_lifted = i < s->n_obstacles && s->obstacles[i].is_lifted;
+
+		next = element_after(n, root, !is_lifted);
+		attr_unset(n, OBSTACLE_MARK);
+		if (is_lifted && is_element(n, "node_state")) {
+			while (n->children != NULL)
+				element_remove(n->children);
+			state_set(n, true);
+		} else if (is_lifted) {
+			element_remove(n);
+		}
+	}
+}
+
+/* As after a power loss: it is gone, but expected to be there, so the scheduler has it fenced first */
+static void node_lose(xmlNode *root, const struct cib_node *node)
+{
+	FOR_EACH_CHILD (state, child_of(root, "status"), "node_state") {
+		const char *id = attr_of(state, "id");
+
+		if (id == NULL || strcmp(id, node->id) != 0)
+			continue;
+		state_set(state, false);
+		attr_set(state, "expected", "member");
+	}
+}
+
+/* A start of cotdb on a remote node would fail, which the scheduler cannot know; remote-allowed reports that */
+static void remotes_exclude(xmlNode *root, const struct cib_primitive *cotdb)
+{
+	xmlNode *constraints = child_of(child_of(root, "configuration"), "constraints"), *n;
+
+	if (cotdb == NULL || cotdb->clone_id == NULL || constraints == NULL)
+		return;
+	n = element_add(constraints, "rsc_location");
+	attr_set(n, "id", "cotdb-model-location");
+	attr_set(n, "rsc", cotdb->clone_id);
+	n = element_add(n, "rule");
+	attr_set(n, "id", "cotdb-model-rule");
+	attr_set(n, "score", "-INFINITY");
+	n = element_add(n, "expression");
+	attr_set(n, "id", "cotdb-model-expression");
+	attr_set(n, "attribute", "#kind");
+	attr_set(n, "operation", "ne");
+	attr_set(n, "value", "cluster");
+}
+
+/* By operation, primitive and node. An instance of a clone may have ":0" and the like behind its id. */
+static xmlHashTable *actions_index(const xmlNode *graph)
+{
+	xmlHashTable *actions = xmlHashCreate(256);
+
+	FOR_EACH_CHILD (synapse, actions != NULL ? graph : NULL, "synapse") {
+		FOR_EACH_CHILD (op, child_of(synapse, "action_set"), "rsc_op") {
+			const xmlNode *primitive = child_of(op, "primitive");
+			const char *id = primitive != NULL ? attr_of(primitive, "id") : NULL;
+			xmlChar *name =
+			    id != NULL ? xmlCharStrndup(id, (int)strcspn(id, ":")) : NULL;
+
+			(void)xmlHashAddEntry3(actions, (const xmlChar *)attr_of(op, "operation"),
+					       name, (const xmlChar *)attr_of(op, "on_node"), op);
+			xmlFree(name);
+		}
+	}
+	return actions;
+}
+
+static bool will_run(xmlHashTable *actions, const struct cib_primitive *p, const struct cib_node *n)
+{
+	const xmlChar *id = (const xmlChar *)p->id, *node = (const xmlChar *)n->name;
+
+	return xmlHashLookup3(actions, (const xmlChar *)"start", id, node) != NULL ||
+	       (xmlHashLookup3(actions, (const xmlChar *)"stop", id, node) == NULL &&
+		cib_history(n, p).is_started);
+}
+
+/* tried has the nodes and primitives of s->cib, in the same order */
+static void served_find(struct simulation *s, const struct cib *tried, xmlHashTable *actions,
+			bool *is_served)
+{
+	const struct cib_primitive *all = s->cib->primitives;
+
+	memset(is_served, 0, s->cib->n_primitives * sizeof(bool));
+	s->has_smbd = false;
+	for (size_t k = 0; k < tried->n_nodes && k < s->cib->n_nodes; k++) {
+		bool has_smbd = false;
+
+		for (size_t i = 0; i < s->cib->n_primitives && s->is_server[k] && !has_smbd; i++)
+			has_smbd =
+			    cib_is_smbd(&all[i]) && will_run(actions, &all[i], &tried->nodes[k]);
+		for (size_t i = 0; i < s->cib->n_primitives && has_smbd; i++)
+			is_served[i] =
+			    is_served[i] ||
+			    (s->is_wanted[i] && will_run(actions, &all[i], &tried->nodes[k]));
+		s->has_smbd |= has_smbd;
+	}
+}
+
+bool model_try(struct simulation *s, const struct cib_node *lost, bool *is_served)
+{
+	xmlDoc *trial = xmlCopyDoc(s->model, 1), *graph = NULL;
+	xmlNode *root = xmlDocGetRootElement(trial);
+	xmlHashTable *actions = NULL;
+	struct cib *tried = NULL;
+
+	(void)snprintf(s->error, sizeof(s->error), "out of memory");
+	if (root != NULL) {
+		obstacles_lift(s, root);
+		remotes_exclude(root, cib_cotdb(s->cib));
+		if (lost != NULL)
+			node_lose(root, lost);
+		if (cib_of_tree(root, &tried, s->error, sizeof(s->error)) == 0)
+			graph = scheduler_ask(trial, s->deadline_ms, s->error);
+	}
+	if (graph != NULL)
+		actions = actions_index(xmlDocGetRootElement(graph));
+	if (actions != NULL) {
+		/* When a rule or a failure-timeout next changes something; from Pacemaker 2.0.3 on */
+		int64_t recheck_s = number_of(xmlDocGetRootElement(graph), "recheck-by", 0);
+
+		if (recheck_s > 0 && recheck_s < s->end_s)
+			s->end_s = recheck_s;
+		served_find(s, tried, actions, is_served);
+		xmlHashFree(actions, NULL);
+	}
+	xmlFreeDoc(graph);
+	xmlFreeDoc(trial);
+	cib_free(tried);
+	return actions != NULL;
+}

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * failover_obstacles.c: all that might keep an address from a node, and how an admin removes each. Whether one does is
+ * not judged here: failover.c asks the scheduler. A cause that is missing here costs the hint, not the finding.
+ */
+#include "config.h"
+#include "failover_private.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <libxml/hash.h>
+#include "daemon/cib/cib_operation.h"
+#include "daemon/common/link_attribute.h"
+#include "tools/common/text_list.h"
+
+#define FAIL_COUNT "fail-count-"
+
+static void mark(xmlNode *n, size_t index)
+{
+	char text[24];
+
+	(void)snprintf(text, sizeof(text), "%zu", index);
+	attr_set(n, OBSTACLE_MARK, text);
+}
+
+static void obstacle_free(struct obstacle *o)
+{
+	free(o->what);
+	free(o->advice);
+	free(o->crm);
+	free(o->pcs);
+}
+
+/* Takes the texts */
+static void obstacle_add(struct simulation *s, xmlNode *n, struct obstacle o)
+{
+	struct obstacle *grown = reallocarray(s->obstacles, s->n_obstacles + 1, sizeof(o));
+
+	if (grown == NULL) {
+		obstacle_free(&o);
+		return;
+	}
+	s->obstacles = grown;
+	mark(n, s->n_obstacles);
+	grown[s->n_obstacles++] = o;
+}
+
+void obstacles_free(struct simulation *s)
+{
+	for (size_t i = 0; i < s->n_obstacles; i++)
+		obstacle_free(&s->obstacles[i]);
+	free(s->obstacles);
+}
+
+static bool is_named(const xmlNode *pair, const char *name)
+{
+	const char *is = is_element(pair, "nvpair") ? attr_of(pair, "name") : NULL;
+
+	return is != NULL && strcmp(is, name) == 0;
+}
+
+static bool is_on(const xmlNode *pair, const char *name)
+{
+	return is_named(pair, name) && cib_is_true(attr_of(pair, "value"), false);
+}
+
+/* ---- nodes ---- */
+
+/* Standby or maintenance; pcs changes only the permanent attribute */
+static void mode_look(struct simulation *s, xmlNode *pair, const char *node, bool is_transient)
+{
+	bool is_standby = is_on(pair, "standby");
+	const char *mode = is_standby ? "standby" : "maintenance";
+	struct obstacle o = { .class = OBSTACLE_KNOWN };
+
+	if (!is_on(pair, mode))
+		return;
+	o.what = text_format("%s is %s %s", node, is_standby ? "on" : "in", mode);
+	if (is_transient) {
+		o.crm = text_format("crm_attribute --node %s --name %s --lifetime reboot --delete",
+				    cib_word(node).text, mode);
+		o.pcs = text_copy(o.crm);
+	} else {
+		o.crm = text_format("crm node %s %s", is_standby ? "online" : "ready",
+				    cib_word(node).text);
+		o.pcs = text_format("pcs node un%s %s", mode, cib_word(node).text);
+	}
+	obstacle_add(s, pair, o);
+}
+
+static void attribute_look(struct simulation *s, xmlNode *pair, const char *node)
+{
+	const char *name = attr_of(pair, "name"), *value = attr_of(pair, "value");
+	struct obstacle o = { .class = OBSTACLE_ATTRIBUTE };
+
+	if (value == NULL || !model_is_for_rules(name))
+		return;
+	o.what = text_format("%s has the attribute %s=%s", node, name, value);
+	o.advice = has_prefix(name, LINK_ATTRIBUTE)
+		       ? text_format("see what cotdb health says about %s", node)
+		       : text_format("find out why %s is set on %s", name, node);
+	obstacle_add(s, pair, o);
+}
+
+/* A cleanup removes a resource's fail counts and its history on that node: they are one obstacle. failures: its
+ * index + 1, by resource */
+static void failure_note(struct simulation *s, xmlHashTable *failures, xmlNode *n, const char *id,
+			 const char *node)
+{
+	xmlChar *key = xmlCharStrndup(id, (int)strcspn(id, ":#"));
+	size_t known = (size_t)(uintptr_t)xmlHashLookup(failures, key);
+	const struct cib_word resource = cib_word((const char *)key), where = cib_word(node);
+
+	if (known != 0) {
+		mark(n, known - 1);
+	} else if (key != NULL) {
+		struct obstacle o = {
+			.class = OBSTACLE_LEFTOVER,
+			.what = text_format("%s has failed on %s", (const char *)key, node),
+			.crm = text_format("crm resource cleanup %s %s", resource.text, where.text),
+			.pcs = text_format("pcs resource cleanup %s node=%s", resource.text,
+					   where.text),
+		};
+
+		obstacle_add(s, n, o);
+		(void)xmlHashAddEntry(failures, key, (void *)(uintptr_t)s->n_obstacles);
+	}
+	xmlFree(key);
+}
+
+static void state_look(struct simulation *s, xmlNode *state, const char *node)
+{
+	xmlHashTable *failures = xmlHashCreate(16);
+
+	FOR_EACH_BELOW (n, state) {
+		const char *name = is_element(n, "nvpair") ? attr_of(n, "name") : NULL;
+
+		if (is_element(n, "lrm_rsc_op") && has_failed(n) &&
+		    attr_of(n->parent, "id") != NULL)
+			failure_note(s, failures, n->parent, attr_of(n->parent, "id"), node);
+		if (name == NULL)
+			continue;
+		if (has_prefix(name, FAIL_COUNT))
+			failure_note(s, failures, n, name + strlen(FAIL_COUNT), node);
+		mode_look(s, n, node, true);
+		attribute_look(s, n, node);
+	}
+	xmlHashFree(failures, NULL);
+}
+
+static void nodes_look(struct simulation *s, const xmlNode *nodes, const xmlNode *status)
+{
+	FOR_EACH_CHILD (node, nodes, "node") {
+		FOR_EACH_BELOW (pair, attr_of(node, "uname") != NULL ? node : NULL)
+			mode_look(s, pair, attr_of(node, "uname"), false);
+	}
+	FOR_EACH_CHILD (state, status, "node_state") {
+		const char *node = attr_of(state, "uname");
+
+		if (node == NULL || cib_is_true(attr_of(state, "remote_node"), false))
+			continue;
+		if (model_is_up(state))
+			state_look(s, state, node);
+		else
+			obstacle_add(s, state,
+				     (struct obstacle){
+					 .class = OBSTACLE_KNOWN,
+					 .what = text_format("%s is not online", node),
+					 .advice = text_format("start the cluster on %s", node) });
+	}
+}
+
+/* ---- resources and constraints ---- */
+
+static void resources_look(struct simulation *s, const xmlNode *resources)
+{
+	FOR_EACH_BELOW (pair, resources) {
+		bool is_maintenance = is_on(pair, "maintenance");
+		const char *id = attr_of(pair->parent->parent, "id");
+		struct obstacle o = { .class = OBSTACLE_KNOWN };
+
+		if (id == NULL || !is_element(pair->parent, "meta_attributes") ||
+		    (!is_maintenance &&
+		     (!is_named(pair, "is-managed") || is_on(pair, "is-managed"))))
+			continue;
+		o.what =
+		    text_format("%s is %s", id, is_maintenance ? "in maintenance" : "not managed");
+		o.crm = is_maintenance
+			    ? text_format("crm resource maintenance %s off", cib_word(id).text)
+			    : text_format("crm resource manage %s", cib_word(id).text);
+		o.pcs = is_maintenance
+			    ? text_format("pcs resource meta %s maintenance=", cib_word(id).text)
+			    : text_format("pcs resource manage %s", cib_word(id).text);
+		obstacle_add(s, pair, o);
+	}
+}
+
+/* crm_resource makes these ids for both shells (cli_resource_ban()) */
+bool obstacle_is_temporary(const xmlNode *constraint)
+{
+	return has_prefix(attr_of(constraint, "id"), "cli-ban-") ||
+	       has_prefix(attr_of(constraint, "id"), CIB_BAN_ID);
+}
+
+static void constraint_look(struct simulation *s, xmlNode *constraint)
+{
+	const char *id = attr_of(constraint, "id"), *attribute = NULL;
+	bool is_negative = cib_score(attr_of(constraint, "score")) < 0;
+	struct obstacle o = { .class = obstacle_is_temporary(constraint) ? OBSTACLE_LEFTOVER
+									 : OBSTACLE_CONSTRAINT };
+
+	FOR_EACH_BELOW (n, constraint) {
+		is_negative |= cib_score(attr_of(n, "score")) < 0;
+		if (attr_of(n, "attribute") != NULL && !has_prefix(attr_of(n, "attribute"), "#"))
+			attribute = attr_of(n, "attribute");
+	}
+	if (id == NULL || !is_negative)
+		return;
+	o.what = text_format("the constraint %s", id);
+	if (has_prefix(id, CIB_BAN_ID)) {
+		o.class = OBSTACLE_KNOWN;
+		o.advice =
+		    text_copy("wait until the ban ends, or run ctdb unban on the banned node");
+	} else if (attribute != NULL) {
+		/* The rule is probably right, and the node is not */
+		o.advice = text_format("compare the rule of %s with the nodes' attribute %s", id,
+				       attribute);
+	} else {
+		o.crm = text_format("crm configure delete %s", cib_word(id).text);
+		o.pcs = text_format("pcs constraint delete %s", cib_word(id).text);
+	}
+	obstacle_add(s, constraint, o);
+}
+
+void obstacles_find(struct simulation *s)
+{
+	const xmlNode *root = xmlDocGetRootElement(s->model);
+	const xmlNode *configuration = child_of(root, "configuration");
+
+	FOR_EACH_CHILD (constraint, child_of(configuration, "constraints"), NULL)
+		constraint_look(s, constraint);
+	resources_look(s, child_of(configuration, "resources"));
+	nodes_look(s, child_of(configuration, "nodes"), child_of(root, "status"));
+}
+
+/* ---- the cure ---- */
+
+static void text_append(char text[CIB_TEXT_SIZE], const char *separator, const char *more)
+{
+	size_t len = strlen(text);
+
+	if (more != NULL)
+		(void)snprintf(text + len, CIB_TEXT_SIZE - len, "%s%s", len > 0 ? separator : "",
+			       more);
+}
+
+static size_t length_of(const char *text)
+{
+	return text != NULL ? strlen(text) + strlen(" && ") : 0;
+}
+
+/* No command is cut. What has no room is left for the next check, which finds it again. */
+void obstacles_cure(const struct simulation *s, struct cib_findings *f)
+{
+	char advice[CIB_TEXT_SIZE] = "", crm[CIB_TEXT_SIZE] = "", pcs[CIB_TEXT_SIZE] = "";
+	size_t room = CIB_TEXT_SIZE - 64;
+
+	for (const struct obstacle *o = s->obstacles; o < s->obstacles + s->n_obstacles; o++) {
+		size_t len = length_of(o->advice) + length_of(o->crm) + length_of(o->pcs);
+
+		if (!o->is_lifted || len > room)
+			continue;
+		room -= len;
+		text_append(advice, "; ", o->advice);
+		text_append(crm, " && ", o->crm);
+		text_append(pcs, " && ", o->pcs);
+	}
+	if (crm[0] == '\0')
+		cib_findings_cure(f, "%s", advice);
+	else
+		cib_findings_cure(f, "%s%swhen the reason for that is gone: %s; with pcs: %s",
+				  advice, advice[0] != '\0' ? "; " : "", crm, pcs);
+}
