@@ -6,6 +6,7 @@
 #include "config.h"
 #include "watch.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,9 +27,14 @@ static int check_run(void *arg)
 	const struct watch *w = arg;
 	const char *folder = getenv("COTDB_LIBEXECDIR");
 	bool is_read = w->dump != NULL && w->config.error[0] == '\0';
-	int in = memfd_create("input", 0);
 	char path[PATH_MAX];
+	int in;
 
+	/* A job has no descriptor above standard error, so this becomes 3 */
+	(void)snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getppid(), w->check_memory_fd);
+	if (open(path, O_RDWR) < 0)
+		(void)memfd_create("memory", 0);
+	in = memfd_create("input", 0);
 	(void)snprintf(path, sizeof(path), "%s/cotdb-check",
 		       folder != NULL ? folder : PKGLIBEXECDIR);
 	if (in >= 0 && text_write(in, w->config_path) == 0 &&
@@ -48,8 +54,15 @@ static bool is_ready(const struct watch *w)
 
 void findings_settle(struct watch *w)
 {
-	if (task_has_ended(&w->check, w->now_ms))
+	if (task_has_ended(&w->check, w->now_ms)) {
 		task_take_json(w, &w->check, &w->findings_json, PART_FINDINGS);
+		/* What a simulation has cost says nothing about the next run, which has its answer */
+		if (!w->is_check_routine &&
+		    w->check.due_ms > w->check.rested_ms + w->check.rules->period_ms)
+			w->check.due_ms = w->check.rested_ms + w->check.rules->period_ms;
+	}
+	if (w->check.job.pid == 0)
+		w->is_check_routine = w->check.requested_ms == 0 && w->check.done_ms != 0;
 	if (is_ready(w))
 		task_start_if_due(&w->check, check_run, w, w->now_ms);
 }
@@ -59,4 +72,5 @@ void findings_init(struct watch *w)
 	static const struct task_rules rules = { "cotdb-check", 120000, 20000, 400 };
 
 	w->check.rules = &rules;
+	w->check_memory_fd = memfd_create("memory", MFD_CLOEXEC);
 }

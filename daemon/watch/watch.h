@@ -101,6 +101,8 @@ struct watch {
 
 	struct task accounts, check;
 	json *accounts_json, *findings_json;
+	int check_memory_fd;   /* a file in which cotdb-check keeps the scheduler's answer */
+	bool is_check_routine; /* the current run was not caused by a change */
 
 	/* shares.c */
 	struct task resolve;

@@ -3,11 +3,13 @@
 #include "config.h"
 #include "check.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
+#include "failover.h"
 #include "lib/json_add.h"
 #include "smbd.h"
 #include "tools/common/json_print.h"
@@ -46,6 +48,7 @@ static size_t findings_thin(struct cib_findings *f)
 
 int check_findings(void)
 {
+	int memory_fd = fcntl(STDERR_FILENO + 1, F_SETFD, FD_CLOEXEC) == 0 ? STDERR_FILENO + 1 : -1;
 	struct cib_corosync corosync = { .is_known = false };
 	char error[CIB_TEXT_SIZE] = "cannot read standard input";
 	struct cib_findings f = { 0 };
@@ -63,6 +66,7 @@ int check_findings(void)
 	if (cib_corosync_read(&corosync) == 0)
 		cib_corosync_addresses(&corosync);
 	cib_check(cib, &corosync, NULL, &f);
+	check_failover(cib, &corosync, memory_fd, &f);
 	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
 	check_space(cib, corosync.own_nodeid, &f);
 	check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
