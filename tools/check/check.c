@@ -16,6 +16,8 @@
 #include "tools/common/json_print.h"
 #include "lib/json_add.h"
 
+#define SIMULATION_MS 10000U /* cotdb report waits for 15 s */
+
 const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid)
 {
 	for (size_t i = 0; i < c->n_members; i++) {
@@ -114,7 +116,8 @@ int check_run(struct tool *t, const char *cib_file)
 	if (corosync.is_known)
 		cib_corosync_addresses(&corosync);
 	cib_check(cib, &corosync, NULL, &f);
-	check_failover(cib, &corosync, -1, &f);
+	tool_default_timeout(t, SIMULATION_MS);
+	check_failover(cib, &corosync, -1, t->timeout_ms, &f);
 	if (cib_file == NULL) {
 		check_space(cib, corosync.own_nodeid, &f);
 		check_daemons(cib, &f);

@@ -262,13 +262,14 @@ static void answer_find(struct simulation *s, struct cib_findings *f)
 		simulate(s, f);
 }
 
-static void check_placement(const struct cib *cib, int memory_fd, struct cib_findings *f)
+static void check_placement(const struct cib *cib, int memory_fd, unsigned int timeout_ms,
+			    struct cib_findings *f)
 {
 	struct simulation s = { .cib = cib,
 				.model = model_new(cib),
 				.is_server = calloc(cib->n_nodes + 1, sizeof(bool)),
 				.is_wanted = calloc(cib->n_primitives + 1, sizeof(bool)),
-				.deadline_ms = monotonic_ms() + FAILOVER_TIMEOUT_MS,
+				.deadline_ms = monotonic_ms() + timeout_ms,
 				.end_s = time(NULL) + RECHECK_S };
 	char digest[MEMORY_DIGEST_SIZE];
 	size_t first = f->n;
@@ -286,7 +287,7 @@ static void check_placement(const struct cib *cib, int memory_fd, struct cib_fin
 }
 
 void check_failover(const struct cib *cib, const struct cib_corosync *corosync, int memory_fd,
-		    struct cib_findings *f)
+		    unsigned int timeout_ms, struct cib_findings *f)
 {
 	size_t n_nodes = 0;
 
@@ -299,5 +300,5 @@ void check_failover(const struct cib *cib, const struct cib_corosync *corosync, 
 	/* Without quorum, and in maintenance-mode, nothing moves: no-quorum and unmanaged say so */
 	if (n_nodes > 1 && !corosync->is_without_quorum &&
 	    cib_hands_off(cib, NULL, NULL) == CIB_MANAGED)
-		check_placement(cib, memory_fd, f);
+		check_placement(cib, memory_fd, timeout_ms, f);
 }

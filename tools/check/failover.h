@@ -5,16 +5,14 @@
 
 #include "findings.h"
 
-#define FAILOVER_TIMEOUT_MS 30000U
-
 /*
  * Adds its findings to *f. Asks corosync for its votes, if corosync->is_known. Runs crm_simulate once for each node, and
- * waits for it for at most FAILOVER_TIMEOUT_MS in all.
+ * waits for it for at most timeout_ms in all.
  *
  * memory_fd: a file, empty at first, that keeps the scheduler's answer for later calls, also by other processes. While
  * that answer holds, the scheduler is not asked again. -1: none.
  */
 void check_failover(const struct cib *cib, const struct cib_corosync *corosync, int memory_fd,
-		    struct cib_findings *f);
+		    unsigned int timeout_ms, struct cib_findings *f);
 
 #endif

@@ -17,6 +17,7 @@
 /* Thousands of shares may have the same fault */
 #define FINDINGS_PER_RULE 20
 #define FINDINGS_MAX	  100
+#define SIMULATION_MS	  30000U
 
 /* The caller's to free, with the texts of *run; NULL if it cannot be read */
 static char *input_read(struct testparm_run *run)
@@ -66,7 +67,7 @@ int check_findings(void)
 	if (cib_corosync_read(&corosync) == 0)
 		cib_corosync_addresses(&corosync);
 	cib_check(cib, &corosync, NULL, &f);
-	check_failover(cib, &corosync, memory_fd, &f);
+	check_failover(cib, &corosync, memory_fd, SIMULATION_MS, &f);
 	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
 	check_space(cib, corosync.own_nodeid, &f);
 	check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);

@@ -52,6 +52,9 @@ static int program_become(const void *arg)
 	(void)snprintf(cib, sizeof(cib), "/proc/self/fd/%d", cib_fd);
 	(void)snprintf(graph, sizeof(graph), "/proc/self/fd/%d", q->graph_fd);
 	(void)unsetenv("CIB_shadow"); /* it would count before the file (cib_new()) */
+	/* An agent's children inherit Pacemaker's log, where crm_log_init() would report the simulated fencing */
+	(void)setenv("PCMK_logfile", "none", 1);
+	(void)setenv("PCMK_logfacility", "none", 1);
 	(void)run_exec(argv);
 	argv[0] = "/usr/sbin/" PROGRAM; /* only root has that in PATH */
 	return run_exec(argv);

@@ -72,10 +72,13 @@ static bool votes_read(struct votes *v)
 		return false;
 	is_read = votequorum_getinfo(handle, 0, &v->own) == CS_OK;
 	for (size_t i = 0; i < c->n_members && is_read; i++) {
-		struct votequorum_info info = { .node_votes = 1 }; /* for one that was never seen */
+		struct votequorum_info info;
 
-		is_read = votequorum_getinfo(handle, c->members[i].nodeid, &info) == CS_OK ||
-			  c->members[i].is_missing;
+		/* It fails for a node that was never seen, and still copies the reply */
+		if (votequorum_getinfo(handle, c->members[i].nodeid, &info) != CS_OK) {
+			is_read = c->members[i].is_missing;
+			info.node_votes = 1;
+		}
 		v->of_member[i] = info.node_votes;
 		v->missing += c->members[i].is_missing ? info.node_votes : 0;
 		v->n_present += !c->members[i].is_missing;

@@ -47,7 +47,7 @@ static bool asks(int memory, const char *attributes, enum cib_rule found)
 		"%s") "</transient_attributes></node_state></status></cib>",
 	    updates, THREE IP("ip"), ALL SERVED("ip") PINGD, updates, attributes);
 	assert_int_equal(cib_of_text(text, strlen(text), &cib, error, sizeof(error)), 0);
-	check_failover(cib, &no_corosync, memory, &f);
+	check_failover(cib, &no_corosync, memory, 30000, &f);
 	assert_int_equal(f.list[f.n - 1].rule, found);
 	cib_findings_free(&f);
 	cib_free(cib);

@@ -64,6 +64,7 @@ cs_error_t votequorum_getinfo(votequorum_handle_t handle, unsigned int nodeid,
 	char own = row->votes[nodeid > 0 ? nodeid - 1 : 0];
 
 	(void)handle;
+	*info = (struct votequorum_info){ 0 };
 	if (own == '-')
 		return CS_ERR_NOT_EXIST;
 	*info = (struct votequorum_info){ .node_votes = (unsigned int)(own - '0'),
