@@ -133,6 +133,7 @@ client_tests += tests/unit/daemon/engine/clients/test_client_flow
 client_tests += tests/unit/daemon/engine/clients/test_client_messages
 client_tests += tests/unit/daemon/engine/clients/test_client_standby
 client_tests += tests/unit/daemon/engine/clients/test_client_traverse
+client_tests += tests/unit/daemon/engine/clients/test_client_waits
 client_tests += tests/unit/daemon/engine/controls/test_controls
 client_tests += tests/unit/daemon/engine/controls/test_controls_addresses
 client_tests += tests/unit/daemon/engine/controls/test_controls_db

@@ -13,7 +13,7 @@
  * libtdb, or for Samba's lock), "pids": [ 300, ... (the first ones) ], "nodes": [ "node2", ... (that wait for this one;
  * of a commit, a push or a traverse: that it waits for) ], "work": [ "freeze", ... (of the daemon) ], "holder": { "pnn":
  * 0, "node": "node1", "pid": 1234, "program": "smbd", "state": "T" (as in /proc/PID/stat) } (null:
- * it is not known, or no process), "sentence": "...", "cure": "..." ("": it ends by itself) }
+ * it is not known, or no process), "sentence": "...", "cure": "..." ("": none is known, or needed) }
  */
 #include "waits.h"
 
@@ -187,6 +187,12 @@ static bool wait_is_for_floor(const struct clients *s, const struct wait *x)
 	       x->node[0] == s->leader;
 }
 
+/* Its node has not answered waits_ask(), as an older release never does */
+static bool holder_may_wait(const struct wait *x)
+{
+	return x->kind == WAIT_SAMBA && x->holder.state == '?';
+}
+
 static void why_text(const struct clients *s, const struct wait *x, char *text, size_t size)
 {
 	const struct engine *e = s->engine;
@@ -202,7 +208,8 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 	case WAIT_SAMBA:
 		text_add(text, size, "%s: process %d (%s) on %s holds it%s", x->text,
 			 (int)x->holder.pid, x->holder.program, name_of(e, x->pnn),
-			 state_text(x->holder.state));
+			 holder_may_wait(x) ? ", and may itself be waiting"
+					    : state_text(x->holder.state));
 		return;
 	case WAIT_RECORD:
 		text_add(text, size, "a record of %s: its owner has not reported why",
@@ -254,7 +261,7 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 	if (wait_is_for_floor(s, x))
 		text_add(text, size, "check the cluster file system and state_dir on %s",
 			 name_of(s->engine, s->leader));
-	if (!wait_has_holder(x) || x->holder.is_daemon)
+	if (!wait_has_holder(x) || x->holder.is_daemon || holder_may_wait(x))
 		return;
 	if (x->holder.state == 'D')
 		text_add(text, size, "if this persists: stonith_admin --reboot %s",
