@@ -39,4 +39,4 @@ cotdb_smbd_keeper_SOURCES = \
 	agent/keeper/reason.def \
 	agent/keeper/recall.c \
 	agent/keeper/run.c
-cotdb_smbd_keeper_LDADD = libsmbd.a libstatus.a libcotdb-client.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)
+cotdb_smbd_keeper_LDADD = libsmbd.a libstatus.a libcotdb-client.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)

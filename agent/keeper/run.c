@@ -33,9 +33,11 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <syslog.h>
 #include <unistd.h>
+#include "daemon/common/socket_path.h"
 #include "lib/smbd/process.h"
 #include "lib/compat.h"
 #include "lib/run_file.h"
@@ -61,7 +63,9 @@ struct keeper {
 	int run_fd, err, signal_fd;
 	int version_fd; /* of the file in which the agent has noted smbd's version; -1: none */
 	char version_path[PATH_MAX];
-	int alive[2];		   /* the pipe that is the daemons' standard input */
+	char link_target
+	    [PATH_MAX]; /* of the path at which smbd looks for the daemon; "": it is no link */
+	int alive[2];	/* the pipe that is the daemons' standard input */
 	pid_t pid[KEEPER_DAEMONS]; /* 0: not started, or gone */
 	pid_t teller;		   /* crm_resource */
 	int tells_left;
@@ -318,6 +322,18 @@ static bool is_told(struct keeper *k)
 	return k->teller == 0 && k->tells_left == 0;
 }
 
+/* The daemon makes its socket again, but does not know of the agent's link to it */
+static void link_restore(const struct keeper *k)
+{
+	struct stat st;
+
+	if (k->link_target[0] != '\0' && lstat(k->o->socket, &st) != 0 &&
+	    socket_path_link(k->o->socket, k->link_target) == 0)
+		syslog(LOG_DAEMON | LOG_WARNING,
+		       "the link to cotdb's socket was removed; created it again | link=%s",
+		       k->o->socket);
+}
+
 /* Without the run file the agent would report smbd as stopped, and could neither stop nor start it */
 static void files_restore(struct keeper *k)
 {
@@ -328,6 +344,7 @@ static void files_restore(struct keeper *k)
 		    k->o->name);
 	if (k->version_fd >= 0 && k->end_since_ms == 0)
 		(void)run_file_restore(&k->version_fd, k->version_path, false);
+	link_restore(k);
 }
 
 /* Until nothing is left below the keeper, and Pacemaker knows; 0, or -EBUSY when something cannot
@@ -417,6 +434,9 @@ static int prepare(struct keeper *k)
 		return k->run_fd;
 	(void)snprintf(k->version_path, sizeof(k->version_path), "%s/samba-version", k->o->run_dir);
 	k->version_fd = open(k->version_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	if (k->o->socket == NULL ||
+	    readlink(k->o->socket, k->link_target, sizeof(k->link_target) - 1) < 0)
+		k->link_target[0] = '\0';
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0 || pipe2(k->alive, O_CLOEXEC) < 0)
 		return -errno;
 	(void)sigemptyset(&mask);
