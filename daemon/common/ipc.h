@@ -173,7 +173,7 @@ enum ipc_type {
 	/* reclock helper, TDB worker -> engine, at any time */
 	IPC_LOG = 256, /* u32 level (syslog's, and LOG_LEVEL_TRACE), text: to be logged */
 	/* engine -> cotdb-watch, each second: u32 pnn, u8 is_active, the data of IPC_SMBD, three u64 that change with the
-	   CIB, the registry and the accounts, and the other nodes' shared mounts as struct serving_tests */
+	   CIB, the registry and the accounts, and the other nodes' mounts as struct serving_mounts */
 	IPC_WATCH_STATE = 288,
 	/* cotdb-watch -> engine, each second (serving.h) */
 	IPC_WATCH_FACTS, /* u8 enum serving_part, u8 is_last, bytes: the next piece of that part */

@@ -76,4 +76,28 @@ void serving_tests_write(const struct serving_tests *t, struct writer *w);
 int serving_tests_read(struct serving_tests *t, struct cursor *c);
 const struct serving_test *serving_test_find(const struct serving_tests *t, const char *name);
 
+/* ---- the other nodes' mounts, for cotdb-watch ---- */
+
+struct serving_mount {
+	char folder[SERVING_NAME_SIZE];
+	uint32_t having;  /* nodes with a shared filesystem there */
+	uint32_t working; /* ... on which it passes its test */
+	uint32_t failing; /* nodes that fail the test of that folder */
+};
+
+/* All 0: no other node has tests */
+struct serving_mounts {
+	struct serving_mount list[SERVING_TESTS_MAX];
+	uint32_t n, nodes;
+};
+
+/* Counts the tests of one more node */
+void serving_mounts_add(struct serving_mounts *m, const struct serving_tests *t);
+/* u32 nodes, u32 n, n x (text folder, u32 having, u32 working, u32 failing) */
+void serving_mounts_write(const struct serving_mounts *m, struct writer *w);
+/* 0 or -EBADMSG */
+int serving_mounts_read(struct serving_mounts *m, struct cursor *c);
+/* One that no node has, if the folder is not in the list */
+const struct serving_mount *serving_mount_find(const struct serving_mounts *m, const char *folder);
+
 #endif

@@ -123,10 +123,14 @@ bool mount_is_shared(const struct mount *m)
 	return false;
 }
 
+bool mount_is_automatic(const struct mount *m)
+{
+	return strcmp(m->type, "autofs") == 0;
+}
+
 static bool may_hang(const struct mount *m)
 {
-	return mount_is_shared(m) || strcmp(m->type, "autofs") == 0 ||
-	       strcmp(m->type, "lustre") == 0;
+	return mount_is_shared(m) || mount_is_automatic(m) || strcmp(m->type, "lustre") == 0;
 }
 
 /* If `done` is a link, puts its target in front of `rest`, and takes it off `done`. Whether it has. */

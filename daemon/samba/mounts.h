@@ -31,6 +31,8 @@ void mounts_resolve(const struct mounts *m, const char *path, char resolved[PATH
 
 /* Whether its type is one that several machines can have mounted */
 bool mount_is_shared(const struct mount *m);
+/* Whether filesystems are mounted there on demand */
+bool mount_is_automatic(const struct mount *m);
 /* Whether a resolved path is that folder, or below it */
 bool path_is_below(const char *path, const char *folder);
 

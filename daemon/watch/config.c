@@ -124,6 +124,13 @@ static void testparm_take(struct watch *w)
 		task_request(&w->check, w->now_ms);
 }
 
+/* If smb.conf names the registry, testparm attaches its database, and creates it if there is none. A running smbd has
+ * done both, and then testparm only reads this node's replica. */
+bool config_may_read(const struct watch *w)
+{
+	return w->smbd == SMBD_STARTED && w->is_active;
+}
+
 void config_settle(struct watch *w)
 {
 	if (task_has_ended(&w->stamp, w->now_ms))
@@ -133,8 +140,8 @@ void config_settle(struct watch *w)
 	if (w->smbd < SMBD_STOPPED)
 		return;
 	task_start_if_due(&w->stamp, stamps_print, w, w->now_ms);
-	/* The stamps are from before it reads. For the registry it needs an active node. */
-	if (w->stamps != NULL && w->is_active)
+	/* The stamps are from before it reads. */
+	if (w->stamps != NULL && config_may_read(w))
 		task_start_if_due(&w->config, testparm_run, w, w->now_ms);
 }
 

@@ -14,7 +14,9 @@
 #include <unistd.h>
 #include "lib/fd.h"
 
-#define GATHER_MS 1000U /* changes of the CIB come in bursts */
+/* A transition changes the CIB again and again; its end is awaited */
+#define QUIET_MS  1000U
+#define GATHER_MS 10000U /* at most */
 
 static int text_write(int fd, const char *text)
 {
@@ -27,6 +29,8 @@ static int check_run(void *arg)
 	const struct watch *w = arg;
 	const char *folder = getenv("COTDB_LIBEXECDIR");
 	bool is_read = w->dump != NULL && w->config.error[0] == '\0';
+	bool is_known = w->log != NULL && (w->smbd == SMBD_STARTED || w->config.outdated_ms == 0);
+	json *build = json_object_object_get(w->findings_json, "smbd_build");
 	char path[PATH_MAX];
 	int in;
 
@@ -37,9 +41,10 @@ static int check_run(void *arg)
 	in = memfd_create("input", 0);
 	(void)snprintf(path, sizeof(path), "%s/cotdb-check",
 		       folder != NULL ? folder : PKGLIBEXECDIR);
-	if (in >= 0 && text_write(in, w->config_path) == 0 &&
+	if (in >= 0 && text_write(in, is_known ? w->config_path : "") == 0 &&
 	    text_write(in, is_read ? w->dump : "") == 0 &&
-	    text_write(in, is_read ? w->log : "") == 0 && dup2(in, STDIN_FILENO) >= 0)
+	    text_write(in, is_read ? w->log : "") == 0 &&
+	    text_write(in, json_object_to_json_string(build)) == 0 && dup2(in, STDIN_FILENO) >= 0)
 		(void)execl(path, path, "--findings", (char *)NULL);
 	perror(path);
 	return 1;
@@ -47,9 +52,10 @@ static int check_run(void *arg)
 
 static bool is_ready(const struct watch *w)
 {
-	if (w->check.requested_ms != 0 && w->now_ms - w->check.requested_ms < GATHER_MS)
+	if (w->check.requested_ms != 0 && w->now_ms - w->check.changed_ms < QUIET_MS &&
+	    w->now_ms - w->check.requested_ms < GATHER_MS)
 		return false;
-	return w->smbd == SMBD_NONE || (w->smbd != SMBD_UNKNOWN && w->log != NULL);
+	return w->smbd != SMBD_UNKNOWN && (w->log != NULL || !config_may_read(w));
 }
 
 void findings_settle(struct watch *w)

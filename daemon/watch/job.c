@@ -4,6 +4,7 @@
 #include "job.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #include "daemon/common/child.h"
 #include "lib/compat.h"
 
+#define LEASH_FD   3
 #define STRAYS_MAX 256U
 #define TEXT_MAX   (64 << 20)
 #define RETRY_MS   5000U
@@ -39,24 +41,50 @@ char *must_copy(const char *text)
 	return memcpy(must_alloc(strlen(text), 1), text, strlen(text));
 }
 
-int job_start(struct job *j, int (*work)(void *arg), void *arg, uint64_t now_ms)
+/* Linux shares the processors among sessions first (autogroup, sched(7)), so the nice value alone is not enough */
+static bool group_begin(enum job_priority priority)
+{
+	if (priority == JOB_PROMPT)
+		return setpgid(0, 0) == 0;
+	(void)setpriority(PRIO_PROCESS, 0, 0);
+	return setsid() > 0;
+}
+
+/* The end of the pipe is signalled as input (fcntl(2)). Unlike PR_SET_PDEATHSIG, this reaches the job's children. */
+static bool leash_take(int fd)
+{
+	return dup2(fd, LEASH_FD) >= 0 && fcntl(LEASH_FD, F_SETFD, 0) == 0 &&
+	       fcntl(LEASH_FD, F_SETOWN, -getpid()) == 0 &&
+	       fcntl(LEASH_FD, F_SETSIG, SIGKILL) == 0 && fcntl(LEASH_FD, F_SETFL, O_ASYNC) == 0;
+}
+
+int job_spawn(struct job *j, enum job_priority priority, int (*work)(void *arg), void *arg,
+	      uint64_t now_ms)
 {
 	int out = memfd_create("output", MFD_CLOEXEC), err = memfd_create("errors", MFD_CLOEXEC);
-	pid_t pid = out < 0 || err < 0 ? -errno : strays >= STRAYS_MAX ? -EAGAIN : child_fork();
+	int leash[2] = { -1, -1 };
+	pid_t pid = out < 0 || err < 0 || pipe2(leash, O_CLOEXEC) != 0 ? -errno
+		    : strays >= STRAYS_MAX			       ? -EAGAIN
+								       : child_fork();
 
 	if (pid == 0) {
 		/* The channel must end with cotdb-watch, even if this process cannot */
 		if (dup2(out, STDOUT_FILENO) < 0 || dup2(err, STDERR_FILENO) < 0 ||
-		    close_range(STDERR_FILENO + 1, ~0U, 0) != 0)
+		    !group_begin(priority) || !leash_take(leash[0]) ||
+		    close_range(LEASH_FD + 1, ~0U, 0) != 0)
 			_exit(127);
 		_exit(work(arg) != 0 || fflush(stdout) != 0);
 	}
+	(void)close(leash[0]);
 	if (pid < 0) {
 		(void)close(out);
 		(void)close(err);
+		(void)close(leash[1]);
 		return pid;
 	}
-	*j = (struct job){ .pid = pid, .out = out, .err = err, .started_ms = now_ms };
+	*j = (struct job){
+		.pid = pid, .out = out, .err = err, .leash = leash[1], .started_ms = now_ms
+	};
 	LIST_INSERT_HEAD(&running, j, link);
 	return 0;
 }
@@ -98,6 +126,7 @@ void job_drop(struct job *j)
 	}
 	(void)close(j->out);
 	(void)close(j->err);
+	(void)close(j->leash);
 	*j = (struct job){ .pid = 0 };
 }
 
@@ -120,6 +149,7 @@ char *job_text(int fd, size_t *len)
 
 void task_request(struct task *t, uint64_t now_ms)
 {
+	t->changed_ms = now_ms;
 	if (t->requested_ms == 0)
 		t->requested_ms = now_ms;
 	if (t->outdated_ms == 0)
@@ -133,7 +163,7 @@ void task_start_if_due(struct task *t, int (*work)(void *arg), void *arg, uint64
 	if (t->job.pid != 0 || now_ms < (t->requested_ms != 0 ? t->rested_ms : t->due_ms))
 		return;
 	t->requested_ms = 0;
-	rc = job_start(&t->job, work, arg, now_ms);
+	rc = job_spawn(&t->job, JOB_ORDINARY, work, arg, now_ms);
 	if (rc == 0)
 		return;
 	(void)snprintf(t->error, sizeof(t->error), "cannot start %s: %s", t->rules->name,

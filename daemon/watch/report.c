@@ -103,8 +103,9 @@ static json *now_json(const struct watch *w)
 	static const char *const smbd[] = { "unknown", "none", "stopped", "started" };
 	json *to = json_object_new_object(), *socket = json_object_new_object();
 	json *config = task_json(w, &w->config, &w->stamp), *check;
-	struct task input = { .outdated_ms =
-				  w->config.error[0] == '\0' ? w->config.outdated_ms : 0 };
+	struct task input = { .outdated_ms = w->config.error[0] == '\0' && w->smbd == SMBD_STARTED
+						 ? w->config.outdated_ms
+						 : 0 };
 
 	add_text(to, "smbd", smbd[w->smbd]);
 	add_text(socket, "path", w->options.text[OPTION_socket]);
@@ -318,9 +319,38 @@ struct tally {
 	size_t of[STATE_NOT_MOUNTED + 1];
 };
 
-static void storage_test_add(const struct watch *w, const struct storage *s,
+static bool is_absent(const struct storage *s)
+{
+	return !s->is_mounted || s->is_automount;
+}
+
+/* Shares that hang or fail do not count: that may be a fault of all nodes */
+static bool has_any_directory(const struct watch *w)
+{
+	for (const struct share *s = w->shares; s < w->shares + w->n_shares; s++)
+		if (share_state(s) != STATE_MISSING &&
+		    (share_state(s) < STATE_FAILED || !is_absent(s->storage)))
+			return true;
+	return false;
+}
+
+/* A cluster may have a mount that only some nodes are meant to have, and those must not get all addresses */
+static bool is_expected(const struct watch *w, const struct storage *s)
+{
+	return json_object_object_get_ex(w->had, s->folder, NULL) ||
+	       2 * serving_mount_find(&w->elsewhere, s->folder)->having > w->elsewhere.nodes + 1;
+}
+
+static bool is_slow(const struct watch *w, const struct storage *s)
+{
+	return ms_since(w->now_ms, s->progress_ms) >= PROBE_SLOW_MS ||
+	       ms_since(w->now_ms, s->doubted_ms) >= PROBE_SLOW_MS;
+}
+
+static void storage_test_add(const struct watch *w, const struct storage *s, bool has_directory,
 			     struct serving_tests *t)
 {
+	enum serving_result result = SERVING_UNKNOWN;
 	const char *why = NULL;
 	struct tally n = { { 0 } };
 	char text[SERVING_WHY_SIZE];
@@ -338,12 +368,11 @@ static void storage_test_add(const struct watch *w, const struct storage *s,
 	else if (s->state == STATE_OK && n.of[STATE_MISSING] + n.of[STATE_FAILED] > 1 &&
 		 n.of[STATE_OK] + n.of[STATE_UNTESTED] == 0)
 		why = "has none of its shares";
-	test_add(t, s->folder,
-		 why != NULL ? SERVING_FAILS
-		 : s->state == STATE_OK && ms_since(w->now_ms, s->progress_ms) < PROBE_SLOW_MS
-		     ? SERVING_WORKS
-		     : SERVING_UNKNOWN,
-		 why, s->is_shared);
+	if (why == NULL && s->state == STATE_OK && !is_slow(w, s))
+		result = SERVING_WORKS;
+	else if (why != NULL && (!is_absent(s) || is_expected(w, s) || !has_directory))
+		result = SERVING_FAILS;
+	test_add(t, s->folder, result, why, s->is_shared);
 }
 
 static int test_compare(const void *a, const void *b)
@@ -354,6 +383,7 @@ static int test_compare(const void *a, const void *b)
 
 void report_tests(const struct watch *w, struct serving_tests *t)
 {
+	bool has_directory = has_any_directory(w);
 	struct tally n = { { 0 } };
 
 	t->n = 0;
@@ -371,6 +401,6 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 	for (int is_ok = 0; is_ok <= 1; is_ok++)
 		TAILQ_EACH (s, &w->storages, link)
 			if ((s->state == STATE_OK) == is_ok)
-				storage_test_add(w, s, t);
+				storage_test_add(w, s, has_directory, t);
 	qsort(t->list, t->n, sizeof(*t->list), test_compare);
 }

@@ -3,7 +3,7 @@
  * shares.c: which share is on which storage. A job resolves the paths, and the table of mounts says the rest.
  *
  * A mount point with nothing mounted looks like any other directory. It is recognized because another node has a shared
- * filesystem there.
+ * filesystem there. So is an automount that is not mounted now; its probe shows whether it can be.
  */
 #include "config.h"
 #include "watch.h"
@@ -17,12 +17,11 @@ static const char *mount_lacking(const struct watch *w, const char *path, const 
 {
 	const char *folder = m->folder;
 
-	if (strcmp(m->type, "autofs") == 0) /* the probe will mount it */
-		return NULL;
 	for (size_t i = 0; i < w->elsewhere.n; i++) {
-		const char *other = w->elsewhere.list[i].name;
+		const char *other = w->elsewhere.list[i].folder;
 
-		if (path_is_below(path, other) && strlen(other) > strlen(folder))
+		if (w->elsewhere.list[i].having > 0 && path_is_below(path, other) &&
+		    strlen(other) > strlen(folder))
 			folder = other;
 	}
 	return folder != m->folder ? folder : NULL;
@@ -32,7 +31,7 @@ static bool is_current(const struct watch *w, const struct storage *s)
 {
 	const struct mount *m = mounts_find(&w->mounts, s->folder);
 
-	if (strcmp(m->folder, s->folder) != 0)
+	if (strcmp(m->folder, s->folder) != 0 && !mount_is_automatic(m))
 		return !s->is_mounted;
 	return strcmp(m->source, s->source) == 0 && strcmp(m->type, s->type) == 0;
 }
@@ -54,7 +53,9 @@ static struct storage *storage_of(struct watch *w, json *by_folder, const char *
 	struct storage *s = json_object_get_userdata(json_object_object_get(by_folder, folder));
 
 	if (s == NULL) {
-		s = storage_new(w, folder, lacking != NULL ? NULL : m);
+		s = storage_new(w, folder, lacking != NULL && !mount_is_automatic(m) ? NULL : m);
+		if (s->is_shared)
+			json_object_object_add(w->had, folder, NULL);
 		storage_index(by_folder, s);
 	}
 	return s;
@@ -187,24 +188,29 @@ void shares_mounts_changed(struct watch *w, const char *mounts_path)
 	storages_mounts_changed(w);
 }
 
-/* A mount counts once it has worked there, and then for as long as it is there */
-void shares_elsewhere(struct watch *w, struct serving_tests *mounts)
+static bool has_any_more(const struct serving_mounts *a, const struct serving_mounts *b)
 {
-	bool has_new = false;
-	size_t n = 0;
+	for (size_t i = 0; i < a->n; i++)
+		if (a->list[i].having > 0 && serving_mount_find(b, a->list[i].folder)->having == 0)
+			return true;
+	return false;
+}
 
-	for (size_t i = 0; i < mounts->n; i++) {
-		bool is_known = serving_test_find(&w->elsewhere, mounts->list[i].name) != NULL;
+/* A mount counts once it has worked there, and then for as long as it is there */
+void shares_elsewhere(struct watch *w, struct serving_mounts *mounts)
+{
+	bool are_others;
 
-		if (!is_known && mounts->list[i].result != SERVING_WORKS)
-			continue;
-		has_new |= !is_known;
-		mounts->list[n++] = mounts->list[i];
-	}
-	has_new |= n != w->elsewhere.n;
-	free(w->elsewhere.list);
-	w->elsewhere = (struct serving_tests){ mounts->list, n };
-	if (has_new)
+	for (struct serving_mount *m = mounts->list; m < mounts->list + mounts->n; m++)
+		if (m->working == 0 && serving_mount_find(&w->elsewhere, m->folder)->having == 0)
+			m->having = 0;
+	TAILQ_EACH (s, &w->storages, link)
+		if (serving_mount_find(mounts, s->folder)->failing !=
+		    serving_mount_find(&w->elsewhere, s->folder)->failing)
+			storage_doubt(w, s);
+	are_others = has_any_more(mounts, &w->elsewhere) || has_any_more(&w->elsewhere, mounts);
+	w->elsewhere = *mounts;
+	if (are_others)
 		shares_place(w);
 }
 
@@ -214,5 +220,6 @@ void shares_init(struct watch *w)
 						 1000 };
 
 	w->resolve.rules = &rules;
+	w->had = json_object_new_object();
 	TAILQ_INIT(&w->storages);
 }

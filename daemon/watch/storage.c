@@ -5,6 +5,9 @@
  * A storage has one probe at a time, and one that hangs is left to finish. Each probe also tests some of the shares, so
  * that the work does not grow with their number. When one of them has changed, the next probe tests all.
  *
+ * So the nodes reach a share at different times, and a fault of all would look like one node's. Therefore a node also
+ * tests all shares of a storage when its test changes on another node, and does not vouch for it if that takes long.
+ *
  * Nothing is probed while smbd is stopped, which it is before Pacemaker unmounts a filesystem.
  */
 #include "config.h"
@@ -31,6 +34,7 @@ struct storage *storage_new(struct watch *w, const char *folder, const struct mo
 	s->type = must_copy(mount != NULL ? mount->type : "");
 	s->is_mounted = mount != NULL;
 	s->is_shared = mount != NULL && mount_is_shared(mount);
+	s->is_automount = mount != NULL && mount_is_automatic(mount);
 	s->state_ms = w->now_ms;
 	TAILQ_INSERT_TAIL(&w->storages, s, link);
 	return s;
@@ -200,6 +204,8 @@ static void results_read(struct watch *w, struct storage *s)
 	}
 	if (s->probe.status == 0)
 		s->progress_ms = 0;
+	if (s->probe.status == 0 && s->is_probing_all)
+		s->doubted_ms = 0;
 	job_drop(&s->probe);
 }
 
@@ -222,19 +228,20 @@ static void probe_start(struct watch *w, struct storage *s)
 	struct probe_order order = { w, s, s->n_shares };
 	bool is_all = s->wants_all && s->state == STATE_OK && w->now_ms >= s->all_due_ms;
 
-	is_all |= s->state == STATE_UNTESTED;
+	is_all |= s->state == STATE_UNTESTED || s->doubted_ms != 0;
 	if (!is_all && w->n_shares > SHARES_PER_ROUND)
 		order.count = s->n_shares * SHARES_PER_ROUND / w->n_shares + 1;
 	if (s->turn == NULL)
 		s->turn = s->first;
 	w->probes++;
 	s->started_ms = w->now_ms;
-	if (job_start(&s->probe, probe_work, &order, w->now_ms) != 0) {
+	if (job_spawn(&s->probe, JOB_PROMPT, probe_work, &order, w->now_ms) != 0) {
 		state_set(w, s, STATE_UNTESTED);
 		return;
 	}
 	s->read_bytes = 0;
 	s->probe_plan = w->plan;
+	s->is_probing_all = is_all;
 	if (s->progress_ms == 0)
 		s->progress_ms = w->now_ms;
 	if (is_all) {
@@ -251,6 +258,14 @@ static bool is_due(const struct watch *w, const struct storage *s)
 {
 	return s->probe.pid == 0 && s->first != NULL && w->probes < PROBES_PER_SECOND &&
 	       w->now_ms >= s->started_ms + PROBE_EVERY_MS;
+}
+
+void storage_doubt(const struct watch *w, struct storage *s)
+{
+	if (s->doubted_ms == 0)
+		s->doubted_ms = w->now_ms;
+	s->is_probing_all = false; /* the one that runs may have passed the share */
+	s->started_ms = 0;
 }
 
 void storages_settle(struct watch *w)

@@ -65,6 +65,7 @@ struct storage {
 	TAILQ_ENTRY(storage) link;
 	char *folder, *source, *type;
 	bool is_shared, is_mounted;
+	bool is_automount;	    /* that is not mounted now; a probe has it tried */
 	struct share *first, *turn; /* turn: the next one to be tested */
 	size_t n_shares;
 
@@ -74,6 +75,8 @@ struct storage {
 	uint64_t progress_ms; /* since when an answer is awaited; 0: none is */
 	uint64_t answered_ms, started_ms, all_due_ms;
 	bool wants_all; /* shares in one probe */
+	bool is_probing_all;
+	uint64_t doubted_ms; /* since when storage_doubt() waits for that; 0: it does not */
 
 	struct probe_result seen;
 	enum state state;
@@ -91,7 +94,7 @@ struct watch {
 	enum smbd_state smbd;
 	char config_path[PATH_MAX];
 	uint64_t cib_version, registry_version, accounts_version;
-	struct serving_tests elsewhere; /* the shared mounts of other nodes */
+	struct serving_mounts elsewhere;
 
 	/* config.c */
 	struct task stamp, config;
@@ -113,6 +116,7 @@ struct watch {
 	size_t resolved_len;
 	uint64_t plan; /* grows when the indexes of shares or mounts change */
 	TAILQ_HEAD(, storage) storages;
+	json *had; /* its names are the folders at which this process has seen shared storage */
 
 	/* storage.c */
 	uint64_t second_ms;
@@ -128,6 +132,8 @@ static inline void watch_changed(struct watch *w, enum serving_part part)
 
 void config_init(struct watch *w);
 void config_settle(struct watch *w);
+/* Whether testparm may run now */
+bool config_may_read(const struct watch *w);
 /* Forgets all that was read, because smbd has another file, or none */
 void config_forget(struct watch *w);
 /* Takes what testparm has printed, and its log. 0 or -EBADMSG */
@@ -147,12 +153,14 @@ void shares_settle(struct watch *w);
 /* w->conf is another one */
 void shares_renew(struct watch *w);
 void shares_mounts_changed(struct watch *w, const char *mounts_path);
-/* Takes the list */
-void shares_elsewhere(struct watch *w, struct serving_tests *mounts);
+/* Borrows *mounts until return, and changes it */
+void shares_elsewhere(struct watch *w, struct serving_mounts *mounts);
 
 /* Without shares; mount: NULL if nothing is mounted at the folder */
 struct storage *storage_new(struct watch *w, const char *folder, const struct mount *mount);
 void storage_free(struct watch *w, struct storage *s);
+/* Its test has begun or ceased to fail on another node */
+void storage_doubt(const struct watch *w, struct storage *s);
 void storages_settle(struct watch *w);
 void storages_mounts_changed(struct watch *w);
 enum state share_state(const struct share *s);

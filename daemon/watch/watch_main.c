@@ -110,7 +110,7 @@ static bool version_take(uint64_t *known, uint64_t version)
 
 static bool state_take(struct watch *w, struct cursor *c)
 {
-	struct serving_tests mounts = { NULL, 0 };
+	struct serving_mounts mounts;
 	uint64_t cib, registry, accounts;
 	uint8_t is_active, smbd;
 	char path[PATH_MAX];
@@ -118,7 +118,7 @@ static bool state_take(struct watch *w, struct cursor *c)
 	if (cursor_u32(c, &w->pnn) || cursor_u8(c, &is_active) || cursor_u8(c, &smbd) ||
 	    smbd > SMBD_STARTED || cursor_text(c, path, sizeof(path)) || cursor_u64(c, &cib) ||
 	    cursor_u64(c, &registry) || cursor_u64(c, &accounts) ||
-	    serving_tests_read(&mounts, c) < 0)
+	    serving_mounts_read(&mounts, c) != 0)
 		return false;
 	w->now_ms = monotonic_ms();
 	w->is_active = is_active != 0;

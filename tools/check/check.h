@@ -39,7 +39,8 @@ void check_survey(const char *cib_file);
 /* The same without the findings that cotdb-watch publishes */
 void check_state(const char *cib_file);
 /* own_findings.c: prints, for cotdb-watch, those that need no daemon's status; the exit code. Standard input is a file
- * with the three texts of struct testparm_run, each with its NUL. Descriptor 3 is the memory of check_failover(). */
+ * with the three texts of struct testparm_run and the member "smbd_build" of the last output, each with its NUL.
+ * Descriptor 3 is the memory of check_failover(). */
 int check_findings(void);
 
 #endif

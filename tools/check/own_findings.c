@@ -19,11 +19,11 @@
 #define FINDINGS_MAX	  100
 #define SIMULATION_MS	  30000U
 
-/* The caller's to free, with the texts of *run; NULL if it cannot be read */
-static char *input_read(struct testparm_run *run)
+/* The caller's to free, with the texts of *run, as is *build; NULL if it cannot be read */
+static char *input_read(struct testparm_run *run, json **build)
 {
 	off_t len = lseek(STDIN_FILENO, 0, SEEK_END);
-	char *text = len >= 0 ? calloc((size_t)len + 3, 1) : NULL;
+	char *text = len >= 0 ? calloc((size_t)len + 4, 1) : NULL;
 
 	if (text == NULL || pread(STDIN_FILENO, text, (size_t)len, 0) != len) {
 		free(text);
@@ -32,6 +32,11 @@ static char *input_read(struct testparm_run *run)
 	run->path = text;
 	run->dump = run->path + strlen(run->path) + 1;
 	run->log = run->dump + strlen(run->dump) + 1;
+	*build = json_tokener_parse(run->log + strlen(run->log) + 1);
+	if (!json_object_is_type(*build, json_type_object)) {
+		json_object_put(*build);
+		*build = json_object_new_object();
+	}
 	return text;
 }
 
@@ -54,13 +59,14 @@ int check_findings(void)
 	char error[CIB_TEXT_SIZE] = "cannot read standard input";
 	struct cib_findings f = { 0 };
 	struct testparm_run run;
-	char *input = input_read(&run);
+	json *to, *build = NULL;
+	char *input = input_read(&run, &build);
 	struct cib *cib = NULL;
-	json *to;
 	bool is_done;
 
 	if (input == NULL || cib_fetch(&cib, error, sizeof(error)) != 0) {
 		fprintf(stderr, "%s\n", error);
+		json_object_put(build);
 		free(input);
 		return TOOL_EXIT_UNREADABLE;
 	}
@@ -71,8 +77,9 @@ int check_findings(void)
 	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
 	check_space(cib, corosync.own_nodeid, &f);
 	check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
-	check_smbd_after(cib, &run, corosync.own_nodeid, &f);
+	check_smbd_after(cib, &run, build, corosync.own_nodeid, &f);
 	to = json_object_new_object();
+	json_object_object_add(to, "smbd_build", build);
 	add_number(to, "findings_omitted", findings_thin(&f));
 	json_object_object_add(to, "findings", check_findings_json(&f, &corosync));
 	is_done = json_print(stdout, to, JSON_ON_A_LINE) && !f.is_out_of_memory;

@@ -8,13 +8,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "lib/smbd/version.h"
 #include "check.h"
 #include "daemon/common/socket_path.h"
 #include "daemon/samba/mounts.h"
 #include "lib/cotdb.h"
+#include "lib/json_add.h"
+#include "lib/smbd/claim.h"
 #include "lib/status/ask.h"
+#include "lib/status/field.h"
 #include "tools/common/run.h"
 
 #define SMBD	   "/usr/sbin/smbd"
@@ -65,15 +69,33 @@ static void build_of(const struct cib_primitive *smbd, const char *option, const
 	free(text);
 }
 
+/* Brings *build up to date with the program. */
+static void build_renew(const struct cib_primitive *smbd, json *build)
+{
+	struct stat st = { 0 };
+	char stamp[64], value[512];
+
+	(void)stat(param(smbd, "smbd", SMBD), &st);
+	(void)snprintf(stamp, sizeof(stamp), "%jx-%jx.%lx", (uintmax_t)st.st_ino,
+		       (uintmax_t)st.st_ctim.tv_sec, (unsigned long)st.st_ctim.tv_nsec);
+	if (strcmp(stamp, field_text(build, "stamp", "")) == 0)
+		return;
+	build_of(smbd, "-b", "CTDB_SOCKET:", value, sizeof(value));
+	add_text(build, "socket", value);
+	build_of(smbd, "-V", "Version", value, sizeof(value));
+	add_text(build, "version", value);
+	add_text(build, "stamp", value[0] != '\0' ? stamp : NULL);
+}
+
 /* Where smbd looks for the daemon: smb.conf says so, or what it was built with */
-static void check_socket(const char *wanted, const struct cib_primitive *smbd,
-			 const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f)
+static void check_socket(const char *wanted, json *build, const struct smb_conf *conf,
+			 uint32_t nodeid, struct cib_findings *f)
 {
 	char path[512], is[4096], should[4096];
 
 	(void)snprintf(path, sizeof(path), "%s", smb_conf_text(conf, 0, "ctdbd socket", ""));
 	if (path[0] != '/') {
-		build_of(smbd, "-b", "CTDB_SOCKET:", path, sizeof(path));
+		(void)snprintf(path, sizeof(path), "%s", field_text(build, "socket", ""));
 		/* The agents make it a link (act_link() of supervisor_act.c) */
 		if (strcmp(wanted, option_table[OPTION_socket].dflt) == 0 &&
 		    !socket_path_is_busy(path))
@@ -88,14 +110,53 @@ static void check_socket(const char *wanted, const struct cib_primitive *smbd,
 	cib_findings_add(f, CIB_RULE_SMBD_SOCKET, nodeid, "%s instead of %s", path, wanted);
 }
 
-static void check_version(const char *socket, const struct cib_primitive *smbd, uint32_t nodeid,
+static void check_version(const char *socket, const char *own, uint32_t nodeid,
 			  struct cib_findings *f)
 {
-	char text[SMBD_VERSION_TEXT], own[256];
+	char text[SMBD_VERSION_TEXT];
 
-	build_of(smbd, "-V", "Version", own, sizeof(own));
 	if (smbd_version_differs(socket, own, text, sizeof(text)) > 0)
 		cib_findings_add(f, CIB_RULE_SMBD_VERSION, nodeid, "%s", text);
+}
+
+/* Whether that node runs another one, which is then a finding */
+static bool version_compare(struct cotdb *h, json *node, const char *own, uint32_t nodeid,
+			    struct cib_findings *f)
+{
+	const char *other;
+	json *status;
+	bool differs;
+
+	if (field_bool(node, "is_self", true) ||
+	    strcmp(field_text(node, "state", ""), "active") != 0 ||
+	    status_ask(h, (uint32_t)field_number(node, "pnn", 0), &status) != 0)
+		return false;
+	other = field_text(status, "samba.version", own);
+	differs = strcmp(other, own) != 0 && field_count(status, "samba.databases") > 0;
+	if (differs)
+		cib_findings_add(f, CIB_RULE_SMBD_VERSION, nodeid, "%s on %s, %s here",
+				 smbd_claim_brief(other), field_text(node, "name", "?"),
+				 smbd_claim_brief(own));
+	json_object_put(status);
+	return differs;
+}
+
+/* The same by the versions that the agents have noted, because a look at Samba's record would move it. If this node
+ * runs its own version, so do all. */
+static void check_version_noted(const char *socket, const char *own, uint32_t nodeid,
+				struct cib_findings *f)
+{
+	struct cotdb *h = NULL;
+	json *status = NULL;
+
+	if (own[0] != '\0' && cotdb_connect(&h, socket, STATUS_MS) == 0 &&
+	    status_ask(h, cotdb_pnn(h), &status) == 0 &&
+	    strcmp(field_text(status, "samba.version", ""), own) != 0)
+		for (size_t i = 0; i < field_count(status, "nodes"); i++)
+			if (version_compare(h, field_at(status, "nodes", i), own, nodeid, f))
+				break;
+	json_object_put(status);
+	cotdb_close(h);
 }
 
 static void check_restarted(const char *socket, const struct smb_conf *conf, uint32_t nodeid,
@@ -148,8 +209,10 @@ static bool conf_copy(const struct testparm_run *run, struct smb_conf *conf, cha
 	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
 }
 
+/* run: NULL unless this is the background */
 static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
-		      const struct testparm_run *run, uint32_t nodeid, struct cib_findings *f)
+		      const struct testparm_run *run, json *build, uint32_t nodeid,
+		      struct cib_findings *f)
 {
 	const char *path = param(smbd, "config", SMB_CONF_PATH);
 	bool is_ours = strcmp(smbd->cls, "ocf") == 0;
@@ -160,8 +223,9 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	check_paths(cib, &o);
 	if (is_ours)
 		check_smbd_addresses(cib, smbd, nodeid, f);
-	if (strcmp(path, run->path) == 0 ? !conf_copy(run, &conf, &log)
-					 : !conf_read(path, &conf, &log)) {
+	if (run != NULL && strcmp(path, run->path) != 0)
+		return;
+	if (run != NULL ? !conf_copy(run, &conf, &log) : !conf_read(path, &conf, &log)) {
 		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s", path);
 		goto out;
 	}
@@ -169,29 +233,35 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	check_share_mounts(cib, smbd, &conf, MOUNTS_PATH, f);
 	check_handles_ignored(log, nodeid, f);
 	check_restarted(o.text[OPTION_socket], &conf, nodeid, f);
-	if (is_ours)
-		check_socket(o.text[OPTION_socket], smbd, &conf, nodeid, f);
-	if (is_ours && !smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))
-		check_version(o.text[OPTION_socket], smbd, nodeid, f);
+	if (!is_ours)
+		goto out;
+	build_renew(smbd, build);
+	check_socket(o.text[OPTION_socket], build, &conf, nodeid, f);
+	if (!smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))
+		(run != NULL ? check_version_noted : check_version)(
+		    o.text[OPTION_socket], field_text(build, "version", ""), nodeid, f);
 out:
 	smb_conf_free(&conf);
 	free(log);
 }
 
 /* An arbitrator may have any smb.conf, or no Samba */
-void check_smbd_after(const struct cib *cib, const struct testparm_run *run, uint32_t nodeid,
-		      struct cib_findings *f)
+void check_smbd_after(const struct cib *cib, const struct testparm_run *run, json *build,
+		      uint32_t nodeid, struct cib_findings *f)
 {
 	const struct cib_node *own = cib_node_of(cib, nodeid);
 
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		if (cib_is_smbd(&cib->primitives[i]) &&
 		    (own == NULL || own->name == NULL || !cib_keeps_off(cib, i, own->name)))
-			check_one(cib, &cib->primitives[i], run, nodeid, f);
+			check_one(cib, &cib->primitives[i], run, build, nodeid, f);
 	}
 }
 
 void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
 {
-	check_smbd_after(cib, &(struct testparm_run){ .path = "" }, nodeid, f);
+	json *build = json_object_new_object();
+
+	check_smbd_after(cib, NULL, build, nodeid, f);
+	json_object_put(build);
 }

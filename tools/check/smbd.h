@@ -14,13 +14,15 @@ struct json_object;
 
 /* Findings about each resource of smbd, as it runs and is configured on this node */
 void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
-/* What testparm has printed for the file at `path`, and its log; dump is "" if it has failed */
+/* What testparm has printed for the file at `path`, and its log; dump is "" if it has failed, path if it has not
+ * run */
 struct testparm_run {
 	const char *path, *dump, *log;
 };
-/* The same, without another run of testparm for that file */
-void check_smbd_after(const struct cib *cib, const struct testparm_run *run, uint32_t nodeid,
-		      struct cib_findings *f);
+/* The same for the background, which uses no database and runs no testparm: only that file counts. smbd is asked how
+ * it was built only if it is another program than at the last call; the JSON object `build` keeps the answers. */
+void check_smbd_after(const struct cib *cib, const struct testparm_run *run,
+		      struct json_object *build, uint32_t nodeid, struct cib_findings *f);
 
 /* The addresses alone, of one such resource. Its smbd listens at addresses that were there at its
  * start ("bind interfaces only = yes"), and Pacemaker keeps others where it runs */

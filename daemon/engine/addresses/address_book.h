@@ -35,6 +35,7 @@ struct address_serving {
 	bool is_given_up;    /* Pacemaker is to keep the address off this node */
 	bool is_unwanted;    /* no other node has taken it */
 	uint64_t since_ms, placed_ms;
+	uint64_t retry_ms, back_off_ms; /* of one that is unwanted */
 };
 
 /* One that moves */
@@ -100,6 +101,7 @@ struct address_book {
 	uint64_t clock;
 	uint32_t mark;	     /* the list from the kernel that is being read, or was last */
 	bool is_known;	     /* the kernel has listed everything at least once */
+	bool awaits_fencing; /* of a lost node; until then Pacemaker starts no address */
 	bool has_other_list; /* since the last book_settle() */
 	uint32_t version;    /* grows when this node has something else to report */
 	uint32_t
@@ -133,10 +135,12 @@ bool book_settle(struct address_book *b);
 uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,
 			   uint64_t now_ms);
 /* address_serving.c: the same for the addresses that this node gives up; to be called at least each second */
-#define SERVING_GRACE_MS   12000U
-#define SERVING_HOLD_MS	   15000U
-#define SERVING_RECENT_MS  4000U
-#define SERVING_NOWHERE_MS 30000U
+#define SERVING_GRACE_MS     12000U
+#define SERVING_HOLD_MS	     15000U
+#define SERVING_RECENT_MS    4000U
+#define SERVING_NOWHERE_MS   30000U
+#define SERVING_RETRY_MS     60000U /* doubled each time, up to: */
+#define SERVING_RETRY_MAX_MS 3600000U
 void book_serving_settle(struct address_book *b, const uint32_t *others, size_t n_others,
 			 uint64_t now_ms);
 /* Of another node; NULL: it has sent no tests */

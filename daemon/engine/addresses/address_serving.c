@@ -15,8 +15,8 @@
  * than the nodes differ in noticing a stall, or its end. A host's word has to be recent, because storage also stalls when
  * that host has died. What is not known bars nothing.
  *
- * Pacemaker may have other reasons not to place the address on a host. If it stays nowhere, this node takes it back, and
- * keeps it while its fault lasts: some shares may still work.
+ * Pacemaker may have other reasons not to place the address on a host. If it stays nowhere, this node takes it back,
+ * because some shares may still work. Those reasons may end, so it tries again, less often each time.
  */
 #include "address_book.h"
 
@@ -113,22 +113,34 @@ static struct hosts hosts_of(const struct address_book *b, const struct book_add
 	return h;
 }
 
-static bool should_give_up(struct book_address *a, bool has_fault, struct hosts h, uint64_t now_ms)
+static void unwanted_settle(const struct address_book *b, struct book_address *a, bool has_fault,
+			    uint64_t now_ms)
 {
 	struct address_serving *s = &a->serving;
+	bool is_nowhere = a->pnn == CORE_UNKNOWN_PNN;
 
-	if (!s->is_given_up || a->pnn != CORE_UNKNOWN_PNN)
+	if (!s->is_given_up || !is_nowhere || b->awaits_fencing)
 		s->placed_ms = now_ms;
-	s->is_unwanted =
-	    has_fault && (s->is_unwanted || now_ms - s->placed_ms >= SERVING_NOWHERE_MS);
-	return has_fault && !s->is_unwanted && (s->is_given_up ? h.has_no_worse : h.has_better);
+	if (!has_fault || (!is_nowhere && a->pnn != b->self)) {
+		s->is_unwanted = false;
+		s->back_off_ms = 0;
+	} else if (s->is_unwanted) {
+		s->is_unwanted = is_nowhere || now_ms < s->retry_ms;
+	} else if (now_ms - s->placed_ms >= SERVING_NOWHERE_MS) {
+		s->is_unwanted = true;
+		s->back_off_ms = s->back_off_ms == 0 ? SERVING_RETRY_MS : 2 * s->back_off_ms;
+		if (s->back_off_ms > SERVING_RETRY_MAX_MS)
+			s->back_off_ms = SERVING_RETRY_MAX_MS;
+		s->retry_ms = now_ms + s->back_off_ms;
+	}
 }
 
-static void address_settle(struct address_book *b, struct book_address *a, struct hosts h,
-			   uint64_t now_ms)
+static void address_settle(struct address_book *b, struct book_address *a, bool has_fault,
+			   struct hosts h, uint64_t now_ms)
 {
 	struct address_serving *s = &a->serving;
-	bool should = should_give_up(a, fault_of(&b->own.tests) != NULL, h, now_ms);
+	bool should =
+	    has_fault && !s->is_unwanted && (s->is_given_up ? h.has_no_worse : h.has_better);
 	/* A node that knows nothing of itself cannot say that a host is worse */
 	bool is_needed = s->is_unwanted || (h.has_any ? !h.has_no_worse && b->own.tests.n > 0
 						      : a->pnn == CORE_UNKNOWN_PNN);
@@ -147,7 +159,7 @@ static void address_settle(struct address_book *b, struct book_address *a, struc
 void book_serving_settle(struct address_book *b, const uint32_t *others, size_t n_others,
 			 uint64_t now_ms)
 {
-	bool has_given_up = false;
+	bool has_given_up = false, has_fault = fault_of(&b->own.tests) != NULL;
 
 	for (size_t i = 0; i < b->nodes; i++)
 		host_compare(b, &b->node[i], now_ms);
@@ -157,7 +169,8 @@ void book_serving_settle(struct address_book *b, const uint32_t *others, size_t 
 		/* Pacemaker does not move one that only service_addresses names */
 		if (a->resource[0] == '\0')
 			continue;
-		address_settle(b, a, hosts_of(b, a, others, n_others), now_ms);
+		unwanted_settle(b, a, has_fault, now_ms);
+		address_settle(b, a, has_fault, hosts_of(b, a, others, n_others), now_ms);
 		has_given_up |= a->serving.is_given_up;
 	}
 	b->version += has_given_up != b->own.has_given_up;

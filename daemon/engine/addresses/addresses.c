@@ -236,9 +236,12 @@ static void links_settle(struct engine *e)
 
 	if (!s->book.is_known)
 		return;
-	for (size_t i = 0; count < CORE_MAX_NODES && core_node_status(e->core, i, &n) == 0; i++)
+	s->book.awaits_fencing = false;
+	for (size_t i = 0; count < CORE_MAX_NODES && core_node_status(e->core, i, &n) == 0; i++) {
+		s->book.awaits_fencing |= n.is_pending;
 		if (n.pnn.v != e->pnn && n.state == CORE_NODE_ACTIVE)
 			others[count++] = n.pnn.v;
+	}
 	serving_settle(e, others, count, now_ms);
 	due_ms = book_links_settle(&s->book, others, count, now_ms);
 	loop_timer_del(e->loop, s->link_timer);
@@ -532,21 +535,11 @@ void addresses_write_barred(const struct engine *e, struct writer *w)
 void addresses_write_mounts(const struct engine *e, struct writer *w)
 {
 	const struct address_book *b = &e->addresses->book;
-	struct serving_test list[SERVING_TESTS_MAX];
-	struct serving_tests all = { list, 0 };
+	struct serving_mounts all = { .n = 0 };
 
-	for (const struct book_node *n = b->node; n != NULL && n < b->node + b->nodes; n++) {
-		for (size_t i = 0; i < n->tests.n && all.n < SERVING_TESTS_MAX; i++) {
-			const struct serving_test *t = &n->tests.list[i];
-			const struct serving_test *known = serving_test_find(&all, t->name);
-
-			if (t->is_shared && known == NULL)
-				list[all.n++] = *t;
-			else if (t->is_shared && t->result == SERVING_WORKS)
-				list[known - list] = *t;
-		}
-	}
-	serving_tests_write(&all, w);
+	for (size_t i = 0; i < b->nodes; i++)
+		serving_mounts_add(&all, &b->node[i].tests);
+	serving_mounts_write(&all, w);
 }
 
 bool addresses_is_movable(const struct engine *e, const struct ctdb_address *ip)

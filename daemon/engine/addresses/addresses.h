@@ -47,7 +47,7 @@ void addresses_second(struct engine *e);
 int addresses_told(struct engine *e, uint32_t pnn, struct slice data);
 /* IPC_WATCH_TESTS; 0 or -errno */
 int addresses_tested(struct engine *e, struct cursor *c);
-/* The shared mounts of the other nodes, as struct serving_tests */
+/* The mounts of the other nodes, as struct serving_mounts */
 void addresses_write_mounts(const struct engine *e, struct writer *w);
 
 /* The ports do not matter */

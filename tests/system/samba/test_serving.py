@@ -161,8 +161,12 @@ def test_facts(begin):
     wait_state(c, "missing", 2, share="typo")
     c.sh(1, "net conf addshare added /run/data/docs")
     wait_state(c, "ok", 2, share="added")
+    assert "smbd-version" not in [f["rule"] for f in facts(c, 2)["findings"]]
+    for k in 1, 2:      # as if the package had been upgraded under the running smbd
+        c.sh(k, "echo 4.0.0 >/run/cotdb/samba-version")
     c.sh(1, "crm_attribute --name no-quorum-policy --update ignore")
     c.wait("a finding comes", lambda: "no-quorum-ignore" in [f["rule"] for f in facts(c, 2)["findings"]], 30, 0.5)
+    assert any(f["rule"] == "smbd-version" and f"4.0.0 on {c.name(1)}" in f["text"] for f in facts(c, 2)["findings"])
 
     # What is old says so, and another process takes over
     c.sh(2, "kill -STOP $(pgrep -o cotdb-watch)")

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_check_smbd.c: the addresses that a smbd with fixed interfaces does not serve, and has to: this process plays its
- * keeper, and listens nowhere */
+ * keeper, and listens nowhere. And how often the background starts smbd. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,9 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <cmocka.h>
+#include "lib/json_add.h"
 #include "lib/smbd/keeper_file.h"
 #include "tools/check/smbd.h"
 
@@ -19,6 +21,10 @@
 	"<primitive id=\"" id "\" class=\"ocf\" provider=\"" by "\" type=\"" type                  \
 	"\"><instance_attributes id=\"i\">" more "</instance_attributes></primitive>"
 #define IP(id, ip) OCF(id, "heartbeat", "IPaddr2", V("ip", ip))
+
+#define RESOURCES                                                                                  \
+	OCF("p_cotdb", "cotdb", "cotdbd", V("socket", "%s/socket"))                                \
+	OCF("p_smbd", "cotdb", "smbd", V("smbd", "%s"))
 
 static char folder[] = "/tmp/test_check_smbd.XXXXXX";
 
@@ -89,9 +95,60 @@ static void addresses_that_are_placed_with_it(void **state)
 	assert_int_equal(rmdir(folder), 0);
 }
 
+static void program_write(const char *path)
+{
+	FILE *f;
+
+	(void)unlink(path);
+	f = fopen(path, "we");
+	assert_non_null(f);
+	fputs("#!/bin/sh\nprintf x >>\"$0.calls\"\necho Version 4.1\n", f);
+	assert_int_equal(fclose(f), 0);
+	assert_int_equal(chmod(path, 0700), 0);
+}
+
+static off_t calls_after(const struct cib *cib, const char *config, json *build, const char *calls)
+{
+	const struct testparm_run run = { config, "[global]\n\tclustering = Yes\n", "" };
+	struct cib_findings f = { 0 };
+	struct stat st;
+
+	check_smbd_after(cib, &run, build, 1, &f);
+	cib_findings_free(&f);
+	return stat(calls, &st) == 0 ? st.st_size : 0;
+}
+
+static void background_asks_each_program_once(void **state)
+{
+	char dir[] = "/tmp/test_check_smbd.XXXXXX", xml[1024], error[CIB_TEXT_SIZE];
+	char program[64], calls[64];
+	json *build = json_object_new_object();
+	struct cib *cib = NULL;
+
+	(void)state;
+	assert_non_null(mkdtemp(dir));
+	(void)snprintf(program, sizeof(program), "%s/smbd", dir);
+	(void)snprintf(calls, sizeof(calls), "%s/smbd.calls", dir);
+	(void)snprintf(xml, sizeof(xml),
+		       "<cib><configuration><resources>" RESOURCES
+		       "</resources></configuration></cib>",
+		       dir, program);
+	assert_int_equal(cib_of_text(xml, strlen(xml), &cib, error, sizeof(error)), 0);
+	program_write(program);
+	assert_int_equal(calls_after(cib, "", build, calls), 0);
+	assert_int_equal(calls_after(cib, SMB_CONF_PATH, build, calls), 2);
+	assert_int_equal(calls_after(cib, SMB_CONF_PATH, build, calls), 2);
+	program_write(program);
+	assert_int_equal(calls_after(cib, SMB_CONF_PATH, build, calls), 4);
+	json_object_put(build);
+	cib_free(cib);
+	assert_int_equal(unlink(program) | unlink(calls) | rmdir(dir), 0);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(addresses_that_are_placed_with_it) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(addresses_that_are_placed_with_it),
+					    cmocka_unit_test(background_asks_each_program_once) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

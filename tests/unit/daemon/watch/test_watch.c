@@ -9,7 +9,11 @@
 #include <string.h>
 #include <cmocka.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 #include <tdb.h>
+#include <unistd.h>
 #include "lib/status/field.h"
 #include "watch_world.h"
 
@@ -130,14 +134,45 @@ static void test_what_is_a_fault(void **state)
 	assert_string_equal(first_fault(), "no share has its directory");
 }
 
-static void elsewhere(size_t n, enum serving_result result)
+/* A letter for each other node: its mount at that folder works or fails, or it has none */
+static void hear(const char *folder, const char *nodes)
 {
-	struct serving_tests t = { must_alloc(1, sizeof(*t.list)), n };
+	static struct serving_mounts sent, received;
+	static uint8_t buf[4096];
+	struct writer out = writer_of(buf, sizeof(buf));
+	struct cursor in;
 
-	(void)snprintf(t.list->name, sizeof(t.list->name), "%s", watch_world_text("@/fs"));
-	t.list->result = result;
-	shares_elsewhere(w, &t);
+	memset(&sent, 0, sizeof(sent));
+	for (; *nodes != '\0'; nodes++) {
+		struct serving_test t = { .result = *nodes == 'f' ? SERVING_FAILS : SERVING_WORKS,
+					  .is_shared = *nodes != '-' };
+
+		(void)snprintf(t.name, sizeof(t.name), "%s",
+			       t.is_shared ? watch_world_text(folder) : "/");
+		serving_mounts_add(&sent, &(struct serving_tests){ &t, 1 });
+	}
+	serving_mounts_write(&sent, &out);
+	in = cursor_of(buf, out.len);
+	assert_int_equal(serving_mounts_read(&received, &in), 0);
+	shares_elsewhere(w, &received);
+}
+
+static void elsewhere(const char *folder, const char *nodes)
+{
+	hear(folder, nodes);
 	look(PROBE_EVERY_MS);
+}
+
+static enum serving_result result_of(const char *folder)
+{
+	static struct serving_test list[SERVING_TESTS_MAX];
+	struct serving_tests t = { list, 0 };
+	const struct serving_test *found;
+
+	report_tests(w, &t);
+	found = serving_test_find(&t, watch_world_text(folder));
+	assert_non_null(found);
+	return found->result;
 }
 
 static void test_empty_mount_point(void **state)
@@ -146,25 +181,71 @@ static void test_empty_mount_point(void **state)
 
 	(void)state;
 	watch_world_configure(w, GLOBAL SHARE("a", "@/link"));
-	elsewhere(1, SERVING_WORKS);
+	elsewhere("@/fs", "w");
 	(void)snprintf(id, sizeof(id), "%s", field_text(group_of("a"), "names.a", "?"));
 	watch_world_mount(w, "");
 	look(0);
 	EXPECT("a", "state", "not-mounted");
 	assert_string_equal(first_fault(), "is not mounted");
-	elsewhere(1, SERVING_FAILS); /* it stalls there */
+	elsewhere("@/fs", "f"); /* it stalls there */
 	EXPECT("a", "state", "not-mounted");
-	elsewhere(0, SERVING_UNKNOWN);
+	elsewhere("@/fs", "");
 	EXPECT("a", "state", "ok");
 	assert_string_not_equal(field_text(group_of("a"), "names.a", id), id);
-	elsewhere(1, SERVING_FAILS); /* it has never worked there */
+	elsewhere("@/fs", "f"); /* it has never worked there */
 	EXPECT("a", "state", "ok");
 	watch_world_mount(w, "node2:v @/fs fuse.glusterfs rw 0 0\n");
 	look(0);
 	EXPECT("a", "names.a", id);
 }
 
-static void many_configure(size_t n)
+static void test_mount_of_some_nodes(void **state)
+{
+	(void)state;
+	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a") SHARE("extra", "@/nfs/x"));
+	elsewhere("@/nfs", "w");
+	EXPECT("extra", "state", "not-mounted");
+	assert_int_equal(result_of("@/nfs"), SERVING_UNKNOWN);
+	elsewhere("@/nfs", "w-");
+	assert_int_equal(result_of("@/nfs"), SERVING_UNKNOWN);
+	elsewhere("@/nfs", "ww");
+	assert_int_equal(result_of("@/nfs"), SERVING_FAILS);
+
+	/* It has nothing else to serve; but a mount that has failed may have done so on all nodes */
+	watch_world_shell("rmdir @/fs/a");
+	elsewhere("@/nfs", "w");
+	assert_int_equal(result_of("@/nfs"), SERVING_FAILS);
+	watch_world_shell("rm -r @/fs");
+	look(PROBE_EVERY_MS);
+	assert_int_equal(result_of("@/nfs"), SERVING_UNKNOWN);
+
+	/* It has had the mount */
+	watch_world_mount(w, GLUSTER "nas:/x @/nfs nfs4 rw 0 0\n");
+	look(0);
+	watch_world_mount(w, GLUSTER);
+	look(0);
+	assert_int_equal(result_of("@/nfs"), SERVING_FAILS);
+}
+
+static void test_automount(void **state)
+{
+	(void)state;
+	watch_world_shell("mkdir @/auto");
+	watch_world_mount(w, GLUSTER "auto.map @/auto autofs rw 0 0\n");
+	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a") SHARE("x", "@/auto/data/x"));
+	look(0);
+	assert_string_equal(first_fault(), "-");
+	elsewhere("@/auto/data", "ww");
+	assert_int_equal(result_of("@/auto/data"), SERVING_FAILS);
+	watch_world_mount(w, GLUSTER "auto.map @/auto autofs rw 0 0\n");
+	assert_int_equal(result_of("@/auto/data"), SERVING_FAILS);
+	watch_world_shell("mkdir -p @/auto/data/x"); /* one that has only expired is no fault */
+	look(PROBE_EVERY_MS);
+	assert_int_equal(result_of("@/auto/data"), SERVING_WORKS);
+}
+
+/* One in the middle has a path of its own */
+static void many_configure(size_t n, const char *path)
 {
 	char *dump = NULL;
 	size_t len;
@@ -172,7 +253,7 @@ static void many_configure(size_t n)
 
 	fputs(GLOBAL, f);
 	for (size_t i = 0; i < n; i++)
-		fprintf(f, SHARE("project%zu", "@/fs/a"), i);
+		fprintf(f, SHARE("project%zu", "%s"), i, i == n / 2 ? path : "@/fs/a");
 	assert_int_equal(fclose(f), 0);
 	watch_world_configure(w, dump);
 	free(dump);
@@ -191,7 +272,7 @@ static size_t shares_in(const char *state)
 static void test_many_shares(void **state)
 {
 	(void)state;
-	many_configure(5000);
+	many_configure(5000, "@/fs/a");
 	look(0);
 	assert_int_equal(shares_in("ok"), 5000);
 	watch_world_shell("rmdir @/fs/a");
@@ -199,10 +280,120 @@ static void test_many_shares(void **state)
 	assert_in_range(shares_in("missing"), 1, 200);
 	look(PROBE_EVERY_MS);
 	assert_int_equal(shares_in("missing"), 5000);
-	many_configure(30000);
+	many_configure(30000, "@/fs/a");
 	look(60000);
 	assert_int_equal(shares_in("missing") + field_number(facts, "shares_omitted", 0), 30000);
 	assert_in_range(shares_in("missing"), 15000, 29999);
+}
+
+/* The node whose turn comes first would otherwise be alone with a fault of all */
+static void test_fault_that_another_node_finds_first(void **state)
+{
+	(void)state;
+	many_configure(5000, "@/fs/b");
+	elsewhere("@/fs", "ww");
+	watch_world_shell("rmdir @/fs/b");
+	look(PROBE_EVERY_MS);
+	assert_int_equal(shares_in("missing"), 0);
+	hear("@/fs", "fw");
+	assert_int_equal(result_of("@/fs"), SERVING_WORKS);
+	w->now_ms += PROBE_SLOW_MS;
+	assert_int_equal(result_of("@/fs"), SERVING_UNKNOWN);
+	look(0);
+	assert_int_equal(shares_in("missing"), 1);
+	assert_int_equal(result_of("@/fs"), SERVING_WORKS);
+}
+
+/* Starts a child, which writes the job's pid to the pipe; neither ends */
+static int stay(void *path)
+{
+	int fd = open(path, O_WRONLY);
+	pid_t pid = getpid();
+
+	if (fork() == 0 && write(fd, &pid, sizeof(pid)) != sizeof(pid))
+		return 1;
+	(void)alarm(120);
+	return pause();
+}
+
+static void job_check(enum job_priority priority)
+{
+	char *path = must_copy(watch_world_text("@/pipe"));
+	struct pollfd p = { .fd = open(path, O_RDONLY | O_NONBLOCK), .events = POLLIN };
+	pid_t job, watcher = fork();
+
+	if (watcher == 0) {
+		(void)setpriority(PRIO_PROCESS, 0, -15); /* only root may */
+		(void)alarm(120);
+		_exit(job_spawn(&(struct job){ .pid = 0 }, priority, stay, path, 1) != 0 ||
+		      pause());
+	}
+	assert_int_equal(poll(&p, 1, 60000), 1);
+	assert_int_equal(read(p.fd, &job, sizeof(job)), sizeof(job));
+	assert_int_equal(getpgid(job), job);
+	assert_int_equal(getsid(job), priority == JOB_PROMPT ? getsid(0) : job);
+	if (priority == JOB_PROMPT)
+		assert_int_equal(getpriority(PRIO_PROCESS, (id_t)job),
+				 getpriority(PRIO_PROCESS, (id_t)watcher));
+	else
+		assert_true(getpriority(PRIO_PROCESS, (id_t)job) >= 0);
+	assert_int_equal(kill(watcher, SIGKILL), 0);
+	assert_int_equal(waitpid(watcher, NULL, 0), watcher);
+	assert_int_equal(poll(&p, 1, 60000), 1);
+	assert_int_equal(p.revents, POLLHUP);
+	(void)close(p.fd);
+	free(path);
+}
+
+static void test_jobs_stand_apart_and_end_with_the_watcher(void **state)
+{
+	(void)state;
+	watch_world_shell("mkfifo @/pipe");
+	job_check(JOB_PROMPT);
+	job_check(JOB_ORDINARY);
+}
+
+static void test_testparm_only_beside_smbd(void **state)
+{
+	(void)state;
+	w->stamps = must_copy("\n");
+	w->stamp.due_ms = UINT64_MAX;
+	(void)snprintf(w->config_path, sizeof(w->config_path), "/dev/null");
+	config_settle(w);
+	assert_int_equal(w->config.job.pid, 0);
+	w->is_active = true;
+	w->smbd = SMBD_STOPPED;
+	config_settle(w);
+	assert_int_equal(w->config.job.pid, 0);
+	w->smbd = SMBD_STARTED;
+	config_settle(w);
+	assert_int_not_equal(w->config.job.pid, 0);
+	job_drop(&w->config.job);
+	look(0);
+}
+
+/* When the check starts, if the CIB changes each half second for so long */
+static uint64_t check_start_ms(uint64_t changing_ms)
+{
+	uint64_t ms = 0;
+
+	for (; w->check.job.pid == 0 && ms < 60000; ms += 500, w->now_ms += 500) {
+		if (ms <= changing_ms)
+			task_request(&w->check, w->now_ms);
+		findings_settle(w);
+	}
+	job_drop(&w->check.job);
+	look(0);
+	return ms - 500;
+}
+
+static void test_check_awaits_the_end_of_changes(void **state)
+{
+	(void)state;
+	assert_int_equal(setenv("COTDB_LIBEXECDIR", watch_world_text("@"), 1), 0);
+	assert_int_equal(check_start_ms(0), 1000);
+	assert_int_equal(check_start_ms(4000), 5000);
+	assert_int_equal(check_start_ms(60000), 10000);
 }
 
 static void record_store(const char *file, const char *key, size_t key_len, const void *data,
@@ -255,6 +446,14 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_what_is_a_fault, begin, end),
 		cmocka_unit_test_setup_teardown(test_empty_mount_point, begin, end),
 		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
+		cmocka_unit_test_setup_teardown(test_mount_of_some_nodes, begin, end),
+		cmocka_unit_test_setup_teardown(test_automount, begin, end),
+		cmocka_unit_test_setup_teardown(test_fault_that_another_node_finds_first, begin,
+						end),
+		cmocka_unit_test_setup_teardown(test_jobs_stand_apart_and_end_with_the_watcher,
+						begin, end),
+		cmocka_unit_test_setup_teardown(test_testparm_only_beside_smbd, begin, end),
+		cmocka_unit_test_setup_teardown(test_check_awaits_the_end_of_changes, begin, end),
 		cmocka_unit_test_setup_teardown(test_settings_and_accounts, begin, end),
 		cmocka_unit_test(test_world_facts),
 	};

@@ -59,7 +59,7 @@ void watch_world_close(struct watch *w)
 	json_object_put(w->files);
 	json_object_put(w->accounts_json);
 	json_object_put(w->findings_json);
-	free(w->elsewhere.list);
+	json_object_put(w->had);
 	free(w->shares);
 	free(w);
 	watch_world_shell("rm -rf @");

@@ -11,10 +11,12 @@
 #include <errno.h>
 #include "daemon/engine/addresses/address_book.h"
 
-#define NODES 3U
-#define GRACE (SERVING_GRACE_MS / 1000 + 1)
-#define HOLD  (SERVING_HOLD_MS / 1000 + 1)
-#define LONG  (3 * SERVING_NOWHERE_MS / 1000)
+#define NODES	3U
+#define GRACE	(SERVING_GRACE_MS / 1000 + 1)
+#define HOLD	(SERVING_HOLD_MS / 1000 + 1)
+#define NOWHERE (SERVING_NOWHERE_MS / 1000)
+#define RETRY	(SERVING_RETRY_MS / 1000)
+#define LONG	(3 * SERVING_NOWHERE_MS / 1000)
 
 /* The nodes hear of each other each second */
 static struct address_book book[NODES];
@@ -185,15 +187,49 @@ static void test_taken_back(void **state)
 	tests_set(0, "");
 	holder = CORE_UNKNOWN_PNN;
 	EXPECT(1, "00");
+}
 
-	/* Pacemaker does not start it on the host */
+/* Pacemaker does not start it on the host */
+static void expect_unwanted(void)
+{
+	EXPECT(GRACE, "10");
+	holder = CORE_UNKNOWN_PNN;
+	EXPECT(NOWHERE - 1, "10");
+	EXPECT(1, "00");
+}
+
+static void test_unwanted(void **state)
+{
+	(void)state;
+	begin("fw", "ww", NULL);
+	for (unsigned int times = 1; times <= 4; times *= 2) {
+		expect_unwanted();
+		holder = 0;
+		EXPECT(times * RETRY - 1, "00");
+	}
+
+	/* The admin has disabled it for long, and it then starts here */
+	expect_unwanted();
+	EXPECT(20 * RETRY, "00");
+	holder = 0;
+	expect_unwanted();
+
+	/* ... or on the host */
+	holder = 1;
+	EXPECT(GRACE, "10");
+}
+
+static void test_nowhere_until_fenced(void **state)
+{
+	(void)state;
 	begin("fw", "ww", NULL);
 	EXPECT(GRACE, "10");
 	holder = CORE_UNKNOWN_PNN;
-	EXPECT(SERVING_NOWHERE_MS / 1000 - 1, "10");
+	book[0].awaits_fencing = true;
+	EXPECT(LONG, "10");
+	book[0].awaits_fencing = false;
+	EXPECT(NOWHERE - 1, "10");
 	EXPECT(1, "00");
-	holder = 0;
-	EXPECT(LONG, "00");
 }
 
 static void test_host_without_link(void **state)
@@ -224,10 +260,15 @@ static void test_malformed_report(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_who_gives_up),	 cmocka_unit_test(test_grace_and_hold),
-		cmocka_unit_test(test_stall_for_all),	 cmocka_unit_test(test_silent_host),
-		cmocka_unit_test(test_taken_back),	 cmocka_unit_test(test_host_without_link),
+		cmocka_unit_test(test_who_gives_up),
+		cmocka_unit_test(test_grace_and_hold),
+		cmocka_unit_test(test_stall_for_all),
+		cmocka_unit_test(test_silent_host),
+		cmocka_unit_test(test_taken_back),
+		cmocka_unit_test(test_host_without_link),
 		cmocka_unit_test(test_malformed_report),
+		cmocka_unit_test(test_unwanted),
+		cmocka_unit_test(test_nowhere_until_fenced),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
