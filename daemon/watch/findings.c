@@ -18,6 +18,9 @@
 #define QUIET_MS  1000U
 #define GATHER_MS 10000U /* at most */
 
+#define REST_MAX_MS   3000U
+#define PERIOD_MAX_MS 45000U
+
 static int text_write(int fd, const char *text)
 {
 	return fd_write(fd, text, strlen(text) + 1);
@@ -63,12 +66,11 @@ void findings_settle(struct watch *w)
 	if (task_has_ended(&w->check, w->now_ms)) {
 		task_take_json(w, &w->check, &w->findings_json, PART_FINDINGS);
 		/* What a simulation has cost says nothing about the next run, which has its answer */
-		if (!w->is_check_routine &&
-		    w->check.due_ms > w->check.rested_ms + w->check.rules->period_ms)
-			w->check.due_ms = w->check.rested_ms + w->check.rules->period_ms;
+		if (w->check.rested_ms > w->now_ms + REST_MAX_MS)
+			w->check.rested_ms = w->now_ms + REST_MAX_MS;
+		if (w->check.due_ms > w->now_ms + PERIOD_MAX_MS)
+			w->check.due_ms = w->now_ms + PERIOD_MAX_MS;
 	}
-	if (w->check.job.pid == 0)
-		w->is_check_routine = w->check.requested_ms == 0 && w->check.done_ms != 0;
 	if (is_ready(w))
 		task_start_if_due(&w->check, check_run, w, w->now_ms);
 }

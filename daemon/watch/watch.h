@@ -104,8 +104,7 @@ struct watch {
 
 	struct task accounts, check;
 	json *accounts_json, *findings_json;
-	int check_memory_fd;   /* a file in which cotdb-check keeps the scheduler's answer */
-	bool is_check_routine; /* the current run was not caused by a change */
+	int check_memory_fd; /* a file in which cotdb-check keeps the scheduler's answer */
 
 	/* shares.c */
 	struct task resolve;
