@@ -34,13 +34,25 @@ static bool child_prepare(int out)
 	return setpgid(0, 0) == 0 && fd_detach(-1) == 0 && dup2(out, STDOUT_FILENO) >= 0;
 }
 
+/* If this process lacks one of the standard descriptors, the file must not get its number: the child replaces those */
+static int output_create(void)
+{
+	int low = memfd_create("output", MFD_CLOEXEC), fd;
+
+	if (low < 0 || low > STDERR_FILENO)
+		return low;
+	fd = fcntl(low, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	(void)close(low);
+	return fd;
+}
+
 struct run run_start(int (*work)(const void *arg), const void *arg)
 {
 	struct run r = { .pidfd = -1, .begin_ms = monotonic_ms() };
 
 	(void)signal(SIGCHLD, SIG_DFL); /* inherited as ignored, it would discard the exit code */
 	(void)fflush(stdout);
-	r.out = memfd_create("output", MFD_CLOEXEC);
+	r.out = output_create();
 	r.pid = r.out >= 0 ? child_fork() : -errno;
 	if (r.pid == 0) {
 		int code = child_prepare(r.out) ? work(arg) : EXIT_FAILURE;

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <unistd.h>
 #include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,6 +61,12 @@ static void test_what_cannot_be_parsed_is_not_shown(void **state)
 	assert_null(redact_cib(*state, "<cib><nvpair value='tiger'"));
 	assert_null(redact_cib(*state, "<!DOCTYPE cib [<!ENTITY e 'tiger'>]><cib id='&e;'/>"));
 	assert_null(redact_json(*state, "{ \"key\": \"tiger"));
+}
+
+static void test_health(void **state)
+{
+	expect(state, redact_json, "{ \"users\": \"anna\", \"not_tested\": \"homes\" }",
+	       "{\n  \"users\": \"REMOVED\",\n  \"not_tested\": \"homes\"\n}\n");
 }
 
 static void test_recovery_lock(void **state)
@@ -135,6 +142,18 @@ static void run_expect(const char *script, unsigned int timeout_ms, const char *
 	free(r.output);
 }
 
+/* The file for the output got the number 0, and the child replaced it by /dev/null */
+static void test_without_stdin(void **state)
+{
+	int saved = dup(STDIN_FILENO);
+
+	(void)state;
+	(void)close(STDIN_FILENO);
+	run_expect("cat", 60000, "input", "");
+	(void)dup2(saved, STDIN_FILENO);
+	(void)close(saved);
+}
+
 static void test_children(void **state)
 {
 	(void)state;
@@ -154,10 +173,12 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_what_cannot_be_parsed_is_not_shown, begin,
 						end),
 		cmocka_unit_test_setup_teardown(test_recovery_lock, begin, end),
+		cmocka_unit_test_setup_teardown(test_health, begin, end),
 		cmocka_unit_test_setup_teardown(test_files, begin, end),
 		cmocka_unit_test_setup_teardown(test_long_and_overlapping_values, begin, end),
 		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
 		cmocka_unit_test(test_children),
+		cmocka_unit_test(test_without_stdin),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
