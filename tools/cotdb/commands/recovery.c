@@ -11,15 +11,19 @@
 #include <stdio.h>
 #include <string.h>
 #include "tools/cotdb/ask.h"
+#include "tools/cotdb/ask_nodes.h"
 #include "tools/common/clean.h"
 #include "tools/common/colour.h"
 #include "lib/status/field.h"
 #include "lib/duration.h"
 #include "lib/monotonic.h"
 #include "tools/cotdb/output/recovery_text.h"
+#include "tools/cotdb/output/status_text.h"
+#include "lib/protocol.h"
 #include "daemon/common/supervisor_ask.h"
 
 #define ASK_AGAIN_MS 100
+#define OTHERS_MS    1000 /* for the other nodes' waits */
 #define TELL_MS	     1000 /* who does not look at a terminal is told of it so often at most */
 
 struct recovery_wait {
@@ -76,6 +80,25 @@ static int wait_over(struct tool *t, struct recovery_wait *w, struct json_object
 	}
 }
 
+/* A node that has not reported usually waits for a lock, and only that node knows who holds it */
+static void waits_print(struct tool *t, struct json_object *status)
+{
+	const struct cotdb_control question = { .opcode = COTDB_CONTROL_STATUS };
+	struct node_answers a = { NULL, 0 };
+	struct cotdb *h = NULL;
+
+	status_text_waits(status, field_text(status, "node.name", "?"), stdout);
+	(void)fflush(stdout);
+	t->deadline_ms = monotonic_ms() + (t->timeout_ms < OTHERS_MS ? t->timeout_ms : OTHERS_MS);
+	if (field_count(status, "recovery.waits_for") > 0 && ask_connect(t, &h) == 0)
+		ask_nodes(h, status, &question, t->deadline_ms, &a);
+	for (size_t i = 0; i < a.n; i++)
+		if (a.of[i].pnn != field_number(status, "node.pnn", UINT64_MAX))
+			status_text_waits(a.of[i].answer, a.of[i].name, stdout);
+	node_answers_free(&a);
+	cotdb_close(h);
+}
+
 int command_recovery(struct tool *t)
 {
 	struct recovery_wait w = { .is_terminal = is_terminal(stderr) };
@@ -102,7 +125,9 @@ int command_recovery(struct tool *t)
 		code = tool_print_json(t, answer, (enum tool_exit)code);
 	} else {
 		recovery_text(status, stdout);
-		code = fflush(stdout) == 0 ? code : TOOL_EXIT_FAILED;
+		if (code == TOOL_EXIT_RECOVERING)
+			waits_print(t, status);
+		code = fflush(stdout) == 0 && !ferror(stdout) ? code : TOOL_EXIT_FAILED;
 	}
 	json_object_put(status);
 	return code;

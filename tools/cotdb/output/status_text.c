@@ -366,8 +366,7 @@ static void print_gates(struct json_object *status, FILE *out)
 	table_print(&t, out, "");
 }
 
-/* Who waits for what, and what ends that; nothing where nobody does */
-static void print_waits(struct json_object *status, FILE *out)
+void status_text_waits(struct json_object *status, const char *node, FILE *out)
 {
 	size_t n = field_count(status, "waiting.list");
 	uint64_t more = field_number(status, "waiting.more", 0);
@@ -375,7 +374,8 @@ static void print_waits(struct json_object *status, FILE *out)
 
 	if (n == 0)
 		return;
-	fputs("\nWAITS\n", out);
+	fputc('\n', out);
+	print_line(out, "WAITS%s%s", node != NULL ? " on " : "", node != NULL ? node : "");
 	for (size_t i = 0; i < n; i++) {
 		struct json_object *wait = field_at(status, "waiting.list", i);
 		const char *cure = field_text(wait, "cure", "");
@@ -536,7 +536,7 @@ void status_text(struct json_object *status, FILE *out)
 	print_warnings(status, out);
 	fputc('\n', out);
 	print_summary(status, out);
-	print_waits(status, out);
+	status_text_waits(status, NULL, out);
 	print_refused(status, out);
 	fputc('\n', out);
 	print_gates(status, out);

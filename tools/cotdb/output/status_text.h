@@ -11,6 +11,8 @@ void status_text(struct json_object *status, FILE *out);
 /* Tables of `cotdb nodes` and `cotdb db list`, also parts of the above */
 void status_text_nodes(struct json_object *status, FILE *out, const char *indent);
 void status_text_databases(struct json_object *status, FILE *out, const char *indent);
+/* Who waits for what, and what ends that; nothing if nobody does. node: for the heading, or NULL */
+void status_text_waits(struct json_object *status, const char *node, FILE *out);
 /* The supervisor's answer, when the engine has none. why: what is wrong with the engine */
 void status_text_supervisor(struct json_object *answer, const char *why, FILE *out);
 /* What waits for a lost node, by the status's "doubt". The caller's to free; NULL: it has none. */
