@@ -206,10 +206,11 @@ const char *cib_hands_off_text(enum cib_hands_off why);
 /* What Pacemaker has noted of a resource on a node (cib_status.c); nothing, if the CIB came without its status */
 struct cib_history {
 	bool is_probed, is_started, has_failed;
-	bool is_stopped;   /* the last action was a stop that has succeeded */
-	bool is_absent;	   /* ... was a probe that has found nothing */
-	bool is_unfit;	   /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
-	int64_t changed_s; /* when the last action's result changed, since 1970; 0: not known */
+	bool is_stopped; /* the last action was a stop that has succeeded */
+	bool is_absent;	 /* ... was a probe that has found nothing */
+	bool is_unfit;	 /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
+	const char *degraded; /* the exit reason, while its monitor says so; lent by the CIB */
+	int64_t changed_s;    /* when the last action's result changed, since 1970; 0: not known */
 };
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);
 /* Also of a node that is offline */

@@ -29,6 +29,19 @@ static long call_of(const xmlNode *op)
 							       : number_of(op, "call-id", 0);
 }
 
+/* All results of a recurring monitor have one call-id, and a degraded one stays beside a later one */
+static const char *degraded_why(const xmlNode *last)
+{
+	const xmlNode *newest = last;
+
+	FOR_EACH_CHILD (op, last->parent, "lrm_rsc_op")
+		if (call_of(op) == call_of(last) &&
+		    number_of(op, "last-rc-change", 0) > number_of(newest, "last-rc-change", 0))
+			newest = op;
+	return number_of(newest, "rc-code", 0) == OCF_DEGRADED ? attr_of(newest, "exit-reason")
+							       : NULL;
+}
+
 struct cib_history cib_last_history(const struct cib_node *node, const struct cib_primitive *p)
 {
 	const xmlNode *lrm = child_of(child_of(node->state, "lrm"), "lrm_resources"), *last = NULL;
@@ -46,6 +59,7 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 	}
 	if (last == NULL)
 		return h;
+	h.degraded = degraded_why(last);
 	h.changed_s = number_of(last, "last-rc-change", 0);
 	h.is_probed = call_of(last) != LONG_MAX || !is_probe(last);
 	h.is_stopped = call_of(last) != LONG_MAX && !has_failed(last) && is_stop(last);

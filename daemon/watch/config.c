@@ -16,7 +16,9 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
+#include "daemon/common/child.h"
 
 #define FILES_MAX 10000
 
@@ -60,11 +62,19 @@ static void stamps_take(struct watch *w)
 	w->stamps = now;
 }
 
+/* Its version comes first. A running smbd may have another, after an upgrade. */
 static int testparm_run(void *arg)
 {
 	const struct watch *w = arg;
 	const char *const argv[] = SMB_TESTPARM(w->config_path);
+	pid_t pid = child_fork();
 
+	if (pid == 0) {
+		(void)execlp(argv[0], argv[0], "--version", (char *)NULL);
+		_exit(1);
+	}
+	if (pid > 0)
+		(void)waitpid(pid, NULL, 0);
 	(void)execvp(argv[0], (char *const *)(uintptr_t)argv);
 	perror(argv[0]);
 	return 1;

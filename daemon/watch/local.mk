@@ -8,6 +8,7 @@ noinst_LIBRARIES += libwatch.a
 libwatch_a_SOURCES = \
 	daemon/watch/accounts.c \
 	daemon/watch/config.c \
+	daemon/watch/digest.c \
 	daemon/watch/findings.c \
 	daemon/watch/job.c daemon/watch/job.h \
 	daemon/watch/probe.c \

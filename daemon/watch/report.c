@@ -13,7 +13,7 @@
 #include "lib/monotonic.h"
 
 /* With the limits of users and findings, these keep the facts below SERVING_FACTS_MAX */
-#define SHARES_BYTES  (560U << 10)
+#define SHARES_BYTES  (660U << 10)
 #define STORAGE_BYTES (64U << 10)
 #define SETTINGS_MAX  200
 #define PATHS_MAX     20 /* in a group */
@@ -213,6 +213,7 @@ static json *group_of(const struct watch *w, const struct share *s, json *groups
 	add_text(group, "modules", modules);
 	json_object_object_add(group, "device_id", id_json(has_ids(state), s->device_id));
 	json_object_object_add(group, "names", json_object_new_object());
+	json_object_object_add(group, "digests", json_object_new_array());
 	json_object_object_add(group, "paths", json_object_new_object());
 	*bytes += json_bytes(group) + 1;
 	json_object_object_add(by_key, key, json_object_get(group));
@@ -237,7 +238,8 @@ static void share_add(const struct watch *w, const struct share *s, json *group,
 
 	json_object_object_add(json_object_object_get(group, "names"), name,
 			       id_json(has_ids(share_state(s)), s->directory_id));
-	*bytes += text_bytes(name) + 18;
+	json_object_array_add(json_object_object_get(group, "digests"), digest_of_share(w, s));
+	*bytes += text_bytes(name) + 18 + 11;
 	if (s->path[0] == '\0' || json_object_object_length(paths) >= PATHS_MAX)
 		return;
 	add_text(paths, name, s->path);
@@ -278,8 +280,10 @@ json *report_part(const struct watch *w, enum serving_part part)
 	if (kept != NULL)
 		return json_object_get(kept);
 	to = json_object_new_object();
-	if (part == PART_SETTINGS && w->conf.n_sections > 0)
+	if (part == PART_SETTINGS && w->conf.n_sections > 0) {
 		json_object_object_add(to, "settings", settings_json(w));
+		json_object_object_add(to, "digests", digests_json(w));
+	}
 	if (part == PART_SHARES && w->conf.n_sections > 0)
 		shares_add(to, w);
 	return to;

@@ -4,6 +4,7 @@
  * itself touches no filesystem that could hang; its jobs do.
  *
  *   config.c    reads Samba's configuration when it has changed
+ *   digest.c    digests of the settings that all nodes must share
  *   accounts.c  the server's SID, and the uids of its users
  *   findings.c  this node's findings of `cotdb check`
  *   shares.c    which share is on which storage
@@ -140,6 +141,10 @@ int config_take(struct watch *w, char *dump, char *log);
 void config_registry_changed(struct watch *w);
 /* The name that the server has; lent until the next call */
 const char *config_netbios_name(const struct watch *w);
+
+/* Elements of the facts, the caller's to put. The configuration must have been read. */
+json *digests_json(const struct watch *w);
+json *digest_of_share(const struct watch *w, const struct share *s);
 
 void accounts_init(struct watch *w);
 void accounts_settle(struct watch *w);

@@ -5,7 +5,8 @@
  *
  *  { "pacemaker": { "nodes": [ { "pnn": 0, "name": "node1", "state": "online" | "lost" | "fenced" | "offline",
  *                                "is_voter": false, "is_standby": false, "is_banned": false, "is_in_maintenance": false,
- *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long) }
+ *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long),
+ *                                                               "degraded": "why" (by its monitor) }
  *                                   (null: it is not configured, or never runs there) }, ... ],
  *                   "cotdb", "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ] } },
  *     or { "pacemaker_error": "why" }
@@ -60,6 +61,8 @@ static json *service_json(const struct cib *cib, const struct cib_node *node,
 		history = cib_history(node, p);
 		to = json_object_new_object();
 		add_bool(to, "is_started", history.is_started);
+		if (history.degraded != NULL)
+			add_text(to, "degraded", history.degraded);
 		stopped_add(to, &history);
 		return to;
 	}

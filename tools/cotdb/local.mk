@@ -63,6 +63,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_nodes.c \
 	tools/cotdb/health/judge_samba.c \
 	tools/cotdb/health/judge_serving.c \
+	tools/cotdb/health/judge_settings.c \
 	tools/cotdb/health/problems.def \
 	tools/cotdb/health/text.c \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \

@@ -92,6 +92,12 @@ def _(r):
     r.follow("address-disabled")
 
 
+@case("samba", "settings-differ")
+def _(r):
+    r.c.sh(2, "cp /etc/samba/smb.conf /tmp/conf && sed -i '/^.share2.$/a valid users = nobody' /etc/samba/smb.conf")
+    r.look("settings-differ", "valid users = nobody", on=2, then=lambda: r.c.sh(2, "cp /tmp/conf /etc/samba/smb.conf"))
+
+
 @case("samba", "no-smbd")
 def _(r):
     r.follow("no-smbd", first=fail_smbd(r, 1, 2))
@@ -160,9 +166,9 @@ def _(r):
     r.follow("process-suspended", on=2)
 
 
-@case("processes", "helper-restarted")
+@case("processes", "helper-restarted", "tail -n 100")
 def _(r):
-    """The nodes have no journal, so that shows nothing"""
+    """The nodes have a log_file"""
     make(r, "worker", 2)
     r.follow("helper-restarted", on=2)
 
@@ -211,13 +217,24 @@ def _(r):
     holder = hold_lock(r, 1)
     standby(r, 2)
     r.c.wait("a minute of recovery", lambda: any(p["name"] == "slow-recovery" for p in r.problems(1)), 60, 5)
-    r.look("slow-recovery", "waiting for " + r.c.name(1), may_fail=True,
+    r.look("slow-recovery", "WAITS on " + r.c.name(1), may_fail=True,
            then=lambda: (r.c.sh(1, "kill -CONT $(cat /tmp/holder)"), holder.wait(30), online(r, 2)))
 
 
 @case("processes", "daemon-down")
 def _(r):
     r.follow("daemon-down", first=fail_cotdb(r, 2))
+
+
+@case("processes", "node-inactive", "cotdb status")
+def _(r):
+    """A full disk keeps node2 out, and only Pacemaker's monitor hears why"""
+    r.c.sh(2, f"fallocate -l $(( $(df -B1 --output=avail {disk.PLACE} | tail -1) - (64 << 10) )) {FILLER}")
+    r.c.sh(1, f"pdbedit -u {smbd.USER} -f Full")
+    r.wait(1, "node1 names the disk", lambda: any(
+        p["name"] == "node-inactive" and "free" in (p["detail"] or "") for p in r.problems(1)))
+    r.look("node-inactive", disk.PLACE, on=2, may_fail=True, then=lambda: r.c.sh(2, "rm " + FILLER))
+    r.c.sh(1, "crm_resource --cleanup")
 
 
 @case("processes", "cluster-down")
@@ -319,7 +336,7 @@ def _(r):
 
 @case("network", "link-stalled")
 def _(r):
-    r.look("link-stalled", "no answer", may_fail=True, then=r.filter(3, [f"INPUT -s {r.address(1)} -p tcp"]))
+    r.look("link-stalled", "): no answer", may_fail=True, then=r.filter(3, [f"INPUT -s {r.address(1)} -p tcp"]))
 
 
 @case("network", "long-wait")

@@ -176,7 +176,9 @@ def test_nodes_differ(cluster):
             ("sed -i 's,/clusterfs/share3,/tmp,' /etc/samba/smb.conf", "settings-differ", 2, "share3"),
             ("sed -i 's/.share4.$/[other]/' /etc/samba/smb.conf", "share-unusable", 2, "share4: not configured"),
             ("sed -i 's/1000000-/1500000-/' /etc/samba/smb.conf", "settings-differ", 2, "1500000"),
-            (f"sed -i 's/:{smbd.UID}:/:5001:/' /etc/passwd", "settings-differ", 2, "uid of " + smbd.USER),
+            (f"sed -i 's/:{smbd.UID}:/:5001:/' /etc/passwd", "settings-differ", 2, "uid of 1 user"),
+            ("sed -i '/^.share2.$/a valid users = nobody' /etc/samba/smb.conf", "settings-differ", 2, "share2: the"),
+            ("sed -i '1a hosts deny = 192.0.2.99' /etc/samba/smb.conf", "settings-differ", 2, "hosts deny"),
             ("sed -i '1a locking = no' /etc/samba/smb.conf", "config-warning", 2, "[no-locking]")):
         wait_ok(c)
         c.sh(2, change)

@@ -21,27 +21,34 @@ READABLE = {"field": set(TYPES.values()), "field_text": {"text", "number"}, "fie
             "field_find": {"list"}}
 STOPPED = "".join(f"""<lrm_resource id="{name}"><lrm_rsc_op operation="stop" call-id="1" rc-code="0" op-status="0"
                       last-rc-change="1"/></lrm_resource>""" for name in ("p_cotdb", "p_smbd", "p_ip"))
-CIB = f"""<cib><configuration><nodes><node id="1" uname="node1"/></nodes><resources>
+DEGRADED = "".join(f"""<lrm_resource id="{name}">
+    <lrm_rsc_op operation="monitor" interval="1" call-id="2" rc-code="0" last-rc-change="{ok_s}"/>
+    <lrm_rsc_op operation="monitor" interval="1" call-id="2" rc-code="190" last-rc-change="5" exit-reason="full"/>
+    </lrm_resource>""" for name, ok_s in (("p_cotdb", 4), ("p_smbd", 6)))
+CIB = f"""<cib><configuration><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes><resources>
     <clone id="c_cotdb"><primitive id="p_cotdb" class="ocf" provider="cotdb" type="cotdbd"/></clone>
     <clone id="c_smbd"><primitive id="p_smbd" class="ocf" provider="cotdb" type="smbd">
       <instance_attributes><nvpair name="winbindd" value="true"/></instance_attributes></primitive></clone>
     <primitive id="p_ip" class="ocf" provider="heartbeat" type="IPaddr2">
       <instance_attributes><nvpair name="ip" value="192.0.2.210"/></instance_attributes></primitive>
   </resources></configuration><status><node_state id="1" uname="node1" crmd="online">
-    <lrm><lrm_resources>{STOPPED}</lrm_resources></lrm></node_state></status></cib>"""
+    <lrm><lrm_resources>{STOPPED}</lrm_resources></lrm></node_state>
+    <node_state id="2" uname="node2" crmd="online"><lrm><lrm_resources>{DEGRADED}</lrm_resources></lrm></node_state>
+  </status></cib>"""
 
 
 @functools.lru_cache(maxsize=None)
 def facts(state):
     with tempfile.TemporaryDirectory() as folder:
-        pathlib.Path(folder, "cib").write_text(CIB)
+        pathlib.Path(folder, "cib").write_text(CIB if state == "troubled" else CIB.replace(DEGRADED, ""))
         return json.loads(subprocess.check_output([os.path.abspath("tests/unit/cli/facts"), state], cwd=folder))
 
 
 def plain(place):
     """A peer's status is a status, published findings are findings, and some members are named by data"""
     place = re.sub(r"^serving\[\]\.findings\b", "findings", re.sub(r"^peers\[\]", "status", place.lstrip(".")))
-    return re.sub(r"^(files|serving\[\]\.(?:settings|users|shares\[\]\.(?:names|paths)))\.[^.]*", r"\1.*", place)
+    return re.sub(r"^(files|serving\[\]\.(?:settings|users|digests\.globals|shares\[\]\.(?:names|paths)))\.[^.]*",
+                  r"\1.*", place)
 
 
 def fields_of(value, place=""):

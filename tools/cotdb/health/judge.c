@@ -69,6 +69,7 @@ static json *problem_new(const struct problem_row *row, struct instance one, con
 	add_text(to, "summary", row->summary);
 	json_object_object_add(to, "nodes", json_object_new_array());
 	add_text(to, "detail", one.detail[0] != '\0' ? one.detail : NULL);
+	add_text(to, "users", one.users);
 	add_text(to, "since", NULL);
 	add_text(to, "for_ms", NULL);
 	add_text(to, "affected", one.affected != NULL ? one.affected : row->affected);
@@ -97,7 +98,8 @@ void problem_add(struct judge *j, enum problem which, struct instance one)
 		one.detail = "";
 	if (one.advice == NULL)
 		one.advice = row->advice;
-	key = text_format("%s\n%s\n%s\n%s", row->name, one.detail, one.advice, command);
+	key = text_format("%s\n%s\n%s\n%s\n%s", row->name, one.detail, one.advice, command,
+			  one.users != NULL ? one.users : "");
 	if (!json_object_object_get_ex(j->cases, key, &problem)) {
 		problem = problem_new(row, one, command);
 		json_object_array_add(j->problems[which], problem);
@@ -208,7 +210,8 @@ static void judge_sources(struct judge *j)
 		unknown_addf(j, "databases, and the other nodes' daemons: this node's engine is "
 				"needed to ask them");
 	FOR_EACH_NODE (n, j)
-		if (j->own != NULL && n->status == NULL && n->state <= NODE_JOINING)
+		if (j->own != NULL && n->status == NULL && n->state <= NODE_JOINING &&
+		    !field_is(n->seen, "state", "absent"))
 			unknown_addf(j, "details of %s: no answer in time", n->name);
 	if (field(j->facts, "pacemaker") == NULL)
 		unknown_addf(j, "Pacemaker's state and configuration: %s", error);

@@ -62,6 +62,12 @@ static inline bool field_is(json *object, const char *path, const char *text)
 	return strcmp(field_text(object, path, ""), text) == 0;
 }
 
+/* Both are known */
+static inline bool texts_differ(const char *a, const char *b)
+{
+	return a != NULL && b != NULL && strcmp(a, b) != 0;
+}
+
 /* Of an object whose members are named by data, and which may be missing */
 static inline struct lh_entry *first_member(json *object)
 {
@@ -90,6 +96,7 @@ struct instance {
 	const char *detail;
 	const char *affected; /* in place of the row's */
 	const char *command;  /* goes with advice */
+	const char *users;    /* their names are not for `cotdb report`, so not for the detail */
 };
 /* Cases that differ only in their node and time become one. Copies the texts. */
 void problem_add(struct judge *j, enum problem which, struct instance one);
@@ -128,6 +135,16 @@ void judge_serving(struct judge *j);
 void judge_agreement(struct judge *j); /* after judge_serving() */
 /* A list of `cotdb check`; status: of the engine on the node that has found them, or NULL */
 void judge_findings(struct judge *j, json *status, json *findings);
+
+/* The nodes do not read a change at the same moment, so a difference may be about to end. It is then unknown. */
+bool difference_counts(struct judge *j, const struct node *a, const struct node *b);
+/* judge_settings.c: these report how n differs from the first node */
+void settings_compare(struct judge *j, const struct node *first, const struct node *n);
+void globals_compare(struct judge *j, const struct node *first, const struct node *n);
+void accounts_compare(struct judge *j, const struct node *first, const struct node *n);
+/* Adds settings-differ, with the command that prints the section; NULL: all */
+void sections_differ(struct judge *j, const struct node *n, const char *section,
+		     const char *detail);
 
 bool node_has_address(const struct node *n, json *address);
 /* Whether it publishes a share that cannot be used */

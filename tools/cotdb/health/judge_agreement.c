@@ -8,24 +8,35 @@
 #include "judge.h"
 
 #include <ctype.h>
-#include <strings.h>
+#include <stdlib.h>
+#include "tools/common/text_list.h"
 
 #define SETTLED_MS 3000U /* by then all nodes have noticed a change of a file that they share */
 
-static bool is_changing(const struct node *n)
+/* Whether n has read its configuration so recently that the other's facts may be from before the same change */
+static bool is_changing(const struct node *n, const struct node *other)
 {
 	return field(n->serving, "config.outdated_ms") != NULL ||
-	       field_number(n->serving, "config.age_ms", 0) < SETTLED_MS;
+	       field_number(n->serving, "age_ms", 0) +
+		       field_number(n->serving, "config.age_ms", 0) <
+		   field_number(other->serving, "age_ms", 0) + SETTLED_MS;
 }
 
-/* The nodes do not read a change at the same moment, so a difference may be about to end */
-static bool difference_counts(struct judge *j, const struct node *a, const struct node *b)
+bool difference_counts(struct judge *j, const struct node *a, const struct node *b)
 {
-	if (!is_changing(a) && !is_changing(b))
+	if (!is_changing(a, b) && !is_changing(b, a))
 		return true;
 	unknown_addf(j, "whether the nodes agree: Samba's configuration has just changed");
 	j->is_pending = true;
 	return false;
+}
+
+/* testparm leaves out defaults and what it does not know, and both change with its version */
+static bool has_same_samba(const struct node *a, const struct node *b)
+{
+	const char *version = field_text(a->serving, "digests.version", NULL);
+
+	return version != NULL && field_is(b->serving, "digests.version", version);
 }
 
 /* ---- shares ---- */
@@ -44,25 +55,45 @@ static struct share_key key_of(const char *name)
 	return key;
 }
 
-/* [ group, id of the directory ] by the share's key; the caller's to put */
+enum { ENTRY_GROUP, ENTRY_DIRECTORY, ENTRY_DIGEST, ENTRY_NAME };
+
+/* A list of the above for each share, by its key; the caller's to put */
 static json *index_of(const struct node *n)
 {
 	json *index = json_object_new_object();
 
 	FOR_EACH_IN (group, field(n->serving, "shares")) {
+		size_t i = 0;
+
 		FOR_EACH_MEMBER(share, field(group, "names"))
 		{
 			json *entry = json_object_new_array();
 
 			json_object_array_add(entry, json_object_get(group));
 			json_object_array_add(entry, json_object_get(lh_entry_v(share)));
+			json_object_array_add(entry,
+					      json_object_get(field_at(group, "digests", i++)));
+			json_object_array_add(entry, json_object_new_string(member_name(share)));
 			json_object_object_add(index, key_of(member_name(share)).text, entry);
 		}
 	}
 	return index;
 }
 
-enum difference { ABSENT, OTHER_STORAGE, LOCAL_STORAGE, OTHER_IDS, OTHER_MODULES, DIFFERENCES };
+static const char *entry_text(json *entry, size_t which)
+{
+	return json_object_get_string(list_at(entry, which));
+}
+
+enum difference {
+	ABSENT,
+	OTHER_STORAGE,
+	LOCAL_STORAGE,
+	OTHER_IDS,
+	OTHER_MODULES,
+	OTHER_SETTINGS,
+	DIFFERENCES
+};
 
 static const struct {
 	enum problem problem;
@@ -77,6 +108,7 @@ static const struct {
 			    "move it to the cluster file system, or remove the share" },
 	[OTHER_IDS] = { PROBLEM_FILES_DIFFER, "the file ids differ from those on", NULL },
 	[OTHER_MODULES] = { PROBLEM_SETTINGS_DIFFER, "'vfs objects' differs from that on", NULL },
+	[OTHER_SETTINGS] = { PROBLEM_SETTINGS_DIFFER, "the settings differ from those on", NULL },
 };
 
 static bool is_on_shared(const struct node *n, json *group)
@@ -86,123 +118,154 @@ static bool is_on_shared(const struct node *n, json *group)
 	    false);
 }
 
-static bool texts_differ(const char *a, const char *b)
+/* Between the entries of a share on n and on the other node. DIFFERENCES: none */
+static enum difference difference_of(const struct node *n, json *ours, const struct node *other,
+				     json *theirs)
 {
-	return a != NULL && b != NULL && strcmp(a, b) != 0;
-}
+	json *group = list_at(ours, ENTRY_GROUP), *their_group = list_at(theirs, ENTRY_GROUP);
 
-/* Of n's share from the entry of other's index. DIFFERENCES: none */
-static enum difference difference_of(const struct node *n, json *group, json *id,
-				     const struct node *other, json *entry)
-{
-	json *theirs = list_at(entry, 0);
-
-	if (entry == NULL)
+	if (theirs == NULL)
 		return field_number(other->serving, "shares_omitted", 0) == 0 ? ABSENT
 									      : DIFFERENCES;
-	if (texts_differ(json_object_get_string(id), json_object_get_string(list_at(entry, 1))))
-		return is_on_shared(n, group) || is_on_shared(other, theirs) ? OTHER_STORAGE
-									     : LOCAL_STORAGE;
+	if (texts_differ(entry_text(ours, ENTRY_DIRECTORY), entry_text(theirs, ENTRY_DIRECTORY)))
+		return is_on_shared(n, group) || is_on_shared(other, their_group) ? OTHER_STORAGE
+										  : LOCAL_STORAGE;
 	if (texts_differ(field_text(group, "device_id", NULL),
-			 field_text(theirs, "device_id", NULL)))
+			 field_text(their_group, "device_id", NULL)))
 		return OTHER_IDS;
-	return texts_differ(field_text(group, "modules", NULL), field_text(theirs, "modules", NULL))
-		   ? OTHER_MODULES
+	if (texts_differ(field_text(group, "modules", NULL),
+			 field_text(their_group, "modules", NULL)))
+		return OTHER_MODULES;
+	return texts_differ(entry_text(ours, ENTRY_DIGEST), entry_text(theirs, ENTRY_DIGEST))
+		   ? OTHER_SETTINGS
 		   : DIFFERENCES;
 }
 
-/* Reports how `other` differs in the shares that n has, up to that difference */
+/* Reports how `other` differs in the shares that n has, from one kind of difference to another */
 static void shares_compare(struct judge *j, const struct node *n, const struct node *other,
-			   enum difference last)
+			   enum difference from, enum difference to)
 {
 	struct names names[DIFFERENCES + 1] = { { 0 } };
-	json *index = index_of(other);
+	const char *example[DIFFERENCES + 1] = { NULL };
+	json *ours = index_of(n), *theirs = index_of(other);
 
-	FOR_EACH_IN (group, field(n->serving, "shares")) {
-		FOR_EACH_MEMBER(share, field(group, "names"))
-		{
-			json *entry =
-			    json_object_object_get(index, key_of(member_name(share)).text);
+	FOR_EACH_MEMBER(share, ours)
+	{
+		const char *name = entry_text(lh_entry_v(share), ENTRY_NAME);
+		enum difference d =
+		    difference_of(n, lh_entry_v(share), other,
+				  json_object_object_get(theirs, member_name(share)));
 
-			names_add(&names[difference_of(n, group, lh_entry_v(share), other, entry)],
-				  member_name(share));
-		}
+		if (names[d].n == 0)
+			example[d] = name;
+		names_add(&names[d], name);
 	}
-	for (enum difference d = 0; d <= last; d++)
-		if (names[d].n > 0 && difference_counts(j, n, other))
-			problem_addf(j, differences[d].problem,
-				     (struct instance){ .node = other->name,
-							.advice = differences[d].advice },
-				     "%s %s: %s %s", names[d].n > 1 ? "shares" : "share",
-				     names[d].text, differences[d].what, n->name);
+	for (enum difference d = from; d <= to; d++) {
+		struct instance one = { .node = other->name, .advice = differences[d].advice };
+		char *detail;
+
+		if (names[d].n == 0 || !difference_counts(j, n, other))
+			continue;
+		one.detail = detail =
+		    text_format("%s %s: %s %s", names[d].n > 1 ? "shares" : "share", names[d].text,
+				differences[d].what, n->name);
+		if (d >= OTHER_MODULES)
+			sections_differ(j, other, example[d], detail);
+		else
+			problem_add(j, differences[d].problem, one);
+		free(detail);
+	}
+	json_object_put(theirs);
+	json_object_put(ours);
+}
+
+/* ---- two shares of one directory ---- */
+
+/* Samba finds the opens of a file by its id, whatever the share. Modules matter only if they change that id. A
+ * directory's id is unique within a mount; that of a path with a variable is its parent's. */
+static void twins_judge(struct judge *j, const struct node *n)
+{
+	json *index = index_of(n), *by_directory = json_object_new_object();
+	const char *one = NULL, *twin = NULL;
+	size_t pairs = 0;
+
+	FOR_EACH_MEMBER(share, index)
+	{
+		json *entry = lh_entry_v(share), *group = list_at(entry, ENTRY_GROUP), *first;
+		const char *directory = entry_text(entry, ENTRY_DIRECTORY);
+		char *key;
+
+		if (directory == NULL || field_is(group, "why", "parent-only"))
+			continue;
+		key = text_format("%s %s", directory, field_text(group, "mount", ""));
+		if (!json_object_object_get_ex(by_directory, key, &first)) {
+			json_object_object_add(by_directory, key, json_object_get(entry));
+		} else if (texts_differ(
+			       field_text(group, "device_id", NULL),
+			       field_text(list_at(first, ENTRY_GROUP), "device_id", NULL)) &&
+			   pairs++ == 0) {
+			one = entry_text(first, ENTRY_NAME);
+			twin = entry_text(entry, ENTRY_NAME);
+		}
+		free(key);
+	}
+	if (pairs > 0)
+		problem_addf(j, PROBLEM_FILES_DIFFER,
+			     (struct instance){
+				 .node = n->name,
+				 .affected = "users of the two shares do not see each other's "
+					     "locks, and can overwrite each other's changes",
+				 .advice = "give both shares the same 'vfs objects' and fileid "
+					   "settings; then restart smbd on all nodes at once" },
+			     "shares %.100s and %.100s: one directory, but different file ids%s",
+			     one, twin, pairs > 1 ? "; there are more such shares" : "");
+	json_object_put(by_directory);
 	json_object_put(index);
 }
 
-/* ---- settings and users ---- */
-
-static void setting_compare(struct judge *j, const struct node *first, const struct node *n,
-			    const char *name)
-{
-	const char *ours =
-	    json_object_get_string(json_object_object_get(field(first->serving, "settings"), name));
-	const char *theirs =
-	    json_object_get_string(json_object_object_get(field(n->serving, "settings"), name));
-
-	if ((ours == NULL || theirs == NULL ? ours != theirs : strcasecmp(ours, theirs) != 0) &&
-	    difference_counts(j, first, n))
-		problem_addf(j, PROBLEM_SETTINGS_DIFFER, (struct instance){ .node = n->name },
-			     "'%s' is %s, but %s on %s", name, theirs != NULL ? theirs : "not set",
-			     ours != NULL ? ours : "not set", first->name);
-}
-
-static void accounts_compare(struct judge *j, const struct node *first, const struct node *n)
-{
-	const char *ours = field_text(first->serving, "sid", NULL),
-		   *theirs = field_text(n->serving, "sid", NULL);
-	struct instance one = { .node = n->name };
-	struct names users = { 0 };
-
-	if (texts_differ(ours, theirs))
-		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
-			     "the server's SID is %s, but %s on %s", theirs, ours, first->name);
-	FOR_EACH_MEMBER(user, field(first->serving, "users"))
-	{
-		json *uid;
-
-		if (json_object_object_get_ex(field(n->serving, "users"), member_name(user),
-					      &uid) &&
-		    !json_object_equal(uid, lh_entry_v(user)))
-			names_add(&users, member_name(user));
-	}
-	one.advice = "give each user of Samba an account with the same uid on all nodes";
-	if (users.n > 0)
-		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
-			     "the uid of %s differs from that on %s, or one node has none",
-			     users.text, first->name);
-}
+/* ---- all ---- */
 
 static bool is_comparable(const struct node *n)
 {
 	return n->is_tested && field(n->serving, "settings") != NULL;
 }
 
+/* A node whose Samba is not that of the first is compared with another that has the same */
+static void versions_compare(struct judge *j, const struct node *first, const struct node *n)
+{
+	not_tested_addf(j, "whether %s and %s agree on all settings: Samba's versions differ",
+			first->name, n->name);
+	for (const struct node *other = j->nodes; other < n; other++) {
+		if (is_comparable(other) && has_same_samba(other, n)) {
+			shares_compare(j, other, n, OTHER_SETTINGS, OTHER_SETTINGS);
+			globals_compare(j, other, n);
+			return;
+		}
+	}
+}
+
 void judge_agreement(struct judge *j)
 {
 	const struct node *first = NULL;
 
-	FOR_EACH_NODE (n, j)
-		if (is_comparable(n) &&
-		    (first == NULL || (node_has_fault(first) && !node_has_fault(n))))
+	FOR_EACH_NODE (n, j) {
+		if (!is_comparable(n))
+			continue;
+		twins_judge(j, n);
+		if (first == NULL || (node_has_fault(first) && !node_has_fault(n)))
 			first = n;
+	}
 	FOR_EACH_NODE (n, j) {
 		if (n == first || !is_comparable(n))
 			continue;
-		shares_compare(j, first, n, DIFFERENCES - 1);
-		shares_compare(j, n, first, ABSENT);
-		FOR_EACH_MEMBER(setting, field(first->serving, "settings"))
-		setting_compare(j, first, n, member_name(setting));
-		FOR_EACH_MEMBER(setting, field(n->serving, "settings"))
-		setting_compare(j, first, n, member_name(setting));
+		shares_compare(j, first, n, ABSENT,
+			       has_same_samba(first, n) ? OTHER_SETTINGS : OTHER_MODULES);
+		shares_compare(j, n, first, ABSENT, ABSENT);
+		settings_compare(j, first, n);
+		if (has_same_samba(first, n))
+			globals_compare(j, first, n);
+		else
+			versions_compare(j, first, n);
 		if (first->has_accounts && n->has_accounts)
 			accounts_compare(j, first, n);
 	}

@@ -5,6 +5,20 @@
 
 #define SLOW_RECOVERY_MS 60000U
 
+static void restart_judge(struct judge *j, const struct node *n, struct instance one)
+{
+	enum problem which = strcmp(one.detail, "cotdb-engine") == 0 ? PROBLEM_ENGINE_RESTARTED
+								     : PROBLEM_HELPER_RESTARTED;
+	const char *log_file = field_text(n->status, "options.log_file", "");
+
+	if (log_file[0] == '/') {
+		one.advice = problem_table[which].advice;
+		one.command = "tail -n 100 FILE";
+		one.word = log_file;
+	}
+	problem_add(j, which, one);
+}
+
 static void processes_judge(struct judge *j, const struct node *n)
 {
 	uint64_t window_ms = field_number(n->status, "timeouts_ms.restart_window", 0);
@@ -22,10 +36,7 @@ static void processes_judge(struct judge *j, const struct node *n)
 				    one);
 		one.for_ms = field_number(process, "age_ms", 0);
 		if (field_bool(process, "is_restarted", false) && one.for_ms < window_ms)
-			problem_add(j,
-				    strcmp(program, "cotdb-engine") == 0 ? PROBLEM_ENGINE_RESTARTED
-									 : PROBLEM_HELPER_RESTARTED,
-				    one);
+			restart_judge(j, n, one);
 	}
 }
 

@@ -136,6 +136,9 @@ static enum node_state state_without_daemon(const struct node *n)
 		return NODE_BANNED;
 	if (field_bool(n->cib, "is_standby", field_bool(n->seen, "is_standby", false)))
 		return NODE_STANDBY;
+	/* Its cotdbd runs without an engine, so only Pacemaker's monitor hears from it */
+	if (!n->is_self && field(n->cib, "cotdb.degraded") != NULL)
+		return NODE_JOINING;
 	return n->cib != NULL || n->is_self ? NODE_STOPPED : NODE_OFFLINE;
 }
 
@@ -294,6 +297,11 @@ static void waiting_judge(struct judge *j, const struct node *n, enum problem wh
 			     field_text(of, "reason", "unknown"));
 }
 
+static bool is_out_of_reach(const struct node *n)
+{
+	return !n->is_self && n->status == NULL && field_is(n->seen, "state", "absent");
+}
+
 static void node_judge(struct judge *j, const struct node *n)
 {
 	uint64_t for_ms = field_number(n->seen, "silent_ms", 0);
@@ -322,12 +330,21 @@ static void node_judge(struct judge *j, const struct node *n)
 		problem_add(j, PROBLEM_NODE_UNRESPONSIVE, one);
 		break;
 	case NODE_JOINING:
-		waiting_judge(j, n, PROBLEM_NODE_INACTIVE,
-			      n->status != NULL ? n->status
-			      : n->is_self	? field(j->facts, "supervisor")
-						: n->seen);
+		one.detail = field_text(n->cib, "cotdb.degraded", NULL);
+		if (one.detail != NULL && is_out_of_reach(n))
+			problem_add(j, PROBLEM_NODE_INACTIVE, one);
+		else
+			waiting_judge(j, n, PROBLEM_NODE_INACTIVE,
+				      n->status != NULL ? n->status
+				      : n->is_self	? field(j->facts, "supervisor")
+							: n->seen);
 		break;
 	case NODE_STOPPED:
+		/* A cleanup does nothing for a resource that has not failed */
+		if (!n->is_self && field_bool(n->cib, "cotdb.is_started", false)) {
+			one.advice = "Pacemaker has not noticed it yet; see why, on that node";
+			one.command = "cotdb status";
+		}
 		if (!field_bool(j->facts, "pacemaker.cotdb.is_disabled", false))
 			problem_add(j, PROBLEM_DAEMON_DOWN, one);
 		break;

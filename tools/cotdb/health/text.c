@@ -100,6 +100,8 @@ static void problem_print(json *problem, FILE *out)
 	if (nodes[0] != '\0' || detail[0] != '\0')
 		print_line(out, "    Where:    %s%s%s", nodes,
 			   nodes[0] != '\0' && detail[0] != '\0' ? ": " : "", detail);
+	if (field(problem, "users") != NULL)
+		print_line(out, "    Users:    %s", field_text(problem, "users", ""));
 	status_text_duration(field_number(problem, "for_ms", 0), duration, sizeof(duration));
 	if (field(problem, "since") != NULL)
 		print_line(out, "    Since:    %s, %s ago", field_text(problem, "since", ""),

@@ -429,6 +429,45 @@ static void test_settings_and_accounts(void **state)
 	assert_string_equal(field_text(facts, "settings.workgroup", "-"), "WORKGROUP");
 }
 
+/* Lent until the next call but one */
+static const char *digests_of(const char *global, const char *share)
+{
+	static char texts[2][1024];
+	static int turn;
+	char *text = texts[turn ^= 1];
+
+	(void)snprintf(text, sizeof(texts[0]), "Version 4.22.4\n" GLOBAL "%s[a]\n%s", global,
+		       share);
+	watch_world_configure(w, text);
+	look(0);
+	(void)snprintf(text, sizeof(texts[0]), "%s %s",
+		       json_object_to_json_string(field(facts, "digests")),
+		       json_object_to_json_string(field(group_of("a"), "digests")));
+	return text;
+}
+
+static void test_digests(void **state)
+{
+	static const char *const pairs[][2] = {
+		{ "", "\tvalid users = nobody\n" },
+		{ "\tguest ok = No\n", "\tguest ok = Yes\n" },
+		{ "\tvalid users = a\n\tinvalid users = b\n",
+		  "\tvalid users = b\n\tinvalid users = a\n" },
+		{ "", "\troot directory = /x\n" },
+		{ "", "[laser]\n\tprintable = Yes\n" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+		assert_string_not_equal(digests_of(pairs[i][0], ""), digests_of(pairs[i][1], ""));
+		assert_string_not_equal(digests_of("", pairs[i][0]), digests_of("", pairs[i][1]));
+	}
+	assert_string_equal(digests_of("", "\tFruit : Model = x\n\ta:b = c\n"),
+			    digests_of("\tinterfaces = eth1\n\tlog level = 3\n\tdebug pid = Yes\n",
+				       "\tinclude = /node2.conf\n\ta:b = c\n\tfruit:model = x\n"));
+	assert_string_equal(field_text(facts, "digests.version", "-"), "4.22.4");
+}
+
 static void test_world_facts(void **state)
 {
 	struct serving_facts all = { 0 };
@@ -455,6 +494,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_testparm_only_beside_smbd, begin, end),
 		cmocka_unit_test_setup_teardown(test_check_awaits_the_end_of_changes, begin, end),
 		cmocka_unit_test_setup_teardown(test_settings_and_accounts, begin, end),
+		cmocka_unit_test_setup_teardown(test_digests, begin, end),
 		cmocka_unit_test(test_world_facts),
 	};
 

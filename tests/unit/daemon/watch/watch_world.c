@@ -124,7 +124,8 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 	watch_world_mount(w, "localhost:/a @/fs fuse.glusterfs rw 0 0\n"
 			     "localhost:/b @/dead fuse.glusterfs rw 0 0\n");
 	watch_world_configure(w, is_troubled ? "[global]\n[share]\n\tpath = @/dead/share\n"
-					     : "[global]\n[share]\n\tpath = @/fs/share\n");
+					     : "Version 4.22.4\n[global]\n\tguest ok = Yes\n"
+					       "[share]\n\tpath = @/fs/share\n");
 	watch_world_pass(w, 0);
 	json_object_put(w->accounts_json);
 	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "

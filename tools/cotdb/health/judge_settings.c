@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * judge_settings.c: whether the nodes have the same global settings and users.
+ *
+ * A problem's detail goes into `cotdb report`, which knows only its own node's secrets. So it has no user's name, and
+ * only the values that report/public.def lets through.
+ */
+#include "config.h"
+#include "judge.h"
+
+#include <stdlib.h>
+#include <strings.h>
+#include "daemon/samba/smb_conf.h"
+#include "lib/shell_word.h"
+#include "tools/common/text_list.h"
+
+void sections_differ(struct judge *j, const struct node *n, const char *section, const char *detail)
+{
+	const char *path = field_text(n->serving, "config.path", SMB_CONF_PATH);
+	bool is_default = strcmp(path, SMB_CONF_PATH) == 0;
+	char *command =
+	    text_format("testparm -s%s%s%s%s", section != NULL ? " --section-name=" : "",
+			section != NULL ? shell_word(section).text : "", is_default ? "" : " ",
+			is_default ? "" : shell_path(path).text);
+
+	problem_add(j, PROBLEM_SETTINGS_DIFFER,
+		    (struct instance){ .node = n->name,
+				       .detail = detail,
+				       .advice = "give all nodes the same smb.conf; to see the "
+						 "difference, run this on both nodes",
+				       .command = command });
+	free(command);
+}
+
+/* ---- by their values ---- */
+
+static bool value_is_public(const char *name)
+{
+	const char *option = strrchr(name, ':');
+
+	return option == NULL || strcmp(option, ":backend") == 0 || strcmp(option, ":range") == 0 ||
+	       strcmp(option, ":rangesize") == 0;
+}
+
+static const char *member_text(json *object, const char *name)
+{
+	return json_object_get_string(json_object_object_get(object, name));
+}
+
+static void setting_compare(struct judge *j, const struct node *first, const struct node *n,
+			    const char *name)
+{
+	const char *ours = member_text(field(first->serving, "settings"), name),
+		   *theirs = member_text(field(n->serving, "settings"), name);
+	char *detail;
+
+	if ((ours == NULL || theirs == NULL ? ours == theirs : strcasecmp(ours, theirs) == 0) ||
+	    !difference_counts(j, first, n))
+		return;
+	if (value_is_public(name))
+		detail = text_format("'%s' is %s, but %s on %s", name,
+				     theirs != NULL ? theirs : "not set",
+				     ours != NULL ? ours : "not set", first->name);
+	else
+		detail = text_format("'%s' differs from that on %s", name, first->name);
+	sections_differ(j, n, "global", detail);
+	free(detail);
+}
+
+void settings_compare(struct judge *j, const struct node *first, const struct node *n)
+{
+	FOR_EACH_MEMBER(setting, field(first->serving, "settings"))
+	setting_compare(j, first, n, member_name(setting));
+	FOR_EACH_MEMBER(setting, field(n->serving, "settings"))
+	setting_compare(j, first, n, member_name(setting));
+}
+
+/* ---- by their digests ---- */
+
+void globals_compare(struct judge *j, const struct node *first, const struct node *n)
+{
+	json *ours = field(first->serving, "digests.globals"),
+	     *theirs = field(n->serving, "digests.globals");
+	struct names names = { 0 };
+	char *detail;
+
+	FOR_EACH_MEMBER(m, ours)
+	{
+		if (!json_object_equal(lh_entry_v(m),
+				       json_object_object_get(theirs, member_name(m))))
+			names_add(&names, member_name(m));
+	}
+	FOR_EACH_MEMBER(m, theirs)
+	{
+		if (!json_object_object_get_ex(ours, member_name(m), NULL))
+			names_add(&names, member_name(m));
+	}
+	if ((names.n == 0 && field_is(n->serving, "digests.rest",
+				      field_text(first->serving, "digests.rest", ""))) ||
+	    !difference_counts(j, first, n))
+		return;
+	if (names.n > 0)
+		detail =
+		    text_format("[global]: not the same as on %s: %s", first->name, names.text);
+	else
+		detail =
+		    text_format("printers or other settings differ from those on %s", first->name);
+	sections_differ(j, n, names.n > 0 ? "global" : NULL, detail);
+	free(detail);
+}
+
+/* ---- accounts ---- */
+
+void accounts_compare(struct judge *j, const struct node *first, const struct node *n)
+{
+	const char *ours = field_text(first->serving, "sid", NULL),
+		   *theirs = field_text(n->serving, "sid", NULL);
+	struct instance one = { .node = n->name };
+	struct names users = { 0 };
+
+	if (texts_differ(ours, theirs))
+		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
+			     "the server's SID is %s, but %s on %s", theirs, ours, first->name);
+	FOR_EACH_MEMBER(user, field(first->serving, "users"))
+	{
+		json *uid;
+
+		if (json_object_object_get_ex(field(n->serving, "users"), member_name(user),
+					      &uid) &&
+		    !json_object_equal(uid, lh_entry_v(user)))
+			names_add(&users, member_name(user));
+	}
+	one.advice = "give each user of Samba an account with the same uid on all nodes";
+	one.users = users.text;
+	if (users.n > 0)
+		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
+			     "the uid of %zu user%s differs from that on %s, or one node has none",
+			     users.n, users.n > 1 ? "s" : "", first->name);
+	if (field_number(n->serving, "users_omitted", 0) > 0)
+		not_tested_addf(j, "whether the nodes agree on all users: there are too many");
+}
