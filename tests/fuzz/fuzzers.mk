@@ -13,11 +13,11 @@ objects = $(patsubst $(top)/%.c,%.o,$(wildcard $(1:%=$(top)/%.c)))
 tested := $(filter-out %/cib_corosync.o %/cib_fetch.o %/cib_schema.o,$(call objects, \
 	$(addprefix lib/,address codec cursor duration fd jenkins monotonic payload* proc protocol reason shell_word \
 		run_file samba_record veto smbd/claim smbd/probe status/field) \
-	$(addprefix daemon/common/,fatal folder journal* kept log loop options reclock_spec socket_path space \
-		tunable_table) \
+	$(addprefix daemon/common/,fatal folder journal* kept log loop options reclock_spec serving socket_path \
+		space tunable_table) \
 	$(addprefix daemon/engine/,addresses/[ac]* addresses/kernel_message clients/* controls/* status/* waits/* \
 		transport/transport_crypt transport/transport_handshake) \
-	daemon/core/* daemon/core/*/* daemon/cib/* daemon/files/store_judge \
+	daemon/core/* daemon/core/*/* daemon/cib/* daemon/samba/* daemon/files/store_judge \
 	$(addprefix tools/,check/cib_* check/findings common/tar cotdb/db/archive cotdb/db/backup_file \
 		cotdb/db/backup_write)))
 fuzzers := $(basename $(notdir $(call objects,tests/fuzz/fuzz_*)))
