@@ -2,7 +2,7 @@
 /*
  * engine.c: engine SOCKET STATUS COMMAND...: plays a daemon's engine for a command, and ends as that. It answers
  * COTDB_CONTROL_STATUS with what is in the file STATUS, any other control with success and no data; with '-' for the
- * file nothing at all. The node with pnn 7 never answers.
+ * file nothing at all. The node with pnn 99 never answers.
  */
 #include <poll.h>
 #include <signal.h>
@@ -27,7 +27,7 @@ static void control_answer(int fd, struct slice packet)
 	struct cursor c;
 
 	if (packet_header_decode(packet, &h, &c) != 0 || h.operation != CTDB_REQ_CONTROL ||
-	    req_control_decode(&c, &m) != 0 || h.destnode == 7)
+	    req_control_decode(&c, &m) != 0 || h.destnode == 99)
 		return;
 	if (m.opcode == COTDB_CONTROL_STATUS)
 		answer.data = slice_of(status, status_len);
