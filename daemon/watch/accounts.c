@@ -16,12 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <tdb.h>
+#include "lib/protocol.h"
 
-#define HEADER_BYTES 24U /* in front of each record; a deleted one has no more */
-#define USER_PREFIX  "USER_"
-#define USER_SIZE    256
-#define USERS_BYTES  (128U << 10)
-#define LOOKUPS_MAX  200U /* of names that /etc/passwd lacks */
+#define USER_PREFIX "USER_"
+#define USER_SIZE   256
+#define USERS_BYTES (128U << 10)
+#define LOOKUPS_MAX 200U /* of names that /etc/passwd lacks */
 
 static struct tdb_context *database_open(const struct watch *w, const char *name)
 {
@@ -40,8 +40,8 @@ static void sid_add(json *to, TDB_DATA record)
 	char text[256];
 	uint32_t part;
 
-	if (cursor_skip(&c, HEADER_BYTES) || cursor_u8(&c, &revision) || cursor_u8(&c, &n) ||
-	    n > 15 || cursor_skip(&c, 5) || cursor_u8(&c, &authority))
+	if (cursor_skip(&c, CTDB_RECORD_HEADER_SIZE) || cursor_u8(&c, &revision) ||
+	    cursor_u8(&c, &n) || n > 15 || cursor_skip(&c, 5) || cursor_u8(&c, &authority))
 		return;
 	(void)snprintf(text, sizeof(text), "S-%u-%u", revision, authority);
 	while (n-- > 0 && !cursor_u32(&c, &part))
@@ -96,8 +96,9 @@ static int user_add(struct tdb_context *tdb, TDB_DATA key, TDB_DATA record, void
 	json *uid;
 
 	(void)tdb;
-	if (key.dsize <= prefix || key.dsize >= USER_SIZE || record.dsize <= HEADER_BYTES ||
-	    memcmp(key.dptr, USER_PREFIX, prefix) != 0)
+	/* A deleted record keeps its header */
+	if (key.dsize <= prefix || key.dsize >= USER_SIZE ||
+	    record.dsize <= CTDB_RECORD_HEADER_SIZE || memcmp(key.dptr, USER_PREFIX, prefix) != 0)
 		return 0;
 	(void)snprintf(name, sizeof(name), "%.*s", (int)(key.dsize - prefix), key.dptr + prefix);
 	uid = json_object_object_get(u->local, name);
