@@ -45,7 +45,8 @@
                             run CMD inside NODE: cotdb, cotdb-bench, ctdb, crm, crm_mon, sh, ...
                             --net: with the host's files, only the network is the node's
   sandbox client CMD...     run CMD outside the nodes, on their network
-  sandbox kill NODE [--hold]  power off at once; --hold: fencing does not switch it on again
+  sandbox kill NODE... [--hold]
+                            power off, all at once; --hold: fencing does not switch them on again
   sandbox stop NODE         clean shutdown (Pacemaker, the daemon, corosync, then off)
   sandbox start NODE        switch on
   sandbox reboot NODE       power cycle
@@ -99,7 +100,7 @@ from cluster import option                                                      
 def power(cmd, args):
     if cmd == "kill" and args:
         hold = option(args, "--hold", False)
-        return len(args) == 1 and request("off", args[0], *["hold"] * bool(hold))
+        return args and request("off", *args, *["hold"] * bool(hold))
     if cmd == "start" and len(args) == 1:
         return request("on", args[0], "force")
     if cmd == "stop" and len(args) == 1:

@@ -156,8 +156,10 @@ class Power:
                 n.firewall()
             return "healed"
         if cmd in ("off", "reboot"):    # off/on/reboot are what fence_sandbox asks for, too
-            node.hold = node.hold or "hold" in args
-            node.kill()
+            # Several nodes go in one request, so that none of them has the time to fence another
+            for n in [node, *[self.named(who, other) for other in args if other != "hold"]]:
+                n.hold = n.hold or "hold" in args
+                n.kill()
             if cmd == "reboot" and not node.hold:
                 node.boot_at = time.monotonic() + self.conf["boot_delay"]
         elif cmd == "isolate":

@@ -145,6 +145,10 @@ class Cluster:
     def kill(self, k, hold=False):
         self.sandbox("kill", f"node{k}", *["--hold"] * hold)
 
+    def power_loss(self, *nodes):
+        """Of these nodes, all at once; they stay off."""
+        self.sandbox("kill", *[f"node{k}" for k in nodes], "--hold")
+
     def host_run(self, k):
         """The node's /run as the host sees it."""
         return f"{base.SANDBOX}/nodes/node{k}/run"

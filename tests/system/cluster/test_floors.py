@@ -102,8 +102,7 @@ def test_power_loss_and_one_stays_dead(cluster):
     c = cluster(3, *QUICK)
     put(c, 1, "old")
     put(c, 1, "new")
-    for k in 1, 2, 3:
-        c.kill(k, hold=True)
+    c.power_loss(1, 2, 3)
     for k in 2, 3:
         c.sandbox("start", f"node{k}")
     expect_served(c, "new", 2, 3)
@@ -115,8 +114,7 @@ def test_power_loss_and_one_of_two_stays_dead(cluster):
     c = cluster(2, *QUICK)
     put(c, 1, "old")
     put(c, 1, "new")
-    for k in 1, 2:
-        c.kill(k, hold=True)
+    c.power_loss(1, 2)
     c.sandbox("start", "node2")
     c.wait("corosync waits for node1", lambda: "wait_for_all" in c.run(2, "cotdb status").stderr, 30, 0.5)
     c.sh(2, "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1")

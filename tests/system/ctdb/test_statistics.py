@@ -128,8 +128,7 @@ def test_no_field_is_always_zero(cluster):
     c.sh(2, "ctdb statisticsreset")
     assert not any(fields(c.sh(2, "ctdb dbstatistics a.tdb")).values())
     assert not fields(c.sh(2, "ctdb statistics"))["locks_latency"]
-    for k in 2, 3:
-        c.kill(k, hold=True)
+    c.power_loss(2, 3)
     seen.wait(1, "frozen", "recovering")
 
     with open(PAGE) as f:

@@ -115,7 +115,7 @@ def mds_fails_over(c: Cluster, office: users.Office) -> None:
 def power_cycle(c: Cluster) -> float:
     """When the power came back"""
     names = ["storage" if k == base.STORAGE else f"node{k}" for k in filesystem.machines(base.load_conf())]
-    at_once(lambda name: base.request("off", name), names)
+    base.request("off", *names)
     begin = time.monotonic()
     at_once(lambda name: base.request("on", name), names)
     return begin
