@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* fd.c: see fd.h */
+#include "config.h"
 #include "fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "monotonic.h"
 
@@ -68,4 +72,35 @@ int fd_detach(int err)
 	if (null > STDERR_FILENO)
 		(void)close(null);
 	return 0;
+}
+
+int fd_memory(void)
+{
+	int low = memfd_create("output", MFD_CLOEXEC), fd;
+
+	if (low < 0 || low > STDERR_FILENO)
+		return low;
+	fd = fcntl(low, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	(void)close(low);
+	return fd;
+}
+
+char *fd_text(int fd, size_t *len)
+{
+	struct stat st;
+	char *text = NULL;
+	ssize_t n = -1;
+
+	if (fstat(fd, &st) == 0) {
+		if (st.st_size > FD_TEXT_MAX_BYTES)
+			errno = EFBIG;
+		else if ((text = calloc((size_t)st.st_size + 1, 1)) != NULL)
+			n = pread(fd, text, (size_t)st.st_size, 0);
+	}
+	if (len != NULL)
+		*len = n > 0 ? (size_t)n : 0;
+	if (n >= 0)
+		return text;
+	free(text);
+	return NULL;
 }

@@ -17,4 +17,12 @@ int fd_wait(int fd, short events, uint64_t deadline_ms);
 /* Standard input and output become /dev/null; standard error err, or /dev/null when that is -1. 0 or -errno */
 int fd_detach(int err);
 
+/* An empty file in memory, for a child's output. It never has the number of a standard descriptor, which the child
+ * replaces, even if this process lacks one. The descriptor, or -1 with errno */
+int fd_memory(void);
+#define FD_TEXT_MAX_BYTES (64 << 20)
+/* All of a regular file, wherever its position is, with a NUL behind it; the caller's to free. len may be NULL.
+ * NULL with errno, which is EFBIG above FD_TEXT_MAX_BYTES; *len is 0 then. */
+char *fd_text(int fd, size_t *len);
+
 #endif

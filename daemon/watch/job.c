@@ -9,17 +9,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "daemon/common/child.h"
 #include "lib/compat.h"
+#include "lib/fd.h"
 
 #define LEASH_FD   3
 #define STRAYS_MAX 256U
-#define TEXT_MAX   (64 << 20)
 #define RETRY_MS   5000U
 #define REST_TIMES                                                                                 \
 	4U /* the CPU time of a run: the pause after it, however often its input changes */
@@ -61,8 +59,7 @@ static bool leash_take(int fd)
 int job_spawn(struct job *j, enum job_priority priority, int (*work)(void *arg), void *arg,
 	      uint64_t now_ms)
 {
-	int out = memfd_create("output", MFD_CLOEXEC), err = memfd_create("errors", MFD_CLOEXEC);
-	int leash[2] = { -1, -1 };
+	int out = fd_memory(), err = fd_memory(), leash[2] = { -1, -1 };
 	pid_t pid = out < 0 || err < 0 || pipe2(leash, O_CLOEXEC) != 0 ? -errno
 		    : strays >= STRAYS_MAX			       ? -EAGAIN
 								       : child_fork();
@@ -137,14 +134,9 @@ size_t jobs_strays(void)
 
 char *job_text(int fd, size_t *len)
 {
-	struct stat st;
-	size_t size = fstat(fd, &st) == 0 && st.st_size <= TEXT_MAX ? (size_t)st.st_size : 0;
-	char *text = must_alloc(size, 1);
-	ssize_t n = pread(fd, text, size, 0);
+	char *text = fd_text(fd, len);
 
-	if (len != NULL)
-		*len = n > 0 ? (size_t)n : 0;
-	return text;
+	return text != NULL ? text : must_copy("");
 }
 
 void task_request(struct task *t, uint64_t now_ms)

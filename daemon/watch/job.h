@@ -41,7 +41,7 @@ void jobs_reap(void);
 /* Forgets the job; one that still runs is killed, and is a stray until it has died */
 void job_drop(struct job *j);
 size_t jobs_strays(void);
-/* All of j->out or j->err, with a NUL behind it; the caller's to free. len may be NULL. */
+/* fd_text() of j->out or j->err, but empty if that fails */
 char *job_text(int fd, size_t *len);
 
 struct task_rules {

@@ -10,6 +10,7 @@
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
 #include "failover.h"
+#include "lib/fd.h"
 #include "lib/json_add.h"
 #include "smbd.h"
 #include "tools/common/json_print.h"
@@ -19,20 +20,25 @@
 #define FINDINGS_MAX	  100
 #define SIMULATION_MS	  30000U
 
+/* An empty one if the input ends early */
+static const char *text_after(const char *text, const char *end)
+{
+	text += strlen(text);
+	return text < end ? text + 1 : end;
+}
+
 /* The caller's to free, with the texts of *run, as is *build; NULL if it cannot be read */
 static char *input_read(struct testparm_run *run, json **build)
 {
-	off_t len = lseek(STDIN_FILENO, 0, SEEK_END);
-	char *text = len >= 0 ? calloc((size_t)len + 4, 1) : NULL;
+	size_t len;
+	char *text = fd_text(STDIN_FILENO, &len);
 
-	if (text == NULL || pread(STDIN_FILENO, text, (size_t)len, 0) != len) {
-		free(text);
+	if (text == NULL)
 		return NULL;
-	}
 	run->path = text;
-	run->dump = run->path + strlen(run->path) + 1;
-	run->log = run->dump + strlen(run->dump) + 1;
-	*build = json_tokener_parse(run->log + strlen(run->log) + 1);
+	run->dump = text_after(run->path, text + len);
+	run->log = text_after(run->dump, text + len);
+	*build = json_tokener_parse(text_after(run->log, text + len));
 	if (!json_object_is_type(*build, json_type_object)) {
 		json_object_put(*build);
 		*build = json_object_new_object();

@@ -15,6 +15,7 @@
 #include "daemon/common/socket_path.h"
 #include "daemon/samba/mounts.h"
 #include "lib/cotdb.h"
+#include "lib/fd.h"
 #include "lib/json_add.h"
 #include "lib/smbd/claim.h"
 #include "lib/status/ask.h"
@@ -174,18 +175,6 @@ static void check_restarted(const char *socket, const struct smb_conf *conf, uin
 	cotdb_close(h);
 }
 
-/* All that was written to the file, the caller's to free; NULL if it cannot be read */
-static char *text_of(int fd)
-{
-	off_t len = lseek(fd, 0, SEEK_END);
-	char *text = len >= 0 ? calloc((size_t)len + 1, 1) : NULL;
-
-	if (text != NULL && pread(fd, text, (size_t)len, 0) == len)
-		return text;
-	free(text);
-	return NULL;
-}
-
 /* Whether that has worked; *log is the caller's to free in any case */
 static bool conf_read(const char *path, struct smb_conf *conf, char **log)
 {
@@ -196,7 +185,7 @@ static bool conf_read(const char *path, struct smb_conf *conf, char **log)
 	if (err < 0)
 		return false;
 	text = output_of(argv, err);
-	*log = text_of(err);
+	*log = fd_text(err, NULL);
 	(void)close(err);
 	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
 }

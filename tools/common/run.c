@@ -7,13 +7,11 @@
 #include "run.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -22,10 +20,9 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
-#define OUTPUT_MAX_BYTES (64U << 20)
-#define LOOK_MS		 50U /* between two looks at the size of the output */
-#define DEATH_MS	 20U /* no longer: a child that hangs in a file system cannot be killed */
-#define NOT_FOUND	 127 /* as a shell has it */
+#define LOOK_MS	  50U /* between two looks at the size of the output */
+#define DEATH_MS  20U /* no longer: a child that hangs in a file system cannot be killed */
+#define NOT_FOUND 127 /* as a shell has it */
 
 /* A process group of its own lets its children be killed with it. It also keeps Ctrl-Z from stopping it while it holds
  * a lock that smbd needs. It has none of our output, whose reader would wait for it. */
@@ -34,25 +31,13 @@ static bool child_prepare(int out)
 	return setpgid(0, 0) == 0 && fd_detach(-1) == 0 && dup2(out, STDOUT_FILENO) >= 0;
 }
 
-/* If this process lacks one of the standard descriptors, the file must not get its number: the child replaces those */
-static int output_create(void)
-{
-	int low = memfd_create("output", MFD_CLOEXEC), fd;
-
-	if (low < 0 || low > STDERR_FILENO)
-		return low;
-	fd = fcntl(low, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-	(void)close(low);
-	return fd;
-}
-
 struct run run_start(int (*work)(const void *arg), const void *arg)
 {
 	struct run r = { .pidfd = -1, .begin_ms = monotonic_ms() };
 
 	(void)signal(SIGCHLD, SIG_DFL); /* inherited as ignored, it would discard the exit code */
 	(void)fflush(stdout);
-	r.out = output_create();
+	r.out = fd_memory();
 	r.pid = r.out >= 0 ? child_fork() : -errno;
 	if (r.pid == 0) {
 		int code = child_prepare(r.out) ? work(arg) : EXIT_FAILURE;
@@ -74,25 +59,16 @@ int run_exec(const void *argv)
 	return NOT_FOUND;
 }
 
-static size_t output_size(struct run *r)
-{
-	struct stat s;
-
-	if (r->error == 0 && fstat(r->out, &s) != 0)
-		r->error = errno;
-	if (r->error == 0 && s.st_size > OUTPUT_MAX_BYTES)
-		r->error = EFBIG;
-	return r->error == 0 ? (size_t)s.st_size : 0;
-}
-
 bool run_wait(struct run *r, uint64_t deadline_ms)
 {
 	struct pollfd p = { .fd = r->pidfd, .events = POLLIN };
+	struct stat st;
 
 	for (;;) {
 		uint64_t left_ms = ms_since(deadline_ms, monotonic_ms());
 
-		(void)output_size(r);
+		if (fstat(r->out, &st) == 0 && st.st_size > FD_TEXT_MAX_BYTES)
+			r->error = EFBIG;
 		if (r->error != 0 || poll(&p, 1, (int)(left_ms < LOOK_MS ? left_ms : LOOK_MS)) > 0)
 			return true;
 		if (left_ms == 0)
@@ -119,7 +95,6 @@ void run_end(struct run *r)
 {
 	bool is_late = !run_wait(r, 0);
 	int status = 0;
-	ssize_t n;
 
 	if (r->pid > 0) {
 		(void)kill(r->pid, SIGKILL); /* it may not have its group yet */
@@ -127,12 +102,11 @@ void run_end(struct run *r)
 		(void)fd_wait(r->pidfd, POLLIN, monotonic_ms() + DEATH_MS);
 		is_late |= waitpid(r->pid, &status, WNOHANG) != r->pid;
 	}
-	r->len_bytes = output_size(r);
-	r->output = calloc(r->len_bytes + 1, 1);
-	if (r->output == NULL)
+	r->output = fd_text(r->out, &r->len_bytes);
+	if (r->output == NULL && r->error == 0)
+		r->error = errno;
+	if (r->output == NULL && (r->output = strdup("")) == NULL)
 		abort();
-	n = pread(r->out, r->output, r->len_bytes, 0);
-	r->len_bytes = n > 0 ? (size_t)n : 0;
 	failure_set(r, is_late, status);
 	(void)close(r->pidfd);
 	(void)close(r->out);
@@ -164,7 +138,7 @@ struct program {
 static int program_exec(const void *arg)
 {
 	const struct program *p = arg;
-	int in = memfd_create("input", MFD_CLOEXEC);
+	int in = fd_memory();
 
 	if (in < 0 || fd_write(in, p->input.p, p->input.len) != 0 || lseek(in, 0, SEEK_SET) != 0 ||
 	    dup2(in, STDIN_FILENO) < 0)
