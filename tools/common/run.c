@@ -100,17 +100,24 @@ void run_end(struct run *r)
 		(void)kill(r->pid, SIGKILL); /* it may not have its group yet */
 		(void)kill(-r->pid, SIGKILL);
 		(void)fd_wait(r->pidfd, POLLIN, monotonic_ms() + DEATH_MS);
-		is_late |= waitpid(r->pid, &status, WNOHANG) != r->pid;
+		if (waitpid(r->pid, &status, WNOHANG) != r->pid)
+			r->stray = r->pid;
 	}
 	r->output = fd_text(r->out, &r->len_bytes);
 	if (r->output == NULL && r->error == 0)
 		r->error = errno;
 	if (r->output == NULL && (r->output = strdup("")) == NULL)
 		abort();
-	failure_set(r, is_late, status);
+	failure_set(r, is_late || r->stray != 0, status);
 	(void)close(r->pidfd);
 	(void)close(r->out);
 	r->pid = 0;
+}
+
+void run_reap(struct run *r)
+{
+	if (r->stray != 0 && waitpid(r->stray, NULL, WNOHANG) != 0)
+		r->stray = 0;
 }
 
 struct run run_function(int (*work)(const void *arg), const void *arg, unsigned int timeout_ms)

@@ -17,6 +17,7 @@ struct run {
 
 	pid_t pid; /* 0: it has not been started, or run_end() has been called */
 	int pidfd, out, error;
+	pid_t stray; /* run_end() has killed it, but it has not died yet; 0: it is gone */
 	uint64_t begin_ms;
 };
 
@@ -29,6 +30,8 @@ int run_exec(const void *argv);
 bool run_wait(struct run *r, uint64_t deadline_ms);
 /* Kills what is left of it and of its children, and fills in the result */
 void run_end(struct run *r);
+/* Clears r->stray if that has died. A program that goes on for long calls this, or keeps a zombie. */
+void run_reap(struct run *r);
 
 /* All of the above. The output is NULL unless the child has exited by itself. */
 struct run run_function(int (*work)(const void *arg), const void *arg, unsigned int timeout_ms);

@@ -6,11 +6,16 @@
 #include <stdint.h>
 #include <unistd.h>
 #include <cmocka.h>
+#include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include "tools/cotdb/report/redact.h"
+#include "tools/cotdb/top/job.h"
 #include "tools/common/run.h"
 
 static int begin(void **state)
@@ -166,6 +171,37 @@ static void test_children(void **state)
 	run_expect("cat /dev/zero", 60000, "none", "File too large");
 }
 
+static bool is_unkillable; /* as a child that hangs in a filesystem */
+
+int kill(pid_t pid, int sig)
+{
+	return is_unkillable ? 0 : (int)syscall(SYS_kill, pid, sig);
+}
+
+/* In cotdb top it stayed as a zombie, and the next one was started beside it */
+static void test_child_that_dies_late(void **state)
+{
+	struct job j = { .next_ms = 0 };
+	siginfo_t ended;
+	char *output;
+	pid_t pid;
+
+	(void)state;
+	job_start(&j, run_exec, (const char *const[]){ "sleep", "1000", NULL });
+	pid = j.run.pid;
+	assert_true(pid > 0);
+	is_unkillable = true;
+	job_cancel(&j);
+	is_unkillable = false;
+	assert_false(job_has_ended(&j, &output));
+	assert_false(job_is_due(&j));
+	assert_int_equal(kill(pid, SIGKILL), 0);
+	assert_int_equal(waitid(P_PID, (id_t)pid, &ended, WEXITED | WNOWAIT), 0);
+	assert_false(job_has_ended(&j, &output));
+	assert_true(waitpid(pid, NULL, WNOHANG) < 0 && errno == ECHILD);
+	assert_true(job_is_due(&j));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -179,6 +215,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
 		cmocka_unit_test(test_children),
 		cmocka_unit_test(test_without_stdin),
+		cmocka_unit_test(test_child_that_dies_late),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

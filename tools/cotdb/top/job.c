@@ -11,7 +11,7 @@
 
 bool job_is_due(const struct job *j)
 {
-	return j->run.pid == 0 && monotonic_ms() >= j->next_ms;
+	return j->run.pid == 0 && j->run.stray == 0 && monotonic_ms() >= j->next_ms;
 }
 
 void job_start(struct job *j, int (*work)(const void *arg), const void *arg)
@@ -23,6 +23,7 @@ bool job_has_ended(struct job *j, char **output)
 {
 	uint64_t now_ms = monotonic_ms(), took_ms = now_ms - j->run.begin_ms;
 
+	run_reap(&j->run);
 	if (j->run.pid == 0 || (!run_wait(&j->run, 0) && took_ms <= LIMIT_MS))
 		return false;
 	run_end(&j->run);

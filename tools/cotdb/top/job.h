@@ -10,7 +10,7 @@ struct job {
 	uint64_t next_ms;
 };
 
-/* It is not running, and has rested: ten times as long as its last run took, and two seconds at least */
+/* Its last child is gone, and it has rested: ten times as long as its last run took, and two seconds at least */
 bool job_is_due(const struct job *j);
 /* In a child, work() prints its result and returns an exit code. It is killed if it takes ten seconds. */
 void job_start(struct job *j, int (*work)(const void *arg), const void *arg);
