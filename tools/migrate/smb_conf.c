@@ -252,15 +252,29 @@ static int file_keep(struct file *f, bool *is_changed)
 	return code;
 }
 
-/* The script asks each node for it before it stops anything */
-static bool attribute_set(const struct tool *t)
+static int exec_with_errors(const void *argv)
+{
+	return dup2(STDOUT_FILENO, STDERR_FILENO) >= 0 ? run_exec(argv) : EXIT_FAILURE;
+}
+
+/* The script asks each node for it before it stops anything. Returns the exit code. */
+static int attribute_set(const struct file *f)
 {
 	const char *const argv[] = { "attrd_updater", "--name", MIGRATE_KEPT,
 				     "--update",      "kept",	NULL };
-	struct run r = run_function(run_exec, argv, t->timeout_ms);
+	struct run r = run_function(exec_with_errors, argv, f->t->timeout_ms);
+	const char *said = r.output != NULL ? r.output : "";
+	int code = 0;
 
+	if (r.failure[0] != '\0')
+		code = tool_fail(
+		    f->t, TOOL_EXIT_FAILED,
+		    "%s is ready, but attrd_updater could not set the node attribute " MIGRATE_KEPT
+		    " (%s%s%.*s); try again",
+		    f->path, r.failure, said[0] != '\0' ? ": " : "", (int)strcspn(said, "\n"),
+		    said);
 	free(r.output);
-	return r.failure[0] == '\0';
+	return code;
 }
 
 static int answer_print(const struct file *f, bool is_changed)
@@ -293,12 +307,8 @@ int migrate_smb_conf(struct tool *t, const struct migrate_old *old, bool is_live
 	f.n_lines = migrate_smb_conf_lines(old, &f.lines);
 	if (f.n_lines > 0)
 		code = file_keep(&f, &is_changed);
-	if (code == 0 && f.n_lines > 0 && is_live && !attribute_set(t))
-		code = tool_fail(
-		    t, TOOL_EXIT_FAILED,
-		    "%s is ready, but attrd_updater could not set the node attribute " MIGRATE_KEPT
-		    "; try again",
-		    f.path);
+	if (code == 0 && f.n_lines > 0 && is_live)
+		code = attribute_set(&f);
 	if (code == 0)
 		code = answer_print(&f, is_changed);
 	text_list_free(f.lines, f.n_lines);
