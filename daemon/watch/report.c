@@ -351,32 +351,43 @@ static bool is_slow(const struct watch *w, const struct storage *s)
 	       ms_since(w->now_ms, s->doubted_ms) >= PROBE_SLOW_MS;
 }
 
+/* What its shares show to be wrong with it, or NULL. Their results may be older than its own. */
+static const char *shares_fault(const struct storage *s)
+{
+	size_t absent = 0, present = 0;
+
+	for (const struct share *share = s->first; share != NULL; share = share->next) {
+		if (share->state == STATE_READ_ONLY &&
+		    (s->seen.is_read_only || share->seen.dev != s->seen.dev))
+			return "is read-only";
+		if (share->state == STATE_MISSING || share->state == STATE_FAILED)
+			absent++;
+		else if (share->state != STATE_UNCHECKED || probe_is_denied(s, share->seen.error))
+			present++;
+	}
+	/* A single one may be misspelt */
+	return absent > 1 && present == 0 ? "has none of its shares" : NULL;
+}
+
+/* Adds the test only if its result is the wanted one */
 static void storage_test_add(const struct watch *w, const struct storage *s, bool has_directory,
-			     struct serving_tests *t)
+			     enum serving_result wanted, struct serving_tests *t)
 {
 	enum serving_result result = SERVING_UNKNOWN;
-	const char *why = NULL;
-	struct tally n = { { 0 } };
+	const char *why = s->state == STATE_OK ? shares_fault(s) : NULL;
 	char text[SERVING_WHY_SIZE];
 
-	for (const struct share *share = s->first; share != NULL; share = share->next)
-		n.of[share->state]++;
 	(void)snprintf(text, sizeof(text), "has failed (%.48s)", strerror(s->seen.error));
 	if (s->state > STATE_OK)
 		why = s->state == STATE_HANGS	 ? "does not answer"
 		      : s->state == STATE_FAILED ? text
 						 : "is not mounted";
-	else if (s->state == STATE_OK && n.of[STATE_READ_ONLY] > 0)
-		why = "is read-only";
-	/* A single one may be misspelt */
-	else if (s->state == STATE_OK && n.of[STATE_MISSING] + n.of[STATE_FAILED] > 1 &&
-		 n.of[STATE_OK] + n.of[STATE_UNTESTED] == 0)
-		why = "has none of its shares";
 	if (why == NULL && s->state == STATE_OK && !is_slow(w, s))
 		result = SERVING_WORKS;
 	else if (why != NULL && (!is_absent(s) || is_expected(w, s) || !has_directory))
 		result = SERVING_FAILS;
-	test_add(t, s->folder, result, why, s->is_shared);
+	if (result == wanted)
+		test_add(t, s->folder, result, why, s->is_shared);
 }
 
 static int test_compare(const void *a, const void *b)
@@ -387,6 +398,9 @@ static int test_compare(const void *a, const void *b)
 
 void report_tests(const struct watch *w, struct serving_tests *t)
 {
+	/* If there is no room for a mount's test, the other nodes go by that of the mount above it */
+	static const enum serving_result order[] = { SERVING_FAILS, SERVING_UNKNOWN,
+						     SERVING_WORKS };
 	bool has_directory = has_any_directory(w);
 	struct tally n = { { 0 } };
 
@@ -402,9 +416,8 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 		 : w->n_shares > 0 && n.of[STATE_MISSING] == w->n_shares ? SERVING_FAILS
 									 : SERVING_UNKNOWN,
 		 "no share has its directory", false);
-	for (int is_ok = 0; is_ok <= 1; is_ok++)
+	for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)
 		TAILQ_EACH (s, &w->storages, link)
-			if ((s->state == STATE_OK) == is_ok)
-				storage_test_add(w, s, has_directory, t);
+			storage_test_add(w, s, has_directory, order[i], t);
 	qsort(t->list, t->n, sizeof(*t->list), test_compare);
 }

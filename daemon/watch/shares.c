@@ -185,7 +185,6 @@ void shares_mounts_changed(struct watch *w, const char *mounts_path)
 	task_request(&w->resolve, w->now_ms);
 	task_request(&w->check, w->now_ms);
 	shares_place(w);
-	storages_mounts_changed(w);
 }
 
 static bool has_any_more(const struct serving_mounts *a, const struct serving_mounts *b)

@@ -8,6 +8,8 @@
  * So the nodes reach a share at different times, and a fault of all would look like one node's. Therefore a node also
  * tests all shares of a storage when its test changes on another node, and does not vouch for it if that takes long.
  *
+ * A mount that is missing is probed too: NFS and CIFS mount a server's nested filesystems when they are first used.
+ *
  * Nothing is probed while smbd is stopped, which it is before Pacemaker unmounts a filesystem.
  */
 #include "config.h"
@@ -24,6 +26,7 @@
 #define SHARES_PER_ROUND  100U	 /* on all storages together */
 #define ALL_EVERY_MS	  10000U /* at most */
 #define STRAYS_FEW	  16U
+#define REPLACE_MS	  (2 * PROBE_HANG_MS)
 
 struct storage *storage_new(struct watch *w, const char *folder, const struct mount *mount)
 {
@@ -52,6 +55,8 @@ void storage_free(struct watch *w, struct storage *s)
 
 static void state_set(struct watch *w, struct storage *s, enum state state)
 {
+	if (!s->is_mounted && w->smbd == SMBD_STARTED)
+		state = STATE_NOT_MOUNTED;
 	if (state == s->state)
 		return;
 	if (state == STATE_HANGS)
@@ -184,6 +189,15 @@ static void result_take(struct watch *w, struct storage *s, struct probe_result 
 	state_set(w, s, s->seen.error != 0 ? STATE_FAILED : STATE_OK);
 }
 
+/* A filesystem that hangs may have been detached and mounted again, which the table does not show. But the table may
+ * change all the time, and a slow probe must get its chance to answer. */
+static bool may_be_detached(const struct watch *w, const struct storage *s)
+{
+	return s->probe_plan != w->plan && jobs_strays() < STRAYS_FEW &&
+	       ms_since(w->now_ms, s->progress_ms) >= REPLACE_MS &&
+	       ms_since(w->now_ms, s->probe.started_ms) >= REPLACE_MS;
+}
+
 /* If a probe is killed, the wait for an answer goes on with the next one */
 static void results_read(struct watch *w, struct storage *s)
 {
@@ -200,6 +214,8 @@ static void results_read(struct watch *w, struct storage *s)
 	if (!s->probe.has_ended) {
 		if (ms_since(w->now_ms, s->progress_ms) >= PROBE_HANG_MS)
 			state_set(w, s, STATE_HANGS);
+		if (may_be_detached(w, s))
+			job_drop(&s->probe);
 		return;
 	}
 	if (s->probe.status == 0)
@@ -231,6 +247,10 @@ static void probe_start(struct watch *w, struct storage *s)
 	is_all |= s->state == STATE_UNTESTED || s->doubted_ms != 0;
 	if (!is_all && w->n_shares > SHARES_PER_ROUND)
 		order.count = s->n_shares * SHARES_PER_ROUND / w->n_shares + 1;
+	if (s->first == NULL) { /* the paths of a new configuration are not resolved yet */
+		order.count = 0;
+		is_all = false;
+	}
 	if (s->turn == NULL)
 		s->turn = s->first;
 	w->probes++;
@@ -254,9 +274,15 @@ static void probe_start(struct watch *w, struct storage *s)
 	TAILQ_INSERT_TAIL(&w->storages, s, link);
 }
 
-static bool is_due(const struct watch *w, const struct storage *s)
+/* With many mounts, a fault that has ended would cost the addresses while it waits for its turn */
+static bool is_urgent(const struct storage *s)
 {
-	return s->probe.pid == 0 && s->first != NULL && w->probes < PROBES_PER_SECOND &&
+	return s->state == STATE_FAILED || s->doubted_ms != 0;
+}
+
+static bool is_due(const struct watch *w, const struct storage *s, unsigned int probes_max)
+{
+	return s->probe.pid == 0 && w->probes < probes_max &&
 	       w->now_ms >= s->started_ms + PROBE_EVERY_MS;
 }
 
@@ -279,20 +305,16 @@ void storages_settle(struct watch *w)
 			job_drop(&s->probe);
 			s->progress_ms = 0;
 			state_set(w, s, STATE_UNTESTED);
-		} else if (!s->is_mounted) {
-			state_set(w, s, STATE_NOT_MOUNTED);
-		} else if (s->probe.pid != 0) {
-			results_read(w, s);
-		} else if (is_due(w, s)) {
-			probe_start(w, s);
+			continue;
 		}
+		if (!s->is_mounted)
+			state_set(w, s, STATE_NOT_MOUNTED);
+		if (s->probe.pid != 0)
+			results_read(w, s);
+		else if (is_urgent(s) && is_due(w, s, PROBES_PER_SECOND / 2))
+			probe_start(w, s);
 	}
-}
-
-/* A filesystem that hangs may have been detached and mounted again, which the table does not show */
-void storages_mounts_changed(struct watch *w)
-{
 	TAILQ_EACH (s, &w->storages, link)
-		if (s->state == STATE_HANGS && jobs_strays() < STRAYS_FEW)
-			job_drop(&s->probe);
+		if (w->smbd == SMBD_STARTED && is_due(w, s, PROBES_PER_SECOND))
+			probe_start(w, s);
 }

@@ -166,7 +166,6 @@ void storage_free(struct watch *w, struct storage *s);
 /* Its test has begun or ceased to fail on another node */
 void storage_doubt(const struct watch *w, struct storage *s);
 void storages_settle(struct watch *w);
-void storages_mounts_changed(struct watch *w);
 enum state share_state(const struct share *s);
 /* Of a share that is not ok, or only partly tested; NULL: there is no more to say */
 const char *share_why(const struct share *s);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/resource.h>
@@ -304,6 +305,166 @@ static void test_fault_that_another_node_finds_first(void **state)
 	assert_int_equal(result_of("@/fs"), SERVING_WORKS);
 }
 
+static struct storage *storage_at(const char *folder)
+{
+	TAILQ_EACH (s, &w->storages, link)
+		if (strcmp(s->folder, watch_world_text(folder)) == 0)
+			return s;
+	abort();
+}
+
+/* NFS mounts a nested filesystem at its first use, and a node without addresses has no client to use it */
+static void test_missing_mount_is_tried(void **state)
+{
+	(void)state;
+	hear("@/fs/a", "ww");
+	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a"));
+	look(0);
+	EXPECT("a", "state", "not-mounted");
+	assert_int_equal(storage_at("@/fs/a")->answered_ms, w->now_ms);
+}
+
+/* @/m0, @/m1 and so on, with a share each; @/m0 has a second one */
+static void mounts_configure(int n)
+{
+	char *dump, *mounts, command[64];
+	size_t len[2];
+	FILE *d = open_memstream(&dump, &len[0]), *m = open_memstream(&mounts, &len[1]);
+
+	fputs(GLOBAL SHARE("one", "@/m0/a"), d);
+	for (int i = 0; i < n; i++) {
+		fprintf(d, SHARE("s%d", "@/m%d/a"), i, i);
+		fprintf(m, "nas:/%d @/m%d nfs4 rw 0 0\n", i, i);
+	}
+	assert_int_equal(fclose(d) | fclose(m), 0);
+	(void)snprintf(command, sizeof(command), "mkdir -p $(seq -f @/m%%g/a 0 %d)", n - 1);
+	watch_world_shell(command);
+	watch_world_mount(w, mounts);
+	watch_world_configure(w, dump);
+	free(dump);
+	free(mounts);
+}
+
+/* With 140 mounts, a round of probes takes longer than the grace before the addresses go */
+static void test_many_mounts(void **state)
+{
+	(void)state;
+	mounts_configure(140);
+	watch_world_shell("mv @/m0 @/away");
+	watch_world_pass(w, 0);
+	assert_int_equal(result_of("@/m0"), SERVING_FAILS);
+	watch_world_shell("mv @/away @/m0");
+	watch_world_pass(w, PROBE_EVERY_MS);
+	assert_int_equal(storage_at("@/m0")->state, STATE_OK);
+
+	/* Another node finds a fault of all. Without this node's test, it would go by that of "/". */
+	watch_world_shell("rmdir @/m0/a");
+	hear("@/m0", "f");
+	for (int second = 0; second < 20; second++) {
+		watch_world_pass(w, 1000);
+		assert_int_equal(result_of("@/m0"), SERVING_FAILS);
+	}
+}
+
+/* A node that is slower to look at all shares would be alone with a fault that has ended */
+static void test_writable_again(void **state)
+{
+	(void)state;
+	many_configure(5000, "@/fs/a");
+	look(0);
+	for (size_t i = 0; i < w->n_shares; i++) {
+		w->shares[i].state = STATE_READ_ONLY;
+		w->shares[i].seen.is_read_only = true;
+	}
+	storage_at("@/fs")->seen.is_read_only = true;
+	assert_string_equal(first_fault(), "is read-only");
+	look(PROBE_EVERY_MS);
+	assert_true(shares_in("read-only") > 0);
+	assert_string_equal(first_fault(), "-");
+}
+
+/* An NFS server may squash root for only some nodes */
+static void test_denied_share_may_be_there(void **state)
+{
+	(void)state;
+	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a") SHARE("x", "@/fs/x")
+				     SHARE("y", "@/fs/y"));
+	look(0);
+	w->shares[0].state = STATE_UNCHECKED;
+	w->shares[0].seen.error = EACCES;
+	assert_string_equal(first_fault(), "-");
+}
+
+/* The lookup of the new paths has no priority, and under load it may take long */
+static void test_probes_go_on_after_a_new_configuration(void **state)
+{
+	(void)state;
+	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a"));
+	watch_world_shell("mv @/fs @/away");
+	look(0);
+	assert_int_equal(result_of("@/fs"), SERVING_FAILS);
+	watch_world_shell("mv @/away @/fs");
+	w->resolve.rested_ms = UINT64_MAX;
+	watch_world_configure(w, GLOBAL SHARE("b", "@/fs/b"));
+	look(PROBE_EVERY_MS);
+	assert_int_equal(result_of("@/fs"), SERVING_WORKS);
+}
+
+static int hang(void *arg)
+{
+	(void)arg;
+	return pause();
+}
+
+static struct storage *hanging_storage(void)
+{
+	struct storage *s;
+
+	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a"));
+	look(0);
+	s = storage_at("@/fs");
+	assert_int_equal(job_spawn(&s->probe, JOB_PROMPT, hang, NULL, w->now_ms), 0);
+	s->progress_ms = w->now_ms;
+	return s;
+}
+
+static void storages_pass(uint64_t ms)
+{
+	w->now_ms += ms;
+	storages_settle(w);
+}
+
+/* The probe stayed in the old mount for ever, if that was replaced before it counted as hanging */
+static void test_mount_replaced_early(void **state)
+{
+	struct storage *s = hanging_storage();
+	pid_t pid = s->probe.pid;
+
+	(void)state;
+	watch_world_mount(w, GLUSTER);
+	storages_pass(2 * PROBE_HANG_MS);
+	assert_int_equal(s->state, STATE_HANGS);
+	assert_int_not_equal(s->probe.pid, pid);
+	look(0);
+	EXPECT("a", "state", "ok");
+}
+
+/* Each change killed the probe, so storage that was merely slow never answered again */
+static void test_slow_probe_outlives_other_mounts(void **state)
+{
+	struct storage *s = hanging_storage();
+	pid_t pid = s->probe.pid;
+
+	(void)state;
+	storages_pass(PROBE_HANG_MS);
+	assert_int_equal(s->state, STATE_HANGS);
+	watch_world_mount(w, GLUSTER "tmpfs /run/user/1000 tmpfs rw 0 0\n");
+	storages_pass(1000);
+	assert_int_equal(s->probe.pid, pid);
+	job_drop(&s->probe);
+	look(0);
+}
+
 /* Starts a child, which writes the job's pid to the pipe; neither ends */
 static int stay(void *path)
 {
@@ -489,6 +650,14 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_automount, begin, end),
 		cmocka_unit_test_setup_teardown(test_fault_that_another_node_finds_first, begin,
 						end),
+		cmocka_unit_test_setup_teardown(test_missing_mount_is_tried, begin, end),
+		cmocka_unit_test_setup_teardown(test_many_mounts, begin, end),
+		cmocka_unit_test_setup_teardown(test_writable_again, begin, end),
+		cmocka_unit_test_setup_teardown(test_denied_share_may_be_there, begin, end),
+		cmocka_unit_test_setup_teardown(test_probes_go_on_after_a_new_configuration, begin,
+						end),
+		cmocka_unit_test_setup_teardown(test_mount_replaced_early, begin, end),
+		cmocka_unit_test_setup_teardown(test_slow_probe_outlives_other_mounts, begin, end),
 		cmocka_unit_test_setup_teardown(test_jobs_stand_apart_and_end_with_the_watcher,
 						begin, end),
 		cmocka_unit_test_setup_teardown(test_testparm_only_beside_smbd, begin, end),
