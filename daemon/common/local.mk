@@ -6,6 +6,7 @@ libcommon_a_SOURCES = \
 	daemon/common/corosync_crypto.h \
 	daemon/common/cpg_members.c daemon/common/cpg_members.h \
 	daemon/common/fatal.c daemon/common/fatal.h \
+	daemon/common/filesystem.c daemon/common/filesystem.h \
 	daemon/common/folder.c daemon/common/folder.h \
 	daemon/common/helper_begin.c daemon/common/helper_begin.h \
 	daemon/common/ipc.c daemon/common/ipc.h \

@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include "filesystem.h"
 
 #define MIB	       (1ULL << 20)
 #define VOLATILE_BYTES (16 * MIB) /* a new database takes 4.3 MB before its first record */
@@ -122,20 +123,21 @@ int space_look(const struct options *o, enum space_folder folder, const struct s
 	       struct space *s)
 {
 	struct statvfs v;
+	struct statfs fs;
 	int rc;
 
 	memset(s, 0, sizeof(*s));
 	rc = folder_path(o, folder, s);
 	if (rc != 0)
 		return rc;
-	if (statvfs(s->path, &v) != 0)
+	if (statvfs(s->path, &v) != 0 || statfs(s->path, &fs) != 0)
 		return -errno;
 	s->size_bytes = (uint64_t)v.f_blocks * v.f_frsize;
 	s->free_bytes = (uint64_t)v.f_bavail * v.f_frsize; /* as df tells it */
 	s->free_inodes = v.f_files != 0 ? v.f_ffree : UINT64_MAX;
 	s->need_bytes = folder_needs(folder, files);
 	s->need_inodes = INODES;
-	s->write_error = (v.f_flag & ST_RDONLY) != 0 ? EROFS : 0;
+	s->write_error = filesystem_write_error(s->path, &fs);
 	if (s->write_error != 0 || s->free_bytes < s->need_bytes || s->free_inodes < s->need_inodes)
 		s->level = folder == SPACE_LOG ? SPACE_LOW : SPACE_SHORT;
 	else if (folder != SPACE_LOG && (s->free_bytes < LOW_TIMES * s->need_bytes ||

@@ -19,11 +19,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "daemon/common/filesystem.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
@@ -41,13 +41,15 @@ bool probe_is_denied(const struct storage *s, int error)
 static int filesystem_look(const char *path, struct probe_result *r)
 {
 	struct statfs fs;
+	int error;
 
 	if (statfs(path, &fs) != 0)
 		return errno;
 	memcpy(&r->fsid, &fs.f_fsid, sizeof(r->fsid));
-	r->is_read_only = (fs.f_flags & ST_RDONLY) != 0;
+	error = filesystem_write_error(path, &fs);
+	r->is_read_only = error == EROFS;
 	r->free_bytes = (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize;
-	return 0;
+	return r->is_read_only ? 0 : error;
 }
 
 static int directory_look(const char *path, struct probe_result *r)

@@ -14,7 +14,7 @@ tested := $(filter-out %/cib_corosync.o %/cib_fetch.o %/cib_schema.o,$(call obje
 	$(addprefix lib/,address codec cursor duration fd jenkins monotonic payload* proc protocol reason shell_word \
 		run_file samba_record veto smbd/claim smbd/probe status/field) \
 	$(addprefix daemon/common/,fatal folder journal* kept log loop options reclock_spec serving socket_path \
-		space tunable_table) \
+		filesystem space tunable_table) \
 	$(addprefix daemon/engine/,addresses/[ac]* addresses/kernel_message clients/* controls/* status/* waits/* \
 		transport/transport_crypt transport/transport_handshake) \
 	daemon/core/* daemon/core/*/* daemon/cib/* daemon/samba/* daemon/files/store_judge \

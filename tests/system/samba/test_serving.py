@@ -4,6 +4,7 @@
 The shares are on FUSE mounts, whose daemons can be killed and stopped. The mounts cache attributes for an hour."""
 import contextlib
 import json
+import time
 
 import pytest
 
@@ -17,6 +18,9 @@ MOUNT = ("mkdir -p /run/data && (bindfs -f -o attr_timeout=3600,entry_timeout=36
          "/run/clusterfs/data /run/data </dev/null >/dev/null 2>&1 & echo $! >/run/bindfs.pid) && "
          "until grep -q ' /run/data ' /proc/mounts; do kill -0 $(cat /run/bindfs.pid) || exit; sleep 0.05; done")
 SHARES = "[docs]\npath = /run/data/docs\nread only = no\nvfs objects = fileid\n"
+# EXT4_IOC_SHUTDOWN, without a flush
+SHUT_DOWN = """python3 -c 'import fcntl, os, struct, sys
+fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587D, struct.pack("I", 2))' """
 # COTDB_CONTROL_SERVING, through libcotdb
 ASK = """python3 -c '
 import ctypes as c, sys
@@ -52,8 +56,8 @@ def configure(c, k, text):
 @pytest.fixture
 def begin():
     """begin(3): so many nodes, on which [docs] works"""
-    def cluster(n):
-        c = stack.enter_context(Samba(n, "--token", "3000"))
+    def cluster(n, *options):
+        c = stack.enter_context(Samba(n, "--token", "3000", *options))
         c.sh(1, "install -d -o smbuser /clusterfs/data/docs && touch /clusterfs/data/docs/marker")
         for k in range(1, n + 1):
             c.sh(k, MOUNT)
@@ -130,6 +134,44 @@ def test_stalls_and_empty_mount_point(begin):
     assert c.run(victim, "pgrep cotdb-watch").stdout == ""
     signal(c, "CONT", victim)
     assert c.fencings() == [] and c.failures(1) == []
+
+
+@pytest.mark.long
+def test_disks_that_give_up(begin):
+    """Nobody writes, and the flags of an ext4 that has aborted need not change"""
+    def is_ok_after_two_probes():
+        start = time.monotonic()
+        c.wait("the probes answer",
+               lambda: all(s["age_ms"] + 4000 < (time.monotonic() - start) * 1000 for s in facts(c, 2)["storage"]),
+               60, 0.5)
+        return group(c, 2, "work")["state"] == "ok"
+
+    c = begin(2, "--disk", "300")
+    c.sh(2, "truncate -s 16M /run/image && mkfs.ext4 -q /run/image && mkdir /run/disk && "
+            "mount -o loop /run/image /run/disk")
+    configure(c, 2, "[work]\npath = /run/disk\nread only = no\n[archive]\npath = /run/disk")
+    wait_state(c, "ok", 2, share="work")
+    times = c.sh(2, "! cat /dev/zero >/run/disk/filler && stat -c '%x %y %z' /run/disk")
+    assert is_ok_after_two_probes(), "a full disk is no fault"
+    c.sh(2, "fsfreeze --freeze /run/disk")
+    try:
+        assert is_ok_after_two_probes(), "nor is a snapshot"
+    finally:
+        c.sh(2, "fsfreeze --unfreeze /run/disk")
+    assert c.sh(2, "stat -c '%x %y %z' /run/disk") == times
+
+    c.sh(2, "mount -o remount,errors=remount-ro,abort /run/disk")
+    c.wait("[work] is unusable", lambda: group(c, 2, "work")["state"] in ("read-only", "failed"), 30, 0.5)
+    # Before Linux 6.15, it may refuse reads too
+    assert (group(c, 2, "archive")["state"] == "ok") == (c.run(2, "head -c 1 /run/disk/filler").returncode == 0)
+    assert "work: /run/disk " in " ".join(c.run(1, "cotdb health").stdout.replace(", archive", "").split())
+    c.sh(2, SHUT_DOWN + "/run/disk")
+    wait_state(c, "failed", 2, share="archive")
+
+    c.sh(2, "mount -o remount,errors=remount-ro,abort /var/lib/cotdb")
+    c.wait("node2 says why it is out", lambda: "cannot write to /var/lib/cotdb" in c.run(2, "cotdb status").stdout,
+           30, 0.5)
+    assert c.fencings() == []
 
 
 @pytest.mark.long
