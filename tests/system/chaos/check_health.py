@@ -57,9 +57,8 @@ def check_outage(history: History, outage: Outage) -> Iterator[Violation]:
             yield violation("unasked", f"{text}, and health was not asked on node{k}", begin)
 
 
-def check_calm(history: History, whole: Event) -> Iterator[Violation]:
-    """Until the next step. The walk asks a node until it is OK, or the time is up."""
-    end = min((e.begin for e in history.events["step"] if e.begin > whole.begin), default=NEVER)
+def check_calm(history: History, whole: Event, end: float) -> Iterator[Violation]:
+    """The walk asks a node until it is OK, or the time is up"""
     for k in nodes(history):
         verdicts = [e for e in history.events["health"] if e.node == k and whole.end <= e.begin < end]
         if late := [e for e in verdicts if e.begin > whole.end + CALM_S and not is_ok(e)]:
@@ -69,17 +68,18 @@ def check_calm(history: History, whole: Event) -> Iterator[Violation]:
             yield violation("unasked", f"the walk has gone on before health was OK on node{k}", end)
 
 
-def last_wholes(history: History) -> Iterator[Event]:
-    """Of each round: after a clean-up the cluster is found whole once more"""
-    events = sorted(history.events["whole"] + history.events["step"])
-    return (e for e, following in zip(events, [*events[1:], None])
-            if e.what == "whole" and (not following or following.what == "step"))
+def calms(history: History) -> Iterator[tuple[Event, float]]:
+    """Each round's last `whole`, and when the walk went on. After a clean-up the cluster is found whole once more."""
+    events = sorted(history.events["whole"] + history.events["step"] + history.events["finish"])
+    for e, following in zip(events, [*events[1:], None]):
+        if e.what == "whole" and not (following and following.what == "whole"):
+            yield e, following.begin if following else NEVER
 
 
 def check(history: History) -> tuple[list[Violation], dict[str, int]]:
     """The violations, and some numbers"""
     outages = [o for o in spans(history) if o.end - o.begin > NOTICE_S + SLACK_S]
     found = [*(v for outage in outages for v in check_outage(history, outage)),
-             *(v for whole in last_wholes(history) for v in check_calm(history, whole))]
+             *(v for whole, end in calms(history) for v in check_calm(history, whole, end))]
     return found, {"visits": len(history.events["visit"]), "long outages": len(outages),
                    "verdicts of health": len(history.events["health"])}

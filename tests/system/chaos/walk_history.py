@@ -17,6 +17,7 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
     unanswered K users|sid            node K could not say that
     step K KIND, undo K KIND          the admin or a fault (walk_steps.py)
     whole 0 ENGINE...                 all was well from BEGIN to END; a word for each node that names its engine
+    finish 0                          the last round is over
     cib K SETTING...                  node K's CIB has these from now on, as KIND or KIND:NODE
     ring K NODE...                    corosync's members on node K from now on
     token-lost K                      corosync has missed a node

@@ -142,6 +142,7 @@ class Walk(seeded.Run):
         return self.clients.wait() == 0
 
     def finish(self):
+        self.watch.note(time.monotonic(), "finish", 0)
         if not self.end_clients():
             raise Failure("the cluster is whole, and clients wait")
         self.watch.note(time.monotonic(), "whole", 0, *self.engines() or ["none"] * self.c.n)
