@@ -5,7 +5,7 @@ import contextlib, json, re, shlex, subprocess, time
 import xml.etree.ElementTree as ET
 
 from faults import Faults, NotNow
-from harness import base, daemon
+from harness import PATIENCE, base, daemon
 import cluster as sandbox, conf as sandbox_conf
 
 TOKEN_MS, LONG_TOKENS_MS = 3000, (6000, 30000, 30000)
@@ -230,16 +230,24 @@ class Admin(Faults):
         """What health goes on warning of until an admin has seen it (doc/limits.md): failures that Pacemaker remembers,
         and saved files. Whether Pacemaker has to act."""
         is_any = False
-        with contextlib.suppress(NotNow):
-            for k in self.everybody():
-                for copy in json.loads(self.run(k, "cotdb status --json")).get("copies", []):
-                    if not copy["is_acknowledged"]:
-                        self.run(k, "cotdb db keep " + shlex.quote(copy["path"]))
-                        self.log(f"{copy['file']} is kept on node{k}")
-            if re.search("<failure |fail-count=", self.on_one("timeout 5 crm_mon -1f --output-as=xml")):
-                is_any = True
-                self.clean_up()
+        for _ in range(PATIENCE):
+            try:
+                for k in self.everybody():
+                    self.keep_copies(k)
+                if re.search("<failure |fail-count=", self.on_one("timeout 5 crm_mon -1f --output-as=xml")):
+                    is_any = True
+                    self.configure("crm_resource --cleanup")
+                    self.log("failures are cleaned up")
+                break
+            except NotNow as e:
+                self.log(f"not everything is acknowledged: {str(e)[:200]}")
         return is_any
+
+    def keep_copies(self, k):
+        for copy in json.loads(self.run(k, "cotdb status --json")).get("copies", []):
+            if not copy["is_acknowledged"]:
+                self.run(k, "cotdb db keep " + shlex.quote(copy["path"]))
+                self.log(f"{copy['file']} is kept on node{k}")
 
     def clean_up(self):
         """Pacemaker does not try a start again that has failed, nor a fencing after ten failures"""
