@@ -48,7 +48,7 @@ class StorageAdmin(ReplicaAdmin):
         self.watch, self.ending = watch, threading.Event()
         self.repairs: dict[tuple[int, str], Undo] = {}      # by node and part, until they have succeeded
         self.mounted: dict[int, int] = {}                   # node: the boot in which that was last done
-        self.mounting = threading.Lock()
+        self.mounting = threading.RLock()
         self.smb_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") \
             .replace("[global]\n", "[global]\n" + FILE_IDS, 1)
         for k in self.everybody():
@@ -61,9 +61,7 @@ class StorageAdmin(ReplicaAdmin):
         with self.mounting:
             node = self.c.node(k)
             if node["state"] == "on" and self.mounted.get(k) != node["boots"]:
-                self.root(node)
-                mount_shares(node)
-                self.mounted[k] = node["boots"]
+                self.mount_again(k)     # an attempt that timed out may have mounted it
 
     def follow_boots(self) -> None:
         while not self.ending.wait(BOOT_S):
@@ -103,13 +101,21 @@ class StorageAdmin(ReplicaAdmin):
                 self.log(f"the {part} of node{k} is repaired")
         return super().put_back() and not self.repairs
 
+    def filter(self, k: int, rules: list[str]) -> Undo:
+        """Its node may be paused when it is to end"""
+        chain = rules[0].split()[0]
+        undo = self.breaks(k, f"{chain} filter", lambda: self.run(k, f"iptables -t mangle -F {chain}"))
+        super().filter(k, rules)
+        return undo
+
     # ---- mounts -------------------------------------------------------------------------------------
 
     def mount_again(self, k: int, options: str = "rw") -> None:
         with self.mounting:
+            node = self.c.node(k)
             self.run(k, f"{UNMOUNT}; rmdir {MOUNT}/{smbd.SHARE}; true")      # FUSE wants an empty mount point
-            mount_shares(self.c.node(k), options)
-            self.mounted[k] = self.c.boots(k)
+            mount_shares(node, options)
+            self.mounted[k] = node["boots"]
 
     def lose_mount(self, k: int, command: str) -> Undo:
         self.mount_at_boot(k)
@@ -194,6 +200,8 @@ class StorageAdmin(ReplicaAdmin):
                 self.run(k, DISCONNECT)
 
         assert old in self.smb_conf
+        if any(part == "smb.conf" for _, part in self.repairs):
+            raise NotNow("an smb.conf is broken already; what all nodes agree on is taken to be meant")
         undo = self.breaks(k, "smb.conf", repair, outlives_boot=True)
         self.watch.note(time.monotonic(), "broken", k, harm)
         self.write_conf(k, self.smb_conf.replace(old, new))
