@@ -119,8 +119,10 @@ int check_run(struct tool *t, const char *cib_file)
 	tool_default_timeout(t, SIMULATION_MS);
 	check_failover(cib, &corosync, -1, t->timeout_ms, &f);
 	if (cib_file == NULL) {
-		check_space(cib, corosync.own_nodeid, &f);
-		check_daemons(cib, &f);
+		json *statuses = check_daemons(cib, &f);
+
+		check_problems(cib, statuses, corosync.own_nodeid, &f);
+		json_object_put(statuses);
 		check_smbd(cib, corosync.own_nodeid, &f);
 		check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
 	}

@@ -16,10 +16,14 @@
 /* space.c: the folders and sockets that the CIB gives the daemon, lent from it; whatever the shell's
  * $CTDB_SOCKET says */
 void check_paths(const struct cib *cib, struct options *o);
-/* Findings about this node's folders */
+/* Findings about this node's folders, where no engine reports on them; space_look() decides for both */
 void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
-/* daemons.c: findings about the daemons that answer, asked through this node's */
-void check_daemons(const struct cib *cib, struct cib_findings *f);
+/* daemons.c: findings about the daemons that answer, asked through this node's. Returns a list of their statuses with
+ * this node's first, the caller's to put; NULL: no daemon runs here. */
+struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f);
+/* problems.c: what the rules of `cotdb health` find in these statuses about databases and disks */
+void check_problems(const struct cib *cib, struct json_object *statuses, uint32_t nodeid,
+		    struct cib_findings *f);
 /* options.c: a finding for each option that is not as in the CIB; statuses: a list, one for each node */
 void check_in_force(const struct cib *cib, struct json_object *statuses, struct cib_findings *f);
 /* systemd.c: a finding when systemd starts ctdbd or Samba beside the cluster's resources;

@@ -24,6 +24,7 @@ libcheck_a_SOURCES = \
 	tools/check/handles.c \
 	tools/check/options.c \
 	tools/check/own_findings.c \
+	tools/check/problems.c \
 	tools/check/rules.def \
 	tools/check/scheduler.c tools/check/scheduler.h \
 	tools/check/share_mounts.c \
@@ -38,8 +39,9 @@ libcheck_a_SOURCES = \
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
-cotdb_check_LDADD = libcheck.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a \
-	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
+cotdb_check_LDADD = libcheck.a libcommand.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a \
+	libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
+	$(libcotdb_cib_libs)
 
 # one of its rules alone, for the log of smbd's agent: which addresses smbd does not serve
 pkglibexec_PROGRAMS += cotdb-smbd-addresses

@@ -81,7 +81,6 @@ int check_findings(void)
 	cib_check(cib, &corosync, NULL, &f);
 	check_failover(cib, &corosync, memory_fd, SIMULATION_MS, &f);
 	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
-	check_space(cib, corosync.own_nodeid, &f);
 	check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
 	check_smbd_after(cib, &run, build, corosync.own_nodeid, &f);
 	to = json_object_new_object();

@@ -146,7 +146,7 @@ static json *corosync_json(const struct cib_corosync *c)
 	return to;
 }
 
-/* What cotdb-watch publishes. The step that may wait for Samba comes last. */
+/* What cotdb-watch and the engine would publish. The step that may wait for Samba comes last. */
 static void own_findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live,
 			       struct cib_findings *f)
 {
@@ -172,7 +172,7 @@ static void findings_print(const struct cib *cib, struct cib_corosync *corosync,
 	if (with_own)
 		own_findings_print(cib, corosync, is_live, &f);
 	if (is_live)
-		check_daemons(cib, &f);
+		json_object_put(check_daemons(cib, &f));
 	line_print("findings", check_findings_json(&f, corosync));
 	line_print("is_checked", json_object_new_boolean(1));
 	cib_findings_free(&f);

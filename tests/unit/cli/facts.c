@@ -66,9 +66,10 @@ void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
 	(void)cib, (void)nodeid, (void)f;
 }
 
-void check_daemons(const struct cib *cib, struct cib_findings *f)
+json *check_daemons(const struct cib *cib, struct cib_findings *f)
 {
 	(void)cib, (void)f;
+	return NULL;
 }
 
 /* The survey and gather.c each report an error of their own: the former without a CIB, the latter if this returns */

@@ -50,6 +50,8 @@ json *health_gather(const struct tool *t);
 json *health_count(json *database, uint32_t pnn);
 /* judge.c: the report, which is the caller's to put. Borrows the facts, which may be anything. */
 json *health_judge(json *facts);
+/* The first element of the list whose member is this text or number; NULL: there is none */
+json *field_find(json *object, const char *path, const char *member, const char *value);
 /* Appends to the "warnings" of an engine's status what the same rules find in that status alone */
 void health_warnings_add(json *status);
 /* text.c */

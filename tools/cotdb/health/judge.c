@@ -140,15 +140,13 @@ static enum problem finding_problem(json *status, json *finding)
 		{ "failover-blocked", PROBLEM_FAILOVER_BLOCKED },
 		{ "failover-quorum", PROBLEM_FAILOVER_QUORUM },
 		{ "no-quorum", PROBLEM_COUNT },
-		{ "database-lost", PROBLEM_COUNT },
-		{ "database-copy", PROBLEM_COUNT },
 	};
 
 	for (size_t i = 0; i < sizeof(special) / sizeof(special[0]); i++)
 		if (field_is(finding, "rule", special[i].rule))
 			return special[i].problem;
 	if (field_is(finding, "rule", "low-space"))
-		return status == NULL ? PROBLEM_LOW_SPACE : PROBLEM_COUNT;
+		return field(status, "space") == NULL ? PROBLEM_LOW_SPACE : PROBLEM_COUNT;
 	if (field_is(finding, "rule", "wait-for-all"))
 		return field_bool(status, "corosync.is_quorate", false) ? PROBLEM_COUNT
 									: PROBLEM_NO_QUORUM;

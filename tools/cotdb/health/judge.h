@@ -84,9 +84,6 @@ static inline const char *member_name(struct lh_entry *m)
 	return lh_entry_k(m);
 }
 
-/* The first element of the list whose member is this text or number; NULL: there is none */
-json *field_find(json *object, const char *path, const char *member, const char *value);
-
 /* One case of a problem. All members are optional. */
 struct instance {
 	const char *node;

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_check_problems.c: check presents what the rules of health find in the statuses */
+#include <json-c/json.h>
+#include "tests/unit/daemon/cib/cib_rows.h"
+
+#define check_space mock_check_space
+#include "tools/check/problems.c"
+
+#define ACTIVE(pnn, name, more)                                                                    \
+	"{'node':{'pnn':" #pnn ",'name':'" name "'},'is_active':true," more "}"
+#define ROOM	     "'space':[]"
+#define LOW	     "'space':[{'folder':'/d','option':'state_dir','state':'low'}]"
+#define LOW_FOUND(n) "on " n ": /d (state_dir) has 0 MiB and unlimited inodes free, and needs 0 MiB"
+#define DF	     "free some space, or enlarge the file system; on that node: df -h /d"
+#define LOST                                                                                       \
+	"'databases':[{'name':'x.tdb','state':'lost'}],"                                           \
+	"'floors':{'missing':[{'database':'x.tdb','nodes':['c']}]}," ROOM
+
+void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+{
+	(void)cib;
+	cib_findings_add(f, CIB_RULE_LOW_SPACE, nodeid, "looked");
+	cib_findings_cure(f, "-");
+}
+
+static void findings(void **state)
+{
+	static const struct {
+		const char *statuses, *found;
+	} rows[] = {
+		{ "[" ACTIVE(0, "a", ROOM) "]", "" },
+		/* No daemon, and one of release 0.1 */
+		{ "null", "low-space 1 looked|-\n" },
+		{ "[" ACTIVE(0, "a", "'databases':[]") "]", "low-space 1 looked|-\n" },
+		{ "[" ACTIVE(0, "a", LOW) "," ACTIVE(4, "e", LOW) "]",
+		  "low-space 1 " LOW_FOUND("a") "|" DF "\nlow-space 5 " LOW_FOUND("e") "|" DF
+										       "\n" },
+		/* Only the engine knows of such an error */
+		{ "[" ACTIVE(0, "a",
+			     "'space':[{'folder':'/d','state':'short','write_error':'EIO'}]") "]",
+		  "low-space 1 on a: cannot write to /d: EIO|repair the disk or its file system; "
+		  "on "
+		  "that node: dmesg --level=err,crit\n" },
+		{ "[" ACTIVE(0, "a", LOST) "," ACTIVE(1, "b", LOST) "]",
+		  "database-lost 0 the newest version of x.tdb is on c|start cotdb on a node that "
+		  "has "
+		  "it; or, only if that is impossible: cotdb accept-loss x.tdb\n" },
+		/* A node that is not active yet does not know what the cluster serves */
+		{ "[{'node':{'pnn':0,'name':'a'}," LOST "}," ACTIVE(1, "b", ROOM) "]", "" },
+		{ "[" ACTIVE(0, "a", ROOM) "," ACTIVE(
+		      1, "b",
+		      "'copies':[{'file':'f "
+		      "g','why':'damaged'},{'file':'h','is_acknowledged':true}]") "]",
+		  "database-copy 2 on b: f g|keep or remove the file with cotdb db; to inspect it, "
+		  "on "
+		  "that node: cotdb db show 'f g'\n" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		json *statuses = json_tokener_parse(rows[i].statuses);
+		struct cib_findings f = { 0 };
+		char text[2048] = "";
+
+		check_problems(NULL, statuses, 1, &f);
+		for (const struct cib_finding *x = f.list; x != NULL && x < f.list + f.n; x++) {
+			const struct cib_rule_row *row = cib_rule_row(x->rule);
+			size_t len = strlen(text);
+
+			(void)snprintf(text + len, sizeof(text) - len, "%s %u %s|%s\n", row->name,
+				       x->nodeid, x->text + strlen(row->sentence) + 2, x->cure);
+		}
+		assert_string_equal(text, rows[i].found);
+		json_object_put(statuses);
+		cib_findings_free(&f);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = { cmocka_unit_test(findings) };
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
