@@ -81,6 +81,7 @@ unit_tests += tests/unit/tools/test_check_systemd
 unit_tests += tests/unit/tools/test_check_votes
 unit_tests += tests/unit/tools/test_content
 unit_tests += tests/unit/tools/test_events
+unit_tests += tests/unit/tools/test_health_rounds
 unit_tests += tests/unit/tools/test_manual
 unit_tests += tests/unit/tools/test_migrate
 unit_tests += tests/unit/tools/test_report

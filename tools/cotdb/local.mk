@@ -65,6 +65,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_serving.c \
 	tools/cotdb/health/judge_settings.c \
 	tools/cotdb/health/problems.def \
+	tools/cotdb/health/rounds.c \
 	tools/cotdb/health/text.c \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h \

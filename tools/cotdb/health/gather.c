@@ -13,10 +13,9 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 #include "daemon/common/supervisor_ask.h"
-#include "lib/fd.h"
-#include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
@@ -25,9 +24,6 @@
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/ask_nodes.h"
 
-#define BRIEF_MS	 800U /* with the start and the end of the command, less than a second */
-#define PAUSE_MS	 400U /* between two rounds */
-#define HANDOVER_MS	 80U  /* for a source to pass on what it has, when it stops waiting */
 #define LARGE_FILE_BYTES (16U << 20)
 
 /* ---- the sources, each in its own process ---- */
@@ -231,45 +227,4 @@ json *health_gather(const struct tool *t)
 	source_end(&files, t, facts, NULL);
 	add_number(facts, "time", (uint64_t)time(NULL));
 	return facts;
-}
-
-/* Without an answer, this node's engine may only be slow */
-static bool is_surely_critical(json *facts, json *report)
-{
-	return field_number(report, "code", 0) == HEALTH_CRITICAL && field(facts, "status") != NULL;
-}
-
-/* Asks again while a source is late or a node is looking again, unless the verdict is critical anyway. The first round is
- * brief, so that a node that hangs does not delay that. */
-json *health_report(const struct tool *t, json **facts)
-{
-	struct tool round = *t;
-	bool was_complete = false;
-	json *report = NULL;
-
-	if (!t->has_timeout)
-		round.deadline_ms = monotonic_ms() + BRIEF_MS;
-	for (*facts = NULL;; round = *t) {
-		json *new_facts = health_gather(&round), *new_report = health_judge(new_facts);
-		bool is_critical = is_surely_critical(new_facts, new_report);
-		bool is_late =
-		    tool_left_ms(&round) <= HANDOVER_MS && field_count(new_report, "unknown") > 0;
-
-		/* A round that was cut short does not replace one that was complete */
-		if (is_late && was_complete && !is_critical) {
-			json_object_put(new_report);
-			json_object_put(new_facts);
-			return report;
-		}
-		json_object_put(report);
-		json_object_put(*facts);
-		report = new_report;
-		*facts = new_facts;
-		if (is_critical || !(is_late || field_bool(report, "is_pending", false)) ||
-		    tool_left_ms(t) < PAUSE_MS + BRIEF_MS)
-			return report;
-		was_complete = !is_late;
-		if (was_complete)
-			(void)fd_wait(-1, 0, monotonic_ms() + PAUSE_MS);
-	}
 }

@@ -41,9 +41,11 @@ extern const struct problem_row problem_table[PROBLEM_COUNT];
 /* "ok", "warning", "critical", "unknown" */
 extern const char *const health_status_names[HEALTH_UNKNOWN + 1];
 
-/* gather.c: gathers and judges, until t's deadline at most. The report and *facts are the caller's to put. */
+#define HANDOVER_MS 80U /* for a source to pass on what it has, when it stops waiting */
+
+/* rounds.c: gathers and judges, until t's deadline at most. The report and *facts are the caller's to put. */
 json *health_report(const struct tool *t, json **facts);
-/* The facts that can be had until t's deadline; the caller's to put */
+/* gather.c: the facts that can be had until t's deadline; the caller's to put */
 json *health_gather(const struct tool *t);
 /* count.c: an element of "files" for this element of the status's "databases", or NULL. Opens the file, so the caller
  * must have no lock in it; and may not return, if the file changes under it. */

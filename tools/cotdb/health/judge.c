@@ -165,6 +165,11 @@ void judge_findings(struct judge *j, json *status, json *findings)
 		struct instance one = { .node = field_text(finding, "node", NULL),
 					.advice = field_text(finding, "cure", NULL) };
 
+		if (field_is(finding, "rule", "votes-unchecked"))
+			unknown_addf(j,
+				     "whether quorum survives the loss of a node: corosync has not "
+				     "answered on %s",
+				     field_text(status, "node.name", "?"));
 		if (which != PROBLEM_COUNT)
 			problem_addf(j, which, one, "%s [%s]", field_text(finding, "text", "?"),
 				     field_text(finding, "rule", "?"));

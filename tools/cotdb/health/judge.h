@@ -46,13 +46,14 @@ struct node {
 
 struct judge {
 	json *facts, *own; /* own: the status of this node's engine, or NULL */
+	json *inside;	   /* the same; or, if this node does not serve, that of one that does */
 	struct node *nodes;
 	size_t nodes_n;
 	bool awaits_fencing;	       /* that is reported, and not what follows from it */
 	json *problems[PROBLEM_COUNT]; /* a list for each */
 	json *cases;		       /* the same problems, by what tells them apart */
 	json *unknown, *not_tested;    /* sentences */
-	bool is_pending;	       /* a node is looking again after a change */
+	bool is_pending; /* a node is looking again after a change, or an address is moving */
 };
 
 #define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
@@ -143,6 +144,8 @@ void accounts_compare(struct judge *j, const struct node *first, const struct no
 void sections_differ(struct judge *j, const struct node *n, const char *section,
 		     const char *detail);
 
+/* The survey's RESOURCE for an element of a status's "addresses"; NULL: none */
+json *address_resource(const struct judge *j, json *address);
 bool node_has_address(const struct node *n, json *address);
 /* Whether it publishes a share that cannot be used */
 bool node_has_fault(const struct node *n);

@@ -122,15 +122,19 @@ static void daemon_judge(struct judge *j, const struct node *n)
 
 void judge_daemons(struct judge *j)
 {
-	const char *version = field_text(j->own, "version", "?");
+	const char *version = NULL, *first = NULL;
 
 	FOR_EACH_NODE (n, j) {
-		const char *other = field_text(n->status, "version", version);
+		const char *other = field_text(n->status, "version", NULL);
 
 		daemon_judge(j, n);
-		if (strcmp(other, version) != 0)
+		if (version == NULL) {
+			version = other;
+			first = n->name;
+		}
+		if (texts_differ(other, version))
 			problem_addf(j, PROBLEM_MIXED_VERSIONS,
-				     (struct instance){ .node = n->name },
-				     "%s, while this node has %s", other, version);
+				     (struct instance){ .node = n->name }, "%s, while %s has %s",
+				     other, first, version);
 	}
 }

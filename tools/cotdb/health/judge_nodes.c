@@ -416,7 +416,13 @@ void judge_nodes(struct judge *j)
 	bool has_clients = false;
 
 	nodes_list(j);
+	j->inside = j->own;
 	FOR_EACH_NODE (n, j) {
+		/* Release 0.1 does not list the addresses */
+		if (status_serves(n->status) &&
+		    (!status_serves(j->inside) ||
+		     (j->inside != j->own && field(j->inside, "addresses") == NULL)))
+			j->inside = n->status;
 		n->state = state_of(j, n);
 		has_clients |= node_has_clients(n);
 	}

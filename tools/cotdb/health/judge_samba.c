@@ -24,7 +24,7 @@ static enum service service_of(const struct node *n, const char *program)
 static bool has_smbd(const struct judge *j)
 {
 	return field(j->facts, "pacemaker.smbd") != NULL ||
-	       field_find(j->own, "databases", "name", "smbXsrv_version_global.tdb") != NULL;
+	       field_find(j->inside, "databases", "name", "smbXsrv_version_global.tdb") != NULL;
 }
 
 /* Whether some node has clients, and none of those has an smbd */
@@ -67,6 +67,12 @@ static void services_judge(struct judge *j, const struct node *n)
 	}
 }
 
+json *address_resource(const struct judge *j, json *address)
+{
+	return field_find(j->facts, "pacemaker.addresses", "resource",
+			  field_text(address, "resource", ""));
+}
+
 bool node_has_address(const struct node *n, json *address)
 {
 	return field_number(address, "node.pnn", UINT64_MAX) == n->pnn ||
@@ -76,12 +82,17 @@ bool node_has_address(const struct node *n, json *address)
 /* Whether an address that no node reports is on none: release 0.1 reports none at all */
 static bool addresses_are_known(const struct judge *j)
 {
-	FOR_EACH_NODE (n, j)
-		if (node_has_clients(n) && !n->is_self &&
-		    !field_bool(n->seen, "tells_addresses", false))
+	FOR_EACH_NODE (n, j) {
+		char pnn[16];
+
+		(void)snprintf(pnn, sizeof(pnn), "%u", n->pnn);
+		if (node_has_clients(n) && n->status != j->inside &&
+		    !field_bool(field_find(j->inside, "nodes", "pnn", pnn), "tells_addresses",
+				false))
 			return false;
-	return field_bool(j->own, "was_active", false) &&
-	       field_bool(j->own, "corosync.is_quorate", false);
+	}
+	return field_bool(j->inside, "was_active", false) &&
+	       field_bool(j->inside, "corosync.is_quorate", false);
 }
 
 /* An address that no node has may be on its way to another node. Only Pacemaker knows. */
@@ -110,8 +121,7 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 {
 	const char *text = field_text(address, "address", "?");
 	struct instance one = { .word = field_text(address, "resource", NULL) };
-	json *cib = field_find(j->facts, "pacemaker.addresses", "resource",
-			       one.word != NULL ? one.word : "");
+	json *cib = address_resource(j, address);
 
 	FOR_EACH_IN (node, field(address, "no_link_on")) {
 		const char *interface = field_text(node, "interface", "?");
@@ -131,10 +141,18 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 	}
 	one.node = NULL;
 	one.for_ms = resource_stopped_ms(j, cib);
-	if (field(address, "node") == NULL && addresses_are_known(j) && !is_smbd_nowhere &&
-	    !j->awaits_fencing && !field_bool(cib, "is_disabled", false) &&
-	    !may_be_moving(j, address, cib))
+	if (field(address, "node") != NULL || is_smbd_nowhere || j->awaits_fencing ||
+	    field_bool(cib, "is_disabled", false))
+		return;
+	if (!addresses_are_known(j)) {
+		unknown_addf(
+		    j, "whether a node has %s: not all nodes have reported their addresses", text);
+	} else if (may_be_moving(j, address, cib)) {
+		unknown_addf(j, "whether %s is moving: no node has it now", text);
+		j->is_pending |= cib != NULL;
+	} else {
 		problem_addf(j, PROBLEM_ADDRESS_DOWN, one, "no node has %s", text);
+	}
 }
 
 void judge_samba(struct judge *j)
@@ -144,7 +162,7 @@ void judge_samba(struct judge *j)
 				.word = field_text(smbd, "resource", NULL) };
 	bool is_nowhere = has_smbd(j) && smbd_is_nowhere(j);
 
-	if (field_count(j->own, "floors.missing") > 0 && !field_bool(smbd, "is_disabled", false))
+	if (field_count(j->inside, "floors.missing") > 0 && !field_bool(smbd, "is_disabled", false))
 		all.advice = "Pacemaker starts it when the persistent databases are served";
 	if (is_nowhere)
 		problem_add(j,
@@ -154,7 +172,7 @@ void judge_samba(struct judge *j)
 	FOR_EACH_NODE (n, j)
 		if (!is_nowhere && node_serves(n) && n->state != NODE_STOPPING)
 			services_judge(j, n);
-	FOR_EACH_IN (address, field(j->own, "addresses"))
+	FOR_EACH_IN (address, field(j->inside, "addresses"))
 		address_judge(j, address, is_nowhere);
 	disabled_addresses_judge(j);
 }
@@ -165,7 +183,7 @@ void node_samba_add(json *to, const struct judge *j, const struct node *n)
 	enum service smbd = service_of(n, "smbd");
 	json *addresses = json_object_new_array();
 
-	FOR_EACH_IN (address, field(j->own, "addresses"))
+	FOR_EACH_IN (address, field(j->inside, "addresses"))
 		if (node_has_address(n, address))
 			json_object_array_add(addresses,
 					      json_object_get(field(address, "address")));

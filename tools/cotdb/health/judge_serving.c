@@ -80,7 +80,10 @@ static bool tests_shares(struct judge *j, const struct node *n)
 		return true;
 	}
 	if (has_smbd && field_is(n->serving, "smbd", "none")) {
-		not_tested_addf(j, "all shares: smbd is not a resource of Pacemaker");
+		unknown_addf(
+		    j,
+		    "the shares of %s: they are tested only where smbd is a resource of Pacemaker",
+		    n->name);
 	} else if (has_smbd) {
 		unknown_addf(j, "the shares of %s: Pacemaker has not reported smbd as started",
 			     n->name);
@@ -146,10 +149,12 @@ bool node_has_fault(const struct node *n)
 /* Without public addresses, clients use the nodes' own */
 static bool node_is_in_use(const struct judge *j, const struct node *n)
 {
-	FOR_EACH_IN (address, field(j->own, "addresses"))
-		if (node_has_address(n, address) || field(address, "node") == NULL)
+	FOR_EACH_IN (address, field(j->inside, "addresses"))
+		if (node_has_address(n, address) ||
+		    (field(address, "node") == NULL &&
+		     !field_bool(address_resource(j, address), "is_disabled", false)))
 			return true;
-	return field_count(j->own, "addresses") == 0 ||
+	return field_count(j->inside, "addresses") == 0 ||
 	       field_number(n->status, "samba.connections", 0) > 0;
 }
 
@@ -190,7 +195,7 @@ static void faults_judge(struct judge *j, const struct node *n, enum problem whi
 /* All engines know this, also `cotdb status` */
 static void given_up_judge(struct judge *j, const struct node *n)
 {
-	FOR_EACH_IN (node, field(j->own, "not_serving"))
+	FOR_EACH_IN (node, field(j->inside, "not_serving"))
 		if (field_number(node, "pnn", UINT64_MAX) == n->pnn &&
 		    field_bool(node, "has_fault", false))
 			problem_addf(j, PROBLEM_NODE_UNFIT, (struct instance){ .node = n->name },
