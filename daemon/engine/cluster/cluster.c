@@ -383,7 +383,7 @@ int cluster_open(struct engine *e)
 	}
 	if (!c->settings.is_encrypted)
 		log_warning("corosync traffic is not encrypted: anyone who can read it can pose as "
-			    "a node; set totem.crypto_cipher in corosync.conf");
+			    "a node; cotdb check says how to turn encryption on");
 	return 0;
 }
 

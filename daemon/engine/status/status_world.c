@@ -106,7 +106,7 @@ json *status_warnings_json(struct engine *e)
 		    list,
 		    json_object_new_string(
 			"corosync traffic is not encrypted: the keys that authenticate the nodes "
-			"are sent in clear text; set totem.crypto_cipher in corosync.conf"));
+			"are sent in clear text; cotdb check says how to turn encryption on"));
 	if (e->options->number[OPTION_allow_unfenced])
 		json_object_array_add(
 		    list, json_object_new_string("allow_unfenced is on: lost nodes are treated as "
