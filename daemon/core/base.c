@@ -16,13 +16,21 @@ void core_log(struct core *c, enum core_log level, const char *format, ...)
 	c->ops->log(c->world, level, text);
 }
 
-void *core_alloc(size_t size)
+static void *memory_check(void *p)
 {
-	void *p = calloc(1, size);
-
 	if (p == NULL)
 		abort(); /* half a state machine is worse than none: the supervisor retires us */
 	return p;
+}
+
+void *core_alloc(size_t size)
+{
+	return memory_check(calloc(1, size));
+}
+
+void *core_realloc(void *p, size_t size)
+{
+	return memory_check(realloc(p, size));
 }
 
 uint64_t core_now(struct core *c)

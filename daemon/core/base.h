@@ -69,7 +69,8 @@ void core_log(struct core *c, enum core_log level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* fsm_move() for a state machine of the core, which is the owner that its invariant gets */
 #define CORE_MOVE(c, type, f, to, ...) fsm_move(type, f, to, &(c)->log, c, __VA_ARGS__)
-void *core_alloc(size_t size); /* zeroed; ends the process when there is no memory */
+void *core_alloc(size_t size);		  /* zeroed; ends the process when there is no memory */
+void *core_realloc(void *p, size_t size); /* ends it likewise; what is added is not zeroed */
 uint64_t core_now(struct core *c);
 uint64_t core_hash(uint32_t db_id, struct slice key);
 const char *node_name(const struct core *c, struct pnn pnn); /* or "unknown" */

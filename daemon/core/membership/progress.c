@@ -29,8 +29,6 @@ void progress_fencing(struct core *c, bool is_open)
 {
 	struct core_recovery *r = &c->count.recovery;
 
-	if (r->begin_ms == 0 || r->active_ms != 0)
-		return;
 	if (!is_open && r->unfenced_ms == 0)
 		r->unfenced_ms = core_now(c);
 	r->fenced_ms = is_open && r->unfenced_ms != 0 ? core_now(c) : 0;

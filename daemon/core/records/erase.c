@@ -83,9 +83,7 @@ static void batch_add(struct core *c, struct batch *b, struct pnn pnn, uint32_t 
 			 b->len + need > BATCH_BYTES))
 		batch_send(c, b);
 	if (b->buf == NULL)
-		b->buf = malloc(BATCH_ROOM);
-	if (b->buf == NULL)
-		abort();
+		b->buf = core_realloc(NULL, BATCH_ROOM);
 	b->pnn = pnn;
 	b->db_id = db_id;
 	w = writer_of(b->buf + b->len, BATCH_ROOM - b->len);

@@ -215,9 +215,7 @@ void keystate_park(struct core *c, struct keystate *k, uint32_t orig)
 	}
 	if (k->parked_n == 0)
 		parked_begin(c, k);
-	k->parked = realloc(k->parked, (k->parked_n + 1) * sizeof(*k->parked));
-	if (k->parked == NULL)
-		abort();
+	k->parked = core_realloc(k->parked, (k->parked_n + 1) * sizeof(*k->parked));
 	k->parked[k->parked_n++] = orig;
 }
 

@@ -237,8 +237,6 @@ void location_forget(struct core *c, uint32_t db_id, struct slice key, uint64_t 
 
 	if (t->forgotten_rsn < rsn)
 		t->forgotten_rsn = rsn;
-	if (l == NULL)
-		return;
 	if (t->forgotten_rsn < l->rsn)
 		t->forgotten_rsn = l->rsn;
 	location_remove(c, l);

@@ -41,14 +41,6 @@ struct location_name {
 	uint8_t key[];
 };
 
-static void *table_room(void *p, size_t size)
-{
-	p = realloc(p, size);
-	if (p == NULL)
-		abort();
-	return p;
-}
-
 /* ---- databases: a small number for each, and a secret ---- */
 
 static void db_put(struct core *c, struct location_db *d, uint32_t db_id)
@@ -76,7 +68,7 @@ static uint16_t db_number(struct core *c, struct location_table *t, uint32_t db_
 		if (i == UINT16_MAX)
 			abort(); /* CORE_MAX_DBS are less */
 		if (i == t->dbs)
-			t->db = table_room(t->db, ++t->dbs * sizeof(*t->db));
+			t->db = core_realloc(t->db, ++t->dbs * sizeof(*t->db));
 		db_put(c, &t->db[i], db_id);
 	}
 	t->db_last = i;
@@ -114,7 +106,7 @@ void location_name(struct core *c, struct location *l, struct slice key)
 
 	if (l->is_named)
 		return;
-	x = table_room(NULL, sizeof(*x) + key.len);
+	x = core_realloc(NULL, sizeof(*x) + key.len);
 	x->rest = l->rest;
 	x->len = key.len;
 	memcpy(x->key, key.p, key.len);
@@ -155,8 +147,8 @@ static uint32_t entry_alloc(struct location_table *t)
 	if (t->chunks == 0 || t->chunk_used == CHUNK_ENTRIES) {
 		if (t->chunks == UINT32_MAX / CHUNK_ENTRIES)
 			abort(); /* more than can be counted: 128 GiB of them */
-		t->chunk = table_room(t->chunk, (t->chunks + 1) * sizeof(t->chunk[0]));
-		t->chunk[t->chunks++] = table_room(NULL, CHUNK_ENTRIES * sizeof(struct location));
+		t->chunk = core_realloc(t->chunk, (t->chunks + 1) * sizeof(t->chunk[0]));
+		t->chunk[t->chunks++] = core_realloc(NULL, CHUNK_ENTRIES * sizeof(struct location));
 		t->chunk_used = 0;
 	}
 	return (uint32_t)((t->chunks - 1) * CHUNK_ENTRIES + ++t->chunk_used);
@@ -200,7 +192,7 @@ static void table_grow(struct location_table *t)
 {
 	if (t->buckets == t->room) {
 		t->room = t->room != 0 ? 2 * t->room : BUCKETS_MIN;
-		t->bucket = table_room(t->bucket, t->room * sizeof(*t->bucket));
+		t->bucket = core_realloc(t->bucket, t->room * sizeof(*t->bucket));
 	}
 	if (t->buckets > 0) {
 		table_split(t);

@@ -484,7 +484,7 @@ uint64_t location_deadline(const struct core *c);
 bool location_is_settled(struct core *c, uint32_t db_id, struct slice key, struct pnn holder,
 			 bool *is_sole);
 void location_raise(struct core *c, uint32_t db_id, struct slice key, uint64_t rsn);
-/* The record is absent; one that is made later has a higher rsn */
+/* After location_is_settled(): the record is absent; one that is made later has a higher rsn */
 void location_forget(struct core *c, uint32_t db_id, struct slice key, uint64_t rsn);
 /* A node has an empty copy. True: the record is absent, the copy can go. One without an owner is
  * adopted. */

@@ -113,9 +113,7 @@ void resolve_wait(struct core *c, struct location *l, uint32_t orig)
 		r->orig[i] &= orig; /* the record itself, if one of the two wants it */
 		return;
 	}
-	r->orig = realloc(r->orig, (r->n + 1) * sizeof(*r->orig));
-	if (r->orig == NULL)
-		abort();
+	r->orig = core_realloc(r->orig, (r->n + 1) * sizeof(*r->orig));
 	r->orig[r->n++] = orig;
 }
 

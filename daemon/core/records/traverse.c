@@ -304,8 +304,6 @@ void traverse_packet(struct core *c, struct pnn from, const struct packet *p)
 	case PACKET_TRAVERSE_END:
 		traverse_end_in(c, from, p);
 		break;
-	default:
-		break;
 	}
 }
 

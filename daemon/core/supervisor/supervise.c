@@ -187,8 +187,6 @@ static void announce(struct supervise *s)
 	struct incarnation inc = { .pnn = s->config.pnn, .boot_id = s->boot_id };
 
 	ASSERT(I5, s->is_retired && !s->has_engine);
-	if (s->boot_id == 0)
-		return;
 	s->ops->announce(s->world, inc, s->is_left);
 }
 

@@ -7,7 +7,6 @@
  * and the fields listed in packet.def. Little endian. A packet that belongs to no generation has 0 there.
  */
 #include <errno.h>
-#include <stdlib.h>
 #include "wire.h"
 
 static const uint8_t packet_of[] = {
@@ -81,8 +80,6 @@ static void fields_encode(struct writer *w, const struct packet *p)
 	case PACKET_##name:                                                                        \
 		fields break;
 #include "packet.def"
-	default:
-		break;
 	}
 }
 
@@ -138,9 +135,7 @@ static void packet_loop(struct core *c, const struct packet *p)
 
 	if (l->size - l->len < need) {
 		l->size = (l->size + need) * 2;
-		l->buf = realloc(l->buf, l->size);
-		if (l->buf == NULL)
-			abort();
+		l->buf = core_realloc(l->buf, l->size);
 	}
 	w = writer_of(l->buf + l->len, need);
 	packet_encode(c, &w, p, p->type == PACKET_ACK ? 0 : 1, 0);

@@ -60,9 +60,7 @@ struct writer session_begin(struct session *s, size_t max)
 
 			while (size - s->end < max)
 				size *= 2;
-			s->buf = realloc(s->buf, size);
-			if (s->buf == NULL)
-				abort();
+			s->buf = core_realloc(s->buf, size);
 			s->size = size;
 		}
 	}
