@@ -106,6 +106,7 @@ core_tests += tests/unit/daemon/core/test_failures
 core_tests += tests/unit/daemon/core/test_floor
 core_tests += tests/unit/daemon/core/test_guards
 core_tests += tests/unit/daemon/core/test_hot
+core_tests += tests/unit/daemon/core/test_invariant
 core_tests += tests/unit/daemon/core/test_link
 core_tests += tests/unit/daemon/core/test_location
 core_tests += tests/unit/daemon/core/test_packet
@@ -119,6 +120,7 @@ core_tests += tests/unit/daemon/core/test_supervise
 core_tests += tests/unit/daemon/core/test_traverse
 core_tests += tests/unit/daemon/core/test_vacuum
 core_tests += tests/unit/daemon/core/test_void
+core_tests += tests/unit/daemon/core/test_wipe
 check_LIBRARIES += libcore_world.a
 libcore_world_a_SOURCES = \
 	tests/unit/daemon/core/core_peer.c tests/unit/daemon/core/core_peer.h \

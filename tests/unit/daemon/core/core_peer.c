@@ -88,3 +88,47 @@ unsigned int peer_heard(struct core *c, uint8_t type)
 	}
 	return n;
 }
+
+void peer_multicast(struct core *c, const struct writer *m)
+{
+	uint8_t buf[1024]; /* node1 may use m's for its answer */
+
+	assert_true(!m->failed && m->len <= sizeof(buf));
+	memcpy(buf, m->p, m->len);
+	core_multicast(c, both[1].pnn, both[1].pid, slice_of(buf, m->len));
+}
+
+struct core *node_joining(struct world *w)
+{
+	static struct states s;
+	struct core *c = node_new(w, 2);
+
+	assert_int_equal(core_db_found(c, "a.tdb", 0), 0);
+	core_quorum(c, true, ring, two_nodes, 2);
+	core_membership(c, both, 2, ring);
+	states_of(&s, w, REASON_NONE);
+	states_in(c, &s);
+	return c;
+}
+
+void peer_keeps_out(struct core *c, enum reason why)
+{
+	struct writer m = mcast_view(c, MCAST_ACTIVATE, 32);
+
+	writer_u32(&m, PEER_GENERATION);
+	writer_u32(&m, 1);
+	writer_u32(&m, both[1].pnn.v);
+	writer_u64(&m, PEER_BOOT);
+	writer_u32(&m, 1);
+	writer_u32(&m, both[0].pnn.v);
+	writer_u32(&m, why);
+	peer_multicast(c, &m);
+}
+
+void peer_accepts(struct core *c)
+{
+	struct writer m = mcast_view(c, MCAST_ACCEPT, 4);
+
+	writer_u32(&m, PEER_GENERATION);
+	peer_multicast(c, &m);
+}

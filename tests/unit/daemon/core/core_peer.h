@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* core_peer.h: the packets between node1 and node2 of core_world.h, of which node2's are made by hand */
+/* core_peer.h: the packets and multicasts between node1 and node2 of core_world.h, of which node2's are made by hand */
 #ifndef COTDB_CORE_PEER_H
 #define COTDB_CORE_PEER_H
 
@@ -17,5 +17,14 @@ int peer_input(struct core *c, struct writer *w);
 int peer_say(struct core *c, struct packet p);
 /* How many packets of this type node1 has sent to node2 since the previous call */
 unsigned int peer_heard(struct core *c, uint8_t type);
+
+/* Delivers a multicast as node2's, which the caller has written with node1's mcast_view() or mcast_begin() */
+void peer_multicast(struct core *c, const struct writer *m);
+/* node1 has a.tdb and was never active; both nodes have sent their STATE. To be freed with core_free(). */
+struct core *node_joining(struct world *w);
+/* Then node2 plans generation PEER_GENERATION for itself alone, and accepts it */
+#define PEER_GENERATION 5
+void peer_keeps_out(struct core *c, enum reason why);
+void peer_accepts(struct core *c);
 
 #endif

@@ -293,6 +293,7 @@ static void test_vetoes(void **state)
 	for (unsigned int i = 0; i < 2 * VETO_COUNT; i++) {
 		unsigned int veto = i / 2;
 		bool is_in_ring = i % 2 != 0;
+		struct core_node_status peer;
 		struct world w;
 		struct core *c = node_left(&w, false, is_in_ring, true);
 
@@ -308,6 +309,9 @@ static void test_vetoes(void **state)
 		assert_int_equal(reason_of(c), REASON_FENCING_PENDING);
 		assert_true(status_says(c, veto_find(VETO_BIT(veto), true)->cause));
 		assert_int_equal(status_says(c, "cotdb confirm-off"), !is_in_ring);
+		assert_int_equal(core_node_status(c, 1, &peer), 0);
+		assert_string_equal(peer.veto, veto_find(VETO_BIT(veto), true)->name);
+		assert_true(status_says(c, peer.veto_text) && peer.veto_text[0] != '\0');
 		vetoes_set(c, 0);
 		assert_int_equal(wait_for_request(&w), 30000);
 		core_free(c);
@@ -420,6 +424,47 @@ static void test_confirm_off(void **state)
 	core_free(c);
 }
 
+/* Before this node is active, an engine that another supervisor has started may be */
+static void test_started_engine_may_live(void **state)
+{
+	const struct incarnation peer = { { 1 }, PEER_BOOT };
+	struct world w;
+	struct core *c = node_new(&w, 3);
+
+	(void)state;
+	core_started(c, peer);
+	assert_true(core_may_live(c, peer.pnn));
+	assert_false(core_may_live(c, pnn_of(2)));
+	core_fenced(c, peer);
+	assert_false(core_may_live(c, peer.pnn));
+	core_free(c);
+}
+
+static void test_silent_member_after_a_reload(void **state)
+{
+	const struct core_config reloaded = { .state_timeout_ms = 2500,
+					      .peer_timeout_ms = 1,
+					      .lock_timeout_ms = 2,
+					      .fence_grace_ms = 3,
+					      .revoke_timeout_ms = 4 };
+
+	(void)state;
+	for (int is_unfenced = 0; is_unfenced < 2; is_unfenced++) {
+		struct world w;
+		struct core *c = node_alone(&w);
+
+		c->config.allow_unfenced = is_unfenced;
+		core_timeouts(c, &reloaded);
+		assert_true(c->config.peer_timeout_ms == 1 && c->config.lock_timeout_ms == 2);
+		assert_true(c->config.fence_grace_ms == 3 && c->config.revoke_timeout_ms == 4);
+		core_started(c, (struct incarnation){ { 1 }, 4711 });
+		core_membership(c, both, 2, ring);
+		deliver(&w); /* our STATE */
+		assert_int_equal(wait_for_request(&w), is_unfenced ? 60000 : 2500);
+		core_free(c);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -437,6 +482,8 @@ int main(void)
 		cmocka_unit_test(test_who_asks),
 		cmocka_unit_test(test_fenced_member_retires),
 		cmocka_unit_test(test_confirm_off),
+		cmocka_unit_test(test_started_engine_may_live),
+		cmocka_unit_test(test_silent_member_after_a_reload),
 	};
 
 	return cmocka_run_group_tests_name("core_fencing", tests, NULL, NULL);

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <cmocka.h>
-#include "core_world.h"
+#include "core_peer.h"
 
 /* A leader that cannot take the lock, told behind a plan: what was promised stays so */
 static void test_lock_fails_late(void **state)
@@ -439,6 +439,82 @@ static void test_odd_leader_leaves(void **state)
 	}
 }
 
+/* Without the lock and without fencing, only a majority keeps another part from serving too */
+static void test_no_step_down_in_a_minority(void **state)
+{
+	struct world w;
+	struct core *c = leader_that_checks(&w);
+
+	(void)state;
+	c->config.allow_unfenced = true;
+	c->config.nodes = 4;
+	assert_non_null(strstr(core_step_down(c), "majority"));
+	assert_int_not_equal(c->membership->reclock.fsm.state, RECLOCK_FREE);
+	core_free(c);
+}
+
+/* The plan that keeps the joiner out is on its way. Release 0.1 does not say which file it has tried. */
+static void test_answer_behind_the_plan(void **state)
+{
+	struct states s;
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	c->config.has_lock = true;
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	states_in(c, &s);
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	w.now += c->config.lock_timeout_ms;
+	core_tick(c);
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_ADMISSION_NO_ANSWER);
+	mcast_send_tried(c, c->view->digest, pnn_of(0), REASON_NONE, 0);
+	core_multicast(c, pnn_of(1), 9, slice_of(w.sent, w.sent_len - sizeof(uint64_t)));
+	assert_int_equal(w.sent[0], MCAST_RESTART);
+	core_free(c);
+}
+
+/* No node is active, so none may go on without knowing that the refusals came from this leader's lock */
+static void test_check_hangs_in_a_cold_start(void **state)
+{
+	struct states s;
+	struct world w;
+	struct core *c = node_new(&w, 2);
+
+	(void)state;
+	c->config.has_lock = true;
+	c->config.lock_timeout_ms = 1000;
+	core_quorum(c, true, ring, two_nodes, 2);
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	states_in(c, &s);
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	tried_in(&w, 1, REASON_NONE);
+	assert_int_equal(c->membership->reclock.asked[0].what, RECLOCK_Q_CHECK);
+	w.now += c->config.lock_timeout_ms;
+	core_tick(c);
+	assert_int_equal(w.sent[0], MCAST_LOCK_FAILED);
+	core_free(c);
+}
+
+static void test_joiner_without_a_lock_is_not_refused(void **state)
+{
+	struct world w;
+	struct core *c = node_joining(&w);
+	struct writer held = mcast_view(c, MCAST_HELD, 16);
+
+	(void)state;
+	writer_zero(&held, 16);
+	peer_multicast(c, &held);
+	assert_int_equal(w.sent[0], MCAST_TRIED);
+	assert_int_equal(w.sent[1 + 8 + 4], REASON_LOCK_ERROR);
+	assert_int_equal(w.probes, 0);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -458,6 +534,10 @@ int main(void)
 		cmocka_unit_test(test_steps_down_in_time),
 		cmocka_unit_test(test_leads_on_beside_release_0_1),
 		cmocka_unit_test(test_odd_leader_leaves),
+		cmocka_unit_test(test_no_step_down_in_a_minority),
+		cmocka_unit_test(test_answer_behind_the_plan),
+		cmocka_unit_test(test_check_hangs_in_a_cold_start),
+		cmocka_unit_test(test_joiner_without_a_lock_is_not_refused),
 	};
 
 	return cmocka_run_group_tests_name("core_lock", tests, NULL, NULL);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include "core_world.h"
 #include "daemon/core/records/doubt.h"
+#include "daemon/core/records/traverse.h"
 #include "daemon/core/records/vacuum.h"
 
 enum { SELF, PEER, LOST, FOURTH };
@@ -370,6 +371,72 @@ static void test_no_packet_after_a_gap(void **state)
 	assert_int_equal(sent(PEER, PACKET_DONE, NULL), 0);
 }
 
+/* The request that is parked here keeps the key's state alive */
+static void test_nothing_is_asked_for_a_client_that_is_gone(void **state)
+{
+	(void)state;
+	key_with(LOST, PEER);
+	core_call(c, 1, 1, &call);
+	hear(LOST,
+	     (struct packet){ .type = PACKET_FORWARD, .rsn = 5, .forward = FORWARD_IS_DEFINITIVE });
+	core_client_gone(c, 1);
+	hear_doubt(PEER, LOST);
+	assert_int_equal(sent(PEER, PACKET_REQUEST, NULL), 0);
+	core_call(c, 2, 1, &call);
+	assert_int_equal(sent(PEER, PACKET_REQUEST, NULL), 1);
+}
+
+/* From the lmaster to a former owner, and from there behind the record */
+static void test_second_hop_is_counted(void **state)
+{
+	(void)state;
+	w.has_record = true;
+	hear(PEER, (struct packet){ .type = PACKET_FORWARD, .orig = LOST });
+	assert_int_equal(sent(LOST, PACKET_GRANT, NULL), 1);
+	assert_int_equal(c->count.hops_2, 1);
+	assert_int_equal(db_get(c, call.db_id)->count.hops_2, 1);
+}
+
+static void waits_note(void *arg, uint32_t db_id, const struct core_waiters *who)
+{
+	(void)db_id;
+	*(struct core_waiters *)arg = *who;
+}
+
+/* A traverse for people reads the survivors' records, and then fails with the first reason that it has met */
+static void test_traverse_goes_on_without_the_lost(void **state)
+{
+	const struct core_traverse t = { .db_id = call.db_id,
+					 .is_patient = true,
+					 .is_for_people = true };
+	const uint64_t began_ms = w.now;
+	struct core_waiters who = { 0 };
+	struct packet ask = { 0 };
+
+	(void)state;
+	core_traverse_waits(c, w.now, waits_note, &who);
+	assert_int_equal(who.node_n, 0);
+	assert_int_equal(core_traverse(c, 1, &t), 0);
+	core_client_drained(c, 1);
+	hear_doubt(PEER, LOST);
+	w.now += SETTLE_MS;
+	core_traverse_waits(c, w.now, waits_note, &who);
+	assert_true(who.node_n == 2 && who.oldest_ms == began_ms);
+	for (int i = 0; i < 2; i++) {
+		traverse_tick(c);
+		core_run(c);
+	}
+	assert_int_equal(sent(PEER, PACKET_TRAVERSE_ASK, &ask), 2);
+	assert_int_equal(w.reads, 1);
+	core_traverse_read_end(c, w.read[0].cookie, CORE_CHAIN_END, 0);
+	assert_int_equal(w.failed, 0);
+	hear(PEER, (struct packet){ .type = PACKET_TRAVERSE_END,
+				    .ticket = ask.ticket,
+				    .round = ask.round }); /* malformed */
+	assert_int_equal(w.failed, 1);
+	assert_non_null(strstr(w.why, "not fenced yet"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -396,6 +463,11 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(test_impossible_doubts, setup, teardown),
 		cmocka_unit_test_teardown(test_no_packet_after_a_gap, teardown),
+		cmocka_unit_test_setup_teardown(test_nothing_is_asked_for_a_client_that_is_gone,
+						setup, teardown),
+		cmocka_unit_test_setup_teardown(test_second_hop_is_counted, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_traverse_goes_on_without_the_lost, setup,
+						teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -463,14 +463,57 @@ static void test_short_beside_a_peer(void **state)
 	}
 }
 
+/* A new generation may bring records to chains that the last pass has already read */
+static void test_last_pass_meets_a_new_generation(void **state)
+{
+	(void)state;
+	for (int is_new = 0; is_new < 2; is_new++) {
+		struct peer *p = peer_begin();
+		struct packet ask;
+
+		peer_recovers(p);
+		core_leave(p->c, TIMEOUT_MS);
+		assert_true(peer_hears(p, PACKET_DRAIN, &ask));
+		peer_say(p, PACKET_DRAINED, drained_fields,
+			 (struct fields){ .number = ask.ticket });
+		pass_reads(p);
+		time_goes(p, 100);
+		if (is_new)
+			drain_activate(p->c);
+		pass_reads(p);
+		assert_int_equal(p->c->records->drain->pass_fsm.state,
+				 is_new ? DRAIN_PASS_RESTS : DRAIN_PASS_CLEAN);
+		core_free(p->c);
+	}
+}
+
+/* Clients are held up, but the peer has room */
+static void test_congestion_elsewhere(void **state)
+{
+	struct peer *p = peer_begin_owned();
+
+	(void)state;
+	p->c->wire->sessions.is_held_up = true;
+	core_leave(p->c, TIMEOUT_MS);
+	assert_int_equal(p->w.reads, 1);
+	core_free(p->c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_nobody),	   cmocka_unit_test(test_leave),
-		cmocka_unit_test(test_timeout),	   cmocka_unit_test(test_answer),
-		cmocka_unit_test(test_by_hand),	   cmocka_unit_test(test_short_beside_a_peer),
-		cmocka_unit_test(test_old_peer),   cmocka_unit_test(test_rsn_at_its_end),
-		cmocka_unit_test(test_kept_chain), cmocka_unit_test(test_peer_takes_nothing),
+		cmocka_unit_test(test_nobody),
+		cmocka_unit_test(test_leave),
+		cmocka_unit_test(test_timeout),
+		cmocka_unit_test(test_answer),
+		cmocka_unit_test(test_by_hand),
+		cmocka_unit_test(test_short_beside_a_peer),
+		cmocka_unit_test(test_old_peer),
+		cmocka_unit_test(test_rsn_at_its_end),
+		cmocka_unit_test(test_kept_chain),
+		cmocka_unit_test(test_peer_takes_nothing),
+		cmocka_unit_test(test_last_pass_meets_a_new_generation),
+		cmocka_unit_test(test_congestion_elsewhere),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -278,6 +278,8 @@ static void test_transfer_cannot_be_written(void **state)
 	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, COMMIT_REFUSED);
 	assert_int_equal(core_replace_lost(c, 1, 2, P_ID, records_of(8)), -EEXIST);
+	core_transfer_prepared(c, P_ID, 4); /* an earlier one */
+	assert_false(w.is_received);
 	assert_int_equal(
 	    peer_say(
 		c,
@@ -324,6 +326,7 @@ static void test_retired_node_does_nothing(void **state)
 	core_witness_answered(c, &(struct core_witness_answer){ .result = CORE_WITNESS_DONE });
 	core_push(c, A_ID, NAME, &w.header, NAME);
 	core_sweep_batch(c, A_ID, generation, &(struct core_sweep_entry){ .key = NAME }, 1);
+	db_missing(c, -EIO);
 	core_client_drained(c, 1);
 	core_traverse_read_end(c, 1, CORE_CHAIN_END, 0);
 	assert_int_equal(core_generation(c), generation);
@@ -498,6 +501,46 @@ static void test_send_queue_full(void **state)
 	core_free(c);
 }
 
+/* ---- commits that do not end ---- */
+
+static void test_commit_names_who_does_not_answer(void **state)
+{
+	struct core *c = watched(node_with_peer(&w));
+	struct core_waiters who;
+
+	(void)state;
+	core_commit(c, 1, 1, P_ID, records_of(8));
+	core_commit_checked(c, P_ID, w.checking, 0);
+	core_commit_waits(c, 1, &who);
+	assert_true(who.node_n == 1 && pnn_equal(who.node[0], PEER));
+	core_commit_waits(c, 2, &who);
+	assert_int_equal(who.node_n, 0);
+	core_free(c);
+}
+
+/* A file from ctdbd has records but no sequence number. Named 0 of a generation, it would pass for an empty one. */
+static void test_settled_commit_leaves_a_foreign_name(void **state)
+{
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	c->config.protocol = c->node[0]->protocol = PROTOCOL_DECIDED - 1;
+	w.content.tag = 5;
+	watched(c);
+	deliver(&w); /* RESTART, to report what the file has */
+	deliver(&w);
+	plan_in(&w, 1);
+	core_commit(c, 1, 1, P_ID, records_of(8));
+	core_commit_checked(c, P_ID, w.checking, 0);
+	core_membership(c, both, 1, ring); /* COMMIT is under way, and dropped */
+	deliver(&w);
+	plan_in(&w, 1);
+	deliver(&w);
+	assert_int_not_equal(w.applying, 0);
+	assert_true(content_is_same(&w.becomes, &w.content));
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -517,6 +560,8 @@ int main(void)
 		cmocka_unit_test(test_send_queue_full),
 		cmocka_unit_test(test_record_cannot_be_vacuumed),
 		cmocka_unit_test(test_new_record_finds_no_room),
+		cmocka_unit_test(test_commit_names_who_does_not_answer),
+		cmocka_unit_test(test_settled_commit_leaves_a_foreign_name),
 	};
 
 	return cmocka_run_group_tests_name("failures", tests, NULL, NULL);

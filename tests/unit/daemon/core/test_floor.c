@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <cmocka.h>
-#include "core_world.h"
+#include "core_peer.h"
 #include "daemon/core/replicas/floor.h"
 #include "lib/jenkins.h"
 #include "lib/payload.h"
@@ -209,6 +209,8 @@ static void test_loss_of_the_unknown(void **state)
 		deliver(&w);
 		(void)wait_for_request(&w);
 		assert_int_equal(reason_of(c), REASON_FIRST_START);
+		core_floors_status(c, &status);
+		assert_true(node_set_has(&status.awaited, pnn_of(1)));
 		assert_int_equal(core_accept_loss(c, P_ID), -EINVAL);
 		if (is_loss) {
 			assert_int_equal(core_accept_loss(c, CORE_ALL_DBS), 0);
@@ -241,12 +243,15 @@ static void test_holders_stay(void **state)
 
 static void test_only_first_commit_waits(void **state)
 {
+	struct core_waiters who;
 	struct world w;
 	struct core *c = serving(&w);
 
 	(void)state;
 	commit(&w, 6);
 	assert_int_equal(w.committed, 0);
+	core_commit_waits(c, 1, &who);
+	assert_true(who.node_n == 1 && who.node[0].v == 0); /* the leader */
 	witness_keeps(&w);
 	assert_int_equal(w.committed, 1);
 	commit(&w, 7);
@@ -400,6 +405,9 @@ static void test_loss_is_accepted_and_forgotten(void **state)
 	plan_in(&w, 1);
 	assert_int_equal(core_accept_loss(c, P_ID + 1), -ENOENT);
 	assert_int_equal(core_forget_loss(c, CORE_ALL_DBS), -ENOENT);
+	c->node[0]->protocol = PROTOCOL_FLOOR - 1;
+	assert_int_equal(core_accept_loss(c, P_ID), -EOPNOTSUPP);
+	c->node[0]->protocol = CORE_PROTOCOL_MAX;
 	loss_deliver(c, 0, P_ID);
 	assert_true(content_is_same(&core_floor(c, 0)->given_up.version, &newest));
 	assert_false(content_is_set(&core_floor(c, 0)->floor.version));
@@ -410,25 +418,121 @@ static void test_loss_is_accepted_and_forgotten(void **state)
 	core_free(c);
 }
 
-/* Another member may be able to read it */
-static void test_witness_does_not_answer(void **state)
+/* node1 starts alone, and has asked for the witness */
+static struct core *reading(struct world *w)
 {
-	struct world w;
-	struct core *c = node_cold(&w);
+	struct core *c = node_cold(w);
 
-	(void)state;
 	c->config.has_witness = true;
 	c->config.lock_timeout_ms = 5000;
 	core_left(c, (struct incarnation){ { 1 }, PEER_BOOT });
 	core_quorum(c, true, ring, two_nodes, 2);
 	core_membership(c, both, 1, ring);
-	deliver(&w);
+	deliver(w);
+	return c;
+}
+
+/* Another member may be able to read it */
+static void test_witness_does_not_answer(void **state)
+{
+	struct world w;
+	struct core *c = reading(&w);
+
+	(void)state;
 	w.now += 4999;
 	core_tick(c);
 	assert_int_equal(w.sent[0], MCAST_STATE);
 	w.now += 10;
 	core_tick(c);
 	assert_int_equal(w.sent[0], MCAST_LOCK_FAILED);
+	core_free(c);
+}
+
+static void test_witness_is_read_again_by_a_new_helper(void **state)
+{
+	struct world w;
+	struct core *c = reading(&w);
+
+	(void)state;
+	core_reclock_lost(c, "killed");
+	witness_answers(&w, CORE_WITNESS_DONE, stored);
+	assert_int_equal(w.sent[0], MCAST_WITNESS);
+	core_free(c);
+}
+
+/* A member that has given up the lead may have read an older table */
+static void test_only_the_leaders_witness_counts(void **state)
+{
+	struct world w;
+	struct core *c = node_joining(&w);
+	struct writer m = mcast_view(c, MCAST_WITNESS, 13 + stored.len);
+
+	(void)state;
+	writer_u64(&m, c->floors->attempt);
+	writer_u8(&m, true);
+	writer_block(&m, stored.p, stored.len);
+	peer_multicast(c, &m);
+	assert_null(c->floors->witness);
+	core_multicast(c, pnn_of(0), 1, slice_of(m.p, m.len));
+	assert_non_null(c->floors->witness);
+	core_free(c);
+}
+
+/* After an upgrade. Until the other members know of it, a cold start without this node would not ask it. */
+static void test_first_witness_is_announced(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	c->config.has_witness = true;
+	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
+	deliver(&w);
+	commit(&w, 1);
+	core_floors_saved(c, 0);
+	witness_keeps(&w);
+	assert_int_equal(w.sent[0], MCAST_RESTART);
+	assert_true(c->floors->table->has_witness);
+	core_floors_saved(c, 0);
+	assert_int_equal(w.committed, 1);
+	core_free(c);
+}
+
+/* No replica would ever reach that floor */
+static void test_floor_is_never_above_the_replica(void **state)
+{
+	struct world w;
+	struct core *c = serving(&w);
+
+	(void)state;
+	commit(&w, 6);
+	floor_packet(c, c->self, &(struct packet){ .type = PACKET_RAISE, .db_id = P_ID, .rsn = 7 });
+	assert_int_equal(core_floor(c, 0)->floor.version.seq, 6);
+	core_free(c);
+}
+
+static void test_loss_of_one_database_of_two(void **state)
+{
+	struct floor_table *one = floor_table_decode(stored), *two = floor_table_new(2);
+	struct writer table;
+	struct world w;
+	struct core *c;
+
+	(void)state;
+	*two = *one;
+	two->n = 2;
+	two->db[0] = two->db[1] = one->db[0];
+	two->db[1].name[0] = 'q';
+	table = floor_table_encode(two);
+	c = started(&w, NULL, slice_of(table.p, table.len));
+	plan_in(&w, 1);
+	loss_deliver(c, 0, P_ID);
+	assert_int_equal(core_accept_loss(c, P_ID), -ENOENT);
+	assert_int_equal(floor_find(c->floors->table, jenkins_db_id("q.tdb"))->floor.version.seq,
+			 5);
+	free(table.p);
+	free(two);
+	free(one);
 	core_free(c);
 }
 
@@ -450,6 +554,11 @@ int main(void)
 		cmocka_unit_test(test_restore_is_a_loss),
 		cmocka_unit_test(test_loss_is_accepted_and_forgotten),
 		cmocka_unit_test(test_witness_does_not_answer),
+		cmocka_unit_test(test_witness_is_read_again_by_a_new_helper),
+		cmocka_unit_test(test_only_the_leaders_witness_counts),
+		cmocka_unit_test(test_first_witness_is_announced),
+		cmocka_unit_test(test_floor_is_never_above_the_replica),
+		cmocka_unit_test(test_loss_of_one_database_of_two),
 	};
 
 	return cmocka_run_group_tests_name("floor", tests, NULL, NULL);

@@ -190,6 +190,8 @@ static void test_bad_arguments(void **state)
 	assert_int_equal(core_forward(c, PEER, slice_of("", CORE_MAX_RECORD + 1)), -EMSGSIZE);
 	assert_int_equal(core_floors_found(c, NAME), -EBADMSG);
 	assert_null(core_db_times(c, A_ID + 1));
+	core_node_kept_off(c, NOBODY, true);
+	assert_int_equal(c->membership->kept_off.n, 0);
 }
 
 /* More calls than there are spare waiters, for a key that is longer than the spare keystates hold */
@@ -215,6 +217,150 @@ static void test_message_to_the_active(void **state)
 	assert_int_equal(peer_heard(c, PACKET_MESSAGE), 1);
 }
 
+static void test_truncated_state(void **state)
+{
+	static struct states s;
+
+	(void)state;
+	core_revoked(c, (struct incarnation){ pnn_of(2), 100 }); /* so that it has a fact */
+	core_membership(c, both, 2, ring);
+	states_of(&s, &w, REASON_NONE);
+	for (size_t len = 0; len <= s.len; len++) {
+		core_multicast(c, PEER, 9, slice_of(s.theirs, len));
+		assert_int_equal(view_member(c, PEER)->has_state, len == s.len);
+	}
+}
+
+/* Each entry has a database's id first, and no past */
+static int history_in(uint32_t n, uint32_t db_id)
+{
+	static uint8_t buf[12 + 29 * CORE_MAX_DBS];
+	struct writer m = writer_of(buf, sizeof(buf));
+	struct cursor s = cursor_of(buf, 12 + 29 * (size_t)n);
+
+	writer_u64(&m, 1);
+	writer_u32(&m, n);
+	writer_u32(&m, db_id);
+	return parts_mcast(MCAST_HISTORY)->read(c, view_member(c, PEER), MCAST_HISTORY, &s);
+}
+
+static void test_history_in_parts(void **state)
+{
+	(void)state;
+	core_membership(c, both, 2, ring);
+	assert_int_equal(history_in(1, 7), 0);
+	assert_int_equal(history_in(CORE_MAX_DBS - 1, 8), 0);
+	assert_int_equal(history_in(1, 9), -EBADMSG);
+	assert_int_equal(view_member(c, PEER)->pasts[0].db_id, 7);
+	assert_int_equal(view_member(c, PEER)->pasts[1].db_id, 8);
+}
+
+/* A COMMIT that this node has not prepared would end the engine */
+static void test_commit_of_no_persistent_database(void **state)
+{
+	(void)state;
+	for (uint32_t is_unknown = 0; is_unknown < 2; is_unknown++) {
+		struct writer m = mcast_begin(c, MCAST_COMMIT, 17);
+
+		writer_u32(&m, core_generation(c));
+		writer_u32(&m, A_ID + is_unknown);
+		writer_u64(&m, 1);
+		peer_multicast(c, &m);
+		assert_int_equal(w.retired, 0);
+	}
+}
+
+/* The first plan that is delivered is a promise */
+static void test_second_plan(void **state)
+{
+	(void)state;
+	core_free(c);
+	c = node_joining(&w);
+	plan_in(&w, 1);
+	peer_keeps_out(c, REASON_TOPOLOGY);
+	assert_true(view_member(c, c->self)->is_planned);
+	assert_int_not_equal(c->view->plan_generation, PEER_GENERATION);
+}
+
+/* An old engine may still be in the group beside its successor. All members have to name that group alike. */
+static void test_two_engines_of_one_node(void **state)
+{
+	const struct core_member a[] = { both[0], both[1], { PEER, 10 } },
+				 b[] = { a[2], a[1], a[0] };
+	uint64_t group;
+
+	(void)state;
+	core_membership(c, a, 3, ring);
+	group = c->view->group;
+	core_membership(c, b, 3, ring);
+	assert_int_equal(c->view->group, group);
+}
+
+static void test_no_eviction_without_a_readable_state(void **state)
+{
+	(void)state;
+	core_membership(c, both, 2, ring);
+	view_member(c, PEER)->active_generation = core_generation(c);
+	assert_false(known_is_evicted(c, view_member(c, PEER)));
+}
+
+static uint8_t long_body[4 << 20];
+
+static int get_long(void *world, uint32_t db_id, struct slice key, struct record_header *h,
+		    struct slice *body)
+{
+	(void)world, (void)db_id, (void)key;
+	*h = w.header;
+	*body = slice_of(long_body, sizeof(long_body));
+	return 0;
+}
+
+static void reply_is_long(void *world, uint64_t client, uint32_t reqid, struct slice data)
+{
+	(void)world, (void)client, (void)reqid;
+	assert_int_equal(data.len, RECORD_HEADER_SIZE + sizeof(long_body));
+	assert_memory_equal(data.p + RECORD_HEADER_SIZE, long_body, sizeof(long_body));
+	w.replies++;
+}
+
+static void test_long_record_with_its_header(void **state)
+{
+	static struct core_ops ops;
+
+	(void)state;
+	ops = *c->ops;
+	ops.get = get_long;
+	ops.call_reply = reply_is_long;
+	c->ops = &ops;
+	assert_true(c->scratch_size < sizeof(long_body));
+	long_body[sizeof(long_body) - 1] = 1;
+	core_call(c, 1, 1, &(struct core_call){ A_ID, 0, CALL_FETCH_WITH_HEADER, NAME });
+	assert_int_equal(w.replies, 1);
+}
+
+static void forward_again(void *world, struct pnn from, struct slice data)
+{
+	const unsigned int n = ++w.messages;
+
+	(void)world;
+	if (n < 3)
+		assert_int_equal(core_forward(c, from, data), 0);
+	assert_int_equal(w.messages, n);
+}
+
+/* The engine answers a forwarded control while it gets it */
+static void test_own_packets_do_not_nest(void **state)
+{
+	static struct core_ops ops;
+
+	(void)state;
+	ops = *c->ops;
+	ops.forwarded = forward_again;
+	c->ops = &ops;
+	assert_int_equal(core_forward(c, c->self, NAME), 0);
+	assert_int_equal(w.messages, 3);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -230,6 +376,14 @@ int main(void)
 		TEST(test_bad_arguments),
 		TEST(test_many_calls_for_a_long_key),
 		TEST(test_message_to_the_active),
+		TEST(test_truncated_state),
+		TEST(test_history_in_parts),
+		TEST(test_commit_of_no_persistent_database),
+		TEST(test_second_plan),
+		TEST(test_two_engines_of_one_node),
+		TEST(test_no_eviction_without_a_readable_state),
+		TEST(test_long_record_with_its_header),
+		TEST(test_own_packets_do_not_nest),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

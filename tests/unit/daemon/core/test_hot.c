@@ -127,12 +127,21 @@ static void test_clients_and_long_keys(void **state)
 	assert_int_equal(hot[0].client[0], 77);
 }
 
+static void test_nothing_has_arrived(void **state)
+{
+	(void)state;
+	second_passes();
+	assert_int_equal(core_hot(c, hot, CORE_HOT_PEAKS), 0);
+	assert_int_equal(db->count.hottest, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_among_many, begin, end),
 		cmocka_unit_test_setup_teardown(test_cools_down, begin, end),
 		cmocka_unit_test_setup_teardown(test_clients_and_long_keys, begin, end),
+		cmocka_unit_test_setup_teardown(test_nothing_has_arrived, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

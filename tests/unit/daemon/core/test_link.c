@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <cmocka.h>
-#include "core_world.h"
+#include "core_peer.h"
 
 #define PEER_TIMEOUT 8000
 #define PROBE_BYTES  9216
@@ -469,6 +469,58 @@ static void test_verdict_waits_for_earlier_release(void **state)
 	core_free(c);
 }
 
+/* A LOCK_FAILED makes all members plan anew */
+static void test_next_plan_knows_of_the_missing_link(void **state)
+{
+	struct world w;
+	struct core *c = with_joiner(&w, REASON_NONE);
+	struct writer failed;
+
+	(void)state;
+	peer_links(c, true, false);
+	failed = mcast_view(c, MCAST_LOCK_FAILED, 4);
+	writer_u32(&failed, REASON_LOCK_HUNG);
+	peer_multicast(c, &failed);
+	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_NO_LINK);
+	core_free(c);
+}
+
+/* The leader sees only that the link is missing */
+static void test_kept_out_for_encrypting(void **state)
+{
+	(void)state;
+	for (int encrypts = 0; encrypts < 2; encrypts++) {
+		struct world w;
+		struct core *c = node_joining(&w);
+
+		c->config.encrypts = encrypts;
+		peer_keeps_out(c, REASON_NO_LINK);
+		peer_accepts(c);
+		assert_int_equal(reason_of(c), encrypts ? REASON_CANNOT_ENCRYPT : REASON_NO_LINK);
+		core_free(c);
+	}
+}
+
+/* Both nodes get a new one. The transport hears of the peer's, and the session stays. */
+static void test_new_addresses(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+	struct states s;
+
+	(void)state;
+	core_set_address(c, "127.0.0.1");
+	assert_int_not_equal(w.sent[0], MCAST_RESTART);
+	core_set_address(c, "127.0.0.2");
+	deliver(&w);
+	states_of(&s, &w, REASON_NONE);
+	states_in(c, &s);
+	assert_string_equal(c->node[1]->address, "127.0.0.2");
+	assert_int_equal(w.peers, 2);
+	assert_true(c->node[1]->is_connected);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -490,6 +542,9 @@ int main(void)
 		cmocka_unit_test(test_joiner_link_keeps_breaking),
 		cmocka_unit_test(test_probe_for_earlier_release),
 		cmocka_unit_test(test_verdict_waits_for_earlier_release),
+		cmocka_unit_test(test_next_plan_knows_of_the_missing_link),
+		cmocka_unit_test(test_kept_out_for_encrypting),
+		cmocka_unit_test(test_new_addresses),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -491,6 +491,26 @@ static void test_ends(void **state)
 	core_free(c);
 }
 
+/* The sanitizer finds what is left of the queue at the end */
+static void test_queue_ends_with_its_database(void **state)
+{
+	(void)state;
+	for (int is_closed = 0; is_closed < 2; is_closed++) {
+		struct world w;
+		struct core *c = begin(&w);
+
+		for (uint32_t n = 0; c->records->push_queue[PUSH_FOR_CLIENT].n == 0; n++)
+			core_push(c, a_id(), slice_of(&n, sizeof(n)), &w.header, slice_of(NULL, 0));
+		if (is_closed) { /* in the order of parts.c */
+			keystate_db_closed(c, db_get(c, a_id()));
+			push_db_closed(c, db_get(c, a_id()));
+		}
+		assert_int_equal(c->records->keys.n == 0, is_closed);
+		assert_int_equal(push_is_pending(c, c->records->push_number), !is_closed);
+		core_free(c);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -507,6 +527,7 @@ int main(void)
 		cmocka_unit_test(test_copy),
 		cmocka_unit_test(test_commit_waits),
 		cmocka_unit_test(test_ends),
+		cmocka_unit_test(test_queue_ends_with_its_database),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,7 +8,7 @@
 #include "core_peer.h"
 #include "daemon/core/records/vacuum.h"
 
-enum { SELF, PEER, HAS_IT = 2, DELAY_MS = 100, INTERVAL_MS = 1000 };
+enum { SELF, PEER, THIRD, HAS_IT = 2, DELAY_MS = 100, INTERVAL_MS = 1000 };
 
 static struct world w;
 static struct core *c;
@@ -20,8 +20,8 @@ static void say(struct packet p)
 	assert_int_equal(peer_say(c, p), CORE_TAKEN);
 }
 
-/* Two members whose recovery is over, and the call of a key with that lmaster */
-static void begin(uint32_t lmaster)
+/* Two members, and the call of a key with that lmaster */
+static void begin_recovering(uint32_t lmaster)
 {
 	static char key[16];
 	unsigned int i = 0;
@@ -31,9 +31,25 @@ static void begin(uint32_t lmaster)
 		snprintf(key, sizeof(key), "key%u", i++);
 		call = call_of(c, key);
 	} while (core_lmaster(c, call.db_id, call.key).v != lmaster);
+}
+
+static void recover(void)
+{
 	core_sweep_end(c, call.db_id, core_generation(c));
 	say((struct packet){ .type = PACKET_DONE });
 	assert_false(c->is_recovering);
+}
+
+static void begin(uint32_t lmaster)
+{
+	begin_recovering(lmaster);
+	recover();
+}
+
+static void tick_after(uint64_t ms)
+{
+	w.now += ms;
+	core_tick(c);
 }
 
 static void vacuum_after(uint64_t ms)
@@ -68,24 +84,33 @@ static void test_record_vanishes_during_a_revoke(void **state)
 	core_free(c);
 }
 
-/* The lmaster says that the record is here, and it is not. It has vanished only if no other node owns it (R9). */
+static const struct packet is_here = {
+	.type = PACKET_FORWARD, .orig = SELF, .rsn = 5, .forward = FORWARD_IS_DEFINITIVE
+};
+
+/* The lmaster says that the record of a call is here, and it is not */
+static void begin_missing(void)
+{
+	begin(PEER);
+	core_call(c, 1, 1, &call);
+	say(is_here);
+	assert_int_equal(peer_heard(c, PACKET_REQUEST), 1);
+}
+
+/* Step 1 of lost.c */
+static void search_begins(void)
+{
+	tick_after(1000);
+	assert_int_equal(peer_heard(c, PACKET_REQUEST), 1);
+}
+
+/* It has vanished only if no other node owns it (R9) */
 static void test_missing_record_is_elsewhere(void **state)
 {
-	const struct packet is_here = {
-		.type = PACKET_FORWARD, .orig = SELF, .rsn = 5, .forward = FORWARD_IS_DEFINITIVE
-	};
-
 	(void)state;
 	for (int has = 0; has <= HAS_IT; has += HAS_IT) {
-		begin(PEER);
-		core_call(c, 1, 1, &call);
-		say(is_here);
-		assert_int_equal(peer_heard(c, PACKET_REQUEST), 1);
-		for (int i = 0; peer_heard(c, PACKET_REQUEST) == 0; i++) {
-			assert_in_range(i, 0, 50);
-			w.now += 100;
-			core_tick(c);
-		}
+		begin_missing();
+		search_begins();
 		say(is_here);
 		assert_int_equal(peer_heard(c, PACKET_WHOHAS), 1);
 		say((struct packet){ .type = PACKET_HAS, .rsn = 6, .has = (uint8_t)has });
@@ -94,6 +119,75 @@ static void test_missing_record_is_elsewhere(void **state)
 		assert_int_equal(w.replies, 0);
 		core_free(c);
 	}
+}
+
+/* All have answered that they do not own it, but the verdict waits for the chain lock, behind this packet */
+static void verdict_behind(struct packet p)
+{
+	begin_missing();
+	search_begins();
+	say(is_here);
+	assert_int_equal(peer_heard(c, PACKET_WHOHAS), 1);
+	w.is_locked_outside = true;
+	say(p);
+	say((struct packet){ .type = PACKET_HAS });
+	w.is_locked_outside = false;
+	core_key_unlocked(c, call.db_id, call.key);
+	assert_int_equal(w.retired, 0);
+}
+
+static void test_missing_record_comes_before_the_verdict(void **state)
+{
+	(void)state;
+	verdict_behind((struct packet){
+	    .type = PACKET_GRANT, .rsn = 5, .data = { (const uint8_t *)"abc", 3 } });
+	assert_int_equal(w.replies, 1);
+	assert_int_equal(w.record_len, 3);
+	core_free(c);
+}
+
+/* The answers are older than the lmaster's last word, so the record may be on its way */
+static void test_lmaster_speaks_before_the_verdict(void **state)
+{
+	(void)state;
+	verdict_behind(is_here);
+	assert_int_equal(peer_heard(c, PACKET_WHOHAS), 1);
+	say((struct packet){ .type = PACKET_HAS });
+	assert_int_equal(w.retired, 1);
+	core_free(c);
+}
+
+/* Only the lmaster's word keeps other nodes from getting the record during the search */
+static void test_search_is_answered_by_a_former_owner(void **state)
+{
+	struct packet p = is_here;
+
+	(void)state;
+	begin_missing();
+	search_begins();
+	p.generation = core_generation(c);
+	p.db_id = call.db_id;
+	p.key = call.key;
+	parts_packet(c, pnn_of(THIRD), &p);
+	assert_int_equal(peer_heard(c, PACKET_WHOHAS), 0);
+	search_begins();
+	core_free(c);
+}
+
+/* What waits for the chain lock may be the record */
+static void test_no_search_behind_a_lock(void **state)
+{
+	(void)state;
+	begin_missing();
+	w.is_locked_outside = true;
+	say((struct packet){ .type = PACKET_GRANT, .rsn = 5 });
+	tick_after(1000);
+	assert_int_equal(peer_heard(c, PACKET_REQUEST), 0);
+	w.is_locked_outside = false;
+	core_key_unlocked(c, call.db_id, call.key);
+	assert_int_equal(w.replies, 1);
+	assert_int_equal(w.retired, 0);
+	core_free(c);
 }
 
 /* The stale records of the others may go only when this node's empty one is above them */
@@ -204,16 +298,66 @@ static void test_who_waits(void **state)
 	core_free(c);
 }
 
+static size_t nodes_waiting(void)
+{
+	struct core_waiters who;
+
+	core_waiters(c, call.db_id, call.key, &who);
+	return who.node_n;
+}
+
+/* For the search of a recovery, for a record that is on its way here, and for the lock in a past generation */
+static void test_which_nodes_wait(void **state)
+{
+	struct packet parked = is_here;
+
+	(void)state;
+	begin_recovering(SELF);
+	say((struct packet){ .type = PACKET_REQUEST, .orig = PEER });
+	assert_int_equal(nodes_waiting(), 1);
+	for (parked.orig = SELF; parked.orig <= THIRD; parked.orig++)
+		say(parked);
+	assert_int_equal(nodes_waiting(), 2);
+	w.is_locked_outside = true;
+	say((struct packet){ .type = PACKET_WHOHAS });
+	core_left(c, (struct incarnation){ { PEER }, PEER_BOOT });
+	core_membership(c, both, 1, ring);
+	deliver(&w);
+	plan_in(&w, 1);
+	assert_int_equal(nodes_waiting(), 0);
+	core_free(c);
+}
+
+/* The orphan waits for the next generation, and the engine does not spin meanwhile */
+static void test_holder_of_an_orphan_is_lost(void **state)
+{
+	(void)state;
+	begin_recovering(SELF);
+	location_offer(c, call.db_id, call.key, pnn_of(PEER), 5);
+	recover();
+	core_membership(c, both, 1, ring);
+	tick_after(10);
+	assert_int_equal(status().orphans, 1);
+	assert_true(location_deadline(c) > w.now);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_record_vanishes_during_a_revoke),
 		cmocka_unit_test(test_missing_record_is_elsewhere),
+		cmocka_unit_test(test_missing_record_comes_before_the_verdict),
+		cmocka_unit_test(test_lmaster_speaks_before_the_verdict),
+		cmocka_unit_test(test_search_is_answered_by_a_former_owner),
+		cmocka_unit_test(test_no_search_behind_a_lock),
 		cmocka_unit_test(test_erase_waits),
 		cmocka_unit_test(test_pass_is_stuck),
 		cmocka_unit_test(test_pass_waits_for_room),
 		cmocka_unit_test(test_new_record_is_above_an_orphan),
 		cmocka_unit_test(test_who_waits),
+		cmocka_unit_test(test_which_nodes_wait),
+		cmocka_unit_test(test_holder_of_an_orphan_is_lost),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

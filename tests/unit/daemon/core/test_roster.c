@@ -142,6 +142,41 @@ static void truncated_messages_are_refused(void **state)
 				 len < sizeof(whole) ? -EBADMSG : 0);
 }
 
+/* A plan without this node's engine says nothing about the nodes that are out of reach */
+static void forgets_only_by_its_own_plan(void **state)
+{
+	(void)state;
+	roster_group(&r, three, 2);
+	roster_planned(&r, list + 1, 1);
+	assert_int_equal(r.n, 1);
+	roster_planned(&r, list, 2);
+	assert_int_equal(r.n, 0);
+}
+
+/* It may have had to leave out an engine that the list lacks */
+static void nobody_while_the_roster_is_full(void **state)
+{
+	static struct incarnation all[ROSTER_MAX + 1];
+	bool is_over[ROSTER_MAX + 1] = { false };
+	uint8_t buf[ROSTER_MESSAGE];
+	struct writer w = writer_of(buf, sizeof(buf));
+
+	(void)state;
+	tells(1, 0);
+	roster_over(&r, all[ROSTER_MAX] = list[1]);
+	writer_u32(&w, 0);
+	writer_u32(&w, ROSTER_MAX);
+	for (size_t i = 0; i < ROSTER_MAX; i++) {
+		all[i] = (struct incarnation){ { 3 }, 200 + i };
+		writer_u32(&w, all[i].pnn.v);
+		writer_u64(&w, all[i].boot_id);
+	}
+	assert_int_equal(roster_message(&r, pnn_of(2), slice_of(w.p, w.len)), 0);
+	assert_false(roster_mark(&r, all, is_over, ROSTER_MAX + 1));
+	roster_over(&r, all[0]);
+	assert_true(roster_mark(&r, all, is_over, ROSTER_MAX + 1));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -152,6 +187,8 @@ int main(void)
 		cmocka_unit_test_setup(leaves_once, set_up),
 		cmocka_unit_test_setup(a_mark_counts_in_sight, set_up),
 		cmocka_unit_test_setup(truncated_messages_are_refused, set_up),
+		cmocka_unit_test_setup(forgets_only_by_its_own_plan, set_up),
+		cmocka_unit_test_setup(nobody_while_the_roster_is_full, set_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -536,6 +536,29 @@ static void only_a_failed_retiring_leaves_something_behind(void **state)
 		assert_int_equal(supervise_is_clean(why), why != REASON_RETIRE_FAILED);
 }
 
+static void a_reload_raises_the_limit_to_256_at_most(void **state)
+{
+	const struct supervise_config more = { .pnn = { 3 },
+					       .restart_limit = 1000,
+					       .restart_window_ms = 3600000 };
+	struct fake f;
+
+	(void)state;
+	begin_running(&f);
+	supervise_configure(f.s, &more);
+	for (int i = 0; i <= 256; i++) {
+		assert_string_equal(supervise_state_name(f.s), "running");
+		f.did[0] = '\0';
+		supervise_engine_ended(f.s, REASON_NONE);
+		supervise_retired(f.s, true);
+		if (supervise_state(f.s) == SUPERVISE_RESTARTING)
+			wait_deadline(&f);
+		if (i < 256)
+			engine_up(&f);
+	}
+	end(&f, "RVXrestart-limit");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -561,6 +584,7 @@ int main(void)
 		cmocka_unit_test(without_corosync_the_engine_is_killed_and_retired),
 		cmocka_unit_test(without_corosync_a_pause_ends_the_daemon),
 		cmocka_unit_test(only_a_failed_retiring_leaves_something_behind),
+		cmocka_unit_test(a_reload_raises_the_limit_to_256_at_most),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
