@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
 #include "daemon/common/tdb_rc.h"
+#include "lib/fd.h"
 #include "store_judge.h"
 #include "sync.h"
 
@@ -141,19 +142,11 @@ static void mend_take(void *arg, size_t at, size_t len, unsigned int turn)
 static int mend_zero(int fd, size_t at, size_t len)
 {
 	static const uint8_t zero[65536];
+	int rc = lseek(fd, (off_t)at, SEEK_SET) < 0 ? -errno : 0;
 
-	while (len > 0) {
-		size_t n = len < sizeof(zero) ? len : sizeof(zero);
-		ssize_t rc = pwrite(fd, zero, n, (off_t)at);
-
-		if (rc < 0 && errno == EINTR)
-			continue;
-		if (rc <= 0)
-			return rc < 0 ? -errno : -EIO;
-		at += (size_t)rc;
-		len -= (size_t)rc;
-	}
-	return 0;
+	for (size_t done = 0; done < len && rc == 0; done += sizeof(zero))
+		rc = fd_write(fd, zero, len - done < sizeof(zero) ? len - done : sizeof(zero));
+	return rc;
 }
 
 static int mend_turns(int fd, const struct mend *m)

@@ -46,7 +46,7 @@
 
 enum {
 	WORD = sizeof(uint32_t), /* pieces and their lengths are aligned to that */
-	LOOKS = 64,		 /* how often each byte of lost space is looked at, at most */
+	LOOKS = 64,		 /* the search in lost space may read 64 times the file's size */
 };
 #define RECOVERY_INVALID 0U
 #define PAD		 0x42424242U
@@ -343,12 +343,11 @@ static uint64_t forgotten_area(struct judge *j, uint64_t at, uint64_t fill, uint
 {
 	struct piece p;
 
-	for (uint64_t q = fill; q < end && j->looks > 0; q += WORD, j->looks--) {
+	for (uint64_t q = fill; q < end && j->looks > 0; q += WORD) {
+		j->looks--;
 		*over = area_end(j, q, end, &p);
 		if (*over != 0 && p.key_len >= at && p.key_len <= fill && is_rolled_back(j, q, &p))
 			return q;
-		if (j->looks == 0)
-			break;
 	}
 	return 0;
 }
@@ -395,7 +394,6 @@ static void lost_look(struct judge *j, uint64_t begin, uint64_t end)
 		return;
 	j->v->lost_n++;
 	j->v->lost_bytes += end - begin;
-	j->looks = j->size / WORD * LOOKS;
 	while (begin < end) {
 		uint64_t over = end % WORD == 0 ? lost_explain(j, begin, end) : 0;
 
@@ -430,6 +428,7 @@ static int spans_look(struct judge *j)
 		end = j->span[i].end;
 	}
 	end = pieces_begin(j);
+	j->looks = (uint64_t)j->size / WORD * LOOKS;
 	for (size_t i = 0; i < j->span_n; i++) {
 		lost_look(j, end, j->span[i].begin);
 		end = j->span[i].end;

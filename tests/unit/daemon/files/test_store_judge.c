@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include "daemon/common/tdb_header.h"
 #include "daemon/files/mend.h"
 
 enum { KILLS = 40 };
@@ -212,6 +213,48 @@ static void test_not_rolled_back(void **state)
 	tdb_close(tdb);
 }
 
+/* Judges a file with gaps between free pieces. Each gap ends with the recovery area of a commit that was rolled back, and
+ * before that has headers of areas that seem to reach to its end. */
+static uint64_t odd_bytes_with_decoys(uint32_t gaps, uint32_t decoys)
+{
+	enum { WORD = 4, PIECE = sizeof(struct piece), SAVED = 4 * WORD };
+	static uint32_t file[1 << 17];
+	uint32_t at = TDB_HEADER_BYTES + 2 * WORD, link = TDB_HEADER_BYTES;
+	struct store_verdict v;
+
+	memset(file, 0, sizeof(file));
+	file[TDB_VERSION_OFFSET / WORD] = TDB_VERSION_NUMBER;
+	file[TDB_HASH_OFFSET / WORD] = 1;
+	for (uint32_t gap = 0; gap < gaps; gap++) {
+		const uint32_t old_end = at, end = at + WORD + (decoys + 1) * PIECE + SAVED;
+
+		file[at / WORD] = 1; /* no fill */
+		for (at += WORD; at < end - SAVED; at += PIECE)
+			memcpy(
+			    &file[at / WORD],
+			    &(struct piece){ 0, end - at - PIECE, old_end, end - at - PIECE, 0, 0 },
+			    PIECE);
+		file[at / WORD + 1] = WORD; /* it has saved the file's first word */
+		memcpy(&file[end / WORD], &(struct piece){ .magic = PIECE_FREE }, PIECE);
+		file[link / WORD] = end;
+		link = end;
+		at = end + PIECE;
+	}
+	assert_int_equal(store_judge(file, at, &v, NULL), 0);
+	assert_int_equal(v.lost_n, gaps);
+	return v.odd_bytes;
+}
+
+/* The search takes linear time, also in many gaps. What it has not reached by then may have lost records. */
+static void test_search_is_bounded(void **state)
+{
+	(void)state;
+	assert_int_equal(odd_bytes_with_decoys(1, 10), 0);
+	assert_int_equal(odd_bytes_with_decoys(50, 10), 0);
+	assert_int_not_equal(odd_bytes_with_decoys(1, 1000), 0);
+	assert_int_not_equal(odd_bytes_with_decoys(50, 200), 0);
+}
+
 static void wait_us(long us)
 {
 	nanosleep(&(struct timespec){ .tv_nsec = us * 1000 }, NULL);
@@ -292,7 +335,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_good),	       cmocka_unit_test(test_lost_space),
 		cmocka_unit_test(test_rolled_back),    cmocka_unit_test(test_not_rolled_back),
-		cmocka_unit_test(test_killed_commits),
+		cmocka_unit_test(test_killed_commits), cmocka_unit_test(test_search_is_bounded),
 	};
 
 	return cmocka_run_group_tests(tests, judge_setup, judge_teardown);
