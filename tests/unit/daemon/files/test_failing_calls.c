@@ -18,6 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/common/tdb_header.h"
 #include "daemon/files/aside.h"
 #include "daemon/files/checksum.h"
 #include "daemon/files/history_file.h"
@@ -26,6 +27,7 @@
 #include "daemon/files/store_judge.h"
 #include "daemon/files/wal.h"
 #include "daemon/worker/worker_commit.h"
+#include "daemon/worker/worker_past.h"
 #include "failing_call.h"
 
 #define FILE_NAME "p.tdb.0"
@@ -191,6 +193,25 @@ static void with_damaged_checkpoint(void)
 	at_3();
 	file_close();
 	assert_int_equal(truncate(FILE_NAME WAL_CHECKPOINT_SUFFIX, 200), 0);
+}
+
+/* libtdb's last step of growth ends one byte below 4 GiB (tdb_expand_adjust()), here with the recovery area */
+static void with_unaligned_checkpoint(void)
+{
+	struct store_verdict v;
+	uint32_t at, len;
+	int fd;
+
+	after_power_loss();
+	at = tdb_word(first, TDB_RECOVERY_OFFSET);
+	len = tdb_word(first, at + offsetof(struct piece, len)) + 3;
+	assert_int_equal(at + sizeof(struct piece) + len, first_len + 3);
+	fd = open(FILE_NAME WAL_CHECKPOINT_SUFFIX, O_RDWR);
+	assert_int_equal(pwrite(fd, &len, sizeof(len), (off_t)(at + offsetof(struct piece, len))),
+			 sizeof(len));
+	assert_int_equal(ftruncate(fd, (off_t)first_len + 3), 0);
+	assert_int_equal(store_judge_file(fd, &v, NULL), -EBADMSG);
+	assert_int_equal(close(fd), 0);
 }
 
 /* The file is whole, but lacks the last commit */
@@ -383,6 +404,29 @@ static bool is_noted(int rc)
 	return history_file_read(FILE_NAME, &found) == 0 && (rc != 0 || found.n == 1);
 }
 
+static void with_history(void)
+{
+	static const struct history_note present = { .n = 1,
+						     .content = { { .generation = 1, .tag = 1 } } };
+
+	at_1();
+	assert_int_equal(history_file_write(FILE_NAME, &present), 0);
+}
+
+static int note_next(void)
+{
+	return worker_note(tdb, FILE_NAME, &(struct history_of){ .generation = 2, .tag = 2 });
+}
+
+/* The transaction may never come, so the file's present content has to stay in the note */
+static bool is_next_noted(int rc)
+{
+	static struct history_note found;
+
+	return history_file_read(FILE_NAME, &found) == 0 && history_find(&found, 1, 1) != NULL &&
+	       (rc != 0 || history_find(&found, 2, 2) != NULL);
+}
+
 static const struct job {
 	const char *name;
 	void (*prepare)(void);
@@ -396,6 +440,7 @@ static const struct job {
 	{ "a commit that ends a log", at_3, commit_4_whole, is_committed, 0 },
 	{ "a recovery", after_power_loss, recover, is_recovered, 0 },
 	{ "a recovery of an empty file", with_empty_file, recover, is_recovered, 0 },
+	{ "a recovery at the largest size", with_unaligned_checkpoint, recover, is_recovered, 0 },
 	{ "a recovery of a later file", at_4_beside_log, recover, keeps_both, 0 },
 	{ "a recovery without a checkpoint", without_checkpoint, recover, is_found_damaged,
 	  -EBADMSG },
@@ -412,6 +457,7 @@ static const struct job {
 	{ "computing a checksum", without_checksum, sum_get, is_summed, 0 },
 	{ "mending", with_traces, mend, is_mended, 0 },
 	{ "noting a history", at_1, note, is_noted, 0 },
+	{ "noting the next one", with_history, note_next, is_next_noted, 0 },
 };
 
 /* ---- */

@@ -5,6 +5,9 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "daemon/common/fatal.h"
 
 static bool is_committer_idle(struct world *w)
 {
@@ -101,6 +104,33 @@ static void test_workers_killed(void **state)
 	assert_int_equal(w->core.rc, -EIO);
 	assert_int_equal(tdb_transaction_cancel(store_db_by_id(w->engine.store, P)->tdb), 0);
 	assert_int_equal(apply(w, 3, 9, 7), 0);
+}
+
+static void on_fatal(void *arg, enum reason why, const char *text)
+{
+	(void)arg;
+	_exit(why != REASON_ENGINE_RESTARTING || strstr(text, "version of p.tdb") == NULL);
+}
+
+/* libtdb reports a failed lock as a missing record. With version 0, any other node's replica would win. */
+static void test_version_cannot_be_read(void **state)
+{
+	struct world *w = *state;
+	int status;
+	pid_t pid;
+
+	assert_int_equal(opened(w).tag, 0);
+	assert_int_equal(apply(w, 1, 9, 7), 0);
+	pid = fork();
+	if (pid == 0) {
+		fatal_ways_set(&(struct fatal_ways){ .on_fatal = on_fatal });
+		(void)close(
+		    tdb_fd(store_db_by_id(w->engine.store, P)->tdb)); /* the mapping stays */
+		(void)content_of(w);
+		_exit(2);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
 }
 
 /* Without its past on disk nothing is written */
@@ -216,9 +246,10 @@ static void test_parser(void **state)
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
-		WORLD(test_stopped_between), WORLD(test_worker_killed),
-		WORLD(test_workers_killed),  WORLD(test_note_fails),
-		WORLD(test_damaged_note),    cmocka_unit_test(test_parser),
+		WORLD(test_stopped_between),	    WORLD(test_worker_killed),
+		WORLD(test_workers_killed),	    WORLD(test_note_fails),
+		WORLD(test_damaged_note),	    cmocka_unit_test(test_parser),
+		WORLD(test_version_cannot_be_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
