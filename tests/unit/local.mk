@@ -85,7 +85,10 @@ unit_tests += tests/unit/tools/test_health_rounds
 unit_tests += tests/unit/tools/test_manual
 unit_tests += tests/unit/tools/test_migrate
 unit_tests += tests/unit/tools/test_report
+unit_tests += tests/unit/tools/test_restore_calls
 unit_tests += tests/unit/tools/test_restore_commit
+unit_tests += tests/unit/tools/test_restore_plan
+unit_tests += tests/unit/tools/test_snapshot
 unit_tests += tests/unit/tools/test_status_text
 unit_tests += tests/unit/tools/test_supervisor_act
 
@@ -205,9 +208,15 @@ tests_unit_daemon_engine_addresses_test_conn_share_SOURCES = tests/unit/daemon/e
 tests_unit_daemon_engine_addresses_test_kernel_watch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=recvmsg
 tests_unit_lib_test_codec_SOURCES = tests/unit/lib/test_codec.c tests/fuzz/decode_all.c tests/fuzz/decode_all.h
 tests_unit_lib_test_libcotdb_LDADD = libcotdb.la libcotdb-base.a $(CMOCKA_LIBS)
-tests_unit_daemon_files_test_failing_calls_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+failing_call_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=reallocarray
+tests_unit_daemon_files_test_failing_calls_LDFLAGS = $(failing_call_ldflags)
 tests_unit_daemon_files_test_failing_calls_LDADD = $(LDADD) -ldl
 tests_unit_daemon_files_test_failing_calls_SOURCES = tests/unit/daemon/files/test_failing_calls.c \
+	tests/unit/daemon/files/failing_call.c tests/unit/daemon/files/failing_call.h
+tests_unit_tools_test_restore_calls_LDFLAGS = $(failing_call_ldflags) \
+	-Wl,--wrap=cotdb_attach,--wrap=cotdb_control,--wrap=cotdb_pnn
+tests_unit_tools_test_restore_calls_LDADD = $(LDADD) -ldl
+tests_unit_tools_test_restore_calls_SOURCES = tests/unit/tools/test_restore_calls.c \
 	tests/unit/daemon/files/failing_call.c tests/unit/daemon/files/failing_call.h
 # with a short log
 tests_unit_daemon_files_test_wal_power_CPPFLAGS = $(AM_CPPFLAGS) -DWAL_BYTES=32768U

@@ -35,6 +35,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/commands/version.c \
 	tools/cotdb/db/args.c \
 	tools/cotdb/db/archive.c tools/cotdb/db/archive.h \
+	tools/cotdb/db/array.h \
 	tools/cotdb/db/backup_file.c tools/cotdb/db/backup_file.h \
 	tools/cotdb/db/backup_target.c tools/cotdb/db/backup_target.h \
 	tools/cotdb/db/backup_write.c tools/cotdb/db/backup_write.h \

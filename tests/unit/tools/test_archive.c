@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 #include <cmocka.h>
+#include "tools/common/tar.h"
 #include "tools/cotdb/db/archive.h"
 #include "tools/cotdb/db/backup_write.h"
 
@@ -217,6 +218,28 @@ static void test_a_later_format_is_named(void **state)
 	close(a.fd);
 }
 
+static void test_limits(void **state)
+{
+	const struct tar_header other = tar_header("", "other", 0, 0);
+	struct archive a = { .fd = memfd_create("archive", MFD_CLOEXEC) };
+	struct archive_reading reading = { .progress = NULL };
+	char name[16];
+
+	(void)state;
+	for (unsigned int i = 0; i <= ARCHIVE_MAX_DATABASES; i++) {
+		(void)snprintf(name, sizeof(name), "%u.tdb", i);
+		assert_int_equal(archive_add(&a, name), i < ARCHIVE_MAX_DATABASES ? 0 : -E2BIG);
+	}
+	assert_int_equal(archive_member_begin(&a, a.member, 8ULL << 30),
+			 -EFBIG); /* for tar's header */
+	archive_free(&a);
+	for (unsigned int i = 0; i < 8 * ARCHIVE_MAX_DATABASES + 1; i++)
+		assert_int_equal(write(a.fd, &other, sizeof(other)), sizeof(other));
+	assert_int_equal(archive_read(&a, &reading), -EBADMSG);
+	assert_non_null(strstr(reading.why, "too many files"));
+	close(a.fd);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -226,6 +249,7 @@ int main(void)
 		cmocka_unit_test(test_names_that_no_database_has),
 		cmocka_unit_test(test_a_member_of_another_database_is_refused),
 		cmocka_unit_test(test_a_later_format_is_named),
+		cmocka_unit_test(test_limits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -30,17 +30,21 @@ static int bytes_skip(struct backup *b, uint64_t len)
 static int backup_begin(struct backup *b, int fd, uint64_t offset, uint64_t len_bytes)
 {
 	struct backup_file_header h;
+	int rc;
 
 	*b = (struct backup){ .file = fd >= 0 ? fdopen(fd, "r") : NULL };
 	if (b->file == NULL) {
-		int rc = -errno;
-
+		rc = -errno;
 		if (fd >= 0)
 			(void)close(fd);
 		return rc;
 	}
-	if (len_bytes < sizeof(h) || fseeko(b->file, (off_t)offset, SEEK_SET) != 0 ||
-	    bytes_read(b, &h, sizeof(h)) != 0 || h.version != BACKUP_VERSION)
+	if (len_bytes < sizeof(h))
+		return -ENOMSG;
+	rc = fseeko(b->file, (off_t)offset, SEEK_SET) == 0 ? bytes_read(b, &h, sizeof(h)) : -errno;
+	if (rc != 0)
+		return rc;
+	if (h.version != BACKUP_VERSION)
 		return -ENOMSG;
 	if (memchr(h.database, '\0', sizeof(h.database)) == NULL)
 		return -EBADMSG;
@@ -55,10 +59,11 @@ static int backup_begin(struct backup *b, int fd, uint64_t offset, uint64_t len_
 int backup_open(struct backup *b, const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	struct stat st;
-	bool is_file = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode);
+	struct stat st = { .st_size = 0 };
+	int error = fd >= 0 && fstat(fd, &st) != 0 ? -errno : 0;
+	int rc = backup_begin(b, fd, 0, S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0);
 
-	return backup_begin(b, fd, 0, is_file ? (uint64_t)st.st_size : 0);
+	return error != 0 ? error : rc;
 }
 
 int backup_open_part(struct backup *b, int fd, uint64_t offset, uint64_t len_bytes)
@@ -132,6 +137,8 @@ int backup_check(struct backup *b)
 	uint64_t bytes = 0;
 	int rc;
 
+	if (at < 0)
+		return -errno;
 	while ((rc = backup_next(&ahead)) > 0) {
 		bytes += sizeof(struct backup_record_header) + ahead.unread;
 		if (bytes > UINT32_MAX || ahead.unread > CTDB_MAX_PACKET)

@@ -21,6 +21,7 @@
 #include "daemon/files/checksum.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/common/tdb_header.h"
+#include "lib/fd.h"
 #include "lib/jenkins.h"
 #include "lib/cotdb.h"
 #include "lib/payload.h"
@@ -240,39 +241,50 @@ tdb_silent(struct tdb_context *tdb, enum tdb_debug_level level, const char *form
 	(void)tdb, (void)level, (void)format;
 }
 
-static int tdb_read_all(struct content *c, const char *path, char *why, size_t why_size)
+static int copy_open(const char *path, struct tdb_context **tdb, char *why, size_t why_size)
 {
 	const struct tdb_logging_context log = { .log_fn = tdb_silent };
-	struct walk w = { .c = c };
-	struct tdb_context *tdb =
-	    tdb_open_ex(path, 0, TDB_NOLOCK | TDB_NOSYNC, O_RDWR, 0, &log, NULL);
 
-	if (tdb == NULL || tdb_traverse_read(tdb, tdb_record, &w) < 0)
-		w.rc = w.rc != 0 ? w.rc : -EBADMSG;
-	if (tdb != NULL)
-		(void)tdb_close(tdb);
-	if (w.has_no_header) {
-		w.rc = -EBADMSG;
-		(void)snprintf(why, why_size,
-			       "its records have no CTDB headers: it is from a non-clustered "
-			       "Samba; convert it with ltdbtool convert");
-	} else if (w.rc == -EBADMSG) {
-		(void)snprintf(why, why_size, "libtdb cannot read it");
-	}
-	return w.rc;
+	errno = 0;
+	*tdb = tdb_open_ex(path, 0, TDB_NOLOCK | TDB_NOSYNC, O_RDWR, 0, &log, NULL);
+	if (*tdb != NULL)
+		return 0;
+	if (errno != 0 && errno != EIO && errno != EINVAL) /* as libtdb refuses a header */
+		return -errno;
+	(void)snprintf(why, why_size, "libtdb cannot read it");
+	return -EBADMSG;
 }
 
-/* A commit was under way when the file was copied: libtdb rolls it back, by what is saved in the
- * recovery area and is not looked at by it. Whether there is one, and it can be done: each saved
- * piece is { u32 place, u32 length, bytes }. */
+static int tdb_read_all(struct content *c, const char *path, char *why, size_t why_size)
+{
+	struct walk w = { .c = c };
+	struct tdb_context *tdb;
+	int rc = copy_open(path, &tdb, why, why_size);
+
+	if (rc != 0)
+		return rc;
+	rc = tdb_traverse_read(tdb, tdb_record, &w) < 0 ? -EIO : w.rc;
+	(void)tdb_close(tdb);
+	if (!w.has_no_header)
+		return rc;
+	(void)snprintf(why, why_size,
+		       "its records have no CTDB headers: it is from a non-clustered "
+		       "Samba; convert it with ltdbtool convert");
+	return -EBADMSG;
+}
+
+/* Whether a commit was under way when the file was copied, and libtdb may roll it back. It trusts the recovery area
+ * (tdb_transaction_recover()), in which each saved piece is { u32 place, u32 length, bytes }. With another byte order or
+ * with mutexes, it would look for the area elsewhere. */
 static bool has_rollback(struct slice file)
 {
 	enum { WORD = 4, DATA_LEN = 3 * WORD, MAGIC = 5 * WORD, PIECE = 6 * WORD };
 	uint32_t at = tdb_word(file.p, TDB_RECOVERY_OFFSET), place, len;
 	struct cursor c;
 
-	if (at < TDB_HEADER_BYTES || file.len < PIECE || at > file.len - PIECE ||
-	    tdb_word(file.p, at + MAGIC) != PIECE_RECOVERY ||
+	if (tdb_word(file.p, TDB_VERSION_OFFSET) != TDB_VERSION_NUMBER ||
+	    (tdb_word(file.p, TDB_FLAGS_OFFSET) & TDB_HAS_MUTEXES) != 0 || at < TDB_HEADER_BYTES ||
+	    at > file.len - PIECE || tdb_word(file.p, at + MAGIC) != PIECE_RECOVERY ||
 	    tdb_word(file.p, at + DATA_LEN) > file.len - at - PIECE)
 		return false;
 	c = cursor_of(file.p + at + PIECE, tdb_word(file.p, at + DATA_LEN));
@@ -291,11 +303,16 @@ static uint32_t tdb_file_flags(struct slice file)
 	return tdb_word(file.p, TDB_RWLOCKS_OFFSET) == 0 ? CTDB_DB_PERSISTENT : 0;
 }
 
-static int file_judge(struct slice file, char *why, size_t why_size)
+/* is_final: libtdb gets the file next */
+static int file_judge(struct slice file, bool is_final, char *why, size_t why_size)
 {
 	struct store_verdict v = { 0 };
 	int rc = store_judge(file.p, file.len, &v, NULL);
 
+	if (rc == 0 && is_final && v.is_rollback_due) {
+		rc = -EBADMSG;
+		v.why = "an interrupted commit cannot be rolled back";
+	}
 	if (rc == -EBADMSG)
 		(void)snprintf(why, why_size, "the file is damaged: %s", v.why);
 	return rc;
@@ -303,36 +320,37 @@ static int file_judge(struct slice file, char *why, size_t why_size)
 
 static int content_of_tdb(struct content *c, int fd, struct slice file, char *why, size_t why_size)
 {
-	const struct tdb_logging_context log = { .log_fn = tdb_silent };
 	char path[32];
-	struct stat st;
 	int rc;
 
 	c->flags = tdb_file_flags(file);
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	if (has_rollback(file)) {
-		struct tdb_context *tdb =
-		    tdb_open_ex(path, 0, TDB_NOLOCK | TDB_NOSYNC, O_RDWR, 0, &log, NULL);
+	if (has_rollback(file)) { /* which leaves the file's length as it is */
+		struct tdb_context *tdb;
 
-		if (tdb != NULL)
-			(void)tdb_close(tdb);
-		if (fstat(fd, &st) != 0 || st.st_size < (off_t)TDB_HEADER_BYTES)
-			return -EIO;
-		if ((size_t)st.st_size < file.len) /* it was shortened to what it was */
-			file.len = (size_t)st.st_size;
+		rc = copy_open(path, &tdb, why, why_size);
+		if (rc != 0)
+			return rc;
+		(void)tdb_close(tdb);
 	}
-	rc = file_judge(file, why, why_size);
+	rc = file_judge(file, true, why, why_size);
 	return rc != 0 ? rc : tdb_read_all(c, path, why, why_size);
 }
 
-static bool head_read(int fd, uint8_t head[TDB_HEADER_BYTES])
+/* -EBADMSG: it is no TDB file */
+static int head_read(int fd, uint8_t head[TDB_HEADER_BYTES])
 {
-	return pread(fd, head, TDB_HEADER_BYTES, 0) == (ssize_t)TDB_HEADER_BYTES &&
-	       memcmp(head, TDB_MAGIC_TEXT, sizeof(TDB_MAGIC_TEXT)) == 0;
+	ssize_t n = pread(fd, head, TDB_HEADER_BYTES, 0);
+
+	if (n < 0)
+		return -errno;
+	return n == TDB_HEADER_BYTES && memcmp(head, TDB_MAGIC_TEXT, sizeof(TDB_MAGIC_TEXT)) == 0
+		   ? 0
+		   : -EBADMSG;
 }
 
 /* Refuses what is not worth a copy in memory */
-static int file_check(int fd, char *why, size_t why_size)
+static int file_check(int fd, size_t *len_bytes, char *why, size_t why_size)
 {
 	uint8_t head[TDB_HEADER_BYTES];
 	struct stat st;
@@ -344,13 +362,14 @@ static int file_check(int fd, char *why, size_t why_size)
 		return -errno;
 	if (!S_ISREG(st.st_mode))
 		return S_ISDIR(st.st_mode) ? -EISDIR : -EINVAL;
-	len = (size_t)st.st_size;
-	if (!head_read(fd, head)) {
+	*len_bytes = len = (size_t)st.st_size;
+	rc = len >= TDB_HEADER_BYTES ? head_read(fd, head) : -EBADMSG;
+	if (rc == -EBADMSG)
 		(void)snprintf(why, why_size, "%s",
 			       len == 0 ? "the file is empty"
 					: "it is neither a TDB file nor a backup by ctdb backupdb");
-		return -EBADMSG;
-	}
+	if (rc != 0)
+		return rc;
 	if (st.st_size > FILE_MAX_BYTES)
 		return -EFBIG;
 	if (len <= SMALL_BYTES)
@@ -358,7 +377,8 @@ static int file_check(int fd, char *why, size_t why_size)
 	p = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0);
 	if (p == MAP_FAILED) /* not on every filesystem; the copy is judged anyway */
 		return 0;
-	rc = has_rollback(slice_of(p, len)) ? 0 : file_judge(slice_of(p, len), why, why_size);
+	rc =
+	    has_rollback(slice_of(p, len)) ? 0 : file_judge(slice_of(p, len), false, why, why_size);
 	(void)munmap(p, len);
 	return rc;
 }
@@ -370,7 +390,7 @@ int content_outline_tdb(int fd, uint64_t harmless_bytes, uint32_t *flags, uint64
 	struct stat st;
 	int rc;
 
-	if (fstat(fd, &st) != 0 || st.st_size > FILE_MAX_BYTES || !head_read(fd, head))
+	if (fstat(fd, &st) != 0 || st.st_size > FILE_MAX_BYTES || head_read(fd, head) != 0)
 		return -EBADMSG;
 	*flags = tdb_file_flags(slice_of(head, sizeof(head)));
 	/* Most of a long file may be free */
@@ -379,44 +399,42 @@ int content_outline_tdb(int fd, uint64_t harmless_bytes, uint32_t *flags, uint64
 	return 0;
 }
 
-/* All of the file in memory that nobody else has: a descriptor, or -errno */
-static int file_copy(int from, size_t *len)
+/* Copies the file to fd, which is in memory that nobody else has */
+static int content_of_copy(struct content *c, int from, int fd, size_t len, char *why,
+			   size_t why_size)
 {
-	int to = memfd_create("cotdb-content", MFD_CLOEXEC), rc = to >= 0 ? 0 : -errno;
-	static char part[1U << 16];
+	void *p = ftruncate(fd, (off_t)len) == 0
+		      ? mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)
+		      : MAP_FAILED;
 	ssize_t n;
+	int rc;
 
-	while (rc == 0 && (n = read(from, part, sizeof(part))) != 0) {
-		if (n < 0 || write(to, part, (size_t)n) != n)
-			rc = errno != 0 ? -errno : -EIO;
-		else if ((*len += (size_t)n) > FILE_MAX_BYTES)
-			rc = -EFBIG;
-	}
-	if (rc == 0 && *len < TDB_HEADER_BYTES)
-		rc = -EIO;
-	if (rc != 0 && to >= 0)
-		(void)close(to);
-	return rc != 0 ? rc : to;
+	if (p == MAP_FAILED)
+		return -errno;
+	n = fd_read(from, p, len);
+	rc = n < 0	       ? (int)n
+	     : (size_t)n < len ? -EIO
+			       : content_of_tdb(c, fd, slice_of(p, len), why, why_size);
+	(void)munmap(p, len);
+	return rc;
 }
 
-static int content_of_copy(struct content *c, const char *path, char *why, size_t why_size)
+static int content_of_tdb_file(struct content *c, const char *path, char *why, size_t why_size)
 {
-	int from = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY), fd, rc;
+	int from = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY), rc;
 	size_t len = 0;
-	void *p;
 
 	if (from < 0)
 		return -errno;
-	rc = file_check(from, why, why_size);
-	fd = rc == 0 ? file_copy(from, &len) : rc;
+	rc = file_check(from, &len, why, why_size);
+	if (rc == 0) {
+		int fd = memfd_create("cotdb-content", MFD_CLOEXEC);
+
+		rc = fd >= 0 ? content_of_copy(c, from, fd, len, why, why_size) : -errno;
+		if (fd >= 0)
+			(void)close(fd);
+	}
 	(void)close(from);
-	if (fd < 0)
-		return fd;
-	p = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0); /* libtdb may change it */
-	rc = p == MAP_FAILED ? -errno : content_of_tdb(c, fd, slice_of(p, len), why, why_size);
-	if (p != MAP_FAILED)
-		(void)munmap(p, len);
-	(void)close(fd);
 	return rc;
 }
 
@@ -480,7 +498,7 @@ int content_of_file(struct content *c, const char *path, char *why, size_t why_s
 	int rc = content_of_backup_file(c, path, why, why_size);
 
 	if (rc == -ENOMSG) {
-		rc = content_of_copy(c, path, why, why_size);
+		rc = content_of_tdb_file(c, path, why, why_size);
 		content_sort(c);
 	}
 	if (rc != 0 && rc != -EBADMSG)

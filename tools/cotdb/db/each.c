@@ -11,6 +11,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include "array.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
 #include "lib/shell_word.h"
@@ -19,6 +20,7 @@
 #include "tools/common/json_print.h"
 #include "tools/common/name.h"
 #include "tools/common/progress.h"
+#include "tools/common/text_list.h"
 #include "tools/cotdb/ask.h"
 
 /* Databases that describe what was running at the time. An old version of them does harm: Samba brings the handles
@@ -41,6 +43,7 @@ struct each {
 	bool is_chosen[ARCHIVE_MAX_DATABASES]; /* by member; [0] for a file of one database */
 	size_t n;
 	bool *has_matched, *has_matched_skipped; /* by pattern */
+	const char **skipped_match; /* by pattern: the first skipped database with a match */
 };
 
 /* ---- which databases ---- */
@@ -143,46 +146,35 @@ static const char *why_skipped(const struct each *e)
 /* The command that restores a skipped database; the caller's to free */
 static char *command_naming(const struct each *e, const char *database)
 {
-	char *text = NULL;
-	size_t len;
-	FILE *to = open_memstream(&text, &len);
+	char *text =
+	    text_format("cotdb db restore %s --database=%s%s", shell_path(e->source.path).text,
+			shell_word(database).text, e->args.is_missing ? " --missing" : "");
 
-	if (to == NULL)
-		abort();
-	fprintf(to, "cotdb db restore %s", shell_path(e->source.path).text);
-	fprintf(to, " --database=%s%s", shell_word(database).text,
-		e->args.is_missing ? " --missing" : "");
-	for (int i = 0; i < e->args.only_n; i++)
-		fprintf(to, "%s %s", i == 0 ? " --only" : "", shell_word(e->args.only[i]).text);
-	if (fclose(to) != 0)
-		abort();
+	for (int i = 0; i < e->args.only_n; i++) {
+		char *shorter = text;
+
+		text = text_format("%s%s %s", shorter, i == 0 ? " --only" : "",
+				   shell_word(e->args.only[i]).text);
+		free(shorter);
+	}
 	return text;
 }
 
 /* A pattern matches only in databases that are skipped: names the first of them */
 static int skipped_fail(struct each *e, int pattern)
 {
-	struct db_source *s = &e->source;
+	const char *database = e->skipped_match[pattern];
 	char *command;
-	int code = 0;
+	int code;
 
 	e->args.only += pattern;
 	e->args.only_n = 1;
-	for (size_t i = 0; i < e->n && code == 0; i++) {
-		if (!database_enter(e, i))
-			continue;
-		code = db_source_read(e->t, &e->args, s);
-		if (code == 0 && db_args_find(&e->args, s->kind, &s->content, e->has_matched))
-			break;
-	}
-	if (code != 0)
-		return code;
-	command = command_naming(e, s->content.database);
+	command = command_naming(e, database);
 	code = tool_fail(e->t, TOOL_EXIT_USAGE,
 			 "nothing was changed: --only '%.200s' matches only in %s, whose kind is "
 			 "unknown; to restore "
 			 "that anyway: %s",
-			 e->args.only[0], s->content.database, command);
+			 e->args.only[0], database, command);
 	free(command);
 	return code;
 }
@@ -203,6 +195,9 @@ static int patterns_check(struct each *e)
 		e->is_chosen[i] =
 		    db_args_find(&e->args, e->source.kind, c,
 				 why_skipped(e) != NULL ? e->has_matched_skipped : e->has_matched);
+		for (int k = 0; k < e->args.only_n; k++)
+			if (e->has_matched_skipped[k] && e->skipped_match[k] == NULL)
+				e->skipped_match[k] = e->source.member->database;
 		if (e->action->matches_live && live_match(e))
 			e->is_chosen[i] = true;
 	}
@@ -405,14 +400,14 @@ int db_each(struct tool *t, const struct db_action *action)
 
 	if (code != 0)
 		return code;
-	e.has_matched = calloc(2 * (size_t)e.args.only_n + 1, sizeof(*e.has_matched));
-	if (e.has_matched == NULL)
-		return tool_fail(t, TOOL_EXIT_FAILED, "out of memory");
+	e.has_matched = array_zeroed(2 * (size_t)e.args.only_n + 1, sizeof(*e.has_matched));
 	e.has_matched_skipped = e.has_matched + e.args.only_n;
+	e.skipped_match = array_zeroed((size_t)e.args.only_n + 1, sizeof(*e.skipped_match));
 	code = each_prepare(&e);
 	if (code == 0)
 		code = each_run(&e);
 	db_source_close(&e.source);
 	free(e.has_matched);
+	free(e.skipped_match);
 	return code;
 }

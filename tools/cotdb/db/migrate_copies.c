@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "array.h"
 #include "tools/common/text_list.h"
 
 #define DEPTH_MOST	 4 /* folders in folders: one for each node, and /var/lib/ctdb in it */
@@ -123,9 +124,7 @@ static int add(struct migrate_copies *c, const char *path, int depth)
 	}
 	/* `cotdb db restore` looks for a name without a slash among the cluster's own files */
 	copy.path = text_format("%s%s", slash != NULL ? "" : "./", path);
-	c->copy = reallocarray(c->copy, c->n + 1, sizeof(*c->copy));
-	if (c->copy == NULL)
-		abort();
+	c->copy = array_resize(c->copy, c->n + 1, sizeof(*c->copy));
 	c->copy[c->n++] = copy;
 	return 0;
 }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "array.h"
 #include "source.h"
 #include "tools/common/text_list.h"
 
@@ -184,7 +185,7 @@ static void claim_refuse(struct merge *m, const struct content_record *r, const 
 /* Leaves out whatever claims an id that someone else has in that database */
 static void claims_check(struct merge *m, enum db_kind kind, const struct content *database)
 {
-	struct claim *held = plan_grow(NULL, CLAIMS_MAX * database->n + 1, sizeof(*held)),
+	struct claim *held = array_resize(NULL, CLAIMS_MAX * database->n + 1, sizeof(*held)),
 		     c[CLAIMS_MAX];
 	size_t held_n = 0;
 

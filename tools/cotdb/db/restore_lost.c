@@ -8,8 +8,10 @@
  */
 #include "restore_lost.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include "array.h"
 #include "daemon/core/core.h"
 #include "lib/jenkins.h"
 #include "lib/json_add.h"
@@ -23,20 +25,35 @@
 
 /* ---- what would be dropped ---- */
 
-static bool local_has_newer_ids(const struct db_args *a, const struct db_source *s)
+/* A replica that is absent or damaged has no ids. One that cannot be read may have any. */
+static int local_check(struct tool *t, const struct db_args *a, const struct db_source *s)
 {
-	const char *path = field_text(db_in_status(s->status, s->content.database), "path", NULL);
+	const char *database = s->content.database;
+	const char *path = field_text(db_in_status(s->status, database), "path", NULL);
 	struct content local = { .n = 0 };
 	struct plan plan = { .n = 0 };
 	char why[256];
+	int rc = path != NULL ? content_of_file(&local, path, why, sizeof(why)) : -ENOENT;
 	bool has_newer;
 
-	if (path != NULL && content_of_file(&local, path, why, sizeof(why)) == 0)
+	if (rc == 0)
 		plan_make(&plan, a, &s->content, &local);
 	has_newer = plan.counters_kept + plan.mappings_kept > 0;
 	plan_free(&plan);
 	content_free(&local);
-	return has_newer;
+	if (rc != 0 && rc != -ENOENT && rc != -EBADMSG)
+		return tool_fail(
+		    t, TOOL_EXIT_FAILED,
+		    "nothing was changed: cannot read %s, which may have newer ids "
+		    "than the file: %s; if it stays unreadable, remove it and run this again",
+		    path, why);
+	if (has_newer)
+		return tool_fail(
+		    t, TOOL_EXIT_FAILED,
+		    "nothing was changed: this node's older replica of %s has newer ids than the "
+		    "file, which would be given out twice; run cotdb accept-loss %s first",
+		    database, shell_word(database).text);
+	return 0;
 }
 
 /* Another node's records cannot be read from here, so any version but this node's own may have newer ids */
@@ -68,14 +85,10 @@ static int ids_check(struct tool *t, struct cotdb *h, const struct db_args *a,
 	const char *database = s->content.database;
 	const char *own_version = field_text(db_missing(status, database), "local_version", "");
 	struct node_answers answers;
-	int code = 0;
+	int code = strcmp(db_state(s->status, database), "lost") == 0 ? local_check(t, a, s) : 0;
 
-	if (strcmp(db_state(s->status, database), "lost") == 0 && local_has_newer_ids(a, s))
-		return tool_fail(
-		    t, TOOL_EXIT_FAILED,
-		    "nothing was changed: this node's older replica of %s has newer ids than the "
-		    "file, which would be given out twice; run cotdb accept-loss %s first",
-		    database, shell_word(database).text);
+	if (code != 0)
+		return code;
 	ask_nodes(h, status, &question, t->deadline_ms, &answers);
 	for (size_t i = 0; i < answers.n && code == 0; i++)
 		code = peer_check(t, &answers.of[i], database, own_version);
@@ -149,9 +162,7 @@ int lost_begin(struct tool *t, struct cotdb *h, const struct db_source *s, const
 	struct content begin = { .seqnum = s->content.seqnum, .n = p->first_n + 1 };
 	int code;
 
-	begin.record = calloc(begin.n, sizeof(*begin.record));
-	if (begin.record == NULL)
-		return tool_fail(t, TOOL_EXIT_FAILED, "out of memory");
+	begin.record = array_zeroed(begin.n, sizeof(*begin.record));
 	memcpy(begin.database, s->content.database, sizeof(begin.database));
 	for (size_t i = 0; i < p->first_n; i++)
 		begin.record[i] = (struct content_record){ p->step[i].key, p->step[i].value };

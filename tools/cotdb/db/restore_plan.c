@@ -13,25 +13,18 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "array.h"
 #include "daemon/core/core.h"
 #include "restore_commit.h"
 #include "restore_rules.h"
 #include "source.h"
 #include "tools/common/text_list.h"
 
-void *plan_grow(void *p, size_t n, size_t size)
-{
-	p = realloc(p, n * size);
-	if (p == NULL)
-		abort();
-	return p;
-}
-
 struct plan_step *plan_add(struct plan *p, struct slice key, struct slice value)
 {
 	if (p->n == p->size) {
 		p->size = p->size != 0 ? 2 * p->size : 64;
-		p->step = plan_grow(p->step, p->size, sizeof(*p->step));
+		p->step = array_resize(p->step, p->size, sizeof(*p->step));
 	}
 	p->step[p->n] = (struct plan_step){ .key = key, .value = value };
 	return &p->step[p->n++];
@@ -49,10 +42,7 @@ void plan_free(struct plan *p)
 static struct merge merge_begin(struct plan *p, const struct content *from,
 				const struct content *into)
 {
-	struct merge m = { p, from, into, plan_grow(NULL, from->n + 1, sizeof(bool)) };
-
-	memset(m.is_wanted, 0, from->n * sizeof(bool));
-	return m;
+	return (struct merge){ p, from, into, array_zeroed(from->n + 1, sizeof(bool)) };
 }
 
 static void plan_some(struct plan *p, const struct db_args *a, const struct content *copy,
@@ -141,10 +131,8 @@ static void plan_count(struct plan *p, const struct content *served)
 /* A record that a transaction deletes stays as an empty one. Only a wipe removes it, so all others are written again. */
 static void plan_wipe(struct plan *p, const struct content *served)
 {
-	bool *has_step = calloc(served->n + 1, sizeof(bool));
+	bool *has_step = array_zeroed(served->n + 1, sizeof(bool));
 
-	if (has_step == NULL)
-		abort();
 	for (size_t i = 0; i < p->n; i++) {
 		const struct content_record *r = content_find(served, p->step[i].key);
 

@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "array.h"
 #include "tools/common/name.h"
 
 #define PATH_SIZE 4096U /* a longer key is not added to its parent's list */
@@ -36,7 +37,7 @@ static void addition_note(struct additions *all, struct slice path, struct slice
 {
 	if (all->n == all->size) {
 		all->size = all->size != 0 ? 2 * all->size : 64;
-		all->item = plan_grow(all->item, all->size, sizeof(*all->item));
+		all->item = array_resize(all->item, all->size, sizeof(*all->item));
 	}
 	all->item[all->n++] = (struct addition){ path, name };
 }
@@ -85,7 +86,7 @@ static struct names names_of(struct slice list)
 
 	for (size_t at = sizeof(uint32_t); at < list.len; at++)
 		most += list.p[at] == '\0';
-	all.item = plan_grow(NULL, most, sizeof(*all.item));
+	all.item = array_resize(NULL, most, sizeof(*all.item));
 	for (size_t at = sizeof(uint32_t); at < list.len;) {
 		struct slice typed =
 		    slice_of(list.p + at, strnlen((const char *)list.p + at, list.len - at));
@@ -141,7 +142,7 @@ static size_t list_lacks(const struct merge *m, struct slice key, struct additio
 static void list_write(struct merge *m, struct addition *a, size_t n)
 {
 	size_t key_len = a->path.len + 1, len = 0;
-	uint8_t *own = plan_grow(NULL, key_len, 1), *end;
+	uint8_t *own = array_resize(NULL, key_len, 1), *end;
 	struct slice now;
 	uint32_t count;
 
@@ -157,7 +158,7 @@ static void list_write(struct merge *m, struct addition *a, size_t n)
 	}
 	for (size_t i = 0; i < n; i++)
 		len += a[i].name.len + 1;
-	own = plan_grow(own, key_len + now.len + len, 1);
+	own = array_resize(own, key_len + now.len + len, 1);
 	end = mempcpy(own + key_len, now.p, now.len);
 	for (size_t i = 0; i < n; i++) {
 		end = mempcpy(end, a[i].name.p, a[i].name.len);

@@ -5,8 +5,6 @@
 
 #include "restore_plan.h"
 
-/* As realloc(), for n items; aborts without memory */
-void *plan_grow(void *p, size_t n, size_t size);
 /* The step is lent until the next call */
 struct plan_step *plan_add(struct plan *p, struct slice key, struct slice value);
 

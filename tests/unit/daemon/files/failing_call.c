@@ -7,6 +7,9 @@
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/types.h>
 
@@ -82,6 +85,8 @@ static bool is_unsupported(int error)
 	CALL(int, ftruncate##bits, (fd, len), int fd, offset len)                                  \
 	CALL(int, stat##bits, (path, st), const char *path, void *st)                              \
 	CALL(int, fstat##bits, (fd, st), int fd, void *st)                                         \
+	CALL(int, mkostemp##bits, (path, flags), char *path, int flags)                            \
+	CALL(int, scandir##bits, (path, to, a, b), const char *path, void *to, void *a, void *b)   \
 	DEFINE(int, posix_fallocate##bits, int fd, offset at, offset len)                          \
 	{                                                                                          \
 		return fails("fallocate", 0) ? ENOSPC : NEXT(posix_fallocate##bits)(fd, at, len);  \
@@ -111,6 +116,8 @@ CALL(ssize_t, getrandom, (p, len, flags), void *p, size_t len, unsigned int flag
 CALL(int, access, (path, mode), const char *path, int mode)
 CALL(int, chmod, (path, mode), const char *path, mode_t mode)
 CALL(int, chown, (path, user, group), const char *path, uid_t user, gid_t group)
+CALL(int, pipe2, (fd, flags), int *fd, int flags)
+CALL(int, memfd_create, (name, flags), const char *name, unsigned int flags)
 CALL(int, rename, (from, to), const char *from, const char *to)
 CALL(int, unlink, (path), const char *path)
 OPTIONAL_CALL(int, link, EPERM, (from, to), const char *from, const char *to)
@@ -124,6 +131,7 @@ SYNC(msync)
 ALLOCATION(malloc, (len), size_t len)
 ALLOCATION(calloc, (n, len), size_t n, size_t len)
 ALLOCATION(realloc, (p, len), void *p, size_t len)
+ALLOCATION(reallocarray, (p, n, len), void *p, size_t n, size_t len)
 /* clang-format on */
 
 /* Linux frees the descriptor in any case */
@@ -132,6 +140,32 @@ DEFINE(int, close, int fd)
 	int rc = NEXT(close)(fd);
 
 	return fails("close", EIO) ? -1 : rc;
+}
+
+/* libc's own streams do not call the functions above */
+static ssize_t stream_read(void *fd, char *p, size_t len)
+{
+	return failing_read((int)(intptr_t)fd, p, len);
+}
+
+static int stream_seek(void *fd, off64_t *at, int from)
+{
+	*at = failing_lseek64((int)(intptr_t)fd, *at, from);
+	return *at < 0 ? -1 : 0;
+}
+
+static int stream_close(void *fd)
+{
+	return failing_close((int)(intptr_t)fd);
+}
+
+DEFINE(FILE *, fdopen, int fd, const char *mode)
+{
+	const cookie_io_functions_t stream = { stream_read, NULL, stream_seek, stream_close };
+
+	if (strcmp(mode, "r") != 0)
+		return NEXT(fdopen)(fd, mode);
+	return fails("fdopen", ENOMEM) ? NULL : fopencookie((void *)(intptr_t)fd, mode, stream);
 }
 
 /* Of all that fcntl() does, only taking a lock fails. l_type begins both kinds of struct flock. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * failing_call.h: makes the n-th call for a file fail, also one of libtdb, or the n-th allocation of the product. The
- * program has to be linked with --wrap for malloc, calloc and realloc. Its syncs do not wait for the disk.
+ * program has to be linked with --wrap for malloc, calloc, realloc and reallocarray. Its syncs do not wait for the disk.
  */
 #ifndef COTDB_FAILING_CALL_H
 #define COTDB_FAILING_CALL_H
