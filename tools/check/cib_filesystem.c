@@ -21,16 +21,10 @@
 #define DEPTH_WRITE "20"
 
 static const struct {
-	const char *name, *types, *modules[2], *setting;
+	const char *name, *types, *modules[2];
 } kinds[] = {
-	{ "GlusterFS",
-	  "glusterfs fuse.glusterfs",
-	  { "glusterfs", "glusterfs_fuse" },
-	  "gluster volume set VOLUME group samba" },
-	{ "CephFS",
-	  "ceph fuse.ceph fuse.ceph-fuse",
-	  { "ceph", "ceph_new" },
-	  "for ceph-fuse, fuse_disable_pagecache = true" },
+	{ "GlusterFS", "glusterfs fuse.glusterfs", { "glusterfs", "glusterfs_fuse" } },
+	{ "CephFS", "ceph fuse.ceph fuse.ceph-fuse", { "ceph", "ceph_new" } },
 };
 #define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
 
@@ -162,6 +156,4 @@ void check_share_caches(const struct smb_conf *conf, size_t section, const char 
 	*reported |= 1U << kind;
 	cib_findings_add(f, CIB_RULE_FILESYSTEM_CACHES, nodeid, "[%.80s] is on %s",
 			 conf->sections[section].name, kinds[kind].name);
-	cib_findings_cure(f, "%s (%s)", cib_rule_row(CIB_RULE_FILESYSTEM_CACHES)->cure,
-			  kinds[kind].setting);
 }

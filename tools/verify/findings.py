@@ -11,7 +11,7 @@ FILE_IDS = ("Give these nodes the same clustering, vfs objects and fileid settin
             "See doc/filesystems.md.")
 HEALTH = "Run cotdb health, and read smbd's log on that node."
 
-# name: severity, text, fix
+# name: severity, text, fix. Each further line of a fix is a command.
 TABLE = {
     "node-inactive": (UNKNOWN, "{node} was not tested: it is {state}.", "{fix}"),
     "unreachable": (FAILED, "No SMB server answers through {route}: {status}.",
@@ -65,7 +65,7 @@ TABLE = {
     "failover-failed": (FAILED, "The failover of {address} has failed: {reason}.",
                         "See crm_mon -1rf for failed actions and fail counts, and run cotdb health."),
     "constraint-left": (FAILED, "Cannot remove the constraint {id}, which bans {resource} from {node} until {end}.",
-                        "Run: {command}"),
+                        "Run:\n{command}"),
 }
 
 LOGIN_FIXES = {

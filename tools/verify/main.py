@@ -204,7 +204,7 @@ def main(job_fd: int) -> int:
         return fail(job, e.code, str(e))
     except Interrupted:
         left = "".join(f". {one.text} {one.fix}" for one in findings.shares if one.name == "constraint-left")
-        return fail(job, EXIT_FAILED, "verify was interrupted" + left)
+        return fail(job, EXIT_FAILED, "verify was interrupted" + left.replace("\n", " "))
     except BrokenPipeError:
         os._exit(EXIT_FAILED)
     except OSError as e:

@@ -100,7 +100,10 @@ def text_print(report: dict) -> None:
         more = len(one["shares"]) - SHARES_NAMED
         paragraph(names + f"and {more} more: " * (more > 0) + f"{one['text']} ({one['name']})", "", one["severity"])
         if one["fix"]:
-            paragraph("Fix: " + one["fix"], "  ")
+            advice, *commands = one["fix"].split("\n")
+            paragraph("Fix: " + advice, "  ")
+            for command in commands:        # not wrapped, so that it can be pasted
+                print("      " + clean(command))
         print()
     paragraph(VERDICTS[report["result"]], "", report["result"])
 

@@ -12,7 +12,9 @@ from .job import Job, run
 from .pacemaker import smbd_config
 
 UNAVAILABLE = "switched off by available = no"
-GLUSTER_CURE = "Run on a GlusterFS server: gluster volume set {} group samba"
+# As in doc/filesystems.md
+GLUSTER_SETTINGS = "user.smb disable", "group samba", "performance.quick-read off"
+GLUSTER_MOUNT = "Add direct-io-mode=enable to the mount's options on all nodes. "
 CEPH_CURE = "Set fuse_disable_pagecache = true under [client] in ceph.conf on all nodes, and mount CephFS again"
 
 
@@ -55,13 +57,18 @@ class SmbConf:
         """For a filesystem that serves old data from a cache"""
         source, kind = mount_of(self.get(share, "path"))
         if re.search(r"\bglusterfs\b", self.get(share, "vfs objects")):
-            return GLUSTER_CURE.format(shlex.quote(self.get(share, "glusterfs:volume", share)))
+            return gluster_cure(self.get(share, "glusterfs:volume", share))
         if kind == "fuse.glusterfs":
-            return GLUSTER_CURE.format(shlex.quote(source.rpartition(":")[2].strip("/").partition("/")[0]))
+            return GLUSTER_MOUNT + gluster_cure(source.rpartition(":")[2].strip("/").partition("/")[0])
         if kind in ("fuse.ceph-fuse", "fuse.ceph"):
             return CEPH_CURE + "."
         return (f"Turn off the filesystem's client caches; see doc/filesystems.md. With ceph-fuse: {CEPH_CURE}. "
-                f"With GlusterFS: {GLUSTER_CURE.format('VOLUME')}")
+                f"With GlusterFS: {GLUSTER_MOUNT}{gluster_cure('VOLUME')}")
+
+
+def gluster_cure(volume: str) -> str:
+    return "Run on a GlusterFS server:" + "".join(f"\ngluster volume set {shlex.quote(volume)} {setting}"
+                                                  for setting in GLUSTER_SETTINGS)
 
 
 @functools.lru_cache(maxsize=None)
