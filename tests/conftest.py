@@ -9,7 +9,7 @@ import threading
 
 import pytest
 
-pytest_plugins = ["selection", "scripts", "results"]
+pytest_plugins = ["selection", "scripts", "results", "gate"]
 
 
 @pytest.fixture(autouse=True)

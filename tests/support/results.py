@@ -70,13 +70,18 @@ def verdict(names: dict[str, str], results: dict[str, Result], may_skip: bool) -
 
 # ---- in pytest ----
 
+def id_of(item_or_report: Any) -> str:
+    """Without the group that xdist appends in its workers"""
+    return item_or_report.nodeid.removesuffix("@machines")
+
+
 class Recorder:
     def __init__(self, plan: dict[str, Any]) -> None:
         self.plan = plan
         self.running: dict[str, Result] = {}
 
     def pytest_runtest_logreport(self, report: Any) -> None:
-        test = report.nodeid
+        test = id_of(report)
         result = self.running.setdefault(test, Result(test, self.plan["inputs"][test], self.plan["run"]))
         result.seconds += report.duration
         if report.failed and result.outcome != FAILED:
@@ -107,4 +112,4 @@ def pytest_configure(config: Any) -> None:
 
 def pytest_collection_modifyitems(config: Any, items: list[Any]) -> None:
     if config.plan:
-        items[:] = [item for item in items if item.nodeid in config.plan["inputs"]]
+        items[:] = [item for item in items if id_of(item) in config.plan["inputs"]]

@@ -16,8 +16,9 @@
   --without NAME              leave out this test or directory
   --stop                      begin no more tests after the first failure
   --times N                   each test N times
-  --jobs N                    so many tests at once (default 2: most of them wait most of the time);
-                              "unit", "samba/kill" and those with virtual machines run alone
+  --jobs N                    so many tests at once. The default is 2; with long tests and without --stop, more begin
+                              while processors are idle, up to 3 for each. Only one has virtual machines, and "unit"
+                              and a few that measure run alone.
 
 It installs missing Debian packages, builds (in build/, or $SANDBOX_BUILD), and calls pytest: first for the tests that
 run alone, then for the others. It ends with the tests that were retried, did not run or failed, each with the reason,
@@ -72,6 +73,7 @@ PYTEST = ["/usr/bin/python3", "-EsB", "-m", "pytest", TESTS]
 FAILURES, NO_TESTS = 1, 5   # pytest's exit codes
 GROUPS = "build", "sandbox", "tests"
 RESULTS = build.BUILD + "/results"
+JOBS, MOST_JOBS, JOBS_PER_PROCESSOR, BYTES_PER_JOB = 2, 12, 3, 2 << 30
 
 
 def duration(text):
@@ -93,11 +95,12 @@ def parse(args):
     p.add_argument("--release")
     p.add_argument("--without", action="append", default=[])
     p.add_argument("--times", type=int, default=1)
-    p.add_argument("--jobs", type=int, default=2)
+    p.add_argument("--jobs", type=int)
     ask = p.parse_intermixed_args(args)
     ask.resumes = ask.tier == "all"
     ask.tier = "soak" if ask.soak else ask.tier or ("all" if ask.names else "short")
-    ask.jobs = max(ask.jobs, 1)
+    ask.may_grow = ask.jobs is None and not ask.stop    # a worker cannot give back the tests that it waits with
+    ask.jobs = JOBS if ask.jobs is None else max(ask.jobs, 1)
     return ask
 
 
@@ -149,6 +152,15 @@ def pytest_run(options):
     return child.wait()
 
 
+def workers(ask, tests):
+    """The options that say how many tests run at once"""
+    if not ask.may_grow or not any(test["tier"] == "all" for test in tests):
+        return [f"--numprocesses={ask.jobs}"]
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    most = min(JOBS_PER_PROCESSOR * len(os.sched_getaffinity(0)), memory // BYTES_PER_JOB, MOST_JOBS, len(tests))
+    return [f"--numprocesses={max(most, ask.jobs)}", f"--gate={ask.jobs}"]
+
+
 def parts_run(ask, options, tests, plan, logs):
     """Whether pytest has got through all of them"""
     with open(logs + "/plan.json", "w") as f:
@@ -156,8 +168,7 @@ def parts_run(ask, options, tests, plan, logs):
     common = [*options, f"--plan={logs}/plan.json", "-v", "--no-header", "--tb=short", "-o",
               "console_output_style=classic", *["-x"] * ask.stop]
     parts = {True: ["-m", "alone", f"--junitxml={logs}/junit-alone.xml"],
-             False: ["-m", "not alone", f"--junitxml={logs}/junit.xml", f"--numprocesses={ask.jobs}",
-                     "--dist=loadgroup"]}
+             False: ["-m", "not alone", f"--junitxml={logs}/junit.xml", "--dist=loadgroup", *workers(ask, tests)]}
     for is_alone, part in parts.items():
         code = pytest_run([*common, *part]) if any(test["is_alone"] == is_alone for test in tests) else 0
         if code != 0 and (code != FAILURES or ask.stop):
@@ -177,7 +188,8 @@ def tests_run(ask, options, tests, logs):
     if ask.soak:
         os.environ["SOAK_SECONDS"] = str(math.ceil(ask.soak / math.ceil(len(due) / ask.jobs)))
     plan = {"run": run, "results": RESULTS, "inputs": {test["id"]: inputs[test["id"]] for test in due}}
-    is_through = parts_run(ask, options, due, plan, logs)
+    with tempfile.TemporaryDirectory(prefix="cotdb-gate-") as locks:
+        is_through = parts_run(ask, options, due, {**plan, "locks": locks}, logs)
     if ask.resumes:
         found = results.latest(results.read(RESULTS), input_hashes(tests), ask.allow_flaky)
     else:

@@ -12,10 +12,11 @@ from pathlib import Path
 import pytest
 
 import leftovers
-from selection import repetitions
+from selection import is_in, repetitions
 
 SECONDS, NOT_RUN, TAIL_LINES = 300, 77, 25
-ALONE = "unit", "samba/kill", "vm", "packages/apparmor", "packages/selinux"
+ALONE = "unit", "samba/kill"
+MACHINES = "vm", "packages/apparmor", "packages/selinux"     # one of these at a time
 ARGUMENTS = {"sim": ["--seeds", "1-1000"]}
 
 
@@ -42,8 +43,10 @@ class ScriptFile(pytest.File):
             item.add_marker(pytest.mark.seconds(seconds_of(self.path)))
             if tier in ("long", "soak"):
                 item.add_marker(tier)
-            if title in ALONE or self.path.parent.name in ALONE:
+            if is_in(title, ALONE):
                 item.add_marker("alone")
+            if is_in(title, MACHINES):
+                item.add_marker(pytest.mark.xdist_group("machines"))
             yield item
 
 

@@ -66,7 +66,8 @@ def pytest_collection_modifyitems(config, items):
     tiers = TIERS[config.getoption("tier") or ("all" if titles else "full")]
     items[:] = [x for x in items if tier(x) in tiers and (not titles or is_in(title(x), titles))
                 and not is_in(title(x), config.getoption("without"))]
-    items.sort(key=seconds, reverse=True)       # so that no long one is left alone at the end
+    # So that no long one is left alone at the end. The tests of a group run one after the other.
+    items.sort(key=lambda x: (bool(x.get_closest_marker("xdist_group")), seconds(x)), reverse=True)
     if config.getoption("listing"):
         with open(config.getoption("listing"), "w") as f:
             json.dump([describe(x) for x in items], f)

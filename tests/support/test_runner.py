@@ -20,6 +20,7 @@ SOURCE = Path(__file__).parent.parent.parent
 class Tree:
     def __init__(self, top):
         self.top, self.ran = top / "tree", top / "ran"
+        self.jobs = ["--jobs=1"]
         self.env = {**os.environ, "TESTS_LOGS": str(top / "logs"), "SANDBOX_BUILD": str(self.top / "build")}
         shutil.copytree(SOURCE / "tests/support", self.top / "tests/support", ignore=shutil.ignore_patterns("test_*"))
         (self.top / "tools/sandbox.d").mkdir(parents=True)
@@ -39,7 +40,7 @@ class Tree:
 
     def start(self, *args):
         self.ran.write_text("")
-        return subprocess.Popen([self.top / "tests/run", "--jobs=1", *args], env=self.env, stdout=-1, text=True)
+        return subprocess.Popen([self.top / "tests/run", *self.jobs, *args], env=self.env, stdout=-1, text=True)
 
     def finish(self, process):
         """Its exit code, its output, and the last words of the scripts that ran"""
@@ -91,6 +92,35 @@ def test_all_continues(tree, tmp_path):
     code, output, ran = tree.run("--all", "--allow-flaky")
     assert (code, ran) == (0, set()) and "retried: some/second: " in output
     assert output.endswith("3 passed, 0 failed\n")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind, is_idle, most", [("long", True, 3), ("long", False, 2), ("test", True, 2)])
+def test_long_tests_use_idle_processors(tree, tmp_path, kind, is_idle, most):
+    """The processors' times and the memory are made up: the real ones depend on the machine and the other tests."""
+    tree.jobs = []
+    runner = tree.top / "tests/support/runner.py"
+    runner.write_text(runner.read_text().replace("memory // BYTES_PER_JOB", "memory"))
+    with open(tree.top / "tests/support/gate.py", "a") as gate:
+        gate.write(f"WATCH_S = 1\ndef ticks(): return time.time() * {is_idle}, time.time()\n")
+    (tmp_path / "running").mkdir()
+    for name in "abc":      # each waits for the others, but not for ever
+        tree.script(f"system/some/{kind}-{name}", f"""cd {tmp_path}/running; touch $$
+            for i in $(seq {600 if most == 3 else 16}); do
+                ls | wc -l >>../counts; grep -q 3 ../counts && break; sleep 0.5
+            done; rm $$""")
+    assert tree.run("--all")[0] == 0
+    seen = max(map(int, (tmp_path / "counts").read_text().split()))
+    assert seen == 3 if most == 3 else seen < 3
+
+
+@pytest.mark.long
+def test_one_test_has_machines_at_a_time(tree, tmp_path):
+    tree.jobs = ["--jobs=3"]
+    for name in "vm/long-a", "vm/long-b", "packages/long-selinux":
+        tree.script("system/" + name, f"mkdir {tmp_path}/machines && sleep 2 && rmdir {tmp_path}/machines")
+    assert tree.run("--all")[1].endswith("3 passed, 0 failed\n")
+    assert tree.run("--all")[2] == set()
 
 
 def test_inputs_of_real_tests():

@@ -85,9 +85,9 @@ class Machine:
             skip(f"the policy was compiled, but there is no kernel: {e}")
         argv = ["setpriv", "--pdeathsig", "KILL", "unshare", "--pid", "--mount-proc", "--kill-child",
                 "taskset", "-c", str(max(os.sched_getaffinity(0))), "sh", "-c", '"$@"; exit', "sh",
-                program, "mem=768M", "con=null", "con0=null,fd:1", "root=/dev/root", "rootfstype=hostfs", "ro",
-                "quiet", "log_buf_len=4M", f"uml_dir={self.folder}", f"lsm={module}", f"init={INIT}",
-                f"MODULE={module}"]
+                *machines.FAVOURED, program, program, "mem=768M", "con=null", "con0=null,fd:1", "root=/dev/root",
+                "rootfstype=hostfs", "ro", "quiet", "log_buf_len=4M", f"uml_dir={self.folder}", f"lsm={module}",
+                f"init={INIT}", f"MODULE={module}"]
         # A program starts slowly there, and samba-dcerpcd would start each of these once
         sh("find /usr/libexec/samba -name 'rpcd_*' ! -name rpcd_lsad -delete")
         lines = []

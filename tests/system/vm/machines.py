@@ -12,6 +12,7 @@ import glob
 import json
 import os
 import platform
+import shlex
 import shutil
 import signal
 import socket
@@ -36,10 +37,14 @@ SWITCH, COMMAND_PORT = (CLUSTER_NET + ".254", 98), 99
 MEMORY_MB, DISK_MB = 768, 256
 NEWNET = 0x40000000     # sched.h
 RESET = 75
+# A whole machine is one runnable process to the host, and a sandbox beside it is dozens. So it gets the weight of ten.
+# Where the host shares its time by sessions ("autogroups" in sched(7)), that takes a session. The kernel would begin
+# one with the usual weight, but cannot if it leads one already. The first argument is the kernel's argv[0].
+FAVOURED = ["setsid", "nice", "-n", "-10", "bash", "-c", 'echo -10 2>&- >/proc/self/autogroup; exec -a "$0" "$@"']
 # The kernel keeps its memory in $TMPDIR, and has to execute from there. To reboot it executes its argv[0] (in its
 # main()), and would find the taps still open. So that is a script which ends with RESET.
 POWERED = f"""mount -t tmpfs memory "$TMPDIR" || exit
-while (exec -a "$0" "$@"); [ $? = {RESET} ]; do :; done"""
+while {shlex.join(FAVOURED)} "$0" "$@"; [ $? = {RESET} ]; do :; done"""
 libc = ctypes.CDLL(None, use_errno=True)
 
 
