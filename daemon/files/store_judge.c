@@ -223,8 +223,6 @@ static bool is_fill(uint32_t word)
 
 static void lost_part(const struct judge *j, uint64_t begin, uint64_t end, unsigned int turn)
 {
-	if (begin == end)
-		return;
 	j->v->traced_bytes += end - begin;
 	if (j->lost != NULL && j->lost->take != NULL)
 		j->lost->take(j->lost->arg, (size_t)(j->base - j->file) + (size_t)begin,

@@ -212,9 +212,10 @@ failing_call_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=real
 tests_unit_daemon_files_test_failing_calls_LDFLAGS = $(failing_call_ldflags)
 tests_unit_daemon_files_test_failing_calls_LDADD = $(LDADD) -ldl
 tests_unit_daemon_files_test_failing_calls_SOURCES = tests/unit/daemon/files/test_failing_calls.c \
+	tests/unit/daemon/files/versions.c tests/unit/daemon/files/versions.h \
 	tests/unit/daemon/files/failing_call.c tests/unit/daemon/files/failing_call.h
 tests_unit_tools_test_restore_calls_LDFLAGS = $(failing_call_ldflags) \
-	-Wl,--wrap=cotdb_attach,--wrap=cotdb_control,--wrap=cotdb_pnn
+	-Wl,--wrap=cotdb_attach,--wrap=cotdb_control,--wrap=cotdb_pnn,--wrap=status_ask
 tests_unit_tools_test_restore_calls_LDADD = $(LDADD) -ldl
 tests_unit_tools_test_restore_calls_SOURCES = tests/unit/tools/test_restore_calls.c \
 	tests/unit/daemon/files/failing_call.c tests/unit/daemon/files/failing_call.h

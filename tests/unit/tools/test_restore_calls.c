@@ -381,6 +381,30 @@ static void a_database_has_got_lost(void **state)
 	json_object_put(status);
 }
 
+static const char *fresh_status;
+
+WRAP(int, status_ask, struct cotdb *h, uint32_t pnn, struct json_object **status)
+{
+	(void)h, (void)pnn;
+	*status = fresh_status != NULL ? json_tokener_parse(fresh_status) : NULL;
+	return fresh_status != NULL ? 0 : -ECONNRESET;
+}
+
+/* While the file was read, the cluster may have learned that a node has the database */
+static void a_lost_database_is_asked_for_again(void **state)
+{
+	static const struct db_source s = { .content.database = "a.tdb" };
+	const struct db_args args = { .file = "" };
+
+	(void)state;
+	assert_int_not_equal(lost_check(&tool, NULL, &args, &s), 0);
+	fresh_status =
+	    "{ 'databases': [ { 'name': 'a.tdb', 'state': 'lost' } ], 'floors': { 'missing': "
+	    "[ { 'database': 'a.tdb', 'version': '3.1', 'nodes': [ 'fs2' ] } ] } }";
+	assert_int_equal(lost_check(&tool, NULL, &args, &s), TOOL_EXIT_FAILED);
+	assert_non_null(strstr(failure.text, "start cotdb on fs2"));
+}
+
 static void no_plan_is_made_without_memory(void **state)
 {
 	int status;
@@ -426,6 +450,38 @@ static void ctdbd_s_files_are_found(void **state)
 	assert_int_equal(system("rm -r 0 1"), 0);
 }
 
+/* A replica that cannot be read is one all the same */
+static void no_file_of_ctdbd_is_passed_over(void **state)
+{
+	struct migrate_copies c = { .n = 0 };
+
+	(void)state;
+	assert_int_equal(migrate_copies_add(&c, "0"), -ENOENT);
+	assert_int_equal(system("mkdir -p 0/persistent && touch 0/locking.tdb.0 0/notes && ln -s "
+				"none 0/persistent/a.tdb.0"),
+			 0);
+	assert_int_equal(migrate_copies_add(&c, "0"), 0);
+	assert_int_equal(c.n, 1);
+	assert_string_equal(c.copy[0].database, "a.tdb");
+	assert_int_equal(c.skipped_n, 2);
+	assert_non_null(strstr(c.skipped[0], "locking.tdb.0: volatile"));
+	assert_non_null(strstr(c.skipped[1], "notes: neither"));
+	migrate_copies_free(&c);
+	assert_int_equal(system("rm -r 0"), 0);
+}
+
+static void the_newest_of_them_is_ctdbd_s_choice(void **state)
+{
+	static const struct content by_age[] = { { .seqnum = 1, .newest_rsn = 9 },
+						 { .seqnum = 2, .newest_rsn = 1 },
+						 { .seqnum = 2, .newest_rsn = 2 } };
+
+	(void)state;
+	for (size_t a = 0; a < 3; a++)
+		for (size_t b = 0; b < 3; b++)
+			assert_int_equal(migrate_copy_is_newer(&by_age[a], &by_age[b]), a > b);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -438,16 +494,19 @@ int main(void)
 		cmocka_unit_test(a_signal_removes_the_unfinished_file),
 		cmocka_unit_test(a_lost_database_is_replaced),
 		cmocka_unit_test(a_database_has_got_lost),
+		cmocka_unit_test(a_lost_database_is_asked_for_again),
 		cmocka_unit_test(no_plan_is_made_without_memory),
 		cmocka_unit_test(ctdbd_s_files_are_found),
+		cmocka_unit_test(no_file_of_ctdbd_is_passed_over),
+		cmocka_unit_test(the_newest_of_them_is_ctdbd_s_choice),
 	};
 	char folder[] = "/tmp/cotdb-test-restore-XXXXXX";
 	int failed;
 
 	if (mkdtemp(folder) == NULL || chdir(folder) != 0 || setenv("TMPDIR", ".", 1) != 0)
 		return 1;
-	for (uint8_t i = 0; i < RECORDS; i++) {
-		keys[i] = i;
+	for (int i = 0; i < RECORDS; i++) {
+		keys[i] = (uint8_t)i;
 		records[i] = (struct content_record){ slice_of(&keys[i], 1),
 						      slice_of(memset(values[i], i, VALUE_BYTES),
 							       VALUE_BYTES) };

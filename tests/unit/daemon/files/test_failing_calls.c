@@ -2,8 +2,6 @@
 /*
  * test_failing_calls.c: each job on the files of a database is done again and again, and another of its system calls
  * and allocations fails each time. A job may fail then, but it must not lose a commit, or report what it has not done.
- *
- * Version N of the database has the sequence number N, and N in each record.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,14 +24,14 @@
 #include "daemon/files/shape.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/files/wal.h"
+#include "daemon/files/wal_file.h"
 #include "daemon/worker/worker_commit.h"
 #include "daemon/worker/worker_past.h"
 #include "failing_call.h"
+#include "versions.h"
 
 #define FILE_NAME "p.tdb.0"
 #define COPY	  "copy"
-
-enum { KEYS = 2, VALUE_BYTES = 3000, NONE = -1, DAMAGED = -2 };
 
 static struct tdb_context *tdb;
 static uint64_t log_at, got_sum;
@@ -41,65 +39,13 @@ static uint8_t first[1 << 20]; /* the file at version 1 */
 static size_t first_len;
 static char aside[ASIDE_SIZE];
 
-/* ---- versions ---- */
-
-static struct core_change change_to(uint64_t version, bool is_whole)
-{
-	static uint8_t buf[(KEYS + 1) * (VALUE_BYTES + 100)], value[VALUE_BYTES];
-	struct writer w = writer_of(buf, sizeof(buf));
-	struct ctdb_rec_data r = { .data = slice_of(value, sizeof(value)) };
-
-	memcpy(value + RECORD_HEADER_SIZE, &version, sizeof(version));
-	ctdb_rec_buffer_encode(&w, &(struct ctdb_rec_buffer){ 1, KEYS + 1 });
-	for (uint32_t key = 0; key < KEYS; key++) {
-		r.key = slice_of(&key, sizeof(key));
-		ctdb_rec_data_encode(&w, &r);
-	}
-	r.key = records_sequence_key();
-	r.data.len = SEQUENCE_BYTES;
-	ctdb_rec_data_encode(&w, &r);
-	return (struct core_change){ 1, 1, slice_of(buf, w.len), is_whole, true };
-}
+/* ---- the file ---- */
 
 static int commit(uint64_t version, bool is_whole, uint64_t *at)
 {
 	struct core_change change = change_to(version, is_whole);
 
 	return worker_apply(tdb, &change, at);
-}
-
-static int version_of(const char *path)
-{
-	struct tdb_context *t = mend_open(path);
-	uint64_t version, sum;
-	bool is_good;
-
-	if (t == NULL)
-		return errno == ENOENT ? NONE : DAMAGED;
-	version = records_name(t).seq;
-	is_good = checksum_is_stored(t, &sum) && checksum_verify(t, &sum) == 0;
-	for (uint32_t key = 0; key < KEYS; key++) {
-		TDB_DATA value = tdb_fetch(t, records_data(slice_of(&key, sizeof(key))));
-
-		is_good &= value.dsize == VALUE_BYTES &&
-			   memcmp(value.dptr + RECORD_HEADER_SIZE, &version, sizeof(version)) == 0;
-		free(value.dptr);
-	}
-	(void)tdb_close(t);
-	return is_good ? (int)version : DAMAGED;
-}
-
-/* Whether a file that matches has this version */
-static bool has(const char *pattern, int version)
-{
-	bool is_found = false;
-	glob_t g = { 0 };
-
-	(void)glob(pattern, 0, NULL, &g);
-	for (size_t i = 0; i < g.gl_pathc; i++)
-		is_found |= version_of(g.gl_pathv[i]) == version;
-	globfree(&g);
-	return is_found;
 }
 
 static bool is_there(const char *path)
@@ -564,6 +510,36 @@ static void truncated_records_change_nothing(void **state)
 	folder_empty();
 }
 
+static void first_entry_damage(void)
+{
+	int fd = open(FILE_NAME WAL_SUFFIX, O_WRONLY);
+
+	assert_int_equal(pwrite(fd, "junk", 4, WAL_BLOCK + 1000), 4);
+	assert_int_equal(close(fd), 0);
+}
+
+/* The replay ends there as at the end of the log. The entry behind it shows that commits are missing. */
+static void a_damaged_entry_is_no_end(void **state)
+{
+	(void)state;
+	after_power_loss();
+	first_entry_damage();
+	assert_int_equal(recover(), -EBADMSG);
+	assert_true(is_there(FILE_NAME WAL_SUFFIX));
+	folder_empty();
+}
+
+/* A checkpoint that has missed commits cannot be the base of the log's next lap */
+static void a_damaged_log_is_not_overwritten(void **state)
+{
+	(void)state;
+	with_full_log();
+	first_entry_damage();
+	assert_int_equal(commit_4(), 0);
+	assert_true(is_committed(0));
+	folder_empty();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -571,6 +547,8 @@ int main(void)
 		cmocka_unit_test(all_calls_fail_from_one_on),
 		cmocka_unit_test(no_copy_replaces_another),
 		cmocka_unit_test(truncated_records_change_nothing),
+		cmocka_unit_test(a_damaged_entry_is_no_end),
+		cmocka_unit_test(a_damaged_log_is_not_overwritten),
 	};
 	char folder[] = "/tmp/cotdb-test-calls-XXXXXX";
 	int failed;
