@@ -325,12 +325,24 @@ static bool file_is_whole(const struct wal_paths *p, const struct core_content *
 	return is_whole;
 }
 
+/* The checkpoint of that name gets all commits up to *stored at least. A replay ends at a damaged entry as at a torn
+ * one, and only the entries behind it tell the two apart. So the whole log has to be readable. */
+static int checkpoint_recover(const struct wal_file *f, const char *path, struct core_content *last,
+			      struct core_content *stored)
+{
+	int rc = wal_file_stored(f, stored);
+
+	if (rc == 0)
+		rc = checkpoint_advance(f, path, true, last);
+	/* An entry is damaged, or the checkpoint is an old one */
+	return rc == 0 && last->seq < stored->seq ? -EBADMSG : rc;
+}
+
 static int log_recover(const char *path)
 {
 	struct core_content last, stored;
 	struct wal_paths p;
 	struct wal_file f;
-	bool is_all_read;
 	int rc;
 
 	paths_make(&p, path);
@@ -342,14 +354,9 @@ static int log_recover(const char *path)
 	rc = wal_file_open(&f, p.log, O_RDONLY);
 	if (rc != 0)
 		return rc;
-	rc = checkpoint_advance(&f, p.checkpoint, true, &last);
-	is_all_read =
-	    wal_file_stored(&f, &stored) == 0; /* a replay that succeeds has what counts */
+	rc = checkpoint_recover(&f, p.checkpoint, &last, &stored);
 	(void)close(f.fd);
-	if (rc == 0 &&
-	    last.seq < stored.seq) /* an entry is damaged, or the checkpoint is an old one */
-		rc = -EBADMSG;
-	if (rc == -EBADMSG && is_all_read && file_is_whole(&p, &stored)) {
+	if (rc == -EBADMSG && file_is_whole(&p, &stored)) {
 		log_warning(
 		    "saved a damaged write-ahead log; its database is intact; check the disk "
 		    "| file=%s",
@@ -385,7 +392,7 @@ static int checkpoint_copy(const struct wal_paths *p, const char *to)
 
 int wal_export(const char *path, const char *to)
 {
-	struct core_content last, name;
+	struct core_content last, stored, name;
 	struct wal_paths p;
 	struct wal_file f;
 	enum file_is is;
@@ -396,8 +403,11 @@ int wal_export(const char *path, const char *to)
 	if (rc != 0)
 		return rc;
 	rc = checkpoint_copy(&p, to);
-	if (rc == 0)
-		rc = checkpoint_advance(&f, to, true, &last);
+	if (rc == 0) {
+		rc = checkpoint_recover(&f, to, &last, &stored);
+		if (rc == -EBADMSG && file_is_whole(&p, &stored))
+			rc = -ENOENT;
+	}
 	(void)close(f.fd);
 	if (rc == 0)
 		rc = file_look(path, &p, &f.first, &last, &name, &is);

@@ -172,6 +172,17 @@ static void at_2_with_damaged_checkpoint(void)
 	assert_int_equal(truncate(FILE_NAME WAL_CHECKPOINT_SUFFIX, 200), 0);
 }
 
+/* Only the second entry shows that the first is damaged, and not torn */
+static void with_damaged_entry(void)
+{
+	int fd;
+
+	after_power_loss();
+	fd = open(FILE_NAME WAL_SUFFIX, O_WRONLY);
+	assert_int_equal(pwrite(fd, "junk", 4, WAL_BLOCK), 4);
+	assert_int_equal(close(fd), 0);
+}
+
 static void with_copy_of_1(void)
 {
 	at_1();
@@ -252,6 +263,11 @@ static int export(void)
 static bool is_exported(int rc)
 {
 	return rc != -ENOENT && (rc != 0 || has(COPY, 3)) && has(FILE_NAME, 1) && is_recovered(-1);
+}
+
+static bool is_left_intact(int rc)
+{
+	return rc != 0 && has(FILE_NAME, 3) && is_there(FILE_NAME WAL_SUFFIX);
 }
 
 static bool is_not_exported(int rc)
@@ -393,6 +409,9 @@ static const struct job {
 	{ "a recovery of an intact file", with_damaged_checkpoint, recover, is_recovered, 0 },
 	{ "a recovery of an old file", at_2_with_damaged_checkpoint, recover, is_found_damaged,
 	  -EBADMSG },
+	{ "a recovery of a damaged log", with_damaged_entry, recover, is_found_damaged, -EBADMSG },
+	{ "an export of a damaged log", with_damaged_entry, export, is_found_damaged, -EBADMSG },
+	{ "an export of an intact file", with_damaged_checkpoint, export, is_left_intact, -ENOENT },
 	{ "an export", after_power_loss, export, is_exported, 0 },
 	{ "an export of a later file", at_4_beside_log, export, is_not_exported, -ENOENT },
 	{ "keeping a copy", at_3_without_log, keep, is_kept, 0 },
