@@ -3,6 +3,23 @@
 import json
 import re
 
+# What long-cures and long-cures-served try. Each checks that when it runs, and chaos/fix-list relies on it. Commands
+# are shortened as by fix_texts.commands().
+FILE_COMMANDS = {
+    "cibadmin --modify", "crm configure clone", "crm configure colocation", "crm configure location",
+    "crm configure monitor", "crm configure order", "crm configure property", "crm configure rsc_defaults",
+    "crm configure set", "crm resource maintenance", "crm resource manage", "crm resource meta",
+    "pcs constraint colocation", "pcs constraint location", "pcs constraint order", "pcs property set",
+    "pcs resource clone", "pcs resource defaults", "pcs resource group", "pcs resource manage", "pcs resource meta",
+    "pcs resource op", "pcs resource update"}
+SERVED_COMMANDS = {"crm_attribute --node", "crm configure delete", "crm node ready", "pcs constraint delete",
+                   "pcs node unmaintenance"}
+SERVED_RULES = {
+    "address-nowhere", "clone-max", "clone-max-open", "clone-max-smbd", "failover-blocked", "failover-suspended",
+    "fencing-disabled", "monitor-on-fail", "monitor-timeout", "no-link-rule", "no-monitor", "no-quorum-dlm",
+    "no-quorum-ignore", "no-stickiness", "not-interleaved", "not-ordered", "not-placed", "remote-allowed",
+    "resource-failed", "start-retry", "start-timeout", "stop-on-fail", "stop-timeout", "unmanaged"}
+
 
 def findings(c, k, options=""):
     return json.loads(c.run(k, f"cotdb check {options} --output-as=json", 120).stdout)["findings"]

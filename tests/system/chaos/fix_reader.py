@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""fix_reader.py: an admin who does what `cotdb health` prints, for test_fixes.py."""
+"""fix_reader.py: an admin who does what `cotdb health` prints."""
 import json
+import re
 import shlex
 from collections.abc import Callable
 
+import fix_texts
 from harness import Cluster, say
 from walk_admin import Admin
 from walk_health import PATIENT
@@ -16,7 +18,9 @@ BACKUP = "/run/clusterfs/backup.tar"
 class Reader(Admin):
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster, say)
-        self.followed: list[tuple[str, str]] = []       # problem and command
+        self.seen: set[str] = set()         # problems and findings that were reported, and are not known to be gone
+        self.cured: set[str] = set()
+        self.typed: set[str] = set()        # as fix_texts.commands() shortens them
 
     def problems(self, k: int) -> list[dict]:
         return json.loads(self.c.run(k, "cotdb health --json " + PATIENT).stdout)["problems"]
@@ -26,21 +30,32 @@ class Reader(Admin):
         try:
             return self.c.wait(what, test, seconds, 1)
         except SystemExit:
-            print(self.c.run(k, f"cotdb health {PATIENT} | sed '/^DATABASE/,$d'; crm_mon -1rf").stdout)
+            print(self.c.run(k, f"cotdb health {PATIENT} | sed '/^DATABASE/,$d'; cotdb check; crm_mon -1rf").stdout)
             raise
 
-    def read(self, k: int, name: str, like: str = "") -> dict:
-        """Waits until node k reports the problem, with a command that has this text"""
+    def read(self, k: int, name: str, like: str = "", field: str = "command") -> dict:
+        """Waits until node k reports the problem, with a command or an advice that has this text"""
+        self.seen.add(name)
         return self.wait(k, f"node{k} reports {name}", lambda: next(
-            (p for p in self.problems(k) if p["name"] == name and p["command"] and like in p["command"]), None))
+            (p for p in self.problems(k) if p["name"] == name and p[field] and like in p[field]), None))
+
+    @staticmethod
+    def part(fix: str, pattern: str) -> str:
+        found = re.search(pattern, fix)
+        assert found, f"the fix has no {pattern!r}: {fix}"
+        return found[0]
+
+    def enter(self, k: int, command: str, shows: str = "", may_fail: bool = False) -> str:
+        """On a terminal, where the admin agrees to what is asked"""
+        say(f"node{k}# {command}")
+        done = self.c.run(k, f"echo yes | PAGER=cat script -qec {shlex.quote(command)} /dev/null", 200)
+        assert shows in done.stdout and (may_fail or done.returncode == 0), done
+        self.typed |= fix_texts.commands(command)
+        return done.stdout
 
     def type(self, k: int, problem: dict, shows: str = "", may_fail: bool = False) -> None:
-        """On a terminal, where the admin agrees to what is asked. Only he knows where the backup is."""
-        command = problem["command"].replace(" FILE", " " + BACKUP)
-        say(f"node{k}# {command}")
-        done = self.c.run(k, f"echo yes | PAGER=cat script -qec {shlex.quote(command)} /dev/null", 120)
-        assert shows in done.stdout and (may_fail or done.returncode == 0), done
-        self.followed.append((problem["name"], problem["command"]))
+        """Only the admin knows where the backup is"""
+        self.enter(k, problem["command"].replace(" FILE", " " + BACKUP), shows, may_fail)
 
     def can_work(self, k: int, address: str) -> bool:
         """From node k; the client needs nothing of that node's Samba"""
@@ -55,6 +70,14 @@ class Reader(Admin):
     def expect_cured(self, k: int, name: str, serving: tuple[int, ...] | None = None) -> None:
         self.expect_work(k, *serving or self.everybody())
         self.wait(k, f"{name} is gone", lambda: all(p["name"] != name for p in self.problems(k)))
+        self.note_cured(name)
+
+    def note_cured(self, name: str) -> None:
+        self.seen.remove(name)
+        self.cured.add(name)
+
+    def expect_content(self) -> None:
+        self.wait(1, "health is content", lambda: all(p["name"] == "config-warning" for p in self.problems(1)), 60)
 
     def follow(self, name: str, ask: int = 1, on: int | None = None, like: str = "", first: Action | None = None,
                serving: tuple[int, ...] | None = None) -> None:
@@ -72,3 +95,41 @@ class Reader(Admin):
         self.type(on or ask, self.read(ask, name), shows, may_fail)
         then()
         self.expect_cured(ask, name)
+
+
+class Checker(Reader):
+    """The same for `cotdb check`"""
+
+    def findings(self, k: int = 1) -> list[dict]:
+        """One without a rule, while there is no CIB to read"""
+        report = json.loads(self.c.run(k, "cotdb check --json --timeout 60s", 120).stdout)
+        return report.get("findings", [{"rule": ""}])
+
+    def fix(self, rule: str, *words: str, ask: int = 1) -> str:
+        """Waits for the finding. words: of its text or its fix"""
+        self.seen.add(rule)
+        return self.wait(ask, f"check finds {rule} {words}", lambda: next(
+            (f["cure"] for f in self.findings(ask)
+             if f["rule"] == rule and all(word in f["text"] + f["cure"] for word in words)), None))
+
+    def do(self, fix: str, pattern: str, on: int = 1, shows: str = "", may_fail: bool = False, **names: str) -> str:
+        """Types that part of the fix. names: what stands for its words in capitals"""
+        command = self.part(fix, pattern)
+        for word, name in names.items():
+            command = re.sub(rf"\b{word}\b", name, command)
+        return self.enter(on, command, shows, may_fail)
+
+    def settle(self, k: int = 1) -> None:
+        self.c.sh(k, "crm_resource --wait", 200)
+
+    def expect_gone(self, *rules: str, ask: int = 1) -> None:
+        self.wait(ask, f"{rules} are gone", lambda: not {"", *rules} & {f["rule"] for f in self.findings(ask)})
+
+    def expect_mended(self, *rules: str, ask: int = 1, serving: tuple[int, ...] | None = None) -> None:
+        self.expect_work(ask, *serving or self.everybody())
+        self.expect_gone(*rules, ask=ask)
+        for rule in rules:
+            self.note_cured(rule)
+
+    def expect_content(self) -> None:
+        self.wait(1, "check and health find nothing", lambda: not self.findings() and not self.problems(1), 60)

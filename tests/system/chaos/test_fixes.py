@@ -1,47 +1,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Every command that `cotdb health` prints is tried. A case makes the problem, runs the command as it is printed, and
-sees the problem go and an SMB client work. The cases of a group share a cluster, and each leaves it healthy.
-FIXES=NAME,... in the environment runs only the cases of these problems."""
-import collections
+sees the problem go and an SMB client work."""
 import os
-import pathlib
-import re
-import subprocess
 
 import pytest
 
 from faults import FILLER
+from fix_cases import NO_RETRY, Cases, make, online, standby
 from fix_reader import BACKUP, Reader
-from harness import SOURCE, base, say
-from schedule import Fault
+from harness import base
 from walk_replicas import WIPE
 import disk, smbd       # of the sandbox, which harness.py knows the way to
 
 # Neither cotdb nor Pacemaker repairs anything by itself before a case is over
 PATIENT = "hang_timeout=10min peer_timeout=80s state_timeout=20min fence_grace=10min restart_window=15s"
-NO_RETRY = "".join(f"crm_resource -r {r} --meta -p failure-timeout -v 1d && " for r in ("p_cotdb", "p_smbd")) + "true"
 NODES = {"samba": 2, "processes": 2, "databases": 2, "network": 3, "nodes": 3}
-CASES = collections.defaultdict(list)       # by group: (problem, function, commands)
-
-
-def case(group, problem, *commands):
-    """commands: it runs these, which a rule prints in place of its row's; without a last word in capitals"""
-    return lambda function: CASES[group].append((problem, function, commands))
-
-
-def make(r, kind, k=None):
-    """A step of the walk; returns what undoes it"""
-    return getattr(r, "do_" + kind.replace("-", "_"))(Fault(0, kind, k, 0, 0))
-
-
-def standby(r, *nodes):
-    for k in nodes:
-        r.c.sh(k, f"crm_standby -N {r.c.name(k)} -v on")
-        r.c.wait(f"node{k} is on standby", lambda: not r.c.daemon(k) and f"node{k}" not in r.c.clone_on(k), 30, 0.5)
-
-
-def online(r, *nodes):
-    r.c.sh(nodes[0], " && ".join(f"crm_standby -N {r.c.name(k)} -D" for k in nodes))
+CASES = Cases("health")
+case = CASES.add
 
 
 def wait_failed(r, resource, *nodes):
@@ -84,6 +59,14 @@ def hold_lock(r, k):
 def _(r):
     r.c.sh(1, "crm resource stop c_smbd && crm_resource --wait")
     r.follow("smbd-disabled")
+
+
+@case("samba", "smbd-disabled", "pcs resource enable")
+def _(r):
+    r.c.sh(1, "pcs resource disable c_smbd --wait")
+    problem = r.read(1, "smbd-disabled")
+    r.enter(1, r.part(problem["advice"], "pcs resource enable") + " " + problem["command"].split()[-1])
+    r.expect_cured(1, "smbd-disabled")
 
 
 @case("samba", "address-disabled")
@@ -166,14 +149,14 @@ def _(r):
     r.follow("process-suspended", on=2)
 
 
-@case("processes", "helper-restarted", "tail -n 100")
+@case("processes", "helper-restarted", "tail -n")
 def _(r):
     """The nodes have a log_file"""
     make(r, "worker", 2)
     r.follow("helper-restarted", on=2)
 
 
-@case("processes", "engine-restarted")
+@case("processes", "engine-restarted", "tail -n")
 def _(r):
     make(r, "engine", 2)
     r.follow("engine-restarted", on=2)
@@ -442,6 +425,10 @@ def _(r):
     r.read(1, "fencing-failed")
     make(r, "remove", 3)
     r.follow("fencing-failed", like="confirm-off", serving=(1, 2))
+    r.read(1, "failover-quorum", "set two_node: 1", "advice")
+    for k in 1, 2:
+        r.c.sh(k, "sed -i '/two_node/d; s/provider: corosync_votequorum/&\\ntwo_node: 1/' /etc/corosync/corosync.conf")
+    r.c.sh(1, "corosync-cfgtool -R")
 
 
 @pytest.mark.long
@@ -451,25 +438,4 @@ def test_fixes(cluster, group):
     c = cluster(NODES[group], "--samba", "--token", "3000", "--timeout", "150", "--disk", "300", "--spare-network",
                 "--param", "ctdb_moves=true", *(word for param in PATIENT.split() for word in ("--param", param)))
     c.sh(1, NO_RETRY)
-    r = Reader(c)
-    for problem, function, commands in CASES[group]:
-        if problem in os.environ.get("FIXES", problem).split(","):
-            say(f"---- {problem}")
-            r.followed.clear()
-            function(r)
-            assert problem in (name for name, _ in r.followed), "the case has not run the problem's command"
-            assert all(any(line.startswith(command) for _, line in r.followed) for command in commands)
-            r.wait(1, "health is content", lambda: all(p["name"] == "config-warning" for p in r.problems(1)), 60)
-
-
-def test_each_command_has_a_case():
-    """The preprocessor reads the table, however its rows are laid out"""
-    rows = subprocess.run(["cpp", "-P", "-DPROBLEM(id,name,severity,summary,affected,advice,command)=@name command",
-                           SOURCE + "/tools/cotdb/health/problems.def"], capture_output=True, text=True, check=True)
-    with_command = set(re.findall(r'@\s*"([^"]+)"\s+"[^"]', rows.stdout))
-    assert with_command
-    assert with_command - {problem for group in NODES for problem, *_ in CASES[group]} == set()
-    rules = "".join(path.read_text() for path in pathlib.Path(SOURCE, "tools/cotdb/health").glob("*.[ch]"))
-    of_rules = set(re.findall(r'(?:\.|->)command\s*=\s*"([^"]+?)(?: [A-Z]+)?"', rules))
-    assert of_rules
-    assert of_rules - {command for group in NODES for *_, commands in CASES[group] for command in commands} == set()
+    CASES.run(group, Reader(c))

@@ -1,0 +1,348 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The fixes of `cotdb check` for resources, databases and smb.conf are tried on two nodes with Samba. agent/cures and
+agent/cures-served have those for the options of resources, and test_node_fixes.py those for corosync."""
+import shutil
+
+import pytest
+
+from fix_cases import NO_RETRY, Cases, make, online, standby
+from fix_reader import BACKUP, Checker
+from harness import base
+import disk, smbd       # of the sandbox, which harness.py knows the way to
+
+CASES, OF_HEALTH = Cases("check"), Cases("health")
+case = CASES.add
+SMB_CONF = "/etc/samba/smb.conf"
+
+
+# ---- resources ------------------------------------------------------------------------------------------------
+
+@case("resources", "resource-blocked", "crm resource cleanup", "pcs resource cleanup")
+def _(r):
+    r.c.sh(1, "crm configure set p_ip1.monitor.on-fail block")
+    for shell in "crm", "pcs":
+        r.settle()
+        holder = int(r.c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
+        r.c.sh(holder, f"ip address del {smbd.ADDRESSES[0]}/24 dev eth0")
+        r.do(r.fix("resource-blocked", "p_ip1"), shell + " resource [^;]*")
+        r.expect_mended("resource-blocked")
+    r.c.sh(1, "crm configure set p_ip1.monitor.on-fail restart")
+
+
+@case("resources", "promote-secondaries", "sysctl -w")
+def _(r):
+    """The interface's own setting is read-only"""
+    holder, own = int(r.c.alias(smbd.where(smbd.ADDRESSES[0]))[4:]), "/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
+    r.c.sh(holder, f"echo 0 >/tmp/off && mount --bind -o ro /tmp/off {own} && "
+                   "sysctl -w net.ipv4.conf.all.promote_secondaries=0")
+    r.do(r.fix("promote-secondaries", r.c.name(holder)), "sysctl [^,]*", holder)
+    r.expect_mended("promote-secondaries")
+    r.c.sh(holder, "umount " + own)
+
+
+@case("resources", "systemd-starts", "systemctl disable", "crm resource param", "pcs resource update")
+def _(r):
+    """No systemd runs in a node. Debian's systemctl changes the node's files without it, but can stop nothing."""
+    shutil.copy("/usr/bin/systemctl", f"{base.SANDBOX}/nodes/node1/root/tmp/systemctl")
+    offline = "/tmp/systemctl --root=/"
+    for shell in "crm", "pcs":
+        r.c.sh(1, f"crm_resource -r p_smbd -d winbindd && {offline} enable smbd nmbd winbind ctdb")
+        fix = r.fix("systemd-starts", "smbd nmbd winbind ctdb")
+        r.enter(1, r.part(fix, "systemctl [^;]*").replace("systemctl", "SYSTEMD_OFFLINE=1 PATH=/tmp:$PATH systemctl")
+                .replace(" --now", ""))
+        r.settle()
+        assert r.c.run(1, "pidof winbindd").returncode != 0
+        r.do(fix, shell + " resource [^;]*")
+        r.settle()
+        r.expect_mended("systemd-starts")
+        r.c.sh(1, "pidof winbindd")
+
+
+@case("resources", "old-resource", "crm resource stop", "crm_resource --wait", "crm configure delete",
+      "pcs resource delete")
+def _(r):
+    """Samba's init script, in a clone that an address still follows"""
+    follow = """cibadmin --modify --xml-text '<rsc_colocation id="l_ip1_smbd" with-rsc="{}"/>'"""
+    for shell in "crm", "pcs":
+        r.c.sh(1, """cibadmin --create --scope resources --xml-text '<clone id="c_old">
+            <primitive id="p_old" class="lsb" type="smbd"/></clone>' && """ + follow.format("c_old"))
+        r.settle()
+        fix = r.fix("old-resource", "p_old", "p_ip1", "move its constraints")
+        r.c.sh(1, follow.format("c_smbd"))
+        r.do(fix, shell + " resource [^;]*")
+        r.expect_mended("old-resource")
+        assert "_old" not in r.c.sh(1, "cibadmin --query --scope configuration")
+        r.c.sh(1, "crm_resource --cleanup")
+
+
+def change_unnoticed(r, name, value):
+    """After a refresh in maintenance, Pacemaker takes the new value to be in force"""
+    r.c.sh(1, f"""set -e; crm resource maintenance c_cotdb on; crm_resource -r p_cotdb -p {name} -v {value}
+        crm resource refresh c_cotdb; crm_resource --wait; crm resource maintenance c_cotdb off""", 200)
+    r.settle()
+    return r.fix("not-in-force", name, value)
+
+
+@case("resources", "not-in-force", "crm node standby", "crm node online", "pcs node standby", "pcs node unstandby")
+def _(r):
+    """The admin goes on to the next node as soon as the command returns, so this one has to serve by then"""
+    for shell, value in ("crm", "8s"), ("pcs", "9s"):
+        fix = change_unnoticed(r, "lock_timeout", value)
+        for k in r.everybody():
+            r.do(fix, shell + " node [^;]*", NODE=r.c.name(k))
+            assert r.can_work(k, r.address(k))
+        r.expect_mended("not-in-force")
+
+
+@case("resources", "not-in-force", "crm_resource --restart", "pcs resource restart")
+def _(r):
+    for command, port in ("crm_resource [^;]*", "4380"), ("pcs .*", "4379"):
+        r.do(change_unnoticed(r, "port", port), command)
+        r.expect_mended("not-in-force")
+
+
+@case("resources", "not-cloned", "crm configure clone", "pcs resource clone")
+def _(r):
+    for shell in "crm", "pcs":
+        r.c.sh(1, "crm resource stop c_cotdb && crm_resource --wait && pcs resource unclone c_cotdb && "
+                  "crm resource start p_cotdb", 200)
+        r.settle()
+        r.do(r.fix("not-cloned"), shell + " [^;]*")
+        for _ in range(4):      # pcs has removed the constraints with the clone
+            for finding in [f for f in r.findings() if f["rule"] in ("not-ordered", "not-placed")][:1]:
+                r.do(finding["cure"], shell + " [^;]*")
+        r.c.sh(1, "crm_resource --cleanup")     # smbd has failed without them, and NO_RETRY keeps it stopped
+        r.expect_mended("not-cloned")
+        r.settle()
+
+
+@case("resources", "stop-timeout", "crm configure edit")
+def _(r):
+    r.c.sh(1, "cibadmin --delete --xpath '//primitive[@id=\"p_cotdb\"]//op[@name=\"stop\"]'")
+    fix = r.fix("stop-timeout", "p_cotdb")
+    operation = r.part(fix, "op stop [^']*")
+    r.c.sh(1, f"""printf '#!/bin/sh\\nsed -i "s/op monitor/{operation} &/" "$1"\\n' >/tmp/editor
+                  chmod +x /tmp/editor""")
+    r.enter(1, "EDITOR=/tmp/editor " + r.part(fix, r"crm configure edit \w+"))
+    r.expect_mended("stop-timeout")
+
+
+@case("resources", "failover-blocked", "crm_simulate --live-check")
+def _(r):
+    """A cause that check does not know: node2 has no room for the address"""
+    r.c.sh(1, f"""set -e; crm_attribute --node {r.c.name(1)} --utilization --name room --update 1
+        crm_resource -r p_ip1 --utilization -p room -v 1; crm_attribute --name placement-strategy -v utilization""")
+    r.settle()
+    r.do(r.fix("failover-blocked", "p_ip1"), "crm_simulate .*", shows="room")
+    r.c.sh(1, "crm_attribute --name placement-strategy --delete")
+    r.expect_mended("failover-blocked")
+
+
+@case("resources", "failover-unknown", "crm_simulate --live-check", "corosync-quorumtool")
+def _(r):
+    r.c.sh(1, "mount --bind /bin/false /usr/sbin/crm_simulate && crm_attribute --name note --update 1")
+    fix = r.fix("failover-unknown")
+    r.do(fix, "corosync-quorumtool", shows="Quorate")
+    r.enter(1, "! " + r.part(fix, "crm_simulate [^,]*"))
+    r.c.sh(1, "umount --lazy /usr/sbin/crm_simulate && crm_attribute --name note --delete")
+    r.do(fix, "crm_simulate [^,]*", shows="p_ip1")
+    r.expect_mended("failover-unknown")
+
+
+# ---- settings -------------------------------------------------------------------------------------------------
+
+def of_clone(name, value):
+    command = "crm_resource -r c_cotdb --meta"
+    return f"{command} -p {name} -v {value}", "remove " + name, f"{command} -d {name}"
+
+
+def parameter(name, value):
+    return f"crm_resource -r p_cotdb -p {name} -v {value}"
+
+
+HOSTS = "crm_resource -r fencing -p pcmk_host_list -v"
+FENCING = "crm configure show fencing >/tmp/fencing && cibadmin --delete --xml-text '<primitive id=\"fencing\"/>'"
+# rule: the fault, words of the fix, and what they ask for
+CIB_FAULTS = {
+    "clone-node-max": of_clone("clone-node-max", "2"),
+    "notify": of_clone("notify", "true"),
+    "no-recovery-lock": ("crm_resource -r p_cotdb -d recovery_lock", "set recovery_lock",
+                         parameter("recovery_lock", base.LOCK_FILE)),
+    "unfenced unfenced-two-node": (parameter("allow_unfenced", "true"), "remove allow_unfenced",
+                                   "crm_resource -r p_cotdb -d allow_unfenced"),
+    "fence-grace": ("crm_attribute --name priority-fencing-delay -v 50s", "raise fence_grace",
+                    parameter("fence_grace", "60s")),
+    "node-unfenceable": (HOSTS + " $(hostname)", "pcmk_host_list", HOSTS + """ "$(crm_node -p | xargs)" """),
+    "no-fencing-device": (FENCING, "class stonith", "crm configure load update /tmp/fencing")}
+
+
+@case("settings", " ".join(CIB_FAULTS) + " bad-parameter open-setting", "crm ra info", "cibadmin --query")
+def _(r):
+    """In maintenance, so that Pacemaker acts only on what is left in the end"""
+    manage = make(r, "maintenance")
+    for rules, (fault, words, repair) in CIB_FAULTS.items():
+        r.c.sh(1, fault)
+        for rule in rules.split():
+            r.fix(rule, words)
+        r.c.sh(1, repair)
+        r.expect_gone(*rules.split())
+    r.c.sh(1, parameter("lock_timeout", "soon"))
+    r.do(r.fix("bad-parameter"), r"crm ra info \S+", shows="lock_timeout")
+    r.c.sh(1, "crm_resource -r p_cotdb -d lock_timeout")
+    r.c.sh(1, """cibadmin --create --scope crm_config --xml-text '<cluster_property_set id="later" score="9">
+        <rule id="later-rule" score="1"><date_expression id="later-date" operation="gt" start="2099-01-01"/></rule>
+        <nvpair id="later-action" name="stonith-action" value="off"/></cluster_property_set>'""")
+    r.do(r.fix("open-setting", "later"), "cibadmin --query", shows="2099-01-01")
+    r.c.sh(1, """cibadmin --delete --xml-text '<cluster_property_set id="later"/>'""")
+    manage()
+    r.settle()
+    r.expect_mended(*r.seen)
+
+
+def configure(r, text, *nodes):
+    for k in nodes or r.everybody():
+        r.c.sh(k, f"cat >{SMB_CONF} <<'END'\n{smbd.SMB_CONF}{text}\nEND")
+
+
+def restart_smbd(r):
+    r.c.sh(1, "crm_resource --restart -r c_smbd", 200)
+
+
+FILEID = "vfs objects = fileid\nfileid:algorithm = "
+# rule: the fault, words of the fix, and what they leave in its place
+SMB_FAULTS = {
+    "smbd-socket": ("[global]\nctdbd socket = /run/other", "set 'ctdbd socket'", ""),
+    "not-clustered": ("[global]\nctdb:brlock.tdb = no", "remove 'ctdb:NAME.tdb = no'", ""),
+    "local-database": ("[global]\nctdb:share_info.tdb = no", "remove that setting", ""),
+    "local-opens": ("[global]\nctdb:smbXsrv_open_global.tdb = no", "remove the setting", ""),
+    "no-locking": ("[share]\nlocking = no", "remove 'locking = no'", ""),
+    "fileid-local": (f"[share]\n{FILEID}hostname", "fileid:algorithm = fsname", f"[share]\n{FILEID}fsname"),
+    "fileid-missing": (f"[global]\n{FILEID}fsname\n[share2]\nvfs objects = catia", "add fileid",
+                       "".join(f"[{share}]\n{FILEID}fsname\n" for share in smbd.SHARES)),
+    "share-unchecked": ("[home]\npath = %H", "a fixed directory", "[home]\npath = /clusterfs/share/%U")}
+
+
+@case("settings", " ".join(SMB_FAULTS) + " smb-conf-unread", "testparm")
+def _(r):
+    manage, mended = make(r, "maintenance"), ""
+    r.settle()
+    for rule, (fault, words, repair) in SMB_FAULTS.items():
+        configure(r, mended + fault)
+        r.fix(rule, words)
+        mended += repair + "\n"
+        configure(r, mended)
+        r.expect_gone(rule)
+    configure(r, "[global]\nsecurity = tight", 1)
+    r.do(r.fix("smb-conf-unread"), "testparm", shows="tight", may_fail=True)
+    configure(r, mended)
+    manage()
+    r.c.sh(1, "crm_resource --cleanup")
+    r.settle()
+    restart_smbd(r)
+    r.expect_mended(*r.seen)
+    configure(r, "")
+    restart_smbd(r)
+
+
+@case("settings", "databases-differ smbd-not-restarted")
+def _(r):
+    local = "[global]\nctdb:smbXsrv_open_global.tdb = no"
+    configure(r, local, 2)
+    restart_smbd(r)
+    r.fix("databases-differ", "give all nodes the same", "restart smbd")
+    configure(r, "", 2)
+    r.fix("smbd-not-restarted", "restart smbd", ask=2)
+    restart_smbd(r)
+    r.expect_mended("databases-differ", "smbd-not-restarted", ask=2)
+
+
+@case("settings", "database-lost database-copy", "cotdb db restore", "cotdb db diff")
+def _(r):
+    r.c.sh(1, "cotdb db backup " + BACKUP)
+    standby(r, 2, 1)
+    for k in 1, 2:
+        r.c.sh(k, f"dd if=/dev/zero of={disk.PLACE}/persistent/passdb.tdb.{k - 1} bs=4096 count=3 conv=notrunc")
+    online(r, 1, 2)
+    r.c.wait_active()
+    fix = r.fix("database-lost", "passdb.tdb")
+    r.do(fix, "cotdb db restore FILE", FILE=BACKUP)
+    r.expect_mended("database-lost")
+    r.acknowledge()
+    for hour, decision in enumerate(("keep", "remove", "restore")):
+        copy = f"passdb.tdb.1.replaced-20201218T0{hour}0000Z"
+        r.c.sh(2, f"cd {disk.PLACE}/persistent && cp passdb.tdb.1 {copy} && pdbedit -u {smbd.USER} -f {decision}")
+        fix = r.fix("database-copy", copy, "restore, keep or remove the file")
+        r.do(fix, r"cotdb db diff \S+", 2, smbd.USER, may_fail=True)
+        r.enter(2, f"cotdb db {decision} {copy}")
+        r.expect_mended("database-copy")
+
+
+@case("settings", "votes-unchecked", "cotdb check")
+def _(r):
+    r.seen.add("votes-unchecked")
+    said = r.c.sh(1, "cotdb check --no-corosync").partition("[votes-unchecked]")[2]
+    r.do(said, "cotdb check", shows="0 errors")
+    r.expect_mended("votes-unchecked")
+
+
+# ---- problems of health that have check's fix, or one in words --------------------------------------------------
+
+def advice(r, name, like):
+    return r.read(1, name, like, "advice")["advice"]
+
+
+@OF_HEALTH.add("settings", "config-error config-warning failover-blocked failover-quorum maintenance")
+def _(r):
+    for name, fault, command in (
+            ("config-error", "crm configure set p_cotdb.stop.on-fail block", "crm configure set"),
+            ("config-warning", "crm_attribute --name no-quorum-policy -v ignore", "crm configure property"),
+            ("failover-blocked", f"crm_resource --ban -r p_ip1 -N {r.c.name(2)}", "crm configure delete")):
+        r.c.sh(1, fault)
+        r.do(advice(r, name, command), command + "[^;]*")
+        r.expect_cured(1, name)
+    set_votes = "sed -i 's/two_node: ./two_node: {}/' /etc/corosync/corosync.conf"
+    for k in r.everybody():
+        r.c.sh(k, set_votes.format(0))
+    r.c.sh(1, "corosync-cfgtool -R")
+    fix = advice(r, "failover-quorum", "set two_node: 1")
+    for k in r.everybody():
+        r.c.sh(k, set_votes.format(1))
+    r.do(fix, "corosync-cfgtool -R")
+    r.expect_cured(1, "failover-quorum")
+    make(r, "maintenance")
+    r.do(advice(r, "maintenance", "when the maintenance is finished"), "crm configure property [^;]*")
+    r.expect_cured(1, "maintenance")
+
+
+@OF_HEALTH.add("settings", "resource-failed")
+def _(r):
+    r.c.sh(1, f"crm_attribute --lifetime reboot -N {r.c.name(2)} -n 'fail-count-p_ip1#start_0' -v INFINITY")
+    r.do(advice(r, "resource-failed", "cleanup"), "crm resource [^;]*")
+    r.expect_cured(1, "resource-failed")
+
+
+@OF_HEALTH.add("settings", "share-unusable node-unfit files-differ")
+def _(r):
+    r.c.sh(1, "mv /clusterfs/share /clusterfs/moved")
+    advice(r, "share-unusable", "restore the directory")
+    r.c.sh(1, "mv /clusterfs/moved /clusterfs/share")
+    r.expect_cured(1, "share-unusable")
+    r.c.sh(2, "mount -o remount,bind,ro /clusterfs")
+    advice(r, "node-unfit", "mount it for writing")
+    r.c.sh(2, "mount -o remount,bind,rw /clusterfs")
+    r.expect_cured(1, "node-unfit")
+    configure(r, f"[share]\n{FILEID}fsname", 2)
+    advice(r, "files-differ", "the same fileid settings")
+    configure(r, "", 2)
+    restart_smbd(r)
+    r.expect_cured(1, "files-differ")
+
+
+@pytest.mark.long
+@pytest.mark.seconds(1200)
+@pytest.mark.parametrize("group", ["resources", "settings"])
+def test_fixes(cluster, group):
+    c = cluster(2, "--samba", "--token", "3000", "--timeout", "150")
+    c.sh(1, NO_RETRY)
+    for cases in CASES, OF_HEALTH:
+        cases.run(group, Checker(c))

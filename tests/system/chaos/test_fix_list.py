@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each fix that health, check and verify can print has a test that tries it, or is listed here with the reason. The
+same holds for each command in a fix or in a reason for waiting. No cluster runs: the tests claim what they try, and
+check their claims when they run."""
+# reads: tests/system/agent/cures.py
+import runpy
+
+import fix_texts
+import test_check_fixes, test_fixes, test_node_fixes, test_verify_fixes, test_veto_fixes
+
+CURES = runpy.run_path(str(fix_texts.TOP / "tests/system/agent/cures.py"))
+CASES = [(cases.kind, case) for cases in (test_fixes.CASES, test_check_fixes.CASES, test_check_fixes.OF_HEALTH,
+                                          test_node_fixes.CASES, test_veto_fixes.CASES, test_verify_fixes.CASES)
+         for case in cases]
+
+# Tests that need a cluster of their own kind
+ELSEWHERE = {
+    "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
+                                           "gluster volume set"),
+    "samba/long-addresses": ("check/smbd-address",),
+    "samba/test-migrate": ("cotdb migrate",)}
+
+CANNOT_RUN = {
+    "crm cluster start": "it needs ssh and systemd in the nodes; the same fix's cotdb confirm-off is tried",
+    "journalctl --since": "no node has a journal; with a log_file, health prints tail instead, which is tried",
+    "klist": "it belongs to the admin's own Kerberos tools",
+    "check/fileid-source": "it needs a shared disk",
+    "findmnt": "only the fix of fileid-source has it",
+    "veto/starting": "it lasts for a moment, and the fix is to wait",
+    "verify/client-failed": "only a bug causes it",
+    "cotdb report": "only the fix of client-failed has it"}
+
+# Advice without a command, which no test follows
+IN_WORDS = """
+    check/fencing-names check/fileid-partly check/globally-unique check/handles-announced check/in-bundle
+    check/local-opens-directory check/local-opens-persistent check/loopback-address check/low-space
+    check/no-persistent-handles check/no-resource check/node-remote check/nodeid-made check/nodeid-too-high
+    check/one-server check/promotable check/schema check/several-resources check/smbd-version
+    health/database-large health/floors-unwritten health/mixed-versions health/node-untested
+    verify/file-left verify/no-shares""".split()
+
+
+def claims():
+    """Names and commands"""
+    return {f"{kind}/{name}" for kind, case in CASES for name in case.names} | \
+        {command for _, case in CASES for command in case.commands} | \
+        {"check/" + rule for rule in CURES["SERVED_RULES"]} | CURES["FILE_COMMANDS"] | CURES["SERVED_COMMANDS"]
+
+
+def excuses():
+    return {*CANNOT_RUN, *IN_WORDS, *(one for tried in ELSEWHERE.values() for one in tried)}
+
+
+def printed_commands():
+    return set().union(*map(fix_texts.commands, [*fix_texts.fixes().values(), *fix_texts.other_texts()]))
+
+
+def test_each_fix_is_tried():
+    assert set(fix_texts.fixes()) - claims() - excuses() == set()
+
+
+def test_each_command_is_tried():
+    """A text may name only the beginning of a command, such as crm_mon"""
+    known = claims() | excuses()
+    assert {one for one in printed_commands() if not any(other.startswith(one) for other in known)} == set()
+
+
+def test_each_problem_has_its_own_command_tried():
+    for name, command in fix_texts.PROBLEM_COMMANDS.items():
+        typed = {one for kind, case in CASES if kind == "health" and name in case.names for one in case.commands}
+        assert bool(fix_texts.commands(command)) == bool(command), f"fix_texts.COMMAND does not know {command}"
+        assert fix_texts.commands(command) <= typed | set(CANNOT_RUN), name
+
+
+def test_lists_are_current():
+    fixes = fix_texts.fixes()
+    assert excuses() - set(fixes) - printed_commands() == set(), "nothing prints these"
+    assert excuses() & claims() == set(), "these are tried"
+    assert [name for name in IN_WORDS if fix_texts.commands(fixes[name])] == [], "these have a command"
+    assert [path for path in ELSEWHERE if not (fix_texts.TOP / "tests/system" / path).exists()] == []
