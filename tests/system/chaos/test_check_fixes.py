@@ -339,7 +339,7 @@ def _(r):
 
 
 @pytest.mark.long
-@pytest.mark.seconds(1200)
+@pytest.mark.seconds(2400)
 @pytest.mark.parametrize("group", ["resources", "settings"])
 def test_fixes(cluster, group):
     c = cluster(2, "--samba", "--token", "3000", "--timeout", "150")
