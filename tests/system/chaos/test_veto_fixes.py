@@ -56,7 +56,7 @@ def _(r):
 
 @case("vetoes", "node-maintenance", "crm node ready")
 def _(r):
-    node_is_lost(r, "node-maintenance", "crm node maintenance " + r.c.name(2))
+    daemon_dies(r, "node-maintenance", "crm node maintenance " + r.c.name(2))
     recover(r)
 
 
