@@ -115,6 +115,22 @@ def test_long_tests_use_idle_processors(tree, tmp_path, kind, is_idle, most):
 
 
 @pytest.mark.long
+def test_an_interrupt_ends_the_wait_for_processors(tree, tmp_path):
+    tree.jobs = []
+    with open(tree.top / "tests/support/gate.py", "a") as gate:
+        gate.write("def ticks(): return 0, time.time()\n")
+    os.mkfifo(tmp_path / "begun")
+    for name in "abcd":
+        tree.script(f"system/some/long-{name}", f"echo >{tmp_path}/begun; sleep 1000")
+    with open(tmp_path / "begun", "r+b", buffering=0) as begun:
+        process = tree.start("--all")
+        assert begun.read(1) and begun.read(1)
+    process.send_signal(signal.SIGINT)
+    code, output, ran = tree.finish(process)
+    assert (code, len(ran)) == (1, 2) and output.endswith("0 passed, 0 failed, 4 not run\n")
+
+
+@pytest.mark.long
 def test_one_test_has_machines_at_a_time(tree, tmp_path):
     tree.jobs = ["--jobs=3"]
     for name in "vm/long-a", "vm/long-b", "packages/long-selinux":
