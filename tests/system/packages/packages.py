@@ -1,59 +1,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""packages.py: the Debian packages, made as a user makes them and installed where nothing else of cotdb is.
+"""packages.py: the Debian packages (debs.py), installed where nothing else of cotdb is.
 
-One fresh Debian builds them from a clone of this repository, with what they declare to need. In another one three nodes
-serve SMB with them (serve.py). Then they are removed.
-
-$COTDB_PACKAGES: a folder with packages of that release that are to be tested instead of new ones."""
+In a fresh Debian three nodes serve SMB with them (serve.py). Then they are removed."""
 import contextlib
-import glob
 import os
 import pty
 import shutil
 import subprocess
-import sys
 import tempfile
 
-HERE = os.path.dirname(os.path.realpath(__file__))
-sys.path[:0] = [HERE + "/../../support", HERE + "/../cluster"]
-from debian_root import ENV, DebianRoot, NoRoot                                 # noqa: E402
-from harness import SOURCE, expect, expect_equal, say, skip                     # noqa: E402
+import debs
+from debs import APT_INSTALL, sh
+from debian_root import ENV, DebianRoot, NoRoot     # debs.py knows the way to these two
+from harness import SOURCE, expect, expect_equal, say, skip
 
 DATABASES = "/var/lib/cotdb"
-APT_INSTALL = "apt-get install -y --no-install-recommends "
-READY = os.environ.get("COTDB_PACKAGES")
-
-
-def sh(root, command, **options):
-    """Run a shell command inside: all that it printed; the test ends if it fails."""
-    done = root.run(["sh", "-ec", command], stdin=-3, stdout=-1, stderr=-2, text=True, errors="replace", **options)
-    if done.returncode:
-        sys.exit(f"expected: this works in a Debian {root.release}: {command}\n{done.stdout[-4000:]}")
-    return done.stdout
-
-
-def clone(place):
-    git = ["git", "-c", "safe.directory=*"]
-    if not shutil.which("git") or subprocess.run([*git, "-C", SOURCE, "rev-parse"], stdout=-3, stderr=-3).returncode:
-        skip("packages are made from a clone, and this is no git repository")
-    subprocess.run([*git, "clone", "-q", "file://" + SOURCE, place + "/cotdb"], check=True)
-
-
-def build(release, place):
-    """Make the packages in place, by the commands that doc/install.md has."""
-    with DebianRoot(release, binds=[(place, "/packages")]) as root:
-        make = f"DEB_BUILD_OPTIONS=parallel={os.cpu_count()} dpkg-buildpackage -us -uc -b"
-        sh(root, "apt-get update && cd /packages/cotdb && apt-get build-dep -y .")
-        say("the packages are being made")
-        sh(root, "cd /packages/cotdb && " + make)
-        sh(root, APT_INSTALL + "lintian")
-        complaints = sh(root, "lintian --pedantic --allow-root --fail-on none /packages/*.changes")
-        expect_equal(complaints, "", "lintian has no complaint")
 
 
 def copy_sandbox(place):
     """The sandbox and what tests use of it, but no source of cotdb."""
-    for folder in "tools/sandbox.d", "tests/system/cluster", "tests/system/samba", "tests/system/packages":
+    for folder in "tools/sandbox.d", "debian/tests", *(f"tests/system/{x}" for x in ("cluster", "samba", "packages")):
         shutil.copytree(f"{SOURCE}/{folder}", f"{place}/{folder}", ignore=shutil.ignore_patterns("*.c", "__pycache__"))
     for name in "sandbox", "install-packages":
         shutil.copy(f"{SOURCE}/tools/{name}", f"{place}/tools")
@@ -112,7 +78,7 @@ def install(release, place):
         sh(root, "apt-get update")
         sh(root, APT_INSTALL + "--reinstall /packages/cotdb_*.deb /packages/libcotdb1_*.deb")
         loads(root)
-        say(sh(root, "/packages/cotdb/debian/tests/programs").strip())
+        say(sh(root, "/packages/sandbox/debian/tests/programs").strip())
         sh(root, "/packages/sandbox/tools/install-packages sandbox samba")
         # systemd-tmpfiles makes it at boot; without it ocf:heartbeat:Filesystem 4.12 finds no bind mount
         sh(root, "[ -e /etc/mtab ] || ln -s ../proc/self/mounts /etc/mtab")
@@ -122,7 +88,7 @@ def install(release, place):
         say(sh(root, "cat /tmp/serve.log").strip())
         remove(root)
         sh(root, APT_INSTALL + "gcc libc6-dev pkgconf /packages/libcotdb-dev_*.deb")
-        sh(root, "/packages/cotdb/debian/tests/library")
+        sh(root, "/packages/sandbox/debian/tests/library")
         say("a client is built with libcotdb-dev")
 
 
@@ -130,12 +96,7 @@ def main(release):
     with tempfile.TemporaryDirectory(prefix="cotdb-packages-") as place:
         os.chmod(place, 0o755)      # apt reads as a user of its own
         try:
-            clone(place)
-            if READY:
-                for package in glob.glob(READY + "/*.deb"):
-                    shutil.copy(package, place)
-            else:
-                build(release, place)
+            debs.copy(release, place)
             install(release, place)
         except NoRoot as e:
             skip(str(e))

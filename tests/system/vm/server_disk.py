@@ -2,20 +2,17 @@
 """server_disk.py: the disk of a machine with systemd: a Debian 13 as apt leaves it, and cotdb's packages in a folder.
 
 Each system call is slow in a machine, so what cotdb depends on is installed outside. No service was started by that;
-the first boot starts all that Debian has enabled. cotdb's packages are kept until a file of the product changes.
-
-$COTDB_PACKAGES: a folder with packages for Debian 13 that are to be tested instead.
+the first boot starts all that Debian has enabled.
 """
-import glob
-import hashlib
 import os
 import shutil
-import subprocess
+import sys
 
-from machines import CLUSTER_NET, HERE, CannotStart, base, packages_unpacked
+from machines import CLUSTER_NET, HERE, base, packages_unpacked
 
-from debian_root import CACHE, ENV, DebianRoot, locked, outside
-from harness import say
+sys.path.append(HERE + "/../packages")
+import debs                                                                     # noqa: E402
+from debian_root import ENV, DebianRoot, outside                                # noqa: E402
 
 RELEASE = "trixie"
 HOSTS = "fs1", "fs2", "fs3"
@@ -67,43 +64,11 @@ mkfs.ext4 -q -d /tmp/root -E lazy_itable_init=0 /tmp/lab/out/disk {SIZE}
 """
 
 
-def sources() -> list[str]:
-    done = subprocess.run(["git", "-c", "safe.directory=*", "ls-files", "-z"], cwd=base.SOURCE, capture_output=True,
-                          text=True) if shutil.which("git") else None
-    if not done or done.returncode:
-        raise CannotStart("packages are made of the files that git knows, and this is no git repository")
-    return [name for name in done.stdout.split("\0") if os.path.isfile(f"{base.SOURCE}/{name}")]
-
-
-def packages_built() -> str:
-    """The folder with the packages of the sources as they are."""
-    names, digest = sources(), hashlib.sha256()
-    for name in names:
-        if not name.startswith("tests/"):
-            with open(f"{base.SOURCE}/{name}", "rb") as file:
-                digest.update(name.encode() + file.read())
-    folder = f"{CACHE}/vm-packages-{digest.hexdigest()[:16]}"
-    with locked("vm-packages"):
-        if not os.path.isdir(folder):
-            say("cotdb's packages are being made")
-            with DebianRoot(RELEASE, ["build", "sandbox", "samba"]) as root:      # as tests/run --release has it
-                place = root.folder + "/tmp"
-                os.mkdir(place + "/cotdb")
-                subprocess.run(["cp", "--parents", "-t", place + "/cotdb", *names], cwd=base.SOURCE, check=True)
-                outside(root.argv(["sh", "-c", "cd /tmp/cotdb && apt-get update && apt-get build-dep -y . && "
-                                   "dpkg-buildpackage -us -uc -b"]), CACHE + "/vm-packages.log", "making the packages",
-                        env={**ENV, "DEB_BUILD_OPTIONS": f"nocheck noautodbgsym parallel={os.cpu_count()}"})
-                os.mkdir(place + "/made")
-                for package in glob.glob(place + "/*.deb"):
-                    shutil.move(package, place + "/made")
-                os.rename(place + "/made", folder)
-    return folder
-
-
 def image_make(folder: str) -> str:
     """The file of the disk, in this folder."""
-    os.makedirs(CACHE, exist_ok=True)
-    places = {"guest": HERE + "/guest", "packages": os.environ.get("COTDB_PACKAGES") or packages_built(),
+    os.mkdir(folder + "/debs")
+    debs.copy(RELEASE, folder + "/debs")
+    places = {"guest": HERE + "/guest", "packages": folder + "/debs",
               "modules": packages_unpacked() + "/usr/lib/uml/modules", "out": folder}
     with DebianRoot(RELEASE, ["node"], [(path, "/tmp/lab/" + name) for name, path in places.items()]) as root:
         shutil.copy(base.HERE + "/usr/sbin/fence_sandbox", root.folder + "/tmp/lab")
