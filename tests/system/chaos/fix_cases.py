@@ -51,7 +51,8 @@ def make(r, kind, k=None):
 
 def standby(r, *nodes):
     for k in nodes:
-        r.c.sh(k, f"crm_standby -N {r.c.name(k)} -v on")
+        # After a clean-up Pacemaker does not know that cotdb runs, and would unmount its filesystem first
+        r.c.sh(k, f"crm_resource --wait; crm_standby -N {r.c.name(k)} -v on")
         r.c.wait(f"node{k} is on standby", lambda: not r.c.daemon(k) and f"node{k}" not in r.c.clone_on(k), 30, 0.5)
 
 

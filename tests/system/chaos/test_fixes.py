@@ -333,13 +333,14 @@ def _(r):
     assert waiter.wait(30) == 0
 
 
-@case("network", "node-inactive")
+@case("network", "daemon-down")
 def _(r):
+    """A firewall makes the start fail"""
     standby(r, 3)
     heal = r.filter(3, [f"INPUT -p tcp --{end} 4379" for end in ("sport", "dport")])
     online(r, 3)
-    r.c.wait("node3 waits for its links", lambda: "link" in (r.c.daemon(3) or {}).get("reason", ""), 30)
-    r.look("node-inactive", "link", on=3, may_fail=True, then=heal)
+    wait_failed(r, "p_cotdb", 3)
+    r.follow("daemon-down", first=heal)
 
 
 @case("network", "corosync-link-down")
