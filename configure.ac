@@ -14,6 +14,8 @@ dnl the defaults of automake and libtool have a "u", of which ar warns
 AC_SUBST([ARFLAGS])
 AM_PROG_AR
 AC_SYS_LARGEFILE
+dnl In libc itself since glibc 2.34
+AC_SEARCH_LIBS([pthread_mutex_consistent], [pthread])
 LT_INIT([disable-static])
 AC_PROG_LN_S
 PKG_PROG_PKG_CONFIG([0.29])
