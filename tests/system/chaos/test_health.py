@@ -263,7 +263,8 @@ def test_fencing(cluster):
     c.sandbox("stop", "node3")
     named(c, 1, "node-down", 3, "offline")
     make(c, "remove", 3)
-    wait_ok(c)
+    c.wait("all that is left is the missing two_node", lambda: not (r := health(c, 1))["unknown"] and
+           [p["name"] for p in r["problems"]] == ["failover-quorum"], 30, 0.3)
     assert states(c, 1) == ["online", "online"]
 
 

@@ -85,7 +85,8 @@ def test_a_node_with_a_read_only_disk_leaves(cluster, has_written):
     c.sh(2, "mount -o remount,errors=remount-ro,abort /var/lib/cotdb; ! touch /var/lib/cotdb/x")
     c.wait("node1 commits", lambda: put(c, 1, "new"), 20, 0.5)
     c.wait("node2 says why it is out", lambda: f"cannot write to {DIR}" in c.run(2, "cotdb status").stdout, 20, 0.5)
-    assert c.fencings() == [] and c.failures(1) == []
+    # A monitor may have run since, and Pacemaker lists its "degraded" among the failures
+    assert c.fencings() == [] and [f for f in c.failures(1) if f["exitcode"] != "190"] == []
 
 
 @pytest.mark.long
