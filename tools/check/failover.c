@@ -132,10 +132,11 @@ static void loss_report(struct simulation *s, const struct loss *l, struct cib_f
 							 : CIB_RULE_FAILOVER_BLOCKED,
 				 cib_node_id(l->node), "%s without %s%s", addresses.text,
 				 l->node->name, causes);
-		cib_findings_cure(f,
-				  "look for what keeps it from the other nodes: crm_simulate "
-				  "--live-check --run --show-scores --node-fail %s",
-				  cib_word(l->node->name).text);
+		cib_findings_cure(
+		    f,
+		    "look for what keeps it from the other nodes: crm_simulate "
+		    "--live-check --run --show-scores --show-utilization --node-fail %s",
+		    cib_word(l->node->name).text);
 	} else if ((cause & ~(unsigned int)OBSTACLE_KNOWN) != 0) {
 		cib_findings_add(f, CIB_RULE_ADDRESS_NOWHERE, 0, "%s%s", addresses.text, causes);
 	} else {
