@@ -120,7 +120,9 @@ def _(r):
     r.c.sandbox("start", "node1")
     r.c.wait("Pacemaker runs", lambda: r.c.run(1, "cibadmin --query").returncode == 0, 30, 1)
     r.c.sh(1, "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1")
-    follow(r, "startup-fencing")
+    r.enter(1, r.part(r.read(1, "node-inactive", "startup-fencing is false", "detail")["detail"], COMMAND))
+    r.expect_cured(1, "node-inactive", serving=(1,))
+    r.cured.add("startup-fencing")
     r.c.sandbox("start", "node2")
     recover(r, "crm_attribute --name startup-fencing --delete")
 
