@@ -60,7 +60,7 @@ static int local_check(struct tool *t, const struct db_args *a, const struct db_
 static int peer_check(struct tool *t, const struct node_answer *peer, const char *database,
 		      const char *own_version)
 {
-	json *missing = db_missing(peer->answer, database);
+	json *missing = db_awaited(peer->answer, database);
 	const char *version = field_text(missing, "local_version", NULL);
 
 	if (strcmp(field_text(peer->node, "state", ""), "active") != 0)
@@ -83,7 +83,7 @@ static int ids_check(struct tool *t, struct cotdb *h, const struct db_args *a,
 {
 	const struct cotdb_control question = { .opcode = COTDB_CONTROL_STATUS };
 	const char *database = s->content.database;
-	const char *own_version = field_text(db_missing(status, database), "local_version", "");
+	const char *own_version = field_text(db_awaited(status, database), "local_version", "");
 	struct node_answers answers;
 	int code = strcmp(db_state(s->status, database), "lost") == 0 ? local_check(t, a, s) : 0;
 
@@ -112,7 +112,7 @@ int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const s
 		return ask_failed(t, rc);
 	if (db_is_awaited(status, database))
 		code = db_is_served(t, status, database);
-	else if (db_missing(status, database) == NULL &&
+	else if (db_awaited(status, database) == NULL &&
 		 field_number(status, "floors.missing_count", 0) >
 		     field_count(status, "floors.missing"))
 		code = tool_fail(

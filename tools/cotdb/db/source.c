@@ -255,7 +255,7 @@ bool db_is_lost(struct json_object *status, const char *database)
 	return state != NULL && (strcmp(state, "lost") == 0 || strcmp(state, "damaged") == 0);
 }
 
-struct json_object *db_missing(struct json_object *status, const char *database)
+struct json_object *db_awaited(struct json_object *status, const char *database)
 {
 	FOR_EACH_IN (missing, field(status, "floors.missing"))
 		if (strcmp(field_text(missing, "database", ""), database) == 0)
@@ -266,14 +266,14 @@ struct json_object *db_missing(struct json_object *status, const char *database)
 /* Without a version there is no floor, and nothing that `cotdb accept-loss` could give up */
 bool db_is_awaited(struct json_object *status, const char *database)
 {
-	json *missing = db_missing(status, database);
+	json *missing = db_awaited(status, database);
 
 	return field(missing, "version") != NULL && field_count(missing, "nodes") > 0;
 }
 
 static int awaited_fail(struct tool *t, struct json_object *status, const char *database)
 {
-	char *nodes = status_text_list(field(db_missing(status, database), "nodes"), " or ");
+	char *nodes = status_text_list(field(db_awaited(status, database), "nodes"), " or ");
 	int code = tool_fail(
 	    t, TOOL_EXIT_FAILED,
 	    "%s is waiting for its newest version: start cotdb on %s; or, only if that is "
