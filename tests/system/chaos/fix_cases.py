@@ -6,8 +6,10 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 import fix_texts
+from fix_reader import BACKUP
 from harness import say
 from schedule import Fault
+import disk        # of the sandbox, which harness.py knows the way to
 
 NO_RETRY = "".join(f"crm_resource -r {r} --meta -p failure-timeout -v 24h && " for r in ("p_cotdb", "p_smbd")) + "true"
 
@@ -58,3 +60,13 @@ def standby(r, *nodes):
 
 def online(r, *nodes):
     r.c.sh(nodes[0], " && ".join(f"crm_standby -N {r.c.name(k)} -D" for k in nodes))
+
+
+def lose_passdb(r):
+    """On both of two nodes, after a backup"""
+    r.c.sh(1, "cotdb db backup " + BACKUP)
+    standby(r, 2, 1)
+    for k in 1, 2:
+        r.c.sh(k, f"dd if=/dev/zero of={disk.PLACE}/persistent/passdb.tdb.{k - 1} bs=4096 count=3 conv=notrunc")
+    online(r, 1, 2)
+    r.c.wait_active()

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from fix_cases import NO_RETRY, Cases, make, online, standby
+from fix_cases import NO_RETRY, Cases, lose_passdb, make
 from fix_reader import BACKUP, Checker
 from harness import base
 import disk, smbd       # of the sandbox, which harness.py knows the way to
@@ -258,12 +258,7 @@ def _(r):
 
 @case("settings", "database-lost database-copy", "cotdb db restore", "cotdb db diff")
 def _(r):
-    r.c.sh(1, "cotdb db backup " + BACKUP)
-    standby(r, 2, 1)
-    for k in 1, 2:
-        r.c.sh(k, f"dd if=/dev/zero of={disk.PLACE}/persistent/passdb.tdb.{k - 1} bs=4096 count=3 conv=notrunc")
-    online(r, 1, 2)
-    r.c.wait_active()
+    lose_passdb(r)
     fix = r.fix("database-lost", "passdb.tdb")
     r.do(fix, "cotdb db restore FILE", FILE=BACKUP)
     r.expect_mended("database-lost")

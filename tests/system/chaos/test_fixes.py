@@ -6,8 +6,8 @@ import os
 import pytest
 
 from faults import FILLER
-from fix_cases import NO_RETRY, Cases, make, online, standby
-from fix_reader import BACKUP, Reader
+from fix_cases import NO_RETRY, Cases, lose_passdb, make, online, standby
+from fix_reader import Reader
 from harness import base
 from walk_replicas import WIPE
 import disk, smbd       # of the sandbox, which harness.py knows the way to
@@ -257,12 +257,7 @@ def _(r):
 
 @case("databases", "database-lost", "cotdb db restore", "cotdb db show")
 def _(r):
-    r.c.sh(1, "cotdb db backup " + BACKUP)
-    standby(r, 2, 1)
-    for k in 1, 2:
-        r.c.sh(k, f"dd if=/dev/zero of={disk.PLACE}/persistent/passdb.tdb.{k - 1} bs=4096 count=3 conv=notrunc")
-    online(r, 1, 2)
-    r.c.wait_active()
+    lose_passdb(r)
     r.follow("database-lost", like="db restore")
     r.type(1, r.read(1, "database-copy", "db show passdb.tdb.0"), shows="damaged", may_fail=True)
     r.acknowledge()

@@ -286,20 +286,28 @@ static void test_refused_by_a_joiner(void **state)
 	core_free(c);
 }
 
+/* The only active member has checked that it holds the lock, and another node wants to join */
+static struct core *leader_with_joiner(struct world *w)
+{
+	struct core *c = node_alone(w);
+	struct states s;
+
+	c->config.has_lock = true;
+	core_membership(c, both, 2, ring);
+	states_of(&s, w, REASON_NONE);
+	states_in(c, &s);
+	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
+	return c;
+}
+
 /* The check of the only active member hangs, and a joiner has got the lock. It must not lead and let itself in. Nor is
  * it banned, for the leader may have lost the lock: it is asked again when the check answers. */
 static void test_check_hangs_beside_a_joiner(void **state)
 {
-	struct states s;
 	struct world w;
-	struct core *c = node_alone(&w);
+	struct core *c = leader_with_joiner(&w);
 
 	(void)state;
-	c->config.has_lock = true;
-	core_membership(c, both, 2, ring);
-	states_of(&s, &w, REASON_NONE);
-	states_in(c, &s);
-	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
 	tried_in(&w, 1, REASON_LOCK_NOT_SHARED);
 	w.now += c->config.lock_timeout_ms;
 	core_tick(c);
@@ -456,16 +464,10 @@ static void test_no_step_down_in_a_minority(void **state)
 /* The plan that keeps the joiner out is on its way. Release 0.1 does not say which file it has tried. */
 static void test_answer_behind_the_plan(void **state)
 {
-	struct states s;
 	struct world w;
-	struct core *c = node_alone(&w);
+	struct core *c = leader_with_joiner(&w);
 
 	(void)state;
-	c->config.has_lock = true;
-	core_membership(c, both, 2, ring);
-	states_of(&s, &w, REASON_NONE);
-	states_in(c, &s);
-	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
 	w.now += c->config.lock_timeout_ms;
 	core_tick(c);
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
