@@ -8,11 +8,11 @@ import re
 import signal
 import subprocess
 import time
-from collections.abc import Collection
+from collections.abc import Iterator
 
 import smbd
 from base import SOURCE, until
-from loads import LOADS, Counts, Load
+from loads import DESKTOPS, LOADS, Counts, Load, Traffic
 from smb_servers import TOOL, Server
 
 # A test of smbtorture, and what it prints of a number per second
@@ -23,28 +23,19 @@ TORTURE = {
 }
 # With so many clients in all. They have servers of their own: the other loads run without the option
 PERSISTENT = {f"persistent-{n}{disk}": Load("--kind persistent --own", n) for disk in ("", "-slow") for n in (1, 12)}
+TODAY = ["cotdb", "cotdb-local"]
 CYCLE_S = 0.25          # in which each server has one turn
+DESKTOPS_TURN_S = 0.5
 PATIENCE_S = 60
 
 
-class Clients:
-    """Those of one server for one round, in a process group that is stopped between their turns"""
+class Round:
+    """What the clients of one server do in one round"""
 
-    has_fixed_work = False      # otherwise they end by the clock
-
-    def __init__(self, server: Server, load: str, seconds: int, servers: int) -> None:
-        self.server, self.load, self.seconds, self.servers = server, load, seconds, servers
-        self.path = server.folder + "/output"
+    def __init__(self, server: Server) -> None:
+        self.server = server
         self.turns: list[tuple[float, float]] = []      # when each began and ended
-        self.counts: Counts | None = None               # for one operation
-        command = self.command([f"//{address}/{smbd.SHARE}" for address in server.addresses])
-        with open(self.path, "w") as out:
-            self.proc = subprocess.Popen([TOOL, "client", *command], env=server.env, stdin=-1, stdout=out, stderr=out,
-                                         bufsize=0, process_group=0)
-
-    def command(self, uncs: list[str]) -> list[str]:
-        """It waits for a line of input before it begins."""
-        raise NotImplementedError
+        self.costs: list[Counts | Traffic] = []         # of one operation
 
     def result(self) -> tuple[float, float]:
         """How many operations, in how many seconds of their own turns"""
@@ -57,6 +48,39 @@ class Clients:
     def rate(self) -> float:
         operations, seconds = self.result()
         return operations / seconds
+
+
+class DesktopRound(Round):
+    """An open can take a good part of a turn here, so a turn lasts until all that it has begun are answered."""
+
+    operations = 0
+
+    def take_turn(self) -> None:
+        begin = time.monotonic()
+        self.operations += self.server.desktops.ask("visit", DESKTOPS_TURN_S, None)
+        self.turns.append((begin, time.monotonic()))
+
+    def result(self) -> tuple[float, float]:
+        return self.operations, sum(end - begin for begin, end in self.turns)
+
+
+class Clients(Round):
+    """In a process group that is stopped between their turns"""
+
+    has_fixed_work = False      # otherwise they end by the clock
+
+    def __init__(self, server: Server, load: str, seconds: int, servers: int) -> None:
+        super().__init__(server)
+        self.load, self.seconds, self.servers = load, seconds, servers
+        self.path = server.folder + "/output"
+        command = self.command([f"//{address}/{smbd.SHARE}" for address in server.addresses])
+        with open(self.path, "w") as out:
+            self.proc = subprocess.Popen([TOOL, "client", *command], env=server.env, stdin=-1, stdout=out, stderr=out,
+                                         bufsize=0, process_group=0)
+
+    def command(self, uncs: list[str]) -> list[str]:
+        """It waits for a line of input before it begins."""
+        raise NotImplementedError
 
     def signal(self, number: int) -> None:
         with contextlib.suppress(ProcessLookupError):
@@ -158,18 +182,38 @@ def take_turns(clients: list[LoadClients | TortureClients], seconds: int) -> Non
             c.take_turn(end)
 
 
-def measure(servers: list[Server], load: str, seconds: int, counted: Collection[str] = ()) -> list[Clients]:
-    """One round; the results are valid until the next. The clients of the servers named in counted get counts."""
+@contextlib.contextmanager
+def counting(rounds: list[Round]) -> Iterator[None]:
+    """Gives them their costs. Reading the traffic asks the daemon, so the questions are read in between."""
+    traffic = {r: r.server.traffic() for r in rounds if len(r.server.nodes) > 1}
+    counts = {r: r.server.counts() for r in rounds if r.server.name in TODAY}
+    yield
+    for r, before in counts.items():
+        r.costs.append(r.server.counts().per_operation(before, r.result()[0], len(r.server.nodes)))
+    for r, before in traffic.items():
+        r.costs.append(r.server.traffic().per_operation(before, r.result()[0]))
+
+
+def measure_desktops(servers: list[Server], seconds: int, is_counted: bool) -> list[Round]:
+    rounds = [DesktopRound(server) for server in servers]
+    with counting(rounds if is_counted else []):
+        for r in rounds * round(seconds / DESKTOPS_TURN_S):
+            r.take_turn()
+    return rounds
+
+
+def measure(servers: list[Server], load: str, seconds: int, is_counted: bool = False) -> list[Round]:
+    """One round; the results are valid until the next."""
+    if load in DESKTOPS:
+        return measure_desktops(servers, seconds, is_counted)
     clients = []
     try:
         for server in servers:
             clients.append((TortureClients if load in TORTURE else LoadClients)(server, load, seconds, len(servers)))
         for c in clients:
             c.get_ready()
-        before = {c: c.server.counts() for c in clients if c.server.name in counted}
-        take_turns(clients, seconds)
-        for c, counts in before.items():
-            c.counts = c.server.counts().per_operation(counts, c.result()[0], len(c.server.nodes))
+        with counting(clients if is_counted else []):
+            take_turns(clients, seconds)
         for c in clients:
             c.clean_up()
         for c in clients:

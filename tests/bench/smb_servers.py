@@ -8,7 +8,7 @@ from typing import NoReturn
 
 import smbd
 from base import SOURCE
-from loads import Counts
+from loads import Counts, Desktops, Traffic
 
 TOOL = SOURCE + "/tools/sandbox"
 
@@ -19,6 +19,8 @@ class Server:
         self.name, self.folder = os.path.basename(folder), folder
         self.nodes = [f"node{k}" for k in range(1, nodes + 1)]
         self.addresses = [f"10.77.0.{k}" for k in range(1, nodes + 1)]
+        self.kind = kind
+        self.desktops: Desktops | None = None
         os.mkdir(folder)
         self.env = {**os.environ, "SANDBOX_DIR": folder + "/sandbox", "TMPDIR": folder, "SANDBOX_INST": installed}
         self.conf = smbd.write_client(folder)
@@ -30,6 +32,8 @@ class Server:
             self.fail("did not start")
 
     def end(self) -> None:
+        if self.desktops:
+            self.desktops.end()
         self.proc.communicate(timeout=300)
         if self.proc.returncode:    # smb.py leaves a sandbox that has failed
             self.sandbox("down")
@@ -57,6 +61,16 @@ class Server:
             self.sandbox("install", node, installed)
         self.sandbox("daemon")
         self.on_all("smbd -D && winbindd -D && until ss -Hltn sport = 445 | grep -q .; do sleep 0.1; done")
+
+    def keep_desktops(self, count: int) -> None:
+        """They stay from round to round, since a thousand logins take long."""
+        if count and not self.desktops:
+            self.desktops = Desktops([TOOL, "client"], smbd.CREDENTIALS, smbd.SHARE, self.addresses, self.env)
+        if self.desktops:
+            self.desktops.ask("keep", count)
+
+    def traffic(self) -> Traffic:
+        return Traffic.of(self.on_all, self.kind == "ctdbd")
 
     def counts(self) -> Counts:
         return Counts.of(map(json.loads, self.on_all("cotdb status --output-as=json")))

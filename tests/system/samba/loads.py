@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""loads.py: the loads that tests/bench/smb-plain measures and test_questions.py counts, and what they cost cotdb."""
-from collections.abc import Iterable
+"""loads.py: the loads that tests/bench/smb-plain measures and the tests count, and what they cost the daemon."""
+import json
+import os
+import re
+import subprocess
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
+HERE = os.path.dirname(os.path.realpath(__file__))
 STATUS_QUESTIONS = 2    # that `cotdb status` asks itself
 
 
@@ -25,6 +30,27 @@ LOADS = {
     "tree": Load("--kind tree", laps=4),
     "logins": Load("--kind logins", laps=30),
 }
+DESKTOPS = {f"desktops-{n}": n for n in (100, 1000)}    # so many sessions of desktops.py in all
+
+
+class Desktops:
+    """Steers desktops.py, whose class Floor says what can be asked"""
+
+    def __init__(self, prefix: list[str], login: str, share: str, addresses: list[str], env: dict | None = None):
+        """prefix: what runs a command on the nodes' network"""
+        self.proc = subprocess.Popen([*prefix, HERE + "/desktops.py", login, share, *addresses], env=env, stdin=-1,
+                                     stdout=-1, text=True)
+
+    def ask(self, method: str, *args):
+        print(json.dumps([method, *args]), file=self.proc.stdin, flush=True)
+        if not (line := self.proc.stdout.readline()):
+            raise SystemExit(f"desktops.py has failed in {method}")
+        return json.loads(line)
+
+    def end(self) -> None:
+        """Drops all connections at once."""
+        self.proc.kill()
+        self.proc.communicate()
 
 
 class Counts(NamedTuple):
@@ -46,3 +72,28 @@ class Counts(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.questions:.2f} questions, {self.notes:.2f} notes, {self.packets:.2f} packets"
+
+
+class Traffic(NamedTuple):
+    """Between the nodes, of cotdb in any release or of ctdbd"""
+    moves: float        # of records
+    bytes: float        # that the kernel has delivered on the daemons' TCP connections, without headers
+
+    @classmethod
+    def of(cls, on_all: Callable[[str], list[str]], is_ctdbd: bool = False) -> "Traffic":
+        """on_all runs a shell command on each node, and returns the outputs."""
+        if is_ctdbd:    # ctdb_request_call() counts a call's hops on the node that gives the record away
+            moves = sum(int(n) for text in on_all("ctdb statistics")
+                        for n in re.search(r"hop_count_buckets:(.*)", text)[1].split())
+        else:
+            moves = sum(json.loads(text)["records"]["handoffs_in"] for text in on_all("cotdb status --output-as=json"))
+        sockets = "".join(on_all("ss -Htin state established sport = 4379 or dport = 4379"))
+        return cls(moves, sum(map(int, re.findall(r"\bbytes_received:(\d+)", sockets))))
+
+    def per_operation(self, before: "Traffic", operations: float) -> "Traffic":
+        if self.moves < before.moves or self.bytes < before.bytes:
+            raise SystemExit("the traffic is unknown: a daemon has restarted, or lost a connection to another node")
+        return Traffic(*((now - then) / operations for now, then in zip(self, before)))
+
+    def __str__(self) -> str:
+        return f"{self.moves:.2f} moves, {self.bytes:,.0f} bytes"
