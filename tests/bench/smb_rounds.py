@@ -23,7 +23,7 @@ TORTURE = {
 }
 # With so many clients in all. They have servers of their own: the other loads run without the option
 PERSISTENT = {f"persistent-{n}{disk}": Load("--kind persistent --own", n) for disk in ("", "-slow") for n in (1, 12)}
-TODAY = ["cotdb", "cotdb-local"]
+TODAY = ["cotdb", "cotdb-local", "cotdb-nolock"]
 CYCLE_S = 0.25          # in which each server has one turn
 DESKTOPS_TURN_S = 0.5
 PATIENCE_S = 60

@@ -2,12 +2,14 @@
 """smb_servers.py: the servers that smb-plain compares, each in a process and a sandbox of its own"""
 import json
 import os
+import shlex
 import subprocess
 import sys
+import time
 from typing import NoReturn
 
 import smbd
-from base import SOURCE
+from base import SOURCE, until
 from loads import Counts, Desktops, Traffic
 
 TOOL = SOURCE + "/tools/sandbox"
@@ -53,6 +55,10 @@ class Server:
     def stop(self, program: str) -> None:
         self.on_all(f"start-stop-daemon --stop --retry 30 --pidfile /run/samba/{program}.pid")
 
+    def configure(self, lines: str) -> None:
+        """Adds them to smb.conf. They hold for new connections."""
+        self.on_all(f"printf %s {shlex.quote(lines)} >>/etc/samba/smb.conf")
+
     def upgrade(self, installed: str) -> None:
         self.stop("smbd")
         self.stop("winbindd")
@@ -68,6 +74,21 @@ class Server:
             self.desktops = Desktops([TOOL, "client"], smbd.CREDENTIALS, smbd.SHARE, self.addresses, self.env)
         if self.desktops:
             self.desktops.ask("keep", count)
+
+    def reconnect_desktops(self) -> tuple[float, float]:
+        """Those of the last node lose their connections, and come back on the others. Returns the seconds until all are
+        back, and those of another user's longest wait, also while their former processes end."""
+        def processes() -> int:
+            return int(self.sandbox("exec", self.nodes[-1], "sh", "-c", "pgrep -c -P $(cat /run/samba/smbd.pid)"))
+
+        before = processes()
+        self.desktops.ask("watch")
+        begin = time.monotonic()
+        self.desktops.ask("cut")
+        moved = self.desktops.ask("come_back")
+        seconds = time.monotonic() - begin
+        until(lambda: processes() <= before - moved, 120, "end of the lost sessions' processes", 0.5)
+        return seconds, self.desktops.ask("longest_wait")
 
     def traffic(self) -> Traffic:
         return Traffic.of(self.on_all, self.kind == "ctdbd")

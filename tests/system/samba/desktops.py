@@ -9,6 +9,9 @@ own. The sessions are spread over the addresses. The class Desktops in loads.py 
 line of input is a JSON list with a method of Floor and its arguments, and is answered by a line of JSON."""
 import collections
 import concurrent.futures
+import contextlib
+import functools
+import itertools
 import json
 import math
 import os
@@ -28,6 +31,7 @@ AT_ONCE = 12
 FOLDER = "desktops"                 # the files are not in the root, so that no notification is due
 COMMON = FOLDER + "\\common"
 CHANGE_NOTIFY, NAMES = 15, 3        # of files and folders: [MS-SMB2] 2.2.35
+NOTIFY_CLEANUP = 0x10B
 OPEN_ROOT = smb3.CREATE, files.create("", files.READ, files.OPEN, files.DIRECTORY)[1] + bytes(8)    # no empty buffer
 OPEN_COMMON = files.create(COMMON, files.READ)
 ANSWER_S = 120
@@ -37,6 +41,7 @@ class Session(Files):
     def __init__(self, host: str, share: str, login: str) -> None:
         super().__init__(host, share, login)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 0)   # a thousand would be a load of their own
+        self.socket.settimeout(ANSWER_S)
 
     def send(self, request: files.Request) -> None:
         command, body = request
@@ -53,16 +58,33 @@ class Session(Files):
 
     def settle(self, number: int) -> None:
         must(self.ask(OPEN_ROOT), "the root")
-        self.send((CHANGE_NOTIFY, struct.pack("<HHI16sI4x", 32, 0, 4096, self.handle(), NAMES)))
+        self.root = self.handle()
+        self.send((CHANGE_NOTIFY, struct.pack("<HHI16sI4x", 32, 0, 4096, self.root, NAMES)))
         if (status := self.answer()) != smb3.PENDING:
             raise SystemExit(f"status {status:#x}: the change notification does not wait")
         must(self.ask(OPEN_COMMON), COMMON)
         self.must_open(f"{FOLDER}\\own{number}", files.READ_WRITE, smb3.OPEN_IF)
 
+    def leave(self) -> None:
+        self.send(files.close(self.root))
+        waiting = [smb3.SUCCESS, NOTIFY_CLEANUP]    # the answers to the close and the change notification
+        while waiting:
+            if (status := self.answer()) in waiting:
+                waiting.remove(status)
+            elif status != smb3.PENDING:
+                raise SystemExit(f"status {status:#x}: closing the root")
+        self.log_off()
+
     def reset(self) -> None:
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         self.input.close()
         self.socket.close()
+
+    def wait_for_end(self) -> None:
+        if not self.input.closed:
+            with contextlib.suppress(ConnectionResetError):
+                self.input.read()
+            self.reset()
 
 
 class Bystander(threading.Thread):
@@ -109,24 +131,21 @@ class Floor:
     def connect(self, host: str) -> Session:
         return Session(host, self.share, self.login)
 
-    def home(self, number: int) -> str:
-        return self.hosts[number % len(self.hosts)]
-
     def add(self, number: int, host: str) -> None:
         self.sessions[number] = self.connect(host)
         self.sessions[number].settle(number)
 
     def remove(self, number: int) -> None:
-        self.sessions.pop(number).log_off()
+        self.sessions.pop(number).leave()
 
-    def keep(self, count: int) -> None:
-        """Afterwards there are so many sessions, each at home. Node by node, since that is quickest."""
+    def keep(self, count: int, hosts: list[str] | None = None) -> None:
+        """Afterwards so many sessions are spread over these hosts, or all. Node by node, since that is quickest."""
+        homes = dict(zip(range(count), itertools.cycle(hosts or self.hosts)))
         for host in self.hosts:
-            for_each(self.remove, [n for n, s in self.sessions.items()
-                                   if s.host == host and (n >= count or host != self.home(n))])
+            for_each(self.remove, [n for n, s in self.sessions.items() if s.host == host != homes.get(n)])
         for host in self.hosts:
-            for_each(lambda n: self.add(n, host),
-                     [n for n in range(count) if n not in self.sessions and self.home(n) == host])
+            for_each(functools.partial(self.add, host=host),
+                     [n for n in homes if n not in self.sessions and homes[n] == host])
 
     def visit(self, seconds: float | None, count: int | None) -> int:
         """One session after the other opens and closes the root, AT_ONCE of them at a time, until the time is over or
@@ -158,20 +177,35 @@ class Floor:
                         idle.append(busy.pop(fd)[0])
                         done += 1
 
-    def move(self) -> dict[str, float]:
-        """The sessions of the last node lose their connections at once, and come back on the other nodes, AT_ONCE at a
-        time. Returns how long that took, and the longest open and close of another user on the first node."""
-        *others, last = self.hosts
-        lost = [n for n, s in self.sessions.items() if s.host == last]
-        bystander = Bystander(self.connect(others[0]))
-        bystander.start()
-        begin = time.monotonic()
-        for number in lost:
-            self.sessions.pop(number).reset()
-        for_each(lambda i: self.add(lost[i], others[i % len(others)]), range(len(lost)))
-        seconds = time.monotonic() - begin
-        bystander.is_over.set()
-        return {"seconds": seconds, "longest_s": bystander.longest_s.result()}
+    def on_last(self) -> list[int]:
+        return [n for n, s in self.sessions.items() if s.host == self.hosts[-1]]
+
+    def cut(self) -> None:
+        """The sessions of the last node lose their connections at once."""
+        for number in self.on_last():
+            self.sessions[number].reset()
+
+    def come_back(self) -> int:
+        """Each session of the last node comes back on another one when its connection has ended, AT_ONCE of them at a
+        time. Returns how many they were."""
+        lost, others = self.on_last(), self.hosts[:-1]
+
+        def follow(i: int) -> None:
+            self.sessions[lost[i]].wait_for_end()
+            self.add(lost[i], others[i % len(others)])
+
+        for_each(follow, range(len(lost)))
+        return len(lost)
+
+    def watch(self) -> None:
+        """Another user begins to work on the first node."""
+        self.bystander = Bystander(self.connect(self.hosts[0]))
+        self.bystander.start()
+
+    def longest_wait(self) -> float:
+        """That user logs off. Returns the seconds of the longest open and close."""
+        self.bystander.is_over.set()
+        return self.bystander.longest_s.result()
 
 
 def main() -> None:

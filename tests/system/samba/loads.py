@@ -76,14 +76,16 @@ class Counts(NamedTuple):
 
 class Traffic(NamedTuple):
     """Between the nodes, of cotdb in any release or of ctdbd"""
-    moves: float        # of records
+    moves: float        # of records; with ctdbd, of those in locking.tdb
     bytes: float        # that the kernel has delivered on the daemons' TCP connections, without headers
 
     @classmethod
     def of(cls, on_all: Callable[[str], list[str]], is_ctdbd: bool = False) -> "Traffic":
         """on_all runs a shell command on each node, and returns the outputs."""
-        if is_ctdbd:    # ctdb_request_call() counts a call's hops on the node that gives the record away
-            moves = sum(int(n) for text in on_all("ctdb statistics")
+        if is_ctdbd:
+            # ctdb_request_call() counts a call's hops before it gives the record away. It also counts those for new
+            # records, of which each open makes one in another database: so only locking.tdb is read.
+            moves = sum(int(n) for text in on_all("ctdb dbstatistics locking.tdb")
                         for n in re.search(r"hop_count_buckets:(.*)", text)[1].split())
         else:
             moves = sum(json.loads(text)["records"]["handoffs_in"] for text in on_all("cotdb status --output-as=json"))
