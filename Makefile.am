@@ -8,7 +8,8 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_srcdir)/lib \
 	-DPKGLIBEXECDIR=\"$(libexecdir)/cotdb\" -DPKGDATADIR=\"$(datadir)/cotdb\" \
 	-DSBINDIR=\"$(sbindir)\" \
 	$(QB_CFLAGS) $(CFG_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS) $(TDB_CFLAGS) $(PACEMAKER_CFLAGS) \
-	$(VOTEQUORUM_CFLAGS) $(GLIB_CFLAGS) $(XML_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(CMOCKA_CFLAGS)
+	$(VOTEQUORUM_CFLAGS) $(GLIB_CFLAGS) $(XML_CFLAGS) $(JSON_CFLAGS) $(SODIUM_CFLAGS) $(ZSTD_CFLAGS) \
+	$(CMOCKA_CFLAGS)
 
 # distcheck installs as any user, into a prefix of its own: the folder of OCF agents, which belongs
 # to the system and not to the prefix, has to follow it there

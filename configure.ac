@@ -82,6 +82,10 @@ PKG_CHECK_MODULES([JSON], [json-c >= 0.14], [],
 PKG_CHECK_MODULES([SODIUM], [libsodium >= 1.0.18], [],
 	[COTDB_LACKS([libsodium 1.0.18 or later], [to authenticate and encrypt the connections between nodes],
 		[libsodium-dev], [libsodium-devel (RHEL: from EPEL)], [libsodium-devel])])
+dnl ZSTD_CCtx_refPrefix()
+PKG_CHECK_MODULES([ZSTD], [libzstd >= 1.4.0], [],
+	[COTDB_LACKS([libzstd 1.4.0 or later], [to send large records as differences], [libzstd-dev], [libzstd-devel],
+		[libzstd-devel])])
 dnl older packages of bzip2 have no .pc file
 AC_CHECK_HEADER([bzlib.h], [AC_CHECK_LIB([bz2], [BZ2_bzDecompress], [AC_SUBST([BZ2_LIBS], [-lbz2])])])
 AS_IF([test -z "$BZ2_LIBS"],

@@ -32,6 +32,7 @@ BuildRequires:  libqb-devel >= 2.0
 BuildRequires:  libsodium-devel >= 1.0.18
 BuildRequires:  libtdb-devel >= 1.4.3
 BuildRequires:  libxml2-devel
+BuildRequires:  libzstd-devel >= 1.4.0
 BuildRequires:  resource-agents
 %if 0%{?suse_version}
 # libcorosync-devel on SLES 15, corosync-devel later

@@ -24,6 +24,13 @@
 #include "core_status.h"
 #include "core_types.h"
 
+/* For records that travel as differences (wire/delta.h). All nodes need the same. */
+struct core_delta_limits {
+	uint32_t min_bytes;   /* of a packet; 0: all three are the usual */
+	uint32_t total_bytes; /* that a node keeps of what it has sent */
+	uint32_t idle_ms;     /* for which a connection keeps them without sending another */
+};
+
 struct core_config {
 	struct incarnation self;
 	char node_name[CORE_NAME_SIZE];
@@ -47,6 +54,7 @@ struct core_config {
 	uint32_t state_timeout_ms, peer_timeout_ms, lock_timeout_ms, fence_grace_ms,
 	    revoke_timeout_ms;
 	uint32_t recover_pause_ms; /* between recoveries that are only asked for: core_recover() */
+	struct core_delta_limits delta;
 	struct core_past
 	    past; /* what persist() was last given; all 0 on a first start. Borrowed until return */
 };

@@ -87,6 +87,8 @@ libcore_a_SOURCES = \
 	daemon/core/supervisor/past.c daemon/core/supervisor/past.h \
 	daemon/core/supervisor/roster.c daemon/core/supervisor/roster.h \
 	daemon/core/supervisor/supervise.c daemon/core/supervisor/supervise.h \
+	daemon/core/wire/delta.c daemon/core/wire/delta.h \
+	daemon/core/wire/delta_receive.c daemon/core/wire/delta_send.c \
 	daemon/core/wire/input.c \
 	daemon/core/wire/message.c \
 	daemon/core/wire/packet.c daemon/core/wire/packet.def daemon/core/wire/packet.h \

@@ -18,6 +18,10 @@ struct session {
 	/* probe.c: the last PROBE; when the last ECHO was sent; whether one was answered over this connection */
 	uint64_t probe_seq, echo_ms;
 	bool awaits_echo, has_echoed;
+	/* delta.h: whether the output goes through delta; the connection's, or NULL; no differences until then */
+	bool is_staged;
+	struct delta *delta;
+	uint64_t whole_until_ms;
 };
 
 struct node {

@@ -126,4 +126,4 @@ pkglibexec_PROGRAMS += cotdb-engine
 cotdb_engine_SOURCES = daemon/engine/engine.c
 cotdb_engine_LDADD = libengine.a libclients.a libengine.a libfiles.a libcore.a libcommon.a libcotdb-base.a \
 	$(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CFG_LIBS) $(CMAP_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) \
-	-lcorosync_common
+	$(ZSTD_LIBS) -lcorosync_common

@@ -4,7 +4,7 @@ vpath %.c $(top)
 CC = clang
 CFLAGS = -std=gnu11 -g -O1 -fsanitize=address,undefined -fno-sanitize-recover=all
 CPPFLAGS := -D_GNU_SOURCE -DCONN_BUCKETS=64 -I. -I$(top) -I$(top)/lib $(shell pkg-config --cflags libxml-2.0 json-c)
-LDLIBS = -lqb -lsodium -ljson-c -ltdb -lxml2 -lbz2 -lcmocka
+LDLIBS = -lqb -lsodium -ljson-c -ltdb -lxml2 -lbz2 -lzstd -lcmocka
 
 # objects PATTERN...: of these sources
 objects = $(patsubst $(top)/%.c,%.o,$(wildcard $(1:%=$(top)/%.c)))

@@ -9,7 +9,7 @@ LDADD = $(filter %_world.a,$^) libcommand.a libreport.a libcheck.a libmigrate.a 
 	libwatch.a libsamba-conf.a \
 	libcotdb-cib.a libfiles.a libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) \
 	$(CFG_LIBS) $(CMAP_LIBS) -lcorosync_common $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) \
-	$(VOTEQUORUM_LIBS) $(CMOCKA_LIBS)
+	$(ZSTD_LIBS) $(VOTEQUORUM_LIBS) $(CMOCKA_LIBS)
 
 include tests/unit/cli/local.mk
 

@@ -2,6 +2,7 @@
 /* peer.c: the members' addresses, connections to them as the transport reports them, and members that have none. */
 #include <errno.h>
 #include <stdio.h>
+#include "daemon/core/wire/delta.h"
 #include "membership.h"
 
 struct node *node_get(struct core *c, struct pnn pnn)
@@ -79,6 +80,7 @@ void peers_tick(struct core *c)
 {
 	c->wire->sessions.due_ms = UINT64_MAX;
 	c->wire->sessions.may_be_congested = false;
+	delta_tick(c);
 	for (size_t i = 0; i < c->view->n; i++) {
 		struct node *n = c->node[c->view->member[i].pnn.v];
 
@@ -105,7 +107,7 @@ int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer
 	if (c->is_retired || n == NULL || !n->is_member || n->boot_id != boot_id ||
 	    node_is_self(c, pnn))
 		return -ESTALE;
-	rc = session_resume(c, &n->session, peer_received);
+	rc = session_resume(c, n, peer_received);
 	if (rc != 0) {
 		core_log(c, CORE_LOG_ERROR,
 			 "cannot resume the session with a peer: sequence numbers do not match; "
@@ -135,6 +137,7 @@ void core_peer_down(struct core *c, struct pnn pnn)
 	if (c->is_retired || n == NULL || !n->is_connected || node_is_self(c, pnn))
 		return;
 	n->is_connected = false;
+	delta_forget(&n->session);
 	link_down(c, n);
 	peer_silent(c, n);
 	n->is_held = false;

@@ -5,16 +5,18 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "wire.h"
+#include "delta.h"
 
 void wire_init(struct core *c)
 {
 	c->wire = core_alloc(sizeof(*c->wire));
 	c->wire->sessions.due_ms = UINT64_MAX;
+	delta_init(c);
 }
 
 void wire_free(struct core *c)
 {
+	delta_free(c);
 	free(c->wire->loop.buf);
 	free(c->wire->looping.buf);
 	free(c->wire);
@@ -75,6 +77,8 @@ int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 		return CORE_TAKEN;
 	if (n == NULL || !n->is_connected || node_is_self(c, pnn) || packet_decode(raw, &p) != 0)
 		return -EBADMSG;
+	if (p.type == PACKET_DELTA)
+		return delta_input(c, n, &p);
 	s = &n->session;
 	if (p.ack >= s->next_seq)
 		return -EBADMSG; /* it has what was never sent */

@@ -100,6 +100,16 @@ static void packet_encode(const struct core *c, struct writer *w, const struct p
 	memcpy(w->p, &len, sizeof(len));
 }
 
+void packet_encode_head(const struct core *c, struct writer *w, const struct packet *p,
+			uint64_t seq, size_t entries_len)
+{
+	uint32_t len;
+
+	packet_encode(c, w, p, seq, 0);
+	len = (uint32_t)(w->len + entries_len);
+	memcpy(w->p, &len, sizeof(len));
+}
+
 /* All fields of a packet, but for the bytes that KEY, DATA and ENTRIES lend */
 #define FIELDS_SIZE 48
 #define U8(field)   +1

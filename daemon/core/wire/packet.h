@@ -10,7 +10,7 @@ struct node;
 
 /* Between nodes. 1 was what came before the first release. */
 #define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 11
+#define CORE_PROTOCOL_MAX 12
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
@@ -20,6 +20,7 @@ struct node;
 #define PROTOCOL_DEPUTY 10 /* ... keep traces for each other, and know DOUBT */
 #define PROTOCOL_FLOOR	11 /* ... keep floors, and compare checksums */
 #define PROTOCOL_VOID	11 /* ... know VOID */
+#define PROTOCOL_DELTA	12 /* ... know DELTA and NO_DELTA */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 
@@ -59,8 +60,8 @@ enum {
 struct packet {
 	uint8_t type, forward, has, drain,
 	    traverse; /* the last four: flags, or an enum of that file */
-	uint8_t is_new, is_whole, is_first, is_last, is_failed;
-	uint32_t generation, db_id, orig, flags, n, round, chain;
+	uint8_t is_new, is_whole, is_first, is_last, is_failed, slot;
+	uint32_t generation, db_id, orig, flags, n, round, chain, kept;
 	struct pnn dmaster;
 	uint64_t seq, ack, rsn, srvid, ticket, id, cookie, bytes;
 	struct slice key, data, raw; /* raw: the whole packet */
@@ -76,6 +77,9 @@ struct packet_entry {
 	struct slice key;
 };
 int packet_entry_next(struct cursor *entries, struct packet_entry *e);
+/* Writes a packet that ends in ENTRIES, up to these; the caller adds entries_len bytes */
+void packet_encode_head(const struct core *c, struct writer *w, const struct packet *p,
+			uint64_t seq, size_t entries_len);
 /* For a caller that has something to do between the copying of p's slices and its sending: the
  * packet stands in *w until session_commit(); nothing else may be sent to this node between */
 void packet_prepare(struct core *c, struct node *n, const struct packet *p, struct writer *w);

@@ -12,9 +12,10 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include "wire.h"
+#include "delta.h"
 
 #define SESSION_LIMIT	(1024UL << 20)
+#define TYPE_OFFSET	4
 #define SEQ_OFFSET	16
 #define ACK_MS		100
 #define ACK_BYTES	(256UL * 1024)
@@ -22,12 +23,13 @@
 
 void session_reset(struct session *s)
 {
-	free(s->buf);
+	session_free(s);
 	*s = (struct session){ .next_seq = 1, .ack_due_ms = UINT64_MAX };
 }
 
 void session_free(struct session *s)
 {
+	delta_forget(s);
 	free(s->buf);
 	s->buf = NULL;
 }
@@ -73,6 +75,8 @@ void session_commit(struct core *c, struct node *n, const struct writer *w)
 	bool was_idle = s->sent == s->end;
 
 	ASSERT(R7, !w->failed && w->p == s->buf + s->end);
+	if (w->len >= c->config.delta.min_bytes && delta_is_for(w->p[TYPE_OFFSET]))
+		delta_stage(c, n, s->end - s->sent);
 	s->end += w->len;
 	s->untold_bytes = 0;
 	s->ack_due_ms = UINT64_MAX;
@@ -106,6 +110,11 @@ static uint64_t number_at(const uint8_t *p)
 
 	memcpy(&v, p, sizeof(v));
 	return v;
+}
+
+struct slice session_next(const struct session *s)
+{
+	return slice_of(s->buf + s->sent, length_at(s->buf + s->sent));
 }
 
 /* Lets go of the ACKs at the front, which are never acknowledged, and of the buffer when it is
@@ -166,8 +175,10 @@ static uint64_t session_oldest_seq(const struct session *s)
 }
 
 /* A new connection: go on behind what the peer has */
-int session_resume(struct core *c, struct session *s, uint64_t peer_received)
+int session_resume(struct core *c, struct node *n, uint64_t peer_received)
 {
+	struct session *s = &n->session;
+
 	if (peer_received >= s->next_seq || peer_received < s->acked_seq)
 		return -EPROTO;
 	s->sent = s->end;
@@ -176,6 +187,9 @@ int session_resume(struct core *c, struct session *s, uint64_t peer_received)
 	/* Only what the peer has acknowledged was let go, and it may not take that back */
 	ASSERT(R7, session_oldest_seq(s) <= peer_received + 1);
 	c->wire->sessions.may_be_congested |= session_is_congested(s);
+	delta_forget(s);
+	if (s->end - s->sent >= c->config.delta.min_bytes)
+		delta_stage(c, n, 0);
 	return 0;
 }
 
@@ -216,9 +230,13 @@ uint64_t core_peer_received(const struct core *c, struct pnn pnn)
 
 size_t core_peer_output(struct core *c, struct pnn pnn, struct slice run[2])
 {
-	const struct node *n = node_find(c, pnn);
+	struct node *n = node_find(c, pnn);
 
-	if (n == NULL || !n->is_connected || n->session.sent == n->session.end)
+	if (n == NULL || !n->is_connected)
+		return 0;
+	if (n->session.is_staged)
+		return delta_output(c, n, run);
+	if (n->session.sent == n->session.end)
 		return 0;
 	run[0] = slice_of(n->session.buf + n->session.sent, n->session.end - n->session.sent);
 	return 1;
@@ -228,6 +246,9 @@ void core_peer_sent(struct core *c, struct pnn pnn, size_t len)
 {
 	struct session *s = &c->node[pnn.v]->session;
 
-	s->sent += len <= s->end - s->sent ? len : s->end - s->sent;
+	if (s->is_staged)
+		delta_sent(s, len);
+	else
+		s->sent += len <= s->end - s->sent ? len : s->end - s->sent;
 	session_settle(s);
 }

@@ -17,6 +17,13 @@ struct loop { /* packets to this node itself: [0, len) waits, in order */
 	size_t size, len;
 };
 
+struct wire_delta { /* what the connections share for differences (delta.h) */
+	struct ZSTD_CCtx_s *packer;
+	struct ZSTD_DCtx_s *unpacker;
+	uint8_t *spare;	 /* for the next packet that is restored */
+	uint64_t due_ms; /* to look for what is idle */
+};
+
 struct wire {
 	struct loop loop, looping; /* filled while the other is worked off */
 	bool is_looping;
@@ -25,6 +32,7 @@ struct wire {
 		bool may_be_congested; /* false: none is */
 		bool is_held_up;       /* by the records that clients have pushed: push_queue.c */
 	} sessions;
+	struct wire_delta delta;
 	LIST_HEAD(, registration) by_srvid[SRVID_BUCKETS], by_client[SRVID_BUCKETS];
 };
 
@@ -39,11 +47,15 @@ void session_free(struct session *s);
 struct writer session_begin(struct session *s, size_t max);
 void session_commit(struct core *c, struct node *n, const struct writer *w);
 void session_acked(struct session *s, uint64_t seq);
-int session_resume(struct core *c, struct session *s, uint64_t peer_received);
+struct slice session_next(const struct session *s); /* the packet that begins at s->sent */
+int session_resume(struct core *c, struct node *n, uint64_t peer_received);
 void session_due(struct core *c, uint64_t ms); /* core_tick() has to look at the sessions then */
 bool session_is_congested(const struct session *s);
 bool session_received(struct core *c, struct session *s, uint64_t seq, size_t len);
 void session_tick(struct core *c, struct node *n);
+
+/* delta_send.c */
+void delta_refused(struct core *c, struct pnn from, const struct packet *p);
 
 /* message.c */
 void message_deliver(struct core *c, uint64_t srvid, struct slice data);
