@@ -288,6 +288,8 @@ void check_write(struct sim *s, struct vengine *e, uint32_t db, uint32_t key, bo
 	}
 	for (r->n = SIM_WRITERS; r->body[r->n - 1] == 0;)
 		r->n--;
+	if (sim_has_deltas(s) && key % 3 != 2)
+		r->n = (uint16_t)(r->n + (SIM_WRITERS - r->n) / (1 + r->body[e->number] % 2));
 }
 
 bool check_is_awaited(struct vengine *e, uint32_t db, uint32_t key)

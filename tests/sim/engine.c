@@ -180,6 +180,7 @@ static struct core *vengine_core_new(struct vengine *e)
 	/* Some nodes, some of the time, decide commits as release 0.2 does */
 	config->protocol = sim_is_older(s, e->boot_id) ? 8 : 0;
 	config->part_bytes = s->seed % 7 == 3 ? 50 : 0;
+	config->delta = vdelta_limits(s);
 	config->nodes = s->n;
 	config->past =
 	    (struct core_past){ disk->generation, disk->is_outside, disk->active, disk->n };

@@ -151,6 +151,7 @@ struct vconn {
 	bool is_closed;
 	bool is_held[2], is_pumping[2], is_delivering[2];
 	struct pipe_bytes pipe[2]; /* from end i */
+	uint64_t delta_us[2];	   /* when its last DELTA arrived */
 };
 void vlink_want(struct sim *s, struct vengine *e, uint32_t pnn);
 void vlink_unwant(struct sim *s, struct vengine *e, uint32_t pnn);
@@ -159,5 +160,12 @@ void vlink_resume(struct sim *s, struct vengine *e, uint32_t pnn);
 void vlink_engine_gone(struct sim *s, struct vengine *e);
 void vlink_break(struct sim *s, uint32_t a, uint32_t b);
 void vlink_free_all(struct sim *s);
+
+/* ---- delta.c: records that travel as differences --------------------------------------------- */
+
+struct core_delta_limits vdelta_limits(const struct sim *s);
+/* The next packet from that end is a DELTA. As core_peer_input(), or VDELTA_REFUSED: refused with good reason. */
+enum { VDELTA_REFUSED = CORE_HOLD + 1 };
+int vdelta_input(struct sim *s, struct vconn *c, int from, size_t len);
 
 #endif

@@ -256,7 +256,9 @@ static void fault_link(struct sim *s, const struct vnode *n, enum fault_kind kin
 		return;
 	s->is_orderly |= fault_is_of_links(s);
 	other = (n->pnn + 1 + sim_below(s, s->n - 1)) % s->n;
-	if (kind == FAULT_BREAK_LINK)
+	if (kind == FAULT_BREAK_LINK && sim_has_deltas(s) && sim_chance(s, 50))
+		s->damages_delta = true;
+	else if (kind == FAULT_BREAK_LINK)
 		vlink_break(s, n->pnn, other);
 	else
 		fault_block_some(s, n->pnn, other, fault_length_us(s));

@@ -324,8 +324,12 @@ static void vconn_on_deliver(struct sim *s, void *object, void *data, uint64_t n
 	}
 	if (b->len < len)
 		return;
-	rc = core_peer_input(e->core, pnn_of(peer), slice_of(b->p, len));
-	if (rc == CORE_HOLD) {
+	rc = b->p[4] == PACKET_DELTA ? vdelta_input(s, c, (int)number, len)
+				     : core_peer_input(e->core, pnn_of(peer), slice_of(b->p, len));
+	if (rc == VDELTA_REFUSED) {
+		b->len = 0;
+		vconn_close(s, c);
+	} else if (rc == CORE_HOLD) {
 		c->is_held[to] = true;
 	} else if (rc == CORE_TAKEN) {
 		pipe_drop(b, len);
@@ -350,7 +354,8 @@ static void vconn_deliver_later(struct sim *s, struct vconn *c, int from)
 	    sim_delay(s, c->end[1 - from]->node->is_slow ? 8 * s->latency_us : s->latency_us);
 	/* A record comes so late that its new owner looks whether it is lost. Byte 4 is a packet's type. */
 	if (s->options.focus == SIM_FOCUS_LOSSES && !s->is_healing && c->pipe[from].len > 4 &&
-	    c->pipe[from].p[4] == PACKET_GRANT && sim_chance(s, 10))
+	    (c->pipe[from].p[4] == PACKET_GRANT || c->pipe[from].p[4] == PACKET_DELTA) &&
+	    sim_chance(s, 10))
 		delay_us += 750ULL * s->timeout_ms;
 	vlink_note_delay(s, a, b, delay_us);
 	event_after(s, delay_us, vconn_on_deliver, c, NULL, (uint64_t)from);

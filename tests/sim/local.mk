@@ -4,7 +4,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/admin.c \
 	tests/sim/check.h tests/sim/check_evicted.c tests/sim/check_record.c tests/sim/check_view.c \
 	tests/sim/check_whole.c tests/sim/client.c tests/sim/client.h tests/sim/commit.c tests/sim/corosync.c \
-	tests/sim/corosync.h tests/sim/detach.c tests/sim/disk.c tests/sim/drain.c tests/sim/engine.c \
+	tests/sim/corosync.h tests/sim/delta.c tests/sim/detach.c tests/sim/disk.c tests/sim/drain.c tests/sim/engine.c \
 	tests/sim/engine.h tests/sim/engine_attach.c tests/sim/engine_input.c tests/sim/engine_ops.c \
 	tests/sim/event.c tests/sim/event.h tests/sim/fault.c tests/sim/fault.h tests/sim/fencer.c \
 	tests/sim/floors.c tests/sim/scenario_standby.c \

@@ -144,7 +144,7 @@ static uint64_t run_seeds(struct sim *s, const struct arguments *a)
 	const struct sim_options *o = &a->options;
 	uint64_t steps = 0, digest, reads = 0, writes = 0, turns = 0, lost = 0, fences = 0,
 		 views = 0, commits = 0, losses = 0, failed = 0, vacuumed = 0, wiped = 0,
-		 drained = 0, resweeps = 0, generations = 0, changes = 0;
+		 drained = 0, resweeps = 0, generations = 0, changes = 0, deltas = 0, refused = 0;
 
 	for (uint64_t seed = a->first; seed <= a->last; seed++) {
 		crash_prepare(seed, o);
@@ -168,6 +168,8 @@ static uint64_t run_seeds(struct sim *s, const struct arguments *a)
 		commits += s->commits;
 		vacuumed += s->vacuumed;
 		wiped += s->wiped;
+		deltas += s->deltas;
+		refused += s->deltas_refused;
 		drained += s->drained;
 		losses += s->lost;
 		views += s->activations;
@@ -191,13 +193,14 @@ static uint64_t run_seeds(struct sim *s, const struct arguments *a)
 	printf("seeds %llu-%llu passed: %llu steps, %llu reads, %llu writes, %llu of %llu turns "
 	       "lost, %llu deletions, %llu files wiped, %llu commits, %llu activations (%llu in "
 	       "the middle of a sweep) of %llu generations for %llu changes of a group, %llu "
-	       "drained, %llu records lost, %llu fencings\n",
+	       "drained, %llu records lost, %llu fencings, %llu differences, %llu refused\n",
 	       (unsigned long long)a->first, (unsigned long long)a->last, (unsigned long long)steps,
 	       (unsigned long long)reads, (unsigned long long)writes, (unsigned long long)lost,
 	       (unsigned long long)turns, (unsigned long long)vacuumed, (unsigned long long)wiped,
 	       (unsigned long long)commits, (unsigned long long)views, (unsigned long long)resweeps,
 	       (unsigned long long)generations, (unsigned long long)changes,
-	       (unsigned long long)drained, (unsigned long long)losses, (unsigned long long)fences);
+	       (unsigned long long)drained, (unsigned long long)losses, (unsigned long long)fences,
+	       (unsigned long long)deltas, (unsigned long long)refused);
 	return 0;
 }
 

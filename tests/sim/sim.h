@@ -30,6 +30,7 @@
  *   engine_input.c      what it is told
  *   engine_attach.c     its databases
  *   link.c              connections between engines
+ *   delta.c             records that travel as differences
  * store.h: the volatile files of an engine
  *   store.c             databases and records
  *   store_lock.c        who locks a hash chain
@@ -180,6 +181,7 @@ struct sim {
 	struct vconn *conns;
 	bool is_blocked[SIM_NODES][SIM_NODES];	   /* what the first sends to the second */
 	uint64_t blocked_us[SIM_NODES][SIM_NODES]; /* until when they last were, or are slow */
+	bool damages_delta;			   /* the next difference that arrives */
 	const struct vnode *cut_off;		   /* it exchanges no data with any other */
 	/* when nothing was on its way any more, and what was acknowledged then */
 	uint64_t cut_off_us, cut_acked[SIM_NODES][2], cut_generations;
@@ -254,7 +256,7 @@ struct sim {
 	uint64_t drained;  /* engines that have handed over all */
 	uint64_t kept;	   /* copies of files that were replaced */
 	uint64_t calls, reads, writes, activations, fences, traverses_ended, commits;
-	uint64_t lost, vacuumed, wiped;
+	uint64_t lost, vacuumed, wiped, deltas, deltas_refused;
 	uint32_t detached, evictions;
 };
 /* Runs one seed; 0, or 1 with the reason in s->failure. Call sim_free() after it. */
@@ -267,6 +269,11 @@ enum { SIM_MTU_BYTES = 1400 };
 static inline bool sim_blocks_by_size(const struct sim *s)
 {
 	return s->seed % 5 >= 3;
+}
+
+static inline bool sim_has_deltas(const struct sim *s)
+{
+	return s->seed % 3 == 2;
 }
 
 static inline bool sim_is_older(const struct sim *s, uint64_t boot_id)
