@@ -24,7 +24,7 @@ fuzzers := $(basename $(notdir $(call objects,tests/fuzz/fuzz_*)))
 
 all: $(fuzzers)
 fuzz_client: $(call objects,tests/unit/daemon/engine/clients/client_world*)
-fuzz_core: tests/unit/daemon/core/core_world.o
+fuzz_core fuzz_delta: tests/unit/daemon/core/core_world.o
 fuzz_decode: tests/fuzz/decode_all.o
 
 $(fuzzers): %: tests/fuzz/%.o tested.a

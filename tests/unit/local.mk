@@ -102,6 +102,7 @@ core_tests += tests/unit/daemon/core/test_core_lock
 core_tests += tests/unit/daemon/core/test_core_restore
 core_tests += tests/unit/daemon/core/test_core_start
 core_tests += tests/unit/daemon/core/test_core_view
+core_tests += tests/unit/daemon/core/test_delta
 core_tests += tests/unit/daemon/core/test_detach
 core_tests += tests/unit/daemon/core/test_doubt
 core_tests += tests/unit/daemon/core/test_drain

@@ -8,6 +8,7 @@ import sys
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import release                                                                  # noqa: E402
 from harness import Cluster, expect_equal, say                                  # noqa: E402
+from large_record import LargeRecord                                            # noqa: E402
 from load import Load                                                           # noqa: E402
 
 NODES = 1, 2, 3
@@ -17,6 +18,7 @@ SPREAD = 6
 def expect_works(c, number):
     """Between all nodes, whatever they run. number: makes names that are new"""
     c.expect_moves(*NODES, db=f"moves{number}.tdb")
+    LargeRecord(c, f"moves{number}.tdb").visit(*NODES * 2, NODES[0])
     for k in NODES:
         c.sh(k, f"ctdb attach spread{number}.tdb; for i in $(seq {k} {len(NODES)} {SPREAD}); do "
                 f"ctdb writekey spread{number}.tdb key$i value$i || exit 1; done")

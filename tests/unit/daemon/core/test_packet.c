@@ -33,6 +33,8 @@ static struct packet packet_of(uint8_t type)
 		.id = 0x3132333435363738,
 		.cookie = 0x3132333435363738,
 		.bytes = 0x7172737475767778,
+		.kept = 0x1D1E1F20,
+		.slot = 0x65,
 		.is_first = 0x64,
 		.forward = 0x61,
 		.is_new = 0x62,
