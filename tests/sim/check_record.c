@@ -72,6 +72,7 @@ static void check_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32
 
 	vadmin_take_over(s, e);
 	vlost_acquired(s, e, db, key);
+	vcache_acquired(s, e, db, key);
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
 		const struct vrecord *copy = vrecord_of(v, db, key);
 

@@ -119,7 +119,10 @@ struct vemptied {
 void vvoid_emptied(struct sim *s, const struct vclient *c);
 /* The record was empty after these writes */
 void vvoid_note_empty(struct sim *s, uint32_t db, uint32_t key, const uint16_t *content);
-void check_void(struct sim *s, struct vengine *e); /* after each event */
+/* The engine has become the owner of the record */
+void vcache_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32_t key);
+void check_cache(struct sim *s, const struct vengine *e); /* after each event */
+void check_void(struct sim *s, struct vengine *e);	  /* after each event */
 /* The core has emptied a stale record, and kept its rsn */
 void check_voided(struct sim *s, const struct vengine *e, uint32_t db, uint32_t key,
 		  const struct vrecord *old);

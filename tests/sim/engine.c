@@ -77,6 +77,7 @@ void vengine_after(struct vengine *e)
 	check_freeze(s, e);
 	check_leaving(s, e);
 	check_void(s, e);
+	check_cache(s, e);
 	deadline_ms = core_deadline_ms(e->core);
 	if (deadline_ms == UINT64_MAX || deadline_ms == e->tick_at_ms ||
 	    (e->tick_at_ms != UINT64_MAX && e->tick_at_ms < deadline_ms))

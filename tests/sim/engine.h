@@ -68,6 +68,8 @@ struct vengine {
 	bool awaits_push;
 	struct vemptied reported[SIM_FILES][SIM_KEYS]; /* and not checked yet */
 	bool has_reports;
+	uint64_t taken_ms[SIM_FILES]
+			 [SIM_KEYS]; /* from another node, while it was empty; 0: never */
 	uint32_t pushes_coming[SIM_FILES][SIM_KEYS]; /* the engine has not heard of */
 	struct vpeer peer[SIM_NODES];
 	struct vwatch watch[SIM_FACTS];

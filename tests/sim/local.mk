@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 check_PROGRAMS += tests/sim/sim
 tests_sim_sim_SOURCES = \
-	tests/sim/admin.c \
+	tests/sim/admin.c tests/sim/cache.c \
 	tests/sim/check.h tests/sim/check_evicted.c tests/sim/check_record.c tests/sim/check_view.c \
 	tests/sim/check_whole.c tests/sim/client.c tests/sim/client.h tests/sim/commit.c tests/sim/corosync.c \
 	tests/sim/corosync.h tests/sim/delta.c tests/sim/detach.c tests/sim/disk.c tests/sim/drain.c tests/sim/engine.c \

@@ -47,6 +47,7 @@
 #define FLAGS_READONLY	0x0F000000U /* copies for reading have been given out, or this is one */
 #define FLAGS_KEPT	0xFFU	    /* Samba's own */
 #define FLAG_TRACE_ONLY 1U	    /* in DELETE to a deputy, whose file never had the record */
+#define FLAG_SHARED	4U	    /* in ERASE: the record has moved between nodes (vacuum.c) */
 #define RSN_LIMIT	(UINT64_MAX / 2) /* not of our making */
 
 /* ---- packets with many entries ---- */
@@ -184,7 +185,8 @@ static enum erase_verdict record_erase(struct core *c, const struct candidate *k
 	if (record_put(c, k->db_id, key, &h, slice_of(NULL, 0)) != 0)
 		return ERASE_LATER;
 	location_raise(c, k->db_id, key, h.rsn);
-	batch_add(c, &c->records->vacuum->erases, PNN_UNKNOWN, k->db_id, h.rsn, h.flags, key);
+	batch_add(c, &c->records->vacuum->erases, PNN_UNKNOWN, k->db_id, h.rsn,
+		  vacuum_is_shared(c, k->hash) ? FLAG_SHARED : 0, key);
 	return ERASE_DONE;
 }
 
@@ -348,13 +350,16 @@ static void orphan_in(struct core *c, struct pnn from, uint32_t db_id, const str
 static bool copy_erase(struct core *c, struct pnn lmaster, uint32_t db_id,
 		       const struct packet_entry *e)
 {
+	const uint64_t hash = core_hash(db_id, e->key);
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
 	bool is_done = true;
 	int rc;
 
-	if (keystate_find(c, core_hash(db_id, e->key), db_id, e->key) != NULL ||
-	    void_is_pending(c, db_id, e->key) || record_trylock(c, db_id, e->key) != 0)
+	if (e->flags == FLAG_SHARED)
+		vacuum_note_shared(c, hash);
+	if (keystate_find(c, hash, db_id, e->key) != NULL || void_is_pending(c, db_id, e->key) ||
+	    record_trylock(c, db_id, e->key) != 0)
 		return false;
 	rc = c->ops->get(c->world, db_id, e->key, &h, &body);
 	if (rc != 0) {

@@ -19,6 +19,7 @@
  * empty.
  */
 #include "doubt.h"
+#include "vacuum.h"
 
 #define ADOPT_SLICE   128U   /* in one tick */
 #define ADOPT_BUCKETS 16384U /* that are looked through for them */
@@ -138,7 +139,8 @@ void location_learn(struct core *c, uint32_t db_id, struct slice key, struct pnn
 
 void location_packet(struct core *c, struct pnn from, const struct packet *p)
 {
-	(void)from;
+	if (!pnn_equal(from, p->dmaster))
+		vacuum_moved(c, core_hash(p->db_id, p->key), from);
 	location_learn(c, p->db_id, p->key, p->dmaster, p->rsn);
 }
 

@@ -440,6 +440,8 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 		db->count.handoffs_in++;
 		hot_arrived(c, db, hash, p->key, k);
 		hint_learn(c, hash, from);
+		if (!node_is_self(c, from))
+			vacuum_moved(c, hash, from);
 		sticky_arrived(c, db, p);
 		record_store(c, p, &h, p->data);
 		doubt_arrived(c, p);

@@ -9,6 +9,10 @@
  * databases whose keys recur, a candidate that has rested is kept, until it is too old or the oldest of too many. For
  * the protocol this is only a later deletion.
  *
+ * What a node has cached waits if that node is lost. So a key that several nodes use, such as a share's root, is not
+ * cached. That has to outlast its record, because the next one may be created for any node: the receiver and the lmaster
+ * note a hand-off, and the others hear of it with ERASE.
+ *
  * The set of candidates is bounded. What does not fit, or could not be dealt with, is found by a
  * pass over the files: a worker reads some hash chains at a time and reports the empty records in
  * them. So does what a change of the view has left half done, and copies without an owner.
@@ -24,6 +28,8 @@
 #define CANDIDATE_TRIES	    8U
 #define CANDIDATE_BUCKETS   65536U
 #define CACHED_KEY_BYTES    64U /* at most; Samba's have 24 or 32 */
+#define SHARED_KEYS	    32768U
+#define SHARED_TIMES	    12U /* how long a key counts as shared, in the cache's idle_ms */
 #define PASS_WAIT_MS	    100U
 #define PASS_READ_MS	    60000U /* a client may hold one of the chains */
 #define PASS_IDLE	    60U	   /* intervals between passes when nothing is known to be left */
@@ -154,17 +160,42 @@ void core_cache(struct core *c, const struct core_cache *cache)
 	c->records->cache = *cache;
 }
 
+static struct shared_key *shared_key_of(const struct vacuum *v, uint64_t hash)
+{
+	return &v->shared[hash >> 16 & (SHARED_KEYS - 1)];
+}
+
+void vacuum_note_shared(struct core *c, uint64_t hash)
+{
+	if (c->records->vacuum != NULL)
+		*shared_key_of(c->records->vacuum, hash) = (struct shared_key){ hash, core_now(c) };
+}
+
+/* A drain says nothing about who uses a record */
+void vacuum_moved(struct core *c, uint64_t hash, struct pnn giver)
+{
+	if (!c->node[giver.v]->is_draining)
+		vacuum_note_shared(c, hash);
+}
+
+bool vacuum_is_shared(struct core *c, uint64_t hash)
+{
+	const struct shared_key *k = shared_key_of(c->records->vacuum, hash);
+
+	return k->hash == hash &&
+	       (core_now(c) - k->since_ms) / SHARED_TIMES < c->records->cache.idle_ms;
+}
+
 /* Not while other nodes may have stale records with data, which only a deletion empties: if this node were lost, a
  * closed file's old state, such as delete-on-close, would come back (I3). Samba sets the same flag on a record that
  * it has pushed (prepare_local_header_for_push_record() in its dbwrap_ctdb.c). */
-bool vacuum_may_cache(const struct core *c, const struct candidate *k,
-		      const struct record_header *h)
+bool vacuum_may_cache(struct core *c, const struct candidate *k, const struct record_header *h)
 {
 	const struct core_cache *cache = &c->records->cache;
 	const char *name = db_get(c, k->db_id)->name;
 
 	if (cache->records == 0 || k->keylen > CACHED_KEY_BYTES ||
-	    (h->flags & RECORD_MIGRATED_WITH_DATA) != 0)
+	    (h->flags & RECORD_MIGRATED_WITH_DATA) != 0 || vacuum_is_shared(c, k->hash))
 		return false;
 	for (const struct core_cached_db *db = cache->dbs; db->name != NULL; db++)
 		if (strcmp(db->name, name) == 0)
@@ -339,6 +370,7 @@ void core_vacuum_tune(struct core *c, uint32_t delay_ms, uint32_t interval_ms)
 	if (v == NULL) {
 		v = c->records->vacuum = core_alloc(sizeof(*v));
 		v->bucket = core_alloc(CANDIDATE_BUCKETS * sizeof(*v->bucket));
+		v->shared = core_alloc(SHARED_KEYS * sizeof(*v->shared));
 		for (int i = 0; i < CANDIDATE_PLACES; i++)
 			TAILQ_INIT(&v->queue[i]);
 		erase_init(v);
@@ -439,6 +471,7 @@ void vacuum_free(struct core *c)
 			free(k);
 	erase_free(v);
 	free(v->bucket);
+	free(v->shared);
 	free(v);
 	c->records->vacuum = NULL;
 }

@@ -50,11 +50,17 @@ struct erase {
 	uint8_t entries[];
 };
 
+/* A key whose record has moved between nodes. The table is keyed by hash alone, and overwritten at will. */
+struct shared_key {
+	uint64_t hash, since_ms;
+};
+
 struct vacuum {
 	uint32_t delay_ms, interval_ms; /* 0: nothing is done */
 	struct candidate_chain *bucket;
 	size_t n, key_bytes; /* of those that are not cached */
 	size_t cached_n;
+	struct shared_key *shared;
 	struct candidate_queue queue[CANDIDATE_PLACES]; /* the oldest first */
 	uint64_t pause_ms;
 	bool
@@ -78,9 +84,13 @@ void vacuum_schedule(struct core *c, uint64_t hash, uint32_t db_id, struct slice
 		     bool is_orphan);
 /* Its lmaster has answered OFFER: it is looked at now */
 void vacuum_wanted(struct core *c, uint32_t db_id, struct slice key);
+/* That node has handed over the key's record */
+void vacuum_moved(struct core *c, uint64_t hash, struct pnn giver);
+/* Several nodes use this key, so it is not cached for a while */
+void vacuum_note_shared(struct core *c, uint64_t hash);
+bool vacuum_is_shared(struct core *c, uint64_t hash);
 /* Whether this node should keep its empty record, which has that header */
-bool vacuum_may_cache(const struct core *c, const struct candidate *k,
-		      const struct record_header *h);
+bool vacuum_may_cache(struct core *c, const struct candidate *k, const struct record_header *h);
 void vacuum_activate(struct core *c);
 void vacuum_db_closed(struct core *c, const struct db *db);
 void vacuum_tick(struct core *c);

@@ -355,6 +355,7 @@ struct grant {
 	const struct core_call *call;
 	uint64_t rsn;
 	const char *body;
+	uint8_t flags; /* in ERASE */
 };
 static void grant_fields(struct writer *w, void *arg)
 {
@@ -396,7 +397,7 @@ static void erase_fields(struct writer *w, void *arg)
 	writer_u64(w, 7); /* ticket */
 	writer_u32(w, 1);
 	writer_u64(w, g->rsn);
-	writer_u8(w, 0);
+	writer_u8(w, g->flags);
 	writer_block(w, g->call->key.p, g->call->key.len);
 }
 
@@ -465,6 +466,70 @@ static void test_erase(void **state)
 	core_call(p->c, 1, 5, &p->mine);
 	assert_true(p->w.header.rsn > 52);
 	core_free(p->c);
+}
+
+enum { SHARED_MS = 12 * CACHE_MS };
+
+/* Whether the record is cached when it is created for this node, and emptied */
+static bool is_cached_when_new(struct peer *p, const struct core_call *call)
+{
+	p->w.has_record = true;
+	p->w.header = (struct record_header){ .rsn = 100, .dmaster = p->c->self };
+	core_vacuum_schedule(p->c, call->db_id, call->key);
+	time_goes(&p->w, DELAY_MS);
+	time_goes(&p->w, DELAY_MS);
+	return status_of(p->c).vacuum_cached == 1;
+}
+
+static struct peer *peer_caching(void)
+{
+	struct peer *p = peer_begin();
+
+	cache_set(p->c, db_get(p->c, p->mine.db_id)->name, 10);
+	return p;
+}
+
+/* Neither is the record cached that came from the peer, nor for a while those that follow it */
+static void test_moved_not_cached(void **state)
+{
+	struct peer *p = peer_caching();
+	struct grant g = { .call = &p->theirs, .rsn = 50, .body = "" };
+	struct packet home;
+
+	(void)state;
+	peer_say(p, PACKET_GRANT, grant_fields, &g);
+	core_vacuum_schedule(p->c, g.call->db_id, g.call->key);
+	time_goes(&p->w, DELAY_MS);
+	assert_true(peer_hears(p, PACKET_RETURN, &home));
+	time_goes(&p->w, SHARED_MS - 4 * DELAY_MS);
+	assert_false(is_cached_when_new(p, g.call));
+	assert_true(is_cached_when_new(p, g.call));
+	core_free(p->c);
+}
+
+/* An lmaster reports with ERASE that the record has moved, unless a drain has moved it. Only then do others not cache it. */
+static void test_erase_reports_move(void **state)
+{
+	(void)state;
+	for (int is_drained = 0; is_drained < 2; is_drained++) {
+		struct peer *p = peer_caching();
+		struct grant g = { .call = &p->mine, .rsn = 50, .body = "" };
+		struct packet ask;
+
+		p->c->node[1]->is_draining = is_drained;
+		peer_say(p, PACKET_LOCATION, location_fields, &g);
+		p->w.has_record = true;
+		p->w.header =
+		    (struct record_header){ .rsn = 50, .flags = RECORD_MIGRATED_WITH_DATA };
+		core_vacuum_schedule(p->c, g.call->db_id, g.call->key);
+		time_goes(&p->w, DELAY_MS);
+		assert_true(peer_hears(p, PACKET_ERASE, &ask));
+		g = (struct grant){ .call = &p->theirs, .rsn = 50, .flags = entry_of(&ask).flags };
+		p->w.has_record = false;
+		peer_say(p, PACKET_ERASE, erase_fields, &g);
+		assert_int_equal(is_cached_when_new(p, g.call), is_drained);
+		core_free(p->c);
+	}
 }
 
 /* It is used again while the others empty their copies */
@@ -672,6 +737,8 @@ int main(void)
 		cmocka_unit_test(test_not_cached),
 		cmocka_unit_test(test_lookup_cached),
 		cmocka_unit_test(test_erase),
+		cmocka_unit_test(test_moved_not_cached),
+		cmocka_unit_test(test_erase_reports_move),
 		cmocka_unit_test(test_erase_given_up),
 		cmocka_unit_test(test_other_lmaster),
 		cmocka_unit_test(test_unreadable_copy),
