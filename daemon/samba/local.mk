@@ -4,4 +4,5 @@ noinst_LIBRARIES += libsamba-conf.a
 libsamba_conf_a_SOURCES = \
 	daemon/samba/mounts.c daemon/samba/mounts.h \
 	daemon/samba/share.c daemon/samba/share.h \
+	daemon/samba/share_root.c daemon/samba/share_root.h \
 	daemon/samba/smb_conf.c daemon/samba/smb_conf.h

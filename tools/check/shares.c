@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "cib_filesystem.h"
-#include "daemon/samba/share.h"
+#include "daemon/samba/share_root.h"
 
 #define FILEID "fileid"
 
@@ -25,6 +25,7 @@ struct share {
 	size_t section;
 	enum share_reach reach;
 	const struct mount *mount;
+	struct share_root_verdict root;
 };
 
 static const char *text_of(const struct share *s, const char *name, const char *dflt)
@@ -108,15 +109,21 @@ static const char *all_are_local(const struct share *s)
 	return is_set(s, "fileid:nolock_all_inodes", false) ? "fileid:nolock_all_inodes" : NULL;
 }
 
+static bool directories_are_local(const struct share *s)
+{
+	return is_set(s, "fileid:nolock_all_dirs", strcmp(algorithm_of(s), "fsname_nodirs") == 0);
+}
+
 static const char *some_are_local(const struct share *s)
 {
-	const char *algorithm = algorithm_of(s);
+	const char *algorithm = algorithm_of(s), *paths = text_of(s, SHARE_ROOT_SETTING, "");
 
 	if (!has_module(s, FILEID) || all_are_local(s) != NULL)
 		return NULL;
-	if (is_set(s, "fileid:nolock_all_dirs", strcmp(algorithm, "fsname_nodirs") == 0))
+	if (directories_are_local(s))
 		return "all directories (fileid:nolock_all_dirs, or the algorithm fsname_nodirs)";
-	if (text_of(s, "fileid:nolock_paths", "")[0] != '\0')
+	/* check_root() has the last word on the root alone, if it can tell */
+	if (paths[0] != '\0' && (strcmp(paths, ".") != 0 || s->root.risk == SHARE_ROOT_UNKNOWN))
 		return "the files in fileid:nolock_paths";
 	if (strcmp(text_of(s, "fileid:nolockinode", "0"), "0") != 0)
 		return "the file in fileid:nolockinode";
@@ -152,6 +159,30 @@ static const struct {
 	{ CIB_RULE_SHARE_UNCHECKED, mount_is_unknown },
 };
 
+/* The setting that gives each node its own record of the root, or NULL */
+static const char *root_is_local(const struct share *s)
+{
+	if (smb_list_has(text_of(s, SHARE_ROOT_SETTING, ""), "."))
+		return SHARE_ROOT_SETTING;
+	if (strncmp(algorithm_of(s), "fsname_norootdir", 16) == 0)
+		return "fsname_norootdir";
+	return directories_are_local(s) ? "fileid:nolock_all_dirs or fsname_nodirs" : NULL;
+}
+
+static void check_root(const struct share *s, uint32_t nodeid, struct cib_findings *f)
+{
+	const char *name = s->conf->sections[s->section].name, *setting = root_is_local(s);
+
+	if (!has_module(s, FILEID) || all_are_local(s) != NULL)
+		return;
+	if (setting != NULL && s->root.risk == SHARE_ROOT_HARMFUL)
+		cib_findings_add(f, CIB_RULE_ROOT_LOCAL, nodeid, "[%.80s] has %s: %s", name,
+				 setting, s->root.why);
+	else if (setting == NULL && s->root.risk == SHARE_ROOT_HARMLESS &&
+		 device_number_counts(s) == NULL)
+		cib_findings_add(f, CIB_RULE_ROOT_CLUSTERED, nodeid, "[%.80s]", name);
+}
+
 /* ---- all of smb.conf --------------------------------------------------------------------------------
  */
 
@@ -180,6 +211,7 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 		  struct cib_findings *f)
 {
 	struct share s = { .conf = conf };
+	struct share_roots *roots;
 	struct mounts mounts;
 	char path[PATH_MAX];
 	unsigned int caches = 0;
@@ -187,11 +219,14 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 	(void)mounts_read(mounts_path, &mounts);
 	check_databases(conf, nodeid, f);
 	check_lock_directory(conf, &mounts, nodeid, f);
-	for (s.section = 1; s.section < conf->n_sections; s.section++) {
+	roots = share_roots_new(conf, &mounts);
+	f->is_out_of_memory |= roots == NULL;
+	for (s.section = 1; roots != NULL && s.section < conf->n_sections; s.section++) {
 		if (!share_has_files(conf, s.section))
 			continue;
 		s.reach = share_path(conf, s.section, path);
 		s.mount = mount_of(&mounts, path);
+		s.root = share_root_judge(roots, s.section);
 		for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
 			const char *cause = rules[i].cause(&s);
 
@@ -199,10 +234,12 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 				cib_findings_add(f, rules[i].rule, nodeid, "[%.80s]: %s",
 						 conf->sections[s.section].name, cause);
 		}
+		check_root(&s, nodeid, f);
 		check_share_caches(conf, s.section, s.mount->type, &caches, nodeid, f);
 		check_handles(conf, s.section,
 			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL, nodeid,
 			      f);
 	}
+	share_roots_free(roots);
 	mounts_free(&mounts);
 }

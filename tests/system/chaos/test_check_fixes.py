@@ -219,6 +219,10 @@ SMB_FAULTS = {
     "fileid-local": (f"[share]\n{FILEID}hostname", "fileid:algorithm = fsname", f"[share]\n{FILEID}fsname"),
     "fileid-missing": (f"[global]\n{FILEID}fsname\n[share2]\nvfs objects = catia", "add fileid",
                        "".join(f"[{share}]\n{FILEID}fsname\n" for share in smbd.SHARES)),
+    "root-clustered": ("", "fileid:nolock_paths = .",
+                       "".join(f"[{share}]\nfileid:nolock_paths = .\n" for share in smbd.SHARES)),
+    "root-local": (f"[inner]\npath = /clusterfs/share/inner\n{FILEID}fsname\nfileid:nolock_paths = .",
+                   "remove the setting", ""),
     "share-unchecked": ("[home]\npath = %H", "a fixed directory", "[home]\npath = /clusterfs/share/%U")}
 
 

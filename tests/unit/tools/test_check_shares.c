@@ -16,6 +16,7 @@
 #define MOUNTS                                                                                     \
 	"/dev/sda1 / ext4 rw 0 0\n"                                                                \
 	"/dev/mapper/vg-files /lv gfs2 rw 0 0\n"                                                   \
+	"/dev/mapper/vg-files /bound gfs2 rw 0 0\n"                                                \
 	"/dev/sdb /disk gfs2 rw 0 0\n"                                                             \
 	"/dev/drbd0 /drbd ocfs2 rw 0 0\n"                                                          \
 	"systemd-1 /the\\040ceph autofs rw 0 0\n"                                                  \
@@ -28,22 +29,31 @@
 #define CACHES(on)  "filesystem-caches [s] is on " on ";"
 #define LEFT_OUT                                                                                   \
 	"fileid-missing [s]: a fileid:fstype or fileid:mntdir list excludes its file system;"
-#define REPLACED    "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
-#define HANDLES	    GLOBAL "\tpersistent handles = Yes\n"
-#define ASKS	    "\tcontinuous availability = Yes\n"
-#define NO_POSIX    "\tposix locking = No\n"
-#define AVAILABLE   SHARE("/a") ASKS NO_POSIX
-#define ANNOUNCES   "\tsmb3 share cap:continuous availability = "
-#define CANNOT(why) "no-persistent-handles [s]: " why ";"
-#define OTHER_ID    CANNOT("a file may have a different id on another node")
-#define LOCAL_OPENS "\tctdb:smbxsrv_open_global.tdb = no\n"
-#define ARE_LOCAL   "local-opens ctdb:smbXsrv_open_global.tdb = no;"
+#define REPLACED	  "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
+#define HANDLES		  GLOBAL "\tpersistent handles = Yes\n"
+#define ASKS		  "\tcontinuous availability = Yes\n"
+#define NO_POSIX	  "\tposix locking = No\n"
+#define AVAILABLE	  SHARE("/a") ASKS NO_POSIX
+#define ANNOUNCES	  "\tsmb3 share cap:continuous availability = "
+#define CANNOT(why)	  "no-persistent-handles [s]: " why ";"
+#define OTHER_ID	  CANNOT("a file may have a different id on another node")
+#define LOCAL_OPENS	  "\tctdb:smbxsrv_open_global.tdb = no\n"
+#define ARE_LOCAL	  "local-opens ctdb:smbXsrv_open_global.tdb = no;"
+#define WRITABLE	  "read only = No\n"
+#define HINT		  "root-clustered [s];"
+#define NOLOCK		  "\tfileid:nolock_paths = .\n"
+#define OTHER(name, path) "[" name "]\n\tpath = " path "\n\t" WRITABLE
+#define LEASES		  "\tsmb3 directory leases = Yes\n"
+#define PARTLY(name)	  "fileid-partly [" name "]: the files in fileid:nolock_paths;"
+#define HARMFUL(why)	  "root-local [s] has fileid:nolock_paths: " why ";"
+#define INSIDE		  HARMFUL("while it is open, it can be renamed or deleted through [o]")
+#define OUTDATED	  "with directory leases, clients keep outdated listings"
 
 static const struct {
 	const char *conf, *found;
 } rows[] = {
-	{ GLOBAL FILEID "\tfileid:algorithm = fsname\n" SHARE("/lv/a"), "" },
-	{ GLOBAL SHARE("/lv/a") "\tvfs objects = fruit, fileid:x\n", "" },
+	{ GLOBAL FILEID "\tfileid:algorithm = fsname\n" SHARE("/lv/a"), HINT },
+	{ GLOBAL SHARE("/lv/a") "\tvfs objects = fruit, fileid:x\n", HINT },
 	{ GLOBAL SHARE("/lv"), LACKS },
 	{ GLOBAL SHARE("/lv/gluster/%U"), LACKS CACHES("GlusterFS") },
 	{ GLOBAL SHARE("/the ceph/a") "\tvfs objects = fileid2\n", LACKS CACHES("CephFS") },
@@ -55,21 +65,22 @@ static const struct {
 	{ GLOBAL SHARE("/drbd/a"), "" },
 	{ GLOBAL SHARE("/lv") "\tprintable = Yes\n", "" },
 	{ GLOBAL FILEID SHARE("/lv") "\tvfs objects = ceph\n", CACHES("CephFS") },
-	{ GLOBAL FILEID SHARE("/lv/gluster/a") SHARE("/lv/gluster/b"), CACHES("GlusterFS") },
+	{ GLOBAL FILEID SHARE("/lv/gluster/a") SHARE("/lv/gluster/b"),
+	  HINT CACHES("GlusterFS") HINT },
 	{ GLOBAL FILEID SHARE("/anywhere") "\tvfs objects = catia fruit\n", REPLACED },
 	{ GLOBAL FILEID "[s]\n\tvfs objects = \n", REPLACED },
 	{ GLOBAL FILEID "\tfileid:fstype deny = nfs gfs2\n" SHARE("/lv"), LEFT_OUT },
 	{ GLOBAL FILEID "\tfileid:mntdir allow = /disk\n" SHARE("/lv"), LEFT_OUT },
-	{ GLOBAL FILEID "\tfileid:mntdir allow = /disk /lv\n" SHARE("/lv/a"), "" },
+	{ GLOBAL FILEID "\tfileid:mntdir allow = /disk /lv\n" SHARE("/lv/a"), HINT },
 	{ GLOBAL FILEID SHARE("/lv") "\tfileid:algorithm = next_module\n",
 	  "fileid-missing [s]: fileid:algorithm = next_module;" },
-	{ GLOBAL FILEID SHARE("/disk"), "fileid-source [s]: /dev/sdb;" },
-	{ GLOBAL FILEID SHARE("/disk") "\tfileid:algorithm = fsid\n", "" },
+	{ GLOBAL FILEID SHARE("/disk"), "fileid-source [s]: /dev/sdb;" HINT },
+	{ GLOBAL FILEID SHARE("/disk") "\tfileid:algorithm = fsid\n", HINT },
 	{ GLOBAL FILEID "\tFileid : Mapping = hostname\n" SHARE("/a"),
 	  "fileid-local [s]: fileid:algorithm = hostname;" },
 	{ GLOBAL FILEID
 	  "\tfileid:algorithm = hostname\n" SHARE("/a") "\tfileid:algorithm = fsname\n",
-	  "" },
+	  HINT },
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_all_inodes = on\n",
 	  "fileid-local [s]: fileid:nolock_all_inodes;" },
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:algorithm = fsname_nodirs\n",
@@ -77,8 +88,34 @@ static const struct {
 	  "fsname_nodirs);" },
 	{ GLOBAL FILEID SHARE("/a") "\tfileid:algorithm = fsname_norootdir_ext\n",
 	  "fileid-partly [s]: the share's root directory (the algorithm fsname_norootdir);" },
-	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_paths = x\n",
-	  "fileid-partly [s]: the files in fileid:nolock_paths;" },
+	{ GLOBAL FILEID SHARE("/a") "\tfileid:nolock_paths = x\n", PARTLY("s") HINT },
+	{ GLOBAL FILEID NOLOCK SHARE("/lv/a") OTHER("o", "/lv/a") OTHER("p", "/lv/ab"), "" },
+	{ GLOBAL FILEID SHARE("/lv/a") "\tfileid:nolock_paths = . x\n", PARTLY("s") },
+	{ GLOBAL FILEID NOLOCK SHARE("/lv/a/b/c") OTHER("p", "/lv/z") OTHER("o", "/lv/./a/"),
+	  INSIDE },
+	{ GLOBAL FILEID NOLOCK SHARE("/a") OTHER("o", "/"), INSIDE },
+	{ GLOBAL FILEID NOLOCK SHARE("/lv/%U") OTHER("o", "/lv"), INSIDE },
+	{ GLOBAL FILEID NOLOCK SHARE("/lv/a") "[o]\n\tpath = /lv\n", "" },
+	{ GLOBAL FILEID NOLOCK SHARE("/lv/a") OTHER("o", "/lv") "\tavailable = No\n", "" },
+	{ GLOBAL FILEID SHARE("/lv/a") OTHER("o", "/lv"), "root-clustered [o];" },
+	{ GLOBAL NOLOCK SHARE("/a") OTHER("o", "/"), "" },
+	{ GLOBAL FILEID NOLOCK LEASES SHARE("/lv"), HARMFUL(OUTDATED) },
+	{ GLOBAL FILEID LEASES SHARE("/lv"), "" },
+	{ GLOBAL FILEID NOLOCK LEASES "\tsmb2 leases = No\n" SHARE("/lv"), "" },
+	{ GLOBAL FILEID NOLOCK "\tsmb3 directory leases = Auto\n" SHARE("/lv"), "" },
+	{ GLOBAL FILEID LEASES SHARE("/lv") "\tfileid:algorithm = fsname_norootdir\n",
+	  "fileid-partly [s]: the share's root directory (the algorithm fsname_norootdir);"
+	  "root-local [s] has fsname_norootdir: " OUTDATED ";" },
+	{ HANDLES FILEID NOLOCK AVAILABLE, PARTLY("s") },
+	{ HANDLES FILEID AVAILABLE, "" },
+	{ HANDLES FILEID NOLOCK SHARE("/a"), "" },
+	/* It cannot be told whether these are nested */
+	{ GLOBAL FILEID NOLOCK SHARE("/lv/h/a/b") OTHER("o", "/lv/h/%U"), PARTLY("s") PARTLY("o") },
+	{ GLOBAL FILEID SHARE("/lv/a") OTHER("o", "/lv/h/%U"), HINT },
+	{ GLOBAL FILEID SHARE("/lv/a") "[homes]\n\t" WRITABLE,
+	  "share-unchecked [homes]: it serves the users' home directories;" },
+	{ GLOBAL FILEID SHARE("/lv/a") OTHER("o", "/lv/b") "\twide links = Yes\n", "" },
+	{ GLOBAL FILEID SHARE("/bound") OTHER("o", "/lv"), "" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a"), "" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a") "\t"
 						"read only = No\n",
