@@ -14,7 +14,7 @@ from collections.abc import Callable
 from samba import credentials, gensec, param
 
 NEGOTIATE, SESSION_SETUP, TREE_CONNECT, CREATE, CLOSE = 0, 1, 3, 5, 6
-READ, WRITE, LOCK, ECHO, SET_INFO = 8, 9, 10, 13, 17
+READ, WRITE, LOCK, ECHO, QUERY_DIRECTORY, SET_INFO = 8, 9, 10, 13, 14, 17
 SUCCESS, PENDING, MORE_PROCESSING_REQUIRED = 0, 0x103, 0xC0000016
 SHARING_VIOLATION, LOCK_CONFLICT, LOCK_NOT_GRANTED = CONFLICTS = 0xC0000043, 0xC0000054, 0xC0000055
 END_OF_FILE = 0xC0000011
@@ -27,6 +27,7 @@ WITH_LEASE, ALL_LEASES, PERSISTENT = 0xFF, 7, 2
 UNASKED = 2 ** 64 - 1               # the message id with which the server breaks a lease
 HEADER = struct.Struct("<4sHHIHHIIQIIQ16x")
 CONTEXT = struct.Struct("<IHH2xHI4s4x")
+WITH_IDS, ENTRY = 37, struct.Struct("<I56xI32xQ")       # FileIdBothDirectoryInformation
 PORT, CONNECT_S = 445, 2
 # The kernel of a node that is paused still acknowledges, so this ends only connections to nodes that are off
 TCP_OPTIONS = {socket.TCP_USER_TIMEOUT: 8000,       # type: ignore[attr-defined]  # older type stubs lack it
@@ -153,6 +154,17 @@ class Connection:
         path = name.encode("utf-16le")
         info = struct.pack("<16xI", len(path)) + path
         return self.call(SET_INFO, struct.pack("<HBBIH6x16s", 33, 1, 10, len(info), HEADER.size + 32, handle) + info)
+
+    def entries(self, handle: bytes, again: bool = False) -> tuple[int, dict[str, int]]:
+        """The status, and the ids of a directory's next files by their names"""
+        status = self.call(QUERY_DIRECTORY, struct.pack("<HBBI16sHHI2s", 33, WITH_IDS, again, 0, handle,
+                                                        HEADER.size + 32, 2, 65536, b"*"))
+        found, rest = {}, b"" if status else self.body[8:]
+        while rest:
+            following, length, file_id = ENTRY.unpack_from(rest)
+            found[rest[ENTRY.size:][:length].decode("utf-16le")] = file_id
+            rest = rest[following:] if following else b""
+        return status, found
 
     def echo(self) -> int:
         return self.call(ECHO, struct.pack("<HH", 4, 0))

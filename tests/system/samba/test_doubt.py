@@ -71,3 +71,26 @@ def test_locks_released_before_the_loss_is_noticed(cluster):
     done, waiting = wait([begin(x.lock, 0, 1) for x in clients], 3 * PATIENCE)
     assert {x.result() for x in done} == {OK}
     assert not waiting, cotdb_status(c, 1)["waiting"]["list"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("nodes", [3, 2])
+def test_users_who_begin_at_the_root(cluster, nodes):
+    """The lost node was the last to look at each root. With two nodes anybody may wait, but nobody gets an error."""
+    from explorer import SHARES, USERS, Explorers
+    from smb import Samba
+
+    cluster(nodes, "--samba", "--token", "3000")
+    c = Samba(nodes)
+    users, everybody = Explorers(c), dict.fromkeys(SHARES, USERS)
+    c.sandbox("fencing", "fails")
+    c.kill(nodes, hold=True)
+    c.wait("node1 waits for the fencing", lambda: c.daemon(1)["reason"].startswith("fencing-"), 20)
+    users.come()
+    if nodes == 3:
+        wait([x for share in SHARES if share != "open" for x in users.visits[share]], 10 * PATIENCE)
+        assert users.served() == {**everybody, "open": 0}
+    c.sandbox("fencing", 0)
+    c.sh(1, f"stonith_admin --fence {c.name(nodes)}")
+    wait([x for share in SHARES for x in users.visits[share]], 20 * PATIENCE)
+    assert users.served() == everybody
