@@ -86,10 +86,12 @@ def write_client(folder):
 
 def conf_on(real: filesystem.Filesystem, persistent_handles: bool) -> str:
     """smb.conf with the manual's file ids and shares."""
-    file_ids = [line.strip() + "\n" for line in manual.block("[share]", "doc/install.md").splitlines()
-                if "fileid" in line]
-    return GLOBAL_CONF + NO_KERNEL_CONF * persistent_handles + "".join(file_ids) + \
-        "".join("\n" + real.share(share) for share in SHARES)
+    general = manual.block("[share]", "doc/install.md").partition("\n\n")[0]
+    file_ids = [line.strip() + "\n" for line in general.splitlines() if "fileid" in line]
+    shares = "".join("\n" + real.share(share) for share in SHARES)
+    if persistent_handles:      # doc/configure.md does not recommend both
+        shares = shares.replace("fileid:nolock_paths = .", "")
+    return GLOBAL_CONF + NO_KERNEL_CONF * persistent_handles + "".join(file_ids) + shares
 
 
 def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False,
