@@ -75,9 +75,9 @@ class Server:
         if self.desktops:
             self.desktops.ask("keep", count)
 
-    def reconnect_desktops(self) -> tuple[float, float]:
+    def reconnect_desktops(self) -> tuple[float, str]:
         """Those of the last node lose their connections, and come back on the others. Returns the seconds until all are
-        back, and those of another user's longest wait, also while their former processes end."""
+        back, and other users' longest waits, also while their former processes end."""
         def processes() -> int:
             return int(self.sandbox("exec", self.nodes[-1], "sh", "-c", "pgrep -c -P $(cat /run/samba/smbd.pid)"))
 
@@ -88,7 +88,7 @@ class Server:
         moved = self.desktops.ask("come_back")
         seconds = time.monotonic() - begin
         until(lambda: processes() <= before - moved, 120, "end of the lost sessions' processes", 0.5)
-        return seconds, self.desktops.ask("longest_wait")
+        return seconds, self.desktops.ask("longest_waits")
 
     def traffic(self) -> Traffic:
         return Traffic.of(self.on_all, self.kind == "ctdbd")

@@ -88,23 +88,23 @@ class Session(Files):
 
 
 class Bystander(threading.Thread):
-    """Another user, who opens and closes the root and the common file fifty times in a second at most"""
+    """Another user, who opens and closes the root or the common file fifty times in a second at most"""
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, request: files.Request) -> None:
         super().__init__(daemon=True)
-        self.session, self.is_over = session, threading.Event()
+        self.session, self.request, self.is_over = session, request, threading.Event()
         self.longest_s = concurrent.futures.Future()
 
-    def visit(self, request: files.Request) -> float:
+    def visit(self) -> float:
         begin = time.monotonic()
-        must(self.session.ask(request) or self.session.close(self.session.handle()), "the other user")
+        must(self.session.ask(self.request) or self.session.close(self.session.handle()), "the other user")
         return time.monotonic() - begin
 
     def run(self) -> None:
         try:
             longest_s = 0.0
             while not self.is_over.wait(0.02):
-                longest_s = max(longest_s, self.visit(OPEN_ROOT), self.visit(OPEN_COMMON))
+                longest_s = max(longest_s, self.visit())
             self.session.log_off()
             self.longest_s.set_result(longest_s)
         except BaseException as error:
@@ -198,14 +198,17 @@ class Floor:
         return len(lost)
 
     def watch(self) -> None:
-        """Another user begins to work on the first node."""
-        self.bystander = Bystander(self.connect(self.hosts[0]))
-        self.bystander.start()
+        """Two other users begin to work on the first node."""
+        self.bystanders = [Bystander(self.connect(self.hosts[0]), request) for request in (OPEN_ROOT, OPEN_COMMON)]
+        for bystander in self.bystanders:
+            bystander.start()
 
-    def longest_wait(self) -> float:
-        """That user logs off. Returns the seconds of the longest open and close."""
-        self.bystander.is_over.set()
-        return self.bystander.longest_s.result()
+    def longest_waits(self) -> str:
+        """These users log off. Returns the longest open and close of each."""
+        for bystander in self.bystanders:
+            bystander.is_over.set()
+        root, common = (bystander.longest_s.result() for bystander in self.bystanders)
+        return f"{root:.2f} s for the root, {common:.2f} s for the common file"
 
 
 def main() -> None:
