@@ -45,9 +45,10 @@ struct core_config {
 	bool allow_unfenced; /* departed nodes are taken for fenced */
 	bool fences_at_once; /* a lost node's fencing is asked for now, not after fence_grace */
 	bool has_two_node; /* both of two nodes have quorum when they are cut off from each other */
-	uint32_t told_first;	   /* calls answered first when a record comes (crowd.c); 0: all */
-	uint32_t thrashing_misses; /* in a row, and a record is kept (thrash.c); 0: never */
-	uint32_t probe_bytes;	   /* the padding of a link's probe (probe.c); 0: none */
+	uint32_t
+	    round_ms; /* that the nodes share which want the same record (turn.c); 0: no turns */
+	uint32_t share_modes_db_id; /* of Samba's locking.tdb */
+	uint32_t probe_bytes;	    /* the padding of a link's probe (probe.c); 0: none */
 	uint32_t protocol; /* the newest that it speaks, to stand in for an older release; 0: all */
 	uint32_t part_bytes; /* of a commit in one packet (commit.c); 0: the usual */
 	uint32_t nodes;	     /* in corosync's nodelist, whatever runs there; 0: not known */

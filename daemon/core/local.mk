@@ -39,7 +39,6 @@ libcore_a_SOURCES = \
 	daemon/core/node.h \
 	daemon/core/parts.c daemon/core/parts.h \
 	daemon/core/pnn.h \
-	daemon/core/records/crowd.c \
 	daemon/core/records/deputy.c \
 	daemon/core/records/doubt.c \
 	daemon/core/records/doubt.h \
@@ -67,8 +66,8 @@ libcore_a_SOURCES = \
 	daemon/core/records/scan.c \
 	daemon/core/records/sticky.c \
 	daemon/core/records/sweep.c \
-	daemon/core/records/thrash.c \
 	daemon/core/records/traverse.c daemon/core/records/traverse.h \
+	daemon/core/records/turn.c \
 	daemon/core/records/vacuum.c daemon/core/records/vacuum.h \
 	daemon/core/records/void.c \
 	daemon/core/records/waiting.c \

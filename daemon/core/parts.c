@@ -129,8 +129,7 @@ static const struct part parts[] = {
 	  .free = drain_free },
 	/* These wait for single milliseconds */
 	{ .tick = sticky_tick, .deadline = sticky_deadline, .is_prompt = true },
-	{ .tick = thrash_tick, .deadline = thrash_deadline, .is_prompt = true },
-	{ .tick = crowd_tick, .deadline = crowd_deadline, .is_prompt = true },
+	{ .tick = turn_tick, .deadline = turn_deadline, .is_prompt = true },
 };
 
 #define EACH(column, ...)                                                                          \

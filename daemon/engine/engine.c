@@ -43,9 +43,8 @@
 #define BOOT_ID_OPTION	  "--boot_id="
 #define ENGINE_VERDICT_MS 3000
 #define RECOVER_PAUSE_MS  5000
-#define ENGINE_TOLD_FIRST 8 /* clients: more take longer than another node waits for the record */
+#define ROUND_MS	  40   /* as long as a slow disk takes, and enough for dozens of opens */
 #define PROBE_BYTES	  9216 /* the largest jumbo frame in common use */
-#define THRASHING_MISSES  6    /* with 3, byte-range locks over SMB lose a tenth of their rate */
 
 /* ---- the core's time, and its output -----------------------------------------------------------
  */
@@ -300,8 +299,8 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 		.fences_at_once = o->number[OPTION_fence_at_once] != 0,
 		.has_two_node = cluster_settings(e)->has_two_node,
 		.nodes = engine_nodes(e),
-		.told_first = ENGINE_TOLD_FIRST,
-		.thrashing_misses = THRASHING_MISSES,
+		.round_ms = ROUND_MS,
+		.share_modes_db_id = jenkins_db_id("locking.tdb"),
 		.probe_bytes = PROBE_BYTES,
 		.recover_pause_ms = RECOVER_PAUSE_MS,
 		.past = { persisted->generation, persisted->is_outside, persisted->active,

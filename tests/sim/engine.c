@@ -175,8 +175,8 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->fence_grace_ms = config->revoke_timeout_ms = 2 * s->timeout_ms;
 	config->fences_at_once = s->seed % 2 == 0;
 	config->has_two_node = s->is_two_node;
-	config->told_first = s->seed % 4 == 1;
-	config->thrashing_misses = s->seed % 3 == 1;
+	config->round_ms = s->seed % 3 == 1 ? 40 : s->seed % 3 == 2 ? 2 : 0;
+	config->share_modes_db_id = jenkins_db_id("db0.tdb");
 	config->probe_bytes = SIM_MTU_BYTES;
 	/* Some nodes, some of the time, decide commits as release 0.2 does */
 	config->protocol = sim_is_older(s, e->boot_id) ? 8 : 0;

@@ -122,6 +122,7 @@ core_tests += tests/unit/daemon/core/test_session
 core_tests += tests/unit/daemon/core/test_slot
 core_tests += tests/unit/daemon/core/test_supervise
 core_tests += tests/unit/daemon/core/test_traverse
+core_tests += tests/unit/daemon/core/test_turn
 core_tests += tests/unit/daemon/core/test_vacuum
 core_tests += tests/unit/daemon/core/test_void
 core_tests += tests/unit/daemon/core/test_wipe

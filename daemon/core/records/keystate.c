@@ -9,9 +9,8 @@
  *           owner until the copies are called in
  *   revoke  the nodes that have not confirmed yet that they have no copy
  *   push    those that have not confirmed yet that they have one (push.c), or will be asked (push_queue.c)
- *   held    it stays here for a while (sticky.c, thrash.c)
+ *   held    it stays here for a while (sticky.c, turn.c)
  *   missing the nodes that are asked for a record that should be here (lost.c)
- *   crowd   more of its waiting calls are answered soon (crowd.c)
  *
  * A keystate exists only while one of them does.
  */
@@ -113,8 +112,8 @@ void keystate_drop_if_idle(struct core *c, struct keystate *k)
 {
 	if (!TAILQ_EMPTY(&k->ops) || !TAILQ_EMPTY(&k->waiters) || k->parked_n > 0 ||
 	    k->is_blocked || k->revoke != NULL || k->push != NULL || k->is_push_due ||
-	    k->missing != NULL || k->claim_rsn != 0 || keystate_is_held(k) ||
-	    k->due[KEYS_CROWD].at_ms != 0)
+	    k->missing != NULL || k->claim_rsn != 0 || k->due[KEYS_HELD].at_ms != 0 ||
+	    k->due[KEYS_TURN].at_ms != 0)
 		return;
 	keystate_free(c, k);
 }

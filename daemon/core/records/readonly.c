@@ -159,7 +159,6 @@ static void revoke_end(struct core *c, struct keystate *k, const struct packet *
 		readers_forget(c, k->hash);
 		c->count.revokes++;
 		db_get(c, p->db_id)->count.revokes++;
-		crowd_arrived(c, k);
 		request_answer(c, k, &h, body);
 		if (!keystate_is_held(k))
 			record_forward_parked(c, k, c->self, h.rsn);

@@ -69,6 +69,16 @@ void record_forward_parked(struct core *c, struct keystate *k, struct pnn to, ui
 	k->parked_n = 0;
 }
 
+void record_forward_first(struct core *c, struct keystate *k)
+{
+	const size_t n = k->parked_n;
+
+	k->parked_n = 1;
+	record_forward_parked(c, k, c->self, 0);
+	memmove(k->parked, k->parked + 1, (n - 1) * sizeof(*k->parked));
+	k->parked_n = n - 1;
+}
+
 void record_release(struct core *c, struct keystate *k)
 {
 	if (!k->is_absent) /* else it was lost meanwhile (lost.c) */
@@ -204,7 +214,7 @@ static void record_give(struct core *c, struct pnn from, const struct packet *f,
 		record_refuse(c, f, "its rsn cannot be raised", -ERANGE);
 		return;
 	}
-	thrash_leaves(c, hash, body);
+	turn_leaves(c, hash, body);
 	h.rsn++;
 	h.dmaster = orig_pnn(f->orig);
 	h.flags &= ~RECORD_READONLY_FLAGS;
@@ -225,8 +235,11 @@ static void record_give(struct core *c, struct pnn from, const struct packet *f,
 	packet_send(c, lmaster, &p);
 	if ((f->forward & FORWARD_IS_DRAIN) != 0)
 		drain_given(c);
-	if (k != NULL)
-		record_forward_parked(c, k, h.dmaster, h.rsn);
+	if (k == NULL)
+		return;
+	record_forward_parked(c, k, h.dmaster, h.rsn);
+	if (!TAILQ_EMPTY(&k->waiters)) /* the turn was too short for them */
+		request_ask(c, k);
 }
 
 /* This node owns the record */
@@ -237,10 +250,13 @@ static void record_ask_owner(struct core *c, struct pnn from, const struct packe
 	struct keystate *k = keystate_find(c, hash, f->db_id, f->key);
 
 	if (node_is_self(c, orig_pnn(f->orig))) {
-		if (k != NULL)
-			request_answer(c, k, h, body);
+		if (k == NULL)
+			return;
+		turn_resumed(c, k, body);
+		request_answer(c, k, h, body);
 		return;
 	}
+	k = turn_asked(c, k, f, h, body);
 	if (k != NULL && (k->revoke != NULL || k->push != NULL || keystate_is_held(k))) {
 		keystate_park(c, k, f->orig);
 	} else if (orig_is_readonly(f->orig)) {
@@ -312,8 +328,7 @@ void record_arrived(struct core *c, const struct packet *p, const struct record_
 		return;
 	lost_forget(k);
 	k->is_absent = false;
-	crowd_arrived(c, k);
-	thrash_arrived(c, k, body);
+	turn_arrived(c, k, body);
 	request_answer(c, k, h, body);
 	/* The first of the parked gets it through our own queue, and the others follow it */
 	if (!keystate_is_held(k))

@@ -45,10 +45,24 @@ struct missing {
 	uint64_t rsn; /* the highest that was reported */
 	bool has_asked_all, has_owner;
 };
+enum turn_state {
+	TURN_NONE,
+	TURN_WHOLE, /* for as long as clients use the record, up to this node's share of a round */
+	TURN_OVERTIME, /* only until the end of the present operation */
+	TURN_OVER,     /* the next node that asks gets the record, whatever the clients do */
+};
+struct turn { /* turn.c */
+	enum turn_state state;
+	uint64_t began_ms, used_ms;
+	uint64_t digest; /* of the record at the last look */
+	uint32_t uses;	 /* looks that have found it used */
+	uint32_t batch;	 /* calls that were last answered at once */
+	bool is_used;	 /* since the last look */
+	bool has_answered;
+};
 enum keys_due {
-	KEYS_HELD,  /* sticky.c: until then */
-	KEYS_KEPT,  /* thrash.c: until then, or a little longer */
-	KEYS_CROWD, /* crowd.c: more calls are answered then */
+	KEYS_HELD, /* sticky.c: until then */
+	KEYS_TURN, /* turn.c: it is looked at then */
 	KEYS_DUE_COUNT
 };
 TAILQ_HEAD(keylist, keystate);
@@ -70,7 +84,7 @@ struct keystate {
 	struct revoke *revoke;	 /* NULL: none is under way */
 	struct push *push;	 /* NULL: all have it. Borrowed from struct core */
 	bool is_push_due;	 /* in a queue of push_queue.c */
-	uint32_t told;		 /* crowd.c: how many calls are answered at once when it is here */
+	struct turn turn;
 	struct {
 		uint64_t at_ms; /* 0: it is not in this list */
 		TAILQ_ENTRY(keystate) link;
@@ -189,14 +203,15 @@ struct moves {
 };
 #define MOVES_COUNT 1024
 
-/* ---- thrash.c: whether the clients that a record came for have used it ---- */
+/* ---- turn.c: a record that has come recently ---- */
 
 struct visit {
 	uint64_t hash;
-	uint64_t came_ms, body_hash; /* of its last arrival */
-	uint64_t until_ms;	     /* it is thrashing */
-	uint32_t misses;	     /* in a row */
-	bool is_watched;	     /* it is here, and not kept */
+	uint64_t came_ms, digest; /* of its last arrival */
+	uint16_t left;		  /* arrivals that get no turn */
+	uint16_t pause;		  /* so many, if the next turn is not needed */
+	uint16_t misses;	  /* times in a row that it has left at once, and unchanged */
+	bool is_watched;	  /* it is here without a turn, and has a digest */
 };
 #define VISITS_COUNT 256
 
@@ -319,9 +334,13 @@ static inline struct slice keystate_key(const struct keystate *k)
 {
 	return slice_of(k->key, k->keylen);
 }
+static inline bool keystate_has_turn(const struct keystate *k)
+{
+	return k->turn.state == TURN_WHOLE || k->turn.state == TURN_OVERTIME;
+}
 static inline bool keystate_is_held(const struct keystate *k)
 {
-	return k->due[KEYS_HELD].at_ms != 0 || k->due[KEYS_KEPT].at_ms != 0;
+	return k->due[KEYS_HELD].at_ms != 0 || keystate_has_turn(k);
 }
 
 /* keys_due.c */
@@ -333,6 +352,8 @@ uint64_t keys_due_ms(const struct core *c, enum keys_due kind); /* when the next
 
 /* request.c */
 void request_ask(struct core *c, struct keystate *k);
+/* For the calls that a turn has left waiting: they are answered if the record is still here, or it is requested */
+void request_resume(struct core *c, const struct keystate *k);
 /* The record is here, as h and body: the calls that wait for it and can do with this are answered */
 void request_answer(struct core *c, struct keystate *k, const struct record_header *h,
 		    struct slice body);
@@ -367,6 +388,8 @@ int record_read(struct core *c, const struct packet *p, struct record_header *h,
 		struct slice *body);
 /* Those parked at k follow the record to its owner */
 void record_forward_parked(struct core *c, struct keystate *k, struct pnn to, uint64_t rsn);
+/* The first node that is parked at k asks this node again */
+void record_forward_first(struct core *c, struct keystate *k);
 /* The time is over for which the record was to stay here. May end k. */
 void record_release(struct core *c, struct keystate *k);
 
@@ -413,12 +436,24 @@ void push_queue_activate(struct core *c);
 void push_queue_db_closed(struct core *c, uint32_t db_id);
 void push_queue_free_all(struct core *c);
 
-/* thrash.c */
+/* turn.c; the first five with the chain lock held */
 /* Before the calls that wait at k are answered */
-void thrash_arrived(struct core *c, struct keystate *k, struct slice body);
-void thrash_leaves(struct core *c, uint64_t hash, struct slice body);
-void thrash_tick(struct core *c);
-uint64_t thrash_deadline(const struct core *c);
+void turn_arrived(struct core *c, struct keystate *k, struct slice body);
+/* Another node asks for this node's record, with f. Returns k, or a new one if k is NULL and a turn begins. */
+struct keystate *turn_asked(struct core *c, struct keystate *k, const struct packet *f,
+			    const struct record_header *h, struct slice body);
+/* The calls that a turn has left waiting are about to be answered, and the record is still here */
+void turn_resumed(struct core *c, struct keystate *k, struct slice body);
+/* How many of the calls that want to write are answered now, from the front. It may reorder them. */
+uint32_t turn_admit(struct core *c, struct keystate *k, const struct record_header *h,
+		    struct slice body);
+void turn_leaves(struct core *c, uint64_t hash, struct slice body);
+/* A client has reported a use that may have left the record as it was before */
+void turn_used(struct core *c, uint32_t db_id, struct slice key);
+/* What waited at k for the chain lock has been done */
+void turn_unblocked(struct core *c, struct keystate *k);
+void turn_tick(struct core *c);
+uint64_t turn_deadline(const struct core *c);
 
 /* sticky.c */
 void sticky_arrived(struct core *c, const struct db *db, const struct packet *p); /* by GRANT */
@@ -428,13 +463,6 @@ uint64_t sticky_deadline(const struct core *c);
 /* hot.c: by GRANT, before the calls that wait at k are answered. k may be NULL. */
 void hot_arrived(struct core *c, struct db *db, uint64_t hash, struct slice key,
 		 const struct keystate *k);
-
-/* crowd.c */
-bool crowd_waits(const struct core *c, const struct keystate *k); /* more than are answered first */
-void crowd_arrived(const struct core *c, struct keystate *k);
-void crowd_wait(struct core *c, struct keystate *k);
-void crowd_tick(struct core *c);
-uint64_t crowd_deadline(const struct core *c);
 
 /* hint.c */
 void hint_learn(struct core *c, uint64_t hash, struct pnn giver);

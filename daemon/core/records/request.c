@@ -41,6 +41,17 @@ void request_ask(struct core *c, struct keystate *k)
 	packet_send(c, to, &p);
 }
 
+void request_resume(struct core *c, const struct keystate *k)
+{
+	struct packet p = { .type = PACKET_FORWARD,
+			    .db_id = k->db_id,
+			    .orig = orig_of(c->self),
+			    .key = keystate_key(k) };
+
+	if (!TAILQ_EMPTY(&k->waiters) && k->asked_generation != c->active.generation)
+		packet_send(c, c->self, &p);
+}
+
 static void call_answer(struct core *c, uint64_t client, uint32_t reqid, uint32_t callid,
 			const struct record_header *h, struct slice body)
 {
@@ -74,23 +85,19 @@ void request_answer(struct core *c, struct keystate *k, const struct record_head
 {
 	bool is_owner = node_is_self(c, h->dmaster);
 	bool is_whole = is_owner && (h->flags & RECORD_IS_LENT) == 0;
-	uint32_t told = 0, most = k->told != 0 ? k->told : UINT32_MAX;
+	uint32_t left = is_whole ? turn_admit(c, k, h, body) : UINT32_MAX;
 
 	TAILQ_EACH (w, &k->waiters, link) {
-		if (is_whole && told == most)
-			break;
-		if (!is_whole && !w->is_readonly)
+		if (is_whole ? w->callid == CALL_NULL && left == 0 : !w->is_readonly)
 			continue;
+		left -= w->callid == CALL_NULL;
 		call_answer(c, w->client, w->reqid, w->callid, h, body);
 		keystate_drop_waiter(c, k, w);
-		told++;
 	}
 	k->asked_generation = 0;
-	if (TAILQ_EMPTY(&k->waiters))
+	if (TAILQ_EMPTY(&k->waiters) || is_whole) /* the turn sees to the others */
 		return;
-	if (is_whole)
-		crowd_wait(c, k);
-	else if (is_owner)
+	if (is_owner)
 		readonly_revoke(c, k);
 	else
 		request_ask(c, k);
@@ -264,8 +271,10 @@ void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
 		if (k == NULL)
 			break;
 	}
-	if (k != NULL)
+	if (k != NULL) {
+		turn_unblocked(c, k);
 		keystate_drop_if_idle(c, k);
+	}
 	core_run(c);
 }
 

@@ -150,6 +150,7 @@ void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 	if (c->is_retired)
 		return;
 	c->count.vacuum_scheduled++;
+	turn_used(c, db_id, key);
 	candidate_add(c, core_hash(db_id, key), db_id, key, false, false, CORE_USE_EMPTIED);
 }
 

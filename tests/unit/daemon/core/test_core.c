@@ -169,126 +169,6 @@ static struct packet peer_asks(struct core *c, const struct core_call *call, uin
 	return peer_asks_as(c, call, seq, 1);
 }
 
-static void later(struct world *w, uint64_t ms)
-{
-	w->now += ms;
-	core_tick(w->core);
-}
-
-/* Of many clients who wait the first are told that the record has come, and more while it is here */
-static void test_crowd(void **state)
-{
-	struct world w;
-	struct core *c = node_with_peer(&w);
-	struct core_call call = call_of(c, "k");
-
-	(void)state;
-	c->config.told_first = 2;
-	for (uint32_t i = 0; i < 9; i++)
-		core_call(c, i + 1, 1, &call);
-	record_comes(c, &call);
-	assert_int_equal(w.replies, 2);
-	assert_true(core_deadline_ms(c) <= w.now + 2);
-	later(&w, 2);
-	assert_int_equal(w.replies, 6);
-	w.record[w.record_len - 1]++; /* one of them has used it */
-	(void)peer_asks(c, &call, 2);
-	assert_int_equal(w.header.dmaster.v, 1);
-	later(&w, 2); /* the others wait for it again */
-	assert_int_equal(w.replies, 6);
-	assert_false(TAILQ_EMPTY(
-	    &keystate_find(c, core_hash(call.db_id, call.key), call.db_id, call.key)->waiters));
-	core_free(c);
-}
-
-/* The record comes for so many clients, and the peer asks for it after ms. Whether it has left then */
-static bool visit(struct world *w, uint32_t clients, bool is_used, uint64_t ms)
-{
-	struct core *c = w->core;
-	struct core_call call = call_of(c, "k");
-
-	for (uint32_t i = 0; i < clients; i++)
-		core_call(c, i + 1, 1, &call);
-	record_comes_as(c, &call, core_peer_received(c, pnn_of(1)) + 1);
-	w->record[w->record_len - 1] += is_used;
-	later(w, ms);
-	(void)peer_asks(c, &call, core_peer_received(c, pnn_of(1)) + 1);
-	return w->header.dmaster.v == 1;
-}
-
-/* A record that its client misses again and again stays for a millisecond, for a while */
-static void test_thrashing_record_is_kept(void **state)
-{
-	struct world w;
-	struct core *c = node_with_peer(&w);
-
-	(void)state;
-	c->config.thrashing_misses = 6;
-	for (int i = 0; i < 7; i++) /* the first visit is not watched */
-		assert_true(visit(&w, 1, false, 0));
-	assert_false(visit(&w, 1, true, 0));
-	assert_int_equal(core_deadline_ms(c), w.now + 1);
-	later(&w, 1);
-	assert_int_equal(w.header.dmaster.v, 1);
-	assert_int_equal(c->records->keys.n, 0);
-	for (int ms = 1; ms < 200; ms++) { /* that it is only read does not prolong it */
-		assert_false(visit(&w, 1, false, 0));
-		later(&w, 1);
-	}
-	assert_true(visit(&w, 1, false, 0));
-	core_free(c);
-}
-
-static void test_record_is_kept_for_a_crowd(void **state)
-{
-	struct world w;
-	struct core *c = node_with_peer(&w);
-
-	(void)state;
-	c->config.told_first = 2;
-	c->config.thrashing_misses = 6;
-	assert_true(visit(&w, 2, true, 0));
-	assert_true(visit(&w, 2, true, 0));
-	assert_false(visit(&w, 100, true, 0));
-	for (int ms = 1; ms <= 4; ms++) {
-		later(&w, 1);
-		assert_int_equal(w.header.dmaster.v, ms == 4);
-	}
-	core_free(c);
-}
-
-/* Neither a record that is used, nor one that stays long enough to be read */
-static void test_other_records_are_not_kept(void **state)
-{
-	struct world w;
-	struct core *c = node_with_peer(&w);
-
-	(void)state;
-	c->config.thrashing_misses = 6;
-	for (int i = 0; i < 30; i++)
-		assert_true(visit(&w, 1, i % 6 == 0, 0));
-	for (int i = 0; i < 10; i++)
-		assert_true(visit(&w, 1, false, 2));
-	assert_true(visit(&w, 1, false, 0));
-	core_free(c);
-}
-
-/* StickyPindown may be less than the time between two ticks */
-static void test_sticky_record_stays_as_long_as_set(void **state)
-{
-	struct world w;
-	struct core *c = node_with_peer(&w);
-
-	(void)state;
-	db_get(c, call_of(c, "k").db_id)->flags |= DB_STICKY;
-	core_sticky(c, &(struct core_sticky){ .moves = 0, .duration_ms = 1000, .pindown_ms = 2 });
-	assert_false(visit(&w, 1, true, 0));
-	assert_int_equal(core_deadline_ms(c), w.now + 2);
-	later(&w, 2);
-	assert_int_equal(w.header.dmaster.v, 1);
-	core_free(c);
-}
-
 /* A lent record is not given away, nor had by a client here that would write it, before the copy is
  * called in */
 static void test_lends(void **state)
@@ -562,11 +442,6 @@ int main(void)
 		cmocka_unit_test(test_refuses),
 		cmocka_unit_test(test_no_room_for_new),
 		cmocka_unit_test(test_lends),
-		cmocka_unit_test(test_crowd),
-		cmocka_unit_test(test_thrashing_record_is_kept),
-		cmocka_unit_test(test_record_is_kept_for_a_crowd),
-		cmocka_unit_test(test_other_records_are_not_kept),
-		cmocka_unit_test(test_sticky_record_stays_as_long_as_set),
 		cmocka_unit_test(test_orphans),
 		cmocka_unit_test(test_is_refused),
 		cmocka_unit_test(test_grant_without_lock),
