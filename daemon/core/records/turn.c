@@ -21,6 +21,7 @@ enum {
 	PAUSE_MAX = 512,
 	BATCH_MIN = 4, /* calls that are answered at once */
 	BATCH_MAX = 1024,
+	PATIENCE_MS = 3000, /* of a call; after 4 s it would be reported as waiting for its record */
 	COMPARED_BYTES = 1024,
 };
 
@@ -111,8 +112,9 @@ void turn_resumed(struct core *c, struct keystate *k, struct slice body)
 struct keystate *turn_asked(struct core *c, struct keystate *k, const struct packet *f,
 			    const struct record_header *h, struct slice body)
 {
-	/* A node that drains has no clients */
-	if ((k != NULL && k->turn.state != TURN_NONE) || (f->forward & FORWARD_IS_DRAIN) != 0 ||
+	/* A node that drains has no clients. A request that waits for a push has had its overtime. */
+	if ((k != NULL && (k->turn.state != TURN_NONE || k->push != NULL)) ||
+	    (f->forward & (FORWARD_IS_DRAIN | FORWARD_IS_PUSHED)) != 0 ||
 	    !body_is_locked_here(c, f->db_id, h, body))
 		return k;
 	k = keystate_make(c, core_hash(f->db_id, f->key), f->db_id, f->key);
@@ -171,6 +173,8 @@ static uint32_t turn_batch(struct core *c, struct keystate *k, struct samba_lock
 	    lock.exclusive; /* who has to use the record before all others */
 	const uint32_t last = k->turn.batch;
 
+	if (core_now(c) >= TAILQ_FIRST(&k->waiters)->since_ms + PATIENCE_MS)
+		return BATCH_MAX;
 	if (next.pid == 0 && !samba_waiter_next(&lock.waiters, &next))
 		return last < BATCH_MIN ? BATCH_MIN : last < BATCH_MAX ? 2 * last : BATCH_MAX;
 	if (next.pnn == c->self.v && waiter_move_to_front(c, k, next.unique_id))

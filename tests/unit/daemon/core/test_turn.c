@@ -352,6 +352,49 @@ static void test_calls_get_past_a_dead_holder(void **state)
 	core_free(c);
 }
 
+static void test_no_call_is_held_back_for_long(void **state)
+{
+	struct world w;
+	struct core *c = node_taking_turns(&w);
+
+	(void)state;
+	clients_call(&w, 2000);
+	lock_write(&w, (struct process){ 9999, 0 }, (struct process){ NOBODY, 0 });
+	record_comes(&w);
+	for (int ms = 0; w.replies < 2000; ms++) {
+		assert_in_range(ms, 0, 3010);
+		later(&w);
+	}
+	core_free(c);
+}
+
+/* The holder has died while it was storing a persistent handle, and node2 is slow to confirm the push */
+static void test_record_leaves_after_one_push(void **state)
+{
+	struct world w;
+	struct core *c = node_taking_turns(&w);
+	const struct core_call call = call_of(c, "key");
+
+	(void)state;
+	record_comes(&w);
+	lock_here(&w);
+	memmove(w.record + 24, w.record, w.record_len);
+	w.record_len += 24;
+	w.header.flags |= RECORD_IS_PERSISTENT | RECORD_IN_PROGRESS;
+	peer_asks(&w);
+	for (int ms = 0; ms < OVERTIME_MS + 3; ms++) {
+		w.now++;
+		core_tick(c);
+	}
+	assert_false(has_left(&w));
+	assert_int_equal(peer_say(c, (struct packet){ .type = PACKET_PUSHED,
+						      .db_id = call.db_id,
+						      .ticket = keystate_of(c)->push->ticket }),
+			 CORE_TAKEN);
+	assert_true(has_left(&w));
+	core_free(c);
+}
+
 static void queue_here(struct world *w)
 {
 	lock_write(w, (struct process){ NOBODY, 0 }, (struct process){ 99, 0 });
@@ -408,6 +451,8 @@ int main(void)
 		cmocka_unit_test(test_calls_are_answered_in_batches),
 		cmocka_unit_test(test_holder_and_queue_go_first),
 		cmocka_unit_test(test_calls_get_past_a_dead_holder),
+		cmocka_unit_test(test_no_call_is_held_back_for_long),
+		cmocka_unit_test(test_record_leaves_after_one_push),
 		cmocka_unit_test(test_record_is_requested_for_those_left),
 		cmocka_unit_test(test_sticky_record_stays_as_long_as_set),
 	};
