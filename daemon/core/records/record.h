@@ -59,6 +59,7 @@ struct turn { /* turn.c */
 	uint32_t batch;	 /* calls that were last answered at once */
 	bool is_used;	 /* since the last look */
 	bool has_answered;
+	bool is_queue_long; /* for Samba's lock, at the last look */
 };
 enum keys_due {
 	KEYS_HELD, /* sticky.c: until then */
@@ -456,6 +457,7 @@ void turn_tick(struct core *c);
 uint64_t turn_deadline(const struct core *c);
 
 /* sticky.c */
+bool sticky_is_on(const struct core *c, const struct db *db);
 void sticky_arrived(struct core *c, const struct db *db, const struct packet *p); /* by GRANT */
 void sticky_tick(struct core *c);
 uint64_t sticky_deadline(const struct core *c);

@@ -36,12 +36,17 @@ static bool sticky_is(struct core *c, uint64_t hash, uint64_t rsn)
 	return now < m->until_ms;
 }
 
+bool sticky_is_on(const struct core *c, const struct db *db)
+{
+	return (db->flags & DB_STICKY) != 0 && c->records->sticky.pindown_ms != 0;
+}
+
 void sticky_arrived(struct core *c, const struct db *db, const struct packet *p)
 {
 	struct keystate *k;
 	uint64_t hash;
 
-	if ((db->flags & DB_STICKY) == 0 || c->records->sticky.pindown_ms == 0)
+	if (!sticky_is_on(c, db))
 		return;
 	hash = core_hash(p->db_id, p->key);
 	if (!sticky_is(c, hash, p->rsn))

@@ -13,7 +13,11 @@
 
 enum {
 	LOOK_MS = 1,
-	OVERTIME_MS = 10,   /* for which a turn waits for the end of an operation */
+	OVERTIME_MS = 10, /* for which a turn waits for the end of an operation */
+	SHORT_MS = 2,	  /* of a turn while Samba's queue is long */
+	LONG_QUEUE = 8,	  /* processes */
+	OTHER_ROUNDS =
+	    6, /* fit into one of locking.tdb: elsewhere an operation is a single visit */
 	CONTENDED_MS = 250, /* between two arrivals */
 	NEEDED_USES = 4,    /* with fewer, the idle end of a turn costs more than the turn saves */
 	MISSES = 6,	    /* in a row, and the next arrival gets a turn */
@@ -21,7 +25,8 @@ enum {
 	PAUSE_MAX = 512,
 	BATCH_MIN = 4, /* calls that are answered at once */
 	BATCH_MAX = 1024,
-	PATIENCE_MS = 3000, /* of a call; after 4 s it would be reported as waiting for its record */
+	PATIENCE_MS =
+	    3000, /* of a call; after 4 s it would be reported as waiting for its record */
 	COMPARED_BYTES = 1024,
 };
 
@@ -47,6 +52,16 @@ static struct samba_lock body_lock(const struct core *c, uint32_t db_id,
 	return lock;
 }
 
+static bool lock_has_long_queue(struct samba_lock lock)
+{
+	struct samba_process p;
+	uint32_t n = 0;
+
+	while (n < LONG_QUEUE && samba_waiter_next(&lock.waiters, &p))
+		n++;
+	return n == LONG_QUEUE;
+}
+
 static bool body_is_locked_here(const struct core *c, uint32_t db_id, const struct record_header *h,
 				struct slice body)
 {
@@ -62,9 +77,12 @@ static struct visit *visit_of(struct core *c, uint64_t hash)
 	return &c->records->visit[hash >> 16 & (VISITS_COUNT - 1)];
 }
 
-static bool keystate_has_several_waiters(const struct keystate *k)
+static bool keystate_has_waiters(const struct keystate *k, uint32_t at_least)
 {
-	return !TAILQ_EMPTY(&k->waiters) && TAILQ_NEXT(TAILQ_FIRST(&k->waiters), link) != NULL;
+	TAILQ_EACH (w, &k->waiters, link)
+		if (--at_least == 0)
+			return true;
+	return false;
 }
 
 static void turn_begin(struct core *c, struct keystate *k, enum turn_state state, struct slice body)
@@ -87,12 +105,15 @@ void turn_arrived(struct core *c, struct keystate *k, struct slice body)
 	if (TAILQ_EMPTY(&k->waiters) || TAILQ_FIRST(&k->waiters)->callid != CALL_NULL ||
 	    c->config.round_ms == 0)
 		return;
+	/* With turns it would never move often enough to become sticky */
+	if (sticky_is_on(c, db_get(c, k->db_id)) && !keystate_is_held(k))
+		return;
 	is_back = v->hash == k->hash && core_now(c) <= v->came_ms + CONTENDED_MS;
 	if (!is_back)
 		*v = (struct visit){ .hash = k->hash, .pause = PAUSE_MIN, .left = PAUSE_MIN };
 	v->came_ms = core_now(c);
 	v->is_watched = false;
-	if (v->left == 0 || keystate_has_several_waiters(k)) {
+	if (v->left == 0 || keystate_has_waiters(k, 2)) {
 		turn_begin(c, k, TURN_WHOLE, body);
 		return;
 	}
@@ -105,7 +126,7 @@ void turn_arrived(struct core *c, struct keystate *k, struct slice body)
 
 void turn_resumed(struct core *c, struct keystate *k, struct slice body)
 {
-	if (k->turn.state == TURN_OVER && k->parked_n == 0 && keystate_has_several_waiters(k))
+	if (k->turn.state == TURN_OVER && k->parked_n == 0 && keystate_has_waiters(k, 2))
 		turn_begin(c, k, TURN_WHOLE, body);
 }
 
@@ -172,6 +193,7 @@ static uint32_t turn_batch(struct core *c, struct keystate *k, struct samba_lock
 	struct samba_process next =
 	    lock.exclusive; /* who has to use the record before all others */
 	const uint32_t last = k->turn.batch;
+	const bool is_jammed = lock_has_long_queue(lock) && keystate_has_waiters(k, 2 * LONG_QUEUE);
 
 	if (core_now(c) >= TAILQ_FIRST(&k->waiters)->since_ms + PATIENCE_MS)
 		return BATCH_MAX;
@@ -179,6 +201,8 @@ static uint32_t turn_batch(struct core *c, struct keystate *k, struct samba_lock
 		return last < BATCH_MIN ? BATCH_MIN : last < BATCH_MAX ? 2 * last : BATCH_MAX;
 	if (next.pnn == c->self.v && waiter_move_to_front(c, k, next.unique_id))
 		return 1;
+	if (is_jammed)
+		return 0;
 	if (!k->turn.has_answered) /* only a client finds out that the holder has died */
 		return 1;
 	return lock.exclusive.pid == 0 && next.pnn != c->self.v ? 1 : 0;
@@ -212,12 +236,29 @@ void turn_used(struct core *c, uint32_t db_id, struct slice key)
 		k->turn.is_used = true;
 }
 
+/* While the record is here, this node's processes can join Samba's queue without asking */
+static bool turn_is_short(const struct keystate *k)
+{
+	return k->turn.is_queue_long && k->parked_n > 0;
+}
+
 /* Without overtime. The nodes that wait share a round. */
 static uint64_t turn_end_ms(const struct core *c, const struct keystate *k)
 {
+	const bool is_share_modes = k->db_id == c->config.share_modes_db_id;
+	const uint64_t round_ms = c->config.round_ms / (is_share_modes ? 1 : OTHER_ROUNDS);
+
 	if (k->turn.state == TURN_OVERTIME)
 		return k->turn.began_ms;
-	return k->turn.began_ms + c->config.round_ms / (k->parked_n > 1 ? k->parked_n : 1);
+	if (turn_is_short(k))
+		return k->turn.began_ms + SHORT_MS;
+	return k->turn.began_ms + round_ms / (k->parked_n > 1 ? k->parked_n : 1);
+}
+
+/* A client that is answered at the last moment finds the record gone, and loses its place */
+static bool turn_has_room(struct core *c, const struct keystate *k)
+{
+	return core_now(c) + LOOK_MS < turn_end_ms(c, k);
 }
 
 enum look { LOOK_GONE, LOOK_FREE, LOOK_IN_OPERATION };
@@ -232,6 +273,9 @@ static enum look turn_look(struct core *c, struct keystate *k)
 
 	if (rc == -EAGAIN) {
 		k->turn.is_used = true;
+		k->turn.batch = 0; /* those answered so far keep it busy */
+		if (!k->is_blocked && turn_has_room(c, k))
+			request_resume(c, k);
 		return k->db_id == c->config.share_modes_db_id ? LOOK_IN_OPERATION : LOOK_FREE;
 	}
 	if (rc != 0)
@@ -242,8 +286,9 @@ static enum look turn_look(struct core *c, struct keystate *k)
 
 		k->turn.is_used |= digest != k->turn.digest;
 		k->turn.digest = digest;
+		k->turn.is_queue_long = lock_has_long_queue(body_lock(c, k->db_id, &h, body));
 		seen = body_is_locked_here(c, k->db_id, &h, body) ? LOOK_IN_OPERATION : LOOK_FREE;
-		if (!TAILQ_EMPTY(&k->waiters) && core_now(c) < turn_end_ms(c, k))
+		if (!TAILQ_EMPTY(&k->waiters) && turn_has_room(c, k))
 			request_answer(c, k, &h, body);
 	}
 	record_unlock(c, k->db_id, keystate_key(k));
@@ -260,6 +305,8 @@ static bool turn_goes_on(struct core *c, struct keystate *k)
 		t->used_ms = now;
 	t->uses += t->is_used;
 	t->is_used = false;
+	if (seen == LOOK_IN_OPERATION && turn_is_short(k))
+		return now < turn_end_ms(c, k);
 	if (seen == LOOK_IN_OPERATION)
 		return now < t->used_ms + OVERTIME_MS && now < turn_end_ms(c, k) + OVERTIME_MS;
 	return seen == LOOK_FREE && now <= t->used_ms && now < turn_end_ms(c, k);

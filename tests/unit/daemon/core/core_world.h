@@ -23,7 +23,7 @@ struct world {
 	bool is_error_passing; /* the last call that failed may be made again */
 	unsigned int multicasts, replies, errors, messages, retired, peers, wakes, resumes,
 	    fence_requests;
-	char record[256]; /* the store: one record */
+	char record[512]; /* the store: one record */
 	size_t record_len;
 	struct record_header header;
 	unsigned int lock_waits;

@@ -144,6 +144,17 @@ static void test_turn_begins_at_third_arrival(void **state)
 	core_free(c);
 }
 
+static void test_turns_are_shorter_in_other_databases(void **state)
+{
+	struct world w;
+	struct core *c = node_taking_turns(&w);
+
+	(void)state;
+	c->config.share_modes_db_id++;
+	assert_int_equal(visit_ms(&w, 2, use), 6);
+	core_free(c);
+}
+
 static void test_unused_record_leaves(void **state)
 {
 	struct world w;
@@ -395,6 +406,35 @@ static void test_record_leaves_after_one_push(void **state)
 	core_free(c);
 }
 
+static void long_queue(struct world *w)
+{
+	static uint64_t instance;
+	struct writer out = writer_of(w->record, sizeof(w->record));
+
+	writer_u32(&out, 8);
+	for (uint32_t i = 0; i < 8; i++) {
+		process_write(&out, (struct process){ 100 + i, 1 });
+		writer_u64(&out, ++instance);
+	}
+	assert_false(out.failed);
+	w->record_len = out.len;
+}
+
+static void test_long_queue_is_not_lengthened(void **state)
+{
+	struct world w;
+	struct core *c = node_taking_turns(&w);
+
+	(void)state;
+	clients_call(&w, 20);
+	long_queue(&w);
+	record_comes(&w);
+	peer_asks(&w);
+	assert_int_equal(stay_ms(&w, long_queue), 2);
+	assert_int_equal(w.replies, 0);
+	core_free(c);
+}
+
 static void queue_here(struct world *w)
 {
 	lock_write(w, (struct process){ NOBODY, 0 }, (struct process){ 99, 0 });
@@ -412,6 +452,19 @@ static void test_record_is_requested_for_those_left(void **state)
 	use(&w);
 	record_comes(&w);
 	assert_int_equal(w.replies, 6);
+	core_free(c);
+}
+
+static void test_no_turns_before_a_record_is_sticky(void **state)
+{
+	struct world w;
+	struct core *c = node_taking_turns(&w);
+
+	(void)state;
+	db_get(c, call_of(c, "key").db_id)->flags |= DB_STICKY;
+	core_sticky(c, &(struct core_sticky){ .moves = 50, .duration_ms = 1000, .pindown_ms = 5 });
+	for (int i = 0; i < 10; i++)
+		assert_int_equal(visit_ms(&w, 2, use), 0);
 	core_free(c);
 }
 
@@ -440,6 +493,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_turn_begins_at_third_arrival),
+		cmocka_unit_test(test_turns_are_shorter_in_other_databases),
 		cmocka_unit_test(test_unused_record_leaves),
 		cmocka_unit_test(test_emptying_is_a_use),
 		cmocka_unit_test(test_turns_pause_while_they_do_not_pay),
@@ -453,6 +507,8 @@ int main(void)
 		cmocka_unit_test(test_calls_get_past_a_dead_holder),
 		cmocka_unit_test(test_no_call_is_held_back_for_long),
 		cmocka_unit_test(test_record_leaves_after_one_push),
+		cmocka_unit_test(test_long_queue_is_not_lengthened),
+		cmocka_unit_test(test_no_turns_before_a_record_is_sticky),
 		cmocka_unit_test(test_record_is_requested_for_those_left),
 		cmocka_unit_test(test_sticky_record_stays_as_long_as_set),
 	};
