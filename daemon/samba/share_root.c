@@ -60,8 +60,11 @@ static int path_order(const void *a, const void *b)
 
 static int source_order(const void *a, const void *b)
 {
-	return strcmp(((const struct place *)a)->mount->source,
-		      ((const struct place *)b)->mount->source);
+	const struct mount *x = ((const struct place *)a)->mount;
+	const struct mount *y = ((const struct place *)b)->mount;
+	const int by_type = strcmp(x->type, y->type);
+
+	return by_type != 0 ? by_type : strcmp(x->source, y->source);
 }
 
 /* The section of a share above that resolved path, or at it if is_above; 0: none */
@@ -84,15 +87,22 @@ static size_t places_find_outer(const struct places *p, const char *path, bool i
 	}
 }
 
-/* A bind mount has the source of its filesystem, and a subdirectory of CephFS or GlusterFS a longer one. The table of
- * mounts does not say how their directories are related. */
+/* A bind mount has the device of its filesystem. CephFS and GlusterFS can be mounted from any of their servers, and from
+ * a subdirectory. The table of mounts does not say how the directories of such mounts are related. */
+static bool mounts_may_be_one(const struct mount *a, const struct mount *b)
+{
+	return strcmp(a->type, b->type) == 0 &&
+	       (strcmp(a->source, b->source) == 0 ||
+		(mount_is_shared(a) && strncmp(a->source, "/dev/", strlen("/dev/")) != 0));
+}
+
 static void roots_note_mounts(struct share_roots *r, struct places *all)
 {
 	qsort(all->list, all->n, sizeof(*all->list), source_order);
 	for (size_t i = 1; i < all->n; i++) {
 		const struct mount *a = all->list[i - 1].mount, *b = all->list[i].mount;
 
-		if (a != b && strncmp(a->source, b->source, strlen(a->source)) == 0)
+		if (a != b && mounts_may_be_one(a, b))
 			r->at_best = verdict_of(r, SHARE_ROOT_UNKNOWN,
 						"a file system may be mounted twice, once for",
 						all->list[i].section);

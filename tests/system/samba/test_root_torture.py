@@ -12,8 +12,13 @@ SUITES = ["smb2.create", "smb2.delete-on-close-perms", "smb2.dir", "smb2.durable
 def test_torture():
     from explorer import NOLOCK, configure      # not while tests are collected: these need Samba
     from smb import Samba
+    from smb2 import OK, Connection
     import torture
     should = {test for n, test in torture.read_passes() if n == 2 and torture.is_in(test, SUITES)}
     with Samba(2, "--no-pacemaker", "--token", "3000") as c:
         configure(c, "[global]\nvfs objects = fileid\n" + NOLOCK)
+        one, two = Connection(c, 1), Connection(c, 2)
+        assert (one.open("", 0), two.open("", 0)) == (OK, OK), "the setting is in effect"
+        one.disconnect()
+        two.disconnect()
         torture.expect_passes(c, 2, sorted(should), should)

@@ -21,6 +21,7 @@
 	"/dev/drbd0 /drbd ocfs2 rw 0 0\n"                                                          \
 	"systemd-1 /the\\040ceph autofs rw 0 0\n"                                                  \
 	"192.0.2.1:/ /the\\040ceph ceph rw 0 0\n"                                                  \
+	"fs2:/v/sub /sub fuse.glusterfs rw 0 0\n"                                                  \
 	"localhost:/v /lv/gluster fuse.glusterfs rw 0 0\n"
 #define GLOBAL	    "# Global parameters\n[global]\n\tclustering = Yes\n"
 #define FILEID	    "\tvfs objects = fileid\n"
@@ -116,6 +117,7 @@ static const struct {
 	  "share-unchecked [homes]: it serves the users' home directories;" },
 	{ GLOBAL FILEID SHARE("/lv/a") OTHER("o", "/lv/b") "\twide links = Yes\n", "" },
 	{ GLOBAL FILEID SHARE("/bound") OTHER("o", "/lv"), "" },
+	{ GLOBAL FILEID SHARE("/sub") OTHER("o", "/lv/gluster"), CACHES("GlusterFS") },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a"), "" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a") "\t"
 						"read only = No\n",

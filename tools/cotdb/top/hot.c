@@ -22,7 +22,7 @@
 
 #define RECORDS_MAX   10
 #define PEEK_MS	      300U
-#define ADVISED_MOVES 20 /* per second */
+#define ADVISED_MOVES 10 /* per second; two busy nodes that take turns make about 20 */
 #define KEY_BYTES     256
 #define COPY_BYTES    (32U << 10)
 
@@ -231,7 +231,7 @@ void hot_sample(struct top *t, unsigned int wait_ms)
 
 /* ---- the report ---- */
 
-/* vfs_fileid(8) has nolock_paths since Samba 4.17, and doc/performance.md the figure for sticky records */
+/* vfs_fileid(8) has nolock_paths since Samba 4.17 */
 static void advice_add(json *advice, json *record)
 {
 	if (field_number(record, "moves_per_second", 0) < ADVISED_MOVES)
@@ -240,16 +240,13 @@ static void advice_add(json *advice, json *record)
 		      "Connect the clients that use it to one node: then it does not move.");
 	if (!record_is_of_file(record))
 		return;
-	list_add_text(advice,
-		      "%s in fileid:nolock_paths. Nodes then ignore each other's locks on it: see "
-		      "vfs_fileid(8).",
-		      strcmp(field_text(record, "path", ""), ".") == 0
-			  ? "It is the root of a share, which can be listed as \".\""
-			  : "If nobody writes to it, list it");
-	if (field_count(record, "processes") <= field_count(record, "nodes"))
+	if (strcmp(field_text(record, "path", ""), ".") == 0)
+		list_add_text(advice, "It is the root of a share. cotdb check says whether "
+				      "fileid:nolock_paths = . is safe there (root-clustered).");
+	else
 		list_add_text(advice,
-			      "With one client per node, sticky records can nearly double the "
-			      "rate: see performance.md.");
+			      "If nobody writes to it, list it in fileid:nolock_paths. Nodes then "
+			      "ignore each other's locks on it: see vfs_fileid(8).");
 }
 
 void hot_report(struct top *t, json *report)
