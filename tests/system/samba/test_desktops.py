@@ -12,7 +12,7 @@ import smbd
 
 # load: how many opens are counted, and the most that one may cost with its close
 BOUNDS = {
-    "desktops-100": (1500, Traffic(moves=1, bytes=20_000)),     # each session has the share's root open
+    "desktops-100": (1500, Traffic(moves=1, bytes=5_000)),      # each session has the share's root open
     "open": (1500, Traffic(moves=1.5, bytes=math.inf)),         # three clients on one file
 }
 ADDRESSES = [f"10.77.0.{k}" for k in (1, 2, 3)]
