@@ -37,16 +37,20 @@ int vdelta_input(struct sim *s, struct vconn *c, int from, size_t len)
 {
 	struct vengine *e = c->end[1 - from];
 	uint32_t peer = c->end[from]->node->pnn;
-	/* The receiver has freed what it refers to; its clock counts whole milliseconds */
-	bool may_fail = s->now_us / 1000 >= c->delta_us[from] / 1000 + 2ULL * s->timeout_ms &&
-			c->delta_us[from] != 0;
+	/* The receiver has freed its slots; its clock counts whole milliseconds */
+	const bool is_late = s->now_us / 1000 >= c->delta_us[from] / 1000 + 2ULL * s->timeout_ms &&
+			     c->delta_us[from] != 0;
 	struct packet p;
+	bool may_fail;
 	int rc;
 
 	if (sim_is_older(s, e->boot_id))
 		sim_fail(s, "delta", "node %u sends DELTA to an older release", peer);
 	if (packet_decode(slice_of(c->pipe[from].p, len), &p) != 0)
 		return -1;
+	/* The sender has not, so it was long on its way. Any later difference may refer to one of these slots. */
+	c->has_lost_slots[from] |= is_late && p.kept != 0;
+	may_fail = c->has_lost_slots[from];
 	if (!p.is_whole && s->damages_delta && !s->is_healing) {
 		sim_trace(s, "fault: a difference from node %u to node %u is damaged", peer,
 			  e->node->pnn);

@@ -154,6 +154,7 @@ struct vconn {
 	bool is_held[2], is_pumping[2], is_delivering[2];
 	struct pipe_bytes pipe[2]; /* from end i */
 	uint64_t delta_us[2];	   /* when its last DELTA arrived */
+	bool has_lost_slots[2];	   /* the other end has freed some that it still uses */
 };
 void vlink_want(struct sim *s, struct vengine *e, uint32_t pnn);
 void vlink_unwant(struct sim *s, struct vengine *e, uint32_t pnn);
