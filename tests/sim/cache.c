@@ -24,6 +24,15 @@ void vcache_acquired(struct sim *s, struct vengine *e, uint32_t db, uint32_t key
 			e->taken_ms[db][key] = core_now(e->core);
 }
 
+/* Two keys may have the same place in the table of shared keys, and take it from each other */
+static bool vcache_was_displaced(const struct vengine *e, const struct candidate *k)
+{
+	const struct shared_key *found =
+	    &e->core->records->vacuum->shared[k->hash >> 16 & (SHARED_KEYS - 1)];
+
+	return found->hash != 0 && (found->hash != k->hash || found->since_ms >= k->since_ms);
+}
+
 void check_cache(struct sim *s, const struct vengine *e)
 {
 	if (!s->has_vacuum || e->core->records->vacuum == NULL)
@@ -37,7 +46,8 @@ void check_cache(struct sim *s, const struct vengine *e)
 			    k->since_ms < taken_ms + SHARED_TIMES * s->cache.idle_ms &&
 			    k->db_id == e->file.db[db].db_id &&
 			    slice_equal(slice_of(k->key, k->keylen),
-					slice_of(s->key_name[key], strlen(s->key_name[key]))))
+					slice_of(s->key_name[key], strlen(s->key_name[key]))) &&
+			    !vcache_was_displaced(e, k))
 				sim_fail(s, "cache (shared key)",
 					 "node %u caches db %u key %u, which it has just taken "
 					 "from another node",

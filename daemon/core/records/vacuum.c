@@ -28,7 +28,6 @@
 #define CANDIDATE_TRIES	    8U
 #define CANDIDATE_BUCKETS   65536U
 #define CACHED_KEY_BYTES    64U /* at most; Samba's have 24 or 32 */
-#define SHARED_KEYS	    32768U
 #define SHARED_TIMES	    12U /* how long a key counts as shared, in the cache's idle_ms */
 #define PASS_WAIT_MS	    100U
 #define PASS_READ_MS	    60000U /* a client may hold one of the chains */

@@ -54,6 +54,7 @@ struct erase {
 struct shared_key {
 	uint64_t hash, since_ms;
 };
+#define SHARED_KEYS 32768U
 
 struct vacuum {
 	uint32_t delay_ms, interval_ms; /* 0: nothing is done */
