@@ -196,3 +196,10 @@ int share_device_id(const struct smb_conf *conf, size_t section, const struct mo
 		*id = name_hash(volume != NULL ? volume + 1 : m->lowest->source);
 	return rc;
 }
+
+bool share_hashes_device(const struct smb_conf *conf, size_t section)
+{
+	const char *modules = smb_conf_text(conf, section, "vfs objects", "");
+
+	return smb_list_has(modules, "streams_xattr") || smb_list_has(modules, "fruit");
+}

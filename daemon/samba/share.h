@@ -38,5 +38,8 @@ bool share_fileid_skips(const struct smb_conf *conf, size_t section, const struc
  * refuses the share, because it does not know the algorithm. */
 int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
 		    uint64_t dev, uint64_t fsid, uint64_t *id);
+/* Whether the id of a named stream depends on st_dev, whatever stands for the device. hash_inode() makes the stream's
+ * inode number from it, and vfs_fileid does not change that number (Samba 4.17 to 4.25). */
+bool share_hashes_device(const struct smb_conf *conf, size_t section);
 
 #endif

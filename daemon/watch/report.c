@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include "lib/monotonic.h"
 
 /* With the limits of users and findings, these keep the facts below SERVING_FACTS_MAX */
@@ -196,13 +197,16 @@ static json *group_of(const struct watch *w, const struct share *s, json *groups
 {
 	const char *why = share_why(s), *mount = s->storage != NULL ? s->storage->folder : NULL;
 	enum state state = share_state(s);
-	char modules[512], key[PATH_MAX + 1024];
+	char modules[512], device[24] = "", key[PATH_MAX + 1024];
 	json *group;
 
 	smb_list_join(smb_conf_text(&w->conf, s->section, "vfs objects", ""), modules,
 		      sizeof(modules));
-	(void)snprintf(key, sizeof(key), "%d %" PRIx64 " %s\n%s\n%s", (int)state,
-		       has_ids(state) ? s->device_id : 0, why != NULL ? why : "", modules,
+	if (has_ids(state) && share_hashes_device(&w->conf, s->section))
+		(void)snprintf(device, sizeof(device), "%u:%u", major(s->seen.dev),
+			       minor(s->seen.dev));
+	(void)snprintf(key, sizeof(key), "%d %" PRIx64 " %s %s\n%s\n%s", (int)state,
+		       has_ids(state) ? s->device_id : 0, device, why != NULL ? why : "", modules,
 		       mount != NULL ? mount : "");
 	if (json_object_object_get_ex(by_key, key, &group))
 		return group;
@@ -212,6 +216,7 @@ static json *group_of(const struct watch *w, const struct share *s, json *groups
 	add_text(group, "mount", mount);
 	add_text(group, "modules", modules);
 	json_object_object_add(group, "device_id", id_json(has_ids(state), s->device_id));
+	add_text(group, "stream_device", device[0] != '\0' ? device : NULL);
 	json_object_object_add(group, "names", json_object_new_object());
 	json_object_object_add(group, "digests", json_object_new_array());
 	json_object_object_add(group, "paths", json_object_new_object());

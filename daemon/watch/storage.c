@@ -148,7 +148,8 @@ static void share_take(struct watch *w, struct share *s, struct probe_result *r)
 	s->seen = *r;
 	share_judge(w, s);
 	if (s->state == before.state && r->error == before.seen.error &&
-	    s->device_id == before.device_id && s->directory_id == before.directory_id)
+	    r->dev == before.seen.dev && s->device_id == before.device_id &&
+	    s->directory_id == before.directory_id)
 		return;
 	s->storage->wants_all |= before.state != STATE_UNTESTED;
 	watch_changed(w, PART_SHARES);

@@ -21,7 +21,10 @@ void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
 /* daemons.c: findings about the daemons that answer, asked through this node's. Returns a list of their statuses with
  * this node's first, the caller's to put; NULL: no daemon runs here. */
 struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f);
-/* problems.c: what the rules of `cotdb health` find in these statuses about databases and disks */
+/* What the nodes of these statuses publish (doc/design/serving.md), as a list, the caller's to put. It lacks those that
+ * do not answer, or refuse as an older release does. */
+struct json_object *check_serving(const struct cib *cib, struct json_object *statuses);
+/* problems.c: what the rules of `cotdb health` find on these nodes about databases, disks and named streams */
 void check_problems(const struct cib *cib, struct json_object *statuses, uint32_t nodeid,
 		    struct cib_findings *f);
 /* options.c: a finding for each option that is not as in the CIB; statuses: a list, one for each node */

@@ -6,6 +6,7 @@
 
 #include "lib/status/field.h"
 #include "lib/cotdb.h"
+#include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "smbd.h"
 
@@ -61,4 +62,26 @@ struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f)
 	check_in_force(cib, statuses, f);
 	check_databases_agree(statuses, f);
 	return statuses;
+}
+
+struct json_object *check_serving(const struct cib *cib, struct json_object *statuses)
+{
+	struct json_object *list = json_object_new_array(), *one;
+	struct cotdb *h = NULL;
+	struct options o;
+
+	check_paths(cib, &o);
+	if (list_at(statuses, 0) == NULL || cotdb_connect(&h, o.text[OPTION_socket], ASK_MS) != 0)
+		return list;
+	FOR_EACH_IN (status, statuses) {
+		struct cotdb_control c = { .pnn = (uint32_t)field_number(status, "node.pnn", 0),
+					   .opcode = COTDB_CONTROL_SERVING };
+		struct cotdb_reply r;
+
+		if (cotdb_control(h, &c, &r) == 0 && r.status == 0 &&
+		    status_parse(r.data, r.len_bytes, &one) == 0)
+			json_object_array_add(list, one);
+	}
+	cotdb_close(h);
+	return list;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* problems.c: the findings that the rules of `cotdb health` decide, from the daemons' statuses (check.h) */
+/* problems.c: the findings that the rules of `cotdb health` decide, from what the daemons report (check.h) */
 #include "config.h"
 #include "check.h"
 
@@ -15,6 +15,7 @@ static const struct {
 	{ PROBLEM_DATABASE_COPY, CIB_RULE_DATABASE_COPY },
 	{ PROBLEM_LOW_SPACE, CIB_RULE_LOW_SPACE },
 	{ PROBLEM_DISK_UNWRITABLE, CIB_RULE_LOW_SPACE },
+	{ PROBLEM_STREAM_IDS_DIFFER, CIB_RULE_STREAM_IDS_DIFFER },
 };
 
 /* node: an element of the report's "nodes"; NULL: the cluster */
@@ -47,6 +48,7 @@ void check_problems(const struct cib *cib, json *statuses, uint32_t nodeid, stru
 
 	json_object_object_add(facts, "status", json_object_get(own));
 	json_object_object_add(facts, "peers", json_object_get(statuses));
+	json_object_object_add(facts, "serving", check_serving(cib, statuses));
 	report = health_judge(facts);
 	FOR_EACH_IN (problem, field(report, "problems"))
 		for (size_t i = 0; i < sizeof(shown) / sizeof(shown[0]); i++)

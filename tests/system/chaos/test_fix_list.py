@@ -18,6 +18,7 @@ ELSEWHERE = {
     "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
                                            "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
+    "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test-migrate": ("cotdb migrate",)}
 
 CANNOT_RUN = {

@@ -3,7 +3,8 @@
 #include <json-c/json.h>
 #include "tests/unit/daemon/cib/cib_rows.h"
 
-#define check_space mock_check_space
+#define check_space   mock_check_space
+#define check_serving mock_check_serving
 #include "tools/check/problems.c"
 
 #define ACTIVE(pnn, name, more)                                                                    \
@@ -15,12 +16,27 @@
 #define LOST                                                                                       \
 	"'databases':[{'name':'x.tdb','state':'lost'}],"                                           \
 	"'floors':{'missing':[{'database':'x.tdb','nodes':['c']}]}," ROOM
+#define STREAMS(pnn, device)                                                                       \
+	ROOM ",'serving':{'pnn':" #pnn ",'age_ms':0,'smbd':'started','shares':[{'state':'ok',"     \
+	     "'stream_device':'" device "','names':{'mac':'1'}}]}"
 
 void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
 {
 	(void)cib;
 	cib_findings_add(f, CIB_RULE_LOW_SPACE, nodeid, "looked");
 	cib_findings_cure(f, "-");
+}
+
+/* A row's statuses carry what their nodes publish */
+json *check_serving(const struct cib *cib, json *statuses)
+{
+	json *list = json_object_new_array();
+
+	(void)cib;
+	FOR_EACH_IN (status, statuses)
+		if (field(status, "serving") != NULL)
+			json_object_array_add(list, json_object_get(field(status, "serving")));
+	return list;
 }
 
 static void findings(void **state)
@@ -45,6 +61,14 @@ static void findings(void **state)
 		  "database-lost 0 the newest version of x.tdb is on c|start cotdb on a node that "
 		  "has "
 		  "it; or, only if that is impossible: cotdb accept-loss x.tdb\n" },
+		{ "[" ACTIVE(0, "a", STREAMS(0, "0:50")) "," ACTIVE(1, "b", STREAMS(1, "0:50")) "]",
+		  "" },
+		{ "[" ACTIVE(0, "a", STREAMS(0, "0:50")) "," ACTIVE(1, "b", STREAMS(1, "0:51")) "]",
+		  "stream-ids-differ 2 on b: share mac: the device number is 0:51, but 0:50 on a|"
+		  "give the file system the same device number on all nodes, as DRBD does, or LVM "
+		  "with a persistent minor number; on CephFS, use Samba's module ceph; otherwise "
+		  "run smbd on one node only, or remove streams_xattr and fruit if no client needs "
+		  "streams\n" },
 		/* A node that is not active yet does not know what the cluster serves */
 		{ "[{'node':{'pnn':0,'name':'a'}," LOST "}," ACTIVE(1, "b", ROOM) "]", "" },
 		{ "[" ACTIVE(0, "a", ROOM) "," ACTIVE(

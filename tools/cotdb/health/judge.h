@@ -131,6 +131,7 @@ void judge_samba(struct judge *j);
 void judge_databases(struct judge *j);
 void judge_serving(struct judge *j);
 void judge_agreement(struct judge *j); /* after judge_serving() */
+void judge_streams(struct judge *j);   /* likewise */
 /* A list of `cotdb check`; status: of the engine on the node that has found them, or NULL */
 void judge_findings(struct judge *j, json *status, json *findings);
 

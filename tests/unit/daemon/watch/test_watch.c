@@ -12,6 +12,8 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <tdb.h>
 #include <unistd.h>
@@ -109,6 +111,35 @@ static void test_states(void **state)
 	w->smbd = SMBD_STOPPED;
 	look(0);
 	EXPECT("a", "state", "untested");
+}
+
+#define WITH(name, path, modules) SHARE(name, path) "\tvfs objects = fileid " modules "\n"
+
+static void test_stream_device(void **state)
+{
+	char device[24];
+	struct stat st;
+
+	(void)state;
+	watch_world_configure(w, GLOBAL WITH("xattr", "@/fs/a", "streams_xattr")
+				     WITH("mac", "@/fs/a", "fruit streams_depot")
+					 WITH("depot", "@/fs/a", "streams_depot")
+					     WITH("ceph", "@/fs/a", "streams_xattr ceph")
+						 WITH("typo", "@/fs/c", "streams_xattr"));
+	look(0);
+	assert_int_equal(stat(watch_world_text("@/fs/a"), &st), 0);
+	(void)snprintf(device, sizeof(device), "%u:%u", major(st.st_dev), minor(st.st_dev));
+	EXPECT("xattr", "stream_device", device);
+	EXPECT("mac", "stream_device", device);
+	EXPECT("depot", "stream_device", "-");
+	EXPECT("ceph", "stream_device", "-");
+	EXPECT("typo", "stream_device", "-");
+
+	/* As if it had been mounted again since the last probe, with another number */
+	w->shares[0].seen.dev++;
+	w->changed = 0;
+	watch_world_pass(w, PROBE_EVERY_MS);
+	assert_true(w->changed & 1U << PART_SHARES);
 }
 
 static void test_what_is_a_fault(void **state)
@@ -643,6 +674,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_states, begin, end),
+		cmocka_unit_test_setup_teardown(test_stream_device, begin, end),
 		cmocka_unit_test_setup_teardown(test_what_is_a_fault, begin, end),
 		cmocka_unit_test_setup_teardown(test_empty_mount_point, begin, end),
 		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),

@@ -125,7 +125,8 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 			     "localhost:/b @/dead fuse.glusterfs rw 0 0\n");
 	watch_world_configure(w, is_troubled ? "[global]\n[share]\n\tpath = @/dead/share\n"
 					     : "Version 4.22.4\n[global]\n\tguest ok = Yes\n"
-					       "[share]\n\tpath = @/fs/share\n");
+					       "[share]\n\tpath = @/fs/share\n"
+					       "\tvfs objects = streams_xattr\n");
 	watch_world_pass(w, 0);
 	json_object_put(w->accounts_json);
 	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "
