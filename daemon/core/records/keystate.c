@@ -143,6 +143,7 @@ static void keystate_fail(struct core *c, struct keystate *k, const char *why)
 	TAILQ_INIT(&k->ops);
 	k->parked_n = 0;
 	k->is_blocked = false;
+	k->turn.state = TURN_NONE;
 	free(k->revoke);
 	k->revoke = NULL;
 	k->push = NULL;
