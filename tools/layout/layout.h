@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * layout.h: the one description of a right cluster. A wish becomes a plan, which is a list of Pacemaker's objects;
+ * a plan is printed for crmsh or pcs, or merged into a CIB. Nothing here looks at the machine or runs a program.
+ *
+ * With all nodes active the plan is, in crmsh's words:
+ *
+ *     property transition-delay=300ms
+ *     primitive p_fs, p_cotdb and p_smbd, each with a clone: c_fs, c_cotdb, c_smbd
+ *     an order and a colocation of c_cotdb with c_fs, and of c_smbd with c_cotdb
+ *     primitive p_ip1 ocf:heartbeat:IPaddr2 ...                   one statement for each address
+ *     order o_smbd_ips Optional: c_smbd ( p_ip1 p_ip2 )
+ *     colocation l_ips_smbd inf: ( p_ip1 p_ip2 ) c_smbd
+ *     colocation l_ip_apart -100: p_ip2 p_ip1
+ *     location l_ips_served /^p_ip[0-9]+$/ rule 1000: smbd-p_smbd eq 1
+ *     location l_ips_link /^p_ip[0-9]+$/ rule -inf: cotdb-link-%0 eq down
+ *
+ * That is the short form; in the long form each address has four constraints of its own. There is no template: pcs
+ * cannot make one, and `pcs resource config` fails on a primitive that has one (0.11.5). The three clones are not one
+ * cloned group, so that smbd can be stopped, or fail, while the node keeps its databases and its mount.
+ *
+ * All functions copy the texts that they are given, and end the program when there is no memory.
+ */
+#ifndef COTDB_LAYOUT_H
+#define COTDB_LAYOUT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#define LAYOUT_COTDB	   "p_cotdb"
+#define LAYOUT_COTDB_CLONE "c_cotdb"
+#define LAYOUT_SMBD	   "p_smbd"
+#define LAYOUT_SMBD_CLONE  "c_smbd"
+#define LAYOUT_GROUP	   "g_files" /* of active and passive */
+#define LAYOUT_IPS_ORDER   "o_smbd_ips"
+#define LAYOUT_IPS_PLACE   "l_ips_smbd" /* a cluster that has this is in the short form */
+#define LAYOUT_IPS_PATTERN "^p_ip[0-9]+$"
+
+/* What `cotdb check` proposes, too; times in seconds */
+#define LAYOUT_START_S		 60
+#define LAYOUT_STOP_S		 60
+#define LAYOUT_MONITOR_S	 10
+#define LAYOUT_MONITOR_TIMEOUT_S 20
+#define LAYOUT_MOUNT_MONITOR_S	 20
+#define LAYOUT_MOUNT_TIMEOUT_S	 600
+#define LAYOUT_MOUNT_CHECK_LEVEL 20
+#define LAYOUT_FAILURE_TIMEOUT	 "30s"
+#define LAYOUT_STICKINESS	 "200"
+
+/* ---- the wish: all texts are borrowed, and 0 or NULL is the default ---- */
+
+struct layout_setting {
+	const char *name, *value;
+};
+
+struct layout_filesystem {
+	/* A resource that exists: its outermost id. NULL: it is made from the next four, as p_fs, p_fs2, ... */
+	const char *id;
+	const char *device, *directory, *fstype, *options;
+	bool is_for_shares; /* it does not have the lock, so smbd needs it and cotdb does not */
+	bool is_promotable; /* with id, for active and passive: DRBD. The group runs where it is promoted */
+};
+
+struct layout_address {
+	const char *id; /* NULL: p_ipN, with the lowest N that no other address of the wish has */
+	const char *ip;
+	unsigned int prefix;
+	const char *nic; /* NULL: IPaddr2 looks for it */
+	bool exists;	 /* with id: its primitive is not made, and ip, prefix and nic are not read */
+};
+
+struct layout_wish {
+	/* cotdb is cloned, and the filesystems that are made, smbd and the addresses are the group LAYOUT_GROUP */
+	bool is_active_passive;
+	const char *lock; /* recovery_lock */
+	const struct layout_filesystem *filesystems;
+	size_t n_filesystems;
+	const char *dlm; /* the clone of a DLM that exists; NULL: one is made, if a filesystem needs it */
+	bool has_winbindd;
+	bool is_smbd_stopped;
+	const struct layout_setting *cotdb_params, *smbd_params; /* further ones */
+	size_t n_cotdb_params, n_smbd_params;
+	const struct layout_address *addresses;
+	size_t n_addresses;
+	const char *stickiness;				 /* of the addresses */
+	unsigned int start_s, stop_s, monitor_timeout_s; /* of cotdb */
+	unsigned int smbd_monitor_s;			 /* the interval */
+	long clone_max;
+	const char *const *voters; /* names of nodes that run nothing of this */
+	size_t n_voters;
+	bool has_remote_nodes; /* or guest nodes */
+};
+
+/* ---- the plan: it owns all of its texts ---- */
+
+enum layout_kind {
+	LAYOUT_PROPERTY,
+	LAYOUT_PRIMITIVE,
+	LAYOUT_GROUP_OF,
+	LAYOUT_CLONE,
+	LAYOUT_ORDER,
+	LAYOUT_COLOCATION,
+	LAYOUT_APART, /* a colocation that keeps all of its members away from each other */
+	LAYOUT_LOCATION,
+};
+
+struct layout_pair {
+	char *name, *value;
+};
+
+struct layout_pairs {
+	struct layout_pair *pair;
+	size_t n;
+};
+
+struct layout_op {
+	const char *name;
+	unsigned int interval_s, timeout_s, check_level;
+	bool is_fenced; /* on-fail=fence */
+};
+
+struct layout_object {
+	enum layout_kind kind;
+	char *id;      /* of a property: its name */
+	bool replaces; /* one of this id may be there, and has to go */
+	char *agent;   /* of a primitive: CLASS:PROVIDER:TYPE or CLASS:TYPE */
+	struct layout_pairs params, meta;
+	struct layout_op op[3];
+	size_t n_ops;
+	/* What is in a group or clone; what a constraint orders or places */
+	char **members;
+	size_t n_members;
+	char *base;	  /* what the members start after, or are placed with */
+	bool is_promoted; /* ... as its promoted instance */
+	char *score;	  /* as in the CIB: "-INFINITY"; of an order: "Mandatory" or "Optional" */
+	/* A location is about its member or a pattern, and has a node or a rule: attribute, comparison, value */
+	char *pattern, *node, *attribute, *comparison;
+	char *value; /* also of a property */
+	bool is_never_probed;
+};
+
+/* Begins as { 0 }. Whatever an object refers to is before it, or exists already. */
+struct layout_plan {
+	struct layout_object **object;
+	size_t n;
+};
+
+void layout_free(struct layout_plan *plan);
+/* Lent by the plan; NULL: there is none */
+struct layout_object *layout_find(const struct layout_plan *plan, const char *id);
+
+/* Adds the whole cluster */
+void layout_cluster(struct layout_plan *plan, const struct layout_wish *wish);
+
+/* Its parts, in their order */
+void layout_properties(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish);
+/*
+ * Also for one more address, or one less, in a cluster in the short form: the wish lists all addresses that it is to
+ * have, those that it has with exists. The constraints with sets then replace the old ones. With active and passive
+ * the new addresses have to be added to the group by the caller.
+ */
+void layout_addresses(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_bans(struct layout_plan *plan, const struct layout_wish *wish);
+
+/*
+ * The addresses of the wish that do not exist, for a cluster in the long form: each with constraints of its own, and
+ * nothing is replaced. smbd: the outermost id of smbd's resource; smbd_primitive: that of its primitive.
+ */
+void layout_addresses_long(struct layout_plan *plan, const struct layout_wish *wish,
+			   const char *smbd, const char *smbd_primitive);
+
+/* The clone c_witness, and its constraints with smbd and the wish's addresses */
+void layout_witness(struct layout_plan *plan, const struct layout_wish *wish);
+/* The clone c_nmbd, of that agent */
+void layout_nmbd(struct layout_plan *plan, const struct layout_wish *wish, const char *agent);
+
+/* Single objects; what they return is lent by the plan. kind: "Mandatory" or "Optional" */
+struct layout_object *layout_order(struct layout_plan *plan, const char *id, const char *kind,
+				   const char *first, const char *then);
+struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
+					const char *resource, const char *with);
+/* The address leaves a node without a link; it prefers nodes on which that primitive of smbd serves */
+struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
+				       const char *address);
+struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
+					 const char *address, const char *smbd_primitive);
+/* Sets it, in place of a value that it has */
+void layout_set(struct layout_pairs *pairs, const char *name, const char *value);
+void layout_pairs_free(struct layout_pairs *pairs);
+
+/* ---- output ---- */
+
+enum layout_tool {
+	LAYOUT_CRM, /* statements for `crm configure load update` */
+	LAYOUT_PCS, /* commands of a shell that change the file "$cib" */
+	LAYOUT_XML, /* <configuration>, for `cibadmin --modify --allow-create --scope configuration`, which adds
+		     * and cannot replace: see layout_merge() */
+};
+
+/* NULL, or a sentence about the first text that this tool would change or refuse; the caller's to free().
+ * Print or merge only a plan that has no such problem. */
+char *layout_problem(const struct layout_plan *plan, enum layout_tool tool);
+
+void layout_print(FILE *out, const struct layout_plan *plan, enum layout_tool tool);
+/* For crmsh or pcs */
+void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool);
+/* What a shell script has before and after that, so that all of it is one transaction */
+void layout_print_begin(FILE *out, enum layout_tool tool);
+void layout_print_end(FILE *out, enum layout_tool tool);
+
+/*
+ * The text of a CIB (<cib> or <configuration>) with the plan's objects in it, in place of those of the same ids; for
+ * `cibadmin --replace` or crm_diff. The caller's to free(). NULL: the text is no CIB.
+ */
+char *layout_merge(const struct layout_plan *plan, const char *cib, size_t len);
+
+/* ---- Samba: the settings are added to pairs, which begins as { 0 } ---- */
+
+/* [global]. name: the server's, which is the same on all nodes */
+void layout_samba_global(struct layout_pairs *pairs, const char *name);
+/* A writable share. is_root_local: each node may have its own locks for the root (configure.md, "A share's root") */
+void layout_samba_share(struct layout_pairs *pairs, const char *path, bool is_root_local);
+
+#endif
