@@ -9,11 +9,11 @@
  *     primitive p_fs, p_cotdb and p_smbd, each with a clone: c_fs, c_cotdb, c_smbd
  *     an order and a colocation of c_cotdb with c_fs, and of c_smbd with c_cotdb
  *     primitive p_ip1 ocf:heartbeat:IPaddr2 ...                   one statement for each address
- *     order o_smbd_ips Optional: c_smbd ( p_ip1 p_ip2 )
- *     colocation l_ips_smbd inf: ( p_ip1 p_ip2 ) c_smbd
+ *     order o_ips Optional: c_smbd ( p_ip1 p_ip2 )
+ *     colocation l_ips inf: ( p_ip1 p_ip2 ) c_smbd
  *     colocation l_ip_apart -100: p_ip2 p_ip1
- *     location l_ips_served /^p_ip[0-9]+$/ rule 1000: smbd-p_smbd eq 1
- *     location l_ips_link /^p_ip[0-9]+$/ rule -inf: cotdb-link-%0 eq down
+ *     location l_served_ips /^p_ip[0-9]+$/ rule 1000: smbd-p_smbd eq 1
+ *     location l_link_ips /^p_ip[0-9]+$/ rule -inf: cotdb-link-%0 eq down
  *
  * That is the short form; in the long form each address has four constraints of its own. There is no template: pcs
  * cannot make one, and `pcs resource config` fails on a primitive that has one (0.11.5). The three clones are not one
@@ -33,8 +33,8 @@
 #define LAYOUT_SMBD	   "p_smbd"
 #define LAYOUT_SMBD_CLONE  "c_smbd"
 #define LAYOUT_GROUP	   "g_files" /* of active and passive */
-#define LAYOUT_IPS_ORDER   "o_smbd_ips"
-#define LAYOUT_IPS_PLACE   "l_ips_smbd" /* a cluster that has this is in the short form */
+#define LAYOUT_IPS_ORDER   "o_ips"
+#define LAYOUT_IPS_PLACE   "l_ips" /* a cluster that has this is in the short form */
 #define LAYOUT_IPS_PATTERN "^p_ip[0-9]+$"
 
 /* What `cotdb check` proposes, too; times in seconds */
@@ -101,7 +101,7 @@ enum layout_kind {
 	LAYOUT_CLONE,
 	LAYOUT_ORDER,
 	LAYOUT_COLOCATION,
-	LAYOUT_APART, /* a colocation that keeps all of its members away from each other */
+	LAYOUT_APART, /* a colocation: each member keeps away from those before it, or else base from all */
 	LAYOUT_LOCATION,
 };
 
@@ -134,8 +134,8 @@ struct layout_object {
 	char *base;	  /* what the members start after, or are placed with */
 	bool is_promoted; /* ... as its promoted instance */
 	char *score;	  /* as in the CIB: "-INFINITY"; of an order: "Mandatory" or "Optional" */
-	/* A location is about its member or a pattern, and has a node or a rule: attribute, comparison, value */
-	char *pattern, *node, *attribute, *comparison;
+	/* A location is about its member or a pattern, and has a rule: attribute, comparison, value */
+	char *pattern, *attribute, *comparison;
 	char *value; /* also of a property */
 	bool is_never_probed;
 };
@@ -188,6 +188,9 @@ struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
 				       const char *address);
 struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
 					 const char *address, const char *smbd_primitive);
+/* An object with nothing else in it, and one more member */
+struct layout_object *layout_add(struct layout_plan *plan, enum layout_kind kind, const char *id);
+void layout_member(struct layout_object *o, const char *id);
 /* Sets it, in place of a value that it has */
 void layout_set(struct layout_pairs *pairs, const char *name, const char *value);
 void layout_pairs_free(struct layout_pairs *pairs);

@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * cluster.c: the resources of a right cluster, and what ties them together (layout.h). doc/configure.md and
+ * doc/filesystems.md have the reasons for the values.
+ */
+#include "config.h"
+#include "plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "tools/common/text_list.h"
+
+#define DLM "p_dlm"
+
+static unsigned int or_else(unsigned int wished, unsigned int dflt)
+{
+	return wished != 0 ? wished : dflt;
+}
+
+static struct layout_object *clone_add(struct layout_plan *plan, const char *id, const char *inner,
+				   long most)
+{
+	struct layout_object *o = layout_add(plan, LAYOUT_CLONE, id);
+	char text[24];
+
+	layout_member(o, inner);
+	layout_set(&o->meta, "interleave", "true");
+	(void)snprintf(text, sizeof(text), "%ld", most);
+	if (most > 0)
+		layout_set(&o->meta, "clone-max", text);
+	return o;
+}
+
+/* The second runs only after the first, and where that is. The names are for the ids: o_fs_cotdb and l_cotdb_fs. */
+static void needs(struct layout_plan *plan, const char *first, const char *first_name,
+		  const char *then, const char *then_name, bool is_promoted)
+{
+	char *order = text_format("o_%s_%s", first_name, then_name),
+	     *place = text_format("l_%s_%s", then_name, first_name);
+
+	layout_order(plan, order, "Mandatory", first, then)->is_promoted = is_promoted;
+	layout_colocation(plan, place, then, first)->is_promoted = is_promoted;
+	free(order);
+	free(place);
+}
+
+static void params_add(struct layout_object *o, const struct layout_setting *list, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		layout_set(&o->params, list[i].name, list[i].value);
+}
+
+/* ---- filesystems ---- */
+
+struct fs_names {
+	char stem[24], primitive[32], group[32], clone[32];
+};
+
+/* Those of the wish's filesystem i: fs, p_fs, g_fs and c_fs, and then fs2 and so on */
+static struct fs_names fs_names(size_t i)
+{
+	struct fs_names names = { .stem = "fs" };
+
+	if (i > 0)
+		(void)snprintf(names.stem, sizeof(names.stem), "fs%zu", i + 1);
+	(void)snprintf(names.primitive, sizeof(names.primitive), "p_%s", names.stem);
+	(void)snprintf(names.group, sizeof(names.group), "g_%s", names.stem);
+	(void)snprintf(names.clone, sizeof(names.clone), "c_%s", names.stem);
+	return names;
+}
+
+static bool is_type(const struct layout_filesystem *fs, const char *one, const char *other)
+{
+	return fs->id == NULL && (strcmp(fs->fstype, one) == 0 || strcmp(fs->fstype, other) == 0);
+}
+
+static bool needs_dlm(const struct layout_wish *wish, const struct layout_filesystem *fs)
+{
+	return !wish->is_active_passive && is_type(fs, "gfs2", "ocfs2");
+}
+
+static void dlm_primitive(struct layout_plan *plan)
+{
+	struct layout_object *o = layout_primitive(plan, DLM, "ocf:pacemaker:controld");
+
+	layout_start_stop(o, 90, 100);
+	layout_monitor(o, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S)->is_fenced = true;
+}
+
+static void fs_primitive(struct layout_plan *plan, const struct layout_filesystem *fs,
+			 const char *id)
+{
+	struct layout_object *o = layout_primitive(plan, id, "ocf:heartbeat:Filesystem");
+
+	layout_set(&o->params, "device", fs->device);
+	layout_set(&o->params, "directory", fs->directory);
+	layout_set(&o->params, "fstype", fs->fstype);
+	if (fs->options != NULL)
+		layout_set(&o->params, "options", fs->options);
+	layout_start_stop(o, 120, 120);
+	layout_monitor(o, LAYOUT_MOUNT_MONITOR_S, LAYOUT_MOUNT_TIMEOUT_S)->check_level =
+	    is_type(fs, "glusterfs", "ceph") ? LAYOUT_MOUNT_CHECK_LEVEL : 0;
+	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+}
+
+/* A DLM that is made is in a group with the first filesystem that needs it; the others need that one's clone */
+void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	const char *dlm = wish->dlm;
+
+	for (size_t i = 0; i < wish->n_filesystems; i++) {
+		const struct layout_filesystem *fs = &wish->filesystems[i];
+		bool makes_dlm = needs_dlm(wish, fs) && dlm == NULL;
+		struct fs_names names = fs_names(i);
+		struct layout_object *group;
+
+		if (fs->id != NULL)
+			continue;
+		if (makes_dlm)
+			dlm_primitive(plan);
+		fs_primitive(plan, fs, names.primitive);
+		if (makes_dlm) {
+			group = layout_add(plan, LAYOUT_GROUP_OF, names.group);
+			layout_member(group, DLM);
+			layout_member(group, names.primitive);
+			dlm = clone_add(plan, names.clone, names.group, 0)->id;
+		} else if (!wish->is_active_passive) {
+			(void)clone_add(plan, names.clone, names.primitive, 0);
+			if (needs_dlm(wish, fs))
+				needs(plan, dlm, "dlm", names.clone, names.stem, false);
+		}
+	}
+}
+
+static void filesystems_tie(struct layout_plan *plan, const struct layout_wish *wish,
+			    bool is_for_shares, const char *id, const char *name)
+{
+	for (size_t i = 0; i < wish->n_filesystems; i++) {
+		const struct layout_filesystem *fs = &wish->filesystems[i];
+		struct fs_names names = fs_names(i);
+
+		if (fs->is_for_shares == is_for_shares)
+			needs(plan, fs->id != NULL ? fs->id : names.clone, names.stem, id, name,
+			      false);
+	}
+}
+
+/* ---- the rest ---- */
+
+static void property(struct layout_plan *plan, const char *name, const char *value)
+{
+	layout_add(plan, LAYOUT_PROPERTY, name)->value = text_copy(value);
+}
+
+void layout_properties(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	bool has_dlm = wish->dlm != NULL;
+
+	for (size_t i = 0; i < wish->n_filesystems; i++)
+		has_dlm |= needs_dlm(wish, &wish->filesystems[i]);
+	property(plan, "transition-delay", "300ms");
+	if (has_dlm)
+		property(plan, "no-quorum-policy", "freeze");
+}
+
+void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	struct layout_object *o = layout_primitive(plan, LAYOUT_COTDB, "ocf:cotdb:cotdbd");
+
+	if (wish->lock != NULL)
+		layout_set(&o->params, "recovery_lock", wish->lock);
+	params_add(o, wish->cotdb_params, wish->n_cotdb_params);
+	layout_start_stop(o, or_else(wish->start_s, LAYOUT_START_S),
+			  or_else(wish->stop_s, LAYOUT_STOP_S));
+	layout_monitor(o, LAYOUT_MONITOR_S,
+		       or_else(wish->monitor_timeout_s, LAYOUT_MONITOR_TIMEOUT_S))
+	    ->is_fenced = true;
+	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+	(void)clone_add(plan, LAYOUT_COTDB_CLONE, LAYOUT_COTDB, wish->clone_max);
+	if (!wish->is_active_passive)
+		filesystems_tie(plan, wish, false, LAYOUT_COTDB_CLONE, "cotdb");
+}
+
+void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	struct layout_object *o = layout_primitive(plan, LAYOUT_SMBD, "ocf:cotdb:smbd");
+
+	if (wish->has_winbindd)
+		layout_set(&o->params, "winbindd", "true");
+	params_add(o, wish->smbd_params, wish->n_smbd_params);
+	layout_start_stop(o, LAYOUT_START_S, LAYOUT_STOP_S);
+	/* It has to outlast the same pauses of corosync as cotdb's */
+	(void)layout_monitor(o, or_else(wish->smbd_monitor_s, LAYOUT_MONITOR_S),
+			     or_else(wish->monitor_timeout_s, LAYOUT_MONITOR_TIMEOUT_S) + 10);
+	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+	if (!wish->is_active_passive) {
+		o = clone_add(plan, LAYOUT_SMBD_CLONE, LAYOUT_SMBD, wish->clone_max);
+		needs(plan, LAYOUT_COTDB_CLONE, "cotdb", LAYOUT_SMBD_CLONE, "smbd", false);
+		filesystems_tie(plan, wish, true, LAYOUT_SMBD_CLONE, "smbd");
+	}
+	if (wish->is_smbd_stopped)
+		layout_set(&o->meta, "target-role", "Stopped");
+}
+
+/* What fails over as a whole, with active and passive */
+static void group(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	struct layout_object *o = layout_add(plan, LAYOUT_GROUP_OF, LAYOUT_GROUP);
+	char **ids = layout_address_ids(wish);
+
+	for (size_t i = 0; i < wish->n_filesystems; i++) {
+		const struct layout_filesystem *fs = &wish->filesystems[i];
+		struct fs_names names = fs_names(i);
+
+		if (fs->id == NULL)
+			layout_member(o, names.primitive);
+		else
+			needs(plan, fs->id, names.stem, LAYOUT_GROUP, "files", fs->is_promotable);
+	}
+	layout_member(o, LAYOUT_SMBD);
+	for (size_t i = 0; i < wish->n_addresses; i++)
+		layout_member(o, ids[i]);
+	needs(plan, LAYOUT_COTDB_CLONE, "cotdb", LAYOUT_GROUP, "files", false);
+	text_list_free(ids, wish->n_addresses);
+}
+
+static void ban(struct layout_plan *plan, const char *id, const char *pattern,
+		const char *attribute, const char *comparison, const char *value)
+{
+	struct layout_object *o = layout_rule(plan, id, "-INFINITY", attribute, comparison, value);
+
+	o->pattern = text_copy(pattern);
+	o->is_never_probed = true;
+}
+
+/* They are about the clones that the plan has so far, and what serves clients. Such a node may lack the agents, so
+ * nothing is probed there. */
+void layout_bans(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	char *pattern = text_copy(wish->is_active_passive ? LAYOUT_GROUP : "p_ip[0-9]+"), *longer;
+
+	for (size_t i = plan->n; i-- > 0;) {
+		if (plan->object[i]->kind != LAYOUT_CLONE)
+			continue;
+		longer = text_format("%s|%s", plan->object[i]->id, pattern);
+		free(pattern);
+		pattern = longer;
+	}
+	longer = text_format("^(%s)$", pattern);
+	for (size_t i = 0; i < wish->n_voters; i++) {
+		char id[32];
+
+		(void)snprintf(id, sizeof(id), "l_voter%zu", i + 1);
+		ban(plan, id, longer, "#uname", "eq", wish->voters[i]);
+	}
+	if (wish->has_remote_nodes)
+		ban(plan, "l_kind", longer, "#kind", "ne", "cluster");
+	free(longer);
+	free(pattern);
+}
+
+void layout_cluster(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	layout_properties(plan, wish);
+	layout_filesystems(plan, wish);
+	layout_cotdb(plan, wish);
+	layout_smbd(plan, wish);
+	layout_addresses(plan, wish);
+	if (wish->is_active_passive)
+		group(plan, wish);
+	layout_bans(plan, wish);
+}
+
+/* What starts after an address stops before it. Optional: an address that moves alone leaves the clone as it is. */
+void layout_witness(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	struct layout_object *o = layout_primitive(plan, "p_witness", "ocf:cotdb:witness");
+	char **ids = layout_address_ids(wish);
+
+	layout_start_stop(o, 20, 20);
+	(void)layout_monitor(o, 60, 20);
+	(void)clone_add(plan, "c_witness", "p_witness", wish->clone_max);
+	(void)layout_colocation(plan, "l_witness_smbd", "c_witness", LAYOUT_SMBD_CLONE);
+	for (size_t i = 0; i < wish->n_addresses; i++) {
+		char *id = text_format("o_%s_witness", ids[i] + (strncmp(ids[i], "p_", 2) ? 0 : 2));
+
+		(void)layout_order(plan, id, "Optional", ids[i], "c_witness");
+		free(id);
+	}
+	text_list_free(ids, wish->n_addresses);
+}
+
+/* With Pacemaker's own times for services of systemd. nmbd directs clients to its own node, so it runs only where
+ * smbd does. */
+void layout_nmbd(struct layout_plan *plan, const struct layout_wish *wish, const char *agent)
+{
+	struct layout_object *o = layout_primitive(plan, "p_nmbd", agent);
+
+	layout_start_stop(o, 100, 100);
+	(void)layout_monitor(o, 60, 100);
+	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+	(void)clone_add(plan, "c_nmbd", "p_nmbd", wish->clone_max);
+	(void)layout_order(plan, "o_cotdb_nmbd", "Mandatory", LAYOUT_COTDB_CLONE, "c_nmbd");
+	(void)layout_colocation(plan, "l_nmbd_smbd", "c_nmbd", LAYOUT_SMBD_CLONE);
+}

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* plan.c: the list of objects, and single ones (layout.h) */
+#include "config.h"
+#include "plan.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include "daemon/common/link_attribute.h"
+#include "tools/common/text_list.h"
+
+static void *grown(void *list, size_t n, size_t size)
+{
+	list = reallocarray(list, n + 1, size);
+	if (list == NULL)
+		abort();
+	return list;
+}
+
+void layout_set(struct layout_pairs *pairs, const char *name, const char *value)
+{
+	char *copy = text_copy(value);
+
+	for (size_t i = 0; i < pairs->n; i++) {
+		if (strcmp(pairs->pair[i].name, name) == 0) {
+			free(pairs->pair[i].value);
+			pairs->pair[i].value = copy;
+			return;
+		}
+	}
+	pairs->pair = grown(pairs->pair, pairs->n, sizeof(*pairs->pair));
+	pairs->pair[pairs->n++] = (struct layout_pair){ text_copy(name), copy };
+}
+
+void layout_pairs_free(struct layout_pairs *pairs)
+{
+	for (size_t i = 0; i < pairs->n; i++) {
+		free(pairs->pair[i].name);
+		free(pairs->pair[i].value);
+	}
+	free(pairs->pair);
+	*pairs = (struct layout_pairs){ .n = 0 };
+}
+
+struct layout_object *layout_add(struct layout_plan *plan, enum layout_kind kind, const char *id)
+{
+	struct layout_object *o = calloc(1, sizeof(*o));
+
+	if (o == NULL)
+		abort();
+	o->kind = kind;
+	o->id = text_copy(id);
+	plan->object = grown(plan->object, plan->n, sizeof(struct layout_object *));
+	plan->object[plan->n++] = o;
+	return o;
+}
+
+void layout_member(struct layout_object *o, const char *id)
+{
+	text_list_add(&o->members, &o->n_members, "%s", id);
+}
+
+struct layout_object *layout_find(const struct layout_plan *plan, const char *id)
+{
+	for (size_t i = 0; i < plan->n; i++)
+		if (strcmp(plan->object[i]->id, id) == 0)
+			return plan->object[i];
+	return NULL;
+}
+
+void layout_free(struct layout_plan *plan)
+{
+	for (size_t i = 0; i < plan->n; i++) {
+		struct layout_object *o = plan->object[i];
+
+		layout_pairs_free(&o->params);
+		layout_pairs_free(&o->meta);
+		text_list_free(o->members, o->n_members);
+		free(o->id);
+		free(o->agent);
+		free(o->base);
+		free(o->score);
+		free(o->pattern);
+		free(o->attribute);
+		free(o->comparison);
+		free(o->value);
+		free(o);
+	}
+	free(plan->object);
+	*plan = (struct layout_plan){ .n = 0 };
+}
+
+/* ---- resources ---- */
+
+struct layout_object *layout_primitive(struct layout_plan *plan, const char *id, const char *agent)
+{
+	struct layout_object *o = layout_add(plan, LAYOUT_PRIMITIVE, id);
+
+	o->agent = text_copy(agent);
+	return o;
+}
+
+static struct layout_op *op_add(struct layout_object *o, struct layout_op op)
+{
+	assert(o->n_ops < sizeof(o->op) / sizeof(o->op[0]));
+	o->op[o->n_ops] = op;
+	return &o->op[o->n_ops++];
+}
+
+void layout_start_stop(struct layout_object *o, unsigned int start_s, unsigned int stop_s)
+{
+	(void)op_add(o, (struct layout_op){ .name = "start", .timeout_s = start_s });
+	(void)op_add(o, (struct layout_op){ .name = "stop", .timeout_s = stop_s });
+}
+
+struct layout_op *layout_monitor(struct layout_object *o, unsigned int interval_s,
+				 unsigned int timeout_s)
+{
+	return op_add(o, (struct layout_op){
+			     .name = "monitor", .interval_s = interval_s, .timeout_s = timeout_s });
+}
+
+/* ---- constraints ---- */
+
+struct layout_object *layout_order(struct layout_plan *plan, const char *id, const char *kind,
+				   const char *first, const char *then)
+{
+	struct layout_object *o = layout_add(plan, LAYOUT_ORDER, id);
+
+	o->score = text_copy(kind);
+	o->base = text_copy(first);
+	layout_member(o, then);
+	return o;
+}
+
+struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
+					const char *resource, const char *with)
+{
+	struct layout_object *o = layout_add(plan, LAYOUT_COLOCATION, id);
+
+	o->score = text_copy("INFINITY");
+	o->base = text_copy(with);
+	layout_member(o, resource);
+	return o;
+}
+
+struct layout_object *layout_rule(struct layout_plan *plan, const char *id, const char *score,
+				  const char *attribute, const char *comparison, const char *value)
+{
+	struct layout_object *o = layout_add(plan, LAYOUT_LOCATION, id);
+
+	o->score = text_copy(score);
+	o->attribute = text_copy(attribute);
+	o->comparison = text_copy(comparison);
+	o->value = text_copy(value);
+	return o;
+}
+
+/* address NULL: all that the pattern matches */
+static void about(struct layout_object *o, const char *address)
+{
+	if (address != NULL)
+		layout_member(o, address);
+	else
+		o->pattern = text_copy(LAYOUT_IPS_PATTERN);
+}
+
+/* Pacemaker puts what a pattern has matched in the place of %0 (Pacemaker Explained, "rsc-pattern") */
+struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
+				       const char *address)
+{
+	char *attribute = text_format(LINK_ATTRIBUTE "%s", address != NULL ? address : "%0");
+	struct layout_object *o = layout_rule(plan, id, "-INFINITY", attribute, "eq", LINK_DOWN);
+
+	about(o, address);
+	free(attribute);
+	return o;
+}
+
+/* The score is above the stickiness, so an address does not stay on a node whose smbd has yet to start */
+struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
+					 const char *address, const char *smbd_primitive)
+{
+	char *attribute = text_format("smbd-%s", smbd_primitive);
+	struct layout_object *o = layout_rule(plan, id, "1000", attribute, "eq", "1");
+
+	about(o, address);
+	free(attribute);
+	return o;
+}

@@ -1,0 +1,447 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * print.c: a plan as statements of crmsh or commands of pcs (layout.h). Each text is one quoted word: crmsh splits its
+ * lines as a shell does.
+ */
+#include "config.h"
+#include "plan.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include "tools/common/clean.h"
+#include "tools/common/quote.h"
+#include "tools/common/text_list.h"
+
+#define WIDTH  116
+#define INDENT "    "
+#define PCS    "pcs -f \"$cib\""
+
+/* One statement, which is continued on further lines if it is long */
+struct line {
+	FILE *out;
+	size_t column;
+	bool is_crm;
+};
+
+static void line_break(struct line *l)
+{
+	fputs(" \\\n" INDENT, l->out);
+	l->column = strlen(INDENT);
+}
+
+/* Words that need no quotes, and stay on one line */
+static void __attribute__((format(printf, 2, 3))) put(struct line *l, const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	text = text_vformat(format, args);
+	va_end(args);
+	if (l->column > strlen(INDENT) && l->column + strlen(text) >= WIDTH)
+		line_break(l);
+	l->column += (size_t)fprintf(l->out, "%s%s", l->column > strlen(INDENT) ? " " : "", text);
+	free(text);
+}
+
+/* One word, whatever is in it */
+static void __attribute__((format(printf, 2, 3))) word(struct line *l, const char *format, ...)
+{
+	char *text, *quoted;
+	va_list args;
+
+	va_start(args, format);
+	text = text_vformat(format, args);
+	va_end(args);
+	quoted = migrate_quote(text);
+	put(l, "%s", quoted);
+	free(quoted);
+	free(text);
+}
+
+static void line_end(struct line *l)
+{
+	fputc('\n', l->out);
+	l->column = 0;
+}
+
+static void pairs_put(struct line *l, const char *keyword, const struct layout_pairs *pairs)
+{
+	if (pairs->n > 0 && keyword != NULL)
+		put(l, "%s", keyword);
+	for (size_t i = 0; i < pairs->n; i++)
+		word(l, "%s=%s", pairs->pair[i].name, pairs->pair[i].value);
+}
+
+static void members_put(struct line *l, const struct layout_object *o)
+{
+	for (size_t i = 0; i < o->n_members; i++)
+		word(l, "%s", o->members[i]);
+}
+
+/* One with a start and a stop has a line for each part; an address is as short as it can be */
+static void primitive_put(struct line *l, const struct layout_object *o)
+{
+	bool is_long = o->n_ops > 1;
+
+	word(l, "%s", o->id);
+	word(l, "%s", o->agent);
+	if (is_long && o->params.n > 0)
+		line_break(l);
+	pairs_put(l, l->is_crm ? "params" : NULL, &o->params);
+	for (const struct layout_op *op = o->op; op < o->op + o->n_ops; op++) {
+		if (is_long)
+			line_break(l);
+		if (op->interval_s == 0)
+			put(l, "op %s timeout=%us interval=0s", op->name, op->timeout_s);
+		else
+			put(l, "op %s interval=%us timeout=%us", op->name, op->interval_s,
+			    op->timeout_s);
+		if (op->is_fenced)
+			put(l, "on-fail=fence");
+		if (op->check_level != 0)
+			put(l, "OCF_CHECK_LEVEL=%u", op->check_level);
+	}
+	if (is_long && o->meta.n > 0)
+		line_break(l);
+	pairs_put(l, "meta", &o->meta);
+}
+
+/* ---- crmsh ---- */
+
+static void crm_head(struct line *l, const char *keyword, const struct layout_object *o)
+{
+	put(l, "%s", keyword);
+	word(l, "%s", o->id);
+}
+
+static void crm_score(struct line *l, const char *score)
+{
+	put(l, "%s:",
+	    strcmp(score, "INFINITY") == 0    ? "inf"
+	    : strcmp(score, "-INFINITY") == 0 ? "-inf"
+					      : score);
+}
+
+/* In parentheses they have nothing to do with each other */
+static void crm_set(struct line *l, const struct layout_object *o)
+{
+	if (o->n_members > 1)
+		put(l, "(");
+	members_put(l, o);
+	if (o->n_members > 1)
+		put(l, ")");
+}
+
+/* crmsh takes two resources for a pair, of which the first is placed by the second, and more for a set */
+static void crm_apart(struct line *l, const struct layout_object *o)
+{
+	if (o->base != NULL) {
+		word(l, "%s", o->base);
+		crm_set(l, o);
+	} else if (o->n_members == 2) {
+		word(l, "%s", o->members[1]);
+		word(l, "%s", o->members[0]);
+	} else {
+		members_put(l, o);
+	}
+}
+
+static void crm_location(struct line *l, const struct layout_object *o)
+{
+	crm_head(l, "location", o);
+	if (o->pattern != NULL)
+		put(l, "/%s/", o->pattern);
+	members_put(l, o);
+	if (o->is_never_probed)
+		put(l, "resource-discovery=never");
+	put(l, "rule");
+	crm_score(l, o->score);
+	word(l, "%s", o->attribute);
+	put(l, "%s", o->comparison);
+	word(l, "%s", o->value);
+}
+
+static void crm_put(struct line *l, const struct layout_object *o)
+{
+	switch (o->kind) {
+	case LAYOUT_PROPERTY:
+		put(l, "property");
+		word(l, "%s=%s", o->id, o->value);
+		break;
+	case LAYOUT_PRIMITIVE:
+		put(l, "primitive");
+		primitive_put(l, o);
+		break;
+	case LAYOUT_GROUP_OF:
+	case LAYOUT_CLONE:
+		crm_head(l, o->kind == LAYOUT_CLONE ? "clone" : "group", o);
+		members_put(l, o);
+		pairs_put(l, "meta", &o->meta);
+		break;
+	case LAYOUT_ORDER:
+		crm_head(l, "order", o);
+		crm_score(l, o->score);
+		word(l, "%s%s", o->base, o->is_promoted ? ":promote" : "");
+		if (o->is_promoted)
+			word(l, "%s:start", o->members[0]);
+		else
+			crm_set(l, o);
+		break;
+	case LAYOUT_COLOCATION:
+		crm_head(l, "colocation", o);
+		crm_score(l, o->score);
+		crm_set(l, o);
+		word(l, "%s%s", o->base, o->is_promoted ? ":Promoted" : "");
+		break;
+	case LAYOUT_APART:
+		crm_head(l, "colocation", o);
+		crm_score(l, o->score);
+		crm_apart(l, o);
+		break;
+	case LAYOUT_LOCATION:
+		crm_location(l, o);
+		break;
+	}
+}
+
+/* ---- pcs ---- */
+
+static void pcs_set(struct line *l, const struct layout_object *o, bool is_sequential)
+{
+	put(l, "set");
+	members_put(l, o);
+	if (!is_sequential)
+		put(l, "sequential=false");
+}
+
+static void pcs_base_set(struct line *l, const struct layout_object *o)
+{
+	put(l, "set");
+	word(l, "%s", o->base);
+}
+
+static void pcs_order(struct line *l, const struct layout_object *o)
+{
+	put(l, PCS " constraint order");
+	if (o->n_members > 1) {
+		pcs_base_set(l, o);
+		pcs_set(l, o, false);
+		put(l, "setoptions");
+	} else {
+		put(l, o->is_promoted ? "promote" : "start");
+		word(l, "%s", o->base);
+		put(l, "then start");
+		members_put(l, o);
+	}
+	put(l, "kind=%s", o->score);
+	word(l, "id=%s", o->id);
+}
+
+static void pcs_pair(struct line *l, const char *resource, const char *with, bool is_promoted)
+{
+	put(l, "add");
+	word(l, "%s", resource);
+	put(l, is_promoted ? "with Promoted" : "with");
+	word(l, "%s", with);
+}
+
+static void pcs_colocation(struct line *l, const struct layout_object *o)
+{
+	bool is_apart = o->kind == LAYOUT_APART;
+
+	put(l, PCS " constraint colocation");
+	if (o->base == NULL && o->n_members == 2) {
+		pcs_pair(l, o->members[1], o->members[0], false);
+	} else if (o->n_members == 1) {
+		pcs_pair(l, is_apart ? o->base : o->members[0], is_apart ? o->members[0] : o->base,
+			 o->is_promoted);
+	} else {
+		if (is_apart && o->base != NULL)
+			pcs_base_set(l, o);
+		pcs_set(l, o, o->base == NULL);
+		if (!is_apart)
+			pcs_base_set(l, o);
+		put(l, "setoptions");
+	}
+	put(l, "score=%s", o->score);
+	word(l, "id=%s", o->id);
+}
+
+static void pcs_rule(struct line *l, const struct layout_object *o)
+{
+	put(l, PCS " constraint location");
+	if (o->pattern != NULL)
+		word(l, "regexp%%%s", o->pattern);
+	members_put(l, o);
+	put(l, "rule");
+	word(l, "constraint-id=%s", o->id);
+	if (o->is_never_probed)
+		put(l, "resource-discovery=never");
+	put(l, "score=%s", o->score);
+}
+
+/* pcs 0.12 wants the expression as one word, and 0.11 as several */
+static void pcs_location(struct line *l, const struct layout_object *o)
+{
+	pcs_rule(l, o);
+	word(l, "%s %s %s", o->attribute, o->comparison, o->value);
+	put(l, "2>/dev/null ||");
+	fputs("\n" INDENT, l->out);
+	l->column = strlen(INDENT);
+	pcs_rule(l, o);
+	word(l, "%s", o->attribute);
+	put(l, "%s", o->comparison);
+	word(l, "%s", o->value);
+}
+
+static void pcs_put(struct line *l, const struct layout_object *o)
+{
+	if (o->replaces && o->kind >= LAYOUT_ORDER) {
+		put(l, PCS " constraint delete");
+		word(l, "%s", o->id);
+		put(l, "2>/dev/null || true");
+		line_end(l);
+	}
+	switch (o->kind) {
+	case LAYOUT_PROPERTY:
+		put(l, PCS " property set");
+		word(l, "%s=%s", o->id, o->value);
+		if (strcmp(o->id, "transition-delay") == 0)
+			put(l, "--force"); /* pcs knows no milliseconds */
+		break;
+	case LAYOUT_PRIMITIVE:
+		put(l, PCS " resource create");
+		primitive_put(l, o);
+		break;
+	case LAYOUT_GROUP_OF:
+		put(l, PCS " resource group add");
+		word(l, "%s", o->id);
+		members_put(l, o);
+		break;
+	case LAYOUT_CLONE:
+		put(l, PCS " resource clone");
+		members_put(l, o);
+		word(l, "%s", o->id);
+		pairs_put(l, "meta", &o->meta);
+		break;
+	case LAYOUT_ORDER:
+		pcs_order(l, o);
+		break;
+	case LAYOUT_COLOCATION:
+	case LAYOUT_APART:
+		pcs_colocation(l, o);
+		break;
+	case LAYOUT_LOCATION:
+		pcs_location(l, o);
+		break;
+	}
+}
+
+/* ---- what cannot be said ---- */
+
+enum role { VALUE, ID, NODE };
+
+static bool is_clean(const char *text)
+{
+	size_t left = strlen(text);
+
+	for (size_t n; left > 0; text += n, left -= n) {
+		n = clean_character((const uint8_t *)text, left);
+		if (n == 0)
+			return false;
+	}
+	return true;
+}
+
+static const char *fault_of(const char *text, enum role role, enum layout_tool tool)
+{
+	if (!is_clean(text))
+		return "contains a control character or a newline, or is not valid UTF-8";
+	if (tool == LAYOUT_CRM && !migrate_crm_takes(text))
+		return "would be changed or refused by crmsh: use pcs, or another name";
+	if (tool != LAYOUT_XML && role != VALUE && (*text == '\0' || *text == '-'))
+		return "is not a valid name";
+	if (tool != LAYOUT_XML && role == NODE && !migrate_is_name(text))
+		return "is not a name that crmsh and pcs take in a rule";
+	return NULL;
+}
+
+/* Sets *problem, unless there is one already */
+static void text_check(char **problem, const struct layout_object *o, const char *text,
+		       enum role role, enum layout_tool tool)
+{
+	const char *fault = *problem == NULL && text != NULL ? fault_of(text, role, tool) : NULL;
+
+	if (fault == NULL)
+		return;
+	*problem = text_format("%.80s: '%.200s' %s", o->id, text, fault);
+	clean(*problem);
+}
+
+char *layout_problem(const struct layout_plan *plan, enum layout_tool tool)
+{
+	char *problem = NULL;
+
+	for (size_t i = 0; i < plan->n; i++) {
+		const struct layout_object *o = plan->object[i];
+
+		text_check(&problem, o, o->id, ID, tool);
+		text_check(&problem, o, o->agent, ID, tool);
+		text_check(&problem, o, o->base, ID, tool);
+		text_check(&problem, o, o->attribute, ID, tool);
+		text_check(&problem, o, o->value, NODE, tool);
+		for (size_t k = 0; k < o->n_members; k++)
+			text_check(&problem, o, o->members[k], ID, tool);
+		for (size_t k = 0; k < o->params.n; k++) {
+			text_check(&problem, o, o->params.pair[k].name, ID, tool);
+			text_check(&problem, o, o->params.pair[k].value, VALUE, tool);
+		}
+		for (size_t k = 0; k < o->meta.n; k++)
+			text_check(&problem, o, o->meta.pair[k].value, VALUE, tool);
+	}
+	return problem;
+}
+
+/* ---- all of it ---- */
+
+void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool)
+{
+	struct line l = { .out = out, .is_crm = tool == LAYOUT_CRM };
+
+	if (l.is_crm)
+		crm_put(&l, o);
+	else
+		pcs_put(&l, o);
+	line_end(&l);
+}
+
+void layout_print(FILE *out, const struct layout_plan *plan, enum layout_tool tool)
+{
+	if (tool == LAYOUT_XML)
+		layout_print_xml(out, plan);
+	for (size_t i = 0; i < plan->n && tool != LAYOUT_XML; i++)
+		layout_print_object(out, plan->object[i], tool);
+}
+
+void layout_print_begin(FILE *out, enum layout_tool tool)
+{
+	if (tool == LAYOUT_CRM)
+		fputs("grep -v '^ *#' <<'END' | crm configure load update -\n", out);
+	else if (tool == LAYOUT_PCS)
+		fputs("cib=$(mktemp) && trap 'rm -f \"$cib\" \"$cib.before\"' EXIT\n"
+		      "pcs cluster cib \"$cib\"\n"
+		      "cp \"$cib\" \"$cib.before\"\n\n",
+		      out);
+	else
+		fputs("cibadmin --modify --allow-create --scope configuration --xml-pipe <<'END'\n",
+		      out);
+}
+
+void layout_print_end(FILE *out, enum layout_tool tool)
+{
+	fputs(tool == LAYOUT_PCS ? "\npcs cluster cib-push \"$cib\" diff-against=\"$cib.before\"\n"
+				 : "END\n",
+	      out);
+}
