@@ -49,11 +49,10 @@ char **layout_address_ids(const struct layout_wish *wish)
 	return ids;
 }
 
-/* A start and a stop have Pacemaker's default of 20 s, which is what the agent advises */
 static void primitive(struct layout_plan *plan, const struct layout_wish *wish,
 		      const struct layout_address *a, const char *id)
 {
-	struct layout_object *o = layout_primitive(plan, id, "ocf:heartbeat:IPaddr2");
+	struct layout_object *o = layout_primitive(plan, id, LAYOUT_IP_AGENT);
 	char bits[16];
 
 	(void)snprintf(bits, sizeof(bits), "%u", a->prefix);
@@ -61,6 +60,7 @@ static void primitive(struct layout_plan *plan, const struct layout_wish *wish,
 	layout_set(&o->params, "cidr_netmask", bits);
 	if (a->nic != NULL)
 		layout_set(&o->params, "nic", a->nic);
+	layout_start_stop(o, 20, 20);
 	(void)layout_monitor(o, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
 	layout_set(&o->meta, "resource-stickiness",
 		   wish->stickiness != NULL ? wish->stickiness : LAYOUT_STICKINESS);
@@ -165,7 +165,8 @@ void layout_addresses_long(struct layout_plan *plan, const struct layout_wish *w
 		(void)layout_colocation(plan, place, ids[i], smbd);
 		own_rules(plan, ids[i], smbd_primitive);
 		if (before > 0)
-			apart(plan, text_format("l_%s_apart", stem(ids[i])), ids + i - before, before)
+			apart(plan, text_format("l_%s_apart", stem(ids[i])), ids + i - before,
+			      before)
 			    ->base = text_copy(ids[i]);
 		free(order);
 		free(place);

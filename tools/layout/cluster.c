@@ -18,7 +18,7 @@ static unsigned int or_else(unsigned int wished, unsigned int dflt)
 }
 
 static struct layout_object *clone_add(struct layout_plan *plan, const char *id, const char *inner,
-				   long most)
+				       long most)
 {
 	struct layout_object *o = layout_add(plan, LAYOUT_CLONE, id);
 	char text[24];
@@ -191,7 +191,9 @@ void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish)
 	layout_start_stop(o, LAYOUT_START_S, LAYOUT_STOP_S);
 	/* It has to outlast the same pauses of corosync as cotdb's */
 	(void)layout_monitor(o, or_else(wish->smbd_monitor_s, LAYOUT_MONITOR_S),
-			     or_else(wish->monitor_timeout_s, LAYOUT_MONITOR_TIMEOUT_S) + 10);
+			     wish->monitor_timeout_s > LAYOUT_SMBD_TIMEOUT_S
+				 ? wish->monitor_timeout_s
+				 : LAYOUT_SMBD_TIMEOUT_S);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
 	if (!wish->is_active_passive) {
 		o = clone_add(plan, LAYOUT_SMBD_CLONE, LAYOUT_SMBD, wish->clone_max);

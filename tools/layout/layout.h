@@ -42,11 +42,15 @@
 #define LAYOUT_STOP_S		 60
 #define LAYOUT_MONITOR_S	 10
 #define LAYOUT_MONITOR_TIMEOUT_S 20
+#define LAYOUT_SMBD_TIMEOUT_S	 30 /* of its monitor */
 #define LAYOUT_MOUNT_MONITOR_S	 20
 #define LAYOUT_MOUNT_TIMEOUT_S	 600
 #define LAYOUT_MOUNT_CHECK_LEVEL 20
 #define LAYOUT_FAILURE_TIMEOUT	 "30s"
 #define LAYOUT_STICKINESS	 "200"
+/* One of these numbers as a string */
+#define LAYOUT_TEXT(number) LAYOUT_QUOTE(number)
+#define LAYOUT_QUOTE(word)  #word
 
 /* ---- the wish: all texts are borrowed, and 0 or NULL is the default ---- */
 
@@ -59,7 +63,8 @@ struct layout_filesystem {
 	const char *id;
 	const char *device, *directory, *fstype, *options;
 	bool is_for_shares; /* it does not have the lock, so smbd needs it and cotdb does not */
-	bool is_promotable; /* with id, for active and passive: DRBD. The group runs where it is promoted */
+	bool
+	    is_promotable; /* with id, for active and passive: DRBD. The group runs where it is promoted */
 };
 
 struct layout_address {
@@ -67,7 +72,7 @@ struct layout_address {
 	const char *ip;
 	unsigned int prefix;
 	const char *nic; /* NULL: IPaddr2 looks for it */
-	bool exists;	 /* with id: its primitive is not made, and ip, prefix and nic are not read */
+	bool exists; /* with id: its primitive is not made, and ip, prefix and nic are not read */
 };
 
 struct layout_wish {
@@ -76,7 +81,8 @@ struct layout_wish {
 	const char *lock; /* recovery_lock */
 	const struct layout_filesystem *filesystems;
 	size_t n_filesystems;
-	const char *dlm; /* the clone of a DLM that exists; NULL: one is made, if a filesystem needs it */
+	const char
+	    *dlm; /* the clone of a DLM that exists; NULL: one is made, if a filesystem needs it */
 	bool has_winbindd;
 	bool is_smbd_stopped;
 	const struct layout_setting *cotdb_params, *smbd_params; /* further ones */
@@ -183,7 +189,8 @@ struct layout_object *layout_order(struct layout_plan *plan, const char *id, con
 				   const char *first, const char *then);
 struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
 					const char *resource, const char *with);
-/* The address leaves a node without a link; it prefers nodes on which that primitive of smbd serves */
+/* The address leaves a node without a link; it prefers nodes on which that primitive of smbd serves. address NULL: all
+ * that LAYOUT_IPS_PATTERN matches */
 struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
 				       const char *address);
 struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,

@@ -156,7 +156,6 @@ struct layout_object *layout_rule(struct layout_plan *plan, const char *id, cons
 	return o;
 }
 
-/* address NULL: all that the pattern matches */
 static void about(struct layout_object *o, const char *address)
 {
 	if (address != NULL)

@@ -5,6 +5,8 @@
 
 #include "layout.h"
 
+#define LAYOUT_IP_AGENT "ocf:heartbeat:IPaddr2"
+
 struct layout_object *layout_primitive(struct layout_plan *plan, const char *id, const char *agent);
 /* A start and a stop with that timeout each */
 void layout_start_stop(struct layout_object *o, unsigned int start_s, unsigned int stop_s);

@@ -13,7 +13,7 @@
 #include "tools/common/quote.h"
 #include "tools/common/text_list.h"
 
-#define WIDTH  116
+#define WIDTH  118
 #define INDENT "    "
 #define PCS    "pcs -f \"$cib\""
 
@@ -80,18 +80,20 @@ static void members_put(struct line *l, const struct layout_object *o)
 		word(l, "%s", o->members[i]);
 }
 
-/* One with a start and a stop has a line for each part; an address is as short as it can be */
+/* Each part has a line, except for an address, of which there are many */
 static void primitive_put(struct line *l, const struct layout_object *o)
 {
-	bool is_long = o->n_ops > 1;
+	bool is_long = strcmp(o->agent, LAYOUT_IP_AGENT) != 0;
 
 	word(l, "%s", o->id);
 	word(l, "%s", o->agent);
 	if (is_long && o->params.n > 0)
 		line_break(l);
 	pairs_put(l, l->is_crm ? "params" : NULL, &o->params);
+	if (!is_long)
+		pairs_put(l, "meta", &o->meta);
 	for (const struct layout_op *op = o->op; op < o->op + o->n_ops; op++) {
-		if (is_long)
+		if (is_long || op == o->op)
 			line_break(l);
 		if (op->interval_s == 0)
 			put(l, "op %s timeout=%us interval=0s", op->name, op->timeout_s);
@@ -103,9 +105,10 @@ static void primitive_put(struct line *l, const struct layout_object *o)
 		if (op->check_level != 0)
 			put(l, "OCF_CHECK_LEVEL=%u", op->check_level);
 	}
-	if (is_long && o->meta.n > 0)
+	if (is_long && o->meta.n > 0) {
 		line_break(l);
-	pairs_put(l, "meta", &o->meta);
+		pairs_put(l, "meta", &o->meta);
+	}
 }
 
 /* ---- crmsh ---- */
@@ -265,7 +268,8 @@ static void pcs_colocation(struct line *l, const struct layout_object *o)
 			pcs_base_set(l, o);
 		put(l, "setoptions");
 	}
-	put(l, "score=%s", o->score);
+	if (is_apart || o->n_members > 1)
+		put(l, "score=%s", o->score);
 	word(l, "id=%s", o->id);
 }
 

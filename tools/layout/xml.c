@@ -19,8 +19,8 @@ struct merge {
 	xmlHashTable *by_id; /* its resources and constraints */
 };
 
-static void __attribute__((format(printf, 3, 4))) attr(xmlNode *n, const char *name,
-						       const char *format, ...)
+static void __attribute__((format(printf, 3, 4)))
+attr(xmlNode *n, const char *name, const char *format, ...)
 {
 	va_list args;
 	char *value;
@@ -82,8 +82,8 @@ static void op_add(xmlNode *operations, const char *id, const struct layout_op *
 		attr(n, "on-fail", "fence");
 	(void)snprintf(level, sizeof(level), "%u", op->check_level);
 	if (op->check_level != 0)
-		pair_add(part_add(n, "instance_attributes", "instance_attributes"), "OCF_CHECK_LEVEL",
-			 level);
+		pair_add(part_add(n, "instance_attributes", "instance_attributes"),
+			 "OCF_CHECK_LEVEL", level);
 }
 
 /* Only the class ocf has providers; the name of a service may have a colon in it */
@@ -258,9 +258,12 @@ static void element_clear(xmlNode *n, const char *name)
 static void object_merge(struct merge *m, const struct layout_object *o)
 {
 	static const char *const names[] = {
-		[LAYOUT_PRIMITIVE] = "primitive",	[LAYOUT_GROUP_OF] = "group",
-		[LAYOUT_CLONE] = "clone",		[LAYOUT_ORDER] = "rsc_order",
-		[LAYOUT_COLOCATION] = "rsc_colocation", [LAYOUT_APART] = "rsc_colocation",
+		[LAYOUT_PRIMITIVE] = "primitive",
+		[LAYOUT_GROUP_OF] = "group",
+		[LAYOUT_CLONE] = "clone",
+		[LAYOUT_ORDER] = "rsc_order",
+		[LAYOUT_COLOCATION] = "rsc_colocation",
+		[LAYOUT_APART] = "rsc_colocation",
 		[LAYOUT_LOCATION] = "rsc_location",
 	};
 	xmlNode *n = xmlHashLookup(m->by_id, (const xmlChar *)o->id);
@@ -311,7 +314,8 @@ static char *merged(const struct layout_plan *plan, xmlNode *root, xmlNode *conf
 
 char *layout_merge(const struct layout_plan *plan, const char *cib, size_t len)
 {
-	int options = XML_PARSE_NONET | XML_PARSE_NOBLANKS | XML_PARSE_NOERROR | XML_PARSE_NOWARNING;
+	int options =
+	    XML_PARSE_NONET | XML_PARSE_NOBLANKS | XML_PARSE_NOERROR | XML_PARSE_NOWARNING;
 	xmlDoc *doc = len <= INT_MAX ? xmlReadMemory(cib, (int)len, NULL, "UTF-8", options) : NULL;
 	xmlNode *root = doc != NULL && doc->intSubset == NULL ? xmlDocGetRootElement(doc) : NULL;
 	xmlNode *configuration =
