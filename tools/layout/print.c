@@ -66,12 +66,17 @@ static void line_end(struct line *l)
 	l->column = 0;
 }
 
+/* keyword: "", or with a blank at its end */
 static void pairs_put(struct line *l, const char *keyword, const struct layout_pairs *pairs)
 {
-	if (pairs->n > 0 && keyword != NULL)
-		put(l, "%s", keyword);
-	for (size_t i = 0; i < pairs->n; i++)
-		word(l, "%s=%s", pairs->pair[i].name, pairs->pair[i].value);
+	for (size_t i = 0; i < pairs->n; i++) {
+		char *text = text_format("%s=%s", pairs->pair[i].name, pairs->pair[i].value),
+		     *quoted = migrate_quote(text);
+
+		put(l, "%s%s", i == 0 ? keyword : "", quoted);
+		free(quoted);
+		free(text);
+	}
 }
 
 static void members_put(struct line *l, const struct layout_object *o)
@@ -89,9 +94,11 @@ static void primitive_put(struct line *l, const struct layout_object *o)
 	word(l, "%s", o->agent);
 	if (is_long && o->params.n > 0)
 		line_break(l);
-	pairs_put(l, l->is_crm ? "params" : NULL, &o->params);
+	pairs_put(l, l->is_crm ? "params " : "", &o->params);
+	if (!is_long && !l->is_crm)
+		line_break(l);
 	if (!is_long)
-		pairs_put(l, "meta", &o->meta);
+		pairs_put(l, "meta ", &o->meta);
 	for (const struct layout_op *op = o->op; op < o->op + o->n_ops; op++) {
 		if (is_long || op == o->op)
 			line_break(l);
@@ -107,7 +114,7 @@ static void primitive_put(struct line *l, const struct layout_object *o)
 	}
 	if (is_long && o->meta.n > 0) {
 		line_break(l);
-		pairs_put(l, "meta", &o->meta);
+		pairs_put(l, "meta ", &o->meta);
 	}
 }
 
@@ -181,7 +188,7 @@ static void crm_put(struct line *l, const struct layout_object *o)
 	case LAYOUT_CLONE:
 		crm_head(l, o->kind == LAYOUT_CLONE ? "clone" : "group", o);
 		members_put(l, o);
-		pairs_put(l, "meta", &o->meta);
+		pairs_put(l, "meta ", &o->meta);
 		break;
 	case LAYOUT_ORDER:
 		crm_head(l, "order", o);
@@ -284,6 +291,7 @@ static void pcs_rule(struct line *l, const struct layout_object *o)
 	if (o->is_never_probed)
 		put(l, "resource-discovery=never");
 	put(l, "score=%s", o->score);
+	line_break(l);
 }
 
 /* pcs 0.12 wants the expression as one word, and 0.11 as several */
@@ -328,7 +336,7 @@ static void pcs_put(struct line *l, const struct layout_object *o)
 		put(l, PCS " resource clone");
 		members_put(l, o);
 		word(l, "%s", o->id);
-		pairs_put(l, "meta", &o->meta);
+		pairs_put(l, "meta ", &o->meta);
 		break;
 	case LAYOUT_ORDER:
 		pcs_order(l, o);
@@ -410,23 +418,35 @@ char *layout_problem(const struct layout_plan *plan, enum layout_tool tool)
 
 /* ---- all of it ---- */
 
+static void objects_print(FILE *out, const struct layout_object *const *list, size_t n, bool is_crm)
+{
+	struct line l = { .out = out, .is_crm = is_crm };
+
+	for (size_t i = 0; i < n; i++) {
+		(is_crm ? crm_put : pcs_put)(&l, list[i]);
+		/* crmsh takes all properties for one object, so they are one statement */
+		while (is_crm && list[i]->kind == LAYOUT_PROPERTY && i + 1 < n &&
+		       list[i + 1]->kind == LAYOUT_PROPERTY) {
+			i++;
+			line_break(&l);
+			word(&l, "%s=%s", list[i]->id, list[i]->value);
+		}
+		line_end(&l);
+	}
+}
+
 void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool)
 {
-	struct line l = { .out = out, .is_crm = tool == LAYOUT_CRM };
-
-	if (l.is_crm)
-		crm_put(&l, o);
-	else
-		pcs_put(&l, o);
-	line_end(&l);
+	objects_print(out, &o, 1, tool == LAYOUT_CRM);
 }
 
 void layout_print(FILE *out, const struct layout_plan *plan, enum layout_tool tool)
 {
 	if (tool == LAYOUT_XML)
 		layout_print_xml(out, plan);
-	for (size_t i = 0; i < plan->n && tool != LAYOUT_XML; i++)
-		layout_print_object(out, plan->object[i], tool);
+	else
+		objects_print(out, (const struct layout_object *const *)plan->object, plan->n,
+			      tool == LAYOUT_CRM);
 }
 
 void layout_print_begin(FILE *out, enum layout_tool tool)
