@@ -254,7 +254,7 @@ static bool is_service(const struct cib_primitive *p, const char *const names[],
 
 bool cib_is_smbd(const struct cib_primitive *p)
 {
-	static const char *const names[] = { "smbd", "smb", "samba" };
+	static const char *const names[] = { "smbd", "smb", "samba", "sernet-samba-smbd" };
 
 	return is_of_cotdb(p, "smbd") || is_service(p, names, sizeof(names) / sizeof(names[0]));
 }
@@ -266,23 +266,23 @@ bool cib_is_witness(const struct cib_primitive *p)
 
 bool cib_is_nmbd(const struct cib_primitive *p)
 {
-	static const char *const names[] = { "nmbd", "nmb" };
+	static const char *const names[] = { "nmbd", "nmb", "sernet-samba-nmbd" };
 
 	return is_service(p, names, sizeof(names) / sizeof(names[0]));
 }
 
 bool cib_is_winbindd(const struct cib_primitive *p)
 {
-	static const char *const names[] = { "winbind", "winbindd" };
+	static const char *const names[] = { "winbind", "winbindd", "sernet-samba-winbindd" };
 
 	return is_service(p, names, sizeof(names) / sizeof(names[0]));
 }
 
 bool cib_is_ctdbd(const struct cib_primitive *p)
 {
-	static const char *const names[] = { "ctdb" };
+	static const char *const names[] = { "ctdb", "sernet-samba-ctdbd" };
 
-	return is_service(p, names, 1) ||
+	return is_service(p, names, sizeof(names) / sizeof(names[0])) ||
 	       (p->cls != NULL && p->provider != NULL && p->type != NULL &&
 		strcmp(p->cls, "ocf") == 0 && strcmp(p->provider, "heartbeat") == 0 &&
 		strcmp(p->type, "CTDB") == 0);

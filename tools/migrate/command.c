@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* command.c: single commands and comments (write.h) */
+/* command.c: commands and comments (write.h) */
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,11 +105,10 @@ bool migrate_has_odd_characters(const char *text)
 	return false;
 }
 
-void migrate_param(struct migrate_writer *w, struct migrate_primitive *p,
-		   const struct migrate_item *i, const char *name, const char *value)
+void migrate_param(struct migrate_writer *w, struct layout_object *p, const struct migrate_item *i,
+		   const char *name, const char *value)
 {
 	const char *wrong = NULL;
-	char *text;
 
 	if (i != NULL && i->is_open)
 		wrong = "the value needs shell expansion: write the expanded value instead";
@@ -118,79 +117,41 @@ void migrate_param(struct migrate_writer *w, struct migrate_primitive *p,
 		    "the value contains a control character or a newline, or is not valid UTF-8";
 	else if (strstr(value, " #") != NULL)
 		wrong = "ctdbd reads the comment as part of the value: put it on a line of its own";
-	else if (w->wish->output == MIGRATE_CRM && !migrate_crm_takes(value))
+	else if (w->wish->output == LAYOUT_CRM && !migrate_crm_takes(value))
 		wrong = "crmsh changes or refuses such a value: use --output=pcs, or another name";
 	if (wrong != NULL) {
 		migrate_problem(w->c, i != NULL ? i->file : name, i != NULL ? i->line : 0, "%s",
 				wrong);
 		return;
 	}
-	if (p->params == sizeof(p->param) / sizeof(p->param[0]))
-		abort();
-	text = text_format("%s=%s", name, value);
-	p->param[p->params++] = migrate_quote(text);
-	free(text);
+	layout_set(&p->params, name, value);
 }
 
-void migrate_write_primitive(struct migrate_writer *w, struct migrate_primitive *p)
+void migrate_write_plan(struct migrate_writer *w, struct layout_plan *plan)
 {
-	bool is_crm = w->wish->output == MIGRATE_CRM;
+	char *problem = layout_problem(plan, w->wish->output);
 
-	text_list_add(&w->id, &w->ids, "%s", p->id);
-	text_list_add(&w->made, &w->mades, "%s", p->id);
-	fprintf(w->out, is_crm ? "primitive %s %s" : "pcs -f \"$cib\" resource create %s %s", p->id,
-		p->agent);
-	if (p->params > 0)
-		fputs(is_crm ? " \\\n    params" : " \\\n   ", w->out);
-	for (size_t i = 0; i < p->params; i++) {
-		fprintf(w->out, " %s", p->param[i]);
-		free(p->param[i]);
+	if (problem != NULL)
+		migrate_problem(w->c, "Pacemaker's configuration", 0, "%s", problem);
+	else
+		layout_print(w->out, plan, w->wish->output);
+	for (size_t i = 0; i < plan->n; i++) {
+		const struct layout_object *o = plan->object[i];
+
+		if (o->kind == LAYOUT_PRIMITIVE)
+			text_list_add(&w->id, &w->ids, "%s", o->id);
+		if (o->kind != LAYOUT_PROPERTY)
+			text_list_add(&w->made, &w->mades, "%s", o->id);
+		if (o->pattern != NULL)
+			text_list_add(&w->pattern, &w->patterns, "%s", o->id);
 	}
-	fprintf(w->out, " \\\n    %s", is_crm ? p->crm_op : p->pcs_op);
-	if (p->meta != NULL)
-		fprintf(w->out, " \\\n    meta %s", p->meta);
-	fputc('\n', w->out);
-	p->params = 0;
-}
-
-void migrate_write_clone(struct migrate_writer *w, const char *id, const char *primitive,
-			 const char *meta)
-{
-	text_list_add(&w->made, &w->mades, "%s", id);
-	if (w->wish->output == MIGRATE_CRM)
-		fprintf(w->out, "clone %s %s meta %s", id, primitive, meta);
-	else
-		fprintf(w->out, "pcs -f \"$cib\" resource clone %s %s meta %s", primitive, id,
-			meta);
-	if (w->carried.clone_max > 0)
-		fprintf(w->out, " clone-max=%ld", w->carried.clone_max);
-	fputc('\n', w->out);
-}
-
-void migrate_write_order(struct migrate_writer *w, const char *id, const char *kind,
-			 const char *first, const char *then)
-{
-	text_list_add(&w->made, &w->mades, "%s", id);
-	if (w->wish->output == MIGRATE_CRM)
-		fprintf(w->out, "order %s %s: %s %s\n", id, kind, first, then);
-	else
-		fprintf(w->out, "pcs -f \"$cib\" constraint order %s then %s kind=%s id=%s\n",
-			first, then, kind, id);
-}
-
-void migrate_write_colocation(struct migrate_writer *w, const char *id, const char *resource,
-			      const char *with)
-{
-	text_list_add(&w->made, &w->mades, "%s", id);
-	if (w->wish->output == MIGRATE_CRM)
-		fprintf(w->out, "colocation %s inf: %s %s\n", id, resource, with);
-	else
-		fprintf(w->out, "pcs -f \"$cib\" constraint colocation add %s with %s id=%s\n",
-			resource, with, id);
+	free(problem);
+	layout_free(plan);
 }
 
 void migrate_writer_free(struct migrate_writer *w)
 {
 	text_list_free(w->id, w->ids);
 	text_list_free(w->made, w->mades);
+	text_list_free(w->pattern, w->patterns);
 }

@@ -19,7 +19,43 @@ struct request {
 	struct migrate_wish wish;
 	const char *cib_file; /* NULL: the running cluster's */
 	bool has_no_cib, is_smb_conf;
+	struct layout_filesystem *filesystems; /* those of the wish */
 };
+
+static void filesystem_add(struct request *r, const char *id)
+{
+	for (size_t i = 0; i < r->wish.n_filesystems; i++)
+		if (strcmp(r->filesystems[i].id, id) == 0)
+			return;
+	r->filesystems[r->wish.n_filesystems++].id = id;
+}
+
+/* The option may be repeated, and t->option has only its last value. 0, or the exit code */
+static int filesystems_read(struct tool *t, struct request *r)
+{
+	static const char option[] = "--filesystem=";
+	const size_t len = strlen(option);
+
+	r->wish.filesystems = r->filesystems =
+	    calloc((size_t)t->arguments.n + 1, sizeof(*r->filesystems));
+	if (r->filesystems == NULL)
+		abort();
+	for (int i = 0; i < t->arguments.n; i++) {
+		const char *word = t->arguments.word[i], *id = NULL;
+
+		if (strncmp(word, option, len) == 0)
+			id = word + len;
+		else if (strcmp(word, "--filesystem") == 0 && i + 1 < t->arguments.n)
+			id = t->arguments.word[++i];
+		if (id != NULL && !migrate_is_name(id))
+			return tool_fail(
+			    t, TOOL_EXIT_USAGE,
+			    "--filesystem needs the name of a Pacemaker clone, such as c_fs");
+		if (id != NULL)
+			filesystem_add(r, id);
+	}
+	return 0;
+}
 
 static int request_read(struct tool *t, struct request *r)
 {
@@ -30,27 +66,23 @@ static int request_read(struct tool *t, struct request *r)
 	if (code != 0)
 		return code;
 	r->wish.folder = t->option[TOOL_OPTION_config];
-	r->wish.filesystem = t->option[TOOL_OPTION_filesystem];
 	r->cib_file = t->option[TOOL_OPTION_cib];
 	r->has_no_cib = t->option[TOOL_OPTION_no_cib] != NULL;
 	r->is_smb_conf = t->option[TOOL_OPTION_smb_conf] != NULL;
 	if (output != NULL && strcmp(output, "pcs") == 0)
-		r->wish.output = MIGRATE_PCS;
+		r->wish.output = LAYOUT_PCS;
 	else if (output != NULL && strcmp(output, "crm") != 0)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output must be crm or pcs");
 	if (r->wish.folder != NULL && *r->wish.folder == '\0')
 		return tool_fail(t, TOOL_EXIT_USAGE, "--config needs a value");
 	if (r->cib_file != NULL && *r->cib_file == '\0')
 		return tool_fail(t, TOOL_EXIT_USAGE, "--cib needs a value");
-	if (r->wish.filesystem != NULL && !migrate_is_name(r->wish.filesystem))
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "--filesystem needs the name of a Pacemaker clone, such as c_fs");
 	if (r->has_no_cib && (r->cib_file != NULL || r->is_smb_conf))
 		return tool_fail(t, TOOL_EXIT_USAGE,
 				 "--no-cib cannot be used with --cib or --smb-conf");
 	if (r->cib_file == NULL)
 		r->cib_file = cib_file_named();
-	return 0;
+	return filesystems_read(t, r);
 }
 
 static int problems_print(struct tool *t, const struct migrate_config *c, bool has_old)
@@ -171,6 +203,7 @@ static int migrate_run(struct tool *t)
 	if (code == 0)
 		code = request_answer(t, &r, cib);
 	cib_free(cib);
+	free(r.filesystems);
 	return code;
 }
 

@@ -22,6 +22,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include "tools/common/quote.h"
+#include "tools/layout/layout.h"
 
 enum migrate_kind {
 	MIGRATE_CONF,
@@ -156,14 +157,14 @@ void migrate_load(struct migrate_config *c, const char *folder);
 
 /* ---- commands ---- */
 
-enum migrate_output { MIGRATE_CRM, MIGRATE_PCS };
-
 #define MIGRATE_NAMES "the script accepts only names of ASCII letters, digits and . _ -"
 
 struct migrate_wish {
-	enum migrate_output output;
-	const char *folder;	/* where it was read from */
-	const char *filesystem; /* the clone that mounts the cluster filesystem; NULL: not known */
+	enum layout_tool output; /* crmsh or pcs */
+	const char *folder;	 /* where it was read from */
+	/* The clones that mount cluster filesystems, as far as they are known */
+	const struct layout_filesystem *filesystems;
+	size_t n_filesystems;
 	const char
 	    *cib_note; /* a sentence on Pacemaker's configuration; NULL: there is nothing to say */
 };

@@ -83,8 +83,8 @@ bool migrate_is_stop(const xmlNode *n);
 
 /* ---- ties.c ---- */
 
-/* filesystem: a clone that cotdb needs, whatever the CIB says; or NULL */
-void migrate_ties(struct migrate_old *old, const char *filesystem);
+/* cotdb needs the wish's filesystems, whatever the CIB says */
+void migrate_ties(struct migrate_old *old, const struct migrate_wish *wish);
 /* Writes those of old->constraints that crmsh and pcs say in few words, and takes them out; then the constraints of
  * the addresses */
 void migrate_ties_write(struct migrate_old *old, struct migrate_writer *w);

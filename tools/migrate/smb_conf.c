@@ -7,8 +7,9 @@
  * would get other uids.
  *
  * The agent knows the section only in small letters, Samba in any case, and Samba adds up sections of one name. So the
- * same settings go into a section [Global] in front of [global]. There they outlast any start and stop of the agent,
- * and whatever overrides the agent's lines overrides them, too: Samba's configuration stays what it is.
+ * same settings go into a section [Global] in front of each [global]. There they outlast any start and stop of the
+ * agent, and whatever overrides the agent's lines overrides them, too: Samba's configuration stays what it is. While
+ * the agent's lines are there, testparm has to confirm that before the file is changed.
  *
  * "ctdbd socket" is left out: ctdbd listens where Samba was built to look, whatever the agent is told.
  */
@@ -34,6 +35,8 @@
 	"# Kept by cotdb migrate. ocf:heartbeat:CTDB deletes these settings from a section in "    \
 	"small letters.\n"
 #define BLANKS " \t\r"
+#define BEGIN  "# CTDB-RA: Begin"
+#define END    "# CTDB-RA: End"
 #define IDMAP  "idmap config * : backend"
 
 extern char **environ;
@@ -137,20 +140,17 @@ static const char *overridden(const struct file *f, const char *line)
 	return NULL;
 }
 
-/* *global: the first line that the agent takes for [global]; NULL: there is none. 0, or the exit code */
-static int global_find(const struct file *f, const char **global)
+/* 0, or the exit code */
+static int globals_check(const struct file *f)
 {
 	unsigned int number = 1;
 	bool is_global = false;
 
-	*global = NULL;
 	for (const char *line = f->text; *line != '\0'; line = next_line(line), number++) {
 		const char *ours;
 
 		if (begins(line, "["))
 			is_global = begins(line, "[global]");
-		if (is_global && *global == NULL)
-			*global = line;
 		ours = is_global ? overridden(f, line) : NULL;
 		if (ours != NULL)
 			return tool_fail(f->t, TOOL_EXIT_FAILED,
@@ -163,8 +163,9 @@ static int global_find(const struct file *f, const char **global)
 
 /* ---- writing ---- */
 
-/* The caller's to free(); NULL: a value is none for a line of smb.conf */
-static char *section_make(const struct file *f)
+/* The caller's to free(); NULL: a value is none for a line of smb.conf. Only the first section names modules: a later
+ * one would override those of an earlier [global]. */
+static char *section_make(const struct file *f, bool is_first)
 {
 	char *text = NULL;
 	bool is_clean = true;
@@ -176,6 +177,8 @@ static char *section_make(const struct file *f)
 	fputs(HEADING "[Global]\n", out);
 	for (size_t i = 0; i < f->n_lines; i++) {
 		is_clean &= strpbrk(f->lines[i], "\\\n\r") == NULL;
+		if (!is_first && begins(f->lines[i], "vfs objects"))
+			continue;
 		/* The agent's start adds a line behind each "clustering = yes", in any section */
 		fprintf(out, "\t%s\n",
 			begins(f->lines[i], "clustering") ? "Clustering = yes" : f->lines[i]);
@@ -189,8 +192,114 @@ static char *section_make(const struct file *f)
 	return NULL;
 }
 
+/* The file with a section before each [global] that has none yet; the caller's to free(). NULL: it has other ones. */
+static char *text_make(const struct file *f, const char *first, const char *later)
+{
+	const char *section = first;
+	bool has_section = false, has_other = false;
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL)
+		abort();
+	for (const char *line = f->text; *line != '\0'; line = next_line(line)) {
+		if (begins(line, HEADING)) {
+			has_section = true;
+			has_other |= !begins(line, section);
+		} else if (begins(line, "[global]")) {
+			fputs(has_section ? "" : section, out);
+			section = later;
+			has_section = false;
+		}
+		(void)fwrite(line, 1, (size_t)(next_line(line) - line), out);
+	}
+	if (fclose(out) != 0)
+		abort();
+	if (!has_other)
+		return text;
+	free(text);
+	return NULL;
+}
+
+/* ---- comparing ---- */
+
+/* As the agent's stop leaves it (cleanup_smb_conf()); the caller's to free() */
+static char *without_agent(const char *text)
+{
+	char *rest = text_copy(text), *to = rest;
+	bool is_agents = false;
+
+	for (const char *line = text; *line != '\0'; line = next_line(line)) {
+		is_agents |= begins(line, BEGIN);
+		if (!is_agents)
+			to = mempcpy(to, line, (size_t)(next_line(line) - line));
+		is_agents &= !begins(line, END);
+	}
+	*to = '\0';
+	return rest;
+}
+
+static struct run testparm(const struct file *f, const char *text)
+{
+	const char *const argv[] = { "testparm", "--suppress-prompt", "--skip-logic-checks",
+				     "/dev/stdin", NULL };
+
+	return run_program(argv, slice_of(text, strlen(text)), f->t->timeout_ms);
+}
+
+/* The first line from here on that has to stay. testparm prints "idmap backend" under its new name, too. */
+static const char *line_that_counts(const char *line)
+{
+	while (begins(line, "ctdbd socket =") || begins(line, "idmap backend ="))
+		line = next_line(line);
+	return line;
+}
+
+static int outputs_compare(const struct file *f, const char *before, const char *after)
+{
+	for (;; before = next_line(before), after = next_line(after)) {
+		before = line_that_counts(before);
+		after = line_that_counts(after);
+		if (*before == '\0' && *after == '\0')
+			return 0;
+		if (!is_same_until(before, after, '\0'))
+			break;
+	}
+	before += strspn(before, BLANKS);
+	after += strspn(after, BLANKS);
+	return tool_fail(
+	    f->t, TOOL_EXIT_FAILED,
+	    "%s: Samba's settings would change when ocf:heartbeat:CTDB stops: testparm "
+	    "prints '%.*s' now, and '%.*s' then. Give the file a single [global] with the "
+	    "settings that you want, and try again",
+	    f->path, (int)strcspn(before, "\n"), before, (int)strcspn(after, "\n"), after);
+}
+
+/* Whether Samba will make the same of that text, after the agent's stop, as it makes of the file now. 0, or the exit
+ * code */
+static int text_compare(const struct file *f, const char *text)
+{
+	char *stopped = without_agent(text);
+	struct run before = testparm(f, f->text), after = testparm(f, stopped);
+	const char *failure = before.failure[0] != '\0' ? before.failure : after.failure;
+	int code = failure[0] == '\0'
+		       ? outputs_compare(f, before.output, after.output)
+		       : tool_fail(f->t, TOOL_EXIT_FAILED,
+				   "%s: cannot tell whether Samba's settings would stay the same, "
+				   "because testparm failed (%s); run it to see why",
+				   f->path, failure);
+
+	free(before.output);
+	free(after.output);
+	free(stopped);
+	return code;
+}
+
+/* ---- replacing ---- */
+
 /* smbd may read the file at any time, so it is replaced as a whole. 0 or -errno */
-static int file_replace(const struct file *f, const char *at, const char *section)
+static int file_replace(const struct file *f, const char *text)
 {
 	char *path = realpath(f->path, NULL), *temporary;
 	int fd, rc;
@@ -199,11 +308,7 @@ static int file_replace(const struct file *f, const char *at, const char *sectio
 		return -errno;
 	temporary = text_format("%s.XXXXXX", path);
 	fd = mkostemp(temporary, O_CLOEXEC);
-	rc = fd < 0 ? -errno : fd_write(fd, f->text, (size_t)(at - f->text));
-	if (rc == 0)
-		rc = fd_write(fd, section, strlen(section));
-	if (rc == 0)
-		rc = fd_write(fd, at, strlen(at));
+	rc = fd < 0 ? -errno : fd_write(fd, text, strlen(text));
 	if (rc == 0 && (fchown(fd, f->st.st_uid, f->st.st_gid) != 0 ||
 			fchmod(fd, f->st.st_mode & 07777) != 0 || fsync(fd) != 0 ||
 			rename(temporary, path) != 0))
@@ -220,35 +325,45 @@ static int file_replace(const struct file *f, const char *at, const char *sectio
 }
 
 /* 0, or the exit code */
+static int text_keep(const struct file *f, const char *text, bool *is_changed)
+{
+	int rc, code = strstr(f->text, BEGIN) != NULL ? text_compare(f, text) : 0;
+
+	if (code != 0 || strcmp(text, f->text) == 0)
+		return code;
+	rc = file_replace(f, text);
+	if (rc != 0)
+		return tool_fail(f->t, TOOL_EXIT_FAILED, "cannot replace %s: %s", f->path,
+				 strerror(-rc));
+	*is_changed = true;
+	return 0;
+}
+
+/* 0, or the exit code */
 static int file_keep(struct file *f, bool *is_changed)
 {
-	const char *global = NULL;
-	char *section = section_make(f);
+	char *first = section_make(f, true), *later = section_make(f, false), *text = NULL;
 	int code =
-	    section == NULL
+	    first == NULL || later == NULL
 		? tool_fail(
 		      f->t, TOOL_EXIT_FAILED,
 		      "an smb_* parameter of ocf:heartbeat:CTDB contains a backslash or a newline")
 		: file_read(f);
 
 	if (code == 0)
-		code = global_find(f, &global);
-	if (code == 0 && global != NULL && strstr(f->text, section) == NULL) {
-		int rc =
-		    strstr(f->text, HEADING) != NULL ? -EEXIST : file_replace(f, global, section);
-
-		if (rc == -EEXIST)
-			code =
-			    tool_fail(f->t, TOOL_EXIT_FAILED,
-				      "%s: its section [Global] differs from the agent's current "
-				      "settings; delete it and its comment, and try again",
-				      f->path);
-		else if (rc != 0)
-			code = tool_fail(f->t, TOOL_EXIT_FAILED, "cannot replace %s: %s", f->path,
-					 strerror(-rc));
-		*is_changed = rc == 0;
-	}
-	free(section);
+		code = globals_check(f);
+	if (code == 0 && first != NULL && later != NULL)
+		text = text_make(f, first, later);
+	if (text != NULL)
+		code = text_keep(f, text, is_changed);
+	else if (code == 0)
+		code = tool_fail(f->t, TOOL_EXIT_FAILED,
+				 "%s: its section [Global] differs from the agent's current "
+				 "settings; delete it and its comment, and try again",
+				 f->path);
+	free(text);
+	free(first);
+	free(later);
 	return code;
 }
 

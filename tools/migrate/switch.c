@@ -552,12 +552,12 @@ void migrate_switch(struct migrate_old *old, const struct migrate_wish *wish, FI
 		.w = { .c = old->c, .wish = wish, .out = out },
 		.out = out,
 		.ctdbd = old->daemon[OLD_CTDBD]->id,
-		.is_crm = wish->output == MIGRATE_CRM,
+		.is_crm = wish->output == LAYOUT_CRM,
 	};
 	char *nmbd, *addresses;
 
 	migrate_old_settings(old);
-	migrate_ties(old, wish->filesystem);
+	migrate_ties(old, wish);
 	carried_fill(&s, &nmbd, &addresses);
 	migrate_places(old, migrate_has_nmbd(&s.w));
 	head(&s);

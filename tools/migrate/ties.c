@@ -8,7 +8,7 @@
  *
  *   - what an old resource needed, the first clone that replaces it needs; what needed it, needs the last one;
  *   - pairs among the old resources are dropped, as cotdb's clones have their own;
- *   - addresses that followed them get the constraints of doc/examples instead.
+ *   - addresses that followed them get those of tools/layout instead, each its own.
  */
 #include "config.h"
 #include "old.h"
@@ -17,11 +17,10 @@
 #include <stdlib.h>
 #include <strings.h>
 #include "daemon/cib/cib_graph.h"
-#include "addresses.h"
 #include "tools/common/text_list.h"
 
-#define COTDB	  "c_cotdb"
-#define SMBD	  "c_smbd"
+#define COTDB	  LAYOUT_COTDB_CLONE
+#define SMBD	  LAYOUT_SMBD_CLONE
 #define NMBD	  "c_nmbd"
 #define MANDATORY 1000000
 
@@ -352,7 +351,7 @@ char *migrate_cloned_addresses(const struct migrate_old *old)
 
 /* ---- the new constraints ---- */
 
-/* Whether a pair says no more than migrate_write_order() or migrate_write_colocation() do */
+/* Whether a pair says no more than layout_order() or layout_colocation() do */
 static bool is_plain(const xmlNode *pair)
 {
 	const struct form *f = form_of(pair);
@@ -453,7 +452,7 @@ static void need_add(struct migrate_old *old, const char *needed, const char *de
 	}
 }
 
-void migrate_ties(struct migrate_old *old, const char *filesystem)
+void migrate_ties(struct migrate_old *old, const struct migrate_wish *wish)
 {
 	const xmlNode *constraints = child_of(cib_configuration(old->cib), "constraints");
 	size_t problems = old->c->problems;
@@ -481,8 +480,8 @@ void migrate_ties(struct migrate_old *old, const char *filesystem)
 		else if (f.is == OLD_UNTOUCHED)
 			(void)served_of(old, whole, &is_pure);
 	}
-	if (filesystem != NULL)
-		need_add(old, filesystem, COTDB);
+	for (size_t i = 0; i < wish->n_filesystems; i++)
+		need_add(old, wish->filesystems[i].id, COTDB);
 }
 
 /* The engine knows the interface of an address that is on one node at a time, and of no other */
@@ -490,6 +489,7 @@ static void links_write(struct migrate_old *old, struct migrate_writer *w, const
 {
 	for (size_t i = 0; i < old->cib->n_primitives; i++) {
 		const struct cib_primitive *p = &old->cib->primitives[i];
+		struct layout_plan plan = { .n = 0 };
 		char *id;
 
 		if (!migrate_is_in(p, served) || !is_address(p))
@@ -502,9 +502,28 @@ static void links_write(struct migrate_old *old, struct migrate_writer *w, const
 			continue;
 		}
 		id = text_format("l_%s_link", p->id);
-		migrate_link_rule(w, id, p->id);
+		(void)layout_link_rule(&plan, id, p->id);
+		migrate_write_plan(w, &plan);
 		free(id);
 	}
+}
+
+static void served_write(struct migrate_writer *w, const struct migrate_served *s, bool prefers)
+{
+	char *after = text_format("o_smbd_%s", s->id), *with = text_format("l_%s_smbd", s->id),
+	     *served = text_format("l_%s_served", s->id);
+	struct layout_plan plan = { .n = 0 };
+
+	if (s->needs_order)
+		(void)layout_order(&plan, after, "Optional", SMBD, s->id);
+	if (s->needs_colocation)
+		(void)layout_colocation(&plan, with, s->id, SMBD);
+	if (prefers)
+		(void)layout_served_rule(&plan, served, s->id, LAYOUT_SMBD);
+	migrate_write_plan(w, &plan);
+	free(after);
+	free(with);
+	free(served);
 }
 
 static void addresses_write(struct migrate_old *old, struct migrate_writer *w)
@@ -514,15 +533,12 @@ static void addresses_write(struct migrate_old *old, struct migrate_writer *w)
 
 	for (size_t i = 0; i < old->serveds; i++) {
 		const struct migrate_served *s = &old->served[i];
-		unsigned int ties = (s->needs_order ? MIGRATE_ORDERED : 0U) |
-				    (s->needs_colocation ? MIGRATE_COLOCATED : 0U) |
-				    (is_symmetric ? MIGRATE_PREFERS : 0U);
 
 		migrate_comment(w, "%s stays, and serves the clients where smbd runs.", s->id);
 		if (!migrate_is_name(s->id))
 			migrate_problem(old->c, s->id, 0, "rename it: " MIGRATE_NAMES);
 		else
-			migrate_address_tie(w, s->id, s->id, ties);
+			served_write(w, s, is_symmetric);
 		links_write(old, w, s->id);
 	}
 }
@@ -530,6 +546,7 @@ static void addresses_write(struct migrate_old *old, struct migrate_writer *w)
 void migrate_ties_write(struct migrate_old *old, struct migrate_writer *w)
 {
 	const xmlNode *there = child_of(cib_configuration(old->cib), "constraints");
+	struct layout_plan plan = { .n = 0 };
 	bool needs_any = false;
 
 	for (xmlNode *n = child_of(old->constraints, NULL), *next; n != NULL; n = next) {
@@ -542,14 +559,15 @@ void migrate_ties_write(struct migrate_old *old, struct migrate_writer *w)
 		    twin_of(there, n) != NULL)
 			continue;
 		if (form_of(n) == &order)
-			migrate_write_order(w, attr_of(n, "id"), kind_of(n), side_of(n, NEEDED),
-					    side_of(n, DEPENDENT));
+			(void)layout_order(&plan, attr_of(n, "id"), kind_of(n), side_of(n, NEEDED),
+					   side_of(n, DEPENDENT));
 		else
-			migrate_write_colocation(w, attr_of(n, "id"), side_of(n, DEPENDENT),
-						 side_of(n, NEEDED));
+			(void)layout_colocation(&plan, attr_of(n, "id"), side_of(n, DEPENDENT),
+						side_of(n, NEEDED));
 		xmlUnlinkNode(n);
 		xmlFreeNode(n);
 	}
+	migrate_write_plan(w, &plan);
 	if (!needs_any)
 		migrate_comment(w,
 				"ctdbd was not tied to a file system. If a clone mounts it, cotdb "

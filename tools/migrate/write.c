@@ -27,7 +27,7 @@ static void head(struct migrate_writer *w)
 	migrate_comment(w,
 			"Read it, adjust it as needed, and run it once, as root, on one node. "
 			"corosync and Pacemaker must be running on all nodes. %s",
-			w->wish->output == MIGRATE_CRM
+			w->wish->output == LAYOUT_CRM
 			    ? "Resources of the same names are replaced."
 			    : "Nothing is changed if there are resources of the same names.");
 	migrate_comment(w, "%s", "");
@@ -61,24 +61,31 @@ static void nodes(struct migrate_writer *w)
 	fputc('\n', w->out);
 }
 
-static void begin(struct migrate_writer *w)
+static void patterns_put(struct migrate_writer *w)
 {
-	if (w->wish->output == MIGRATE_CRM)
-		fputs("grep -v '^ *#' <<'END' | crm configure load update -\n", w->out);
-	else
-		fputs("cib=$(mktemp) && trap 'rm -f \"$cib\" \"$cib.before\"' EXIT\n"
-		      "pcs cluster cib \"$cib\"\n"
-		      "cp \"$cib\" \"$cib.before\"\n\n",
-		      w->out);
+	for (size_t i = 0; i < w->patterns; i++)
+		fprintf(w->out, " %s", w->pattern[i]);
+}
+
+/* pcs does not delete a clone that is in a resource set (0.11.5), so the addresses' constraints go first. The addresses
+ * are disabled, or they would start then. */
+static void pcs_addresses_untie(struct migrate_writer *w)
+{
+	fputs(" pcs resource disable", w->out);
+	for (size_t i = 0; i < w->ids; i++)
+		if (strncmp(w->id[i], "p_ip", strlen("p_ip")) == 0)
+			fprintf(w->out, " %s", w->id[i]);
+	fputs(" && pcs constraint delete " LAYOUT_IPS_ORDER " " LAYOUT_IPS_PLACE, w->out);
+	patterns_put(w);
+	fputs(" &&", w->out);
 }
 
 static void end(struct migrate_writer *w)
 {
-	bool is_crm = w->wish->output == MIGRATE_CRM;
+	bool is_crm = w->wish->output == LAYOUT_CRM;
 
-	fputs(is_crm ? "END\n\n"
-		     : "\npcs cluster cib-push \"$cib\" diff-against=\"$cib.before\"\n\n",
-	      w->out);
+	layout_print_end(w->out, w->wish->output);
+	fputc('\n', w->out);
 	migrate_comment(
 	    w,
 	    "Next, import the databases from a directory with ctdbd's files, and then start smbd:");
@@ -88,9 +95,14 @@ static void end(struct migrate_writer *w)
 	/* In one line, for doc/migration.md to run it. What needs others is deleted before them, or it would start. */
 	migrate_comment(
 	    w, "To delete all these resources again, when c_smbd and c_cotdb are stopped:");
-	fputs(is_crm ? "# crm configure delete --force" : "# for id in", w->out);
+	fputc('#', w->out);
+	if (!is_crm && w->patterns > 0)
+		pcs_addresses_untie(w);
+	fputs(is_crm ? " crm configure delete --force" : " for id in", w->out);
 	for (size_t i = w->ids; i-- > 0;)
 		fprintf(w->out, " %s", w->id[i]);
+	if (is_crm)
+		patterns_put(w);
 	fputs(is_crm ? "\n" : "; do pcs resource delete $id || break; done\n", w->out);
 }
 
@@ -99,7 +111,7 @@ static void end(struct migrate_writer *w)
 typedef char *meaning(struct migrate_config *c, const struct migrate_item *i);
 
 /* A parameter, if the setting with this use needs one; returns whether it does */
-static bool setting_param(struct migrate_writer *w, struct migrate_primitive *p, const char *name,
+static bool setting_param(struct migrate_writer *w, struct layout_object *p, const char *name,
 			  enum migrate_use use, meaning *value_of)
 {
 	const struct migrate_item *i = migrate_find(w->c, use);
@@ -112,7 +124,7 @@ static bool setting_param(struct migrate_writer *w, struct migrate_primitive *p,
 	return true;
 }
 
-static void lock_param(struct migrate_writer *w, struct migrate_primitive *p)
+static void lock_param(struct migrate_writer *w, struct layout_object *p)
 {
 	if (!setting_param(w, p, "recovery_lock", MIGRATE_LOCK, migrate_lock))
 		migrate_comment(
@@ -120,14 +132,14 @@ static void lock_param(struct migrate_writer *w, struct migrate_primitive *p)
 		       "file system: it proves that the nodes share that file system.");
 }
 
-static void log_params(struct migrate_writer *w, struct migrate_primitive *p)
+static void log_params(struct migrate_writer *w, struct layout_object *p)
 {
 	(void)setting_param(w, p, "log_level", MIGRATE_LOG_LEVEL, migrate_log_level);
 	if (!setting_param(w, p, "log_file", MIGRATE_LOG_FILE, migrate_log_file))
 		migrate_comment(w, "cotdb logs to syslog; for a file, add log_file=FILE.");
 }
 
-static void tunables_param(struct migrate_writer *w, struct migrate_primitive *p)
+static void tunables_param(struct migrate_writer *w, struct layout_object *p)
 {
 	char list[1024] = "";
 	size_t len = 0;
@@ -151,39 +163,31 @@ static void tunables_param(struct migrate_writer *w, struct migrate_primitive *p
 
 static void cotdb(struct migrate_writer *w)
 {
-	struct migrate_primitive p = {
-		.id = "p_cotdb",
-		.agent = "ocf:cotdb:cotdbd",
-		.crm_op = "op start timeout=60s interval=0s op stop timeout=60s interval=0s \\\n"
-			  "    op monitor interval=10s timeout=20s on-fail=fence",
-		.pcs_op = "op start timeout=60s stop timeout=60s \\\n"
-			  "    monitor interval=10s timeout=20s on-fail=fence",
-		.meta = "failure-timeout=30s",
-	};
 	const struct migrate_item *socket = migrate_find(w->c, MIGRATE_SOCKET);
-	const char *fs = w->wish->filesystem;
+	struct layout_wish wish = {
+		.filesystems = w->wish->filesystems,
+		.n_filesystems = w->carried.has_constraints ? 0 : w->wish->n_filesystems,
+		.clone_max = w->carried.clone_max,
+	};
+	struct layout_plan plan = { .n = 0 };
+	struct layout_object *p;
 
+	layout_cotdb(&plan, &wish);
+	p = layout_find(&plan, LAYOUT_COTDB);
 	migrate_comment(w, "---- the daemon");
 	migrate_explain(w, MIGRATE_COTDB);
-	lock_param(w, &p);
-	log_params(w, &p);
-	tunables_param(w, &p);
+	lock_param(w, p);
+	log_params(w, p);
+	tunables_param(w, p);
 	if (socket != NULL && *socket->value == '/')
-		migrate_param(w, &p, socket, "socket", socket->value);
+		migrate_param(w, p, socket, "socket", socket->value);
 	if (w->carried.service_addresses != NULL)
-		migrate_param(w, &p, NULL, "service_addresses", w->carried.service_addresses);
-	migrate_write_primitive(w, &p);
-	migrate_write_clone(w, "c_cotdb", p.id, "interleave=true");
-	if (w->carried.has_constraints)
-		return;
-	if (fs == NULL) {
+		migrate_param(w, p, NULL, "service_addresses", w->carried.service_addresses);
+	migrate_write_plan(w, &plan);
+	if (!w->carried.has_constraints && wish.n_filesystems == 0)
 		migrate_comment(
 		    w, "The clone that mounts the cluster file system must start first: cotdb "
 		       "migrate --filesystem=CLONE adds the order and the colocation.");
-		return;
-	}
-	migrate_write_order(w, "o_fs_cotdb", "Mandatory", fs, "c_cotdb");
-	migrate_write_colocation(w, "l_cotdb_fs", "c_cotdb", fs);
 }
 
 /* ---- smbd ---- */
@@ -214,44 +218,29 @@ static bool is_managed(const struct migrate_config *c, enum migrate_use use, con
 static void smbd(struct migrate_writer *w)
 {
 	uint32_t seconds = 0;
-	char crm_op[256], pcs_op[256];
-	struct migrate_primitive p = {
-		.id = "p_smbd",
-		.agent = "ocf:cotdb:smbd",
-		.crm_op = crm_op,
-		.pcs_op = pcs_op,
-		.meta = "failure-timeout=30s",
-	};
+	struct layout_wish wish = { .is_smbd_stopped = true, .clone_max = w->carried.clone_max };
+	struct layout_plan plan = { .n = 0 };
+	struct layout_object *p;
 
-	if (!migrate_tunable(migrate_find(w->c, MIGRATE_INTERVAL), &seconds) || seconds < 1 ||
-	    seconds > 3600)
-		seconds = 10;
-	(void)snprintf(crm_op, sizeof(crm_op),
-		       "op start timeout=60s interval=0s op stop timeout=60s interval=0s \\\n"
-		       "    op monitor interval=%us timeout=30s",
-		       seconds);
-	(void)snprintf(pcs_op, sizeof(pcs_op),
-		       "op start timeout=60s stop timeout=60s \\\n"
-		       "    monitor interval=%us timeout=30s",
-		       seconds);
+	if (migrate_tunable(migrate_find(w->c, MIGRATE_INTERVAL), &seconds) && seconds <= 3600)
+		wish.smbd_monitor_s = seconds;
+	layout_smbd(&plan, &wish);
+	p = layout_find(&plan, LAYOUT_SMBD);
 	migrate_comment(w, "---- smbd");
 	migrate_explain(w, MIGRATE_SMBD);
 	if (!w->carried.has_smbd && !is_managed(w->c, MIGRATE_SAMBA, "samba"))
 		migrate_comment(w, "ctdbd does not seem to have started smbd: disable whatever "
 				   "did, because Pacemaker starts it now.");
 	if (w->carried.has_winbindd || is_managed(w->c, MIGRATE_WINBIND, "winbind"))
-		migrate_param(w, &p, NULL, "winbindd", "true");
+		migrate_param(w, p, NULL, "winbindd", "true");
 	else
 		migrate_comment(w, "ctdbd does not seem to have started winbindd: add "
 				   "winbindd=true if you need it.");
-	(void)setting_param(w, &p, "port", MIGRATE_PORT, migrate_port);
+	(void)setting_param(w, p, "port", MIGRATE_PORT, migrate_port);
 	if (w->carried.smb_conf != NULL)
-		migrate_param(w, &p, NULL, "config", w->carried.smb_conf);
+		migrate_param(w, p, NULL, "config", w->carried.smb_conf);
 	migrate_comment(w, "It stays stopped until the databases are imported.");
-	migrate_write_primitive(w, &p);
-	migrate_write_clone(w, "c_smbd", p.id, "interleave=true target-role=Stopped");
-	migrate_write_order(w, "o_cotdb_smbd", "Mandatory", "c_cotdb", "c_smbd");
-	migrate_write_colocation(w, "l_smbd_cotdb", "c_smbd", "c_cotdb");
+	migrate_write_plan(w, &plan);
 }
 
 /* ---- nmbd ---- */
@@ -282,26 +271,16 @@ static void nmbd(struct migrate_writer *w)
 			   : w->carried.nmbd_service != NULL	      ? w->carried.nmbd_service
 								      : nmbd_service();
 	char agent[128];
-	/* Pacemaker's own times for services of systemd */
-	struct migrate_primitive p = {
-		.id = "p_nmbd",
-		.agent = agent,
-		.crm_op = "op start timeout=100s interval=0s op stop timeout=100s interval=0s \\\n"
-			  "    op monitor interval=60s timeout=100s",
-		.pcs_op = "op start timeout=100s stop timeout=100s \\\n"
-			  "    monitor interval=60s timeout=100s",
-		.meta = "failure-timeout=30s",
-	};
+	struct layout_plan plan = { .n = 0 };
 
 	if (!migrate_has_nmbd(w)) {
 		migrate_comment(w, "ctdbd does not seem to have started nmbd: if clients need "
 				   "NetBIOS names, see ocf_cotdb_smbd(7).");
 		return;
 	}
-	if (w->carried.nmbd_agent != NULL) {
-		p.agent = w->carried.nmbd_agent;
-	} else if (name[strspn(name, plain)] != '\0' ||
-		   (size_t)snprintf(agent, sizeof(agent), "systemd:%s", name) >= sizeof(agent)) {
+	if (w->carried.nmbd_agent == NULL &&
+	    (name[strspn(name, plain)] != '\0' ||
+	     (size_t)snprintf(agent, sizeof(agent), "systemd:%s", name) >= sizeof(agent))) {
 		migrate_problem(w->c, service != NULL ? service->file : "ctdb_service_nmb",
 				service != NULL ? service->line : 0,
 				"'%.80s' is not a valid service name", name);
@@ -309,10 +288,9 @@ static void nmbd(struct migrate_writer *w)
 	}
 	migrate_comment(w,
 			"nmbd directs clients to its own node, so it runs only where smbd does.");
-	migrate_write_primitive(w, &p);
-	migrate_write_clone(w, "c_nmbd", p.id, "interleave=true");
-	migrate_write_order(w, "o_cotdb_nmbd", "Mandatory", "c_cotdb", "c_nmbd");
-	migrate_write_colocation(w, "l_nmbd_smbd", "c_nmbd", "c_smbd");
+	layout_nmbd(&plan, &(struct layout_wish){ .clone_max = w->carried.clone_max },
+		    w->carried.nmbd_agent != NULL ? w->carried.nmbd_agent : agent);
+	migrate_write_plan(w, &plan);
 }
 
 void migrate_write_settings(struct migrate_writer *w)
@@ -339,7 +317,7 @@ void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FI
 
 	head(&w);
 	migrate_write_settings(&w);
-	begin(&w);
+	layout_print_begin(out, wish->output);
 	migrate_write_resources(&w);
 	end(&w);
 	migrate_writer_free(&w);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* write.h: single commands and comments, for crmsh or for pcs */
+/* write.h: commands and comments, for crmsh or for pcs */
 #ifndef COTDB_MIGRATE_WRITE_H
 #define COTDB_MIGRATE_WRITE_H
 
@@ -23,6 +23,9 @@ struct migrate_writer {
 	size_t ids;
 	char **made; /* the ids of these, and of the clones and constraints */
 	size_t mades;
+	char **
+	    pattern; /* of the constraints that name no resource, and so are not deleted with one */
+	size_t patterns;
 	struct migrate_carried carried;
 };
 
@@ -37,25 +40,12 @@ bool migrate_has_nmbd(const struct migrate_writer *w);
 /* What an admin would not see as it is, and XML does not take */
 bool migrate_has_odd_characters(const char *text);
 
-struct migrate_primitive {
-	const char *id, *agent;
-	char *param[12]; /* NAME=VALUE, quoted already; freed when it is written */
-	size_t params;
-	const char *crm_op, *pcs_op, *meta;
-};
-
 /* Adds NAME=VALUE of a setting, or a problem if no command can take it. i NULL: the value is cotdb's own */
-void migrate_param(struct migrate_writer *w, struct migrate_primitive *p,
-		   const struct migrate_item *i, const char *name, const char *value);
+void migrate_param(struct migrate_writer *w, struct layout_object *p, const struct migrate_item *i,
+		   const char *name, const char *value);
 
-void migrate_write_primitive(struct migrate_writer *w, struct migrate_primitive *p);
-void migrate_write_clone(struct migrate_writer *w, const char *id, const char *primitive,
-			 const char *meta);
-/* first is started before then; kind: Mandatory or Optional */
-void migrate_write_order(struct migrate_writer *w, const char *id, const char *kind,
-			 const char *first, const char *then);
-void migrate_write_colocation(struct migrate_writer *w, const char *id, const char *resource,
-			      const char *with);
+/* Writes the objects, and leaves the plan empty */
+void migrate_write_plan(struct migrate_writer *w, struct layout_plan *plan);
 
 /* Lines of a comment; they are never parts of a command */
 void migrate_comment(struct migrate_writer *w, const char *format, ...)

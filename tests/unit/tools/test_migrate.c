@@ -278,8 +278,10 @@ static bool line_is_expected(const char *line)
 		/* and of pcs, where parameters have a line of their own */
 		"pcs -f \"$cib\" resource ", "pcs -f \"$cib\" constraint ",
 		"pcs -f \"$cib\" property ", "pcs cluster cib", "    pcs -f \"$cib\" constraint ",
-		"cib=$(mktemp) && trap ", "cp \"$cib\" ", "    monitor interval=",
-		"    recovery_lock=", "    'recovery_lock=", "    ip=", "    winbindd=true"
+		"cib=$(mktemp) && trap ", "cp \"$cib\" ", "    'smbd-p_smbd eq 1' ",
+		"    smbd-p_smbd eq 1", "    'cotdb-link-%0 eq down' ", "    cotdb-link-%0 eq down",
+		"    recovery_lock=", "    'recovery_lock=", "    nic=", "    'nic=",
+		"    winbindd=true"
 	};
 
 	if (*line == '\0')
@@ -324,7 +326,7 @@ static void test_any(void **state)
 		}
 		to = open_memstream(&out, &size);
 		assert_non_null(to);
-		wish.output = turn % 2 == 0 ? MIGRATE_CRM : MIGRATE_PCS;
+		wish.output = turn % 2 == 0 ? LAYOUT_CRM : LAYOUT_PCS;
 		migrate_write(&c, &wish, to);
 		assert_int_equal(fclose(to), 0);
 		written += c.problems == 0;
@@ -334,7 +336,7 @@ static void test_any(void **state)
 			if (!line_is_expected(line))
 				fail_msg("turn %d: '%s'", turn, line);
 		}
-		assert_int_equal(ends, wish.output == MIGRATE_CRM);
+		assert_int_equal(ends, wish.output == LAYOUT_CRM);
 		free(out);
 		migrate_config_free(&c);
 	}
