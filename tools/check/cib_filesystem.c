@@ -12,13 +12,14 @@
 #include <strings.h>
 #include "daemon/cib/cib_xml.h"
 #include "cib_filesystem.h"
+#include "tools/layout/layout.h"
 
 /* With their defaults, GlusterFS stalls for up to two periods of 42 s, and CephFS for about 70 s */
 #define STALL_MS 90000U
-#define PATIENCE "600s"
+#define PATIENCE LAYOUT_TEXT(LAYOUT_MOUNT_TIMEOUT_S) "s"
 /* Below 20, ocf:heartbeat:Filesystem looks only at the table of mounts, or at a block device (Filesystem_monitor()) */
 #define DEPTH	    "OCF_CHECK_LEVEL"
-#define DEPTH_WRITE "20"
+#define DEPTH_WRITE LAYOUT_TEXT(LAYOUT_MOUNT_CHECK_LEVEL)
 
 static const struct {
 	const char *name, *types, *modules[2];
@@ -129,9 +130,10 @@ void check_filesystem_resource(const struct check *c, const struct cib_primitive
 		cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0, "%s has none", shown(p->id));
 		cib_findings_cure(
 		    c->f,
-		    "crm configure monitor %s 20s:" PATIENCE "; with pcs: pcs resource op "
-		    "add %s monitor interval=20s timeout=" PATIENCE " " DEPTH "=" DEPTH_WRITE,
-		    cib_word(p->id).text, cib_word(p->id).text);
+		    "crm configure monitor %s %ds:" PATIENCE "; with pcs: pcs resource op "
+		    "add %s monitor interval=%ds timeout=" PATIENCE " " DEPTH "=" DEPTH_WRITE,
+		    cib_word(p->id).text, LAYOUT_MOUNT_MONITOR_S, cib_word(p->id).text,
+		    LAYOUT_MOUNT_MONITOR_S);
 	} else if (!is_tested) {
 		depth_report(c, p, first);
 	}

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <strings.h>
 #include "daemon/common/reclock_spec.h"
+#include "tools/layout/layout.h"
 
 #define START_MARGIN_MS 10000U /* processes, corosync, TDB files; the agent's own 3 s */
 #define STOP_MARGIN_MS	5000U
@@ -162,15 +163,17 @@ static void check_monitors(const struct check *c, const struct cib_primitive *p)
 	if (is_fenced)
 		cib_findings_cure(
 		    c->f,
-		    "crm configure monitor %s 10s:20s && crm configure set %s.monitor.on-fail "
-		    "fence; with pcs: pcs resource op add %s monitor interval=10s timeout=20s "
+		    "crm configure monitor %s %ds:%ds && crm configure set %s.monitor.on-fail "
+		    "fence; with pcs: pcs resource op add %s monitor interval=%ds timeout=%ds "
 		    "on-fail=fence",
-		    id.text, id.text, id.text);
+		    id.text, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S, id.text, id.text,
+		    LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
 	else
 		cib_findings_cure(c->f,
-				  "crm configure monitor %s 10s:30s; with pcs: pcs resource op add "
-				  "%s monitor interval=10s timeout=30s",
-				  id.text, id.text);
+				  "crm configure monitor %s %ds:%ds; with pcs: pcs resource op add "
+				  "%s monitor interval=%ds timeout=%ds",
+				  id.text, LAYOUT_MONITOR_S, LAYOUT_SMBD_TIMEOUT_S, id.text,
+				  LAYOUT_MONITOR_S, LAYOUT_SMBD_TIMEOUT_S);
 	/* That smbd ends is noticed by its agent's keeper */
 	if (!is_fenced && c->f->n > before)
 		c->f->list[before].severity = CIB_WARNING;
@@ -206,8 +209,9 @@ void check_start_retry(const struct check *c, const struct cib_primitive *p)
 		return;
 	cib_findings_add(c->f, CIB_RULE_START_RETRY, 0, "%s", shown(p->id));
 	cib_findings_cure(c->f,
-			  "crm resource meta %s set failure-timeout 30s; with pcs: "
-			  "pcs resource meta %s failure-timeout=30s",
+			  "crm resource meta %s set failure-timeout " LAYOUT_FAILURE_TIMEOUT
+			  "; with pcs: "
+			  "pcs resource meta %s failure-timeout=" LAYOUT_FAILURE_TIMEOUT,
 			  cib_word(p->id).text, cib_word(p->id).text);
 }
 
