@@ -9,8 +9,8 @@
 
 #define PREFIX "p_ip"
 
-/* Pacemaker keeps each of a set with a negative score away from all before it. The time that its scheduler takes doubles
- * with each member (2.1.5: a second for 20), so many addresses make several sets. */
+/* Pacemaker keeps each of a set with a negative score away from all before it. The time that its scheduler takes
+ * doubles with each member (2.1.5: a second for 20), so many addresses make several sets. */
 #define APART_MOST  12
 #define APART_SCORE "-100"
 

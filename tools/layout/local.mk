@@ -9,3 +9,11 @@ liblayout_a_SOURCES = \
 	tools/layout/print.c \
 	tools/layout/samba.c \
 	tools/layout/xml.c
+
+# prints the files of doc/examples
+noinst_PROGRAMS += layout-example
+layout_example_SOURCES = tools/layout/example_main.c
+layout_example_LDADD = liblayout.a libtools.a libcotdb-cib.a libcommon.a libcotdb-base.a $(libcotdb_cib_libs)
+.PHONY: examples
+examples: layout-example$(EXEEXT)
+	for file in $(dist_example_DATA); do ./layout-example "$${file##*/}" >"$(srcdir)/$$file" || exit; done

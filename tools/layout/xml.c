@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* xml.c: a plan as elements of Pacemaker's configuration (layout.h). The ids of inner elements are as crmsh makes them. */
+/* xml.c: a plan as elements of Pacemaker's configuration (layout.h) */
 #include "config.h"
 #include "plan.h"
 

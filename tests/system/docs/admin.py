@@ -166,8 +166,8 @@ def change_example(c, host, name):
     """As the example says for a filesystem without DLM, which a sandbox cannot have: its nodes share a folder."""
     path = c.path(host, "/tmp/" + name)
     text = base.read(path)
-    dlm = re.search(r"^(?:primitive|configure resource create) p_dlm .*?[^\\]\n", text, re.M | re.S).group()
-    policy = re.search(r"^.*property .*no-quorum-policy=freeze\n| \\\n\tno-quorum-policy=freeze", text, re.M).group()
+    dlm = re.search(r"^(?:primitive|pcs -f \S+ resource create) p_dlm .*?[^\\]\n", text, re.M | re.S).group()
+    policy = re.search(r"^.*property .*no-quorum-policy=freeze\n| \\\n +no-quorum-policy=freeze", text, re.M).group()
     for old, new in ((policy, ""), (dlm, ""), ("g_fs p_dlm p_fs", "g_fs p_fs"), NETWORK,
                      ("device=/dev/shared/files directory=/clusterfs fstype=gfs2",
                       f"device={smbd.STORE} directory=/clusterfs fstype=none options=bind")):

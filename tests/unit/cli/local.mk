@@ -12,3 +12,4 @@ TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migra
 TESTS += tests/unit/cli/migrate-agent tests/unit/cli/packaging
 TESTS += tests/unit/cli/command-lines tests/unit/cli/metrics tests/unit/cli/migrate-settings
 TESTS += tests/unit/cli/backups tests/unit/cli/names tests/unit/cli/top
+TESTS += tests/unit/cli/examples
