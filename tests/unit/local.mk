@@ -17,6 +17,10 @@ include tests/unit/cli/local.mk
 noinst_PROGRAMS += tests/unit/daemon/cib/cib_show
 tests_unit_daemon_cib_cib_show_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS)
 
+# what the test long-layout gives to Pacemaker's tools
+noinst_PROGRAMS += tests/unit/tools/layout_show
+tests_unit_tools_layout_show_LDADD = $(layout_example_LDADD)
+
 if HAVE_CMOCKA
 # The slowest begin first
 unit_tests = $(store_tests) $(files_tests) $(client_tests) $(transport_tests) $(core_tests)
@@ -82,6 +86,7 @@ unit_tests += tests/unit/tools/test_check_votes
 unit_tests += tests/unit/tools/test_content
 unit_tests += tests/unit/tools/test_events
 unit_tests += tests/unit/tools/test_health_rounds
+unit_tests += tests/unit/tools/test_layout
 unit_tests += tests/unit/tools/test_manual
 unit_tests += tests/unit/tools/test_migrate
 unit_tests += tests/unit/tools/test_report
