@@ -15,6 +15,8 @@
 %global libs %{name}-libs
 %endif
 
+%global timers cotdb-backup.timer cotdb-metrics.timer
+
 Name:           cotdb
 Version:        0.4.0~dev
 Release:        1%{?dist}
@@ -34,6 +36,7 @@ BuildRequires:  libtdb-devel >= 1.4.3
 BuildRequires:  libxml2-devel
 BuildRequires:  libzstd-devel >= 1.4.0
 BuildRequires:  resource-agents
+BuildRequires:  systemd-rpm-macros
 %if 0%{?suse_version}
 # libcorosync-devel on SLES 15, corosync-devel later
 BuildRequires:  pkgconfig(libcfg) >= 3.1.1
@@ -112,11 +115,31 @@ install -D -p -m 644 packaging/logrotate/cotdb %{buildroot}%{_sysconfdir}/logrot
 %check
 %make_build check
 
+%if 0%{?suse_version}
+%pre
+%{?service_add_pre:%service_add_pre %{timers}}
+:
+%endif
+
+%post
+%if 0%{?suse_version}
+%{?service_add_post:%service_add_post %{timers}}
+%else
+%{?systemd_post:%systemd_post %{timers}}
+%endif
+:
+
 %preun
 # fails, so that nothing is removed, while the daemon runs
 if [ "$1" -eq 0 ]; then
-    %{_libexecdir}/cotdb/before-removal
+    %{_libexecdir}/cotdb/before-removal || exit
 fi
+%if 0%{?suse_version}
+%{?service_del_preun:%service_del_preun %{timers}}
+%else
+%{?systemd_preun:%systemd_preun %{timers}}
+%endif
+:
 
 # After the transaction, which may bring the system's policy, too
 %posttrans
@@ -133,6 +156,11 @@ fi
 :
 
 %postun
+%if 0%{?suse_version}
+%{?service_del_postun:%service_del_postun %{timers}}
+%else
+%{?systemd_postun:%systemd_postun %{timers}}
+%endif
 if [ "$1" -eq 0 ] && [ -e %{_sysconfdir}/selinux/config ] && command -v semodule >/dev/null; then
     if semodule -n -X 200 -r cotdb 2>/dev/null && selinuxenabled; then
         load_policy && restorecon -Ri /run/cotdb %{_localstatedir}/lib/cotdb
