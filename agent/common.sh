@@ -1,12 +1,10 @@
 # shellcheck shell=sh
-# Pacemaker keeps 128 bytes of a reason: a longer one loses its middle here, and no character half. The
-# programs' own sentences fit.
+# Pacemaker cuts a reason off after 128 bytes, wherever that is (lib/exit_reason.h)
 exit_reason() {
-	reason=$(printf '%s' "$1" | LC_ALL=C sed -E '/^.{129}/{
-		s/^(.{50}).*(.{74})$/\1..\2/
-		s/[\xC0-\xFF][\x80-\xBF]*\.\.[\x80-\xBF]*/../
-		s/\.\.[\x80-\xBF]+/../
-	}')
+	reason=$1
+	if [ "$(printf '%s' "$1" | wc -c)" -gt 128 ]; then
+		reason=$("$COTDB" supervisor fit -- "$1" 2>/dev/null) || reason=$1
+	fi
 	ocf_exit_reason "$reason"
 }
 

@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define WORD_MIN 24U /* a word that is not longer is left whole */
+#define WORD_MIN 26U /* a word that is not longer is left whole */
+#define MORE	 " ..."
 
 static const char *const short_texts[REASON_COUNT] = {
 #define SHORT(id, text) [REASON_##id] = text,
@@ -14,7 +15,7 @@ static const char *const short_texts[REASON_COUNT] = {
 #undef SHORT
 };
 
-/* Takes so many bytes, and two more for dots, out of the middle of a part of the text; the end of it
+/* Takes so many bytes, and two more for dots, out of the middle of a word; the end of it
  * keeps more, as that of a path tells more. No character of UTF-8 is cut in two. */
 static void cut_middle(char *text, size_t begin, size_t len, size_t excess)
 {
@@ -44,20 +45,42 @@ static size_t longest_word(const char *text, size_t *begin)
 	return longest;
 }
 
+/* Drops the end that would not fit even if all long words were abbreviated */
+static void cut_end(char *text, size_t max)
+{
+	size_t least = 0, clause_end = 0, word_end = 0;
+
+	for (size_t at = 0;; at++, least++) {
+		size_t len = strcspn(text + at, " ");
+
+		least += len < WORD_MIN ? len : WORD_MIN;
+		at += len;
+		if (least > max)
+			break;
+		if (text[at] == '\0')
+			return;
+		if (len > 0 && text[at - 1] == ';')
+			clause_end = at - 1;
+		if (len > 0 && text[at - 1] == ':') /* details follow, which are worth a part */
+			clause_end = 0;
+		if (least + strlen(MORE) <= max && strlen(text + at) >= strlen(MORE))
+			word_end = at;
+	}
+	if (clause_end > 0 || word_end == 0)
+		text[clause_end] = '\0';
+	else
+		memcpy(text + word_end, MORE, sizeof(MORE));
+}
+
 void exit_reason_fit(char *text, size_t max)
 {
 	size_t len, begin = 0;
 
+	cut_end(text, max);
 	while ((len = strlen(text)) > max) {
-		size_t excess = len - max, word = longest_word(text, &begin);
+		size_t word = longest_word(text, &begin), excess = len - max;
 
-		if (word <= WORD_MIN + 2) {
-			cut_middle(text, 0, len, excess);
-			return;
-		}
-		if (excess > word - WORD_MIN - 2)
-			excess = word - WORD_MIN - 2;
-		cut_middle(text, begin, word, excess);
+		cut_middle(text, begin, word, excess < word - WORD_MIN ? excess : word - WORD_MIN);
 	}
 }
 
@@ -65,18 +88,18 @@ void exit_reason_of(enum reason reason, const char *sentence, char *text, size_t
 {
 	const struct reason_row *row = reason_row(reason);
 	const char *brief = short_texts[reason] != NULL ? short_texts[reason] : row->text;
-	size_t len = strlen(row->text);
+	size_t len = strlen(row->text), max = size <= EXIT_REASON_MAX ? size - 1 : EXIT_REASON_MAX;
 	bool has_details =
 	    strncmp(sentence, row->text, len) == 0 && strncmp(sentence + len, ": ", 2) == 0;
-	char details[1024];
+	char part[1024];
 
-	if (strlen(sentence) <= EXIT_REASON_MAX ||
-	    (!has_details && strcmp(sentence, row->text) != 0)) {
-		(void)snprintf(text, size, "%s", sentence);
-		exit_reason_fit(text, EXIT_REASON_MAX);
+	if (strlen(sentence) <= max || (!has_details && strcmp(sentence, row->text) != 0)) {
+		(void)snprintf(part, sizeof(part), "%s", sentence);
+		exit_reason_fit(part, max);
+		(void)snprintf(text, size, "%s", part);
 		return;
 	}
-	(void)snprintf(details, sizeof(details), "%s", has_details ? sentence + len + 2 : "");
-	exit_reason_fit(details, EXIT_REASON_MAX - 2 - strlen(brief));
-	(void)snprintf(text, size, "%s%s%s", details, has_details ? ": " : "", brief);
+	(void)snprintf(part, sizeof(part), "%s", has_details ? sentence + len + 2 : "");
+	exit_reason_fit(part, max - 2 - strlen(brief));
+	(void)snprintf(text, size, "%s%s%s", part, part[0] != '\0' ? ": " : "", brief);
 }

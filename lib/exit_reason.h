@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * exit_reason.h: the sentence that an agent gives for a failure. Pacemaker keeps 128 bytes of it
- * (EXIT_REASON_MAX_LEN, lib/services/services_linux.c), so a longer one is made to fit here: what
- * it is about comes first and what to do last, and only long values lose their middle.
+ * (EXIT_REASON_MAX_LEN, lib/services/services_linux.c), so a longer one is made to fit here.
  */
 #ifndef COTDB_EXIT_REASON_H
 #define COTDB_EXIT_REASON_H
@@ -11,13 +10,15 @@
 #include "reason.h"
 
 #define EXIT_REASON_MAX 128U /* bytes, without the NUL */
+/* Of `cotdb supervisor wait`: smbd's agent puts these words before it */
+#define EXIT_REASON_OF_WAIT (EXIT_REASON_MAX - (sizeof("waiting for cotdbd: ") - 1))
 
-/* Makes a sentence fit into max bytes, without the NUL: the longest words lose their middle, and if
- * that is not enough the sentence does */
+/* Makes a sentence fit into max bytes, without the NUL. Long values, such as paths, are abbreviated. If that is not
+ * enough, it ends early: before a semicolon, or else after a word, with " ...". */
 void exit_reason_fit(char *text, size_t max);
 
-/* What the daemon says: the reason's sentence, or that with details behind a colon. text: at least
- * EXIT_REASON_MAX + 1 bytes */
+/* What the daemon says: the reason's sentence, or that with details behind a colon. If that is too long, the details
+ * come first, and then the whole of a short sentence. size: more than EXIT_REASON_OF_WAIT */
 void exit_reason_of(enum reason reason, const char *sentence, char *text, size_t size);
 
 #endif

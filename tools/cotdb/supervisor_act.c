@@ -11,6 +11,10 @@
  * In a cold start what Pacemaker has to do is to start the others. Starts that gave up, here now and
  * there then, would never meet: so the start has succeeded then, and the daemon waits for them.
  *
+ * Pacemaker lists a degraded monitor among the failed actions until an admin cleans up: it has no fail count, and only
+ * that expires (check_operation_expiry() of its scheduler). A cleanup by the agent would be followed by a probe,
+ * which costs the resource its reload. So a monitor succeeds during the waits that a healthy cluster has, too.
+ *
  * A stop has succeeded only when the supervisor itself said so and is gone: its last answer has the
  * reason (retire-failed among them), and its end frees the lock. One that ends without an answer
  * may have left databases that clients still write to, so that is a failure, and the node is
@@ -34,6 +38,7 @@
 #include "lib/exit_reason.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
+#include "lib/status/field.h"
 #include "tools/common/clean.h"
 #include "tools/common/json_print.h"
 #include "daemon/common/supervisor_ask.h"
@@ -43,6 +48,7 @@
 #define SLICE_MS    500U /* one wait request: so often is the reason looked at */
 #define SETTLE_MS   50	 /* between two tries to reach a daemon that is just starting or ending */
 #define ASK_MS	    5000U
+#define ORDINARY_MS 60000U /* Pacemaker's default for stonith-timeout */
 
 static unsigned int left_ms(uint64_t deadline_ms, unsigned int at_most_ms)
 {
@@ -76,6 +82,32 @@ static enum waits_for reason_waits_for(enum reason reason)
 		return WAITS_FOR_PACEMAKER;
 	default:
 		return WAITS_FOR_OTHERS;
+	}
+}
+
+static bool reason_is_cold(enum reason reason)
+{
+	return reason == REASON_COLD_START || reason == REASON_FIRST_START;
+}
+
+/* Whether that is part of starting, stopping or losing a node. Machines may be switched on hours apart. */
+static bool wait_is_ordinary(enum reason reason, uint64_t since_ms)
+{
+	switch (reason) {
+	case REASON_STARTING:
+	case REASON_JOINING:
+	case REASON_STATE_MISSING:
+	case REASON_NO_QUORUM:
+	case REASON_RING_CHANGING:
+	case REASON_FENCING_PENDING:
+	case REASON_LINK_PENDING:
+	case REASON_LOCK_PENDING:
+	case REASON_LOCK_BUSY:
+	case REASON_ADMISSION_PENDING:
+	case REASON_NO_PACEMAKER:
+		return since_ms < ORDINARY_MS;
+	default:
+		return reason_is_cold(reason);
 	}
 }
 
@@ -121,10 +153,22 @@ static int say(const struct supervisor_act *act, int code, const char *text)
 /* What the daemon answers */
 static int say_answer(const struct supervisor_act *act, int code, const struct supervisor_answer *a)
 {
-	char text[sizeof(a->text)];
+	char text[EXIT_REASON_MAX + 1];
 
 	if (act->is_json)
 		return say(act, code, a->text);
+	exit_reason_of(a->reason, a->text, text, sizeof(text));
+	return say(act, code, text);
+}
+
+/* The same at the end of a start, or of a wait, which leaves room for the words of smbd's agent */
+static int say_result(const struct supervisor_act *act, bool is_start, int code,
+		      const struct supervisor_answer *a)
+{
+	char text[EXIT_REASON_OF_WAIT + 1];
+
+	if (act->is_json || is_start)
+		return say_answer(act, code, a);
 	exit_reason_of(a->reason, a->text, text, sizeof(text));
 	return say(act, code, text);
 }
@@ -151,7 +195,16 @@ static int failure_code(const struct supervisor_answer *a)
 	return a->ocf > 0 ? a->ocf : OCF_ERR_GENERIC;
 }
 
-static int act_status(const struct supervisor_act *act)
+static uint64_t since_ms_of(const char *text)
+{
+	struct json_object *answer = json_tokener_parse(text);
+	uint64_t since_ms = field_number(answer, "since_ms", UINT64_MAX);
+
+	json_object_put(answer);
+	return since_ms;
+}
+
+static int act_status(const struct supervisor_act *act, bool is_monitor)
 {
 	char text[SUPERVISOR_ANSWER_SIZE];
 	struct supervisor_answer a;
@@ -171,7 +224,8 @@ static int act_status(const struct supervisor_act *act)
 		return OCF_SUCCESS;
 	case SUPERVISOR_DEGRADED:
 	case SUPERVISOR_STARTING:
-		return OCF_DEGRADED;
+		return is_monitor && wait_is_ordinary(a.reason, since_ms_of(text)) ? OCF_SUCCESS
+										   : OCF_DEGRADED;
 	case SUPERVISOR_STOPPING:
 	case SUPERVISOR_FAILED:
 		break;
@@ -186,6 +240,19 @@ struct started {
 	int err; /* what it writes to its standard error: a file in memory */
 };
 
+/* Of "cotdbd: REASON: DETAILS" the details say more */
+static void reason_drop(char *text)
+{
+	for (unsigned int i = 0; i < REASON_COUNT && strlen(text) > EXIT_REASON_MAX; i++) {
+		const char *sentence = reason_row((enum reason)i)->text;
+		char *at = strstr(text, sentence),
+		     *rest = at != NULL ? at + strlen(sentence) : NULL;
+
+		if (rest != NULL && strncmp(rest, ": ", 2) == 0)
+			memmove(at, rest + 2, strlen(rest + 2) + 1);
+	}
+}
+
 /* The daemon has ended by itself: its last words, and its exit code, which is OCF's */
 static int say_ended(const struct supervisor_act *act, const struct started *s, int status)
 {
@@ -196,6 +263,8 @@ static int say_ended(const struct supervisor_act *act, const struct started *s, 
 	text[len] = '\0';
 	while (len > 0 && text[len - 1] == '\n')
 		text[--len] = '\0';
+	if (!act->is_json)
+		reason_drop(text);
 	if (len == 0 && WIFSIGNALED(status))
 		(void)snprintf(text, sizeof(text), "cotdbd was killed by signal %d",
 			       WTERMSIG(status));
@@ -210,9 +279,8 @@ static int say_ended(const struct supervisor_act *act, const struct started *s, 
 static int say_waited(const struct supervisor_act *act, bool is_start,
 		      const struct supervisor_answer *a)
 {
-	bool is_cold = a->reason == REASON_COLD_START || a->reason == REASON_FIRST_START;
-
-	return say_answer(act, is_start && is_cold ? OCF_SUCCESS : failure_code(a), a);
+	return say_result(act, is_start,
+			  is_start && reason_is_cold(a->reason) ? OCF_SUCCESS : failure_code(a), a);
 }
 
 static int act_wait(const struct supervisor_act *act, struct started *s, bool is_start)
@@ -235,7 +303,7 @@ static int act_wait(const struct supervisor_act *act, struct started *s, bool is
 		if (error == 0 && a.state == SUPERVISOR_ACTIVE)
 			return say(act, OCF_SUCCESS, a.text);
 		if (error == 0 && (a.is_final || a.state == SUPERVISOR_FAILED))
-			return say_answer(act, failure_code(&a), &a);
+			return say_result(act, is_start, failure_code(&a), &a);
 		if (error != 0) {
 			bool is_gone = wait_gone(s->pidfd, left_ms(deadline_ms, SETTLE_MS));
 
@@ -446,12 +514,21 @@ static int act_link(const struct supervisor_act *act)
 	return say(act, OCF_SUCCESS, "the path points to the daemon's socket");
 }
 
+static int act_fit(const struct supervisor_act *act)
+{
+	if (act->options == NULL || act->options[0] == NULL || act->options[1] != NULL)
+		return say(act, OCF_ERR_ARGS, "fit takes one sentence");
+	return say(act, OCF_SUCCESS, act->options[0]);
+}
+
 int supervisor_act(const struct supervisor_act *act, const char *verb)
 {
 	struct started none = { .pidfd = -1, .err = -1 };
 
 	if (strcmp(verb, "status") == 0)
-		return act_status(act);
+		return act_status(act, false);
+	if (strcmp(verb, "monitor") == 0)
+		return act_status(act, true);
 	if (strcmp(verb, "start") == 0)
 		return act_start(act);
 	if (strcmp(verb, "wait") == 0)
@@ -464,6 +541,9 @@ int supervisor_act(const struct supervisor_act *act, const char *verb)
 		return act_validate(act);
 	if (strcmp(verb, "link") == 0)
 		return act_link(act);
+	if (strcmp(verb, "fit") == 0)
+		return act_fit(act);
 	return say(act, OCF_ERR_ARGS,
-		   "unknown action; use status, start, wait, stop, reload, validate or link");
+		   "unknown action; use status, monitor, start, wait, stop, reload, validate, link "
+		   "or fit");
 }

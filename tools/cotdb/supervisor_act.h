@@ -31,6 +31,7 @@ struct supervisor_act {
 /*
  * status    how it is now: active 0, degraded or still starting 190, not running 7 (only when the
  *           run file's lock is free), else 1
+ * monitor   the same, but 0 while the daemon waits as it does in a healthy cluster
  * start     starts the daemon unless it runs, then as wait
  * wait      until active (0); ends at once with the OCF code of a reason that no waiting can cure,
  *           and soon when it waits for what only Pacemaker or an admin can do
@@ -40,6 +41,7 @@ struct supervisor_act {
  *           release has no reload, 7 if it does not run
  * validate  checks the options: 0 or 6
  * link      lets a path, the only option, lead to the daemon's socket if that is the default one
+ * fit       prints a sentence, the only option, as an exit reason (lib/exit_reason.h)
  * Another verb: 2.
  */
 int supervisor_act(const struct supervisor_act *act, const char *verb);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* exit_reason: whatever an agent says fits Pacemaker, with the names in front and the cure at the end */
+/* exit_reason: whatever an agent says fits Pacemaker, and no sentence is cut in the middle */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,55 +13,111 @@
 	"/srv/clusterfs/volumes/production/filesystems/of-the-cluster/locks/for-samba/"            \
 	"recovery-lock-of-cotdb.file"
 
-static const char *end_of(const char *text, size_t len)
+/* Details as the core writes them, and some that are longer than any reason may be */
+static const char *const details[] = {
+	"",
+	"fs20",
+	"missing: fs20 (off); the cluster is not new, see cotdb accept-loss",
+	"missing: fs20 (off), fs21 (standby); newer data may be there, see cotdb accept-loss",
+	"missing: fs20 (off); 2 of 3 nodes take part; requests=12 last_error=No route to host",
+	("missing: fs20 (off), fs21 (off), fs22 (off), fs23 (off), fs24 (off), fs25 (off), fs26 "
+	 "(off), fs27 (off)"),
+	("fs20 says: " LONG_PATH " cannot be used"),
+};
+#define DETAILS_N (sizeof(details) / sizeof(details[0]))
+
+static const char *const keeper_rows[] = {
+#define REASON(id, ocf, text) text,
+#include "agent/keeper/reason.def"
+#undef REASON
+};
+
+/* It fits, and has dots only in place of the path's middle, or behind a whole word */
+static void whole_expect(const char *text, size_t max)
 {
-	return text + (strlen(text) > len ? strlen(text) - len : 0);
+	char copy[1024], *rest = NULL;
+
+	if (strlen(text) > max)
+		fail_msg("too long: %s", text);
+	(void)snprintf(copy, sizeof(copy), "%s", text);
+	for (char *word = strtok_r(copy, " ", &rest); word != NULL;
+	     word = strtok_r(NULL, " ", &rest))
+		if (strstr(word, "..") != NULL && word[0] != '/' && strcmp(word, "...") != 0 &&
+		    strcmp(word, "...:") != 0)
+			fail_msg("cut in the middle: %s", text);
 }
 
-/* Every reason of the daemon, alone, with a node's name, and with more than fits */
+/* Every reason of the daemon, as the agents of cotdbd and of smbd report it */
 static void daemon_reasons(void **state)
 {
-	static const char *const details[] = { "", "fs20",
-					       "fs20 says: " LONG_PATH " cannot be used" };
-	char sentence[1024], text[1024], alone[1024];
+	static const size_t limits[] = { EXIT_REASON_MAX, EXIT_REASON_OF_WAIT };
+	char sentence[1024], text[EXIT_REASON_MAX + 1], longer[1024];
 
 	(void)state;
 	for (unsigned int r = 0; r < REASON_COUNT; r++) {
-		exit_reason_of((enum reason)r, reason_row(r)->text, alone, sizeof(alone));
-		if (strstr(alone, "..") != NULL)
-			fail_msg("%s has to be shorter: %s", reason_row(r)->name, alone);
-		for (size_t i = 0; i < 3; i++) {
-			(void)snprintf(sentence, sizeof(sentence), "%s%s%s", reason_row(r)->text,
-				       i > 0 ? ": " : "", details[i]);
-			exit_reason_of((enum reason)r, sentence, text, sizeof(text));
-			if (strlen(text) > EXIT_REASON_MAX ||
-			    (i > 0 && strstr(text, "fs20") == NULL))
+		const char *whole = reason_row(r)->text, *brief = whole;
+
+#define SHORT(id, text) brief = r == REASON_##id ? text : brief;
+#include "lib/exit_reason.def"
+#undef SHORT
+		if (strlen(brief) > 80)
+			fail_msg("%s needs a row in exit_reason.def", reason_row(r)->name);
+		for (size_t i = 0; i < 2 * DETAILS_N; i++) {
+			const char *detail = details[i / 2];
+
+			(void)snprintf(sentence, sizeof(sentence), "%s%s%s", whole,
+				       detail[0] != '\0' ? ": " : "", detail);
+			exit_reason_of((enum reason)r, sentence, text, limits[i % 2] + 1);
+			whole_expect(text, limits[i % 2]);
+			if ((strstr(text, whole) == NULL && strstr(text, brief) == NULL) ||
+			    (detail[0] != '\0' && strstr(text, "fs20") == NULL))
 				fail_msg("%s: %s", reason_row(r)->name, text);
-			/* what to do is there whatever stands in front */
-			if (strlen(sentence) > EXIT_REASON_MAX && strlen(alone) <= 80)
-				assert_string_equal(end_of(text, strlen(alone)), alone);
+
+			(void)snprintf(longer, sizeof(longer),
+				       "Samba is waiting for the cluster: %s", text);
+			exit_reason_fit(longer, EXIT_REASON_MAX);
+			whole_expect(longer, EXIT_REASON_MAX);
 		}
 	}
 }
 
-/* Every reason of the keeper, with the longest that may follow it */
 static void keeper_reasons(void **state)
 {
-	static const char *const row[] = {
-#define REASON(id, ocf, text) text,
-#include "agent/keeper/reason.def"
-#undef REASON
-	};
 	char text[1024];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(row) / sizeof(row[0]); i++) {
-		(void)snprintf(text, sizeof(text), "%s: smbd (process 4711) has %s", row[i],
-			       LONG_PATH);
-		exit_reason_fit(text, EXIT_REASON_MAX);
-		assert_true(strlen(text) <= EXIT_REASON_MAX);
-		assert_string_equal(end_of(text, 5), ".file");
-		assert_memory_equal(text, row[i], strlen(row[i]) < 20 ? strlen(row[i]) : 20);
+	for (size_t r = 0; r < sizeof(keeper_rows) / sizeof(keeper_rows[0]); r++)
+		for (size_t i = 1; i < DETAILS_N; i++) {
+			(void)snprintf(text, sizeof(text), "%s: %s", keeper_rows[r], details[i]);
+			exit_reason_fit(text, EXIT_REASON_MAX);
+			whole_expect(text, EXIT_REASON_MAX);
+			assert_memory_equal(text, keeper_rows[r], strlen(keeper_rows[r]));
+			assert_non_null(strstr(text, "fs20"));
+		}
+}
+
+static void what_gives_way(void **state)
+{
+	static const char *const cases[][2] = {
+		{ "no directory " LONG_PATH "; mount it",
+		  "no directory /srv/clu..ock-of-cotdb.file; mount it" },
+		{ "the first clause; the second clause; and the third one, which is too long",
+		  "the first clause; the second clause" },
+		{ "a sentence of many short words that has no semicolon in it",
+		  "a sentence of many short words that has no ..." },
+	};
+	char text[512];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		(void)snprintf(text, sizeof(text), "%s", cases[i][0]);
+		exit_reason_fit(text, 50);
+		assert_string_equal(text, cases[i][1]);
+		for (size_t max = 0; max < strlen(cases[i][0]); max++) {
+			(void)snprintf(text, sizeof(text), "%s", cases[i][0]);
+			exit_reason_fit(text, max);
+			whole_expect(text, max);
+		}
 	}
 }
 
@@ -100,6 +156,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(daemon_reasons),
 		cmocka_unit_test(keeper_reasons),
+		cmocka_unit_test(what_gives_way),
 		cmocka_unit_test(nothing_is_cut_in_two),
 	};
 

@@ -182,6 +182,39 @@ static void status_codes(void **state)
 	}
 }
 
+#define SINCE(reason, ms)                                                                          \
+	"{\"state\":\"degraded\",\"reason\":\"" reason "\",\"since_ms\":" ms ",\"pid\":%d}"
+
+/* Pacemaker would keep each of these among the failed actions */
+static void monitor_passes_ordinary_waits(void **state)
+{
+	static const struct {
+		const char *answer[3];
+		int code;
+	} cases[] = {
+		{ { SINCE("first-start", "86400000") }, OCF_SUCCESS },
+		{ { SINCE("cold-start", "86400000") }, OCF_SUCCESS },
+		{ { SINCE("ring-changing", "10") }, OCF_SUCCESS },
+		{ { SINCE("fencing-pending", "59999") }, OCF_SUCCESS },
+		{ { SINCE("fencing-pending", "60000") }, OCF_DEGRADED },
+		{ { SINCE("fencing-failed", "0") }, OCF_DEGRADED },
+		{ { SINCE("engine-restarting", "0") }, OCF_DEGRADED },
+		{ { SINCE("no-space", "0") }, OCF_DEGRADED },
+		{ { SINCE("of-a-later-release", "0") }, OCF_DEGRADED },
+		{ { STARTING }, OCF_DEGRADED }, /* for an unknown time */
+		{ { ANSWER("failed", "retire-failed", "true", "1") }, OCF_ERR_GENERIC },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		pid_t pid = start_player(cases[i].answer);
+
+		assert_int_equal(act("monitor", 2000, NULL, NULL), cases[i].code);
+		end_player(pid);
+	}
+	assert_int_equal(act("monitor", 2000, NULL, NULL), OCF_NOT_RUNNING);
+}
+
 /* The lock is held but nobody answers: that is an error, never "not running" */
 static void hanging_supervisor(void **state)
 {
@@ -354,6 +387,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_daemon),
 		cmocka_unit_test(status_codes),
+		cmocka_unit_test(monitor_passes_ordinary_waits),
 		cmocka_unit_test(hanging_supervisor),
 		cmocka_unit_test(wait_until_active),
 		cmocka_unit_test(wait_ends_with_its_time),
