@@ -11,6 +11,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_movable.c \
 	daemon/cib/cib_node.c \
 	daemon/cib/cib_operation.h \
+	daemon/cib/cib_passive.h \
 	daemon/cib/cib_places.c \
 	daemon/cib/cib_private.h \
 	daemon/cib/cib_read.c \

@@ -39,6 +39,7 @@ struct engine {
 	struct connections *connections;
 	struct events *events;
 	struct serving_facts facts; /* from cotdb-watch */
+	bool is_active_passive;	    /* by the CIB, smbd runs on one node at a time */
 	uint32_t pnn;
 	bool is_kept_off[CORE_MAX_NODES]; /* by pnn: the CIB never lets cotdb run there */
 	uint8_t standby[CORE_MAX_NODES];  /* by pnn: enum standby, as the CIB has it */

@@ -5,6 +5,7 @@
 
 #include <limits.h>
 #include <string.h>
+#include "daemon/cib/cib_passive.h"
 #include "daemon/common/serving.h"
 #include "daemon/samba/smb_conf.h"
 
@@ -35,5 +36,6 @@ void smbd_tell(struct pacemaker *p)
 	w = pacemaker_begin(p, IPC_SMBD);
 	writer_u8(&w, (uint8_t)state);
 	writer_text(&w, path);
+	writer_u8(&w, cib_is_active_passive(cib));
 	pacemaker_send(&w);
 }

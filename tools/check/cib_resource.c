@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "daemon/cib/cib_passive.h"
 #include "daemon/common/reclock_spec.h"
 #include "tools/layout/layout.h"
 
@@ -322,6 +323,6 @@ void check_resource(const struct check *c, const struct cib_primitive *p)
 	check_clone(c, p);
 	check_operations(c, p);
 	if (check_is_known(c, p->id, "recovery_lock", lock) &&
-	    (lock.text == NULL || lock.text[0] == '\0'))
+	    (lock.text == NULL || lock.text[0] == '\0') && !cib_is_active_passive(c->cib))
 		cib_findings_add(c->f, CIB_RULE_NO_RECOVERY_LOCK, 0, "%s", shown(p->id));
 }

@@ -7,7 +7,7 @@
  *                                "is_voter": false, "is_standby": false, "is_banned": false, "is_in_maintenance": false,
  *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long),
  *                                                               "degraded": "why" (by its monitor) }
- *                                   (null: it is not configured, or never runs there) }, ... ],
+ *                                   (null: it is not configured, or not meant to run there) }, ... ],
  *                   "cotdb", "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ] } },
  *     or { "pacemaker_error": "why" }
  *     (RESOURCE: { "resource": "c_smbd", "is_disabled": false, "stopped_ms": 5000 (on all online nodes) })
@@ -48,6 +48,18 @@ static bool runs_winbindd(const struct cib_primitive *p)
 	       (cib_is_smbd(p) && cib_is_true(cib_param(p, "winbindd").text, false));
 }
 
+/* Active and passive: an smbd that is no clone runs on one node */
+static bool smbd_is_elsewhere(const struct cib *cib, const struct cib_node *node,
+			      const struct cib_primitive *p)
+{
+	if (!cib_is_smbd(p) || p->clone_id != NULL || cib_history(node, p).is_started)
+		return false;
+	for (size_t i = 0; i < cib->n_nodes; i++)
+		if (cib_history(&cib->nodes[i], p).is_started)
+			return true;
+	return false;
+}
+
 static json *service_json(const struct cib *cib, const struct cib_node *node,
 			  bool (*is_it)(const struct cib_primitive *p))
 {
@@ -56,7 +68,8 @@ static json *service_json(const struct cib *cib, const struct cib_node *node,
 		struct cib_history history;
 		json *to;
 
-		if (!is_it(p) || cib_keeps_off(cib, i, node->name))
+		if (!is_it(p) || cib_keeps_off(cib, i, node->name) ||
+		    smbd_is_elsewhere(cib, node, p))
 			continue;
 		history = cib_history(node, p);
 		to = json_object_new_object();

@@ -44,10 +44,12 @@ static void state_send(struct helper *h)
 int watch_smbd_packet(struct engine *e, struct cursor *c)
 {
 	struct watcher *watch = &e->helpers->watch;
+	uint8_t flag = 0;
 
 	if (cursor_u8(c, &watch->smbd) ||
 	    cursor_text(c, watch->config_path, sizeof(watch->config_path)))
 		return 1;
+	e->is_active_passive = cursor_u8(c, &flag) == 0 && flag != 0;
 	watch->cib_version++;
 	state_send(&watch->helper);
 	return 0;

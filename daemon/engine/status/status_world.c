@@ -111,7 +111,7 @@ json *status_warnings_json(struct engine *e)
 		json_object_array_add(
 		    list, json_object_new_string("allow_unfenced is on: lost nodes are treated as "
 						 "fenced, so records may be lost or duplicated"));
-	if (e->options->text[OPTION_recovery_lock][0] == '\0')
+	if (e->options->text[OPTION_recovery_lock][0] == '\0' && !e->is_active_passive)
 		json_object_array_add(
 		    list, json_object_new_string(
 			      "no recovery lock is configured: a node that does not share the "

@@ -38,9 +38,9 @@ CIB = f"""<cib><configuration><nodes><node id="1" uname="node1"/><node id="2" un
 
 
 @functools.lru_cache(maxsize=None)
-def facts(state):
+def facts(state, cib=None):
     with tempfile.TemporaryDirectory() as folder:
-        pathlib.Path(folder, "cib").write_text(CIB if state == "troubled" else CIB.replace(DEGRADED, ""))
+        pathlib.Path(folder, "cib").write_text(cib or (CIB if state == "troubled" else CIB.replace(DEGRADED, "")))
         return json.loads(subprocess.check_output([os.path.abspath("tests/unit/cli/facts"), state], cwd=folder))
 
 
