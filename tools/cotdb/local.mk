@@ -49,6 +49,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/db/restore_lost.c tools/cotdb/db/restore_lost.h \
 	tools/cotdb/db/restore_plan.c tools/cotdb/db/restore_plan.h \
 	tools/cotdb/db/restore_registry.c tools/cotdb/db/restore_rules.h \
+	tools/cotdb/db/samba_files.c tools/cotdb/db/samba_files.h \
 	tools/cotdb/db/snapshot.c tools/cotdb/db/snapshot.h \
 	tools/cotdb/db/source.c tools/cotdb/db/source.h \
 	tools/cotdb/events/ask_events.c tools/cotdb/events/ask_events.h \

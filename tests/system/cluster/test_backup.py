@@ -173,6 +173,36 @@ def earlier_backups_stay(c):
     assert c.sh(1, "stat -c %a /tmp/backups/cotdb /tmp/backups/cotdb/*") == "700\n600\n"
 
 
+def the_configuration_is_saved(c):
+    """With all that it includes; a restore leaves it alone, and its commands print it"""
+    saved = {"smb.conf": "[global]\n INC lude = /clusterfs/shares\ninclude = registry\n; include = /etc/passwd \\\n"
+                         "include = \\ \r\n /clusterfs/for.%m\ninclude = /clusterfs/none\ninclude = /clusterfs/fifo\n",
+             "shares": "[s]\npath = /s\ninclude = /etc/samba/smb.conf\nconfig file = /clusterfs/$(a b)*\x9b",
+             "for.pc1": "", "for.pc2": "comment = 2\n", "$(a b)*\x9b": "odd\0"}
+    for name, text in saved.items():
+        c.shared_file(name).write_bytes(text.encode())
+    c.sh(1, "mkfifo /clusterfs/fifo; mkdir -p /etc/samba; mv /clusterfs/smb.conf /etc/samba/")
+    answer = db(c, 1, "backup /tmp/c.tar")
+    assert [one["path"] for one in answer["not_saved"]] == ["/clusterfs/none", "/clusterfs/fifo"]
+    said = c.sh(1, "cotdb db backup /tmp/c.tar")
+    assert "saved /etc/samba/smb.conf" in said and "/clusterfs/none was NOT saved: No such file" in said
+    c.sh(1, "echo '[new]' >/etc/samba/smb.conf")
+    restored = c.sh(1, "cotdb db restore /tmp/c.tar")
+    assert c.sh(1, "cat /etc/samba/smb.conf") == "[new]\n" and "\x9b" not in said + restored
+    shown = {}
+    for one, command in zip(answer["configuration"], re.findall("cotdb db show .*", restored)):
+        c.sh(1, f"bash -c {shlex.quote(command)} >/clusterfs/out")
+        shown[os.path.basename(one["path"])] = c.shared_file("out").read_bytes().decode()
+    assert shown == saved
+
+    c.sh(1, "mkdir /tmp/many && cd /tmp/many && touch $(seq 1100) && truncate -s 3M /tmp/large && "
+            "printf 'include = /tmp/large\\ninclude = /tmp/many/%%m' >/etc/samba/smb.conf")
+    answer = db(c, 1, "backup /tmp/c.tar")
+    assert len(answer["configuration"]) == 999
+    assert [re.search("too (large|many)", one["why"])[1] for one in answer["not_saved"]] == ["large", "many"]
+    c.sh(1, "echo >/etc/samba/smb.conf")
+
+
 def at_terminal(c, command):
     """What it writes to one; a carriage return is a \\r"""
     c.sh(1, f"TERM=xterm script -qec {shlex.quote(command)} /dev/null >/clusterfs/screen")
@@ -253,8 +283,8 @@ def test_backup_and_restore(cluster):
     c.wait_active(1, 2)
     for step in (all_are_saved, standard_tools_read_it, nothing_changes_after_a_refusal,
                  nothing_changes_after_a_failure, parts_come_back, kinds_are_respected, earlier_backups_stay,
-                 progress_is_shown, offered_commands_can_be_pasted, root_is_asked_for, a_lost_database_is_a_failure,
-                 a_new_cluster_takes_it, a_bad_replica_is_no_source):
+                 the_configuration_is_saved, progress_is_shown, offered_commands_can_be_pasted, root_is_asked_for,
+                 a_lost_database_is_a_failure, a_new_cluster_takes_it, a_bad_replica_is_no_source):
         step(c)
 
 

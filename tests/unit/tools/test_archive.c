@@ -18,6 +18,7 @@ struct database {
 	size_t growth; /* of the first value, after each pass */
 	struct archive *archive;
 	struct archive_member *member;
+	const char *config; /* a file to add with it */
 };
 
 static int database_each(void *arg, backup_record_fn *record, void *record_arg)
@@ -58,6 +59,9 @@ static int archive_make(struct database *d, size_t n)
 
 	for (size_t i = 0; i < n; i++)
 		assert_int_equal(archive_add(&a, d[i].name), 0);
+	for (size_t i = 0; i < n; i++)
+		if (d[i].config != NULL)
+			assert_int_equal(archive_add_config(&a, d[i].config, "[share]\n", 8), 0);
 	assert_int_equal(archive_write_begin(&a), 0);
 	for (size_t i = 0; i < n && rc == 0; i++) {
 		d[i].archive = &a;
@@ -137,7 +141,7 @@ static void test_all_comes_back(void **state)
 static void test_any_change_is_refused(void **state)
 {
 	struct database d[] = { { .name = "a.tdb", .len = { 10, 20 }, .n = 2 },
-				{ .name = "b.tdb" } };
+				{ .name = "b.tdb", .config = "/etc/samba/smb.conf" } };
 	int fd = archive_make(d, 2);
 	off_t len = lseek(fd, 0, SEEK_END);
 

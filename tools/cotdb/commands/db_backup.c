@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * db_backup.c: cotdb db backup: all persistent databases in one file (db/archive.h).
+ * db_backup.c: cotdb db backup: all persistent databases, and smb.conf, in one file (db/archive.h).
  *
  * It is all or nothing. A file that lacked a database would look like a backup, and would in time push out the last
  * ones that have it. Each database is a snapshot of its own: Samba has no transaction that spans two.
+ *
+ * A configuration file that cannot be read is only reported. Samba runs without it too, and it may be on a filesystem
+ * that only another node has mounted.
  */
 #include "commands.h"
 
@@ -17,24 +20,30 @@
 #include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
+#include "daemon/samba/smb_conf.h"
+#include "lib/cotdb.h"
 #include "lib/json_add.h"
+#include "lib/protocol.h"
 #include "lib/status/field.h"
 #include "tools/common/clean.h"
 #include "tools/common/progress.h"
 #include "tools/common/text_list.h"
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/db/backup_target.h"
+#include "tools/cotdb/db/samba_files.h"
 #include "tools/cotdb/db/snapshot.h"
 #include "tools/cotdb/db/source.h"
 #include "tools/cotdb/output/table.h"
 
-#define KEEP_MAX 100000U
+#define KEEP_MAX  100000U
+#define CONFIG_MS 10000U
 
 struct run {
 	struct tool *t;
 	json *status, *removed;
 	struct backup_target target;
 	struct archive archive, verified;
+	struct samba_files configs;
 	char **name; /* of the databases */
 	size_t name_n;
 };
@@ -116,6 +125,55 @@ static int databases_find(struct run *r)
 	return 0;
 }
 
+/* ---- Samba's configuration ---- */
+
+/* What the node publishes has the parameter config of smbd's resource. The caller's to put; NULL: no answer. */
+static json *serving_ask(struct tool *t)
+{
+	struct cotdb_control question = { .opcode = COTDB_CONTROL_SERVING };
+	struct cotdb_reply reply;
+	struct cotdb *h = NULL;
+	json *serving = NULL;
+
+	if (ask_connect(t, &h) != 0)
+		return NULL;
+	question.pnn = cotdb_pnn(h);
+	if (cotdb_control(h, &question, &reply) == 0 && reply.len_bytes > 0) {
+		char *text = text_format("%.*s", (int)reply.len_bytes, (const char *)reply.data);
+
+		serving = json_tokener_parse(text);
+		free(text);
+	}
+	cotdb_close(h);
+	return serving;
+}
+
+static void configs_read(struct run *r)
+{
+	json *serving = serving_ask(r->t);
+	unsigned int half_ms = tool_left_ms(r->t) / 2;
+
+	samba_files_read(&r->configs, field_text(serving, "config.path", SMB_CONF_PATH),
+			 half_ms < CONFIG_MS ? half_ms : CONFIG_MS);
+	json_object_put(serving);
+}
+
+static json *unsaved_json(const struct samba_files *configs)
+{
+	json *list = json_object_new_array();
+
+	for (size_t i = 0; i < configs->n; i++) {
+		json *one = configs->file[i].why != NULL ? json_object_new_object() : NULL;
+
+		if (one == NULL)
+			continue;
+		add_text(one, "path", configs->file[i].path);
+		add_text(one, "why", configs->file[i].why);
+		json_object_array_add(list, one);
+	}
+	return list;
+}
+
 /* ---- writing ---- */
 
 static int write_fail(struct run *r, int error)
@@ -193,6 +251,11 @@ static int databases_write(struct run *r)
 	a->fd = r->target.fd;
 	for (size_t i = 0; i < r->name_n && rc == 0; i++)
 		rc = archive_add(a, r->name[i]);
+	for (size_t i = 0; i < r->configs.n && rc == 0; i++) {
+		const struct samba_file *f = &r->configs.file[i];
+
+		rc = f->why == NULL ? archive_add_config(a, f->path, f->data, f->len_bytes) : 0;
+	}
 	if (rc == 0)
 		rc = archive_write_begin(a);
 	for (size_t i = 0; i < a->n && rc == 0; i++) {
@@ -234,6 +297,7 @@ static int backup_print_json(const struct run *r, uint64_t bytes)
 		json_object_array_add(list, one);
 	}
 	json_object_object_add(answer, "databases", list);
+	json_object_object_add(answer, "not_saved", unsaved_json(&r->configs));
 	json_object_object_add(answer, "removed", json_object_get(r->removed));
 	return tool_print_json(r->t, answer, TOOL_EXIT_OK);
 }
@@ -256,6 +320,13 @@ static int backup_print(const struct run *r)
 		table_addf(&table, "%" PRIu64, r->verified.member[i].len_bytes);
 	}
 	table_print(&table, stdout, "");
+	for (const struct samba_file *f = r->configs.file; f < r->configs.file + r->configs.n;
+	     f++) {
+		if (f->why == NULL)
+			print_line(stdout, "saved %s", f->path);
+		else
+			print_line(stdout, "%s was NOT saved: %s", f->path, f->why);
+	}
 	print_line(stdout, "%s is written and verified. It contains passwords and keys.",
 		   r->target.path);
 	for (size_t i = 0; i < json_object_array_length(r->removed); i++)
@@ -299,6 +370,8 @@ static int backup_run(struct run *r, size_t keep)
 		       field_text(r->status, "node.name", field_text(r->status, "node.pnn", "")));
 	code = databases_find(r);
 	if (code == 0)
+		configs_read(r); /* first: a child that hangs would keep the target open */
+	if (code == 0)
 		code = backup_target_open(&r->target, r->t, r->t->operands.word[0], r->archive.node,
 					  r->archive.time_s);
 	if (code == 0)
@@ -326,6 +399,7 @@ int command_db_backup(struct tool *t)
 	backup_target_close(&r.target);
 	archive_free(&r.archive);
 	archive_free(&r.verified);
+	samba_files_free(&r.configs);
 	text_list_free(r.name, r.name_n);
 	json_object_put(r.removed);
 	json_object_put(r.status);

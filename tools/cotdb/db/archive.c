@@ -4,6 +4,8 @@
  *
  * Another tar may have repacked the files, in any order and directory, and beside others. So the reader first lists
  * the archive, and then looks for each file by the last part of its name. No name in it is ever used as a path.
+ *
+ * Release 0.3 refuses an archive with other files. So Samba's configuration files are inside the manifest.
  */
 #include "archive.h"
 
@@ -25,6 +27,7 @@
 #define SUMS		   "B2SUMS"
 #define SUM_LINE_SIZE	   (2 * ARCHIVE_SUM_BYTES + ARCHIVE_FILE_SIZE + 3)
 #define PLAIN		   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
+#define BASE64		   sodium_base64_VARIANT_ORIGINAL
 #define NUMBER_MAX	   077777777777ULL /* of a length or time in a header */
 
 /* ---- what writer and reader both make ---- */
@@ -92,8 +95,34 @@ int archive_add(struct archive *a, const char *database)
 	return 0;
 }
 
+int archive_add_config(struct archive *a, const char *path, const void *data, size_t len_bytes)
+{
+	struct archive_config *c;
+
+	if (path[0] != '/' || strlen(path) >= sizeof(c->path))
+		return -EINVAL;
+	if (a->config_n == ARCHIVE_MAX_CONFIGS)
+		return -E2BIG;
+	c = realloc(a->config, (a->config_n + 1) * sizeof(*c));
+	if (c == NULL)
+		return -ENOMEM;
+	a->config = c;
+	c += a->config_n;
+	*c = (struct archive_config){ .data = calloc(len_bytes + 1, 1), .len_bytes = len_bytes };
+	if (c->data == NULL)
+		return -ENOMEM;
+	memcpy(c->path, path, strlen(path));
+	memcpy(c->data, data, len_bytes);
+	a->config_n++;
+	return 0;
+}
+
 void archive_free(struct archive *a)
 {
+	while (a->config_n > 0)
+		free(a->config[--a->config_n].data);
+	free(a->config);
+	a->config = NULL;
 	free(a->member);
 	a->member = NULL;
 	a->n = 0;
@@ -125,6 +154,28 @@ int archive_member_end(struct archive *a, struct archive_member *m)
 	return fd_write(a->fd, zeros, padding_bytes(m));
 }
 
+static json *configs_make(const struct archive *a)
+{
+	json *list = json_object_new_array();
+
+	for (size_t i = 0; i < a->config_n; i++) {
+		const struct archive_config *c = &a->config[i];
+		size_t size = sodium_base64_encoded_len(c->len_bytes, BASE64);
+		json *one = json_object_new_object();
+		char *text = malloc(size);
+
+		if (text == NULL)
+			abort();
+		add_text(one, "path", c->path);
+		add_text(
+		    one, "base64",
+		    sodium_bin2base64(text, size, (const uint8_t *)c->data, c->len_bytes, BASE64));
+		json_object_array_add(list, one);
+		free(text);
+	}
+	return list;
+}
+
 static json *manifest_make(const struct archive *a)
 {
 	json *manifest = json_object_new_object(), *list = json_object_new_array();
@@ -140,14 +191,17 @@ static json *manifest_make(const struct archive *a)
 		json_object_array_add(list, one);
 	}
 	json_object_object_add(manifest, "databases", list);
+	if (a->config_n > 0)
+		json_object_object_add(manifest, "configuration", configs_make(a));
 	return manifest;
 }
 
 int archive_write_begin(struct archive *a)
 {
 	json *manifest = manifest_make(a);
-	const char *text = json_object_to_json_string_ext(manifest, JSON_C_TO_STRING_SPACED |
-									JSON_C_TO_STRING_PRETTY);
+	const char *text = json_object_to_json_string_ext(
+	    manifest,
+	    JSON_C_TO_STRING_SPACED | JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE);
 	int rc = text != NULL && sodium_init() >= 0 ? 0 : -ENOMEM;
 
 	a->manifest = (struct archive_member){ .file = MANIFEST };
@@ -295,6 +349,26 @@ static int member_find(struct reader *r, struct archive_member *m)
 		      found == 0 ? "no" : "more than one", m->file);
 }
 
+static int configs_take(struct reader *r, json *manifest)
+{
+	for (size_t i = 0; i < field_count(manifest, "configuration"); i++) {
+		json *one = field_at(manifest, "configuration", i);
+		const char *text = field_text(one, "base64", "?");
+		size_t len = strlen(text);
+		uint8_t *data = malloc(len + 1);
+		int rc = data != NULL
+			     ? sodium_base642bin(data, len, text, len, NULL, &len, NULL, BASE64)
+			     : -ENOMEM;
+
+		if (rc == 0)
+			rc = archive_add_config(r->a, field_text(one, "path", ""), data, len);
+		free(data);
+		if (rc != 0)
+			return rc == -ENOMEM ? rc : refuse_damaged(r, &r->a->manifest);
+	}
+	return 0;
+}
+
 static int manifest_take(struct reader *r, json *manifest)
 {
 	struct archive *a = r->a;
@@ -313,7 +387,7 @@ static int manifest_take(struct reader *r, json *manifest)
 		if (rc != 0)
 			return rc == -ENOMEM ? rc : refuse_damaged(r, &a->manifest);
 	}
-	return 0;
+	return configs_take(r, manifest);
 }
 
 static int manifest_read(struct reader *r)

@@ -13,6 +13,7 @@
 #include "content.h"
 
 #define ARCHIVE_MAX_DATABASES 1024U
+#define ARCHIVE_MAX_CONFIGS   1000U
 #define ARCHIVE_FILE_SIZE     100U /* of a name in tar's header */
 /* BLAKE2b-512, as b2sum has it. Samba's transactions wait while a database is hashed, and libsodium's SHA-256 takes
  * several times as long. */
@@ -26,12 +27,20 @@ struct archive_member {
 	uint8_t sum[ARCHIVE_SUM_BYTES];
 };
 
+/* smb.conf, or a file that it includes */
+struct archive_config {
+	char path[CONTENT_NAME_SIZE];
+	char *data; /* with a NUL behind it */
+	size_t len_bytes;
+};
+
 struct archive {
 	int fd; /* borrowed */
 	uint64_t time_s;
 	char node[CONTENT_NAME_SIZE];
 	struct archive_member *member;
-	size_t n;
+	struct archive_config *config;
+	size_t n, config_n;
 
 	/* The reader's and writer's own */
 	struct archive_member manifest;
@@ -43,6 +52,8 @@ struct archive {
 /* To write one: set time_s and node, and archive_add() all databases. Then archive_write_begin(); for each member in
  * turn archive_member_begin(), _put() and _end(); and archive_write_end(). */
 int archive_add(struct archive *a, const char *database);
+/* Before archive_write_begin(). Copies the data. */
+int archive_add_config(struct archive *a, const char *path, const void *data, size_t len_bytes);
 int archive_write_begin(struct archive *a);
 int archive_member_begin(struct archive *a, struct archive_member *m, uint64_t len_bytes);
 int archive_member_put(struct archive *a, const void *p, size_t len);

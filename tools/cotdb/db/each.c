@@ -11,6 +11,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "array.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
@@ -110,6 +111,51 @@ static bool database_enter(struct each *e, size_t i)
 	if (e->is_chosen[i] && e->source.archive.n > 0)
 		db_source_select(&e->source, &e->source.archive.member[i]);
 	return e->is_chosen[i];
+}
+
+/* ---- Samba's configuration files ---- */
+
+/* They belong to each node, so what becomes of them is up to the admin */
+static void configs_print(const struct each *e)
+{
+	const struct archive *a = &e->source.archive;
+
+	if (a->config_n == 0 || e->args.only_n > 0)
+		return;
+	print_line(
+	    stdout,
+	    "Samba's configuration files in the backup were not %s. These commands print them:",
+	    e->action->failure);
+	for (size_t i = 0; i < a->config_n; i++)
+		print_line(stdout, "  cotdb db show %s --only %s", shell_path(e->source.path).text,
+			   shell_word(a->config[i].path).text);
+}
+
+/* The one that `cotdb db show --only PATH` names, or NULL */
+static struct archive_config *config_named(const struct each *e)
+{
+	const struct archive *a = &e->source.archive;
+
+	if (e->action->needs_cluster || e->args.only_n != 1 || e->t->is_json)
+		return NULL;
+	for (size_t i = 0; i < a->config_n; i++)
+		if (strcmp(a->config[i].path, e->args.only[0]) == 0)
+			return &a->config[i];
+	return NULL;
+}
+
+/* Byte for byte, except to a terminal. Changes the data. */
+static int config_show(struct archive_config *c)
+{
+	char *rest = c->data;
+
+	progress_clear();
+	if (!isatty(STDOUT_FILENO))
+		(void)fwrite(c->data, 1, c->len_bytes, stdout);
+	else
+		while (rest != NULL && *rest != '\0')
+			print_line(stdout, "%s", strsep(&rest, "\n"));
+	return fflush(stdout) == 0 && !ferror(stdout) ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
 /* ---- the patterns ---- */
@@ -230,6 +276,8 @@ static int each_prepare(struct each *e)
 	struct db_source *s = &e->source;
 	int code = db_source_open(e->t, e->args.file, s);
 
+	if (code == 0 && config_named(e) != NULL)
+		return 0;
 	if (code == 0 && s->status == NULL && e->action->needs_cluster &&
 	    (s->archive.n > 0 || e->args.only_n > 0))
 		code = ask_status_or_fail(e->t, &s->status);
@@ -367,8 +415,10 @@ static int many_run(struct each *e, json *answer)
 	}
 	json_object_object_add(answer, "databases", list);
 	skipped_tell(e, skipped);
-	if (!e->t->is_json)
+	if (!e->t->is_json) {
+		configs_print(e);
 		commands_print(skipped);
+	}
 	json_object_object_add(answer, "skipped", skipped);
 	if (code == 0)
 		return 0;
@@ -405,7 +455,7 @@ int db_each(struct tool *t, const struct db_action *action)
 	e.skipped_match = array_zeroed((size_t)e.args.only_n + 1, sizeof(*e.skipped_match));
 	code = each_prepare(&e);
 	if (code == 0)
-		code = each_run(&e);
+		code = config_named(&e) != NULL ? config_show(config_named(&e)) : each_run(&e);
 	db_source_close(&e.source);
 	free(e.has_matched);
 	free(e.skipped_match);

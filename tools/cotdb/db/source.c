@@ -57,7 +57,7 @@ int db_archive_verify(struct tool *t, struct archive *archive, const char *path)
 
 struct json_object *db_archive_json(const struct archive *archive, const char *path)
 {
-	struct json_object *to = json_object_new_object();
+	struct json_object *to = json_object_new_object(), *configs = json_object_new_array();
 	time_t when = (time_t)archive->time_s;
 	char text[32] = "";
 	struct tm tm;
@@ -67,6 +67,14 @@ struct json_object *db_archive_json(const struct archive *archive, const char *p
 	add_text(to, "file", path);
 	add_text(to, "node", archive->node);
 	add_text(to, "time", text);
+	for (size_t i = 0; i < archive->config_n; i++) {
+		struct json_object *one = json_object_new_object();
+
+		add_text(one, "path", archive->config[i].path);
+		add_number(one, "bytes", archive->config[i].len_bytes);
+		json_object_array_add(configs, one);
+	}
+	json_object_object_add(to, "configuration", configs);
 	return to;
 }
 

@@ -72,7 +72,7 @@ void db_source_close(struct db_source *s);
 
 /* archive_read() with a progress bar; 0, or the exit code of what was reported */
 int db_archive_verify(struct tool *t, struct archive *archive, const char *path);
-/* A new object with "file", "node" and "time" */
+/* A new object with "file", "node", "time" and "configuration" */
 struct json_object *db_archive_json(const struct archive *archive, const char *path);
 
 /* Whether it ends as all of Samba's do */
