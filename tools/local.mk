@@ -12,6 +12,8 @@ libtools_a_SOURCES = \
 	tools/common/json_print.c tools/common/json_print.h \
 	tools/common/name.c tools/common/name.h \
 	tools/common/progress.c tools/common/progress.h \
+	tools/common/public_address.c tools/common/public_address.h \
+	tools/common/public_address_probe.c \
 	tools/common/quote.c tools/common/quote.h \
 	tools/common/run.c tools/common/run.h \
 	tools/common/tar.c tools/common/tar.h \
