@@ -64,7 +64,7 @@ static void commands_print(const char *first_word)
 			printf("\n%s%s%s\n", colour(stdout, COLOUR_BOLD), c->group,
 			       colour(stdout, COLOUR_NONE));
 		group = c->group;
-		printf("  %-14s %s%c%s %s\n", c->name, colour(stdout, COLOUR_BAD),
+		printf("  %-16s %s%c%s %s\n", c->name, colour(stdout, COLOUR_BAD),
 		       *c->danger != '\0' ? '!' : ' ', colour(stdout, COLOUR_NONE), c->help);
 	}
 	common_print();

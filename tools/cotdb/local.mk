@@ -22,6 +22,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/commands/migrate.c \
 	tools/cotdb/commands/migrate_back.c \
 	tools/cotdb/commands/migrate_databases.c \
+	tools/cotdb/commands/operate.c \
 	tools/cotdb/commands/parts.c \
 	tools/cotdb/commands/ping.c \
 	tools/cotdb/commands/reasons.c \

@@ -4,11 +4,16 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "lib/monotonic.h"
+#include "lib/protocol.h"
 #include "tools/cotdb/ask.h"
+#include "tools/cotdb/ask_nodes.h"
 #include "tools/common/clean.h"
 #include "lib/status/field.h"
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
+
+#define HINT_MS 1000U /* for the other nodes, which are asked only for a hint */
 
 static bool is_silent(struct json_object *node)
 {
@@ -94,7 +99,96 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 	print_silent(status, out);
 }
 
+/* ---- whether they are spread evenly ---- */
+
+static bool is_listed(struct json_object *list, uint64_t pnn)
+{
+	FOR_EACH_IN (node, list)
+		if (field_number(node, "pnn", UINT64_MAX) == pnn)
+			return true;
+	return false;
+}
+
+/* Of those that Pacemaker moves */
+static size_t addresses_count(struct json_object *status, uint64_t pnn)
+{
+	size_t n = 0;
+
+	FOR_EACH_IN (a, field(status, "addresses"))
+		n += field(a, "resource") != NULL && field_number(a, "node.pnn", UINT64_MAX) == pnn;
+	return n;
+}
+
+/* Whether it could take an address from a node that has at least two more */
+static bool has_too_few(struct json_object *status, struct json_object *node)
+{
+	uint64_t pnn = field_number(node, "pnn", UINT64_MAX);
+	size_t own = addresses_count(status, pnn);
+
+	if (strcmp(field_text(node, "state", ""), "active") != 0 || is_silent(node) ||
+	    is_listed(field(status, "not_serving"), pnn))
+		return false;
+	FOR_EACH_IN (other, field(status, "nodes")) {
+		uint64_t from = field_number(other, "pnn", UINT64_MAX);
+
+		if (addresses_count(status, from) < own + 2)
+			continue;
+		FOR_EACH_IN (a, field(status, "addresses"))
+			if (field_number(a, "node.pnn", UINT64_MAX) == from &&
+			    !is_listed(field(a, "no_link_on"), pnn))
+				return true;
+	}
+	return false;
+}
+
+static bool has_smbd(struct json_object *status)
+{
+	FOR_EACH_IN (process, field(status, "processes"))
+		if (strcmp(field_text(process, "program", ""), "smbd") == 0)
+			return true;
+	return false;
+}
+
+/* A node without smbd, such as the passive one, is meant to have none. Only its own daemon knows. */
+static bool is_uneven(struct tool *t, struct json_object *status)
+{
+	const struct cotdb_control question = { .opcode = COTDB_CONTROL_STATUS };
+	uint64_t end_ms = monotonic_ms() + HINT_MS;
+	struct node_answers answers;
+	struct cotdb *h = NULL;
+	bool is_so = false;
+
+	FOR_EACH_IN (node, field(status, "nodes"))
+		is_so = is_so || has_too_few(status, node);
+	if (!is_so || ask_connect(t, &h) != 0)
+		return false;
+	ask_nodes(h, status, &question, end_ms < t->deadline_ms ? end_ms : t->deadline_ms,
+		  &answers);
+	is_so = false;
+	for (const struct node_answer *one = answers.of; one < answers.of + answers.n; one++)
+		is_so = is_so || (has_smbd(one->answer) && has_too_few(status, one->node));
+	node_answers_free(&answers);
+	cotdb_close(h);
+	return is_so;
+}
+
 int command_addresses(struct tool *t)
 {
-	return command_part(t, "addresses", print_addresses);
+	struct json_object *status = NULL;
+	int code;
+
+	if (t->operands.n > 0)
+		return command_operate(t);
+	if ((code = tool_allow_only(t, 0, "without add, remove or balance")) != 0)
+		return code;
+	if (t->is_json)
+		return command_part(t, "addresses", print_addresses);
+	if ((code = ask_status_or_fail(t, &status)) != 0)
+		return code;
+	print_addresses(status, stdout, "");
+	if (is_uneven(t, status))
+		puts("The addresses are spread unevenly. To move as few as possible: "
+		     "cotdb addresses balance");
+	json_object_put(status);
+	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }

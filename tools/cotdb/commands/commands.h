@@ -13,6 +13,9 @@
 int command_part(struct tool *t, const char *name,
 		 void (*print)(struct json_object *status, FILE *out, const char *indent));
 
+/* Leaves the command to cotdb-operate */
+int command_operate(struct tool *t);
+
 /* The parts of `cotdb migrate` that move databases: --databases, and --back */
 int migrate_databases(struct tool *t);
 int migrate_back(struct tool *t, const char *folder);

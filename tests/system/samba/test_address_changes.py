@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb addresses add`, `remove` and `balance`"""
+import json
+
+import pytest
+
+from operating import OPTIONS, SETTLE, client, configuration, cotdb, places, refusal, spread
+
+pytestmark = pytest.mark.long
+
+PATTERNS = "cibadmin --delete-all --force --xpath '//rsc_location[@rsc-pattern]'"
+SHORT = """
+primitive p_ip1 IPaddr2 params ip=10.77.0.201 cidr_netmask=24 nic=eth0 op monitor interval=10s \\
+    meta resource-stickiness=200
+primitive p_ip2 IPaddr2 params ip=10.77.0.202 cidr_netmask=24 nic=eth0 op monitor interval=10s \\
+    meta resource-stickiness=200
+order o_ips Optional: c_smbd ( p_ip1 p_ip2 )
+colocation l_ips inf: ( p_ip1 p_ip2 ) c_smbd
+colocation l_ip_apart -77: p_ip2 p_ip1
+location l_served_ips /^p_ip[0-9]+$/ rule 1000: smbd-p_smbd eq 1
+location l_link_ips /^p_ip[0-9]+$/ rule -inf: cotdb-link-%0 eq down"""
+
+
+def constraints(c):
+    return c.sh(1, "cibadmin --query --scope constraints")
+
+
+def findings(c):
+    return {finding["rule"] for finding in json.loads(c.run(1, "cotdb check --json").stdout)["findings"]}
+
+
+def check_wrong_addresses(c):
+    for k in 1, 2:
+        c.sh(k, f"ip address add fd78::{k}/64 dev eth0 nodad")
+    for arguments, words in (("10.77.0.2", "in use"), ("10.77.0.1", "this node has it"), ("fd78::2", "in use"),
+                             ("10.77.0.203 10.77.0.2", "in use"), ("10.77.0.255", "broadcast"),
+                             ("192.0.2.1/24", "outside every subnet"), ("10.77.0.203/16", "does not match"),
+                             ("10.77.0.203 --interface none", "no interface")):
+        assert words in refusal(c, 1, "addresses add " + arguments)
+    assert "not a public address" in refusal(c, 1, "addresses remove --yes 10.77.0.201 10.77.0.1")
+    assert "add --yes" in refusal(c, 1, "addresses remove 10.77.0.201")
+    assert cotdb(c, 1, "addresses add --dry-run fd78::a")["addresses"][0]["prefix"] == 64
+
+
+def check_add_and_remove(c):
+    """In the form that the cluster has now. Returns its constraints with two more addresses."""
+    were, found = places(c), findings(c)
+    assert len(cotdb(c, 1, "addresses add --dry-run 10.77.0.203-204")["addresses"]) == 2 and places(c) == were
+    added = cotdb(c, 2, "addresses add 10.77.0.203-204")["addresses"]
+    assert places(c) == were | {one["address"]: one["node"] for one in added} and spread(c) == [2, 2]
+    assert findings(c) <= found
+    whole, with_four = configuration(c), constraints(c)
+    assert cotdb(c, 1, "addresses add 10.77.0.204")["addresses"] == [] and configuration(c) == whole
+    user = client("10.77.0.203", "file")
+    cotdb(c, 1, "addresses remove --yes 10.77.0.203-204")
+    assert places(c) == were and findings(c) <= found
+    assert not [word for word in ("p_ip3", "p_ip4", "cotdb-temporary") if word in configuration(c)]
+    c.wait("smbd has ended its connection", lambda: not json.loads(c.sh(1, "smbstatus -b --json"))["sessions"], 30)
+    user.disconnect()
+    return with_four
+
+
+def addresses_drop(c):
+    cotdb(c, 1, "addresses remove --yes 10.77.0.201-202")
+    c.sh(1, PATTERNS)
+    assert places(c) == {} and "p_ip" not in configuration(c)
+
+
+def check_failed_start(c):
+    """Only the first node has the interface, and it is on standby"""
+    c.sh(1, f"ip link add pub0 type veth peer name cable && ip link set pub0 up && ip link set cable up && "
+            f"crm_standby --update on && {SETTLE}", 120)
+    before = configuration(c)
+    assert "does not start" in cotdb(c, 1, "addresses add 10.78.0.1/24 --interface pub0", 1)["error"]["text"]
+    assert configuration(c) == before
+
+
+@pytest.mark.seconds(900)
+def test_add_and_remove(cluster):
+    c = cluster(2, *OPTIONS)
+    check_wrong_addresses(c)
+    addresses_drop(c)
+    cotdb(c, 1, "addresses add 10.77.0.201-202")
+    assert 'id="l_ip4_smbd"' in check_add_and_remove(c)
+    addresses_drop(c)
+    c.sh(1, f"echo '{SHORT}' | crm configure load update - && {SETTLE}", 120)
+    count = constraints(c).count("<rsc_")
+    with_four = check_add_and_remove(c)
+    assert with_four.count("<rsc_") == count and 'score="-77"' in with_four
+    check_failed_start(c)
+
+
+def node_away(c, k):
+    c.sh(1, f"crm_standby --update on --node {c.name(k)} && {SETTLE} && crm_standby --delete --node {c.name(k)} && "
+            f"cotdb wait-serving {c.name(k)}", 300)
+
+
+@pytest.mark.seconds(900)
+def test_balance(cluster):
+    c = cluster(3, *OPTIONS)
+    cotdb(c, 1, "addresses add 10.77.0.203-206")
+    cotdb(c, 1, "addresses balance --yes")
+    assert spread(c) == [2, 2, 2] and "unevenly" not in c.sh(1, "cotdb addresses")
+    node_away(c, 3)
+    were = places(c)
+    assert spread(c) == [3, 3, 0] and "cotdb addresses balance" in c.sh(1, "cotdb addresses")
+    assert "add --yes" in refusal(c, 1, "addresses balance")
+
+    # Of each node's three addresses the first has a client, and the admin has pinned the second
+    on = [[address for address in sorted(were) if were[address] == c.name(k)] for k in (1, 2)]
+    users = [client(addresses[0], addresses[0]) for addresses in on]
+    for addresses in on:
+        c.sh(1, f"crm configure location l_{addresses[1]} p_ip{addresses[1][-1]} inf: {were[addresses[1]]}")
+    c.wait("the connections are counted",
+           lambda: sum(row["connections"] for row in cotdb(c, 1, "addresses")["addresses"]) == 2, 30)
+    before = configuration(c)
+    plan = cotdb(c, 1, "addresses balance --dry-run")["moves"]
+    assert places(c) == were and {move["address"] for move in plan} == {addresses[2] for addresses in on}
+    assert cotdb(c, 3, "addresses balance --yes")["is_even"]
+    c.sh(1, SETTLE, 120)
+    assert places(c) == were | {addresses[2]: c.name(3) for addresses in on} and configuration(c) == before
+    for user in users:
+        user.write(0, b"data")
+        assert user.reclaims == 0
+
+    node_away(c, 3)
+    c.sh(1, f"crm configure location l_off '/^p_ip/' -inf: {c.name(3)}")
+    report = cotdb(c, 1, "addresses balance --yes")
+    assert (report["moves"], report["is_even"]) == ([], False)

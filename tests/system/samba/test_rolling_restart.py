@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb rolling-restart` keeps users served, stops at a node that does not come back, and leaves the CIB as it was."""
+import pytest
+
+from operating import OPTIONS, SETTLE, configuration, copy_through, cotdb, engines, places, refusal, smbd, spread
+
+HOLD = "cibadmin --query --scope constraints | grep -q cotdb-temporary"
+AGENT, AGENT_COPY = "/usr/lib/ocf/resource.d/cotdb/smbd", "/var/lib/smbd-agent"
+OPS = "op start timeout=60s op stop timeout=60s op monitor interval=10s timeout=30s"
+ACTIVE_PASSIVE = f"""
+primitive p_fs Filesystem params device=/run/clusterfs directory=/clusterfs fstype=none options=bind
+primitive p_cotdb ocf:cotdb:cotdbd {OPS} on-fail=fence meta failure-timeout=30s
+primitive p_smbd ocf:cotdb:smbd {OPS} meta failure-timeout=30s
+primitive p_ip IPaddr2 params ip={smbd.ADDRESSES[0]} cidr_netmask=24 nic=eth0 meta resource-stickiness=200
+clone c_cotdb p_cotdb meta interleave=true
+group g p_fs p_smbd p_ip
+location l_link p_ip rule -inf: cotdb-link-p_ip eq down
+order o Mandatory: c_cotdb g
+colocation l inf: g c_cotdb"""
+
+
+def results(report):
+    return {node["name"]: node["result"] for node in report["nodes"]}
+
+
+def restart_all(c, addresses):
+    before, were = configuration(c), engines(c)
+    report = copy_through(c, addresses, lambda: cotdb(c, 1, "rolling-restart --yes"))
+    assert results(report) == {c.name(k): "restarted" for k in range(1, c.n + 1)}
+    assert all(now not in (None, was) for now, was in zip(engines(c), were))
+    assert (configuration(c), c.fencings()) == (before, [])
+    return report
+
+
+@pytest.mark.seconds(300)
+def test_copy(cluster):
+    c = cluster(2, *OPTIONS)
+    restart_all(c, smbd.ADDRESSES)
+    assert spread(c) == [1, 1]
+
+
+def check_plan(c):
+    were = engines(c)
+    assert "add --yes" in refusal(c, 1, "rolling-restart")
+    assert "no cluster node 'nobody'" in refusal(c, 1, "rolling-restart --yes nobody")
+    assert set(results(cotdb(c, 1, "rolling-restart --dry-run")).values()) == {"planned"}
+    assert engines(c) == were
+
+
+def check_admin_decides(c):
+    were, second = engines(c), c.name(2)
+    for do, undo, words in (
+            ("crm_attribute -n maintenance-mode -v true", "crm_attribute -n maintenance-mode -D", "maintenance-mode"),
+            ("crm_resource -r p_smbd --meta -p is-managed -v false", "crm_resource -r p_smbd --meta -d is-managed",
+             "is-managed=false"),
+            (f"crm_resource -r p_ip1 --ban --node {second}", "crm_resource -r p_ip1 --clear",
+             f"no other node would serve {smbd.ADDRESSES[0]}")):
+        c.sh(1, do)
+        assert words in refusal(c, 1, "rolling-restart --yes")
+        c.sh(1, undo)
+    assert engines(c) == were
+    c.sh(1, f"crm_standby --update on --node {second} && {SETTLE}", 120)
+    assert "on standby" in cotdb(c, 2, "wait-serving", 1)["error"]["text"]
+    assert "no other node would serve" in refusal(c, 1, "rolling-restart --yes")
+    assert results(cotdb(c, 1, "rolling-restart --yes --allow-outage")) == {c.name(1): "restarted", second: "skipped"}
+    assert engines(c)[0] != were[0] and engines(c)[1] is None
+    c.sh(1, f"crm_standby --delete --node {second}")
+    assert cotdb(c, 1, f"wait-serving {second}")["is_serving"] and smbd.answers(c.node(2))
+
+
+def check_others_stay(c):
+    c.sh(1, "crm configure primitive p_other ocf:pacemaker:Dummy && "
+            f"crm configure location l_other p_other 100: {c.name(1)} && {SETTLE}", 120)
+    history = "cibadmin --query --xpath \"//lrm_resource[@id='p_other' or @id='p_fs']/*[@interval='0']\""
+    before = c.sh(1, history)
+    assert results(cotdb(c, 1, f"rolling-restart --yes {c.name(1)}")) == {c.name(1): "restarted"}
+    assert c.sh(1, history) == before
+
+
+def check_interruptions(c):
+    before = configuration(c)
+    for name in "TERM", "KILL":
+        c.sh(1, f"setsid cotdb rolling-restart --yes & until {HOLD}; do kill -0 $! || exit; done; "
+                f"kill -{name} -$!; ! wait $!", 200)
+        c.wait("the constraint is gone", lambda: configuration(c) == before, 30)
+        c.sh(1, SETTLE, 120)
+        for k in 1, 2:
+            cotdb(c, k, "wait-serving")
+
+
+def check_other_commands(c):
+    """The constraint of one that is at work, and of one whose node has lost power"""
+    before = configuration(c)
+    for end_s in 4_000_000_000, 1:
+        xml = f'<rsc_location id="cotdb-temporary-{end_s}-1-0" rsc="p_ip1" node="{c.name(1)}" score="0"/>'
+        c.sh(1, f"cibadmin --create --scope constraints --xml-text '{xml}'")
+        if end_s > 1:
+            assert "another cotdb command" in refusal(c, 1, "rolling-restart --yes")
+            c.sh(1, f"cibadmin --delete --xml-text '{xml}'")
+    cotdb(c, 1, f"rolling-restart --yes {c.name(2)}")
+    assert configuration(c) == before
+
+
+@pytest.mark.long
+@pytest.mark.seconds(1200)
+def test_guards(cluster):
+    c = cluster(2, *OPTIONS)
+    for check in check_plan, check_admin_decides, check_others_stay, check_interruptions, check_other_commands:
+        check(c)
+        assert c.fencings() == []
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_stops_at_first(cluster):
+    c = cluster(2, *OPTIONS)
+    before, were = configuration(c), engines(c)
+    first, second = (int(c.alias(name)[4:]) for name in results(cotdb(c, 1, "rolling-restart --dry-run")))
+    c.sh(first, f"""sed '1a [ "$1" != start ] || exit 1' {AGENT} >{AGENT_COPY} && chmod +x {AGENT_COPY} &&
+                    mount --bind {AGENT_COPY} {AGENT}""")
+    report = cotdb(c, 1, "rolling-restart --yes", 1)
+    assert list(results(report).values()) == ["unfinished", "planned"]
+    assert "p_smbd has failed" in report["error"]["text"]
+    assert configuration(c) == before and engines(c)[second - 1] == were[second - 1]
+    assert set(places(c).values()) == {c.name(second)} and smbd.answers(c.node(second))
+    assert "p_smbd has failed" in cotdb(c, first, "wait-serving", 1)["error"]["text"]
+    assert f"{c.name(first)} does not serve users" in refusal(c, 1, f"rolling-restart --yes {c.name(second)}")
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_active_passive(cluster):
+    c = cluster(2, "--bare", "--install", *OPTIONS)
+    c.sh(1, f"echo '{ACTIVE_PASSIVE}' | crm configure load update -", 120)
+    roles = [cotdb(c, k, "wait-serving")["is_passive"] for k in (1, 2)]
+    assert sorted(roles) == [False, True]
+    smbd.add_user(c.node(1))
+    before, active = configuration(c), c.name(1 + roles.index(False))
+    cotdb(c, 1, "addresses add 10.77.0.202-203")
+    assert list(places(c).values()) == [active] * 3
+    assert "unevenly" not in c.sh(1, "cotdb addresses") and cotdb(c, 1, "addresses balance")["moves"] == []
+    report = restart_all(c, smbd.ADDRESSES)
+    assert report["nodes"][1]["name"] == active, "the passive node comes first, so clients move once"
+    cotdb(c, 1, "addresses remove --yes 10.77.0.202")
+    cotdb(c, 1, "addresses remove --yes 10.77.0.203")
+    assert (configuration(c), list(places(c))) == (before, smbd.ADDRESSES[:1])

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* dialogue.c: what the admin sees and answers: plans, the question, and waits with their reasons */
+#include "config.h"
+#include "operate.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/monotonic.h"
+#include "lib/text.h"
+#include "tools/common/clean.h"
+#include "tools/common/progress.h"
+
+#define PAUSE_MS 400U	/* between two looks */
+#define LONG_MS	 10000U /* a wait this long gets a line of its own */
+
+static volatile sig_atomic_t is_interrupted;
+
+static void interrupt_note(int number)
+{
+	(void)number;
+	is_interrupted = 1;
+}
+
+void interrupts_catch(void)
+{
+	static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
+	struct sigaction note = { .sa_handler = interrupt_note }, old;
+
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		if (sigaction(numbers[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN) /* nohup */
+			(void)sigaction(numbers[i], &note, NULL);
+}
+
+void say(const struct operation *o, const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	if (o->t->is_json)
+		return;
+	va_start(args, format);
+	text = text_vformat(format, args);
+	va_end(args);
+	progress_clear();
+	print_line(stdout, "%s", text);
+	(void)fflush(stdout);
+	free(text);
+}
+
+json *list_add(json *to, const char *name)
+{
+	json *list = json_object_new_array();
+
+	json_object_object_add(to, name, list);
+	return list;
+}
+
+char *list_text(json *list)
+{
+	const char *between = "";
+	char *text = NULL;
+	size_t len;
+	FILE *f = open_memstream(&text, &len);
+
+	if (f == NULL)
+		abort();
+	FOR_EACH_IN (one, list) {
+		fprintf(f, "%s%s", between, json_object_get_string(one));
+		between = ", ";
+	}
+	if (fclose(f) != 0)
+		abort();
+	return text;
+}
+
+int confirm(struct operation *o)
+{
+	char line[16];
+
+	if (o->t->option[TOOL_OPTION_yes] != NULL)
+		return 0;
+	if (o->t->is_json || !isatty(STDIN_FILENO))
+		return tool_fail(o->t, TOOL_EXIT_FAILED,
+				 "nothing was changed; to confirm, add --yes");
+	fputs("Type yes to continue: ", stderr);
+	if (is_interrupted || fgets(line, sizeof(line), stdin) == NULL ||
+	    strcmp(line, "yes\n") != 0)
+		return tool_fail(o->t, TOOL_EXIT_FAILED, "nothing was changed");
+	return 0;
+}
+
+__attribute__((format(printf, 3, 0))) static void verdict_set(struct verdict *v, bool is_final,
+							      const char *format, va_list args)
+{
+	(void)vsnprintf(v->why, sizeof(v->why), format, args);
+	text_end(v->why);
+	v->is_final = is_final;
+}
+
+bool not_yet(struct verdict *v, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	verdict_set(v, false, format, args);
+	va_end(args);
+	return false;
+}
+
+bool never(struct verdict *v, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	verdict_set(v, true, format, args);
+	va_end(args);
+	return false;
+}
+
+bool is_settled(struct operation *o, const void *unused, struct verdict *v)
+{
+	(void)unused;
+	return is_idle(&o->look, NULL, v);
+}
+
+int await(struct operation *o,
+	  bool (*goal)(struct operation *o, const void *arg, struct verdict *v), const void *arg,
+	  const char *failure)
+{
+	uint64_t begin_ms = monotonic_ms(), said_ms = begin_ms;
+	struct verdict said = { .why = "" };
+
+	for (;;) {
+		struct verdict v = { .why = "" };
+		bool is_reached = look_take(o, v.why) && goal(o, arg, &v);
+
+		if (is_interrupted)
+			return tool_fail(o->t, TOOL_EXIT_FAILED, "interrupted");
+		if (is_reached) {
+			progress_clear();
+			return 0;
+		}
+		if (v.is_final)
+			return tool_fail(o->t, TOOL_EXIT_FAILED, "%s: %s", failure, v.why);
+		if (monotonic_ms() - begin_ms >= o->t->timeout_ms)
+			return tool_fail(o->t, TOOL_EXIT_TIMEOUT, "%s after %g s: %s", failure,
+					 o->t->timeout_ms / 1000.0, v.why);
+		if (monotonic_ms() - said_ms >= LONG_MS && !is_same(said.why, v.why)) {
+			say(o, "Still waiting: %s.", v.why);
+			said = v;
+			said_ms = monotonic_ms();
+		}
+		progress_show(o->t, "...", v.why, 0, 0);
+		(void)fd_wait(-1, 0, monotonic_ms() + PAUSE_MS);
+	}
+}

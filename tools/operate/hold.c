@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * hold.c: location constraints that last no longer than the command.
+ *
+ * They are used instead of standby, which would move all of a node's resources, and instead of `crm_resource --move`, which
+ * would replace the admin's own constraint of that kind. A guard process removes them when the command ends, even by
+ * SIGKILL. If the whole node is lost they expire, and the next command's guard removes them.
+ *
+ * The id of each is HOLD_PREFIX, its end in seconds since 1970, the command's pid, and a count.
+ */
+#include "config.h"
+#include "operate.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/monotonic.h"
+
+#define SPARE_S	 60 /* beyond --timeout: for the last look, and for clocks that differ */
+#define RETRY_MS 1000U
+
+void hold_init(const struct operation *o, struct hold *h)
+{
+	time_t end = time(NULL) + o->t->timeout_ms / 1000 + SPARE_S;
+	struct tm tm;
+
+	*h = (struct hold){ .constraints = xmlNewNode(NULL, BAD_CAST "constraints") };
+	if (h->constraints == NULL || gmtime_r(&end, &tm) == NULL)
+		abort();
+	(void)strftime(h->end, sizeof(h->end), "%Y-%m-%d %H:%M:%SZ", &tm);
+	(void)snprintf(h->id, sizeof(h->id), HOLD_PREFIX "%lld-%d-", (long long)end, (int)getpid());
+}
+
+static void attr_add(xmlNode *n, const char *name, const char *value)
+{
+	if (xmlNewProp(n, BAD_CAST name, BAD_CAST value) == NULL)
+		abort();
+}
+
+static xmlNode *part_add(const struct hold *h, xmlNode *parent, const char *element,
+			 unsigned long k, const char *suffix)
+{
+	xmlNode *n = xmlNewChild(parent, NULL, BAD_CAST element, NULL);
+	char *id = text_format("%s%lu%s", h->id, k, suffix);
+
+	attr_add(n, "id", id);
+	free(id);
+	return n;
+}
+
+void hold_add(struct hold *h, const char *resource, const char *node, const char *score)
+{
+	unsigned long k = xmlChildElementCount(h->constraints);
+	xmlNode *location = part_add(h, h->constraints, "rsc_location", k, "");
+	xmlNode *rule = part_add(h, location, "rule", k, "-rule"), *e;
+
+	attr_add(location, "rsc", resource);
+	attr_add(rule, "score", score);
+	if (node != NULL) {
+		e = part_add(h, rule, "expression", k, "-node");
+		attr_add(e, "attribute", "#uname");
+		attr_add(e, "operation", "eq");
+		attr_add(e, "value", node);
+	}
+	e = part_add(h, rule, "date_expression", k, "-end");
+	attr_add(e, "operation", "lt");
+	attr_add(e, "end", h->end);
+}
+
+bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
+		   char why[WHY_SIZE])
+{
+	xmlDoc *trial = look_copy(&o->look);
+	bool is_made;
+
+	FOR_EACH_CHILD (location, h->constraints, NULL)
+		(void)xmlAddChild(section_of(trial, "constraints"),
+				  xmlDocCopyNode(location, trial, 1));
+	is_made = forecast_make(o, trial, f, why);
+	xmlFreeDoc(trial);
+	return is_made;
+}
+
+const char *hold_of_another(const struct cib *cib)
+{
+	FOR_EACH_CHILD (location, section_of(cib->doc, "constraints"), "rsc_location") {
+		const char *id = attr_of(location, "id");
+
+		if (id != NULL && strncmp(id, HOLD_PREFIX, strlen(HOLD_PREFIX)) == 0 &&
+		    strtoll(id + strlen(HOLD_PREFIX), NULL, 10) >= time(NULL))
+			return id;
+	}
+	return NULL;
+}
+
+/* Its own, and those that have expired; the caller's to free() */
+static char *xpath_of(const struct hold *h)
+{
+	return text_format("//constraints/rsc_location[starts-with(@id, '%s') or "
+			   "(starts-with(@id, '" HOLD_PREFIX "') and "
+			   "substring-before(substring-after(@id, '" HOLD_PREFIX
+			   "'), '-') < %lld)]",
+			   h->id, (long long)time(NULL));
+}
+
+/* It keeps no directory and no output of the command: Pacemaker kills what keeps a filesystem from being unmounted */
+static int guard_run(const struct operation *o, const struct hold *h, int release)
+{
+	uint64_t end_ms = monotonic_ms() + o->t->timeout_ms + SPARE_S * 1000U;
+	char why[WHY_SIZE], *xpath = xpath_of(h);
+
+	(void)setpgid(0, 0);
+	(void)fd_detach(-1);
+	if (chdir("/") != 0)
+		return EXIT_FAILURE;
+	(void)fd_wait(release, POLLIN, end_ms);
+	for (end_ms = monotonic_ms() + answer_ms(o); !pacemaker_delete(o, xpath, why);) {
+		if (monotonic_ms() >= end_ms)
+			return EXIT_FAILURE;
+		(void)fd_wait(-1, 0, monotonic_ms() + RETRY_MS);
+	}
+	return EXIT_SUCCESS;
+}
+
+/* The guard inherits the handlers of interrupts_catch(), so these signals do not end it */
+int hold_begin(struct operation *o, struct hold *h)
+{
+	long epoch = look_epoch(&o->look);
+	char why[WHY_SIZE], unused[WHY_SIZE];
+	int ends[2];
+	pid_t pid;
+
+	(void)fflush(stdout);
+	if (pipe2(ends, O_CLOEXEC) != 0 || (pid = fork()) < 0)
+		return tool_fail(o->t, TOOL_EXIT_FAILED, "cannot start a process: %s",
+				 strerror(errno));
+	if (pid == 0) {
+		(void)close(ends[1]);
+		_exit(guard_run(o, h, ends[0]));
+	}
+	(void)setpgid(pid, pid); /* so that a kill of the command's group spares it from now on */
+	(void)close(ends[0]);
+	h->guard = pid;
+	h->release = ends[1];
+	if (pacemaker_constrain(o, h->constraints, why))
+		return 0;
+	if (look_take(o, unused) && look_epoch(&o->look) != epoch)
+		return tool_fail(o->t, TOOL_EXIT_FAILED,
+				 "someone else has just changed Pacemaker's configuration; run "
+				 "this command again");
+	return tool_fail(o->t, TOOL_EXIT_FAILED, "cannot add a constraint: %s", why);
+}
+
+int hold_end(struct operation *o, struct hold *h, int code)
+{
+	int status = 0;
+
+	xmlFreeNode(h->constraints);
+	h->constraints = NULL;
+	if (h->guard == 0)
+		return code;
+	(void)close(h->release);
+	while (waitpid(h->guard, &status, 0) < 0 && errno == EINTR)
+		continue;
+	h->guard = 0;
+	if (status == 0)
+		return code;
+	return tool_fail(o->t, TOOL_EXIT_FAILED,
+			 "cannot remove the constraints %s*, which expire at %s; to remove them "
+			 "now, on any node: cibadmin --delete-all --force --xpath "
+			 "\"//rsc_location[starts-with(@id, '%s')]\"",
+			 h->id, h->end, h->id);
+}

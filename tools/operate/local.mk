@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# cotdb addresses add, remove and balance; cotdb rolling-restart; cotdb wait-serving
+pkglibexec_PROGRAMS += cotdb-operate
+cotdb_operate_SOURCES = \
+	tools/operate/add.c \
+	tools/operate/balance.c \
+	tools/operate/dialogue.c \
+	tools/operate/gate.c \
+	tools/operate/hold.c \
+	tools/operate/look.c \
+	tools/operate/main.c \
+	tools/operate/operate.h \
+	tools/operate/pacemaker.c \
+	tools/operate/remove.c \
+	tools/operate/restart.c
+cotdb_operate_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a \
+	libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) \
+	$(QUORUM_LIBS)
+EXTRA_cotdb_DEPENDENCIES += cotdb-operate$(EXEEXT)

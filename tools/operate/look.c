@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* look.c: what the cluster does now, and what Pacemaker's scheduler would do next */
+#include "config.h"
+#include "operate.h"
+
+#include "daemon/cib/cib_operation.h"
+#include "lib/monotonic.h"
+#include "lib/protocol.h"
+#include "lib/status/ask.h"
+#include "tools/check/scheduler.h"
+#include "tools/cotdb/ask.h"
+
+#define ENGINES_MS 5000U /* for each question to the daemons */
+
+_Static_assert(WHY_SIZE >= SCHEDULER_ERROR_SIZE, "the scheduler's error is passed on");
+
+/* ---- the scheduler ---- */
+
+/* An instance of a clone may have ":0" and the like behind its id */
+static void action_note(struct forecast *f, xmlNode *op)
+{
+	const xmlNode *primitive = child_of(op, "primitive");
+	const char *id = primitive != NULL ? attr_of(primitive, "id") : NULL;
+	xmlChar *name = id != NULL ? xmlCharStrndup(id, (int)strcspn(id, ":")) : NULL;
+
+	(void)xmlHashAddEntry3(f->actions, BAD_CAST attr_of(op, "operation"), name,
+			       BAD_CAST attr_of(op, "on_node"), op);
+	xmlFree(name);
+}
+
+bool forecast_make(const struct operation *o, xmlDoc *cib, struct forecast *f, char why[WHY_SIZE])
+{
+	*f = (struct forecast){ scheduler_ask(cib, monotonic_ms() + answer_ms(o), why),
+				xmlHashCreate(64) };
+	if (f->actions == NULL)
+		abort();
+	FOR_EACH_CHILD (synapse, xmlDocGetRootElement(f->graph), "synapse")
+		FOR_EACH_CHILD (op, child_of(synapse, "action_set"), "rsc_op")
+			action_note(f, op);
+	return f->graph != NULL;
+}
+
+void forecast_end(struct forecast *f)
+{
+	xmlHashFree(f->actions, NULL);
+	xmlFreeDoc(f->graph);
+	*f = (struct forecast){ NULL, NULL };
+}
+
+bool forecast_has(const struct forecast *f, const char *operation, const char *id, const char *node)
+{
+	return xmlHashLookup3(f->actions, BAD_CAST operation, BAD_CAST id, BAD_CAST node) != NULL;
+}
+
+bool will_run(const struct forecast *f, const struct cib_primitive *p, const struct cib_node *n)
+{
+	return forecast_has(f, "start", p->id, n->name) ||
+	       (!forecast_has(f, "stop", p->id, n->name) && cib_history(n, p).is_started);
+}
+
+bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct cib_node *n)
+{
+	FOR_EACH_PRIMITIVE(p, cib)
+	{
+		for (size_t i = 0; i < cib->n_nodes && cib_is_smbd(p); i++)
+			if ((n == NULL || n == &cib->nodes[i]) && will_run(f, p, &cib->nodes[i]))
+				return true;
+	}
+	return false;
+}
+
+bool will_stop(const struct look *l, const struct forecast *f, const struct cib_primitive *p)
+{
+	for (const struct cib_node *n = l->cib->nodes; n < l->cib->nodes + l->cib->n_nodes; n++)
+		if (forecast_has(f, "stop", p->id, n->name) &&
+		    !forecast_has(&l->next, "stop", p->id, n->name))
+			return true;
+	return false;
+}
+
+/* ---- the CIB ---- */
+
+static long version_of(const struct cib *cib, const char *name)
+{
+	return number_of(xmlDocGetRootElement(cib->doc), name, 0);
+}
+
+long look_epoch(const struct look *l)
+{
+	return version_of(l->cib, "epoch");
+}
+
+xmlDoc *look_copy(const struct look *l)
+{
+	xmlDoc *copy = xmlCopyDoc(l->cib->doc, 1);
+
+	if (copy == NULL)
+		abort();
+	return copy;
+}
+
+xmlNode *section_of(xmlDoc *doc, const char *name)
+{
+	return child_of(child_of(xmlDocGetRootElement(doc), "configuration"), name);
+}
+
+bool is_service(const struct cib_primitive *p)
+{
+	return cib_is_cotdb(p) || cib_is_smbd(p) || cib_is_winbindd(p) || cib_is_nmbd(p) ||
+	       cib_is_witness(p);
+}
+
+const struct cib_primitive *primitive_named(const struct cib *cib, const char *id)
+{
+	FOR_EACH_PRIMITIVE(p, cib)
+	if (is_same(p->id, id))
+		return p;
+	return NULL;
+}
+
+const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p)
+{
+	FOR_EACH_MEMBER_NODE(n, cib)
+	{
+		if (cib_history(n, p).is_started)
+			return n;
+	}
+	return NULL;
+}
+
+bool runs_smbd(const struct cib *cib, const struct cib_node *n)
+{
+	FOR_EACH_PRIMITIVE(p, cib)
+	if (cib_is_smbd(p) && cib_history(n, p).is_started)
+		return true;
+	return false;
+}
+
+/* The graph does not repeat an action that is under way */
+static bool is_under_way(const struct cib_node *n, const struct cib_primitive *p)
+{
+	size_t len = strlen(p->id);
+
+	FOR_EACH_CHILD (r, child_of(child_of(n->state, "lrm"), "lrm_resources"), "lrm_resource") {
+		const char *id = attr_of(r, "id");
+
+		if (id == NULL || strcspn(id, ":") != len || strncmp(id, p->id, len) != 0)
+			continue;
+		FOR_EACH_CHILD (op, r, "lrm_rsc_op")
+			if (number_of(op, "op-status", 0) == -1 &&
+			    number_of(op, "interval", 0) == 0)
+				return cib_node_presence(n) == CIB_NODE_ONLINE;
+	}
+	return false;
+}
+
+bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *v)
+{
+	FOR_EACH_PRIMITIVE(p, l->cib)
+	{
+		if (p->id == NULL || (!is_service(p) && !is_public(l, p)))
+			continue;
+		FOR_EACH_MEMBER_NODE(n, l->cib)
+		{
+			if (node != NULL && n != node)
+				continue;
+			if (forecast_has(&l->next, "stop", p->id, n->name))
+				return not_yet(v, "%s is stopping on %s", p->id, n->name);
+			if (forecast_has(&l->next, "start", p->id, n->name))
+				return not_yet(v, "%s is starting on %s", p->id, n->name);
+			if (is_under_way(n, p))
+				return not_yet(v, "%s is in transition on %s", p->id, n->name);
+		}
+	}
+	return true;
+}
+
+/* ---- the daemons ---- */
+
+static void engines_forget(struct look *l)
+{
+	node_answers_free(&l->statuses);
+	node_answers_free(&l->servings);
+	json_object_put(l->status);
+	l->statuses = l->servings = (struct node_answers){ NULL, 0 };
+	l->status = NULL;
+	l->has_asked = false;
+}
+
+void engines_ask(struct operation *o)
+{
+	static const struct cotdb_control status = { .opcode = COTDB_CONTROL_STATUS },
+					  serving = { .opcode = COTDB_CONTROL_SERVING };
+	struct look *l = &o->look;
+	struct tool brief = *o->t;
+	struct cotdb *h = NULL;
+
+	if (l->has_asked)
+		return;
+	l->has_asked = true;
+	brief.deadline_ms = monotonic_ms() + ENGINES_MS;
+	if (ask_connect(&brief, &h) != 0)
+		return;
+	cotdb_set_timeout(h, ENGINES_MS);
+	if (status_ask(h, cotdb_pnn(h), &l->status) == 0) {
+		ask_nodes(h, l->status, &status, monotonic_ms() + ENGINES_MS, &l->statuses);
+		ask_nodes(h, l->status, &serving, monotonic_ms() + ENGINES_MS, &l->servings);
+	}
+	cotdb_close(h);
+}
+
+int engine_require(const struct operation *o)
+{
+	struct tool brief = *o->t;
+	json *status = NULL;
+	int code;
+
+	brief.timeout_ms = answer_ms(o);
+	brief.deadline_ms = monotonic_ms() + brief.timeout_ms;
+	code = ask_status_or_fail(&brief, &status);
+	json_object_put(status);
+	return code;
+}
+
+uint64_t connections_of(struct operation *o, const struct cib_primitive *p)
+{
+	engines_ask(o);
+	FOR_EACH_IN (address, field(o->look.status, "addresses"))
+		if (is_same(field_text(address, "resource", NULL), p->id))
+			return field_number(address, "connections", UINT64_MAX);
+	return UINT64_MAX;
+}
+
+/* ---- all of it ---- */
+
+void look_end(struct look *l)
+{
+	engines_forget(l);
+	forecast_end(&l->next);
+	free(l->is_address);
+	cib_free(l->cib);
+	*l = (struct look){ .cib = NULL };
+}
+
+/* While the CIB stays as it is, so does the forecast. A rule that runs out makes Pacemaker act, which changes the CIB. */
+bool look_take(struct operation *o, char why[WHY_SIZE])
+{
+	struct look *l = &o->look;
+	struct cib *cib = NULL;
+
+	engines_forget(l);
+	if (!pacemaker_read(o, &cib, why))
+		return false;
+	if (l->next.graph != NULL && version_of(cib, "epoch") == look_epoch(l) &&
+	    version_of(cib, "num_updates") == version_of(l->cib, "num_updates")) {
+		cib_free(cib);
+		return true;
+	}
+	look_end(l);
+	l->cib = cib;
+	l->is_address = calloc(cib->n_primitives + 1, sizeof(bool));
+	if (l->is_address == NULL || cib_movable(cib, l->is_address) != 0)
+		abort();
+	return forecast_make(o, cib->doc, &l->next, why);
+}
+
+static bool is_free(struct operation *o, const void *unused, struct verdict *v)
+{
+	const struct cib *cib = o->look.cib;
+	const char *other = hold_of_another(cib);
+
+	if (other != NULL)
+		return never(v,
+			     "another cotdb command is at work, with the constraint %s; wait until "
+			     "it has finished, or its constraint has expired",
+			     other);
+	if (cib_cotdb(cib) == NULL)
+		return never(v, "cotdb is not a resource of Pacemaker");
+	if (!cib_is_true(attr_of(xmlDocGetRootElement(cib->doc), "have-quorum"), false))
+		return never(v, "this node has no quorum; see cotdb health");
+	return is_settled(o, unused, v);
+}
+
+int look_begin(struct operation *o)
+{
+	char why[WHY_SIZE];
+
+	if (!look_take(o, why))
+		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
+	return await(o, is_free, NULL, "nothing was changed");
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * main.c: cotdb-operate COMMAND ...: see operate.h. It is a program of its own, so that the other commands start
+ * without the libraries that it needs.
+ */
+#include "config.h"
+#include "operate.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include "tools/common/json_print.h"
+#include "tools/common/progress.h"
+
+#define STEP_MS                                                                                    \
+	300000U /* the examples allow the start or stop of a filesystem and cotdb that long */
+
+static int addresses_change(struct operation *o)
+{
+	struct tool *t = o->t;
+	const char *action = t->operands.n > 0 ? t->operands.word[0] : "";
+	uint64_t allowed = TOOL_SET(yes) | TOOL_SET(dry_run);
+	bool is_add = is_same(action, "add"), is_balance = is_same(action, "balance");
+	int code;
+
+	if (!is_add && !is_balance && !is_same(action, "remove"))
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "addresses: unexpected argument '%s'; use add, remove or balance",
+				 action);
+	if (is_balance && t->operands.n > 1)
+		return tool_fail(t, TOOL_EXIT_USAGE, "addresses balance: unexpected argument '%s'",
+				 t->operands.word[1]);
+	if (!is_balance && t->operands.n == 1)
+		return tool_fail(t, TOOL_EXIT_USAGE,
+				 "addresses %s: missing argument ADDRESS; see cotdb help addresses",
+				 action);
+	if (is_add)
+		return addresses_add(o);
+	code = tool_allow_only(t, allowed, "without add");
+	if (code != 0)
+		return code;
+	return is_balance ? addresses_balance(o, false) : addresses_remove(o);
+}
+
+static int command_run(struct operation *o)
+{
+	if (o->t->command == TOOL_COMMAND_wait_serving)
+		return wait_serving(o);
+	if (!is_dry_run(o) && getenv("CIB_shadow") != NULL)
+		return tool_fail(o->t, TOOL_EXIT_FAILED,
+				 "this command changes the live cluster, but CIB_shadow is set; "
+				 "leave that shell, or unset it");
+	add_bool(o->report, "is_dry_run", is_dry_run(o));
+	if (o->t->command == TOOL_COMMAND_rolling_restart)
+		return rolling_restart(o);
+	if (o->t->command == TOOL_COMMAND_addresses)
+		return addresses_change(o);
+	return tool_fail(o->t, TOOL_EXIT_USAGE,
+			 "this is not a command of cotdb-operate; run cotdb");
+}
+
+/* The JSON of a command that has failed also says how far it got */
+static int outcome_print(struct operation *o, const struct tool_failure *failure, int code)
+{
+	progress_clear();
+	o->t->failure = NULL;
+	if (o->t->is_json && code != 0)
+		json_object_object_add(o->report, "error", json_outcome(code, failure->text));
+	if (o->t->is_json)
+		return tool_print_json(o->t, json_object_get(o->report), (enum tool_exit)code);
+	return code != 0 ? tool_fail(o->t, (enum tool_exit)code, "%s", failure->text) : 0;
+}
+
+int main(int argc, char **argv)
+{
+	struct tool_failure failure = { .text = "" };
+	struct tool t;
+	struct operation o = { .t = &t, .report = json_object_new_object() };
+	int code = tool_start(&t, NULL, argc, argv);
+
+	if (code == TOOL_CONTINUE) {
+		(void)signal(SIGPIPE, SIG_IGN);
+		interrupts_catch();
+		tool_default_timeout(&t, STEP_MS);
+		t.failure = &failure;
+		code = outcome_print(&o, &failure, command_run(&o));
+	}
+	look_end(&o.look);
+	json_object_put(o.report);
+	tool_end(&t);
+	return code;
+}

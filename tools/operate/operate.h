@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * operate.h: cotdb-operate, the program behind `cotdb addresses add|remove|balance`, `cotdb rolling-restart` and
+ * `cotdb wait-serving`.
+ *
+ * No command decides where a resource may run. Each asks Pacemaker's scheduler what a change would do, shows that, makes
+ * the change, and waits for its goal. Everything is read from the CIB, which is there on a node whose daemon is stopped.
+ *
+ * Functions that return an int return 0, or the exit code of what they have reported through tool_fail().
+ */
+#ifndef COTDB_OPERATE_H
+#define COTDB_OPERATE_H
+
+#include <libxml/hash.h>
+#include "daemon/cib/cib_xml.h"
+#include "lib/json_add.h"
+#include "lib/status/field.h"
+#include "tools/common/text_list.h"
+#include "tools/common/tool.h"
+#include "tools/cotdb/ask_nodes.h"
+
+#define WHY_SIZE 600
+
+/* What the scheduler would do with a CIB */
+struct forecast {
+	xmlDoc *graph;
+	xmlHashTable *actions; /* by operation, resource and node */
+};
+
+/* The cluster at one moment. The next look ends all that this one has lent. */
+struct look {
+	struct cib *cib;
+	bool *is_address; /* by primitive: it moves with smbd */
+	struct forecast next;
+	/* By engines_ask() */
+	json *status; /* of this node's engine; NULL: it does not answer */
+	struct node_answers statuses, servings;
+	bool has_asked;
+};
+
+struct operation {
+	struct tool *t;
+	struct look look;
+	json *report; /* what --json prints */
+};
+
+#define FOR_EACH_PRIMITIVE(p, c)                                                                   \
+	for (const struct cib_primitive *p = (c)->primitives;                                      \
+	     p < (c)->primitives + (c)->n_primitives; p++)
+/* Of corosync: a remote node runs neither cotdb nor smbd */
+#define FOR_EACH_MEMBER_NODE(n, c)                                                                 \
+	for (const struct cib_node *n = (c)->nodes; n < (c)->nodes + (c)->n_nodes; n++)            \
+		if (cib_node_id(n) != 0 && n->name != NULL)
+
+static inline bool is_same(const char *a, const char *b)
+{
+	return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+/* element NULL: any */
+static inline xmlNode *child_named(const xmlNode *parent, const char *element, const char *id)
+{
+	FOR_EACH_CHILD (n, parent, element)
+		if (is_same(attr_of(n, "id"), id))
+			return n;
+	return NULL;
+}
+
+/* The id of its clone or group, or its own */
+static inline const char *outermost(const struct cib_primitive *p)
+{
+	return attr_of(p->xml, "id");
+}
+
+static inline bool is_public(const struct look *l, const struct cib_primitive *p)
+{
+	return l->is_address[p - l->cib->primitives];
+}
+
+static inline const char *address_of(const struct cib_primitive *p)
+{
+	const char *text = cib_param(p, cib_address_param(p)).text;
+
+	return text != NULL ? text : p->id;
+}
+
+/* ---- dialogue.c ---- */
+
+/* From now on SIGINT, SIGTERM and SIGHUP end the next wait, so that the command can clean up and report */
+void interrupts_catch(void);
+/* A line for people; nothing with --json */
+void say(const struct operation *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Adds a list of this name to the object, and lends it */
+json *list_add(json *to, const char *name);
+/* "a, b" of a list of texts; the caller's to free() */
+char *list_text(json *list);
+static inline bool is_dry_run(const struct operation *o)
+{
+	return o->t->option[TOOL_OPTION_dry_run] != NULL;
+}
+/* Whether the plan may be carried out: by --yes, or by asking */
+int confirm(struct operation *o);
+
+/* Why a goal is not reached; "": it is */
+struct verdict {
+	char why[WHY_SIZE];
+	bool is_final; /* waiting will not help */
+};
+/* Both return false */
+bool not_yet(struct verdict *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
+bool never(struct verdict *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Looks until the goal is reached, for --timeout at most. failure: how the error begins. */
+int await(struct operation *o,
+	  bool (*goal)(struct operation *o, const void *arg, struct verdict *v), const void *arg,
+	  const char *failure);
+/* A goal: Pacemaker has nothing left to do for cotdb, Samba and the addresses */
+bool is_settled(struct operation *o, const void *unused, struct verdict *v);
+
+/* ---- pacemaker.c: its programs. False: why says what went wrong ---- */
+
+/* For one question to Pacemaker or to the daemons */
+unsigned int answer_ms(const struct operation *o);
+bool pacemaker_read(const struct operation *o, struct cib **cib, char why[WHY_SIZE]);
+/* Adds the children of a <constraints>, unless the configuration has changed since the look */
+bool pacemaker_constrain(const struct operation *o, xmlNode *constraints, char why[WHY_SIZE]);
+/* Succeeds also if nothing matches */
+bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY_SIZE]);
+/* Applies, in one transaction, what differs between the look's CIB and this one */
+bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZE]);
+/* The caller's to free() */
+char *xml_text(xmlNode *n);
+
+/* ---- look.c ---- */
+
+bool look_take(struct operation *o, char why[WHY_SIZE]);
+/* The same for a command that is about to change something: waits until Pacemaker is idle, and refuses to work beside
+ * another command */
+int look_begin(struct operation *o);
+void look_end(struct look *l);
+/* Once for each look */
+void engines_ask(struct operation *o);
+/* For a command that asks the other nodes' daemons, which it does through this node's */
+int engine_require(const struct operation *o);
+/* The configuration's version */
+long look_epoch(const struct look *l);
+/* A copy of the CIB to try changes on, which the caller frees; and a section of its configuration */
+xmlDoc *look_copy(const struct look *l);
+xmlNode *section_of(xmlDoc *doc, const char *name);
+/* Whether it is cotdb, or one of Samba's daemons */
+bool is_service(const struct cib_primitive *p);
+/* NULL: there is none */
+const struct cib_primitive *primitive_named(const struct cib *cib, const char *id);
+const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p);
+bool runs_smbd(const struct cib *cib, const struct cib_node *n);
+/* Of clients to that address; UINT64_MAX: not known */
+uint64_t connections_of(struct operation *o, const struct cib_primitive *p);
+/* Whether Pacemaker neither runs nor plans a start or stop of a service or an address on the node (NULL: on any) */
+bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *v);
+
+/* Borrows the CIB until return; the caller ends *f with forecast_end(), also after a failure */
+bool forecast_make(const struct operation *o, xmlDoc *cib, struct forecast *f, char why[WHY_SIZE]);
+void forecast_end(struct forecast *f);
+bool forecast_has(const struct forecast *f, const char *operation, const char *id,
+		  const char *node);
+bool will_run(const struct forecast *f, const struct cib_primitive *p, const struct cib_node *n);
+/* On that node; NULL: on any */
+bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct cib_node *n);
+/* Whether it stops on some node, where Pacemaker would not stop it anyway */
+bool will_stop(const struct look *l, const struct forecast *f, const struct cib_primitive *p);
+
+/* ---- gate.c ---- */
+
+/* Whether that node serves users, or is ready to as the passive one */
+bool node_serves_users(struct operation *o, const struct cib_node *n, struct verdict *v);
+/* The release that its daemon runs; NULL: not known */
+const char *node_version(struct operation *o, const struct cib_node *n);
+
+/* ---- hold.c: location constraints that last no longer than the command ---- */
+
+#define HOLD_PREFIX "cotdb-temporary-"
+
+struct hold {
+	char id[64];	      /* how the ids of its constraints begin */
+	char end[32];	      /* when they expire */
+	xmlNode *constraints; /* NULL: it has ended */
+	pid_t guard;	      /* 0: they are not in the cluster */
+	int release;
+};
+
+void hold_init(const struct operation *o, struct hold *h);
+/* node NULL: all nodes */
+void hold_add(struct hold *h, const char *resource, const char *node, const char *score);
+/* What they would do */
+bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
+		   char why[WHY_SIZE]);
+/* Puts them into the cluster; fails if its configuration has changed since the look */
+int hold_begin(struct operation *o, struct hold *h);
+/* Always called. code: of the work meanwhile, which it returns unless the constraints cannot be removed */
+int hold_end(struct operation *o, struct hold *h, int code);
+/* The id of another command's constraint that has not expired, or NULL */
+const char *hold_of_another(const struct cib *cib);
+
+/* ---- remove.c, also for add.c. steps: a list of objects, each with a "resource" ---- */
+
+/* By an attribute, not by a set */
+bool refers_to(const xmlNode *constraint, const char *id);
+/* With all that refers to them */
+bool resources_delete(const struct operation *o, json *steps, char why[WHY_SIZE]);
+/* Names what else the forecast stops, also as the report's "also_stops"; fails if that is a service */
+int others_report(struct operation *o, const struct forecast *f, json *steps);
+
+/* ---- the commands ---- */
+
+int wait_serving(struct operation *o);
+int rolling_restart(struct operation *o);
+int addresses_add(struct operation *o);
+int addresses_remove(struct operation *o);
+/* is_confirmed: it is part of a plan that the admin has accepted */
+int addresses_balance(struct operation *o, bool is_confirmed);
+
+#endif

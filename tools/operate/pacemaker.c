@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * pacemaker.c: reads and changes the CIB through cibadmin and crm_diff, which every Pacemaker has. Unlike libcib, a
+ * program can be given a time limit. XML is passed in files without a name, because it may hold passwords.
+ */
+#include "config.h"
+#include "operate.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/text.h"
+#include "tools/common/run.h"
+
+#define ANSWER_MIN_MS 5000U
+#define ANSWER_MAX_MS 30000U
+#define OTHER_FD      9
+#define OTHER_FILE    "/proc/self/fd/9"
+
+struct call {
+	const char *const *argv;
+	const char *input, *other; /* standard input, and OTHER_FILE; NULL: none */
+	bool has_answer;	   /* otherwise its output is what it complains of */
+};
+
+unsigned int answer_ms(const struct operation *o)
+{
+	unsigned int ms = o->t->timeout_ms;
+
+	return ms < ANSWER_MIN_MS ? ANSWER_MIN_MS : ms > ANSWER_MAX_MS ? ANSWER_MAX_MS : ms;
+}
+
+static bool text_offer(const char *text, int as_fd)
+{
+	int fd = text != NULL ? fd_memory() : -1;
+
+	return text == NULL ||
+	       (fd >= 0 && fd_write(fd, text, strlen(text)) == 0 && lseek(fd, 0, SEEK_SET) == 0 &&
+		dup2(fd, as_fd) >= 0 && fcntl(as_fd, F_SETFD, 0) == 0);
+}
+
+static int call_become(const void *arg)
+{
+	const struct call *c = arg;
+	const char *path = getenv("PATH");
+	char *longer = text_format("%s:/usr/sbin", path != NULL ? path : "/usr/bin");
+
+	if (!text_offer(c->input, STDIN_FILENO) || !text_offer(c->other, OTHER_FD) ||
+	    (!c->has_answer && dup2(STDOUT_FILENO, STDERR_FILENO) < 0) ||
+	    setenv("PATH", longer, 1) != 0)
+		return EXIT_FAILURE;
+	return run_exec(c->argv);
+}
+
+static bool cibadmin_change(const struct operation *o, const char *const *argv, const char *input,
+			    char why[WHY_SIZE])
+{
+	struct run r =
+	    run_function(call_become, &(struct call){ argv, input, NULL, false }, answer_ms(o));
+	const char *said = r.output != NULL ? r.output : "";
+
+	if (r.failure[0] != '\0') {
+		(void)snprintf(why, WHY_SIZE, "cibadmin failed (%s)%s%.*s", r.failure,
+			       said[0] != '\0' ? ": " : "", (int)strcspn(said, "\n"), said);
+		text_end(why);
+	}
+	free(r.output);
+	return r.failure[0] == '\0';
+}
+
+bool pacemaker_read(const struct operation *o, struct cib **cib, char why[WHY_SIZE])
+{
+	static const char *const argv[] = { "cibadmin", "--query", NULL };
+	struct run r =
+	    run_function(call_become, &(struct call){ argv, NULL, NULL, true }, answer_ms(o));
+	bool is_read =
+	    r.failure[0] == '\0' && cib_of_text(r.output, r.len_bytes, cib, why, WHY_SIZE) == 0;
+
+	if (r.failure[0] != '\0')
+		(void)snprintf(
+		    why, WHY_SIZE, "cannot read Pacemaker's CIB (cibadmin: %s); %s", r.failure,
+		    geteuid() != 0 ? "run this as root" : "Pacemaker has to run on this node");
+	free(r.output);
+	return is_read;
+}
+
+char *xml_text(xmlNode *n)
+{
+	xmlBuffer *buffer = xmlBufferCreate();
+	char *text;
+
+	if (buffer == NULL || xmlNodeDump(buffer, n->doc, n, 0, 0) < 0)
+		abort();
+	text = text_copy((const char *)xmlBufferContent(buffer));
+	xmlBufferFree(buffer);
+	return text;
+}
+
+/* A modification fails if its XPath matches nothing, and adds the children that the match lacks (cib_process_xpath() of
+ * Pacemaker 2.1.5 and 3.0). Each change of the configuration raises the epoch. */
+bool pacemaker_constrain(const struct operation *o, xmlNode *constraints, char why[WHY_SIZE])
+{
+	char *xpath =
+	    text_format("/cib[@epoch=%ld]/configuration/constraints", look_epoch(&o->look));
+	const char *const argv[] = { "cibadmin", "--modify", "--xpath", xpath, "--xml-pipe", NULL };
+	char *xml = xml_text(constraints);
+	bool is_done = cibadmin_change(o, argv, xml, why);
+
+	free(xml);
+	free(xpath);
+	return is_done;
+}
+
+bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY_SIZE])
+{
+	const char *const argv[] = {
+		"cibadmin", "--delete-all", "--force", "--xpath", xpath, NULL
+	};
+
+	return cibadmin_change(o, argv, NULL, why);
+}
+
+/* A patch without versions applies whatever has happened to the status meanwhile. crm_diff exits with 1 if the two
+ * differ. */
+bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZE])
+{
+	static const char *const compare[] = { "crm_diff", "--no-version", "--original",
+					       OTHER_FILE, "--new",	   "/proc/self/fd/0",
+					       NULL };
+	static const char *const apply[] = { "cibadmin", "--patch", "--xml-pipe", NULL };
+	char *old = xml_text(xmlDocGetRootElement(o->look.cib->doc));
+	char *new = xml_text(xmlDocGetRootElement(after));
+	struct run r =
+	    run_function(call_become, &(struct call){ compare, new, old, true }, answer_ms(o));
+	bool is_done = r.output != NULL && strstr(r.output, "<diff") != NULL;
+
+	if (is_done)
+		is_done = cibadmin_change(o, apply, r.output, why);
+	else
+		(void)snprintf(why, WHY_SIZE, "crm_diff failed (%s)",
+			       r.failure[0] != '\0' ? r.failure : "no difference");
+	free(r.output);
+	free(new);
+	free(old);
+	return is_done;
+}

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * remove.c: cotdb addresses remove.
+ *
+ * An address is stopped before its resource is deleted. The daemon then still knows it, and makes smbd close its
+ * connections, so that their files do not stay locked. The deletion takes the address out of all constraints, sets, groups
+ * and tags in one transaction.
+ *
+ * The report's "addresses" is the plan.
+ */
+#include "config.h"
+#include "operate.h"
+
+#include <stdlib.h>
+#include "tools/common/public_address.h"
+
+/* ---- the configuration without it ---- */
+
+static void element_delete(xmlNode *n)
+{
+	xmlUnlinkNode(n);
+	xmlFreeNode(n);
+}
+
+bool refers_to(const xmlNode *constraint, const char *id)
+{
+	return is_same(attr_of(constraint, "rsc"), id) ||
+	       is_same(attr_of(constraint, "with-rsc"), id) ||
+	       is_same(attr_of(constraint, "first"), id) ||
+	       is_same(attr_of(constraint, "then"), id);
+}
+
+/* Whether the constraint says nothing any more. One set that is left of two would relate its members to each other. */
+static bool sets_prune(xmlNode *constraint, const char *id)
+{
+	bool is_pruned = false;
+	size_t left = 0;
+
+	for (xmlNode *set = child_of(constraint, "resource_set"), *next; set != NULL; set = next) {
+		xmlNode *member = child_named(set, "resource_ref", id);
+
+		next = next_of(set->next, "resource_set");
+		if (member != NULL)
+			element_delete(member);
+		if (member != NULL && child_of(set, "resource_ref") == NULL) {
+			element_delete(set);
+			is_pruned = true;
+		} else {
+			left++;
+		}
+	}
+	if (is_element(constraint, "rsc_order") || is_element(constraint, "rsc_colocation"))
+		return is_pruned && left < 2;
+	return is_pruned && left == 0;
+}
+
+static void references_delete(xmlDoc *doc, const char *id);
+
+/* Deletes the member of a group or tag, and that too if it was the last */
+static void member_delete(xmlDoc *doc, xmlNode *parent, const char *element, const char *id)
+{
+	xmlNode *member = child_named(parent, element, id);
+	char *parent_id;
+
+	if (member == NULL)
+		return;
+	element_delete(member);
+	if (child_of(parent, element) != NULL || attr_of(parent, "id") == NULL)
+		return;
+	parent_id = text_copy(attr_of(parent, "id"));
+	element_delete(parent);
+	references_delete(doc, parent_id);
+	free(parent_id);
+}
+
+static xmlNode *parent_find(xmlNode *section, const char *element, const char *id)
+{
+	FOR_EACH_CHILD (parent, section, NULL)
+		if (child_named(parent, element, id) != NULL)
+			return parent;
+	return NULL;
+}
+
+static void references_delete(xmlDoc *doc, const char *id)
+{
+	xmlNode *tag;
+
+	for (xmlNode *n = child_of(section_of(doc, "constraints"), NULL), *next; n != NULL;
+	     n = next) {
+		next = next_of(n->next, NULL);
+		if (refers_to(n, id) || sets_prune(n, id))
+			element_delete(n);
+	}
+	while ((tag = parent_find(section_of(doc, "tags"), "obj_ref", id)) != NULL)
+		member_delete(doc, tag, "obj_ref", id);
+}
+
+/* The caller frees it */
+static xmlDoc *cib_reduce(const struct look *l, json *steps)
+{
+	xmlDoc *after = look_copy(l);
+	xmlNode *resources = section_of(after, "resources");
+
+	FOR_EACH_IN (step, steps) {
+		const char *id = field_text(step, "resource", "");
+		xmlNode *group = parent_find(resources, "primitive", id);
+
+		member_delete(after, group != NULL ? group : resources, "primitive", id);
+		references_delete(after, id);
+	}
+	return after;
+}
+
+bool resources_delete(const struct operation *o, json *steps, char why[WHY_SIZE])
+{
+	xmlDoc *after = cib_reduce(&o->look, steps);
+	bool is_done = pacemaker_change(o, after, why);
+
+	xmlFreeDoc(after);
+	return is_done;
+}
+
+/* ---- the plan ---- */
+
+static bool is_step(json *steps, const char *id)
+{
+	FOR_EACH_IN (step, steps)
+		if (is_same(field_text(step, "resource", NULL), id))
+			return true;
+	return false;
+}
+
+int others_report(struct operation *o, const struct forecast *f, json *steps)
+{
+	json *others = list_add(o->report, "also_stops");
+	char *names;
+
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	{
+		if (is_step(steps, p->id) || !will_stop(&o->look, f, p))
+			continue;
+		if (is_service(p))
+			return tool_fail(o->t, TOOL_EXIT_FAILED,
+					 "nothing was changed: Pacemaker would also stop %s; check "
+					 "its constraints",
+					 p->id);
+		json_object_array_add(others, json_object_new_string(p->id));
+	}
+	names = list_text(others);
+	if (names[0] != '\0')
+		say(o, "Pacemaker will also stop or move %s.", names);
+	free(names);
+	return 0;
+}
+
+static int step_add(struct operation *o, const struct cib_primitive *p, json *steps)
+{
+	const struct cib_node *n = node_running(o->look.cib, p);
+	enum cib_hands_off why = cib_hands_off(o->look.cib, p, n);
+	uint64_t connections = n != NULL ? connections_of(o, p) : 0;
+	json *step;
+
+	if (why != CIB_MANAGED)
+		return tool_fail(o->t, TOOL_EXIT_FAILED,
+				 "Pacemaker would not stop %s, because %s; end that first", p->id,
+				 cib_hands_off_text(why));
+	if (is_step(steps, p->id))
+		return 0;
+	json_object_array_add(steps, step = json_object_new_object());
+	add_text(step, "address", address_of(p));
+	add_text(step, "resource", p->id);
+	add_text(step, "node", n != NULL ? n->name : NULL);
+	json_object_object_add(step, "connections",
+			       connections != UINT64_MAX ? json_object_new_uint64(connections)
+							 : NULL);
+	say(o, "Remove %s (%s), which ends %s connection%s.", address_of(p), p->id,
+	    field_text(step, "connections", "each"),
+	    connections == 1 || connections == UINT64_MAX ? "" : "s");
+	return 0;
+}
+
+static int steps_add(struct operation *o, const struct public_addresses *all, json *steps)
+{
+	for (const struct public_address *a = all->of; a < all->of + all->n; a++) {
+		bool is_found = false;
+		int code = 0;
+
+		FOR_EACH_PRIMITIVE(p, o->look.cib)
+		{
+			if (code != 0 || !is_public(&o->look, p) ||
+			    !public_address_is(a, address_of(p)))
+				continue;
+			is_found = true;
+			code = step_add(o, p, steps);
+		}
+		if (code != 0)
+			return code;
+		if (!is_found)
+			return tool_fail(
+			    o->t, TOOL_EXIT_FAILED,
+			    "%s is not a public address of Pacemaker; see cotdb addresses",
+			    a->text);
+	}
+	return 0;
+}
+
+/* An address may be tied to smbd only by way of another one */
+static int ties_judge(struct operation *o, xmlDoc *after)
+{
+	bool *is_tied = calloc(o->look.cib->n_primitives + 1, sizeof(bool)), has_any = false;
+	struct cib *cib = NULL;
+	char why[WHY_SIZE];
+	int code = 0;
+
+	if (is_tied == NULL ||
+	    cib_of_tree(xmlDocGetRootElement(after), &cib, why, sizeof(why)) != 0 ||
+	    cib_movable(cib, is_tied) != 0)
+		abort();
+	FOR_EACH_PRIMITIVE(p, cib)
+	{
+		const struct cib_primitive *old =
+		    cib_is_address(p) ? primitive_named(o->look.cib, p->id) : NULL;
+
+		has_any |= is_tied[p - cib->primitives];
+		if (old != NULL && is_public(&o->look, old) && !is_tied[p - cib->primitives])
+			code = tool_fail(o->t, TOOL_EXIT_FAILED,
+					 "nothing was changed: %s would no longer follow smbd; "
+					 "colocate it with smbd first",
+					 p->id);
+	}
+	if (code == 0 && !has_any)
+		say(o, "No public address will be left, so clients cannot fail over.");
+	cib_free(cib);
+	free(is_tied);
+	return code;
+}
+
+static int deletion_judge(struct operation *o, json *steps)
+{
+	xmlDoc *after = cib_reduce(&o->look, steps);
+	struct forecast f = { NULL, NULL };
+	int code = ties_judge(o, after);
+	char why[WHY_SIZE];
+
+	if (code == 0)
+		code = forecast_make(o, after, &f, why)
+			   ? others_report(o, &f, steps)
+			   : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
+	forecast_end(&f);
+	xmlFreeDoc(after);
+	return code;
+}
+
+/* Whether the hold stops these addresses, and nothing that the deletion would not. In a group it may. */
+static bool hold_is_harmless(struct operation *o, const struct hold *h, json *steps)
+{
+	char why[WHY_SIZE];
+	struct forecast f;
+	bool is_harmless = hold_forecast(o, h, &f, why);
+
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	{
+		bool is_told = is_step(steps, p->id);
+
+		FOR_EACH_IN (id, field(o->report, "also_stops"))
+			is_told |= is_same(json_object_get_string(id), p->id);
+		is_harmless = is_harmless && (is_told || !will_stop(&o->look, &f, p));
+	}
+	forecast_end(&f);
+	return is_harmless;
+}
+
+/* ---- the change ---- */
+
+/* Also by its history, which Pacemaker keeps for a deleted resource until that has stopped */
+static bool have_stopped(struct operation *o, const void *unused, struct verdict *v)
+{
+	FOR_EACH_IN (step, field(o->report, "addresses")) {
+		const struct cib_primitive p = { .id = field_text(step, "resource", "") };
+
+		FOR_EACH_MEMBER_NODE(n, o->look.cib)
+		{
+			struct cib_history h = cib_history(n, &p);
+
+			if (h.is_probed && !h.is_stopped && !h.is_absent)
+				return not_yet(v, "%s has not stopped on %s", p.id, n->name);
+		}
+	}
+	return is_settled(o, unused, v);
+}
+
+static int change_run(struct operation *o, json *steps)
+{
+	static const char failure[] = "cannot remove the addresses";
+	char why[WHY_SIZE];
+	struct hold h;
+	int code = 0;
+
+	hold_init(o, &h);
+	FOR_EACH_IN (step, steps)
+		hold_add(&h, field_text(step, "resource", ""), NULL, "-INFINITY");
+	if (hold_is_harmless(o, &h, steps) && (code = hold_begin(o, &h)) == 0)
+		code = await(o, have_stopped, NULL, failure);
+	if (code == 0 && !resources_delete(o, steps, why))
+		code = tool_fail(o->t, TOOL_EXIT_FAILED, "%s: %s", failure, why);
+	say(o, code != 0 ? "The addresses stay in Pacemaker's configuration."
+			 : "Removed from Pacemaker's configuration. Take them out of DNS too.");
+	code = hold_end(o, &h, code);
+	return code != 0 ? code : await(o, have_stopped, NULL, "the addresses have not stopped");
+}
+
+int addresses_remove(struct operation *o)
+{
+	static struct public_addresses all;
+	json *steps = list_add(o->report, "addresses");
+	char why[WHY_SIZE];
+	int code;
+
+	for (int i = 1; i < o->t->operands.n; i++)
+		if (!public_addresses_parse(&all, o->t->operands.word[i], why))
+			return tool_fail(o->t, TOOL_EXIT_USAGE, "%s", why);
+	if ((code = look_begin(o)) != 0 || (code = steps_add(o, &all, steps)) != 0 ||
+	    (code = deletion_judge(o, steps)) != 0 || is_dry_run(o) || (code = confirm(o)) != 0)
+		return code;
+	return change_run(o, steps);
+}

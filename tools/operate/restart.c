@@ -1,0 +1,391 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * restart.c: cotdb rolling-restart.
+ *
+ * A node is restarted by a ban of cotdb's clone there. Pacemaker then stops what depends on cotdb and nothing else, so the
+ * filesystem stays mounted. Before each ban all other nodes have to pass the gate, and the scheduler has to show that the
+ * users stay served. The ban is added only to the configuration that was judged, so that a standby or a second command
+ * cannot come between.
+ *
+ * The report's "nodes" is the plan.
+ */
+#include "config.h"
+#include "operate.h"
+
+#include <stdlib.h>
+#include <strings.h>
+#include <time.h>
+#include "lib/monotonic.h"
+
+/* ---- what may be restarted ---- */
+
+/* Why it is left alone, or NULL */
+static const char *node_excuse(const struct cib *cib, const struct cib_node *n)
+{
+	enum cib_presence presence = cib_node_presence(n);
+	struct cib_standby standby;
+
+	cib_standby(cib, cib_node_id(n), time(NULL), &standby);
+	if (cib_keeps_cotdb_off(cib, n->name))
+		return "cotdb never runs there";
+	if (presence == CIB_NODE_OFFLINE || presence == CIB_NODE_FENCED)
+		return "it is offline";
+	if (standby.is != STANDBY_OFF)
+		return standby.is == STANDBY_BANNED ? "it is banned" : "it is on standby";
+	return standby.hands_off == CIB_NODE_MAINTENANCE ? "it is in maintenance" : NULL;
+}
+
+static bool are_managed(const struct cib *cib, struct verdict *v)
+{
+	FOR_EACH_PRIMITIVE(p, cib)
+	{
+		enum cib_hands_off why = cib_hands_off(cib, p, NULL);
+
+		if (is_service(p) && !p->is_stopped && why != CIB_MANAGED)
+			return never(v, "Pacemaker does not manage %s (%s); end that first", p->id,
+				     cib_hands_off_text(why));
+	}
+	return true;
+}
+
+/* A goal: every node that is in service serves */
+static bool all_serve(struct operation *o, const void *unused, struct verdict *v)
+{
+	const struct cib *cib = o->look.cib;
+	struct verdict one = { .why = "" };
+
+	if (hold_of_another(cib) != NULL)
+		return never(v, "another cotdb command is at work; wait until it has finished");
+	if (!are_managed(cib, v))
+		return false;
+	FOR_EACH_MEMBER_NODE(n, cib)
+	{
+		if (node_excuse(cib, n) != NULL || node_serves_users(o, n, &one))
+			continue;
+		*v = one;
+		return one.is_final && never(v, "%s does not serve users: %s", n->name, one.why);
+	}
+	return is_settled(o, unused, v);
+}
+
+/* ---- what a restart would do ---- */
+
+static bool will_be_served(const struct cib *cib, const struct forecast *f,
+			   const struct cib_primitive *address)
+{
+	FOR_EACH_MEMBER_NODE(n, cib)
+	{
+		if (will_run(f, address, n) && will_run_smbd(cib, f, n))
+			return true;
+	}
+	return false;
+}
+
+/* What users would lose besides a connection, as the caller's to free(); NULL: nothing */
+static char *outage_of(const struct look *l, const struct forecast *f, const struct cib_node *node)
+{
+	if (!will_run_smbd(l->cib, f, NULL))
+		return text_copy("no other node would serve meanwhile");
+	FOR_EACH_PRIMITIVE(p, l->cib)
+	{
+		if (is_public(l, p) && node_running(l->cib, p) != NULL &&
+		    !will_be_served(l->cib, f, p))
+			return text_format("no other node would serve %s meanwhile", address_of(p));
+		FOR_EACH_MEMBER_NODE(n, l->cib)
+		{
+			if (is_service(p) && n != node && forecast_has(f, "stop", p->id, n->name))
+				return text_format("Pacemaker would also stop %s on %s", p->id,
+						   n->name);
+		}
+	}
+	return NULL;
+}
+
+static int effect_judge(struct operation *o, const struct forecast *f, const struct cib_node *n,
+			json *step)
+{
+	const struct look *l = &o->look;
+	json *others = list_add(step, "also_stops");
+	char *outage;
+
+	FOR_EACH_PRIMITIVE(p, l->cib)
+	{
+		if ((cib_is_cotdb(p) || cib_is_smbd(p)) && will_run(f, p, n))
+			return tool_fail(o->t, TOOL_EXIT_FAILED,
+					 "cannot restart %s: Pacemaker would not stop %s there; it "
+					 "is not tied to cotdb, or a resource that needs it is "
+					 "unmanaged; see cotdb check",
+					 n->name, p->id);
+		if (!is_service(p) && !is_public(l, p) && will_stop(l, f, p))
+			json_object_array_add(others, json_object_new_string(p->id));
+	}
+	outage = outage_of(l, f, n);
+	add_text(step, "outage", outage);
+	free(outage);
+	if (field(step, "outage") == NULL || o->t->option[TOOL_OPTION_allow_outage] != NULL)
+		return 0;
+	return tool_fail(o->t, TOOL_EXIT_FAILED,
+			 "cannot restart %s without an outage: %s; see cotdb health, or accept "
+			 "that with --allow-outage",
+			 n->name, field_text(step, "outage", ""));
+}
+
+/* Fills in the ban, and notes in the step what it would do */
+static int ban_prepare(struct operation *o, const struct cib_node *n, struct hold *h, json *step)
+{
+	struct forecast f;
+	char why[WHY_SIZE];
+	int code;
+
+	hold_init(o, h);
+	hold_add(h, outermost(cib_cotdb(o->look.cib)), n->name, "-INFINITY");
+	code = hold_forecast(o, h, &f, why) ? effect_judge(o, &f, n, step)
+					    : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
+	forecast_end(&f);
+	return code;
+}
+
+/* ---- the plan ---- */
+
+static bool is_chosen(const struct tool *t, const struct cib_node *n)
+{
+	for (int i = 0; i < t->operands.n; i++)
+		if (strcasecmp(t->operands.word[i], n->name) == 0)
+			return true;
+	return t->operands.n == 0;
+}
+
+/* Passive nodes and those with few addresses come first, so that most clients move once, to a node that is done */
+static int step_compare(const void *a, const void *b)
+{
+	json *x = *(json *const *)a, *y = *(json *const *)b;
+	uint64_t of_x = field_count(x, "addresses") + !field_bool(x, "is_passive", false);
+	uint64_t of_y = field_count(y, "addresses") + !field_bool(y, "is_passive", false);
+
+	return of_x != of_y ? (of_x < of_y ? -1 : 1)
+			    : strcmp(field_text(x, "name", ""), field_text(y, "name", ""));
+}
+
+static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
+{
+	const char *excuse = node_excuse(o->look.cib, n);
+	json *step = json_object_new_object(), *addresses;
+	struct hold h;
+
+	json_object_array_add(steps, step);
+	add_text(step, "name", n->name);
+	add_text(step, "result", excuse != NULL ? "skipped" : "planned");
+	add_text(step, "why", excuse);
+	add_bool(step, "is_passive", !runs_smbd(o->look.cib, n));
+	addresses = list_add(step, "addresses");
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	if (is_public(&o->look, p) && cib_history(n, p).is_started)
+		json_object_array_add(addresses, json_object_new_string(address_of(p)));
+	return excuse != NULL ? 0 : hold_end(o, &h, ban_prepare(o, n, &h, step));
+}
+
+static bool is_planned(json *step)
+{
+	return is_same(field_text(step, "result", NULL), "planned");
+}
+
+static void step_print(const struct operation *o, json *step)
+{
+	char *addresses = list_text(field(step, "addresses"));
+	char *others = list_text(field(step, "also_stops"));
+
+	if (is_planned(step))
+		say(o, "  %s%s%s%s%s%s%s", field_text(step, "name", "?"),
+		    addresses[0] != '\0' ? ", which has " : "", addresses,
+		    others[0] != '\0' ? "; this also stops " : "", others,
+		    field(step, "outage") != NULL ? "; OUTAGE: " : "",
+		    field_text(step, "outage", ""));
+	else
+		say(o, "  not %s: %s", field_text(step, "name", "?"), field_text(step, "why", "?"));
+	free(others);
+	free(addresses);
+}
+
+static int plan_make(struct operation *o, json *steps)
+{
+	bool has_work = false;
+	int code = 0;
+
+	for (int i = 0; i < o->t->operands.n; i++) {
+		const struct cib_node *n = cib_node_named(o->look.cib, o->t->operands.word[i]);
+
+		if (n == NULL || cib_node_id(n) == 0)
+			return tool_fail(o->t, TOOL_EXIT_FAILED,
+					 "there is no cluster node '%s'; see cotdb nodes",
+					 o->t->operands.word[i]);
+	}
+	FOR_EACH_MEMBER_NODE(n, o->look.cib)
+	{
+		if (code == 0 && is_chosen(o->t, n))
+			code = step_plan(o, n, steps);
+	}
+	if (code != 0)
+		return code;
+	json_object_array_sort(steps, step_compare);
+	say(o, "Restart cotdb and Samba on one node after the other:");
+	FOR_EACH_IN (step, steps) {
+		step_print(o, step);
+		has_work |= is_planned(step);
+	}
+	if (!has_work)
+		return tool_fail(o->t, TOOL_EXIT_FAILED, "there is no node to restart");
+	say(o, "Then balance the addresses. Clients reconnect whenever their address moves.");
+	return 0;
+}
+
+/* ---- one node ---- */
+
+/* The report's "address_resources" ran at the beginning, and have to go on */
+static bool addresses_run(const struct operation *o, struct verdict *v)
+{
+	const struct cib *cib = o->look.cib;
+
+	FOR_EACH_IN (id, field(o->report, "address_resources")) {
+		const struct cib_primitive *p = primitive_named(cib, json_object_get_string(id));
+
+		if (p != NULL && !p->is_stopped && node_running(cib, p) == NULL)
+			return never(v, "no node has taken %s; see crm_mon -1rf", address_of(p));
+	}
+	return true;
+}
+
+static const struct cib_node *node_of(const struct operation *o, const void *step,
+				      struct verdict *v)
+{
+	const char *name = field_text((json *)(uintptr_t)step, "name", "");
+	const struct cib_node *n = cib_node_named(o->look.cib, name);
+
+	if (n != NULL && cib_cotdb(o->look.cib) != NULL)
+		return n;
+	(void)never(v, "the node or cotdb is no longer in Pacemaker's configuration");
+	return NULL;
+}
+
+static bool has_stopped(struct operation *o, const void *step, struct verdict *v)
+{
+	const struct cib_node *n = node_of(o, step, v);
+	const struct cib *cib = o->look.cib;
+	struct cib_history history;
+
+	if (n == NULL || !is_settled(o, NULL, v))
+		return false;
+	history = cib_history(n, cib_cotdb(cib));
+	if (!history.is_stopped && !history.is_absent)
+		return never(v, "Pacemaker has not stopped cotdb there; see crm_mon -1rf");
+	if (field((json *)(uintptr_t)step, "outage") != NULL)
+		return true;
+	if (!will_run_smbd(cib, &o->look.next, NULL))
+		return never(v, "smbd has not started on another node; see crm_mon -1rf");
+	return addresses_run(o, v);
+}
+
+static bool is_back(struct operation *o, const void *step, struct verdict *v)
+{
+	const struct cib_node *n = node_of(o, step, v);
+
+	return n != NULL && node_serves_users(o, n, v) && is_settled(o, NULL, v) &&
+	       addresses_run(o, v);
+}
+
+static int node_stop(struct operation *o, const struct cib_node *n, json *step)
+{
+	char *failure = text_format("cannot take %s out of service", n->name);
+	struct hold h;
+	int code = ban_prepare(o, n, &h, step);
+
+	if (code == 0)
+		code = hold_begin(o, &h);
+	if (code == 0) {
+		say(o, "%s: stopping", n->name);
+		add_text(step, "result", "unfinished");
+		code = await(o, has_stopped, step, failure);
+	}
+	free(failure);
+	return hold_end(o, &h, code);
+}
+
+static int step_run(struct operation *o, json *step)
+{
+	const char *name = field_text(step, "name", ""), *excuse;
+	int code = await(o, all_serve, NULL, "cannot continue");
+	uint64_t begin_ms = monotonic_ms();
+	const struct cib_node *n;
+	char *failure;
+
+	if (code != 0)
+		return code;
+	n = cib_node_named(o->look.cib, name);
+	excuse = n != NULL ? node_excuse(o->look.cib, n) : "it has been removed";
+	if (excuse != NULL) {
+		say(o, "%s: skipped, because %s", name, excuse);
+		add_text(step, "result", "skipped");
+		add_text(step, "why", excuse);
+		return 0;
+	}
+	code = node_stop(o, n, step);
+	if (code != 0)
+		return code;
+	say(o, "%s: starting", name);
+	failure = text_format("%s does not serve users again", name);
+	code = await(o, is_back, step, failure);
+	free(failure);
+	if (code != 0)
+		return code;
+	n = cib_node_named(o->look.cib, name);
+	add_text(step, "result", "restarted");
+	add_text(step, "version", node_version(o, n));
+	say(o, "%s: %s after %.0f s, with cotdb %s", name,
+	    runs_smbd(o->look.cib, n) ? "serves users" : "is ready to take over",
+	    (double)(monotonic_ms() - begin_ms) / 1000, field_text(step, "version", "?"));
+	return 0;
+}
+
+/* ---- all nodes ---- */
+
+static void rest_print(const struct operation *o, json *steps)
+{
+	json *rest = json_object_new_array();
+	char *names;
+
+	FOR_EACH_IN (step, steps) {
+		if (is_planned(step))
+			json_object_array_add(rest, json_object_get(field(step, "name")));
+		if (is_same(field_text(step, "result", NULL), "unfinished"))
+			say(o, "%s: unfinished; cotdb wait-serving shows whether it is back",
+			    field_text(step, "name", "?"));
+	}
+	names = list_text(rest);
+	if (names[0] != '\0')
+		say(o, "Not restarted: %s.", names);
+	free(names);
+	json_object_put(rest);
+}
+
+int rolling_restart(struct operation *o)
+{
+	json *steps = list_add(o->report, "nodes"),
+	     *addresses = list_add(o->report, "address_resources");
+	int code;
+
+	if ((code = engine_require(o)) != 0 || (code = look_begin(o)) != 0 ||
+	    (code = await(o, all_serve, NULL, "nothing was changed")) != 0 ||
+	    (code = plan_make(o, steps)) != 0)
+		return code;
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	if (is_public(&o->look, p) && node_running(o->look.cib, p) != NULL)
+		json_object_array_add(addresses, json_object_new_string(p->id));
+	if (is_dry_run(o) || (code = confirm(o)) != 0)
+		return code;
+	FOR_EACH_IN (step, steps)
+		if (code == 0 && is_planned(step))
+			code = step_run(o, step);
+	if (code == 0)
+		return addresses_balance(o, true);
+	rest_print(o, steps);
+	return code;
+}
