@@ -31,5 +31,6 @@ include tools/cotdb/report/local.mk
 include tools/check/local.mk
 include tools/migrate/local.mk
 include tools/operate/local.mk
+include tools/setup/local.mk
 include tools/verify/local.mk
 include tools/bench/local.mk

@@ -29,6 +29,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/commands/reclock.c \
 	tools/cotdb/commands/recovery.c \
 	tools/cotdb/commands/report.c \
+	tools/cotdb/commands/setup.c \
 	tools/cotdb/commands/status.c \
 	tools/cotdb/commands/supervisor.c \
 	tools/cotdb/commands/top.c \
@@ -88,4 +89,4 @@ sbin_PROGRAMS += cotdb
 cotdb_SOURCES = tools/cotdb/main.c
 cotdb_LDADD = libcommand.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a \
 	libcotdb-base.a $(JSON_LIBS) $(SODIUM_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
-EXTRA_cotdb_DEPENDENCIES = cotdb-check$(EXEEXT) cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT)
+EXTRA_cotdb_DEPENDENCIES = cotdb-check$(EXEEXT) cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT) cotdb-setup$(EXEEXT)

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""setting_up.py: a Pacemaker cluster as an admin has it before `cotdb setup`, and what the tests of setup expect."""
+import json
+import re
+import shlex
+
+from harness import base, daemon
+import filesystem
+import smbd
+
+OPTIONS = "--bare", "--install", "--samba", "--token", "3000"
+SETUP = "cotdb setup --name files --share projects=/clusterfs/projects --address 10.77.0.201-202/24"
+DISTRIBUTION_CONF = "[global]\nworkgroup = WORKGROUP\n[homes]\nread only = yes\n[print$]\npath = /var/lib/samba\n"
+
+
+def mount(c, is_cloned=True):
+    real = filesystem.of(base.load_conf())
+    for k in range(1, c.n + 1):
+        c.sh(k, f"printf %s {shlex.quote(DISTRIBUTION_CONF)} >/etc/samba/smb.conf")
+    commands = real.crm_commands() if real else smbd.crm_filesystem()
+    if commands:
+        daemon.configure(commands if is_cloned else commands[:1], c.node(1))
+        c.sh(1, "crm_resource --wait", 200)
+
+
+def begin(cluster, n, *options, is_cloned=True):
+    c = cluster(n, *OPTIONS, *options)
+    mount(c, is_cloned)
+    return c
+
+
+def answer(c, k, command, code=0):
+    done = c.run(k, command + " --json", 400)
+    assert done.returncode == code, done.stdout + done.stderr
+    return json.loads(done.stdout)
+
+
+def prepare_by_hand(c, command=SETUP, k=1):
+    """The nodes have no sshd"""
+    by_hand = answer(c, k, command + " --yes", 1)["by_hand"]
+    for name in by_hand["nodes"]:
+        assert answer(c, int(c.alias(name)[4:]), by_hand["command"] + " --yes")["changed"]
+
+
+def state(c):
+    """All that setup may change without cotdb"""
+    files = "cd /etc/samba; tail -v -n 99 *; ls /run/clusterfs"
+    return [c.sh(1, "cibadmin --query --scope configuration"), *(c.sh(k, files) for k in range(1, c.n + 1))]
+
+
+def refuses(c, command, text, k=1):
+    before = state(c)
+    problems = answer(c, k, command + " --yes", 1)["problems"]
+    assert any(re.search(text, problem) for problem in problems), problems
+    assert state(c) == before
+
+
+def user_add(c):
+    smbd.add_user(c.node(1))
+    c.sh(1, f"printf 'username = {smbd.USER}\\npassword = {smbd.PASSWORD}\\n' >/run/login")
+
+
+def smbclient(c, address, commands, share="projects", credentials=smbd.CREDENTIALS):
+    return c.run(1, shlex.join(["smbclient", "-s", "/dev/null", "-U", credentials, f"//{address}/{share}", "-c",
+                                commands]))
+
+
+def expect_serves(c, *addresses, share="projects"):
+    """What is written through one address is read through all"""
+    done = smbclient(c, addresses[0], "put /etc/hostname hello", share)
+    assert done.returncode == 0, done.stdout + done.stderr
+    for address in addresses:
+        assert c.name(1) in smbclient(c, address, "get hello -", share).stdout
+
+
+def expect_no_finding(c, *numbers):
+    for k in numbers:
+        assert c.sh(k, "cotdb check") == "0 errors, 0 warnings\n"

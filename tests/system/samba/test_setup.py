@@ -1,0 +1,205 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb setup`: from a Pacemaker cluster to a share, and back."""
+import shlex
+
+import pytest
+
+from harness import build
+from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, prepare_by_hand, \
+    refuses, smbclient, smbd, state, user_add
+
+LISTENERS = "ss -Htln sport = :445"
+
+
+def test_a_share_serves(cluster):
+    c = begin(cluster, 2)
+    prepare_by_hand(c)
+    said = c.sh(1, SETUP + " --yes", 280)
+    print(said)
+    assert "Next: " in said
+    user_add(c)
+    expect_serves(c, *smbd.ADDRESSES)
+    expect_no_finding(c, 1)
+
+
+@pytest.mark.long
+def test_what_is_wrong_changes_nothing(cluster):
+    c = begin(cluster, 2)
+    refuses(c, f"{SETUP} --address {c.sh(2, 'hostname -i').strip()}", "is in use: .* answers for it on eth0")
+    refuses(c, f"{SETUP} --address {c.sh(1, 'hostname -i').strip()}", "is in use: this node has it")
+    refuses(c, SETUP + " --address 10.77.9.1", "10.77.9.1 is outside every subnet")
+    refuses(c, SETUP + " --address 10.77.0.203/16", "does not match the subnet")
+    refuses(c, SETUP + " --address 10.77.0.255", "broadcast address")
+    for k in 1, 2:
+        c.sh(k, f"ip address add fd77::{k}/64 dev eth0 nodad")
+    refuses(c, SETUP + " --address fd77::2-3", "fd77::2 is in use: another machine")
+    refuses(c, SETUP + " --share b=/var/lib/b", "/var/lib/b is on a local filesystem")
+    refuses(c, SETUP + " --share b=/clusterfs/../tmp", "is on a local filesystem")
+    c.sh(1, "touch /clusterfs/file")
+    refuses(c, SETUP + " --share b=/clusterfs/file", "Not a directory")
+    refuses(c, SETUP + " --voter nobody", "no such node")
+
+    for change, back, text in (
+            ("crm_attribute -n stonith-enabled -v false", "crm_attribute -n stonith-enabled -v true", "fencing is off"),
+            (f"crm_standby -N {c.name(2)} -v on", f"crm_standby -N {c.name(2)} -D", "on standby"),
+            ("crm configure primitive p_ip7 ocf:pacemaker:Dummy meta target-role=Stopped",
+             "crm -F configure delete p_ip7", "has a p_ip7 already"),
+            ("crm -F configure primitive old ocf:heartbeat:CTDB meta target-role=Stopped",
+             "crm -F configure delete old", "runs ctdbd; use cotdb migrate"),
+            ("mkdir /var/lib/ctdb/persistent; touch /var/lib/ctdb/persistent/passdb.tdb.0",
+             "rm -r /var/lib/ctdb/persistent", "databases of ctdbd.*use cotdb migrate"),
+            ("printf '[old]\\npath = /srv\\n' >>/etc/samba/smb.conf", "sed -i '/old/,$d' /etc/samba/smb.conf",
+             r"file server already, with the share \[old\]"),
+            (f"printf 'a\\na\\n' | smbpasswd -s -a {smbd.USER}", f"smbpasswd -x {smbd.USER}",
+             "file server already, with the user " + smbd.USER)):
+        c.sh(1, change)
+        refuses(c, SETUP, text)
+        c.sh(1, back)
+
+    c.sh(2, "crm_resource --wait && ip link add other type veth && ip address add 10.77.0.205/29 dev other")
+    c.sh(2, SETUP.replace("/24", "") + " --local --yes")
+    refuses(c, SETUP, 'must be the same on all nodes.*eth0".*other"')
+    c.sh(2, "ip link delete other && " + SETUP + " --local")
+    before = state(c)
+    assert "add --yes" in c.run(1, SETUP).stderr
+    assert state(c) == before
+
+
+@pytest.mark.long
+@pytest.mark.seconds(900)
+def test_interrupted_repeated_and_undone(cluster):
+    name, path = "Büro & 'Co' $(id) #1", "/clusterfs/a b/<c>;#='$(id)&"
+    odd = SETUP.replace("--share", f"--share {shlex.quote(f'{name}={path}')} --share")
+    c = begin(cluster, 2)
+    before = state(c)
+    prepare_by_hand(c, odd)
+    assert "run this command again to continue" in answer(c, 1, odd + " --yes --timeout 1ms", 4)["error"]["text"]
+    c.wait_active()
+    c.sh(1, "crm_resource --wait")
+    assert not c.sh(1, LISTENERS)
+
+    done = answer(c, 2, odd + " --yes")
+    assert done["changed"] and done["health"]["code"] == 0
+    user_add(c)
+    expect_serves(c, *smbd.ADDRESSES, share=name)
+    c.sh(2, "test -f " + shlex.quote(path + "/hello"))
+    expect_no_finding(c, 1, 2)
+    assert c.sh(2, "net conf getparm projects fileid:nolock_paths") == ".\n"
+    c.sh(1, "cotdb verify -A /run/login --failover --yes", 300)
+
+    c.sh(1, "net conf setparm projects comment mine")
+    complete = state(c), c.sh(1, "net conf list")
+    assert not answer(c, 1, odd)["changed"]
+    refuses(c, odd + " --name OTHER", "set up as FILES already")
+    refuses(c, odd + " --address 10.77.0.203", "set up without 10.77.0.203")
+    refuses(c, SETUP.replace("/projects", "/other"), "has the path /clusterfs/projects already")
+    assert (state(c), c.sh(1, "net conf list")) == complete
+    answer(c, 1, odd + " --share inner=/clusterfs/projects/inner --yes")
+    assert "nolock" not in c.sh(2, "net conf showshare inner")
+    expect_serves(c, *smbd.ADDRESSES, share="inner")
+
+    refuses(c, "cotdb setup --undo --local", "Pacemaker still has cotdb", 2)
+    c.sh(2, answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["command"] + " --yes")
+    for k in 1, 2:
+        assert c.sh(k, "ls /etc/samba; cat /etc/samba/smb.conf") == "smb.conf\n" + DISTRIBUTION_CONF
+        assert not c.sh(k, LISTENERS) and not c.daemon(k) and "10.77.0.20" not in c.sh(k, "ip address")
+    assert state(c)[0].partition("<resources")[2] == before[0].partition("<resources")[2]
+    assert not answer(c, 1, "cotdb setup --undo")["changed"]
+
+    prepare_by_hand(c)
+    answer(c, 1, SETUP + " --yes")
+    assert smbclient(c, smbd.ADDRESSES[0], "ls hello", name).returncode == 0, "users and shares have been kept"
+    assert not c.failures(1) and not c.fencings()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("tool, load", [("crm", "crm configure load update"), ("pcs", "sh")])
+def test_dry_run_can_be_loaded(cluster, tool, load):
+    c = begin(cluster, 2)
+    before = state(c)
+    c.sh(1, f"{SETUP} --dry-run --output {tool} >/run/plan")
+    assert state(c) == before
+    c.sh(1, f"crm_attribute -n maintenance-mode -v true && {load} /run/plan && crm_attribute -n maintenance-mode -D",
+         200)
+    c.sh(1, "cibadmin --query --scope configuration >/run/cib && cotdb check --cib /run/cib")
+    c.wait_active()
+
+
+@pytest.mark.long
+def test_voter(cluster):
+    c = begin(cluster, 3)
+    c.sh(1, f"crm configure location l_fs c_fs -inf: {c.name(3)} && crm_resource --wait")
+    refuses(c, SETUP, "will not serve|not mounted", 3)
+    prepare_by_hand(c)
+    assert answer(c, 1, SETUP + " --yes")["health"]["code"] == 0
+    assert c.sh(3, "cat /etc/samba/smb.conf") == DISTRIBUTION_CONF and c.clone_on(1) == ["node1", "node2"]
+    expect_no_finding(c, 1)
+    assert answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["nodes"] == [c.name(2)]
+    assert "cotdb" not in state(c)[0]
+
+
+@pytest.mark.long
+def test_active_and_passive(cluster):
+    c = begin(cluster, 2, is_cloned=False)
+    active, passive = (1, 2) if c.run(1, "mountpoint /clusterfs").returncode == 0 else (2, 1)
+    refuses(c, SETUP, "run setup on the node that has p_fs", passive)
+    prepare_by_hand(c, k=active)
+    print(c.sh(active, SETUP + " --yes", 280))
+    user_add(c)
+    expect_serves(c, *smbd.ADDRESSES)
+    active = int(c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
+    assert not c.sh(3 - active, LISTENERS)
+    c.sh(1, f"crm_standby -N {c.name(active)} -v on")
+    c.wait("the other node has the address", lambda: smbd.where(smbd.ADDRESSES[1]) == c.name(3 - active), 90, 0.5)
+    assert smbclient(c, smbd.ADDRESSES[1], "ls hello").returncode == 0
+    answer(c, 3 - active, "cotdb setup --undo --yes")
+    assert "cotdb" not in state(c)[0] and c.run(3 - active, "mountpoint /clusterfs").returncode == 0
+
+
+@pytest.mark.long
+def test_takeover(cluster):
+    c = begin(cluster, 2)
+    c.sh(1, f"""set -e; chmod 1777 /clusterfs/share*
+        printf '[global]\\nworkgroup = OLD\\nvfs objects = catia\\ninterfaces = lo\\n' >>/etc/samba/smb.conf
+        printf '[old]\\npath = /clusterfs/share\\nwriteable = yes\\nvalid users = {smbd.USER}\\n' >>/etc/samba/smb.conf
+        printf '[fixed]\\npath = /clusterfs/share2\\n[denied]\\npath = /clusterfs/share3\\n' >>/etc/samba/smb.conf
+        sharesec denied --replace S-1-1-0:DENIED/0/FULL""")
+    user_add(c)
+    user_sid = f"pdbedit -v {smbd.USER} | grep '^User SID'"
+    sid = c.sh(1, user_sid)
+    command = "cotdb setup --name FILES --address 10.77.0.201-202 --take-over"
+    c.sh(1, "printf '[local]\\npath = /srv\\n' >>/etc/samba/smb.conf")
+    refuses(c, command, "/srv is on a local filesystem")
+    c.sh(1, "sed -i '/local/,$d' /etc/samba/smb.conf")
+    prepare_by_hand(c, command)
+    answer(c, 1, command + " --yes --timeout 1ms", 4)
+    print(c.sh(1, command + " --yes", 280))
+    expect_serves(c, *smbd.ADDRESSES, share="old")
+    assert c.sh(2, user_sid) == sid
+    assert smbclient(c, smbd.ADDRESSES[1], "ls", "fixed").returncode == 0
+    assert "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[1], "put /etc/hostname a", "fixed").stdout
+    assert "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[1], "ls", "denied").stdout
+    settings = c.sh(2, "net conf list")
+    assert "workgroup = OLD" in settings and "catia fileid" in settings and "interfaces" not in settings
+    expect_no_finding(c, 2)
+    assert not answer(c, 1, command)["changed"]
+
+
+@pytest.mark.long
+def test_through_ssh(cluster):
+    build.packages("sshd")
+    c = begin(cluster, 2)
+    key = c.sh(1, """set -e; ssh-keygen -q -t ed25519 -N '' -f /run/key; cat /run/key.pub; printf '%s\\n' \\
+        'IdentityFile /run/key' 'UserKnownHostsFile /run/hosts' 'StrictHostKeyChecking no' >/etc/ssh/ssh_config""")
+    c.sh(2, f"""set -e; mkdir -p /run/sshd; echo {shlex.quote(key)} >/run/allowed
+        ssh-keygen -q -t ed25519 -N '' -f /run/key
+        /usr/sbin/sshd -f /dev/null -h /run/key -o AuthorizedKeysFile=/run/allowed -o UsePAM=yes""")
+    c.sh(2, "printf '[old]\\npath = /srv\\n' >>/etc/samba/smb.conf")
+    refuses(c, SETUP, f"{c.name(2)} is a file server already")
+    c.sh(2, "sed -i '/old/,$d' /etc/samba/smb.conf")
+    print(c.sh(1, SETUP + " --yes", 280))
+    assert c.sh(2, "cat /etc/samba/smb.conf.before-cotdb") == DISTRIBUTION_CONF
+    user_add(c)
+    expect_serves(c, *smbd.ADDRESSES)
+    assert "by_hand" not in answer(c, 1, "cotdb setup --undo --yes")
+    assert c.sh(2, "cat /etc/samba/smb.conf") == DISTRIBUTION_CONF

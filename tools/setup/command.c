@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* command.c: the programs of Samba, Pacemaker and systemd that setup runs, and lists of texts */
+#include "config.h"
+#include "setup.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "tools/common/run.h"
+
+struct program {
+	const char *const *argv;
+	const char *input;
+};
+
+static void newline_strip(struct run *r)
+{
+	while (r->len_bytes > 0 && r->output[r->len_bytes - 1] == '\n')
+		r->output[--r->len_bytes] = '\0';
+}
+
+char *command_output(const char *const *argv)
+{
+	struct run r = run_function(run_exec, argv, SETUP_COMMAND_MS);
+
+	if (r.failure[0] != '\0') {
+		free(r.output);
+		return NULL;
+	}
+	newline_strip(&r);
+	return r.output;
+}
+
+/* Unlike run_program(), this keeps standard error */
+static int program_exec(const void *arg)
+{
+	const struct program *p = arg;
+	int in = fd_memory();
+
+	if (in < 0 || fd_write(in, p->input, strlen(p->input)) != 0 ||
+	    lseek(in, 0, SEEK_SET) != 0 || dup2(in, STDIN_FILENO) < 0 ||
+	    dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
+		return EXIT_FAILURE;
+	return run_exec(p->argv);
+}
+
+int command_change(struct setup *s, const char *const *argv, const char *input)
+{
+	struct program p = { argv, input != NULL ? input : "" };
+	struct run r = run_function(program_exec, &p, SETUP_COMMAND_MS);
+	int code = 0;
+
+	newline_strip(&r);
+	for (size_t i = 0; i < r.len_bytes; i++)
+		if (r.output[i] == '\n')
+			r.output[i] = ' ';
+	if (r.failure[0] != '\0')
+		code =
+		    tool_fail(s->t, TOOL_EXIT_FAILED,
+			      "%s %s has failed: %.600s; correct that, and run this command again",
+			      argv[0], argv[1], r.len_bytes > 0 ? r.output : r.failure);
+	free(r.output);
+	return code;
+}
+
+bool command_exists(const char *name)
+{
+	const char *path = getenv("PATH");
+
+	while (path != NULL && *path != '\0') {
+		size_t len = strcspn(path, ":");
+		char *file = text_format("%.*s/%s", (int)len, path, name);
+		bool is_there = access(file, X_OK) == 0;
+
+		free(file);
+		if (is_there)
+			return true;
+		path += len + (path[len] == ':');
+	}
+	return false;
+}
+
+bool texts_have(const struct texts *list, const char *text)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (strcmp(list->text[i], text) == 0)
+			return true;
+	return false;
+}
+
+char *texts_join(const struct texts *list, const char *between)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL)
+		abort();
+	for (size_t i = 0; i < list->n; i++)
+		fprintf(out, "%s%s", i > 0 ? between : "", list->text[i]);
+	if (fclose(out) != 0)
+		abort();
+	return text;
+}
+
+void texts_free(struct texts *list)
+{
+	text_list_free(list->text, list->n);
+	*list = (struct texts){ .n = 0 };
+}

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* local.c: what a node needs for itself: Samba's programs, a smb.conf that points to the registry, and no smbd of
+ * systemd's */
+#include "config.h"
+#include "setup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "lib/fd.h"
+
+#define BEFORE SMB_CONF_PATH ".before-cotdb"
+#define EDITED SMB_CONF_PATH ".with-cotdb"
+#define NEW    SMB_CONF_PATH ".cotdb-new"
+#define MARK   "# Written by cotdb setup."
+
+static const char conf[] =
+    MARK " Settings and shares are in Samba's registry: see `net conf list`.\n"
+	 "[global]\n"
+	 "\tclustering = yes\n"
+	 "\tinclude = registry\n";
+
+/* NULL: it cannot be read */
+static char *conf_read(void)
+{
+	int fd = open(SMB_CONF_PATH, O_RDONLY | O_CLOEXEC);
+	char *text = fd >= 0 ? fd_text(fd, NULL) : NULL;
+
+	if (fd >= 0)
+		(void)close(fd);
+	return text;
+}
+
+bool local_is_prepared(void)
+{
+	char *text = conf_read();
+	bool is_ours = text != NULL && strncmp(text, MARK, strlen(MARK)) == 0;
+
+	free(text);
+	return is_ours;
+}
+
+const char *local_old_conf(void)
+{
+	return local_is_prepared() ? BEFORE : SMB_CONF_PATH;
+}
+
+static bool has_fileid(void)
+{
+	static const char key[] = "MODULESDIR: ";
+	char *build = command_output(WORDS("smbd", "-b")), *file;
+	const char *folder = build != NULL ? strstr(build, key) : NULL;
+	bool is_there = true;
+
+	if (folder != NULL && strstr(build, " vfs_fileid") == NULL) { /* not built in */
+		folder += strlen(key);
+		file = text_format("%.*s/vfs/fileid.so", (int)strcspn(folder, "\n"), folder);
+		is_there = access(file, F_OK) == 0;
+		free(file);
+	}
+	free(build);
+	return is_there;
+}
+
+static void packages_look(struct setup *s)
+{
+	static const char *const programs[] = { "smbd", "testparm", "net", "pdbedit" };
+
+	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+		if (command_exists(programs[i]))
+			continue;
+		setup_lack(s, "%s has no %s; install Samba there", s->node, programs[i]);
+		return;
+	}
+	if (!has_fileid())
+		setup_lack(s, "%s lacks Samba's module fileid; install samba-vfs-modules there",
+			   s->node);
+}
+
+static bool service_is(const char *name, const char *question, const char *wanted)
+{
+	char *answer = command_output(WORDS("systemctl", question, name));
+	bool is_so = answer != NULL && strcmp(answer, wanted) == 0;
+
+	free(answer);
+	return is_so;
+}
+
+static void services_look(struct setup *s)
+{
+	/* Debian's names, and those of Fedora and SUSE */
+	static const char *const names[] = { "smbd", "nmbd", "smb", "nmb", "winbind", "ctdb" };
+	char *all;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (service_is(names[i], "is-enabled", "enabled") ||
+		    (service_is(names[i], "is-active", "active") &&
+		     !service_is(names[i], "is-enabled", "alias")))
+			texts_add(&s->services, "%s", names[i]);
+	all = texts_join(&s->services, " ");
+	if (s->services.n > 0)
+		texts_add(&s->plan, "%s: systemctl disable --now %s", s->node, all);
+	free(all);
+}
+
+void local_look(struct setup *s)
+{
+	const size_t lacks = s->lacks.n;
+	struct stat now, before;
+	bool has_conf = lstat(SMB_CONF_PATH, &now) == 0;
+
+	packages_look(s);
+	if (s->lacks.n > lacks || local_is_prepared() || (s->stage != SETUP_NEW && !s->is_local))
+		return;
+	old_server_look(s);
+	if (has_conf && lstat(BEFORE, &before) == 0 && before.st_ino != now.st_ino)
+		setup_lack(s, "%s has a " BEFORE " already; move it away", s->node);
+	services_look(s);
+	texts_add(&s->plan, "%s: write a " SMB_CONF_PATH " that points to the registry%s", s->node,
+		  has_conf ? ", and keep the old one as " BEFORE : "");
+}
+
+/* 0 or -errno */
+static int conf_write(void)
+{
+	int fd = open(NEW, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+	int error = fd >= 0 ? fd_write(fd, conf, strlen(conf)) : -errno;
+
+	if (error == 0 && fsync(fd) != 0)
+		error = -errno;
+	if (fd >= 0)
+		(void)close(fd);
+	/* EEXIST: local_look() has seen that it is the same file */
+	if (error == 0 && link(SMB_CONF_PATH, BEFORE) != 0 && errno != ENOENT && errno != EEXIST)
+		error = -errno;
+	if (error == 0 && rename(NEW, SMB_CONF_PATH) != 0)
+		error = -errno;
+	if (error != 0)
+		(void)unlink(NEW);
+	return error;
+}
+
+int local_prepare(struct setup *s)
+{
+	int code = 0, error;
+
+	if (local_is_prepared())
+		return 0;
+	for (size_t i = 0; code == 0 && i < s->services.n; i++)
+		code = command_change(
+		    s, WORDS("systemctl", "disable", "--now", s->services.text[i]), NULL);
+	if (code != 0)
+		return code;
+	error = conf_write();
+	if (error != 0)
+		return tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write " SMB_CONF_PATH ": %s",
+				 strerror(-error));
+	report_step(s, "%s is prepared", s->node);
+	return 0;
+}
+
+int local_restore(struct setup *s)
+{
+	char *text;
+	bool is_edited;
+
+	if (!local_is_prepared())
+		return 0;
+	text = conf_read();
+	is_edited = text == NULL || strcmp(text, conf) != 0;
+	free(text);
+	if (is_edited && link(SMB_CONF_PATH, EDITED) != 0)
+		return tool_fail(s->t, TOOL_EXIT_FAILED,
+				 "cannot keep the edited smb.conf as " EDITED ": %s",
+				 strerror(errno));
+	if (is_edited)
+		texts_add(&s->notes, "%s: the edited smb.conf is kept as " EDITED ".", s->node);
+	if (rename(BEFORE, SMB_CONF_PATH) != 0 && (errno != ENOENT || unlink(SMB_CONF_PATH) != 0))
+		return tool_fail(s->t, TOOL_EXIT_FAILED, "cannot restore " SMB_CONF_PATH ": %s",
+				 strerror(errno));
+	report_step(s, "%s has its old smb.conf", s->node);
+	return 0;
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* report.c: all that `cotdb setup` prints: what is missing, the plan, its progress, and the verdict of health */
+#include "config.h"
+#include "setup.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "lib/monotonic.h"
+#include "tools/common/clean.h"
+#include "tools/common/json_print.h"
+#include "tools/common/progress.h"
+#include "tools/common/run.h"
+
+/* The nodes test their shares and apply the rules of check in intervals, so health needs a moment */
+#define SETTLE_MS  30000U
+#define UNKNOWN_MS 60000U /* more, while it has no verdict */
+#define UNKNOWN	   3	  /* health's exit code */
+#define LOOK_MS	   500
+
+static json *array_of(const struct texts *list)
+{
+	json *array = json_object_new_array();
+
+	for (size_t i = 0; i < list->n; i++)
+		json_object_array_add(array, json_object_new_string(list->text[i]));
+	return array;
+}
+
+static void text_put(json *object, const char *name, char *taken)
+{
+	json_object_object_add(object, name, json_object_new_string(taken));
+	free(taken);
+}
+
+static json *answer_new(const struct setup *s)
+{
+	json *answer = json_object_new_object();
+
+	text_put(answer, "node", text_copy(s->node));
+	json_object_object_add(answer, "plan", array_of(&s->plan));
+	json_object_object_add(answer, "notes", array_of(&s->notes));
+	if (s->is_local)
+		text_put(answer, "view", peers_view(s));
+	if (s->by_hand.n > 0) {
+		json *by_hand = json_object_new_object();
+
+		json_object_object_add(by_hand, "nodes", array_of(&s->by_hand));
+		text_put(by_hand, "command", request_for_peer(s));
+		json_object_object_add(answer, "by_hand", by_hand);
+	}
+	return answer;
+}
+
+static void list_print(FILE *out, const char *before, const struct texts *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		print_line(out, "%s%s", before, list->text[i]);
+}
+
+static void by_hand_print(const struct setup *s, FILE *out)
+{
+	char *nodes = texts_join(&s->by_hand, ", "), *command = request_for_peer(s);
+
+	if (s->by_hand.n > 0) {
+		print_line(out, "Root's ssh does not reach cotdb on %s. Run this there:", nodes);
+		print_line(out, "    %s", command);
+	}
+	free(command);
+	free(nodes);
+}
+
+int report_lacks(struct setup *s)
+{
+	const char *first = s->lacks.n > 0 ? s->lacks.text[0] : "other nodes are not prepared";
+	json *answer;
+
+	if (!s->t->is_json) {
+		list_print(stderr, "* ", &s->lacks);
+		by_hand_print(s, stderr);
+		return tool_fail(s->t, TOOL_EXIT_FAILED,
+				 "nothing was changed; afterwards, run this command again");
+	}
+	answer = answer_new(s);
+	json_object_object_add(answer, "error", json_outcome(TOOL_EXIT_FAILED, first));
+	json_object_object_add(answer, "problems", array_of(&s->lacks));
+	return tool_print_json(s->t, answer, TOOL_EXIT_FAILED);
+}
+
+/* Standard output has only the commands, so that it can be loaded. crmsh refuses a comment that has "--". */
+int report_dry_run(struct setup *s)
+{
+	char *commands = !s->is_local && !s->is_undo && s->stage == SETUP_NEW
+			     ? pacemaker_commands(s)
+			     : text_copy("");
+
+	if (s->t->is_json) {
+		json *answer = answer_new(s);
+
+		json_object_object_add(answer, "changed", json_object_new_boolean(s->plan.n > 0));
+		text_put(answer, "commands", commands);
+		return tool_print_json(s->t, answer, TOOL_EXIT_OK);
+	}
+	fputs(s->plan.n > 0 ? "The plan:\n" : "There is nothing to change.\n", stderr);
+	list_print(stderr, "  * ", &s->plan);
+	list_print(stderr, "", &s->notes);
+	by_hand_print(s, stderr);
+	fputs(commands, stdout);
+	free(commands);
+	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+}
+
+int report_confirm(struct setup *s)
+{
+	struct tool *t = s->t;
+	char line[16];
+
+	if (!t->is_json) {
+		puts(s->plan.n > 0 ? "The plan:" : "There is nothing to change.");
+		list_print(stdout, "  * ", &s->plan);
+		(void)fflush(stdout);
+	}
+	if (s->plan.n > 0 && t->option[TOOL_OPTION_yes] == NULL) {
+		if (t->is_json || !isatty(STDIN_FILENO))
+			return tool_fail(t, TOOL_EXIT_FAILED,
+					 "nothing was changed; to confirm, add --yes");
+		fputs("Type yes to continue: ", stderr);
+		if (fgets(line, sizeof(line), stdin) == NULL || strcmp(line, "yes\n") != 0)
+			return tool_fail(t, TOOL_EXIT_FAILED, "nothing was changed");
+	}
+	t->deadline_ms = monotonic_ms() + t->timeout_ms;
+	return 0;
+}
+
+void report_step(const struct setup *s, const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	if (s->t->is_json)
+		return;
+	va_start(args, format);
+	text = text_vformat(format, args);
+	va_end(args);
+	progress_clear();
+	print_line(stdout, "%s", text);
+	(void)fflush(stdout);
+	free(text);
+}
+
+/* Its report, when that is OK or has had time to become so; NULL: there is none */
+static json *health_await(const struct setup *s)
+{
+	const uint64_t end_ms = monotonic_ms() + (s->plan.n > 0 ? SETTLE_MS : SETTLE_MS / 6);
+
+	for (;; (void)poll(NULL, 0, LOOK_MS)) {
+		struct run r =
+		    run_function(run_exec, WORDS("cotdb", "health", "--json"), SETUP_COMMAND_MS);
+		json *report = r.output != NULL ? json_tokener_parse(r.output) : NULL;
+
+		free(r.output);
+		if (r.failure[0] == '\0' ||
+		    monotonic_ms() >=
+			end_ms +
+			    (field_number(report, "code", UNKNOWN) == UNKNOWN ? UNKNOWN_MS : 0))
+			return report;
+		json_object_put(report);
+		progress_show(s->t, "waiting for", "cotdb health", 0, 0);
+	}
+}
+
+static void health_print(json *report)
+{
+	print_line(stdout, "cotdb health: %s; nodes serving: %s",
+		   field_text(report, "status", "no answer"),
+		   field_text(report, "nodes_serving", "?"));
+	FOR_EACH_IN (problem, field(report, "problems"))
+		print_line(stdout, "  * %s: %s", field_text(problem, "name", "?"),
+			   field_text(problem, "summary", ""));
+}
+
+static char *next_command(const struct setup *s, bool is_healthy)
+{
+	if (!is_healthy)
+		return text_copy("cotdb health");
+	if (s->realm != NULL)
+		return text_copy("cotdb verify -U DOMAIN/USER");
+	return text_copy("smbpasswd -a USER && cotdb verify -U USER");
+}
+
+int report_end(struct setup *s)
+{
+	const bool is_cluster = !s->is_local && !s->is_undo;
+	json *health = is_cluster ? health_await(s) : NULL, *answer;
+	/* As a monitoring plugin has it: 0 is OK, and with 1 users can work */
+	const uint64_t verdict = is_cluster ? field_number(health, "code", UNKNOWN) : 0;
+	const enum tool_exit code = verdict <= 1 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+	char *next = next_command(s, verdict == 0);
+
+	progress_clear();
+	if (s->t->is_json) {
+		answer = answer_new(s);
+		json_object_object_add(answer, "changed", json_object_new_boolean(s->plan.n > 0));
+		if (is_cluster) {
+			json_object_object_add(answer, "health", health);
+			text_put(answer, "next", text_copy(next));
+		}
+		free(next);
+		return tool_print_json(s->t, answer, code);
+	}
+	list_print(stdout, "", &s->notes);
+	by_hand_print(s, stdout);
+	if (is_cluster) {
+		health_print(health);
+		print_line(stdout, "Next: %s", next);
+	}
+	json_object_put(health);
+	free(next);
+	return fflush(stdout) == 0 ? (int)code : TOOL_EXIT_FAILED;
+}

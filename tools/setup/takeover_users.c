@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* takeover_users.c: copies a single server's databases into the cluster, one transaction each */
+#include "config.h"
+#include "setup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <tdb.h>
+#include "lib/cotdb.h"
+
+static const struct {
+	const char *name, *folder; /* the setting that says where it is */
+} databases[] = {
+	{ "passdb.tdb", "private dir" },
+	{ "group_mapping.tdb", "state directory" },
+	{ "account_policy.tdb", "state directory" },
+	{ "share_info.tdb", "state directory" },
+};
+
+struct copy {
+	struct cotdb_transaction *transaction;
+	int error;
+};
+
+static int record_copy(struct tdb_context *from, TDB_DATA key, TDB_DATA data, void *arg)
+{
+	struct copy *c = arg;
+
+	(void)from;
+	c->error = cotdb_transaction_store(
+	    c->transaction, (struct cotdb_key){ key.dptr, key.dsize }, data.dptr, data.dsize);
+	return c->error;
+}
+
+/* A user of an earlier cluster could have the same RID as one of the server's */
+static int user_compare(void *from, const struct cotdb_record *r)
+{
+	TDB_DATA key = { (unsigned char *)(uintptr_t)r->key.p, r->key.len_bytes };
+
+	if (r->len_bytes == 0 || key.dsize < 5 || memcmp(key.dptr, "USER_", 5) != 0)
+		return 0;
+	return tdb_exists(from, key) ? 0 : -EEXIST;
+}
+
+/* 0 or -errno */
+static int database_copy(struct cotdb *h, const char *name, const char *path)
+{
+	struct tdb_context *from = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0);
+	struct copy c = { .transaction = NULL };
+	struct cotdb_db *db;
+	int error;
+
+	if (from == NULL)
+		return errno == ENOENT ? 0 : -errno;
+	if ((error = cotdb_attach(h, name, COTDB_DB_PERSISTENT, &db)) == 0 &&
+	    (error = cotdb_each(db, user_compare, from)) == 0 &&
+	    (error = cotdb_transaction_begin(db, &c.transaction)) == 0) {
+		error = tdb_traverse_read(from, record_copy, &c) < 0 ? -EIO : c.error;
+		if (error == 0)
+			error = cotdb_transaction_commit(c.transaction, NULL);
+	}
+	cotdb_transaction_end(c.transaction);
+	(void)tdb_close(from);
+	return error;
+}
+
+static int database_take(struct setup *s, struct cotdb *h, const char *name, const char *setting)
+{
+	char *folder = command_output(
+	    WORDS("testparm", "--suppress-prompt", "--parameter-name", setting, local_old_conf()));
+	char *path = text_format("%s/%s", folder != NULL ? folder : setting, name);
+	int error = folder != NULL ? database_copy(h, name, path) : -EINVAL, code = 0;
+
+	if (error == -EEXIST)
+		code =
+		    tool_fail(s->t, TOOL_EXIT_FAILED,
+			      "the cluster has users that the old server lacks; delete them with "
+			      "pdbedit, or continue without --take-over");
+	else if (error != 0)
+		code =
+		    tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s: %s", path, strerror(-error));
+	free(path);
+	free(folder);
+	return code;
+}
+
+/* Users and groups are stored by their RIDs, so they keep their SIDs only if the server does */
+static int sid_take(struct setup *s)
+{
+	char *answer =
+	    command_output(WORDS("net", "getlocalsid", "--configfile", local_old_conf()));
+	const char *sid = answer != NULL ? strstr(answer, "S-1-5-21-") : NULL;
+	int code = sid != NULL ? command_change(s, WORDS("net", "setlocalsid", sid), NULL)
+			       : tool_fail(s->t, TOOL_EXIT_FAILED,
+					   "the old server has no SID; see net getlocalsid -s %s",
+					   local_old_conf());
+
+	free(answer);
+	return code;
+}
+
+int takeover_users(struct setup *s)
+{
+	struct cotdb *h;
+	int code, error;
+
+	if (!s->is_takeover)
+		return 0;
+	if ((code = sid_take(s)) != 0)
+		return code;
+	error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS);
+	if (error != 0)
+		return tool_fail_errno(s->t, error, s->t->client_socket);
+	for (size_t i = 0; code == 0 && i < sizeof(databases) / sizeof(databases[0]); i++)
+		code = database_take(s, h, databases[i].name, databases[i].folder);
+	cotdb_close(h);
+	if (code == 0)
+		report_step(s, "the users are copied");
+	return code;
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* wait.c: waiting for Pacemaker, until --timeout or until it has failed */
+#include "config.h"
+#include "setup.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include "daemon/cib/cib_fetch.h"
+#include "lib/monotonic.h"
+#include "tools/common/progress.h"
+
+#define LOOK_MS	  250
+#define REMIND_MS 15000U
+
+struct tally {
+	size_t done, total;
+	char awaited[CIB_TEXT_SIZE / 2]; /* the first that is not done */
+	char failed[CIB_TEXT_SIZE / 2];
+};
+
+typedef void count(const struct setup *s, const struct cib *cib, const void *arg, struct tally *y);
+
+static void tally_add(struct tally *y, bool is_done, const char *id, const char *node)
+{
+	y->total++;
+	y->done += is_done;
+	if (!is_done && y->awaited[0] == '\0')
+		(void)snprintf(y->awaited, sizeof(y->awaited), "%s%s%s", id,
+			       node != NULL ? " on " : "", node != NULL ? node : "");
+}
+
+/* A clone has to run on all servers that are in service, and any other resource on one */
+static void starts_count(const struct setup *s, const struct cib *cib,
+			 const struct cib_primitive *p, struct tally *y)
+{
+	bool runs = false;
+
+	if (p == NULL || (p->is_stopped && s->stage == SETUP_DONE))
+		return;
+	for (size_t i = 0; i < s->servers.n; i++) {
+		const struct cib_node *node = cib_node_named(cib, s->servers.text[i]);
+		struct cib_history h;
+
+		if (node == NULL || !cluster_node_is_ready(node))
+			continue;
+		h = cib_history(node, p);
+		runs |= h.is_started;
+		if (p->clone_id != NULL)
+			tally_add(y, h.is_started, p->id, node->name);
+		if (h.has_failed && !h.is_started &&
+		    (p->clone_id != NULL || s->stage != SETUP_DONE))
+			(void)snprintf(y->failed, sizeof(y->failed), "%s has failed on %s", p->id,
+				       node->name);
+	}
+	if (p->clone_id == NULL)
+		tally_add(y, runs, p->id, NULL);
+}
+
+static void cotdb_count(const struct setup *s, const struct cib *cib, const void *arg,
+			struct tally *y)
+{
+	char *status;
+
+	(void)arg;
+	starts_count(s, cib, cib_cotdb(cib), y);
+	status = y->done == y->total ? command_output(WORDS("cotdb", "status")) : NULL;
+	tally_add(y, status != NULL, "an active cotdb", s->node);
+	free(status);
+}
+
+static void service_count(const struct setup *s, const struct cib *cib, const void *arg,
+			  struct tally *y)
+{
+	const struct cib_primitive *smbd = cluster_smbd(cib);
+	bool *is_movable = calloc(cib->n_primitives + 1, sizeof(*is_movable));
+
+	(void)arg;
+	if (is_movable == NULL || cib_movable(cib, is_movable) != 0)
+		abort();
+	starts_count(s, cib, smbd, y);
+	for (size_t i = 0; y->total > 0 && i < cib->n_primitives; i++)
+		if (is_movable[i])
+			starts_count(s, cib, &cib->primitives[i], y);
+	free(is_movable);
+}
+
+static void stops_count(const struct setup *s, const struct cib *cib, const void *ids,
+			struct tally *y)
+{
+	(void)s;
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		const struct cib_primitive *p = &cib->primitives[i];
+
+		for (size_t k = 0; texts_have(ids, p->id) && k < cib->n_nodes; k++) {
+			const struct cib_node *node = &cib->nodes[k];
+			struct cib_history h = cib_history(node, p);
+
+			if (h.is_probed)
+				tally_add(y, h.is_stopped || h.is_absent, p->id, node->name);
+		}
+	}
+}
+
+static int wait_until(struct setup *s, const char *verb, count *each, const void *arg)
+{
+	uint64_t remind_ms = monotonic_ms() + REMIND_MS;
+
+	for (;; (void)poll(NULL, 0, LOOK_MS)) {
+		struct tally y = { .done = 0 };
+		char error[CIB_TEXT_SIZE];
+		struct cib *cib;
+
+		if (cib_fetch(&cib, error, sizeof(error)) != 0)
+			return tool_fail(s->t, TOOL_EXIT_FAILED, "%s", error);
+		each(s, cib, arg, &y);
+		cib_free(cib);
+		if (y.done == y.total)
+			return 0;
+		if (y.failed[0] != '\0')
+			return tool_fail(s->t, TOOL_EXIT_FAILED,
+					 "%s; correct what crm_mon -1rf reports, run crm_resource "
+					 "--cleanup, and then this command again",
+					 y.failed);
+		if (tool_left_ms(s->t) == 0)
+			return tool_fail(
+			    s->t, TOOL_EXIT_TIMEOUT,
+			    "still waiting for the %s of %s; see crm_mon -1rf and cotdb "
+			    "status, and run this command again to continue",
+			    verb, y.awaited);
+		progress_show(s->t, "waiting for", y.awaited, y.done, y.total);
+		if (!progress_is_shown(s->t) && monotonic_ms() >= remind_ms) {
+			report_step(s, "waiting for the %s of %s", verb, y.awaited);
+			remind_ms += REMIND_MS;
+		}
+	}
+}
+
+int wait_for_cotdb(struct setup *s)
+{
+	return wait_until(s, "start", cotdb_count, NULL);
+}
+
+int wait_for_service(struct setup *s)
+{
+	return wait_until(s, "start", service_count, NULL);
+}
+
+int wait_for_stop(struct setup *s, const struct texts *ids)
+{
+	return wait_until(s, "stop", stops_count, ids);
+}
