@@ -8,21 +8,52 @@ from __future__ import annotations      # Debian 11 has Python 3.9
 import os
 import time
 
-import cluster, smbd
+import cluster, daemon, smbd
 from base import SANDBOX, die, find, load_conf, request, stamp, until
 from clients import Client
-from demo import heading, put_under_pacemaker, say, seconds, type_in
+from demo import heading, say, seconds, type_in
 from moves import ADDRESS, PAUSE, RESOURCE, STEPS, drop_tickles, watch
 
 PATIENCE = 30       # seconds until a client has to work again
 
 
+def must_type(name: str, *argv: str) -> None:
+    if type_in(name, *argv, timeout=400):
+        die(f"{argv[0]} has failed")
+
+
+def set_up() -> None:
+    nodes = request("status")
+    for node in nodes:
+        smbd.sh(node, "rm /etc/samba/smb.conf")     # the sandbox's own has shares
+    daemon.configure(smbd.crm_filesystem(), nodes[0])
+    smbd.sh(nodes[0], "crm_resource --wait")
+    for node in nodes[1:]:
+        must_type(node["name"], "cotdb", "setup", "--local", "--yes")
+    must_type("node1", "cotdb", "setup", "--name", "FILES", "--share", f"{smbd.SHARE}=/clusterfs/{smbd.SHARE}",
+              "--address", ",".join(smbd.ADDRESSES), "--yes")
+    cluster.daemon_is_configured()
+
+
+def adapt() -> None:
+    say("The nodes share one kernel, so Samba must not use its locks: what works then works by cotdb.\n"
+        "The demo also takes its times from a log file, for which cotdb restarts.")
+    settings = [("global", *line.split(" = ")) for line in smbd.NO_KERNEL_CONF.splitlines()]
+    if load_conf()["persistent_handles"]:
+        settings += [("global", "persistent handles", "yes"), (smbd.SHARE, "continuous availability", "yes")]
+        must_type("node1", "net", "conf", "delparm", smbd.SHARE, "fileid:nolock_paths")
+    for setting in settings:
+        must_type("node1", "net", "conf", "setparm", *setting)
+    must_type("node1", "crm", "resource", "param", daemon.RESOURCE, "set", "log_file", "/var/log/cotdb.log")
+    must_type("node1", "crm_resource", "--wait")
+
+
 def configure():
-    heading("Filesystem, cotdb, smbd and addresses under Pacemaker")
-    say("Each layer is a clone that runs where the one below it runs; an address runs where smbd\n"
-        "does. The Filesystem here binds a directory of this machine to /clusterfs, which all nodes share;\n"
-        "in a real cluster it mounts GFS2, CephFS, ... The share that clients see is in it.")
-    put_under_pacemaker(smbd.crm_all(load_conf()))
+    heading("cotdb setup")
+    say("Pacemaker binds a directory of this machine to /clusterfs, which all nodes share; in a real cluster\n"
+        "it mounts GFS2, CephFS, ... These nodes have no sshd, so the others first prepare themselves.")
+    set_up()
+    adapt()
     say(f"A user, once for all nodes (password: {smbd.PASSWORD}):")
     type_in("node1", "sh", "-c", f"printf '{smbd.PASSWORD}\\n{smbd.PASSWORD}\\n' | smbpasswd -s -a {smbd.USER}")
     smbd.all_serve(90)
