@@ -42,7 +42,9 @@
 #include "lib/compat.h"
 #include "lib/run_file.h"
 
-#define GRACE_ASKED_MS	 5000U /* until KILL, when a stop was asked for */
+#define GRACE_ASKED_MS                                                                             \
+	5000U /* until KILL, when a stop was asked for; anew whenever a process ends */
+#define GRACE_MAX_MS	 30000U
 #define GRACE_FAILED_MS	 1000U /* when smbd has ended by itself */
 #define PARENTS_MS	 200U  /* TERM goes to smbd and winbindd alone that long */
 #define KILLED_MS	 5000U /* what KILL does not end in that time stays */
@@ -73,6 +75,7 @@ struct keeper {
 	bool is_asked;			    /* to stop */
 	bool has_started; /* the start has succeeded: it tells no more of an end */
 	uint64_t end_since_ms, end_grace_ms; /* since 0: smbd runs */
+	size_t end_fewest;		     /* processes that were left at a look */
 	uint64_t kill_since_ms;		     /* 0: nobody has to be killed */
 	struct keeper_engine engine;	     /* that smbd was started on */
 	uint64_t restart_until_ms;	     /* 0: smbd is not to be started again */
@@ -199,6 +202,7 @@ static void end_begin(struct keeper *k, uint64_t grace_ms, const char *words)
 {
 	k->end_since_ms = awake_ms(k);
 	k->end_grace_ms = grace_ms;
+	k->end_fewest = SIZE_MAX;
 	if (words == NULL)
 		return;
 	(void)snprintf(k->words, sizeof(k->words), "%s", words);
@@ -285,6 +289,17 @@ static int remaining(struct keeper *k, struct process_list *l)
 	return error;
 }
 
+/* Hundreds of smbds close the same files one after the other. One that is killed before its turn has not marked its
+ * durable handles as disconnected, so its client cannot reclaim them (close_normal_file(), source3/smbd/close.c). */
+static void end_extend(struct keeper *k, size_t left, uint64_t since_ms)
+{
+	if (!k->is_asked || since_ms >= k->end_grace_ms || left >= k->end_fewest)
+		return;
+	if (k->end_fewest != SIZE_MAX && since_ms + GRACE_ASKED_MS <= GRACE_MAX_MS)
+		k->end_grace_ms = since_ms + GRACE_ASKED_MS;
+	k->end_fewest = left;
+}
+
 /* One round of ending what is there; whether nothing is left */
 static bool end_pass(struct keeper *k)
 {
@@ -292,6 +307,7 @@ static bool end_pass(struct keeper *k)
 	struct process_list l = { 0 };
 	bool is_empty = remaining(k, &l) == 0 && l.n == 0;
 
+	end_extend(k, l.n, since);
 	if (is_empty || since < k->end_grace_ms)
 		k->kill_since_ms = 0;
 	else if (k->kill_since_ms == 0)
