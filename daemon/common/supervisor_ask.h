@@ -44,4 +44,15 @@ int supervisor_answer_parse(const char *text, struct supervisor_answer *a);
 /* Whether a supervisor holds the lock of run_dir's run file: 1, 0, or -errno */
 int supervisor_is_locked(const char *run_dir);
 
+static inline bool reason_is_cold(enum reason reason)
+{
+	return reason == REASON_COLD_START || reason == REASON_FIRST_START;
+}
+
+/* Whether the answer's waiting_ms starts anew when this reason ends. It runs on through all other changes. */
+static inline bool reason_restarts_wait(enum reason reason)
+{
+	return reason == REASON_NONE || reason_is_cold(reason);
+}
+
 #endif

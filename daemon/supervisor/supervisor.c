@@ -386,7 +386,7 @@ int supervisor_begin(struct supervisor *s, struct start_error *e)
 		return e->why;
 	}
 	start_protect();
-	s->since_ms = monotonic_ms();
+	s->since_ms = s->waiting_since_ms = monotonic_ms();
 	return REASON_NONE;
 }
 

@@ -124,7 +124,8 @@ struct supervisor {
 
 	uint64_t skipped_ms; /* of monotonic_pauses, at the last look */
 	bool was_active;
-	uint64_t since_ms; /* of the state that status shows */
+	uint64_t since_ms;	   /* of the state that status shows */
+	uint64_t waiting_since_ms; /* see reason_restarts_wait() */
 	const char *shown_state;
 	enum reason shown_reason;
 

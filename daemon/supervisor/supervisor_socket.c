@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include "supervisor.h"
 #include "daemon/common/log.h"
+#include "daemon/common/supervisor_ask.h"
 #include "lib/json_add.h"
 
 #define SOCKET_CLIENTS_MAX 64U
@@ -119,6 +120,8 @@ static void client_answer(struct supervisor *s, struct supervisor_client *c, con
 	add_text(o, "supervisor", supervise_state_name(s->machine));
 	add_bool(o, "allow_unfenced", s->options.number[OPTION_allow_unfenced] != 0);
 	add_int(o, "since_ms", (int64_t)(monotonic_ms() - s->since_ms));
+	add_int(o, "waiting_ms",
+		v.reason != REASON_NONE ? (int64_t)(monotonic_ms() - s->waiting_since_ms) : 0);
 	if (refusal != NULL)
 		add_text(o, "refusal", refusal);
 	text = json_object_to_json_string_ext(o, JSON_C_TO_STRING_SPACED);
@@ -286,6 +289,8 @@ static void view_tell(struct supervisor *s, const struct supervisor_view *v, uin
 
 	if (!is_new && s->shown_reason == v->reason)
 		return;
+	if (reason_restarts_wait(s->shown_reason))
+		s->waiting_since_ms = now;
 	s->shown_state = v->state;
 	s->shown_reason = v->reason;
 	s->since_ms = now;

@@ -85,13 +85,8 @@ static enum waits_for reason_waits_for(enum reason reason)
 	}
 }
 
-static bool reason_is_cold(enum reason reason)
-{
-	return reason == REASON_COLD_START || reason == REASON_FIRST_START;
-}
-
 /* Whether that is part of starting, stopping or losing a node. Machines may be switched on hours apart. */
-static bool wait_is_ordinary(enum reason reason, uint64_t since_ms)
+static bool wait_is_ordinary(enum reason reason, uint64_t waiting_ms)
 {
 	switch (reason) {
 	case REASON_STARTING:
@@ -105,7 +100,7 @@ static bool wait_is_ordinary(enum reason reason, uint64_t since_ms)
 	case REASON_LOCK_BUSY:
 	case REASON_ADMISSION_PENDING:
 	case REASON_NO_PACEMAKER:
-		return since_ms < ORDINARY_MS;
+		return waiting_ms < ORDINARY_MS;
 	default:
 		return reason_is_cold(reason);
 	}
@@ -195,13 +190,15 @@ static int failure_code(const struct supervisor_answer *a)
 	return a->ocf > 0 ? a->ocf : OCF_ERR_GENERIC;
 }
 
-static uint64_t since_ms_of(const char *text)
+/* Older daemons only tell how long the present reason has lasted */
+static uint64_t waiting_ms_of(const char *text)
 {
 	struct json_object *answer = json_tokener_parse(text);
-	uint64_t since_ms = field_number(answer, "since_ms", UINT64_MAX);
+	uint64_t waiting_ms =
+	    field_number(answer, "waiting_ms", field_number(answer, "since_ms", UINT64_MAX));
 
 	json_object_put(answer);
-	return since_ms;
+	return waiting_ms;
 }
 
 static int act_status(const struct supervisor_act *act, bool is_monitor)
@@ -224,8 +221,8 @@ static int act_status(const struct supervisor_act *act, bool is_monitor)
 		return OCF_SUCCESS;
 	case SUPERVISOR_DEGRADED:
 	case SUPERVISOR_STARTING:
-		return is_monitor && wait_is_ordinary(a.reason, since_ms_of(text)) ? OCF_SUCCESS
-										   : OCF_DEGRADED;
+		return is_monitor && wait_is_ordinary(a.reason, waiting_ms_of(text)) ? OCF_SUCCESS
+										     : OCF_DEGRADED;
 	case SUPERVISOR_STOPPING:
 	case SUPERVISOR_FAILED:
 		break;

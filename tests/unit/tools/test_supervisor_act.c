@@ -184,6 +184,7 @@ static void status_codes(void **state)
 
 #define SINCE(reason, ms)                                                                          \
 	"{\"state\":\"degraded\",\"reason\":\"" reason "\",\"since_ms\":" ms ",\"pid\":%d}"
+#define WAITING(reason, ms) SINCE(reason, "10,\"waiting_ms\":" ms)
 
 /* Pacemaker would keep each of these among the failed actions */
 static void monitor_passes_ordinary_waits(void **state)
@@ -197,6 +198,9 @@ static void monitor_passes_ordinary_waits(void **state)
 		{ { SINCE("ring-changing", "10") }, OCF_SUCCESS },
 		{ { SINCE("fencing-pending", "59999") }, OCF_SUCCESS },
 		{ { SINCE("fencing-pending", "60000") }, OCF_DEGRADED },
+		{ { WAITING("ring-changing", "59999") }, OCF_SUCCESS },
+		{ { WAITING("ring-changing", "60000") }, OCF_DEGRADED },
+		{ { WAITING("cold-start", "60000") }, OCF_SUCCESS },
 		{ { SINCE("fencing-failed", "0") }, OCF_DEGRADED },
 		{ { SINCE("engine-restarting", "0") }, OCF_DEGRADED },
 		{ { SINCE("no-space", "0") }, OCF_DEGRADED },
