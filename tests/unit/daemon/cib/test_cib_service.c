@@ -519,9 +519,40 @@ static void witness(void **state)
 			     rows[i].found, i);
 }
 
+static void only_a_moving_filesystem_excuses_the_lock(void **state)
+{
+	static const struct cib_corosync no_corosync = { .is_known = false };
+	static const struct {
+		const char *resources;
+		size_t warnings;
+	} rows[] = { { GROUP("g", FS SMBD), 0 },
+		     { CLONE("c_fs", FS) SMBD, 1 },
+		     { SMBD, 1 },
+		     { FS CLONE("c_smbd", SMBD), 1 } };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct cib_findings f = { 0 };
+		char resources[2048];
+		struct cib *cib;
+		size_t n = 0;
+
+		(void)snprintf(resources, sizeof(resources), "%s%s", rows[i].resources,
+			       CLONE("c_cotdb", OCF("p_cotdb", "cotdb", "cotdbd", "")));
+		cib = read_cib(resources, "", NULL, "");
+		cib_check(cib, &no_corosync, NULL, &f);
+		for (size_t k = 0; k < f.n; k++)
+			n += f.list[k].rule == CIB_RULE_NO_RECOVERY_LOCK;
+		assert_int_equal(n, rows[i].warnings);
+		cib_findings_free(&f);
+		cib_free(cib);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_a_moving_filesystem_excuses_the_lock),
 		cmocka_unit_test(orders_and_places),
 		cmocka_unit_test(what_the_lock_needs_comes_first),
 		cmocka_unit_test(sets_and_tags),
