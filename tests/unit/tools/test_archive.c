@@ -10,6 +10,7 @@
 #include "tools/common/tar.h"
 #include "tools/cotdb/db/archive.h"
 #include "tools/cotdb/db/backup_write.h"
+#include "tools/cotdb/db/samba_files.h"
 
 /* A database whose record i has the key i and a value of len[i] bytes i */
 struct database {
@@ -244,9 +245,27 @@ static void test_limits(void **state)
 	close(a.fd);
 }
 
+static void an_unreadable_smb_conf_differs_from_none(void **state)
+{
+	static const struct {
+		const char *path;
+		bool is_lacking;
+	} rows[] = { { "/etc/passwd", false }, { "/nonexistent/smb.conf", false }, { "/", true } };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct samba_files files;
+
+		samba_files_read(&files, rows[i].path, 60000);
+		assert_int_equal(samba_files_lack_smb_conf(&files), rows[i].is_lacking);
+		samba_files_free(&files);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_unreadable_smb_conf_differs_from_none),
 		cmocka_unit_test(test_all_comes_back),
 		cmocka_unit_test(test_any_change_is_refused),
 		cmocka_unit_test(test_a_change_between_the_passes_is_noticed),

@@ -354,6 +354,16 @@ static int arguments_read(struct tool *t, size_t *keep)
 	return 0;
 }
 
+/* Backups without smb.conf must not push out those that have it */
+static int old_ones_remove(struct run *r, size_t keep)
+{
+	if (!samba_files_lack_smb_conf(&r->configs))
+		return backup_target_prune(&r->target, r->t, keep, r->removed);
+	print_line(stderr, "cotdb: no old backup was removed, because %s could not be saved: %s",
+		   r->configs.file[0].path, r->configs.file[0].why);
+	return 0;
+}
+
 static int backup_run(struct run *r, size_t keep)
 {
 	int code = ask_status_or_fail(r->t, &r->status);
@@ -381,7 +391,7 @@ static int backup_run(struct run *r, size_t keep)
 	if (code == 0)
 		code = backup_target_commit(&r->target, r->t);
 	if (code == 0 && keep > 0)
-		code = backup_target_prune(&r->target, r->t, keep, r->removed);
+		code = old_ones_remove(r, keep);
 	return code == 0 ? backup_print(r) : code;
 }
 

@@ -223,6 +223,11 @@ void samba_files_read(struct samba_files *s, const char *smb_conf, unsigned int 
 	}
 }
 
+bool samba_files_lack_smb_conf(const struct samba_files *s)
+{
+	return s->n > 0 && s->file[0].why != NULL && strcmp(s->file[0].why, strerror(ENOENT)) != 0;
+}
+
 void samba_files_free(struct samba_files *s)
 {
 	free(s->file);

@@ -3,6 +3,7 @@
 #ifndef COTDB_SAMBA_FILES_H
 #define COTDB_SAMBA_FILES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define SAMBA_FILES_MAX_BYTES (2U << 20) /* together; the manifest has to hold them */
@@ -23,6 +24,8 @@ struct samba_files {
 
 /* Takes no longer than timeout_ms, even if a filesystem hangs. The caller ends *s with samba_files_free(). */
 void samba_files_read(struct samba_files *s, const char *smb_conf, unsigned int timeout_ms);
+/* Whether smb.conf was not read although it exists, or may */
+bool samba_files_lack_smb_conf(const struct samba_files *s);
 void samba_files_free(struct samba_files *s);
 
 #endif
