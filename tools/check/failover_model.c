@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <libxml/hash.h>
 #include "daemon/cib/cib_operation.h"
+#include "daemon/common/link_attribute.h"
 
 /* For a file that does not say; Pacemaker knows it from 2.0 on */
 #define SCHEMA "pacemaker-3.0"
@@ -81,7 +82,7 @@ bool model_is_for_rules(const char *attribute)
 }
 
 /* Collects the node attributes that the configuration names. False: they cannot be listed, as when rsc-pattern's
- * matches are part of a name (%1). */
+ * matches are part of a name (%1). LINK_ATTRIBUTE alone stands for all that begin with it. */
 static bool names_collect(const xmlNode *configuration, xmlHashTable *names)
 {
 	static const char *const uses[] = { "attribute", "score-attribute", "node-attribute" };
@@ -90,8 +91,11 @@ static bool names_collect(const xmlNode *configuration, xmlHashTable *names)
 		for (size_t i = 0; i < sizeof(uses) / sizeof(uses[0]); i++) {
 			const char *name = attr_of(n, uses[i]);
 
-			if (name != NULL && strchr(name, '%') != NULL)
-				return false;
+			if (name != NULL && strchr(name, '%') != NULL) {
+				if (!has_prefix(name, LINK_ATTRIBUTE))
+					return false;
+				name = LINK_ATTRIBUTE;
+			}
 			if (name != NULL)
 				(void)xmlHashAddEntry(names, (const xmlChar *)name, n);
 		}
@@ -114,6 +118,13 @@ static void pending_end(xmlNode *op)
 	attr_set(op, "call-id", number_of(op, "interval", 0) == 0 ? "2000000001" : "2000000000");
 }
 
+static bool is_named(xmlHashTable *names, const char *name)
+{
+	return xmlHashLookup(names, (const xmlChar *)name) != NULL ||
+	       (has_prefix(name, LINK_ATTRIBUTE) &&
+		xmlHashLookup(names, (const xmlChar *)LINK_ATTRIBUTE) != NULL);
+}
+
 static void status_prune(xmlNode *status, const xmlNode *configuration)
 {
 	xmlHashTable *names = xmlHashCreate(64);
@@ -126,8 +137,7 @@ static void status_prune(xmlNode *status, const xmlNode *configuration)
 		attr_unset(n, "crm-debug-origin");
 		if (is_element(n, "lrm_rsc_op"))
 			pending_end(n);
-		if (name != NULL && are_listed && !is_pacemakers(name) &&
-		    xmlHashLookup(names, (const xmlChar *)name) == NULL)
+		if (name != NULL && are_listed && !is_pacemakers(name) && !is_named(names, name))
 			element_remove(n);
 	}
 	xmlHashFree(names, NULL);

@@ -27,6 +27,10 @@ xmlDoc *scheduler_ask(xmlDoc *cib, uint64_t deadline_ms, char error[SCHEDULER_ER
 	"<rsc_location id=\"p\" rsc=\"ip\"><rule id=\"r\" score=\"-INFINITY\">"                    \
 	"<expression id=\"e\" attribute=\"pingd\" "                                                \
 	"operation=\"not_defined\"/></rule></rsc_location>"
+#define LINKS                                                                                      \
+	"<rsc_location id=\"k\" rsc-pattern=\"^ip$\"><rule id=\"kr\" score=\"-INFINITY\">"         \
+	"<expression id=\"ke\" attribute=\"cotdb-link-%0\" operation=\"eq\" value=\"down\"/>"      \
+	"</rule></rsc_location>"
 
 /* Whether a CIB with these transient attributes makes it ask. found: the last finding */
 static bool asks(int memory, const char *attributes, enum cib_rule found)
@@ -45,7 +49,7 @@ static bool asks(int memory, const char *attributes, enum cib_rule found)
 	    "</constraints></configuration><status><node_state id=\"1\" uname=\"a\" "
 	    "crm-debug-origin=\"%u\"><transient_attributes>" WITH(
 		"%s") "</transient_attributes></node_state></status></cib>",
-	    updates, THREE IP("ip"), ALL SERVED("ip") PINGD, updates, attributes);
+	    updates, THREE IP("ip"), ALL SERVED("ip") PINGD LINKS, updates, attributes);
 	assert_int_equal(cib_of_text(text, strlen(text), &cib, error, sizeof(error)), 0);
 	check_failover(cib, &no_corosync, memory, 30000, &f);
 	assert_int_equal(f.list[f.n - 1].rule, found);
@@ -64,6 +68,7 @@ static void asks_after_a_change(void **state)
 	assert_true(asks(m, V("load", "1"), none));
 	assert_false(asks(m, V("load", "2"), none));
 	assert_false(asks(m, V("load", "2") V("other", "1"), none));
+	assert_true(asks(m, V("cotdb-link-ip", "down"), none));
 	assert_true(asks(m, V("pingd", "1"), none));
 	assert_true(asks(m, V("pingd", "0"), none));
 	assert_true(asks(m, V("pingd", "0") V("fail-count-ip#start_0", "1"), none));
