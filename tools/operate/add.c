@@ -148,8 +148,68 @@ static bool is_in_object(const struct layout_object *object, const char *id)
 	return is_same(object->base, id);
 }
 
-/* Whether the object only adds the new addresses to the constraint that it replaces, which keeps its score. If the admin
- * has changed more than that, it is left alone. */
+static size_t old_members_count(const struct cib *cib, const struct layout_object *object)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < object->n_members; i++)
+		n += primitive_named(cib, object->members[i]) != NULL;
+	return n;
+}
+
+/* The constraint's set that has the object's old addresses and nothing else, or NULL */
+static xmlNode *address_set(const struct cib *cib, const xmlNode *constraint,
+			    const struct layout_object *object)
+{
+	FOR_EACH_CHILD (set, constraint, "resource_set") {
+		size_t n = 0, found = 0;
+
+		FOR_EACH_CHILD (member, set, "resource_ref")
+			n++;
+		for (size_t i = 0; i < object->n_members; i++)
+			found += child_named(set, "resource_ref", object->members[i]) != NULL;
+		if (found == n && n == old_members_count(cib, object))
+			return set;
+	}
+	return NULL;
+}
+
+/* Whether a constraint between two resources says the same when it is written with sets, and options_restore() has run */
+static bool fits_sets(const xmlNode *old)
+{
+	static const char *const defaults[][2] = { { "first-action", "start" },
+						   { "then-action", "start" },
+						   { "rsc-role", "Started" },
+						   { "with-rsc-role", "Started" },
+						   { "node-attribute", "#uname" } };
+
+	for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
+		const char *value = attr_of(old, defaults[i][0]);
+
+		if (value != NULL && !is_same(value, defaults[i][1]))
+			return false;
+	}
+	return child_of(old, NULL) == NULL;
+}
+
+static void options_restore(const struct cib *cib, xmlDoc *after)
+{
+	static const char *const options[] = { "symmetrical", "require-all", "influence" };
+
+	FOR_EACH_CHILD (old, section_of(cib->doc, "constraints"), NULL) {
+		for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+			const char *value = attr_of(old, options[i]);
+
+			if (value != NULL)
+				(void)xmlSetProp(child_named(section_of(after, "constraints"), NULL,
+							     attr_of(old, "id")),
+						 BAD_CAST options[i], BAD_CAST value);
+		}
+	}
+}
+
+/* Whether the object only adds the new addresses to the constraint of its id, which keeps its score. If the admin has
+ * changed more than that, it is left alone. */
 static bool object_extends(const struct cib *cib, struct layout_object *object)
 {
 	const xmlNode *old = constraint_named(cib, object->id);
@@ -161,32 +221,56 @@ static bool object_extends(const struct cib *cib, struct layout_object *object)
 	if ((names_resource(old, p->id) || names_resource(old, outermost(p))) !=
 	    (is_in_object(object, p->id) || is_in_object(object, outermost(p))))
 		return false;
+	if (address_set(cib, old, object) != NULL)
+		return true;
 	score = attr_of(old, object->kind == LAYOUT_ORDER ? "kind" : "score");
 	if (score != NULL) {
 		free(object->score);
 		object->score = text_copy(score);
 	}
-	return score != NULL;
+	return score != NULL && fits_sets(old);
 }
 
-/* The short form's location rules have patterns, which cover the new addresses as they are */
-static bool short_form_extend(const struct cib *cib, struct layout_plan *plan, size_t *n_kept)
+/* Adds the new addresses to the constraint's set in doc. False: there is none, and the object has to be written. An
+ * apart constraint that several addresses lack was deleted by the admin, and stays so. */
+static bool set_extend(const struct cib *cib, xmlDoc *doc, const struct layout_object *object)
 {
-	bool is_extended = true;
+	xmlNode *old = child_named(section_of(doc, "constraints"), NULL, object->id), *set;
 
+	if (old == NULL)
+		return old_members_count(cib, object) > 1;
+	set = address_set(cib, old, object);
+	for (size_t i = 0; set != NULL && i < object->n_members; i++)
+		if (primitive_named(cib, object->members[i]) == NULL)
+			(void)xmlSetProp(xmlNewChild(set, NULL, BAD_CAST "resource_ref", NULL),
+					 BAD_CAST "id", BAD_CAST object->members[i]);
+	return set != NULL;
+}
+
+/* The short form's location rules have patterns, which cover the new addresses as they are. If the cluster has that
+ * form, extends the sets in doc, and leaves what is still to be written in the plan's first *n_kept objects. */
+static bool short_form_extend(const struct cib *cib, xmlDoc *doc, struct layout_plan *plan,
+			      size_t *n_kept)
+{
+	for (size_t i = 0; i < plan->n; i++) {
+		struct layout_object *object = plan->object[i];
+
+		if (object->kind == LAYOUT_LOCATION
+			? constraint_named(cib, object->id) == NULL
+			: object->kind != LAYOUT_PRIMITIVE && !object_extends(cib, object))
+			return false;
+	}
 	*n_kept = 0;
 	for (size_t i = 0; i < plan->n; i++) {
 		struct layout_object *object = plan->object[i];
 
-		if (object->kind == LAYOUT_LOCATION) {
-			is_extended &= constraint_named(cib, object->id) != NULL;
+		if (object->kind == LAYOUT_LOCATION ||
+		    (object->kind != LAYOUT_PRIMITIVE && set_extend(cib, doc, object)))
 			continue;
-		}
-		is_extended &= object->kind == LAYOUT_PRIMITIVE || object_extends(cib, object);
 		plan->object[i] = plan->object[*n_kept];
 		plan->object[(*n_kept)++] = object;
 	}
-	return is_extended;
+	return true;
 }
 
 /* Clients of the witness service are told before any address stops */
@@ -223,9 +307,10 @@ static char *objects_merge(const struct look *l, const struct cib_primitive *smb
 	    calloc(l->cib->n_primitives + PUBLIC_ADDRESSES_MAX, sizeof(*list));
 	struct layout_wish wish = { .addresses = list,
 				    .is_active_passive = smbd->clone_id == NULL };
-	char *text = xml_text(xmlDocGetRootElement(l->cib->doc));
+	xmlDoc *doc = look_copy(l);
 	struct layout_plan plan = { NULL, 0 }, orders = { NULL, 0 };
 	size_t n_kept = 0;
+	char *text;
 
 	if (list == NULL)
 		abort();
@@ -245,12 +330,14 @@ static char *objects_merge(const struct look *l, const struct cib_primitive *smb
 					     field_text(step, "interface", NULL), false };
 	layout_addresses(&plan, &wish);
 	if (wish.is_active_passive ? smbd->group_id == NULL
-				   : !short_form_extend(l->cib, &plan, &n_kept)) {
+				   : !short_form_extend(l->cib, doc, &plan, &n_kept)) {
 		layout_free(&plan);
 		plan = (struct layout_plan){ NULL, 0 };
 		layout_addresses_long(&plan, &wish, outermost(smbd), smbd->id);
 		n_kept = plan.n;
 	}
+	text = xml_text(xmlDocGetRootElement(doc));
+	xmlFreeDoc(doc);
 	text = plan_merge(&(struct layout_plan){ plan.object, n_kept > 0 ? n_kept : plan.n }, text);
 	witness_order(l->cib, &orders, steps);
 	text = plan_merge(&orders, text);
@@ -271,6 +358,7 @@ static xmlDoc *cib_extend(const struct look *l, const struct cib_primitive *smbd
 
 	if (after == NULL)
 		abort();
+	options_restore(l->cib, after);
 	FOR_EACH_IN (step, group != NULL ? steps : NULL) {
 		xmlNode *address =
 		    child_named(resources, "primitive", field_text(step, "resource", ""));
