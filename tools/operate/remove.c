@@ -30,7 +30,17 @@ bool refers_to(const xmlNode *constraint, const char *id)
 	       is_same(attr_of(constraint, "then"), id);
 }
 
-/* Whether the constraint says nothing any more. One set that is left of two would relate its members to each other. */
+/* Whether the set orders or colocates its own members. Sets are sequential by default. */
+static bool relates_members(const xmlNode *set)
+{
+	const char *sequential = attr_of(set, "sequential");
+	const xmlNode *first = child_of(set, "resource_ref");
+
+	return !is_same(sequential, "false") && !is_same(sequential, "0") && first != NULL &&
+	       next_of(first->next, "resource_ref") != NULL;
+}
+
+/* Whether the constraint says nothing any more */
 static bool sets_prune(xmlNode *constraint, const char *id)
 {
 	bool is_pruned = false;
@@ -49,8 +59,9 @@ static bool sets_prune(xmlNode *constraint, const char *id)
 			left++;
 		}
 	}
-	if (is_element(constraint, "rsc_order") || is_element(constraint, "rsc_colocation"))
-		return is_pruned && left < 2;
+	if (left == 1 &&
+	    (is_element(constraint, "rsc_order") || is_element(constraint, "rsc_colocation")))
+		return is_pruned && !relates_members(child_of(constraint, "resource_set"));
 	return is_pruned && left == 0;
 }
 
