@@ -30,21 +30,39 @@ void sim_outlast_slow_links(struct sim *s)
 		sim_run_until(s, s->now_us + 6000ULL * s->timeout_ms, sim_is_never);
 }
 
+static bool sim_becomes_whole_but_cut(struct sim *s, uint64_t limit_us)
+{
+	const char *why = "";
+
+	if (sim_run_until(s, s->now_us + limit_us, sim_is_whole_but_cut))
+		return true;
+	check_is_whole_but_cut(s, &why);
+	sim_fail(s, "liveness", "not whole with links that are cut: %s", why);
+	return false;
+}
+
 void sim_outlast_cut(struct sim *s)
 {
 	uint64_t limit_us = (uint64_t)SIM_HEAL_TIMEOUTS * s->timeout_ms * 1000;
 	const char *why = "";
 	uint32_t evictions;
+	bool was_waiting;
 
 	fault_cut_links(s);
 	sim_run_until(s, s->now_us + limit_us / 6, sim_is_never); /* an idle link has to notice */
-	if (!sim_run_until(s, s->now_us + limit_us, sim_is_whole_but_cut)) {
-		check_is_whole_but_cut(s, &why);
-		sim_fail(s, "liveness", "not whole with links that are cut: %s", why);
+	if (!sim_becomes_whole_but_cut(s, limit_us))
 		return;
-	}
+	was_waiting = vfloors_await_kept_out(s);
 	evictions = s->evictions;
 	sim_run_until(s, s->now_us + limit_us / 6, sim_is_never);
+	/* A cold start that waited for a node that is kept out has not been whole yet. The admin may end that wait at
+	 * any time: then it has to become whole, and stay so. */
+	if (was_waiting && !sim_is_whole_but_cut(s)) {
+		if (!sim_becomes_whole_but_cut(s, limit_us))
+			return;
+		if (!vfloors_await_kept_out(s))
+			sim_run_until(s, s->now_us + limit_us / 6, sim_is_never);
+	}
 	if (s->evictions != evictions)
 		sim_fail(s, "eviction", "%u members are evicted after the one that it took",
 			 s->evictions - evictions);
