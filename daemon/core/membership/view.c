@@ -223,6 +223,8 @@ void core_ring_id(struct core *c, struct core_ring ring)
 	core_run(c);
 }
 
+static void view_accept_if_kept(struct core *c);
+
 void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const struct pnn *pnn,
 		 size_t n)
 {
@@ -249,6 +251,7 @@ void core_quorum(struct core *c, bool is_quorate, struct core_ring ring, const s
 		fencing_reset_waits(c);
 	gate_freeze(c);
 	ASSERT(I4, is_quorate || !c->is_active || c->is_frozen);
+	view_accept_if_kept(c);
 	view_lead(c);
 	core_run(c);
 }
@@ -494,13 +497,13 @@ void view_accepted(struct core *c, struct member *from, uint32_t generation)
 	view_activate_if_accepted(c);
 }
 
-/* ACCEPT promises that a start after a loss of power knows the plan, too: so the disk comes first
- */
+/* ACCEPT promises that a start after a loss of power knows the plan, too: so the disk comes first. And it needs quorum,
+ * which may have gone since ACTIVATE without a change of the group. */
 static void view_accept_if_kept(struct core *c)
 {
 	struct view *v = c->view;
 
-	if (!v->owes_accept || c->is_retired || c->membership->writing_n > 0 ||
+	if (!v->owes_accept || c->is_retired || !v->is_quorate || c->membership->writing_n > 0 ||
 	    c->membership->persisted_generation != v->plan_generation)
 		return;
 	v->owes_accept = false;

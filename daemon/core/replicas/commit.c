@@ -3,7 +3,7 @@
  * commit.c: commits of this node's clients to persistent and replicated databases (I6), as their
  * coordinator; replica.c is the member's part.
  *
- *   WAITING    for a view in which all is agreed; PAUSED: for the next attempt
+ *   WAITING    for quorum and a view in which all is agreed; PAUSED: for the next attempt
  *   PREPARING  PREPARE with the records went to every active member; each answers PREPARED when it
  *              holds them and may store them. One DECLINED, or none in time: ABORT, and the client
  *              is refused. Nobody has stored anything.
@@ -157,10 +157,16 @@ static void commit_raise(struct core *c, struct commit *m)
 	commit_aim_at(c, m, COMMIT_RAISES, overtaken);
 }
 
+/* A view outlasts its quorum if no other engine was among the nodes that are gone. Those may go on without this one. */
+static bool commit_may_begin(const struct core *c)
+{
+	return c->is_active && c->view->fsm.state == CORE_VIEW_ACTIVE && c->view->is_quorate;
+}
+
 /* Begins it if the view allows; it may wait for that */
 static void commit_begin(struct core *c, struct commit *m)
 {
-	if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE)
+	if (!commit_may_begin(c))
 		return;
 	if (m->aim.state == COMMIT_RAISES &&
 	    (commit_replica(c, m)->is_lost || commit_replica(c, m)->content.seq != m->seq)) {
@@ -327,7 +333,7 @@ void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_i
 	m->is_whole = true;
 	if (whole_take(c, m, records) != 0)
 		commit_end(c, m, COMMIT_REFUSED, "malformed records");
-	else if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE)
+	else if (!commit_may_begin(c))
 		/* one that waits would have a sequence number of now */
 		commit_end(c, m, COMMIT_REFUSED, "the view of the cluster is changing");
 	else
@@ -528,8 +534,10 @@ bool core_is_committing(const struct core *c, uint64_t client)
 	return false;
 }
 
-static uint64_t commit_due(const struct commit *m)
+static uint64_t commit_due(const struct core *c, const struct commit *m)
 {
+	if (m->fsm.state == COMMIT_WAITING && commit_may_begin(c))
+		return 0; /* quorum is back */
 	if (m->fsm.state == COMMIT_PAUSED)
 		return m->retry_ms;
 	if (m->fsm.state == COMMIT_DECIDED ||
@@ -541,7 +549,7 @@ static uint64_t commit_due(const struct commit *m)
 void commit_tick(struct core *c)
 {
 	LIST_EACH (m, &c->replicas->commits, link) {
-		if (commit_due(m) > core_now(c))
+		if (commit_due(c, m) > core_now(c))
 			continue;
 		if (commit_is_sent(m))
 			commit_abort(c, m, COMMIT_TIMED_OUT,
@@ -549,7 +557,9 @@ void commit_tick(struct core *c)
 		else if (m->fsm.state == COMMIT_PAUSED) {
 			commit_move(c, m, COMMIT_WAITING, "the pause is over");
 			commit_begin(c, m);
-		} else if (commit_is_blocked(c, m) || commit_replica(c, m)->content.seq == m->seq)
+		} else if (commit_may_begin(c))
+			commit_begin(c, m);
+		else if (commit_is_blocked(c, m) || commit_replica(c, m)->content.seq == m->seq)
 			m->until_ms =
 			    core_now(c) +
 			    COMMIT_TIMEOUT(c); /* whether it happened cannot be told yet */
@@ -564,8 +574,8 @@ uint64_t commit_deadline(const struct core *c)
 	uint64_t t = UINT64_MAX;
 
 	LIST_EACH (m, &c->replicas->commits, link)
-		if (commit_due(m) < t)
-			t = commit_due(m);
+		if (commit_due(c, m) < t)
+			t = commit_due(c, m);
 	return t;
 }
 

@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "core_peer.h"
+#include "lib/jenkins.h"
+#include "lib/payload.h"
 
 static void test_alone(void **state)
 {
@@ -46,6 +48,65 @@ static void test_no_leader_without_quorum(void **state)
 	core_quorum(c, true, ring, NULL, 0);
 	core_status(c, &s);
 	assert_int_equal(s.leader.v, 0);
+	core_free(c);
+}
+
+/* Quorum goes with a node that runs no engine, so the group and its view stay */
+static void test_no_accept_without_quorum(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+	const uint32_t generation = core_generation(c);
+
+	(void)state;
+	core_membership(c, both, 1, ring);
+	deliver(&w);
+	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+	core_quorum(c, false, ring, two_nodes, 1);
+	deliver(&w);
+	plan_saved(&w);
+	assert_int_not_equal(w.sent[0], MCAST_ACCEPT);
+	core_quorum(c, true, ring, two_nodes, 2);
+	assert_int_equal(w.sent[0], MCAST_ACCEPT);
+	deliver(&w);
+	assert_int_equal(core_generation(c), generation + 1);
+	core_free(c);
+}
+
+static void test_no_commit_without_quorum(void **state)
+{
+	const uint32_t db_id = jenkins_db_id("p.tdb");
+	const uint64_t seq = 1;
+	uint8_t buf[256], value[RECORD_HEADER_SIZE + sizeof(seq)] = { 0 };
+	struct writer out = writer_of(buf, sizeof(buf));
+	const struct ctdb_rec_data record = { .key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY)),
+					      .data = slice_of(value, sizeof(value)) };
+	struct world w;
+	struct core *c = node_alone(&w);
+
+	(void)state;
+	memcpy(value + RECORD_HEADER_SIZE, &seq, sizeof(seq));
+	ctdb_rec_buffer_encode(&out, &(struct ctdb_rec_buffer){ db_id, 1 });
+	ctdb_rec_data_encode(&out, &record);
+	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
+	deliver(&w);
+	core_quorum(c, false, ring, two_nodes, 1);
+	core_replace(c, 1, 5, db_id, slice_of(buf, out.len));
+	assert_int_equal(w.committed, 1);
+	assert_int_equal(w.status, COMMIT_REFUSED);
+	core_commit(c, 1, 6, db_id, slice_of(buf, out.len));
+	w.now += 60000;
+	core_tick(c);
+	assert_int_equal(w.committed, 2);
+	assert_int_equal(w.status, COMMIT_TIMED_OUT);
+	core_commit(c, 1, 7, db_id, slice_of(buf, out.len));
+	assert_int_equal(w.checking, 0);
+	core_quorum(c, true, ring, two_nodes, 2);
+	w.now += 100;
+	assert_true(core_deadline_ms(c) <= w.now);
+	core_tick(c);
+	assert_int_not_equal(w.checking, 0);
+	assert_int_equal(w.committed, 2);
 	core_free(c);
 }
 
@@ -436,6 +497,8 @@ int main(void)
 		cmocka_unit_test(test_prefetch),
 		cmocka_unit_test(test_alone),
 		cmocka_unit_test(test_no_leader_without_quorum),
+		cmocka_unit_test(test_no_accept_without_quorum),
+		cmocka_unit_test(test_no_commit_without_quorum),
 		cmocka_unit_test(test_busy_chain),
 		cmocka_unit_test(test_bad_calls),
 		cmocka_unit_test(test_messages),
