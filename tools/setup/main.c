@@ -36,6 +36,12 @@ static int samba_configure(struct setup *s)
 	if ((code = wait_for_cotdb(s)) != 0)
 		return code;
 	report_step(s, "cotdb is active");
+	takeover_users_look(s);
+	registry_live_look(s);
+	if (s->lacks.n > 0)
+		return tool_fail(s->t, TOOL_EXIT_FAILED,
+				 "%s. Samba's databases are unchanged, and smbd stays stopped",
+				 s->lacks.text[0]);
 	if ((code = registry_write_global(s)) != 0 || (code = registry_write_shares(s)) != 0 ||
 	    (code = takeover_users(s)) != 0 || (code = domain_join(s)) != 0)
 		return code;

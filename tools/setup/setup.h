@@ -9,6 +9,8 @@
  *   3. When cotdb serves, the registry gets settings and shares.   registry.c, takeover.c, domain.c
  *   4. smbd is released.                                           pacemaker.c
  *
+ * The databases of an earlier setup can be read only in step 3, which therefore looks again before it writes.
+ *
  * Nothing records how far a run has come. Each step can be seen in what it has made, so the next run continues.
  */
 #ifndef COTDB_SETUP_H
@@ -26,6 +28,7 @@
 
 #define SETUP_MOST	 256 /* shares */
 #define SETUP_COMMAND_MS 30000U
+#define SETUP_LOCK_NAME	 ".cotdb.lock"
 
 typedef struct json_object json;
 
@@ -78,6 +81,7 @@ struct setup {
 	struct texts peers;    /* to be changed through ssh */
 	struct texts by_hand;  /* to be changed, and ssh does not reach them */
 	char *workgroup;       /* of the realm */
+	bool has_old_users;    /* the cluster has those of the server that is taken over already */
 
 	struct texts lacks, plan, notes;
 };
@@ -100,6 +104,10 @@ void network_look(struct setup *s);
 void storage_look(struct setup *s);
 /* NULL: none. The caller's to free() */
 char *storage_lock(const struct setup *s);
+/* Whether the lock is in that directory, or below it */
+bool storage_has_lock_in(const struct setup *s, const char *path);
+/* For a cluster that is configured already: whether smbd waits for the filesystem */
+void storage_dependency_look(struct setup *s);
 int storage_make_directories(struct setup *s);
 
 /* cluster.c */
@@ -145,6 +153,8 @@ int wait_for_stop(struct setup *s, const struct texts *ids);
 
 /* registry.c */
 void registry_look(struct setup *s);
+/* At what an earlier setup has left; it needs cotdb */
+void registry_live_look(struct setup *s);
 int registry_write_global(struct setup *s);
 int registry_write_shares(struct setup *s);
 
@@ -152,9 +162,13 @@ int registry_write_shares(struct setup *s);
 struct layout_pairs;
 /* Adds the old server's shares to s->share */
 void takeover_look(struct setup *s);
+/* A value of "vfs objects" that has fileid; the caller's to free() */
+char *takeover_with_fileid(const char *modules);
 /* Sets those of a section of s->old that suit a cluster */
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs);
 /* takeover_users.c */
+/* It needs cotdb */
+void takeover_users_look(struct setup *s);
 int takeover_users(struct setup *s);
 
 /* domain.c */

@@ -8,9 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include "daemon/cib/cib_graph.h"
 #include "tools/common/run.h"
-
-#define LOCK_NAME ".cotdb.lock"
 
 /* The resource whose directory is nearest above a resolved path, and that directory; NULL: none */
 static const struct cib_primitive *resource_find(const struct setup *s, const char *path,
@@ -99,7 +98,9 @@ static void directories_look(struct setup *s)
 		int error = directory_error(path);
 
 		if (error == ENOENT)
-			texts_add(&s->plan, "create %s, where all users may write (mode 1777)",
+			texts_add(&s->plan,
+				  "create %s, where all users may write (mode 1777); restrict that "
+				  "later with chown and chmod",
 				  path);
 		else if (error != 0)
 			setup_lack(s, "%s: %s", path, strerror(error));
@@ -156,7 +157,63 @@ char *storage_lock(const struct setup *s)
 {
 	if (s->storage.is_single)
 		return NULL;
-	return text_format("%s%s/" LOCK_NAME, is_on_o2cb(&s->storage) ? "flock:" : "",
+	return text_format("%s%s/" SETUP_LOCK_NAME, is_on_o2cb(&s->storage) ? "flock:" : "",
+			   s->storage.folder);
+}
+
+bool storage_has_lock_in(const struct setup *s, const char *path)
+{
+	char resolved[PATH_MAX];
+
+	mounts_resolve(&s->mounts, path, resolved);
+	return !s->storage.is_single && path_is_below(s->storage.folder, resolved);
+}
+
+static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
+{
+	struct cib_graph *graph = cib_graph_new(cib, CIB_NEEDS);
+	bool *from = calloc(cib->n_primitives, sizeof(*from));
+	bool *reached = calloc(cib->n_primitives, sizeof(*reached));
+	bool needs;
+
+	if (graph == NULL || from == NULL || reached == NULL)
+		abort();
+	from[mount - cib->primitives] = true;
+	if (cib_graph_reach(graph, from, reached) != 0)
+		abort();
+	needs = reached[cluster_smbd(cib) - cib->primitives];
+	free(reached);
+	free(from);
+	cib_graph_free(graph);
+	return needs;
+}
+
+/* The CIB shows no other tie to a filesystem that Pacemaker does not mount */
+static bool has_configured_lock(const struct setup *s)
+{
+	const char *lock = cib_param(cib_cotdb(s->cib), "recovery_lock").text;
+	const char *path = lock != NULL ? strchr(lock, '/') : NULL;
+	char resolved[PATH_MAX];
+
+	if (path == NULL)
+		return false;
+	mounts_resolve(&s->mounts, path, resolved);
+	return strcmp(mounts_find(&s->mounts, resolved)->folder, s->storage.folder) == 0;
+}
+
+void storage_dependency_look(struct setup *s)
+{
+	const struct cib_primitive *mount = s->storage.resource;
+
+	if (mount != NULL && !smbd_needs(s->cib, mount))
+		setup_lack(s,
+			   "smbd does not depend on %s, which mounts %s; add an order and a "
+			   "colocation first",
+			   mount->id, s->storage.folder);
+	else if (mount == NULL && !has_configured_lock(s))
+		setup_lack(s,
+			   "smbd does not depend on %s; let Pacemaker mount it before smbd, or add "
+			   "the share with net conf",
 			   s->storage.folder);
 }
 

@@ -27,6 +27,13 @@ static bool is_left_out(const char *name)
 	return false;
 }
 
+char *takeover_with_fileid(const char *modules)
+{
+	if (smb_list_has(modules, "fileid"))
+		return text_copy(modules);
+	return text_format("%s%sfileid", modules, modules[0] != '\0' ? " " : "");
+}
+
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs)
 {
 	const struct smb_section *old = &s->old.sections[section];
@@ -35,9 +42,8 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 		const char *raw = old->settings[i].name, *value = old->settings[i].value;
 		size_t len = strlen(raw);
 		char *name = text_format("%.*s", (int)len - (len > 0 && raw[len - 1] == ' '), raw);
-		bool lacks_fileid =
-		    strcmp(name, "vfs objects") == 0 && !smb_list_has(value, "fileid");
-		char *text = text_format("%s%s", value, lacks_fileid ? " fileid" : "");
+		char *text = strcmp(name, "vfs objects") == 0 ? takeover_with_fileid(value)
+							      : text_copy(value);
 
 		if (!is_left_out(name))
 			layout_set(pairs, name, text);

@@ -9,13 +9,17 @@
 #include <tdb.h>
 #include "lib/cotdb.h"
 
+#define PASSDB	      "passdb.tdb"
+#define PASSDB_FOLDER "private dir"
+
+/* The users come last: a cluster that has them has all the rest */
 static const struct {
 	const char *name, *folder; /* the setting that says where it is */
 } databases[] = {
-	{ "passdb.tdb", "private dir" },
 	{ "group_mapping.tdb", "state directory" },
 	{ "account_policy.tdb", "state directory" },
 	{ "share_info.tdb", "state directory" },
+	{ PASSDB, PASSDB_FOLDER },
 };
 
 struct copy {
@@ -33,14 +37,99 @@ static int record_copy(struct tdb_context *from, TDB_DATA key, TDB_DATA data, vo
 	return c->error;
 }
 
-/* A user of an earlier cluster could have the same RID as one of the server's */
-static int user_compare(void *from, const struct cotdb_record *r)
-{
-	TDB_DATA key = { (unsigned char *)(uintptr_t)r->key.p, r->key.len_bytes };
+struct comparison {
+	struct tdb_context *old; /* NULL: the server has no passdb */
+	size_t n_cluster, n_old; /* users */
+};
 
-	if (r->len_bytes == 0 || key.dsize < 5 || memcmp(key.dptr, "USER_", 5) != 0)
+static bool is_user(TDB_DATA key)
+{
+	return key.dsize >= 5 && memcmp(key.dptr, "USER_", 5) == 0;
+}
+
+static int user_count(struct tdb_context *old, TDB_DATA key, TDB_DATA data, void *arg)
+{
+	struct comparison *c = arg;
+
+	(void)old;
+	(void)data;
+	c->n_old += is_user(key);
+	return 0;
+}
+
+static int user_compare(void *arg, const struct cotdb_record *r)
+{
+	TDB_DATA key = { (unsigned char *)(uintptr_t)r->key.p, r->key.len_bytes }, old;
+	struct comparison *c = arg;
+	bool is_same;
+
+	if (r->len_bytes == 0 || !is_user(key))
 		return 0;
-	return tdb_exists(from, key) ? 0 : -EEXIST;
+	if (c->old == NULL)
+		return -EEXIST;
+	c->n_cluster++;
+	old = tdb_fetch(c->old, key);
+	is_same = old.dsize == r->len_bytes && memcmp(old.dptr, r->data, old.dsize) == 0;
+	free(old.dptr);
+	return is_same ? 0 : -EEXIST;
+}
+
+/* 0, -EEXIST: the cluster has users, and not exactly those in that file; or another -errno */
+static int users_compare(struct setup *s, const char *path)
+{
+	struct comparison c = { .old = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0) };
+	struct cotdb_db *db;
+	struct cotdb *h;
+	int error;
+
+	if (c.old == NULL && errno != ENOENT)
+		return -errno;
+	if ((error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS)) == 0) {
+		if ((error = cotdb_attach(h, PASSDB, COTDB_DB_PERSISTENT, &db)) == 0)
+			error = cotdb_each(db, user_compare, &c);
+		cotdb_close(h);
+	}
+	if (error == 0 && c.n_cluster > 0) {
+		if (tdb_traverse_read(c.old, user_count, &c) < 0)
+			error = -EIO;
+		else if (c.n_old != c.n_cluster)
+			error = -EEXIST;
+		s->has_old_users = error == 0;
+	}
+	if (c.old != NULL)
+		(void)tdb_close(c.old);
+	return error;
+}
+
+/* NULL: testparm has failed. The caller's to free() */
+static char *database_path(const char *name, const char *setting)
+{
+	char *folder = command_output(
+	    WORDS("testparm", "--suppress-prompt", "--parameter-name", setting, local_old_conf()));
+	char *path = folder != NULL ? text_format("%s/%s", folder, name) : NULL;
+
+	free(folder);
+	return path;
+}
+
+/* A user of an earlier cluster could have a newer password, or the same RID as one of the server's */
+void takeover_users_look(struct setup *s)
+{
+	char *path;
+	int error;
+
+	if (!s->is_takeover)
+		return;
+	path = database_path(PASSDB, PASSDB_FOLDER);
+	error = path != NULL ? users_compare(s, path) : -EINVAL;
+	if (error == -EEXIST)
+		setup_lack(s, "the cluster has users from an earlier setup, which differ from the "
+			      "old server's; "
+			      "delete them with pdbedit, or continue without --take-over");
+	else if (error != 0)
+		setup_lack(s, "cannot compare the old server's " PASSDB " with the cluster's: %s",
+			   strerror(-error));
+	free(path);
 }
 
 /* 0 or -errno */
@@ -54,7 +143,6 @@ static int database_copy(struct cotdb *h, const char *name, const char *path)
 	if (from == NULL)
 		return errno == ENOENT ? 0 : -errno;
 	if ((error = cotdb_attach(h, name, COTDB_DB_PERSISTENT, &db)) == 0 &&
-	    (error = cotdb_each(db, user_compare, from)) == 0 &&
 	    (error = cotdb_transaction_begin(db, &c.transaction)) == 0) {
 		error = tdb_traverse_read(from, record_copy, &c) < 0 ? -EIO : c.error;
 		if (error == 0)
@@ -67,21 +155,13 @@ static int database_copy(struct cotdb *h, const char *name, const char *path)
 
 static int database_take(struct setup *s, struct cotdb *h, const char *name, const char *setting)
 {
-	char *folder = command_output(
-	    WORDS("testparm", "--suppress-prompt", "--parameter-name", setting, local_old_conf()));
-	char *path = text_format("%s/%s", folder != NULL ? folder : setting, name);
-	int error = folder != NULL ? database_copy(h, name, path) : -EINVAL, code = 0;
+	char *path = database_path(name, setting);
+	int error = path != NULL ? database_copy(h, name, path) : -EINVAL, code = 0;
 
-	if (error == -EEXIST)
-		code =
-		    tool_fail(s->t, TOOL_EXIT_FAILED,
-			      "the cluster has users that the old server lacks; delete them with "
-			      "pdbedit, or continue without --take-over");
-	else if (error != 0)
-		code =
-		    tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s: %s", path, strerror(-error));
+	if (error != 0)
+		code = tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s: %s",
+				 path != NULL ? path : name, strerror(-error));
 	free(path);
-	free(folder);
 	return code;
 }
 
@@ -105,7 +185,7 @@ int takeover_users(struct setup *s)
 	struct cotdb *h;
 	int code, error;
 
-	if (!s->is_takeover)
+	if (!s->is_takeover || s->has_old_users)
 		return 0;
 	if ((code = sid_take(s)) != 0)
 		return code;

@@ -42,8 +42,22 @@ static bool constraint_judge(const xmlNode *n, bool *is_needed)
 						strstr(pattern, LAYOUT_COTDB_CLONE "|") != NULL));
 }
 
-/* The outermost ids of the resources, and those of their constraints */
-static void objects_find(struct setup *s, struct texts *ids)
+/* Another resource that the constraint's pattern means; NULL: none */
+static const char *foreign_match(const xmlNode *resources, const xmlNode *constraint)
+{
+	const char *pattern = attr_of(constraint, "rsc-pattern");
+
+	FOR_EACH_CHILD (n, resources, NULL) {
+		const char *id = attr_of(n, "id");
+
+		if (pattern != NULL && is_foreign(id) && cib_pattern_matches(pattern, id))
+			return id;
+	}
+	return NULL;
+}
+
+/* The outermost ids of the resources, and those of their constraints. notes may be NULL. */
+static void objects_find(struct setup *s, struct texts *ids, struct texts *notes)
 {
 	const xmlNode *configuration = cib_configuration(s->cib);
 
@@ -59,10 +73,18 @@ static void objects_find(struct setup *s, struct texts *ids)
 		if (is_ours(attr_of(n, "id")))
 			texts_add(ids, "%s", attr_of(n, "id"));
 	FOR_EACH_CHILD (n, child_of(configuration, "constraints"), NULL) {
+		const char *other;
 		bool is_needed;
 
 		if (!constraint_judge(n, &is_needed))
 			continue;
+		if ((other = foreign_match(child_of(configuration, "resources"), n)) != NULL) {
+			if (notes != NULL)
+				texts_add(notes,
+					  "The constraint %s stays, because it also applies to %s.",
+					  attr_of(n, "id"), other);
+			continue;
+		}
 		texts_add(ids, "%s", attr_of(n, "id"));
 		if (is_needed)
 			setup_lack(s,
@@ -82,13 +104,14 @@ static void resources_look(struct setup *s)
 		setup_lack(s, "cotdb was not configured by setup, or %s does not serve", s->node);
 	if (cib_hands_off(s->cib, cotdb, NULL) != CIB_MANAGED)
 		setup_lack(s, "Pacemaker would not stop cotdb; end the maintenance first");
-	objects_find(s, &ids);
+	objects_find(s, &ids, &s->notes);
 	all = texts_join(&ids, " ");
 	texts_add(&s->plan, "Pacemaker: stop the file server, which disconnects all clients");
 	texts_add(&s->plan, "Pacemaker: delete %s", all);
 	texts_add(&s->notes,
 		  "The shares' files, cotdb's databases and the cluster's properties stay. "
-		  "No service of systemd is enabled again.");
+		  "A later setup serves the same shares and users. No service of systemd is "
+		  "enabled again.");
 	free(all);
 	texts_free(&ids);
 }
@@ -124,7 +147,7 @@ static int objects_delete(struct setup *s)
 	char *any, *xpath;
 	int code;
 
-	objects_find(s, &ids);
+	objects_find(s, &ids, NULL);
 	any = texts_join(&ids, "' or @id='");
 	xpath = text_format(
 	    "/cib/configuration/*[self::resources or self::constraints]/*[@id='%s']", any);

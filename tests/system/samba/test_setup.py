@@ -11,6 +11,18 @@ from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_findin
 LISTENERS = "ss -Htln sport = :445"
 
 
+def undo(c):
+    done = answer(c, 1, "cotdb setup --undo --yes")
+    c.sh(2, done["by_hand"]["command"] + " --yes")
+    return done
+
+
+def stops_before_writing(c, command, text):
+    """For what setup sees only when cotdb runs"""
+    assert text in answer(c, 1, command + " --yes", 1)["error"]["text"]
+    assert not c.sh(1, LISTENERS)
+
+
 def test_a_share_serves(cluster):
     c = begin(cluster, 2)
     prepare_by_hand(c)
@@ -98,8 +110,35 @@ def test_interrupted_repeated_and_undone(cluster):
     assert "nolock" not in c.sh(2, "net conf showshare inner")
     expect_serves(c, *smbd.ADDRESSES, share="inner")
 
+    outer = SETUP + " --share all=/clusterfs"
+    refuses(c, outer, r"nolock_paths unsafe for the root of \[projects\]")
+    for share in name, "projects":
+        c.sh(1, f"net conf delparm {shlex.quote(share)} fileid:nolock_paths")
+    c.sh(1, "net conf setparm global 'veto files' /secret && touch /clusterfs/secret && test -f /clusterfs/.cotdb.lock")
+    answer(c, 1, outer + " --yes")
+    listing = smbclient(c, smbd.ADDRESSES[0], "ls", "all").stdout
+    assert "projects" in listing and ".cotdb.lock" not in listing and "secret" not in listing
+
+    c.sh(1, "mkdir /run/clusterfs/second && net conf delparm all fileid:nolock_paths")
+    for k in 1, 2:
+        c.sh(k, "mkdir -p /run/second")
+    c.sh(1, """set -e; crm -F configure primitive p_second ocf:heartbeat:Filesystem meta target-role=Stopped \\
+            params device=/run/clusterfs/second directory=/run/second fstype=none options=bind force_clones=true
+        crm -F configure clone c_second p_second meta interleave=true
+        crm resource start c_second; crm_resource --wait""")
+    second = SETUP.replace("projects=/clusterfs/projects", "second=/run/second/a")
+    refuses(c, second, "smbd does not depend on p_second")
+    c.sh(1, "crm -F configure order o_second Mandatory: c_second c_smbd")
+    assert answer(c, 1, second + " --dry-run")["changed"]
+
+    both = f'<rsc_location id="l_both" rsc-pattern="^(c_cotdb|c_second)$" score="1" node="{c.name(1)}"/>'
+    c.sh(1, "cibadmin --create --scope constraints --xml-text " + shlex.quote(both))
+    c.sh(1, "net conf setparm global 'vfs objects' acl_xattr")
+    registry = c.sh(1, "net conf list")
     refuses(c, "cotdb setup --undo --local", "Pacemaker still has cotdb", 2)
-    c.sh(2, answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["command"] + " --yes")
+    assert "The constraint l_both stays, because it also applies to c_second." in undo(c)["notes"]
+    c.sh(1, """set -e; cibadmin --query | grep l_both; crm resource stop c_second; crm_resource --wait
+        cibadmin --delete-all --force --xpath '/cib/configuration/*/*[@id="l_both" or @id="c_second"]'""")
     for k in 1, 2:
         assert c.sh(k, "ls /etc/samba; cat /etc/samba/smb.conf") == "smb.conf\n" + DISTRIBUTION_CONF
         assert not c.sh(k, LISTENERS) and not c.daemon(k) and "10.77.0.20" not in c.sh(k, "ip address")
@@ -107,7 +146,14 @@ def test_interrupted_repeated_and_undone(cluster):
     assert not answer(c, 1, "cotdb setup --undo")["changed"]
 
     prepare_by_hand(c)
-    answer(c, 1, SETUP + " --yes")
+    stops_before_writing(c, SETUP + " --name OTHER", "earlier setup as FILES")
+    assert c.sh(1, "net conf list") == registry
+    c.sh(1, "net conf setparm global realm AD.EXAMPLE.COM && net conf setparm global security ads")
+    stops_before_writing(c, SETUP, "earlier setup for the domain AD.EXAMPLE.COM")
+    c.sh(1, "net conf delparm global security && net conf delparm global realm")
+    notes = "\n".join(answer(c, 1, SETUP + " --yes")["notes"])
+    assert "[inner] from an earlier setup" in notes and "[projects]" not in notes
+    assert c.sh(2, "net conf getparm global 'vfs objects'") == "acl_xattr fileid\n"
     assert smbclient(c, smbd.ADDRESSES[0], "ls hello", name).returncode == 0, "users and shares have been kept"
     assert not c.failures(1) and not c.fencings()
 
@@ -183,6 +229,20 @@ def test_takeover(cluster):
     assert "workgroup = OLD" in settings and "catia fileid" in settings and "interfaces" not in settings
     expect_no_finding(c, 2)
     assert not answer(c, 1, command)["changed"]
+
+    # The cluster's databases outlast an undo, and are newer than the server's
+    c.sh(1, "sharesec denied --replace S-1-1-0:ALLOWED/0/FULL")
+    undo(c)
+    prepare_by_hand(c, command)
+    answer(c, 1, command + " --yes")
+    assert smbclient(c, smbd.ADDRESSES[1], "ls", "denied").returncode == 0
+    c.sh(1, f"printf 'newer\\nnewer\\n' | smbpasswd -s {smbd.USER} && net conf delshare fixed")
+    databases = "net conf list; net getlocalsid; pdbedit -Lw"
+    newer = c.sh(1, databases)
+    undo(c)
+    prepare_by_hand(c, command)
+    stops_before_writing(c, command, "which differ from the old server's")
+    assert c.sh(1, databases) == newer
 
 
 @pytest.mark.long
