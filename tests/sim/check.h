@@ -54,6 +54,7 @@ void check_start_fails(struct sim *s, const struct vnode *n, enum reason why);
 
 /* A node has been cut off, and nothing is on its way any more */
 void check_cut_off(struct sim *s);
+void check_cut_begins(struct sim *s); /* notes the reports that are older than the cut */
 /* The members have agreed that this one goes */
 void check_evicted(struct sim *s, struct vengine *e);
 

@@ -40,6 +40,23 @@ static uint64_t check_acked(const struct sim *s, uint32_t pnn, uint32_t peer)
 	return n != NULL ? n->session.acked_seq : 0;
 }
 
+static bool check_has_reported(const struct sim *s, uint32_t pnn, uint32_t peer)
+{
+	const struct vengine *e = s->node[pnn].engine;
+
+	return e != NULL && e->core != NULL && node_set_has(&e->core->view->told_cut, pnn_of(peer));
+}
+
+/* The cut keeps such a report from being withdrawn, so that pair is judged before the others are reported */
+void check_cut_begins(struct sim *s)
+{
+	s->cut_reported = 0;
+	for (uint32_t i = 0; i < s->n && s->cut_off != NULL; i++)
+		if (check_has_reported(s, i, s->cut_off->pnn) ||
+		    check_has_reported(s, s->cut_off->pnn, i))
+			s->cut_reported |= 1U << i;
+}
+
 void check_cut_off(struct sim *s)
 {
 	s->cut_off_us = s->now_us;
@@ -87,7 +104,7 @@ void check_evicted(struct sim *s, struct vengine *e)
 		sim_fail(s, "eviction", "node %u is evicted, and its links were good",
 			 e->node->pnn);
 	if (s->cut_off != NULL && s->cut_off != e->node && e->plan_n > 2 &&
-	    check_is_cut_off(s, e->core))
+	    (s->cut_reported & 1U << e->node->pnn) == 0 && check_is_cut_off(s, e->core))
 		sim_fail(s, "eviction", "node %u is evicted, not node %u, which has no link at all",
 			 e->node->pnn, s->cut_off->pnn);
 	for (const struct vengine *v = s->engines; v != NULL; v = v->next)

@@ -168,6 +168,7 @@ void fault_cut_links(struct sim *s)
 	if (fault_block_some(s, a, (a + 1 + (uint32_t)random_next(&s->links) % (s->n - 1)) % s->n,
 			     0))
 		s->cut_off = &s->node[a];
+	check_cut_begins(s);
 	s->cut_off_us = 0;
 	s->cut_generations = s->generations_begun;
 	event_after(s, 200ULL * s->timeout_ms, fault_on_cut_off, NULL, NULL, 0);

@@ -185,6 +185,7 @@ struct sim {
 	const struct vnode *cut_off;		   /* it exchanges no data with any other */
 	/* when nothing was on its way any more, and what was acknowledged then */
 	uint64_t cut_off_us, cut_acked[SIM_NODES][2], cut_generations;
+	uint32_t cut_reported; /* set of those whose pair with it was reported before that */
 
 	/* the recovery lock */
 	bool has_lock;
