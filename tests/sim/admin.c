@@ -120,6 +120,16 @@ bool vadmin_fences_storage(struct sim *s, struct vnode *n)
 	return true;
 }
 
+/* Each of two engines has had the other fenced, and both go on. Only a witness could stop the commits of one
+ * (doc/limits.md). Those of both still have to stay on some disk: check_stored(). */
+static void vadmin_both_go_on(struct sim *s)
+{
+	if (s->witness_kind != VWITNESS_NONE && s->witness_kind != VWITNESS_UNSUPPORTED)
+		return;
+	s->told_n = 0;
+	s->has_histories = true;
+}
+
 void vadmin_take_over(struct sim *s, const struct vengine *e)
 {
 	if (e->core == NULL || core_generation(e->core) == e->generation)
@@ -132,6 +142,8 @@ void vadmin_take_over(struct sim *s, const struct vengine *e)
 		if (!v->is_fenced || is_planned)
 			continue;
 		v->is_taken_over = true;
+		if (e->successor[v->node->pnn].engine == v)
+			vadmin_both_go_on(s);
 		/* A joiner has nothing, so nobody has waited for its fencing */
 		if (v->first_generation != 0 && v->successor[e->node->pnn].engine != e)
 			v->successor[e->node->pnn] =
