@@ -201,6 +201,16 @@ static void tables_merge(const struct core *c, const struct survey *s, struct fl
 	}
 }
 
+/* A member sees another lock and knows a later generation, whose floors may be in the witness of that lock */
+static bool witness_has_rival(const struct core *c)
+{
+	for (size_t i = 0; i < c->view->n; i++)
+		if (member_got_lock(&c->view->member[i]) &&
+		    member_floors(&c->view->member[i])->generation > c->floors->witness->generation)
+			return true;
+	return false;
+}
+
 struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 {
 	const struct survey s = survey_of(c);
@@ -224,7 +234,7 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 		t->has_witness = c->floors->can_witness;
 	if ((is_cold && !is_witnessed) || !plan_speaks(c, PROTOCOL_FLOOR))
 		t->least_witness = c->membership->generation;
-	*counts_kept_out = is_cold && !is_witnessed;
+	*counts_kept_out = is_cold && (!is_witnessed || witness_has_rival(c));
 	c->floors->is_forced = is_cold && c->view->may_begin && proof_missing(c, &s).n > 0 &&
 			       (t->n > 0 || view_remembers(c) || c->view->is_loss_accepted);
 	if (c->floors->is_forced && !is_witnessed) {
