@@ -15,6 +15,7 @@
  *     another client, which it would take for its own.
  * So this is I9 too. What was told is forgotten only as doc/limits.md says: when an admin accepts a loss (floors.c),
  * for some disks that are put back (disk.c), and beside an older release, which may begin without any node that has it.
+ * Nor does it count once a fenced engine has gone on where there is no witness (floors.c).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -86,6 +87,8 @@ void check_replica_generation(struct sim *s, const struct incarnation *active, s
 		nodes |= 1U << active[i].pnn.v;
 		s->has_mixed |= sim_is_older(s, active[i].boot_id);
 	}
+	for (size_t i = 0; i < n; i++)
+		s->has_histories |= vfloors_have_forked(s, sim_engine_of(s, active[i]), nodes);
 	s->has_histories |= s->has_mixed && s->last_nodes != 0 && (s->last_nodes & nodes) == 0;
 	s->last_nodes = nodes;
 	if (!s->has_mixed)

@@ -54,6 +54,27 @@ void vfloors_save(void *world, struct slice table)
 	event_after(e->sim, sim_delay(e->sim, 2000), vfloors_on_saved, e, NULL, 0);
 }
 
+/* A fenced engine runs on, and begins a generation without a node whose disk has a plan without it. With no witness,
+ * nothing tells that node's next start of it (doc/limits.md, "Fabric fencing"). */
+bool vfloors_have_forked(const struct sim *s, const struct vengine *e, uint32_t nodes)
+{
+	bool has_forked = false;
+
+	if (e == NULL || !e->is_fenced || e->first_generation == 0 ||
+	    (s->witness_kind != VWITNESS_NONE && s->witness_kind != VWITNESS_UNSUPPORTED))
+		return false;
+	for (uint32_t i = 0; i < s->n; i++) {
+		const struct vtable *saved = &s->node[i].pdisk.floors;
+		struct floor_table *t = floor_table_decode(slice_of(saved->bytes, saved->len));
+
+		has_forked |= (nodes & 1U << i) == 0 && t != NULL &&
+			      t->generation > e->first_generation &&
+			      !node_set_has(&t->members, pnn_of(e->node->pnn));
+		free(t);
+	}
+	return has_forked;
+}
+
 /* ---- the witness ----------------------------------------------------------------------------- */
 
 /* No member falls below a floor that its own generation raises: it has to be able to take over */

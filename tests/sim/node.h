@@ -102,6 +102,7 @@ void vwitness_write(void *world, uint64_t number, struct slice table);
 void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what);
 void vwitness_abandon(struct sim *s, const struct vengine *e); /* its helper ends in a write */
 bool vloss_is_excused(const struct sim *s); /* something has happened that needs an admin */
+bool vfloors_have_forked(const struct sim *s, const struct vengine *e, uint32_t nodes);
 void vloss_accepted(struct sim *s, const struct vengine *e, bool is_start);
 
 /* ---- fencer.c: Pacemaker --------------------------------------------------------------------- */
