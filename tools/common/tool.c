@@ -66,6 +66,20 @@ void tool_default_timeout(struct tool *t, unsigned int ms)
 	t->timeout_ms = ms;
 }
 
+int tool_confirm(struct tool *t)
+{
+	char line[16];
+
+	if (t->option[TOOL_OPTION_yes] != NULL)
+		return TOOL_EXIT_OK;
+	if (t->is_json || !isatty(STDIN_FILENO))
+		return tool_fail(t, TOOL_EXIT_FAILED, "nothing was changed; to confirm, add --yes");
+	fputs("Type yes to continue: ", stderr);
+	if (fgets(line, sizeof(line), stdin) == NULL || strcmp(line, "yes\n") != 0)
+		return tool_fail(t, TOOL_EXIT_FAILED, "nothing was changed");
+	return TOOL_EXIT_OK;
+}
+
 int tool_fail_errno(struct tool *t, int error, const char *what)
 {
 	switch (-error) {

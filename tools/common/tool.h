@@ -80,6 +80,8 @@ int tool_allow_only(struct tool *t, uint64_t allowed, const char *with);
  * Returns code. */
 int tool_fail(struct tool *t, enum tool_exit code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Has the admin type yes, unless --yes was given. Returns 0, or fails as tool_fail() does. */
+int tool_confirm(struct tool *t);
 /* The exit code and sentence for a connection that failed with -errno; returns the code */
 int tool_fail_errno(struct tool *t, int error, const char *what);
 /* Milliseconds until the deadline, 0 when it is over */

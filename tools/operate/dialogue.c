@@ -77,18 +77,9 @@ char *list_text(json *list)
 
 int confirm(struct operation *o)
 {
-	char line[16];
-
-	if (o->t->option[TOOL_OPTION_yes] != NULL)
-		return 0;
-	if (o->t->is_json || !isatty(STDIN_FILENO))
-		return tool_fail(o->t, TOOL_EXIT_FAILED,
-				 "nothing was changed; to confirm, add --yes");
-	fputs("Type yes to continue: ", stderr);
-	if (is_interrupted || fgets(line, sizeof(line), stdin) == NULL ||
-	    strcmp(line, "yes\n") != 0)
+	if (is_interrupted && o->t->option[TOOL_OPTION_yes] == NULL)
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "nothing was changed");
-	return 0;
+	return tool_confirm(o->t);
 }
 
 __attribute__((format(printf, 3, 0))) static void verdict_set(struct verdict *v, bool is_final,

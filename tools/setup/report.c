@@ -113,23 +113,16 @@ int report_dry_run(struct setup *s)
 int report_confirm(struct setup *s)
 {
 	struct tool *t = s->t;
-	char line[16];
+	int code;
 
 	if (!t->is_json) {
 		puts(s->plan.n > 0 ? "The plan:" : "There is nothing to change.");
 		list_print(stdout, "  * ", &s->plan);
 		(void)fflush(stdout);
 	}
-	if (s->plan.n > 0 && t->option[TOOL_OPTION_yes] == NULL) {
-		if (t->is_json || !isatty(STDIN_FILENO))
-			return tool_fail(t, TOOL_EXIT_FAILED,
-					 "nothing was changed; to confirm, add --yes");
-		fputs("Type yes to continue: ", stderr);
-		if (fgets(line, sizeof(line), stdin) == NULL || strcmp(line, "yes\n") != 0)
-			return tool_fail(t, TOOL_EXIT_FAILED, "nothing was changed");
-	}
+	code = s->plan.n > 0 ? tool_confirm(t) : 0;
 	t->deadline_ms = monotonic_ms() + t->timeout_ms;
-	return 0;
+	return code;
 }
 
 void report_step(const struct setup *s, const char *format, ...)

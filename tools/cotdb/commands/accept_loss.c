@@ -210,19 +210,14 @@ static void loss_print(const struct tool *t, json *loss)
 
 static int loss_confirm(struct tool *t, json *loss)
 {
-	char line[16] = "";
+	int code;
 
 	if (!t->is_json)
 		loss_print(t, loss);
-	if (t->option[TOOL_OPTION_yes] != NULL)
-		return TOOL_EXIT_OK;
-	if (t->is_json || !isatty(STDIN_FILENO))
-		return tool_fail(t, TOOL_EXIT_FAILED, "nothing was changed; to confirm, add --yes");
-	fputs("Type yes to continue: ", stderr);
-	if (fgets(line, sizeof(line), stdin) == NULL || strcmp(line, "yes\n") != 0)
-		return tool_fail(t, TOOL_EXIT_FAILED, "nothing was changed");
-	t->deadline_ms = monotonic_ms() + t->timeout_ms;
-	return TOOL_EXIT_OK;
+	code = tool_confirm(t);
+	if (t->option[TOOL_OPTION_yes] == NULL) /* the admin's answer took time */
+		t->deadline_ms = monotonic_ms() + t->timeout_ms;
+	return code;
 }
 
 /* ---- the request ---- */
