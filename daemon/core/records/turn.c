@@ -62,12 +62,9 @@ static bool lock_has_long_queue(struct samba_lock lock)
 	return n == LONG_QUEUE;
 }
 
-static bool body_is_locked_here(const struct core *c, uint32_t db_id, const struct record_header *h,
-				struct slice body)
+static bool lock_is_held_here(const struct core *c, struct samba_lock lock)
 {
-	const struct samba_process holder = body_lock(c, db_id, h, body).exclusive;
-
-	return holder.pid != 0 && holder.pnn == c->self.v;
+	return lock.exclusive.pid != 0 && lock.exclusive.pnn == c->self.v;
 }
 
 /* ---- when a turn begins ---- */
@@ -136,7 +133,7 @@ struct keystate *turn_asked(struct core *c, struct keystate *k, const struct pac
 	/* A node that drains has no clients. A request that waits for a push has had its overtime. */
 	if ((k != NULL && (k->turn.state != TURN_NONE || k->push != NULL)) ||
 	    (f->forward & (FORWARD_IS_DRAIN | FORWARD_IS_PUSHED)) != 0 ||
-	    !body_is_locked_here(c, f->db_id, h, body))
+	    !lock_is_held_here(c, body_lock(c, f->db_id, h, body)))
 		return k;
 	k = keystate_make(c, core_hash(f->db_id, f->key), f->db_id, f->key);
 	turn_begin(c, k, TURN_OVERTIME, body);
@@ -283,11 +280,12 @@ static enum look turn_look(struct core *c, struct keystate *k)
 	if (c->ops->get(c->world, k->db_id, keystate_key(k), &h, &body) == 0 &&
 	    node_is_self(c, h.dmaster)) {
 		const uint64_t digest = body_digest(body);
+		const struct samba_lock lock = body_lock(c, k->db_id, &h, body);
 
 		k->turn.is_used |= digest != k->turn.digest;
 		k->turn.digest = digest;
-		k->turn.is_queue_long = lock_has_long_queue(body_lock(c, k->db_id, &h, body));
-		seen = body_is_locked_here(c, k->db_id, &h, body) ? LOOK_IN_OPERATION : LOOK_FREE;
+		k->turn.is_queue_long = lock_has_long_queue(lock);
+		seen = lock_is_held_here(c, lock) ? LOOK_IN_OPERATION : LOOK_FREE;
 		if (!TAILQ_EMPTY(&k->waiters) && turn_has_room(c, k))
 			request_answer(c, k, &h, body);
 	}
