@@ -66,7 +66,8 @@ bool gate_quorum(struct core *c)
 	return is_same && v->is_quorate;
 }
 
-/* I4: without quorum a node stops its clients until it knows more */
+/* I4: without quorum a node stops its clients until it knows more. Quorum in a ring that the group has not seen yet is
+ * not enough: that ring may bring engines that have gone on without this one. */
 void gate_freeze(struct core *c)
 {
 	if (c->is_retired || !c->is_active)
@@ -78,7 +79,8 @@ void gate_freeze(struct core *c)
 			 c->membership->generation);
 		c->ops->freeze(c->world);
 		c->ops->status_changed(c->world);
-	} else if (c->view->is_quorate && c->is_frozen && c->view->fsm.state == CORE_VIEW_ACTIVE) {
+	} else if (c->view->is_quorate && c->is_frozen && c->view->fsm.state == CORE_VIEW_ACTIVE &&
+		   view_has_one_ring(c->view)) {
 		c->is_frozen = false;
 		core_log(c, CORE_LOG_NOTICE, "quorum regained: clients continue | generation=%u",
 			 c->membership->generation);

@@ -160,7 +160,8 @@ static void commit_raise(struct core *c, struct commit *m)
 /* A view outlasts its quorum if no other engine was among the nodes that are gone. Those may go on without this one. */
 static bool commit_may_begin(const struct core *c)
 {
-	return c->is_active && c->view->fsm.state == CORE_VIEW_ACTIVE && c->view->is_quorate;
+	return c->is_active && c->view->fsm.state == CORE_VIEW_ACTIVE && c->view->is_quorate &&
+	       !c->is_frozen;
 }
 
 /* Begins it if the view allows; it may wait for that */

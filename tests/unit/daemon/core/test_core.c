@@ -76,6 +76,7 @@ static void test_no_accept_without_quorum(void **state)
 static void test_no_commit_without_quorum(void **state)
 {
 	const uint32_t db_id = jenkins_db_id("p.tdb");
+	const struct core_ring merged = { ring.node, ring.seq + 4 };
 	const uint64_t seq = 1;
 	uint8_t buf[256], value[RECORD_HEADER_SIZE + sizeof(seq)] = { 0 };
 	struct writer out = writer_of(buf, sizeof(buf));
@@ -101,7 +102,14 @@ static void test_no_commit_without_quorum(void **state)
 	assert_int_equal(w.status, COMMIT_TIMED_OUT);
 	core_commit(c, 1, 7, db_id, slice_of(buf, out.len));
 	assert_int_equal(w.checking, 0);
-	core_quorum(c, true, ring, two_nodes, 2);
+	/* The group may be about to learn of engines that have gone on without this one */
+	core_quorum(c, true, merged, two_nodes, 2);
+	w.now += 100;
+	core_tick(c);
+	assert_true(c->is_frozen);
+	assert_int_equal(w.checking, 0);
+	core_ring_id(c, merged);
+	assert_false(c->is_frozen);
 	w.now += 100;
 	assert_true(core_deadline_ms(c) <= w.now);
 	core_tick(c);
