@@ -474,7 +474,11 @@ static void view_activate(struct core *c)
 	peers_resume(c);
 }
 
-/* Every node in the plan has it: so all know which may be active from now on */
+/* Every node in the plan has it: so all know which may be active from now on.
+ *
+ * Quorum may have gone since this node's ACCEPT. It activates all the same, as the other members do, and is then like
+ * one that lost quorum a moment later: frozen by the same call, with every commit waiting. Others go on only when it is
+ * fenced, and if it outlives that, it does not replace their floors (floor_write.c). */
 static void view_activate_if_accepted(struct core *c)
 {
 	struct view *v = c->view;

@@ -33,7 +33,8 @@ struct floors {
 	enum witness_question asked;
 	bool is_witness_full; /* for status */
 	bool is_outdated;     /* witness_number is: the witness is read before the next write */
-	uint32_t first_generation; /* in which this engine was active */
+	uint32_t
+	    base_generation; /* the last one that this engine's first plan has taken into account */
 	uint64_t witness_number, retry_ms;
 	char error[256];
 	/* floor.c: when the floors follow this node's later commits; 0: there are none */

@@ -48,8 +48,10 @@ void floor_write_plan(struct core *c)
 		return;
 	all->plan_change = all->to_save = ++all->change;
 	all->retry_ms = 0;
+	/* Nodes that never saw this plan count on from the witness, so their numbers need not be above its own */
 	if (!c->is_active)
-		all->first_generation = all->table->generation;
+		all->base_generation =
+		    all->witness != NULL ? all->witness->generation : all->table->generation - 1;
 	if (view_member(c, c->self)->is_planned && !all->owes_plan) {
 		all->owes_plan = true;
 		c->membership->writing_n++;
@@ -182,7 +184,7 @@ static void witness_checked(struct core *c, const struct core_witness_answer *a)
 	}
 	c->floors->is_outdated = false;
 	t = floor_table_decode(a->table);
-	if (t != NULL && t->generation > c->floors->first_generation &&
+	if (t != NULL && t->generation > c->floors->base_generation &&
 	    !node_set_has(&t->members, c->self)) {
 		c->is_retired = true;
 		c->ops->retire(

@@ -28,6 +28,7 @@ struct survey {
 	const struct floor_table *newest;
 	uint32_t least_witness, least_table;
 	bool has_witness, is_witness_good;
+	bool is_witness_proof; /* it is good, and has no rival */
 };
 
 /* A replica from a later generation than its node's table was written by an older release, after a downgrade. Unless
@@ -45,6 +46,16 @@ static uint32_t member_downgraded(const struct member *m)
 static uint32_t higher(uint32_t a, uint32_t b)
 {
 	return a > b ? a : b;
+}
+
+/* A member sees another lock and knows a later generation, whose floors may be in the witness of that lock */
+static bool witness_has_rival(const struct core *c)
+{
+	for (size_t i = 0; i < c->view->n; i++)
+		if (member_got_lock(&c->view->member[i]) &&
+		    member_floors(&c->view->member[i])->generation > c->floors->witness->generation)
+			return true;
+	return false;
 }
 
 static struct survey survey_of(const struct core *c)
@@ -65,6 +76,7 @@ static struct survey survey_of(const struct core *c)
 		s.newest = &no_floors;
 	s.is_witness_good = witness != NULL && witness->generation != 0 &&
 			    witness->generation >= higher(s.least_witness, s.least_table);
+	s.is_witness_proof = s.is_witness_good && !witness_has_rival(c);
 	s.has_witness |= witness != NULL && witness->generation != 0;
 	return s;
 }
@@ -157,7 +169,7 @@ static struct node_set proof_missing(const struct core *c, const struct survey *
 {
 	struct node_set missing = { 0 };
 
-	if (!s->is_witness_good)
+	if (!s->is_witness_proof)
 		return members_await(c, s);
 	if (c->floors->witness->n > 0 && (!view_remembers(c) || !view_speaks(c, PROTOCOL_FLOOR)))
 		servers_await(c, false, &missing);
@@ -201,16 +213,6 @@ static void tables_merge(const struct core *c, const struct survey *s, struct fl
 	}
 }
 
-/* A member sees another lock and knows a later generation, whose floors may be in the witness of that lock */
-static bool witness_has_rival(const struct core *c)
-{
-	for (size_t i = 0; i < c->view->n; i++)
-		if (member_got_lock(&c->view->member[i]) &&
-		    member_floors(&c->view->member[i])->generation > c->floors->witness->generation)
-			return true;
-	return false;
-}
-
 struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 {
 	const struct survey s = survey_of(c);
@@ -234,10 +236,13 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 		t->has_witness = c->floors->can_witness;
 	if ((is_cold && !is_witnessed) || !plan_speaks(c, PROTOCOL_FLOOR))
 		t->least_witness = c->membership->generation;
-	*counts_kept_out = is_cold && (!is_witnessed || witness_has_rival(c));
+	/* This node's witness is another one, and will not hear of the plan's commits */
+	if (member_got_lock(view_member(c, c->self)))
+		t->least_witness = c->membership->generation;
+	*counts_kept_out = is_cold && !s.is_witness_proof;
 	c->floors->is_forced = is_cold && c->view->may_begin && proof_missing(c, &s).n > 0 &&
 			       (t->n > 0 || view_remembers(c) || c->view->is_loss_accepted);
-	if (c->floors->is_forced && !is_witnessed) {
+	if (c->floors->is_forced && !s.is_witness_proof) {
 		const struct node_set missing = proof_missing(c, &s);
 
 		node_set_join(&t->skipped, &missing);
@@ -339,10 +344,10 @@ int proof_witness_in(struct core *c, struct member *from, uint8_t type, struct c
 
 /* ---- the gate ---- */
 
-/* The witness is missing here, and a joiner sees another lock: the filesystem is probably not mounted on this node */
+/* The witness is missing or old here, and a joiner sees another lock: the filesystem is probably not mounted here */
 static bool leader_lacks_witness(const struct core *c, const struct survey *s)
 {
-	for (size_t i = 0; i < c->view->n && s->has_witness && !s->is_witness_good; i++)
+	for (size_t i = 0; i < c->view->n && s->has_witness && !s->is_witness_proof; i++)
 		if (member_got_lock(&c->view->member[i]) && !c->view->member[i].has_failed_lock)
 			return true;
 	return false;

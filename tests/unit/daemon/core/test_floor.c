@@ -371,6 +371,88 @@ static void test_outlived(void **state)
 	core_free(c);
 }
 
+/* Quorum goes behind its ACCEPT. It is fenced from the storage before the witness has its plan, so node2 does not know
+ * that plan's number. */
+static void test_outlived_before_the_first_write(void **state)
+{
+	struct floor_table *t = floor_table_decode(stored);
+	struct world w;
+	struct core *c = started(&w, &newest, stored);
+	struct writer theirs;
+
+	(void)state;
+	deliver(&w);
+	plan_saved(&w);
+	assert_int_equal(w.sent[0], MCAST_ACCEPT);
+	core_quorum(c, false, ring, two_nodes, 1);
+	deliver(&w);
+	assert_true(c->is_active && c->is_frozen);
+	commit(&w, 6);
+	assert_int_equal(w.checking, 0);
+	t->generation = core_generation(c);
+	theirs = floor_table_encode(t);
+	witness_answers(&w, CORE_WITNESS_OUTDATED, slice_of("", 0));
+	witness_answers(&w, CORE_WITNESS_DONE, slice_of(theirs.p, theirs.len));
+	assert_int_equal(w.retired, 1);
+	assert_int_equal(w.witnessed.writes, 1);
+	free(theirs.p);
+	free(t);
+	core_free(c);
+}
+
+/* node2 was not refused by the leader's lock. If it knows a later generation, that may have had another witness, and
+ * commits that only absent nodes have. */
+static void test_witness_has_a_rival(void **state)
+{
+	(void)state;
+	for (unsigned int i = 0; i < 3; i++) {
+		struct world w;
+		struct core *c = node_joining(&w);
+		struct member *peer = view_member(c, pnn_of(1));
+
+		c->config.has_witness = true;
+		c->floors->witness = floor_table_decode(stored);
+		c->floors->witness_attempt = c->floors->attempt;
+		view_member(c, c->self)->last_generation = newest.generation;
+		peer->kept_out = REASON_LOCK_NOT_SHARED;
+		peer->has_failed_lock = i == 2;
+		peer->floors = floor_table_decode(stored);
+		peer->floors->generation += i > 0;
+		peer->floors_round = peer->round;
+		assert_int_equal(proof_gate(c), i == 0);
+		assert_int_equal(w.sent[0] == MCAST_LOCK_FAILED, i == 1); /* node2 is to lead */
+		assert_int_equal(c->membership->gate[CORE_GATE_DATA].reason == REASON_COLD_START,
+				 i == 2);
+		core_free(c);
+	}
+}
+
+/* The members of that plan write another witness. In its next start, it must not serve by its own. */
+static void test_witness_of_a_node_that_was_kept_out(void **state)
+{
+	const enum reason why[] = { REASON_NO_LINK, REASON_LOCK_NOT_SHARED };
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		struct floor_table *t = floor_table_decode(stored);
+		struct world before, w;
+		struct core *c = node_joining(&before);
+		struct writer own;
+
+		t->generation = PEER_GENERATION - 1;
+		own = floor_table_encode(t);
+		c->floors->witness = t;
+		view_member(c, pnn_of(1))->protocol_max = CORE_PROTOCOL_MAX;
+		peer_keeps_out(c, why[i]);
+		core_free(c);
+		c = started_with(&w, &older, slice_of(before.saved.bytes, before.saved.len),
+				 slice_of(own.p, own.len));
+		assert_int_equal(w.sent[0] == MCAST_ACTIVATE, why[i] == REASON_NO_LINK);
+		free(own.p);
+		core_free(c);
+	}
+}
+
 /* Otherwise it would begin empty at its next attach */
 static void test_no_room_for_a_database_with_a_floor(void **state)
 {
@@ -549,6 +631,9 @@ int main(void)
 		cmocka_unit_test(test_only_first_commit_waits),
 		cmocka_unit_test(test_failed_write_is_no_success),
 		cmocka_unit_test(test_outlived),
+		cmocka_unit_test(test_outlived_before_the_first_write),
+		cmocka_unit_test(test_witness_has_a_rival),
+		cmocka_unit_test(test_witness_of_a_node_that_was_kept_out),
 		cmocka_unit_test(test_empty_floor_is_not_enough),
 		cmocka_unit_test(test_bad_disk_leaves),
 		cmocka_unit_test(test_restore_is_a_loss),
