@@ -121,13 +121,18 @@ bool vadmin_fences_storage(struct sim *s, struct vnode *n)
 }
 
 /* Each of two engines has had the other fenced, and both go on. Only a witness could stop the commits of one
- * (doc/limits.md). Those of both still have to stay on some disk: check_stored(). */
-static void vadmin_both_go_on(struct sim *s)
+ * (doc/limits.md). What both nodes have still counts, and the rest has to stay on some disk: check_stored(). */
+static void vadmin_both_go_on(struct sim *s, uint32_t both)
 {
+	size_t kept = 0;
+
 	if (s->witness_kind != VWITNESS_NONE && s->witness_kind != VWITNESS_UNSUPPORTED)
 		return;
-	s->told_n = 0;
-	s->has_histories = true;
+	for (size_t i = 0; i < s->told_n; i++)
+		if ((s->told[i].holders & both) == both)
+			s->told[kept++] = s->told[i];
+	s->told_n = kept;
+	s->is_forked = true;
 }
 
 void vadmin_take_over(struct sim *s, const struct vengine *e)
@@ -143,7 +148,7 @@ void vadmin_take_over(struct sim *s, const struct vengine *e)
 			continue;
 		v->is_taken_over = true;
 		if (e->successor[v->node->pnn].engine == v)
-			vadmin_both_go_on(s);
+			vadmin_both_go_on(s, 1U << e->node->pnn | 1U << v->node->pnn);
 		/* A joiner has nothing, so nobody has waited for its fencing */
 		if (v->first_generation != 0 && v->successor[e->node->pnn].engine != e)
 			v->successor[e->node->pnn] =

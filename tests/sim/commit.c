@@ -15,7 +15,7 @@
  *     another client, which it would take for its own.
  * So this is I9 too. What was told is forgotten only as doc/limits.md says: when an admin accepts a loss (floors.c),
  * for some disks that are put back (disk.c), and beside an older release, which may begin without any node that has it.
- * Nor does it count once a fenced engine has gone on where there is no witness (floors.c).
+ * Nor does it count from when a fenced engine goes on without a witness (floors.c, admin.c) until all nodes have met.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -87,13 +87,14 @@ void check_replica_generation(struct sim *s, const struct incarnation *active, s
 		nodes |= 1U << active[i].pnn.v;
 		s->has_mixed |= sim_is_older(s, active[i].boot_id);
 	}
+	s->is_forked &= n < s->n;
 	for (size_t i = 0; i < n; i++)
-		s->has_histories |= vfloors_have_forked(s, sim_engine_of(s, active[i]), nodes);
+		s->is_forked |= vfloors_have_forked(s, sim_engine_of(s, active[i]), nodes);
 	s->has_histories |= s->has_mixed && s->last_nodes != 0 && (s->last_nodes & nodes) == 0;
 	s->last_nodes = nodes;
 	if (!s->has_mixed)
 		return;
-	s->has_histories |= s->has_changed_disks;
+	s->has_histories |= s->has_changed_disks || s->is_forked;
 	for (size_t i = 0; i < s->told_n; i++)
 		s->has_histories |= (s->told[i].holders & nodes) == 0;
 	if (s->has_histories)
@@ -293,7 +294,7 @@ static void vcommitter_told(struct sim *s, struct vcommitter *c, bool is_done)
 		if ((e->nodes & 1U << i) != 0 && !s->has_changed_disks)
 			check_told(s, &s->node[i].pfile, i, &t);
 	}
-	if (s->told_n < SIM_COMMITS && !s->has_histories)
+	if (s->told_n < SIM_COMMITS && !s->has_histories && !s->is_forked)
 		s->told[s->told_n++] = t;
 }
 

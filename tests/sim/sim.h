@@ -238,6 +238,7 @@ struct sim {
 	bool has_overruled;   /* an admin has given a command for that */
 	bool has_rolled_back; /* ... or restored a backup, and it has had effect */
 	bool has_histories;   /* nodes may serve without knowing of each other: see commit.c */
+	bool is_forked;	      /* ... until all have met, after a fabric fencing */
 
 	/* commits, and the lock that clients hold while they commit */
 	uint32_t next_commit;
