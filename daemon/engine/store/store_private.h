@@ -17,6 +17,7 @@ struct store_worker {
 	struct channel channel;
 	bool is_retry_armed, is_restarted;
 	loop_timer retry_timer;
+	unsigned int failures;	     /* starts in a row that have failed, or have not lasted */
 	uint64_t started_ms, cookie; /* of its job; an answer with another cookie is late */
 	/* It has ended by itself and has been started again: its job is to be given out anew */
 	void (*restarted)(struct store_worker *w);
@@ -188,6 +189,7 @@ struct store {
 struct store_db *store_db_by_id(struct store *s, uint32_t db_id);
 
 /* store_worker.c. events->packet gets the channel, whose owner is the worker. */
+enum { STORE_WORKER_FAILURES = 10 }; /* and the engine exits, if it cannot do without that worker */
 int store_worker_start(struct store_worker *w, struct store *s, const struct channel_events *events,
 		       void (*restarted)(struct store_worker *w));
 /* One of a pool that has no job, started if it does not run yet; NULL: none can be had now */

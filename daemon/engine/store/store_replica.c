@@ -188,6 +188,7 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 		x->has_kept = true;
 		return;
 	}
+	w->failures = 0;
 	if (x->type != IPC_WORK_MEND) /* which follows each death */
 		x->db->deaths = 0;
 	if (type == IPC_WORK_DONE && !cursor_u32(c, &error) && error < 4096) {

@@ -3,9 +3,13 @@
  * store_worker.c: one cotdb-tdb-worker process and its channel. It is started again when it ends
  * by itself: at once if it had lived for a second, else after that second, so that one which
  * cannot run at all costs next to nothing.
+ *
+ * Without workers a chain lock is polled for, and a traverse times out. But all nodes wait for a commit or a sweep, and
+ * without a freeze clients go on although quorum is lost. So the engine exits if one of these keeps getting no worker.
  */
 #include "store_private.h"
 
+#include <stdio.h>
 #include <string.h>
 #include "daemon/common/fatal.h"
 #include "daemon/common/journal.h"
@@ -27,8 +31,46 @@ static void store_worker_again(void *data)
 	engine_after_event(e);
 }
 
-static void store_worker_retry(struct store_worker *w, uint64_t ms)
+/* That worker is of this pool, and none of them runs */
+static bool pool_is_down(const struct store_worker *pool, size_t n, const struct store_worker *w)
 {
+	bool is_among = false;
+
+	for (size_t i = 0; i < n; i++) {
+		if (pool[i].store != NULL && channel_is_open(&pool[i].channel))
+			return false;
+		is_among |= &pool[i] == w;
+	}
+	return is_among;
+}
+
+/* The database that cannot do without this worker, or NULL */
+static const struct store_db *store_worker_awaited(const struct store_worker *w)
+{
+	const struct store *s = w->store;
+
+	if (!TAILQ_EMPTY(&s->jobs) && pool_is_down(s->committer, STORE_COMMITTERS, w))
+		return TAILQ_FIRST(&s->jobs)->db;
+	if (!TAILQ_EMPTY(&s->sweeps) && pool_is_down(s->sweeper, STORE_SWEEPERS, w))
+		return TAILQ_FIRST(&s->sweeps)->db;
+	return s->is_freezing ? w->frozen : NULL;
+}
+
+static void store_worker_retry(struct store_worker *w, bool has_lived)
+{
+	const struct store_db *db = store_worker_awaited(w);
+	const uint64_t ms = has_lived ? 0 : WORKER_LIVED_MS;
+	char text[CORE_NAME_SIZE + 128];
+
+	w->failures = has_lived ? 0 : w->failures + 1;
+	if (w->failures >= STORE_WORKER_FAILURES && db != NULL) {
+		(void)snprintf(
+		    text, sizeof(text),
+		    "cotdb-tdb-worker cannot be started or keeps exiting, and %s waits for it; "
+		    "check cotdb's installation",
+		    db->name);
+		engine_stop(w->store->engine, REASON_ENGINE_RESTARTING, text);
+	}
 	if (loop_timer_add(w->store->engine->loop, ms, w, store_worker_again, &w->retry_timer) != 0)
 		fatal(REASON_ENGINE_RESTARTING,
 		      "out of memory for the timer that restarts cotdb-tdb-worker");
@@ -46,7 +88,7 @@ int store_worker_start(struct store_worker *w, struct store *s, const struct cha
 	rc = channel_child(&w->channel, s->engine, "cotdb-tdb-worker", WORKER_QUEUE, events, w);
 	if (rc != 0) {
 		w->channel.events = events;
-		store_worker_retry(w, WORKER_LIVED_MS);
+		store_worker_retry(w, false);
 	}
 	return rc;
 }
@@ -82,7 +124,7 @@ void store_worker_ended(struct channel *ch)
 					     .node = node,
 					     .subject = "cotdb-tdb-worker" },
 			    "cotdb-tdb-worker exited on %s, and is restarted", node);
-	store_worker_retry(w, has_lived ? 0 : WORKER_LIVED_MS);
+	store_worker_retry(w, has_lived);
 }
 
 void store_worker_stop(struct store_worker *w)

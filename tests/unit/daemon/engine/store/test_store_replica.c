@@ -296,6 +296,62 @@ static void test_failed_mend_stops_all_work(void **state)
 	assert_null(TAILQ_FIRST(&w->engine.store->jobs)->worker);
 }
 
+/* From now on cotdb-tdb-worker has this content */
+static void worker_replace(const struct world *w, const char *content)
+{
+	char path[128];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/cotdb-tdb-worker", w->dir);
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0700);
+	assert_int_equal(write(fd, content, strlen(content)), strlen(content));
+	assert_int_equal(close(fd), 0);
+	assert_int_equal(setenv("COTDB_LIBEXECDIR", w->dir, 1), 0);
+}
+
+static struct store_worker *failing;
+
+/* Its next failure is the last one: each takes a second */
+static bool has_given_up(struct world *w)
+{
+	failing->failures = STORE_WORKER_FAILURES - 1;
+	return has_stopped(w);
+}
+
+/* A commit, a sweep and a freeze do not wait for ever for a program that cannot be started, or exits at once */
+static void test_engine_exits_without_workers(void **state)
+{
+	char here[4096];
+
+	assert_non_null(getcwd(here, sizeof(here)));
+	for (unsigned int i = 0; i < 6; i++) {
+		struct world *w;
+		struct store *s;
+		uint8_t buf[512];
+
+		assert_int_equal(world_setup_without_workers(state), 0);
+		w = *state;
+		s = w->engine.store;
+		assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
+		worker_replace(w, i % 2 == 0 ? "" : "#!/bin/sh\n");
+		if (i / 2 == 0) {
+			store_commit_check(&w->engine, P, 5,
+					   records_of(buf, sizeof(buf), 1, "one", 1), false);
+			failing = s->committer;
+		} else if (i / 2 == 1) {
+			store_sweep_start(&w->engine, DB, 1);
+			failing = s->sweeper;
+		} else {
+			store_freeze(&w->engine);
+			failing = store_db_by_id(s, DB)->freezer;
+		}
+		assert_int_equal(w->stops, 0);
+		assert_true(run_for(w, has_given_up, WAIT_MS));
+		assert_int_equal(world_teardown(state), 0);
+		assert_int_equal(setenv("COTDB_LIBEXECDIR", here, 1), 0);
+	}
+}
+
 /* The file has a list that was cut: the records behind are still there, but nobody finds them. It
  * stays as it is. */
 static void test_cut_list(void **state)
@@ -336,6 +392,7 @@ static int tests_run(void)
 		WORLD(test_transfer),
 		WORLD(test_lost_space),
 		WORLD(test_worker_killed),
+		cmocka_unit_test(test_engine_exits_without_workers),
 		WORLD(test_cut_list),
 		WORLD(test_failed_mend_stops_all_work),
 	};
