@@ -132,10 +132,11 @@ void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish
 	}
 }
 
-static void filesystems_tie(struct layout_plan *plan, const struct layout_wish *wish,
+/* Those from the wish's filesystem first on */
+static void filesystems_tie(struct layout_plan *plan, const struct layout_wish *wish, size_t first,
 			    bool is_for_shares, const char *id, const char *name)
 {
-	for (size_t i = 0; i < wish->n_filesystems; i++) {
+	for (size_t i = first; i < wish->n_filesystems; i++) {
 		const struct layout_filesystem *fs = &wish->filesystems[i];
 		struct fs_names names = fs_names(i);
 
@@ -163,7 +164,7 @@ void layout_properties(struct layout_plan *plan, const struct layout_wish *wish)
 		property(plan, "no-quorum-policy", "freeze");
 }
 
-void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish)
+static void cotdb_add(struct layout_plan *plan, const struct layout_wish *wish)
 {
 	struct layout_object *o = layout_primitive(plan, LAYOUT_COTDB, "ocf:cotdb:cotdbd");
 
@@ -177,11 +178,16 @@ void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish)
 	    ->is_fenced = true;
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
 	(void)clone_add(plan, LAYOUT_COTDB_CLONE, LAYOUT_COTDB, wish->clone_max);
-	if (!wish->is_active_passive)
-		filesystems_tie(plan, wish, false, LAYOUT_COTDB_CLONE, "cotdb");
 }
 
-void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	cotdb_add(plan, wish);
+	if (!wish->is_active_passive)
+		filesystems_tie(plan, wish, 0, false, LAYOUT_COTDB_CLONE, "cotdb");
+}
+
+static void smbd_add(struct layout_plan *plan, const struct layout_wish *wish)
 {
 	struct layout_object *o = layout_primitive(plan, LAYOUT_SMBD, "ocf:cotdb:smbd");
 
@@ -195,13 +201,44 @@ void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish)
 				 ? wish->monitor_timeout_s
 				 : LAYOUT_SMBD_TIMEOUT_S);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
-	if (!wish->is_active_passive) {
+	if (!wish->is_active_passive)
 		o = clone_add(plan, LAYOUT_SMBD_CLONE, LAYOUT_SMBD, wish->clone_max);
-		needs(plan, LAYOUT_COTDB_CLONE, "cotdb", LAYOUT_SMBD_CLONE, "smbd", false);
-		filesystems_tie(plan, wish, true, LAYOUT_SMBD_CLONE, "smbd");
-	}
 	if (wish->is_smbd_stopped)
 		layout_set(&o->meta, "target-role", "Stopped");
+}
+
+void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	smbd_add(plan, wish);
+	if (wish->is_active_passive)
+		return;
+	needs(plan, LAYOUT_COTDB_CLONE, "cotdb", LAYOUT_SMBD_CLONE, "smbd", false);
+	filesystems_tie(plan, wish, 0, true, LAYOUT_SMBD_CLONE, "smbd");
+}
+
+static void stack_tie(struct layout_plan *plan, enum layout_kind kind, const char *id,
+		      const char *score, const char *filesystem)
+{
+	struct layout_object *o = layout_add(plan, kind, id);
+
+	o->score = text_copy(score);
+	layout_member(o, filesystem);
+	layout_member(o, LAYOUT_COTDB_CLONE);
+	layout_member(o, LAYOUT_SMBD_CLONE);
+}
+
+/* cotdb and smbd on the wish's first filesystem, with one order and one colocation for all three */
+static void stack(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	struct fs_names names = fs_names(0);
+	const char *id = wish->filesystems[0].id != NULL ? wish->filesystems[0].id : names.clone;
+
+	cotdb_add(plan, wish);
+	smbd_add(plan, wish);
+	stack_tie(plan, LAYOUT_ORDER, "o_stack", "Mandatory", id);
+	stack_tie(plan, LAYOUT_COLOCATION, "l_stack", "INFINITY", id);
+	filesystems_tie(plan, wish, 1, false, LAYOUT_COTDB_CLONE, "cotdb");
+	filesystems_tie(plan, wish, 1, true, LAYOUT_SMBD_CLONE, "smbd");
 }
 
 /* What fails over as a whole, with active and passive */
@@ -265,8 +302,13 @@ void layout_cluster(struct layout_plan *plan, const struct layout_wish *wish)
 {
 	layout_properties(plan, wish);
 	layout_filesystems(plan, wish);
-	layout_cotdb(plan, wish);
-	layout_smbd(plan, wish);
+	if (wish->is_active_passive || wish->n_filesystems == 0 ||
+	    wish->filesystems[0].is_for_shares) {
+		layout_cotdb(plan, wish);
+		layout_smbd(plan, wish);
+	} else {
+		stack(plan, wish);
+	}
 	layout_addresses(plan, wish);
 	if (wish->is_active_passive)
 		group(plan, wish);

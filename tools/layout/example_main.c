@@ -26,13 +26,15 @@ static const struct {
   "# p_fs has to outlast a stall of all nodes, and to retry a mount that came too early. filesystems.md\n"
   "# explains that, and has what GlusterFS and CephFS need besides: with their defaults they lose writes.\n"
   "# A filesystem that is mounted without Pacemaker (fstab, systemd) has to be there before Pacemaker starts:\n"
-  "# leave out all that names p_dlm, p_fs, g_fs or c_fs, and let `systemctl edit pacemaker` add\n"
-  "# RequiresMountsFor=/clusterfs to its section [Unit].\n"
+  "# leave out this paragraph, take c_fs out of o_stack and its set out of l_stack, and let\n"
+  "# `systemctl edit pacemaker` add RequiresMountsFor=/clusterfs to its section [Unit].\n"
   "# CHANGE: device, directory, fstype\n" },
 	{ LAYOUT_COTDB,
   "# The databases. recovery_lock is an empty file on the cluster filesystem; cotdb makes it.\n" },
 	{ LAYOUT_SMBD,
   "# Samba. To run winbindd, too, give it the parameter winbindd=true.\n" },
+	{ "o_stack",
+  "# smbd needs cotdb on its node, and cotdb needs the filesystem\n" },
 	{ "p_ip1",
   "# Addresses for clients. resource-stickiness keeps one where it is when a node comes back: each move ends its\n"
   "# connections. Name a further one p_ip3, and so on, and add it to the three constraints below.\n"

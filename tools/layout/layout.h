@@ -7,7 +7,8 @@
  *
  *     property transition-delay=300ms
  *     primitive p_fs, p_cotdb and p_smbd, each with a clone: c_fs, c_cotdb, c_smbd
- *     an order and a colocation of c_cotdb with c_fs, and of c_smbd with c_cotdb
+ *     order o_stack Mandatory: c_fs c_cotdb c_smbd
+ *     colocation l_stack inf: ( c_smbd ) ( c_cotdb ) ( c_fs )
  *     primitive p_ip1 ocf:heartbeat:IPaddr2 ...                   one statement for each address
  *     order o_ips Optional: c_smbd ( p_ip1 p_ip2 )
  *     colocation l_ips inf: ( p_ip1 p_ip2 ) c_smbd
@@ -15,9 +16,12 @@
  *     location l_served_ips /^p_ip[0-9]+$/ rule 1000: smbd-p_smbd eq 1
  *     location l_link_ips /^p_ip[0-9]+$/ rule -inf: cotdb-link-%0 eq down
  *
- * That is the short form; in the long form each address has four constraints of its own. There is no template: pcs
- * cannot make one, and `pcs resource config` fails on a primitive that has one (0.11.5). The three clones are not one
- * cloned group, so that smbd can be stopped, or fail, while the node keeps its databases and its mount.
+ * That is the short form; in the long form each address has four constraints of its own. Why it is not shorter:
+ *
+ *   - A cloned group leaves a node as a whole when one member fails to start there. With three clones, a node keeps
+ *     its databases when smbd fails, and its mount, which others may use, when cotdb does.
+ *   - pcs cannot make a template, and `pcs resource config` fails on a primitive that has one (0.11.5).
+ *   - A location has only one rule from Pacemaker 3.0 on (constraints-4.0.rng).
  *
  * All functions copy the texts that they are given, and end the program when there is no memory.
  */
@@ -137,7 +141,8 @@ struct layout_object {
 	/* What is in a group or clone; what a constraint orders or places */
 	char **members;
 	size_t n_members;
-	char *base;	  /* what the members start after, or are placed with */
+	/* What the members start after, or are placed with. NULL in an order or colocation: each needs the one before */
+	char *base;
 	bool is_promoted; /* ... as its promoted instance */
 	char *score;	  /* as in the CIB: "-INFINITY"; of an order: "Mandatory" or "Optional" */
 	/* A location is about its member or a pattern, and has a rule: attribute, comparison, value */
@@ -159,7 +164,7 @@ struct layout_object *layout_find(const struct layout_plan *plan, const char *id
 /* Adds the whole cluster */
 void layout_cluster(struct layout_plan *plan, const struct layout_wish *wish);
 
-/* Its parts, in their order */
+/* Its parts, in their order. Each brings its own order and colocation, in place of o_stack and l_stack. */
 void layout_properties(struct layout_plan *plan, const struct layout_wish *wish);
 void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish);
 void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish);

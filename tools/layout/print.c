@@ -158,6 +158,35 @@ static void crm_apart(struct line *l, const struct layout_object *o)
 	}
 }
 
+static void crm_order(struct line *l, const struct layout_object *o)
+{
+	if (o->base == NULL) {
+		members_put(l, o);
+		return;
+	}
+	word(l, "%s%s", o->base, o->is_promoted ? ":promote" : "");
+	if (o->is_promoted)
+		word(l, "%s:start", o->members[0]);
+	else
+		crm_set(l, o);
+}
+
+/* A chain has a set for each member. One set of all would be read from right to left, but only as long as it has
+ * three: an admin who left one out would turn it around. */
+static void crm_colocation(struct line *l, const struct layout_object *o)
+{
+	if (o->base != NULL) {
+		crm_set(l, o);
+		word(l, "%s%s", o->base, o->is_promoted ? ":Promoted" : "");
+		return;
+	}
+	for (size_t i = o->n_members; i-- > 0;) {
+		put(l, "(");
+		word(l, "%s", o->members[i]);
+		put(l, ")");
+	}
+}
+
 static void crm_location(struct line *l, const struct layout_object *o)
 {
 	crm_head(l, "location", o);
@@ -193,17 +222,12 @@ static void crm_put(struct line *l, const struct layout_object *o)
 	case LAYOUT_ORDER:
 		crm_head(l, "order", o);
 		crm_score(l, o->score);
-		word(l, "%s%s", o->base, o->is_promoted ? ":promote" : "");
-		if (o->is_promoted)
-			word(l, "%s:start", o->members[0]);
-		else
-			crm_set(l, o);
+		crm_order(l, o);
 		break;
 	case LAYOUT_COLOCATION:
 		crm_head(l, "colocation", o);
 		crm_score(l, o->score);
-		crm_set(l, o);
-		word(l, "%s%s", o->base, o->is_promoted ? ":Promoted" : "");
+		crm_colocation(l, o);
 		break;
 	case LAYOUT_APART:
 		crm_head(l, "colocation", o);
@@ -236,8 +260,9 @@ static void pcs_order(struct line *l, const struct layout_object *o)
 {
 	put(l, PCS " constraint order");
 	if (o->n_members > 1) {
-		pcs_base_set(l, o);
-		pcs_set(l, o, false);
+		if (o->base != NULL)
+			pcs_base_set(l, o);
+		pcs_set(l, o, o->base == NULL);
 		put(l, "setoptions");
 	} else {
 		put(l, o->is_promoted ? "promote" : "start");
@@ -262,7 +287,14 @@ static void pcs_colocation(struct line *l, const struct layout_object *o)
 	bool is_apart = o->kind == LAYOUT_APART;
 
 	put(l, PCS " constraint colocation");
-	if (o->base == NULL && o->n_members == 2) {
+	if (o->base == NULL && !is_apart) {
+		for (size_t i = o->n_members; i-- > 0;) {
+			put(l, "set");
+			word(l, "%s", o->members[i]);
+			put(l, "sequential=false");
+		}
+		put(l, "setoptions");
+	} else if (o->base == NULL && o->n_members == 2) {
 		pcs_pair(l, o->members[1], o->members[0], false);
 	} else if (o->n_members == 1) {
 		pcs_pair(l, is_apart ? o->base : o->members[0], is_apart ? o->members[0] : o->base,

@@ -126,8 +126,11 @@ static void container_fill(struct merge *m, xmlNode *n, const struct layout_obje
 
 static void set_add(xmlNode *n, char *const *ids, size_t count, bool is_sequential)
 {
-	xmlNode *set = part_add(n, "resource_set", child_of(n, NULL) == NULL ? "0" : "1");
+	char number[24];
+	xmlNode *set;
 
+	(void)snprintf(number, sizeof(number), "%lu", xmlChildElementCount(n));
+	set = part_add(n, "resource_set", number);
 	if (!is_sequential)
 		attr(set, "sequential", "false");
 	for (size_t i = 0; i < count; i++)
@@ -138,8 +141,9 @@ static void order_fill(xmlNode *n, const struct layout_object *o)
 {
 	attr(n, "kind", "%s", o->score);
 	if (o->n_members > 1) {
-		set_add(n, &o->base, 1, true);
-		set_add(n, o->members, o->n_members, false);
+		if (o->base != NULL)
+			set_add(n, &o->base, 1, true);
+		set_add(n, o->members, o->n_members, o->base == NULL);
 		return;
 	}
 	attr(n, "first", "%s", o->base);
@@ -156,7 +160,10 @@ static void colocation_fill(xmlNode *n, const struct layout_object *o)
 	bool is_apart = o->kind == LAYOUT_APART;
 
 	attr(n, "score", "%s", o->score);
-	if (o->base == NULL && o->n_members == 2) {
+	if (o->base == NULL && !is_apart) {
+		for (size_t i = o->n_members; i-- > 0;)
+			set_add(n, o->members + i, 1, false);
+	} else if (o->base == NULL && o->n_members == 2) {
 		attr(n, "rsc", "%s", o->members[1]);
 		attr(n, "with-rsc", "%s", o->members[0]);
 	} else if (o->n_members == 1) {

@@ -24,6 +24,17 @@ static bool is_foreign(const char *id)
 	return id != NULL && !is_ours(id);
 }
 
+/* Whether that member of a set is what the others of the constraint start after, or are placed with */
+static bool is_base(const xmlNode *constraint, const xmlNode *set, const xmlNode *member)
+{
+	if (member != child_of(set, "resource_ref"))
+		return false;
+	if (is_element(constraint, "rsc_order"))
+		return set == child_of(constraint, "resource_set");
+	return is_element(constraint, "rsc_colocation") &&
+	       next_of(set->next, "resource_set") == NULL;
+}
+
 /* Whether it goes with our resources. *is_needed: another resource would lose something that it depends on. */
 static bool constraint_judge(const xmlNode *n, bool *is_needed)
 {
@@ -35,7 +46,7 @@ static bool constraint_judge(const xmlNode *n, bool *is_needed)
 	FOR_EACH_CHILD (set, n, "resource_set") {
 		FOR_EACH_CHILD (member, set, "resource_ref") {
 			has_ours |= is_ours(attr_of(member, "id"));
-			*is_needed |= is_foreign(attr_of(member, "id"));
+			*is_needed |= is_foreign(attr_of(member, "id")) && !is_base(n, set, member);
 		}
 	}
 	return has_ours || (pattern != NULL && (strcmp(pattern, LAYOUT_IPS_PATTERN) == 0 ||
