@@ -3,7 +3,7 @@
 list of nodes. Each node has its own /etc, /var/lib and /var/cache over the host's."""
 import glob, grp, os, pwd, re, shutil
 
-import filesystem, smbd
+import example, filesystem, smbd
 from base import address, folder, host_name, write
 
 COROSYNC_CONF = """totem {{
@@ -44,7 +44,6 @@ nodelist {{
 """
 
 # load-threshold: the load is this machine's. Pacemaker would do one action at a time.
-# transition-delay: doc/configure.md, "Addresses".
 CIB = """<cib crm_feature_set="3.0.14" validate-with="pacemaker-{schema}.0" admin_epoch="0" epoch="1" num_updates="0">
   <configuration>
     <crm_config>
@@ -53,7 +52,7 @@ CIB = """<cib crm_feature_set="3.0.14" validate-with="pacemaker-{schema}.0" admi
         <nvpair id="opt-stonith-timeout" name="stonith-timeout" value="20s"/>
         <nvpair id="opt-dc-deadtime" name="dc-deadtime" value="500ms"/>
         <nvpair id="opt-load-threshold" name="load-threshold" value="10000%"/>
-        <nvpair id="opt-transition-delay" name="transition-delay" value="300ms"/>
+        <nvpair id="opt-transition-delay" name="transition-delay" value="{delay}"/>
       </cluster_property_set>
     </crm_config>
     <nodes/>
@@ -101,7 +100,8 @@ def write_nodes(conf, token, preload):
     hosts = "127.0.0.1 localhost\n" + "".join(f"{address(conf, k)} {host_name(conf, k)}\n" for k in machines)
     addresses = "".join(f"{address(conf, k)}\n" for k in numbers)
     corosync, key = corosync_conf(conf, token), os.urandom(256)
-    cib = CIB.format(names=" ".join(conf["names"]), schema=newest_schema())
+    cib = CIB.format(names=" ".join(conf["names"]), schema=newest_schema(),
+                     delay=example.property_of("transition-delay"))
     uid, gid = pwd.getpwnam("hacluster").pw_uid, grp.getgrnam("haclient").gr_gid
     if conf["samba"] and not real:
         smbd.write_shares(conf["fs"])

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """cotdb in the sandbox: as a clone under Pacemaker, configured with crmsh as an admin would, or
 (without Pacemaker) started directly; and asking its supervisors how they are."""
-import json, shlex, socket
+import json, re, shlex, socket
 
+import example
 import filesystem
 from base import LOCK_FILE, die, run_in
 
@@ -25,12 +26,7 @@ def command_line(conf):
 
 
 def crm_commands(conf):
-    params = [f"{k}={v}" for k, v in parameters(conf).items()]
-    return [["configure", "primitive", RESOURCE, "ocf:cotdb:cotdbd", "params", *params,
-             "op", "start", "timeout=60s", "interval=0", "op", "stop", "timeout=60s", "interval=0",
-             "op", "monitor", "interval=10s", "timeout=20s", "on-fail=fence",
-             "meta", "failure-timeout=30s"],
-            ["configure", "clone", CLONE, RESOURCE, "meta", "interleave=true"]]
+    return [example.primitive(RESOURCE, parameters(conf)), example.statement(CLONE)]
 
 
 def crm(node, *args, text=None):
@@ -43,8 +39,8 @@ def crm(node, *args, text=None):
 def configure(commands, node):
     """All commands in one change of the CIB: else Pacemaker starts the primitive on one node alone
     before it hears of the clone."""
-    lines = ["configure", *[shlex.join(c[1:]) for c in commands], "commit"]
-    return crm(node, text="\n".join(lines) + "\n")
+    said = crm(node, "configure", "load", "update", "-", text="".join(shlex.join(c[1:]) + "\n" for c in commands))
+    return re.sub(r".*resource None does not exist\n", "", said)        # harmless, as the example says
 
 
 def start_directly(conf, node):

@@ -10,6 +10,7 @@ import os
 import shlex
 import uuid
 
+import example
 import manual
 from base import STORAGE, STORE, address, folder, write
 
@@ -74,14 +75,8 @@ class GlusterFS(Filesystem):
         found = dict(word.split("=", 1) for word in manual.block("fstype=glusterfs").split()[1:])
         return {**found, "options": "defaults"} if self.conf["has_fs_defaults"] else found
 
-    def resource(self) -> list[list[str]]:
-        """The example's p_fs, with the page's changes."""
-        return [["params", *map("=".join, self.mount_parameters().items())] if line[0] == "params" else
-                line + ["OCF_CHECK_LEVEL=20"] * (line[:2] == ["op", "monitor"]) for line in manual.primitive("p_fs")]
-
     def crm_commands(self) -> list[list[str]]:
-        return [["configure", *(word for line in self.resource() for word in line)],
-                ["configure", "clone", "c_fs", "p_fs", "meta", "interleave=true"]]
+        return example.mount(self.mount_parameters(), {"OCF_CHECK_LEVEL": "20"})
 
     def create(self) -> str:
         hosts = [address(self.conf, k) for k in range(1, self.conf["n"] + 1)]

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Settings as the manual prints them, so that a sandbox runs what users read."""
 import re
-import shlex
 import textwrap
 
 from base import SOURCE, die, read
@@ -14,11 +13,3 @@ def block(words: str, page: str = "doc/filesystems.md") -> str:
     if len(found) != 1:
         die(f"{page} has {len(found)} blocks with {words!r}, and the sandbox needs exactly one")
     return textwrap.dedent(found[0])
-
-
-def primitive(name: str) -> list[list[str]]:
-    """A resource of the example for crmsh: the words of each line."""
-    found = re.search(rf"^primitive {name} (.*\\\n)*.*", read(SOURCE + "/doc/examples/cotdb.crm"), re.M)
-    if not found:
-        die(f"doc/examples/cotdb.crm has no resource {name}")
-    return [shlex.split(line) for line in found[0].split("\\\n")]

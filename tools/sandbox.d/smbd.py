@@ -13,6 +13,7 @@ import shutil
 import subprocess
 
 import daemon
+import example
 import filesystem
 import manual
 from base import PATH, STORE, die, load_conf, read, request, run_in, until, write
@@ -144,41 +145,17 @@ def start_directly(nodes, timeout=60):
 
 def crm_filesystem():
     """What stands for the cluster filesystem: a Filesystem resource as with GFS2, CephFS, GlusterFS."""
-    return [["configure", "primitive", "p_fs", "ocf:heartbeat:Filesystem", "params",
-             "device=" + STORE, "directory=/clusterfs", "fstype=none", "options=bind",
-             "op", "monitor", "interval=20s", "timeout=40s"],
-            ["configure", "clone", "c_fs", "p_fs", "meta", "interleave=true"]]
-
-
-def crm_samba():
-    """The commands that put smbd on a cluster with cotdb, in an admin's order."""
-    commands = [
-        ["configure", "order", "o_fs_cotdb", "Mandatory:", "c_fs", daemon.CLONE],
-        ["configure", "colocation", "l_cotdb_fs", "inf:", daemon.CLONE, "c_fs"],
-        ["configure", "primitive", "p_smbd", "ocf:cotdb:smbd", "params", "winbindd=true",
-         "op", "start", "timeout=60s", "interval=0", "op", "stop", "timeout=60s", "interval=0",
-         "op", "monitor", "interval=10s", "timeout=20s", "meta", "failure-timeout=30s"],
-        ["configure", "clone", "c_smbd", "p_smbd", "meta", "interleave=true"],
-        ["configure", "order", "o_cotdb_smbd", "Mandatory:", daemon.CLONE, "c_smbd"],
-        ["configure", "colocation", "l_smbd_cotdb", "inf:", "c_smbd", daemon.CLONE]]
-    for i, ip in enumerate(ADDRESSES, 1):
-        commands += [
-            ["configure", "primitive", f"p_ip{i}", "ocf:heartbeat:IPaddr2", "params", "ip=" + ip,
-             "cidr_netmask=24", "op", "monitor", "interval=10s", "timeout=20s", "meta", "resource-stickiness=200"],
-            # optional: when smbd restarts, the address of its node stays
-            ["configure", "order", f"o_smbd_ip{i}", "Optional:", "c_smbd", f"p_ip{i}"],
-            ["configure", "colocation", f"l_ip{i}_smbd", "inf:", f"p_ip{i}", "c_smbd"],
-            # and they stay where smbd runs until it runs elsewhere, too
-            ["configure", "location", f"l_ip{i}_served", f"p_ip{i}", "rule", "1000:", "smbd-p_smbd", "eq", "1"],
-            ["configure", "location", f"l_ip{i}_link", f"p_ip{i}", "rule", "-inf:", f"cotdb-link-p_ip{i}", "eq",
-             "down"]]
-    return commands + [["configure", "colocation", "l_apart", "-100:", "p_ip2", "p_ip1"]]
+    return example.mount({"device": STORE, "directory": "/clusterfs", "fstype": "none", "options": "bind"})
 
 
 def crm_all(conf):
+    """The whole example. smbd's monitor has less time, so that tests need not wait as long for a hung smbd."""
     real = filesystem.of(conf)
     mount = real.crm_commands() if real else crm_filesystem()
-    return [*mount, *daemon.crm_commands(conf), *(c for c in crm_samba() if mount or "c_fs" not in c)]
+    return [*mount, *daemon.crm_commands(conf),
+            example.primitive("p_smbd", {"winbindd": "true"}, {"timeout": "20s"}), example.statement("c_smbd"),
+            *(example.primitive(f"p_ip{i}", {"ip": ip, "cidr_netmask": "24"}) for i, ip in enumerate(ADDRESSES, 1)),
+            *(words if mount else example.without_mount(words) for words in example.constraints())]
 
 
 def serve(timeout):

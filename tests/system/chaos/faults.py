@@ -278,7 +278,7 @@ class Faults:
         self.all_up()
         self.all_online()
         self.all_have_room()
-        if base.load_conf()["samba"]:       # only cotdb and smbd have a failure-timeout
+        if base.load_conf()["samba"]:       # the addresses have no failure-timeout
             with contextlib.suppress(NotNow):
                 self.on_one("for r in p_fs p_ip1 p_ip2; do timeout 3 crm_resource --cleanup -r $r; done")
         if self.conf:       # corosync may have read the old list on a node that was starting

@@ -62,7 +62,8 @@ def _(r):
       "pcs resource delete")
 def _(r):
     """Samba's init script, in a clone that an address still follows"""
-    follow = """cibadmin --modify --xml-text '<rsc_colocation id="l_ip1_smbd" with-rsc="{}"/>'"""
+    follow = """cibadmin --modify --allow-create --scope constraints --xml-text \\
+        '<rsc_colocation id="l_follows" score="INFINITY" rsc="p_ip1" with-rsc="{}"/>'"""
     for shell in "crm", "pcs":
         r.c.sh(1, """cibadmin --create --scope resources --xml-text '<clone id="c_old">
             <primitive id="p_old" class="lsb" type="smbd"/></clone>' && """ + follow.format("c_old"))

@@ -19,7 +19,8 @@ DATABASES = "/var/lib/cotdb"
 
 def copy_sandbox(place):
     """The sandbox and what tests use of it, but no source of cotdb."""
-    for folder in "tools/sandbox.d", "debian/tests", *(f"tests/system/{x}" for x in ("cluster", "samba", "packages")):
+    for folder in ("tools/sandbox.d", "doc/examples", "debian/tests",
+                   *(f"tests/system/{x}" for x in ("cluster", "samba", "packages"))):
         shutil.copytree(f"{SOURCE}/{folder}", f"{place}/{folder}", ignore=shutil.ignore_patterns("*.c", "__pycache__"))
     for name in "sandbox", "install-packages":
         shutil.copy(f"{SOURCE}/tools/{name}", f"{place}/tools")
