@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "cure_layout.h"
 #include "daemon/cib/cib_graph.h"
 
 /* ---- clone-max ------------------------------------------------------------------------------------
@@ -76,7 +77,6 @@ static void check_clone_max(const struct check *c, const struct cib_primitive *c
  * (create_remote_resource() of Pacemaker) */
 static void check_remote_nodes(const struct check *c, const struct cib_primitive *cotdb)
 {
-	const struct cib_word id = cib_word(cotdb->clone_id);
 	struct cib_names nodes = { .n = 0 };
 
 	for (size_t i = 0; i < c->cib->n_primitives && cotdb->clone_id != NULL; i++) {
@@ -88,11 +88,7 @@ static void check_remote_nodes(const struct check *c, const struct cib_primitive
 	if (nodes.n == 0)
 		return;
 	cib_findings_add(c->f, CIB_RULE_REMOTE_ALLOWED, 0, "%s on %s", cotdb->clone_id, nodes.text);
-	cib_findings_cure(c->f,
-			  "crm configure location l_%s_kind %s resource-discovery=never rule -inf: "
-			  "'#kind' ne cluster; with pcs: pcs constraint location %s rule "
-			  "resource-discovery=never score=-INFINITY '#kind' ne cluster",
-			  id.text, id.text, id.text);
+	cure_add_remote_ban(c->f, cotdb->clone_id);
 }
 
 /* ---- maintenance ------------------------------------------------------------------------------------

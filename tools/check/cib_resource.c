@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "cure_layout.h"
 #include "daemon/cib/cib_passive.h"
 #include "daemon/common/reclock_spec.h"
 #include "tools/layout/layout.h"
@@ -73,10 +74,7 @@ static void check_clone(const struct check *c, const struct cib_primitive *p)
 		const char *whole = p->group_id != NULL ? p->group_id : p->id;
 
 		cib_findings_add(c->f, CIB_RULE_NOT_CLONED, 0, "%s", shown(whole));
-		cib_findings_cure(c->f,
-				  "crm configure clone c_cotdb %s meta interleave=true; with pcs: "
-				  "pcs resource clone %s c_cotdb meta interleave=true",
-				  cib_word(whole).text, cib_word(whole).text);
+		cure_add_clone(c->f, whole);
 		return;
 	}
 	check_instances(c, p);

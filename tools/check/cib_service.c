@@ -15,8 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "cure_layout.h"
 #include "daemon/cib/cib_graph.h"
-#include "daemon/common/link_attribute.h"
 #include "daemon/common/reclock_spec.h"
 
 enum role {
@@ -122,27 +122,17 @@ static const struct cib_primitive *first_of(const struct service *s, enum role r
 static void not_ordered(const struct service *s, const struct cib_primitive *p,
 			const struct cib_primitive *first, const char *kind)
 {
-	struct cib_word a = cib_word(whole_of(first)), b = cib_word(whole_of(p));
-
 	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must start after %s",
 			 shown(whole_of(p)), shown(whole_of(first)));
-	cib_findings_cure(s->c->f,
-			  "crm configure order o_%s_%s %s: %s %s; with pcs: pcs constraint order "
-			  "start %s then %s kind=%s",
-			  a.text, b.text, kind, a.text, b.text, a.text, b.text, kind);
+	cure_add_order(s->c->f, kind, whole_of(first), whole_of(p));
 }
 
 static void not_placed(const struct service *s, const struct cib_primitive *p,
 		       const struct cib_primitive *where)
 {
-	struct cib_word a = cib_word(whole_of(where)), b = cib_word(whole_of(p));
-
 	cib_findings_add(s->c->f, CIB_RULE_NOT_PLACED, 0, "%s must run with %s", shown(whole_of(p)),
 			 shown(whole_of(where)));
-	cib_findings_cure(s->c->f,
-			  "crm configure colocation l_%s_%s inf: %s %s; with pcs: pcs constraint "
-			  "colocation add %s with %s",
-			  b.text, a.text, b.text, a.text, b.text, a.text);
+	cure_add_colocation(s->c->f, whole_of(p), whole_of(where));
 }
 
 /* Both in one group, in the wrong order */
@@ -248,16 +238,10 @@ static void check_stickiness(const struct service *s, const bool *is_movable)
 
 static void check_link_rule(const struct service *s, const struct cib_primitive *p)
 {
-	const struct cib_word id = cib_word(p->id);
-
 	if (!cib_lacks_link_rule(s->c->cib, p))
 		return;
 	cib_findings_add(s->c->f, CIB_RULE_NO_LINK_RULE, 0, "%s", p->id);
-	cib_findings_cure(s->c->f,
-			  "crm configure location l_%s_link %s rule -inf: " LINK_ATTRIBUTE
-			  "%s eq " LINK_DOWN "; with pcs: pcs constraint location %s rule "
-			  "score=-INFINITY " LINK_ATTRIBUTE "%s eq " LINK_DOWN,
-			  id.text, id.text, id.text, id.text, id.text);
+	cure_add_link_rule(s->c->f, p->id);
 }
 
 static void check_addresses(struct service *s)

@@ -13,6 +13,7 @@ libcheck_a_SOURCES = \
 	tools/check/cib_schema.c \
 	tools/check/cib_service.c \
 	tools/check/corosync_addresses.c \
+	tools/check/cure_layout.c tools/check/cure_layout.h \
 	tools/check/daemons.c \
 	tools/check/databases.c \
 	tools/check/failover.c tools/check/failover.h \
@@ -39,9 +40,9 @@ libcheck_a_SOURCES = \
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
-cotdb_check_LDADD = libcheck.a libcommand.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a \
-	libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
-	$(libcotdb_cib_libs)
+cotdb_check_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a \
+	libcotdb-cib.a libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
+	$(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
 
 # one of its rules alone, for the log of smbd's agent: which addresses smbd does not serve
 pkglibexec_PROGRAMS += cotdb-smbd-addresses

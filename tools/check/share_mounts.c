@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "cure_layout.h"
 #include "daemon/cib/cib_graph.h"
 #include "daemon/common/reclock_spec.h"
 #include "daemon/samba/share.h"
@@ -74,19 +75,13 @@ static void ties_check(const struct cib *cib, const struct cib_primitive *smbd,
 		cib_findings_add(f, CIB_RULE_NOT_ORDERED, 0,
 				 "%s must start after %s, which has [%.80s]", b.text, a.text,
 				 m->share);
-		cib_findings_cure(f,
-				  "crm configure order o_%s_%s Mandatory: %s %s; with pcs: pcs "
-				  "constraint order start %s then %s kind=Mandatory",
-				  a.text, b.text, a.text, b.text, a.text, b.text);
+		cure_add_order(f, "Mandatory", first, then);
 	}
 	if (!is_tied(cib, CIB_WITH, i, m->primitive, f)) {
 		cib_findings_add(f, CIB_RULE_NOT_PLACED, 0,
 				 "%s must run with %s, which has [%.80s]", b.text, a.text,
 				 m->share);
-		cib_findings_cure(f,
-				  "crm configure colocation l_%s_%s inf: %s %s; with pcs: pcs "
-				  "constraint colocation add %s with %s",
-				  b.text, a.text, b.text, a.text, b.text, a.text);
+		cure_add_colocation(f, then, first);
 	}
 }
 

@@ -17,8 +17,8 @@ static unsigned int or_else(unsigned int wished, unsigned int dflt)
 	return wished != 0 ? wished : dflt;
 }
 
-static struct layout_object *clone_add(struct layout_plan *plan, const char *id, const char *inner,
-				       long most)
+struct layout_object *layout_clone(struct layout_plan *plan, const char *id, const char *inner,
+				   long most)
 {
 	struct layout_object *o = layout_add(plan, LAYOUT_CLONE, id);
 	char text[24];
@@ -123,9 +123,9 @@ void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish
 			group = layout_add(plan, LAYOUT_GROUP_OF, names.group);
 			layout_member(group, DLM);
 			layout_member(group, names.primitive);
-			dlm = clone_add(plan, names.clone, names.group, 0)->id;
+			dlm = layout_clone(plan, names.clone, names.group, 0)->id;
 		} else if (!wish->is_active_passive) {
-			(void)clone_add(plan, names.clone, names.primitive, 0);
+			(void)layout_clone(plan, names.clone, names.primitive, 0);
 			if (needs_dlm(wish, fs))
 				needs(plan, dlm, "dlm", names.clone, names.stem, false);
 		}
@@ -177,7 +177,7 @@ static void cotdb_add(struct layout_plan *plan, const struct layout_wish *wish)
 		       or_else(wish->monitor_timeout_s, LAYOUT_MONITOR_TIMEOUT_S))
 	    ->is_fenced = true;
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
-	(void)clone_add(plan, LAYOUT_COTDB_CLONE, LAYOUT_COTDB, wish->clone_max);
+	(void)layout_clone(plan, LAYOUT_COTDB_CLONE, LAYOUT_COTDB, wish->clone_max);
 }
 
 void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish)
@@ -202,7 +202,7 @@ static void smbd_add(struct layout_plan *plan, const struct layout_wish *wish)
 				 : LAYOUT_SMBD_TIMEOUT_S);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
 	if (!wish->is_active_passive)
-		o = clone_add(plan, LAYOUT_SMBD_CLONE, LAYOUT_SMBD, wish->clone_max);
+		o = layout_clone(plan, LAYOUT_SMBD_CLONE, LAYOUT_SMBD, wish->clone_max);
 	if (wish->is_smbd_stopped)
 		layout_set(&o->meta, "target-role", "Stopped");
 }
@@ -263,13 +263,23 @@ static void group(struct layout_plan *plan, const struct layout_wish *wish)
 	text_list_free(ids, wish->n_addresses);
 }
 
-static void ban(struct layout_plan *plan, const char *id, const char *pattern,
-		const char *attribute, const char *comparison, const char *value)
+static struct layout_object *ban(struct layout_plan *plan, const char *id, const char *attribute,
+				 const char *comparison, const char *value)
 {
 	struct layout_object *o = layout_rule(plan, id, "-INFINITY", attribute, comparison, value);
 
-	o->pattern = text_copy(pattern);
 	o->is_never_probed = true;
+	return o;
+}
+
+struct layout_object *layout_remote_ban(struct layout_plan *plan, const char *id,
+					const char *resource)
+{
+	struct layout_object *o = ban(plan, id, "#kind", "ne", "cluster");
+
+	if (resource != NULL)
+		layout_member(o, resource);
+	return o;
 }
 
 /* They are about the clones that the plan has so far, and what serves clients. Such a node may lack the agents, so
@@ -290,10 +300,10 @@ void layout_bans(struct layout_plan *plan, const struct layout_wish *wish)
 		char id[32];
 
 		(void)snprintf(id, sizeof(id), "l_voter%zu", i + 1);
-		ban(plan, id, longer, "#uname", "eq", wish->voters[i]);
+		ban(plan, id, "#uname", "eq", wish->voters[i])->pattern = text_copy(longer);
 	}
 	if (wish->has_remote_nodes)
-		ban(plan, "l_kind", longer, "#kind", "ne", "cluster");
+		layout_remote_ban(plan, "l_kind", NULL)->pattern = text_copy(longer);
 	free(longer);
 	free(pattern);
 }
@@ -323,7 +333,7 @@ void layout_witness(struct layout_plan *plan, const struct layout_wish *wish)
 
 	layout_start_stop(o, 20, 20);
 	(void)layout_monitor(o, 60, 20);
-	(void)clone_add(plan, "c_witness", "p_witness", wish->clone_max);
+	(void)layout_clone(plan, "c_witness", "p_witness", wish->clone_max);
 	(void)layout_colocation(plan, "l_witness_smbd", "c_witness", LAYOUT_SMBD_CLONE);
 	for (size_t i = 0; i < wish->n_addresses; i++) {
 		char *id = text_format("o_%s_witness", ids[i] + (strncmp(ids[i], "p_", 2) ? 0 : 2));
@@ -343,7 +353,7 @@ void layout_nmbd(struct layout_plan *plan, const struct layout_wish *wish, const
 	layout_start_stop(o, 100, 100);
 	(void)layout_monitor(o, 60, 100);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
-	(void)clone_add(plan, "c_nmbd", "p_nmbd", wish->clone_max);
+	(void)layout_clone(plan, "c_nmbd", "p_nmbd", wish->clone_max);
 	(void)layout_order(plan, "o_cotdb_nmbd", "Mandatory", LAYOUT_COTDB_CLONE, "c_nmbd");
 	(void)layout_colocation(plan, "l_nmbd_smbd", "c_nmbd", LAYOUT_SMBD_CLONE);
 }

@@ -200,6 +200,12 @@ struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
 				       const char *address);
 struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
 					 const char *address, const char *smbd_primitive);
+/* most: its clone-max, or 0 */
+struct layout_object *layout_clone(struct layout_plan *plan, const char *id, const char *inner,
+				   long most);
+/* Keeps that resource off remote and guest nodes. NULL: the caller sets a pattern */
+struct layout_object *layout_remote_ban(struct layout_plan *plan, const char *id,
+					const char *resource);
 /* An object with nothing else in it, and one more member */
 struct layout_object *layout_add(struct layout_plan *plan, enum layout_kind kind, const char *id);
 void layout_member(struct layout_object *o, const char *id);
@@ -223,6 +229,8 @@ char *layout_problem(const struct layout_plan *plan, enum layout_tool tool);
 void layout_print(FILE *out, const struct layout_plan *plan, enum layout_tool tool);
 /* For crmsh or pcs */
 void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool);
+/* One line for a shell that adds this clone or constraint with crmsh or pcs; the caller's to free() */
+char *layout_command(const struct layout_object *o, enum layout_tool tool);
 /* What a shell script has before and after that, so that all of it is one transaction */
 void layout_print_begin(FILE *out, enum layout_tool tool);
 void layout_print_end(FILE *out, enum layout_tool tool);

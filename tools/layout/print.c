@@ -15,17 +15,19 @@
 
 #define WIDTH  118
 #define INDENT "    "
-#define PCS    "pcs -f \"$cib\""
 
 /* One statement, which is continued on further lines if it is long */
 struct line {
 	FILE *out;
 	size_t column;
 	bool is_crm;
+	bool is_alone; /* a command to type: it has one line, and changes the cluster at once */
 };
 
 static void line_break(struct line *l)
 {
+	if (l->is_alone)
+		return;
 	fputs(" \\\n" INDENT, l->out);
 	l->column = strlen(INDENT);
 }
@@ -242,6 +244,18 @@ static void crm_put(struct line *l, const struct layout_object *o)
 
 /* ---- pcs ---- */
 
+static void pcs_head(struct line *l, const char *words)
+{
+	put(l, "pcs %s%s", l->is_alone ? "" : "-f \"$cib\" ", words);
+}
+
+/* Without one, pcs chooses an id that is free */
+static void pcs_id(struct line *l, const char *option, const struct layout_object *o)
+{
+	if (!l->is_alone)
+		word(l, "%s=%s", option, o->id);
+}
+
 static void pcs_set(struct line *l, const struct layout_object *o, bool is_sequential)
 {
 	put(l, "set");
@@ -258,7 +272,7 @@ static void pcs_base_set(struct line *l, const struct layout_object *o)
 
 static void pcs_order(struct line *l, const struct layout_object *o)
 {
-	put(l, PCS " constraint order");
+	pcs_head(l, "constraint order");
 	if (o->n_members > 1) {
 		if (o->base != NULL)
 			pcs_base_set(l, o);
@@ -271,7 +285,7 @@ static void pcs_order(struct line *l, const struct layout_object *o)
 		members_put(l, o);
 	}
 	put(l, "kind=%s", o->score);
-	word(l, "id=%s", o->id);
+	pcs_id(l, "id", o);
 }
 
 static void pcs_pair(struct line *l, const char *resource, const char *with, bool is_promoted)
@@ -286,7 +300,7 @@ static void pcs_colocation(struct line *l, const struct layout_object *o)
 {
 	bool is_apart = o->kind == LAYOUT_APART;
 
-	put(l, PCS " constraint colocation");
+	pcs_head(l, "constraint colocation");
 	if (o->base == NULL && !is_apart) {
 		for (size_t i = o->n_members; i-- > 0;) {
 			put(l, "set");
@@ -309,31 +323,33 @@ static void pcs_colocation(struct line *l, const struct layout_object *o)
 	}
 	if (is_apart || o->n_members > 1)
 		put(l, "score=%s", o->score);
-	word(l, "id=%s", o->id);
+	pcs_id(l, "id", o);
 }
 
 static void pcs_rule(struct line *l, const struct layout_object *o)
 {
-	put(l, PCS " constraint location");
+	pcs_head(l, "constraint location");
 	if (o->pattern != NULL)
 		word(l, "regexp%%%s", o->pattern);
 	members_put(l, o);
 	put(l, "rule");
-	word(l, "constraint-id=%s", o->id);
+	pcs_id(l, "constraint-id", o);
 	if (o->is_never_probed)
 		put(l, "resource-discovery=never");
 	put(l, "score=%s", o->score);
 	line_break(l);
 }
 
-/* pcs 0.12 wants the expression as one word, and 0.11 as several */
+/* pcs 0.11 wants the expression as several words, for which 0.12 has a warning */
 static void pcs_location(struct line *l, const struct layout_object *o)
 {
-	pcs_rule(l, o);
-	word(l, "%s %s %s", o->attribute, o->comparison, o->value);
-	put(l, "2>/dev/null ||");
-	fputs("\n" INDENT, l->out);
-	l->column = strlen(INDENT);
+	if (!l->is_alone) {
+		pcs_rule(l, o);
+		word(l, "%s %s %s", o->attribute, o->comparison, o->value);
+		put(l, "2>/dev/null ||");
+		fputs("\n" INDENT, l->out);
+		l->column = strlen(INDENT);
+	}
 	pcs_rule(l, o);
 	word(l, "%s", o->attribute);
 	put(l, "%s", o->comparison);
@@ -343,29 +359,29 @@ static void pcs_location(struct line *l, const struct layout_object *o)
 static void pcs_put(struct line *l, const struct layout_object *o)
 {
 	if (o->replaces && o->kind >= LAYOUT_ORDER) {
-		put(l, PCS " constraint delete");
+		pcs_head(l, "constraint delete");
 		word(l, "%s", o->id);
 		put(l, "2>/dev/null || true");
 		line_end(l);
 	}
 	switch (o->kind) {
 	case LAYOUT_PROPERTY:
-		put(l, PCS " property set");
+		pcs_head(l, "property set");
 		word(l, "%s=%s", o->id, o->value);
 		if (strcmp(o->id, "transition-delay") == 0)
 			put(l, "--force"); /* pcs knows no milliseconds */
 		break;
 	case LAYOUT_PRIMITIVE:
-		put(l, PCS " resource create");
+		pcs_head(l, "resource create");
 		primitive_put(l, o);
 		break;
 	case LAYOUT_GROUP_OF:
-		put(l, PCS " resource group add");
+		pcs_head(l, "resource group add");
 		word(l, "%s", o->id);
 		members_put(l, o);
 		break;
 	case LAYOUT_CLONE:
-		put(l, PCS " resource clone");
+		pcs_head(l, "resource clone");
 		members_put(l, o);
 		word(l, "%s", o->id);
 		pairs_put(l, "meta ", &o->meta);
@@ -470,6 +486,24 @@ static void objects_print(FILE *out, const struct layout_object *const *list, si
 void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool)
 {
 	objects_print(out, &o, 1, tool == LAYOUT_CRM);
+}
+
+char *layout_command(const struct layout_object *o, enum layout_tool tool)
+{
+	char *text = NULL;
+	size_t size;
+	struct line l = { .out = open_memstream(&text, &size),
+			  .is_crm = tool == LAYOUT_CRM,
+			  .is_alone = true };
+
+	if (l.out == NULL)
+		abort();
+	if (l.is_crm)
+		put(&l, "crm configure");
+	(l.is_crm ? crm_put : pcs_put)(&l, o);
+	if (fclose(l.out) != 0)
+		abort();
+	return text;
 }
 
 void layout_print(FILE *out, const struct layout_plan *plan, enum layout_tool tool)

@@ -18,6 +18,7 @@ ELSEWHERE = {
     "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
                                            "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
+    "samba/test_setup.py": ("check/no-resource", "cotdb setup"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test-migrate": ("cotdb migrate",)}
 
@@ -35,7 +36,7 @@ CANNOT_RUN = {
 IN_WORDS = """
     check/fencing-names check/fileid-partly check/globally-unique check/handles-announced check/in-bundle
     check/local-opens-directory check/local-opens-persistent check/loopback-address check/low-space
-    check/no-persistent-handles check/no-resource check/node-remote check/nodeid-made check/nodeid-too-high
+    check/no-persistent-handles check/node-remote check/nodeid-made check/nodeid-too-high
     check/one-server check/promotable check/schema check/several-resources check/smbd-version
     health/database-large health/floors-unwritten health/mixed-versions health/node-untested
     verify/file-left verify/no-shares""".split()

@@ -25,6 +25,7 @@ def stops_before_writing(c, command, text):
 
 def test_a_share_serves(cluster):
     c = begin(cluster, 2)
+    assert "run cotdb setup" in c.run(1, "cotdb check").stdout
     prepare_by_hand(c)
     said = c.sh(1, SETUP + " --yes", 280)
     print(said)

@@ -4,6 +4,7 @@
  * can say them, stickiness, and resources that have failed.
  */
 #include "cib_rows.h"
+#include "tools/check/cure_layout.h"
 
 #define LOCKED_BY(lock)                                                                            \
 	CLONE("c_fs", FS)                                                                          \
@@ -484,7 +485,7 @@ static void cures_can_be_typed(void **state)
 		is_found = true;
 		assert_non_null(
 		    strstr(cib_finding_cure(&f.list[i]),
-			   "pcs constraint colocation add c_cotdb with 'it'\\''s; here'"));
+			   "pcs constraint colocation add c_cotdb with 'it'\"'\"'s; here'"));
 	}
 	assert_true(is_found);
 	cib_findings_free(&f);
@@ -492,6 +493,26 @@ static void cures_can_be_typed(void **state)
 	assert_string_equal(cib_word("a-b.c").text, "a-b.c");
 	assert_string_equal(cib_word("").text, "''");
 	assert_string_equal(cib_word(NULL).text, "NAME");
+}
+
+/* Or no command at all: one that is cut off, or has a control character, is not to be typed */
+static void a_cure_is_a_whole_command(void **state)
+{
+	struct cib_findings f = { 0 };
+	char name[CIB_TEXT_SIZE / 2] = "";
+
+	(void)state;
+	memset(name, 'a', sizeof(name) - 1);
+	cib_findings_add(&f, CIB_RULE_NO_LINK_RULE, 0, "a");
+	cure_add_link_rule(&f, name);
+	cure_add_link_rule(&f, "a\nb");
+	assert_string_equal(f.list[0].cure, "");
+	cure_add_link_rule(&f, "a");
+	assert_string_equal(f.list[0].cure,
+			    "crm configure location l_a_link a rule -inf: cotdb-link-a eq down; "
+			    "with pcs: pcs constraint location a rule score=-INFINITY "
+			    "cotdb-link-a eq down");
+	cib_findings_free(&f);
 }
 
 static void witness(void **state)
@@ -563,6 +584,7 @@ int main(void)
 		cmocka_unit_test(not_installed),
 		cmocka_unit_test(smbd_by_itself),
 		cmocka_unit_test(cures_can_be_typed),
+		cmocka_unit_test(a_cure_is_a_whole_command),
 		cmocka_unit_test(cures_of_operations_elsewhere),
 		cmocka_unit_test(parameters_of_agents),
 		cmocka_unit_test(long_texts_end_whole),
