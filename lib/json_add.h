@@ -24,4 +24,13 @@ static inline void add_bool(json *to, const char *name, bool is_so)
 	json_object_object_add(to, name, json_object_new_boolean(is_so));
 }
 
+/* A new, empty list in an object; lent */
+static inline json *add_list(json *to, const char *name)
+{
+	json *list = json_object_new_array();
+
+	json_object_object_add(to, name, list);
+	return list;
+}
+
 #endif

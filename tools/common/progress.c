@@ -3,6 +3,7 @@
 #include "progress.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include "colour.h"
 #include "lib/monotonic.h"
 #include "lib/text.h"
+#include "text_list.h"
 #include "tool.h"
 
 #define REDRAW_MS     100U
@@ -80,4 +82,20 @@ void progress_clear(void)
 	if (bar.label[0] != '\0')
 		fputs("\r\033[K", stderr);
 	bar.label[0] = '\0';
+}
+
+void progress_say(const struct tool *t, const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	if (t->is_json)
+		return;
+	va_start(args, format);
+	text = text_vformat(format, args);
+	va_end(args);
+	progress_clear();
+	print_line(stdout, "%s", text);
+	(void)fflush(stdout);
+	free(text);
 }

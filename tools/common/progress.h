@@ -15,5 +15,8 @@ void progress_show(const struct tool *t, const char *what, const char *name, uin
 		   uint64_t total);
 /* Erases it. Call this before printing anything else; tool_fail() does. */
 void progress_clear(void);
+/* Prints a line that stays, on standard output and at once; nothing with --json */
+void progress_say(const struct tool *t, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 #endif

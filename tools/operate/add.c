@@ -455,7 +455,7 @@ static const struct cib_primitive *smbd_find(const struct cib *cib)
 int addresses_add(struct operation *o)
 {
 	static struct public_addresses all;
-	json *steps = list_add(o->report, "addresses");
+	json *steps = add_list(o->report, "addresses");
 	char why[WHY_SIZE];
 	struct forecast f;
 	xmlDoc *after;

@@ -333,7 +333,7 @@ static int moves_run(struct operation *o, const struct spread *s)
 
 int addresses_balance(struct operation *o, bool is_confirmed)
 {
-	json *moves = list_add(o->report, "moves");
+	json *moves = add_list(o->report, "moves");
 	struct spread s;
 	bool has_moves;
 	int code;

@@ -9,7 +9,6 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 #include "lib/text.h"
-#include "tools/common/clean.h"
 #include "tools/common/progress.h"
 
 #define PAUSE_MS 400U	/* between two looks */
@@ -31,30 +30,6 @@ void interrupts_catch(void)
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
 		if (sigaction(numbers[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN) /* nohup */
 			(void)sigaction(numbers[i], &note, NULL);
-}
-
-void say(const struct operation *o, const char *format, ...)
-{
-	va_list args;
-	char *text;
-
-	if (o->t->is_json)
-		return;
-	va_start(args, format);
-	text = text_vformat(format, args);
-	va_end(args);
-	progress_clear();
-	print_line(stdout, "%s", text);
-	(void)fflush(stdout);
-	free(text);
-}
-
-json *list_add(json *to, const char *name)
-{
-	json *list = json_object_new_array();
-
-	json_object_object_add(to, name, list);
-	return list;
 }
 
 char *list_text(json *list)

@@ -15,6 +15,7 @@
 #include "daemon/cib/cib_xml.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
+#include "tools/common/progress.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
 #include "tools/cotdb/ask_nodes.h"
@@ -88,10 +89,7 @@ static inline const char *address_of(const struct cib_primitive *p)
 
 /* From now on SIGINT, SIGTERM and SIGHUP end the next wait, so that the command can clean up and report */
 void interrupts_catch(void);
-/* A line for people; nothing with --json */
-void say(const struct operation *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Adds a list of this name to the object, and lends it */
-json *list_add(json *to, const char *name);
+#define say(o, ...) progress_say((o)->t, __VA_ARGS__)
 /* "a, b" of a list of texts; the caller's to free() */
 char *list_text(json *list);
 static inline bool is_dry_run(const struct operation *o)

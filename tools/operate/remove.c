@@ -143,7 +143,7 @@ static bool is_step(json *steps, const char *id)
 
 int others_report(struct operation *o, const struct forecast *f, json *steps)
 {
-	json *others = list_add(o->report, "also_stops");
+	json *others = add_list(o->report, "also_stops");
 	char *names;
 
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
@@ -323,7 +323,7 @@ static int change_run(struct operation *o, json *steps)
 int addresses_remove(struct operation *o)
 {
 	static struct public_addresses all;
-	json *steps = list_add(o->report, "addresses");
+	json *steps = add_list(o->report, "addresses");
 	char why[WHY_SIZE];
 	int code;
 

@@ -105,7 +105,7 @@ static int effect_judge(struct operation *o, const struct forecast *f, const str
 			json *step)
 {
 	const struct look *l = &o->look;
-	json *others = list_add(step, "also_stops");
+	json *others = add_list(step, "also_stops");
 	char *outage;
 
 	FOR_EACH_PRIMITIVE(p, l->cib)
@@ -177,7 +177,7 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	add_text(step, "result", excuse != NULL ? "skipped" : "planned");
 	add_text(step, "why", excuse);
 	add_bool(step, "is_passive", !runs_smbd(o->look.cib, n));
-	addresses = list_add(step, "addresses");
+	addresses = add_list(step, "addresses");
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
 	if (is_public(&o->look, p) && cib_history(n, p).is_started)
 		json_object_array_add(addresses, json_object_new_string(address_of(p)));
@@ -368,8 +368,8 @@ static void rest_print(const struct operation *o, json *steps)
 
 int rolling_restart(struct operation *o)
 {
-	json *steps = list_add(o->report, "nodes"),
-	     *addresses = list_add(o->report, "address_resources");
+	json *steps = add_list(o->report, "nodes"),
+	     *addresses = add_list(o->report, "address_resources");
 	int code;
 
 	if ((code = engine_require(o)) != 0 || (code = look_begin(o)) != 0 ||

@@ -125,22 +125,6 @@ int report_confirm(struct setup *s)
 	return code;
 }
 
-void report_step(const struct setup *s, const char *format, ...)
-{
-	va_list args;
-	char *text;
-
-	if (s->t->is_json)
-		return;
-	va_start(args, format);
-	text = text_vformat(format, args);
-	va_end(args);
-	progress_clear();
-	print_line(stdout, "%s", text);
-	(void)fflush(stdout);
-	free(text);
-}
-
 /* Its report, when that is OK or has had time to become so; NULL: there is none */
 static json *health_await(const struct setup *s)
 {

@@ -22,6 +22,7 @@
 #include "daemon/samba/mounts.h"
 #include "daemon/samba/smb_conf.h"
 #include "lib/status/field.h"
+#include "tools/common/progress.h"
 #include "tools/common/public_address.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
@@ -184,8 +185,7 @@ int report_lacks(struct setup *s);
 int report_dry_run(struct setup *s);
 /* Shows the plan, and asks */
 int report_confirm(struct setup *s);
-void report_step(const struct setup *s, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define report_step(s, ...) progress_say((s)->t, __VA_ARGS__)
 /* The end of a run that has succeeded; returns the exit code */
 int report_end(struct setup *s);
 

@@ -109,15 +109,6 @@ void top_text(json *report, FILE *out, unsigned int columns, unsigned int rows);
 
 /* ---- lists ---- */
 
-/* A new, empty list in an object; lent */
-static inline json *add_list(json *to, const char *name)
-{
-	json *list = json_object_new_array();
-
-	json_object_object_add(to, name, list);
-	return list;
-}
-
 /* A new, empty object at the end of a list; lent */
 static inline json *list_add_object(json *list)
 {
