@@ -95,8 +95,8 @@ int await(struct operation *o,
 	  bool (*goal)(struct operation *o, const void *arg, struct verdict *v), const void *arg,
 	  const char *failure)
 {
-	uint64_t begin_ms = monotonic_ms(), said_ms = begin_ms;
-	struct verdict said = { .why = "" };
+	uint64_t begin_ms = monotonic_ms(), said_ms = begin_ms, changed_ms = begin_ms;
+	struct verdict said = { .why = "" }, last = { .why = "" };
 
 	for (;;) {
 		struct verdict v = { .why = "" };
@@ -108,7 +108,10 @@ int await(struct operation *o,
 			progress_clear();
 			return 0;
 		}
-		if (v.is_final)
+		if (!is_same(last.why, v.why))
+			changed_ms = monotonic_ms();
+		last = v;
+		if (v.is_final || (v.grace_ms > 0 && monotonic_ms() - changed_ms >= v.grace_ms))
 			return tool_fail(o->t, TOOL_EXIT_FAILED, "%s: %s", failure, v.why);
 		if (monotonic_ms() - begin_ms >= o->t->timeout_ms)
 			return tool_fail(o->t, TOOL_EXIT_TIMEOUT, "%s after %g s: %s", failure,

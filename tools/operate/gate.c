@@ -19,7 +19,8 @@
 #include "lib/shell_word.h"
 #include "tools/common/run.h"
 
-#define SILENT_MS 5000U /* a node reports its tests every second */
+#define SILENT_MS 5000U	 /* a node reports its tests every second */
+#define REREAD_MS 15000U /* in which it tries a configuration again, at least twice */
 
 /* ---- what Pacemaker says ---- */
 
@@ -179,9 +180,11 @@ static bool shares_work(const struct look *l, const struct cib_node *n, struct v
 
 	if (a->error == -EOPNOTSUPP)
 		return true;
-	if (field(a->answer, "config.error") != NULL)
-		return not_yet(v, "%s cannot read Samba's configuration: %s", n->name,
-			       field_text(a->answer, "config.error", "?"));
+	if (field(a->answer, "config.error") != NULL) {
+		v->grace_ms = REREAD_MS;
+		return not_yet(v, "%s cannot read Samba's configuration (%s); run testparm there",
+			       n->name, field_text(a->answer, "config.error", "?"));
+	}
 	is_tested = field_number(a->answer, "age_ms", UINT64_MAX) < SILENT_MS &&
 		    is_same(field_text(a->answer, "smbd", NULL), "started") &&
 		    field(a->answer, "config.age_ms") != NULL;

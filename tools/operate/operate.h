@@ -102,7 +102,8 @@ int confirm(struct operation *o);
 /* Why a goal is not reached; "": it is */
 struct verdict {
 	char why[WHY_SIZE];
-	bool is_final; /* waiting will not help */
+	bool is_final;	       /* waiting will not help */
+	unsigned int grace_ms; /* nor will it once this reason has lasted so long; 0: no limit */
 };
 /* Both return false */
 bool not_yet(struct verdict *v, const char *format, ...) __attribute__((format(printf, 2, 3)));

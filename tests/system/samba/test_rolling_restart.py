@@ -68,6 +68,17 @@ def check_admin_decides(c):
     assert cotdb(c, 1, f"wait-serving {second}")["is_serving"] and smbd.answers(c.node(2))
 
 
+def check_unreadable_conf(c):
+    """smbd goes on with its old settings, but would not start again. Exit code 1 is not that of a timeout."""
+    were = engines(c)
+    c.sh(2, "echo 'browseable = nope' >>/etc/samba/smb.conf")
+    c.wait("the node has noticed", lambda: "cannot read" in c.run(2, "cotdb wait-serving --timeout 1ms").stderr, 60, 1)
+    assert f"{c.name(2)} cannot read Samba's configuration" in refusal(c, 1, "rolling-restart --yes")
+    assert engines(c) == were
+    c.sh(2, "sed -i '$d' /etc/samba/smb.conf")
+    cotdb(c, 2, "wait-serving")
+
+
 def check_others_stay(c):
     c.sh(1, "crm configure primitive p_other ocf:pacemaker:Dummy && "
             f"crm configure location l_other p_other 100: {c.name(1)} && {SETTLE}", 120)
@@ -105,7 +116,8 @@ def check_other_commands(c):
 @pytest.mark.seconds(1200)
 def test_guards(cluster):
     c = cluster(2, *OPTIONS)
-    for check in check_plan, check_admin_decides, check_others_stay, check_interruptions, check_other_commands:
+    for check in (check_plan, check_unreadable_conf, check_admin_decides, check_others_stay, check_interruptions,
+                  check_other_commands):
         check(c)
         assert c.fencings() == []
 
