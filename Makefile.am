@@ -49,11 +49,27 @@ include tests/system/local.mk
 include doc/local.mk
 include packaging/local.mk
 
+# A build from git names its commit (lib/version.h). The file is written only when that changes.
+git = git -c safe.directory='*' --no-optional-locks -C $(srcdir)
+.PHONY: always
+git_commit.c: always
+	@commit=$$(test -e $(srcdir)/.git && $(git) rev-parse -q --verify --short=12 HEAD 2>/dev/null); \
+	test -z "$$commit" || test -z "$$($(git) status --porcelain --untracked-files=no)" || commit=$$commit-dirty; \
+	text=$$(printf '#include "lib/version.h"\nconst char version_commit[] = "%s";' "$$commit"); \
+	test "$$text" = "$$(cat $@ 2>/dev/null)" || { printf '%s\n' "$$text" >$@.tmp && mv -f $@.tmp $@; }
+CLEANFILES += git_commit.c
+nodist_cotdb_SOURCES = git_commit.c
+nodist_cotdb_bench_SOURCES = git_commit.c
+nodist_cotdb_engine_SOURCES = git_commit.c
+nodist_cotdb_report_SOURCES = git_commit.c
+nodist_cotdb_smb_probe_SOURCES = git_commit.c
+nodist_cotdbd_SOURCES = git_commit.c
+
 # The tarball has every file that git tracks, so none has to be named in EXTRA_DIST. It has their list, too, for a
 # `make dist` where there is no git.
 dist-hook:
 	if test -f $(srcdir)/MANIFEST; then cat $(srcdir)/MANIFEST; \
-	else git -c safe.directory='*' -C $(srcdir) ls-files; fi >$(distdir)/MANIFEST
+	else $(git) ls-files; fi >$(distdir)/MANIFEST
 	grep -qx configure.ac $(distdir)/MANIFEST || { echo "make dist needs a clone or a tarball of cotdb" >&2; exit 1; }
 	tar -c -f $(distdir)/MANIFEST.tar -C $(srcdir) --verbatim-files-from -T - <$(distdir)/MANIFEST
 	chmod -R u+w $(distdir) && cd $(distdir) && tar -x -f MANIFEST.tar --no-same-owner && rm MANIFEST.tar

@@ -26,7 +26,7 @@ cotdb_base_sources = \
 	lib/text.h \
 	lib/utf8.h \
 	lib/veto.c lib/veto.def lib/veto.h
-libcotdb_base_a_SOURCES = $(cotdb_base_sources)
+libcotdb_base_a_SOURCES = $(cotdb_base_sources) lib/version.c lib/version.h lib/version_none.c
 
 # libcotdb-client: the client library in our own programs. Pacemaker fences a node whose monitor fails, and while packages
 # are upgraded a program may stand beside the library of another release.

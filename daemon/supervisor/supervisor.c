@@ -18,6 +18,7 @@
 #include "daemon/common/fatal.h"
 #include "daemon/common/child.h"
 #include "daemon/common/log.h"
+#include "lib/version.h"
 
 #define EXIT_DISK_MS 3000U /* for what is being written */
 #define PAUSE_LOG_MS 1000U
@@ -395,8 +396,8 @@ int supervisor_run(struct supervisor *s)
 	const struct reason_row *row;
 	char path[4200];
 
-	log_notice("cotdbd %s started | node=%s(%u) nodeid=%u pid=%d", PACKAGE_VERSION,
-		   s->node_name, s->pnn, s->nodeid, (int)getpid());
+	log_notice("cotdbd %s started | node=%s(%u) nodeid=%u pid=%d", version_text(), s->node_name,
+		   s->pnn, s->nodeid, (int)getpid());
 	monotonic_skip_pauses();
 	supervise_start(s->machine);
 	supervisor_after_event(s);

@@ -19,6 +19,7 @@
 #include "daemon/common/log.h"
 #include "lib/compat.h"
 #include "lib/fd.h"
+#include "lib/version.h"
 
 static int refusal_print(const struct start_error *e)
 {
@@ -155,7 +156,7 @@ int main(int argc, char **argv)
 		if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
 			return usage();
 		if (strcmp(argv[i], "--version") == 0 || strcmp(argv[i], "-V") == 0) {
-			printf("cotdbd %s\n", PACKAGE_VERSION);
+			printf("cotdbd %s\n", version_text());
 			return 0;
 		}
 		if (strcmp(argv[i], "--foreground") == 0 || strcmp(argv[i], "-f") == 0) {

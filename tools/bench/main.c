@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "bench.h"
+#include "lib/version.h"
 
 enum {
 	EXIT_USAGE = 2,
@@ -291,7 +292,7 @@ static void options_parse(struct bench_options *o, int argc, char **argv)
 			usage(stdout);
 			exit(EXIT_SUCCESS);
 		case 'V':
-			puts("cotdb-bench " PACKAGE_VERSION);
+			printf("cotdb-bench %s\n", version_text());
 			exit(EXIT_SUCCESS);
 		default:
 			fputs("Try 'cotdb-bench --help'.\n", stderr);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "lib/duration.h"
+#include "lib/version.h"
 
 #define EXIT_USAGE	2
 #define TIMEOUT_MS	5000U
@@ -74,7 +75,7 @@ int main(int argc, char **argv)
 			print_help();
 			return EXIT_SUCCESS;
 		} else if (option == 'v') {
-			puts("cotdb-smb-probe " PACKAGE_VERSION);
+			printf("cotdb-smb-probe %s\n", version_text());
 			return EXIT_SUCCESS;
 		} else {
 			return EXIT_USAGE; /* getopt has said it */

@@ -15,6 +15,7 @@
 #include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 #include "lib/json_add.h"
+#include "lib/version.h"
 
 static void log_add(json *to)
 {
@@ -30,6 +31,7 @@ static void log_add(json *to)
 	free(text);
 	(void)uname(&system);
 	add_text(versions, "cotdb", PACKAGE_VERSION);
+	add_text(versions, "commit", version_commit[0] != '\0' ? version_commit : NULL);
 	add_text(versions, "kernel", system.release);
 	add_text(versions, "machine", system.machine);
 	add_text(versions, "glibc", gnu_get_libc_version());

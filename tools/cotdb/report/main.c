@@ -14,6 +14,7 @@
 #include "lib/fd.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
+#include "lib/version.h"
 #include "tools/common/run.h"
 #include "tools/common/tar.h"
 #include "tools/common/clean.h"
@@ -55,9 +56,9 @@ static struct run archive_make(const struct report *r, const char *folder, json 
 		abort();
 	(void)gethostname(host, sizeof(host) - 1);
 	fprintf(index,
-		"Made by cotdb " PACKAGE_VERSION " on %s. All but nodes/ is from that node.\n"
+		"Made by cotdb %s on %s. All but nodes/ is from that node.\n"
 		"Values that may be secret are replaced by " REDACTED ".\n\n",
-		host);
+		version_text(), host);
 	for (size_t i = 0; i < r->n; i++)
 		part_write(r, &r->part[i], folder, tar, index, missing);
 	if (fclose(index) != 0)
@@ -104,6 +105,8 @@ static int result_print(struct tool *t, const char *path, json *missing)
 	print_line(stdout, "Wrote %s", path);
 	print_line(stdout, "It has no passwords, keys or records, but names and addresses: read it "
 			   "before you publish it.");
+	if (PACKAGE_BUGREPORT[0] != '\0')
+		print_line(stdout, "Report bugs to %s.", PACKAGE_BUGREPORT);
 	json_object_put(answer);
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
