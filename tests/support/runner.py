@@ -5,7 +5,9 @@
   sudo tests/run --full       also the other quick tests (half an hour); --rest runs only these
   sudo tests/run --all        also long faults, upgrades, packages and virtual machines (hours). It runs only the tests
                               without a result for the files as they are now, and so continues an interrupted run.
-  sudo tests/run --soak TIME  new seeds, fuzzing, chaos and the admin's walk, for about that long: 90s, 45m or 8h
+  tests/run --verdict         runs nothing: prints the verdict of --all for the files as they are now
+  sudo tests/run --soak TIME  new seeds, fuzzing, chaos and the admin's walk, for about that long: 90s, 45m or 8h.
+                              Beside them chaos/ageing takes all of that time; it needs 30m for a verdict.
   sudo tests/run NAME...      these; NAME is a test, or a directory of them, as --list prints them
   tests/run --list            their names, and the option that a test needs
   --allow-not-run             a test that cannot run on this machine does not fail the run
@@ -89,6 +91,7 @@ def parse(args):
     tiers = p.add_mutually_exclusive_group()
     for tier in "full", "rest", "all":
         tiers.add_argument("--" + tier, dest="tier", action="store_const", const=tier)
+    tiers.add_argument("--verdict", action="store_true")
     tiers.add_argument("--soak", type=duration)
     for flag in "--allow-not-run", "--allow-flaky", "--list", "--stop", "--help":
         p.add_argument(flag, action="store_true")
@@ -97,6 +100,7 @@ def parse(args):
     p.add_argument("--times", type=int, default=1)
     p.add_argument("--jobs", type=int)
     ask = p.parse_intermixed_args(args)
+    ask.tier = "all" if ask.verdict else ask.tier
     ask.resumes = ask.tier == "all"
     ask.tier = "soak" if ask.soak else ask.tier or ("all" if ask.names else "short")
     ask.may_grow = ask.jobs is None and not ask.stop    # a worker cannot give back the tests that it waits with
@@ -138,18 +142,20 @@ def input_hashes(tests):
     return {test["id"]: hashes[test["path"]] for test in tests}
 
 
-def pytest_run(options):
-    """pytest's exit code. A signal interrupts it and its workers, which clean up as after any test."""
+def pytest_run(runs):
+    """Runs pytest with each of these options, all at once: its exit codes. A signal interrupts it and its workers,
+    which clean up as after any test."""
     def interrupt(*_):
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(child.pid, signal.SIGINT)
+        for child in children:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(child.pid, signal.SIGINT)
 
     for sig in signal.SIGINT, signal.SIGTERM:
         signal.signal(sig, signal.default_int_handler)      # one that is ignored would stay so in pytest
-    child = subprocess.Popen([*PYTEST, *options], stdin=subprocess.DEVNULL, start_new_session=True)
+    children = [subprocess.Popen([*PYTEST, *run], stdin=subprocess.DEVNULL, start_new_session=True) for run in runs]
     for sig in signal.SIGINT, signal.SIGTERM:
         signal.signal(sig, interrupt)
-    return child.wait()
+    return [child.wait() for child in children]
 
 
 def workers(ask, tests):
@@ -167,14 +173,25 @@ def parts_run(ask, options, tests, plan, logs):
         json.dump(plan, f)
     common = [*options, f"--plan={logs}/plan.json", "-v", "--no-header", "--tb=short", "-o",
               "console_output_style=classic", *["-x"] * ask.stop]
-    parts = {True: ["-m", "alone", f"--junitxml={logs}/junit-alone.xml"],
-             False: ["-m", "not alone", f"--junitxml={logs}/junit.xml", "--dist=loadgroup", *workers(ask, tests)]}
-    for is_alone, part in parts.items():
-        code = pytest_run([*common, *part]) if any(test["is_alone"] == is_alone for test in tests) else 0
-        if code != 0 and (code != FAILURES or ask.stop):
-            print(f"incomplete: pytest stopped early, with exit code {code}")
-            return False
+    parts = {part: ["-m", part, f"--junitxml={logs}/junit-{part}.xml"] for part in ("alone", "lasting")}
+    parts[None] = ["-m", "not alone and not lasting", f"--junitxml={logs}/junit.xml", "--dist=loadgroup",
+                   *workers(ask, tests)]
+    # In a worker of xdist, another test would wait for the lasting one
+    for together in {"alone"}, {"lasting", None}:
+        for code in pytest_run([[*common, *parts[part]] for part in together & {test["part"] for test in tests}]):
+            if code != 0 and (code != FAILURES or ask.stop):
+                print(f"incomplete: pytest stopped early, with exit code {code}")
+                return False
     return True
+
+
+def verdict(ask, tests, run=None):
+    """Of that run; for --all, of whichever had the same files"""
+    if ask.resumes:
+        found = results.latest(results.read(RESULTS), input_hashes(tests), ask.allow_flaky)
+    else:
+        found = {result.test: result for result in results.read(RESULTS) if result.run == run}
+    return results.verdict({test["id"]: test["name"] for test in tests}, found, ask.allow_not_run)
 
 
 def tests_run(ask, options, tests, logs):
@@ -186,15 +203,12 @@ def tests_run(ask, options, tests, logs):
         print(f"{len(tests) - len(due)} of {len(tests)} tests have a result for these files; {len(due)} are to run",
               flush=True)
     if ask.soak:
-        os.environ["SOAK_SECONDS"] = str(math.ceil(ask.soak / math.ceil(len(due) / ask.jobs)))
+        turns = math.ceil(sum(test["part"] != "lasting" for test in due) / ask.jobs)
+        os.environ.update(SOAK_SECONDS=str(math.ceil(ask.soak / max(turns, 1))), SOAK_ALL_SECONDS=str(ask.soak))
     plan = {"run": run, "results": RESULTS, "inputs": {test["id"]: inputs[test["id"]] for test in due}}
     with tempfile.TemporaryDirectory(prefix="cotdb-gate-") as locks:
         is_through = parts_run(ask, options, due, {**plan, "locks": locks}, logs)
-    if ask.resumes:
-        found = results.latest(results.read(RESULTS), input_hashes(tests), ask.allow_flaky)
-    else:
-        found = {result.test: result for result in results.read(RESULTS) if result.run == run}
-    return results.verdict({test["id"]: test["name"] for test in tests}, found, ask.allow_not_run) and is_through
+    return verdict(ask, tests, run) and is_through
 
 
 def logs_make(ask):
@@ -222,6 +236,8 @@ def main(args):
             sys.exit(f"tests/run: there is no test {name} with these options (see --list)")
     if not tests:
         sys.exit("tests/run: these options leave no test (see --list)")
+    if ask.verdict:
+        return not verdict(ask, tests)
     if os.getuid():
         sys.exit("tests/run: this needs root (sudo tests/run): the cluster tests make namespaces")
     logs = logs_make(ask)

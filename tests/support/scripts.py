@@ -16,6 +16,7 @@ from selection import is_in, repetitions
 
 SECONDS, NOT_RUN, TAIL_LINES = 300, 77, 25
 ALONE = "unit", "samba/kill"
+LASTING = ["chaos/ageing"]
 MACHINES = "vm", "packages/apparmor", "packages/selinux"     # one of these at a time
 ARGUMENTS = {"sim": ["--seeds", "1-1000"]}
 
@@ -45,6 +46,8 @@ class ScriptFile(pytest.File):
                 item.add_marker(tier)
             if is_in(title, ALONE):
                 item.add_marker("alone")
+            if is_in(title, LASTING):
+                item.add_marker("lasting")
             if is_in(title, MACHINES):
                 item.add_marker(pytest.mark.xdist_group("machines"))
             yield item
@@ -62,6 +65,8 @@ class Script(pytest.Item):
                 open(log, "w") as out:
             env = {**os.environ, "TMPDIR": tmp, "SANDBOX_DIR": tmp + "/sandbox", "TESTS_LOGS": logs,
                    "PYTHONDONTWRITEBYTECODE": "1"}
+            if self.get_closest_marker("lasting") and "SOAK_ALL_SECONDS" in env:
+                env["SOAK_SECONDS"] = env["SOAK_ALL_SECONDS"]
             try:
                 code = self.execute(env, out)
             finally:

@@ -57,7 +57,7 @@ def seconds(item):
 def describe(item):
     name = item.name if hasattr(item, "title") else f"{title(item)} {item.name}"
     return {"id": item.nodeid, "title": title(item), "name": name, "tier": tier(item), "path": str(item.path),
-            "is_alone": bool(item.get_closest_marker("alone"))}
+            "part": next(filter(item.get_closest_marker, ("alone", "lasting")), None)}
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -95,6 +95,15 @@ def test_all_continues(tree, tmp_path):
 
 
 @pytest.mark.long
+def test_the_lasting_test_has_all_the_time_beside_the_others(tree, tmp_path):
+    os.mkfifo(tmp_path / "meeting")
+    tree.script("system/chaos/soak-ageing", f"[ $SOAK_SECONDS = 60 ] && cat {tmp_path}/meeting")
+    tree.script("system/some/soak-a", f"[ $SOAK_SECONDS = 30 ] && timeout 60 tee {tmp_path}/meeting")
+    tree.script("system/some/soak-b", "[ $SOAK_SECONDS = 30 ]")
+    assert tree.run("--soak", "1m")[1].endswith("3 passed, 0 failed\n")
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("kind, is_idle, most", [("long", True, 3), ("long", False, 2), ("test", True, 2)])
 def test_long_tests_use_idle_processors(tree, tmp_path, kind, is_idle, most):
     """The processors' times and the memory are made up: the real ones depend on the machine and the other tests."""
