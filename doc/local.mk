@@ -6,9 +6,7 @@ CLEANFILES += $(man_MANS)
 manual_awk = $(srcdir)/lib/rows.awk $(srcdir)/doc/manual.awk
 manual_make = $(MKDIR_P) doc && $(AWK) -f $(srcdir)/lib/rows.awk -f $(srcdir)/doc/manual.awk
 manual_end = $(srcdir)/$@.in >$@.tmp && mv -f $@.tmp $@
-cotdb_tables = $(srcdir)/tools/common/commands.def $(srcdir)/tools/common/exit.def $(srcdir)/lib/reason.def \
-	$(srcdir)/daemon/cib/cib_rules.def $(srcdir)/tools/check/rules.def $(srcdir)/lib/event.def \
-	$(srcdir)/tools/cotdb/health/problems.def
+cotdb_tables = $(srcdir)/tools/common/commands.def $(srcdir)/tools/common/exit.def
 doc/cotdb.8: doc/cotdb.8.in $(manual_awk) $(cotdb_tables)
 	$(AM_V_GEN)$(manual_make) $(cotdb_tables) $(manual_end)
 doc/cotdbd.8: doc/cotdbd.8.in $(manual_awk) daemon/common/options.def

@@ -73,50 +73,15 @@ function options_print(is_flag,    i, name) {
 	}
 }
 
-function rules_print(macro, text_column,    i) {
-	for (i = 1; i <= rows[macro]; i++) {
-		print ".It Li " cell[macro, i, 2] " Pq " tolower(cell[macro, i, 3])
-		print sentence(cell[macro, i, text_column])
-		print ".br\nFix: " plain(cell[macro, i, text_column + 1])
-	}
-}
-
-function problems_print(    i) {
-	for (i = 1; i <= rows["PROBLEM"]; i++) {
-		print ".It Li " cell["PROBLEM", i, 2] " Pq " tolower(cell["PROBLEM", i, 3])
-		print sentence(cell["PROBLEM", i, 4])
-		print ".br\nAffects: " plain(cell["PROBLEM", i, 5]) "."
-		print ".br\nFix: " plain(cell["PROBLEM", i, 6]) (cell["PROBLEM", i, 7] == "" ? "." : ":")
-		if (cell["PROBLEM", i, 7] != "")
-			print ".Dl " cell["PROBLEM", i, 7]
-	}
-}
-
 function items_print(kind,    i) {
 	print ".Bl -tag -width " (kind == "exit codes" ? "3n" : "Ds")
 	if (kind == "options" || kind == "parameters") {
 		options_print(kind == "options")
-	} else if (kind == "refusals") {
-		rules_print("CIB_RULE", 5)
-	} else if (kind == "findings") {
-		rules_print("CHECK_RULE", 4)
-	} else if (kind == "problems") {
-		problems_print()
 	} else if (kind == "common options") {
 		for (i = 1; i <= rows["COMMON"]; i++) {
 			print ".It " flag("COMMON", i) "\n" sentence(cell["COMMON", i, 4])
 			about_print(cell["COMMON", i, 2])
 		}
-	} else if (kind == "reasons") {
-		for (i = 1; i <= rows["REASON"]; i++) {
-			print ".It Li " cell["REASON", i, 2] \
-				(i == 1 ? "" : " Pq " tolower(cell["REASON", i, 3]) ", " cell["REASON", i, 4])
-			print sentence(cell["REASON", i, 5])
-			about_print(cell["REASON", i, 2])
-		}
-	} else if (kind == "events") {
-		for (i = 1; i <= rows["EVENT"]; i++)
-			print ".It Li " cell["EVENT", i, 2] " Pq " cell["EVENT", i, 3] "\n" sentence(cell["EVENT", i, 6])
 	} else if (kind == "keeper reasons") {
 		for (i = 1; i <= rows["REASON"]; i++) {
 			print ".It " cell["REASON", i, 3] " Pq " cell["REASON", i, 2]

@@ -22,12 +22,14 @@ dist_pkgdata_DATA += packaging/monitoring/cotdb-alerts.yml packaging/monitoring/
 pkglibexec_SCRIPTS = packaging/before-removal
 CLEANFILES += packaging/before-removal $(bashcompletion_DATA) $(zshcompletion_DATA)
 
-packaging/bash/cotdb: packaging/bash/cotdb.in lib/rows.awk packaging/commands.awk tools/common/commands.def
+completion_tables = $(srcdir)/tools/common/commands.def $(srcdir)/lib/reason.def $(srcdir)/lib/event.def \
+	$(srcdir)/daemon/cib/cib_rules.def $(srcdir)/tools/check/rules.def $(srcdir)/tools/cotdb/health/problems.def
+packaging/bash/cotdb: packaging/bash/cotdb.in lib/rows.awk packaging/commands.awk $(completion_tables)
 	$(AM_V_GEN)$(MKDIR_P) packaging/bash && $(AWK) -f $(srcdir)/lib/rows.awk -f $(srcdir)/packaging/commands.awk \
-		$(srcdir)/tools/common/commands.def $(srcdir)/packaging/bash/cotdb.in > $@.tmp && mv -f $@.tmp $@
-packaging/zsh/_cotdb: packaging/zsh/_cotdb.in lib/rows.awk packaging/commands.awk tools/common/commands.def
+		$(completion_tables) $(srcdir)/packaging/bash/cotdb.in > $@.tmp && mv -f $@.tmp $@
+packaging/zsh/_cotdb: packaging/zsh/_cotdb.in lib/rows.awk packaging/commands.awk $(completion_tables)
 	$(AM_V_GEN)$(MKDIR_P) packaging/zsh && $(AWK) -f $(srcdir)/lib/rows.awk -f $(srcdir)/packaging/commands.awk \
-		$(srcdir)/tools/common/commands.def $(srcdir)/packaging/zsh/_cotdb.in > $@.tmp && mv -f $@.tmp $@
+		$(completion_tables) $(srcdir)/packaging/zsh/_cotdb.in > $@.tmp && mv -f $@.tmp $@
 packaging/before-removal: packaging/before-removal.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) packaging && sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' \
 		$(srcdir)/packaging/before-removal.in > $@.tmp && chmod 755 $@.tmp && mv -f $@.tmp $@

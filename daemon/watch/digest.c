@@ -19,7 +19,7 @@
 #define GLOBALS_MAX 200
 #define NAME_SIZE   64
 
-/* Each has a '|' on both sides. cotdb(8) names them. */
+/* Each has a '|' on both sides. doc/reference.md names them, under settings-differ. */
 static const char not_compared[] =
     /* Where the settings come from */
     "|include|copy|config file"

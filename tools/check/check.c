@@ -9,6 +9,7 @@
 #include <string.h>
 #include "smbd.h"
 #include "tools/common/clean.h"
+#include "tools/common/help.h"
 #include "failover.h"
 #include "findings.h"
 #include "daemon/cib/cib_corosync.h"
@@ -56,6 +57,8 @@ static void print_text(const struct cib_findings *f, FILE *out)
 			   f->list[i].text, row->name);
 		print_line(out, "    %s", cib_finding_cure(&f->list[i]));
 	}
+	if (count(f, CIB_ERROR) + count(f, CIB_WARNING) > 0)
+		help_hint_print(out, cib_rule_row(f->list[0].rule)->name);
 	fprintf(out, "%zu errors, %zu warnings\n", count(f, CIB_ERROR), count(f, CIB_WARNING));
 }
 

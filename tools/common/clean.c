@@ -3,6 +3,7 @@
 #include "clean.h"
 
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include "lib/utf8.h"
@@ -40,4 +41,21 @@ void print_clean(FILE *out, const char *text)
 	clean(copy);
 	fputs(copy, out);
 	free(copy);
+}
+
+void print_wrapped(FILE *out, const char *lead, int indent, size_t width, const char *text)
+{
+	for (bool is_first = true; *text != '\0'; is_first = false) {
+		size_t len = strcspn(text, "\n");
+
+		if (len > width) {
+			const char *blank = memrchr(text, ' ', width + 1);
+
+			len = blank != NULL && blank > text ? (size_t)(blank - text)
+							    : 1 + strcspn(text + 1, " \n");
+		}
+		print_line(out, "%*s%.*s", is_first ? 0 : indent, is_first ? lead : "", (int)len,
+			   text);
+		text += len + strspn(text + len, " \n");
+	}
 }

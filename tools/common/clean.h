@@ -15,5 +15,8 @@ void clean(char *text);
 void print_clean(FILE *out, const char *text);
 /* One line, with its end */
 void print_line(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The text, broken at newlines and at blanks into pieces of that width. The first follows lead, the others indent
+ * blanks. Prints nothing for an empty text. */
+void print_wrapped(FILE *out, const char *lead, int indent, size_t width, const char *text);
 
 #endif

@@ -5,10 +5,13 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include "clean.h"
 #include "colour.h"
 
-/* Longer than any name of commands.def: a longer word resembles none */
+/* Longer than any name of commands.def or of the reference: a longer word resembles none */
 #define NAME_SIZE 32
+#define NEAR_MAX  6 /* names that are suggested */
+#define UNLIKE	  SIZE_MAX
 
 /* ---- descriptions ---- */
 
@@ -72,7 +75,8 @@ static void commands_print(const char *first_word)
 #define EXIT(id, code, text) printf("  %d  %s\n", code, text);
 #include "exit.def"
 #undef EXIT
-	puts("\nSee cotdb help COMMAND for its options and an example, and cotdb(8) for details.");
+	puts("\nSee cotdb help COMMAND for its options and an example, and cotdb(8) for details.\n"
+	     "cotdb help NAME explains a reason, problem, finding or event, such as no-quorum.");
 }
 
 void help_command_print(const struct command_row *c)
@@ -109,6 +113,19 @@ int help_print(struct tool *t, const struct tool_words *words)
 	return help_unknown_command(t, words);
 }
 
+bool help_has(const char *word)
+{
+	for (size_t i = 0; i < TOOL_COMMANDS; i++)
+		if (strcmp(command_rows[i].name, word) == 0)
+			return true;
+	return is_first_word(word);
+}
+
+void help_hint_print(FILE *out, const char *name)
+{
+	print_line(out, "For an explanation, run: cotdb help %s", name);
+}
+
 /* ---- "did you mean" ---- */
 
 static size_t least_of(size_t a, size_t b)
@@ -137,27 +154,83 @@ static size_t edit_distance(const char *a, const char *b)
 	return d[len_a][len_b];
 }
 
+/* How far the typed text is from the name, or UNLIKE: a third of the letters may be wrong, or the end missing */
+static size_t distance_to(const char *typed, const char *name)
+{
+	size_t len = strlen(typed), distance;
+	char lower[NAME_SIZE];
+
+	if (len >= NAME_SIZE || strlen(name) >= NAME_SIZE)
+		return UNLIKE;
+	for (size_t i = 0; i <= len; i++)
+		lower[i] = (char)tolower((unsigned char)typed[i]);
+	distance = edit_distance(lower, name);
+	if (len >= 3 && strncmp(lower, name, len) == 0)
+		distance = least_of(distance, 1);
+	return distance <= (len + 1) / 3 ? distance : UNLIKE;
+}
+
 /* The best name so far */
 struct guess {
 	const char *name;
 	size_t distance;
 };
 
-/* Takes name if the typed text is like this part of it: a third of the letters may be wrong, or the end missing */
+/* Takes name if the typed text is like this part of it */
 static void guess_try(struct guess *g, const char *typed, const char *part, const char *name)
 {
-	size_t len = strlen(typed), distance;
-	char lower[NAME_SIZE];
+	size_t distance = distance_to(typed, part);
 
-	if (len >= NAME_SIZE || strlen(part) >= NAME_SIZE)
-		return;
-	for (size_t i = 0; i <= len; i++)
-		lower[i] = (char)tolower((unsigned char)typed[i]);
-	distance = edit_distance(lower, part);
-	if (len >= 3 && strncmp(lower, part, len) == 0)
-		distance = least_of(distance, 1);
-	if (distance <= (len + 1) / 3 && (g->name == NULL || distance < g->distance))
+	if (distance != UNLIKE && (g->name == NULL || distance < g->distance))
 		*g = (struct guess){ name, distance };
+}
+
+/* The names that are equally near, and nearer than all others so far */
+struct nearest {
+	const char *name[NEAR_MAX];
+	size_t n, distance;
+};
+
+/* The typed text may also be any part of the name */
+static void nearest_try(struct nearest *best, const char *typed, const char *name)
+{
+	size_t distance = distance_to(typed, name);
+
+	if (strlen(typed) >= 3 && strcasestr(name, typed) != NULL)
+		distance = least_of(distance, 1);
+	if (distance < best->distance)
+		*best = (struct nearest){ .distance = distance };
+	if (distance == UNLIKE || distance > best->distance || best->n == NEAR_MAX)
+		return;
+	for (size_t i = 0; i < best->n; i++)
+		if (strcmp(best->name[i], name) == 0)
+			return;
+	best->name[best->n++] = name;
+}
+
+int help_unknown_name(struct tool *t, const char *word, const char *(*name_at)(size_t i))
+{
+	struct nearest best = { .distance = UNLIKE };
+	char list[NEAR_MAX * (NAME_SIZE + 8)] = "";
+
+	for (size_t i = 0; i < TOOL_COMMANDS; i++)
+		nearest_try(&best, word, command_rows[i].name);
+	for (size_t i = 0; name_at(i) != NULL; i++)
+		nearest_try(&best, word, name_at(i));
+	for (size_t i = 0; i < best.n; i++) {
+		const char *between = i + 1 < best.n ? ", " : " or ";
+		size_t len = strlen(list);
+
+		(void)snprintf(list + len, sizeof(list) - len, "%s'%s'", i > 0 ? between : "",
+			       best.name[i]);
+	}
+	if (best.n > 0)
+		return tool_fail(t, TOOL_EXIT_USAGE, "help: unknown name '%s'; did you mean %s?",
+				 word, list);
+	return tool_fail(t, TOOL_EXIT_USAGE,
+			 "help: unknown name '%s'; see cotdb help for the commands, and "
+			 "reference.md in the documentation for other names",
+			 word);
 }
 
 int help_unknown_command(struct tool *t, const struct tool_words *words)

@@ -75,6 +75,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/output/recovery_text.c tools/cotdb/output/recovery_text.h \
 	tools/cotdb/output/status_text.c tools/cotdb/output/status_text.h \
 	tools/cotdb/output/table.c tools/cotdb/output/table.h \
+	tools/cotdb/reference/notes.def tools/cotdb/reference/reference.c tools/cotdb/reference/reference.h \
 	tools/cotdb/top/hot.c \
 	tools/cotdb/top/job.c tools/cotdb/top/job.h \
 	tools/cotdb/top/locks.c \

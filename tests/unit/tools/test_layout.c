@@ -133,7 +133,7 @@ static void what_a_tool_cannot_take(void **state)
 	}
 }
 
-/* The manual page is made from rules.def by awk, so that table has the values written out */
+/* The reference is made from rules.def by a script, so that table has the values written out */
 static void the_table_of_check_agrees(void **state)
 {
 	static const struct {

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/options.h"
-#include "lib/reason.h"
 
 #define PAGE_SIZE (256U * 1024U)
 
@@ -81,23 +80,6 @@ static void test_options(void **state)
 	free(page);
 }
 
-static void test_reasons(void **state)
-{
-	char *page = page_read("cotdb.8");
-
-	(void)state;
-	free(item_of(page, ".It Li none\n"));
-	for (unsigned int i = 1; i < REASON_COUNT; i++) {
-		const struct reason_row *row = reason_row(i);
-		char line[256];
-
-		(void)snprintf(line, sizeof(line), ".It Li %s Pq %s, %d\n", row->name,
-			       row->cure == REASON_CURE_FINAL ? "final" : "wait", row->ocf);
-		free(item_of(page, line));
-	}
-	free(page);
-}
-
 static void test_commands(void **state)
 {
 	static const char *const lines[] = {
@@ -112,33 +94,6 @@ static void test_commands(void **state)
 	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
 		if (strstr(page, lines[i]) == NULL)
 			fail_msg("the manual has no line%s", lines[i]);
-	free(page);
-}
-
-static void test_findings(void **state)
-{
-	static const struct {
-		const char *line, *cure;
-	} row[] = {
-#define CHECK_RULE(id, name, severity, sentence, cure) { ".It Li " name " Pq ", "\nFix: " cure },
-#define CIB_RULE(id, name, severity, reason, sentence, cure)                                       \
-	CHECK_RULE(id, name, severity, sentence, cure)
-#include "daemon/cib/cib_rules.def"
-#include "tools/check/rules.def"
-#undef CIB_RULE
-#undef CHECK_RULE
-	};
-	char *page = page_read("cotdb.8");
-
-	(void)state;
-	assert_non_null(strstr(page, "\n.Sh FINDINGS\n"));
-	for (size_t i = 0; i < sizeof(row) / sizeof(row[0]); i++) {
-		char *item = item_of(strstr(page, "\n.Sh FINDINGS\n"), row[i].line);
-
-		if (strstr(item, row[i].cure) == NULL)
-			fail_msg("the manual has another fix for%s", row[i].line);
-		free(item);
-	}
 	free(page);
 }
 
@@ -214,8 +169,7 @@ static void test_keeper_reasons(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_options),	       cmocka_unit_test(test_reasons),
-		cmocka_unit_test(test_commands),       cmocka_unit_test(test_findings),
+		cmocka_unit_test(test_options),	       cmocka_unit_test(test_commands),
 		cmocka_unit_test(test_exit_codes),     cmocka_unit_test(test_smb_probe),
 		cmocka_unit_test(test_keeper_reasons),
 	};

@@ -138,6 +138,7 @@ static void test_not_active(void **state)
 	(void)state;
 	assert_non_null(strstr(text, "NOT ACTIVE for 500 ms: the partition has no quorum "
 				     "(no-quorum); its databases are FROZEN.\n"));
+	assert_non_null(strstr(text, "cotdb help no-quorum\n"));
 	free(text);
 }
 

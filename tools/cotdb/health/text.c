@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include "lib/smbd/claim.h"
 #include "tools/common/clean.h"
+#include "tools/common/help.h"
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 
@@ -202,6 +203,10 @@ void health_text(json *report, FILE *out)
 	performance_print(report, out);
 	FOR_EACH_IN (problem, field(report, "problems"))
 		problem_print(problem, out);
+	if (field_count(report, "problems") > 0) {
+		fputc('\n', out);
+		help_hint_print(out, field_text(field_at(report, "problems", 0), "name", "NAME"));
+	}
 	if (field_count(report, "unknown") + field_count(report, "not_tested") > 0)
 		fputc('\n', out);
 	FOR_EACH_IN (unknown, field(report, "unknown"))

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "tools/common/clean.h"
+#include "tools/common/help.h"
 #include "tools/common/text_list.h"
 #include "lib/status/field.h"
 #include "lib/shell_word.h"
@@ -529,6 +530,17 @@ void status_text_databases(struct json_object *status, FILE *out, const char *in
 			indent, all - told);
 }
 
+/* Of the engine's status or the supervisor's */
+static void print_hint(struct json_object *status, FILE *out)
+{
+	const char *reason = field_text(status, "reason", "none");
+
+	if (strcmp(reason, "none") == 0)
+		return;
+	fputc('\n', out);
+	help_hint_print(out, reason);
+}
+
 void status_text(struct json_object *status, FILE *out)
 {
 	print_headline(status, out);
@@ -542,6 +554,7 @@ void status_text(struct json_object *status, FILE *out)
 	print_gates(status, out);
 	fputc('\n', out);
 	status_text_nodes(status, out, "");
+	print_hint(status, out);
 }
 
 void status_text_supervisor(struct json_object *answer, const char *why, FILE *out)
@@ -572,4 +585,5 @@ void status_text_supervisor(struct json_object *answer, const char *why, FILE *o
 	table_addf(&t, "supervisor %s, engine %s", field_text(answer, "pid", "?"),
 		   field_text(answer, "engine_pid", "?"));
 	table_print(&t, out, "");
+	print_hint(answer, out);
 }
