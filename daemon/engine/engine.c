@@ -424,7 +424,7 @@ static bool engine_start(struct engine *e)
 	rc = addresses_open(e);
 	if (rc != 0) {
 		engine_reason_of(e, rc, REASON_ENGINE_RESTARTING,
-				 "cannot set up the list of public addresses");
+				 "cannot set up the list of service addresses");
 		goto out;
 	}
 	rc = helpers_start(e);

@@ -98,7 +98,7 @@ void addresses_tell(struct pacemaker *p)
 		return;
 	is_movable = g_new0(bool, cib->n_primitives + 1);
 	if (cib_movable(cib, is_movable) != 0) {
-		log_error("out of memory for the list of public addresses; keeping the old list");
+		log_error("out of memory for the list of service addresses; keeping the old list");
 		g_free(is_movable);
 		return;
 	}
@@ -109,7 +109,7 @@ void addresses_tell(struct pacemaker *p)
 	writer_u32(&number, write_addresses(&w, cib, is_movable, wrong));
 	write_nics(&w, &p->topology, is_movable);
 	if (wrong->len > 0 && g_strcmp0(wrong->str, a->wrong) != 0)
-		log_warning("ignoring public addresses in the CIB that are invalid or too many: "
+		log_warning("ignoring service addresses in the CIB that are invalid or too many: "
 			    "%s; their clients reconnect late after a move",
 			    wrong->str);
 	g_free(a->wrong);

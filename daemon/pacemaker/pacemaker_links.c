@@ -66,7 +66,7 @@ static void run_ended(struct pacemaker *p, int status)
 {
 	if (status != 0)
 		log_warning("cannot set the node attribute for a link, by which Pacemaker places a "
-			    "public address; retrying | error=%s",
+			    "service address; retrying | error=%s",
 			    program_failure(status));
 	links_settle(p);
 }

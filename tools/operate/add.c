@@ -74,7 +74,7 @@ static int addresses_check(struct operation *o, struct public_addresses *all)
 			    "tied to smbd; choose a free address",
 			    a->text, p->id);
 		if (p != NULL)
-			say(o, "%s is a public address already, with the resource %s.", a->text,
+			say(o, "%s is a service address already, with the resource %s.", a->text,
 			    p->id);
 		else if (public_address_place(
 			     a, given != NULL ? given : neighbour_follow(&o->look, a), error))

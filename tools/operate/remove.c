@@ -209,7 +209,7 @@ static int steps_add(struct operation *o, const struct public_addresses *all, js
 		if (!is_found)
 			return tool_fail(
 			    o->t, TOOL_EXIT_FAILED,
-			    "%s is not a public address of Pacemaker; see cotdb addresses",
+			    "%s is not a service address of Pacemaker; see cotdb addresses",
 			    a->text);
 	}
 	return 0;
@@ -240,7 +240,7 @@ static int ties_judge(struct operation *o, xmlDoc *after)
 					 p->id);
 	}
 	if (code == 0 && !has_any)
-		say(o, "No public address will be left, so clients cannot fail over.");
+		say(o, "No service address will be left, so clients cannot fail over.");
 	cib_free(cib);
 	free(is_tied);
 	return code;

@@ -35,7 +35,7 @@ def address_choose(job: Job) -> dict | None:
             return next(one for one in movable
                         if ipaddress.ip_address(one["address"]) == ipaddress.ip_address(job.address))
         except (StopIteration, ValueError):
-            raise Error(f"verify: Pacemaker has no public address '{job.address}'; see cotdb addresses",
+            raise Error(f"verify: Pacemaker has no service address '{job.address}'; see cotdb addresses",
                         EXIT_USAGE) from None
     own = next((node["pnn"] for node in job.status["nodes"] if node["is_self"]), None)
     return min(movable, default=None, key=lambda one: ((one["node"] or {}).get("pnn") == own, one["connections"]))

@@ -127,7 +127,7 @@ def failover_test(job: Job, account: Account, outcomes: dict[Share, Outcome], no
     if findings.verdict() == FAILED:
         reason, fix = "other tests have failed", "Repair that first."
     elif address is None:
-        reason, fix = "Pacemaker has no public address", "Add one; see doc/configure.md."
+        reason, fix = "Pacemaker has no service address", "Add one; see doc/configure.md."
     elif share is None or not staying:
         reason, fix = "this user can write to none of these shares", "Name another share or user."
     else:

@@ -79,7 +79,7 @@ static void address_left(struct engine *e, const struct book_address *a)
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(&a->ip, text);
-	log_notice("public address removed from this node | address=%s resource=%s", text,
+	log_notice("service address removed from this node | address=%s resource=%s", text,
 		   resource_of(a));
 	connections_address_left(e, &a->ip);
 	clients_tell_address(e, CTDB_SRVID_RELEASE_IP, &a->ip);
@@ -90,7 +90,7 @@ static void address_came(struct engine *e, const struct book_address *a)
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(&a->ip, text);
-	log_notice("public address added to this node | address=%s interface=%s resource=%s", text,
+	log_notice("service address added to this node | address=%s interface=%s resource=%s", text,
 		   interface_of(&e->addresses->book, CLAIM_HAS, a), resource_of(a));
 	connections_address_came(e, &a->ip, a->here);
 	clients_tell_address(e, CTDB_SRVID_TAKE_IP, &a->ip);
@@ -116,9 +116,9 @@ static void address_moved(const struct engine *e, struct book_address *a)
 	if (a->pnn != CORE_UNKNOWN_PNN)
 		address_journal(e, a, text);
 	if (a->pnn == CORE_UNKNOWN_PNN)
-		log_info("public address is on no node | address=%s", text);
+		log_info("service address is on no node | address=%s", text);
 	else if (a->pnn != e->pnn)
-		log_info("public address is now on another node | address=%s node=%s", text,
+		log_info("service address is now on another node | address=%s node=%s", text,
 			 engine_node(e, a->pnn).text);
 }
 
@@ -192,12 +192,12 @@ static void bar_log(const struct address_book *b, struct book_address *a)
 	a->link.was_barred = a->link.is_barred;
 	ctdb_address_text(&a->ip, text);
 	if (a->link.is_barred)
-		log_warning("link down: this node cannot host a public address | address=%s "
+		log_warning("link down: this node cannot host a service address | address=%s "
 			    "interface=%s resource=%s",
 			    text, interface_of(b, CLAIM_NO_LINK, a), resource_of(a));
 	else
 		log_notice(
-		    "link up: this node can host a public address again | address=%s resource=%s",
+		    "link up: this node can host a service address again | address=%s resource=%s",
 		    text, resource_of(a));
 }
 
@@ -217,13 +217,13 @@ static void serving_settle(struct engine *e, const uint32_t *others, size_t coun
 		return;
 	(void)book_node_fault(&b->own, why);
 	if (had_given_up) {
-		log_notice("this node takes public addresses again");
-		journal_add(&event, "%s takes public addresses again", e->node_name);
+		log_notice("this node takes service addresses again");
+		journal_add(&event, "%s takes service addresses again", e->node_name);
 		return;
 	}
 	event.kind = EVENT_NODE_NOT_SERVING;
-	log_warning("giving up the public addresses, because only other nodes can serve: %s", why);
-	journal_add(&event, "%s gives up its public addresses: %s", e->node_name, why);
+	log_warning("giving up the service addresses, because only other nodes can serve: %s", why);
+	journal_add(&event, "%s gives up its service addresses: %s", e->node_name, why);
 }
 
 static void links_settle(struct engine *e)
@@ -371,7 +371,7 @@ static void rival_second(const struct engine *e, struct book_address *a)
 		a->rival_seconds = 0;
 	else if (++a->rival_seconds == RIVAL_SECONDS) {
 		ctdb_address_text(&a->ip, text);
-		log_warning("duplicate public address: two nodes have it; assuming the node that "
+		log_warning("duplicate service address: two nodes have it; assuming the node that "
 			    "got it last; remove it where Pacemaker has not started it | "
 			    "address=%s node=%s other=%s",
 			    text, engine_node(e, a->pnn).text, engine_node(e, a->rival).text);
@@ -423,8 +423,9 @@ void addresses_from_cib(struct engine *e, const struct cib_address *list, size_t
 	s->cib = copy;
 	s->cibs = n;
 	if (list_renew(s) != 0)
-		log_error("out of memory for the list of public addresses; clients of new ones may "
-			  "reconnect late after a move");
+		log_error(
+		    "out of memory for the list of service addresses; clients of new ones may "
+		    "reconnect late after a move");
 	addresses_settle(e);
 }
 
@@ -448,8 +449,9 @@ void addresses_option_changed(struct engine *e)
 {
 	e->addresses->options = 0;
 	if (option_read(e->addresses, e->options->text[OPTION_service_addresses]) != 0)
-		log_error("out of memory for the list of public addresses; clients of new ones may "
-			  "reconnect late after a move");
+		log_error(
+		    "out of memory for the list of service addresses; clients of new ones may "
+		    "reconnect late after a move");
 	addresses_settle(e);
 }
 
@@ -469,7 +471,7 @@ int addresses_open(struct engine *e)
 	if (rc != 0)
 		log_error(
 		    "cannot watch this node's addresses: clients are not made to reconnect when a "
-		    "public address moves, until cotdb is restarted on this node | error=%s",
+		    "service address moves, until cotdb is restarted on this node | error=%s",
 		    strerror(-rc));
 	return 0;
 }

@@ -109,7 +109,7 @@ struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct 
 	if (x == NULL) {
 		if (!t->is_full)
 			log_warning("connection table full: further SMB clients are served, but "
-				    "get no tickle ACK when their public address moves, and "
+				    "get no tickle ACK when their service address moves, and "
 				    "reconnect later | connections=%zu limit=%u",
 				    t->n, CONN_MAX);
 		t->is_full = true;

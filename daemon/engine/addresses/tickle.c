@@ -127,7 +127,7 @@ static int tickle_socket(struct tickle *t, const struct ctdb_address *ip, const 
 	socklen_t len = address_of(&from, ip, interface);
 
 	if (fd >= 0 && bind(fd, (struct sockaddr *)&from, len) < 0)
-		log_info("cannot send from a new public address yet | error=%s", strerror(errno));
+		log_info("cannot send from a new service address yet | error=%s", strerror(errno));
 	return fd;
 }
 
@@ -145,7 +145,7 @@ static void packet_send(int fd, int index, uint16_t protocol, const uint8_t to[P
 
 	memcpy(ll.sll_addr, to, PACKET_MAC);
 	if (sendto(fd, p, len, MSG_DONTWAIT, (struct sockaddr *)&ll, sizeof(ll)) < 0)
-		log_debug("cannot announce a public address | error=%s", strerror(errno));
+		log_debug("cannot announce a service address | error=%s", strerror(errno));
 }
 
 /* Its place in the network: nothing on an interface that has no ARP, as lo; and nothing on InfiniBand, whose ARP has
@@ -325,9 +325,10 @@ void tickle_begin(struct tickle *t, const struct ctdb_address *ip, const char *i
 	LIST_INSERT_HEAD(&t->jobs, job, link);
 	ctdb_address_text(ip, text);
 	if (n > 0)
-		log_notice("sending tickle ACKs, so that the clients of a public address reconnect "
-			   "to this node | address=%s clients=%zu",
-			   text, n);
+		log_notice(
+		    "sending tickle ACKs, so that the clients of a service address reconnect "
+		    "to this node | address=%s clients=%zu",
+		    text, n);
 	/* the first turn is now: each millisecond counts */
 	if (loop_timer_add(t->engine->loop, (uint64_t)job_turn(job), job, job_go_on, &job->timer) !=
 	    0)

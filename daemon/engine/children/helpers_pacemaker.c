@@ -285,7 +285,7 @@ static int pacemaker_addresses(struct engine *e, struct cursor *c)
 		return 1;
 	list = calloc((size_t)n + 1, sizeof(*list));
 	if (list == NULL) {
-		log_error("out of memory for the list of public addresses; keeping the old list");
+		log_error("out of memory for the list of service addresses; keeping the old list");
 		return 0;
 	}
 	for (uint32_t i = 0; i < n && !failed; i++)

@@ -37,7 +37,7 @@ def check_wrong_addresses(c):
                              ("192.0.2.1/24", "outside every subnet"), ("10.77.0.203/16", "does not match"),
                              ("10.77.0.203 --interface none", "no interface")):
         assert words in refusal(c, 1, "addresses add " + arguments)
-    assert "not a public address" in refusal(c, 1, "addresses remove --yes 10.77.0.201 10.77.0.1")
+    assert "not a service address" in refusal(c, 1, "addresses remove --yes 10.77.0.201 10.77.0.1")
     assert "add --yes" in refusal(c, 1, "addresses remove 10.77.0.201")
     assert cotdb(c, 1, "addresses add --dry-run fd78::a")["addresses"][0]["prefix"] == 64
 

@@ -72,7 +72,7 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 	struct table t;
 
 	if (n == 0) {
-		print_line(out, "There are no public addresses: Pacemaker's configuration ties "
+		print_line(out, "There are no service addresses: Pacemaker's configuration ties "
 				"none to smbd, and service_addresses lists none.");
 		return;
 	}

@@ -146,7 +146,7 @@ bool node_has_fault(const struct node *n)
 	return !field_bool(n->serving, "socket.is_there", true);
 }
 
-/* Without public addresses, clients use the nodes' own */
+/* Without service addresses, clients use the nodes' own */
 static bool node_is_in_use(const struct judge *j, const struct node *n)
 {
 	FOR_EACH_IN (address, field(j->inside, "addresses"))
@@ -199,7 +199,7 @@ static void given_up_judge(struct judge *j, const struct node *n)
 		if (field_number(node, "pnn", UINT64_MAX) == n->pnn &&
 		    field_bool(node, "has_fault", false))
 			problem_addf(j, PROBLEM_NODE_UNFIT, (struct instance){ .node = n->name },
-				     "it has given up its public addresses: %s",
+				     "it has given up its service addresses: %s",
 				     field_text(node, "why", "?"));
 }
 
