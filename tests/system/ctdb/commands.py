@@ -65,7 +65,7 @@ ALL_ROWS = [
     Row("statistics", ["statistics", "statistics -Y"], "prints counters"),
     Row("statisticsreset", ["statisticsreset"], "sets the counters to 0"),
     Row("stats", ["stats"], "prints the counters of the last intervals"),
-    Row("ip", ["ip", "ip -v", "ip -Y", "ip all"], "prints the addresses that move with smbd, and which node has them",
+    Row("ip", ["ip", "ip -v", "ip -Y", "ip all"], "prints the service addresses, and which node has them",
         {"starting: ip -v": NOT_HERE}),
     Row("ipinfo", [f"ipinfo {MOVES}", f"ipinfo {ADDRESS}"], "prints which node has an address, and on which interface",
         {"starting": NOT_HERE}),

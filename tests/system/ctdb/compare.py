@@ -140,10 +140,9 @@ def listed(tries):
 
 HEAD = f"""# The ctdb command on cotdb
 
-Debian's `ctdb` works with cotdb unchanged. The test `ctdb/answers` runs its subcommands on ctdbd and on cotdb, with
-Samba 4.17, 4.22 and 4.25, and `ctdb/subcommands` checks this page. In these runs, exit code and standard
-output are the same except for what the third column says. Every subcommand is tried in each of the states below, except
-in the state away, which has only these:
+Samba's `ctdb` command works on cotdb. With Samba 4.17, 4.22 and 4.25, its exit code and standard output are the same as
+with ctdbd, except for what the third column says. That holds in each of the states below, but in the state away only
+for these commands:
 {listed(commands.AWAY)}.
 
 `ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
@@ -153,8 +152,8 @@ A command that waits for a frozen or starting node is not refused. It fails with
 and `cotdb status` says why the node is not serving. A node that starts without quorum attaches databases on its own
 after 3 s, so that persistent ones can be read there, as on a frozen node.
 
-`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`. The tests provide that file, but cotdb does not write it, and
-without it both fail with exit code 1. `ctdb status` prints the nodes' addresses anyway.
+`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which cotdb does not write. Without it both fail with exit code 1;
+use `ctdb status` instead.
 
 `shutdown` gets no answer from the daemon. If it is refused, the daemon kills it with SIGTERM. With `-n` and another
 node it exits with 0 even then; without `ctdb_moves=true`, the reason is reported on that node.
