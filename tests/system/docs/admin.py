@@ -168,12 +168,31 @@ def change_example(c, host, name):
     text = base.read(path)
     dlm = re.search(r"^(?:primitive|pcs -f \S+ resource create) p_dlm .*?[^\\]\n", text, re.M | re.S).group()
     policy = re.search(r"^.*property .*no-quorum-policy=freeze\n| \\\n +no-quorum-policy=freeze", text, re.M).group()
-    for old, new in ((policy, ""), (dlm, ""), ("g_fs p_dlm p_fs", "g_fs p_fs"), NETWORK,
+    for old, new in ((policy, ""), (dlm, ""), ("g_fs p_dlm p_fs", "g_fs p_fs"),
                      ("device=/dev/shared/files directory=/clusterfs fstype=gfs2",
                       f"device={smbd.STORE} directory=/clusterfs fstype=none options=bind")):
         expect(old in text, f"the example has {old.splitlines()[0]}")
         text = text.replace(old, new)
-    base.write(path, text)
+    base.write(path, text.replace(*NETWORK))
+
+
+def set_up(c, host, arguments):
+    """No node has an sshd, so setup prints a command for the others. Its question is answered by --yes."""
+    k, command = HOSTS.index(host) + 1, f"cotdb setup {arguments} --yes"
+    told = c.run(k, command, timeout=400).stderr
+    there = re.search(r"Run this there:\n +(.*)", told)
+    expect(there, "it says what to run on the other nodes" + f"\n{told}" * (not there))
+    for other in {*range(1, c.n + 1)} - {k}:
+        c.sh(other, there[1] + " --yes", 120)
+    told = c.sh(k, command, 400)
+    say(told)
+    expect("cotdb health: ok" in told.lower(), "then it ends with a healthy cluster")
+
+
+def verified(c, host, user, options):
+    """The password is in a file, and the question is answered by --yes."""
+    login = f"printf 'username = {user}\\npassword = {PASSWORD}\\n' >/run/login"
+    say(c.sh(HOSTS.index(host) + 1, f"{login}; cotdb verify -A /run/login {options} --yes", 400))
 
 
 def password_typed(c, host, user):
@@ -195,7 +214,9 @@ STAND_INS = [
     (r"systemctl enable --now corosync pacemaker", switch_on),
     (r"scp (.+) (\w+):(\S+)", copy),
     (r"editor " + COROSYNC_CONF, edit),
-    (r"editor (cotdb.(?:crm|pcs))", change_example),
+    (r"editor ((?:cotdb|mount).(?:crm|pcs))", change_example),
+    (r"cotdb setup (.*)", set_up),
+    (r"cotdb verify -U (\w+) (--failover)", verified),
     (r"smbpasswd -a (\w+)", password_typed),
     (r"smbclient -U (\w+) //([0-9.]+)/share -c (\w+)", client_outside),
 ]
