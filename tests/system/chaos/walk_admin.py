@@ -68,7 +68,7 @@ class Admin(Faults):
         return self.parameter("is-managed=false", daemon.CLONE, "--meta")
 
     def do_reload(self, s):
-        """A parameter that needs no restart, as doc/configure.md has it"""
+        """A parameter that needs no restart, as doc/operations.md has it"""
         def undo():
             self.configure(FORGET_PROBES)
             take_back()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """outages.py: failures of a cluster on GlusterFS or CephFS while users work. Each leaves the cluster whole, so that the
-next can follow. Prints the figures of doc/filesystems.md."""
+next can follow. Prints the figures of doc/performance.md."""
 import json
 import time
 

@@ -41,7 +41,7 @@ def after_deaths(lab: Lab) -> None:
 
 
 def after_power_loss(lab: Lab) -> int:
-    """Prints the times for doc/filesystems.md. Returns the old holder, which stays off."""
+    """Prints the times for doc/performance.md. Returns the old holder, which stays off."""
     old = lab.wait_holder()
     new, = lab.others(old)
     lab.settle()
