@@ -17,6 +17,7 @@ from debian_root import ENV, DebianRoot, outside                                
 RELEASE = "trixie"
 HOSTS = "fs1", "fs2", "fs3"
 SIZE = "2G"
+TOOLS = "/usr/local/lib/lab"
 # They would only take time, sbd_remote 90 s until it fails; the consoles' gettys would hang up on the journal
 MASKED = """getty.target logd.service apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer
     e2scrub_reap.service fstrim.timer logrotate.timer systemd-tmpfiles-clean.timer ldconfig.service
@@ -26,7 +27,7 @@ MASKED = """getty.target logd.service apt-daily.timer apt-daily-upgrade.timer dp
 # only the folder /srv/packages, where the installed builds of Samba are, too.
 PREPARE = f"""
 cp -r /tmp/lab/guest/systemd/. /
-install -D /tmp/lab/guest/server.py /usr/local/lib/lab/server.py
+install -D -t {TOOLS} /tmp/lab/guest/server.py /tmp/lab/guest/terminal.py /tmp/lab/guest/cibadmin
 install /tmp/lab/fence_sandbox /usr/sbin
 cp -a /tmp/lab/modules/. /usr/lib/modules
 # systemd needs seconds for a reload there, half of them for generators, and makes two more for each script of SysV

@@ -5,7 +5,9 @@
         with lab.planned("a reboot", 2):
             lab.type(2, "reboot")
 
-Nothing stands in for a command but `editor`. The hosts have the pages' names and, but for the network, their addresses.
+With crmsh `cotdb setup` makes the file server, and with pcs it is made by hand.
+Nothing stands in for a command but `editor`, and guest/cibadmin, which lengthens the time-outs of setup's resources.
+The hosts have the pages' names and, but for the network, their addresses.
 """
 import contextlib
 import re
@@ -31,6 +33,7 @@ SYSTEM = ["root=/dev/ubdc", "rw", "init=/sbin/init", "TERM=dumb", "systemd.show_
           "cgroup_disable=cpu", "initcall_blacklist=harddog_miscdev_init"]
 INSTALL = page.sections("doc/install.md")
 USER, PASSWORD, UID = "alice", "secret", 5010
+SAMBA_UNITS = ["smbd", "nmbd", "winbind", "ctdb"]
 SLOW = 600                          # seconds for what takes these machines one to three minutes
 ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 # What the pages leave to the reader. A resource agent needs seconds in these machines, and the example's monitors would
@@ -39,11 +42,17 @@ ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 PATIENT = ("hang_timeout=100s peer_timeout=100s state_timeout=150s retire_timeout=30s revoke_timeout=100s "
            "drain_timeout=100s stop_timeout=50s")
 FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
+             ".11-13/": ".11-12/",
+             "projects": smbd.SHARE,
+             "cotdb setup": f"PATIENT='{PATIENT}' PATH={server_disk.TOOLS}:$PATH cotdb setup --timeout={SLOW}",
+             "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",
+             "cotdb wait-serving": f"cotdb wait-serving --timeout={SLOW}",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
              "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' -e s/=eth0/=vec0/ "
                         f"-e 's/recovery_lock=/{PATIENT} &/' "
                         r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
+AT_TERMINAL = {"cotdb setup": ["yes"], "cotdb verify": [PASSWORD, "yes"]}      # these ask only there
 # In the journal: of Pacemaker, of cotdb, of systemd. pacemaker-based forks a "disk-writer" for the CIB, and that
 # child can outlive the unit.
 TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Unexpected result|"
@@ -72,7 +81,9 @@ class Client:
 
 
 class Servers(Lab):
-    has_pcs = False     # or crmsh
+    """What does not depend on the admin's tools"""
+    cluster_block: int      # of "A new cluster"
+    unused: list[str]       # units
 
     def __init__(self, folder: str, n: int, filesystems: list[str]) -> None:
         super().__init__(folder, n, filesystems)
@@ -81,8 +92,7 @@ class Servers(Lab):
     def machines_make(self) -> machines.Machines:
         image = server_disk.image_make(self.folder)
         disks = {k: machines.disk_with(image, server_disk.own_files(k)) for k in self.numbers}
-        unused = [] if self.has_pcs else ["systemd.mask=pcsd.service", "systemd.mask=pcsd-ruby.service"]
-        return machines.Machines(self.folder, disks, SYSTEM + unused)
+        return machines.Machines(self.folder, disks, SYSTEM + [f"systemd.mask={u}.service" for u in self.unused])
 
     def journal(self, k: int) -> str:
         """Of all boots, from the console: that costs the machine nothing, and it may be off."""
@@ -94,6 +104,9 @@ class Servers(Lab):
         for words, meant in FILLED_IN.items():
             command = command.replace(words, meant)
         answers = "".join(f"yes {answer} | " for asks, answer in ANSWERS.items() if re.match(asks, command))
+        for asks, lines in AT_TERMINAL.items():
+            if asks in command:
+                command = shlex.join(["python3", "-ESB", server_disk.TOOLS + "/terminal.py", command, *lines])
         return self.sh(k, f"exec 2>&1; cd /root; {answers}{command}", 2 * SLOW)
 
     def type_block(self, lines: list[str]) -> None:
@@ -103,19 +116,16 @@ class Servers(Lab):
     # ---- doc/install.md --------------------------------------------------------------------------
 
     def install(self, k: int) -> None:
-        """From the first boot to what "First configuration" says of every node."""
+        """From the first boot to a node with the packages and a user."""
         self.power_on(k)
         self.wait(f"{HOSTS[k - 1]} has booted", lambda: "Startup finished" in self.journal(k), SLOW, 1)
         expect_equal(self.sh(k, "cat /proc/1/comm"), "systemd\n", "with systemd as process 1")
         self.type(k, "apt install --reinstall /srv/packages/cotdb_*.deb /srv/packages/libcotdb1_*.deb")
         self.type(k, f"useradd -u {UID} {USER}")
-        (disable,), smb_conf, *_ = page.blocks(INSTALL["First configuration"])
-        self.type(k, disable)
-        self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
 
     def cluster_make(self) -> None:
-        with_crmsh, with_pcs, filesystem = page.blocks(INSTALL["A new cluster"])
-        self.type_block(with_pcs if self.has_pcs else with_crmsh)
+        *with_tools, filesystem = page.blocks(INSTALL["A new cluster"])
+        self.type_block(with_tools[self.cluster_block])
         for k in 1, 2:
             expect("2Node" in self.sh(k, "corosync-quorumtool -s"), "either node alone would have quorum")
         self.type_block(filesystem)
@@ -125,13 +135,8 @@ class Servers(Lab):
         expect_equal(self.sh(k, "cotdb check"), "0 errors, 0 warnings\n", "cotdb check has no complaint")
 
     def configure(self) -> None:
-        for block in page.blocks(INSTALL["First configuration"])[2:]:
-            for line in block:
-                command, _, comment = map(str.strip, line.partition("  #"))
-                if self.has_pcs:
-                    command = comment.partition("with pcs: ")[2] or command.replace("cotdb.crm", "cotdb.pcs")
-                self.type(2, command)
-        at_once(self.checked, (1, 2))
+        """From the cluster to a file server that has the user"""
+        raise NotImplementedError
 
     def start(self) -> None:
         """Two nodes, and clients that work on both. A third one is installed while its processor is idle."""
@@ -161,30 +166,81 @@ class Servers(Lab):
     def failures_listed(self, k: int) -> list[dict[str, str]]:
         return [f.attrib for f in ElementTree.fromstring(self.sh(k, "crm_mon -1 --output-as=xml")).iter("failure")]
 
+    def journal_ends(self) -> dict[int, int]:
+        return {k: len(self.journal(k)) for k in self.numbers}
+
+    def expect_untroubled(self, marks: dict[int, int], asked: int) -> None:
+        """Since these ends of the journals: crm_mon forgets a failure after its failure-timeout."""
+        lines = [line for k, mark in marks.items() for line in self.journal(k)[mark:].splitlines()]
+        expect_equal([line for line in lines if TROUBLE.search(line)], [], "nobody was fenced, and nothing has failed")
+        expect_equal(self.failures_listed(asked), [], "Pacemaker lists no failure")
+
     @contextlib.contextmanager
     def planned(self, what: str, *leaving: int) -> Iterator[None]:
         """A step that only the clients of these nodes may notice, and after which all nodes serve."""
         say("== " + what)
         staying = [k for k in self.clients if k and k not in leaving]
-        marks = {k: len(self.journal(k)) for k in self.numbers}
+        marks = self.journal_ends()
         drawn = {k: len(client.numbers()) for k, client in self.clients.items()}
         before = [(self.clients[k].losses(), self.status(k)["node"]["boot_id"]) for k in staying]
         yield
         self.serves()
         self.settle(staying[0])
-        lines = [line for k, mark in marks.items() for line in self.journal(k)[mark:].splitlines()]
-        expect_equal([line for line in lines if TROUBLE.search(line)], [], "nobody was fenced, and nothing has failed")
-        expect_equal(self.failures_listed(staying[0]), [], "Pacemaker lists no failure")
+        self.expect_untroubled(marks, staying[0])
         expect_equal([(self.clients[k].losses(), self.status(k)["node"]["boot_id"]) for k in staying], before,
                      f"engines and connections have lasted on {[HOSTS[k - 1] for k in staying]}")
         numbers = [n for k, client in self.clients.items() for n in client.numbers()[drawn.get(k, 0):]]
         expect(len(numbers) == len(set(numbers)), f"each of {len(numbers)} numbers was drawn once")
 
 
+class WithCrmsh(Servers):
+    cluster_block, unused = 0, ["pcsd", "pcsd-ruby"]
+
+    def mount(self) -> None:
+        """The example's part for the filesystem"""
+        example = self.sh(1, "cat /usr/share/doc/cotdb/examples/cotdb.crm").replace("\\\n", "")
+        statements = re.findall(r"^\w+ (?:p_dlm|p_fs|g_fs|c_fs) .*", example, re.M)
+        self.sh(1, "printf '%s\\n' " + shlex.join(statements) + " >/root/fs.crm")
+        for command in "editor fs.crm", "crm configure load update fs.crm", "crm_resource --wait":
+            self.type(1, command)
+
+    def samba_units(self, k: int) -> list[str]:
+        """Those that systemd runs, or would start at a boot"""
+        states = self.sh(k, "systemctl show -p ActiveState -p UnitFileState " + " ".join(SAMBA_UNITS)).split("\n\n")
+        return [unit for unit, state in zip(SAMBA_UNITS, states, strict=True)
+                if re.search("=(active|activating|enabled)$", state, re.M)]
+
+    def configure(self) -> None:
+        setup, user_add, verify = page.blocks(INSTALL["Set up a file server"])[0]
+        self.mount()
+        marks = self.journal_ends()
+        expect_equal(at_once(self.samba_units, (1, 2)), [SAMBA_UNITS] * 2, "Debian has enabled Samba's services")
+        expect("cotdb health: ok" in self.type(1, setup), "setup ends with a healthy cluster")
+        expect_equal(at_once(self.samba_units, (1, 2)), [[], []], "systemd leaves Samba to Pacemaker on both nodes")
+        self.type(1, user_add)
+        # Without a name it would list the shares. But samba-dcerpcd ends if it has no client after its first 10 s
+        # (rpc_host_shutdown(), source3/rpc_server/rpc_host.c), and its workers can take longer to start here.
+        told = self.type(1, f"{verify} {smbd.SHARE}")
+        expect(" has moved from " in told, "verify moves an address")
+        expect_equal(re.findall(r"\b([A-Z]+): ", told), ["OK"], "and passes without a finding")
+        at_once(self.checked, (1, 2))
+        self.expect_untroubled(marks, 1)
+
+
 class WithPcs(Servers):
-    has_pcs = True
+    cluster_block, unused = 1, ["winbind"]
 
     def install(self, k: int) -> None:
         super().install(k)
+        (disable,), smb_conf, *_ = page.blocks(INSTALL["First configuration"])
+        self.type(k, disable)
+        self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
         # One request of `pcs cluster setup` has systemd reload its units several times, for seconds each
         self.sh(k, "echo default_request_timeout = 600 >>/usr/lib/python3/dist-packages/pcs/settings.py")
+
+    def configure(self) -> None:
+        for block in page.blocks(INSTALL["First configuration"])[2:]:
+            for line in block:
+                command, _, comment = map(str.strip, line.partition("  #"))
+                self.type(2, comment.partition("with pcs: ")[2] or command.replace("cotdb.crm", "cotdb.pcs"))
+        at_once(self.checked, (1, 2))
