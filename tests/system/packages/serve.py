@@ -4,6 +4,7 @@
 with them. A node's databases are left in FOLDER."""
 import os
 import re
+import shlex
 import shutil
 import sys
 
@@ -15,10 +16,22 @@ from harness import expect, expect_equal                                        
 NODES = 1, 2, 3
 
 
-def follow(c, k, told):
-    """What a package says to type is typed."""
-    expect(told, "the package says what to type")
-    c.sh(k, re.search("^cotdb:   (.*)", told, re.M).group(1), timeout=120)
+def offered(told):
+    """The commands that a package says to type"""
+    return re.findall("^cotdb:   (.*)", told, re.M)
+
+
+def follow(c, k, command):
+    c.sh(k, f"echo yes | script -qec {shlex.quote(command)} /dev/null", timeout=600)
+
+
+def restarted_by(c, k, command):
+    """The nodes that have a new daemon after it"""
+    before = {node: c.daemon(node)["engine_pid"] for node in NODES}
+    follow(c, k, command)
+    for node in NODES:
+        expect_equal(c.smbclient(node, "ls from1").returncode, 0, f"node{node} serves as soon as `{command}` has ended")
+    return tuple(node for node in NODES if c.daemon(node)["engine_pid"] != before[node])
 
 
 with Samba(len(NODES)) as c:
@@ -29,15 +42,14 @@ with Samba(len(NODES)) as c:
                 "*cotdb*) cmp $f $(readlink $f) && dpkg -S $(readlink $f) || exit 1 ;; esac; done")
         expect_equal(c.sh(k, "dpkg --verify cotdb libcotdb1"), "", f"what runs on node{k} is the package's")
 
-    daemon = c.daemon(2)
-    follow(c, 2, c.run(2, "/var/lib/dpkg/info/cotdb.postinst configure 0.1.0").stderr)
-    c.wait_active(2)
-    expect(c.daemon(2)["engine_pid"] != daemon["engine_pid"], "after an upgrade it brings the new daemon")
+    for_one, for_all = offered(c.run(2, "/var/lib/dpkg/info/cotdb.postinst configure 0.1.0").stderr)
+    expect_equal(restarted_by(c, 2, for_one), (2,), "after an upgrade one command brings the new daemon to this node")
+    expect_equal(restarted_by(c, 2, for_all), NODES, "and the other to all")
 
     done = c.run(2, "dpkg --remove cotdb")
     expect(done.returncode and "running on this node" in done.stderr, "the package is not removed while cotdb runs")
     expect_equal(c.smbclient(2, "ls from2").returncode, 0, "and the node serves on")
-    follow(c, 2, done.stderr)
+    follow(c, 2, *offered(done.stderr))
     expect_equal(c.run(2, "readlink /proc/[0-9]*/exe | grep cotdb").stdout, "", "then nothing of cotdb runs")
     c.sh(2, "/var/lib/dpkg/info/cotdb.prerm remove")
     shutil.copytree(f"{base.SANDBOX}/nodes/node1/var/lib/cotdb", sys.argv[1])
