@@ -62,6 +62,8 @@ Requires:       resource-agents
 Recommends:     ctdb
 Recommends:     logrotate
 Recommends:     samba
+# for cotdb setup
+Recommends:     openssh-clients
 # for cotdb verify
 %if 0%{?suse_version}
 Recommends:     samba-python3

@@ -65,7 +65,7 @@ static void write_negotiate(struct writer *w)
 	uint8_t random[GUID_SIZE + SALT_SIZE] = { 0 };
 	size_t begin = w->len;
 
-	(void)getrandom(random, sizeof(random), GRND_NONBLOCK); /* zeroes do as well */
+	(void)!getrandom(random, sizeof(random), GRND_NONBLOCK); /* zeroes do as well */
 	writer_u16(w, NEGOTIATE_SIZE);
 	writer_u16(w, DIALECTS);
 	writer_u16(w, SIGNING_ENABLED);
