@@ -196,14 +196,6 @@ class Servers(Lab):
 class WithCrmsh(Servers):
     cluster_block, unused = 0, ["pcsd", "pcsd-ruby"]
 
-    def mount(self) -> None:
-        """The example's part for the filesystem"""
-        example = self.sh(1, "cat /usr/share/doc/cotdb/examples/cotdb.crm").replace("\\\n", "")
-        statements = re.findall(r"^\w+ (?:p_dlm|p_fs|g_fs|c_fs) .*", example, re.M)
-        self.sh(1, "printf '%s\\n' " + shlex.join(statements) + " >/root/fs.crm")
-        for command in "editor fs.crm", "crm configure load update fs.crm", "crm_resource --wait":
-            self.type(1, command)
-
     def samba_units(self, k: int) -> list[str]:
         """Those that systemd runs, or would start at a boot"""
         states = self.sh(k, "systemctl show -p ActiveState -p UnitFileState " + " ".join(SAMBA_UNITS)).split("\n\n")
@@ -212,7 +204,8 @@ class WithCrmsh(Servers):
 
     def configure(self) -> None:
         setup, user_add, verify = page.blocks(INSTALL["Set up a file server"])[0]
-        self.mount()
+        for command in page.blocks(INSTALL["Mount the filesystem"])[0]:
+            self.type(1, command)
         marks = self.journal_ends()
         expect_equal(at_once(self.samba_units, (1, 2)), [SAMBA_UNITS] * 2, "Debian has enabled Samba's services")
         expect("cotdb health: ok" in self.type(1, setup), "setup ends with a healthy cluster")
