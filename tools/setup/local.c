@@ -48,14 +48,16 @@ const char *local_old_conf(void)
 	return local_is_prepared() ? BEFORE : SMB_CONF_PATH;
 }
 
+/* `smbd -b` ends with the modules that are built in. Before those it names vfs_fileid_init in any case. */
 static bool has_fileid(void)
 {
 	static const char key[] = "MODULESDIR: ";
 	char *build = command_output(WORDS("smbd", "-b")), *file;
 	const char *folder = build != NULL ? strstr(build, key) : NULL;
+	const char *builtin = build != NULL ? strstr(build, "Builtin modules:") : NULL;
 	bool is_there = true;
 
-	if (folder != NULL && strstr(build, " vfs_fileid") == NULL) { /* not built in */
+	if (folder != NULL && (builtin == NULL || strstr(builtin, " vfs_fileid") == NULL)) {
 		folder += strlen(key);
 		file = text_format("%.*s/vfs/fileid.so", (int)strcspn(folder, "\n"), folder);
 		is_there = access(file, F_OK) == 0;

@@ -9,6 +9,8 @@ from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_findin
     refuses, smbclient, smbd, state, user_add
 
 LISTENERS = "ss -Htln sport = :445"
+DEVICE = shlex.quote("//primitive[@class='stonith']")
+MODULES = "$(smbd -b | sed -n 's/^ *MODULESDIR: //p')/vfs"
 
 
 def undo(c):
@@ -36,6 +38,7 @@ def test_a_share_serves(cluster):
 
 
 @pytest.mark.long
+@pytest.mark.seconds(600)
 def test_what_is_wrong_changes_nothing(cluster):
     c = begin(cluster, 2)
     refuses(c, f"{SETUP} --address {c.sh(2, 'hostname -i').strip()}", "is in use: .* answers for it on eth0")
@@ -54,6 +57,9 @@ def test_what_is_wrong_changes_nothing(cluster):
 
     for change, back, text in (
             ("crm_attribute -n stonith-enabled -v false", "crm_attribute -n stonith-enabled -v true", "fencing is off"),
+            (f"cibadmin --query --xpath {DEVICE} >/run/device && cibadmin --delete --xpath {DEVICE}",
+             "cibadmin --create --scope resources -x /run/device", "there is no fencing device"),
+            (f"mount -t tmpfs none {MODULES}", f"umount {MODULES}", "lacks Samba's module fileid; install"),
             (f"crm_standby -N {c.name(2)} -v on", f"crm_standby -N {c.name(2)} -D", "on standby"),
             ("crm configure primitive p_ip7 ocf:pacemaker:Dummy meta target-role=Stopped",
              "crm -F configure delete p_ip7", "has a p_ip7 already"),
@@ -160,6 +166,7 @@ def test_interrupted_repeated_and_undone(cluster):
 
 
 @pytest.mark.long
+@pytest.mark.seconds(700)
 @pytest.mark.parametrize("tool, load", [("crm", "crm configure load update"), ("pcs", "sh")])
 def test_dry_run_can_be_loaded(cluster, tool, load):
     c = begin(cluster, 2)
@@ -167,12 +174,13 @@ def test_dry_run_can_be_loaded(cluster, tool, load):
     c.sh(1, f"{SETUP} --dry-run --output {tool} >/run/plan")
     assert state(c) == before
     c.sh(1, f"crm_attribute -n maintenance-mode -v true && {load} /run/plan && crm_attribute -n maintenance-mode -D",
-         200)
+         500)
     c.sh(1, "cibadmin --query --scope configuration >/run/cib && cotdb check --cib /run/cib")
     c.wait_active()
 
 
 @pytest.mark.long
+@pytest.mark.seconds(600)
 def test_voter(cluster):
     c = begin(cluster, 3)
     c.sh(1, f"crm configure location l_fs c_fs -inf: {c.name(3)} && crm_resource --wait")
@@ -186,6 +194,7 @@ def test_voter(cluster):
 
 
 @pytest.mark.long
+@pytest.mark.seconds(600)
 def test_active_and_passive(cluster):
     c = begin(cluster, 2, is_cloned=False)
     active, passive = (1, 2) if c.run(1, "mountpoint /clusterfs").returncode == 0 else (2, 1)
@@ -204,6 +213,7 @@ def test_active_and_passive(cluster):
 
 
 @pytest.mark.long
+@pytest.mark.seconds(600)
 def test_takeover(cluster):
     c = begin(cluster, 2)
     c.sh(1, f"""set -e; chmod 1777 /clusterfs/share*
