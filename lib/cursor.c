@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cursor.c: checked reading and writing of little endian bytes; see cursor.h */
+/* cursor.c: checked reading and writing of bytes; see cursor.h */
 #include "cursor.h"
 
-#if __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__
-#error "the client protocol has the host's byte order: only little endian hosts are supported"
-#endif
+#include <endian.h>
 
 /* Where the next len bytes are, or NULL when fewer are left (and then for ever) */
 static const uint8_t *cursor_take(struct cursor *c, size_t len)
@@ -51,6 +49,27 @@ int cursor_u32(struct cursor *c, uint32_t *v)
 int cursor_u64(struct cursor *c, uint64_t *v)
 {
 	return cursor_number(c, v, sizeof(*v));
+}
+
+int cursor_le16(struct cursor *c, uint16_t *v)
+{
+	(void)cursor_u16(c, v);
+	*v = le16toh(*v);
+	return c->failed;
+}
+
+int cursor_le32(struct cursor *c, uint32_t *v)
+{
+	(void)cursor_u32(c, v);
+	*v = le32toh(*v);
+	return c->failed;
+}
+
+int cursor_le64(struct cursor *c, uint64_t *v)
+{
+	(void)cursor_u64(c, v);
+	*v = le64toh(*v);
+	return c->failed;
 }
 
 int cursor_bytes(struct cursor *c, size_t len, struct slice *v)
@@ -161,6 +180,21 @@ void writer_u32(struct writer *w, uint32_t v)
 void writer_u64(struct writer *w, uint64_t v)
 {
 	writer_bytes(w, &v, sizeof(v));
+}
+
+void writer_le16(struct writer *w, uint16_t v)
+{
+	writer_u16(w, htole16(v));
+}
+
+void writer_le32(struct writer *w, uint32_t v)
+{
+	writer_u32(w, htole32(v));
+}
+
+void writer_le64(struct writer *w, uint64_t v)
+{
+	writer_u64(w, htole64(v));
 }
 
 void writer_block(struct writer *w, const void *p, size_t len)

@@ -4,9 +4,9 @@
  *
  * A cursor reads forward through a buffer that it borrows; every call checks that enough is left
  * and returns 0, or 1 when it is not (so that calls chain with ||). After a failure nothing more
- * is read: every later call fails too. Integers are little endian: the client protocol has the
- * host's byte order, and every host that Samba's clustering runs on is little endian (checked at
- * compile time in cursor.c); the packets between nodes are little endian by definition.
+ * is read: every later call fails too. Integers have the host's byte order, as in the client
+ * protocol and the records' headers, so all nodes of a cluster must have the same. The functions
+ * with "le" are for what is little endian everywhere: SMB, and most of Samba's records.
  *
  * A writer appends to a buffer of fixed size that it borrows; what does not fit sets failed and
  * is dropped whole.
@@ -31,6 +31,9 @@ int cursor_u8(struct cursor *c, uint8_t *v);
 int cursor_u16(struct cursor *c, uint16_t *v);
 int cursor_u32(struct cursor *c, uint32_t *v);
 int cursor_u64(struct cursor *c, uint64_t *v);
+int cursor_le16(struct cursor *c, uint16_t *v);
+int cursor_le32(struct cursor *c, uint32_t *v);
+int cursor_le64(struct cursor *c, uint64_t *v);
 /* Lends len bytes of the cursor's buffer */
 int cursor_bytes(struct cursor *c, size_t len, struct slice *v);
 int cursor_skip(struct cursor *c, size_t len);
@@ -56,6 +59,9 @@ void writer_u8(struct writer *w, uint8_t v);
 void writer_u16(struct writer *w, uint16_t v);
 void writer_u32(struct writer *w, uint32_t v);
 void writer_u64(struct writer *w, uint64_t v);
+void writer_le16(struct writer *w, uint16_t v);
+void writer_le32(struct writer *w, uint32_t v);
+void writer_le64(struct writer *w, uint64_t v);
 void writer_bytes(struct writer *w, const void *p, size_t len);
 void writer_zero(struct writer *w, size_t len);
 /* u32 length, then the bytes: what cursor_block and cursor_text read */

@@ -7,6 +7,8 @@
  */
 #include "jenkins.h"
 
+#include <endian.h>
+
 static inline uint32_t rotate(uint32_t x, unsigned int n)
 {
 	return x << n | x >> (32 - n);
@@ -16,8 +18,8 @@ static inline uint32_t word(const uint8_t *p)
 {
 	uint32_t v;
 
-	memcpy(&v, p, sizeof(v)); /* little endian hosts only, see cursor.c */
-	return v;
+	memcpy(&v, p, sizeof(v));
+	return le32toh(v); /* as libtdb's hashlittle() */
 }
 
 uint32_t jenkins_hash(struct slice key)

@@ -3,7 +3,7 @@
  * protocol.h: the numbers of CTDB's client protocol, as Samba and the ctdb command speak it on the
  * daemon's Unix socket. Facts of the protocol only; what cotdb does with them is elsewhere.
  *
- * Integers have the host's byte order (little endian, see cursor.h). A packet is its header and
+ * Integers have the host's byte order (see cursor.h). A packet is its header and
  * what the operation needs (codec.h); a control carries a payload of its own (payload.h).
  */
 #ifndef COTDB_PROTOCOL_H

@@ -9,7 +9,8 @@
  *   u32 n, n x server_id          shared holders
  *   data
  *
- * A server_id is u64 pid, u32 task, u32 vnn, u64 unique_id (server_id_get(), lib/util/server_id.c).
+ * A server_id is u64 pid, u32 task, u32 vnn, u64 unique_id (server_id_get(), lib/util/server_id.c). All numbers are
+ * little endian.
  *
  * In locking.tdb the data are a u32 length and a share_mode_data in NDR, then the opens (locking_tdb_data_parse(),
  * source3/locking/share_mode_lock.c). The fixed part of that structure differs between versions. But NDR puts its strings
@@ -32,8 +33,8 @@ bool samba_holder_next(struct cursor *shared, struct samba_process *p)
 	uint64_t pid;
 
 	*p = (struct samba_process){ 0 };
-	if (cursor_u64(shared, &pid) || cursor_skip(shared, 4) || cursor_u32(shared, &p->pnn) ||
-	    cursor_u64(shared, &p->unique_id) || pid > INT32_MAX)
+	if (cursor_le64(shared, &pid) || cursor_skip(shared, 4) || cursor_le32(shared, &p->pnn) ||
+	    cursor_le64(shared, &p->unique_id) || pid > INT32_MAX)
 		return false;
 	p->pid = (int32_t)pid;
 	return true;
@@ -41,7 +42,7 @@ bool samba_holder_next(struct cursor *shared, struct samba_process *p)
 
 bool samba_waiter_next(struct cursor *waiters, struct samba_process *p)
 {
-	return samba_holder_next(waiters, p) && !cursor_u64(waiters, &p->instance);
+	return samba_holder_next(waiters, p) && !cursor_le64(waiters, &p->instance);
 }
 
 static int list_read(struct cursor *in, size_t element_bytes, struct cursor *list)
@@ -49,7 +50,7 @@ static int list_read(struct cursor *in, size_t element_bytes, struct cursor *lis
 	struct slice bytes;
 	uint32_t n;
 
-	if (cursor_u32(in, &n) || n > in->left / element_bytes ||
+	if (cursor_le32(in, &n) || n > in->left / element_bytes ||
 	    cursor_bytes(in, n * element_bytes, &bytes))
 		return 1;
 	*list = cursor_of(bytes.p, bytes.len);
@@ -67,7 +68,7 @@ int samba_lock_parse(uint32_t flags, struct slice record, struct samba_lock *loc
 		return -EBADMSG;
 	if (in.left == 0) /* only waiters */
 		return 0;
-	if (!samba_holder_next(&in, &lock->exclusive) || cursor_u64(&in, &lock->epoch) ||
+	if (!samba_holder_next(&in, &lock->exclusive) || cursor_le64(&in, &lock->epoch) ||
 	    cursor_skip(&in, 8) || list_read(&in, SERVER_ID_BYTES, &lock->shared) ||
 	    cursor_bytes(&in, in.left, &lock->data))
 		return -EBADMSG;
@@ -80,7 +81,7 @@ static const char *ndr_string(struct cursor *in)
 	uint32_t size, offset, again;
 	struct slice text;
 
-	if (cursor_u32(in, &size) || cursor_u32(in, &offset) || cursor_u32(in, &again) ||
+	if (cursor_le32(in, &size) || cursor_le32(in, &offset) || cursor_le32(in, &again) ||
 	    size == 0 || offset != 0 || again != size || cursor_bytes(in, size, &text) ||
 	    memchr(text.p, '\0', size) != text.p + size - 1)
 		return NULL;
@@ -109,7 +110,7 @@ int samba_file_parse(struct slice data, struct samba_file *file)
 	struct cursor in = cursor_of(data.p, data.len);
 	uint32_t len;
 
-	if (cursor_u32(&in, &len))
+	if (cursor_le32(&in, &len))
 		return -EBADMSG;
 	return samba_file_search(slice_of(in.p, len < in.left ? len : in.left), FIXED_BYTES_MAX,
 				 file);
@@ -126,7 +127,7 @@ bool samba_transaction_key(struct slice key, uint32_t *db_id)
 	return sscanf(text, "transaction_db_0x%8" SCNx32, db_id) == 1;
 }
 
-/* struct file_id: devid, inode, extid (source3/librpc/idl/file_id.idl) */
+/* struct file_id: devid, inode, extid (source3/librpc/idl/file_id.idl), as it is in memory */
 uint64_t samba_file_inode(struct slice key)
 {
 	struct cursor in = cursor_of(key.p, key.len);

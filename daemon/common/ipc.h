@@ -11,7 +11,7 @@
  *        └─ cotdb-tdb-worker (a fixed pool)       fd 3: SOCK_SEQPACKET to the engine
  *
  * Each packet is a u32 type and the fields listed here, written with struct writer and read with
- * struct cursor: u32/u64 little endian, text and bytes as u32 length and bytes. At most
+ * struct cursor: u32/u64 in the host's order, text and bytes as u32 length and bytes. At most
  * IPC_MAX bytes. A process whose channel ends exits at once. The engine is the leader of a process
  * group of its own, in which its helpers stay; children get SIGKILL when their parent dies
  * (PR_SET_PDEATHSIG), all other descriptors are closed on exec.

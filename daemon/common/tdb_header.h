@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* tdb_header.h: the start of a TDB file, version 1, little endian as all that cotdb runs on. With
+/* tdb_header.h: the start of a TDB file, version 1, in the host's byte order. With
  * mutexes they come behind it, and behind them the header once more, with all else: the mutex of
  * the all-record lock, a short with that lock's kind, and one mutex for the list of free records
  * and for each hash chain; filled up to a page (libtdb's common/mutex.c). */

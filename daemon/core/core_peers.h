@@ -13,7 +13,7 @@ int core_peer_up(struct core *c, struct pnn pnn, uint64_t boot_id, uint64_t peer
 void core_peer_down(struct core *c, struct pnn pnn);
 uint64_t core_peer_received(const struct core *c, struct pnn pnn);
 
-/* Packets begin with their own length: u32 little endian, header included */
+/* Packets begin with their own length: a u32, header included */
 #define CORE_PACKET_HEADER 32
 #define CORE_MAX_PACKET	   (CORE_MAX_RECORD + CORE_MAX_KEY + 4096U)
 enum { CORE_TAKEN = 0, CORE_HOLD = 1 };

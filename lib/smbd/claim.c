@@ -36,8 +36,8 @@ int smbd_claim_parse(struct slice record, struct smbd_claim *c)
 	*c = (struct smbd_claim){ .version = "" };
 	if (record.len == 0)
 		return 0;
-	if (cursor_u32(&in, &n) || cursor_skip(&in, (size_t)n * WATCHER) ||
-	    cursor_skip(&in, SERVER_ID + EPOCHS) || cursor_u32(&in, &n) ||
+	if (cursor_le32(&in, &n) || cursor_skip(&in, (size_t)n * WATCHER) ||
+	    cursor_skip(&in, SERVER_ID + EPOCHS) || cursor_le32(&in, &n) ||
 	    cursor_bytes(&in, (size_t)n * SERVER_ID, &c->holders) ||
 	    cursor_bytes(&in, in.left, &version) || (version.len > 0 && !is_version(version)))
 		return -EBADMSG;
@@ -50,8 +50,8 @@ bool smbd_claim_next(struct cursor *holders, struct smbd_holder *h)
 {
 	uint64_t pid;
 
-	if (cursor_u64(holders, &pid) || cursor_skip(holders, 4) || cursor_u32(holders, &h->pnn) ||
-	    cursor_u64(holders, &h->unique_id))
+	if (cursor_le64(holders, &pid) || cursor_skip(holders, 4) ||
+	    cursor_le32(holders, &h->pnn) || cursor_le64(holders, &h->unique_id))
 		return false;
 	h->pid = (int32_t)pid;
 	return true;

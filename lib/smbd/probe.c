@@ -51,12 +51,12 @@ const struct smb_probe_row smb_probe_table[SMB_PROBE_RESULTS] = {
 
 static void write_header(struct writer *w)
 {
-	writer_u32(w, SMB2_PROTOCOL_ID);
-	writer_u16(w, SMB2_HEADER_SIZE);
-	writer_u16(w, 0); /* credit charge */
-	writer_u32(w, 0); /* status */
-	writer_u16(w, SMB2_COMMAND_NEGOTIATE);
-	writer_u16(w, 1); /* credits asked for */
+	writer_le32(w, SMB2_PROTOCOL_ID);
+	writer_le16(w, SMB2_HEADER_SIZE);
+	writer_le16(w, 0); /* credit charge */
+	writer_le32(w, 0); /* status */
+	writer_le16(w, SMB2_COMMAND_NEGOTIATE);
+	writer_le16(w, 1); /* credits asked for */
 	writer_zero(w, SMB2_HEADER_SIZE - 16);
 }
 
@@ -66,34 +66,34 @@ static void write_negotiate(struct writer *w)
 	size_t begin = w->len;
 
 	(void)!getrandom(random, sizeof(random), GRND_NONBLOCK); /* zeroes do as well */
-	writer_u16(w, NEGOTIATE_SIZE);
-	writer_u16(w, DIALECTS);
-	writer_u16(w, SIGNING_ENABLED);
-	writer_u16(w, 0);
-	writer_u32(w, 0); /* capabilities */
+	writer_le16(w, NEGOTIATE_SIZE);
+	writer_le16(w, DIALECTS);
+	writer_le16(w, SIGNING_ENABLED);
+	writer_le16(w, 0);
+	writer_le32(w, 0); /* capabilities */
 	writer_bytes(w, random, GUID_SIZE);
-	writer_u32(w, CONTEXTS_OFFSET);
-	writer_u16(w, 2); /* contexts */
-	writer_u16(w, 0);
+	writer_le32(w, CONTEXTS_OFFSET);
+	writer_le16(w, 2); /* contexts */
+	writer_le16(w, 0);
 	for (size_t i = 0; i < DIALECTS; i++)
-		writer_u16(w, dialects[i]);
+		writer_le16(w, dialects[i]);
 	writer_zero(w, CONTEXTS_OFFSET - SMB2_HEADER_SIZE - (w->len - begin));
 
-	writer_u16(w, CONTEXT_PREAUTH);
-	writer_u16(w, 6 + SALT_SIZE);
-	writer_u32(w, 0);
-	writer_u16(w, 1); /* hashes */
-	writer_u16(w, SALT_SIZE);
-	writer_u16(w, HASH_SHA512);
+	writer_le16(w, CONTEXT_PREAUTH);
+	writer_le16(w, 6 + SALT_SIZE);
+	writer_le32(w, 0);
+	writer_le16(w, 1); /* hashes */
+	writer_le16(w, SALT_SIZE);
+	writer_le16(w, HASH_SHA512);
 	writer_bytes(w, random + GUID_SIZE, SALT_SIZE);
 	writer_zero(w, 2); /* to a multiple of 8 */
 
-	writer_u16(w, CONTEXT_ENCRYPTION);
-	writer_u16(w, 6);
-	writer_u32(w, 0);
-	writer_u16(w, 2); /* ciphers */
-	writer_u16(w, CIPHER_AES128_GCM);
-	writer_u16(w, CIPHER_AES128_CCM);
+	writer_le16(w, CONTEXT_ENCRYPTION);
+	writer_le16(w, 6);
+	writer_le32(w, 0);
+	writer_le16(w, 2); /* ciphers */
+	writer_le16(w, CIPHER_AES128_GCM);
+	writer_le16(w, CIPHER_AES128_CCM);
 }
 
 size_t smb_probe_request(uint8_t *p, size_t size)
@@ -122,10 +122,10 @@ static int read_negotiate(struct cursor *c, size_t len, uint16_t *dialect)
 {
 	uint16_t size, mode, contexts, offset, token_len;
 
-	return cursor_u16(c, &size) || size != NEGOTIATE_ANSWER_SIZE || cursor_u16(c, &mode) ||
-	       cursor_u16(c, dialect) || cursor_u16(c, &contexts) ||
+	return cursor_le16(c, &size) || size != NEGOTIATE_ANSWER_SIZE || cursor_le16(c, &mode) ||
+	       cursor_le16(c, dialect) || cursor_le16(c, &contexts) ||
 	       cursor_skip(c, GUID_SIZE + 16 + 16) || /* capabilities and sizes; times */
-	       cursor_u16(c, &offset) || cursor_u16(c, &token_len) || cursor_skip(c, 4) ||
+	       cursor_le16(c, &offset) || cursor_le16(c, &token_len) || cursor_skip(c, 4) ||
 	       (token_len > 0 && (size_t)offset + token_len > len) ||
 	       !dialect_was_offered(*dialect);
 }
@@ -137,10 +137,10 @@ void smb_probe_answer(struct slice answer, struct smb_probe *p)
 	uint16_t size, command;
 
 	*p = (struct smb_probe){ .result = SMB_PROBE_NOT_SMB2 };
-	if (cursor_u32(&c, &id) || id != SMB2_PROTOCOL_ID || cursor_u16(&c, &size) ||
-	    size != SMB2_HEADER_SIZE || cursor_skip(&c, 2) || cursor_u32(&c, &p->status) ||
-	    cursor_u16(&c, &command) || command != SMB2_COMMAND_NEGOTIATE || cursor_skip(&c, 2) ||
-	    cursor_u32(&c, &flags) || (flags & SMB2_FLAG_ANSWER) == 0 ||
+	if (cursor_le32(&c, &id) || id != SMB2_PROTOCOL_ID || cursor_le16(&c, &size) ||
+	    size != SMB2_HEADER_SIZE || cursor_skip(&c, 2) || cursor_le32(&c, &p->status) ||
+	    cursor_le16(&c, &command) || command != SMB2_COMMAND_NEGOTIATE || cursor_skip(&c, 2) ||
+	    cursor_le32(&c, &flags) || (flags & SMB2_FLAG_ANSWER) == 0 ||
 	    cursor_skip(&c, SMB2_HEADER_SIZE - 20))
 		return;
 	if (p->status != 0)

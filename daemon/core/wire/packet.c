@@ -4,7 +4,7 @@
  *
  *   u32 length   u8 type   3 x 0   u32 generation   u32 0   u64 seq   u64 ack
  *
- * and the fields listed in packet.def. Little endian. A packet that belongs to no generation has 0 there.
+ * and the fields listed in packet.def. A packet that belongs to no generation has 0 there.
  */
 #include <errno.h>
 #include "wire.h"

@@ -3,7 +3,7 @@
  * transport_crypt.h: what an encrypted connection carries behind the handshake. Bytes and keys only,
  * no sockets.
  *
- * Each direction is a stream of frames: a u32 length (of the whole frame, little endian) and the
+ * Each direction is a stream of frames: a u32 length (of the whole frame) and the
  * ciphertext with its tag. The nonce is the frame's number, so a frame that is changed, left out,
  * repeated or exchanged is noticed. Where a frame ends means nothing for packets: one holds all
  * that was waiting, or a part of what is large.

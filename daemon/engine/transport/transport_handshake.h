@@ -11,7 +11,7 @@
  *
  * PROOF is an HMAC-SHA256 over the prover's role and both HELLOs, with a key made of the keys that
  * both engines sent to the group. RECEIVED is the number of the last packet that this side has of
- * the pair's session. All integers little endian; each frame begins with its length.
+ * the pair's session. Integers have the host's byte order; each frame begins with its length.
  *
  * From version 2 on a HELLO has a flag for whether its sender wants the connection encrypted, and
  * its nonce is a public key (X25519) that is used once. If one of the two wants it, all behind each

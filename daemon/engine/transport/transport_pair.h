@@ -4,7 +4,7 @@
  * peer (whether this or TCP is used) is transport_cpg.c's.
  *
  * Each pair has a group of its own, whose other member is all that a message is for. Messages, all
- * integers little endian:
+ * integers in the host's byte order:
  *
  *   HELLO  u32 1, u32 version, u64 boot id, u64 boot id of the receiver, u64 link, u64 answers,
  *          u64 received

@@ -16,8 +16,11 @@
 #include "lib/codec.h"
 #include "lib/payload.h"
 #include "tests/fuzz/decode_all.h"
+#include "tests/unit/host_order.h"
+#include "tests/unit/not_run.h"
 
 #define MAX_VECTORS 400
+#define RECORDED    "its packets were recorded on a little-endian machine"
 
 struct vector {
 	char command[128];
@@ -52,6 +55,8 @@ static int vectors_load(void **state)
 	FILE *f;
 
 	(void)state;
+	if (IS_BIG_ENDIAN)
+		return 0;
 	snprintf(path, sizeof(path), "%s/tests/unit/golden/vectors.txt", srcdir ? srcdir : ".");
 	f = fopen(path, "r");
 	if (f == NULL) {
@@ -134,6 +139,8 @@ static void packets_come_back(void **state)
 	static uint8_t buf[16384];
 
 	(void)state;
+	if (IS_BIG_ENDIAN)
+		not_run(RECORDED);
 	for (size_t i = 0; i < vectors_n; i++) {
 		const struct vector *v = &vectors[i];
 		struct writer w = writer_of(buf, sizeof(buf)), small;
@@ -180,6 +187,8 @@ static void payloads_are_of_their_layouts(void **state)
 	size_t controls = 0, layouts = 0;
 
 	(void)state;
+	if (IS_BIG_ENDIAN)
+		not_run(RECORDED);
 	for (size_t i = 0; i < vectors_n; i++) {
 		const struct vector *v = &vectors[i];
 		const struct control_row *row = control_row(v->opcode);
@@ -223,6 +232,8 @@ static struct slice payload_cleared(enum payload_layout layout, struct slice pay
 static void payloads_come_back(void **state)
 {
 	(void)state;
+	if (IS_BIG_ENDIAN)
+		not_run(RECORDED);
 	for (size_t i = 0; i < vectors_n; i++) {
 		const struct vector *v = &vectors[i];
 		const struct control_row *row = control_row(v->opcode);
@@ -256,6 +267,8 @@ static void damaged_packets_are_harmless(void **state)
 	uint32_t x = 20261122;
 
 	(void)state;
+	if (IS_BIG_ENDIAN)
+		not_run(RECORDED);
 	for (size_t round = 0; round < 300; round++) {
 		for (size_t i = 0; i < vectors_n; i++) {
 			const struct vector *v = &vectors[i];
@@ -281,7 +294,8 @@ static void damaged_packets_are_harmless(void **state)
 
 static void framing(void **state)
 {
-	const uint8_t zero[8] = { 0 }, short_one[8] = { 31 }, huge[8] = { 0xFF, 0xFF, 0xFF, 0xFF };
+	const uint8_t zero[8] = { 0 }, short_one[8] = HOST_U32("\37"),
+		      huge[8] = { 0xFF, 0xFF, 0xFF, 0xFF };
 	struct slice packet;
 
 	(void)state;

@@ -54,6 +54,7 @@ static void every_structure_has_its_size(void **state)
 #include "lib/payload.def"
 }
 #include "lib/payload_undef.h"
+#include "tests/unit/host_order.h"
 
 static struct slice done(const struct writer *w)
 {
@@ -72,7 +73,7 @@ static void addresses(void **state)
 	(void)state;
 	assert_int_equal(ctdb_address_parse(&a, "192.0.2.7", 4379), 0);
 	ctdb_address_encode(&w, &a);
-	assert_memory_equal(buf, "\2\0\x11\x1b\xc0\0\2\7\0\0\0\0", 12);
+	assert_memory_equal(buf, HOST_U16("\2") "\x11\x1b\xc0\0\2\7\0\0\0\0", 12);
 	memset(buf + 8, 0xAA, 20); /* the rubbish that Samba leaves there */
 	assert_int_equal(ctdb_address_decode(&c, &b), 0);
 	assert_true(ctdb_address_equal(&a, &b));
@@ -90,7 +91,7 @@ static void addresses(void **state)
 static void texts(void **state)
 {
 	char name[8];
-	struct cursor c = cursor_of("\5\0\0\0Vacu\0", 9);
+	struct cursor c = cursor_of(HOST_U32("\5") "Vacu\0", 9);
 
 	(void)state;
 	assert_non_null(ctdb_text_decode(slice_of("a.tdb", 6)));
@@ -99,10 +100,10 @@ static void texts(void **state)
 	assert_null(ctdb_text_decode(slice_of("", 0)));
 	assert_int_equal(ctdb_name_decode(&c, name, sizeof(name)), 0);
 	assert_string_equal(name, "Vacu");
-	c = cursor_of("\4\0\0\0Vacu", 8); /* without its NUL */
+	c = cursor_of(HOST_U32("\4") "Vacu", 8); /* without its NUL */
 	assert_int_equal(ctdb_name_decode(&c, name, sizeof(name)), 0);
 	assert_string_equal(name, "Vacu");
-	c = cursor_of("\x8\0\0\0VacuumXX", 12); /* no room for the NUL */
+	c = cursor_of(HOST_U32("\10") "VacuumXX", 12); /* no room for the NUL */
 	assert_int_equal(ctdb_name_decode(&c, name, sizeof(name)), -EBADMSG);
 }
 

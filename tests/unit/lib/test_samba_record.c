@@ -12,18 +12,19 @@ static uint8_t buffer[1024];
 
 static void process_write(struct writer *w, uint32_t pid)
 {
-	writer_u64(w, pid);
-	writer_u32(w, 0);
-	writer_u32(w, pid % 10);
-	writer_u64(w, pid * 1000ULL);
+	writer_le64(w, pid);
+	writer_le32(w, 0);
+	writer_le32(w, pid % 10);
+	writer_le64(w, pid * 1000ULL);
 }
 
 static void string_write(struct writer *w, const char *text)
 {
 	writer_zero(w, (4 - w->len % 4) % 4);
-	writer_u32(w, (uint32_t)strlen(text) + 1);
-	writer_u32(w, 0);
-	writer_block(w, text, strlen(text) + 1);
+	writer_le32(w, (uint32_t)strlen(text) + 1);
+	writer_le32(w, 0);
+	writer_le32(w, (uint32_t)strlen(text) + 1);
+	writer_bytes(w, text, strlen(text) + 1);
 }
 
 /* One waiter, one exclusive and one shared holder. fixed_bytes: of share_mode_data, which differ between versions */
@@ -35,15 +36,16 @@ static struct slice record_of(size_t fixed_bytes, const char *directory)
 	writer_zero(&data, fixed_bytes);
 	string_write(&data, directory);
 	string_write(&data, "a/b.txt");
-	writer_u32(&w, 1);
+	writer_le32(&w, 1);
 	process_write(&w, 301);
-	writer_u64(&w, 7);
+	writer_le64(&w, 7);
 	process_write(&w, 402);
-	writer_u64(&w, 8);
-	writer_u64(&w, 9);
-	writer_u32(&w, 1);
+	writer_le64(&w, 8);
+	writer_le64(&w, 9);
+	writer_le32(&w, 1);
 	process_write(&w, 503);
-	writer_block(&w, ndr, data.len);
+	writer_le32(&w, (uint32_t)data.len);
+	writer_bytes(&w, ndr, data.len);
 	return slice_of(buffer, w.len);
 }
 

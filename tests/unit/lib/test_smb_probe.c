@@ -71,19 +71,19 @@ static void request_can_be_read(void **state)
 	assert_int_equal(smb_probe_request(p, sizeof(p) - 1), 0);
 	assert_int_equal(smb_probe_request(p, sizeof(p)), sizeof(p));
 	c = cursor_of(p + 4, sizeof(p) - 4);
-	assert_false(cursor_u32(&c, &id) || cursor_skip(&c, 60) || cursor_u16(&c, &size) ||
-		     cursor_u16(&c, &count) || cursor_skip(&c, 24) || cursor_u32(&c, &contexts) ||
+	assert_false(cursor_le32(&c, &id) || cursor_skip(&c, 60) || cursor_le16(&c, &size) ||
+		     cursor_le16(&c, &count) || cursor_skip(&c, 24) || cursor_le32(&c, &contexts) ||
 		     cursor_skip(&c, 4));
 	assert_int_equal(id, 0x424D53FE);
 	assert_int_equal(size, 36);
 	assert_int_equal(count, 5);
 	for (size_t i = 0; i < count; i++)
-		assert_false(cursor_u16(&c, &dialect));
+		assert_false(cursor_le16(&c, &dialect));
 	assert_int_equal(dialect, 0x0311);
 	c = cursor_of(p + 4, sizeof(p) - 4);
 	assert_false(cursor_skip(&c, contexts));
 	for (uint16_t expected = 1; expected <= 2; expected++) {
-		assert_false(cursor_u16(&c, &type) || cursor_u16(&c, &len) ||
+		assert_false(cursor_le16(&c, &type) || cursor_le16(&c, &len) ||
 			     cursor_skip(&c, 4U + len) ||
 			     cursor_skip(&c, expected == 1 ? 2 : 0)); /* to a multiple of 8 */
 		assert_int_equal(type, expected);

@@ -195,9 +195,9 @@ static void test_plan_autorid_layout(void **state)
 /* The live database has never allocated a single id. The file's range for those has to be free there. */
 static void test_plan_autorid_without_alloc(void **state)
 {
-	static const uint32_t one = 1;
+	static const uint8_t one[] = { 1, 0, 0, 0 };
 	struct content_record a[] = { record("1", "ALLOC"),
-				      { slice_of("ALLOC", 6), slice_of(&one, sizeof(one)) },
+				      { slice_of("ALLOC", 6), slice_of(one, sizeof(one)) },
 				      record("NEXT RANGE", "003") };
 	struct content copy = { "any", .record = a, .n = 3 };
 

@@ -3,6 +3,7 @@
  * meaning.def */
 #include "meaning.h"
 
+#include <endian.h>
 #include <stdio.h>
 #include <string.h>
 #include "tools/common/clean.h"
@@ -150,7 +151,7 @@ void meaning_value(struct slice value, char *text, size_t size)
 		return;
 	}
 	memcpy(&number, value.p, sizeof(number));
-	(void)snprintf(text, size, "%u", number);
+	(void)snprintf(text, size, "%u", le32toh(number));
 }
 
 void meaning_of(enum db_kind kind, const struct content_record *r, struct meaning *m)

@@ -7,6 +7,7 @@
  */
 #include "restore_rules.h"
 
+#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,14 +23,14 @@ static struct slice key_of(const char *text)
 	return slice_of(text, strlen(text) + 1);
 }
 
-/* The u32 at its start, or 0 */
+/* The u32 at its start, or 0. Samba stores it little endian (dbwrap_store_uint32_bystring()). */
 static uint32_t number_of(struct slice value)
 {
 	uint32_t n = 0;
 
 	if (value.len >= sizeof(n))
 		memcpy(&n, value.p, sizeof(n));
-	return n;
+	return le32toh(n);
 }
 
 static bool *wanted(const struct merge *m, const struct content_record *r)

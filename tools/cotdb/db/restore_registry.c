@@ -8,6 +8,7 @@
  */
 #include "restore_rules.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 #include "array.h"
@@ -165,7 +166,7 @@ static void list_write(struct merge *m, struct addition *a, size_t n)
 		*end++ = '\0';
 	}
 	memcpy(&count, now.p, sizeof(count));
-	count += (uint32_t)n;
+	count = htole32(le32toh(count) + (uint32_t)n);
 	memcpy(own + key_len, &count, sizeof(count));
 	plan_add(m->plan, slice_of(own, key_len), slice_of(own + key_len, now.len + len))->own =
 	    own;

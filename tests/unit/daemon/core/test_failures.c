@@ -10,6 +10,7 @@
 #include "core_peer.h"
 #include "lib/jenkins.h"
 #include "lib/payload.h"
+#include "tests/unit/host_order.h"
 
 #define NAME  slice_of("key", 3)
 #define A_ID  jenkins_db_id("a.tdb")
@@ -240,8 +241,10 @@ static void test_calls_fail(void **state)
 	w.is_broken = w.is_locked_outside = false;
 	core_call(c, 1, 4, &call);
 	assert_int_equal(seen.reply_len, RECORD_HEADER_SIZE + 4);
-	assert_memory_equal(seen.reply, "\24\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\0\0here",
-			    seen.reply_len);
+	assert_memory_equal(
+	    seen.reply,
+	    HOST_U64("\24") "\0\0\0\0\0\0\0\0" BY_ORDER("\0\0\1\0", "\0\1\0\0") "\0\0\0\0here",
+	    seen.reply_len);
 	core_free(c);
 }
 

@@ -10,14 +10,20 @@
 #include "daemon/core/replicas/floor.h"
 #include "lib/jenkins.h"
 #include "lib/payload.h"
+#include "tests/unit/host_order.h"
 
 #define P_ID jenkins_db_id("p.tdb")
 
 /* Format 1: node2 alone in generation 7, where p.tdb has got the version 7.5 */
-static const uint8_t golden[] = "cotdb-floors 1\n"
-				"\1\0\0\0\7\0\0\0\6\0\0\0\1\1\0\1\0\0\0"
-				"\5\0\0\0p.tdb\1\7\0\0\0\11\0\0\0\5\0\0\0\0\0\0\0\1\0\1\0\0"
-				"\xe8\xce\x85\x00\x7d\x73\xf3\x4d";
+static const uint8_t golden[] =
+    BY_ORDER("cotdb-floors 1\n"
+	     "\1\0\0\0\7\0\0\0\6\0\0\0\1\1\0\1\0\0\0"
+	     "\5\0\0\0p.tdb\1\7\0\0\0\11\0\0\0\5\0\0\0\0\0\0\0\1\0\1\0\0"
+	     "\xe8\xce\x85\x00\x7d\x73\xf3\x4d",
+	     "cotdb-floors 1\n"
+	     "\0\0\0\1\0\0\0\7\0\0\0\6\1\0\1\0\1\0\0"
+	     "\0\0\0\5p.tdb\1\0\0\0\7\0\0\0\11\0\0\0\0\0\0\0\5\0\1\0\1\0"
+	     "\xaa\x41\x67\xe7\x1f\xc4\x54\x48");
 static const struct slice stored = { golden, sizeof(golden) - 1 };
 static const struct core_content newest = { .generation = 7, .tag = 9, .seq = 5 },
 				 older = { .generation = 3, .tag = 1, .seq = 4 };

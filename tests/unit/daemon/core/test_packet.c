@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/core/wire/wire.h"
+#include "tests/unit/host_order.h"
+#include "tests/unit/not_run.h"
 
 #define GENERATION 0x21222324U
 
@@ -96,6 +98,8 @@ static void test_golden(void **state)
 	FILE *f;
 
 	(void)state;
+	if (IS_BIG_ENDIAN)
+		not_run("its packets were recorded on a little-endian machine");
 	snprintf(path, sizeof(path), "%s/tests/unit/golden/packets.txt",
 		 folder != NULL ? folder : ".");
 	f = fopen(path, "r");

@@ -7,6 +7,7 @@
 #include "daemon/engine/controls/control.h"
 #include "lib/jenkins.h"
 #include "lib/payload.h"
+#include "tests/unit/host_order.h"
 
 /* ---- attaching ---- */
 
@@ -119,7 +120,8 @@ static void test_push_record(void **state)
 	(void)state;
 	ctdb_push_record_encode(&w, &r);
 	assert_int_equal(w.len, 36 + 3 + 4 + 5);
-	assert_memory_equal(data + 36 + 3, "\5\0\0\0value", 9); /* its length is not aligned */
+	/* its length is not aligned */
+	assert_memory_equal(data + 36 + 3, HOST_U32("\5") "value", 9);
 	for (uint32_t len = 0; len <= sizeof(data); len++)
 		assert_int_equal(
 		    peer_control(p, CTDB_BROADCAST_ACTIVE, CTDB_CONTROL_PUSH_RECORD, data, len, &a),
