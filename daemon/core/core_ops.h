@@ -44,7 +44,7 @@ struct core_ops {
 	 * the lock taken for the core during that call: chain_lock() succeeds then), or another -errno.
 	 * chain_trylock: the same, but after -EAGAIN nothing follows: the lock is not waited for.
 	 * get: 0 with body lent until the next store op, -ENOENT; an unreadable record (shorter than
-	 * a header) is -ENOENT. put, del: 0 or -errno; only with the lock held. */
+	 * a header) is -EUCLEAN. put, del: 0 or -errno; only with the lock held. */
 	int (*db_open)(void *world, uint32_t db_id, const char *name, uint32_t db_flags);
 	void (*db_close)(void *world, uint32_t db_id);
 	/* Detaching. db_is_free: no process of this node uses this database; else why it must stay.

@@ -12,7 +12,7 @@
 
 #include "daemon/common/fatal.h"
 
-/* rule: I1 to I9 or R1 to R11 of doc/design/ownership.md, or the name of a state machine */
+/* rule: I1 to I9 or R1 to R12 of doc/design/ownership.md, or the name of a state machine */
 #define ASSERT(rule, condition)                                                                    \
 	((condition)                                                                               \
 	     ? (void)0                                                                             \
