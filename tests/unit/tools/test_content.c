@@ -242,7 +242,7 @@ static void test_tdb_in_a_commit(void **state)
 	file_write(p, len);
 
 	assert_int_equal(content_of_file(&c, path, why, sizeof(why)), 0);
-	assert_string_equal(content_value(&c, slice_of("USER_a", 7)).p, "old value");
+	assert_string_equal((const char *)content_value(&c, slice_of("USER_a", 7)).p, "old value");
 	assert_true(c.is_partial);
 	assert_int_equal(c.n, 1);
 	content_free(&c);

@@ -155,7 +155,7 @@ static void test_plan_first_steps(void **state)
 	assert_int_equal(p.n, 9);
 	assert_int_equal(p.first_n, 5);
 	for (size_t i = 0; i < 5; i++)
-		assert_string_equal(p.step[i].key.p, first[i]);
+		assert_string_equal((const char *)p.step[i].key.p, first[i]);
 	plan_free(&p);
 }
 
