@@ -83,6 +83,8 @@ struct vengine {
 	bool is_attached[SIM_DBS];
 	bool is_fenced;	    /* from the storage, while it ran */
 	bool is_taken_over; /* ... and a generation has begun without it */
+	bool
+	    is_overtaken; /* the write of an engine that is gone has reached the witness meanwhile */
 	struct vsuccessor {
 		const struct vengine *engine;
 		uint32_t generation;

@@ -119,6 +119,7 @@ static void op_retire(void *world, enum reason why, const char *text)
 	    !e->node->is_local_lock)
 		sim_fail(e->sim, "eviction", "node %u makes way, and has the shared lock file",
 			 e->node->pnn);
+	e->sim->overtaken_n += e->is_overtaken && strstr(text, "the witness shows") != NULL;
 	vengine_quit(e, why);
 }
 

@@ -161,8 +161,12 @@ static void vwitness_on_late(struct sim *s, void *object, void *data, uint64_t n
 	(void)object, (void)number;
 	sim_trace(s, "a late write reaches the witness: number %llu",
 		  (unsigned long long)t->number);
-	if (t->number > s->witness.number)
-		s->witness = *t;
+	if (t->number <= s->witness.number)
+		return;
+	s->witness = *t;
+	for (uint32_t i = 0; i < s->n; i++)
+		if (s->node[i].engine != NULL)
+			s->node[i].engine->is_overtaken = true;
 }
 
 void vwitness_abandon(struct sim *s, const struct vengine *e)

@@ -101,7 +101,7 @@ void sim_outlast_server(struct sim *s)
 	sim_stop_daemons(s, starting);
 	sim_trace(s, "the lock's server is %s for nodes 0x%x, and nodes 0x%x start",
 		  how == VLOCK_SERVER_DOWN ? "down" : "silent", down, starting);
-	engines = s->engines_n + (uint32_t)__builtin_popcount(starting);
+	engines = s->engines_n - s->overtaken_n + (uint32_t)__builtin_popcount(starting);
 	s->waiting_for_server = down & starting;
 	for (uint32_t i = 0; i < s->n; i++) {
 		s->node[i].lock_server = (down & 1U << i) != 0 ? how : VLOCK_SERVER_UP;
@@ -119,6 +119,6 @@ void sim_outlast_server(struct sim *s)
 	if (!sim_run_until(s, s->now_us + limit_us + LONGEST_PAUSE_US, sim_leader_has_lock))
 		sim_fail(s, "lock server",
 			 "it is back, and a node waits or no leader has the lock");
-	else if (s->engines_n != engines)
+	else if (s->engines_n - s->overtaken_n != engines)
 		sim_fail(s, "lock server", "an engine ends because it is down");
 }

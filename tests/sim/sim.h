@@ -168,6 +168,8 @@ struct sim {
 	struct vnode node[SIM_NODES];
 	struct vengine *engines;
 	uint32_t engines_n;
+	uint32_t
+	    overtaken_n; /* engines that have quit for a late write to the witness (doc/limits.md) */
 	uint64_t next_boot_id;
 
 	/* corosync */
