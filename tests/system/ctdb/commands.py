@@ -97,7 +97,7 @@ ALL_ROWS = [
     Row("backupdb", [f"backupdb {P} backup"], "writes a backup of a database",
         {"frozen": READS}),
     Row("dumpdbbackup", [f"dumpdbbackup {BACKUP}"],
-        "prints a backup; cotdb's have the empty record `__cotdb_checksum__`"),
+        "prints a backup; those of `backupdb` have the empty record `__cotdb_checksum__`"),
     Row("restoredb", [f"restoredb {BACKUP}"], "replaces a database with a backup",
         {"frozen": STEP}, changes=True),
     Row("wipedb", [f"wipedb {P}", f"wipedb {A}"],
