@@ -11,12 +11,13 @@ SUITES = ["smb2.create", "smb2.delete-on-close-perms", "smb2.dir", "smb2.durable
 @pytest.mark.usefixtures("cluster")
 def test_torture():
     from explorer import NOLOCK, configure      # not while tests are collected: these need Samba
-    from smb import Samba
+    from smb import Samba, smbd
     from smb2 import OK, Connection
     import torture
     should = {test for n, test in torture.read_passes() if n == 2 and torture.is_in(test, SUITES)}
     with Samba(2, "--no-pacemaker", "--token", "3000") as c:
-        configure(c, "[global]\nvfs objects = fileid\n" + NOLOCK)
+        # Not in [global]: a share takes its `vfs objects` from there only if they come before it
+        configure(c, "".join(f"[{share}]\nvfs objects = fileid\n{NOLOCK}" for share in smbd.SHARES))
         one, two = Connection(c, 1), Connection(c, 2)
         assert (one.open("", 0), two.open("", 0)) == (OK, OK), "the setting is in effect"
         one.disconnect()
