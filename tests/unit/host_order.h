@@ -13,6 +13,11 @@
 #define HOST_U32(byte) BY_ORDER(byte "\0\0\0", "\0\0\0" byte)
 #define HOST_U64(byte) BY_ORDER(byte "\0\0\0\0\0\0\0", "\0\0\0\0\0\0\0" byte)
 
+/* Where the least significant byte of such a number is */
+#define LOW_U16 BY_ORDER(0, 1)
+#define LOW_U32 BY_ORDER(0, 3)
+#define LOW_U64 BY_ORDER(0, 7)
+
 #define IS_BIG_ENDIAN BY_ORDER(0, 1)
 
 #endif

@@ -17,6 +17,7 @@
 #include <cmocka.h>
 #include "lib/codec.h"
 #include "lib/cotdb.h"
+#include "tests/unit/host_order.h"
 
 #define DB_ID 0x12345678U
 #define SRVID 0xAE00000000000001ULL
@@ -70,7 +71,7 @@ static void daemon_control(int fd, uint32_t reqid, const struct req_control *c)
 {
 	static const uint32_t db_id = DB_ID, in_memory = 2; /* TDB_INTERNAL */
 	static uint32_t late;
-	static const uint8_t rubbish[64] = { 9 };
+	static const uint8_t rubbish[64] = { [LOW_U32] = 9 };
 
 	if (late != 0)
 		answer(fd, late, 77);

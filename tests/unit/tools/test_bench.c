@@ -9,6 +9,7 @@
 #include <cmocka.h>
 #include "tools/bench/ring_packet.h"
 #include "tools/bench/tally.h"
+#include "tests/unit/host_order.h"
 
 static void percentiles(void **state)
 {
@@ -44,7 +45,7 @@ static void percentiles(void **state)
 static void tallies(void **state)
 {
 	static struct tally t, again;
-	uint8_t wrong[24] = { 2 };
+	uint8_t wrong[24] = { [LOW_U32] = 2 };
 
 	(void)state;
 	tally_read(&t, slice_of(NULL, 0));

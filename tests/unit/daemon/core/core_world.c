@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "core_world.h"
+#include "tests/unit/host_order.h"
 
 static uint64_t w_now(void *v)
 {
@@ -508,9 +509,10 @@ void states_of(struct states *s, const struct world *w, uint8_t verdict)
 	s->len = w->sent_len;
 	memcpy(s->mine, w->sent, s->len);
 	memcpy(s->theirs, s->mine, s->len);
-	s->theirs[9] ^= 0x55;			  /* boot id */
-	s->theirs[9 + 8 + 4] = CORE_PROTOCOL_MIN; /* as MAX: nothing is asked of its links */
-	memset(s->theirs + 9 + 8 + 8 + 4, 0, 5);  /* never active, does not lead */
+	s->theirs[9 + LOW_U64] ^= 0x55; /* boot id */
+	/* as MAX: nothing is asked of its links */
+	s->theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MIN;
+	memset(s->theirs + 9 + 8 + 8 + 4, 0, 5); /* never active, does not lead */
 	s->theirs[9 + 8 + 8 + 4 + 5] = verdict;
 }
 

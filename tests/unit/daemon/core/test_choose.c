@@ -7,6 +7,7 @@
 #include <cmocka.h>
 #include "core_world.h"
 #include "daemon/core/history_note.h"
+#include "tests/unit/host_order.h"
 
 #define DB 5
 
@@ -372,7 +373,7 @@ static void test_past(void **state)
 	assert_memory_equal(read.epoch, past.epoch, sizeof(past.epoch));
 	c = cursor_of(buf, w.len - 1);
 	assert_int_not_equal(history_read(&c, &read), 0);
-	buf[0] = CORE_HISTORY_MAX + 1;
+	buf[LOW_U32] = CORE_HISTORY_MAX + 1;
 	c = cursor_of(buf, sizeof(buf));
 	assert_int_not_equal(history_read(&c, &read), 0);
 }

@@ -12,6 +12,7 @@
 #include "core_world.h"
 #include "lib/jenkins.h"
 #include "lib/payload.h"
+#include "tests/unit/host_order.h"
 
 static uint32_t p_id(void)
 {
@@ -119,7 +120,7 @@ static void test_refused(void **state)
 		core_commit(c, 1, 5, p_id(), slice_of(buf, len));
 	core_commit(c, 1, 5, p_id(), records_of(buf, sizeof(buf), 7, 1)); /* of another database */
 	records = records_of(buf, sizeof(buf), p_id(), 1);
-	buf[4] = 1; /* without its sequence number */
+	buf[4 + LOW_U32] = 1; /* without its sequence number */
 	core_commit(c, 1, 5, p_id(), records);
 	assert_int_equal(w.committed, 4 + records.len);
 	assert_int_equal(w.status, COMMIT_REFUSED);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 #include "core_world.h"
+#include "tests/unit/host_order.h"
 
 /* node2 has departed; is it in the ring? */
 static struct core *node_left(struct world *w, bool has_supervisor, bool is_in_ring,
@@ -349,7 +350,7 @@ static struct core *two_wait_for_third(struct world *w)
 	core_quorum(c, true, ring, two_nodes, 2);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
-	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
+	s.theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MAX;
 	states_in(c, &s);
 	return c;
 }

@@ -304,7 +304,7 @@ static void test_other_version(void **state)
 {
 	struct world w;
 	struct core *c = node_alone(&w);
-	const uint8_t version[8] = { 1, 0, 0, 0, 1, 0, 0, 0 };
+	const uint32_t version[2] = { 1, 1 };
 	struct states s;
 
 	(void)state;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "core_peer.h"
+#include "tests/unit/host_order.h"
 
 #define PEER_TIMEOUT 8000
 #define PROBE_BYTES  9216
@@ -64,7 +65,7 @@ static struct core *with_joiner(struct world *w, uint8_t verdict)
 	core_tick(c);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, verdict);
-	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
+	s.theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MAX;
 	states_in(c, &s);
 	return c;
 }
@@ -94,7 +95,7 @@ static struct core *both_joining(struct world *w)
 	core_quorum(c, true, ring, (const struct pnn[]){ { 0 }, { 1 } }, 2);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
-	s.theirs[9 + 8 + 4] = CORE_PROTOCOL_MAX;
+	s.theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MAX;
 	states_in(c, &s);
 	return c;
 }

@@ -9,6 +9,7 @@
 #include "core_world.h"
 #include "lib/jenkins.h"
 #include "lib/payload.h"
+#include "tests/unit/host_order.h"
 
 #define KEY slice_of("key", 3)
 enum { RSN = 20, OWN_FLAGS = RECORD_IN_PROGRESS | 0xA1 };
@@ -443,7 +444,7 @@ static void test_commit_waits(void **state)
 	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
 	deliver(&w);
 	ctdb_rec_buffer_encode(&r, &(struct ctdb_rec_buffer){ p_id, 1 });
-	body[RECORD_HEADER_SIZE] = 1;
+	body[RECORD_HEADER_SIZE + LOW_U64] = 1;
 	ctdb_rec_data_encode(
 	    &r, &(struct ctdb_rec_data){ .key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY)),
 					 .data = slice_of(body, sizeof(body)) });

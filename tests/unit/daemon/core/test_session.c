@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "core_peer.h"
+#include "tests/unit/host_order.h"
 
 static void test_session_resumes(void **state)
 {
@@ -206,7 +207,7 @@ static void test_duplicates_and_gaps(void **state)
 	assert_int_equal(w.messages, 1);
 	assert_int_equal(peer_input(c, &p), CORE_TAKEN); /* the same number: had already */
 	assert_int_equal(w.messages, 1);
-	buf[16] = 3;
+	buf[16 + LOW_U64] = 3;
 	assert_int_equal(peer_input(c, &p), -EBADMSG); /* 2 is missing */
 	assert_int_equal(core_peer_received(c, pnn_of(1)), 1);
 	core_free(c);

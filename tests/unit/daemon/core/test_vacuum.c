@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include "core_world.h"
 #include "daemon/core/records/vacuum.h"
+#include "tests/unit/host_order.h"
 
 enum { DELAY_MS = 100, INTERVAL_MS = 1000 };
 
@@ -129,7 +130,7 @@ static void test_pass(void **state)
 	struct world w;
 	struct core_call call;
 	struct core *c = alone(&w, &call);
-	uint8_t header[RECORD_HEADER_SIZE] = { 1 };
+	uint8_t header[RECORD_HEADER_SIZE] = { [LOW_U64] = 1 };
 	struct core_traverse_entry e = { .key = call.key,
 					 .value = slice_of(header, sizeof(header)) };
 

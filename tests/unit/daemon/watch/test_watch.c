@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include "lib/status/field.h"
 #include "watch_world.h"
+#include "tests/unit/host_order.h"
 
 #define GLOBAL		  "[global]\n\tclustering = Yes\n"
 #define SHARE(name, path) "[" name "]\n\tpath = " path "\n"
@@ -603,7 +604,8 @@ static void record_store(const char *file, const char *key, size_t key_len, cons
 
 static void test_settings_and_accounts(void **state)
 {
-	static const uint8_t sid[68] = { 1, 2, 0, 0, 0, 0, 0, 5, 21, 0, 0, 0, 0, 1 };
+	static const uint8_t sid[68] = { 1, 2, [7] = 5, [8 + LOW_U32] = 21,
+					 [12 + BY_ORDER(1, 2)] = 1 };
 
 	(void)state;
 	record_store("@/secrets.tdb.0", "SECRETS/SID/FILES", 17, sid, sizeof(sid));

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include "daemon/engine/addresses/address_book.h"
+#include "tests/unit/host_order.h"
 
 #define SELF  0U
 #define OTHER 1U
@@ -200,7 +201,7 @@ static void test_messages(void **state)
 		c = cursor_of(s.p, len);
 		assert_int_equal(kernel_message_next(&c, &m), -EBADMSG);
 	}
-	p[0] = 15;
+	p[LOW_U32] = 15;
 	c = cursor_of(s.p, s.len);
 	assert_int_equal(kernel_message_next(&c, &m), -EBADMSG);
 	/* a list that is not whole: what it does not name is not gone */

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <cmocka.h>
 #include "conn_world.h"
+#include "tests/unit/host_order.h"
 
 static void test_open_and_end(void **state)
 {
@@ -464,9 +465,13 @@ static void test_places(void **state)
 	assert_int_equal(node[0].conns->table.places_n, 0);
 }
 
+#define PORT(n) BY_ORDER((n) % 256, (n) / 256), BY_ORDER((n) / 256, (n) % 256)
+
 static void test_malformed(void **state)
 {
-	static const uint8_t good[] = { 1, 4, 192, 0, 2, 100, 192, 0, 2, 77, 0xE8, 3, 0xBD, 1 };
+	static const uint8_t good[] = {
+		1, 4, 192, 0, 2, 100, 192, 0, 2, 77, PORT(1000), PORT(445)
+	};
 	uint8_t p[2 * sizeof(good)];
 	struct ctdb_connection c = client(IP, 1);
 

@@ -4,6 +4,7 @@
  * and what is told of registered processes.
  */
 #include "client_peer.h"
+#include "tests/unit/host_order.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -437,7 +438,7 @@ static void test_pid_namespace(void **state)
 
 static uint32_t ask_node_2(struct peer *p, uint32_t opcode)
 {
-	uint8_t data[12] = { 42 };
+	uint8_t data[12] = { [LOW_U32] = 42 };
 
 	return peer_ask(p, 2, opcode, 0, 0, data,
 			opcode == CTDB_CONTROL_PROCESS_EXISTS ? 4 : sizeof(data));

@@ -5,6 +5,7 @@
  */
 #include "client_peer.h"
 #include "lib/payload.h"
+#include "tests/unit/host_order.h"
 
 #define BANNED	 CTDB_NODE_BANNED
 #define STOPPED	 CTDB_NODE_STOPPED
@@ -187,7 +188,7 @@ static void test_absent(void **state)
 	peer_message(p, 2, CTDB_SRVID_DISABLE_TAKEOVER_RUNS, w.p, w.len);
 	peer_receive(p, &a);
 	assert_int_equal(a.message.srvid, disable.srvid);
-	assert_int_equal(a.message.data.p[0], 2);
+	assert_int_equal(a.message.data.p[LOW_U32], 2);
 
 	assert_int_equal(move(p, 2, CTDB_CONTROL_CONTINUE_NODE, 0), 0);
 	assert_int_equal(flags_of(p, 0, 2), CTDB_NODE_DISCONNECTED | CTDB_NODE_UNHEALTHY);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_controls_addresses.c: controls about addresses that move, and about the connections of Samba's clients */
 #include "tests/unit/daemon/engine/clients/client_peer.h"
+#include "tests/unit/host_order.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -26,7 +27,7 @@ static void test_tcp(void **state)
 {
 	struct peer *p = peer_open(), *q = peer_open();
 	struct answer a;
-	uint8_t address[28] = { 2 };
+	uint8_t address[28] = { [LOW_U16] = 2 };
 
 	(void)state;
 	assert_int_equal(tcp(p, 1, CTDB_CONTROL_TCP_CLIENT, 1000), -1); /* its own node only */
@@ -59,7 +60,7 @@ static void test_tcp(void **state)
 static void test_addresses(void **state)
 {
 	struct peer *p = peer_open();
-	uint8_t ip[32] = { 0, 0, 0, 0, 2 }; /* pnn, family */
+	uint8_t ip[32] = { [4 + LOW_U16] = 2 }; /* pnn, family */
 	struct ctdb_public_ip_info info;
 	struct ctdb_iface iface;
 	struct ctdb_public_ip one;

@@ -15,20 +15,21 @@ static void test_attach(void **state)
 {
 	static const char *const bad[] = { "", ".", "..", "../x.tdb", "a/b", "x\ny" };
 	struct peer *p = peer_open();
+	const uint32_t g_lock = 0x4d2a432b;
 	struct answer a;
 
 	(void)state;
-	assert_int_equal(peer_attach(p, "g_lock.tdb"), 0x4d2a432b);
-	assert_int_equal(peer_attach(p, "g_lock.tdb"), 0x4d2a432b);
+	assert_int_equal(peer_attach(p, "g_lock.tdb"), g_lock);
+	assert_int_equal(peer_attach(p, "g_lock.tdb"), g_lock);
 	assert_int_equal(
 	    peer_control(p, 0, CTDB_CONTROL_DB_ATTACH_PERSISTENT, "g_lock.tdb", 11, &a), -1);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		assert_int_equal(
 		    peer_control(p, 0, CTDB_CONTROL_DB_ATTACH, bad[i], strlen(bad[i]) + 1, &a), -1);
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_DB_ATTACH, "no NUL", 6, &a), -1);
-	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GETDBPATH, "\x2b\x43\x2a\x4d", 4, &a), 0);
+	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GETDBPATH, &g_lock, 4, &a), 0);
 	assert_string_equal(ctdb_text_decode(a.control.data), WORLD_FOLDER "/g_lock.tdb.0");
-	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GET_DBNAME, "\x2b\x43\x2a\x4d", 4, &a), 0);
+	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GET_DBNAME, &g_lock, 4, &a), 0);
 	assert_string_equal(ctdb_text_decode(a.control.data), "g_lock.tdb");
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GETDBPATH, "abcd", 4, &a), -1);
 	peer_close(p);

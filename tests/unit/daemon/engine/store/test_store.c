@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_store.c: the files of databases, their sequence numbers, and the records in them */
 #include "store_world.h"
+#include "tests/unit/host_order.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -126,10 +127,9 @@ static void test_seqnum(void **state)
 
 static void test_records(void **state)
 {
-	static const uint8_t golden[RECORD_HEADER_SIZE + 4] = {
-		8, 7, 6, 5, 4, 3, 2, 1, 2, 0, 0,   0,	0,   0,
-		0, 0, 0, 0, 1, 1, 0, 0, 0, 0, 'b', 'o', 'd', 'y',
-	};
+	static const char golden[] =
+	    BY_ORDER("\10\7\6\5\4\3\2\1\2\0\0\0\0\0\0\0\0\0\1\1\0\0\0\0body",
+		     "\1\2\3\4\5\6\7\10\0\0\0\2\0\0\0\0\1\1\0\0\0\0\0\0body");
 	struct world *w = *state;
 	struct engine *e = &w->engine;
 	struct record_header h = { .rsn = 0x0102030405060708,
@@ -150,8 +150,8 @@ static void test_records(void **state)
 	assert_true(slice_equal(body, slice_of("body", 4)));
 	store_unlock(e, DB, KEY);
 	c = client_start(w, "dump");
-	assert_int_equal(read(c.out, raw, sizeof(raw)), sizeof(golden));
-	assert_memory_equal(raw, golden, sizeof(golden));
+	assert_int_equal(read(c.out, raw, sizeof(raw)), sizeof(golden) - 1);
+	assert_memory_equal(raw, golden, sizeof(golden) - 1);
 	assert_int_equal(client_end(&c), 0);
 
 	/* Empty, large, small again */

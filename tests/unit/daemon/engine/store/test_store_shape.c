@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_store_shape.c: a persistent database's file gets the number of hash chains that it needs */
 #include "store_world.h"
+#include "tests/unit/host_order.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,7 +34,7 @@ static char *path_of(struct world *w, const char *suffix)
 static void record_make(uint32_t i, uint8_t value[RECORD_HEADER_SIZE + sizeof(i)])
 {
 	memset(value, 0, RECORD_HEADER_SIZE);
-	value[0] = 1; /* rsn */
+	value[LOW_U64] = 1; /* rsn */
 	memcpy(value + RECORD_HEADER_SIZE, &i, sizeof(i));
 }
 

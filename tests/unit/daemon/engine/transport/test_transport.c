@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_transport.c: "tcp" over loopback: handshake, framing, holding, replacing, strangers */
 #include "transport_world.h"
+#include "tests/unit/host_order.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -217,8 +218,8 @@ static void test_malformed_packet(void **state)
 static void test_stranger(void **state)
 {
 	static const uint8_t too_long[8] = { 0xff, 0xff, 0xff, 0xff };
-	static const uint8_t too_short[8] = { 3 };
-	uint8_t hello[HANDSHAKE_HELLO_LEN] = { HANDSHAKE_HELLO_LEN };
+	static const uint8_t too_short[8] = { [LOW_U32] = 3 };
+	uint8_t hello[HANDSHAKE_HELLO_LEN] = { [LOW_U32] = HANDSHAKE_HELLO_LEN };
 	const struct slice text[] = {
 		{ too_long, sizeof(too_long) },
 		{ too_short, sizeof(too_short) },
