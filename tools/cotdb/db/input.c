@@ -27,6 +27,13 @@
 #define LAYERS_MAX  3 /* of compression */
 #define MAGIC(text) text, sizeof(text) - 1
 
+/* BACKUP_VERSION, a u64 in the host's byte order */
+#if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+#define BACKUP_MAGIC "\3\0\0\0\0\0\0\0"
+#else
+#define BACKUP_MAGIC "\0\0\0\0\0\0\0\3"
+#endif
+
 static const struct format {
 	const char *magic;
 	size_t len;
@@ -35,7 +42,7 @@ static const struct format {
 	bool is_tar;
 } formats[] = {
 	{ MAGIC(TDB_MAGIC_TEXT), .program = NULL },
-	{ MAGIC("\3\0\0\0\0\0\0\0"), .program = NULL },	  /* BACKUP_VERSION */
+	{ MAGIC(BACKUP_MAGIC), .program = NULL },
 	{ MAGIC("cotdb-backup.json\0"), .is_tar = true }, /* with a damaged header */
 	{ MAGIC("\x1f\x8b"), .program = "gzip" },
 	{ MAGIC("BZh"), .program = "bzip2" },
