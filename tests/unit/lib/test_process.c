@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "lib/smbd/process.h"
+#include "tests/unit/qemu.h"
 
 static const char *const me[] = { "test_proc*", NULL };
 static const char *const other[] = { "smbd", NULL };
@@ -187,6 +188,7 @@ static void lock_tells_its_holder(void **state)
 	pid_t pid;
 
 	(void)state;
+	not_with_qemu("every other process has qemu as its program");
 	assert_non_null(mkdtemp(dir));
 	(void)snprintf(path, sizeof(path), "%s/123", dir);
 	(void)snprintf(stale, sizeof(stale), "%s/124", dir);

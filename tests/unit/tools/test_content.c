@@ -20,6 +20,7 @@
 #include "tools/cotdb/db/backup_file.h"
 #include "tools/cotdb/db/content.h"
 #include "tools/cotdb/db/meaning.h"
+#include "tests/unit/mutexes.h"
 
 static char dir[] = "/tmp/cotdb-test-content-XXXXXX";
 static char path[64], why[256];
@@ -164,6 +165,8 @@ static void test_flags(void **state)
 		struct content c = { .n = 0 };
 		struct tdb_context *tdb;
 
+		if ((flags[i] & TDB_MUTEX_LOCKING) != 0)
+			need_mutexes();
 		(void)unlink(path);
 		tdb = tdb_open(path, 3, TDB_NOSYNC | flags[i], O_RDWR | O_CREAT, 0600);
 		assert_non_null(tdb);

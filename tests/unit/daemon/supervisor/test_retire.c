@@ -24,10 +24,11 @@
 #include "daemon/common/child.h"
 #include "daemon/supervisor/holder.h"
 #include "daemon/supervisor/retire.h"
+#include "tests/unit/mutexes.h"
 
 #define CLIENT_FLAGS                                                                               \
 	(TDB_CLEAR_IF_FIRST | TDB_NOSYNC | TDB_DISALLOW_NESTING | TDB_INCOMPATIBLE_HASH |          \
-	 TDB_MUTEX_LOCKING)
+	 MUTEXES_IF_ANY)
 #define BOUND_MS 10000
 
 struct client {
@@ -248,6 +249,7 @@ static void a_stopped_holder_is_killed_and_nobody_else(void **state)
 	int status;
 
 	(void)state;
+	need_mutexes();
 	client_start(&holder, "locking.tdb.0");
 	client_start(&other, "locking.tdb.0");
 	client_start(&elsewhere, "brlock.tdb.0");
@@ -325,6 +327,7 @@ static void holders_are_told_from_bystanders(void **state)
 	char path[128];
 
 	(void)state;
+	need_mutexes();
 	client_start(&holder, "locking.tdb.0");
 	client_start(&other, "locking.tdb.0");
 	path_of(path, "locking.tdb.0");
@@ -360,6 +363,7 @@ static void a_file_that_was_not_completely_made_goes(void **state)
 	struct stat st;
 
 	(void)state;
+	need_mutexes();
 	path_of(path, "half.tdb.0");
 	tdb = tdb_open(path, 1000, CLIENT_FLAGS, O_RDWR | O_CREAT, 0600);
 	assert_non_null(tdb);

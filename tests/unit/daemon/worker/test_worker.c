@@ -19,10 +19,11 @@
 #include <cmocka.h>
 #include "daemon/core/core.h"
 #include "tests/unit/daemon/helper_process.h"
+#include "tests/unit/mutexes.h"
 
 #define FILE_FLAGS                                                                                 \
 	(TDB_CLEAR_IF_FIRST | TDB_NOSYNC | TDB_DISALLOW_NESTING | TDB_INCOMPATIBLE_HASH |          \
-	 TDB_MUTEX_LOCKING)
+	 MUTEXES_IF_ANY)
 
 static char dir[64], path[2][128];
 static struct tdb_context *tdb[2];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* store_world.c: see store_world.h */
 #include "store_world.h"
+#include "tests/unit/mutexes.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -13,7 +14,7 @@
 #include <unistd.h>
 #include "lib/payload.h"
 
-enum { CLIENT_FLAGS = 0x1c40 };
+#define CLIENT_FLAGS (0xc40 | MUTEXES_IF_ANY)
 
 const uint8_t key_bytes[4] = "key";
 static struct world *stopping;

@@ -2,6 +2,7 @@
 /* test_store.c: the files of databases, their sequence numbers, and the records in them */
 #include "store_world.h"
 #include "tests/unit/host_order.h"
+#include "tests/unit/mutexes.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -27,10 +28,10 @@ static void test_files(void **state)
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_mode & 07777, 0600);
 	assert_int_equal(store_db_open_flags(e, DB, &flags), 0);
-	assert_int_equal(flags, 0x1c41);
+	assert_int_equal(flags, 0xc41 | MUTEXES_IF_ANY);
 	assert_int_equal(store_db_enable_seqnum(e, DB), 0);
 	assert_int_equal(store_db_open_flags(e, DB, &flags), 0);
-	assert_int_equal(flags, 0x1cc1);
+	assert_int_equal(flags, 0xcc1 | MUTEXES_IF_ANY);
 	assert_int_equal(store_db_open(e, DB, "other.tdb", 0), -EEXIST);
 
 	assert_int_equal(store_db_open(e, 1, "p.tdb", DB_PERSISTENT), 0);
@@ -214,6 +215,7 @@ static void test_ageing(void **state)
 	uint32_t live[LIVE] = { 0 };
 	unsigned int seed = 1, passed = 0;
 
+	need_mutexes(); /* see store_freelist.c */
 	for (uint32_t number = 1; number <= TOTAL; number++) {
 		uint32_t *place = &live[rand_r(&seed) % LIVE];
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_store_kept.c: what is kept of a persistent database's file that is replaced, and full disks */
 #include "persistent_world.h"
+#include "tests/unit/qemu.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -108,6 +109,7 @@ static void test_kept_once(void **state)
 	struct world *w = *state;
 	struct tdb_context *tdb;
 
+	not_with_qemu("/proc/PID/syscall has the host's numbers");
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
 	store_transfer_send(&w->engine, P, 1, 77, true);

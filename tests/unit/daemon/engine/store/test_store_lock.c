@@ -4,6 +4,7 @@
  * freeze, of all. Both without and with workers that wait for them.
  */
 #include "store_world.h"
+#include "tests/unit/qemu.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -284,6 +285,7 @@ static void test_holder(void **state)
 {
 	struct world *w = *state;
 
+	not_with_qemu("/proc/PID/syscall has the host's numbers");
 	holder_of_db(w, DB, "hold");
 	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
 	holder_of_db(w, P, "hold p");
