@@ -203,6 +203,11 @@ static void test_replaced(void **state)
 	free(old);
 }
 
+static bool has_gone_down(struct world *w)
+{
+	return w->node[1].core.downs > 0;
+}
+
 static void test_malformed_packet(void **state)
 {
 	struct world *w = *state;
@@ -210,8 +215,7 @@ static void test_malformed_packet(void **state)
 	w->node[1].core.is_refusing = true;
 	introduce(w);
 	core_fill(&w->node[0].core, 1);
-	assert_false(run_for(w, never, 100));
-	assert_true(w->node[1].core.downs > 0);
+	assert_true(run_for(w, has_gone_down, WAIT_MS));
 }
 
 /* What a stranger sends closes its connection, and nobody else's */
