@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 #include "core_peer.h"
+#include "tests/unit/host_order.h"
 
 /* A leader that cannot take the lock, told behind a plan: what was promised stays so */
 static void test_lock_fails_late(void **state)
@@ -512,7 +513,7 @@ static void test_joiner_without_a_lock_is_not_refused(void **state)
 	writer_zero(&held, 16);
 	peer_multicast(c, &held);
 	assert_int_equal(w.sent[0], MCAST_TRIED);
-	assert_int_equal(w.sent[1 + 8 + 4], REASON_LOCK_ERROR);
+	assert_int_equal(w.sent[1 + 8 + 4 + LOW_U32], REASON_LOCK_ERROR);
 	assert_int_equal(w.probes, 0);
 	core_free(c);
 }

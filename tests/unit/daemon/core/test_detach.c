@@ -52,7 +52,8 @@ static int packet_in(struct core *c, uint8_t type, uint64_t seq)
 	uint32_t len = type == PACKET_DONE ? 32 : 32 + 4 + 4 + 8 + 4 + 3;
 
 	writer_u32(&w, len);
-	writer_u32(&w, type);
+	writer_u8(&w, type);
+	writer_zero(&w, 3);
 	writer_u32(&w, core_generation(c));
 	writer_u32(&w, 0);
 	writer_u64(&w, seq);

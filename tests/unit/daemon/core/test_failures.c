@@ -92,7 +92,7 @@ static uint8_t heard(struct core *c)
 static struct slice records_of(size_t seq_bytes)
 {
 	static uint8_t buf[128];
-	uint8_t value[RECORD_HEADER_SIZE + 8] = { [RECORD_HEADER_SIZE] = 1 };
+	uint8_t value[RECORD_HEADER_SIZE + 8] = { [RECORD_HEADER_SIZE + LOW_U64] = 1 };
 	struct writer out = writer_of(buf, sizeof(buf));
 	struct ctdb_rec_data r = { .key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY)),
 				   .data = slice_of(value, RECORD_HEADER_SIZE + seq_bytes) };

@@ -109,7 +109,7 @@ static struct core *serving(struct world *w)
 
 static void commit(struct world *w, uint8_t seq)
 {
-	uint8_t buf[256], value[RECORD_HEADER_SIZE + 8] = { [RECORD_HEADER_SIZE] = seq };
+	uint8_t buf[256], value[RECORD_HEADER_SIZE + 8] = { [RECORD_HEADER_SIZE + LOW_U64] = seq };
 	struct writer out = writer_of(buf, sizeof(buf));
 
 	ctdb_rec_buffer_encode(&out, &(struct ctdb_rec_buffer){ P_ID, 1 });

@@ -9,6 +9,7 @@
 #include "core_peer.h"
 #include "daemon/core/records/vacuum.h"
 #include "lib/jenkins.h"
+#include "tests/unit/host_order.h"
 
 #define NAME   slice_of("key", 3)
 #define A_ID   jenkins_db_id("a.tdb")
@@ -67,9 +68,9 @@ static void test_multicasts_with_bad_lists(void **state)
 		uint8_t type, bytes[24];
 		size_t len;
 	} cases[] = {
-		{ MCAST_LINKS, { [1] = 1, [5] = 7 }, 9 },
-		{ MCAST_FLOORS, { [12] = 1 }, 16 },
-		{ MCAST_HISTORY, { [8] = 1 }, 12 },
+		{ MCAST_LINKS, { [1 + LOW_U32] = 1, [5 + LOW_U32] = 7 }, 9 },
+		{ MCAST_FLOORS, { [12 + LOW_U32] = 1 }, 16 },
+		{ MCAST_HISTORY, { [8 + LOW_U32] = 1 }, 12 },
 	};
 
 	(void)state;

@@ -52,7 +52,7 @@ static void peer_links(struct core *c, bool is_cut, bool is_due)
 
 static bool has_said_links(const struct world *w, bool is_cut, bool is_due)
 {
-	return w->sent[0] == MCAST_LINKS && w->sent[9] == is_due && w->sent[10] == is_cut;
+	return w->sent[0] == MCAST_LINKS && w->sent[9] == is_due && w->sent[10 + LOW_U32] == is_cut;
 }
 
 /* node2, of this version, has told its STATE */

@@ -27,7 +27,8 @@ static int say(struct core *c, const struct packet *p)
 	uint32_t len;
 
 	writer_u32(&w, 0);
-	writer_u32(&w, p->type);
+	writer_u8(&w, p->type);
+	writer_zero(&w, 3);
 	writer_u32(&w, core_generation(c));
 	writer_u32(&w, 0);
 	writer_u64(&w, core_peer_received(c, pnn_of(1)) + 1);

@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include "daemon/core/supervisor/roster.h"
+#include "tests/unit/host_order.h"
 
 static struct roster r;
 
@@ -134,7 +135,9 @@ static void a_mark_counts_in_sight(void **state)
 
 static void truncated_messages_are_refused(void **state)
 {
-	static const uint8_t whole[4 + 4 + 12] = { 1, [4] = 1, [8] = 1, [12] = 101 };
+	static const uint8_t whole[4 + 4 + 12] = {
+		[LOW_U32] = 1, [4 + LOW_U32] = 1, [8 + LOW_U32] = 1, [12 + LOW_U64] = 101
+	};
 
 	(void)state;
 	for (size_t len = 0; len <= sizeof(whole); len++)

@@ -26,10 +26,10 @@ static struct core *node_taking_turns(struct world *w)
 
 static void process_write(struct writer *out, struct process p)
 {
-	writer_u64(out, p.number);
-	writer_u32(out, 0);
-	writer_u32(out, p.pnn);
-	writer_u64(out, p.number);
+	writer_le64(out, p.number);
+	writer_le32(out, 0);
+	writer_le32(out, p.pnn);
+	writer_le64(out, p.number);
 }
 
 /* The record's content becomes Samba's lock */
@@ -38,15 +38,15 @@ static void lock_write(struct world *w, struct process holder, struct process qu
 	static uint64_t epoch;
 	struct writer out = writer_of(w->record, sizeof(w->record));
 
-	writer_u32(&out, queued.number != NOBODY);
+	writer_le32(&out, queued.number != NOBODY);
 	if (queued.number != NOBODY) {
 		process_write(&out, queued);
-		writer_u64(&out, 1);
+		writer_le64(&out, 1);
 	}
 	process_write(&out, holder);
-	writer_u64(&out, ++epoch);
-	writer_u64(&out, 0);
-	writer_u32(&out, 0);
+	writer_le64(&out, ++epoch);
+	writer_le64(&out, 0);
+	writer_le32(&out, 0);
 	w->record_len = out.len;
 }
 
@@ -411,10 +411,10 @@ static void long_queue(struct world *w)
 	static uint64_t instance;
 	struct writer out = writer_of(w->record, sizeof(w->record));
 
-	writer_u32(&out, 8);
+	writer_le32(&out, 8);
 	for (uint32_t i = 0; i < 8; i++) {
 		process_write(&out, (struct process){ 100 + i, 1 });
-		writer_u64(&out, ++instance);
+		writer_le64(&out, ++instance);
 	}
 	assert_false(out.failed);
 	w->record_len = out.len;

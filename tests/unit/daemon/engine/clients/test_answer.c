@@ -190,7 +190,7 @@ static void test_push_refused(void **state)
 	expect_disconnected(p, "push-refused");
 	p = peer_open();
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GET_DB_SEQNUM,
-				      &(uint64_t){ jenkins_db_id("p.tdb") }, 8, &a),
+				      (uint32_t[]){ jenkins_db_id("p.tdb"), 0 }, 8, &a),
 			 0);
 	assert_int_equal(answer_number(&a), 0);
 	peer_close(p);

@@ -4,6 +4,7 @@
  * made, and those of other nodes' numbers
  */
 #include "persistent_world.h"
+#include "tests/unit/host_order.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -72,7 +73,7 @@ static void test_fingerprint(void **state)
 	struct world *w = *state;
 	uint32_t tag = fingerprint(w, 0, abc, one);
 
-	assert_int_equal(tag, 0x11a62a44);
+	assert_int_equal(tag, BY_ORDER(0x11a62a44, 0x442da716));
 	assert_int_equal(fingerprint(w, 5, cab, two), tag); /* order, headers, sequence number */
 	assert_int_equal(fingerprint(w, 0, ab, one), tag);  /* "c" was deleted */
 	assert_int_not_equal(fingerprint(w, 0, abc, other), tag);
