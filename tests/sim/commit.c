@@ -147,12 +147,12 @@ static void vcommitter_on_send(struct sim *s, void *object, void *data, uint64_t
 		return;
 	}
 	memset(body, 0, sizeof(body));
-	memcpy(body + RECORD_HEADER_SIZE, &c->commit, sizeof(c->commit));
+	memcpy(body + RECORD_HEADER_SIZE, &(uint64_t){ c->commit }, sizeof(uint64_t));
 	ctdb_rec_buffer_encode(&w,
 			       &(struct ctdb_rec_buffer){ e->replica.db_id, c->is_whole ? 1 : 2 });
 	r.data = slice_of(body, sizeof(body));
 	ctdb_rec_data_encode(&w, &r);
-	memcpy(body + RECORD_HEADER_SIZE, &c->n, sizeof(c->n));
+	memcpy(body + RECORD_HEADER_SIZE, &(uint64_t){ c->n }, sizeof(uint64_t));
 	r.key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY));
 	if (!c->is_whole)
 		ctdb_rec_data_encode(&w, &r);

@@ -111,6 +111,14 @@ void vreplica_free(struct vnode *n)
 	n->pdisk = (struct vpdisk){ 0 };
 }
 
+static uint32_t number_of(const struct ctdb_rec_data *r)
+{
+	uint64_t number;
+
+	memcpy(&number, r->data.p + RECORD_HEADER_SIZE, sizeof(number));
+	return (uint32_t)number;
+}
+
 /* The records of a client in commit.c: the commit's number, and the sequence number */
 static void vwrite_read(struct vwrite *w, struct slice records)
 {
@@ -128,8 +136,8 @@ static void vwrite_read(struct vwrite *w, struct slice records)
 		if (ctdb_rec_data_decode(&c, &r[i]) != 0)
 			abort();
 	if (b.count == 2) /* else the number is raised, no more */
-		memcpy(&w->commit, r[0].data.p + RECORD_HEADER_SIZE, sizeof(w->commit));
-	memcpy(&w->n, r[b.count - 1].data.p + RECORD_HEADER_SIZE, sizeof(w->n));
+		w->commit = number_of(&r[0]);
+	w->n = number_of(&r[b.count - 1]);
 }
 
 static void vwrite_later(struct sim *s, struct vengine *e, const struct vwrite *w,
