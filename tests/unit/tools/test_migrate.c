@@ -17,6 +17,7 @@
 #include "tools/common/clean.h"
 #include "tools/migrate/migrate.h"
 #include "tools/cotdb/db/migrate_copies.h"
+#include "tests/unit/host_order.h"
 
 typedef void parse(struct migrate_config *c, const char *file, char *text);
 
@@ -405,8 +406,8 @@ static void test_copy_here(void **state)
 /* `ctdb backupdb passdb.tdb fs1-passdb.tdb.1` is of passdb.tdb */
 static void test_copy_backup(void **state)
 {
-	static const char backup[104] = { [0] = 3, [40] = 'p', 'a', 's', 's', 'd',
-					  'b',	   '.',	       't', 'd', 'b' };
+	static const char backup[104] = { [LOW_U64] = 3, [40] = 'p', 'a', 's', 's', 'd',
+					  'b',		 '.',	     't', 'd', 'b' };
 	struct migrate_copies c = { .n = 0 };
 
 	(void)state;
