@@ -14,7 +14,7 @@ static bool frame_is_plain(struct slice frame)
 	uint32_t magic;
 	uint8_t flags;
 
-	return !cursor_u32(&c, &magic) && !cursor_u8(&c, &flags) && magic == ZSTD_MAGICNUMBER &&
+	return !cursor_le32(&c, &magic) && !cursor_u8(&c, &flags) && magic == ZSTD_MAGICNUMBER &&
 	       (flags & FRAME_HAS_CHECKSUM) != 0 &&
 	       ZSTD_findFrameCompressedSize(frame.p, frame.len) == frame.len;
 }
