@@ -3,30 +3,23 @@
 #include "top.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include "tools/common/clean.h"
+#include "tools/common/text_list.h"
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 
 #define NAMES_SHOWN  3
 #define ROWS_OF_REST 18 /* that the other sections usually need */
 
-/* A sentence, wrapped at blanks */
+/* A newline in a file's name must not end the line, so the text is cleaned before it is wrapped */
 static void sentence_print(FILE *out, const char *text, unsigned int columns)
 {
-	size_t width = columns > 24 ? columns - 5 : SIZE_MAX;
+	char *copy = text_copy(text);
 
-	for (int indent = 2; *text != '\0'; indent = 4) {
-		size_t len = strlen(text);
-
-		if (len > width) {
-			const char *blank = memrchr(text, ' ', width + 1);
-
-			len = blank != NULL && blank > text ? (size_t)(blank - text)
-							    : 1 + strcspn(text + 1, " ");
-		}
-		print_line(out, "%*s%.*s", indent, "", (int)len, text);
-		text += len + strspn(text + len, " ");
-	}
+	clean(copy);
+	print_wrapped(out, "  ", 4, columns > 24 ? columns - 5 : SIZE_MAX, copy);
+	free(copy);
 }
 
 static void sentences_print(FILE *out, const char *heading, json *list, unsigned int columns)
