@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "daemon/common/child.h"
+#include "lib/status/field.h"
 
 #define FILES_MAX 10000
 
@@ -37,9 +38,8 @@ static int stamps_print(void *arg)
 
 	stamp_print("/etc/passwd");
 	stamp_print(w->config_path);
-	for (struct lh_entry *e = lh_table_head(json_object_get_object(w->files)); e != NULL;
-	     e = lh_entry_next(e))
-		stamp_print(lh_entry_k(e));
+	FOR_EACH_MEMBER(file, w->files)
+	stamp_print(member_name(file));
 	return 0;
 }
 

@@ -161,14 +161,11 @@ static bool works_elsewhere(const struct look *l, const char *share)
  * misspelt path, says nothing about this node while its other shares work. */
 static const char *share_missed(const struct look *l, json *group, bool has_working)
 {
-	json *names = field(group, "names");
-
-	if (share_works(group) || !json_object_is_type(names, json_type_object))
+	if (share_works(group))
 		return NULL;
-	for (struct lh_entry *e = lh_table_head(json_object_get_object(names)); e != NULL;
-	     e = lh_entry_next(e))
-		if (!has_working || works_elsewhere(l, lh_entry_k(e)))
-			return lh_entry_k(e);
+	FOR_EACH_MEMBER(share, field(group, "names"))
+	if (!has_working || works_elsewhere(l, member_name(share)))
+		return member_name(share);
 	return NULL;
 }
 

@@ -161,16 +161,12 @@ static int source_run(const void *arg)
 
 static void line_take(const char *text, size_t len, json *facts)
 {
-	struct json_object_iterator at, end;
 	json *line;
 
 	if (status_parse(text, len, &line) != 0)
 		return;
-	end = json_object_iter_end(line);
-	for (at = json_object_iter_begin(line); !json_object_iter_equal(&at, &end);
-	     json_object_iter_next(&at))
-		json_object_object_add(facts, json_object_iter_peek_name(&at),
-				       json_object_get(json_object_iter_peek_value(&at)));
+	FOR_EACH_MEMBER(fact, line)
+	json_object_object_add(facts, member_name(fact), json_object_get(lh_entry_v(fact)));
 	json_object_put(line);
 }
 

@@ -69,22 +69,6 @@ static inline bool texts_differ(const char *a, const char *b)
 	return a != NULL && b != NULL && strcmp(a, b) != 0;
 }
 
-/* Of an object whose members are named by data, and which may be missing */
-static inline struct lh_entry *first_member(json *object)
-{
-	return json_object_is_type(object, json_type_object)
-		   ? lh_table_head(json_object_get_object(object))
-		   : NULL;
-}
-
-#define FOR_EACH_MEMBER(m, object)                                                                 \
-	for (struct lh_entry *m = first_member(object); m != NULL; m = lh_entry_next(m))
-
-static inline const char *member_name(struct lh_entry *m)
-{
-	return lh_entry_k(m);
-}
-
 /* One case of a problem. All members are optional. */
 struct instance {
 	const char *node;

@@ -45,12 +45,7 @@ static void index_add(json *index, const char *key, const char *name)
 	json_object_object_add(set, name, NULL);
 }
 
-/* These two take NULL for an empty set */
-static struct lh_entry *set_first(json *set)
-{
-	return set != NULL ? json_object_get_object(set)->head : NULL;
-}
-
+/* NULL is an empty set */
 static bool set_has(json *set, const char *name)
 {
 	return json_object_object_get_ex(set, name, NULL);
@@ -167,8 +162,8 @@ void names_add_users(struct top *t, json *processes)
 			if (t->now.nodes.of[i].pnn == field_number(process, "pnn", UINT64_MAX))
 				add_text(process, "node", t->now.nodes.of[i].name);
 		users = add_list(process, "users");
-		for (struct lh_entry *user = set_first(set); user != NULL; user = user->next)
-			json_object_array_add(users, json_object_new_string(lh_entry_k(user)));
+		FOR_EACH_MEMBER(user, set)
+		json_object_array_add(users, json_object_new_string(member_name(user)));
 	}
 }
 
@@ -179,9 +174,9 @@ static const char *share_in_common(struct names *n, json *processes, json *confi
 
 	if (list_at(processes, 0) == NULL)
 		return NULL;
-	for (struct lh_entry *share = set_first(names_of_process(n, list_at(processes, 0)));
-	     share != NULL; share = share->next) {
-		const char *name = lh_entry_k(share);
+	FOR_EACH_MEMBER(share, names_of_process(n, list_at(processes, 0)))
+	{
+		const char *name = member_name(share);
 		bool is_common = configured == NULL || set_has(configured, name);
 
 		FOR_EACH_IN (process, processes)
@@ -202,7 +197,7 @@ void names_add_share(struct top *t, json *record, json *processes)
 
 	/* Several shares may have one directory, and a path with %U or a symbolic link is not found */
 	if (configured != NULL && json_object_object_length(configured) == 1)
-		share = lh_entry_k(set_first(configured));
+		share = member_name(first_member(configured));
 	else if (directory != NULL && configuration->read_ms != 0)
 		share = share_in_common(&t->names[NAMES_CONNECTED], processes, configured);
 	if (share != NULL)
