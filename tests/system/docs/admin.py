@@ -206,7 +206,7 @@ def client_outside(c, host, user, address, commands):
 
 STAND_INS = [
     (r"systemctl disable --now (smbd .*)", disable),
-    (r"apt install cotdb", install),
+    (r"apt install \./cotdb_.*", install),
     (r"apt install (?:pacemaker|corosync).*", same_packages),
     (r"systemctl start pacemaker", pacemaker_started),
     (r"poweroff", shut_down),
