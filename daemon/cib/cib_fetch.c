@@ -19,6 +19,16 @@ const char *cib_file_named(void)
 	return file != NULL && *file != '\0' ? file : NULL;
 }
 
+/* A shadow is a file, too: see cib_file_named() */
+static const char *failure_hint(void)
+{
+	const char *shadow = getenv("CIB_shadow");
+
+	if (shadow != NULL && *shadow != '\0')
+		return "; CIB_shadow is set: leave that shell, or unset it";
+	return geteuid() != 0 ? "; it needs root, or the group haclient" : "";
+}
+
 int cib_fetch(struct cib **cib, char *error, size_t error_size)
 {
 	cib_t *connection = cib_new();
@@ -37,8 +47,7 @@ int cib_fetch(struct cib **cib, char *error, size_t error_size)
 		rc = cib_of_tree(answer, cib, error, error_size);
 	} else {
 		(void)snprintf(error, error_size, "cannot read Pacemaker's CIB: %s%s",
-			       pcmk_strerror(rc),
-			       geteuid() != 0 ? "; it needs root, or the group haclient" : "");
+			       pcmk_strerror(rc), failure_hint());
 		rc = -ENOTCONN;
 	}
 	if (answer != NULL)
