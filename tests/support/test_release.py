@@ -28,8 +28,8 @@ def ok(top, command, **env):
     return output
 
 
-def commit(top):
-    ok(top, "git init -q && git add -A && git -c user.name=test -c user.email=test@example.org commit -qm test")
+def commit(top, what="-A"):
+    ok(top, f"git init -q && git add {what} && git -c user.name=test -c user.email=test@example.org commit -qm test")
 
 
 def copy(names, top):
@@ -133,7 +133,7 @@ def test_the_real_tarball(tmp_path):
     ok(first / "build", f"tar -x -f {name} && cd {top} && ./configure -q CFLAGS=-O0 && {make}")
     assert ok(top, version) == "cotdb-smb-probe 9.0.0\n"
     assert f'PACKAGE_BUGREPORT "{CONTACT}"' in (top / "config.h").read_text()
-    commit(top)
+    commit(top, "README")       # and not what has been built there
     head = ok(top, "git rev-parse --short=12 HEAD").strip()
     assert ok(top, make).split() == ["CC", "git_commit.o", "CCLD", "cotdb-smb-probe"]
     assert ok(top, version) == f"cotdb-smb-probe 9.0.0 (commit {head})\n"
