@@ -221,12 +221,12 @@ class WithCrmsh(Servers):
 
 
 class WithPcs(Servers):
-    cluster_block, unused = 1, ["winbind"]
+    cluster_block, unused = 1, []
 
     def install(self, k: int) -> None:
         super().install(k)
         (disable,), smb_conf, *_ = page.blocks(INSTALL["First configuration"])
-        self.type(k, disable)
+        self.type(k, disable + " winbind")
         self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
         # One request of `pcs cluster setup` has systemd reload its units several times, for seconds each
         self.sh(k, "echo default_request_timeout = 600 >>/usr/lib/python3/dist-packages/pcs/settings.py")
