@@ -4,6 +4,7 @@
 import os
 import shutil
 import subprocess
+import textwrap
 
 import pytest
 
@@ -18,7 +19,7 @@ def sh(top, command, **env):
     """Its exit code, and all that it printed"""
     done = subprocess.run(command, shell=True, cwd=top, stdout=-1, stderr=-2, text=True,
                           env={**os.environ, "SANDBOX_BUILD": f"{top}/build", **env})
-    print(done.stdout)
+    print(textwrap.indent(done.stdout, "  "))       # or its "retried:" would count as this test's
     return done.returncode, done.stdout
 
 
