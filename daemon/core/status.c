@@ -57,6 +57,11 @@ static enum reason status_reason(const struct core *c, const char **text)
 			if (!c->view->member[i].has_state &&
 			    c->node[c->view->member[i].pnn.v] != NULL)
 				*text = c->node[c->view->member[i].pnn.v]->name;
+		/* Quorum is unknown until corosync first reports it; no ring has the nodeid 0 */
+		if (c->view->quorum_ring.node.v == 0) {
+			*text = "";
+			return REASON_RING_CHANGING;
+		}
 		if (!c->view->is_quorate) {
 			*text = c->membership->gate[CORE_GATE_QUORUM].text;
 			return REASON_NO_QUORUM;

@@ -9,6 +9,20 @@
 #include <cmocka.h>
 #include "core_world.h"
 
+/* corosync may report the group first. A start would give up early at "no quorum". */
+static void test_quorum_not_known_yet(void **state)
+{
+	struct world w;
+	struct core *c = node_cold(&w);
+
+	(void)state;
+	core_membership(c, both, 2, ring);
+	assert_int_equal(reason_of(c), REASON_RING_CHANGING);
+	core_quorum(c, false, ring, two_nodes, 2);
+	assert_int_equal(reason_of(c), REASON_NO_QUORUM);
+	core_free(c);
+}
+
 /* In a cold start others may be slower, whether their corosync, or supervisor, is there or not */
 static void test_fencing_of_the_slow(void **state)
 {
@@ -184,6 +198,7 @@ static void test_stopped_by_pacemaker(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_quorum_not_known_yet),
 		cmocka_unit_test(test_fencing_of_the_slow),
 		cmocka_unit_test(test_fencing_by_few),
 		cmocka_unit_test(test_voter),
