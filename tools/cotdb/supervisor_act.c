@@ -7,6 +7,7 @@
  * error: Pacemaker then does its part and starts again. And whatever else depends on others may
  * have its cause in a node that waits to be fenced (the cluster filesystem hangs until then, a
  * member does not answer): that gets PATIENCE_MS, a little more than the daemon's own time-outs.
+ * Each step of joining gets that long, once: a slow node that makes progress has not failed.
  *
  * In a cold start what Pacemaker has to do is to start the others. Starts that gave up, here now and
  * there then, would never meet: so the start has succeeded then, and the daemon waits for them.
@@ -85,30 +86,41 @@ static enum waits_for reason_waits_for(enum reason reason)
 	}
 }
 
+static bool is_step_of_joining(enum reason reason)
+{
+	switch (reason) {
+	case REASON_JOINING:
+	case REASON_STATE_MISSING:
+	case REASON_RING_CHANGING:
+	case REASON_LINK_PENDING:
+	case REASON_LOCK_PENDING:
+	case REASON_ADMISSION_PENDING:
+		return true;
+	default:
+		return false;
+	}
+}
+
 /* Whether that is part of starting, stopping or losing a node. Machines may be switched on hours apart. */
 static bool wait_is_ordinary(enum reason reason, uint64_t waiting_ms)
 {
 	switch (reason) {
 	case REASON_STARTING:
-	case REASON_JOINING:
-	case REASON_STATE_MISSING:
 	case REASON_NO_QUORUM:
-	case REASON_RING_CHANGING:
 	case REASON_FENCING_PENDING:
-	case REASON_LINK_PENDING:
-	case REASON_LOCK_PENDING:
 	case REASON_LOCK_BUSY:
-	case REASON_ADMISSION_PENDING:
 	case REASON_NO_PACEMAKER:
 		return waiting_ms < ORDINARY_MS;
 	default:
-		return reason_is_cold(reason);
+		return is_step_of_joining(reason) ? waiting_ms < ORDINARY_MS
+						  : reason_is_cold(reason);
 	}
 }
 
-/* How long a start has waited: since when for others at all, since when for Pacemaker */
+/* How long a start has waited: since when for others without progress, since when for Pacemaker */
 struct waited {
 	uint64_t others_since_ms, pacemaker_since_ms;
+	bool has_reached[REASON_COUNT]; /* the steps of joining */
 };
 
 /* Takes the reason of now; whether the start has to give up */
@@ -117,6 +129,10 @@ static bool waited_enough(struct waited *w, enum reason reason)
 	enum waits_for whom = reason_waits_for(reason);
 	uint64_t now = monotonic_ms();
 
+	if (is_step_of_joining(reason) && !w->has_reached[reason]) {
+		w->has_reached[reason] = true;
+		w->others_since_ms = now;
+	}
 	if (whom == WAITS_FOR_ITSELF || w->others_since_ms == 0)
 		w->others_since_ms = now;
 	if (whom != WAITS_FOR_PACEMAKER || w->pacemaker_since_ms == 0)

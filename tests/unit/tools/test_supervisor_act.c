@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,6 +93,8 @@ static void play(const char *const *answers, int ready)
 		(void)snprintf(answer, sizeof(answer), answers[0], (int)getpid());
 		if (strncmp(request, "wait", 4) == 0)
 			(void)usleep(20000); /* a real one waits longer */
+		if (strstr(answer, "\"is_slow\"") != NULL)
+			(void)poll(NULL, 0, 2400);
 		(void)send(fd, answer, strlen(answer), 0);
 		(void)close(fd);
 		if (strcmp(request, "stop") == 0)
@@ -282,6 +285,33 @@ static void wait_yields_to_pacemaker(void **state)
 	end_player(pid);
 }
 
+#define SLOWLY(reason, text)                                                                       \
+	"{\"state\":\"starting\",\"reason\":\"" reason "\",\"text\":\"" text                       \
+	"\",\"is_slow\":true,\"pid\":%d}"
+
+/* Three slow answers outlast the patience */
+static void wait_goes_on_while_the_join_does(void **state)
+{
+	static const char *const answers[] = {
+		STARTING,
+		SLOWLY("link-pending", "a new step"),
+		SLOWLY("lock-pending", "a new step"),
+		SLOWLY("admission-pending", "a new step"),
+		SLOWLY("link-pending", "once more"),
+		SLOWLY("lock-pending", "once more"),
+		SLOWLY("link-pending", "once more"),
+		ACTIVE,
+		NULL,
+		NULL,
+	};
+	pid_t pid = start_player(answers);
+
+	(void)state;
+	assert_int_equal(act("wait", 60000, NULL, NULL), OCF_ERR_GENERIC);
+	assert_string_equal(said, "once more");
+	end_player(pid);
+}
+
 /* In a cold start there are others to be started: this start has succeeded; what needs the daemon gives up */
 static void start_in_a_cold_start(void **state)
 {
@@ -397,6 +427,7 @@ int main(void)
 		cmocka_unit_test(wait_ends_with_its_time),
 		cmocka_unit_test(wait_ends_with_a_final_reason),
 		cmocka_unit_test(wait_yields_to_pacemaker),
+		cmocka_unit_test(wait_goes_on_while_the_join_does),
 		cmocka_unit_test(start_in_a_cold_start),
 		cmocka_unit_test(stop_waits_for_the_end),
 		cmocka_unit_test(stop_of_what_failed_is_success),
