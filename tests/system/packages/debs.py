@@ -9,6 +9,7 @@ $COTDB_PACKAGES: a folder with packages that are to be tested instead.
 import glob
 import hashlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -19,7 +20,8 @@ from debian_root import CACHE, DebianRoot, locked                               
 from harness import SOURCE, expect_equal, say, skip                             # noqa: E402
 
 APT_INSTALL = "apt-get install -y --no-install-recommends "
-UNUSED = "tests/system/packages/", "tests/system/vm/"       # by the build
+# By the build, which takes only C and Python modules from tests/system
+UNUSED = re.compile(r"tests/(support/.*|system/((packages|vm)/.*|.*/((test|long|soak)-[^/.]*|test_\w+\.py)))")
 
 
 def sh(root: DebianRoot, command: str) -> str:
@@ -63,7 +65,7 @@ def copy(release: str, to: str) -> None:
         return copy_from(ready)
     names, digest = sources(), hashlib.sha256()
     for name in names:
-        if not name.startswith(UNUSED):
+        if not UNUSED.fullmatch(name):
             with open(f"{SOURCE}/{name}", "rb") as file:
                 digest.update(f"{name} {os.access(file.name, os.X_OK)}".encode() + file.read())
     folder = f"{CACHE}/debs-{release}-{digest.hexdigest()[:16]}"
