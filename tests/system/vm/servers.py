@@ -45,6 +45,7 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              ".11-13/": ".11-12/",
              "projects": smbd.SHARE,
              "cotdb setup": f"PATIENT='{PATIENT}' PATH={server_disk.TOOLS}:$PATH cotdb setup --timeout={SLOW}",
+             "cotdb check": "cotdb check --timeout=100s",
              "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",
              "cotdb wait-serving": f"cotdb wait-serving --timeout={SLOW}",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
@@ -132,7 +133,8 @@ class Servers(Lab):
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def checked(self, k: int) -> None:
-        expect_equal(self.sh(k, "cotdb check"), "0 errors, 0 warnings\n", "cotdb check has no complaint")
+        expect_equal(self.sh(k, FILLED_IN["cotdb check"], SLOW), "0 errors, 0 warnings\n",
+                     "cotdb check has no complaint")
 
     def configure(self) -> None:
         """From the cluster to a file server that has the user"""
