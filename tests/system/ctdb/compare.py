@@ -140,9 +140,9 @@ def listed(tries):
 
 HEAD = f"""# The ctdb command on cotdb
 
-Samba's `ctdb` command works on cotdb. With Samba 4.17, 4.22 and 4.25, its exit code and standard output are the same as
-with ctdbd, except for what the third column says. That holds in each of the states below, but in the state away only
-for these commands:
+Samba's `ctdb` command works on cotdb. With Samba 4.17, 4.22 and 4.25, its exit code and the form of its standard output
+are the same as with ctdbd, except for what the table says. That holds in each of the states below, but in the state
+away only for these commands:
 {listed(commands.AWAY)}.
 
 `ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
