@@ -38,8 +38,8 @@ static int stamps_print(void *arg)
 
 	stamp_print("/etc/passwd");
 	stamp_print(w->config_path);
-	FOR_EACH_MEMBER(file, w->files)
-	stamp_print(member_name(file));
+	FOR_EACH_MEMBER (file, w->files)
+		stamp_print(member_name(file));
 	return 0;
 }
 

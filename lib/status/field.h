@@ -34,8 +34,8 @@ struct list_walk {
 		for (struct json_object * one; (one = list_at(one##_at.list, one##_at.i)) != NULL; \
 		     one##_at.i++)
 
-/* Of an object whose members are named by data, and which may be missing. json-c has lh_table_head() and lh_entry_next()
- * only from 0.16 on. */
+/* Of an object whose members are named by data, and which may be missing. json-c has lh_table_head() and
+ * lh_entry_next() only from 0.16 on. */
 static inline struct lh_entry *first_member(struct json_object *object)
 {
 	return json_object_is_type(object, json_type_object) ? json_object_get_object(object)->head

@@ -163,9 +163,9 @@ static const char *share_missed(const struct look *l, json *group, bool has_work
 {
 	if (share_works(group))
 		return NULL;
-	FOR_EACH_MEMBER(share, field(group, "names"))
-	if (!has_working || works_elsewhere(l, member_name(share)))
-		return member_name(share);
+	FOR_EACH_MEMBER (share, field(group, "names"))
+		if (!has_working || works_elsewhere(l, member_name(share)))
+			return member_name(share);
 	return NULL;
 }
 

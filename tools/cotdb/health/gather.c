@@ -165,8 +165,8 @@ static void line_take(const char *text, size_t len, json *facts)
 
 	if (status_parse(text, len, &line) != 0)
 		return;
-	FOR_EACH_MEMBER(fact, line)
-	json_object_object_add(facts, member_name(fact), json_object_get(lh_entry_v(fact)));
+	FOR_EACH_MEMBER (fact, line)
+		json_object_object_add(facts, member_name(fact), json_object_get(lh_entry_v(fact)));
 	json_object_put(line);
 }
 

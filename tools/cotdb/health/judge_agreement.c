@@ -65,8 +65,7 @@ static json *index_of(const struct node *n)
 	FOR_EACH_IN (group, field(n->serving, "shares")) {
 		size_t i = 0;
 
-		FOR_EACH_MEMBER(share, field(group, "names"))
-		{
+		FOR_EACH_MEMBER (share, field(group, "names")) {
 			json *entry = json_object_new_array();
 
 			json_object_array_add(entry, json_object_get(group));
@@ -149,8 +148,7 @@ static void shares_compare(struct judge *j, const struct node *n, const struct n
 	const char *example[DIFFERENCES + 1] = { NULL };
 	json *ours = index_of(n), *theirs = index_of(other);
 
-	FOR_EACH_MEMBER(share, ours)
-	{
+	FOR_EACH_MEMBER (share, ours) {
 		const char *name = entry_text(lh_entry_v(share), ENTRY_NAME);
 		enum difference d =
 		    difference_of(n, lh_entry_v(share), other,
@@ -189,8 +187,7 @@ static void twins_judge(struct judge *j, const struct node *n)
 	const char *one = NULL, *twin = NULL;
 	size_t pairs = 0;
 
-	FOR_EACH_MEMBER(share, index)
-	{
+	FOR_EACH_MEMBER (share, index) {
 		json *entry = lh_entry_v(share), *group = list_at(entry, ENTRY_GROUP), *first;
 		const char *directory = entry_text(entry, ENTRY_DIRECTORY);
 		char *key;

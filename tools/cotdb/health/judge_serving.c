@@ -27,8 +27,8 @@ static struct names names_of(json *group)
 {
 	struct names names = { 0 };
 
-	FOR_EACH_MEMBER(share, field(group, "names"))
-	names_add(&names, member_name(share));
+	FOR_EACH_MEMBER (share, field(group, "names"))
+		names_add(&names, member_name(share));
 	return names;
 }
 

@@ -69,10 +69,10 @@ static void setting_compare(struct judge *j, const struct node *first, const str
 
 void settings_compare(struct judge *j, const struct node *first, const struct node *n)
 {
-	FOR_EACH_MEMBER(setting, field(first->serving, "settings"))
-	setting_compare(j, first, n, member_name(setting));
-	FOR_EACH_MEMBER(setting, field(n->serving, "settings"))
-	setting_compare(j, first, n, member_name(setting));
+	FOR_EACH_MEMBER (setting, field(first->serving, "settings"))
+		setting_compare(j, first, n, member_name(setting));
+	FOR_EACH_MEMBER (setting, field(n->serving, "settings"))
+		setting_compare(j, first, n, member_name(setting));
 }
 
 /* ---- by their digests ---- */
@@ -84,14 +84,12 @@ void globals_compare(struct judge *j, const struct node *first, const struct nod
 	struct names names = { 0 };
 	char *detail;
 
-	FOR_EACH_MEMBER(m, ours)
-	{
+	FOR_EACH_MEMBER (m, ours) {
 		if (!json_object_equal(lh_entry_v(m),
 				       json_object_object_get(theirs, member_name(m))))
 			names_add(&names, member_name(m));
 	}
-	FOR_EACH_MEMBER(m, theirs)
-	{
+	FOR_EACH_MEMBER (m, theirs) {
 		if (!json_object_object_get_ex(ours, member_name(m), NULL))
 			names_add(&names, member_name(m));
 	}
@@ -121,8 +119,7 @@ void accounts_compare(struct judge *j, const struct node *first, const struct no
 	if (texts_differ(ours, theirs))
 		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
 			     "the server's SID is %s, but %s on %s", theirs, ours, first->name);
-	FOR_EACH_MEMBER(user, field(first->serving, "users"))
-	{
+	FOR_EACH_MEMBER (user, field(first->serving, "users")) {
 		json *uid;
 
 		if (json_object_object_get_ex(field(n->serving, "users"), member_name(user),

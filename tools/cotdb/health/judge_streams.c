@@ -55,8 +55,7 @@ static void group_compare(struct judge *j, const struct node *n, json *group, js
 	own = json_object_new_array();
 	json_object_array_add(own, json_object_new_string(device));
 	json_object_array_add(own, json_object_new_string(n->name));
-	FOR_EACH_MEMBER(share, field(group, "names"))
-	{
+	FOR_EACH_MEMBER (share, field(group, "names")) {
 		char *key = key_of(group, share);
 		json *first;
 

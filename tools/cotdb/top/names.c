@@ -162,8 +162,8 @@ void names_add_users(struct top *t, json *processes)
 			if (t->now.nodes.of[i].pnn == field_number(process, "pnn", UINT64_MAX))
 				add_text(process, "node", t->now.nodes.of[i].name);
 		users = add_list(process, "users");
-		FOR_EACH_MEMBER(user, set)
-		json_object_array_add(users, json_object_new_string(member_name(user)));
+		FOR_EACH_MEMBER (user, set)
+			json_object_array_add(users, json_object_new_string(member_name(user)));
 	}
 }
 
@@ -174,8 +174,7 @@ static const char *share_in_common(struct names *n, json *processes, json *confi
 
 	if (list_at(processes, 0) == NULL)
 		return NULL;
-	FOR_EACH_MEMBER(share, names_of_process(n, list_at(processes, 0)))
-	{
+	FOR_EACH_MEMBER (share, names_of_process(n, list_at(processes, 0))) {
 		const char *name = member_name(share);
 		bool is_common = configured == NULL || set_has(configured, name);
 
