@@ -8,6 +8,7 @@ import xml.etree.ElementTree as ET
 import build, conf as configuration, daemon, filesystem, smbd
 from base import MAX_NODES, SANDBOX, SELF, STORAGE, die, enter, environment, find, folder, load_conf, read, request, \
     run_in, save_conf, until, write
+from install import own_programs_copy
 
 OVERLAYFS = 0x794C7630
 
@@ -170,6 +171,7 @@ def up(args):
                 local_opens=local_opens, filesystem=kind, has_fs_defaults=has_fs_defaults,
                 cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
+    own_programs_copy()
     conf["inst"] = build.installed() if install else None
     begin = time.monotonic()
     # Pacemaker is online before the clone is configured: the daemon is waited for after that

@@ -3,8 +3,9 @@
 so that releases can meet in one cluster."""
 import ctypes
 import os
+from pathlib import Path
 
-from base import HERE, die, find, folder, load_conf, read, request, write
+from base import HERE, SANDBOX, die, find, folder, load_conf, read, request, write
 
 NEWNS, REC, PRIVATE, READONLY = 0x20000, 16384, 1 << 18, 1      # sched.h, mount.h
 OPEN_TREE, MOVE_MOUNT = 428, 429                # system calls, the same on all architectures but alpha
@@ -12,11 +13,19 @@ AT_FDCWD, CLONE_TREE, MOVE_EMPTY_PATH = -100, 1, 4
 libc = ctypes.CDLL(None, use_errno=True)
 
 
+def own_programs_copy() -> None:
+    """The nodes' /usr gets the modes of its top layer, and those of a clone depend on its owner's umask."""
+    for program in Path(HERE).glob("usr/*/*"):
+        copy = SANDBOX / program.relative_to(HERE)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        write(copy, program.read_text(), 0o755)
+
+
 def layers(conf: dict, k: int) -> str:
     """What the /usr of the k-th node is made of, as overlayfs wants to hear it."""
     own = folder(k) + "/installed"
     inst = read(own) if os.path.exists(own) else conf["inst"]
-    return "lowerdir=" + ":".join([HERE + "/usr", *([inst + "/usr"] if inst else []), "/usr"])
+    return "lowerdir=" + ":".join([SANDBOX + "/usr", *([inst + "/usr"] if inst else []), "/usr"])
 
 
 def call(what: str, result: int) -> int:
