@@ -28,7 +28,7 @@ from machines import CLUSTER_NET, CannotStart, Machines, base
 
 sys.path.append(base.SOURCE + "/tests/system/cluster")
 
-import build, conf, smbd                                                        # noqa: E401, E402
+import build, conf, example, smbd                                               # noqa: E401, E402
 from harness import Cluster, expect, expect_equal, say, skip                    # noqa: E402, F401
 from inside import PCMK_ENV                                                     # noqa: E402
 
@@ -75,7 +75,8 @@ def files_write(root: str, numbers: range) -> None:
         "resolv.conf": "",
         "corosync/corosync.conf": conf.corosync_conf(cluster, TOKEN_MS),
         "corosync/authkey": os.urandom(128).hex(),
-        "cib.xml": conf.CIB.format(names=" ".join(names), schema=conf.newest_schema()),
+        "cib.xml": conf.CIB.format(names=" ".join(names), schema=conf.newest_schema(),
+                                   delay=example.property_of("transition-delay")),
         "ctdb/nodes": "".join(f"{CLUSTER_NET}.{k}\n" for k in numbers),
         # dlm_controld fences through Pacemaker (dlm_stonith), which starts after the filesystems are mounted
         "dlm/dlm.conf": "enable_startup_fencing=0\nprotocol=tcp\n",
