@@ -17,6 +17,7 @@
 #include "help.h"
 #include "lib/duration.h"
 #include "lib/monotonic.h"
+#include "text_list.h"
 
 #define DEFAULT_TIMEOUT_MS 5000U
 
@@ -200,6 +201,16 @@ static int own_read(struct tool *t)
 
 /* ---- both ---- */
 
+/* Commands run smbd and Pacemaker's tools, but under cron or after a plain su, PATH has no sbin */
+static void path_extend(void)
+{
+	const char *path = getenv("PATH");
+	char *longer = text_format("%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
+
+	(void)setenv("PATH", longer, 1);
+	free(longer);
+}
+
 int tool_start(struct tool *t, const char *command, int argc, char **argv)
 {
 	size_t each = (size_t)argc + 1;
@@ -216,6 +227,7 @@ int tool_start(struct tool *t, const char *command, int argc, char **argv)
 	};
 	if (words == NULL)
 		return tool_fail(t, TOOL_EXIT_FAILED, "out of memory");
+	path_extend();
 	t->operands.word = words;
 	t->list.word = words + each;
 	left = words + 2 * each;

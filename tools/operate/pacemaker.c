@@ -43,12 +43,9 @@ static bool text_offer(const char *text, int as_fd)
 static int call_become(const void *arg)
 {
 	const struct call *c = arg;
-	const char *path = getenv("PATH");
-	char *longer = text_format("%s:/usr/sbin", path != NULL ? path : "/usr/bin");
 
 	if (!text_offer(c->input, STDIN_FILENO) || !text_offer(c->other, OTHER_FD) ||
-	    (!c->has_answer && dup2(STDOUT_FILENO, STDERR_FILENO) < 0) ||
-	    setenv("PATH", longer, 1) != 0)
+	    (!c->has_answer && dup2(STDOUT_FILENO, STDERR_FILENO) < 0))
 		return EXIT_FAILURE;
 	return run_exec(c->argv);
 }

@@ -29,7 +29,7 @@ def test_a_share_serves(cluster):
     c = begin(cluster, 2)
     assert "run cotdb setup" in c.run(1, "cotdb check").stdout
     prepare_by_hand(c)
-    said = c.sh(1, SETUP + " --yes", 280)
+    said = c.sh(1, f"PATH=/usr/bin:/bin /usr/sbin/{SETUP} --yes", 280)      # as after a plain su
     print(said)
     assert "Next: " in said
     user_add(c)

@@ -135,16 +135,11 @@ static int report_write(struct tool *t, const char *folder, const char *path)
 
 static int report_run(struct tool *t)
 {
-	const char *search = getenv("PATH");
-	char folder[64], *path, *longer;
+	char folder[64], *path;
 	time_t now = time(NULL);
 	struct tm tm;
 	int code;
 
-	/* cron's has no sbin */
-	longer = text_format("%s:/usr/sbin:/sbin", search != NULL ? search : "/usr/bin:/bin");
-	(void)setenv("PATH", longer, 1);
-	free(longer);
 	(void)strftime(folder, sizeof(folder), "cotdb-report-%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
 	path =
 	    t->operands.n > 0 ? text_copy(t->operands.word[0]) : text_format("%s.tar.gz", folder);
