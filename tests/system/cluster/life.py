@@ -79,7 +79,7 @@ class Life(Cluster):
         copy, = self.copies(holder)
         for k in range(1, self.n + 1):
             findings = json.loads(self.run(k, "cotdb check --output-as=json").stdout)["findings"]
-            expect(any(f"{self.name(holder)} has {copy}" in f["text"] for f in findings),
+            expect(any(f"on {self.name(holder)}: {copy}" in f["text"] for f in findings),
                    f"node{k}'s check names {copy}")
         expect(copy in self.run(holder, "cotdb status").stdout, "so does the status there")
         expect(copy in base.read(f"{base.SANDBOX}/nodes/node{holder}/var/log/cotdb.log"), "and the log")
