@@ -16,13 +16,9 @@ import tempfile
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path.insert(0, HERE + "/../cluster")
-from harness import TOOL, Cluster, say, skip  # noqa: E402
+from harness import TOOL, Cluster, say  # noqa: E402
 import base  # noqa: E402
 import smbd  # noqa: E402
-
-for program in "smbd", "smbclient", "winbindd":
-    if not shutil.which(program, path=base.PATH):
-        skip(f"{program} is not installed (tools/install-packages tests)")
 
 
 class Samba(Cluster):
