@@ -62,8 +62,13 @@ class Samba(Cluster):
                            unc, "-c", commands, timeout=timeout + 5)
 
     def empty_share(self, share):
-        for entry in os.scandir(f"{base.load_conf()['fs']}/{share}"):
-            shutil.rmtree(entry.path) if entry.is_dir(follow_symlinks=False) else os.unlink(entry.path)
+        """The files are moved out, since a new file could get the inode of a deleted one, and with it Samba's record.
+        If that has a lease in the middle of a break, as after smb2.lease, smbd creates the file, tries again, and
+        reports a name collision: see delay_for_oplock_fn() in source3/smbd/open.c."""
+        fs = base.load_conf()["fs"]
+        aside = tempfile.mkdtemp(prefix="left-", dir=fs)
+        for name in os.listdir(f"{fs}/{share}"):
+            os.rename(f"{fs}/{share}/{name}", f"{aside}/{name}")
 
     def smbtorture(self, test, nodes, share=smbd.SHARE, seconds=120, options=()):
         """Run one smbtorture test or suite in a share of these nodes; all that it printed."""
