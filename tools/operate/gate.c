@@ -201,6 +201,32 @@ static bool shares_work(const struct look *l, const struct cib_node *n, struct v
 	return true;
 }
 
+/* The agent's node attribute smbd-RESOURCE reaches the CIB 5 s after its last change on any node (update_attr_on_host()
+ * in pacemaker-attrd). Until then Pacemaker prefers other nodes for the addresses, even one whose smbd has just stopped.
+ * Release 0.1 does not set it. */
+static bool is_announced(const struct look *l, const struct cib_node *n, struct verdict *v)
+{
+	if (answer_of(&l->servings, n)->error == -EOPNOTSUPP)
+		return true;
+	FOR_EACH_PRIMITIVE(p, l->cib)
+	{
+		char *attribute;
+		bool is_set;
+
+		if (!cib_is_smbd(p) || !is_same(p->provider, "cotdb") ||
+		    !cib_history(n, p).is_started)
+			continue;
+		attribute = text_format("smbd-%s", p->id);
+		is_set = is_same(cib_node_value(n, attribute), "1");
+		free(attribute);
+		if (!is_set)
+			return not_yet(
+			    v, "%s does not have the node attribute smbd-%s yet; see crm_mon -1A",
+			    n->name, p->id);
+	}
+	return true;
+}
+
 bool node_serves_users(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
 	const struct look *l = &o->look;
@@ -208,7 +234,8 @@ bool node_serves_users(struct operation *o, const struct cib_node *n, struct ver
 	if (!is_in_service(l->cib, n, v) || !is_idle(l, n, v) || !services_run(l->cib, n, v))
 		return false;
 	engines_ask(o);
-	return daemon_serves(l, n, v) && (!runs_smbd(l->cib, n) || shares_work(l, n, v));
+	return daemon_serves(l, n, v) &&
+	       (!runs_smbd(l->cib, n) || (shares_work(l, n, v) && is_announced(l, n, v)));
 }
 
 /* ---- the command ---- */

@@ -99,6 +99,8 @@ def node_away(c, k):
 def test_balance(cluster):
     c = cluster(3, *OPTIONS)
     cotdb(c, 1, "addresses add 10.77.0.203-206")
+    for k in 1, 2, 3:
+        cotdb(c, k, "wait-serving")
     cotdb(c, 1, "addresses balance --yes")
     assert spread(c) == [2, 2, 2] and "unevenly" not in c.sh(1, "cotdb addresses")
     node_away(c, 3)
