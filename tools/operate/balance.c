@@ -15,6 +15,8 @@
 #include <stdlib.h>
 #include "lib/monotonic.h"
 
+#define NEWCOMER_MS 15000U /* after the start of its smbd, a node needs some 5 s until it serves */
+
 /* An address, or a group with addresses */
 struct unit {
 	const struct cib_primitive *first; /* of its addresses */
@@ -68,6 +70,33 @@ static void unit_note(struct spread *s, const struct cib_primitive *p, size_t no
 	u->n_addresses++;
 	u->connections =
 	    connections > UINT64_MAX - u->connections ? UINT64_MAX : u->connections + connections;
+}
+
+/* A goal: no node that runs smbd is about to serve, or it is too late to wait for one */
+static bool servers_are_known(struct operation *o, const void *end_ms, struct verdict *v)
+{
+	const struct cib *cib = o->look.cib;
+
+	FOR_EACH_MEMBER_NODE(n, cib)
+	{
+		struct verdict one = { .why = "" };
+
+		if (monotonic_ms() < *(const uint64_t *)end_ms && runs_smbd(cib, n) &&
+		    cib_hands_off(cib, NULL, n) == CIB_MANAGED && !node_serves_users(o, n, &one) &&
+		    !one.is_final)
+			return not_yet(v, "%s", one.why);
+	}
+	return true;
+}
+
+/* Ends with a new look, as the cluster may have changed during the wait */
+static int servers_await(struct operation *o)
+{
+	uint64_t half_ms = o->t->timeout_ms / 2;
+	uint64_t end_ms = monotonic_ms() + (half_ms < NEWCOMER_MS ? half_ms : NEWCOMER_MS);
+	int code = await(o, servers_are_known, &end_ms, "nothing was changed");
+
+	return code != 0 ? code : look_begin(o);
 }
 
 static void spread_read(struct operation *o, struct spread *s)
@@ -338,7 +367,8 @@ int addresses_balance(struct operation *o, bool is_confirmed)
 	bool has_moves;
 	int code;
 
-	if ((code = engine_require(o)) != 0 || (code = look_begin(o)) != 0)
+	if ((code = engine_require(o)) != 0 || (code = look_begin(o)) != 0 ||
+	    (code = servers_await(o)) != 0)
 		return code;
 	if (cib_hands_off(o->look.cib, NULL, NULL) != CIB_MANAGED)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,

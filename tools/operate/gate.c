@@ -203,7 +203,7 @@ static bool shares_work(const struct look *l, const struct cib_node *n, struct v
 
 /* The agent's node attribute smbd-RESOURCE reaches the CIB 5 s after its last change on any node (update_attr_on_host()
  * in pacemaker-attrd). Until then Pacemaker prefers other nodes for the addresses, even one whose smbd has just stopped.
- * Release 0.1 does not set it. */
+ * Nodes of release 0.3 or older are not waited for, as the agent of 0.1 does not set it. */
 static bool is_announced(const struct look *l, const struct cib_node *n, struct verdict *v)
 {
 	if (answer_of(&l->servings, n)->error == -EOPNOTSUPP)

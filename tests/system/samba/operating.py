@@ -15,6 +15,7 @@ from holder import DURABLE, Holder
 
 OPTIONS = "--samba", "--token", "3000"
 SETTLE = "crm_resource --wait"
+SERVED = "cibadmin --query --xpath \"//node_state[@uname='{}']//nvpair[@name='smbd-p_smbd']\""
 BLOCK = 4096
 OUTSIDE = types.SimpleNamespace(argv=lambda *argv: [TOOL, "client", *argv])     # where the clients run
 

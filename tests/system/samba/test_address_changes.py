@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from operating import OPTIONS, SETTLE, client, configuration, cotdb, places, refusal, spread
+from operating import OPTIONS, SERVED, SETTLE, client, configuration, cotdb, places, refusal, spread
 
 pytestmark = pytest.mark.long
 
@@ -91,19 +91,19 @@ def test_add_and_remove(cluster):
 
 
 def node_away(c, k):
-    c.sh(1, f"crm_standby --update on --node {c.name(k)} && {SETTLE} && crm_standby --delete --node {c.name(k)} && "
-            f"cotdb wait-serving {c.name(k)}", 300)
+    c.sh(1, f"crm_standby --update on --node {c.name(k)} && {SETTLE}", 120)
+    c.wait("the CIB has lost smbd's attribute", lambda: c.run(1, SERVED.format(c.name(k))).returncode, 60, 0.5)
+    c.sh(1, f"crm_standby --delete --node {c.name(k)} && {SETTLE}", 120)
 
 
 @pytest.mark.seconds(900)
 def test_balance(cluster):
     c = cluster(3, *OPTIONS)
     cotdb(c, 1, "addresses add 10.77.0.203-206")
-    for k in 1, 2, 3:
-        cotdb(c, k, "wait-serving")
     cotdb(c, 1, "addresses balance --yes")
     assert spread(c) == [2, 2, 2] and "unevenly" not in c.sh(1, "cotdb addresses")
     node_away(c, 3)
+    cotdb(c, 3, "wait-serving")
     were = places(c)
     assert spread(c) == [3, 3, 0] and "cotdb addresses balance" in c.sh(1, "cotdb addresses")
     assert "add --yes" in refusal(c, 1, "addresses balance")
@@ -126,6 +126,8 @@ def test_balance(cluster):
         assert user.reclaims == 0
 
     node_away(c, 3)
+    assert cotdb(c, 1, "addresses balance --dry-run")["moves"], "it waits for a node whose smbd has just started"
+
     c.sh(1, f"crm configure location l_off '/^p_ip/' -inf: {c.name(3)}")
     report = cotdb(c, 1, "addresses balance --yes")
     assert (report["moves"], report["is_even"]) == ([], False)

@@ -2,10 +2,10 @@
 """`cotdb rolling-restart` keeps users served, stops at a node that does not come back, and leaves the CIB as it was."""
 import pytest
 
-from operating import OPTIONS, SETTLE, configuration, copy_through, cotdb, engines, places, refusal, smbd, spread
+from operating import OPTIONS, SERVED, SETTLE, configuration, copy_through, cotdb, engines, places, refusal, smbd, \
+    spread
 
 HOLD = "cibadmin --query --scope constraints | grep -q cotdb-temporary"
-SERVED = "//node_state[@uname='{}']//nvpair[@name='smbd-p_smbd']"
 AGENT, AGENT_COPY = "/usr/lib/ocf/resource.d/cotdb/smbd", "/var/lib/smbd-agent"
 OPS = "op start timeout=60s op stop timeout=60s op monitor interval=10s timeout=30s"
 ACTIVE_PASSIVE = f"""
@@ -37,7 +37,7 @@ def restart_all(c, addresses):
 def test_copy(cluster):
     c = cluster(2, *OPTIONS)
     cotdb(c, 2, "wait-serving")
-    assert 'value="1"' in c.sh(2, f"cibadmin --query --xpath \"{SERVED.format(c.name(2))}\"")
+    assert 'value="1"' in c.sh(2, SERVED.format(c.name(2)))
     restart_all(c, smbd.ADDRESSES)
     assert spread(c) == [1, 1]
 
