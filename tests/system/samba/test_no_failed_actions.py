@@ -54,7 +54,8 @@ def test_start_standby_and_reboot(cluster):
     c.wait_active(seconds=100)
     expect_clean(c, "a reboot")
 
-    c.sandbox("fencing", 15)
+    c.sh(1, "crm_attribute -n stonith-timeout -v 60s")
+    c.sandbox("fencing", 35)    # as with SBD; a whole monitor of smbd falls into that
     c.kill(2)
     monitored_while(c, 1, "fencing-pending")
     c.sandbox("wait", "node2", "--boots", 3, "--timeout", 100)
