@@ -124,8 +124,8 @@ static void test_shell_doubles(void **state)
 	migrate_config_free(&c);
 }
 
-/* All lines of so many names take about as long as one another: a mebibyte once took a minute */
-static void test_many_names(void **state)
+/* The processor time for a file of that many variables */
+static clock_t variables_cost(int count)
 {
 	struct migrate_config c = { .items = 0 };
 	clock_t begin = clock();
@@ -133,26 +133,53 @@ static void test_many_names(void **state)
 	size_t size;
 	FILE *to = open_memstream(&text, &size);
 
-	(void)state;
 	assert_non_null(to);
-	for (int i = 0; i < 100000; i++)
+	for (int i = 0; i < count; i++)
 		fprintf(to, "A%d=$B\n", i);
 	fputs("C=$A0\n", to);
 	assert_int_equal(fclose(to), 0);
 	read_text(&c, migrate_parse_shell, text);
 	free(text);
-	assert_int_equal(c.items, 100001);
-	assert_string_equal(c.item[100000].value, "$B");
-	to = open_memstream(&text, &size);
+	assert_int_equal(c.items, count + 1);
+	assert_string_equal(c.item[count].value, "$B");
+	migrate_config_free(&c);
+	return clock() - begin;
+}
+
+/* The same for a file of that many addresses */
+static clock_t addresses_cost(int count)
+{
+	struct migrate_config c = { .items = 0 };
+	clock_t begin = clock();
+	char *text = NULL;
+	size_t size;
+	FILE *to = open_memstream(&text, &size);
+
 	assert_non_null(to);
-	for (int i = 0; i < 60000; i++)
+	for (int i = 0; i < count; i++)
 		fprintf(to, "10.0.%d.%d/8 x\n", i / 250, i % 250);
 	assert_int_equal(fclose(to), 0);
 	read_text(&c, migrate_parse_addresses, text);
 	free(text);
-	assert_int_equal(c.addresses, 60000);
+	assert_int_equal(c.addresses, count);
 	migrate_config_free(&c);
-	assert_in_range((clock() - begin) / CLOCKS_PER_SEC, 0, 7);
+	return clock() - begin;
+}
+
+/* One long file costs about as much as many short ones with the same number of lines. If each line were compared with
+ * all before it, it would cost up to PARTS times as much. */
+static void test_many_names(void **state)
+{
+	enum { LINES = 60000, PARTS = 100, RATIO_MAX = 5 };
+	clock_t variables = 0, addresses = 0;
+
+	(void)state;
+	for (int i = 0; i < PARTS; i++) {
+		variables += variables_cost(LINES / PARTS);
+		addresses += addresses_cost(LINES / PARTS);
+	}
+	assert_in_range(variables_cost(LINES), 0, RATIO_MAX * variables);
+	assert_in_range(addresses_cost(LINES), 0, RATIO_MAX * addresses);
 }
 
 static void test_addresses(void **state)
