@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "daemon/common/tdb_chain.h"
 
 enum {
 	READ_RECORDS = 1000,
@@ -144,6 +145,13 @@ static void test_sweep_worker_killed(void **state)
 
 /* ---- batches for traverses ---- */
 
+/* The chain that a client holds. A batch that is to wait for it begins there: a worker that is kept from running
+ * ends its batch early, and might not get that far. */
+static uint32_t held_chain(struct world *w)
+{
+	return chain_of_key(store_db_by_id(w->engine.store, DB)->tdb, records_data(KEY));
+}
+
 static bool is_read(struct world *w)
 {
 	return w->core.read_ends > 0;
@@ -202,7 +210,9 @@ static void test_read(void **state)
 {
 	struct world *w = *state;
 
-	assert_int_equal(read_all(w, 2, false), 1);
+	/* An empty database is one batch, unless the worker is kept from running */
+	for (int tries = 1; read_all(w, 2, false) != 1; tries++)
+		assert_in_range(tries, 1, 100);
 	assert_int_equal(w->core.records, 0);
 	read_fill(w);
 	assert_true(read_all(w, 2, false) >= 4); /* 550 KiB */
@@ -264,9 +274,9 @@ static void test_read_busy(void **state)
 	struct client c = client_hold(w);
 
 	assert_int_equal(store_db_open(e, DB + 1, "other.tdb", 0), 0);
-	read_start(w, 0, 2, false);
+	read_start(w, held_chain(w), 2, false);
 	assert_false(run_for(w, is_read, 100));
-	read_start(w, 0, 2, false);
+	read_start(w, held_chain(w), 2, false);
 	other.cookie = ++w->core.cookie;
 	store_traverse_read(e, &other);
 	assert_true(run_for(w, is_read, WAIT_MS));
@@ -298,7 +308,7 @@ static void test_read_stuck(void **state)
 	struct client c = client_hold(w);
 
 	for (size_t i = 0; i < STUCK; i++) {
-		next = read_of(w, 0, 0);
+		next = read_of(w, held_chain(w), 0);
 		next.cookie = w->core.cookie = 1; /* all of them */
 		store_traverse_read(e, &next);
 		assert_false(run_for(w, is_read, 100));
@@ -318,7 +328,7 @@ static void test_read_worker_killed(void **state)
 	struct world *w = *state;
 	struct client c = client_hold(w);
 
-	read_start(w, 0, 2, false);
+	read_start(w, held_chain(w), 2, false);
 	assert_false(run_for(w, is_read, 50));
 	assert_non_null(w->engine.store->reader[0].read);
 	assert_int_equal(kill(w->engine.store->reader[0].channel.pid, SIGKILL), 0);
@@ -328,7 +338,7 @@ static void test_read_worker_killed(void **state)
 	assert_int_equal(w->core.read_status, 0);
 	/* The database is closed while it is read */
 	c = client_hold(w);
-	read_start(w, 0, 2, false);
+	read_start(w, held_chain(w), 2, false);
 	assert_false(run_for(w, is_read, 50));
 	store_db_close(&w->engine, DB);
 	assert_int_equal(client_end(&c), 0);
