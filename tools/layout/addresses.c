@@ -3,6 +3,7 @@
 #include "config.h"
 #include "plan.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 #include "tools/common/text_list.h"
@@ -11,10 +12,11 @@
 
 /* Pacemaker keeps each of a set with a negative score away from all before it. The time that its scheduler takes
  * doubles with each member (2.1.5: a second for 20), so many addresses make several sets. */
-#define APART_MOST  12
-#define APART_SCORE "-100"
+#define APART_MOST 12
+/* The scores of a set add up. Their sum stays far below the stickiness, so they never move an address that runs. */
+#define APART_SCORE "-5"
 
-/* Whether LAYOUT_IPS_PATTERN matches it */
+/* Whether the id is PREFIX and a number */
 static bool is_numbered(const char *id)
 {
 	size_t len = strlen(PREFIX);
@@ -64,6 +66,7 @@ static void primitive(struct layout_plan *plan, const struct layout_wish *wish,
 	(void)layout_monitor(o, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
 	layout_set(&o->meta, "resource-stickiness",
 		   wish->stickiness != NULL ? wish->stickiness : LAYOUT_STICKINESS);
+	layout_mark(o, wish);
 }
 
 /* What the ids of an address's own constraints are made of: l_ip1_link for p_ip1 */
@@ -101,27 +104,96 @@ static struct layout_object *apart(struct layout_plan *plan, char *id, char *con
 	return o;
 }
 
-/* The order is Optional: otherwise each restart of smbd would remove the addresses */
-static void shared_constraints(struct layout_plan *plan, char *const *ids, size_t n)
+/* An address without its host part; all zero if it is unknown */
+struct subnet {
+	unsigned char bytes[16], prefix, is_ipv6;
+};
+
+static struct subnet subnet_of(const struct layout_address *a)
 {
+	struct subnet s = { .prefix = (unsigned char)a->prefix,
+			    .is_ipv6 = a->ip != NULL && strchr(a->ip, ':') != NULL };
+
+	if (a->ip == NULL || inet_pton(s.is_ipv6 ? AF_INET6 : AF_INET, a->ip, s.bytes) != 1)
+		return (struct subnet){ .prefix = 0 };
+	/* Addresses without a subnet of their own count as one for each family */
+	if (s.prefix >= (s.is_ipv6 ? 128 : 32))
+		s.prefix = 0;
+	for (unsigned int bit = s.prefix; bit < 128; bit++)
+		s.bytes[bit / 8] &= (unsigned char)~(0x80 >> bit % 8);
+	return s;
+}
+
+size_t *layout_subnets(const struct layout_address *addresses, size_t n)
+{
+	struct subnet *subnets = calloc(n + 1, sizeof(*subnets));
+	size_t *numbers = calloc(n + 1, sizeof(*numbers)), n_subnets = 0;
+
+	if (subnets == NULL || numbers == NULL)
+		abort();
+	for (size_t i = 0; i < n; i++) {
+		subnets[n_subnets] = subnet_of(&addresses[i]);
+		while (memcmp(&subnets[numbers[i]], &subnets[n_subnets], sizeof(*subnets)) != 0)
+			numbers[i]++;
+		n_subnets += numbers[i] == n_subnets;
+	}
+	free(subnets);
+	return numbers;
+}
+
+/* Lists the addresses that are in one set with address i and come before it. Returns their number. */
+static size_t set_before(char *const *ids, const size_t *subnets, size_t i, char *set[APART_MOST])
+{
+	size_t n = 0;
+
+	for (size_t k = 0; k < i; k++) {
+		if (subnets[k] != subnets[i])
+			continue;
+		set[n] = ids[k];
+		n = (n + 1) % APART_MOST;
+	}
+	return n;
+}
+
+/* The sets are numbered in the order in which they get their second member, so a new address renames none. */
+static void apart_sets(struct layout_plan *plan, const struct layout_wish *wish, char *const *ids)
+{
+	size_t *subnets = layout_subnets(wish->addresses, wish->n_addresses), n_sets = 0;
+	struct layout_object **last = calloc(wish->n_addresses, sizeof(struct layout_object *));
+
+	if (last == NULL)
+		abort();
+	for (size_t i = 0; i < wish->n_addresses; i++) {
+		char *set[APART_MOST];
+		size_t before = set_before(ids, subnets, i, set);
+
+		if (before == 1)
+			last[subnets[i]] =
+			    apart(plan,
+				  ++n_sets == 1 ? text_copy(LAYOUT_IPS_APART)
+						: text_format(LAYOUT_IPS_APART "%zu", n_sets),
+				  set, 1);
+		if (before > 0)
+			layout_member(last[subnets[i]], ids[i]);
+	}
+	free(last);
+	free(subnets);
+}
+
+/* The order is Optional: otherwise each restart of smbd would remove the addresses */
+static void shared_constraints(struct layout_plan *plan, const struct layout_wish *wish,
+			       char *const *ids)
+{
+	const char *smbd = layout_ids(wish).smbd_clone;
 	struct layout_object *order, *place;
 
-	order = layout_order(plan, LAYOUT_IPS_ORDER, "Optional", LAYOUT_SMBD_CLONE, ids[0]);
-	place = layout_colocation(plan, LAYOUT_IPS_PLACE, ids[0], LAYOUT_SMBD_CLONE);
-	for (size_t i = 1; i < n; i++) {
+	order = layout_order(plan, LAYOUT_IPS_ORDER, "Optional", smbd, ids[0]);
+	place = layout_colocation(plan, LAYOUT_IPS_PLACE, ids[0], smbd);
+	for (size_t i = 1; i < wish->n_addresses; i++) {
 		layout_member(order, ids[i]);
 		layout_member(place, ids[i]);
 	}
-	for (size_t i = 0; i + 1 < n; i += APART_MOST)
-		(void)apart(plan,
-			    i == 0 ? text_copy("l_ip_apart")
-				   : text_format("l_ip_apart%zu", i / APART_MOST + 1),
-			    ids + i, n - i < APART_MOST ? n - i : APART_MOST);
-	(void)layout_served_rule(plan, "l_served_ips", NULL, LAYOUT_SMBD);
-	(void)layout_link_rule(plan, "l_link_ips", NULL);
-	for (size_t i = 0; i < n; i++)
-		if (!is_numbered(ids[i]))
-			own_rules(plan, ids[i], LAYOUT_SMBD);
+	apart_sets(plan, wish, ids);
 }
 
 void layout_addresses(struct layout_plan *plan, const struct layout_wish *wish)
@@ -132,16 +204,18 @@ void layout_addresses(struct layout_plan *plan, const struct layout_wish *wish)
 
 	for (size_t i = 0; i < n; i++) {
 		has_old |= wish->addresses[i].exists;
-		if (wish->addresses[i].exists)
-			continue;
-		primitive(plan, wish, &wish->addresses[i], ids[i]);
-		/* A pattern is not matched against the members of a group */
-		if (wish->is_active_passive)
-			own_link_rule(plan, ids[i]);
+		if (!wish->addresses[i].exists)
+			primitive(plan, wish, &wish->addresses[i], ids[i]);
 	}
 	first = plan->n;
 	if (n > 0 && !wish->is_active_passive)
-		shared_constraints(plan, ids, n);
+		shared_constraints(plan, wish, ids);
+	for (size_t i = 0; i < n; i++) {
+		if (wish->is_active_passive)
+			own_link_rule(plan, ids[i]);
+		else
+			own_rules(plan, ids[i], layout_ids(wish).smbd);
+	}
 	for (size_t i = first; i < plan->n; i++)
 		plan->object[i]->replaces = has_old;
 	text_list_free(ids, n);
@@ -151,10 +225,11 @@ void layout_addresses_long(struct layout_plan *plan, const struct layout_wish *w
 			   const char *smbd, const char *smbd_primitive)
 {
 	char **ids = layout_address_ids(wish);
+	size_t *subnets = layout_subnets(wish->addresses, wish->n_addresses);
 
 	for (size_t i = 0; i < wish->n_addresses; i++) {
-		size_t before = i % APART_MOST;
-		char *order, *place;
+		char *set[APART_MOST], *order, *place;
+		size_t before;
 
 		if (wish->addresses[i].exists)
 			continue;
@@ -164,12 +239,13 @@ void layout_addresses_long(struct layout_plan *plan, const struct layout_wish *w
 		(void)layout_order(plan, order, "Optional", smbd, ids[i]);
 		(void)layout_colocation(plan, place, ids[i], smbd);
 		own_rules(plan, ids[i], smbd_primitive);
+		before = set_before(ids, subnets, i, set);
 		if (before > 0)
-			apart(plan, text_format("l_%s_apart", stem(ids[i])), ids + i - before,
-			      before)
-			    ->base = text_copy(ids[i]);
+			apart(plan, text_format("l_%s_apart", stem(ids[i])), set, before)->base =
+			    text_copy(ids[i]);
 		free(order);
 		free(place);
 	}
+	free(subnets);
 	text_list_free(ids, wish->n_addresses);
 }

@@ -11,6 +11,9 @@
 #include "tools/common/text_list.h"
 
 #define DLM "p_dlm"
+/* It outweighs the stickiness of a filesystem and of all addresses together. A mandatory colocation would also stop the
+ * filesystem whenever cotdb is stopped on all nodes. */
+#define ANCHOR_SCORE "500000"
 
 static unsigned int or_else(unsigned int wished, unsigned int dflt)
 {
@@ -166,7 +169,8 @@ void layout_properties(struct layout_plan *plan, const struct layout_wish *wish)
 
 static void cotdb_add(struct layout_plan *plan, const struct layout_wish *wish)
 {
-	struct layout_object *o = layout_primitive(plan, LAYOUT_COTDB, "ocf:cotdb:cotdbd");
+	struct layout_object *o =
+	    layout_primitive(plan, layout_ids(wish).cotdb, "ocf:cotdb:cotdbd");
 
 	if (wish->lock != NULL)
 		layout_set(&o->params, "recovery_lock", wish->lock);
@@ -177,19 +181,21 @@ static void cotdb_add(struct layout_plan *plan, const struct layout_wish *wish)
 		       or_else(wish->monitor_timeout_s, LAYOUT_MONITOR_TIMEOUT_S))
 	    ->is_fenced = true;
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
-	(void)layout_clone(plan, LAYOUT_COTDB_CLONE, LAYOUT_COTDB, wish->clone_max);
+	layout_mark(o, wish);
+	(void)layout_clone(plan, layout_ids(wish).cotdb_clone, layout_ids(wish).cotdb,
+			   wish->clone_max);
 }
 
 void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish)
 {
 	cotdb_add(plan, wish);
 	if (!wish->is_active_passive)
-		filesystems_tie(plan, wish, 0, false, LAYOUT_COTDB_CLONE, "cotdb");
+		filesystems_tie(plan, wish, 0, false, layout_ids(wish).cotdb_clone, "cotdb");
 }
 
 static void smbd_add(struct layout_plan *plan, const struct layout_wish *wish)
 {
-	struct layout_object *o = layout_primitive(plan, LAYOUT_SMBD, "ocf:cotdb:smbd");
+	struct layout_object *o = layout_primitive(plan, layout_ids(wish).smbd, "ocf:cotdb:smbd");
 
 	if (wish->has_winbindd)
 		layout_set(&o->params, "winbindd", "true");
@@ -201,8 +207,10 @@ static void smbd_add(struct layout_plan *plan, const struct layout_wish *wish)
 				 ? wish->monitor_timeout_s
 				 : LAYOUT_SMBD_TIMEOUT_S);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+	layout_mark(o, wish);
 	if (!wish->is_active_passive)
-		o = layout_clone(plan, LAYOUT_SMBD_CLONE, LAYOUT_SMBD, wish->clone_max);
+		o = layout_clone(plan, layout_ids(wish).smbd_clone, layout_ids(wish).smbd,
+				 wish->clone_max);
 	if (wish->is_smbd_stopped)
 		layout_set(&o->meta, "target-role", "Stopped");
 }
@@ -212,19 +220,21 @@ void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish)
 	smbd_add(plan, wish);
 	if (wish->is_active_passive)
 		return;
-	needs(plan, LAYOUT_COTDB_CLONE, "cotdb", LAYOUT_SMBD_CLONE, "smbd", false);
-	filesystems_tie(plan, wish, 0, true, LAYOUT_SMBD_CLONE, "smbd");
+	needs(plan, layout_ids(wish).cotdb_clone, "cotdb", layout_ids(wish).smbd_clone, "smbd",
+	      false);
+	filesystems_tie(plan, wish, 0, true, layout_ids(wish).smbd_clone, "smbd");
 }
 
-static void stack_tie(struct layout_plan *plan, enum layout_kind kind, const char *id,
-		      const char *score, const char *filesystem)
+static void stack_tie(struct layout_plan *plan, const struct layout_wish *wish,
+		      enum layout_kind kind, const char *id, const char *score,
+		      const char *filesystem)
 {
 	struct layout_object *o = layout_add(plan, kind, id);
 
 	o->score = text_copy(score);
 	layout_member(o, filesystem);
-	layout_member(o, LAYOUT_COTDB_CLONE);
-	layout_member(o, LAYOUT_SMBD_CLONE);
+	layout_member(o, layout_ids(wish).cotdb_clone);
+	layout_member(o, layout_ids(wish).smbd_clone);
 }
 
 /* cotdb and smbd on the wish's first filesystem, with one order and one colocation for all three */
@@ -235,16 +245,46 @@ static void stack(struct layout_plan *plan, const struct layout_wish *wish)
 
 	cotdb_add(plan, wish);
 	smbd_add(plan, wish);
-	stack_tie(plan, LAYOUT_ORDER, "o_stack", "Mandatory", id);
-	stack_tie(plan, LAYOUT_COLOCATION, "l_stack", "INFINITY", id);
-	filesystems_tie(plan, wish, 1, false, LAYOUT_COTDB_CLONE, "cotdb");
-	filesystems_tie(plan, wish, 1, true, LAYOUT_SMBD_CLONE, "smbd");
+	stack_tie(plan, wish, LAYOUT_ORDER, "o_stack", "Mandatory", id);
+	stack_tie(plan, wish, LAYOUT_COLOCATION, "l_stack", "INFINITY", id);
+	filesystems_tie(plan, wish, 1, false, layout_ids(wish).cotdb_clone, "cotdb");
+	filesystems_tie(plan, wish, 1, true, layout_ids(wish).smbd_clone, "smbd");
+}
+
+static void anchor_tie(struct layout_plan *plan, const struct layout_wish *wish, size_t i,
+		       struct layout_anchor anchor)
+{
+	char *id = i == 0 ? text_copy("l_storage_cotdb") : text_format("l_storage%zu_cotdb", i + 1);
+	struct layout_object *o =
+	    layout_colocation(plan, id, anchor.id, layout_ids(wish).cotdb_clone);
+
+	free(o->score);
+	o->score = text_copy(ANCHOR_SCORE);
+	o->role = anchor.role != NULL ? text_copy(anchor.role) : NULL;
+	free(id);
+}
+
+/* The group follows the storage, so the storage has to prefer a node that runs cotdb. Pacemaker already takes into
+ * account where the group's own members cannot run. */
+static void anchors_tie(struct layout_plan *plan, const struct layout_wish *wish)
+{
+	for (size_t i = 0; i < wish->n_anchors; i++)
+		if (strcmp(wish->anchors[i].id, layout_ids(wish).group) != 0)
+			anchor_tie(plan, wish, i, wish->anchors[i]);
+	for (size_t i = 0; i < wish->n_filesystems && wish->n_anchors == 0; i++) {
+		const struct layout_filesystem *fs = &wish->filesystems[i];
+
+		if (fs->id != NULL)
+			anchor_tie(plan, wish, i,
+				   (struct layout_anchor){ fs->id,
+							   fs->is_promotable ? "Promoted" : NULL });
+	}
 }
 
 /* What fails over as a whole, with active and passive */
 static void group(struct layout_plan *plan, const struct layout_wish *wish)
 {
-	struct layout_object *o = layout_add(plan, LAYOUT_GROUP_OF, LAYOUT_GROUP);
+	struct layout_object *o = layout_add(plan, LAYOUT_GROUP_OF, layout_ids(wish).group);
 	char **ids = layout_address_ids(wish);
 
 	for (size_t i = 0; i < wish->n_filesystems; i++) {
@@ -254,12 +294,14 @@ static void group(struct layout_plan *plan, const struct layout_wish *wish)
 		if (fs->id == NULL)
 			layout_member(o, names.primitive);
 		else
-			needs(plan, fs->id, names.stem, LAYOUT_GROUP, "files", fs->is_promotable);
+			needs(plan, fs->id, names.stem, layout_ids(wish).group, "files",
+			      fs->is_promotable);
 	}
-	layout_member(o, LAYOUT_SMBD);
+	layout_member(o, layout_ids(wish).smbd);
 	for (size_t i = 0; i < wish->n_addresses; i++)
 		layout_member(o, ids[i]);
-	needs(plan, LAYOUT_COTDB_CLONE, "cotdb", LAYOUT_GROUP, "files", false);
+	needs(plan, layout_ids(wish).cotdb_clone, "cotdb", layout_ids(wish).group, "files", false);
+	anchors_tie(plan, wish);
 	text_list_free(ids, wish->n_addresses);
 }
 
@@ -286,25 +328,27 @@ struct layout_object *layout_remote_ban(struct layout_plan *plan, const char *id
  * nothing is probed there. */
 void layout_bans(struct layout_plan *plan, const struct layout_wish *wish)
 {
-	char *pattern = text_copy(wish->is_active_passive ? LAYOUT_GROUP : "p_ip[0-9]+"), *longer;
+	char **addresses = layout_address_ids(wish), **ids = NULL, *pattern;
+	size_t n = 0;
 
-	for (size_t i = plan->n; i-- > 0;) {
-		if (plan->object[i]->kind != LAYOUT_CLONE)
-			continue;
-		longer = text_format("%s|%s", plan->object[i]->id, pattern);
-		free(pattern);
-		pattern = longer;
-	}
-	longer = text_format("^(%s)$", pattern);
+	for (size_t i = 0; i < plan->n; i++)
+		if (plan->object[i]->kind == LAYOUT_CLONE)
+			text_list_add(&ids, &n, "%s", plan->object[i]->id);
+	if (wish->is_active_passive)
+		text_list_add(&ids, &n, "%s", layout_ids(wish).group);
+	for (size_t i = 0; i < wish->n_addresses && !wish->is_active_passive; i++)
+		text_list_add(&ids, &n, "%s", addresses[i]);
+	pattern = layout_pattern(ids, n);
 	for (size_t i = 0; i < wish->n_voters; i++) {
 		char id[32];
 
 		(void)snprintf(id, sizeof(id), "l_voter%zu", i + 1);
-		ban(plan, id, "#uname", "eq", wish->voters[i])->pattern = text_copy(longer);
+		ban(plan, id, "#uname", "eq", wish->voters[i])->pattern = text_copy(pattern);
 	}
 	if (wish->has_remote_nodes)
-		layout_remote_ban(plan, "l_kind", NULL)->pattern = text_copy(longer);
-	free(longer);
+		layout_remote_ban(plan, "l_kind", NULL)->pattern = text_copy(pattern);
+	text_list_free(addresses, wish->n_addresses);
+	text_list_free(ids, n);
 	free(pattern);
 }
 
@@ -334,7 +378,7 @@ void layout_witness(struct layout_plan *plan, const struct layout_wish *wish)
 	layout_start_stop(o, 20, 20);
 	(void)layout_monitor(o, 60, 20);
 	(void)layout_clone(plan, "c_witness", "p_witness", wish->clone_max);
-	(void)layout_colocation(plan, "l_witness_smbd", "c_witness", LAYOUT_SMBD_CLONE);
+	(void)layout_colocation(plan, "l_witness_smbd", "c_witness", layout_ids(wish).smbd_clone);
 	for (size_t i = 0; i < wish->n_addresses; i++) {
 		char *id = text_format("o_%s_witness", ids[i] + (strncmp(ids[i], "p_", 2) ? 0 : 2));
 
@@ -354,6 +398,7 @@ void layout_nmbd(struct layout_plan *plan, const struct layout_wish *wish, const
 	(void)layout_monitor(o, 60, 100);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
 	(void)layout_clone(plan, "c_nmbd", "p_nmbd", wish->clone_max);
-	(void)layout_order(plan, "o_cotdb_nmbd", "Mandatory", LAYOUT_COTDB_CLONE, "c_nmbd");
-	(void)layout_colocation(plan, "l_nmbd_smbd", "c_nmbd", LAYOUT_SMBD_CLONE);
+	(void)layout_order(plan, "o_cotdb_nmbd", "Mandatory", layout_ids(wish).cotdb_clone,
+			   "c_nmbd");
+	(void)layout_colocation(plan, "l_nmbd_smbd", "c_nmbd", layout_ids(wish).smbd_clone);
 }

@@ -37,14 +37,13 @@ static const struct {
   "# smbd needs cotdb on its node, and cotdb needs the filesystem\n" },
 	{ "p_ip1",
   "# Addresses for clients. resource-stickiness keeps one where it is when a node comes back: each move ends its\n"
-  "# connections. Name a further one p_ip3, and so on, and add it to the three constraints below.\n"
+  "# connections. `cotdb addresses add` configures further ones.\n"
   "# CHANGE: ip, cidr_netmask and nic, twice\n" },
 	{ LAYOUT_IPS_ORDER,
   "# An address is where smbd runs, each on a node of its own if there are enough\n" },
-	{ "l_served_ips",
+	{ "l_ip1_served",
   "# It stays where smbd serves it until smbd runs elsewhere, too, and leaves a node whose interface for it has lost\n"
-  "# its link. cotdb sets these node attributes; %0 stands for the name that the pattern has matched.\n"
-  "# crmsh takes a pattern for a missing name, and warns \"resource None does not exist\"; that is harmless.\n" },
+  "# its link. cotdb sets these node attributes.\n" },
 	{ "p_witness", "" },
 	{ "o_ip1_witness",
   "# What starts after an address stops before it. Optional: an address that moves alone leaves the clone as it is\n" },

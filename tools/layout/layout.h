@@ -9,15 +9,17 @@
  *     primitive p_fs, p_cotdb and p_smbd, each with a clone: c_fs, c_cotdb, c_smbd
  *     order o_stack Mandatory: c_fs c_cotdb c_smbd
  *     colocation l_stack inf: ( c_smbd ) ( c_cotdb ) ( c_fs )
- *     primitive p_ip1 ocf:heartbeat:IPaddr2 ...                   one statement for each address
+ *     primitive p_ip1 ocf:heartbeat:IPaddr2 ...                   these three for each address
+ *     location l_ip1_served p_ip1 rule 1000: smbd-p_smbd eq 1
+ *     location l_ip1_link p_ip1 rule -inf: cotdb-link-p_ip1 eq down
  *     order o_ips Optional: c_smbd ( p_ip1 p_ip2 )
  *     colocation l_ips inf: ( p_ip1 p_ip2 ) c_smbd
- *     colocation l_ip_apart -100: p_ip2 p_ip1
- *     location l_served_ips /^p_ip[0-9]+$/ rule 1000: smbd-p_smbd eq 1
- *     location l_link_ips /^p_ip[0-9]+$/ rule -inf: cotdb-link-%0 eq down
+ *     colocation l_ip_apart -5: p_ip2 p_ip1                       one for each subnet
  *
- * That is the short form; in the long form each address has four constraints of its own. Why it is not shorter:
+ * That is the short form; in the long form each address also has its own order and colocations. Why it is not shorter:
  *
+ *   - A rule with a pattern would also apply to another service's resource that happens to have such a name. crmsh
+ *     and pcs delete a resource's own rules with it.
  *   - A cloned group leaves a node as a whole when one member fails to start there. With three clones, a node keeps
  *     its databases when smbd fails, and its mount, which others may use, when cotdb does.
  *   - pcs cannot make a template, and `pcs resource config` fails on a primitive that has one (0.11.5).
@@ -38,8 +40,16 @@
 #define LAYOUT_SMBD_CLONE  "c_smbd"
 #define LAYOUT_GROUP	   "g_files" /* of active and passive */
 #define LAYOUT_IPS_ORDER   "o_ips"
-#define LAYOUT_IPS_PLACE   "l_ips" /* a cluster that has this is in the short form */
+#define LAYOUT_IPS_PLACE   "l_ips"	/* a cluster that has this is in the short form */
+#define LAYOUT_IPS_APART   "l_ip_apart" /* further ones have a number, from 2 */
+/* A meta attribute, "true" on the primitives of cotdb, smbd and the addresses that cotdb has configured */
+#define LAYOUT_MARK "cotdb-managed"
+
+/* Up to release 0.4, two rules with a pattern stand for each address's own. That release's `addresses add` relies on
+ * the pattern when it finds these ids, so they must not be used for anything else. */
 #define LAYOUT_IPS_PATTERN "^p_ip[0-9]+$"
+#define LAYOUT_OLD_SERVED  "l_served_ips"
+#define LAYOUT_OLD_LINK	   "l_link_ips"
 
 /* What `cotdb check` proposes, too; times in seconds */
 #define LAYOUT_START_S		 60
@@ -76,15 +86,32 @@ struct layout_address {
 	const char *ip;
 	unsigned int prefix;
 	const char *nic; /* NULL: IPaddr2 looks for it */
-	bool exists; /* with id: its primitive is not made, and ip, prefix and nic are not read */
+	bool
+	    exists; /* with id: its primitive is not made, and ip may be NULL if the subnet is unknown */
+};
+
+/* A resource that decides where a filesystem of active and passive nodes is mounted */
+struct layout_anchor {
+	const char *id;	  /* outermost */
+	const char *role; /* of a promotable clone, as the CIB spells it: "Promoted" or "Master" */
+};
+
+/* The ids of the main resources; NULL: LAYOUT_COTDB and so on */
+struct layout_ids {
+	const char *cotdb, *cotdb_clone, *smbd, *smbd_clone, *group;
 };
 
 struct layout_wish {
 	/* cotdb is cloned, and the filesystems that are made, smbd and the addresses are the group LAYOUT_GROUP */
 	bool is_active_passive;
+	bool is_marked; /* with LAYOUT_MARK */
+	struct layout_ids ids;
 	const char *lock; /* recovery_lock */
 	const struct layout_filesystem *filesystems;
 	size_t n_filesystems;
+	/* With active and passive, from layout_anchors_find(). None: the filesystems that exist are their own anchors. */
+	const struct layout_anchor *anchors;
+	size_t n_anchors;
 	const char
 	    *dlm; /* the clone of a DLM that exists; NULL: one is made, if a filesystem needs it */
 	bool has_winbindd;
@@ -101,6 +128,14 @@ struct layout_wish {
 	size_t n_voters;
 	bool has_remote_nodes; /* or guest nodes */
 };
+
+#define LAYOUT_ANCHORS_MAX 8
+struct cib;
+struct cib_primitive;
+/* Finds the resources that place a mount: the last ones in its chains of mandatory colocations, or else the mount
+ * itself. Returns their number, which is 0 for a cloned mount. The CIB lends the texts. */
+size_t layout_anchors_find(const struct cib *cib, const struct cib_primitive *mount,
+			   struct layout_anchor anchors[LAYOUT_ANCHORS_MAX]);
 
 /* ---- the plan: it owns all of its texts ---- */
 
@@ -144,6 +179,7 @@ struct layout_object {
 	/* What the members start after, or are placed with. NULL in an order or colocation: each needs the one before */
 	char *base;
 	bool is_promoted; /* ... as its promoted instance */
+	char *role;	  /* of a colocation's one member; NULL: any */
 	char *score;	  /* as in the CIB: "-INFINITY"; of an order: "Mandatory" or "Optional" */
 	/* A location is about its member or a pattern, and has a rule: attribute, comparison, value */
 	char *pattern, *attribute, *comparison;
@@ -171,7 +207,7 @@ void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish);
 void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish);
 /*
  * Also for one more address, or one less, in a cluster in the short form: the wish lists all addresses that it is to
- * have, those that it has with exists. The constraints with sets then replace the old ones. With active and passive
+ * have, those that it has with exists. Their constraints then replace the old ones. With active and passive
  * the new addresses have to be added to the group by the caller.
  */
 void layout_addresses(struct layout_plan *plan, const struct layout_wish *wish);
@@ -184,6 +220,11 @@ void layout_bans(struct layout_plan *plan, const struct layout_wish *wish);
 void layout_addresses_long(struct layout_plan *plan, const struct layout_wish *wish,
 			   const char *smbd, const char *smbd_primitive);
 
+/* Returns the number of each address's subnet, counted from 0; the caller's to free() */
+size_t *layout_subnets(const struct layout_address *addresses, size_t n);
+/* The pattern of a ban, which matches exactly these ids; the caller's to free() */
+char *layout_pattern(char *const *ids, size_t n);
+
 /* The clone c_witness, and its constraints with smbd and the wish's addresses */
 void layout_witness(struct layout_plan *plan, const struct layout_wish *wish);
 /* The clone c_nmbd, of that agent */
@@ -194,8 +235,7 @@ struct layout_object *layout_order(struct layout_plan *plan, const char *id, con
 				   const char *first, const char *then);
 struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
 					const char *resource, const char *with);
-/* The address leaves a node without a link; it prefers nodes on which that primitive of smbd serves. address NULL: all
- * that LAYOUT_IPS_PATTERN matches */
+/* The address leaves a node without a link; it prefers nodes on which that primitive of smbd serves */
 struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
 				       const char *address);
 struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,

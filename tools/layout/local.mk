@@ -3,6 +3,7 @@
 noinst_LIBRARIES += liblayout.a
 liblayout_a_SOURCES = \
 	tools/layout/addresses.c \
+	tools/layout/anchors.c \
 	tools/layout/cluster.c \
 	tools/layout/layout.h \
 	tools/layout/plan.c tools/layout/plan.h \

@@ -79,6 +79,7 @@ void layout_free(struct layout_plan *plan)
 		free(o->id);
 		free(o->agent);
 		free(o->base);
+		free(o->role);
 		free(o->score);
 		free(o->pattern);
 		free(o->attribute);
@@ -91,6 +92,25 @@ void layout_free(struct layout_plan *plan)
 }
 
 /* ---- resources ---- */
+
+struct layout_ids layout_ids(const struct layout_wish *wish)
+{
+	const struct layout_ids *given = &wish->ids;
+
+	return (struct layout_ids){
+		.cotdb = given->cotdb != NULL ? given->cotdb : LAYOUT_COTDB,
+		.cotdb_clone = given->cotdb_clone != NULL ? given->cotdb_clone : LAYOUT_COTDB_CLONE,
+		.smbd = given->smbd != NULL ? given->smbd : LAYOUT_SMBD,
+		.smbd_clone = given->smbd_clone != NULL ? given->smbd_clone : LAYOUT_SMBD_CLONE,
+		.group = given->group != NULL ? given->group : LAYOUT_GROUP,
+	};
+}
+
+void layout_mark(struct layout_object *o, const struct layout_wish *wish)
+{
+	if (wish->is_marked)
+		layout_set(&o->meta, LAYOUT_MARK, "true");
+}
 
 struct layout_object *layout_primitive(struct layout_plan *plan, const char *id, const char *agent)
 {
@@ -156,22 +176,34 @@ struct layout_object *layout_rule(struct layout_plan *plan, const char *id, cons
 	return o;
 }
 
-static void about(struct layout_object *o, const char *address)
+/* Of the characters that an id may have, only the dot means something in a pattern */
+char *layout_pattern(char *const *ids, size_t n)
 {
-	if (address != NULL)
-		layout_member(o, address);
-	else
-		o->pattern = text_copy(LAYOUT_IPS_PATTERN);
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL)
+		abort();
+	fputs("^(", out);
+	for (size_t i = 0; i < n; i++) {
+		fputs(i > 0 ? "|" : "", out);
+		for (const char *c = ids[i]; *c != '\0'; c++)
+			fprintf(out, *c == '.' ? "[%c]" : "%c", *c);
+	}
+	fputs(")$", out);
+	if (fclose(out) != 0)
+		abort();
+	return text;
 }
 
-/* Pacemaker puts what a pattern has matched in the place of %0 (Pacemaker Explained, "rsc-pattern") */
 struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
 				       const char *address)
 {
-	char *attribute = text_format(LINK_ATTRIBUTE "%s", address != NULL ? address : "%0");
+	char *attribute = text_format(LINK_ATTRIBUTE "%s", address);
 	struct layout_object *o = layout_rule(plan, id, "-INFINITY", attribute, "eq", LINK_DOWN);
 
-	about(o, address);
+	layout_member(o, address);
 	free(attribute);
 	return o;
 }
@@ -183,7 +215,7 @@ struct layout_object *layout_served_rule(struct layout_plan *plan, const char *i
 	char *attribute = text_format("smbd-%s", smbd_primitive);
 	struct layout_object *o = layout_rule(plan, id, "1000", attribute, "eq", "1");
 
-	about(o, address);
+	layout_member(o, address);
 	free(attribute);
 	return o;
 }

@@ -16,6 +16,11 @@ struct layout_op *layout_monitor(struct layout_object *o, unsigned int interval_
 struct layout_object *layout_rule(struct layout_plan *plan, const char *id, const char *score,
 				  const char *attribute, const char *comparison, const char *value);
 
+/* The ids of the main resources, with the defaults filled in */
+struct layout_ids layout_ids(const struct layout_wish *wish);
+/* Sets LAYOUT_MARK on a primitive, if that is wanted */
+void layout_mark(struct layout_object *o, const struct layout_wish *wish);
+
 /* The ids of the wish's addresses, in its order, for text_list_free() (addresses.c) */
 char **layout_address_ids(const struct layout_wish *wish);
 /* The whole plan as <configuration> (xml.c) */

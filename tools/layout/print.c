@@ -178,7 +178,10 @@ static void crm_order(struct line *l, const struct layout_object *o)
 static void crm_colocation(struct line *l, const struct layout_object *o)
 {
 	if (o->base != NULL) {
-		crm_set(l, o);
+		if (o->role != NULL)
+			word(l, "%s:%s", o->members[0], o->role);
+		else
+			crm_set(l, o);
 		word(l, "%s%s", o->base, o->is_promoted ? ":Promoted" : "");
 		return;
 	}
@@ -288,11 +291,14 @@ static void pcs_order(struct line *l, const struct layout_object *o)
 	pcs_id(l, "id", o);
 }
 
-static void pcs_pair(struct line *l, const char *resource, const char *with, bool is_promoted)
+static void pcs_pair(struct line *l, const struct layout_object *o, const char *resource,
+		     const char *with)
 {
 	put(l, "add");
+	if (o->role != NULL)
+		word(l, "%s", o->role);
 	word(l, "%s", resource);
-	put(l, is_promoted ? "with Promoted" : "with");
+	put(l, o->is_promoted ? "with Promoted" : "with");
 	word(l, "%s", with);
 }
 
@@ -309,10 +315,10 @@ static void pcs_colocation(struct line *l, const struct layout_object *o)
 		}
 		put(l, "setoptions");
 	} else if (o->base == NULL && o->n_members == 2) {
-		pcs_pair(l, o->members[1], o->members[0], false);
+		pcs_pair(l, o, o->members[1], o->members[0]);
 	} else if (o->n_members == 1) {
-		pcs_pair(l, is_apart ? o->base : o->members[0], is_apart ? o->members[0] : o->base,
-			 o->is_promoted);
+		pcs_pair(l, o, is_apart ? o->base : o->members[0],
+			 is_apart ? o->members[0] : o->base);
 	} else {
 		if (is_apart && o->base != NULL)
 			pcs_base_set(l, o);
@@ -321,7 +327,7 @@ static void pcs_colocation(struct line *l, const struct layout_object *o)
 			pcs_base_set(l, o);
 		put(l, "setoptions");
 	}
-	if (is_apart || o->n_members > 1)
+	if (o->n_members > 1 || strcmp(o->score, "INFINITY") != 0)
 		put(l, "score=%s", o->score);
 	pcs_id(l, "id", o);
 }

@@ -178,6 +178,8 @@ static void colocation_fill(xmlNode *n, const struct layout_object *o)
 	}
 	if (o->is_promoted)
 		attr(n, "with-rsc-role", "Promoted");
+	if (o->role != NULL)
+		attr(n, "rsc-role", "%s", o->role);
 }
 
 static void location_fill(xmlNode *n, const struct layout_object *o)

@@ -35,9 +35,6 @@ static void addresses_write(struct migrate_writer *w)
 	for (size_t i = 0; i < c->addresses; i++)
 		list[i] =
 		    (struct layout_address){ .ip = c->address[i].ip, .prefix = c->address[i].bits };
-	/* Each address that has come before on the same node counts -100 against it */
-	if (migrate_is_true(migrate_find(c, MIGRATE_NO_FAILBACK)))
-		wish.stickiness = "2000";
 	layout_addresses(&plan, &wish);
 	for (size_t i = 0, k = 0; i < plan.n; i++)
 		if (plan.object[i]->kind == LAYOUT_PRIMITIVE)

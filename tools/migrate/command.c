@@ -142,8 +142,6 @@ void migrate_write_plan(struct migrate_writer *w, struct layout_plan *plan)
 			text_list_add(&w->id, &w->ids, "%s", o->id);
 		if (o->kind != LAYOUT_PROPERTY)
 			text_list_add(&w->made, &w->mades, "%s", o->id);
-		if (o->pattern != NULL)
-			text_list_add(&w->pattern, &w->patterns, "%s", o->id);
 	}
 	free(problem);
 	layout_free(plan);
@@ -153,5 +151,4 @@ void migrate_writer_free(struct migrate_writer *w)
 {
 	text_list_free(w->id, w->ids);
 	text_list_free(w->made, w->mades);
-	text_list_free(w->pattern, w->patterns);
 }

@@ -52,7 +52,6 @@ enum migrate_use {
 	MIGRATE_ADDRESSES_FILE,
 	MIGRATE_INTERFACE,
 	MIGRATE_NO_ADDRESSES,
-	MIGRATE_NO_FAILBACK,
 };
 
 struct migrate_row {

@@ -61,10 +61,12 @@ static void nodes(struct migrate_writer *w)
 	fputc('\n', w->out);
 }
 
-static void patterns_put(struct migrate_writer *w)
+static bool has_made(const struct migrate_writer *w, const char *id)
 {
-	for (size_t i = 0; i < w->patterns; i++)
-		fprintf(w->out, " %s", w->pattern[i]);
+	for (size_t i = 0; i < w->mades; i++)
+		if (strcmp(w->made[i], id) == 0)
+			return true;
+	return false;
 }
 
 /* pcs does not delete a clone that is in a resource set (0.11.5), so the addresses' constraints go first. The addresses
@@ -75,9 +77,7 @@ static void pcs_addresses_untie(struct migrate_writer *w)
 	for (size_t i = 0; i < w->ids; i++)
 		if (strncmp(w->id[i], "p_ip", strlen("p_ip")) == 0)
 			fprintf(w->out, " %s", w->id[i]);
-	fputs(" && pcs constraint delete " LAYOUT_IPS_ORDER " " LAYOUT_IPS_PLACE, w->out);
-	patterns_put(w);
-	fputs(" &&", w->out);
+	fputs(" && pcs constraint delete " LAYOUT_IPS_ORDER " " LAYOUT_IPS_PLACE " &&", w->out);
 }
 
 static void end(struct migrate_writer *w)
@@ -96,13 +96,11 @@ static void end(struct migrate_writer *w)
 	migrate_comment(
 	    w, "To delete all these resources again, when c_smbd and c_cotdb are stopped:");
 	fputc('#', w->out);
-	if (!is_crm && w->patterns > 0)
+	if (!is_crm && has_made(w, LAYOUT_IPS_PLACE))
 		pcs_addresses_untie(w);
 	fputs(is_crm ? " crm configure delete --force" : " for id in", w->out);
 	for (size_t i = w->ids; i-- > 0;)
 		fprintf(w->out, " %s", w->id[i]);
-	if (is_crm)
-		patterns_put(w);
 	fputs(is_crm ? "\n" : "; do pcs resource delete $id || break; done\n", w->out);
 }
 

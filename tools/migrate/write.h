@@ -23,9 +23,6 @@ struct migrate_writer {
 	size_t ids;
 	char **made; /* the ids of these, and of the clones and constraints */
 	size_t mades;
-	char **
-	    pattern; /* of the constraints that name no resource, and so are not deleted with one */
-	size_t patterns;
 	struct migrate_carried carried;
 };
 

@@ -247,7 +247,7 @@ static bool set_extend(const struct cib *cib, xmlDoc *doc, const struct layout_o
 	return set != NULL;
 }
 
-/* The short form's location rules have patterns, which cover the new addresses as they are. If the cluster has that
+/* If the cluster has the short
  * form, extends the sets in doc, and leaves what is still to be written in the plan's first *n_kept objects. */
 static bool short_form_extend(const struct cib *cib, xmlDoc *doc, struct layout_plan *plan,
 			      size_t *n_kept)
@@ -255,17 +255,18 @@ static bool short_form_extend(const struct cib *cib, xmlDoc *doc, struct layout_
 	for (size_t i = 0; i < plan->n; i++) {
 		struct layout_object *object = plan->object[i];
 
-		if (object->kind == LAYOUT_LOCATION
-			? constraint_named(cib, object->id) == NULL
-			: object->kind != LAYOUT_PRIMITIVE && !object_extends(cib, object))
+		if (object->kind != LAYOUT_LOCATION && object->kind != LAYOUT_PRIMITIVE &&
+		    !object_extends(cib, object))
 			return false;
 	}
 	*n_kept = 0;
 	for (size_t i = 0; i < plan->n; i++) {
 		struct layout_object *object = plan->object[i];
 
-		if (object->kind == LAYOUT_LOCATION ||
-		    (object->kind != LAYOUT_PRIMITIVE && set_extend(cib, doc, object)))
+		if (object->kind == LAYOUT_LOCATION
+			? old_members_count(cib, object) > 0 ||
+			      constraint_named(cib, LAYOUT_OLD_LINK) != NULL
+			: object->kind != LAYOUT_PRIMITIVE && set_extend(cib, doc, object))
 			continue;
 		plan->object[i] = plan->object[*n_kept];
 		plan->object[(*n_kept)++] = object;
@@ -306,6 +307,7 @@ static char *objects_merge(const struct look *l, const struct cib_primitive *smb
 	struct layout_address *list =
 	    calloc(l->cib->n_primitives + PUBLIC_ADDRESSES_MAX, sizeof(*list));
 	struct layout_wish wish = { .addresses = list,
+				    .is_marked = true,
 				    .is_active_passive = smbd->clone_id == NULL };
 	xmlDoc *doc = look_copy(l);
 	struct layout_plan plan = { NULL, 0 }, orders = { NULL, 0 };
@@ -320,7 +322,11 @@ static char *objects_merge(const struct look *l, const struct cib_primitive *smb
 			continue;
 		wish.stickiness = cib_meta(l->cib, p, "resource-stickiness").text;
 		if (!wish.is_active_passive)
-			list[wish.n_addresses++] = (struct layout_address){ p->id, .exists = true };
+			list[wish.n_addresses++] = (struct layout_address){
+				p->id, address_of(p),
+				(unsigned int)cib_score(cib_param(p, "cidr_netmask").text),
+				.exists = true
+			};
 	}
 	FOR_EACH_IN (step, steps)
 		list[wish.n_addresses++] =

@@ -73,13 +73,17 @@ static struct layout_plan plan_make(const struct setup *s, bool is_held)
 	const struct layout_filesystem fs = { .id = mount != NULL ? attr_of(mount->xml, "id")
 								  : NULL };
 	struct layout_address addresses[PUBLIC_ADDRESSES_MAX];
+	struct layout_anchor anchors[LAYOUT_ANCHORS_MAX];
 	struct layout_plan plan = { .n = 0 };
 	char *lock = storage_lock(s);
 	struct layout_wish wish = {
 		.is_active_passive = s->storage.is_single,
+		.is_marked = true,
 		.lock = lock,
 		.filesystems = &fs,
 		.n_filesystems = mount != NULL,
+		.anchors = anchors,
+		.n_anchors = mount != NULL ? layout_anchors_find(s->cib, mount, anchors) : 0,
 		.has_winbindd = s->realm != NULL,
 		.is_smbd_stopped = is_held,
 		.addresses = addresses,

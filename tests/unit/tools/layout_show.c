@@ -14,7 +14,7 @@
 	}
 #define OLD(name)                                                                                  \
 	{                                                                                          \
-		.id = (name), .exists = true                                                       \
+		.id = (name), .ip = "192.0.2.1", .prefix = 24, .exists = true                      \
 	}
 
 static const struct layout_filesystem mounts[] = {
