@@ -8,11 +8,78 @@
 
 #include <signal.h>
 #include <stdlib.h>
+#include "tools/common/domain_dns.h"
 #include "tools/common/json_print.h"
 #include "tools/common/progress.h"
 
 #define STEP_MS                                                                                    \
 	300000U /* the examples allow the start or stop of a filesystem and cotdb that long */
+
+static void list_report(json *to, const char *name, const struct domain_dns_list *addresses)
+{
+	json *list = add_list(to, name);
+
+	for (size_t i = 0; i < addresses->n; i++)
+		json_object_array_add(list, json_object_new_string(addresses->of[i]));
+}
+
+static void dns_report(struct operation *o, const struct domain_dns *d)
+{
+	static const char *const states[] = { [DOMAIN_DNS_UNKNOWN] = "unknown",
+					      [DOMAIN_DNS_NO_MEMBER] = "no-member",
+					      [DOMAIN_DNS_DIFFERS] = "differs",
+					      [DOMAIN_DNS_SAME] = "same" };
+	json *to = json_object_new_object();
+
+	add_text(to, "state", states[d->state]);
+	add_text(to, "name", d->host);
+	list_report(to, "missing", &d->missing);
+	list_report(to, "stale", &d->stale);
+	list_report(to, "foreign", &d->foreign);
+	add_text(to, "command", d->command);
+	json_object_object_add(o->report, "dns", to);
+	if (is_dry_run(o) && d->change != NULL && d->command != NULL)
+		say(o, "Then %s.", d->change);
+	else
+		say(o, "%s", d->sentence);
+}
+
+static bool is_step_resource(const struct operation *o, const struct cib_primitive *p)
+{
+	FOR_EACH_IN (step, field(o->report, "addresses"))
+		if (is_same(field_text(step, "resource", NULL), p->id))
+			return true;
+	return false;
+}
+
+/* Makes DNS follow the addresses that were added or removed. A failure there does not fail the command, which prints
+ * what is left to do. */
+static void dns_follow(struct operation *o, bool is_add)
+{
+	struct domain_dns d = { .timeout_ms = DOMAIN_DNS_MS };
+
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	{
+		if (cib_is_smbd(p) && d.config == NULL)
+			d.config = cib_param(p, "config").text;
+		if (is_public(&o->look, p) && !is_step_resource(o, p))
+			domain_dns_want(&d, address_of(p));
+	}
+	FOR_EACH_IN (step, field(o->report, "addresses"))
+		(is_add ? domain_dns_want : domain_dns_drop)(&d, field_text(step, "address", ""));
+	(void)(is_dry_run(o) ? domain_dns_compare(&d) : domain_dns_update(&d));
+	dns_report(o, &d);
+	domain_dns_end(&d);
+}
+
+/* Whether a removal that has failed has deleted the resources all the same. It cannot be repeated then. */
+static bool are_deleted(const struct operation *o)
+{
+	json *step = field_at(o->report, "addresses", 0);
+
+	return step != NULL && o->look.cib != NULL &&
+	       primitive_named(o->look.cib, field_text(step, "resource", "")) == NULL;
+}
 
 static int addresses_change(struct operation *o)
 {
@@ -33,12 +100,14 @@ static int addresses_change(struct operation *o)
 		return tool_fail(t, TOOL_EXIT_USAGE,
 				 "addresses %s: missing argument ADDRESS; see cotdb help addresses",
 				 action);
-	if (is_add)
-		return addresses_add(o);
-	code = tool_allow_only(t, allowed, "without add");
-	if (code != 0)
+	if (!is_add && (code = tool_allow_only(t, allowed, "without add")) != 0)
 		return code;
-	return is_balance ? addresses_balance(o, false) : addresses_remove(o);
+	if (is_balance)
+		return addresses_balance(o, false);
+	code = is_add ? addresses_add(o) : addresses_remove(o);
+	if (code == 0 || (!is_add && are_deleted(o)))
+		dns_follow(o, is_add);
+	return code;
 }
 
 static int command_run(struct operation *o)
