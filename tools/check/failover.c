@@ -2,6 +2,7 @@
 /*
  * failover.c: see failover.h. A node can be spared if the others keep quorum (votes.c), and if Pacemaker's scheduler,
  * asked about a CIB in which that node is lost, puts each address on a node with smbd. That needs no list of causes.
+ * failover_resources.c asks the same about a resource that cannot start on a node.
  *
  * The cause is found by asking again. Whatever might be in the way is taken out of the CIB, and if the addresses are
  * served then, as much of it is put back as leaves them so. What remains out is the cause, and the scheduler has
@@ -16,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include "daemon/cib/cib_operation.h"
 #include "lib/monotonic.h"
 #include "votes.h"
 
@@ -23,18 +25,11 @@
 	900 /* as Pacemaker does by default, for rules whose next change it does not compute */
 #define RETRY_S 60 /* after a trial has failed */
 
-/* Addresses that are not served without a node */
-struct loss {
-	const struct cib_node *node; /* NULL: even with all nodes */
-	bool *is_down;		     /* by primitive */
-	bool *is_served;	     /* room for a trial's result */
-};
-
 /* ---- the cause ---- */
 
 static bool is_cured(struct simulation *s, const struct loss *l)
 {
-	if (monotonic_ms() >= s->deadline_ms || !model_try(s, l->node, l->is_served))
+	if (monotonic_ms() >= s->deadline_ms || !model_try(s, l))
 		return false;
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		if (l->is_down[i] && !l->is_served[i])
@@ -70,6 +65,7 @@ static unsigned int cause_find(struct simulation *s, const struct loss *l)
 {
 	static const unsigned int attempts[] = {
 		OBSTACLE_LEFTOVER,
+		OBSTACLE_LEFTOVER | OBSTACLE_MISSING,
 		OBSTACLE_LEFTOVER | OBSTACLE_ATTRIBUTE,
 		OBSTACLE_KNOWN,
 		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER,
@@ -108,7 +104,33 @@ static unsigned int cause_find(struct simulation *s, const struct loss *l)
 	return cause;
 }
 
-static void loss_report(struct simulation *s, const struct loss *l, struct cib_findings *f)
+/* Names the loss, and the command that simulates it. OCF_ERR_INSTALLED bans a resource from a node at once. */
+static void loss_add(const struct simulation *s, const struct loss *l, enum cib_rule rule,
+		     const char *addresses, const char *causes, struct cib_findings *f)
+{
+	const struct cib_node *node = &s->settled->nodes[l->node - s->cib->nodes];
+	struct cib_names failed = { .n = 0 };
+	char event[CIB_TEXT_SIZE];
+
+	(void)snprintf(event, sizeof(event), "%s", node->name);
+	for (size_t i = 0; l->is_hit != NULL && i < s->cib->n_primitives; i++) {
+		const struct cib_primitive *p = &s->cib->primitives[i];
+
+		if (!l->is_failed[i] || !cib_history(node, p).is_started)
+			continue;
+		cib_names_add(&failed, p->id);
+		(void)snprintf(event, sizeof(event), "%s_start_0@%s=%d", p->id, node->name,
+			       OCF_NOT_INSTALLED);
+	}
+	cib_findings_add(f, rule, cib_node_id(node), "%s without %s%s%s%s", addresses, failed.text,
+			 failed.n > 0 ? " on " : "", node->name, causes);
+	cib_findings_cure(f,
+			  "look for what keeps it from the other nodes: crm_simulate "
+			  "--live-check --run --show-scores --show-utilization %s %s",
+			  failed.n > 0 ? "--op-inject" : "--node-fail", cib_word(event).text);
+}
+
+void loss_report(struct simulation *s, const struct loss *l, struct cib_findings *f)
 {
 	struct cib_names addresses = { .n = 0 };
 	char causes[CIB_TEXT_SIZE] = "";
@@ -126,32 +148,26 @@ static void loss_report(struct simulation *s, const struct loss *l, struct cib_f
 			(void)snprintf(causes + len, sizeof(causes) - len, "%s%s",
 				       len == 0 ? "; cause: " : ", and ", s->obstacles[i].what);
 	}
-	if (l->node != NULL) {
-		cib_findings_add(f,
-				 cause == OBSTACLE_KNOWN ? CIB_RULE_FAILOVER_SUSPENDED
-							 : CIB_RULE_FAILOVER_BLOCKED,
-				 cib_node_id(l->node), "%s without %s%s", addresses.text,
-				 l->node->name, causes);
-		cib_findings_cure(
-		    f,
-		    "look for what keeps it from the other nodes: crm_simulate "
-		    "--live-check --run --show-scores --show-utilization --node-fail %s",
-		    cib_word(l->node->name).text);
-	} else if ((cause & ~(unsigned int)OBSTACLE_KNOWN) != 0) {
+	if (l->node != NULL)
+		loss_add(s, l,
+			 cause == OBSTACLE_KNOWN ? CIB_RULE_FAILOVER_SUSPENDED
+						 : CIB_RULE_FAILOVER_BLOCKED,
+			 addresses.text, causes, f);
+	else if (s->is_planned || (cause & ~(unsigned int)OBSTACLE_KNOWN) != 0)
 		cib_findings_add(f, CIB_RULE_ADDRESS_NOWHERE, 0, "%s%s", addresses.text, causes);
-	} else {
+	else
 		return; /* health says that it is down, and there is nothing to add */
-	}
 	if (cause != 0)
 		obstacles_cure(s, f);
+	for (size_t i = 0; i < s->n_obstacles; i++)
+		s->obstacles[i].is_lifted = false;
 }
 
 /* ---- each node ---- */
 
-/* Fills l->is_down for the addresses that are wanted; whether the scheduler has answered */
-static bool loss_try(struct simulation *s, struct loss *l, struct cib_findings *f)
+bool loss_try(struct simulation *s, struct loss *l, struct cib_findings *f)
 {
-	if (!model_try(s, l->node, l->is_served)) {
+	if (!(s->settled == NULL ? model_settle(s, l) : model_try(s, l))) {
 		cib_findings_add(f, CIB_RULE_FAILOVER_UNKNOWN, 0, "%s", s->error);
 		return false;
 	}
@@ -160,46 +176,71 @@ static bool loss_try(struct simulation *s, struct loss *l, struct cib_findings *
 	return true;
 }
 
-/* losses[0] is that of no node. All are tried before any cause is looked for, since time may run out. */
-static bool losses_try(struct simulation *s, struct loss *losses, struct cib_findings *f)
+void addresses_drop(struct simulation *s, const struct loss *l)
 {
-	const xmlNode *status = child_of(xmlDocGetRootElement(s->model), "status");
-	bool is_answered = loss_try(s, &losses[0], f);
-	size_t n = 1;
+	for (size_t i = 0; i < s->cib->n_primitives; i++)
+		s->is_wanted[i] = s->is_wanted[i] && !l->is_down[i];
+}
 
-	if (!is_answered || !s->has_smbd)
-		return is_answered;
-	FOR_EACH_CHILD (state, status, "node_state") {
+/* Adds to the *n losses; whether the scheduler has answered */
+static bool nodes_try(struct simulation *s, struct loss *losses, size_t *n, struct cib_findings *f)
+{
+	FOR_EACH_CHILD (state, child_of(xmlDocGetRootElement(s->model), "status"), "node_state") {
 		const char *name = attr_of(state, "uname");
-		struct loss *l = &losses[n];
+		struct loss *l = &losses[*n];
 
-		if (!is_answered || n > s->cib->n_nodes || name == NULL || !model_is_up(state))
+		if (*n > s->cib->n_nodes || name == NULL || !model_is_up(state))
 			continue;
 		l->node = cib_node_named(s->cib, name);
 		if (l->node == NULL || cib_node_id(l->node) == 0)
 			continue;
-		is_answered = loss_try(s, l, f);
+		if (!loss_try(s, l, f))
+			return false;
 		for (size_t i = 0; i < s->cib->n_primitives; i++)
 			l->is_down[i] = l->is_down[i] && !losses[0].is_down[i];
-		n++;
+		++*n;
 	}
+	return true;
+}
+
+/* losses[0] is that of no node. All nodes are tried before any cause is looked for, since time may run out. */
+static bool losses_try(struct simulation *s, struct loss *losses, bool may_fail_over,
+		       struct cib_findings *f)
+{
+	bool is_answered = loss_try(s, &losses[0], f);
+	size_t n = 1, before = f->n;
+
+	if (!is_answered || (!s->has_smbd && !s->is_planned))
+		return is_answered;
+	may_fail_over = may_fail_over && s->has_smbd;
+	if (!s->has_smbd && is_row_empty(s->cib, s->is_wanted))
+		cib_findings_add(f, CIB_RULE_ADDRESS_NOWHERE, 0, "smbd would not run on any node");
+	if (may_fail_over)
+		is_answered = nodes_try(s, losses, &n, f);
 	obstacles_find(s);
 	for (size_t k = 0; k < n; k++)
 		loss_report(s, &losses[k], f);
-	obstacles_free(s);
+	for (size_t k = 0; k < n; k++)
+		addresses_drop(s, &losses[k]);
+	/* A search for a cause may have used up the time, and its finding stands */
+	if (may_fail_over && is_answered && (f->n == before || monotonic_ms() < s->deadline_ms))
+		is_answered = resources_try(s, f);
+	obstacles_free(s, 0);
 	return is_answered && monotonic_ms() < s->deadline_ms;
 }
 
-static void simulate(struct simulation *s, struct cib_findings *f)
+static void simulate(struct simulation *s, bool may_fail_over, struct cib_findings *f)
 {
 	size_t n = s->cib->n_nodes + 1, width = s->cib->n_primitives;
 	struct loss *losses = calloc(n + 1, sizeof(*losses));
-	bool *rows = calloc(n + 1, width * sizeof(bool));
+	bool *rows = calloc(n + 1, (width + 1) * sizeof(bool));
 
 	f->is_out_of_memory |= losses == NULL || rows == NULL;
 	for (size_t k = 0; k < n && !f->is_out_of_memory; k++)
-		losses[k] = (struct loss){ NULL, rows + k * width, rows + n * width };
-	if (!f->is_out_of_memory && !losses_try(s, losses, f) && s->end_s > time(NULL) + RETRY_S)
+		losses[k] =
+		    (struct loss){ .is_down = rows + k * width, .is_served = rows + n * width };
+	if (!f->is_out_of_memory && !losses_try(s, losses, may_fail_over, f) &&
+	    s->end_s > time(NULL) + RETRY_S)
 		s->end_s = time(NULL) + RETRY_S;
 	free(losses);
 	free(rows);
@@ -252,22 +293,24 @@ static size_t addresses_find(struct simulation *s, struct cib_findings *f)
 
 static void answer_find(struct simulation *s, struct cib_findings *f)
 {
-	size_t n_servers = addresses_find(s, f) > 0 ? servers_find(s) : 0;
+	size_t n_addresses = addresses_find(s, f);
+	size_t n_servers = n_addresses > 0 || s->is_planned ? servers_find(s) : 0;
 
 	for (size_t k = 0; k < s->cib->n_nodes && n_servers == 1; k++) {
 		if (s->is_server[k])
 			cib_findings_add(f, CIB_RULE_ONE_SERVER, cib_node_id(&s->cib->nodes[k]),
 					 "%s", s->cib->nodes[k].name);
 	}
-	if (n_servers > 1)
-		simulate(s, f);
+	if (n_servers > 1 || s->is_planned)
+		simulate(s, n_servers > 1 && n_addresses > 0, f);
 }
 
-static void check_placement(const struct cib *cib, int memory_fd, unsigned int timeout_ms,
-			    struct cib_findings *f)
+static void check_placement(const struct cib *cib, bool is_planned, int memory_fd,
+			    unsigned int timeout_ms, struct cib_findings *f)
 {
 	struct simulation s = { .cib = cib,
 				.model = model_new(cib),
+				.is_planned = is_planned,
 				.is_server = calloc(cib->n_nodes + 1, sizeof(bool)),
 				.is_wanted = calloc(cib->n_primitives + 1, sizeof(bool)),
 				.deadline_ms = monotonic_ms() + timeout_ms,
@@ -283,6 +326,7 @@ static void check_placement(const struct cib *cib, int memory_fd, unsigned int t
 		memory_keep(memory_fd, digest, s.end_s, f, first);
 	}
 	xmlFreeDoc(s.model);
+	cib_free(s.settled);
 	free(s.is_server);
 	free(s.is_wanted);
 }
@@ -301,5 +345,11 @@ void check_failover(const struct cib *cib, const struct cib_corosync *corosync, 
 	/* Without quorum, and in maintenance-mode, nothing moves: no-quorum and unmanaged say so */
 	if (n_nodes > 1 && !corosync->is_without_quorum &&
 	    cib_hands_off(cib, NULL, NULL) == CIB_MANAGED)
-		check_placement(cib, memory_fd, timeout_ms, f);
+		check_placement(cib, false, memory_fd, timeout_ms, f);
+}
+
+void check_failover_planned(const struct cib *planned, unsigned int timeout_ms,
+			    struct cib_findings *f)
+{
+	check_placement(planned, true, -1, timeout_ms, f);
 }

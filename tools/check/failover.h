@@ -1,18 +1,42 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* failover.h: would all addresses still be served after the loss of any one node? */
+/* failover.h: would all addresses still be served after the loss of any one node, or of one resource on a node? */
 #ifndef COTDB_CHECK_FAILOVER_H
 #define COTDB_CHECK_FAILOVER_H
 
 #include "findings.h"
 
 /*
- * Adds its findings to *f. Asks corosync for its votes, if corosync->is_known. Runs crm_simulate once for each node, and
- * waits for it for at most timeout_ms in all.
+ * Adds its findings to *f. Asks corosync for its votes, if corosync->is_known. Runs crm_simulate once for each node
+ * and about twice for each resource that smbd needs, and waits for it for at most timeout_ms in all.
  *
  * memory_fd: a file, empty at first, that keeps the scheduler's answer for later calls, also by other processes. While
  * that answer holds, the scheduler is not asked again. -1: none.
  */
 void check_failover(const struct cib *cib, const struct cib_corosync *corosync, int memory_fd,
 		    unsigned int timeout_ms, struct cib_findings *f);
+
+/*
+ * The same questions to the scheduler, about a live CIB with changes that are not committed yet. Users would be served
+ * if no finding is a warning. Unlike above, address-nowhere is also reported if nothing would be served at all.
+ */
+void check_failover_planned(const struct cib *planned, unsigned int timeout_ms,
+			    struct cib_findings *f);
+
+/* What Pacemaker would do to a resource that runs now */
+struct failover_effect {
+	char *resource, *node; /* a primitive, and where it runs */
+	const char *verb;      /* "stop", "move", "restart" or "demote" */
+};
+
+struct failover_effects {
+	struct failover_effect *list;
+	size_t n;
+	char error[CIB_TEXT_SIZE];
+};
+
+/* Of such a CIB. False: e->error says why they are not known. Either way the caller frees *e. */
+bool failover_effects_find(const struct cib *planned, unsigned int timeout_ms,
+			   struct failover_effects *e);
+void failover_effects_free(struct failover_effects *e);
 
 #endif

@@ -13,7 +13,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <libxml/hash.h>
 #include "daemon/cib/cib_operation.h"
 #include "daemon/common/link_attribute.h"
 
@@ -25,21 +24,7 @@ static void attr_unset(xmlNode *n, const char *name)
 	(void)xmlUnsetProp(n, (const xmlChar *)name);
 }
 
-static xmlNode *element_add(xmlNode *parent, const char *name)
-{
-	return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
-}
-
 /* ---- the model ---- */
-
-/* Pacemaker's later versions write times instead, and still read these words (unpack_node_member()) */
-static void state_set(xmlNode *state, bool is_up)
-{
-	attr_set(state, "in_ccm", is_up ? "true" : "false");
-	attr_set(state, "crmd", is_up ? "online" : "offline");
-	attr_set(state, "join", is_up ? "member" : "down");
-	attr_set(state, "expected", is_up ? "member" : "down");
-}
 
 bool model_is_up(const xmlNode *state)
 {
@@ -156,7 +141,7 @@ static void states_add(const struct cib *cib, xmlNode *status)
 		state = element_add(status, "node_state");
 		attr_set(state, "id", n->id);
 		attr_set(state, "uname", n->name);
-		state_set(state, is_up);
+		status_set_up(state, is_up);
 	}
 }
 
@@ -205,10 +190,15 @@ static void obstacles_lift(const struct simulation *s, xmlNode *root)
 		if (is_lifted && is_element(n, "node_state")) {
 			while (n->children != NULL)
 				element_remove(n->children);
-			state_set(n, true);
+			status_set_up(n, true);
 		} else if (is_lifted) {
 			element_remove(n);
 		}
+	}
+	for (const struct obstacle *o = s->obstacles; o < s->obstacles + s->n_obstacles; o++) {
+		if (o->is_lifted && o->missing != NULL)
+			(void)xmlAddChild(child_of(child_of(root, "configuration"), "constraints"),
+					  xmlDocCopyNode(o->missing, root->doc, 1));
 	}
 }
 
@@ -220,7 +210,7 @@ static void node_lose(xmlNode *root, const struct cib_node *node)
 
 		if (id == NULL || strcmp(id, node->id) != 0)
 			continue;
-		state_set(state, false);
+		status_set_up(state, false);
 		attr_set(state, "expected", "member");
 	}
 }
@@ -233,7 +223,7 @@ static void remotes_exclude(xmlNode *root, const struct cib_primitive *cotdb)
 	if (cotdb == NULL || cotdb->clone_id == NULL || constraints == NULL)
 		return;
 	n = element_add(constraints, "rsc_location");
-	attr_set(n, "id", "cotdb-model-location");
+	attr_set(n, "id", MODEL_LOCATION);
 	attr_set(n, "rsc", cotdb->clone_id);
 	n = element_add(n, "rule");
 	attr_set(n, "id", "cotdb-model-rule");
@@ -245,86 +235,116 @@ static void remotes_exclude(xmlNode *root, const struct cib_primitive *cotdb)
 	attr_set(n, "value", "cluster");
 }
 
-/* By operation, primitive and node. An instance of a clone may have ":0" and the like behind its id. */
-static xmlHashTable *actions_index(const xmlNode *graph)
+/* k: a node of now, which has the nodes and primitives of s->cib in the same order */
+static bool will_run(const struct transition *t, const struct cib *now, const struct loss *l,
+		     size_t i, size_t k)
 {
-	xmlHashTable *actions = xmlHashCreate(256);
+	const struct cib_primitive *p = &now->primitives[i];
+	const struct cib_node *n = &now->nodes[k];
 
-	FOR_EACH_CHILD (synapse, actions != NULL ? graph : NULL, "synapse") {
-		FOR_EACH_CHILD (op, child_of(synapse, "action_set"), "rsc_op") {
-			const xmlNode *primitive = child_of(op, "primitive");
-			const char *id = primitive != NULL ? attr_of(primitive, "id") : NULL;
-			xmlChar *name =
-			    id != NULL ? xmlCharStrndup(id, (int)strcspn(id, ":")) : NULL;
-
-			(void)xmlHashAddEntry3(actions, (const xmlChar *)attr_of(op, "operation"),
-					       name, (const xmlChar *)attr_of(op, "on_node"), op);
-			xmlFree(name);
-		}
-	}
-	return actions;
+	if (l->is_hit != NULL && l->is_hit[k] && l->is_gone[i])
+		return false;
+	return transition_has(t, "start", p->id, n->name) ||
+	       (!transition_has(t, "stop", p->id, n->name) && cib_history(n, p).is_started);
 }
 
-static bool will_run(xmlHashTable *actions, const struct cib_primitive *p, const struct cib_node *n)
+/* Returns whether all that are wanted are served */
+static bool served_find(struct simulation *s, const struct cib *now, const struct transition *t,
+			const struct loss *l)
 {
-	const xmlChar *id = (const xmlChar *)p->id, *node = (const xmlChar *)n->name;
+	size_t n = now->n_primitives;
 
-	return xmlHashLookup3(actions, (const xmlChar *)"start", id, node) != NULL ||
-	       (xmlHashLookup3(actions, (const xmlChar *)"stop", id, node) == NULL &&
-		cib_history(n, p).is_started);
-}
-
-/* tried has the nodes and primitives of s->cib, in the same order */
-static void served_find(struct simulation *s, const struct cib *tried, xmlHashTable *actions,
-			bool *is_served)
-{
-	const struct cib_primitive *all = s->cib->primitives;
-
-	memset(is_served, 0, s->cib->n_primitives * sizeof(bool));
+	memset(l->is_served, 0, n * sizeof(bool));
 	s->has_smbd = false;
-	for (size_t k = 0; k < tried->n_nodes && k < s->cib->n_nodes; k++) {
+	for (size_t k = 0; k < now->n_nodes; k++) {
 		bool has_smbd = false;
 
-		for (size_t i = 0; i < s->cib->n_primitives && s->is_server[k] && !has_smbd; i++)
-			has_smbd =
-			    cib_is_smbd(&all[i]) && will_run(actions, &all[i], &tried->nodes[k]);
-		for (size_t i = 0; i < s->cib->n_primitives && has_smbd; i++)
-			is_served[i] =
-			    is_served[i] ||
-			    (s->is_wanted[i] && will_run(actions, &all[i], &tried->nodes[k]));
+		for (size_t i = 0; i < n && s->is_server[k] && !has_smbd; i++)
+			has_smbd = cib_is_smbd(&now->primitives[i]) && will_run(t, now, l, i, k);
+		for (size_t i = 0; i < n && has_smbd; i++)
+			l->is_served[i] =
+			    l->is_served[i] || (s->is_wanted[i] && will_run(t, now, l, i, k));
 		s->has_smbd |= has_smbd;
 	}
+	return memcmp(l->is_served, s->is_wanted, n * sizeof(bool)) == 0;
 }
 
-bool model_try(struct simulation *s, const struct cib_node *lost, bool *is_served)
+static bool model_read(struct simulation *s, const xmlDoc *model, struct cib **cib)
 {
-	xmlDoc *trial = xmlCopyDoc(s->model, 1), *graph = NULL;
+	cib_free(*cib);
+	*cib = NULL;
+	return cib_of_tree(xmlDocGetRootElement(model), cib, s->error, sizeof(s->error)) == 0 &&
+	       (*cib)->n_nodes == s->cib->n_nodes && (*cib)->n_primitives == s->cib->n_primitives;
+}
+
+/* Follows the transitions in that model, until nothing moves; or, if may_end_early, until all addresses are served */
+static bool model_run(struct simulation *s, xmlDoc *model, const struct loss *l, bool may_end_early)
+{
+	bool is_answered = true, is_over = false;
+	struct cib *now = NULL;
+
+	for (int round = 0; round < TRANSITIONS_MAX && is_answered && !is_over; round++) {
+		struct transition t = { NULL, NULL };
+
+		is_answered = model_read(s, model, &now) &&
+			      transition_ask(model, s->deadline_ms, &t, s->error);
+		if (is_answered) {
+			/* When a rule or a failure-timeout next changes something; from Pacemaker 2.0.3 on */
+			int64_t recheck_s =
+			    number_of(xmlDocGetRootElement(t.graph), "recheck-by", 0);
+
+			if (recheck_s > 0 && recheck_s < s->end_s)
+				s->end_s = recheck_s;
+			is_over =
+			    (served_find(s, now, &t, l) && may_end_early) || !transition_moves(&t);
+		}
+		if (is_answered && !is_over)
+			transition_apply(&t, xmlDocGetRootElement(model));
+		transition_end(&t);
+	}
+	cib_free(now);
+	return is_answered;
+}
+
+bool model_settle(struct simulation *s, const struct loss *l)
+{
+	remotes_exclude(xmlDocGetRootElement(s->model), cib_cotdb(s->cib));
+	return model_run(s, s->model, l, false) && model_read(s, s->model, &s->settled);
+}
+
+static bool resources_lose(struct simulation *s, xmlDoc *trial, const struct loss *l)
+{
+	struct cib *now = NULL;
+	bool is_read = model_read(s, trial, &now);
+
+	for (size_t k = 0; is_read && k < now->n_nodes; k++) {
+		for (size_t i = 0; l->is_hit[k] && i < now->n_primitives; i++) {
+			if (l->is_gone[i] && cib_is_smbd(&now->primitives[i]))
+				status_lose_smbd(xmlDocGetRootElement(trial), &now->primitives[i],
+						 &now->nodes[k]);
+			if (l->is_failed[i])
+				status_fail(now, xmlDocGetRootElement(trial), &now->primitives[i],
+					    &now->nodes[k]);
+		}
+	}
+	cib_free(now);
+	return is_read;
+}
+
+bool model_try(struct simulation *s, const struct loss *l)
+{
+	xmlDoc *trial = xmlCopyDoc(s->model, 1);
 	xmlNode *root = xmlDocGetRootElement(trial);
-	xmlHashTable *actions = NULL;
-	struct cib *tried = NULL;
+	bool is_answered = false;
 
 	(void)snprintf(s->error, sizeof(s->error), "out of memory");
 	if (root != NULL) {
 		obstacles_lift(s, root);
-		remotes_exclude(root, cib_cotdb(s->cib));
-		if (lost != NULL)
-			node_lose(root, lost);
-		if (cib_of_tree(root, &tried, s->error, sizeof(s->error)) == 0)
-			graph = scheduler_ask(trial, s->deadline_ms, s->error);
+		if (l->is_hit == NULL && l->node != NULL)
+			node_lose(root, l->node);
+		is_answered = (l->is_hit == NULL || resources_lose(s, trial, l)) &&
+			      model_run(s, trial, l, true);
 	}
-	if (graph != NULL)
-		actions = actions_index(xmlDocGetRootElement(graph));
-	if (actions != NULL) {
-		/* When a rule or a failure-timeout next changes something; from Pacemaker 2.0.3 on */
-		int64_t recheck_s = number_of(xmlDocGetRootElement(graph), "recheck-by", 0);
-
-		if (recheck_s > 0 && recheck_s < s->end_s)
-			s->end_s = recheck_s;
-		served_find(s, tried, actions, is_served);
-		xmlHashFree(actions, NULL);
-	}
-	xmlFreeDoc(graph);
 	xmlFreeDoc(trial);
-	cib_free(tried);
-	return actions != NULL;
+	return is_answered;
 }

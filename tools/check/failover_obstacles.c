@@ -8,12 +8,13 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <libxml/hash.h>
 #include "daemon/cib/cib_operation.h"
 #include "daemon/common/link_attribute.h"
 #include "tools/common/text_list.h"
 
 #define FAIL_COUNT "fail-count-"
+/* Outweighs any finite stickiness, yet a mount stays when cotdb is stopped on all nodes */
+#define PREFERENCE "500000"
 
 static void mark(xmlNode *n, size_t index)
 {
@@ -29,9 +30,10 @@ static void obstacle_free(struct obstacle *o)
 	free(o->advice);
 	free(o->crm);
 	free(o->pcs);
+	xmlFreeNode(o->missing);
 }
 
-/* Takes the texts */
+/* Takes what o points to. n: its element, or NULL */
 static void obstacle_add(struct simulation *s, xmlNode *n, struct obstacle o)
 {
 	struct obstacle *grown = reallocarray(s->obstacles, s->n_obstacles + 1, sizeof(o));
@@ -41,15 +43,19 @@ static void obstacle_add(struct simulation *s, xmlNode *n, struct obstacle o)
 		return;
 	}
 	s->obstacles = grown;
-	mark(n, s->n_obstacles);
+	if (n != NULL)
+		mark(n, s->n_obstacles);
 	grown[s->n_obstacles++] = o;
 }
 
-void obstacles_free(struct simulation *s)
+void obstacles_free(struct simulation *s, size_t first)
 {
-	for (size_t i = 0; i < s->n_obstacles; i++)
-		obstacle_free(&s->obstacles[i]);
-	free(s->obstacles);
+	while (s->n_obstacles > first)
+		obstacle_free(&s->obstacles[--s->n_obstacles]);
+	if (first == 0) {
+		free(s->obstacles);
+		s->obstacles = NULL;
+	}
 }
 
 static bool is_named(const xmlNode *pair, const char *name)
@@ -206,15 +212,17 @@ static void constraint_look(struct simulation *s, xmlNode *constraint)
 {
 	const char *id = attr_of(constraint, "id"), *attribute = NULL;
 	bool is_negative = cib_score(attr_of(constraint, "score")) < 0;
-	struct obstacle o = { .class = obstacle_is_temporary(constraint) ? OBSTACLE_LEFTOVER
-									 : OBSTACLE_CONSTRAINT };
+	bool is_move = has_prefix(id, "cli-prefer-");
+	struct obstacle o = { .class = is_move || obstacle_is_temporary(constraint)
+					   ? OBSTACLE_LEFTOVER
+					   : OBSTACLE_CONSTRAINT };
 
 	FOR_EACH_BELOW (n, constraint) {
 		is_negative |= cib_score(attr_of(n, "score")) < 0;
 		if (attr_of(n, "attribute") != NULL && !has_prefix(attr_of(n, "attribute"), "#"))
 			attribute = attr_of(n, "attribute");
 	}
-	if (id == NULL || !is_negative)
+	if (id == NULL || !(is_negative || is_move) || strcmp(id, MODEL_LOCATION) == 0)
 		return;
 	o.what = text_format("the constraint %s", id);
 	if (has_prefix(id, CIB_BAN_ID)) {
@@ -232,6 +240,79 @@ static void constraint_look(struct simulation *s, xmlNode *constraint)
 	obstacle_add(s, constraint, o);
 }
 
+/* With these, Pacemaker does not move anything away from a resource that cannot start */
+static void settings_find(struct simulation *s, const xmlNode *configuration)
+{
+	FOR_EACH_BELOW (pair, configuration) {
+		const char *value = attr_of(pair, "value"), *id = attr_of(pair, "id");
+		struct obstacle o = { .class = OBSTACLE_CONSTRAINT };
+
+		if (value == NULL || id == NULL ||
+		    !((is_named(pair, "migration-threshold") && cib_score(value) == 0) ||
+		      ((is_named(pair, "start-failure-is-fatal") || is_named(pair, "critical")) &&
+		       !cib_is_true(value, true))))
+			continue;
+		o.what = text_format("the setting %s=%s", attr_of(pair, "name"), value);
+		o.advice = text_format("remove that setting: cibadmin --delete --xml-text "
+				       "'<nvpair id=\"%s\"/>'",
+				       cib_word(id).text);
+		obstacle_add(s, pair, o);
+	}
+}
+
+/* Whether it has an id that `cotdb setup` uses for active and passive nodes */
+static bool is_made_by_setup(const struct cib *cib)
+{
+	FOR_EACH_CHILD (n, child_of(cib_configuration(cib), "constraints"), "rsc_colocation") {
+		if (attr_of(n, "id") != NULL && strcmp(attr_of(n, "id"), "l_files_cotdb") == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The role Master is called Promoted from Pacemaker 2.1 on */
+static void colocation_add(struct simulation *s, const struct cib_primitive *p,
+			   const struct cib_primitive *with, bool is_mandatory)
+{
+	const char *id = attr_of(p->xml, "id"), *other = attr_of(with->xml, "id");
+	const char *role = cib_is_pacemaker(s->cib, 2, 1, 0) ? "Promoted" : "Master";
+	const char *score = is_mandatory ? "INFINITY" : PREFERENCE;
+	bool has_role = is_promotable(s->cib, p);
+	struct obstacle o = { .class = OBSTACLE_MISSING };
+	char *name;
+
+	if (id == NULL || other == NULL)
+		return;
+	name = text_format("l_%s_%s_%s", id, is_mandatory ? "needs" : "with", other);
+	o.missing = xmlNewNode(NULL, (const xmlChar *)"rsc_colocation");
+	attr_set(o.missing, "id", name);
+	attr_set(o.missing, "rsc", id);
+	attr_set(o.missing, "with-rsc", other);
+	attr_set(o.missing, "score", score);
+	if (has_role)
+		attr_set(o.missing, "rsc-role", role);
+	o.what = text_format(
+	    "%s%s %s %s", has_role ? "the promoted role of " : "", id,
+	    is_mandatory ? "has no mandatory colocation with" : "is not colocated with", other);
+	if (!s->is_planned && !is_mandatory && cib_is_cotdb(with) && is_made_by_setup(s->cib))
+		o.advice = text_copy("run cotdb setup again, or add the constraint yourself");
+	o.crm = text_format("crm configure colocation %s %s: %s%s%s %s", cib_word(name).text,
+			    is_mandatory ? "inf" : score, cib_word(id).text, has_role ? ":" : "",
+			    has_role ? role : "", cib_word(other).text);
+	o.pcs = text_format("pcs constraint colocation add %s%s%s with %s %s", has_role ? role : "",
+			    has_role ? " " : "", cib_word(id).text, cib_word(other).text, score);
+	obstacle_add(s, NULL, o);
+	free(name);
+}
+
+/* Of two that help, the later one is found */
+void obstacle_add_colocation(struct simulation *s, const struct cib_primitive *p,
+			     const struct cib_primitive *with)
+{
+	colocation_add(s, p, with, true);
+	colocation_add(s, p, with, false);
+}
+
 void obstacles_find(struct simulation *s)
 {
 	const xmlNode *root = xmlDocGetRootElement(s->model);
@@ -240,6 +321,7 @@ void obstacles_find(struct simulation *s)
 	FOR_EACH_CHILD (constraint, child_of(configuration, "constraints"), NULL)
 		constraint_look(s, constraint);
 	resources_look(s, child_of(configuration, "resources"));
+	settings_find(s, configuration);
 	nodes_look(s, child_of(configuration, "nodes"), child_of(root, "status"));
 }
 
@@ -264,6 +346,7 @@ void obstacles_cure(const struct simulation *s, struct cib_findings *f)
 {
 	char advice[CIB_TEXT_SIZE] = "", crm[CIB_TEXT_SIZE] = "", pcs[CIB_TEXT_SIZE] = "";
 	size_t room = CIB_TEXT_SIZE - 64;
+	bool has_reason = false; /* somebody or something has put an obstacle there */
 
 	for (const struct obstacle *o = s->obstacles; o < s->obstacles + s->n_obstacles; o++) {
 		size_t len = length_of(o->advice) + length_of(o->crm) + length_of(o->pcs);
@@ -271,12 +354,17 @@ void obstacles_cure(const struct simulation *s, struct cib_findings *f)
 		if (!o->is_lifted || len > room)
 			continue;
 		room -= len;
-		text_append(advice, "; ", o->advice);
+		has_reason |= o->class != OBSTACLE_MISSING;
+		if (o->advice != NULL && strstr(advice, o->advice) == NULL)
+			text_append(advice, "; ", o->advice);
 		text_append(crm, " && ", o->crm);
 		text_append(pcs, " && ", o->pcs);
 	}
 	if (crm[0] == '\0')
 		cib_findings_cure(f, "%s", advice);
+	else if (!has_reason)
+		cib_findings_cure(f, "%s%s%s; with pcs: %s", advice, advice[0] != '\0' ? ": " : "",
+				  crm, pcs);
 	else
 		cib_findings_cure(f, "%s%swhen the reason for that is gone: %s; with pcs: %s",
 				  advice, advice[0] != '\0' ? "; " : "", crm, pcs);

@@ -3,6 +3,7 @@
 #ifndef COTDB_CHECK_FAILOVER_PRIVATE_H
 #define COTDB_CHECK_FAILOVER_PRIVATE_H
 
+#include <libxml/hash.h>
 #include "daemon/cib/cib_xml.h"
 #include "findings.h"
 #include "scheduler.h"
@@ -10,26 +11,54 @@
 /* The attribute of an element in the model that is part of an obstacle: that obstacle's index */
 #define OBSTACLE_MARK "cotdb-obstacle"
 
+/* The id of a constraint that only the model has */
+#define MODEL_LOCATION "cotdb-model-location"
+
 enum obstacle_class {
 	OBSTACLE_LEFTOVER = 1,	 /* a failure, or the ban that a move has left */
 	OBSTACLE_ATTRIBUTE = 2,	 /* a transient node attribute that placement depends on */
-	OBSTACLE_CONSTRAINT = 4, /* any other constraint with a negative score */
+	OBSTACLE_CONSTRAINT = 4, /* any other negative score, or a setting about failures */
 	OBSTACLE_KNOWN =
 	    8, /* a node that is out of service, or maintenance: health shows it anyway */
+	OBSTACLE_MISSING = 16, /* a colocation is missing */
 };
 
 /* Something that may keep an address from a node */
 struct obstacle {
 	enum obstacle_class class;
 	char *what;
-	char *advice;	 /* what to do that is no command; NULL: nothing */
-	char *crm, *pcs; /* the commands that remove it; NULL: there are none */
-	bool is_lifted;	 /* the next trial is without it */
+	char *advice;	  /* what to do that is no command; NULL: nothing */
+	char *crm, *pcs;  /* the commands that remove it; NULL: there are none */
+	bool is_lifted;	  /* the next trial is without it */
+	xmlNode *missing; /* the constraint that lifts an OBSTACLE_MISSING */
 };
+
+/* What a trial takes away, and the addresses that are not served then */
+struct loss {
+	const struct cib_node *node; /* NULL: none, or those of is_hit */
+	/* Only for the loss of resources, which cannot start on some nodes */
+	bool *is_hit;	 /* by node */
+	bool *is_failed; /* by primitive */
+	bool *is_gone;	 /* by primitive: it has failed, or runs only where such a one does */
+	bool *is_down;	 /* by primitive */
+	bool *is_served; /* room for a trial's result */
+};
+
+/* The scheduler's answer */
+struct transition {
+	xmlDoc *graph;
+	xmlHashTable *actions; /* by operation, primitive and node */
+};
+
+/* Transitions that are followed. A real cluster needs several when stickiness or a node attribute changes on the way. */
+#define TRANSITIONS_MAX 4
 
 struct simulation {
 	const struct cib *cib;
-	xmlDoc *model;	 /* the CIB as the scheduler gets it */
+	xmlDoc *model; /* the CIB as the scheduler gets it */
+	struct cib
+	    *settled;	 /* the model after model_settle(), with the nodes and primitives of cib */
+	bool is_planned; /* the CIB is not committed yet */
 	bool *is_server; /* by node of cib */
 	bool *is_wanted; /* by primitive of cib: an address that should be served */
 	struct obstacle *obstacles;
@@ -48,6 +77,11 @@ static inline bool has_prefix(const char *text, const char *prefix)
 static inline void attr_set(xmlNode *n, const char *name, const char *value)
 {
 	(void)xmlSetProp(n, (const xmlChar *)name, (const xmlChar *)value);
+}
+
+static inline xmlNode *element_add(xmlNode *parent, const char *name)
+{
+	return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
 }
 
 static inline void element_remove(xmlNode *n)
@@ -69,6 +103,27 @@ static inline xmlNode *element_after(const xmlNode *n, const xmlNode *top, bool 
 #define FOR_EACH_BELOW(n, top)                                                                     \
 	for (xmlNode *n = child_of(top, NULL); n != NULL; n = element_after(n, top, true))
 
+/* The first primitive for which the row is true; their number if there is none */
+static inline size_t row_first(const struct cib *cib, const bool *row)
+{
+	size_t i = 0;
+
+	while (i < cib->n_primitives && !row[i])
+		i++;
+	return i;
+}
+
+static inline bool is_row_empty(const struct cib *cib, const bool *row)
+{
+	return row_first(cib, row) == cib->n_primitives;
+}
+
+static inline bool is_promotable(const struct cib *cib, const struct cib_primitive *p)
+{
+	return p->is_in_master || (p->clone_id != NULL &&
+				   cib_is_true(cib_clone_meta(cib, p, "promotable").text, false));
+}
+
 /* ---- failover_model.c ---- */
 
 /* A copy of the CIB without what does not matter to the scheduler, in which each cluster node has a <node_state>. The
@@ -78,9 +133,56 @@ xmlDoc *model_new(const struct cib *cib);
 bool model_is_up(const xmlNode *state);
 /* Whether a transient attribute that the model has kept is there for rules or for node health */
 bool model_is_for_rules(const char *attribute);
-/* Asks the scheduler about the model without the lifted obstacles, and without that node (NULL: with all).
- * is_served: by primitive. False: s->error says why there is no answer. */
-bool model_try(struct simulation *s, const struct cib_node *lost, bool *is_served);
+/* Lets the model's resources start, stop and move until they stay where they are, and sets s->settled. Fills
+ * l->is_served. False, also below: s->error says why there is no answer. */
+bool model_settle(struct simulation *s, const struct loss *l);
+/* Asks the scheduler about the model without the lifted obstacles, and after that loss. Fills l->is_served. */
+bool model_try(struct simulation *s, const struct loss *l);
+
+/* ---- failover_status.c; root is a model's ---- */
+
+void status_set_up(xmlNode *state, bool is_up);
+/* The caller ends *t, also after a failure */
+bool transition_ask(xmlDoc *model, uint64_t deadline_ms, struct transition *t,
+		    char error[SCHEDULER_ERROR_SIZE]);
+void transition_end(struct transition *t);
+/* A NULL node stands for any */
+bool transition_has(const struct transition *t, const char *operation, const char *id,
+		    const char *node);
+/* Whether it starts, stops, promotes or demotes anything, other than by a restart in place */
+bool transition_moves(const struct transition *t);
+/* Records that all its actions have succeeded */
+void transition_apply(const struct transition *t, xmlNode *root);
+/* Removes the node attribute that says that it runs there */
+void status_lose_smbd(xmlNode *root, const struct cib_primitive *smbd, const struct cib_node *node);
+/* Records that p cannot start on that node; cib was read from root */
+void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitive *p,
+		 const struct cib_node *node);
+
+/* The actions of a transition that are elements of that name; NULL: all */
+#define FOR_EACH_ACTION(op, t, element)                                                            \
+	FOR_EACH_CHILD (synapse, xmlDocGetRootElement((t)->graph), "synapse")                      \
+		FOR_EACH_CHILD (op, child_of(synapse, "action_set"), element)
+
+/* The primitive that an <rsc_op> is about. An instance of a clone may have ":0" and the like behind its id. */
+struct action_id {
+	char text[CIB_NAME_SIZE];
+};
+struct action_id action_id(const xmlNode *op);
+
+/* ---- failover.c ---- */
+
+/* Fills l->is_down for the addresses that are wanted; whether the scheduler has answered */
+bool loss_try(struct simulation *s, struct loss *l, struct cib_findings *f);
+/* Looks for the cause, and adds a finding if any address is down */
+void loss_report(struct simulation *s, const struct loss *l, struct cib_findings *f);
+/* The addresses that are down after that loss are no longer wanted */
+void addresses_drop(struct simulation *s, const struct loss *l);
+
+/* ---- failover_resources.c ---- */
+
+/* Tries and reports the loss of each resource that is needed; whether the scheduler has answered */
+bool resources_try(struct simulation *s, struct cib_findings *f);
 
 /* ---- failover_memory.c; fd may be -1 ---- */
 
@@ -97,7 +199,11 @@ void memory_keep(int fd, const char *digest, int64_t end_s, const struct cib_fin
 
 /* Lists them in s, and marks their elements in the model */
 void obstacles_find(struct simulation *s);
-void obstacles_free(struct simulation *s);
+/* Adds that the outermost resource of p is not colocated with that of the other one */
+void obstacle_add_colocation(struct simulation *s, const struct cib_primitive *p,
+			     const struct cib_primitive *with);
+/* Frees those from the index first on */
+void obstacles_free(struct simulation *s, size_t first);
 /* Whether it is a constraint that `crm resource ban` or `move` has made, or `ctdb ban` */
 bool obstacle_is_temporary(const xmlNode *constraint);
 /* Names the way to remove the lifted ones, for the finding that was added last */

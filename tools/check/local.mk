@@ -17,10 +17,13 @@ libcheck_a_SOURCES = \
 	tools/check/daemons.c \
 	tools/check/databases.c \
 	tools/check/failover.c tools/check/failover.h \
+	tools/check/failover_effects.c \
 	tools/check/failover_memory.c \
 	tools/check/failover_model.c \
 	tools/check/failover_obstacles.c \
 	tools/check/failover_private.h \
+	tools/check/failover_resources.c \
+	tools/check/failover_status.c \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/handles.c \
 	tools/check/options.c \

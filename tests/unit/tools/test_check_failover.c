@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * test_check_failover.c: when the scheduler is asked again, and the rules about GlusterFS and CephFS. What the real
- * scheduler answers is tested in tests/system/agent/test-cib-failover.
+ * test_check_failover.c: when the scheduler is asked again, planned changes, and the rules about GlusterFS and CephFS.
+ * What the real scheduler answers is tested in tests/system/agent/test-cib-failover.
  */
 #include "tests/unit/daemon/cib/cib_rows.h"
 
@@ -93,6 +93,73 @@ static void asks_when_time_is_up(void **state)
 	(void)close(m);
 }
 
+#define ACTION(operation, id, node)                                                                \
+	"<synapse><action_set><rsc_op operation=\"" operation "\" on_node=\"" node "\">"           \
+	"<primitive id=\"" id "\"/></rsc_op></action_set></synapse>"
+#define RUNS(id)                                                                                   \
+	"<lrm_resource id=\"" id "\"><lrm_rsc_op operation=\"start\" "                             \
+	"rc-code=\"0\"/></lrm_resource>"
+
+static struct cib *planned_read(void)
+{
+	static const char text[] =
+	    "<cib><configuration><nodes><node id=\"1\" uname=\"a\"/><node id=\"2\" "
+	    "uname=\"b\"/></nodes>"
+	    "<resources>" THREE IP("ip") "</resources><constraints>" ALL SERVED(
+		"ip") "</constraints></configuration><status><node_state id=\"1\" uname=\"a\" "
+		      "in_ccm=\"true\" "
+		      "crmd=\"online\" join=\"member\" "
+		      "expected=\"member\"><lrm><lrm_resources>" RUNS("p") RUNS("q") RUNS("r")
+			  RUNS("s:0")
+			      RUNS("t") "</lrm_resources></lrm></node_state></status></cib>";
+	char error[CIB_TEXT_SIZE];
+	struct cib *cib = NULL;
+
+	assert_int_equal(cib_of_text(text, strlen(text), &cib, error, sizeof(error)), 0);
+	return cib;
+}
+
+static void a_plan_has_to_serve(void **state)
+{
+	struct cib *cib = planned_read();
+	struct cib_findings f = { 0 };
+
+	(void)state;
+	graph = "<transition_graph/>";
+	check_failover_planned(cib, 30000, &f);
+	graph = NULL;
+	check_failover_planned(cib, 30000, &f);
+	assert_int_equal(f.n, 2);
+	assert_int_equal(f.list[0].rule, CIB_RULE_ADDRESS_NOWHERE);
+	assert_int_equal(f.list[1].rule, CIB_RULE_FAILOVER_UNKNOWN);
+	cib_findings_free(&f);
+	cib_free(cib);
+}
+
+static void effects_of_a_plan(void **state)
+{
+	struct cib *cib = planned_read();
+	struct failover_effects e;
+	char text[256] = "";
+
+	(void)state;
+	graph = "<transition_graph>" ACTION("stop", "p", "a") ACTION("stop", "q", "a")
+	    ACTION("start", "q", "b") ACTION("stop", "r", "a") ACTION("start", "r", "a")
+		ACTION("demote", "s:0", "a") ACTION("monitor", "t", "a")
+		    ACTION("stop", "new", "a") "</transition_graph>";
+	assert_true(failover_effects_find(cib, 30000, &e));
+	for (const struct failover_effect *x = e.list; x < e.list + e.n; x++)
+		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s %s %s;",
+			       x->verb, x->resource, x->node);
+	assert_string_equal(text, "stop p a;move q a;restart r a;demote s a;");
+	failover_effects_free(&e);
+	graph = NULL;
+	assert_false(failover_effects_find(cib, 30000, &e));
+	assert_string_equal(e.error, "broken");
+	failover_effects_free(&e);
+	cib_free(cib);
+}
+
 #define RETRY "<meta_attributes id=\"m\">" V("failure-timeout", "30s") "</meta_attributes>"
 #define MOUNT(type, more, monitor)                                                                 \
 	CLONE("c", OCF("fs", "heartbeat", "Filesystem",                                            \
@@ -150,8 +217,8 @@ static void filesystems(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(asks_after_a_change),
-		cmocka_unit_test(asks_when_time_is_up),
+		cmocka_unit_test(asks_after_a_change), cmocka_unit_test(asks_when_time_is_up),
+		cmocka_unit_test(a_plan_has_to_serve), cmocka_unit_test(effects_of_a_plan),
 		cmocka_unit_test(filesystems),
 	};
 

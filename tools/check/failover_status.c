@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * failover_status.c: the scheduler's transitions, and what they and failures leave in a model's status section.
+ *
+ * crm_simulate --simulate could record a transition too, but it copies the whole CIB for each action. Only the last
+ * action of a resource on a node is recorded here. A resource without a history gets no digest of its parameters, so the
+ * scheduler restarts it in place ever after (pcmk__check_action_config()), which changes no placement.
+ */
+#include "config.h"
+#include "failover_private.h"
+
+#include <stdio.h>
+#include "daemon/cib/cib_operation.h"
+#include "tools/common/text_list.h"
+
+#define ANY_NODE       "#any"
+#define OCF_GENERIC    1
+#define SCORE_INFINITY 1000000
+
+static bool has_value(const xmlNode *n, const char *name, const char *value)
+{
+	const char *is = attr_of(n, name);
+
+	return is != NULL && value != NULL && strcmp(is, value) == 0;
+}
+
+static void number_set(xmlNode *n, const char *name, long value)
+{
+	char text[24];
+
+	(void)snprintf(text, sizeof(text), "%ld", value);
+	attr_set(n, name, text);
+}
+
+/* ---- the status section ---- */
+
+/* Pacemaker's later versions write times instead, and still read these words (unpack_node_member()) */
+void status_set_up(xmlNode *state, bool is_up)
+{
+	attr_set(state, "in_ccm", is_up ? "true" : "false");
+	attr_set(state, "crmd", is_up ? "online" : "offline");
+	attr_set(state, "join", is_up ? "member" : "down");
+	attr_set(state, "expected", is_up ? "member" : "down");
+}
+
+static xmlNode *state_named(const xmlNode *root, const char *node)
+{
+	FOR_EACH_CHILD (state, child_of(root, "status"), "node_state") {
+		if (has_value(state, "uname", node))
+			return state;
+	}
+	return NULL;
+}
+
+/* The first child of that name, which is added if there is none */
+static xmlNode *child_get(xmlNode *parent, const char *name)
+{
+	xmlNode *n = child_of(parent, name);
+
+	if (n == NULL && parent != NULL) {
+		n = element_add(parent, name);
+		attr_set(n, "id", name);
+	}
+	return n;
+}
+
+/* cotdb's agent for smbd sets a node attribute while it runs, which attracts the addresses */
+static void smbd_announce(xmlNode *state, const char *id, bool runs)
+{
+	char *name = text_format("smbd-%s", id);
+
+	FOR_EACH_CHILD (set, child_of(state, "transient_attributes"), "instance_attributes") {
+		for (xmlNode *v = child_of(set, "nvpair"), *next; v != NULL; v = next) {
+			next = next_of(v->next, "nvpair");
+			if (has_value(v, "name", name))
+				element_remove(v);
+		}
+	}
+	if (runs) {
+		xmlNode *set =
+		    child_get(child_get(state, "transient_attributes"), "instance_attributes");
+		xmlNode *v = element_add(set, "nvpair");
+
+		attr_set(v, "id", name);
+		attr_set(v, "name", name);
+		attr_set(v, "value", "1");
+	}
+	free(name);
+}
+
+void status_lose_smbd(xmlNode *root, const struct cib_primitive *smbd, const struct cib_node *node)
+{
+	smbd_announce(state_named(root, node->name), smbd->id, false);
+}
+
+/* The action replaces all earlier ones but failures. Without the time of its change, a failure never expires. */
+static void history_add(xmlNode *resource, const char *operation, int code, int expected)
+{
+	static const char *const digests[] = { "op-digest", "op-force-restart", "op-restart-digest",
+					       "crm_feature_set" };
+	xmlNode *last = element_add(resource, "lrm_rsc_op");
+	char text[CIB_NAME_SIZE + 32];
+	long call = 0;
+
+	for (xmlNode *op = child_of(resource, "lrm_rsc_op"), *next; op != last; op = next) {
+		next = next_of(op->next, "lrm_rsc_op");
+		if (number_of(op, "call-id", 0) > call && number_of(op, "call-id", 0) < INT32_MAX)
+			call = number_of(op, "call-id", 0);
+		for (size_t i = 0; i < sizeof(digests) / sizeof(digests[0]); i++) {
+			if (number_of(op, "interval", 0) == 0 && attr_of(op, digests[i]) != NULL)
+				attr_set(last, digests[i], attr_of(op, digests[i]));
+		}
+		if (!has_failed(op))
+			element_remove(op);
+	}
+	(void)snprintf(text, sizeof(text), "cotdb-model-%ld", call + 1);
+	attr_set(last, "id", text);
+	(void)snprintf(text, sizeof(text), "%s_%s_0", attr_of(resource, "id"), operation);
+	attr_set(last, "operation_key", text);
+	attr_set(last, "operation", operation);
+	attr_set(last, "interval", "0");
+	attr_set(last, "op-status", "0");
+	number_set(last, "call-id", call + 1);
+	number_set(last, "rc-code", code);
+	(void)snprintf(text, sizeof(text), "1:0:%d:00000000-0000-0000-0000-000000000000", expected);
+	attr_set(last, "transition-key", text);
+}
+
+/* A failed start counts as infinitely many failures, unless start-failure-is-fatal is off: then it is repeated up to the
+ * migration-threshold, by default a million times. The threshold 0 is never reached. */
+static bool is_given_up(const struct cib *cib, const struct cib_primitive *p)
+{
+	const char *text = cib_meta(cib, p, "migration-threshold").text;
+	long threshold = text != NULL ? cib_score(text) : SCORE_INFINITY;
+
+	return threshold != 0 && (threshold < SCORE_INFINITY ||
+				  cib_is_true(cib_property(cib, "start-failure-is-fatal"), true));
+}
+
+/* The failed start is there for its on-fail. A ban stands for the fail count, which a missing digest would clear. It has
+ * the same effect, also on the whole of a clone (pcmk__threshold_reached()). */
+void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitive *p,
+		 const struct cib_node *node)
+{
+	xmlNode *constraints = child_of(child_of(root, "configuration"), "constraints"), *ban;
+	const xmlNode *lrm = child_of(state_named(root, node->name), "lrm");
+	char *id;
+
+	FOR_EACH_CHILD (r, child_of(lrm, "lrm_resources"), "lrm_resource") {
+		const char *is = attr_of(r, "id");
+
+		if (has_prefix(is, p->id) && strcspn(is, ":") == strlen(p->id) &&
+		    cib_history(node, p).is_started)
+			history_add(r, "start", OCF_GENERIC, OCF_OK);
+	}
+	if (!is_given_up(cib, p))
+		return;
+	id = text_format(MODEL_LOCATION "-%s-%u", p->id, cib_node_id(node));
+	ban = element_add(constraints, "rsc_location");
+	attr_set(ban, "id", id);
+	attr_set(ban, "rsc", p->clone_id != NULL ? p->clone_id : p->id);
+	attr_set(ban, "node", node->name);
+	attr_set(ban, "score", "-INFINITY");
+	free(id);
+}
+
+/* ---- transitions ---- */
+
+struct action_id action_id(const xmlNode *op)
+{
+	const xmlNode *primitive = child_of(op, "primitive");
+	const char *id = primitive != NULL ? attr_of(primitive, "id") : NULL;
+	struct action_id name = { "" };
+
+	if (id != NULL)
+		(void)snprintf(name.text, sizeof(name.text), "%.*s", (int)strcspn(id, ":"), id);
+	return name;
+}
+
+/* A live migration counts as the start on its target; its source has a stop */
+static const char *operation_of(const xmlNode *op)
+{
+	return has_value(op, "operation", "migrate_from") ? "start" : attr_of(op, "operation");
+}
+
+bool transition_ask(xmlDoc *model, uint64_t deadline_ms, struct transition *t,
+		    char error[SCHEDULER_ERROR_SIZE])
+{
+	(void)snprintf(error, SCHEDULER_ERROR_SIZE, "out of memory");
+	t->actions = xmlHashCreate(256);
+	t->graph = t->actions != NULL ? scheduler_ask(model, deadline_ms, error) : NULL;
+	FOR_EACH_ACTION (op, t, "rsc_op") {
+		const xmlChar *operation = BAD_CAST operation_of(op);
+		struct action_id id = action_id(op);
+
+		(void)xmlHashAddEntry3(t->actions, operation, BAD_CAST id.text,
+				       BAD_CAST attr_of(op, "on_node"), op);
+		(void)xmlHashAddEntry3(t->actions, operation, BAD_CAST id.text, BAD_CAST ANY_NODE,
+				       op);
+	}
+	return t->graph != NULL;
+}
+
+void transition_end(struct transition *t)
+{
+	xmlHashFree(t->actions, NULL);
+	xmlFreeDoc(t->graph);
+	*t = (struct transition){ NULL, NULL };
+}
+
+bool transition_has(const struct transition *t, const char *operation, const char *id,
+		    const char *node)
+{
+	return xmlHashLookup3(t->actions, BAD_CAST operation, BAD_CAST id,
+			      BAD_CAST(node != NULL ? node : ANY_NODE)) != NULL;
+}
+
+bool transition_moves(const struct transition *t)
+{
+	FOR_EACH_ACTION (op, t, "rsc_op") {
+		const char *node = attr_of(op, "on_node");
+		struct action_id id = action_id(op);
+
+		if (transition_has(t, "start", id.text, node) !=
+			transition_has(t, "stop", id.text, node) ||
+		    transition_has(t, "promote", id.text, node) !=
+			transition_has(t, "demote", id.text, node))
+			return true;
+	}
+	return false;
+}
+
+/* Whether no other action of the resource on that node follows it. Recurring monitors do not count. */
+static bool is_last(const struct transition *t, const xmlNode *op)
+{
+	static const char *const latest_first[] = { "promote", "start", "stop", "demote" };
+	const char *key = attr_of(op, "operation_key"), *operation = operation_of(op);
+	struct action_id id = action_id(op);
+
+	for (size_t i = 0; i < sizeof(latest_first) / sizeof(latest_first[0]); i++) {
+		if (transition_has(t, latest_first[i], id.text, attr_of(op, "on_node")))
+			return operation != NULL && strcmp(operation, latest_first[i]) == 0;
+	}
+	return has_value(op, "operation", "monitor") && key != NULL && strrchr(key, '_') != NULL &&
+	       strcmp(strrchr(key, '_'), "_0") == 0;
+}
+
+static xmlNode *history_get(xmlNode *state, const xmlNode *primitive)
+{
+	static const char *const names[] = { "id", "class", "provider", "type" };
+	xmlNode *all = child_get(child_get(state, "lrm"), "lrm_resources"), *resource;
+
+	FOR_EACH_CHILD (r, all, "lrm_resource") {
+		if (has_value(r, "id", attr_of(primitive, "id")))
+			return r;
+	}
+	resource = element_add(all, "lrm_resource");
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		if (attr_of(primitive, names[i]) != NULL)
+			attr_set(resource, names[i], attr_of(primitive, names[i]));
+	}
+	return resource;
+}
+
+static void action_apply(xmlNode *state, const xmlNode *op)
+{
+	const xmlNode *primitive = child_of(op, "primitive");
+	const char *operation = operation_of(op);
+	int code = strcmp(operation, "monitor") == 0 ? OCF_NOT_RUNNING : OCF_OK;
+
+	history_add(history_get(state, primitive), operation, code, code);
+	if (has_value(primitive, "provider", "cotdb") && has_value(primitive, "type", "smbd"))
+		smbd_announce(state, action_id(op).text, strcmp(operation, "start") == 0);
+}
+
+void transition_apply(const struct transition *t, xmlNode *root)
+{
+	FOR_EACH_ACTION (op, t, NULL) {
+		xmlNode *state = state_named(root, attr_of(op, "on_node"));
+
+		if (state == NULL)
+			continue;
+		if (is_element(op, "rsc_op") && action_id(op).text[0] != '\0' && is_last(t, op)) {
+			action_apply(state, op);
+		} else if (has_value(op, "operation", "stonith") &&
+			   child_of(op, "downed") != NULL) {
+			while (state->children != NULL)
+				element_remove(state->children);
+			status_set_up(state, false);
+		}
+	}
+}
