@@ -26,6 +26,8 @@ static void line_add(struct smb_conf *conf, char *line, size_t *n_settings)
 		conf->sections[conf->n_sections++] =
 		    (struct smb_section){ line + 1, conf->settings + *n_settings, 0 };
 	} else if (line[0] == '\t' && equals != NULL && conf->n_sections > 0) {
+		if (equals[-1] == ' ')
+			equals[-1] = '\0';
 		*equals++ = '\0';
 		conf->settings[(*n_settings)++] =
 		    (struct smb_setting){ line + 1, equals + strspn(equals, " ") };
@@ -61,7 +63,7 @@ void smb_conf_free(struct smb_conf *conf)
 	memset(conf, 0, sizeof(*conf));
 }
 
-static bool is_same_name(const char *a, const char *b)
+bool smb_name_equal(const char *a, const char *b)
 {
 	for (;; a++, b++) {
 		a += strspn(a, " \t");
@@ -79,7 +81,7 @@ const char *smb_conf_text(const struct smb_conf *conf, size_t section, const cha
 	const struct smb_section *s = &conf->sections[section];
 
 	for (size_t i = 0; i < s->n; i++) {
-		if (is_same_name(s->settings[i].name, name))
+		if (smb_name_equal(s->settings[i].name, name))
 			return s->settings[i].value;
 	}
 	return section > 0 ? smb_conf_text(conf, 0, name, dflt) : dflt;
@@ -146,7 +148,7 @@ bool smb_log_next_ignored(struct smb_log_reader *r, const char *name)
 		if (is_wanted && strncmp(line, ignoring, sizeof(ignoring) - 1) == 0)
 			return true;
 		if (sscanf(line, "doing parameter %63[^=]= %7s", setting, value) > 0)
-			is_wanted = is_same_name(setting, name) && is_true(value);
+			is_wanted = smb_name_equal(setting, name) && is_true(value);
 	}
 	return false;
 }
@@ -163,7 +165,7 @@ bool smb_log_next_file(struct smb_log_reader *r, char *name, size_t size)
 
 		r->rest = strchrnul(line, '\n');
 		(void)snprintf(setting, sizeof(setting), "%.*s", (int)len, line);
-		if (is_same_name(setting, "include") || is_same_name(setting, "config file")) {
+		if (smb_name_equal(setting, "include") || smb_name_equal(setting, "config file")) {
 			(void)snprintf(name, size, "%.*s", (int)(r->rest - value), value);
 			return true;
 		}

@@ -29,6 +29,8 @@ struct smb_conf {
  * [global] at its beginning */
 int smb_conf_parse(char *text, struct smb_conf *conf);
 void smb_conf_free(struct smb_conf *conf);
+/* Samba ignores case and spaces in the name of a setting */
+bool smb_name_equal(const char *a, const char *b);
 /* The section's setting, else that of [global]; dflt where neither has one. Lent from conf. */
 const char *smb_conf_text(const struct smb_conf *conf, size_t section, const char *name,
 			  const char *dflt);

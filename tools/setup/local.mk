@@ -15,10 +15,11 @@ cotdb_setup_SOURCES = \
 	tools/setup/report.c \
 	tools/setup/request.c \
 	tools/setup/storage.c \
-	tools/setup/takeover.c \
+	tools/setup/takeover.c tools/setup/takeover.h \
+	tools/setup/takeover_proof.c \
 	tools/setup/takeover_users.c \
 	tools/setup/undo.c \
 	tools/setup/wait.c \
 	tools/setup/setup.h
-cotdb_setup_LDADD = liblayout.a libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a libsamba-conf.a \
-	libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
+cotdb_setup_LDADD = liblayout.a libsamba-effect.a libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a \
+	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)

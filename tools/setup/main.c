@@ -8,12 +8,14 @@
 
 #include <stdlib.h>
 #include <sys/stat.h>
+#include "takeover.h"
 
 #define TIMEOUT_MS 300000U
 
 static void setup_look(struct setup *s)
 {
-	takeover_look(s);
+	if (s->is_takeover && s->stage != SETUP_DONE)
+		takeover_look(s);
 	storage_look(s);
 	cluster_look(s);
 	network_look(s);
@@ -43,7 +45,8 @@ static int samba_configure(struct setup *s)
 				 "%s. Samba's databases are unchanged, and smbd stays stopped",
 				 s->lacks.text[0]);
 	if ((code = registry_write_global(s)) != 0 || (code = registry_write_shares(s)) != 0 ||
-	    (code = takeover_users(s)) != 0 || (code = domain_join(s)) != 0)
+	    (code = takeover_prove_live(s)) != 0 || (code = takeover_users(s)) != 0 ||
+	    (code = domain_join(s)) != 0)
 		return code;
 	return pacemaker_release(s);
 }

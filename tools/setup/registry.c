@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/samba/share_root.h"
+#include "takeover.h"
 #include "tools/common/name.h"
 #include "tools/layout/layout.h"
 
@@ -64,11 +65,8 @@ static char *share_text(const struct setup *s, const struct setup_share *share,
 	struct layout_pairs pairs = { .n = 0 };
 
 	layout_samba_share(&pairs, share->path, is_root_local);
-	if (share->old != 0) {
-		layout_set(&pairs, "read only",
-			   share_is_writable(&s->old, share->old) ? "no" : "yes");
+	if (share->old != 0)
 		takeover_settings(s, share->old, &pairs);
-	}
 	if (storage_has_lock_in(s, share->path))
 		lock_hide(s, share, now, &pairs);
 	return section_text(share->name, &pairs, between);
@@ -83,12 +81,21 @@ static size_t section_find(const struct smb_conf *conf, const char *name)
 	return 0;
 }
 
-/* What smbd would have now, or else an empty configuration. *conf is the caller's until smb_conf_free(). */
-static bool conf_read(bool is_live, struct smb_conf *conf, char **text)
+/* The caller's to free() */
+static char *global_text(const struct setup *s, const char *between)
+{
+	struct layout_pairs pairs = { .n = 0 };
+
+	global_make(s, &pairs);
+	return section_text("global", &pairs, between);
+}
+
+/* What smbd would have now, or else the [global] of a new cluster. *conf is the caller's until smb_conf_free(). */
+static bool conf_read(const struct setup *s, bool is_live, struct smb_conf *conf, char **text)
 {
 	*conf = (struct smb_conf){ .text = NULL };
 	*text = is_live ? command_output((const char *const[])SMB_TESTPARM(SMB_CONF_PATH))
-			: text_copy("[global]");
+			: global_text(s, "\n\t");
 	return *text != NULL && smb_conf_parse(text_copy(*text), conf) == 0;
 }
 
@@ -181,23 +188,38 @@ static void identity_look(struct setup *s, const struct smb_conf *conf)
 			   s->realm);
 }
 
+/* global is that of a new cluster, and text its text */
+static void new_registry_prove(struct setup *s, const struct smb_conf *global, const char *text)
+{
+	struct texts sections = { .n = 0 };
+	char *registry;
+
+	texts_add(&sections, "%s", text);
+	shares_missing(s, global, text, "\n\t", &sections);
+	texts_add(&sections, "%s", "");
+	registry = texts_join(&sections, "\n");
+	takeover_prove(s, registry);
+	free(registry);
+	texts_free(&sections);
+}
+
 void registry_look(struct setup *s)
 {
 	struct texts sections = { .n = 0 };
-	struct layout_pairs pairs = { .n = 0 };
 	struct smb_conf conf;
 	char *text, *global;
 
 	if (s->stage != SETUP_DONE) {
-		global_make(s, &pairs);
-		global = section_text("global", &pairs, " ");
+		global = global_text(s, " ");
 		texts_add(&sections, "%s", global);
 		free(global);
 	}
-	if (conf_read(s->stage == SETUP_DONE, &conf, &text)) {
+	if (conf_read(s, s->stage == SETUP_DONE, &conf, &text)) {
 		if (s->stage == SETUP_DONE)
 			identity_look(s, &conf);
 		shares_missing(s, &conf, text, " ", &sections);
+		if (s->is_takeover && s->stage != SETUP_DONE && s->lacks.n == 0)
+			new_registry_prove(s, &conf, text);
 	} else {
 		setup_lack(s, UNREADABLE);
 	}
@@ -283,7 +305,7 @@ void registry_live_look(struct setup *s)
 	struct texts sections = { .n = 0 };
 	char *text = NULL;
 
-	if (global_read(&global) && conf_read(true, &conf, &text)) {
+	if (global_read(&global) && conf_read(s, true, &conf, &text)) {
 		earlier_global_look(s, &global);
 		shares_missing(s, &conf, text, " ", &sections);
 		earlier_shares_note(s, &conf);
@@ -322,7 +344,7 @@ int registry_write_global(struct setup *s)
 
 		if (now == NULL || strcmp(now, value) != 0)
 			code = command_change(
-			    s, WORDS("net", "conf", "setparm", "global", name, value), NULL);
+			    s, WORDS("net", "conf", "setparm", "--", "global", name, value), NULL);
 		free(value);
 	}
 	layout_pairs_free(&pairs);
@@ -338,7 +360,7 @@ int registry_write_shares(struct setup *s)
 	char *text;
 	int code = 0;
 
-	if (conf_read(true, &conf, &text))
+	if (conf_read(s, true, &conf, &text))
 		shares_missing(s, &conf, text, "\n\t", &sections);
 	else
 		setup_lack(s, UNREADABLE);
@@ -349,7 +371,8 @@ int registry_write_shares(struct setup *s)
 		char *name = text_format("%.*s", (int)strcspn(section + 1, "]"), section + 1);
 		char *file = text_format("%s\n", section);
 
-		code = command_change(s, WORDS("net", "conf", "import", "/dev/stdin", name), file);
+		code = command_change(s, WORDS("net", "conf", "import", "--", "/dev/stdin", name),
+				      file);
 		if (code == 0)
 			report_step(s, "the share [%s] is in the registry", name);
 		free(file);

@@ -13,6 +13,7 @@
 #define ALPHANUMERIC "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 /* Samba's INVALID_SHARENAME_CHARS, and what ends a section's name */
 #define NOT_IN_SHARE_NAME "%<>*?|/\\+=;:\",[]"
+#define MOST_GIVEN_SHARES 256
 #define SHARE_NAME_BYTES  80
 #define SHARE_PATH_BYTES  1000
 
@@ -72,7 +73,7 @@ static const char *share_add(struct setup *s, const char *text)
 
 	if (equals == NULL || equals == text)
 		return "write NAME=PATH, such as projects=/clusterfs/projects";
-	if (s->n_shares == SETUP_MOST)
+	if (s->n_shares == MOST_GIVEN_SHARES)
 		return "setup takes at most 256 shares; add the others with net conf";
 	share.name = text_format("%.*s", (int)(equals - text), text);
 	share.path = text_copy(equals + 1);

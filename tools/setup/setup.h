@@ -6,7 +6,7 @@
  *
  *   1. Each node gets a smb.conf that points to the registry.      local.c, peers.c
  *   2. Pacemaker gets all resources at once, with smbd held.       pacemaker.c
- *   3. When cotdb serves, the registry gets settings and shares.   registry.c, takeover.c, domain.c
+ *   3. When cotdb serves, the registry gets settings and shares.   registry.c, takeover.h, domain.c
  *   4. smbd is released.                                           pacemaker.c
  *
  * The databases of an earlier setup can be read only in step 3, which therefore looks again before it writes.
@@ -27,7 +27,7 @@
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
 
-#define SETUP_MOST	 256 /* shares */
+#define SETUP_MOST	 4096 /* shares */
 #define SETUP_COMMAND_MS 30000U
 #define SETUP_LOCK_NAME	 ".cotdb.lock"
 
@@ -82,7 +82,8 @@ struct setup {
 	struct texts peers;    /* to be changed through ssh */
 	struct texts by_hand;  /* to be changed, and ssh does not reach them */
 	char *workgroup;       /* of the realm */
-	bool has_old_users;    /* the cluster has those of the server that is taken over already */
+	bool has_old_usershares;
+	bool has_old_users; /* the cluster has those of the server that is taken over already */
 
 	struct texts lacks, plan, notes;
 };
@@ -158,19 +159,6 @@ void registry_look(struct setup *s);
 void registry_live_look(struct setup *s);
 int registry_write_global(struct setup *s);
 int registry_write_shares(struct setup *s);
-
-/* takeover.c */
-struct layout_pairs;
-/* Adds the old server's shares to s->share */
-void takeover_look(struct setup *s);
-/* A value of "vfs objects" that has fileid; the caller's to free() */
-char *takeover_with_fileid(const char *modules);
-/* Sets those of a section of s->old that suit a cluster */
-void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs);
-/* takeover_users.c */
-/* It needs cotdb */
-void takeover_users_look(struct setup *s);
-int takeover_users(struct setup *s);
 
 /* domain.c */
 void domain_look(struct setup *s);

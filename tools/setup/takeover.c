@@ -1,28 +1,34 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* takeover.c: --take-over: the settings and shares of the single server that this node has been */
+/*
+ * takeover.c: the settings and shares of the old server, as the registry gets them.
+ *
+ * They are the effective ones, which testparm prints: includes, "copy", synonyms and repeated sections are resolved.
+ * What it cannot resolve is refused here. takeover_proof.c compares the result.
+ */
 #include "config.h"
-#include "setup.h"
+#include "takeover.h"
 
+#include <dirent.h>
 #include <stdlib.h>
 #include "daemon/samba/share.h"
 #include "tools/common/name.h"
 #include "tools/layout/layout.h"
+#include "tools/samba/load.h"
 
-/* They are about one machine, or about how the configuration is read */
-static const char *const left_out[] = {
-	"netbios name",		"interfaces",
-	"bind interfaces only", "include",
-	"config backend",	"config file",
-	"registry shares",	"private dir",
-	"state directory",	"lock directory",
-	"cache directory",	"pid directory",
-	"passdb backend",	"idmap config * : backend",
-};
+#define IDMAP_BACKEND "idmap config * : backend"
+#define TDBSAM	      "tdbsam"
+#define USERSHARES    "usershare max shares"
 
-static bool is_left_out(const char *name)
+bool takeover_leaves_out(const char *name)
 {
-	for (size_t i = 0; i < sizeof(left_out) / sizeof(left_out[0]); i++)
-		if (strcmp(name, left_out[i]) == 0)
+	static const char *const names[] = {
+		"netbios name",	 "interfaces",	    "config backend", "registry shares",
+		"private dir",	 "state directory", "lock directory", "cache directory",
+		"pid directory", "passdb backend",  "clustering",     "ctdbd socket",
+	};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcmp(name, names[i]) == 0)
 			return true;
 	return false;
 }
@@ -34,88 +40,204 @@ char *takeover_with_fileid(const char *modules)
 	return text_format("%s%sfileid", modules, modules[0] != '\0' ? " " : "");
 }
 
+const char *takeover_passdb(const struct setup *s)
+{
+	const char *backend = smb_conf_text(&s->old, 0, "passdb backend", TDBSAM);
+
+	return strncmp(backend, TDBSAM ":/", strlen(TDBSAM ":/")) == 0 ? strchr(backend, '/')
+								       : NULL;
+}
+
+/* testparm prints the default backend although nobody has set it */
+static bool is_copied(const struct smb_conf *old, const struct smb_setting *setting)
+{
+	if (smb_name_equal(setting->name, IDMAP_BACKEND))
+		return strcmp(setting->value, "tdb") != 0 ||
+		       smb_conf_text(old, 0, "idmap config * : range", NULL) != NULL;
+	return !takeover_leaves_out(setting->name) && strcmp(setting->name, "include") != 0 &&
+	       strcmp(setting->name, "copy") != 0;
+}
+
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs)
 {
 	const struct smb_section *old = &s->old.sections[section];
 
-	for (size_t i = 0; i < old->n; i++) {
-		const char *raw = old->settings[i].name, *value = old->settings[i].value;
-		size_t len = strlen(raw);
-		char *name = text_format("%.*s", (int)len - (len > 0 && raw[len - 1] == ' '), raw);
-		char *text = strcmp(name, "vfs objects") == 0 ? takeover_with_fileid(value)
-							      : text_copy(value);
-
-		if (!is_left_out(name))
-			layout_set(pairs, name, text);
-		free(text);
-		free(name);
+	if (section > 0) {
+		layout_set(pairs, "path", smb_conf_text(&s->old, section, "path", ""));
+		layout_set(pairs, "read only",
+			   smb_conf_bool(&s->old, section, "read only", true) ? "yes" : "no");
 	}
+	/* It resets the print commands, so it has to come before them (handle_printing()) */
+	for (size_t i = 0; i < old->n; i++)
+		if (strcmp(old->settings[i].name, "printing") == 0)
+			layout_set(pairs, "printing", old->settings[i].value);
+	for (const struct smb_setting *at = old->settings; at < old->settings + old->n; at++) {
+		char *value = strcmp(at->name, "vfs objects") == 0 ? takeover_with_fileid(at->value)
+								   : text_copy(at->value);
+
+		if (is_copied(&s->old, at))
+			layout_set(pairs, at->name, value);
+		free(value);
+	}
+	if (section == 0 && s->has_old_usershares)
+		layout_set(pairs, USERSHARES, "0");
 }
 
-static void share_take(struct setup *s, size_t section)
+/* Why a cluster does not get the section; NULL: it does */
+static const char *section_obstacle(const struct smb_conf *old, size_t section)
+{
+	const char *name = old->sections[section].name;
+
+	if (smb_conf_bool(old, section, "printable", false) || name_equal(name, "print$"))
+		return "it is for printing";
+	if (!share_has_files(old, section))
+		return "it is not available";
+	return name_equal(name, "homes") ? "home directories are on one machine" : NULL;
+}
+
+static void share_take(struct setup *s, size_t section, size_t n_given)
 {
 	const char *name = s->old.sections[section].name;
+	const char *obstacle = section_obstacle(&s->old, section);
 	char path[PATH_MAX];
 
-	if (!share_has_files(&s->old, section) || name_equal(name, "homes") ||
-	    name_equal(name, "print$")) {
-		texts_add(&s->notes, "[%s] is not taken over.", name);
+	/* smbd makes this share itself at its start, and so does not look for it in the registry */
+	if (name_equal(name, "IPC$")) {
+		setup_lack(s,
+			   "the settings of [%s] have no reliable effect in the registry; move "
+			   "them to [global], and delete the section",
+			   name);
 		return;
 	}
-	for (size_t i = 0; i < s->n_shares; i++)
+	if (obstacle != NULL) {
+		texts_add(&s->plan, "[%s] is not taken over: %s", name, obstacle);
+		if (smb_conf_text(&s->old, 0, "default service", "")[0] != '\0')
+			setup_lack(s,
+				   "[%s] is not taken over, so its clients would get the \"default "
+				   "service\"; delete one of the two",
+				   name);
+		return;
+	}
+	for (size_t i = 0; i < n_given; i++)
 		if (name_equal(name, s->share[i].name))
 			setup_lack(s, "the old server has a share [%s] already", name);
-	if (share_path(&s->old, section, path) != SHARE_WHOLE || s->n_shares == SETUP_MOST)
-		setup_lack(
-		    s,
-		    "[%s] has no fixed directory, or there are more than 256 shares; take it "
-		    "out of smb.conf, and add it later with net conf",
-		    name);
+	if (strchr(name, '%') != NULL || share_path(&s->old, section, path) != SHARE_WHOLE)
+		setup_lack(s,
+			   "[%s] has no fixed name and path; take it out of smb.conf, and add it "
+			   "later with net conf",
+			   name);
 	else
 		s->share[s->n_shares++] =
 		    (struct setup_share){ text_copy(name), text_copy(path), section };
 }
 
-static bool is_single_server(const struct smb_conf *conf)
+static bool is_single_server(const struct setup *s, const char *log)
 {
-	const char *role = smb_conf_text(conf, 0, "server role", "standalone");
-	const char *security = smb_conf_text(conf, 0, "security", "user");
+	return !smb_conf_bool(&s->old, 0, "clustering", false) &&
+	       (strcmp(smb_conf_text(&s->old, 0, "passdb backend", TDBSAM), TDBSAM) == 0 ||
+		takeover_passdb(s) != NULL) &&
+	       smb_conf_text(&s->old, 0, "realm", "")[0] == '\0' &&
+	       strstr(log, "\nServer role: ROLE_STANDALONE\n") != NULL;
+}
 
-	return !smb_conf_bool(conf, 0, "clustering", false) &&
-	       strcmp(smb_conf_text(conf, 0, "passdb backend", "tdbsam"), "tdbsam") == 0 &&
-	       smb_conf_text(conf, 0, "realm", "")[0] == '\0' && name_equal(security, "user") &&
-	       strstr(role, "standalone") != NULL;
+/* Refuses the lines with which smbd may get other settings than testparm */
+static void lines_check(struct setup *s, const char *log)
+{
+	struct samba_line line = { .rest = log, .section = "global" };
+	const char *file = smb_conf_text(&s->old, 0, "config file", "");
+
+	while (samba_line_next_variable_include(&line))
+		setup_lack(s,
+			   "[%s] has \"include = %s\", whose effect can differ for each client and "
+			   "node; replace it with fixed settings, such as \"read list\"",
+			   line.section, line.value);
+	line = (struct samba_line){ .rest = log };
+	while (samba_line_next(&line, "copy"))
+		if (line.is_from_registry)
+			setup_lack(s,
+				   "[%s] has \"copy = %s\" in the old server's registry, where its "
+				   "effect depends on the client; replace it with the settings",
+				   line.section, line.value);
+	if (file[0] != '\0')
+		setup_lack(s,
+			   "\"config file = %s\" can replace the whole configuration; put the "
+			   "settings that count into smb.conf, and delete that line",
+			   file);
+}
+
+/* Each is a file on this node, so clients would find it only while their address is here */
+static void usershares_find(struct setup *s, const char *path)
+{
+	struct samba_config all;
+	const struct dirent *entry;
+	DIR *directory = NULL;
+
+	if (!samba_load(&all, path, SAMBA_ALL, SETUP_COMMAND_MS))
+		setup_lack(s, "cannot load %s: %s", path, all.failure);
+	else if (strcmp(smb_conf_text(&all.conf, 0, USERSHARES, "0"), "0") != 0)
+		directory = opendir(smb_conf_text(&all.conf, 0, "usershare path", ""));
+	while (directory != NULL && (entry = readdir(directory)) != NULL) {
+		/* `net usershare add` begins the names of its temporary files with a colon */
+		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+		    entry->d_name[0] == ':')
+			continue;
+		s->has_old_usershares = true;
+		texts_add(
+		    &s->plan,
+		    "the usershare [%s] is not taken over: it is on one machine; add it later "
+		    "with net conf",
+		    entry->d_name);
+	}
+	if (directory != NULL)
+		(void)closedir(directory);
+	samba_config_free(&all);
+}
+
+static void server_take(struct setup *s, const char *path, const char *log)
+{
+	const size_t n_given = s->n_shares;
+
+	if (!is_single_server(s, log)) {
+		setup_lack(s, "--take-over needs a standalone server with passdb backend = tdbsam; "
+			      "see \"An existing server\" in install.md");
+		return;
+	}
+	if (n_given + s->old.n_sections - 1 > SETUP_MOST) {
+		setup_lack(s,
+			   "%s has %zu shares, and setup takes at most %d; take some out, and add "
+			   "them later with net conf",
+			   path, s->old.n_sections - 1, SETUP_MOST);
+		return;
+	}
+	lines_check(s, log);
+	if (smb_conf_bool(&s->old, 0, "bind interfaces only", false))
+		setup_lack(s,
+			   "\"bind interfaces only\" keeps clients off some networks, but the "
+			   "cluster's smbd has to listen on addresses that move; replace it with "
+			   "\"hosts allow\" or a firewall");
+	for (size_t i = 1; i < s->old.n_sections; i++)
+		share_take(s, i, n_given);
+	usershares_find(s, path);
+	if (s->n_shares == 0 && s->lacks.n == 0)
+		setup_lack(s, "%s has no share; add --share", path);
+	texts_add(&s->plan, "copy the users, groups, share permissions and SID of %s", s->node);
+	texts_add(
+	    &s->notes,
+	    "All nodes need the same Unix users and groups, and the files that settings name.");
 }
 
 void takeover_look(struct setup *s)
 {
 	const char *path = local_old_conf();
-	char *text;
+	struct samba_config old;
 
-	if (!s->is_takeover || s->stage == SETUP_DONE)
-		return;
-	text = command_output((const char *const[])SMB_TESTPARM(path));
-	if (text == NULL || smb_conf_parse(text, &s->old) != 0) {
-		setup_lack(s, "testparm cannot read %s on %s, so there is nothing to take over",
-			   path, s->node);
-		return;
+	if (samba_load(&old, path, SAMBA_CHANGED, SETUP_COMMAND_MS)) {
+		s->old = old.conf;
+		old.conf = (struct smb_conf){ .text = NULL };
+		server_take(s, path, old.log);
+	} else {
+		setup_lack(s, "testparm cannot read %s on %s, so there is nothing to take over: %s",
+			   path, s->node, old.failure);
 	}
-	if (!is_single_server(&s->old)) {
-		setup_lack(s, "--take-over needs a standalone server with passdb backend = tdbsam; "
-			      "see \"An existing server\" in install.md");
-		return;
-	}
-	for (size_t i = 0; i < s->old.n_sections; i++) {
-		if (strchr(smb_conf_text(&s->old, i, "include", ""), '%') != NULL)
-			setup_lack(s,
-				   "the registry cannot take an include that has a variable: [%s]",
-				   s->old.sections[i].name);
-		if (i > 0)
-			share_take(s, i);
-	}
-	if (s->n_shares == 0 && s->lacks.n == 0)
-		setup_lack(s, "%s has no share; add --share", path);
-	texts_add(&s->plan, "copy the users, groups, share permissions and SID of %s", s->node);
-	texts_add(&s->notes,
-		  "All nodes need the same Unix users, and the files that settings name.");
+	samba_config_free(&old);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* takeover_users.c: copies a single server's databases into the cluster, one transaction each */
 #include "config.h"
-#include "setup.h"
+#include "takeover.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -102,12 +102,15 @@ static int users_compare(struct setup *s, const char *path)
 }
 
 /* NULL: testparm has failed. The caller's to free() */
-static char *database_path(const char *name, const char *setting)
+static char *database_path(const struct setup *s, const char *name, const char *setting)
 {
-	char *folder = command_output(
-	    WORDS("testparm", "--suppress-prompt", "--parameter-name", setting, local_old_conf()));
-	char *path = folder != NULL ? text_format("%s/%s", folder, name) : NULL;
+	char *folder, *path;
 
+	if (strcmp(name, PASSDB) == 0 && takeover_passdb(s) != NULL)
+		return text_copy(takeover_passdb(s));
+	folder = command_output(
+	    WORDS("testparm", "--suppress-prompt", "--parameter-name", setting, local_old_conf()));
+	path = folder != NULL ? text_format("%s/%s", folder, name) : NULL;
 	free(folder);
 	return path;
 }
@@ -120,7 +123,7 @@ void takeover_users_look(struct setup *s)
 
 	if (!s->is_takeover)
 		return;
-	path = database_path(PASSDB, PASSDB_FOLDER);
+	path = database_path(s, PASSDB, PASSDB_FOLDER);
 	error = path != NULL ? users_compare(s, path) : -EINVAL;
 	if (error == -EEXIST)
 		setup_lack(s, "the cluster has users from an earlier setup, which differ from the "
@@ -155,7 +158,7 @@ static int database_copy(struct cotdb *h, const char *name, const char *path)
 
 static int database_take(struct setup *s, struct cotdb *h, const char *name, const char *setting)
 {
-	char *path = database_path(name, setting);
+	char *path = database_path(s, name, setting);
 	int error = path != NULL ? database_copy(h, name, path) : -EINVAL, code = 0;
 
 	if (error != 0)

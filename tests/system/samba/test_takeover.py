@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb setup --take-over`: a single server becomes a cluster, which grants nothing that the server refused."""
+import shlex
+
+import pytest
+
+from setting_up import answer, begin, expect_no_finding, expect_serves, prepare_by_hand, refuses, smbclient, smbd, \
+    user_add
+
+TAKE_OVER = "cotdb setup --name FILES --address 10.77.0.201-202 --take-over"
+SHARE = "[data]\npath = /clusterfs/share\n"
+INTERN = "intern%secret"
+RESTRICTED = f"""[global]
+map to guest = bad user
+[public]
+path = /clusterfs/share
+guest ok = yes
+write list = {smbd.USER}
+[base]
+path = /clusterfs/share2
+read only = no
+[payroll]
+copy = base
+path = /clusterfs/share3
+valid users = {smbd.USER}
+"""
+
+
+def write(c, text, path="/etc/samba/smb.conf"):
+    c.sh(1, f"printf %s {shlex.quote(text)} >{path}")
+
+
+def undo(c):
+    c.sh(2, answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["command"] + " --yes")
+
+
+def stops_before_smbd(c, text):
+    """For what setup sees only when cotdb runs"""
+    assert text in answer(c, 1, TAKE_OVER + " --yes", 1)["error"]["text"]
+    assert not c.sh(1, "ss -Htln sport = :445")
+
+
+def users_add(c):
+    user_add(c)
+    c.sh(1, "chmod 777 /clusterfs/share*; useradd -M intern && printf 'secret\\nsecret\\n' | smbpasswd -s -a intern")
+
+
+def is_denied(c, share, commands, credentials=smbd.CREDENTIALS):
+    return "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[1], commands, share, credentials).stdout
+
+
+def expect_restricted(c):
+    for share in "public", "payroll":
+        expect_serves(c, *smbd.ADDRESSES, share=share)
+    assert smbclient(c, smbd.ADDRESSES[1], "get hello -", "public", "%").returncode == 0
+    assert is_denied(c, "public", "del hello", "%")
+    assert smbclient(c, smbd.ADDRESSES[1], "ls", "base", INTERN).returncode == 0
+    assert is_denied(c, "payroll", "ls", INTERN)
+
+
+@pytest.mark.long
+def test_takeover(cluster):
+    c = begin(cluster, 2)
+    write(c, RESTRICTED + """[denied]\npath = /clusterfs/share3\n[-dash]\npath = /clusterfs/share3\n[homes]
+        [global]\nworkgroup = OLD\nvfs objects = catia\ninterfaces = lo\nserver string = -x
+        log level = 1 auth_audit:3\npassdb backend = tdbsam:/var/lib/samba/users.tdb
+        idmap config * : backend = tdb2\nidmap config * : range = 3000-7999\nusershare max shares = 5
+        [old]\npath = /clusterfs/share\nwriteable = yes\n""")
+    users_add(c)
+    c.sh(1, """set -e; sharesec denied --replace S-1-1-0:DENIED/0/FULL; mkdir -p -m 1770 /var/lib/samba/usershares
+        net usershare add holiday /clusterfs/share2 '' S-1-1-0:F""")
+    user_sid = f"pdbedit -v {smbd.USER} | grep '^User SID'"
+    sid = c.sh(1, user_sid)
+    prepare_by_hand(c, TAKE_OVER)
+    lines = answer(c, 1, TAKE_OVER + " --dry-run")["plan"]
+    plan = "\n".join(line for line in lines if not line.startswith("registry:"))
+    for name in "[homes]", "[holiday]", "interfaces = lo", "passdb backend", "netbios name", "vfs objects":
+        assert name in plan
+    answer(c, 1, TAKE_OVER + " --yes --timeout 1ms", 4)
+    print(c.sh(1, TAKE_OVER + " --yes", 280))
+    expect_restricted(c)
+    expect_serves(c, *smbd.ADDRESSES, share="old")
+    assert c.sh(2, user_sid) == sid
+    assert is_denied(c, "-dash", "put /etc/hostname a") and is_denied(c, "denied", "ls")
+    for address in smbd.ADDRESSES:
+        assert "BAD_NETWORK_NAME" in smbclient(c, address, "ls", "holiday").stdout
+    settings = c.sh(2, "net conf list")
+    for line in "workgroup = OLD", "catia fileid", "log level = 1 auth_audit:3", "backend = tdb2", "3000-7999":
+        assert line in settings
+    assert "interfaces" not in settings
+    expect_no_finding(c, 1, 2)
+    assert not answer(c, 1, TAKE_OVER)["changed"]
+
+    # The cluster's databases outlast an undo
+    c.sh(1, """set -e; sharesec denied --replace S-1-1-0:ALLOWED/0/FULL; net conf delparm payroll 'valid users'
+        net conf setparm global 'guest ok' yes; net conf addshare more /clusterfs/share3""")
+    undo(c)
+    prepare_by_hand(c, TAKE_OVER)
+    for text in '"valid users" of [payroll]', '"guest ok" of [global]', "[more]":
+        stops_before_smbd(c, text)
+    c.sh(1, "net conf delshare payroll && net conf delshare more && net conf delparm global 'guest ok'")
+    answer(c, 1, TAKE_OVER + " --yes")
+    expect_restricted(c)
+    assert smbclient(c, smbd.ADDRESSES[1], "ls", "denied").returncode == 0
+
+    c.sh(1, f"printf 'newer\\nnewer\\n' | smbpasswd -s {smbd.USER} && net conf delshare old")
+    databases = "net conf list; net getlocalsid; pdbedit -Lw"
+    newer = c.sh(1, databases)
+    undo(c)
+    prepare_by_hand(c, TAKE_OVER)
+    stops_before_smbd(c, "which differ from the old server's")
+    assert c.sh(1, databases) == newer
+
+
+@pytest.mark.long
+def test_refusals(cluster):
+    c = begin(cluster, 1)
+    write(c, "include = /etc/samba/rights.%U\n", "/etc/samba/more")
+    write(c, f"{SHARE}[twin]\ncopy = data\n", "/run/shares")
+    c.sh(1, "net conf import /run/shares")
+    for text, problem in [
+        ("[local]\npath = /srv\n", "/srv is on a local filesystem"),
+        (SHARE + "include = /etc/samba/rights.%U\n", r"\[data\] has .include = /etc/samba/rights.%U"),
+        (SHARE + "INCLUDE= /etc/samba/more\n", "rights.%U"),
+        ("config file = /etc/samba/smb.conf.%m\n" + SHARE, "config file"),
+        ("interfaces = lo\nbind interfaces only = yes\n" + SHARE, "bind interfaces only"),
+        ("[ipc$]\nhosts deny = all\n" + SHARE, r"\[ipc\$\]"),
+        ("registry shares = yes\n", r"\[twin\] has .copy = data"),
+        ("default service = data\n[off]\npath = /srv\navailable = no\n" + SHARE, r"\[off\].*default service"),
+        ("username map = /etc/samba/users\n" + SHARE, "username map"),
+        ("netbios name = OLD\n" + SHARE + "invalid users = old\\bob\n", r"invalid users.*\[data\]"),
+        (SHARE + "valid users = @staff-%h\n", r"valid users.*\[data\]"),
+        (SHARE + "vfs objects = acl_tdb\n", "acl_tdb"),
+        (SHARE + 'invalid users = "a,b"\n', r"invalid users. of \[data\].*would be"),
+        ("[a\\b]\npath = /clusterfs/share\n", r"\[a\\b\]|trial"),
+        ("[gone]\npath = /clusterfs/gone\n", r"\[gone\].*does not exist"),
+        ("[each]\npath = /clusterfs/%U\n", r"\[each\]"),
+        (SHARE + "copy = nothing\n", "copy = nothing"),
+        ("domain logons = yes\n" + SHARE, "standalone"),
+    ]:
+        write(c, "[global]\n" + text)
+        refuses(c, TAKE_OVER, problem)
+    c.sh(1, "for i in $(seq 4097); do printf '[s%d]\\npath = /clusterfs/share\\n' $i; done >/etc/samba/smb.conf")
+    problems = answer(c, 1, TAKE_OVER + " --yes", 1)["problems"]
+    assert len(problems) == 1 and "at most 4096" in problems[0]
+    c.sh(1, "sed -i '601,$d' /etc/samba/smb.conf")
+    assert any(line.startswith("registry: [s300]") for line in answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
+    assert not c.sh(1, "ls /tmp | grep -x 'cotdb-......' || :")

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* load.h: lets Samba's own programs load a configuration, from a file or through a scratch registry */
+#ifndef COTDB_SAMBA_LOAD_H
+#define COTDB_SAMBA_LOAD_H
+
+#include "daemon/samba/smb_conf.h"
+
+struct samba_config {
+	struct smb_conf conf;
+	char *log;     /* testparm's, with each line as it was written */
+	char *failure; /* why it was not loaded, in Samba's words; NULL: it was */
+};
+
+enum samba_detail {
+	SAMBA_CHANGED, /* [global] has what differs from Samba's defaults */
+	SAMBA_ALL,     /* [global] has every setting */
+};
+
+/* These return whether it was loaded. In any case *c is the caller's until samba_config_free(). The timeout is for
+ * each program that they run. */
+bool samba_load(struct samba_config *c, const char *path, enum samba_detail detail,
+		unsigned int timeout_ms);
+/* The text of a smb.conf, with SAMBA_ALL */
+bool samba_load_text(struct samba_config *c, const char *text, unsigned int timeout_ms);
+/* The same after `net conf import`. Samba's directories are then temporary ones, and clustering is off. */
+bool samba_load_imported(struct samba_config *c, const char *text, unsigned int timeout_ms);
+void samba_config_free(struct samba_config *c);
+
+/* A line of the configuration; the texts are cut to fit */
+struct samba_line {
+	const char *rest; /* of the log; the caller sets it at first, and zeroes the other fields */
+	char section[256], name[256], value[4096];
+	bool is_from_registry; /* of a share, which smbd loads alone when a client asks for it */
+};
+
+/* Goes on to the next line with that setting; false: there is none */
+bool samba_line_next(struct samba_line *line, const char *name);
+/* The same for an include whose file depends on the client, so that testparm cannot show its effect */
+bool samba_line_next_variable_include(struct samba_line *line);
+
+#endif

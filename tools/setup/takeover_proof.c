@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * takeover_proof.c: shows that the cluster grants what the old server has granted.
+ *
+ * Samba loads both configurations, and every effective setting is compared. A few differences are what makes a cluster;
+ * each of them has to be exactly the expected one. No other is judged: all are refused.
+ *
+ * Equal settings can still mean something else on another machine, or under another name. Those are refused, too.
+ */
+#include "config.h"
+#include "takeover.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <unistd.h>
+#include "daemon/samba/share_root.h"
+#include "tools/common/name.h"
+#include "tools/samba/compare.h"
+#include "tools/samba/load.h"
+
+#define MOST_REFUSALS 20		      /* for differences */
+#define LOAD_MS	      (10 * SETUP_COMMAND_MS) /* the registry is slow with thousands of shares */
+
+/* ---- differences ---- */
+
+static bool adds_fileid(const struct samba_difference *d)
+{
+	char *wanted = takeover_with_fileid(d->before);
+	bool is_so = strcmp(wanted, d->after) == 0;
+
+	free(wanted);
+	return is_so;
+}
+
+static bool hides_lock(const struct samba_difference *d)
+{
+	const size_t len = strlen(d->before);
+
+	return strncmp(d->before, d->after, len) == 0 &&
+	       strcmp(d->after + len + (d->after[len] == '/'), SETUP_LOCK_NAME "/") == 0;
+}
+
+static bool is_new(const struct samba_difference *d)
+{
+	return d->before == NULL;
+}
+
+static bool is_root_only(const struct samba_difference *d)
+{
+	return d->after != NULL && strcmp(d->after, ".") == 0;
+}
+
+static bool is_zero(const struct samba_difference *d)
+{
+	return strcmp(d->after, "0") == 0;
+}
+
+static const struct {
+	const char *name;
+	bool (*is_expected)(const struct samba_difference *d);
+	const char *change;
+} cluster_changes[] = {
+	{ "vfs objects", adds_fileid, "gets fileid" },
+	{ "fileid:algorithm", is_new, "is set" },
+	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
+	{ "veto files", hides_lock, "gets " SETUP_LOCK_NAME },
+	{ "usershare max shares", is_zero, "becomes 0" },
+};
+#define N_CHANGES (sizeof(cluster_changes) / sizeof(cluster_changes[0]))
+
+struct proof {
+	struct setup *s;
+	bool is_live;
+	struct texts changed[N_CHANGES]; /* the sections */
+	size_t n_refused;
+};
+
+/* takeover_look() has put the other sections into the plan */
+static bool is_taken(const struct setup *s, size_t section)
+{
+	for (size_t i = 0; i < s->n_shares; i++)
+		if (s->share[i].old == section)
+			return true;
+	return false;
+}
+
+static bool is_given(const struct setup *s, const char *name)
+{
+	for (size_t i = 0; i < s->n_shares && s->share[i].old == 0; i++)
+		if (name_equal(s->share[i].name, name))
+			return true;
+	return false;
+}
+
+static bool difference_accept(struct proof *p, const struct samba_difference *d)
+{
+	if (d->section_before == SAMBA_NO_SECTION)
+		return is_given(p->s, d->section);
+	if (d->section_after == SAMBA_NO_SECTION)
+		return !is_taken(p->s, d->section_before);
+	if (strcmp(d->name, "passdb backend") == 0)
+		return strcmp(d->after, "tdbsam") == 0;
+	if (takeover_leaves_out(d->name))
+		return true;
+	for (size_t i = 0; i < N_CHANGES; i++) {
+		if (!smb_name_equal(d->name, cluster_changes[i].name) ||
+		    !cluster_changes[i].is_expected(d))
+			continue;
+		texts_add(&p->changed[i], "[%s]", d->section);
+		return true;
+	}
+	return false;
+}
+
+static void difference_judge(const struct samba_difference *d, void *arg)
+{
+	struct proof *p = arg;
+	char *before, *after;
+
+	if (difference_accept(p, d) || ++p->n_refused > MOST_REFUSALS)
+		return;
+	before = samba_value_text(d->before);
+	after = samba_value_text(d->after);
+	if (d->section_before == SAMBA_NO_SECTION)
+		setup_lack(p->s, "the registry %s a share [%s], which the old server has not",
+			   p->is_live ? "has" : "would have", d->section);
+	else if (d->section_after == SAMBA_NO_SECTION)
+		setup_lack(p->s, "the registry cannot hold a share named [%s]; rename it",
+			   d->section);
+	else if (p->is_live)
+		setup_lack(p->s, "\"%s\" of [%s] is %s on the old server, but %s in the registry",
+			   d->name, d->section, before, after);
+	else
+		setup_lack(p->s,
+			   "\"%s\" of [%s] is %s, but would be %s in the registry; change it in "
+			   "smb.conf",
+			   d->name, d->section, before, after);
+	free(before);
+	free(after);
+}
+
+static void configs_compare(struct setup *s, const struct smb_conf *old,
+			    const struct smb_conf *cluster, bool is_live)
+{
+	struct proof p = { .s = s, .is_live = is_live };
+
+	samba_compare(old, cluster, true, difference_judge, &p);
+	if (p.n_refused > MOST_REFUSALS)
+		setup_lack(s, "%zu more settings differ", p.n_refused - MOST_REFUSALS);
+	for (size_t i = 0; i < N_CHANGES; i++) {
+		char *sections = texts_join(&p.changed[i], ", ");
+
+		if (!is_live && p.changed[i].n > 0)
+			texts_add(&s->plan, "unlike on the old server, \"%s\" %s in %s",
+				  cluster_changes[i].name, cluster_changes[i].change, sections);
+		free(sections);
+		texts_free(&p.changed[i]);
+	}
+}
+
+/* ---- equal settings with another meaning ---- */
+
+/* Whether the list has a user or group of that domain, as in DOMAIN\user */
+static bool has_domain(const char *list, const char *domain, char separator)
+{
+	for (const char *at = list; (at = strcasestr(at, domain)) != NULL && *at != '\0'; at++)
+		if (at[strlen(domain)] == separator &&
+		    (at == list || strchr(" ,\"@+&", at[-1]) != NULL))
+			return true;
+	return false;
+}
+
+/* Those of talloc_sub_basic() that stand for the server: its names, its address, its environment */
+static bool has_server_variable(const char *value)
+{
+	for (const char *at = value; (at = strchr(at, '%')) != NULL; at++)
+		if (at[1] != '\0' && strchr("hLNDij$", at[1]) != NULL)
+			return true;
+	return false;
+}
+
+/* The domain of a standalone server's users is its name */
+static void names_check(struct setup *s, const struct smb_conf *old, const char *section,
+			const struct smb_setting *setting)
+{
+	static const char *const names[] = {
+		"valid users", "invalid users", "read list",	  "write list", "admin users",
+		"force user",  "force group",	"path",		  "veto files", "hosts allow",
+		"hosts deny",  "username map",	"root directory",
+	};
+	const char *name = smb_conf_text(old, 0, "netbios name", s->name);
+	const char separator = smb_conf_text(old, 0, "winbind separator", "\\")[0];
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcmp(setting->name, names[i]) == 0 &&
+		    (has_server_variable(setting->value) ||
+		     (!name_equal(name, s->name) &&
+		      (has_domain(setting->value, name, separator) ||
+		       has_domain(setting->value, s->name, separator)))))
+			setup_lack(s,
+				   "\"%s = %.200s\" of [%s] depends on the server's name or "
+				   "address, which will change; write it without them",
+				   setting->name, setting->value, section);
+}
+
+/* These keep their data by file id, which the module fileid changes; the first two also keep it on one machine */
+static void modules_check(struct setup *s, const char *section, const char *list)
+{
+	static const char *const modules[] = { "acl_tdb", "xattr_tdb", "streams_depot" };
+
+	for (size_t i = 0; i < sizeof(modules) / sizeof(modules[0]); i++)
+		if (smb_list_has(list, modules[i]))
+			setup_lack(
+			    s,
+			    "\"vfs objects\" of [%s] has %s, whose data the cluster would not "
+			    "find; move them to extended attributes first",
+			    section, modules[i]);
+}
+
+/* A node without the file maps nobody, so a user who is mapped to a lesser one would keep all rights */
+static void map_check(struct setup *s, const struct smb_conf *old, const char *name)
+{
+	const char *file = smb_conf_text(old, 0, name, ""), *shared = s->storage.folder;
+
+	file += strspn(file, "\"");
+	if (file[0] != '\0' && shared != NULL &&
+	    (strncmp(file, shared, strlen(shared)) != 0 || file[strlen(shared)] != '/'))
+		setup_lack(s,
+			   "\"%s\" names a file that only %s has; move it to %s, where no user can "
+			   "change it, and correct smb.conf",
+			   name, s->node, shared);
+}
+
+static void section_check(struct setup *s, const struct smb_conf *old, size_t index)
+{
+	const struct smb_section *section = &old->sections[index];
+
+	for (size_t i = 0; i < section->n; i++) {
+		names_check(s, old, section->name, &section->settings[i]);
+		if (strcmp(section->settings[i].name, "vfs objects") == 0)
+			modules_check(s, section->name, section->settings[i].value);
+	}
+}
+
+static void meanings_check(struct setup *s, const struct smb_conf *old)
+{
+	section_check(s, old, 0);
+	map_check(s, old, "username map");
+	map_check(s, old, "username map script");
+	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {
+		if (share->old == 0)
+			continue;
+		section_check(s, old, share->old);
+		/* setup would create it, for all users to write */
+		if (access(share->path, F_OK) != 0 && errno == ENOENT)
+			setup_lack(
+			    s,
+			    "the path of [%s], %s, does not exist; create it, or delete the share",
+			    share->name, share->path);
+	}
+}
+
+/* ---- the proofs ---- */
+
+static void left_out_plan(struct setup *s, const struct smb_conf *old)
+{
+	const struct smb_section *global = &s->old.sections[0];
+	const char *name = smb_conf_text(old, 0, "netbios name", "");
+
+	if (!name_equal(name, s->name))
+		texts_add(&s->plan, "unlike on the old server, \"netbios name\" is %s, and not %s",
+			  s->name, name);
+	for (const struct smb_setting *at = global->settings; at < global->settings + global->n;
+	     at++)
+		if (takeover_leaves_out(at->name) && strcmp(at->name, "netbios name") != 0)
+			texts_add(&s->plan,
+				  "\"%s = %s\" is not taken over: it is about one machine",
+				  at->name, at->value);
+}
+
+/* Whether *old is loaded, and has the sections of s->old. It is the caller's until samba_config_free(). */
+static bool old_load(struct setup *s, struct samba_config *old)
+{
+	if (!samba_load(old, local_old_conf(), SAMBA_ALL, LOAD_MS))
+		setup_lack(s, "cannot load %s: %s", local_old_conf(), old->failure);
+	else if (old->conf.n_sections != s->old.n_sections)
+		setup_lack(s, "%s has changed while setup was running", local_old_conf());
+	else
+		return true;
+	return false;
+}
+
+void takeover_prove(struct setup *s, const char *registry)
+{
+	struct samba_config old, cluster;
+
+	if (s->old.n_sections == 0)
+		return;
+	if (old_load(s, &old)) {
+		meanings_check(s, &old.conf);
+		left_out_plan(s, &old.conf);
+		if (samba_load_imported(&cluster, registry, LOAD_MS))
+			configs_compare(s, &old.conf, &cluster.conf, false);
+		else
+			setup_lack(s, "a trial of the new configuration has failed: %s",
+				   cluster.failure);
+		samba_config_free(&cluster);
+	}
+	samba_config_free(&old);
+}
+
+static void live_compare(struct setup *s, const struct smb_conf *old)
+{
+	struct samba_config cluster;
+
+	if (samba_load(&cluster, SMB_CONF_PATH, SAMBA_ALL, LOAD_MS)) {
+		struct samba_line line = { .rest = cluster.log };
+
+		configs_compare(s, old, &cluster.conf, true);
+		while (samba_line_next_variable_include(&line))
+			setup_lack(s, "[%s] has \"include = %s\", which the old server has not",
+				   line.section, line.value);
+	} else {
+		setup_lack(s, "cannot load the cluster's configuration: %s", cluster.failure);
+	}
+	samba_config_free(&cluster);
+}
+
+int takeover_prove_live(struct setup *s)
+{
+	struct samba_config old;
+	char *all;
+	int code;
+
+	if (s->old.n_sections == 0)
+		return 0;
+	if (old_load(s, &old))
+		live_compare(s, &old.conf);
+	samba_config_free(&old);
+	if (s->lacks.n == 0)
+		return 0;
+	all = texts_join(&s->lacks, "; ");
+	code = tool_fail(s->t, TOOL_EXIT_FAILED,
+			 "smbd stays stopped until you correct the registry with net conf and run "
+			 "this command again, or continue without --take-over: %s",
+			 all);
+	free(all);
+	return code;
+}
