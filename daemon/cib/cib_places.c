@@ -94,14 +94,39 @@ static enum truth is_in_set(const struct cib *cib, const struct cib_primitive *p
 	return is;
 }
 
+/* Whether the pattern is ^(a|b|c)$ with plain ids. Compiling a long one for each of its resources would be slow. */
+static bool is_plain_list(const char *pattern)
+{
+	static const char plain[] =
+	    "|_-0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+	return strncmp(pattern, "^(", 2) == 0 &&
+	       strcmp(pattern + 2 + strspn(pattern + 2, plain), ")$") == 0;
+}
+
+static bool plain_list_has(const char *pattern, const char *id)
+{
+	for (const char *at = pattern + 1; *at != ')';) {
+		size_t len = strcspn(++at, "|)");
+
+		if (strncmp(at, id, len) == 0 && id[len] == '\0')
+			return true;
+		at += len;
+	}
+	return false;
+}
+
 /* As unpack_simple_location() of Pacemaker */
 bool cib_pattern_matches(const char *pattern, const char *id)
 {
 	bool is_not = pattern != NULL && pattern[0] == '!', matches;
 	regex_t regex;
 
-	if (id == NULL || pattern == NULL ||
-	    regcomp(&regex, pattern + is_not, REG_EXTENDED | REG_NOSUB) != 0)
+	if (id == NULL || pattern == NULL)
+		return false;
+	if (is_plain_list(pattern))
+		return plain_list_has(pattern, id);
+	if (regcomp(&regex, pattern + is_not, REG_EXTENDED | REG_NOSUB) != 0)
 		return false;
 	matches = regexec(&regex, id, 0, NULL, 0) == 0;
 	regfree(&regex);

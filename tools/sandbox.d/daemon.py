@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """cotdb in the sandbox: as a clone under Pacemaker, configured with crmsh as an admin would, or
 (without Pacemaker) started directly; and asking its supervisors how they are."""
-import json, re, shlex, socket
+import json, shlex, socket
 
 import example
 import filesystem
@@ -39,8 +39,7 @@ def crm(node, *args, text=None):
 def configure(commands, node):
     """All commands in one change of the CIB: else Pacemaker starts the primitive on one node alone
     before it hears of the clone."""
-    said = crm(node, "configure", "load", "update", "-", text="".join(shlex.join(c[1:]) + "\n" for c in commands))
-    return re.sub(r".*resource None does not exist\n", "", said)        # harmless, as the example says
+    return crm(node, "configure", "load", "update", "-", text="".join(shlex.join(c[1:]) + "\n" for c in commands))
 
 
 def start_directly(conf, node):

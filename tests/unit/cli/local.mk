@@ -11,5 +11,5 @@ TESTS += tests/unit/cli/health tests/unit/cli/accept-loss tests/unit/cli/fields 
 TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migrate
 TESTS += tests/unit/cli/migrate-agent tests/unit/cli/packaging
 TESTS += tests/unit/cli/command-lines tests/unit/cli/metrics tests/unit/cli/migrate-settings
-TESTS += tests/unit/cli/addresses tests/unit/cli/examples
+TESTS += tests/unit/cli/addresses tests/unit/cli/examples tests/unit/cli/placement
 TESTS += tests/unit/cli/backups tests/unit/cli/names tests/unit/cli/setup tests/unit/cli/top

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* layout_show CASE crm|pcs|xml|merge: prints the plan of that case; for merge, the CIB of standard input with it */
+/*
+ * layout_show CASE crm|pcs|xml|merge [ADDRESS/PREFIX...]: prints the plan of that case; for merge, the CIB of standard
+ * input with it. The cases "given" and "pair" have these addresses, and "pair" uses that CIB's p_fs.
+ */
 #include "config.h"
 #include "tools/layout/layout.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include "daemon/cib/cib_xml.h"
+#include "tools/common/public_address.h"
 
 #define SET(wish, name, list)                                                                      \
 	((wish).name = (list), (wish).n_##name = sizeof(list) / sizeof((list)[0]))
@@ -32,7 +37,49 @@ static const struct layout_address two[] = { ADDRESS(11), ADDRESS(12) };
 static const struct layout_address more[] = { OLD("p_ip1"), OLD("p_ip2"), ADDRESS(13) };
 static const char *const voters[] = { "voter" };
 
-static bool plan_make(struct layout_plan *plan, const char *name)
+static char input[1 << 22];
+static size_t input_len;
+
+static void addresses_give(struct layout_wish *wish, char **words)
+{
+	static struct layout_address list[PUBLIC_ADDRESSES_MAX];
+	char error[PUBLIC_ADDRESS_ERROR_SIZE];
+	static struct public_addresses all;
+
+	for (; *words != NULL; words++)
+		if (!public_addresses_parse(&all, *words, error))
+			abort();
+	for (size_t i = 0; i < all.n; i++)
+		list[i] =
+		    (struct layout_address){ .ip = all.of[i].text, .prefix = all.of[i].prefix };
+	wish->addresses = list;
+	wish->n_addresses = all.n;
+}
+
+static void pair_make(struct layout_plan *plan, struct layout_wish wish)
+{
+	struct layout_anchor anchors[LAYOUT_ANCHORS_MAX];
+	struct layout_filesystem fs = { .id = NULL };
+	char error[CIB_TEXT_SIZE];
+	struct cib *cib;
+
+	if (cib_of_text(input, input_len, &cib, error, sizeof(error)) != 0)
+		abort();
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		if (strcmp(cib->primitives[i].id, "p_fs") != 0)
+			continue;
+		fs.id = attr_of(cib->primitives[i].xml, "id");
+		wish.n_anchors = layout_anchors_find(cib, &cib->primitives[i], anchors);
+	}
+	wish.is_active_passive = true;
+	wish.anchors = anchors;
+	wish.filesystems = &fs;
+	wish.n_filesystems = 1;
+	layout_cluster(plan, &wish);
+	cib_free(cib);
+}
+
+static bool plan_make(struct layout_plan *plan, const char *name, char **addresses)
 {
 	struct layout_wish wish = { .has_remote_nodes = true };
 
@@ -46,6 +93,16 @@ static bool plan_make(struct layout_plan *plan, const char *name)
 		SET(wish, filesystems, replicated);
 		wish.is_active_passive = true;
 		layout_cluster(plan, &wish);
+	} else if (strcmp(name, "given") == 0) {
+		addresses_give(&wish, addresses);
+		layout_cluster(plan, &wish);
+	} else if (strcmp(name, "renamed") == 0) {
+		wish.ids = (struct layout_ids){ "db", "db.all", "samba", "samba.all", NULL };
+		wish.is_marked = true;
+		layout_cluster(plan, &wish);
+	} else if (strcmp(name, "pair") == 0) {
+		addresses_give(&wish, addresses);
+		pair_make(plan, wish);
 	} else if (strcmp(name, "more") == 0) {
 		SET(wish, addresses, more);
 		layout_addresses(plan, &wish);
@@ -58,8 +115,7 @@ static bool plan_make(struct layout_plan *plan, const char *name)
 
 static bool merge_print(const struct layout_plan *plan)
 {
-	static char cib[1 << 20];
-	char *text = layout_merge(plan, cib, fread(cib, 1, sizeof(cib), stdin));
+	char *text = layout_merge(plan, input, input_len);
 	bool is_done = text != NULL && fputs(text, stdout) != EOF;
 
 	free(text);
@@ -69,9 +125,12 @@ static bool merge_print(const struct layout_plan *plan)
 int main(int argc, char **argv)
 {
 	struct layout_plan plan = { .n = 0 };
-	bool is_done = argc == 3 && plan_make(&plan, argv[1]);
+	bool is_merge = argc >= 3 && strcmp(argv[2], "merge") == 0, is_done;
 
-	if (is_done && strcmp(argv[2], "merge") == 0)
+	if (is_merge)
+		input_len = fread(input, 1, sizeof(input), stdin);
+	is_done = argc >= 3 && plan_make(&plan, argv[1], argv + 3);
+	if (is_done && is_merge)
 		is_done = merge_print(&plan);
 	else if (is_done)
 		layout_print(stdout, &plan,
