@@ -2,16 +2,21 @@
 /*
  * balance.c: cotdb addresses balance.
  *
- * Each move goes from a node with the most addresses to one with the fewest, so no plan has fewer; of the possible ones
- * it takes the address with the fewest connections. A move is possible if Pacemaker would leave the address there without
- * any constraint of ours, and stop nothing else. The scheduler says so about a CIB in which the two nodes have exchanged
- * their history of that address. So the admin's constraints, scores and stickiness count without being read here.
+ * Each subnet is spread by itself, because its clients can use no other. Then the totals are evened out, as far as that
+ * leaves each subnet even. The next move is always the one that evens out most, and among equals the one that resets the
+ * fewest connections.
  *
- * The addresses of a group move together. The report's "moves" is the plan.
+ * A move is possible if Pacemaker would leave the address there without any constraint of ours, and stop nothing else.
+ * The scheduler says so about a CIB in which the two nodes have exchanged their history of that address. So the admin's
+ * constraints, scores and stickiness count without being read here. It is asked about many moves at once, and about
+ * fewer only if its answer does not show which of them is at fault.
+ *
+ * The members of a group move together. The report's "moves" is the plan.
  */
 #include "config.h"
-#include "operate.h"
+#include "address_config.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include "lib/monotonic.h"
 
@@ -20,9 +25,11 @@
 /* An address, or a group with addresses */
 struct unit {
 	const struct cib_primitive *first; /* of its addresses */
+	const size_t *subnets;		   /* of each address */
 	size_t n_addresses;
 	uint64_t connections;
 	size_t from, to; /* nodes of the CIB; the same until it is planned to move */
+	size_t accepted; /* to, as far as the scheduler has agreed */
 };
 
 struct spread {
@@ -30,7 +37,11 @@ struct spread {
 	const struct cib *cib;
 	struct unit *units;
 	size_t n_units;
-	size_t *load;	  /* by node: its addresses after the planned moves */
+	struct unit **unit_of; /* by primitive */
+	size_t *subnets;       /* by running address */
+	size_t n_subnets;
+	/* By subnet and node: the addresses after the planned moves. A further row has each node's total. */
+	long *load;
 	bool *is_server;  /* by node: it may give and take addresses */
 	bool *is_refused; /* by unit and node */
 };
@@ -46,30 +57,74 @@ static void *zeroed(size_t n, size_t size)
 
 /* ---- what is ---- */
 
-static bool is_with_smbd(const struct cib *cib, const struct cib_primitive *address)
+static long *load_of(const struct spread *s, size_t subnet, size_t node)
 {
-	FOR_EACH_PRIMITIVE(p, cib)
-	if (p->xml == address->xml && is_service(p))
-		return true;
-	return false;
+	return &s->load[subnet * s->cib->n_nodes + node];
+}
+
+/* Whether p is in the address's group, and is no service address itself */
+static bool is_companion(const struct look *l, const struct cib_primitive *p,
+			 const struct cib_primitive *address)
+{
+	return p->xml == address->xml && !is_public(l, p);
+}
+
+/* moves_others: another service may move with the address, because the admin will see the plan */
+static bool is_movable(const struct spread *s, const struct cib_primitive *address,
+		       bool moves_others)
+{
+	FOR_EACH_PRIMITIVE(p, s->cib)
+	if (is_companion(&s->o->look, p, address) && (is_service(p) || !moves_others))
+		return false;
+	return cib_hands_off(s->cib, address, NULL) == CIB_MANAGED;
 }
 
 /* The members of a group follow each other among the primitives */
-static void unit_note(struct spread *s, const struct cib_primitive *p, size_t node)
+static void unit_note(struct spread *s, const struct cib_primitive *p, const size_t *subnet,
+		      size_t node)
 {
 	uint64_t connections = connections_of(s->o, p);
 	struct unit *u;
 
-	s->load[node]++;
-	if (!s->is_server[node] || cib_hands_off(s->cib, p, NULL) != CIB_MANAGED ||
-	    is_with_smbd(s->cib, p))
-		return;
 	if (s->n_units == 0 || s->units[s->n_units - 1].first->xml != p->xml)
-		s->units[s->n_units++] = (struct unit){ p, 0, 0, node, node };
+		s->units[s->n_units++] = (struct unit){ p, subnet, 0, 0, node, node, node };
 	u = &s->units[s->n_units - 1];
 	u->n_addresses++;
 	u->connections =
 	    connections > UINT64_MAX - u->connections ? UINT64_MAX : u->connections + connections;
+	FOR_EACH_PRIMITIVE(member, s->cib)
+	if (member->xml == p->xml)
+		s->unit_of[member - s->cib->primitives] = u;
+}
+
+static void addresses_read(struct spread *s, bool moves_others)
+{
+	const struct cib *cib = s->cib;
+	struct layout_address *running = zeroed(cib->n_primitives, sizeof(*running));
+	size_t *primitives = zeroed(cib->n_primitives, sizeof(size_t)), n = 0;
+
+	FOR_EACH_PRIMITIVE(p, cib)
+	{
+		if (!is_public(&s->o->look, p) || node_running(cib, p) == NULL)
+			continue;
+		primitives[n] = (size_t)(p - cib->primitives);
+		running[n++] = address_describe(p);
+	}
+	s->subnets = layout_subnets(running, n);
+	for (size_t i = 0; i < n; i++)
+		s->n_subnets += s->subnets[i] == s->n_subnets;
+	s->load = zeroed((s->n_subnets + 1) * cib->n_nodes, sizeof(*s->load));
+	for (size_t i = 0; i < n; i++) {
+		const struct cib_primitive *p = &cib->primitives[primitives[i]];
+		size_t node = (size_t)(node_running(cib, p) - cib->nodes);
+
+		++*load_of(s, s->subnets[i], node);
+		++*load_of(s, s->n_subnets, node);
+		if (s->is_server[node] && is_movable(s, p, moves_others))
+			unit_note(s, p, &s->subnets[i], node);
+	}
+	free(primitives);
+	free(running);
 }
 
 /* A goal: no node that runs smbd is about to serve, or it is too late to wait for one */
@@ -99,13 +154,13 @@ static int servers_await(struct operation *o)
 	return code != 0 ? code : look_begin(o);
 }
 
-static void spread_read(struct operation *o, struct spread *s)
+static void spread_read(struct operation *o, struct spread *s, bool moves_others)
 {
 	const struct cib *cib = o->look.cib;
 
 	*s = (struct spread){ .o = o, .cib = cib };
 	s->units = zeroed(cib->n_primitives, sizeof(*s->units));
-	s->load = zeroed(cib->n_nodes, sizeof(*s->load));
+	s->unit_of = zeroed(cib->n_primitives, sizeof(struct unit *));
 	s->is_server = zeroed(cib->n_nodes, sizeof(bool));
 	FOR_EACH_MEMBER_NODE(n, cib)
 	{
@@ -120,13 +175,7 @@ static void spread_read(struct operation *o, struct spread *s)
 		if (v.why[0] != '\0')
 			say(o, "%s is left out: %s.", n->name, v.why);
 	}
-	FOR_EACH_PRIMITIVE(p, cib)
-	{
-		const struct cib_node *n = is_public(&o->look, p) ? node_running(cib, p) : NULL;
-
-		if (n != NULL)
-			unit_note(s, p, (size_t)(n - cib->nodes));
-	}
+	addresses_read(s, moves_others);
 	s->is_refused = zeroed(s->n_units * cib->n_nodes, sizeof(bool));
 }
 
@@ -135,20 +184,28 @@ static void spread_end(struct spread *s)
 	free(s->is_refused);
 	free(s->is_server);
 	free(s->load);
+	free(s->subnets);
+	free(s->unit_of);
 	free(s->units);
 }
 
 static bool is_even(const struct spread *s)
 {
-	size_t least = SIZE_MAX, most = 0;
+	for (size_t subnet = 0; subnet <= s->n_subnets; subnet++) {
+		long least = LONG_MAX, most = 0;
 
-	for (size_t k = 0; k < s->cib->n_nodes; k++) {
-		if (s->is_server[k] && s->load[k] < least)
-			least = s->load[k];
-		if (s->is_server[k] && s->load[k] > most)
-			most = s->load[k];
+		for (size_t k = 0; k < s->cib->n_nodes; k++) {
+			long load = *load_of(s, subnet, k);
+
+			if (s->is_server[k] && load < least)
+				least = load;
+			if (s->is_server[k] && load > most)
+				most = load;
+		}
+		if (most - 1 > least)
+			return false;
 	}
-	return most <= 1 || most - 1 <= least;
+	return true;
 }
 
 /* ---- whether Pacemaker agrees ---- */
@@ -169,33 +226,59 @@ static void history_give(xmlNode *history, xmlNode *to)
 	(void)xmlAddChild(to, history);
 }
 
-static const struct unit *unit_moving(const struct spread *s, const struct cib_primitive *p)
+static struct unit *unit_moving(const struct spread *s, const struct cib_primitive *p)
 {
-	for (const struct unit *u = s->units; u < s->units + s->n_units; u++)
-		if (u->first->xml == p->xml && u->from != u->to)
-			return u;
-	return NULL;
+	struct unit *u = s->unit_of[p - s->cib->primitives];
+
+	return u != NULL && u->from != u->to ? u : NULL;
 }
 
-/* The first resource that the forecast has elsewhere than the plan, or stops without need; NULL: none */
-static const struct cib_primitive *deviation(const struct spread *s, const struct forecast *f,
-					     bool is_after)
+/* Whether the forecast has the resource elsewhere than the plan, or stops it without need */
+static bool deviates(const struct spread *s, const struct forecast *f,
+		     const struct cib_primitive *p, bool is_after)
 {
+	const struct unit *u = unit_moving(s, p);
+	const char *to = u != NULL ? s->cib->nodes[u->to].name : NULL;
+
+	if (u == NULL)
+		return will_disturb(&s->o->look, f, p);
+	return !p->is_stopped && !forecast_has(f, "start", p->id, to) &&
+	       (!is_after || forecast_has(f, "stop", p->id, to));
+}
+
+static bool *refusal_of(const struct spread *s, const struct unit *u, size_t node)
+{
+	return &s->is_refused[(size_t)(u - s->units) * s->cib->n_nodes + node];
+}
+
+enum answer {
+	STABLE,
+	REFUSED, /* some of the new moves would not last, and are marked */
+	UNCLEAR, /* something else would stop */
+};
+
+static enum answer forecast_judge(const struct spread *s, const struct forecast *f)
+{
+	enum answer answer = STABLE;
+
 	FOR_EACH_PRIMITIVE(p, s->cib)
 	{
 		const struct unit *u = unit_moving(s, p);
-		const char *to = u != NULL ? s->cib->nodes[u->to].name : NULL;
 
-		if (u == NULL ? will_stop(&s->o->look, f, p)
-			      : !p->is_stopped && !forecast_has(f, "start", p->id, to) &&
-				    (!is_after || forecast_has(f, "stop", p->id, to)))
-			return p;
+		if (!deviates(s, f, p, true))
+			continue;
+		if (u != NULL && u->to != u->accepted) {
+			*refusal_of(s, u, u->to) = true;
+			answer = REFUSED;
+		} else if (answer == STABLE) {
+			answer = UNCLEAR;
+		}
 	}
-	return NULL;
+	return answer;
 }
 
-/* Whether everything would stay where it is after the planned moves */
-static int plan_try(const struct spread *s, bool *is_stable)
+/* Asks whether everything would stay where it is after the planned moves */
+static int plan_try(const struct spread *s, enum answer *answer)
 {
 	xmlDoc *trial = look_copy(&s->o->look);
 	char why[WHY_SIZE];
@@ -216,7 +299,7 @@ static int plan_try(const struct spread *s, bool *is_stable)
 		history_give(was_there, from);
 	}
 	if (forecast_make(s->o, trial, &f, why))
-		*is_stable = deviation(s, &f, true) == NULL;
+		*answer = forecast_judge(s, &f);
 	else
 		code = tool_fail(s->o->t, TOOL_EXIT_FAILED, "%s", why);
 	forecast_end(&f);
@@ -226,27 +309,67 @@ static int plan_try(const struct spread *s, bool *is_stable)
 
 /* ---- the plan ---- */
 
-/* The best move that makes the spread more even, and has not been refused; NULL: there is none */
-static struct unit *move_find(const struct spread *s, size_t *to)
+static void unit_place(const struct spread *s, struct unit *u, size_t node)
 {
-	struct unit *best = NULL;
-	size_t best_gap = 0;
+	for (size_t i = 0; i < u->n_addresses; i++) {
+		--*load_of(s, u->subnets[i], u->to);
+		++*load_of(s, u->subnets[i], node);
+	}
+	*load_of(s, s->n_subnets, u->to) -= (long)u->n_addresses;
+	*load_of(s, s->n_subnets, node) += (long)u->n_addresses;
+	u->to = node;
+}
 
-	for (size_t i = 0; i < s->n_units; i++) {
-		struct unit *u = &s->units[i];
+struct move {
+	struct unit *unit;
+	size_t to;
+	/* By how much it lowers the sum of the squared loads, halved: of the subnets, and of the totals */
+	long gain, total_gain;
+};
 
-		for (size_t k = 0; k < s->cib->n_nodes && u->from == u->to; k++) {
-			size_t gap = s->load[u->from] - s->load[k];
+static struct move move_rate(const struct spread *s, struct unit *u, size_t to)
+{
+	struct move m = { .unit = u, .to = to };
+	long n = (long)u->n_addresses;
 
-			if (!s->is_server[k] || s->is_refused[i * s->cib->n_nodes + k] ||
-			    s->load[u->from] <= s->load[k] + u->n_addresses)
+	for (size_t i = 0; i < u->n_addresses; i++) {
+		m.gain += *load_of(s, u->subnets[i], u->to) - *load_of(s, u->subnets[i], to);
+		for (size_t k = 0; k < u->n_addresses; k++)
+			m.gain -= u->subnets[k] == u->subnets[i];
+	}
+	m.total_gain = n * (*load_of(s, s->n_subnets, u->to) - *load_of(s, s->n_subnets, to) - n);
+	return m;
+}
+
+/* An address that moves anyway resets no further connections */
+static uint64_t move_cost(const struct move *m)
+{
+	return m->unit->from != m->unit->to ? 0 : m->unit->connections;
+}
+
+static bool is_better(const struct move *m, const struct move *best)
+{
+	if (m->gain != best->gain)
+		return m->gain > best->gain;
+	if (m->total_gain != best->total_gain)
+		return m->total_gain > best->total_gain;
+	return best->unit != NULL && move_cost(m) < move_cost(best);
+}
+
+/* The best move that makes the spread more even, and has not been refused; without a unit if there is none */
+static struct move move_find(const struct spread *s)
+{
+	struct move best = { .unit = NULL };
+
+	for (struct unit *u = s->units; u < s->units + s->n_units; u++) {
+		for (size_t k = 0; k < s->cib->n_nodes; k++) {
+			struct move m;
+
+			if (!s->is_server[k] || k == u->to || *refusal_of(s, u, k))
 				continue;
-			if (best != NULL && (gap != best_gap ? gap < best_gap
-							     : u->connections >= best->connections))
-				continue;
-			best = u;
-			best_gap = gap;
-			*to = k;
+			m = move_rate(s, u, k);
+			if (is_better(&m, &best))
+				best = m;
 		}
 	}
 	return best;
@@ -255,30 +378,52 @@ static struct unit *move_find(const struct spread *s, size_t *to)
 static int plan_make(struct spread *s)
 {
 	uint64_t end_ms = monotonic_ms() + s->o->t->timeout_ms;
-	bool is_stable = false;
-	struct unit *u;
-	size_t to = 0;
 
-	while ((u = move_find(s, &to)) != NULL) {
+	for (size_t most = s->n_units;;) {
+		enum answer answer = STABLE;
+		struct move last = { .unit = NULL }, m;
+		size_t n = 0;
 		int code;
 
+		for (; n < most && (m = move_find(s)).unit != NULL; n++) {
+			unit_place(s, m.unit, m.to);
+			last = m;
+		}
+		if (n == 0)
+			return 0;
 		if (monotonic_ms() > end_ms)
 			return tool_fail(
 			    s->o->t, TOOL_EXIT_TIMEOUT,
 			    "the plan is not finished in time; give a longer --timeout");
-		u->to = to;
-		code = plan_try(s, &is_stable);
-		if (code != 0)
+		if ((code = plan_try(s, &answer)) != 0)
 			return code;
-		if (is_stable) {
-			s->load[u->from] -= u->n_addresses;
-			s->load[to] += u->n_addresses;
-		} else {
-			u->to = u->from;
-			s->is_refused[(size_t)(u - s->units) * s->cib->n_nodes + to] = true;
+		if (answer == UNCLEAR && n == 1)
+			*refusal_of(s, last.unit, last.to) = true;
+		if (answer != REFUSED)
+			most = answer == STABLE ? 2 * n : (n + 1) / 2;
+		for (struct unit *u = s->units; u < s->units + s->n_units; u++) {
+			if (answer == STABLE)
+				u->accepted = u->to;
+			else
+				unit_place(s, u, u->accepted);
 		}
 	}
-	return 0;
+}
+
+/* Names what else the address's group has, also as the move's "also_moves" */
+static void companions_print(const struct spread *s, const struct cib_primitive *address,
+			     json *move)
+{
+	json *others = add_list(move, "also_moves");
+	char *names;
+
+	FOR_EACH_PRIMITIVE(p, s->cib)
+	if (is_companion(&s->o->look, p, address) && !p->is_stopped)
+		json_object_array_add(others, json_object_new_string(p->id));
+	names = list_text(others);
+	if (names[0] != '\0')
+		say(s->o, "This also moves %s, in the group %s.", names, outermost(address));
+	free(names);
 }
 
 static void plan_print(const struct spread *s, json *moves)
@@ -301,6 +446,7 @@ static void plan_print(const struct spread *s, json *moves)
 		say(s->o, "Move %s from %s to %s, which resets %s connection%s.", address_of(p),
 		    field_text(move, "from", "?"), field_text(move, "to", "?"),
 		    field_text(move, "connections", "each"), n == 1 || n == UINT64_MAX ? "" : "s");
+		companions_print(s, p, move);
 	}
 }
 
@@ -326,7 +472,6 @@ static bool have_moved(struct operation *o, const void *unused, struct verdict *
 /* A preference, unlike a ban, lets an address go back if it cannot start on the new node */
 static int moves_prepare(const struct spread *s, struct hold *h)
 {
-	const struct cib_primitive *p;
 	char why[WHY_SIZE];
 	struct forecast f;
 	int code = 0;
@@ -336,7 +481,8 @@ static int moves_prepare(const struct spread *s, struct hold *h)
 			hold_add(h, outermost(u->first), s->cib->nodes[u->to].name, "INFINITY");
 	if (!hold_forecast(s->o, h, &f, why))
 		code = tool_fail(s->o->t, TOOL_EXIT_FAILED, "%s", why);
-	else if ((p = deviation(s, &f, false)) != NULL)
+	FOR_EACH_PRIMITIVE(p, s->cib)
+	if (code == 0 && deviates(s, &f, p, false))
 		code = tool_fail(s->o->t, TOOL_EXIT_FAILED,
 				 "no address was moved: Pacemaker would not keep %s where the plan "
 				 "has it; check the constraints of that resource",
@@ -373,7 +519,7 @@ int addresses_balance(struct operation *o, bool is_confirmed)
 	if (cib_hands_off(o->look.cib, NULL, NULL) != CIB_MANAGED)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,
 				 "Pacemaker moves nothing in maintenance-mode; end that first");
-	spread_read(o, &s);
+	spread_read(o, &s, !is_confirmed);
 	code = plan_make(&s);
 	if (code == 0) {
 		plan_print(&s, moves);

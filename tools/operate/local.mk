@@ -3,6 +3,7 @@
 pkglibexec_PROGRAMS += cotdb-operate
 cotdb_operate_SOURCES = \
 	tools/operate/add.c \
+	tools/operate/address_config.c tools/operate/address_config.h \
 	tools/operate/balance.c \
 	tools/operate/dialogue.c \
 	tools/operate/gate.c \

@@ -3,13 +3,13 @@
  * remove.c: cotdb addresses remove.
  *
  * An address is stopped before its resource is deleted. The daemon then still knows it, and makes smbd close its
- * connections, so that their files do not stay locked. The deletion takes the address out of all constraints, sets, groups
- * and tags in one transaction.
+ * connections, so that their files do not stay locked. The deletion takes the address out of all constraints, sets, bans,
+ * groups and tags in one transaction.
  *
  * The report's "addresses" is the plan.
  */
 #include "config.h"
-#include "operate.h"
+#include "address_config.h"
 
 #include <stdlib.h>
 #include "tools/common/public_address.h"
@@ -43,26 +43,25 @@ static bool relates_members(const xmlNode *set)
 /* Whether the constraint says nothing any more */
 static bool sets_prune(xmlNode *constraint, const char *id)
 {
-	bool is_pruned = false;
+	bool is_changed = false;
 	size_t left = 0;
 
 	for (xmlNode *set = child_of(constraint, "resource_set"), *next; set != NULL; set = next) {
 		xmlNode *member = child_named(set, "resource_ref", id);
 
 		next = next_of(set->next, "resource_set");
+		is_changed |= member != NULL;
 		if (member != NULL)
 			element_delete(member);
-		if (member != NULL && child_of(set, "resource_ref") == NULL) {
+		if (member != NULL && child_of(set, "resource_ref") == NULL)
 			element_delete(set);
-			is_pruned = true;
-		} else {
+		else
 			left++;
-		}
 	}
 	if (left == 1 &&
 	    (is_element(constraint, "rsc_order") || is_element(constraint, "rsc_colocation")))
-		return is_pruned && !relates_members(child_of(constraint, "resource_set"));
-	return is_pruned && left == 0;
+		return is_changed && !relates_members(child_of(constraint, "resource_set"));
+	return is_changed && left == 0;
 }
 
 static void references_delete(xmlDoc *doc, const char *id);
@@ -118,6 +117,7 @@ static xmlDoc *cib_reduce(const struct look *l, json *steps)
 
 		member_delete(after, group != NULL ? group : resources, "primitive", id);
 		references_delete(after, id);
+		bans_drop(after, id);
 	}
 	return after;
 }
@@ -141,6 +141,17 @@ static bool is_step(json *steps, const char *id)
 	return false;
 }
 
+bool will_disturb(const struct look *l, const struct forecast *f, const struct cib_primitive *p)
+{
+	FOR_EACH_MEMBER_NODE(n, l->cib)
+	{
+		if (forecast_has(f, "demote", p->id, n->name) &&
+		    !forecast_has(&l->next, "demote", p->id, n->name))
+			return true;
+	}
+	return will_stop(l, f, p);
+}
+
 int others_report(struct operation *o, const struct forecast *f, json *steps)
 {
 	json *others = add_list(o->report, "also_stops");
@@ -148,7 +159,7 @@ int others_report(struct operation *o, const struct forecast *f, json *steps)
 
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
 	{
-		if (is_step(steps, p->id) || !will_stop(&o->look, f, p))
+		if (is_step(steps, p->id) || !will_disturb(&o->look, f, p))
 			continue;
 		if (is_service(p))
 			return tool_fail(o->t, TOOL_EXIT_FAILED,
@@ -190,6 +201,13 @@ static int step_add(struct operation *o, const struct cib_primitive *p, json *st
 	return 0;
 }
 
+/* A marked address is still cotdb's when it has lost its tie to smbd. */
+static bool is_removable(const struct look *l, const struct cib_primitive *p)
+{
+	return is_public(l, p) ||
+	       (cib_is_address(p) && cib_is_true(cib_meta(l->cib, p, LAYOUT_MARK).text, false));
+}
+
 static int steps_add(struct operation *o, const struct public_addresses *all, json *steps)
 {
 	for (const struct public_address *a = all->of; a < all->of + all->n; a++) {
@@ -198,7 +216,7 @@ static int steps_add(struct operation *o, const struct public_addresses *all, js
 
 		FOR_EACH_PRIMITIVE(p, o->look.cib)
 		{
-			if (code != 0 || !is_public(&o->look, p) ||
+			if (code != 0 || !is_removable(&o->look, p) ||
 			    !public_address_is(a, address_of(p)))
 				continue;
 			is_found = true;
@@ -246,6 +264,57 @@ static int ties_judge(struct operation *o, xmlDoc *after)
 	return code;
 }
 
+/* Whether the id is that of a resource, or of a group or clone with one, that is neither an address of smbd nor a
+ * service */
+static bool is_foreign(const struct look *l, const char *id)
+{
+	bool is_known = false;
+
+	FOR_EACH_PRIMITIVE(p, l->cib)
+	{
+		if (!is_same(p->id, id) && !is_same(p->group_id, id) && !is_same(p->clone_id, id))
+			continue;
+		if (is_service(p) || is_removable(l, p))
+			return false;
+		is_known = true;
+	}
+	return is_known;
+}
+
+static bool names_foreign(const struct look *l, const xmlNode *constraint)
+{
+	static const char *const attributes[] = { "rsc", "with-rsc", "first", "then" };
+
+	for (size_t i = 0; i < sizeof(attributes) / sizeof(attributes[0]); i++)
+		if (is_foreign(l, attr_of(constraint, attributes[i])))
+			return true;
+	FOR_EACH_CHILD (set, constraint, "resource_set")
+		FOR_EACH_CHILD (member, set, "resource_ref")
+			if (is_foreign(l, attr_of(member, "id")))
+				return true;
+	return false;
+}
+
+/* Names the constraints of other resources that go with the addresses, also as the report's "also_deletes". */
+static void constraints_report(struct operation *o, xmlDoc *after)
+{
+	json *ids = add_list(o->report, "also_deletes");
+	const xmlNode *left = child_of(section_of(after, "constraints"), NULL);
+	char *names;
+
+	/* Those that are left have kept their order */
+	FOR_EACH_CHILD (n, section_of(o->look.cib->doc, "constraints"), NULL) {
+		if (left != NULL && is_same(attr_of(left, "id"), attr_of(n, "id")))
+			left = next_of(left->next, NULL);
+		else if (attr_of(n, "id") != NULL && names_foreign(&o->look, n))
+			json_object_array_add(ids, json_object_new_string(attr_of(n, "id")));
+	}
+	names = list_text(ids);
+	if (names[0] != '\0')
+		say(o, "This also deletes constraints that name other resources: %s.", names);
+	free(names);
+}
+
 static int deletion_judge(struct operation *o, json *steps)
 {
 	xmlDoc *after = cib_reduce(&o->look, steps);
@@ -253,6 +322,8 @@ static int deletion_judge(struct operation *o, json *steps)
 	int code = ties_judge(o, after);
 	char why[WHY_SIZE];
 
+	if (code == 0)
+		constraints_report(o, after);
 	if (code == 0)
 		code = forecast_make(o, after, &f, why)
 			   ? others_report(o, &f, steps)
@@ -275,7 +346,7 @@ static bool hold_is_harmless(struct operation *o, const struct hold *h, json *st
 
 		FOR_EACH_IN (id, field(o->report, "also_stops"))
 			is_told |= is_same(json_object_get_string(id), p->id);
-		is_harmless = is_harmless && (is_told || !will_stop(&o->look, &f, p));
+		is_harmless = is_harmless && (is_told || !will_disturb(&o->look, &f, p));
 	}
 	forecast_end(&f);
 	return is_harmless;
@@ -315,7 +386,7 @@ static int change_run(struct operation *o, json *steps)
 	if (code == 0 && !resources_delete(o, steps, why))
 		code = tool_fail(o->t, TOOL_EXIT_FAILED, "%s: %s", failure, why);
 	say(o, code != 0 ? "The addresses stay in Pacemaker's configuration."
-			 : "Removed from Pacemaker's configuration. Take them out of DNS too.");
+			 : "Removed from Pacemaker's configuration.");
 	code = hold_end(o, &h, code);
 	return code != 0 ? code : await(o, have_stopped, NULL, "the addresses have not stopped");
 }

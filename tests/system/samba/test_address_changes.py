@@ -8,8 +8,18 @@ from operating import OPTIONS, SERVED, SETTLE, client, configuration, cotdb, pla
 
 pytestmark = pytest.mark.long
 
-PATTERNS = "cibadmin --delete-all --force --xpath '//rsc_location[@rsc-pattern]'"
-SHORT = """
+LONG = """
+primitive p_ip1 IPaddr2 params ip=10.77.0.201 cidr_netmask=24 nic=eth0 op monitor interval=10s \\
+    meta resource-stickiness=200
+order o_first Optional: c_smbd p_ip1
+colocation l_first inf: p_ip1 c_smbd
+location l_first_link p_ip1 rule -inf: cotdb-link-p_ip1 eq down"""
+GROUPS = "".join(f"""
+primitive p_ip{k} IPaddr2 params ip=10.77.0.20{k} cidr_netmask=24 nic=eth0 meta resource-stickiness=200
+primitive p_other{k} ocf:pacemaker:Dummy
+group g_{k} p_ip{k} p_other{k}
+colocation l_{k} inf: g_{k} c_smbd""" for k in (1, 2))
+RELEASE_0_4 = """
 primitive p_ip1 IPaddr2 params ip=10.77.0.201 cidr_netmask=24 nic=eth0 op monitor interval=10s \\
     meta resource-stickiness=200
 primitive p_ip2 IPaddr2 params ip=10.77.0.202 cidr_netmask=24 nic=eth0 op monitor interval=10s \\
@@ -62,28 +72,43 @@ def check_add_and_remove(c):
 
 def addresses_drop(c):
     cotdb(c, 1, "addresses remove --yes 10.77.0.201-202")
-    c.sh(1, PATTERNS)
     assert places(c) == {} and "p_ip" not in configuration(c)
 
 
-def check_failed_start(c):
-    """Only the first node has the interface, and it is on standby"""
-    c.sh(1, f"ip link add pub0 type veth peer name cable && ip link set pub0 up && ip link set cable up && "
-            f"crm_standby --update on && {SETTLE}", 120)
+def check_refused_late(c, arguments, words):
     before = configuration(c)
-    assert "does not start" in cotdb(c, 1, "addresses add 10.78.0.1/24 --interface pub0", 1)["error"]["text"]
+    assert words in cotdb(c, 1, "addresses add " + arguments, 1)["error"]["text"]
     assert configuration(c) == before
+    c.wait("no node has the address", lambda: not c.sh(1, "ip -o address show to 10.78.0.0/24"), 30)
+
+
+def check_missing_interface(c):
+    """Only the first node has it. Of two addresses, each node would get one."""
+    c.sh(1, "ip link add pub0 type veth peer name cable && ip link set pub0 up && ip link set cable up")
+    for addresses in "10.78.0.1/24", "10.78.0.1-2/24":
+        check_refused_late(c, addresses + " --interface pub0", f"{c.name(2)} has no interface pub0")
+
+
+def check_failed_start(c):
+    """The only node in service cannot have IPv6 addresses on that interface"""
+    c.sh(2, "ip link add pub0 type veth peer name cable && ip link set pub0 up && ip link set cable up")
+    c.sh(2, "echo 1 >/proc/sys/net/ipv6/conf/pub0/disable_ipv6")
+    c.sh(1, f"crm_standby --update on && {SETTLE}", 120)
+    check_refused_late(c, "fd79::1/64 --interface pub0", "does not start")
 
 
 @pytest.mark.seconds(900)
 def test_add_and_remove(cluster):
     c = cluster(2, *OPTIONS)
     check_wrong_addresses(c)
+    check_missing_interface(c)
+    assert 'id="l_ip4_smbd"' not in check_add_and_remove(c)
     addresses_drop(c)
-    cotdb(c, 1, "addresses add 10.77.0.201-202")
+    c.sh(1, f"echo '{LONG}' | crm configure load update - && {SETTLE}", 120)
+    cotdb(c, 1, "addresses add 10.77.0.202")
     assert 'id="l_ip4_smbd"' in check_add_and_remove(c)
     addresses_drop(c)
-    c.sh(1, f"echo '{SHORT}' | crm configure load update - && {SETTLE}", 120)
+    c.sh(1, f"echo '{RELEASE_0_4}' | crm configure load update - && {SETTLE}", 120)
     count = constraints(c).count("<rsc_")
     with_four = check_add_and_remove(c)
     assert with_four.count("<rsc_") == count and 'score="-77"' in with_four
@@ -131,3 +156,45 @@ def test_balance(cluster):
     c.sh(1, f"crm configure location l_off '/^p_ip/' -inf: {c.name(3)}")
     report = cotdb(c, 1, "addresses balance --yes")
     assert (report["moves"], report["is_even"]) == ([], False)
+
+
+def subnet_counts(c, subnet):
+    return [len(c.sh(k, f"ip -o address show to {subnet}").splitlines()) for k in range(1, c.n + 1)]
+
+
+@pytest.mark.seconds(900)
+def test_each_subnet_is_balanced_and_nothing_moves_back(cluster):
+    c, subnets = cluster(2, *OPTIONS), ("10.77.0.192/27", "fd77::200/120")
+    for k in 1, 2:
+        c.sh(k, f"ip address add fd77::{k}/64 dev eth0 nodad")
+    cotdb(c, 1, "addresses add 10.77.0.203-206 fd77::201-206")
+    assert [subnet_counts(c, subnet) for subnet in subnets] == [[3, 3], [3, 3]]
+    node_away(c, 2)
+    cotdb(c, 2, "wait-serving")
+    c.sh(1, SETTLE, 120)
+    assert [subnet_counts(c, subnet) for subnet in subnets] == [[6, 0], [6, 0]]
+
+    # Only IPv4 has clients. Another service follows one of the idle addresses.
+    users = [client(address, address) for address in places(c)]
+    c.wait("the connections are counted",
+           lambda: sum(row["connections"] for row in cotdb(c, 1, "addresses")["addresses"]) == len(users), 30)
+    c.sh(1, "crm configure primitive p_follower ocf:pacemaker:Dummy meta target-role=Stopped && "
+            "crm configure colocation l_follower inf: p_follower p_ip7 && crm resource start p_follower")
+    c.sh(1, SETTLE, 120)
+    report = cotdb(c, 1, "addresses balance --yes")
+    assert report["is_even"] and len(report["moves"]) == 6
+    assert [subnet_counts(c, subnet) for subnet in subnets] == [[3, 3], [3, 3]]
+    assert c.sh(1, "crm_resource -QW -r p_follower").strip() == c.name(1)
+    assert cotdb(c, 1, "addresses balance --yes")["moves"] == []
+
+
+@pytest.mark.seconds(600)
+def test_balance_names_what_moves_with_an_address(cluster):
+    c = cluster(2, *OPTIONS)
+    addresses_drop(c)
+    c.sh(1, f"crm_standby --update on --node {c.name(2)} && echo '{GROUPS}' | crm configure load update - && "
+            f"{SETTLE} && crm_standby --delete --node {c.name(2)} && {SETTLE}", 200)
+    cotdb(c, 2, "wait-serving")
+    move, = cotdb(c, 1, "addresses balance --yes")["moves"]
+    other, = move["also_moves"]
+    assert c.sh(1, f"crm_resource -QW -r {other}").strip() == move["to"] == c.name(2)
