@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define LINKS_MAX 40 /* as in Linux: path_resolution(7) */
@@ -32,9 +33,24 @@ static int mount_add(struct mounts *m, const struct mntent *e)
 		m->list = to;
 	}
 	to = &m->list[m->n];
-	*to = (struct mount){ strdup(e->mnt_dir), strdup(e->mnt_fsname), strdup(e->mnt_type), NULL,
-			      m->n++ };
+	*to = (struct mount){ .folder = strdup(e->mnt_dir),
+			      .source = strdup(e->mnt_fsname),
+			      .type = strdup(e->mnt_type),
+			      .line = m->n++ };
 	return to->folder != NULL && to->source != NULL && to->type != NULL ? 0 : -ENOMEM;
+}
+
+/* rc: of reading them, which is returned */
+static int mounts_finish(struct mounts *m, int rc)
+{
+	if (rc != 0)
+		mounts_free(m);
+	if (m->n > 0)
+		qsort(m->list, m->n, sizeof(*m->list), mount_compare);
+	for (struct mount *at = m->list; m->n > 0 && at < m->list + m->n; at++)
+		at->lowest =
+		    at > m->list && strcmp(at[-1].folder, at->folder) == 0 ? at[-1].lowest : at;
+	return rc;
 }
 
 int mounts_read(const char *path, struct mounts *m)
@@ -48,14 +64,7 @@ int mounts_read(const char *path, struct mounts *m)
 		rc = mount_add(m, e);
 	if (f != NULL)
 		(void)endmntent(f);
-	if (rc != 0)
-		mounts_free(m);
-	if (m->n > 0)
-		qsort(m->list, m->n, sizeof(*m->list), mount_compare);
-	for (struct mount *at = m->list; m->n > 0 && at < m->list + m->n; at++)
-		at->lowest =
-		    at > m->list && strcmp(at[-1].folder, at->folder) == 0 ? at[-1].lowest : at;
-	return rc;
+	return mounts_finish(m, rc);
 }
 
 void mounts_free(struct mounts *m)
@@ -64,13 +73,14 @@ void mounts_free(struct mounts *m)
 		free(m->list[i].folder);
 		free(m->list[i].source);
 		free(m->list[i].type);
+		free(m->list[i].root);
 	}
 	free(m->list);
 	*m = (struct mounts){ NULL, 0 };
 }
 
-/* The topmost one at exactly this folder, or NULL */
-static const struct mount *mount_at(const struct mounts *m, const char *folder)
+/* The number of mounts whose folders sort before this text, or are equal to it */
+static size_t mounts_up_to(const struct mounts *m, const char *folder)
 {
 	size_t low = 0, high = m->n;
 
@@ -82,7 +92,125 @@ static const struct mount *mount_at(const struct mounts *m, const char *folder)
 		else
 			high = middle;
 	}
-	return low > 0 && strcmp(m->list[low - 1].folder, folder) == 0 ? &m->list[low - 1] : NULL;
+	return low;
+}
+
+/* The topmost one at exactly this folder, or NULL */
+static const struct mount *mount_at(const struct mounts *m, const char *folder)
+{
+	size_t n = mounts_up_to(m, folder);
+
+	return n > 0 && strcmp(m->list[n - 1].folder, folder) == 0 ? &m->list[n - 1] : NULL;
+}
+
+const struct mount *mounts_below(const struct mounts *m, const char *path, size_t *n)
+{
+	char prefix[PATH_MAX + 1];
+	size_t first;
+
+	(void)snprintf(prefix, sizeof(prefix), "%s/", path[1] != '\0' ? path : "");
+	first = mounts_up_to(m, prefix);
+	for (*n = 0; first + *n < m->n && path_is_below(m->list[first + *n].folder, path);)
+		++*n;
+	return *n > 0 ? &m->list[first] : NULL;
+}
+
+/* Takes the next word off the line, and decodes its \ooo */
+static char *word_take(char **line)
+{
+	char *word = strsep(line, " \n"), *to = word;
+
+	for (const char *c = word; c != NULL && *c != '\0'; to++) {
+		bool is_escape = c[0] == '\\' && strspn(c + 1, "01234567") >= 3;
+
+		*to = is_escape ? (char)((c[1] - '0') << 6 | (c[2] - '0') << 3 | (c[3] - '0')) : *c;
+		c += is_escape ? 4 : 1;
+	}
+	if (to != NULL)
+		*to = '\0';
+	return word;
+}
+
+/* "ID PARENT MAJOR:MINOR ROOT FOLDER OPTIONS [TAG...] - TYPE SOURCE OPTIONS": proc_pid_mountinfo(5) */
+static int details_add(struct mounts *m, char *line)
+{
+	char *words[5], *rest = strstr(line, " - "), *minor;
+	struct mntent e = { 0 };
+	struct mount *added;
+	unsigned long major;
+
+	if (rest == NULL)
+		return -EBADMSG;
+	*rest = '\0';
+	rest += strlen(" - ");
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		words[i] = word_take(&line);
+	e.mnt_dir = words[4];
+	e.mnt_type = word_take(&rest);
+	e.mnt_fsname = word_take(&rest);
+	if (e.mnt_dir == NULL || e.mnt_fsname == NULL)
+		return -EBADMSG;
+	major = strtoul(words[2], &minor, 10);
+	if (*minor != ':')
+		return -EBADMSG;
+	if (mount_add(m, &e) != 0)
+		return -ENOMEM;
+	added = &m->list[m->n - 1];
+	added->dev = makedev((unsigned int)major, (unsigned int)strtoul(minor + 1, NULL, 10));
+	added->root = strdup(words[3]);
+	return added->root != NULL ? 0 : -ENOMEM;
+}
+
+struct shown {
+	uint64_t dev; /* of the topmost mount at the folder */
+	struct mount *mount;
+};
+
+static int shown_compare(const void *a, const void *b)
+{
+	const struct shown *x = a, *y = b;
+
+	if (x->dev != y->dev)
+		return x->dev < y->dev ? -1 : 1;
+	return (x->mount->line > y->mount->line) - (x->mount->line < y->mount->line);
+}
+
+static int devices_link(struct mounts *m)
+{
+	struct shown *all = calloc(m->n + 1, sizeof(*all));
+
+	if (all == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < m->n; i++)
+		all[i] = (struct shown){ mount_at(m, m->list[i].folder)->dev, &m->list[i] };
+	qsort(all, m->n, sizeof(*all), shown_compare);
+	for (size_t i = 0; i < m->n; i++) {
+		struct mount *last =
+		    i > 0 && all[i - 1].dev == all[i].dev ? all[i - 1].mount : NULL;
+
+		all[i].mount->first_of_device = last != NULL ? last->first_of_device : all[i].mount;
+		if (last != NULL)
+			last->next_of_device = all[i].mount;
+	}
+	free(all);
+	return 0;
+}
+
+int mounts_read_details(const char *path, struct mounts *m)
+{
+	FILE *f = fopen(path, "re");
+	int rc = f != NULL ? 0 : -errno;
+	char *line = NULL;
+	size_t size = 0;
+
+	*m = (struct mounts){ NULL, 0 };
+	while (rc == 0 && getline(&line, &size, f) > 0)
+		rc = details_add(m, line);
+	free(line);
+	if (f != NULL)
+		(void)fclose(f);
+	rc = mounts_finish(m, rc);
+	return rc != 0 ? rc : devices_link(m);
 }
 
 /* "/a" becomes "" */
@@ -96,7 +224,9 @@ static void path_go_up(char *path)
 const struct mount *mounts_find(const struct mounts *m, const char *path)
 {
 	static char nothing[] = "";
-	static const struct mount none = { nothing, nothing, nothing, &none, 0 };
+	static const struct mount none = {
+		.folder = nothing, .source = nothing, .type = nothing, .lowest = &none
+	};
 	const struct mount *found = NULL;
 	char folder[PATH_MAX];
 

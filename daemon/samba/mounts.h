@@ -6,13 +6,21 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
-#define MOUNTS_PATH "/proc/self/mounts"
+#define MOUNTS_PATH	   "/proc/self/mounts"
+#define MOUNT_DETAILS_PATH "/proc/self/mountinfo"
 
 struct mount {
 	char *folder, *source, *type;
 	const struct mount *lowest; /* at this folder: itself, unless it was mounted over another */
 	size_t line;
+
+	/* Only by mounts_read_details() */
+	char *root; /* the directory of the filesystem that is mounted */
+	uint64_t dev;
+	/* By line, all mounts whose folder shows the same device as this one's */
+	const struct mount *first_of_device, *next_of_device;
 };
 
 struct mounts {
@@ -22,9 +30,13 @@ struct mounts {
 
 /* *m is the caller's until mounts_free(), also after an error. 0 or -errno */
 int mounts_read(const char *path, struct mounts *m);
+/* The same from a file like MOUNT_DETAILS_PATH */
+int mounts_read_details(const char *path, struct mounts *m);
 void mounts_free(struct mounts *m);
 /* The topmost of the mounts that are nearest above a resolved path; lent. If there is none, one whose texts are "". */
 const struct mount *mounts_find(const struct mounts *m, const char *path);
+/* The first of the *n mounts that are below a resolved path, and not at it; lent */
+const struct mount *mounts_below(const struct mounts *m, const char *path, size_t *n);
 /* As realpath(), for an absolute path that need not exist. Symbolic links on a shared filesystem are not followed,
  * because it may hang. */
 void mounts_resolve(const struct mounts *m, const char *path, char resolved[PATH_MAX]);

@@ -176,25 +176,95 @@ static int fileid_device_id(const struct smb_conf *conf, size_t section, const s
 	return 0;
 }
 
+static bool has_module(const struct smb_conf *conf, size_t section, const char *name)
+{
+	return smb_list_has(smb_conf_text(conf, section, "vfs objects", ""), name);
+}
+
 /* The first module of the list that makes ids has the last word */
-int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
-		    uint64_t dev, uint64_t fsid, uint64_t *id)
+static bool has_gluster_ids(const struct smb_conf *conf, size_t section)
 {
 	const char *modules = smb_conf_text(conf, section, "vfs objects", "");
 	const char *fileid = smb_list_find(modules, "fileid");
 	const char *gluster = smb_list_find(modules, "glusterfs_fuse");
+
+	return gluster != NULL &&
+	       (fileid == NULL || gluster < fileid ||
+		strcmp(share_fileid_algorithm(conf, section), "next_module") == 0);
+}
+
+int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
+		    uint64_t dev, uint64_t fsid, uint64_t *id)
+{
 	const char *volume = strrchr(m->lowest->source, ':');
 	int rc = 0;
 
 	*id = dev;
-	if (fileid != NULL && strcmp(share_fileid_algorithm(conf, section), "next_module") == 0)
-		fileid = NULL;
-	if (fileid != NULL)
+	if (has_module(conf, section, "fileid") &&
+	    strcmp(share_fileid_algorithm(conf, section), "next_module") != 0)
 		rc = fileid_device_id(conf, section, m, dev, fsid, id);
 	/* vfs_glusterfs_fuse_load_devices() */
-	if (gluster != NULL && (fileid == NULL || gluster < fileid))
+	if (has_gluster_ids(conf, section))
 		*id = name_hash(volume != NULL ? volume + 1 : m->lowest->source);
 	return rc;
+}
+
+bool share_has_local_ids(const struct smb_conf *conf, size_t section)
+{
+	return has_module(conf, section, "fileid") &&
+	       smb_conf_bool(conf, section, "fileid:nolock_all_inodes",
+			     strcmp(share_fileid_algorithm(conf, section), "hostname") == 0);
+}
+
+static bool is_setting_equal(const struct smb_conf *conf, size_t a, size_t b, const char *name,
+			     const char *dflt)
+{
+	return strcmp(smb_conf_text(conf, a, name, dflt), smb_conf_text(conf, b, name, dflt)) == 0;
+}
+
+/* fileid_mapping_nolock_extid() */
+bool share_nolock_alike(const struct smb_conf *conf, size_t a, size_t b)
+{
+	return share_has_local_ids(conf, a) == share_has_local_ids(conf, b) &&
+	       (!share_has_local_ids(conf, a) ||
+		is_setting_equal(conf, a, b, "fileid:nolock_max_slots", "1"));
+}
+
+bool share_ids_alike(const struct smb_conf *conf, size_t a, size_t b)
+{
+	static const char *const lists[] = { "fileid:fstype allow", "fileid:fstype deny",
+					     "fileid:mntdir allow", "fileid:mntdir deny" };
+
+	if (has_module(conf, a, "fileid") != has_module(conf, b, "fileid") ||
+	    has_gluster_ids(conf, a) != has_gluster_ids(conf, b))
+		return false;
+	if (!has_module(conf, a, "fileid"))
+		return true;
+	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
+		if (!is_setting_equal(conf, a, b, lists[i], ""))
+			return false;
+	return strcmp(share_fileid_algorithm(conf, a), share_fileid_algorithm(conf, b)) == 0 &&
+	       share_nolock_alike(conf, a, b);
+}
+
+const char *share_nolock_paths(const struct smb_conf *conf, size_t section)
+{
+	return has_module(conf, section, "fileid")
+		   ? smb_conf_text(conf, section, "fileid:nolock_paths", "")
+		   : "";
+}
+
+/* Quotes keep a name with spaces together (str_list_make_v3()) */
+bool share_nolock_next(const char **list, const char *directory, char path[PATH_MAX])
+{
+	const char *word = *list + strspn(*list, " \t,;");
+	bool is_quoted = *word == '"';
+	size_t len = strcspn(word += is_quoted, is_quoted ? "\"" : " \t,;");
+
+	*list = word + len + (word[len] != '\0');
+	(void)snprintf(path, PATH_MAX, "%s%s%.*s", *word != '/' ? directory : "",
+		       *word != '/' ? "/" : "", (int)len, word);
+	return len > 0;
 }
 
 bool share_hashes_device(const struct smb_conf *conf, size_t section)

@@ -38,6 +38,16 @@ bool share_fileid_skips(const struct smb_conf *conf, size_t section, const struc
  * refuses the share, because it does not know the algorithm. */
 int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
 		    uint64_t dev, uint64_t fsid, uint64_t *id);
+/* Whether all its files have ids for this node alone */
+bool share_has_local_ids(const struct smb_conf *conf, size_t section);
+/* Whether two shares agree in that, and in what makes those ids local */
+bool share_nolock_alike(const struct smb_conf *conf, size_t a, size_t b);
+/* Whether their settings make the same ids on any mount, but for the files and directories that they exempt from locking */
+bool share_ids_alike(const struct smb_conf *conf, size_t a, size_t b);
+/* The fileid:nolock_paths that are in effect */
+const char *share_nolock_paths(const struct smb_conf *conf, size_t section);
+/* Takes the next one off that list, as an absolute path; false at its end. directory: the share's */
+bool share_nolock_next(const char **list, const char *directory, char path[PATH_MAX]);
 /* Whether the id of a named stream depends on st_dev, whatever stands for the device. hash_inode() makes the stream's
  * inode number from it, and vfs_fileid does not change that number (Samba 4.17 to 4.25). */
 bool share_hashes_device(const struct smb_conf *conf, size_t section);

@@ -9,8 +9,10 @@ libwatch_a_SOURCES = \
 	daemon/watch/accounts.c \
 	daemon/watch/config.c \
 	daemon/watch/digest.c \
+	daemon/watch/file_ids.c \
 	daemon/watch/findings.c \
 	daemon/watch/job.c daemon/watch/job.h \
+	daemon/watch/places.c daemon/watch/places.h \
 	daemon/watch/probe.c \
 	daemon/watch/report.c \
 	daemon/watch/shares.c \

@@ -99,6 +99,17 @@ static json *storages_json(const struct watch *w)
 	return list;
 }
 
+static json *file_ids_json(const struct watch *w)
+{
+	json *to = task_json(w, &w->file_ids, &w->file_ids);
+
+	if (w->file_ids_json != NULL) {
+		json_object_object_foreach (w->file_ids_json, name, value)
+			json_object_object_add(to, name, json_object_get(value));
+	}
+	return to;
+}
+
 static json *now_json(const struct watch *w)
 {
 	static const char *const smbd[] = { "unknown", "none", "stopped", "started" };
@@ -117,6 +128,7 @@ static json *now_json(const struct watch *w)
 	json_object_object_add(to, "accounts", task_json(w, &w->accounts, &w->accounts));
 	check = task_json(w, &w->check, &input);
 	json_object_object_add(to, "check", check);
+	json_object_object_add(to, "file_ids", file_ids_json(w));
 	json_object_object_add(to, "storage", storages_json(w));
 	return to;
 }
@@ -178,11 +190,6 @@ static json *settings_json(const struct watch *w)
 
 /* ---- shares ---- */
 
-static bool has_ids(enum state state)
-{
-	return state == STATE_OK || state == STATE_READ_ONLY;
-}
-
 static json *id_json(bool is_known, uint64_t id)
 {
 	char text[17];
@@ -202,11 +209,11 @@ static json *group_of(const struct watch *w, const struct share *s, json *groups
 
 	smb_list_join(smb_conf_text(&w->conf, s->section, "vfs objects", ""), modules,
 		      sizeof(modules));
-	if (has_ids(state) && share_hashes_device(&w->conf, s->section))
+	if (share_has_ids(s) && share_hashes_device(&w->conf, s->section))
 		(void)snprintf(device, sizeof(device), "%u:%u", major(s->seen.dev),
 			       minor(s->seen.dev));
 	(void)snprintf(key, sizeof(key), "%d %" PRIx64 " %s %s\n%s\n%s", (int)state,
-		       has_ids(state) ? s->device_id : 0, device, why != NULL ? why : "", modules,
+		       share_has_ids(s) ? s->device_id : 0, device, why != NULL ? why : "", modules,
 		       mount != NULL ? mount : "");
 	if (json_object_object_get_ex(by_key, key, &group))
 		return group;
@@ -215,7 +222,7 @@ static json *group_of(const struct watch *w, const struct share *s, json *groups
 	add_text(group, "why", why);
 	add_text(group, "mount", mount);
 	add_text(group, "modules", modules);
-	json_object_object_add(group, "device_id", id_json(has_ids(state), s->device_id));
+	json_object_object_add(group, "device_id", id_json(share_has_ids(s), s->device_id));
 	add_text(group, "stream_device", device[0] != '\0' ? device : NULL);
 	json_object_object_add(group, "names", json_object_new_object());
 	json_object_object_add(group, "digests", json_object_new_array());
@@ -242,7 +249,7 @@ static void share_add(const struct watch *w, const struct share *s, json *group,
 	json *paths = json_object_object_get(group, "paths");
 
 	json_object_object_add(json_object_object_get(group, "names"), name,
-			       id_json(has_ids(share_state(s)), s->directory_id));
+			       id_json(share_has_ids(s), s->directory_id));
 	json_object_array_add(json_object_object_get(group, "digests"), digest_of_share(w, s));
 	*bytes += text_bytes(name) + 18 + 11;
 	if (s->path[0] == '\0' || json_object_object_length(paths) >= PATHS_MAX)

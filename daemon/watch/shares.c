@@ -97,7 +97,7 @@ static void shares_place(struct watch *w)
 		if (s->n_shares == 0)
 			storage_free(w, s);
 	json_object_put(by_folder);
-	watch_changed(w, PART_SHARES);
+	watch_shares_changed(w);
 }
 
 static int paths_print(void *arg)
@@ -170,7 +170,7 @@ void shares_renew(struct watch *w)
 	job_drop(&w->resolve.job);
 	task_request(&w->resolve, w->now_ms);
 	shares_place(w);
-	watch_changed(w, PART_SHARES);
+	watch_shares_changed(w);
 }
 
 void shares_mounts_changed(struct watch *w, const char *mounts_path)

@@ -74,7 +74,7 @@ static void state_set(struct watch *w, struct storage *s, enum state state)
 		log_notice("storage answers again | mount=%s", s->folder);
 	s->state = state;
 	s->state_ms = w->now_ms;
-	watch_changed(w, PART_SHARES);
+	watch_shares_changed(w);
 }
 
 /* ---- shares ---- */
@@ -152,7 +152,7 @@ static void share_take(struct watch *w, struct share *s, struct probe_result *r)
 	    s->directory_id == before.directory_id)
 		return;
 	s->storage->wants_all |= before.state != STATE_UNTESTED;
-	watch_changed(w, PART_SHARES);
+	watch_shares_changed(w);
 }
 
 enum state share_state(const struct share *s)
@@ -162,6 +162,11 @@ enum state share_state(const struct share *s)
 	if (s->storage == NULL)
 		return STATE_UNTESTED;
 	return s->storage->state != STATE_OK ? s->storage->state : s->state;
+}
+
+bool share_has_ids(const struct share *s)
+{
+	return share_state(s) == STATE_OK || share_state(s) == STATE_READ_ONLY;
 }
 
 const char *share_why(const struct share *s)

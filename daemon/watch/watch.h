@@ -10,6 +10,8 @@
  *   shares.c    which share is on which storage
  *   storage.c   starts the probes, and judges their results
  *   probe.c     what a probe does
+ *   places.c    the parts of filesystems that each share reaches
+ *   file_ids.c  whether shares that reach the same files give them the same ids
  *   report.c    all of this as JSON, and as tests for the engine
  */
 #ifndef COTDB_WATCH_H
@@ -118,6 +120,11 @@ struct watch {
 	TAILQ_HEAD(, storage) storages;
 	json *had; /* its names are the folders at which this process has seen shared storage */
 
+	/* file_ids.c */
+	struct task file_ids;
+	json *file_ids_json;
+	const char *mount_details_path;
+
 	/* storage.c */
 	uint64_t second_ms;
 	unsigned int probes; /* started since then */
@@ -126,6 +133,12 @@ struct watch {
 static inline void watch_changed(struct watch *w, enum serving_part part)
 {
 	w->changed |= 1U << part;
+}
+
+static inline void watch_shares_changed(struct watch *w)
+{
+	watch_changed(w, PART_SHARES);
+	task_request(&w->file_ids, w->now_ms);
 }
 
 /* Each NAME_settle() takes the results of the jobs that have ended, and starts those that are due */
@@ -152,6 +165,9 @@ void accounts_settle(struct watch *w);
 void findings_init(struct watch *w);
 void findings_settle(struct watch *w);
 
+void file_ids_init(struct watch *w);
+void file_ids_settle(struct watch *w);
+
 void shares_init(struct watch *w);
 void shares_settle(struct watch *w);
 /* w->conf is another one */
@@ -167,6 +183,8 @@ void storage_free(struct watch *w, struct storage *s);
 void storage_doubt(const struct watch *w, struct storage *s);
 void storages_settle(struct watch *w);
 enum state share_state(const struct share *s);
+/* Whether its directory is there, so that its ids are known */
+bool share_has_ids(const struct share *s);
 /* Of a share that is not ok, or only partly tested; NULL: there is no more to say */
 const char *share_why(const struct share *s);
 

@@ -72,6 +72,7 @@ static void settle(struct watch *w)
 	findings_settle(w);
 	shares_settle(w);
 	storages_settle(w);
+	file_ids_settle(w);
 	if (w->changed != 0 || w->now_ms - reported_ms >= REPORT_MS)
 		report_send(w);
 }
@@ -172,6 +173,7 @@ int main(int argc, char **argv)
 	config_init(&w);
 	accounts_init(&w);
 	findings_init(&w);
+	file_ids_init(&w);
 	shares_init(&w);
 	shares_mounts_changed(&w, MOUNTS_PATH);
 	tick(&w);

@@ -197,9 +197,11 @@ files_tests += tests/unit/daemon/files/test_store_damage
 files_tests += tests/unit/daemon/files/test_store_judge
 files_tests += tests/unit/daemon/files/test_wal_power
 unit_tests += tests/unit/daemon/watch/test_watch
+unit_tests += tests/unit/daemon/watch/test_file_ids
 check_LIBRARIES += libwatch_world.a
 libwatch_world_a_SOURCES = tests/unit/daemon/watch/watch_world.c tests/unit/daemon/watch/watch_world.h
 EXTRA_tests_unit_daemon_watch_test_watch_DEPENDENCIES = libwatch_world.a
+EXTRA_tests_unit_daemon_watch_test_file_ids_DEPENDENCIES = libwatch_world.a
 
 check_LIBRARIES += libfiles_world.a
 libfiles_world_a_SOURCES = \

@@ -47,6 +47,7 @@ struct watch *watch_world_open(void)
 	config_init(w);
 	accounts_init(w);
 	findings_init(w);
+	file_ids_init(w);
 	shares_init(w);
 	watch_world_mount(w, "");
 	return w;
@@ -59,6 +60,7 @@ void watch_world_close(struct watch *w)
 	json_object_put(w->files);
 	json_object_put(w->accounts_json);
 	json_object_put(w->findings_json);
+	json_object_put(w->file_ids_json);
 	json_object_put(w->had);
 	free(w->shares);
 	free(w);
@@ -81,6 +83,21 @@ void watch_world_mount(struct watch *w, const char *mounts)
 	shares_mounts_changed(w, watch_world_text("@/mounts"));
 }
 
+void watch_world_mount_details(struct watch *w, const char *lines)
+{
+	static char path[sizeof(folder) + 16];
+	FILE *f;
+
+	(void)snprintf(path, sizeof(path), "%s/mountinfo", folder);
+	f = fopen(path, "we");
+	if (f == NULL ||
+	    fprintf(f, "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n%s", watch_world_text(lines)) < 0 ||
+	    fclose(f) != 0)
+		abort();
+	w->mount_details_path = path;
+	watch_shares_changed(w);
+}
+
 void watch_world_pass(struct watch *w, uint64_t ms)
 {
 	siginfo_t ended;
@@ -91,6 +108,7 @@ void watch_world_pass(struct watch *w, uint64_t ms)
 		accounts_settle(w);
 		shares_settle(w);
 		storages_settle(w);
+		file_ids_settle(w);
 	} while (waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT) == 0);
 }
 
@@ -116,17 +134,21 @@ void watch_world_report(const struct watch *w, struct serving_facts *to)
 void watch_world_facts(struct serving_facts *to, bool is_troubled)
 {
 	struct watch *w = watch_world_open();
-	struct task *tasks[] = { &w->config, &w->accounts, &w->check };
+	struct task *tasks[] = { &w->config, &w->accounts, &w->check, &w->file_ids };
 
 	w->options.text[OPTION_socket] = is_troubled ? "none" : "socket";
 	(void)snprintf(w->config_path, sizeof(w->config_path), SMB_CONF_PATH);
-	watch_world_shell("mkdir -p @/fs/share");
+	watch_world_shell("mkdir -p @/fs/share/inner");
+	watch_world_mount_details(w, "2 1 0:50 / @/fs rw - fuse.glusterfs localhost:/a rw\n"
+				     "3 2 0:51 / @/fs/share/nested rw - nfs4 nas:/c rw\n");
 	watch_world_mount(w, "localhost:/a @/fs fuse.glusterfs rw 0 0\n"
 			     "localhost:/b @/dead fuse.glusterfs rw 0 0\n");
 	watch_world_configure(w, is_troubled ? "[global]\n[share]\n\tpath = @/dead/share\n"
 					     : "Version 4.22.4\n[global]\n\tguest ok = Yes\n"
 					       "[share]\n\tpath = @/fs/share\n"
-					       "\tvfs objects = streams_xattr\n");
+					       "\tvfs objects = streams_xattr\n"
+					       "[inner]\n\tpath = @/fs/share/inner\n"
+					       "\tvfs objects = fileid\n");
 	watch_world_pass(w, 0);
 	json_object_put(w->accounts_json);
 	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "

@@ -14,6 +14,8 @@ void watch_world_shell(const char *command);
 /* As testparm prints it, and as /proc/self/mounts has them */
 void watch_world_configure(struct watch *w, const char *dump);
 void watch_world_mount(struct watch *w, const char *mounts);
+/* As /proc/self/mountinfo has them. Only the comparison of file ids reads these. */
+void watch_world_mount_details(struct watch *w, const char *lines);
 /* So much later; returns when the jobs that were due have ended */
 void watch_world_pass(struct watch *w, uint64_t ms);
 /* Reports all parts, as cotdb-watch does to the engine */
