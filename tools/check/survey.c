@@ -8,9 +8,11 @@
  *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long),
  *                                                               "degraded": "why" (by its monitor) }
  *                                   (null: it is not configured, or not meant to run there) }, ... ],
- *                   "cotdb", "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ] } },
+ *                   "cotdb", "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ],
+ *                   "unfinished_setup": "cotdb setup ..." (the command that finishes it; null: there is none) } },
  *     or { "pacemaker_error": "why" }
- *     (RESOURCE: { "resource": "c_smbd", "is_disabled": false, "stopped_ms": 5000 (on all online nodes) })
+ *     (RESOURCE: { "resource": "c_smbd", "is_disabled": false, "is_held": false (disabled by cotdb setup),
+ *                  "stopped_ms": 5000 (on all online nodes) })
  *  { "corosync": { "pnn": 0, "name": "node1" (of this node), "is_quorate": true } }
  *  { "findings": [ as cotdb check prints them ] }, again when there may be more; and at last { "is_checked": true }
  */
@@ -24,6 +26,10 @@
 #include "lib/json_add.h"
 #include "smbd.h"
 #include "tools/common/json_print.h"
+
+#define SETUP_COMMAND	 "cotdb setup"
+#define SETUP_HOLD	 "cotdb-setup" /* a meta attribute of an smbd that setup has yet to start */
+#define SETUP_UNFINISHED "cotdb-setup-unfinished" /* a cluster property: the command, or "true" */
 
 /* Takes the value */
 static void line_print(const char *name, json *value)
@@ -105,6 +111,26 @@ static json *node_json(const struct cib *cib, const struct cib_node *node)
 	return to;
 }
 
+static bool has_hold(const struct cib *cib, const struct cib_primitive *p)
+{
+	return cib_is_smbd(p) && cib_meta(cib, p, SETUP_HOLD).text != NULL;
+}
+
+/* Release 0.4 leaves only the hold. NULL: no setup is unfinished. */
+static const char *setup_command(const struct cib *cib)
+{
+	const char *value = cib_property(cib, SETUP_UNFINISHED);
+
+	if (value != NULL)
+		return strncmp(value, SETUP_COMMAND " ", strlen(SETUP_COMMAND " ")) == 0
+			   ? value
+			   : SETUP_COMMAND;
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (has_hold(cib, &cib->primitives[i]))
+			return SETUP_COMMAND;
+	return NULL;
+}
+
 static json *resource_json(const struct cib *cib, const struct cib_primitive *p)
 {
 	json *to = json_object_new_object();
@@ -118,6 +144,7 @@ static json *resource_json(const struct cib *cib, const struct cib_primitive *p)
 	}
 	add_text(to, "resource", p->clone_id != NULL ? p->clone_id : p->id);
 	add_bool(to, "is_disabled", p->is_stopped);
+	add_bool(to, "is_held", p->is_stopped && has_hold(cib, p));
 	stopped_add(to, &last);
 	return to;
 }
@@ -144,6 +171,7 @@ static json *pacemaker_json(const struct cib *cib)
 	json_object_object_add(to, "cotdb", cotdb);
 	json_object_object_add(to, "smbd", smbd);
 	json_object_object_add(to, "addresses", addresses);
+	add_text(to, "unfinished_setup", setup_command(cib));
 	return to;
 }
 

@@ -18,7 +18,8 @@ ELSEWHERE = {
     "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
                                            "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
-    "samba/test_setup.py": ("check/no-resource", "cotdb setup"),
+    "samba/test_idmap.py": ("health/idmap-missing",),
+    "samba/test_setup.py": ("check/no-resource",),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test-migrate": ("cotdb migrate",)}
 

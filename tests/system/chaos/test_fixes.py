@@ -2,6 +2,7 @@
 """Every command that `cotdb health` prints is tried. A case makes the problem, runs the command as it is printed, and
 sees the problem go and an SMB client work."""
 import os
+import sys
 
 import pytest
 
@@ -11,6 +12,9 @@ from fix_reader import Reader
 from harness import base
 from walk_replicas import WIPE
 import disk, smbd       # of the sandbox, which harness.py knows the way to
+
+sys.path.append(os.path.dirname(os.path.realpath(__file__)) + "/../samba")
+import setting_up  # noqa: E402
 
 # Neither cotdb nor Pacemaker repairs anything by itself before a case is over
 PATIENT = "hang_timeout=10min peer_timeout=80s state_timeout=20min fence_grace=10min restart_window=15s"
@@ -425,6 +429,31 @@ def _(r):
     for k in 1, 2:
         r.c.sh(k, "sed -i '/two_node/d; s/provider: corosync_votequorum/&\\ntwo_node: 1/' /etc/corosync/corosync.conf")
     r.c.sh(1, "corosync-cfgtool -R")
+
+
+# ---- a cluster that setup has begun -------------------------------------------------------------------------
+
+@case("setup", "setup-unfinished smbd-disabled", "cotdb setup")
+def _(r):
+    command = f"cotdb setup --name files --share {smbd.SHARE}=/clusterfs/share --address 10.77.0.201-202/24"
+    setting_up.prepare_by_hand(r.c, command)
+    # setup is killed when it has configured Pacemaker, and is about to write the registry
+    r.c.sh(1, "mkdir /tmp/bin && install -m 755 /dev/stdin /tmp/bin/net <<'END'\n#!/bin/sh\n"
+              'cibadmin -Q | grep -q type=.smbd || exec /usr/bin/net "$@"\nkill -9 $(cat /tmp/setup)\nEND')
+    assert r.c.run(1, f"echo $$ >/tmp/setup; PATH=/tmp/bin:$PATH exec {command} --yes", 400).returncode != 0
+    problem = r.read(2, "setup-unfinished", "cotdb setup")
+    assert r.read(2, "smbd-disabled")["command"] == problem["command"]
+    r.type(1, problem)
+    setting_up.user_add(r.c)
+    r.c.sh(1, f"chown {smbd.USER} /clusterfs/share")
+    for name in "setup-unfinished", "smbd-disabled":
+        r.expect_cured(1, name)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_fix_of_setup(cluster):
+    CASES.run("setup", Reader(setting_up.begin(cluster, 2)))
 
 
 @pytest.mark.long

@@ -37,10 +37,17 @@ CIB = f"""<cib><configuration><nodes><node id="1" uname="node1"/><node id="2" un
   </status></cib>"""
 
 
+def with_setup(cib, value):
+    """While `cotdb setup` is unfinished"""
+    return cib.replace("<nodes>", f"""<crm_config><cluster_property_set id="cotdb-setup">
+        <nvpair name="cotdb-setup-unfinished" value="{value}"/></cluster_property_set></crm_config><nodes>""")
+
+
 @functools.lru_cache(maxsize=None)
 def facts(state, cib=None):
     with tempfile.TemporaryDirectory() as folder:
-        pathlib.Path(folder, "cib").write_text(cib or (CIB if state == "troubled" else CIB.replace(DEGRADED, "")))
+        own = with_setup(CIB, "true") if state == "troubled" else CIB.replace(DEGRADED, "")
+        pathlib.Path(folder, "cib").write_text(cib or own)
         return json.loads(subprocess.check_output([os.path.abspath("tests/unit/cli/facts"), state], cwd=folder))
 
 

@@ -280,6 +280,7 @@ json *health_judge(json *facts)
 		judge_databases(&j);
 		judge_serving(&j);
 		judge_agreement(&j);
+		judge_file_ids(&j);
 		judge_streams(&j);
 		judge_findings(&j, j.own, field(facts, "findings"));
 		judge_sources(&j);

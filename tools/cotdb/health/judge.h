@@ -41,7 +41,7 @@ struct node {
 	json *cib;     /* in Pacemaker's */
 	json *serving; /* what it publishes */
 	enum node_state state;
-	bool is_tested, has_accounts; /* these parts of `serving` count */
+	bool is_tested, has_accounts, has_file_ids; /* these parts of `serving` count */
 };
 
 struct judge {
@@ -115,6 +115,7 @@ void judge_samba(struct judge *j);
 void judge_databases(struct judge *j);
 void judge_serving(struct judge *j);
 void judge_agreement(struct judge *j); /* after judge_serving() */
+void judge_file_ids(struct judge *j);  /* likewise */
 void judge_streams(struct judge *j);   /* likewise */
 /* A list of `cotdb check`; status: of the engine on the node that has found them, or NULL */
 void judge_findings(struct judge *j, json *status, json *findings);
@@ -125,6 +126,8 @@ bool difference_counts(struct judge *j, const struct node *a, const struct node 
 void settings_compare(struct judge *j, const struct node *first, const struct node *n);
 void globals_compare(struct judge *j, const struct node *first, const struct node *n);
 void accounts_compare(struct judge *j, const struct node *first, const struct node *n);
+/* Reports a domain member that can give no user an id */
+void idmap_judge(struct judge *j, const struct node *n);
 /* Adds settings-differ, with the command that prints the section; NULL: all */
 void sections_differ(struct judge *j, const struct node *n, const char *section,
 		     const char *detail);

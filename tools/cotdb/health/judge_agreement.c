@@ -177,49 +177,6 @@ static void shares_compare(struct judge *j, const struct node *n, const struct n
 	json_object_put(ours);
 }
 
-/* ---- two shares of one directory ---- */
-
-/* Samba finds the opens of a file by its id, whatever the share. Modules matter only if they change that id. A
- * directory's id is unique within a mount; that of a path with a variable is its parent's. */
-static void twins_judge(struct judge *j, const struct node *n)
-{
-	json *index = index_of(n), *by_directory = json_object_new_object();
-	const char *one = NULL, *twin = NULL;
-	size_t pairs = 0;
-
-	FOR_EACH_MEMBER (share, index) {
-		json *entry = lh_entry_v(share), *group = list_at(entry, ENTRY_GROUP), *first;
-		const char *directory = entry_text(entry, ENTRY_DIRECTORY);
-		char *key;
-
-		if (directory == NULL || field_is(group, "why", "parent-only"))
-			continue;
-		key = text_format("%s %s", directory, field_text(group, "mount", ""));
-		if (!json_object_object_get_ex(by_directory, key, &first)) {
-			json_object_object_add(by_directory, key, json_object_get(entry));
-		} else if (texts_differ(
-			       field_text(group, "device_id", NULL),
-			       field_text(list_at(first, ENTRY_GROUP), "device_id", NULL)) &&
-			   pairs++ == 0) {
-			one = entry_text(first, ENTRY_NAME);
-			twin = entry_text(entry, ENTRY_NAME);
-		}
-		free(key);
-	}
-	if (pairs > 0)
-		problem_addf(j, PROBLEM_FILES_DIFFER,
-			     (struct instance){
-				 .node = n->name,
-				 .affected = "users of the two shares do not see each other's "
-					     "locks, and can overwrite each other's changes",
-				 .advice = "give both shares the same 'vfs objects' and fileid "
-					   "settings; then restart smbd on all nodes at once" },
-			     "shares %.100s and %.100s: one directory, but different file ids%s",
-			     one, twin, pairs > 1 ? "; there are more such shares" : "");
-	json_object_put(by_directory);
-	json_object_put(index);
-}
-
 /* ---- all ---- */
 
 static bool is_comparable(const struct node *n)
@@ -248,7 +205,7 @@ void judge_agreement(struct judge *j)
 	FOR_EACH_NODE (n, j) {
 		if (!is_comparable(n))
 			continue;
-		twins_judge(j, n);
+		idmap_judge(j, n);
 		if (first == NULL || (node_has_fault(first) && !node_has_fault(n)))
 			first = n;
 	}

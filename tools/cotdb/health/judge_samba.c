@@ -155,6 +155,12 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 	}
 }
 
+/* The command that finishes an unfinished setup; NULL: there is none */
+static const char *setup_command(const struct judge *j)
+{
+	return field_text(j->facts, "pacemaker.unfinished_setup", NULL);
+}
+
 void judge_samba(struct judge *j)
 {
 	json *smbd = field(j->facts, "pacemaker.smbd");
@@ -164,6 +170,17 @@ void judge_samba(struct judge *j)
 
 	if (field_count(j->inside, "floors.missing") > 0 && !field_bool(smbd, "is_disabled", false))
 		all.advice = "Pacemaker starts it when the persistent databases are served";
+	if (setup_command(j) != NULL)
+		problem_add(
+		    j, PROBLEM_SETUP_UNFINISHED,
+		    (struct instance){ .advice = problem_table[PROBLEM_SETUP_UNFINISHED].advice,
+				       .command = setup_command(j) });
+	if (field_bool(smbd, "is_held", false)) {
+		all.advice = "setup starts it when all else is ready; unless setup is still "
+			     "running, finish it";
+		all.command = setup_command(j);
+		all.word = NULL;
+	}
 	if (is_nowhere)
 		problem_add(j,
 			    field_bool(smbd, "is_disabled", false) ? PROBLEM_SMBD_DISABLED

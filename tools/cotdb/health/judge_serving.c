@@ -216,6 +216,8 @@ void judge_serving(struct judge *j)
 		if (!n->is_tested)
 			continue;
 		n->has_accounts = task_judge(j, n, field(n->serving, "accounts"), "the users");
+		n->has_file_ids = field(n->serving, "file_ids") != NULL &&
+				  task_judge(j, n, field(n->serving, "file_ids"), "the file ids");
 		gaps_judge(j, n);
 		if (node_has_fault(n) && node_is_in_use(j, n))
 			which = PROBLEM_SHARE_UNUSABLE;

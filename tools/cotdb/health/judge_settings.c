@@ -75,6 +75,35 @@ void settings_compare(struct judge *j, const struct node *first, const struct no
 		setting_compare(j, first, n, member_name(setting));
 }
 
+/* "LOW-HIGH", from which cotdb-watch has dropped the spaces */
+static bool is_range(const char *text)
+{
+	char *end;
+	unsigned long low = strtoul(text, &end, 10);
+
+	return end != text && *end == '-' && strtoul(end + 1, NULL, 10) >= low;
+}
+
+/* Every idmap backend maps only within its range. Without one, smbd still admits a user who has a Unix account. */
+void idmap_judge(struct judge *j, const struct node *n)
+{
+	json *settings = field(n->serving, "settings");
+	const char *security = member_text(settings, "security");
+
+	if (security == NULL ||
+	    (strcasecmp(security, "ADS") != 0 && strcasecmp(security, "DOMAIN") != 0))
+		return;
+	FOR_EACH_MEMBER (setting, settings) {
+		const char *option = strrchr(member_name(setting), ':');
+		const char *value = json_object_get_string(lh_entry_v(setting));
+
+		if (option != NULL && strcmp(option, ":range") == 0 && value != NULL &&
+		    is_range(value))
+			return;
+	}
+	problem_add(j, PROBLEM_IDMAP_MISSING, (struct instance){ .node = n->name });
+}
+
 /* ---- by their digests ---- */
 
 void globals_compare(struct judge *j, const struct node *first, const struct node *n)

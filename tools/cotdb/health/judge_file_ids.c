@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * judge_file_ids.c: whether a file has the same id through all shares that reach it. Each node compares its own shares
+ * (daemon/watch/file_ids.c), and judge_agreement.c compares a share's directory between the nodes.
+ */
+#include "config.h"
+#include "judge.h"
+
+#include <stdlib.h>
+#include "tools/common/text_list.h"
+
+/* cause: as cotdb-watch names it; more: there are others, which are not named */
+static void conflict_report(struct judge *j, const struct node *n, const char *share,
+			    const char *other, const char *cause, bool has_more)
+{
+	bool lacks_module = strcmp(cause, "module") == 0,
+	     has_two_mounts = strcmp(cause, "mounts") == 0;
+	char *change =
+	    lacks_module ? text_format("add fileid to the 'vfs objects' of %.100s, with the fileid "
+				       "settings of %.100s",
+				       other, share)
+	    : has_two_mounts
+		? text_copy("let both shares use one mount of the file system")
+		: text_copy("give both shares the same 'vfs objects' and fileid settings");
+	char *advice = text_format("file ids must not change under a running smbd, so stop it on "
+				   "all nodes, %s, and start it again; to stop it",
+				   change);
+
+	problem_addf(
+	    j, PROBLEM_FILES_DIFFER,
+	    (struct instance){ .node = n->name,
+			       .affected = "users of the two shares do not see each other's "
+					   "locks, and can overwrite each other's changes",
+			       .advice = advice,
+			       .command = "crm resource stop RESOURCE",
+			       .word = field_text(j->facts, "pacemaker.smbd.resource", NULL) },
+	    "shares %.100s and %.100s: the same files, but different file ids%s", share, other,
+	    has_more ? "; there are more such shares" : "");
+	free(advice);
+	free(change);
+}
+
+/* Release 0.4 does not compare its shares, but what it publishes shows those of one directory. A directory's id is
+ * unique within a mount; that of a path with a variable is its parent's. */
+static void twins_judge(struct judge *j, const struct node *n)
+{
+	json *by_directory = json_object_new_object();
+	const char *one = NULL, *twin = NULL;
+	size_t pairs = 0;
+
+	FOR_EACH_IN (group, field(n->serving, "shares")) {
+		const char *id = field_text(group, "device_id", NULL);
+
+		if (id == NULL || field_is(group, "why", "parent-only"))
+			continue;
+		FOR_EACH_MEMBER (share, field(group, "names")) {
+			const char *directory = json_object_get_string(lh_entry_v(share));
+			char *key =
+			    text_format("%s %s", directory != NULL ? directory : member_name(share),
+					field_text(group, "mount", ""));
+			json *first;
+
+			if (!json_object_object_get_ex(by_directory, key, &first)) {
+				first = add_list(by_directory, key);
+				json_object_array_add(first, json_object_new_string(id));
+				json_object_array_add(first,
+						      json_object_new_string(member_name(share)));
+			} else if (texts_differ(id, json_object_get_string(list_at(first, 0))) &&
+				   pairs++ == 0) {
+				one = json_object_get_string(list_at(first, 1));
+				twin = member_name(share);
+			}
+			free(key);
+		}
+	}
+	if (pairs > 0)
+		conflict_report(j, n, one, twin, "settings", pairs > 1);
+	json_object_put(by_directory);
+}
+
+static void conflicts_judge(struct judge *j, const struct node *n)
+{
+	json *ids = field(n->serving, "file_ids");
+	size_t left = field_count(ids, "conflicts");
+
+	FOR_EACH_IN (one, field(ids, "conflicts"))
+		conflict_report(j, n, field_text(one, "share", "?"), field_text(one, "other", "?"),
+				field_text(one, "cause", ""),
+				--left == 0 && field_number(ids, "conflicts_omitted", 0) > 0);
+	if (field_bool(ids, "is_partial", false))
+		not_tested_addf(j, "whether all files have one id: the shares reach too many "
+				   "directories or mounts");
+}
+
+/* Each mount is compared with the first node that has it */
+static void nested_judge(struct judge *j, const struct node *n, json *ours)
+{
+	const char *mount = field_text(ours, "mount", "?");
+
+	for (const struct node *other = j->nodes; other < n; other++) {
+		json *theirs = field_find(other->serving, "file_ids.nested", "mount", mount);
+
+		if (!other->has_file_ids || theirs == NULL)
+			continue;
+		if (texts_differ(field_text(ours, "device_id", NULL),
+				 field_text(theirs, "device_id", NULL)) &&
+		    difference_counts(j, other, n))
+			problem_addf(j, PROBLEM_FILES_DIFFER, (struct instance){ .node = n->name },
+				     "share %.100s: the file ids in %s differ from those on %s",
+				     field_text(ours, "share", "?"), mount, other->name);
+		return;
+	}
+}
+
+void judge_file_ids(struct judge *j)
+{
+	FOR_EACH_NODE (n, j) {
+		if (n->is_tested && field(n->serving, "file_ids") == NULL)
+			twins_judge(j, n);
+		if (!n->has_file_ids)
+			continue;
+		conflicts_judge(j, n);
+		FOR_EACH_IN (nested, field(n->serving, "file_ids.nested"))
+			nested_judge(j, n, nested);
+	}
+}
