@@ -2,7 +2,8 @@
 """cib_compare.py: whether different tools have made the same configuration."""
 # Names of parts that the tools choose themselves, and what is the default
 UNNAMED = ("nvpair", "op", "rule", "expression", "meta_attributes", "instance_attributes", "operations", "resource_set")
-DEFAULTS = {"first-action": "start", "then-action": "start", "boolean-op": "and", "rsc-role": "Started"}
+DEFAULTS = {"first-action": "start", "then-action": "start", "boolean-op": "and", "rsc-role": "Started",
+            "with-rsc-role": "Started"}
 
 
 def plain(element):
