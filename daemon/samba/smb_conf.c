@@ -75,16 +75,23 @@ bool smb_name_equal(const char *a, const char *b)
 	}
 }
 
+const char *smb_section_text(const struct smb_section *section, const char *name)
+{
+	for (size_t i = 0; i < section->n; i++) {
+		if (smb_name_equal(section->settings[i].name, name))
+			return section->settings[i].value;
+	}
+	return NULL;
+}
+
 const char *smb_conf_text(const struct smb_conf *conf, size_t section, const char *name,
 			  const char *dflt)
 {
-	const struct smb_section *s = &conf->sections[section];
+	const char *value = smb_section_text(&conf->sections[section], name);
 
-	for (size_t i = 0; i < s->n; i++) {
-		if (smb_name_equal(s->settings[i].name, name))
-			return s->settings[i].value;
-	}
-	return section > 0 ? smb_conf_text(conf, 0, name, dflt) : dflt;
+	if (value == NULL && section > 0)
+		value = smb_section_text(&conf->sections[0], name);
+	return value != NULL ? value : dflt;
 }
 
 /* What is neither true nor false is false to Samba (lp_bool()) */

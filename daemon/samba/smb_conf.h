@@ -7,6 +7,8 @@
 #include <stddef.h>
 
 #define SMB_CONF_PATH "/etc/samba/smb.conf"
+/* Where `cotdb setup` keeps the file that it has replaced */
+#define SMB_CONF_BEFORE SMB_CONF_PATH ".before-cotdb"
 
 struct smb_setting {
 	const char *name, *value;
@@ -31,6 +33,8 @@ int smb_conf_parse(char *text, struct smb_conf *conf);
 void smb_conf_free(struct smb_conf *conf);
 /* Samba ignores case and spaces in the name of a setting */
 bool smb_name_equal(const char *a, const char *b);
+/* The section's own setting, or NULL. Lent from it. */
+const char *smb_section_text(const struct smb_section *section, const char *name);
 /* The section's setting, else that of [global]; dflt where neither has one. Lent from conf. */
 const char *smb_conf_text(const struct smb_conf *conf, size_t section, const char *name,
 			  const char *dflt);

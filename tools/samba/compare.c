@@ -41,14 +41,6 @@ static struct entry *entries_sort(const struct smb_conf *conf)
 	return all;
 }
 
-static bool section_has(const struct smb_section *section, const char *name)
-{
-	for (size_t i = 0; i < section->n; i++)
-		if (smb_name_equal(section->settings[i].name, name))
-			return true;
-	return false;
-}
-
 static void setting_compare(const struct comparison *c, struct samba_difference d, const char *name)
 {
 	const bool is_copy = strcmp(name, "copy") == 0;
@@ -71,7 +63,7 @@ static void section_compare(const struct comparison *c, struct samba_difference 
 	for (size_t i = 0; i < before->n; i++)
 		setting_compare(c, d, before->settings[i].name);
 	for (size_t i = 0; i < after->n; i++)
-		if (!section_has(before, after->settings[i].name))
+		if (smb_section_text(before, after->settings[i].name) == NULL)
 			setting_compare(c, d, after->settings[i].name);
 }
 

@@ -17,11 +17,13 @@
 #include <strings.h>
 #include <unistd.h>
 #include "lib/fd.h"
+#include "tools/common/name.h"
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
 
-#define GLOBAL	  "[global]\n"
-#define LOG_LEVEL "\tlog level = "
+#define GLOBAL	   "[global]\n"
+#define NO_CLUSTER "--option=clustering=no"
+#define LOG_LEVEL  "\tlog level = "
 
 /* ---- the log ---- */
 
@@ -143,7 +145,7 @@ static bool testparm_run(struct samba_config *c, const char *path, enum samba_de
 
 	while (argv[n] != NULL)
 		n++;
-	if (detail == SAMBA_ALL)
+	if (detail != SAMBA_PRINTED)
 		argv[n++] = "--verbose";
 	argv[n] = option;
 	if ((c->log = program_run(c, log_exec, argv, timeout_ms)) == NULL ||
@@ -154,11 +156,41 @@ static bool testparm_run(struct samba_config *c, const char *path, enum samba_de
 	return c->failure == NULL;
 }
 
+static void defaults_drop(struct smb_conf *conf, const struct smb_conf *defaults)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < conf->sections[0].n; i++) {
+		const char *value = smb_conf_text(defaults, 0, conf->settings[i].name, NULL);
+
+		if (value == NULL || strcmp(value, conf->settings[i].value) != 0)
+			conf->settings[n++] = conf->settings[i];
+	}
+	conf->sections[0].n = n;
+}
+
 bool samba_load(struct samba_config *c, const char *path, enum samba_detail detail,
 		unsigned int timeout_ms)
 {
+	struct samba_config defaults = { .log = NULL };
+
 	*c = (struct samba_config){ .log = NULL };
-	return testparm_run(c, path, detail, NULL, timeout_ms);
+	if (testparm_run(c, path, detail, NULL, timeout_ms) && detail == SAMBA_CHANGED) {
+		if (testparm_run(&defaults, "/dev/null", SAMBA_ALL, NULL, timeout_ms))
+			defaults_drop(&c->conf, &defaults.conf);
+		else
+			c->failure = text_copy(defaults.failure);
+	}
+	samba_config_free(&defaults);
+	return c->failure == NULL;
+}
+
+size_t samba_section_find(const struct smb_conf *conf, const char *name)
+{
+	for (size_t i = 1; i < conf->n_sections; i++)
+		if (name_equal(conf->sections[i].name, name))
+			return i;
+	return 0;
 }
 
 void samba_config_free(struct samba_config *c)
@@ -216,7 +248,8 @@ static void scratch_remove(char *directory)
 	free(directory);
 }
 
-bool samba_load_text(struct samba_config *c, const char *text, unsigned int timeout_ms)
+bool samba_load_text(struct samba_config *c, const char *text, bool has_daemon,
+		     unsigned int timeout_ms)
 {
 	char *directory = scratch_make(c), *path;
 
@@ -224,7 +257,7 @@ bool samba_load_text(struct samba_config *c, const char *text, unsigned int time
 		return false;
 	path = scratch_write(c, directory, "smb.conf", text);
 	if (c->failure == NULL)
-		(void)testparm_run(c, path, SAMBA_ALL, NULL, timeout_ms);
+		(void)testparm_run(c, path, SAMBA_ALL, has_daemon ? NULL : NO_CLUSTER, timeout_ms);
 	free(path);
 	scratch_remove(directory);
 	return c->failure == NULL;
@@ -247,7 +280,7 @@ bool samba_load_imported(struct samba_config *c, const char *text, unsigned int 
 							"import", import, NULL },
 				 timeout_ms));
 	if (c->failure == NULL)
-		(void)testparm_run(c, path, SAMBA_ALL, "--option=clustering=no", timeout_ms);
+		(void)testparm_run(c, path, SAMBA_ALL, NO_CLUSTER, timeout_ms);
 	free(import);
 	free(path);
 	free(conf);

@@ -11,20 +11,27 @@ struct samba_config {
 	char *failure; /* why it was not loaded, in Samba's words; NULL: it was */
 };
 
+/* What [global] has */
 enum samba_detail {
-	SAMBA_CHANGED, /* [global] has what differs from Samba's defaults */
-	SAMBA_ALL,     /* [global] has every setting */
+	SAMBA_ALL,     /* every setting */
+	SAMBA_CHANGED, /* those that differ from Samba's defaults */
+	/* What plain testparm prints of these. It misses some that are set by another of their names, such as "writable"
+	 * and "smb encrypt" (set_variable()). */
+	SAMBA_PRINTED,
 };
 
 /* These return whether it was loaded. In any case *c is the caller's until samba_config_free(). The timeout is for
  * each program that they run. */
 bool samba_load(struct samba_config *c, const char *path, enum samba_detail detail,
 		unsigned int timeout_ms);
-/* The text of a smb.conf, with SAMBA_ALL */
-bool samba_load_text(struct samba_config *c, const char *text, unsigned int timeout_ms);
+/* The text of a smb.conf, with SAMBA_ALL. Without a daemon, clustering is off, and the registry is the node's own. */
+bool samba_load_text(struct samba_config *c, const char *text, bool has_daemon,
+		     unsigned int timeout_ms);
 /* The same after `net conf import`. Samba's directories are then temporary ones, and clustering is off. */
 bool samba_load_imported(struct samba_config *c, const char *text, unsigned int timeout_ms);
 void samba_config_free(struct samba_config *c);
+/* The share with that name; 0: there is none */
+size_t samba_section_find(const struct smb_conf *conf, const char *name);
 
 /* A line of the configuration; the texts are cut to fit */
 struct samba_line {

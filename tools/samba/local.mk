@@ -3,4 +3,5 @@
 noinst_LIBRARIES += libsamba-effect.a
 libsamba_effect_a_SOURCES = \
 	tools/samba/compare.c tools/samba/compare.h \
-	tools/samba/load.c tools/samba/load.h
+	tools/samba/load.c tools/samba/load.h \
+	tools/samba/obstacles.c tools/samba/obstacles.h

@@ -13,7 +13,7 @@
 #include "daemon/samba/share.h"
 #include "tools/common/name.h"
 #include "tools/layout/layout.h"
-#include "tools/samba/load.h"
+#include "tools/samba/obstacles.h"
 
 #define IDMAP_BACKEND "idmap config * : backend"
 #define TDBSAM	      "tdbsam"
@@ -48,14 +48,10 @@ const char *takeover_passdb(const struct setup *s)
 								       : NULL;
 }
 
-/* testparm prints the default backend although nobody has set it */
-static bool is_copied(const struct smb_conf *old, const struct smb_setting *setting)
+static bool is_copied(const char *name)
 {
-	if (smb_name_equal(setting->name, IDMAP_BACKEND))
-		return strcmp(setting->value, "tdb") != 0 ||
-		       smb_conf_text(old, 0, "idmap config * : range", NULL) != NULL;
-	return !takeover_leaves_out(setting->name) && strcmp(setting->name, "include") != 0 &&
-	       strcmp(setting->name, "copy") != 0;
+	return !takeover_leaves_out(name) && strcmp(name, "include") != 0 &&
+	       strcmp(name, "copy") != 0;
 }
 
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs)
@@ -75,40 +71,24 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 		char *value = strcmp(at->name, "vfs objects") == 0 ? takeover_with_fileid(at->value)
 								   : text_copy(at->value);
 
-		if (is_copied(&s->old, at))
+		if (is_copied(at->name))
 			layout_set(pairs, at->name, value);
 		free(value);
 	}
+	/* A range suits only its backend, so that is written even if it is the default */
+	if (smb_section_text(old, "idmap config * : range") != NULL &&
+	    smb_section_text(old, IDMAP_BACKEND) == NULL)
+		layout_set(pairs, IDMAP_BACKEND, "tdb");
 	if (section == 0 && s->has_old_usershares)
 		layout_set(pairs, USERSHARES, "0");
-}
-
-/* Why a cluster does not get the section; NULL: it does */
-static const char *section_obstacle(const struct smb_conf *old, size_t section)
-{
-	const char *name = old->sections[section].name;
-
-	if (smb_conf_bool(old, section, "printable", false) || name_equal(name, "print$"))
-		return "it is for printing";
-	if (!share_has_files(old, section))
-		return "it is not available";
-	return name_equal(name, "homes") ? "home directories are on one machine" : NULL;
 }
 
 static void share_take(struct setup *s, size_t section, size_t n_given)
 {
 	const char *name = s->old.sections[section].name;
-	const char *obstacle = section_obstacle(&s->old, section);
+	const char *obstacle = samba_section_obstacle(&s->old, section);
 	char path[PATH_MAX];
 
-	/* smbd makes this share itself at its start, and so does not look for it in the registry */
-	if (name_equal(name, "IPC$")) {
-		setup_lack(s,
-			   "the settings of [%s] have no reliable effect in the registry; move "
-			   "them to [global], and delete the section",
-			   name);
-		return;
-	}
 	if (obstacle != NULL) {
 		texts_add(&s->plan, "[%s] is not taken over: %s", name, obstacle);
 		if (smb_conf_text(&s->old, 0, "default service", "")[0] != '\0')
@@ -140,42 +120,36 @@ static bool is_single_server(const struct setup *s, const char *log)
 	       strstr(log, "\nServer role: ROLE_STANDALONE\n") != NULL;
 }
 
-/* Refuses the lines with which smbd may get other settings than testparm */
-static void lines_check(struct setup *s, const char *log)
+static void obstacle_refuse(const struct samba_obstacle *o, void *arg)
 {
-	struct samba_line line = { .rest = log, .section = "global" };
-	const char *file = smb_conf_text(&s->old, 0, "config file", "");
+	struct setup *s = arg;
 
-	while (samba_line_next_variable_include(&line))
-		setup_lack(s,
-			   "[%s] has \"include = %s\", whose effect can differ for each client and "
-			   "node; replace it with fixed settings, such as \"read list\"",
-			   line.section, line.value);
-	line = (struct samba_line){ .rest = log };
+	setup_lack(s, "[%s] has \"%s = %.200s\", which %s; %s", o->section, o->name, o->value,
+		   o->why, o->fix);
+}
+
+static void obstacles_refuse(struct setup *s, const struct samba_config *all)
+{
+	struct samba_line line = { .rest = all->log };
+
+	samba_obstacles_find(all, s->name, obstacle_refuse, s);
 	while (samba_line_next(&line, "copy"))
 		if (line.is_from_registry)
-			setup_lack(s,
-				   "[%s] has \"copy = %s\" in the old server's registry, where its "
-				   "effect depends on the client; replace it with the settings",
-				   line.section, line.value);
-	if (file[0] != '\0')
-		setup_lack(s,
-			   "\"config file = %s\" can replace the whole configuration; put the "
-			   "settings that count into smb.conf, and delete that line",
-			   file);
+			obstacle_refuse(
+			    &(struct samba_obstacle){ line.section, "copy", line.value,
+						      "has no reliable effect in the registry",
+						      "replace it with the settings" },
+			    s);
 }
 
 /* Each is a file on this node, so clients would find it only while their address is here */
-static void usershares_find(struct setup *s, const char *path)
+static void usershares_find(struct setup *s, const struct smb_conf *all)
 {
-	struct samba_config all;
 	const struct dirent *entry;
 	DIR *directory = NULL;
 
-	if (!samba_load(&all, path, SAMBA_ALL, SETUP_COMMAND_MS))
-		setup_lack(s, "cannot load %s: %s", path, all.failure);
-	else if (strcmp(smb_conf_text(&all.conf, 0, USERSHARES, "0"), "0") != 0)
-		directory = opendir(smb_conf_text(&all.conf, 0, "usershare path", ""));
+	if (strcmp(smb_conf_text(all, 0, USERSHARES, "0"), "0") != 0)
+		directory = opendir(smb_conf_text(all, 0, "usershare path", ""));
 	while (directory != NULL && (entry = readdir(directory)) != NULL) {
 		/* `net usershare add` begins the names of its temporary files with a colon */
 		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
@@ -190,14 +164,13 @@ static void usershares_find(struct setup *s, const char *path)
 	}
 	if (directory != NULL)
 		(void)closedir(directory);
-	samba_config_free(&all);
 }
 
-static void server_take(struct setup *s, const char *path, const char *log)
+static void server_take(struct setup *s, const char *path, const struct samba_config *all)
 {
 	const size_t n_given = s->n_shares;
 
-	if (!is_single_server(s, log)) {
+	if (!is_single_server(s, all->log)) {
 		setup_lack(s, "--take-over needs a standalone server with passdb backend = tdbsam; "
 			      "see \"An existing server\" in install.md");
 		return;
@@ -209,15 +182,10 @@ static void server_take(struct setup *s, const char *path, const char *log)
 			   path, s->old.n_sections - 1, SETUP_MOST);
 		return;
 	}
-	lines_check(s, log);
-	if (smb_conf_bool(&s->old, 0, "bind interfaces only", false))
-		setup_lack(s,
-			   "\"bind interfaces only\" keeps clients off some networks, but the "
-			   "cluster's smbd has to listen on addresses that move; replace it with "
-			   "\"hosts allow\" or a firewall");
+	obstacles_refuse(s, all);
 	for (size_t i = 1; i < s->old.n_sections; i++)
 		share_take(s, i, n_given);
-	usershares_find(s, path);
+	usershares_find(s, &all->conf);
 	if (s->n_shares == 0 && s->lacks.n == 0)
 		setup_lack(s, "%s has no share; add --share", path);
 	texts_add(&s->plan, "copy the users, groups, share permissions and SID of %s", s->node);
@@ -229,15 +197,17 @@ static void server_take(struct setup *s, const char *path, const char *log)
 void takeover_look(struct setup *s)
 {
 	const char *path = local_old_conf();
-	struct samba_config old;
+	struct samba_config old, all = { .log = NULL };
 
-	if (samba_load(&old, path, SAMBA_CHANGED, SETUP_COMMAND_MS)) {
+	if (samba_load(&old, path, SAMBA_CHANGED, SETUP_COMMAND_MS) &&
+	    samba_load(&all, path, SAMBA_ALL, SETUP_COMMAND_MS)) {
 		s->old = old.conf;
 		old.conf = (struct smb_conf){ .text = NULL };
-		server_take(s, path, old.log);
+		server_take(s, path, &all);
 	} else {
 		setup_lack(s, "testparm cannot read %s on %s, so there is nothing to take over: %s",
-			   path, s->node, old.failure);
+			   path, s->node, old.failure != NULL ? old.failure : all.failure);
 	}
+	samba_config_free(&all);
 	samba_config_free(&old);
 }

@@ -28,9 +28,13 @@ void takeover_prove(struct setup *s, const char *registry);
 /* The same comparison for the cluster's registry, before smbd is released. 0, or the exit code */
 int takeover_prove_live(struct setup *s);
 
-/* ---- takeover_users.c; both need cotdb ---- */
+/* ---- takeover_users.c; all need cotdb ---- */
 
 void takeover_users_look(struct setup *s);
+/* With groups, SID, and the permissions of all shares */
 int takeover_users(struct setup *s);
+/* Those of one share, or of all if it is NULL. `net conf delshare` deletes them, and a share without them grants all. So
+ * they have to be there before the share is, if smbd is running. */
+int takeover_share_permissions(struct setup *s, const char *share);
 
 #endif

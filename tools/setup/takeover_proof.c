@@ -4,16 +4,12 @@
  *
  * Samba loads both configurations, and every effective setting is compared. A few differences are what makes a cluster;
  * each of them has to be exactly the expected one. No other is judged: all are refused.
- *
- * Equal settings can still mean something else on another machine, or under another name. Those are refused, too.
  */
 #include "config.h"
 #include "takeover.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <unistd.h>
 #include "daemon/samba/share_root.h"
 #include "tools/common/name.h"
@@ -160,64 +156,7 @@ static void configs_compare(struct setup *s, const struct smb_conf *old,
 	}
 }
 
-/* ---- equal settings with another meaning ---- */
-
-/* Whether the list has a user or group of that domain, as in DOMAIN\user */
-static bool has_domain(const char *list, const char *domain, char separator)
-{
-	for (const char *at = list; (at = strcasestr(at, domain)) != NULL && *at != '\0'; at++)
-		if (at[strlen(domain)] == separator &&
-		    (at == list || strchr(" ,\"@+&", at[-1]) != NULL))
-			return true;
-	return false;
-}
-
-/* Those of talloc_sub_basic() that stand for the server: its names, its address, its environment */
-static bool has_server_variable(const char *value)
-{
-	for (const char *at = value; (at = strchr(at, '%')) != NULL; at++)
-		if (at[1] != '\0' && strchr("hLNDij$", at[1]) != NULL)
-			return true;
-	return false;
-}
-
-/* The domain of a standalone server's users is its name */
-static void names_check(struct setup *s, const struct smb_conf *old, const char *section,
-			const struct smb_setting *setting)
-{
-	static const char *const names[] = {
-		"valid users", "invalid users", "read list",	  "write list", "admin users",
-		"force user",  "force group",	"path",		  "veto files", "hosts allow",
-		"hosts deny",  "username map",	"root directory",
-	};
-	const char *name = smb_conf_text(old, 0, "netbios name", s->name);
-	const char separator = smb_conf_text(old, 0, "winbind separator", "\\")[0];
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(setting->name, names[i]) == 0 &&
-		    (has_server_variable(setting->value) ||
-		     (!name_equal(name, s->name) &&
-		      (has_domain(setting->value, name, separator) ||
-		       has_domain(setting->value, s->name, separator)))))
-			setup_lack(s,
-				   "\"%s = %.200s\" of [%s] depends on the server's name or "
-				   "address, which will change; write it without them",
-				   setting->name, setting->value, section);
-}
-
-/* These keep their data by file id, which the module fileid changes; the first two also keep it on one machine */
-static void modules_check(struct setup *s, const char *section, const char *list)
-{
-	static const char *const modules[] = { "acl_tdb", "xattr_tdb", "streams_depot" };
-
-	for (size_t i = 0; i < sizeof(modules) / sizeof(modules[0]); i++)
-		if (smb_list_has(list, modules[i]))
-			setup_lack(
-			    s,
-			    "\"vfs objects\" of [%s] has %s, whose data the cluster would not "
-			    "find; move them to extended attributes first",
-			    section, modules[i]);
-}
+/* ---- the files that settings name ---- */
 
 /* A node without the file maps nobody, so a user who is mapped to a lesser one would keep all rights */
 static void map_check(struct setup *s, const struct smb_conf *old, const char *name)
@@ -233,28 +172,13 @@ static void map_check(struct setup *s, const struct smb_conf *old, const char *n
 			   name, s->node, shared);
 }
 
-static void section_check(struct setup *s, const struct smb_conf *old, size_t index)
+static void files_check(struct setup *s, const struct smb_conf *old)
 {
-	const struct smb_section *section = &old->sections[index];
-
-	for (size_t i = 0; i < section->n; i++) {
-		names_check(s, old, section->name, &section->settings[i]);
-		if (strcmp(section->settings[i].name, "vfs objects") == 0)
-			modules_check(s, section->name, section->settings[i].value);
-	}
-}
-
-static void meanings_check(struct setup *s, const struct smb_conf *old)
-{
-	section_check(s, old, 0);
 	map_check(s, old, "username map");
 	map_check(s, old, "username map script");
 	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {
-		if (share->old == 0)
-			continue;
-		section_check(s, old, share->old);
 		/* setup would create it, for all users to write */
-		if (access(share->path, F_OK) != 0 && errno == ENOENT)
+		if (share->old != 0 && access(share->path, F_OK) != 0 && errno == ENOENT)
 			setup_lack(
 			    s,
 			    "the path of [%s], %s, does not exist; create it, or delete the share",
@@ -299,7 +223,7 @@ void takeover_prove(struct setup *s, const char *registry)
 	if (s->old.n_sections == 0)
 		return;
 	if (old_load(s, &old)) {
-		meanings_check(s, &old.conf);
+		files_check(s, &old.conf);
 		left_out_plan(s, &old.conf);
 		if (samba_load_imported(&cluster, registry, LOAD_MS))
 			configs_compare(s, &old.conf, &cluster.conf, false);

@@ -8,30 +8,47 @@
 #include <stdlib.h>
 #include <tdb.h>
 #include "lib/cotdb.h"
+#include "tools/common/name.h"
 
-#define PASSDB	      "passdb.tdb"
-#define PASSDB_FOLDER "private dir"
+#define PASSDB		"passdb.tdb"
+#define PASSDB_FOLDER	"private dir"
+#define SHARE_INFO	"share_info.tdb"
+#define STATE_DIRECTORY "state directory"
+#define SHARE_KEY	"SECDESC/" /* then the share's name, and a NUL (lib/sharesec.c) */
 
 /* The users come last: a cluster that has them has all the rest */
 static const struct {
 	const char *name, *folder; /* the setting that says where it is */
 } databases[] = {
-	{ "group_mapping.tdb", "state directory" },
-	{ "account_policy.tdb", "state directory" },
-	{ "share_info.tdb", "state directory" },
+	{ "group_mapping.tdb", STATE_DIRECTORY },
+	{ "account_policy.tdb", STATE_DIRECTORY },
 	{ PASSDB, PASSDB_FOLDER },
 };
 
 struct copy {
 	struct cotdb_transaction *transaction;
+	const char *share; /* only its permissions are copied; NULL: all records */
 	int error;
 };
+
+/* The share whose permissions have that key, or NULL */
+static const char *share_of(TDB_DATA key)
+{
+	const size_t len = strlen(SHARE_KEY);
+
+	return key.dsize > len && memcmp(key.dptr, SHARE_KEY, len) == 0 &&
+		       key.dptr[key.dsize - 1] == '\0'
+		   ? (const char *)key.dptr + len
+		   : NULL;
+}
 
 static int record_copy(struct tdb_context *from, TDB_DATA key, TDB_DATA data, void *arg)
 {
 	struct copy *c = arg;
 
 	(void)from;
+	if (c->share != NULL && (share_of(key) == NULL || !name_equal(share_of(key), c->share)))
+		return 0;
 	c->error = cotdb_transaction_store(
 	    c->transaction, (struct cotdb_key){ key.dptr, key.dsize }, data.dptr, data.dsize);
 	return c->error;
@@ -115,6 +132,56 @@ static char *database_path(const struct setup *s, const char *name, const char *
 	return path;
 }
 
+struct permissions {
+	struct setup *s;
+	struct tdb_context *old;
+};
+
+static int permissions_compare(void *arg, const struct cotdb_record *r)
+{
+	const struct permissions *p = arg;
+	TDB_DATA key = { (unsigned char *)(uintptr_t)r->key.p, r->key.len_bytes }, old;
+
+	if (r->len_bytes == 0 || share_of(key) == NULL)
+		return 0;
+	old = tdb_fetch(p->old, key);
+	if (old.dptr != NULL &&
+	    (old.dsize != r->len_bytes || memcmp(old.dptr, r->data, old.dsize) != 0))
+		setup_lack(
+		    p->s,
+		    "the cluster has other permissions for [%s] than the old server, from an "
+		    "earlier setup; give them up with sharesec --delete, or continue without "
+		    "--take-over",
+		    share_of(key));
+	free(old.dptr);
+	return 0;
+}
+
+/* Either may be the newer ones. A share without permissions grants all, so the cluster's can only restrict it. */
+static void permissions_check(struct setup *s)
+{
+	char *path = database_path(s, SHARE_INFO, STATE_DIRECTORY);
+	struct permissions p = { s, path != NULL ? tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0)
+						 : NULL };
+	int error = path == NULL ? -EINVAL : p.old == NULL && errno != ENOENT ? -errno : 0;
+	struct cotdb_db *db;
+	struct cotdb *h;
+
+	if (p.old != NULL) {
+		if ((error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS)) == 0) {
+			if ((error = cotdb_attach(h, SHARE_INFO, COTDB_DB_PERSISTENT, &db)) == 0)
+				error = cotdb_each(db, permissions_compare, &p);
+			cotdb_close(h);
+		}
+		(void)tdb_close(p.old);
+	}
+	if (error != 0)
+		setup_lack(s,
+			   "cannot compare the old server's " SHARE_INFO " with the cluster's: %s",
+			   strerror(-error));
+	free(path);
+}
+
 /* A user of an earlier cluster could have a newer password, or the same RID as one of the server's */
 void takeover_users_look(struct setup *s)
 {
@@ -133,13 +200,14 @@ void takeover_users_look(struct setup *s)
 		setup_lack(s, "cannot compare the old server's " PASSDB " with the cluster's: %s",
 			   strerror(-error));
 	free(path);
+	permissions_check(s);
 }
 
 /* 0 or -errno */
-static int database_copy(struct cotdb *h, const char *name, const char *path)
+static int database_copy(struct cotdb *h, const char *name, const char *path, const char *share)
 {
 	struct tdb_context *from = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0);
-	struct copy c = { .transaction = NULL };
+	struct copy c = { .share = share };
 	struct cotdb_db *db;
 	int error;
 
@@ -156,16 +224,27 @@ static int database_copy(struct cotdb *h, const char *name, const char *path)
 	return error;
 }
 
-static int database_take(struct setup *s, struct cotdb *h, const char *name, const char *setting)
+static int database_take(struct setup *s, const char *name, const char *setting, const char *share)
 {
-	char *path = database_path(s, name, setting);
-	int error = path != NULL ? database_copy(h, name, path) : -EINVAL, code = 0;
+	struct cotdb *h;
+	int code = 0, error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS);
+	char *path;
 
+	if (error != 0)
+		return tool_fail_errno(s->t, error, s->t->client_socket);
+	path = database_path(s, name, setting);
+	error = path != NULL ? database_copy(h, name, path, share) : -EINVAL;
 	if (error != 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s: %s",
 				 path != NULL ? path : name, strerror(-error));
 	free(path);
+	cotdb_close(h);
 	return code;
+}
+
+int takeover_share_permissions(struct setup *s, const char *share)
+{
+	return database_take(s, SHARE_INFO, STATE_DIRECTORY, share);
 }
 
 /* Users and groups are stored by their RIDs, so they keep their SIDs only if the server does */
@@ -185,19 +264,15 @@ static int sid_take(struct setup *s)
 
 int takeover_users(struct setup *s)
 {
-	struct cotdb *h;
-	int code, error;
+	int code;
 
-	if (!s->is_takeover || s->has_old_users)
+	if (!s->is_takeover)
 		return 0;
-	if ((code = sid_take(s)) != 0)
+	if ((code = takeover_share_permissions(s, NULL)) != 0 || s->has_old_users)
 		return code;
-	error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS);
-	if (error != 0)
-		return tool_fail_errno(s->t, error, s->t->client_socket);
+	code = sid_take(s);
 	for (size_t i = 0; code == 0 && i < sizeof(databases) / sizeof(databases[0]); i++)
-		code = database_take(s, h, databases[i].name, databases[i].folder);
-	cotdb_close(h);
+		code = database_take(s, databases[i].name, databases[i].folder, NULL);
 	if (code == 0)
 		report_step(s, "the users are copied");
 	return code;

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* obstacles.c: see obstacles.h. No comparison finds these, because testparm shows them on both sides or on neither. */
+#include "config.h"
+#include "obstacles.h"
+
+#include <string.h>
+#include "daemon/samba/share.h"
+#include "tools/common/name.h"
+
+struct search {
+	const struct smb_conf *conf;
+	const char *cluster_name;
+	void (*found)(const struct samba_obstacle *obstacle, void *arg);
+	void *arg;
+};
+
+/* Whether the list has a user or group of that domain, as in DOMAIN\user */
+static bool has_domain(const char *list, const char *domain, char separator)
+{
+	for (const char *at = list; (at = strcasestr(at, domain)) != NULL && *at != '\0'; at++)
+		if (at[strlen(domain)] == separator &&
+		    (at == list || strchr(" ,\"@+&", at[-1]) != NULL))
+			return true;
+	return false;
+}
+
+/* Those of talloc_sub_basic() that stand for the server: its names, its address, its environment */
+static bool has_server_variable(const char *value)
+{
+	for (const char *at = value; (at = strchr(at, '%')) != NULL; at++)
+		if (at[1] != '\0' && strchr("hLNDij$", at[1]) != NULL)
+			return true;
+	return false;
+}
+
+static bool decides_access(const char *name)
+{
+	static const char *const names[] = {
+		"valid users", "invalid users", "read list",	  "write list", "admin users",
+		"force user",  "force group",	"path",		  "veto files", "hosts allow",
+		"hosts deny",  "username map",	"root directory",
+	};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+/* The domain of a standalone server's users is its name */
+static bool names_server(const struct search *s, const char *value)
+{
+	const char *name = smb_conf_text(s->conf, 0, "netbios name", s->cluster_name);
+	const char separator = smb_conf_text(s->conf, 0, "winbind separator", "\\")[0];
+
+	return has_server_variable(value) || (!name_equal(name, s->cluster_name) &&
+					      (has_domain(value, name, separator) ||
+					       has_domain(value, s->cluster_name, separator)));
+}
+
+static void setting_check(const struct search *s, const char *section, const char *name,
+			  const char *value)
+{
+	struct samba_obstacle o = { section, name, value, NULL, NULL };
+
+	if (strcmp(name, "config file") == 0 && value[0] != '\0') {
+		o.why = "can replace the whole configuration";
+		o.fix = "put the settings that count into smb.conf, and delete that line";
+	} else if (strcmp(name, "bind interfaces only") == 0 &&
+		   smb_conf_bool(s->conf, 0, name, false)) {
+		o.why = "does not work with addresses that move";
+		o.fix = "keep clients off other networks with \"hosts allow\" or a firewall";
+	} else if (strcmp(name, "vfs objects") == 0 &&
+		   (smb_list_has(value, "acl_tdb") || smb_list_has(value, "xattr_tdb") ||
+		    smb_list_has(value, "streams_depot"))) {
+		o.why = "stores ACLs, attributes or streams by file ids that change in a cluster";
+		o.fix = "move them to extended attributes first";
+	} else if (decides_access(name) && names_server(s, value)) {
+		o.why = "depends on the server's name or address";
+		o.fix = "write it without them";
+	} else if (name_equal(section, "IPC$") && strcmp(name, "available") != 0 &&
+		   strcmp(name, "path") != 0) {
+		/* smbd makes this share itself (lp_add_ipc()), so find_service() does not load it */
+		o.why = "has no reliable effect in the registry";
+		o.fix = "move it to [global], or delete it";
+	}
+	if (o.why != NULL)
+		s->found(&o, s->arg);
+}
+
+void samba_obstacles_find(const struct samba_config *server, const char *cluster_name,
+			  void (*found)(const struct samba_obstacle *obstacle, void *arg),
+			  void *arg)
+{
+	const struct search s = { &server->conf, cluster_name, found, arg };
+	struct samba_line line = { .rest = server->log, .section = "global" };
+
+	while (samba_line_next_variable_include(&line))
+		found(
+		    &(struct samba_obstacle){
+			line.section, "include", line.value, "can differ for each client and node",
+			"replace it with fixed settings, such as \"read list\"" },
+		    arg);
+	for (size_t i = 0; i < s.conf->n_sections; i++) {
+		const struct smb_section *section = &s.conf->sections[i];
+
+		if (i > 0 && samba_section_obstacle(s.conf, i) != NULL &&
+		    !name_equal(section->name, "IPC$"))
+			continue;
+		for (size_t k = 0; k < section->n; k++)
+			setting_check(&s, section->name, section->settings[k].name,
+				      section->settings[k].value);
+	}
+}
+
+const char *samba_section_obstacle(const struct smb_conf *conf, size_t section)
+{
+	const char *name = conf->sections[section].name;
+
+	if (smb_conf_bool(conf, section, "printable", false) || name_equal(name, "print$"))
+		return "it is for printing";
+	if (name_equal(name, "IPC$"))
+		return "smbd makes it itself";
+	if (!share_has_files(conf, section))
+		return "it is not available";
+	return name_equal(name, "homes") ? "home directories are on one machine" : NULL;
+}
