@@ -21,5 +21,5 @@ libmigrate_a_SOURCES = \
 
 pkglibexec_PROGRAMS += cotdb-migrate
 cotdb_migrate_SOURCES = tools/migrate/main.c
-cotdb_migrate_LDADD = libmigrate.a liblayout.a libtools.a libcotdb-cib.a libcommon.a libcotdb-base.a \
-	$(JSON_LIBS) $(libcotdb_cib_libs)
+cotdb_migrate_LDADD = libmigrate.a liblayout.a libsamba-effect.a libtools.a libcotdb-cib.a libcommon.a \
+	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(libcotdb_cib_libs)

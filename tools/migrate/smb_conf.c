@@ -8,8 +8,8 @@
  *
  * The agent knows the section only in small letters, Samba in any case, and Samba adds up sections of one name. So the
  * same settings go into a section [Global] in front of each [global]. There they outlast any start and stop of the
- * agent, and whatever overrides the agent's lines overrides them, too: Samba's configuration stays what it is. While
- * the agent's lines are there, testparm has to confirm that before the file is changed.
+ * agent, and whatever overrides the agent's lines overrides them, too: Samba's configuration stays what it is. Every
+ * effective setting is compared before the file is changed.
  *
  * "ctdbd socket" is left out: ctdbd listens where Samba was built to look, whatever the agent is told.
  */
@@ -29,6 +29,8 @@
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
+#include "tools/samba/compare.h"
+#include "tools/samba/load.h"
 
 #define MOST_BYTES (16U << 20)
 #define HEADING                                                                                    \
@@ -38,6 +40,9 @@
 #define BEGIN  "# CTDB-RA: Begin"
 #define END    "# CTDB-RA: End"
 #define IDMAP  "idmap config * : backend"
+
+#define WOULD_CHANGE "%s: Samba's settings would change when ocf:heartbeat:CTDB stops: "
+#define ADVICE	     ". Give the file a single [global] with the settings that you want, and try again"
 
 extern char **environ;
 
@@ -240,60 +245,110 @@ static char *without_agent(const char *text)
 	return rest;
 }
 
-static struct run testparm(const struct file *f, const char *text)
+static bool globals_have_modules(const char *text)
 {
-	const char *const argv[] = { "testparm", "--suppress-prompt", "--skip-logic-checks",
-				     "/dev/stdin", NULL };
+	bool is_global = false;
 
-	return run_program(argv, slice_of(text, strlen(text)), f->t->timeout_ms);
-}
-
-/* The first line from here on that has to stay. testparm prints "idmap backend" under its new name, too. */
-static const char *line_that_counts(const char *line)
-{
-	while (begins(line, "ctdbd socket =") || begins(line, "idmap backend ="))
-		line = next_line(line);
-	return line;
-}
-
-static int outputs_compare(const struct file *f, const char *before, const char *after)
-{
-	for (;; before = next_line(before), after = next_line(after)) {
-		before = line_that_counts(before);
-		after = line_that_counts(after);
-		if (*before == '\0' && *after == '\0')
-			return 0;
-		if (!is_same_until(before, after, '\0'))
-			break;
+	for (const char *line = text; *line != '\0'; line = next_line(line)) {
+		if (begins(line, "["))
+			is_global = begins(line, "[global]");
+		if (is_global && begins(line, "vfs objects"))
+			return true;
 	}
-	before += strspn(before, BLANKS);
-	after += strspn(after, BLANKS);
-	return tool_fail(
-	    f->t, TOOL_EXIT_FAILED,
-	    "%s: Samba's settings would change when ocf:heartbeat:CTDB stops: testparm "
-	    "prints '%.*s' now, and '%.*s' then. Give the file a single [global] with the "
-	    "settings that you want, and try again",
-	    f->path, (int)strcspn(before, "\n"), before, (int)strcspn(after, "\n"), after);
+	return false;
 }
 
-/* Whether Samba will make the same of that text, after the agent's stop, as it makes of the file now. 0, or the exit
- * code */
+/* As the agent's start would make the file (init_smb_conf()); the caller's to free() */
+static char *with_agent(const struct file *f)
+{
+	const bool has_modules = globals_have_modules(f->text);
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL)
+		abort();
+	for (const char *line = f->text; *line != '\0'; line = next_line(line)) {
+		fprintf(out, "%.*s\n", (int)strcspn(line, "\n"), line);
+		for (size_t i = 0; i < f->n_lines && begins(line, "[global]"); i++)
+			if (!has_modules || !begins(f->lines[i], "vfs objects"))
+				fprintf(out, "%s\n", f->lines[i]);
+	}
+	if (fclose(out) != 0)
+		abort();
+	return text;
+}
+
+struct comparison {
+	const struct file *f;
+	int code;
+};
+
+/* "idmap backend" is compared under its new name */
+static void difference_refuse(const struct samba_difference *d, void *arg)
+{
+	struct comparison *c = arg;
+	char *before, *after;
+
+	if (c->code != 0 || (d->name != NULL && (strcmp(d->name, "ctdbd socket") == 0 ||
+						 strcmp(d->name, "idmap backend") == 0)))
+		return;
+	before = samba_value_text(d->before);
+	after = samba_value_text(d->after);
+	if (d->name == NULL)
+		c->code =
+		    tool_fail(c->f->t, TOOL_EXIT_FAILED,
+			      WOULD_CHANGE "the share [%s] would %s" ADVICE, c->f->path, d->section,
+			      d->section_after == SAMBA_NO_SECTION ? "be lost" : "appear");
+	else
+		c->code = tool_fail(c->f->t, TOOL_EXIT_FAILED,
+				    WOULD_CHANGE "\"%s\" of [%s] is %s now, and %s then" ADVICE,
+				    c->f->path, d->name, d->section, before, after);
+	free(before);
+	free(after);
+}
+
+/* testparm cannot show their effect, so the same ones have to be read in the same order */
+static void includes_compare(struct comparison *c, const char *log_before, const char *log_after)
+{
+	struct samba_line before = { .rest = log_before, .section = "global" };
+	struct samba_line after = { .rest = log_after };
+
+	while (samba_line_next_variable_include(&before))
+		if (!samba_line_next_variable_include(&after) ||
+		    strcmp(before.value, after.value) != 0)
+			difference_refuse(&(struct samba_difference){ .section = before.section,
+								      .name = "include",
+								      .before = before.value },
+					  c);
+}
+
+/* Whether Samba will make the same of that text, after the agent's stop, as it makes of the file with the agent's
+ * lines. 0, or the exit code */
 static int text_compare(const struct file *f, const char *text)
 {
+	const bool is_started = strstr(f->text, BEGIN) != NULL;
+	char *started = is_started ? text_copy(f->text) : with_agent(f);
 	char *stopped = without_agent(text);
-	struct run before = testparm(f, f->text), after = testparm(f, stopped);
-	const char *failure = before.failure[0] != '\0' ? before.failure : after.failure;
-	int code = failure[0] == '\0'
-		       ? outputs_compare(f, before.output, after.output)
-		       : tool_fail(f->t, TOOL_EXIT_FAILED,
-				   "%s: cannot tell whether Samba's settings would stay the same, "
-				   "because testparm failed (%s); run it to see why",
-				   f->path, failure);
+	struct samba_config before, after = { .log = NULL };
+	struct comparison c = { .f = f };
 
-	free(before.output);
-	free(after.output);
+	if (samba_load_text(&before, started, is_started, f->t->timeout_ms) &&
+	    samba_load_text(&after, stopped, is_started, f->t->timeout_ms)) {
+		samba_compare(&before.conf, &after.conf, false, difference_refuse, &c);
+		includes_compare(&c, before.log, after.log);
+	} else {
+		c.code =
+		    tool_fail(f->t, TOOL_EXIT_FAILED,
+			      "%s: cannot tell whether Samba's settings would stay the same, "
+			      "because testparm failed (%s); run it to see why",
+			      f->path, before.failure != NULL ? before.failure : after.failure);
+	}
+	samba_config_free(&before);
+	samba_config_free(&after);
 	free(stopped);
-	return code;
+	free(started);
+	return c.code;
 }
 
 /* ---- replacing ---- */
@@ -327,7 +382,7 @@ static int file_replace(const struct file *f, const char *text)
 /* 0, or the exit code */
 static int text_keep(const struct file *f, const char *text, bool *is_changed)
 {
-	int rc, code = strstr(f->text, BEGIN) != NULL ? text_compare(f, text) : 0;
+	int rc, code = text_compare(f, text);
 
 	if (code != 0 || strcmp(text, f->text) == 0)
 		return code;
