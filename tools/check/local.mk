@@ -38,12 +38,13 @@ libcheck_a_SOURCES = \
 	tools/check/space.c \
 	tools/check/survey.c \
 	tools/check/systemd.c \
+	tools/check/takeover.c \
 	tools/check/votes.c tools/check/votes.h
 
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
-cotdb_check_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a \
+cotdb_check_LDADD = libcheck.a libsamba-effect.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a \
 	libcotdb-cib.a libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
 

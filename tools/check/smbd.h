@@ -19,7 +19,7 @@ void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
 struct testparm_run {
 	const char *path, *dump, *log;
 };
-/* The same for the background, which uses no database and runs no testparm: only that file counts. smbd is asked how
+/* The same for the background, which uses no database and runs no testparm for it: only that file counts. smbd is asked how
  * it was built only if it is another program than at the last call; the JSON object `build` keeps the answers. */
 void check_smbd_after(const struct cib *cib, const struct testparm_run *run,
 		      struct json_object *build, uint32_t nodeid, struct cib_findings *f);
@@ -37,6 +37,11 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 			const struct smb_conf *conf, const char *mounts_path,
 			struct cib_findings *f);
+
+/* takeover.c: what the registry grants, and the single server before it did not; log: testparm's, for conf. In the
+ * background only write lists and "copy" are checked, and the old smb.conf is loaded only for a suspect share. */
+void check_takeover(const struct smb_conf *conf, const char *log, bool is_background,
+		    uint32_t nodeid, struct cib_findings *f);
 
 /* databases.c: the databases that smb.conf keeps out of the cluster */
 void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);

@@ -20,6 +20,8 @@ ELSEWHERE = {
     "samba/long-addresses": ("check/smbd-address",),
     "samba/test_idmap.py": ("health/idmap-missing",),
     "samba/test_setup.py": ("check/no-resource",),
+    "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
+                               "check/restriction-lost"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test-migrate": ("cotdb migrate",)}
 

@@ -12,7 +12,7 @@ NAMES = "data", "Public", "pay roll", "backup$", "Ärzte", "projects.old", "medi
 # The other names of a setting; "!" inverts it
 SYNONYMS = {"read only": ["!writeable", "!writable", "!write ok"], "guest ok": ["public"], "guest only": ["only guest"],
             "path": ["directory"], "hosts allow": ["allow hosts"], "hosts deny": ["deny hosts"],
-            "force group": ["group"], "browseable": ["browsable"], "create mask": ["create mode"],
+            "force group": ["group"], "create mask": ["create mode"],
             "vfs objects": ["vfs object"], "server smb encrypt": ["smb encrypt"]}
 
 
@@ -68,7 +68,7 @@ class Generator:
             (0.1, "vfs objects", one_of("catia", "readonly", "streams_xattr readonly", "")),
             (0.1, "readonly:period", one_of('"2000-01-01","2099-01-01"', '"2000-01-01","2001-01-01"')),
             (0.06, "server smb encrypt", one_of("required", "off")),
-            (0.15, "browseable", mostly(False)), (0.1, "create mask", one_of("0600", "664")),
+            (0.15, "browsable", mostly(False)), (0.1, "create mask", one_of("0600", "664")),
             (0.2, "comment", one_of("Files of %U", "# not a comment", "a = b", "-x"))]
         lines = [self.line(name, value()) for probability, name, value in table if self.chance(probability * share)]
         lines += [line for line in ("; read only = no\n", "# guest ok = yes\n", "no such setting = yes\n")

@@ -1,11 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb setup --take-over`: a single server becomes a cluster, which grants nothing that the server refused."""
+import json
+import re
 import shlex
+import sys
 
 import pytest
 
+from harness import SOURCE
 from setting_up import answer, begin, expect_no_finding, expect_serves, prepare_by_hand, refuses, smbclient, smbd, \
     user_add
+
+sys.path.append(SOURCE + "/tests/system/release")
+import release      # noqa: E402
 
 TAKE_OVER = "cotdb setup --name FILES --address 10.77.0.201-202 --take-over"
 SHARE = "[data]\npath = /clusterfs/share\n"
@@ -42,7 +49,9 @@ def stops_before_smbd(c, text):
 
 def users_add(c):
     user_add(c)
-    c.sh(1, "chmod 777 /clusterfs/share*; useradd -M intern && printf 'secret\\nsecret\\n' | smbpasswd -s -a intern")
+    for k in 1, 2:
+        c.sh(k, "useradd -M -u 2345 intern")
+    c.sh(1, "chmod 777 /clusterfs/share*; printf 'secret\\nsecret\\n' | smbpasswd -s -a intern")
 
 
 def is_denied(c, share, commands, credentials=smbd.CREDENTIALS):
@@ -62,7 +71,7 @@ def expect_restricted(c):
 def test_takeover(cluster):
     c = begin(cluster, 2)
     write(c, RESTRICTED + """[denied]\npath = /clusterfs/share3\n[-dash]\npath = /clusterfs/share3\n[homes]
-        [global]\nworkgroup = OLD\nvfs objects = catia\ninterfaces = lo\nserver string = -x
+        [global]\nworkgroup = OLD\nvfs objects = catia\ninterfaces = lo\nserver string = -x\nsmb encrypt = if_required
         log level = 1 auth_audit:3\npassdb backend = tdbsam:/var/lib/samba/users.tdb
         idmap config * : backend = tdb2\nidmap config * : range = 3000-7999\nusershare max shares = 5
         [old]\npath = /clusterfs/share\nwriteable = yes\n""")
@@ -77,7 +86,7 @@ def test_takeover(cluster):
     for name in "[homes]", "[holiday]", "interfaces = lo", "passdb backend", "netbios name", "vfs objects":
         assert name in plan
     answer(c, 1, TAKE_OVER + " --yes --timeout 1ms", 4)
-    print(c.sh(1, TAKE_OVER + " --yes", 280))
+    assert "health: ok" in c.sh(1, TAKE_OVER + " --yes", 280)
     expect_restricted(c)
     expect_serves(c, *smbd.ADDRESSES, share="old")
     assert c.sh(2, user_sid) == sid
@@ -85,7 +94,8 @@ def test_takeover(cluster):
     for address in smbd.ADDRESSES:
         assert "BAD_NETWORK_NAME" in smbclient(c, address, "ls", "holiday").stdout
     settings = c.sh(2, "net conf list")
-    for line in "workgroup = OLD", "catia fileid", "log level = 1 auth_audit:3", "backend = tdb2", "3000-7999":
+    for line in ("workgroup = OLD", "catia fileid", "log level = 1 auth_audit:3", "backend = tdb2", "3000-7999",
+                 "encrypt = if_required"):
         assert line in settings
     assert "interfaces" not in settings
     expect_no_finding(c, 1, 2)
@@ -96,12 +106,14 @@ def test_takeover(cluster):
         net conf setparm global 'guest ok' yes; net conf addshare more /clusterfs/share3""")
     undo(c)
     prepare_by_hand(c, TAKE_OVER)
+    stops_before_smbd(c, "permissions for [denied]")
+    c.sh(1, "sharesec denied --delete")
     for text in '"valid users" of [payroll]', '"guest ok" of [global]', "[more]":
         stops_before_smbd(c, text)
     c.sh(1, "net conf delshare payroll && net conf delshare more && net conf delparm global 'guest ok'")
     answer(c, 1, TAKE_OVER + " --yes")
     expect_restricted(c)
-    assert smbclient(c, smbd.ADDRESSES[1], "ls", "denied").returncode == 0
+    assert is_denied(c, "denied", "ls")
 
     c.sh(1, f"printf 'newer\\nnewer\\n' | smbpasswd -s {smbd.USER} && net conf delshare old")
     databases = "net conf list; net getlocalsid; pdbedit -Lw"
@@ -128,8 +140,8 @@ def test_refusals(cluster):
         ("registry shares = yes\n", r"\[twin\] has .copy = data"),
         ("default service = data\n[off]\npath = /srv\navailable = no\n" + SHARE, r"\[off\].*default service"),
         ("username map = /etc/samba/users\n" + SHARE, "username map"),
-        ("netbios name = OLD\n" + SHARE + "invalid users = old\\bob\n", r"invalid users.*\[data\]"),
-        (SHARE + "valid users = @staff-%h\n", r"valid users.*\[data\]"),
+        ("netbios name = OLD\n" + SHARE + "invalid users = old\\bob\n", r"\[data\] has .invalid users"),
+        (SHARE + "valid users = @staff-%h\n", r"\[data\] has .valid users"),
         (SHARE + "vfs objects = acl_tdb\n", "acl_tdb"),
         (SHARE + 'invalid users = "a,b"\n', r"invalid users. of \[data\].*would be"),
         ("[a\\b]\npath = /clusterfs/share\n", r"\[a\\b\]|trial"),
@@ -146,3 +158,53 @@ def test_refusals(cluster):
     c.sh(1, "sed -i '601,$d' /etc/samba/smb.conf")
     assert any(line.startswith("registry: [s300]") for line in answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
     assert not c.sh(1, "ls /tmp | grep -x 'cotdb-......' || :")
+
+
+def findings(c, k):
+    """The text and fix of those about a take-over, by rule and section"""
+    rules = "share-widened", "write-list-unused", "registry-copy", "restriction-lost"
+    return {(one["rule"], re.search(r"\[(.*?)\]", one["text"])[1]): (one["text"], one["cure"])
+            for one in json.loads(c.run(k, "cotdb check --json").stdout)["findings"] if one["rule"] in rules}
+
+
+def fix(c, k, rule, section, which=0):
+    c.sh(k, re.findall(r"net conf [^;,]*", findings(c, k)[rule, section][1])[which])
+
+
+@pytest.mark.long
+@pytest.mark.seconds(1500)
+def test_check_finds_what_0_4_has_widened(cluster):
+    old = release.old_release("0.4")
+    c = begin(cluster, 2)
+    write(c, RESTRICTED + f"""[on purpose]\npath = /clusterfs/share\nwrite list = {smbd.USER}
+        [always]\npath = /clusterfs/share\nwrite list = {smbd.USER}\nread only = no
+        [each]\npath = /clusterfs/share\ninclude = /etc/samba/rights.%U\n[global]\nsmb encrypt = if_required\n""")
+    users_add(c)
+    for k in 1, 2:
+        c.sandbox("install", f"node{k}", old)
+    prepare_by_hand(c, TAKE_OVER)
+    answer(c, 1, TAKE_OVER + " --yes")
+    assert not is_denied(c, "public", "put /etc/hostname a", "%") and not is_denied(c, "payroll", "ls", INTERN)
+    for k in 1, 2:
+        c.sh(k, f"crm node standby {c.name(k)} && crm_resource --wait", 200)
+        c.sandbox("install", f"node{k}", release.new_release())
+        c.sh(k, f"crm node online {c.name(k)} && crm_resource --wait", 200)
+
+    assert set(findings(c, 1)) == {("share-widened", "public"), ("share-widened", "on purpose"),
+                                   ("registry-copy", "payroll"), ("restriction-lost", "each"),
+                                   ("restriction-lost", "global")}
+    assert set(findings(c, 2)) == {("write-list-unused", "public"), ("write-list-unused", "on purpose"),
+                                   ("write-list-unused", "always"), ("registry-copy", "payroll")}
+    assert "rights.%U" in findings(c, 1)["restriction-lost", "each"][0]
+    c.wait("the other node's health has them", lambda: all(
+        rule in c.run(2, "cotdb health --json").stdout for rule in ("share-widened", "registry-copy")), 150, 2)
+
+    fix(c, 1, "share-widened", "public")
+    fix(c, 1, "share-widened", "on purpose", 1)
+    fix(c, 2, "registry-copy", "payroll")
+    fix(c, 1, "restriction-lost", "each")
+    fix(c, 1, "restriction-lost", "global")
+    c.sh(2, findings(c, 2)["write-list-unused", "always"][1].split("otherwise ")[1].replace("SHARE", "always"))
+    assert not findings(c, 1) and not findings(c, 2)
+    assert "server smb encrypt = if_required" in c.sh(2, "net conf showshare global")
+    expect_restricted(c)

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * takeover.c: the shares that grant more since `cotdb setup --take-over` of release 0.4.0 (smbd.h).
+ *
+ * That release made each share with a write list writable, stored "copy" in the registry, and left out what plain
+ * testparm does not print or a cluster cannot reproduce. Only these are looked for: other differences from the old
+ * server are the admin's work. Most need the old smb.conf, which only the node that was the server has.
+ */
+#include "config.h"
+#include "smbd.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "daemon/samba/share.h"
+#include "tools/common/name.h"
+#include "tools/common/text_list.h"
+#include "tools/samba/obstacles.h"
+
+#define REVIEWED "cotdb:reviewed"
+#define LOAD_MS	 5000U
+
+struct review {
+	const struct smb_conf *now;
+	struct samba_config
+	    old; /* without sections: it is not that of the server, or is not loaded */
+	uint32_t nodeid;
+	struct cib_findings *f;
+};
+
+/* A share's own setting counts, not that of [global] */
+static bool is_reviewed(const struct smb_conf *now, size_t section)
+{
+	return smb_section_text(&now->sections[section], REVIEWED) != NULL &&
+	       smb_conf_bool(now, section, REVIEWED, false);
+}
+
+/* ---- "copy" ---- */
+
+static bool has_file_share(const char *log, const char *name)
+{
+	struct samba_line line = { .rest = log };
+
+	while (samba_line_next(&line, NULL) && !line.is_from_registry)
+		if (name_equal(line.section, name))
+			return true;
+	return false;
+}
+
+/* smbd loads a share of the registry alone, so it finds only those of smb.conf to copy (find_service()) */
+static void copies_check(const struct review *r, const char *log)
+{
+	struct samba_line line = { .rest = log };
+
+	while (samba_line_next(&line, "copy")) {
+		if (!line.is_from_registry || has_file_share(log, line.value))
+			continue;
+		cib_findings_add(r->f, CIB_RULE_REGISTRY_COPY, r->nodeid, "[%.80s] copies [%.80s]",
+				 line.section, line.value);
+		cib_findings_cure(r->f,
+				  "give the share all its settings, unless --take-over has done "
+				  "that; then net conf delparm -- %s copy",
+				  cib_word(line.section).text);
+	}
+}
+
+/* ---- write lists ---- */
+
+static bool has_write_list(const struct smb_conf *conf, size_t section)
+{
+	return smb_conf_text(conf, section, "write list", "")[0] != '\0';
+}
+
+static bool is_suspect(const struct smb_conf *now, size_t section)
+{
+	return share_has_files(now, section) && has_write_list(now, section) &&
+	       !smb_conf_bool(now, section, "read only", true) && !is_reviewed(now, section);
+}
+
+static void write_list_check(const struct review *r, size_t section)
+{
+	const char *name = r->now->sections[section].name;
+	const struct smb_conf *old = &r->old.conf;
+	const size_t before = samba_section_find(old, name);
+
+	if (old->n_sections == 0 && smb_conf_text(r->now, section, "read list", "")[0] == '\0')
+		cib_findings_add(r->f, CIB_RULE_WRITE_LIST_UNUSED, r->nodeid, "[%.80s]", name);
+	if (before == 0 || !smb_conf_bool(old, before, "read only", true))
+		return;
+	cib_findings_add(r->f, CIB_RULE_SHARE_WIDENED, r->nodeid, "[%.80s]", name);
+	cib_findings_cure(r->f,
+			  "net conf setparm -- %s 'read only' yes; or, if all may write, net conf "
+			  "setparm -- %s " REVIEWED " yes",
+			  cib_word(name).text, cib_word(name).text);
+}
+
+/* ---- what was left out ---- */
+
+/* A section that the cluster does not have is reviewed in [global] */
+static void loss_add(const struct review *r, const char *section, const char *name,
+		     const char *value, const char *fix)
+{
+	const size_t now = samba_section_find(r->now, section);
+
+	if (is_reviewed(r->now, now))
+		return;
+	cib_findings_add(r->f, CIB_RULE_RESTRICTION_LOST, r->nodeid, "[%.80s] had '%s = %.120s'",
+			 section, name, value);
+	cib_findings_cure(r->f, "%s; to end this finding, net conf setparm -- %s " REVIEWED " yes",
+			  fix, cib_word(r->now->sections[now].name).text);
+}
+
+static void obstacle_add(const struct samba_obstacle *o, void *arg)
+{
+	loss_add(arg, o->section, o->name, o->value,
+		 "restrict access in another way, if that is still needed");
+}
+
+static void unprinted_add(const struct review *r, const struct smb_setting *s)
+{
+	char *fix = text_format("net conf setparm -- global %s %s, if that is still needed",
+				cib_word(s->name).text, cib_word(s->value).text);
+
+	loss_add(r, "global", s->name, s->value, fix);
+	free(fix);
+}
+
+/* Such as "smb encrypt"; see SAMBA_PRINTED */
+static void unprinted_check(const struct review *r)
+{
+	struct samba_config changed = { .log = NULL }, printed;
+
+	if (samba_load(&printed, SMB_CONF_BEFORE, SAMBA_PRINTED, LOAD_MS) &&
+	    samba_load(&changed, SMB_CONF_BEFORE, SAMBA_CHANGED, LOAD_MS)) {
+		for (size_t i = 0; i < changed.conf.sections[0].n; i++) {
+			const struct smb_setting *s = &changed.conf.sections[0].settings[i];
+
+			/* Without "read only = no" the shares grant less */
+			if (smb_conf_text(&printed.conf, 0, s->name, NULL) == NULL &&
+			    smb_conf_text(r->now, 0, s->name, NULL) == NULL &&
+			    strcmp(s->name, "read only") != 0)
+				unprinted_add(r, s);
+		}
+	} else {
+		cib_findings_add(r->f, CIB_RULE_SMB_CONF_UNREAD, r->nodeid, SMB_CONF_BEFORE);
+	}
+	samba_config_free(&changed);
+	samba_config_free(&printed);
+}
+
+/* ---- the old server ---- */
+
+/* setup refuses a node with shares, unless it takes them over */
+static void old_load(struct review *r)
+{
+	if (!samba_load(&r->old, SMB_CONF_BEFORE, SAMBA_ALL, LOAD_MS))
+		cib_findings_add(r->f, CIB_RULE_SMB_CONF_UNREAD, r->nodeid, SMB_CONF_BEFORE);
+	for (size_t i = 1; i < r->old.conf.n_sections; i++)
+		if (samba_section_obstacle(&r->old.conf, i) == NULL)
+			return;
+	samba_config_free(&r->old);
+}
+
+void check_takeover(const struct smb_conf *conf, const char *log, bool is_background,
+		    uint32_t nodeid, struct cib_findings *f)
+{
+	struct review r = { .now = conf, .nodeid = nodeid, .f = f };
+	bool has_suspect = false;
+
+	copies_check(&r, log);
+	if (access(SMB_CONF_BEFORE, F_OK) != 0)
+		return;
+	for (size_t i = 1; i < conf->n_sections; i++)
+		has_suspect |= is_suspect(conf, i);
+	if (has_suspect || !is_background)
+		old_load(&r);
+	for (size_t i = 1; i < conf->n_sections; i++)
+		if (is_suspect(conf, i))
+			write_list_check(&r, i);
+	if (r.old.conf.n_sections > 0 && !is_background) {
+		samba_obstacles_find(&r.old, smb_conf_text(conf, 0, "netbios name", ""),
+				     obstacle_add, &r);
+		unprinted_check(&r);
+	}
+	samba_config_free(&r.old);
+}
