@@ -58,7 +58,7 @@ static void copies_check(const struct review *r, const char *log)
 		cib_findings_add(r->f, CIB_RULE_REGISTRY_COPY, r->nodeid, "[%.80s] copies [%.80s]",
 				 line.section, line.value);
 		cib_findings_cure(r->f,
-				  "give the share all its settings, unless --take-over has done "
+				  "give the share all its settings, unless a take-over has done "
 				  "that; then net conf delparm -- %s copy",
 				  cib_word(line.section).text);
 	}
