@@ -270,7 +270,20 @@ static bool is_made_by_setup(const struct cib *cib)
 	return false;
 }
 
-/* The role Master is called Promoted from Pacemaker 2.1 on */
+/* A CIB with an older schema than pacemaker-3.7 does not allow the word Promoted */
+static const char *role_in_cib(const struct cib *cib)
+{
+	const xmlNode *constraints = child_of(cib_configuration(cib), "constraints");
+
+	FOR_EACH_BELOW (n, constraints) {
+		if (has_prefix(attr_of(n, "with-rsc-role"), "Promoted") ||
+		    has_prefix(attr_of(n, "role"), "Promoted"))
+			return "Promoted";
+	}
+	return "Master";
+}
+
+/* The role Master is called Promoted from Pacemaker 2.1 on. crmsh and pcs write the word that the CIB allows. */
 static void colocation_add(struct simulation *s, const struct cib_primitive *p,
 			   const struct cib_primitive *with, bool is_mandatory)
 {
@@ -290,7 +303,7 @@ static void colocation_add(struct simulation *s, const struct cib_primitive *p,
 	attr_set(o.missing, "with-rsc", other);
 	attr_set(o.missing, "score", score);
 	if (has_role)
-		attr_set(o.missing, "rsc-role", role);
+		attr_set(o.missing, "rsc-role", role_in_cib(s->cib));
 	o.what = text_format(
 	    "%s%s %s %s", has_role ? "the promoted role of " : "", id,
 	    is_mandatory ? "has no mandatory colocation with" : "is not colocated with", other);
