@@ -42,7 +42,7 @@ def daemon_dies(r, veto, forbid):
     follow(r, veto)
 
 
-@case("vetoes", "fencing-disabled", "crm configure property")
+@case("vetoes", "fencing-disabled", "crm_attribute -D", "crm configure property")
 def _(r):
     node_is_lost(r, "fencing-disabled", "crm_attribute --name stonith-enabled -v false")
     recover(r)
