@@ -122,14 +122,18 @@ class Failover:
         self.address, self.resource, self.connections = address["address"], address["resource"], address["connections"]
 
     def is_agreed(self, source: str, target: str, others: set[str]) -> bool:
-        if self.job.is_confirmed:
+        """Other resources are named even if there is no question"""
+        if self.job.is_confirmed and not others:
             return True
         self.progress.clear()
         text = (f"Pacemaker will move {self.address} ({self.resource}) from {source} to {target}. This resets its "
                 f"clients' connections ({counted(self.connections, 'connection', 'connections')} at the start).")
         if others:
             text += f" It will also move or restart {', '.join(sorted(others))}."
-        print(clean(text) + "\nType yes to continue: ", end="", file=sys.stderr, flush=True)
+        print(clean(text), file=sys.stderr, flush=True)
+        if self.job.is_confirmed:
+            return True
+        print("Type yes to continue: ", end="", file=sys.stderr, flush=True)
         return sys.stdin.readline() == "yes\n"
 
     def plan(self) -> str | None:

@@ -77,7 +77,8 @@ class Ban:
         return ban
 
     def effect(self, folder: str) -> tuple[set[str], dict[str, str]]:
-        """What Pacemaker's scheduler would do: the resources that it stops, and where it starts which"""
+        """What Pacemaker's scheduler would do: the resources that it stops or demotes, and where it starts or
+        promotes which"""
         cib = cib_read(self.job)
         cib.find("configuration/constraints").append(self.xml())
         ElementTree.ElementTree(cib).write(folder + "/cib.xml")
@@ -86,8 +87,8 @@ class Ban:
         os.remove(folder + "/cib.xml")      # it may have the passwords of fencing devices
         actions = [(op.get("operation"), op.find("primitive").attrib["id"], op.attrib["on_node"])
                    for op in ElementTree.parse(folder + "/graph.xml").findall("synapse/action_set/rsc_op")]
-        return ({name for action, name, _ in actions if action == "stop"},
-                {name: node for action, name, node in actions if action == "start"})
+        return ({name for action, name, _ in actions if action in ("stop", "demote")},
+                {name: node for action, name, node in actions if action in ("start", "promote")})
 
     def guard_run(self, release: int, answer: int) -> bool:
         """Whether the constraint is gone"""
