@@ -73,18 +73,48 @@ void hold_add(struct hold *h, const char *resource, const char *node, const char
 	attr_add(e, "end", h->end);
 }
 
-bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
-		   char why[WHY_SIZE])
+void hold_drop_last(struct hold *h)
+{
+	xmlNode *last = xmlLastElementChild(h->constraints);
+
+	xmlUnlinkNode(last);
+	xmlFreeNode(last);
+}
+
+/* The look's CIB with the constraints, which the caller frees */
+static xmlDoc *trial_make(const struct operation *o, const struct hold *h)
 {
 	xmlDoc *trial = look_copy(&o->look);
-	bool is_made;
 
 	FOR_EACH_CHILD (location, h->constraints, NULL)
 		(void)xmlAddChild(section_of(trial, "constraints"),
 				  xmlDocCopyNode(location, trial, 1));
-	is_made = forecast_make(o, trial, f, why);
+	return trial;
+}
+
+bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
+		   char why[WHY_SIZE])
+{
+	xmlDoc *trial = trial_make(o, h);
+	bool is_made = forecast_make(o, trial, f, why);
+
 	xmlFreeDoc(trial);
 	return is_made;
+}
+
+int hold_effects(const struct operation *o, const struct hold *h, struct failover_effects *e)
+{
+	xmlDoc *trial = trial_make(o, h);
+	struct cib *cib = NULL;
+	bool is_known;
+
+	*e = (struct failover_effects){ .n = 0 };
+	is_known =
+	    cib_of_tree(xmlDocGetRootElement(trial), &cib, e->error, sizeof(e->error)) == 0 &&
+	    failover_effects_find(cib, answer_ms(o), e);
+	cib_free(cib);
+	xmlFreeDoc(trial);
+	return is_known ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", e->error);
 }
 
 const char *hold_of_another(const struct cib *cib)
@@ -155,6 +185,16 @@ int hold_begin(struct operation *o, struct hold *h)
 				 "someone else has just changed Pacemaker's configuration; run "
 				 "this command again");
 	return tool_fail(o->t, TOOL_EXIT_FAILED, "cannot add a constraint: %s", why);
+}
+
+int hold_lift_first(struct operation *o, const struct hold *h)
+{
+	char why[WHY_SIZE], *xpath = text_format("//constraints/rsc_location[@id='%s0']", h->id);
+	bool is_gone = pacemaker_delete(o, xpath, why);
+
+	free(xpath);
+	return is_gone ? 0
+		       : tool_fail(o->t, TOOL_EXIT_FAILED, "cannot remove a constraint: %s", why);
 }
 
 int hold_end(struct operation *o, struct hold *h, int code)

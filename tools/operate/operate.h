@@ -15,6 +15,7 @@
 #include "daemon/cib/cib_xml.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
+#include "tools/check/failover.h"
 #include "tools/common/progress.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
@@ -192,8 +193,14 @@ void hold_add(struct hold *h, const char *resource, const char *node, const char
 /* What they would do */
 bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
 		   char why[WHY_SIZE]);
+/* What they would do in the end, also by way of smbd's node attribute. The caller frees *e, also after a failure. */
+int hold_effects(const struct operation *o, const struct hold *h, struct failover_effects *e);
+/* Takes back the constraint that was added last, before hold_begin() */
+void hold_drop_last(struct hold *h);
 /* Puts them into the cluster; fails if its configuration has changed since the look */
 int hold_begin(struct operation *o, struct hold *h);
+/* Removes the first constraint from the cluster ahead of the others */
+int hold_lift_first(struct operation *o, const struct hold *h);
 /* Always called. code: of the work meanwhile, which it returns unless the constraints cannot be removed */
 int hold_end(struct operation *o, struct hold *h, int code);
 /* The id of another command's constraint that has not expired, or NULL */

@@ -7,6 +7,9 @@
  * users stay served. The ban is added only to the configuration that was judged, so that a standby or a second command
  * cannot come between.
  *
+ * Other services' resources may leave too, because they depend on cotdb, or only because of a score. Those that can stay
+ * are pinned until the node is back. The plan names the rest, and a node is not restarted if more has come since.
+ *
  * The report's "nodes" is the plan.
  */
 #include "config.h"
@@ -105,7 +108,6 @@ static int effect_judge(struct operation *o, const struct forecast *f, const str
 			json *step)
 {
 	const struct look *l = &o->look;
-	json *others = add_list(step, "also_stops");
 	char *outage;
 
 	FOR_EACH_PRIMITIVE(p, l->cib)
@@ -116,8 +118,6 @@ static int effect_judge(struct operation *o, const struct forecast *f, const str
 					 "is not tied to cotdb, or a resource that needs it is "
 					 "unmanaged; see cotdb check",
 					 n->name, p->id);
-		if (!is_service(p) && !is_public(l, p) && will_stop(l, f, p))
-			json_object_array_add(others, json_object_new_string(p->id));
 	}
 	outage = outage_of(l, f, n);
 	add_text(step, "outage", outage);
@@ -130,8 +130,109 @@ static int effect_judge(struct operation *o, const struct forecast *f, const str
 			 n->name, field_text(step, "outage", ""));
 }
 
-/* Fills in the ban, and notes in the step what it would do */
-static int ban_prepare(struct operation *o, const struct cib_node *n, struct hold *h, json *step)
+/* ---- other services' resources ---- */
+
+/* NULL: the effect is on cotdb, Samba or a service address, or Pacemaker would stop the resource anyway */
+static const struct cib_primitive *other_of(const struct look *l, const struct failover_effect *x)
+{
+	const struct cib_primitive *p = primitive_named(l->cib, x->resource);
+
+	return p == NULL || is_service(p) || is_public(l, p) ||
+		       forecast_has(&l->next, "stop", x->resource, x->node)
+		   ? NULL
+		   : p;
+}
+
+static bool has_effect(const struct failover_effects *e, const struct failover_effect *x)
+{
+	for (const struct failover_effect *y = e->list; y < e->list + e->n; y++)
+		if (is_same(x->resource, y->resource) && is_same(x->node, y->node) &&
+		    is_same(x->verb, y->verb))
+			return true;
+	return false;
+}
+
+/* Whether fewer resources are touched, and none in a new way: a mount that stays would stop smbd instead of moving it */
+static bool is_milder(const struct failover_effects *after, const struct failover_effects *before)
+{
+	for (size_t i = 0; i < after->n; i++)
+		if (!has_effect(before, &after->list[i]))
+			return false;
+	return after->n < before->n;
+}
+
+/* Adds a constraint for each that can stay where it is. *e: what is left of the effects, which the caller frees */
+static int others_pin(const struct operation *o, struct hold *h, struct failover_effects *e)
+{
+	int code = hold_effects(o, h, e);
+
+	for (size_t i = 0; i < e->n && code == 0;) {
+		const struct cib_primitive *p = other_of(&o->look, &e->list[i]);
+		const char *node = e->list[i].node;
+		bool may_stay =
+		    p != NULL && p->clone_id == NULL && is_same(e->list[i].verb, "move");
+		struct failover_effects pinned;
+
+		i++;
+		if (!may_stay)
+			continue;
+		hold_add(h, p->id, node, "INFINITY");
+		code = hold_effects(o, h, &pinned);
+		if (code == 0 && is_milder(&pinned, e)) {
+			failover_effects_free(e);
+			*e = pinned;
+			i = 0;
+		} else {
+			hold_drop_last(h);
+			failover_effects_free(&pinned);
+		}
+	}
+	return code;
+}
+
+static bool is_listed(json *list, const char *id)
+{
+	FOR_EACH_IN (one, list)
+		if (is_same(json_object_get_string(one), id))
+			return true;
+	return false;
+}
+
+static bool is_in_plan(const struct operation *o, const char *id)
+{
+	FOR_EACH_IN (step, field(o->report, "nodes"))
+		if (is_listed(field(step, "also_stops"), id))
+			return true;
+	return false;
+}
+
+/* Adds to the step's "also_stops". is_accepted: the admin has accepted the plan. */
+static int others_judge(struct operation *o, struct hold *h, json *step, bool is_accepted)
+{
+	json *others = field(step, "also_stops");
+	struct failover_effects e;
+	int code = others_pin(o, h, &e);
+
+	if (others == NULL)
+		others = add_list(step, "also_stops");
+	for (const struct failover_effect *x = e.list; x < e.list + e.n && code == 0; x++) {
+		if (other_of(&o->look, x) == NULL || is_listed(others, x->resource))
+			continue;
+		if (is_accepted && !is_in_plan(o, x->resource))
+			code = tool_fail(o->t, TOOL_EXIT_FAILED,
+					 "cannot restart %s: Pacemaker would now also %s %s, which "
+					 "the plan does not name; run this command again",
+					 field_text(step, "name", "?"), x->verb, x->resource);
+		else
+			json_object_array_add(others, json_object_new_string(x->resource));
+	}
+	failover_effects_free(&e);
+	return code;
+}
+
+/* Fills in the ban and then the pins, and notes in the step what they would do. */
+static int ban_prepare(struct operation *o, const struct cib_node *n, struct hold *h, json *step,
+		       bool is_accepted)
 {
 	struct forecast f;
 	char why[WHY_SIZE];
@@ -139,6 +240,9 @@ static int ban_prepare(struct operation *o, const struct cib_node *n, struct hol
 
 	hold_init(o, h);
 	hold_add(h, outermost(cib_cotdb(o->look.cib)), n->name, "-INFINITY");
+	code = others_judge(o, h, step, is_accepted);
+	if (code != 0)
+		return code;
 	code = hold_forecast(o, h, &f, why) ? effect_judge(o, &f, n, step)
 					    : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	forecast_end(&f);
@@ -181,7 +285,7 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
 	if (is_public(&o->look, p) && cib_history(n, p).is_started)
 		json_object_array_add(addresses, json_object_new_string(address_of(p)));
-	return excuse != NULL ? 0 : hold_end(o, &h, ban_prepare(o, n, &h, step));
+	return excuse != NULL ? 0 : hold_end(o, &h, ban_prepare(o, n, &h, step, false));
 }
 
 static bool is_planned(json *step)
@@ -197,7 +301,7 @@ static void step_print(const struct operation *o, json *step)
 	if (is_planned(step))
 		say(o, "  %s%s%s%s%s%s%s", field_text(step, "name", "?"),
 		    addresses[0] != '\0' ? ", which has " : "", addresses,
-		    others[0] != '\0' ? "; this also stops " : "", others,
+		    others[0] != '\0' ? "; this also stops or moves " : "", others,
 		    field(step, "outage") != NULL ? "; OUTAGE: " : "",
 		    field_text(step, "outage", ""));
 	else
@@ -292,20 +396,28 @@ static bool is_back(struct operation *o, const void *step, struct verdict *v)
 	       addresses_run(o, v);
 }
 
-static int node_stop(struct operation *o, const struct cib_node *n, json *step)
+static int node_restart(struct operation *o, const struct cib_node *n, json *step)
 {
-	char *failure = text_format("cannot take %s out of service", n->name);
+	const char *name = field_text(step, "name", "");
+	char *stop_failure = text_format("cannot take %s out of service", name);
+	char *start_failure = text_format("%s does not serve users again", name);
 	struct hold h;
-	int code = ban_prepare(o, n, &h, step);
+	int code = ban_prepare(o, n, &h, step, true);
 
-	if (code == 0)
-		code = hold_begin(o, &h);
-	if (code == 0) {
-		say(o, "%s: stopping", n->name);
+	if (code == 0 && (code = hold_begin(o, &h)) == 0) {
+		say(o, "%s: stopping", name);
 		add_text(step, "result", "unfinished");
-		code = await(o, has_stopped, step, failure);
+		code = await(o, has_stopped, step, stop_failure);
 	}
-	free(failure);
+	if (code == 0)
+		code = xmlChildElementCount(h.constraints) > 1 ? hold_lift_first(o, &h)
+							       : hold_end(o, &h, 0);
+	if (code == 0) {
+		say(o, "%s: starting", name);
+		code = await(o, is_back, step, start_failure);
+	}
+	free(start_failure);
+	free(stop_failure);
 	return hold_end(o, &h, code);
 }
 
@@ -315,7 +427,6 @@ static int step_run(struct operation *o, json *step)
 	int code = await(o, all_serve, NULL, "cannot continue");
 	uint64_t begin_ms = monotonic_ms();
 	const struct cib_node *n;
-	char *failure;
 
 	if (code != 0)
 		return code;
@@ -327,13 +438,7 @@ static int step_run(struct operation *o, json *step)
 		add_text(step, "why", excuse);
 		return 0;
 	}
-	code = node_stop(o, n, step);
-	if (code != 0)
-		return code;
-	say(o, "%s: starting", name);
-	failure = text_format("%s does not serve users again", name);
-	code = await(o, is_back, step, failure);
-	free(failure);
+	code = node_restart(o, n, step);
 	if (code != 0)
 		return code;
 	n = cib_node_named(o->look.cib, name);

@@ -7,6 +7,8 @@ from operating import OPTIONS, SERVED, SETTLE, configuration, copy_through, cotd
 
 HOLD = "cibadmin --query --scope constraints | grep -q cotdb-temporary"
 AGENT, AGENT_COPY = "/usr/lib/ocf/resource.d/cotdb/smbd", "/var/lib/smbd-agent"
+OLD_RULE = ('<rsc_location id="l_old" rsc-pattern="^p_ip[0-9]+$"><rule id="l_old-rule" score="1000">'
+            '<expression id="l_old-is" attribute="smbd-p_smbd" operation="eq" value="1"/></rule></rsc_location>')
 OPS = "op start timeout=60s op stop timeout=60s op monitor interval=10s timeout=30s"
 ACTIVE_PASSIVE = f"""
 primitive p_fs Filesystem params device=/run/clusterfs directory=/clusterfs fstype=none options=bind
@@ -123,6 +125,34 @@ def test_guards(cluster):
                   check_other_commands):
         check(c)
         assert c.fencings() == []
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_other_services(cluster):
+    """Release 0.4's rule for the service addresses also matches another service's. One that needs smbd has to move."""
+    c = cluster(2, *OPTIONS)
+    name = c.name(1)
+    c.sh(1, f"""set -e; crm configure primitive p_ip9 IPaddr2 params ip=10.77.0.160 cidr_netmask=24 \\
+                    meta resource-stickiness=100
+        crm configure primitive p_needy ocf:pacemaker:Dummy meta resource-stickiness=100
+        crm configure colocation l_needy inf: p_needy c_smbd
+        cibadmin --create --scope constraints --xml-text '{OLD_RULE}'
+        for r in p_ip9 p_needy; do crm_resource -Q --ban -r $r -N {c.name(2)}; done; {SETTLE}
+        for r in p_ip9 p_needy; do crm_resource -Q --clear -r $r; done; {SETTLE}""", 200)
+    history = "cibadmin --query --xpath \"//lrm_resource[@id='p_ip9']/*[@interval='0']\""
+    before = c.sh(1, history), configuration(c)
+    assert "this also stops or moves p_needy\n" in c.sh(1, f"cotdb rolling-restart --dry-run {name}", 120)
+    assert cotdb(c, 1, f"rolling-restart --yes {name}")["nodes"][0]["also_stops"] == ["p_needy"]
+    c.sh(1, SETTLE, 120)
+    assert (c.sh(1, history), configuration(c)) == before
+
+    # While the question is open, something else comes to depend on smbd there
+    done = c.run(1, f"""mkfifo /run/answer; script -qefc 'cotdb rolling-restart {name}' /run/said </run/answer &
+        exec 3>/run/answer; until grep -q 'Then balance' /run/said; do kill -0 $! || exit 2; sleep 0.2; done
+        crm_resource -Q --move -r p_needy -N {name}; {SETTLE}; crm_resource -Q --clear -r p_needy
+        echo yes >&3; wait $!""", 200)
+    assert done.returncode == 1 and "would now also move p_needy, which the plan does not name" in done.stdout
 
 
 @pytest.mark.long
