@@ -306,8 +306,49 @@ static bool model_run(struct simulation *s, xmlDoc *model, const struct loss *l,
 	return is_answered;
 }
 
+static bool is_lone_address(const struct cib *cib, const char *id)
+{
+	for (const struct cib_primitive *p = cib->primitives;
+	     id != NULL && p < cib->primitives + cib->n_primitives; p++) {
+		if (p->id != NULL && strcmp(p->id, id) == 0)
+			return cib_is_address(p) && !p->is_in_group;
+	}
+	return false;
+}
+
+/* Whether a colocation only keeps addresses apart, by a finite score */
+static bool is_for_spreading(const struct cib *cib, const xmlNode *colocation)
+{
+	long score = cib_score(attr_of(colocation, "score"));
+
+	if (score >= 0 || score <= cib_score("-INFINITY"))
+		return false;
+	FOR_EACH_BELOW (n, colocation) {
+		if (attr_of(n, "score") != NULL ||
+		    (is_element(n, "resource_ref") && !is_lone_address(cib, attr_of(n, "id"))))
+			return false;
+	}
+	return child_of(colocation, "resource_set") != NULL ||
+	       (is_lone_address(cib, attr_of(colocation, "rsc")) &&
+		is_lone_address(cib, attr_of(colocation, "with-rsc")));
+}
+
+/* These take most of the scheduler's time with many addresses, and stop none: Pacemaker ignores a finite colocation
+ * that would leave no node (pcmk__apply_coloc_to_weights()) */
+static void spreading_remove(const struct cib *cib, xmlNode *root)
+{
+	xmlNode *constraints = child_of(child_of(root, "configuration"), "constraints");
+
+	for (xmlNode *n = child_of(constraints, "rsc_colocation"), *next; n != NULL; n = next) {
+		next = next_of(n->next, "rsc_colocation");
+		if (is_for_spreading(cib, n))
+			element_remove(n);
+	}
+}
+
 bool model_settle(struct simulation *s, const struct loss *l)
 {
+	spreading_remove(s->cib, xmlDocGetRootElement(s->model));
 	remotes_exclude(xmlDocGetRootElement(s->model), cib_cotdb(s->cib));
 	return model_run(s, s->model, l, false) && model_read(s, s->model, &s->settled);
 }
