@@ -6,6 +6,7 @@
 #include <string.h>
 #include "daemon/samba/share.h"
 #include "tools/common/name.h"
+#include "tools/common/text_list.h"
 
 struct search {
 	const struct smb_conf *conf;
@@ -88,6 +89,47 @@ static void setting_check(const struct search *s, const char *section, const cha
 		s->found(&o, s->arg);
 }
 
+/* n: none */
+static size_t name_find(char *const *names, size_t n, const char *name)
+{
+	size_t i = 0;
+
+	while (i < n && !name_equal(names[i], name))
+		i++;
+	return i;
+}
+
+/* smbd reads the file several times, into the same shares (reload_services()). So a copy also gets the lines that its
+ * source has further down, while testparm shows it without them. */
+static void copies_check(const struct search *s, const char *log)
+{
+	struct samba_line line = { .rest = log };
+	char **sources = NULL,
+	     **copies = NULL; /* the first copy of each source; "": it is reported */
+	size_t n_sources = 0, n_copies = 0;
+
+	while (samba_line_next(&line, NULL)) {
+		const size_t i = name_find(sources, n_sources, line.section);
+
+		if (i < n_copies && copies[i][0] != '\0') {
+			s->found(
+			    &(struct samba_obstacle){ copies[i], "copy", sources[i],
+						      "gives smbd and testparm different settings, "
+						      "because that section continues further down",
+						      "join its parts" },
+			    s->arg);
+			copies[i][0] = '\0';
+		}
+		if (smb_name_equal(line.name, "copy") &&
+		    name_find(sources, n_sources, line.value) == n_sources) {
+			text_list_add(&sources, &n_sources, "%s", line.value);
+			text_list_add(&copies, &n_copies, "%s", line.section);
+		}
+	}
+	text_list_free(sources, n_sources);
+	text_list_free(copies, n_copies);
+}
+
 void samba_obstacles_find(const struct samba_config *server, const char *cluster_name,
 			  void (*found)(const struct samba_obstacle *obstacle, void *arg),
 			  void *arg)
@@ -101,6 +143,7 @@ void samba_obstacles_find(const struct samba_config *server, const char *cluster
 			line.section, "include", line.value, "can differ for each client and node",
 			"replace it with fixed settings, such as \"read list\"" },
 		    arg);
+	copies_check(&s, server->log);
 	for (size_t i = 0; i < s.conf->n_sections; i++) {
 		const struct smb_section *section = &s.conf->sections[i];
 

@@ -28,6 +28,7 @@ class Generator:
         self.random = random.Random(seed)
         self.files: dict[str, str] = {}
         self.obstacles: list[str] = []
+        self.copied: set[str] = set()
 
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
@@ -87,7 +88,9 @@ class Generator:
         if not is_copy or self.chance(0.7):
             lines.append(self.line("path", self.random.choice(DIRECTORIES[:2] * 2 + DIRECTORIES)))
         if is_copy:
-            lines.insert(self.random.choice([0, 0, len(lines)]), self.line("copy", self.random.choice(earlier)))
+            place, source = self.random.choice([0, 0, len(lines)]), self.random.choice(earlier)
+            lines.insert(place, self.line("copy", source))
+            self.copied.add(source)
             lines += [self.line("available", True)] * self.chance(0.9)
         if may_include and self.chance(0.15):
             lines.insert(self.random.randint(0, len(lines)), self.include("".join(self.settings(0.5))))
@@ -124,16 +127,18 @@ class Generator:
         names = self.random.sample(NAMES, self.random.randint(2, 4))
         sections, earlier = [self.globals()], []
         if self.chance(0.3):
-            sections.append(self.share("template", []) + self.random.choice(["available = no\n", "-valid = no\n"]))
+            sections.append(self.share("template", []) + self.random.choice(["available = no\n", "available=off\n"]))
             earlier.append("template")
         for name in names:
-            text = self.share(name, earlier) + "-valid = yes\n" * ("template" in earlier)
+            text = self.share(name, earlier)
             sections.append("[global]\n" + self.include(text) if self.chance(0.1) else text)
             earlier.append(name)
             if self.chance(0.1):
                 sections.append(self.globals())
         if self.chance(0.25):
-            sections.append(f"[{self.random.choice(names).upper()}]\n" + "".join(self.settings(0.5)))
+            name = self.random.choice(names)
+            sections.append(f"[{name.upper()}]\n" + "".join(self.settings(0.5)))
+            self.obstacles += [f"copy = {name}"] * (name in self.copied)
         if self.chance(0.3):
             sections.append("[homes]\nvalid users = %S\n[printers]\nprintable = yes\npath = /var/tmp\n")
         registry = self.share("stored", [], may_include=False) if self.chance(0.12) else ""

@@ -147,6 +147,7 @@ def test_refusals(cluster):
         ("[a\\b]\npath = /clusterfs/share\n", r"\[a\\b\]|trial"),
         ("[gone]\npath = /clusterfs/gone\n", r"\[gone\].*does not exist"),
         ("[each]\npath = /clusterfs/%U\n", r"\[each\]"),
+        (SHARE + "[twin]\ncopy = data\n[DATA]\nvalid users = root\n", r"\[twin\] has .copy = data.*further down"),
         (SHARE + "copy = nothing\n", "copy = nothing"),
         ("domain logons = yes\n" + SHARE, "standalone"),
     ]:
