@@ -11,8 +11,9 @@
 #include "lib/text.h"
 #include "tools/common/progress.h"
 
-#define PAUSE_MS 400U	/* between two looks */
-#define LONG_MS	 10000U /* a wait this long gets a line of its own */
+#define PAUSE_MS      400U /* between two looks */
+#define PAUSE_MOST_MS 4000U
+#define LONG_MS	      10000U /* a wait this long gets a line of its own */
 
 static volatile sig_atomic_t is_interrupted;
 
@@ -91,6 +92,14 @@ bool is_settled(struct operation *o, const void *unused, struct verdict *v)
 	return is_idle(&o->look, NULL, v);
 }
 
+/* A look runs the scheduler, which takes longer with many resources. Most of the processor is left to Pacemaker. */
+static uint64_t pause_ms(uint64_t look_ms)
+{
+	uint64_t ms = 4 * look_ms;
+
+	return ms < PAUSE_MS ? PAUSE_MS : ms > PAUSE_MOST_MS ? PAUSE_MOST_MS : ms;
+}
+
 int await(struct operation *o,
 	  bool (*goal)(struct operation *o, const void *arg, struct verdict *v), const void *arg,
 	  const char *failure)
@@ -100,8 +109,11 @@ int await(struct operation *o,
 
 	for (;;) {
 		struct verdict v = { .why = "" };
-		bool is_reached = look_take(o, v.why) && goal(o, arg, &v);
+		uint64_t look_ms = monotonic_ms();
+		bool is_reached = look_take(o, v.why);
 
+		look_ms = monotonic_ms() - look_ms;
+		is_reached = is_reached && goal(o, arg, &v);
 		if (is_interrupted)
 			return tool_fail(o->t, TOOL_EXIT_FAILED, "interrupted");
 		if (is_reached) {
@@ -122,6 +134,6 @@ int await(struct operation *o,
 			said_ms = monotonic_ms();
 		}
 		progress_show(o->t, "...", v.why, 0, 0);
-		(void)fd_wait(-1, 0, monotonic_ms() + PAUSE_MS);
+		(void)fd_wait(-1, 0, monotonic_ms() + pause_ms(look_ms));
 	}
 }
