@@ -12,7 +12,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
-from . import output
+from . import output, pacemaker
 from .client import Account
 from .failover import Failover, address_choose
 from .findings import FAILED, UNKNOWN, Findings, finding, verdict
@@ -128,6 +128,9 @@ def failover_test(job: Job, account: Account, outcomes: dict[Share, Outcome], no
         reason, fix = "other tests have failed", "Repair that first."
     elif address is None:
         reason, fix = "Pacemaker has no service address", "Add one; see doc/configure.md."
+    elif pacemaker.only_server(job):
+        reason, fix = "the passive node has no smbd to move it to", \
+            "To try a failover, put the active node on standby, and run verify again."
     elif share is None or not staying:
         reason, fix = "this user can write to none of these shares", "Name another share or user."
     else:
@@ -144,7 +147,7 @@ def verify(job: Job, folder: str, findings: Findings, progress: output.Progress)
     conf = SmbConf.load(job)
     progress.clear()
     account, user = account_open(job, conf, folder)
-    routes = routes_of(job.status, findings)
+    routes = routes_of(job.status, pacemaker.only_server(job), findings)
     if not any(route.kind == "node" for route in routes):
         raise Error("verify: the daemon knows no node that serves; see cotdb status")
     routes_log_in(job, account, routes, findings, progress)

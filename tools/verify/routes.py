@@ -28,12 +28,14 @@ class Route:
     address: str | None = None                          # at which the login has worked
 
 
-def routes_of(status: dict, findings: Findings) -> list[Route]:
+def routes_of(status: dict, only_server: str | None, findings: Findings) -> list[Route]:
     """smbd may not listen on corosync's network. Then a node is reached by its name, or by a public address."""
     routes = []
     for node in status["nodes"]:
         name = node.get("name") or f"pnn {node['pnn']}"
         if node["state"] == "active":
+            if only_server and name.lower() != only_server.lower():
+                continue        # a passive node
             public = [one["address"] for one in status.get("addresses", [])
                       if (one["node"] or {}).get("pnn") == node["pnn"]]
             routes.append(Route("node", name, [host for host in (node["address"], node["name"], *public) if host]))
