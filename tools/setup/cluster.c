@@ -4,22 +4,25 @@
 #include "setup.h"
 
 #include <stdlib.h>
+#include <strings.h>
 #include <unistd.h>
 #include "daemon/cib/cib_fetch.h"
-
-const struct cib_primitive *cluster_smbd(const struct cib *cib)
-{
-	for (size_t i = 0; i < cib->n_primitives; i++)
-		if (cib_is_smbd(&cib->primitives[i]))
-			return &cib->primitives[i];
-	return NULL;
-}
+#include "daemon/cib/cib_xml.h"
 
 bool cluster_node_is_ready(const struct cib_node *node)
 {
-	return cib_node_presence(node) == CIB_NODE_ONLINE &&
+	return node != NULL && cib_node_presence(node) == CIB_NODE_ONLINE &&
 	       !cib_is_true(cib_node_value(node, "standby"), false) &&
 	       !cib_is_true(cib_node_value(node, "maintenance"), false);
+}
+
+bool cluster_has_active_cotdb(void)
+{
+	char *status = command_output(WORDS("cotdb", "status"));
+	bool is_active = status != NULL;
+
+	free(status);
+	return is_active;
 }
 
 int cluster_read(struct setup *s)
@@ -41,59 +44,109 @@ int cluster_read(struct setup *s)
 	if (s->node == NULL)
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
 				 "crm_node --name has failed; wait until Pacemaker has started");
-	s->stage = cib_cotdb(s->cib) == NULL	  ? SETUP_NEW
-		   : pacemaker_holds_smbd(s->cib) ? SETUP_HELD
-						  : SETUP_DONE;
+	owned_find(s->cib, &s->owned);
+	s->stage = s->owned.cotdb == NULL && !s->owned.has_marks ? SETUP_NEW
+		   : pacemaker_holds_smbd(s->cib)		 ? SETUP_HELD
+								 : SETUP_DONE;
+	s->is_cotdb_active = s->stage != SETUP_NEW && !s->is_local && cluster_has_active_cotdb();
 	return 0;
 }
 
 static void server_look(struct setup *s, const struct cib_node *node)
 {
-	if (!cluster_node_is_ready(node))
+	if (s->stage == SETUP_NEW && !cluster_node_is_ready(node))
 		setup_lack(
 		    s,
 		    "%s is offline, on standby or in maintenance; bring it online, or name it "
 		    "with --voter if it should never serve",
 		    node->name);
 	if (cib_has_fencing_device(s->cib) && !cib_may_fence(s->cib, node->name))
-		setup_lack(s,
-			   "no fencing device covers %s; add it to one (configure.md, \"Fencing\")",
-			   node->name);
+		texts_add(s->stage == SETUP_NEW ? &s->lacks : &s->notes,
+			  "no fencing device covers %s; add it to one (configure.md, \"Fencing\")",
+			  node->name);
+}
+
+/* Whether a ban in the form that setup gives it names the node. One that the admin has made may be meant to end. */
+static bool has_voter_ban(const struct setup *s, const char *node)
+{
+	FOR_EACH_CHILD (n, child_of(cib_configuration(s->cib), "constraints"), "rsc_location") {
+		const xmlNode *expression = child_of(child_of(n, "rule"), "expression");
+		const char *pattern = attr_of(n, "rsc-pattern"), *value;
+
+		if (pattern == NULL || expression == NULL ||
+		    !text_is(attr_of(n, "resource-discovery"), "never") ||
+		    cib_score(attr_of(child_of(n, "rule"), "score")) != cib_score("-INFINITY") ||
+		    !text_is(attr_of(expression, "attribute"), "#uname") ||
+		    !text_is(attr_of(expression, "operation"), "eq"))
+			continue;
+		value = attr_of(expression, "value");
+		if (value != NULL && strcasecmp(value, node) == 0 &&
+		    cib_pattern_matches(pattern, s->owned.cotdb != NULL
+						     ? attr_of(s->owned.cotdb->xml, "id")
+						     : LAYOUT_COTDB_CLONE))
+			return true;
+	}
+	return false;
+}
+
+/* Not for a single mount: a ban may be what a move has left */
+static bool lacks_mount(const struct setup *s, const char *node)
+{
+	const struct cib_primitive *mount = s->base.resource;
+
+	return mount != NULL && !s->base.is_single &&
+	       cib_keeps_off(s->cib, (size_t)(mount - s->cib->primitives), node);
+}
+
+/* Pacemaker ignores the case of a node's name; from here on the CIB's spelling is used */
+static void voters_resolve(struct setup *s)
+{
+	struct texts given = s->voters;
+
+	s->voters = (struct texts){ .n = 0 };
+	for (size_t i = 0; i < given.n; i++) {
+		const struct cib_node *node = cib_node_named(s->cib, given.text[i]);
+
+		if (node == NULL)
+			setup_lack(s, "--voter %s: the cluster has no such node", given.text[i]);
+		else
+			texts_add_once(&s->voters, node->name);
+	}
+	texts_free(&given);
 }
 
 static void nodes_look(struct setup *s)
 {
-	const struct cib_primitive *mount = s->storage.resource, *cotdb = cib_cotdb(s->cib);
-
-	for (size_t i = 0; i < s->voters.n; i++)
-		if (cib_node_named(s->cib, s->voters.text[i]) == NULL)
-			setup_lack(s, "--voter %s: the cluster has no such node",
-				   s->voters.text[i]);
+	voters_resolve(s);
 	for (size_t i = 0; i < s->cib->n_nodes; i++) {
 		const struct cib_node *node = &s->cib->nodes[i];
 
 		if (node->is_remote || node->name == NULL || texts_have(&s->voters, node->name))
 			continue;
-		/* Not for a single mount: a ban may be what a move has left */
-		if ((mount != NULL && !s->storage.is_single &&
-		     cib_keeps_off(s->cib, (size_t)(mount - s->cib->primitives), node->name)) ||
-		    (cotdb != NULL && cib_keeps_cotdb_off(s->cib, node->name))) {
+		if (has_voter_ban(s, node->name) ||
+		    (s->owned.cotdb == NULL && lacks_mount(s, node->name))) {
 			texts_add(&s->voters, "%s", node->name);
-			continue;
-		}
-		texts_add(&s->servers, "%s", node->name);
-		if (s->stage == SETUP_NEW)
+		} else if (s->owned.cotdb != NULL && cib_keeps_cotdb_off(s->cib, node->name)) {
+			texts_add(&s->kept, "Pacemaker: the constraints that keep cotdb off %s",
+				  node->name);
+		} else {
+			texts_add(&s->servers, "%s", node->name);
 			server_look(s, node);
+		}
 	}
 	if (!texts_have(&s->servers, s->node))
 		setup_lack(s, "%s will not serve; run setup on a node that will", s->node);
 }
 
-static void properties_look(struct setup *s)
+void cluster_properties_check(struct setup *s)
 {
+	const struct cib_fencing_option enabled = cib_fencing_option(s->cib, "enabled");
+
 	if (!cib_is_fencing_enabled(s->cib))
-		setup_lack(s,
-			   "fencing is off; set stonith-enabled=true (configure.md, \"Fencing\")");
+		setup_lack(s, "fencing is off; set %s-enabled=true (configure.md, \"Fencing\")",
+			   enabled.new_text != NULL && enabled.text == enabled.new_text
+			       ? "fencing"
+			       : "stonith");
 	if (!cib_has_fencing_device(s->cib))
 		setup_lack(s,
 			   "there is no fencing device; add one (install.md, \"A new cluster\")");
@@ -104,9 +157,24 @@ static void properties_look(struct setup *s)
 			      "\"First configuration\")");
 }
 
+/* The registry can be read only through this node's cotdb */
+static void cotdb_check(struct setup *s)
+{
+	const struct cib_primitive *cotdb = s->owned.cotdb;
+
+	if (s->is_cotdb_active)
+		return;
+	if (cotdb != NULL && cotdb->is_stopped)
+		setup_lack(s, "cotdb is stopped; start it with crm resource start %s",
+			   attr_of(cotdb->xml, "id"));
+	else if (!cluster_node_is_ready(cib_node_named(s->cib, s->node)))
+		setup_lack(s, "%s is on standby or in maintenance; run setup on a node in service",
+			   s->node);
+}
+
 void cluster_look(struct setup *s)
 {
-	const struct cib_primitive *smbd = cluster_smbd(s->cib);
+	const struct cib_primitive *smbd = s->owned.smbd;
 
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		if (!cib_is_ctdbd(&s->cib->primitives[i]))
@@ -117,14 +185,18 @@ void cluster_look(struct setup *s)
 	}
 	if (s->is_local)
 		return;
-	if (s->stage == SETUP_NEW && smbd != NULL)
+	if (smbd != NULL && (s->stage == SETUP_NEW || !text_is(smbd->provider, "cotdb")))
 		setup_lack(s, "the resource %s runs Samba already; stop and delete it first",
 			   smbd->id);
-	if (s->stage != SETUP_NEW && (smbd == NULL || !local_is_prepared()))
+	else if (s->stage != SETUP_NEW && !s->owned.is_by_setup)
 		setup_lack(s,
 			   "cotdb is configured already, and not by setup; cotdb check says what "
-			   "is missing");
-	if (s->stage != SETUP_DONE)
-		properties_look(s);
+			   "is missing. If %s is new in a cluster that setup has made, run cotdb "
+			   "setup --local here first",
+			   s->node);
+	if (s->stage == SETUP_NEW)
+		cluster_properties_check(s);
+	else
+		cotdb_check(s);
 	nodes_look(s);
 }

@@ -45,23 +45,51 @@ static int program_exec(const void *arg)
 	return run_exec(p->argv);
 }
 
-int command_change(struct setup *s, const char *const *argv, const char *input)
+char *command_try(const char *const *argv, const char *input, char **output)
 {
 	struct program p = { argv, input != NULL ? input : "" };
 	struct run r = run_function(program_exec, &p, SETUP_COMMAND_MS);
-	int code = 0;
+	char *failure = NULL;
 
 	newline_strip(&r);
 	for (size_t i = 0; i < r.len_bytes; i++)
 		if (r.output[i] == '\n')
 			r.output[i] = ' ';
 	if (r.failure[0] != '\0')
-		code =
-		    tool_fail(s->t, TOOL_EXIT_FAILED,
-			      "%s %s has failed: %.600s; correct that, and run this command again",
-			      argv[0], argv[1], r.len_bytes > 0 ? r.output : r.failure);
-	free(r.output);
+		failure = text_format("%.600s", r.len_bytes > 0 ? r.output : r.failure);
+	if (output != NULL)
+		*output = r.output;
+	else
+		free(r.output);
+	return failure;
+}
+
+int command_change(struct setup *s, const char *const *argv, const char *input)
+{
+	char *failure = command_try(argv, input, NULL);
+	int code = 0;
+
+	if (failure != NULL)
+		code = tool_fail(s->t, TOOL_EXIT_FAILED,
+				 "%s %s has failed: %s; correct that, and run this command again",
+				 argv[0], argv[1], failure);
+	free(failure);
 	return code;
+}
+
+struct command_file command_file_open(const char *text)
+{
+	struct command_file file = { .fd = fd_memory() };
+
+	if (file.fd < 0 || fd_write(file.fd, text, strlen(text)) != 0)
+		abort();
+	(void)snprintf(file.path, sizeof(file.path), "/proc/%ld/fd/%d", (long)getpid(), file.fd);
+	return file;
+}
+
+void command_file_close(struct command_file *file)
+{
+	(void)close(file->fd);
 }
 
 bool command_exists(const char *name)
@@ -89,6 +117,12 @@ bool texts_have(const struct texts *list, const char *text)
 	return false;
 }
 
+void texts_add_once(struct texts *list, const char *text)
+{
+	if (!texts_have(list, text))
+		texts_add(list, "%s", text);
+}
+
 char *texts_join(const struct texts *list, const char *between)
 {
 	char *text = NULL;
@@ -108,4 +142,13 @@ void texts_free(struct texts *list)
 {
 	text_list_free(list->text, list->n);
 	*list = (struct texts){ .n = 0 };
+}
+
+void plan_add_list(struct setup *s, const char *step, const struct texts *list)
+{
+	char *all = texts_join(list, ", ");
+
+	if (list->n > 0)
+		texts_add(&s->plan, "%s %s", step, all);
+	free(all);
 }

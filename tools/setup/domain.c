@@ -1,21 +1,41 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* domain.c: --join. One node joins for all, because they share the machine account in secrets.tdb. */
+/*
+ * domain.c: the cluster's membership in a domain. One node joins for all, because they share the machine account in
+ * secrets.tdb. net gets the domain's settings as options, so the registry is changed only after a join has succeeded.
+ */
 #include "config.h"
 #include "setup.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
-#include "daemon/common/child.h"
-#include "lib/monotonic.h"
-#include "tools/common/progress.h"
-#include "tools/common/run.h"
+#include "tools/common/name.h"
 
 #define NSSWITCH "/etc/nsswitch.conf"
-#define JOIN_S	 300U /* including the time to type a password */
+
+const char *domain_of_registry(const struct setup *s)
+{
+	return name_equal(registry_setting(s, "security", ""), "ads")
+		   ? registry_setting(s, "realm", NULL)
+		   : NULL;
+}
+
+const char *domain_realm(const struct setup *s)
+{
+	return s->realm != NULL ? s->realm : domain_of_registry(s);
+}
+
+static bool smbd_has_winbindd(const struct setup *s)
+{
+	return s->owned.smbd != NULL &&
+	       cib_is_true(cib_param(s->owned.smbd, "winbindd").text, false);
+}
+
+bool domain_is_joined_later(const struct setup *s)
+{
+	return s->realm != NULL && s->stage != SETUP_NEW && domain_of_registry(s) == NULL &&
+	       !smbd_has_winbindd(s);
+}
 
 static bool nsswitch_has_winbind(const char *database)
 {
@@ -28,93 +48,208 @@ static bool nsswitch_has_winbind(const char *database)
 	return is_there;
 }
 
-static void workgroup_find(struct setup *s)
+bool domain_has_winbind(void)
+{
+	return command_exists("winbindd") && nsswitch_has_winbind("passwd") &&
+	       nsswitch_has_winbind("group");
+}
+
+/* Runs `net ads` with these words. Returns NULL, or why it has failed; that and *output are the caller's to free(). */
+static char *net_ads(const struct setup *s, const char *conf, bool is_as_user,
+		     const char *const *words, char **output)
+{
+	const char *file = s->t->option[TOOL_OPTION_authentication_file];
+	const char *user = s->t->option[TOOL_OPTION_user];
+	struct texts argv = { .n = 0 };
+	const char *list[16] = { "net", "ads" };
+	char *failure;
+	size_t n = 2;
+
+	texts_add(&argv, "--configfile=%s", conf);
+	texts_add(&argv, "--option=security=ads");
+	texts_add(&argv, "--option=server role=member server");
+	texts_add(&argv, "--option=realm=%s", domain_realm(s));
+	if (s->workgroup != NULL)
+		texts_add(&argv, "--option=workgroup=%s", s->workgroup);
+	if (is_as_user && file != NULL)
+		texts_add(&argv, "--authentication-file=%s", file);
+	else if (is_as_user)
+		texts_add(&argv, "--user=%s", user != NULL ? user : "Administrator");
+	for (; *words != NULL; words++)
+		list[n++] = *words;
+	for (size_t i = 0; i < argv.n; i++)
+		list[n++] = argv.text[i];
+	/* Samba's tools read it there (cli_credentials_guess()); unlike an argument, only root can see it */
+	if (is_as_user && s->password != NULL && setenv("PASSWD", s->password, 1) != 0)
+		abort();
+	failure = command_try(list, NULL, output);
+	(void)unsetenv("PASSWD");
+	texts_free(&argv);
+	return failure;
+}
+
+/* Whether a domain controller has answered */
+static bool workgroup_find(struct setup *s)
 {
 	static const char key[] = "Workgroup: ";
-	char *realm = text_format("--option=realm=%s", s->realm);
-	char *answer = command_output(WORDS("net", "ads", "workgroup", "--configfile=/dev/null",
-					    "--option=security=ads", realm));
-	const char *name = answer != NULL ? strstr(answer, key) : NULL;
+	char *answer = NULL, *failure = net_ads(s, "/dev/null", false, WORDS("workgroup"), &answer);
+	const char *name = failure == NULL ? strstr(answer, key) : NULL;
 
-	if (name != NULL) {
+	if (name != NULL && s->workgroup == NULL) {
 		name += strlen(key);
-		s->workgroup = text_format("%.*s", (int)strcspn(name, "\n"), name);
-	} else {
-		setup_lack(
-		    s,
+		s->workgroup = text_format("%.*s", (int)strcspn(name, " "), name);
+	}
+	free(failure);
+	free(answer);
+	return s->workgroup != NULL;
+}
+
+/* It needs cotdb */
+static bool is_trusted(const struct setup *s)
+{
+	char *failure =
+	    net_ads(s, local_cluster_conf(), false, WORDS("testjoin", "--no-pass"), NULL);
+	bool is_member = failure == NULL;
+
+	free(failure);
+	return is_member;
+}
+
+/* Whether there are credentials for the domain */
+static bool credentials_get(struct setup *s)
+{
+	const char *file = s->t->option[TOOL_OPTION_authentication_file];
+	const char *user = s->t->option[TOOL_OPTION_user], *typed;
+	char *prompt;
+
+	if (file != NULL && access(file, R_OK) != 0) {
+		setup_lack(s, "%s: %s", file, strerror(errno));
+		return false;
+	}
+	if (file != NULL || s->is_dry)
+		return file != NULL;
+	if (s->t->is_json || !isatty(STDIN_FILENO)) {
+		setup_lack(s, "without a terminal, --join needs --authentication-file");
+		return false;
+	}
+	if (s->lacks.n > 0)
+		return false;
+	prompt =
+	    text_format("Password for %s in %s: ", user != NULL ? user : "Administrator", s->realm);
+	typed = getpass(prompt);
+	s->password = text_copy(typed != NULL ? typed : "");
+	free(prompt);
+	return true;
+}
+
+/* A join resets the password of an existing account. The search also tries the credentials. */
+static void account_find(struct setup *s)
+{
+	char *filter = text_format("(sAMAccountName=%s$)", s->name), *answer = NULL;
+	char *failure =
+	    net_ads(s, "/dev/null", true, WORDS("search", filter, "sAMAccountName"), &answer);
+
+	if (failure != NULL)
+		setup_lack(s, "cannot log in to %s; check the user and password: %s", s->realm,
+			   failure);
+	else if (strstr(answer, "Got 0 replies") == NULL)
+		texts_add(&s->plan,
+			  "WARNING: the account %s$ exists already in %s. Reset its password, "
+			  "which throws any other server with that account out of the domain",
+			  s->name, s->realm);
+	free(failure);
+	free(answer);
+	free(filter);
+}
+
+static void join_plan(struct setup *s)
+{
+	s->is_joining = true;
+	texts_add(&s->plan, "join the domain %s as %s", s->realm, s->name);
+	if (credentials_get(s))
+		account_find(s);
+	else
+		texts_add(&s->notes,
+			  "Without credentials, setup cannot tell whether the account %s$ exists.",
+			  s->name);
+}
+
+/* A member can do without a controller for a while, and may get its ids in another way than setup would choose */
+static void node_check(struct setup *s, bool is_member)
+{
+	if (!command_exists("winbindd"))
+		setup_lack(s, "%s has no winbindd; install winbind and libnss-winbind there",
+			   s->node);
+	else if (!domain_has_winbind())
+		texts_add(is_member && local_is_prepared() ? &s->notes : &s->lacks,
+			  "add winbind to passwd and group in " NSSWITCH " of %s", s->node);
+	if (domain_realm(s) != NULL && !workgroup_find(s))
+		texts_add(
+		    is_member && local_is_prepared() ? &s->notes : &s->lacks,
 		    "%s finds no domain controller of %s; its name server must be one of that "
 		    "domain",
-		    s->node, s->realm);
-	}
-	free(answer);
-	free(realm);
+		    s->node, domain_realm(s));
+}
+
+/* Whether --join agrees with the registry */
+static bool realm_check(struct setup *s)
+{
+	const char *now = domain_of_registry(s);
+
+	if (s->realm == NULL || now == NULL || name_equal(now, s->realm))
+		return true;
+	setup_lack(s,
+		   "the registry is from an earlier setup for the domain %s; use that --join, or "
+		   "remove security, realm and workgroup with net conf delparm global",
+		   now);
+	return false;
 }
 
 void domain_look(struct setup *s)
 {
-	const char *file = s->t->option[TOOL_OPTION_authentication_file];
-
-	if (s->realm == NULL || (s->stage == SETUP_DONE && !s->is_local))
+	if (domain_realm(s) == NULL || !realm_check(s))
 		return;
-	if (!command_exists("winbindd"))
-		setup_lack(s, "%s has no winbindd; install winbind and libnss-winbind there",
-			   s->node);
-	else if (!nsswitch_has_winbind("passwd") || !nsswitch_has_winbind("group"))
-		setup_lack(s, "add winbind to passwd and group in " NSSWITCH " of %s", s->node);
-	workgroup_find(s);
-	if (s->is_local)
+	node_check(s, s->stage == SETUP_DONE && smbd_has_winbindd(s));
+	if (s->is_local || s->workgroup == NULL || (s->is_cotdb_active && is_trusted(s)))
 		return;
-	if (file != NULL && access(file, R_OK) != 0)
-		setup_lack(s, "%s: %s", file, strerror(errno));
-	if (file == NULL && !s->is_dry && (s->t->is_json || !isatty(STDIN_FILENO)))
-		setup_lack(s, "without a terminal, --join needs --authentication-file");
-	texts_add(&s->plan, "join the domain %s as %s", s->realm, s->name);
-	texts_add(&s->notes, "Enter the addresses in the DNS of %s, under the name %s.", s->realm,
-		  s->name);
+	if (s->realm != NULL)
+		join_plan(s);
+	else
+		texts_add(
+		    &s->notes,
+		    "The domain does not accept the cluster's account; to join again, run cotdb "
+		    "setup --join %s",
+		    domain_realm(s));
 }
 
-/* net asks for the password itself, so it needs the terminal */
-static int join_on_terminal(struct setup *s, const char *const *argv)
+void domain_live_check(struct setup *s)
 {
-	int status = 0;
-	pid_t pid;
-
-	progress_clear();
-	(void)fflush(stdout);
-	pid = child_fork();
-	if (pid == 0) {
-		(void)alarm(JOIN_S);
-		_exit(run_exec(argv));
-	}
-	if (pid < 0 || waitpid(pid, &status, 0) != pid || status != 0)
-		return tool_fail(
-		    s->t, TOOL_EXIT_FAILED,
-		    "net ads join has failed; correct that, and run this command again");
-	s->t->deadline_ms = monotonic_ms() + s->t->timeout_ms;
-	return 0;
+	if (realm_check(s) && s->realm == NULL && domain_realm(s) != NULL && s->holds_smbd &&
+	    !(workgroup_find(s) && is_trusted(s)))
+		setup_lack(
+		    s,
+		    "the registry is from an earlier setup for the domain %s, which does not "
+		    "accept the cluster; add that --join, or remove security, realm and "
+		    "workgroup with net conf delparm global",
+		    domain_realm(s));
 }
 
 /* Without --no-dns-updates, net would enter this node's own addresses under the cluster's name */
 int domain_join(struct setup *s)
 {
-	const char *file = s->t->option[TOOL_OPTION_authentication_file];
-	const char *user = s->t->option[TOOL_OPTION_user];
-	char *joined;
+	char *failure;
 	int code = 0;
 
-	if (s->realm == NULL)
+	if (!s->is_joining || is_trusted(s))
 		return 0;
-	joined = command_output(WORDS("net", "ads", "testjoin", "--no-pass"));
-	if (joined == NULL && file != NULL)
-		code = command_change(
-		    s,
-		    WORDS("net", "ads", "join", "--no-dns-updates", "--authentication-file", file),
-		    NULL);
-	else if (joined == NULL)
-		code = join_on_terminal(s, WORDS("net", "ads", "join", "--no-dns-updates", "--user",
-						 user != NULL ? user : "Administrator"));
-	free(joined);
-	if (code == 0)
+	failure = net_ads(s, local_cluster_conf(), true, WORDS("join", "--no-dns-updates"), NULL);
+	if (failure != NULL || !is_trusted(s))
+		code = tool_fail(
+		    s->t, TOOL_EXIT_FAILED,
+		    "net ads join has failed: %s; correct that, and run this command again",
+		    failure != NULL ? failure : "the domain does not accept the account");
+	else
 		report_step(s, "%s is a member of %s", s->name, s->realm);
+	free(failure);
 	return code;
 }

@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "lib/fd.h"
 
-#define BEFORE SMB_CONF_PATH ".before-cotdb"
+#define BEFORE SMB_CONF_BEFORE
 #define EDITED SMB_CONF_PATH ".with-cotdb"
 #define NEW    SMB_CONF_PATH ".cotdb-new"
 #define MARK   "# Written by cotdb setup."
@@ -24,9 +24,9 @@ static const char conf[] =
 	 "\tinclude = registry\n";
 
 /* NULL: it cannot be read */
-static char *conf_read(void)
+static char *conf_read(const char *path)
 {
-	int fd = open(SMB_CONF_PATH, O_RDONLY | O_CLOEXEC);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	char *text = fd >= 0 ? fd_text(fd, NULL) : NULL;
 
 	if (fd >= 0)
@@ -36,16 +36,48 @@ static char *conf_read(void)
 
 bool local_is_prepared(void)
 {
-	char *text = conf_read();
+	char *text = conf_read(SMB_CONF_PATH);
 	bool is_ours = text != NULL && strncmp(text, MARK, strlen(MARK)) == 0;
 
 	free(text);
 	return is_ours;
 }
 
+/* Whether setup has been here, and its smb.conf has since been deleted, or replaced with the old one */
+static bool has_lost_conf(void)
+{
+	char *now = conf_read(SMB_CONF_PATH), *before = conf_read(BEFORE);
+	bool is_lost = before != NULL &&
+		       (now != NULL ? strcmp(now, before) == 0 : access(SMB_CONF_PATH, F_OK) != 0);
+
+	free(now);
+	free(before);
+	return is_lost;
+}
+
 const char *local_old_conf(void)
 {
-	return local_is_prepared() ? BEFORE : SMB_CONF_PATH;
+	return local_is_prepared() || has_lost_conf() ? BEFORE : SMB_CONF_PATH;
+}
+
+const char *local_cluster_conf(void)
+{
+	static struct command_file scratch;
+
+	if (local_is_prepared())
+		return SMB_CONF_PATH;
+	if (scratch.path[0] == '\0')
+		scratch = command_file_open(conf);
+	return scratch.path;
+}
+
+static bool conf_is_edited(void)
+{
+	char *text = conf_read(SMB_CONF_PATH);
+	bool is_edited = text == NULL || strcmp(text, conf) != 0;
+
+	free(text);
+	return is_edited;
 }
 
 /* `smbd -b` ends with the modules that are built in. Before those it names vfs_fileid_init in any case. */
@@ -91,38 +123,74 @@ static bool service_is(const char *name, const char *question, const char *wante
 	return is_so;
 }
 
-static void services_look(struct setup *s)
+/* Whether Pacemaker has systemd run it */
+static bool service_is_resource(const struct cib *cib, const char *name)
+{
+	char *unit = text_format("%s.service", name);
+	bool is_resource = false;
+
+	for (const struct cib_primitive *p = cib->primitives;
+	     p < cib->primitives + cib->n_primitives; p++)
+		is_resource |=
+		    !text_is(p->cls, "ocf") && (text_is(p->type, name) || text_is(p->type, unit));
+	free(unit);
+	return is_resource;
+}
+
+/* On a prepared node, a service that runs but is not enabled was started by the admin. A stop of systemd's winbind would
+ * take the domain from an smbd that has none of its own. */
+static void services_look(struct setup *s, bool is_prepared)
 {
 	/* Debian's names, and those of Fedora and SUSE */
 	static const char *const names[] = { "smbd", "nmbd", "smb", "nmb", "winbind", "ctdb" };
+	const bool has_own_winbindd = s->owned.smbd == NULL || s->realm != NULL ||
+				      cib_is_true(cib_param(s->owned.smbd, "winbindd").text, false);
 	char *all;
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (service_is(names[i], "is-enabled", "enabled") ||
-		    (service_is(names[i], "is-active", "active") &&
-		     !service_is(names[i], "is-enabled", "alias")))
-			texts_add(&s->services, "%s", names[i]);
+	for (size_t i = 0; i < COUNT(names); i++) {
+		const char *name = names[i];
+
+		if (service_is_resource(s->cib, name) ||
+		    !(service_is(name, "is-enabled", "enabled") ||
+		      (!is_prepared && service_is(name, "is-active", "active") &&
+		       !service_is(name, "is-enabled", "alias"))))
+			continue;
+		if (is_prepared && !has_own_winbindd && strcmp(name, "winbind") == 0)
+			texts_add(&s->kept, "%s: systemd starts winbind", s->node);
+		else
+			texts_add(&s->services, "%s", name);
+	}
 	all = texts_join(&s->services, " ");
 	if (s->services.n > 0)
 		texts_add(&s->plan, "%s: systemctl disable --now %s", s->node, all);
 	free(all);
 }
 
+static void conf_look(struct setup *s)
+{
+	const bool has_conf = access(SMB_CONF_PATH, F_OK) == 0, is_lost = has_lost_conf();
+
+	if (!is_lost)
+		old_server_look(s);
+	if (has_conf && !is_lost && access(BEFORE, F_OK) == 0)
+		setup_lack(s, "%s has a " BEFORE " already; move it away", s->node);
+	texts_add(&s->plan, "%s: write a " SMB_CONF_PATH " that points to the registry%s", s->node,
+		  has_conf ? ", and keep the old one as " BEFORE : "");
+}
+
 void local_look(struct setup *s)
 {
 	const size_t lacks = s->lacks.n;
-	struct stat now, before;
-	bool has_conf = lstat(SMB_CONF_PATH, &now) == 0;
+	const bool is_prepared = local_is_prepared();
 
 	packages_look(s);
-	if (s->lacks.n > lacks || local_is_prepared() || (s->stage != SETUP_NEW && !s->is_local))
+	if (s->lacks.n > lacks || (s->stage != SETUP_NEW && !s->is_local && !s->owned.is_by_setup))
 		return;
-	old_server_look(s);
-	if (has_conf && lstat(BEFORE, &before) == 0 && before.st_ino != now.st_ino)
-		setup_lack(s, "%s has a " BEFORE " already; move it away", s->node);
-	services_look(s);
-	texts_add(&s->plan, "%s: write a " SMB_CONF_PATH " that points to the registry%s", s->node,
-		  has_conf ? ", and keep the old one as " BEFORE : "");
+	services_look(s, is_prepared);
+	if (!is_prepared)
+		conf_look(s);
+	else if (conf_is_edited())
+		texts_add(&s->kept, "%s: your changes to " SMB_CONF_PATH, s->node);
 }
 
 /* 0 or -errno */
@@ -135,7 +203,7 @@ static int conf_write(void)
 		error = -errno;
 	if (fd >= 0)
 		(void)close(fd);
-	/* EEXIST: local_look() has seen that it is the same file */
+	/* EEXIST: local_look() has seen that it has the same text */
 	if (error == 0 && link(SMB_CONF_PATH, BEFORE) != 0 && errno != ENOENT && errno != EEXIST)
 		error = -errno;
 	if (error == 0 && rename(NEW, SMB_CONF_PATH) != 0)
@@ -149,12 +217,10 @@ int local_prepare(struct setup *s)
 {
 	int code = 0, error;
 
-	if (local_is_prepared())
-		return 0;
 	for (size_t i = 0; code == 0 && i < s->services.n; i++)
 		code = command_change(
 		    s, WORDS("systemctl", "disable", "--now", s->services.text[i]), NULL);
-	if (code != 0)
+	if (code != 0 || local_is_prepared())
 		return code;
 	error = conf_write();
 	if (error != 0)
@@ -166,14 +232,10 @@ int local_prepare(struct setup *s)
 
 int local_restore(struct setup *s)
 {
-	char *text;
-	bool is_edited;
+	const bool is_edited = conf_is_edited();
 
 	if (!local_is_prepared())
 		return 0;
-	text = conf_read();
-	is_edited = text == NULL || strcmp(text, conf) != 0;
-	free(text);
 	if (is_edited && link(SMB_CONF_PATH, EDITED) != 0)
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
 				 "cannot keep the edited smb.conf as " EDITED ": %s",

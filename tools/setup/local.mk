@@ -1,25 +1,39 @@
-# SPDX-License-Identifier: GPL-3.0-or-later
 # cotdb setup
 pkglibexec_PROGRAMS += cotdb-setup
 cotdb_setup_SOURCES = \
+	tools/setup/cib_edit.c \
+	tools/setup/cib_edit.h \
 	tools/setup/cluster.c \
 	tools/setup/command.c \
+	tools/setup/constraints.c \
+	tools/setup/dns.c \
 	tools/setup/domain.c \
+	tools/setup/failures.c \
+	tools/setup/forecast.c \
 	tools/setup/local.c \
 	tools/setup/main.c \
 	tools/setup/network.c \
 	tools/setup/old_server.c \
+	tools/setup/owned.c \
 	tools/setup/pacemaker.c \
 	tools/setup/peers.c \
 	tools/setup/registry.c \
+	tools/setup/registry.h \
+	tools/setup/registry_global.c \
+	tools/setup/registry_shares.c \
 	tools/setup/report.c \
 	tools/setup/request.c \
+	tools/setup/resources.c \
+	tools/setup/setup.h \
 	tools/setup/storage.c \
-	tools/setup/takeover.c tools/setup/takeover.h \
+	tools/setup/takeover.c \
+	tools/setup/takeover.h \
 	tools/setup/takeover_proof.c \
 	tools/setup/takeover_users.c \
 	tools/setup/undo.c \
+	tools/setup/unfinished.c \
 	tools/setup/wait.c \
-	tools/setup/setup.h
-cotdb_setup_LDADD = liblayout.a libsamba-effect.a libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a libcommon.a \
-	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
+	tools/setup/wanted.c
+cotdb_setup_LDADD = libcheck.a liblayout.a libsamba-effect.a libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a \
+	libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
+	$(libcotdb_cib_libs) -lresolv

@@ -6,63 +6,182 @@
 #include "config.h"
 #include "setup.h"
 
+#include <libxml/tree.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include "takeover.h"
 
 #define TIMEOUT_MS 300000U
 
+/* On a finished cluster, --take-over only brings back what is missing, and only from the server that the cluster was */
+static void takeover_again(struct setup *s)
+{
+	const size_t n_lacks = s->lacks.n, n_plan = s->plan.n;
+	char *old = takeover_sid(local_old_conf()), *now = takeover_sid(local_cluster_conf());
+
+	if (s->is_cotdb_active && !text_is(old, now))
+		setup_lack(s, "the cluster is set up already, and has not taken over %s", s->node);
+	else
+		takeover_look(s);
+	if (s->lacks.n > n_lacks)
+		setup_lack(s, "to check and repair the cluster as it is, leave out --take-over");
+	while (s->plan.n > n_plan)
+		free(s->plan.text[--s->plan.n]);
+	free(old);
+	free(now);
+}
+
 static void setup_look(struct setup *s)
 {
-	if (s->is_takeover && s->stage != SETUP_DONE)
-		takeover_look(s);
+	s->holds_smbd = s->owned.smbd == NULL || s->stage == SETUP_HELD;
+	s->may_change_ids = !pacemaker_runs_smbd(s->cib);
+	if (s->is_cotdb_active && s->stage == SETUP_DONE)
+		registry_read(s);
+	if (s->is_takeover)
+		(s->stage == SETUP_DONE ? takeover_again : takeover_look)(s);
 	storage_look(s);
 	cluster_look(s);
 	network_look(s);
 	local_look(s);
+	if (!s->is_local)
+		unfinished_find(s);
 	domain_look(s);
 	/* What follows builds on the above */
-	if (s->is_local || s->lacks.n > 0)
+	if (s->lacks.n > 0)
 		return;
-	if (s->stage == SETUP_NEW)
+	if (!s->is_local) {
 		peers_look(s);
-	pacemaker_look(s);
-	registry_look(s);
+		pacemaker_look(s);
+		registry_look(s);
+		pacemaker_winbindd_look(s);
+		dns_compare(s);
+	}
+	failures_find(s);
 }
 
-/* The steps that need cotdb, and that smbd must not start without */
+/* The registry may have changed since the plan, or could not be read then */
+static int samba_check(struct setup *s)
+{
+	struct cib *cib;
+	int code = pacemaker_read(s, &cib);
+
+	if (code != 0)
+		return code;
+	s->may_change_ids = !pacemaker_runs_smbd(cib);
+	cib_free(cib);
+	registry_read(s);
+	if (s->lacks.n == 0 && s->stage != SETUP_DONE)
+		takeover_users_look(s);
+	if (s->lacks.n == 0)
+		domain_live_check(s);
+	if (s->lacks.n == 0)
+		registry_live_look(s);
+	if (s->lacks.n == 0)
+		return 0;
+	return tool_fail(s->t, TOOL_EXIT_FAILED, "%s. Samba's databases are unchanged%s",
+			 s->lacks.text[0], s->holds_smbd ? ", and smbd stays stopped" : "");
+}
+
+/* The steps that need cotdb. An old server's share permissions come before its shares, which must never be served
+ * without them. */
 static int samba_configure(struct setup *s)
 {
-	int code;
+	const bool is_new = s->stage != SETUP_DONE;
+	int code = wait_for_cotdb(s);
 
-	if ((code = wait_for_cotdb(s)) != 0)
-		return code;
-	report_step(s, "cotdb is active");
-	takeover_users_look(s);
-	registry_live_look(s);
-	if (s->lacks.n > 0)
-		return tool_fail(s->t, TOOL_EXIT_FAILED,
-				 "%s. Samba's databases are unchanged, and smbd stays stopped",
-				 s->lacks.text[0]);
-	if ((code = registry_write_global(s)) != 0 || (code = registry_write_shares(s)) != 0 ||
-	    (code = takeover_prove_live(s)) != 0 || (code = takeover_users(s)) != 0 ||
-	    (code = domain_join(s)) != 0)
+	if (code == 0 && !s->is_cotdb_active)
+		report_step(s, "cotdb is active");
+	if (code != 0 || (code = samba_check(s)) != 0 ||
+	    (code = registry_write_global(s, GLOBAL_SERVER)) != 0 ||
+	    (is_new && (code = takeover_users(s)) != 0) || (code = domain_join(s)) != 0 ||
+	    (code = registry_write_global(s, GLOBAL_MEMBER)) != 0 ||
+	    (code = registry_write_shares(s)) != 0 ||
+	    (is_new && (code = takeover_prove_live(s)) != 0))
 		return code;
 	return pacemaker_release(s);
 }
 
-static int setup_apply(struct setup *s)
+static void setup_free(struct setup *s)
+{
+	struct texts *lists[] = { &s->voters, &s->servers, &s->services, &s->peers, &s->by_hand,
+				  &s->doomed, &s->lacks,   &s->plan,	 &s->kept,  &s->notes };
+
+	for (size_t i = 0; i < COUNT(lists); i++)
+		texts_free(lists[i]);
+	for (size_t i = 0; i < s->n_shares; i++) {
+		free(s->share[i].name);
+		free(s->share[i].path);
+	}
+	smb_conf_free(&s->old);
+	registry_free(&s->registry);
+	mounts_free(&s->mounts);
+	layout_free(&s->wanted);
+	domain_dns_end(&s->dns);
+	owned_free(&s->owned);
+	xmlFreeDoc(s->after);
+	cib_free(s->cib);
+	free(s->node);
+	free(s->workgroup);
+	free(s->password);
+	free(s->dns_realm);
+}
+
+/* Compares the cluster with what was wanted once more, as the next run would */
+static int result_check(struct setup *s)
+{
+	struct setup *again = calloc(1, sizeof(*again));
+	int code;
+
+	if (again == NULL)
+		abort();
+	again->t = s->t;
+	if ((code = request_read(again)) == 0 && (code = cluster_read(again)) == 0) {
+		again->is_takeover = false;
+		again->workgroup = s->workgroup != NULL ? text_copy(s->workgroup) : NULL;
+		registry_read(again);
+		storage_look(again);
+		cluster_look(again);
+		network_look(again);
+		local_look(again);
+		if (again->lacks.n == 0) {
+			pacemaker_compare(again);
+			registry_look(again);
+			pacemaker_winbindd_look(again);
+		}
+	}
+	if (code == 0 && again->lacks.n + again->plan.n > 0)
+		code = tool_fail(s->t, TOOL_EXIT_FAILED,
+				 "the result is not what was wanted (%s); run this command again",
+				 again->lacks.n > 0 ? again->lacks.text[0] : again->plan.text[0]);
+	setup_free(again);
+	free(again);
+	return code;
+}
+
+static int cluster_apply(struct setup *s)
+{
+	int code;
+
+	if (s->plan.n == 0)
+		return wait_for_service(s);
+	if ((code = pacemaker_check_unchanged(s)) != 0 || (code = unfinished_begin(s)) != 0 ||
+	    (code = local_prepare(s)) != 0 || (code = peers_change(s)) != 0 ||
+	    (code = storage_make_directories(s)) != 0 || (code = pacemaker_configure(s)) != 0 ||
+	    (s->stage != SETUP_NEW && !s->is_cotdb_active && (code = failures_clear(s)) != 0) ||
+	    (code = samba_configure(s)) != 0 || (code = failures_clear(s)) != 0 ||
+	    (code = wait_for_service(s)) != 0 || (code = result_check(s)) != 0)
+		return code;
+	dns_update(s);
+	return unfinished_end(s);
+}
+
+static int local_apply(struct setup *s)
 {
 	int code = local_prepare(s);
 
-	if (code != 0 || s->is_local)
-		return code != 0 ? code : peers_notify(s);
-	if ((code = peers_change(s)) != 0 || (code = storage_make_directories(s)) != 0)
+	if (code != 0 || (code = peers_notify(s)) != 0)
 		return code;
-	if (s->stage == SETUP_NEW && (code = pacemaker_configure(s)) != 0)
-		return code;
-	code = s->stage == SETUP_DONE ? registry_write_shares(s) : samba_configure(s);
-	return code != 0 ? code : wait_for_service(s);
+	return failures_clear(s);
 }
 
 /* This node is the last, because its smb.conf tells the next run that there is something to undo */
@@ -70,44 +189,35 @@ static int undo_apply(struct setup *s)
 {
 	int code = s->is_local ? 0 : undo_resources(s);
 
-	if (code != 0 || (code = peers_change(s)) != 0 || (code = peers_notify(s)) != 0)
+	if (code != 0 || (!s->is_local && (code = unfinished_end(s)) != 0) ||
+	    (code = peers_change(s)) != 0 || (code = peers_notify(s)) != 0)
 		return code;
 	return local_restore(s);
+}
+
+/* In a cluster that serves, a node that is not prepared need not hold up the others, unless all of them have to restart */
+static bool needs_all_nodes(const struct setup *s)
+{
+	return !s->is_dry && !s->is_undo && (s->stage == SETUP_NEW || domain_is_joined_later(s));
 }
 
 static int setup_run(struct setup *s)
 {
 	int code;
 
-	if ((code = request_read(s)) != 0 || (code = cluster_read(s)) != 0)
+	if ((code = request_read(s)) != 0 || (code = cluster_read(s)) != 0 ||
+	    (code = request_check(s)) != 0)
 		return code;
 	(s->is_undo ? undo_look : setup_look)(s);
-	if (s->lacks.n > 0 || (s->by_hand.n > 0 && !s->is_dry && !s->is_undo))
+	if (s->lacks.n > 0 || (s->by_hand.n > 0 && needs_all_nodes(s)))
 		return report_lacks(s);
 	if (s->is_dry)
 		return report_dry_run(s);
-	if ((code = report_confirm(s)) != 0 ||
-	    (code = (s->is_undo ? undo_apply : setup_apply)(s)) != 0)
+	if ((code = report_confirm(s)) != 0 || (code = (s->is_undo    ? undo_apply
+							: s->is_local ? local_apply
+								      : cluster_apply)(s)) != 0)
 		return code;
 	return report_end(s);
-}
-
-static void setup_free(struct setup *s)
-{
-	struct texts *lists[] = { &s->voters,  &s->servers, &s->services, &s->peers,
-				  &s->by_hand, &s->lacks,   &s->plan,	  &s->notes };
-
-	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
-		texts_free(lists[i]);
-	for (size_t i = 0; i < s->n_shares; i++) {
-		free(s->share[i].name);
-		free(s->share[i].path);
-	}
-	smb_conf_free(&s->old);
-	mounts_free(&s->mounts);
-	cib_free(s->cib);
-	free(s->node);
-	free(s->workgroup);
 }
 
 int main(int argc, char **argv)

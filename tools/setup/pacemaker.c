@@ -1,122 +1,69 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * pacemaker.c: turns what was found into a wish for tools/layout, and gives the result to Pacemaker.
+ * pacemaker.c: plans the changes to Pacemaker's configuration, and commits them.
  *
- * The registry can be written only when cotdb runs, and smbd must not start before that. So smbd begins with
+ * The registry can be written only when cotdb runs, and smbd must not start before that. So a new smbd begins with
  * target-role=Stopped, beside the meta attribute HOLD, which tells that from an admin's stop.
  */
 #include "config.h"
-#include "setup.h"
+#include "cib_edit.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/cib/cib_xml.h"
-#include "tools/layout/layout.h"
+#include "daemon/cib/cib_fetch.h"
 
 #define HOLD "cotdb-setup"
 
 bool pacemaker_holds_smbd(const struct cib *cib)
 {
-	const struct cib_primitive *smbd = cluster_smbd(cib);
+	const struct cib_primitive *smbd = owned_smbd(cib);
 
 	return smbd != NULL && cib_meta(cib, smbd, HOLD).text != NULL;
 }
 
-/* A monitor has to outlast a pause that corosync tolerates. 0: the default does. */
-static unsigned int monitor_timeout_s(void)
+bool pacemaker_runs_smbd(const struct cib *cib)
 {
-	struct cib_corosync corosync;
-	unsigned int token_s = cib_corosync_read(&corosync) == 0 ? corosync.token_ms / 1000 : 0;
+	const struct cib_primitive *smbd = owned_smbd(cib);
 
-	cib_corosync_free(&corosync);
-	return token_s >= LAYOUT_MONITOR_TIMEOUT_S ? token_s + LAYOUT_MONITOR_TIMEOUT_S : 0;
-}
+	if (smbd == NULL)
+		return false;
+	for (size_t i = 0; i < cib->n_nodes; i++) {
+		struct cib_history h = cib_last_history(&cib->nodes[i], smbd);
 
-static void wish_complete(const struct cib *cib, struct layout_wish *wish)
-{
-	for (size_t i = 0; i < cib->n_nodes; i++)
-		wish->has_remote_nodes |= cib->nodes[i].is_remote;
-	for (size_t i = 0; i < cib->n_primitives; i++) {
-		const struct cib_primitive *p = &cib->primitives[i];
-		const char *kind;
-
-		wish->has_remote_nodes |= p->is_in_bundle || cib_remote_node(cib, p, &kind) != NULL;
-		if (p->type != NULL && strcmp(p->type, "controld") == 0)
-			wish->dlm = p->clone_id;
+		if (h.is_probed && !h.is_stopped && !h.is_absent && !h.is_unfit)
+			return true;
 	}
-	wish->monitor_timeout_s = monitor_timeout_s();
+	return !smbd->is_stopped;
 }
 
-/* What the admin has chosen stays */
-static void properties_drop(const struct cib *cib, struct layout_plan *plan)
+/* Sets or clears the hold in doc, which has smbd */
+static void hold_set(xmlDoc *doc, bool is_held)
 {
-	struct layout_plan dropped = { .object = calloc(plan->n, sizeof(*plan->object)) };
-	size_t kept = 0;
+	struct cib *cib = edit_read(doc);
+	const struct cib_primitive *smbd = owned_smbd(cib);
+	xmlNode *holder = edit_find(doc, smbd->clone_id != NULL ? smbd->clone_id : smbd->id);
 
-	if (dropped.object == NULL)
-		abort();
-	for (size_t i = 0; i < plan->n; i++) {
-		struct layout_object *o = plan->object[i];
-
-		if (o->kind == LAYOUT_PROPERTY && cib_property(cib, o->id) != NULL)
-			dropped.object[dropped.n++] = o;
-		else
-			plan->object[kept++] = o;
-	}
-	plan->n = kept;
-	layout_free(&dropped);
+	edit_meta(holder, HOLD, is_held ? "unfinished" : NULL);
+	edit_meta(holder, "target-role", is_held ? "Stopped" : NULL);
+	cib_free(cib);
 }
 
-static struct layout_plan plan_make(const struct setup *s, bool is_held)
+char *pacemaker_commands(struct setup *s)
 {
-	const struct cib_primitive *mount = s->storage.resource;
-	const struct layout_filesystem fs = { .id = mount != NULL ? attr_of(mount->xml, "id")
-								  : NULL };
-	struct layout_address addresses[PUBLIC_ADDRESSES_MAX];
-	struct layout_anchor anchors[LAYOUT_ANCHORS_MAX];
-	struct layout_plan plan = { .n = 0 };
-	char *lock = storage_lock(s);
-	struct layout_wish wish = {
-		.is_active_passive = s->storage.is_single,
-		.is_marked = true,
-		.lock = lock,
-		.filesystems = &fs,
-		.n_filesystems = mount != NULL,
-		.anchors = anchors,
-		.n_anchors = mount != NULL ? layout_anchors_find(s->cib, mount, anchors) : 0,
-		.has_winbindd = s->realm != NULL,
-		.is_smbd_stopped = is_held,
-		.addresses = addresses,
-		.n_addresses = s->addresses.n,
-		.voters = (const char *const *)s->voters.text,
-		.n_voters = s->voters.n,
-	};
-
-	for (size_t i = 0; i < s->addresses.n; i++)
-		addresses[i] = (struct layout_address){ .ip = s->addresses.of[i].text,
-							.prefix = s->addresses.of[i].prefix,
-							.nic = s->addresses.of[i].nic };
-	wish_complete(s->cib, &wish);
-	layout_cluster(&plan, &wish);
-	properties_drop(s->cib, &plan);
-	if (is_held)
-		layout_set(
-		    &layout_find(&plan, s->storage.is_single ? LAYOUT_SMBD : LAYOUT_SMBD_CLONE)
-			 ->meta,
-		    HOLD, "unfinished");
-	free(lock);
-	return plan;
-}
-
-static char *plan_text(const struct setup *s, bool is_held, enum layout_tool tool)
-{
-	struct layout_plan plan = plan_make(s, is_held);
+	const enum layout_tool tool = s->is_pcs ? LAYOUT_PCS : LAYOUT_CRM;
+	struct layout_plan plan = { .object = calloc(s->wanted.n + 1, sizeof(void *)) };
 	char *text = NULL;
 	size_t size;
 	FILE *out = open_memstream(&text, &size);
 
-	if (out == NULL)
+	if (out == NULL || plan.object == NULL)
 		abort();
+	for (size_t i = 0; i < s->wanted.n; i++) {
+		struct layout_object *o = s->wanted.object[i];
+
+		if (o->kind == LAYOUT_PROPERTY ? cib_property(s->cib, o->id) == NULL
+					       : edit_find(s->cib->doc, o->id) == NULL)
+			plan.object[plan.n++] = o;
+	}
 	if (tool == LAYOUT_PCS)
 		layout_print_begin(out, tool);
 	layout_print(out, &plan, tool);
@@ -124,113 +71,214 @@ static char *plan_text(const struct setup *s, bool is_held, enum layout_tool too
 		layout_print_end(out, tool);
 	if (fclose(out) != 0)
 		abort();
-	layout_free(&plan);
+	free(plan.object);
 	return text;
 }
 
-char *pacemaker_commands(const struct setup *s)
+/* Constraints name a group as a whole */
+static void mount_group_describe(struct setup *s, const struct cib_primitive *mount)
 {
-	return plan_text(s, false, s->is_pcs ? LAYOUT_PCS : LAYOUT_CRM);
+	struct texts others = { .n = 0 };
+	char *all;
+
+	for (size_t i = 0; i < s->cib->n_primitives; i++)
+		if (s->cib->primitives[i].xml == mount->xml && &s->cib->primitives[i] != mount)
+			texts_add(&others, "%s", s->cib->primitives[i].id);
+	all = texts_join(&others, ", ");
+	if (others.n > 0)
+		texts_add(&s->plan, "Pacemaker: Samba then needs the whole group %s, also %s",
+			  mount->group_id, all);
+	free(all);
+	texts_free(&others);
 }
 
-bool pacemaker_is_address_id(const char *id)
+static void new_cluster_describe(struct setup *s)
 {
-	return cib_pattern_matches(LAYOUT_IPS_PATTERN, id);
-}
+	char *servers = texts_join(&s->servers, ", "), *lock = storage_lock(s);
+	const struct cib_primitive *mount = s->base.resource;
 
-/* cibadmin would merge two objects of one id, and the rules for addresses would apply to any that has such a name */
-static void ids_look(struct setup *s, const struct layout_plan *plan, const xmlNode *parent)
-{
-	FOR_EACH_CHILD (n, parent, NULL) {
-		const char *id = attr_of(n, "id");
-
-		if (id != NULL && !is_element(n, "resource_ref") &&
-		    (layout_find(plan, id) != NULL || pacemaker_is_address_id(id)))
-			setup_lack(
-			    s, "Pacemaker has a %s already, and setup needs that name; rename it",
-			    id);
-		ids_look(s, plan, n);
-	}
-}
-
-static void plan_describe(struct setup *s, const struct layout_plan *plan)
-{
-	char *servers = texts_join(&s->servers, ", "), *voters = texts_join(&s->voters, ", ");
-	char *lock = storage_lock(s);
-	const struct cib_primitive *mount = s->storage.resource;
-
-	if (s->storage.is_single)
+	if (s->base.is_single)
 		texts_add(&s->plan, "Pacemaker: run cotdb on %s, and smbd where %s mounts %s",
-			  servers, mount->id, s->storage.folder);
+			  servers, mount->id, s->base.folder);
 	else
 		texts_add(&s->plan, "Pacemaker: run cotdb and smbd on %s%s%s, with the lock %s",
 			  servers, mount != NULL ? ", after " : "", mount != NULL ? mount->id : "",
 			  lock);
-	if (s->voters.n > 0)
-		texts_add(&s->plan, "Pacemaker: keep them off %s", voters);
-	for (size_t i = 0; i < s->addresses.n; i++)
-		texts_add(&s->plan, "Pacemaker: add the address %s/%u on %s",
-			  s->addresses.of[i].text, s->addresses.of[i].prefix,
-			  s->addresses.of[i].nic);
-	for (size_t i = 0; i < plan->n; i++)
-		if (plan->object[i]->kind == LAYOUT_PROPERTY)
-			texts_add(&s->plan, "Pacemaker: set %s=%s", plan->object[i]->id,
-				  plan->object[i]->value);
+	if (s->base.is_single)
+		texts_add(&s->plan,
+			  "Pacemaker: move %s off a node on which cotdb or smbd cannot run",
+			  mount->id);
+	if (mount != NULL)
+		mount_group_describe(s, mount);
 	free(lock);
-	free(voters);
 	free(servers);
 }
 
-static void held_look(struct setup *s)
+static void request_describe(struct setup *s)
 {
-	bool is_member = cib_is_true(cib_param(cluster_smbd(s->cib), "winbindd").text, false);
+	struct texts voters = { .n = 0 };
 
-	if (is_member != (s->realm != NULL))
-		setup_lack(s, "setup was begun %s --join; continue so, or run cotdb setup --undo",
-			   is_member ? "with" : "without");
-	texts_add(&s->plan, "Pacemaker: start smbd, which an interrupted setup has left stopped");
+	if (s->stage == SETUP_NEW)
+		new_cluster_describe(s);
+	for (size_t i = 0; i < s->voters.n; i++)
+		if (s->owned.cotdb == NULL || !cib_keeps_cotdb_off(s->cib, s->voters.text[i]))
+			texts_add(&voters, "%s", s->voters.text[i]);
+	plan_add_list(s, "Pacemaker: keep cotdb and smbd off", &voters);
+	texts_free(&voters);
+	for (size_t i = 0; i < s->new_addresses.n; i++)
+		texts_add(&s->plan, "Pacemaker: add the address %s/%u on %s",
+			  s->new_addresses.of[i].text, s->new_addresses.of[i].prefix,
+			  s->new_addresses.of[i].nic);
+}
+
+/* The constraints that the admin has changed do not get a new address */
+static void addresses_check(struct setup *s)
+{
+	struct cib *cib = edit_read(s->after);
+	struct setup_owned owned;
+
+	owned_find(cib, &owned);
+	for (size_t i = 0; i < cib->n_primitives; i++) {
+		const struct cib_primitive *p = &cib->primitives[i];
+
+		if (cib_is_address(p) && !owned.is_tied[i] && edit_find(s->cib->doc, p->id) == NULL)
+			setup_lack(s,
+				   "the constraints of the addresses are not setup's any more; add "
+				   "%s with cotdb addresses add",
+				   cib_param(p, "ip").text);
+	}
+	owned_free(&owned);
+	cib_free(cib);
+}
+
+void pacemaker_compare(struct setup *s)
+{
+	char *problem;
+
+	s->wanted = wanted_objects(s);
+	s->after = edit_copy(s->cib->doc);
+	request_describe(s);
+	resources_compare(s, &s->wanted);
+	if (s->lacks.n > 0)
+		return;
+	constraints_compare(s, &s->wanted);
+	addresses_check(s);
+	problem = layout_problem(&s->wanted, !s->is_dry || s->stage != SETUP_NEW ? LAYOUT_XML
+					     : s->is_pcs			 ? LAYOUT_PCS
+										 : LAYOUT_CRM);
+	if (problem != NULL)
+		setup_lack(s, "%s", problem);
+	free(problem);
 }
 
 void pacemaker_look(struct setup *s)
 {
-	struct layout_plan plan;
-	char *problem;
+	xmlDoc *released;
 
+	pacemaker_compare(s);
 	if (s->stage == SETUP_HELD)
-		held_look(s);
-	if (s->stage != SETUP_NEW)
+		texts_add(&s->plan,
+			  "Pacemaker: start smbd, which an interrupted setup has left stopped");
+	if (s->stage == SETUP_HELD || (s->stage == SETUP_DONE && s->adds_resources))
+		cluster_properties_check(s);
+	if (s->lacks.n > 0 || edit_is_same(s->cib->doc, s->after))
 		return;
-	plan = plan_make(s, true);
-	problem = layout_problem(&plan, !s->is_dry  ? LAYOUT_XML
-					: s->is_pcs ? LAYOUT_PCS
-						    : LAYOUT_CRM);
-	if (problem != NULL)
-		setup_lack(s, "%s", problem);
-	ids_look(s, &plan, cib_configuration(s->cib));
-	plan_describe(s, &plan);
-	free(problem);
-	layout_free(&plan);
+	released = edit_copy(s->after);
+	if (s->stage == SETUP_HELD)
+		hold_set(released, false);
+	forecast_disturbances(s, released, &(struct texts){ .n = 0 });
+	forecast_failover(s, released);
+	xmlFreeDoc(released);
+}
+
+/* The resource of smbd if it has to run winbindd, and does not; otherwise NULL */
+static const struct cib_primitive *winbindd_missing(const struct setup *s, const struct cib *cib)
+{
+	const struct cib_primitive *smbd = owned_smbd(cib);
+
+	if (smbd == NULL || domain_realm(s) == NULL ||
+	    cib_is_true(cib_param(smbd, "winbindd").text, false))
+		return NULL;
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (cib_is_winbindd(&cib->primitives[i]))
+			return NULL;
+	return smbd;
+}
+
+void pacemaker_winbindd_look(struct setup *s)
+{
+	const struct cib_primitive *smbd = winbindd_missing(s, s->cib);
+
+	if (smbd != NULL)
+		texts_add(&s->plan, "Pacemaker: set winbindd=true for %s%s", smbd->id,
+			  pacemaker_runs_smbd(s->cib)
+			      ? ", which restarts smbd and disconnects all clients"
+			      : "");
+}
+
+int pacemaker_read(struct setup *s, struct cib **cib)
+{
+	char error[CIB_TEXT_SIZE];
+
+	return cib_fetch(cib, error, sizeof(error)) == 0
+		   ? 0
+		   : tool_fail(s->t, TOOL_EXIT_FAILED, "%s", error);
+}
+
+int pacemaker_check_unchanged(struct setup *s)
+{
+	struct cib *now;
+	int code = pacemaker_read(s, &now);
+
+	if (code != 0)
+		return code;
+	if (!edit_is_same(s->cib->doc, now->doc))
+		code = tool_fail(s->t, TOOL_EXIT_FAILED,
+				 "Pacemaker's configuration has changed since the plan was made; "
+				 "run this command again");
+	cib_free(now);
+	return code;
 }
 
 int pacemaker_configure(struct setup *s)
 {
-	char *xml = plan_text(s, true, LAYOUT_XML);
-	int code = command_change(s,
-				  WORDS("cibadmin", "--modify", "--allow-create", "--scope",
-					"configuration", "--xml-pipe"),
-				  xml);
+	int code;
 
-	free(xml);
-	if (code == 0)
+	if (s->owned.smbd == NULL)
+		hold_set(s->after, true);
+	if ((code = pacemaker_check_unchanged(s)) == 0 &&
+	    (code = edit_apply(s, s->cib->doc, s->after)) == 0 &&
+	    !edit_is_same(s->cib->doc, s->after))
 		report_step(s, "Pacemaker is configured");
 	return code;
 }
 
+/* With the parameter first, so that a held smbd starts only once */
 int pacemaker_release(struct setup *s)
 {
-	static const char both[] = "//meta_attributes[nvpair/@name='" HOLD "']/nvpair[@name='" HOLD
-				   "' or @name='target-role']";
+	const struct cib_primitive *smbd;
+	struct cib *cib;
+	int code = pacemaker_read(s, &cib);
+	xmlDoc *after;
 
-	return command_change(s, WORDS("cibadmin", "--delete-all", "--force", "--xpath", both),
-			      NULL);
+	if (code != 0)
+		return code;
+	smbd = winbindd_missing(s, cib);
+	if (smbd != NULL)
+		code =
+		    command_change(s,
+				   WORDS("crm_resource", "--resource", smbd->id, "--set-parameter",
+					 "winbindd", "--parameter-value", "true"),
+				   NULL);
+	/* Until the restart begins, the CIB shows the old smbd as started */
+	if (code == 0 && smbd != NULL && pacemaker_runs_smbd(cib))
+		code = wait_for_idle(s);
+	if (code == 0 && pacemaker_holds_smbd(cib)) {
+		after = edit_copy(cib->doc);
+		hold_set(after, false);
+		code = edit_apply(s, cib->doc, after);
+		xmlFreeDoc(after);
+	}
+	cib_free(cib);
+	return code;
 }

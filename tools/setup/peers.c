@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * peers.c: the other nodes. Each changes only itself, by `cotdb setup --local`, which the admin or root's ssh runs
- * there. It then sets a private node attribute, which is not written to the CIB, and ends with the node's Pacemaker.
+ * there. It then sets private node attributes, which are not written to the CIB, and end with the node's Pacemaker.
+ *
+ * Without ssh, a node counts as prepared if it runs smbd, or has these attributes and smbd has not failed there.
  */
 #include "config.h"
 #include "setup.h"
@@ -11,6 +13,7 @@
 #include "tools/common/run.h"
 
 #define ATTRIBUTE "cotdb-setup"
+#define WINBIND	  "cotdb-setup-winbind"
 #define ANY_VIEW  "prepared"
 #define SSH_MS	  120000U
 
@@ -21,34 +24,41 @@ char *peers_view(const struct setup *s)
 
 	if (s->storage.folder != NULL && !s->storage.is_single)
 		texts_add(&parts, "%s on %s", s->storage.source, s->storage.folder);
-	for (size_t i = 0; i < s->addresses.n; i++)
-		if (!texts_have(&parts, s->addresses.of[i].nic))
-			texts_add(&parts, "%s", s->addresses.of[i].nic);
-	text =
-	    s->n_shares > 0 && s->addresses.n > 0 ? texts_join(&parts, ", ") : text_copy(ANY_VIEW);
+	for (size_t i = 0; i < s->new_addresses.n; i++)
+		texts_add_once(&parts, s->new_addresses.of[i].nic);
+	text = s->n_shares > 0 && s->new_addresses.n > 0 ? texts_join(&parts, ", ")
+							 : text_copy(ANY_VIEW);
 	texts_free(&parts);
 	return text;
+}
+
+/* value NULL deletes it */
+static int attribute_write(struct setup *s, const char *name, const char *value)
+{
+	return command_change(
+	    s,
+	    value == NULL ? WORDS("attrd_updater", "--name", name, "--private", "--delete")
+			  : WORDS("attrd_updater", "--name", name, "--private", "--update", value),
+	    NULL);
 }
 
 int peers_notify(struct setup *s)
 {
 	char *view = peers_view(s);
-	int code = command_change(
-	    s,
-	    s->is_undo ? WORDS("attrd_updater", "--name", ATTRIBUTE, "--private", "--delete")
-		       : WORDS("attrd_updater", "--name", ATTRIBUTE, "--private", "--update", view),
-	    NULL);
+	int code = attribute_write(s, WINBIND, !s->is_undo && domain_has_winbind() ? "yes" : NULL);
 
+	if (code == 0)
+		code = attribute_write(s, ATTRIBUTE, s->is_undo ? NULL : view);
 	free(view);
 	return code;
 }
 
 /* What that node has noted; NULL: nothing. attrd_updater prints: name="..." host="..." value="..." */
-static char *attribute_read(const char *node)
+static char *attribute_read(const char *node, const char *name)
 {
 	static const char key[] = " value=\"";
 	char *line =
-	    command_output(WORDS("attrd_updater", "--name", ATTRIBUTE, "--query", "--node", node));
+	    command_output(WORDS("attrd_updater", "--name", name, "--query", "--node", node));
 	const char *value = line != NULL ? strstr(line, key) : NULL;
 	char *view = NULL;
 
@@ -61,7 +71,8 @@ static char *attribute_read(const char *node)
 /* The answer of `cotdb setup --local` there. NULL: ssh does not get there, or that node has no such command */
 static json *peer_ask(const struct setup *s, const char *node, const char *option)
 {
-	char *local = request_for_peer(s), *command = text_format("%s %s --json", local, option);
+	char *local = request_for_peer(s, cluster_node_is_ready(cib_node_named(s->cib, node)));
+	char *command = text_format("%s %s --json", local, option);
 	struct run r = run_function(run_exec,
 				    WORDS("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5",
 					  "-l", "root", "--", node, command),
@@ -77,9 +88,10 @@ static json *peer_ask(const struct setup *s, const char *node, const char *optio
 
 static void view_compare(struct setup *s, const char *node, const char *view)
 {
-	char *own = peers_view(s), *command = request_for_peer(s);
+	char *own = peers_view(s), *command = request_for_peer(s, true);
 
-	if (!s->is_undo && strcmp(view, own) != 0 && strcmp(view, ANY_VIEW) != 0)
+	if (!s->is_undo && strcmp(view, own) != 0 && strcmp(view, ANY_VIEW) != 0 &&
+	    strcmp(own, ANY_VIEW) != 0)
 		setup_lack(
 		    s,
 		    "mount and interfaces must be the same on all nodes, but %s has \"%s\" and "
@@ -92,29 +104,56 @@ static void view_compare(struct setup *s, const char *node, const char *view)
 static void texts_take(struct texts *list, json *answer, const char *name)
 {
 	FOR_EACH_IN (one, field(answer, name))
-		texts_add(list, "%s", json_object_get_string(one));
+		texts_add_once(list, json_object_get_string(one));
 }
 
-static void peer_look(struct setup *s, const char *node)
+static void answer_take(struct setup *s, const struct cib_node *node, json *answer)
 {
-	json *answer = peer_ask(s, node, "--dry-run");
-	const size_t steps = s->plan.n;
-	char *view;
+	/* A node that is out of service must not keep setup from the others */
+	texts_take(s->is_undo || cluster_node_is_ready(node) ? &s->lacks : &s->notes, answer,
+		   "problems");
+	texts_take(&s->kept, answer, "kept");
+	texts_take(&s->notes, answer, "notes");
+	if (field(answer, "error") != NULL)
+		return;
+	if (s->stage == SETUP_NEW)
+		view_compare(s, node->name, field_text(answer, "view", ""));
+	texts_take(&s->plan, answer, "plan");
+	if (field_count(answer, "plan") > 0)
+		texts_add(&s->peers, "%s", node->name);
+}
+
+/* Whether a node that ssh does not reach shows that it is prepared */
+static bool peer_is_prepared(struct setup *s, const struct cib_node *node)
+{
+	const struct cib_history smbd = s->owned.smbd != NULL
+					    ? cib_history(node, s->owned.smbd)
+					    : (struct cib_history){ .is_probed = false };
+	char *view = attribute_read(node->name, ATTRIBUTE);
+	char *winbind = domain_is_joined_later(s) ? attribute_read(node->name, WINBIND) : NULL;
+	const bool is_prepared =
+	    (smbd.is_started || (view != NULL && !smbd.has_failed && !smbd.is_unfit)) &&
+	    (winbind != NULL || !domain_is_joined_later(s));
+
+	s->has_failed_peer |= !is_prepared && (smbd.has_failed || smbd.is_unfit);
+	if (view != NULL && s->stage == SETUP_NEW)
+		view_compare(s, node->name, view);
+	free(winbind);
+	free(view);
+	return is_prepared;
+}
+
+static void peer_look(struct setup *s, const struct cib_node *node)
+{
+	json *answer = peer_ask(s, node->name, "--dry-run");
 
 	/* The name may lead to another machine */
-	if (strcmp(field_text(answer, "node", ""), node) == 0) {
-		texts_take(&s->lacks, answer, "problems");
-		texts_take(&s->plan, answer, "plan");
-		if (field(answer, "error") == NULL)
-			view_compare(s, node, field_text(answer, "view", ""));
-		if (s->plan.n > steps)
-			texts_add(&s->peers, "%s", node);
-	} else if (!s->is_undo && (view = attribute_read(node)) != NULL) {
-		view_compare(s, node, view);
-		free(view);
-	} else {
-		texts_add(&s->by_hand, "%s", node);
-	}
+	if (strcmp(field_text(answer, "node", ""), node->name) == 0)
+		answer_take(s, node, answer);
+	else if (!s->is_undo && cib_node_presence(node) != CIB_NODE_ONLINE)
+		texts_add(&s->notes, "%s is offline; run setup again when it is back.", node->name);
+	else if (s->is_undo || !peer_is_prepared(s, node))
+		texts_add(&s->by_hand, "%s", node->name);
 	json_object_put(answer);
 }
 
@@ -122,7 +161,7 @@ void peers_look(struct setup *s)
 {
 	for (size_t i = 0; i < s->servers.n; i++)
 		if (strcmp(s->servers.text[i], s->node) != 0)
-			peer_look(s, s->servers.text[i]);
+			peer_look(s, cib_node_named(s->cib, s->servers.text[i]));
 }
 
 int peers_change(struct setup *s)

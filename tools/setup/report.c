@@ -39,6 +39,7 @@ static json *answer_new(const struct setup *s)
 
 	text_put(answer, "node", text_copy(s->node));
 	json_object_object_add(answer, "plan", array_of(&s->plan));
+	json_object_object_add(answer, "kept", array_of(&s->kept));
 	json_object_object_add(answer, "notes", array_of(&s->notes));
 	if (s->is_local)
 		text_put(answer, "view", peers_view(s));
@@ -46,7 +47,7 @@ static json *answer_new(const struct setup *s)
 		json *by_hand = json_object_new_object();
 
 		json_object_object_add(by_hand, "nodes", array_of(&s->by_hand));
-		text_put(by_hand, "command", request_for_peer(s));
+		text_put(by_hand, "command", request_for_peer(s, s->stage == SETUP_NEW));
 		json_object_object_add(answer, "by_hand", by_hand);
 	}
 	return answer;
@@ -60,7 +61,8 @@ static void list_print(FILE *out, const char *before, const struct texts *list)
 
 static void by_hand_print(const struct setup *s, FILE *out)
 {
-	char *nodes = texts_join(&s->by_hand, ", "), *command = request_for_peer(s);
+	char *nodes = texts_join(&s->by_hand, ", "),
+	     *command = request_for_peer(s, s->stage == SETUP_NEW);
 
 	if (s->by_hand.n > 0) {
 		print_line(out, "Root's ssh does not reach cotdb on %s. Run this there:", nodes);
@@ -68,6 +70,21 @@ static void by_hand_print(const struct setup *s, FILE *out)
 	}
 	free(command);
 	free(nodes);
+}
+
+static void plan_print(const struct setup *s, FILE *out)
+{
+	if (s->plan.n > 0)
+		fputs("The plan:\n", out);
+	else
+		fputs(s->by_hand.n > 0
+			  ? "There is nothing to change on the nodes that setup reaches.\n"
+			  : "There is nothing to change.\n",
+		      out);
+	list_print(out, "  * ", &s->plan);
+	if (s->kept.n > 0)
+		fputs("These differ from what setup would write, and stay as they are:\n", out);
+	list_print(out, "  * ", &s->kept);
 }
 
 int report_lacks(struct setup *s)
@@ -101,8 +118,7 @@ int report_dry_run(struct setup *s)
 		text_put(answer, "commands", commands);
 		return tool_print_json(s->t, answer, TOOL_EXIT_OK);
 	}
-	fputs(s->plan.n > 0 ? "The plan:\n" : "There is nothing to change.\n", stderr);
-	list_print(stderr, "  * ", &s->plan);
+	plan_print(s, stderr);
 	list_print(stderr, "", &s->notes);
 	by_hand_print(s, stderr);
 	fputs(commands, stdout);
@@ -116,8 +132,7 @@ int report_confirm(struct setup *s)
 	int code;
 
 	if (!t->is_json) {
-		puts(s->plan.n > 0 ? "The plan:" : "There is nothing to change.");
-		list_print(stdout, "  * ", &s->plan);
+		plan_print(s, stdout);
 		(void)fflush(stdout);
 	}
 	code = s->plan.n > 0 ? tool_confirm(t) : 0;
@@ -160,7 +175,7 @@ static char *next_command(const struct setup *s, bool is_healthy)
 {
 	if (!is_healthy)
 		return text_copy("cotdb health");
-	if (s->realm != NULL)
+	if (domain_realm(s) != NULL)
 		return text_copy("cotdb verify -U DOMAIN/USER");
 	return text_copy("smbpasswd -a USER && cotdb verify -U USER");
 }
@@ -171,7 +186,8 @@ int report_end(struct setup *s)
 	json *health = is_cluster ? health_await(s) : NULL, *answer;
 	/* As a monitoring plugin has it: 0 is OK, and with 1 users can work */
 	const uint64_t verdict = is_cluster ? field_number(health, "code", UNKNOWN) : 0;
-	const enum tool_exit code = verdict <= 1 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+	const enum tool_exit code =
+	    verdict <= 1 && !s->has_failed_peer ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 	char *next = next_command(s, verdict == 0);
 
 	progress_clear();

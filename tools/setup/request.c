@@ -37,7 +37,7 @@ static const char *text_fault(const char *text)
 	return NULL;
 }
 
-static const char *share_name_fault(const struct setup *s, const char *name)
+static const char *share_name_fault(const char *name)
 {
 	static const char *const reserved[] = { "global", "globals", "homes", "printers", "ipc$" };
 
@@ -48,9 +48,6 @@ static const char *share_name_fault(const struct setup *s, const char *name)
 	for (size_t i = 0; i < sizeof(reserved) / sizeof(reserved[0]); i++)
 		if (name_equal(name, reserved[i]))
 			return "that name has a special meaning to Samba";
-	for (size_t i = 0; i < s->n_shares; i++)
-		if (name_equal(name, s->share[i].name))
-			return "that name is given twice";
 	return text_fault(name);
 }
 
@@ -79,7 +76,10 @@ static const char *share_add(struct setup *s, const char *text)
 	share.path = text_copy(equals + 1);
 	for (size_t len = strlen(share.path); len > 1 && share.path[len - 1] == '/';)
 		share.path[--len] = '\0';
-	fault = share_name_fault(s, share.name);
+	fault = share_name_fault(share.name);
+	for (size_t i = 0; i < s->n_shares; i++)
+		if (name_equal(share.name, s->share[i].name))
+			fault = "that name is given twice";
 	s->share[s->n_shares++] = share;
 	return fault != NULL ? fault : share_path_fault(share.path);
 }
@@ -93,8 +93,7 @@ static const char *address_add(struct setup *s, const char *text)
 
 static const char *voter_add(struct setup *s, const char *text)
 {
-	if (!texts_have(&s->voters, text))
-		texts_add(&s->voters, "%s", text);
+	texts_add_once(&s->voters, text);
 	return NULL;
 }
 
@@ -167,14 +166,45 @@ int request_read(struct setup *s)
 	if (output != NULL && !s->is_dry)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output cannot be used without --dry-run");
 	if ((code = names_read(s)) != 0 || (code = values_read(s, "--share", share_add)) != 0 ||
-	    (code = values_read(s, "--address", address_add)) != 0 ||
-	    (code = values_read(s, "--voter", voter_add)) != 0)
+	    (code = values_read(s, "--address", address_add)) != 0)
 		return code;
-	if (!s->is_local &&
-	    (s->name[0] == '\0' || (s->n_shares == 0 && !s->is_takeover) || s->addresses.n == 0))
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "setup needs --name, --share and --address; see cotdb help setup");
+	return values_read(s, "--voter", voter_add);
+}
+
+bool request_is_complete(const struct setup *s)
+{
+	return s->t->option[TOOL_OPTION_name] != NULL && (s->n_shares > 0 || s->is_takeover);
+}
+
+int request_check(struct setup *s)
+{
+	if (s->stage == SETUP_NEW && !s->is_local && !s->is_undo &&
+	    (!request_is_complete(s) || s->addresses.n == 0))
+		return tool_fail(
+		    s->t, TOOL_EXIT_USAGE,
+		    "for a new cluster, setup needs --name, --share and --address; see "
+		    "cotdb help setup");
 	return 0;
+}
+
+/* Without --yes, so that whoever repeats it sees the plan */
+char *request_command(const struct setup *s)
+{
+	const struct tool_words *typed = &s->t->arguments;
+	struct texts words = { .n = 0 };
+	char *text;
+
+	texts_add(&words, "cotdb setup");
+	for (int i = 0; i < typed->n; i++) {
+		text = migrate_quote(typed->word[i]);
+		if (strcmp(typed->word[i], "--yes") != 0 &&
+		    strcmp(typed->word[i], "--dry-run") != 0)
+			texts_add(&words, "%s", text);
+		free(text);
+	}
+	text = texts_join(&words, " ");
+	texts_free(&words);
+	return text;
 }
 
 static void option_add(struct texts *words, const char *option, const char *value)
@@ -185,29 +215,31 @@ static void option_add(struct texts *words, const char *option, const char *valu
 	free(quoted);
 }
 
-/* One share stands for the filesystem, and one address for each interface */
-char *request_for_peer(const struct setup *s)
+/* One share stands for the filesystem, and one new address for each interface */
+char *request_for_peer(const struct setup *s, bool has_mount)
 {
 	struct texts words = { .n = 0 }, nics = { .n = 0 };
 	char *text;
 
 	texts_add(&words, "cotdb setup --local%s", s->is_undo ? " --undo" : "");
-	if (s->storage.folder != NULL) {
-		text = text_format("share=%s", s->storage.folder);
+	for (const struct setup_share *share = s->share;
+	     has_mount && words.n == 1 && share < s->share + s->n_shares; share++) {
+		if (share_name_fault(share->name) != NULL || share_path_fault(share->path) != NULL)
+			continue;
+		text = text_format("%s=%s", share->name, share->path);
 		option_add(&words, "--share", text);
 		free(text);
 	}
-	for (size_t i = 0; i < s->addresses.n; i++) {
-		if (texts_have(&nics, s->addresses.of[i].nic))
-			continue;
-		texts_add(&nics, "%s", s->addresses.of[i].nic);
-		texts_add(&words, "--address %s/%u", s->addresses.of[i].text,
-			  s->addresses.of[i].prefix);
+	for (const struct public_address *a = s->new_addresses.of;
+	     a < s->new_addresses.of + s->new_addresses.n; a++) {
+		if (!texts_have(&nics, a->nic))
+			texts_add(&words, "--address %s/%u", a->text, a->prefix);
+		texts_add_once(&nics, a->nic);
 	}
 	if (s->t->option[TOOL_OPTION_interface] != NULL)
 		option_add(&words, "--interface", s->t->option[TOOL_OPTION_interface]);
-	if (s->realm != NULL)
-		option_add(&words, "--join", s->realm);
+	if (domain_realm(s) != NULL)
+		option_add(&words, "--join", domain_realm(s));
 	text = texts_join(&words, " ");
 	texts_free(&words);
 	texts_free(&nics);

@@ -2,16 +2,21 @@
 /*
  * setup.h: what the parts of `cotdb setup` share.
  *
- * A run looks first, and notes all that is missing (setup_lack()). Only if nothing is, it takes these steps:
+ * Every run compares what is wanted with the nodes, the CIB, the registry and the domain. What is wanted is what the
+ * options ask for, and what the cluster has already. Each difference becomes one of these:
+ *
+ *   s->plan    it is missing or outdated, and is mended
+ *   s->kept    it is the admin's choice, and stays
+ *   s->lacks   it is a reason not to begin
+ *
+ * If there is no such reason, the run takes these steps, of which each does only what is still to be done:
  *
  *   1. Each node gets a smb.conf that points to the registry.      local.c, peers.c
- *   2. Pacemaker gets all resources at once, with smbd held.       pacemaker.c
- *   3. When cotdb serves, the registry gets settings and shares.   registry.c, takeover.h, domain.c
- *   4. smbd is released.                                           pacemaker.c
+ *   2. Pacemaker gets all changes at once; a new smbd is held.     pacemaker.c, cib_edit.h
+ *   3. When cotdb serves, the registry gets settings and shares.   registry.h, takeover.h, domain.c
+ *   4. smbd is released, and the result is compared again.         pacemaker.c, main.c
  *
- * The databases of an earlier setup can be read only in step 3, which therefore looks again before it writes.
- *
- * Nothing records how far a run has come. Each step can be seen in what it has made, so the next run continues.
+ * The databases of an earlier setup can be read only in step 3, which therefore compares again before it writes.
  */
 #ifndef COTDB_SETUP_H
 #define COTDB_SETUP_H
@@ -22,14 +27,18 @@
 #include "daemon/samba/mounts.h"
 #include "daemon/samba/smb_conf.h"
 #include "lib/status/field.h"
+#include "tools/common/domain_dns.h"
 #include "tools/common/progress.h"
 #include "tools/common/public_address.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
+#include "tools/layout/layout.h"
 
 #define SETUP_MOST	 4096 /* shares */
 #define SETUP_COMMAND_MS 30000U
 #define SETUP_LOCK_NAME	 ".cotdb.lock"
+
+#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
 typedef struct json_object json;
 
@@ -44,7 +53,7 @@ struct setup_share {
 	size_t old; /* its section in the configuration that is taken over; 0: it is new */
 };
 
-/* The filesystem of the shares */
+/* A filesystem for shares */
 struct setup_storage {
 	const char *folder; /* NULL: not found */
 	const char *type, *source;
@@ -52,8 +61,23 @@ struct setup_storage {
 	bool is_single;			      /* one node at a time mounts it: active and passive */
 };
 
+/* The file server's resources in a CIB, which lends them */
+struct setup_owned {
+	const struct cib_primitive *cotdb, *smbd; /* NULL: there is none */
+	bool *is_own;				  /* by primitive */
+	bool *is_tied;	/* by primitive: an address that moves with smbd */
+	bool has_marks; /* on cotdb or smbd */
+	bool is_by_setup;
+};
+
+struct setup_registry {
+	char *text;		   /* testparm's; NULL: it has not been read */
+	struct smb_conf effective; /* of that text */
+	struct smb_conf own;	   /* what the registry itself has */
+};
+
 enum setup_stage {
-	SETUP_NEW,  /* Pacemaker has no cotdb */
+	SETUP_NEW,  /* Pacemaker has no file server */
 	SETUP_HELD, /* it has, and smbd is still held */
 	SETUP_DONE,
 };
@@ -74,37 +98,69 @@ struct setup {
 	struct cib *cib; /* as it was at the beginning */
 	char *node;	 /* this one */
 	enum setup_stage stage;
+	struct setup_owned owned;
+	bool is_cotdb_active; /* on this node, at the beginning */
+	bool holds_smbd;      /* until the registry is written */
+	bool may_change_ids;  /* of files: no smbd runs, or is about to */
+	struct setup_registry registry;
 	struct mounts mounts;
-	struct smb_conf old; /* of the server that is taken over */
-	struct setup_storage storage;
+	struct smb_conf old;	      /* of the server that is taken over */
+	struct setup_storage storage; /* of the shares that are asked for */
+	struct setup_storage base;    /* that cotdb and smbd are placed by */
+	struct public_addresses new_addresses;
 	struct texts servers;
 	struct texts services; /* that systemd starts on this node, and must not */
 	struct texts peers;    /* to be changed through ssh */
 	struct texts by_hand;  /* to be changed, and ssh does not reach them */
+	bool has_failed_peer;  /* smbd has failed on one of those */
 	char *workgroup;       /* of the realm */
 	bool has_old_usershares;
 	bool has_old_users; /* the cluster has those of the server that is taken over already */
 
-	struct texts lacks, plan, notes;
+	/* What is to be done */
+	struct layout_plan wanted;
+	struct _xmlDoc *after; /* the CIB with the changes */
+	bool adds_resources;
+	bool is_joining;
+	char *password; /* for the join; NULL: it is in a file */
+	struct domain_dns dns;
+	char *dns_realm;
+	struct texts doomed; /* the ids that --undo deletes */
+
+	struct texts lacks, plan, kept, notes;
 };
 
 /* A reason not to begin: a sentence without full stop, with what to do about it */
 #define setup_lack(s, ...) texts_add(&(s)->lacks, __VA_ARGS__)
 
-/* Functions that return int give 0, or the exit code after tool_fail(). Those named *_look() change nothing: they add
- * to s->lacks, s->plan and s->notes. */
+/* Functions that return int give 0, or the exit code after tool_fail(). Those that return nothing change nothing in the
+ * cluster unless their comment says so: they add to the lists above. */
 
 /* request.c */
 int request_read(struct setup *s);
-/* The command that does this run's part on another node, for a shell; the caller's to free() */
-char *request_for_peer(const struct setup *s);
+/* Whether the options name a server and its shares */
+bool request_is_complete(const struct setup *s);
+/* Whether they are enough for this cluster */
+int request_check(struct setup *s);
+/* These are for a shell, and the caller's to free(): this run's command, and the one for its part on another node */
+char *request_command(const struct setup *s);
+char *request_for_peer(const struct setup *s, bool has_mount);
+
+/* owned.c */
+void owned_find(const struct cib *cib, struct setup_owned *owned);
+void owned_free(struct setup_owned *owned);
+/* NULL: there is none */
+const struct cib_primitive *owned_smbd(const struct cib *cib);
+bool owned_has_mark(const struct cib *cib, const struct cib_primitive *p);
+/* Adds the ids of the primitives, and of the groups and clones that have no others */
+void owned_list(const struct cib *cib, const struct setup_owned *owned, struct texts *ids);
 
 /* network.c */
 void network_look(struct setup *s);
 
 /* storage.c */
 void storage_look(struct setup *s);
-/* NULL: none. The caller's to free() */
+/* The recovery lock for a new cotdb; NULL: none. The caller's to free() */
 char *storage_lock(const struct setup *s);
 /* Whether the lock is in that directory, or below it */
 bool storage_has_lock_in(const struct setup *s, const char *path);
@@ -115,14 +171,18 @@ int storage_make_directories(struct setup *s);
 /* cluster.c */
 int cluster_read(struct setup *s);
 void cluster_look(struct setup *s);
-/* NULL: there is none */
-const struct cib_primitive *cluster_smbd(const struct cib *cib);
+/* Whether Pacemaker would start and fence what setup adds */
+void cluster_properties_check(struct setup *s);
+bool cluster_has_active_cotdb(void);
+/* node may be NULL */
 bool cluster_node_is_ready(const struct cib_node *node);
 
 /* local.c */
 bool local_is_prepared(void);
 /* Where the smb.conf from before setup is now */
 const char *local_old_conf(void);
+/* A smb.conf with which Samba's tools reach the cluster, also on a node that is not prepared */
+const char *local_cluster_conf(void);
 void local_look(struct setup *s);
 int local_prepare(struct setup *s);
 int local_restore(struct setup *s);
@@ -138,31 +198,71 @@ char *peers_view(const struct setup *s);
 int peers_notify(struct setup *s);
 
 /* pacemaker.c */
+int pacemaker_read(struct setup *s, struct cib **cib);
+/* Makes s->wanted and s->after */
+void pacemaker_compare(struct setup *s);
+/* The same, and asks the scheduler about the result */
 void pacemaker_look(struct setup *s);
+void pacemaker_winbindd_look(struct setup *s);
 bool pacemaker_holds_smbd(const struct cib *cib);
-/* Whether it is one that setup would give to an address */
-bool pacemaker_is_address_id(const char *id);
-/* For crmsh or pcs; the caller's to free() */
-char *pacemaker_commands(const struct setup *s);
+/* Whether smbd may be running on some node, or may start at any moment */
+bool pacemaker_runs_smbd(const struct cib *cib);
+/* Those of a new cluster, for crmsh or pcs; the caller's to free() */
+char *pacemaker_commands(struct setup *s);
+/* Fails if resources or constraints have changed since they were read */
+int pacemaker_check_unchanged(struct setup *s);
 int pacemaker_configure(struct setup *s);
+/* Lets smbd run, with winbindd if it needs one */
 int pacemaker_release(struct setup *s);
+
+/* failures.c */
+void failures_find(struct setup *s);
+int failures_clear(struct setup *s);
+
+/* unfinished.c */
+void unfinished_find(struct setup *s);
+bool unfinished_is_continued(const struct setup *s);
+int unfinished_begin(struct setup *s);
+int unfinished_end(struct setup *s);
 
 /* wait.c */
 int wait_for_cotdb(struct setup *s);
 int wait_for_service(struct setup *s);
+/* Until Pacemaker has nothing left to do */
+int wait_for_idle(struct setup *s);
 /* Until none of these primitives runs */
 int wait_for_stop(struct setup *s, const struct texts *ids);
 
-/* registry.c */
+/* registry.c and the other files of registry.h */
+enum global_part { GLOBAL_SERVER = 1, GLOBAL_MEMBER = 2, GLOBAL_ALL = 3 };
+/* Fills s->registry, and s->name if none was given; it needs cotdb */
+void registry_read(struct setup *s);
+void registry_free(struct setup_registry *registry);
+/* Of [global]; lent until the next registry_read() */
+const char *registry_setting(const struct setup *s, const char *name, const char *dflt);
 void registry_look(struct setup *s);
-/* At what an earlier setup has left; it needs cotdb */
+/* Before it is written: adds nothing to the plan */
 void registry_live_look(struct setup *s);
-int registry_write_global(struct setup *s);
+int registry_write_global(struct setup *s, enum global_part part);
 int registry_write_shares(struct setup *s);
 
 /* domain.c */
+/* The domain that the registry makes the cluster a member of; NULL: none, or not known yet */
+const char *domain_of_registry(const struct setup *s);
+/* That of --join, or else the registry's */
+const char *domain_realm(const struct setup *s);
+/* Whether --join is new to a cluster that exists */
+bool domain_is_joined_later(const struct setup *s);
+/* Whether this node has winbindd, and NSS uses it */
+bool domain_has_winbind(void);
 void domain_look(struct setup *s);
+void domain_live_check(struct setup *s);
 int domain_join(struct setup *s);
+
+/* dns.c */
+void dns_compare(struct setup *s);
+/* Changes the records, or leaves a note */
+void dns_update(struct setup *s);
 
 /* undo.c */
 void undo_look(struct setup *s);
@@ -184,7 +284,24 @@ int report_end(struct setup *s);
 char *command_output(const char *const *argv);
 /* Runs one that changes something; if it fails, the error has its own words. input may be NULL. */
 int command_change(struct setup *s, const char *const *argv, const char *input);
+/* The same without reporting. Returns NULL, or why it has failed. *output, unless that is NULL, gets all that it has
+ * printed, on one line. Both are the caller's to free(). */
+char *command_try(const char *const *argv, const char *input, char **output);
+/* A text in memory, which children can open by its path */
+struct command_file {
+	int fd;
+	char path[48];
+};
+struct command_file command_file_open(const char *text);
+void command_file_close(struct command_file *file);
 bool command_exists(const char *name);
+static inline bool text_is(const char *a, const char *b)
+{
+	return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+void texts_add_once(struct texts *list, const char *text);
+/* Adds one step for all that is in the list, if anything is */
+void plan_add_list(struct setup *s, const char *step, const struct texts *list);
 bool texts_have(const struct texts *list, const char *text);
 /* The caller's to free() */
 char *texts_join(const struct texts *list, const char *between);

@@ -109,6 +109,75 @@ static void directories_look(struct setup *s)
 	}
 }
 
+/* The filesystem of a path that the cluster uses already, which need not be mounted here. Whether it is one for shares. */
+static bool base_try(struct setup *s, const char *path)
+{
+	char resolved[PATH_MAX], folder[PATH_MAX];
+	const struct cib_primitive *resource;
+	const struct mount *m;
+
+	if (path == NULL || path[0] != '/')
+		return false;
+	mounts_resolve(&s->mounts, path, resolved);
+	m = mounts_find(&s->mounts, resolved);
+	resource = resource_find(s, resolved, folder);
+	if (resource != NULL && strlen(folder) >= strlen(m->folder))
+		s->base = (struct setup_storage){ cib_param(resource, "directory").text, m->type,
+						  m->source, resource, resource->clone_id == NULL };
+	else if (mount_is_shared(m) || strcmp(m->type, "lustre") == 0)
+		s->base = (struct setup_storage){ m->folder, m->type, m->source, NULL, false };
+	return s->base.folder != NULL;
+}
+
+/* NULL: the lock is no file, or there is none */
+static const char *lock_file(const char *lock)
+{
+	return lock != NULL && lock[0] != '!' ? strchr(lock, '/') : NULL;
+}
+
+/* A share that is added later may be on another filesystem than the one that the cluster was built on */
+static void base_find(struct setup *s)
+{
+	const struct cib_primitive *cotdb = s->owned.cotdb, *smbd = s->owned.smbd;
+	const struct smb_conf *conf = &s->registry.effective;
+	bool is_found =
+	    cotdb != NULL && base_try(s, lock_file(cib_param(cotdb, "recovery_lock").text));
+
+	for (size_t i = 1; !is_found && i < conf->n_sections; i++)
+		is_found = base_try(s, smb_conf_text(conf, i, "path", NULL));
+	if (!is_found)
+		s->base = s->storage;
+	if (s->base.folder != NULL)
+		return;
+	s->base.is_single = smbd != NULL && smbd->clone_id == NULL;
+	if (s->n_shares == 0 && s->lacks.n == 0 && (cotdb == NULL || smbd == NULL))
+		setup_lack(s, "setup cannot tell which filesystem the cluster serves; name one of "
+			      "its shares with --share");
+}
+
+/* doc/design/witness.md has what the lock's filesystem must guarantee */
+static void lock_filesystem_check(struct setup *s)
+{
+	const char *type = s->base.type;
+
+	if (s->owned.cotdb != NULL || s->base.folder == NULL || s->base.is_single)
+		return;
+	/* Linux's SMB client ignores XATTR_CREATE (cifs_xattr_set()), and its NFS server does not sync an attribute
+	 * (nfsd_setxattr()) */
+	if (strcmp(type, "cifs") == 0 || strcmp(type, "smb3") == 0)
+		setup_lack(
+		    s,
+		    "%s is an SMB mount, on which the recovery lock cannot protect users and "
+		    "shares; use a cluster filesystem (filesystems.md)",
+		    s->base.folder);
+	else if (strncmp(type, "nfs", 3) == 0)
+		texts_add(
+		    &s->notes,
+		    "%s is an NFS mount: a crash of its server may roll the data witness back "
+		    "(limits.md).",
+		    s->base.folder);
+}
+
 void storage_look(struct setup *s)
 {
 	const size_t lacks = s->lacks.n;
@@ -127,7 +196,11 @@ void storage_look(struct setup *s)
 				   "one, and add the others with net conf",
 				   s->storage.folder, found.folder);
 	}
-	if (s->is_local || s->lacks.n > lacks || s->n_shares == 0)
+	if (s->is_local || error != 0)
+		return;
+	base_find(s);
+	lock_filesystem_check(s);
+	if (s->lacks.n > lacks || s->n_shares == 0)
 		return;
 	directories_look(s);
 	if (s->storage.resource == NULL && s->stage == SETUP_NEW)
@@ -155,18 +228,33 @@ static bool is_on_o2cb(const struct setup_storage *storage)
 
 char *storage_lock(const struct setup *s)
 {
-	if (s->storage.is_single)
+	if (s->base.is_single || s->base.folder == NULL)
 		return NULL;
-	return text_format("%s%s/" SETUP_LOCK_NAME, is_on_o2cb(&s->storage) ? "flock:" : "",
-			   s->storage.folder);
+	return text_format("%s%s/" SETUP_LOCK_NAME, is_on_o2cb(&s->base) ? "flock:" : "",
+			   s->base.folder);
+}
+
+/* Resolves the lock that cotdb has, or else will get. False: it is no file. */
+static bool lock_resolve(const struct setup *s, char resolved[PATH_MAX])
+{
+	char *new_lock = storage_lock(s);
+	const char *path = lock_file(
+	    s->owned.cotdb != NULL ? cib_param(s->owned.cotdb, "recovery_lock").text : new_lock);
+	const bool is_file = path != NULL;
+
+	if (is_file)
+		mounts_resolve(&s->mounts, path, resolved);
+	free(new_lock);
+	return is_file;
 }
 
 bool storage_has_lock_in(const struct setup *s, const char *path)
 {
-	char resolved[PATH_MAX];
+	char resolved[PATH_MAX], lock[PATH_MAX];
 
 	mounts_resolve(&s->mounts, path, resolved);
-	return !s->storage.is_single && path_is_below(s->storage.folder, resolved);
+	return lock_resolve(s, lock) && text_is(strrchr(lock, '/'), "/" SETUP_LOCK_NAME) &&
+	       path_is_below(lock, resolved);
 }
 
 static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
@@ -181,36 +269,25 @@ static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
 	from[mount - cib->primitives] = true;
 	if (cib_graph_reach(graph, from, reached) != 0)
 		abort();
-	needs = reached[cluster_smbd(cib) - cib->primitives];
+	needs = reached[owned_smbd(cib) - cib->primitives];
 	free(reached);
 	free(from);
 	cib_graph_free(graph);
 	return needs;
 }
 
-/* The CIB shows no other tie to a filesystem that Pacemaker does not mount */
-static bool has_configured_lock(const struct setup *s)
-{
-	const char *lock = cib_param(cib_cotdb(s->cib), "recovery_lock").text;
-	const char *path = lock != NULL ? strchr(lock, '/') : NULL;
-	char resolved[PATH_MAX];
-
-	if (path == NULL)
-		return false;
-	mounts_resolve(&s->mounts, path, resolved);
-	return strcmp(mounts_find(&s->mounts, resolved)->folder, s->storage.folder) == 0;
-}
-
+/* setup itself makes smbd depend on the filesystem that the cluster was built on */
 void storage_dependency_look(struct setup *s)
 {
 	const struct cib_primitive *mount = s->storage.resource;
 
-	if (mount != NULL && !smbd_needs(s->cib, mount))
+	if (mount != NULL && mount != s->base.resource &&
+	    (s->owned.smbd == NULL || !smbd_needs(s->cib, mount)))
 		setup_lack(s,
 			   "smbd does not depend on %s, which mounts %s; add an order and a "
 			   "colocation first",
 			   mount->id, s->storage.folder);
-	else if (mount == NULL && !has_configured_lock(s))
+	else if (mount == NULL && !text_is(s->storage.folder, s->base.folder))
 		setup_lack(s,
 			   "smbd does not depend on %s; let Pacemaker mount it before smbd, or add "
 			   "the share with net conf",

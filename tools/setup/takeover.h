@@ -30,6 +30,8 @@ int takeover_prove_live(struct setup *s);
 
 /* ---- takeover_users.c; all need cotdb ---- */
 
+/* The SID of the server with that smb.conf; NULL: it has none. The caller's to free() */
+char *takeover_sid(const char *conf);
 void takeover_users_look(struct setup *s);
 /* With groups, SID, and the permissions of all shares */
 int takeover_users(struct setup *s);

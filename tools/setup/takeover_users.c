@@ -247,18 +247,26 @@ int takeover_share_permissions(struct setup *s, const char *share)
 	return database_take(s, SHARE_INFO, STATE_DIRECTORY, share);
 }
 
+char *takeover_sid(const char *conf)
+{
+	char *answer = command_output(WORDS("net", "getlocalsid", "--configfile", conf));
+	const char *begin = answer != NULL ? strstr(answer, "S-1-5-21-") : NULL;
+	char *sid = begin != NULL ? text_copy(begin) : NULL;
+
+	free(answer);
+	return sid;
+}
+
 /* Users and groups are stored by their RIDs, so they keep their SIDs only if the server does */
 static int sid_take(struct setup *s)
 {
-	char *answer =
-	    command_output(WORDS("net", "getlocalsid", "--configfile", local_old_conf()));
-	const char *sid = answer != NULL ? strstr(answer, "S-1-5-21-") : NULL;
+	char *sid = takeover_sid(local_old_conf());
 	int code = sid != NULL ? command_change(s, WORDS("net", "setlocalsid", sid), NULL)
 			       : tool_fail(s->t, TOOL_EXIT_FAILED,
 					   "the old server has no SID; see net getlocalsid -s %s",
 					   local_old_conf());
 
-	free(answer);
+	free(sid);
 	return code;
 }
 

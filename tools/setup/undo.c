@@ -1,28 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* undo.c: --undo, for Pacemaker. It goes by the ids that setup gives. No file of a share or database is deleted. */
+/* undo.c: --undo, for Pacemaker: it deletes what owned.c finds. No file of a share or database is deleted. */
 #include "config.h"
-#include "setup.h"
+#include "cib_edit.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_xml.h"
-#include "tools/layout/layout.h"
-
-/* A resource that setup has made, or an address that was added to them */
-static bool is_ours(const char *id)
-{
-	static const char *const ids[] = { LAYOUT_COTDB, LAYOUT_COTDB_CLONE, LAYOUT_SMBD,
-					   LAYOUT_SMBD_CLONE, LAYOUT_GROUP };
-
-	for (size_t i = 0; id != NULL && i < sizeof(ids) / sizeof(ids[0]); i++)
-		if (strcmp(id, ids[i]) == 0)
-			return true;
-	return id != NULL && pacemaker_is_address_id(id);
-}
-
-static bool is_foreign(const char *id)
-{
-	return id != NULL && !is_ours(id);
-}
 
 /* Whether that member of a set is what the others of the constraint start after, or are placed with */
 static bool is_base(const xmlNode *constraint, const xmlNode *set, const xmlNode *member)
@@ -35,96 +16,112 @@ static bool is_base(const xmlNode *constraint, const xmlNode *set, const xmlNode
 	       next_of(set->next, "resource_set") == NULL;
 }
 
-/* Whether it goes with our resources. *is_needed: another resource would lose something that it depends on. */
-static bool constraint_judge(const xmlNode *n, bool *is_needed)
+static bool is_foreign(const struct texts *own, const char *id)
 {
-	const char *pattern = attr_of(n, "rsc-pattern");
-	bool has_ours = is_ours(attr_of(n, "rsc")) || is_ours(attr_of(n, "with-rsc")) ||
-			is_ours(attr_of(n, "first")) || is_ours(attr_of(n, "then"));
-
-	*is_needed = is_foreign(attr_of(n, "rsc")) || is_foreign(attr_of(n, "then"));
-	FOR_EACH_CHILD (set, n, "resource_set") {
-		FOR_EACH_CHILD (member, set, "resource_ref") {
-			has_ours |= is_ours(attr_of(member, "id"));
-			*is_needed |= is_foreign(attr_of(member, "id")) && !is_base(n, set, member);
-		}
-	}
-	return has_ours || (pattern != NULL && (strcmp(pattern, LAYOUT_IPS_PATTERN) == 0 ||
-						strstr(pattern, LAYOUT_COTDB_CLONE "|") != NULL));
+	return id != NULL && !texts_have(own, id);
 }
 
-/* Another resource that the constraint's pattern means; NULL: none */
-static const char *foreign_match(const xmlNode *resources, const xmlNode *constraint)
+/* Whether another resource would lose something that it cannot run without. A preference, such as that of a single
+ * mount for a node with cotdb, is not that. */
+static bool is_needed(const struct texts *own, const xmlNode *n)
 {
-	const char *pattern = attr_of(constraint, "rsc-pattern");
+	bool is_dependent =
+	    is_foreign(own, attr_of(n, "rsc")) || is_foreign(own, attr_of(n, "then"));
 
-	FOR_EACH_CHILD (n, resources, NULL) {
-		const char *id = attr_of(n, "id");
-
-		if (pattern != NULL && is_foreign(id) && cib_pattern_matches(pattern, id))
-			return id;
-	}
-	return NULL;
+	if (is_element(n, "rsc_colocation") && cib_score(attr_of(n, "score")) > 0 &&
+	    cib_score(attr_of(n, "score")) < cib_score("INFINITY"))
+		return false;
+	FOR_EACH_CHILD (set, n, "resource_set")
+		FOR_EACH_CHILD (member, set, "resource_ref")
+			is_dependent |=
+			    is_foreign(own, attr_of(member, "id")) && !is_base(n, set, member);
+	return is_dependent;
 }
 
-/* The outermost ids of the resources, and those of their constraints. notes may be NULL. */
-static void objects_find(struct setup *s, struct texts *ids, struct texts *notes)
+/* Whether the constraint goes with the file server's resources */
+static bool constraint_goes(struct setup *s, const struct texts *own, const xmlNode *n)
 {
-	const xmlNode *configuration = cib_configuration(s->cib);
+	const bool is_old = constraint_has_old_pattern(n);
+	struct texts named = { .n = 0 };
+	const char *other = NULL;
+	bool goes = is_old && !s->owned.has_marks;
 
+	constraint_resources(s->cib->doc, n, &named);
+	for (size_t i = 0; i < named.n; i++) {
+		if (texts_have(own, named.text[i]))
+			goes = true;
+		else if (!is_old || !cib_pattern_matches(LAYOUT_IPS_PATTERN, named.text[i]))
+			other = named.text[i];
+	}
+	if (goes && other != NULL && attr_of(n, "rsc-pattern") != NULL) {
+		texts_add(&s->notes, "The constraint %s stays, because it also applies to %s.",
+			  attr_of(n, "id"), other);
+		goes = false;
+	} else if (goes && is_needed(own, n)) {
+		setup_lack(
+		    s, "%s ties another resource to the file server; delete that constraint first",
+		    attr_of(n, "id"));
+	}
+	texts_free(&named);
+	return goes;
+}
+
+/* The outermost ids of the resources, and those of their constraints */
+static void objects_find(struct setup *s, const struct texts *own)
+{
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		const struct cib_primitive *p = &s->cib->primitives[i];
 		const char *outer = attr_of(p->xml, "id");
 
-		if (is_ours(p->id) != is_ours(outer))
-			setup_lack(s, "setup has not put %s into %s; take it out first", p->id,
-				   outer);
+		if (s->owned.is_own[i] && !texts_have(own, outer))
+			setup_lack(
+			    s,
+			    "%s is in %s with resources that setup has not made; take it out first",
+			    p->id, outer);
 	}
-	FOR_EACH_CHILD (n, child_of(configuration, "resources"), NULL)
-		if (is_ours(attr_of(n, "id")))
-			texts_add(ids, "%s", attr_of(n, "id"));
-	FOR_EACH_CHILD (n, child_of(configuration, "constraints"), NULL) {
-		const char *other;
-		bool is_needed;
+	FOR_EACH_CHILD (n, edit_section(s->cib->doc, "resources"), NULL)
+		if (texts_have(own, attr_of(n, "id")))
+			texts_add(&s->doomed, "%s", attr_of(n, "id"));
+	FOR_EACH_CHILD (n, edit_section(s->cib->doc, "constraints"), NULL)
+		if (constraint_goes(s, own, n))
+			texts_add(&s->doomed, "%s", attr_of(n, "id"));
+}
 
-		if (!constraint_judge(n, &is_needed))
-			continue;
-		if ((other = foreign_match(child_of(configuration, "resources"), n)) != NULL) {
-			if (notes != NULL)
-				texts_add(notes,
-					  "The constraint %s stays, because it also applies to %s.",
-					  attr_of(n, "id"), other);
-			continue;
-		}
-		texts_add(ids, "%s", attr_of(n, "id"));
-		if (is_needed)
-			setup_lack(s,
-				   "%s ties another resource to the file server; delete that "
-				   "constraint first",
-				   attr_of(n, "id"));
+/* Makes s->after the CIB in which the file server is stopped */
+static void stop_plan(struct setup *s, const struct texts *own)
+{
+	s->after = edit_copy(s->cib->doc);
+	for (size_t i = 0; i < own->n; i++) {
+		xmlNode *resource = edit_find(s->after, own->text[i]);
+
+		edit_meta(resource, "target-role",
+			  is_element(resource->parent, "resources") ? "Stopped" : NULL);
 	}
+	forecast_disturbances(s, s->after, own);
 }
 
 static void resources_look(struct setup *s)
 {
-	const struct cib_primitive *cotdb = cib_cotdb(s->cib);
-	struct texts ids = { .n = 0 };
+	struct texts own = { .n = 0 };
 	char *all;
 
-	if (!local_is_prepared() || !is_ours(cotdb->id))
+	if (!local_is_prepared())
 		setup_lack(s, "cotdb was not configured by setup, or %s does not serve", s->node);
-	if (cib_hands_off(s->cib, cotdb, NULL) != CIB_MANAGED)
+	if (cib_hands_off(s->cib, s->owned.cotdb, NULL) != CIB_MANAGED)
 		setup_lack(s, "Pacemaker would not stop cotdb; end the maintenance first");
-	objects_find(s, &ids, &s->notes);
-	all = texts_join(&ids, " ");
+	owned_list(s->cib, &s->owned, &own);
+	objects_find(s, &own);
+	all = texts_join(&s->doomed, " ");
 	texts_add(&s->plan, "Pacemaker: stop the file server, which disconnects all clients");
+	if (s->lacks.n == 0)
+		stop_plan(s, &own);
 	texts_add(&s->plan, "Pacemaker: delete %s", all);
 	texts_add(&s->notes,
 		  "The shares' files, cotdb's databases and the cluster's properties stay. "
 		  "A later setup serves the same shares and users. No service of systemd is "
 		  "enabled again.");
 	free(all);
-	texts_free(&ids);
+	texts_free(&own);
 }
 
 void undo_look(struct setup *s)
@@ -137,6 +134,8 @@ void undo_look(struct setup *s)
 		setup_lack(s, "Pacemaker still has cotdb; run cotdb setup --undo first");
 	if (!s->is_local && s->stage != SETUP_NEW)
 		resources_look(s);
+	if (!s->is_local)
+		unfinished_find(s);
 	if (is_prepared)
 		texts_add(&s->plan, "%s: restore smb.conf", s->node);
 	if (s->is_local || !is_prepared || s->lacks.n > 0)
@@ -154,23 +153,16 @@ void undo_look(struct setup *s)
 /* In one transaction. An id is a name of XML, so it has no quote. */
 static int objects_delete(struct setup *s)
 {
-	struct texts ids = { .n = 0 };
-	char *any, *xpath;
-	int code;
-
-	objects_find(s, &ids, NULL);
-	any = texts_join(&ids, "' or @id='");
-	xpath = text_format(
+	char *any = texts_join(&s->doomed, "' or @id='");
+	char *xpath = text_format(
 	    "/cib/configuration/*[self::resources or self::constraints]/*[@id='%s']", any);
-	code =
+	int code =
 	    command_change(s, WORDS("cibadmin", "--delete-all", "--force", "--xpath", xpath), NULL);
 	free(xpath);
 	free(any);
-	texts_free(&ids);
 	return code;
 }
 
-/* All else depends on cotdb, so Pacemaker stops it too */
 int undo_resources(struct setup *s)
 {
 	struct texts ids = { .n = 0 };
@@ -178,14 +170,9 @@ int undo_resources(struct setup *s)
 
 	if (s->stage == SETUP_NEW)
 		return 0;
-	for (size_t i = 0; i < s->cib->n_primitives; i++)
-		if (is_ours(s->cib->primitives[i].id))
-			texts_add(&ids, "%s", s->cib->primitives[i].id);
-	code =
-	    command_change(s,
-			   WORDS("crm_resource", "--resource", LAYOUT_COTDB_CLONE, "--meta",
-				 "--set-parameter", "target-role", "--parameter-value", "Stopped"),
-			   NULL);
+	owned_list(s->cib, &s->owned, &ids);
+	if ((code = pacemaker_check_unchanged(s)) == 0)
+		code = edit_apply(s, s->cib->doc, s->after);
 	if (code == 0 && (code = wait_for_stop(s, &ids)) == 0 && (code = objects_delete(s)) == 0)
 		report_step(s, "the resources are deleted");
 	texts_free(&ids);

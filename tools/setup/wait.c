@@ -6,12 +6,13 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib_fetch.h"
 #include "lib/monotonic.h"
 #include "tools/common/progress.h"
+#include "tools/common/run.h"
 
 #define LOOK_MS	  250
 #define REMIND_MS 15000U
+#define FAILED_MS 3000U /* a failure that was just cleared stays in the CIB for a moment */
 
 struct tally {
 	size_t done, total;
@@ -30,19 +31,29 @@ static void tally_add(struct tally *y, bool is_done, const char *id, const char 
 			       node != NULL ? " on " : "", node != NULL ? node : "");
 }
 
-/* A clone has to run on all servers that are in service, and any other resource on one */
+static bool is_expected_on(const struct setup *s, const struct cib *cib,
+			   const struct cib_primitive *p, const struct cib_node *node)
+{
+	return cluster_node_is_ready(node) &&
+	       (p->clone_id == NULL ||
+		(!texts_have(&s->by_hand, node->name) &&
+		 !cib_keeps_off(cib, (size_t)(p - cib->primitives), node->name)));
+}
+
+/* A clone has to run on all servers that are prepared and in service, and any other resource on one */
 static void starts_count(const struct setup *s, const struct cib *cib,
 			 const struct cib_primitive *p, struct tally *y)
 {
 	bool runs = false;
 
-	if (p == NULL || (p->is_stopped && s->stage == SETUP_DONE))
+	if (p == NULL || (p->is_stopped && s->stage == SETUP_DONE) ||
+	    cib_hands_off(cib, p, NULL) != CIB_MANAGED)
 		return;
 	for (size_t i = 0; i < s->servers.n; i++) {
 		const struct cib_node *node = cib_node_named(cib, s->servers.text[i]);
 		struct cib_history h;
 
-		if (node == NULL || !cluster_node_is_ready(node))
+		if (!is_expected_on(s, cib, p, node))
 			continue;
 		h = cib_history(node, p);
 		runs |= h.is_started;
@@ -60,19 +71,15 @@ static void starts_count(const struct setup *s, const struct cib *cib,
 static void cotdb_count(const struct setup *s, const struct cib *cib, const void *arg,
 			struct tally *y)
 {
-	char *status;
-
 	(void)arg;
 	starts_count(s, cib, cib_cotdb(cib), y);
-	status = y->done == y->total ? command_output(WORDS("cotdb", "status")) : NULL;
-	tally_add(y, status != NULL, "an active cotdb", s->node);
-	free(status);
+	tally_add(y, y->done == y->total && cluster_has_active_cotdb(), "an active cotdb", s->node);
 }
 
 static void service_count(const struct setup *s, const struct cib *cib, const void *arg,
 			  struct tally *y)
 {
-	const struct cib_primitive *smbd = cluster_smbd(cib);
+	const struct cib_primitive *smbd = owned_smbd(cib);
 	bool *is_movable = calloc(cib->n_primitives + 1, sizeof(*is_movable));
 
 	(void)arg;
@@ -104,24 +111,27 @@ static void stops_count(const struct setup *s, const struct cib *cib, const void
 
 static int wait_until(struct setup *s, const char *verb, count *each, const void *arg)
 {
-	uint64_t remind_ms = monotonic_ms() + REMIND_MS;
+	uint64_t remind_ms = monotonic_ms() + REMIND_MS, unfailed_ms = monotonic_ms();
 
 	for (;; (void)poll(NULL, 0, LOOK_MS)) {
 		struct tally y = { .done = 0 };
-		char error[CIB_TEXT_SIZE];
 		struct cib *cib;
+		int code = pacemaker_read(s, &cib);
 
-		if (cib_fetch(&cib, error, sizeof(error)) != 0)
-			return tool_fail(s->t, TOOL_EXIT_FAILED, "%s", error);
+		if (code != 0)
+			return code;
 		each(s, cib, arg, &y);
 		cib_free(cib);
 		if (y.done == y.total)
 			return 0;
-		if (y.failed[0] != '\0')
-			return tool_fail(s->t, TOOL_EXIT_FAILED,
-					 "%s; correct what crm_mon -1rf reports, run crm_resource "
-					 "--cleanup, and then this command again",
-					 y.failed);
+		if (y.failed[0] == '\0')
+			unfailed_ms = monotonic_ms();
+		else if (monotonic_ms() >= unfailed_ms + FAILED_MS)
+			return tool_fail(
+			    s->t, TOOL_EXIT_FAILED,
+			    "%s; correct what crm_mon -1rf reports, and run this command "
+			    "again",
+			    y.failed);
 		if (tool_left_ms(s->t) == 0)
 			return tool_fail(
 			    s->t, TOOL_EXIT_TIMEOUT,
@@ -144,6 +154,21 @@ int wait_for_cotdb(struct setup *s)
 int wait_for_service(struct setup *s)
 {
 	return wait_until(s, "start", service_count, NULL);
+}
+
+int wait_for_idle(struct setup *s)
+{
+	char *timeout = text_format("--timeout=%us", tool_left_ms(s->t) / 1000 + 1);
+	struct run r = run_function(run_exec, WORDS("crm_resource", "--wait", timeout),
+				    tool_left_ms(s->t) + SETUP_COMMAND_MS);
+
+	free(r.output);
+	free(timeout);
+	return r.failure[0] == '\0'
+		   ? 0
+		   : tool_fail(s->t, TOOL_EXIT_TIMEOUT,
+			       "Pacemaker is still restarting smbd; see crm_mon -1rf, and run this "
+			       "command again to continue");
 }
 
 int wait_for_stop(struct setup *s, const struct texts *ids)

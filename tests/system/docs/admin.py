@@ -189,6 +189,12 @@ def set_up(c, host, arguments):
     expect("cotdb health: ok" in told.lower(), "then it ends with a healthy cluster")
 
 
+def prepared_by_hand(c, host):
+    """What the page has in place of setup, for a cluster that is configured by hand"""
+    copy(c, HOSTS[0], "/etc/samba/smb.conf", host, "/etc/samba/")
+    c.sh(HOSTS.index(host) + 1, "crm_resource --wait; crm resource cleanup p_smbd && cotdb wait-serving", 400)
+
+
 def verified(c, host, user, options):
     """The password is in a file, and the question is answered by --yes."""
     login = f"printf 'username = {user}\\npassword = {PASSWORD}\\n' >/run/login"
@@ -215,6 +221,7 @@ STAND_INS = [
     (r"scp (.+) (\w+):(\S+)", copy),
     (r"editor " + COROSYNC_CONF, edit),
     (r"editor ((?:cotdb|mount).(?:crm|pcs))", change_example),
+    (r"cotdb setup", prepared_by_hand),
     (r"cotdb setup (.*)", set_up),
     (r"cotdb verify -U (\w+) (--failover)", verified),
     (r"smbpasswd -a (\w+)", password_typed),

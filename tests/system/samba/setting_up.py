@@ -4,13 +4,25 @@ import json
 import re
 import shlex
 
-from harness import base, daemon
+from harness import base, build, daemon
 import filesystem
 import smbd
 
 OPTIONS = "--bare", "--install", "--samba", "--token", "3000"
 SETUP = "cotdb setup --name files --share projects=/clusterfs/projects --address 10.77.0.201-202/24"
 DISTRIBUTION_CONF = "[global]\nworkgroup = WORKGROUP\n[homes]\nread only = yes\n[print$]\npath = /var/lib/samba\n"
+SPY = """#!/bin/sh
+name=${0##*/}
+PATH=${PATH#*:} "$name" "$@"
+code=$?
+case "$name $*" in
+cibadmin*--patch* | crm_attribute*--update* | crm_resource*--set-parameter* | mkdir*1777* | ssh*--yes* | \\
+"net conf setparm"* | "net conf import -- "* | "net ads join"*)
+    echo "$name $*" >/run/change
+    kill -9 $PPID ;;
+esac
+exit $code
+"""
 
 
 def mount(c, is_cloned=True):
@@ -40,6 +52,33 @@ def prepare_by_hand(c, command=SETUP, k=1):
     by_hand = answer(c, k, command + " --yes", 1)["by_hand"]
     for name in by_hand["nodes"]:
         assert answer(c, int(c.alias(name)[4:]), by_hand["command"] + " --yes")["changed"]
+
+
+def ssh_allow(c, *numbers):
+    """Root's ssh gets from node1 to these nodes, until they reboot"""
+    build.packages("sshd")
+    key = c.sh(1, """set -e; test -f /run/key || ssh-keygen -q -t ed25519 -N '' -f /run/key; cat /run/key.pub
+        printf '%s\\n' 'IdentityFile /run/key' 'UserKnownHostsFile /dev/null' 'StrictHostKeyChecking no' \\
+            >/etc/ssh/ssh_config""")
+    for k in numbers:
+        c.sh(k, f"""set -e; mkdir -p /run/sshd; echo {shlex.quote(key)} >/run/allowed
+            ssh-keygen -q -t ed25519 -N '' -f /run/key
+            /usr/sbin/sshd -f /dev/null -h /run/key -o AuthorizedKeysFile=/run/allowed -o UsePAM=yes""")
+
+
+def killed_after_one_change(c, command):
+    """Runs setup on node1, and kills it when it has changed one thing. Returns that, or None if it has finished."""
+    c.sh(1, f"""set -e; mkdir -p /run/spies; rm -f /run/change; cd /run/spies
+        printf %s {shlex.quote(SPY)} >spy; chmod +x spy
+        for name in cibadmin crm_attribute crm_resource mkdir net ssh; do ln -sf spy $name; done""")
+    done = c.run(1, f"PATH=/run/spies:$PATH {command} --yes", 400)
+    change = c.run(1, "cat /run/change").stdout
+    assert change or done.returncode == 0, done.stdout + done.stderr
+    return change or None
+
+
+def health_problems(c, k):
+    return {one["name"]: one for one in json.loads(c.run(k, "cotdb health --json").stdout)["problems"]}
 
 
 def state(c):
@@ -75,4 +114,9 @@ def expect_serves(c, *addresses, share="projects"):
 
 def expect_no_finding(c, *numbers):
     for k in numbers:
-        assert c.sh(k, "cotdb check") == "0 errors, 0 warnings\n"
+        said = c.run(k, "cotdb check").stdout
+        assert said == "0 errors, 0 warnings\n", said
+
+
+def expect_verified(c, k=1, options=""):
+    c.sh(k, f"cotdb verify -A /run/login {options}", 300)

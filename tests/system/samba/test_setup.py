@@ -4,9 +4,8 @@ import shlex
 
 import pytest
 
-from harness import build
-from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, prepare_by_hand, \
-    refuses, smbclient, smbd, state, user_add
+from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, expect_verified, \
+    prepare_by_hand, refuses, smbclient, smbd, ssh_allow, state, user_add
 
 LISTENERS = "ss -Htln sport = :445"
 DEVICE = shlex.quote("//primitive[@class='stonith']")
@@ -28,6 +27,7 @@ def stops_before_writing(c, command, text):
 def test_a_share_serves(cluster):
     c = begin(cluster, 2)
     assert "run cotdb setup" in c.run(1, "cotdb check").stdout
+    assert "needs --name, --share and --address" in answer(c, 1, "cotdb setup --name FILES", 2)["error"]["text"]
     prepare_by_hand(c)
     said = c.sh(1, f"PATH=/usr/bin:/bin /usr/sbin/{SETUP} --yes", 280)      # as after a plain su
     print(said)
@@ -35,6 +35,8 @@ def test_a_share_serves(cluster):
     user_add(c)
     expect_serves(c, *smbd.ADDRESSES)
     expect_no_finding(c, 1)
+    again = answer(c, 2, "cotdb setup")
+    assert not again["changed"] and not again["kept"] and "by_hand" not in again
 
 
 @pytest.mark.long
@@ -61,8 +63,8 @@ def test_what_is_wrong_changes_nothing(cluster):
              "cibadmin --create --scope resources -x /run/device", "there is no fencing device"),
             (f"mount -t tmpfs none {MODULES}", f"umount {MODULES}", "lacks Samba's module fileid; install"),
             (f"crm_standby -N {c.name(2)} -v on", f"crm_standby -N {c.name(2)} -D", "on standby"),
-            ("crm configure primitive p_ip7 ocf:pacemaker:Dummy meta target-role=Stopped",
-             "crm -F configure delete p_ip7", "has a p_ip7 already"),
+            ("crm configure primitive c_smbd ocf:pacemaker:Dummy meta target-role=Stopped",
+             "crm -F configure delete c_smbd", "has a c_smbd already"),
             ("crm -F configure primitive old ocf:heartbeat:CTDB meta target-role=Stopped",
              "crm -F configure delete old", "runs ctdbd; use cotdb migrate"),
             ("mkdir /var/lib/ctdb/persistent; touch /var/lib/ctdb/persistent/passdb.tdb.0",
@@ -110,7 +112,7 @@ def test_interrupted_repeated_and_undone(cluster):
     complete = state(c), c.sh(1, "net conf list")
     assert not answer(c, 1, odd)["changed"]
     refuses(c, odd + " --name OTHER", "set up as FILES already")
-    refuses(c, odd + " --address 10.77.0.203", "set up without 10.77.0.203")
+    assert answer(c, 1, odd + " --address 10.77.0.203 --dry-run")["changed"]
     refuses(c, SETUP.replace("/projects", "/other"), "has the path /clusterfs/projects already")
     assert (state(c), c.sh(1, "net conf list")) == complete
     answer(c, 1, odd + " --share inner=/clusterfs/projects/inner --yes")
@@ -189,6 +191,13 @@ def test_voter(cluster):
     assert answer(c, 1, SETUP + " --yes")["health"]["code"] == 0
     assert c.sh(3, "cat /etc/samba/smb.conf") == DISTRIBUTION_CONF and c.clone_on(1) == ["node1", "node2"]
     expect_no_finding(c, 1)
+
+    voter = f"cotdb setup --voter {c.name(2).upper()}"
+    assert f"Pacemaker: as a result, stop p_smbd, which runs on {c.name(2)}" in answer(c, 1, voter + " --yes")["plan"]
+    c.wait("only node1 serves", lambda: not c.daemon(2), 60, 0.5)
+    assert not answer(c, 1, voter)["changed"] and not answer(c, 1, "cotdb setup")["changed"]
+    c.sh(1, f"""cibadmin --delete --xpath '//rsc_location[rule/expression/@value="{c.name(2)}"]'
+        crm_resource --wait""")
     assert answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["nodes"] == [c.name(2)]
     assert "cotdb" not in state(c)[0]
 
@@ -199,12 +208,17 @@ def test_active_and_passive(cluster):
     c = begin(cluster, 2, is_cloned=False)
     active, passive = (1, 2) if c.run(1, "mountpoint /clusterfs").returncode == 0 else (2, 1)
     refuses(c, SETUP, "run setup on the node that has p_fs", passive)
+    c.sh(1, f"crm_resource --ban -r p_fs -N {c.name(passive)}")
+    refuses(c, SETUP, "would not move an address.*cli-ban-p_fs|would not move an address.*crm resource clear", active)
+    c.sh(1, "crm_resource --clear -r p_fs")
     prepare_by_hand(c, k=active)
     print(c.sh(active, SETUP + " --yes", 280))
     user_add(c)
     expect_serves(c, *smbd.ADDRESSES)
     active = int(c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
     assert not c.sh(3 - active, LISTENERS)
+    expect_verified(c)
+    assert answer(c, 1, "cotdb verify -A /run/login --failover --yes", 9)["failover"] is None
     c.sh(1, f"crm_standby -N {c.name(active)} -v on")
     c.wait("the other node has the address", lambda: smbd.where(smbd.ADDRESSES[1]) == c.name(3 - active), 90, 0.5)
     assert smbclient(c, smbd.ADDRESSES[1], "ls hello").returncode == 0
@@ -213,58 +227,9 @@ def test_active_and_passive(cluster):
 
 
 @pytest.mark.long
-@pytest.mark.seconds(600)
-def test_takeover(cluster):
-    c = begin(cluster, 2)
-    c.sh(1, f"""set -e; chmod 1777 /clusterfs/share*
-        printf '[global]\\nworkgroup = OLD\\nvfs objects = catia\\ninterfaces = lo\\n' >>/etc/samba/smb.conf
-        printf '[old]\\npath = /clusterfs/share\\nwriteable = yes\\nvalid users = {smbd.USER}\\n' >>/etc/samba/smb.conf
-        printf '[fixed]\\npath = /clusterfs/share2\\n[denied]\\npath = /clusterfs/share3\\n' >>/etc/samba/smb.conf
-        sharesec denied --replace S-1-1-0:DENIED/0/FULL""")
-    user_add(c)
-    user_sid = f"pdbedit -v {smbd.USER} | grep '^User SID'"
-    sid = c.sh(1, user_sid)
-    command = "cotdb setup --name FILES --address 10.77.0.201-202 --take-over"
-    c.sh(1, "printf '[local]\\npath = /srv\\n' >>/etc/samba/smb.conf")
-    refuses(c, command, "/srv is on a local filesystem")
-    c.sh(1, "sed -i '/local/,$d' /etc/samba/smb.conf")
-    prepare_by_hand(c, command)
-    answer(c, 1, command + " --yes --timeout 1ms", 4)
-    print(c.sh(1, command + " --yes", 280))
-    expect_serves(c, *smbd.ADDRESSES, share="old")
-    assert c.sh(2, user_sid) == sid
-    assert smbclient(c, smbd.ADDRESSES[1], "ls", "fixed").returncode == 0
-    assert "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[1], "put /etc/hostname a", "fixed").stdout
-    assert "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[1], "ls", "denied").stdout
-    settings = c.sh(2, "net conf list")
-    assert "workgroup = OLD" in settings and "catia fileid" in settings and "interfaces" not in settings
-    expect_no_finding(c, 2)
-    assert not answer(c, 1, command)["changed"]
-
-    # The cluster's databases outlast an undo, and are newer than the server's
-    c.sh(1, "sharesec denied --replace S-1-1-0:ALLOWED/0/FULL")
-    undo(c)
-    prepare_by_hand(c, command)
-    answer(c, 1, command + " --yes")
-    assert smbclient(c, smbd.ADDRESSES[1], "ls", "denied").returncode == 0
-    c.sh(1, f"printf 'newer\\nnewer\\n' | smbpasswd -s {smbd.USER} && net conf delshare fixed")
-    databases = "net conf list; net getlocalsid; pdbedit -Lw"
-    newer = c.sh(1, databases)
-    undo(c)
-    prepare_by_hand(c, command)
-    stops_before_writing(c, command, "which differ from the old server's")
-    assert c.sh(1, databases) == newer
-
-
-@pytest.mark.long
 def test_through_ssh(cluster):
-    build.packages("sshd")
     c = begin(cluster, 2)
-    key = c.sh(1, """set -e; ssh-keygen -q -t ed25519 -N '' -f /run/key; cat /run/key.pub; printf '%s\\n' \\
-        'IdentityFile /run/key' 'UserKnownHostsFile /run/hosts' 'StrictHostKeyChecking no' >/etc/ssh/ssh_config""")
-    c.sh(2, f"""set -e; mkdir -p /run/sshd; echo {shlex.quote(key)} >/run/allowed
-        ssh-keygen -q -t ed25519 -N '' -f /run/key
-        /usr/sbin/sshd -f /dev/null -h /run/key -o AuthorizedKeysFile=/run/allowed -o UsePAM=yes""")
+    ssh_allow(c, 2)
     c.sh(2, "printf '[old]\\npath = /srv\\n' >>/etc/samba/smb.conf")
     refuses(c, SETUP, f"{c.name(2)} is a file server already")
     c.sh(2, "sed -i '/old/,$d' /etc/samba/smb.conf")

@@ -2,10 +2,13 @@
 """`cotdb setup --join`, with Samba's domain controller."""
 import pytest
 
-from setting_up import OPTIONS, SETUP, answer, expect_no_finding, mount, prepare_by_hand, refuses, smbclient, smbd
-from directory import ADMINISTRATOR, DOMAIN, NSSWITCH_CONF, PASSWORD, REALM, Directory
+from setting_up import OPTIONS, SETUP, answer, expect_no_finding, expect_serves, health_problems, \
+    killed_after_one_change, mount, prepare_by_hand, refuses, smbclient, smbd, user_add
+from directory import ADDRESS, ADMINISTRATOR, DOMAIN, NSSWITCH_CONF, PASSWORD, REALM, Directory
 
 pytestmark = pytest.mark.long
+BARE = [option for option in OPTIONS if option != "--samba"]
+JOIN = f"--join {REALM.lower()} -A /run/admin"
 
 
 class BeforeSetup(Directory):
@@ -20,36 +23,105 @@ class BeforeSetup(Directory):
         mount(self)
 
 
-@pytest.mark.seconds(600)
+def credentials(c, user="Administrator", password=PASSWORD):
+    c.write(1, "/run/admin", f"username = {user}\npassword = {password}\n")
+
+
+def expect_member(c):
+    for address in smbd.ADDRESSES:
+        done = smbclient(c, address, "put /etc/hostname member", credentials=f"{DOMAIN}/{ADMINISTRATOR}")
+        assert done.returncode == 0, done.stdout + done.stderr
+    known = c.sh(1, f"getent ahostsv4 files.{REALM.lower()}").splitlines()
+    assert {line.split()[0] for line in known} == set(smbd.ADDRESSES)
+    expect_no_finding(c, 2)
+    assert not answer(c, 1, f"{SETUP} {JOIN}")["changed"] and not answer(c, 2, "cotdb setup")["changed"]
+
+
+@pytest.mark.seconds(900)
 def test_join():
-    with BeforeSetup(2, *[option for option in OPTIONS if option != "--samba"]) as c:
-        join = f"{SETUP} --join {REALM.lower()} -A /run/login"
-        c.write(1, "/run/login", "username = Administrator\npassword = wrong\n")
+    with BeforeSetup(2, *BARE) as c:
+        join = f"{SETUP} {JOIN}"
+        credentials(c)
         refuses(c, f"{join} --join other.{REALM}", "finds no domain controller")
         c.sh(1, "sed -i 's/ winbind//' /etc/nsswitch.conf")
         refuses(c, join, "add winbind to passwd and group")
         c.write(1, "/etc/nsswitch.conf", NSSWITCH_CONF)
         prepare_by_hand(c, join)
-        assert "net ads has failed" in answer(c, 1, join + " --yes", 1)["error"]["text"]
-        refuses(c, SETUP, "was begun with --join")
+        assert "exists already" not in str(answer(c, 1, join + " --dry-run")["plan"])
+        credentials(c, password="wrong")
+        refuses(c, join, "check the user and password")
 
-        # On a terminal, where net asks for the password
+        # This user may search the directory, but not add an account
+        c.sh(1, f"samba-tool user add plain {PASSWORD} -s /dev/null -H ldap://{ADDRESS} -U {ADMINISTRATOR}")
+        credentials(c, "plain")
+        assert "net ads join has failed" in answer(c, 1, join + " --yes", 1)["error"]["text"]
+        problems = health_problems(c, 1)
+        assert join in str(problems["setup-unfinished"]) and "crm resource start" not in str(problems)
+
         typed = c.start(1, f"script -qec '{SETUP} --join {REALM.lower()} --yes' /dev/null")
         said = ""
         while "Password for" not in said:
             said += typed.stdout.read(1) or pytest.fail(said)
         said += typed.communicate(PASSWORD + "\n", 280)[0]
-        assert typed.returncode == 0, said
-        for address in smbd.ADDRESSES:
-            done = smbclient(c, address, "put /etc/hostname hello", credentials=f"{DOMAIN}/{ADMINISTRATOR}")
-            assert done.returncode == 0, done.stdout + done.stderr
-        expect_no_finding(c, 2)
-        assert not answer(c, 1, join)["changed"]
+        assert typed.returncode == 0 and PASSWORD not in said, said
+        expect_member(c)
 
-        c.write(1, "/run/login", f"username = Administrator\npassword = {PASSWORD}\n")
-        c.sh(1, "cotdb verify -A /run/login", 120)
-        c.sh(1, "net ads leave -A /run/login")
+        credentials(c)
+        c.sh(1, "cotdb verify -A /run/admin", 120)
+        c.sh(1, "net ads leave -A /run/admin")
+        assert "to join again" in str(answer(c, 1, "cotdb setup --dry-run")["notes"])
         c.sh(2, answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["command"] + " --yes")
         prepare_by_hand(c, join)
         answer(c, 1, join + " --yes")
         c.sh(2, "net ads testjoin")
+
+
+@pytest.mark.seconds(1200)
+def test_join_later_in_place_of_another_server():
+    with BeforeSetup(2, *BARE) as c:
+        credentials(c)
+        old = "net -s /run/old/conf"
+        c.sh(1, "mkdir /run/old")
+        c.write(1, "/run/old/conf", f"[global]\nnetbios name = FILES\nworkgroup = {DOMAIN}\nrealm = {REALM}\n"
+                "security = ads\n" + "".join(f"{one} = /run/old\n" for one in (
+                    "private dir", "lock directory", "state directory", "cache directory")))
+        c.sh(1, f"{old} ads join --no-dns-updates -A /run/admin && {old} ads dns register files.{REALM} 10.77.0.99 -P")
+
+        c.sh(2, "sed -i 's/ winbind//' /etc/nsswitch.conf")
+        prepare_by_hand(c)
+        answer(c, 1, SETUP + " --yes")
+        c.sh(1, "net conf setparm global 'server role' standalone")
+        user_add(c)
+        join = "cotdb setup " + JOIN
+        there = answer(c, 1, join + " --yes", 1)["by_hand"]["command"]
+        refuses(c, there, "add winbind to passwd and group", 2)
+        c.write(2, "/etc/nsswitch.conf", NSSWITCH_CONF)
+        c.sh(2, there)
+
+        asked = c.run(1, join)
+        assert "add --yes" in asked.stderr
+        for step in "account FILES$ exists already", "restarts smbd", "10.77.0.99":
+            assert step in asked.stdout
+        c.sh(1, f"{old} ads testjoin")
+        expect_serves(c, *smbd.ADDRESSES)
+
+        changes = []
+        while change := killed_after_one_change(c, join):
+            assert change not in changes, "each run gets further"
+            changes.append(change)
+        print(*changes, sep="\n")
+        assert "ads join" in changes[1] and "winbindd" in changes[-1]
+        c.sh(1, "crm_resource --wait", 120)
+        expect_member(c)
+        expect_serves(c, *smbd.ADDRESSES)
+
+        whole = sorted(c.sh(1, "net conf list").splitlines())
+        for damage in ("net conf delparm global 'idmap config * : backend'; net conf delparm global workgroup",
+                       "net conf delparm global 'idmap config * : range'; net conf delparm global security",
+                       f"net ads dns register files.{REALM} {smbd.ADDRESSES[0]} -P",
+                       "crm_resource -r p_smbd -d winbindd",
+                       f"samba-tool computer delete FILES -s /dev/null -H ldap://{ADDRESS} -U {ADMINISTRATOR}"):
+            c.sh(1, damage)
+            assert answer(c, 1, join + " --yes")["changed"], damage
+            assert sorted(c.sh(1, "net conf list").splitlines()) == whole
+            c.sh(1, "cotdb verify -A /run/admin", 200)

@@ -1,0 +1,199 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb setup` on a cluster that it has made, or begun to make: it mends what is missing, and leaves the rest."""
+import collections
+import re
+
+import pytest
+
+from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, expect_verified, \
+    health_problems, killed_after_one_change, prepare_by_hand, refuses, smbclient, smbd, ssh_allow, state, user_add
+from operating import engines, places
+
+pytestmark = pytest.mark.long
+SETTLE = "crm_resource --wait"
+FAILURES = "crm_mon -1 --exclude all --include failures"
+PARTS = "cibadmin --query --scope resources; cibadmin --query --scope constraints; net conf list"
+
+
+def set_up(cluster, command=SETUP, **options):
+    c = begin(cluster, 2, **options)
+    if options:
+        c.sh(1, f"crm configure location prefer p_fs 50: {c.name(1)}; {SETTLE}", 120)
+    ssh_allow(c, 2)
+    answer(c, 1, command + " --yes")
+    user_add(c)
+    return c
+
+
+def made(c):
+    """All that setup has made, in any order"""
+    lines = c.sh(1, "crm configure show | grep -v last-lrm-refresh | tr -d '()\\\\'; net conf list || :").splitlines()
+    return collections.Counter([word for line in lines for word in line.split()] + state(c)[1:])
+
+
+def constraints(c):
+    return re.findall(r'<rsc_\w+ [^>]*?\bid="([lo]_.*?)"', c.sh(1, "cibadmin --query --scope constraints"))
+
+
+def delete(*ids):
+    """As an admin does it. crmsh also takes a resource out of its constraints."""
+    stops = "".join(f"crm resource stop {one}; " for one in ids[:1])
+    return f"{stops}{SETTLE}; crm -F configure delete {' '.join(ids)}"
+
+
+def expect_mended(c, damage, command=SETUP, k=1):
+    whole = made(c)
+    c.sh(k, damage, 200)
+    assert made(c) != whole, damage
+    print(damage, *answer(c, 1, command + " --yes")["plan"], sep="\n    ")
+    now = made(c)
+    assert (now - whole, whole - now) == ({}, {}), damage
+    expect_verified(c)
+
+
+@pytest.mark.seconds(900)
+def test_interrupted_after_each_step(cluster):
+    c = begin(cluster, 2)
+    ssh_allow(c, 2)
+    changes = []
+    while change := killed_after_one_change(c, SETUP):
+        assert change not in changes or "--patch" in change, "each run gets further"
+        changes.append(change)
+        assert SETUP in str(health_problems(c, 1)["setup-unfinished"])
+        if "netbios name" in change:
+            refuses(c, "cotdb setup", "unfinished; continue it with: " + SETUP)
+    assert [change.split()[0] for change in changes] == \
+        ["crm_attribute", "ssh", "mkdir", "cibadmin", *["net"] * 5, "cibadmin"]
+    assert "setup-unfinished" not in health_problems(c, 1)
+    user_add(c)
+    expect_verified(c, options="--failover --yes")
+    expect_no_finding(c, 1)
+
+
+@pytest.mark.seconds(1500)
+def test_settings_and_constraints_taken_away(cluster):
+    c = set_up(cluster)
+    before = engines(c), places(c)
+    for one in constraints(c):
+        expect_mended(c, f"cibadmin --delete --xpath '//constraints/*[@id=\"{one}\"]'", "cotdb setup")
+    expect_mended(c, "crm_attribute --name transition-delay --delete")
+    expect_mended(c, "crm_resource -r p_ip1 --meta -d cotdb-managed; crm_resource -r p_smbd --meta -d cotdb-managed")
+    expect_mended(c, "net conf delshare projects")
+    expect_mended(c, "net conf delparm projects path")
+    expect_mended(c, "rm -r /clusterfs/projects")
+    expect_mended(c, "net conf delparm global clustering; net conf delparm global 'netbios name'")
+    assert (engines(c), places(c)) == before, "nothing has restarted or moved"
+    expect_mended(c, "rm /etc/samba/smb.conf")
+    expect_mended(c, "cp /etc/samba/smb.conf.before-cotdb /etc/samba/smb.conf", k=2)
+
+    whole = made(c)
+    c.sh(1, "net conf delparm global 'vfs objects'; net conf delparm global fileid:algorithm")
+    done = answer(c, 1, SETUP + " --dry-run")
+    assert not done["changed"] and "must not change while smbd runs" in done["kept"][0]
+    c.sh(1, f"crm resource stop c_smbd; {SETTLE}", 120)
+    assert "[global] vfs objects = fileid; fileid:algorithm = fsname" in c.run(1, SETUP + " --yes", 200).stdout
+    c.sh(1, f"crm_resource -r c_smbd --meta -d target-role; {SETTLE}", 120)
+    answer(c, 1, SETUP)
+    assert made(c) == whole
+    expect_verified(c, options="--failover --yes")
+
+
+@pytest.mark.seconds(1500)
+@pytest.mark.parametrize("is_pair", [False, True])
+def test_resources_taken_away(cluster, is_pair):
+    c = set_up(cluster, is_cloned=False) if is_pair else set_up(cluster)
+    expect_mended(c, delete("p_ip1"))
+    expect_mended(c, delete("p_ip2", "p_ip1"))
+    expect_mended(c, delete("p_smbd") if is_pair else delete("c_smbd", "p_smbd"), "cotdb setup")
+    expect_mended(c, delete("c_cotdb", "p_cotdb"))
+    if is_pair:
+        expect_mended(c, delete("g_files"))
+        for one in constraints(c):
+            expect_mended(c, f"cibadmin --delete --xpath '//constraints/*[@id=\"{one}\"]'", "cotdb setup")
+    expect_no_finding(c, 1)
+
+
+@pytest.mark.seconds(900)
+def test_what_is_the_admins_stays(cluster):
+    c = begin(cluster, 2)
+    ssh_allow(c, 2)
+    other = "crm configure primitive {} IPaddr2 params ip={} cidr_netmask=24 meta resource-stickiness=100; " + SETTLE
+    c.sh(1, other.format("p_ip1", "10.77.0.160"))
+    answer(c, 1, SETUP + " --yes")
+    user_add(c)
+    c.sh(1, other.format("p_ip9", "10.77.0.161"))
+    refuses(c, "cotdb setup --address 10.77.0.161", "the resource p_ip9 has it")
+    others = "crm_resource -QW -r p_ip1; crm_resource -QW -r p_ip9"
+    where = c.sh(1, others)
+
+    c.sh(1, f"""set -e; crm resource stop c_cotdb; {SETTLE}
+        crm resource param p_cotdb set recovery_lock /clusterfs/mine; crm configure set p_smbd.monitor.timeout 45s
+        crm -F configure rename p_ip2 vip; crm -F configure rename p_smbd samba
+        crm -F configure rename c_smbd samba-clone
+        cibadmin --modify --xml-text '<rsc_colocation id="l_ip_apart" score="-7"/>'""", 300)
+    refuses(c, SETUP, "cotdb is stopped")
+    c.sh(1, f"""set -e; crm resource start c_cotdb; {SETTLE}
+        net conf setparm projects 'read only' yes; echo '# mine' >>/etc/samba/smb.conf""", 200)
+    done = answer(c, 1, SETUP + " --yes")
+    assert [step for step in done["plan"] if "update the constraints" not in step] == []
+    for kept in "p_cotdb has recovery_lock=/clusterfs/mine", "samba has its own monitor", "constraint l_ip_apart", \
+            "[projects] read only = yes", "your changes to /etc/samba/smb.conf":
+        assert kept in "\n".join(done["kept"])
+    assert "smbd-samba" in c.sh(1, PARTS) and "smbd-p_smbd" not in c.sh(1, PARTS)
+    theirs = c.sh(1, PARTS)
+    assert not answer(c, 1, SETUP)["changed"] and c.sh(1, PARTS) == theirs
+    assert "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[0], "put /etc/hostname a").stdout
+
+    before = places(c)
+    answer(c, 1, "cotdb setup --share more=/clusterfs/more --yes")
+    answer(c, 1, "cotdb setup --address 10.77.0.203 --yes")
+    expect_serves(c, *smbd.ADDRESSES, "10.77.0.203", share="more")
+    assert before.items() < places(c).items()
+
+    answer(c, 1, "cotdb setup --undo --yes")
+    assert c.sh(1, others) == where and not re.search("cotdb|samba|vip", state(c)[0]) and not places(c)
+
+
+@pytest.mark.seconds(900)
+def test_a_node_is_replaced(cluster):
+    c = begin(cluster, 2)
+    prepare_by_hand(c)
+    answer(c, 1, SETUP + " --yes")
+    user_add(c)
+
+    def replace():
+        c.sh(2, "systemctl stop corosync; rm -rf /var/lib/pacemaker/cib/* /var/lib/cotdb/* /etc/samba/smb.conf*", 200)
+        c.sh(2, f"printf '{DISTRIBUTION_CONF}' >/etc/samba/smb.conf")
+        assert f"{c.name(2)} is offline" in str(answer(c, 1, "cotdb setup --dry-run")["notes"])
+        c.sh(2, "systemctl start pacemaker", 120)
+        c.wait("smbd has failed there", lambda: "p_smbd" in c.sh(1, FAILURES), 120, 1)
+
+    def expect_whole():
+        c.sh(1, f"cotdb wait-serving {c.name(2)}", 300)
+        assert not answer(c, 1, "cotdb setup")["changed"]
+        expect_verified(c)
+
+    replace()
+    assert answer(c, 1, "cotdb setup --yes", 1)["by_hand"] == {"nodes": [c.name(2)], "command": "cotdb setup --local"}
+    c.sh(2, "cotdb setup --local --yes")
+    expect_whole()
+    replace()
+    answer(c, 2, "cotdb setup --yes")
+    expect_whole()
+    replace()
+    ssh_allow(c, 2)
+    assert answer(c, 1, SETUP + " --yes")["changed"]
+    expect_whole()
+
+
+@pytest.mark.seconds(600)
+def test_a_filesystem_of_an_earlier_cluster(cluster):
+    c = set_up(cluster)
+    answer(c, 1, "cotdb setup --undo --yes")
+    for k in 1, 2:
+        c.sh(k, "rm -rf /var/lib/cotdb/*")
+    assert "run cotdb accept-loss" in answer(c, 1, SETUP + " --yes", 1)["error"]["text"]
+    c.sh(1, "cotdb accept-loss --yes")
+    answer(c, 1, SETUP + " --yes")
+    user_add(c)
+    expect_verified(c)

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* cib_edit.c: see cib_edit.h */
+#include "config.h"
+#include "cib_edit.h"
+
+#include <libxml/parser.h>
+#include <stdlib.h>
+#include "tools/common/run.h"
+
+static char *element_text(xmlNode *n)
+{
+	xmlBuffer *buffer = xmlBufferCreate();
+	char *text;
+
+	if (buffer == NULL || (n != NULL && xmlNodeDump(buffer, n->doc, n, 0, 0) < 0))
+		abort();
+	text = text_copy((const char *)xmlBufferContent(buffer));
+	xmlBufferFree(buffer);
+	return text;
+}
+
+/* Takes the text */
+static xmlDoc *doc_parse(char *text)
+{
+	xmlDoc *doc = text != NULL ? xmlReadMemory(text, (int)strlen(text), NULL, "UTF-8",
+						   XML_PARSE_NONET | XML_PARSE_NOBLANKS)
+				   : NULL;
+
+	if (doc == NULL)
+		abort();
+	free(text);
+	return doc;
+}
+
+xmlDoc *edit_copy(xmlDoc *doc)
+{
+	return doc_parse(element_text(xmlDocGetRootElement(doc)));
+}
+
+xmlDoc *edit_merge(xmlDoc *doc, const struct layout_plan *plan)
+{
+	char *text =
+	    doc != NULL ? element_text(xmlDocGetRootElement(doc)) : text_copy("<configuration/>");
+	xmlDoc *merged = doc_parse(layout_merge(plan, text, strlen(text)));
+
+	free(text);
+	xmlFreeDoc(doc);
+	return merged;
+}
+
+struct cib *edit_read(xmlDoc *doc)
+{
+	char error[CIB_TEXT_SIZE];
+	struct cib *cib;
+
+	if (cib_of_tree(xmlDocGetRootElement(doc), &cib, error, sizeof(error)) != 0)
+		abort();
+	return cib;
+}
+
+xmlNode *edit_section(xmlDoc *doc, const char *name)
+{
+	xmlNode *root = xmlDocGetRootElement(doc);
+
+	return child_of(is_element(root, "cib") ? child_of(root, "configuration") : root, name);
+}
+
+static xmlNode *member_find(const xmlNode *parent, const char *id)
+{
+	FOR_EACH_CHILD (n, parent, NULL) {
+		bool is_container = is_element(n, "group") || is_element(n, "clone") ||
+				    is_element(n, "master") || is_element(n, "bundle");
+		xmlNode *inner = is_container ? member_find(n, id) : NULL;
+
+		if (inner != NULL || text_is(attr_of(n, "id"), id))
+			return inner != NULL ? inner : n;
+	}
+	return NULL;
+}
+
+xmlNode *edit_find(xmlDoc *doc, const char *id)
+{
+	xmlNode *n = member_find(edit_section(doc, "resources"), id);
+
+	return n != NULL ? n : member_find(edit_section(doc, "constraints"), id);
+}
+
+static bool has_id_below(const xmlNode *parent, const char *id, size_t len)
+{
+	FOR_EACH_CHILD (n, parent, NULL) {
+		const char *own = attr_of(n, "id");
+
+		if ((own != NULL && strncmp(own, id, len) == 0 &&
+		     (own[len] == '\0' || own[len] == '-')) ||
+		    has_id_below(n, id, len))
+			return true;
+	}
+	return false;
+}
+
+bool edit_has_id(xmlDoc *doc, const char *id)
+{
+	return has_id_below(child_of(xmlDocGetRootElement(doc), "configuration"), id, strlen(id));
+}
+
+void edit_delete(xmlNode *n)
+{
+	xmlUnlinkNode(n);
+	xmlFreeNode(n);
+}
+
+static xmlNode *part_add(xmlNode *parent, const char *element, const char *suffix)
+{
+	char *id = text_format("%s-%s", attr_of(parent, "id"), suffix), *longer;
+	xmlNode *n;
+
+	for (; edit_has_id(parent->doc, id); id = longer) {
+		longer = text_format("%s_", id);
+		free(id);
+	}
+	n = xmlNewChild(parent, NULL, BAD_CAST element, NULL);
+	if (n == NULL || xmlSetProp(n, BAD_CAST "id", BAD_CAST id) == NULL)
+		abort();
+	free(id);
+	return n;
+}
+
+void edit_meta(xmlNode *resource, const char *name, const char *value)
+{
+	xmlNode *plain = NULL, *pair;
+
+	FOR_EACH_CHILD (set, resource, "meta_attributes") {
+		for (xmlNode *n = child_of(set, "nvpair"), *next; n != NULL; n = next) {
+			next = next_of(n->next, "nvpair");
+			if (text_is(attr_of(n, "name"), name))
+				edit_delete(n);
+		}
+		if (plain == NULL && attr_of(set, "id") != NULL && child_of(set, "rule") == NULL)
+			plain = set;
+	}
+	if (value == NULL)
+		return;
+	if (plain == NULL)
+		plain = part_add(resource, "meta_attributes", "meta_attributes");
+	pair = part_add(plain, "nvpair", name);
+	if (xmlSetProp(pair, BAD_CAST "name", BAD_CAST name) == NULL ||
+	    xmlSetProp(pair, BAD_CAST "value", BAD_CAST value) == NULL)
+		abort();
+}
+
+static bool section_is_same(xmlDoc *a, xmlDoc *b, const char *name)
+{
+	char *one = element_text(edit_section(a, name)),
+	     *other = element_text(edit_section(b, name));
+	bool is_same = strcmp(one, other) == 0;
+
+	free(one);
+	free(other);
+	return is_same;
+}
+
+bool edit_is_same(xmlDoc *a, xmlDoc *b)
+{
+	return section_is_same(a, b, "resources") && section_is_same(a, b, "constraints");
+}
+
+static struct command_file doc_offer(xmlDoc *doc)
+{
+	char *text = element_text(xmlDocGetRootElement(doc));
+	struct command_file file = command_file_open(text);
+
+	free(text);
+	return file;
+}
+
+/* A patch without versions applies whatever has happened to the status meanwhile. crm_diff exits with 1 if the two
+ * differ. */
+int edit_apply(struct setup *s, xmlDoc *before, xmlDoc *after)
+{
+	struct command_file old = doc_offer(before), new = doc_offer(after);
+	struct run r = run_function(
+	    run_exec, WORDS("crm_diff", "--no-version", "--original", old.path, "--new", new.path),
+	    SETUP_COMMAND_MS);
+	int code = 0;
+
+	if (r.output != NULL && strstr(r.output, "<diff") != NULL)
+		code = command_change(s, WORDS("cibadmin", "--patch", "--xml-pipe"), r.output);
+	else if (r.failure[0] != '\0')
+		code = tool_fail(s->t, TOOL_EXIT_FAILED, "crm_diff has failed: %s", r.failure);
+	free(r.output);
+	command_file_close(&old);
+	command_file_close(&new);
+	return code;
+}

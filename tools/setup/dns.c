@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* dns.c: the service addresses under the cluster's name, in the DNS of its domain */
+#include "config.h"
+#include "setup.h"
+
+static void addresses_want(struct setup *s)
+{
+	s->dns.config = local_cluster_conf();
+	s->dns.name = s->name;
+	s->dns.realm = s->dns_realm = text_copy(domain_realm(s));
+	s->dns.timeout_ms = DOMAIN_DNS_MS;
+	for (size_t i = 0; i < s->cib->n_primitives; i++) {
+		const struct cib_primitive *p = &s->cib->primitives[i];
+
+		if (cib_is_address(p) && (s->owned.is_own[i] || s->owned.is_tied[i]) &&
+		    cib_param(p, cib_address_param(p)).text != NULL)
+			domain_dns_want(&s->dns, cib_param(p, cib_address_param(p)).text);
+	}
+	for (size_t i = 0; i < s->new_addresses.n; i++)
+		domain_dns_want(&s->dns, s->new_addresses.of[i].text);
+}
+
+static bool is_first_join(const struct setup *s)
+{
+	return s->realm != NULL && (domain_of_registry(s) == NULL || unfinished_is_continued(s));
+}
+
+/* If the first join finds only foreign addresses under the name, they are those of the server whose account the cluster
+ * takes, and would send clients there. Any others are the admin's. */
+void dns_compare(struct setup *s)
+{
+	if (domain_realm(s) == NULL || s->workgroup == NULL)
+		return;
+	addresses_want(s);
+	(void)domain_dns_compare(&s->dns);
+	if (is_first_join(s) && s->dns.foreign.n > 0 && s->dns.missing.n == s->dns.wanted.n) {
+		for (size_t i = 0; i < s->dns.foreign.n; i++)
+			domain_dns_drop(&s->dns, s->dns.foreign.of[i]);
+		(void)domain_dns_compare(&s->dns);
+	}
+	for (size_t i = 0; i < s->dns.foreign.n; i++)
+		texts_add(&s->kept, "DNS: %s also has the address %s", s->dns.host,
+			  s->dns.foreign.of[i]);
+	if (s->dns.state == DOMAIN_DNS_DIFFERS)
+		texts_add(&s->plan, "%s", s->dns.change);
+	else if (s->dns.state != DOMAIN_DNS_SAME)
+		texts_add(&s->notes, "%s", s->dns.sentence);
+}
+
+/* Users can work without it, so a failure only leaves the command to the admin */
+void dns_update(struct setup *s)
+{
+	if (s->dns.state != DOMAIN_DNS_DIFFERS)
+		return;
+	if (domain_dns_update(&s->dns) == DOMAIN_DNS_SAME)
+		report_step(s, "%s", s->dns.sentence);
+	else
+		texts_add(&s->notes, "%s", s->dns.sentence);
+}

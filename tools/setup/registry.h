@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * registry.h: what registry.c, registry_global.c and registry_shares.c share.
+ *
+ * They compare s->registry, which counts as empty until it is read, with what is wanted. What is missing becomes a
+ * change. What has another value is the admin's: it stays, and is named in s->kept.
+ */
+#ifndef COTDB_SETUP_REGISTRY_H
+#define COTDB_SETUP_REGISTRY_H
+
+#include "setup.h"
+
+struct registry_change {
+	const char *section; /* borrowed */
+	bool is_new;
+	struct layout_pairs pairs; /* to be set */
+};
+
+struct registry_changes {
+	struct registry_change *of;
+	size_t n;
+};
+
+/* The result is lent until the next call */
+struct registry_change *registry_change_add(struct registry_changes *changes, const char *section);
+void registry_changes_free(struct registry_changes *changes);
+/* With "\n\t" between the settings as smb.conf has it, or with " " on one line; the caller's to free() */
+char *section_text(const char *name, const struct layout_pairs *pairs, const char *between);
+/* Writes one setting after the other. 0, or the exit code after tool_fail(). */
+int section_set(struct setup *s, const struct registry_change *change);
+
+/* Adds at most one change. parts: a set of enum global_part */
+void global_compare(struct setup *s, unsigned int parts, struct registry_changes *changes);
+/* changes may have one for [global] already */
+void shares_compare(struct setup *s, struct registry_changes *changes);
+
+#endif

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* registry_global.c: the settings of [global] (registry.h) */
+#include "config.h"
+#include "registry.h"
+
+#include <stdlib.h>
+#include "takeover.h"
+#include "tools/common/name.h"
+
+#define IDMAP_BACKEND "idmap config * : backend"
+#define IDMAP_RANGE   "idmap config * : range"
+#define AUTORID_RANGE "1000000-19999999"
+
+static void kept_add(struct setup *s, const char *name, const char *value)
+{
+	char *line = text_format("registry: [global] %s = %s", name, value);
+
+	texts_add_once(&s->kept, line);
+	free(line);
+}
+
+static void name_check(struct setup *s, const char *now)
+{
+	if (now == NULL && s->name[0] == '\0')
+		setup_lack(s,
+			   "the registry has no netbios name; give the cluster's name with --name");
+	else if (now != NULL && !name_equal(now, s->name) && s->stage == SETUP_DONE)
+		setup_lack(
+		    s,
+		    "the cluster is set up as %s already, and its users' SIDs depend on that "
+		    "name",
+		    now);
+	else if (now != NULL && !name_equal(now, s->name))
+		setup_lack(
+		    s,
+		    "the registry is from an earlier setup as %s, and its users' SIDs depend on "
+		    "that name; continue with that --name, or give it up with net conf delparm "
+		    "global 'netbios name'",
+		    now);
+}
+
+/* A connection keeps the ids with which it has begun, so old and new ones would not see each other's locks. Modules that
+ * the admin has chosen for a finished cluster may bring their own ids. */
+static void file_ids_compare(struct setup *s, const struct layout_pair *wanted, const char *now,
+			     struct layout_pairs *pairs)
+{
+	const bool is_modules = strcmp(wanted->name, "vfs objects") == 0;
+	char *value = now == NULL			     ? text_copy(wanted->value)
+		      : is_modules && s->stage != SETUP_DONE ? takeover_with_fileid(now)
+							     : text_copy(now);
+
+	if (text_is(now, value) && strcmp(now, wanted->value) != 0)
+		kept_add(s, wanted->name, now);
+	if (!text_is(now, value) && s->may_change_ids) {
+		layout_set(pairs, wanted->name, value);
+	} else if (!text_is(now, value)) {
+		char *line = text_format(
+		    "registry: [global] lacks \"%s = %s\", but file ids must not change while smbd "
+		    "runs; to add it, stop smbd with crm resource stop, and run setup again",
+		    wanted->name, value);
+
+		texts_add_once(&s->kept, line);
+		free(line);
+	}
+	free(value);
+}
+
+static void server_compare(struct setup *s, struct layout_pairs *pairs)
+{
+	const bool is_first_takeover =
+	    s->is_takeover && s->stage != SETUP_DONE && !s->has_old_users;
+	struct layout_pairs wanted = { .n = 0 }, old = { .n = 0 };
+
+	layout_samba_global(&wanted, s->name);
+	if (s->old.n_sections > 0) {
+		takeover_settings(s, 0, &wanted);
+		takeover_settings(s, 0, &old);
+	}
+	name_check(s, registry_setting(s, "netbios name", NULL));
+	for (const struct layout_pair *w = wanted.pair; w < wanted.pair + wanted.n; w++) {
+		const char *now = registry_setting(s, w->name, NULL);
+
+		if (strcmp(w->name, "vfs objects") == 0 || strncmp(w->name, "fileid:", 7) == 0)
+			file_ids_compare(s, w, now, pairs);
+		else if (now == NULL)
+			layout_set(pairs, w->name, w->value);
+		else if (!name_equal(now, w->value))
+			kept_add(s, w->name, now);
+	}
+	for (size_t i = 0; i < old.n && is_first_takeover; i++) {
+		const char *now = registry_setting(s, old.pair[i].name, old.pair[i].value);
+
+		if (!name_equal(now, old.pair[i].value))
+			setup_lack(
+			    s,
+			    "the registry has \"%s = %s\" from an earlier setup, and the old "
+			    "server needs \"%s\"; remove it with net conf delparm global, or "
+			    "continue without --take-over",
+			    old.pair[i].name, now, old.pair[i].value);
+	}
+	layout_pairs_free(&wanted);
+	layout_pairs_free(&old);
+}
+
+/* Files have their owners by these settings, and setup's range could overlap one of the admin's */
+static bool has_own_idmap(struct setup *s)
+{
+	const struct smb_conf *conf = &s->registry.effective;
+	bool is_own = false;
+
+	for (size_t i = 0; conf->n_sections > 0 && i < conf->sections[0].n; i++) {
+		const struct smb_setting *at = &conf->sections[0].settings[i];
+		const bool is_backend = smb_name_equal(at->name, IDMAP_BACKEND);
+
+		/* testparm prints the default backend although nobody has set it */
+		if (strncmp(at->name, "idmap config", 12) != 0 ||
+		    (is_backend && strcmp(at->value, "tdb") == 0 &&
+		     registry_setting(s, IDMAP_BACKEND, NULL) == NULL) ||
+		    (is_backend && strcmp(at->value, "autorid") == 0) ||
+		    (smb_name_equal(at->name, IDMAP_RANGE) &&
+		     strcmp(at->value, AUTORID_RANGE) == 0))
+			continue;
+		kept_add(s, at->name, at->value);
+		is_own = true;
+	}
+	return is_own;
+}
+
+/* With replaces, another value does not stay */
+static void setting_want(struct setup *s, const char *name, const char *value, bool replaces,
+			 struct layout_pairs *pairs)
+{
+	const char *now = registry_setting(s, name, NULL);
+
+	if (value != NULL && (now == NULL || (replaces && !name_equal(now, value))))
+		layout_set(pairs, name, value);
+}
+
+/* "security" is the last, because it is what makes the cluster a member. "server role" would overrule it. */
+static void member_compare(struct setup *s, struct layout_pairs *pairs)
+{
+	if (!has_own_idmap(s)) {
+		setting_want(s, IDMAP_BACKEND, "autorid", false, pairs);
+		setting_want(s, IDMAP_RANGE, AUTORID_RANGE, false, pairs);
+	}
+	setting_want(s, "realm", domain_realm(s), true, pairs);
+	setting_want(s, "workgroup", s->workgroup, true, pairs);
+	if (strstr(registry_setting(s, "server role", ""), "standalone") != NULL)
+		layout_set(pairs, "server role", "member server");
+	setting_want(s, "security", "ads", true, pairs);
+}
+
+void global_compare(struct setup *s, unsigned int parts, struct registry_changes *changes)
+{
+	struct layout_pairs pairs = { .n = 0 };
+
+	if ((parts & GLOBAL_SERVER) != 0)
+		server_compare(s, &pairs);
+	if ((parts & GLOBAL_MEMBER) != 0 && domain_realm(s) != NULL)
+		member_compare(s, &pairs);
+	if (pairs.n > 0)
+		registry_change_add(changes, "global")->pairs = pairs;
+}
+
+int registry_write_global(struct setup *s, enum global_part part)
+{
+	struct registry_changes changes = { .n = 0 };
+	int code = 0;
+
+	global_compare(s, part, &changes);
+	if (changes.n > 0 && (code = section_set(s, changes.of)) == 0)
+		registry_read(s);
+	registry_changes_free(&changes);
+	return code == 0 && s->lacks.n > 0
+		   ? tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->lacks.text[0])
+		   : code;
+}

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* registry_shares.c: the shares that were asked for (registry.h). One that exists never gets more access. */
+#include "config.h"
+#include "registry.h"
+
+#include <stdlib.h>
+#include "daemon/samba/share_root.h"
+#include "takeover.h"
+#include "tools/common/name.h"
+#include "tools/samba/load.h"
+
+#define VETO "veto files"
+
+/* Whoever deletes the file lets a second node take the lock. A share's list replaces that of [global]. */
+static void lock_hide(const char *list, struct layout_pairs *pairs)
+{
+	char *longer = text_format("%s%s" SETUP_LOCK_NAME "/", list,
+				   list[0] != '\0' && list[strlen(list) - 1] == '/' ? "" : "/");
+
+	layout_set(pairs, VETO, longer);
+	free(longer);
+}
+
+static void share_settings(const struct setup *s, const struct setup_share *share,
+			   const struct smb_conf *now, bool is_root_local,
+			   struct layout_pairs *pairs)
+{
+	const char *list = smb_conf_text(now, 0, VETO, "");
+
+	layout_samba_share(pairs, share->path, is_root_local);
+	if (share->old != 0) {
+		takeover_settings(s, share->old, pairs);
+		list = smb_conf_text(&s->old, share->old, VETO, list);
+	}
+	if (storage_has_lock_in(s, share->path))
+		lock_hide(list, pairs);
+}
+
+/* The sections of now are the first of those that then is about */
+static void local_roots_look(struct setup *s, const struct smb_conf *now,
+			     const struct share_roots *then)
+{
+	struct share_roots *roots = share_roots_new(now, &s->mounts);
+
+	if (roots == NULL)
+		abort();
+	for (size_t i = 1; i < now->n_sections; i++) {
+		struct share_root_verdict verdict;
+
+		if (!smb_list_has(smb_conf_text(now, i, SHARE_ROOT_SETTING, ""), "."))
+			continue;
+		verdict = share_root_judge(then, i);
+		if (verdict.risk > share_root_judge(roots, i).risk)
+			setup_lack(s,
+				   "a new share makes " SHARE_ROOT_SETTING
+				   " unsafe for the root of [%s]: %s; "
+				   "remove that setting first, with net conf delparm",
+				   now->sections[i].name, verdict.why);
+	}
+	share_roots_free(roots);
+}
+
+static void existing_compare(struct setup *s, const struct setup_share *share,
+			     const struct smb_conf *now, size_t section,
+			     struct registry_changes *changes)
+{
+	const struct smb_conf *own = &s->registry.own;
+	const size_t in_own = samba_section_find(own, share->name);
+	const char *path = smb_conf_text(now, section, "path", "");
+	const char *vetoed = smb_conf_text(now, section, VETO, "");
+	struct layout_pairs wanted = { .n = 0 }, missing = { .n = 0 };
+
+	share_settings(s, share, now, false, &wanted);
+	for (const struct layout_pair *w = wanted.pair; w < wanted.pair + wanted.n; w++) {
+		const char *value = smb_conf_text(in_own != 0 ? own : now,
+						  in_own != 0 ? in_own : section, w->name, NULL);
+		char *line;
+
+		if (strcmp(w->name, "path") == 0 && path[0] == '\0' && in_own != 0) {
+			layout_set(&missing, "path", w->value);
+		} else if (strcmp(w->name, "path") == 0 && strcmp(path, w->value) != 0) {
+			setup_lack(
+			    s, "the share [%s] has the path %s already; change it with net conf",
+			    share->name, path);
+		} else if (strcmp(w->name, VETO) == 0 && in_own != 0 &&
+			   storage_has_lock_in(s, share->path) &&
+			   strstr(vetoed, "/" SETUP_LOCK_NAME "/") == NULL) {
+			lock_hide(vetoed, &missing);
+		} else if (value == NULL || !name_equal(value, w->value)) {
+			line =
+			    value != NULL
+				? text_format("registry: [%s] %s = %s", share->name, w->name, value)
+				: text_format("registry: [%s] has no %s", share->name, w->name);
+			texts_add_once(&s->kept, line);
+			free(line);
+		}
+	}
+	if (missing.n > 0)
+		registry_change_add(changes, share->name)->pairs = missing;
+	layout_pairs_free(&wanted);
+}
+
+/* What smbd has now; of an empty registry, only the [global] that it will get. The caller's to free() */
+static char *present_text(const struct setup *s, const struct registry_changes *changes)
+{
+	if (s->registry.text != NULL)
+		return text_copy(s->registry.text);
+	return section_text("global",
+			    changes->n > 0 ? &changes->of->pairs : &(struct layout_pairs){ .n = 0 },
+			    "\n\t");
+}
+
+/* Whether a root may be local depends on all other shares */
+static void missing_add(struct setup *s, const struct smb_conf *now, const char *now_text,
+			const struct setup_share *const *missing, size_t n,
+			struct registry_changes *changes)
+{
+	struct texts all = { .n = 0 };
+	struct share_roots *roots;
+	struct smb_conf then;
+
+	texts_add(&all, "%s", now_text);
+	for (size_t i = 0; i < n; i++) {
+		struct layout_pairs pairs = { .n = 0 };
+		char *text;
+
+		share_settings(s, missing[i], now, false, &pairs);
+		text = section_text(missing[i]->name, &pairs, "\n\t");
+		texts_add(&all, "%s", text);
+		free(text);
+		layout_pairs_free(&pairs);
+	}
+	if (smb_conf_parse(texts_join(&all, "\n"), &then) != 0 ||
+	    (roots = share_roots_new(&then, &s->mounts)) == NULL)
+		abort();
+	local_roots_look(s, now, roots);
+	for (size_t i = 0; i < n; i++) {
+		struct registry_change *change = registry_change_add(changes, missing[i]->name);
+
+		change->is_new = true;
+		share_settings(s, missing[i], now,
+			       share_root_judge(roots, now->n_sections + i).risk ==
+				   SHARE_ROOT_HARMLESS,
+			       &change->pairs);
+	}
+	share_roots_free(roots);
+	smb_conf_free(&then);
+	texts_free(&all);
+}
+
+void shares_compare(struct setup *s, struct registry_changes *changes)
+{
+	const struct setup_share *missing[SETUP_MOST];
+	char *text = present_text(s, changes);
+	struct smb_conf now;
+	size_t n = 0;
+
+	if (smb_conf_parse(text_copy(text), &now) != 0)
+		abort();
+	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {
+		size_t section = samba_section_find(&now, share->name);
+
+		if (section == 0)
+			missing[n++] = share;
+		else
+			existing_compare(s, share, &now, section, changes);
+	}
+	if (n > 0 && s->stage != SETUP_NEW)
+		storage_dependency_look(s);
+	if (n > 0)
+		missing_add(s, &now, text, missing, n, changes);
+	smb_conf_free(&now);
+	free(text);
+}
+
+/* `net conf import` writes a section in one transaction, so a share is there as a whole or not at all */
+static int share_import(struct setup *s, const struct registry_change *change)
+{
+	char *section = section_text(change->section, &change->pairs, "\n\t");
+	char *file = text_format("%s\n", section);
+	int code = s->stage == SETUP_DONE && samba_section_find(&s->old, change->section) != 0
+		       ? takeover_share_permissions(s, change->section)
+		       : 0;
+
+	if (code == 0)
+		code = command_change(
+		    s, WORDS("net", "conf", "import", "--", "/dev/stdin", change->section), file);
+	if (code == 0)
+		report_step(s, "the share [%s] is in the registry", change->section);
+	free(file);
+	free(section);
+	return code;
+}
+
+int registry_write_shares(struct setup *s)
+{
+	struct registry_changes changes = { .n = 0 };
+	int code = 0;
+
+	shares_compare(s, &changes);
+	if (s->lacks.n > 0)
+		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->lacks.text[0]);
+	for (size_t i = 0; code == 0 && i < changes.n; i++)
+		code = (changes.of[i].is_new ? share_import : section_set)(s, &changes.of[i]);
+	registry_changes_free(&changes);
+	return code;
+}

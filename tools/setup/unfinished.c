@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * unfinished.c: from its first change to its last, a run keeps its command in a cluster property, for `cotdb health`.
+ * The next run does not go by it, but by what it finds.
+ */
+#include "config.h"
+#include "setup.h"
+
+#include <stdlib.h>
+
+#define PROPERTY      "cotdb-setup-unfinished"
+#define SET	      "cotdb-setup"
+#define COMMAND_BYTES 400
+
+static const char *command_noted(const struct setup *s)
+{
+	return cib_property(s->cib, PROPERTY);
+}
+
+/* "true" if the command is too long, or not ASCII, which crm_attribute refuses in the C locale. The caller's to free() */
+static char *command_own(const struct setup *s)
+{
+	char *command = request_command(s);
+	size_t len = 0;
+
+	while (command[len] >= ' ' && command[len] <= '~')
+		len++;
+	if (command[len] == '\0' && len <= COMMAND_BYTES)
+		return command;
+	free(command);
+	return text_copy("true");
+}
+
+bool unfinished_is_continued(const struct setup *s)
+{
+	return command_noted(s) != NULL;
+}
+
+/* An smbd that is still held must not start with a part of its configuration */
+void unfinished_find(struct setup *s)
+{
+	const char *noted = command_noted(s);
+	char *own = request_command(s);
+
+	if (s->stage == SETUP_HELD && !s->is_undo && !request_is_complete(s) &&
+	    !text_is(noted, own))
+		setup_lack(s, "an earlier setup is unfinished; %s%s",
+			   noted == NULL || strcmp(noted, "true") == 0
+			       ? "repeat it with all its options"
+			       : "continue it with: ",
+			   noted == NULL || strcmp(noted, "true") == 0 ? "" : noted);
+	if (noted != NULL)
+		texts_add(&s->plan, s->is_undo ? "Pacemaker: delete the property " PROPERTY
+					       : "finish the setup that was interrupted");
+	free(own);
+}
+
+int unfinished_begin(struct setup *s)
+{
+	char *command = command_own(s);
+	int code = 0;
+
+	if (!text_is(command_noted(s), command))
+		code = command_change(s,
+				      WORDS("crm_attribute", "--type", "crm_config", "--set-name",
+					    SET, "--name", PROPERTY, "--update", command),
+				      NULL);
+	free(command);
+	return code;
+}
+
+int unfinished_end(struct setup *s)
+{
+	static const char xpath[] =
+	    "/cib/configuration/crm_config/cluster_property_set[@id='" SET "']";
+
+	return command_change(s, WORDS("cibadmin", "--delete-all", "--force", "--xpath", xpath),
+			      NULL);
+}
