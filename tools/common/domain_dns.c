@@ -216,7 +216,7 @@ static void server_compare(struct domain_dns *d, const char *server)
 			&records))
 		return;
 	records_compare(d, &records);
-	if ((d->foreign.n > 0 || d->has_other_types) && is_wildcard(d, server, &records)) {
+	if (d->foreign.n > 0 && !d->has_other_types && is_wildcard(d, server, &records)) {
 		list_clear(&records);
 		records_compare(d, &records);
 	}

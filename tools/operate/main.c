@@ -52,6 +52,28 @@ static bool is_step_resource(const struct operation *o, const struct cib_primiti
 	return false;
 }
 
+/* The admin may keep a service address out of DNS, so those that the command does not name are wanted only if they are
+ * there already. A name that has none of them gets all. */
+static void others_want(struct operation *o, bool is_add, struct domain_dns *d)
+{
+	struct domain_dns all = { .timeout_ms = DOMAIN_DNS_MS, .config = d->config };
+	bool is_known;
+
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	if (is_public(&o->look, p) && !p->is_stopped && !is_step_resource(o, p))
+		domain_dns_want(&all, address_of(p));
+	is_known = domain_dns_compare(&all) != DOMAIN_DNS_UNKNOWN;
+	for (size_t i = 0; i < all.wanted.n; i++) {
+		bool is_missing = false;
+
+		for (size_t k = 0; is_known && k < all.missing.n; k++)
+			is_missing |= is_same(all.missing.of[k], all.wanted.of[i]);
+		if (!is_missing || (is_add && all.missing.n == all.wanted.n))
+			domain_dns_want(d, all.wanted.of[i]);
+	}
+	domain_dns_end(&all);
+}
+
 /* Makes DNS follow the addresses that were added or removed. A failure there does not fail the command, which prints
  * what is left to do. */
 static void dns_follow(struct operation *o, bool is_add)
@@ -59,12 +81,9 @@ static void dns_follow(struct operation *o, bool is_add)
 	struct domain_dns d = { .timeout_ms = DOMAIN_DNS_MS };
 
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	{
-		if (cib_is_smbd(p) && d.config == NULL)
-			d.config = cib_param(p, "config").text;
-		if (is_public(&o->look, p) && !is_step_resource(o, p))
-			domain_dns_want(&d, address_of(p));
-	}
+	if (cib_is_smbd(p) && d.config == NULL)
+		d.config = cib_param(p, "config").text;
+	others_want(o, is_add, &d);
 	FOR_EACH_IN (step, field(o->report, "addresses"))
 		(is_add ? domain_dns_want : domain_dns_drop)(&d, field_text(step, "address", ""));
 	(void)(is_dry_run(o) ? domain_dns_compare(&d) : domain_dns_update(&d));

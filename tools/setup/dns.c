@@ -12,7 +12,8 @@ static void addresses_want(struct setup *s)
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		const struct cib_primitive *p = &s->cib->primitives[i];
 
-		if (cib_is_address(p) && (s->owned.is_own[i] || s->owned.is_tied[i]) &&
+		if (cib_is_address(p) && !p->is_stopped &&
+		    (s->owned.is_own[i] || s->owned.is_tied[i]) &&
 		    cib_param(p, cib_address_param(p)).text != NULL)
 			domain_dns_want(&s->dns, cib_param(p, cib_address_param(p)).text);
 	}

@@ -43,6 +43,12 @@ def test_dns():
         assert records(c) == first | {NEW}
         dns(c, "delete", "*", "A", "192.0.2.99")
 
+        # An address that the admin has taken out stays out
+        dns(c, "delete", "cluster", "A", smbd.ADDRESSES[1])
+        assert addresses(c, "add 10.77.0.212")["state"] == addresses(c, "remove 10.77.0.212")["state"] == "same"
+        assert records(c) == {smbd.ADDRESSES[0], NEW}
+        c.sh(1, f"net ads dns register cluster.{ZONE} {' '.join(first)} {NEW} -P")
+
         dns(c, "add", "cluster", "A", FOREIGN)
         assert addresses(c, f"add {NEW_6}/64 --interface eth0")["foreign"] == [FOREIGN]
         assert records(c) == first | {NEW, NEW_6, FOREIGN}
