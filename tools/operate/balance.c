@@ -498,7 +498,7 @@ static int moves_run(struct operation *o, const struct spread *s)
 	struct hold h;
 	int code;
 
-	hold_init(o, &h);
+	hold_init(o, &h, 1);
 	code = moves_prepare(s, &h);
 	if (code == 0 && (code = hold_begin(o, &h)) == 0)
 		code = await(o, have_moved, NULL, failure);

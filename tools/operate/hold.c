@@ -25,12 +25,15 @@
 #define SPARE_S	 60 /* beyond --timeout: for the last look, and for clocks that differ */
 #define RETRY_MS 1000U
 
-void hold_init(const struct operation *o, struct hold *h)
+void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits)
 {
-	time_t end = time(NULL) + o->t->timeout_ms / 1000 + SPARE_S;
+	const uint64_t lifetime_ms =
+	    (uint64_t)n_waits * o->t->timeout_ms + SPARE_S * UINT64_C(1000);
+	time_t end = time(NULL) + (time_t)(lifetime_ms / 1000);
 	struct tm tm;
 
-	*h = (struct hold){ .constraints = xmlNewNode(NULL, BAD_CAST "constraints") };
+	*h = (struct hold){ .constraints = xmlNewNode(NULL, BAD_CAST "constraints"),
+			    .lifetime_ms = lifetime_ms };
 	if (h->constraints == NULL || gmtime_r(&end, &tm) == NULL)
 		abort();
 	(void)strftime(h->end, sizeof(h->end), "%Y-%m-%d %H:%M:%SZ", &tm);
@@ -142,7 +145,7 @@ static char *xpath_of(const struct hold *h)
 /* It keeps no directory and no output of the command: Pacemaker kills what keeps a filesystem from being unmounted */
 static int guard_run(const struct operation *o, const struct hold *h, int release)
 {
-	uint64_t end_ms = monotonic_ms() + o->t->timeout_ms + SPARE_S * 1000U;
+	uint64_t end_ms = monotonic_ms() + h->lifetime_ms;
 	char why[WHY_SIZE], *xpath = xpath_of(h);
 
 	(void)setpgid(0, 0);

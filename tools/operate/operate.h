@@ -185,9 +185,11 @@ struct hold {
 	xmlNode *constraints; /* NULL: it has ended */
 	pid_t guard;	      /* 0: they are not in the cluster */
 	int release;
+	uint64_t lifetime_ms;
 };
 
-void hold_init(const struct operation *o, struct hold *h);
+/* n_waits: how many waits of --timeout it has to outlast */
+void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits);
 /* node NULL: all nodes */
 void hold_add(struct hold *h, const char *resource, const char *node, const char *score);
 /* What they would do */

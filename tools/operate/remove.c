@@ -378,7 +378,7 @@ static int change_run(struct operation *o, json *steps)
 	struct hold h;
 	int code = 0;
 
-	hold_init(o, &h);
+	hold_init(o, &h, 1);
 	FOR_EACH_IN (step, steps)
 		hold_add(&h, field_text(step, "resource", ""), NULL, "-INFINITY");
 	if (hold_is_harmless(o, &h, steps) && (code = hold_begin(o, &h)) == 0)

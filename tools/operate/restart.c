@@ -238,7 +238,7 @@ static int ban_prepare(struct operation *o, const struct cib_node *n, struct hol
 	char why[WHY_SIZE];
 	int code;
 
-	hold_init(o, h);
+	hold_init(o, h, 2); /* what it keeps in place stays until the node serves again */
 	hold_add(h, outermost(cib_cotdb(o->look.cib)), n->name, "-INFINITY");
 	code = others_judge(o, h, step, is_accepted);
 	if (code != 0)
