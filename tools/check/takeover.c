@@ -148,6 +148,21 @@ static void unprinted_check(const struct review *r)
 	samba_config_free(&printed);
 }
 
+/* Release 0.4 has appended the lock behind a closing quote, which makes the quotes part of the names */
+static void veto_check(const struct review *r, size_t section)
+{
+	const char *list = smb_conf_text(r->now, section, "veto files", "");
+	const char *end = strstr(list, "\"/.cotdb.lock/");
+	char *was;
+
+	if (list[0] != '"' || end == NULL)
+		return;
+	was = text_format("%.*s", (int)(end + 1 - list), list);
+	loss_add(r, r->now->sections[section].name, "veto files", was,
+		 "take the quotes out of the share's 'veto files'");
+	free(was);
+}
+
 /* ---- the old server ---- */
 
 /* setup refuses a node with shares, unless it takes them over */
@@ -170,8 +185,10 @@ void check_takeover(const struct smb_conf *conf, const char *log, bool is_backgr
 	copies_check(&r, log);
 	if (access(SMB_CONF_BEFORE, F_OK) != 0)
 		return;
-	for (size_t i = 1; i < conf->n_sections; i++)
+	for (size_t i = 1; i < conf->n_sections; i++) {
 		has_suspect |= is_suspect(conf, i);
+		veto_check(&r, i);
+	}
 	if (has_suspect || !is_background)
 		old_load(&r);
 	for (size_t i = 1; i < conf->n_sections; i++)

@@ -130,6 +130,26 @@ static void copies_check(const struct search *s, const char *log)
 	text_list_free(copies, n_copies);
 }
 
+/* A list of only quotes and separators matches nobody. testparm prints it as empty, which means that all may connect. */
+static void nameless_lists_check(const struct search *s, const char *log)
+{
+	static const char *const names[] = { "valid users", "hosts allow", "allow hosts" };
+	struct samba_line line = { .rest = log, .section = "global" };
+
+	while (samba_line_next(&line, NULL)) {
+		if (line.value[0] == '\0' || line.value[strspn(line.value, "\",; \t")] != '\0')
+			continue;
+		for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+			if (smb_name_equal(line.name, names[i]))
+				s->found(
+				    &(struct samba_obstacle){
+					line.section, names[i], line.value,
+					"admits nobody, but would admit all from the registry",
+					"list some names, or use \"available = no\"" },
+				    s->arg);
+	}
+}
+
 void samba_obstacles_find(const struct samba_config *server, const char *cluster_name,
 			  void (*found)(const struct samba_obstacle *obstacle, void *arg),
 			  void *arg)
@@ -144,6 +164,7 @@ void samba_obstacles_find(const struct samba_config *server, const char *cluster
 			"replace it with fixed settings, such as \"read list\"" },
 		    arg);
 	copies_check(&s, server->log);
+	nameless_lists_check(&s, server->log);
 	for (size_t i = 0; i < s.conf->n_sections; i++) {
 		const struct smb_section *section = &s.conf->sections[i];
 

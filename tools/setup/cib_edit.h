@@ -37,6 +37,8 @@ void resources_compare(struct setup *s, struct layout_plan *wanted);
 void constraints_compare(struct setup *s, struct layout_plan *wanted);
 /* Adds the ids that the constraint names, or that its pattern matches */
 void constraint_resources(xmlDoc *doc, const xmlNode *constraint, struct texts *ids);
+/* The resource that the others start after, or are placed with; NULL: there is none */
+const char *constraint_base(const xmlNode *constraint);
 /* Whether it has release 0.4's pattern, which matches any resource that is named like an address */
 bool constraint_has_old_pattern(const xmlNode *constraint);
 

@@ -46,7 +46,7 @@ int cluster_read(struct setup *s)
 				 "crm_node --name has failed; wait until Pacemaker has started");
 	owned_find(s->cib, &s->owned);
 	s->stage = s->owned.cotdb == NULL && !s->owned.has_marks ? SETUP_NEW
-		   : pacemaker_holds_smbd(s->cib)		 ? SETUP_HELD
+		   : pacemaker_holds_new_smbd(s->cib)		 ? SETUP_HELD
 								 : SETUP_DONE;
 	s->is_cotdb_active = s->stage != SETUP_NEW && !s->is_local && cluster_has_active_cotdb();
 	return 0;

@@ -23,6 +23,7 @@ struct constraint {
 	char *options;	       /* all else that it says, without ids */
 	const char *attribute; /* of its rule; it may have the id of a resource in it */
 	struct texts resources;
+	const char *base; /* what the others start after, or are placed with; NULL: none */
 	bool is_matched;
 };
 
@@ -88,6 +89,18 @@ static long score_of(const xmlNode *n)
 	return cib_score(attr_or(n, "score", attr_or(child_of(n, "rule"), "score", NULL)));
 }
 
+const char *constraint_base(const xmlNode *n)
+{
+	const xmlNode *set = child_of(n, "resource_set");
+
+	if (set == NULL)
+		return attr_or(n, "first", attr_of(n, "with-rsc"));
+	while (is_element(n, "rsc_colocation") && next_of(set->next, "resource_set") != NULL)
+		set = next_of(set->next, "resource_set");
+	return is_element(n, "rsc_location") ? NULL
+					     : attr_or(child_of(set, "resource_ref"), "id", NULL);
+}
+
 static struct constraint constraint_read(xmlDoc *resources, xmlNode *n)
 {
 	xmlNode *rule = child_of(n, "rule"), *expression = child_of(rule, NULL);
@@ -104,6 +117,7 @@ static struct constraint constraint_read(xmlDoc *resources, xmlNode *n)
 	    attr_or(n, "resource-discovery", "always"), attr_or(expression, "operation", ""),
 	    rule != NULL ? xmlChildElementCount(rule) : 0);
 	constraint_resources(resources, n, &c.resources);
+	c.base = score_of(n) >= 0 ? constraint_base(n) : NULL;
 	return c;
 }
 
@@ -128,6 +142,14 @@ static void constraints_free(struct constraints *all)
 		texts_free(&all->of[i].resources);
 	}
 	free(all->of);
+}
+
+static bool has_same_options(const struct constraint *c, const struct constraint *wanted)
+{
+	const bool is_reversed = wanted->base != NULL && texts_have(&c->resources, wanted->base) &&
+				 !text_is(c->base, wanted->base);
+
+	return !is_reversed && strcmp(c->options, wanted->options) == 0;
 }
 
 /* How many of the constraint's resources are in the list */
@@ -200,7 +222,7 @@ static void object_write(struct comparison *cmp, struct layout_object *o, char *
 static bool same_match(struct comparison *cmp, const struct constraint *w, struct layout_object *o)
 {
 	for (struct constraint *c = cmp->existing.of; c < cmp->existing.of + cmp->existing.n; c++) {
-		if (c->xml == NULL || c->is_matched || strcmp(c->options, w->options) != 0 ||
+		if (c->xml == NULL || c->is_matched || !has_same_options(c, w) ||
 		    c->resources.n != w->resources.n ||
 		    common_count(c, &w->resources) != c->resources.n)
 			continue;
@@ -228,8 +250,7 @@ static bool similar_match(struct comparison *cmp, const struct constraint *w,
 							: strcmp(c->id, w->id) == 0);
 		if (!is_namesake && n_common < w->resources.n)
 			continue;
-		if (is_namesake && strcmp(c->options, w->options) == 0 &&
-		    !has_foreign_resource(cmp, c, w)) {
+		if (is_namesake && has_same_options(c, w) && !has_foreign_resource(cmp, c, w)) {
 			c->is_matched = true;
 			object_write(cmp, o, text_copy(c->id), &cmp->updated);
 		} else {

@@ -25,16 +25,11 @@ const char *domain_realm(const struct setup *s)
 	return s->realm != NULL ? s->realm : domain_of_registry(s);
 }
 
-static bool smbd_has_winbindd(const struct setup *s)
-{
-	return s->owned.smbd != NULL &&
-	       cib_is_true(cib_param(s->owned.smbd, "winbindd").text, false);
-}
-
 bool domain_is_joined_later(const struct setup *s)
 {
-	return s->realm != NULL && s->stage != SETUP_NEW && domain_of_registry(s) == NULL &&
-	       !smbd_has_winbindd(s);
+	return s->realm != NULL && s->stage != SETUP_NEW &&
+	       (s->registry.text != NULL ? domain_of_registry(s) == NULL
+					 : !winbindd_is_set(s->owned.smbd));
 }
 
 static bool nsswitch_has_winbind(const char *database)
@@ -164,6 +159,10 @@ static void account_find(struct setup *s)
 
 static void join_plan(struct setup *s)
 {
+	if (s->name[0] == '\0') {
+		setup_lack(s, "the cluster's name cannot be read now; add --name");
+		return;
+	}
 	s->is_joining = true;
 	texts_add(&s->plan, "join the domain %s as %s", s->realm, s->name);
 	if (credentials_get(s))
@@ -209,7 +208,8 @@ void domain_look(struct setup *s)
 {
 	if (domain_realm(s) == NULL || !realm_check(s))
 		return;
-	node_check(s, s->stage == SETUP_DONE && smbd_has_winbindd(s));
+	node_check(s, s->stage == SETUP_DONE &&
+			  (domain_of_registry(s) != NULL || winbindd_is_set(s->owned.smbd)));
 	if (s->is_local || s->workgroup == NULL || (s->is_cotdb_active && is_trusted(s)))
 		return;
 	if (s->realm != NULL)

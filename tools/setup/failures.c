@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* failures.c: Pacemaker does not try a resource again where it has failed, even if setup has removed the cause */
 #include "config.h"
-#include "setup.h"
+#include "cib_edit.h"
 
 #include <stdlib.h>
 
@@ -26,8 +26,41 @@ static void step_add(struct setup *s, const struct cib_primitive *p, const struc
 	free(step);
 }
 
-/* With is_plan it changes nothing */
-static int failures_visit(struct setup *s, const struct cib *cib, bool is_plan)
+/* Whether the text is the prefix, the id, and then the end or one of these characters */
+static bool is_about(const char *text, const char *prefix, const char *id, const char *ends)
+{
+	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0 &&
+	       strncmp(text += strlen(prefix), id, strlen(id)) == 0 &&
+	       strchr(ends, text[strlen(id)]) != NULL;
+}
+
+/* Takes the failed operation and the fail counts of that resource out of a copy of a node's status */
+static void failure_forget(xmlNode *parent, const char *id)
+{
+	for (xmlNode *n = child_of(parent, NULL), *next; n != NULL; n = next) {
+		const char *own = attr_of(n, "id");
+
+		next = next_of(n->next, NULL);
+		if (is_about(attr_of(n, "name"), "fail-count-", id, "#:") ||
+		    (is_about(attr_of(parent, "id"), "", id, ":") && own != NULL &&
+		     strstr(own, "_last_failure_") != NULL))
+			edit_delete(n);
+		else
+			failure_forget(n, id);
+	}
+}
+
+static void failure_plan(struct setup *s, xmlDoc *cleared, const struct cib_primitive *p,
+			 const struct cib_node *node)
+{
+	step_add(s, p, node);
+	FOR_EACH_CHILD (state, child_of(xmlDocGetRootElement(cleared), "status"), "node_state")
+		if (text_is(attr_of(state, "id"), node->id))
+			failure_forget(state, p->id);
+}
+
+/* Clears them in that copy of the CIB, or else in the cluster. *n counts them. */
+static int failures_visit(struct setup *s, const struct cib *cib, xmlDoc *cleared, size_t *n)
 {
 	struct setup_owned owned;
 	int code = 0;
@@ -41,8 +74,9 @@ static int failures_visit(struct setup *s, const struct cib *cib, bool is_plan)
 
 			if (!is_to_clear(s, node, p))
 				continue;
-			if (is_plan)
-				step_add(s, p, node);
+			++*n;
+			if (cleared != NULL)
+				failure_plan(s, cleared, p, node);
 			else
 				code =
 				    command_change(s,
@@ -55,9 +89,16 @@ static int failures_visit(struct setup *s, const struct cib *cib, bool is_plan)
 	return code;
 }
 
+/* Without its failure, a resource may move back */
 void failures_find(struct setup *s)
 {
-	(void)failures_visit(s, s->cib, true);
+	xmlDoc *cleared = edit_copy(s->after != NULL ? s->after : s->cib->doc);
+	size_t n = 0;
+
+	(void)failures_visit(s, s->cib, cleared, &n);
+	if (n > 0 && s->lacks.n == 0)
+		forecast_disturbances(s, cleared, &(struct texts){ .n = 0 });
+	xmlFreeDoc(cleared);
 }
 
 int failures_clear(struct setup *s)
@@ -67,7 +108,7 @@ int failures_clear(struct setup *s)
 
 	if (code != 0)
 		return code;
-	code = failures_visit(s, cib, false);
+	code = failures_visit(s, cib, NULL, &(size_t){ 0 });
 	cib_free(cib);
 	return code;
 }

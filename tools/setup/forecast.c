@@ -3,6 +3,7 @@
 #include "config.h"
 #include "cib_edit.h"
 
+#include <stdlib.h>
 #include "tools/check/failover.h"
 
 #define SCHEDULER_MS 120000U
@@ -14,10 +15,14 @@ void forecast_disturbances(struct setup *s, xmlDoc *after, const struct texts *e
 
 	if (!failover_effects_find(planned, SCHEDULER_MS, &effects))
 		setup_lack(s, "cannot tell what Pacemaker would do: %s", effects.error);
-	for (const struct failover_effect *e = effects.list; e < effects.list + effects.n; e++)
+	for (const struct failover_effect *e = effects.list; e < effects.list + effects.n; e++) {
+		char *step = text_format("Pacemaker: as a result, %s %s, which runs on %s", e->verb,
+					 e->resource, e->node);
+
 		if (!texts_have(expected, e->resource))
-			texts_add(&s->plan, "Pacemaker: as a result, %s %s, which runs on %s",
-				  e->verb, e->resource, e->node);
+			texts_add_once(&s->plan, step);
+		free(step);
+	}
 	failover_effects_free(&effects);
 	cib_free(planned);
 }

@@ -34,13 +34,24 @@ static char *conf_read(const char *path)
 	return text;
 }
 
-bool local_is_prepared(void)
+static bool conf_has(const char *part)
 {
 	char *text = conf_read(SMB_CONF_PATH);
-	bool is_ours = text != NULL && strncmp(text, MARK, strlen(MARK)) == 0;
+	bool is_there = text != NULL && strstr(text, part) != NULL;
 
 	free(text);
-	return is_ours;
+	return is_there;
+}
+
+static bool conf_is_clustered(void)
+{
+	return conf_has("clustering = yes") && conf_has("include = registry");
+}
+
+/* The admin may have added a header, or deleted the comment */
+bool local_is_prepared(void)
+{
+	return conf_has(MARK) || (access(BEFORE, F_OK) == 0 && conf_is_clustered());
 }
 
 /* Whether setup has been here, and its smb.conf has since been deleted, or replaced with the old one */
@@ -143,8 +154,8 @@ static void services_look(struct setup *s, bool is_prepared)
 {
 	/* Debian's names, and those of Fedora and SUSE */
 	static const char *const names[] = { "smbd", "nmbd", "smb", "nmb", "winbind", "ctdb" };
-	const bool has_own_winbindd = s->owned.smbd == NULL || s->realm != NULL ||
-				      cib_is_true(cib_param(s->owned.smbd, "winbindd").text, false);
+	const bool has_own_winbindd =
+	    s->owned.smbd == NULL || s->realm != NULL || winbindd_is_set(s->owned.smbd);
 	char *all;
 
 	for (size_t i = 0; i < COUNT(names); i++) {
@@ -170,6 +181,7 @@ static void conf_look(struct setup *s)
 {
 	const bool has_conf = access(SMB_CONF_PATH, F_OK) == 0, is_lost = has_lost_conf();
 
+	s->writes_conf = true;
 	if (!is_lost)
 		old_server_look(s);
 	if (has_conf && !is_lost && access(BEFORE, F_OK) == 0)
@@ -181,12 +193,12 @@ static void conf_look(struct setup *s)
 void local_look(struct setup *s)
 {
 	const size_t lacks = s->lacks.n;
-	const bool is_prepared = local_is_prepared();
+	const bool is_prepared = local_is_prepared() || (s->owned.has_marks && conf_is_clustered());
 
 	packages_look(s);
 	if (s->lacks.n > lacks || (s->stage != SETUP_NEW && !s->is_local && !s->owned.is_by_setup))
 		return;
-	services_look(s, is_prepared);
+	services_look(s, is_prepared || has_lost_conf());
 	if (!is_prepared)
 		conf_look(s);
 	else if (conf_is_edited())
@@ -220,7 +232,7 @@ int local_prepare(struct setup *s)
 	for (size_t i = 0; code == 0 && i < s->services.n; i++)
 		code = command_change(
 		    s, WORDS("systemctl", "disable", "--now", s->services.text[i]), NULL);
-	if (code != 0 || local_is_prepared())
+	if (code != 0 || !s->writes_conf)
 		return code;
 	error = conf_write();
 	if (error != 0)

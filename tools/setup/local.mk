@@ -28,12 +28,14 @@ cotdb_setup_SOURCES = \
 	tools/setup/storage.c \
 	tools/setup/takeover.c \
 	tools/setup/takeover.h \
+	tools/setup/takeover_groups.c \
 	tools/setup/takeover_proof.c \
 	tools/setup/takeover_users.c \
 	tools/setup/undo.c \
 	tools/setup/unfinished.c \
 	tools/setup/wait.c \
-	tools/setup/wanted.c
+	tools/setup/wanted.c \
+	tools/setup/winbindd.c
 cotdb_setup_LDADD = libcheck.a liblayout.a libsamba-effect.a libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a \
 	libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
 	$(libcotdb_cib_libs) -lresolv

@@ -13,27 +13,35 @@
 
 #define TIMEOUT_MS 300000U
 
+/* It needs cotdb */
+static bool takeover_is_of_this_node(struct setup *s)
+{
+	char *old = takeover_sid(local_old_conf()), *now = takeover_sid(local_cluster_conf());
+	const bool is_same = text_is(old, now);
+
+	if (!is_same)
+		setup_lack(s, "the cluster is set up already, and has not taken over %s", s->node);
+	free(old);
+	free(now);
+	return is_same;
+}
+
 /* On a finished cluster, --take-over only brings back what is missing, and only from the server that the cluster was */
 static void takeover_again(struct setup *s)
 {
 	const size_t n_lacks = s->lacks.n, n_plan = s->plan.n;
-	char *old = takeover_sid(local_old_conf()), *now = takeover_sid(local_cluster_conf());
 
-	if (s->is_cotdb_active && !text_is(old, now))
-		setup_lack(s, "the cluster is set up already, and has not taken over %s", s->node);
-	else
+	if (!s->is_cotdb_active || takeover_is_of_this_node(s))
 		takeover_look(s);
 	if (s->lacks.n > n_lacks)
 		setup_lack(s, "to check and repair the cluster as it is, leave out --take-over");
 	while (s->plan.n > n_plan)
 		free(s->plan.text[--s->plan.n]);
-	free(old);
-	free(now);
 }
 
 static void setup_look(struct setup *s)
 {
-	s->holds_smbd = s->owned.smbd == NULL || s->stage == SETUP_HELD;
+	s->holds_smbd = s->owned.smbd == NULL || pacemaker_holds_smbd(s->cib);
 	s->may_change_ids = !pacemaker_runs_smbd(s->cib);
 	if (s->is_cotdb_active && s->stage == SETUP_DONE)
 		registry_read(s);
@@ -51,9 +59,11 @@ static void setup_look(struct setup *s)
 		return;
 	if (!s->is_local) {
 		peers_look(s);
+		if (s->is_takeover && s->stage != SETUP_DONE)
+			takeover_groups_compare(s);
 		pacemaker_look(s);
 		registry_look(s);
-		pacemaker_winbindd_look(s);
+		winbindd_compare(s);
 		dns_compare(s);
 	}
 	failures_find(s);
@@ -72,6 +82,11 @@ static int samba_check(struct setup *s)
 	registry_read(s);
 	if (s->lacks.n == 0 && s->stage != SETUP_DONE)
 		takeover_users_look(s);
+	else if (s->lacks.n == 0 && s->is_takeover)
+		(void)takeover_is_of_this_node(s);
+	if (s->lacks.n == 0 && !s->restarts_smbd && winbindd_needs_restart(s))
+		setup_lack(s, "the join needs a restart of smbd, which the plan lacks; run this "
+			      "command again");
 	if (s->lacks.n == 0)
 		domain_live_check(s);
 	if (s->lacks.n == 0)
@@ -94,9 +109,11 @@ static int samba_configure(struct setup *s)
 	if (code != 0 || (code = samba_check(s)) != 0 ||
 	    (code = registry_write_global(s, GLOBAL_SERVER)) != 0 ||
 	    (is_new && (code = takeover_users(s)) != 0) || (code = domain_join(s)) != 0 ||
+	    ((s->restarts_smbd || pacemaker_holds_smbd(s->cib)) &&
+	     (code = pacemaker_hold(s)) != 0) ||
 	    (code = registry_write_global(s, GLOBAL_MEMBER)) != 0 ||
 	    (code = registry_write_shares(s)) != 0 ||
-	    (is_new && (code = takeover_prove_live(s)) != 0))
+	    (is_new && (code = takeover_prove_live(s)) != 0) || (code = winbindd_set(s)) != 0)
 		return code;
 	return pacemaker_release(s);
 }
@@ -136,7 +153,6 @@ static int result_check(struct setup *s)
 		abort();
 	again->t = s->t;
 	if ((code = request_read(again)) == 0 && (code = cluster_read(again)) == 0) {
-		again->is_takeover = false;
 		again->workgroup = s->workgroup != NULL ? text_copy(s->workgroup) : NULL;
 		registry_read(again);
 		storage_look(again);
@@ -146,7 +162,7 @@ static int result_check(struct setup *s)
 		if (again->lacks.n == 0) {
 			pacemaker_compare(again);
 			registry_look(again);
-			pacemaker_winbindd_look(again);
+			winbindd_compare(again);
 		}
 	}
 	if (code == 0 && again->lacks.n + again->plan.n > 0)

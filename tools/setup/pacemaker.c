@@ -3,7 +3,8 @@
  * pacemaker.c: plans the changes to Pacemaker's configuration, and commits them.
  *
  * The registry can be written only when cotdb runs, and smbd must not start before that. So a new smbd begins with
- * target-role=Stopped, beside the meta attribute HOLD, which tells that from an admin's stop.
+ * target-role=Stopped, beside the meta attribute HOLD, which tells that from an admin's stop. A join holds a running smbd
+ * in the same way, so the restart that it needs is not forgotten if the run is interrupted.
  */
 #include "config.h"
 #include "cib_edit.h"
@@ -11,13 +12,25 @@
 #include <stdlib.h>
 #include "daemon/cib/cib_fetch.h"
 
-#define HOLD "cotdb-setup"
+#define HOLD	   "cotdb-setup"
+#define HOLD_FIRST "unfinished" /* smbd has never served */
+#define HOLD_AGAIN "paused"
 
-bool pacemaker_holds_smbd(const struct cib *cib)
+static const char *hold_of(const struct cib *cib)
 {
 	const struct cib_primitive *smbd = owned_smbd(cib);
 
-	return smbd != NULL && cib_meta(cib, smbd, HOLD).text != NULL;
+	return smbd != NULL ? cib_meta(cib, smbd, HOLD).text : NULL;
+}
+
+bool pacemaker_holds_new_smbd(const struct cib *cib)
+{
+	return hold_of(cib) != NULL && strcmp(hold_of(cib), HOLD_AGAIN) != 0;
+}
+
+bool pacemaker_holds_smbd(const struct cib *cib)
+{
+	return hold_of(cib) != NULL;
 }
 
 bool pacemaker_runs_smbd(const struct cib *cib)
@@ -35,15 +48,15 @@ bool pacemaker_runs_smbd(const struct cib *cib)
 	return !smbd->is_stopped;
 }
 
-/* Sets or clears the hold in doc, which has smbd */
-static void hold_set(xmlDoc *doc, bool is_held)
+/* In a doc that has smbd; NULL clears it */
+static void hold_set(xmlDoc *doc, const char *hold)
 {
 	struct cib *cib = edit_read(doc);
 	const struct cib_primitive *smbd = owned_smbd(cib);
 	xmlNode *holder = edit_find(doc, smbd->clone_id != NULL ? smbd->clone_id : smbd->id);
 
-	edit_meta(holder, HOLD, is_held ? "unfinished" : NULL);
-	edit_meta(holder, "target-role", is_held ? "Stopped" : NULL);
+	edit_meta(holder, HOLD, hold);
+	edit_meta(holder, "target-role", hold != NULL ? "Stopped" : NULL);
 	cib_free(cib);
 }
 
@@ -173,47 +186,23 @@ void pacemaker_compare(struct setup *s)
 
 void pacemaker_look(struct setup *s)
 {
+	const bool is_held = pacemaker_holds_smbd(s->cib);
 	xmlDoc *released;
 
 	pacemaker_compare(s);
-	if (s->stage == SETUP_HELD)
+	if (is_held)
 		texts_add(&s->plan,
 			  "Pacemaker: start smbd, which an interrupted setup has left stopped");
-	if (s->stage == SETUP_HELD || (s->stage == SETUP_DONE && s->adds_resources))
+	if (is_held || (s->stage == SETUP_DONE && s->adds_resources))
 		cluster_properties_check(s);
 	if (s->lacks.n > 0 || edit_is_same(s->cib->doc, s->after))
 		return;
 	released = edit_copy(s->after);
-	if (s->stage == SETUP_HELD)
-		hold_set(released, false);
+	if (is_held)
+		hold_set(released, NULL);
 	forecast_disturbances(s, released, &(struct texts){ .n = 0 });
 	forecast_failover(s, released);
 	xmlFreeDoc(released);
-}
-
-/* The resource of smbd if it has to run winbindd, and does not; otherwise NULL */
-static const struct cib_primitive *winbindd_missing(const struct setup *s, const struct cib *cib)
-{
-	const struct cib_primitive *smbd = owned_smbd(cib);
-
-	if (smbd == NULL || domain_realm(s) == NULL ||
-	    cib_is_true(cib_param(smbd, "winbindd").text, false))
-		return NULL;
-	for (size_t i = 0; i < cib->n_primitives; i++)
-		if (cib_is_winbindd(&cib->primitives[i]))
-			return NULL;
-	return smbd;
-}
-
-void pacemaker_winbindd_look(struct setup *s)
-{
-	const struct cib_primitive *smbd = winbindd_missing(s, s->cib);
-
-	if (smbd != NULL)
-		texts_add(&s->plan, "Pacemaker: set winbindd=true for %s%s", smbd->id,
-			  pacemaker_runs_smbd(s->cib)
-			      ? ", which restarts smbd and disconnects all clients"
-			      : "");
 }
 
 int pacemaker_read(struct setup *s, struct cib **cib)
@@ -245,7 +234,7 @@ int pacemaker_configure(struct setup *s)
 	int code;
 
 	if (s->owned.smbd == NULL)
-		hold_set(s->after, true);
+		hold_set(s->after, s->stage == SETUP_NEW ? HOLD_FIRST : HOLD_AGAIN);
 	if ((code = pacemaker_check_unchanged(s)) == 0 &&
 	    (code = edit_apply(s, s->cib->doc, s->after)) == 0 &&
 	    !edit_is_same(s->cib->doc, s->after))
@@ -253,32 +242,37 @@ int pacemaker_configure(struct setup *s)
 	return code;
 }
 
-/* With the parameter first, so that a held smbd starts only once */
-int pacemaker_release(struct setup *s)
+static int hold_change(struct setup *s, const char *hold)
 {
-	const struct cib_primitive *smbd;
 	struct cib *cib;
 	int code = pacemaker_read(s, &cib);
 	xmlDoc *after;
 
 	if (code != 0)
 		return code;
-	smbd = winbindd_missing(s, cib);
-	if (smbd != NULL)
-		code =
-		    command_change(s,
-				   WORDS("crm_resource", "--resource", smbd->id, "--set-parameter",
-					 "winbindd", "--parameter-value", "true"),
-				   NULL);
-	/* Until the restart begins, the CIB shows the old smbd as started */
-	if (code == 0 && smbd != NULL && pacemaker_runs_smbd(cib))
-		code = wait_for_idle(s);
-	if (code == 0 && pacemaker_holds_smbd(cib)) {
+	if (hold != NULL || hold_of(cib) != NULL) {
 		after = edit_copy(cib->doc);
-		hold_set(after, false);
+		hold_set(after, hold);
 		code = edit_apply(s, cib->doc, after);
 		xmlFreeDoc(after);
 	}
 	cib_free(cib);
 	return code;
+}
+
+int pacemaker_hold(struct setup *s)
+{
+	struct texts ids = { .n = 0 };
+	int code = pacemaker_holds_smbd(s->cib) ? 0 : hold_change(s, HOLD_AGAIN);
+
+	texts_add(&ids, "%s", s->owned.smbd->id);
+	if (code == 0 && (code = wait_for_stop(s, &ids)) == 0)
+		report_step(s, "smbd is stopped");
+	texts_free(&ids);
+	return code;
+}
+
+int pacemaker_release(struct setup *s)
+{
+	return hold_change(s, NULL);
 }

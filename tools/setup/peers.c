@@ -68,19 +68,26 @@ static char *attribute_read(const char *node, const char *name)
 	return view;
 }
 
+char *peers_run(const char *node, const char *command)
+{
+	struct run r = run_function(run_exec,
+				    WORDS("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5",
+					  "-l", "root", "--", node, command),
+				    SSH_MS);
+
+	return r.output;
+}
+
 /* The answer of `cotdb setup --local` there. NULL: ssh does not get there, or that node has no such command */
 static json *peer_ask(const struct setup *s, const char *node, const char *option)
 {
 	char *local = request_for_peer(s, cluster_node_is_ready(cib_node_named(s->cib, node)));
 	char *command = text_format("%s %s --json", local, option);
-	struct run r = run_function(run_exec,
-				    WORDS("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5",
-					  "-l", "root", "--", node, command),
-				    SSH_MS);
-	const char *begin = r.output != NULL ? strchr(r.output, '{') : NULL;
+	char *output = peers_run(node, command);
+	const char *begin = output != NULL ? strchr(output, '{') : NULL;
 	json *answer = begin != NULL ? json_tokener_parse(begin) : NULL;
 
-	free(r.output);
+	free(output);
 	free(command);
 	free(local);
 	return answer;

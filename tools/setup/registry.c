@@ -173,7 +173,7 @@ void registry_look(struct setup *s)
 		texts_add(&s->plan, "registry: %s", text);
 		free(text);
 	}
-	if (s->old.n_sections > 0 && (changes.n > 0 || s->stage != SETUP_DONE) && s->lacks.n == 0)
+	if (s->old.n_sections > 0 && (changes.n > 0 || s->registry.text == NULL) && s->lacks.n == 0)
 		takeover_try(s);
 	registry_changes_free(&changes);
 }

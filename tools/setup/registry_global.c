@@ -139,10 +139,15 @@ static void setting_want(struct setup *s, const char *name, const char *value, b
 /* "security" is the last, because it is what makes the cluster a member. "server role" would overrule it. */
 static void member_compare(struct setup *s, struct layout_pairs *pairs)
 {
+	const size_t n_before = pairs->n;
+
 	if (!has_own_idmap(s)) {
 		setting_want(s, IDMAP_BACKEND, "autorid", false, pairs);
 		setting_want(s, IDMAP_RANGE, AUTORID_RANGE, false, pairs);
 	}
+	if (pairs->n > n_before && !s->holds_smbd && domain_of_registry(s) != NULL)
+		texts_add_once(&s->notes,
+			       "The new idmap config takes effect with cotdb rolling-restart.");
 	setting_want(s, "realm", domain_realm(s), true, pairs);
 	setting_want(s, "workgroup", s->workgroup, true, pairs);
 	if (strstr(registry_setting(s, "server role", ""), "standalone") != NULL)

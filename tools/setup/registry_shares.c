@@ -11,11 +11,23 @@
 
 #define VETO "veto files"
 
+/* Samba takes off quotes only if they enclose the whole value (lpcfg_substituted_string()) */
+char *registry_veto_lock(const char *list)
+{
+	size_t len = strlen(list);
+
+	if (len >= 2 && list[0] == '"' && strchr(list + 1, '"') == list + len - 1) {
+		list++;
+		len -= 2;
+	}
+	return text_format("%.*s%s" SETUP_LOCK_NAME "/", (int)len, list,
+			   len > 0 && list[len - 1] == '/' ? "" : "/");
+}
+
 /* Whoever deletes the file lets a second node take the lock. A share's list replaces that of [global]. */
 static void lock_hide(const char *list, struct layout_pairs *pairs)
 {
-	char *longer = text_format("%s%s" SETUP_LOCK_NAME "/", list,
-				   list[0] != '\0' && list[strlen(list) - 1] == '/' ? "" : "/");
+	char *longer = registry_veto_lock(list);
 
 	layout_set(pairs, VETO, longer);
 	free(longer);

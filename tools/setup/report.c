@@ -135,6 +135,7 @@ int report_confirm(struct setup *s)
 		plan_print(s, stdout);
 		(void)fflush(stdout);
 	}
+	s->n_kept_shown = s->kept.n;
 	code = s->plan.n > 0 ? tool_confirm(t) : 0;
 	t->deadline_ms = monotonic_ms() + t->timeout_ms;
 	return code;
@@ -201,6 +202,8 @@ int report_end(struct setup *s)
 		free(next);
 		return tool_print_json(s->t, answer, code);
 	}
+	for (size_t i = s->n_kept_shown; i < s->kept.n; i++)
+		print_line(stdout, "This stays as it was: %s", s->kept.text[i]);
 	list_print(stdout, "", &s->notes);
 	by_hand_print(s, stdout);
 	if (is_cluster) {

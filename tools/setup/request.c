@@ -238,7 +238,7 @@ char *request_for_peer(const struct setup *s, bool has_mount)
 	}
 	if (s->t->option[TOOL_OPTION_interface] != NULL)
 		option_add(&words, "--interface", s->t->option[TOOL_OPTION_interface]);
-	if (domain_realm(s) != NULL)
+	if (s->realm != NULL || (domain_realm(s) != NULL && winbindd_is_set(s->owned.smbd)))
 		option_add(&words, "--join", domain_realm(s));
 	text = texts_join(&words, " ");
 	texts_free(&words);

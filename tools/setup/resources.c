@@ -39,7 +39,7 @@ static void setting_compare(struct texts *changes, const struct layout_pair *wan
 		texts_add(changes, "%s=%s", wanted->name, value);
 }
 
-/* pacemaker_winbindd_look() sees to the parameter winbindd */
+/* winbindd.c sees to the parameter winbindd */
 static void primitive_compare(struct setup *s, const struct cib_primitive *p,
 			      const struct layout_object *o)
 {
@@ -58,7 +58,7 @@ static void primitive_compare(struct setup *s, const struct cib_primitive *p,
 	for (size_t i = 0; i < o->n_ops; i++)
 		if (!has_operation(s->cib, p, &o->op[i]))
 			texts_add(&changes, "its own %s operation", o->op[i].name);
-	if (p->is_stopped && s->stage != SETUP_HELD)
+	if (p->is_stopped && !pacemaker_holds_smbd(s->cib))
 		texts_add(&changes, "target-role=Stopped");
 	all = texts_join(&changes, ", ");
 	if (changes.n > 0)

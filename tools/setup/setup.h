@@ -78,7 +78,7 @@ struct setup_registry {
 
 enum setup_stage {
 	SETUP_NEW,  /* Pacemaker has no file server */
-	SETUP_HELD, /* it has, and smbd is still held */
+	SETUP_HELD, /* it has, and smbd has yet to be released for the first time */
 	SETUP_DONE,
 };
 
@@ -121,13 +121,15 @@ struct setup {
 	struct layout_plan wanted;
 	struct _xmlDoc *after; /* the CIB with the changes */
 	bool adds_resources;
-	bool is_joining;
+	bool writes_conf; /* smb.conf of this node */
+	bool is_joining, sets_winbindd, restarts_smbd;
 	char *password; /* for the join; NULL: it is in a file */
 	struct domain_dns dns;
 	char *dns_realm;
 	struct texts doomed; /* the ids that --undo deletes */
 
 	struct texts lacks, plan, kept, notes;
+	size_t n_kept_shown;
 };
 
 /* A reason not to begin: a sentence without full stop, with what to do about it */
@@ -192,6 +194,8 @@ void old_server_look(struct setup *s);
 /* peers.c */
 void peers_look(struct setup *s);
 int peers_change(struct setup *s);
+/* What a shell command prints there, through root's ssh; may be NULL. The caller's to free() */
+char *peers_run(const char *node, const char *command);
 /* What has to be the same on all nodes; the caller's to free() */
 char *peers_view(const struct setup *s);
 /* Lets the other nodes know whether this one is prepared */
@@ -203,8 +207,9 @@ int pacemaker_read(struct setup *s, struct cib **cib);
 void pacemaker_compare(struct setup *s);
 /* The same, and asks the scheduler about the result */
 void pacemaker_look(struct setup *s);
-void pacemaker_winbindd_look(struct setup *s);
 bool pacemaker_holds_smbd(const struct cib *cib);
+/* ... and it has never served */
+bool pacemaker_holds_new_smbd(const struct cib *cib);
 /* Whether smbd may be running on some node, or may start at any moment */
 bool pacemaker_runs_smbd(const struct cib *cib);
 /* Those of a new cluster, for crmsh or pcs; the caller's to free() */
@@ -212,8 +217,16 @@ char *pacemaker_commands(struct setup *s);
 /* Fails if resources or constraints have changed since they were read */
 int pacemaker_check_unchanged(struct setup *s);
 int pacemaker_configure(struct setup *s);
-/* Lets smbd run, with winbindd if it needs one */
+/* Stops an smbd that has served, until pacemaker_release() */
+int pacemaker_hold(struct setup *s);
 int pacemaker_release(struct setup *s);
+
+/* winbindd.c */
+/* smbd may be NULL */
+bool winbindd_is_set(const struct cib_primitive *smbd);
+bool winbindd_needs_restart(const struct setup *s);
+void winbindd_compare(struct setup *s);
+int winbindd_set(struct setup *s);
 
 /* failures.c */
 void failures_find(struct setup *s);
@@ -228,8 +241,6 @@ int unfinished_end(struct setup *s);
 /* wait.c */
 int wait_for_cotdb(struct setup *s);
 int wait_for_service(struct setup *s);
-/* Until Pacemaker has nothing left to do */
-int wait_for_idle(struct setup *s);
 /* Until none of these primitives runs */
 int wait_for_stop(struct setup *s, const struct texts *ids);
 
@@ -245,6 +256,8 @@ void registry_look(struct setup *s);
 void registry_live_look(struct setup *s);
 int registry_write_global(struct setup *s, enum global_part part);
 int registry_write_shares(struct setup *s);
+/* That value of "veto files" with the recovery lock; the caller's to free() */
+char *registry_veto_lock(const char *list);
 
 /* domain.c */
 /* The domain that the registry makes the cluster a member of; NULL: none, or not known yet */

@@ -109,24 +109,44 @@ static void directories_look(struct setup *s)
 	}
 }
 
-/* The filesystem of a path that the cluster uses already, which need not be mounted here. Whether it is one for shares. */
-static bool base_try(struct setup *s, const char *path)
+/* The filesystem of a path that the cluster uses already, which need not be mounted here. Its folder is NULL if it is
+ * none for shares. */
+static struct setup_storage storage_used(const struct setup *s, const char *path)
 {
 	char resolved[PATH_MAX], folder[PATH_MAX];
 	const struct cib_primitive *resource;
 	const struct mount *m;
 
 	if (path == NULL || path[0] != '/')
-		return false;
+		return (struct setup_storage){ .folder = NULL };
 	mounts_resolve(&s->mounts, path, resolved);
 	m = mounts_find(&s->mounts, resolved);
 	resource = resource_find(s, resolved, folder);
 	if (resource != NULL && strlen(folder) >= strlen(m->folder))
-		s->base = (struct setup_storage){ cib_param(resource, "directory").text, m->type,
-						  m->source, resource, resource->clone_id == NULL };
-	else if (mount_is_shared(m) || strcmp(m->type, "lustre") == 0)
-		s->base = (struct setup_storage){ m->folder, m->type, m->source, NULL, false };
-	return s->base.folder != NULL;
+		return (struct setup_storage){ cib_param(resource, "directory").text, m->type,
+					       m->source, resource, resource->clone_id == NULL };
+	if (mount_is_shared(m) || strcmp(m->type, "lustre") == 0)
+		return (struct setup_storage){ m->folder, m->type, m->source, NULL, false };
+	return (struct setup_storage){ .folder = NULL };
+}
+
+static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
+{
+	struct cib_graph *graph = cib_graph_new(cib, CIB_NEEDS);
+	bool *from = calloc(cib->n_primitives, sizeof(*from));
+	bool *reached = calloc(cib->n_primitives, sizeof(*reached));
+	bool needs;
+
+	if (graph == NULL || from == NULL || reached == NULL)
+		abort();
+	from[mount - cib->primitives] = true;
+	if (cib_graph_reach(graph, from, reached) != 0)
+		abort();
+	needs = reached[owned_smbd(cib) - cib->primitives];
+	free(reached);
+	free(from);
+	cib_graph_free(graph);
+	return needs;
 }
 
 /* NULL: the lock is no file, or there is none */
@@ -135,22 +155,51 @@ static const char *lock_file(const char *lock)
 	return lock != NULL && lock[0] != '!' ? strchr(lock, '/') : NULL;
 }
 
-/* A share that is added later may be on another filesystem than the one that the cluster was built on */
+/* Whether smbd, or else an address, is in a group that runs on one node */
+static bool has_single_group(const struct setup *s)
+{
+	const struct cib_primitive *p = s->owned.smbd;
+
+	for (size_t i = 0; p == NULL && i < s->cib->n_primitives; i++)
+		if (s->owned.is_own[i] && cib_is_address(&s->cib->primitives[i]))
+			p = &s->cib->primitives[i];
+	return p != NULL && p->group_id != NULL && p->clone_id == NULL;
+}
+
+/* Makes the candidate the base if it suits how smbd runs, and is the first, or the first that smbd depends on */
+static void base_offer(struct setup *s, struct setup_storage candidate, bool *is_certain)
+{
+	const struct cib_primitive *smbd = s->owned.smbd;
+
+	if (*is_certain || candidate.folder == NULL || text_is(candidate.folder, s->base.folder) ||
+	    (candidate.is_single ? smbd != NULL && smbd->clone_id != NULL : has_single_group(s)))
+		return;
+	*is_certain =
+	    smbd != NULL && candidate.resource != NULL && smbd_needs(s->cib, candidate.resource);
+	if (*is_certain || s->base.folder == NULL)
+		s->base = candidate;
+}
+
+/* A share that was added later may be on another filesystem than the one that the cluster was built on */
 static void base_find(struct setup *s)
 {
 	const struct cib_primitive *cotdb = s->owned.cotdb, *smbd = s->owned.smbd;
 	const struct smb_conf *conf = &s->registry.effective;
-	bool is_found =
-	    cotdb != NULL && base_try(s, lock_file(cib_param(cotdb, "recovery_lock").text));
+	bool is_certain = false;
 
-	for (size_t i = 1; !is_found && i < conf->n_sections; i++)
-		is_found = base_try(s, smb_conf_text(conf, i, "path", NULL));
-	if (!is_found)
+	if (cotdb != NULL)
+		base_offer(s, storage_used(s, lock_file(cib_param(cotdb, "recovery_lock").text)),
+			   &is_certain);
+	is_certain = s->base.folder != NULL;
+	for (size_t i = 1; !is_certain && i < conf->n_sections; i++)
+		base_offer(s, storage_used(s, smb_conf_text(conf, i, "path", NULL)), &is_certain);
+	if (s->stage == SETUP_NEW)
 		s->base = s->storage;
+	base_offer(s, s->storage, &is_certain);
 	if (s->base.folder != NULL)
 		return;
 	s->base.is_single = smbd != NULL && smbd->clone_id == NULL;
-	if (s->n_shares == 0 && s->lacks.n == 0 && (cotdb == NULL || smbd == NULL))
+	if (s->stage != SETUP_NEW && s->lacks.n == 0 && (cotdb == NULL || smbd == NULL))
 		setup_lack(s, "setup cannot tell which filesystem the cluster serves; name one of "
 			      "its shares with --share");
 }
@@ -255,25 +304,6 @@ bool storage_has_lock_in(const struct setup *s, const char *path)
 	mounts_resolve(&s->mounts, path, resolved);
 	return lock_resolve(s, lock) && text_is(strrchr(lock, '/'), "/" SETUP_LOCK_NAME) &&
 	       path_is_below(lock, resolved);
-}
-
-static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
-{
-	struct cib_graph *graph = cib_graph_new(cib, CIB_NEEDS);
-	bool *from = calloc(cib->n_primitives, sizeof(*from));
-	bool *reached = calloc(cib->n_primitives, sizeof(*reached));
-	bool needs;
-
-	if (graph == NULL || from == NULL || reached == NULL)
-		abort();
-	from[mount - cib->primitives] = true;
-	if (cib_graph_reach(graph, from, reached) != 0)
-		abort();
-	needs = reached[owned_smbd(cib) - cib->primitives];
-	free(reached);
-	free(from);
-	cib_graph_free(graph);
-	return needs;
 }
 
 /* setup itself makes smbd depend on the filesystem that the cluster was built on */

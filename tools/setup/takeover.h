@@ -28,6 +28,11 @@ void takeover_prove(struct setup *s, const char *registry);
 /* The same comparison for the cluster's registry, before smbd is released. 0, or the exit code */
 int takeover_prove_live(struct setup *s);
 
+/* ---- takeover_groups.c ---- */
+
+/* Compares the groups that restrict a share with those of the other servers */
+void takeover_groups_compare(struct setup *s);
+
 /* ---- takeover_users.c; all need cotdb ---- */
 
 /* The SID of the server with that smb.conf; NULL: it has none. The caller's to free() */

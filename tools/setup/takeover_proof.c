@@ -32,10 +32,11 @@ static bool adds_fileid(const struct samba_difference *d)
 
 static bool hides_lock(const struct samba_difference *d)
 {
-	const size_t len = strlen(d->before);
+	char *wanted = registry_veto_lock(d->before);
+	bool is_so = strcmp(wanted, d->after) == 0;
 
-	return strncmp(d->before, d->after, len) == 0 &&
-	       strcmp(d->after + len + (d->after[len] == '/'), SETUP_LOCK_NAME "/") == 0;
+	free(wanted);
+	return is_so;
 }
 
 static bool is_new(const struct samba_difference *d)

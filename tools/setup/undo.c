@@ -5,17 +5,6 @@
 
 #include <stdlib.h>
 
-/* Whether that member of a set is what the others of the constraint start after, or are placed with */
-static bool is_base(const xmlNode *constraint, const xmlNode *set, const xmlNode *member)
-{
-	if (member != child_of(set, "resource_ref"))
-		return false;
-	if (is_element(constraint, "rsc_order"))
-		return set == child_of(constraint, "resource_set");
-	return is_element(constraint, "rsc_colocation") &&
-	       next_of(set->next, "resource_set") == NULL;
-}
-
 static bool is_foreign(const struct texts *own, const char *id)
 {
 	return id != NULL && !texts_have(own, id);
@@ -33,8 +22,8 @@ static bool is_needed(const struct texts *own, const xmlNode *n)
 		return false;
 	FOR_EACH_CHILD (set, n, "resource_set")
 		FOR_EACH_CHILD (member, set, "resource_ref")
-			is_dependent |=
-			    is_foreign(own, attr_of(member, "id")) && !is_base(n, set, member);
+			is_dependent |= is_foreign(own, attr_of(member, "id")) &&
+					!text_is(attr_of(member, "id"), constraint_base(n));
 	return is_dependent;
 }
 

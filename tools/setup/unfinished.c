@@ -36,22 +36,22 @@ bool unfinished_is_continued(const struct setup *s)
 	return command_noted(s) != NULL;
 }
 
-/* An smbd that is still held must not start with a part of its configuration */
+/* A new smbd must not start with a part of its configuration */
 void unfinished_find(struct setup *s)
 {
 	const char *noted = command_noted(s);
+	const bool is_known = noted != NULL && strcmp(noted, "true") != 0;
 	char *own = request_command(s);
 
-	if (s->stage == SETUP_HELD && !s->is_undo && !request_is_complete(s) &&
-	    !text_is(noted, own))
+	if (s->stage == SETUP_HELD && !s->is_undo && !request_is_complete(s))
 		setup_lack(s, "an earlier setup is unfinished; %s%s",
-			   noted == NULL || strcmp(noted, "true") == 0
-			       ? "repeat it with all its options"
-			       : "continue it with: ",
-			   noted == NULL || strcmp(noted, "true") == 0 ? "" : noted);
-	if (noted != NULL)
-		texts_add(&s->plan, s->is_undo ? "Pacemaker: delete the property " PROPERTY
-					       : "finish the setup that was interrupted");
+			   is_known ? "continue it with: " : "repeat it with all its options",
+			   is_known ? noted : "");
+	if (text_is(noted, own))
+		texts_add(&s->plan, "finish this command, which was interrupted");
+	else if (noted != NULL)
+		texts_add(&s->plan, "give up whatever else the interrupted command was to do%s%s",
+			  is_known ? ": " : "", is_known ? noted : "");
 	free(own);
 }
 

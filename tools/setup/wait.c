@@ -8,7 +8,6 @@
 #include <string.h>
 #include "lib/monotonic.h"
 #include "tools/common/progress.h"
-#include "tools/common/run.h"
 
 #define LOOK_MS	  250
 #define REMIND_MS 15000U
@@ -154,21 +153,6 @@ int wait_for_cotdb(struct setup *s)
 int wait_for_service(struct setup *s)
 {
 	return wait_until(s, "start", service_count, NULL);
-}
-
-int wait_for_idle(struct setup *s)
-{
-	char *timeout = text_format("--timeout=%us", tool_left_ms(s->t) / 1000 + 1);
-	struct run r = run_function(run_exec, WORDS("crm_resource", "--wait", timeout),
-				    tool_left_ms(s->t) + SETUP_COMMAND_MS);
-
-	free(r.output);
-	free(timeout);
-	return r.failure[0] == '\0'
-		   ? 0
-		   : tool_fail(s->t, TOOL_EXIT_TIMEOUT,
-			       "Pacemaker is still restarting smbd; see crm_mon -1rf, and run this "
-			       "command again to continue");
 }
 
 int wait_for_stop(struct setup *s, const struct texts *ids)

@@ -54,15 +54,15 @@ def prepare_by_hand(c, command=SETUP, k=1):
         assert answer(c, int(c.alias(name)[4:]), by_hand["command"] + " --yes")["changed"]
 
 
-def ssh_allow(c, *numbers):
-    """Root's ssh gets from node1 to these nodes, until they reboot"""
+def ssh_allow(c):
+    """Root's ssh gets from each node to all others"""
     build.packages("sshd")
-    key = c.sh(1, """set -e; test -f /run/key || ssh-keygen -q -t ed25519 -N '' -f /run/key; cat /run/key.pub
+    nodes = range(1, c.n + 1)
+    keys = "".join(c.sh(k, """set -e; ssh-keygen -q -t ed25519 -N '' -f /run/key; cat /run/key.pub
         printf '%s\\n' 'IdentityFile /run/key' 'UserKnownHostsFile /dev/null' 'StrictHostKeyChecking no' \\
-            >/etc/ssh/ssh_config""")
-    for k in numbers:
-        c.sh(k, f"""set -e; mkdir -p /run/sshd; echo {shlex.quote(key)} >/run/allowed
-            ssh-keygen -q -t ed25519 -N '' -f /run/key
+            >/etc/ssh/ssh_config""") for k in nodes)
+    for k in nodes:
+        c.sh(k, f"""set -e; mkdir -p /run/sshd; echo {shlex.quote(keys)} >/run/allowed
             /usr/sbin/sshd -f /dev/null -h /run/key -o AuthorizedKeysFile=/run/allowed -o UsePAM=yes""")
 
 

@@ -118,6 +118,7 @@ class Generator:
             ("bind interfaces only", "[global]\ninterfaces = lo\n" + self.line("bind interfaces only", True)),
             ("config file", f"[global]\nconfig file = {INCLUDES}/smb.conf.%m\n"),
             ("username map", f"[global]\nusername map = {INCLUDES}/users\n"),
+            ("valid users", f"[{share}]\n" + self.line("valid users", self.random.choice(['""', ","]))),
             ("IPC$", "[IPC$]\ninvalid users = bob\n"),
             ("invalid users", f"[global]\nnetbios name = OLD\n[{share}]\ninvalid users = OLD\\bob\n")])
         self.obstacles.append(word)

@@ -229,7 +229,7 @@ def test_active_and_passive(cluster):
 @pytest.mark.long
 def test_through_ssh(cluster):
     c = begin(cluster, 2)
-    ssh_allow(c, 2)
+    ssh_allow(c)
     c.sh(2, "printf '[old]\\npath = /srv\\n' >>/etc/samba/smb.conf")
     refuses(c, SETUP, f"{c.name(2)} is a file server already")
     c.sh(2, "sed -i '/old/,$d' /etc/samba/smb.conf")

@@ -19,7 +19,7 @@ def set_up(cluster, command=SETUP, **options):
     c = begin(cluster, 2, **options)
     if options:
         c.sh(1, f"crm configure location prefer p_fs 50: {c.name(1)}; {SETTLE}", 120)
-    ssh_allow(c, 2)
+    ssh_allow(c)
     answer(c, 1, command + " --yes")
     user_add(c)
     return c
@@ -37,24 +37,27 @@ def constraints(c):
 
 def delete(*ids):
     """As an admin does it. crmsh also takes a resource out of its constraints."""
-    stops = "".join(f"crm resource stop {one}; " for one in ids[:1])
+    stops = "".join(f"crm resource stop {one}; " for one in ids)
     return f"{stops}{SETTLE}; crm -F configure delete {' '.join(ids)}"
 
 
-def expect_mended(c, damage, command=SETUP, k=1):
+def expect_mended(c, damage, command=SETUP, k=1, is_verified=True):
     whole = made(c)
     c.sh(k, damage, 200)
     assert made(c) != whole, damage
-    print(damage, *answer(c, 1, command + " --yes")["plan"], sep="\n    ")
+    c.sh(1, SETTLE, 200)
+    with_mount = 1 if c.run(1, "mountpoint /clusterfs").returncode == 0 else 2
+    print(damage, *answer(c, with_mount, command + " --yes")["plan"], sep="\n    ")
     now = made(c)
     assert (now - whole, whole - now) == ({}, {}), damage
-    expect_verified(c)
+    if is_verified:
+        expect_verified(c)
 
 
 @pytest.mark.seconds(900)
 def test_interrupted_after_each_step(cluster):
     c = begin(cluster, 2)
-    ssh_allow(c, 2)
+    ssh_allow(c)
     changes = []
     while change := killed_after_one_change(c, SETUP):
         assert change not in changes or "--patch" in change, "each run gets further"
@@ -114,9 +117,54 @@ def test_resources_taken_away(cluster, is_pair):
 
 
 @pytest.mark.seconds(900)
+def test_an_interrupted_repair_keeps_the_admins_settings(cluster):
+    c = set_up(cluster)
+    c.sh(1, delete("c_smbd", "p_smbd"), 200)
+    c.sh(1, "net conf setparm global 'vfs objects' acl_xattr; net conf setparm projects 'read only' yes")
+    registry = c.sh(1, "net conf list")
+    while killed_after_one_change(c, "cotdb setup"):
+        pass
+    assert c.sh(1, "net conf list") == registry
+    assert smbclient(c, smbd.ADDRESSES[0], "ls").returncode == 0
+
+    more = "cotdb setup --share more=/clusterfs/more"
+    assert "crm_attribute" in killed_after_one_change(c, more)
+    plan = answer(c, 1, "cotdb setup --yes")["plan"]
+    assert plan == ["give up whatever else the interrupted command was to do: " + more]
+
+    c.sh(1, """set -e; net conf delparm projects fileid:nolock_paths; touch /clusterfs/a.key
+        net conf setparm global 'veto files' '"*.key"'""")
+    answer(c, 1, "cotdb setup --share all=/clusterfs --yes")
+    listing = smbclient(c, smbd.ADDRESSES[0], "ls", "all").stdout
+    assert "projects" in listing and ".cotdb.lock" not in listing and "a.key" not in listing
+
+
+@pytest.mark.seconds(600)
+def test_a_pair_with_a_second_filesystem(cluster):
+    c = set_up(cluster, is_cloned=False)
+    for k in 1, 2:
+        c.sh(k, "mkdir -p /run/second /run/clusterfs/second")
+    c.sh(1, f"""set -e; echo 'primitive p_second Filesystem params device=/run/clusterfs/second directory=/run/second \
+        fstype=none options=bind force_clones=true\nclone c_second p_second' | crm -F configure load update -
+        net conf delshare projects; net conf addshare a /run/second; net conf addshare b /clusterfs/projects
+        {SETTLE}""")
+    done = answer(c, 1, "cotdb setup --dry-run")
+    assert not done["changed"] and not done["kept"]
+    expect_mended(c, "cibadmin --delete --xpath '//*[@id=\"l_storage_cotdb\"]'", "cotdb setup", is_verified=False)
+
+    # smbd cannot start on node1. The admin prefers that node, so all returns there when the failure is cleared.
+    c.sh(1, f"""set -e; crm resource meta p_smbd delete failure-timeout; crm resource stop p_smbd; {SETTLE}
+        crm configure location best g_files 5000: {c.name(1)}; cp /etc/samba/smb.conf.before-cotdb /etc/samba/smb.conf
+        crm resource start p_smbd; {SETTLE}""", 300)
+    assert set(places(c).values()) == {c.name(2)}
+    plan = answer(c, 2, "cotdb setup --dry-run")["plan"]
+    assert f"Pacemaker: as a result, move p_fs, which runs on {c.name(2)}" in plan
+
+
+@pytest.mark.seconds(900)
 def test_what_is_the_admins_stays(cluster):
     c = begin(cluster, 2)
-    ssh_allow(c, 2)
+    ssh_allow(c)
     other = "crm configure primitive {} IPaddr2 params ip={} cidr_netmask=24 meta resource-stickiness=100; " + SETTLE
     c.sh(1, other.format("p_ip1", "10.77.0.160"))
     answer(c, 1, SETUP + " --yes")
@@ -133,11 +181,12 @@ def test_what_is_the_admins_stays(cluster):
         cibadmin --modify --xml-text '<rsc_colocation id="l_ip_apart" score="-7"/>'""", 300)
     refuses(c, SETUP, "cotdb is stopped")
     c.sh(1, f"""set -e; crm resource start c_cotdb; {SETTLE}
-        net conf setparm projects 'read only' yes; echo '# mine' >>/etc/samba/smb.conf""", 200)
+        cibadmin --replace --xml-text '<rsc_order id="o_ips" kind="Optional" first="vip" then="samba-clone"/>'
+        net conf setparm projects 'read only' yes; sed -i 1d /etc/samba/smb.conf""", 200)
     done = answer(c, 1, SETUP + " --yes")
     assert [step for step in done["plan"] if "update the constraints" not in step] == []
     for kept in "p_cotdb has recovery_lock=/clusterfs/mine", "samba has its own monitor", "constraint l_ip_apart", \
-            "[projects] read only = yes", "your changes to /etc/samba/smb.conf":
+            "constraint o_ips", "[projects] read only = yes", "your changes to /etc/samba/smb.conf":
         assert kept in "\n".join(done["kept"])
     assert "smbd-samba" in c.sh(1, PARTS) and "smbd-p_smbd" not in c.sh(1, PARTS)
     theirs = c.sh(1, PARTS)
@@ -181,7 +230,7 @@ def test_a_node_is_replaced(cluster):
     answer(c, 2, "cotdb setup --yes")
     expect_whole()
     replace()
-    ssh_allow(c, 2)
+    ssh_allow(c)
     assert answer(c, 1, SETUP + " --yes")["changed"]
     expect_whole()
 

@@ -100,20 +100,24 @@ def test_join_later_in_place_of_another_server():
 
         asked = c.run(1, join)
         assert "add --yes" in asked.stderr
-        for step in "account FILES$ exists already", "restarts smbd", "10.77.0.99":
+        for step in "account FILES$ exists already", "restart smbd", "10.77.0.99":
             assert step in asked.stdout
         c.sh(1, f"{old} ads testjoin")
         expect_serves(c, *smbd.ADDRESSES)
 
         changes = []
         while change := killed_after_one_change(c, join):
-            assert change not in changes, "each run gets further"
+            assert change not in changes or "--patch" in change, "each run gets further"
             changes.append(change)
         print(*changes, sep="\n")
-        assert "ads join" in changes[1] and "winbindd" in changes[-1]
+        assert "ads join" in changes[1] and "winbindd" in changes[-2]
         c.sh(1, "crm_resource --wait", 120)
         expect_member(c)
         expect_serves(c, *smbd.ADDRESSES)
+
+        c.sh(1, "crm_resource -r p_smbd -p winbindd -v false; crm_resource --wait", 200)
+        assert "does not run winbindd" in str(answer(c, 1, join + " --dry-run")["kept"])
+        c.sh(1, "crm_resource -r p_smbd -p winbindd -v true; crm_resource --cleanup; cotdb wait-serving", 300)
 
         whole = sorted(c.sh(1, "net conf list").splitlines())
         for damage in ("net conf delparm global 'idmap config * : backend'; net conf delparm global workgroup",

@@ -8,7 +8,8 @@ import sys
 import pytest
 
 from harness import SOURCE
-from setting_up import answer, begin, expect_no_finding, expect_serves, prepare_by_hand, refuses, smbclient, smbd, \
+from setting_up import answer, begin, expect_no_finding, expect_serves, prepare_by_hand, refuses, smbclient, \
+    ssh_allow, smbd, \
     user_add
 
 sys.path.append(SOURCE + "/tests/system/release")
@@ -142,6 +143,8 @@ def test_refusals(cluster):
         ("username map = /etc/samba/users\n" + SHARE, "username map"),
         ("netbios name = OLD\n" + SHARE + "invalid users = old\\bob\n", r"\[data\] has .invalid users"),
         (SHARE + "valid users = @staff-%h\n", r"\[data\] has .valid users"),
+        (SHARE + 'valid users = ""\n', r"\[data\] has .valid users.*admits nobody"),
+        ("Allow Hosts = ,\n" + SHARE, r"\[global\] has .allow hosts.*admits nobody"),
         (SHARE + "vfs objects = acl_tdb\n", "acl_tdb"),
         (SHARE + 'invalid users = "a,b"\n', r"invalid users. of \[data\].*would be"),
         ("[a\\b]\npath = /clusterfs/share\n", r"\[a\\b\]|trial"),
@@ -159,6 +162,21 @@ def test_refusals(cluster):
     c.sh(1, "sed -i '601,$d' /etc/samba/smb.conf")
     assert any(line.startswith("registry: [s300]") for line in answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
     assert not c.sh(1, "ls /tmp | grep -x 'cotdb-......' || :")
+
+
+@pytest.mark.long
+def test_groups_that_restrict(cluster):
+    c = begin(cluster, 2)
+    write(c, "[global]\n" + SHARE + 'invalid users = root, @interns\nread list = "+auditors"\n')
+    c.sh(1, f"groupadd -g 7001 interns; groupadd -g 7002 auditors; usermod -aG interns {smbd.USER}")
+    warnings = [step for step in answer(c, 1, TAKE_OVER + " --dry-run")["plan"] if "restricts access" in step]
+    assert [step.split()[3] for step in warnings] == ["root", "interns", "auditors"]
+    ssh_allow(c)
+    refuses(c, TAKE_OVER, f"group auditors restricts access, but {c.name(2)} lacks it")
+    c.sh(2, "groupadd -g 7001 interns; groupadd -g 7002 auditors")
+    refuses(c, TAKE_OVER, "group interns restricts access")
+    c.sh(2, f"usermod -aG interns {smbd.USER}")
+    assert "restricts access" not in str(answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
 
 
 def findings(c, k):
@@ -179,6 +197,7 @@ def test_check_finds_what_0_4_has_widened(cluster):
     c = begin(cluster, 2)
     write(c, RESTRICTED + f"""[on purpose]\npath = /clusterfs/share\nwrite list = {smbd.USER}
         [always]\npath = /clusterfs/share\nwrite list = {smbd.USER}\nread only = no
+        [closed]\npath = /clusterfs/share\nvalid users = ,\n[top]\npath = /clusterfs\nveto files = "*.key"
         [each]\npath = /clusterfs/share\ninclude = /etc/samba/rights.%U\n[global]\nsmb encrypt = if_required\n""")
     users_add(c)
     for k in 1, 2:
@@ -193,9 +212,11 @@ def test_check_finds_what_0_4_has_widened(cluster):
 
     assert set(findings(c, 1)) == {("share-widened", "public"), ("share-widened", "on purpose"),
                                    ("registry-copy", "payroll"), ("restriction-lost", "each"),
-                                   ("restriction-lost", "global")}
+                                   ("restriction-lost", "global"), ("restriction-lost", "closed"),
+                                   ("restriction-lost", "top")}
     assert set(findings(c, 2)) == {("write-list-unused", "public"), ("write-list-unused", "on purpose"),
-                                   ("write-list-unused", "always"), ("registry-copy", "payroll")}
+                                   ("write-list-unused", "always"), ("registry-copy", "payroll"),
+                                   ("restriction-lost", "top")}
     assert "rights.%U" in findings(c, 1)["restriction-lost", "each"][0]
     c.wait("the other node's health has them", lambda: all(
         rule in c.run(2, "cotdb health --json").stdout for rule in ("share-widened", "registry-copy")), 150, 2)
@@ -204,6 +225,8 @@ def test_check_finds_what_0_4_has_widened(cluster):
     fix(c, 1, "share-widened", "on purpose", 1)
     fix(c, 2, "registry-copy", "payroll")
     fix(c, 1, "restriction-lost", "each")
+    fix(c, 1, "restriction-lost", "closed")
+    c.sh(1, "net conf setparm top 'veto files' '*.key/.cotdb.lock/'")
     fix(c, 1, "restriction-lost", "global")
     c.sh(2, findings(c, 2)["write-list-unused", "always"][1].split("otherwise ")[1].replace("SHARE", "always"))
     assert not findings(c, 1) and not findings(c, 2)
