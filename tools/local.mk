@@ -28,7 +28,7 @@ cotdb_smb_probe_SOURCES = tools/smb_probe/main.c
 cotdb_smb_probe_LDADD = libsmbd.a libcotdb-base.a
 
 include tools/layout/local.mk
-include tools/samba/local.mk
+include tools/smb_conf/local.mk
 include tools/cotdb/local.mk
 include tools/cotdb/report/local.mk
 include tools/check/local.mk

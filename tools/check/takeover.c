@@ -15,7 +15,7 @@
 #include "daemon/samba/share.h"
 #include "tools/common/name.h"
 #include "tools/common/text_list.h"
-#include "tools/samba/obstacles.h"
+#include "tools/smb_conf/obstacles.h"
 
 #define REVIEWED "cotdb:reviewed"
 #define LOAD_MS	 5000U

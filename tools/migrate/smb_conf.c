@@ -29,8 +29,8 @@
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
-#include "tools/samba/compare.h"
-#include "tools/samba/load.h"
+#include "tools/smb_conf/compare.h"
+#include "tools/smb_conf/load.h"
 
 #define MOST_BYTES (16U << 20)
 #define HEADING                                                                                    \

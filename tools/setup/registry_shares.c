@@ -7,7 +7,7 @@
 #include "daemon/samba/share_root.h"
 #include "takeover.h"
 #include "tools/common/name.h"
-#include "tools/samba/load.h"
+#include "tools/smb_conf/load.h"
 
 #define VETO "veto files"
 

@@ -13,7 +13,7 @@
 #include "daemon/samba/share.h"
 #include "tools/common/name.h"
 #include "tools/layout/layout.h"
-#include "tools/samba/obstacles.h"
+#include "tools/smb_conf/obstacles.h"
 
 #define IDMAP_BACKEND "idmap config * : backend"
 #define TDBSAM	      "tdbsam"

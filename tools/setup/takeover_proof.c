@@ -13,8 +13,8 @@
 #include <unistd.h>
 #include "daemon/samba/share_root.h"
 #include "tools/common/name.h"
-#include "tools/samba/compare.h"
-#include "tools/samba/load.h"
+#include "tools/smb_conf/compare.h"
+#include "tools/smb_conf/load.h"
 
 #define MOST_REFUSALS 20		      /* for differences */
 #define LOAD_MS	      (10 * SETUP_COMMAND_MS) /* the registry is slow with thousands of shares */

@@ -2,6 +2,6 @@
 # What Samba makes of a configuration, and how two differ: for setup, migrate and check
 noinst_LIBRARIES += libsamba-effect.a
 libsamba_effect_a_SOURCES = \
-	tools/samba/compare.c tools/samba/compare.h \
-	tools/samba/load.c tools/samba/load.h \
-	tools/samba/obstacles.c tools/samba/obstacles.h
+	tools/smb_conf/compare.c tools/smb_conf/compare.h \
+	tools/smb_conf/load.c tools/smb_conf/load.h \
+	tools/smb_conf/obstacles.c tools/smb_conf/obstacles.h
