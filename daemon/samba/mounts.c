@@ -123,7 +123,7 @@ static char *word_take(char **line)
 	for (const char *c = word; c != NULL && *c != '\0'; to++) {
 		bool is_escape = c[0] == '\\' && strspn(c + 1, "01234567") >= 3;
 
-		*to = is_escape ? (char)((c[1] - '0') << 6 | (c[2] - '0') << 3 | (c[3] - '0')) : *c;
+		*to = (char)(is_escape ? (c[1] - '0') << 6 | (c[2] - '0') << 3 | (c[3] - '0') : *c);
 		c += is_escape ? 4 : 1;
 	}
 	if (to != NULL)
