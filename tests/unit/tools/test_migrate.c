@@ -307,7 +307,7 @@ static bool line_is_expected(const char *line)
 		"pcs -f \"$cib\" resource ", "pcs -f \"$cib\" constraint ",
 		"pcs -f \"$cib\" property ", "pcs cluster cib", "    pcs -f \"$cib\" constraint ",
 		"cib=$(mktemp) && trap ", "cp \"$cib\" ", "    'smbd-p_smbd eq 1' ",
-		"    smbd-p_smbd eq 1", "    'cotdb-link-%0 eq down' ", "    cotdb-link-%0 eq down",
+		"    smbd-p_smbd eq 1", "    'cotdb-link-p_ip", "    cotdb-link-p_ip",
 		"    recovery_lock=", "    'recovery_lock=", "    nic=", "    'nic=",
 		"    winbindd=true"
 	};
