@@ -63,6 +63,7 @@ def ssh_allow(c):
             >/etc/ssh/ssh_config""") for k in nodes)
     for k in nodes:
         c.sh(k, f"""set -e; mkdir -p /run/sshd; echo {shlex.quote(keys)} >/run/allowed
+            id sshd || useradd --system sshd    # a node has its own users, and may be older than the package
             /usr/sbin/sshd -f /dev/null -h /run/key -o AuthorizedKeysFile=/run/allowed -o UsePAM=yes""")
 
 
