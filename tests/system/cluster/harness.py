@@ -243,6 +243,50 @@ class Cluster:
             self.writekey(k, db, "key", value)
 
     # ---- Pacemaker --------------------------------------------------------------------------------------
+    # With its own tools, since a call of crmsh costs as much as twenty of them. The change is made in node `at`.
+    # wait=True returns when Pacemaker has nothing left to do.
+
+    def settle(self, at=1):
+        self.sh(at, "crm_resource --wait", 300)
+
+    def change(self, *commands, at=1, wait=False):
+        self.sh(at, " && ".join(commands))
+        if wait:
+            self.settle(at)
+
+    def set_attribute(self, name, value, *nodes, **how):
+        self.change(*(f"crm_attribute --node {self.name(k)} --name {name} --update {value}" for k in nodes), **how)
+
+    def standby(self, *nodes, **how):
+        self.set_attribute("standby", "on", *nodes, **how)
+
+    def online(self, *nodes, **how):
+        self.set_attribute("standby", "off", *nodes, **how)
+
+    def set_property(self, name, value, **how):
+        self.change(f"crm_attribute --name {name} --update {value}", **how)
+
+    def set_parameter(self, resource, name, value, **how):
+        self.change(f"crm_resource -r {resource} --set-parameter {name} -v {shlex.quote(str(value))}", **how)
+
+    def set_meta(self, resource, name, value, **how):
+        """Such as maintenance, is-managed and failure-timeout."""
+        self.change(f"crm_resource -r {resource} --meta --set-parameter {name} -v {value}", **how)
+
+    def start_resource(self, resource, **how):
+        self.set_meta(resource, "target-role", "Started", **how)
+
+    def stop_resource(self, resource, **how):
+        self.set_meta(resource, "target-role", "Stopped", **how)
+
+    def set_monitor(self, resource, name, value, at=1, wait=False):
+        """Its interval or timeout."""
+        op = self.sh(at, f"cibadmin --query --xpath \"//primitive[@id='{resource}']//op[@name='monitor']\"")
+        op_id = re.search(r' id="([^"]+)"', op)[1]
+        self.change(f"""cibadmin --modify --xml-text '<op id="{op_id}" {name}="{value}"/>'""", at=at, wait=wait)
+
+    def clean_up(self, resource=None, **how):
+        self.change("crm_resource --cleanup" + (f" -r {resource}" if resource else ""), **how)
 
     def clone_on(self, k):
         """The nodes (as nodeK) where Pacemaker (asked in node k) says that cotdb is started."""
