@@ -279,9 +279,12 @@ class Cluster:
     def stop_resource(self, resource, **how):
         self.set_meta(resource, "target-role", "Stopped", **how)
 
-    def set_monitor(self, resource, name, value, at=1, wait=False):
+    def set_monitor(self, resource, name, value, **how):
         """Its interval or timeout."""
-        op = self.sh(at, f"cibadmin --query --xpath \"//primitive[@id='{resource}']//op[@name='monitor']\"")
+        self.set_operation(resource, "monitor", name, value, **how)
+
+    def set_operation(self, resource, operation, name, value, at=1, wait=False):
+        op = self.sh(at, f"cibadmin --query --xpath \"//primitive[@id='{resource}']//op[@name='{operation}']\"")
         op_id = re.search(r' id="([^"]+)"', op)[1]
         self.change(f"""cibadmin --modify --xml-text '<op id="{op_id}" {name}="{value}"/>'""", at=at, wait=wait)
 
