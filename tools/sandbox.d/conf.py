@@ -18,7 +18,7 @@ COROSYNC_CONF = """totem {{
     interface {{
         linknumber: 0
         knet_ping_interval: {ping}
-        knet_ping_timeout: {token}
+        knet_ping_timeout: {ping_timeout}
         knet_pong_count: 1
     }}
 }}
@@ -76,11 +76,13 @@ OPAQUE = ["etc/corosync", "etc/ctdb", "etc/systemd", "var/lib/corosync", "var/li
 
 
 def corosync_conf(conf, token):
-    # two_node keeps both halves quorate, so that only fencing decides: of no use without it
+    # two_node keeps both halves quorate, so that only fencing decides: of no use without it.
+    # corosync leaves a dead link after knet_ping_timeout and up to one knet_ping_interval, which has to be before it
+    # gives the token up. Half the token is its default (corosync.conf(5)).
     return COROSYNC_CONF.format(
         ip_version="ipv6" if conf["ipv6"] else "ipv4",
         cipher="aes256" if conf["crypto"] else "none", hash="sha256" if conf["crypto"] else "none",
-        token=token, coefficient=100, ping=max(token // 5, 50),
+        token=token, coefficient=100, ping=max(token // 5, 50), ping_timeout=token // 2,
         two_node=int(conf["n"] == 2 and conf["pacemaker"]),
         nodes="".join(f"    node {{\n        ring0_addr: {address(conf, k)}\n        nodeid: {nodeid}\n"
                       + f"        name: {name}\n" * conf["has_names"] + "    }\n"
