@@ -2,7 +2,7 @@
 """Where everything is, and the few helpers that every part of the sandbox uses."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
-import json, os, socket, subprocess, sys, time
+import json, os, resource, socket, subprocess, sys, time
 from typing import NoReturn
 
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -32,16 +32,25 @@ def write(path, text, mode=None):
         os.chmod(path, mode)
 
 
+def processor_seconds() -> float:
+    """Of this thread, and of the programs that have ended."""
+    children = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return time.thread_time() + children.ru_utime + children.ru_stime
+
+
 def until(test, seconds, what, step=0.01):
-    """Call test() until it is true (its value is returned) or the time is up."""
-    end = time.monotonic() + seconds
+    """Call test() until it is true (its value is returned) or the time is up. The pauses last step seconds. They are
+    longer if test() would take more than a twentieth of a processor, but then add at most a quarter to the wait."""
+    begin = time.monotonic()
     while True:
+        used = processor_seconds()
         value = test()
         if value:
             return value
-        if time.monotonic() > end:
+        waited = time.monotonic() - begin
+        if waited > seconds:
             raise TimeoutError(f"no {what} within {seconds:g} s")
-        time.sleep(step)
+        time.sleep(max(step, min(20 * (processor_seconds() - used), waited / 4, seconds - waited, 1)))
 
 
 def load_conf():
