@@ -203,7 +203,7 @@ def start_daemon(timeout, params=None, names=()):
     nodes, wanted = [n for n in rows if n["state"] == "on"], [row_named(rows, name) for name in names]
     if conf["pacemaker"]:
         commands = smbd.crm_all(conf) if conf["samba"] else daemon.crm_commands(conf)
-        print(daemon.configure(commands, nodes[0]), end="")
+        daemon.configure(commands, nodes[0])
     else:
         for n in nodes:
             if not names or n in wanted:

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""cotdb in the sandbox: as a clone under Pacemaker, configured with crmsh as an admin would, or
+"""cotdb in the sandbox: as a clone under Pacemaker, configured as in the example, or
 (without Pacemaker) started directly; and asking its supervisors how they are."""
 import json, shlex, socket
 
+import cib
 import example
 import filesystem
 from base import LOCK_FILE, die, run_in
@@ -29,17 +30,13 @@ def crm_commands(conf):
     return [example.primitive(RESOURCE, parameters(conf)), example.statement(CLONE)]
 
 
-def crm(node, *args, text=None):
-    done = run_in(node, "crm", *args, timeout=120, text=text)
-    if done.returncode:
-        die(f"crm {shlex.join(args)}: {done.stdout}{done.stderr}")
-    return done.stdout + done.stderr
-
-
 def configure(commands, node):
     """All commands in one change of the CIB: else Pacemaker starts the primitive on one node alone
     before it hears of the clone."""
-    return crm(node, "configure", "load", "update", "-", text="".join(shlex.join(c[1:]) + "\n" for c in commands))
+    done = run_in(node, "cibadmin", "--modify", "--allow-create", "--scope", "configuration", "--xml-pipe", timeout=120,
+                  text=cib.xml(commands))
+    if done.returncode:
+        die(f"cibadmin refuses the configuration: {done.stdout}{done.stderr}")
 
 
 def start_directly(conf, node):

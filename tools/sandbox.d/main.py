@@ -115,6 +115,7 @@ def power(cmd, args):
 
 
 def main(args):
+    """What is left to print, or None. Tests call this, too."""
     cmd, args = args[0] if args else "help", args[1:]
     if cmd == "_node":
         from inside import node_main
@@ -131,38 +132,37 @@ def main(args):
     elif cmd == "daemon":
         params, timeout = cluster.take_params(args), float(option(args, "--timeout", "90"))
         timeout = 0 if option(args, "--no-wait", False) else timeout
-        print(f"active after {cluster.start_daemon(timeout, params, args):.1f} s")
+        return f"active after {cluster.start_daemon(timeout, params, args):.1f} s"
     elif cmd == "demo":
         from demo import demo
         demo(args)
     elif cmd == "down" and not args:
         cluster.down()
     elif cmd == "status" and not args:
-        print(cluster.report())
+        return cluster.report()
     elif cmd == "wait":
         timeout, boots = float(option(args, "--timeout", "60")), int(option(args, "--boots", "0"))
         no_daemon = option(args, "--no-daemon", False)
-        print(f"online after {cluster.wait(args, timeout, boots, no_daemon):.1f} s")
+        return f"online after {cluster.wait(args, timeout, boots, no_daemon):.1f} s"
     elif cmd == "exec" and len(args) > 1:
         net = option(args, "--net", False) if args[0] == "--net" else None
         cluster.exec_in(args[0], args[1:], "-n" if net else None)
     elif cmd == "install" and len(args) == 2:
         from install import install
-        print(install(*args))
+        return install(*args)
     elif cmd == "fencing" and len(args) == 1:
         cluster.set_fencing(args[0])
     elif cmd == "client" and args:
         cluster.client(args)
     else:
-        done = power(cmd, args)
-        if not done:
-            die("what? sandbox --help tells the commands")
-        print(done)
+        return power(cmd, args) or die("what? sandbox --help tells the commands")
+    return None
 
 
 if __name__ == "__main__":
     try:
-        main(sys.argv[1:])
+        if text := main(sys.argv[1:]):
+            print(text)
     except (TimeoutError, OSError) as e:
         die(str(e))
     except KeyboardInterrupt:

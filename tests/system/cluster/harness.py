@@ -29,7 +29,7 @@ if IS_OURS:
 
 sys.path.insert(0, SOURCE + "/tools/sandbox.d")
 
-import base, build, daemon                                                             # noqa: E402
+import base, build, daemon, main as tool                                               # noqa: E402
 
 TOOL = SOURCE + "/tools/sandbox"
 LOCK_FILE = base.LOCK_FILE
@@ -90,10 +90,16 @@ class Cluster:
         self.sandbox("down")
 
     def sandbox(self, *args, timeout=120):
-        done = subprocess.run([TOOL, *map(str, args)], stdin=-3, stdout=-1, stderr=-2, text=True,
-                              timeout=timeout)
+        """A command of tools/sandbox. Those that only ask and wait run in this process, and have their own limits."""
+        words = [*map(str, args)]
+        if words[0] not in ("up", "down", "install", "exec", "client"):
+            try:
+                return tool.main(words[:])
+            except (OSError, SystemExit) as e:
+                sys.exit(f"sandbox {shlex.join(words)}: {e}")
+        done = subprocess.run([TOOL, *words], stdin=-3, stdout=-1, stderr=-2, text=True, timeout=timeout)
         if done.returncode:
-            sys.exit(f"sandbox {shlex.join(map(str, args))}: {done.stdout}")
+            sys.exit(f"sandbox {shlex.join(words)}: {done.stdout}")
         return done.stdout
 
     def dump(self):
@@ -204,7 +210,8 @@ class Cluster:
         return daemon.supervisor_says(node) if node["state"] == "on" else None
 
     def active(self, *numbers):
-        rows = [self.node(k) for k in numbers or range(1, self.n + 1)]
+        rows = base.request("status")
+        rows = [rows[k - 1] for k in numbers or range(1, self.n + 1)]
         return all(r["state"] == "on" for r in rows) and daemon.active_together(rows)
 
     def active_anew(self, k, engine_pid):
@@ -253,6 +260,15 @@ class Cluster:
         self.sh(at, " && ".join(commands))
         if wait:
             self.settle(at)
+
+    def configure(self, *statements, at=1, wait=False):
+        """Adds resources and constraints, in as much of crmsh's syntax as tools/sandbox.d/cib.py knows."""
+        daemon.configure([["configure", *shlex.split(text)] for text in statements], self.node(at))
+        if wait:
+            self.settle(at)
+
+    def delete(self, *ids, **how):
+        self.change(*(f"""cibadmin --delete --xpath '/cib/configuration//*[@id="{one}"]'""" for one in ids), **how)
 
     def set_attribute(self, name, value, *nodes, **how):
         self.change(*(f"crm_attribute --node {self.name(k)} --name {name} --update {value}" for k in nodes), **how)
