@@ -230,6 +230,9 @@ class DebianRoot:
         else:
             above = with_packages(self.release, self.groups) if self.groups else self.layers
         layers = [*above, base(stable(self.release))]
+        if os.environ.get("TESTS_USED") and not self.layers:        # see inputs.py
+            with open(os.environ["TESTS_USED"], "a") as notes:
+                notes.write(f"file {layers[0]}/var/lib/dpkg/status\nsource tools/install-packages\n")
         with locked("runs"):        # nobody sweeps a folder that is not locked yet
             sweep()
             self.folder = tempfile.mkdtemp(prefix="run-", dir=CACHE)

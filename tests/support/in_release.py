@@ -15,7 +15,7 @@ import sys
 from debian_root import ENV, DebianRoot, NoRoot, stable
 
 SOURCE = os.path.normpath(os.path.realpath(__file__) + "/../../..")
-PASSED = "CI", "TERM", "TESTS_LOGS"     # environment that holds inside, too
+PASSED = "CI", "TERM", "TESTS_LOGS", "TESTS_USED"       # environment that holds inside, too
 GROUPS = ["build", "sandbox", "tests"]  # of packages: what tests/run needs
 NOT_RUN = 77
 
@@ -65,7 +65,8 @@ def run(release, groups, argv, binds=()):
     """Run argv in the checkout inside that release, with these groups of packages; its exit code as a shell has it."""
     copy = f"{SOURCE}/build-{stable(release)}"
     env = {**ENV, "IN_DEBIAN_ROOT": release, **{name: os.environ[name] for name in PASSED if name in os.environ}}
-    root = DebianRoot(release, groups, [(copy, SOURCE), *binds])
+    logs = {os.environ.get("TESTS_LOGS", ""), os.path.dirname(os.environ.get("TESTS_USED", ""))}
+    root = DebianRoot(release, groups, [*((x, x) for x in sorted(logs) if os.path.isdir(x)), (copy, SOURCE), *binds])
     copy_sources(copy)
     with root:
         enter = ["sh", "-c", 'cd "$1" && shift && exec "$@"', "sh", SOURCE, *argv]
@@ -89,5 +90,4 @@ def run_or_say(release, argv, binds=(), groups=GROUPS):
 
 def move_to(release, binds=(), groups=GROUPS):
     """This program is run once more, inside that release, and ends with the exit code of that run."""
-    logs = [(os.environ["TESTS_LOGS"],) * 2] if os.path.isdir(os.environ.get("TESTS_LOGS", "")) else []
-    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]], [*logs, *binds], groups))
+    sys.exit(run_or_say(release, [os.path.realpath(sys.argv[0]), *sys.argv[1:]], binds, groups))

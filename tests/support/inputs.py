@@ -1,27 +1,49 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""inputs.py: which files a test depends on. Its result holds as long as their hash is the same.
+"""inputs.py: what a test's result depends on. It holds as long as the hash of all this, its key, is the same.
 
-Every test depends on the product and on the runner. Beyond that it depends on
+Found in the test's text:
+* its own file, the Python modules that this imports, the files and the programs of the build that it names, and theirs
+  in turn;
+* what matches a line "# reads: PATTERN..." in one of these. PRODUCT there stands for all that is compiled or installed,
+  and HEAD means that it tests the last commit.
 
-* its own file, the Python modules that this imports, the pages and programs that it names, and theirs in turn.
-  Comments and docstrings do not count;
-* the files on its side of tests/, which is either tests/system or the rest, that are neither tests nor Python modules;
-* what matches a line "# reads: PATTERN..." in its file, with their modules. HEAD there means that it tests the last
-  commit.
+Noted while it runs (tools/sandbox.d/used.py):
+* "installed PATH": a file of cotdb that a node has opened or executed;
+* "packages GROUP": Debian's packages of that group of tools/install-packages, and those that they need;
+* "source PATH", "block [PAGE, WORDS]": a file of the checkout, or a block of a page, that the sandbox has read;
+* "file PATH": a file outside the checkout.
+
+A test that has no such line, names no program and starts no sandbox depends on PRODUCT.
+
+A program stands for the sources that it is compiled from, so neither its debug data nor a line's number counts, and
+the version does not. Comments and white space count only in a C file that a test names, and with "# reads: *".
 """
 import ast
 import fnmatch
 import functools
 import hashlib
+import json
 import os
 import re
 import subprocess
+from pathlib import Path
 
-PAGE = re.compile(r"(README|HACKING|NEWS|doc/(?!examples/).*\.(md|\d|in)|tests/(.*/)?README)")
-TEST = re.compile(r"tests/.+/(run|(test|long|soak)-[^/]+|test_\w+\.py)")
-RUNNER = re.compile(r"tests/([^/]+|support/(?!test_).+)")
+import made_of
+import manual
+import meaning
+
+GROUPS = "build", "sandbox", "tests", "pytest"      # of packages, which every test has
+PAGE = re.compile(r"README|HACKING|NEWS|SECURITY|doc/[^/]*\.(md|\d|in)")
+PRODUCT = re.compile(r"(agent|cib-schema|daemon|lib|packaging|doc/examples|tools/(?!sandbox)[^/]+)/.*"
+                     r"|doc/.*\.(\d|in|awk)|.*\.mk|Makefile\.am|configure\.ac|autogen\.sh")
+EVERY_TEST = {"tests/support/execution.py", "tests/conftest.py", "tests/pytest.ini"}
+EVERY_PROGRAM = {"configure.ac", "Makefile.am"}
+INSTALLER = "tools/install-packages"        # counts by the groups that a test needs
+NO_PROGRAM = re.compile(r"[./]|config\.|git_commit|Makefile|results")
+DPKG = "/var/lib/dpkg/status"
 
 
+@functools.cache
 def words_of(text: str) -> tuple[set[str], str]:
     """The modules that a program imports, and its text without comments: of Python, only the strings"""
     if not re.match(r"#!.*python|#[^!]", text):
@@ -34,69 +56,125 @@ def words_of(text: str) -> tuple[set[str], str]:
                               and isinstance(node.value, str) and node not in docstrings)
 
 
+def digest(*parts) -> str:
+    return hashlib.sha256(repr(parts).encode()).hexdigest()[:32]
+
+
 class Inputs:
-    def __init__(self, top: str, files: set[str], machine: str = "") -> None:
-        """files: all sources, relative to top; machine: whatever else the results depend on"""
-        self.top, self.files, self.machine = top, files, machine
-        self.digests = {path: self.digest(path) for path in files}
-        self.pages = set(filter(PAGE.fullmatch, files))
-        tests = {path for path in files if path.startswith("tests/") and not RUNNER.fullmatch(path)} - self.pages
-        self.common = files - tests - self.pages
-        self.modules = {path for path in tests if path.endswith(".py")}
-        self.shared = {path for path in tests - self.modules if not TEST.fullmatch(path)}
-        self.nameable = tests | self.pages
-        self.named_by = functools.cache(self.names_in)
+    def __init__(self, top: str, files: set[str], build: str, inst: str) -> None:
+        """files: all sources, relative to top. inst: where the build, which must be up to date, is installed."""
+        self.top, self.build, self.inst = top, os.path.realpath(build), inst
+        self.data = {path: Path(top, path).read_bytes() for path in files}      # as they are before any test runs
+        version = re.search(rb"(?m)^AC_INIT\(\[cotdb\], \[(.+?)\]", self.data.get("configure.ac", b""))
+        self.version = version[1] if version else b""
+        self.product = set(filter(PRODUCT.fullmatch, files))
+        self.by_end: dict[str, set[str]] = {}       # by a file's name, and by that with its directory's
+        for path in files:
+            for end in {os.path.basename(path), "/".join(path.split("/")[-2:])}:
+                self.by_end.setdefault(end, set()).add(path)
+        # A program that is missing or not executable is looked for, but not opened
+        self.executables = sorted(str(path.relative_to(inst)) for path in Path(inst).rglob("*")
+                                  if path.is_file() and path.stat().st_mode & 0o100)
+        for method in "names_in", "of", "source", "built", "group":
+            setattr(self, method, functools.cache(getattr(self, method)))
+        self.packages_reread()
 
-    def digest(self, path: str) -> bytes:
-        with open(f"{self.top}/{path}", "rb") as f:
-            return hashlib.sha256(b"%d" % (os.fstat(f.fileno()).st_mode & 0o100) + f.read()).digest()
+    def packages_reread(self) -> None:
+        self.installed_at, self.installed = os.stat(DPKG).st_mtime, made_of.installed_packages()
+        self.packages = functools.cache(lambda name: digest(made_of.versions(self.group(name), self.installed)))
 
-    def text(self, path: str) -> str:
-        with open(f"{self.top}/{path}", errors="replace") as f:
-            return f.read()
+    def group(self, name: str) -> list[str]:
+        return subprocess.run([f"{self.top}/{INSTALLER}", "--list", name], capture_output=True,
+                              text=True).stdout.split()
 
-    def names_in(self, path: str) -> set[str]:
-        """A name without a directory is looked for beside the file, and otherwise among the pages"""
-        text = self.text(path)
-        if path in self.pages or not (path.endswith(".py") or text.startswith("#!")):
-            return set()
+    def names_in(self, path: str) -> tuple[set[str], set[str], set[str]]:
+        """The files and the programs of the build that a script names, and its patterns. A name without a directory is
+        looked for beside it, and among the pages. The sandbox notes what it reads, and names more."""
+        text = self.data[path].decode(errors="replace")
+        if not (path.endswith(".py") or text.startswith("#!")) or path in self.product:
+            return set(), set(), set()
         modules, code = words_of(text)
-        here = os.path.dirname(path)
-        found = set()
+        here, files = os.path.dirname(path), set()
         for module in modules:
-            same = {other for other in self.modules if other.endswith(f"/{module}.py")}
-            found |= same & {f"{here}/{module}.py"} or same
-        words = {word.rstrip(".") for word in re.findall(r"[\w.-]+", code)}
-        pairs = set(re.findall(r"(?=(?<![\w.-])([\w-]+/[\w.-]*\w))", code))
-        for other in self.nameable:
-            folder, name = os.path.split(other)
-            pair = f"{os.path.basename(folder)}/{name}"
-            is_near = folder == here or (other in self.pages and not folder.startswith("tests"))
-            if (is_near and name in words) or pair in pairs or pair.removesuffix(".c") in pairs:
-                found.add(other)
-        return found
+            same = {other for other in self.by_end.get(module + ".py", ()) if other not in self.product}
+            files |= same & {f"{here}/{module}.py"} or same
+        patterns = set(" ".join(re.findall(r"(?m)^# reads: (.*)", text)).split())
+        if here == "tools/sandbox.d":
+            return files, set(), patterns
+        words = {word.rstrip(".") for word in re.findall(r"[\w./-]+", code)}
+        for parts in (word.split("/") for word in words):
+            files |= {other for other in self.by_end.get(parts[-1], ())
+                      if os.path.dirname(other) == here or PAGE.fullmatch(other)}
+            files |= self.by_end.get("/".join(parts[-2:]), set()) if len(parts) > 1 else set()
+        # As in f"{BUILD}/cotdb-bench", "$build/tests/sim/sim" and "tests/system/chaos/crew"
+        names = {re.sub(r"^(build)?/", "", word) for word in words if "/" in word} - self.data.keys()
+        return files - {INSTALLER}, {name for name in names if not NO_PROGRAM.match(name)
+                                     and os.path.isfile(f"{self.build}/{name}")}, patterns
 
-    def patterns(self, test: str) -> list[str]:
-        return " ".join(re.findall(r"(?m)^# reads: (.*)", self.text(test))).split()
-
-    def of(self, test: str) -> set[str]:
-        is_system = test.startswith("tests/system/")
-        found, waiting = set(), {test}
-        if is_system and test.endswith(".py"):      # for its fixtures
-            waiting.add("tests/conftest.py")
-        for pattern in self.patterns(test):
-            waiting.update(fnmatch.filter(self.files, pattern))
+    def of(self, test: str) -> tuple[set[str], set[str], set[str], set[str]]:
+        """The files that it names, those that match its patterns, its programs, and the patterns"""
+        named = {test, "tests/conftest.py"} if re.fullmatch(r"tests/system/.*\.py", test) else {test}
+        matched, programs, patterns, waiting = set(), set(), set(), set(named)
         while waiting:
-            found |= waiting
-            waiting = set().union(*map(self.named_by, waiting)) - found
-        return found | self.common | {path for path in self.shared if path.startswith("tests/system/") == is_system}
+            files, its_programs, its_patterns = self.names_in(waiting.pop())
+            more = {path for pattern in its_patterns - patterns - {"*"} for path in fnmatch.filter(self.data, pattern)}
+            waiting |= (files | more) - named - matched
+            named, matched, programs, patterns = named | files, matched | more, programs | its_programs, \
+                patterns | its_patterns
+        return named, matched, programs, patterns
 
-    def hash(self, test: str) -> str:
-        paths = sorted(self.of(test))
-        digest = hashlib.sha256(self.machine.encode())
-        for path in paths:
-            digest.update(path.encode() + b"\0" + self.digests.get(path, b""))
-        if "HEAD" in self.patterns(test):
+    def source(self, path: str, is_literal: bool = False) -> str:
+        data = self.data.get(path, b"")
+        if not is_literal:
+            data = meaning.of(path, data.replace(self.version, b"") if path == "configure.ac" else data)
+        return digest(path, os.access(f"{self.top}/{path}", os.X_OK), hashlib.sha256(data).digest())
+
+    def built(self, path: str) -> str:
+        """Of a file that the build has made or installed"""
+        libtools = os.path.join(os.path.dirname(path), ".libs", os.path.basename(path))     # path is its wrapper then
+        path = libtools if os.path.exists(libtools) else path
+        data = Path(path).read_bytes() if os.path.isfile(path) else b""
+        if not data.startswith(b"\x7fELF"):
+            return digest(meaning.of(path, data.replace(self.version, b"")))
+        compilers, files = made_of.program(path, self.top, self.build) or ({digest(data)}, set())
+        units = [file.encode() for file in files if file.endswith(".c")]
+        rules = {file for file, text in self.data.items() if file.endswith(".mk") and any(map(text.count, units))}
+        library = self.built(self.build + "/libcotdb.so") if b"libcotdb.so" in data and "libcotdb." not in path else ""
+        return digest(sorted(compilers), sorted(map(self.source, files | rules | EVERY_PROGRAM)), library)
+
+    def noted(self, note: str) -> str:
+        kind, _, name = note.partition(" ")
+        if kind == "installed":
+            return self.built(f"{self.inst}/{name}")
+        if kind == "packages":
+            return self.packages(name)
+        if kind == "source":
+            return self.source(name)
+        if kind == "block":
+            page, words = json.loads(name)
+            return digest(manual.blocks(self.data.get(page, b"").decode(), words))
+        return digest(Path(name).read_bytes()) if kind == "file" and os.path.exists(name) else ""
+
+    def key(self, test: str, used: list[str]) -> str:
+        """test: its file. used: its notes."""
+        named, matched, programs, patterns = self.of(test)
+        if "PRODUCT" in patterns or not (patterns or programs or "sandbox watched" in used):
+            matched = matched | self.product
+        literal = self.data if "*" in patterns else {path for path in named if path.endswith((".c", ".h", ".def"))}
+        paths = sorted({*named, *matched, *literal, *EVERY_TEST})
+        parts = [self.source(path, path in literal) for path in paths]
+        parts += [self.built(f"{self.build}/{name}") for name in sorted(programs)]
+        parts += [self.noted(note) for note in sorted({*used, *(f"packages {name}" for name in GROUPS)})]
+        if "COTDB_PACKAGES" in os.environ:      # some tests then do not test this tree
+            parts += sorted((deb, deb.stat().st_mtime) for deb in Path(os.environ["COTDB_PACKAGES"]).glob("*.deb"))
+        if "HEAD" in patterns:
             uncommitted = ["git", "-c", "safe.directory=*", "diff", "HEAD", "--", *paths]
-            digest.update(subprocess.run(uncommitted, cwd=self.top, capture_output=True).stdout)
-        return digest.hexdigest()[:32]
+            parts.append(subprocess.run(uncommitted, cwd=self.top, capture_output=True).stdout)
+        return digest(parts, self.executables * ("sandbox watched" in used))
+
+    def key_after_run(self, test: str, used: list[str]) -> str:
+        """The test may have installed packages. If one of its files was edited meanwhile, no key is right."""
+        if os.stat(DPKG).st_mtime != self.installed_at:
+            self.packages_reread()
+        files = [(Path(self.top, path), self.data[path]) for path in set().union(*self.of(test)[:2])]
+        return self.key(test, used) if all(file.exists() and file.read_bytes() == data for file, data in files) else ""

@@ -1,79 +1,91 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""selection.py: a plugin of pytest that chooses and orders the tests as tests/run is asked to, by tiers and titles"""
+"""selection.py: which tests there are, and the tier of each. It is also the plugin with which pytest lists those that
+are functions."""
 import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from dataclasses import asdict, dataclass
+from pathlib import Path
 
-import pytest
-
-# The tier of README's command, which has to stay below ten minutes. An entry that ends with / is a whole directory.
-SHORT = """unit lint sim support/ docs/pages docs/tables
+SOURCE = Path(__file__).resolve().parents[2]
+PYTEST = ["env", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "/usr/bin/python3", "-EsB", "-m", "pytest", "--no-header"]
+# The tier of README's command. An entry may be a whole directory.
+SHORT = """unit/ lint sim support/ docs/pages docs/tables
     agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut cluster/cli cluster/records
     ctdb/persistent ctdb/samba samba/serve samba/moves""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
          "soak": {"soak"}}
+ALONE = "unit", "samba/kill"    # scripts that need all processors, or measure
+SECONDS = 300
 
 
-def pytest_addoption(parser):
-    parser.addoption("--tier", choices=TIERS, help="full by default, and all for the tests that --title names")
-    parser.addoption("--title", action="append", default=[], help="run only this test or directory")
-    parser.addoption("--without", action="append", default=[], help="leave out this test or directory")
-    parser.addoption("--times", type=int, default=1, help="run each test so many times")
-    parser.addoption("--listing", help="write the chosen tests into this file, as JSON")
+@dataclass(frozen=True)
+class Test:
+    __test__ = False    # for pytest
+    path: str           # below SOURCE
+    function: str       # with its parameters; empty for a script
+    kind: str           # "long", "soak", or another word for a quick test
+    limit_s: int
+    is_alone: bool
+
+    @property
+    def title(self) -> str:
+        return title_of(self.path)
+
+    @property
+    def name(self) -> str:
+        return f"{self.title} {self.function}".strip()
+
+    @property
+    def tier(self) -> str:
+        """The first one that has it"""
+        is_short = self.title in SHORT or self.title.partition("/")[0] + "/" in SHORT
+        return {"long": "all", "soak": "soak"}.get(self.kind, "short" if is_short else "full")
 
 
-def repetitions(config):
-    return range(config.getoption("times"))
+def title_of(path: str) -> str:
+    """DIRECTORY/NAME. All functions of test_NAME.py have the same."""
+    file = Path(path)
+    return "/".join([file.parent.name, *file.stem.replace("_", "-").split("-", 1)[1:]])
 
 
-def pytest_generate_tests(metafunc):
-    if len(repetitions(metafunc.config)) > 1:
-        metafunc.fixturenames.append("repetition")
-        metafunc.parametrize("repetition", repetitions(metafunc.config))
+def is_in(title: str, names) -> bool:
+    return any(f"{title}/".startswith(name.rstrip("/") + "/") for name in names)
 
 
-def title(item):
-    """DIRECTORY/NAME. A script brings its own; all functions of test_NAME.py have the same."""
-    return getattr(item, "title", None) or \
-        f"{item.path.parent.name}/{item.path.stem.removeprefix('test_').replace('_', '-')}"
+def script(path: str) -> Test:
+    limit = re.search(r"(?m)^# seconds: (\d+)", (SOURCE / path).read_text())
+    return Test(path, "", Path(path).name.partition("-")[0], int(limit[1]) if limit else SECONDS,
+                is_in(title_of(path), ALONE))
 
 
-def tier(item):
-    """The first one that has it"""
-    if item.get_closest_marker("soak"):
-        return "soak"
-    if item.get_closest_marker("long"):
-        return "all"
-    return "short" if title(item) in SHORT or title(item).partition("/")[0] + "/" in SHORT else "full"
+def functions(paths: list[str]) -> list[Test]:
+    with tempfile.NamedTemporaryFile("r") as file:
+        done = subprocess.run([*PYTEST, "--collect-only", "-qq", *paths], cwd=SOURCE, stdout=-1, text=True,
+                              env={**os.environ, "TESTS_LISTING": file.name})
+        if done.returncode:
+            sys.exit(f"{done.stdout}tests/run: pytest cannot collect the tests")
+        return [Test(**fields) for fields in json.load(file)]
 
 
-def is_in(one, titles):
-    return any(one == x or one.startswith(x.rstrip("/") + "/") for x in titles)
+def find(names=(), without=()) -> list[Test]:
+    """Those with these titles or in these directories; without names, all"""
+    paths = [str(path.relative_to(SOURCE)) for path in sorted(SOURCE.glob("tests/*/**/*")) if path.is_file()]
+    paths = [path for path in paths if (not names or is_in(title_of(path), names))
+             and not is_in(title_of(path), without)]
+    modules = [path for path in paths if re.search(r"/test_\w+\.py$", path)]
+    return [script(path) for path in paths if re.search(r"/(run|(test|long|soak)-[^/~]+)$", path)
+            and os.access(SOURCE / path, os.X_OK)] + (functions(modules) if modules else [])
 
 
-def seconds(item):
-    marker = item.get_closest_marker("seconds")
-    return marker.args[0] if marker else 0
+def pytest_collection_finish(session) -> None:
+    def describe(item) -> Test:
+        marks = {mark.name: mark.args for mark in reversed(list(item.iter_markers()))}
+        return Test(str(item.path.relative_to(SOURCE)), item.name, "long" if "long" in marks else "test",
+                    marks.get("seconds", [SECONDS])[0], "alone" in marks)
 
-
-def describe(item):
-    name = item.name if hasattr(item, "title") else f"{title(item)} {item.name}"
-    return {"id": item.nodeid, "title": title(item), "name": name, "tier": tier(item), "path": str(item.path),
-            "part": next(filter(item.get_closest_marker, ("alone", "lasting")), None)}
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(config, items):
-    titles = config.getoption("title")
-    tiers = TIERS[config.getoption("tier") or ("all" if titles else "full")]
-    items[:] = [x for x in items if tier(x) in tiers and (not titles or is_in(title(x), titles))
-                and not is_in(title(x), config.getoption("without"))]
-    # So that no long one is left alone at the end. The tests of a group run one after the other.
-    items.sort(key=lambda x: (bool(x.get_closest_marker("xdist_group")), seconds(x)), reverse=True)
-    if config.getoption("listing"):
-        with open(config.getoption("listing"), "w") as f:
-            json.dump([describe(x) for x in items], f)
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_report_teststatus(report):
-    """Shows how long a test took"""
-    return ("passed", ".", f"ok {report.duration:.1f} s") if report.when == "call" and report.passed else None
+    if "TESTS_LISTING" in os.environ:
+        Path(os.environ["TESTS_LISTING"]).write_text(json.dumps([asdict(describe(item)) for item in session.items]))

@@ -59,8 +59,8 @@ def tree(tmp_path):
 
 
 def test_refusals(tree, tmp_path):
-    def expect(text, options=""):
-        code, output = sh(tree.top, f"tools/release tarball {options} {tmp_path}/out")
+    def expect(text):
+        code, output = sh(tree.top, f"tools/release tarball {tmp_path}/out")
         assert code == 1 and text in output
 
     tree.script("system/some/test-quick")
@@ -73,9 +73,9 @@ def test_refusals(tree, tmp_path):
         (tmp_path / "code").write_text(str(code))
         tree.run("some/slow")
         expect(text)
-    expect("not refused", "--allow-flaky")
+    assert sh(tree.top, "tools/release tarball --allow-flaky")[0] == 2
 
-    tree.put("lib/new.c", "")
+    tree.put("lib/new.c", "int i;")
     expect("?? lib/")
     commit(tree.top)
     expect("0 passed, 0 failed, 2 not run")

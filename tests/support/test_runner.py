@@ -1,31 +1,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""tests/run in a small tree of its own, whose build does nothing: tiers, verdicts, and what --all runs again."""
-# reads: tests/*
+"""tests/run in a small tree of its own: tiers, verdicts, time limits, the order of tests, and an interrupted --all."""
+# reads: tests/run
 import os
 import shutil
 import signal
 import subprocess
 import textwrap
-from pathlib import Path
 
 import pytest
 
-import in_release
-import selection
-from inputs import Inputs
-
-SOURCE = Path(__file__).parent.parent.parent
+from timetable import Timetable
+from selection import SOURCE, Test
 
 
 class Tree:
     def __init__(self, top):
         self.top, self.ran = top / "tree", top / "ran"
-        self.jobs = ["--jobs=1"]
-        self.env = {**os.environ, "TESTS_LOGS": str(top / "logs"), "SANDBOX_BUILD": str(self.top / "build")}
+        self.env = {**os.environ, "TESTS_LOGS": str(top / "logs"), "SANDBOX_BUILD": str(self.top / "build"),
+                    "TESTS_USED": ""}
         shutil.copytree(SOURCE / "tests/support", self.top / "tests/support", ignore=shutil.ignore_patterns("test_*"))
-        (self.top / "tools/sandbox.d").mkdir(parents=True)
-        for path in "tests/run", "tests/conftest.py", "tests/pytest.ini", "tools/install-packages", \
-                "tools/sandbox.d/base.py", "tools/sandbox.d/build.py":
+        shutil.copytree(SOURCE / "tools/sandbox.d", self.top / "tools/sandbox.d")
+        for path in "tests/run", "tests/conftest.py", "tests/pytest.ini", "tools/install-packages":
             shutil.copy(SOURCE / path, self.top / path)
         self.put("configure", "")
         self.put("build/Makefile", "all install:\n")
@@ -40,7 +35,7 @@ class Tree:
 
     def start(self, *args):
         self.ran.write_text("")
-        return subprocess.Popen([self.top / "tests/run", *self.jobs, *args], env=self.env, stdout=-1, text=True)
+        return subprocess.Popen([self.top / "tests/run", "--jobs=1", *args], env=self.env, stdout=-1, text=True)
 
     def finish(self, process):
         """Its exit code, its output, and the last words of the scripts that ran"""
@@ -57,15 +52,66 @@ def tree(tmp_path):
     return Tree(tmp_path)
 
 
-def test_not_run_is_not_passed(tree):
+def test_tiers_and_outcomes(tree):
     tree.script("system/cluster/test-cut", "echo '[  1.00] retried: the clock'")
     tree.script("system/some/test-lacking", "echo frob is not installed; exit 77")
+    tree.script("system/some/long-bad", "echo it broke; exit 3")
+    tree.script("system/some/helper")
     code, output, ran = tree.run()
     assert (code, ran) == (0, {"test-cut"}) and output.endswith("retried: cluster/cut: the clock\n1 passed, 0 failed\n")
     code, output, ran = tree.run("--rest")
     assert (code, ran) == (1, {"test-lacking"}) and "not run: some/lacking: frob is not installed\n" in output
     code, output, _ = tree.run("--full", "--allow-not-run")
     assert code == 0 and output.endswith("1 passed, 0 failed, 1 not run\n")
+    code, output, _ = tree.run("some", "--without=some/lacking", "--times=2")
+    assert code == 1 and "it broke\n" in output and output.endswith("some/bad: exit code 3\n0 passed, 2 failed\n")
+
+
+def test_functions(tree):
+    tree.put("tests/some/test_it.py", """import os, pytest
+def test_good(): pass
+def test_bad(): assert 1 == 2, "no match"
+def test_skips(): pytest.skip("no frob")
+def test_dies(): os._exit(0)
+@pytest.mark.long
+def test_long(): assert False""")
+    assert tree.run("--full")[1].endswith("""not run: some/it test_skips: no frob
+failed: some/it test_dies: exit code 0
+failed: some/it test_bad: AssertionError: no match
+A test that cannot run fails the run. --allow-not-run accepts that.
+1 passed, 2 failed, 1 not run
+""")
+
+
+def test_one_that_takes_too_long_leaves_nothing(tree, tmp_path):
+    tree.script("some/test-slow", f"# seconds: 3\necho $TMPDIR >{tmp_path}/tmp\n"
+                                  f"setsid -f flock {tmp_path}/lock sleep 1000; sleep 1000")
+    assert "not done after 3 s" in tree.run("some")[1]
+    assert not os.path.exists((tmp_path / "tmp").read_text().strip())
+    subprocess.run(["flock", "--nonblock", tmp_path / "lock", "true"], check=True)
+
+
+def test_figures_are_recorded(tree):
+    """Also of a process that the test has not waited for"""
+    spin = "import time\nwhile time.process_time() < 1: pass"
+    tree.script("some/test-busy", f"setsid -f python3 -c '{spin}' | cat")
+    tree.script("some/test-bad", "false")
+    tree.put("tests/times", "   1.0    1.0  some/gone\n   7.0    2.0  some/bad\n")
+    tree.run("some")
+    tree.run("--record")
+    bad, busy = (line.split() for line in (tree.top / "tests/times").read_text().splitlines() if line[0] != "#")
+    assert bad == ["7.0", "2.0", "some/bad"] and busy[2] == "some/busy" and 1 <= float(busy[1]) < 2
+
+
+def test_figures_decide_what_runs_side_by_side():
+    times = {"x/alone": (10, 1), "x/compiles": (300, 600), "x/busy": (200, 200), "x/waits": (120, 12),
+             "x/brief": (60, 12)}
+    plan = Timetable([Test(f"x/test-{name[2:]}", "", "test", 300, name == "x/alone") for name in sorted(times)], times,
+                    jobs=6, load=1.6)
+    assert plan.estimate() == "about 8 min"
+    for names in ["x/alone"], ["x/compiles", "x/waits", "x/brief"], ["x/busy"]:
+        assert [test.name for test in plan.begin()] == names
+        plan.running.clear()
 
 
 def test_all_continues(tree, tmp_path):
@@ -89,79 +135,13 @@ def test_all_continues(tree, tmp_path):
     tree.put("doc/page.md", "two")
     code, output, ran = tree.run("--all")
     assert (code, ran) == (1, {"long-first"}) and "failed: some/second: it is flaky" in output
-    code, output, ran = tree.run("--all", "--allow-flaky")
-    assert (code, ran) == (0, set()) and "retried: some/second: " in output
-    assert output.endswith("3 passed, 0 failed\n")
+    tree.script("system/some/long-second")
+    assert tree.run("--all")[::2] == (0, {"long-second"})
 
 
-@pytest.mark.long
 def test_the_lasting_test_has_all_the_time_beside_the_others(tree, tmp_path):
     os.mkfifo(tmp_path / "meeting")
     tree.script("system/chaos/soak-ageing", f"[ $SOAK_SECONDS = 60 ] && cat {tmp_path}/meeting")
     tree.script("system/some/soak-a", f"[ $SOAK_SECONDS = 30 ] && timeout 60 tee {tmp_path}/meeting")
     tree.script("system/some/soak-b", "[ $SOAK_SECONDS = 30 ]")
     assert tree.run("--soak", "1m")[1].endswith("3 passed, 0 failed\n")
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("kind, is_idle, most", [("long", True, 3), ("long", False, 2), ("test", True, 2)])
-def test_long_tests_use_idle_processors(tree, tmp_path, kind, is_idle, most):
-    """The processors' times and the memory are made up: the real ones depend on the machine and the other tests."""
-    tree.jobs = []
-    runner = tree.top / "tests/support/runner.py"
-    runner.write_text(runner.read_text().replace("memory // BYTES_PER_JOB", "memory"))
-    with open(tree.top / "tests/support/gate.py", "a") as gate:
-        gate.write(f"WATCH_S = 1\ndef ticks(): return time.time() * {is_idle}, time.time()\n")
-    (tmp_path / "running").mkdir()
-    for name in "abc":      # each waits for the others, but not for ever
-        tree.script(f"system/some/{kind}-{name}", f"""cd {tmp_path}/running; touch $$
-            for i in $(seq {600 if most == 3 else 16}); do
-                ls | wc -l >>../counts; grep -q 3 ../counts && break; sleep 0.5
-            done; rm $$""")
-    assert tree.run("--all")[0] == 0
-    seen = max(map(int, (tmp_path / "counts").read_text().split()))
-    assert seen == 3 if most == 3 else seen < 3
-
-
-@pytest.mark.long
-def test_an_interrupt_ends_the_wait_for_processors(tree, tmp_path):
-    tree.jobs = []
-    with open(tree.top / "tests/support/gate.py", "a") as gate:
-        gate.write("def ticks(): return 0, time.time()\n")
-    os.mkfifo(tmp_path / "begun")
-    for name in "abcd":
-        tree.script(f"system/some/long-{name}", f"echo >{tmp_path}/begun; sleep 1000")
-    with open(tmp_path / "begun", "r+b", buffering=0) as begun:
-        process = tree.start("--all")
-        assert begun.read(1) and begun.read(1)
-    process.send_signal(signal.SIGINT)
-    code, output, ran = tree.finish(process)
-    assert (code, len(ran)) == (1, 2) and output.endswith("0 passed, 0 failed, 4 not run\n")
-
-
-@pytest.mark.long
-def test_one_test_has_machines_at_a_time(tree, tmp_path):
-    tree.jobs = ["--jobs=3"]
-    for name in "vm/long-a", "vm/long-b", "packages/long-selinux":
-        tree.script("system/" + name, f"mkdir {tmp_path}/machines && sleep 2 && rmdir {tmp_path}/machines")
-    assert tree.run("--all")[1].endswith("3 passed, 0 failed\n")
-    assert tree.run("--all")[2] == set()
-
-
-def test_inputs_of_real_tests():
-    inputs = Inputs(str(SOURCE), in_release.sources())
-    serve, operations = inputs.of("tests/system/samba/test-serve"), inputs.of("tests/system/docs/long-operations")
-    assert {"daemon/core/core.c", "tools/sandbox.d/smbd.py", "tests/system/cluster/harness.py",
-            "tests/system/samba/smb.py", "tests/system/cluster/hold-lock.c"} <= serve
-    assert not serve & {*inputs.pages, "tests/system/samba/test-moves", "tests/system/docs/page.py", "tests/sim/main.c"}
-    assert operations & inputs.pages == {"doc/install.md", "doc/operations.md", "doc/monitoring.md"}
-    assert "doc/ctdb-commands.md" in inputs.of("tests/system/ctdb/test-subcommands")
-    assert "tests/system/chaos/faults.py" in inputs.of("tests/system/chaos/test-quick")
-    assert {"tests/sim/main.c", "tests/system/docs/number_rows.py", "NEWS"} <= inputs.of("tests/unit/run")
-    assert "tests/system/cluster/harness.py" in inputs.of("tests/system/cluster/test_growing_records.py")
-    assert inputs.pages <= inputs.of("tests/lint/run")
-
-
-def test_the_short_tier_names_tests():
-    titles = subprocess.run([SOURCE / "tests/run", "--list"], stdout=-1, text=True, check=True).stdout.splitlines()
-    assert [name for name in selection.SHORT if name[-1] != "/" and name not in titles] == []

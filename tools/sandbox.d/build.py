@@ -3,6 +3,7 @@
 checkout (or $SANDBOX_BUILD), and its installation into the sandbox's own folder."""
 import fcntl, os, subprocess, sys
 
+import used
 from base import PATH, SANDBOX, SOURCE, die
 
 BUILD = os.path.abspath(os.environ.get("SANDBOX_BUILD") or SOURCE + "/build")
@@ -13,6 +14,8 @@ CONFIGURE = ["--prefix=/usr", "--sysconfdir=/etc", "--localstatedir=/var", "--ru
 
 
 def packages(*groups):
+    for group in groups if "IN_DEBIAN_ROOT" not in os.environ else ():
+        used.note("packages", group)
     done = subprocess.run([SOURCE + "/tools/install-packages", *groups])
     if done.returncode:
         sys.exit(done.returncode)

@@ -165,6 +165,8 @@ def up(args):
     fs = os.path.abspath(fs)
     prepare(fs)
     cgroups = next(x.split()[1] for x in open("/proc/self/mounts") if x.split()[2] == "cgroup2")
+    if (own := read("/proc/self/cgroup").split("0::")[1].strip()).startswith("/cotdb-test-"):
+        cgroups += own      # tests/run counts the processor time of all that is below it
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
                 has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,

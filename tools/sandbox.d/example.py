@@ -7,12 +7,14 @@ from __future__ import annotations      # Debian 11 has Python 3.9
 
 import shlex
 
+import used
 from base import SOURCE, die, read
 
 FILE = "doc/examples/cotdb.crm"
 
 
 def statements() -> list[list[str]]:
+    used.note("source", FILE)
     lines = read(f"{SOURCE}/{FILE}").replace("\\\n", " ").splitlines()
     return [["configure", *shlex.split(line)] for line in lines if line and not line.startswith("#")]
 

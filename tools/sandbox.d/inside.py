@@ -3,10 +3,10 @@
 what runs on it, reaps, and shuts down cleanly on SIGTERM. usr/bin/systemctl has it start what was stopped."""
 import ctypes, os, signal, socket, sys, time
 
-import disk, filesystem
+import disk, filesystem, used
 from base import PATH, SANDBOX, SOURCE, STORAGE, STORE, address, folder, host_name, ip, load_conf, read, spare_address
 from daemon import command_line
-from install import layers
+from install import installation, layers
 
 PCMK_ENV = {"PCMK_logfile": "/var/log/pacemaker/pacemaker.log", "PCMK_logfacility": "none",
             "PCMK_panic_action": "reboot"}
@@ -51,6 +51,7 @@ def make_root(conf: dict, k: int) -> None:
         if os.path.exists(f):
             mount("/dev/null", root + f, None, BIND)
     mount("sandbox", root + "/usr", "overlay", READONLY, layers(conf, k))
+    used.watch_in_thread(root + "/usr", installation(conf, k))
     for d in "/etc", "/var/lib", "/var/cache":
         mount("sandbox", root + d, "overlay", 0,
               f"lowerdir={d},upperdir={mine}{d},workdir={mine}/work{d}")

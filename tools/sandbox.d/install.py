@@ -5,7 +5,8 @@ import ctypes
 import os
 from pathlib import Path
 
-from base import HERE, SANDBOX, die, find, folder, load_conf, read, request, write
+import used
+from base import HERE, SANDBOX, SOURCE, die, find, folder, load_conf, read, request, write
 
 NEWNS, REC, PRIVATE, READONLY = 0x20000, 16384, 1 << 18, 1      # sched.h, mount.h
 OPEN_TREE, MOVE_MOUNT = 428, 429                # system calls, the same on all architectures but alpha
@@ -17,14 +18,20 @@ def own_programs_copy() -> None:
     """The nodes' /usr gets the modes of its top layer, and those of a clone depend on its owner's umask."""
     for program in Path(HERE).glob("usr/*/*"):
         copy = SANDBOX / program.relative_to(HERE)
+        used.note("source", str(program.relative_to(SOURCE)))
         copy.parent.mkdir(parents=True, exist_ok=True)
         write(copy, program.read_text(), 0o755)
 
 
+def installation(conf: dict, k: int) -> str:
+    """The folder below which the cotdb of the k-th node is installed; empty if it has none."""
+    own = folder(k) + "/installed"
+    return read(own) if os.path.exists(own) else conf["inst"] or ""
+
+
 def layers(conf: dict, k: int) -> str:
     """What the /usr of the k-th node is made of, as overlayfs wants to hear it."""
-    own = folder(k) + "/installed"
-    inst = read(own) if os.path.exists(own) else conf["inst"]
+    inst = installation(conf, k)
     return "lowerdir=" + ":".join([SANDBOX + "/usr", *([inst + "/usr"] if inst else []), "/usr"])
 
 
@@ -53,6 +60,7 @@ def replace_usr(k: int, init: int) -> None:
     call("unshare", libc.unshare(NEWNS))
     call("mount", libc.mount(None, b"/", None, ctypes.c_ulong(REC | PRIVATE), None))
     call("mount", libc.mount(b"sandbox", place, b"overlay", ctypes.c_ulong(READONLY), layers(load_conf(), k).encode()))
+    used.watch_in_child(place.decode(), installation(load_conf(), k))
     tree = call("open_tree", libc.syscall(OPEN_TREE, AT_FDCWD, place, CLONE_TREE | os.O_CLOEXEC))
     node = os.open(f"/proc/{init}/ns/mnt", os.O_RDONLY | os.O_CLOEXEC)
     call("setns", libc.setns(node, NEWNS))

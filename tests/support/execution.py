@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""execution.py: runs one test in a cgroup of its own, which counts its processor time and ends what it leaves behind.
+`tests/run --help` says what a test may rely on."""
+import contextlib
+import glob
+import os
+import re
+import signal
+import subprocess
+import tempfile
+import threading
+import time
+from pathlib import Path
+from xml.etree import ElementTree
+
+from results import FAILED, NOT_RUN, PASSED, Result
+from selection import PYTEST, SOURCE
+
+CODES = {0: PASSED, 77: NOT_RUN}
+GRACE_S = 10        # for a test that is interrupted, to say where it was
+
+
+def cgroup_make() -> Path:
+    """Inside that of the test which runs us, if there is one. The sandbox does the same for its nodes."""
+    mounts = [line.split() for line in Path("/proc/self/mounts").read_text().splitlines()]
+    own = re.search(r"(?m)^0::(/cotdb-test-.*)?", Path("/proc/self/cgroup").read_text())[1] or ""
+    return Path(tempfile.mkdtemp(prefix="cotdb-test-", dir=next(m[1] for m in mounts if m[2] == "cgroup2") + own))
+
+
+def cgroup_seconds(cgroup: Path) -> tuple[float, float]:
+    """For how long it has used processors, and for how long all that it could run has waited for one. A kernel without
+    CONFIG_PSI does not tell the latter."""
+    stalled = None
+    with contextlib.suppress(OSError):
+        stalled = re.search(r"full .* total=(\d+)", (cgroup / "cpu.pressure").read_text())
+    return int((cgroup / "cpu.stat").read_text().split()[1]) / 1e6, int(stalled[1]) / 1e6 if stalled else 0
+
+
+def cgroup_remove(cgroup: Path) -> None:
+    (cgroup / "cgroup.kill").write_text("1")
+    until = time.monotonic() + 60
+    while "populated 1" in (cgroup / "cgroup.events").read_text() and time.monotonic() < until:
+        time.sleep(0.01)
+    for folder, _, _ in os.walk(cgroup, topdown=False):
+        os.rmdir(folder)
+
+
+def sandboxes_remove(env, out, keep: Path | None) -> None:
+    """Those below the test's TMPDIR. keep: a directory for the logs of their nodes, and of virtual machines."""
+    def run(*argv, **more):
+        subprocess.run(argv, env={**env, **more}, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+
+    files = [file for depth in (1, 2, 3, 4) for file in Path(env["TMPDIR"]).glob("*/" * depth + "conf.json")]
+    for i, sandbox in enumerate(file.parent for file in files if (file.parent / "sock").exists()):
+        if keep:
+            run("sh", "-c", 'mkdir -p "$1"; cd "$0" && cp log "$1" && cd nodes && for node in *; do '
+                'cp -a $node/var/log "$1/$node"; cp $node/console "$1/$node"; done',
+                sandbox, f"{keep}{f'.{i}' * (i > 0)}")
+        run(SOURCE / "tools/sandbox", "down", SANDBOX_DIR=str(sandbox))
+    for node in glob.glob(env["TMPDIR"] + "/cotdb-lab-*/node[0-9]") if keep else ():
+        keep.mkdir(exist_ok=True)
+        run("cp", "-a", node, keep)
+
+
+def exit_wait(process, limit_s: float, interrupted: threading.Event) -> int | None:
+    """The exit code; None if the process had to be ended"""
+    until = time.monotonic() + limit_s
+    while time.monotonic() < until and not interrupted.is_set():
+        if process.poll() is not None:
+            return process.returncode
+        interrupted.wait(0.05)
+    os.killpg(process.pid, signal.SIGINT)
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(GRACE_S)
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
+    return None
+
+
+def outcome(code: int, report: Path | None) -> tuple[str, str]:
+    """And why, if that is known. report: pytest's, for a function."""
+    if not report or not report.exists():
+        return FAILED if report else CODES.get(code, FAILED), ""
+    for element in ElementTree.parse(report).iterfind(".//testcase/*"):
+        if element.tag in ("failure", "error") or not code:
+            return FAILED if code else NOT_RUN, element.get("message", "").partition("\n")[0][:300]
+    return FAILED if code else PASSED, ""
+
+
+def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> Result | None:
+    """None if it was interrupted. more: for its environment."""
+    used, report = log.with_suffix(".used"), log.with_suffix(".xml") if test.function else None
+    argv = [*PYTEST, "--tb=short", "-qs", f"--junitxml={report}", f"{test.path}::{test.function}"] if report else \
+        [SOURCE / test.path]
+    limit_s = test.limit_s + int(more.get("SOAK_SECONDS", 0))
+    used.write_text("")
+    log.with_suffix(".xml").unlink(missing_ok=True)
+    cgroup, begin = cgroup_make(), time.monotonic()
+    result = Result(test.name, FAILED, f"not done after {limit_s} s")
+    with tempfile.TemporaryDirectory(prefix="cotdb-test-", ignore_cleanup_errors=True) as tmp, open(log, "w") as out:
+        env = {**os.environ, **more, "TMPDIR": tmp, "SANDBOX_DIR": tmp + "/sandbox", "TESTS_USED": str(used),
+               "PYTHONDONTWRITEBYTECODE": "1"}
+        process = subprocess.Popen(["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', cgroup, *argv], cwd=SOURCE,
+                                   env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out, start_new_session=True)
+        if (code := exit_wait(process, limit_s, interrupted)) is not None:
+            result.outcome, result.why = outcome(code, report)
+        lines = log.read_text(errors="replace").splitlines() or ["?"]
+        result.why = result.why or {PASSED: "", NOT_RUN: lines[-1], FAILED: f"exit code {code}"}[result.outcome]
+        result.retried = re.findall(r"(?m)^(?:\[.*?\] )?retried: (.*)", "\n".join(lines))
+        sandboxes_remove(env, out, log.with_suffix("") if result.outcome == FAILED else None)
+        result.cpu_s, stalled_s = cgroup_seconds(cgroup)
+        result.wall_s = time.monotonic() - begin - stalled_s
+        try:
+            cgroup_remove(cgroup)
+        except OSError as e:
+            result.outcome, result.why = FAILED, f"it has left processes that cannot be killed: {e}"
+    result.used = sorted(set(used.read_text().splitlines()))
+    used.unlink()
+    return None if code is None and interrupted.is_set() else result
