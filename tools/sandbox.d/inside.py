@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Inside a node: process 1 of its pid namespace. It makes the node's root, starts corosync and
 what runs on it, reaps, and shuts down cleanly on SIGTERM. usr/bin/systemctl has it start what was stopped."""
-import ctypes, os, signal, socket, sys, time
+import contextlib, ctypes, os, signal, socket, sys, time
 
 import disk, filesystem, used
-from base import PATH, SANDBOX, SOURCE, STORAGE, STORE, address, folder, host_name, ip, load_conf, read, spare_address
+from base import PATH, SANDBOX, SOURCE, STORAGE, STORE, address, folder, host_name, ip, load_conf, read, \
+    spare_address, write
 from daemon import command_line
 from install import installation, layers
 
@@ -79,6 +80,14 @@ def spawn(path, *args):
         (os.POSIX_SPAWN_DUP2, 1, 2)])
 
 
+def prefer_session(pid: int) -> None:
+    """On a real node corosync has real-time priority. Here it only has a nice value, which counts within its session
+    (sched(7), "The autogroup feature"), and cotdb raises that of its own session. So a busy engine, of any sandbox,
+    would make corosync lose the token."""
+    with contextlib.suppress(OSError):      # a kernel without autogroups needs nothing
+        write(f"/proc/{pid}/autogroup", "-20")
+
+
 def node_main(k):
     conf = load_conf()
     make_root(conf, k)
@@ -115,6 +124,8 @@ def node_main(k):
         while "corosync" in running.values() and "@cmap" not in read("/proc/net/unix") and time.monotonic() < limit:
             time.sleep(0.02)
             reap()
+        for pid in [p for p, w in running.items() if w == "corosync"]:
+            prefer_session(pid)         # not before, because its start keeps a processor busy
 
     def start_pacemaker() -> None:
         if "pacemakerd" not in running.values():

@@ -207,7 +207,7 @@ class Cluster:
     def daemon(self, k):
         """What the supervisor of a node says (a dict), None when there is none."""
         node = self.node(k)
-        return daemon.supervisor_says(node) if node["state"] == "on" else None
+        return daemon.supervisor_says(node, timeout=2 * PATIENCE) if node["state"] == "on" else None
 
     def active(self, *numbers):
         rows = base.request("status")
