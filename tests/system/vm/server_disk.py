@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """server_disk.py: the disk of a machine with systemd: a Debian 13 as apt leaves it, and cotdb's packages in a folder.
 
-Each system call is slow in a machine, so what cotdb depends on is installed outside. No service was started by that;
+An emulated machine is slow, so what cotdb depends on is installed outside. No service was started by that;
 the first boot starts all that Debian has enabled.
 """
 import os
 import shutil
 import sys
 
-from machines import CLUSTER_NET, HERE, base, packages_unpacked
+import qemu
+from machines import CLUSTER_NET, HERE, base
 
 sys.path.append(HERE + "/../packages")
 import debs                                                                     # noqa: E402
@@ -29,7 +30,8 @@ PREPARE = f"""
 cp -r /tmp/lab/guest/systemd/. /
 install -D -t {TOOLS} /tmp/lab/guest/server.py /tmp/lab/guest/terminal.py /tmp/lab/guest/cibadmin
 install /tmp/lab/fence_sandbox /usr/sbin
-cp -a /tmp/lab/modules/. /usr/lib/modules
+# The initrd has the drivers for disks and networks, and udev would load more for nothing
+(cd /tmp/lab; find modules -type f \\( ! -path '*/drivers/*' -o -name 'softdog.*' \\) | cpio -pd --quiet /usr/lib)
 # systemd needs seconds for a reload there, half of them for generators, and makes two more for each script of SysV
 rm /etc/init.d/*
 mkdir /etc/systemd/system-generators
@@ -70,7 +72,7 @@ def image_make(folder: str) -> str:
     os.mkdir(folder + "/debs")
     debs.copy(RELEASE, folder + "/debs")
     places = {"guest": HERE + "/guest", "packages": folder + "/debs",
-              "modules": packages_unpacked() + "/usr/lib/uml/modules", "out": folder}
+              "modules": qemu.kernel() + "/usr/lib/modules", "out": folder}
     with DebianRoot(RELEASE, ["node"], [(path, "/tmp/lab/" + name) for name, path in places.items()]) as root:
         shutil.copy(base.HERE + "/usr/sbin/fence_sandbox", root.folder + "/tmp/lab")
         outside(root.argv(["sh", "-ec", PREPARE]), folder + "/disk.log", "making the disk", env=ENV)
@@ -82,6 +84,6 @@ def own_files(k: int) -> dict[str, str]:
     return {
         "/etc/hostname": HOSTS[k - 1] + "\n",
         "/etc/hosts": "127.0.0.1 localhost\n" + "".join(f"{CLUSTER_NET}.{i} {h}\n" for i, h in enumerate(HOSTS, 1)),
-        "/etc/network/interfaces": f"auto lo vec0\niface lo inet loopback\niface vec0 inet static\n"
+        "/etc/network/interfaces": f"auto lo eth0\niface lo inet loopback\niface eth0 inet static\n"
                                    f"\taddress {CLUSTER_NET}.{k}/24\n\tgateway {CLUSTER_NET}.254\n",
     }

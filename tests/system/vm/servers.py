@@ -27,10 +27,8 @@ sys.path.append(base.SOURCE + "/tests/system/docs")
 
 import page                                                                     # noqa: E402
 
-SYSTEM = ["root=/dev/ubdc", "rw", "init=/sbin/init", "TERM=dumb", "systemd.show_status=no",
-          "systemd.journald.forward_to_console=yes", "systemd.default_timeout_start_sec=600",
-          # Unlike Debian's other kernels this one has RT_GROUP_SCHED, and a /dev/watchdog that needs the host's help
-          "cgroup_disable=cpu", "initcall_blacklist=harddog_miscdev_init"]
+SYSTEM = ["TERM=dumb", "systemd.show_status=no", "systemd.journald.forward_to_console=yes",
+          "systemd.default_timeout_start_sec=600"]
 INSTALL = page.sections("doc/install.md")
 USER, PASSWORD, UID = "alice", "secret", 5010
 SAMBA_UNITS = ["smbd", "nmbd", "winbind", "ctdb"]
@@ -49,7 +47,7 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",
              "cotdb wait-serving": f"cotdb wait-serving --timeout={SLOW}",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
-             "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' -e s/=eth0/=vec0/ "
+             "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "
                         f"-e 's/recovery_lock=/{PATIENT} &/' "
                         r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
@@ -86,14 +84,16 @@ class Servers(Lab):
     cluster_block: int      # of "A new cluster"
     unused: list[str]       # units
 
-    def __init__(self, folder: str, n: int, filesystems: list[str]) -> None:
-        super().__init__(folder, n, filesystems)
+    def __init__(self, folder: str, n: int) -> None:
+        super().__init__(folder, n)
         self.clients: dict[int, Client] = {}    # by the node whose own address it uses; 0 has the one that moves
 
     def machines_make(self) -> machines.Machines:
         image = server_disk.image_make(self.folder)
         disks = {k: machines.disk_with(image, server_disk.own_files(k)) for k in self.numbers}
-        return machines.Machines(self.folder, disks, SYSTEM + [f"systemd.mask={u}.service" for u in self.unused])
+        return machines.Machines(self.folder, disks, "/sbin/init",
+                                 SYSTEM + [f"systemd.mask={u}.service" for u in self.unused],
+                                 root="/dev/vdc", may_reboot=True)
 
     def journal(self, k: int) -> str:
         """Of all boots, from the console: that costs the machine nothing, and it may be off."""

@@ -40,6 +40,7 @@ def open_alone(connection: Conn, name: str) -> int | None:
 
 def expect_serves_through_loss(lab: Lab, mount_point: str) -> None:
     serve(lab, mount_point)
+    lab.fencings.clear()
     lost = lab.wait_holder()
     left, = lab.others(lost)
     there, here = connect(lab, lost), connect(lab, left)

@@ -4,7 +4,7 @@ import time
 
 from vmlab import Lab, expect, expect_equal, say
 
-OCF_ERR_INSTALLED = 5
+OCF_ERR_GENERIC, OCF_ERR_INSTALLED = 1, 5
 
 
 def start_proven(lab: Lab, lock: str) -> None:
@@ -40,8 +40,8 @@ def after_deaths(lab: Lab) -> None:
     after_command(lab, "kill -KILL $(pidof cotdb-engine)", restarts_engine=True)
 
 
-def after_power_loss(lab: Lab) -> int:
-    """Prints the times for doc/performance.md. Returns the old holder, which stays off."""
+def after_power_loss(lab: Lab) -> None:
+    """Prints the times for doc/performance.md. Then the old holder comes back."""
     old = lab.wait_holder()
     new, = lab.others(old)
     lab.settle()
@@ -59,7 +59,8 @@ def after_power_loss(lab: Lab) -> int:
     expect_equal(lab.status(new)["node"]["boot_id"], before["node"]["boot_id"], "the engine has not restarted")
     say(f"measured: {before['recovery_lock']['path']}: fenced after {fenced - begin:.1f} s, "
         f"active after {active - begin:.1f} s, held after {held - begin:.1f} s")
-    return old
+    lab.boot(old)
+    lab.wait_active()
 
 
 def other_lock_is_kept_out(lab: Lab, other: str) -> None:
@@ -67,7 +68,10 @@ def other_lock_is_kept_out(lab: Lab, other: str) -> None:
     lab.sh(1, "crm_resource --ban --resource c_cotdbd --node node2")
     lab.settle()
     lab.wait_holder(1)
-    start = lab.run(2, f"cotdb --timeout=60s supervisor start -- --recovery_lock={other} --log_file=/var/log/cotdb.log")
+    command = f"cotdb --timeout=60s supervisor start -- --recovery_lock={other} --log_file=/var/log/cotdb.log"
+    # A start gives up after a few seconds without an answer from Pacemaker, which would then repeat it
+    start, = lab.wait("the start comes to a verdict",
+                      lambda: [done for done in [lab.run(2, command)] if done.returncode != OCF_ERR_GENERIC], 40, 2)
     expect(start.returncode == OCF_ERR_INSTALLED and "not shared" in start.stdout,
            f"node2 is kept out with {other}: {start.returncode} {start.stdout}")
     lab.sh(2, "cotdb --timeout=60s supervisor stop")

@@ -8,6 +8,7 @@
 Nodes are numbered from 1. The configuration and the fence agent are those of the sandbox. A process can have one lab.
 The lab of a test that fails leaves its logs in $TESTS_LOGS, or else in $TMPDIR.
 """
+# reads: PRODUCT tests/system/vm/guest/* tools/sandbox.d/usr/*
 import concurrent.futures
 import contextlib
 import json
@@ -24,6 +25,7 @@ from xml.etree import ElementTree
 from xml.sax.saxutils import quoteattr
 
 import machines
+import qemu
 from machines import CLUSTER_NET, CannotStart, Machines, base
 
 sys.path.append(base.SOURCE + "/tests/system/cluster")
@@ -32,20 +34,27 @@ import build, conf, example, smbd                                               
 from harness import Cluster, expect, expect_equal, say, skip                    # noqa: E402, F401
 from inside import PCMK_ENV                                                     # noqa: E402
 
+PACKAGES = "dlm-controld", "gfs2-utils", "ocfs2-tools"
 TOKEN_MS = 4000     # with consensus below cotdb's peer_timeout
 NAME = "sandbox"    # of the cluster, in conf.COROSYNC_CONF; GFS2 mounts only in the cluster that it was made for
 
 FORMAT = {
-    "gfs2": f"mkfs.gfs2 -q -O -K -p lock_dlm -t {NAME}:gfs2 -j 3 -J 8 /dev/ubda",
-    "ocfs2": f"mkfs.ocfs2 -q -F -x -N 3 -b 4096 -C 4096 -J size=8M --cluster-stack=o2cb --cluster-name={NAME} "
-             "/dev/ubdb",
+    "gfs2": f"mkfs.gfs2 -q -O -K -p lock_dlm -t {NAME}:gfs2 -j 3 -J 8 /dev/vda",
+    "ocfs2": f"mkfs.ocfs2 -q -F -x -N 3 -b 4096 -C 4096 -J size=8M --cluster-stack=o2cb --cluster-name={NAME} /dev/vdb",
 }
-MOUNT = {"gfs2": "mount -t gfs2 -o noatime /dev/ubda /mnt/gfs2",
-         "ocfs2": "mount -t ocfs2 -o noatime /dev/ubdb /mnt/ocfs2"}
+MOUNT = {"gfs2": "mount -t gfs2 -o noatime /dev/vda /mnt/gfs2",
+         "ocfs2": "mount -t ocfs2 -o noatime /dev/vdb /mnt/ocfs2"}
 # o2cb takes a node for dead after dead_threshold heartbeats of 2 s each. Its default is 31.
 O2CB_START = f"""modprobe -a ocfs2_stack_o2cb ocfs2_dlmfs ocfs2 && mount -t ocfs2_dlmfs dlmfs /dlm &&
     echo o2cb >/sys/fs/ocfs2/cluster_stack && o2cb register-cluster {NAME} &&
     cd /sys/kernel/config/cluster/{NAME} && echo 7 >heartbeat/dead_threshold && echo 10000 >idle_timeout_ms"""
+
+# Pacemaker asks for the metadata several times at its start, and gives up after 10 s. Python can take that long here.
+FENCE_AGENT = """#!/bin/sh
+options=$(cat)
+case $options in *action=metadata*) exec cat /usr/share/fence_sandbox.xml ;; esac
+echo "$options" | "$0.py"
+"""
 
 CLONE = """<clone id="c_{name}">
   <meta_attributes id="{name}-meta"><nvpair id="{name}-interleave" name="interleave" value="true"/></meta_attributes>
@@ -68,15 +77,22 @@ def files_write(root: str, numbers: range) -> None:
         build.packages("build")
         build.build(root)
     shutil.copytree(base.HERE + "/usr", root + "/usr", dirs_exist_ok=True)
+    agent = root + "/usr/sbin/fence_sandbox"
+    base.write(root + "/usr/share/fence_sandbox.xml", qemu.output(agent, "-o", "metadata"))
+    os.rename(agent, agent + ".py")
+    base.write(agent, FENCE_AGENT, 0o755)
     names = [f"node{k}" for k in numbers]
     cluster = dict(n=len(names), names=names, ids=numbers, has_names=True, pacemaker=True, ipv6=False, crypto=False)
     etc = {
         "hosts": "127.0.0.1 localhost\n" + "".join(f"{CLUSTER_NET}.{k} node{k}\n" for k in numbers),
         "resolv.conf": "",
-        "corosync/corosync.conf": conf.corosync_conf(cluster, TOKEN_MS),
+        # By default the token goes round 30 times after each message, which takes a quarter of a machine's time
+        "corosync/corosync.conf": conf.corosync_conf(cluster, TOKEN_MS).replace(
+            "totem {", "totem {\n    seqno_unchanged_const: 1"),
         "corosync/authkey": os.urandom(128).hex(),
-        "cib.xml": conf.CIB.format(names=" ".join(names), schema=conf.newest_schema(),
-                                   delay=example.property_of("transition-delay")),
+        # With the sandbox's short dc-deadtime, slow nodes hold one election after another
+        "cib.xml": re.sub(r'(?<="dc-deadtime" value=")\w+', "10s", conf.CIB).format(
+            names=" ".join(names), schema=conf.newest_schema(), delay=example.property_of("transition-delay")),
         "ctdb/nodes": "".join(f"{CLUSTER_NET}.{k}\n" for k in numbers),
         # dlm_controld fences through Pacemaker (dlm_stonith), which starts after the filesystems are mounted
         "dlm/dlm.conf": "enable_startup_fencing=0\nprotocol=tcp\n",
@@ -104,7 +120,7 @@ class Lab:
     writekey: Callable = Cluster.writekey
     expect_moves: Callable = Cluster.expect_moves
 
-    def __init__(self, folder: str, n: int, filesystems: Iterable[str]) -> None:
+    def __init__(self, folder: str, n: int, filesystems: Iterable[str] = ()) -> None:
         self.folder, self.numbers, self.filesystems = folder, range(1, n + 1), list(filesystems)
         self.fencings: list[tuple[int, float]] = []     # see Machines
 
@@ -135,7 +151,7 @@ class Lab:
         """FOLDER/files is laid over the host's /, and FOLDER/nodeK is the /var/log of the k-th."""
         files_write(self.folder + "/files", self.numbers)
         return Machines(self.folder, {k: machines.disk_formatted() for k in self.numbers},
-                        ["root=/dev/root", "rootfstype=hostfs", "ro", f"init={machines.HERE}/guest/init"])
+                        machines.HERE + "/guest/init", [], layers=[self.folder + "/files", qemu.unpacked(PACKAGES)])
 
     def power_on(self, k: int) -> None:
         def answers() -> bool:
@@ -144,15 +160,16 @@ class Lab:
             console = self.log(k, "console")
             if "as init process" in console:    # the kernel works, so the fault is ours
                 sys.exit(f"expected: node{k} boots")
-            raise CannotStart("user-mode Linux ends with: " + " ".join(console.strip().splitlines()[-2:]))
+            raise CannotStart("QEMU ends with: " + " ".join(console.strip().splitlines()[-2:]))
         machines.plug(k, True)
         machines.power("on", k)
-        self.wait(f"node{k} has booted", answers, 30, 0.1)
+        self.wait(f"node{k} has booted", answers, 60, 0.5)
         if "ocfs2" in self.filesystems:
             self.sh(k, O2CB_START)
 
     def cluster_join(self, k: int) -> None:
-        self.sh(k, "corosync")
+        # It raises the priority of its whole process group. Without these rights it does not fill and lock 200 MB.
+        self.sh(k, "setsid --wait setpriv --bounding-set -ipc_lock,-sys_resource corosync")
         self.wait_sh(k, "quorum", "corosync-quorumtool -s | grep -q '^Quorate: *Yes'")
         self.sh(k, "modprobe dlm && dlm_controld")
         self.wait_sh(k, "dlm_controld runs", "dlm_tool status | grep -q 'quorate 1'")
@@ -170,19 +187,24 @@ class Lab:
 
     def start(self) -> None:
         at_once(self.power_on, self.numbers)
-        for name in self.filesystems:
-            self.sh(1, FORMAT[name])
         at_once(self.cluster_join, self.numbers)
         at_once(self.pacemaker_start, self.numbers)
         # The agent's start waits only seconds for other nodes, which on a busy host can be too short
         self.sh(1, "crm_attribute -n start-failure-is-fatal -v false")
 
-    def boot(self, k: int) -> None:
-        """Bring back a node that is off. Pacemaker starts cotdb there."""
-        self.power_on(k)
-        self.cluster_join(k)
-        self.pacemaker_start(k)
-        self.settle(k)
+    def filesystem_add(self, name: str) -> None:
+        """Make it, and mount it now and at each boot."""
+        self.filesystems.append(name)
+        if name == "ocfs2":
+            at_once(lambda k: self.sh(k, O2CB_START), self.numbers)
+        self.sh(1, FORMAT[name])
+        at_once(lambda k: self.sh(k, MOUNT[name]), self.numbers)
+
+    def boot(self, *numbers: int) -> None:
+        """Bring back nodes that are off. Pacemaker starts cotdb there."""
+        for step in self.power_on, self.cluster_join, self.pacemaker_start:
+            at_once(step, numbers)
+        self.settle(numbers[0])
 
     def kill(self, k: int) -> None:
         machines.power("kill", k)
@@ -221,6 +243,14 @@ class Lab:
             self.wait_sh(k, "cotdb has stopped", "! pidof cotdbd")
         self.sh(1, "crm_resource --cleanup")
         self.settle()
+
+    def cotdb_purge(self) -> None:
+        """Afterwards it is as if cotdb had never run, and nobody had been fenced."""
+        self.cotdb_remove()
+        at_once(lambda k: self.sh(k, "rm -rf /var/lib/cotdb /run/cotdb && mv /var/log/cotdb.log /var/log/purged.log"),
+                self.numbers)
+        self.sh(1, "rm -f /mnt/gfs2/lock /mnt/ocfs2/lock")
+        self.fencings.clear()
 
     def settle(self, k: int = 1) -> None:
         """Wait until Pacemaker has nothing left to do, as node k sees it."""
@@ -271,16 +301,18 @@ def logs_keep(lab: Lab) -> None:
 def started(kind: type[AnyLab], n: int, *filesystems: str) -> Iterator[AnyLab]:
     """The process ends with 77 on a host that cannot run the machines."""
     try:
-        if subprocess.call(["unshare", "--pid", "--fork", "--mount-proc", "true"], stderr=subprocess.DEVNULL):
+        if subprocess.call(["unshare", "--net", "true"], stderr=subprocess.DEVNULL):
             raise CannotStart("this needs root, with the right to make namespaces")
         build.packages("sandbox", "samba", "vm")
         os.umask(0o022)     # Pacemaker's and Samba's users read the files that are made here
         with tempfile.TemporaryDirectory(prefix="cotdb-lab-") as folder:
-            lab = kind(folder, n, filesystems)
+            lab = kind(folder, n)
             lab.fencings = lab.machines_make().fencings
             try:
                 begin = time.monotonic()
                 lab.start()
+                for name in filesystems:
+                    lab.filesystem_add(name)
                 say(f"the nodes are up after {time.monotonic() - begin:.0f} s; their logs are in {folder}")
                 yield lab
             except CannotStart:
