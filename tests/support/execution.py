@@ -47,8 +47,8 @@ def cgroup_remove(cgroup: Path) -> None:
 
 def sandboxes_remove(env, out, keep: Path | None) -> None:
     """Those below the test's TMPDIR. keep: a directory for the logs of their nodes, and of virtual machines."""
-    def run(*argv, **more):
-        subprocess.run(argv, env={**env, **more}, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+    def run(*argv, check=False, **more):
+        subprocess.run(argv, env={**env, **more}, stdin=subprocess.DEVNULL, stdout=out, stderr=out, check=check)
 
     files = [file for depth in (1, 2, 3, 4) for file in Path(env["TMPDIR"]).glob("*/" * depth + "conf.json")]
     for i, sandbox in enumerate(file.parent for file in files if (file.parent / "sock").exists()):
@@ -56,31 +56,30 @@ def sandboxes_remove(env, out, keep: Path | None) -> None:
             run("sh", "-c", 'mkdir -p "$1"; cd "$0" && cp log "$1" && cd nodes && for node in *; do '
                 'cp -a $node/var/log "$1/$node"; cp $node/console "$1/$node"; done',
                 sandbox, f"{keep}{f'.{i}' * (i > 0)}")
-        run(SOURCE / "tools/sandbox", "down", SANDBOX_DIR=str(sandbox))
+        run(SOURCE / "tools/sandbox", "down", check=True, SANDBOX_DIR=str(sandbox))
     for node in glob.glob(env["TMPDIR"] + "/cotdb-lab-*/node[0-9]") if keep else ():
         keep.mkdir(exist_ok=True)
         run("cp", "-a", node, keep)
 
 
 def exit_wait(process, limit_s: float, interrupted: threading.Event) -> int | None:
-    """The exit code; None if the process had to be ended"""
+    """The exit code; None if the process had to be ended. Nothing in its process group outlives it."""
     until = time.monotonic() + limit_s
-    while time.monotonic() < until and not interrupted.is_set():
-        if process.poll() is not None:
-            return process.returncode
-        interrupted.wait(0.05)
-    os.killpg(process.pid, signal.SIGINT)
-    with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(GRACE_S)
+    while process.poll() is None and time.monotonic() < until and not interrupted.wait(0.05):
+        pass
+    if (code := process.poll()) is None:
+        os.killpg(process.pid, signal.SIGINT)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(GRACE_S)
     with contextlib.suppress(ProcessLookupError):
         os.killpg(process.pid, signal.SIGKILL)
     process.wait()
-    return None
+    return code
 
 
 def outcome(code: int, report: Path | None) -> tuple[str, str]:
     """And why, if that is known. report: pytest's, for a function."""
-    if not report or not report.exists():
+    if not report or not report.exists() or not report.read_text().endswith("</testsuites>"):
         return FAILED if report else CODES.get(code, FAILED), ""
     for element in ElementTree.parse(report).iterfind(".//testcase/*"):
         if element.tag in ("failure", "error") or not code:
@@ -108,13 +107,15 @@ def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> 
         lines = log.read_text(errors="replace").splitlines() or ["?"]
         result.why = result.why or {PASSED: "", NOT_RUN: lines[-1], FAILED: f"exit code {code}"}[result.outcome]
         result.retried = re.findall(r"(?m)^(?:\[.*?\] )?retried: (.*)", "\n".join(lines))
-        sandboxes_remove(env, out, log.with_suffix("") if result.outcome == FAILED else None)
         result.cpu_s, stalled_s = cgroup_seconds(cgroup)
         result.wall_s = time.monotonic() - begin - stalled_s
         try:
-            cgroup_remove(cgroup)
-        except OSError as e:
-            result.outcome, result.why = FAILED, f"it has left processes that cannot be killed: {e}"
+            try:
+                sandboxes_remove(env, out, log.with_suffix("") if result.outcome == FAILED else None)
+            finally:
+                cgroup_remove(cgroup)
+        except (OSError, subprocess.CalledProcessError) as e:
+            result.outcome, result.why = FAILED, f"what it has left cannot be removed: {e}"
     result.used = sorted(set(used.read_text().splitlines()))
     used.unlink()
     return None if code is None and interrupted.is_set() else result

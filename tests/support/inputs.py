@@ -13,16 +13,18 @@ Noted while it runs (tools/sandbox.d/used.py):
 * "source PATH", "block [PAGE, WORDS]": a file of the checkout, or a block of a page, that the sandbox has read;
 * "file PATH": a file outside the checkout.
 
-A test that has no such line, names no program and starts no sandbox depends on PRODUCT.
+A test that starts no sandbox also depends on PRODUCT, unless one of its lines is "# reads only: PATTERN...".
 
 A program stands for the sources that it is compiled from, so neither its debug data nor a line's number counts, and
-the version does not. Comments and white space count only in a C file that a test names, and with "# reads: *".
+the version does not. Comments and white space count only with "# reads: *".
 """
 import ast
+import copy
 import fnmatch
 import functools
 import hashlib
 import json
+import math
 import os
 import re
 import subprocess
@@ -33,13 +35,15 @@ import manual
 import meaning
 
 GROUPS = "build", "sandbox", "tests", "pytest"      # of packages, which every test has
+OWN_GROUPS = "lint", "fuzz"                         # which the tests in the directory of that name have
 PAGE = re.compile(r"README|HACKING|NEWS|SECURITY|doc/[^/]*\.(md|\d|in)")
 PRODUCT = re.compile(r"(agent|cib-schema|daemon|lib|packaging|doc/examples|tools/(?!sandbox)[^/]+)/.*"
                      r"|doc/.*\.(\d|in|awk)|.*\.mk|Makefile\.am|configure\.ac|autogen\.sh")
 EVERY_TEST = {"tests/support/execution.py", "tests/conftest.py", "tests/pytest.ini"}
 EVERY_PROGRAM = {"configure.ac", "Makefile.am"}
 INSTALLER = "tools/install-packages"        # counts by the groups that a test needs
-NO_PROGRAM = re.compile(r"[./]|config\.|git_commit|Makefile|results")
+NO_PROGRAM = re.compile(r"[./]|config\.|git_commit|Makefile|results|tests/sim/")     # in the build directory
+ONLY = "only"
 DPKG = "/var/lib/dpkg/status"
 
 
@@ -48,7 +52,10 @@ def words_of(text: str) -> tuple[set[str], str]:
     """The modules that a program imports, and its text without comments: of Python, only the strings"""
     if not re.match(r"#!.*python|#[^!]", text):
         return set(), re.sub(r"(?m)^\s*#.*", "", text)
-    nodes = list(ast.walk(ast.parse(text)))
+    try:
+        nodes = list(ast.walk(ast.parse(text)))
+    except SyntaxError:
+        return set(), text
     docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
     modules = {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
     modules |= {node.module for node in nodes if isinstance(node, ast.ImportFrom) and node.module}
@@ -62,9 +69,11 @@ def digest(*parts) -> str:
 
 class Inputs:
     def __init__(self, top: str, files: set[str], build: str, inst: str) -> None:
-        """files: all sources, relative to top. inst: where the build, which must be up to date, is installed."""
+        """files: all sources, relative to top. They are read now. Before a key is asked for, they have to be built,
+        and installed in inst."""
         self.top, self.build, self.inst = top, os.path.realpath(build), inst
-        self.data = {path: Path(top, path).read_bytes() for path in files}      # as they are before any test runs
+        self.times = {path: self.changed_at(path) for path in files}
+        self.data = {path: Path(top, path).read_bytes() for path in files}
         version = re.search(rb"(?m)^AC_INIT\(\[cotdb\], \[(.+?)\]", self.data.get("configure.ac", b""))
         self.version = version[1] if version else b""
         self.product = set(filter(PRODUCT.fullmatch, files))
@@ -72,12 +81,22 @@ class Inputs:
         for path in files:
             for end in {os.path.basename(path), "/".join(path.split("/")[-2:])}:
                 self.by_end.setdefault(end, set()).add(path)
-        # A program that is missing or not executable is looked for, but not opened
-        self.executables = sorted(str(path.relative_to(inst)) for path in Path(inst).rglob("*")
-                                  if path.is_file() and path.stat().st_mode & 0o100)
-        for method in "names_in", "of", "source", "built", "group":
-            setattr(self, method, functools.cache(getattr(self, method)))
+        self.forget("names_in", "of", "source", "built", "group", "executables")
         self.packages_reread()
+
+    def forget(self, *methods: str) -> None:
+        """These methods get new caches"""
+        for name in methods:
+            setattr(self, name, functools.cache(getattr(Inputs, name).__get__(self)))
+
+    def changed_at(self, path: str) -> float:
+        file = f"{self.top}/{path}"
+        return os.stat(file).st_mtime if os.path.exists(file) else math.inf
+
+    def executables(self) -> list[str]:
+        """A program that is missing or not executable is looked for, but not opened"""
+        return sorted(str(path.relative_to(self.inst)) for path in Path(self.inst).rglob("*")
+                      if path.is_file() and path.stat().st_mode & 0o100)
 
     def packages_reread(self) -> None:
         self.installed_at, self.installed = os.stat(DPKG).st_mtime, made_of.installed_packages()
@@ -89,19 +108,19 @@ class Inputs:
 
     def names_in(self, path: str) -> tuple[set[str], set[str], set[str]]:
         """The files and the programs of the build that a script names, and its patterns. A name without a directory is
-        looked for beside it, and among the pages. The sandbox notes what it reads, and names more."""
+        looked for beside it, and among the pages. The sandbox notes what it reads outside its directory."""
         text = self.data[path].decode(errors="replace")
-        if not (path.endswith(".py") or text.startswith("#!")) or path in self.product:
+        if not (path.endswith(".py") or text.startswith("#!")) or not path.startswith(("tests/", "tools/sandbox")):
             return set(), set(), set()
         modules, code = words_of(text)
         here, files = os.path.dirname(path), set()
         for module in modules:
             same = {other for other in self.by_end.get(module + ".py", ()) if other not in self.product}
             files |= same & {f"{here}/{module}.py"} or same
-        patterns = set(" ".join(re.findall(r"(?m)^# reads: (.*)", text)).split())
-        if here == "tools/sandbox.d":
-            return files, set(), patterns
+        patterns = set(" ".join(map(" ".join, re.findall(rf"(?m)^# reads ?({ONLY})?:(.*)", text))).split())
         words = {word.rstrip(".") for word in re.findall(r"[\w./-]+", code)}
+        if here == "tools/sandbox.d":
+            return files | {here + word for word in words if here + word in self.data}, set(), patterns
         for parts in (word.split("/") for word in words):
             files |= {other for other in self.by_end.get(parts[-1], ())
                       if os.path.dirname(other) == here or PAGE.fullmatch(other)}
@@ -138,7 +157,8 @@ class Inputs:
             return digest(meaning.of(path, data.replace(self.version, b"")))
         compilers, files = made_of.program(path, self.top, self.build) or ({digest(data)}, set())
         units = [file.encode() for file in files if file.endswith(".c")]
-        rules = {file for file, text in self.data.items() if file.endswith(".mk") and any(map(text.count, units))}
+        rules = {file for file, text in self.data.items() if file.endswith(".mk") and any(map(text.count, units))
+                 and (not file.startswith("tests/") or any(unit.startswith(b"tests/") for unit in units))}
         library = self.built(self.build + "/libcotdb.so") if b"libcotdb.so" in data and "libcotdb." not in path else ""
         return digest(sorted(compilers), sorted(map(self.source, files | rules | EVERY_PROGRAM)), library)
 
@@ -158,23 +178,28 @@ class Inputs:
     def key(self, test: str, used: list[str]) -> str:
         """test: its file. used: its notes."""
         named, matched, programs, patterns = self.of(test)
-        if "PRODUCT" in patterns or not (patterns or programs or "sandbox watched" in used):
+        if "PRODUCT" in patterns or not (ONLY in patterns or "sandbox watched" in used):
             matched = matched | self.product
-        literal = self.data if "*" in patterns else {path for path in named if path.endswith((".c", ".h", ".def"))}
-        paths = sorted({*named, *matched, *literal, *EVERY_TEST})
-        parts = [self.source(path, path in literal) for path in paths]
+        paths = sorted(self.data if "*" in patterns else {*named, *matched, *EVERY_TEST})
+        parts = [self.source(path, "*" in patterns) for path in paths]
         parts += [self.built(f"{self.build}/{name}") for name in sorted(programs)]
-        parts += [self.noted(note) for note in sorted({*used, *(f"packages {name}" for name in GROUPS)})]
+        groups = {*GROUPS, *set(OWN_GROUPS) & set(test.split("/"))}
+        parts += [self.noted(note) for note in sorted({*used, *(f"packages {name}" for name in groups)})]
         if "COTDB_PACKAGES" in os.environ:      # some tests then do not test this tree
             parts += sorted((deb, deb.stat().st_mtime) for deb in Path(os.environ["COTDB_PACKAGES"]).glob("*.deb"))
         if "HEAD" in patterns:
             uncommitted = ["git", "-c", "safe.directory=*", "diff", "HEAD", "--", *paths]
             parts.append(subprocess.run(uncommitted, cwd=self.top, capture_output=True).stdout)
-        return digest(parts, self.executables * ("sandbox watched" in used))
+        return digest(parts, self.executables() * ("sandbox watched" in used))
 
-    def key_after_run(self, test: str, used: list[str]) -> str:
-        """The test may have installed packages. If one of its files was edited meanwhile, no key is right."""
-        if os.stat(DPKG).st_mtime != self.installed_at:
+    def key_after_run(self, test: str, used: list[str], began_at: float) -> str:
+        """Empty if something that it depends on has been edited since it was read here: no key is right then"""
+        if os.stat(DPKG).st_mtime != self.installed_at:     # a test has installed some
             self.packages_reread()
-        files = [(Path(self.top, path), self.data[path]) for path in set().union(*self.of(test)[:2])]
-        return self.key(test, used) if all(file.exists() and file.read_bytes() == data for file, data in files) else ""
+        key, now = self.key(test, used), copy.copy(self)
+        edited = {path: at for path, before in self.times.items() if (at := self.changed_at(path)) != before}
+        # What was edited while the test ran may have said anything in between
+        now.data = self.data | {path: b"?" if at > began_at else Path(self.top, path).read_bytes()
+                                for path, at in edited.items()}
+        now.forget("source", "built")
+        return key if not edited or now.key(test, used) == key else ""

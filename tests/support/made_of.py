@@ -20,7 +20,7 @@ def includes(build: str, source: str) -> set[str]:
 @functools.cache
 def program(path: str, top: str, build: str) -> tuple[set[str], set[str]] | None:
     """The compiler with its options, and the files below top that a program or library is compiled from. Its debug data
-    names the objects that the linker has taken. None: it does not, or the headers of one are unknown."""
+    names the objects that the linker has taken. None without debug data, or if an object's headers are unknown."""
     dump = subprocess.run(["readelf", "--debug-dump=info", "--dwarf-depth=1", path], capture_output=True, text=True)
     values = re.findall(r"DW_AT_(name|producer) *: (?:\(.*?\): )?(.*)", dump.stdout)
     units = {os.path.realpath(os.path.join(build, value)) for what, value in values if what == "name"}

@@ -38,9 +38,9 @@ def of(path: str, data: bytes) -> bytes:
         text = data.decode()
         if path.endswith((".c", ".h", ".def", ".pml")):
             return of_c(text).encode()
-        if path.endswith((".am", ".mk", ".ac", ".crm")):
+        if path.endswith((".am", ".mk", ".ac")):
             return re.sub(r"(?m)^(#.*)?\n", "", text).encode()
-        for_others = str(re.findall(r"(?m)\A#!.*|^# (?:seconds|reads): .*", text))
+        for_others = str(re.findall(r"(?m)\A#!.*|^# (?:seconds|reads).*: .*", text))
         if path.endswith(".py") or re.match("#!.*python", text):
             return (for_others + of_python(text)).encode()
         if path.endswith(".sh") or re.match(r"#!.*sh\b", text):

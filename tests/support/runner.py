@@ -47,6 +47,7 @@ Each test is a process of its own. It prints "retried: WHAT" for whatever it tri
 """
 import argparse
 import concurrent.futures
+import contextlib
 import math
 import os
 import re
@@ -68,7 +69,7 @@ import results                                                                  
 import timetable                                                                # noqa: E402
 import selection                                                                # noqa: E402
 import used                                                                     # noqa: E402
-from inputs import GROUPS, Inputs                                               # noqa: E402
+from inputs import GROUPS, OWN_GROUPS, Inputs                                   # noqa: E402
 
 RESULTS = build.BUILD + "/results"
 LASTING = "chaos/ageing"    # takes all the time of --soak, beside the others
@@ -100,6 +101,8 @@ def parse(args):
     ask.tier = "all" if ask.verdict else ask.tier
     ask.resumes = ask.tier == "all"
     ask.tier = "soak" if ask.soak else ask.tier or ("all" if ask.names else "short")
+    if ask.times != 1 and (ask.resumes or ask.soak):
+        p.error("--times does not go with --all or --soak")
     ask.jobs = ask.jobs if ask.jobs > 0 else SOAK_JOBS if ask.soak else timetable.most_jobs()
     if not ask.names and debian_root.is_inside():       # these would need a further Debian
         ask.without += ["debian", *["lint", "release"] * (debian_root.host_release() != "bookworm")]
@@ -165,9 +168,10 @@ def tests_run(ask, tests, inputs, logs):
     def begin(test):
         more = {"SOAK_SECONDS": str(math.ceil(ask.soak / (turns if test in others else 1)))} if ask.soak else {}
         log = log_name(logs, test, log_names)
-        running[pool.submit(execution.run, test, log, interrupted, more)] = test, log, time.monotonic()
+        running[pool.submit(execution.run, test, log, interrupted, more)] = test, log, time.time()
 
-    with concurrent.futures.ThreadPoolExecutor(len(tests) + 1) as pool:
+    with concurrent.futures.ThreadPoolExecutor(len(tests) + 1) as pool, contextlib.ExitStack() as at_end:
+        at_end.callback(interrupted.set)        # after an exception here, the pool must not wait for the tests
         for test in set(tests) - set(others):
             begin(test)
         while True:
@@ -181,8 +185,8 @@ def tests_run(ask, tests, inputs, logs):
             if test in plan.running:
                 plan.running.remove(test)
             if result := future.result():
-                result_print(result, log, time.monotonic() - began)
-                result.key = inputs.key_after_run(test.path, result.used)
+                result_print(result, log, time.time() - began)
+                result.key = inputs.key_after_run(test.path, result.used, began)
                 results.append(RESULTS, result)
                 found.append(result)
                 for note in result.used:        # if we are a test ourselves
@@ -198,7 +202,7 @@ def standing(tests, inputs):
 def logs_make(ask):
     logs = os.path.abspath(os.environ.get("TESTS_LOGS") or tempfile.mkdtemp(prefix="cotdb-tests-"))
     os.makedirs(logs, exist_ok=True)
-    if os.path.dirname(used.FILE or "") == logs:        # a test calls: that run goes on using its folder
+    if os.path.dirname(used.FILE or "") == logs:        # nested in a test: keep out of the outer run's way
         logs = tempfile.mkdtemp(prefix=f"{ask.release or 'run'}-", dir=logs)
     os.environ["TESTS_LOGS"] = logs
     return logs
@@ -218,13 +222,13 @@ def main(args):
         logs = logs_make(ask)
         if ask.release and os.environ.get("IN_DEBIAN_ROOT") != ask.release:
             return in_release.run_or_say(ask.release, [SOURCE + "/tests/run", *args])
-        build.packages(*GROUPS, *sorted({test.title.partition("/")[0] for test in tests} & {"lint", "fuzz"}))
+        build.packages(*GROUPS, *sorted({test.title.partition("/")[0] for test in tests} & set(OWN_GROUPS)))
         print(f"logs in {logs}" + f"\nleft out: {' '.join(ask.without)}" * bool(ask.without), flush=True)
     with tempfile.TemporaryDirectory(prefix="cotdb-inst-") as inst:
         os.chmod(inst, 0o755)
+        inputs = Inputs(SOURCE, in_release.sources(), build.BUILD, inst)
         build.build(inst)
         os.environ.update(SANDBOX_INST=inst, SANDBOX_BUILD=build.BUILD, COTDB_BUILD=build.BUILD)
-        inputs = Inputs(SOURCE, in_release.sources(), build.BUILD, inst)
         if not ask.resumes:
             tests *= ask.times
             found = tests_run(ask, tests, inputs, logs)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """tests/run in a small tree of its own: tiers, verdicts, time limits, the order of tests, and an interrupted --all."""
-# reads: tests/run
+# reads only: tests/run
 import os
 import shutil
 import signal
@@ -137,6 +137,13 @@ def test_all_continues(tree, tmp_path):
     assert (code, ran) == (1, {"long-first"}) and "failed: some/second: it is flaky" in output
     tree.script("system/some/long-second")
     assert tree.run("--all")[::2] == (0, {"long-second"})
+
+
+def test_no_result_stands_for_a_file_that_was_edited_meanwhile(tree):
+    tree.put("doc/page.md", "one")
+    tree.script("some/long-edits", "printf two >doc/page.md; printf one >doc/page.md")
+    tree.script("some/long-other")
+    assert tree.run("--all")[1].endswith("has changed\n1 passed, 0 failed, 1 not run\n")
 
 
 def test_the_lasting_test_has_all_the_time_beside_the_others(tree, tmp_path):

@@ -69,6 +69,8 @@ def build(install_to=None):
     with open(BUILD + "/.sandbox-lock", "w") as lock:       # one at a time in one folder
         fcntl.flock(lock, fcntl.LOCK_EX)
         with open(BUILD + "/sandbox-build.log", "w") as log:
+            for file in (lock, log) if builder else ():
+                os.fchown(file.fileno(), builder["user"], builder["group"])
             if not os.path.exists(SOURCE + "/configure"):
                 print("preparing the build (autogen.sh)", flush=True)
                 step("autogen.sh", ["./autogen.sh"], SOURCE, log, **tree)

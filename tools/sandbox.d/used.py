@@ -14,7 +14,7 @@ from pathlib import Path
 
 FILE = os.environ.get("TESTS_USED")
 IN_OPEN, IN_ONESHOT = 0x20, 1 << 31     # inotify(7)
-EVENT = struct.Struct("iIII")           # that of a watched file has no name
+EVENT = struct.Struct("iIII")           # struct inotify_event; no name follows that of a watched file
 libc = ctypes.CDLL(None, use_errno=True)
 
 
