@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""life.py: what happens to a cluster in years, for the tests long-life-*: nodes that are switched off for long, and
-what was committed meanwhile, as keys of one persistent database."""
-import json
+"""life.py: what happens to a cluster in years: nodes that are switched off for long, and what was committed
+meanwhile, as keys of one persistent database."""
 import os
 import shutil
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
-from harness import Cluster, base, cotdb_status, expect, expect_equal               # noqa: E402
+from harness import Cluster, base, cotdb_status                                     # noqa: E402
 
 DB, DIR = "users.tdb", "/var/lib/cotdb"
 
@@ -72,17 +71,3 @@ class Life(Cluster):
     def copies(self, k):
         """The files that are kept on a node, and nobody has decided about."""
         return [c["file"] for c in cotdb_status(self, k)["copies"] if not c["is_acknowledged"]]
-
-    def expect_brought_back(self, holder, *keys):
-        """What was committed is in a copy on that node only; any node's check names both, and cotdb db brings it
-        back."""
-        copy, = self.copies(holder)
-        for k in range(1, self.n + 1):
-            findings = json.loads(self.run(k, "cotdb check --output-as=json").stdout)["findings"]
-            expect(any(f"on {self.name(holder)}: {copy}" in f["text"] for f in findings),
-                   f"node{k}'s check names {copy}")
-        expect(copy in self.run(holder, "cotdb status").stdout, "so does the status there")
-        expect(copy in base.read(f"{base.SANDBOX}/nodes/node{holder}/var/log/cotdb.log"), "and the log")
-        self.sh(holder, f"cotdb db restore {copy} --missing --database {DB}")
-        self.expect_all_have(*keys)
-        expect_equal(self.copies(holder), [], "nothing is left to be decided")

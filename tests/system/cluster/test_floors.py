@@ -99,13 +99,25 @@ def test_takes_over_from_standby_after_a_shutdown(cluster):
 
 @pytest.mark.long
 def test_power_loss_and_one_stays_dead(cluster):
+    """node2 has missed a commit, and is switched on first"""
     c = cluster(3, *QUICK)
     put(c, 1, "old")
+    c.sandbox("stop", "node2")
     put(c, 1, "new")
-    c.power_loss(1, 2, 3)
-    for k in 2, 3:
-        c.sandbox("start", f"node{k}")
+    c.power_loss(1, 3)
+    c.sandbox("start", "node2")
+    for command in "cotdb status 2>&1", "cotdb check":
+        c.wait(f"{command} says who is missing for a quorum", lambda: (out := c.run(2, command).stdout)
+               and all(word in out for word in ("no quorum", c.name(1), c.name(3))), 30, 0.5)
+    c.sandbox("start", "node3")
+    c.wait("node3 waits for node1",
+           lambda: (says := c.daemon(3)) and says["reason"] == "cold-start" and c.name(1) in says["text"], 40)
     expect_served(c, "new", 2, 3)
+    put(c, 2, "newest")
+    c.sandbox("start", "node1")
+    expect_served(c, "newest", 1, 2, 3)
+    assert [cotdb_status(c, k)["copies"] for k in (1, 2, 3)] == [[], [], []]
+    assert {whom for _, whom in c.fencings()} == {"node1"}
 
 
 @pytest.mark.long
