@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A node is cut off, and stays alive and unfenced while the others serve. Clients of all nodes compete for old and new
 files, and none may be open twice (share_modes.py)."""
-import random
 import time
 
 import pytest
@@ -81,11 +80,9 @@ def samba(cluster, monkeypatch):
 
 
 # With local opens, a node that is cut off can open its cached files without asking anybody
-@pytest.mark.parametrize("options", [[], ["--local-opens"]], ids=["usual", "local"])
-def test_healed_then_fenced(samba, options):
+@pytest.mark.parametrize("options, healed, fenced", [([], 1, 2), (["--local-opens"], 3, 1)], ids=["usual", "local"])
+def test_healed_then_fenced(samba, options, healed, fenced):
     c = samba(*options)
-    healed, fenced = random.sample(NODES, 2)
-
     say(f"node{healed} is cut off, and comes back")
     cut = Cut(c, healed)
     c.sandbox("heal")

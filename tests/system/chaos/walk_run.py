@@ -25,9 +25,8 @@ class Walk(seeded.Run):
     def __init__(self, cluster, args):
         self.c, self.path = cluster, base.SANDBOX + "/history"
         self.nodes, self.files = range(1, cluster.n + 1), [self.path]
-        cluster.sh(1, "crm configure <<END\n" + "".join(
-            f"set {r}.monitor.timeout {MONITOR_S}s\n" for r in (daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2"))
-            + "commit\nEND")
+        for resource in daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2":
+            cluster.set_monitor(resource, "timeout", f"{MONITOR_S}s")
         self.watch = Watch(self.path)
         self.admin = StorageAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, args.seed)
         self.users, self.health = self.admin.users, Health(self.admin, self.watch)
