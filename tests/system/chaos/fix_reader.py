@@ -15,6 +15,13 @@ Action = Callable[[], object]
 BACKUP = "/run/clusterfs/backup.tar"
 
 
+def health(c: Cluster, k: int, options: str = PATIENT) -> dict:
+    done = c.run(k, "cotdb health --json " + options)
+    report = json.loads(done.stdout)
+    assert done.returncode == report["code"] == ["ok", "warning", "critical", "unknown"].index(report["status"])
+    return report
+
+
 class Reader(Admin):
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster, say)
@@ -23,7 +30,10 @@ class Reader(Admin):
         self.typed: set[str] = set()        # as fix_texts.commands() shortens them
 
     def problems(self, k: int) -> list[dict]:
-        return json.loads(self.c.run(k, "cotdb health --json " + PATIENT).stdout)["problems"]
+        return health(self.c, k)["problems"]
+
+    def states(self, k: int) -> list[str]:
+        return [node["state"] for node in health(self.c, k)["nodes"]]
 
     def wait(self, k: int, what: str, test: Action, seconds: int = 30):
         """Shows node k's health if it does not happen"""
@@ -33,11 +43,24 @@ class Reader(Admin):
             print(self.c.run(k, f"cotdb health {PATIENT} | sed '/^DATABASE/,$d'; cotdb check; crm_mon -1rf").stdout)
             raise
 
-    def read(self, k: int, name: str, like: str = "", field: str = "command") -> dict:
-        """Waits until node k reports the problem, with a command or an advice that has this text"""
+    def named(self, k: int, name: str, about: int | None = None, detail: str = "", like: str = "",
+              field: str = "advice") -> dict:
+        """Waits until node k reports the problem, about that node, and its metrics count it. like: in the field"""
+        problem = self.wait(k, f"node{k} reports {name} {detail}", lambda: next(
+            (p for p in self.problems(k) if p["name"] == name and p[field] and like in p[field]
+             and detail in (p["detail"] or "") and (not about or self.c.name(about) in p["nodes"])), None))
+        series = rf'(?m)^cotdb_problem{{problem="{name}",severity="{problem["severity"]}"}} [1-9]'
+        self.wait(k, "and its metrics do", lambda: re.search(series, self.c.sh(k, "cotdb metrics " + PATIENT)))
+        return problem
+
+    def all_name(self, name: str, about: int | None = None, detail: str = "") -> None:
+        """Each node reports it, in the same words"""
+        assert len({self.named(k, name, about, detail)["detail"] for k in self.everybody()}) == 1
+
+    def read(self, k: int, name: str, like: str = "", field: str = "command", **which) -> dict:
+        """A problem whose fix is to be tried. which: about and detail"""
         self.seen.add(name)
-        return self.wait(k, f"node{k} reports {name}", lambda: next(
-            (p for p in self.problems(k) if p["name"] == name and p[field] and like in p[field]), None))
+        return self.named(k, name, like=like, field=field, **which)
 
     @staticmethod
     def part(fix: str, pattern: str) -> str:
@@ -76,23 +99,27 @@ class Reader(Admin):
         self.seen.remove(name)
         self.cured.add(name)
 
+    def is_content(self, *allowed: str) -> bool:
+        report = health(self.c, 1)
+        return not report["unknown"] and {p["name"] for p in report["problems"]} <= {*allowed}
+
     def expect_content(self) -> None:
-        self.wait(1, "health is content", lambda: all(p["name"] == "config-warning" for p in self.problems(1)), 60)
+        self.wait(1, "health is content", lambda: self.is_content("config-warning"), 60)
 
     def follow(self, name: str, ask: int = 1, on: int | None = None, like: str = "", first: Action | None = None,
-               serving: tuple[int, ...] | None = None) -> None:
+               serving: tuple[int, ...] | None = None, **which) -> None:
         """A command that repairs. on: where the advice says to run it; first: what it says to do before that;
         serving: the nodes that serve afterwards, if not all do"""
-        problem = self.read(ask, name, like)
+        problem = self.read(ask, name, like, **which)
         if first:
             first()
         self.type(on or ask, problem)
         self.expect_cured(ask, name, serving)
 
     def look(self, name: str, shows: str, then: Action, ask: int = 1, on: int | None = None,
-             may_fail: bool = False) -> None:
+             may_fail: bool = False, **which) -> None:
         """A command that shows the cause. then: the repair that the advice describes"""
-        self.type(on or ask, self.read(ask, name), shows, may_fail)
+        self.type(on or ask, self.read(ask, name, **which), shows, may_fail)
         then()
         self.expect_cured(ask, name)
 
@@ -119,9 +146,6 @@ class Checker(Reader):
             command = re.sub(rf"\b{word}\b", name, command)
         return self.enter(on, command, shows, may_fail)
 
-    def settle(self, k: int = 1) -> None:
-        self.c.sh(k, "crm_resource --wait", 200)
-
     def expect_gone(self, *rules: str, ask: int = 1) -> None:
         self.wait(ask, f"{rules} are gone", lambda: not {"", *rules} & {f["rule"] for f in self.findings(ask)})
 
@@ -132,4 +156,4 @@ class Checker(Reader):
             self.note_cured(rule)
 
     def expect_content(self) -> None:
-        self.wait(1, "check and health find nothing", lambda: not self.findings() and not self.problems(1), 60)
+        self.wait(1, "check and health find nothing", lambda: not self.findings() and self.is_content(), 60)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The fixes of `cotdb check` for resources, databases and smb.conf are tried on two nodes with Samba. agent/cures and
-agent/cures-served have those for the options of resources, and test_node_fixes.py those for corosync."""
+agent/cures-served have those for the options of resources, and test_node_fixes.py those for corosync. A fix is
+typed into both crmsh and pcs only if agent/cures cannot type it on a file."""
 import shutil
 
 import pytest
@@ -17,16 +18,17 @@ SMB_CONF = "/etc/samba/smb.conf"
 
 # ---- resources ------------------------------------------------------------------------------------------------
 
-@case("resources", "resource-blocked", "crm resource cleanup", "pcs resource cleanup")
+@case("resources", "resource-blocked", "crm resource cleanup")
 def _(r):
-    r.c.sh(1, "crm configure set p_ip1.monitor.on-fail block")
-    for shell in "crm", "pcs":
-        r.settle()
-        holder = int(r.c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
-        r.c.sh(holder, f"ip address del {smbd.ADDRESSES[0]}/24 dev eth0")
-        r.do(r.fix("resource-blocked", "p_ip1"), shell + " resource [^;]*")
-        r.expect_mended("resource-blocked")
-    r.c.sh(1, "crm configure set p_ip1.monitor.on-fail restart")
+    """agent/cures-served types the same fix into pcs, for resource-failed"""
+    r.c.set_monitor("p_ip1", "on-fail", "block")
+    r.c.set_monitor("p_ip1", "interval", "2s", wait=True)
+    holder = int(r.c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
+    r.c.sh(holder, f"ip address del {smbd.ADDRESSES[0]}/24 dev eth0")
+    r.do(r.fix("resource-blocked", "p_ip1"), "crm resource [^;]*")
+    r.expect_mended("resource-blocked")
+    r.c.set_monitor("p_ip1", "on-fail", "restart")
+    r.c.set_monitor("p_ip1", "interval", "10s")
 
 
 @case("resources", "promote-secondaries", "sysctl -w")
@@ -50,37 +52,34 @@ def _(r):
         fix = r.fix("systemd-starts", "smbd nmbd winbind ctdb")
         r.enter(1, r.part(fix, "systemctl [^;]*").replace("systemctl", "SYSTEMD_OFFLINE=1 PATH=/tmp:$PATH systemctl")
                 .replace(" --now", ""))
-        r.settle()
+        r.c.settle()
         assert r.c.run(1, "pidof winbindd").returncode != 0
         r.do(fix, shell + " resource [^;]*")
-        r.settle()
+        r.c.settle()
         r.expect_mended("systemd-starts")
         r.c.sh(1, "pidof winbindd")
 
 
-@case("resources", "old-resource", "crm resource stop", "crm_resource --wait", "crm configure delete",
-      "pcs resource delete")
+@case("resources", "old-resource", "crm resource stop", "crm_resource --wait", "crm configure delete")
 def _(r):
     """Samba's init script, in a clone that an address still follows"""
     follow = """cibadmin --modify --allow-create --scope constraints --xml-text \\
         '<rsc_colocation id="l_follows" score="INFINITY" rsc="p_ip1" with-rsc="{}"/>'"""
-    for shell in "crm", "pcs":
-        r.c.sh(1, """cibadmin --create --scope resources --xml-text '<clone id="c_old">
-            <primitive id="p_old" class="lsb" type="smbd"/></clone>' && """ + follow.format("c_old"))
-        r.settle()
-        fix = r.fix("old-resource", "p_old", "p_ip1", "move its constraints")
-        r.c.sh(1, follow.format("c_smbd"))
-        r.do(fix, shell + " resource [^;]*")
-        r.expect_mended("old-resource")
-        assert "_old" not in r.c.sh(1, "cibadmin --query --scope configuration")
-        r.c.sh(1, "crm_resource --cleanup")
+    r.c.change("""cibadmin --create --scope resources --xml-text '<clone id="c_old">
+        <primitive id="p_old" class="lsb" type="smbd"/></clone>'""", follow.format("c_old"), wait=True)
+    fix = r.fix("old-resource", "p_old", "p_ip1", "move its constraints")
+    r.c.sh(1, follow.format("c_smbd"))
+    r.do(fix, "crm resource [^;]*")
+    r.expect_mended("old-resource")
+    assert "_old" not in r.c.sh(1, "cibadmin --query --scope configuration")
+    r.c.clean_up()
 
 
 def change_unnoticed(r, name, value):
     """After a refresh in maintenance, Pacemaker takes the new value to be in force"""
-    r.c.sh(1, f"""set -e; crm resource maintenance c_cotdb on; crm_resource -r p_cotdb -p {name} -v {value}
-        crm resource refresh c_cotdb; crm_resource --wait; crm resource maintenance c_cotdb off""", 200)
-    r.settle()
+    r.c.set_meta("c_cotdb", "maintenance", "true")
+    r.c.change(parameter(name, value), "crm_resource --refresh -r c_cotdb", wait=True)
+    r.c.set_meta("c_cotdb", "maintenance", "false", wait=True)
     return r.fix("not-in-force", name, value)
 
 
@@ -102,19 +101,18 @@ def _(r):
         r.expect_mended("not-in-force")
 
 
-@case("resources", "not-cloned", "crm configure clone", "pcs resource clone")
+@case("resources", "not-cloned", "crm configure clone")
 def _(r):
-    for shell in "crm", "pcs":
-        r.c.sh(1, "crm resource stop c_cotdb && crm_resource --wait && pcs resource unclone c_cotdb && "
-                  "crm resource start p_cotdb", 200)
-        r.settle()
-        r.do(r.fix("not-cloned"), shell + " [^;]*")
-        for _ in range(4):      # pcs has removed the constraints with the clone
-            for finding in [f for f in r.findings() if f["rule"] in ("not-ordered", "not-placed")][:1]:
-                r.do(finding["cure"], shell + " [^;]*")
-        r.c.sh(1, "crm_resource --cleanup")     # smbd has failed without them, and NO_RETRY keeps it stopped
-        r.expect_mended("not-cloned")
-        r.settle()
+    r.c.stop_resource("c_cotdb", wait=True)
+    r.c.sh(1, "pcs resource unclone c_cotdb")
+    r.c.start_resource("p_cotdb", wait=True)
+    r.do(r.fix("not-cloned"), "crm [^;]*")
+    for _ in range(4):      # pcs has removed the constraints with the clone
+        for finding in [f for f in r.findings() if f["rule"] in ("not-ordered", "not-placed")][:1]:
+            r.do(finding["cure"], "crm [^;]*")
+    r.c.clean_up()      # smbd has failed without them, and NO_RETRY keeps it stopped
+    r.expect_mended("not-cloned")
+    r.c.settle()
 
 
 @case("resources", "stop-timeout", "crm configure edit")
@@ -133,7 +131,7 @@ def _(r):
     """A cause that check does not know: node2 has no room for the address"""
     r.c.sh(1, f"""set -e; crm_attribute --node {r.c.name(1)} --utilization --name room --update 1
         crm_resource -r p_ip1 --utilization -p room -v 1; crm_attribute --name placement-strategy -v utilization""")
-    r.settle()
+    r.c.settle()
     r.do(r.fix("failover-blocked", "p_ip1"), "crm_simulate .*", shows="room")
     r.c.sh(1, "crm_attribute --name placement-strategy --delete")
     r.expect_mended("failover-blocked")
@@ -162,7 +160,7 @@ def parameter(name, value):
 
 
 HOSTS = "crm_resource -r fencing -p pcmk_host_list -v"
-FENCING = "crm configure show fencing >/tmp/fencing && cibadmin --delete --xml-text '<primitive id=\"fencing\"/>'"
+FENCING = "cibadmin --query {0} >/tmp/fencing && cibadmin --delete {0}".format("--xpath '//primitive[@id=\"fencing\"]'")
 # rule: the fault, words of the fix, and what they ask for
 CIB_FAULTS = {
     "clone-node-max": of_clone("clone-node-max", "2"),
@@ -174,7 +172,7 @@ CIB_FAULTS = {
     "fence-grace": ("crm_attribute --name priority-fencing-delay -v 50s", "raise fence_grace",
                     parameter("fence_grace", "60s")),
     "node-unfenceable": (HOSTS + " $(hostname)", "pcmk_host_list", HOSTS + """ "$(crm_node -p | xargs)" """),
-    "no-fencing-device": (FENCING, "class stonith", "crm configure load update /tmp/fencing")}
+    "no-fencing-device": (FENCING, "class stonith", "cibadmin --create --scope resources --xml-file /tmp/fencing")}
 
 
 @case("settings", " ".join(CIB_FAULTS) + " bad-parameter open-setting", "crm ra info", "cibadmin --query")
@@ -196,7 +194,7 @@ def _(r):
     r.do(r.fix("open-setting", "later"), "cibadmin --query", shows="2099-01-01")
     r.c.sh(1, """cibadmin --delete --xml-text '<cluster_property_set id="later"/>'""")
     manage()
-    r.settle()
+    r.c.settle()
     r.expect_mended(*r.seen)
 
 
@@ -230,7 +228,7 @@ SMB_FAULTS = {
 @case("settings", " ".join(SMB_FAULTS) + " smb-conf-unread", "testparm")
 def _(r):
     manage, mended = make(r, "maintenance"), ""
-    r.settle()
+    r.c.settle()
     for rule, (fault, words, repair) in SMB_FAULTS.items():
         configure(r, mended + fault)
         r.fix(rule, words)
@@ -241,8 +239,8 @@ def _(r):
     r.do(r.fix("smb-conf-unread"), "testparm", shows="tight", may_fail=True)
     configure(r, mended)
     manage()
-    r.c.sh(1, "crm_resource --cleanup")
-    r.settle()
+    r.c.clean_up()
+    r.c.settle()
     restart_smbd(r)
     r.expect_mended(*r.seen)
     configure(r, "")
@@ -294,10 +292,11 @@ def advice(r, name, like):
 @OF_HEALTH.add("settings", "config-error config-warning failover-blocked failover-quorum maintenance")
 def _(r):
     for name, fault, command in (
-            ("config-error", "crm configure set p_cotdb.stop.on-fail block", "crm configure set"),
-            ("config-warning", "crm_attribute --name no-quorum-policy -v ignore", "crm configure property"),
-            ("failover-blocked", f"crm_resource --ban -r p_ip1 -N {r.c.name(2)}", "crm configure delete")):
-        r.c.sh(1, fault)
+            ("config-error", lambda: r.c.set_operation("p_cotdb", "stop", "on-fail", "block"), "crm configure set"),
+            ("config-warning", lambda: r.c.set_property("no-quorum-policy", "ignore"), "crm configure property"),
+            ("failover-blocked", lambda: r.c.sh(1, f"crm_resource -B -r p_ip1 -N {r.c.name(2)}"),
+             "crm configure delete")):
+        fault()
         r.do(advice(r, name, command), command + "[^;]*")
         r.expect_cured(1, name)
     set_votes = "sed -i 's/two_node: ./two_node: {}/' /etc/corosync/corosync.conf"
@@ -324,6 +323,8 @@ def _(r):
 @OF_HEALTH.add("settings", "share-unusable node-unfit files-differ")
 def _(r):
     r.c.sh(1, "mv /clusterfs/share /clusterfs/moved")
+    assert not r.can_work(1, smbd.ADDRESSES[0])
+    r.all_name("share-unusable", detail="share share: /clusterfs/share does not exist")
     advice(r, "share-unusable", "restore the directory")
     r.c.sh(1, "mv /clusterfs/moved /clusterfs/share")
     r.expect_cured(1, "share-unusable")

@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Every command that `cotdb health` prints is tried. A case makes the problem, runs the command as it is printed, and
-sees the problem go and an SMB client work."""
+sees the problem go and an SMB client work. It also checks what health and `cotdb metrics` say meanwhile."""
+import contextlib
 import os
+import re
 import sys
 
 import pytest
 
-from faults import FILLER
+from faults import FILLER, SLOWEST_FENCING_S, NotNow
 from fix_cases import NO_RETRY, Cases, lose_passdb, make, online, standby
-from fix_reader import Reader
-from harness import base
+from fix_reader import Reader, health
+from harness import base, cotdb_status
 from walk_replicas import WIPE
 import disk, smbd       # of the sandbox, which harness.py knows the way to
 
@@ -17,7 +19,7 @@ sys.path.append(os.path.dirname(os.path.realpath(__file__)) + "/../samba")
 import setting_up  # noqa: E402
 
 # Neither cotdb nor Pacemaker repairs anything by itself before a case is over
-PATIENT = "hang_timeout=10min peer_timeout=80s state_timeout=20min fence_grace=10min restart_window=15s"
+PATIENT = "hang_timeout=10min peer_timeout=80s state_timeout=20min fence_grace=10min restart_window=20s"
 NODES = {"samba": 2, "processes": 2, "databases": 2, "network": 3, "nodes": 3}
 CASES = Cases("health")
 case = CASES.add
@@ -61,28 +63,42 @@ def hold_lock(r, k):
 
 @case("samba", "smbd-disabled")
 def _(r):
-    r.c.sh(1, "crm resource stop c_smbd && crm_resource --wait")
-    r.follow("smbd-disabled")
+    r.c.stop_resource("c_smbd", wait=True)
+    r.follow("smbd-disabled", ask=2)
 
 
-@case("samba", "smbd-disabled", "pcs resource enable")
+@case("samba", "address-disabled address-down", "crm resource start", "pcs resource enable")
 def _(r):
-    r.c.sh(1, "pcs resource disable c_smbd --wait")
-    problem = r.read(1, "smbd-disabled")
+    """It is critical only when all addresses are stopped"""
+    r.c.stop_resource("p_ip1", wait=True)
+    r.named(2, "address-disabled", detail="p_ip1")
+    r.c.stop_resource("p_ip2", wait=True)
+    problem = r.read(2, "address-down", detail="p_ip1")
     r.enter(1, r.part(problem["advice"], "pcs resource enable") + " " + problem["command"].split()[-1])
-    r.expect_cured(1, "smbd-disabled")
-
-
-@case("samba", "address-disabled")
-def _(r):
-    r.c.sh(1, "crm resource stop p_ip1 && crm_resource --wait")
-    r.follow("address-disabled")
+    r.follow("address-disabled", ask=2, detail="p_ip2")
+    r.expect_cured(2, "address-down")
 
 
 @case("samba", "settings-differ")
 def _(r):
-    r.c.sh(2, "cp /etc/samba/smb.conf /tmp/conf && sed -i '/^.share2.$/a valid users = nobody' /etc/samba/smb.conf")
-    r.look("settings-differ", "valid users = nobody", on=2, then=lambda: r.c.sh(2, "cp /tmp/conf /etc/samba/smb.conf"))
+    def put_back():
+        r.c.sh(2, "cp /tmp/conf /etc/samba/smb.conf && cp /tmp/passwd /etc/passwd")
+
+    r.c.sh(2, "cp /etc/samba/smb.conf /tmp/conf && cp /etc/passwd /tmp/passwd")
+    for change, name, detail in (
+            ("'1a locking = no' /etc/samba/smb.conf", "config-warning", "[no-locking]"),
+            ("'1a vfs objects = fileid' /etc/samba/smb.conf", "files-differ", "file ids"),
+            ("'s/.share4.$/[other]/' /etc/samba/smb.conf", "share-unusable", "share4: not configured"),
+            ("'s,/clusterfs/share3,/tmp,' /etc/samba/smb.conf", "settings-differ", "share3"),
+            ("'s/1000000-/1500000-/' /etc/samba/smb.conf", "settings-differ", "1500000"),
+            (f"'s/:{smbd.UID}:/:5001:/' /etc/passwd", "settings-differ", "uid of 1 user"),
+            ("'1a hosts deny = 192.0.2.99' /etc/samba/smb.conf", "settings-differ", "hosts deny"),
+            ("'/^.share2.$/a valid users = nobody' /etc/samba/smb.conf", "settings-differ", "share2: the")):
+        put_back()
+        r.expect_content()
+        r.c.sh(2, "sed -i " + change)
+        r.all_name(name, 2, detail)
+    r.look("settings-differ", "valid users = nobody", on=2, then=put_back)
 
 
 @case("samba", "no-smbd")
@@ -104,20 +120,23 @@ def _(r):
 @case("samba", "winbindd-down")
 def _(r):
     manage = make(r, "node-maintenance", 2)
-    r.c.sh(1, "crm_resource --wait")
+    r.c.settle()
+    r.named(1, "maintenance", 2)
+    resume = r.stop(*r.processes(2, "cotdb-smbd-keeper"))       # or it ends smbd, and so the problem, at once
     r.kill(*r.processes(2, "winbindd"))
-    r.look("winbindd-down", "p_smbd", then=manage)
-    r.c.sh(1, "crm_resource --cleanup")
+    r.look("winbindd-down", "p_smbd", then=lambda: (resume(), manage()))
+    r.c.clean_up()
 
 
 @case("samba", "address-down")
 def _(r):
     agent = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
     broken = f"sed '1a test $1 = start && exit 1' {agent} >/tmp/agent && chmod +x /tmp/agent"
-    r.c.sh(1, "crm resource stop p_ip1 && crm_resource --wait")
+    r.c.change(*(f"crm_resource --ban -r p_ip1 -N {r.c.name(k)}" for k in (1, 2)), wait=True)
+    r.named(1, "address-down", detail=smbd.ADDRESSES[0])
     for k in 1, 2:
         r.c.sh(k, f"{broken} && mount --bind /tmp/agent {agent}")
-    r.c.sh(1, "crm resource start p_ip1")
+    r.c.sh(1, "crm_resource --clear -r p_ip1")
     wait_failed(r, "p_ip1", 1, 2)
     r.follow("address-down", first=lambda: [r.c.sh(k, "umount --lazy " + agent) for k in (1, 2)])
 
@@ -142,36 +161,50 @@ END
 crm_resource --wait""")
     r.c.sh(2, "ip link set cable down")
     r.look("interface-down", "NO-CARRIER", on=2, then=lambda: r.c.sh(2, "ip link set cable up"))
-    r.c.sh(1, "crm resource stop p_ip3 && crm_resource --wait && crm configure delete p_ip3")
+    r.c.stop_resource("p_ip3", wait=True)
+    r.c.sh(1, """cibadmin --delete-all --force --xpath '//constraints/*[@rsc="p_ip3"]|//primitive[@id="p_ip3"]'""")
 
 
 # ---- cotdb's processes --------------------------------------------------------------------------------------
 
 @case("processes", "process-suspended")
 def _(r):
-    make(r, "hang-floors", 2)
-    r.follow("process-suspended", on=2)
+    for kind, program in (("stop-supervisor", "cotdbd"), ("hang-lock", "cotdb-reclock"), ("stop-worker", "tdb-worker"),
+                          ("hang-floors", "cotdb-floors")):
+        undo = make(r, kind, 2)
+        r.follow("process-suspended", on=2, about=2, detail=program)
+        undo()      # for the supervisor's children
 
 
 @case("processes", "helper-restarted", "tail -n")
 def _(r):
     """The nodes have a log_file"""
-    make(r, "worker", 2)
-    r.follow("helper-restarted", on=2)
+    for kind, program in (("worker", "tdb-worker"), ("lock-helper", "reclock"), ("pacemaker-helper", "pacemaker"),
+                          ("floors-helper", "floors")):
+        make(r, kind, 2)
+        problem = r.read(1, "helper-restarted", about=2, detail=program)
+        assert f"{program} exited on {r.c.name(2)}" in r.c.sh(1, "cotdb events")
+    r.type(2, problem)
+    r.expect_cured(1, "helper-restarted")
 
 
 @case("processes", "engine-restarted", "tail -n")
 def _(r):
     make(r, "engine", 2)
-    r.follow("engine-restarted", on=2)
-    r.c.sh(1, "crm_resource --cleanup")
+    r.named(1, "engine-restarted", 2)
+    r.c.wait_active(seconds=15)
+    make(r, "every-engine")
+    r.follow("engine-restarted", about=1)
+    r.c.clean_up()
 
 
 @case("processes", "lock-held")
 def _(r):
-    with hold_lock(r, 2), r.c.start(1, "ctdb attach held.tdb && ctdb -t 100 readkey held.tdb key") as waiter:
+    holder = hold_lock(r, 2)
+    r.expect_content()      # nobody waits yet
+    with holder, r.c.start(1, "ctdb attach held.tdb && ctdb -t 100 readkey held.tdb key") as waiter:
         try:
-            r.follow("lock-held", on=2)
+            r.follow("lock-held", on=2, about=2, detail="held.tdb")
         except BaseException:
             r.c.run(2, "kill -KILL $(cat /tmp/holder)")
             raise
@@ -183,6 +216,22 @@ def _(r):
     undos = [make(r, "hang-lock", k) for k in (1, 2)]
     r.follow("recovery-lock", first=lambda: [undo() for undo in undos])
 
+    def is_taken():
+        with open("/proc/locks") as f:
+            line = next((line for line in f if f" WRITE {r.held.pid} " in line), None)
+        if line and "->" in line:       # it waits; the lock is free for a moment when the leader loses it
+            for k in 1, 2:
+                with contextlib.suppress(NotNow):
+                    make(r, "lock-helper", k)
+        return line and "->" not in line
+
+    let_go = make(r, "hold-lock")
+    try:
+        r.c.wait("a process outside the cluster has the lock", is_taken, 10, 1)
+        r.named(1, "recovery-lock")
+    finally:
+        let_go()
+
 
 @case("processes", "node-draining")
 def _(r):
@@ -193,6 +242,10 @@ def _(r):
 @case("processes", "pacemaker-down")
 def _(r):
     manage = make(r, "maintenance")
+    resume = r.stop(*r.processes(1, "pacemaker-based"))
+    report = health(r.c, 1, "")
+    resume()
+    assert report["code"] != 0 and any("Pacemaker" in what for what in report["unknown"])
     r.c.sh(2, "crm_resource --wait && systemctl stop pacemaker")
     r.follow("pacemaker-down", on=2)
     manage()
@@ -216,23 +269,25 @@ def _(r):
 @case("processes", "node-inactive", "cotdb status")
 def _(r):
     """A full disk keeps node2 out, and only Pacemaker's monitor hears why"""
-    r.c.sh(2, f"fallocate -l $(( $(df -B1 --output=avail {disk.PLACE} | tail -1) - (64 << 10) )) {FILLER}")
+    r.c.set_monitor("p_cotdb", "interval", "2s", wait=True)
+    free = make(r, "full-disk", 2)
     r.c.sh(1, f"pdbedit -u {smbd.USER} -f Full")
     r.wait(1, "node1 names the disk", lambda: any(
         p["name"] == "node-inactive" and "free" in (p["detail"] or "") for p in r.problems(1)))
-    r.look("node-inactive", disk.PLACE, on=2, may_fail=True, then=lambda: r.c.sh(2, "rm " + FILLER))
-    r.c.sh(1, "crm_resource --cleanup")
+    r.look("node-inactive", disk.PLACE, on=2, may_fail=True, then=free)
+    r.c.set_monitor("p_cotdb", "interval", "10s")
+    r.c.clean_up()
 
 
 @case("processes", "cluster-down")
 def _(r):
     mend = fail_cotdb(r, 1, 2)
-    r.look("cluster-down", "p_cotdb", then=lambda: (mend(), r.c.sh(1, "crm_resource --cleanup")))
+    r.look("cluster-down", "p_cotdb", then=lambda: (mend(), r.c.clean_up()))
 
 
 @case("processes", "cluster-down", "crm resource start")
 def _(r):
-    r.c.sh(1, "crm resource stop c_cotdb && crm_resource --wait")
+    r.c.stop_resource("c_cotdb", wait=True)
     r.follow("cluster-down")
 
 
@@ -250,6 +305,8 @@ def leave_node2_behind(r):
 def _(r):
     copy = "passdb.tdb.0.replaced-20201218T174000Z"
     r.c.sh(1, f"cd {disk.PLACE}/persistent && cp passdb.tdb.0 {copy} && pdbedit -u {smbd.USER} -f Renamed")
+    assert r.named(2, "database-copy", 1)["command"] == "cotdb db diff " + copy
+    assert r.c.run(1, "cotdb check").stdout.count("[database-copy]") == 1
     r.look("database-copy", smbd.USER, ask=2, on=1, may_fail=True, then=lambda: r.c.sh(1, "cotdb db keep " + copy))
 
 
@@ -257,11 +314,21 @@ def _(r):
 def _(r):
     r.c.sh(2, f"fallocate -l $(( $(df -B1 --output=avail {disk.PLACE} | tail -1) - (24 << 20) )) {FILLER}")
     r.look("low-space", disk.PLACE, on=2, then=lambda: r.c.sh(2, "rm " + FILLER))
+    for kind, folder in ("full-disk", disk.PLACE), ("full", "/run"):     # the engine may exit while it is asked
+        undo = make(r, kind, 2)
+        r.named(2, "low-space", 2, folder)
+        r.wait(1, "node1 names node2", lambda: any(
+            r.c.name(2) in p["nodes"] and p["name"] != "config-warning" for p in r.problems(1)), 10)
+        undo()
+    r.c.wait_active()
+    r.c.clean_up()
 
 
 @case("databases", "database-lost", "cotdb db restore", "cotdb db show")
 def _(r):
     lose_passdb(r)
+    r.named(1, "database-lost", detail="passdb.tdb", field="since")
+    assert re.search(r'(?m)^cotdb_database_served{database="passdb.tdb".* 0$', r.c.sh(2, "cotdb metrics"))
     r.follow("database-lost", like="db restore")
     r.type(1, r.read(1, "database-copy", "db show passdb.tdb.0"), shows="damaged", may_fail=True)
     r.acknowledge()
@@ -297,7 +364,9 @@ def _(r):
     for k in 1, 2:
         r.c.sh(k, WIPE)
     online(r, 2)
-    r.type(2, r.read(2, "data-awaited", "begin"))
+    problem = r.read(2, "data-awaited", "begin")
+    r.named(2, "cluster-down")
+    r.type(2, problem)
     r.c.wait_active(2)
     smbd.add_user(r.c.node(2))
     r.expect_cured(2, "data-awaited", serving=(2,))
@@ -318,7 +387,9 @@ def _(r):
 
 @case("network", "link-stalled")
 def _(r):
-    r.look("link-stalled", "): no answer", may_fail=True, then=r.filter(3, [f"INPUT -s {r.address(1)} -p tcp"]))
+    heal = make(r, "cut-data-in", 3)        # from node1
+    r.named(2, "link-stalled", detail=r.c.name(3))
+    r.look("link-stalled", "): no answer", may_fail=True, then=heal)
 
 
 @case("network", "long-wait")
@@ -326,7 +397,8 @@ def _(r):
     """For the record of a file that was last used on node3"""
     put = f"smbclient -U {smbd.CREDENTIALS} -t 100 //127.0.0.1/{smbd.SHARE} -c 'put /etc/hostname far'"
     r.c.sh(3, put)
-    heal = r.filter(3, [f"INPUT -s {r.address(1)} -p tcp"])
+    heal = make(r, "cut-data", 3)
+    r.named(2, "link-stalled", detail=r.c.name(3))
     waiter = r.c.start(1, put)
     r.look("long-wait", "WAITS", may_fail=True, then=heal)
     assert waiter.wait(30) == 0
@@ -353,6 +425,8 @@ def _(r):
 def _(r):
     heals = [r.filter(k, ["INPUT -p udp -m length --length 1401:65535"]) for k in r.everybody()]
     r.c.run(1, "timeout 3 crm_attribute --name note --update $(head -c 3000 /dev/urandom | base64 -w 0)")
+    r.named(2, "corosync-stalled")
+    assert "corosync delivers no messages" in r.c.run(2, "cotdb status").stdout
     r.look("corosync-stalled", "mtu", then=lambda: [heal() for heal in heals])
 
 
@@ -362,15 +436,19 @@ def _(r):
     resume = make(r, "hang-floors", 2)
     make(r, "engine", 3)
     r.look("node-blocked", r.c.name(2), may_fail=True, then=resume)
-    r.c.sh(1, "crm_resource --cleanup")
+    r.c.clean_up()
 
 
 # ---- whole nodes ----------------------------------------------------------------------------------------------
 
 @case("nodes", "node-standby")
 def _(r):
+    before_ms = cotdb_status(r.c, 1)["active_ms"]
     standby(r, 3)
-    r.follow("node-standby")
+    r.named(3, "node-standby", 3)
+    status = cotdb_status(r.c, 1)
+    assert status["active_ms"] > before_ms + status["recovery"]["since_ms"], "node1 has served all the time"
+    r.follow("node-standby", about=3)
 
 
 @case("nodes", "node-banned")
@@ -382,7 +460,7 @@ def _(r):
 @case("nodes", "node-down")
 def _(r):
     r.c.sh(3, "systemctl stop corosync")
-    r.follow("node-down", on=3)
+    r.follow("node-down", on=3, about=3, detail="offline")
 
 
 @case("nodes", "no-quorum")
@@ -395,9 +473,14 @@ def _(r):
 
 @case("nodes", "fencing-failed")
 def _(r):
-    repair = make(r, "no-fencing")
+    r.c.sandbox("fencing", SLOWEST_FENCING_S)
     r.c.kill(3, hold=True)
+    r.named(1, "fencing-pending", 3)
+    repair = make(r, "no-fencing")
+    r.named(1, "fencing-failed", 3)
+    assert r.states(1) == ["online", "online", "lost"]
     r.follow("fencing-failed", serving=(1, 2))
+    r.named(1, "node-down", 3, "fenced")
     repair()
     r.c.sandbox("start", "node3")
 
@@ -405,7 +488,7 @@ def _(r):
 @case("nodes", "fencing-pending")
 def _(r):
     """Pacemaker does not know what has happened to the daemon"""
-    r.c.sh(1, "crm configure set p_cotdb.monitor.interval 1h")
+    r.c.set_monitor("p_cotdb", "interval", "1h")
     r.wait(1, "all monitors are changed", lambda: r.c.sh(1, "cibadmin -Q").count('id="p_cotdb_monitor_3600000"') == 3)
     make(r, "engine-and-supervisor", 3)
     r.follow("fencing-pending", like="stonith_admin")
@@ -414,7 +497,8 @@ def _(r):
 @case("nodes", "node-unresponsive")
 def _(r):
     make(r, "stop-engine", 3)
-    r.follow("node-unresponsive")
+    r.named(3, "node-unresponsive", 3)
+    r.follow("node-unresponsive", about=3)
 
 
 @case("nodes", "fencing-failed", "cotdb confirm-off")
@@ -426,6 +510,8 @@ def _(r):
     make(r, "remove", 3)
     r.follow("fencing-failed", like="confirm-off", serving=(1, 2))
     r.read(1, "failover-quorum", "set two_node: 1", "advice")
+    r.wait(1, "all that is left is the missing two_node", lambda: r.is_content("config-warning", "failover-quorum"))
+    assert r.states(1) == ["online", "online"]
     for k in 1, 2:
         r.c.sh(k, "sed -i '/two_node/d; s/provider: corosync_votequorum/&\\ntwo_node: 1/' /etc/corosync/corosync.conf")
     r.c.sh(1, "corosync-cfgtool -R")

@@ -139,11 +139,11 @@ def _(r):
 @case("shares", "node-inactive failover-not-tried")
 def _(r):
     standby(r, 2)
-    r.settle()
+    r.c.settle()
     fixes = r.fixes("node-inactive failover-not-tried", MOVE)
     assert "when it is online" in fixes and "Bring another node online" in fixes
     online(r, 2)
-    r.settle()
+    r.c.settle()
     r.expect_passed(MOVE)
 
 
@@ -161,7 +161,7 @@ def _(r):
                   f"mount --bind /tmp/agent {agent}")
     r.do(r.fixes("failover-failed", MOVE), "crm_mon -1rf", shows="fail-count")
     r.c.sh(other, f"umount --lazy {agent} && crm_resource --cleanup")
-    r.settle()
+    r.c.settle()
     r.expect_passed(MOVE)
 
 
@@ -176,7 +176,7 @@ def _(r):
                      "(constraint-left)", may_fail=True)
     r.do(screen, r"cibadmin --delete[^\r\n]*")
     assert "cotdb-verify" not in r.c.sh(1, "cibadmin --query --scope constraints")
-    r.settle()
+    r.c.settle()
     r.expect_passed(MOVE)
 
 

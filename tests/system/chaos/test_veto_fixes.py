@@ -11,6 +11,7 @@ import smbd       # of the sandbox, which harness.py knows the way to
 CASES = Cases("veto")
 case = CASES.add
 COMMAND = r"(?<=to continue: )[^,]*"
+MANAGED = "crm_resource -r {} --meta -p is-managed -v {}".format
 
 
 def follow(r, veto, pattern=COMMAND, fenced=True):
@@ -56,7 +57,7 @@ def _(r):
 
 @case("vetoes", "node-maintenance", "crm node ready")
 def _(r):
-    daemon_dies(r, "node-maintenance", "crm node maintenance " + r.c.name(2))
+    daemon_dies(r, "node-maintenance", f"crm_attribute --node {r.c.name(2)} --name maintenance -v on")
     recover(r)
 
 
@@ -65,19 +66,21 @@ def _(r):
     default = "crm_attribute --type rsc_defaults --name is-managed"
     configure(r.c, 1, f"for ip in p_ip1 p_ip2; do crm_resource --ban -r $ip -N {r.c.name(2)}; done")
     node_is_lost(r, "nothing-managed", default + " -v false")
-    recover(r, default + " --delete && crm resource clear p_ip1 && crm resource clear p_ip2")
+    recover(r, default + " --delete && crm_resource --clear -r p_ip1 && crm_resource --clear -r p_ip2")
 
 
 @case("vetoes", "unmanaged", "crm resource manage")
 def _(r):
-    daemon_dies(r, "unmanaged", "crm resource unmanage c_cotdb")
+    daemon_dies(r, "unmanaged", MANAGED("c_cotdb", "false"))
     recover(r)
 
 
 @case("vetoes", "on-fail", "stonith_admin --reboot")
 def _(r):
-    daemon_dies(r, "on-fail", "crm configure set p_cotdb.monitor.on-fail block")
-    recover(r, "crm configure set p_cotdb.monitor.on-fail fence")
+    r.c.set_monitor("p_cotdb", "on-fail", "block")
+    daemon_dies(r, "on-fail", "true")
+    r.c.set_monitor("p_cotdb", "on-fail", "fence")
+    recover(r)
 
 
 @case("vetoes", "rule", "stonith_admin --reboot")
@@ -92,10 +95,10 @@ def _(r):
 def _(r):
     """The daemon dies while it is not managed, and a refresh then finds it stopped"""
     name = r.c.name(2)
-    configure(r.c, 1, "crm resource unmanage c_cotdb")
+    configure(r.c, 1, MANAGED("c_cotdb", "false"))
     make(r, "engine-and-supervisor", 2)
-    configure(r.c, 1, f"crm node standby {name} && crm_resource --refresh --resource c_cotdb --node {name}")
-    configure(r.c, 1, "crm resource manage c_cotdb")
+    configure(r.c, 1, f"crm_standby -N {name} -v on && crm_resource --refresh --resource c_cotdb --node {name}")
+    configure(r.c, 1, MANAGED("c_cotdb", "true"))
     follow(r, "daemon-stopped", r"crm node online \S+", fenced=False)
     recover(r)
 
@@ -103,13 +106,13 @@ def _(r):
 @case("vetoes", "stopped", "cotdb confirm-off")
 def _(r):
     """Pacemaker would wait for ever to unmount the filesystem under an unmanaged daemon"""
-    configure(r.c, 1, "crm resource unmanage c_cotdb && crm resource unmanage c_fs")
+    configure(r.c, 1, MANAGED("c_cotdb", "false") + " && " + MANAGED("c_fs", "false"))
     r.c.sh(2, "systemctl stop pacemaker", 200)
     r.c.kill(2, hold=True)
     follow(r, "stopped", "cotdb confirm-off .*", fenced=False)
     r.c.sandbox("start", "node2")
     r.c.sandbox("wait", "--no-daemon")
-    recover(r, "crm resource manage c_fs && crm resource manage c_cotdb")
+    recover(r, MANAGED("c_fs", "true") + " && " + MANAGED("c_cotdb", "true"))
 
 
 @case("vetoes", "startup-fencing", "stonith_admin --reboot")
@@ -140,5 +143,5 @@ def _(r):
 @pytest.mark.seconds(1200)
 def test_fixes(cluster):
     c = cluster(2, "--samba", "--token", "3000", "--timeout", "150")
-    c.sh(1, "crm configure set p_cotdb.monitor.interval 1h")        # Pacemaker is not to notice a daemon's end
+    c.set_monitor("p_cotdb", "interval", "1h")        # Pacemaker is not to notice a daemon's end
     CASES.run("vetoes", Reader(c))
