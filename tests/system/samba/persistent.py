@@ -5,11 +5,11 @@ Some of these tests ask smbd to run a script that stops its node, and another on
 (source3/smbd/smb2_ioctl_smbtorture.c). In between they make that smbd exit without any cleanup, and reclaim the handle
 on the next node. The scripts run as the client's user, so they only pass the request on to this process. With ctdbd it
 does what Samba's own tests do: `ctdb stop` and `ctdb continue`. With cotdb the node loses power."""
-import contextlib
 import os
 import threading
 
 from smb import CLUSTERS, base, say, smbd
+import torture
 
 NODES = 3       # the tests count on it: they take the nodes in turn, and must not come back to the one that is stopped
 CONTENDED = "smb2.persistent-open-reconnect-contended.reconnect-contended"
@@ -65,9 +65,8 @@ def serve(c, act):
         say(str(e))
 
 
-@contextlib.contextmanager
-def cluster(side):
-    """side: ctdbd or cotdb"""
+def run(side, suites, log):
+    """{test: result} of these suites on a new cluster. side: ctdbd or cotdb"""
     with CLUSTERS[side](NODES, "--persistent-handles") as c:
         fs = base.load_conf()["fs"]
         base.write(fs + "/pass-on", PASS_ON, 0o755)
@@ -79,4 +78,7 @@ def cluster(side):
             base.write(conf, base.read(conf) + CONF)
             c.sh(k, "smbcontrol smbd reload-config")
         threading.Thread(target=serve, args=(c, on_ctdbd if side == "ctdbd" else on_cotdb), daemon=True).start()
-        yield c
+        results = torture.run_all(c, NODES, [suite for suite in suites if suite not in STOPPING], log)
+        for suite in [suite for suite in suites if suite in STOPPING]:
+            results |= torture.run_all(c, NODES, [suite], log)
+        return results
