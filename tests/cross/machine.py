@@ -48,7 +48,7 @@ def keep(folder, *names):
 
 def qemu_tidy(root):
     keep(root, "usr")
-    keep(root + "/usr/bin", *("qemu-" + machine.cpu for machine in MACHINES.values()))
+    keep(root + "/usr/bin", "qemu-" + S390X.cpu)
 
 
 def sysroot_tidy(root):
@@ -114,4 +114,4 @@ class Machine:
             raise NoRoot("a user namespace cannot have its own binfmt_misc here: that needs Linux 6.7")
 
 
-MACHINES = {m.name: m for m in (Machine("s390x", "s390x", 22, "big"), Machine("arm64", "aarch64", 183, "little"))}
+S390X = Machine("s390x", "s390x", 22, "big")
