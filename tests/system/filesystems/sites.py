@@ -11,7 +11,7 @@ from harness import daemon
 
 NODES = 1, 2, 3
 NET = "10.77.0"
-SANDBOX_OPTIONS = "--fs-defaults", "--bare", "--install", "--token", "5000", "--boot-delay", "3600"
+SANDBOX_OPTIONS = "--fs-defaults", "--bare", "--token", "5000", "--boot-delay", "3600"
 
 
 def at_once(work: Callable[[int], Any], numbers: Iterable[int]) -> list:
@@ -73,8 +73,8 @@ class Sandbox(Site):
 
     clone = daemon.CLONE
 
-    def __init__(self, cluster: Callable, kind: str) -> None:
-        super().__init__(cluster(len(NODES), "--filesystem", kind, *SANDBOX_OPTIONS), "/clusterfs")
+    def __init__(self, cluster: Callable, kind: str, *options: str) -> None:
+        super().__init__(cluster(len(NODES), "--filesystem", kind, *SANDBOX_OPTIONS, *options), "/clusterfs")
 
     def name(self, k: int) -> str:
         return self.nodes.name(k)

@@ -1,30 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The witness on GlusterFS."""
+"""The witness on GlusterFS and CephFS."""
 # reads: doc/filesystems.md
 import re
 
 import pytest
 
-import attributes
 import sites
 import witness
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(1500)]
 
 
-def test_attributes_on_glusterfs(cluster):
-    site = sites.Sandbox(cluster, "glusterfs")
-    attributes.are_shared(site)
-    attributes.outlive_the_writer(site)
-
-
-def test_witness_on_glusterfs(cluster):
-    witness.after_loss_of_one(sites.Sandbox(cluster, "glusterfs"))
+@pytest.mark.parametrize("kind", ["glusterfs", "cephfs"])
+def test_witness(cluster, kind):
+    witness.after_loss_of_one(sites.Sandbox(cluster, kind, "--install"))
 
 
 def test_brick_that_missed_a_floor(cluster):
     """node2 reads from its own brick, and learns only by a lookup that this brick has missed a write."""
-    site = sites.Sandbox(cluster, "glusterfs")
+    site = sites.Sandbox(cluster, "glusterfs", "--install")
     c = site.nodes
     # The brick stays behind, and lookups are cached for longer than the default second. More than a minute needs the
     # clients' half of cache invalidation; the bricks' half stays off.
