@@ -19,9 +19,9 @@ def serve(lab: Lab, mount_point: str) -> None:
     lab.sh(1, f"install -d -o {smbd.USER} {mount_point}/{smbd.SHARE}")
     lab.sh(1, f"yes {smbd.PASSWORD} | smbpasswd -s -a {smbd.USER}")
     lab.clone_add("smbd")
+    lab.settle()
     for k in lab.numbers:
         lab.wait_sh(k, "smbd listens", "ss -Hltn sport = 445 | grep -q .")
-    lab.settle()
 
 
 def connect(lab: Lab, k: int) -> Conn:
