@@ -73,6 +73,12 @@ int ask_status_early(struct tool *t, struct json_object **status)
 	return rc;
 }
 
+bool ask_found_nobody(int error)
+{
+	return error == -ENOENT || error == -ECONNREFUSED || error == -ECONNRESET ||
+	       error == -EPIPE;
+}
+
 int ask_failed(struct tool *t, int error)
 {
 	int is_locked =

@@ -26,6 +26,8 @@ struct asked_node {
 	char label[280]; /* "fs2 (pnn 1)", or "pnn 1" */
 };
 struct asked_node ask_node_name(struct tool *t, uint32_t pnn);
+/* Whether this error of a request means that nobody listens on the socket, or no longer does */
+bool ask_found_nobody(int error);
 /* Reports that the engine could not be asked; the exit code. Looks whether the daemon runs. */
 int ask_failed(struct tool *t, int error);
 

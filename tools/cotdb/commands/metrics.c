@@ -297,19 +297,22 @@ static int metrics_print(const struct subject *s)
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
-/* The engine does not answer: its supervisor may, and else nobody is there */
+/* The engine does not answer, but its supervisor may. A daemon that starts or ends just now has its lock, and neither
+ * socket; it may also have taken the lock after the facts were gathered. */
 static int metrics_without_engine(struct tool *t, json *facts, json *report)
 {
 	int error = -(int)field_number(facts, "engine_error", ETIMEDOUT), code;
 	json *supervisor = field(facts, "supervisor"), *status;
+	int is_up = supervisor != NULL ? 1 : supervisor_is_locked(t->run_dir);
 
 	if (error == -EACCES || error == -EPERM || error == -EOPNOTSUPP || error == -EBADMSG ||
-	    (supervisor == NULL && supervisor_is_locked(t->run_dir) != 0))
+	    is_up < 0 || (is_up && supervisor == NULL && !ask_found_nobody(error)))
 		return ask_failed(t, error);
 	status = json_object_new_object();
 	add_bool(status, "is_active", false);
 	code = metrics_print(&(struct subject){
-	    status, report, field_text(supervisor, "reason", "stopped"), supervisor != NULL });
+	    status, report, field_text(supervisor, "reason", is_up ? "starting" : "stopped"),
+	    is_up });
 	json_object_put(status);
 	return code;
 }

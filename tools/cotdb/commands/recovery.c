@@ -49,8 +49,7 @@ static void tell(struct recovery_wait *w, char *line)
 /* Whether the engine may be back before the end: a supervisor that starts it is there */
 static bool error_may_pass(const struct tool *t, int error)
 {
-	return (error == -ETIMEDOUT || error == -ECONNRESET || error == -EPIPE ||
-		error == -ENOENT || error == -ECONNREFUSED) &&
+	return (error == -ETIMEDOUT || ask_found_nobody(error)) &&
 	       supervisor_is_locked(t->run_dir) == 1;
 }
 

@@ -53,6 +53,9 @@ static int supervisor_status(struct tool *t, const char *why, int error)
 	int rc = supervisor_ask_text(t->run_dir, "status", left_ms != 0 ? left_ms : 1, text,
 				     sizeof(text));
 
+	/* The daemon has ended while it was asked */
+	if ((error == -ECONNRESET || error == -EPIPE) && ask_found_nobody(rc))
+		error = -ECONNREFUSED;
 	if (rc != 0 && (error == -ENOENT || error == -ECONNREFUSED) &&
 	    supervisor_is_locked(t->run_dir) != 1)
 		return without_daemon(t, error);
