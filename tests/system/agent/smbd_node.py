@@ -139,14 +139,10 @@ def serve_under_pacemaker(*victims):
     """Each of them is killed: (its name, what to kill, whether Pacemaker is told). The monitor is too rare to be
     what notices."""
     c.sandbox("daemon")
-    c.sh(1, "crm configure <<'E'\n"
-            "primitive p_smbd ocf:cotdb:smbd params winbindd=true "
-            "op start timeout=60s interval=0 op stop timeout=60s interval=0"
-            " op monitor interval=600s timeout=30s meta failure-timeout=30s\n"
-            "clone c_smbd p_smbd meta interleave=true\n"
-            "order o_cotdb_smbd Mandatory: c_cotdb c_smbd\n"
-            "colocation l_smbd_cotdb inf: c_smbd c_cotdb\n"
-            "commit\nE")
+    c.configure("primitive p_smbd ocf:cotdb:smbd params winbindd=true op start timeout=60s interval=0 "
+                "op stop timeout=60s interval=0 op monitor interval=600s timeout=30s meta failure-timeout=30s",
+                "clone c_smbd p_smbd meta interleave=true", "order o_cotdb_smbd Mandatory: c_cotdb c_smbd",
+                "colocation l_smbd_cotdb inf: c_smbd c_cotdb")
 
     def serves(old):
         """Pacemaker may stop the old one between the two"""
@@ -168,7 +164,7 @@ def serve_under_pacemaker(*victims):
                      "Pacemaker did not have to be told")
     expect_equal(c.boots(1), 1, "and nobody was fenced")
     begin = time.monotonic()
-    c.sh(1, "crm resource stop c_smbd && crm_resource --wait")
+    c.stop_resource("c_smbd", wait=True)
     nothing_left("stopped by Pacemaker")
     out = c.sh(1, "crm_mon -1f")
     expect("p_smbd stop" not in out, "no stop has failed")

@@ -111,10 +111,10 @@ def healthy_under_load(c, prometheus, tool, directory):
 
 def standby_is_no_emergency(c, prometheus):
     began = time.time()
-    c.sh(1, f"crm node standby {c.name(3)} && crm_resource --wait", timeout=120)
+    c.standby(3, wait=True)
     c.wait("its daemon is reported as stopped", lambda: prometheus.now("cotdb_up == 0"), 20, 1)
     c.wait("nothing is critical", lambda: prometheus.now('ALERTS{severity="critical"}') == [], 5, 1)
-    c.sh(1, f"crm node online {c.name(3)} && crm_resource --wait", timeout=120)
+    c.online(3, wait=True)
     c.wait_active()
     assert prometheus.ever('ALERTS{alertstate="firing"}', began) == []
 

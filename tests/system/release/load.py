@@ -60,10 +60,10 @@ class Load:
     def replace(self, k, inst):
         """The release on one node, as an admin does it"""
         name = self.c.name(k)
-        self.c.sh(k, f"crm node standby {name} && crm_resource --wait", timeout=120)
+        self.c.standby(k, at=k, wait=True)
         self.c.wait(f"cotdb is stopped on node{k}", lambda: self.c.daemon(k) is None, 20)
         say(self.c.sandbox("install", name, inst).strip())
-        self.c.sh(k, f"crm --wait node online {name}", timeout=120)
+        self.c.online(k, at=k)
         self.c.wait_active(seconds=40)
         self.restart(k)
 

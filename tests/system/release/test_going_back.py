@@ -19,13 +19,14 @@ def test_a_parameter_changes_after_a_downgrade(cluster):
                                   base.read(SOURCE + "/doc/operations.md")).groups()
     c = cluster(2, "--token", "3000")
     for k in 1, 2:
-        c.sh(k, f"crm node standby {c.name(k)}")
+        c.standby(k, at=k)
         c.wait("its daemon has stopped", lambda: not c.daemon(k) and f"node{k}" not in c.clone_on(k), 60, 0.5)
         c.sandbox("install", f"node{k}", old)
-        c.sh(k, f"set -e\n{step}crm node online {c.name(k)}", 200)
+        c.sh(k, "set -e\n" + step, 200)
+        c.online(k, at=k)
         c.wait_active()
     pids = {k: c.daemon(k)["engine_pid"] for k in (1, 2)}
-    c.sh(1, "crm resource param p_cotdb set log_level info")
+    c.set_parameter("p_cotdb", "log_level", "info")
     c.wait("both have restarted, or one has failed",
            lambda: c.failures(1) or all(c.active_anew(k, pid) for k, pid in pids.items()), 120, 0.5)
     assert [f for f in c.failures(1) if f["exitcode"] != "190"] == []       # 0.2 reports every wait

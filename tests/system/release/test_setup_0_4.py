@@ -23,7 +23,7 @@ def made_by_0_4(cluster, monkeypatch, is_cloned):
     new = release.new_release()
     monkeypatch.setitem(os.environ, "SANDBOX_INST", release.old_release("0.4"))
     c = begin(cluster, 2, is_cloned=is_cloned)
-    c.sh(1, "crm configure rsc_defaults resource-stickiness=100")
+    c.sh(1, "crm_attribute --type rsc_defaults --name resource-stickiness --update 100")
     k = 1 if c.run(1, "mountpoint /clusterfs").returncode == 0 else 2
     prepare_by_hand(c, SETUP, k)
     answer(c, k, SETUP + " --yes")
@@ -34,11 +34,12 @@ def made_by_0_4(cluster, monkeypatch, is_cloned):
 
 
 def upgrade(c, k, new, meanwhile=lambda: None):
-    c.sh(k, f"crm node standby {c.name(k)} && {SETTLE}", 200)
+    c.standby(k, at=k, wait=True)
     meanwhile()
     c.wait("its daemon has stopped", lambda: not c.daemon(k), 30)
     c.sandbox("install", f"node{k}", new)
-    c.sh(k, f"crm node online {c.name(k)} && {SETTLE} && cotdb wait-serving", 300)
+    c.online(k, at=k, wait=True)
+    c.sh(k, "cotdb wait-serving", 300)
 
 
 def expect_converges_unnoticed(c, holder):

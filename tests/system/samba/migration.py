@@ -2,7 +2,6 @@
 """migration.py: a cluster of Debian's ctdbd with users, shares and id mappings; cotdb is installed on its nodes."""
 import os
 import re
-import shlex
 import struct
 import sys
 
@@ -10,6 +9,7 @@ from smb import Ctdbd, Samba, smbd
 from harness import SOURCE, expect
 from backup import backup
 import base
+import daemon
 
 PERSISTENT = "/var/lib/ctdb/persistent"
 SHARE = "registered"
@@ -45,8 +45,7 @@ class Old(Ctdbd):
             base.write(etc + "/ctdb.tunables", self.TUNABLES)
             base.write(os.path.dirname(etc) + "/samba/smb.conf", smbd.SMB_CONF + "\n[global]\nregistry shares = yes\n")
         if base.load_conf()["pacemaker"]:
-            for command in smbd.crm_filesystem():
-                self.sh(1, shlex.join(["crm", *command]))
+            daemon.configure(smbd.crm_filesystem(), self.node(1))
             self.wait("the cluster filesystem is mounted", lambda: all(
                 self.run(k, "mountpoint -q /clusterfs").returncode == 0 for k in self.nodes()), 60, 0.2)
         super().start_daemons()

@@ -137,7 +137,7 @@ def test_balance(cluster):
     on = [[address for address in sorted(were) if were[address] == c.name(k)] for k in (1, 2)]
     users = [client(addresses[0], addresses[0]) for addresses in on]
     for addresses in on:
-        c.sh(1, f"crm configure location l_{addresses[1]} p_ip{addresses[1][-1]} inf: {were[addresses[1]]}")
+        c.configure(f"location l_{addresses[1]} p_ip{addresses[1][-1]} inf: {were[addresses[1]]}")
     c.wait("the connections are counted",
            lambda: sum(row["connections"] for row in cotdb(c, 1, "addresses")["addresses"]) == 2, 30)
     before = configuration(c)
@@ -178,9 +178,7 @@ def test_each_subnet_is_balanced_and_nothing_moves_back(cluster):
     users = [client(address, address) for address in places(c)]
     c.wait("the connections are counted",
            lambda: sum(row["connections"] for row in cotdb(c, 1, "addresses")["addresses"]) == len(users), 30)
-    c.sh(1, "crm configure primitive p_follower ocf:pacemaker:Dummy meta target-role=Stopped && "
-            "crm configure colocation l_follower inf: p_follower p_ip7 && crm resource start p_follower")
-    c.sh(1, SETTLE, 120)
+    c.configure("primitive p_follower ocf:pacemaker:Dummy", "colocation l_follower inf: p_follower p_ip7", wait=True)
     report = cotdb(c, 1, "addresses balance --yes")
     assert report["is_even"] and len(report["moves"]) == 6
     assert [subnet_counts(c, subnet) for subnet in subnets] == [[3, 3], [3, 3]]

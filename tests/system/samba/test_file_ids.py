@@ -80,7 +80,8 @@ def test_nested_share(cluster):
     assert "add fileid to the 'vfs objects' of payroll" in problem["advice"]
     c.sh(1, problem["command"] + " && crm_resource --wait", 120)
     configure(c, f"[payroll]\n{INNER}vfs objects = acl_xattr fileid")
-    c.sh(1, "crm resource start c_smbd && crm_resource --wait && cotdb wait-serving", 200)
+    c.start_resource("c_smbd", wait=True)
+    c.sh(1, "cotdb wait-serving", 200)
     assert not opens_twice(c, "payroll")
     wait_health(c)
 

@@ -80,8 +80,9 @@ def test_there_and_back():
         assert not Durable(c, 2, "from-clustered").reclaims(1)
 
         # With cotdb, so that the database is not attached at all
-        c.sh(2, f"{SET} && crm resource stop c_cotdb && crm_resource --wait && crm resource start c_cotdb && "
-                "crm_resource --wait", 180)
+        c.sh(2, SET)
+        c.stop_resource("c_cotdb", wait=True)
+        c.start_resource("c_cotdb", wait=True)
         wait_compared(c)
         assert OPENS not in c.sh(1, "ctdb getdbmap")
         assert set(findings(c, 1)) == set(findings(c, 2)) == {"local-opens"}

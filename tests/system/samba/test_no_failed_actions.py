@@ -34,9 +34,7 @@ def monitored_while(c, k, reason):
 @pytest.mark.seconds(600)
 def test_start_standby_and_reboot(cluster):
     c = cluster(2, "--samba", "--token", "3000", "--param", "recovery_lock=", "--param", "fence_grace=60s")
-    c.sh(1, """id=$(cibadmin --query --xpath '//primitive[@id="p_cotdb"]//op[@name="monitor"]' |
-                    sed 's/.* id="\\([^"]*\\)".*/\\1/') &&
-               cibadmin --modify --xml-text "<op id='$id' interval='1s'/>" """)
+    c.set_monitor("p_cotdb", "interval", "1s")
     expect_clean(c, "the first start")
 
     standby(c, 2)

@@ -21,16 +21,16 @@ def serves(c, k):
 @pytest.mark.seconds(900)
 def test_the_other_node_takes_over_when_cotdb_cannot_start(cluster):
     c = begin(cluster, 2, is_cloned=False)
-    c.sh(1, "crm configure rsc_defaults resource-stickiness=100")
+    c.sh(1, "crm_attribute --type rsc_defaults --name resource-stickiness --update 100")
     active, = mounted(c)
     prepare_by_hand(c, k=active)
     c.sh(active, SETUP + " --yes", 280)
     user_add(c)
     assert serves(c, active)
 
-    c.sh(1, f"crm resource stop c_cotdb && {SETTLE}", 200)
+    c.stop_resource("c_cotdb", wait=True)
     assert mounted(c) == [active]
-    c.sh(1, f"crm resource start c_cotdb && {SETTLE}", 200)
+    c.start_resource("c_cotdb", wait=True)
     c.wait("the same node serves again", lambda: serves(c, active), 90, 1)
 
     c.sh(active, f"crm_resource --ban -r c_cotdb -N {c.name(active)} && {SETTLE} && cd /var/lib/cotdb && "

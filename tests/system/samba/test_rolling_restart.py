@@ -85,8 +85,7 @@ def check_unreadable_conf(c):
 
 
 def check_others_stay(c):
-    c.sh(1, "crm configure primitive p_other ocf:pacemaker:Dummy && "
-            f"crm configure location l_other p_other 100: {c.name(1)} && {SETTLE}", 120)
+    c.configure("primitive p_other ocf:pacemaker:Dummy", f"location l_other p_other 100: {c.name(1)}", wait=True)
     history = "cibadmin --query --xpath \"//lrm_resource[@id='p_other' or @id='p_fs']/*[@interval='0']\""
     before = c.sh(1, history)
     assert results(cotdb(c, 1, f"rolling-restart --yes {c.name(1)}")) == {c.name(1): "restarted"}
@@ -133,11 +132,10 @@ def test_other_services(cluster):
     """Release 0.4's rule for the service addresses also matches another service's. One that needs smbd has to move."""
     c = cluster(2, *OPTIONS)
     name = c.name(1)
-    c.sh(1, f"""set -e; crm configure primitive p_ip9 IPaddr2 params ip=10.77.0.160 cidr_netmask=24 \\
-                    meta resource-stickiness=100
-        crm configure primitive p_needy ocf:pacemaker:Dummy meta resource-stickiness=100
-        crm configure colocation l_needy inf: p_needy c_smbd
-        cibadmin --create --scope constraints --xml-text '{OLD_RULE}'
+    c.configure("primitive p_ip9 ocf:heartbeat:IPaddr2 params ip=10.77.0.160 cidr_netmask=24 "
+                "meta resource-stickiness=100", "primitive p_needy ocf:pacemaker:Dummy meta resource-stickiness=100",
+                "colocation l_needy inf: p_needy c_smbd")
+    c.sh(1, f"""set -e; cibadmin --create --scope constraints --xml-text '{OLD_RULE}'
         for r in p_ip9 p_needy; do crm_resource -Q --ban -r $r -N {c.name(2)}; done; {SETTLE}
         for r in p_ip9 p_needy; do crm_resource -Q --clear -r $r; done; {SETTLE}""", 200)
     history = "cibadmin --query --xpath \"//lrm_resource[@id='p_ip9']/*[@interval='0']\""

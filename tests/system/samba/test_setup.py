@@ -131,13 +131,11 @@ def test_interrupted_repeated_and_undone(cluster):
     c.sh(1, "mkdir /run/clusterfs/second && net conf delparm all fileid:nolock_paths")
     for k in 1, 2:
         c.sh(k, "mkdir -p /run/second")
-    c.sh(1, """set -e; crm -F configure primitive p_second ocf:heartbeat:Filesystem meta target-role=Stopped \\
-            params device=/run/clusterfs/second directory=/run/second fstype=none options=bind force_clones=true
-        crm -F configure clone c_second p_second meta interleave=true
-        crm resource start c_second; crm_resource --wait""")
+    c.configure("primitive p_second ocf:heartbeat:Filesystem params device=/run/clusterfs/second directory=/run/second "
+                "fstype=none options=bind force_clones=true", "clone c_second p_second meta interleave=true", wait=True)
     second = SETUP.replace("projects=/clusterfs/projects", "second=/run/second/a")
     refuses(c, second, "smbd does not depend on p_second")
-    c.sh(1, "crm -F configure order o_second Mandatory: c_second c_smbd")
+    c.configure("order o_second Mandatory: c_second c_smbd")
     assert answer(c, 1, second + " --dry-run")["changed"]
 
     both = f'<rsc_location id="l_both" rsc-pattern="^(c_cotdb|c_second)$" score="1" node="{c.name(1)}"/>'
@@ -146,7 +144,8 @@ def test_interrupted_repeated_and_undone(cluster):
     registry = c.sh(1, "net conf list")
     refuses(c, "cotdb setup --undo --local", "Pacemaker still has cotdb", 2)
     assert "The constraint l_both stays, because it also applies to c_second." in undo(c)["notes"]
-    c.sh(1, """set -e; cibadmin --query | grep l_both; crm resource stop c_second; crm_resource --wait
+    c.stop_resource("c_second", wait=True)
+    c.sh(1, """set -e; cibadmin --query | grep l_both
         cibadmin --delete-all --force --xpath '/cib/configuration/*/*[@id="l_both" or @id="c_second"]'""")
     for k in 1, 2:
         assert c.sh(k, "ls /etc/samba; cat /etc/samba/smb.conf") == "smb.conf\n" + DISTRIBUTION_CONF
@@ -185,7 +184,7 @@ def test_dry_run_can_be_loaded(cluster, tool, load):
 @pytest.mark.seconds(600)
 def test_voter(cluster):
     c = begin(cluster, 3)
-    c.sh(1, f"crm configure location l_fs c_fs -inf: {c.name(3)} && crm_resource --wait")
+    c.configure(f"location l_fs c_fs -inf: {c.name(3)}", wait=True)
     refuses(c, SETUP, "will not serve|not mounted", 3)
     prepare_by_hand(c)
     assert answer(c, 1, SETUP + " --yes")["health"]["code"] == 0

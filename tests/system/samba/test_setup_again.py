@@ -18,7 +18,7 @@ PARTS = "cibadmin --query --scope resources; cibadmin --query --scope constraint
 def set_up(cluster, command=SETUP, **options):
     c = begin(cluster, 2, **options)
     if options:
-        c.sh(1, f"crm configure location prefer p_fs 50: {c.name(1)}; {SETTLE}", 120)
+        c.configure(f"location prefer p_fs 50: {c.name(1)}", wait=True)
     ssh_allow(c)
     answer(c, 1, command + " --yes")
     user_add(c)
@@ -37,7 +37,7 @@ def constraints(c):
 
 def delete(*ids):
     """As an admin does it. crmsh also takes a resource out of its constraints."""
-    stops = "".join(f"crm resource stop {one}; " for one in ids)
+    stops = "".join(f"crm_resource -r {one} --meta -p target-role -v Stopped; " for one in ids)
     return f"{stops}{SETTLE}; crm -F configure delete {' '.join(ids)}"
 
 
@@ -93,7 +93,7 @@ def test_settings_and_constraints_taken_away(cluster):
     c.sh(1, "net conf delparm global 'vfs objects'; net conf delparm global fileid:algorithm")
     done = answer(c, 1, SETUP + " --dry-run")
     assert not done["changed"] and "must not change while smbd runs" in done["kept"][0]
-    c.sh(1, f"crm resource stop c_smbd; {SETTLE}", 120)
+    c.stop_resource("c_smbd", wait=True)
     assert "[global] vfs objects = fileid; fileid:algorithm = fsname" in c.run(1, SETUP + " --yes", 200).stdout
     c.sh(1, f"crm_resource -r c_smbd --meta -d target-role; {SETTLE}", 120)
     answer(c, 1, SETUP)
@@ -174,13 +174,15 @@ def test_what_is_the_admins_stays(cluster):
     others = "crm_resource -QW -r p_ip1; crm_resource -QW -r p_ip9"
     where = c.sh(1, others)
 
-    c.sh(1, f"""set -e; crm resource stop c_cotdb; {SETTLE}
-        crm resource param p_cotdb set recovery_lock /clusterfs/mine; crm configure set p_smbd.monitor.timeout 45s
-        crm -F configure rename p_ip2 vip; crm -F configure rename p_smbd samba
+    c.stop_resource("c_cotdb", wait=True)
+    c.set_parameter("p_cotdb", "recovery_lock", "/clusterfs/mine")
+    c.set_monitor("p_smbd", "timeout", "45s")
+    c.sh(1, """set -e; crm -F configure rename p_ip2 vip; crm -F configure rename p_smbd samba
         crm -F configure rename c_smbd samba-clone
         cibadmin --modify --xml-text '<rsc_colocation id="l_ip_apart" score="-7"/>'""", 300)
     refuses(c, SETUP, "cotdb is stopped")
-    c.sh(1, f"""set -e; crm resource start c_cotdb; {SETTLE}
+    c.start_resource("c_cotdb", wait=True)
+    c.sh(1, """set -e
         cibadmin --replace --xml-text '<rsc_order id="o_ips" kind="Optional" first="vip" then="samba-clone"/>'
         net conf setparm projects 'read only' yes; sed -i 1d /etc/samba/smb.conf""", 200)
     done = answer(c, 1, SETUP + " --yes")

@@ -206,9 +206,9 @@ def test_check_finds_what_0_4_has_widened(cluster):
     answer(c, 1, TAKE_OVER + " --yes")
     assert not is_denied(c, "public", "put /etc/hostname a", "%") and not is_denied(c, "payroll", "ls", INTERN)
     for k in 1, 2:
-        c.sh(k, f"crm node standby {c.name(k)} && crm_resource --wait", 200)
+        c.standby(k, at=k, wait=True)
         c.sandbox("install", f"node{k}", release.new_release())
-        c.sh(k, f"crm node online {c.name(k)} && crm_resource --wait", 200)
+        c.online(k, at=k, wait=True)
 
     assert set(findings(c, 1)) == {("share-widened", "public"), ("share-widened", "on purpose"),
                                    ("registry-copy", "payroll"), ("restriction-lost", "each"),
