@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What an open and close costs between three nodes if all of them use the same record: moves of records, and bytes.
 
-The loads are those of tests/bench/smb-plain, with a fixed amount of work."""
+The loads are those of tests/bench/smb-plain, with a fixed amount of work. The counts still depend on time: a node's
+turn ends when the record has been unused for a millisecond (doc/design/ownership.md, "Turns"). If smbd or a client
+waits that long for a processor, turns pause, and the record moves as often as with ctdbd. So this test runs alone."""
 import json
 import math
 import subprocess
+
+import pytest
 
 from harness import SOURCE, TOOL
 from loads import DESKTOPS, LOADS, Desktops, Traffic
@@ -49,6 +53,7 @@ def count_clients(c, name, opens, conf):
     return cost
 
 
+@pytest.mark.alone
 def test_traffic(cluster, tmp_path):
     c = cluster(len(ADDRESSES), "--no-pacemaker", "--samba", "--token", "3000")
     conf = smbd.write_client(str(tmp_path))
