@@ -8,12 +8,16 @@ import re
 FILE_COMMANDS = {
     "cibadmin --modify", "crm configure clone", "crm configure colocation", "crm configure location",
     "crm configure monitor", "crm configure order", "crm configure property", "crm configure rsc_defaults",
-    "crm configure set", "crm resource maintenance", "crm resource manage", "crm resource meta",
-    "pcs constraint colocation", "pcs constraint location", "pcs constraint order", "pcs property set",
-    "pcs resource clone", "pcs resource defaults", "pcs resource group", "pcs resource manage", "pcs resource meta",
-    "pcs resource op", "pcs resource update"}
-SERVED_COMMANDS = {"crm_attribute --node", "crm configure delete", "crm node ready", "pcs constraint delete",
-                   "pcs node unmaintenance"}
+    "crm configure set", "crm node ready", "crm resource maintenance", "crm resource manage", "crm resource meta",
+    "pcs constraint colocation", "pcs constraint location", "pcs constraint order", "pcs node unmaintenance",
+    "pcs property set", "pcs resource clone", "pcs resource defaults", "pcs resource delete", "pcs resource group",
+    "pcs resource manage", "pcs resource meta", "pcs resource op", "pcs resource update"}
+FILE_RULES = {
+    "clone-max-open", "clone-max-smbd", "fencing-disabled", "filesystem-monitor", "monitor-on-fail", "no-link-rule",
+    "no-monitor", "no-quorum-dlm", "no-quorum-ignore", "no-stickiness", "not-cloned", "not-interleaved", "not-ordered",
+    "not-placed", "old-resource", "remote-allowed", "start-retry", "start-timeout", "stop-on-fail", "stop-timeout",
+    "unmanaged"}
+SERVED_COMMANDS = {"crm_attribute --node", "crm configure delete", "pcs constraint delete", "pcs resource cleanup"}
 SERVED_RULES = {
     "address-nowhere", "clone-max", "clone-max-open", "clone-max-smbd", "failover-blocked", "failover-suspended",
     "fencing-disabled", "monitor-on-fail", "monitor-timeout", "no-link-rule", "no-monitor", "no-quorum-dlm",
