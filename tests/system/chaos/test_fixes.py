@@ -395,13 +395,17 @@ def _(r):
 @case("network", "long-wait")
 def _(r):
     """For the record of a file that was last used on node3"""
-    put = f"smbclient -U {smbd.CREDENTIALS} -t 100 //127.0.0.1/{smbd.SHARE} -c 'put /etc/hostname far'"
-    r.c.sh(3, put)
+    client, put = f"smbclient -U {smbd.CREDENTIALS} -t 100 //127.0.0.1/{smbd.SHARE}", "put /etc/hostname far"
+    r.c.sh(3, f"{client} -c '{put}'")
+    waiter = r.c.start(1, client)       # it connects first, since it gives that up after 20 s in spite of -t
+    print("!echo connected", file=waiter.stdin, flush=True)
+    assert any("connected" in line for line in waiter.stdout)
     heal = make(r, "cut-data", 3)
+    print(put, file=waiter.stdin, flush=True)
     r.named(2, "link-stalled", detail=r.c.name(3))
-    waiter = r.c.start(1, put)
     r.look("long-wait", "WAITS", may_fail=True, then=heal)
-    assert waiter.wait(30) == 0
+    said = waiter.communicate(timeout=30)[0]
+    assert "putting file" in said and "NT_STATUS" not in said, said
 
 
 @case("network", "daemon-down")
