@@ -76,7 +76,7 @@ class Machine:
     def install(self):
         if not debian_root.host_release() or os.getuid():
             raise NoRoot("another processor's libraries need Debian, and root")
-        subprocess.run([INSTALL, "build", self.name], check=True)
+        packages("build", self.name)
         build = subprocess.run([INSTALL, "--list", "build"], stdout=-1, text=True, check=True).stdout.split()
         self.triplet = self.cpu + "-linux-gnu"
         libraries = ["libc6-dev", "libc-bin", *(name for name in build if name.endswith("-dev"))]

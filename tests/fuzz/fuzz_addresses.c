@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * fuzz_addresses.c: libFuzzer's entry for what the kernel and other nodes say about addresses (daemon/engine/addresses/).
- * Its input is a sequence of u8 what, u8 length, bytes. Run by tests/fuzz/long-all.
+ * Its input is a sequence of u8 what, u8 length, bytes. Run by tests/fuzz/run.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * fuzz_client.c: libFuzzer's entry for the client socket: its input is what one client sends.
  * Packets are cut from it and handled by the daemon's own code, in the world of
  * tests/unit/daemon/engine/clients/client_world.c, with a header that is right (so that the fuzzer need not guess the
- * magic). Run by tests/fuzz/long-all.
+ * magic). Run by tests/fuzz/run.
  */
 #include <fcntl.h>
 #include <stdio.h>

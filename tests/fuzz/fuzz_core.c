@@ -11,7 +11,7 @@
  * the file; what comes from oneself comes as it was multicast, and in order.
  *
  * With FUZZ_SEEDS=FOLDER it writes stories to begin with, one for each kind of message and packet,
- * and ends. Run by tests/fuzz/long-all.
+ * and ends. Run by tests/fuzz/run.
  */
 #include <errno.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * fuzz_decode.c: libFuzzer's entry for one decoder of lib/, or all: FUZZ_TARGET names it
- * (fuzz-decode with FUZZ_TARGET=list prints the names). Run by tests/fuzz/long-all.
+ * (fuzz-decode with FUZZ_TARGET=list prints the names). Run by tests/fuzz/run.
  */
 #include <stdio.h>
 #include <stdlib.h>

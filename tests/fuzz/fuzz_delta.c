@@ -2,7 +2,7 @@
 /*
  * fuzz_delta.c: libFuzzer's entry for records that travel as differences (daemon/core/wire/delta.h). A sender makes
  * real DELTAs, since a fuzzer would never guess a checksum, and the input changes the record and damages them. It is a
- * sequence of u8 what, u16 offset, u8 length, bytes. Run by tests/fuzz/long-all.
+ * sequence of u8 what, u16 offset, u8 length, bytes. Run by tests/fuzz/run.
  */
 #include <stdio.h>
 #include <stdlib.h>

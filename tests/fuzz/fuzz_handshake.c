@@ -2,7 +2,7 @@
 /*
  * fuzz_handshake.c: libFuzzer's entry for the frames of a new connection between two nodes, which
  * anybody who reaches the port may send, and for those of an encrypted one, which anybody on the way
- * may change. What is decoded is encoded to the same bytes again. Run by tests/fuzz/long-all.
+ * may change. What is decoded is encoded to the same bytes again. Run by tests/fuzz/run.
  */
 #include <stdio.h>
 #include <stdlib.h>

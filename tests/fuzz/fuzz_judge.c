@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * fuzz_judge.c: libFuzzer's entry for what looks at damaged TDB files (daemon/files/store_judge.c). Its input
- * is such a file. Run by tests/fuzz/long-all; with FUZZ_SEEDS=FOLDER writes a good one there.
+ * is such a file. Run by tests/fuzz/run; with FUZZ_SEEDS=FOLDER writes a good one there.
  */
 #include <fcntl.h>
 #include <stdio.h>

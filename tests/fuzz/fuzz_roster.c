@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * fuzz_roster.c: libFuzzer's entry for what supervisors tell each other (daemon/core/supervisor/roster.c). Its
- * input is a sequence of u8 what, u8 pnn, u8 length, bytes. Run by tests/fuzz/long-all.
+ * input is a sequence of u8 what, u8 pnn, u8 length, bytes. Run by tests/fuzz/run.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# How tests/fuzz/long-all builds fuzz_NAME from each tests/fuzz/fuzz_NAME.c, in a directory of its own. top is the source.
+# How tests/fuzz/run builds fuzz_NAME from each tests/fuzz/fuzz_NAME.c, in a directory of its own. top is the source.
 vpath %.c $(top)
 CC = clang
 CFLAGS = -std=gnu11 -g -O1 -fsanitize=address,undefined -fno-sanitize-recover=all

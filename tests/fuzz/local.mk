@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 .PHONY: check-fuzz
 check-fuzz:
-	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/fuzz/long-all
+	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/fuzz/run

@@ -13,7 +13,7 @@ Noted while it runs (tools/sandbox.d/used.py):
 * "source PATH", "block [PAGE, WORDS]": a file of the checkout, or a block of a page, that the sandbox has read;
 * "file PATH": a file outside the checkout.
 
-A test that starts no sandbox also depends on PRODUCT, unless one of its lines is "# reads only: PATTERN...".
+A test that starts no sandbox also depends on PRODUCT, unless one of its lines is "# reads only: [PATTERN...]".
 
 A program stands for the sources that it is compiled from, so neither its debug data nor a line's number counts, and
 the version does not. Comments and white space count only with "# reads: *".

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The sandbox makes the same XML of doc/examples/cotdb.crm as crmsh does, so tests run what users get."""
-# reads: doc/examples/cotdb.crm
+# reads only: doc/examples/cotdb.crm
 import os
 import shlex
 import subprocess

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Without the settings of doc/filesystems.md writes are lost, but the example's p_fs still outlasts the stalls."""
-# reads: doc/filesystems.md doc/install.md
 import pytest
 
 import outages

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With the settings of doc/filesystems.md, users get through each outage, and lose nothing."""
-# reads: doc/filesystems.md doc/install.md
 import pytest
 
 import outages

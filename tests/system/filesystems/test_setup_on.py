@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb setup` on GlusterFS, which Pacemaker mounts, and on CephFS, which is in fstab."""
-# reads: doc/filesystems.md doc/install.md
 import os
 import sys
 

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With the defaults of GlusterFS and of ceph-fuse, `cotdb verify` finds lost updates. It passes after its own fix."""
-# reads: doc/filesystems.md doc/install.md
 import os
 import re
 import sys

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The witness on GlusterFS and CephFS."""
-# reads: doc/filesystems.md
 import re
 
 import pytest

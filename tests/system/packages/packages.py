@@ -2,6 +2,7 @@
 """packages.py: the Debian packages (debs.py), installed where nothing else of cotdb is.
 
 In a fresh Debian three nodes serve SMB with them (serve.py). Then they are removed."""
+# reads: tools/sandbox.d/*
 import contextlib
 import os
 import pty

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Generated configurations give each user the same access after `cotdb setup --take-over`, or are refused by name.
 `python3 -c 'import smb_confs; print(smb_confs.Generator(SEED).server())'` shows one."""
-# reads: tests/system/samba/same_access.py tests/system/samba/smb_confs.py
 import json
 import pathlib
 
