@@ -12,8 +12,10 @@ import subprocess
 import sys
 from dataclasses import dataclass
 
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../support")
+HERE = os.path.dirname(os.path.realpath(__file__))
+sys.path[:0] = [HERE + "/../support", HERE + "/../../tools/sandbox.d"]
 import debian_root                                                              # noqa: E402
+from build import packages                                                      # noqa: E402
 from debian_root import CACHE, INSTALL, NoRoot                                  # noqa: E402
 
 QEMU_RELEASE = "trixie"     # its qemu-user is linked statically, so it runs on any release
