@@ -31,7 +31,7 @@ cp -r /tmp/lab/guest/systemd/. /
 install -D -t {TOOLS} /tmp/lab/guest/server.py /tmp/lab/guest/terminal.py /tmp/lab/guest/cibadmin
 install /tmp/lab/fence_sandbox /usr/sbin
 # The initrd has the drivers for disks and networks, and udev would load more for nothing
-(cd /tmp/lab; find modules -type f \\( ! -path '*/drivers/*' -o -name 'softdog.*' \\) | cpio -pd --quiet /usr/lib)
+(cd /tmp/lab; find modules -type f ! -path '*/kvm/*' | awk '!/drivers/ || /[/](soft|watch)dog[.]/' | cpio -pd /usr/lib)
 # systemd needs seconds for a reload there, half of them for generators, and makes two more for each script of SysV
 rm /etc/init.d/*
 mkdir /etc/systemd/system-generators

@@ -163,7 +163,7 @@ class Lab:
             raise CannotStart("QEMU ends with: " + " ".join(console.strip().splitlines()[-2:]))
         machines.plug(k, True)
         machines.power("on", k)
-        self.wait(f"node{k} has booted", answers, 60, 0.5)
+        self.wait(f"node{k} has booted", answers, 100, 0.5)
         if "ocfs2" in self.filesystems:
             self.sh(k, O2CB_START)
 
