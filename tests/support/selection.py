@@ -18,7 +18,7 @@ SHORT = """unit/ lint sim support/ docs/pages docs/tables
     ctdb/persistent ctdb/samba samba/serve samba/moves""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
          "soak": {"soak"}}
-ALONE = "unit", "samba/kill"    # scripts that need all processors, or measure
+ALONE = "unit", "samba/kill", "vm"      # scripts that need all processors, or measure
 SECONDS = 300
 
 
