@@ -18,7 +18,7 @@ COMMITS = {"0.1": "46be3a9", "0.2": "ed9de02", "0.3": "67e602b", "0.4": "9b67645
 # A program of clients, which is built with the release's libcotdb
 CREWS = {"0.1": "tests/chaos/crew", "0.2": "tests/chaos/crew", "0.3": "tests/system/chaos/crew",
          "0.4": "tests/system/chaos/crew"}
-CONFIGURE = [*build.CONFIGURE[:-1], "CFLAGS=-O2"]
+CONFIGURE = [*build.CONFIGURE[:4], "CFLAGS=-Og", "--disable-dependency-tracking"]     # built once, and quickly
 
 
 def git(*words, **options):
