@@ -12,7 +12,7 @@ SETS = {"params": "instance_attributes", "meta": "meta_attributes"}
 
 
 def child(parent: Element, tag: str, suffix: str, **attributes: str) -> Element:
-    return SubElement(parent, tag, id=f"{parent.get('id')}-{suffix}", **attributes)
+    return SubElement(parent, tag, {"id": f"{parent.get('id')}-{suffix}", **attributes})
 
 
 def add_pairs(parent: Element, tag: str, pairs: dict[str, str]) -> None:
