@@ -15,7 +15,7 @@ PYTEST = ["env", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "/usr/bin/python3", "-EsB",
 # The tier of README's command. An entry may be a whole directory.
 SHORT = """unit/ lint sim support/ docs/pages docs/tables
     agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut cluster/cli cluster/records
-    ctdb/persistent ctdb/samba samba/serve samba/moves""".split()
+    ctdb/persistent ctdb/samba samba/serve""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
          "soak": {"soak"}}
 ALONE = "unit", "samba/kill", "vm"      # scripts that need all processors, or measure
