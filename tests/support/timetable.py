@@ -14,7 +14,7 @@ HEADING = """\
 # The wall time leaves out what a test has only spent waiting for a processor.
 """
 PROCESSORS = len(os.sched_getaffinity(0))
-LOAD = 0.8                  # of each processor
+LOAD = 0.9                  # of each processor
 MOST_SHARE = 0.75           # of that load. A test that uses all processors leaves room for some that mostly wait.
 UNKNOWN_SHARE, UNKNOWN_PART = 0.5, 0.2      # of a test without figures; the part of its time limit that it takes
 JOBS_PER_PROCESSOR, BYTES_PER_JOB = 3, 2 << 30
