@@ -217,7 +217,9 @@ static uint64_t waiting_ms_of(const char *text)
 	return waiting_ms;
 }
 
-static int act_status(const struct supervisor_act *act, bool is_monitor)
+enum asked_as { AS_STATUS, AS_MONITOR, AS_PROBE };
+
+static int act_status(const struct supervisor_act *act, enum asked_as as)
 {
 	char text[SUPERVISOR_ANSWER_SIZE];
 	struct supervisor_answer a;
@@ -232,13 +234,18 @@ static int act_status(const struct supervisor_act *act, bool is_monitor)
 		(void)json_print(act->out, json_tokener_parse(text), JSON_C_TO_STRING_SPACED);
 	else
 		(void)say_answer(act, OCF_SUCCESS, &a);
+	/* A failed start leaves the daemon to Pacemaker's stop, which a cleanup cancels. If the probe then found it
+	 * degraded, Pacemaker would take it for started, and never try again. */
+	if (as == AS_PROBE && a.state == SUPERVISOR_STARTING && a.is_final)
+		return OCF_ERR_GENERIC;
 	switch (a.state) {
 	case SUPERVISOR_ACTIVE:
 		return OCF_SUCCESS;
 	case SUPERVISOR_DEGRADED:
 	case SUPERVISOR_STARTING:
-		return is_monitor && wait_is_ordinary(a.reason, waiting_ms_of(text)) ? OCF_SUCCESS
-										     : OCF_DEGRADED;
+		return as != AS_STATUS && wait_is_ordinary(a.reason, waiting_ms_of(text))
+			   ? OCF_SUCCESS
+			   : OCF_DEGRADED;
 	case SUPERVISOR_STOPPING:
 	case SUPERVISOR_FAILED:
 		break;
@@ -539,9 +546,11 @@ int supervisor_act(const struct supervisor_act *act, const char *verb)
 	struct started none = { .pidfd = -1, .err = -1 };
 
 	if (strcmp(verb, "status") == 0)
-		return act_status(act, false);
+		return act_status(act, AS_STATUS);
 	if (strcmp(verb, "monitor") == 0)
-		return act_status(act, true);
+		return act_status(act, AS_MONITOR);
+	if (strcmp(verb, "probe") == 0)
+		return act_status(act, AS_PROBE);
 	if (strcmp(verb, "start") == 0)
 		return act_start(act);
 	if (strcmp(verb, "wait") == 0)
@@ -557,6 +566,6 @@ int supervisor_act(const struct supervisor_act *act, const char *verb)
 	if (strcmp(verb, "fit") == 0)
 		return act_fit(act);
 	return say(act, OCF_ERR_ARGS,
-		   "unknown action; use status, monitor, start, wait, stop, reload, validate, link "
-		   "or fit");
+		   "unknown action; use status, monitor, probe, start, wait, stop, reload, "
+		   "validate, link or fit");
 }

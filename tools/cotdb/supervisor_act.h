@@ -32,6 +32,7 @@ struct supervisor_act {
  * status    how it is now: active 0, degraded or still starting 190, not running 7 (only when the
  *           run file's lock is free), else 1
  * monitor   the same, but 0 while the daemon waits as it does in a healthy cluster
+ * probe     as monitor, but 1 for a daemon that has never been active, if no waiting can cure that
  * start     starts the daemon unless it runs, then as wait
  * wait      until active (0); ends at once with the OCF code of a reason that no waiting can cure,
  *           and soon when it waits for what only Pacemaker or an admin can do

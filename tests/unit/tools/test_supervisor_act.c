@@ -222,6 +222,31 @@ static void monitor_passes_ordinary_waits(void **state)
 	assert_int_equal(act("monitor", 2000, NULL, NULL), OCF_NOT_RUNNING);
 }
 
+static void probe_fails_only_for_a_failed_start(void **state)
+{
+	static const struct {
+		const char *answer[3];
+		int probe, monitor;
+	} cases[] = {
+		{ { ANSWER("starting", "lock-not-shared", "true", "5") },
+		  OCF_ERR_GENERIC,
+		  OCF_DEGRADED },
+		{ { ANSWER("degraded", "lock-not-shared", "true", "5") },
+		  OCF_DEGRADED,
+		  OCF_DEGRADED },
+		{ { ANSWER("starting", "cold-start", "false", "1") }, OCF_SUCCESS, OCF_SUCCESS },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		pid_t pid = start_player(cases[i].answer);
+
+		assert_int_equal(act("probe", 2000, NULL, NULL), cases[i].probe);
+		assert_int_equal(act("monitor", 2000, NULL, NULL), cases[i].monitor);
+		end_player(pid);
+	}
+}
+
 /* The lock is held but nobody answers: that is an error, never "not running" */
 static void hanging_supervisor(void **state)
 {
@@ -422,6 +447,7 @@ int main(void)
 		cmocka_unit_test(no_daemon),
 		cmocka_unit_test(status_codes),
 		cmocka_unit_test(monitor_passes_ordinary_waits),
+		cmocka_unit_test(probe_fails_only_for_a_failed_start),
 		cmocka_unit_test(hanging_supervisor),
 		cmocka_unit_test(wait_until_active),
 		cmocka_unit_test(wait_ends_with_its_time),
