@@ -2,7 +2,7 @@
 """tests/run - run cotdb's tests
 
   sudo tests/run              unit tests with sanitizers, linters, the simulator and some real clusters
-  sudo tests/run --full       also the other quick tests; --rest runs only these
+  sudo tests/run --full       also most other quick tests, as CI does; --rest runs only these
   sudo tests/run --all        also long faults, upgrades, packages and virtual machines. It runs only the tests without
                               a result that still holds, and so continues an interrupted run.
   tests/run --verdict         builds, but runs no test: prints the verdict of --all
@@ -31,7 +31,8 @@ What stays on the machine, and may be deleted when no test runs:
   needed: for --release, debian/... and packages/...
 
 A new test is a function in a file test_NAME.py, with the fixtures of tests/conftest.py and the markers of
-tests/pytest.ini. Its name is DIRECTORY/NAME. tests/support/selection.py lists those that run without an option.
+tests/pytest.ini. Its name is DIRECTORY/NAME. tests/support/selection.py lists those that run without an option, and
+the quick ones that only --all runs.
 
 Executables are tests, too: DIRECTORY/run is the test DIRECTORY; DIRECTORY/test-NAME is DIRECTORY/NAME, and so are
 long-NAME, for --all, and soak-NAME. One passes by exit code 0, and has not run by 77 (its last line says why). It may

@@ -16,6 +16,13 @@ PYTEST = ["env", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "/usr/bin/python3", "-EsB",
 SHORT = """unit/ lint sim support/ docs/pages docs/tables
     agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut cluster/cli cluster/records
     ctdb/persistent ctdb/samba samba/serve""".split()
+# Quick tests that CI leaves to --all, to save time. No test for lost data, passed locks or access belongs here.
+NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-upgrade bench/ring chaos/ageing-check
+    cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/events cluster/five-nodes cluster/ipv6
+    cluster/lock-down cluster/restart-limit cluster/start-fails-alone cluster/start-waits cluster/tickle
+    cluster/two-links cluster/wait-for-all cluster/waits ctdb/addresses ctdb/standby ctdb/standby-two ctdb/subcommands
+    ctdb/traverse samba/desktops samba/multichannel samba/no-quorum samba/questions samba/rolling-restart
+    samba/top""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
          "soak": {"soak"}}
 ALONE = "unit", "samba/kill", "vm"      # scripts that need all processors, or measure
@@ -43,7 +50,8 @@ class Test:
     def tier(self) -> str:
         """The first one that has it"""
         is_short = self.title in SHORT or self.title.partition("/")[0] + "/" in SHORT
-        return {"long": "all", "soak": "soak"}.get(self.kind, "short" if is_short else "full")
+        quick = "short" if is_short else "all" if self.title in NOT_IN_CI else "full"
+        return {"long": "all", "soak": "soak"}.get(self.kind, quick)
 
 
 def title_of(path: str) -> str:
