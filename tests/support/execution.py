@@ -13,18 +13,12 @@ import time
 from pathlib import Path
 from xml.etree import ElementTree
 
+from base import TEST_CGROUP, cgroup_parent
 from results import FAILED, NOT_RUN, PASSED, Result
 from selection import PYTEST, SOURCE
 
 CODES = {0: PASSED, 77: NOT_RUN}
 GRACE_S = 10        # for a test that is interrupted, to say where it was
-
-
-def cgroup_make() -> Path:
-    """Inside that of the test which runs us, if there is one. The sandbox does the same for its nodes."""
-    mounts = [line.split() for line in Path("/proc/self/mounts").read_text().splitlines()]
-    own = re.search(r"(?m)^0::(/cotdb-test-.*)?", Path("/proc/self/cgroup").read_text())[1] or ""
-    return Path(tempfile.mkdtemp(prefix="cotdb-test-", dir=next(m[1] for m in mounts if m[2] == "cgroup2") + own))
 
 
 def cgroup_seconds(cgroup: Path) -> tuple[float, float]:
@@ -95,7 +89,7 @@ def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> 
     limit_s = test.limit_s + int(more.get("SOAK_SECONDS", 0))
     used.write_text("")
     log.with_suffix(".xml").unlink(missing_ok=True)
-    cgroup, begin = cgroup_make(), time.monotonic()
+    cgroup, begin = Path(tempfile.mkdtemp(prefix=TEST_CGROUP, dir=cgroup_parent())), time.monotonic()
     result = Result(test.name, FAILED, f"not done after {limit_s} s")
     with tempfile.TemporaryDirectory(prefix="cotdb-test-", ignore_cleanup_errors=True) as tmp, open(log, "w") as out:
         env = {**os.environ, **more, "TMPDIR": tmp, "SANDBOX_DIR": tmp + "/sandbox", "TESTS_USED": str(used),

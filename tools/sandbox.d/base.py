@@ -14,6 +14,7 @@ MAX_NODES = 16
 STORAGE = 100               # the number of the machine "storage", which serves a filesystem and is not a node
 LOCK_FILE = "/clusterfs/.cotdb.lock"
 STORE = "/run/clusterfs"    # the host's directory in a node, where that is not /clusterfs itself
+TEST_CGROUP = "cotdb-test-"
 
 
 def die(text: str) -> NoReturn:
@@ -30,6 +31,13 @@ def write(path, text, mode=None):
         f.write(text)
     if mode is not None:
         os.chmod(path, mode)
+
+
+def cgroup_parent() -> str:
+    """Where new cgroups go: below that of the running test, if there is one, so that their time counts as its own."""
+    top = next(line.split()[1] for line in read("/proc/self/mounts").splitlines() if line.split()[2] == "cgroup2")
+    own = read("/proc/self/cgroup").split("0::")[1].strip()
+    return top + own * own.startswith("/" + TEST_CGROUP)
 
 
 def processor_seconds() -> float:

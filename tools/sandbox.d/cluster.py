@@ -6,8 +6,8 @@ import os, re, shutil, socket, subprocess, time
 import xml.etree.ElementTree as ET
 
 import build, conf as configuration, daemon, filesystem, smbd
-from base import MAX_NODES, SANDBOX, SELF, STORAGE, die, enter, environment, find, folder, load_conf, read, request, \
-    run_in, save_conf, until, write
+from base import MAX_NODES, SANDBOX, SELF, STORAGE, cgroup_parent, die, enter, environment, find, folder, load_conf, \
+    read, request, run_in, save_conf, until, write
 from install import own_programs_copy
 
 OVERLAYFS = 0x794C7630
@@ -164,14 +164,11 @@ def up(args):
         build.prepared()
     fs = os.path.abspath(fs)
     prepare(fs)
-    cgroups = next(x.split()[1] for x in open("/proc/self/mounts") if x.split()[2] == "cgroup2")
-    if (own := read("/proc/self/cgroup").split("0::")[1].strip()).startswith("/cotdb-test-"):
-        cgroups += own      # tests/run counts the processor time of all that is below it
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
                 has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,
                 local_opens=local_opens, filesystem=kind, has_fs_defaults=has_fs_defaults,
-                cgroup=f"{cgroups}/cotdb-sandbox-{os.getpid()}", inst=None)
+                cgroup=f"{cgroup_parent()}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
     own_programs_copy()
     conf["inst"] = build.installed() if install else None
