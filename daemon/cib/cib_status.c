@@ -51,7 +51,7 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 		const xmlNode *own = is_history_of(resource, p->id) ? resource : NULL;
 
 		FOR_EACH_CHILD (op, own, "lrm_rsc_op") {
-			h.has_failed |= has_failed(op);
+			h.has_failed |= has_failed(op) && !is_probe(op);
 			h.is_unfit |= number_of(op, "rc-code", 0) == OCF_NOT_INSTALLED;
 			if (last == NULL || call_of(op) > call_of(last))
 				last = op;
@@ -59,6 +59,9 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 	}
 	if (last == NULL)
 		return h;
+	/* A failed probe has no fail count, so it stays in the history when it expires (check_operation_expiry() of
+	 * Pacemaker's scheduler). It counts only until the next operation. */
+	h.has_failed |= has_failed(last);
 	h.degraded = degraded_why(last);
 	h.changed_s = number_of(last, "last-rc-change", 0);
 	h.is_probed = call_of(last) != LONG_MAX || !is_probe(last);
