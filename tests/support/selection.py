@@ -18,11 +18,10 @@ SHORT = """unit/ lint sim support/ docs/pages docs/tables
     ctdb/persistent ctdb/samba samba/serve""".split()
 # Quick tests that CI leaves to --all, to save time. No test for lost data, passed locks or access belongs here.
 NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-upgrade bench/ring chaos/ageing-check
-    cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/events cluster/five-nodes cluster/ipv6
-    cluster/lock-down cluster/restart-limit cluster/start-fails-alone cluster/start-waits cluster/tickle
-    cluster/two-links cluster/wait-for-all cluster/waits ctdb/addresses ctdb/standby ctdb/standby-two ctdb/subcommands
-    ctdb/traverse samba/desktops samba/multichannel samba/no-quorum samba/questions samba/rolling-restart
-    samba/top""".split()
+    cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/five-nodes cluster/ipv6 cluster/lock-down
+    cluster/restart-limit cluster/start-fails-alone cluster/start-waits cluster/tickle cluster/two-links
+    cluster/wait-for-all cluster/waits ctdb/addresses ctdb/standby ctdb/standby-two ctdb/subcommands ctdb/traverse
+    samba/desktops samba/multichannel samba/questions samba/rolling-restart samba/top""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
          "soak": {"soak"}}
 ALONE = "unit", "samba/kill", "vm"      # scripts that need all processors, or measure

@@ -40,8 +40,8 @@ KERNEL_WORDS = [
     "acpi=noirq",
     # Hardening and self-tests only take time
     "mitigations=off", "init_on_alloc=0", "hardened_usercopy=off", "rodata=off", "cryptomgr.notests"]
-# A whole machine is one runnable process to the host, and a sandbox beside it is dozens. So it gets the weight of ten.
-# Where the host shares its time by sessions ("autogroups" in sched(7)), that takes a session of its own.
+# A whole machine is one runnable process to the host, and any other work there may be dozens. So it gets the weight of
+# ten. Where the host shares its time by sessions ("autogroups" in sched(7)), that takes a session of its own.
 FAVOURED = ["nice", "-n", "-10", "sh", "-c", 'echo -10 2>&- >/proc/self/autogroup; exec "$@"', "sh"]
 
 
