@@ -133,8 +133,9 @@ class Servers(Lab):
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def checked(self, k: int) -> None:
-        expect_equal(self.sh(k, FILLED_IN["cotdb check"], SLOW), "0 errors, 0 warnings\n",
-                     "cotdb check has no complaint")
+        told = self.sh(k, FILLED_IN["cotdb check"], SLOW)
+        expect(told.endswith("\n0 errors, 0 warnings\n") and re.findall(r"\[(\S+)\]\n", told) == ["fileid-source"],
+               "cotdb check only remarks that the name /dev/vda may change: " + told)
 
     def configure(self) -> None:
         """From the cluster to a file server that has the user"""
@@ -210,7 +211,10 @@ class WithCrmsh(Servers):
             self.type(1, command)
         marks = self.journal_ends()
         expect_equal(at_once(self.samba_units, (1, 2)), [SAMBA_UNITS] * 2, "Debian has enabled Samba's services")
-        expect("cotdb health: ok" in self.type(1, setup), "setup ends with a healthy cluster")
+        health = self.type(1, setup).partition("cotdb health: ")[2]
+        # The node's own failover check has 30 s, too little for an emulated processor. checked() allows it more.
+        expect(bool(health) and set(re.findall(r"\* ([\w-]+):", health)) <= {"config-warning"},
+               "setup ends with a healthy cluster: " + health)
         expect_equal(at_once(self.samba_units, (1, 2)), [[], []], "systemd leaves Samba to Pacemaker on both nodes")
         self.type(1, user_add)
         # Without a name it would list the shares. But samba-dcerpcd ends if it has no client after its first 10 s
@@ -218,6 +222,8 @@ class WithCrmsh(Servers):
         told = self.type(1, f"{verify} {smbd.SHARE}")
         expect(" has moved from " in told, "verify moves an address")
         expect_equal(re.findall(r"\b([A-Z]+): ", told), ["OK"], "and passes without a finding")
+        for k in 1, 2:      # check has 5 s to load this file, and needs it only after a take-over
+            self.sh(k, "rm /etc/samba/smb.conf.before-cotdb")
         at_once(self.checked, (1, 2))
         self.expect_untroubled(marks, 1)
 
