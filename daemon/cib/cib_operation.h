@@ -9,6 +9,7 @@
 /* OCF exit codes; 190 and 191 are degraded, 193 is an operation that has not ended */
 enum {
 	OCF_OK = 0,
+	OCF_GENERIC_ERROR = 1,
 	OCF_NOT_INSTALLED = 5,
 	OCF_NOT_RUNNING = 7,
 	OCF_PROMOTED = 8,

@@ -42,6 +42,13 @@ static const char *degraded_why(const xmlNode *last)
 							       : NULL;
 }
 
+/* It bans the resource from no node. It has no fail count, so it stays in the history when it expires
+ * (check_operation_expiry() of Pacemaker's scheduler), and counts here only until the next operation. */
+static bool is_soft_probe_failure(const xmlNode *op)
+{
+	return is_probe(op) && number_of(op, "rc-code", 0) == OCF_GENERIC_ERROR;
+}
+
 struct cib_history cib_last_history(const struct cib_node *node, const struct cib_primitive *p)
 {
 	const xmlNode *lrm = child_of(child_of(node->state, "lrm"), "lrm_resources"), *last = NULL;
@@ -51,7 +58,7 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 		const xmlNode *own = is_history_of(resource, p->id) ? resource : NULL;
 
 		FOR_EACH_CHILD (op, own, "lrm_rsc_op") {
-			h.has_failed |= has_failed(op) && !is_probe(op);
+			h.has_failed |= has_failed(op) && !is_soft_probe_failure(op);
 			h.is_unfit |= number_of(op, "rc-code", 0) == OCF_NOT_INSTALLED;
 			if (last == NULL || call_of(op) > call_of(last))
 				last = op;
@@ -59,8 +66,6 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 	}
 	if (last == NULL)
 		return h;
-	/* A failed probe has no fail count, so it stays in the history when it expires (check_operation_expiry() of
-	 * Pacemaker's scheduler). It counts only until the next operation. */
 	h.has_failed |= has_failed(last);
 	h.degraded = degraded_why(last);
 	h.changed_s = number_of(last, "last-rc-change", 0);

@@ -212,7 +212,8 @@ class WithCrmsh(Servers):
         marks = self.journal_ends()
         expect_equal(at_once(self.samba_units, (1, 2)), [SAMBA_UNITS] * 2, "Debian has enabled Samba's services")
         health = self.type(1, setup).partition("cotdb health: ")[2]
-        # The node's own failover check has 30 s, too little for an emulated processor. checked() allows it more.
+        # The node's own failover check has 30 s, too little for an emulated processor, and then warns. Any warning
+        # of check passes here; checked() has more time, and allows none.
         expect(bool(health) and set(re.findall(r"\* ([\w-]+):", health)) <= {"config-warning"},
                "setup ends with a healthy cluster: " + health)
         expect_equal(at_once(self.samba_units, (1, 2)), [[], []], "systemd leaves Samba to Pacemaker on both nodes")
@@ -222,7 +223,7 @@ class WithCrmsh(Servers):
         told = self.type(1, f"{verify} {smbd.SHARE}")
         expect(" has moved from " in told, "verify moves an address")
         expect_equal(re.findall(r"\b([A-Z]+): ", told), ["OK"], "and passes without a finding")
-        for k in 1, 2:      # check has 5 s to load this file, and needs it only after a take-over
+        for k in 1, 2:      # check would look in it for a take-over, and has too little time to load it
             self.sh(k, "rm /etc/samba/smb.conf.before-cotdb")
         at_once(self.checked, (1, 2))
         self.expect_untroubled(marks, 1)

@@ -96,6 +96,7 @@ static const struct row rows[] = {
 	{ .status = HISTORY(OP("stop", "9", "0") OP("start", "10", "0")) },
 	{ .status = HISTORY(OP("start", "8", "1") OP("stop", "9", "0")) },
 	{ .status = HISTORY(OP("monitor", "8", "1")) },
+	{ .status = HISTORY(OP("monitor", "8", "6") OP("stop", "9", "0")) },
 	{ .status = HISTORY(OP("monitor", "8", "1") OP("stop", "9", "0")),
 	  .is_proven = true,
 	  .if_lost = "daemon-stopped",
