@@ -14,7 +14,6 @@
 #include "tools/common/text_list.h"
 
 #define ANY_NODE       "#any"
-#define OCF_GENERIC    1
 #define SCORE_INFINITY 1000000
 
 static bool has_value(const xmlNode *n, const char *name, const char *value)
@@ -151,7 +150,7 @@ void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitiv
 
 		if (has_prefix(is, p->id) && strcspn(is, ":") == strlen(p->id) &&
 		    cib_history(node, p).is_started)
-			history_add(r, "start", OCF_GENERIC, OCF_OK);
+			history_add(r, "start", OCF_GENERIC_ERROR, OCF_OK);
 	}
 	if (!is_given_up(cib, p))
 		return;
