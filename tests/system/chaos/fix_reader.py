@@ -30,11 +30,14 @@ class Reader(Admin):
         self.cured: set[str] = set()
         self.typed: set[str] = set()        # as fix_texts.commands() shortens them
 
+    def report(self, k: int) -> dict:
+        return health(self.c, k, self.options)
+
     def problems(self, k: int) -> list[dict]:
-        return health(self.c, k, self.options)["problems"]
+        return self.report(k)["problems"]
 
     def states(self, k: int) -> list[str]:
-        return [node["state"] for node in health(self.c, k)["nodes"]]
+        return [node["state"] for node in self.report(k)["nodes"]]
 
     def wait(self, k: int, what: str, test: Action, seconds: int = 30):
         """Shows node k's health if it does not happen"""
@@ -101,7 +104,7 @@ class Reader(Admin):
         self.cured.add(name)
 
     def is_content(self, *allowed: str) -> bool:
-        report = health(self.c, 1)
+        report = self.report(1)
         return not report["unknown"] and {p["name"] for p in report["problems"]} <= {*allowed}
 
     def expect_content(self) -> None:

@@ -43,7 +43,7 @@ def test_lost_node(cluster, kind):
     """corosync loses the node, or only its daemon"""
     c = cluster(3, *PATIENT, "--boot-delay", "200", "--param", "fence_grace=5s")
     r = Reader(c, "")
-    r.wait(1, "health is OK", lambda: health(c, 1, "")["code"] == 0)
+    r.wait(1, "health is OK", lambda: r.report(1)["code"] == 0)
     c.sh(1, "ctdb attach a.tdb && ctdb writekey a.tdb here 1 && ctdb writekey a.tdb there 1")
     c.sh(2, "ctdb attach a.tdb && ctdb writekey a.tdb there 2 && ctdb attach b.tdb persistent && ctdb pstore b.tdb k v")
     c.wait("records are counted", lambda: {db["name"]: db["records"] for db in health(c, 1)["databases"]}.items()
