@@ -16,7 +16,8 @@ Noted while it runs (tools/sandbox.d/used.py):
 A test that starts no sandbox also depends on PRODUCT, unless one of its lines is "# reads only: [PATTERN...]".
 
 A program stands for the sources that it is compiled from, so neither its debug data nor a line's number counts, and
-the version does not. Comments and white space count only with "# reads: *".
+the version does not. Comments and white space count only in what matches a line "# reads verbatim: PATTERN..." of the
+test's own file.
 """
 import ast
 import copy
@@ -36,7 +37,7 @@ import meaning
 
 GROUPS = "build", "sandbox", "tests", "pytest"      # of packages, which every test has
 OWN_GROUPS = "lint", "fuzz"                         # which the tests in the directory of that name have
-PAGE = re.compile(r"README|HACKING|NEWS|SECURITY|doc/[^/]*\.(md|\d|in)")
+PAGE = re.compile(r"[A-Z]+|doc/[^/]*\.(md|\d|in)")
 PRODUCT = re.compile(r"(agent|cib-schema|daemon|lib|packaging|doc/examples|tools/(?!sandbox)[^/]+)/.*"
                      r"|doc/.*\.(\d|in|awk)|.*\.mk|Makefile\.am|configure\.ac|autogen\.sh")
 EVERY_TEST = {"tests/support/execution.py", "tests/conftest.py", "tests/pytest.ini"}
@@ -137,15 +138,15 @@ class Inputs:
         matched, programs, patterns, waiting = set(), set(), set(), set(named)
         while waiting:
             files, its_programs, its_patterns = self.names_in(waiting.pop())
-            more = {path for pattern in its_patterns - patterns - {"*"} for path in fnmatch.filter(self.data, pattern)}
+            more = {path for pattern in its_patterns - patterns for path in fnmatch.filter(self.data, pattern)}
             waiting |= (files | more) - named - matched
             named, matched, programs, patterns = named | files, matched | more, programs | its_programs, \
                 patterns | its_patterns
         return named, matched, programs, patterns
 
-    def source(self, path: str, is_literal: bool = False) -> str:
+    def source(self, path: str, is_verbatim: bool = False) -> str:
         data = self.data.get(path, b"")
-        if not is_literal:
+        if not is_verbatim:
             data = meaning.of(path, data.replace(self.version, b"") if path == "configure.ac" else data)
         return digest(path, os.access(f"{self.top}/{path}", os.X_OK), hashlib.sha256(data).digest())
 
@@ -181,8 +182,10 @@ class Inputs:
         named, matched, programs, patterns = self.of(test)
         if "PRODUCT" in patterns or not (ONLY in patterns or "sandbox watched" in used):
             matched = matched | self.product
-        paths = sorted(self.data if "*" in patterns else {*named, *matched, *EVERY_TEST})
-        parts = [self.source(path, "*" in patterns) for path in paths]
+        verbatim = {path for line in re.findall(rb"(?m)^# reads verbatim:(.*)", self.data[test])
+                    for pattern in line.decode().split() for path in fnmatch.filter(self.data, pattern)}
+        paths = sorted({*named, *matched, *verbatim, *EVERY_TEST})
+        parts = [self.source(path, path in verbatim) for path in paths]
         parts += [self.built(f"{self.build}/{name}") for name in sorted(programs)]
         groups = {*GROUPS, *set(OWN_GROUPS) & set(test.split("/"))}
         parts += [self.noted(note) for note in sorted({*used, *(f"packages {name}" for name in groups)})]

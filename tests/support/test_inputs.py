@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which changes void which results (inputs.py), with the real sources, build and sandbox"""
-# reads: *
+# reads verbatim: *
 import json
 import os
 from pathlib import Path
@@ -45,6 +45,14 @@ def test_what_a_cluster_uses_voids_its_result(cluster):
     assert voided(("tools/operate/gate.c", "int i;")) == {"rolling", "unit", "lint"}
     assert voided(("daemon/common/options.def", "ROW(x)")) == {"ring", "rolling", "unit", "lint"}
     assert voided(("lib/cursor.c", "int i;")) == {"ring", "rolling", "unit", "lint"}
+
+
+def test_pages_and_comments_void_only_the_tests_of_text():
+    before, after = inputs(), inputs(("SECURITY", "\n"), ("HACKING", "Text.\n"), ("doc/limits.md", "Text.\n"),
+                                     ("daemon/core/invariant.h", "/* Text */\n"), ("tests/run", "# Text\n"))
+    paths = {test.path for test in selection.find(without=["lint", "support"])}
+    assert {selection.title_of(path) for path in paths if before.key(path, []) != after.key(path, [])} == {
+        "docs/pages", "docs/tables", "packages/dist", "sim/mutants"}
 
 
 def test_what_a_test_names():

@@ -6,7 +6,7 @@ doc/install.md has. That includes `make check`. They are kept until one of the f
 
 $COTDB_PACKAGES: a folder with packages that are to be tested instead.
 """
-# reads: PRODUCT debian/* NEWS tests/unit/* tests/sim/* tests/*.[ch]
+# reads: PRODUCT debian/*
 import glob
 import hashlib
 import os
