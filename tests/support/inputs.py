@@ -13,11 +13,11 @@ Noted while it runs (tools/sandbox.d/used.py):
 * "source PATH", "block [PAGE, WORDS]": a file of the checkout, or a block of a page, that the sandbox has read;
 * "file PATH": a file outside the checkout.
 
-A test that starts no sandbox also depends on PRODUCT, unless one of its lines is "# reads only: [PATTERN...]".
+A test that starts no sandbox also depends on PRODUCT, unless its own file has "# reads only: [PATTERN...]".
 
 A program stands for the sources that it is compiled from, so neither its debug data nor a line's number counts, and
-the version does not. Comments and white space count only in what matches a line "# reads verbatim: PATTERN..." of the
-test's own file.
+the version does not. Comments and white space in code (meaning.py) count only in what matches a line
+"# reads verbatim: PATTERN..." of the test's own file.
 """
 import ast
 import copy
@@ -39,12 +39,11 @@ GROUPS = "build", "sandbox", "tests", "pytest"      # of packages, which every t
 OWN_GROUPS = "lint", "fuzz"                         # which the tests in the directory of that name have
 PAGE = re.compile(r"[A-Z]+|doc/[^/]*\.(md|\d|in)")
 PRODUCT = re.compile(r"(agent|cib-schema|daemon|lib|packaging|doc/examples|tools/(?!sandbox)[^/]+)/.*"
-                     r"|doc/.*\.(\d|in|awk)|.*\.mk|Makefile\.am|configure\.ac|autogen\.sh")
+                     r"|doc/.*\.(\d|in|awk)|(?!tests/).*\.mk|Makefile\.am|configure\.ac|autogen\.sh")
 EVERY_TEST = {"tests/support/execution.py", "tests/conftest.py", "tests/pytest.ini"}
 EVERY_PROGRAM = {"configure.ac", "Makefile.am"}
 INSTALLER = "tools/install-packages"        # counts by the groups that a test needs
 NO_PROGRAM = re.compile(r"[./]|config\.|git_commit|Makefile|results|tests/sim/")     # in the build directory
-ONLY = "only"
 DPKG = "/var/lib/dpkg/status"
 STAMP_LAG_S = 1     # a file's time is that of the last clock tick, and some filesystems keep only whole seconds
 
@@ -119,7 +118,7 @@ class Inputs:
         for module in modules:
             same = {other for other in self.by_end.get(module + ".py", ()) if other not in self.product}
             files |= same & {f"{here}/{module}.py"} or same
-        patterns = set(" ".join(map(" ".join, re.findall(rf"(?m)^# reads ?({ONLY})?:(.*)", text))).split())
+        patterns = set(" ".join(re.findall(r"(?m)^# reads(?: only)?:(.*)", text)).split())
         words = {word.rstrip(".") for word in re.findall(r"[\w./-]+", code)}
         if here == "tools/sandbox.d":
             return files | {here + word for word in words if here + word in self.data}, set(), patterns
@@ -177,10 +176,20 @@ class Inputs:
             return digest(manual.blocks(self.data.get(page, b"").decode(), words))
         return digest(Path(name).read_bytes()) if kind == "file" and os.path.exists(name) else ""
 
+    def uncommitted(self, paths: list[str]) -> str:
+        """How the last commit differs from these files, in their modes and meaning"""
+        def git(*args: str) -> bytes:
+            return subprocess.run(["git", "-c", "safe.directory=*", *args], cwd=self.top, capture_output=True).stdout
+
+        committed = {path: meaning.of(path, git("show", "HEAD:" + path))
+                     for path in git("diff", "--name-only", "HEAD", "--", *paths).decode().splitlines()}
+        return digest(git("diff", "--summary", "HEAD", "--", *paths),
+                      [text for path, text in committed.items() if text != meaning.of(path, self.data.get(path, b""))])
+
     def key(self, test: str, used: list[str]) -> str:
         """test: its file. used: its notes."""
         named, matched, programs, patterns = self.of(test)
-        if "PRODUCT" in patterns or not (ONLY in patterns or "sandbox watched" in used):
+        if "PRODUCT" in patterns or not (b"\n# reads only:" in self.data[test] or "sandbox watched" in used):
             matched = matched | self.product
         verbatim = {path for line in re.findall(rb"(?m)^# reads verbatim:(.*)", self.data[test])
                     for pattern in line.decode().split() for path in fnmatch.filter(self.data, pattern)}
@@ -192,8 +201,7 @@ class Inputs:
         if "COTDB_PACKAGES" in os.environ:      # some tests then do not test this tree
             parts += sorted((deb, deb.stat().st_mtime) for deb in Path(os.environ["COTDB_PACKAGES"]).glob("*.deb"))
         if "HEAD" in patterns:
-            uncommitted = ["git", "-c", "safe.directory=*", "diff", "HEAD", "--", *paths]
-            parts.append(subprocess.run(uncommitted, cwd=self.top, capture_output=True).stdout)
+            parts.append(self.uncommitted(paths))
         return digest(parts, self.executables() * ("sandbox watched" in used))
 
     def key_after_run(self, test: str, used: list[str], began_at: float) -> str:

@@ -47,7 +47,7 @@ def test_what_a_cluster_uses_voids_its_result(cluster):
     assert voided(("lib/cursor.c", "int i;")) == {"ring", "rolling", "unit", "lint"}
 
 
-def test_pages_and_comments_void_only_the_tests_of_text():
+def test_comments_and_unread_pages_void_only_the_tests_of_text():
     before, after = inputs(), inputs(("SECURITY", "\n"), ("HACKING", "Text.\n"), ("doc/limits.md", "Text.\n"),
                                      ("daemon/core/invariant.h", "/* Text */\n"), ("tests/run", "# Text\n"))
     paths = {test.path for test in selection.find(without=["lint", "support"])}

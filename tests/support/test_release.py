@@ -87,6 +87,18 @@ def test_refusals(tree, tmp_path):
     assert os.listdir(tmp_path / "out") == []
 
 
+def test_a_test_of_the_last_commit_runs_again_when_an_edit_is_committed(tree):
+    tree.script("system/some/long-clone", "# reads: HEAD")
+    tree.put("lib/new.c", "int i;")
+    commit(tree.top)
+    tree.run("--all")
+    for text, again in ("int i; /* Text */", set()), ("int k;", {"long-clone"}):
+        tree.put("lib/new.c", text)
+        assert tree.run("--all")[2] == again
+        commit(tree.top)
+        assert tree.run("--all")[2] == again
+
+
 def test_update(tree):
     def update(version, contact):
         """The versions in the three logs"""
