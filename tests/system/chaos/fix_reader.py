@@ -13,6 +13,7 @@ import smbd        # of the sandbox, which harness.py knows the way to
 
 Action = Callable[[], object]
 BACKUP = "/run/clusterfs/backup.tar"
+LONG_TIMEOUTS = "start-timeout", "stop-timeout"     # warnings that the tests' own parameters cause
 
 
 def health(c: Cluster, k: int, options: str = PATIENT) -> dict:
@@ -104,11 +105,14 @@ class Reader(Admin):
         self.cured.add(name)
 
     def is_content(self, *allowed: str) -> bool:
+        """allowed: problems, and rules of `cotdb check` that warn"""
         report = self.report(1)
-        return not report["unknown"] and {p["name"] for p in report["problems"]} <= {*allowed}
+        found = {name for p in report["problems"]
+                 for name in p["name"] == "config-warning" and re.findall(r"\[([\w-]+)\]", p["detail"]) or [p["name"]]}
+        return not report["unknown"] and found <= {*allowed}
 
     def expect_content(self) -> None:
-        self.wait(1, "health is content", lambda: self.is_content("config-warning"), 60)
+        self.wait(1, "health is content", lambda: self.is_content(*LONG_TIMEOUTS), 60)
 
     def follow(self, name: str, ask: int = 1, on: int | None = None, like: str = "", first: Action | None = None,
                serving: tuple[int, ...] | None = None, **which) -> None:

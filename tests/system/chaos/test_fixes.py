@@ -10,7 +10,7 @@ import pytest
 
 from faults import FILLER, SLOWEST_FENCING_S, NotNow
 from fix_cases import NO_RETRY, Cases, lose_passdb, make, online, standby
-from fix_reader import Reader, health
+from fix_reader import LONG_TIMEOUTS, Reader, health
 from harness import base, cotdb_status
 from walk_replicas import WIPE
 import disk, smbd       # of the sandbox, which harness.py knows the way to
@@ -96,7 +96,6 @@ def _(r):
             ("'/^.share2.$/a valid users = nobody' /etc/samba/smb.conf", "settings-differ", "share2: the")):
         put_back()
         r.expect_content()
-        r.wait(1, "no warning is left of it", lambda: "[no-locking]" not in str(r.problems(1)))
         r.c.sh(2, "sed -i " + change)
         r.all_name(name, 2, detail)
     r.look("settings-differ", "valid users = nobody", on=2, then=put_back)
@@ -515,7 +514,7 @@ def _(r):
     make(r, "remove", 3)
     r.follow("fencing-failed", like="confirm-off", serving=(1, 2))
     r.read(1, "failover-quorum", "set two_node: 1", "advice")
-    r.wait(1, "all that is left is the missing two_node", lambda: r.is_content("config-warning", "failover-quorum"))
+    r.wait(1, "all that is left is the missing two_node", lambda: r.is_content(*LONG_TIMEOUTS, "failover-quorum"))
     assert r.states(1) == ["online", "online"]
     for k in 1, 2:
         r.c.sh(k, "sed -i '/two_node/d; s/provider: corosync_votequorum/&\\ntwo_node: 1/' /etc/corosync/corosync.conf")
