@@ -2,6 +2,7 @@
 # What the programs of tools/ share
 noinst_LIBRARIES += libtools.a
 libtools_a_SOURCES = \
+	tools/common/authentication_file.c tools/common/authentication_file.h \
 	tools/common/clean.c tools/common/clean.h \
 	tools/common/colour.c tools/common/colour.h \
 	tools/common/command_line.c \
@@ -18,6 +19,7 @@ libtools_a_SOURCES = \
 	tools/common/public_address_probe.c \
 	tools/common/quote.c tools/common/quote.h \
 	tools/common/run.c tools/common/run.h \
+	tools/common/saved_text.c tools/common/saved_text.h \
 	tools/common/tar.c tools/common/tar.h \
 	tools/common/text_list.c tools/common/text_list.h \
 	tools/common/tool.c tools/common/tool.h

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "migrate.h"
+#include "tools/common/saved_text.h"
 
 #define MOST_BYTES (1U << 20)
 #define BASE	   "/etc/ctdb/"
@@ -88,7 +89,7 @@ static char *file_read(struct migrate_config *c, const char *folder, const char 
 	if (in != NULL)
 		(void)fclose(in);
 	if (wrong == NULL)
-		wrong = migrate_text(text, len);
+		wrong = saved_text_convert(text, len);
 	if (wrong == NULL)
 		return text;
 	migrate_problem(c, file, 0, "%s", wrong);

@@ -138,8 +138,6 @@ char *migrate_port(struct migrate_config *c, const struct migrate_item *i);
 
 /* ---- files: text is the caller's, and is changed ---- */
 
-/* Lines end in \n, no mark of the encoding in front. NULL: fine, else what is wrong with it */
-const char *migrate_text(char *text, size_t len);
 /* Takes the next line off *text, without blanks at both ends; NULL: none is left */
 char *migrate_line(char **text, unsigned int *line);
 

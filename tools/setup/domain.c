@@ -6,9 +6,9 @@
 #include "config.h"
 #include "setup.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include "tools/common/authentication_file.h"
 #include "tools/common/name.h"
 
 #define NSSWITCH "/etc/nsswitch.conf"
@@ -53,7 +53,6 @@ bool domain_has_winbind(void)
 static char *net_ads(const struct setup *s, const char *conf, bool is_as_user,
 		     const char *const *words, char **output)
 {
-	const char *file = s->t->option[TOOL_OPTION_authentication_file];
 	const char *user = s->t->option[TOOL_OPTION_user];
 	struct texts argv = { .n = 0 };
 	const char *list[16] = { "net", "ads" };
@@ -66,8 +65,8 @@ static char *net_ads(const struct setup *s, const char *conf, bool is_as_user,
 	texts_add(&argv, "--option=realm=%s", domain_realm(s));
 	if (s->workgroup != NULL)
 		texts_add(&argv, "--option=workgroup=%s", s->workgroup);
-	if (is_as_user && file != NULL)
-		texts_add(&argv, "--authentication-file=%s", file);
+	if (is_as_user && s->authentication_copy != NULL)
+		texts_add(&argv, "--authentication-file=%s", s->authentication_copy);
 	else if (is_as_user)
 		texts_add(&argv, "--user=%s", user != NULL ? user : "Administrator");
 	for (; *words != NULL; words++)
@@ -110,6 +109,19 @@ static bool is_trusted(const struct setup *s)
 	return is_member;
 }
 
+/* The copy stays open until setup ends */
+static bool credentials_read(struct setup *s, const char *file)
+{
+	const char *why;
+	int fd = authentication_file_open(file, &why);
+
+	if (fd < 0)
+		setup_lack(s, "%s: %s", file, why);
+	else
+		s->authentication_copy = text_format("/proc/%d/fd/%d", (int)getpid(), fd);
+	return fd >= 0;
+}
+
 /* Whether there are credentials for the domain */
 static bool credentials_get(struct setup *s)
 {
@@ -117,12 +129,10 @@ static bool credentials_get(struct setup *s)
 	const char *user = s->t->option[TOOL_OPTION_user], *typed;
 	char *prompt;
 
-	if (file != NULL && access(file, R_OK) != 0) {
-		setup_lack(s, "%s: %s", file, strerror(errno));
+	if (file != NULL)
+		return credentials_read(s, file);
+	if (s->is_dry)
 		return false;
-	}
-	if (file != NULL || s->is_dry)
-		return file != NULL;
 	if (s->t->is_json || !isatty(STDIN_FILENO)) {
 		setup_lack(s, "without a terminal, --join needs --authentication-file");
 		return false;

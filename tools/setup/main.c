@@ -140,6 +140,7 @@ static void setup_free(struct setup *s)
 	free(s->node);
 	free(s->workgroup);
 	free(s->password);
+	free(s->authentication_copy);
 	free(s->dns_realm);
 }
 

@@ -123,7 +123,8 @@ struct setup {
 	bool adds_resources;
 	bool writes_conf; /* smb.conf of this node */
 	bool is_joining, sets_winbindd, restarts_smbd;
-	char *password; /* for the join; NULL: it is in a file */
+	char *password;		   /* for the join; NULL: it is in a file */
+	char *authentication_copy; /* the path at which net reads that file */
 	struct domain_dns dns;
 	char *dns_realm;
 	struct texts doomed; /* the ids that --undo deletes */

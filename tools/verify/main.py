@@ -77,10 +77,9 @@ def account_open(job: Job, conf: SmbConf, folder: str) -> tuple[Account, str]:
             raise Error("verify: there is no Kerberos ticket; run kinit, or add -U USER")
         return account, credentials.get_principal()
     os.environ["KRB5CCNAME"] = "MEMORY:cotdb-verify"    # the caller's tickets stay as they are
-    if job.authentication_file is not None:
-        if not os.access(job.authentication_file, os.R_OK):
-            raise Error(f"verify: cannot read {job.authentication_file}")
-        credentials.parse_file(job.authentication_file)
+    if job.authentication_fd is not None:
+        credentials.parse_file(f"/proc/self/fd/{job.authentication_fd}")
+        os.close(job.authentication_fd)
     if job.user is not None:
         credentials.parse_string(job.user)
     user = job.user or credentials.get_username()
@@ -146,7 +145,11 @@ def verify(job: Job, folder: str, findings: Findings, progress: output.Progress)
     progress.show("Reading smb.conf")
     conf = SmbConf.load(job)
     progress.clear()
-    account, user = account_open(job, conf, folder)
+    try:
+        account, user = account_open(job, conf, folder)
+    except UnicodeError:
+        raise Error("verify: the user's name or password is not in UTF-8; check the terminal's encoding",
+                    EXIT_USAGE) from None
     routes = routes_of(job.status, pacemaker.only_server(job), findings)
     if not any(route.kind == "node" for route in routes):
         raise Error("verify: the daemon knows no node that serves; see cotdb status")

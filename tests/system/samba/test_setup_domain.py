@@ -72,7 +72,7 @@ def test_join():
         assert "to join again" in str(answer(c, 1, "cotdb setup --dry-run")["notes"])
         c.sh(2, answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["command"] + " --yes")
         prepare_by_hand(c, join)
-        answer(c, 1, join + " --yes")
+        answer(c, 1, f"iconv -t utf-16 /run/admin | {join.replace('/run/admin', '/dev/stdin')} --yes")
         c.sh(2, "net ads testjoin")
 
 

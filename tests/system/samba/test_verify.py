@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb verify` passes on a sound cluster that demands signing, and fails if the nodes' file IDs differ or the shares'
 directories are gone."""
+import pytest
+
 from verifying import LOGIN, account_write, configure, expect_proved, files, found, smbd, verify
 
 SETTINGS = "server signing = mandatory\nvfs objects = fileid\nfileid:algorithm = "
@@ -25,3 +27,17 @@ def test_verify(cluster):
     c.sh(1, "mkdir /clusterfs/moved && mv /clusterfs/share* /clusterfs/moved")
     report = verify(c)
     assert (report["result"], found(report)) == ("failed", {"share-missing": smbd.SHARES})
+
+
+@pytest.mark.long
+def test_authentication_file_as_people_save_it(cluster):
+    c = cluster(1, "--no-pacemaker", "--samba")
+    c.sh(1, f"printf 'päss\\npäss\\n' | smbpasswd -s {smbd.USER}")
+    account_write(c, password="päss")
+    for save in r"sed '1s/^/\xef\xbb\xbf/; s/$/\r/'", "iconv -f utf-8 -t utf-16", r"sed '1i # \xe4 = \xe4'":
+        assert verify(c, "share", "-A /dev/stdin", f"{save} /run/account |")["routes"][0]["is_usable"]
+    for command, cause in (("iconv -f utf-8 -t cp1252 /run/account | cotdb verify -A /dev/stdin", "not in UTF-8"),
+                           (rf"cotdb verify {LOGIN} -U $(printf '\344')", "not in UTF-8"),
+                           ("cotdb verify -A /dev/zero", "larger than"), ("cotdb verify -A /run", "Is a directory")):
+        done = c.run(1, command + " --json")
+        assert done.returncode and cause in done.stdout and not done.stderr, done

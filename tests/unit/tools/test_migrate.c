@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "tools/common/clean.h"
+#include "tools/common/saved_text.h"
 #include "tools/migrate/migrate.h"
 #include "tools/cotdb/db/migrate_copies.h"
 #include "tests/unit/host_order.h"
@@ -26,7 +27,7 @@ static void read_text(struct migrate_config *c, parse *p, const char *text)
 	char *copy = strdup(text);
 
 	assert_non_null(copy);
-	assert_null(migrate_text(copy, strlen(copy)));
+	assert_null(saved_text_convert(copy, strlen(copy)));
 	p(c, "file", copy);
 	free(copy);
 }
@@ -46,15 +47,15 @@ static void test_text(void **state)
 	    big[] = "\xFE\xFF\0x\0y", wide[] = "\xFE\xFF\x30\x42";
 
 	(void)state;
-	assert_null(migrate_text(mark, sizeof(mark) - 1));
+	assert_null(saved_text_convert(mark, sizeof(mark) - 1));
 	assert_string_equal(mark, "#\nb\nc");
-	assert_null(migrate_text(utf16, sizeof(utf16)));
+	assert_null(saved_text_convert(utf16, sizeof(utf16)));
 	assert_string_equal(utf16, "x\n\303\244y");
-	assert_null(migrate_text(big, sizeof(big) - 1));
+	assert_null(saved_text_convert(big, sizeof(big) - 1));
 	assert_string_equal(big, "xy");
-	assert_non_null(strstr(migrate_text(wide, sizeof(wide) - 1), "UTF-16"));
-	assert_non_null(strstr(migrate_text(odd, sizeof(odd) - 1), "UTF-16"));
-	assert_non_null(migrate_text(zero, sizeof(zero) - 1));
+	assert_non_null(strstr(saved_text_convert(wide, sizeof(wide) - 1), "UTF-16"));
+	assert_non_null(strstr(saved_text_convert(odd, sizeof(odd) - 1), "UTF-16"));
+	assert_non_null(saved_text_convert(zero, sizeof(zero) - 1));
 }
 
 static void test_conf(void **state)

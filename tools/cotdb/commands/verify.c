@@ -4,10 +4,12 @@
 #include "commands.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 #include "lib/json_add.h"
+#include "tools/common/authentication_file.h"
 #include "tools/cotdb/ask.h"
 
 #define TIMEOUT_MS 30000U
@@ -62,6 +64,22 @@ static json *job_of(const struct tool *t, json *status)
 	return job;
 }
 
+/* cotdb-verify inherits the descriptor */
+static int authentication_add(struct tool *t, json *job)
+{
+	const char *path = t->option[TOOL_OPTION_authentication_file], *why;
+	int fd;
+
+	if (path == NULL)
+		return TOOL_EXIT_OK;
+	fd = authentication_file_open(path, &why);
+	if (fd < 0)
+		return tool_fail(t, TOOL_EXIT_FAILED, "verify: cannot read %s: %s", path, why);
+	(void)fcntl(fd, F_SETFD, 0);
+	add_number(job, "authentication_fd", (uint64_t)fd);
+	return TOOL_EXIT_OK;
+}
+
 /* Returns only after a failure */
 static int job_run(struct tool *t, json *job)
 {
@@ -93,7 +111,9 @@ int command_verify(struct tool *t)
 		return code;
 	tool_default_timeout(t, TIMEOUT_MS);
 	job = job_of(t, status);
-	code = job_run(t, job);
+	code = authentication_add(t, job);
+	if (code == TOOL_EXIT_OK)
+		code = job_run(t, job);
 	json_object_put(job);
 	return code;
 }
