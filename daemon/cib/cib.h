@@ -135,6 +135,8 @@ struct cib_fencing_option cib_fencing_option(const struct cib *cib, const char *
 bool cib_is_pacemaker(const struct cib *cib, unsigned int major, unsigned int minor,
 		      unsigned int patch);
 bool cib_is_fencing_enabled(const struct cib *cib);
+/* The first one that is stopped by its target-role, or the first that is not; NULL: none */
+const struct cib_primitive *cib_fencing_device(const struct cib *cib, bool is_stopped);
 /* A fencing device that is not stopped, or fencing by watchdog */
 bool cib_has_fencing_device(const struct cib *cib);
 /* Fencing by the nodes' own watchdogs */

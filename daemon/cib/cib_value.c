@@ -178,15 +178,20 @@ bool cib_is_fencing_enabled(const struct cib *cib)
 	return cib_is_true(cib_fencing_option(cib, "enabled").text, true);
 }
 
-bool cib_has_fencing_device(const struct cib *cib)
+const struct cib_primitive *cib_fencing_device(const struct cib *cib, bool is_stopped)
 {
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
 
-		if (p->cls != NULL && strcmp(p->cls, "stonith") == 0 && !p->is_stopped)
-			return true;
+		if (p->cls != NULL && strcmp(p->cls, "stonith") == 0 && p->is_stopped == is_stopped)
+			return p;
 	}
-	return cib_has_watchdog_fencing(cib);
+	return NULL;
+}
+
+bool cib_has_fencing_device(const struct cib *cib)
+{
+	return cib_fencing_device(cib, false) != NULL || cib_has_watchdog_fencing(cib);
 }
 
 bool cib_has_watchdog_fencing(const struct cib *cib)

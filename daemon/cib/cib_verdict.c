@@ -77,6 +77,7 @@ static void fencing_look(const struct look *l, bool allow_unfenced)
 	/* Of two halves auto_tie_breaker leaves one quorate, two_node both (votequorum(5)) */
 	bool is_tie = l->corosync->is_known && l->corosync->is_two_node;
 	struct cib_objection o = { .is_accepted = allow_unfenced && !is_tie };
+	const struct cib_primitive *stopped = cib_fencing_device(l->cib, true);
 
 	if (allow_unfenced && is_tie)
 		l->found(l->arg, &(struct cib_objection){ .rule = CIB_REFUSAL_UNFENCED_TWO_NODE,
@@ -87,6 +88,9 @@ static void fencing_look(const struct look *l, bool allow_unfenced)
 		o.rule = CIB_REFUSAL_NO_FENCING_DEVICE;
 	else
 		return;
+	if (o.rule == CIB_REFUSAL_NO_FENCING_DEVICE && stopped != NULL)
+		(void)snprintf(o.details, sizeof(o.details), "the resource %.100s is stopped",
+			       shown(stopped->id));
 	l->found(l->arg, &o);
 }
 

@@ -208,6 +208,15 @@ static void cure_fencing_disabled(const struct check *c)
 			  prefix, prefix);
 }
 
+static void cure_device_stopped(const struct check *c)
+{
+	const struct cib_primitive *p = cib_fencing_device(c->cib, true);
+
+	if (p != NULL)
+		cib_findings_cure(c->f, "crm resource start %s; with pcs: pcs stonith enable %s",
+				  cib_word(p->id).text, cib_word(p->id).text);
+}
+
 /* Unless it is set it follows corosync's token, as in times_follow() */
 static uint64_t fence_grace_ms(const struct check *c)
 {
@@ -245,6 +254,8 @@ static void objection_add(void *arg, const struct cib_objection *o)
 		c->f->list[c->f->n - 1].severity = CIB_WARNING;
 	if (o->rule == CIB_REFUSAL_FENCING_DISABLED)
 		cure_fencing_disabled(c);
+	if (o->rule == CIB_REFUSAL_NO_FENCING_DEVICE)
+		cure_device_stopped(c);
 	if (o->rule == CIB_REFUSAL_CLONE_MAX)
 		check_cure_clone_max(c, cib_cotdb(c->cib));
 }

@@ -141,13 +141,16 @@ static void nodes_look(struct setup *s)
 void cluster_properties_check(struct setup *s)
 {
 	const struct cib_fencing_option enabled = cib_fencing_option(s->cib, "enabled");
+	const struct cib_primitive *stopped = cib_fencing_device(s->cib, true);
 
 	if (!cib_is_fencing_enabled(s->cib))
 		setup_lack(s, "fencing is off; set %s-enabled=true (configure.md, \"Fencing\")",
 			   enabled.new_text != NULL && enabled.text == enabled.new_text
 			       ? "fencing"
 			       : "stonith");
-	if (!cib_has_fencing_device(s->cib))
+	if (!cib_has_fencing_device(s->cib) && stopped != NULL)
+		setup_lack(s, "the fencing device %s is stopped; start it", stopped->id);
+	else if (!cib_has_fencing_device(s->cib))
 		setup_lack(s,
 			   "there is no fencing device; add one (install.md, \"A new cluster\")");
 	if (cib_hands_off(s->cib, NULL, NULL) != CIB_MANAGED)

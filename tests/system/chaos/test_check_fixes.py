@@ -175,6 +175,14 @@ CIB_FAULTS = {
     "no-fencing-device": (FENCING, "class stonith", "cibadmin --create --scope resources --xml-file /tmp/fencing")}
 
 
+@case("settings", "no-fencing-device", "crm resource start", "pcs stonith enable")
+def _(r):
+    for command in r"crm resource start \w+", "pcs .*":
+        r.c.stop_resource("fencing", wait=True)
+        r.do(r.fix("no-fencing-device", "the resource fencing is stopped"), command)
+        r.expect_mended("no-fencing-device")
+
+
 @case("settings", " ".join(CIB_FAULTS) + " bad-parameter open-setting", "crm ra info", "cibadmin --query")
 def _(r):
     """In maintenance, so that Pacemaker acts only on what is left in the end"""
