@@ -259,13 +259,26 @@ static const struct cib_node *own_node(const struct operation *o)
 	return cib_node_of(o->look.cib, id);
 }
 
+/* Until then the CIB is this node's own, which may be empty or old. The status is not saved with it, and the DC
+ * synchronises the CIBs before it makes a node a member (do_dc_join_finalize() in pacemaker-controld). */
+static bool has_joined(const struct cib *cib)
+{
+	FOR_EACH_MEMBER_NODE(n, cib)
+	{
+		if (n->state != NULL && is_same(attr_of(n->state, "join"), "member"))
+			return true;
+	}
+	return false;
+}
+
 static bool is_serving(struct operation *o, const void *name, struct verdict *v)
 {
 	const struct cib_node *n = name != NULL ? cib_node_named(o->look.cib, name) : own_node(o);
+	bool is_joined = has_joined(o->look.cib);
 
-	if (n == NULL && name != NULL)
+	if (is_joined && n == NULL && name != NULL)
 		return never(v, "Pacemaker has no such node; see crm_mon -1");
-	if (n == NULL || n->name == NULL)
+	if (!is_joined || n == NULL || n->name == NULL)
 		return not_yet(v, "this node has not joined Pacemaker's cluster");
 	if (cib_node_id(n) == 0)
 		return never(v, "it is a remote node, which cannot run cotdb");

@@ -11,7 +11,6 @@ from operating import engines, places
 
 pytestmark = pytest.mark.long
 SETTLE = "crm_resource --wait"
-FAILURES = "crm_mon -1 --exclude all --include failures"
 PARTS = "cibadmin --query --scope resources; cibadmin --query --scope constraints; net conf list"
 
 
@@ -216,8 +215,7 @@ def test_a_node_is_replaced(cluster):
         c.sh(2, "systemctl stop corosync; rm -rf /var/lib/pacemaker/cib/* /var/lib/cotdb/* /etc/samba/smb.conf*", 200)
         c.sh(2, f"printf '{DISTRIBUTION_CONF}' >/etc/samba/smb.conf")
         assert f"{c.name(2)} is offline" in str(answer(c, 1, "cotdb setup --dry-run")["notes"])
-        c.sh(2, "systemctl start pacemaker", 120)
-        c.wait("smbd has failed there", lambda: "p_smbd" in c.sh(1, FAILURES), 120, 1)
+        assert "p_smbd has failed there" in c.run(2, "systemctl start pacemaker; cotdb wait-serving", 300).stderr
 
     def expect_whole():
         c.sh(1, f"cotdb wait-serving {c.name(2)}", 300)
