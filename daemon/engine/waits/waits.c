@@ -193,6 +193,12 @@ static bool holder_may_wait(const struct wait *x)
 	return x->kind == WAIT_SAMBA && x->holder.state == '?';
 }
 
+/* The kernel frees the mutexes of a process that ends only if it still has their file mapped (exit_robust_list()) */
+static bool holder_has_ended(const struct wait *x)
+{
+	return x->holder.state == 'Z' || (x->kind == WAIT_LOCK && x->holder.state == '?');
+}
+
 static void why_text(const struct clients *s, const struct wait *x, char *text, size_t size)
 {
 	const struct engine *e = s->engine;
@@ -201,9 +207,13 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 	text[0] = '\0';
 	switch (x->kind) {
 	case WAIT_LOCK:
-		text_add(text, size, "%s: process %d (%s) on %s has it locked%s", name_of_db(e, x),
-			 (int)x->holder.pid, x->holder.program, name_of(e, x->pnn),
-			 state_text(x->holder.state));
+		if (holder_has_ended(x))
+			text_add(text, size, "%s: process %d on %s has ended, and left it locked",
+				 name_of_db(e, x), (int)x->holder.pid, name_of(e, x->pnn));
+		else
+			text_add(text, size, "%s: process %d (%s) on %s has it locked%s",
+				 name_of_db(e, x), (int)x->holder.pid, x->holder.program,
+				 name_of(e, x->pnn), state_text(x->holder.state));
 		return;
 	case WAIT_SAMBA:
 		text_add(text, size, "%s: process %d (%s) on %s holds it%s", x->text,
@@ -263,7 +273,7 @@ static void cure_text(const struct clients *s, const struct wait *x, char *text,
 			 name_of(s->engine, s->leader));
 	if (!wait_has_holder(x) || x->holder.is_daemon || holder_may_wait(x))
 		return;
-	if (x->holder.state == 'D')
+	if (x->holder.state == 'D' || holder_has_ended(x))
 		text_add(text, size, "if this persists: stonith_admin --reboot %s",
 			 shell_word(node).text);
 	else

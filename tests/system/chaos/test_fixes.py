@@ -211,6 +211,28 @@ def _(r):
     assert waiter.returncode == 0
 
 
+ABANDON = """
+import ctypes as c, sys
+class Key(c.Structure):
+    _fields_ = ("p", c.c_char_p), ("n", c.c_size_t)
+tdb = c.CDLL("libtdb.so.1")
+tdb.tdb_open.restype = c.c_void_p
+db = c.c_void_p(tdb.tdb_open(sys.argv[1].encode(), 0, 4096 | 2048, 2, 0))    # mutexes, Jenkins hash; O_RDWR
+sys.exit(tdb.tdb_chainlock(db, Key(b"key", 3)) or tdb.tdb_close(db))"""
+
+
+@case("processes", "lock-held", "stonith_admin --reboot")
+def _(r):
+    """The holder unmaps its mutex before it ends"""
+    r.c.sh(2, f"ctdb attach left.tdb && ctdb writekey left.tdb key value && python3 -c '{ABANDON}' "
+              "$(ctdb getdbstatus left.tdb | sed -n 's/^path: //p')")
+    with r.c.start(1, "ctdb -t 100 readkey left.tdb key") as waiter:
+        r.named(1, "lock-held", 2, "has ended")
+        assert all("kill" not in r.c.run(k, "cotdb status").stdout for k in (1, 2))
+        r.follow("lock-held")
+    assert waiter.returncode == 0
+
+
 @case("processes", "recovery-lock")
 def _(r):
     undos = [make(r, "hang-lock", k) for k in (1, 2)]

@@ -80,12 +80,21 @@ static void wait_judge(struct judge *j, const struct node *n, json *wait)
 {
 	struct instance one = { .node = n->name, .for_ms = field_number(wait, "waited_ms", 0) };
 	const char *cure = field_text(wait, "cure", "");
+	/* A lock of the daemon itself has no cure */
+	bool is_of_client = field(wait, "holder") != NULL && cure[0] != '\0';
 
 	if (one.for_ms < LONG_WAIT_MS)
 		return;
-	/* No cure: the holder is the daemon. In state D no signal ends it. */
-	if (field(wait, "holder") != NULL && cure[0] != '\0' &&
-	    !field_is(wait, "holder.state", "D")) {
+	if (is_of_client &&
+	    (field_is(wait, "holder.state", "?") || field_is(wait, "holder.state", "Z"))) {
+		one.node = one.word = field_text(wait, "holder.node", NULL);
+		one.advice = "if this persists, have that node fenced";
+		one.command = "stonith_admin --reboot NODE";
+		problem_addf(
+		    j, PROBLEM_LOCK_HELD, one, "process %s has ended, and left a lock in %s",
+		    field_text(wait, "holder.pid", "?"), field_text(wait, "database", "?"));
+	} else if (is_of_client &&
+		   !field_is(wait, "holder.state", "D")) { /* D: no signal ends it */
 		one.node = field_text(wait, "holder.node", NULL);
 		one.word = field_text(wait, "holder.pid", NULL);
 		problem_addf(j, PROBLEM_LOCK_HELD, one, "process %s (%s) has a lock in %s%s",
