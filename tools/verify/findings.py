@@ -79,7 +79,7 @@ LOGIN_FIXES = {
     "NT_STATUS_NTLM_BLOCKED": "Add --kerberos.",
     "logged in as guest": "Check the user's name: Samba does not know it, and has applied map to guest.",
 }
-KERBEROS_FIX = "Check the password or the ticket (klist), /etc/krb5.conf, the clocks, and the join: net ads testjoin"
+KERBEROS_FIX = "Check the password or the ticket (klist), /etc/krb5.conf, the clocks, and the join: wbinfo -t"
 REQUEST_FIXES = {
     "NT_STATUS_DISK_FULL": "Free space on the share's filesystem, or raise the user's quota.",
     "NT_STATUS_MEDIA_WRITE_PROTECTED": "The share's filesystem is read-only on that node: mount it for writing.",

@@ -180,7 +180,7 @@ def _(r):
     r.expect_passed(MOVE)
 
 
-@case("domain", "login-refused", "net ads testjoin", "wbinfo --ping-dc")
+@case("domain", "login-refused", "wbinfo -t", "wbinfo --ping-dc")
 def _(r):
     """The domain controller does not answer"""
     r.c.cut_controller()
@@ -189,7 +189,7 @@ def _(r):
     for k in r.everybody():
         r.c.wait("a user of the domain logs in", lambda: r.c.logs_in(r.address(k)), 60, 1)
     account_write(r.c, "Administrator", "wrong", f"domain = {DOMAIN}\\n")
-    r.do(r.fixes("login-refused", "share --kerberos"), "net ads testjoin", shows="Join is OK")
+    r.do(r.fixes("login-refused", "share --kerberos"), "wbinfo -t", shows="succeeded")
     account_write(r.c, "Administrator", PASSWORD, f"domain = {DOMAIN}\\n")
     r.expect_passed("share --kerberos")
 

@@ -76,6 +76,26 @@ def test_join():
         c.sh(2, "net ads testjoin")
 
 
+@pytest.mark.seconds(900)
+def test_a_restore_keeps_the_newer_machine_password():
+    with BeforeSetup(2, *BARE) as c:
+        def works():
+            """By the check that the restore recommends, and for a user with a ticket"""
+            return [c.run(1, command, 200).returncode == 0
+                    for command in ("wbinfo --check-secret", "cotdb verify -A /run/admin --kerberos")]
+
+        credentials(c)
+        prepare_by_hand(c, f"{SETUP} {JOIN}")
+        answer(c, 1, f"{SETUP} {JOIN} --yes")
+        c.sh(1, "cotdb db backup /run/samba.tar && wbinfo --change-secret")
+        assert "--only 'SECRETS/*'" in c.sh(1, "cotdb db restore /run/samba.tar")
+        assert works() == [True, True]
+        assert "wbinfo --check-secret" in c.sh(1, "cotdb db restore /run/samba.tar --only 'SECRETS/*'")
+        assert works() == [False, False]
+        c.sh(1, "net ads join -A /run/admin --no-dns-updates")
+        assert works() == [True, True]
+
+
 @pytest.mark.seconds(1200)
 def test_join_later_in_place_of_another_server():
     with BeforeSetup(2, *BARE) as c:

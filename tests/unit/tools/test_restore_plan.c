@@ -296,6 +296,55 @@ static void test_plan_registry_listed_key(void **state)
 	}
 }
 
+static struct content_record secret(const char *key, const char *value)
+{
+	return (struct content_record){ slice_of(key, strlen(key)),
+					slice_of(value, strlen(value)) };
+}
+
+static void expect_steps(struct db_args args, const struct content *copy,
+			 const struct content *served, size_t n, bool keeps_account)
+{
+	struct plan p;
+
+	plan_make(&p, &args, copy, served);
+	assert_int_equal(p.n, n);
+	assert_int_equal(p.keeps_account, keeps_account);
+	plan_free(&p);
+}
+
+/* The times are little endian, so "1002" is later than "2001" */
+static void test_plan_machine_account(void **state)
+{
+	static char only[] = "SECRETS/*", *only_list[] = { only };
+	struct content_record a[] = { secret("SECRETS/LDAP_BIND_PW/AD", "a"),
+				      secret("SECRETS/MACHINE_LAST_CHANGE_TIME/AD", "2001"),
+				      secret("SECRETS/MACHINE_PASSWORD.PREV/AD", "a"),
+				      secret("SECRETS/MACHINE_PASSWORD/AD", "a"),
+				      secret("SECRETS/SALTING_PRINCIPAL/DES/AD.TEST", "files"),
+				      secret("SECRETS/SID/FILES", "a") };
+	struct content_record b[] = { secret("SECRETS/MACHINE_LAST_CHANGE_TIME/AD", "1002"),
+				      secret("SECRETS/MACHINE_PASSWORD/AD", "b"),
+				      secret("SECRETS/SALTING_PRINCIPAL/DES/AD.TEST", "files"),
+				      secret("SECRETS/SID/AD", "b"),
+				      secret("SECRETS/SID/FILES", "b") };
+	const struct content older = { .record = a, .n = 6 },
+			     unjoined = { .record = a + 5, .n = 1 };
+	const struct content newer = { .record = b, .n = 5 }, no_password = { .record = b, .n = 1 };
+	const struct db_args all = { .only_n = 0 };
+
+	(void)state;
+	expect_steps(all, &older, &newer, 2, true);
+	expect_steps(all, &unjoined, &newer, 5, false);
+	expect_steps((struct db_args){ .is_missing = true }, &older, &newer, 1, true);
+	expect_steps(all, &newer, &older, 6, false);
+	expect_steps(all, &older, &no_password, 6, false);
+	expect_steps((struct db_args){ .only = only_list, .only_n = 1 }, &older, &newer, 5, false);
+	expect_steps((struct db_args){ .is_import = true }, &older, &newer, 6, false);
+	b[2].value = slice_of("other", 5);
+	expect_steps(all, &older, &newer, 7, false);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -311,6 +360,7 @@ int main(void)
 		cmocka_unit_test(test_plan_owner_gives_up_its_id),
 		cmocka_unit_test(test_plan_rid_of_a_group),
 		cmocka_unit_test(test_plan_registry_listed_key),
+		cmocka_unit_test(test_plan_machine_account),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

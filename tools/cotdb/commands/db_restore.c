@@ -370,10 +370,13 @@ static void restore_text(const struct restore *r)
 		puts("Samba caches id mappings: run net cache flush on every node.");
 	if (r->kept[0] != '\0')
 		print_line(stdout, "The previous records are saved in %s", r->kept);
-	if (p->kind == KIND_SECRETS && p->added + p->replaced > 0)
-		puts("In a domain, the machine account's password may have changed since the "
-		     "backup: "
-		     "check it with net ads testjoin.");
+	if (p->keeps_account)
+		puts("The machine account was kept, because its password is newer than the file's; "
+		     "--only 'SECRETS/*' restores the old one.");
+	/* net ads testjoin also passes with the previous password, with which no ticket can be read */
+	if (p->kind == KIND_SECRETS && (p->n > 0 || p->keeps_account))
+		puts("In a domain, check the machine account while winbindd runs: wbinfo "
+		     "--check-secret");
 }
 
 static void restore_json(const struct restore *r, struct json_object *answer)
@@ -387,6 +390,7 @@ static void restore_json(const struct restore *r, struct json_object *answer)
 	add_number(answer, "deleted", p->deleted);
 	add_number(answer, "counters_kept", p->counters_kept);
 	add_number(answer, "mappings_kept", p->mappings_kept);
+	add_bool(answer, "is_machine_account_kept", p->keeps_account);
 	add_bool(answer, "has_empty_mappings", p->leaves_empty);
 	add_text(answer, "kept", r->kept[0] != '\0' ? r->kept : NULL);
 	for (size_t i = 0; i < p->skipped_n; i++)
@@ -394,7 +398,7 @@ static void restore_json(const struct restore *r, struct json_object *answer)
 	json_object_object_add(answer, "skipped", skipped);
 }
 
-/* All that the copy has is served now: it needs no more warning */
+/* All that the copy has is served now, or is outdated: it needs no more warning */
 static bool copy_is_settled(const struct restore *r)
 {
 	if (r->args.only_n > 0)

@@ -175,6 +175,8 @@ void plan_make(struct plan *p, const struct db_args *a, const struct content *co
 		p->refusal =
 		    "the ranges of idmap_autorid have other ids in the file than in the live "
 		    "database; restore all of it, without --missing and --only";
+	if (p->kind == KIND_SECRETS && a->only_n == 0 && !a->is_import)
+		account_keep(p, copy, served);
 	plan_count(p, served);
 	if (kind_is_idmap(p->kind) &&
 	    (p->deleted > 0 || (served->empty_n > 0 && p->bytes <= RESTORE_WIPE_BYTES)))

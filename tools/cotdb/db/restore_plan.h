@@ -23,6 +23,7 @@ struct plan {
 	size_t skipped_n;
 	size_t counters_kept, mappings_kept; /* by a restore of all, although the file differs */
 	enum db_kind kind;
+	bool keeps_account;  /* the live machine password is newer, and stays */
 	bool wipes;	     /* the steps are all records that the database will have */
 	bool leaves_empty;   /* it should wipe, but the cluster has refused that */
 	const char *refusal; /* why there is no plan, or NULL */
@@ -30,7 +31,7 @@ struct plan {
 
 /* From the copy to what is served, both lent until plan_free(). With --missing only what is not
  * served, with --only what the patterns name, and what that needs; otherwise all becomes as in the
- * copy, except for what keeps an id from being given out twice. */
+ * copy, except for what keeps an id from being given out twice, and for a newer machine password. */
 void plan_make(struct plan *p, const struct db_args *a, const struct content *copy,
 	       const struct content *served);
 void plan_free(struct plan *p);

@@ -20,6 +20,8 @@ void ids_complete(struct merge *m, const struct db_args *a);
 /* Both correct is_wanted, and may add steps of their own. */
 void ids_merge(struct merge *m);
 void registry_merge(struct merge *m);
+/* Of Samba's secrets: drops the steps that would change a machine account whose live password is newer */
+void account_keep(struct plan *p, const struct content *copy, const struct content *served);
 
 /* Whether Samba would allocate wrong ids, or convert the database, if it found other records without this one */
 bool ids_come_first(enum db_kind kind, const struct plan_step *s);
