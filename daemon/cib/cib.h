@@ -254,7 +254,7 @@ bool cib_lets_run(const struct cib *cib, size_t i, const struct cib_node *node);
 enum cib_severity { CIB_INFO, CIB_WARNING, CIB_ERROR };
 
 enum cib_refusal {
-#define CIB_RULE(id, name, severity, reason, sentence, cure) CIB_REFUSAL_##id,
+#define CIB_RULE(id, name, severity, reason, sentence, affected, cure) CIB_REFUSAL_##id,
 #include "cib_rules.def"
 #undef CIB_RULE
 	CIB_REFUSAL_NONE

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 static const struct cib_rule_row rules[CIB_REFUSAL_NONE] = {
-#define CIB_RULE(id, name, severity, reason, sentence, cure)                                       \
+#define CIB_RULE(id, name, severity, reason, sentence, affected, cure)                             \
 	[CIB_REFUSAL_##id] = { name, CIB_##severity, REASON_##reason, sentence, cure },
 #include "cib_rules.def"
 #undef CIB_RULE

@@ -11,7 +11,7 @@
 #include "lib/text.h"
 
 static const struct cib_rule_row rules[CIB_RULE_COUNT] = {
-#define CHECK_RULE(id, name, severity, sentence, cure)                                             \
+#define CHECK_RULE(id, name, severity, sentence, affected, cure)                                   \
 	[CIB_RULE_##id] = { name, CIB_##severity, REASON_NONE, sentence, cure },
 #include "rules.def"
 #undef CHECK_RULE

@@ -7,10 +7,10 @@
 
 /* The daemon's come first, so each has the number of its enum cib_refusal */
 enum cib_rule {
-#define CIB_RULE(id, name, severity, reason, sentence, cure) CIB_RULE_##id,
+#define CIB_RULE(id, name, severity, reason, sentence, affected, cure) CIB_RULE_##id,
 #include "daemon/cib/cib_rules.def"
 #undef CIB_RULE
-#define CHECK_RULE(id, name, severity, sentence, cure) CIB_RULE_##id,
+#define CHECK_RULE(id, name, severity, sentence, affected, cure) CIB_RULE_##id,
 #include "rules.def"
 #undef CHECK_RULE
 	CIB_RULE_COUNT

@@ -23,10 +23,10 @@ def table_rows():
         yield "reason", name, f"{KINDS[cure]}; OCF exit code {ocf}" if ocf != "0" else "", text, "", "", ""
     for _, name, severity, *texts in rows("tools/cotdb/health/problems.def", "PROBLEM"):
         yield "problem", name, severity.lower(), *texts
-    for _, name, severity, _, sentence, cure in rows("daemon/cib/cib_rules.def", "CIB_RULE"):
-        yield "finding", name, severity.lower() + "; keeps a node from serving", sentence, "", cure, ""
-    for _, name, severity, sentence, cure in rows("tools/check/rules.def", "CHECK_RULE"):
-        yield "finding", name, severity.lower(), sentence, "", cure, ""
+    for _, name, severity, _, *texts in rows("daemon/cib/cib_rules.def", "CIB_RULE"):
+        yield "finding", name, severity.lower() + "; keeps a node from serving", *texts, ""
+    for _, name, severity, *texts in rows("tools/check/rules.def", "CHECK_RULE"):
+        yield "finding", name, severity.lower(), *texts, ""
     for _, name, severity, _, _, text in rows("lib/event.def", "EVENT"):
         yield "event", name, severity, text, "", "", ""
 

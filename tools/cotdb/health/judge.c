@@ -158,12 +158,31 @@ static enum problem finding_problem(json *status, json *finding)
 							  : PROBLEM_COUNT;
 }
 
+/* NULL: its rule does not say, or is one of a later release */
+static const char *finding_affected(json *finding)
+{
+	static const struct {
+		const char *name, *affected;
+	} rules[] = {
+#define CIB_RULE(id, name, severity, reason, sentence, affected, cure) { name, affected },
+#define CHECK_RULE(id, name, severity, sentence, affected, cure)       { name, affected },
+#include "daemon/cib/cib_rules.def"
+#include "tools/check/rules.def"
+	};
+
+	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++)
+		if (field_is(finding, "rule", rules[i].name) && rules[i].affected[0] != '\0')
+			return rules[i].affected;
+	return NULL;
+}
+
 void judge_findings(struct judge *j, json *status, json *findings)
 {
 	FOR_EACH_IN (finding, findings) {
 		enum problem which = finding_problem(status, finding);
 		struct instance one = { .node = field_text(finding, "node", NULL),
-					.advice = field_text(finding, "cure", NULL) };
+					.advice = field_text(finding, "cure", NULL),
+					.affected = finding_affected(finding) };
 
 		if (field_is(finding, "rule", "votes-unchecked"))
 			unknown_addf(j,

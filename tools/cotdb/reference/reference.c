@@ -27,11 +27,11 @@ static const struct entry {
 	      "", "", "")
 #define PROBLEM(id, name, severity, ...)                                                           \
 	ENTRY(problem, health, name, SEVERITY_##severity, __VA_ARGS__)
-#define CIB_RULE(id, name, severity, reason, sentence, cure)                                       \
+#define CIB_RULE(id, name, severity, reason, sentence, affected, cure)                             \
 	ENTRY(finding, check, name, SEVERITY_##severity "; keeps a node from serving", sentence,   \
-	      "", cure, "")
-#define CHECK_RULE(id, name, severity, sentence, cure)                                             \
-	ENTRY(finding, check, name, SEVERITY_##severity, sentence, "", cure, "")
+	      affected, cure, "")
+#define CHECK_RULE(id, name, severity, sentence, affected, cure)                                   \
+	ENTRY(finding, check, name, SEVERITY_##severity, sentence, affected, cure, "")
 #define EVENT(id, name, severity, peer, subject, text)                                             \
 	ENTRY(event, events, name, #severity, text, "", "", "")
 /* In the order in which they are printed */
