@@ -440,20 +440,21 @@ def _(r):
     r.follow("daemon-down", first=heal)
 
 
-@case("network", "corosync-link-down")
-def _(r):
-    r.reload_corosync(links=[0, 1])
-    r.look("corosync-link-down", "disconnected", may_fail=True, then=r.filter(3, [f"INPUT -d {base.spare_address(3)}"]))
-    r.reload_corosync(links=[0])
-
-
 @case("network", "corosync-stalled")
 def _(r):
+    """Before any case that changes a link: knet then resets its MTU, and would find the filter's"""
     heals = [r.filter(k, ["INPUT -p udp -m length --length 1401:65535"]) for k in r.everybody()]
     r.c.run(1, "timeout 3 crm_attribute --name note --update $(head -c 3000 /dev/urandom | base64 -w 0)")
     r.named(2, "corosync-stalled")
     assert "corosync delivers no messages" in r.c.run(2, "cotdb status").stdout
     r.look("corosync-stalled", "mtu", then=lambda: [heal() for heal in heals])
+
+
+@case("network", "corosync-link-down")
+def _(r):
+    r.reload_corosync(links=[0, 1])
+    r.look("corosync-link-down", "disconnected", may_fail=True, then=r.filter(3, [f"INPUT -d {base.spare_address(3)}"]))
+    r.reload_corosync(links=[0])
 
 
 @case("network", "node-blocked")
