@@ -21,6 +21,7 @@ libcommon_a_SOURCES = \
 	daemon/common/options_reload.c daemon/common/options_reload.h \
 	daemon/common/reclock_spec.c daemon/common/reclock_spec.h \
 	daemon/common/serving.c daemon/common/serving.h \
+	daemon/common/serving_judge.c daemon/common/serving_judge.h \
 	daemon/common/socket_path.c daemon/common/socket_path.h \
 	daemon/common/space.c daemon/common/space.h \
 	daemon/common/state_file.c daemon/common/state_file.h \

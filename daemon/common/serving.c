@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+const char *const serving_result_names[] = { "unknown", "works", "fails" };
+const char *const serving_impact_names[] = { "all", "transient", "some", "none" };
+
 static void text_drop(struct serving_text *t)
 {
 	free(t->p);
@@ -80,13 +83,14 @@ void serving_tests_write(const struct serving_tests *t, struct writer *w)
 		writer_text(&inner, t->list[i].why);
 		writer_u8(&inner, (uint8_t)t->list[i].result);
 		writer_u8(&inner, t->list[i].is_shared);
+		writer_u8(&inner, (uint8_t)t->list[i].impact);
 		writer_block(w, one, inner.len);
 	}
 }
 
 static bool test_read(struct cursor *c, struct serving_test *t)
 {
-	uint8_t result, is_shared;
+	uint8_t result, is_shared, impact;
 	struct cursor inner;
 	struct slice one;
 
@@ -99,13 +103,16 @@ static bool test_read(struct cursor *c, struct serving_test *t)
 		return false;
 	t->result = result <= SERVING_FAILS ? (enum serving_result)result : SERVING_UNKNOWN;
 	t->is_shared = is_shared != 0;
+	t->impact = cursor_u8(&inner, &impact) == 0 && impact <= IMPACT_NONE
+			? (enum serving_impact)impact
+			: IMPACT_ALL;
 	return true;
 }
 
 static bool is_same(const struct serving_test *a, const struct serving_test *b)
 {
 	return strcmp(a->name, b->name) == 0 && strcmp(a->why, b->why) == 0 &&
-	       a->result == b->result && a->is_shared == b->is_shared;
+	       a->result == b->result && a->impact == b->impact && a->is_shared == b->is_shared;
 }
 
 int serving_tests_read(struct serving_tests *t, struct cursor *c)

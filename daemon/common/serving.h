@@ -56,10 +56,23 @@ void serving_facts_free(struct serving_facts *f);
 
 enum serving_result { SERVING_UNKNOWN, SERVING_WORKS, SERVING_FAILS };
 
+/* What a failed test means for the node's users, the worst first. Release 0.4 sends none, which counts as the first. */
+enum serving_impact {
+	IMPACT_ALL,	  /* nobody gets in */
+	IMPACT_TRANSIENT, /* the same, but such a fault tends to end by itself */
+	IMPACT_SOME,	  /* other shares work */
+	IMPACT_NONE,	  /* only optional shares are affected */
+};
+
+/* As in the facts */
+extern const char *const serving_result_names[SERVING_FAILS + 1];
+extern const char *const serving_impact_names[IMPACT_NONE + 1];
+
 struct serving_test {
 	char name[SERVING_NAME_SIZE]; /* a mount's folder, or one of the above */
 	char why[SERVING_WHY_SIZE];   /* it fails: "does not answer" */
 	enum serving_result result;
+	enum serving_impact impact;
 	bool is_shared; /* a shared filesystem is mounted there */
 };
 
@@ -70,7 +83,7 @@ struct serving_tests {
 };
 
 #define SERVING_TESTS_BYTES (4 + SERVING_TESTS_MAX * (SERVING_NAME_SIZE + SERVING_WHY_SIZE + 16))
-/* u32 n, n x block (text name, text why, u8 result, u8 is_shared) */
+/* u32 n, n x block (text name, text why, u8 result, u8 is_shared, u8 impact) */
 void serving_tests_write(const struct serving_tests *t, struct writer *w);
 /* Replaces *t, whose list is the caller's to free. 1: they are other ones; 0; -EBADMSG or -ENOMEM, and no change */
 int serving_tests_read(struct serving_tests *t, struct cursor *c);

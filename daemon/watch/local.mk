@@ -17,4 +17,5 @@ libwatch_a_SOURCES = \
 	daemon/watch/report.c \
 	daemon/watch/shares.c \
 	daemon/watch/storage.c \
+	daemon/watch/tests.c \
 	daemon/watch/watch.h

@@ -66,14 +66,24 @@ static int directory_look(const char *path, struct probe_result *r)
 	return S_ISDIR(st.stx_mode) ? 0 : ENOTDIR;
 }
 
-static int servers_ask(const struct storage *s)
+/* Reports its answer at once, so that a silent monitor can be told from a filesystem that is out of reach */
+static int mds_ask(const struct storage *s)
 {
-	char name[PATH_MAX], value[32];
-	struct stat st;
+	const struct probe_result r = { .share = PROBE_MDS };
+	char value[32];
 
-	if (is_ceph(s) && getxattr(s->folder, "ceph.dir.rentries", value, sizeof(value)) < 0 &&
+	if (getxattr(s->folder, "ceph.dir.rentries", value, sizeof(value)) < 0 &&
 	    errno != ENODATA && errno != EOPNOTSUPP)
 		return errno;
+	(void)fd_write(STDOUT_FILENO, &r, sizeof(r));
+	return 0;
+}
+
+static int servers_ask(const struct storage *s)
+{
+	char name[PATH_MAX];
+	struct stat st;
+
 	(void)snprintf(name, sizeof(name), "%s/.cotdb-probe-%" PRIx64, s->folder, monotonic_ns());
 	return lstat(name, &st) == 0 || errno == ENOENT ? 0 : errno;
 }
@@ -82,8 +92,12 @@ static int servers_ask(const struct storage *s)
  * ocf:heartbeat:Filesystem does. O_PATH asks the filesystem nothing. */
 static int storage_test(const struct storage *s, struct probe_result *r)
 {
-	int error = open(s->folder, O_PATH | O_CLOEXEC) < 0 ? errno : filesystem_look(s->folder, r);
+	int error = open(s->folder, O_PATH | O_CLOEXEC) < 0 ? errno : 0;
 
+	if (error == 0 && is_ceph(s))
+		error = mds_ask(s);
+	if (error == 0)
+		error = filesystem_look(s->folder, r);
 	if (error == 0)
 		error = directory_look(s->folder, r);
 	if (error == 0 && s->is_shared)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* report.c: what cotdb-watch knows, as the JSON of doc/design/serving.md, and as the tests that decide about addresses */
+/* report.c: what cotdb-watch knows, as the JSON of doc/design/serving.md */
 #include "config.h"
 #include "watch.h"
 
@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include "lib/monotonic.h"
 
@@ -50,13 +49,6 @@ static json *task_json(const struct watch *w, const struct task *t, const struct
 	add_age(to, "outdated_ms", w, t->outdated_ms != 0 ? t->outdated_ms : input->outdated_ms);
 	add_text(to, "error", error[0] != '\0' ? error : NULL);
 	return to;
-}
-
-static bool has_socket(const struct watch *w)
-{
-	struct stat st;
-
-	return stat(w->options.text[OPTION_socket], &st) == 0 && S_ISSOCK(st.st_mode);
 }
 
 static json *storage_json(const struct watch *w, const struct storage *s)
@@ -110,6 +102,26 @@ static json *file_ids_json(const struct watch *w)
 	return to;
 }
 
+static json *tests_json(const struct watch *w)
+{
+	static struct serving_test list[SERVING_TESTS_MAX];
+	struct serving_tests tests = { list, 0 };
+	json *all = json_object_new_array();
+
+	report_tests(w, &tests);
+	for (const struct serving_test *t = list; t < list + tests.n; t++) {
+		bool fails = t->result == SERVING_FAILS;
+		json *to = json_object_new_object();
+
+		add_text(to, "name", t->name);
+		add_text(to, "result", serving_result_names[t->result]);
+		add_text(to, "why", fails ? t->why : NULL);
+		add_text(to, "impact", fails ? serving_impact_names[t->impact] : NULL);
+		json_object_array_add(all, to);
+	}
+	return all;
+}
+
 static json *now_json(const struct watch *w)
 {
 	static const char *const smbd[] = { "unknown", "none", "stopped", "started" };
@@ -121,7 +133,7 @@ static json *now_json(const struct watch *w)
 
 	add_text(to, "smbd", smbd[w->smbd]);
 	add_text(socket, "path", w->options.text[OPTION_socket]);
-	add_bool(socket, "is_there", has_socket(w));
+	add_bool(socket, "is_there", socket_is_there(w));
 	json_object_object_add(to, "socket", socket);
 	add_text(config, "path", w->config_path[0] != '\0' ? w->config_path : NULL);
 	json_object_object_add(to, "config", config);
@@ -130,6 +142,7 @@ static json *now_json(const struct watch *w)
 	json_object_object_add(to, "check", check);
 	json_object_object_add(to, "file_ids", file_ids_json(w));
 	json_object_object_add(to, "storage", storages_json(w));
+	json_object_object_add(to, "tests", tests_json(w));
 	return to;
 }
 
@@ -212,15 +225,16 @@ static json *group_of(const struct watch *w, const struct share *s, json *groups
 	if (share_has_ids(s) && share_hashes_device(&w->conf, s->section))
 		(void)snprintf(device, sizeof(device), "%u:%u", major(s->seen.dev),
 			       minor(s->seen.dev));
-	(void)snprintf(key, sizeof(key), "%d %" PRIx64 " %s %s\n%s\n%s", (int)state,
-		       share_has_ids(s) ? s->device_id : 0, device, why != NULL ? why : "", modules,
-		       mount != NULL ? mount : "");
+	(void)snprintf(key, sizeof(key), "%d %d %" PRIx64 " %s %s\n%s\n%s", (int)state,
+		       share_is_optional(s), share_has_ids(s) ? s->device_id : 0, device,
+		       why != NULL ? why : "", modules, mount != NULL ? mount : "");
 	if (json_object_object_get_ex(by_key, key, &group))
 		return group;
 	group = json_object_new_object();
 	add_text(group, "state", state_names[state]);
 	add_text(group, "why", why);
 	add_text(group, "mount", mount);
+	add_bool(group, "is_optional", share_is_optional(s));
 	add_text(group, "modules", modules);
 	json_object_object_add(group, "device_id", id_json(share_has_ids(s), s->device_id));
 	add_text(group, "stream_device", device[0] != '\0' ? device : NULL);
@@ -314,122 +328,4 @@ void task_take_json(struct watch *w, struct task *t, json **result, enum serving
 		return;
 	*result = parsed;
 	watch_changed(w, part);
-}
-
-/* ---- tests ---- */
-
-static void test_add(struct serving_tests *t, const char *name, enum serving_result result,
-		     const char *why, bool is_shared)
-{
-	struct serving_test *one = &t->list[t->n];
-
-	if (t->n == SERVING_TESTS_MAX || strlen(name) >= sizeof(one->name))
-		return;
-	*one = (struct serving_test){ .result = result, .is_shared = is_shared };
-	(void)snprintf(one->name, sizeof(one->name), "%s", name);
-	(void)snprintf(one->why, sizeof(one->why), "%s", result == SERVING_FAILS ? why : "");
-	t->n++;
-}
-
-struct tally {
-	size_t of[STATE_NOT_MOUNTED + 1];
-};
-
-static bool is_absent(const struct storage *s)
-{
-	return !s->is_mounted || s->is_automount;
-}
-
-/* Shares that hang or fail do not count: that may be a fault of all nodes */
-static bool has_any_directory(const struct watch *w)
-{
-	for (const struct share *s = w->shares; s < w->shares + w->n_shares; s++)
-		if (share_state(s) != STATE_MISSING &&
-		    (share_state(s) < STATE_FAILED || !is_absent(s->storage)))
-			return true;
-	return false;
-}
-
-/* A cluster may have a mount that only some nodes are meant to have, and those must not get all addresses */
-static bool is_expected(const struct watch *w, const struct storage *s)
-{
-	return json_object_object_get_ex(w->had, s->folder, NULL) ||
-	       2 * serving_mount_find(&w->elsewhere, s->folder)->having > w->elsewhere.nodes + 1;
-}
-
-static bool is_slow(const struct watch *w, const struct storage *s)
-{
-	return ms_since(w->now_ms, s->progress_ms) >= PROBE_SLOW_MS ||
-	       ms_since(w->now_ms, s->doubted_ms) >= PROBE_SLOW_MS;
-}
-
-/* What its shares show to be wrong with it, or NULL. Their results may be older than its own. */
-static const char *shares_fault(const struct storage *s)
-{
-	size_t absent = 0, present = 0;
-
-	for (const struct share *share = s->first; share != NULL; share = share->next) {
-		if (share->state == STATE_READ_ONLY &&
-		    (s->seen.is_read_only || share->seen.dev != s->seen.dev))
-			return "is read-only";
-		if (share->state == STATE_MISSING || share->state == STATE_FAILED)
-			absent++;
-		else if (share->state != STATE_UNCHECKED || probe_is_denied(s, share->seen.error))
-			present++;
-	}
-	/* A single one may be misspelt */
-	return absent > 1 && present == 0 ? "has none of its shares" : NULL;
-}
-
-/* Adds the test only if its result is the wanted one */
-static void storage_test_add(const struct watch *w, const struct storage *s, bool has_directory,
-			     enum serving_result wanted, struct serving_tests *t)
-{
-	enum serving_result result = SERVING_UNKNOWN;
-	const char *why = s->state == STATE_OK ? shares_fault(s) : NULL;
-	char text[SERVING_WHY_SIZE];
-
-	(void)snprintf(text, sizeof(text), "has failed (%.48s)", strerror(s->seen.error));
-	if (s->state > STATE_OK)
-		why = s->state == STATE_HANGS	 ? "does not answer"
-		      : s->state == STATE_FAILED ? text
-						 : "is not mounted";
-	if (why == NULL && s->state == STATE_OK && !is_slow(w, s))
-		result = SERVING_WORKS;
-	else if (why != NULL && (!is_absent(s) || is_expected(w, s) || !has_directory))
-		result = SERVING_FAILS;
-	if (result == wanted)
-		test_add(t, s->folder, result, why, s->is_shared);
-}
-
-static int test_compare(const void *a, const void *b)
-{
-	return strcmp(((const struct serving_test *)a)->name,
-		      ((const struct serving_test *)b)->name);
-}
-
-void report_tests(const struct watch *w, struct serving_tests *t)
-{
-	/* If there is no room for a mount's test, the other nodes go by that of the mount above it */
-	static const enum serving_result order[] = { SERVING_FAILS, SERVING_UNKNOWN,
-						     SERVING_WORKS };
-	bool has_directory = has_any_directory(w);
-	struct tally n = { { 0 } };
-
-	t->n = 0;
-	if (w->smbd != SMBD_STARTED)
-		return;
-	for (size_t i = 0; i < w->n_shares; i++)
-		n.of[share_state(&w->shares[i])]++;
-	test_add(t, SERVING_SOCKET, has_socket(w) ? SERVING_WORKS : SERVING_FAILS,
-		 "cotdb's socket is missing", false);
-	test_add(t, SERVING_SHARES,
-		 n.of[STATE_OK] > 0					 ? SERVING_WORKS
-		 : w->n_shares > 0 && n.of[STATE_MISSING] == w->n_shares ? SERVING_FAILS
-									 : SERVING_UNKNOWN,
-		 "no share has its directory", false);
-	for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)
-		TAILQ_EACH (s, &w->storages, link)
-			storage_test_add(w, s, has_directory, order[i], t);
-	qsort(t->list, t->n, sizeof(*t->list), test_compare);
 }

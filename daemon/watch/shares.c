@@ -61,6 +61,15 @@ static struct storage *storage_of(struct watch *w, json *by_folder, const char *
 	return s;
 }
 
+static bool is_listed_optional(const struct watch *w, const char *mount)
+{
+	const char *list = smb_conf_text(&w->conf, 0, "cotdb:optional mounts", "");
+	char slashed[PATH_MAX + 1];
+
+	(void)snprintf(slashed, sizeof(slashed), "%s/", mount);
+	return smb_list_has(list, mount) || smb_list_has(list, slashed);
+}
+
 /* What is known of a storage or a share stays, if it is the same one as before */
 static void shares_place(struct watch *w)
 {
@@ -96,6 +105,8 @@ static void shares_place(struct watch *w)
 	TAILQ_EACH (s, &w->storages, link)
 		if (s->n_shares == 0)
 			storage_free(w, s);
+		else
+			s->is_optional = is_listed_optional(w, s->folder);
 	json_object_put(by_folder);
 	watch_shares_changed(w);
 }
@@ -161,6 +172,7 @@ void shares_renew(struct watch *w)
 			continue;
 		s->section = section;
 		s->reach = share_path(&w->conf, section, path);
+		s->is_optional = smb_conf_bool(&w->conf, section, "cotdb:optional", false);
 		s->path = must_copy(path);
 		w->n_shares++;
 	}

@@ -164,6 +164,11 @@ enum state share_state(const struct share *s)
 	return s->storage->state != STATE_OK ? s->storage->state : s->state;
 }
 
+bool share_is_optional(const struct share *s)
+{
+	return s->is_optional || (s->storage != NULL && s->storage->is_optional);
+}
+
 bool share_has_ids(const struct share *s)
 {
 	return share_state(s) == STATE_OK || share_state(s) == STATE_READ_ONLY;
@@ -184,6 +189,9 @@ const char *share_why(const struct share *s)
 
 static void result_take(struct watch *w, struct storage *s, struct probe_result *r)
 {
+	s->awaits_monitor = r->share == PROBE_MDS;
+	if (s->awaits_monitor)
+		return;
 	if (r->share == PROBE_STORAGE)
 		s->seen = *r;
 	else if (s->probe_plan == w->plan && r->share < w->n_shares &&
@@ -266,6 +274,7 @@ static void probe_start(struct watch *w, struct storage *s)
 		return;
 	}
 	s->read_bytes = 0;
+	s->awaits_monitor = false;
 	s->probe_plan = w->plan;
 	s->is_probing_all = is_all;
 	if (s->progress_ms == 0)

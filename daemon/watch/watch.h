@@ -12,7 +12,8 @@
  *   probe.c     what a probe does
  *   places.c    the parts of filesystems that each share reaches
  *   file_ids.c  whether shares that reach the same files give them the same ids
- *   report.c    all of this as JSON, and as tests for the engine
+ *   tests.c     all of this as the tests by which the node is judged
+ *   report.c    ... and as JSON
  */
 #ifndef COTDB_WATCH_H
 #define COTDB_WATCH_H
@@ -40,9 +41,10 @@ enum state {
 };
 
 #define PROBE_STORAGE UINT32_MAX
+#define PROBE_MDS     (UINT32_MAX - 1) /* comes first on CephFS, when the MDS has answered */
 /* A probe writes one about its storage, and then one for each share */
 struct probe_result {
-	uint32_t share; /* its index, or PROBE_STORAGE */
+	uint32_t share; /* its index, or one of the above */
 	int32_t error;	/* an errno */
 	uint32_t mount; /* index of the one that the directory is really on */
 	uint32_t is_read_only;
@@ -52,6 +54,7 @@ struct probe_result {
 struct share {
 	size_t section;
 	enum share_reach reach;
+	bool is_optional;	 /* by its own setting */
 	char *path;		 /* as configured, with its variables replaced */
 	struct storage *storage; /* NULL: it has no path, or that is not resolved yet */
 	struct share *next;	 /* on that storage */
@@ -67,7 +70,7 @@ struct share {
 struct storage {
 	TAILQ_ENTRY(storage) link;
 	char *folder, *source, *type;
-	bool is_shared, is_mounted;
+	bool is_shared, is_mounted, is_optional;
 	bool is_automount;	    /* that is not mounted now; a probe has it tried */
 	struct share *first, *turn; /* turn: the next one to be tested */
 	size_t n_shares;
@@ -79,6 +82,7 @@ struct storage {
 	uint64_t answered_ms, started_ms, all_due_ms;
 	bool wants_all; /* shares in one probe */
 	bool is_probing_all;
+	bool awaits_monitor; /* of Ceph */
 	uint64_t doubted_ms; /* since when storage_doubt() waits for that; 0: it does not */
 
 	struct probe_result seen;
@@ -183,6 +187,8 @@ void storage_free(struct watch *w, struct storage *s);
 void storage_doubt(const struct watch *w, struct storage *s);
 void storages_settle(struct watch *w);
 enum state share_state(const struct share *s);
+/* Whether the admin has said that it, or its mount, does not count for the addresses */
+bool share_is_optional(const struct share *s);
 /* Whether its directory is there, so that its ids are known */
 bool share_has_ids(const struct share *s);
 /* Of a share that is not ok, or only partly tested; NULL: there is no more to say */
@@ -198,6 +204,7 @@ bool probe_is_denied(const struct storage *s, int error);
 void task_take_json(struct watch *w, struct task *t, json **result, enum serving_part part);
 /* The caller's to put */
 json *report_part(const struct watch *w, enum serving_part part);
+bool socket_is_there(const struct watch *w);
 /* t->list has room for SERVING_TESTS_MAX */
 void report_tests(const struct watch *w, struct serving_tests *t);
 

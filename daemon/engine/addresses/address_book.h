@@ -4,7 +4,7 @@
 #define COTDB_ADDRESS_BOOK_H
 
 #include "addresses.h"
-#include "daemon/common/serving.h"
+#include "daemon/common/serving_judge.h"
 #include "daemon/core/core_types.h"
 #include "kernel_message.h"
 
@@ -31,10 +31,16 @@ struct address_link {
 
 /* Whether this node leaves an address to others, because it cannot serve (address_serving.c) */
 struct address_serving {
-	bool should_give_up; /* now, and since since_ms */
-	bool is_given_up;    /* Pacemaker is to keep the address off this node */
-	bool is_unwanted;    /* no other node has taken it */
-	uint64_t since_ms, placed_ms;
+	bool is_given_up; /* Pacemaker is to keep the address off this node */
+	bool is_unwanted; /* no other node has taken it */
+	/* Since when; 0: it is not so */
+	uint64_t avoidable_ms[IMPACT_NONE]; /* a host is free of a fault of at least that impact */
+	uint64_t needless_ms;		    /* there is no reason to leave it to a host */
+
+	bool is_leaving;   /* the last node that had it has given up addresses */
+	uint32_t holder;   /* that node */
+	uint64_t moved_ms; /* when it last left such a node; 0: never */
+	uint64_t placed_ms;
 	uint64_t retry_ms, back_off_ms; /* of one that is unwanted */
 };
 
@@ -86,7 +92,9 @@ struct book_node {
 	struct serving_tests tests;
 	bool has_given_up; /* some address */
 	uint64_t heard_ms;
-	bool is_no_worse, is_better; /* than this node; address_serving.c's own */
+	/* Of this node, compared with that one; address_serving.c's own */
+	bool is_substitute;
+	enum serving_impact avoidable;
 };
 
 struct address_book {
@@ -134,15 +142,16 @@ bool book_settle(struct address_book *b);
 #define LINK_HOLD_MS  5000U
 uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,
 			   uint64_t now_ms);
-/* address_serving.c: the same for the addresses that this node gives up; to be called at least each second */
+/* address_serving.c: the same for the addresses that this node gives up; to be called at least each second.
+ * delay_ms: the option share_fault_delay */
 #define SERVING_GRACE_MS     12000U
 #define SERVING_HOLD_MS	     15000U
-#define SERVING_RECENT_MS    4000U
+#define SERVING_CALM_TIMES   10U /* share_fault_delay */
 #define SERVING_NOWHERE_MS   30000U
 #define SERVING_RETRY_MS     60000U /* doubled each time, up to: */
 #define SERVING_RETRY_MAX_MS 3600000U
 void book_serving_settle(struct address_book *b, const uint32_t *others, size_t n_others,
-			 uint64_t now_ms);
+			 uint64_t delay_ms, uint64_t now_ms);
 /* Of another node; NULL: it has sent no tests */
 struct book_node *book_node_find(const struct address_book *b, uint32_t pnn);
 /* Whether a test of that node fails; in any case text says why it would have given up addresses */

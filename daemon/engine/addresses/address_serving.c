@@ -3,17 +3,14 @@
  * address_serving.c: which addresses this node gives up, because it cannot serve what another node can. They are barred
  * as for a lost link. No system calls.
  *
- * Each node has its own tests (daemon/common/serving.h) and those of the others. A host is another active node that runs
- * smbd, has a link for the address, and has not given up addresses itself.
+ * A host is another active node that runs smbd, has a link for the address, and has not given up addresses itself.
+ * daemon/common/serving_judge.c compares this node with each.
  *
- *   give up     for SERVING_GRACE_MS a host has had no fault that this node lacks, and has kept passing a test that
- *               this node fails
- *   take back   for SERVING_HOLD_MS this node has had no fault; or at once, if every host has a fault that this node
- *               lacks, or if there is no host and the address is nowhere
+ *   give up     a host has been better for long enough: see patience_ms()
+ *   take back   for SERVING_HOLD_MS this node has had no fault; or at once, if every host is worse, or if there is no
+ *               host and the address is nowhere
  *
- * So the best node never gives up, and nothing moves when all have the same fault, or different ones. The grace is longer
- * than the nodes differ in noticing a stall, or its end. A host's word has to be recent, because storage also stalls when
- * that host has died. What is not known bars nothing.
+ * So the best node never gives up, and what is not known bars nothing.
  *
  * Pacemaker may have other reasons not to place the address on a host. If it stays nowhere, this node takes it back,
  * because some shares may still work. Those reasons may end, so it tries again, less often each time.
@@ -31,18 +28,9 @@ struct book_node *book_node_find(const struct address_book *b, uint32_t pnn)
 	return NULL;
 }
 
-/* A mount's fault comes before its effect on all shares */
-static const struct serving_test *fault_of(const struct serving_tests *t)
-{
-	for (size_t i = 0; i < t->n; i++)
-		if (t->list[i].result == SERVING_FAILS)
-			return &t->list[i];
-	return NULL;
-}
-
 bool book_node_fault(const struct book_node *n, char text[BOOK_FAULT_SIZE])
 {
-	const struct serving_test *t = fault_of(&n->tests);
+	const struct serving_test *t = serving_fault(&n->tests);
 	bool is_mount = t != NULL && t->name[0] == '/';
 
 	(void)snprintf(text, BOOK_FAULT_SIZE, "%s%s%s", is_mount ? t->name : "",
@@ -54,51 +42,32 @@ bool book_node_fault(const struct book_node *n, char text[BOOK_FAULT_SIZE])
 bool book_has_fault_elsewhere(const struct address_book *b)
 {
 	for (size_t i = 0; i < b->nodes; i++)
-		if (fault_of(&b->node[i].tests) != NULL)
-			return true;
-	return false;
-}
-
-/* The test of that name; for a folder at which the node has no mount, that of the nearest mount above it */
-static enum serving_result result_of(const struct serving_tests *t, const char *name)
-{
-	const struct serving_test *found = serving_test_find(t, name);
-	char folder[SERVING_NAME_SIZE], *slash;
-
-	(void)snprintf(folder, sizeof(folder), "%s", name);
-	while (found == NULL && (slash = strrchr(folder, '/')) != NULL) {
-		*slash = '\0';
-		found = serving_test_find(t, folder[0] != '\0' ? folder : "/");
-	}
-	return found != NULL ? found->result : SERVING_UNKNOWN;
-}
-
-/* Whether `b` has this result for some test that `a` fails */
-static bool has_result_for_fault(const struct serving_tests *a, const struct serving_tests *b,
-				 enum serving_result result)
-{
-	for (size_t i = 0; i < a->n; i++)
-		if (a->list[i].result == SERVING_FAILS && result_of(b, a->list[i].name) == result)
+		if (serving_fault(&b->node[i].tests) != NULL)
 			return true;
 	return false;
 }
 
 static void host_compare(const struct address_book *b, struct book_node *host, uint64_t now_ms)
 {
-	host->is_no_worse = !has_result_for_fault(&host->tests, &b->own.tests, SERVING_WORKS) &&
-			    !has_result_for_fault(&host->tests, &b->own.tests, SERVING_UNKNOWN);
-	host->is_better = host->is_no_worse && now_ms - host->heard_ms < SERVING_RECENT_MS &&
-			  has_result_for_fault(&b->own.tests, &host->tests, SERVING_WORKS);
+	const struct serving_node pair[] = {
+		{ .role = ROLE_SERVER, .tests = b->own.tests },
+		{ .role = ROLE_SERVER, .tests = host->tests, .age_ms = now_ms - host->heard_ms },
+	};
+	struct serving_verdict v = serving_judge(&(struct serving_picture){ pair, 2 }, pair);
+
+	host->is_substitute = v.has_substitute;
+	host->avoidable = v.avoidable != NULL ? v.avoidable->impact : IMPACT_NONE;
 }
 
 struct hosts {
-	bool has_any, has_no_worse, has_better;
+	bool has_any, has_substitute;
+	enum serving_impact avoidable;
 };
 
 static struct hosts hosts_of(const struct address_book *b, const struct book_address *a,
 			     const uint32_t *others, size_t n_others)
 {
-	struct hosts h = { false, false, false };
+	struct hosts h = { false, false, IMPACT_NONE };
 
 	for (size_t i = 0; i < n_others; i++) {
 		const struct book_node *n = book_node_find(b, others[i]);
@@ -107,8 +76,9 @@ static struct hosts hosts_of(const struct address_book *b, const struct book_add
 		    book_claim_find(b, CLAIM_NO_LINK, n->pnn, &a->ip) != NULL)
 			continue;
 		h.has_any = true;
-		h.has_no_worse |= n->is_no_worse;
-		h.has_better |= n->is_better;
+		h.has_substitute |= n->is_substitute;
+		if (n->avoidable < h.avoidable)
+			h.avoidable = n->avoidable;
 	}
 	return h;
 }
@@ -135,31 +105,65 @@ static void unwanted_settle(const struct address_book *b, struct book_address *a
 	}
 }
 
+static void move_note(const struct address_book *b, struct book_address *a, uint64_t now_ms)
+{
+	const struct book_node *n = a->pnn == b->self ? &b->own : book_node_find(b, a->pnn);
+	struct address_serving *s = &a->serving;
+
+	if (a->pnn == CORE_UNKNOWN_PNN)
+		return;
+	if (a->pnn != s->holder && s->is_leaving)
+		s->moved_ms = now_ms;
+	s->holder = a->pnn;
+	s->is_leaving = n != NULL && n->has_given_up;
+}
+
+/* For how long a fault is borne. The grace is longer than the nodes differ in noticing a stall, or its end. A move
+ * also resets the clients of the shares that work, so those are spared a second one for a while. */
+static uint64_t patience_ms(const struct address_book *b, const struct book_address *a,
+			    enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
+{
+	if (impact == IMPACT_ALL || delay_ms < SERVING_GRACE_MS)
+		delay_ms = SERVING_GRACE_MS;
+	if (impact == IMPACT_SOME && a->pnn == b->self && a->serving.moved_ms != 0 &&
+	    now_ms - a->serving.moved_ms < SERVING_CALM_TIMES * delay_ms)
+		return UINT64_MAX;
+	return delay_ms;
+}
+
+/* Keeps *since_ms up to date */
+static bool has_lasted(uint64_t *since_ms, bool is_so, uint64_t for_ms, uint64_t now_ms)
+{
+	if (!is_so || *since_ms == 0)
+		*since_ms = is_so ? now_ms : 0;
+	return is_so && now_ms - *since_ms >= for_ms;
+}
+
 static void address_settle(struct address_book *b, struct book_address *a, bool has_fault,
-			   struct hosts h, uint64_t now_ms)
+			   struct hosts h, uint64_t delay_ms, uint64_t now_ms)
 {
 	struct address_serving *s = &a->serving;
-	bool should =
-	    has_fault && !s->is_unwanted && (s->is_given_up ? h.has_no_worse : h.has_better);
+	bool has_reason = has_fault && h.has_substitute && !s->is_unwanted;
 	/* A node that knows nothing of itself cannot say that a host is worse */
-	bool is_needed = s->is_unwanted || (h.has_any ? !h.has_no_worse && b->own.tests.n > 0
+	bool is_needed = s->is_unwanted || (h.has_any ? !h.has_substitute && b->own.tests.n > 0
 						      : a->pnn == CORE_UNKNOWN_PNN);
+	bool takes_back =
+	    has_lasted(&s->needless_ms, !has_reason, is_needed ? 0 : SERVING_HOLD_MS, now_ms);
+	bool gives_up = false;
 
-	if (should != s->should_give_up)
-		s->since_ms = now_ms;
-	s->should_give_up = should;
-	if (should == s->is_given_up || now_ms - s->since_ms < (should	    ? SERVING_GRACE_MS
-								: is_needed ? 0
-									    : SERVING_HOLD_MS))
-		return;
-	s->is_given_up = should;
-	b->bar_version++;
+	for (enum serving_impact i = IMPACT_ALL; i < IMPACT_NONE; i++)
+		gives_up |= has_lasted(&s->avoidable_ms[i], has_reason && h.avoidable <= i,
+				       patience_ms(b, a, i, delay_ms, now_ms), now_ms);
+	if (s->is_given_up ? takes_back : gives_up) {
+		s->is_given_up = !s->is_given_up;
+		b->bar_version++;
+	}
 }
 
 void book_serving_settle(struct address_book *b, const uint32_t *others, size_t n_others,
-			 uint64_t now_ms)
+			 uint64_t delay_ms, uint64_t now_ms)
 {
-	bool has_given_up = false, has_fault = fault_of(&b->own.tests) != NULL;
+	bool has_given_up = false, has_fault = serving_fault(&b->own.tests) != NULL;
 
 	for (size_t i = 0; i < b->nodes; i++)
 		host_compare(b, &b->node[i], now_ms);
@@ -169,8 +173,9 @@ void book_serving_settle(struct address_book *b, const uint32_t *others, size_t 
 		/* Pacemaker does not move one that only service_addresses names */
 		if (a->resource[0] == '\0')
 			continue;
+		move_note(b, a, now_ms);
 		unwanted_settle(b, a, has_fault, now_ms);
-		address_settle(b, a, has_fault, hosts_of(b, a, others, n_others), now_ms);
+		address_settle(b, a, has_fault, hosts_of(b, a, others, n_others), delay_ms, now_ms);
 		has_given_up |= a->serving.is_given_up;
 	}
 	b->version += has_given_up != b->own.has_given_up;

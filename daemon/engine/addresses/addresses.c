@@ -212,7 +212,7 @@ static void serving_settle(struct engine *e, const uint32_t *others, size_t coun
 		b->own.tests.n = 0;
 		b->version++;
 	}
-	book_serving_settle(b, others, count, now_ms);
+	book_serving_settle(b, others, count, e->options->number[OPTION_share_fault_delay], now_ms);
 	if (b->own.has_given_up == had_given_up)
 		return;
 	(void)book_node_fault(&b->own, why);

@@ -112,6 +112,18 @@ def mds_fails_over(c: Cluster, office: users.Office) -> None:
     expect_equal(daemons(c, *numbers(c)), before, "nothing was restarted")
 
 
+def monitor_is_silent(c: Cluster, office: users.Office) -> None:
+    """For one node, and for as long as Ceph's clients take to turn to another. Only statfs() waits."""
+    victim = choose_victim(c, office)
+    begin = time.monotonic()
+    c.sandbox("cut", f"node{victim}", "storage", "--port", 3300)
+    c.wait("health reports it", lambda: "does not answer" in c.run(victim, "cotdb health").stdout, 30, 3)
+    c.wait("users work meanwhile", lambda: office.all_work(begin + 30), 45, 1)
+    c.sandbox("heal")
+    expect_equal(smbd.where(HIT), c.name(victim), "the address has stayed")
+    settle(c)
+
+
 def power_cycle(c: Cluster) -> float:
     """When the power came back"""
     names = ["storage" if k == base.STORAGE else f"node{k}" for k in filesystem.machines(base.load_conf())]

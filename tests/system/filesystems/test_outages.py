@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.long, pytest.mark.seconds(1500)]
 PLANS = {
     "glusterfs": (3, [outages.mount_dies]),
     "vfs_glusterfs": (3, [outages.mount_dies]),
-    "cephfs": (3, [outages.mds_fails_over, outages.mount_dies]),
+    "cephfs": (3, [outages.mds_fails_over, outages.monitor_is_silent, outages.mount_dies]),
     "vfs_ceph": (2, [outages.mds_fails_over]),
 }
 

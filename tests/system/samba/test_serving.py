@@ -18,6 +18,7 @@ MOUNT = ("mkdir -p /run/data && (bindfs -f -o attr_timeout=3600,entry_timeout=36
          "/run/clusterfs/data /run/data </dev/null >/dev/null 2>&1 & echo $! >/run/bindfs.pid) && "
          "until grep -q ' /run/data ' /proc/mounts; do kill -0 $(cat /run/bindfs.pid) || exit; sleep 0.05; done")
 SHARES = "[docs]\npath = /run/data/docs\nread only = no\nvfs objects = fileid\n"
+ONLY_DOCS_COUNTS = "[global]\ncotdb:optional mounts = /clusterfs\n"
 # EXT4_IOC_SHUTDOWN, without a flush
 SHUT_DOWN = """python3 -c 'import fcntl, os, struct, sys
 fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587D, struct.pack("I", 2))' """
@@ -56,12 +57,12 @@ def configure(c, k, text):
 @pytest.fixture
 def begin():
     """begin(3): so many nodes, on which [docs] works"""
-    def cluster(n, *options):
+    def cluster(n, *options, settings=ONLY_DOCS_COUNTS):
         c = stack.enter_context(Samba(n, "--token", "3000", *options))
         c.sh(1, "install -d -o smbuser /clusterfs/data/docs && touch /clusterfs/data/docs/marker")
         for k in range(1, n + 1):
             c.sh(k, MOUNT)
-            configure(c, k, SHARES)
+            configure(c, k, settings + SHARES)
         wait_state(c, "ok", *range(1, n + 1))
         return c
 
@@ -134,6 +135,32 @@ def test_stalls_and_empty_mount_point(begin):
     assert c.run(victim, "pgrep cotdb-watch").stdout == ""
     signal(c, "CONT", victim)
     assert c.fencings() == [] and c.failures(1) == []
+
+
+@pytest.mark.long
+def test_fault_of_some_shares(begin):
+    """[share] works all the time"""
+    def stays_for(k, seconds):
+        c.wait(f"the fault has lasted for {seconds} s", lambda: any(
+            s["state"] == "failed" and s["for_ms"] > seconds * 1000 for s in facts(c, k)["storage"]), 60, 2)
+        assert where(c, ADDRESSES[0]) == [k]
+        assert "docs: /run/data " in " ".join(c.run(k, "cotdb health").stdout.split())
+
+    c = begin(2, "--param", "share_fault_delay=1h", settings="")
+    first, = where(c, ADDRESSES[0])
+    signal(c, "KILL", first)
+    stays_for(first, 18)
+    configure(c, first, "[docs]\ncotdb:optional = yes")
+    c.wait("it is optional", lambda: group(c, first, "docs").get("is_optional"), 30, 0.5)
+    c.sh(1, "crm_resource -r p_cotdb -p share_fault_delay -v 12s && crm_resource --wait")
+    stays_for(first, 40)
+    configure(c, first, "[docs]\ncotdb:optional = no")
+    wait_served_without(c, first)
+
+    c.sh(first, "umount -l /run/data && " + MOUNT)
+    wait_taken_again(c, first)
+    signal(c, "KILL", 3 - first)
+    stays_for(3 - first, 20)
 
 
 @pytest.mark.long

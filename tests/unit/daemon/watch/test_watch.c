@@ -208,6 +208,42 @@ static enum serving_result result_of(const char *folder)
 	return found->result;
 }
 
+static const char *impact_of(const char *mount)
+{
+	FOR_EACH_IN (test, field(facts, "tests"))
+		if (strcmp(field_text(test, "name", ""), watch_world_text(mount)) == 0)
+			return field_text(test, "impact", "-");
+	return "no test";
+}
+
+static void test_impact(void **state)
+{
+#define DEAD	 SHARE("a", "@/fs/a")
+#define OPTIONAL "\tcotdb:optional = yes\n"
+	static const char *const rows[][2] = {
+		{ GLOBAL DEAD, "all" },
+		{ GLOBAL DEAD SHARE("typo", "@/sf"), "all" },
+		{ GLOBAL DEAD SHARE("local", "@") OPTIONAL, "all" },
+		{ GLOBAL DEAD OPTIONAL SHARE("b", "@/fs/b"), "all" },
+		{ GLOBAL "\tcotdb:optional mounts = @ @/fs2\n" DEAD, "all" },
+		{ GLOBAL DEAD SHARE("local", "@"), "some" },
+		{ GLOBAL DEAD "[homes]\n", "some" },
+		{ GLOBAL DEAD OPTIONAL, "none" },
+		{ GLOBAL "\tcotdb:optional mounts = /x, @/fs/\n" DEAD, "none" },
+	};
+
+	(void)state;
+	watch_world_shell("rm -r @/fs");
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		watch_world_configure(w, rows[i][0]);
+		look(PROBE_EVERY_MS);
+		EXPECT("a", "state", "failed");
+		if (strcmp(impact_of("@/fs"), rows[i][1]) != 0)
+			fail_msg("row %zu: %s", i, impact_of("@/fs"));
+	}
+	assert_true(field_bool(group_of("a"), "is_optional", false));
+}
+
 static void test_empty_mount_point(void **state)
 {
 	char id[32];
@@ -678,6 +714,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_states, begin, end),
 		cmocka_unit_test_setup_teardown(test_stream_device, begin, end),
 		cmocka_unit_test_setup_teardown(test_what_is_a_fault, begin, end),
+		cmocka_unit_test_setup_teardown(test_impact, begin, end),
 		cmocka_unit_test_setup_teardown(test_empty_mount_point, begin, end),
 		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
 		cmocka_unit_test_setup_teardown(test_mount_of_some_nodes, begin, end),

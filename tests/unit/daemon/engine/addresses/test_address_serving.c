@@ -13,6 +13,7 @@
 
 #define NODES	3U
 #define GRACE	(SERVING_GRACE_MS / 1000 + 1)
+#define DELAY	61U
 #define HOLD	(SERVING_HOLD_MS / 1000 + 1)
 #define NOWHERE (SERVING_NOWHERE_MS / 1000)
 #define RETRY	(SERVING_RETRY_MS / 1000)
@@ -23,11 +24,13 @@ static struct address_book book[NODES];
 static uint32_t nodes;
 static bool is_silent[NODES];
 static uint32_t holder;
-static uint64_t now_ms = 1000000;
+static uint64_t now_ms = 1000000, delay_ms;
 
-/* A letter for each of the mounts /a and /b: it works, fails, or is slow. "": nothing is known. */
+/* A letter for each of the mounts /a and /b: it works or is slow; or it fails, and that is fatal, transient, partial
+ * or only of optional shares. "": nothing is known. */
 static void tests_set(uint32_t k, const char *results)
 {
+	static const char impacts[] = "ftpo";
 	struct serving_tests *t = &book[k].own.tests;
 
 	for (t->n = 0; results[t->n] != '\0'; t->n++) {
@@ -36,8 +39,10 @@ static void tests_set(uint32_t k, const char *results)
 		t->list[t->n] = (struct serving_test){ .name = { '/', (char)('a' + t->n) },
 						       .why = "is\nbroken",
 						       .result = c == 'w'   ? SERVING_WORKS
-								 : c == 'f' ? SERVING_FAILS
-									    : SERVING_UNKNOWN };
+								 : c == 's' ? SERVING_UNKNOWN
+									    : SERVING_FAILS };
+		if (t->list[t->n].result == SERVING_FAILS)
+			t->list[t->n].impact = (enum serving_impact)(strchr(impacts, c) - impacts);
 	}
 }
 
@@ -72,7 +77,7 @@ static const char *pass(unsigned int seconds)
 			const uint32_t others[] = { (k + 1) % nodes, (k + 2) % nodes };
 
 			book[k].list[0].pnn = holder;
-			book_serving_settle(&book[k], others, nodes - 1, now_ms);
+			book_serving_settle(&book[k], others, nodes - 1, delay_ms, now_ms);
 			given_up[k] = book[k].list[0].serving.is_given_up ? '1' : '0';
 		}
 	}
@@ -89,6 +94,7 @@ static void begin(const char *first, const char *second, const char *third)
 	assert_int_equal(ctdb_address_parse(&a.ip, "192.0.2.10", 0), 0);
 	nodes = third != NULL ? 3 : 2;
 	holder = 0;
+	delay_ms = 60000;
 	for (uint32_t k = 0; k < nodes; k++) {
 		book_free(&book[k]);
 		book_init(&book[k], k);
@@ -104,11 +110,14 @@ static void test_who_gives_up(void **state)
 	static const char *const rows[][4] = {
 		{ "ww", "ww", NULL, "00" },  { "fw", "ww", NULL, "10" },
 		{ "fw", "fw", NULL, "00" },  { "fw", "wf", NULL, "00" },
-		{ "ff", "wf", NULL, "10" },  { "fw", "sw", NULL, "00" },
+		{ "ff", "wp", NULL, "10" },  { "fw", "sw", NULL, "00" },
 		{ "sw", "ww", NULL, "00" },  { "fw", "", NULL, "00" },
 		{ "", "ww", NULL, "00" },    { "wf", "w", NULL, "00" },
 		{ "fs", "wf", NULL, "00" },  { "fw", "", "ww", "100" },
 		{ "fw", "wf", "ww", "110" }, { "ff", "ff", "ff", "000" },
+		{ "fw", "wp", NULL, "10" },  { "pw", "wp", NULL, "00" },
+		{ "pf", "wf", NULL, "00" },  { "ow", "ww", NULL, "00" },
+		{ "pw", "wo", NULL, "10" },  { "tw", "wf", NULL, "00" },
 	};
 
 	(void)state;
@@ -141,6 +150,68 @@ static void test_grace_and_hold(void **state)
 	tests_set(0, "");
 	EXPECT(HOLD - 1, "10");
 	EXPECT(1, "00");
+}
+
+static void test_lesser_faults_wait(void **state)
+{
+	(void)state;
+	begin("pw", "tw", "ww");
+	EXPECT(DELAY - 1, "000");
+	EXPECT(1, "110");
+
+	begin("pw", "ww", NULL);
+	delay_ms = 0;
+	EXPECT(GRACE - 1, "00");
+	EXPECT(1, "10");
+
+	/* A worse fault gets its own grace */
+	begin("pw", "ww", NULL);
+	EXPECT(2 * GRACE, "00");
+	tests_set(0, "pf");
+	EXPECT(GRACE - 1, "00");
+	EXPECT(1, "10");
+}
+
+/* The address moves for a fault, which then ends; and its new node gets these results */
+static void fault_follows(const char *results)
+{
+	begin("pw", "ww", NULL);
+	EXPECT(DELAY + 1, "10");
+	holder = CORE_UNKNOWN_PNN;
+	EXPECT(1, "10");
+	holder = 1;
+	tests_set(0, "ww");
+	EXPECT(HOLD, "00");
+	tests_set(1, results);
+}
+
+static void test_second_move(void **state)
+{
+	(void)state;
+	fault_follows("pw");
+	EXPECT(SERVING_CALM_TIMES * (DELAY - 1) - HOLD, "00");
+	EXPECT(1, "01");
+	fault_follows("tw");
+	EXPECT(DELAY, "01");
+	fault_follows("fw");
+	EXPECT(GRACE, "01");
+
+	/* A move by the admin does not count */
+	begin("ww", "ww", NULL);
+	EXPECT(1, "00");
+	holder = 1;
+	tests_set(1, "pw");
+	EXPECT(DELAY, "01");
+}
+
+/* The only host lacks a share, and has given up the address for that */
+static void test_lesser_evil(void **state)
+{
+	(void)state;
+	begin("ww", "wp", NULL);
+	EXPECT(DELAY, "01");
+	tests_set(0, "fw");
+	EXPECT(GRACE + 1, "10");
 }
 
 static void test_stall_for_all(void **state)
@@ -262,6 +333,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_who_gives_up),
 		cmocka_unit_test(test_grace_and_hold),
+		cmocka_unit_test(test_lesser_faults_wait),
+		cmocka_unit_test(test_second_move),
+		cmocka_unit_test(test_lesser_evil),
 		cmocka_unit_test(test_stall_for_all),
 		cmocka_unit_test(test_silent_host),
 		cmocka_unit_test(test_taken_back),
