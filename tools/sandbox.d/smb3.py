@@ -98,7 +98,7 @@ class Connection:
             return status
         who = credentials.Credentials()
         who.guess(settings())
-        who.set_username(user)
+        who.parse_string(user)      # USER or DOMAIN/USER
         who.set_password(password)
         ntlm = gensec.Security.start_client({"lp_ctx": settings(), "target_hostname": "cluster"})
         ntlm.set_credentials(who)

@@ -2,8 +2,9 @@
 """check_health.py: `cotdb health` is OK when users can work, and only then.
 
     unnoticed   when a client has been unable to work for NOTICE_S, health is not OK on any node
+    unnamed     if that is for lack of free space, health says so
     alarm       CALM_S after everything was put back and the cluster was whole, it is OK on every node
-    unasked     the walk has asked for each of these verdicts, so that neither rule holds for lack of them
+    unasked     the walk has asked for each of these verdicts, so that no rule holds for lack of them
 
 A client is unable to work while it waits for one answer, and a visitor (walk_visitors.py) from the first to the last of
 a row of visits that failed. The cause does not matter, and no fault is exempt. A verdict in the last SLACK_S does not
@@ -13,12 +14,13 @@ import itertools
 from collections.abc import Iterator
 
 from violation import Violation
-from walk_history import NEVER, Event, History, violation
+from walk_history import DISK_FULL, NEVER, Event, History, violation
 
 NOTICE_S, SLACK_S, CALM_S = 30, 3, 60
 ASKED_S = 20            # no longer without a verdict of each node, while a client is unable to work
+FULL = "storage-full"   # the name of health's problem
 
-Outage = collections.namedtuple("Outage", "begin end text")
+Outage = collections.namedtuple("Outage", "begin end text visitor is_full", defaults=["", False])
 
 
 def spans(history: History) -> Iterator[Outage]:
@@ -30,13 +32,10 @@ def spans(history: History) -> Iterator[Outage]:
     for (name, is_ok), group in itertools.groupby(visits, lambda e: (e.words[0], e.words[1] == "ok")):
         row = list(group)
         if is_ok:
-            yield from (Outage(e.begin, e.end, f"the visitor of {name} waited") for e in row)
+            yield from (Outage(e.begin, e.end, f"the visitor of {name} waited", name) for e in row)
         else:
-            yield Outage(row[0].begin, row[-1].end, f"the visitor of {name} failed ({row[-1].words[1]})")
-
-
-def nodes(history: History) -> range:
-    return range(1, max((len(e.words) for e in history.events["whole"]), default=0) + 1)
+            yield Outage(row[0].begin, row[-1].end, f"the visitor of {name} failed ({row[-1].words[1]})", name,
+                         all(e.words[1] == DISK_FULL for e in row))
 
 
 def is_ok(verdict: Event) -> bool:
@@ -51,7 +50,9 @@ def check_outage(history: History, outage: Outage) -> Iterator[Violation]:
         where = " ".join(sorted({f"node{e.node}" for e in wrong}))
         yield violation("unnoticed", f"{text}, and health was OK on {where}", outage.begin,
                         (outage.begin, "it begins"), (wrong[0].begin, str(wrong[0])), (outage.end, "it ends"))
-    for k in nodes(history):
+    elif outage.is_full and verdicts and end - begin > SLACK_S and not any(FULL in e.words for e in verdicts):
+        yield violation("unnamed", f"{text}, and health did not report {FULL}", outage.begin)
+    for k in history.nodes:
         times = [begin, *(e.begin for e in verdicts if e.node == k), end]
         if any(later - earlier > ASKED_S for earlier, later in zip(times, times[1:])):
             yield violation("unasked", f"{text}, and health was not asked on node{k}", begin)
@@ -59,7 +60,7 @@ def check_outage(history: History, outage: Outage) -> Iterator[Violation]:
 
 def check_calm(history: History, whole: Event, end: float) -> Iterator[Violation]:
     """The walk asks a node until it is OK, or the time is up"""
-    for k in nodes(history):
+    for k in history.nodes:
         verdicts = [e for e in history.events["health"] if e.node == k and whole.end <= e.begin < end]
         if late := [e for e in verdicts if e.begin > whole.end + CALM_S and not is_ok(e)]:
             yield violation("alarm", f"{CALM_S} s after all was put back, node{k} says {' '.join(late[0].words)}",

@@ -5,7 +5,7 @@
                 or the resource is unmanaged and the target is in corosync's ring
     needless    nor does it ask while nothing is wrong: since the cluster was whole there was no fault, corosync has
                 missed nobody, and Pacemaker has had nobody fenced. So a stop in good order is no loss.
-    overdone    nobody asks, not even Pacemaker, while only the shares' mounts or an smb.conf have been broken
+    overdone    nobody asks, not even Pacemaker, while only mounts, smb.conf, modules or the domain have been broken
     restarted   from one time that the cluster is whole to the next, the engine of a healthy node goes on
     blamed      and no monitor of cotdb or smbd fails there
 
@@ -16,7 +16,7 @@ A setting counts if the asking node's own CIB had it from GRACE_S before the req
 admin had not begun to take it back. So a request may be under way when a setting is made, and a node that is cut off
 need not know of it."""
 from walk_history import violation
-from walk_steps import ANY, KINDS, OWN, SHARE_BREAKS, TROUBLE
+from walk_steps import ANY, KINDS, OWN, SERVICE_BREAKS, TROUBLE
 
 GRACE_S = 2
 # After these Pacemaker finds the daemon running, and then restarts it instead of a reload (doc/operations.md)
@@ -59,7 +59,7 @@ def is_troubled(history, begin, end):
 
 def has_only_broken_shares(history, begin, end):
     kinds = {e.words[0] for e in between(history, "step", begin, end)}
-    return bool(kinds) and kinds <= set(SHARE_BREAKS) and not between(history, "token-lost", begin, end)
+    return bool(kinds) and kinds <= set(SERVICE_BREAKS) and not between(history, "token-lost", begin, end)
 
 
 def check_requests(history):

@@ -14,6 +14,7 @@ class Failure(Exception):
 class Run(abc.ABC):
     """Clients on a cluster, and what befalls it. A subclass is made from the cluster and the options, and has `name`,
     that of its program, and `rounds(seed, nodes)`, which is endless."""
+    cluster = Cluster
     files = ()          # kept after a failure, besides the nodes' logs
 
     @abc.abstractmethod
@@ -43,7 +44,8 @@ def parser(usage, seconds, fewest_nodes):
     p.add_argument("--nodes", type=int, default=3, choices=range(fewest_nodes, len(NAMES) + 1), metavar="N")
     p.add_argument("--seconds", type=int, default=seconds)
     p.add_argument("--rounds", type=int)
-    p.add_argument("--only", type=int, metavar="K")
+    p.add_argument("--only", type=int, nargs="+", default=[], metavar="K")
+    p.add_argument("--keep", action="store_true")
     p.add_argument("--check", metavar="FOLDER")
     return p
 
@@ -93,14 +95,16 @@ def keep(run, args):
 
 
 def play(run, args):
-    """All rounds that begin within the seconds, or the one of --only again and again; what has failed"""
+    """All rounds that begin within the seconds, or those of --only in turn and at least once; what has failed"""
     rounds = enumerate(run.rounds(args.seed, args.nodes), 1)
     if args.only:
-        rounds = itertools.repeat(next(itertools.islice(rounds, args.only - 1, None)))
+        first = list(itertools.islice(rounds, max(args.only)))
+        rounds = itertools.cycle(first[k - 1] for k in args.only)
     try:
         run.wait_whole()
         until = time.monotonic() + args.seconds
-        for number, r in itertools.takewhile(lambda _: time.monotonic() < until, rounds):
+        for number, r in itertools.chain(itertools.islice(rounds, len(args.only)),
+                                         itertools.takewhile(lambda _: time.monotonic() < until, rounds)):
             run.one_round(r, number)
         run.finish()
     except (Failure, SystemExit, subprocess.TimeoutExpired) as e:
@@ -115,9 +119,9 @@ def play(run, args):
 def main(kind, args, sandbox_options, own_options=""):
     """One run of this subclass of Run; ends the program if it fails. own_options: for the command that repeats it"""
     say(f"seed {args.seed}: tests/system/chaos/{kind.name} --seed {args.seed} --nodes {args.nodes} "
-        f"--seconds {args.seconds}" + f" --only {args.only}" * bool(args.only) + own_options)
+        f"--seconds {args.seconds}" + f" --only {' '.join(map(str, args.only))}" * bool(args.only) + own_options)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with Cluster(args.nodes, "--timeout", "180", *sandbox_options) as c:
+    with kind.cluster(args.nodes, "--timeout", "180", *sandbox_options) as c:
         run = kind(c, args)
         failures = play(run, args)
         say(f"fenced: {' '.join(sorted(n for _, n in c.fencings())) or 'nobody'}")
@@ -127,4 +131,6 @@ def main(kind, args, sandbox_options, own_options=""):
             # The message comes after the nodes' logs, so the end of the output has the cause
             sys.exit("\n".join([*failures, f"seed {args.seed}, {args.nodes} nodes: {violations} violations, "
                                 f"{len(failures)} failures; kept in {keep(run, args)}"]))
+        if args.keep:
+            say(f"kept in {keep(run, args)}")
     say(f"seed {args.seed}, {args.nodes} nodes: all is well")

@@ -8,7 +8,10 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
     smb K SESSION VERB LOCK RESULT    a client's request to node K. VERB is take, release or write for a LOCK; else
                                       login, open, close, echo, or leave, which ends each session. RESULT is ok,
                                       refused (a conflict), lost (no answer, and the connection is gone) or a status
-    visit 0 ADDRESS|all RESULT        a new client's attempt (walk_visitors.py); RESULT as above, or shared
+    visit K NAME RESULT               a new client's attempt (walk_visitors.py); RESULT as above, or shared. NAME is
+                                      ADDRESS, ADDRESS/minor or all; K is 0 unless that is a node's own address
+    tidied K [read] [deleted]         what a user could do to a file through node K, on the full filesystem
+    address 0 ADDRESS NODE...         these nodes have the service address from now on
     health K STATUS PROBLEM...        the verdict of `cotdb health` on node K; silent if there was none
     broken K files|locks              from now on node K may refuse its files, or not see the other nodes' locks
     user K NAME                       smbpasswd has added this user on node K
@@ -18,6 +21,8 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
     step K KIND, undo K KIND          the admin or a fault (walk_steps.py)
     whole 0 ENGINE...                 all was well from BEGIN to END; a word for each node that names its engine
     finish 0                          the last round is over
+    stuck 0 WORD...                   the cluster has not become whole, for this reason
+    end 0                             nothing more will be written
     cib K SETTING...                  node K's CIB has these from now on, as KIND or KIND:NODE
     ring K NODE...                    corosync's members on node K from now on
     token-lost K                      corosync has missed a node
@@ -31,7 +36,8 @@ from violation import Violation
 
 Request = collections.namedtuple("Request", "begin end node session verb lock result")
 NEVER = math.inf
-STORY = "step", "undo", "token-lost", "failed", "request", "fenced", "whole"
+STORY = "step", "undo", "token-lost", "failed", "request", "fenced", "whole", "address"
+DISK_FULL = "0xc000007f"
 
 
 class Event(collections.namedtuple("Event", "begin end what node words")):
@@ -51,6 +57,7 @@ class History:
             self.events[e.what].append(e)
         self.requests = sorted((Request(e.begin, e.end, e.node, *e.words) for e in self.events["smb"]),
                                key=lambda r: r.end)
+        self.nodes = range(1, max((len(e.words) for e in self.events["whole"]), default=0) + 1)
         self.isolations = collections.defaultdict(list)
         for e in self.events["fenced"]:
             if e.words == ["isolate"]:

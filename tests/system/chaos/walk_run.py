@@ -1,39 +1,48 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_run.py: one walk, for seeded.py: its SMB clients, a round of steps, and the checks."""
-import os, subprocess, time
+import copy, functools, os, subprocess, time
 import xml.etree.ElementTree as ET
 
-import check_health, check_locks, check_nodes, check_users, seeded, walk_steps
+import check_addresses, check_health, check_locks, check_nodes, check_outages, check_users, seeded, walk_steps
+from directory import Directory
 from faults import NotNow
 from harness import PATIENCE, base, daemon, say
+from schedule import Fault
 from seeded import Failure
+from smb import Samba
 from walk_admin import MONITOR_S
 from walk_health import Health
 from walk_history import History
-from walk_storage import StorageAdmin
+from walk_outages import OutageAdmin, join_domain
 from walk_watch import Watch
 import smbd        # of the sandbox, which harness.py knows the way to
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 WHOLE_S, CLEAN_UP_S, ONCE_S = 100, 20, 20
 STEADY_S = 2            # for so long all has to be well
+# The clients that take locks. Without the server's name, a member would ask its domain controller first.
+LOCAL_LOGIN = "CLUSTER/" + smbd.CREDENTIALS
+
+
+class Stuck(Failure):
+    """The cluster does not become whole"""
 
 
 class Walk(seeded.Run):
-    name, rounds = "walk", staticmethod(walk_steps.rounds)
+    name, cluster, rounds = "walk", Samba, staticmethod(walk_steps.rounds)
 
-    def __init__(self, cluster, args):
+    def __init__(self, cluster, args, login=LOCAL_LOGIN):
         self.c, self.path = cluster, base.SANDBOX + "/history"
         self.nodes, self.files = range(1, cluster.n + 1), [self.path]
         for resource in daemon.RESOURCE, "p_smbd", "p_ip1", "p_ip2":
             cluster.set_monitor(resource, "timeout", f"{MONITOR_S}s")
         self.watch = Watch(self.path)
-        self.admin = StorageAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, args.seed)
+        self.admin = OutageAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, args.seed, login)
         self.users, self.health = self.admin.users, Health(self.admin, self.watch)
         for thread in self.watch, self.users, self.health:
             thread.start()
         self.clients = self.start_clients(args.seed)
-        self.visitors = self.start("walk_visitors.py", smbd.CREDENTIALS, ",".join(map(self.admin.address, self.nodes)),
+        self.visitors = self.start("walk_visitors.py", login, ",".join(map(self.admin.address, self.nodes)),
                                    ",".join(smbd.ADDRESSES))
 
     def start(self, program, *args):
@@ -41,7 +50,7 @@ class Walk(seeded.Run):
                                  *args], stdin=-1, start_new_session=True)
 
     def start_clients(self, how):
-        return self.start("walk_clients.py", str(how), smbd.CREDENTIALS, *map(self.admin.address, self.nodes))
+        return self.start("walk_clients.py", str(how), LOCAL_LOGIN, *map(self.admin.address, self.nodes))
 
     def engines(self):
         """A word for each node's engine, if all are active together"""
@@ -102,8 +111,9 @@ class Walk(seeded.Run):
                     self.clients.poll() is not None or self.visitors.poll() is not None:
                 raise Failure("the walk's own watch or clients have ended")
             if time.monotonic() - begin > WHOLE_S * PATIENCE:
-                raise Failure(f"not whole {WHOLE_S * PATIENCE} s after everything was put back: {text}\n"
-                              + self.c.sandbox("status") + self.c.run(1, "crm_mon -1rf; cotdb status").stdout)
+                self.watch.note(time.monotonic(), "stuck", 0, text.splitlines()[0])
+                raise Stuck(f"not whole {WHOLE_S * PATIENCE} s after everything was put back: {text}\n"
+                            + self.c.sandbox("status") + self.c.run(1, "crm_mon -1rf; cotdb status").stdout)
             if time.monotonic() - cleaned > CLEAN_UP_S:
                 say("  " + text.splitlines()[0])
                 self.admin.clean_up()
@@ -122,15 +132,24 @@ class Walk(seeded.Run):
         for k, report in reports.items():
             say(f"  node{k}: {report['status']} {report['problems']} {report.get('unknown')}")
 
-    def one_round(self, r, number):
-        say(f"round {number}: {r}")
-        for wait_s, step, is_end in r.moves():
+    def play(self, r):
+        for wait_s, step, is_end in copy.deepcopy(r).moves():
             time.sleep(wait_s)
+            if walk_steps.KINDS[step.kind].has_node and not step.node:
+                step.node = self.admin.holder(step)
             self.watch.note(time.monotonic(), "undo" if is_end else "step", step.node, step.kind)
             self.admin.end(step) if is_end else self.admin.do(step)
         time.sleep(r.rest_s)
         self.admin.heal()
         self.wait_whole()
+
+    def one_round(self, r, number):
+        say(f"round {number}: {r}")
+        try:
+            self.play(r)
+        except Stuck as e:      # the history has it as a violation, and later rounds may find more
+            say(str(e))
+            self.play(walk_steps.Round([Fault(0, "every-power", None, 0, 0)], 1))
 
     def end_clients(self):
         """Whether each has got its answer"""
@@ -166,12 +185,24 @@ class Walk(seeded.Run):
         return check(self.path)
 
 
+class DomainWalk(Walk):
+    cluster, rounds = Directory, staticmethod(functools.partial(walk_steps.rounds, has_domain=True))
+
+    def __init__(self, cluster, args):
+        super().__init__(cluster, args, join_domain(cluster))
+
+
 def check(path):
     """The kinds of violations, with their numbers; prints them"""
     with open(path) as f:
-        history = History(f)
-    checks = check_locks, check_users, check_nodes, check_health
+        history = History(line for line in f if line.endswith("\n"))
+    checks = check_locks, check_users, check_nodes, check_health, check_addresses, check_outages
     violations = seeded.violations_of(*(one.check(history) for one in checks))
+    wholes = [e.end for e in history.events["whole"]] or [0]
+    if not history.events["end"]:       # requests that are under way are not in the history yet
+        say(f"the walk has not ended; its first {wholes[-1] - wholes[0]:.0f} s are judged")
+        violations = [v for v in violations if v.at / 1e9 < wholes[-1]]
     for v in violations:
-        v.text += f" ({v.at / 1e9 - history.events['whole'][0].end:.0f} s into the walk)"
-    return seeded.tell(violations, history.story(), always=("spared", "needless", "overdone", "restarted", "blamed"))
+        v.text += f" ({v.at / 1e9 - wholes[0]:.0f} s into the walk)"
+    return seeded.tell(violations, history.story(), always=(
+        "spared", "needless", "overdone", "restarted", "blamed", "unnoticed", "uprooted", "hasty", "twice", "stranded"))

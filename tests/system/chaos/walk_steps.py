@@ -4,9 +4,10 @@
 A walk is a row of rounds. In a round the admin makes some *settings*; then he *acts*, or *faults* come, more often
 those that the settings are meant for; each step is undone after its time, in whatever order that gives. Then he puts
 everything back, and the cluster has to become whole. Some rounds have an *opening* before all that, which leaves nodes
-with old replicas, and some only *break* a mount, a disk or an smb.conf. What each step is: walk_admin.py,
-walk_replicas.py, walk_storage.py and faults.py."""
-import collections, random
+with old replicas, and some only *break* a mount, a disk or an smb.conf. Between these rounds come the *outages*, each
+alone in its round. They are dealt like cards, so that the first 23 rounds have every kind. What each step is:
+walk_admin.py, walk_replicas.py, walk_storage.py, walk_outages.py and faults.py."""
+import collections, itertools, random
 
 from schedule import Fault, length
 
@@ -62,8 +63,19 @@ OPENINGS = {            # of 100 other rounds, so many begin with this; it needs
     "new-disk": Kind(3, 0.5, 5, OWN, True), "new-disk-alone": Kind(3, 1, 15, ANY, True),
     "old-disk": Kind(3, 0.5, 5, OWN, True), "old-disk-alone": Kind(3, 1, 15, ANY, True),
 }
-KINDS = {**SETTINGS, **ACTS, **FAULTS, **BREAKS, **ALONE, **OPENINGS}
-TROUBLE = {*FAULTS, *BREAKS, "every-engine", "every-power", "in-turn"}
+DOMAIN_OUTAGES = {
+    "controller-silent": Kind(1, 48, 60, NONE, False), "controller-cut": Kind(1, 48, 60, NONE, True),
+    "nss": Kind(1, 48, 60, NONE, True),
+}
+OUTAGES = DOMAIN_OUTAGES | {        # their node is chosen when they begin: one that has a service address
+    "module": Kind(1, 48, 60, NONE, True), "every-module": Kind(1, 48, 60, NONE, False),
+    "other-mount-stalled": Kind(1, 48, 60, NONE, True), "unfiltered-mount-stalled": Kind(1, 48, 60, NONE, True),
+    "minor-stalled": Kind(1, 75, 90, NONE, True), "minor-stalls-again": Kind(1, 0, 0, NONE, False),
+    "both-mounts-dead": Kind(1, 48, 60, NONE, True), "shares-full": Kind(1, 48, 60, NONE, False),
+}
+SERVICE_BREAKS = SHARE_BREAKS | OUTAGES     # they leave corosync, Pacemaker and the engines alone
+KINDS = {**SETTINGS, **ACTS, **FAULTS, **BREAKS, **ALONE, **OPENINGS, **OUTAGES}
+TROUBLE = {*FAULTS, *BREAKS, *OUTAGES, "every-engine", "every-power", "in-turn"}
 BREAK_SHARE = 0.2       # of the rounds are one break, which lasts long enough for health to have to notice it
 BREAK_S = 48, 60
 CALM_SHARE = 0.3        # of the other rounds have no fault
@@ -126,8 +138,12 @@ def one_round(rng, nodes):
     return Round(opening + settings + steps, rng.uniform(0.5, 3 if settings else 10))
 
 
-def rounds(seed, nodes):
-    """Endless"""
-    rng = random.Random(f"walk {seed} {nodes}")
-    while True:
-        yield one_round(rng, nodes)
+def rounds(seed, nodes, has_domain=False):
+    """Endless. Every second round is an outage until each kind has come, and then every fourth."""
+    rng, dealer = random.Random(f"walk {seed} {nodes}"), random.Random(f"outages {seed} {nodes}")
+    kinds = [kind for kind in OUTAGES if has_domain or kind not in DOMAIN_OUTAGES]
+    yield one_round(rng, nodes)
+    for between in itertools.chain([1], itertools.repeat(3)):
+        for kind in dealer.sample(kinds, len(kinds)):
+            yield from (one_round(rng, nodes) for _ in range(between))
+            yield Round([step(dealer, 0, kind, None)], dealer.uniform(1, 3))

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_storage.py: the steps that break a node's mounts, its disk or its smb.conf.
 
-The shares of a walk are on a FUSE mount of each node, as with GlusterFS or ceph-fuse; bindfs makes it from the
-directory that all nodes have. It is mounted at boot as if by fstab, so Pacemaker neither monitors nor repairs it. The
-recovery lock stays on /clusterfs, which Pacemaker mounts: by default bindfs keeps locks to one node."""
+The shares of a walk are on FUSE mounts of each node, as with GlusterFS or ceph-fuse. bindfs makes the main one from a
+volume that all nodes have, and another for one minor share. They are mounted at boot as if by fstab, so Pacemaker
+neither monitors nor repairs them. The recovery lock stays on /clusterfs, which Pacemaker mounts: by default bindfs
+keeps locks to one node. So the witness can still be written when the volume is full."""
 import contextlib
+import os
+import re
 import subprocess
 import threading
 import time
@@ -17,40 +20,74 @@ from walk_replicas import ReplicaAdmin, Undo
 from walk_watch import Watch
 import disk, smbd       # of the sandbox, which harness.py knows the way to
 
-MOUNT, PID_FILE, SMB_CONF = "/shares", "/run/bindfs.pid", "/etc/samba/smb.conf"
+MOUNT, VOLUME, SMB_CONF = "/shares", "/run/volume", "/etc/samba/smb.conf"
 PATH = f"path = {MOUNT}/{smbd.SHARE}\n"
 # Each node's mount has its own device number
 FILE_IDS = "vfs objects = fileid\nfileid:algorithm = fsname\n"
-KILL = f"{{ ! test -s {PID_FILE} || kill -KILL $(cat {PID_FILE}); rm -f {PID_FILE}; }}"
-UNMOUNT = f"{KILL}; umount --lazy --no-canonicalize {MOUNT}"
 RELOAD = "! pidof smbd || timeout 5 smbcontrol smbd reload-config"
 DISCONNECT = "! pidof smbd || timeout 5 smbcontrol smbd kill-client-ip 10.77.0.254"
 BOOT_S = 0.5            # so often it looks for nodes that have booted
 
 
-def mount_shares(node: dict, options: str = "rw") -> None:
-    """bindfs stays out of the node's cgroup: a node cannot be paused while one of its processes waits for a paused
-    bindfs. It ends with the node all the same, because it is in its pid namespace."""
-    command = f"""mkdir -p {MOUNT}
-        setsid bindfs -f -o {options} {smbd.STORE} {MOUNT} >>/var/log/bindfs.out 2>&1 &
-        echo $! >{PID_FILE}
-        until grep -q ' {MOUNT} fuse' /proc/mounts; do kill -0 $! 2>/dev/null || exit 1; sleep 0.05; done"""
-    try:
-        subprocess.run(["nsenter", "-t", str(node["init"]), "-m", "-p", "sh", "-c", command], stdin=subprocess.DEVNULL,
-                       env=base.environment(), timeout=RUN_S, check=True)
-    except subprocess.SubprocessError:
-        raise NotNow(f"bindfs has not mounted {MOUNT} on {node['name']}")
+class Mount:
+    """A bindfs, and the shell commands that break it"""
+
+    def __init__(self, source: str, path: str) -> None:
+        self.source, self.path, self.pid_file = source, path, f"/run{path}.pid"
+        self.kill = f"{{ ! test -s {self.pid_file} || {self.signal('KILL')}; rm -f {self.pid_file}; }}"
+        self.unmount = f"{self.kill}; umount --lazy --no-canonicalize {path}"
+
+    def signal(self, name: str) -> str:
+        return f"kill -{name} $(cat {self.pid_file})"
+
+    def start(self, node: dict, options: str = "rw") -> None:
+        """bindfs stays out of the node's cgroup: a node cannot be paused while one of its processes waits for a paused
+        bindfs. It ends with the node all the same, because it is in its pid namespace."""
+        command = f"""mkdir -p -m 777 {self.source}; mkdir -p {self.path}
+            setsid bindfs -f -o {options} {self.source} {self.path} >>/var/log/bindfs.out 2>&1 &
+            echo $! >{self.pid_file}
+            until grep -q ' {self.path} fuse' /proc/mounts; do kill -0 $! 2>/dev/null || exit 1; sleep 0.05; done"""
+        try:
+            subprocess.run(["nsenter", "-t", str(node["init"]), "-m", "-p", "sh", "-c", command],
+                           stdin=subprocess.DEVNULL, env=base.environment(), timeout=RUN_S, check=True)
+        except subprocess.SubprocessError:
+            raise NotNow(f"bindfs has not mounted {self.path} on {node['name']}")
+
+
+SHARES, MINOR = Mount(VOLUME, MOUNT), Mount(smbd.STORE + "/minor", "/minor")
+BACKUP = Mount("/run/backup", "/backup")        # it has no share
+MINOR_CONF = f"\n[minor]\npath = {MINOR.path}\nread only = no\n"
+
+
+def with_mount_lists(smb_conf: str) -> str:
+    """As `cotdb setup` writes it: fileid looks only at each share's own mount"""
+    return re.sub(r"^path = (/\w+)", r"fileid:mntdir allow = \1\n\g<0>", smb_conf, flags=re.M) \
+        .replace("[global]\n", "[global]\ngetwd cache = no\n", 1)
+
+
+def new_volume() -> str:
+    """A loop device with an ext4. The nodes have one kernel, so all can mount it. The kernel detaches the device when
+    this process and the nodes have ended."""
+    image = base.SANDBOX + "/volume"
+    subprocess.run(["mkfs.ext4", "-q", "-m", "0", "-N", "4096", "-O", "^has_journal", image, "4G"],
+                   stdout=subprocess.DEVNULL, check=True)
+    device = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
+    os.open(device, os.O_RDONLY)
+    subprocess.run(["losetup", "--detach", device], check=True)
+    return device
 
 
 class StorageAdmin(ReplicaAdmin):
-    def __init__(self, cluster: Cluster, log: Callable[[str], None], watch: Watch, seed: int) -> None:
+    def __init__(self, cluster: Cluster, log: Callable[[str], None], watch: Watch, seed: int, login: str) -> None:
+        """login: the visitors' USER%PASSWORD"""
         super().__init__(cluster, log, watch, seed)
-        self.watch, self.ending = watch, threading.Event()
+        self.watch, self.ending, self.login, self.device = watch, threading.Event(), login, new_volume()
         self.repairs: dict[tuple[int, str], Undo] = {}      # by node and part, until they have succeeded
         self.mounted: dict[int, int] = {}                   # node: the boot in which that was last done
         self.mounting = threading.RLock()
-        self.smb_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") \
-            .replace("[global]\n", "[global]\n" + FILE_IDS, 1)
+        self.unfiltered_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") \
+            .replace("[global]\n", "[global]\n" + FILE_IDS, 1) + MINOR_CONF
+        self.smb_conf = with_mount_lists(self.unfiltered_conf)
         for k in self.everybody():
             self.mount_at_boot(k)
             self.write_conf(k, self.smb_conf)
@@ -61,7 +98,11 @@ class StorageAdmin(ReplicaAdmin):
         with self.mounting:
             node = self.c.node(k)
             if node["state"] == "on" and self.mounted.get(k) != node["boots"]:
-                self.mount_again(k)     # an attempt that timed out may have mounted it
+                self.run(k, f"mountpoint -q {VOLUME} || mount -o X-mount.mkdir {self.device} {VOLUME} && "
+                            f"cd {VOLUME} && mkdir -p -m 777 {' '.join(smbd.SHARES)}")
+                for mount in SHARES, MINOR:
+                    self.mount_again(k, mount)      # an attempt that timed out may have mounted it
+                self.mounted[k] = node["boots"]
 
     def follow_boots(self) -> None:
         while not self.ending.wait(BOOT_S):
@@ -110,42 +151,44 @@ class StorageAdmin(ReplicaAdmin):
 
     # ---- mounts -------------------------------------------------------------------------------------
 
-    def mount_again(self, k: int, options: str = "rw") -> None:
+    def mount_again(self, k: int, mount: Mount, options: str = "rw") -> None:
         with self.mounting:
             node = self.c.node(k)
-            self.run(k, f"{UNMOUNT}; rmdir {MOUNT}/{smbd.SHARE}; true")      # FUSE wants an empty mount point
-            mount_shares(node, options)
-            self.mounted[k] = node["boots"]
+            self.run(k, f"{mount.unmount}; rmdir {mount.path}/{smbd.SHARE}; true")      # FUSE wants an empty directory
+            mount.start(node, options)
 
-    def lose_mount(self, k: int, command: str) -> Undo:
+    def lose_mount(self, k: int, command: str, mount: Mount = SHARES) -> Undo:
         self.mount_at_boot(k)
-        undo = self.breaks(k, "mount", lambda: self.mount_again(k))
+        undo = self.breaks(k, "mount " + mount.path, lambda: self.mount_again(k, mount))
         self.watch.note(time.monotonic(), "broken", k, "files")
         self.run(k, command)
         return undo
 
     def do_mount_dead(self, s: Fault) -> Undo:
         """Transport endpoint is not connected"""
-        return self.lose_mount(s.node, KILL)
+        return self.lose_mount(s.node, SHARES.kill)
 
     def do_unmounted(self, s: Fault) -> Undo:
         """The share's directory may also exist below the mount point, where users may not write"""
         below = f"{MOUNT}/{smbd.SHARE}"
-        return self.lose_mount(s.node, f"{UNMOUNT} && mkdir -p {below}" + f" && rmdir {below}" * (s.dice < 0.5))
+        return self.lose_mount(s.node, f"{SHARES.unmount} && mkdir -p {below}" + f" && rmdir {below}" * (s.dice < 0.5))
 
     def do_mount_read_only(self, s: Fault) -> Undo:
         undo = self.do_mount_dead(s)
-        self.mount_again(s.node, "ro")
+        self.mount_again(s.node, SHARES, "ro")
+        return undo
+
+    def stall(self, k: int, mount: Mount) -> Undo:
+        self.mount_at_boot(k)
+        undo = self.breaks(k, "mount " + mount.path, lambda: self.run(k, mount.signal("CONT")))
+        self.run(k, mount.signal("STOP"))
         return undo
 
     def do_mount_stalled(self, s: Fault) -> Undo:
-        self.mount_at_boot(s.node)
-        undo = self.breaks(s.node, "mount", lambda: self.run(s.node, f"kill -CONT $(cat {PID_FILE})"))
-        self.run(s.node, f"kill -STOP $(cat {PID_FILE})")
-        return undo
+        return self.stall(s.node, SHARES)
 
     def do_pause(self, s: Fault) -> Undo:
-        if self.run(s.node, f"grep -s '^State:.T' /proc/$(cat {PID_FILE})/status || true"):
+        if self.run(s.node, f"grep -s '^State:.T' /proc/$(cat {SHARES.pid_file})/status || true"):
             raise NotNow("a process that waits for a stalled mount cannot be paused")
         return super().do_pause(s)
 

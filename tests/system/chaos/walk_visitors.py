@@ -2,24 +2,25 @@
 """walk_visitors.py HISTORY USER%PASSWORD NODE_ADDRESS,... PUBLIC_ADDRESS,...: SMB clients that always come anew
 
 It runs on the nodes' network until its input ends. A client that stays connected notices neither a wrong smb.conf nor a
-lost address. So each address has a visitor, which logs in, writes a file, and goes. One more visitor, `all`, opens a
-file without sharing on all nodes at once, and fails if two of them allow that."""
-import contextlib, functools, os, sys, threading, time
-from collections.abc import Callable
+lost address. So each address has a visitor, which logs in, adds a block to a file, and goes. Each node has another for
+the minor share. One more visitor, `all`, opens a file without sharing on all nodes at once, and fails if two of them
+allow that."""
+import contextlib, functools, itertools, os, sys, threading, time
+from collections.abc import Callable, Iterator
 
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../../../tools/sandbox.d")
 import smb3                                                                     # noqa: E402
 
-SHARE, EVERY_S = "share", 4
+SHARE, MINOR, EVERY_S, BLOCK_BYTES = "share", "minor", 4, 4096
 
 
-def write_file(login: list[str], address: str) -> str:
+def write_file(login: list[str], address: str, share: str, offsets: Iterator[int]) -> str:
     try:
         smb = smb3.Connection(address)
         with smb.socket:
-            if not (status := smb.log_in(*login, SHARE)):
+            if not (status := smb.log_in(*login, share)):
                 status, handle = smb.open("visit-" + address, smb3.SHARE_ALL)
-                status = status or smb.write(handle, 0, b"v") or smb.close(handle)
+                status = status or smb.write(handle, next(offsets), b"v") or smb.close(handle)
     except OSError:
         return "lost"
     return f"{status:#x}" if status else "ok"
@@ -38,14 +39,15 @@ def open_everywhere(login: list[str], addresses: list[str]) -> str:
 
 
 class Visitor(threading.Thread):
-    def __init__(self, history: int, name: str, visit: Callable[[], str]) -> None:
+    def __init__(self, history: int, k: int, name: str, visit: Callable[[], str]) -> None:
         super().__init__(name=name, daemon=True)
-        self.history, self.visit, self.begin = history, visit, None
+        self.history, self.k, self.visit, self.begin = history, k, visit, None
 
     def note(self, result: str) -> None:
         begin, self.begin = self.begin, None
         if begin:
-            os.write(self.history, f"{begin:.4f} {time.monotonic():.4f} visit 0 {self.name} {result}\n".encode())
+            line = f"{begin:.4f} {time.monotonic():.4f} visit {self.k} {self.name} {result}\n"
+            os.write(self.history, line.encode())
 
     def run(self) -> None:
         while True:
@@ -56,9 +58,12 @@ class Visitor(threading.Thread):
 
 def main(path: str, credentials: str, of_nodes: str, public: str) -> None:
     history, login, nodes = os.open(path, os.O_WRONLY | os.O_APPEND), credentials.split("%"), of_nodes.split(",")
-    visitors = [Visitor(history, address, functools.partial(write_file, login, address))
-                for address in nodes + public.split(",")]
-    visitors.append(Visitor(history, "all", functools.partial(open_everywhere, login, nodes)))
+    places = [(k, address, share) for k, address in enumerate(nodes, 1) for share in (SHARE, MINOR)] + \
+        [(0, address, SHARE) for address in public.split(",")]
+    visitors = [Visitor(history, k, address + f"/{MINOR}" * (share == MINOR),
+                        functools.partial(write_file, login, address, share, itertools.count(0, BLOCK_BYTES)))
+                for k, address, share in places]
+    visitors.append(Visitor(history, 0, "all", functools.partial(open_everywhere, login, nodes)))
     for visitor in visitors:
         visitor.start()
     sys.stdin.read()

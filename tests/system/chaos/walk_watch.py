@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_watch.py: writes into a walk's history what the nodes do, as their files show it. It looks from outside, so it
 sees nodes that are cut off or paused, and the fencer's log outlives the reset that its history does not."""
-import os, re, threading, time
+import contextlib, os, re, threading, time
 import xml.etree.ElementTree as ET
 
 from harness import base, daemon
 from walk_history import event_of
+import smbd        # of the sandbox, which harness.py knows the way to
 
 LOOK_S = 0.25
 REQUEST = re.compile(r"Client ([\w-]+)\S* wants to fence \(\w+\) ([\w.-]+)")
@@ -46,6 +47,7 @@ class Watch(threading.Thread):
         self.power, self.clients = Tail(base.SANDBOX + "/log"), Tail(path)
         self.cibs = {}          # node: (when the file was written, its settings)
         self.served = {}        # client: when it sent the last request that was answered
+        self.holders = {}       # service address: the nodes that have it
         self.ending = threading.Event()
 
     def note(self, begin, what, node, *words, end=None):
@@ -64,7 +66,20 @@ class Watch(threading.Thread):
         if self.cibs[k][1] != settings:
             self.note(since, "cib", k, *self.cibs[k][1])
 
+    def look_at_addresses(self, since):
+        """The kernel lists the routes piece by piece, and may skip one while others change. So it is asked twice."""
+        routes = {}
+        for node in base.request("status"):
+            with contextlib.suppress(OSError):      # the node is off
+                routes[node["number"]] = "".join(base.read(f"/proc/{node['init']}/net/fib_trie") for _ in range(2))
+        for address in smbd.ADDRESSES:
+            holders = [k for k, text in routes.items() if f"-- {address}\n" in text]
+            if holders != self.holders.get(address):
+                self.holders[address] = holders
+                self.note(since, "address", 0, address, *holders)
+
     def look(self, since):
+        self.look_at_addresses(since)
         for k in self.numbers.values():
             self.look_at_cib(since, k)
             ring, pacemaker = self.rings[k].read(), self.pacemakers[k].read()
@@ -94,3 +109,4 @@ class Watch(threading.Thread):
     def end(self):
         self.ending.set()
         self.join()
+        self.note(time.monotonic(), "end", 0)

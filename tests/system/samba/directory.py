@@ -91,10 +91,14 @@ class Directory(Samba):
         listening = self.client("ss", "-Htln").stdout
         return all(f"{ADDRESS}:{port} " in listening for port in (53, 88, 389, 445))
 
-    def cut_controller(self, is_cut=True):
-        """It answers nothing, as if it were off; clients still reach the nodes."""
+    def cut_controller(self, is_cut=True, k=None):
+        """It answers no node, or not node k, as if it were off; clients still reach the nodes."""
         for rule in SILENCE:
-            self.sandbox("client", "iptables", "-A" if is_cut else "-D", *rule.split())
+            self.sandbox("client", "iptables", "-A" if is_cut else "-D", *rule.split(),
+                         *(["-s", self.address(k)] if k else []))
+
+    def add_user(self, name, password):
+        self.sandbox("client", "samba-tool", "user", "add", name, password, "-s", self.folder + "/dc/etc/smb.conf")
 
     def write(self, k, path, text):
         self.sh(k, f"cat >{path} <<'E'\n{text}E")

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""walk_outages.py: the steps that break what smbd needs to serve a client, while the cluster itself stays healthy."""
+import contextlib
+import subprocess
+import time
+
+from directory import DOMAIN, NSSWITCH_CONF, Directory
+from faults import NotNow
+from schedule import Fault
+from walk_replicas import Undo
+from walk_storage import BACKUP, MINOR, SHARES, VOLUME, StorageAdmin
+import smbd        # of the sandbox, which harness.py knows the way to
+
+VISITOR, PASSWORD = "visitor", "Visitor-12345"
+MODULE = "/usr/lib/*/samba/vfs/fileid.so"
+FILLER = VOLUME + "/filler"
+STALLS_S = (25, 25, 25), (80, 80)       # below share_fault_delay, and above it
+BETWEEN_STALLS_S = 17                   # enough for a node to take addresses again
+
+
+def join_domain(c: Directory) -> str:
+    """Returns the login of an ordinary domain user"""
+    c.join()
+    c.add_user(VISITOR, PASSWORD)
+    for k in c.nodes:
+        c.sh(k, "net cache flush")      # it has ids from before the join
+    c.start_samba()
+    return f"{DOMAIN}/{VISITOR}%{PASSWORD}"
+
+
+class OutageAdmin(StorageAdmin):
+    def holder(self, s: Fault) -> int:
+        """The node with the service address that the step's dice choose"""
+        return min(self.watch.holders.get(smbd.ADDRESSES[int(s.dice * 1000) % 2], []), default=1)
+
+    # ---- the domain ---------------------------------------------------------------------------------
+
+    def do_controller_cut(self, s: Fault) -> Undo:
+        self.c.cut_controller(True, s.node)
+        return lambda: self.c.cut_controller(False, s.node)
+
+    do_controller_silent = do_controller_cut        # the step has no node, so it affects all
+
+    def do_nss(self, s: Fault) -> Undo:
+        def write(text: str) -> None:
+            self.run(s.node, f"cd /etc && printf '{text}' >nsswitch.new && mv nsswitch.new nsswitch.conf")
+
+        undo = self.breaks(s.node, "nsswitch.conf", lambda: write(NSSWITCH_CONF), outlives_boot=True)
+        write(NSSWITCH_CONF.replace(" winbind", ""))
+        return undo
+
+    # ---- VFS modules --------------------------------------------------------------------------------
+
+    def do_module(self, s: Fault) -> Undo:
+        """The module's file is empty, as after an interrupted upgrade"""
+        undo = self.breaks(s.node, "module", lambda: self.run(s.node, f"test -s {MODULE} || umount --lazy {MODULE}"))
+        self.run(s.node, f"touch /run/empty && mount --bind /run/empty {MODULE}")
+        return undo
+
+    def do_every_module(self, s: Fault) -> Undo:
+        return self.everywhere(s, self.do_module)
+
+    # ---- mounts -------------------------------------------------------------------------------------
+
+    def do_other_mount_stalled(self, s: Fault) -> Undo:
+        undo = self.breaks(s.node, "mount " + BACKUP.path, lambda: self.run(s.node, f"{BACKUP.unmount}; true"))
+        BACKUP.start(self.c.node(s.node))
+        self.run(s.node, BACKUP.signal("STOP"))
+        return undo
+
+    def drop_mount_lists(self, s: Fault) -> Undo:
+        undo = self.breaks(s.node, "smb.conf", lambda: self.write_conf(s.node, self.smb_conf), outlives_boot=True)
+        self.write_conf(s.node, self.unfiltered_conf)
+        return undo
+
+    def do_unfiltered_mount_stalled(self, s: Fault) -> Undo:
+        """The same with an smb.conf of release 0.4, where fileid looks at all mounts"""
+        undos = [self.everywhere(s, self.drop_mount_lists), self.do_other_mount_stalled(s)]
+        return lambda: [undo() for undo in reversed(undos)]
+
+    def do_minor_stalled(self, s: Fault) -> Undo:
+        return self.stall(s.node, MINOR)
+
+    def do_minor_stalls_again(self, s: Fault) -> None:
+        """The stall follows an address, as if one of its clients caused it"""
+        for i, seconds in enumerate(STALLS_S[s.dice >= 0.5]):
+            time.sleep(BETWEEN_STALLS_S if i else 0)
+            undo = self.stall(k := self.holder(s), MINOR)
+            self.log(f"{MINOR.path} stalls on node{k} for {seconds} s")
+            time.sleep(seconds)
+            undo()
+
+    def do_both_mounts_dead(self, s: Fault) -> Undo:
+        undos = [self.lose_mount(s.node, mount.kill, mount) for mount in (SHARES, MINOR)]
+        return lambda: [undo() for undo in undos]
+
+    # ---- a full filesystem --------------------------------------------------------------------------
+
+    def read_and_delete(self, k: int) -> None:
+        begin, said = time.monotonic(), ""
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            said = self.c.smbclient(k, f"get old{k} -; del old{k}", 20, self.login).stdout
+        is_gone = f"old{k}" not in self.on_one(f"ls {VOLUME}/{smbd.SHARE}").split()
+        self.watch.note(begin, "tidied", k, *["read"] * ("old data" in said), *["deleted"] * is_gone)
+
+    def do_shares_full(self, s: Fault) -> Undo:
+        """Each old file has a second link, so that the filesystem is still full when the next node deletes its file"""
+        def undo() -> None:
+            for k in self.everybody():
+                with contextlib.suppress(NotNow):
+                    self.read_and_delete(k)
+            free()
+
+        free = self.breaks(1, "shares' filesystem", lambda: self.on_one(f"rm -f {FILLER}*"), outlives_boot=True)
+        for k in self.everybody():
+            self.run(k, f"cd {VOLUME} && umask 0 && echo old data >old{k} && ln -f old{k} {smbd.SHARE}/")
+        self.run(1, f"""sync -f {VOLUME}
+            fallocate -l $(( $(df -B1 --output=avail {VOLUME} | tail -1) - 1048576 )) {FILLER} || exit
+            for i in 1 2 3; do dd if=/dev/zero of={FILLER}$i bs=4k; sync -f {VOLUME}; done""")
+        return undo
