@@ -71,11 +71,10 @@ static json *storage_json(const struct watch *w, const struct storage *s)
 	return to;
 }
 
-/* Those that are not ok come first, in case there is no room for all */
-static json *storages_json(const struct watch *w)
+/* Those that are not ok come first, in case there is no room for all. bytes: what their tests have taken of it */
+static json *storages_json(const struct watch *w, size_t bytes)
 {
 	json *list = json_object_new_array();
-	size_t bytes = 0;
 
 	for (int is_ok = 0; is_ok <= 1; is_ok++) {
 		TAILQ_EACH (s, &w->storages, link) {
@@ -126,7 +125,7 @@ static json *now_json(const struct watch *w)
 {
 	static const char *const smbd[] = { "unknown", "none", "stopped", "started" };
 	json *to = json_object_new_object(), *socket = json_object_new_object();
-	json *config = task_json(w, &w->config, &w->stamp), *check;
+	json *config = task_json(w, &w->config, &w->stamp), *check, *tests = tests_json(w);
 	struct task input = { .outdated_ms = w->config.error[0] == '\0' && w->smbd == SMBD_STARTED
 						 ? w->config.outdated_ms
 						 : 0 };
@@ -141,8 +140,8 @@ static json *now_json(const struct watch *w)
 	check = task_json(w, &w->check, &input);
 	json_object_object_add(to, "check", check);
 	json_object_object_add(to, "file_ids", file_ids_json(w));
-	json_object_object_add(to, "storage", storages_json(w));
-	json_object_object_add(to, "tests", tests_json(w));
+	json_object_object_add(to, "storage", storages_json(w, json_bytes(tests)));
+	json_object_object_add(to, "tests", tests);
 	return to;
 }
 
