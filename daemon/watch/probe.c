@@ -27,6 +27,8 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
+#define FULL_BYTES (4U << 20) /* filesystems refuse writes while a few blocks are still free */
+
 static bool is_ceph(const struct storage *s)
 {
 	return strstr(s->type, "ceph") != NULL;
@@ -36,6 +38,14 @@ static bool is_ceph(const struct storage *s)
 bool probe_is_denied(const struct storage *s, int error)
 {
 	return (error == EACCES || error == EPERM) && !is_ceph(s);
+}
+
+/* A total of 0 means that there is no limit. Gluster's bricks subtract storage.reserve (posix_statfs()). */
+static enum shortage shortage_of(const struct statfs *fs, uint64_t free_bytes)
+{
+	if (fs->f_blocks > 0 && free_bytes < FULL_BYTES && fs->f_bavail <= fs->f_blocks / 100)
+		return SHORTAGE_SPACE;
+	return fs->f_files > 0 && fs->f_ffree == 0 ? SHORTAGE_INODES : SHORTAGE_NONE;
 }
 
 static int filesystem_look(const char *path, struct probe_result *r)
@@ -49,6 +59,7 @@ static int filesystem_look(const char *path, struct probe_result *r)
 	error = filesystem_write_error(path, &fs);
 	r->is_read_only = error == EROFS;
 	r->free_bytes = (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize;
+	r->shortage = (uint16_t)shortage_of(&fs, r->free_bytes);
 	return r->is_read_only ? 0 : error;
 }
 

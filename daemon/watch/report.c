@@ -51,6 +51,18 @@ static json *task_json(const struct watch *w, const struct task *t, const struct
 	return to;
 }
 
+/* NULL: it is not full, or no client could write to it anyway. CephFS has no limit on inodes, whatever it reports. */
+static const char *shortage_name(const struct watch *w, const struct storage *s)
+{
+	if (s->state != STATE_OK || s->seen.is_read_only || s->seen.shortage == SHORTAGE_NONE ||
+	    (s->seen.shortage == SHORTAGE_INODES && strstr(s->type, "ceph") != NULL))
+		return NULL;
+	for (const struct share *share = s->first; share != NULL; share = share->next)
+		if (share_is_writable(&w->conf, share->section))
+			return s->seen.shortage == SHORTAGE_INODES ? "inodes" : "space";
+	return NULL;
+}
+
 static json *storage_json(const struct watch *w, const struct storage *s)
 {
 	json *to = json_object_new_object();
@@ -65,6 +77,7 @@ static json *storage_json(const struct watch *w, const struct storage *s)
 	add_age(to, "age_ms", w, s->answered_ms);
 	add_number(to, "waiting_ms", ms_since(w->now_ms, s->progress_ms));
 	add_number(to, "shares", s->n_shares);
+	add_text(to, "shortage", shortage_name(w, s));
 	json_object_object_add(to, "free_bytes",
 			       s->state == STATE_OK ? json_object_new_uint64(s->seen.free_bytes)
 						    : NULL);

@@ -40,6 +40,9 @@ enum state {
 	STATE_NOT_MOUNTED,
 };
 
+/* What a full filesystem has run out of */
+enum shortage { SHORTAGE_NONE, SHORTAGE_SPACE, SHORTAGE_INODES };
+
 #define PROBE_STORAGE UINT32_MAX
 #define PROBE_MDS     (UINT32_MAX - 1) /* comes first on CephFS, when the MDS has answered */
 /* A probe writes one about its storage, and then one for each share */
@@ -47,7 +50,7 @@ struct probe_result {
 	uint32_t share; /* its index, or one of the above */
 	int32_t error;	/* an errno */
 	uint32_t mount; /* index of the one that the directory is really on */
-	uint32_t is_read_only;
+	uint16_t is_read_only, shortage;
 	uint64_t dev, fsid, inode, birth_ns, free_bytes;
 };
 

@@ -25,7 +25,7 @@ bool check_is_known(const struct check *c, const char *id, const char *name, str
 bool check_is_monitor(const struct cib_op *op);
 /* Reports a resource whose failed start is never tried again */
 void check_start_retry(const struct check *c, const struct cib_primitive *p);
-/* Any other resource: if it mounts GlusterFS or CephFS on all nodes, its monitor and its start */
+/* Any other resource: if it mounts a filesystem, its monitor and its start */
 void check_filesystem_resource(const struct check *c, const struct cib_primitive *p);
 /* The options that the resource's parameters make; each that is not valid is a finding */
 void check_options(const struct check *c, const struct cib_primitive *p, struct options *options);

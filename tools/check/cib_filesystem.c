@@ -2,14 +2,19 @@
 /*
  * cib_filesystem.c: the rules about GlusterFS and CephFS. Their clients talk to servers that Pacemaker knows nothing
  * of. When one of those is lost, the mounts of all nodes stall together; after a power loss they may come up later than
- * Pacemaker; and a client can die while its mount is still listed. So Pacemaker has to test the mount, be patient with
- * it, and try again. GFS2 and OCFS2 are in the kernel, and wait for Pacemaker's own fencing.
+ * Pacemaker. So Pacemaker has to be patient with the mount, and try again. GFS2 and OCFS2 are in the kernel, and wait for
+ * Pacemaker's own fencing.
+ *
+ * No filesystem that Samba needs may have a monitor that writes. When it is full, that monitor fails on all nodes, and
+ * users cannot even delete files.
  */
 #include "config.h"
 #include "cib_check.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <strings.h>
+#include "daemon/cib/cib_graph.h"
 #include "daemon/cib/cib_xml.h"
 #include "cib_filesystem.h"
 #include "tools/layout/layout.h"
@@ -17,9 +22,9 @@
 /* With their defaults, GlusterFS stalls for up to two periods of 42 s, and CephFS for about 70 s */
 #define STALL_MS 90000U
 #define PATIENCE LAYOUT_TEXT(LAYOUT_MOUNT_TIMEOUT_S) "s"
-/* Below 20, ocf:heartbeat:Filesystem looks only at the table of mounts, or at a block device (Filesystem_monitor()) */
+/* At this depth, ocf:heartbeat:Filesystem writes a file (Filesystem_monitor_20()) */
 #define DEPTH	    "OCF_CHECK_LEVEL"
-#define DEPTH_WRITE LAYOUT_TEXT(LAYOUT_MOUNT_CHECK_LEVEL)
+#define DEPTH_WRITE "20"
 
 static const struct {
 	const char *name, *types, *modules[2];
@@ -62,6 +67,7 @@ static bool is_writing(const struct cib_primitive *p, const struct cib_op *op)
 	return depth != NULL && strcmp(depth, DEPTH_WRITE) == 0;
 }
 
+/* A parameter of the resource is overridden in the operation, because changing it would restart the resource */
 static void depth_report(const struct check *c, const struct cib_primitive *p,
 			 const struct cib_op *op)
 {
@@ -69,21 +75,21 @@ static void depth_report(const struct check *c, const struct cib_primitive *p,
 	const struct cib_word id = cib_word(attr_of(own != NULL ? own : op->xml, "id"));
 
 	cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0,
-			 "%s lacks " DEPTH "=" DEPTH_WRITE ", so a dead mount passes",
+			 "%s has " DEPTH "=" DEPTH_WRITE
+			 ", which fails when the file system is full",
 			 shown(p->id));
 	if (id.text[0] == '\'') /* no valid id has anything to quote */
 		return;
 	if (own != NULL)
-		cib_findings_cure(
-		    c->f,
-		    "cibadmin --modify --xml-text '<nvpair id=\"%s\" value=\"" DEPTH_WRITE "\"/>'",
-		    id.text);
+		cib_findings_cure(c->f,
+				  "cibadmin --modify --xml-text '<nvpair id=\"%s\" value=\"0\"/>'",
+				  id.text);
 	else
 		cib_findings_cure(
 		    c->f,
 		    "cibadmin --modify --xml-text '<op id=\"%s\"><instance_attributes "
 		    "id=\"%s-depth\"><nvpair id=\"%s-level\" name=\"" DEPTH
-		    "\" value=\"" DEPTH_WRITE "\"/></instance_attributes></op>'",
+		    "\" value=\"0\"/></instance_attributes></op>'",
 		    id.text, id.text, id.text);
 }
 
@@ -110,32 +116,50 @@ static void check_patience(const struct check *c, const struct cib_primitive *p,
 	}
 }
 
+static bool is_needed_by_smbd(const struct check *c, const struct cib_primitive *p)
+{
+	const size_t n = c->cib->n_primitives;
+	struct cib_graph *graph = cib_graph_new(c->cib, CIB_NEEDS);
+	bool *from = calloc(2 * n, sizeof(*from)), is_needed = false;
+
+	if (from != NULL)
+		from[p - c->cib->primitives] = true;
+	if (graph == NULL || from == NULL || cib_graph_reach(graph, from, from + n) != 0)
+		c->f->is_out_of_memory = true;
+	else
+		for (size_t i = 0; i < n; i++)
+			is_needed |= from[n + i] && cib_is_smbd(&c->cib->primitives[i]);
+	free(from);
+	cib_graph_free(graph);
+	return is_needed;
+}
+
 void check_filesystem_resource(const struct check *c, const struct cib_primitive *p)
 {
-	const char *options = cib_param(p, "options").text;
-	bool is_tested = options != NULL && smb_list_has(options, "ro"); /* as well as it can be */
-	const struct cib_op *first = NULL;
+	bool has_servers, has_monitor = false;
 
-	if (p->clone_id == NULL || p->type == NULL || strcmp(p->type, "Filesystem") != 0 ||
-	    kind_of_type(cib_param(p, "fstype").text) == N_KINDS)
+	if (p->type == NULL || strcmp(p->type, "Filesystem") != 0)
 		return;
+	has_servers = p->clone_id != NULL && kind_of_type(cib_param(p, "fstype").text) != N_KINDS;
 	for (const struct cib_op *op = p->ops; op < p->ops + p->n_ops; op++) {
 		if (!check_is_monitor(op))
 			continue;
-		first = first != NULL ? first : op;
-		is_tested = is_tested || is_writing(p, op);
-		check_patience(c, p, op);
+		has_monitor = true;
+		if (has_servers)
+			check_patience(c, p, op);
+		if (is_writing(p, op) && (has_servers || is_needed_by_smbd(c, p)))
+			depth_report(c, p, op);
 	}
-	if (first == NULL) {
+	if (!has_servers)
+		return;
+	if (!has_monitor) {
 		cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0, "%s has none", shown(p->id));
-		cib_findings_cure(
-		    c->f,
-		    "crm configure monitor %s %ds:" PATIENCE "; with pcs: pcs resource op "
-		    "add %s monitor interval=%ds timeout=" PATIENCE " " DEPTH "=" DEPTH_WRITE,
-		    cib_word(p->id).text, LAYOUT_MOUNT_MONITOR_S, cib_word(p->id).text,
-		    LAYOUT_MOUNT_MONITOR_S);
-	} else if (!is_tested) {
-		depth_report(c, p, first);
+		cib_findings_cure(c->f,
+				  "crm configure monitor %s %ds:" PATIENCE
+				  "; with pcs: pcs resource op "
+				  "add %s monitor interval=%ds timeout=" PATIENCE,
+				  cib_word(p->id).text, LAYOUT_MOUNT_MONITOR_S,
+				  cib_word(p->id).text, LAYOUT_MOUNT_MONITOR_S);
 	}
 	check_start_retry(c, p);
 }

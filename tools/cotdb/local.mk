@@ -70,6 +70,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_samba.c \
 	tools/cotdb/health/judge_serving.c \
 	tools/cotdb/health/judge_settings.c \
+	tools/cotdb/health/judge_space.c \
 	tools/cotdb/health/judge_streams.c \
 	tools/cotdb/health/problems.def \
 	tools/cotdb/health/rounds.c \

@@ -101,8 +101,7 @@ static void fs_primitive(struct layout_plan *plan, const struct layout_filesyste
 	if (fs->options != NULL)
 		layout_set(&o->params, "options", fs->options);
 	layout_start_stop(o, 120, 120);
-	layout_monitor(o, LAYOUT_MOUNT_MONITOR_S, LAYOUT_MOUNT_TIMEOUT_S)->check_level =
-	    is_type(fs, "glusterfs", "ceph") ? LAYOUT_MOUNT_CHECK_LEVEL : 0;
+	layout_monitor(o, LAYOUT_MOUNT_MONITOR_S, LAYOUT_MOUNT_TIMEOUT_S);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
 }
 

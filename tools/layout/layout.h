@@ -59,7 +59,6 @@
 #define LAYOUT_SMBD_TIMEOUT_S	 30 /* of its monitor */
 #define LAYOUT_MOUNT_MONITOR_S	 20
 #define LAYOUT_MOUNT_TIMEOUT_S	 600
-#define LAYOUT_MOUNT_CHECK_LEVEL 20
 #define LAYOUT_FAILURE_TIMEOUT	 "30s"
 #define LAYOUT_STICKINESS	 "200"
 /* One of these numbers as a string */
@@ -161,7 +160,7 @@ struct layout_pairs {
 
 struct layout_op {
 	const char *name;
-	unsigned int interval_s, timeout_s, check_level;
+	unsigned int interval_s, timeout_s;
 	bool is_fenced; /* on-fail=fence */
 };
 

@@ -111,8 +111,6 @@ static void primitive_put(struct line *l, const struct layout_object *o)
 			    op->timeout_s);
 		if (op->is_fenced)
 			put(l, "on-fail=fence");
-		if (op->check_level != 0)
-			put(l, "OCF_CHECK_LEVEL=%u", op->check_level);
 	}
 	if (is_long && o->meta.n > 0) {
 		line_break(l);

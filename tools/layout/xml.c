@@ -72,7 +72,6 @@ static void pairs_add(xmlNode *parent, const char *name, const struct layout_pai
 static void op_add(xmlNode *operations, const char *id, const struct layout_op *op)
 {
 	xmlNode *n = child_add(operations, "op");
-	char level[16];
 
 	attr(n, "id", "%s-%s-%us", id, op->name, op->interval_s);
 	attr(n, "name", "%s", op->name);
@@ -80,10 +79,6 @@ static void op_add(xmlNode *operations, const char *id, const struct layout_op *
 	attr(n, "timeout", "%us", op->timeout_s);
 	if (op->is_fenced)
 		attr(n, "on-fail", "fence");
-	(void)snprintf(level, sizeof(level), "%u", op->check_level);
-	if (op->check_level != 0)
-		pair_add(part_add(n, "instance_attributes", "instance_attributes"),
-			 "OCF_CHECK_LEVEL", level);
 }
 
 /* Only the class ocf has providers; the name of a service may have a colon in it */

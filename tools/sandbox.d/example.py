@@ -48,9 +48,9 @@ def primitive(name: str, params: dict[str, str], monitor: dict[str, str] | None 
     return words
 
 
-def mount(params: dict[str, str], monitor: dict[str, str] | None = None) -> list[list[str]]:
+def mount(params: dict[str, str]) -> list[list[str]]:
     """p_fs and its clone, for a filesystem that needs no DLM."""
-    return [primitive("p_fs", params, monitor), ["p_fs" if word == "g_fs" else word for word in statement("c_fs")]]
+    return [primitive("p_fs", params), ["p_fs" if word == "g_fs" else word for word in statement("c_fs")]]
 
 
 def without_mount(words: list[str]) -> list[str]:

@@ -76,7 +76,7 @@ class GlusterFS(Filesystem):
         return {**found, "options": "defaults"} if self.conf["has_fs_defaults"] else found
 
     def crm_commands(self) -> list[list[str]]:
-        return example.mount(self.mount_parameters(), {"OCF_CHECK_LEVEL": "20"})
+        return example.mount(self.mount_parameters())
 
     def create(self) -> str:
         hosts = [address(self.conf, k) for k in range(1, self.conf["n"] + 1)]

@@ -13,6 +13,9 @@ import smbd
 
 RECOVERY_S = 100
 HIT, SPARED = smbd.ADDRESSES    # the address of the node that fails, and that of another node
+# The process that Gluster forks for auto_unmount has the client's command line, but not its device
+CLIENT_CRASH = """for pid in $(pgrep -f '^(/usr/sbin/glusterfs|ceph-fuse) .*/clusterfs'); do
+    ls -l /proc/$pid/fd | grep -q /dev/fuse && clients="$clients $pid"; done; kill -KILL $clients"""
 
 
 def numbers(c: Cluster) -> range:
@@ -85,7 +88,7 @@ def mount_dies(c: Cluster, office: users.Office) -> None:
     victim = choose_victim(c, office)
     others = [k for k in numbers(c) if k != victim]
     before, fencings, begin = daemons(c, *others), c.fencings(), time.monotonic()
-    c.sh(victim, "kill -KILL $(pgrep -f '^(/usr/sbin/glusterfs|ceph-fuse) .*/clusterfs')")
+    c.sh(victim, CLIENT_CRASH)
     if base.load_conf()["filesystem"] == "cephfs":
         wait_for_users(c, office)
         c.sh(victim, manual.block("umount"), 300)

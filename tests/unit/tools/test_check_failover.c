@@ -166,8 +166,11 @@ static void effects_of_a_plan(void **state)
 		       WITH(V("fstype", type)) more "<operations>" monitor "</operations>"))
 #define MONITOR(more, within)                                                                      \
 	"<op id=\"o\" name=\"monitor\" interval=\"20s\" " more ">" within "</op>"
-#define DEEP	WITH(V("OCF_CHECK_LEVEL", "20"))
-#define SHALLOW "fs lacks OCF_CHECK_LEVEL=20, so a dead mount passes;"
+#define DEEP   WITH(V("OCF_CHECK_LEVEL", "20"))
+#define WRITES "fs has OCF_CHECK_LEVEL=20, which fails when the file system is full;"
+#define XFS                                                                                        \
+	OCF("fs", "heartbeat", "Filesystem",                                                       \
+	    WITH(V("fstype", "xfs")) "<operations>" MONITOR("", DEEP) "</operations>")
 
 static void filesystems(void **state)
 {
@@ -177,18 +180,18 @@ static void filesystems(void **state)
 		{ MOUNT("gfs2", "", MONITOR("timeout=\"40s\" on-fail=\"fence\"", "")), "" },
 		{ MOUNT("glusterfs", "", MONITOR("timeout=\"40s\" on-fail=\"fence\"", "")),
 		  "fs times out after 40 s, but a stall can last 90 s;"
-		  "fs has on-fail=fence, so a stall can get all nodes fenced;" SHALLOW "fs;" },
-		{ MOUNT("ceph", RETRY, MONITOR("timeout=\"2min\"", DEEP)), "" },
-		{ MOUNT("ceph", RETRY, MONITOR("", DEEP)),
+		  "fs has on-fail=fence, so a stall can get all nodes fenced;fs;" },
+		{ MOUNT("ceph", RETRY, MONITOR("timeout=\"2min\"", "")), "" },
+		{ MOUNT("ceph", RETRY, MONITOR("", "")),
 		  "fs times out after 20 s, but a stall can last 90 s;" },
 		{ MOUNT("ceph", RETRY, MONITOR("timeout=\"90\"", WITH(V("OCF_CHECK_LEVEL", "10")))),
-		  SHALLOW },
+		  "" },
 		{ MOUNT("ceph", RETRY,
 			MONITOR("timeout=\"90\"", "") MONITOR("timeout=\"90\"", DEEP)),
-		  "" },
-		{ MOUNT("ceph", RETRY WITH(V("options", "noatime,ro")),
-			MONITOR("timeout=\"90\"", "")),
-		  "" },
+		  WRITES },
+		{ MOUNT("ceph", RETRY DEEP, MONITOR("timeout=\"90\"", "")), WRITES },
+		{ XFS OCF("smbd", "cotdb", "smbd", RETRY), "" },
+		{ "<group id=\"g\">" XFS OCF("smbd", "cotdb", "smbd", RETRY) "</group>", WRITES },
 		{ MOUNT("ceph", RETRY, ""), "fs has none;" },
 	};
 

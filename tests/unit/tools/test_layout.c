@@ -145,8 +145,7 @@ static void the_table_of_check_agrees(void **state)
 		{ CIB_RULE_START_RETRY, "failure-timeout=" LAYOUT_FAILURE_TIMEOUT " " },
 		{ CIB_RULE_NO_STICKINESS, "resource-stickiness=" LAYOUT_STICKINESS ";" },
 		{ CIB_RULE_FILESYSTEM_MONITOR, "interval=" LAYOUT_TEXT(LAYOUT_MOUNT_MONITOR_S)
-		  "s timeout=" LAYOUT_TEXT(LAYOUT_MOUNT_TIMEOUT_S)
-		  "s OCF_CHECK_LEVEL=" LAYOUT_TEXT(LAYOUT_MOUNT_CHECK_LEVEL) "'" },
+		  "s timeout=" LAYOUT_TEXT(LAYOUT_MOUNT_TIMEOUT_S) "s'" },
 		/* clang-format on */
 	};
 

@@ -301,6 +301,7 @@ json *health_judge(json *facts)
 		judge_agreement(&j);
 		judge_file_ids(&j);
 		judge_streams(&j);
+		judge_space(&j);
 		judge_findings(&j, j.own, field(facts, "findings"));
 		judge_sources(&j);
 	} else {

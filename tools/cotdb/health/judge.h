@@ -116,6 +116,7 @@ void judge_databases(struct judge *j);
 void judge_serving(struct judge *j);
 void judge_agreement(struct judge *j); /* after judge_serving() */
 void judge_file_ids(struct judge *j);  /* likewise */
+void judge_space(struct judge *j);     /* likewise */
 void judge_streams(struct judge *j);   /* likewise */
 /* A list of `cotdb check`; status: of the engine on the node that has found them, or NULL */
 void judge_findings(struct judge *j, json *status, json *findings);

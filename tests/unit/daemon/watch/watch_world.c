@@ -146,10 +146,11 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 	watch_world_configure(w, is_troubled ? "[global]\n[share]\n\tpath = @/dead/share\n"
 					     : "Version 4.22.4\n[global]\n\tguest ok = Yes\n"
 					       "[share]\n\tpath = @/fs/share\n"
-					       "\tvfs objects = streams_xattr\n"
+					       "\tvfs objects = streams_xattr\n\tread only = No\n"
 					       "[inner]\n\tpath = @/fs/share/inner\n"
 					       "\tvfs objects = fileid\n");
 	watch_world_pass(w, 0);
+	TAILQ_FIRST(&w->storages)->seen.shortage = SHORTAGE_SPACE;
 	json_object_put(w->accounts_json);
 	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "
 					      "\"alice\": 1000 }, \"users_omitted\": 0 }");
