@@ -179,3 +179,31 @@ bool smb_log_next_file(struct smb_log_reader *r, char *name, size_t size)
 	}
 	return false;
 }
+
+/* lp_load_ex() logs the parser's result, and the line before that is Samba's complaint about a setting. It has none
+ * about a missing file or wrong syntax. */
+void smb_log_failure(const char *log, char *text, size_t size)
+{
+	const char *end = strstr(log, "\npm_process() returned No"), *complaint = NULL;
+	char setting[64] = "";
+
+	if (strstr(log, "Error loading services") == NULL)
+		return;
+	for (const char *line = log; end != NULL && line < end; line = strchr(line, '\n') + 1) {
+		char head[96];
+
+		(void)snprintf(head, sizeof(head), "%.95s", line);
+		complaint = sscanf(head, "doing parameter %63[^=\n]", setting) == 1 ||
+				    line[0] == ' ' || strstr(head, "Processing section") == head
+				? NULL
+				: line;
+	}
+	if (complaint != NULL && setting[0] != '\0')
+		(void)snprintf(text, size, "testparm has failed at '%.*s': %.*s",
+			       (int)strlen(setting) - 1, setting, (int)(end - complaint),
+			       complaint);
+	else
+		(void)snprintf(
+		    text, size,
+		    "testparm has failed: the configuration is unreadable, or has a syntax error");
+}

@@ -64,5 +64,7 @@ struct smb_log_reader {
 bool smb_log_next_ignored(struct smb_log_reader *r, const char *name);
 /* The same for the next file that is included, whether it exists or not; its name is as it was written */
 bool smb_log_next_file(struct smb_log_reader *r, char *name, size_t size);
+/* Why testparm has failed, by its log. Leaves the text as it is unless the configuration was the cause. */
+void smb_log_failure(const char *log, char *text, size_t size);
 
 #endif

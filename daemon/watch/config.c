@@ -130,6 +130,8 @@ static void testparm_take(struct watch *w)
 			     job_text(j->err, NULL));
 
 	task_end(&w->config, rc == 0, w->now_ms);
+	if (rc != 0)
+		smb_log_failure(w->log, w->config.error, sizeof(w->config.error));
 	if (rc == 0 || !had_failed)
 		task_request(&w->check, w->now_ms);
 }

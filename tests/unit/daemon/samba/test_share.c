@@ -153,6 +153,22 @@ static void test_included_files(void **state)
 	assert_false(smb_log_next_file(&r, name, sizeof(name)));
 }
 
+/* The last line of the log says nothing about the cause */
+static void test_failure_of_testparm(void **state)
+{
+#define LOG_END "\npm_process() returned No\nError loading services.\nFreeing parametrics:\n"
+	char text[128] = "as before";
+
+	(void)state;
+	smb_log_failure("testparm: No such file or directory\n", text, sizeof(text));
+	assert_string_equal(text, "as before");
+	smb_log_failure("doing parameter guest ok = x\nvalue is not boolean!" LOG_END, text,
+			sizeof(text));
+	assert_string_equal(text, "testparm has failed at 'guest ok': value is not boolean!");
+	smb_log_failure("doing parameter guest ok = no" LOG_END, text, sizeof(text));
+	assert_non_null(strstr(text, "syntax error"));
+}
+
 static int begin(void **state)
 {
 	FILE *f = mkdtemp(folder) != NULL && chdir(folder) == 0 ? fopen("mounts", "we") : NULL;
@@ -177,7 +193,8 @@ int main(void)
 	const struct CMUnitTest tests[] = { cmocka_unit_test(test_paths),
 					    cmocka_unit_test(test_links),
 					    cmocka_unit_test(test_device_ids),
-					    cmocka_unit_test(test_included_files) };
+					    cmocka_unit_test(test_included_files),
+					    cmocka_unit_test(test_failure_of_testparm) };
 
 	return cmocka_run_group_tests(tests, begin, end);
 }
