@@ -11,7 +11,8 @@
 
 #define EXIT_REASON_MAX 128U /* bytes, without the NUL */
 /* Of `cotdb supervisor wait`: smbd's agent puts these words before it */
-#define EXIT_REASON_OF_WAIT (EXIT_REASON_MAX - (sizeof("waiting for cotdbd: ") - 1))
+#define EXIT_REASON_WAITING "waiting for cotdbd"
+#define EXIT_REASON_OF_WAIT (EXIT_REASON_MAX - (sizeof(EXIT_REASON_WAITING ": ") - 1))
 
 /* Makes a sentence fit into max bytes, without the NUL. Long values, such as paths, are abbreviated. If that is not
  * enough, it ends early: before a semicolon, or else after a word, with " ...". */

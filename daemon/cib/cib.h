@@ -212,6 +212,7 @@ struct cib_history {
 	bool is_absent;	 /* ... was a probe that has found nothing */
 	bool is_unfit;	 /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
 	const char *degraded; /* the exit reason, while its monitor says so; lent by the CIB */
+	const char *failure;  /* the exit reason of the latest failure, or NULL; lent too */
 	int64_t changed_s;    /* when the last action's result changed, since 1970; 0: not known */
 };
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);

@@ -53,6 +53,7 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 {
 	const xmlNode *lrm = child_of(child_of(node->state, "lrm"), "lrm_resources"), *last = NULL;
 	struct cib_history h = { .is_probed = false };
+	long failed_call = LONG_MIN;
 
 	FOR_EACH_CHILD (resource, lrm, "lrm_resource") {
 		const xmlNode *own = is_history_of(resource, p->id) ? resource : NULL;
@@ -60,6 +61,10 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 		FOR_EACH_CHILD (op, own, "lrm_rsc_op") {
 			h.has_failed |= has_failed(op) && !is_soft_probe_failure(op);
 			h.is_unfit |= number_of(op, "rc-code", 0) == OCF_NOT_INSTALLED;
+			if (has_failed(op) && call_of(op) > failed_call) {
+				failed_call = call_of(op);
+				h.failure = attr_of(op, "exit-reason");
+			}
 			if (last == NULL || call_of(op) > call_of(last))
 				last = op;
 		}

@@ -36,7 +36,8 @@ libcheck_a_SOURCES = \
 	tools/check/smbd.c tools/check/smbd.h \
 	tools/check/smbd_addresses.c \
 	tools/check/space.c \
-	tools/check/survey.c \
+	tools/check/survey.c tools/check/survey.h \
+	tools/check/survey_pacemaker.c \
 	tools/check/systemd.c \
 	tools/check/takeover.c \
 	tools/check/votes.c tools/check/votes.h

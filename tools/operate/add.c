@@ -179,12 +179,12 @@ static const struct cib_primitive *smbd_find(const struct cib *cib)
 }
 
 /* Judges the new addresses by a node's own status. A node that lacks the interface reports that it has no link. */
-static bool node_has_links(const struct node_answer *node, json *steps, struct verdict *v)
+static bool node_has_links(const struct node *node, json *steps, struct verdict *v)
 {
 	FOR_EACH_IN (step, steps) {
 		json *found = NULL;
 
-		FOR_EACH_IN (address, field(node->answer, "addresses"))
+		FOR_EACH_IN (address, field(node->status, "addresses"))
 			if (is_same(field_text(address, "resource", NULL),
 				    field_text(step, "resource", "")))
 				found = address;
@@ -208,21 +208,14 @@ static bool servers_have_links(struct operation *o, struct verdict *v)
 {
 	const struct cib *cib = o->look.cib;
 	const struct cib_primitive *cotdb = cib_cotdb(cib), *smbd = smbd_find(cib);
-	const struct node_answers *all = &o->look.statuses;
 
-	engines_ask(o);
 	FOR_EACH_MEMBER_NODE(n, cib)
 	{
-		struct node_answer node = { .pnn = cib_node_id(n) - 1, .name = n->name };
-
 		if (v->is_final || cotdb == NULL || smbd == NULL ||
 		    !cib_history(n, cotdb).is_started ||
 		    cib_keeps_off(cib, (size_t)(smbd - cib->primitives), n->name))
 			continue;
-		for (size_t i = 0; i < all->n; i++)
-			if (all->of[i].pnn == node.pnn)
-				node.answer = all->of[i].answer;
-		(void)node_has_links(&node, field(o->report, "addresses"), v);
+		(void)node_has_links(look_node(o, n), field(o->report, "addresses"), v);
 	}
 	return v->why[0] == '\0';
 }

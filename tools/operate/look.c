@@ -5,12 +5,8 @@
 
 #include "daemon/cib/cib_operation.h"
 #include "lib/monotonic.h"
-#include "lib/protocol.h"
-#include "lib/status/ask.h"
 #include "tools/check/scheduler.h"
 #include "tools/cotdb/ask.h"
-
-#define ENGINES_MS 5000U /* for each question to the daemons */
 
 _Static_assert(WHY_SIZE >= SCHEDULER_ERROR_SIZE, "the scheduler's error is passed on");
 
@@ -104,12 +100,6 @@ xmlNode *section_of(xmlDoc *doc, const char *name)
 	return child_of(child_of(xmlDocGetRootElement(doc), "configuration"), name);
 }
 
-bool is_service(const struct cib_primitive *p)
-{
-	return cib_is_cotdb(p) || cib_is_smbd(p) || cib_is_winbindd(p) || cib_is_nmbd(p) ||
-	       cib_is_witness(p);
-}
-
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id)
 {
 	FOR_EACH_PRIMITIVE(p, cib)
@@ -177,36 +167,24 @@ bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *
 
 /* ---- the daemons ---- */
 
-static void engines_forget(struct look *l)
+const struct picture *look_picture(struct operation *o)
 {
-	node_answers_free(&l->statuses);
-	node_answers_free(&l->servings);
-	json_object_put(l->status);
-	l->statuses = l->servings = (struct node_answers){ NULL, 0 };
-	l->status = NULL;
-	l->has_asked = false;
-}
-
-void engines_ask(struct operation *o)
-{
-	static const struct cotdb_control status = { .opcode = COTDB_CONTROL_STATUS },
-					  serving = { .opcode = COTDB_CONTROL_SERVING };
 	struct look *l = &o->look;
 	struct tool brief = *o->t;
-	struct cotdb *h = NULL;
+	json *facts;
 
-	if (l->has_asked)
-		return;
-	l->has_asked = true;
-	brief.deadline_ms = monotonic_ms() + ENGINES_MS;
-	if (ask_connect(&brief, &h) != 0)
-		return;
-	cotdb_set_timeout(h, ENGINES_MS);
-	if (status_ask(h, cotdb_pnn(h), &l->status) == 0) {
-		ask_nodes(h, l->status, &status, monotonic_ms() + ENGINES_MS, &l->statuses);
-		ask_nodes(h, l->status, &serving, monotonic_ms() + ENGINES_MS, &l->servings);
-	}
-	cotdb_close(h);
+	if (l->picture.facts != NULL)
+		return &l->picture;
+	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
+	facts = picture_gather(&brief, false);
+	json_object_object_add(facts, "pacemaker", survey_pacemaker(l->cib));
+	picture_make(&l->picture, facts);
+	return &l->picture;
+}
+
+const struct node *look_node(struct operation *o, const struct cib_node *n)
+{
+	return picture_node(look_picture(o), cib_node_id(n) - 1);
 }
 
 int engine_require(const struct operation *o)
@@ -224,8 +202,7 @@ int engine_require(const struct operation *o)
 
 uint64_t connections_of(struct operation *o, const struct cib_primitive *p)
 {
-	engines_ask(o);
-	FOR_EACH_IN (address, field(o->look.status, "addresses"))
+	FOR_EACH_IN (address, field(look_picture(o)->own, "addresses"))
 		if (is_same(field_text(address, "resource", NULL), p->id))
 			return field_number(address, "connections", UINT64_MAX);
 	return UINT64_MAX;
@@ -235,7 +212,7 @@ uint64_t connections_of(struct operation *o, const struct cib_primitive *p)
 
 void look_end(struct look *l)
 {
-	engines_forget(l);
+	picture_end(&l->picture);
 	forecast_end(&l->next);
 	free(l->is_address);
 	cib_free(l->cib);
@@ -248,7 +225,7 @@ bool look_take(struct operation *o, char why[WHY_SIZE])
 	struct look *l = &o->look;
 	struct cib *cib = NULL;
 
-	engines_forget(l);
+	picture_end(&l->picture);
 	if (!pacemaker_read(o, &cib, why))
 		return false;
 	if (l->next.graph != NULL && version_of(cib, "epoch") == look_epoch(l) &&

@@ -16,10 +16,11 @@
 #include "lib/json_add.h"
 #include "lib/status/field.h"
 #include "tools/check/failover.h"
+#include "tools/check/survey.h"
 #include "tools/common/progress.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
-#include "tools/cotdb/ask_nodes.h"
+#include "tools/cotdb/health/picture.h"
 
 #define WHY_SIZE 600
 
@@ -34,10 +35,7 @@ struct look {
 	struct cib *cib;
 	bool *is_address; /* by primitive: it moves with smbd */
 	struct forecast next;
-	/* By engines_ask() */
-	json *status; /* of this node's engine; NULL: it does not answer */
-	struct node_answers statuses, servings;
-	bool has_asked;
+	struct picture picture; /* by look_picture() */
 };
 
 struct operation {
@@ -137,8 +135,10 @@ bool look_take(struct operation *o, char why[WHY_SIZE]);
  * another command */
 int look_begin(struct operation *o);
 void look_end(struct look *l);
-/* Once for each look */
-void engines_ask(struct operation *o);
+/* Asks the daemons, once for each look */
+const struct picture *look_picture(struct operation *o);
+/* A member node in that picture */
+const struct node *look_node(struct operation *o, const struct cib_node *n);
 /* For a command that asks the other nodes' daemons, which it does through this node's */
 int engine_require(const struct operation *o);
 /* The configuration's version */
@@ -146,8 +146,6 @@ long look_epoch(const struct look *l);
 /* A copy of the CIB to try changes on, which the caller frees; and a section of its configuration */
 xmlDoc *look_copy(const struct look *l);
 xmlNode *section_of(xmlDoc *doc, const char *name);
-/* Whether it is cotdb, or one of Samba's daemons */
-bool is_service(const struct cib_primitive *p);
 /* NULL: there is none */
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id);
 const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p);
@@ -172,8 +170,8 @@ bool will_stop(const struct look *l, const struct forecast *f, const struct cib_
 
 /* Whether that node serves users, or is ready to as the passive one */
 bool node_serves_users(struct operation *o, const struct cib_node *n, struct verdict *v);
-/* The release that its daemon runs; NULL: not known */
-const char *node_version(struct operation *o, const struct cib_node *n);
+/* The same, but it may have failed tests */
+bool node_has_started(struct operation *o, const struct cib_node *n, struct verdict *v);
 
 /* ---- hold.c: location constraints that last no longer than the command ---- */
 

@@ -17,25 +17,62 @@
 
 #include <stdlib.h>
 #include <strings.h>
-#include <time.h>
 #include "lib/monotonic.h"
 
 /* ---- what may be restarted ---- */
 
 /* Why it is left alone, or NULL */
-static const char *node_excuse(const struct cib *cib, const struct cib_node *n)
+static const char *node_excuse(struct operation *o, const struct cib_node *n)
 {
-	enum cib_presence presence = cib_node_presence(n);
-	struct cib_standby standby;
+	const struct node *node = look_node(o, n);
 
-	cib_standby(cib, cib_node_id(n), time(NULL), &standby);
-	if (cib_keeps_cotdb_off(cib, n->name))
+	if (node->role == ROLE_VOTER)
 		return "cotdb never runs there";
-	if (presence == CIB_NODE_OFFLINE || presence == CIB_NODE_FENCED)
-		return "it is offline";
-	if (standby.is != STANDBY_OFF)
-		return standby.is == STANDBY_BANNED ? "it is banned" : "it is on standby";
-	return standby.hands_off == CIB_NODE_MAINTENANCE ? "it is in maintenance" : NULL;
+	if (node->role == ROLE_OUT_OF_SERVICE)
+		return !field_is(node->cib, "state", "online")	   ? "it is offline"
+		       : field_bool(node->cib, "is_banned", false) ? "it is banned"
+								   : "it is on standby";
+	return cib_hands_off(o->look.cib, NULL, n) == CIB_NODE_MAINTENANCE ? "it is in maintenance"
+									   : NULL;
+}
+
+static bool allows_outage(const struct operation *o)
+{
+	return o->t->option[TOOL_OPTION_allow_outage] != NULL;
+}
+
+/* Lists the faults that --allow-outage accepts: for each node that has one, the name of the test */
+static void faults_accept(struct operation *o)
+{
+	json *faults = json_object_new_object();
+
+	json_object_object_add(o->report, "accepted_faults", faults);
+	FOR_EACH_NODE (n, look_picture(o)) {
+		if (!allows_outage(o) || n->verdict.fault == NULL ||
+		    (n->readiness != READY && n->readiness != UNREADY_FAULT))
+			continue;
+		add_text(faults, n->name, n->verdict.fault->name);
+		say(o, "Accepted by --allow-outage: %s.", n->why);
+	}
+}
+
+/* Whether the node serves, or has a fault that was there before the first restart and is accepted */
+static bool node_passes(struct operation *o, const struct cib_node *n, struct verdict *v)
+{
+	const struct node *node = look_node(o, n);
+	json *faults = field(o->report, "accepted_faults");
+
+	if (!node_has_started(o, n, v))
+		return false;
+	if (node->readiness == READY || (faults == NULL && allows_outage(o)))
+		return true;
+	if (faults == NULL) {
+		v->grace_ms = RETEST_MS;
+		return not_yet(v, "%s, or accept that with --allow-outage", node->why);
+	}
+	return is_same(json_object_get_string(json_object_object_get(faults, node->name)),
+		       node->verdict.fault->name) ||
+	       not_yet(v, "%s", node->why);
 }
 
 static bool are_managed(const struct cib *cib, struct verdict *v)
@@ -63,7 +100,7 @@ static bool all_serve(struct operation *o, const void *unused, struct verdict *v
 		return false;
 	FOR_EACH_MEMBER_NODE(n, cib)
 	{
-		if (node_excuse(cib, n) != NULL || node_serves_users(o, n, &one))
+		if (node_excuse(o, n) != NULL || node_passes(o, n, &one))
 			continue;
 		*v = one;
 		return one.is_final && never(v, "%s does not serve users: %s", n->name, one.why);
@@ -84,9 +121,43 @@ static bool will_be_served(const struct cib *cib, const struct forecast *f,
 	return false;
 }
 
-/* What users would lose besides a connection, as the caller's to free(); NULL: nothing */
-static char *outage_of(const struct look *l, const struct forecast *f, const struct cib_node *node)
+/* A node without tests, such as the passive one, is taken to serve every share */
+static bool will_serve_share(struct operation *o, const struct forecast *f, const char *share)
 {
+	FOR_EACH_MEMBER_NODE(n, o->look.cib)
+	{
+		const struct node *node = look_node(o, n);
+		bool is_known =
+		    node->is_tested && field_number(node->serving, "shares_omitted", 0) == 0;
+
+		if (node->verdict.extent != SERVES_NOBODY &&
+		    (!is_known || node_serves_share(node, share)) &&
+		    will_run_smbd(o->look.cib, f, n))
+			return true;
+	}
+	return false;
+}
+
+/* A share that is not optional, and that only this node serves; NULL: none */
+static const char *share_lost(struct operation *o, const struct forecast *f, const struct node *n)
+{
+	FOR_EACH_IN (group, n->is_tested ? field(n->serving, "shares") : NULL) {
+		if (shares_state_of(n, group) != SHARES_WORK ||
+		    field_bool(group, "is_optional", false))
+			continue;
+		FOR_EACH_MEMBER (share, field(group, "names"))
+			if (!will_serve_share(o, f, member_name(share)))
+				return member_name(share);
+	}
+	return NULL;
+}
+
+/* What users would lose besides a connection, as the caller's to free(); NULL: nothing */
+static char *outage_of(struct operation *o, const struct forecast *f, const struct cib_node *node)
+{
+	const char *share = share_lost(o, f, look_node(o, node));
+	const struct look *l = &o->look;
+
 	if (!will_run_smbd(l->cib, f, NULL))
 		return text_copy("no other node would serve meanwhile");
 	FOR_EACH_PRIMITIVE(p, l->cib)
@@ -101,7 +172,9 @@ static char *outage_of(const struct look *l, const struct forecast *f, const str
 						   n->name);
 		}
 	}
-	return NULL;
+	return share != NULL
+		   ? text_format("no other node would serve the share %s meanwhile", share)
+		   : NULL;
 }
 
 static int effect_judge(struct operation *o, const struct forecast *f, const struct cib_node *n,
@@ -119,10 +192,10 @@ static int effect_judge(struct operation *o, const struct forecast *f, const str
 					 "unmanaged; see cotdb check",
 					 n->name, p->id);
 	}
-	outage = outage_of(l, f, n);
+	outage = outage_of(o, f, n);
 	add_text(step, "outage", outage);
 	free(outage);
-	if (field(step, "outage") == NULL || o->t->option[TOOL_OPTION_allow_outage] != NULL)
+	if (field(step, "outage") == NULL || allows_outage(o))
 		return 0;
 	return tool_fail(o->t, TOOL_EXIT_FAILED,
 			 "cannot restart %s without an outage: %s; see cotdb health, or accept "
@@ -272,7 +345,7 @@ static int step_compare(const void *a, const void *b)
 
 static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 {
-	const char *excuse = node_excuse(o->look.cib, n);
+	const char *excuse = node_excuse(o, n);
 	json *step = json_object_new_object(), *addresses;
 	struct hold h;
 
@@ -280,7 +353,7 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	add_text(step, "name", n->name);
 	add_text(step, "result", excuse != NULL ? "skipped" : "planned");
 	add_text(step, "why", excuse);
-	add_bool(step, "is_passive", !runs_smbd(o->look.cib, n));
+	add_bool(step, "is_passive", look_node(o, n)->role == ROLE_PASSIVE);
 	addresses = add_list(step, "addresses");
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
 	if (is_public(&o->look, p) && cib_history(n, p).is_started)
@@ -330,6 +403,7 @@ static int plan_make(struct operation *o, json *steps)
 	}
 	if (code != 0)
 		return code;
+	faults_accept(o);
 	json_object_array_sort(steps, step_compare);
 	say(o, "Restart cotdb and Samba on one node after the other:");
 	FOR_EACH_IN (step, steps) {
@@ -392,8 +466,7 @@ static bool is_back(struct operation *o, const void *step, struct verdict *v)
 {
 	const struct cib_node *n = node_of(o, step, v);
 
-	return n != NULL && node_serves_users(o, n, v) && is_settled(o, NULL, v) &&
-	       addresses_run(o, v);
+	return n != NULL && node_passes(o, n, v) && is_settled(o, NULL, v) && addresses_run(o, v);
 }
 
 static int node_restart(struct operation *o, const struct cib_node *n, json *step)
@@ -431,7 +504,7 @@ static int step_run(struct operation *o, json *step)
 	if (code != 0)
 		return code;
 	n = cib_node_named(o->look.cib, name);
-	excuse = n != NULL ? node_excuse(o->look.cib, n) : "it has been removed";
+	excuse = n != NULL ? node_excuse(o, n) : "it has been removed";
 	if (excuse != NULL) {
 		say(o, "%s: skipped, because %s", name, excuse);
 		add_text(step, "result", "skipped");
@@ -443,9 +516,11 @@ static int step_run(struct operation *o, json *step)
 		return code;
 	n = cib_node_named(o->look.cib, name);
 	add_text(step, "result", "restarted");
-	add_text(step, "version", node_version(o, n));
+	add_text(step, "version", field_text(look_node(o, n)->status, "version", NULL));
 	say(o, "%s: %s after %.0f s, with cotdb %s", name,
-	    runs_smbd(o->look.cib, n) ? "serves users" : "is ready to take over",
+	    look_node(o, n)->readiness != READY	    ? "runs, but still has its fault"
+	    : look_node(o, n)->role == ROLE_PASSIVE ? "is ready to take over"
+						    : "serves users",
 	    (double)(monotonic_ms() - begin_ms) / 1000, field_text(step, "version", "?"));
 	return 0;
 }

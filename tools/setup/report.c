@@ -13,9 +13,10 @@
 #include "tools/common/run.h"
 
 /* The nodes test their shares and apply the rules of check in intervals, so health needs a moment */
+#include "tools/cotdb/health/picture.h"
+
 #define SETTLE_MS  30000U
 #define UNKNOWN_MS 60000U /* more, while it has no verdict */
-#define UNKNOWN	   3	  /* health's exit code */
 #define LOOK_MS	   500
 
 static json *array_of(const struct texts *list)
@@ -154,8 +155,9 @@ static json *health_await(const struct setup *s)
 		free(r.output);
 		if (r.failure[0] == '\0' ||
 		    monotonic_ms() >=
-			end_ms +
-			    (field_number(report, "code", UNKNOWN) == UNKNOWN ? UNKNOWN_MS : 0))
+			end_ms + (field_number(report, "code", HEALTH_UNKNOWN) == HEALTH_UNKNOWN
+				      ? UNKNOWN_MS
+				      : 0))
 			return report;
 		json_object_put(report);
 		progress_show(s->t, "waiting for", "cotdb health", 0, 0);
@@ -170,6 +172,15 @@ static void health_print(json *report)
 	FOR_EACH_IN (problem, field(report, "problems"))
 		print_line(stdout, "  * %s: %s", field_text(problem, "name", "?"),
 			   field_text(problem, "summary", ""));
+	FOR_EACH_IN (node, field(report, "nodes"))
+		if (field_is(node, "readiness", "faulty"))
+			print_line(stdout, "  * %s", field_text(node, "why", "?"));
+}
+
+/* Health only warns of a node that cannot serve, once its addresses have left */
+static bool has_faulty_node(json *report)
+{
+	return field_find(report, "nodes", "readiness", "faulty") != NULL;
 }
 
 static char *next_command(const struct setup *s, bool is_healthy)
@@ -186,9 +197,10 @@ int report_end(struct setup *s)
 	const bool is_cluster = !s->is_local && !s->is_undo;
 	json *health = is_cluster ? health_await(s) : NULL, *answer;
 	/* As a monitoring plugin has it: 0 is OK, and with 1 users can work */
-	const uint64_t verdict = is_cluster ? field_number(health, "code", UNKNOWN) : 0;
-	const enum tool_exit code =
-	    verdict <= 1 && !s->has_failed_peer ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+	const uint64_t verdict = is_cluster ? field_number(health, "code", HEALTH_UNKNOWN) : 0;
+	const enum tool_exit code = verdict <= 1 && !has_faulty_node(health) && !s->has_failed_peer
+					? TOOL_EXIT_OK
+					: TOOL_EXIT_FAILED;
 	char *next = next_command(s, verdict == 0);
 
 	progress_clear();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* wait.c: waiting for Pacemaker, until --timeout or until it has failed */
+/* wait.c: waiting for Pacemaker and for the nodes, until --timeout or until a resource has failed */
 #include "config.h"
 #include "setup.h"
 
@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/monotonic.h"
+#include "tools/check/survey.h"
 #include "tools/common/progress.h"
+#include "tools/cotdb/health/picture.h"
 
 #define LOOK_MS	  250
 #define REMIND_MS 15000U
@@ -39,14 +41,27 @@ static bool is_expected_on(const struct setup *s, const struct cib *cib,
 		 !cib_keeps_off(cib, (size_t)(p - cib->primitives), node->name)));
 }
 
+static bool is_awaited(const struct setup *s, const struct cib *cib, const struct cib_primitive *p)
+{
+	return p != NULL && !(p->is_stopped && s->stage == SETUP_DONE) &&
+	       cib_hands_off(cib, p, NULL) == CIB_MANAGED;
+}
+
+/* id has failed, so p does not run there. In a finished cluster, a resource that is no clone may start elsewhere. */
+static void failure_note(const struct setup *s, const struct cib_primitive *p, const char *id,
+			 const char *node, struct tally *y)
+{
+	if (p->clone_id != NULL || s->stage != SETUP_DONE)
+		(void)snprintf(y->failed, sizeof(y->failed), "%s has failed on %s", id, node);
+}
+
 /* A clone has to run on all servers that are prepared and in service, and any other resource on one */
 static void starts_count(const struct setup *s, const struct cib *cib,
 			 const struct cib_primitive *p, struct tally *y)
 {
 	bool runs = false;
 
-	if (p == NULL || (p->is_stopped && s->stage == SETUP_DONE) ||
-	    cib_hands_off(cib, p, NULL) != CIB_MANAGED)
+	if (!is_awaited(s, cib, p))
 		return;
 	for (size_t i = 0; i < s->servers.n; i++) {
 		const struct cib_node *node = cib_node_named(cib, s->servers.text[i]);
@@ -58,10 +73,8 @@ static void starts_count(const struct setup *s, const struct cib *cib,
 		runs |= h.is_started;
 		if (p->clone_id != NULL)
 			tally_add(y, h.is_started, p->id, node->name);
-		if (h.has_failed && !h.is_started &&
-		    (p->clone_id != NULL || s->stage != SETUP_DONE))
-			(void)snprintf(y->failed, sizeof(y->failed), "%s has failed on %s", p->id,
-				       node->name);
+		if (h.has_failed && !h.is_started)
+			failure_note(s, p, p->id, node->name, y);
 	}
 	if (p->clone_id == NULL)
 		tally_add(y, runs, p->id, NULL);
@@ -75,6 +88,36 @@ static void cotdb_count(const struct setup *s, const struct cib *cib, const void
 	tally_add(y, y->done == y->total && cluster_has_active_cotdb(), "an active cotdb", s->node);
 }
 
+/* A node that fails a test is done too, so that setup completes its work. report_end() then fails with health's report. */
+static void servers_count(const struct setup *s, const struct cib *cib,
+			  const struct cib_primitive *smbd, struct tally *y)
+{
+	struct tool brief = *s->t;
+	struct picture picture;
+	json *facts;
+
+	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
+	facts = picture_gather(&brief, false);
+	json_object_object_add(facts, "pacemaker", survey_pacemaker(cib));
+	picture_make(&picture, facts);
+	FOR_EACH_NODE (n, &picture) {
+		char *what;
+
+		if (n->role > ROLE_JOINING || field(n->cib, "smbd") == NULL ||
+		    texts_have(&s->by_hand, n->name) ||
+		    field_bool(n->cib, "is_in_maintenance", false))
+			continue;
+		what = text_format("%s (%s)", n->name, n->why != NULL ? n->why : "ready");
+		tally_add(y, n->readiness != UNREADY_PENDING && n->readiness != UNREADY_FINAL,
+			  smbd->id, what);
+		free(what);
+		if (field_bool(n->cib, "missing.has_failed", false))
+			failure_note(s, smbd, field_text(n->cib, "missing.resource", "?"), n->name,
+				     y);
+	}
+	picture_end(&picture);
+}
+
 static void service_count(const struct setup *s, const struct cib *cib, const void *arg,
 			  struct tally *y)
 {
@@ -84,7 +127,8 @@ static void service_count(const struct setup *s, const struct cib *cib, const vo
 	(void)arg;
 	if (is_movable == NULL || cib_movable(cib, is_movable) != 0)
 		abort();
-	starts_count(s, cib, smbd, y);
+	if (is_awaited(s, cib, smbd))
+		servers_count(s, cib, smbd, y);
 	for (size_t i = 0; y->total > 0 && i < cib->n_primitives; i++)
 		if (is_movable[i])
 			starts_count(s, cib, &cib->primitives[i], y);

@@ -46,6 +46,9 @@ TABLE = {
                   "raise --timeout."),
     "given-up": (UNKNOWN, "Not tested through {route}, where {count} shares have not answered.",
                  "Repair those, or name only the other shares."),
+    "share-limited": (UNKNOWN, "Not tested through {route}, where it cannot be used. It is optional, or only some "
+                      "nodes have its filesystem.",
+                      "If that node should serve it, mount its filesystem there. Otherwise name the other shares."),
     "request-failed": (FAILED, "{status} through {route}, while {step}.", "{fix}"),
     "not-shared": (FAILED, "A new file is missing on another node ({pairs}).",
                    "Mount the cluster filesystem on these nodes, and give the share the same path on it everywhere."),

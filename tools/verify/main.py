@@ -12,7 +12,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
-from . import output, pacemaker
+from . import output
 from .client import Account
 from .failover import Failover, address_choose
 from .findings import FAILED, UNKNOWN, Findings, finding, verdict
@@ -99,7 +99,8 @@ def shares_test(account: Account, conf: SmbConf, shares: list[Share], routes: li
 
     def tasks() -> Iterator[tuple[Share, list[Route]]]:
         for share in shares:
-            yield share, [route for route in routes if silent[route.address] < SILENT_SHARES]
+            yield share, [route for route in routes if silent[route.address] < SILENT_SHARES
+                          and share.name.lower() not in route.excused]
 
     def test(task: tuple[Share, list[Route]]) -> Outcome:
         return Trial(sessions, conf, *task).run() if task[1] else Outcome()
@@ -110,7 +111,8 @@ def shares_test(account: Account, conf: SmbConf, shares: list[Share], routes: li
             # Only a login ends a worker by a timeout. Which route it was is not known, so it counts for all.
             outcome = Outcome(findings=[finding("client-failed", status="a login got " * outcome.is_timeout
                                                 + outcome.text)], silent={route.address for route in tried})
-        outcome.findings += [finding("given-up", route=route.name, count=SILENT_SHARES)
+        outcome.findings += [finding("share-limited", route=route.name) if share.name.lower() in route.excused else
+                             finding("given-up", route=route.name, count=SILENT_SHARES)
                              for route in routes if route not in tried]
         silent.update(outcome.silent)
         outcomes[share] = outcome
@@ -121,13 +123,14 @@ def shares_test(account: Account, conf: SmbConf, shares: list[Share], routes: li
 def failover_test(job: Job, account: Account, outcomes: dict[Share, Outcome], nodes: list[Route],
                   findings: Findings, progress: output.Progress) -> dict | None:
     address = address_choose(job)
-    share = next((share for share, outcome in outcomes.items() if outcome.tests["write"] == output.PASSED), None)
+    share = next((share for share, outcome in outcomes.items() if outcome.tests["write"] == output.PASSED
+                  and not any(share.name.lower() in node.excused for node in nodes)), None)
     staying = [node for node in nodes if address and node.address != address["address"]]
     if findings.verdict() == FAILED:
         reason, fix = "other tests have failed", "Repair that first."
     elif address is None:
         reason, fix = "Pacemaker has no service address", "Add one; see doc/configure.md."
-    elif pacemaker.only_server(job):
+    elif len(nodes) == 1 and any(node["role"] == "passive" for node in job.nodes):
         reason, fix = "the passive node has no smbd to move it to", \
             "To try a failover, put the active node on standby, and run verify again."
     elif share is None or not staying:
@@ -150,7 +153,7 @@ def verify(job: Job, folder: str, findings: Findings, progress: output.Progress)
     except UnicodeError:
         raise Error("verify: the user's name or password is not in UTF-8; check the terminal's encoding",
                     EXIT_USAGE) from None
-    routes = routes_of(job.status, pacemaker.only_server(job), findings)
+    routes = routes_of(job, findings)
     if not any(route.kind == "node" for route in routes):
         raise Error("verify: the daemon knows no node that serves; see cotdb status")
     routes_log_in(job, account, routes, findings, progress)

@@ -37,18 +37,6 @@ def locate(job: Job, resource: str) -> str | None:
     return nodes[0] if len(nodes) == 1 else None
 
 
-def only_server(job: Job) -> str | None:
-    """Of active and passive nodes, the one that runs smbd; None if smbd is cloned, or runs nowhere"""
-    try:
-        resources = cib_read(job, "--scope=resources")
-        smbd = "primitive[@provider='cotdb'][@type='smbd']"
-        found = resources.findall(".//" + smbd)
-        is_single = len(found) == 1 and found == resources.findall(smbd) + resources.findall("group/" + smbd)
-        return locate(job, found[0].attrib["id"]) if is_single else None
-    except Error:
-        return None     # Samba can run on cotdb without Pacemaker
-
-
 def settle(job: Job) -> None:
     """Until Pacemaker has nothing left to do"""
     run(["crm_resource", "--wait"], job.patience_s)

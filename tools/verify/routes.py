@@ -26,25 +26,29 @@ class Route:
     name: str
     hosts: list[str] = field(default_factory=list)      # to be tried in this order
     address: str | None = None                          # at which the login has worked
+    excused: frozenset[str] = frozenset()               # shares that its node need not serve, in lower case
 
 
-def routes_of(status: dict, only_server: str | None, findings: Findings) -> list[Route]:
-    """smbd may not listen on corosync's network. Then a node is reached by its name, or by a public address."""
+def routes_of(job: Job, findings: Findings) -> list[Route]:
+    """smbd may not listen on corosync's network. Then a node is reached by its name, or by a service address."""
+    roles = {node["pnn"]: node["role"] for node in job.nodes}
+    excused = {node["pnn"]: frozenset(map(str.lower, node["excused"])) for node in job.nodes}
+    holders = {one["address"]: (one["node"] or {}).get("pnn") for one in job.status.get("addresses", [])}
     routes = []
-    for node in status["nodes"]:
-        name = node.get("name") or f"pnn {node['pnn']}"
-        if node["state"] == "active":
-            if only_server and name.lower() != only_server.lower():
-                continue        # a passive node
-            public = [one["address"] for one in status.get("addresses", [])
-                      if (one["node"] or {}).get("pnn") == node["pnn"]]
-            routes.append(Route("node", name, [host for host in (node["address"], node["name"], *public) if host]))
-        elif not node.get("is_kept_off"):
+    for node in job.status["nodes"]:
+        pnn, name = node["pnn"], node.get("name") or f"pnn {node['pnn']}"
+        if roles.get(pnn) == "voter":
+            continue
+        if node["state"] != "active":
             state, fix = ("on standby", "Run verify again when it is online.") if node.get("is_standby") else \
                 ("not active", "cotdb health says why. Run verify again when it is back.")
             routes.append(Route("node", name))
             findings.add(finding("node-inactive", node=name, state=state, fix=fix))
-    return routes + [Route("address", one["address"], [one["address"]]) for one in status.get("addresses", [])]
+        elif roles.get(pnn) != "passive":
+            hosts = node["address"], node["name"], *(address for address in holders if holders[address] == pnn)
+            routes.append(Route("node", name, list(filter(None, hosts)), excused=excused.get(pnn, frozenset())))
+    return routes + [Route("address", address, [address], excused=excused.get(pnn, frozenset()))
+                     for address, pnn in holders.items()]
 
 
 def smb_address(host: str, seconds: float) -> str:

@@ -19,6 +19,7 @@ ELSEWHERE = {
                                            "health/storage-full", "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
     "samba/test_idmap.py": ("health/idmap-missing",),
+    "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
     "samba/test_setup.py": ("check/no-resource",),
     "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
                                "check/restriction-lost"),

@@ -2,6 +2,7 @@
 """`cotdb rolling-restart` keeps users served, stops at a node that does not come back, and leaves the CIB as it was."""
 import pytest
 
+import verifying
 from operating import OPTIONS, SERVED, SETTLE, configuration, copy_through, cotdb, engines, places, refusal, smbd, \
     spread
 
@@ -78,10 +79,51 @@ def check_unreadable_conf(c):
     were = engines(c)
     c.sh(2, "echo 'browseable = nope' >>/etc/samba/smb.conf")
     c.wait("the node has noticed", lambda: "cannot read" in c.run(2, "cotdb wait-serving --timeout 1ms").stderr, 60, 1)
-    assert f"{c.name(2)} cannot read Samba's configuration" in refusal(c, 1, "rolling-restart --yes")
+    said = refusal(c, 1, "rolling-restart --yes")
+    assert f"{c.name(2)} cannot read Samba's configuration" in said and "at 'browseable'" in said
     assert engines(c) == were
     c.sh(2, "sed -i '$d' /etc/samba/smb.conf")
     cotdb(c, 2, "wait-serving")
+
+
+def check_share_on_one_node(c):
+    """It holds up no node, but a restart of its own node is an outage, unless it is optional"""
+    for k in 1, 2:
+        c.sh(k, r"cp /etc/samba/smb.conf /run/conf; printf '[archive]\npath = /archive\n' >>/etc/samba/smb.conf")
+    c.sh(1, "mkdir /archive /run/archive && bindfs /run/archive /archive")
+    c.wait("health only warns", lambda: c.run(2, "cotdb health").stdout.startswith("WARNING: share-limited"), 60, 1)
+    assert "/archive" in cotdb(c, 2, "wait-serving")["note"]
+    smbd.add_user(c.node(1))
+    verifying.account_write(c)
+    assert verifying.found(verifying.verify(c, "archive"))["share-limited"] == ["archive"]
+    assert "would serve the share archive" in refusal(c, 1, "rolling-restart --yes")
+    cotdb(c, 1, f"rolling-restart --dry-run {c.name(2)}")
+    cotdb(c, 1, "rolling-restart --dry-run --allow-outage")
+    for k in 1, 2:
+        c.sh(k, "echo 'cotdb:optional = yes' >>/etc/samba/smb.conf")
+    c.wait("it is no outage", lambda: c.run(1, "cotdb rolling-restart --dry-run").returncode == 0, 60, 1)
+    c.sh(2, "mkdir -p /archive /run/archive && bindfs /run/archive /archive")
+    c.wait("health's fix has worked", lambda: cotdb(c, 2, "wait-serving")["note"] is None, 60, 1)
+    assert "share-limited" not in c.run(2, "cotdb health").stdout
+    assert "share-limited" not in verifying.found(verifying.verify(c, "archive"))
+    for k in 1, 2:
+        c.sh(k, "cp /run/conf /etc/samba/smb.conf && umount --lazy /archive")
+
+
+def check_fault_of_all_nodes(c):
+    """No node serves, so a restart needs --allow-outage, and then does not wait for the repair"""
+    for k in 1, 2:
+        c.sh(k, "cp /etc/samba/smb.conf /run/conf; sed -i 's,path = /clusterfs,&/gone,' /etc/samba/smb.conf")
+    for k in 1, 2:
+        c.wait("the node has noticed",
+               lambda: "cannot serve clients" in c.run(k, "cotdb wait-serving --timeout 1ms").stderr, 60, 1)
+    assert "--allow-outage" in refusal(c, 1, "rolling-restart --yes")
+    report = cotdb(c, 1, f"rolling-restart --yes --allow-outage {c.name(2)}")
+    assert results(report) == {c.name(2): "restarted"} and len(report["accepted_faults"]) == 2
+    for k in 1, 2:
+        c.sh(k, "cp /run/conf /etc/samba/smb.conf")
+    for k in 1, 2:
+        cotdb(c, k, "wait-serving")
 
 
 def check_others_stay(c):
@@ -121,7 +163,7 @@ def check_other_commands(c):
 def test_guards(cluster):
     c = cluster(2, *OPTIONS)
     for check in (check_plan, check_unreadable_conf, check_admin_decides, check_others_stay, check_interruptions,
-                  check_other_commands):
+                  check_other_commands, check_share_on_one_node, check_fault_of_all_nodes):
         check(c)
         assert c.fencings() == []
 

@@ -31,7 +31,7 @@ CIB = f"""<cib><configuration><nodes><node id="1" uname="node1"/><node id="2" un
       <instance_attributes><nvpair name="winbindd" value="true"/></instance_attributes></primitive></clone>
     <primitive id="p_ip" class="ocf" provider="heartbeat" type="IPaddr2">
       <instance_attributes><nvpair name="ip" value="192.0.2.210"/></instance_attributes></primitive>
-  </resources></configuration><status><node_state id="1" uname="node1" crmd="online">
+  </resources></configuration><status><node_state id="1" uname="node1" crmd="online" join="member">
     <lrm><lrm_resources>{STOPPED}</lrm_resources></lrm></node_state>
     <node_state id="2" uname="node2" crmd="online"><lrm><lrm_resources>{DEGRADED}</lrm_resources></lrm></node_state>
   </status></cib>"""

@@ -5,9 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "lib/monotonic.h"
-#include "lib/protocol.h"
 #include "tools/cotdb/ask.h"
-#include "tools/cotdb/ask_nodes.h"
+#include "tools/cotdb/health/picture.h"
 #include "tools/common/clean.h"
 #include "lib/status/field.h"
 #include "tools/cotdb/output/status_text.h"
@@ -125,8 +124,7 @@ static bool has_too_few(struct json_object *status, struct json_object *node)
 	uint64_t pnn = field_number(node, "pnn", UINT64_MAX);
 	size_t own = addresses_count(status, pnn);
 
-	if (strcmp(field_text(node, "state", ""), "active") != 0 || is_silent(node) ||
-	    is_listed(field(status, "not_serving"), pnn))
+	if (strcmp(field_text(node, "state", ""), "active") != 0 || is_silent(node))
 		return false;
 	FOR_EACH_IN (other, field(status, "nodes")) {
 		uint64_t from = field_number(other, "pnn", UINT64_MAX);
@@ -141,34 +139,24 @@ static bool has_too_few(struct json_object *status, struct json_object *node)
 	return false;
 }
 
-static bool has_smbd(struct json_object *status)
-{
-	FOR_EACH_IN (process, field(status, "processes"))
-		if (strcmp(field_text(process, "program", ""), "smbd") == 0)
-			return true;
-	return false;
-}
-
-/* A node without smbd, such as the passive one, is meant to have none. Only its own daemon knows. */
+/* Only a node that is ready and runs smbd is meant to have addresses */
 static bool is_uneven(struct tool *t, struct json_object *status)
 {
-	const struct cotdb_control question = { .opcode = COTDB_CONTROL_STATUS };
-	uint64_t end_ms = monotonic_ms() + HINT_MS;
-	struct node_answers answers;
-	struct cotdb *h = NULL;
+	struct tool brief = *t;
+	struct picture picture;
 	bool is_so = false;
 
 	FOR_EACH_IN (node, field(status, "nodes"))
 		is_so = is_so || has_too_few(status, node);
-	if (!is_so || ask_connect(t, &h) != 0)
+	if (!is_so)
 		return false;
-	ask_nodes(h, status, &question, end_ms < t->deadline_ms ? end_ms : t->deadline_ms,
-		  &answers);
+	if (tool_left_ms(t) > HINT_MS)
+		brief.deadline_ms = monotonic_ms() + HINT_MS;
+	picture_make(&picture, picture_gather(&brief, false));
 	is_so = false;
-	for (const struct node_answer *one = answers.of; one < answers.of + answers.n; one++)
-		is_so = is_so || (has_smbd(one->answer) && has_too_few(status, one->node));
-	node_answers_free(&answers);
-	cotdb_close(h);
+	FOR_EACH_NODE (n, &picture)
+		is_so = is_so || (n->readiness == READY && has_too_few(status, n->seen));
+	picture_end(&picture);
 	return is_so;
 }
 

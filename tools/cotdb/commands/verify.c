@@ -11,6 +11,7 @@
 #include "lib/json_add.h"
 #include "tools/common/authentication_file.h"
 #include "tools/cotdb/ask.h"
+#include "tools/cotdb/health/picture.h"
 
 #define TIMEOUT_MS 30000U
 
@@ -44,6 +45,29 @@ static int options_check(struct tool *t)
 	return TOOL_EXIT_OK;
 }
 
+/* The picture's nodes, each with the shares that it need not serve, and does not */
+static json *nodes_json(const struct tool *t)
+{
+	json *nodes = json_object_new_array();
+	struct picture picture;
+
+	picture_make(&picture, picture_gather(t, true));
+	FOR_EACH_NODE (n, &picture) {
+		json *node = node_json(n), *excused = add_list(node, "excused");
+
+		FOR_EACH_IN (group, n->is_tested ? field(n->serving, "shares") : NULL) {
+			if (shares_state_of(n, group) != SHARES_EXCUSED)
+				continue;
+			FOR_EACH_MEMBER (share, field(group, "names"))
+				json_object_array_add(excused,
+						      json_object_new_string(member_name(share)));
+		}
+		json_object_array_add(nodes, node);
+	}
+	picture_end(&picture);
+	return nodes;
+}
+
 /* Takes status. The members are those of Job in tools/verify/job.py. */
 static json *job_of(const struct tool *t, json *status)
 {
@@ -53,6 +77,7 @@ static json *job_of(const struct tool *t, json *status)
 		json_object_array_add(shares, json_object_new_string(t->operands.word[i]));
 	json_object_object_add(job, "shares", shares);
 	json_object_object_add(job, "status", status);
+	json_object_object_add(job, "nodes", nodes_json(t));
 	add_text(job, "user", t->option[TOOL_OPTION_user]);
 	add_text(job, "authentication_file", t->option[TOOL_OPTION_authentication_file]);
 	add_text(job, "address", t->option[TOOL_OPTION_address]);

@@ -201,18 +201,25 @@ static bool publishes_findings(json *facts)
 	       !field_bool(own, "is_refused", false);
 }
 
-json *health_gather(const struct tool *t)
+json *picture_gather(const struct tool *t, bool asks_pacemaker)
 {
-	struct run pacemaker = source_start(t, pacemaker_look),
-		   engines = source_start(t, engines_ask);
-	struct run serving = source_start(t, serving_ask),
-		   supervisor = source_start(t, supervisor_look);
-	struct run files = source_start(t, files_count);
+	struct run pacemaker = asks_pacemaker ? source_start(t, pacemaker_look) : (struct run){ 0 };
+	struct run engines = source_start(t, engines_ask), serving = source_start(t, serving_ask);
 	json *facts = json_object_new_object();
 
 	source_end(&engines, t, facts, NULL);
 	source_end(&serving, t, facts, NULL);
-	source_end(&pacemaker, t, facts, "pacemaker_error");
+	if (asks_pacemaker)
+		source_end(&pacemaker, t, facts, "pacemaker_error");
+	return facts;
+}
+
+json *health_gather(const struct tool *t)
+{
+	struct run supervisor = source_start(t, supervisor_look),
+		   files = source_start(t, files_count);
+	json *facts = picture_gather(t, true);
+
 	if (!publishes_findings(facts) && field(facts, "pacemaker") != NULL) {
 		struct run survey = source_start(t, configuration_survey);
 

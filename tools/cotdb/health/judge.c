@@ -252,7 +252,7 @@ static void tables_add(json *report, const struct judge *j)
 		node_samba_add(row, j, n);
 		json_object_array_add(nodes, row);
 		servers += n->state != NODE_VOTER;
-		serving += node_serves(n);
+		serving += field_bool(row, "is_serving", false);
 		connections += field_number(row, "smb_connections", 0);
 	}
 	FOR_EACH_IN (database, field(j->own, "databases"))
@@ -279,6 +279,23 @@ static const char *refusal_of(json *facts)
 	}
 }
 
+/* A problem that is harmless by itself, such as a failed resource, may cause or prolong an outage */
+static void nobody_qualify(json *problems)
+{
+	FOR_EACH_IN (problem, problems) {
+		const char *affected = field_text(problem, "affected", "");
+		char *text;
+
+		if (strncmp(affected, "nobody", strlen("nobody")) != 0)
+			continue;
+		text = text_format(
+		    "the users named above, if it has a part in their problem; otherwise %s",
+		    affected);
+		add_text(problem, "affected", text);
+		free(text);
+	}
+}
+
 json *health_judge(json *facts)
 {
 	struct judge j = { .facts = facts,
@@ -289,10 +306,15 @@ json *health_judge(json *facts)
 	json *report = json_object_new_object(), *problems = json_object_new_array();
 	const char *refusal = refusal_of(facts);
 	enum health_status status = HEALTH_OK;
+	struct picture picture;
 
+	picture_make(&picture, json_object_get(facts));
 	for (size_t i = 0; i < PROBLEM_COUNT; i++)
 		j.problems[i] = json_object_new_array();
 	if (refusal == NULL) {
+		j.inside = picture.inside;
+		j.nodes = picture.nodes;
+		j.nodes_n = picture.nodes_n;
 		judge_nodes(&j);
 		judge_daemons(&j);
 		judge_samba(&j);
@@ -316,6 +338,13 @@ json *health_judge(json *facts)
 		}
 		json_object_put(j.problems[i]);
 	}
+	if (status == HEALTH_CRITICAL)
+		nobody_qualify(problems);
+	/* The test may be one of a later release, for which this one has no problem */
+	FOR_EACH_NODE (n, &j)
+		if (status == HEALTH_OK && n->is_tested && n->verdict.fault != NULL &&
+		    n->why != NULL)
+			unknown_addf(&j, "who is affected: %s", n->why);
 	if (status == HEALTH_OK && json_object_array_length(j.unknown) > 0)
 		status = HEALTH_UNKNOWN;
 	/* Without both, nothing says that any other node serves */
@@ -329,7 +358,7 @@ json *health_judge(json *facts)
 	add_bool(report, "is_pending", j.is_pending);
 	tables_add(report, &j);
 	json_object_put(j.cases);
-	free(j.nodes);
+	picture_end(&picture);
 	return report;
 }
 

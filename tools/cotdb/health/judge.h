@@ -3,50 +3,13 @@
 #ifndef COTDB_HEALTH_JUDGE_H
 #define COTDB_HEALTH_JUDGE_H
 
-#include <string.h>
-#include "health.h"
-#include "lib/status/field.h"
+#include "picture.h"
 
 /* What is shorter happens in a healthy cluster under load */
-#define STALLED_MS   3000U
 #define LONG_WAIT_MS 5000U
 
-/* In the first four a node serves; in the next two it has clients, which wait */
-enum node_state {
-	NODE_ONLINE,
-	NODE_MAINTENANCE,
-	NODE_DRAINING,
-	NODE_STOPPING,
-	NODE_BLOCKED,
-	NODE_UNRESPONSIVE,
-	NODE_JOINING,
-	NODE_STOPPED,
-	NODE_STANDBY,
-	NODE_BANNED,
-	NODE_LOST,
-	NODE_FENCED,
-	NODE_OFFLINE,
-	NODE_VOTER,
-	NODE_STATES
-};
-extern const char *const node_state_names[NODE_STATES];
-
-/* The objects are lent by the facts; NULL: that source has nothing about the node */
-struct node {
-	uint32_t pnn;
-	const char *name;
-	bool is_self;
-	json *status;  /* its own engine's */
-	json *seen;    /* in the "nodes" of this node's engine */
-	json *cib;     /* in Pacemaker's */
-	json *serving; /* what it publishes */
-	enum node_state state;
-	bool is_tested, has_accounts, has_file_ids; /* these parts of `serving` count */
-};
-
 struct judge {
-	json *facts, *own; /* own: the status of this node's engine, or NULL */
-	json *inside;	   /* the same; or, if this node does not serve, that of one that does */
+	json *facts, *own, *inside; /* these and the nodes are the picture's */
 	struct node *nodes;
 	size_t nodes_n;
 	bool awaits_fencing;	       /* that is reported, and not what follows from it */
@@ -55,13 +18,6 @@ struct judge {
 	json *unknown, *not_tested;    /* sentences */
 	bool is_pending; /* a node is looking again after a change, or an address is moving */
 };
-
-#define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
-
-static inline bool field_is(json *object, const char *path, const char *text)
-{
-	return strcmp(field_text(object, path, ""), text) == 0;
-}
 
 /* Both are known */
 static inline bool texts_differ(const char *a, const char *b)
@@ -108,7 +64,7 @@ struct names {
 };
 void names_add(struct names *names, const char *name);
 
-/* These add problems. judge_nodes.c comes first and fills j->nodes, which the caller frees. */
+/* These add problems. judge_nodes.c comes first. */
 void judge_nodes(struct judge *j);
 void judge_daemons(struct judge *j);
 void judge_samba(struct judge *j);
@@ -136,28 +92,11 @@ void sections_differ(struct judge *j, const struct node *n, const char *section,
 /* The survey's RESOURCE for an element of a status's "addresses"; NULL: none */
 json *address_resource(const struct judge *j, json *address);
 bool node_has_address(const struct node *n, json *address);
-/* Whether it publishes a share that cannot be used */
+/* Whether it publishes a share that it is meant to serve, and cannot */
 bool node_has_fault(const struct node *n);
 
 /* Elements of the report's tables, the caller's to put */
-json *node_json(const struct node *n);
 void node_samba_add(json *to, const struct judge *j, const struct node *n);
 json *database_json(const struct judge *j, json *database);
-
-/* In full, or all that a node in doubt cannot have */
-static inline bool status_serves(json *status)
-{
-	return field_bool(status, "is_active", false) || field(status, "doubt") != NULL;
-}
-
-static inline bool node_serves(const struct node *n)
-{
-	return n->state <= NODE_STOPPING;
-}
-
-static inline bool node_has_clients(const struct node *n)
-{
-	return n->state <= NODE_UNRESPONSIVE;
-}
 
 #endif

@@ -86,6 +86,7 @@ static const char *entry_text(json *entry, size_t which)
 
 enum difference {
 	ABSENT,
+	ABSENT_OPTIONAL,
 	OTHER_STORAGE,
 	LOCAL_STORAGE,
 	OTHER_IDS,
@@ -100,6 +101,8 @@ static const struct {
 } differences[DIFFERENCES] = {
 	[ABSENT] = { PROBLEM_SHARE_UNUSABLE, "not configured, unlike on",
 		     "give all nodes the same smb.conf" },
+	[ABSENT_OPTIONAL] = { PROBLEM_SHARE_LIMITED, "not configured, unlike on",
+			      "give all nodes the same smb.conf" },
 	[OTHER_STORAGE] = { PROBLEM_FILES_DIFFER, "not the same directory as on",
 			    "give the share the same path on all nodes, and mount the same file "
 			    "system there" },
@@ -123,9 +126,10 @@ static enum difference difference_of(const struct node *n, json *ours, const str
 {
 	json *group = list_at(ours, ENTRY_GROUP), *their_group = list_at(theirs, ENTRY_GROUP);
 
+	if (theirs == NULL && field_number(other->serving, "shares_omitted", 0) > 0)
+		return DIFFERENCES;
 	if (theirs == NULL)
-		return field_number(other->serving, "shares_omitted", 0) == 0 ? ABSENT
-									      : DIFFERENCES;
+		return field_bool(group, "is_optional", false) ? ABSENT_OPTIONAL : ABSENT;
 	if (texts_differ(entry_text(ours, ENTRY_DIRECTORY), entry_text(theirs, ENTRY_DIRECTORY)))
 		return is_on_shared(n, group) || is_on_shared(other, their_group) ? OTHER_STORAGE
 										  : LOCAL_STORAGE;
@@ -214,7 +218,7 @@ void judge_agreement(struct judge *j)
 			continue;
 		shares_compare(j, first, n, ABSENT,
 			       has_same_samba(first, n) ? OTHER_SETTINGS : OTHER_MODULES);
-		shares_compare(j, n, first, ABSENT, ABSENT);
+		shares_compare(j, n, first, ABSENT, ABSENT_OPTIONAL);
 		settings_compare(j, first, n);
 		if (has_same_samba(first, n))
 			globals_compare(j, first, n);

@@ -1,185 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/*
- * judge_nodes.c: the state of each node as an admin means it, and the problems that follow from it.
- *
- * A node's own engine knows best. Failing that, this node's engine knows whether it is a member; and only Pacemaker knows
- * why it is not.
- */
+/* judge_nodes.c: the problems that follow from each node's state */
 #include "config.h"
 #include "judge.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include "lib/protocol.h"
 #include "tools/cotdb/output/status_text.h"
-
-const char *const node_state_names[NODE_STATES] = {
-	[NODE_ONLINE] = "online",     [NODE_MAINTENANCE] = "maintenance",
-	[NODE_DRAINING] = "draining", [NODE_STOPPING] = "stopping",
-	[NODE_BLOCKED] = "blocked",   [NODE_UNRESPONSIVE] = "unresponsive",
-	[NODE_JOINING] = "joining",   [NODE_STOPPED] = "stopped",
-	[NODE_STANDBY] = "standby",   [NODE_BANNED] = "banned",
-	[NODE_LOST] = "lost",	      [NODE_FENCED] = "fenced",
-	[NODE_OFFLINE] = "offline",   [NODE_VOTER] = "voter",
-};
-
-/* ---- the list ---- */
-
-/* Adds it if it is new; the list is sorted by pnn. NULL: no node has that pnn */
-static struct node *node_get(struct judge *j, uint64_t pnn, const char *name)
-{
-	struct node *n = j->nodes, *end = j->nodes + j->nodes_n;
-
-	if (pnn >= CTDB_MAX_NODES)
-		return NULL;
-	while (n < end && n->pnn < pnn)
-		n++;
-	if (n == end || n->pnn != pnn) {
-		memmove(n + 1, n, (size_t)(end - n) * sizeof(*n));
-		*n = (struct node){ .pnn = (uint32_t)pnn, .name = "?" };
-		j->nodes_n++;
-	}
-	if (name != NULL)
-		n->name = name;
-	return n;
-}
-
-static struct node *node_of(struct judge *j, json *object)
-{
-	return node_get(j, field_number(object, "pnn", CTDB_MAX_NODES),
-			field_text(object, "name", NULL));
-}
-
-static void nodes_list(struct judge *j)
-{
-	json *supervisor = field(j->facts, "supervisor");
-	struct node *n;
-
-	j->nodes = calloc(CTDB_MAX_NODES, sizeof(*j->nodes));
-	if (j->nodes == NULL)
-		abort();
-	FOR_EACH_IN (cib, field(j->facts, "pacemaker.nodes"))
-		if ((n = node_of(j, cib)) != NULL)
-			n->cib = cib;
-	/* An engine that has not joined yet takes all nodes for absent */
-	FOR_EACH_IN (seen, field(j->own, "nodes"))
-		if ((n = node_of(j, seen)) != NULL && !field_is(j->own, "view", "out"))
-			n->seen = seen;
-	FOR_EACH_IN (status, field(j->facts, "peers"))
-		if ((n = node_of(j, field(status, "node"))) != NULL)
-			n->status = status;
-	FOR_EACH_IN (serving, field(j->facts, "serving"))
-		FOR_EACH_NODE (known, j)
-			if (field_number(serving, "pnn", CTDB_MAX_NODES) == known->pnn)
-				known->serving = serving;
-	n = node_of(j, field(j->own, "node"));
-	if (n == NULL)
-		n = node_get(j, field_number(supervisor, "pnn", CTDB_MAX_NODES),
-			     field_text(supervisor, "node", NULL));
-	if (n == NULL)
-		n = node_of(j, field(j->facts, "corosync"));
-	if (n != NULL) {
-		n->is_self = true;
-		n->status = j->own;
-	}
-}
-
-/* ---- states ---- */
-
-/* For how long n has acknowledged nothing of what the sender sent it; 0 unless that is a problem */
-static uint64_t link_stalled_ms(const struct node *sender, const struct node *n)
-{
-	FOR_EACH_IN (seen, field(sender->status, "nodes")) {
-		uint64_t ms = field_number(seen, "silent_ms", 0);
-
-		if (field_number(seen, "pnn", CTDB_MAX_NODES) == n->pnn)
-			return field_is(seen, "state", "active") && ms >= STALLED_MS ? ms : 0;
-	}
-	return 0;
-}
-
-/* Whether no node that has answered reaches it. One of an older release does not say. */
-static bool node_is_cut_off(const struct judge *j, const struct node *n)
-{
-	bool is_any = false;
-
-	FOR_EACH_NODE (sender, j) {
-		if (field(sender->status, "processes") == NULL ||
-		    !field_bool(sender->status, "was_active", false))
-			continue;
-		if (link_stalled_ms(sender, n) == 0)
-			return false;
-		is_any = true;
-	}
-	return is_any;
-}
-
-static enum node_state state_of_serving(const struct node *n)
-{
-	return field_is(n->status, "draining.state", "leaving") ? NODE_STOPPING
-	       : field_bool(n->cib, "is_in_maintenance", false) ? NODE_MAINTENANCE
-	       : field_bool(n->seen, "is_draining", false)	? NODE_DRAINING
-								: NODE_ONLINE;
-}
-
-static enum node_state state_without_daemon(const struct node *n)
-{
-	if (field_bool(n->seen, "is_fencing_pending", false) || field_is(n->cib, "state", "lost"))
-		return NODE_LOST;
-	if (field_is(n->cib, "state", "fenced"))
-		return NODE_FENCED;
-	if (field_is(n->cib, "state", "offline"))
-		return NODE_OFFLINE;
-	if (field_bool(n->cib, "is_voter", field_bool(n->seen, "is_kept_off", false)))
-		return NODE_VOTER;
-	if (field_bool(n->cib, "is_banned", false))
-		return NODE_BANNED;
-	if (field_bool(n->cib, "is_standby", field_bool(n->seen, "is_standby", false)))
-		return NODE_STANDBY;
-	/* Its cotdbd runs without an engine, so only Pacemaker's monitor hears from it */
-	if (!n->is_self && field(n->cib, "cotdb.degraded") != NULL)
-		return NODE_JOINING;
-	return n->cib != NULL || n->is_self ? NODE_STOPPED : NODE_OFFLINE;
-}
 
 /* It may only be slow, which is no reason to have it fenced */
 #define OWN_ENGINE_ADVICE                                                                          \
 	"check this node's load, and try a longer --timeout; cotdbd restarts an engine that hangs"
 #define START_ADVICE                                                                               \
 	"ask another node whether users can work; to start this one: systemctl start pacemaker"
-
-/* It neither answers nor refuses */
-static bool own_engine_hangs(const struct judge *j)
-{
-	return j->own == NULL && field_number(j->facts, "engine_error", ETIMEDOUT) == ETIMEDOUT;
-}
-
-static enum node_state state_of(const struct judge *j, const struct node *n)
-{
-	if (status_serves(n->status))
-		return state_of_serving(n);
-	if (n->status != NULL)
-		return field_bool(n->status, "was_active", false) ? NODE_BLOCKED : NODE_JOINING;
-	if (n->is_self && own_engine_hangs(j))
-		return NODE_UNRESPONSIVE;
-	if (n->is_self)
-		return field(j->facts, "supervisor") != NULL ? NODE_JOINING
-							     : state_without_daemon(n);
-	if (field_is(n->seen, "state", "active"))
-		return node_is_cut_off(j, n)   ? NODE_UNRESPONSIVE
-		       : status_serves(j->own) ? state_of_serving(n)
-					       : NODE_BLOCKED;
-	if (field_is(n->seen, "state", "absent") ||
-	    (n->seen == NULL && !field_bool(n->cib, "cotdb.is_started", false)))
-		return state_without_daemon(n);
-	/* To an engine that is kept out, the active nodes are mere members */
-	if (field_bool(j->own, "was_active", false) ||
-	    !field_bool(n->cib, "cotdb.is_started", false))
-		return NODE_JOINING;
-	return state_of_serving(n);
-}
-
-/* ---- problems ---- */
 
 /* Of a node that serves beside one in doubt; NULL: there is none, or another node's clients are blocked */
 static json *doubt_status(const struct judge *j)
@@ -382,7 +214,7 @@ static void links_judge(struct judge *j, const struct node *sender)
 static void without_engine_judge(struct judge *j)
 {
 	bool is_quorate = field_bool(j->facts, "corosync.is_quorate", true), has_self = false;
-	bool hangs = own_engine_hangs(j);
+	bool hangs = own_engine_hangs(j->facts);
 
 	FOR_EACH_NODE (n, j) {
 		has_self |= n->is_self;
@@ -415,17 +247,8 @@ void judge_nodes(struct judge *j)
 {
 	bool has_clients = false;
 
-	nodes_list(j);
-	j->inside = j->own;
-	FOR_EACH_NODE (n, j) {
-		/* Release 0.1 does not list the addresses */
-		if (status_serves(n->status) &&
-		    (!status_serves(j->inside) ||
-		     (j->inside != j->own && field(j->inside, "addresses") == NULL)))
-			j->inside = n->status;
-		n->state = state_of(j, n);
+	FOR_EACH_NODE (n, j)
 		has_clients |= node_has_clients(n);
-	}
 	j->awaits_fencing = fencing_judge(j);
 	FOR_EACH_NODE (n, j) {
 		node_judge(j, n);
@@ -433,19 +256,11 @@ void judge_nodes(struct judge *j)
 	}
 	if (j->own == NULL)
 		without_engine_judge(j);
-	if (!has_clients && field(j->facts, "pacemaker") != NULL)
+	if (has_clients || field(j->facts, "pacemaker") == NULL)
+		return;
+	if (j->own == NULL && field_bool(j->facts, "pacemaker.is_joining", false))
+		unknown_addf(
+		    j, "whether other nodes serve: this one has not joined Pacemaker's cluster");
+	else
 		cluster_down_judge(j);
-}
-
-json *node_json(const struct node *n)
-{
-	json *to = json_object_new_object();
-
-	add_text(to, "name", n->name);
-	add_number(to, "pnn", n->pnn);
-	add_bool(to, "is_self", n->is_self);
-	add_text(to, "state", node_state_names[n->state]);
-	add_bool(to, "is_serving", node_serves(n));
-	add_text(to, "version", field_text(n->status, "version", NULL));
-	return to;
 }

@@ -3,23 +3,6 @@
 #include "config.h"
 #include "judge.h"
 
-enum service { SERVICE_UNKNOWN, SERVICE_DOWN, SERVICE_SUSPENDED, SERVICE_UP };
-
-/* An engine sees which processes are connected to it. For an older one, or a silent one, Pacemaker's word is taken. */
-static enum service service_of(const struct node *n, const char *program)
-{
-	json *process = field_find(n->status, "processes", "program", program);
-	json *resource = field(n->cib, program);
-
-	if (process != NULL)
-		return field_bool(process, "is_suspended", false) ? SERVICE_SUSPENDED : SERVICE_UP;
-	if (field(n->status, "processes") != NULL || !node_has_clients(n))
-		return SERVICE_DOWN;
-	if (resource == NULL || n->state == NODE_UNRESPONSIVE)
-		return SERVICE_UNKNOWN;
-	return field_bool(resource, "is_started", false) ? SERVICE_UP : SERVICE_DOWN;
-}
-
 /* Also without Pacemaker's answer: smbd attaches this database when it starts (smbXsrv_version_global_init()) */
 static bool has_smbd(const struct judge *j)
 {

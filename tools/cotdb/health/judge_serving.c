@@ -8,9 +8,6 @@
 #include "config.h"
 #include "judge.h"
 
-#define SILENT_MS   10000U /* cotdb-watch reports every second */
-#define OUTDATED_MS 20000U
-
 void names_add(struct names *names, const char *name)
 {
 	char *end = names->text + names->len;
@@ -41,7 +38,7 @@ static bool task_judge(struct judge *j, const struct node *n, json *task, const 
 	bool is_first = field(task, "age_ms") == NULL;
 
 	j->is_pending |= error == NULL && (is_first || field(task, "outdated_ms") != NULL);
-	if (error == NULL && !is_first && field_number(task, "outdated_ms", 0) < OUTDATED_MS)
+	if (error == NULL && !is_first && field_number(task, "outdated_ms", 0) < RETEST_MS)
 		return true;
 	unknown_addf(j, "%s of %s: %s", what, n->name,
 		     error != NULL ? error
@@ -59,9 +56,9 @@ static bool publishes(struct judge *j, const struct node *n)
 		problem_add(j, PROBLEM_NODE_UNTESTED, (struct instance){ .node = n->name });
 		return false;
 	}
-	if (age_ms < SILENT_MS)
+	if (n->is_recent)
 		return true;
-	j->is_pending |= n->serving != NULL && age_ms == UINT64_MAX;
+	j->is_pending |= n->serving != NULL && (age_ms == UINT64_MAX || age_ms < RETEST_MS);
 	unknown_addf(j, "what %s serves: %s", n->name,
 		     n->serving == NULL	    ? "no answer in time"
 		     : age_ms == UINT64_MAX ? "its cotdb-watch has not reported yet"
@@ -74,7 +71,7 @@ static bool tests_shares(struct judge *j, const struct node *n)
 {
 	bool has_smbd = field_find(n->status, "processes", "program", "smbd") != NULL;
 
-	if (field_is(n->serving, "smbd", "started")) {
+	if (n->is_tested) {
 		/* The last one is still tested: the file may be on the storage that hangs */
 		(void)task_judge(j, n, field(n->serving, "config"), "Samba's configuration");
 		return true;
@@ -125,14 +122,11 @@ static const struct fault {
 	{ "failed", "cannot be used", NULL, false },
 };
 
-/* NULL: none. A state of a newer release counts as the last. */
+/* A state of a newer release counts as the last. */
 static const struct fault *fault_of(json *group)
 {
 	const struct fault *f = faults, *last = faults + sizeof(faults) / sizeof(faults[0]) - 1;
 
-	if (field_is(group, "state", "ok") || field_is(group, "state", "unchecked") ||
-	    field_is(group, "state", "untested"))
-		return NULL;
 	while (f < last && !field_is(group, "state", f->state))
 		f++;
 	return f;
@@ -141,7 +135,7 @@ static const struct fault *fault_of(json *group)
 bool node_has_fault(const struct node *n)
 {
 	FOR_EACH_IN (group, field(n->serving, "shares"))
-		if (fault_of(group) != NULL)
+		if (shares_state_of(n, group) == SHARES_FAIL)
 			return true;
 	return !field_bool(n->serving, "socket.is_there", true);
 }
@@ -180,7 +174,7 @@ static void group_judge(struct judge *j, const struct node *n, enum problem whic
 static void faults_judge(struct judge *j, const struct node *n, enum problem which)
 {
 	FOR_EACH_IN (group, field(n->serving, "shares"))
-		if (fault_of(group) != NULL)
+		if (shares_state_of(n, group) == SHARES_FAIL)
 			group_judge(j, n, which, group);
 	if (!field_bool(n->serving, "socket.is_there", true))
 		problem_addf(j, which,
@@ -212,13 +206,15 @@ void judge_serving(struct judge *j)
 			continue;
 		if (task_judge(j, n, field(n->serving, "check"), "the findings"))
 			judge_findings(j, n->status, field(n->serving, "findings"));
-		n->is_tested = tests_shares(j, n);
-		if (!n->is_tested)
+		if (!tests_shares(j, n))
 			continue;
 		n->has_accounts = task_judge(j, n, field(n->serving, "accounts"), "the users");
 		n->has_file_ids = field(n->serving, "file_ids") != NULL &&
 				  task_judge(j, n, field(n->serving, "file_ids"), "the file ids");
 		gaps_judge(j, n);
+		FOR_EACH_IN (group, field(n->serving, "shares"))
+			if (shares_state_of(n, group) == SHARES_EXCUSED)
+				group_judge(j, n, PROBLEM_SHARE_LIMITED, group);
 		if (node_has_fault(n) && node_is_in_use(j, n))
 			which = PROBLEM_SHARE_UNUSABLE;
 	}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* survey.h: Pacemaker's part of the picture (tools/cotdb/health/picture.h), for programs that have the CIB */
+#ifndef COTDB_SURVEY_H
+#define COTDB_SURVEY_H
+
+#include "daemon/cib/cib.h"
+#include "lib/json_add.h"
+
+/* The fact "pacemaker"; the caller's to put */
+json *survey_pacemaker(const struct cib *cib);
+/* Whether it is cotdb, or one of Samba's daemons */
+bool is_service(const struct cib_primitive *p);
+
+#endif
