@@ -8,9 +8,9 @@
  */
 #include "restore_rules.h"
 
-#include <endian.h>
 #include <stdio.h>
 #include <string.h>
+#include "lib/cursor.h"
 
 #define CHANGE_TIME "SECRETS/MACHINE_LAST_CHANGE_TIME/"
 #define PASSWORD    "SECRETS/MACHINE_PASSWORD/"
@@ -42,11 +42,12 @@ static struct slice domain_value(const struct content *c, const char *prefix, st
 static uint32_t password_time(const struct content *c, struct slice key)
 {
 	struct slice time = domain_value(c, CHANGE_TIME, key);
-	uint32_t seconds = 0;
+	struct cursor in = cursor_of(time.p, time.len);
+	uint32_t seconds;
 
-	if (time.len == sizeof(seconds) && domain_value(c, PASSWORD, key).len > 0)
-		memcpy(&seconds, time.p, sizeof(seconds));
-	return le32toh(seconds);
+	if (cursor_le32(&in, &seconds) || cursor_end(&in))
+		return 0;
+	return domain_value(c, PASSWORD, key).len > 0 ? seconds : 0;
 }
 
 /* A file from before the join has no password, and its restore undoes the join */

@@ -7,11 +7,11 @@
  */
 #include "restore_rules.h"
 
-#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "array.h"
+#include "lib/cursor.h"
 #include "source.h"
 #include "tools/common/text_list.h"
 
@@ -26,11 +26,10 @@ static struct slice key_of(const char *text)
 /* The u32 at its start, or 0. Samba stores it little endian (dbwrap_store_uint32_bystring()). */
 static uint32_t number_of(struct slice value)
 {
-	uint32_t n = 0;
+	struct cursor c = cursor_of(value.p, value.len);
+	uint32_t n;
 
-	if (value.len >= sizeof(n))
-		memcpy(&n, value.p, sizeof(n));
-	return le32toh(n);
+	return cursor_le32(&c, &n) ? 0 : n;
 }
 
 static bool *wanted(const struct merge *m, const struct content_record *r)
