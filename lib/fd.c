@@ -85,6 +85,16 @@ int fd_memory(void)
 	return fd;
 }
 
+int fd_memory_of(const void *p, size_t len)
+{
+	int fd = fd_memory();
+
+	if (fd < 0 || (fd_write(fd, p, len) == 0 && lseek(fd, 0, SEEK_SET) == 0))
+		return fd;
+	(void)close(fd);
+	return -1;
+}
+
 char *fd_text(int fd, size_t *len)
 {
 	struct stat st;

@@ -20,6 +20,8 @@ int fd_detach(int err);
 /* An empty file in memory, for a child's output. It never has the number of a standard descriptor, which the child
  * replaces, even if this process lacks one. The descriptor, or -1 with errno */
 int fd_memory(void);
+/* The same with these bytes in it, to be read from the start */
+int fd_memory_of(const void *p, size_t len);
 #define FD_TEXT_MAX_BYTES (64 << 20)
 /* All of a regular file, wherever its position is, with a NUL behind it; the caller's to free. len may be NULL.
  * NULL with errno, which is EFBIG above FD_TEXT_MAX_BYTES; *len is 0 then. */

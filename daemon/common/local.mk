@@ -10,6 +10,7 @@ libcommon_a_SOURCES = \
 	daemon/common/folder.c daemon/common/folder.h \
 	daemon/common/helper_begin.c daemon/common/helper_begin.h \
 	daemon/common/ipc.c daemon/common/ipc.h \
+	daemon/common/job.c daemon/common/job.h \
 	daemon/common/journal.c daemon/common/journal.h daemon/common/journal_json.c lib/event.def \
 	daemon/common/link_attribute.h \
 	daemon/common/kept.c daemon/common/kept.h \

@@ -37,7 +37,7 @@ static int check_run(void *arg)
 	char path[PATH_MAX];
 	int in;
 
-	/* A job has no descriptor above standard error, so this becomes 3 */
+	/* In a job the descriptors from 3 to 9 are free, so this becomes 3 */
 	(void)snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getppid(), w->check_memory_fd);
 	if (open(path, O_RDWR) < 0)
 		(void)memfd_create("memory", 0);

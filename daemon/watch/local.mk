@@ -11,11 +11,11 @@ libwatch_a_SOURCES = \
 	daemon/watch/digest.c \
 	daemon/watch/file_ids.c \
 	daemon/watch/findings.c \
-	daemon/watch/job.c daemon/watch/job.h \
 	daemon/watch/places.c daemon/watch/places.h \
 	daemon/watch/probe.c \
 	daemon/watch/report.c \
 	daemon/watch/shares.c \
 	daemon/watch/storage.c \
+	daemon/watch/task.c daemon/watch/task.h \
 	daemon/watch/tests.c \
 	daemon/watch/watch.h

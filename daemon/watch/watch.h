@@ -21,7 +21,7 @@
 #include "daemon/common/options.h"
 #include "daemon/common/serving.h"
 #include "daemon/samba/share.h"
-#include "job.h"
+#include "task.h"
 #include "lib/json_add.h"
 
 #define PROBE_EVERY_MS 2000U

@@ -13,13 +13,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 #include <libxml/parser.h>
 #include <libxml/xmlsave.h>
 #include "lib/monotonic.h"
-#include "lib/text.h"
 #include "tools/common/run.h"
 
 #define PROGRAM "crm_simulate"
@@ -37,7 +35,6 @@ struct question {
 	int graph_fd;
 };
 
-/* Its output is what the program complains of */
 static int program_become(const void *arg)
 {
 	const struct question *q = arg;
@@ -46,8 +43,7 @@ static int program_become(const void *arg)
 			       "--save-output", cib,	 "--save-graph", graph,	       NULL };
 	int cib_fd = memfd_create("cib", 0);
 
-	if (cib_fd < 0 || !cib_write(q->cib, cib_fd) || fcntl(q->graph_fd, F_SETFD, 0) != 0 ||
-	    dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
+	if (cib_fd < 0 || !cib_write(q->cib, cib_fd) || fcntl(q->graph_fd, F_SETFD, 0) != 0)
 		return EXIT_FAILURE;
 	(void)snprintf(cib, sizeof(cib), "/proc/self/fd/%d", cib_fd);
 	(void)snprintf(graph, sizeof(graph), "/proc/self/fd/%d", q->graph_fd);
@@ -65,19 +61,16 @@ xmlDoc *scheduler_ask(xmlDoc *cib, uint64_t deadline_ms, char error[SCHEDULER_ER
 	const struct question q = { cib, memfd_create("graph", MFD_CLOEXEC) };
 	struct run r =
 	    run_function(program_become, &q, (unsigned int)ms_since(deadline_ms, monotonic_ms()));
-	const char *said = r.output != NULL ? r.output : "";
 	xmlDoc *graph = NULL;
 
 	if (r.failure[0] == '\0')
 		graph = xmlReadFd(q.graph_fd, NULL, NULL,
 				  XML_PARSE_NONET | XML_PARSE_NOBLANKS | XML_PARSE_NOERROR |
 				      XML_PARSE_NOWARNING);
-	if (graph == NULL) {
-		(void)snprintf(error, SCHEDULER_ERROR_SIZE, PROGRAM " failed (%s)%s%.*s",
-			       r.failure[0] != '\0' ? r.failure : "no transition graph",
-			       said[0] != '\0' ? ": " : "", (int)strcspn(said, "\n"), said);
-		text_end(error);
-	}
+	if (graph == NULL && r.failure[0] == '\0')
+		(void)snprintf(r.failure, sizeof(r.failure), "no transition graph");
+	if (graph == NULL)
+		run_explain(&r, PROGRAM, error, SCHEDULER_ERROR_SIZE);
 	free(r.output);
 	if (q.graph_fd >= 0)
 		(void)close(q.graph_fd);

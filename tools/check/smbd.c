@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "lib/smbd/version.h"
@@ -15,7 +14,6 @@
 #include "daemon/common/socket_path.h"
 #include "daemon/samba/mounts.h"
 #include "lib/cotdb.h"
-#include "lib/fd.h"
 #include "lib/json_add.h"
 #include "lib/smbd/claim.h"
 #include "lib/status/ask.h"
@@ -26,23 +24,13 @@
 #define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
 #define STATUS_MS  1000
 
-struct program {
-	const char *const *argv;
-	int err; /* its standard error; -1: none */
-};
-
-static int program_exec(const void *arg)
+/* What a program prints, the caller's to free; NULL where it fails. errors: gets a copy of these, unless it is NULL. */
+static char *output_of(const char *const *argv, char **errors)
 {
-	const struct program *p = arg;
+	struct run r = run_function(run_exec, argv, PROGRAM_MS);
 
-	return p->err < 0 || dup2(p->err, STDERR_FILENO) >= 0 ? run_exec(p->argv) : EXIT_FAILURE;
-}
-
-/* What a program prints, the caller's to free; NULL where it fails */
-static char *output_of(const char *const *argv, int err)
-{
-	struct run r = run_function(program_exec, &(struct program){ argv, err }, PROGRAM_MS);
-
+	if (errors != NULL)
+		*errors = strdup(r.errors);
 	if (r.failure[0] == '\0')
 		return r.output;
 	free(r.output);
@@ -61,7 +49,7 @@ static void build_of(const struct cib_primitive *smbd, const char *option, const
 		     char *value, size_t size)
 {
 	const char *const argv[] = { param(smbd, "smbd", SMBD), option, NULL };
-	char *text = output_of(argv, -1);
+	char *text = output_of(argv, NULL);
 	const char *at = text != NULL ? strstr(text, word) : NULL;
 
 	at = at != NULL ? at + strlen(word) : "";
@@ -179,14 +167,8 @@ static void check_restarted(const char *socket, const struct smb_conf *conf, uin
 static bool conf_read(const char *path, struct smb_conf *conf, char **log)
 {
 	const char *const argv[] = SMB_TESTPARM(path);
-	int err = memfd_create("testparm", MFD_CLOEXEC);
-	char *text;
+	char *text = output_of(argv, log);
 
-	if (err < 0)
-		return false;
-	text = output_of(argv, err);
-	*log = fd_text(err, NULL);
-	(void)close(err);
 	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
 }
 

@@ -9,9 +9,11 @@
 #include "config.h"
 #include "tool.h"
 
+#include <fcntl.h>
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "command_table.h"
 #include "daemon/common/options.h"
 #include "help.h"
@@ -211,6 +213,15 @@ static void path_extend(void)
 	free(longer);
 }
 
+/* A job replaces the standard descriptors, so no file that it is to inherit may get one of their numbers. Reads and
+ * writes fail on the placeholder as they do on a closed descriptor. */
+static void standard_fds_reserve(void)
+{
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0)
+			(void)open("/dev/null", O_PATH);
+}
+
 int tool_start(struct tool *t, const char *command, int argc, char **argv)
 {
 	size_t each = (size_t)argc + 1;
@@ -227,6 +238,7 @@ int tool_start(struct tool *t, const char *command, int argc, char **argv)
 	};
 	if (words == NULL)
 		return tool_fail(t, TOOL_EXIT_FAILED, "out of memory");
+	standard_fds_reserve();
 	path_extend();
 	t->operands.word = words;
 	t->list.word = words + each;

@@ -1,53 +1,44 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/*
- * run.c: see run.h. The child prints into a file in memory, so it never waits for its reader, and several children can
- * run while the parent waits for one.
- */
+/* run.c: see run.h */
 #include "config.h"
 #include "run.h"
 
 #include <errno.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "daemon/common/child.h"
-#include "lib/compat.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
+#include "lib/text.h"
 
 #define LOOK_MS	  50U /* between two looks at the size of the output */
 #define DEATH_MS  20U /* no longer: a child that hangs in a file system cannot be killed */
 #define NOT_FOUND 127 /* as a shell has it */
 
-/* A process group of its own lets its children be killed with it. It also keeps Ctrl-Z from stopping it while it holds
- * a lock that smbd needs. It has none of our output, whose reader would wait for it. */
-static bool child_prepare(int out)
+struct call {
+	int (*work)(const void *arg);
+	const void *arg;
+};
+
+static int call_make(void *arg)
 {
-	return setpgid(0, 0) == 0 && fd_detach(-1) == 0 && dup2(out, STDOUT_FILENO) >= 0;
+	const struct call *c = arg;
+
+	return c->work(c->arg);
 }
 
 struct run run_start(int (*work)(const void *arg), const void *arg)
 {
-	struct run r = { .pidfd = -1, .begin_ms = monotonic_ms() };
+	struct run r = { .job = malloc(sizeof(*r.job)), .begin_ms = monotonic_ms() };
 
-	(void)signal(SIGCHLD, SIG_DFL); /* inherited as ignored, it would discard the exit code */
-	(void)fflush(stdout);
-	r.out = fd_memory();
-	r.pid = r.out >= 0 ? child_fork() : -errno;
-	if (r.pid == 0) {
-		int code = child_prepare(r.out) ? work(arg) : EXIT_FAILURE;
-
-		_exit(fflush(stdout) == 0 ? code : EXIT_FAILURE);
-	}
-	if (r.pid < 0)
-		r.error = -r.pid;
-	else if ((r.pidfd = pidfd_open(r.pid, 0)) < 0)
-		r.error = errno;
+	if (r.job == NULL)
+		abort();
+	*r.job = (struct job){ .out = -1, .err = -1 };
+	r.error =
+	    -job_spawn(r.job, JOB_COMMAND, call_make, &(struct call){ work, arg }, r.begin_ms);
 	return r;
 }
 
@@ -59,19 +50,24 @@ int run_exec(const void *argv)
 	return NOT_FOUND;
 }
 
-bool run_wait(struct run *r, uint64_t deadline_ms)
+static bool is_too_large(int fd)
 {
-	struct pollfd p = { .fd = r->pidfd, .events = POLLIN };
 	struct stat st;
 
-	for (;;) {
-		uint64_t left_ms = ms_since(deadline_ms, monotonic_ms());
+	return fstat(fd, &st) == 0 && st.st_size > FD_TEXT_MAX_BYTES;
+}
 
-		if (fstat(r->out, &st) == 0 && st.st_size > FD_TEXT_MAX_BYTES)
+bool run_wait(struct run *r, uint64_t deadline_ms)
+{
+	for (;;) {
+		uint64_t next_ms = monotonic_ms() + LOOK_MS;
+
+		if (is_too_large(r->job->out) || is_too_large(r->job->err))
 			r->error = EFBIG;
-		if (r->error != 0 || poll(&p, 1, (int)(left_ms < LOOK_MS ? left_ms : LOOK_MS)) > 0)
+		if (r->error != 0 ||
+		    job_wait(r->job, next_ms < deadline_ms ? next_ms : deadline_ms))
 			return true;
-		if (left_ms == 0)
+		if (next_ms >= deadline_ms)
 			return false;
 	}
 }
@@ -91,33 +87,32 @@ static void failure_set(struct run *r, bool is_late, int status)
 	r->has_exited = r->error == 0 && !is_late && WIFEXITED(status);
 }
 
+static void output_take(struct run *r)
+{
+	size_t len;
+	char *errors = job_text(r->job->err, &len), *output = fd_text(r->job->out, &r->len_bytes);
+
+	if (output == NULL && r->error == 0)
+		r->error = errno;
+	r->output = realloc(output, r->len_bytes + len + 2);
+	if (r->output == NULL)
+		abort();
+	r->output[r->len_bytes] = '\0';
+	r->errors = memcpy(r->output + r->len_bytes + 1, errors, len + 1);
+	free(errors);
+}
+
 void run_end(struct run *r)
 {
 	bool is_late = !run_wait(r, 0);
-	int status = 0;
 
-	if (r->pid > 0) {
-		(void)kill(r->pid, SIGKILL); /* it may not have its group yet */
-		(void)kill(-r->pid, SIGKILL);
-		(void)fd_wait(r->pidfd, POLLIN, monotonic_ms() + DEATH_MS);
-		if (waitpid(r->pid, &status, WNOHANG) != r->pid)
-			r->stray = r->pid;
-	}
-	r->output = fd_text(r->out, &r->len_bytes);
-	if (r->output == NULL && r->error == 0)
-		r->error = errno;
-	if (r->output == NULL && (r->output = strdup("")) == NULL)
-		abort();
-	failure_set(r, is_late || r->stray != 0, status);
-	(void)close(r->pidfd);
-	(void)close(r->out);
-	r->pid = 0;
-}
-
-void run_reap(struct run *r)
-{
-	if (r->stray != 0 && waitpid(r->stray, NULL, WNOHANG) != 0)
-		r->stray = 0;
+	job_kill(r->job);
+	(void)job_wait(r->job, monotonic_ms() + DEATH_MS);
+	output_take(r);
+	failure_set(r, is_late || !r->job->has_ended, r->job->status);
+	job_drop(r->job);
+	free(r->job);
+	r->job = NULL;
 }
 
 struct run run_function(int (*work)(const void *arg), const void *arg, unsigned int timeout_ms)
@@ -132,6 +127,7 @@ struct run run_function(int (*work)(const void *arg), const void *arg, unsigned 
 	if (!r.has_exited) {
 		free(r.output);
 		r.output = NULL;
+		r.errors = "";
 		r.len_bytes = 0;
 	}
 	return r;
@@ -145,10 +141,8 @@ struct program {
 static int program_exec(const void *arg)
 {
 	const struct program *p = arg;
-	int in = fd_memory();
 
-	if (in < 0 || fd_write(in, p->input.p, p->input.len) != 0 || lseek(in, 0, SEEK_SET) != 0 ||
-	    dup2(in, STDIN_FILENO) < 0)
+	if (dup2(fd_memory_of(p->input.p, p->input.len), STDIN_FILENO) < 0)
 		return EXIT_FAILURE;
 	return run_exec(p->argv);
 }
@@ -156,4 +150,18 @@ static int program_exec(const void *arg)
 struct run run_program(const char *const *argv, struct slice input, unsigned int timeout_ms)
 {
 	return run_function(program_exec, &(struct program){ argv, input }, timeout_ms);
+}
+
+const char *run_complaint(const struct run *r)
+{
+	return r->errors[0] != '\0' || r->output == NULL ? r->errors : r->output;
+}
+
+void run_explain(const struct run *r, const char *program, char *text, size_t size)
+{
+	const char *said = run_complaint(r);
+
+	(void)snprintf(text, size, "%s failed (%s)%s%.*s", program, r->failure,
+		       said[0] != '\0' ? ": " : "", (int)strcspn(said, "\n"), said);
+	text_end(text);
 }

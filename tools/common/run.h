@@ -1,28 +1,25 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* run.h: what a program, or a function that may hang, prints in a child process, within bounds of time and memory */
+/* run.h: how a command waits for a job (job.h) and takes what it has printed, within bounds of time and memory */
 #ifndef COTDB_RUN_H
 #define COTDB_RUN_H
 
-#include <stdbool.h>
-#include <stdint.h>
-#include <sys/types.h>
+#include "daemon/common/job.h"
 #include "lib/slice.h"
 
 struct run {
 	/* Set by run_end() */
 	char *output; /* with a NUL behind it; the caller's to free() */
 	size_t len_bytes;
-	bool has_exited;  /* by itself, so the output is complete */
-	char failure[96]; /* "": it has exited with 0 */
+	const char *errors; /* its standard error, never NULL; freed with the output */
+	bool has_exited;    /* by itself, so the output is complete */
+	char failure[96];   /* "": it has exited with 0 */
 
-	pid_t pid; /* 0: it has not been started, or run_end() has been called */
-	int pidfd, out, error;
-	pid_t stray; /* run_end() has killed it, but it has not died yet; 0: it is gone */
+	struct job *job; /* from run_start() until run_end(); otherwise NULL */
+	int error;
 	uint64_t begin_ms;
 };
 
-/* In a child, work() prints its result and returns an exit code. Standard input is empty, and standard error is
- * dropped. The child ends with this process. If it cannot be started, run_end() says why. */
+/* In a child, work() prints its result and returns an exit code. If it cannot be started, run_end() says why. */
 struct run run_start(int (*work)(const void *arg), const void *arg);
 /* A work() that runs a program. argv: an array of words that ends with NULL. Searches PATH. */
 int run_exec(const void *argv);
@@ -30,12 +27,14 @@ int run_exec(const void *argv);
 bool run_wait(struct run *r, uint64_t deadline_ms);
 /* Kills what is left of it and of its children, and fills in the result */
 void run_end(struct run *r);
-/* Clears r->stray if that has died. A program that goes on for long calls this, or keeps a zombie. */
-void run_reap(struct run *r);
 
 /* All of the above. The output is NULL unless the child has exited by itself. */
 struct run run_function(int (*work)(const void *arg), const void *arg, unsigned int timeout_ms);
 /* The same for a program, whose standard input is a regular file with that content */
 struct run run_program(const char *const *argv, struct slice input, unsigned int timeout_ms);
+/* Lends its errors, or else its output, where some programs print these; never NULL */
+const char *run_complaint(const struct run *r);
+/* "PROGRAM failed (FAILURE): the first line of its complaint". Call it before the output is freed. */
+void run_explain(const struct run *r, const char *program, char *text, size_t size);
 
 #endif

@@ -82,7 +82,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/output/table.c tools/cotdb/output/table.h \
 	tools/cotdb/reference/notes.def tools/cotdb/reference/reference.c tools/cotdb/reference/reference.h \
 	tools/cotdb/top/hot.c \
-	tools/cotdb/top/job.c tools/cotdb/top/job.h \
+	tools/cotdb/top/poller.c tools/cotdb/top/poller.h \
 	tools/cotdb/top/locks.c \
 	tools/cotdb/top/names.c \
 	tools/cotdb/top/rates.c \

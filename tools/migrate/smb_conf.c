@@ -422,18 +422,13 @@ static int file_keep(struct file *f, bool *is_changed)
 	return code;
 }
 
-static int exec_with_errors(const void *argv)
-{
-	return dup2(STDOUT_FILENO, STDERR_FILENO) >= 0 ? run_exec(argv) : EXIT_FAILURE;
-}
-
 /* The script asks each node for it before it stops anything. Returns the exit code. */
 static int attribute_set(const struct file *f)
 {
 	const char *const argv[] = { "attrd_updater", "--name", MIGRATE_KEPT,
 				     "--update",      "kept",	NULL };
-	struct run r = run_function(exec_with_errors, argv, f->t->timeout_ms);
-	const char *said = r.output != NULL ? r.output : "";
+	struct run r = run_function(run_exec, argv, f->t->timeout_ms);
+	const char *said = run_complaint(&r);
 	int code = 0;
 
 	if (r.failure[0] != '\0')

@@ -6,23 +6,13 @@
 #include "config.h"
 #include "operate.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include "lib/fd.h"
-#include "lib/text.h"
 #include "tools/common/run.h"
 
 #define ANSWER_MIN_MS 5000U
 #define ANSWER_MAX_MS 30000U
-#define OTHER_FD      9
-#define OTHER_FILE    "/proc/self/fd/9"
-
-struct call {
-	const char *const *argv;
-	const char *input, *other; /* standard input, and OTHER_FILE; NULL: none */
-	bool has_answer;	   /* otherwise its output is what it complains of */
-};
 
 unsigned int answer_ms(const struct operation *o)
 {
@@ -31,37 +21,13 @@ unsigned int answer_ms(const struct operation *o)
 	return ms < ANSWER_MIN_MS ? ANSWER_MIN_MS : ms > ANSWER_MAX_MS ? ANSWER_MAX_MS : ms;
 }
 
-static bool text_offer(const char *text, int as_fd)
-{
-	int fd = text != NULL ? fd_memory() : -1;
-
-	return text == NULL ||
-	       (fd >= 0 && fd_write(fd, text, strlen(text)) == 0 && lseek(fd, 0, SEEK_SET) == 0 &&
-		dup2(fd, as_fd) >= 0 && fcntl(as_fd, F_SETFD, 0) == 0);
-}
-
-static int call_become(const void *arg)
-{
-	const struct call *c = arg;
-
-	if (!text_offer(c->input, STDIN_FILENO) || !text_offer(c->other, OTHER_FD) ||
-	    (!c->has_answer && dup2(STDOUT_FILENO, STDERR_FILENO) < 0))
-		return EXIT_FAILURE;
-	return run_exec(c->argv);
-}
-
 static bool cibadmin_change(const struct operation *o, const char *const *argv, const char *input,
 			    char why[WHY_SIZE])
 {
-	struct run r =
-	    run_function(call_become, &(struct call){ argv, input, NULL, false }, answer_ms(o));
-	const char *said = r.output != NULL ? r.output : "";
+	struct run r = run_program(argv, slice_of(input, strlen(input)), answer_ms(o));
 
-	if (r.failure[0] != '\0') {
-		(void)snprintf(why, WHY_SIZE, "cibadmin failed (%s)%s%.*s", r.failure,
-			       said[0] != '\0' ? ": " : "", (int)strcspn(said, "\n"), said);
-		text_end(why);
-	}
+	if (r.failure[0] != '\0')
+		run_explain(&r, argv[0], why, WHY_SIZE);
 	free(r.output);
 	return r.failure[0] == '\0';
 }
@@ -69,8 +35,7 @@ static bool cibadmin_change(const struct operation *o, const char *const *argv, 
 bool pacemaker_read(const struct operation *o, struct cib **cib, char why[WHY_SIZE])
 {
 	static const char *const argv[] = { "cibadmin", "--query", NULL };
-	struct run r =
-	    run_function(call_become, &(struct call){ argv, NULL, NULL, true }, answer_ms(o));
+	struct run r = run_function(run_exec, argv, answer_ms(o));
 	bool is_read =
 	    r.failure[0] == '\0' && cib_of_text(r.output, r.len_bytes, cib, why, WHY_SIZE) == 0;
 
@@ -115,21 +80,21 @@ bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY
 		"cibadmin", "--delete-all", "--force", "--xpath", xpath, NULL
 	};
 
-	return cibadmin_change(o, argv, NULL, why);
+	return cibadmin_change(o, argv, "", why);
 }
 
 /* A patch without versions applies whatever has happened to the status meanwhile. crm_diff exits with 1 if the two
  * differ. */
 bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZE])
 {
-	static const char *const compare[] = { "crm_diff", "--no-version", "--original",
-					       OTHER_FILE, "--new",	   "/proc/self/fd/0",
-					       NULL };
 	static const char *const apply[] = { "cibadmin", "--patch", "--xml-pipe", NULL };
 	char *old = xml_text(xmlDocGetRootElement(o->look.cib->doc));
 	char *new = xml_text(xmlDocGetRootElement(after));
-	struct run r =
-	    run_function(call_become, &(struct call){ compare, new, old, true }, answer_ms(o));
+	int old_fd = fd_memory_of(old, strlen(old));
+	char *old_path = text_format("/proc/%d/fd/%d", (int)getpid(), old_fd);
+	const char *const compare[] = { "crm_diff", "--no-version",    "--original", old_path,
+					"--new",    "/proc/self/fd/0", NULL };
+	struct run r = run_program(compare, slice_of(new, strlen(new)), answer_ms(o));
 	bool is_done = r.output != NULL && strstr(r.output, "<diff") != NULL;
 
 	if (is_done)
@@ -138,6 +103,8 @@ bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZ
 		(void)snprintf(why, WHY_SIZE, "crm_diff failed (%s)",
 			       r.failure[0] != '\0' ? r.failure : "no difference");
 	free(r.output);
+	free(old_path);
+	(void)close(old_fd);
 	free(new);
 	free(old);
 	return is_done;

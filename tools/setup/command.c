@@ -9,15 +9,11 @@
 #include "lib/fd.h"
 #include "tools/common/run.h"
 
-struct program {
-	const char *const *argv;
-	const char *input;
-};
-
-static void newline_strip(struct run *r)
+static char *newlines_strip(char *text)
 {
-	while (r->len_bytes > 0 && r->output[r->len_bytes - 1] == '\n')
-		r->output[--r->len_bytes] = '\0';
+	for (size_t len = strlen(text); len > 0 && text[len - 1] == '\n';)
+		text[--len] = '\0';
+	return text;
 }
 
 char *command_output(const char *const *argv)
@@ -28,39 +24,25 @@ char *command_output(const char *const *argv)
 		free(r.output);
 		return NULL;
 	}
-	newline_strip(&r);
-	return r.output;
-}
-
-/* Unlike run_program(), this keeps standard error */
-static int program_exec(const void *arg)
-{
-	const struct program *p = arg;
-	int in = fd_memory();
-
-	if (in < 0 || fd_write(in, p->input, strlen(p->input)) != 0 ||
-	    lseek(in, 0, SEEK_SET) != 0 || dup2(in, STDIN_FILENO) < 0 ||
-	    dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
-		return EXIT_FAILURE;
-	return run_exec(p->argv);
+	return newlines_strip(r.output);
 }
 
 char *command_try(const char *const *argv, const char *input, char **output)
 {
-	struct program p = { argv, input != NULL ? input : "" };
-	struct run r = run_function(program_exec, &p, SETUP_COMMAND_MS);
+	struct run r =
+	    run_program(argv, slice_of(input, input != NULL ? strlen(input) : 0), SETUP_COMMAND_MS);
+	char *said = newlines_strip(text_format("%s%s", r.errors, r.has_exited ? r.output : ""));
 	char *failure = NULL;
 
-	newline_strip(&r);
-	for (size_t i = 0; i < r.len_bytes; i++)
-		if (r.output[i] == '\n')
-			r.output[i] = ' ';
+	free(r.output);
+	for (char *c = said; (c = strchr(c, '\n')) != NULL;)
+		*c = ' ';
 	if (r.failure[0] != '\0')
-		failure = text_format("%.600s", r.len_bytes > 0 ? r.output : r.failure);
+		failure = text_format("%.600s", said[0] != '\0' ? said : r.failure);
 	if (output != NULL)
-		*output = r.output;
+		*output = said;
 	else
-		free(r.output);
+		free(said);
 	return failure;
 }
 
@@ -79,9 +61,9 @@ int command_change(struct setup *s, const char *const *argv, const char *input)
 
 struct command_file command_file_open(const char *text)
 {
-	struct command_file file = { .fd = fd_memory() };
+	struct command_file file = { .fd = fd_memory_of(text, strlen(text)) };
 
-	if (file.fd < 0 || fd_write(file.fd, text, strlen(text)) != 0)
+	if (file.fd < 0)
 		abort();
 	(void)snprintf(file.path, sizeof(file.path), "/proc/%ld/fd/%d", (long)getpid(), file.fd);
 	return file;

@@ -97,29 +97,17 @@ static char *with_log_level(char *output, const char *log)
 
 /* ---- programs ---- */
 
-/* A work() of run.h that prints only what the program has on standard error */
-static int log_exec(const void *argv)
-{
-	int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-
-	if (null < 0 || dup2(STDOUT_FILENO, STDERR_FILENO) < 0 || dup2(null, STDOUT_FILENO) < 0)
-		return EXIT_FAILURE;
-	return run_exec(argv);
-}
-
-static int merged_exec(const void *argv)
-{
-	return dup2(STDOUT_FILENO, STDERR_FILENO) >= 0 ? run_exec(argv) : EXIT_FAILURE;
-}
-
-/* The output, which is the caller's to free(); or NULL, and c->failure is set */
-static char *program_run(struct samba_config *c, int (*work)(const void *), const char *const *argv,
+/* The output, which is the caller's to free(); or NULL, and c->failure is set. If the program's standard error is a
+ * debug log, a success puts it into c->log. */
+static char *program_run(struct samba_config *c, const char *const *argv, bool has_log,
 			 unsigned int timeout_ms)
 {
-	struct run r = run_function(work, argv, timeout_ms);
-	struct samba_line line = { .rest = r.output != NULL ? r.output : "" };
-	const char *said = line.rest;
+	struct run r = run_function(run_exec, argv, timeout_ms);
+	struct samba_line line = { .rest = r.errors };
+	const char *said = run_complaint(&r);
 
+	if (r.failure[0] == '\0' && has_log)
+		c->log = text_copy(r.errors);
 	if (r.failure[0] == '\0')
 		return r.output;
 	while (samba_line_next(&line, NULL))
@@ -127,7 +115,7 @@ static char *program_run(struct samba_config *c, int (*work)(const void *), cons
 	if (line.name[0] != '\0')
 		c->failure = text_format("%s stops after \"%s = %.200s\" in [%s]", argv[0],
 					 line.name, line.value, line.section);
-	else if (work == merged_exec && *said != '\0')
+	else if (!has_log && *said != '\0')
 		c->failure = text_format("%s: %.*s", argv[0], (int)strcspn(said, "\n"), said);
 	else
 		c->failure = text_format("%s: %s", argv[0], r.failure);
@@ -148,8 +136,7 @@ static bool testparm_run(struct samba_config *c, const char *path, enum samba_de
 	if (detail != SAMBA_PRINTED)
 		argv[n++] = "--verbose";
 	argv[n] = option;
-	if ((c->log = program_run(c, log_exec, argv, timeout_ms)) == NULL ||
-	    (output = program_run(c, run_exec, argv, timeout_ms)) == NULL)
+	if ((output = program_run(c, argv, true, timeout_ms)) == NULL)
 		return false;
 	if (smb_conf_parse(with_log_level(output, c->log), &c->conf) != 0)
 		c->failure = text_copy("testparm prints no [global]");
@@ -275,10 +262,10 @@ bool samba_load_imported(struct samba_config *c, const char *text, unsigned int 
 	path = scratch_write(c, directory, "smb.conf", conf);
 	import = scratch_write(c, directory, "import.conf", text);
 	if (c->failure == NULL)
-		free(program_run(c, merged_exec,
+		free(program_run(c,
 				 (const char *const[]){ "net", "--configfile", path, "conf",
 							"import", import, NULL },
-				 timeout_ms));
+				 false, timeout_ms));
 	if (c->failure == NULL)
 		(void)testparm_run(c, path, SAMBA_ALL, NO_CLUSTER, timeout_ms);
 	free(import);

@@ -15,7 +15,7 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 #include "tools/cotdb/report/redact.h"
-#include "tools/cotdb/top/job.h"
+#include "tools/cotdb/top/poller.h"
 #include "tools/common/run.h"
 
 static int begin(void **state)
@@ -169,6 +169,21 @@ static void test_children(void **state)
 	run_expect("printf a; sleep 1000", 100, "none", "killed after 100 ms");
 	run_expect("exec >&-; sleep 1000", 100, "none", "killed after 100 ms");
 	run_expect("cat /dev/zero", 60000, "none", "File too large");
+	run_expect("cat /dev/zero >&2", 60000, "none", "File too large");
+}
+
+static void test_errors_are_kept_apart(void **state)
+{
+	const char *const argv[] = { "sh", "-c", "echo a; echo b >&2; echo c >&2; exit 3", NULL };
+	struct run r = run_function(run_exec, argv, 60000);
+	char text[64];
+
+	(void)state;
+	assert_string_equal(r.output, "a\n");
+	assert_string_equal(r.errors, "b\nc\n");
+	run_explain(&r, "sh", text, sizeof(text));
+	assert_string_equal(text, "sh failed (exit code 3): b");
+	free(r.output);
 }
 
 static bool is_unkillable; /* as a child that hangs in a filesystem */
@@ -181,25 +196,27 @@ int kill(pid_t pid, int sig)
 /* In cotdb top it stayed as a zombie, and the next one was started beside it */
 static void test_child_that_dies_late(void **state)
 {
-	struct job j = { .next_ms = 0 };
+	struct poller p = { .next_ms = 0 };
 	siginfo_t ended;
 	char *output;
 	pid_t pid;
+	int leash;
 
 	(void)state;
-	job_start(&j, run_exec, (const char *const[]){ "sleep", "1000", NULL });
-	pid = j.run.pid;
+	poller_start(&p, run_exec, (const char *const[]){ "sleep", "1000", NULL });
+	pid = p.pid;
 	assert_true(pid > 0);
+	leash = dup(p.run.job->leash);
 	is_unkillable = true;
-	job_cancel(&j);
+	poller_cancel(&p);
 	is_unkillable = false;
-	assert_false(job_has_ended(&j, &output));
-	assert_false(job_is_due(&j));
-	assert_int_equal(kill(pid, SIGKILL), 0);
+	assert_false(poller_has_ended(&p, &output));
+	assert_false(poller_is_due(&p));
+	assert_int_equal(close(leash), 0);
 	assert_int_equal(waitid(P_PID, (id_t)pid, &ended, WEXITED | WNOWAIT), 0);
-	assert_false(job_has_ended(&j, &output));
+	assert_false(poller_has_ended(&p, &output));
 	assert_true(waitpid(pid, NULL, WNOHANG) < 0 && errno == ECHILD);
-	assert_true(job_is_due(&j));
+	assert_true(poller_is_due(&p));
 }
 
 int main(void)
@@ -214,6 +231,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_long_and_overlapping_values, begin, end),
 		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
 		cmocka_unit_test(test_children),
+		cmocka_unit_test(test_errors_are_kept_apart),
 		cmocka_unit_test(test_without_stdin),
 		cmocka_unit_test(test_child_that_dies_late),
 	};

@@ -130,7 +130,7 @@ static void test_no_exit_code(void **state)
 
 	(void)state;
 	assert_int_equal(all_read(&s), 0);
-	assert_int_equal(waitpid(s.pid, NULL, 0), s.pid);
+	assert_int_equal(waitpid(s.source.pid, NULL, 0), s.source.pid);
 	assert_int_equal(snapshot_finish(&s), TOOL_EXIT_FAILED);
 	snapshot_close(&s);
 }

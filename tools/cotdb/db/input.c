@@ -11,14 +11,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "daemon/common/job.h"
 #include "daemon/common/tdb_header.h"
 #include "lib/fd.h"
 #include "source.h"
@@ -158,46 +157,43 @@ static int pipe_copy(struct reading *r)
 	    rc == -ENOSPC ? "it takes more than half of the free space" : strerror(-rc));
 }
 
-/* Replaces *fd with a pipe from the program, which reads that file. 0 or -errno */
-static int program_start(const char *program, int *fd, pid_t *pid)
-{
-	char option[] = "-dc", *argv[] = { (char *)(uintptr_t)program, option, NULL };
-	posix_spawn_file_actions_t actions;
-	int out[2], error;
+struct filter {
+	const char *program;
+	int in, out;
+};
 
-	if (lseek(*fd, 0, SEEK_SET) != 0 || pipe2(out, O_CLOEXEC) != 0)
-		return -errno;
-	(void)signal(SIGCHLD, SIG_DFL); /* inherited as ignored, it would discard the exit code */
-	error = posix_spawn_file_actions_init(&actions);
-	if (error == 0) {
-		error = posix_spawn_file_actions_adddup2(&actions, *fd, STDIN_FILENO);
-		if (error == 0)
-			error = posix_spawn_file_actions_adddup2(&actions, out[1], STDOUT_FILENO);
-		if (error == 0)
-			error = posix_spawnp(pid, program, &actions, NULL, argv, environ);
-		(void)posix_spawn_file_actions_destroy(&actions);
-	}
-	(void)close(out[1]);
-	(void)close(*fd);
-	*fd = out[0];
-	return -error;
+static int filter_exec(void *arg)
+{
+	const struct filter *f = arg;
+
+	if (dup2(f->in, STDIN_FILENO) >= 0 && dup2(f->out, STDOUT_FILENO) >= 0)
+		(void)execlp(f->program, f->program, "-dc", (char *)NULL);
+	return JOB_EXIT_ERRNO + errno;
 }
 
 static int decompress(struct reading *r, const char *program)
 {
-	pid_t pid = 0;
-	int rc = program_start(program, &r->fd, &pid), code, status;
+	struct job j = { .pid = 0 };
+	int out[2], code, rc, status;
 
-	if (rc != 0)
+	if (lseek(r->fd, 0, SEEK_SET) != 0 || pipe2(out, O_CLOEXEC) != 0)
+		return refuse(r, strerror(errno));
+	rc = job_spawn(&j, JOB_COMMAND, filter_exec, &(struct filter){ program, r->fd, out[1] }, 0);
+	(void)close(out[1]);
+	(void)close(r->fd);
+	r->fd = out[0];
+	code = rc == 0 ? pipe_copy(r) : refuse(r, strerror(-rc));
+	if (code == 0 && !job_wait(&j, r->t->deadline_ms))
+		code = tool_fail_errno(r->t, -ETIMEDOUT, program);
+	status = j.status;
+	job_drop(&j);
+	if (code != 0 || status == 0)
+		return code;
+	if (WEXITSTATUS(status) > JOB_EXIT_ERRNO)
 		return tool_fail(r->t, TOOL_EXIT_FAILED,
 				 "cannot decompress %s: cannot run %s: %s; install it, or "
 				 "decompress the file elsewhere",
-				 r->path, program, strerror(-rc));
-	code = pipe_copy(r);
-	if (code != 0)
-		(void)kill(pid, SIGKILL);
-	if ((waitpid(pid, &status, 0) == pid && status == 0) || code != 0)
-		return code;
+				 r->path, program, strerror(WEXITSTATUS(status) - JOB_EXIT_ERRNO));
 	return tool_fail(r->t, TOOL_EXIT_FAILED,
 			 "cannot decompress %s: it is damaged or truncated; %s -t says more",
 			 r->path, program);

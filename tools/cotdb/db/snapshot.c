@@ -15,9 +15,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "backup_write.h"
@@ -114,29 +112,26 @@ static int transaction_try(struct cotdb *h, struct cotdb_db *db, struct cotdb_tr
 	return rc == -EBUSY ? 0 : rc;
 }
 
-static int source_run(struct tool *t, const char *database, uint64_t time_s, int fd)
+static int source_run(void *arg)
 {
-	struct source s = { .fd = fd };
-	const struct backup_write w = {
-		database, time_s, source_each, source_begin, source_put, &s
-	};
+	const struct snapshot *of = arg;
+	struct source s = { .fd = of->source_fd };
+	const struct backup_write w = { of->database, of->time_s, source_each,
+					source_begin, source_put, &s };
 	struct cotdb_transaction *transaction = NULL;
 	struct cotdb *h = NULL;
 	int rc;
 
-	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	(void)signal(SIGTSTP, SIG_IGN); /* Ctrl-Z would stop it with the lock */
-	(void)signal(SIGTTOU, SIG_IGN);
-	rc = ask_connect(t, &h);
+	rc = ask_connect(of->tool, &h);
 	if (rc == 0)
-		rc = cotdb_attach(h, database, COTDB_DB_PERSISTENT, &s.db);
+		rc = cotdb_attach(h, of->database, COTDB_DB_PERSISTENT, &s.db);
 	if (rc == 0)
 		rc = transaction_try(h, s.db, &transaction);
 	if (rc == 0)
 		rc = backup_write(&w);
 	cotdb_transaction_end(transaction);
 	cotdb_close(h);
-	return rc;
+	return -rc;
 }
 
 /* ---- the parent ---- */
@@ -178,14 +173,14 @@ static ssize_t pipe_read(struct snapshot *s, void *p, size_t len)
 	int rc =
 	    tool_left_ms(s->tool) > 0 ? fd_wait(s->fd, POLLIN, s->tool->deadline_ms) : -ETIMEDOUT;
 	ssize_t n = rc == 0 ? read(s->fd, p, len) : -1;
-	int status;
+	int error;
 
 	if (n != 0)
 		return n > 0 ? n : rc != 0 ? rc : -errno;
-	if (waitpid(s->pid, &status, 0) != s->pid)
-		return -errno;
-	s->pid = 0;
-	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EINTR;
+	if (!job_wait(&s->source, s->tool->deadline_ms))
+		return -ETIMEDOUT;
+	error = WIFEXITED(s->source.status) ? WEXITSTATUS(s->source.status) : EINTR;
+	return error > JOB_EXIT_ERRNO ? JOB_EXIT_ERRNO - error : -error;
 }
 
 int snapshot_read(struct snapshot *s, void *p, size_t len)
@@ -204,18 +199,13 @@ int snapshot_open(struct snapshot *s, struct tool *t, const char *database, uint
 {
 	int fd[2], rc;
 
-	*s = (struct snapshot){ .tool = t, .database = database, .fd = -1 };
+	*s = (struct snapshot){ .tool = t, .database = database, .time_s = time_s, .fd = -1 };
 	if (pipe2(fd, O_CLOEXEC | O_NONBLOCK) != 0)
 		return snapshot_fail(s, -errno);
 	(void)fcntl(fd[0], F_SETPIPE_SZ, PIPE_BYTES);
-	(void)signal(SIGCHLD, SIG_DFL); /* inherited as ignored, it would discard the exit code */
 	s->fd = fd[0];
-	s->pid = fork();
-	if (s->pid == 0) {
-		(void)close(fd[0]);
-		_exit(-source_run(t, database, time_s, fd[1]));
-	}
-	rc = s->pid < 0 ? -errno : 0;
+	s->source_fd = fd[1];
+	rc = job_spawn(&s->source, JOB_COMMAND, source_run, s, 0);
 	(void)close(fd[1]);
 	return rc != 0 ? snapshot_fail(s, rc)
 		       : snapshot_read(s, &s->len_bytes, sizeof(s->len_bytes));
@@ -231,10 +221,7 @@ int snapshot_finish(struct snapshot *s)
 
 void snapshot_close(struct snapshot *s)
 {
-	if (s->pid > 0) {
-		(void)kill(s->pid, SIGKILL);
-		(void)waitpid(s->pid, NULL, 0);
-	}
+	job_drop(&s->source);
 	if (s->fd >= 0)
 		(void)close(s->fd);
 }

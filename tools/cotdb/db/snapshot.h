@@ -3,7 +3,7 @@
 #ifndef COTDB_SNAPSHOT_H
 #define COTDB_SNAPSHOT_H
 
-#include <sys/types.h>
+#include "daemon/common/job.h"
 #include "tools/common/tool.h"
 
 struct snapshot {
@@ -11,8 +11,9 @@ struct snapshot {
 
 	struct tool *tool;
 	const char *database;
-	pid_t pid;
-	int fd;
+	uint64_t time_s;
+	struct job source;
+	int fd, source_fd; /* the ends of the pipe */
 };
 
 /* All return 0, or the exit code of what was reported. */

@@ -232,14 +232,15 @@ bool locks_poll(struct top *t)
 		json *db;
 		char *text;
 
-		if (job_has_ended(&l->job, &text)) {
+		if (poller_has_ended(&l->poller, &text)) {
 			json_object_put(l->found);
 			l->found = json_tokener_parse(text != NULL ? text : "{ \"error\": 1 }");
 			free(text);
 			if (field_number(l->found, "error", 0) == E2BIG)
-				l->job.next_ms = monotonic_ms() + LARGE_REST_MS;
+				l->poller.next_ms = monotonic_ms() + LARGE_REST_MS;
 			has_news = true;
-		} else if (job_is_due(&l->job) && field_bool(t->now.status, "is_active", false) &&
+		} else if (poller_is_due(&l->poller) &&
+			   field_bool(t->now.status, "is_active", false) &&
 			   (db = database_find(t->now.status, "name", database[i])) != NULL) {
 			struct search s = {
 				.socket = t->tool->client_socket,
@@ -248,7 +249,7 @@ bool locks_poll(struct top *t)
 				.nodes = &t->now.nodes,
 			};
 
-			job_start(&l->job, search_run, &s);
+			poller_start(&l->poller, search_run, &s);
 		}
 	}
 	return has_news;

@@ -109,7 +109,7 @@ bool names_poll(struct top *t)
 		struct names *n = &t->names[i];
 		char *text;
 
-		if (job_has_ended(&n->job, &text)) {
+		if (poller_has_ended(&n->poller, &text)) {
 			json_object_put(n->index);
 			n->index = text == NULL	     ? NULL
 				   : s->list != NULL ? index_of_status(s, text)
@@ -119,8 +119,8 @@ bool names_poll(struct top *t)
 			n->is_wanted = false;
 			n->read_ms = monotonic_ms();
 			has_news = true;
-		} else if (n->is_wanted && job_is_due(&n->job)) {
-			job_start(&n->job, run_exec, s->argv);
+		} else if (n->is_wanted && poller_is_due(&n->poller)) {
+			poller_start(&n->poller, run_exec, s->argv);
 		}
 	}
 	return has_news;

@@ -113,9 +113,9 @@ bool top_is_busy(const struct top *t)
 	bool is_busy = false;
 
 	for (size_t i = 0; i < NAME_SOURCES; i++)
-		is_busy |= t->names[i].job.run.pid != 0;
+		is_busy |= t->names[i].poller.run.job != NULL;
 	for (size_t i = 0; i < LOCK_DATABASES; i++)
-		is_busy |= t->locks[i].job.run.pid != 0 && t->locks[i].found == NULL;
+		is_busy |= t->locks[i].poller.run.job != NULL && t->locks[i].found == NULL;
 	return is_busy;
 }
 
@@ -153,11 +153,11 @@ json *top_report(struct top *t)
 void top_free(struct top *t)
 {
 	for (size_t i = 0; i < NAME_SOURCES; i++) {
-		job_cancel(&t->names[i].job);
+		poller_cancel(&t->names[i].poller);
 		json_object_put(t->names[i].index);
 	}
 	for (size_t i = 0; i < LOCK_DATABASES; i++) {
-		job_cancel(&t->locks[i].job);
+		poller_cancel(&t->locks[i].poller);
 		json_object_put(t->locks[i].found);
 	}
 	json_object_put(t->records);

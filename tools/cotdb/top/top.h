@@ -7,7 +7,7 @@
  *   hot.c           the hottest records of all nodes, and the files that they belong to
  *   locks.c         holders and waiters of Samba's own locks
  *   names.c         users and shares, from Samba's tools
- *   job.c           whatever may be slow, in a child process
+ *   poller.c        whatever may be slow, in a child process
  *   text.c          the report as text
  *   screen.c        the terminal
  */
@@ -15,7 +15,7 @@
 #define COTDB_TOP_H
 
 #include <stdio.h>
-#include "job.h"
+#include "poller.h"
 #include "lib/json_add.h"
 #include "lib/slice.h"
 #include "lib/status/field.h"
@@ -33,7 +33,7 @@ struct sample {
 
 enum name_source { NAMES_USERS, NAMES_CONNECTED, NAMES_CONFIGURED, NAME_SOURCES };
 struct names {
-	struct job job;
+	struct poller poller;
 	json *index; /* sets of names (objects), by process or directory; NULL: not read */
 	uint64_t read_ms;
 	unsigned int rereads; /* before they were stale */
@@ -42,7 +42,7 @@ struct names {
 
 enum { LOCK_DATABASES = 2 };
 struct locks {
-	struct job job;
+	struct poller poller;
 	json *found; /* by the last search; NULL: none has ended */
 };
 

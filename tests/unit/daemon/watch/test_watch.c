@@ -463,7 +463,7 @@ static void test_denied_share_may_be_there(void **state)
 	assert_string_equal(first_fault(), "-");
 }
 
-/* The lookup of the new paths has no priority, and under load it may take long */
+/* The lookup of the new paths has no kind, and under load it may take long */
 static void test_probes_go_on_after_a_new_configuration(void **state)
 {
 	(void)state;
@@ -545,7 +545,7 @@ static int stay(void *path)
 	return pause();
 }
 
-static void job_check(enum job_priority priority)
+static void job_check(enum job_kind kind)
 {
 	char *path = must_copy(watch_world_text("@/pipe"));
 	struct pollfd p = { .fd = open(path, O_RDONLY | O_NONBLOCK), .events = POLLIN };
@@ -554,14 +554,13 @@ static void job_check(enum job_priority priority)
 	if (watcher == 0) {
 		(void)setpriority(PRIO_PROCESS, 0, -15); /* only root may */
 		(void)alarm(120);
-		_exit(job_spawn(&(struct job){ .pid = 0 }, priority, stay, path, 1) != 0 ||
-		      pause());
+		_exit(job_spawn(&(struct job){ .pid = 0 }, kind, stay, path, 1) != 0 || pause());
 	}
 	assert_int_equal(poll(&p, 1, 60000), 1);
 	assert_int_equal(read(p.fd, &job, sizeof(job)), sizeof(job));
 	assert_int_equal(getpgid(job), job);
-	assert_int_equal(getsid(job), priority == JOB_PROMPT ? getsid(0) : job);
-	if (priority == JOB_PROMPT)
+	assert_int_equal(getsid(job), kind != JOB_ORDINARY ? getsid(0) : job);
+	if (kind != JOB_ORDINARY)
 		assert_int_equal(getpriority(PRIO_PROCESS, (id_t)job),
 				 getpriority(PRIO_PROCESS, (id_t)watcher));
 	else
@@ -579,6 +578,7 @@ static void test_jobs_stand_apart_and_end_with_the_watcher(void **state)
 	(void)state;
 	watch_world_shell("mkfifo @/pipe");
 	job_check(JOB_PROMPT);
+	job_check(JOB_COMMAND);
 	job_check(JOB_ORDINARY);
 }
 
@@ -623,6 +623,27 @@ static void test_check_awaits_the_end_of_changes(void **state)
 	assert_int_equal(check_start_ms(0), 1000);
 	assert_int_equal(check_start_ms(4000), 5000);
 	assert_int_equal(check_start_ms(60000), 10000);
+}
+
+/* The job's leash had the descriptor of that file, so the scheduler was asked anew at each check */
+static void test_check_gets_its_memory(void **state)
+{
+	char *kept;
+
+	(void)state;
+	assert_int_equal(setenv("COTDB_LIBEXECDIR", watch_world_text("@"), 1), 0);
+	watch_world_shell(
+	    "printf '#!/bin/sh\\necho kept >&3' >@/cotdb-check; chmod +x @/cotdb-check");
+	task_request(&w->check, w->now_ms);
+	w->now_ms += 60000;
+	findings_settle(w);
+	assert_int_equal(
+	    waitid(P_PID, (id_t)w->check.job.pid, &(siginfo_t){ 0 }, WEXITED | WNOWAIT), 0);
+	job_drop(&w->check.job);
+	kept = job_text(w->check_memory_fd, NULL);
+	assert_string_equal(kept, "kept\n");
+	free(kept);
+	look(0);
 }
 
 static void record_store(const char *file, const char *key, size_t key_len, const void *data,
@@ -733,6 +754,7 @@ int main(void)
 						begin, end),
 		cmocka_unit_test_setup_teardown(test_testparm_only_beside_smbd, begin, end),
 		cmocka_unit_test_setup_teardown(test_check_awaits_the_end_of_changes, begin, end),
+		cmocka_unit_test_setup_teardown(test_check_gets_its_memory, begin, end),
 		cmocka_unit_test_setup_teardown(test_settings_and_accounts, begin, end),
 		cmocka_unit_test_setup_teardown(test_digests, begin, end),
 		cmocka_unit_test(test_world_facts),
