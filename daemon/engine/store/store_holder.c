@@ -32,7 +32,7 @@
 #include "lib/jenkins.h"
 #include "lib/proc.h"
 
-enum { HOLDER_HOPS = 4 };
+enum { HOLDER_HOPS = 4, ABANDONED_LOOKS = 16 };
 
 /* ---- processes ---- */
 
@@ -61,10 +61,24 @@ static uint64_t process_switches(pid_t pid)
 	return strtoull(value, NULL, 10);
 }
 
+/* Whether it is known to have no robust mutex. A thread lists these for the kernel, along with one that it is taking or
+ * releasing (robust-futex-ABI.rst). */
+static bool process_has_no_mutex(pid_t pid)
+{
+	struct robust_list_head head;
+	struct iovec here = { &head, sizeof(head) }, there = { NULL, 0 };
+
+	if (syscall(SYS_get_robust_list, pid, &there.iov_base, &there.iov_len) != 0)
+		return false;
+	return there.iov_base == NULL ||
+	       (process_vm_readv(pid, &here, 1, &there, 1, 0) == (ssize_t)sizeof(head) &&
+		head.list.next == there.iov_base && head.list_op_pending == NULL);
+}
+
 /* ---- locks ---- */
 
-/* The owner of the mutex at that place in the file; 0: none */
-static pid_t mutex_owner(const struct store_db *db, uint64_t at)
+/* The thread id in the mutex at that place in the file; 0: none */
+static pid_t mutex_tid(const struct store_db *db, uint64_t at)
 {
 	uint32_t word;
 
@@ -72,6 +86,18 @@ static pid_t mutex_owner(const struct store_db *db, uint64_t at)
 	if (pread(tdb_fd(db->tdb), &word, sizeof(word), (off_t)at) != (ssize_t)sizeof(word))
 		return 0;
 	return (pid_t)(word & FUTEX_TID_MASK);
+}
+
+/* As mutex_tid(), but negated if the owner has ended and another process has its number now. A single look could
+ * fall between two turns of a busy owner. */
+static pid_t mutex_owner(const struct store_db *db, uint64_t at)
+{
+	pid_t pid = mutex_tid(db, at);
+
+	for (int i = 0; i < ABANDONED_LOOKS; i++)
+		if (pid == 0 || !process_has_no_mutex(pid) || mutex_tid(db, at) != pid)
+			return pid;
+	return -pid;
 }
 
 static pid_t range_owner(const struct store_db *db, struct flock lock)
@@ -207,11 +233,13 @@ static void holder_of(struct store *s, pid_t pid, int hops, struct store_holder 
 	uint64_t at;
 	pid_t next = 0;
 
-	while (pid != 0 && hops-- > 0 && lock_awaited(s, pid, &at, &next) != NULL && next != 0 &&
+	while (pid > 0 && hops-- > 0 && lock_awaited(s, pid, &at, &next) != NULL && next != 0 &&
 	       next != pid)
 		pid = next;
-	if (pid != 0)
+	if (pid > 0)
 		store_process(pid, h);
+	else if (pid < 0)
+		*h = (struct store_holder){ .pid = -pid, .state = '?' };
 	else
 		*h = (struct store_holder){ 0 };
 }

@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "daemon/common/tdb_header.h"
 
 static bool is_unlocked(struct world *w)
 {
@@ -291,6 +292,23 @@ static void test_holder(void **state)
 	holder_of_db(w, P, "hold p");
 }
 
+/* A holder had ended and left its number in the mutex. The next process with that number was named as the one to kill,
+ * here one that also has the database open. */
+static void test_holder_whose_pid_is_reused(void **state)
+{
+	struct world *w = *state;
+	int fd = tdb_fd(store_db_by_id(w->engine.store, DB)->tdb);
+	pid_t pid = getpid(), none = 0;
+	struct store_holder h;
+
+	not_with_qemu("it has no get_robust_list()");
+	assert_int_equal(pwrite(fd, &pid, sizeof(pid), TDB_ALL_MUTEX), sizeof(pid));
+	store_key_holder(&w->engine, DB, KEY, &h);
+	assert_int_equal(pwrite(fd, &none, sizeof(none), TDB_ALL_MUTEX), sizeof(none));
+	assert_int_equal(h.pid, pid);
+	assert_int_equal(h.state, '?');
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -303,6 +321,7 @@ static int tests_run(void)
 		WORLD(test_busy_worker_killed),
 		WORLD(test_busy_worker_stopped),
 		WORLD(test_holder),
+		WORLD(test_holder_whose_pid_is_reused),
 		WORLD(test_freeze),
 		WORLD(test_wipe),
 		WORLD(test_wipe_without_freezer),
