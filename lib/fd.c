@@ -49,8 +49,9 @@ int fd_wait(int fd, short events, uint64_t deadline_ms)
 	for (;;) {
 		struct pollfd p = { .fd = fd, .events = events };
 		uint64_t now = monotonic_ms();
-		int left_ms = now < deadline_ms ? (int)(deadline_ms - now) : 0;
-		int n = poll(&p, 1, monotonic_wait_ms(left_ms));
+		uint64_t left_ms = now < deadline_ms ? deadline_ms - now : 0;
+		int n =
+		    poll(&p, 1, monotonic_wait_ms(left_ms < INT32_MAX ? (int)left_ms : INT32_MAX));
 
 		if (n > 0)
 			return 0;

@@ -12,31 +12,26 @@
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "lib/cursor.h"
-#include "lib/fd.h"
 #include "lib/monotonic.h"
+#include "smb2.h"
 
-#define SMB2_PROTOCOL_ID       0x424D53FEU /* FE 'S' 'M' 'B' */
-#define SMB2_HEADER_SIZE       64U
-#define SMB2_COMMAND_NEGOTIATE 0U
-#define SMB2_FLAG_ANSWER       0x1U
-#define NEGOTIATE_SIZE	       36U
-#define NEGOTIATE_ANSWER_SIZE  65U
-#define SIGNING_ENABLED	       0x1U
-#define CONTEXT_PREAUTH	       1U
-#define CONTEXT_ENCRYPTION     2U
-#define HASH_SHA512	       1U
-#define CIPHER_AES128_CCM      1U
-#define CIPHER_AES128_GCM      2U
-#define SALT_SIZE	       32U
-#define GUID_SIZE	       16U
-#define CONTEXTS_OFFSET	       112U /* from the header; a multiple of 8 behind the dialects */
+#define NEGOTIATE_SIZE	      36U
+#define NEGOTIATE_ANSWER_SIZE 65U
+#define SIGNING_ENABLED	      0x1U
+#define CONTEXT_PREAUTH	      1U
+#define CONTEXT_ENCRYPTION    2U
+#define HASH_SHA512	      1U
+#define CIPHER_AES128_CCM     1U
+#define CIPHER_AES128_GCM     2U
+#define SALT_SIZE	      32U
+#define GUID_SIZE	      16U
+#define CONTEXTS_OFFSET	      112U /* from the header; a multiple of 8 behind the dialects */
 
 #define DIALECT_COUNT_AT (4 + SMB2_HEADER_SIZE + 2) /* in the request */
 
@@ -48,17 +43,6 @@ const struct smb_probe_row smb_probe_table[SMB_PROBE_RESULTS] = {
 #include "probe.def"
 #undef PROBE
 };
-
-static void write_header(struct writer *w)
-{
-	writer_le32(w, SMB2_PROTOCOL_ID);
-	writer_le16(w, SMB2_HEADER_SIZE);
-	writer_le16(w, 0); /* credit charge */
-	writer_le32(w, 0); /* status */
-	writer_le16(w, SMB2_COMMAND_NEGOTIATE);
-	writer_le16(w, 1); /* credits asked for */
-	writer_zero(w, SMB2_HEADER_SIZE - 16);
-}
 
 static void write_negotiate(struct writer *w)
 {
@@ -103,7 +87,7 @@ size_t smb_probe_request(uint8_t *p, size_t size)
 	/* the length in front is big endian, and fits the last byte */
 	writer_zero(&w, 3);
 	writer_u8(&w, SMB_PROBE_REQUEST_SIZE - 4);
-	write_header(&w);
+	smb2_header_write(&w, SMB2_NEGOTIATE, 0, 0);
 	write_negotiate(&w);
 	return w.failed ? 0 : w.len;
 }
@@ -133,79 +117,16 @@ static int read_negotiate(struct cursor *c, size_t len, uint16_t *dialect)
 void smb_probe_answer(struct slice answer, struct smb_probe *p)
 {
 	struct cursor c = cursor_of(answer.p, answer.len);
-	uint32_t id, flags;
-	uint16_t size, command;
+	struct smb2_header header;
 
 	*p = (struct smb_probe){ .result = SMB_PROBE_NOT_SMB2 };
-	if (cursor_le32(&c, &id) || id != SMB2_PROTOCOL_ID || cursor_le16(&c, &size) ||
-	    size != SMB2_HEADER_SIZE || cursor_skip(&c, 2) || cursor_le32(&c, &p->status) ||
-	    cursor_le16(&c, &command) || command != SMB2_COMMAND_NEGOTIATE || cursor_skip(&c, 2) ||
-	    cursor_le32(&c, &flags) || (flags & SMB2_FLAG_ANSWER) == 0 ||
-	    cursor_skip(&c, SMB2_HEADER_SIZE - 20))
+	if (smb2_header_read(&c, SMB2_NEGOTIATE, &header) != 0)
 		return;
+	p->status = header.status;
 	if (p->status != 0)
 		p->result = SMB_PROBE_REFUSES;
 	else if (read_negotiate(&c, answer.len, &p->dialect) == 0)
 		p->result = SMB_PROBE_ANSWERS;
-}
-
-static enum smb_probe_result probe_connect(int fd, const struct sockaddr *to, socklen_t to_len,
-					   uint64_t deadline_ms, int *error)
-{
-	socklen_t len = sizeof(*error);
-
-	*error = 0;
-	if (connect(fd, to, to_len) == 0)
-		return SMB_PROBE_ANSWERS;
-	*error = errno;
-	if (*error != EINPROGRESS)
-		return SMB_PROBE_UNREACHABLE;
-	if (fd_wait(fd, POLLOUT, deadline_ms) != 0)
-		return SMB_PROBE_SILENT;
-	if (getsockopt(fd, SOL_SOCKET, SO_ERROR, error, &len) < 0)
-		*error = errno;
-	return *error == 0 ? SMB_PROBE_ANSWERS : SMB_PROBE_UNREACHABLE;
-}
-
-/* Exactly len bytes */
-static enum smb_probe_result probe_receive(int fd, uint8_t *p, size_t len, uint64_t deadline_ms)
-{
-	while (len > 0) {
-		ssize_t n;
-
-		if (fd_wait(fd, POLLIN, deadline_ms) != 0)
-			return SMB_PROBE_SILENT;
-		n = recv(fd, p, len, 0);
-		if (n < 0 && (errno == EAGAIN || errno == EINTR))
-			continue;
-		if (n <= 0)
-			return SMB_PROBE_CLOSES;
-		p += n;
-		len -= (size_t)n;
-	}
-	return SMB_PROBE_ANSWERS;
-}
-
-/* ANSWERS: with the whole answer */
-static enum smb_probe_result probe_exchange(int fd, enum smb_probe_depth depth, uint8_t *answer,
-					    size_t *len, uint64_t deadline_ms)
-{
-	uint8_t request[SMB_PROBE_REQUEST_SIZE], head[4];
-	size_t size = smb_probe_request(request, sizeof(request));
-	enum smb_probe_result result;
-
-	if (depth == SMB_PROBE_SHALLOW)
-		request[DIALECT_COUNT_AT] = 0;
-	/* the socket's buffer is empty: a request that small goes out whole */
-	if (send(fd, request, size, MSG_NOSIGNAL) != (ssize_t)size)
-		return SMB_PROBE_CLOSES;
-	result = probe_receive(fd, head, sizeof(head), deadline_ms);
-	if (result != SMB_PROBE_ANSWERS)
-		return result;
-	*len = (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
-	if (head[0] != 0 || *len > SMB_PROBE_ANSWER_SIZE)
-		return SMB_PROBE_NOT_SMB2;
-	return probe_receive(fd, answer, *len, deadline_ms);
 }
 
 /* from: NULL, or where the connection is to come from */
@@ -214,20 +135,15 @@ static void ask(const struct sockaddr *to, const struct sockaddr *from, socklen_
 {
 	static uint8_t answer[SMB_PROBE_ANSWER_SIZE];
 	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
-	size_t len = 0;
-	int fd;
+	uint8_t request[SMB_PROBE_REQUEST_SIZE];
+	size_t size = smb_probe_request(request, sizeof(request)), len = 0;
+	int fd = smb2_open(to, from, address_len, deadline_ms, p);
 
-	*p = (struct smb_probe){ .result = SMB_PROBE_UNREACHABLE };
-	fd = socket(to->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd < 0) {
-		p->error = errno;
+	if (fd < 0)
 		return;
-	}
-	if (from != NULL)
-		(void)bind(fd, from, address_len); /* it goes from another address, too */
-	p->result = probe_connect(fd, to, address_len, deadline_ms, &p->error);
-	if (p->result == SMB_PROBE_ANSWERS)
-		p->result = probe_exchange(fd, depth, answer, &len, deadline_ms);
+	if (depth == SMB_PROBE_SHALLOW)
+		request[DIALECT_COUNT_AT] = 0;
+	p->result = smb2_exchange(fd, slice_of(request, size), answer, &len, deadline_ms);
 	if (p->result == SMB_PROBE_ANSWERS)
 		smb_probe_answer(slice_of(answer, len), p);
 	(void)close(fd);
