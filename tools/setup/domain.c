@@ -99,7 +99,7 @@ static bool workgroup_find(struct setup *s)
 }
 
 /* It needs cotdb */
-static bool is_trusted(const struct setup *s)
+static bool has_account(const struct setup *s)
 {
 	char *failure =
 	    net_ads(s, local_cluster_conf(), false, WORDS("testjoin", "--no-pass"), NULL);
@@ -107,6 +107,21 @@ static bool is_trusted(const struct setup *s)
 
 	free(failure);
 	return is_member;
+}
+
+/* testjoin also passes with the previous password, with which no ticket can be read. Only winbindd notices that, but it
+ * may not run yet, so no other failure of wbinfo counts. */
+static bool is_trusted(const struct setup *s)
+{
+	char *failure;
+	bool is_refused;
+
+	if (!has_account(s))
+		return false;
+	failure = command_try(WORDS("wbinfo", "--check-secret"), NULL, NULL);
+	is_refused = failure != NULL && strstr(failure, "NT_STATUS_ACCESS_DENIED") != NULL;
+	free(failure);
+	return !is_refused;
 }
 
 /* The copy stays open until setup ends */
@@ -253,7 +268,7 @@ int domain_join(struct setup *s)
 	if (!s->is_joining || is_trusted(s))
 		return 0;
 	failure = net_ads(s, local_cluster_conf(), true, WORDS("join", "--no-dns-updates"), NULL);
-	if (failure != NULL || !is_trusted(s))
+	if (failure != NULL || !has_account(s))
 		code = tool_fail(
 		    s->t, TOOL_EXIT_FAILED,
 		    "net ads join has failed: %s; correct that, and run this command again",

@@ -92,7 +92,8 @@ def test_a_restore_keeps_the_newer_machine_password():
         assert works() == [True, True]
         assert "wbinfo --check-secret" in c.sh(1, "cotdb db restore /run/samba.tar --only 'SECRETS/*'")
         assert works() == [False, False]
-        c.sh(1, "net ads join -A /run/admin --no-dns-updates")
+        assert "to join again" in str(answer(c, 1, "cotdb setup --dry-run")["notes"])
+        assert answer(c, 1, f"cotdb setup {JOIN} --yes")["changed"]
         assert works() == [True, True]
 
 
