@@ -17,6 +17,7 @@ AM_PROG_AR
 AC_SYS_LARGEFILE
 dnl In libc itself since glibc 2.34
 AC_SEARCH_LIBS([pthread_mutex_consistent], [pthread])
+AC_SEARCH_LIBS([dlopen], [dl])
 LT_INIT([disable-static])
 AC_PROG_LN_S
 PKG_PROG_PKG_CONFIG([0.29])

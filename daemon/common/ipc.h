@@ -173,7 +173,8 @@ enum ipc_type {
 	/* reclock helper, TDB worker -> engine, at any time */
 	IPC_LOG = 256, /* u32 level (syslog's, and LOG_LEVEL_TRACE), text: to be logged */
 	/* engine -> cotdb-watch, each second: u32 pnn, u8 is_active, the data of IPC_SMBD, three u64 that change with the
-	   CIB, the registry and the accounts, and the other nodes' mounts as struct serving_mounts */
+	   CIB, the registry and the accounts, the other nodes' mounts as struct serving_mounts; since 0.5, a u64 that
+	   changes with secrets.tdb, and u8 is_stalled: clients may be waiting for the engine */
 	IPC_WATCH_STATE = 288,
 	/* cotdb-watch -> engine, each second (serving.h) */
 	IPC_WATCH_FACTS, /* u8 enum serving_part, u8 is_last, bytes: the next piece of that part */

@@ -170,13 +170,15 @@ void serving_mounts_add(struct serving_mounts *m, const struct serving_tests *t)
 	for (size_t k = 0; k < t->n; k++) {
 		const struct serving_test *test = &t->list[k];
 		uint32_t i = mount_index(m, test->name);
+		bool is_domain = strcmp(test->name, SERVING_DOMAIN) == 0;
 
-		if (test->name[0] != '/' || i == SERVING_TESTS_MAX)
+		if ((test->name[0] != '/' && !is_domain) || i == SERVING_TESTS_MAX)
 			continue;
 		if (i == m->n)
 			memcpy(m->list[m->n++].folder, test->name, sizeof(test->name));
 		m->list[i].having += test->is_shared;
-		m->list[i].working += test->is_shared && test->result == SERVING_WORKS;
+		m->list[i].working +=
+		    (test->is_shared || is_domain) && test->result == SERVING_WORKS;
 		m->list[i].failing += test->result == SERVING_FAILS;
 	}
 }

@@ -51,8 +51,10 @@ void serving_facts_free(struct serving_facts *f);
 #define SERVING_NAME_SIZE 256
 #define SERVING_WHY_SIZE  64
 /* The names of the tests that are not about a mount */
-#define SERVING_SOCKET "socket"
-#define SERVING_SHARES "shares"
+#define SERVING_SOCKET	"socket"
+#define SERVING_SHARES	"shares"
+#define SERVING_CONNECT "connect"
+#define SERVING_DOMAIN	"domain"
 
 enum serving_result { SERVING_UNKNOWN, SERVING_WORKS, SERVING_FAILS };
 
@@ -91,6 +93,7 @@ const struct serving_test *serving_test_find(const struct serving_tests *t, cons
 
 /* ---- the other nodes' mounts, for cotdb-watch ---- */
 
+/* The test of the domain is counted here too, as a mount that no node has */
 struct serving_mount {
 	char folder[SERVING_NAME_SIZE];
 	uint32_t having;  /* nodes with a shared filesystem there */

@@ -23,7 +23,7 @@
 #define USERS_BYTES (128U << 10)
 #define LOOKUPS_MAX 200U /* of names that /etc/passwd lacks */
 
-static struct tdb_context *database_open(const struct watch *w, const char *name)
+struct tdb_context *accounts_database_open(const struct watch *w, const char *name)
 {
 	char path[PATH_MAX];
 
@@ -33,36 +33,39 @@ static struct tdb_context *database_open(const struct watch *w, const char *name
 }
 
 /* Samba's struct dom_sid: u8 revision, u8 n, 6 bytes of authority in big endian, 15 x u32 */
-static void sid_add(json *to, TDB_DATA record)
+static bool sid_parse(TDB_DATA record, char text[SID_TEXT_SIZE])
 {
 	struct cursor c = cursor_of(record.dptr, record.dsize);
 	uint8_t revision, n, authority;
-	char text[256];
 	uint32_t part;
 
 	if (cursor_skip(&c, CTDB_RECORD_HEADER_SIZE) || cursor_u8(&c, &revision) ||
 	    cursor_u8(&c, &n) || n > 15 || cursor_skip(&c, 5) || cursor_u8(&c, &authority))
-		return;
-	(void)snprintf(text, sizeof(text), "S-%u-%u", revision, authority);
+		return false;
+	(void)snprintf(text, SID_TEXT_SIZE, "S-%u-%u", revision, authority);
 	while (n-- > 0 && !cursor_u32(&c, &part))
-		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "-%" PRIu32, part);
-	add_text(to, "sid", text);
+		(void)snprintf(text + strlen(text), SID_TEXT_SIZE - strlen(text), "-%" PRIu32,
+			       part);
+	return true;
 }
 
-static void sid_read(const struct watch *w, json *to)
+bool accounts_sid_read(const struct watch *w, const char *name, char text[SID_TEXT_SIZE])
 {
-	struct tdb_context *tdb = database_open(w, "secrets.tdb");
+	struct tdb_context *tdb = accounts_database_open(w, "secrets.tdb");
 	char key[64];
 	TDB_DATA record;
+	bool is_there;
 
-	add_text(to, "sid", NULL);
 	if (tdb == NULL)
-		return;
-	(void)snprintf(key, sizeof(key), "SECRETS/SID/%.15s", config_netbios_name(w));
+		return false;
+	(void)snprintf(key, sizeof(key), "SECRETS/SID/%.15s", name);
+	for (char *c = key; *c != '\0'; c++)
+		*c = (char)toupper((unsigned char)*c);
 	record = tdb_fetch(tdb, (TDB_DATA){ (unsigned char *)key, strlen(key) });
-	sid_add(to, record);
+	is_there = sid_parse(record, text);
 	free(record.dptr);
 	(void)tdb_close(tdb);
+	return is_there;
 }
 
 struct users {
@@ -115,10 +118,11 @@ static int user_add(struct tdb_context *tdb, TDB_DATA key, TDB_DATA record, void
 static int accounts_print(void *arg)
 {
 	struct users u = { .local = json_object_new_object(), .uids = json_object_new_object() };
-	struct tdb_context *tdb = database_open(arg, "passdb.tdb");
+	struct tdb_context *tdb = accounts_database_open(arg, "passdb.tdb");
 	json *to = json_object_new_object();
+	char sid[SID_TEXT_SIZE];
 
-	sid_read(arg, to);
+	add_text(to, "sid", accounts_sid_read(arg, config_netbios_name(arg), sid) ? sid : NULL);
 	passwd_read(u.local);
 	if (tdb != NULL && tdb_traverse_read(tdb, user_add, &u) < 0) {
 		fprintf(stderr, "cannot read passdb.tdb\n");

@@ -1,14 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 pkglibexec_PROGRAMS += cotdb-watch
 cotdb_watch_SOURCES = daemon/watch/watch_main.c
-cotdb_watch_LDADD = libwatch.a libsamba-conf.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)
+cotdb_watch_LDADD = libwatch.a libsamba-conf.a libsmbd.a libstatus.a libcotdb-client.a \
+	libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)
 
 # Its parts without main(), also for the tests
 noinst_LIBRARIES += libwatch.a
 libwatch_a_SOURCES = \
 	daemon/watch/accounts.c \
+	daemon/watch/admission.c daemon/watch/admission.h \
 	daemon/watch/config.c \
+	daemon/watch/connect.c \
+	daemon/watch/connect_probe.c \
 	daemon/watch/digest.c \
+	daemon/watch/domain.c \
+	daemon/watch/domain_probe.c \
 	daemon/watch/file_ids.c \
 	daemon/watch/findings.c \
 	daemon/watch/places.c daemon/watch/places.h \

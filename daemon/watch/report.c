@@ -155,6 +155,9 @@ static json *now_json(const struct watch *w)
 	json_object_object_add(to, "file_ids", file_ids_json(w));
 	json_object_object_add(to, "storage", storages_json(w, json_bytes(tests)));
 	json_object_object_add(to, "tests", tests);
+	json_object_object_add(to, "connect", admission_json(w, &w->connect.admission));
+	if (domain_is_member(w))
+		json_object_object_add(to, "domain", admission_json(w, &w->domain.admission));
 	return to;
 }
 

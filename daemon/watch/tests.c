@@ -128,6 +128,18 @@ static void storage_test_add(const struct watch *w, const struct storage *s, con
 		test_add(t, s->folder, result, why, impact_of(s, n), s->is_shared);
 }
 
+static void admission_tests_add(const struct watch *w, struct serving_tests *t)
+{
+	const struct admission *connect = &w->connect.admission, *domain = &w->domain.admission;
+
+	if (connect->result.state != ADMISSION_UNCHECKED)
+		test_add(t, SERVING_CONNECT, admission_test(w, connect), connect->result.why,
+			 connect_impact(w), false);
+	if (domain_is_member(w) && domain->result.state != ADMISSION_UNCHECKED)
+		test_add(t, SERVING_DOMAIN, domain_result(w), domain->result.why, domain_impact(w),
+			 false);
+}
+
 static int test_compare(const void *a, const void *b)
 {
 	return strcmp(((const struct serving_test *)a)->name,
@@ -157,6 +169,7 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 		 : n.all > 0 && n.of[STATE_MISSING] == n.all ? SERVING_FAILS
 							     : SERVING_UNKNOWN,
 		 "no share has its directory", IMPACT_ALL, false);
+	admission_tests_add(w, t);
 	for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)
 		TAILQ_EACH (s, &w->storages, link)
 			storage_test_add(w, s, &n, order[i], t);

@@ -12,12 +12,14 @@
  *   probe.c     what a probe does
  *   places.c    the parts of filesystems that each share reaches
  *   file_ids.c  whether shares that reach the same files give them the same ids
+ *   admission.h whether smbd and the domain let a client in
  *   tests.c     all of this as the tests by which the node is judged
  *   report.c    ... and as JSON
  */
 #ifndef COTDB_WATCH_H
 #define COTDB_WATCH_H
 
+#include "admission.h"
 #include "daemon/common/options.h"
 #include "daemon/common/serving.h"
 #include "daemon/samba/share.h"
@@ -103,7 +105,8 @@ struct watch {
 	bool is_active;
 	enum smbd_state smbd;
 	char config_path[PATH_MAX];
-	uint64_t cib_version, registry_version, accounts_version;
+	uint64_t cib_version, registry_version, accounts_version, secrets_version;
+	uint64_t stalled_ms; /* when it last kept its clients waiting */
 	struct serving_mounts elsewhere;
 
 	/* config.c */
@@ -131,6 +134,9 @@ struct watch {
 	struct task file_ids;
 	json *file_ids_json;
 	const char *mount_details_path;
+
+	struct connect_test connect;
+	struct domain_test domain;
 
 	/* storage.c */
 	uint64_t second_ms;
@@ -168,6 +174,11 @@ json *digest_of_share(const struct watch *w, const struct share *s);
 
 void accounts_init(struct watch *w);
 void accounts_settle(struct watch *w);
+/* In a job: this node's replica, without locks; the caller's to close. NULL: there is none */
+struct tdb_context *accounts_database_open(const struct watch *w, const char *name);
+#define SID_TEXT_SIZE 256
+/* In a job: whether secrets.tdb has the SID of that server or domain */
+bool accounts_sid_read(const struct watch *w, const char *name, char text[SID_TEXT_SIZE]);
 
 void findings_init(struct watch *w);
 void findings_settle(struct watch *w);

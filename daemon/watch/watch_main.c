@@ -73,6 +73,8 @@ static void settle(struct watch *w)
 	shares_settle(w);
 	storages_settle(w);
 	file_ids_settle(w);
+	connect_settle(w);
+	domain_settle(w);
 	if (w->changed != 0 || w->now_ms - reported_ms >= REPORT_MS)
 		report_send(w);
 }
@@ -113,7 +115,7 @@ static bool state_take(struct watch *w, struct cursor *c)
 {
 	struct serving_mounts mounts;
 	uint64_t cib, registry, accounts;
-	uint8_t is_active, smbd;
+	uint8_t is_active, smbd, is_stalled;
 	char path[PATH_MAX];
 
 	if (cursor_u32(c, &w->pnn) || cursor_u8(c, &is_active) || cursor_u8(c, &smbd) ||
@@ -123,6 +125,11 @@ static bool state_take(struct watch *w, struct cursor *c)
 		return false;
 	w->now_ms = monotonic_ms();
 	w->is_active = is_active != 0;
+	/* During an upgrade, the engine may still be of release 0.4, which sends no more */
+	if (cursor_u64(c, &w->secrets_version) || cursor_u8(c, &is_stalled))
+		is_stalled = !w->is_active;
+	if (is_stalled != 0)
+		w->stalled_ms = w->now_ms;
 	if (w->smbd != (enum smbd_state)smbd)
 		watch_changed(w, PART_NOW);
 	w->smbd = (enum smbd_state)smbd;

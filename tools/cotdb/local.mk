@@ -62,6 +62,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/gather.c \
 	tools/cotdb/health/health.h \
 	tools/cotdb/health/judge.c tools/cotdb/health/judge.h \
+	tools/cotdb/health/judge_admission.c \
 	tools/cotdb/health/judge_agreement.c \
 	tools/cotdb/health/judge_daemons.c \
 	tools/cotdb/health/judge_databases.c \

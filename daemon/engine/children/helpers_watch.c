@@ -7,6 +7,7 @@
 #include "daemon/engine/addresses/addresses.h"
 
 #define SILENT_TIMES 3 /* hang_timeout: then it is killed */
+#define STALL_MS     1000U
 
 /* A number that changes with the content of that database */
 static uint64_t database_version(const struct engine *e, const char *name)
@@ -18,6 +19,16 @@ static uint64_t database_version(const struct engine *e, const char *name)
 			return db.content.seq + ((uint64_t)db.content.generation << 32) +
 			       db.content.tag;
 	return 0;
+}
+
+/* Whether the cluster may be why smbd does not answer */
+static bool is_stalled(const struct engine *e, const struct core_status *status)
+{
+	struct core_waiting calls;
+
+	core_waiting(e->core, &calls);
+	return !status->is_active || status->is_frozen || status->is_recovering ||
+	       ms_since(monotonic_ms(), calls.oldest_ms) >= STALL_MS;
 }
 
 /* Each one has all that there is to know, so one that does not fit the queue is not missed */
@@ -38,6 +49,8 @@ static void state_send(struct helper *h)
 	writer_u64(&w, database_version(e, "registry.tdb"));
 	writer_u64(&w, database_version(e, "secrets.tdb") + database_version(e, "passdb.tdb"));
 	addresses_write_mounts(e, &w);
+	writer_u64(&w, database_version(e, "secrets.tdb"));
+	writer_u8(&w, is_stalled(e, &status));
 	(void)channel_send(&h->channel, &w);
 }
 

@@ -18,6 +18,7 @@ ELSEWHERE = {
     "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
                                            "health/storage-full", "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
+    "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
     "samba/test_idmap.py": ("health/idmap-missing",),
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
     "samba/test_setup.py": ("check/no-resource",),

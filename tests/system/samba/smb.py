@@ -8,6 +8,7 @@
 Clients run outside the nodes, on their network: c.client(...). As a program for the benchmarks, so that two clusters
 can be up at once, each in its SANDBOX_DIR: smb.py plain|ctdbd|cotdb N [OPTION of sandbox up...]: makes one,
 prints "serving", and ends it when its input ends. There ctdbd has its real-time priority."""
+import json
 import os
 import shutil
 import subprocess
@@ -60,6 +61,14 @@ class Samba(Cluster):
         unc = f"//{self.address(where) if isinstance(where, int) else where}/{smbd.SHARE}"
         return self.client("timeout", str(timeout), "smbclient", "-s", self.conf, "-U", credentials,
                            unc, "-c", commands, timeout=timeout + 5)
+
+    def smbstatus(self, k):
+        """Its JSON, without the nodes' own probes"""
+        status = json.loads(self.sh(k, "smbstatus --json"))
+        probes = {key for key, session in status["sessions"].items() if session["username"] in ("", "nobody")
+                  or session["uid"] == -1}
+        return {**status, "sessions": {key: one for key, one in status["sessions"].items() if key not in probes},
+                "tcons": {key: one for key, one in status["tcons"].items() if one["service"] not in ("", "IPC$")}}
 
     def empty_share(self, share):
         """The files are moved out, since a new file could get the inode of a deleted one, and with it Samba's record.

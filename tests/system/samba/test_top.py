@@ -43,7 +43,7 @@ def check_report(c):
     assert (first["share"], first["path"], found["records"][0]["path"]) == ("share", HOT, HOT)
     assert first["inode"] == c.shared_file(f"share/{HOT}").stat().st_ino
     assert first["users"] == ["smbuser"]
-    sessions = json.loads(c.sh(1, "smbstatus -jp"))["sessions"].values()
+    sessions = c.smbstatus(1)["sessions"].values()
     assert set(first["clients"]) == {session["remote_machine"] for session in sessions}
     assert sorted(node["name"] for node in first["nodes"]) == sorted(names)
     assert len(first["processes"]) == 3, "the other clients are not named"

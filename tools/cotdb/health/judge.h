@@ -83,6 +83,8 @@ bool difference_counts(struct judge *j, const struct node *a, const struct node 
 void settings_compare(struct judge *j, const struct node *first, const struct node *n);
 void globals_compare(struct judge *j, const struct node *first, const struct node *n);
 void accounts_compare(struct judge *j, const struct node *first, const struct node *n);
+/* Reports a node that turns clients away, and returns whether it does. is_in_use: clients come to it. */
+bool admission_judge(struct judge *j, const struct node *n, bool is_in_use);
 /* Reports a domain member that can give no user an id */
 void idmap_judge(struct judge *j, const struct node *n);
 /* Adds settings-differ, with the command that prints the section; NULL: all */

@@ -219,9 +219,11 @@ void judge_serving(struct judge *j)
 			which = PROBLEM_SHARE_UNUSABLE;
 	}
 	FOR_EACH_NODE (n, j) {
+		bool is_refusing = admission_judge(j, n, node_is_in_use(j, n));
+
 		if (n->is_tested && node_has_fault(n))
 			faults_judge(j, n, which);
-		else
+		else if (!is_refusing)
 			given_up_judge(j, n);
 	}
 }

@@ -143,12 +143,13 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 				     "3 2 0:51 / @/fs/share/nested rw - nfs4 nas:/c rw\n");
 	watch_world_mount(w, "localhost:/a @/fs fuse.glusterfs rw 0 0\n"
 			     "localhost:/b @/dead fuse.glusterfs rw 0 0\n");
-	watch_world_configure(w, is_troubled ? "[global]\n[share]\n\tpath = @/dead/share\n"
-					     : "Version 4.22.4\n[global]\n\tguest ok = Yes\n"
-					       "[share]\n\tpath = @/fs/share\n"
-					       "\tvfs objects = streams_xattr\n\tread only = No\n"
-					       "[inner]\n\tpath = @/fs/share/inner\n"
-					       "\tvfs objects = fileid\n");
+	watch_world_configure(
+	    w, is_troubled ? "[global]\n\tsecurity = ADS\n[share]\n\tpath = @/dead/share\n"
+			   : "Version 4.22.4\n[global]\n\tguest ok = Yes\n"
+			     "[share]\n\tpath = @/fs/share\n"
+			     "\tvfs objects = streams_xattr\n\tread only = No\n"
+			     "[inner]\n\tpath = @/fs/share/inner\n"
+			     "\tvfs objects = fileid\n");
 	watch_world_pass(w, 0);
 	TAILQ_FIRST(&w->storages)->seen.shortage = SHORTAGE_SPACE;
 	json_object_put(w->accounts_json);
@@ -161,6 +162,10 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 		(void)snprintf(tasks[i]->error, sizeof(tasks[i]->error), "%s",
 			       is_troubled ? "it has failed" : "");
 	}
+	w->is_active = true;
+	w->connect.admission.result = w->domain.admission.result =
+	    is_troubled ? (struct admission_result){ ADMISSION_FAILED, "it refuses", "the rest" }
+			: (struct admission_result){ .state = ADMISSION_OK };
 	watch_world_report(w, to);
 	watch_world_close(w);
 }

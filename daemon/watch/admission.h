@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * admission.h: the two tests of whether a client gets in (doc/design/serving.md).
+ *
+ *   admission.c      what they have in common
+ *   connect.c        starts the probes that connect to smbd, and judges their results
+ *   connect_probe.c  what such a probe does
+ *   domain.c         starts the probes of the domain, and judges their results
+ *   domain_probe.c   what such a probe does
+ */
+#ifndef COTDB_WATCH_ADMISSION_H
+#define COTDB_WATCH_ADMISSION_H
+
+#include "daemon/common/serving.h"
+#include "job.h"
+#include "lib/json_add.h"
+#include "lib/smbd/listen.h"
+#include "lib/smbd/tree_connect.h"
+
+#define ADMISSION_EVERY_MS 5000U
+#define CONNECT_PROBES_MAX 32U
+
+struct watch;
+
+enum admission_state {
+	ADMISSION_UNTESTED,
+	ADMISSION_UNCHECKED, /* nothing can be tested */
+	ADMISSION_OK,
+	/* The rest are faults */
+	ADMISSION_HANGS,
+	ADMISSION_FAILED,
+	ADMISSION_NO_WINBINDD,
+	ADMISSION_UNTRUSTED,
+	ADMISSION_NO_ID,
+};
+
+struct admission_result {
+	enum admission_state state;
+	char why[SERVING_WHY_SIZE]; /* describes a fault */
+	char not_tested[160];
+};
+
+struct admission {
+	struct admission_result result;
+	uint64_t since_ms; /* when the fault began or ended */
+	uint64_t asked_ms; /* since when an answer is awaited; 0: none is */
+	uint64_t due_ms;
+	bool is_suspect; /* one probe has failed, and the next has to confirm it */
+};
+
+static inline bool admission_has_fault(const struct admission *a)
+{
+	return a->result.state >= ADMISSION_HANGS;
+}
+
+/* Takes a probe's result, and sets the time of the next probe */
+void admission_take(struct watch *w, struct admission *a, const struct admission_result *r);
+/* Notes a hang, with that description, if the answer is overdue and cotdb is not the cause */
+void admission_await(struct watch *w, struct admission *a, const char *why);
+enum serving_result admission_test(const struct watch *w, const struct admission *a);
+/* The caller's to put */
+json *admission_json(const struct watch *w, const struct admission *a);
+/* In a job: the main process of the smbd or winbindd that uses the engine. 0: there is none; -1: not known */
+pid_t admission_daemon(const struct watch *w, const char *program);
+
+/* What a probe writes. The next one starts from it, so that smbd does not have to log the same denial again. */
+struct connect_report {
+	struct admission_result result;
+	union listen_address to, from; /* AF_UNSPEC: not found yet */
+	enum smb_step reached, denied;
+};
+
+struct connect_test {
+	struct admission admission;
+	struct connect_report last;
+	struct job probes[CONNECT_PROBES_MAX], *newest; /* NULL: the newest has ended */
+	uint64_t plan, config_changed_ms;		/* as at its start */
+};
+
+void connect_settle(struct watch *w);
+enum serving_impact connect_impact(const struct watch *w);
+/* In a job; arg: the watch */
+int connect_probe_run(void *arg);
+/* The section with the settings of IPC$ */
+size_t connect_section(const struct watch *w);
+
+struct domain_report {
+	struct admission_result result;
+	char account[256]; /* a user to whom winbindd gives an id; "": none is known */
+	bool has_searched; /* winbindd has been asked for one, in vain */
+};
+
+struct domain_test {
+	struct admission admission;
+	struct domain_report last;
+	struct job probe;
+	bool is_thorough; /* the probe also checks the machine password */
+	uint64_t thorough_due_ms;
+	uint64_t secrets_version, config_changed_ms;
+	uint32_t failing_elsewhere;
+	bool is_common; /* during the current or last fault, there was a time when no node passed */
+};
+
+bool domain_is_member(const struct watch *w);
+void domain_settle(struct watch *w);
+enum serving_result domain_result(const struct watch *w);
+enum serving_impact domain_impact(const struct watch *w);
+/* In a job; arg: the watch */
+int domain_probe_run(void *arg);
+
+#endif

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* connect_probe.c: a job that connects to this node's smbd, as far as smb.conf lets an anonymous client */
+#include "config.h"
+#include "watch.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/smbd/smb2.h"
+
+#define WAYS_MAX 8U
+#define SMB_PORT 445U
+#define NO_DEADLINE                                                                                \
+	UINT64_MAX /* connect.c does not wait for the job, and ends it when smbd stops */
+
+size_t connect_section(const struct watch *w)
+{
+	for (size_t i = 1; i < w->conf.n_sections; i++)
+		if (strcasecmp(w->conf.sections[i].name, "IPC$") == 0)
+			return i;
+	return 0;
+}
+
+/* A setting by which each tree connect would run a script, write an audit record or mount a volume; NULL: none.
+ * IPC$ inherits these from [global] (lp_add_ipc(), source3/param/loadparm.c). */
+static const char *side_effect(const struct smb_conf *conf, size_t ipc)
+{
+	static const char *const scripts[] = { "preexec", "root preexec", "postexec",
+					       "root postexec", NULL };
+	static const char *const modules[] = { "audit",	   "extd_audit", "ceph",
+					       "ceph_new", "glusterfs",	 NULL };
+	static const char *const audited[] = { "all", "connect", "disconnect", NULL };
+	const char *loaded = smb_conf_text(conf, ipc, "vfs objects", "");
+
+	for (const char *const *name = scripts; *name != NULL; name++)
+		if (smb_conf_text(conf, ipc, *name, "")[0] != '\0')
+			return *name;
+	for (const char *const *name = modules; *name != NULL; name++)
+		if (smb_list_has(loaded, *name))
+			return *name;
+	for (const char *const *name = audited; *name != NULL; name++)
+		if (smb_list_has(loaded, "full_audit") &&
+		    smb_list_has(smb_conf_text(conf, ipc, "full_audit:success", ""), *name))
+			return "full_audit";
+	return NULL;
+}
+
+/* The last step to take. Notes in the result what is left out. */
+static enum smb_step last_step(const struct watch *w, struct connect_report *r)
+{
+	static const char *const denials[] = {
+		[SMB_STEP_NEGOTIATE] =
+		    "connections to smbd (hosts allow or hosts deny keeps the node itself out)",
+		[SMB_STEP_SESSION] = "logins and tree connects (server smb encrypt or ntlm auth "
+				     "forbids anonymous sessions)",
+		[SMB_STEP_TREE] = "tree connects (restrict anonymous, valid users or the like "
+				  "closes IPC$ to anonymous clients)",
+	};
+	const char *effect = side_effect(&w->conf, connect_section(w));
+	char *text = r->result.not_tested;
+
+	if (r->denied != SMB_STEP_NONE) {
+		(void)snprintf(text, sizeof(r->result.not_tested), "%s", denials[r->denied]);
+		return r->denied - 1;
+	}
+	if (effect == NULL)
+		return SMB_STEP_TREE;
+	(void)snprintf(text, sizeof(r->result.not_tested),
+		       "tree connects (each one to IPC$ would run %s)", effect);
+	return SMB_STEP_SESSION;
+}
+
+static void failure_note(struct connect_report *r, const struct smb_probe *p)
+{
+	static const char *const steps[] = { "connection", "negotiation", "login", "tree connect" };
+	struct admission_result *to = &r->result;
+
+	to->state = ADMISSION_FAILED;
+	if (p->result == SMB_PROBE_REFUSES)
+		(void)snprintf(to->why, sizeof(to->why), "smbd refuses a %s (status 0x%08x)",
+			       steps[r->reached], p->status);
+	else
+		(void)snprintf(to->why, sizeof(to->why), "smbd breaks off a %s", steps[r->reached]);
+}
+
+/* Whether smbd listens at r->to, and allows r->from */
+static bool way_try(const struct watch *w, struct connect_report *r)
+{
+	struct smb_probe p;
+	int fd;
+
+	if (r->to.any.sa_family == AF_UNSPEC || !listen_is_local(&r->to))
+		return false;
+	fd = smb2_open(&r->to.any, &r->from.any, listen_address_size(&r->to), NO_DEADLINE, &p);
+	if (fd < 0)
+		return false;
+	if (r->denied == SMB_STEP_NEGOTIATE) /* that was another way */
+		r->denied = SMB_STEP_NONE;
+	r->result = (struct admission_result){ .state = ADMISSION_OK };
+	r->reached = tree_connect_try(fd, last_step(w, r), NO_DEADLINE, &p);
+	(void)close(fd);
+	if (tree_connect_is_denied(r->reached, &p))
+		r->denied = r->reached;
+	else if (p.result != SMB_PROBE_ANSWERS)
+		failure_note(r, &p);
+	if (last_step(w, r) == SMB_STEP_NONE)
+		r->result.state = ADMISSION_UNCHECKED;
+	return r->result.state != ADMISSION_UNCHECKED;
+}
+
+/* Samba allows the loopback address unless "hosts deny" names it (allow_access_internal(), lib/util/access.c).
+ * An smbd that does not listen stays untested: that is for Pacemaker's monitor. */
+static void way_find(const struct watch *w, struct connect_report *r)
+{
+	union listen_address ways[WAYS_MAX];
+	struct listen_list l = { 0 };
+	size_t n = listen_read(admission_daemon(w, "smbd"), &l) == 0
+		       ? listen_ways(&l, SMB_PORT, ways, WAYS_MAX)
+		       : 0;
+
+	listen_free(&l);
+	if (n > 0 && !listen_is_local(&ways[0]))
+		r->result = (struct admission_result){ .state = ADMISSION_UNCHECKED,
+						       .not_tested =
+							   "connections to smbd (it listens only "
+							   "at addresses that other nodes have)" };
+	for (size_t i = 0; i < n; i++) {
+		bool is_v6 = ways[i].any.sa_family == AF_INET6;
+		bool is_link_local = is_v6 && IN6_IS_ADDR_LINKLOCAL(&ways[i].v6.sin6_addr);
+
+		r->to = ways[i];
+		if (i == 0 && !is_link_local &&
+		    listen_parse(is_v6 ? "::1" : "127.0.0.1", SMB_PORT, &r->from) &&
+		    !listen_is_same(&r->from, &r->to) && way_try(w, r))
+			return;
+		r->from = r->to;
+		if (way_try(w, r))
+			return;
+	}
+	r->to.any.sa_family = AF_UNSPEC;
+}
+
+int connect_probe_run(void *arg)
+{
+	const struct watch *w = arg;
+	struct connect_report r = w->connect.last;
+
+	if (r.denied != SMB_STEP_NEGOTIATE) {
+		r.result = (struct admission_result){ .state = ADMISSION_UNTESTED };
+		if (!way_try(w, &r))
+			way_find(w, &r);
+	}
+	return fd_write(STDOUT_FILENO, &r, sizeof(r));
+}

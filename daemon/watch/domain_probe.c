@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * domain_probe.c: a job that asks winbindd about the domain controller, and NSS for a user of the domain.
+ *
+ * It does what `wbinfo --ping-dc` and `--check-secret` do, through libwbclient, because starting wbinfo costs many times
+ * as much. The library is loaded at run time, so that cotdb is built without Samba. Its interface is public and
+ * versioned (nsswitch/libwbclient/wbclient.h). What it allocates ends with the job.
+ *
+ * Looking a user up may assign an id for good, which would then conflict with a restored mapping. So with a backend
+ * that stores its ids, only users who have one are asked for.
+ */
+#include "config.h"
+#include "watch.h"
+
+#include <dlfcn.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <tdb.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/protocol.h"
+
+#define RID_ADMINISTRATOR "500"
+#define CANDIDATES_MAX	  5U
+
+/* The first members of struct wbcAuthErrorInfo */
+struct winbind_error {
+	uint32_t status;
+	const char *name;
+};
+
+struct winbind_sid {
+	uint32_t words[17];
+};
+
+/* Each returns 0 on success */
+struct winbind {
+	int (*ping)(void);
+	int (*ping_dc)(const char *domain, struct winbind_error **error);
+	int (*check_trust)(const char *domain, struct winbind_error **error);
+	int (*parse_sid)(const char *text, struct winbind_sid *sid);
+	int (*find_user)(struct winbind_sid *sid, struct passwd **user);
+};
+
+static bool function_load(void *library, const char *name, void *function)
+{
+	void *address = dlsym(library, name);
+
+	memcpy(function, &address, sizeof(address));
+	return address != NULL;
+}
+
+static bool winbind_load(struct winbind *wb)
+{
+	void *library = dlopen("libwbclient.so.0", RTLD_LAZY);
+
+	return library != NULL && function_load(library, "wbcPing", &wb->ping) &&
+	       function_load(library, "wbcPingDc", &wb->ping_dc) &&
+	       function_load(library, "wbcCheckTrustCredentials", &wb->check_trust) &&
+	       function_load(library, "wbcStringToSid", &wb->parse_sid) &&
+	       function_load(library, "wbcGetpwsid", &wb->find_user);
+}
+
+/* ---- the controller ---- */
+
+static bool controller_test(const struct winbind *wb, bool is_thorough, struct admission_result *r)
+{
+	static const char prefix[] = "NT_STATUS_";
+	static const char refusals[] =
+	    "ACCESS_DENIED LOGON_FAILURE WRONG_PASSWORD NO_TRUST_SAM_ACCOUNT "
+	    "NO_TRUST_LSA_SECRET CANT_ACCESS_DOMAIN_INFO ACCOUNT_DISABLED "
+	    "ACCOUNT_LOCKED_OUT TRUSTED_RELATIONSHIP_FAILURE";
+	struct winbind_error *error = NULL;
+	const char *name = "no answer";
+
+	if ((is_thorough ? wb->check_trust : wb->ping_dc)(NULL, &error) == 0)
+		return true;
+	if (error != NULL && error->name != NULL)
+		name = error->name;
+	if (strncmp(name, prefix, strlen(prefix)) == 0)
+		name += strlen(prefix);
+	r->state = smb_list_has(refusals, name) ? ADMISSION_UNTRUSTED : ADMISSION_FAILED;
+	(void)snprintf(r->why, sizeof(r->why), "%s (%.28s)",
+		       r->state == ADMISSION_UNTRUSTED ? "the machine account is refused"
+						       : "no domain controller is usable",
+		       name);
+	return false;
+}
+
+/* ---- a user ---- */
+
+struct search {
+	const struct winbind *winbind;
+	struct domain_report *report;
+	char domain_sid[SID_TEXT_SIZE];
+	unsigned int tried;
+};
+
+/* Whether the search is over */
+static bool candidate_try(struct search *s, struct slice rid)
+{
+	char text[SID_TEXT_SIZE + 16];
+	struct passwd *user = NULL;
+	struct winbind_sid sid;
+
+	(void)snprintf(text, sizeof(text), "%s-%.*s", s->domain_sid,
+		       rid.len < 11 ? (int)rid.len : 11, (const char *)rid.p);
+	s->report->has_searched =
+	    s->winbind->parse_sid(text, &sid) != 0 || s->winbind->find_user(&sid, &user) != 0;
+	if (s->report->has_searched)
+		return ++s->tried == CANDIDATES_MAX;
+	(void)snprintf(s->report->account, sizeof(s->report->account), "%s", user->pw_name);
+	return true;
+}
+
+static bool administrator_try(struct search *s)
+{
+	return candidate_try(s, slice_of(RID_ADMINISTRATOR, strlen(RID_ADMINISTRATOR)));
+}
+
+/* The keys are SIDs with a NUL. autorid has the domain's once it has a range for the lowest RIDs
+ * (idmap_autorid_build_keystr()); tdb and tdb2 have "UID 1000" under a user's (idmap_tdb_common_set_mapping()). */
+static int mapping_try(struct tdb_context *tdb, TDB_DATA key, TDB_DATA record, void *arg)
+{
+	struct cursor k = cursor_of(key.dptr, key.dsize), v = cursor_of(record.dptr, record.dsize);
+	struct search *s = arg;
+	struct slice domain, kind;
+	uint8_t next;
+
+	(void)tdb;
+	if (cursor_bytes(&k, strlen(s->domain_sid), &domain) ||
+	    memcmp(domain.p, s->domain_sid, domain.len) != 0 || cursor_u8(&k, &next) ||
+	    cursor_skip(&v, CTDB_RECORD_HEADER_SIZE) || cursor_bytes(&v, 4, &kind))
+		return 0;
+	if (next == '\0')
+		return administrator_try(s);
+	return next == '-' && memcmp(kind.p, "UID ", 4) == 0 &&
+	       candidate_try(s, slice_of(k.p, k.left));
+}
+
+static const char *backend_of(const struct smb_conf *conf, const char *domain)
+{
+	char name[128];
+
+	(void)snprintf(name, sizeof(name), "idmap config %.64s : backend", domain);
+	return smb_conf_text(conf, 0, name,
+			     smb_conf_text(conf, 0, "idmap config * : backend", "tdb"));
+}
+
+static void account_find(const struct watch *w, const struct winbind *wb, struct domain_report *r)
+{
+	const char *domain = smb_conf_text(&w->conf, 0, "workgroup", "WORKGROUP");
+	const char *backend = backend_of(&w->conf, domain);
+	const char *database = strcasecmp(backend, "autorid") == 0 ? "autorid.tdb"
+			       : strcasecmp(backend, "tdb2") == 0  ? "idmap2.tdb"
+			       : strcasecmp(backend, "tdb") == 0   ? "winbindd_idmap.tdb"
+								   : NULL;
+	struct search s = { .winbind = wb, .report = r };
+	struct tdb_context *tdb;
+
+	r->account[0] = '\0';
+	if (r->has_searched || !accounts_sid_read(w, domain, s.domain_sid))
+		return;
+	if (smb_list_has("rid ad rfc2307 hash nss sss", backend)) {
+		(void)administrator_try(&s);
+	} else if (database != NULL && (tdb = accounts_database_open(w, database)) != NULL) {
+		(void)tdb_traverse_read(tdb, mapping_try, &s);
+		(void)tdb_close(tdb);
+	}
+}
+
+/* smbd looks for DOMAIN\user (check_account(), source3/auth/auth_util.c), and sites without nss_winbind have the bare
+ * name. winbindd leaves the domain out with "winbind use default domain". */
+static bool nss_knows(const struct smb_conf *conf, const char *account)
+{
+	char separator = smb_conf_text(conf, 0, "winbind separator", "\\")[0], full[512];
+	const char *at = separator != '\0' ? strchr(account, separator) : NULL;
+
+	(void)snprintf(full, sizeof(full), "%.64s%c%s",
+		       smb_conf_text(conf, 0, "workgroup", "WORKGROUP"), separator, account);
+	return account[0] != '\0' &&
+	       (getpwnam(account) != NULL || getpwnam(at != NULL ? at + 1 : full) != NULL);
+}
+
+/* The last account may have been deleted or renamed, so NSS is at fault only if winbindd has just named one */
+static void account_test(const struct watch *w, const struct winbind *wb, struct domain_report *r)
+{
+	struct admission_result *to = &r->result;
+
+	if (nss_knows(&w->conf, r->account))
+		return;
+	account_find(w, wb, r);
+	if (r->account[0] == '\0')
+		(void)snprintf(to->not_tested, sizeof(to->not_tested),
+			       "whether NSS knows domain users (no user with an id is known yet)");
+	else if (!nss_knows(&w->conf, r->account))
+		*to = (struct admission_result){ .state = ADMISSION_NO_ID,
+						 .why = "NSS does not know the domain's users" };
+}
+
+static struct admission_result without_winbind(const struct watch *w)
+{
+	pid_t pid = admission_daemon(w, "winbindd");
+
+	if (pid < 0)
+		return (struct admission_result){ .state = ADMISSION_UNTESTED };
+	if (pid == 0)
+		return (struct admission_result){ .state = ADMISSION_NO_WINBINDD,
+						  .why = "winbindd does not run" };
+	return (struct admission_result){
+		.state = ADMISSION_UNCHECKED,
+		.not_tested =
+		    "the domain (libwbclient.so.0 is missing, or does not reach this winbindd)"
+	};
+}
+
+int domain_probe_run(void *arg)
+{
+	const struct watch *w = arg;
+	struct domain_report r = w->domain.last;
+	struct winbind wb;
+
+	r.result = (struct admission_result){ .state = ADMISSION_OK };
+	if (!winbind_load(&wb) || wb.ping() != 0)
+		r.result = without_winbind(w);
+	else if (controller_test(&wb, w->domain.is_thorough, &r.result))
+		account_test(w, &wb, &r);
+	return fd_write(STDOUT_FILENO, &r, sizeof(r));
+}

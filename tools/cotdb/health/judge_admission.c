@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* judge_admission.c: whether a node lets clients in, by its probes of smbd and of the domain (doc/design/serving.md) */
+#include "config.h"
+#include "judge.h"
+
+#define NO_DOMAIN_LOGINS "domain users cannot log in on these nodes"
+
+static const struct refusal {
+	const char *test;
+	const char *state; /* NULL: any other fault */
+	enum problem problem;
+	const char *affected, *advice, *command; /* NULL: the problem's */
+} refusals[] = {
+	{ "connect", "hangs", PROBLEM_CONNECT_FAILED, NULL,
+	  "look for a mount that hangs on that node, even one without a share, and for a name "
+	  "service that does "
+	  "not answer; if this outlasts the repair, restart smbd there",
+	  NULL },
+	{ "connect", NULL, PROBLEM_CONNECT_FAILED, NULL, NULL, NULL },
+	{ "domain", "untrusted", PROBLEM_DOMAIN_UNUSABLE, NO_DOMAIN_LOGINS,
+	  "if all nodes report this, join the domain again, on one node",
+	  "net ads join --no-dns-updates -U Administrator" },
+	{ "domain", "no-id", PROBLEM_DOMAIN_UNUSABLE,
+	  NO_DOMAIN_LOGINS ", unless they have a Unix account",
+	  "install libnss-winbind, and add winbind to passwd and group in /etc/nsswitch.conf; if "
+	  "the users "
+	  "have Unix accounts from elsewhere, use the idmap backend nss",
+	  NULL },
+	{ "domain", "no-winbindd", PROBLEM_DOMAIN_UNUSABLE, NO_DOMAIN_LOGINS,
+	  "start winbindd, or set winbindd=true for smbd's resource", NULL },
+	{ "domain", NULL, PROBLEM_DOMAIN_UNUSABLE, NULL, NULL, NULL },
+};
+
+static bool is_running(const struct node *n, const char *program)
+{
+	json *process = field_find(n->status, "processes", "program", program);
+
+	return process != NULL && !field_bool(process, "is_suspended", false);
+}
+
+/* Whether another problem names the cause */
+static bool is_explained(const struct node *n, const char *test)
+{
+	if (!field_bool(n->serving, "socket.is_there", true))
+		return true;
+	if (strcmp(test, "domain") == 0)
+		return field(n->cib, "winbindd") != NULL && !is_running(n, "winbindd");
+	return false;
+}
+
+/* Whether it has reported a fault */
+static bool test_judge(struct judge *j, const struct node *n, const char *test,
+		       const char *question, bool is_in_use)
+{
+	json *facts = field(n->serving, test);
+	const struct refusal *r = refusals;
+
+	if (is_explained(n, test))
+		return false;
+	if (field(facts, "not_tested") != NULL)
+		not_tested_addf(j, "%s", field_text(facts, "not_tested", "?"));
+	if (field_is(facts, "state", "untested")) {
+		unknown_addf(j, "whether %s %s: not tested yet", n->name, question);
+		j->is_pending = true;
+	}
+	if (field(facts, "why") == NULL)
+		return false;
+	while (strcmp(r->test, test) != 0 ||
+	       (r->state != NULL && !field_is(facts, "state", r->state)))
+		r++;
+	problem_add(j, is_in_use ? r->problem : PROBLEM_NODE_UNFIT,
+		    (struct instance){
+			.node = n->name,
+			.for_ms = field_number(facts, "for_ms", 0),
+			.detail = field_text(facts, "why", "?"),
+			.affected = is_in_use ? r->affected : NULL,
+			.advice = r->advice != NULL ? r->advice : problem_table[r->problem].advice,
+			.command = r->command });
+	return true;
+}
+
+bool admission_judge(struct judge *j, const struct node *n, bool is_in_use)
+{
+	bool has_fault;
+
+	if (!n->is_tested || !is_running(n, "smbd"))
+		return false;
+	has_fault = test_judge(j, n, "connect", "lets clients in", is_in_use);
+	return test_judge(j, n, "domain", "can use the domain", is_in_use) || has_fault;
+}
