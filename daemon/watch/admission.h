@@ -12,7 +12,7 @@
 #define COTDB_WATCH_ADMISSION_H
 
 #include "daemon/common/serving.h"
-#include "job.h"
+#include "daemon/common/job.h"
 #include "lib/json_add.h"
 #include "lib/smbd/listen.h"
 #include "lib/smbd/tree_connect.h"
