@@ -12,8 +12,9 @@ node's engine, or if its engine or smbd has ended; check_nodes.py judges whether
 any engine counts once for each node, and an admin who stops the nodes one after the other asks for any number of moves.
 Without fencing that ends processes, two nodes can have an address, and Pacemaker then stops it on both.
 
-`stranded` applies to rounds that leave Pacemaker and the engines alone. A round is judged once the cluster has been
-whole again."""
+`stranded` applies to rounds that leave Pacemaker and the engines alone. When the domain controller has been away for
+all nodes, one that finds it later than the others has CATCH_UP_S more (doc/limits.md). A round is judged once the
+cluster has been whole again."""
 import itertools
 from collections.abc import Iterator
 
@@ -21,7 +22,7 @@ from violation import Violation
 from walk_history import DISK_FULL, NEVER, Event, History, violation
 from walk_steps import ANY, KINDS, OPENINGS, OWN, SERVICE_BREAKS, SETTINGS, TROUBLE
 
-LEAVE_S, SHARE_FAULT_DELAY_S = 30, 60
+LEAVE_S, SHARE_FAULT_DELAY_S, CATCH_UP_S = 30, 60, 120
 LAG_S = 12              # the pause between two visits, plus a move that is under way when its cause ends
 SLOW_S = 5              # a share does not work while a visit takes longer
 
@@ -135,7 +136,7 @@ def check_stays(r: Round, address: Address, main: dict[int, Share], minor: dict[
         closed = overlaps([stay], [(r.begin, r.end)], main[k].fails, minor[k].fails)
         seconds, begin, other = max(((end - begin, begin, j) for j in r.nodes
                                      for begin, end in overlaps(closed, main[j].works)), default=(0, 0, 0))
-        if seconds > LEAVE_S:
+        if seconds > LEAVE_S + CATCH_UP_S * ("controller-silent" in r.kinds):
             yield violation("stranded", f"after {r}, {address.name} stayed for {seconds:.0f} s on node{k}, which "
                             f"admitted nobody, while node{other} admitted clients", begin)
 
