@@ -115,19 +115,43 @@ const char *share_fileid_algorithm(const struct smb_conf *conf, size_t section)
 			     smb_conf_text(conf, section, "fileid:mapping", "fsname"));
 }
 
-static bool is_left_out(const char *allowed, const char *denied, const char *word)
+static const struct {
+	const char *name;
+	bool is_of_types, allows;
+} lists[] = {
+	{ "fileid:fstype deny", true, false },
+	{ "fileid:fstype allow", true, true },
+	{ "fileid:mntdir deny", false, false },
+	{ SHARE_MOUNTS_SETTING, false, true },
+};
+#define N_LISTS (sizeof(lists) / sizeof(lists[0]))
+
+/* fileid_mount_entry_allowed(). An empty list counts as none (str_list_make_v3()). */
+const char *share_fileid_excluding_list(const struct smb_conf *conf, size_t section,
+					const struct mount *m)
 {
-	return word[0] != '\0' &&
-	       (smb_list_has(denied, word) || (allowed != NULL && !smb_list_has(allowed, word)));
+	for (size_t i = 0; i < N_LISTS; i++) {
+		const char *list = smb_conf_text(conf, section, lists[i].name, "");
+		const char *word = lists[i].is_of_types ? m->type : m->folder;
+
+		if (list[0] != '\0' && word[0] != '\0' &&
+		    smb_list_has_exactly(list, word) != lists[i].allows)
+			return lists[i].name;
+	}
+	return NULL;
 }
 
-/* fileid_mount_entry_allowed() */
 bool share_fileid_skips(const struct smb_conf *conf, size_t section, const struct mount *m)
 {
-	return is_left_out(smb_conf_text(conf, section, "fileid:fstype allow", NULL),
-			   smb_conf_text(conf, section, "fileid:fstype deny", ""), m->type) ||
-	       is_left_out(smb_conf_text(conf, section, "fileid:mntdir allow", NULL),
-			   smb_conf_text(conf, section, "fileid:mntdir deny", ""), m->folder);
+	return share_fileid_excluding_list(conf, section, m) != NULL;
+}
+
+bool share_fileid_has_lists(const struct smb_conf *conf, size_t section)
+{
+	for (size_t i = 0; i < N_LISTS; i++)
+		if (smb_conf_text(conf, section, lists[i].name, "")[0] != '\0')
+			return true;
+	return false;
 }
 
 /* The old hash of TDB, in 64 bits, which both modules use */
@@ -193,6 +217,12 @@ static bool has_gluster_ids(const struct smb_conf *conf, size_t section)
 		strcmp(share_fileid_algorithm(conf, section), "next_module") == 0);
 }
 
+bool share_fileid_reads_mounts(const struct smb_conf *conf, size_t section)
+{
+	return has_module(conf, section, "fileid") && !has_gluster_ids(conf, section) &&
+	       !smb_list_has("hostname next_module", share_fileid_algorithm(conf, section));
+}
+
 int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
 		    uint64_t dev, uint64_t fsid, uint64_t *id)
 {
@@ -230,21 +260,24 @@ bool share_nolock_alike(const struct smb_conf *conf, size_t a, size_t b)
 		is_setting_equal(conf, a, b, "fileid:nolock_max_slots", "1"));
 }
 
-bool share_ids_alike(const struct smb_conf *conf, size_t a, size_t b)
+bool share_algorithms_alike(const struct smb_conf *conf, size_t a, size_t b)
 {
-	static const char *const lists[] = { "fileid:fstype allow", "fileid:fstype deny",
-					     "fileid:mntdir allow", "fileid:mntdir deny" };
-
 	if (has_module(conf, a, "fileid") != has_module(conf, b, "fileid") ||
 	    has_gluster_ids(conf, a) != has_gluster_ids(conf, b))
 		return false;
 	if (!has_module(conf, a, "fileid"))
 		return true;
-	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
-		if (!is_setting_equal(conf, a, b, lists[i], ""))
-			return false;
 	return strcmp(share_fileid_algorithm(conf, a), share_fileid_algorithm(conf, b)) == 0 &&
 	       share_nolock_alike(conf, a, b);
+}
+
+bool share_ids_alike(const struct smb_conf *conf, size_t a, size_t b)
+{
+	for (size_t i = 0; i < N_LISTS; i++)
+		if (!is_setting_equal(conf, a, b, lists[i].name, "") &&
+		    has_module(conf, a, "fileid"))
+			return false;
+	return share_algorithms_alike(conf, a, b);
 }
 
 const char *share_nolock_paths(const struct smb_conf *conf, size_t section)
@@ -254,17 +287,13 @@ const char *share_nolock_paths(const struct smb_conf *conf, size_t section)
 		   : "";
 }
 
-/* Quotes keep a name with spaces together (str_list_make_v3()) */
 bool share_nolock_next(const char **list, const char *directory, char path[PATH_MAX])
 {
-	const char *word = *list + strspn(*list, " \t,;");
-	bool is_quoted = *word == '"';
-	size_t len = strcspn(word += is_quoted, is_quoted ? "\"" : " \t,;");
+	char word[PATH_MAX];
 
-	*list = word + len + (word[len] != '\0');
-	(void)snprintf(path, PATH_MAX, "%s%s%.*s", *word != '/' ? directory : "",
-		       *word != '/' ? "/" : "", (int)len, word);
-	return len > 0;
+	return smb_list_next(list, word, sizeof(word)) &&
+	       snprintf(path, PATH_MAX, "%s%s%s", *word != '/' ? directory : "",
+			*word != '/' ? "/" : "", word) > 0;
 }
 
 bool share_hashes_device(const struct smb_conf *conf, size_t section)

@@ -7,6 +7,8 @@
 #include "mounts.h"
 #include "smb_conf.h"
 
+#define SHARE_MOUNTS_SETTING "fileid:mntdir allow"
+
 /* How much of a share's directory can be known without a client */
 enum share_reach {
 	SHARE_WHOLE,
@@ -34,6 +36,12 @@ bool smb_text_expand(const char *text, const char *share, char expanded[PATH_MAX
 const char *share_fileid_algorithm(const struct smb_conf *conf, size_t section);
 /* Whether the share's lists keep vfs_fileid from using that mount */
 bool share_fileid_skips(const struct smb_conf *conf, size_t section, const struct mount *m);
+/* The name of the list that does so, or NULL */
+const char *share_fileid_excluding_list(const struct smb_conf *conf, size_t section,
+					const struct mount *m);
+bool share_fileid_has_lists(const struct smb_conf *conf, size_t section);
+/* Whether vfs_fileid makes the share's ids, and does so from the table of mounts */
+bool share_fileid_reads_mounts(const struct smb_conf *conf, size_t section);
 /* What stands for the device in the ids of files on that mount, whose st_dev and f_fsid are given. 0, or -EINVAL: smbd
  * refuses the share, because it does not know the algorithm. */
 int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
@@ -44,6 +52,8 @@ bool share_has_local_ids(const struct smb_conf *conf, size_t section);
 bool share_nolock_alike(const struct smb_conf *conf, size_t a, size_t b);
 /* Whether their settings make the same ids on any mount, but for the files and directories that they exempt from locking */
 bool share_ids_alike(const struct smb_conf *conf, size_t a, size_t b);
+/* The same, for the mounts that neither share's lists exclude */
+bool share_algorithms_alike(const struct smb_conf *conf, size_t a, size_t b);
 /* The fileid:nolock_paths that are in effect */
 const char *share_nolock_paths(const struct smb_conf *conf, size_t section);
 /* Takes the next one off that list, as an absolute path; false at its end. directory: the share's */

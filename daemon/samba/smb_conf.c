@@ -9,6 +9,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -125,6 +126,35 @@ const char *smb_list_find(const char *list, const char *word)
 bool smb_list_has(const char *list, const char *word)
 {
 	return smb_list_find(list, word) != NULL;
+}
+
+/* Quotes keep a word together (str_list_make_v3()) */
+bool smb_list_next(const char **list, char *word, size_t size)
+{
+	static const char separators[] = " \t,;";
+	const char *start = *list + strspn(*list, separators), *c = start;
+	bool is_quoted = false;
+	size_t len = 0;
+
+	for (; *c != '\0' && (is_quoted || strchr(separators, *c) == NULL); c++) {
+		if (*c == '"')
+			is_quoted = !is_quoted;
+		else if (len + 1 < size)
+			word[len++] = *c;
+	}
+	word[len] = '\0';
+	*list = c;
+	return c > start;
+}
+
+bool smb_list_has_exactly(const char *list, const char *word)
+{
+	char next[PATH_MAX];
+
+	while (smb_list_next(&list, next, sizeof(next)))
+		if (strcmp(next, word) == 0)
+			return true;
+	return false;
 }
 
 void smb_list_join(const char *list, char *text, size_t size)

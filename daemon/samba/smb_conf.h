@@ -43,6 +43,10 @@ bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name
 bool smb_list_has(const char *list, const char *word);
 /* Where in the list; NULL: nowhere */
 const char *smb_list_find(const char *list, const char *word);
+/* Takes the next word off the list, without its quotes, and cut to fit. False at the end. */
+bool smb_list_next(const char **list, char *word, size_t size);
+/* As smb_list_has(), for paths: they may be quoted, and a colon means nothing */
+bool smb_list_has_exactly(const char *list, const char *word);
 /* Its words, with one space between them; cut to fit */
 void smb_list_join(const char *list, char *text, size_t size);
 

@@ -14,6 +14,7 @@
 #include "config.h"
 #include "places.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,16 +35,29 @@ struct comparison {
 };
 
 /* vfs_fileid goes by the first line of the table that it may use, and whose directory has the file's device */
-static uint64_t device_id_of(const struct smb_conf *conf, const struct place *p)
+static const struct mount *line_of(const struct smb_conf *conf, const struct place *p)
 {
 	const struct mount *m = p->mount->first_of_device;
-	struct statfs fs = { 0 };
-	struct mount alone;
-	uint64_t fsid, id;
 
 	while (m->next_of_device != NULL && share_fileid_skips(conf, p->section, m))
 		m = m->next_of_device;
-	alone = *m;
+	return m;
+}
+
+/* Whether the share's lists leave the device number in the ids */
+static bool is_excluded(const struct smb_conf *conf, const struct place *p)
+{
+	return share_fileid_skips(conf, p->section, p->mount) &&
+	       share_fileid_reads_mounts(conf, p->section) &&
+	       share_fileid_skips(conf, p->section, line_of(conf, p));
+}
+
+static uint64_t device_id_of(const struct smb_conf *conf, const struct place *p)
+{
+	struct mount alone = *line_of(conf, p);
+	struct statfs fs = { 0 };
+	uint64_t fsid, id;
+
 	alone.lowest = &alone;
 	if (strcmp(share_fileid_algorithm(conf, p->section), "fsid") == 0)
 		(void)statfs(p->path, &fs);
@@ -99,6 +113,15 @@ static bool has_fileid(const struct smb_conf *conf, const struct place *p)
 	return smb_list_has(smb_conf_text(conf, p->section, "vfs objects", ""), "fileid");
 }
 
+/* Whether the mounts, and not the settings, make the ids differ */
+static bool has_two_sources(const struct smb_conf *conf, const struct place *outer,
+			    const struct place *inner)
+{
+	return !inner->is_file && outer->mount != inner->mount &&
+	       share_algorithms_alike(conf, outer->section, inner->section) &&
+	       is_excluded(conf, outer) == is_excluded(conf, inner);
+}
+
 static void conflict_add(struct comparison *c, const struct place *outer, const struct place *inner)
 {
 	bool is_swapped = has_fileid(c->conf, inner) && !has_fileid(c->conf, outer);
@@ -119,9 +142,8 @@ static void conflict_add(struct comparison *c, const struct place *outer, const 
 	add_text(to, "other", name);
 	add_text(to, "cause",
 		 has_fileid(c->conf, outer) != has_fileid(c->conf, inner) ? "module"
-		 : !inner->is_file && share_ids_alike(c->conf, outer->section, inner->section)
-		     ? "mounts"
-		     : "settings");
+		 : has_two_sources(c->conf, outer, inner)		  ? "mounts"
+									  : "settings");
 }
 
 /* outers: the n places that contain it, the nearest last. False: no client reaches it. */
@@ -194,13 +216,57 @@ static bool nested_list(const struct comparison *c, const struct places *all, js
 	return bytes < MOUNTS_BYTES;
 }
 
+/* A filesystem of an unknown type may be shared all the same. Then its root has the same time of birth on all nodes.
+ * 0: it has none, or is the system's own, which cloned machines have in common. */
+static uint64_t birth_ns_of(const struct mount *m)
+{
+	struct statx st;
+
+	if (m->folder[1] == '\0' ||
+	    statx(AT_FDCWD, m->folder, AT_STATX_DONT_SYNC, STATX_BTIME, &st) != 0 ||
+	    (st.stx_mask & STATX_BTIME) == 0)
+		return 0;
+	return (uint64_t)st.stx_btime.tv_sec * 1000000000U + st.stx_btime.tv_nsec;
+}
+
+/* Adds the mounts, of shared types or of the others, that a share reaches but excludes */
+static void excluded_list(const struct comparison *c, const struct places *all, bool is_shared,
+			  json *list)
+{
+	bool *is_done = must_alloc(c->mounts.n + 1, sizeof(*is_done));
+
+	for (size_t i = 0; i < all->n && json_object_array_length(list) < CONFLICTS_MAX; i++) {
+		struct place *p = &all->list[i];
+		uint64_t birth_ns = 0;
+		const char *setting;
+		char birth[17];
+		json *to;
+
+		if (is_done[p->mount->line] || !is_excluded(c->conf, p) ||
+		    mount_is_shared(p->mount) != is_shared || !place_has_client(c->conf, p))
+			continue;
+		is_done[p->mount->line] = true;
+		if (!is_shared && (birth_ns = birth_ns_of(p->mount)) == 0)
+			continue;
+		(void)snprintf(birth, sizeof(birth), "%016" PRIx64, birth_ns);
+		setting = share_fileid_excluding_list(c->conf, p->section, p->mount);
+		json_object_array_add(list, to = json_object_new_object());
+		add_text(to, "mount", p->mount->folder);
+		add_text(to, "type", p->mount->type);
+		add_text(to, "share", c->conf->sections[p->section].name);
+		add_text(to, "setting", setting);
+		add_text(to, "birth", is_shared ? NULL : birth);
+	}
+	free(is_done);
+}
+
 static int file_ids_print(void *arg)
 {
 	const struct watch *w = arg;
 	struct comparison c = { .conf = &w->conf };
 	int rc = mounts_read_details(w->mount_details_path, &c.mounts);
 	struct places all;
-	json *to;
+	json *to, *excluded;
 
 	if (rc != 0) {
 		fprintf(stderr, "%s: %s\n", w->mount_details_path, strerror(-rc));
@@ -212,6 +278,9 @@ static int file_ids_print(void *arg)
 	places_find(w, &c.mounts, &all);
 	places_compare(&c, &all);
 	add_number(to, "conflicts_omitted", c.omitted);
+	excluded = add_list(to, "excluded");
+	excluded_list(&c, &all, true, excluded);
+	excluded_list(&c, &all, false, excluded);
 	add_bool(to, "is_partial",
 		 !nested_list(&c, &all, add_list(to, "nested")) || all.is_partial);
 	rc = fputs(json_object_to_json_string(to), stdout) < 0;

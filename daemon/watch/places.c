@@ -3,7 +3,7 @@
  * places.c: see places.h. A share reaches its directory, and each mount below that.
  *
  * A path with variables reaches the directories that exist and fit it, and [homes] those of Samba's users. These may be
- * many, so they are listed only if some shares differ in how they make file ids.
+ * many, so they are listed only if some shares differ in how they make file ids, or the share excludes mounts.
  */
 #include "config.h"
 #include "places.h"
@@ -296,8 +296,9 @@ void places_find(const struct watch *w, const struct mounts *mounts, struct plac
 		search.section = s->section;
 		if (s->reach == SHARE_WHOLE && is_there)
 			directory_add(&search, s->path, (struct place){ .account = NULL });
-		else if (!are_alike && ((s->reach == SHARE_PARENT && is_there) ||
-					s->reach == SHARE_VARIABLES || s->reach == SHARE_HOMES))
+		else if ((!are_alike || share_fileid_has_lists(&w->conf, s->section)) &&
+			 ((s->reach == SHARE_PARENT && is_there) || s->reach == SHARE_VARIABLES ||
+			  s->reach == SHARE_HOMES))
 			variables_add(&search, s->reach);
 	}
 	json_object_put(search.seen);

@@ -134,6 +134,16 @@ static json *tests_json(const struct watch *w)
 	return all;
 }
 
+static json *awaited_mount_json(const struct awaited_mount *awaited)
+{
+	json *to = json_object_new_object();
+
+	add_text(to, "mount", awaited->mount);
+	add_text(to, "share", awaited->share);
+	add_number(to, "shares", awaited->shares);
+	return to;
+}
+
 static json *now_json(const struct watch *w)
 {
 	static const char *const smbd[] = { "unknown", "none", "stopped", "started" };
@@ -158,6 +168,9 @@ static json *now_json(const struct watch *w)
 	json_object_object_add(to, "connect", admission_json(w, &w->connect.admission));
 	if (domain_is_member(w))
 		json_object_object_add(to, "domain", admission_json(w, &w->domain.admission));
+	if (w->other_mounts.hangs)
+		json_object_object_add(to, "awaited_mount",
+				       awaited_mount_json(&w->other_mounts.awaited));
 	return to;
 }
 

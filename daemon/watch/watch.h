@@ -10,6 +10,7 @@
  *   shares.c    which share is on which storage
  *   storage.c   starts the probes, and judges their results
  *   probe.c     what a probe does
+ *   other_mounts.c  probes the mounts without shares that Samba's modules ask
  *   places.c    the parts of filesystems that each share reaches
  *   file_ids.c  whether shares that reach the same files give them the same ids
  *   admission.h whether smbd and the domain let a client in
@@ -95,6 +96,21 @@ struct storage {
 	uint64_t state_ms;
 };
 
+/* A mount without shares, for which new connections wait if it hangs */
+struct awaited_mount {
+	char mount[SERVING_NAME_SIZE], share[104]; /* share: the first one that waits */
+	size_t shares;
+	enum serving_impact impact;
+};
+
+struct other_mounts {
+	struct job probe;
+	uint64_t plan, due_ms;
+	bool are_asked; /* some share has a module that reads the table of mounts */
+	bool hangs;
+	struct awaited_mount awaited; /* if one hangs */
+};
+
 struct watch {
 	struct options options;
 	uint64_t now_ms;
@@ -137,6 +153,7 @@ struct watch {
 
 	struct connect_test connect;
 	struct domain_test domain;
+	struct other_mounts other_mounts;
 
 	/* storage.c */
 	uint64_t second_ms;
@@ -185,6 +202,8 @@ void findings_settle(struct watch *w);
 
 void file_ids_init(struct watch *w);
 void file_ids_settle(struct watch *w);
+
+void other_mounts_settle(struct watch *w);
 
 void shares_init(struct watch *w);
 void shares_settle(struct watch *w);

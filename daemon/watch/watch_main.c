@@ -72,6 +72,7 @@ static void settle(struct watch *w)
 	findings_settle(w);
 	shares_settle(w);
 	storages_settle(w);
+	other_mounts_settle(w);
 	file_ids_settle(w);
 	connect_settle(w);
 	domain_settle(w);

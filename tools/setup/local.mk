@@ -20,6 +20,7 @@ cotdb_setup_SOURCES = \
 	tools/setup/registry.c \
 	tools/setup/registry.h \
 	tools/setup/registry_global.c \
+	tools/setup/registry_mounts.c \
 	tools/setup/registry_shares.c \
 	tools/setup/report.c \
 	tools/setup/request.c \

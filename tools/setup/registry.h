@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * registry.h: what registry.c, registry_global.c and registry_shares.c share.
+ * registry.h: what the files registry*.c share.
  *
  * They compare s->registry, which counts as empty until it is read, with what is wanted. What is missing becomes a
  * change. What has another value is the admin's: it stays, and is named in s->kept.
@@ -33,5 +33,8 @@ int section_set(struct setup *s, const struct registry_change *change);
 void global_compare(struct setup *s, unsigned int parts, struct registry_changes *changes);
 /* changes may have one for [global] already */
 void shares_compare(struct setup *s, struct registry_changes *changes);
+/* conf: with the shares that changes adds */
+void mount_lists_compare(struct setup *s, const struct smb_conf *conf,
+			 struct registry_changes *changes);
 
 #endif

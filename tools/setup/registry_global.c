@@ -65,6 +65,19 @@ static void file_ids_compare(struct setup *s, const struct layout_pair *wanted, 
 	free(value);
 }
 
+/* The keys of this cache are file ids (vfs_GetWd()), so with it even IPC$, which can have no list of mounts in the registry,
+ * waits for any mount that hangs. Samba 4.25 has no such cache, and skips the setting in the registry (smbconf_reg_get_values()). */
+static void getwd_cache_disable(const struct setup *s, struct layout_pairs *wanted)
+{
+	char *known = NULL;
+
+	if (registry_setting(s, "getwd cache", NULL) != NULL ||
+	    (known = command_output(WORDS("testparm", "--suppress-prompt", "--skip-logic-checks",
+					  "--parameter-name=getwd cache", "/dev/null"))) != NULL)
+		layout_set(wanted, "getwd cache", "no");
+	free(known);
+}
+
 static void server_compare(struct setup *s, struct layout_pairs *pairs)
 {
 	const bool is_first_takeover =
@@ -72,6 +85,7 @@ static void server_compare(struct setup *s, struct layout_pairs *pairs)
 	struct layout_pairs wanted = { .n = 0 }, old = { .n = 0 };
 
 	layout_samba_global(&wanted, s->name);
+	getwd_cache_disable(s, &wanted);
 	if (s->old.n_sections > 0) {
 		takeover_settings(s, 0, &wanted);
 		takeover_settings(s, 0, &old);

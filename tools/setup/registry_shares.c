@@ -155,6 +155,7 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 				   SHARE_ROOT_HARMLESS,
 			       &change->pairs);
 	}
+	mount_lists_compare(s, &then, changes);
 	share_roots_free(roots);
 	smb_conf_free(&then);
 	texts_free(&all);
@@ -181,6 +182,8 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 		storage_dependency_look(s);
 	if (n > 0)
 		missing_add(s, &now, text, missing, n, changes);
+	else
+		mount_lists_compare(s, &now, changes);
 	smb_conf_free(&now);
 	free(text);
 }

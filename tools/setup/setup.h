@@ -167,6 +167,8 @@ void storage_look(struct setup *s);
 char *storage_lock(const struct setup *s);
 /* Whether the lock is in that directory, or below it */
 bool storage_has_lock_in(const struct setup *s, const char *path);
+/* Whether a resolved directory is on a filesystem for shares, and this node has all that Pacemaker mounts above or below it */
+bool storage_is_all_mounted(const struct setup *s, const char *directory);
 /* For a cluster that is configured already: whether smbd waits for the filesystem */
 void storage_dependency_look(struct setup *s);
 int storage_make_directories(struct setup *s);

@@ -11,6 +11,18 @@
 #include "daemon/cib/cib_graph.h"
 #include "tools/common/run.h"
 
+/* False: the resource mounts nothing */
+static bool mount_point_resolve(const struct setup *s, const struct cib_primitive *p,
+				char resolved[PATH_MAX])
+{
+	const char *directory = cib_param(p, "directory").text;
+
+	if (!text_is(p->type, "Filesystem") || directory == NULL || directory[0] != '/')
+		return false;
+	mounts_resolve(&s->mounts, directory, resolved);
+	return true;
+}
+
 /* The resource whose directory is nearest above a resolved path, and that directory; NULL: none */
 static const struct cib_primitive *resource_find(const struct setup *s, const char *path,
 						 char folder[PATH_MAX])
@@ -21,13 +33,9 @@ static const struct cib_primitive *resource_find(const struct setup *s, const ch
 	folder[0] = '\0';
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		const struct cib_primitive *p = &s->cib->primitives[i];
-		const char *directory = cib_param(p, "directory").text;
 
-		if (p->type == NULL || strcmp(p->type, "Filesystem") != 0 || directory == NULL ||
-		    directory[0] != '/')
-			continue;
-		mounts_resolve(&s->mounts, directory, resolved);
-		if (path_is_below(path, resolved) && strlen(resolved) > strlen(folder)) {
+		if (mount_point_resolve(s, p, resolved) && path_is_below(path, resolved) &&
+		    strlen(resolved) > strlen(folder)) {
 			strcpy(folder, resolved);
 			found = p;
 		}
@@ -128,6 +136,18 @@ static struct setup_storage storage_used(const struct setup *s, const char *path
 	if (mount_is_shared(m) || strcmp(m->type, "lustre") == 0)
 		return (struct setup_storage){ m->folder, m->type, m->source, NULL, false };
 	return (struct setup_storage){ .folder = NULL };
+}
+
+bool storage_is_all_mounted(const struct setup *s, const char *directory)
+{
+	char point[PATH_MAX];
+
+	for (size_t i = 0; i < s->cib->n_primitives; i++)
+		if (mount_point_resolve(s, &s->cib->primitives[i], point) &&
+		    (path_is_below(point, directory) || path_is_below(directory, point)) &&
+		    strcmp(mounts_find(&s->mounts, point)->folder, point) != 0)
+			return false;
+	return storage_used(s, directory).folder != NULL;
 }
 
 static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)

@@ -49,6 +49,18 @@ static bool is_root_only(const struct samba_difference *d)
 	return d->after != NULL && strcmp(d->after, ".") == 0;
 }
 
+static bool adds_words(const struct samba_difference *d)
+{
+	return d->before == NULL ||
+	       (d->after != NULL && strncmp(d->after, d->before, strlen(d->before)) == 0 &&
+		d->after[strlen(d->before)] == ' ');
+}
+
+static bool is_off(const struct samba_difference *d)
+{
+	return text_is(d->after, "No");
+}
+
 static bool is_zero(const struct samba_difference *d)
 {
 	return strcmp(d->after, "0") == 0;
@@ -61,6 +73,8 @@ static const struct {
 } cluster_changes[] = {
 	{ "vfs objects", adds_fileid, "gets fileid" },
 	{ "fileid:algorithm", is_new, "is set" },
+	{ SHARE_MOUNTS_SETTING, adds_words, "gets the share's mounts" },
+	{ "getwd cache", is_off, "is turned off" },
 	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
 	{ "veto files", hides_lock, "gets " SETUP_LOCK_NAME },
 	{ "usershare max shares", is_zero, "becomes 0" },

@@ -79,6 +79,10 @@ void judge_findings(struct judge *j, json *status, json *findings);
 
 /* The nodes do not read a change at the same moment, so a difference may be about to end. It is then unknown. */
 bool difference_counts(struct judge *j, const struct node *a, const struct node *b);
+/* judge_file_ids.c: adds files-differ, with the advice to make that change while smbd is stopped */
+void ids_report(struct judge *j, struct instance one, const char *change);
+/* Whether it reports that a share of n keeps vfs_fileid off that mount */
+bool mount_is_excluded(const struct judge *j, const struct node *n, const char *mount);
 /* judge_settings.c: these report how n differs from the first node */
 void settings_compare(struct judge *j, const struct node *first, const struct node *n);
 void globals_compare(struct judge *j, const struct node *first, const struct node *n);

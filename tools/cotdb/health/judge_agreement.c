@@ -90,6 +90,7 @@ enum difference {
 	OTHER_STORAGE,
 	LOCAL_STORAGE,
 	OTHER_IDS,
+	OTHER_DEVICES,
 	OTHER_MODULES,
 	OTHER_SETTINGS,
 	DIFFERENCES
@@ -109,6 +110,9 @@ static const struct {
 	[LOCAL_STORAGE] = { PROBLEM_SETTINGS_DIFFER, "a local directory, and so not the same as on",
 			    "move it to the cluster file system, or remove the share" },
 	[OTHER_IDS] = { PROBLEM_FILES_DIFFER, "the file ids differ from those on", NULL },
+	[OTHER_DEVICES] = { PROBLEM_FILES_DIFFER, "the file ids differ from those on",
+			    "add fileid to the 'vfs objects' of each such share (its own list "
+			    "replaces that of [global])" },
 	[OTHER_MODULES] = { PROBLEM_SETTINGS_DIFFER, "'vfs objects' differs from that on", NULL },
 	[OTHER_SETTINGS] = { PROBLEM_SETTINGS_DIFFER, "the settings differ from those on", NULL },
 };
@@ -120,9 +124,16 @@ static bool is_on_shared(const struct node *n, json *group)
 	    false);
 }
 
+static bool has_id_module(json *group)
+{
+	const char *modules = field_text(group, "modules", "");
+
+	return strstr(modules, "fileid") != NULL || strstr(modules, "glusterfs_fuse") != NULL;
+}
+
 /* Between the entries of a share on n and on the other node. DIFFERENCES: none */
-static enum difference difference_of(const struct node *n, json *ours, const struct node *other,
-				     json *theirs)
+static enum difference difference_of(const struct judge *j, const struct node *n, json *ours,
+				     const struct node *other, json *theirs)
 {
 	json *group = list_at(ours, ENTRY_GROUP), *their_group = list_at(theirs, ENTRY_GROUP);
 
@@ -134,8 +145,10 @@ static enum difference difference_of(const struct node *n, json *ours, const str
 		return is_on_shared(n, group) || is_on_shared(other, their_group) ? OTHER_STORAGE
 										  : LOCAL_STORAGE;
 	if (texts_differ(field_text(group, "device_id", NULL),
-			 field_text(their_group, "device_id", NULL)))
-		return OTHER_IDS;
+			 field_text(their_group, "device_id", NULL)) &&
+	    !mount_is_excluded(j, n, field_text(group, "mount", "")))
+		return has_id_module(group) || has_id_module(their_group) ? OTHER_IDS
+									  : OTHER_DEVICES;
 	if (texts_differ(field_text(group, "modules", NULL),
 			 field_text(their_group, "modules", NULL)))
 		return OTHER_MODULES;
@@ -155,7 +168,7 @@ static void shares_compare(struct judge *j, const struct node *n, const struct n
 	FOR_EACH_MEMBER (share, ours) {
 		const char *name = entry_text(lh_entry_v(share), ENTRY_NAME);
 		enum difference d =
-		    difference_of(n, lh_entry_v(share), other,
+		    difference_of(j, n, lh_entry_v(share), other,
 				  json_object_object_get(theirs, member_name(share)));
 
 		if (names[d].n == 0)
@@ -173,6 +186,8 @@ static void shares_compare(struct judge *j, const struct node *n, const struct n
 				differences[d].what, n->name);
 		if (d >= OTHER_MODULES)
 			sections_differ(j, other, example[d], detail);
+		else if (d == OTHER_DEVICES)
+			ids_report(j, one, differences[d].advice);
 		else
 			problem_add(j, differences[d].problem, one);
 		free(detail);

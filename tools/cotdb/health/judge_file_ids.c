@@ -9,6 +9,19 @@
 #include <stdlib.h>
 #include "tools/common/text_list.h"
 
+void ids_report(struct judge *j, struct instance one, const char *change)
+{
+	char *advice = text_format("file ids must not change under a running smbd, so stop it on "
+				   "all nodes, %s, and start it again; to stop it",
+				   change);
+
+	one.advice = advice;
+	one.command = "crm resource stop RESOURCE";
+	one.word = field_text(j->facts, "pacemaker.smbd.resource", NULL);
+	problem_add(j, PROBLEM_FILES_DIFFER, one);
+	free(advice);
+}
+
 /* cause: as cotdb-watch names it; more: there are others, which are not named */
 static void conflict_report(struct judge *j, const struct node *n, const char *share,
 			    const char *other, const char *cause, bool has_more)
@@ -22,21 +35,17 @@ static void conflict_report(struct judge *j, const struct node *n, const char *s
 	    : has_two_mounts
 		? text_copy("let both shares use one mount of the file system")
 		: text_copy("give both shares the same 'vfs objects' and fileid settings");
-	char *advice = text_format("file ids must not change under a running smbd, so stop it on "
-				   "all nodes, %s, and start it again; to stop it",
-				   change);
+	char *detail =
+	    text_format("shares %.100s and %.100s: the same files, but different file ids%s", share,
+			other, has_more ? "; there are more such shares" : "");
 
-	problem_addf(
-	    j, PROBLEM_FILES_DIFFER,
-	    (struct instance){ .node = n->name,
-			       .affected = "users of the two shares do not see each other's "
-					   "locks, and can overwrite each other's changes",
-			       .advice = advice,
-			       .command = "crm resource stop RESOURCE",
-			       .word = field_text(j->facts, "pacemaker.smbd.resource", NULL) },
-	    "shares %.100s and %.100s: the same files, but different file ids%s", share, other,
-	    has_more ? "; there are more such shares" : "");
-	free(advice);
+	ids_report(j,
+		   (struct instance){ .node = n->name,
+				      .detail = detail,
+				      .affected = "users of the two shares do not see each other's "
+						  "locks, and can overwrite each other's changes" },
+		   change);
+	free(detail);
 	free(change);
 }
 
@@ -92,6 +101,54 @@ static void conflicts_judge(struct judge *j, const struct node *n)
 				   "directories or mounts");
 }
 
+/* Whether other nodes can reach the files of that element of "excluded" */
+static bool is_shared(const struct judge *j, const struct node *n, json *excluded)
+{
+	const char *birth = field_text(excluded, "birth", NULL);
+
+	if (birth == NULL)
+		return excluded != NULL;
+	FOR_EACH_NODE (other, j)
+		if (other != n &&
+		    field_find(other->serving, "file_ids.excluded", "birth", birth) != NULL)
+			return true;
+	return false;
+}
+
+bool mount_is_excluded(const struct judge *j, const struct node *n, const char *mount)
+{
+	return n->has_file_ids &&
+	       is_shared(j, n, field_find(n->serving, "file_ids.excluded", "mount", mount));
+}
+
+/* Device numbers that are equal now may differ after the next mount */
+static void excluded_report(struct judge *j, const struct node *n, json *excluded)
+{
+	const char *share = field_text(excluded, "share", "?"),
+		   *mount = field_text(excluded, "mount", "?");
+	const char *setting = field_text(excluded, "setting", "?");
+	const char *word =
+	    strstr(setting, "fstype") != NULL ? field_text(excluded, "type", "?") : mount;
+	const char *quote = strpbrk(word, " ,;") != NULL ? "\"" : "";
+	const bool denies = strstr(setting, "deny") != NULL;
+	char *detail = text_format("share %.100s: '%s' excludes %s", share, setting, mount);
+	char *change = text_format(
+	    "%s %s%s%s %s the '%s' of %.100s and of any other share that reaches it",
+	    denies ? "remove" : "add", quote, word, quote, denies ? "from" : "to", setting, share);
+
+	ids_report(
+	    j,
+	    (struct instance){
+		.node = n->name,
+		.detail = detail,
+		.affected =
+		    "whenever that mount's device number differs between nodes, their users do not "
+		    "see each other's locks, and can overwrite each other's changes" },
+	    change);
+	free(change);
+	free(detail);
+}
+
 /* Each mount is compared with the first node that has it */
 static void nested_judge(struct judge *j, const struct node *n, json *ours)
 {
@@ -104,7 +161,7 @@ static void nested_judge(struct judge *j, const struct node *n, json *ours)
 			continue;
 		if (texts_differ(field_text(ours, "device_id", NULL),
 				 field_text(theirs, "device_id", NULL)) &&
-		    difference_counts(j, other, n))
+		    !mount_is_excluded(j, n, mount) && difference_counts(j, other, n))
 			problem_addf(j, PROBLEM_FILES_DIFFER, (struct instance){ .node = n->name },
 				     "share %.100s: the file ids in %s differ from those on %s",
 				     field_text(ours, "share", "?"), mount, other->name);
@@ -120,6 +177,9 @@ void judge_file_ids(struct judge *j)
 		if (!n->has_file_ids)
 			continue;
 		conflicts_judge(j, n);
+		FOR_EACH_IN (excluded, field(n->serving, "file_ids.excluded"))
+			if (is_shared(j, n, excluded))
+				excluded_report(j, n, excluded);
 		FOR_EACH_IN (nested, field(n->serving, "file_ids.nested"))
 			nested_judge(j, n, nested);
 	}

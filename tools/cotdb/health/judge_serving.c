@@ -137,6 +137,8 @@ bool node_has_fault(const struct node *n)
 	FOR_EACH_IN (group, field(n->serving, "shares"))
 		if (shares_state_of(n, group) == SHARES_FAIL)
 			return true;
+	if (field(n->serving, "awaited_mount") != NULL)
+		return true;
 	return !field_bool(n->serving, "socket.is_there", true);
 }
 
@@ -171,11 +173,31 @@ static void group_judge(struct judge *j, const struct node *n, enum problem whic
 		     names.text, place, f->what, why[0] != '\0' ? ": " : "", why);
 }
 
+static void awaited_mount_judge(struct judge *j, const struct node *n, enum problem which)
+{
+	json *awaited = field(n->serving, "awaited_mount");
+	const struct instance one = {
+		.node = n->name,
+		.affected = which == PROBLEM_SHARE_UNUSABLE
+				? "users who connect to it on these nodes wait"
+				: NULL,
+		.advice = "repair or detach that mount; to prevent this, list the share's own "
+			  "mounts in 'fileid:mntdir allow' (see filesystems.md)",
+	};
+
+	if (awaited != NULL)
+		problem_addf(j, which, one, "share %s%s: smbd waits for %s, which does not answer",
+			     field_text(awaited, "share", "?"),
+			     field_number(awaited, "shares", 1) > 1 ? " and others" : "",
+			     field_text(awaited, "mount", "?"));
+}
+
 static void faults_judge(struct judge *j, const struct node *n, enum problem which)
 {
 	FOR_EACH_IN (group, field(n->serving, "shares"))
 		if (shares_state_of(n, group) == SHARES_FAIL)
 			group_judge(j, n, which, group);
+	awaited_mount_judge(j, n, which);
 	if (!field_bool(n->serving, "socket.is_there", true))
 		problem_addf(j, which,
 			     (struct instance){

@@ -137,6 +137,30 @@ static void test_nested_mounts_are_published(void **state)
 			    "0000000000000033");
 }
 
+#define ALLOW(list) "\tfileid:mntdir allow = " list "\n"
+
+static size_t excluded(const char *conf)
+{
+	(void)conflicts(conf);
+	return field_count(w->file_ids_json, "excluded");
+}
+
+static void test_excluded_mounts(void **state)
+{
+	(void)state;
+	watch_world_mount_details(w, "2 1 0:50 / @/fs rw - fuse.glusterfs one:/v rw\n"
+				     "3 2 0:51 / @/fs/a/b rw - ceph mon:/ rw\n"
+				     "4 1 0:52 / @/bo\\040und rw - fuse.glusterfs two:/v rw\n");
+	assert_int_equal(excluded(GLOBAL SHARE("a", "@/fs/a") ALLOW("@/fs,@/fs/a/b")), 0);
+	assert_int_equal(excluded(GLOBAL SHARE("a", "@/fs/a") ALLOW("@/fs")), 1);
+	assert_int_equal(excluded(GLOBAL SHARE("a", "@/fs/a") ALLOW("@/fs/ @/FS @/fs:x")), 2);
+	assert_int_equal(excluded(GLOBAL ALLOW("/x") SHARE("a", "@/fs/a") ALLOW("")), 0);
+	assert_int_equal(excluded(GLOBAL ALLOW("@/fs") SHARE("a", "@/fs/%m")), 1);
+	assert_int_equal(excluded(GLOBAL SHARE("c", "@/bo und") ALLOW("@/bo und")), 1);
+	assert_int_equal(excluded(GLOBAL SHARE("c", "@/bo und") ALLOW("\"@/bo und\"")), 0);
+	EXPECT(SHARE("a", "@/fs/ab") ALLOW("@/fs") SHARE("c", "@/bo und"), "c a mounts;");
+}
+
 static void test_variables(void **state)
 {
 	(void)state;
@@ -209,6 +233,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_mounts, begin, end),
 		cmocka_unit_test_setup_teardown(test_network_filesystems, begin, end),
 		cmocka_unit_test_setup_teardown(test_nested_mounts_are_published, begin, end),
+		cmocka_unit_test_setup_teardown(test_excluded_mounts, begin, end),
 		cmocka_unit_test_setup_teardown(test_variables, begin, end),
 		cmocka_unit_test_setup_teardown(test_many_shares, begin, end),
 		cmocka_unit_test_setup_teardown(test_result_ends_with_smbd, begin, end),

@@ -149,8 +149,17 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 			     "[share]\n\tpath = @/fs/share\n"
 			     "\tvfs objects = streams_xattr\n\tread only = No\n"
 			     "[inner]\n\tpath = @/fs/share/inner\n"
-			     "\tvfs objects = fileid\n");
+			     "\tvfs objects = fileid\n"
+			     "[unlisted]\n\tpath = @/fs/share/inner\n"
+			     "\tvfs objects = fileid\n\tfileid:mntdir allow = /\n");
 	watch_world_pass(w, 0);
+	w->other_mounts.hangs = is_troubled;
+	w->other_mounts.awaited = (struct awaited_mount){ "/backup", "share", 1, IMPACT_ALL };
+	/* The test's own filesystem may have no times of birth */
+	if (!is_troubled)
+		add_text(json_object_array_get_idx(
+			     json_object_object_get(w->file_ids_json, "excluded"), 0),
+			 "birth", "1");
 	TAILQ_FIRST(&w->storages)->seen.shortage = SHORTAGE_SPACE;
 	json_object_put(w->accounts_json);
 	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "

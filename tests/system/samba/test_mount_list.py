@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The lists of mounts that `cotdb setup` writes for vfs_fileid: users work while another mount hangs, and health is
+critical where a list lets a lock pass. Each node's FUSE mount has a device number of its own."""
+import contextlib
+import json
+
+import pytest
+
+from setting_up import SETUP, answer, begin, prepare_by_hand, smbd, user_add
+from smb import Samba
+
+LIST = "'fileid:mntdir allow'"
+OTHER, NESTED = "/run/other fs", "/clusterfs/projects/nested"
+FUSE = "bindfs -o attr_timeout=0,entry_timeout=0"
+
+
+def mount(c, program, name, directory):
+    for k in 1, 2:
+        c.sh(k, f"mkdir -p -m 777 /run/clusterfs/{name} '{directory}' && "
+                f"{program} /run/clusterfs/{name} '{directory}' </dev/null >/dev/null 2>&1")
+
+
+def lock_holds(c, share, name="file", meanwhile=lambda: None):
+    from smb2 import OK, SHARING_VIOLATION, Connection     # tests are also listed on machines without Samba
+    one = Connection(c, 1, share)
+    assert one.open(name, 0) == OK
+    meanwhile()
+    two = Connection(c, 2, share)
+    second = two.open(name, 0)
+    assert (second == SHARING_VIOLATION or (second, two.close()) == (OK, OK)) and one.close() == OK
+    one.disconnect()
+    two.disconnect()
+    return second != OK
+
+
+def wait_critical(c, *details):
+    """Until these are all critical problems, which it returns"""
+    def look():
+        report = json.loads(c.run(2, "cotdb health --json", 60).stdout)
+        print(found := [one for one in report["problems"] if one["severity"] == "critical"], report["unknown"])
+        return not report["unknown"] and [one["detail"] for one in found] == list(details) and [found]
+
+    return c.wait(f"health reports {details}", look, 60, 1)[0]
+
+
+def works(c, what, seconds=30):
+    return c.run(2, f"timeout {seconds} smbclient -s /dev/null -U {smbd.USER}%{smbd.PASSWORD} {what}", 60).returncode == 0
+
+
+@contextlib.contextmanager
+def hung_mount(c):
+    pid = c.sh(1, "mkdir -p /run/source /run/backup; "
+                  "setsid bindfs -f /run/source /run/backup </dev/null >/dev/null 2>&1 & echo $!")
+    c.wait("it is mounted", lambda: c.run(1, "mountpoint /run/backup").returncode == 0, 30, 0.2)
+    c.sh(1, "kill -STOP " + pid)
+    try:
+        yield
+    finally:
+        c.sh(1, "kill -KILL " + pid)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(900)
+def test_lists(cluster):
+    begin(cluster, 2)
+    c = Samba(2)
+    prepare_by_hand(c)
+    answer(c, 1, SETUP + " --yes")
+    user_add(c)
+
+    # A share that is added by hand keeps its locks, and its first list changes no id
+    mount(c, FUSE, "other", OTHER)
+    c.sh(1, f"net conf addshare other '{OTHER}' writeable=y")
+    assert lock_holds(c, "other", meanwhile=lambda: answer(c, 1, "cotdb setup --yes"))
+    assert c.sh(1, f"net conf getparm other {LIST}") == f'"{OTHER}"\n'
+
+    c.sh(1, f"net conf setparm other {LIST} ''")
+    assert lock_holds(c, "other") and not answer(c, 1, "cotdb setup --dry-run")["changed"]
+    with hung_mount(c):
+        assert works(c, f"//{c.address(1)}/projects -c ls") and works(c, f"-L {c.address(1)}")
+        assert not works(c, f"//{c.address(1)}/other -c ls", 5)
+        wait_critical(c, "share other: smbd waits for /run/backup, which does not answer")
+        c.sh(1, "umount --lazy --no-canonicalize /run/backup")
+        wait_critical(c)
+        assert works(c, f"//{c.address(1)}/other -c ls")
+
+    # The device numbers of /clusterfs happen to be equal
+    c.sh(1, f"net conf setparm projects {LIST} /clusterfs/")
+    assert lock_holds(c, "projects")
+    wait_critical(c, f"share projects: {LIST} excludes /clusterfs")
+    c.sh(1, f"net conf setparm projects {LIST} /clusterfs")
+
+    mount(c, FUSE, "nested", NESTED)
+    assert not lock_holds(c, "projects", "nested\\file")
+    problem, = wait_critical(c, f"share projects: {LIST} excludes {NESTED}")
+    assert f"add {NESTED} to the {LIST} of projects" in problem["advice"]
+    done = answer(c, 1, "cotdb setup --dry-run")
+    assert not done["changed"] and "must not change while smbd runs" in done["kept"][0]
+    c.sh(1, problem["command"] + " && crm_resource --wait", 120)
+    assert f"allow = /clusterfs {NESTED}" in c.run(1, "cotdb setup --yes", 200).stdout
+    c.start_resource("c_smbd", wait=True)
+    c.sh(1, "cotdb wait-serving", 200)
+    assert lock_holds(c, "projects", "nested\\file")
+    wait_critical(c)
+
+    c.sh(1, "net conf setparm other 'vfs objects' catia")
+    assert not lock_holds(c, "other")
+    problem, = wait_critical(c, f"share other: the file ids differ from those on {c.name(1)}")
+    assert "add fileid to the 'vfs objects'" in problem["advice"]
+    c.sh(1, "net conf setparm other 'vfs objects' 'catia fileid'")
+    assert lock_holds(c, "other")
+    wait_critical(c)
+
+    # Only a writable share makes a full filesystem a problem
+    for k in 1, 2:
+        c.sh(k, "mkdir /run/tiny && mount -t tmpfs -o nr_inodes=2 tiny /run/tiny && touch /run/tiny/last")
+    c.sh(1, "net conf addshare tiny /run/tiny writeable=y")
+    wait_critical(c, "/run/tiny has run out of inodes")
+    c.sh(1, "net conf setparm tiny 'read only' yes")
+    wait_critical(c)
