@@ -6,7 +6,8 @@
  * would replace the admin's own constraint of that kind. A guard process removes them when the command ends, even by
  * SIGKILL. If the whole node is lost they expire, and the next command's guard removes them.
  *
- * The id of each is HOLD_PREFIX, its end in seconds since 1970, the command's pid, and a count.
+ * The id of each is HOLD_PREFIX, its end in seconds since 1970, the command's pid, and a count. Only one command at
+ * a time has a hold, since each has asked the scheduler about its own alone.
  */
 #include "config.h"
 #include "operate.h"
@@ -22,7 +23,12 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
+#define HOLD_PREFIX "cotdb-temporary-"
+/* The ban of release 0.4's verify, which has its end only in its rule */
+#define OLD_PREFIX "cotdb-verify-"
+
 #define SPARE_S	 60 /* beyond --timeout: for the last look, and for clocks that differ */
+#define END_FORMAT "%Y-%m-%d %H:%M:%SZ"
 #define RETRY_MS 1000U
 
 void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits)
@@ -36,8 +42,10 @@ void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits)
 			    .lifetime_ms = lifetime_ms };
 	if (h->constraints == NULL || gmtime_r(&end, &tm) == NULL)
 		abort();
-	(void)strftime(h->end, sizeof(h->end), "%Y-%m-%d %H:%M:%SZ", &tm);
+	(void)strftime(h->end, sizeof(h->end), END_FORMAT, &tm);
 	(void)snprintf(h->id, sizeof(h->id), HOLD_PREFIX "%lld-%d-", (long long)end, (int)getpid());
+	(void)snprintf(h->removal, sizeof(h->removal),
+		       "cibadmin --delete-all --force --xpath \"//rsc_location[starts-with(@id, '%s')]\"", h->id);
 }
 
 static void attr_add(xmlNode *n, const char *name, const char *value)
@@ -120,33 +128,56 @@ int hold_effects(const struct operation *o, const struct hold *h, struct failove
 	return is_known ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", e->error);
 }
 
-const char *hold_of_another(const struct cib *cib)
+/* When a constraint expires, in seconds since 1970; 0: it is not of a hold */
+static long long end_of(const xmlNode *location)
 {
-	FOR_EACH_CHILD (location, section_of(cib->doc, "constraints"), "rsc_location") {
-		const char *id = attr_of(location, "id");
+	const xmlNode *date = child_of(child_of(location, "rule"), "date_expression");
+	const char *id = attr_of(location, "id"), *end = date != NULL ? attr_of(date, "end") : NULL;
+	struct tm tm = { 0 };
 
-		if (id != NULL && strncmp(id, HOLD_PREFIX, strlen(HOLD_PREFIX)) == 0 &&
-		    strtoll(id + strlen(HOLD_PREFIX), NULL, 10) >= time(NULL))
-			return id;
-	}
-	return NULL;
+	if (id == NULL || strchr(id, '\'') != NULL) /* it goes into an XPath */
+		return 0;
+	if (strncmp(id, HOLD_PREFIX, strlen(HOLD_PREFIX)) == 0)
+		return strtoll(id + strlen(HOLD_PREFIX), NULL, 10);
+	if (strncmp(id, OLD_PREFIX, strlen(OLD_PREFIX)) == 0 && end != NULL && strptime(end, END_FORMAT, &tm) != NULL)
+		return timegm(&tm);
+	return 0;
 }
 
-/* Its own, and those that have expired; the caller's to free() */
-static char *xpath_of(const struct hold *h)
+bool hold_is_free(const struct cib *cib, struct verdict *v)
 {
-	return text_format("//constraints/rsc_location[starts-with(@id, '%s') or "
-			   "(starts-with(@id, '" HOLD_PREFIX "') and "
-			   "substring-before(substring-after(@id, '" HOLD_PREFIX
-			   "'), '-') < %lld)]",
-			   h->id, (long long)time(NULL));
+	const time_t now = time(NULL);
+
+	FOR_EACH_CHILD (location, section_of(cib->doc, "constraints"), "rsc_location")
+		if (end_of(location) >= now)
+			return never(v,
+				     "another cotdb command is at work, with the constraint %s; wait until "
+				     "it has finished, or its constraint has expired in %lld s",
+				     attr_of(location, "id"), end_of(location) - now + 1);
+	return true;
+}
+
+/* Its own constraints, and those of the look's other holds, which have expired; the caller's to free() */
+static char *xpath_of(const struct operation *o, const struct hold *h)
+{
+	char *xpath = text_format("//constraints/rsc_location[starts-with(@id, '%s')]", h->id);
+
+	FOR_EACH_CHILD (location, section_of(o->look.cib->doc, "constraints"), "rsc_location") {
+		char *shorter = xpath;
+
+		if (end_of(location) <= 0)
+			continue;
+		xpath = text_format("%s | //constraints/rsc_location[@id='%s']", shorter, attr_of(location, "id"));
+		free(shorter);
+	}
+	return xpath;
 }
 
 /* It keeps no directory and no output of the command: Pacemaker kills what keeps a filesystem from being unmounted */
 static int guard_run(const struct operation *o, const struct hold *h, int release)
 {
 	uint64_t end_ms = monotonic_ms() + h->lifetime_ms;
-	char why[WHY_SIZE], *xpath = xpath_of(h);
+	char why[WHY_SIZE], *xpath = xpath_of(o, h);
 
 	(void)setpgid(0, 0);
 	(void)fd_detach(-1);
@@ -161,14 +192,18 @@ static int guard_run(const struct operation *o, const struct hold *h, int releas
 	return EXIT_SUCCESS;
 }
 
-/* The guard inherits the handlers of interrupts_catch(), so these signals do not end it */
+/* The guard is no job, because it has to outlive the command. It inherits the handlers of interrupts_catch(), so these
+ * signals do not end it. */
 int hold_begin(struct operation *o, struct hold *h)
 {
 	long epoch = look_epoch(&o->look);
 	char why[WHY_SIZE], unused[WHY_SIZE];
 	int ends[2];
+	struct verdict v;
 	pid_t pid;
 
+	if (!hold_is_free(o->look.cib, &v))
+		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 	(void)fflush(stdout);
 	if (pipe2(ends, O_CLOEXEC) != 0 || (pid = fork()) < 0)
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "cannot start a process: %s",
@@ -216,7 +251,5 @@ int hold_end(struct operation *o, struct hold *h, int code)
 		return code;
 	return tool_fail(o->t, TOOL_EXIT_FAILED,
 			 "cannot remove the constraints %s*, which expire at %s; to remove them "
-			 "now, on any node: cibadmin --delete-all --force --xpath "
-			 "\"//rsc_location[starts-with(@id, '%s')]\"",
-			 h->id, h->end, h->id);
+			 "now, on any node: %s", h->id, h->end, h->removal);
 }

@@ -5,6 +5,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/add.c \
 	tools/operate/address_config.c tools/operate/address_config.h \
 	tools/operate/balance.c \
+	tools/operate/ban.c \
 	tools/operate/dialogue.c \
 	tools/operate/gate.c \
 	tools/operate/hold.c \

@@ -244,13 +244,9 @@ bool look_take(struct operation *o, char why[WHY_SIZE])
 static bool is_free(struct operation *o, const void *unused, struct verdict *v)
 {
 	const struct cib *cib = o->look.cib;
-	const char *other = hold_of_another(cib);
 
-	if (other != NULL)
-		return never(v,
-			     "another cotdb command is at work, with the constraint %s; wait until "
-			     "it has finished, or its constraint has expired",
-			     other);
+	if (!hold_is_free(cib, v))
+		return false;
 	if (cib_cotdb(cib) == NULL)
 		return never(v, "cotdb is not a resource of Pacemaker");
 	if (!cib_is_true(attr_of(xmlDocGetRootElement(cib->doc), "have-quorum"), false))

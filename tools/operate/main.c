@@ -161,16 +161,17 @@ static int outcome_print(struct operation *o, const struct tool_failure *failure
 int main(int argc, char **argv)
 {
 	struct tool_failure failure = { .text = "" };
-	struct tool t;
+	struct tool t = { .has_timeout = false };
 	struct operation o = { .t = &t, .report = json_object_new_object() };
-	int code = tool_start(&t, NULL, argc, argv);
+	bool is_ban = argc == 6 && is_same(argv[1], "--ban");
+	int code = is_ban ? TOOL_CONTINUE : tool_start(&t, NULL, argc, argv);
 
 	if (code == TOOL_CONTINUE) {
 		(void)signal(SIGPIPE, SIG_IGN);
 		interrupts_catch();
-		tool_default_timeout(&t, STEP_MS);
+		tool_default_timeout(&t, is_ban ? (unsigned int)strtoul(argv[5], NULL, 10) : STEP_MS);
 		t.failure = &failure;
-		code = outcome_print(&o, &failure, command_run(&o));
+		code = is_ban ? ban_serve(&o, argv[2], argv[3], argv[4]) : outcome_print(&o, &failure, command_run(&o));
 	}
 	look_end(&o.look);
 	json_object_put(o.report);

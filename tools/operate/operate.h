@@ -175,11 +175,10 @@ bool node_has_started(struct operation *o, const struct cib_node *n, struct verd
 
 /* ---- hold.c: location constraints that last no longer than the command ---- */
 
-#define HOLD_PREFIX "cotdb-temporary-"
-
 struct hold {
 	char id[64];	      /* how the ids of its constraints begin */
 	char end[32];	      /* when they expire */
+	char removal[160]; /* the command with which an admin removes them */
 	xmlNode *constraints; /* NULL: it has ended */
 	pid_t guard;	      /* 0: they are not in the cluster */
 	int release;
@@ -197,14 +196,14 @@ bool hold_forecast(const struct operation *o, const struct hold *h, struct forec
 int hold_effects(const struct operation *o, const struct hold *h, struct failover_effects *e);
 /* Takes back the constraint that was added last, before hold_begin() */
 void hold_drop_last(struct hold *h);
-/* Puts them into the cluster; fails if its configuration has changed since the look */
+/* Puts them into the cluster; fails if the look has another hold, or the configuration has changed since */
 int hold_begin(struct operation *o, struct hold *h);
 /* Removes the first constraint from the cluster ahead of the others */
 int hold_lift_first(struct operation *o, const struct hold *h);
 /* Always called. code: of the work meanwhile, which it returns unless the constraints cannot be removed */
 int hold_end(struct operation *o, struct hold *h, int code);
-/* The id of another command's constraint that has not expired, or NULL */
-const char *hold_of_another(const struct cib *cib);
+/* Whether no other command has a constraint that has yet to expire */
+bool hold_is_free(const struct cib *cib, struct verdict *v);
 
 /* ---- remove.c, also for add.c. steps: a list of objects, each with a "resource" ---- */
 
@@ -217,6 +216,7 @@ int others_report(struct operation *o, const struct forecast *f, json *steps);
 
 /* ---- the commands ---- */
 
+int ban_serve(struct operation *o, const char *mode, const char *resource, const char *node);
 int wait_serving(struct operation *o);
 int rolling_restart(struct operation *o);
 int addresses_add(struct operation *o);

@@ -94,9 +94,7 @@ static bool all_serve(struct operation *o, const void *unused, struct verdict *v
 	const struct cib *cib = o->look.cib;
 	struct verdict one = { .why = "" };
 
-	if (hold_of_another(cib) != NULL)
-		return never(v, "another cotdb command is at work; wait until it has finished");
-	if (!are_managed(cib, v))
+	if (!hold_is_free(cib, v) || !are_managed(cib, v))
 		return false;
 	FOR_EACH_MEMBER_NODE(n, cib)
 	{

@@ -24,6 +24,7 @@ from .workers import Died, Worker
 PAUSE_S = 0.02      # between writes, and between attempts to connect
 CONNECT_S = 0.1     # for the first attempt. TCP itself would repeat a lost SYN only after a second.
 CONNECT_MOST_S = 0.5
+RETRY_FIX = "Check Pacemaker with crm_mon -1, and run verify again."
 
 
 def address_choose(job: Job) -> dict | None:
@@ -140,8 +141,7 @@ class Failover:
         """The address's node, if a move is possible and wanted"""
         self.progress.show("Asking Pacemaker's scheduler")
         source = pacemaker.locate(self.job, self.resource)
-        stops, starts = pacemaker.Ban(self.job, self.resource, source).effect(self.account.folder) if source else \
-            (set(), {})
+        stops, starts = pacemaker.Ban(self.job, self.resource, source).effect() if source else (set(), {})
         if self.resource not in stops:
             reason, fix = f"Pacemaker does not manage or run {self.resource} now", \
                 "End maintenance-mode, or choose another address with --address."
@@ -164,9 +164,8 @@ class Failover:
             pacemaker.settle(self.job)
             target = pacemaker.locate(self.job, self.resource)
         finally:
-            if not ban.remove():
-                self.findings.add(finding("constraint-left", id=ban.id, resource=self.resource, node=source,
-                                          end=ban.end, command=ban.removal_command()))
+            if left := ban.remove():
+                self.findings.add(finding("constraint-left", resource=self.resource, node=source, **left))
         if target in (None, source):
             raise Error("Pacemaker has not started it on another node")
         self.progress.show("Waiting for Pacemaker")
@@ -176,10 +175,9 @@ class Failover:
     def run(self, share: Share, node: Route) -> dict | None:
         """The report's part, if the address has moved. The share is writable through that node."""
         try:
-            pacemaker.expired_bans_remove(self.job)
             source = self.plan()
         except Error as e:
-            self.findings.add(finding("failover-not-tried", reason=e, fix="Check Pacemaker with crm_mon -1."))
+            self.findings.add(finding("failover-not-tried", reason=e, fix=RETRY_FIX))
             return None
         if source is None:
             return None
@@ -194,6 +192,9 @@ class Failover:
             os.write(stop_write, b"\n")
             return {"address": self.address, "resource": self.resource, "share": share.label, "from": source,
                     "to": target, "now_on": now_on, "waited_ms": round(waited(worker) * 1000)}
+        except pacemaker.NoBan as e:
+            self.findings.add(finding("failover-not-tried", reason=e, fix=RETRY_FIX))
+            return None
         except Error as e:
             self.findings.add(finding("failover-failed", address=self.address, reason=e))
             return None

@@ -2,20 +2,13 @@
 """What verify asks of Pacemaker, and the one constraint that it adds."""
 from __future__ import annotations
 
-import contextlib
+import json
 import os
-import secrets
-import select
-import shlex
-import signal
-import time
+import subprocess
+import sys
 from xml.etree import ElementTree
 
 from .job import Error, Job, run
-from .workers import INTERRUPTS
-
-PREFIX = "cotdb-verify-"
-TIME_FORMAT = "%Y-%m-%d %H:%M:%SZ"
 
 
 def cib_read(job: Job, *options: str) -> ElementTree.Element:
@@ -42,103 +35,43 @@ def settle(job: Job) -> None:
     run(["crm_resource", "--wait"], job.patience_s)
 
 
-def removal(name: str) -> list[str]:
-    return ["cibadmin", "--delete", "--xml-text", f'<rsc_location id="{name}"/>']
-
-
-def expired_bans_remove(job: Job) -> None:
-    """Those of a run whose node has lost power"""
-    now = time.strftime(TIME_FORMAT, time.gmtime())
-    for ban in cib_read(job, "--scope=constraints").iter("rsc_location"):
-        if ban.attrib["id"].startswith(PREFIX) and any(end.get("end", now) < now
-                                                       for end in ban.iter("date_expression")):
-            run(removal(ban.attrib["id"]), job.timeout_s)
+class NoBan(Error):
+    """It cannot be added now, which says nothing about failover."""
 
 
 class Ban:
-    """Keeps a resource off a node. `crm_resource --ban` is not used, because it would replace an admin's own ban.
-
-    A guard process adds the constraint and removes it, and outlives a kill of verify. If the whole node is lost, the
-    constraint expires."""
+    """Keeps a resource off a node, by way of tools/operate/ban.c. That program bounds each of its waits, and removes
+    the constraint also if verify is killed."""
 
     def __init__(self, job: Job, resource: str, node: str) -> None:
-        self.job, self.resource, self.node = job, resource, node
-        self.id = PREFIX + secrets.token_hex(4)
-        self.lifetime_s = job.patience_s + 2 * job.timeout_s
-        self.end = time.strftime(TIME_FORMAT, time.gmtime(time.time() + self.lifetime_s + 1))
-        self.guard = 0
+        self.arguments = resource, node, str(job.timeout_ms)
+        self.process: subprocess.Popen | None = None
+        self.answer: dict = {}
 
-    def xml(self) -> ElementTree.Element:
-        ban = ElementTree.Element("rsc_location", id=self.id, rsc=self.resource)
-        rule = ElementTree.SubElement(ban, "rule", id=self.id + "-rule", score="-INFINITY")
-        ElementTree.SubElement(rule, "expression", id=self.id + "-node", attribute="#uname", operation="eq",
-                               value=self.node)
-        ElementTree.SubElement(rule, "date_expression", id=self.id + "-end", operation="lt", end=self.end)
-        return ban
+    def ask(self, mode: str) -> None:
+        program = os.path.abspath(os.path.dirname(sys.argv[0]) + "/cotdb-operate")
+        self.process = subprocess.Popen([program, "--ban", mode, *self.arguments], stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, cwd="/",
+                                        start_new_session=True, encoding="utf-8", errors="replace")
+        self.answer = json.loads(self.process.stdout.readline() or "{}")
+        if error := self.answer.get("error", "cotdb-operate has ended without an answer"):
+            raise NoBan(error)
 
-    def effect(self, folder: str) -> tuple[set[str], dict[str, str]]:
+    def effect(self) -> tuple[set[str], dict[str, str]]:
         """What Pacemaker's scheduler would do: the resources that it stops or demotes, and where it starts or
         promotes which"""
-        cib = cib_read(self.job)
-        cib.find("configuration/constraints").append(self.xml())
-        ElementTree.ElementTree(cib).write(folder + "/cib.xml")
-        run(["crm_simulate", "--run", "--xml-file", folder + "/cib.xml", "--save-graph", folder + "/graph.xml"],
-            self.job.patience_s)
-        os.remove(folder + "/cib.xml")      # it may have the passwords of fencing devices
-        actions = [(op.get("operation"), op.find("primitive").attrib["id"], op.attrib["on_node"])
-                   for op in ElementTree.parse(folder + "/graph.xml").findall("synapse/action_set/rsc_op")]
-        return ({name for action, name, _ in actions if action in ("stop", "demote")},
-                {name: node for action, name, node in actions if action in ("start", "promote")})
-
-    def guard_run(self, release: int, answer: int) -> bool:
-        """Whether the constraint is gone"""
-        for number in INTERRUPTS:
-            signal.signal(number, signal.SIG_IGN)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, INTERRUPTS)
-        os.setsid()
-        with contextlib.suppress(OSError):
-            try:
-                run(["cibadmin", "--create", "--scope=constraints", "--xml-text",
-                     ElementTree.tostring(self.xml(), encoding="unicode")], self.job.timeout_s)
-            except Error as e:
-                os.write(answer, str(e).encode(errors="replace"))
-            else:
-                os.write(answer, b"\n")
-                select.select([release], [], [], self.lifetime_s)
-        deadline = time.monotonic() + self.job.timeout_s
-        while time.monotonic() < deadline:
-            with contextlib.suppress(Error):
-                run(removal(self.id), self.job.timeout_s)       # it succeeds if there is none
-                return True
-            time.sleep(1)
-        return False
+        try:
+            self.ask("plan")
+        finally:
+            self.remove()
+        return set(self.answer["stops"]), self.answer["starts"]
 
     def add(self) -> None:
-        (release, self.release), (answer, guards_answer) = os.pipe(), os.pipe()
-        signal.pthread_sigmask(signal.SIG_BLOCK, INTERRUPTS)
-        self.guard = os.fork()
-        if self.guard == 0:
-            is_gone = False
-            try:
-                os.close(self.release)
-                is_gone = self.guard_run(release, guards_answer)
-            finally:
-                os._exit(not is_gone)
-        os.close(release)
-        os.close(guards_answer)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, INTERRUPTS)
-        with open(answer, "rb", buffering=0) as f:
-            said = f.read(1000)
-        if said != b"\n":
-            raise Error(said.decode(errors="replace") or "cannot add a constraint")
+        self.ask("hold")
 
-    def remove(self) -> bool:
-        """Whether the constraint is gone"""
-        guard, self.guard = self.guard, 0
-        if not guard:
-            return True
-        os.close(self.release)
-        return os.waitpid(guard, 0)[1] == 0
-
-    def removal_command(self) -> str:
-        return shlex.join(removal(self.id))
+    def remove(self) -> dict | None:
+        """The constraint's id, end and command, if it is left"""
+        if self.process is None:
+            return None
+        unread = self.process.communicate()[0]      # after an interrupt
+        return self.answer or json.loads(unread or "null") if self.process.returncode else None

@@ -165,17 +165,17 @@ def _(r):
     r.expect_passed(MOVE)
 
 
-@case("shares", "constraint-left", "cibadmin --delete")
+@case("shares", "constraint-left", "cibadmin --delete-all")
 def _(r):
     """The command is read from a narrow terminal, and has to be on one line there"""
     r.c.sh(1, """mkdir /tmp/bin
-                 printf '#!/bin/sh\\n[ $1 != --delete ] && exec /usr/sbin/cibadmin "$@"' >/tmp/bin/cibadmin
+                 printf '#!/bin/sh\\n[ $1 != --delete-all ] && exec /usr/sbin/cibadmin "$@"' >/tmp/bin/cibadmin
                  chmod +x /tmp/bin/cibadmin""")
     r.seen.add("constraint-left")
     screen = r.enter(1, f"stty cols 60; PATH=/tmp/bin:$PATH cotdb verify {LOGIN} {MOVE} --timeout 10s",
                      "(constraint-left)", may_fail=True)
     r.do(screen, r"cibadmin --delete[^\r\n]*")
-    assert "cotdb-verify" not in r.c.sh(1, "cibadmin --query --scope constraints")
+    assert "cotdb-temporary" not in r.c.sh(1, "cibadmin --query --scope constraints")
     r.c.settle()
     r.expect_passed(MOVE)
 

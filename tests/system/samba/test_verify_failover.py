@@ -11,13 +11,23 @@ pytestmark = pytest.mark.long
 ADDRESS = smbd.ADDRESSES[0]
 MOVE = f"share --failover --address {ADDRESS}"
 CONSTRAINTS = "cibadmin --query --scope constraints"
-EXPIRED = ('<rsc_location id="cotdb-verify-0" rsc="p_ip1"><rule id="r" score="-INFINITY">'
-           '<date_expression id="d" operation="lt" end="2020-01-01 00:00:00Z"/></rule></rsc_location>')
+BAN = "cotdb-temporary-"
+BAN_OF_0_4 = ('<rsc_location id="cotdb-verify-0" rsc="p_ip1"><rule id="r" score="0">'
+              '<date_expression id="d" operation="lt" end="{}-01-01 00:00:00Z"/></rule></rsc_location>')
 
 
 def answer(c, word):
     """At a terminal"""
     return c.run(1, f"echo {word} | script -qec {shlex.quote(f'cotdb verify {LOGIN} {MOVE}')} /dev/null", 200)
+
+
+def expect_excluded(c, constraint):
+    words = "another cotdb command is at work, with the constraint " + constraint
+    report = verify(c, MOVE + " --yes")
+    assert found(report) == {"failover-not-tried": []} and words in report["findings"][0]["text"]
+    for command in "rolling-restart", "addresses balance":
+        done = c.run(2, f"cotdb {command} --yes")
+        assert done.returncode == 1 and words in done.stderr, done
 
 
 def check_move(c):
@@ -27,7 +37,9 @@ def check_move(c):
     done = answer(c, "yes")
     print(done.stdout)
     assert done.returncode == 0 and "The client waited" in done.stdout and smbd.where(ADDRESS) != source
-    c.sh(1, f"cibadmin --create --scope constraints --xml-text '{EXPIRED}'")
+    c.sh(1, f"cibadmin --create --scope constraints --xml-text '{BAN_OF_0_4.format(2100)}'")
+    expect_excluded(c, "cotdb-verify-0")
+    c.sh(1, f"cibadmin --replace --scope constraints --xml-text '{BAN_OF_0_4.format(2020)}'")
     source = smbd.where(ADDRESS)
     report = verify(c, MOVE + " --yes")
     expect_proved(report, ["share"])
@@ -52,12 +64,27 @@ def check_refusals(c):
 
 def check_interruptions(c):
     for name in "TERM", "KILL":
-        c.sh(1, f"setsid cotdb verify {LOGIN} {MOVE} --yes & until {CONSTRAINTS} | grep -q cotdb-verify; do "
+        c.sh(1, f"setsid cotdb verify {LOGIN} {MOVE} --yes & until {CONSTRAINTS} | grep -q {BAN}; do "
                 f"kill -0 $! || exit; done; kill -{name} -$!; ! wait $!", 200)
-        c.wait("the constraint and the file are gone", lambda: "cotdb-verify" not in c.sh(1, CONSTRAINTS)
+        c.wait("the constraint and the file are gone", lambda: BAN not in c.sh(1, CONSTRAINTS)
                and not files(c), 10)
         c.sh(1, "crm_resource --wait", 120)
         assert smbd.where(ADDRESS)
+
+
+def check_ban_without_its_guard(c):
+    """As after a loss of power. It keeps other commands out, and the scheduler ignores it after its end."""
+    def is_banned(when):
+        scores = c.sh(1, f"crm_simulate -Ls --set-datetime \"$(date -u -d '{when}' '+%F %TZ')\"")
+        return f"p_ip1 allocation score on {source}: -INFINITY" in scores
+
+    source = smbd.where(ADDRESS)
+    c.sh(1, f"""cotdb verify {LOGIN} {MOVE} --yes & until {CONSTRAINTS} | grep -q {BAN}; do kill -0 $! || exit; done
+                kill -STOP $!; holder=$(pgrep -P $! cotdb-operate)
+                kill -KILL $(pgrep -P $holder) $holder $!; crm_resource --wait""", 200)
+    expect_excluded(c, BAN)
+    assert is_banned("now") and not is_banned("210 seconds")
+    c.sh(1, f"cibadmin --delete --xpath \"//rsc_location[starts-with(@id, '{BAN}')]\"")
 
 
 @pytest.mark.seconds(600)
@@ -66,6 +93,6 @@ def test_failover(cluster):
     account_write(c)
     c.sh(1, "crm_resource --wait", 120)
     before = c.sh(1, CONSTRAINTS)
-    for check in check_move, check_refusals, check_interruptions:
+    for check in check_move, check_refusals, check_interruptions, check_ban_without_its_guard:
         check(c)
         assert (c.sh(1, CONSTRAINTS), files(c)) == (before, [])

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * ban.c: a hold for `cotdb verify --failover`, whose side is Ban in tools/verify/pacemaker.py.
+ *
+ *   cotdb-operate --ban plan|hold RESOURCE NODE TIMEOUT_MS
+ *
+ * It answers with a line of JSON, which has the "error" or null. A plan has the resources that the ban "stops" and
+ * "starts", each with its node. A hold is in the cluster from that line on, until standard input ends. The line has its
+ * "id", its "end" and the "command" that removes it, which is needed unless the exit code is 0.
+ */
+#include "config.h"
+#include "operate.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "lib/fd.h"
+#include "lib/monotonic.h"
+
+#define WAITS 5 /* verify allows four times --timeout for the move, and one to find the address */
+
+static void action_report(void *op, void *report, const xmlChar *operation, const xmlChar *id, const xmlChar *node)
+{
+	const char *name = (const char *)operation;
+
+	(void)op;
+	if (id != NULL && (is_same(name, "stop") || is_same(name, "demote")))
+		add_text(field(report, "stops"), (const char *)id, (const char *)node);
+	if (id != NULL && (is_same(name, "start") || is_same(name, "promote")))
+		add_text(field(report, "starts"), (const char *)id, (const char *)node);
+}
+
+static int plan_report(struct operation *o, const struct hold *h)
+{
+	struct forecast f = { NULL, NULL };
+	struct verdict v;
+	bool is_made = hold_is_free(o->look.cib, &v) && hold_forecast(o, h, &f, v.why);
+
+	json_object_object_add(o->report, "stops", json_object_new_object());
+	json_object_object_add(o->report, "starts", json_object_new_object());
+	xmlHashScanFull(f.actions, action_report, o->report);
+	forecast_end(&f);
+	return is_made ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
+}
+
+int ban_serve(struct operation *o, const char *mode, const char *resource, const char *node)
+{
+	char why[WHY_SIZE];
+	struct hold h;
+	int code;
+
+	hold_init(o, &h, WAITS);
+	hold_add(&h, resource, node, "-INFINITY");
+	if (!look_take(o, why))
+		code = tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
+	else
+		code = is_same(mode, "hold") ? hold_begin(o, &h) : plan_report(o, &h);
+	add_text(o->report, "error", code != 0 ? o->t->failure->text : NULL);
+	add_text(o->report, "id", attr_of(xmlFirstElementChild(h.constraints), "id"));
+	add_text(o->report, "end", h.end);
+	add_text(o->report, "command", h.removal);
+	puts(json_object_to_json_string(o->report));
+	(void)fflush(stdout);
+	(void)fd_wait(STDIN_FILENO, POLLIN, monotonic_ms() + h.lifetime_ms);
+	return hold_end(o, &h, 0);
+}
