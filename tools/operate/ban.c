@@ -19,7 +19,8 @@
 
 #define WAITS 5 /* verify allows four times --timeout for the move, and one to find the address */
 
-static void action_report(void *op, void *report, const xmlChar *operation, const xmlChar *id, const xmlChar *node)
+static void action_report(void *op, void *report, const xmlChar *operation, const xmlChar *id,
+			  const xmlChar *node)
 {
 	const char *name = (const char *)operation;
 

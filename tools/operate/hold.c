@@ -27,9 +27,9 @@
 /* The ban of release 0.4's verify, which has its end only in its rule */
 #define OLD_PREFIX "cotdb-verify-"
 
-#define SPARE_S	 60 /* beyond --timeout: for the last look, and for clocks that differ */
+#define SPARE_S	   60 /* beyond --timeout: for the last look, and for clocks that differ */
 #define END_FORMAT "%Y-%m-%d %H:%M:%SZ"
-#define RETRY_MS 1000U
+#define RETRY_MS   1000U
 
 void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits)
 {
@@ -44,8 +44,10 @@ void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits)
 		abort();
 	(void)strftime(h->end, sizeof(h->end), END_FORMAT, &tm);
 	(void)snprintf(h->id, sizeof(h->id), HOLD_PREFIX "%lld-%d-", (long long)end, (int)getpid());
-	(void)snprintf(h->removal, sizeof(h->removal),
-		       "cibadmin --delete-all --force --xpath \"//rsc_location[starts-with(@id, '%s')]\"", h->id);
+	(void)snprintf(
+	    h->removal, sizeof(h->removal),
+	    "cibadmin --delete-all --force --xpath \"//rsc_location[starts-with(@id, '%s')]\"",
+	    h->id);
 }
 
 static void attr_add(xmlNode *n, const char *name, const char *value)
@@ -139,7 +141,8 @@ static long long end_of(const xmlNode *location)
 		return 0;
 	if (strncmp(id, HOLD_PREFIX, strlen(HOLD_PREFIX)) == 0)
 		return strtoll(id + strlen(HOLD_PREFIX), NULL, 10);
-	if (strncmp(id, OLD_PREFIX, strlen(OLD_PREFIX)) == 0 && end != NULL && strptime(end, END_FORMAT, &tm) != NULL)
+	if (strncmp(id, OLD_PREFIX, strlen(OLD_PREFIX)) == 0 && end != NULL &&
+	    strptime(end, END_FORMAT, &tm) != NULL)
 		return timegm(&tm);
 	return 0;
 }
@@ -150,10 +153,11 @@ bool hold_is_free(const struct cib *cib, struct verdict *v)
 
 	FOR_EACH_CHILD (location, section_of(cib->doc, "constraints"), "rsc_location")
 		if (end_of(location) >= now)
-			return never(v,
-				     "another cotdb command is at work, with the constraint %s; wait until "
-				     "it has finished, or its constraint has expired in %lld s",
-				     attr_of(location, "id"), end_of(location) - now + 1);
+			return never(
+			    v,
+			    "another cotdb command is at work, with the constraint %s; wait until "
+			    "it has finished, or its constraint has expired in %lld s",
+			    attr_of(location, "id"), end_of(location) - now + 1);
 	return true;
 }
 
@@ -167,7 +171,8 @@ static char *xpath_of(const struct operation *o, const struct hold *h)
 
 		if (end_of(location) <= 0)
 			continue;
-		xpath = text_format("%s | //constraints/rsc_location[@id='%s']", shorter, attr_of(location, "id"));
+		xpath = text_format("%s | //constraints/rsc_location[@id='%s']", shorter,
+				    attr_of(location, "id"));
 		free(shorter);
 	}
 	return xpath;
@@ -251,5 +256,6 @@ int hold_end(struct operation *o, struct hold *h, int code)
 		return code;
 	return tool_fail(o->t, TOOL_EXIT_FAILED,
 			 "cannot remove the constraints %s*, which expire at %s; to remove them "
-			 "now, on any node: %s", h->id, h->end, h->removal);
+			 "now, on any node: %s",
+			 h->id, h->end, h->removal);
 }

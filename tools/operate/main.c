@@ -169,9 +169,11 @@ int main(int argc, char **argv)
 	if (code == TOOL_CONTINUE) {
 		(void)signal(SIGPIPE, SIG_IGN);
 		interrupts_catch();
-		tool_default_timeout(&t, is_ban ? (unsigned int)strtoul(argv[5], NULL, 10) : STEP_MS);
+		tool_default_timeout(&t,
+				     is_ban ? (unsigned int)strtoul(argv[5], NULL, 10) : STEP_MS);
 		t.failure = &failure;
-		code = is_ban ? ban_serve(&o, argv[2], argv[3], argv[4]) : outcome_print(&o, &failure, command_run(&o));
+		code = is_ban ? ban_serve(&o, argv[2], argv[3], argv[4])
+			      : outcome_print(&o, &failure, command_run(&o));
 	}
 	look_end(&o.look);
 	json_object_put(o.report);

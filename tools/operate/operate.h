@@ -178,7 +178,7 @@ bool node_has_started(struct operation *o, const struct cib_node *n, struct verd
 struct hold {
 	char id[64];	      /* how the ids of its constraints begin */
 	char end[32];	      /* when they expire */
-	char removal[160]; /* the command with which an admin removes them */
+	char removal[160];    /* the command with which an admin removes them */
 	xmlNode *constraints; /* NULL: it has ended */
 	pid_t guard;	      /* 0: they are not in the cluster */
 	int release;

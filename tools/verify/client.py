@@ -12,7 +12,7 @@ import time
 from ctypes import byref, c_uint32, c_uint64, c_void_p
 from typing import Any
 
-from .samba_library import HERE, Status, connection_parts, event_loop, free, library, status_name
+from .samba_library import HERE, Status, connect, connection_parts, event_loop, free, has_transports, library, status_name
 from .workers import bounded
 
 # From [MS-SMB2] 2.2
@@ -49,13 +49,14 @@ def file_name() -> str:
 class Account:
     """Who logs in. The client has a configuration of its own, so that it shares no files with this node's Samba."""
 
-    def __init__(self, folder: str, server_name: str, workgroup: str, realm: str, timeout_ms: int) -> None:
+    def __init__(self, folder: str, server_name: str, workgroup: str, realm: str, port: int, timeout_ms: int) -> None:
         from samba import credentials
         from samba.samba3 import param
         self.folder, self.server_name, self.timeout_ms = folder, server_name, timeout_ms
-        self.uses_kerberos, self.pid = False, 0
+        self.port, self.uses_kerberos, self.pid = port, False, 0
         with open(folder + "/smb.conf", "w", encoding="utf-8", errors="surrogateescape") as f:
             f.write(f"[global]\nworkgroup = {workgroup}\nrealm = {realm}\nclient min protocol = SMB2_02\n")
+            f.write(f"{'client smb transports' if has_transports() else 'smb ports'} = {port}\n")
             for name in "lock directory", "state directory", "cache directory", "private dir":
                 f.write(f"{name} = {folder}\n")
         self.settings = param.get_context()
@@ -120,12 +121,11 @@ class Session:
 
     def __init__(self, account: Account, address: str) -> None:
         from samba import NTSTATUSError
-        from samba.samba3 import libsmb_samba_internal
         lib = library()
         self.address, self.timeout_ms, self.host = address, account.timeout_ms, account.host(address)
         try:
             with bounded(account.timeout_ms / 1000):
-                self.binding = libsmb_samba_internal.Conn(self.host, "IPC$", account.settings, account.credentials)
+                self.binding = connect(self.host, account.port, account.settings, account.credentials)
         except NTSTATUSError as e:
             raise SmbError(status_name(e.args[0]), address) from None
         self.connection, self.pointer = connection_parts(self.binding)

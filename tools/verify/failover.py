@@ -85,7 +85,7 @@ class Writer:
         connect_s = CONNECT_S
         while True:
             try:
-                smb_address(self.address, connect_s)
+                smb_address(self.address, self.account.port, connect_s)
                 self.file = self.open()
                 return None
             except (OSError, SmbError) as e:

@@ -16,10 +16,14 @@ TABLE = {
     "node-inactive": (UNKNOWN, "{node} was not tested: it is {state}.", "{fix}"),
     "unreachable": (FAILED, "No SMB server answers through {route}: {status}.",
                     "Run cotdb health. Check that smbd runs and listens there (bind interfaces only), and that "
-                    "TCP port 445 is open to this node."),
+                    "TCP port {port} is open to this node."),
     "login-refused": (FAILED, "The login through {route} has failed: {status}.", "{fix}"),
     "login-not-tried": (UNKNOWN, "No login was tried through {routes}, so that the account is not locked.",
                         "Correct the login, and run verify again."),
+    "name-unresolved": (FAILED, "The server's name {host} does not resolve: {status}.",
+                        "Check /etc/resolv.conf. If the domain's DNS lacks the name, run:\n"
+                        "net ads dns register {host} {addresses} --force -P"),
+    "name-untested": (NOTE, "Users may not find the server as {host}: {reason}.", ""),
     "one-node": (NOTE, "Only {node} was tested, with two connections. Nothing is proved across nodes.", ""),
     "shares-unlisted": (UNKNOWN, "Cannot list the shares of {route}: {status}. It may have some that were not tested.",
                         "Check that samba-dcerpcd can start there, or name the shares: cotdb verify -U USER SHARE..."),

@@ -14,6 +14,7 @@ dist_verify_DATA = \
 	tools/verify/pacemaker.py \
 	tools/verify/routes.py \
 	tools/verify/samba_library.py \
+	tools/verify/server_name.py \
 	tools/verify/shares.py \
 	tools/verify/smb_conf.py \
 	tools/verify/trials.py \

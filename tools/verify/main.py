@@ -19,6 +19,7 @@ from .findings import FAILED, UNKNOWN, Findings, finding, verdict
 from .job import EXIT_FAILED, EXIT_OK, EXIT_UNPROVED, EXIT_USAGE, Error, Job
 from .routes import Route, routes_log_in, routes_of
 from .samba_library import library
+from .server_name import name_test
 from .shares import Share, shares_find
 from .smb_conf import SmbConf
 from .trials import Outcome, Sessions, Trial
@@ -65,7 +66,7 @@ def account_open(job: Job, conf: SmbConf, folder: str) -> tuple[Account, str]:
     """With the user's name"""
     from samba.credentials import DONT_USE_KERBEROS, MUST_USE_KERBEROS
     workgroup, realm = conf.globals.get("workgroup", "WORKGROUP"), conf.globals.get("realm", "")
-    account = Account(folder, conf.server_name(), workgroup, realm, job.timeout_ms)
+    account = Account(folder, conf.server_name(), workgroup, realm, conf.port(), job.timeout_ms)
     credentials, account.uses_kerberos = account.credentials, job.uses_kerberos
     credentials.set_kerberos_state(MUST_USE_KERBEROS if job.uses_kerberos else DONT_USE_KERBEROS)
     if job.user is None and job.authentication_file is None:
@@ -167,6 +168,8 @@ def verify(job: Job, folder: str, findings: Findings, progress: output.Progress)
         for one in dict.fromkeys(outcome.findings):
             findings.add(one, share.label)
     move = failover_test(job, account, outcomes, nodes, findings, progress) if job.is_failover else None
+    progress.show("Resolving the server's name")
+    name_test(job, conf, routes, findings)
 
     def result(outcome: Outcome) -> str:
         own = verdict(outcome.findings)

@@ -11,7 +11,6 @@ from .job import Job
 from .output import Progress
 from .workers import Died, bounded, each
 
-SMB_PORT = 445
 CONNECT_S = 5       # at most, for each address of a route
 AT_ONCE = 8
 # How smbd turns away a network that "hosts allow" lacks: it answers the negotiation with a NetBIOS refusal, and closes
@@ -51,10 +50,10 @@ def routes_of(job: Job, findings: Findings) -> list[Route]:
                      for address, pnn in holders.items()]
 
 
-def smb_address(host: str, seconds: float) -> str:
+def smb_address(host: str, port: int, seconds: float) -> str:
     """An address of the host that accepts connections; raises OSError. A name may stand for the loopback address in
     /etc/hosts, which is some other node's smbd unless the name is our own."""
-    with socket.create_connection((host, SMB_PORT), seconds) as s:
+    with socket.create_connection((host, port), seconds) as s:
         address = s.getpeername()[0]
     if address != host and (address.startswith("127.") or address == "::1") and \
             host.partition(".")[0] != socket.gethostname().partition(".")[0]:
@@ -67,7 +66,7 @@ def log_in(job: Job, account: Account, route: Route) -> str | Finding:
     for host in route.hosts:
         try:
             with bounded(job.timeout_s + CONNECT_S):        # for the name service
-                address = smb_address(host, min(job.timeout_s, CONNECT_S))
+                address = smb_address(host, account.port, min(job.timeout_s, CONNECT_S))
             Session(account, address).close()
             return address
         except OSError as e:
@@ -80,7 +79,7 @@ def log_in(job: Job, account: Account, route: Route) -> str | Finding:
             if e.status not in DROPPED:
                 return refusal
             dropped = dropped or refusal
-    return dropped or finding("unreachable", route=route.name, status=errors[0])
+    return dropped or finding("unreachable", route=route.name, status=errors[0], port=account.port)
 
 
 def routes_log_in(job: Job, account: Account, routes: list[Route], findings: Findings, progress: Progress) -> None:

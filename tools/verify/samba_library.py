@@ -18,6 +18,8 @@ import functools
 from ctypes import c_bool, c_char_p, c_int, c_long, c_uint8, c_uint16, c_uint32, c_uint64, c_void_p
 from typing import Any
 
+from .smb_conf import SMB_PORT
+
 
 class Status(ctypes.Structure):
     """NTSTATUS"""
@@ -95,11 +97,43 @@ def status_name(code: int) -> str:
     return library().nt_errstr(Status(code)).decode()
 
 
+def version() -> tuple[int, ...]:
+    import samba
+    return tuple(int(number) for number in samba.version.split(".")[:2])
+
+
+def has_transports() -> bool:
+    return version() >= (4, 23)
+
+
+def state_of(binding: object) -> c_void_p:
+    """A Conn of the bindings begins with a pointer to its cli_state, which it owns."""
+    return P.from_address(id(binding) + object.__basicsize__)
+
+
+def connect(host: str, port: int, settings: object, credentials: object) -> object:
+    """A Conn to IPC$; raises NTSTATUSError. From Samba 4.23 on, the bindings take the port from the settings. Before,
+    they know only the usual ones (py_cli_state_init()), so an empty Conn gets its cli_state from the function behind
+    them. That has one more argument from 4.21 on (source3/libsmb/proto.h)."""
+    from samba import NTSTATUSError
+    from samba.samba3.libsmb_samba_internal import Conn
+    if port == SMB_PORT or has_transports():
+        return Conn(host, "IPC$", settings, credentials)
+    lib, binding = library(), Conn.__new__(Conn)
+    pointer_of = ctypes.PYFUNCTYPE(P, ctypes.py_object)(("_pytalloc_get_ptr", lib))     # it needs the GIL
+    lib.cli_full_connection_creds.restype = Status
+    memory = [None] if version() >= (4, 21) else []
+    code = lib.cli_full_connection_creds(*memory, ctypes.byref(state_of(binding)), b"myname", host.encode(), None, port,
+                                         b"IPC$", b"?????", P(pointer_of(credentials)), 0).v
+    if code:
+        raise NTSTATUSError(code, status_name(code))
+    return binding
+
+
 def connection_parts(binding: object) -> tuple[int, int]:
-    """The connection and the session of a Conn of the bindings, which owns them. Conn begins with a pointer to its
-    cli_state. The layout of that changes, so its members are found by the type names that talloc keeps."""
-    lib = library()
-    state = P.from_address(id(binding) + object.__basicsize__).value
+    """The connection and the session of a Conn, which owns them. The layout of its cli_state changes, so the members
+    are found by the type names that talloc keeps."""
+    lib, state = library(), state_of(binding).value
     if lib.talloc_get_name(state) != b"struct cli_state":
         raise TypeError("this version of Samba's Python bindings is not supported")
     children: list[int] = []

@@ -11,6 +11,7 @@ import socket
 from .job import Job, run
 from .pacemaker import smbd_config
 
+SMB_PORT, NETBIOS_PORT = 445, 139
 UNAVAILABLE = "switched off by available = no"
 # As in doc/filesystems.md
 GLUSTER_SETTINGS = "user.smb disable", "group samba", "performance.quick-read off"
@@ -41,6 +42,26 @@ class SmbConf:
 
     def server_name(self) -> str:
         return self.globals.get("netbios name") or socket.gethostname().partition(".")[0]
+
+    def words(self, name: str) -> list[str]:
+        return self.globals.get(name, "").lower().replace(",", " ").split()
+
+    def domain_names(self) -> list[str]:
+        """The server's names in Active Directory, if it is a member (Samba's lp_find_security())"""
+        is_member = self.words("security") == ["ads"] or \
+            not self.words("security") and self.words("server role") == ["member", "server"]
+        usual = [f"{self.server_name().lower()}.{realm}" for realm in self.words("realm")]
+        return (self.words("dns hostname") or usual) + self.words("additional dns hostnames") if is_member else []
+
+    def port(self) -> int:
+        """Of smbd's TCP ports, the one that ocf:cotdb:smbd probes by default: see smb_ports() in agent/smbd.in"""
+        ports = []
+        for word in self.words("smb ports") + self.words("server smb transports"):
+            if number := re.fullmatch(r"(?:tcp:|nbt:)?([0-9]{1,5})", word):
+                ports.append(int(number[1]))
+            elif not word.startswith("quic"):
+                ports.append(NETBIOS_PORT if word == "nbt" else SMB_PORT)
+        return min(ports, key=lambda port: (port != SMB_PORT, port == NETBIOS_PORT), default=SMB_PORT)
 
     def is_read_only_for_all(self, share: str) -> bool:
         return share in self.sections and self.get(share, "read only", "Yes") == "Yes" and \

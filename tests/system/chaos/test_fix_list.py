@@ -25,6 +25,7 @@ ELSEWHERE = {
     "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
                                "check/restriction-lost"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
+    "samba/test_verify_domain.py": ("verify/name-unresolved", "net ads dns"),
     "samba/test-migrate": ("cotdb migrate",)}
 
 CANNOT_RUN = {

@@ -10,7 +10,7 @@ from fix_cases import Cases, online, standby
 from fix_reader import Checker
 
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../samba")
-from directory import DOMAIN, PASSWORD, Directory                               # noqa: E402
+from directory import DOMAIN, PASSWORD, REALM, Directory                        # noqa: E402
 from verifying import LOGIN, account_write, configure, smbd, verify             # noqa: E402
 
 CASES = Cases("verify")
@@ -208,6 +208,7 @@ def test_domain():
     with Directory(2, "--token", "3000") as c:
         c.join()
         c.start_samba()
+        c.sh(1, f"net ads dns register cluster.{REALM} {' '.join(smbd.ADDRESSES)} --force -P")
         c.sh(1, "chmod 1777 /clusterfs/share")
         account_write(c, "Administrator", PASSWORD, f"domain = {DOMAIN}\\n")
         CASES.run("domain", Verifier(c))

@@ -30,6 +30,25 @@ def test_verify(cluster):
 
 
 @pytest.mark.long
+def test_port_and_name(cluster):
+    c = cluster(1, "--no-pacemaker", "--samba")
+    account_write(c)
+    configure(c, (1,), settings="smb ports = 139 4450")
+    assert "port 4450 is open" in verify(c)["findings"][0]["fix"]
+    c.sh(1, "smbcontrol smbd shutdown")
+    c.wait("smbd has ended", lambda: c.run(1, "pidof smbd").returncode, 30)
+    c.sh(1, "smbd -D --port 4450")
+    c.wait("smbd listens", lambda: c.sh(1, "ss -Htln sport 4450"), 30)
+    assert found(verify(c)) == {"one-node": []}
+    assert "LOGON_FAILURE" in str(verify(c, "-U nobody")["findings"])
+
+    for line, words in ("", "does not resolve"), ("10.77.0.99 cluster", "leads to 10.77.0.99"):
+        c.sh(1, f"sed -i '/ cluster$/d' /etc/hosts; echo {line} >>/etc/hosts")
+        report = verify(c, "share")
+        assert report["result"] == "ok" and words in str(report["findings"])
+
+
+@pytest.mark.long
 def test_authentication_file_as_people_save_it(cluster):
     c = cluster(1, "--no-pacemaker", "--samba")
     c.sh(1, f"printf 'päss\\npäss\\n' | smbpasswd -s {smbd.USER}")

@@ -27,6 +27,9 @@ def test_domain():
         for k in c.nodes:
             c.wait("a user of the domain logs in", lambda: c.logs_in(c.address(k)), 30, 0.5)
         account_write(c, "Administrator", PASSWORD, f"domain = {DOMAIN}\\n")
+        report = verify(c, "share")
+        assert (report["result"], found(report)) == ("failed", {"name-unresolved": []})
+        c.sh(1, report["findings"][0]["fix"].splitlines()[-1])
         expect_proved(verify(c))
         expect_proved(verify(c, "--kerberos"))
         ticket = "KRB5CCNAME=FILE:/run/ticket"

@@ -11,6 +11,8 @@ TESTS = "list", "write", "exclusive_open", "byte_range_lock", "oplock_break", "c
 
 
 def account_write(c, user=smbd.USER, password=smbd.PASSWORD, more=""):
+    """node1 also learns the name of a server outside a domain, or each report would have a note"""
+    c.sh(1, "echo 10.77.0.1 cluster >>/etc/hosts")
     c.sh(1, f"printf 'username = {user}\\npassword = {password}\\n{more}' >/run/account")
 
 
