@@ -67,7 +67,7 @@ static bool is_listed_optional(const struct watch *w, const char *mount)
 	char slashed[PATH_MAX + 1];
 
 	(void)snprintf(slashed, sizeof(slashed), "%s/", mount);
-	return smb_list_has(list, mount) || smb_list_has(list, slashed);
+	return smb_list_has_exactly(list, mount) || smb_list_has_exactly(list, slashed);
 }
 
 /* What is known of a storage or a share stays, if it is the same one as before */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include "lib/monotonic.h"
 
@@ -33,7 +34,7 @@ static void test_add(struct serving_tests *t, const char *name, enum serving_res
 
 /* Of the shares that are not optional, by their state */
 struct tally {
-	size_t all, of[STATE_NOT_MOUNTED + 1];
+	size_t all, working, of[STATE_NOT_MOUNTED + 1];
 	bool has_directory;
 };
 
@@ -93,7 +94,17 @@ static bool may_recover(const struct storage *s)
 	       (s->awaits_monitor || strcmp(s->type, "fuse.glusterfs") == 0);
 }
 
-/* Of that storage's fault. A share that cannot be tested may have users. */
+/* Whether users may be at work in it. A share without a known directory, such as [homes], is probably on the same storage
+ * as the rest. Debian's smb.conf has [print$] on the local disk. */
+static bool may_work(const struct watch *w, const struct share *s)
+{
+	if (s->reach > SHARE_PARENT)
+		return s->reach == SHARE_VFS_CEPH || s->reach == SHARE_VFS_GLUSTERFS;
+	return share_state(s) < STATE_MISSING &&
+	       strcasecmp(w->conf.sections[s->section].name, "print$") != 0;
+}
+
+/* Of that storage's fault */
 static enum serving_impact impact_of(const struct storage *s, const struct tally *n)
 {
 	const struct share *share = s->first;
@@ -102,7 +113,7 @@ static enum serving_impact impact_of(const struct storage *s, const struct tally
 		share = share->next;
 	if (share == NULL && s->first != NULL)
 		return IMPACT_NONE;
-	if (n->of[STATE_OK] + n->of[STATE_UNCHECKED] + n->of[STATE_UNTESTED] > 0)
+	if (n->working > 0)
 		return IMPACT_SOME;
 	return may_recover(s) ? IMPACT_TRANSIENT : IMPACT_ALL;
 }
@@ -160,6 +171,7 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 		if (share_is_optional(&w->shares[i]))
 			continue;
 		n.of[share_state(&w->shares[i])]++;
+		n.working += may_work(w, &w->shares[i]);
 		n.all++;
 	}
 	test_add(t, SERVING_SOCKET, socket_is_there(w) ? SERVING_WORKS : SERVING_FAILS,

@@ -119,13 +119,13 @@ static void move_note(const struct address_book *b, struct book_address *a, uint
 }
 
 /* For how long a fault is borne. The grace is longer than the nodes differ in noticing a stall, or its end. A move
- * also resets the clients of the shares that work, so those are spared a second one for a while. */
+ * also resets the clients that could go on working, so those are spared a second one for a while. */
 static uint64_t patience_ms(const struct address_book *b, const struct book_address *a,
 			    enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
 {
 	if (impact == IMPACT_ALL || delay_ms < SERVING_GRACE_MS)
 		delay_ms = SERVING_GRACE_MS;
-	if (impact == IMPACT_SOME && a->pnn == b->self && a->serving.moved_ms != 0 &&
+	if (impact != IMPACT_ALL && a->pnn == b->self && a->serving.moved_ms != 0 &&
 	    now_ms - a->serving.moved_ms < SERVING_CALM_TIMES * delay_ms)
 		return UINT64_MAX;
 	return delay_ms;

@@ -227,7 +227,8 @@ static void test_impact(void **state)
 		{ GLOBAL DEAD OPTIONAL SHARE("b", "@/fs/b"), "all" },
 		{ GLOBAL "\tcotdb:optional mounts = @ @/fs2\n" DEAD, "all" },
 		{ GLOBAL DEAD SHARE("local", "@"), "some" },
-		{ GLOBAL DEAD "[homes]\n", "some" },
+		{ GLOBAL DEAD "[homes]\n" SHARE("print$", "@"), "all" },
+		{ GLOBAL DEAD "[direct]\n\tvfs objects = ceph\n", "some" },
 		{ GLOBAL DEAD OPTIONAL, "none" },
 		{ GLOBAL "\tcotdb:optional mounts = /x, @/fs/\n" DEAD, "none" },
 	};
