@@ -347,6 +347,18 @@ def _(r):
     r.expect_cured(1, "files-differ")
 
 
+@OF_HEALTH.add("settings", "storage-full")
+def _(r):
+    for k in r.everybody():
+        for name in "archive", "tiny":
+            r.c.sh(k, f"mount --mkdir -t tmpfs -o nr_inodes=2 none /run/{name} && touch /run/{name}/last")
+    # The read-only share stays full, which is no problem
+    configure(r, "[archive]\npath = /run/archive\n[tiny]\npath = /run/tiny\nread only = no")
+    r.look("storage-full", " 0 /run/tiny", lambda: [r.c.sh(k, "rm /run/tiny/last") for k in r.everybody()],
+           detail="/run/tiny has run out of inodes")
+    configure(r, "")
+
+
 @pytest.mark.long
 @pytest.mark.seconds(2400)
 @pytest.mark.parametrize("group", ["resources", "settings"])

@@ -44,7 +44,8 @@ def wait_critical(c, *details):
 
 
 def works(c, what, seconds=30):
-    return c.run(2, f"timeout {seconds} smbclient -s /dev/null -U {smbd.USER}%{smbd.PASSWORD} {what}", 60).returncode == 0
+    command = f"timeout {seconds} smbclient -s /dev/null -U {smbd.USER}%{smbd.PASSWORD} {what}"
+    return c.run(2, command, 60).returncode == 0
 
 
 @contextlib.contextmanager
@@ -109,12 +110,4 @@ def test_lists(cluster):
     assert "add fileid to the 'vfs objects'" in problem["advice"]
     c.sh(1, "net conf setparm other 'vfs objects' 'catia fileid'")
     assert lock_holds(c, "other")
-    wait_critical(c)
-
-    # Only a writable share makes a full filesystem a problem
-    for k in 1, 2:
-        c.sh(k, "mkdir /run/tiny && mount -t tmpfs -o nr_inodes=2 tiny /run/tiny && touch /run/tiny/last")
-    c.sh(1, "net conf addshare tiny /run/tiny writeable=y")
-    wait_critical(c, "/run/tiny has run out of inodes")
-    c.sh(1, "net conf setparm tiny 'read only' yes")
     wait_critical(c)
