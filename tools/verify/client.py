@@ -12,7 +12,8 @@ import time
 from ctypes import byref, c_uint32, c_uint64, c_void_p
 from typing import Any
 
-from .samba_library import HERE, Status, connect, connection_parts, event_loop, free, has_transports, library, status_name
+from .samba_library import (HERE, Status, connect, connection_parts, event_loop, free, has_transports, library,
+                            status_name)
 from .workers import bounded
 
 # From [MS-SMB2] 2.2
