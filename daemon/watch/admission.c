@@ -31,6 +31,13 @@ static void result_set(struct watch *w, struct admission *a, const struct admiss
 	a->result = *r;
 }
 
+/* What a probe may do depends on the settings, and changes made while smbd was stopped are read only after its start */
+bool admission_may_probe(const struct watch *w, const struct admission *a)
+{
+	return w->is_active && (a->result.state != ADMISSION_UNTESTED ||
+				w->config.outdated_ms == 0 || w->config.error[0] != '\0');
+}
+
 /* One probe may fail because Samba is just stopping, or changing its machine password */
 void admission_take(struct watch *w, struct admission *a, const struct admission_result *r)
 {
@@ -43,13 +50,13 @@ void admission_take(struct watch *w, struct admission *a, const struct admission
 		result_set(w, a, r);
 }
 
-void admission_await(struct watch *w, struct admission *a, const char *why)
+void admission_await(struct watch *w, struct admission *a, uint64_t limit_ms, const char *why)
 {
 	struct admission_result hangs = { .state = ADMISSION_HANGS };
 
 	if (a->asked_ms == 0 ||
 	    ms_since(w->now_ms, a->asked_ms > w->stalled_ms ? a->asked_ms : w->stalled_ms) <
-		PROBE_HANG_MS)
+		limit_ms)
 		return;
 	(void)snprintf(hangs.why, sizeof(hangs.why), "%s", why);
 	result_set(w, a, &hangs);

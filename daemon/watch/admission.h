@@ -17,7 +17,8 @@
 #include "lib/smbd/listen.h"
 #include "lib/smbd/tree_connect.h"
 
-#define ADMISSION_EVERY_MS 5000U
+/* The next tick makes it 7 s. With PROBE_HANG_MS and SERVING_GRACE_MS, an address then moves within 30 s. */
+#define ADMISSION_EVERY_MS 6500U
 #define CONNECT_PROBES_MAX 32U
 
 struct watch;
@@ -53,10 +54,11 @@ static inline bool admission_has_fault(const struct admission *a)
 	return a->result.state >= ADMISSION_HANGS;
 }
 
+bool admission_may_probe(const struct watch *w, const struct admission *a);
 /* Takes a probe's result, and sets the time of the next probe */
 void admission_take(struct watch *w, struct admission *a, const struct admission_result *r);
 /* Notes a hang, with that description, if the answer is overdue and cotdb is not the cause */
-void admission_await(struct watch *w, struct admission *a, const char *why);
+void admission_await(struct watch *w, struct admission *a, uint64_t limit_ms, const char *why);
 enum serving_result admission_test(const struct watch *w, const struct admission *a);
 /* The caller's to put */
 json *admission_json(const struct watch *w, const struct admission *a);

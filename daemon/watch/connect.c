@@ -82,8 +82,8 @@ void connect_settle(struct watch *w)
 		*t = (struct connect_test){ .newest = NULL };
 		return;
 	}
-	admission_await(w, &t->admission, "smbd does not answer a new client");
-	if (w->is_active && unused != NULL && is_due(w, running))
+	admission_await(w, &t->admission, PROBE_HANG_MS, "smbd does not answer a new client");
+	if (admission_may_probe(w, &t->admission) && unused != NULL && is_due(w, running))
 		probe_start(w, unused);
 }
 

@@ -18,6 +18,7 @@
 #include "lib/monotonic.h"
 
 #define THOROUGH_EVERY_MS 300000U
+#define THOROUGH_HANG_MS  10000U /* winbindd may have to find a controller first */
 #define PAUSE_MAX_MS	  20000U
 #define PROBE_LIMIT_MS	  90000U /* longer than "winbind request timeout" */
 #define CATCH_UP_MS	  90000U
@@ -98,12 +99,13 @@ void domain_settle(struct watch *w)
 		job_drop(&t->probe);
 		t->thorough_due_ms = 0;
 	}
-	admission_await(w, a, "the domain does not answer");
+	admission_await(w, a, t->is_thorough ? THOROUGH_HANG_MS : PROBE_HANG_MS,
+			"the domain does not answer");
 	if (admission_has_fault(a))
 		t->is_common |= others->working == 0;
 	else if (others->failing == 0 || ms_since(w->now_ms, a->since_ms) >= CATCH_UP_MS)
 		t->is_common = false;
-	if (w->is_active && t->probe.pid == 0)
+	if (admission_may_probe(w, a) && t->probe.pid == 0)
 		probe_start_if_due(w, others->failing);
 }
 

@@ -61,8 +61,10 @@ class Explorers:
         self.wait_rested()
 
     def wait_rested(self) -> None:
-        self.c.wait("each empty record is cached or deleted", lambda: not any(
-            cotdb_status(self.c, k)["vacuuming"]["waiting"] for k in [*range(1, self.c.n + 1)] * 2), 30, 0.3)
+        """Node by node: their probes of smbd leave new empty records, each at its own times"""
+        for k in [*range(1, self.c.n + 1)] * 2:
+            self.c.wait(f"each empty record of node{k} is cached or deleted",
+                        lambda: not cotdb_status(self.c, k)["vacuuming"]["waiting"], 30, 0.3)
 
     def visit(self, k: int, share: str, socket) -> float:
         """When it has ended"""

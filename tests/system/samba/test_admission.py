@@ -14,6 +14,7 @@ from test_serving import facts
 
 pytestmark = pytest.mark.long
 LOGS = "cat /var/log/samba/log.*"
+AD_CONF = "idmap config AD : backend = ad\nidmap config AD : range = 10000-99999\n"
 # Settings, and a word from what health then names as not tested
 SETTINGS = (
     ("restrict anonymous = 2", "restrict anonymous"),
@@ -56,7 +57,7 @@ def expect_throughout(seconds, holds):
 def expect_no_log(c, k):
     """For two probes"""
     before = c.sh(k, LOGS)
-    expect_throughout(12, lambda: c.sh(k, LOGS) == before)
+    expect_throughout(15, lambda: c.sh(k, LOGS) == before)
 
 
 def wait_left(c, k, start):
@@ -81,7 +82,7 @@ def test_settings():
             c.wait(repr(lines), is_noticed, 30, 1)
             assert not word or word in str(health(c)["not_tested"])
             if "hosts" in lines or "preexec" in lines:
-                c.wait_rest("the log is quiet for two probes", lambda: c.sh(1, LOGS), 30, rest=11)
+                c.wait_rest("the log is quiet for two probes", lambda: c.sh(1, LOGS), 30, rest=15)
 
         configure(c, 1, "smb ports = 4455\ninterfaces = 10.77.0.1/24\nbind interfaces only = yes")
         c.sh(1, "crm_resource -r c_smbd --meta -d maintenance && crm_resource --wait && "
@@ -142,7 +143,7 @@ def test_domain():
         c.start_samba()
         wait_state(c, "domain", "ok", 1, 2)
         sid = re.findall(r"S-[\d-]+", c.sh(1, "net getdomainsid"))[-1]
-        assert "NSS" in str(health(c)["not_tested"]) and sid not in c.sh(1, "ctdb catdb autorid.tdb")
+        assert "NSS" in str(health(c)["not_tested"]) and sid not in c.run(1, "ctdb catdb autorid.tdb").stdout
         assert c.logs_in(c.address(1)) and sid in c.sh(1, "ctdb catdb autorid.tdb")
         c.wait("NSS is tested", lambda: not health(c)["not_tested"], 30, 2)
         expect_no_log(c, 2)
@@ -167,3 +168,16 @@ def test_domain():
         c.write(victim, "/etc/nsswitch.conf", NSSWITCH_CONF)
         wait_state(c, "domain", "ok", victim)
         assert c.logs_in(c.address(victim)) and c.failures(1) == []
+
+        # With these, no user has an id at first; with ad, the administrator never gets one
+        for backend in "tdb2", "ad":
+            c.stop_samba()
+            c.configure(f"idmap config * : backend = tdb2\n{AD_CONF if backend == 'ad' else ''}")
+            for k in c.nodes:
+                c.sh(k, "net cache flush")
+            c.start_samba()
+            wait_state(c, "domain", "ok", 1, 2)
+            assert "NSS" in str(health(c)["not_tested"])
+            if backend == "tdb2":
+                assert sid not in c.sh(1, "ctdb catdb idmap2.tdb") and c.logs_in(c.address(1))
+                c.wait("NSS is tested", lambda: not health(c)["not_tested"], 30, 2)
