@@ -84,6 +84,7 @@ json *admission_json(const struct watch *w, const struct admission *a)
 		[ADMISSION_NO_WINBINDD] = "no-winbindd",
 		[ADMISSION_UNTRUSTED] = "untrusted",
 		[ADMISSION_NO_ID] = "no-id",
+		[ADMISSION_NO_MAPPING] = "no-mapping",
 	};
 	const struct admission_result *r = &a->result;
 	json *to = json_object_new_object();

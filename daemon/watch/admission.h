@@ -32,7 +32,8 @@ enum admission_state {
 	ADMISSION_FAILED,
 	ADMISSION_NO_WINBINDD,
 	ADMISSION_UNTRUSTED,
-	ADMISSION_NO_ID,
+	ADMISSION_NO_ID, /* from here on, the controller works */
+	ADMISSION_NO_MAPPING,
 };
 
 struct admission_result {
@@ -70,6 +71,7 @@ struct connect_report {
 	struct admission_result result;
 	union listen_address to, from; /* AF_UNSPEC: not found yet */
 	enum smb_step reached, denied;
+	enum smb_step passed; /* the furthest with these settings */
 };
 
 struct connect_test {
@@ -89,6 +91,7 @@ size_t connect_section(const struct watch *w);
 struct domain_report {
 	struct admission_result result;
 	char account[256]; /* a user to whom winbindd gives an id; "": none is known */
+	uid_t uid;
 	bool has_searched; /* winbindd has been asked for one, in vain */
 };
 

@@ -116,5 +116,6 @@ enum serving_impact connect_impact(const struct watch *w)
 	TAILQ_EACH (s, &w->storages, link)
 		if (ms_since(w->now_ms, s->progress_ms) >= PROBE_SLOW_MS)
 			return IMPACT_TRANSIENT;
-	return admission_has_fault(&w->domain.admission) ? IMPACT_TRANSIENT : IMPACT_ALL;
+	return w->other_mounts.hangs || admission_has_fault(&w->domain.admission) ? IMPACT_TRANSIENT
+										  : IMPACT_ALL;
 }

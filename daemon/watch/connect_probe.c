@@ -23,7 +23,7 @@ size_t connect_section(const struct watch *w)
 	return 0;
 }
 
-/* A setting by which each tree connect would run a script, write an audit record or mount a volume; NULL: none.
+/* A setting by which each tree connect would run a script, write to a log or mount a volume; NULL: none.
  * IPC$ inherits these from [global] (lp_add_ipc(), source3/param/loadparm.c). */
 static const char *side_effect(const struct smb_conf *conf, size_t ipc)
 {
@@ -44,6 +44,12 @@ static const char *side_effect(const struct smb_conf *conf, size_t ipc)
 		if (smb_list_has(loaded, "full_audit") &&
 		    smb_list_has(smb_conf_text(conf, ipc, "full_audit:success", ""), *name))
 			return "full_audit";
+	/* widelinks_warning(), in the same file */
+	if (smb_conf_bool(conf, ipc, "wide links", false) &&
+	    !smb_conf_bool(conf, 0, "allow insecure wide links", false) &&
+	    smb_conf_bool(conf, 0, "smb1 unix extensions", true) &&
+	    smb_conf_bool(conf, 0, "unix extensions", true))
+		return "a warning about wide links";
 	return NULL;
 }
 
@@ -68,7 +74,7 @@ static enum smb_step last_step(const struct watch *w, struct connect_report *r)
 	if (effect == NULL)
 		return SMB_STEP_TREE;
 	(void)snprintf(text, sizeof(r->result.not_tested),
-		       "tree connects (each one to IPC$ would run %s)", effect);
+		       "tree connects (each one to IPC$ would trigger %s)", effect);
 	return SMB_STEP_SESSION;
 }
 
@@ -105,6 +111,8 @@ static bool way_try(const struct watch *w, struct connect_report *r)
 		r->denied = r->reached;
 	else if (p.result != SMB_PROBE_ANSWERS)
 		failure_note(r, &p);
+	else if (r->reached > r->passed)
+		r->passed = r->reached;
 	if (last_step(w, r) == SMB_STEP_NONE)
 		r->result.state = ADMISSION_UNCHECKED;
 	return r->result.state != ADMISSION_UNCHECKED;
@@ -147,6 +155,8 @@ int connect_probe_run(void *arg)
 	const struct watch *w = arg;
 	struct connect_report r = w->connect.last;
 
+	if (r.denied <= r.passed) /* the settings are not the cause, so it may end at any time */
+		r.denied = SMB_STEP_NONE;
 	if (r.denied != SMB_STEP_NEGOTIATE) {
 		r.result = (struct admission_result){ .state = ADMISSION_UNTESTED };
 		if (!way_try(w, &r))

@@ -46,7 +46,7 @@ static void report_take(struct watch *w)
 		t->last = (struct domain_report){ .result.state = ADMISSION_UNTESTED };
 	job_drop(&t->probe);
 	admission_take(w, a, &t->last.result);
-	if (t->last.result.state == ADMISSION_OK || t->last.result.state == ADMISSION_NO_ID)
+	if (t->last.result.state == ADMISSION_OK || t->last.result.state >= ADMISSION_NO_ID)
 		return;
 	t->thorough_due_ms = 0;
 	/* The controller logs each refused login, and users' requests queue behind a search for a controller */
@@ -102,7 +102,7 @@ void domain_settle(struct watch *w)
 	admission_await(w, a, t->is_thorough ? THOROUGH_HANG_MS : PROBE_HANG_MS,
 			"the domain does not answer");
 	if (admission_has_fault(a))
-		t->is_common |= others->working == 0;
+		t->is_common |= others->failing > 0 && others->working == 0;
 	else if (others->failing == 0 || ms_since(w->now_ms, a->since_ms) >= CATCH_UP_MS)
 		t->is_common = false;
 	if (admission_may_probe(w, a) && t->probe.pid == 0)

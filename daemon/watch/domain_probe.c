@@ -42,6 +42,7 @@ struct winbind {
 	int (*ping_dc)(const char *domain, struct winbind_error **error);
 	int (*check_trust)(const char *domain, struct winbind_error **error);
 	int (*parse_sid)(const char *text, struct winbind_sid *sid);
+	int (*find_uid)(const struct winbind_sid *sid, uid_t *uid);
 	int (*find_user)(struct winbind_sid *sid, struct passwd **user);
 };
 
@@ -61,6 +62,7 @@ static bool winbind_load(struct winbind *wb)
 	       function_load(library, "wbcPingDc", &wb->ping_dc) &&
 	       function_load(library, "wbcCheckTrustCredentials", &wb->check_trust) &&
 	       function_load(library, "wbcStringToSid", &wb->parse_sid) &&
+	       function_load(library, "wbcSidToUid", &wb->find_uid) &&
 	       function_load(library, "wbcGetpwsid", &wb->find_user);
 }
 
@@ -96,6 +98,7 @@ struct search {
 	const struct winbind *winbind;
 	struct domain_report *report;
 	char domain_sid[SID_TEXT_SIZE];
+	bool must_have_id;
 	unsigned int tried;
 };
 
@@ -108,11 +111,19 @@ static bool candidate_try(struct search *s, struct slice rid)
 
 	(void)snprintf(text, sizeof(text), "%s-%.*s", s->domain_sid,
 		       rid.len < 11 ? (int)rid.len : 11, (const char *)rid.p);
-	s->report->has_searched =
-	    s->winbind->parse_sid(text, &sid) != 0 || s->winbind->find_user(&sid, &user) != 0;
+	if (s->winbind->parse_sid(text, &sid) != 0)
+		return false;
+	if (s->must_have_id && s->winbind->find_uid(&sid, &s->report->uid) != 0) {
+		s->report->result =
+		    (struct admission_result){ .state = ADMISSION_NO_MAPPING,
+					       .why = "winbindd gives the domain's users no id" };
+		return true;
+	}
+	s->report->has_searched = s->winbind->find_user(&sid, &user) != 0;
 	if (s->report->has_searched)
 		return ++s->tried == CANDIDATES_MAX;
 	(void)snprintf(s->report->account, sizeof(s->report->account), "%s", user->pw_name);
+	s->report->uid = user->pw_uid;
 	return true;
 }
 
@@ -150,6 +161,17 @@ static const char *backend_of(const struct smb_conf *conf, const char *domain)
 			     smb_conf_text(conf, 0, "idmap config * : backend", "tdb"));
 }
 
+/* Active Directory always has an administrator, and these backends compute that account's id */
+static bool administrator_has_id(const struct smb_conf *conf, const char *domain)
+{
+	char name[128];
+
+	(void)snprintf(name, sizeof(name), "idmap config %.64s : base_rid", domain);
+	return strcasecmp(smb_conf_text(conf, 0, "security", ""), "ADS") == 0 &&
+	       smb_list_has("rid autorid", backend_of(conf, domain)) &&
+	       smb_conf_text(conf, 0, name, NULL) == NULL;
+}
+
 static void account_find(const struct watch *w, const struct winbind *wb, struct domain_report *r)
 {
 	const char *domain = smb_conf_text(&w->conf, 0, "workgroup", "WORKGROUP");
@@ -158,7 +180,9 @@ static void account_find(const struct watch *w, const struct winbind *wb, struct
 			       : strcasecmp(backend, "tdb2") == 0  ? "idmap2.tdb"
 			       : strcasecmp(backend, "tdb") == 0   ? "winbindd_idmap.tdb"
 								   : NULL;
-	struct search s = { .winbind = wb, .report = r };
+	struct search s = { .winbind = wb,
+			    .report = r,
+			    .must_have_id = administrator_has_id(&w->conf, domain) };
 	struct tdb_context *tdb;
 
 	r->account[0] = '\0';
@@ -172,17 +196,10 @@ static void account_find(const struct watch *w, const struct winbind *wb, struct
 	}
 }
 
-/* smbd looks for DOMAIN\user (check_account(), source3/auth/auth_util.c), and sites without nss_winbind have the bare
- * name. winbindd leaves the domain out with "winbind use default domain". */
-static bool nss_knows(const struct smb_conf *conf, const char *account)
+/* smbd looks for the name, and then for the uid (check_account(), source3/auth/auth_util.c) */
+static bool nss_knows(const struct domain_report *r)
 {
-	char separator = smb_conf_text(conf, 0, "winbind separator", "\\")[0], full[512];
-	const char *at = separator != '\0' ? strchr(account, separator) : NULL;
-
-	(void)snprintf(full, sizeof(full), "%.64s%c%s",
-		       smb_conf_text(conf, 0, "workgroup", "WORKGROUP"), separator, account);
-	return account[0] != '\0' &&
-	       (getpwnam(account) != NULL || getpwnam(at != NULL ? at + 1 : full) != NULL);
+	return r->account[0] != '\0' && (getpwnam(r->account) != NULL || getpwuid(r->uid) != NULL);
 }
 
 /* The last account may have been deleted or renamed, so NSS is at fault only if winbindd has just named one */
@@ -190,13 +207,15 @@ static void account_test(const struct watch *w, const struct winbind *wb, struct
 {
 	struct admission_result *to = &r->result;
 
-	if (nss_knows(&w->conf, r->account))
+	if (nss_knows(r))
 		return;
 	account_find(w, wb, r);
+	if (to->state != ADMISSION_OK)
+		return;
 	if (r->account[0] == '\0')
 		(void)snprintf(to->not_tested, sizeof(to->not_tested),
 			       "whether NSS knows domain users (no user with an id is known yet)");
-	else if (!nss_knows(&w->conf, r->account))
+	else if (!nss_knows(r))
 		*to = (struct admission_result){ .state = ADMISSION_NO_ID,
 						 .why = "NSS does not know the domain's users" };
 }

@@ -151,6 +151,8 @@ bool tree_connect_is_denied(enum smb_step step, const struct smb_probe *p)
 {
 	if (p->result != SMB_PROBE_REFUSES)
 		return step == SMB_STEP_NEGOTIATE && p->result == SMB_PROBE_NOT_SMB2;
+	if (step == SMB_STEP_TREE)
+		return p->status == STATUS_ACCESS_DENIED;
 	return p->status == STATUS_ACCESS_DENIED || p->status == STATUS_LOGON_FAILURE ||
 	       p->status == STATUS_NOT_SUPPORTED || p->status == STATUS_NTLM_BLOCKED ||
 	       (step == SMB_STEP_SESSION && p->status == STATUS_INVALID_PARAMETER);

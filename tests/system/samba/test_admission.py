@@ -14,7 +14,7 @@ from test_serving import facts
 
 pytestmark = pytest.mark.long
 LOGS = "cat /var/log/samba/log.*"
-AD_CONF = "idmap config AD : backend = ad\nidmap config AD : range = 10000-99999\n"
+AD_RANGE = "idmap config AD : range = 10000-99999\n"
 # Settings, and a word from what health then names as not tested
 SETTINGS = (
     ("restrict anonymous = 2", "restrict anonymous"),
@@ -23,6 +23,7 @@ SETTINGS = (
     ("server max protocol = SMB2_02\nhosts deny = ALL\nhosts allow = 10.77.0.", None),
     ("valid users = smbuser", "valid users"),
     ("hosts deny = ALL\nhosts allow = 10.77.0.254", "hosts allow"),
+    ("wide links = yes", "wide links"),
     ("root preexec = /bin/echo >>/var/log/samba/log.preexec", "root preexec"))
 
 
@@ -125,6 +126,15 @@ def test_refusal_and_hang():
         assert probes(1) == 0 and c.failures(1) == [] and c.fencings() == []
 
 
+def restart_with(c, idmap):
+    c.stop_samba()
+    c.configure("idmap config * : backend = tdb2\n" + idmap)
+    c.sh(1, "ctdb wipedb idmap2.tdb")
+    for k in c.nodes:
+        c.sh(k, "net cache flush")
+    c.start_samba()
+
+
 @pytest.mark.seconds(1200)
 def test_domain():
     def nothing_moves():
@@ -157,6 +167,7 @@ def test_domain():
 
         c.cut_controller()
         wait_problem(c, "domain-unusable", "does not answer", 1, 2)
+        assert [node["readiness"] for node in health(c)["nodes"]] == ["faulty"] * 2
         expect_throughout(60, nothing_moves)
         c.cut_controller(False)
         wait_recovery()
@@ -169,15 +180,15 @@ def test_domain():
         wait_state(c, "domain", "ok", victim)
         assert c.logs_in(c.address(victim)) and c.failures(1) == []
 
-        # With these, no user has an id at first; with ad, the administrator never gets one
-        for backend in "tdb2", "ad":
-            c.stop_samba()
-            c.configure(f"idmap config * : backend = tdb2\n{AD_CONF if backend == 'ad' else ''}")
-            for k in c.nodes:
-                c.sh(k, "net cache flush")
-            c.start_samba()
+        restart_with(c, "")
+        wait_state(c, "domain", "ok", 1, 2)
+        assert sid not in c.sh(1, "ctdb catdb idmap2.tdb") and c.logs_in(c.address(1))
+        c.wait("NSS is tested", lambda: not health(c)["not_tested"], 30, 2)
+
+        restart_with(c, "idmap config AD : backend = rid\nidmap config AD : range = 10000-10001\n")
+        wait_problem(c, "domain-unusable", "no id", 1, 2)
+        assert not c.logs_in(c.address(1))
+        for backend in "rid", "ad":     # the administrator has no uidNumber
+            restart_with(c, f"idmap config AD : backend = {backend}\n{AD_RANGE}")
             wait_state(c, "domain", "ok", 1, 2)
-            assert "NSS" in str(health(c)["not_tested"])
-            if backend == "tdb2":
-                assert sid not in c.sh(1, "ctdb catdb idmap2.tdb") and c.logs_in(c.address(1))
-                c.wait("NSS is tested", lambda: not health(c)["not_tested"], 30, 2)
+            assert bool(health(c)["not_tested"]) == (backend == "ad")

@@ -26,6 +26,11 @@ static const struct refusal {
 	  "the users "
 	  "have Unix accounts from elsewhere, use the idmap backend nss",
 	  NULL },
+	{ "domain", "no-mapping", PROBLEM_DOMAIN_UNUSABLE,
+	  NO_DOMAIN_LOGINS ", unless their id is still cached",
+	  "correct the domain's 'idmap config' settings, as log.winbindd-idmap shows; then restart "
+	  "winbindd, and run 'net cache flush'",
+	  NULL },
 	{ "domain", "no-winbindd", PROBLEM_DOMAIN_UNUSABLE, NO_DOMAIN_LOGINS,
 	  "start winbindd, or set winbindd=true for smbd's resource", NULL },
 	{ "domain", NULL, PROBLEM_DOMAIN_UNUSABLE, NULL, NULL, NULL },

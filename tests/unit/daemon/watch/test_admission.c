@@ -134,7 +134,7 @@ static void test_domain_fault_of_all_nodes(void **state)
 	assert_int_equal(domain_after(1000, &works, SERVING_FAILS), SERVING_UNKNOWN);
 	assert_int_equal(domain_after(89000, &works, SERVING_FAILS), SERVING_UNKNOWN);
 	assert_int_equal(domain_after(1000, &works, SERVING_FAILS), SERVING_WORKS);
-	assert_int_equal(domain_after(1000, &fails, SERVING_WORKS), SERVING_FAILS);
+	assert_int_equal(domain_after(1000, &fails, SERVING_UNKNOWN), SERVING_FAILS);
 	assert_int_equal(domain_impact(w), IMPACT_ALL);
 }
 
