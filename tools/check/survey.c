@@ -8,6 +8,7 @@
  *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long),
  *                                                               "degraded": "why" (by its monitor) }
  *                                   (null: it is not configured, or not meant to run there),
+ *                                "mounts": [ { "directory": "/clusterfs", "is_meant": true (for this node) }, ... ],
  *                                "missing": { "resource": "p_smbd", "has_failed": false } (null: none) }, ... ],
  *                   "is_joining": false (true: this node has not received the cluster's CIB yet),
  *                   "cotdb", "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ],

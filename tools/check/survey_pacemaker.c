@@ -101,6 +101,21 @@ static json *missing_json(const struct cib *cib, const struct cib_node *node)
 	return NULL;
 }
 
+static void mounts_add(json *list, const struct cib *cib, const struct cib_node *node)
+{
+	for (const struct cib_primitive *p = cib->primitives;
+	     p < cib->primitives + cib->n_primitives; p++) {
+		json *to;
+
+		if (p->type == NULL || strcmp(p->type, "Filesystem") != 0)
+			continue;
+		to = json_object_new_object();
+		add_text(to, "directory", cib_param(p, "directory").text);
+		add_bool(to, "is_meant", is_meant_for(cib, node, p));
+		json_object_array_add(list, to);
+	}
+}
+
 /* Until a node has joined, its CIB is its own, which may be empty or old. The status is not saved with it, and the DC
  * synchronises the CIBs before it makes a node a member (do_dc_join_finalize() in pacemaker-controld). */
 static bool has_joined(const struct cib *cib)
@@ -136,6 +151,7 @@ static json *node_json(const struct cib *cib, const struct cib_node *node)
 	json_object_object_add(to, "smbd", service_json(cib, node, cib_is_smbd));
 	json_object_object_add(to, "winbindd", service_json(cib, node, runs_winbindd));
 	json_object_object_add(to, "missing", missing_json(cib, node));
+	mounts_add(add_list(to, "mounts"), cib, node);
 	return to;
 }
 

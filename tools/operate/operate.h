@@ -173,6 +173,16 @@ bool node_serves_users(struct operation *o, const struct cib_node *n, struct ver
 /* The same, but it may have failed tests */
 bool node_has_started(struct operation *o, const struct cib_node *n, struct verdict *v);
 
+/* ---- restart_faults.c ---- */
+
+bool allows_outage(const struct operation *o);
+/* Lists, for each node, the faults that --allow-outage accepts */
+void faults_accept(struct operation *o);
+/* Whether the node serves, or has only faults that were accepted before the first restart */
+bool node_passes(struct operation *o, const struct cib_node *n, struct verdict *v);
+/* A share that is not optional, and that only this node serves; NULL: none */
+const char *share_lost(struct operation *o, const struct forecast *f, const struct node *n);
+
 /* ---- hold.c: location constraints that last no longer than the command ---- */
 
 struct hold {

@@ -36,45 +36,6 @@ static const char *node_excuse(struct operation *o, const struct cib_node *n)
 									   : NULL;
 }
 
-static bool allows_outage(const struct operation *o)
-{
-	return o->t->option[TOOL_OPTION_allow_outage] != NULL;
-}
-
-/* Lists the faults that --allow-outage accepts: for each node that has one, the name of the test */
-static void faults_accept(struct operation *o)
-{
-	json *faults = json_object_new_object();
-
-	json_object_object_add(o->report, "accepted_faults", faults);
-	FOR_EACH_NODE (n, look_picture(o)) {
-		if (!allows_outage(o) || n->verdict.fault == NULL ||
-		    (n->readiness != READY && n->readiness != UNREADY_FAULT))
-			continue;
-		add_text(faults, n->name, n->verdict.fault->name);
-		say(o, "Accepted by --allow-outage: %s.", n->why);
-	}
-}
-
-/* Whether the node serves, or has a fault that was there before the first restart and is accepted */
-static bool node_passes(struct operation *o, const struct cib_node *n, struct verdict *v)
-{
-	const struct node *node = look_node(o, n);
-	json *faults = field(o->report, "accepted_faults");
-
-	if (!node_has_started(o, n, v))
-		return false;
-	if (node->readiness == READY || (faults == NULL && allows_outage(o)))
-		return true;
-	if (faults == NULL) {
-		v->grace_ms = RETEST_MS;
-		return not_yet(v, "%s, or accept that with --allow-outage", node->why);
-	}
-	return is_same(json_object_get_string(json_object_object_get(faults, node->name)),
-		       node->verdict.fault->name) ||
-	       not_yet(v, "%s", node->why);
-}
-
 static bool are_managed(const struct cib *cib, struct verdict *v)
 {
 	FOR_EACH_PRIMITIVE(p, cib)
@@ -117,37 +78,6 @@ static bool will_be_served(const struct cib *cib, const struct forecast *f,
 			return true;
 	}
 	return false;
-}
-
-/* A node without tests, such as the passive one, is taken to serve every share */
-static bool will_serve_share(struct operation *o, const struct forecast *f, const char *share)
-{
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
-		const struct node *node = look_node(o, n);
-		bool is_known =
-		    node->is_tested && field_number(node->serving, "shares_omitted", 0) == 0;
-
-		if (node->verdict.extent != SERVES_NOBODY &&
-		    (!is_known || node_serves_share(node, share)) &&
-		    will_run_smbd(o->look.cib, f, n))
-			return true;
-	}
-	return false;
-}
-
-/* A share that is not optional, and that only this node serves; NULL: none */
-static const char *share_lost(struct operation *o, const struct forecast *f, const struct node *n)
-{
-	FOR_EACH_IN (group, n->is_tested ? field(n->serving, "shares") : NULL) {
-		if (shares_state_of(n, group) != SHARES_WORK ||
-		    field_bool(group, "is_optional", false))
-			continue;
-		FOR_EACH_MEMBER (share, field(group, "names"))
-			if (!will_serve_share(o, f, member_name(share)))
-				return member_name(share);
-	}
-	return NULL;
 }
 
 /* What users would lose besides a connection, as the caller's to free(); NULL: nothing */
@@ -351,7 +281,7 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	add_text(step, "name", n->name);
 	add_text(step, "result", excuse != NULL ? "skipped" : "planned");
 	add_text(step, "why", excuse);
-	add_bool(step, "is_passive", look_node(o, n)->role == ROLE_PASSIVE);
+	add_bool(step, "is_passive", !runs_smbd(o->look.cib, n));
 	addresses = add_list(step, "addresses");
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
 	if (is_public(&o->look, p) && cib_history(n, p).is_started)

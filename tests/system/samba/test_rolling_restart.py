@@ -87,20 +87,22 @@ def check_unreadable_conf(c):
 
 
 def check_share_on_one_node(c):
-    """It holds up no node, but a restart of its own node is an outage, unless it is optional"""
+    """A restart needs --allow-outage, unless the share is optional"""
     for k in 1, 2:
         c.sh(k, r"cp /etc/samba/smb.conf /run/conf; printf '[archive]\npath = /archive\n' >>/etc/samba/smb.conf")
     c.sh(1, "mkdir /archive /run/archive && bindfs /run/archive /archive")
+    c.wait("health names the setting", lambda: "cotdb:optional" in c.run(2, "cotdb health").stdout, 60, 1)
+    plan = cotdb(c, 1, "rolling-restart --dry-run --allow-outage")
+    assert plan["accepted_faults"] == {c.name(2): {"[archive]": "not-mounted"}}
+    assert [node["name"] for node in plan["nodes"] if "share archive" in (node["outage"] or "")] == [c.name(1)]
+    cotdb(c, 2, "wait-serving --timeout 1s", 4)
+    for k in 1, 2:
+        c.sh(k, "echo 'cotdb:optional = yes' >>/etc/samba/smb.conf")
     c.wait("health only warns", lambda: c.run(2, "cotdb health").stdout.startswith("WARNING: share-limited"), 60, 1)
     assert "/archive" in cotdb(c, 2, "wait-serving")["note"]
     smbd.add_user(c.node(1))
     verifying.account_write(c)
     assert verifying.found(verifying.verify(c, "archive"))["share-limited"] == ["archive"]
-    assert "would serve the share archive" in refusal(c, 1, "rolling-restart --yes")
-    cotdb(c, 1, f"rolling-restart --dry-run {c.name(2)}")
-    cotdb(c, 1, "rolling-restart --dry-run --allow-outage")
-    for k in 1, 2:
-        c.sh(k, "echo 'cotdb:optional = yes' >>/etc/samba/smb.conf")
     c.wait("it is no outage", lambda: c.run(1, "cotdb rolling-restart --dry-run").returncode == 0, 60, 1)
     c.sh(2, "mkdir -p /archive /run/archive && bindfs /run/archive /archive")
     c.wait("health's fix has worked", lambda: cotdb(c, 2, "wait-serving")["note"] is None, 60, 1)

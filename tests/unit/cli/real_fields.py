@@ -31,7 +31,10 @@ CIB = f"""<cib><configuration><nodes><node id="1" uname="node1"/><node id="2" un
       <instance_attributes><nvpair name="winbindd" value="true"/></instance_attributes></primitive></clone>
     <primitive id="p_ip" class="ocf" provider="heartbeat" type="IPaddr2">
       <instance_attributes><nvpair name="ip" value="192.0.2.210"/></instance_attributes></primitive>
-  </resources></configuration><status><node_state id="1" uname="node1" crmd="online" join="member">
+    <primitive id="p_old" class="ocf" provider="heartbeat" type="Filesystem">
+      <instance_attributes><nvpair name="directory" value="/old"/></instance_attributes></primitive>
+  </resources><constraints><rsc_location id="l_old" rsc="p_old" node="node2" score="-INFINITY"/></constraints>
+  </configuration><status><node_state id="1" uname="node1" crmd="online" join="member">
     <lrm><lrm_resources>{STOPPED}</lrm_resources></lrm></node_state>
     <node_state id="2" uname="node2" crmd="online"><lrm><lrm_resources>{DEGRADED}</lrm_resources></lrm></node_state>
   </status></cib>"""

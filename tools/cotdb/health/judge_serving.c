@@ -113,7 +113,10 @@ static const struct fault {
 	{ "hangs", "does not answer",
 	  "repair the storage, its servers or its network; users continue when it answers", true },
 	{ "not-mounted", "is not mounted",
-	  "mount it; if Pacemaker should do that, crm_mon -1rf shows why it has not", true },
+	  "mount it; if Pacemaker should do that, crm_mon -1rf shows why it has not; if only some "
+	  "nodes are "
+	  "meant to have it, set 'cotdb:optional = yes' for its shares",
+	  true },
 	{ "read-only", "is read-only",
 	  "repair the file system and mount it for writing, or set 'read only = yes' for the share",
 	  true },

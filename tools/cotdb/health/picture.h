@@ -102,12 +102,13 @@ void picture_judge(struct picture *p);
 enum shares_state {
 	SHARES_WORK, /* or cannot be tested */
 	SHARES_UNTESTED,
-	SHARES_EXCUSED, /* they do not work, but are optional, or on a mount that this node is not meant to have */
+	SHARES_EXCUSED, /* they do not work, but are optional, or on a mount that the CIB keeps off this node */
 	SHARES_FAIL,
 };
 /* group: an element of the "shares" that the node publishes */
 enum shares_state shares_state_of(const struct node *n, json *group);
-bool node_serves_share(const struct node *n, const char *share);
+/* NULL: the node lists no such share */
+json *share_group_find(const struct node *n, const char *share);
 
 #define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
 

@@ -26,12 +26,24 @@ static json *given_up_find(const struct node *n)
 	return field_find(n->status, "not_serving", "pnn", field_text(n->status, "node.pnn", ""));
 }
 
-/* cotdb-watch fails the test of a missing mount only if the node should have it. Release 0.4 does not show that. */
+/* Only the CIB can say so: a mount that has failed at boot looks the same. If cotdb-watch fails the mount's test all the
+ * same, the addresses leave, and so it is a fault. */
 static bool may_lack_mount(const struct node *n, json *group)
 {
-	return field_is(group, "state", "not-mounted") &&
-	       field_is(field_find(n->serving, "tests", "name", field_text(group, "mount", "")),
-			"result", serving_result_names[SERVING_UNKNOWN]);
+	const char *mount = field_text(group, "mount", "");
+	bool is_kept_off = false;
+
+	if (!field_is(group, "state", "not-mounted") ||
+	    field_is(field_find(n->serving, "tests", "name", mount), "result", "fails"))
+		return false;
+	FOR_EACH_IN (resource, field(n->cib, "mounts")) {
+		if (!field_is(resource, "directory", mount))
+			continue;
+		if (field_bool(resource, "is_meant", true))
+			return false;
+		is_kept_off = true;
+	}
+	return is_kept_off;
 }
 
 enum shares_state shares_state_of(const struct node *n, json *group)
@@ -44,18 +56,18 @@ enum shares_state shares_state_of(const struct node *n, json *group)
 										   : SHARES_FAIL;
 }
 
-bool node_serves_share(const struct node *n, const char *share)
+json *share_group_find(const struct node *n, const char *share)
 {
-	FOR_EACH_IN (group, field(n->serving, "shares"))
+	FOR_EACH_IN (group, n->is_tested ? field(n->serving, "shares") : NULL)
 		if (json_object_object_get_ex(field(group, "names"), share, NULL))
-			return n->is_tested && shares_state_of(n, group) == SHARES_WORK;
-	return false;
+			return group;
+	return NULL;
 }
 
 static bool is_served_anywhere(const struct picture *p, const char *share)
 {
 	FOR_EACH_NODE (n, p)
-		if (node_serves_share(n, share))
+		if (shares_state_of(n, share_group_find(n, share)) == SHARES_WORK)
 			return true;
 	return false;
 }
@@ -83,6 +95,16 @@ static unsigned int name_index(const char *const *names, unsigned int last, cons
 	while (last > 0 && strcmp(names[last], name) != 0)
 		last--;
 	return last;
+}
+
+/* cotdb-watch rates a fault of the domain lower while no other node passes that test, so that no address moves for it.
+ * But a client that is disconnected cannot log in again. */
+static enum serving_impact impact_of(json *test)
+{
+	if (field_is(test, "name", SERVING_DOMAIN))
+		return IMPACT_ALL;
+	return (enum serving_impact)name_index(serving_impact_names, IMPACT_NONE,
+					       field_text(test, "impact", ""));
 }
 
 /* One test of all shares, or only of those that work on some node */
@@ -126,9 +148,7 @@ static void tests_read(const struct picture *p, const struct node *n, struct ser
 				 (enum serving_result)name_index(serving_result_names,
 								 SERVING_FAILS,
 								 field_text(test, "result", "")),
-				 (enum serving_impact)name_index(serving_impact_names, IMPACT_NONE,
-								 field_text(test, "impact", "")),
-				 field_text(test, "why", ""));
+				 impact_of(test), field_text(test, "why", ""));
 	if (!field_bool(n->serving, "socket.is_there", true))
 		test_add(t, SERVING_SOCKET, SERVING_FAILS, IMPACT_ALL, "cotdb's socket is missing");
 	shares_test_add(p, n, true, t);
