@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * other_mounts.c: probes the mounts that have no share, but that a share's module asks for each new connection.
+ * other_mounts.c: probes the mounts that a share's module asks for each new connection, besides the share's own.
  * vfs_fileid asks all that its lists allow (fileid_load_mount_entries()), and vfs_glusterfs_fuse asks all
  * (vfs_glusterfs_fuse_load_devices()). Both ignore errors, so only a mount that hangs matters.
  *
@@ -31,7 +31,7 @@ static bool is_candidate(const struct watch *w, const struct mount *m)
 		return false;
 	TAILQ_EACH (s, &w->storages, link)
 		if (strcmp(s->folder, m->folder) == 0)
-			return false;
+			return s->n_shares < w->n_shares;
 	return true;
 }
 
@@ -39,6 +39,7 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 {
 	struct awaited_mount note = { .shares = 0 };
 	bool needs_statfs = false, hits_any = false, spares_any = false;
+	bool may_recover = strstr(m->type, "gluster") != NULL || strstr(m->type, "ceph") != NULL;
 	struct statfs fs;
 	struct stat st;
 
@@ -47,6 +48,11 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 					share_fileid_reads_mounts(&w->conf, s->section);
 		const bool asks = is_allowed || asks_all(w, s);
 
+		if (s->storage != NULL && strcmp(s->storage->folder, m->folder) == 0) {
+			may_recover =
+			    true; /* its own test says whether the addresses must leave sooner */
+			continue;
+		}
 		needs_statfs |= is_allowed;
 		hits_any |= asks && !share_is_optional(s);
 		spares_any |= !asks && !share_is_optional(s);
@@ -56,7 +62,10 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 	}
 	if (note.shares == 0)
 		return 0;
-	note.impact = !hits_any ? IMPACT_NONE : spares_any ? IMPACT_SOME : IMPACT_ALL;
+	note.impact = !hits_any	    ? IMPACT_NONE
+		      : spares_any  ? IMPACT_SOME
+		      : may_recover ? IMPACT_TRANSIENT
+				    : IMPACT_ALL;
 	(void)snprintf(note.mount, sizeof(note.mount), "%s", m->folder);
 	if (pwrite(STDOUT_FILENO, &note, sizeof(note), 0) != sizeof(note))
 		return 1;

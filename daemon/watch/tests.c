@@ -178,8 +178,8 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 		 "cotdb's socket is missing", IMPACT_ALL, false);
 	if (w->other_mounts.are_asked)
 		test_add(t, "other-mounts", w->other_mounts.hangs ? SERVING_FAILS : SERVING_WORKS,
-			 "smbd waits for a mount that has no share", w->other_mounts.awaited.impact,
-			 false);
+			 "smbd waits for a mount other than the share's own",
+			 w->other_mounts.awaited.impact, false);
 	test_add(t, SERVING_SHARES,
 		 n.of[STATE_OK] > 0			     ? SERVING_WORKS
 		 : n.all > 0 && n.of[STATE_MISSING] == n.all ? SERVING_FAILS

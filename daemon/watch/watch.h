@@ -10,7 +10,7 @@
  *   shares.c    which share is on which storage
  *   storage.c   starts the probes, and judges their results
  *   probe.c     what a probe does
- *   other_mounts.c  probes the mounts without shares that Samba's modules ask
+ *   other_mounts.c  probes the further mounts that Samba's modules ask
  *   places.c    the parts of filesystems that each share reaches
  *   file_ids.c  whether shares that reach the same files give them the same ids
  *   admission.h whether smbd and the domain let a client in
@@ -96,7 +96,7 @@ struct storage {
 	uint64_t state_ms;
 };
 
-/* A mount without shares, for which new connections wait if it hangs */
+/* A mount for which new connections to the shares of other mounts wait, if it hangs */
 struct awaited_mount {
 	char mount[SERVING_NAME_SIZE], share[104]; /* share: the first one that waits */
 	size_t shares;

@@ -147,7 +147,7 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 	    w, is_troubled ? "[global]\n\tsecurity = ADS\n[share]\n\tpath = @/dead/share\n"
 			   : "Version 4.22.4\n[global]\n\tguest ok = Yes\n"
 			     "[share]\n\tpath = @/fs/share\n"
-			     "\tvfs objects = streams_xattr\n\tread only = No\n"
+			     "\tvfs objects = streams_xattr\n\twrite list = alice\n"
 			     "[inner]\n\tpath = @/fs/share/inner\n"
 			     "\tvfs objects = fileid\n"
 			     "[unlisted]\n\tpath = @/fs/share/inner\n"
