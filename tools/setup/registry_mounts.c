@@ -14,9 +14,70 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "daemon/samba/share.h"
+#include "lib/monotonic.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
+#include "tools/cotdb/health/picture.h"
 #include "tools/smb_conf/load.h"
+
+/* What is known about the mounts of all nodes */
+struct known_mounts {
+	struct mounts here;
+	struct texts elsewhere; /* the mount points that only other nodes' shares reach */
+	bool is_partial;	/* a node that may run smbd has not reported its mounts */
+};
+
+static void elsewhere_add(struct known_mounts *known, json *list)
+{
+	FOR_EACH_IN (one, list) {
+		const char *point = field_text(one, "mount", "");
+
+		if (strcmp(mounts_find(&known->here, point)->folder, point) != 0)
+			texts_add_once(&known->elsewhere, point);
+	}
+}
+
+static void nodes_ask(const struct setup *s, struct known_mounts *known)
+{
+	struct tool brief = *s->t;
+	struct picture picture;
+
+	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
+	picture_make(&picture, picture_gather(&brief, false));
+	known->is_partial = picture.inside == NULL;
+	FOR_EACH_NODE (n, &picture) {
+		if (n->is_self || !node_has_clients(n) || field_is(n->serving, "smbd", "stopped") ||
+		    field_is(n->serving, "smbd", "none"))
+			continue;
+		known->is_partial |=
+		    !n->is_recent || field_bool(n->serving, "file_ids.is_partial", true);
+		elsewhere_add(known, field(n->serving, "storage"));
+		elsewhere_add(known, field(n->serving, "file_ids.nested"));
+	}
+	picture_end(&picture);
+}
+
+static bool has_all_mounts(const struct setup *s, const struct known_mounts *known,
+			   const char *directory)
+{
+	for (size_t i = 0; i < known->elsewhere.n; i++)
+		if (path_is_below(known->elsewhere.text[i], directory) ||
+		    path_is_below(directory, known->elsewhere.text[i]))
+			return false;
+	return storage_is_all_mounted(s, directory);
+}
+
+/* A copy would inherit the list, whatever its own path */
+static bool is_copied(const struct smb_conf *conf, const char *share)
+{
+	for (size_t i = 1; i < conf->n_sections; i++) {
+		const char *source = smb_section_text(&conf->sections[i], "copy");
+
+		if (source != NULL && name_equal(source, share))
+			return true;
+	}
+	return false;
+}
 
 /* Resolves the path, or else its nearest parent that exists. "": it cannot be resolved. */
 static void existing_resolve(char *path, char resolved[PATH_MAX])
@@ -122,21 +183,36 @@ static void list_write(struct setup *s, const char *share, const char *list, con
 }
 
 static void list_compare(struct setup *s, const struct smb_conf *conf, size_t section,
-			 const struct mounts *mounts, const char *directory,
+			 const struct known_mounts *known, const char *directory,
 			 struct registry_changes *changes)
 {
 	const char *list = smb_conf_text(conf, section, SHARE_MOUNTS_SETTING, NULL);
+	const char *name = conf->sections[section].name;
+	const bool exists = samba_section_find(&s->registry.own, name) != 0;
 	struct texts missing = { .n = 0 };
 	bool is_safe;
 
 	/* An empty list allows all mounts, and is the admin's way to say so */
-	if (directory[0] == '\0' || text_is(list, "") || !storage_is_all_mounted(s, directory))
+	if (directory[0] == '\0' || text_is(list, "") || !storage_is_for_shares(s, directory))
 		return;
-	is_safe = missing_find(mounts, directory, list != NULL ? list : "", &missing);
+	/* With other lists, the module may find the device by a mount that the share does not reach */
+	if (list == NULL &&
+	    (share_fileid_has_lists(conf, section) ||
+	     (exists && (is_copied(conf, name) || is_copied(&s->registry.own, name)))))
+		return;
+	if (!has_all_mounts(s, known, directory) || (exists && known->is_partial)) {
+		if (list == NULL)
+			texts_add_once(&s->notes,
+				       "Some shares get no " SHARE_MOUNTS_SETTING
+				       " yet. Run setup on a node that has all their mounts, when "
+				       "all nodes are upgraded and healthy.");
+		return;
+	}
+	is_safe = missing_find(&known->here, directory, list != NULL ? list : "", &missing);
 	if (missing.n > 0 && (is_safe || list != NULL)) {
 		char *more = texts_join(&missing, " ");
 
-		list_write(s, conf->sections[section].name, list, more, changes);
+		list_write(s, name, list, more, changes);
 		free(more);
 	}
 	texts_free(&missing);
@@ -146,19 +222,22 @@ void mount_lists_compare(struct setup *s, const struct smb_conf *conf,
 			 struct registry_changes *changes)
 {
 	struct run r = run_function(directories_print, conf, SETUP_COMMAND_MS);
-	struct mounts mounts;
+	struct known_mounts known = { .is_partial = false };
 
-	if (mounts_read_details(MOUNT_DETAILS_PATH, &mounts) != 0 || r.output == NULL ||
+	if (mounts_read_details(MOUNT_DETAILS_PATH, &known.here) != 0 || r.output == NULL ||
 	    r.failure[0] != '\0') {
 		texts_add_once(&s->notes,
 			       "The shares' mounts could not be examined, so " SHARE_MOUNTS_SETTING
 			       " was not updated.");
 	} else {
+		if (!s->may_change_ids)
+			nodes_ask(s, &known);
 		for (size_t i = 1, at = 0; i < conf->n_sections && at < r.len_bytes; i++) {
-			list_compare(s, conf, i, &mounts, r.output + at, changes);
+			list_compare(s, conf, i, &known, r.output + at, changes);
 			at += strlen(r.output + at) + 1;
 		}
 	}
-	mounts_free(&mounts);
+	mounts_free(&known.here);
+	texts_free(&known.elsewhere);
 	free(r.output);
 }

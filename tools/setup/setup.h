@@ -167,7 +167,9 @@ void storage_look(struct setup *s);
 char *storage_lock(const struct setup *s);
 /* Whether the lock is in that directory, or below it */
 bool storage_has_lock_in(const struct setup *s, const char *path);
-/* Whether a resolved directory is on a filesystem for shares, and this node has all that Pacemaker mounts above or below it */
+/* Whether the directory is on a shared filesystem, or on one that Pacemaker mounts */
+bool storage_is_for_shares(const struct setup *s, const char *directory);
+/* Whether this node has all that Pacemaker mounts above or below a resolved directory */
 bool storage_is_all_mounted(const struct setup *s, const char *directory);
 /* For a cluster that is configured already: whether smbd waits for the filesystem */
 void storage_dependency_look(struct setup *s);

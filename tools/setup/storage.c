@@ -147,6 +147,11 @@ bool storage_is_all_mounted(const struct setup *s, const char *directory)
 		    (path_is_below(point, directory) || path_is_below(directory, point)) &&
 		    strcmp(mounts_find(&s->mounts, point)->folder, point) != 0)
 			return false;
+	return true;
+}
+
+bool storage_is_for_shares(const struct setup *s, const char *directory)
+{
 	return storage_used(s, directory).folder != NULL;
 }
 

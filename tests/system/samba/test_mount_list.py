@@ -14,10 +14,10 @@ OTHER, NESTED = "/run/other fs", "/clusterfs/projects/nested"
 FUSE = "bindfs -o attr_timeout=0,entry_timeout=0"
 
 
-def mount(c, program, name, directory):
+def mount(c, name, directory):
     for k in 1, 2:
         c.sh(k, f"mkdir -p -m 777 /run/clusterfs/{name} '{directory}' && "
-                f"{program} /run/clusterfs/{name} '{directory}' </dev/null >/dev/null 2>&1")
+                f"{FUSE} /run/clusterfs/{name} '{directory}' </dev/null >/dev/null 2>&1")
 
 
 def lock_holds(c, share, name="file", meanwhile=lambda: None):
@@ -48,6 +48,10 @@ def works(c, what, seconds=30):
     return c.run(2, command, 60).returncode == 0
 
 
+def plans_list(c):
+    return "[other]" in str(answer(c, 1, "cotdb setup --dry-run")["plan"])
+
+
 @contextlib.contextmanager
 def hung_mount(c):
     pid = c.sh(1, "mkdir -p /run/source /run/backup; "
@@ -70,8 +74,17 @@ def test_lists(cluster):
     user_add(c)
 
     # A share that is added by hand keeps its locks, and its first list changes no id
-    mount(c, FUSE, "other", OTHER)
+    mount(c, "other", OTHER)
     c.sh(1, f"net conf addshare other '{OTHER}' writeable=y")
+    for k, obstacle, removal in (
+            (1, "net conf setparm other 'fileid:mntdir deny' /a", "net conf delparm other 'fileid:mntdir deny'"),
+            (1, "net conf setparm twin copy other", "net conf delshare twin"),
+            (2, f"mkdir /run/own '{OTHER}/own'; {FUSE},subtype=ceph /run/own '{OTHER}/own' </dev/null >/dev/null 2>&1",
+             f"umount --lazy '{OTHER}/own'")):
+        c.sh(k, obstacle)
+        c.wait(f"no list is planned after {obstacle}", lambda: not plans_list(c), 30, 1)
+        c.sh(k, removal)
+        c.wait("a list is planned", lambda: plans_list(c), 30, 1)
     assert lock_holds(c, "other", meanwhile=lambda: answer(c, 1, "cotdb setup --yes"))
     assert c.sh(1, f"net conf getparm other {LIST}") == f'"{OTHER}"\n'
 
@@ -81,7 +94,11 @@ def test_lists(cluster):
         assert works(c, f"//{c.address(1)}/projects -c ls") and works(c, f"-L {c.address(1)}")
         assert not works(c, f"//{c.address(1)}/other -c ls", 5)
         wait_critical(c, "share other: smbd waits for /run/backup, which does not answer")
-        c.sh(1, "umount --lazy --no-canonicalize /run/backup")
+        c.sh(1, "printf '[minor]\\npath = /run/backup\\ncotdb:optional = yes\\n' | net conf import /dev/stdin minor")
+        c.wait("it is a share's mount", lambda: "minor: /run/backup does not answer" in c.run(2, "cotdb health").stdout,
+               60, 1)
+        assert "share other: smbd waits for /run/backup" in c.run(2, "cotdb health").stdout
+        c.sh(1, "net conf delshare minor; umount --lazy --no-canonicalize /run/backup")
         wait_critical(c)
         assert works(c, f"//{c.address(1)}/other -c ls")
 
@@ -91,7 +108,7 @@ def test_lists(cluster):
     wait_critical(c, f"share projects: {LIST} excludes /clusterfs")
     c.sh(1, f"net conf setparm projects {LIST} /clusterfs")
 
-    mount(c, FUSE, "nested", NESTED)
+    mount(c, "nested", NESTED)
     assert not lock_holds(c, "projects", "nested\\file")
     problem, = wait_critical(c, f"share projects: {LIST} excludes {NESTED}")
     assert f"add {NESTED} to the {LIST} of projects" in problem["advice"]
