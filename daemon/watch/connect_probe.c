@@ -150,12 +150,21 @@ static void way_find(const struct watch *w, struct connect_report *r)
 	r->to.any.sa_family = AF_UNSPEC;
 }
 
+/* Whether the settings explain it. Hosts are checked by the main smbd's settings, which may be minutes behind. */
+static bool denial_is_lasting(const struct watch *w, const struct connect_report *r)
+{
+	if (r->denied == SMB_STEP_NEGOTIATE)
+		return smb_conf_text(&w->conf, 0, "hosts deny", "")[0] != '\0' ||
+		       smb_conf_text(&w->conf, 0, "hosts allow", "")[0] != '\0';
+	return r->denied > r->passed;
+}
+
 int connect_probe_run(void *arg)
 {
 	const struct watch *w = arg;
 	struct connect_report r = w->connect.last;
 
-	if (r.denied <= r.passed) /* the settings are not the cause, so it may end at any time */
+	if (!denial_is_lasting(w, &r))
 		r.denied = SMB_STEP_NONE;
 	if (r.denied != SMB_STEP_NEGOTIATE) {
 		r.result = (struct admission_result){ .state = ADMISSION_UNTESTED };

@@ -45,7 +45,10 @@ def wait_state(c, test, state, *nodes, seconds=30):
 
 
 def configure(c, k, lines):
-    c.sh(k, f"cat >/run/new.conf <<'E'\n{smbd.SMB_CONF}[global]\n{lines}\nE\ncp /run/new.conf /etc/samba/smb.conf")
+    """Before the shares, so that they inherit these lines"""
+    text = smbd.SMB_CONF.replace(smbd.GLOBAL_CONF, f"{smbd.GLOBAL_CONF}{lines}\n")
+    c.sh(k, f"cat >/run/new.conf <<'E'\n{text}E\ncp /run/new.conf /etc/samba/smb.conf\n"
+            "smbcontrol $(cat /run/samba/smbd.pid) reload-config")
 
 
 def expect_throughout(seconds, holds):
@@ -62,6 +65,7 @@ def expect_no_log(c, k):
 
 
 def wait_left(c, k, start):
+    assert [test["impact"] for test in facts(c, k)["tests"] if test["result"] == "fails"] == ["all"]
     c.wait(f"the addresses leave node{k}", lambda: all(where(c, one) == [3 - k] for one in smbd.ADDRESSES), 30, 1)
     say(f"measured: they have moved after {time.monotonic() - start:.0f} s")
 
@@ -102,8 +106,8 @@ def test_refusal_and_hang():
         wait_state(c, "connect", "ok", 1, 2)
         # smbd waits when it opens this module
         for k in 1, 2:
-            c.sh(k, "mkfifo /run/module.so")
-            configure(c, k, "vfs objects = /run/module.so")
+            c.sh(k, "mkfifo /run/fifo && mount --bind /run/fifo /usr/lib/*/samba/vfs/cap.so")
+            configure(c, k, "vfs objects = cap")
         wait_problem(c, "connect-failed", "does not answer", 1, 2)
         expect_throughout(30, lambda: barred(c, 1) == barred(c, 2) == [])
         assert 1 < probes(1) <= 5, "probes go on, but do not pile up"
