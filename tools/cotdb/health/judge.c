@@ -288,9 +288,7 @@ static void nobody_qualify(json *problems)
 
 		if (strncmp(affected, "nobody", strlen("nobody")) != 0)
 			continue;
-		text = text_format(
-		    "the users named above, if it has a part in their problem; otherwise %s",
-		    affected);
+		text = text_format("possibly the users named above; otherwise %s", affected);
 		add_text(problem, "affected", text);
 		free(text);
 	}
