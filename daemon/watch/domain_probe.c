@@ -4,7 +4,7 @@
  *
  * It does what `wbinfo --ping-dc` and `--check-secret` do, through libwbclient, because starting wbinfo costs many times
  * as much. The library is loaded at run time, so that cotdb is built without Samba. Its interface is public and
- * versioned (nsswitch/libwbclient/wbclient.h). What it allocates ends with the job.
+ * versioned (Samba's nsswitch/libwbclient). What it allocates ends with the job.
  *
  * Looking a user up may assign an id for good, which would then conflict with a restored mapping. So with a backend
  * that stores its ids, only users who have one are asked for.
