@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * space.c: the engine watches how much room the daemon's folders have (daemon/common/space.h), four times
- * a second, because a tmpfs is filled in no time.
+ * space.c: the engine watches how much room the daemon's folders have (daemon/common/space.h): each
+ * second, and four times as often for the volatile databases, because a tmpfs is filled in no time.
  *
  * Low: the log and `cotdb status` report that. Short: the next record that a client stores may have
  * no room, and then it is lost (core/records/lost.c). So this node leaves as for a clean stop,
@@ -23,6 +23,7 @@
 #include "daemon/common/log.h"
 
 #define LOOK_MS	      250U
+#define DISK_TIMES    4U      /* LOOK_MS */
 #define FILES_MS      10000U  /* so often are the databases' sizes looked at */
 #define TELL_MS	      600000U /* and so often is it logged again */
 #define ERROR_MS      10000U /* so long a disk's error counts; a declined commit is retried sooner */
@@ -35,7 +36,7 @@ struct space_watch {
 	bool is_seen[SPACE_FOLDERS];
 	uint64_t told_ms[SPACE_FOLDERS];
 	struct space_files volatile_files, persistent_files;
-	uint64_t files_ms;
+	uint64_t files_ms, rounds;
 	int reserve_fd; /* -1: none */
 	uint64_t reserve_bytes;
 	bool is_short;
@@ -137,7 +138,7 @@ static void watch_look(struct engine *e)
 {
 	struct space_watch *w = e->space;
 	uint64_t now_ms = monotonic_ms();
-	bool was_short = w->is_short;
+	bool was_short = w->is_short, are_disks_due = w->rounds++ % DISK_TIMES == 0;
 
 	if (w->files_ms == 0 || now_ms - w->files_ms >= FILES_MS) {
 		w->volatile_files = space_files(e->options->text[OPTION_volatile_dir]);
@@ -145,7 +146,8 @@ static void watch_look(struct engine *e)
 		w->files_ms = now_ms;
 	}
 	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_FOLDERS; i++)
-		e->has_status_changed |= folder_look(e, i, now_ms);
+		if (i == SPACE_VOLATILE || are_disks_due)
+			e->has_status_changed |= folder_look(e, i, now_ms);
 	w->is_short = watch_is_short(w);
 	if (w->is_short)
 		reserve_give_back(w);

@@ -21,26 +21,54 @@
 #include "daemon/common/child.h"
 #include "lib/status/field.h"
 
-#define FILES_MAX 10000
+#define FILES_MAX     10000
+#define FILES_FEW     20
+#define STAMP_EVERY_S 2U
+#define STAMP_ROUNDS  5U /* in one job */
 
-static void stamp_print(const char *path)
+static void stamp_print(FILE *to, const char *path)
 {
 	struct stat st = { 0 };
 
 	(void)stat(path, &st);
-	printf("%jx %jx %jx.%lx\n", (uintmax_t)st.st_ino, (uintmax_t)st.st_size,
-	       (uintmax_t)st.st_ctim.tv_sec, (unsigned long)st.st_ctim.tv_nsec);
+	fprintf(to, "%jx %jx %jx.%lx\n", (uintmax_t)st.st_ino, (uintmax_t)st.st_size,
+		(uintmax_t)st.st_ctim.tv_sec, (unsigned long)st.st_ctim.tv_nsec);
 }
 
+/* The caller's to free */
+static char *stamps_read(const struct watch *w)
+{
+	char *text = NULL;
+	size_t len;
+	FILE *to = open_memstream(&text, &len);
+
+	if (to == NULL)
+		abort();
+	stamp_print(to, "/etc/passwd");
+	stamp_print(to, w->config_path);
+	FOR_EACH_MEMBER (file, w->files)
+		stamp_print(to, member_name(file));
+	if (fclose(to) != 0)
+		abort();
+	return text;
+}
+
+/* A new process costs far more than a few stat() calls, so this one repeats them for a while unless it has news */
 static int stamps_print(void *arg)
 {
 	const struct watch *w = arg;
+	bool may_stay = w->stamps != NULL && w->stamp.error[0] == '\0' &&
+			json_object_object_length(w->files) <= FILES_FEW;
+	char *now = stamps_read(w);
 
-	stamp_print("/etc/passwd");
-	stamp_print(w->config_path);
-	FOR_EACH_MEMBER (file, w->files)
-		stamp_print(member_name(file));
-	return 0;
+	for (unsigned int i = 1; may_stay && i < STAMP_ROUNDS && strcmp(now, w->stamps) == 0; i++) {
+		free(now);
+		(void)sleep(STAMP_EVERY_S);
+		now = stamps_read(w);
+	}
+	(void)fputs(now, stdout);
+	free(now);
+	return ferror(stdout);
 }
 
 static void stamps_take(struct watch *w)
@@ -130,6 +158,8 @@ static void testparm_take(struct watch *w)
 			     job_text(j->err, NULL));
 
 	task_end(&w->config, rc == 0, w->now_ms);
+	if (rc == 0) /* the job has the old list of files */
+		job_drop(&w->stamp.job);
 	if (rc != 0)
 		smb_log_failure(w->log, w->config.error, sizeof(w->config.error));
 	if (rc == 0 || !had_failed)
@@ -178,7 +208,7 @@ const char *config_netbios_name(const struct watch *w)
 
 void config_init(struct watch *w)
 {
-	static const struct task_rules stamp = { "stat() of Samba's configuration files", 10000,
+	static const struct task_rules stamp = { "stat() of Samba's configuration files", 18000,
 						 1500, 500 };
 	static const struct task_rules config = { "testparm", 120000, 600000, 2000 };
 

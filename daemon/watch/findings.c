@@ -18,8 +18,7 @@
 #define QUIET_MS  1000U
 #define GATHER_MS 10000U /* at most */
 
-#define REST_MAX_MS   3000U
-#define PERIOD_MAX_MS 45000U
+#define REST_MAX_MS 3000U
 
 static int text_write(int fd, const char *text)
 {
@@ -68,8 +67,6 @@ void findings_settle(struct watch *w)
 		/* What a simulation has cost says nothing about the next run, which has its answer */
 		if (w->check.rested_ms > w->now_ms + REST_MAX_MS)
 			w->check.rested_ms = w->now_ms + REST_MAX_MS;
-		if (w->check.due_ms > w->now_ms + PERIOD_MAX_MS)
-			w->check.due_ms = w->now_ms + PERIOD_MAX_MS;
 	}
 	if (is_ready(w))
 		task_start_if_due(&w->check, check_run, w, w->now_ms);
@@ -77,7 +74,7 @@ void findings_settle(struct watch *w)
 
 void findings_init(struct watch *w)
 {
-	static const struct task_rules rules = { "cotdb-check", 120000, 20000, 400 };
+	static const struct task_rules rules = { "cotdb-check", 120000, 45000, 0 };
 
 	w->check.rules = &rules;
 	w->check_memory_fd = memfd_create("memory", MFD_CLOEXEC);
