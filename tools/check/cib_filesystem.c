@@ -141,7 +141,9 @@ void check_filesystem_resource(const struct check *c, const struct cib_primitive
 	if (p->type == NULL || strcmp(p->type, "Filesystem") != 0)
 		return;
 	has_servers = p->clone_id != NULL && kind_of_type(cib_param(p, "fstype").text) != N_KINDS;
-	for (const struct cib_op *op = p->ops; op < p->ops + p->n_ops; op++) {
+	for (size_t i = 0; i < p->n_ops; i++) {
+		const struct cib_op *op = &p->ops[i];
+
 		if (!check_is_monitor(op))
 			continue;
 		has_monitor = true;
