@@ -200,7 +200,7 @@ static void list_compare(struct setup *s, const struct smb_conf *conf, size_t se
 	    (share_fileid_has_lists(conf, section) ||
 	     (exists && (is_copied(conf, name) || is_copied(&s->registry.own, name)))))
 		return;
-	if (!has_all_mounts(s, known, directory) || (exists && known->is_partial)) {
+	if (!has_all_mounts(s, known, directory) || known->is_partial) {
 		if (list == NULL)
 			texts_add_once(&s->notes,
 				       "Some shares get no " SHARE_MOUNTS_SETTING
