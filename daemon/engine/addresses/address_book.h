@@ -146,6 +146,7 @@ uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_
  * delay_ms: the option share_fault_delay */
 #define SERVING_GRACE_MS     12000U
 #define SERVING_HOLD_MS	     15000U
+#define SERVING_AGAIN_TIMES  3U	 /* share_fault_delay */
 #define SERVING_CALM_TIMES   10U /* share_fault_delay */
 #define SERVING_NOWHERE_MS   30000U
 #define SERVING_RETRY_MS     60000U /* doubled each time, up to: */

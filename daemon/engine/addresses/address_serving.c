@@ -119,7 +119,8 @@ static void move_note(const struct address_book *b, struct book_address *a, uint
 }
 
 /* For how long a fault is borne. The grace is longer than the nodes differ in noticing a stall, or its end. A move
- * also resets the clients that could go on working, so those are spared a second one for a while. */
+ * also resets the clients that could go on working, so those are spared a second one for a while; but not
+ * for long if nobody gets in. */
 static uint64_t patience_ms(const struct address_book *b, const struct book_address *a,
 			    enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
 {
@@ -127,7 +128,7 @@ static uint64_t patience_ms(const struct address_book *b, const struct book_addr
 		delay_ms = SERVING_GRACE_MS;
 	if (impact != IMPACT_ALL && a->pnn == b->self && a->serving.moved_ms != 0 &&
 	    now_ms - a->serving.moved_ms < SERVING_CALM_TIMES * delay_ms)
-		return UINT64_MAX;
+		return impact == IMPACT_SOME ? UINT64_MAX : SERVING_AGAIN_TIMES * delay_ms;
 	return delay_ms;
 }
 

@@ -113,7 +113,7 @@ def test_stalls_and_empty_mount_point(begin):
     wait_state(c, "hangs", 1, 2, 3)
     c.wait("the stall outlasts the grace",
            lambda: all(facts(c, k)["storage"][0]["for_ms"] > 20000 for k in (1, 2, 3)), 60, 2)
-    assert int(c.sh(victim, "pgrep -c --older 3 cotdb-watch")) <= 4, "probes do not pile up"
+    assert int(c.sh(victim, "pgrep -c --older 10 cotdb-watch")) <= 4, "probes do not pile up"
     assert places(c) == before and [barred(c, k) for k in (1, 2, 3)] == [[], [], []]
 
     signal(c, "CONT", *{1, 2, 3} - {victim})

@@ -192,7 +192,8 @@ static void test_second_move(void **state)
 	EXPECT(SERVING_CALM_TIMES * (DELAY - 1) - HOLD, "00");
 	EXPECT(1, "01");
 	fault_follows("tw");
-	EXPECT(2 * DELAY, "00");
+	EXPECT(SERVING_AGAIN_TIMES * (DELAY - 1), "00");
+	EXPECT(1, "01");
 	fault_follows("fw");
 	EXPECT(GRACE, "01");
 
