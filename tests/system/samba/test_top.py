@@ -43,8 +43,9 @@ def check_report(c):
     assert (first["share"], first["path"], found["records"][0]["path"]) == ("share", HOT, HOT)
     assert first["inode"] == c.shared_file(f"share/{HOT}").stat().st_ino
     assert first["users"] == ["smbuser"]
-    sessions = c.smbstatus(1)["sessions"].values()
-    assert set(first["clients"]) == {session["remote_machine"] for session in sessions}
+    sessions = json.loads(c.sh(1, "smbstatus -jp"))["sessions"].values()
+    assert set(first["clients"]) == {session["remote_machine"] for session in sessions
+                                     if session["username"] == "smbuser"}
     assert sorted(node["name"] for node in first["nodes"]) == sorted(names)
     assert len(first["processes"]) == 3, "the other clients are not named"
     assert "nolock_paths" in " ".join(found["advice"])
