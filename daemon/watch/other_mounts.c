@@ -16,8 +16,7 @@
 #include <unistd.h>
 #include "lib/monotonic.h"
 
-#define EVERY_MS   5000U
-#define STRAYS_FEW 16U
+#define EVERY_MS 5000U
 
 static bool asks_all(const struct watch *w, const struct share *s)
 {
@@ -49,13 +48,13 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 		const bool asks = is_allowed || asks_all(w, s);
 
 		if (s->storage != NULL && strcmp(s->storage->folder, m->folder) == 0) {
-			may_recover =
-			    true; /* its own test says whether the addresses must leave sooner */
+			/* Its own test says whether the addresses must leave sooner */
+			may_recover = true;
 			continue;
 		}
 		needs_statfs |= is_allowed;
 		hits_any |= asks && !share_is_optional(s);
-		spares_any |= !asks && !share_is_optional(s);
+		spares_any |= !asks && !share_is_optional(s) && share_may_work(w, s);
 		if (asks && note.shares++ == 0)
 			(void)snprintf(note.share, sizeof(note.share), "%s",
 				       w->conf.sections[s->section].name);

@@ -25,7 +25,6 @@
 #define PROBES_PER_SECOND 8U
 #define SHARES_PER_ROUND  100U	 /* on all storages together */
 #define ALL_EVERY_MS	  10000U /* at most */
-#define STRAYS_FEW	  16U
 #define REPLACE_MS	  (2 * PROBE_HANG_MS)
 
 struct storage *storage_new(struct watch *w, const char *folder, const struct mount *mount)

@@ -94,9 +94,9 @@ static bool may_recover(const struct storage *s)
 	       (s->awaits_monitor || strcmp(s->type, "fuse.glusterfs") == 0);
 }
 
-/* Whether users may be at work in it. A share without a known directory, such as [homes], is probably on the same storage
- * as the rest. Debian's smb.conf has [print$] on the local disk. */
-static bool may_work(const struct watch *w, const struct share *s)
+/* A share without a known directory, such as [homes], is probably on the same storage as the rest. Debian's smb.conf has
+ * [print$] on the local disk. */
+bool share_may_work(const struct watch *w, const struct share *s)
 {
 	if (s->reach > SHARE_PARENT)
 		return s->reach == SHARE_VFS_CEPH || s->reach == SHARE_VFS_GLUSTERFS;
@@ -159,7 +159,7 @@ static int test_compare(const void *a, const void *b)
 
 void report_tests(const struct watch *w, struct serving_tests *t)
 {
-	/* If there is no room for a mount's test, the other nodes go by that of the mount above it */
+	/* If a mount's test does not fit into the list, the other nodes go by that of the mount above it */
 	static const enum serving_result order[] = { SERVING_FAILS, SERVING_UNKNOWN,
 						     SERVING_WORKS };
 	struct tally n = { .has_directory = has_any_directory(w) };
@@ -171,7 +171,7 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 		if (share_is_optional(&w->shares[i]))
 			continue;
 		n.of[share_state(&w->shares[i])]++;
-		n.working += may_work(w, &w->shares[i]);
+		n.working += share_may_work(w, &w->shares[i]);
 		n.all++;
 	}
 	test_add(t, SERVING_SOCKET, socket_is_there(w) ? SERVING_WORKS : SERVING_FAILS,

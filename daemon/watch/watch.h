@@ -30,6 +30,8 @@
 #define PROBE_EVERY_MS 2000U
 #define PROBE_SLOW_MS  2000U /* without an answer: the storage is no longer known to work */
 #define PROBE_HANG_MS  5000U
+/* A probe that hangs is replaced early only while fewer abandoned jobs than this remain */
+#define STRAYS_FEW 16U
 
 /* Of a share or a storage */
 enum state {
@@ -237,6 +239,8 @@ bool probe_is_denied(const struct storage *s, int error);
 void task_take_json(struct watch *w, struct task *t, json **result, enum serving_part part);
 /* The caller's to put */
 json *report_part(const struct watch *w, enum serving_part part);
+/* Whether users may be at work in it */
+bool share_may_work(const struct watch *w, const struct share *s);
 bool socket_is_there(const struct watch *w);
 /* t->list has room for SERVING_TESTS_MAX */
 void report_tests(const struct watch *w, struct serving_tests *t);

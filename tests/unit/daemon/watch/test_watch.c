@@ -534,6 +534,34 @@ static void test_slow_probe_outlives_other_mounts(void **state)
 	look(0);
 }
 
+/* What it would mean if the mount that is asked last were to hang */
+static enum serving_impact other_mount_impact(const char *conf)
+{
+	struct other_mounts *o = &w->other_mounts;
+	struct awaited_mount awaited;
+	siginfo_t info;
+
+	watch_world_configure(w, conf);
+	look(3000);
+	o->due_ms = 0;
+	other_mounts_settle(w);
+	assert_int_equal(waitid(P_PID, (id_t)o->probe.pid, &info, WEXITED | WNOWAIT), 0);
+	assert_int_equal(pread(o->probe.out, &awaited, sizeof(awaited), 0), sizeof(awaited));
+	job_drop(&o->probe);
+	return awaited.impact;
+}
+
+#define ASKING GLOBAL SHARE("a", "@/fs/a") "\tvfs objects = fileid\n"
+
+static void test_only_working_shares_are_spared(void **state)
+{
+	(void)state;
+	watch_world_mount(w, GLUSTER "server:/ @/backup nfs4 rw 0 0\n");
+	assert_int_equal(other_mount_impact(ASKING SHARE("b", "@/fs/b")), IMPACT_SOME);
+	assert_int_equal(other_mount_impact(ASKING SHARE("print$", "@/fs/b")), IMPACT_ALL);
+	assert_int_equal(other_mount_impact(ASKING SHARE("b", "@/fs/missing")), IMPACT_ALL);
+}
+
 /* Starts a child, which writes the job's pid to the pipe; neither ends */
 static int stay(void *path)
 {
@@ -751,6 +779,7 @@ int main(void)
 						end),
 		cmocka_unit_test_setup_teardown(test_mount_replaced_early, begin, end),
 		cmocka_unit_test_setup_teardown(test_slow_probe_outlives_other_mounts, begin, end),
+		cmocka_unit_test_setup_teardown(test_only_working_shares_are_spared, begin, end),
 		cmocka_unit_test_setup_teardown(test_jobs_stand_apart_and_end_with_the_watcher,
 						begin, end),
 		cmocka_unit_test_setup_teardown(test_testparm_only_beside_smbd, begin, end),
