@@ -36,20 +36,13 @@ static const struct refusal {
 	{ "domain", NULL, PROBLEM_DOMAIN_UNUSABLE, NULL, NULL, NULL },
 };
 
-static bool is_running(const struct node *n, const char *program)
-{
-	json *process = field_find(n->status, "processes", "program", program);
-
-	return process != NULL && !field_bool(process, "is_suspended", false);
-}
-
 /* Whether another problem names the cause */
 static bool is_explained(const struct node *n, const char *test)
 {
 	if (!field_bool(n->serving, "socket.is_there", true))
 		return true;
 	if (strcmp(test, "domain") == 0)
-		return field(n->cib, "winbindd") != NULL && !is_running(n, "winbindd");
+		return field(n->cib, "winbindd") != NULL && service_of(n, "winbindd") != SERVICE_UP;
 	return false;
 }
 
@@ -88,7 +81,7 @@ bool admission_judge(struct judge *j, const struct node *n, bool is_in_use)
 {
 	bool has_fault;
 
-	if (!n->is_tested || !is_running(n, "smbd"))
+	if (!n->is_tested || service_of(n, "smbd") != SERVICE_UP)
 		return false;
 	has_fault = test_judge(j, n, "connect", "lets clients in", is_in_use);
 	return test_judge(j, n, "domain", "can use the domain", is_in_use) || has_fault;
