@@ -19,7 +19,9 @@ static const struct cib_primitive *primitive_named(const struct cib *cib, const 
 static bool has_operation(const struct cib *cib, const struct cib_primitive *p,
 			  const struct layout_op *wanted)
 {
-	for (const struct cib_op *op = p->ops; op < p->ops + p->n_ops; op++)
+	for (size_t i = 0; i < p->n_ops; i++) {
+		const struct cib_op *op = &p->ops[i];
+
 		if (op->is_enabled && text_is(op->name, wanted->name) &&
 		    cib_time_ms(op->interval, 0) == wanted->interval_s * UINT64_C(1000) &&
 		    cib_timeout_ms(cib_op_value(cib, p, op, op->name, "timeout").text, 0) ==
@@ -27,6 +29,7 @@ static bool has_operation(const struct cib *cib, const struct cib_primitive *p,
 		    (!wanted->is_fenced ||
 		     text_is(cib_op_value(cib, p, op, op->name, "on-fail").text, "fence")))
 			return true;
+	}
 	return false;
 }
 
