@@ -2,7 +2,7 @@
 /*
  * share_mounts.c: a filesystem that Pacemaker mounts for a share has to be tied to smbd (smbd.h). Otherwise smbd also runs
  * where it is not mounted, and serves the directory below the mount point. The one with the recovery lock is tied to smbd
- * through cotdb, which cib_service.c checks.
+ * through cotdb, which cib_service.c checks. For the same reason, a mount must not vanish from under a share.
  */
 #include "config.h"
 #include "smbd.h"
@@ -25,9 +25,8 @@ static bool is_filesystem(const struct cib_primitive *p)
 {
 	const char *folder = cib_param(p, "directory").text;
 
-	return p->clone_id != NULL && p->provider != NULL && p->type != NULL && folder != NULL &&
-	       folder[0] == '/' && strcmp(p->provider, "heartbeat") == 0 &&
-	       strcmp(p->type, "Filesystem") == 0;
+	return p->provider != NULL && p->type != NULL && folder != NULL && folder[0] == '/' &&
+	       strcmp(p->provider, "heartbeat") == 0 && strcmp(p->type, "Filesystem") == 0;
 }
 
 static bool has_lock(const struct cib *cib, const struct mounts *mounts, const char *folder)
@@ -101,6 +100,28 @@ static void shares_assign(const struct smb_conf *conf, const struct mounts *moun
 	}
 }
 
+/* With auto_unmount, a FUSE mount is removed when its process dies (mount.fuse(8)). smbd goes on until the next monitor.
+ * A share below the mount point then has no directory, but one at or above it still does. */
+static void vanishing_check(const struct cib_primitive *p, const char *mount_point,
+			    const struct smb_conf *conf, const struct mounts *mounts,
+			    struct cib_findings *f)
+{
+	const char *options = cib_param(p, "options").text;
+	char path[PATH_MAX], resolved[PATH_MAX];
+
+	if (options == NULL || !smb_list_has_exactly(options, "auto_unmount"))
+		return;
+	for (size_t section = 1; section < conf->n_sections; section++) {
+		if (!share_has_files(conf, section) ||
+		    share_path(conf, section, path) >= SHARE_PARENT)
+			continue;
+		mounts_resolve(mounts, path, resolved);
+		if (path_is_below(mount_point, resolved))
+			cib_findings_add(f, CIB_RULE_MOUNT_VANISHES, 0, "%s, in [%.80s]",
+					 cib_word(p->id).text, conf->sections[section].name);
+	}
+}
+
 void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 			const struct smb_conf *conf, const char *mounts_path,
 			struct cib_findings *f)
@@ -120,7 +141,8 @@ void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 		list[n].primitive = i;
 		mounts_resolve(&mounts, cib_param(&cib->primitives[i], "directory").text,
 			       list[n].folder);
-		n += !has_lock(cib, &mounts, list[n].folder);
+		vanishing_check(&cib->primitives[i], list[n].folder, conf, &mounts, f);
+		n += cib->primitives[i].clone_id != NULL && !has_lock(cib, &mounts, list[n].folder);
 	}
 	shares_assign(conf, &mounts, list, n);
 	for (size_t i = 0; i < n; i++)

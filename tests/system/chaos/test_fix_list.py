@@ -16,7 +16,7 @@ CASES = [(cases.kind, case) for cases in (test_fixes.CASES, test_check_fixes.CAS
 # Tests that need a cluster of their own kind
 ELSEWHERE = {
     "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
-                                           "gluster volume set"),
+                                           "check/mount-vanishes", "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
     "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
     "samba/test_idmap.py": ("health/idmap-missing",),

@@ -89,6 +89,11 @@ def test_monitor_of_glusterfs(cluster):
     c.wait("health is content", lambda: "storage-full" not in problems(c), 60, 1)
     assert not c.fencings()
 
+    c.sh(1, "printf '[whole]\\npath = /clusterfs\\n' >>/etc/samba/smb.conf")
+    assert "a path below the mount point" in found_by_check(c, "mount-vanishes")[0]["cure"]
+    c.sh(1, "echo path = /clusterfs/share >>/etc/samba/smb.conf")
+    assert not found_by_check(c, "mount-vanishes")
+
 
 def test_cephfs(cluster):
     c, fix = fix_of_defaults(cluster, "cephfs")

@@ -219,6 +219,15 @@ static void settings(void **state)
 #define UNORDERED "not-ordered c_smbd must start after c_data, which has [s];"
 #define UNPLACED  "not-placed c_smbd must run with c_data, which has [s];"
 
+#define VANISHING(options)                                                                         \
+	"<cib><configuration><resources>" CLONE(                                                   \
+	    "smbd", "provider='cotdb' type='smbd'", "a",                                           \
+	    "b") "<primitive id='p_fs' class='ocf' provider='heartbeat' type='Filesystem'>"        \
+		 "<instance_attributes id='i'><nvpair id='d' name='directory' value='/top/fs'/>"   \
+		 "<nvpair id='o' name='options' value='" options "'/></instance_attributes>"       \
+		 "</primitive></resources></configuration></cib>"
+#define VANISHES "mount-vanishes p_fs, in [s];"
+
 static void mounts_of_pacemaker(void **state)
 {
 	static const char *const cases[][3] = {
@@ -227,6 +236,10 @@ static void mounts_of_pacemaker(void **state)
 		{ CIB(WITH), GLOBAL SHARE("/data"), UNORDERED },
 		{ CIB(ORDER WITH), GLOBAL SHARE("/data"), "" },
 		{ CIB(""), GLOBAL SHARE("/lock/a") SHARE("/data2"), "" },
+		{ VANISHING("acl,auto_unmount"), GLOBAL SHARE("/top/fs"), VANISHES },
+		{ VANISHING("auto_unmount"), GLOBAL SHARE("/top"), VANISHES },
+		{ VANISHING("auto_unmount"), GLOBAL SHARE("/top/fs/a") SHARE("/top/fs/%U"), "" },
+		{ VANISHING("acl"), GLOBAL SHARE("/top/fs"), "" },
 	};
 
 	(void)state;
