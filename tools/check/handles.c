@@ -45,9 +45,53 @@ static const struct setting {
 	{ "strict sync", true, true, SHARE },
 };
 
-/* A share that only announces is named once, without a cure of its own */
-static void cause_add(struct share *s, const char *name, const char *value, const char *cure)
+static bool has_module_with(const struct smb_conf *conf, size_t section, const char *module,
+			    const char *name, bool dflt)
 {
+	return smb_list_has(smb_conf_text(conf, section, "vfs objects", ""), module) &&
+	       smb_conf_bool(conf, section, name, dflt);
+}
+
+static bool is_as_needed(const struct smb_conf *conf, size_t section, const struct setting *row)
+{
+	/* fruit_connect() sets these as they are needed */
+	if (row->scope == SHARE_UNLESS_TIME_MACHINE &&
+	    has_module_with(conf, section, "fruit", "fruit:time machine", false))
+		return true;
+	return smb_conf_bool(conf, row->scope == GLOBAL ? 0 : section, row->name, row->dflt) ==
+	       row->needed;
+}
+
+void handles_obstacles_find(const struct smb_conf *conf, size_t section, handles_obstacle *found,
+			    void *arg)
+{
+	const char *protocol = smb_conf_text(conf, 0, "server max protocol", "SMB3");
+
+	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
+		const struct setting *row = &settings[i];
+		char fix[128];
+
+		if (is_as_needed(conf, section, row))
+			continue;
+		(void)snprintf(fix, sizeof(fix), "set '%s = %s' in %s", row->name,
+			       row->needed ? "yes" : "no",
+			       row->scope == GLOBAL ? "[global]" : "the share");
+		found(row->name, row->needed ? "no" : "yes", fix, arg);
+	}
+	/* smbd_smb2_request_process_negprot() */
+	if (strncmp(protocol, "SMB3", 4) != 0)
+		found("server max protocol", protocol, "remove 'server max protocol' from [global]",
+		      arg);
+	/* vfs_gpfs_connect() turns kernel oplocks on for them */
+	if (has_module_with(conf, section, "gpfs", "gpfs:leases", true))
+		found("gpfs:leases", "yes", "set 'gpfs:leases = no' in the share", arg);
+}
+
+/* A share that only announces is named once, without a cure of its own */
+static void cause_add(const char *name, const char *value, const char *cure, void *arg)
+{
+	struct share *s = arg;
+
 	if (!s->asks && s->n_causes++ > 0)
 		return;
 	cib_findings_add(s->findings,
@@ -58,32 +102,9 @@ static void cause_add(struct share *s, const char *name, const char *value, cons
 		cib_findings_cure(s->findings, "%s" RESTART, cure);
 }
 
-static bool has_module_with(const struct share *s, const char *module, const char *name, bool dflt)
-{
-	return smb_list_has(smb_conf_text(s->conf, s->section, "vfs objects", ""), module) &&
-	       smb_conf_bool(s->conf, s->section, name, dflt);
-}
-
-static void setting_check(struct share *s, const struct setting *row)
-{
-	size_t section = row->scope == GLOBAL ? 0 : s->section;
-	char cure[128];
-
-	if (smb_conf_bool(s->conf, section, row->name, row->dflt) == row->needed)
-		return;
-	/* fruit_connect() sets these as they are needed */
-	if (row->scope == SHARE_UNLESS_TIME_MACHINE &&
-	    has_module_with(s, "fruit", "fruit:time machine", false))
-		return;
-	(void)snprintf(cure, sizeof(cure), "set '%s = %s' in %s", row->name,
-		       row->needed ? "yes" : "no", row->scope == GLOBAL ? "[global]" : "the share");
-	cause_add(s, row->name, row->needed ? "no" : "yes", cure);
-}
-
 void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,
 		   struct cib_findings *f)
 {
-	const char *protocol = smb_conf_text(conf, 0, "server max protocol", "SMB3");
 	struct share s = { .conf = conf,
 			   .section = section,
 			   .nodeid = nodeid,
@@ -100,20 +121,13 @@ void check_handles(const struct smb_conf *conf, size_t section, bool has_local_i
 				 conf->sections[section].name);
 		return;
 	}
-	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++)
-		setting_check(&s, &settings[i]);
-	/* smbd_smb2_request_process_negprot() */
-	if (strncmp(protocol, "SMB3", 4) != 0)
-		cause_add(&s, "server max protocol", protocol,
-			  "remove 'server max protocol' from [global]");
-	/* vfs_gpfs_connect() turns kernel oplocks on for them */
-	if (has_module_with(&s, "gpfs", "gpfs:leases", true))
-		cause_add(&s, "gpfs:leases", "yes", "set 'gpfs:leases = no' in the share");
+	handles_obstacles_find(conf, section, cause_add, &s);
 	/* vfs_default_durable_reconnect() refuses a file that has another id than at its open */
 	if (has_local_ids)
-		cause_add(&s, "a file may have a different id on another node", NULL,
+		cause_add("a file may have a different id on another node", NULL,
 			  "add fileid to the share's 'vfs objects', with fileid:algorithm = fsname "
-			  "and no option that makes file ids local to a node");
+			  "and no option that makes file ids local to a node",
+			  &s);
 }
 
 void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings *f)

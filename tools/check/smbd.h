@@ -55,6 +55,10 @@ void check_databases_agree(struct json_object *statuses, struct cib_findings *f)
  * have different ids for one of its files */
 void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,
 		   struct cib_findings *f);
+/* Calls found() for each setting that rules out persistent handles on that share; the texts are lent until it returns */
+typedef void handles_obstacle(const char *name, const char *value, const char *fix, void *arg);
+void handles_obstacles_find(const struct smb_conf *conf, size_t section, handles_obstacle *found,
+			    void *arg);
 /* The shares that ask a Samba for it which is too old to know the setting; log: as for struct smb_log_reader */
 void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings *f);
 

@@ -19,12 +19,14 @@ cotdb_setup_SOURCES = \
 	tools/setup/peers.c \
 	tools/setup/registry.c \
 	tools/setup/registry.h \
+	tools/setup/registry_continuous.c \
 	tools/setup/registry_global.c \
 	tools/setup/registry_mounts.c \
 	tools/setup/registry_shares.c \
 	tools/setup/report.c \
 	tools/setup/request.c \
 	tools/setup/resources.c \
+	tools/setup/restart.c \
 	tools/setup/setup.h \
 	tools/setup/storage.c \
 	tools/setup/takeover.c \

@@ -62,8 +62,10 @@ static void setup_look(struct setup *s)
 		if (s->is_takeover && s->stage != SETUP_DONE)
 			takeover_groups_compare(s);
 		pacemaker_look(s);
+		continuous_read(s);
 		registry_look(s);
 		winbindd_compare(s);
+		restart_plan(s);
 		dns_compare(s);
 	}
 	failures_find(s);
@@ -84,9 +86,8 @@ static int samba_check(struct setup *s)
 		takeover_users_look(s);
 	else if (s->lacks.n == 0 && s->is_takeover)
 		(void)takeover_is_of_this_node(s);
-	if (s->lacks.n == 0 && !s->restarts_smbd && winbindd_needs_restart(s))
-		setup_lack(s, "the join needs a restart of smbd, which the plan lacks; run this "
-			      "command again");
+	if (s->lacks.n == 0 && !s->restarts_smbd && restart_is_needed(s))
+		setup_lack(s, "smbd needs a restart, which the plan lacks; run this command again");
 	if (s->lacks.n == 0)
 		domain_live_check(s);
 	if (s->lacks.n == 0)
@@ -111,17 +112,19 @@ static int samba_configure(struct setup *s)
 	    (is_new && (code = takeover_users(s)) != 0) || (code = domain_join(s)) != 0 ||
 	    ((s->restarts_smbd || pacemaker_holds_smbd(s->cib)) &&
 	     (code = pacemaker_hold(s)) != 0) ||
-	    (code = registry_write_global(s, GLOBAL_MEMBER)) != 0 ||
+	    (code = registry_write_global(s, GLOBAL_AT_START)) != 0 ||
 	    (code = registry_write_shares(s)) != 0 ||
-	    (is_new && (code = takeover_prove_live(s)) != 0) || (code = winbindd_set(s)) != 0)
+	    (is_new && (code = takeover_prove_live(s)) != 0) || (code = winbindd_set(s)) != 0 ||
+	    (code = smbd_reload(s)) != 0)
 		return code;
 	return pacemaker_release(s);
 }
 
 static void setup_free(struct setup *s)
 {
-	struct texts *lists[] = { &s->voters, &s->servers, &s->services, &s->peers, &s->by_hand,
-				  &s->doomed, &s->lacks,   &s->plan,	 &s->kept,  &s->notes };
+	struct texts *lists[] = { &s->voters,  &s->servers, &s->services,  &s->peers,
+				  &s->by_hand, &s->doomed,  &s->lacks,	   &s->plan,
+				  &s->kept,    &s->notes,   &s->continuous };
 
 	for (size_t i = 0; i < COUNT(lists); i++)
 		texts_free(lists[i]);
@@ -162,8 +165,10 @@ static int result_check(struct setup *s)
 		local_look(again);
 		if (again->lacks.n == 0) {
 			pacemaker_compare(again);
+			continuous_read(again);
 			registry_look(again);
 			winbindd_compare(again);
+			restart_plan(again);
 		}
 	}
 	if (code == 0 && again->lacks.n + again->plan.n > 0)
@@ -215,7 +220,8 @@ static int undo_apply(struct setup *s)
 /* In a cluster that serves, a node that is not prepared need not hold up the others, unless all of them have to restart */
 static bool needs_all_nodes(const struct setup *s)
 {
-	return !s->is_dry && !s->is_undo && (s->stage == SETUP_NEW || domain_is_joined_later(s));
+	return !s->is_dry && !s->is_undo &&
+	       (s->stage == SETUP_NEW || domain_is_joined_later(s) || continuous_needs_restart(s));
 }
 
 static int setup_run(struct setup *s)
@@ -228,12 +234,15 @@ static int setup_run(struct setup *s)
 	(s->is_undo ? undo_look : setup_look)(s);
 	if (s->lacks.n > 0 || (s->by_hand.n > 0 && needs_all_nodes(s)))
 		return report_lacks(s);
-	if (s->is_dry)
+	if (s->is_dry) {
+		continuous_notes_add(s);
 		return report_dry_run(s);
+	}
 	if ((code = report_confirm(s)) != 0 || (code = (s->is_undo    ? undo_apply
 							: s->is_local ? local_apply
 								      : cluster_apply)(s)) != 0)
 		return code;
+	continuous_notes_add(s);
 	return report_end(s);
 }
 

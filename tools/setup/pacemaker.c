@@ -3,8 +3,8 @@
  * pacemaker.c: plans the changes to Pacemaker's configuration, and commits them.
  *
  * The registry can be written only when cotdb runs, and smbd must not start before that. So a new smbd begins with
- * target-role=Stopped, beside the meta attribute HOLD, which tells that from an admin's stop. A join holds a running smbd
- * in the same way, so the restart that it needs is not forgotten if the run is interrupted.
+ * target-role=Stopped, beside the meta attribute HOLD, which tells that from an admin's stop. A restart holds a running
+ * smbd in the same way, so that it is not forgotten if the run is interrupted.
  */
 #include "config.h"
 #include "cib_edit.h"

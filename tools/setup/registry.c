@@ -82,6 +82,16 @@ const char *registry_setting(const struct setup *s, const char *name, const char
 				 : smb_conf_text(&registry->effective, 0, name, dflt));
 }
 
+bool samba_has_setting(const char *name)
+{
+	char *value = command_output(WORDS("testparm", "--suppress-prompt", "--skip-logic-checks",
+					   "--parameter-name", name, "/dev/null"));
+	const bool is_known = value != NULL;
+
+	free(value);
+	return is_known;
+}
+
 char *section_text(const char *name, const struct layout_pairs *pairs, const char *between)
 {
 	struct texts lines = { .n = 0 };
@@ -116,6 +126,14 @@ struct registry_change *registry_change_add(struct registry_changes *changes, co
 		abort();
 	changes->of[changes->n] = (struct registry_change){ .section = section };
 	return &changes->of[changes->n++];
+}
+
+struct registry_change *registry_change_find(struct registry_changes *changes, const char *section)
+{
+	for (size_t i = 0; i < changes->n; i++)
+		if (name_equal(changes->of[i].section, section))
+			return &changes->of[i];
+	return NULL;
 }
 
 void registry_changes_free(struct registry_changes *changes)
@@ -171,6 +189,9 @@ void registry_look(struct setup *s)
 		char *text = section_text(changes.of[i].section, &changes.of[i].pairs, " ");
 
 		texts_add(&s->plan, "registry: %s", text);
+		if (changes.of[i].effect != NULL)
+			texts_add(&s->plan, "registry: as a result, [%s] %s", changes.of[i].section,
+				  changes.of[i].effect);
 		free(text);
 	}
 	if (s->old.n_sections > 0 && (changes.n > 0 || s->registry.text == NULL) && s->lacks.n == 0)

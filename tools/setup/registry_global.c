@@ -69,13 +69,8 @@ static void file_ids_compare(struct setup *s, const struct layout_pair *wanted, 
  * waits for any mount that hangs. Samba 4.25 has no such cache, and skips the setting in the registry (smbconf_reg_get_values()). */
 static void getwd_cache_disable(const struct setup *s, struct layout_pairs *wanted)
 {
-	char *known = NULL;
-
-	if (registry_setting(s, "getwd cache", NULL) != NULL ||
-	    (known = command_output(WORDS("testparm", "--suppress-prompt", "--skip-logic-checks",
-					  "--parameter-name=getwd cache", "/dev/null"))) != NULL)
+	if (registry_setting(s, "getwd cache", NULL) != NULL || samba_has_setting("getwd cache"))
 		layout_set(wanted, "getwd cache", "no");
-	free(known);
 }
 
 static void server_compare(struct setup *s, struct layout_pairs *pairs)
@@ -175,7 +170,9 @@ void global_compare(struct setup *s, unsigned int parts, struct registry_changes
 
 	if ((parts & GLOBAL_SERVER) != 0)
 		server_compare(s, &pairs);
-	if ((parts & GLOBAL_MEMBER) != 0 && domain_realm(s) != NULL)
+	if ((parts & GLOBAL_AT_START) != 0)
+		continuous_global_compare(s, &pairs);
+	if ((parts & GLOBAL_AT_START) != 0 && domain_realm(s) != NULL)
 		member_compare(s, &pairs);
 	if (pairs.n > 0)
 		registry_change_add(changes, "global")->pairs = pairs;

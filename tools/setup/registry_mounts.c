@@ -148,19 +148,11 @@ static bool missing_find(const struct mounts *mounts, const char *directory, con
 	return is_safe;
 }
 
-static struct registry_change *change_find(struct registry_changes *changes, const char *section)
-{
-	for (size_t i = 0; i < changes->n; i++)
-		if (name_equal(changes->of[i].section, section))
-			return &changes->of[i];
-	return NULL;
-}
-
 static void list_write(struct setup *s, const char *share, const char *list, const char *more,
 		       struct registry_changes *changes)
 {
 	const size_t in_own = samba_section_find(&s->registry.own, share);
-	struct registry_change *change = change_find(changes, share);
+	struct registry_change *change = registry_change_find(changes, share);
 	const bool is_new = change != NULL && change->is_new;
 	char *text;
 

@@ -152,10 +152,12 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 		change->is_new = true;
 		share_settings(s, missing[i], now,
 			       share_root_judge(roots, now->n_sections + i).risk ==
-				   SHARE_ROOT_HARMLESS,
+				       SHARE_ROOT_HARMLESS &&
+				   !continuous_is_persistent(s, missing[i]->name),
 			       &change->pairs);
 	}
 	mount_lists_compare(s, &then, changes);
+	continuous_shares_compare(s, &then, changes);
 	share_roots_free(roots);
 	smb_conf_free(&then);
 	texts_free(&all);
@@ -180,10 +182,12 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 	}
 	if (n > 0 && s->stage != SETUP_NEW)
 		storage_dependency_look(s);
-	if (n > 0)
+	if (n > 0) {
 		missing_add(s, &now, text, missing, n, changes);
-	else
+	} else {
 		mount_lists_compare(s, &now, changes);
+		continuous_shares_compare(s, &now, changes);
+	}
 	smb_conf_free(&now);
 	free(text);
 }

@@ -97,6 +97,14 @@ static const char *voter_add(struct setup *s, const char *text)
 	return NULL;
 }
 
+static const char *continuous_add(struct setup *s, const char *text)
+{
+	if (*text == '\0' || strchr(text, '=') != NULL)
+		return "give only a share's name; --share NAME=PATH adds a new share";
+	texts_add_once(&s->continuous, text);
+	return text_fault(text);
+}
+
 /* An option that may be given several times. The parser has checked the words, and keeps only the last value. */
 static int values_read(struct setup *s, const char *option,
 		       const char *(*add)(struct setup *s, const char *text))
@@ -161,11 +169,14 @@ int request_read(struct setup *s)
 	if (s->is_takeover && (code = tool_allow_only(t, ~(TOOL_SET(local) | TOOL_SET(join)),
 						      "with --take-over")) != 0)
 		return code;
+	if (s->is_local && (code = tool_allow_only(t, ~TOOL_SET(continuous), "with --local")) != 0)
+		return code;
 	if (output != NULL && !s->is_pcs && strcmp(output, "crm") != 0)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output must be crm or pcs");
 	if (output != NULL && !s->is_dry)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output cannot be used without --dry-run");
 	if ((code = names_read(s)) != 0 || (code = values_read(s, "--share", share_add)) != 0 ||
+	    (code = values_read(s, "--continuous", continuous_add)) != 0 ||
 	    (code = values_read(s, "--address", address_add)) != 0)
 		return code;
 	return values_read(s, "--voter", voter_add);

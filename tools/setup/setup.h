@@ -90,6 +90,7 @@ struct setup {
 	const char *realm; /* NULL: no domain */
 	struct setup_share share[SETUP_MOST];
 	size_t n_shares;
+	struct texts continuous; /* names of shares */
 	struct public_addresses addresses;
 	struct texts voters; /* and those that are found */
 	bool is_local, is_undo, is_dry, is_pcs, is_takeover;
@@ -99,9 +100,10 @@ struct setup {
 	char *node;	 /* this one */
 	enum setup_stage stage;
 	struct setup_owned owned;
-	bool is_cotdb_active; /* on this node, at the beginning */
-	bool holds_smbd;      /* until the registry is written */
-	bool may_change_ids;  /* of files: no smbd runs, or is about to */
+	bool is_cotdb_active;	   /* on this node, at the beginning */
+	bool holds_smbd;	   /* until the registry is written */
+	bool may_change_ids;	   /* of files: no smbd runs, or is about to */
+	bool samba_has_persistent; /* persistent handles; false without --continuous */
 	struct setup_registry registry;
 	struct mounts mounts;
 	struct smb_conf old;	      /* of the server that is taken over */
@@ -233,6 +235,12 @@ bool winbindd_needs_restart(const struct setup *s);
 void winbindd_compare(struct setup *s);
 int winbindd_set(struct setup *s);
 
+/* restart.c */
+bool restart_is_needed(const struct setup *s);
+void restart_plan(struct setup *s);
+/* Does nothing if no change needs it, or if smbd is about to start */
+int smbd_reload(struct setup *s);
+
 /* failures.c */
 void failures_find(struct setup *s);
 int failures_clear(struct setup *s);
@@ -250,7 +258,8 @@ int wait_for_service(struct setup *s);
 int wait_for_stop(struct setup *s, const struct texts *ids);
 
 /* registry.c and the other files of registry.h */
-enum global_part { GLOBAL_SERVER = 1, GLOBAL_MEMBER = 2, GLOBAL_ALL = 3 };
+/* GLOBAL_AT_START: the settings that Samba reads only when it starts */
+enum global_part { GLOBAL_SERVER = 1, GLOBAL_AT_START = 2, GLOBAL_ALL = 3 };
 /* Fills s->registry, and s->name if none was given; it needs cotdb */
 void registry_read(struct setup *s);
 void registry_free(struct setup_registry *registry);
@@ -263,6 +272,16 @@ int registry_write_global(struct setup *s, enum global_part part);
 int registry_write_shares(struct setup *s);
 /* That value of "veto files" with the recovery lock; the caller's to free() */
 char *registry_veto_lock(const char *list);
+
+/* registry_continuous.c */
+/* Asks the installed Samba what it can do */
+void continuous_read(struct setup *s);
+bool continuous_needs_restart(const struct setup *s);
+/* Whether --continuous gives the section that value, as testparm prints it */
+bool continuous_explains(const struct setup *s, const char *section, const char *name,
+			 const char *value);
+/* Says what the shares' clients can still lose */
+void continuous_notes_add(struct setup *s);
 
 /* domain.c */
 /* The domain that the registry makes the cluster a member of; NULL: none, or not known yet */

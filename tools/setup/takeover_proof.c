@@ -113,7 +113,8 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 		return !is_taken(p->s, d->section_before);
 	if (strcmp(d->name, "passdb backend") == 0)
 		return strcmp(d->after, "tdbsam") == 0;
-	if (takeover_leaves_out(d->name))
+	if (takeover_leaves_out(d->name) ||
+	    continuous_explains(p->s, d->section, d->name, d->after))
 		return true;
 	for (size_t i = 0; i < N_CHANGES; i++) {
 		if (!smb_name_equal(d->name, cluster_changes[i].name) ||

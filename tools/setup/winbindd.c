@@ -26,8 +26,7 @@ static bool is_wanted(const struct setup *s)
 
 bool winbindd_needs_restart(const struct setup *s)
 {
-	return !s->holds_smbd && !s->owned.smbd->is_stopped &&
-	       (domain_is_joined_later(s) || (is_missing(s, s->cib) && is_wanted(s)));
+	return domain_is_joined_later(s) || (is_missing(s, s->cib) && is_wanted(s));
 }
 
 void winbindd_compare(struct setup *s)
@@ -35,17 +34,11 @@ void winbindd_compare(struct setup *s)
 	const struct cib_primitive *smbd = s->owned.smbd;
 
 	s->sets_winbindd = is_wanted(s);
-	s->restarts_smbd = winbindd_needs_restart(s);
 	if (smbd != NULL && is_missing(s, s->cib) && s->sets_winbindd)
 		texts_add(&s->plan, "Pacemaker: set winbindd=true for %s", smbd->id);
 	else if (smbd != NULL && is_missing(s, s->cib))
 		texts_add(&s->kept, "Pacemaker: %s does not run winbindd; --join would change that",
 			  smbd->id);
-	if (s->restarts_smbd)
-		texts_add(&s->plan,
-			  "Pacemaker: restart smbd on all nodes, which disconnects all clients");
-	if (s->restarts_smbd && cib_hands_off(s->cib, smbd, NULL) != CIB_MANAGED)
-		setup_lack(s, "Pacemaker would not restart smbd; end the maintenance first");
 }
 
 int winbindd_set(struct setup *s)

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb setup --continuous`. With Samba 4.25 (long-4-25-continuous), the shares then also get persistent handles."""
+import re
+
+import pytest
+
+import smb2
+from harness import build
+from setting_up import SETUP, answer, begin, expect_no_finding, killed_after_one_change, prepare_by_hand, refuses, \
+    smbd, user_add
+import smb3
+from holder import DURABLE, PERSISTENT, PLAIN, Holder
+
+pytestmark = pytest.mark.long
+CONTINUOUS = "cotdb setup --continuous PROJECTS --share vms=/clusterfs/vms --continuous vms"
+RESTART = "restart smbd on all nodes"
+OBSTACLES = ("projects", "kernel oplocks", "yes"), ("projects", "posix locking", "yes"), ("global", "strict sync", "no")
+
+
+def client(c, share, kind):
+    """A client of node2, where setup does not run, with a locked file"""
+    holder = Holder(lambda: smb3.Connection(c.address(2), smb2.socket_outside(c)), smbd.CREDENTIALS, share)
+    assert holder.open(kind, smb3.SHARE_NONE, kind) and holder.lock(0)
+    return holder
+
+
+def writes_through(c, holder):
+    pid, = re.findall(rf"^{holder.share} +\d+:(\d+)", c.sh(2, "smbstatus --shares"), re.M)
+    c.start(2, f"echo $$ >/run/tracer; exec strace -f -qq -o /run/syncs -e trace=fsync -p {pid}")
+    tracers = f"cat /proc/{pid}/task/*/status | sed -n 's/^TracerPid://p'"
+    c.wait("strace is attached", lambda: "0" not in c.sh(2, tracers).split(), 30)
+    holder.write(0, b"data")
+    c.sh(2, "kill $(cat /run/tracer)")
+    c.wait("strace is detached", lambda: set(c.sh(2, tracers).split()) == {"0"}, 30)
+    return "fsync" in c.sh(2, "cat /run/syncs")
+
+
+def expect_obstacles_refused(c):
+    c.sh(1, "; ".join(f"net conf setparm {section} '{name}' {value}" for section, name, value in OBSTACLES))
+    c.sh(1, "cp /etc/samba/smb.conf /run/; sed -i '/clustering/a ctdb:smbXsrv_open_global.tdb = no' /etc/samba/smb.conf"
+            r"; printf '[file]\npath = /clusterfs/projects\n' >>/etc/samba/smb.conf")
+    registry = c.sh(1, "net conf list")
+    problems = str(answer(c, 1, CONTINUOUS + " --continuous file --continuous typo --yes", 1)["problems"])
+    for text in *(f"{name} = {value}" for _, name, value in OBSTACLES), "open_global.tdb = no", \
+            "[file] is in smb.conf", "typo: there is no such":
+        assert text in problems
+    assert c.sh(1, "net conf list") == registry
+    c.sh(1, "cp /run/smb.conf /etc/samba/")
+    c.sh(1, "; ".join(f"net conf delparm {section} '{name}'" for section, name, _ in OBSTACLES))
+
+
+def expect_write_through(c):
+    connected = client(c, "projects", PLAIN)
+    assert not writes_through(c, connected)
+    done = answer(c, 1, CONTINUOUS + " --yes")
+    print(*done["plan"], *done["notes"], sep="\n")
+    assert RESTART not in str(done["plan"]) and "still lose their open files and locks" in str(done["notes"])
+    assert writes_through(c, connected)
+    durable = client(c, "vms", DURABLE)
+    assert writes_through(c, durable)
+    durable.disconnect()
+    assert not durable.lock(0), "it has reclaimed its handle, with the lock"
+    for holder in connected, durable:
+        holder.close()
+        holder.disconnect()
+
+
+def expect_persistent(c):
+    """As after an upgrade of Samba"""
+    c.sh(1, "net conf delparm global 'persistent handles'")
+    assert not answer(c, 1, "cotdb setup --dry-run")["changed"]
+    plan = answer(c, 1, CONTINUOUS + " --dry-run")["plan"]
+    print(*plan, sep="\n")
+    assert RESTART in str(plan) and "experimental" in str(plan)
+    while "persistent handles" not in killed_after_one_change(c, CONTINUOUS):
+        pass
+    assert not c.sh(2, "ss -Htln sport = :445"), "no smbd that has started without the setting sees it"
+    assert "experimental" in str(answer(c, 1, CONTINUOUS + " --yes")["notes"])
+    more = " --share more=/clusterfs/more --continuous more --yes"
+    assert RESTART not in str(answer(c, 1, "cotdb setup" + more)["plan"])
+    holders = [client(c, share, PERSISTENT) for share in ("projects", "vms", "more")]
+    answer(c, 1, "cotdb setup --undo --yes")        # which stops cotdb on all nodes
+    answer(c, 1, SETUP + more)
+    for holder in holders:
+        assert not holder.lock(0) and holder.reclaims == 1
+        holder.disconnect()
+
+
+@pytest.mark.seconds(1200)
+def test_new_and_existing_shares(cluster):
+    build.packages("strace")
+    c = begin(cluster, 2)
+    prepare_by_hand(c)
+    refuses(c, SETUP + " --continuous typo", "there is no such file share")
+    answer(c, 1, SETUP + " --yes")
+    user_add(c)
+    expect_obstacles_refused(c)
+    if smbd.has_persistent_handles():
+        c.sh(1, "net conf setparm global 'persistent handles' no")
+    expect_write_through(c)
+    if smbd.has_persistent_handles():
+        expect_persistent(c)
+    again = answer(c, 2, CONTINUOUS + " --dry-run")
+    assert not again["changed"] and not again["kept"]
+    expect_no_finding(c, 1)

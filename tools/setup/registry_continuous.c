@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * registry_continuous.c: --continuous, which makes shares continuously available (registry.h).
+ *
+ * Such a share always writes through, because a client need not ask for a persistent handle. So the settings for an
+ * older Samba are a subset of those for 4.25, and the same command adds the rest after an upgrade. Only this option does
+ * that: a plain `cotdb setup` never restarts smbd.
+ */
+#include "config.h"
+#include "registry.h"
+
+#include <stdlib.h>
+#include "daemon/samba/share_root.h"
+#include "tools/check/smbd.h"
+#include "tools/common/name.h"
+#include "tools/smb_conf/load.h"
+
+#define PERSISTENT "persistent handles"
+#define AVAILABLE  "continuous availability"
+#define POSIX	   "posix locking"
+#define LOCKS	   "; NFS clients and local programs will not see its locks"
+
+/* Each value is the opposite of Samba's default */
+static const struct {
+	const char *name;
+	bool value;
+	bool is_for_persistent;
+} settings[] = {
+	/* sync_file(), pwrite_fsync_write_done() */
+	{ "sync always", true, false },
+	/* A durable handle with locks needs this, too (vfs_default_durable_cookie()) */
+	{ POSIX, false, false },
+	{ AVAILABLE, true, true },
+};
+
+static bool is_asked_for(const struct setup *s, const char *share)
+{
+	for (size_t i = 0; i < s->continuous.n; i++)
+		if (name_equal(s->continuous.text[i], share))
+			return true;
+	return false;
+}
+
+static bool is_persistent(const struct setup *s)
+{
+	return s->samba_has_persistent &&
+	       (s->registry.text == NULL || smb_conf_bool(&s->registry.own, 0, PERSISTENT, true));
+}
+
+void continuous_read(struct setup *s)
+{
+	s->samba_has_persistent = s->continuous.n > 0 && samba_has_setting(PERSISTENT);
+}
+
+bool continuous_is_persistent(const struct setup *s, const char *share)
+{
+	return is_persistent(s) && is_asked_for(s, share);
+}
+
+/* smbd reads the global setting when it opens its databases (locking_init_internal(), brl_init()). An admin who has set
+ * it without using it may not have restarted smbd since. */
+bool continuous_needs_restart(const struct setup *s)
+{
+	const struct smb_conf *conf = &s->registry.effective;
+
+	if (s->registry.text == NULL || !is_persistent(s))
+		return false;
+	for (size_t i = 1; i < conf->n_sections; i++)
+		if (smb_conf_bool(conf, i, AVAILABLE, false))
+			return !smb_conf_bool(conf, 0, PERSISTENT, false);
+	return true;
+}
+
+bool continuous_explains(const struct setup *s, const char *section, const char *name,
+			 const char *value)
+{
+	if (strcmp(name, PERSISTENT) == 0)
+		return is_persistent(s) && text_is(value, "Yes");
+	for (size_t i = 0; i < COUNT(settings); i++)
+		if (strcmp(name, settings[i].name) == 0)
+			return is_asked_for(s, section) &&
+			       text_is(value, settings[i].value ? "Yes" : "No");
+	return false;
+}
+
+void continuous_global_compare(const struct setup *s, struct layout_pairs *pairs)
+{
+	if (is_persistent(s) && registry_setting(s, PERSISTENT, NULL) == NULL)
+		layout_set(pairs, PERSISTENT, "yes");
+}
+
+struct candidate {
+	struct setup *s;
+	const char *share;
+	bool sets_posix_locking; /* by the admin's choice */
+};
+
+/* Most of these settings also rule out durable handles or write-through, so they are refused with any Samba. They are
+ * not overridden, because NFS clients or local programs may depend on them. */
+static void obstacle_refuse(const char *cause, const char *value, const char *fix, void *arg)
+{
+	const struct candidate *c = arg;
+
+	if (strcmp(cause, PERSISTENT) != 0 && (strcmp(cause, POSIX) != 0 || c->sets_posix_locking))
+		setup_lack(c->s, "[%s] cannot be continuously available with \"%s = %s\"; %s",
+			   c->share, cause, value, fix);
+}
+
+static void setting_add(const struct setup *s, const char *share, const char *name,
+			const char *value, struct registry_changes *changes)
+{
+	struct registry_change *change = registry_change_find(changes, share);
+
+	if (change == NULL)
+		change = registry_change_add(changes, share);
+	layout_set(&change->pairs, name, value);
+	change->effect = is_persistent(s)
+			     ? "gets persistent handles, which Samba calls experimental" LOCKS
+			     : "writes through, but gets no persistent handles" LOCKS;
+}
+
+static void share_compare(struct setup *s, const struct smb_conf *conf, const char *share,
+			  struct registry_changes *changes)
+{
+	const struct smb_conf *own = &s->registry.own;
+	const struct registry_change *change = registry_change_find(changes, share);
+	const size_t section = samba_section_find(conf, share);
+	const size_t in_own = samba_section_find(own, share);
+	struct candidate candidate = {
+		s, share, in_own != 0 && smb_section_text(&own->sections[in_own], POSIX) != NULL
+	};
+
+	/* The trial of a take-over has only the old server's shares */
+	if (section == 0 && s->stage == SETUP_DONE && s->registry.text == NULL)
+		return;
+	if (section == 0 || !share_has_files(conf, section)) {
+		setup_lack(s, "--continuous %s: there is no such file share; add it with --share",
+			   share);
+		return;
+	}
+	if (in_own == 0 && (change == NULL || !change->is_new)) {
+		setup_lack(s,
+			   "[%s] is in smb.conf, not in the registry; see handles.md, \"smb.conf\"",
+			   share);
+		return;
+	}
+	handles_obstacles_find(conf, section, obstacle_refuse, &candidate);
+	/* A persistent handle needs the same file id on all nodes (share_root.c) */
+	if (is_persistent(s) && in_own != 0 &&
+	    strcmp(smb_conf_text(conf, section, SHARE_ROOT_SETTING, ""), ".") == 0)
+		setting_add(s, share, SHARE_ROOT_SETTING, "", changes);
+	for (size_t i = 0; i < COUNT(settings); i++) {
+		const bool wanted = settings[i].value;
+
+		if ((is_persistent(s) || !settings[i].is_for_persistent) &&
+		    smb_conf_bool(conf, section, settings[i].name, !wanted) != wanted)
+			setting_add(s, share, settings[i].name, wanted ? "yes" : "no", changes);
+	}
+}
+
+void continuous_shares_compare(struct setup *s, const struct smb_conf *conf,
+			       struct registry_changes *changes)
+{
+	for (size_t i = 0; i < s->continuous.n; i++)
+		share_compare(s, conf, s->continuous.text[i], changes);
+}
+
+void continuous_notes_add(struct setup *s)
+{
+	char *shares;
+
+	if (s->continuous.n == 0)
+		return;
+	shares = texts_join(&s->continuous, "], [");
+	if (is_persistent(s)) {
+		texts_add(&s->notes,
+			  "[%s]: Samba calls persistent handles experimental; handles.md has their "
+			  "limits. A client gets them from its next connection on, if it asks for "
+			  "them with SMB 3. Other clients get only write-through.",
+			  shares);
+	} else {
+		texts_add(
+		    &s->notes,
+		    "[%s]: acknowledged writes survive the loss of a node, but its clients "
+		    "still lose their open files and locks, and may lose writes that they "
+		    "have only cached. When an address moves, a Linux client can still lose a "
+		    "lock unnoticed, or read old data (handles.md).",
+		    shares);
+		texts_add(&s->notes, "For persistent handles, %s, and run this command again.",
+			  s->samba_has_persistent ? "delete \"" PERSISTENT
+						    " = no\" with net conf delparm global"
+						  : "upgrade to Samba 4.25 or later");
+	}
+	free(shares);
+}
