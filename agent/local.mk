@@ -39,4 +39,11 @@ cotdb_smbd_keeper_SOURCES = \
 	agent/keeper/reason.def \
 	agent/keeper/recall.c \
 	agent/keeper/run.c
+cotdb_smbd_keeper_CPPFLAGS = $(AM_CPPFLAGS) -DPKGLIBDIR='"$(pkglibdir)"'
 cotdb_smbd_keeper_LDADD = libsmbd.a libstatus.a libcotdb-client.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS)
+
+# Samba's programs load it, and they have no sanitizer's runtime
+pkglib_LTLIBRARIES = cotdb-preload.la
+cotdb_preload_la_SOURCES = agent/keeper/preload.c agent/keeper/preload.h
+cotdb_preload_la_CFLAGS = $(AM_CFLAGS) -fno-sanitize=all
+cotdb_preload_la_LDFLAGS = -module -avoid-version -Wc,-fno-sanitize=all

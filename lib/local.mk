@@ -58,6 +58,7 @@ libstatus_a_SOURCES = \
 	lib/status/ask.c lib/status/ask.h \
 	lib/status/field.c lib/status/field.h
 libsmbd_a_SOURCES = \
+	lib/smbd/build.c lib/smbd/build.h \
 	lib/smbd/claim.c lib/smbd/claim.h \
 	lib/smbd/keeper_file.c lib/smbd/keeper_file.h \
 	lib/smbd/listen.c lib/smbd/listen.h \

@@ -107,7 +107,7 @@ The header of the client library for cotdb, and what a compiler needs.
 
 %install
 %make_install
-rm %{buildroot}%{_libdir}/*.la
+rm %{buildroot}%{_libdir}/*.la %{buildroot}%{_libdir}/cotdb/*.la
 rm -r %{buildroot}%{_datadir}/doc/%{name}
 %if !0%{?suse_version}
 rm -r %{buildroot}%{_sysconfdir}/apparmor.d
@@ -190,6 +190,7 @@ fi
 %{_sbindir}/cotdb
 %{_sbindir}/cotdb-smb-probe
 %{_sbindir}/cotdbd
+%{_libdir}/cotdb/
 %{_libexecdir}/cotdb/
 %{_datadir}/cotdb/
 %{_datadir}/bash-completion/completions/cotdb

@@ -43,11 +43,13 @@ struct keeper_options {
 	unsigned int port;   /* that it should have; another one will do if it has not */
 	/* start alone: */
 	const char *smbd, *config;
-	const char *version;  /* of smbd; NULL or "": not known, or others may run beside it */
-	const char *winbindd; /* NULL: without */
-	const char *dcerpcd;  /* samba-dcerpcd; NULL: smbd starts it itself when it is needed */
-	const char *lock_dir; /* Samba's "lock directory" */
-	const char *log;      /* Samba's "log file", with its variables; "": not set */
+	const char *installed; /* smbd's version; "": not known */
+	const char *version;   /* the one that it claims; NULL or "": others may run beside it */
+	const char *modules;   /* for PRELOAD_MODULES */
+	const char *winbindd;  /* NULL: without */
+	const char *dcerpcd;   /* samba-dcerpcd; NULL: smbd starts it itself when it is needed */
+	const char *lock_dir;  /* Samba's "lock directory" */
+	const char *log;       /* Samba's "log file", with its variables; "": not set */
 	enum keeper_interfaces interfaces;
 	const char *node; /* Pacemaker's name of this node; NULL: nobody is told */
 	char **more;	  /* arguments for smbd, NULL at the end */

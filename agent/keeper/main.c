@@ -26,6 +26,8 @@ enum {
 	NODE,
 	SOCKET,
 	SMBD_VERSION,
+	INSTALLED,
+	MODULES,
 	DCERPCD
 };
 
@@ -43,6 +45,8 @@ static const struct option options[] = { { "name", required_argument, NULL, NAME
 					 { "node", required_argument, NULL, NODE },
 					 { "socket", required_argument, NULL, SOCKET },
 					 { "smbd-version", required_argument, NULL, SMBD_VERSION },
+					 { "installed", required_argument, NULL, INSTALLED },
+					 { "modules", required_argument, NULL, MODULES },
 					 { "dcerpcd", required_argument, NULL, DCERPCD },
 					 { NULL, 0, NULL, 0 } };
 
@@ -106,6 +110,12 @@ static const char *take(struct keeper_options *o, int option, const char *value)
 	case SMBD_VERSION:
 		o->version = value;
 		return NULL;
+	case INSTALLED:
+		o->installed = value;
+		return NULL;
+	case MODULES:
+		o->modules = value;
+		return NULL;
 	case DCERPCD:
 		o->dcerpcd = value;
 		return NULL;
@@ -122,9 +132,12 @@ static int usage(const char *what)
 
 int main(int argc, char **argv)
 {
-	struct keeper_options o = {
-		.run_dir = RUNDIR "/cotdb", .timeout_ms = 20000, .log = "", .out = stdout
-	};
+	struct keeper_options o = { .run_dir = RUNDIR "/cotdb",
+				    .timeout_ms = 20000,
+				    .log = "",
+				    .installed = "",
+				    .modules = "",
+				    .out = stdout };
 	int option;
 
 	while ((option = getopt_long(argc, argv, "+", options, NULL)) != -1) {

@@ -11,7 +11,8 @@
  * Where smbd or winbindd has ended because the daemon's engine did (engine.c), the keeper
  * starts both again when the next engine is active. That is not waited for longer than RESTART_MS,
  * for the addresses of the file service are on this node meanwhile, and not done twice within
- * RESTART_REST_MS: then it is Pacemaker's turn, too.
+ * RESTART_REST_MS: then it is Pacemaker's turn, too. So it is if Samba has been updated meanwhile,
+ * because only the agent's start compares the versions.
  *
  * Until a start has succeeded (SIGUSR1), an end is its failure, and Pacemaker hears of it by that: it
  * waits for the failure-timeout then, as it does not where a running smbd ends.
@@ -38,9 +39,12 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "daemon/common/socket_path.h"
+#include "lib/smbd/build.h"
 #include "lib/smbd/process.h"
+#include "lib/smbd/version.h"
 #include "lib/compat.h"
 #include "lib/run_file.h"
+#include "preload.h"
 
 #define GRACE_ASKED_MS                                                                             \
 	5000U /* until KILL, when a stop was asked for; anew whenever a process ends */
@@ -63,7 +67,8 @@ struct keeper {
 	struct keeper_id id;
 	char mark[KEEPER_MARK]; /* in the environment */
 	int run_fd, err, signal_fd;
-	int version_fd; /* of the file in which the agent has noted smbd's version; -1: none */
+	struct smbd_build build;
+	int version_fd; /* of SMBD_BUILD_FILE; negative: none */
 	char version_path[PATH_MAX];
 	char link_target
 	    [PATH_MAX]; /* of the path at which smbd looks for the daemon; "": it is no link */
@@ -138,6 +143,30 @@ static pid_t spawn(int in, int out, char *const *argv)
 	return pid < 0 ? -errno : pid;
 }
 
+/* In the child. Without the library, Samba works until it is updated. */
+static void preload_request(const char *modules)
+{
+	const char *others = getenv("LD_PRELOAD");
+	char *list;
+
+	if (asprintf(&list, "%s%s" PRELOAD_PATH, others != NULL ? others : "",
+		     others != NULL ? ":" : "") < 0)
+		return;
+	(void)setenv("LD_PRELOAD", list, 1);
+	(void)setenv(PRELOAD_MODULES, modules, 1);
+	free(list);
+}
+
+/* The child prepares the claim, so that the start's timeout and a stop cover that wait. If it fails, smbd tries alone. */
+static void daemon_exec(const struct keeper *k, int which, char *const *argv)
+{
+	if (which == KEEPER_SMBD)
+		(void)smbd_version_prepare(k->o->socket, k->o->version);
+	if (which != KEEPER_DCERPCD)
+		preload_request(k->o->modules);
+	exec_program(k->alive[0], k->err, argv);
+}
+
 static int daemon_start(struct keeper *k, int which, const char *program, char **more)
 {
 	char config[PATH_MAX + 32];
@@ -152,9 +181,11 @@ static int daemon_start(struct keeper *k, int which, const char *program, char *
 			return -E2BIG;
 		argv[n++] = *more;
 	}
-	pid = spawn(k->alive[0], k->err, argv);
+	pid = fork();
 	if (pid < 0)
-		return pid;
+		return -errno;
+	if (pid == 0)
+		daemon_exec(k, which, argv);
 	k->pid[which] = k->id.session[which] = pid;
 	return keeper_note(k->run_fd, k->o, KEEPER_STATE_RUNNING, "", &k->id);
 }
@@ -194,6 +225,7 @@ static void tell_begin(struct keeper *k)
 static bool may_restart(const struct keeper *k)
 {
 	return (k->restarted_ms == 0 || monotonic_ms() - k->restarted_ms >= RESTART_REST_MS) &&
+	       !smbd_build_is_replaced(&k->build, k->o->smbd) &&
 	       keeper_engine_has_ended(&k->engine);
 }
 
@@ -448,8 +480,11 @@ static int prepare(struct keeper *k)
 	k->run_fd = keeper_file_lock(k->o->run_dir, k->o->name);
 	if (k->run_fd < 0)
 		return k->run_fd;
-	(void)snprintf(k->version_path, sizeof(k->version_path), "%s/samba-version", k->o->run_dir);
-	k->version_fd = open(k->version_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	(void)snprintf(k->version_path, sizeof(k->version_path), "%s/" SMBD_BUILD_FILE,
+		       k->o->run_dir);
+	(void)snprintf(k->build.version, sizeof(k->build.version), "%s", k->o->installed);
+	k->build.stamp = smbd_stamp_of(k->o->smbd, "");
+	k->version_fd = smbd_build_write(k->version_path, &k->build);
 	if (k->o->socket == NULL ||
 	    readlink(k->o->socket, k->link_target, sizeof(k->link_target) - 1) < 0)
 		k->link_target[0] = '\0';

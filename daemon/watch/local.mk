@@ -17,6 +17,7 @@ libwatch_a_SOURCES = \
 	daemon/watch/domain_probe.c \
 	daemon/watch/file_ids.c \
 	daemon/watch/findings.c \
+	daemon/watch/installed.c \
 	daemon/watch/other_mounts.c \
 	daemon/watch/places.c daemon/watch/places.h \
 	daemon/watch/probe.c \

@@ -154,6 +154,7 @@ static json *now_json(const struct watch *w)
 						 : 0 };
 
 	add_text(to, "smbd", smbd[w->smbd]);
+	json_object_object_add(to, "samba", installed_json(w));
 	add_text(socket, "path", w->options.text[OPTION_socket]);
 	add_bool(socket, "is_there", socket_is_there(w));
 	json_object_object_add(to, "socket", socket);

@@ -7,6 +7,7 @@
  *   digest.c    digests of the settings that all nodes must share
  *   accounts.c  the server's SID, and the uids of its users
  *   findings.c  this node's findings of `cotdb check`
+ *   installed.c whether the Samba that runs is the installed one
  *   shares.c    which share is on which storage
  *   storage.c   starts the probes, and judges their results
  *   probe.c     what a probe does
@@ -26,6 +27,7 @@
 #include "daemon/samba/share.h"
 #include "task.h"
 #include "lib/json_add.h"
+#include "lib/smbd/build.h"
 
 #define PROBE_EVERY_MS 2000U
 #define PROBE_SLOW_MS  2000U /* without an answer: the storage is no longer known to work */
@@ -137,6 +139,8 @@ struct watch {
 	json *accounts_json, *findings_json;
 	int check_memory_fd; /* a file in which cotdb-check keeps the scheduler's answer */
 
+	struct smbd_stamp installed; /* of Samba's files, at the last report */
+
 	/* shares.c */
 	struct task resolve;
 	struct mounts mounts;
@@ -201,6 +205,11 @@ bool accounts_sid_read(const struct watch *w, const char *name, char text[SID_TE
 
 void findings_init(struct watch *w);
 void findings_settle(struct watch *w);
+
+/* Before each report: notices that Samba's files have changed */
+void installed_check(struct watch *w);
+/* The caller's to put */
+json *installed_json(const struct watch *w);
 
 void file_ids_init(struct watch *w);
 void file_ids_settle(struct watch *w);

@@ -53,6 +53,7 @@ static void report_send(struct watch *w)
 	struct serving_tests tests = { list, 0 };
 	struct writer packet;
 
+	installed_check(w);
 	for (int part = SERVING_PARTS - 1; part >= 0; part--)
 		if (part == PART_NOW || (w->changed & 1U << part) != 0)
 			part_send(w, (enum serving_part)part);

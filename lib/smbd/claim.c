@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * claim.c: the record as Samba 4.17 to 4.24 write it:
+ * claim.c: the record as Samba 4.17 to 4.25 write it:
  *
  *   u32, watchers		dbwrap_watch_rec_parse(), source3/lib/dbwrap/dbwrap_watch.c
  *   server_id, 2 u64		who has the lock alone, epochs: g_lock_parse(), source3/lib/g_lock.c
@@ -12,6 +12,7 @@
 #include "claim.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define SERVER_ID 24U
@@ -37,13 +38,28 @@ int smbd_claim_parse(struct slice record, struct smbd_claim *c)
 	if (record.len == 0)
 		return 0;
 	if (cursor_le32(&in, &n) || cursor_skip(&in, (size_t)n * WATCHER) ||
-	    cursor_skip(&in, SERVER_ID + EPOCHS) || cursor_le32(&in, &n) ||
-	    cursor_bytes(&in, (size_t)n * SERVER_ID, &c->holders) ||
+	    cursor_bytes(&in, SERVER_ID, &c->exclusive) || cursor_skip(&in, EPOCHS) ||
+	    cursor_le32(&in, &n) || cursor_bytes(&in, (size_t)n * SERVER_ID, &c->holders) ||
 	    cursor_bytes(&in, in.left, &version) || (version.len > 0 && !is_version(version)))
 		return -EBADMSG;
 	if (version.len > 0)
 		c->version = (const char *)version.p;
 	return 0;
+}
+
+void smbd_claim_write(struct writer *w, const char *version)
+{
+	writer_le32(w, 0);
+	writer_zero(w, SERVER_ID + EPOCHS);
+	writer_le32(w, 0);
+	writer_bytes(w, version, strlen(version) + 1);
+}
+
+bool smbd_claim_is_known(const char *version)
+{
+	unsigned long minor = strncmp(version, "4.", 2) == 0 ? strtoul(version + 2, NULL, 10) : 0;
+
+	return minor >= 17 && minor <= 25;
 }
 
 bool smbd_claim_next(struct cursor *holders, struct smbd_holder *h)

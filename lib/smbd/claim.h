@@ -12,6 +12,7 @@
 struct smbd_claim {
 	const char *version; /* "": none was claimed yet */
 	struct slice holders;
+	struct slice exclusive; /* one more holder, unless its pid is 0 */
 };
 
 /* Who shares the lock, alive or not */
@@ -23,6 +24,10 @@ struct smbd_holder {
 
 /* 0 or -EBADMSG: Samba has another format */
 int smbd_claim_parse(struct slice record, struct smbd_claim *c);
+/* Writes a record with that version, which nobody holds or waits for */
+void smbd_claim_write(struct writer *w, const char *version);
+/* Whether that Samba is known to have this format */
+bool smbd_claim_is_known(const char *version);
 /* The next holder; false: there is none. holders: of the slice, read on by each call */
 bool smbd_claim_next(struct cursor *holders, struct smbd_holder *h);
 /* The part of a version that tells all: Debian 13 has "4.22.4-Debian-4.22.4+dfsg-1~deb13u1", of which the

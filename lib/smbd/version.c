@@ -24,6 +24,8 @@
 #define LOG_START   "smbd version " /* "... started" */
 #define LOG_REFUSAL "refusing to start version"
 
+static const struct cotdb_key claim_key = { SMBD_CLAIM_KEY, sizeof(SMBD_CLAIM_KEY) };
+
 struct asking {
 	struct cotdb *h;
 	struct cotdb_db *db;
@@ -32,6 +34,7 @@ struct asking {
 
 struct look {
 	void *record; /* for free() */
+	size_t len_bytes;
 	struct smbd_claim claim;
 };
 
@@ -51,10 +54,10 @@ static int claim_read(struct asking *a, struct look *l)
 	int rc;
 
 	limit(a);
-	rc = cotdb_call(a->db, (struct cotdb_key){ SMBD_CLAIM_KEY, sizeof(SMBD_CLAIM_KEY) },
-			COTDB_CALL_FETCH, COTDB_CALL_WANT_READONLY, &reply);
+	rc = cotdb_call(a->db, claim_key, COTDB_CALL_FETCH, COTDB_CALL_WANT_READONLY, &reply);
 	if (rc != 0 || reply.status != 0)
 		return rc != 0 ? rc : -EREMOTEIO;
+	l->len_bytes = reply.len_bytes;
 	l->record = malloc(reply.len_bytes + 1);
 	if (l->record == NULL)
 		return -ENOMEM;
@@ -165,18 +168,91 @@ static int differs(struct asking *a, const char *own, char *text, size_t size)
 	return count > 0 ? 1 : count;
 }
 
-int smbd_version_differs(const char *socket, const char *own, char *text, size_t size)
+/* a->h is the caller's to close, also after an error */
+static int asking_begin(struct asking *a, const char *socket, const char *own)
 {
-	struct asking a = { .deadline_ms = monotonic_ms() + ASK_MS };
 	int rc;
 
+	*a = (struct asking){ .deadline_ms = monotonic_ms() + ASK_MS };
 	if (own == NULL || own[0] == '\0')
 		return -EINVAL;
-	rc = cotdb_connect(&a.h, socket, (int)ASK_MS);
-	if (rc == 0)
-		rc = cotdb_attach(a.h, "g_lock.tdb", COTDB_DB_VOLATILE, &a.db);
+	rc = cotdb_connect(&a->h, socket, (int)ASK_MS);
+	return rc != 0 ? rc : cotdb_attach(a->h, "g_lock.tdb", COTDB_DB_VOLATILE, &a->db);
+}
+
+int smbd_version_differs(const char *socket, const char *own, char *text, size_t size)
+{
+	struct asking a;
+	int rc = asking_begin(&a, socket, own);
+
 	if (rc == 0)
 		rc = differs(&a, own, text, size);
+	cotdb_close(a.h);
+	return rc;
+}
+
+/* 0 if all have ended, -EBUSY if one lives, or another -errno. One on a silent node lives until that is fenced. */
+static int holders_check(struct asking *a, struct slice holders)
+{
+	struct cursor in = cursor_of(holders.p, holders.len);
+	struct smbd_holder h;
+	int rc = 0;
+
+	while (rc == 0 && smbd_claim_next(&in, &h))
+		rc = h.pid != 0 ? holder_lives(a, &h) : 0;
+	return rc > 0 ? -EBUSY : rc;
+}
+
+/* -EAGAIN: the record has changed since it was read, so it may have a new holder */
+static int claim_replace(struct asking *a, const struct look *l, const char *own)
+{
+	uint8_t data[SMBD_VERSION_TEXT];
+	struct writer w = writer_of(data, sizeof(data));
+	struct cotdb_record r;
+	int rc;
+
+	if (strlen(own) > sizeof(data) / 2)
+		return -ENAMETOOLONG;
+	smbd_claim_write(&w, own);
+	limit(a);
+	rc = cotdb_fetch_lock(a->db, claim_key, &r);
+	if (rc != 0)
+		return rc;
+	if (r.len_bytes == l->len_bytes && memcmp(r.data, l->record, r.len_bytes) == 0)
+		rc = cotdb_store(&r, data, w.len);
+	else
+		rc = -EAGAIN;
+	cotdb_unlock(&r);
+	return rc;
+}
+
+static int claim_prepare(struct asking *a, const char *own, struct look *l)
+{
+	int rc = claim_read(a, l);
+
+	if (rc != 0 || strcmp(l->claim.version, own) == 0)
+		return rc;
+	/* Only a record with a version proves its format */
+	if (l->claim.version[0] == '\0' && !smbd_claim_is_known(own))
+		return -ENOTSUP;
+	rc = holders_check(a, l->claim.exclusive);
+	if (rc == 0)
+		rc = holders_check(a, l->claim.holders);
+	return rc != 0 ? rc : claim_replace(a, l, own);
+}
+
+int smbd_version_prepare(const char *socket, const char *own)
+{
+	struct asking a;
+	int rc = asking_begin(&a, socket, own);
+
+	for (bool is_due = rc == 0; is_due;) {
+		struct look l = { 0 };
+
+		rc = claim_prepare(&a, own, &l);
+		free(l.record);
+		is_due = rc == -EAGAIN && monotonic_ms() < a.deadline_ms;
+	}
 	cotdb_close(a.h);
 	return rc;
 }

@@ -20,6 +20,18 @@
  * -errno: not known, as where Samba has changed the record's format. Takes some seconds at most. */
 int smbd_version_differs(const char *socket, const char *own, char *text, size_t size);
 
+/*
+ * Writes this version into the record if all holders of its lock have ended, and drops them.
+ *
+ * smbd never releases that lock, and one of a new version drops about one ended holder in 5 to 10 s (g_lock_trylock(),
+ * source3/lib/g_lock.c). Several that change the version at once also refuse each other. After this call they only have
+ * to share the lock. They still compare the version while they hold it, so two versions cannot run together.
+ *
+ * 0: the record has this version; -EBUSY: a holder lives; or another -errno. Like smbd, it waits for as long as a
+ * process of this node has the record's chain locked.
+ */
+int smbd_version_prepare(const char *socket, const char *own);
+
 /* Whether the smbd that was started last has ended because of that, as it has logged; log: its file */
 bool smbd_version_refused(const char *log);
 

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include "lib/smbd/version.h"
 #include "check.h"
@@ -15,6 +14,7 @@
 #include "daemon/samba/mounts.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
+#include "lib/smbd/build.h"
 #include "lib/smbd/claim.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
@@ -44,36 +44,65 @@ static const char *param(const struct cib_primitive *p, const char *name, const 
 	return value != NULL && value[0] != '\0' ? value : dflt;
 }
 
-/* What smbd says of itself, when it has this option: the rest of the line behind a word, or "" */
-static void build_of(const struct cib_primitive *smbd, const char *option, const char *word,
-		     char *value, size_t size)
+/* What the program prints with that option; the caller's to free, or NULL */
+static char *program_ask(const char *program, const char *option)
 {
-	const char *const argv[] = { param(smbd, "smbd", SMBD), option, NULL };
-	char *text = output_of(argv, NULL);
+	const char *const argv[] = { program, option, NULL };
+
+	return output_of(argv, NULL);
+}
+
+/* Adds the rest of the line behind a word of the text, or "" */
+static void value_add(json *build, const char *name, const char *text, const char *word)
+{
 	const char *at = text != NULL ? strstr(text, word) : NULL;
 
 	at = at != NULL ? at + strlen(word) : "";
 	at += strspn(at, " \t");
-	(void)snprintf(value, size, "%.*s", (int)strcspn(at, "\n"), at);
-	free(text);
+	json_object_object_add(build, name, json_object_new_string_len(at, (int)strcspn(at, "\n")));
 }
 
-/* Brings *build up to date with the program. */
+/* The agent takes winbindd from smbd's directory */
+static bool winbindd_is_broken(const struct cib_primitive *smbd)
+{
+	const char *program = param(smbd, "smbd", SMBD), *slash = strrchr(program, '/');
+	char path[4096], *text;
+	bool is_broken;
+
+	if (slash == NULL || !cib_is_true(param(smbd, "winbindd", NULL), false))
+		return false;
+	(void)snprintf(path, sizeof(path), "%.*s/winbindd", (int)(slash - program), program);
+	text = program_ask(path, "-V");
+	is_broken = text == NULL;
+	free(text);
+	return is_broken;
+}
+
+/* Brings *build up to date with the installed files. Its stamp is taken before the version is asked for. */
 static void build_renew(const struct cib_primitive *smbd, json *build)
 {
-	struct stat st = { 0 };
-	char stamp[64], value[512];
+	const char *program = param(smbd, "smbd", SMBD);
+	struct smbd_stamp stamp = smbd_stamp_of(program, field_text(build, "modules", ""));
+	char *text;
 
-	(void)stat(param(smbd, "smbd", SMBD), &st);
-	(void)snprintf(stamp, sizeof(stamp), "%jx-%jx.%lx", (uintmax_t)st.st_ino,
-		       (uintmax_t)st.st_ctim.tv_sec, (unsigned long)st.st_ctim.tv_nsec);
-	if (strcmp(stamp, field_text(build, "stamp", "")) == 0)
+	if (strcmp(stamp.text, field_text(build, "stamp", "")) == 0 &&
+	    field(build, "error") == NULL)
 		return;
-	build_of(smbd, "-b", "CTDB_SOCKET:", value, sizeof(value));
-	add_text(build, "socket", value);
-	build_of(smbd, "-V", "Version", value, sizeof(value));
-	add_text(build, "version", value);
-	add_text(build, "stamp", value[0] != '\0' ? stamp : NULL);
+	text = program_ask(program, "-b");
+	value_add(build, "socket", text, "CTDB_SOCKET:");
+	if (text != NULL)
+		value_add(build, "modules", text, "MODULESDIR:");
+	free(text);
+	stamp = smbd_stamp_of(program, field_text(build, "modules", ""));
+	add_text(build, "program", program);
+	add_text(build, "stamp", stamp.text);
+	text = program_ask(program, "-V");
+	value_add(build, "version", text, "Version");
+	free(text);
+	add_text(build, "error",
+		 field_text(build, "version", "")[0] == '\0' ? "smbd -V fails"
+		 : winbindd_is_broken(smbd)		     ? "winbindd -V fails"
+							     : NULL);
 }
 
 /* Where smbd looks for the daemon: smb.conf says so, or what it was built with */
@@ -192,8 +221,10 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	struct options o;
 
 	check_paths(cib, &o);
-	if (is_ours)
+	if (is_ours) {
 		check_smbd_addresses(cib, smbd, nodeid, f);
+		build_renew(smbd, build);
+	}
 	if (run != NULL && strcmp(path, run->path) != 0)
 		return;
 	if (run != NULL ? !conf_copy(run, &conf, &log) : !conf_read(path, &conf, &log)) {
@@ -207,7 +238,6 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	check_restarted(o.text[OPTION_socket], &conf, nodeid, f);
 	if (!is_ours)
 		goto out;
-	build_renew(smbd, build);
 	check_socket(o.text[OPTION_socket], build, &conf, nodeid, f);
 	if (!smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))
 		(run != NULL ? check_version_noted : check_version)(

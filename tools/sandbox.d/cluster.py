@@ -137,6 +137,7 @@ def up(args):
     names, ids, disk_mb = option(args, "--names"), option(args, "--ids"), int(option(args, "--disk", "0"))
     preload = option(args, "--preload")
     has_names = not option(args, "--no-nodelist-names", False)
+    is_usr_writable = bool(option(args, "--writable-usr", False))
     has_spare_network = bool(option(args, "--spare-network", False))
     if len(args) != 1 or not args[0].isdigit() or not 1 <= int(args[0]) <= MAX_NODES:
         die(f"up N, with N from 1 to {MAX_NODES}")
@@ -167,6 +168,7 @@ def up(args):
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
                 has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,
+                is_usr_writable=is_usr_writable,
                 local_opens=local_opens, filesystem=kind, has_fs_defaults=has_fs_defaults,
                 cgroup=f"{cgroup_parent()}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)

@@ -110,7 +110,7 @@ def write_nodes(conf, token, preload):
     for k in machines:
         d = folder(k) + "/"
         for sub in "mnt", "etc", "var/lib", "var/cache/sandbox-home", "work/etc", "work/var/lib", \
-                "work/var/cache", "var/log/corosync", "var/log/crmsh":
+                "work/var/cache", "usr", "work/usr", "var/log/corosync", "var/log/crmsh":
             os.makedirs(d + sub)
         for sub in OPAQUE:
             os.makedirs(d + sub)

@@ -51,7 +51,8 @@ def make_root(conf: dict, k: int) -> None:
     for f in "/proc/sysrq-trigger", "/proc/sys/kernel/sysrq":
         if os.path.exists(f):
             mount("/dev/null", root + f, None, BIND)
-    mount("sandbox", root + "/usr", "overlay", READONLY, layers(conf, k))
+    upper = f",upperdir={mine}/usr,workdir={mine}/work/usr" if conf.get("is_usr_writable") else ""
+    mount("sandbox", root + "/usr", "overlay", 0 if upper else READONLY, layers(conf, k) + upper)
     used.watch_in_thread(root + "/usr", installation(conf, k))
     for d in "/etc", "/var/lib", "/var/cache":
         mount("sandbox", root + d, "overlay", 0,

@@ -24,6 +24,7 @@
       --preload LIBRARY       every program in the nodes loads this shared library first
       --token MS              corosync's token (1000)   --ipv6          addresses fd77::K
       --no-crypto             corosync does not encrypt
+      --writable-usr          packages can be installed in a node
       --spare-network         each node has 10.79.0.K, too, which `cut` leaves alone
       --boot-delay S          of a power cycle (3)      --timeout S     to wait at most (90)
   sandbox daemon [NODE...] [--param NAME=VALUE] [--timeout S] [--no-wait]

@@ -39,6 +39,6 @@ cotdb_setup_SOURCES = \
 	tools/setup/wait.c \
 	tools/setup/wanted.c \
 	tools/setup/winbindd.c
-cotdb_setup_LDADD = libcheck.a libcommand.a liblayout.a libsamba-effect.a libtools.a libstatus.a libcotdb-client.a libcotdb-cib.a \
+cotdb_setup_LDADD = libcheck.a libcommand.a liblayout.a libsamba-effect.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a \
 	libfiles.a libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
 	$(libcotdb_cib_libs) -lresolv

@@ -86,7 +86,7 @@ json *status_processes_json(struct clients *s)
 	return list;
 }
 
-/* As agent/smbd.in has noted it */
+/* As smbd's keeper has noted it (lib/smbd/build.h) */
 static void version_add(json *to, const struct engine *e)
 {
 	char path[4200], line[256] = "";

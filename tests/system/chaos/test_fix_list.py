@@ -18,6 +18,7 @@ ELSEWHERE = {
     "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
                                            "check/mount-vanishes", "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
+    "samba/long-packages": ("check/smbd-version",),
     "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
     "samba/test_idmap.py": ("health/idmap-missing",),
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
@@ -43,7 +44,7 @@ IN_WORDS = """
     check/fencing-names check/fileid-partly check/globally-unique check/handles-announced check/in-bundle
     check/local-opens-directory check/local-opens-persistent check/loopback-address check/low-space
     check/no-persistent-handles check/node-remote check/nodeid-made check/nodeid-too-high
-    check/one-server check/promotable check/schema check/several-resources check/smbd-version
+    check/one-server check/promotable check/schema check/several-resources
     health/database-large health/floors-unwritten health/mixed-versions health/node-untested
     verify/file-left verify/no-shares""".split()
 

@@ -111,6 +111,13 @@ def _(r):
     r.follow("smbd-down", first=fail_smbd(r, 2))
 
 
+@case("samba", "samba-restart-due")
+def _(r):
+    """Another file with the same version, as after a security update of Debian 12"""
+    r.c.sh(2, "cp /usr/sbin/smbd /run/smbd && mount --bind /run/smbd /usr/sbin/smbd")
+    r.follow("samba-restart-due", about=2, detail="were replaced")
+
+
 @case("samba", "smbd-suspended")
 def _(r):
     r.c.sh(2, "kill -STOP $(cat /run/samba/smbd.pid)")

@@ -63,6 +63,22 @@ static void test_nothing_claimed(void **state)
 	assert_string_equal(c.version, "");
 }
 
+/* As Samba's record, without its epochs and holders */
+static void test_written(void **state)
+{
+	uint8_t data[128], should[HOLDERS_AT + sizeof(record) - VERSION_AT] = { 0 };
+	struct writer w = writer_of(data, sizeof(data));
+
+	(void)state;
+	memcpy(should + HOLDERS_AT, record + VERSION_AT, sizeof(record) - VERSION_AT);
+	smbd_claim_write(&w, "4.17.12-Debian");
+	assert_int_equal(w.len, sizeof(should));
+	assert_memory_equal(data, should, sizeof(should));
+	assert_true(smbd_claim_is_known("4.17.12-Debian") && smbd_claim_is_known("4.25.4"));
+	assert_false(smbd_claim_is_known("4.16.4") || smbd_claim_is_known("4.26.0") ||
+		     smbd_claim_is_known("5.20.0") || smbd_claim_is_known(""));
+}
+
 static void test_refused(void **state)
 {
 	uint8_t other[sizeof(record)];
@@ -111,6 +127,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_read),
 		cmocka_unit_test(test_nothing_claimed),
+		cmocka_unit_test(test_written),
 		cmocka_unit_test(test_refused),
 		cmocka_unit_test(test_brief),
 	};

@@ -184,6 +184,11 @@ void judge_findings(struct judge *j, json *status, json *findings)
 					.advice = field_text(finding, "cure", NULL),
 					.affected = finding_affected(finding) };
 
+		/* A second report of the same update */
+		if (field_is(finding, "rule", "smbd-version") &&
+		    field(status, "samba.version") != NULL &&
+		    list_at(j->problems[PROBLEM_SAMBA_RESTART_DUE], 0) != NULL)
+			continue;
 		if (field_is(finding, "rule", "votes-unchecked"))
 			unknown_addf(j,
 				     "whether quorum survives the loss of a node: corosync has not "

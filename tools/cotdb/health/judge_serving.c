@@ -8,6 +8,8 @@
 #include "config.h"
 #include "judge.h"
 
+#include "lib/smbd/claim.h"
+
 void names_add(struct names *names, const char *name)
 {
 	char *end = names->text + names->len;
@@ -222,6 +224,25 @@ static void given_up_judge(struct judge *j, const struct node *n)
 				     field_text(node, "why", "?"));
 }
 
+static void installed_judge(struct judge *j, const struct node *n)
+{
+	const char *running = field_text(n->serving, "samba.running", "?"),
+		   *installed = field_text(n->serving, "samba.installed", NULL),
+		   *error = field_text(n->serving, "samba.error", NULL);
+	const struct instance one = { .node = n->name };
+
+	if (error != NULL)
+		unknown_addf(j, "which Samba is installed on %s: %s", n->name, error);
+	if (!field_bool(n->serving, "samba.is_replaced", false))
+		return;
+	if (texts_differ(running, installed))
+		problem_addf(j, PROBLEM_SAMBA_RESTART_DUE, one, "%s runs, %s is installed",
+			     smbd_claim_brief(running), smbd_claim_brief(installed));
+	else
+		problem_addf(j, PROBLEM_SAMBA_RESTART_DUE, one, "the files of %s were replaced",
+			     smbd_claim_brief(running));
+}
+
 void judge_serving(struct judge *j)
 {
 	enum problem which = PROBLEM_NODE_UNFIT;
@@ -229,6 +250,7 @@ void judge_serving(struct judge *j)
 	FOR_EACH_NODE (n, j) {
 		if (n->status == NULL || !node_has_clients(n) || !publishes(j, n))
 			continue;
+		installed_judge(j, n);
 		if (task_judge(j, n, field(n->serving, "check"), "the findings"))
 			judge_findings(j, n->status, field(n->serving, "findings"));
 		if (!tests_shares(j, n))

@@ -41,7 +41,7 @@ struct watch *watch_world_open(void)
 		abort();
 	(void)fflush(stdout);
 	options_init(&w->options);
-	w->options.text[OPTION_persistent_dir] = folder;
+	w->options.text[OPTION_persistent_dir] = w->options.text[OPTION_run_dir] = folder;
 	w->now_ms = 1000000;
 	w->smbd = SMBD_STARTED;
 	config_init(w);
@@ -131,6 +131,20 @@ void watch_world_report(const struct watch *w, struct serving_facts *to)
 	}
 }
 
+/* As cotdb-check and smbd's keeper note them */
+static void builds_add(struct watch *w, bool is_troubled)
+{
+	json *build = json_object_new_object();
+
+	watch_world_shell("echo 4.22.4 >@/" SMBD_BUILD_FILE);
+	w->installed = smbd_stamp_of("/bin/sh", "");
+	add_text(build, "program", "/bin/sh");
+	add_text(build, "stamp", w->installed.text);
+	add_text(build, "version", "4.22.4");
+	add_text(build, "error", is_troubled ? "smbd -V fails" : NULL);
+	json_object_object_add(w->findings_json, "smbd_build", build);
+}
+
 void watch_world_facts(struct serving_facts *to, bool is_troubled)
 {
 	struct watch *w = watch_world_open();
@@ -165,6 +179,7 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "
 					      "\"alice\": 1000 }, \"users_omitted\": 0 }");
 	w->findings_json = json_tokener_parse("{ \"findings\": [], \"findings_omitted\": 0 }");
+	builds_add(w, is_troubled);
 	for (size_t i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++) {
 		tasks[i]->done_ms = w->now_ms;
 		tasks[i]->outdated_ms = is_troubled ? w->now_ms : 0;

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* build.h: which build of Samba runs on this node, and whether its files are still the installed ones */
+#ifndef COTDB_SMBD_BUILD_H
+#define COTDB_SMBD_BUILD_H
+
+#include <stdbool.h>
+
+/* In run_dir while smbd runs. Its two lines are the members of struct smbd_build; before release 0.5, only the first. */
+#define SMBD_BUILD_FILE "samba-version"
+
+struct smbd_stamp {
+	char text[128];
+};
+
+struct smbd_build {
+	char version[256];	 /* as `smbd -V` prints it */
+	struct smbd_stamp stamp; /* of the program alone; "": not known */
+};
+
+/* Changes when a package replaces the program, or a library in that directory, which may be "" */
+struct smbd_stamp smbd_stamp_of(const char *program, const char *directory);
+bool smbd_build_is_replaced(const struct smbd_build *b, const char *program);
+/* Whether a version is noted there */
+bool smbd_build_read(const char *run_dir, struct smbd_build *b);
+/* The file's descriptor, the caller's to close; or -errno */
+int smbd_build_write(const char *path, const struct smbd_build *b);
+
+#endif
