@@ -53,9 +53,15 @@ char *list_text(json *list)
 
 int confirm(struct operation *o)
 {
-	if (is_interrupted && o->t->option[TOOL_OPTION_yes] == NULL)
+	int code;
+
+	if (o->t->option[TOOL_OPTION_yes] != NULL)
+		return 0;
+	if (is_interrupted)
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "nothing was changed");
-	return tool_confirm(o->t);
+	code = tool_confirm(o->t);
+	o->input_ms = monotonic_ms();
+	return code;
 }
 
 __attribute__((format(printf, 3, 0))) static void verdict_set(struct verdict *v, bool is_final,

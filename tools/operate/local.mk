@@ -15,8 +15,10 @@ cotdb_operate_SOURCES = \
 	tools/operate/pacemaker.c \
 	tools/operate/remove.c \
 	tools/operate/restart.c \
-	tools/operate/restart_faults.c
-cotdb_operate_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a \
-	libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) \
-	$(QUORUM_LIBS) -lresolv
+	tools/operate/restart_faults.c \
+	tools/operate/together.c \
+	tools/operate/update.c
+cotdb_operate_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a \
+	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(XML_LIBS) $(BZ2_LIBS) \
+	$(CMAP_LIBS) $(QUORUM_LIBS) -lresolv
 EXTRA_cotdb_DEPENDENCIES += cotdb-operate$(EXEEXT)

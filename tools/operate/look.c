@@ -43,9 +43,15 @@ void forecast_end(struct forecast *f)
 	*f = (struct forecast){ NULL, NULL };
 }
 
+xmlNode *forecast_action(const struct forecast *f, const char *operation, const char *id,
+			 const char *node)
+{
+	return xmlHashLookup3(f->actions, BAD_CAST operation, BAD_CAST id, BAD_CAST node);
+}
+
 bool forecast_has(const struct forecast *f, const char *operation, const char *id, const char *node)
 {
-	return xmlHashLookup3(f->actions, BAD_CAST operation, BAD_CAST id, BAD_CAST node) != NULL;
+	return forecast_action(f, operation, id, node) != NULL;
 }
 
 bool will_run(const struct forecast *f, const struct cib_primitive *p, const struct cib_node *n)

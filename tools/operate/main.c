@@ -8,6 +8,7 @@
 
 #include <signal.h>
 #include <stdlib.h>
+#include "lib/monotonic.h"
 #include "tools/common/domain_dns.h"
 #include "tools/common/json_print.h"
 #include "tools/common/progress.h"
@@ -162,7 +163,9 @@ int main(int argc, char **argv)
 {
 	struct tool_failure failure = { .text = "" };
 	struct tool t = { .has_timeout = false };
-	struct operation o = { .t = &t, .report = json_object_new_object() };
+	struct operation o = { .t = &t,
+			       .report = json_object_new_object(),
+			       .input_ms = monotonic_ms() };
 	bool is_ban = argc == 6 && is_same(argv[1], "--ban");
 	int code = is_ban ? TOOL_CONTINUE : tool_start(&t, NULL, argc, argv);
 

@@ -41,7 +41,8 @@ struct look {
 struct operation {
 	struct tool *t;
 	struct look look;
-	json *report; /* what --json prints */
+	json *report;	   /* what --json prints */
+	uint64_t input_ms; /* when the command was typed, or its question answered */
 };
 
 #define FOR_EACH_PRIMITIVE(p, c)                                                                   \
@@ -119,6 +120,9 @@ bool is_settled(struct operation *o, const void *unused, struct verdict *v);
 /* For one question to Pacemaker or to the daemons */
 unsigned int answer_ms(const struct operation *o);
 bool pacemaker_read(const struct operation *o, struct cib **cib, char why[WHY_SIZE]);
+/* Merges attributes and children into the element that matches; fails if none does */
+bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *change,
+		      char why[WHY_SIZE]);
 /* Adds the children of a <constraints>, unless the configuration has changed since the look */
 bool pacemaker_constrain(const struct operation *o, xmlNode *constraints, char why[WHY_SIZE]);
 /* Succeeds also if nothing matches */
@@ -158,6 +162,9 @@ bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *
 /* Borrows the CIB until return; the caller ends *f with forecast_end(), also after a failure */
 bool forecast_make(const struct operation *o, xmlDoc *cib, struct forecast *f, char why[WHY_SIZE]);
 void forecast_end(struct forecast *f);
+/* The graph's <rsc_op>, or NULL */
+xmlNode *forecast_action(const struct forecast *f, const char *operation, const char *id,
+			 const char *node);
 bool forecast_has(const struct forecast *f, const char *operation, const char *id,
 		  const char *node);
 bool will_run(const struct forecast *f, const struct cib_primitive *p, const struct cib_node *n);
@@ -182,6 +189,39 @@ void faults_accept(struct operation *o);
 bool node_passes(struct operation *o, const struct cib_node *n, struct verdict *v);
 /* A share that is not optional, and that only this node serves; NULL: none */
 const char *share_lost(struct operation *o, const struct forecast *f, const struct node *n);
+
+/* ---- restart.c, for update.c ---- */
+
+/* Why the node is left alone, or NULL */
+const char *node_excuse(struct operation *o, const struct cib_node *n);
+/* Whether the command line names this node, or none */
+bool node_is_chosen(const struct tool *t, const struct cib_node *n);
+/* A goal: every node that is in service serves */
+bool all_serve(struct operation *o, const void *unused, struct verdict *v);
+bool addresses_run(const struct operation *o, struct verdict *v);
+
+/* ---- update.c: a new Samba ---- */
+
+/* A goal: all nodes serve, and have reported an installed Samba that runs and accepts smb.conf */
+bool all_may_restart(struct operation *o, const void *unused, struct verdict *v);
+/* Compares the versions, and prints what they require; fails if that is impossible or not allowed */
+int update_plan(struct operation *o);
+/* Whether the plan restarts all nodes together, which update_run() does */
+bool update_is_together(const struct operation *o);
+int update_run(struct operation *o);
+/* Whether that leaves nothing to restart on this node */
+bool update_covers(struct operation *o, const struct cib_node *n);
+/* Before one node is stopped: fails if Samba no longer allows that, or is not the planned one */
+int update_check(struct operation *o);
+/* Whether a node that is back runs the planned version */
+bool update_has_reached(struct operation *o, const struct cib_node *n, struct verdict *v);
+
+/* ---- together.c: a restart of Samba on all nodes at once ---- */
+
+/* Whether Pacemaker would stop all, and only then start all. Adds the other resources that it would touch to the list. */
+bool together_judge(struct operation *o, bool with_cotdb, json *also_stops, struct verdict *v);
+/* Requests the restart, unless the cluster has changed since the look. It cannot be taken back. */
+int together_begin(struct operation *o, bool with_cotdb);
 
 /* ---- hold.c: location constraints that last no longer than the command ---- */
 

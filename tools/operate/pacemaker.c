@@ -60,16 +60,25 @@ char *xml_text(xmlNode *n)
 }
 
 /* A modification fails if its XPath matches nothing, and adds the children that the match lacks (cib_process_xpath() of
- * Pacemaker 2.1.5 and 3.0). Each change of the configuration raises the epoch. */
+ * Pacemaker 2.1.5 and 3.0). */
+bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *change,
+		      char why[WHY_SIZE])
+{
+	const char *const argv[] = { "cibadmin", "--modify", "--xpath", xpath, "--xml-pipe", NULL };
+	char *xml = xml_text(change);
+	bool is_done = cibadmin_change(o, argv, xml, why);
+
+	free(xml);
+	return is_done;
+}
+
+/* Each change of the configuration raises the epoch */
 bool pacemaker_constrain(const struct operation *o, xmlNode *constraints, char why[WHY_SIZE])
 {
 	char *xpath =
 	    text_format("/cib[@epoch=%ld]/configuration/constraints", look_epoch(&o->look));
-	const char *const argv[] = { "cibadmin", "--modify", "--xpath", xpath, "--xml-pipe", NULL };
-	char *xml = xml_text(constraints);
-	bool is_done = cibadmin_change(o, argv, xml, why);
+	bool is_done = pacemaker_modify(o, xpath, constraints, why);
 
-	free(xml);
 	free(xpath);
 	return is_done;
 }

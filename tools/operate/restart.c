@@ -10,7 +10,7 @@
  * Other services' resources may leave too, because they depend on cotdb, or only because of a score. Those that can stay
  * are pinned until the node is back. The plan names the rest, and a node is not restarted if more has come since.
  *
- * The report's "nodes" is the plan.
+ * The report's "nodes" is the plan. A new Samba may need all nodes to restart together before that (update.c).
  */
 #include "config.h"
 #include "operate.h"
@@ -21,8 +21,7 @@
 
 /* ---- what may be restarted ---- */
 
-/* Why it is left alone, or NULL */
-static const char *node_excuse(struct operation *o, const struct cib_node *n)
+const char *node_excuse(struct operation *o, const struct cib_node *n)
 {
 	const struct node *node = look_node(o, n);
 
@@ -49,8 +48,7 @@ static bool are_managed(const struct cib *cib, struct verdict *v)
 	return true;
 }
 
-/* A goal: every node that is in service serves */
-static bool all_serve(struct operation *o, const void *unused, struct verdict *v)
+bool all_serve(struct operation *o, const void *unused, struct verdict *v)
 {
 	const struct cib *cib = o->look.cib;
 	struct verdict one = { .why = "" };
@@ -252,7 +250,7 @@ static int ban_prepare(struct operation *o, const struct cib_node *n, struct hol
 
 /* ---- the plan ---- */
 
-static bool is_chosen(const struct tool *t, const struct cib_node *n)
+bool node_is_chosen(const struct tool *t, const struct cib_node *n)
 {
 	for (int i = 0; i < t->operands.n; i++)
 		if (strcasecmp(t->operands.word[i], n->name) == 0)
@@ -324,16 +322,20 @@ static int plan_make(struct operation *o, json *steps)
 					 "there is no cluster node '%s'; see cotdb nodes",
 					 o->t->operands.word[i]);
 	}
+	code = update_plan(o);
 	FOR_EACH_MEMBER_NODE(n, o->look.cib)
 	{
-		if (code == 0 && is_chosen(o->t, n))
+		if (code == 0 && node_is_chosen(o->t, n) && !update_covers(o, n))
 			code = step_plan(o, n, steps);
 	}
 	if (code != 0)
 		return code;
 	faults_accept(o);
+	if (update_is_together(o) && list_at(steps, 0) == NULL)
+		return 0;
 	json_object_array_sort(steps, step_compare);
-	say(o, "Restart cotdb and Samba on one node after the other:");
+	say(o, "%s cotdb and Samba on one node after the other:",
+	    update_is_together(o) ? "Then, for the new cotdb, restart" : "Restart");
 	FOR_EACH_IN (step, steps) {
 		step_print(o, step);
 		has_work |= is_planned(step);
@@ -347,7 +349,7 @@ static int plan_make(struct operation *o, json *steps)
 /* ---- one node ---- */
 
 /* The report's "address_resources" ran at the beginning, and have to go on */
-static bool addresses_run(const struct operation *o, struct verdict *v)
+bool addresses_run(const struct operation *o, struct verdict *v)
 {
 	const struct cib *cib = o->look.cib;
 
@@ -394,7 +396,8 @@ static bool is_back(struct operation *o, const void *step, struct verdict *v)
 {
 	const struct cib_node *n = node_of(o, step, v);
 
-	return n != NULL && node_passes(o, n, v) && is_settled(o, NULL, v) && addresses_run(o, v);
+	return n != NULL && node_passes(o, n, v) && is_settled(o, NULL, v) && addresses_run(o, v) &&
+	       update_has_reached(o, n, v);
 }
 
 static int node_restart(struct operation *o, const struct cib_node *n, json *step)
@@ -425,7 +428,7 @@ static int node_restart(struct operation *o, const struct cib_node *n, json *ste
 static int step_run(struct operation *o, json *step)
 {
 	const char *name = field_text(step, "name", ""), *excuse;
-	int code = await(o, all_serve, NULL, "cannot continue");
+	int code = await(o, all_may_restart, NULL, "cannot continue");
 	uint64_t begin_ms = monotonic_ms();
 	const struct cib_node *n;
 
@@ -439,8 +442,7 @@ static int step_run(struct operation *o, json *step)
 		add_text(step, "why", excuse);
 		return 0;
 	}
-	code = node_restart(o, n, step);
-	if (code != 0)
+	if ((code = update_check(o)) != 0 || (code = node_restart(o, n, step)) != 0)
 		return code;
 	n = cib_node_named(o->look.cib, name);
 	add_text(step, "result", "restarted");
@@ -481,13 +483,17 @@ int rolling_restart(struct operation *o)
 	int code;
 
 	if ((code = engine_require(o)) != 0 || (code = look_begin(o)) != 0 ||
-	    (code = await(o, all_serve, NULL, "nothing was changed")) != 0 ||
+	    (code = await(o, all_may_restart, NULL, "nothing was changed")) != 0 ||
 	    (code = plan_make(o, steps)) != 0)
 		return code;
 	FOR_EACH_PRIMITIVE(p, o->look.cib)
 	if (is_public(&o->look, p) && node_running(o->look.cib, p) != NULL)
 		json_object_array_add(addresses, json_object_new_string(p->id));
 	if (is_dry_run(o) || (code = confirm(o)) != 0)
+		return code;
+	if (update_is_together(o))
+		code = update_run(o);
+	if (list_at(steps, 0) == NULL)
 		return code;
 	FOR_EACH_IN (step, steps)
 		if (code == 0 && is_planned(step))

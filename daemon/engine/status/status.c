@@ -5,7 +5,7 @@
  * added; "format" grows when the meaning of one changes. Times that end in _ms are durations. The
  * counters and gauges of lib/number.def are not repeated here.
  *
- *  { "format": 1, "version": "0.1.0",
+ *  { "format": 1, "version": "0.1.0", "is_replaced": false (the engine's file, as by an upgrade),
  *    "node": { "pnn": 0, "nodeid": 1, "name": "node1", "pid": 123, "boot_id": "0123456789abcdef",
  *              "start_time": 1790000000, "uptime_ms": 5000 },
  *    "view": "out" | "gather" | "gated" | "active",
@@ -243,6 +243,7 @@ static int status_json(struct clients *s, struct writer *w)
 	core_status(e->core, &c);
 	add_number(to, "format", 1);
 	add_text(to, "version", PACKAGE_VERSION);
+	add_bool(to, "is_replaced", status_is_replaced());
 	json_object_object_add(to, "node", node_json(e));
 	add_view(to, s, &c, now_ms);
 	json_object_object_add(to, "doubt", doubt_json(e, &c.doubt, now_ms));

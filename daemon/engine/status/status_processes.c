@@ -2,6 +2,7 @@
 /* status_processes.c: the processes of cotdb and of Samba on this node, and Samba's connections, for status.c */
 #include "daemon/engine/controls/control.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include "daemon/engine/children/helpers.h"
@@ -62,6 +63,15 @@ static pid_t samba_find(struct clients *s, const char *program)
 			return cl->pid;
 	}
 	return 0;
+}
+
+/* A package unlinks the old file, and the kernel then marks the link (proc(5)). This touches no disk. */
+bool status_is_replaced(void)
+{
+	char path[PATH_MAX] = "";
+
+	return readlink("/proc/self/exe", path, sizeof(path) - 1) < 0 ||
+	       strstr(path, " (deleted)") != NULL;
 }
 
 json *status_processes_json(struct clients *s)

@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """other_version.py: a node gets an smbd that says it is of another version, and is the same otherwise."""
+import json
 
-# As a package would: other files with the same names, which say another version
+# As a package would: other files with the same names, which say another version. smbd comes last, because
+# cotdb-watch notices an installation by that file.
 UPGRADE = r"""
-import os, re, subprocess
+import os, re, subprocess, sys, tempfile
 output = lambda *argv: subprocess.run(argv, stdout=-1, check=True).stdout
 old = output("smbd", "-V").split()[1]
 new = old.replace(b"4.", b"9.")
-os.makedirs("/run/upgrade", exist_ok=True)
-for path in [b"/usr/sbin/smbd", *re.findall(rb"=> (/\S+)", output("ldd", "/usr/sbin/smbd"))]:
+if "build" in sys.argv:
+    new = old[:-1] + bytes([max(old[-1] + 1, ord("a"))])
+directory = tempfile.mkdtemp(prefix=b"upgrade-", dir=b"/run")
+for path in [*re.findall(rb"=> (/\S+)", output("ldd", "/usr/sbin/smbd")), b"/usr/sbin/smbd"]:
     data = open(path, "rb").read()
-    if old in data:
-        at = b"/run/upgrade/" + os.path.basename(path)
+    if old in data or path == b"/usr/sbin/smbd":
+        at = directory + b"/" + os.path.basename(path)
         with open(at, "wb") as f:
             f.write(data.replace(old, new))
         os.chmod(at, 0o755)
@@ -23,6 +27,18 @@ def pretend_version(c, k):
     """For the next smbd that starts there; that version"""
     c.sh(k, f"python3 - <<'E'\n{UPGRADE}E")
     return version(c, k)
+
+
+def pretend_build(c, k):
+    """The same within one release. Each call makes a further build."""
+    c.sh(k, f"python3 - build <<'E'\n{UPGRADE}E")
+
+
+def expect_updated(c, *nodes):
+    """These nodes run the installed Samba, and nothing has failed on the way"""
+    for k in nodes:
+        assert json.loads(c.sh(k, "cotdb --json status"))["samba"]["version"] == c.sh(k, "smbd -V").split()[1]
+    assert (c.failures(1), c.fencings()) == ([], [])
 
 
 def version(c, k):

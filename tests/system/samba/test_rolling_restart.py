@@ -5,6 +5,7 @@ import pytest
 import verifying
 from operating import OPTIONS, SERVED, SETTLE, configuration, copy_through, cotdb, engines, places, refusal, smbd, \
     spread
+from other_version import expect_updated, pretend_build, pretend_version
 
 HOLD = "cibadmin --query --scope constraints | grep -q cotdb-temporary"
 AGENT, AGENT_COPY = "/usr/lib/ocf/resource.d/cotdb/smbd", "/var/lib/smbd-agent"
@@ -226,8 +227,17 @@ def test_active_passive(cluster):
     cotdb(c, 1, "addresses add 10.77.0.202-203")
     assert list(places(c).values()) == [active] * 3
     assert "unevenly" not in c.sh(1, "cotdb addresses") and cotdb(c, 1, "addresses balance")["moves"] == []
+    for k in 1, 2:
+        pretend_build(c, k)     # which needs no outage where only one smbd runs
     report = restart_all(c, smbd.ADDRESSES)
     assert report["nodes"][1]["name"] == active, "the passive node comes first, so clients move once"
+    server = 1 + roles.index(True)
+    expect_updated(c, server)
+    pretend_version(c, 3 - server)
+    assert "install the same version" in refusal(c, 1, "rolling-restart --yes --allow-outage")
+    pretend_version(c, server)
+    assert cotdb(c, 1, "rolling-restart --yes --allow-outage")["samba"]["way"] == "new-release"
+    expect_updated(c, server)
     cotdb(c, 1, "addresses remove --yes 10.77.0.202")
     cotdb(c, 1, "addresses remove --yes 10.77.0.203")
     assert (configuration(c), list(places(c))) == (before, smbd.ADDRESSES[:1])
