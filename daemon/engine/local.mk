@@ -76,6 +76,7 @@ libclients_a_SOURCES = \
 	daemon/engine/clients/client_socket.c \
 	daemon/engine/clients/client_stream.c \
 	daemon/engine/clients/client_table.c \
+	daemon/engine/clients/client_takeover.c \
 	daemon/engine/clients/client_waits.c \
 	daemon/engine/clients/retry.c daemon/engine/clients/retry.h \
 	daemon/engine/controls/control.c daemon/engine/controls/control.h \

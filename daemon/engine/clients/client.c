@@ -311,6 +311,7 @@ static void clients_second(void *data)
 	clients_check_files(s);
 	client_socket_restore(s);
 	control_second(s, monotonic_ms());
+	clients_takeovers_check(s, monotonic_ms());
 	counters_second(s);
 	core_hot_second(e->core);
 	engine_after_event(e);

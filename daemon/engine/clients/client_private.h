@@ -103,6 +103,8 @@ struct client {
 	bool is_move_done; /* Pacemaker has taken its last request, which was: */
 	uint32_t moved_pnn;
 	enum standby moved_to;
+	uint64_t takeover_srvid;
+	uint64_t takeover_end_ms; /* 0: it waits for no takeover run */
 };
 
 struct clients {
@@ -153,6 +155,7 @@ struct clients {
 	size_t health_waits_n;
 	LIST_HEAD(, control_late) late; /* control_late.c */
 	uint32_t lates;
+	bool has_takeovers; /* client_takeover.c: some client may be waiting for one */
 	/* control_standby.c */
 	LIST_HEAD(, standby_wait) standby_waits;
 	uint64_t standby_ticket;
@@ -229,14 +232,20 @@ void clients_drained(struct clients *s);
 void clients_service_open(struct clients *s);
 /* A message to the daemon itself; called within the core's op */
 void clients_service_message(struct clients *s, uint64_t srvid, struct slice data);
-/* Answers one in the place of a node on standby, or of a leader that there is not; false: it is to be sent */
-bool clients_service_in_place(const struct client *cl, uint32_t pnn, uint64_t srvid,
-			      struct slice data);
+/* Answers one in the place of a node on standby, or of the leader; false: it is to be sent */
+bool clients_service_in_place(struct client *cl, uint32_t pnn, uint64_t srvid, struct slice data);
 /* Sends what is to be answered */
 void clients_service_answer(struct clients *s);
 /* A new generation is served: RECONFIGURE, and IPREALLOCATED after it */
 void clients_tell_generation(struct clients *s);
 void clients_tell_addresses(struct clients *s);
+
+/* ---- client_takeover.c ---- */
+
+/* Takes a client's TAKEOVER_RUN; false: it is malformed, or wants no answer on this node */
+bool client_takeover_begin(struct client *cl, struct slice data);
+/* Each second, and when addresses have moved: answers the runs that are over */
+void clients_takeovers_check(struct clients *s, uint64_t now_ms);
 
 /* ---- client_waits.c ----------------------------------------------------------------------------
  */

@@ -8,9 +8,8 @@
  * sent once for both.
  *
  * What the ctdb command asks by a message, and waits for an answer to, until it gives up after
- * minutes: a takeover run (ipreallocate), that there be none for a while (reloadips), a report of
- * memory (rddumpmemory). Pacemaker moves the addresses: a run is over as soon as it begins,
- * and the leader reports that. The question names node and srvid of the process that waits.
+ * minutes: a takeover run (client_takeover.c), that there be none for a while (reloadips), a report of
+ * memory (rddumpmemory). The question names node and srvid of the process that waits.
  */
 #include "client_private.h"
 
@@ -52,7 +51,7 @@ static void service_queue(struct clients *s, uint32_t pnn, uint64_t srvid, struc
 	queue_commit(&s->answers, w.len);
 }
 
-/* who: a node's number, which means success, or -1 */
+/* who: a node's number, which means success */
 static void service_number(struct clients *s, uint32_t who, uint32_t pnn, uint64_t srvid)
 {
 	uint8_t data[4];
@@ -84,10 +83,8 @@ void clients_service_message(struct clients *s, uint64_t srvid, struct slice dat
 			return;
 		if (srvid == CTDB_SRVID_MEM_DUMP)
 			service_memory(s, ask.pnn, ask.srvid);
-		/* One answer, of all nodes that are asked. A command that has put a node on standby has it
-		 * from here, too: the leader may be the one that goes. */
-		else if (s->leader == s->engine->pnn ||
-			 (s->movers > 0 && ask.pnn == s->engine->pnn))
+		/* Nodes of release 0.4 and earlier expect the leader's answer */
+		else if (s->leader == s->engine->pnn)
 			service_number(s, s->engine->pnn, ask.pnn, ask.srvid);
 		return;
 	}
@@ -110,27 +107,9 @@ static bool service_for_absent(struct clients *s, uint32_t pnn, uint64_t srvid, 
 	return true;
 }
 
-/* Without a leader nobody would answer */
-static bool service_refuse_run(const struct client *cl, struct slice data)
+bool clients_service_in_place(struct client *cl, uint32_t pnn, uint64_t srvid, struct slice data)
 {
-	struct clients *s = cl->owner;
-	struct cursor c = cursor_of(data.p, data.len);
-	struct ctdb_srvid_request ask;
-	uint32_t pnn = s->engine->pnn;
-
-	if (s->leader != CORE_UNKNOWN_PNN || cl->has_moved ||
-	    ctdb_srvid_request_decode(&c, &ask) != 0 || c.left > 0 || ask.pnn != pnn)
-		return false;
-	refusal_note(s, cl->pid, pnn, pnn, CONTROL_TAKEOVER_RUN,
-		     "this node does not know a leader");
-	service_number(s, UINT32_MAX, pnn, ask.srvid);
-	return true;
-}
-
-bool clients_service_in_place(const struct client *cl, uint32_t pnn, uint64_t srvid,
-			      struct slice data)
-{
-	return srvid == CTDB_SRVID_TAKEOVER_RUN ? service_refuse_run(cl, data)
+	return srvid == CTDB_SRVID_TAKEOVER_RUN ? client_takeover_begin(cl, data)
 						: service_for_absent(cl->owner, pnn, srvid, data);
 }
 
@@ -161,6 +140,7 @@ void clients_tell_generation(struct clients *s)
 void clients_tell_addresses(struct clients *s)
 {
 	s->has_address_news = false;
+	clients_takeovers_check(s, monotonic_ms());
 	core_message(s->engine->core, CORE_CURRENT_NODE, CTDB_SRVID_IPREALLOCATED,
 		     slice_of(NULL, 0));
 }

@@ -8,7 +8,7 @@
  * sends controls to, and not as disconnected.
  *
  * `ctdb stop` is not over with the control's answer: the command waits for the flag in the node map,
- * then for a takeover run (client_service.c). If it is this node that goes, Pacemaker may want the
+ * then for a takeover run (client_takeover.c). If it is this node that goes, Pacemaker may want the
  * daemon to end before that. The end is put off until the command has gone, for a moment at most.
  *
  * `ctdb shutdown` is `ctdb stop` without an answer. It waits for the end of its connection, and takes that

@@ -147,7 +147,7 @@ ALL_ROWS = [
         "prints an error and changes nothing, but exits with 0: addresses are Pacemaker resources",
         {"frozen starting": AT_ONCE}, changes=True),
     Row("ipreallocate", ["ipreallocate"],
-        "succeeds, and does nothing: Pacemaker places addresses",
+        "moves nothing; with `ctdb_moves=true`, waits until nodes on standby have no service address",
         {"frozen starting": AT_ONCE}, changes=True),
     Row("sync", ["sync"], "is another name for `ipreallocate`",
         {"frozen starting": AT_ONCE}, changes=True),

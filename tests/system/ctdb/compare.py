@@ -155,6 +155,11 @@ after 3 s, so that persistent ones can be read there, as on a frozen node.
 `listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which cotdb does not write. Without it both fail with exit code 1;
 use `ctdb status` instead.
 
+`disable`, `stop` and `ban` return when Pacemaker has taken the service addresses off the node; they may not be up
+elsewhere yet. After 100 s the command fails with exit code 1, and the node stays out of service. If it is out of
+service already, `ctdb` returns at once, so use `ipreallocate` to wait again. `enable`, `continue` and `unban` do not
+wait for the node to start; `cotdb wait-serving NODE` does.
+
 `shutdown` gets no answer from the daemon. If it is refused, the daemon kills it with SIGTERM. With `-n` and another
 node it exits with 0 even then; without `ctdb_moves=true`, the reason is reported on that node.
 

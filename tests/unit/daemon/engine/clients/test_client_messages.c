@@ -292,7 +292,7 @@ static void test_service(void **state)
 			assert_int_equal(a.message.data.len, 4);
 		assert_int_equal(peer_receive_for(p, &a, SILENCE_MS), -1);
 	}
-	/* of several that are asked only the leader answers; without one, the own node says that nobody will */
+	/* without a leader, a takeover run fails */
 	peer_command(p, WORLD_INACTIVE);
 	expect_well();
 	ask_service(p, CTDB_SRVID_TAKEOVER_RUN, 16);

@@ -223,6 +223,55 @@ static void test_own(void **state)
 	peer_close(p);
 }
 
+/* Asks for a takeover run, and returns whether that is answered at once */
+static bool takeover_is_over(struct peer *p)
+{
+	uint8_t buf[64];
+	struct writer w = writer_of(buf, sizeof(buf));
+	struct answer a;
+
+	ctdb_srvid_request_encode(&w, &(struct ctdb_srvid_request){ .pnn = 0, .srvid = 0xCE78 });
+	peer_message(p, CTDB_BROADCAST_CONNECTED, CTDB_SRVID_TAKEOVER_RUN, w.p, w.len);
+	peer_ask(p, 0, CTDB_CONTROL_GET_PNN, 0, 0, NULL, 0);
+	peer_receive(p, &a);
+	if (a.h.operation != CTDB_REQ_MESSAGE)
+		return false;
+	peer_receive(p, &a);
+	return true;
+}
+
+/* `ctdb disable` used to return while the node still had its addresses */
+static void test_addresses_leave(void **state)
+{
+	struct peer *disable = peer_open(), *sync = peer_open(), *other = peer_open();
+	struct peer *waiting[] = { disable, sync };
+	struct answer a;
+
+	(void)state;
+	peer_command(other, WORLD_CTDB_MOVES);
+	peer_command(other, WORLD_ADDRESS_HERE);
+	assert_int_equal(move(other, 0, BAN, 1), 0);
+	assert_true(takeover_is_over(other)); /* so is the ban */
+	assert_int_equal(move(disable, 0, CTDB_CONTROL_DISABLE_NODE, 0), 0);
+	assert_false(takeover_is_over(disable));
+	assert_false(takeover_is_over(disable));
+	assert_false(takeover_is_over(sync));
+	assert_int_equal(move(other, 2, CTDB_CONTROL_STOP_NODE, 0), 0);
+	assert_int_equal(move(other, 2, CTDB_CONTROL_CONTINUE_NODE, 0), 0);
+	assert_true(takeover_is_over(other));
+	peer_command(other, WORLD_ADDRESS_GONE);
+	for (size_t i = 0; i < 2; i++) {
+		peer_receive(waiting[i], &a);
+		assert_int_equal(a.message.srvid, 0xCE78);
+		assert_memory_equal(a.message.data.p, &(int32_t){ 0 }, 4);
+		peer_close(waiting[i]);
+	}
+	/* Node 2 has not reported its addresses */
+	assert_int_equal(move(other, 2, CTDB_CONTROL_STOP_NODE, 0), 0);
+	assert_false(takeover_is_over(other));
+	peer_close(other);
+}
+
 /* A ban that is over before it is reported: the command sees its flag, and the node does not keep it */
 static void test_short_ban(void **state)
 {
@@ -275,10 +324,10 @@ static void test_leave(void **state)
 static int tests(void)
 {
 	const struct CMUnitTest all[] = {
-		ACTIVE(test_not_allowed),    ACTIVE(test_words),	 ACTIVE(test_refused),
-		ACTIVE(test_at_once),	     ACTIVE(test_absent),	 ACTIVE(test_own),
-		ACTIVE(test_short_ban),	     ACTIVE(test_samba_goes_on), ACTIVE(test_leave),
-		ACTIVE(test_shutdown_fails),
+		ACTIVE(test_not_allowed),    ACTIVE(test_words),	   ACTIVE(test_refused),
+		ACTIVE(test_at_once),	     ACTIVE(test_absent),	   ACTIVE(test_own),
+		ACTIVE(test_short_ban),	     ACTIVE(test_samba_goes_on),   ACTIVE(test_leave),
+		ACTIVE(test_shutdown_fails), ACTIVE(test_addresses_leave),
 	};
 
 	return cmocka_run_group_tests(all, NULL, NULL);
