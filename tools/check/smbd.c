@@ -233,6 +233,7 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	}
 	check_shares(&conf, MOUNTS_PATH, nodeid, f);
 	check_share_mounts(cib, smbd, &conf, MOUNTS_PATH, f);
+	check_multichannel(cib, &conf, log, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
 	check_takeover(&conf, log, run != NULL, nodeid, f);
 	check_restarted(o.text[OPTION_socket], &conf, nodeid, f);

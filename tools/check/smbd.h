@@ -11,6 +11,7 @@ struct json_object;
 
 /* The setting that is "no" for local opens */
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
+#define MULTICHANNEL	"server multi channel support"
 
 /* Findings about each resource of smbd, as it runs and is configured on this node */
 void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
@@ -28,6 +29,11 @@ void check_smbd_after(const struct cib *cib, const struct testparm_run *run,
  * start ("bind interfaces only = yes"), and Pacemaker keeps others where it runs */
 void check_smbd_addresses(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
 			  struct cib_findings *f);
+
+/* multichannel.c: whether the admin has set multichannel, even to its default; log: testparm's */
+bool multichannel_is_chosen(const char *log);
+void check_multichannel(const struct cib *cib, const struct smb_conf *conf, const char *log,
+			uint32_t nodeid, struct cib_findings *f);
 
 /* Its locks and handles alone; mounts_path: the table of this node's mounts, as /proc/self/mounts */
 void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,

@@ -133,7 +133,7 @@ def write_nodes(conf, token, preload):
             shutil.copy(preload, d + "var/lib/sandbox-preload.so")
             write(d + "etc/ld.so.preload", "/var/lib/sandbox-preload.so\n")
         if conf["samba"]:
-            smbd.write_node(d, conf["persistent_handles"], conf["local_opens"], real)
+            smbd.write_node(d, conf["persistent_handles"], conf["local_opens"], real, conf["pacemaker"])
         if real:
             real.write(k, f"install -d -o {smbd.UID} -g {smbd.UID} {' '.join(smbd.SHARES)}")
         write(d + "var/lib/pacemaker/cib/cib.xml", cib, 0o600)

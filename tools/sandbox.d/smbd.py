@@ -24,6 +24,7 @@ UID = 5000
 CREDENTIALS = f"{USER}%{PASSWORD}"
 ADDRESSES = ["10.77.0.201", "10.77.0.202"]      # what clients use: they move between the nodes
 
+NO_MULTICHANNEL = "server multi channel support = no\n"
 GLOBAL_CONF = """[global]
 clustering = yes
 ctdbd socket = /run/ctdb/ctdbd.socket
@@ -39,7 +40,7 @@ disable spoolss = yes
 printcap name = /dev/null
 server min protocol = NT1
 client min protocol = NT1
-"""
+""" + NO_MULTICHANNEL
 NO_KERNEL_CONF = """posix locking = no
 kernel oplocks = no
 kernel share modes = no
@@ -97,13 +98,15 @@ def conf_on(real: filesystem.Filesystem, persistent_handles: bool) -> str:
 
 
 def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False,
-               real: filesystem.Filesystem | None = None) -> None:
+               real: filesystem.Filesystem | None = None, has_pacemaker: bool = True) -> None:
     """Files of one node before its first boot; folder: what is laid over its /."""
     for sub in "etc/samba", "var/lib/samba/private", "var/cache/samba", "var/log/samba":
         os.makedirs(folder + sub)
     for sub in "etc/samba", "var/lib/samba", "var/cache/samba":
         os.setxattr(folder + sub, "trusted.overlay.opaque", b"y")
     text = conf_on(real, persistent_handles) if real else SMB_CONF
+    if not has_pacemaker:       # no address moves, and smbtorture has tests that need multichannel
+        text = text.replace(NO_MULTICHANNEL, NO_MULTICHANNEL.replace("= no", "= yes"))
     write(folder + "etc/samba/smb.conf", text + PERSISTENT_CONF * persistent_handles + LOCAL_OPENS_CONF * local_opens)
     write(folder + "etc/passwd", read("/etc/passwd") + f"{USER}:x:{UID}:{UID}:SMB user:/:/bin/false\n")
     write(folder + "etc/group", read("/etc/group") + f"{USER}:x:{UID}:\n")

@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include "takeover.h"
+#include "tools/check/smbd.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
 
@@ -15,6 +16,17 @@ void registry_free(struct setup_registry *registry)
 	smb_conf_free(&registry->effective);
 	free(registry->text);
 	*registry = (struct setup_registry){ .text = NULL };
+}
+
+static bool effective_read(struct setup_registry *registry, const char *conf)
+{
+	struct run r =
+	    run_function(run_exec, (const char *const[])SMB_TESTPARM(conf), SETUP_COMMAND_MS);
+
+	registry->text = r.output;
+	registry->sets_multichannel = multichannel_is_chosen(r.errors);
+	return r.failure[0] == '\0' &&
+	       smb_conf_parse(text_copy(r.output), &registry->effective) == 0;
 }
 
 /* `net conf list` puts [global] first, if there is one (smbconf_reg_get_share_names()) */
@@ -27,8 +39,7 @@ static bool live_read(struct setup_registry *registry)
 	    smb_conf_parse(
 		text_format("%s%s", strncmp(list, "[global]\n", 9) == 0 ? "" : "[global]\n", list),
 		&registry->own) == 0 &&
-	    (registry->text = command_output((const char *const[])SMB_TESTPARM(conf))) != NULL &&
-	    smb_conf_parse(text_copy(registry->text), &registry->effective) == 0;
+	    effective_read(registry, conf);
 
 	free(list);
 	return is_read;

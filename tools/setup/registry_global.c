@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include "takeover.h"
+#include "tools/check/smbd.h"
 #include "tools/common/name.h"
 
 #define IDMAP_BACKEND "idmap config * : backend"
@@ -73,6 +74,17 @@ static void getwd_cache_disable(const struct setup *s, struct layout_pairs *want
 		layout_set(wanted, "getwd cache", "no");
 }
 
+/* check_multichannel() says why. testparm does not print an admin's "yes", which is Samba's default. */
+static void multichannel_disable(struct setup *s, struct layout_pairs *wanted)
+{
+	if (!s->registry.sets_multichannel) {
+		layout_set(wanted, MULTICHANNEL, "no");
+		s->turns_off_multichannel = true;
+	} else if (smb_conf_bool(&s->registry.effective, 0, MULTICHANNEL, true)) {
+		kept_add(s, MULTICHANNEL, "yes");
+	}
+}
+
 static void server_compare(struct setup *s, struct layout_pairs *pairs)
 {
 	const bool is_first_takeover =
@@ -81,6 +93,7 @@ static void server_compare(struct setup *s, struct layout_pairs *pairs)
 
 	layout_samba_global(&wanted, s->name);
 	getwd_cache_disable(s, &wanted);
+	multichannel_disable(s, &wanted);
 	if (s->old.n_sections > 0) {
 		takeover_settings(s, 0, &wanted);
 		takeover_settings(s, 0, &old);

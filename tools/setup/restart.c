@@ -3,6 +3,26 @@
 #include "config.h"
 #include "setup.h"
 
+#include "lib/monotonic.h"
+#include "tools/cotdb/health/picture.h"
+
+/* The restart would put a waiting update of Samba into effect, without the precautions of rolling-restart */
+static void updates_refuse(struct setup *s)
+{
+	struct tool brief = *s->t;
+	struct picture picture;
+
+	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
+	picture_make(&picture, picture_gather(&brief, false));
+	FOR_EACH_NODE (n, &picture)
+		if (field_bool(n->serving, "samba.is_replaced", false))
+			setup_lack(s,
+				   "%s has an update of Samba that is not in effect; run cotdb "
+				   "rolling-restart first",
+				   n->name);
+	picture_end(&picture);
+}
+
 bool restart_is_needed(const struct setup *s)
 {
 	return !s->holds_smbd && !s->owned.smbd->is_stopped &&
@@ -17,13 +37,16 @@ void restart_plan(struct setup *s)
 	texts_add(&s->plan, "Pacemaker: restart smbd on all nodes, which disconnects all clients");
 	if (cib_hands_off(s->cib, s->owned.smbd, NULL) != CIB_MANAGED)
 		setup_lack(s, "Pacemaker would not restart smbd; end the maintenance first");
+	updates_refuse(s);
 }
 
-/* By itself, a client's smbd looks for changes only every three minutes (check_reload()). The message reaches all nodes
+/* By itself, a client's smbd looks for changes only every three minutes (check_reload()), and takes multichannel
+ * from the main process, which never does (smbXsrv_client_create()). The message reaches all nodes
  * (messaging_send_all()). */
 int smbd_reload(struct setup *s)
 {
-	if (s->holds_smbd || s->restarts_smbd || s->continuous.n == 0)
+	if (s->holds_smbd || s->restarts_smbd ||
+	    (s->continuous.n == 0 && !s->turns_off_multichannel && !unfinished_is_continued(s)))
 		return 0;
 	return command_change(s, WORDS("smbcontrol", "all", "reload-config"), NULL);
 }

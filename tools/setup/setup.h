@@ -74,6 +74,7 @@ struct setup_registry {
 	char *text;		   /* testparm's; NULL: it has not been read */
 	struct smb_conf effective; /* of that text */
 	struct smb_conf own;	   /* what the registry itself has */
+	bool sets_multichannel;	   /* the registry or smb.conf */
 };
 
 enum setup_stage {
@@ -124,7 +125,7 @@ struct setup {
 	struct _xmlDoc *after; /* the CIB with the changes */
 	bool adds_resources;
 	bool writes_conf; /* smb.conf of this node */
-	bool is_joining, sets_winbindd, restarts_smbd;
+	bool is_joining, sets_winbindd, restarts_smbd, turns_off_multichannel;
 	char *password;		   /* for the join; NULL: it is in a file */
 	char *authentication_copy; /* the path at which net reads that file */
 	struct domain_dns dns;

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "daemon/samba/share_root.h"
+#include "tools/check/smbd.h"
 #include "tools/common/name.h"
 #include "tools/smb_conf/compare.h"
 #include "tools/smb_conf/load.h"
@@ -75,6 +76,7 @@ static const struct {
 	{ "fileid:algorithm", is_new, "is set" },
 	{ SHARE_MOUNTS_SETTING, adds_words, "gets the share's mounts" },
 	{ "getwd cache", is_off, "is turned off" },
+	{ MULTICHANNEL, is_off, "is turned off" },
 	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
 	{ "veto files", hides_lock, "gets " SETUP_LOCK_NAME },
 	{ "usershare max shares", is_zero, "becomes 0" },

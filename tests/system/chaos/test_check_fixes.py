@@ -255,6 +255,18 @@ def _(r):
     restart_smbd(r)
 
 
+@case("settings", "multichannel")
+def _(r):
+    for value in "yes", "no":
+        for k in r.everybody():
+            r.c.sh(k, f"sed -i '/multi channel/d' {SMB_CONF}")
+        fix = r.fix("multichannel", "support = no' in [global]", "set it to yes")
+        configure(r, f"[global]\nserver multi channel support = {value}")
+        r.do(fix, "smbcontrol [^;]*")
+        r.expect_mended("multichannel")
+    configure(r, "")
+
+
 @case("settings", "databases-differ smbd-not-restarted")
 def _(r):
     local = "[global]\nctdb:smbXsrv_open_global.tdb = no"

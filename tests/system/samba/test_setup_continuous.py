@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`cotdb setup --continuous`. With Samba 4.25 (long-4-25-continuous), the shares then also get persistent handles."""
+"""What `cotdb setup` does for clients whose address moves: it turns multichannel off, and has --continuous. With Samba
+4.25 (long-4-25-continuous), the shares also get persistent handles."""
 import re
+import struct
 
 import pytest
 
 import smb2
 from harness import build
-from setting_up import SETUP, answer, begin, expect_no_finding, killed_after_one_change, prepare_by_hand, refuses, \
+from operating import OUTSIDE
+from other_version import pretend_build
+from setting_up import SETUP, answer, begin, health_problems, killed_after_one_change, prepare_by_hand, refuses, \
     smbd, user_add
 import smb3
 from holder import DURABLE, PERSISTENT, PLAIN, Holder
@@ -14,12 +18,14 @@ from holder import DURABLE, PERSISTENT, PLAIN, Holder
 pytestmark = pytest.mark.long
 CONTINUOUS = "cotdb setup --continuous PROJECTS --share vms=/clusterfs/vms --continuous vms"
 RESTART = "restart smbd on all nodes"
+CONF, MULTICHANNEL = "/etc/samba/smb.conf", "server multi channel support"
+IOCTL, QUERY_INTERFACES = 11, 0x1401fc
 OBSTACLES = ("projects", "kernel oplocks", "yes"), ("projects", "posix locking", "yes"), ("global", "strict sync", "no")
 
 
-def client(c, share, kind):
+def client(share, kind):
     """A client of node2, where setup does not run, with a locked file"""
-    holder = Holder(lambda: smb3.Connection(c.address(2), smb2.socket_outside(c)), smbd.CREDENTIALS, share)
+    holder = Holder(lambda: smb3.Connection("10.77.0.2", smb2.socket_outside(OUTSIDE)), smbd.CREDENTIALS, share)
     assert holder.open(kind, smb3.SHARE_NONE, kind) and holder.lock(0)
     return holder
 
@@ -35,10 +41,35 @@ def writes_through(c, holder):
     return "fsync" in c.sh(2, "cat /run/syncs")
 
 
+def has_multichannel():
+    """Whether node2 tells a new client its interfaces"""
+    holder = client("projects", PLAIN)
+    status = holder.smb.call(IOCTL, struct.pack("<H2xI16s20xII5x", 57, QUERY_INTERFACES, b"\xff" * 16, 65536, 1))
+    holder.close()
+    holder.disconnect()
+    return status == smb3.SUCCESS
+
+
+def expect_multichannel_off(c):
+    assert not has_multichannel()
+    c.sh(1, f"net conf delparm global '{MULTICHANNEL}'; smbcontrol all reload-config")      # as release 0.4 left it
+    c.wait("smbd has Samba's default", has_multichannel, 30, 0.5)
+    assert "[multichannel]" in c.sh(1, "cotdb check")
+    for choose, forget in (f"sed -i '/clustering/a {MULTICHANNEL} = yes' {CONF}", f"sed -i /multi/d {CONF}"), \
+            (f"net conf setparm global '{MULTICHANNEL}' yes", f"net conf delparm global '{MULTICHANNEL}'"):
+        c.sh(1, choose)
+        done = answer(c, 1, "cotdb setup --dry-run")
+        assert not done["changed"] and f"{MULTICHANNEL} = yes" in str(done["kept"])
+        assert "[multichannel]" not in c.sh(1, "cotdb check")
+        c.sh(1, forget)
+    assert answer(c, 1, "cotdb setup --yes")["plan"] == [f"registry: [global] {MULTICHANNEL} = no"]
+    assert not has_multichannel()
+
+
 def expect_obstacles_refused(c):
     c.sh(1, "; ".join(f"net conf setparm {section} '{name}' {value}" for section, name, value in OBSTACLES))
-    c.sh(1, "cp /etc/samba/smb.conf /run/; sed -i '/clustering/a ctdb:smbXsrv_open_global.tdb = no' /etc/samba/smb.conf"
-            r"; printf '[file]\npath = /clusterfs/projects\n' >>/etc/samba/smb.conf")
+    c.sh(1, f"cp {CONF} /run/; sed -i '/clustering/a ctdb:smbXsrv_open_global.tdb = no' {CONF}; "
+            rf"printf '[file]\npath = /clusterfs/projects\n' >>{CONF}")
     registry = c.sh(1, "net conf list")
     problems = str(answer(c, 1, CONTINUOUS + " --continuous file --continuous typo --yes", 1)["problems"])
     for text in *(f"{name} = {value}" for _, name, value in OBSTACLES), "open_global.tdb = no", \
@@ -50,13 +81,13 @@ def expect_obstacles_refused(c):
 
 
 def expect_write_through(c):
-    connected = client(c, "projects", PLAIN)
+    connected = client("projects", PLAIN)
     assert not writes_through(c, connected)
     done = answer(c, 1, CONTINUOUS + " --yes")
     print(*done["plan"], *done["notes"], sep="\n")
     assert RESTART not in str(done["plan"]) and "still lose their open files and locks" in str(done["notes"])
     assert writes_through(c, connected)
-    durable = client(c, "vms", DURABLE)
+    durable = client("vms", DURABLE)
     assert writes_through(c, durable)
     durable.disconnect()
     assert not durable.lock(0), "it has reclaimed its handle, with the lock"
@@ -78,7 +109,7 @@ def expect_persistent(c):
     assert "experimental" in str(answer(c, 1, CONTINUOUS + " --yes")["notes"])
     more = " --share more=/clusterfs/more --continuous more --yes"
     assert RESTART not in str(answer(c, 1, "cotdb setup" + more)["plan"])
-    holders = [client(c, share, PERSISTENT) for share in ("projects", "vms", "more")]
+    holders = [client(share, PERSISTENT) for share in ("projects", "vms", "more")]
     answer(c, 1, "cotdb setup --undo --yes")        # which stops cotdb on all nodes
     answer(c, 1, SETUP + more)
     for holder in holders:
@@ -94,6 +125,7 @@ def test_new_and_existing_shares(cluster):
     refuses(c, SETUP + " --continuous typo", "there is no such file share")
     answer(c, 1, SETUP + " --yes")
     user_add(c)
+    expect_multichannel_off(c)
     expect_obstacles_refused(c)
     if smbd.has_persistent_handles():
         c.sh(1, "net conf setparm global 'persistent handles' no")
@@ -102,4 +134,9 @@ def test_new_and_existing_shares(cluster):
         expect_persistent(c)
     again = answer(c, 2, CONTINUOUS + " --dry-run")
     assert not again["changed"] and not again["kept"]
-    expect_no_finding(c, 1)
+    assert c.sh(1, "cotdb check --timeout 2min", 200) == "0 errors, 0 warnings\n"
+    if smbd.has_persistent_handles():
+        c.sh(1, "net conf delparm global 'persistent handles'")
+        pretend_build(c, 2)
+        c.wait("node2 has noticed the update", lambda: "samba-restart-due" in health_problems(c, 1), 60, 1)
+        refuses(c, CONTINUOUS, "run cotdb rolling-restart first")

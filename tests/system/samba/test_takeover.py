@@ -82,9 +82,11 @@ def test_takeover(cluster):
     user_sid = f"pdbedit -v {smbd.USER} | grep '^User SID'"
     sid = c.sh(1, user_sid)
     prepare_by_hand(c, TAKE_OVER)
-    lines = answer(c, 1, TAKE_OVER + " --dry-run")["plan"]
+    lines = answer(c, 1, TAKE_OVER + " --continuous old --dry-run")["plan"]
+    assert sum("sync always = yes" in line for line in lines) == 1
     plan = "\n".join(line for line in lines if not line.startswith("registry:"))
-    for name in "[homes]", "[holiday]", "interfaces = lo", "passdb backend", "netbios name", "vfs objects":
+    for name in "[homes]", "[holiday]", "interfaces = lo", "passdb backend", "netbios name", "vfs objects", \
+            "multi channel":
         assert name in plan
     answer(c, 1, TAKE_OVER + " --yes --timeout 1ms", 4)
     assert "health: ok" in c.sh(1, TAKE_OVER + " --yes", 280)
