@@ -75,8 +75,7 @@ int samba_lock_parse(uint32_t flags, struct slice record, struct samba_lock *loc
 	return 0;
 }
 
-/* u32 size, u32 0, u32 size again, the text with its NUL, and padding to 4 bytes. NULL: there is none */
-static const char *ndr_string(struct cursor *in)
+const char *samba_string_read(struct cursor *in)
 {
 	uint32_t size, offset, again;
 	struct slice text;
@@ -96,10 +95,10 @@ int samba_file_search(struct slice bytes, size_t within, struct samba_file *file
 	for (size_t at = 4; at < within && !cursor_skip(&in, 4); at += 4) {
 		struct cursor strings = in;
 
-		file->directory = ndr_string(&strings);
+		file->directory = samba_string_read(&strings);
 		if (file->directory == NULL || file->directory[0] != '/')
 			continue;
-		file->path = ndr_string(&strings);
+		file->path = samba_string_read(&strings);
 		return file->path != NULL ? 0 : -EBADMSG;
 	}
 	return -EBADMSG;

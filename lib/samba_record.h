@@ -33,6 +33,8 @@ int samba_lock_parse(uint32_t flags, struct slice record, struct samba_lock *loc
 /* False: there are no more */
 bool samba_holder_next(struct cursor *shared, struct samba_process *p);
 bool samba_waiter_next(struct cursor *waiters, struct samba_process *p);
+/* A string in NDR: u32 size, u32 0, u32 size again, the text with its NUL, and padding to 4 bytes. NULL: there is none */
+const char *samba_string_read(struct cursor *in);
 /* From the data of a lock in locking.tdb. 0, or -EBADMSG: nobody has the file open, or another format */
 int samba_file_parse(struct slice data, struct samba_file *file);
 /* From a record that may have shrunk, and the bytes behind it. Only a name that begins in the first `within` bytes is

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* fuzz_samba_record.c: any bytes as a record of locking.tdb, and as the data in one */
+/* fuzz_samba_record.c: any bytes as a record of Samba's, and as the data in one */
 #include <stdlib.h>
-#include "lib/samba_record.h"
+#include "lib/samba_open.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 
@@ -14,6 +14,28 @@ static void file_try(struct slice data)
 		abort();
 }
 
+/* A record that was accepted can be read to its end. */
+static void entries_try(struct slice data)
+{
+	struct cursor record = cursor_of(data.p, data.len);
+	struct samba_entries entries;
+	struct samba_channel channel;
+	struct samba_range range;
+	struct samba_open open;
+
+	if (samba_opens_parse(data, &entries) == 0)
+		while (entries.rest.left > 0)
+			if (!samba_open_next(&entries, &open))
+				abort();
+	if (samba_ranges_parse(data.len > 0 ? data.p[0] : 0, data, &entries) == 0)
+		while (entries.rest.left > 0)
+			if (!samba_range_next(&entries, &range))
+				abort();
+	while (samba_channel_next(&record, &channel))
+		if (channel.server[0] == '\0' || channel.client[0] == '\0')
+			abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
 	struct samba_process process;
@@ -21,6 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 	uint32_t db_id;
 
 	file_try(slice_of(p, len));
+	entries_try(slice_of(p, len));
 	(void)samba_transaction_key(slice_of(p, len), &db_id);
 	if (samba_lock_parse(len > 0 ? p[len - 1] : 0, slice_of(p, len), &lock) != 0)
 		return 0;

@@ -4,6 +4,7 @@ noinst_LIBRARIES += libcommand.a
 libcommand_a_SOURCES = \
 	tools/cotdb/ask.c tools/cotdb/ask.h \
 	tools/cotdb/ask_nodes.c tools/cotdb/ask_nodes.h \
+	tools/cotdb/ask_records.c tools/cotdb/ask_records.h \
 	tools/cotdb/commands/accept_loss.c \
 	tools/cotdb/commands/addresses.c \
 	tools/cotdb/commands/begin.c \

@@ -2,11 +2,12 @@
 /*
  * ban.c: a hold for `cotdb verify --failover`, whose side is Ban in tools/verify/pacemaker.py.
  *
- *   cotdb-operate --ban plan|hold RESOURCE NODE TIMEOUT_MS
+ *   cotdb-operate --ban plan|hold RESOURCE NODE TIMEOUT_MS SOCKET
  *
  * It answers with a line of JSON, which has the "error" or null. A plan has the resources that the ban "stops" and
- * "starts", each with its node. A hold is in the cluster from that line on, until standard input ends. The line has its
- * "id", its "end" and the "command" that removes it, which is needed unless the exit code is 0.
+ * "starts", each with its node, and the affected "clients", also as "lines" of text. A hold is in the cluster from that
+ * line on, until standard input ends. The line has its "id", its "end" and the "command" that removes it, which is needed
+ * unless the exit code is 0.
  */
 #include "config.h"
 #include "operate.h"
@@ -40,6 +41,11 @@ static int plan_report(struct operation *o, const struct hold *h)
 	json_object_object_add(o->report, "stops", json_object_new_object());
 	json_object_object_add(o->report, "starts", json_object_new_object());
 	xmlHashScanFull(f.actions, action_report, o->report);
+	if (is_made) {
+		clients_report_forecast(o, &f);
+		json_object_object_add(o->report, "lines",
+				       clients_describe(field(o->report, "clients")));
+	}
 	forecast_end(&f);
 	return is_made ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 }

@@ -94,8 +94,7 @@ void hold_drop_last(struct hold *h)
 	xmlFreeNode(last);
 }
 
-/* The look's CIB with the constraints, which the caller frees */
-static xmlDoc *trial_make(const struct operation *o, const struct hold *h)
+xmlDoc *hold_trial(const struct operation *o, const struct hold *h)
 {
 	xmlDoc *trial = look_copy(&o->look);
 
@@ -108,7 +107,7 @@ static xmlDoc *trial_make(const struct operation *o, const struct hold *h)
 bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
 		   char why[WHY_SIZE])
 {
-	xmlDoc *trial = trial_make(o, h);
+	xmlDoc *trial = hold_trial(o, h);
 	bool is_made = forecast_make(o, trial, f, why);
 
 	xmlFreeDoc(trial);
@@ -117,7 +116,7 @@ bool hold_forecast(const struct operation *o, const struct hold *h, struct forec
 
 int hold_effects(const struct operation *o, const struct hold *h, struct failover_effects *e)
 {
-	xmlDoc *trial = trial_make(o, h);
+	xmlDoc *trial = hold_trial(o, h);
 	struct cib *cib = NULL;
 	bool is_known;
 

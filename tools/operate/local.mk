@@ -6,6 +6,8 @@ cotdb_operate_SOURCES = \
 	tools/operate/address_config.c tools/operate/address_config.h \
 	tools/operate/balance.c \
 	tools/operate/ban.c \
+	tools/operate/census.c tools/operate/census.h \
+	tools/operate/clients.c \
 	tools/operate/dialogue.c \
 	tools/operate/gate.c \
 	tools/operate/hold.c \
@@ -16,6 +18,8 @@ cotdb_operate_SOURCES = \
 	tools/operate/remove.c \
 	tools/operate/restart.c \
 	tools/operate/restart_faults.c \
+	tools/operate/restart_moves.c \
+	tools/operate/spread.c tools/operate/spread.h \
 	tools/operate/together.c \
 	tools/operate/update.c
 cotdb_operate_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a \

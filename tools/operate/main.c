@@ -123,7 +123,7 @@ static int addresses_change(struct operation *o)
 	if (!is_add && (code = tool_allow_only(t, allowed, "without add")) != 0)
 		return code;
 	if (is_balance)
-		return addresses_balance(o, false);
+		return addresses_balance(o);
 	code = is_add ? addresses_add(o) : addresses_remove(o);
 	if (code == 0 || (!is_add && are_deleted(o)))
 		dns_follow(o, is_add);
@@ -166,9 +166,11 @@ int main(int argc, char **argv)
 	struct operation o = { .t = &t,
 			       .report = json_object_new_object(),
 			       .input_ms = monotonic_ms() };
-	bool is_ban = argc == 6 && is_same(argv[1], "--ban");
+	bool is_ban = argc == 7 && is_same(argv[1], "--ban");
 	int code = is_ban ? TOOL_CONTINUE : tool_start(&t, NULL, argc, argv);
 
+	if (is_ban)
+		t = (struct tool){ .is_json = true, .client_socket = argv[6], .has_socket = true };
 	if (code == TOOL_CONTINUE) {
 		(void)signal(SIGPIPE, SIG_IGN);
 		interrupts_catch();

@@ -12,6 +12,7 @@
 #define COTDB_OPERATE_H
 
 #include <libxml/hash.h>
+#include <stdlib.h>
 #include "daemon/cib/cib_xml.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
@@ -56,6 +57,24 @@ struct operation {
 static inline bool is_same(const char *a, const char *b)
 {
 	return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+/* An array that may be empty; the caller's to free() */
+static inline void *zeroed(size_t n, size_t size)
+{
+	void *p = calloc(n + 1, size);
+
+	if (p == NULL)
+		abort();
+	return p;
+}
+
+static inline bool list_has(json *list, const char *text)
+{
+	FOR_EACH_IN (one, list)
+		if (is_same(json_object_get_string(one), text))
+			return true;
+	return false;
 }
 
 /* element NULL: any */
@@ -180,6 +199,16 @@ bool node_serves_users(struct operation *o, const struct cib_node *n, struct ver
 /* The same, but it may have failed tests */
 bool node_has_started(struct operation *o, const struct cib_node *n, struct verdict *v);
 
+/* ---- clients.c: whom planned work will hurt ---- */
+
+/* Prints which clients of these nodes or addresses have open files and locks that are not persistent, or why that is
+ * unknown, and sets the report's "clients". Borrows the two lists of texts. If both are NULL, all clients count. */
+void clients_report(struct operation *o, json *nodes, json *addresses);
+/* The same for the addresses and the smbd that the forecast stops */
+void clients_report_forecast(struct operation *o, const struct forecast *f);
+/* The printed lines for the report's "clients"; the caller's to put */
+json *clients_describe(json *clients);
+
 /* ---- restart_faults.c ---- */
 
 bool allows_outage(const struct operation *o);
@@ -239,6 +268,8 @@ struct hold {
 void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits);
 /* node NULL: all nodes */
 void hold_add(struct hold *h, const char *resource, const char *node, const char *score);
+/* The look's CIB with the constraints, which the caller frees */
+xmlDoc *hold_trial(const struct operation *o, const struct hold *h);
 /* What they would do */
 bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
 		   char why[WHY_SIZE]);
@@ -254,6 +285,17 @@ int hold_lift_first(struct operation *o, const struct hold *h);
 int hold_end(struct operation *o, struct hold *h, int code);
 /* Whether no other command has a constraint that has yet to expire */
 bool hold_is_free(const struct cib *cib, struct verdict *v);
+
+/* ---- restart_moves.c: the addresses in a rolling restart, whose plan is the report's "nodes" ---- */
+
+/* Prints how often they will move, and whom the plan will hurt. */
+void moves_announce(struct operation *o);
+/* Adds to the ban of a node the constraints that say where its addresses go. */
+int moves_steer(struct operation *o, const struct cib_node *n, struct hold *h);
+/* Updates the report's "addresses" from the look, and adds what has changed to its "moves". */
+void moves_note(struct operation *o);
+/* Waits for Pacemaker, and prints where the addresses have ended up. */
+int moves_conclude(struct operation *o);
 
 /* ---- remove.c, also for add.c. steps: a list of objects, each with a "resource" ---- */
 
@@ -271,7 +313,6 @@ int wait_serving(struct operation *o);
 int rolling_restart(struct operation *o);
 int addresses_add(struct operation *o);
 int addresses_remove(struct operation *o);
-/* is_confirmed: it is part of a plan that the admin has accepted */
-int addresses_balance(struct operation *o, bool is_confirmed);
+int addresses_balance(struct operation *o);
 
 #endif

@@ -328,6 +328,8 @@ static int deletion_judge(struct operation *o, json *steps)
 		code = forecast_make(o, after, &f, why)
 			   ? others_report(o, &f, steps)
 			   : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
+	if (code == 0)
+		clients_report_forecast(o, &f);
 	forecast_end(&f);
 	xmlFreeDoc(after);
 	return code;

@@ -189,18 +189,10 @@ static int others_pin(const struct operation *o, struct hold *h, struct failover
 	return code;
 }
 
-static bool is_listed(json *list, const char *id)
-{
-	FOR_EACH_IN (one, list)
-		if (is_same(json_object_get_string(one), id))
-			return true;
-	return false;
-}
-
 static bool is_in_plan(const struct operation *o, const char *id)
 {
 	FOR_EACH_IN (step, field(o->report, "nodes"))
-		if (is_listed(field(step, "also_stops"), id))
+		if (list_has(field(step, "also_stops"), id))
 			return true;
 	return false;
 }
@@ -215,7 +207,7 @@ static int others_judge(struct operation *o, struct hold *h, json *step, bool is
 	if (others == NULL)
 		others = add_list(step, "also_stops");
 	for (const struct failover_effect *x = e.list; x < e.list + e.n && code == 0; x++) {
-		if (other_of(&o->look, x) == NULL || is_listed(others, x->resource))
+		if (other_of(&o->look, x) == NULL || list_has(others, x->resource))
 			continue;
 		if (is_accepted && !is_in_plan(o, x->resource))
 			code = tool_fail(o->t, TOOL_EXIT_FAILED,
@@ -229,7 +221,7 @@ static int others_judge(struct operation *o, struct hold *h, json *step, bool is
 	return code;
 }
 
-/* Fills in the ban and then the pins, and notes in the step what they would do. */
+/* Fills in the ban, the addresses' new nodes and the pins, and notes in the step what they would do. */
 static int ban_prepare(struct operation *o, const struct cib_node *n, struct hold *h, json *step,
 		       bool is_accepted)
 {
@@ -239,8 +231,8 @@ static int ban_prepare(struct operation *o, const struct cib_node *n, struct hol
 
 	hold_init(o, h, 2); /* what it keeps in place stays until the node serves again */
 	hold_add(h, outermost(cib_cotdb(o->look.cib)), n->name, "-INFINITY");
-	code = others_judge(o, h, step, is_accepted);
-	if (code != 0)
+	if ((is_accepted && (code = moves_steer(o, n, h)) != 0) ||
+	    (code = others_judge(o, h, step, is_accepted)) != 0)
 		return code;
 	code = hold_forecast(o, h, &f, why) ? effect_judge(o, &f, n, step)
 					    : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
@@ -331,8 +323,10 @@ static int plan_make(struct operation *o, json *steps)
 	if (code != 0)
 		return code;
 	faults_accept(o);
-	if (update_is_together(o) && list_at(steps, 0) == NULL)
+	if (update_is_together(o) && list_at(steps, 0) == NULL) {
+		clients_report(o, NULL, NULL);
 		return 0;
+	}
 	json_object_array_sort(steps, step_compare);
 	say(o, "%s cotdb and Samba on one node after the other:",
 	    update_is_together(o) ? "Then, for the new cotdb, restart" : "Restart");
@@ -342,7 +336,7 @@ static int plan_make(struct operation *o, json *steps)
 	}
 	if (!has_work)
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "there is no node to restart");
-	say(o, "Then balance the addresses. Clients reconnect whenever their address moves.");
+	moves_announce(o);
 	return 0;
 }
 
@@ -409,6 +403,7 @@ static int node_restart(struct operation *o, const struct cib_node *n, json *ste
 	int code = ban_prepare(o, n, &h, step, true);
 
 	if (code == 0 && (code = hold_begin(o, &h)) == 0) {
+		moves_note(o);
 		say(o, "%s: stopping", name);
 		add_text(step, "result", "unfinished");
 		code = await(o, has_stopped, step, stop_failure);
@@ -417,6 +412,7 @@ static int node_restart(struct operation *o, const struct cib_node *n, json *ste
 		code = xmlChildElementCount(h.constraints) > 1 ? hold_lift_first(o, &h)
 							       : hold_end(o, &h, 0);
 	if (code == 0) {
+		moves_note(o);
 		say(o, "%s: starting", name);
 		code = await(o, is_back, step, start_failure);
 	}
@@ -491,15 +487,14 @@ int rolling_restart(struct operation *o)
 		json_object_array_add(addresses, json_object_new_string(p->id));
 	if (is_dry_run(o) || (code = confirm(o)) != 0)
 		return code;
+	moves_note(o);
 	if (update_is_together(o))
 		code = update_run(o);
-	if (list_at(steps, 0) == NULL)
-		return code;
 	FOR_EACH_IN (step, steps)
 		if (code == 0 && is_planned(step))
 			code = step_run(o, step);
 	if (code == 0)
-		return addresses_balance(o, true);
+		return moves_conclude(o);
 	rest_print(o, steps);
 	return code;
 }

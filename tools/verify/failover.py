@@ -121,17 +121,18 @@ class Failover:
     def __init__(self, job: Job, account: Account, address: dict, findings: Findings, progress: Progress) -> None:
         self.job, self.account, self.findings, self.progress = job, account, findings, progress
         self.address, self.resource, self.connections = address["address"], address["resource"], address["connections"]
+        self.effect = pacemaker.Effect()
 
     def is_agreed(self, source: str, target: str, others: set[str]) -> bool:
-        """Other resources are named even if there is no question"""
-        if self.job.is_confirmed and not others:
+        """Other resources and clients at risk are named even if there is no question"""
+        if self.job.is_confirmed and not others and self.effect.clients.get("with_open_files") == 0:
             return True
         self.progress.clear()
         text = (f"Pacemaker will move {self.address} ({self.resource}) from {source} to {target}. This resets its "
                 f"clients' connections ({counted(self.connections, 'connection', 'connections')} at the start).")
         if others:
             text += f" It will also move or restart {', '.join(sorted(others))}."
-        print(clean(text), file=sys.stderr, flush=True)
+        print(*map(clean, [text, *self.effect.lines]), sep="\n", file=sys.stderr, flush=True)
         if self.job.is_confirmed:
             return True
         print("Type yes to continue: ", end="", file=sys.stderr, flush=True)
@@ -141,7 +142,9 @@ class Failover:
         """The address's node, if a move is possible and wanted"""
         self.progress.show("Asking Pacemaker's scheduler")
         source = pacemaker.locate(self.job, self.resource)
-        stops, starts = pacemaker.Ban(self.job, self.resource, source).effect() if source else (set(), {})
+        if source:
+            self.effect = pacemaker.Ban(self.job, self.resource, source).effect()
+        stops, starts = self.effect.stops, self.effect.starts
         if self.resource not in stops:
             reason, fix = f"Pacemaker does not manage or run {self.resource} now", \
                 "End maintenance-mode, or choose another address with --address."
@@ -191,7 +194,8 @@ class Failover:
             self.progress.show("Waiting for the client")
             os.write(stop_write, b"\n")
             return {"address": self.address, "resource": self.resource, "share": share.label, "from": source,
-                    "to": target, "now_on": now_on, "waited_ms": round(waited(worker) * 1000)}
+                    "to": target, "now_on": now_on, "waited_ms": round(waited(worker) * 1000),
+                    "clients": self.effect.clients}
         except pacemaker.NoBan as e:
             self.findings.add(finding("failover-not-tried", reason=e, fix=RETRY_FIX))
             return None

@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import sys
+from dataclasses import dataclass, field
 from xml.etree import ElementTree
 
 from .job import Error, Job, run
@@ -39,12 +40,21 @@ class NoBan(Error):
     """It cannot be added now, which says nothing about failover."""
 
 
+@dataclass
+class Effect:
+    """What a ban would do"""
+    stops: set[str] = field(default_factory=set)            # the resources that it stops or demotes
+    starts: dict[str, str] = field(default_factory=dict)    # where it starts or promotes which
+    clients: dict = field(default_factory=dict)             # whom it hurts
+    lines: list[str] = field(default_factory=list)          # the same as text
+
+
 class Ban:
     """Keeps a resource off a node, by way of tools/operate/ban.c. That program bounds each of its waits, and removes
     the constraint also if verify is killed."""
 
     def __init__(self, job: Job, resource: str, node: str) -> None:
-        self.arguments = resource, node, str(job.timeout_ms)
+        self.arguments = resource, node, str(job.timeout_ms), job.socket
         self.process: subprocess.Popen | None = None
         self.answer: dict = {}
 
@@ -57,14 +67,12 @@ class Ban:
         if error := self.answer.get("error", "cotdb-operate has ended without an answer"):
             raise NoBan(error)
 
-    def effect(self) -> tuple[set[str], dict[str, str]]:
-        """What Pacemaker's scheduler would do: the resources that it stops or demotes, and where it starts or
-        promotes which"""
+    def effect(self) -> Effect:
         try:
             self.ask("plan")
         finally:
             self.remove()
-        return set(self.answer["stops"]), self.answer["starts"]
+        return Effect(set(self.answer["stops"]), self.answer["starts"], self.answer["clients"], self.answer["lines"])
 
     def add(self) -> None:
         self.ask("hold")

@@ -2,8 +2,10 @@
 """operating.py: what the tests of `cotdb rolling-restart` and `cotdb addresses add|remove|balance` share"""
 import collections
 import concurrent.futures
+import contextlib
 import json
 import random
+import re
 import threading
 import types
 
@@ -17,7 +19,8 @@ OPTIONS = "--samba", "--token", "3000"
 SETTLE = "crm_resource --wait"
 SERVED = "cibadmin --query --xpath \"//node_state[@uname='{}']//nvpair[@name='smbd-p_smbd']\""
 BLOCK = 4096
-OUTSIDE = types.SimpleNamespace(argv=lambda *argv: [TOOL, "client", *argv])     # where the clients run
+OUTSIDE = types.SimpleNamespace(argv=lambda *argv: [TOOL, "client", *argv],     # where the clients run
+                                address="10.77.0.{}".format)
 
 
 def cotdb(c, k, arguments, code=0):
@@ -60,12 +63,38 @@ def spread(c):
     return [counts[c.name(k)] for k in range(1, c.n + 1)]
 
 
-def client(address, name):
+@contextlib.contextmanager
+def moves_counted(c):
+    """Yields a Counter that afterwards says how often the nodes' kernels have added each service address."""
+    def log_until(k, mark):
+        c.wait("ip monitor has caught up", lambda: mark in c.sh(
+            k, f"ip address add {mark} dev lo && ip address delete {mark} dev lo && cat /run/moves"), 30)
+        return c.sh(k, "cat /run/moves")
+
+    counts = collections.Counter()
+    pids = {k: c.sh(k, ": >/run/moves; setsid ip -o monitor address >/run/moves 2>&1 </dev/null & echo $!")
+            for k in range(1, c.n + 1)}
+    for k in pids:
+        log_until(k, "127.0.9.1/32")
+    yield counts
+    for k, pid in pids.items():
+        counts.update(re.findall(r"^\d+: \S+ +inet (10\.77\.0\.2\d\d)/", log_until(k, "127.0.9.2/32"), re.M))
+        c.sh(k, f"kill {pid}")
+
+
+def at_risk(report):
+    """How many clients have open files that are not persistent, and {file: locks} of those that the report names"""
+    clients = report["clients"]
+    assert clients["unknown"] is None, clients
+    return clients["with_open_files"], {one["file"].split("/")[-1]: one["locks"] for one in clients["list"]}
+
+
+def client(address, name, locks=1):
     """It has the file open by a durable handle, which it reclaims, but never opens anew. events: what it has met."""
     events = []
     holder = Holder(lambda: smb3.Connection(address, smb2.socket_outside(OUTSIDE)), smbd.CREDENTIALS, smbd.SHARE,
                     events.append)
-    assert holder.open(name, smb3.SHARE_NONE, DURABLE) and holder.lock(0)
+    assert holder.open(name, smb3.SHARE_NONE, DURABLE) and all(map(holder.lock, range(locks)))
     holder.events = events
     return holder
 

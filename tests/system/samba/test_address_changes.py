@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from operating import OPTIONS, SERVED, SETTLE, client, configuration, cotdb, places, refusal, spread
+from operating import OPTIONS, SERVED, SETTLE, at_risk, client, configuration, cotdb, places, refusal, spread
 
 pytestmark = pytest.mark.long
 
@@ -181,6 +181,7 @@ def test_each_subnet_is_balanced_and_nothing_moves_back(cluster):
     c.configure("primitive p_follower ocf:pacemaker:Dummy", "colocation l_follower inf: p_follower p_ip7", wait=True)
     report = cotdb(c, 1, "addresses balance --yes")
     assert report["is_even"] and len(report["moves"]) == 6
+    assert at_risk(report) == (3, {move["address"]: 1 for move in report["moves"] if "." in move["address"]})
     assert [subnet_counts(c, subnet) for subnet in subnets] == [[3, 3], [3, 3]]
     assert c.sh(1, "crm_resource -QW -r p_follower").strip() == c.name(1)
     assert cotdb(c, 1, "addresses balance --yes")["moves"] == []

@@ -63,6 +63,7 @@ def wait_compared(c):
 @pytest.mark.seconds(600)
 def test_there_and_back():
     from handle import Durable
+    from operating import at_risk, cotdb
     from smb import Samba
     with Samba(2, "--token", "3000") as c:
         wait_compared(c)
@@ -88,6 +89,7 @@ def test_there_and_back():
         assert set(findings(c, 1)) == set(findings(c, 2)) == {"local-opens"}
         client = Durable(c, 1, "local-file")
         assert "local-file" in c.sh(2, "smbstatus --locks")
+        assert at_risk(cotdb(c, 2, "rolling-restart --dry-run")) == (1, {"local-file": 1})
         assert "hash chains: 10007" in c.sh(1, f"cp /run/samba/{OPENS} /tmp && tdbtool -l /tmp/{OPENS} info")
         for k in 1, 2:
             print(c.sh(k, "net serverid wipedbs"))

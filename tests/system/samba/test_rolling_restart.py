@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb rolling-restart` keeps users served, stops at a node that does not come back, and leaves the CIB as it was."""
+import collections
+
 import pytest
 
 import verifying
-from operating import OPTIONS, SERVED, SETTLE, configuration, copy_through, cotdb, engines, places, refusal, smbd, \
-    spread
+from operating import OPTIONS, OUTSIDE, SERVED, SETTLE, at_risk, client, configuration, copy_through, cotdb, engines, \
+    moves_counted, places, refusal, smb2, smbd, spread
 from other_version import expect_updated, pretend_build, pretend_version
 
+PLAN = "rolling-restart --dry-run"
 HOLD = "cibadmin --query --scope constraints | grep -q cotdb-temporary"
 AGENT, AGENT_COPY = "/usr/lib/ocf/resource.d/cotdb/smbd", "/var/lib/smbd-agent"
 OLD_RULE = ('<rsc_location id="l_old" rsc-pattern="^p_ip[0-9]+$"><rule id="l_old-rule" score="1000">'
@@ -37,13 +40,76 @@ def restart_all(c, addresses):
     return report
 
 
-@pytest.mark.seconds(300)
+def check_clients(c):
+    """The plans count and name only the clients that they affect."""
+    here, there = sorted(smbd.ADDRESSES, key=places(c).get)
+    odd = "%s\u009b2J"     # Samba refuses only the control characters of ASCII
+    holders = [client(here, odd, 2), client(there, "cached", 0)]
+    direct, idle = smb2.Connection(OUTSIDE, 1), smb2.Connection(OUTSIDE, 1)
+    for _ in range(31):     # a record of this length fits two of Samba's formats
+        assert direct.open("plain") == smb2.OK
+    assert at_risk(cotdb(c, 1, PLAN)) == (3, {odd: 2, "cached": 0})
+    assert at_risk(cotdb(c, 2, f"addresses remove --dry-run {here}")) == (1, {odd: 2})
+    said = c.sh(2, f"cotdb {PLAN} {c.name(1)}", 120)
+    print(said)
+    for words in "2 affected clients", f"(user {smbd.USER}) at {here}", "/%s??2J\n", "1 client uses a node's own":
+        assert words in said
+    c.writekey(1, "brlock.tdb", "k" * 24, "unreadable")
+    assert "It is unknown which clients" in c.sh(2, f"cotdb addresses remove --dry-run {here}", 120)
+    c.sh(1, "ctdb deletekey brlock.tdb " + "k" * 24)
+    for one in *holders, direct, idle:
+        one.disconnect()
+    c.wait("disconnected handles do not count", lambda: at_risk(cotdb(c, 1, PLAN)) == (0, {}), 60)
+
+
+@pytest.mark.seconds(600)
 def test_copy(cluster):
     c = cluster(2, *OPTIONS)
     cotdb(c, 2, "wait-serving")
     assert 'value="1"' in c.sh(2, SERVED.format(c.name(2)))
-    restart_all(c, smbd.ADDRESSES)
-    assert spread(c) == [1, 1]
+    check_clients(c)
+    assert f"those of {c.name(1)} twice, and {c.name(2)} ends up with none" in c.sh(1, "cotdb " + PLAN, 120)
+    with moves_counted(c) as moves:
+        report = restart_all(c, smbd.ADDRESSES)
+    assert sorted(moves.values()) == [1, 2] and spread(c) == [2, 0] and not report["is_even"]
+
+
+def restart_counted(c, k):
+    """The addresses that have moved twice. All others must have moved once."""
+    before = configuration(c)
+    with moves_counted(c) as moves:
+        report = cotdb(c, k, "rolling-restart --yes")
+        c.settle()
+    assert {one["address"]: one["node"] for one in report["addresses"]} == places(c) and configuration(c) == before
+    assert moves == collections.Counter(move["address"] for move in report["moves"])
+    assert set(moves) == set(places(c)) and max(moves.values()) <= 2
+    return {address for address in moves if moves[address] == 2}
+
+
+@pytest.mark.long
+@pytest.mark.seconds(1200)
+def test_moves(cluster):
+    def addresses_of(k):
+        return {address for address, node in places(c).items() if node == c.name(k)}
+
+    c = cluster(4, "--samba", "--token", "10000")
+    cotdb(c, 1, "addresses add 10.77.0.203-208")
+    cotdb(c, 1, "addresses balance --yes")
+    assert spread(c) == [2, 2, 2, 2]
+
+    # The admin keeps one address off the only node that is done when it has to leave. Another service follows a second.
+    first, (limited, followed) = addresses_of(1), sorted(addresses_of(2))
+    c.configure(f"location l_limited p_ip{limited[-1]} -inf: {c.name(1)}", "primitive p_follower ocf:pacemaker:Dummy",
+                f"colocation l_follower inf: p_follower p_ip{followed[-1]}", wait=True)
+    assert restart_counted(c, 1) == first | {limited}
+    assert sorted(spread(c)[:3]) == [2, 3, 3]
+
+    # Three nodes, of which one is empty as after a rolling restart
+    c.delete("l_limited")
+    c.standby(3, 4, wait=True)
+    c.online(3, wait=True)
+    assert spread(c)[2:] == [0, 0]
+    assert restart_counted(c, 2) == set()
 
 
 def check_plan(c):
@@ -52,6 +118,19 @@ def check_plan(c):
     assert "no cluster node 'nobody'" in refusal(c, 1, "rolling-restart --yes nobody")
     assert set(results(cotdb(c, 1, "rolling-restart --dry-run")).values()) == {"planned"}
     assert engines(c) == were
+
+
+def check_many_clients(c):
+    """The text is cut, and a crashed process does not count."""
+    holders = [client(smbd.ADDRESSES[0], f"many{i}") for i in range(22)]
+    crashed = cotdb(c, 1, PLAN)["clients"]["list"][0]
+    c.sh(int(c.alias(crashed["node"])[4:]), f"kill -KILL {crashed['pid']}")
+    c.wait("it is left out", lambda: len(at_risk(cotdb(c, 1, PLAN))[1]) == 21, 60)
+    said = c.sh(1, "cotdb " + PLAN, 120)
+    assert said.count("1 lock on") == 20 and "and 1 more" in said
+    for holder in holders:
+        holder.close()
+        holder.disconnect()
 
 
 def check_admin_decides(c):
@@ -67,6 +146,7 @@ def check_admin_decides(c):
         c.sh(1, undo)
     assert engines(c) == were
     c.sh(1, f"crm_standby --update on --node {second} && {SETTLE}", 120)
+    assert "not active" in cotdb(c, 2, f"addresses remove --dry-run {smbd.ADDRESSES[0]}")["clients"]["unknown"]
     assert "on standby" in cotdb(c, 2, "wait-serving", 1)["error"]["text"]
     assert "no other node would serve" in refusal(c, 1, "rolling-restart --yes")
     assert results(cotdb(c, 1, "rolling-restart --yes --allow-outage")) == {c.name(1): "restarted", second: "skipped"}
@@ -165,8 +245,8 @@ def check_other_commands(c):
 @pytest.mark.seconds(1200)
 def test_guards(cluster):
     c = cluster(2, *OPTIONS)
-    for check in (check_plan, check_unreadable_conf, check_admin_decides, check_others_stay, check_interruptions,
-                  check_other_commands, check_share_on_one_node, check_fault_of_all_nodes):
+    for check in (check_plan, check_many_clients, check_unreadable_conf, check_admin_decides, check_others_stay,
+                  check_interruptions, check_other_commands, check_share_on_one_node, check_fault_of_all_nodes):
         check(c)
         assert c.fencings() == []
 
@@ -192,7 +272,7 @@ def test_other_services(cluster):
 
     # While the question is open, something else comes to depend on smbd there
     done = c.run(1, f"""mkfifo /run/answer; script -qefc 'cotdb rolling-restart {name}' /run/said </run/answer &
-        exec 3>/run/answer; until grep -q 'Then balance' /run/said; do kill -0 $! || exit 2; sleep 0.2; done
+        exec 3>/run/answer; until grep -q 'Clients reconnect' /run/said; do kill -0 $! || exit 2; sleep 0.2; done
         crm_resource -Q --move -r p_needy -N {name}; {SETTLE}; crm_resource -Q --clear -r p_needy
         echo yes >&3; wait $!""", 200)
     assert done.returncode == 1 and "would now also move p_needy, which the plan does not name" in done.stdout

@@ -4,6 +4,7 @@ import shlex
 
 import pytest
 
+from operating import at_risk, client
 from verifying import LOGIN, account_write, expect_proved, files, found, smbd, verify
 
 pytestmark = pytest.mark.long
@@ -32,7 +33,14 @@ def expect_excluded(c, constraint):
 
 def check_move(c):
     source = smbd.where(ADDRESS)
+    holders = [client(address, address) for address in smbd.ADDRESSES]
     done = answer(c, "no")
+    before_question = done.stdout.partition("Type yes")[0]
+    assert "1 affected client has" in before_question and f"1 lock on /clusterfs/share/{ADDRESS}" in before_question
+    for holder in holders:
+        holder.close()
+        holder.disconnect()
+        c.shared_file(f"share/{holder.name}").unlink()
     assert (done.returncode, smbd.where(ADDRESS)) == (9, source) and "Type yes to continue" in done.stdout
     done = answer(c, "yes")
     print(done.stdout)
@@ -46,7 +54,7 @@ def check_move(c):
     assert [route["name"] for route in report["routes"] if route["kind"] == "address"] == smbd.ADDRESSES
     move = report["failover"]
     assert (move["from"], move["to"], move["now_on"]) == (source, *[smbd.where(ADDRESS)] * 2)
-    assert move["to"] != source and move["waited_ms"] > 0
+    assert move["to"] != source and move["waited_ms"] > 0 and at_risk(move) == (0, {})
 
 
 def check_refusals(c):

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 #include "lib/protocol.h"
-#include "lib/samba_record.h"
+#include "lib/samba_open.h"
 
 static uint8_t buffer[1024];
 
@@ -145,6 +145,69 @@ static void test_transaction_key(void **state)
 	assert_false(samba_transaction_key(slice_of("cleanupd", 9), &id));
 }
 
+/* A share_mode_entry of Samba 4.minor, member by member */
+static void open_write(struct writer *w, unsigned int minor, uint32_t pid)
+{
+	process_write(w, pid);
+	writer_le64(w, 5);
+	writer_le32(w, 0x100);
+	writer_zero(w, (minor >= 25 ? 32 : 16) + 4 + 16); /* GUIDs, padding, lease key */
+	writer_zero(w, minor <= 22 ? 16 : 8);		  /* access, sharing, private options */
+	writer_le64(w, 1700000000);
+	writer_le32(w, 999999);
+	writer_le64(w, 77);
+	writer_le32(w, 1000);
+	writer_le32(w, minor >= 25 ? 0x10 : 0);
+	writer_le32(w, 0xABCDEF01);
+	writer_zero(w, minor <= 24 ? 12 : 0); /* these write the time twice */
+}
+
+static void test_opens_of_each_release(void **state)
+{
+	static uint8_t data[8192];
+	struct samba_entries opens;
+	struct samba_open open;
+
+	(void)state;
+	for (unsigned int minor = 22; minor <= 25; minor++) {
+		struct writer w = writer_of(data, sizeof(data));
+
+		writer_le32(&w, 0);
+		for (uint32_t n = 1; n <= 40; n++) {
+			open_write(&w, minor, n);
+			assert_int_equal(samba_opens_parse(slice_of(data, w.len - 1), &opens),
+					 -EBADMSG);
+			assert_int_equal(samba_opens_parse(slice_of(data, w.len), &opens), 0);
+			for (uint32_t pid = 1; pid <= n; pid++) {
+				assert_true(samba_open_next(&opens, &open) && open.may_cache);
+				assert_int_equal(open.process.pid, pid);
+				assert_int_equal(open.uid, 1000);
+				assert_int_equal(open.is_persistent, minor == 25);
+			}
+			assert_false(samba_open_next(&opens, &open));
+		}
+	}
+}
+
+static void test_ipv6_channel(void **state)
+{
+	struct writer w = writer_of(buffer, sizeof(buffer));
+	struct samba_channel channel;
+	struct cursor record;
+
+	(void)state;
+	writer_zero(&w, 100);
+	process_write(&w, 301);
+	writer_zero(&w, 16);
+	string_write(&w, "ipv6:fd77:0::201:445");
+	string_write(&w, "ipv6:fd77::9:50000");
+	record = cursor_of(buffer, w.len);
+	assert_true(samba_channel_next(&record, &channel) && channel.process.pid == 301);
+	assert_string_equal(channel.server, "fd77::201");
+	assert_string_equal(channel.client, "fd77::9");
+	assert_false(samba_channel_next(&record, &channel));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -154,6 +217,8 @@ int main(void)
 		cmocka_unit_test(test_persistent_store_in_progress),
 		cmocka_unit_test(test_name_behind_a_shorter_record),
 		cmocka_unit_test(test_transaction_key),
+		cmocka_unit_test(test_opens_of_each_release),
+		cmocka_unit_test(test_ipv6_channel),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,6 +78,7 @@ static json *job_of(const struct tool *t, json *status)
 	json_object_object_add(job, "shares", shares);
 	json_object_object_add(job, "status", status);
 	json_object_object_add(job, "nodes", nodes_json(t));
+	add_text(job, "socket", t->client_socket);
 	add_text(job, "user", t->option[TOOL_OPTION_user]);
 	add_text(job, "authentication_file", t->option[TOOL_OPTION_authentication_file]);
 	add_text(job, "address", t->option[TOOL_OPTION_address]);

@@ -12,11 +12,9 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <unistd.h>
 #include "lib/monotonic.h"
-#include "lib/payload.h"
 #include "lib/protocol.h"
-#include "lib/samba_record.h"
+#include "tools/cotdb/ask_records.h"
 
 #define RECORDS_MAX   20000U
 #define LOCKS_MAX     32U
@@ -26,7 +24,6 @@
 #define LASTING_MS    300
 #define ALIVE_MS      300
 #define LARGE_REST_MS 60000U /* ending a traverse early costs each node a worker process */
-#define FLAGS_AT      16U    /* in a record's header */
 
 static const char *const database[LOCK_DATABASES] = { "g_lock.tdb", "locking.tdb" };
 
@@ -36,6 +33,7 @@ struct search {
 	bool has_files;
 	const struct node_answers *nodes;
 	struct cotdb *h;
+	size_t n_records;
 	json *before, *now; /* locks, by their key and state */
 };
 
@@ -77,19 +75,17 @@ static json *lock_json(const struct search *s, struct slice key, struct samba_lo
 	return to;
 }
 
-static void record_look(struct search *s, struct slice key, struct slice value)
+static void record_look(struct search *s, struct slice key, uint32_t flags, struct slice data)
 {
 	/* One smbd_cleanupd holds it, and those of all other nodes wait for ever (source3/smbd/smbd_cleanupd.c) */
 	static const char cleanupd[] = "cleanupd";
 	struct samba_process first;
 	struct samba_lock lock;
-	struct cursor waiters, in = cursor_of(value.p, value.len);
-	uint32_t flags;
+	struct cursor waiters;
 	char state[3 * KEY_BYTES];
 	json *found;
 
-	if (cursor_skip(&in, FLAGS_AT) || cursor_u32(&in, &flags) || cursor_skip(&in, 4) ||
-	    samba_lock_parse(flags, slice_of(in.p, in.left), &lock) != 0 ||
+	if (samba_lock_parse(flags, data, &lock) != 0 ||
 	    slice_equal(key, slice_of(cleanupd, sizeof(cleanupd))))
 		return;
 	waiters = lock.waiters;
@@ -108,54 +104,21 @@ static void record_look(struct search *s, struct slice key, struct slice value)
 		json_object_put(found);
 }
 
-/* 0; -E2BIG: it has too many records; or another -errno. What was found until then counts. */
-static int database_traverse(struct search *s)
+static int record_take(void *search, struct slice key, uint32_t flags, struct slice data)
 {
-	struct ctdb_traverse_start start = { .db_id = s->db_id,
-					     .srvid = CTDB_SRVID_TOOL | (uint64_t)getpid() };
-	uint64_t deadline_ms = monotonic_ms() + TRAVERSE_MS;
-	uint8_t data[ctdb_traverse_start_SIZE];
-	struct writer w = writer_of(data, sizeof(data));
-	struct cotdb_control c = { .pnn = COTDB_CURRENT_NODE,
-				   .opcode = CTDB_CONTROL_TRAVERSE_START,
-				   .data = data,
-				   .len_bytes = sizeof(data) };
-	struct cotdb_reply reply;
+	struct search *s = search;
 
-	ctdb_traverse_start_encode(&w, &start);
-	if (cotdb_connect(&s->h, s->socket, TRAVERSE_MS) != 0 ||
-	    cotdb_register(s->h, start.srvid) != 0 || cotdb_control(s->h, &c, &reply) != 0 ||
-	    reply.status != 0)
-		return -EREMOTEIO;
-	for (size_t n = 0; n < RECORDS_MAX; n++) {
-		struct ctdb_rec_data r;
-		struct cotdb_event e;
-		struct cursor in;
-
-		if (cotdb_event_wait(s->h, &e, (int)ms_since(deadline_ms, monotonic_ms())) != 1)
-			return -ETIMEDOUT;
-		in = cursor_of(e.data, e.len_bytes);
-		if (ctdb_rec_data_decode(&in, &r) != 0)
-			return -EBADMSG;
-		if (r.key.len == 0)
-			return 0;
-		record_look(s, r.key, r.data);
-	}
-	return -E2BIG;
+	record_look(s, key, flags, data);
+	return ++s->n_records < RECORDS_MAX ? 0 : -E2BIG;
 }
 
-/* Into a new s->now. The end of its connection ends a traverse that is not over. */
+/* Into a new s->now. 0; -E2BIG: it has too many records; or another -errno. What was found until then counts. */
 static int database_search(struct search *s)
 {
-	int rc;
-
 	s->before = s->now;
 	s->now = json_object_new_object();
-	s->h = NULL;
-	rc = database_traverse(s);
-	cotdb_close(s->h);
-	s->h = NULL;
-	return rc;
+	s->n_records = 0;
+	return ask_records(s->socket, s->db_id, monotonic_ms() + TRAVERSE_MS, record_take, s);
 }
 
 /* A question about a lost node's process would use up the time for which the engine lets smbd wait for the fencing
@@ -173,23 +136,17 @@ static void processes_drop_dead(struct search *s, json *list)
 {
 	for (size_t i = json_object_array_length(list); i-- > 0;) {
 		json *one = list_at(list, i);
-		struct ctdb_pid_srvid p = { .pid = (int32_t)field_number(one, "pid", 0),
-					    .srvid = field_number(one, "unique_id", 0) };
-		uint8_t data[12];
-		struct writer w = writer_of(data, sizeof(data));
-		struct cotdb_control c = { .pnn = (uint32_t)field_number(one, "pnn", 0),
-					   .opcode = CTDB_CONTROL_CHECK_PID_SRVID,
-					   .data = data,
-					   .len_bytes = sizeof(data) };
-		struct cotdb_reply reply = { 0 };
+		struct samba_process p = { .pid = (int32_t)field_number(one, "pid", 0),
+					   .pnn = (uint32_t)field_number(one, "pnn", 0),
+					   .unique_id = field_number(one, "unique_id", 0) };
+		int exists =
+		    s->h != NULL && node_answers(s, p.pnn) ? ask_process_exists(s->h, &p) : 1;
 
-		ctdb_pid_srvid_encode(&w, &p);
 		json_object_object_del(one, "unique_id");
-		if (s->h != NULL && node_answers(s, c.pnn) &&
-		    cotdb_control(s->h, &c, &reply) != 0) {
+		if (exists < 0) {
 			cotdb_close(s->h);
 			s->h = NULL;
-		} else if (c.pnn >= CTDB_MAX_NODES || reply.status != 0) {
+		} else if (p.pnn >= CTDB_MAX_NODES || exists == 0) {
 			json_object_array_del_idx(list, i, 1);
 		}
 	}

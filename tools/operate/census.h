@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* census.h: the clients that have open files which are not persistent. A client is one smbd process. */
+#ifndef COTDB_CENSUS_H
+#define COTDB_CENSUS_H
+
+#include "lib/samba_open.h"
+#include "operate.h"
+
+struct smb_client {
+	struct samba_channel channel; /* the addresses are "" if its session was not found */
+	bool is_affected;
+	/* Persistent handles count in none of these. Cached opens are those whose locks the client may keep to itself. */
+	uint64_t n_opens, n_locks, n_cached;
+	uint8_t locked_id[SAMBA_FILE_ID_BYTES];
+	char *file;   /* a file that it has locked or cached; NULL: none was found */
+	uint32_t uid; /* of the user who opened that file */
+};
+
+struct census {
+	json *nodes, *addresses; /* set by the caller, as for clients_report() */
+	struct smb_client **clients;
+	size_t n_clients;
+	xmlHashTable *by_process;
+};
+
+/* False: why says what is unknown. The caller ends *c with census_end(), also after a failure. */
+bool census_take(const struct operation *o, struct census *c, struct verdict *why);
+void census_end(struct census *c);
+/* NULL: Pacemaker has no such node */
+const char *smb_client_node(const struct operation *o, const struct smb_client *client);
+/* Whether the channel goes to this address, in any spelling */
+bool channel_goes_to(const struct samba_channel *channel, const char *address);
+
+#endif

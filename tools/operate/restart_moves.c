@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * restart_moves.c: where the service addresses go in a rolling restart.
+ *
+ * Each move can cost clients their files. So an address goes to a node that has been restarted or will not be, and stays
+ * there. The first node's addresses may have no such place, and then move twice. The same goes for an address that the
+ * admin keeps off those nodes: its second move can always lead back to its first node.
+ *
+ * The last node is left without addresses. Filling it would move another node's share a second time, and with fewer than
+ * five nodes most addresses would then no longer move just once. The next rolling restart begins with the empty node.
+ */
+#include "config.h"
+#include "spread.h"
+
+#include "tools/cotdb/top/top.h"
+
+/* The names of the nodes that are still to be restarted; the caller's to put */
+static json *pending_nodes(const struct operation *o)
+{
+	json *names = json_object_new_array();
+
+	FOR_EACH_IN (step, field(o->report, "nodes"))
+		if (field_is(step, "result", "planned"))
+			json_object_array_add(names, json_object_get(field(step, "name")));
+	return names;
+}
+
+/* Whether a node with a fault can take an address is left to the scheduler. */
+static bool is_managed(struct operation *o, const struct cib_node *n)
+{
+	return cib_hands_off(o->look.cib, NULL, n) == CIB_MANAGED;
+}
+
+/* except: names of nodes, or NULL */
+static size_t servers_count(struct operation *o, json *except)
+{
+	size_t count = 0;
+
+	FOR_EACH_MEMBER_NODE(n, o->look.cib)
+	{
+		count +=
+		    runs_smbd(o->look.cib, n) && is_managed(o, n) && !list_has(except, n->name);
+	}
+	return count;
+}
+
+void moves_announce(struct operation *o)
+{
+	json *pending = pending_nodes(o), *first = NULL, *last = NULL;
+
+	FOR_EACH_IN (step, field(o->report, "nodes")) {
+		if (!field_is(step, "result", "planned") || field_bool(step, "is_passive", false))
+			continue;
+		first = first != NULL ? first : step;
+		last = step;
+	}
+	if (field_count(last, "addresses") > 0 && servers_count(o, NULL) > 1) {
+		bool has_detour =
+		    field_count(first, "addresses") > 0 && servers_count(o, pending) == 0;
+
+		say(o,
+		    "If Pacemaker's constraints allow it, these addresses move once%s%s%s, and %s "
+		    "ends up with none.",
+		    has_detour ? ", those of " : "",
+		    has_detour ? field_text(first, "name", "?") : "", has_detour ? " twice" : "",
+		    field_text(last, "name", "?"));
+	}
+	say(o, "Clients reconnect whenever their address moves.");
+	clients_report(o, update_is_together(o) ? NULL : pending, NULL);
+	json_object_put(pending);
+}
+
+int moves_steer(struct operation *o, const struct cib_node *n, struct hold *h)
+{
+	struct spread s;
+	json *pending;
+	int code;
+
+	if (servers_count(o, NULL) <= 2) /* there is no choice */
+		return 0;
+	pending = pending_nodes(o);
+	spread_read(o, &s, is_managed);
+	code = spread_vacate(&s, n, h, pending);
+	if (code == 0)
+		spread_hold(&s, h);
+	spread_end(&s);
+	json_object_put(pending);
+	return code;
+}
+
+/* Finds or adds the address's element of the report's "addresses". */
+static json *place_of(struct operation *o, const struct cib_primitive *p)
+{
+	json *places = field(o->report, "addresses"), *place;
+	uint64_t n;
+
+	FOR_EACH_IN (known, places)
+		if (field_is(known, "resource", p->id))
+			return known;
+	n = connections_of(o, p);
+	place = list_add_object(places);
+	add_text(place, "address", address_of(p));
+	add_text(place, "resource", p->id);
+	json_object_object_add(place, "connections",
+			       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
+	return place;
+}
+
+void moves_note(struct operation *o)
+{
+	if (field(o->report, "addresses") == NULL) {
+		(void)add_list(o->report, "addresses");
+		(void)add_list(o->report, "moves");
+	}
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	{
+		const struct cib_node *n =
+		    is_public(&o->look, p) ? node_running(o->look.cib, p) : NULL;
+		json *place, *move;
+
+		if (n == NULL)
+			continue;
+		place = place_of(o, p);
+		if (field(place, "node") != NULL && !field_is(place, "node", n->name)) {
+			move = list_add_object(field(o->report, "moves"));
+			add_text(move, "address", address_of(p));
+			add_text(move, "resource", p->id);
+			add_text(move, "from", field_text(place, "node", NULL));
+			add_text(move, "to", n->name);
+			json_object_object_add(move, "connections",
+					       json_object_get(field(place, "connections")));
+		}
+		add_text(place, "node", n->name);
+	}
+}
+
+static void places_print(const struct operation *o, const struct cib_node *n)
+{
+	json *addresses = json_object_new_array();
+	char *text;
+
+	FOR_EACH_IN (place, field(o->report, "addresses"))
+		if (field_is(place, "node", n->name))
+			json_object_array_add(addresses, json_object_get(field(place, "address")));
+	text = list_text(addresses);
+	say(o, "%s now has %s.", n->name, text[0] != '\0' ? text : "no service address");
+	free(text);
+	json_object_put(addresses);
+}
+
+int moves_conclude(struct operation *o)
+{
+	int code =
+	    await(o, is_settled, NULL, "the nodes are restarted, but Pacemaker is still busy");
+	struct spread s;
+
+	if (code != 0)
+		return code;
+	moves_note(o);
+	FOR_EACH_MEMBER_NODE(n, o->look.cib)
+	{
+		if (runs_smbd(o->look.cib, n) && field_count(o->report, "moves") > 0)
+			places_print(o, n);
+	}
+	spread_read(o, &s, is_managed);
+	add_bool(o->report, "is_even", spread_is_even(&s));
+	if (!spread_is_even(&s))
+		say(o, "To spread the addresses, at a time when their clients may reconnect again: "
+		       "cotdb addresses balance");
+	spread_end(&s);
+	return 0;
+}

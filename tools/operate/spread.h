@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* spread.h: where the service addresses are, and where they should go. A spread borrows from the look. */
+#ifndef COTDB_SPREAD_H
+#define COTDB_SPREAD_H
+
+#include "address_config.h"
+
+/* An address, or a group with addresses */
+struct unit {
+	const struct cib_primitive *first; /* of its addresses */
+	const size_t *subnets;		   /* of each address */
+	size_t n_addresses;
+	uint64_t connections;
+	size_t from, to; /* nodes of the CIB; the same until it is planned to move */
+	size_t accepted; /* to, as far as the scheduler has agreed */
+};
+
+struct spread {
+	struct operation *o;
+	const struct cib *cib;
+	struct unit *units;
+	size_t n_units;
+	struct unit **unit_of; /* by primitive */
+	size_t *subnets;       /* by running address */
+	size_t n_subnets;
+	/* By subnet and node: the addresses after the planned moves. A further row has each node's total. */
+	long *load;
+	bool *is_server;  /* by node: it may give and take addresses */
+	bool *is_refused; /* by unit and node */
+
+	/* Set only by spread_vacate() */
+	const struct cib_node *leaving;
+	const struct hold *ban;
+	const struct forecast *unsteered; /* of the ban alone */
+	json *pending;
+};
+
+/* is_server() says whether a node that runs smbd may give and take addresses. The caller ends *s with spread_end(). */
+void spread_read(struct operation *o, struct spread *s,
+		 bool (*is_server)(struct operation *o, const struct cib_node *n));
+void spread_end(struct spread *s);
+bool spread_is_even(const struct spread *s);
+/* Plans the moves that even it out. */
+int spread_plan(struct spread *s);
+/* Plans only the moves off a node that the hold bans. They avoid the nodes that are named in pending, if they can. */
+int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold *ban,
+		  json *pending);
+/* Adds a constraint for each planned move. */
+void spread_hold(const struct spread *s, struct hold *h);
+/* Whether the forecast has the resource elsewhere than the plan, or stops it without need. is_after: the forecast begins
+ * after the moves. */
+bool spread_deviates(const struct spread *s, const struct forecast *f,
+		     const struct cib_primitive *p, bool is_after);
+/* The resource's unit; NULL unless that is planned to move */
+struct unit *unit_moving(const struct spread *s, const struct cib_primitive *p);
+/* Whether p is in the address's group, and is no service address itself */
+bool is_companion(const struct look *l, const struct cib_primitive *p,
+		  const struct cib_primitive *address);
+
+#endif
