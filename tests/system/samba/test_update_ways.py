@@ -7,6 +7,8 @@ from other_version import expect_updated, pretend_build, pretend_version
 
 RESTART = "rolling-restart --yes --allow-outage"
 ENGINE = "/usr/libexec/cotdb/cotdb-engine"
+# smbd may go on without p_first, but not start
+START_ONLY = '<rsc_order id="o_first" first="p_first" then="c_smbd" symmetrical="false"/>'
 NODES = 1, 2
 
 
@@ -44,7 +46,7 @@ def check_together(c):
 
 
 def check_new_release(c):
-    """The command is killed as soon as it has begun. A resource that needs smbd is named, and can forbid the restart."""
+    """The command is killed as soon as it has begun."""
     c.sh(2, f"cp {ENGINE} /run/engine && mount --bind /run/engine {ENGINE}")     # for check_cotdb_too()
     c.sh(1, "ctdb attach old.tdb")
     c.writekey(1, "old.tdb", "key", "old-format")
@@ -52,9 +54,10 @@ def check_new_release(c):
     c.configure("primitive p_needy ocf:pacemaker:Dummy", "order o_needy Mandatory: c_smbd p_needy", wait=True)
     for k in NODES:
         pretend_version(c, k)
-    c.set_meta("p_needy", "is-managed", "false")
-    assert "Pacemaker would not" in refusal(c, 1, RESTART)
-    c.set_meta("p_needy", "is-managed", "true")
+    c.configure("primitive p_first ocf:pacemaker:Dummy meta target-role=Stopped", wait=True)
+    c.change(f"cibadmin --create --scope constraints --xml-text '{START_ONLY}'", wait=True)
+    assert "Pacemaker would not restart p_smbd" in refusal(c, 1, RESTART)
+    c.delete("o_first")
     plan = cotdb(c, 1, "rolling-restart --yes", 1)["samba"]
     assert (plan["way"], plan["also_stops"]) == ("new-release", ["p_needy"])
     c.delete("o_needy", wait=True)
