@@ -285,11 +285,11 @@ static bool check_option(const struct check *c, const struct cib_primitive *p, c
 	return false;
 }
 
-/* Those that ocf-shellfuncs, and so any agent that is written with it, takes: for "pcs resource update p trace_ra=1" */
-static bool is_of_framework(const char *name)
+/* The agent's own parameter, and those that ocf-shellfuncs takes, as in "pcs resource update p trace_ra=1" */
+static bool is_of_agent(const char *name)
 {
 	return strcmp(name, "trace_ra") == 0 || strcmp(name, "trace_file") == 0 ||
-	       strcmp(name, "trace_dir") == 0;
+	       strcmp(name, "trace_dir") == 0 || strcmp(name, "restart_stamp") == 0;
 }
 
 void check_options(const struct check *c, const struct cib_primitive *p, struct options *options)
@@ -309,7 +309,7 @@ void check_options(const struct check *c, const struct cib_primitive *p, struct 
 
 		while (k < OPTION_COUNT_OF && strcmp(option_table[k].name, p->params[i].name) != 0)
 			k++;
-		if (k == OPTION_COUNT_OF && !is_of_framework(p->params[i].name))
+		if (k == OPTION_COUNT_OF && !is_of_agent(p->params[i].name))
 			(void)check_option(c, p, p->params[i].name, p->params[i].value, &unused);
 	}
 }

@@ -247,10 +247,10 @@ bool update_has_reached(struct operation *o, const struct cib_node *n, struct ve
 
 /* ---- together.c: a restart of Samba on all nodes at once ---- */
 
-/* Whether Pacemaker would stop all, and only then start all. Adds the other resources that it would touch to the list. */
-bool together_judge(struct operation *o, bool with_cotdb, json *also_stops, struct verdict *v);
-/* Requests the restart, unless the cluster has changed since the look. It cannot be taken back. */
-int together_begin(struct operation *o, bool with_cotdb);
+/* Whether Pacemaker would stop all, and only then start all. Sets the plan's "resource", "parameter" and "also_stops". */
+bool together_judge(struct operation *o, bool with_cotdb, json *plan, struct verdict *v);
+/* Requests the restart that has been judged on this look, unless the configuration has changed since */
+int together_begin(struct operation *o, json *plan);
 
 /* ---- hold.c: location constraints that last no longer than the command ---- */
 

@@ -329,7 +329,7 @@ static int plan_make(struct operation *o, json *steps)
 	}
 	json_object_array_sort(steps, step_compare);
 	say(o, "%s cotdb and Samba on one node after the other:",
-	    update_is_together(o) ? "Then, for the new cotdb, restart" : "Restart");
+	    update_is_together(o) ? "Then restart" : "Restart");
 	FOR_EACH_IN (step, steps) {
 		step_print(o, step);
 		has_work |= is_planned(step);

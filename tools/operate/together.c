@@ -1,115 +1,115 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * together.c: has Pacemaker restart Samba, and cotdb if that is wanted, on all nodes in one transition.
+ * together.c: has Pacemaker restart smbd or cotdb on all nodes, by changing the agent's parameter restart_stamp.
  *
- * A ban or `crm_resource --restart` would take two transitions, stop the service addresses in between, and leave all
- * nodes stopped if this one were lost. Instead, the digests of parameters in each instance's history are overwritten. To
- * the scheduler that is a changed parameter (pcmk__check_action_config(), lib/pacemaker/pcmk_sched_actions.c), and the
- * write itself triggers a transition (process_graph_event(), daemons/controld/controld_te_events.c). All constraints
- * hold, and the next start records true digests, so there is nothing to undo.
+ * A ban or `crm_resource --restart` would stop the service addresses too, and leave all nodes stopped if this one were
+ * lost. A changed parameter is a single write, after which Pacemaker needs no help and there is nothing to undo.
  *
- * A clone stops all of its instances before it starts any (pcmk__clone_internal_constraints()). None of this is taken on
- * trust: the scheduler's graph has to show it first.
+ * A clone stops all of its instances before it starts any (lib/pacemaker/pcmk_sched_clone.c of Pacemaker 2.1.5 and 3.0).
+ * The scheduler's graph has to show that first, since groups and constraints have a say too.
  */
 #include "config.h"
 #include "operate.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_operation.h"
+#include <time.h>
+#include <libxml/xpath.h>
 
-#define DIGEST "cotdb-rolling-restart" /* Pacemaker logs it as the old one */
-
-static bool is_restarted(const struct cib_primitive *p, const struct cib_node *n, bool with_cotdb)
-{
-	return is_service(p) && !cib_is_witness(p) && (with_cotdb || !cib_is_cotdb(p)) &&
-	       cib_history(n, p).is_started;
-}
+#define STAMP "restart_stamp"
 
 /* ---- the change ---- */
 
-/* Whether this <lrm_rsc_op> records the start of an instance to restart, or the probe that has found it running */
-static bool is_last_start(const struct cib *cib, const struct cib_node *n, const xmlNode *op,
-			  bool with_cotdb)
+/* Pacemaker only reloads for a parameter that the agent lacked when it started the instance (calculate_restart_digest(),
+ * lib/pengine/pe_digest.c). So for release 0.4 and older, one of their parameters is set to its default instead. */
+static struct cib_pair substitute_of(const struct cib_primitive *p)
 {
-	const char *id = attr_of(op->parent, "id");
-	char *name = text_copy(id != NULL ? id : ""), *last = text_format("%s_last_0", name);
-	const struct cib_primitive *p;
-	bool is_so;
-
-	name[strcspn(name, ":")] = '\0';
-	p = primitive_named(cib, name);
-	is_so = p != NULL && is_restarted(p, n, with_cotdb) && is_same(attr_of(op, "id"), last);
-	free(last);
-	free(name);
-	return is_so;
+	return cib_is_cotdb(p)
+		   ? (struct cib_pair){ .name = "port", .value = option_table[OPTION_port].dflt }
+		   : (struct cib_pair){ .name = "smbd", .value = "/usr/sbin/smbd" };
 }
 
-/* Returns the element below `status` that corresponds to an <lrm_rsc_op> of the look, and creates what is missing */
-static xmlNode *counterpart_get(xmlNode *status, const xmlNode *op)
+static xmlNode *match_first(xmlNode *from, const char *xpath)
 {
-	const xmlNode *list = op->parent->parent;
-	const xmlNode *path[] = { list->parent->parent, list->parent, list, op->parent, op };
-	xmlNode *at = status;
+	xmlXPathContext *context = xmlXPathNewContext(from->doc);
+	xmlXPathObject *found = xmlXPathNodeEval(from, BAD_CAST xpath, context);
+	xmlNode *first = found != NULL ? xmlXPathNodeSetItem(found->nodesetval, 0) : NULL;
 
-	for (size_t i = 0; i < sizeof(path) / sizeof(path[0]); i++) {
-		const char *name = (const char *)path[i]->name, *id = attr_of(path[i], "id");
-		xmlNode *child = id != NULL ? child_named(at, name, id) : child_of(at, name);
-
-		at = child != NULL ? child : xmlNewChild(at, NULL, BAD_CAST name, NULL);
-		if (at == NULL ||
-		    (id != NULL && xmlSetProp(at, BAD_CAST "id", BAD_CAST id) == NULL))
-			abort();
-	}
-	return at;
+	xmlXPathFreeObject(found);
+	xmlXPathFreeContext(context);
+	return first;
 }
 
-/* Writes the digests into a <status>, which is empty or a copy of the look's. Returns an XPath that matches the CIB's
- * status while these operations and the configuration are unchanged; the caller frees it. */
-static char *digests_write(const struct look *l, xmlNode *status, bool with_cotdb)
+static xmlNode *child_add(xmlNode *parent, const char *element, const char *suffix)
 {
-	char *xpath = text_format("/cib[@epoch=%ld]/status", look_epoch(l));
+	xmlNode *child = xmlNewChild(parent, NULL, BAD_CAST element, NULL);
+	char *id = text_format("%s-%s", attr_of(parent, "id"), suffix);
 
-	FOR_EACH_MEMBER_NODE(n, l->cib)
-	{
-		const xmlNode *history = child_of(child_of(n->state, "lrm"), "lrm_resources");
-
-		FOR_EACH_CHILD (resource, history, "lrm_resource") {
-			FOR_EACH_CHILD (op, resource, "lrm_rsc_op") {
-				char *shorter = xpath;
-				xmlNode *to;
-
-				if (!is_last_start(l->cib, n, op, with_cotdb))
-					continue;
-				to = counterpart_get(status, op);
-				(void)xmlSetProp(to, BAD_CAST "op-digest", BAD_CAST DIGEST);
-				/* A start renews this one only if the agent can reload */
-				if (attr_of(op, "op-restart-digest") != NULL)
-					(void)xmlSetProp(to, BAD_CAST "op-restart-digest",
-							 BAD_CAST DIGEST);
-				xpath = text_format(
-				    "%s[node_state[@id=%u]//lrm_rsc_op[@call-id=%ld]]", shorter,
-				    cib_node_id(n), number_of(op, "call-id", 0));
-				free(shorter);
-			}
-		}
-	}
-	return xpath;
+	if (xmlSetProp(child, BAD_CAST "id", BAD_CAST id) == NULL)
+		abort();
+	free(id);
+	return child;
 }
 
-int together_begin(struct operation *o, bool with_cotdb)
+/* Matches while the configuration is the look's; the caller's to free() */
+static char *xpath_of(const struct look *l, const struct cib_primitive *p)
 {
-	xmlNode *status = xmlNewNode(NULL, BAD_CAST "status");
-	char why[WHY_SIZE], *xpath = digests_write(&o->look, status, with_cotdb);
-	bool is_done = pacemaker_modify(o, xpath, status, why);
+	return text_format("/cib[@epoch=%ld]/configuration/resources//primitive[@id='%s']",
+			   look_epoch(l), p->id);
+}
+
+/* Sets the stamp or its substitute in a copy of the look's CIB, and returns that <nvpair>; NULL: p is not found */
+static xmlNode *parameter_set(const struct look *l, xmlDoc *copy, const struct cib_primitive *p,
+			      const char *name)
+{
+	char now[24], *xpath = xpath_of(l, p);
+	xmlNode *primitive = match_first(xmlDocGetRootElement(copy), xpath), *set, *pair = NULL;
+	const bool is_stamp = is_same(name, STAMP);
 
 	free(xpath);
-	xmlFreeNode(status);
+	if (primitive == NULL)
+		return NULL;
+	if (is_stamp)
+		pair = match_first(primitive, "instance_attributes/nvpair[@name='" STAMP "']");
+	if (pair == NULL) {
+		set = match_first(primitive, "instance_attributes[@id][not(rule)]");
+		pair = child_add(
+		    set != NULL ? set : child_add(primitive, "instance_attributes", "parameters"),
+		    "nvpair", name);
+	}
+	(void)snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
+	(void)xmlSetProp(pair, BAD_CAST "name", BAD_CAST name);
+	(void)xmlSetProp(pair, BAD_CAST "value", BAD_CAST(is_stamp ? now : substitute_of(p).value));
+	return pair;
+}
+
+int together_begin(struct operation *o, json *plan)
+{
+	const struct look *l = &o->look;
+	const struct cib_primitive *p = primitive_named(l->cib, field_text(plan, "resource", ""));
+	xmlDoc *copy = look_copy(l);
+	xmlNode *pair = parameter_set(l, copy, p, field_text(plan, "parameter", "")),
+		*change = NULL;
+	char why[WHY_SIZE], *xpath = xpath_of(l, p);
+	bool is_done;
+
+	/* Only the pair is sent, inside its set and its primitive */
+	for (int i = 0; i < 3 && pair != NULL; i++, pair = pair->parent) {
+		xmlNode *outer = xmlCopyNode(pair, 2);
+
+		(void)xmlAddChild(outer, change);
+		change = outer;
+	}
+	is_done = pacemaker_modify(o, xpath, change, why);
+	xmlFreeNode(change);
+	free(xpath);
+	xmlFreeDoc(copy);
 	return is_done
 		   ? 0
-		   : tool_fail(o->t, TOOL_EXIT_FAILED,
-			       "cannot request the restart, perhaps because the cluster has just "
-			       "changed: %s; run this command again",
-			       why);
+		   : tool_fail(
+			 o->t, TOOL_EXIT_FAILED,
+			 "cannot request the restart, perhaps because the configuration has just "
+			 "changed: %s; run this command again",
+			 why);
 }
 
 /* ---- what it would do ---- */
@@ -167,11 +167,10 @@ static bool instance_judge(const struct cib *cib, const struct forecast *f,
 	xmlNode *stop = forecast_action(f, "stop", p->id, n->name);
 
 	if (stop == NULL || !forecast_has(f, "start", p->id, n->name))
-		return never(
-		    v,
-		    "Pacemaker would not restart %s on %s; a resource that is tied to it may "
-		    "be unmanaged; see crm_mon -1rf",
-		    p->id, n->name);
+		return never(v,
+			     "Pacemaker would not restart %s on %s; check its constraints, or "
+			     "restart it with crm_resource --restart",
+			     p->id, n->name);
 	if ((cib_is_cotdb(p) && !precedes_starts(cib, f, stop, cib_is_cotdb)) ||
 	    (cib_is_smbd(p) && !precedes_starts(cib, f, stop, cib_is_smbd)))
 		return never(v,
@@ -181,14 +180,18 @@ static bool instance_judge(const struct cib *cib, const struct forecast *f,
 	return true;
 }
 
-bool together_judge(struct operation *o, bool with_cotdb, json *also_stops, struct verdict *v)
+static bool change_judge(struct operation *o, const struct cib_primitive *changed,
+			 const char *parameter, json *plan, struct verdict *v)
 {
 	const struct look *l = &o->look;
+	json *also_stops = add_list(plan, "also_stops");
 	xmlDoc *trial = look_copy(l);
 	struct forecast f;
 	bool is_possible;
 
-	free(digests_write(l, child_of(xmlDocGetRootElement(trial), "status"), with_cotdb));
+	add_text(plan, "resource", changed->id);
+	add_text(plan, "parameter", parameter);
+	(void)parameter_set(l, trial, changed, parameter);
 	is_possible = forecast_make(o, trial, &f, v->why);
 	FOR_EACH_PRIMITIVE(p, l->cib)
 	{
@@ -196,7 +199,8 @@ bool together_judge(struct operation *o, bool with_cotdb, json *also_stops, stru
 
 		FOR_EACH_MEMBER_NODE(n, l->cib)
 		{
-			if (is_possible && is_restarted(p, n, with_cotdb))
+			if (is_possible && (p == changed || cib_is_smbd(p)) &&
+			    cib_history(n, p).is_started)
 				is_possible = instance_judge(l->cib, &f, p, n, v);
 			is_demoted |= forecast_has(&f, "demote", p->id, n->name);
 		}
@@ -206,4 +210,20 @@ bool together_judge(struct operation *o, bool with_cotdb, json *also_stops, stru
 	forecast_end(&f);
 	xmlFreeDoc(trial);
 	return is_possible;
+}
+
+bool together_judge(struct operation *o, bool with_cotdb, json *plan, struct verdict *v)
+{
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	{
+		const char *substitute = substitute_of(p).name;
+		const struct cib_value set = cib_param(p, substitute);
+
+		if ((with_cotdb ? cib_is_cotdb(p) : cib_is_smbd(p)) &&
+		    node_running(o->look.cib, p) != NULL)
+			return change_judge(o, p, STAMP, plan, v) ||
+			       (set.text == NULL && set.open_set == NULL &&
+				change_judge(o, p, substitute, plan, v));
+	}
+	return never(v, "Pacemaker has not started it; see crm_mon -1rf");
 }

@@ -200,7 +200,7 @@ static bool node_judge(struct operation *o, const struct cib_node *n, const stru
 /* Fills in the plan, also if it is refused */
 static int plan_fill(struct operation *o, json *plan)
 {
-	json *nodes = add_list(plan, "nodes"), *also_stops = add_list(plan, "also_stops");
+	json *nodes = add_list(plan, "nodes");
 	const struct node *updated = NULL;
 	enum way way = WAY_NODE_BY_NODE;
 	struct verdict v = { .why = "" };
@@ -232,7 +232,7 @@ static int plan_fill(struct operation *o, json *plan)
 	{
 		is_possible = is_possible && node_judge(o, n, updated, way, &v);
 	}
-	if (is_possible && together_judge(o, way == WAY_NEW_RELEASE, also_stops, &v))
+	if (is_possible && together_judge(o, way == WAY_NEW_RELEASE, plan, &v))
 		return 0;
 	return tool_fail(
 	    o->t, TOOL_EXIT_FAILED,
@@ -277,6 +277,8 @@ static void together_print(struct operation *o)
 		say(o, "Restart cotdb and Samba on all nodes together, which empties the volatile "
 		       "databases for the new release. OUTAGE: all clients have to reconnect, and "
 		       "lose their durable handles.");
+	say(o, "  this sets the parameter %s of %s", field_text(o->report, "samba.parameter", "?"),
+	    field_text(o->report, "samba.resource", "?"));
 	if (others[0] != '\0')
 		say(o, "  this also restarts %s", others);
 	FOR_EACH_MEMBER_NODE(n, o->look.cib)
@@ -311,11 +313,16 @@ bool update_covers(struct operation *o, const struct cib_node *n)
 {
 	json *status = look_node(o, n)->status;
 	json *engine = field_find(status, "processes", "program", "cotdb-engine");
-	bool is_cotdb_due =
+	bool is_due =
 	    field_bool(status, "is_replaced", true) || field_bool(engine, "is_restarted", true);
 
+	/* As resources of their own, these need not restart with smbd */
+	FOR_EACH_PRIMITIVE(p, o->look.cib)
+	{
+		is_due |= (cib_is_winbindd(p) || cib_is_nmbd(p)) && cib_history(n, p).is_started;
+	}
 	return is_way(o, WAY_NEW_RELEASE) ||
-	       (is_way(o, WAY_TOGETHER) && (!is_cotdb_due || node_excuse(o, n) != NULL));
+	       (is_way(o, WAY_TOGETHER) && (!is_due || node_excuse(o, n) != NULL));
 }
 
 /* ---- carrying it out ---- */
@@ -382,7 +389,7 @@ int update_run(struct operation *o)
 	if (code == 0 && (code = plan_fill(o, now)) == 0 && !json_object_equal(plan, now))
 		code = plan_outdated(o);
 	json_object_put(now);
-	if (code != 0 || (code = together_begin(o, is_way(o, WAY_NEW_RELEASE))) != 0)
+	if (code != 0 || (code = together_begin(o, plan)) != 0)
 		return code;
 	say(o, "All nodes: restarting; Pacemaker finishes this even if you interrupt");
 	code = await(o, all_are_updated, NULL, "the update of Samba is unfinished");

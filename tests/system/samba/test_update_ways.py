@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb rolling-restart` makes a new Samba take effect in the mildest way, and stops nothing that could not start."""
+import re
+
 import pytest
 
 from operating import OPTIONS, SETTLE, configuration, copy_through, cotdb, engines, refusal, smbd
@@ -15,6 +17,10 @@ NODES = 1, 2
 def starts(c, prefix):
     """Pacemaker's records of the last start or stop of these resources"""
     return c.sh(1, f"cibadmin --query --xpath \"//lrm_resource[starts-with(@id, '{prefix}')]/*[@interval='0']\"")
+
+
+def settings(c):
+    return re.sub(r'.* name="restart_stamp".*\n', "", configuration(c))
 
 
 def check_refusals(c):
@@ -39,10 +45,10 @@ def check_refusals(c):
 
 
 def check_together(c):
-    before = engines(c), starts(c, "p_ip"), configuration(c)
+    before = engines(c), starts(c, "p_ip"), settings(c)
     report = copy_through(c, smbd.ADDRESSES, lambda: cotdb(c, 1, RESTART))
     assert (report["samba"]["way"], report["samba"]["result"], report["nodes"]) == ("together", "restarted", [])
-    assert (engines(c), starts(c, "p_ip"), configuration(c)) == before
+    assert (engines(c), starts(c, "p_ip"), settings(c)) == before
 
 
 def check_new_release(c):
@@ -61,12 +67,12 @@ def check_new_release(c):
     plan = cotdb(c, 1, "rolling-restart --yes", 1)["samba"]
     assert (plan["way"], plan["also_stops"]) == ("new-release", ["p_needy"])
     c.delete("o_needy", wait=True)
-    before = configuration(c)
+    before = settings(c)
     c.sh(1, f"""setsid cotdb {RESTART} >/run/said &
         until grep -q 'All nodes: restarting' /run/said; do kill -0 $! || exit; sleep 0.1; done
         kill -KILL -$! && ! wait $! && {SETTLE}""", 300)
     c.sh(1, "ctdb attach old.tdb")
-    assert not c.readkey(1, "old.tdb", "key") and configuration(c) == before
+    assert not c.readkey(1, "old.tdb", "key") and settings(c) == before
 
 
 def check_cotdb_too(c):
@@ -116,3 +122,4 @@ def test_ways(cluster):
     for check in check_together, check_new_release, check_cotdb_too, check_changed_meanwhile, check_node_by_node:
         check(c)
         expect_updated(c, *NODES)
+    assert "restart_stamp" not in c.run(1, "cotdb check").stdout and "restart_stamp" in configuration(c)

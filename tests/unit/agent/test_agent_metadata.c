@@ -70,7 +70,10 @@ static void parameters_are_the_options(void **state)
 		assert_memory_equal(words + 1, row->text + 1, strlen(row->text) - 1);
 		xmlFree(words);
 	}
-	assert_null(next_element(parameter, "parameter"));
+	parameter = next_element(parameter, "parameter");
+	assert_attr(parameter, "name", "restart_stamp");
+	assert_null(xmlHasProp(parameter, (const xmlChar *)"reloadable"));
+	assert_null(next_element(parameter->next, "parameter"));
 	xmlFreeDoc(doc);
 }
 
