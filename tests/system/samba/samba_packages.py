@@ -57,4 +57,4 @@ class Archive:
         command = f"apt-get -q -y --allow-downgrades -t {suite} install " + " ".join(
             f"{package}/{suite}" for package in self.packages)
         output(command + " --download-only")
-        return f"DEBIAN_FRONTEND=noninteractive {command} --no-download 2>&1"
+        return f"DEBIAN_FRONTEND=noninteractive {command} -o Dpkg::Options::=--force-confold --no-download 2>&1"
