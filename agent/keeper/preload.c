@@ -73,7 +73,7 @@ static void environment_restore(void)
 
 __attribute__((constructor)) static void preload(void)
 {
-	/* Part of the public libsamba-util (dynconfig/dynconfig.c) */
+	/* Part of the public libsamba-util; modules_path() uses it too */
 	void *symbol = dlsym(RTLD_DEFAULT, "get_dyn_MODULESDIR");
 	const char *(*modules_directory)(void);
 

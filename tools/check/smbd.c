@@ -100,8 +100,8 @@ static void build_renew(const struct cib_primitive *smbd, json *build)
 	value_add(build, "version", text, "Version");
 	free(text);
 	add_text(build, "error",
-		 field_text(build, "version", "")[0] == '\0' ? "smbd -V fails"
-		 : winbindd_is_broken(smbd)		     ? "winbindd -V fails"
+		 field_text(build, "version", "")[0] == '\0' ? "its smbd cannot be run"
+		 : winbindd_is_broken(smbd)		     ? "its winbindd cannot be run"
 							     : NULL);
 }
 

@@ -46,7 +46,7 @@ class Archive:
         subprocess.run(["apt-get", "-q", "update"], check=False)     # some mirrors have no security archive
 
     def other_build(self):
-        """A suite of this release with another Samba than the installed one. After a point release there may be none."""
+        """A suite of this release with another Samba than the installed one. A point release may leave none."""
         installed = output("dpkg-query -W -f '${Version}' samba")
         rows = [line.split() for line in output("apt-cache madison samba").splitlines()]
         suites = [row[5].partition("/")[0] for row in rows if row[2] != installed]

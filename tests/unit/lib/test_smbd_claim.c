@@ -125,10 +125,8 @@ static void test_brief(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_read),
-		cmocka_unit_test(test_nothing_claimed),
-		cmocka_unit_test(test_written),
-		cmocka_unit_test(test_refused),
+		cmocka_unit_test(test_read),	cmocka_unit_test(test_nothing_claimed),
+		cmocka_unit_test(test_written), cmocka_unit_test(test_refused),
 		cmocka_unit_test(test_brief),
 	};
 

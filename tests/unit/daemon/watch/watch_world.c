@@ -141,7 +141,7 @@ static void builds_add(struct watch *w, bool is_troubled)
 	add_text(build, "program", "/bin/sh");
 	add_text(build, "stamp", w->installed.text);
 	add_text(build, "version", "4.22.4");
-	add_text(build, "error", is_troubled ? "smbd -V fails" : NULL);
+	add_text(build, "error", is_troubled ? "its smbd cannot be run" : NULL);
 	json_object_object_add(w->findings_json, "smbd_build", build);
 }
 
