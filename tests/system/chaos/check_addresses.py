@@ -11,7 +11,8 @@ Until the cluster is whole again, an address may leave a node that is out of ser
 node's engine, or if its engine or smbd has ended; check_nodes.py judges whether that was right. A fault that may end
 any engine counts once for each node, and an admin who stops the nodes one after the other asks for any number of moves.
 Without fencing that ends processes, two nodes can have an address, and Pacemaker then stops it on both.
-It also stops the addresses when an admin refreshes cotdb while that is unmanaged (doc/limits.md).
+It also stops an address when an admin refreshes cotdb while that is unmanaged, or enables fencing after the address
+has left a lost node without it (doc/limits.md).
 
 `stranded` applies to rounds that leave Pacemaker and the engines alone. When the domain controller has been away for
 all nodes, one that finds it later than the others has CATCH_UP_S more (doc/limits.md). A round is judged once the
@@ -82,6 +83,12 @@ class Round:
         return any(e.words[0] == "refresh" and "unmanage" in self.kinds[:i] and 0 <= move.end - e.begin < LAG_S
                    for i, e in enumerate(self.steps))
 
+    def follows_late_fencing(self, move: Event, departures: list[tuple[int, Event]]) -> bool:
+        left = {k for k, e in departures if self.begin <= e.end < move.begin}
+        return any(undo.words[0] == "disable-fencing" and 0 <= move.end - undo.begin < LAG_S and
+                   fenced.node in left and fenced.end > undo.begin
+                   for undo in self.events("undo") for fenced in self.events("fenced"))
+
     def most_moves(self) -> float:
         if any(kind in OPENINGS or KINDS[kind].ends == ANY and kind not in TROUBLE for kind in self.kinds):
             return NEVER
@@ -123,7 +130,7 @@ def check_moves(r: Round, address: Address, main: dict[int, Share], minor: dict[
         return
     for k, e in address.departures:
         if e not in changes or r.is_out_of_service(k, e) or r.follows_unmanaged_refresh(e) or \
-                main[k].failing_since(e) != NEVER:
+                r.follows_late_fencing(e, address.departures) or main[k].failing_since(e) != NEVER:
             continue
         text, since = f"{address.name} has left node{k} after {r}", minor[k].failing_since(e)
         if since == NEVER:
