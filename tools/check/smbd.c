@@ -85,6 +85,7 @@ static void build_renew(const struct cib_primitive *smbd, json *build)
 	struct smbd_stamp stamp = smbd_stamp_of(program, field_text(build, "modules", ""));
 	char *text;
 
+	add_text(build, "program", program);
 	if (strcmp(stamp.text, field_text(build, "stamp", "")) == 0 &&
 	    field(build, "error") == NULL)
 		return;
@@ -94,7 +95,6 @@ static void build_renew(const struct cib_primitive *smbd, json *build)
 		value_add(build, "modules", text, "MODULESDIR:");
 	free(text);
 	stamp = smbd_stamp_of(program, field_text(build, "modules", ""));
-	add_text(build, "program", program);
 	add_text(build, "stamp", stamp.text);
 	text = program_ask(program, "-V");
 	value_add(build, "version", text, "Version");
@@ -254,6 +254,7 @@ void check_smbd_after(const struct cib *cib, const struct testparm_run *run, jso
 {
 	const struct cib_node *own = cib_node_of(cib, nodeid);
 
+	json_object_object_del(build, "program"); /* smbd may no longer belong on this node */
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		if (cib_is_smbd(&cib->primitives[i]) &&
 		    (own == NULL || own->name == NULL || !cib_keeps_off(cib, i, own->name)))
