@@ -46,6 +46,11 @@
                             run CMD inside NODE: cotdb, cotdb-bench, ctdb, crm, crm_mon, sh, ...
                             --net: with the host's files, only the network is the node's
   sandbox client CMD...     run CMD outside the nodes, on their network
+  sandbox linux [--kernel 6.1|6.12] [//ADDRESS/SHARE [MOUNT_OPTIONS]]
+                            start a virtual machine on that network, and mount the share on its /mnt
+                            with the kernel's SMB client; with --samba, try //10.77.0.201/share. The
+                            first one is linux1. `sandbox exec linux1 CMD...` runs the host's programs
+                            in it, without input and for 10 minutes at most, and then prints the output
   sandbox kill NODE... [--hold]
                             power off, all at once; --hold: fencing does not switch them on again
   sandbox stop NODE         clean shutdown (Pacemaker, the daemon, corosync, then off)
@@ -94,7 +99,7 @@ import os, sys
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 
 import cluster                                                                  # noqa: E402
-from base import die, request, until                                           # noqa: E402
+from base import SANDBOX, die, request, until                                   # noqa: E402
 from cluster import option                                                      # noqa: E402
 
 
@@ -124,6 +129,9 @@ def main(args):
     if cmd == "_supervise":
         from power import supervise
         return supervise()
+    if cmd == "_linux":
+        import linux
+        return linux.Client(args[0]).power(args[1])
     if cmd in ("help", "--help", "-h"):
         return print(__doc__, end="")
     if os.getuid():
@@ -145,6 +153,12 @@ def main(args):
         timeout, boots = float(option(args, "--timeout", "60")), int(option(args, "--boots", "0"))
         no_daemon = option(args, "--no-daemon", False)
         return f"online after {cluster.wait(args, timeout, boots, no_daemon):.1f} s"
+    elif cmd == "linux":
+        import linux
+        return linux.start(option(args, "--kernel", ""), args)
+    elif cmd == "exec" and len(args) > 1 and os.path.exists(f"{SANDBOX}/{args[0]}.console"):
+        import linux
+        linux.Client(args[0]).exec(args[1:])
     elif cmd == "exec" and len(args) > 1:
         net = option(args, "--net", False) if args[0] == "--net" else None
         cluster.exec_in(args[0], args[1:], "-n" if net else None)

@@ -22,7 +22,7 @@ from typing import IO, Callable, Mapping, Sequence
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path.append(HERE + "/../../support")
 
-from debian_root import CACHE, ENV                                              # noqa: E402
+from debian_root import CACHE, ENV, host_release, mirror                        # noqa: E402
 
 MEMORY_MB = 1024    # corosync locks 260 MB, and QEMU translates a program anew after its pages were evicted
 MODULES = "virtio_pci", "virtio_net", "virtio_blk", "9pnet_virtio", "9p", "overlay", "crc32c_generic", "ext4"
@@ -56,11 +56,22 @@ def output(*argv: str, cwd: str | None = None, text: str = "") -> str:
     return done.stdout
 
 
-def unpack(packages: Sequence[str], root: str) -> None:
+def apt_options(release: str, directory: str) -> list[str]:
+    """Downloads the package list of another Debian release into the directory. Returns apt's options to use it."""
+    with open(directory + "/sources.list", "w") as sources:
+        print("deb", mirror(), release, "main", file=sources)
+    os.makedirs(directory + "/lists/partial")
+    options = [f"-oDir::Etc::SourceList={directory}/sources.list", "-oDir::Etc::SourceParts=/dev/null",
+               f"-oDir::State::Lists={directory}/lists", "-oDir::State::Status=/dev/null", f"-oDir::Cache={directory}"]
+    output("apt-get", *options, "-q", "--error-on=any", "update")
+    return options
+
+
+def unpack(packages: Sequence[str], root: str, apt: Sequence[str] = ()) -> None:
     """Unpack Debian packages into a folder that can be laid over /. If they were installed, the host would use their
     kernel, services or policies at its next boot."""
     with tempfile.TemporaryDirectory() as tmp:
-        output("apt-get", "-q", "download", *packages, cwd=tmp)
+        output("apt-get", *apt, "-q", "download", *packages, cwd=tmp)
         for package in glob.glob(tmp + "/*.deb"):
             output("dpkg", "-x", package, root)
     for name in {"bin", "lib", "sbin"} & set(os.listdir(root)):     # they would hide the host's links into /usr
@@ -69,7 +80,8 @@ def unpack(packages: Sequence[str], root: str) -> None:
         shutil.rmtree(f"{root}/{name}")
 
 
-def unpacked(packages: Sequence[str], finish: Callable[[str], None] = lambda root: None, recipe: str = "") -> str:
+def unpacked(packages: Sequence[str], finish: Callable[[str], None] = lambda root: None, recipe: str = "",
+             apt: Sequence[str] = ()) -> str:
     """A folder with these packages, which is kept. It is made anew for another `recipe` or release of the host."""
     key = zlib.crc32(" ".join([*packages, recipe]).encode())
     folder = f"{CACHE}/vm-{platform.freedesktop_os_release()['VERSION_CODENAME']}-{key:08x}"
@@ -78,7 +90,7 @@ def unpacked(packages: Sequence[str], finish: Callable[[str], None] = lambda roo
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.isdir(folder):
             with tempfile.TemporaryDirectory(dir=CACHE) as tmp:
-                unpack(packages, tmp + "/root")
+                unpack(packages, tmp + "/root", apt)
                 finish(tmp + "/root")
                 os.rename(tmp + "/root", folder)
     return folder
@@ -104,15 +116,17 @@ def boot_files_make(root: str) -> None:
                text="\n".join(os.listdir(tmp)))
 
 
-def kernel(metapackage: str = "linux-image-amd64") -> str:
-    """The folder of the kernel that this package depends on. Its modules are in usr/lib/modules."""
+def kernel(metapackage: str = "linux-image-amd64", release: str = "") -> str:
+    """The folder of the kernel that this package depends on, by default in the host's release. Its modules are in
+    usr/lib/modules."""
     if platform.machine() != "x86_64":
         raise CannotStart("the machines run the host's programs, and this is no x86-64")
-    package = re.findall(r"Depends: (linux-image-\S+)", output("apt-cache", "depends", metapackage))
-    if not package:
-        raise CannotStart(f"apt does not know {metapackage}")
-    with open(HERE + "/guest/initrd") as script:
-        return unpacked([package[0], "busybox-static"], boot_files_make, script.read() + " ".join(MODULES))
+    with tempfile.TemporaryDirectory() as tmp, open(HERE + "/guest/initrd") as script:
+        apt = [] if release in ("", host_release()) else apt_options(release, tmp)
+        package = re.findall(r"Depends: (linux-image-\S+)", output("apt-cache", *apt, "depends", metapackage))
+        if not package:
+            raise CannotStart(f"apt does not know {metapackage}")
+        return unpacked([package[0], "busybox-static"], boot_files_make, script.read() + " ".join(MODULES), apt)
 
 
 def has_kvm() -> bool:

@@ -14,7 +14,9 @@ import threading
 
 class Command(socketserver.StreamRequestHandler):
     def handle(self) -> None:
-        command = json.loads(self.rfile.readline())
+        if not (line := self.rfile.readline()):     # only a probe of the port
+            return
+        command = json.loads(line)
         # Files, because a daemon that the command starts may keep a pipe open for ever
         with tempfile.TemporaryFile("w+", errors="replace", dir="/run") as out, \
                 tempfile.TemporaryFile("w+", errors="replace", dir="/run") as err:
