@@ -24,7 +24,7 @@ NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-u
     samba/desktops samba/multichannel samba/questions samba/rolling-restart samba/top""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
          "soak": {"soak"}}
-ALONE = "unit", "samba/kill", "vm"      # scripts that need all processors, or measure
+ALONE = "unit", "samba/kill", "samba/4-25-linux", "vm"      # scripts that need all processors, or measure
 SECONDS = 300
 
 
