@@ -89,8 +89,8 @@ def restart_counted(c, k):
 @pytest.mark.long
 @pytest.mark.seconds(1200)
 def test_moves(cluster):
-    def addresses_of(k):
-        return {address for address, node in places(c).items() if node == c.name(k)}
+    def addresses_of(name):
+        return {address for address, node in places(c).items() if node == name}
 
     c = cluster(4, "--samba", "--token", "10000")
     cotdb(c, 1, "addresses add 10.77.0.203-208")
@@ -98,11 +98,12 @@ def test_moves(cluster):
     assert spread(c) == [2, 2, 2, 2]
 
     # The admin keeps one address off the only node that is done when it has to leave. Another service follows a second.
-    first, (limited, followed) = addresses_of(1), sorted(addresses_of(2))
-    c.configure(f"location l_limited p_ip{limited[-1]} -inf: {c.name(1)}", "primitive p_follower ocf:pacemaker:Dummy",
+    order = list(results(cotdb(c, 1, PLAN)))
+    first, (limited, followed) = addresses_of(order[0]), sorted(addresses_of(order[1]))
+    c.configure(f"location l_limited p_ip{limited[-1]} -inf: {order[0]}", "primitive p_follower ocf:pacemaker:Dummy",
                 f"colocation l_follower inf: p_follower p_ip{followed[-1]}", wait=True)
     assert restart_counted(c, 1) == first | {limited}
-    assert sorted(spread(c)[:3]) == [2, 3, 3]
+    assert sorted(spread(c)) == [0, 2, 3, 3]
 
     # Three nodes, of which one is empty as after a rolling restart
     c.delete("l_limited")
