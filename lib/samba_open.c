@@ -151,7 +151,7 @@ int samba_ranges_parse(uint32_t flags, struct slice record, struct samba_entries
 
 /* ---- smbXsrv_session_global.tdb ---- */
 
-/* Reads a string such as "ipv4:192.0.2.1:445" (tsocket_address_bsd_string(), lib/tsocket/tsocket_bsd.c). */
+/* Reads a string such as "ipv4:192.0.2.1:445" (Samba's tsocket_address_bsd_string()). */
 static bool address_read(struct cursor *in, char address[INET6_ADDRSTRLEN])
 {
 	const char *text = samba_string_read(in);

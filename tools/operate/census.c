@@ -60,7 +60,7 @@ static struct smb_client *client_of(struct census *c, const struct samba_process
 
 /* ---- the records ---- */
 
-/* Samba 4.25 adds this record to a database with persistent records (lib/dbwrap/dbwrap_private.h). */
+/* Samba 4.25 adds this record to a database with persistent records (source3/lib/dbwrap/dbwrap_ctdb.c). */
 static bool is_marker(struct slice key)
 {
 	static const char marker[] = "DBWRAP_PERSISTENT_MIGRATION_MARKER";

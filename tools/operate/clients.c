@@ -3,7 +3,7 @@
  * clients.c: says whom planned work will hurt. cotdb(8) describes the report's "clients".
  *
  * A client with a write lease grants byte-range locks by itself, and sends them to smbd only when the lease is broken
- * (can_cache_brlcks in Linux's fs/smb/client/file.c). So clients that may have such locks are named too.
+ * (can_cache_brlcks in Linux's cifs_lock_add_if()). So clients that may have such locks are named too.
  */
 #include "config.h"
 #include "census.h"
