@@ -14,14 +14,21 @@
 /* Without the ctime, which a new label or link changes, too */
 struct smbd_stamp smbd_stamp_of(const char *program, const char *directory)
 {
-	struct stat p = { 0 }, d = { 0 };
+	const char *slash = strrchr(program, '/');
+	struct stat p = { 0 }, d = { 0 }, w = { 0 };
 	struct smbd_stamp stamp;
+	char winbindd[PATH_MAX];
 
 	(void)stat(program, &p);
-	(void)stat(directory, &d);
-	(void)snprintf(stamp.text, sizeof(stamp.text), "%jx-%jx-%jx-%jx.%lx", (uintmax_t)p.st_ino,
-		       (uintmax_t)p.st_size, (uintmax_t)p.st_mtim.tv_sec,
-		       (uintmax_t)d.st_mtim.tv_sec, (unsigned long)d.st_mtim.tv_nsec);
+	if (stat(directory, &d) == 0 && slash != NULL) {
+		(void)snprintf(winbindd, sizeof(winbindd), "%.*s/winbindd", (int)(slash - program),
+			       program);
+		(void)stat(winbindd, &w);
+	}
+	(void)snprintf(stamp.text, sizeof(stamp.text), "%jx-%jx-%jx-%jx.%lx-%jx-%jx",
+		       (uintmax_t)p.st_ino, (uintmax_t)p.st_size, (uintmax_t)p.st_mtim.tv_sec,
+		       (uintmax_t)d.st_mtim.tv_sec, (unsigned long)d.st_mtim.tv_nsec,
+		       (uintmax_t)w.st_ino, (uintmax_t)w.st_size);
 	return stamp;
 }
 

@@ -17,7 +17,8 @@ struct smbd_build {
 	struct smbd_stamp stamp; /* of the program alone; "": not known */
 };
 
-/* Changes when a package replaces the program, or a library in that directory, which may be "" */
+/* Changes when a package replaces the program. Unless the directory is "", a library in it counts too, and so does the
+ * winbindd beside the program. */
 struct smbd_stamp smbd_stamp_of(const char *program, const char *directory);
 bool smbd_build_is_replaced(const struct smbd_build *b, const char *program);
 /* Whether a version is noted there */
