@@ -180,8 +180,7 @@ static const char *error_text(int error)
 }
 
 /* Each database adds to what the previous ones have shown. Sessions come last, so that no new client lacks its own. */
-static bool databases_read(const struct tool *t, json *status, struct census *c,
-			   struct verdict *why)
+static bool databases_read(const struct tool *t, struct census *c, struct verdict *why)
 {
 	static const struct {
 		const char *name;
@@ -192,7 +191,7 @@ static bool databases_read(const struct tool *t, json *status, struct census *c,
 
 	for (size_t i = 0; i < sizeof(databases) / sizeof(databases[0]); i++) {
 		const char *id =
-		    field_text(database_find(status, "name", databases[i].name), "db_id", NULL);
+		    field_text(database_find(c->status, "name", databases[i].name), "db_id", NULL);
 		int rc = id == NULL ? -ENOENT
 				    : ask_records(t->client_socket, (uint32_t)strtoul(id, NULL, 16),
 						  t->deadline_ms, databases[i].visit, c);
@@ -231,17 +230,14 @@ bool census_take(const struct operation *o, struct census *c, struct verdict *wh
 {
 	bool is_known;
 	struct tool brief = *o->t;
-	json *status = NULL;
 
 	c->clients = zeroed(CLIENTS_MAX, sizeof(struct smb_client *));
 	c->by_process = xmlHashCreate(1024);
 	brief.deadline_ms = monotonic_ms() + answer_ms(o);
-	if (ask_status(&brief, &status) != 0 || !field_bool(status, "is_active", false))
+	if (ask_status(&brief, &c->status) != 0 || !field_bool(c->status, "is_active", false))
 		is_known = never(why, "cotdb is not active on this node");
 	else
-		is_known =
-		    databases_read(&brief, status, c, why) && clients_select(o, &brief, c, why);
-	json_object_put(status);
+		is_known = databases_read(&brief, c, why) && clients_select(o, &brief, c, why);
 	return is_known;
 }
 
@@ -251,6 +247,7 @@ void census_end(struct census *c)
 		free(c->clients[i]->file);
 		free(c->clients[i]);
 	}
+	json_object_put(c->status);
 	free(c->clients);
 	xmlHashFree(c->by_process, NULL);
 }

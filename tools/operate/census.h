@@ -18,6 +18,7 @@ struct smb_client {
 
 struct census {
 	json *nodes, *addresses; /* set by the caller, as for clients_report() */
+	json *status;		 /* of this node's engine */
 	struct smb_client **clients;
 	size_t n_clients;
 	xmlHashTable *by_process;

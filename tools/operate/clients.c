@@ -74,11 +74,11 @@ static int client_compare(const void *a, const void *b)
 	return strcmp(x->channel.client, y->channel.client);
 }
 
-static bool uses_node_address(const struct look *l, const struct smb_client *client)
+static bool uses_node_address(const struct census *c, const struct smb_client *client)
 {
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	if (cib_is_address(p) && channel_goes_to(&client->channel, address_of(p)))
-		return false;
+	FOR_EACH_IN (one, field(c->status, "addresses"))
+		if (channel_goes_to(&client->channel, field_text(one, "address", NULL)))
+			return false;
 	return client->channel.server[0] != '\0';
 }
 
@@ -96,7 +96,7 @@ static void census_report(const struct operation *o, const struct census *c, jso
 		n++;
 		n_locking += client->n_locks > 0;
 		n_caching += client->n_locks == 0 && client->n_cached > 0;
-		n_fixed += uses_node_address(&o->look, client);
+		n_fixed += uses_node_address(c, client);
 		if (client->n_locks + client->n_cached > 0 &&
 		    json_object_array_length(list) < LISTED_MAX)
 			client_add(o, client, list);
