@@ -173,11 +173,13 @@ void continuous_notes_add(struct setup *s)
 		return;
 	shares = texts_join(&s->continuous, "], [");
 	if (is_persistent(s)) {
-		texts_add(&s->notes,
-			  "[%s]: Samba calls persistent handles experimental; handles.md has their "
-			  "limits. A client gets them from its next connection on, if it asks for "
-			  "them with SMB 3. Other clients get only write-through.",
-			  shares);
+		texts_add(
+		    &s->notes,
+		    "[%s]: Samba calls persistent handles experimental; handles.md has their "
+		    "limits. A client gets them from its next connection on, if it asks for "
+		    "them with SMB 3. Other clients get only write-through. Linux clients "
+		    "can still lose locks and updates, and need the mount options in handles.md.",
+		    shares);
 	} else {
 		texts_add(
 		    &s->notes,
