@@ -141,6 +141,7 @@ static void setup_free(struct setup *s)
 	xmlFreeDoc(s->after);
 	cib_free(s->cib);
 	free(s->node);
+	free(s->old_log);
 	free(s->workgroup);
 	free(s->password);
 	free(s->authentication_copy);

@@ -6,7 +6,6 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include "takeover.h"
-#include "tools/check/smbd.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
 
@@ -24,7 +23,7 @@ static bool effective_read(struct setup_registry *registry, const char *conf)
 	    run_function(run_exec, (const char *const[])SMB_TESTPARM(conf), SETUP_COMMAND_MS);
 
 	registry->text = r.output;
-	registry->sets_multichannel = multichannel_is_chosen(r.errors);
+	registry->log = r.errors;
 	return r.failure[0] == '\0' &&
 	       smb_conf_parse(text_copy(r.output), &registry->effective) == 0;
 }

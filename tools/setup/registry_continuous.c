@@ -18,7 +18,7 @@
 #define PERSISTENT "persistent handles"
 #define AVAILABLE  "continuous availability"
 #define POSIX	   "posix locking"
-#define LOCKS	   "; NFS clients and local programs will not see its locks"
+#define LOCKS	   "; its clients' locks and those of NFS or local programs will ignore each other"
 
 /* Each value is the opposite of Samba's default */
 static const struct {
@@ -89,6 +89,17 @@ void continuous_global_compare(const struct setup *s, struct layout_pairs *pairs
 		layout_set(pairs, PERSISTENT, "yes");
 }
 
+/* Whether the admin has written that setting, in the share or in [global]; log may be NULL */
+static bool log_has_posix_locking(const char *log, const char *share)
+{
+	struct samba_line line = { .rest = log != NULL ? log : "", .section = "global" };
+
+	while (samba_line_next(&line, POSIX))
+		if (name_equal(line.section, share) || name_equal(line.section, "global"))
+			return true;
+	return false;
+}
+
 struct candidate {
 	struct setup *s;
 	const char *share;
@@ -122,13 +133,12 @@ static void setting_add(const struct setup *s, const char *share, const char *na
 static void share_compare(struct setup *s, const struct smb_conf *conf, const char *share,
 			  struct registry_changes *changes)
 {
-	const struct smb_conf *own = &s->registry.own;
 	const struct registry_change *change = registry_change_find(changes, share);
 	const size_t section = samba_section_find(conf, share);
-	const size_t in_own = samba_section_find(own, share);
-	struct candidate candidate = {
-		s, share, in_own != 0 && smb_section_text(&own->sections[in_own], POSIX) != NULL
-	};
+	const size_t in_own = samba_section_find(&s->registry.own, share);
+	struct candidate candidate = { s, share,
+				       log_has_posix_locking(s->registry.log, share) ||
+					   log_has_posix_locking(s->old_log, share) };
 
 	/* The trial of a take-over has only the old server's shares */
 	if (section == 0 && s->stage == SETUP_DONE && s->registry.text == NULL)
@@ -193,5 +203,14 @@ void continuous_notes_add(struct setup *s)
 						    " = no\" with net conf delparm global"
 						  : "upgrade to Samba 4.25 or later");
 	}
+	/* vfswrap_offload_write_send() never syncs, and no setting turns it off */
+	texts_add(&s->notes, "Write-through does not cover copies within the server, or changes "
+			     "to names and attributes. The loss of a node can undo those.");
+	/* brl_unlock_windows_default() releases the kernel's lock only while posix locking is on */
+	if (!s->holds_smbd && !s->restarts_smbd && s->plan.n > 0)
+		texts_add(&s->notes,
+			  "Clients should reopen files that they have locked. Until then, "
+			  "other shares, NFS and local programs may find those locked even after "
+			  "an unlock.");
 	free(shares);
 }

@@ -74,7 +74,7 @@ struct setup_registry {
 	char *text;		   /* testparm's; NULL: it has not been read */
 	struct smb_conf effective; /* of that text */
 	struct smb_conf own;	   /* what the registry itself has */
-	bool sets_multichannel;	   /* the registry or smb.conf */
+	const char *log; /* testparm's, which also has settings at their default; freed with text */
 };
 
 enum setup_stage {
@@ -108,6 +108,7 @@ struct setup {
 	struct setup_registry registry;
 	struct mounts mounts;
 	struct smb_conf old;	      /* of the server that is taken over */
+	char *old_log;		      /* testparm's, for that; may be NULL */
 	struct setup_storage storage; /* of the shares that are asked for */
 	struct setup_storage base;    /* that cotdb and smbd are placed by */
 	struct public_addresses new_addresses;

@@ -202,6 +202,7 @@ void takeover_look(struct setup *s)
 	if (samba_load(&old, path, SAMBA_CHANGED, SETUP_COMMAND_MS) &&
 	    samba_load(&all, path, SAMBA_ALL, SETUP_COMMAND_MS)) {
 		s->old = old.conf;
+		s->old_log = text_copy(all.log);
 		old.conf = (struct smb_conf){ .text = NULL };
 		server_take(s, path, &all);
 	} else {

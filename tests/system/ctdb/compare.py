@@ -160,6 +160,10 @@ elsewhere yet. After 100 s the command fails with exit code 1, and the node stay
 service already, `ctdb` returns at once, so use `ipreallocate` to wait again. `enable`, `continue` and `unban` do not
 wait for the node to start; `cotdb wait-serving NODE` does.
 
+That wait needs the addresses ordered after smbd, as setup and the examples have them. If cotdb stops before them, the
+command fails on its own node, and returns too early with `-n`. It never waits for addresses that are only in
+`service_addresses`.
+
 `shutdown` gets no answer from the daemon. If it is refused, the daemon kills it with SIGTERM. With `-n` and another
 node it exits with 0 even then; without `ctdb_moves=true`, the reason is reported on that node.
 

@@ -20,7 +20,7 @@ CONTINUOUS = "cotdb setup --continuous PROJECTS --share vms=/clusterfs/vms --con
 RESTART = "restart smbd on all nodes"
 CONF, MULTICHANNEL = "/etc/samba/smb.conf", "server multi channel support"
 IOCTL, QUERY_INTERFACES = 11, 0x1401fc
-OBSTACLES = ("projects", "kernel oplocks", "yes"), ("projects", "posix locking", "yes"), ("global", "strict sync", "no")
+OBSTACLES = ("projects", "kernel oplocks", "yes"), ("global", "posix locking", "yes"), ("global", "strict sync", "no")
 
 
 def client(share, kind):

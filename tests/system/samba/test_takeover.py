@@ -163,6 +163,12 @@ def test_refusals(cluster):
     assert len(problems) == 1 and "at most 4096" in problems[0]
     c.sh(1, "sed -i '601,$d' /etc/samba/smb.conf")
     assert any(line.startswith("registry: [s300]") for line in answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
+
+    # Samba's defaults count as the admin's choice if they are written down
+    write(c, RESTRICTED + "posix locking = yes\n[global]\nserver multi channel support = yes\n")
+    refuses(c, TAKE_OVER + " --continuous payroll", "posix locking = yes")
+    plan = str(answer(c, 1, TAKE_OVER + " --continuous public --dry-run")["plan"])
+    assert "multi channel support = yes" in plan and "sync always = yes" in plan
     assert not c.sh(1, "ls /tmp | grep -x 'cotdb-......' || :")
 
 
