@@ -272,7 +272,7 @@ static void together_print(struct operation *o)
 	if (is_way(o, WAY_TOGETHER))
 		say(o,
 		    "Restart Samba on all nodes together. OUTAGE: all clients have to reconnect; "
-		    "they keep their durable handles.");
+		    "durable handles stay valid.");
 	else
 		say(o, "Restart cotdb and Samba on all nodes together, which empties the volatile "
 		       "databases for the new release. OUTAGE: all clients have to reconnect, and "
