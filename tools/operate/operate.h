@@ -245,6 +245,11 @@ int update_check(struct operation *o);
 /* Whether a node that is back runs the planned version */
 bool update_has_reached(struct operation *o, const struct cib_node *n, struct verdict *v);
 
+/* ---- update_obstacles.c ---- */
+
+/* Whether nothing is known that would keep smbd, or cotdb too, from starting once it has stopped on all nodes */
+bool all_can_start(struct operation *o, bool with_cotdb, struct verdict *v);
+
 /* ---- together.c: a restart of Samba on all nodes at once ---- */
 
 /* Whether Pacemaker would stop all, and only then start all. Sets the plan's "resource", "parameter" and "also_stops". */

@@ -166,10 +166,13 @@ static bool instance_judge(const struct cib *cib, const struct forecast *f,
 {
 	xmlNode *stop = forecast_action(f, "stop", p->id, n->name);
 
-	if (stop == NULL || !forecast_has(f, "start", p->id, n->name))
+	if (stop == NULL)
 		return never(v,
-			     "Pacemaker would not restart %s on %s; check its constraints, or "
-			     "restart it with crm_resource --restart",
+			     "a changed parameter would not restart %s on %s; if its constraints "
+			     "let it start, use crm_resource --restart",
+			     p->id, n->name);
+	if (!forecast_has(f, "start", p->id, n->name))
+		return never(v, "Pacemaker would not start %s again on %s; check its constraints",
 			     p->id, n->name);
 	if ((cib_is_cotdb(p) && !precedes_starts(cib, f, stop, cib_is_cotdb)) ||
 	    (cib_is_smbd(p) && !precedes_starts(cib, f, stop, cib_is_smbd)))
@@ -212,18 +215,33 @@ static bool change_judge(struct operation *o, const struct cib_primitive *change
 	return is_possible;
 }
 
+/* Whether an instance was started by an agent without the stamp */
+static bool lacks_stamp(const struct cib *cib, const struct cib_primitive *p)
+{
+	char *xpath =
+	    text_format("status//lrm_rsc_op[@id='%s_last_0'][@operation!='stop'][@rc-code=0]"
+			"[@op-force-restart][not(contains(@op-force-restart, '" STAMP "'))]",
+			p->id);
+	bool is_so = match_first(xmlDocGetRootElement(cib->doc), xpath) != NULL;
+
+	free(xpath);
+	return is_so;
+}
+
+static const char *parameter_choose(const struct cib *cib, const struct cib_primitive *p)
+{
+	const char *substitute = substitute_of(p).name;
+	const struct cib_value set = cib_param(p, substitute);
+
+	return set.text == NULL && set.open_set == NULL && lacks_stamp(cib, p) ? substitute : STAMP;
+}
+
 bool together_judge(struct operation *o, bool with_cotdb, json *plan, struct verdict *v)
 {
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	{
-		const char *substitute = substitute_of(p).name;
-		const struct cib_value set = cib_param(p, substitute);
+	const struct cib *cib = o->look.cib;
 
-		if ((with_cotdb ? cib_is_cotdb(p) : cib_is_smbd(p)) &&
-		    node_running(o->look.cib, p) != NULL)
-			return change_judge(o, p, STAMP, plan, v) ||
-			       (set.text == NULL && set.open_set == NULL &&
-				change_judge(o, p, substitute, plan, v));
-	}
+	FOR_EACH_PRIMITIVE(p, cib)
+	if ((with_cotdb ? cib_is_cotdb(p) : cib_is_smbd(p)) && node_running(cib, p) != NULL)
+		return change_judge(o, p, parameter_choose(cib, p), plan, v);
 	return never(v, "Pacemaker has not started it; see crm_mon -1rf");
 }

@@ -13,8 +13,10 @@
 #include "operate.h"
 
 #include <stdlib.h>
+#include "daemon/samba/smb_conf.h"
 #include "lib/monotonic.h"
 #include "lib/smbd/claim.h"
+#include "tools/common/run.h"
 
 /* Each also covers the updates that those before it can make */
 enum way { WAY_NODE_BY_NODE, WAY_TOGETHER, WAY_NEW_RELEASE };
@@ -75,6 +77,19 @@ static bool may_start_smbd(struct operation *o, const struct cib_node *n)
 	return may_run_smbd(o, n) && (node_is_chosen(o->t, n) || !has_smbd(o, n));
 }
 
+/* Release 0.4 does not run testparm again after an installation. This command can, but only on its own node. */
+static bool accepts_conf(const struct operation *o, const struct node *own, struct verdict *v)
+{
+	const char *const argv[] =
+	    SMB_TESTPARM(field_text(own->serving, "config.path", SMB_CONF_PATH));
+	struct run r = run_function(run_exec, argv, answer_ms(o));
+
+	free(r.output);
+	return r.failure[0] == '\0' ||
+	       never(v, "%s cannot read Samba's configuration (%s); run testparm there", own->name,
+		     r.failure);
+}
+
 /* Whether the node has examined its Samba since the admin's last input, or is of a release that cannot */
 static bool has_reported(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
@@ -82,6 +97,8 @@ static bool has_reported(struct operation *o, const struct cib_node *n, struct v
 	const uint64_t since_ms = monotonic_ms() - o->input_ms;
 	const uint64_t age_ms = field_number(node->serving, "age_ms", UINT64_MAX);
 	const bool is_old = reports_with_findings(node);
+	const char *error =
+	    field_text(node->serving, is_old ? "smbd_build.error" : "samba.error", NULL);
 
 	if (field_bool(node->serving, "is_refused", false))
 		return true;
@@ -90,17 +107,17 @@ static bool has_reported(struct operation *o, const struct cib_node *n, struct v
 		return not_yet(v, "%s has not reported its version of Samba yet", n->name);
 	if (!is_old && field(node->serving, "samba") == NULL)
 		return true;
-	if (installed_of(node) == NULL && !is_old && field(node->serving, "samba.error") == NULL)
+	if (installed_of(node) == NULL && !is_old && error == NULL)
 		return not_yet(v, "%s has not examined its Samba yet; see cotdb health", n->name);
-	if (installed_of(node) == NULL)
+	if (installed_of(node) == NULL || error != NULL)
 		return never(v,
 			     "the Samba that is installed on %s does not run (%s); finish or "
 			     "repair the installation",
-			     n->name, field_text(node->serving, "samba.error", "smbd -V fails"));
+			     n->name, error != NULL ? error : "smbd -V fails");
 	if (node->is_tested && field_bool(node->serving, "samba.is_replaced", false) &&
 	    field(node->serving, "config.outdated_ms") != NULL)
 		return not_yet(v, "the new Samba on %s has not read smb.conf yet", n->name);
-	return true;
+	return !is_old || !node->is_self || accepts_conf(o, node, v);
 }
 
 /* ---- the plan ---- */
@@ -232,7 +249,8 @@ static int plan_fill(struct operation *o, json *plan)
 	{
 		is_possible = is_possible && node_judge(o, n, updated, way, &v);
 	}
-	if (is_possible && together_judge(o, way == WAY_NEW_RELEASE, plan, &v))
+	if (is_possible && all_can_start(o, way == WAY_NEW_RELEASE, &v) &&
+	    together_judge(o, way == WAY_NEW_RELEASE, plan, &v))
 		return 0;
 	return tool_fail(
 	    o->t, TOOL_EXIT_FAILED,

@@ -9,7 +9,7 @@ import pytest
 import release
 
 sys.path.insert(0, release.HERE + "/../samba")
-from operating import OPTIONS, copy_through, cotdb, smbd                        # noqa: E402
+from operating import OPTIONS, copy_through, cotdb, refusal, smbd               # noqa: E402
 from other_version import expect_updated, pretend_build                         # noqa: E402
 
 # Unlike a package, `sandbox install` refuses a node whose daemon runs
@@ -26,6 +26,9 @@ def test_from_0_4(cluster, monkeypatch):
         subprocess.run([sys.executable, "-Bc", INSTALL, f"node{k}", new], cwd=release.SOURCE + "/tools/sandbox.d",
                        check=True)
         pretend_build(c, k)
+    c.sh(1, "mount --bind /bin/false /usr/bin/testparm")
+    assert "cannot read Samba's configuration" in refusal(c, 1, "rolling-restart --yes --allow-outage")
+    c.sh(1, "umount --lazy /usr/bin/testparm")
     report = copy_through(c, smbd.ADDRESSES, lambda: cotdb(c, 1, "rolling-restart --yes --allow-outage"))
     assert report["samba"]["way"] == "together"
     assert [node["version"] for node in report["nodes"]] == [cotdb(c, 1, "version")["version"]] * 2

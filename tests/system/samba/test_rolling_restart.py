@@ -314,11 +314,11 @@ def test_active_passive(cluster):
     assert report["nodes"][1]["name"] == active, "the passive node comes first, so clients move once"
     server = 1 + roles.index(True)
     expect_updated(c, server)
+    cotdb(c, 1, "addresses remove --yes 10.77.0.202")
+    cotdb(c, 1, "addresses remove --yes 10.77.0.203")
+    assert (configuration(c), list(places(c))) == (before, smbd.ADDRESSES[:1])
     pretend_version(c, 3 - server)
     assert "install the same version" in refusal(c, 1, "rolling-restart --yes --allow-outage")
     pretend_version(c, server)
     assert cotdb(c, 1, "rolling-restart --yes --allow-outage")["samba"]["way"] == "new-release"
-    expect_updated(c, server)
-    cotdb(c, 1, "addresses remove --yes 10.77.0.202")
-    cotdb(c, 1, "addresses remove --yes 10.77.0.203")
-    assert (configuration(c), list(places(c))) == (before, smbd.ADDRESSES[:1])
+    expect_updated(c, 1 if c.name(1) in places(c).values() else 2)      # Pacemaker places the group anew

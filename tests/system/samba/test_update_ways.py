@@ -6,6 +6,7 @@ import pytest
 
 from operating import OPTIONS, SETTLE, configuration, copy_through, cotdb, engines, refusal, smbd
 from other_version import expect_updated, pretend_build, pretend_version
+import disk
 
 RESTART = "rolling-restart --yes --allow-outage"
 ENGINE = "/usr/libexec/cotdb/cotdb-engine"
@@ -54,6 +55,26 @@ def check_together(c):
     assert (engines(c), starts(c, "p_ip"), settings(c)) == before
 
 
+def check_obstacles(c):
+    """Faults that the running nodes tolerate"""
+    def is_refused(words):
+        said = c.run(1, f"cotdb {RESTART} --dry-run", 300).stderr
+        return "might not start again" in said and words in said
+
+    c.set_parameter("p_cotdb", "cache_time", "never", wait=True)
+    assert is_refused("cache_time")
+    c.set_parameter("p_cotdb", "cache_time", "5min", wait=True)
+    c.sh(2, f"fallocate -l $(( $(df -B1 --output=avail {disk.PLACE} | tail -1) - (24 << 20) )) {disk.PLACE}/filler")
+    c.wait("a disk is low on free space", lambda: is_refused("low-space"), 60, 1)
+    c.sh(2, f"rm {disk.PLACE}/filler")
+    c.sh(2, "cp /etc/samba/smb.conf /run/conf; sed -i 's,path = /clusterfs,&/gone,' /etc/samba/smb.conf")
+    c.wait("the shares are missing", lambda: is_refused("fails a test"), 60, 1)
+    c.sh(2, "cp /run/conf /etc/samba/smb.conf")
+    for k in NODES:
+        cotdb(c, k, "wait-serving")
+    c.clean_up("p_cotdb", wait=True)    # a monitor may have reported the refused reload
+
+
 def check_new_release(c):
     """The command is killed as soon as it has begun."""
     c.sh(2, f"cp {ENGINE} /run/engine && mount --bind /run/engine {ENGINE}")     # for check_cotdb_too()
@@ -65,8 +86,9 @@ def check_new_release(c):
         pretend_version(c, k)
     c.configure("primitive p_first ocf:pacemaker:Dummy meta target-role=Stopped", wait=True)
     c.change(f"cibadmin --create --scope constraints --xml-text '{START_ONLY}'", wait=True)
-    assert "Pacemaker would not restart p_smbd" in refusal(c, 1, RESTART)
+    assert re.search("would not (re)?start p_smbd", refusal(c, 1, RESTART))
     c.delete("o_first")
+    check_obstacles(c)
     plan = cotdb(c, 1, "rolling-restart --yes", 1)["samba"]
     assert (plan["way"], plan["also_stops"]) == ("new-release", ["p_needy"])
     c.delete("o_needy", wait=True)
@@ -120,7 +142,7 @@ def check_node_by_node(c):
 @pytest.mark.long
 @pytest.mark.seconds(1800)
 def test_ways(cluster):
-    c = cluster(2, *OPTIONS)
+    c = cluster(2, *OPTIONS, "--disk", "300")
     check_refusals(c)
     for check in check_together, check_new_release, check_cotdb_too, check_changed_meanwhile, check_node_by_node:
         check(c)

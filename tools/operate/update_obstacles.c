@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * update_obstacles.c: faults that a running cluster tolerates, but that may keep it from starting again.
+ *
+ * Node by node, such a fault costs one node, and the command stops. A restart of all nodes would leave none, so
+ * --allow-outage does not accept them.
+ */
+#include "config.h"
+#include "operate.h"
+
+#include "daemon/common/reclock_spec.h"
+#include "tools/check/findings.h"
+
+static bool is_healthy(const struct picture *p, bool with_cotdb, struct verdict *v)
+{
+	static const struct {
+		enum problem problem;
+		bool is_for_smbd; /* otherwise it only keeps cotdb from starting */
+	} obstacles[] = {
+		{ PROBLEM_DATABASE_LOST, true },   { PROBLEM_FLOORS_UNWRITTEN, true },
+		{ PROBLEM_DISK_UNWRITABLE, true }, { PROBLEM_RECOVERY_LOCK, false },
+		{ PROBLEM_LOW_SPACE, false },
+	};
+	json *report = health_judge(p->facts);
+	bool is_so = true;
+
+	for (size_t i = 0; i < sizeof(obstacles) / sizeof(obstacles[0]) && is_so; i++) {
+		const struct problem_row *row = &problem_table[obstacles[i].problem];
+
+		if ((with_cotdb || obstacles[i].is_for_smbd) &&
+		    field_find(report, "problems", "name", row->name) != NULL)
+			is_so = never(v, "%s (%s); see cotdb health", row->summary, row->name);
+	}
+	json_object_put(report);
+	return is_so;
+}
+
+/* An old smbd that cannot load a new module fails the test "connect", and the restart is the fix for that */
+static bool passes_tests(const struct node *n, struct verdict *v)
+{
+	FOR_EACH_IN (test, n->is_tested ? field(n->serving, "tests") : NULL) {
+		if (!field_is(test, "result", "fails") || field_is(test, "impact", "none") ||
+		    field_is(test, "name", SERVING_CONNECT))
+			continue;
+		return never(v, "%s fails a test (%s: %s); see cotdb health", n->name,
+			     field_text(test, "name", "?"), field_text(test, "why", "?"));
+	}
+	return true;
+}
+
+/* A running daemon keeps its old value of an invalid parameter, and applies the rules of admission only when it joins */
+static bool is_configured(const struct cib *cib, struct verdict *v)
+{
+	struct cib_findings f = { 0 };
+	bool is_so = true;
+
+	cib_check(cib, &(struct cib_corosync){ .is_known = false }, NULL, &f);
+	for (size_t i = 0; i < f.n && is_so; i++) {
+		const struct cib_finding *x = &f.list[i];
+
+		if (x->severity == CIB_ERROR && (x->rule == CIB_RULE_BAD_PARAMETER ||
+						 cib_rule_row(x->rule)->reason != REASON_NONE))
+			is_so = never(v, "%s; see cotdb check", x->text);
+	}
+	cib_findings_free(&f);
+	return is_so;
+}
+
+/* If the recovery lock could have a data witness but has none, a cold start may wait for all servers
+ * (doc/design/floors.md) */
+static bool can_prove_data(const struct picture *p, struct verdict *v)
+{
+	const struct node *absent = NULL;
+
+	FOR_EACH_NODE (n, p) {
+		if (field_bool(n->status, "floors.has_witness", false))
+			return true;
+		if (n->role == ROLE_OUT_OF_SERVICE)
+			absent = n;
+	}
+	return absent == NULL ||
+	       !reclock_spec_is_file(field_text(p->own, "recovery_lock.path", "")) ||
+	       never(v, "there is no data witness, so they may wait for %s; bring it back first",
+		     absent->name);
+}
+
+bool all_can_start(struct operation *o, bool with_cotdb, struct verdict *v)
+{
+	const struct picture *p = look_picture(o);
+	struct verdict obstacle;
+	bool is_so = is_healthy(p, with_cotdb, &obstacle) &&
+		     (!with_cotdb ||
+		      (is_configured(o->look.cib, &obstacle) && can_prove_data(p, &obstacle)));
+
+	FOR_EACH_NODE (n, p)
+		is_so = is_so && passes_tests(n, &obstacle);
+	return is_so || never(v, "they might not start again: %s", obstacle.why);
+}
