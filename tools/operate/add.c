@@ -29,8 +29,7 @@ static const char *neighbour_follow(const struct look *l, struct public_address 
 {
 	static struct public_addresses one;
 
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, l->cib) {
 		const char *bits = cib_param(p, "cidr_netmask").text,
 			   *nic = cib_param(p, "nic").text;
 		char error[PUBLIC_ADDRESS_ERROR_SIZE], word[100];
@@ -51,9 +50,9 @@ static const char *neighbour_follow(const struct look *l, struct public_address 
 static const struct cib_primitive *resource_of(const struct cib *cib,
 					       const struct public_address *a)
 {
-	FOR_EACH_PRIMITIVE(p, cib)
-	if (cib_address_param(p) != NULL && public_address_is(a, address_of(p)))
-		return p;
+	FOR_EACH_PRIMITIVE (p, cib)
+		if (cib_address_param(p) != NULL && public_address_is(a, address_of(p)))
+			return p;
 	return NULL;
 }
 
@@ -137,8 +136,7 @@ static int effect_judge(struct operation *o, const struct forecast *f, json *ste
 		const char *id = field_text(step, "resource", "");
 
 		add_text(step, "node", NULL);
-		FOR_EACH_MEMBER_NODE(n, cib)
-		{
+		FOR_EACH_MEMBER_NODE (n, cib) {
 			if (forecast_has(f, "start", id, n->name))
 				add_text(step, "node", n->name);
 		}
@@ -172,9 +170,9 @@ static const struct cib_primitive *smbd_find(const struct cib *cib)
 {
 	const struct cib_primitive *found = NULL;
 
-	FOR_EACH_PRIMITIVE(p, cib)
-	if (cib_is_smbd(p) && (found == NULL || (found->is_stopped && !p->is_stopped)))
-		found = p;
+	FOR_EACH_PRIMITIVE (p, cib)
+		if (cib_is_smbd(p) && (found == NULL || (found->is_stopped && !p->is_stopped)))
+			found = p;
 	return found;
 }
 
@@ -209,8 +207,7 @@ static bool servers_have_links(struct operation *o, struct verdict *v)
 	const struct cib *cib = o->look.cib;
 	const struct cib_primitive *cotdb = cib_cotdb(cib), *smbd = smbd_find(cib);
 
-	FOR_EACH_MEMBER_NODE(n, cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, cib) {
 		if (v->is_final || cotdb == NULL || smbd == NULL ||
 		    !cib_history(n, cotdb).is_started ||
 		    cib_keeps_off(cib, (size_t)(smbd - cib->primitives), n->name))

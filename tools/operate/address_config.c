@@ -322,8 +322,7 @@ static void aparts_renew(struct insertion *in)
 /* set: lists only its members; NULL: all service addresses */
 static void addresses_list(struct insertion *in, const xmlNode *set, json *steps)
 {
-	FOR_EACH_PRIMITIVE(p, in->look->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, in->look->cib) {
 		const char *stickiness;
 
 		if (!is_public(in->look, p) ||
@@ -345,8 +344,7 @@ static void addresses_list(struct insertion *in, const xmlNode *set, json *steps
 /* Clients of the witness service are notified before any address stops */
 static void witness_order(const struct cib *cib, struct layout_plan *plan, json *steps)
 {
-	FOR_EACH_PRIMITIVE(p, cib)
-	{
+	FOR_EACH_PRIMITIVE (p, cib) {
 		FOR_EACH_IN (step, cib_is_witness(p) ? steps : NULL) {
 			const char *address = field_text(step, "resource", "");
 			char *id = text_format("o_%s_witness", address + strlen("p_"));
@@ -462,9 +460,9 @@ xmlDoc *addresses_insert(const struct look *l, const struct cib_primitive *smbd,
 				  .is_marked = true,
 				  .addresses = in.list,
 				  .ids = { .smbd = smbd->id, .smbd_clone = outermost(smbd) } };
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	if (is_public(l, p) && p->id != NULL)
-		(void)xmlHashAddEntry(in.old, BAD_CAST p->id, p->xml);
+	FOR_EACH_PRIMITIVE (p, l->cib)
+		if (is_public(l, p) && p->id != NULL)
+			(void)xmlHashAddEntry(in.old, BAD_CAST p->id, p->xml);
 	is_short = smbd->clone_id != NULL && has_short_form(&in);
 	if (is_short && xmlHashSize(in.old) > 0) {
 		order = address_set(child_named(in.constraints, NULL, LAYOUT_IPS_ORDER));

@@ -17,8 +17,7 @@ static bool servers_are_known(struct operation *o, const void *end_ms, struct ve
 {
 	const struct cib *cib = o->look.cib;
 
-	FOR_EACH_MEMBER_NODE(n, cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, cib) {
 		struct verdict one = { .why = "" };
 
 		if (monotonic_ms() < *(const uint64_t *)end_ms && runs_smbd(cib, n) &&
@@ -57,9 +56,9 @@ static void companions_print(const struct spread *s, const struct cib_primitive 
 	json *others = add_list(move, "also_moves");
 	char *names;
 
-	FOR_EACH_PRIMITIVE(p, s->cib)
-	if (is_companion(&s->o->look, p, address) && !p->is_stopped)
-		json_object_array_add(others, json_object_new_string(p->id));
+	FOR_EACH_PRIMITIVE (p, s->cib)
+		if (is_companion(&s->o->look, p, address) && !p->is_stopped)
+			json_object_array_add(others, json_object_new_string(p->id));
 	names = list_text(others);
 	if (names[0] != '\0')
 		say(s->o, "This also moves %s, in the group %s.", names, outermost(address));
@@ -70,8 +69,7 @@ static void plan_print(const struct spread *s, json *moves)
 {
 	json *addresses = json_object_new_array();
 
-	FOR_EACH_PRIMITIVE(p, s->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, s->cib) {
 		const struct unit *u = is_public(&s->o->look, p) ? unit_moving(s, p) : NULL;
 		uint64_t n = u != NULL ? connections_of(s->o, p) : 0;
 		json *move;
@@ -124,12 +122,13 @@ static int moves_prepare(const struct spread *s, struct hold *h)
 	spread_hold(s, h);
 	if (!hold_forecast(s->o, h, &f, why))
 		code = tool_fail(s->o->t, TOOL_EXIT_FAILED, "%s", why);
-	FOR_EACH_PRIMITIVE(p, s->cib)
-	if (code == 0 && spread_deviates(s, &f, p, false))
-		code = tool_fail(s->o->t, TOOL_EXIT_FAILED,
-				 "no address was moved: Pacemaker would not keep %s where the plan "
-				 "has it; check the constraints of that resource",
-				 p->id);
+	FOR_EACH_PRIMITIVE (p, s->cib)
+		if (code == 0 && spread_deviates(s, &f, p, false))
+			code = tool_fail(
+			    s->o->t, TOOL_EXIT_FAILED,
+			    "no address was moved: Pacemaker would not keep %s where the plan "
+			    "has it; check the constraints of that resource",
+			    p->id);
 	forecast_end(&f);
 	return code;
 }

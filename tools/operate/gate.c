@@ -21,8 +21,7 @@ static bool is_announced(struct operation *o, const struct cib_node *n, struct v
 {
 	if (field_bool(look_node(o, n)->serving, "is_refused", false))
 		return true;
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	{
+	FOR_EACH_PRIMITIVE (p, o->look.cib) {
 		char *attribute;
 		bool is_set;
 

@@ -62,8 +62,7 @@ bool will_run(const struct forecast *f, const struct cib_primitive *p, const str
 
 bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct cib_node *n)
 {
-	FOR_EACH_PRIMITIVE(p, cib)
-	{
+	FOR_EACH_PRIMITIVE (p, cib) {
 		for (size_t i = 0; i < cib->n_nodes && cib_is_smbd(p); i++)
 			if ((n == NULL || n == &cib->nodes[i]) && will_run(f, p, &cib->nodes[i]))
 				return true;
@@ -108,16 +107,15 @@ xmlNode *section_of(xmlDoc *doc, const char *name)
 
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id)
 {
-	FOR_EACH_PRIMITIVE(p, cib)
-	if (is_same(p->id, id))
-		return p;
+	FOR_EACH_PRIMITIVE (p, cib)
+		if (is_same(p->id, id))
+			return p;
 	return NULL;
 }
 
 const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p)
 {
-	FOR_EACH_MEMBER_NODE(n, cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, cib) {
 		if (cib_history(n, p).is_started)
 			return n;
 	}
@@ -126,9 +124,9 @@ const struct cib_node *node_running(const struct cib *cib, const struct cib_prim
 
 bool runs_smbd(const struct cib *cib, const struct cib_node *n)
 {
-	FOR_EACH_PRIMITIVE(p, cib)
-	if (cib_is_smbd(p) && cib_history(n, p).is_started)
-		return true;
+	FOR_EACH_PRIMITIVE (p, cib)
+		if (cib_is_smbd(p) && cib_history(n, p).is_started)
+			return true;
 	return false;
 }
 
@@ -152,12 +150,10 @@ static bool is_under_way(const struct cib_node *n, const struct cib_primitive *p
 
 bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *v)
 {
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, l->cib) {
 		if (p->id == NULL || (!is_service(p) && !is_public(l, p)))
 			continue;
-		FOR_EACH_MEMBER_NODE(n, l->cib)
-		{
+		FOR_EACH_MEMBER_NODE (n, l->cib) {
 			if (node != NULL && n != node)
 				continue;
 			if (forecast_has(&l->next, "stop", p->id, n->name))

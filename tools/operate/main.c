@@ -60,9 +60,9 @@ static void others_want(struct operation *o, bool is_add, struct domain_dns *d)
 	struct domain_dns all = { .timeout_ms = DOMAIN_DNS_MS, .config = d->config };
 	bool is_known;
 
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	if (is_public(&o->look, p) && !p->is_stopped && !is_step_resource(o, p))
-		domain_dns_want(&all, address_of(p));
+	FOR_EACH_PRIMITIVE (p, o->look.cib)
+		if (is_public(&o->look, p) && !p->is_stopped && !is_step_resource(o, p))
+			domain_dns_want(&all, address_of(p));
 	is_known = domain_dns_compare(&all) != DOMAIN_DNS_UNKNOWN;
 	for (size_t i = 0; i < all.wanted.n; i++) {
 		bool is_missing = false;
@@ -81,9 +81,9 @@ static void dns_follow(struct operation *o, bool is_add)
 {
 	struct domain_dns d = { .timeout_ms = DOMAIN_DNS_MS };
 
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	if (cib_is_smbd(p) && d.config == NULL)
-		d.config = cib_param(p, "config").text;
+	FOR_EACH_PRIMITIVE (p, o->look.cib)
+		if (cib_is_smbd(p) && d.config == NULL)
+			d.config = cib_param(p, "config").text;
 	others_want(o, is_add, &d);
 	FOR_EACH_IN (step, field(o->report, "addresses"))
 		(is_add ? domain_dns_want : domain_dns_drop)(&d, field_text(step, "address", ""));

@@ -143,8 +143,7 @@ static bool is_step(json *steps, const char *id)
 
 bool will_disturb(const struct look *l, const struct forecast *f, const struct cib_primitive *p)
 {
-	FOR_EACH_MEMBER_NODE(n, l->cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, l->cib) {
 		if (forecast_has(f, "demote", p->id, n->name) &&
 		    !forecast_has(&l->next, "demote", p->id, n->name))
 			return true;
@@ -157,8 +156,7 @@ int others_report(struct operation *o, const struct forecast *f, json *steps)
 	json *others = add_list(o->report, "also_stops");
 	char *names;
 
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	{
+	FOR_EACH_PRIMITIVE (p, o->look.cib) {
 		if (is_step(steps, p->id) || !will_disturb(&o->look, f, p))
 			continue;
 		if (is_service(p))
@@ -214,8 +212,7 @@ static int steps_add(struct operation *o, const struct public_addresses *all, js
 		bool is_found = false;
 		int code = 0;
 
-		FOR_EACH_PRIMITIVE(p, o->look.cib)
-		{
+		FOR_EACH_PRIMITIVE (p, o->look.cib) {
 			if (code != 0 || !is_removable(&o->look, p) ||
 			    !public_address_is(a, address_of(p)))
 				continue;
@@ -245,8 +242,7 @@ static int ties_judge(struct operation *o, xmlDoc *after)
 	    cib_of_tree(xmlDocGetRootElement(after), &cib, why, sizeof(why)) != 0 ||
 	    cib_movable(cib, is_tied) != 0)
 		abort();
-	FOR_EACH_PRIMITIVE(p, cib)
-	{
+	FOR_EACH_PRIMITIVE (p, cib) {
 		const struct cib_primitive *old =
 		    cib_is_address(p) ? primitive_named(o->look.cib, p->id) : NULL;
 
@@ -270,8 +266,7 @@ static bool is_foreign(const struct look *l, const char *id)
 {
 	bool is_known = false;
 
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, l->cib) {
 		if (!is_same(p->id, id) && !is_same(p->group_id, id) && !is_same(p->clone_id, id))
 			continue;
 		if (is_service(p) || is_removable(l, p))
@@ -342,8 +337,7 @@ static bool hold_is_harmless(struct operation *o, const struct hold *h, json *st
 	struct forecast f;
 	bool is_harmless = hold_forecast(o, h, &f, why);
 
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	{
+	FOR_EACH_PRIMITIVE (p, o->look.cib) {
 		bool is_told = is_step(steps, p->id);
 
 		FOR_EACH_IN (id, field(o->report, "also_stops"))
@@ -362,8 +356,7 @@ static bool have_stopped(struct operation *o, const void *unused, struct verdict
 	FOR_EACH_IN (step, field(o->report, "addresses")) {
 		const struct cib_primitive p = { .id = field_text(step, "resource", "") };
 
-		FOR_EACH_MEMBER_NODE(n, o->look.cib)
-		{
+		FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 			struct cib_history h = cib_history(n, &p);
 
 			if (h.is_probed && !h.is_stopped && !h.is_absent)

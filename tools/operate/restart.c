@@ -37,8 +37,7 @@ const char *node_excuse(struct operation *o, const struct cib_node *n)
 
 static bool are_managed(const struct cib *cib, struct verdict *v)
 {
-	FOR_EACH_PRIMITIVE(p, cib)
-	{
+	FOR_EACH_PRIMITIVE (p, cib) {
 		enum cib_hands_off why = cib_hands_off(cib, p, NULL);
 
 		if (is_service(p) && !p->is_stopped && why != CIB_MANAGED)
@@ -55,8 +54,7 @@ bool all_serve(struct operation *o, const void *unused, struct verdict *v)
 
 	if (!hold_is_free(cib, v) || !are_managed(cib, v))
 		return false;
-	FOR_EACH_MEMBER_NODE(n, cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, cib) {
 		if (node_excuse(o, n) != NULL || node_passes(o, n, &one))
 			continue;
 		*v = one;
@@ -70,8 +68,7 @@ bool all_serve(struct operation *o, const void *unused, struct verdict *v)
 static bool will_be_served(const struct cib *cib, const struct forecast *f,
 			   const struct cib_primitive *address)
 {
-	FOR_EACH_MEMBER_NODE(n, cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, cib) {
 		if (will_run(f, address, n) && will_run_smbd(cib, f, n))
 			return true;
 	}
@@ -86,13 +83,11 @@ static char *outage_of(struct operation *o, const struct forecast *f, const stru
 
 	if (!will_run_smbd(l->cib, f, NULL))
 		return text_copy("no other node would serve meanwhile");
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, l->cib) {
 		if (is_public(l, p) && node_running(l->cib, p) != NULL &&
 		    !will_be_served(l->cib, f, p))
 			return text_format("no other node would serve %s meanwhile", address_of(p));
-		FOR_EACH_MEMBER_NODE(n, l->cib)
-		{
+		FOR_EACH_MEMBER_NODE (n, l->cib) {
 			if (is_service(p) && n != node && forecast_has(f, "stop", p->id, n->name))
 				return text_format("Pacemaker would also stop %s on %s", p->id,
 						   n->name);
@@ -109,8 +104,7 @@ static int effect_judge(struct operation *o, const struct forecast *f, const str
 	const struct look *l = &o->look;
 	char *outage;
 
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, l->cib) {
 		if ((cib_is_cotdb(p) || cib_is_smbd(p)) && will_run(f, p, n))
 			return tool_fail(o->t, TOOL_EXIT_FAILED,
 					 "cannot restart %s: Pacemaker would not stop %s there; it "
@@ -273,9 +267,9 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	add_text(step, "why", excuse);
 	add_bool(step, "is_passive", !runs_smbd(o->look.cib, n));
 	addresses = add_list(step, "addresses");
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	if (is_public(&o->look, p) && cib_history(n, p).is_started)
-		json_object_array_add(addresses, json_object_new_string(address_of(p)));
+	FOR_EACH_PRIMITIVE (p, o->look.cib)
+		if (is_public(&o->look, p) && cib_history(n, p).is_started)
+			json_object_array_add(addresses, json_object_new_string(address_of(p)));
 	return excuse != NULL ? 0 : hold_end(o, &h, ban_prepare(o, n, &h, step, false));
 }
 
@@ -315,8 +309,7 @@ static int plan_make(struct operation *o, json *steps)
 					 o->t->operands.word[i]);
 	}
 	code = update_plan(o);
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		if (code == 0 && node_is_chosen(o->t, n) && !update_covers(o, n))
 			code = step_plan(o, n, steps);
 	}
@@ -482,9 +475,9 @@ int rolling_restart(struct operation *o)
 	    (code = await(o, all_may_restart, NULL, "nothing was changed")) != 0 ||
 	    (code = plan_make(o, steps)) != 0)
 		return code;
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	if (is_public(&o->look, p) && node_running(o->look.cib, p) != NULL)
-		json_object_array_add(addresses, json_object_new_string(p->id));
+	FOR_EACH_PRIMITIVE (p, o->look.cib)
+		if (is_public(&o->look, p) && node_running(o->look.cib, p) != NULL)
+			json_object_array_add(addresses, json_object_new_string(p->id));
 	if (is_dry_run(o) || (code = confirm(o)) != 0)
 		return code;
 	moves_note(o);

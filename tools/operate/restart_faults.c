@@ -97,8 +97,7 @@ static bool may_serve_share(const struct node *n, const char *share)
 
 static bool will_serve_share(struct operation *o, const struct forecast *f, const char *share)
 {
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		if (may_serve_share(look_node(o, n), share) && will_run_smbd(o->look.cib, f, n))
 			return true;
 	}

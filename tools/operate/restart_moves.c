@@ -36,8 +36,7 @@ static size_t servers_count(struct operation *o, json *except)
 {
 	size_t count = 0;
 
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		count +=
 		    runs_smbd(o->look.cib, n) && is_managed(o, n) && !list_has(except, n->name);
 	}
@@ -112,8 +111,7 @@ void moves_note(struct operation *o)
 		(void)add_list(o->report, "addresses");
 		(void)add_list(o->report, "moves");
 	}
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	{
+	FOR_EACH_PRIMITIVE (p, o->look.cib) {
 		const struct cib_node *n =
 		    is_public(&o->look, p) ? node_running(o->look.cib, p) : NULL;
 		json *place, *move;
@@ -157,8 +155,7 @@ int moves_conclude(struct operation *o)
 	if (code != 0)
 		return code;
 	moves_note(o);
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		if (runs_smbd(o->look.cib, n) && field_count(o->report, "moves") > 0)
 			places_print(o, n);
 	}

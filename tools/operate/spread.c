@@ -34,9 +34,9 @@ bool is_companion(const struct look *l, const struct cib_primitive *p,
 
 static bool is_movable(const struct spread *s, const struct cib_primitive *address)
 {
-	FOR_EACH_PRIMITIVE(p, s->cib)
-	if (is_companion(&s->o->look, p, address) && is_service(p))
-		return false;
+	FOR_EACH_PRIMITIVE (p, s->cib)
+		if (is_companion(&s->o->look, p, address) && is_service(p))
+			return false;
 	return cib_hands_off(s->cib, address, NULL) == CIB_MANAGED;
 }
 
@@ -53,9 +53,9 @@ static void unit_note(struct spread *s, const struct cib_primitive *p, const siz
 	u->n_addresses++;
 	u->connections =
 	    connections > UINT64_MAX - u->connections ? UINT64_MAX : u->connections + connections;
-	FOR_EACH_PRIMITIVE(member, s->cib)
-	if (member->xml == p->xml)
-		s->unit_of[member - s->cib->primitives] = u;
+	FOR_EACH_PRIMITIVE (member, s->cib)
+		if (member->xml == p->xml)
+			s->unit_of[member - s->cib->primitives] = u;
 }
 
 static void addresses_read(struct spread *s)
@@ -64,8 +64,7 @@ static void addresses_read(struct spread *s)
 	struct layout_address *running = zeroed(cib->n_primitives, sizeof(*running));
 	size_t *primitives = zeroed(cib->n_primitives, sizeof(size_t)), n = 0;
 
-	FOR_EACH_PRIMITIVE(p, cib)
-	{
+	FOR_EACH_PRIMITIVE (p, cib) {
 		if (!is_public(&s->o->look, p) || node_running(cib, p) == NULL)
 			continue;
 		primitives[n] = (size_t)(p - cib->primitives);
@@ -97,8 +96,7 @@ void spread_read(struct operation *o, struct spread *s,
 	s->units = zeroed(cib->n_primitives, sizeof(*s->units));
 	s->unit_of = zeroed(cib->n_primitives, sizeof(struct unit *));
 	s->is_server = zeroed(cib->n_nodes, sizeof(bool));
-	FOR_EACH_MEMBER_NODE(n, cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, cib) {
 		s->is_server[n - cib->nodes] = runs_smbd(cib, n) && is_server(o, n);
 	}
 	addresses_read(s);
@@ -187,8 +185,7 @@ static enum answer forecast_judge(const struct spread *s, const struct forecast 
 {
 	enum answer answer = STABLE;
 
-	FOR_EACH_PRIMITIVE(p, s->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, s->cib) {
 		const struct unit *u = unit_moving(s, p);
 
 		if (!spread_deviates(s, f, p, true))
@@ -211,8 +208,7 @@ static int plan_try(const struct spread *s, enum answer *answer)
 	struct forecast f;
 	int code = 0;
 
-	FOR_EACH_PRIMITIVE(p, s->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, s->cib) {
 		const struct unit *u = unit_moving(s, p);
 		xmlNode *from, *to, *was_there;
 

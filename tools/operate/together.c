@@ -145,10 +145,8 @@ static bool precedes_starts(const struct cib *cib, const struct forecast *f, xml
 	xmlHashTable *followers = followers_find(f, stop);
 	bool is_so = true;
 
-	FOR_EACH_PRIMITIVE(p, cib)
-	{
-		FOR_EACH_MEMBER_NODE(n, cib)
-		{
+	FOR_EACH_PRIMITIVE (p, cib) {
+		FOR_EACH_MEMBER_NODE (n, cib) {
 			const xmlNode *start = forecast_action(f, "start", p->id, n->name);
 
 			if (start != NULL && is_kind(p))
@@ -196,12 +194,10 @@ static bool change_judge(struct operation *o, const struct cib_primitive *change
 	add_text(plan, "parameter", parameter);
 	(void)parameter_set(l, trial, changed, parameter);
 	is_possible = forecast_make(o, trial, &f, v->why);
-	FOR_EACH_PRIMITIVE(p, l->cib)
-	{
+	FOR_EACH_PRIMITIVE (p, l->cib) {
 		bool is_demoted = false;
 
-		FOR_EACH_MEMBER_NODE(n, l->cib)
-		{
+		FOR_EACH_MEMBER_NODE (n, l->cib) {
 			if (is_possible && (p == changed || cib_is_smbd(p)) &&
 			    cib_history(n, p).is_started)
 				is_possible = instance_judge(l->cib, &f, p, n, v);
@@ -240,8 +236,8 @@ bool together_judge(struct operation *o, bool with_cotdb, json *plan, struct ver
 {
 	const struct cib *cib = o->look.cib;
 
-	FOR_EACH_PRIMITIVE(p, cib)
-	if ((with_cotdb ? cib_is_cotdb(p) : cib_is_smbd(p)) && node_running(cib, p) != NULL)
-		return change_judge(o, p, parameter_choose(cib, p), plan, v);
+	FOR_EACH_PRIMITIVE (p, cib)
+		if ((with_cotdb ? cib_is_cotdb(p) : cib_is_smbd(p)) && node_running(cib, p) != NULL)
+			return change_judge(o, p, parameter_choose(cib, p), plan, v);
 	return never(v, "Pacemaker has not started it; see crm_mon -1rf");
 }

@@ -64,10 +64,10 @@ static bool may_run_smbd(struct operation *o, const struct cib_node *n)
 {
 	const struct cib *cib = o->look.cib;
 
-	FOR_EACH_PRIMITIVE(p, cib)
-	if (cib_is_smbd(p) && is_same(p->provider, "cotdb") && !p->is_stopped &&
-	    !cib_keeps_off(cib, (size_t)(p - cib->primitives), n->name))
-		return node_excuse(o, n) == NULL;
+	FOR_EACH_PRIMITIVE (p, cib)
+		if (cib_is_smbd(p) && is_same(p->provider, "cotdb") && !p->is_stopped &&
+		    !cib_keeps_off(cib, (size_t)(p - cib->primitives), n->name))
+			return node_excuse(o, n) == NULL;
 	return false;
 }
 
@@ -137,8 +137,7 @@ static enum way difference_of(struct operation *o, const struct node *node)
 	const char *installed = installed_of(node);
 	bool differs = false;
 
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		const char *running = running_of(o, n);
 
 		if (installed == NULL || running == NULL || is_same(installed, running))
@@ -158,8 +157,7 @@ static enum way way_of(struct operation *o, const struct node *node)
 	enum way way = difference_of(o, node);
 	size_t smbds = 0;
 
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		smbds += has_smbd(o, n);
 	}
 	return way == WAY_TOGETHER && smbds == 1 ? WAY_NODE_BY_NODE : way;
@@ -169,8 +167,7 @@ bool all_may_restart(struct operation *o, const void *unused, struct verdict *v)
 {
 	bool are_ready = all_serve(o, unused, v);
 
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		const struct node *node = look_node(o, n);
 
 		if (!may_start_smbd(o, n))
@@ -223,8 +220,7 @@ static int plan_fill(struct operation *o, json *plan)
 	struct verdict v = { .why = "" };
 	bool is_possible = true;
 
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		const struct node *node = look_node(o, n);
 		json *one;
 
@@ -245,8 +241,7 @@ static int plan_fill(struct operation *o, json *plan)
 	add_text(plan, "result", updated != NULL ? "planned" : NULL);
 	if (updated == NULL)
 		return 0;
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		is_possible = is_possible && node_judge(o, n, updated, way, &v);
 	}
 	if (is_possible && all_can_start(o, way == WAY_NEW_RELEASE, &v) &&
@@ -299,8 +294,7 @@ static void together_print(struct operation *o)
 	    field_text(o->report, "samba.resource", "?"));
 	if (others[0] != '\0')
 		say(o, "  this also restarts %s", others);
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		if (node_excuse(o, n) != NULL && look_node(o, n)->role != ROLE_VOTER)
 			say(o, "  not %s: %s; install the same Samba there before it returns",
 			    n->name, node_excuse(o, n));
@@ -335,8 +329,7 @@ bool update_covers(struct operation *o, const struct cib_node *n)
 	    field_bool(status, "is_replaced", true) || field_bool(engine, "is_restarted", true);
 
 	/* As resources of their own, these need not restart with smbd */
-	FOR_EACH_PRIMITIVE(p, o->look.cib)
-	{
+	FOR_EACH_PRIMITIVE (p, o->look.cib) {
 		is_due |= (cib_is_winbindd(p) || cib_is_nmbd(p)) && cib_history(n, p).is_started;
 	}
 	return is_way(o, WAY_NEW_RELEASE) ||
@@ -371,8 +364,7 @@ static int plan_outdated(const struct operation *o)
 
 int update_check(struct operation *o)
 {
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		const struct node *node = look_node(o, n);
 		const char *wanted = wanted_of(o, n), *installed = installed_of(node);
 
@@ -389,8 +381,7 @@ static bool all_are_updated(struct operation *o, const void *unused, struct verd
 {
 	if (!is_settled(o, unused, v) || !all_serve(o, unused, v))
 		return false;
-	FOR_EACH_MEMBER_NODE(n, o->look.cib)
-	{
+	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
 		if (wanted_of(o, n) != NULL && node_excuse(o, n) != NULL)
 			return never(v, "%s is not back: %s", n->name, node_excuse(o, n));
 		if (!update_has_reached(o, n, v))
