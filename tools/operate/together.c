@@ -5,7 +5,7 @@
  * A ban or `crm_resource --restart` would stop the service addresses too, and leave all nodes stopped if this one were
  * lost. A changed parameter is a single write, after which Pacemaker needs no help and there is nothing to undo.
  *
- * A clone stops all of its instances before it starts any (lib/pacemaker/pcmk_sched_clone.c of Pacemaker 2.1.5 and 3.0).
+ * A clone stops all of its instances before it starts any (pcmk__clone_internal_constraints() of Pacemaker 3.0).
  * The scheduler's graph has to show that first, since groups and constraints have a say too.
  */
 #include "config.h"
@@ -19,8 +19,8 @@
 
 /* ---- the change ---- */
 
-/* Pacemaker only reloads for a parameter that the agent lacked when it started the instance (calculate_restart_digest(),
- * lib/pengine/pe_digest.c). So for release 0.4 and older, one of their parameters is set to its default instead. */
+/* Pacemaker only reloads for a parameter that the agent lacked when it started the instance (calculate_restart_digest()
+ * of 2.1.5 and 3.0). So for release 0.4 and older, one of their parameters is set to its default instead. */
 static struct cib_pair substitute_of(const struct cib_primitive *p)
 {
 	return cib_is_cotdb(p)

@@ -113,7 +113,8 @@ def check_cotdb_too(c):
 def check_changed_meanwhile(c):
     """Samba is installed while the question is open. Its node then reboots, and the fix is followed."""
     were, second = engines(c), c.name(2)
-    c.sh(1, "mkfifo /run/answer; setsid script -qefc 'cotdb rolling-restart' /run/asked <>/run/answer >/dev/null 2>&1 &")
+    c.sh(1, "mkfifo /run/answer; "
+            "setsid script -qefc 'cotdb rolling-restart' /run/asked <>/run/answer >/dev/null 2>&1 &")
     c.wait("it asks", lambda: "after the other" in c.run(1, "cat /run/asked").stdout, 120, 1)
     for k in NODES:
         pretend_build(c, k)
