@@ -74,14 +74,13 @@ static void getwd_cache_disable(const struct setup *s, struct layout_pairs *want
 		layout_set(wanted, "getwd cache", "no");
 }
 
-/* check_multichannel() says why. testparm does not print an admin's "yes", which is Samba's default. */
+/* check_multichannel() says why. testparm does not print an admin's "yes", which is Samba's default. That of a server
+ * that is taken over does not count: its address did not move. */
 static void multichannel_disable(struct setup *s, struct layout_pairs *wanted)
 {
 	if (s->registry.log != NULL && multichannel_is_chosen(s->registry.log)) {
 		if (smb_conf_bool(&s->registry.effective, 0, MULTICHANNEL, true))
 			kept_add(s, MULTICHANNEL, "yes");
-	} else if (s->old_log != NULL && multichannel_is_chosen(s->old_log)) {
-		layout_set(wanted, MULTICHANNEL, smb_conf_text(&s->old, 0, MULTICHANNEL, "yes"));
 	} else {
 		layout_set(wanted, MULTICHANNEL, "no");
 		s->turns_off_multichannel = true;

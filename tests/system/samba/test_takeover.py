@@ -168,7 +168,7 @@ def test_refusals(cluster):
     write(c, RESTRICTED + "posix locking = yes\n[global]\nserver multi channel support = yes\n")
     refuses(c, TAKE_OVER + " --continuous payroll", "posix locking = yes")
     plan = str(answer(c, 1, TAKE_OVER + " --continuous public --dry-run")["plan"])
-    assert "multi channel support = yes" in plan and "sync always = yes" in plan
+    assert "multi channel support = no" in plan and "sync always = yes" in plan
     assert not c.sh(1, "ls /tmp | grep -x 'cotdb-......' || :")
 
 
