@@ -8,8 +8,11 @@
 #include "config.h"
 #include "operate.h"
 
+#include <stdlib.h>
+#include "daemon/cib/cib_corosync.h"
 #include "daemon/common/reclock_spec.h"
 #include "tools/check/findings.h"
+#include "tools/common/run.h"
 
 static bool is_healthy(const struct picture *p, bool with_cotdb, struct verdict *v)
 {
@@ -48,21 +51,35 @@ static bool passes_tests(const struct node *n, struct verdict *v)
 	return true;
 }
 
-/* A running daemon keeps its old value of an invalid parameter, and applies the rules of admission only when it joins */
-static bool is_configured(const struct cib *cib, struct verdict *v)
+/* A running daemon keeps its old value of an invalid parameter, and applies the rules of admission only when it joins.
+ * Prints the first such error. libcmap has no time-out, so this runs in a child. */
+static int config_error_print(const void *cib)
 {
+	struct cib_corosync corosync = { .is_known = false };
 	struct cib_findings f = { 0 };
-	bool is_so = true;
 
-	cib_check(cib, &(struct cib_corosync){ .is_known = false }, NULL, &f);
-	for (size_t i = 0; i < f.n && is_so; i++) {
+	if (cib_corosync_read(&corosync) != 0)
+		return 1;
+	cib_check(cib, &corosync, NULL, &f);
+	for (size_t i = 0; i < f.n; i++) {
 		const struct cib_finding *x = &f.list[i];
 
 		if (x->severity == CIB_ERROR && (x->rule == CIB_RULE_BAD_PARAMETER ||
 						 cib_rule_row(x->rule)->reason != REASON_NONE))
-			is_so = never(v, "%s; see cotdb check", x->text);
+			return fputs(x->text, stdout) < 0;
 	}
-	cib_findings_free(&f);
+	return f.is_out_of_memory;
+}
+
+static bool is_configured(const struct operation *o, struct verdict *v)
+{
+	struct run r = run_function(config_error_print, o->look.cib, answer_ms(o));
+	const char *error = r.failure[0] != '\0' || r.output == NULL
+				? "the configuration cannot be checked"
+				: r.output;
+	bool is_so = error[0] == '\0' || never(v, "%s; see cotdb check", error);
+
+	free(r.output);
 	return is_so;
 }
 
@@ -89,8 +106,7 @@ bool all_can_start(struct operation *o, bool with_cotdb, struct verdict *v)
 	const struct picture *p = look_picture(o);
 	struct verdict obstacle;
 	bool is_so = is_healthy(p, with_cotdb, &obstacle) &&
-		     (!with_cotdb ||
-		      (is_configured(o->look.cib, &obstacle) && can_prove_data(p, &obstacle)));
+		     (!with_cotdb || (is_configured(o, &obstacle) && can_prove_data(p, &obstacle)));
 
 	FOR_EACH_NODE (n, p)
 		is_so = is_so && passes_tests(n, &obstacle);
