@@ -80,10 +80,13 @@ static int ranges_count(void *census, struct slice key, uint32_t flags, struct s
 	while (samba_range_next(&ranges, &range)) {
 		struct smb_client *client;
 
-		if (range.process.pid == 0 || range.is_persistent)
+		if (range.process.pid == 0)
 			continue;
 		if ((client = client_of(census, &range.process, true)) == NULL)
 			return -E2BIG;
+		client->has_persistent_locks |= range.is_persistent;
+		if (range.is_persistent)
+			continue;
 		client->n_locks++;
 		memcpy(client->locked_id, key.p, key.len);
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* census.h: the clients that have open files which are not persistent. A client is one smbd process. */
+/* census.h: the clients that have locks, or open files which are not persistent. A client is one smbd process. */
 #ifndef COTDB_CENSUS_H
 #define COTDB_CENSUS_H
 
@@ -8,7 +8,7 @@
 
 struct smb_client {
 	struct samba_channel channel; /* the addresses are "" if its session was not found */
-	bool is_affected;
+	bool is_affected, has_persistent_locks;
 	/* Persistent handles count in none of these. Cached opens are those whose locks the client may keep to itself. */
 	uint64_t n_opens, n_locks, n_cached;
 	uint8_t locked_id[SAMBA_FILE_ID_BYTES];

@@ -84,14 +84,15 @@ static bool uses_node_address(const struct census *c, const struct smb_client *c
 
 static void census_report(const struct operation *o, const struct census *c, json *to)
 {
-	uint64_t n = 0, n_locking = 0, n_caching = 0, n_fixed = 0;
+	uint64_t n = 0, n_locking = 0, n_caching = 0, n_fixed = 0, n_persistent = 0;
 	json *list = add_list(to, "list");
 
 	qsort(c->clients, c->n_clients, sizeof(struct smb_client *), client_compare);
 	for (size_t i = 0; i < c->n_clients; i++) {
 		const struct smb_client *client = c->clients[i];
 
-		if (!client->is_affected)
+		n_persistent += client->is_affected && client->has_persistent_locks;
+		if (!client->is_affected || client->n_opens + client->n_locks == 0)
 			continue;
 		n++;
 		n_locking += client->n_locks > 0;
@@ -106,6 +107,7 @@ static void census_report(const struct operation *o, const struct census *c, jso
 	add_number(to, "with_open_files", n);
 	add_number(to, "with_locks", n_locking);
 	add_number(to, "may_cache_locks", n_caching);
+	add_number(to, "with_persistent_locks", n_persistent);
 	add_number(to, "on_node_addresses", n_fixed);
 }
 
@@ -133,6 +135,7 @@ json *clients_describe(json *clients)
 		 n_locking = field_number(clients, "with_locks", 0);
 	uint64_t n_named = n_locking + field_number(clients, "may_cache_locks", 0);
 	uint64_t n_fixed = field_number(clients, "on_node_addresses", 0);
+	uint64_t n_persistent = field_number(clients, "with_persistent_locks", 0);
 	json *lines = json_object_new_array();
 
 	if (field(clients, "unknown") != NULL)
@@ -155,6 +158,12 @@ json *clients_describe(json *clients)
 			      " with known locks; --json lists up to %u",
 			      n_named - PRINTED_MAX,
 			      n_locking > PRINTED_MAX ? n_locking - PRINTED_MAX : 0, LISTED_MAX);
+	if (n_persistent > 0)
+		list_add_text(lines,
+			      "%" PRIu64
+			      " affected %s locks on persistent handles, which can be lost if a "
+			      "file is shared or the client is Linux; see smbstatus -B.",
+			      n_persistent, n_persistent == 1 ? "client has" : "clients have");
 	if (n_fixed > 0)
 		list_add_text(
 		    lines,
