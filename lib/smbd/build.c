@@ -25,10 +25,10 @@ struct smbd_stamp smbd_stamp_of(const char *program, const char *directory)
 			       program);
 		(void)stat(winbindd, &w);
 	}
-	(void)snprintf(stamp.text, sizeof(stamp.text), "%jx-%jx-%jx-%jx.%lx-%jx-%jx",
+	(void)snprintf(stamp.text, sizeof(stamp.text), "%jx-%jx-%jx.%lx-%jx.%lx-%jx-%jx",
 		       (uintmax_t)p.st_ino, (uintmax_t)p.st_size, (uintmax_t)p.st_mtim.tv_sec,
-		       (uintmax_t)d.st_mtim.tv_sec, (unsigned long)d.st_mtim.tv_nsec,
-		       (uintmax_t)w.st_ino, (uintmax_t)w.st_size);
+		       (unsigned long)p.st_mtim.tv_nsec, (uintmax_t)d.st_mtim.tv_sec,
+		       (unsigned long)d.st_mtim.tv_nsec, (uintmax_t)w.st_ino, (uintmax_t)w.st_size);
 	return stamp;
 }
 

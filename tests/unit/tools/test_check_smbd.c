@@ -135,7 +135,8 @@ static void background_asks_each_program_once(void **state)
 		       dir, program);
 	assert_int_equal(cib_of_text(xml, strlen(xml), &cib, error, sizeof(error)), 0);
 	program_write(program);
-	assert_int_equal(calls_after(cib, "", build, calls), 0);
+	/* A passive node has run no testparm, but reports its version too */
+	assert_int_equal(calls_after(cib, "", build, calls), 2);
 	assert_int_equal(calls_after(cib, SMB_CONF_PATH, build, calls), 2);
 	assert_int_equal(calls_after(cib, SMB_CONF_PATH, build, calls), 2);
 	program_write(program);
