@@ -8,7 +8,7 @@ HERE = os.path.dirname(os.path.realpath(__file__))
 
 # What the Makefile defines, all of them strings
 DEFINED = [f'-D{name}="/"' for name in ("PACKAGE_VERSION", "PACKAGE_BUGREPORT", "RUNDIR", "LOCALSTATEDIR",
-                                        "PKGLIBEXECDIR", "PKGDATADIR", "SBINDIR")]
+                                        "PKGLIBDIR", "PKGLIBEXECDIR", "PKGDATADIR", "SBINDIR")]
 # flake8's taste: several modules in one import, imports after sys.path, where a line is broken and how it goes on, a
 # lambda or l as a name, columns, tabs in a shell's text; and names from `import *`, which is allowed where it says noqa
 TASTE = "E401,E402,W503,W504,E128,E731,E741,E221,E241,E272,E306,E101,W191,F405"
