@@ -11,20 +11,26 @@
 #include <string.h>
 #include <sys/stat.h>
 
+bool smbd_winbindd_path(const char *program, char *path, size_t size)
+{
+	const char *slash = strrchr(program, '/');
+
+	if (slash == NULL)
+		return false;
+	(void)snprintf(path, size, "%.*s/winbindd", (int)(slash - program), program);
+	return true;
+}
+
 /* Without the ctime, which a new label or link changes, too */
 struct smbd_stamp smbd_stamp_of(const char *program, const char *directory)
 {
-	const char *slash = strrchr(program, '/');
 	struct stat p = { 0 }, d = { 0 }, w = { 0 };
 	struct smbd_stamp stamp;
 	char winbindd[PATH_MAX];
 
 	(void)stat(program, &p);
-	if (stat(directory, &d) == 0 && slash != NULL) {
-		(void)snprintf(winbindd, sizeof(winbindd), "%.*s/winbindd", (int)(slash - program),
-			       program);
+	if (stat(directory, &d) == 0 && smbd_winbindd_path(program, winbindd, sizeof(winbindd)))
 		(void)stat(winbindd, &w);
-	}
 	(void)snprintf(stamp.text, sizeof(stamp.text), "%jx-%jx-%jx.%lx-%jx.%lx-%jx-%jx",
 		       (uintmax_t)p.st_ino, (uintmax_t)p.st_size, (uintmax_t)p.st_mtim.tv_sec,
 		       (unsigned long)p.st_mtim.tv_nsec, (uintmax_t)d.st_mtim.tv_sec,

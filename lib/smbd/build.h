@@ -4,6 +4,7 @@
 #define COTDB_SMBD_BUILD_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* In run_dir while smbd runs. Its two lines are the members of struct smbd_build; before release 0.5, only the first. */
 #define SMBD_BUILD_FILE "samba-version"
@@ -17,6 +18,8 @@ struct smbd_build {
 	struct smbd_stamp stamp; /* of the program alone; "": not known */
 };
 
+/* The agent takes winbindd from smbd's directory. False: that program's name has no directory. */
+bool smbd_winbindd_path(const char *program, char *path, size_t size);
 /* Changes when a package replaces the program. Unless the directory is "", a library in it counts too, and so does the
  * winbindd beside the program. */
 struct smbd_stamp smbd_stamp_of(const char *program, const char *directory);

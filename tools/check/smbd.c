@@ -62,16 +62,14 @@ static void value_add(json *build, const char *name, const char *text, const cha
 	json_object_object_add(build, name, json_object_new_string_len(at, (int)strcspn(at, "\n")));
 }
 
-/* The agent takes winbindd from smbd's directory */
 static bool winbindd_is_broken(const struct cib_primitive *smbd)
 {
-	const char *program = param(smbd, "smbd", SMBD), *slash = strrchr(program, '/');
 	char path[4096], *text;
 	bool is_broken;
 
-	if (slash == NULL || !cib_is_true(param(smbd, "winbindd", NULL), false))
+	if (!smbd_winbindd_path(param(smbd, "smbd", SMBD), path, sizeof(path)) ||
+	    !cib_is_true(param(smbd, "winbindd", NULL), false))
 		return false;
-	(void)snprintf(path, sizeof(path), "%.*s/winbindd", (int)(slash - program), program);
 	text = program_ask(path, "-V");
 	is_broken = text == NULL;
 	free(text);
