@@ -26,6 +26,7 @@ libcheck_a_SOURCES = \
 	tools/check/failover_status.c \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/handles.c \
+	tools/check/lock_exposure.c \
 	tools/check/multichannel.c \
 	tools/check/options.c \
 	tools/check/own_findings.c \

@@ -209,8 +209,8 @@ static bool conf_copy(const struct testparm_run *run, struct smb_conf *conf, cha
 
 /* run: NULL unless this is the background */
 static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
-		      const struct testparm_run *run, json *build, uint32_t nodeid,
-		      struct cib_findings *f)
+		      const struct testparm_run *run, json *build, bool reads_storage,
+		      uint32_t nodeid, struct cib_findings *f)
 {
 	const char *path = param(smbd, "config", SMB_CONF_PATH);
 	bool is_ours = strcmp(smbd->cls, "ocf") == 0;
@@ -231,6 +231,8 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	}
 	check_shares(&conf, MOUNTS_PATH, nodeid, f);
 	check_share_mounts(cib, smbd, &conf, MOUNTS_PATH, f);
+	if (reads_storage)
+		check_lock_exposure(cib, &conf, nodeid, f);
 	check_multichannel(cib, &conf, log, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
 	check_takeover(&conf, log, run != NULL, nodeid, f);
@@ -247,8 +249,8 @@ out:
 }
 
 /* An arbitrator may have any smb.conf, or no Samba */
-void check_smbd_after(const struct cib *cib, const struct testparm_run *run, json *build,
-		      uint32_t nodeid, struct cib_findings *f)
+static void check_each(const struct cib *cib, const struct testparm_run *run, json *build,
+		       bool reads_storage, uint32_t nodeid, struct cib_findings *f)
 {
 	const struct cib_node *own = cib_node_of(cib, nodeid);
 
@@ -256,14 +258,20 @@ void check_smbd_after(const struct cib *cib, const struct testparm_run *run, jso
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		if (cib_is_smbd(&cib->primitives[i]) &&
 		    (own == NULL || own->name == NULL || !cib_keeps_off(cib, i, own->name)))
-			check_one(cib, &cib->primitives[i], run, build, nodeid, f);
+			check_one(cib, &cib->primitives[i], run, build, reads_storage, nodeid, f);
 	}
 }
 
-void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+void check_smbd_after(const struct cib *cib, const struct testparm_run *run, json *build,
+		      uint32_t nodeid, struct cib_findings *f)
+{
+	check_each(cib, run, build, false, nodeid, f);
+}
+
+void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f)
 {
 	json *build = json_object_new_object();
 
-	check_smbd_after(cib, NULL, build, nodeid, f);
+	check_each(cib, NULL, build, reads_storage, nodeid, f);
 	json_object_put(build);
 }

@@ -13,8 +13,9 @@ struct json_object;
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
 #define MULTICHANNEL	"server multi channel support"
 
-/* Findings about each resource of smbd, as it runs and is configured on this node */
-void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
+/* Findings about each resource of smbd, as it runs and is configured on this node. reads_storage: also those for
+ * which the cluster filesystem has to answer. */
+void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f);
 /* What testparm has printed for the file at `path`, and its log; dump is "" if it has failed, path if it has not
  * run */
 struct testparm_run {
@@ -43,6 +44,10 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 			const struct smb_conf *conf, const char *mounts_path,
 			struct cib_findings *f);
+
+/* lock_exposure.c: the shares whose users can reach the recovery lock's file. Takes seconds if its filesystem hangs. */
+void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf, uint32_t nodeid,
+			 struct cib_findings *f);
 
 /* takeover.c: what the registry grants, and the single server before it did not; log: testparm's, for conf. In the
  * background only write lists and "copy" are checked, and the old smb.conf is loaded only for a suspect share. */

@@ -61,8 +61,9 @@ void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 	(void)cib, (void)folder, (void)nodeid, (void)f;
 }
 
-void check_smbd(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
+void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f)
 {
+	(void)reads_storage;
 	(void)cib, (void)nodeid, (void)f;
 }
 
