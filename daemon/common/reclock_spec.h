@@ -7,6 +7,8 @@
 
 /* DLM_LOCKSPACE_LEN and DLM_RESNAME_MAXLEN of libdlm, and GROUP_NAME_MAX of Linux's OCFS2, less a NUL */
 #define RECLOCK_NAME_MAX 63
+/* The directory for the lock's file that cotdb creates by itself, at the top of a mounted filesystem */
+#define RECLOCK_DIRECTORY ".cotdb"
 /* The argument with which cotdb-reclock only removes what a killed one has left in the kernel */
 #define RECLOCK_LEAVE "--leave"
 

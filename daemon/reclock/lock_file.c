@@ -71,6 +71,20 @@ static int file_open(const char *path)
 	return fd;
 }
 
+/* Creates the file's directory if that is cotdb's own. Any other may be missing because its filesystem is not mounted,
+ * and a lock in the local directory below would exclude nobody. Returns whether it exists now, or sets errno. */
+static bool directory_create(const char *path)
+{
+	char directory[PATH_MAX], parent[PATH_MAX];
+
+	(void)snprintf(parent, sizeof(parent), "%s", path);
+	(void)snprintf(directory, sizeof(directory), "%s", dirname(parent));
+	if (strcmp(basename(directory), RECLOCK_DIRECTORY) == 0 && is_mount_point(dirname(parent)))
+		return mkdir(directory, 0700) == 0 || errno == EEXIST;
+	errno = ENOENT;
+	return false;
+}
+
 static struct core_reclock_id id_of(const struct stat *st)
 {
 	return (struct core_reclock_id){ st->st_dev, st->st_ino, (uint64_t)st->st_size };
@@ -85,6 +99,12 @@ enum core_reclock_result lock_file_open(struct reclock *r)
 	if (mount != NULL && !is_mount_point(mount))
 		return backend_fail(r, 0, "%.200s is no longer mounted", mount);
 	file = file_open(r->spec.target);
+	if (file < 0 && errno == ENOENT) {
+		if (!directory_create(r->spec.target))
+			return backend_fail(r, errno,
+					    "the file's directory is missing (no mount?)");
+		file = file_open(r->spec.target);
+	}
 	if (file < 0)
 		return backend_fail(r, errno, "cannot open the file");
 	if (fstat(file, &st) != 0)

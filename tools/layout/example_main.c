@@ -30,7 +30,8 @@ static const struct {
   "# `systemctl edit pacemaker` add RequiresMountsFor=/clusterfs to its section [Unit].\n"
   "# CHANGE: device, directory, fstype\n" },
 	{ LAYOUT_COTDB,
-  "# The databases. recovery_lock is an empty file on the cluster filesystem; cotdb makes it.\n" },
+  "# The databases. recovery_lock is an empty file on the cluster filesystem; cotdb makes it, and the\n"
+  "# directory .cotdb if that is directly below the mount point. An existing cluster has to keep its own path.\n" },
 	{ LAYOUT_SMBD,
   "# Samba. To run winbindd, too, give it the parameter winbindd=true.\n" },
 	{ "o_stack",
@@ -119,7 +120,7 @@ int main(int argc, char **argv)
 		{ .ip = "192.0.2.12", .prefix = 24, .nic = "eth0" },
 	};
 	const struct layout_wish wish = {
-		.lock = "/clusterfs/.cotdb.lock",
+		.lock = "/clusterfs/.cotdb/lock",
 		.filesystems = &gfs2,
 		.n_filesystems = 1,
 		.addresses = addresses,

@@ -125,9 +125,9 @@ static bool setting_param(struct migrate_writer *w, struct layout_object *p, con
 static void lock_param(struct migrate_writer *w, struct layout_object *p)
 {
 	if (!setting_param(w, p, "recovery_lock", MIGRATE_LOCK, migrate_lock))
-		migrate_comment(
-		    w, "ctdbd had no lock. Add 'recovery_lock=FILE', an empty file on the cluster "
-		       "file system: it proves that the nodes share that file system.");
+		migrate_comment(w, "ctdbd had no lock. Add 'recovery_lock=DIR/.cotdb/lock', where "
+				   "DIR is the mount point of the cluster "
+				   "file system: it proves that the nodes share that file system.");
 }
 
 static void log_params(struct migrate_writer *w, struct layout_object *p)

@@ -12,7 +12,7 @@
 #define VETO "veto files"
 
 /* Samba takes off quotes only if they enclose the whole value (lpcfg_substituted_string()) */
-char *registry_veto_lock(const char *list)
+char *registry_veto_add(const char *list, const char *name)
 {
 	size_t len = strlen(list);
 
@@ -20,14 +20,24 @@ char *registry_veto_lock(const char *list)
 		list++;
 		len -= 2;
 	}
-	return text_format("%.*s%s" SETUP_LOCK_NAME "/", (int)len, list,
-			   len > 0 && list[len - 1] == '/' ? "" : "/");
+	return text_format("%.*s%s%s/", (int)len, list, len > 0 && list[len - 1] == '/' ? "" : "/",
+			   name);
 }
 
-/* Whoever deletes the file lets a second node take the lock. A share's list replaces that of [global]. */
-static void lock_hide(const char *list, struct layout_pairs *pairs)
+static bool veto_has(const char *list, const char *name)
 {
-	char *longer = registry_veto_lock(list);
+	char *entry = text_format("/%s/", name);
+	const bool has = strstr(list, entry) != NULL;
+
+	free(entry);
+	return has;
+}
+
+/* The mode of the lock's directory is not enough: whoever may write to its parent can rename it, and admin users are
+ * root. A share's list replaces that of [global]. */
+static void lock_hide(const char *list, const char *name, struct layout_pairs *pairs)
+{
+	char *longer = registry_veto_add(list, name);
 
 	layout_set(pairs, VETO, longer);
 	free(longer);
@@ -38,14 +48,15 @@ static void share_settings(const struct setup *s, const struct setup_share *shar
 			   struct layout_pairs *pairs)
 {
 	const char *list = smb_conf_text(now, 0, VETO, "");
+	const char *lock = storage_lock_veto(s, share->path);
 
 	layout_samba_share(pairs, share->path, is_root_local);
 	if (share->old != 0) {
 		takeover_settings(s, share->old, pairs);
 		list = smb_conf_text(&s->old, share->old, VETO, list);
 	}
-	if (storage_has_lock_in(s, share->path))
-		lock_hide(list, pairs);
+	if (lock != NULL)
+		lock_hide(list, lock, pairs);
 }
 
 /* The sections of now are the first of those that then is about */
@@ -80,6 +91,7 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 	const size_t in_own = samba_section_find(own, share->name);
 	const char *path = smb_conf_text(now, section, "path", "");
 	const char *vetoed = smb_conf_text(now, section, VETO, "");
+	const char *lock = storage_lock_veto(s, share->path);
 	struct layout_pairs wanted = { .n = 0 }, missing = { .n = 0 };
 
 	share_settings(s, share, now, false, &wanted);
@@ -94,10 +106,9 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 			setup_lack(
 			    s, "the share [%s] has the path %s already; change it with net conf",
 			    share->name, path);
-		} else if (strcmp(w->name, VETO) == 0 && in_own != 0 &&
-			   storage_has_lock_in(s, share->path) &&
-			   strstr(vetoed, "/" SETUP_LOCK_NAME "/") == NULL) {
-			lock_hide(vetoed, &missing);
+		} else if (strcmp(w->name, VETO) == 0 && in_own != 0 && lock != NULL &&
+			   !veto_has(vetoed, lock)) {
+			lock_hide(vetoed, lock, &missing);
 		} else if (value == NULL || !name_equal(value, w->value)) {
 			line =
 			    value != NULL

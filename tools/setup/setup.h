@@ -24,6 +24,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "daemon/cib/cib.h"
+#include "daemon/common/reclock_spec.h"
 #include "daemon/samba/mounts.h"
 #include "daemon/samba/smb_conf.h"
 #include "lib/status/field.h"
@@ -36,7 +37,9 @@
 
 #define SETUP_MOST	 4096 /* shares */
 #define SETUP_COMMAND_MS 30000U
-#define SETUP_LOCK_NAME	 ".cotdb.lock"
+/* The recovery lock, below the mount point; and where release 0.4 has put it */
+#define SETUP_LOCK     RECLOCK_DIRECTORY "/lock"
+#define SETUP_OLD_LOCK ".cotdb.lock"
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
@@ -118,13 +121,14 @@ struct setup {
 	struct texts by_hand;  /* to be changed, and ssh does not reach them */
 	bool has_failed_peer;  /* smbd has failed on one of those */
 	char *workgroup;       /* of the realm */
+	bool has_old_lock;     /* SETUP_OLD_LOCK */
 	bool has_old_usershares;
 	bool has_old_users; /* the cluster has those of the server that is taken over already */
 
 	/* What is to be done */
 	struct layout_plan wanted;
 	struct _xmlDoc *after; /* the CIB with the changes */
-	bool adds_resources;
+	bool adds_resources, makes_lock_directory;
 	bool writes_conf; /* smb.conf of this node */
 	bool is_joining, sets_winbindd, restarts_smbd, turns_off_multichannel;
 	char *password;		   /* for the join; NULL: it is in a file */
@@ -169,8 +173,8 @@ void network_look(struct setup *s);
 void storage_look(struct setup *s);
 /* The recovery lock for a new cotdb; NULL: none. The caller's to free() */
 char *storage_lock(const struct setup *s);
-/* Whether the lock is in that directory, or below it */
-bool storage_has_lock_in(const struct setup *s, const char *path);
+/* The name that a share of that directory has to veto; NULL: it does not contain a lock of setup's */
+const char *storage_lock_veto(const struct setup *s, const char *path);
 /* Whether the directory is on a shared filesystem, or on one that Pacemaker mounts */
 bool storage_is_for_shares(const struct setup *s, const char *directory);
 /* Whether this node has all that Pacemaker mounts above or below a resolved directory */
@@ -272,8 +276,8 @@ void registry_look(struct setup *s);
 void registry_live_look(struct setup *s);
 int registry_write_global(struct setup *s, enum global_part part);
 int registry_write_shares(struct setup *s);
-/* That value of "veto files" with the recovery lock; the caller's to free() */
-char *registry_veto_lock(const char *list);
+/* That value of "veto files" with one more name; the caller's to free() */
+char *registry_veto_add(const char *list, const char *name);
 
 /* registry_continuous.c */
 /* Asks the installed Samba what it can do */

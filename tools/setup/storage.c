@@ -90,9 +90,32 @@ static int directory_test(const void *path)
 	return 0;
 }
 
-static int directory_error(const char *path)
+/* Prints EPERM unless it is a directory that only root can change */
+static int root_directory_test(const void *path)
 {
-	struct run r = run_function(directory_test, path, SETUP_COMMAND_MS);
+	struct stat st;
+
+	if (lstat(path, &st) != 0)
+		printf("%d", errno);
+	else
+		printf("%d", S_ISDIR(st.st_mode) && st.st_uid == 0 && (st.st_mode & 022) == 0
+				 ? 0
+				 : EPERM);
+	return 0;
+}
+
+static int existence_test(const void *path)
+{
+	struct stat st;
+
+	printf("%d", stat(path, &st) == 0 ? 0 : errno);
+	return 0;
+}
+
+/* Runs one of the tests above, and returns the errno that it prints */
+static int path_error(int (*test)(const void *path), const char *path)
+{
+	struct run r = run_function(test, path, SETUP_COMMAND_MS);
 	int error = r.output != NULL ? (int)strtol(r.output, NULL, 10) : ETIMEDOUT;
 
 	free(r.output);
@@ -103,7 +126,7 @@ static void directories_look(struct setup *s)
 {
 	for (size_t i = 0; i < s->n_shares; i++) {
 		const char *path = s->share[i].path;
-		int error = directory_error(path);
+		int error = path_error(directory_test, path);
 
 		if (error == ENOENT)
 			texts_add(&s->plan,
@@ -252,6 +275,61 @@ static void lock_filesystem_check(struct setup *s)
 		    s->base.folder);
 }
 
+static bool path_ends_with(const char *path, const char *end)
+{
+	return path != NULL && strlen(path) >= strlen(end) &&
+	       strcmp(path + strlen(path) - strlen(end), end) == 0;
+}
+
+/* Whether the base has that file. Any answer but yes or no is a reason not to begin. */
+static bool base_has(struct setup *s, int (*test)(const void *path), const char *name)
+{
+	char *path = text_format("%s/%s", s->base.folder, name);
+	const int error = path_error(test, path);
+
+	if (error == EPERM)
+		setup_lack(s,
+			   "%s is for the recovery lock, and must be a directory of root's with "
+			   "mode 0700; correct that, or remove it if it is not cotdb's",
+			   path);
+	else if (error != 0 && error != ENOENT)
+		setup_lack(s, "%s: %s", path, strerror(error));
+	free(path);
+	return error == 0;
+}
+
+/* A new cotdb takes the file that an earlier one has left, because that is the data witness */
+static void lock_find(struct setup *s)
+{
+	const size_t lacks = s->lacks.n;
+	char point[PATH_MAX];
+	bool has_directory;
+
+	if (s->owned.cotdb != NULL)
+		s->has_old_lock = path_ends_with(cib_param(s->owned.cotdb, "recovery_lock").text,
+						 "/" SETUP_OLD_LOCK);
+	if (s->owned.cotdb != NULL || s->base.folder == NULL || s->base.is_single)
+		return;
+	mounts_resolve(&s->mounts, s->base.folder, point);
+	if (strcmp(mounts_find(&s->mounts, point)->folder, point) != 0) {
+		setup_lack(s,
+			   "%s is not mounted on %s, so setup cannot look for the recovery lock; "
+			   "run it on a node that has the mount",
+			   point, s->node);
+		return;
+	}
+	has_directory = base_has(s, root_directory_test, RECLOCK_DIRECTORY);
+	if (s->lacks.n > lacks || (has_directory && base_has(s, existence_test, SETUP_LOCK)))
+		return;
+	s->has_old_lock = base_has(s, existence_test, SETUP_OLD_LOCK);
+	/* The daemon would create it too, but not that of release 0.4 */
+	s->makes_lock_directory = !has_directory && !s->has_old_lock;
+	if (s->makes_lock_directory)
+		texts_add(&s->plan,
+			  "create %s/" RECLOCK_DIRECTORY " for the recovery lock (mode 0700)",
+			  point);
+}
+
 void storage_look(struct setup *s)
 {
 	const size_t lacks = s->lacks.n;
@@ -274,6 +352,8 @@ void storage_look(struct setup *s)
 		return;
 	base_find(s);
 	lock_filesystem_check(s);
+	if (s->lacks.n == lacks)
+		lock_find(s);
 	if (s->lacks.n > lacks || s->n_shares == 0)
 		return;
 	directories_look(s);
@@ -304,8 +384,8 @@ char *storage_lock(const struct setup *s)
 {
 	if (s->base.is_single || s->base.folder == NULL)
 		return NULL;
-	return text_format("%s%s/" SETUP_LOCK_NAME, is_on_o2cb(&s->base) ? "flock:" : "",
-			   s->base.folder);
+	return text_format("%s%s/%s", is_on_o2cb(&s->base) ? "flock:" : "", s->base.folder,
+			   s->has_old_lock ? SETUP_OLD_LOCK : SETUP_LOCK);
 }
 
 /* Resolves the lock that cotdb has, or else will get. False: it is no file. */
@@ -322,13 +402,16 @@ static bool lock_resolve(const struct setup *s, char resolved[PATH_MAX])
 	return is_file;
 }
 
-bool storage_has_lock_in(const struct setup *s, const char *path)
+const char *storage_lock_veto(const struct setup *s, const char *path)
 {
 	char resolved[PATH_MAX], lock[PATH_MAX];
 
 	mounts_resolve(&s->mounts, path, resolved);
-	return lock_resolve(s, lock) && text_is(strrchr(lock, '/'), "/" SETUP_LOCK_NAME) &&
-	       path_is_below(lock, resolved);
+	if (!lock_resolve(s, lock) || !path_is_below(lock, resolved))
+		return NULL;
+	if (path_ends_with(lock, "/" SETUP_LOCK))
+		return RECLOCK_DIRECTORY;
+	return path_ends_with(lock, "/" SETUP_OLD_LOCK) ? SETUP_OLD_LOCK : NULL;
 }
 
 /* setup itself makes smbd depend on the filesystem that the cluster was built on */
@@ -353,10 +436,17 @@ int storage_make_directories(struct setup *s)
 {
 	int code = 0;
 
+	if (s->makes_lock_directory) {
+		char *path = text_format("%s/" RECLOCK_DIRECTORY, s->base.folder);
+
+		/* Without -p, so that it fails if a user has made one since the plan */
+		code = command_change(s, WORDS("mkdir", "-m", "0700", path), NULL);
+		free(path);
+	}
 	for (size_t i = 0; code == 0 && i < s->n_shares; i++) {
 		const char *path = s->share[i].path;
 
-		if (directory_error(path) == ENOENT)
+		if (path_error(directory_test, path) == ENOENT)
 			code = command_change(s, WORDS("mkdir", "-p", "-m", "1777", path), NULL);
 	}
 	return code;

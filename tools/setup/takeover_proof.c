@@ -31,13 +31,18 @@ static bool adds_fileid(const struct samba_difference *d)
 	return is_so;
 }
 
-static bool hides_lock(const struct samba_difference *d)
+static bool adds_veto(const struct samba_difference *d, const char *name)
 {
-	char *wanted = registry_veto_lock(d->before);
+	char *wanted = registry_veto_add(d->before, name);
 	bool is_so = strcmp(wanted, d->after) == 0;
 
 	free(wanted);
 	return is_so;
+}
+
+static bool hides_lock(const struct samba_difference *d)
+{
+	return adds_veto(d, RECLOCK_DIRECTORY) || adds_veto(d, SETUP_OLD_LOCK);
 }
 
 static bool is_new(const struct samba_difference *d)
@@ -78,7 +83,7 @@ static const struct {
 	{ "getwd cache", is_off, "is turned off" },
 	{ MULTICHANNEL, is_off, "is turned off" },
 	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
-	{ "veto files", hides_lock, "gets " SETUP_LOCK_NAME },
+	{ "veto files", hides_lock, "hides the recovery lock" },
 	{ "usershare max shares", is_zero, "becomes 0" },
 };
 #define N_CHANGES (sizeof(cluster_changes) / sizeof(cluster_changes[0]))

@@ -2,7 +2,9 @@
 """The fixes of `cotdb check` for resources, databases and smb.conf are tried on two nodes with Samba. agent/cures and
 agent/cures-served have those for the options of resources, and test_node_fixes.py those for corosync. A fix is
 typed into both crmsh and pcs only if agent/cures cannot type it on a file."""
+import re
 import shutil
+import sys
 
 import pytest
 
@@ -10,6 +12,9 @@ from fix_cases import NO_RETRY, Cases, lose_passdb, make
 from fix_reader import BACKUP, Checker
 from harness import base
 import disk, smbd       # of the sandbox, which harness.py knows the way to
+
+sys.path.insert(0, base.SOURCE + "/tests/system/docs")
+import page             # noqa: E402
 
 CASES, OF_HEALTH = Cases("check"), Cases("health")
 case = CASES.add
@@ -301,6 +306,89 @@ def _(r):
     said = r.c.sh(1, "cotdb check --no-corosync").partition("[votes-unchecked]")[2]
     r.do(said, "cotdb check", shows="0 errors")
     r.expect_mended("votes-unchecked")
+
+
+# name: its settings, and the path from its directory to /clusterfs
+LOCK_SHARES = {
+    "top": ("", ""),
+    "linked": ("path = /clusterfs/share/up", ""),
+    "bound": ("path = /run/outer", "inner/"),
+    "reader": ("read only = yes", ""),
+    "listed": (f"read only = yes\nwrite list = {smbd.USER}", ""),
+    "admin": (f"admin users = {smbd.USER}", ""),
+    "backup": ("read only = yes\nforce user = root", ""),
+    "hidden": ("force user = root\nveto files = /a/.COT*", ""),
+    "exact": ("case sensitive = yes\nveto files = /.COTDB/", "")}
+AS_ROOT = {"admin", "backup"}
+WRITERS = {"top", "linked", "bound", "listed", "exact"}
+# a change to /clusterfs, and the shares that then expose the lock besides AS_ROOT
+LOCK_RIGHTS = {
+    "chmod 775 .": set(),
+    "chmod 1777 .": set(),
+    "chmod 644 .cotdb/lock": set(),
+    f"chmod 1777 . && chown {smbd.USER} .cotdb": WRITERS,
+    f"chown {smbd.USER} .": WRITERS,
+    "chmod 755 .cotdb .cotdb/lock": WRITERS | {"reader"},
+    f"chmod 770 . && chgrp {smbd.USER} .": WRITERS}
+LOCK_RESET = "cd /clusterfs && chown 0:0 . .cotdb && chmod 755 . && chmod 700 .cotdb && chmod 600 .cotdb/lock"
+
+
+def lock_shares_configure(r, vetoes):
+    configure(r, "".join(f"[{name}]\npath = /clusterfs\nread only = no\n{settings}\n{vetoes.get(name, '')}\n"
+                         for name, (settings, _) in LOCK_SHARES.items()))
+    r.c.sh(1, "smbcontrol smbd reload-config && smbcontrol smbd ping")
+
+
+def user_reaches_lock(r, share):
+    """By reading the file, or by renaming its directory and back"""
+    top = LOCK_SHARES[share][1]
+    done = r.c.run(1, f"smbclient -s /dev/null -U {smbd.CREDENTIALS} //{r.address(1)}/{share} 2>&1 -c 'pwd; get "
+                      f"{top}.cotdb/lock /dev/null; rename {top}.cotdb {top}moved; rename {top}moved {top}.cotdb'")
+    assert "Current directory" in done.stdout, done
+    return "getting file" in done.stdout or "renaming" not in done.stdout
+
+
+def expect_exposed(r, shares):
+    """check agrees with what a user can do. Returns the fix for each share."""
+    fixes = {re.search(r"\[(.*)\]", f["text"])[1]: f["cure"] for f in r.findings() if f["rule"] == "lock-exposed"}
+    assert set(fixes) == shares == {share for share in LOCK_SHARES if user_reaches_lock(r, share)}
+    return fixes
+
+
+@case("settings", "lock-exposed lock-unchecked", "cotdb check")
+def _(r):
+    """Only the CIB has the new path at first, so that the user does not disturb the daemons' lock. In the end that is
+    moved as the manual says."""
+    manage = make(r, "maintenance")
+    r.c.sh(1, "mkdir /clusterfs/.cotdb && ln -s lock /clusterfs/.cotdb/lock && ln -s .. /clusterfs/share/up && "
+              + parameter("recovery_lock", "/clusterfs/.cotdb/lock"))
+    fix = r.fix("lock-unchecked", "symbolic links")
+    r.c.sh(1, "rm /clusterfs/.cotdb/lock && touch /clusterfs/.cotdb/lock")
+    assert "lock-unchecked" not in r.do(fix, "cotdb check")
+    for k in r.everybody():
+        r.c.sh(k, "mkdir -p -m 777 /run/outer /run/outer/inner && mount --bind /clusterfs /run/outer/inner")
+    lock_shares_configure(r, {})
+    for change, shares in LOCK_RIGHTS.items():
+        r.c.sh(1, f"{LOCK_RESET} && {change}")
+        fixes = expect_exposed(r, shares | AS_ROOT)
+    r.fix("lock-exposed", "add /.cotdb/ to the share's 'veto files'")
+    lock_shares_configure(r, {share: "veto files = " + fix.split()[1] for share, fix in fixes.items()})
+    expect_exposed(r, set())
+    configure(r, "")
+    for k in r.everybody():
+        r.c.sh(k, "umount --lazy /run/outer/inner")
+    r.c.sh(1, f"{LOCK_RESET} && rm -r .cotdb share/up && " + parameter("recovery_lock", base.LOCK_FILE))
+    manage()
+    r.c.settle()
+
+    inode = r.c.sh(1, "stat -c %i " + base.LOCK_FILE)
+    for command in page.blocks(page.sections("doc/configure.md")["Move the recovery lock"])[0]:
+        r.c.sh(1, command, 200)
+    r.expect_mended("lock-exposed", "lock-unchecked")
+    assert r.c.sh(1, f"test ! -e {base.LOCK_FILE} && stat -c %i /clusterfs/.cotdb/lock") == inode
+    r.c.sh(1, "rm -r /clusterfs/.cotdb")
+    r.c.wait("cotdb creates the directory again",
+             lambda: r.c.run(1, "stat -c %a /clusterfs/.cotdb /clusterfs/.cotdb/lock").stdout == "700\n600\n", 60, 1)
 
 
 # ---- problems of health that have check's fix, or one in words --------------------------------------------------

@@ -16,7 +16,7 @@ name=${0##*/}
 PATH=${PATH#*:} "$name" "$@"
 code=$?
 case "$name $*" in
-cibadmin*--patch* | crm_attribute*--update* | crm_resource*--set-parameter* | mkdir*1777* | ssh*--yes* | \\
+cibadmin*--patch* | crm_attribute*--update* | crm_resource*--set-parameter* | mkdir*" -m "* | ssh*--yes* | \\
 "net conf setparm"* | "net conf import -- "* | "net ads join"*)
     echo "$name $*" >/run/change
     kill -9 $PPID ;;

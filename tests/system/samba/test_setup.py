@@ -62,6 +62,7 @@ def test_what_is_wrong_changes_nothing(cluster):
             (f"cibadmin --query --xpath {DEVICE} >/run/device && cibadmin --delete --xpath {DEVICE}",
              "cibadmin --create --scope resources -x /run/device", "there is no fencing device"),
             (f"mount -t tmpfs none {MODULES}", f"umount {MODULES}", "lacks Samba's module fileid; install"),
+            (f"install -d -m 700 -o {smbd.USER} /clusterfs/.cotdb", "rmdir /clusterfs/.cotdb", "a directory of root's"),
             (f"crm_standby -N {c.name(2)} -v on", f"crm_standby -N {c.name(2)} -D", "on standby"),
             ("crm configure primitive c_smbd ocf:pacemaker:Dummy meta target-role=Stopped",
              "crm -F configure delete c_smbd", "has a c_smbd already"),
@@ -123,10 +124,10 @@ def test_interrupted_repeated_and_undone(cluster):
     refuses(c, outer, r"nolock_paths unsafe for the root of \[projects\]")
     for share in name, "projects":
         c.sh(1, f"net conf delparm {shlex.quote(share)} fileid:nolock_paths")
-    c.sh(1, "net conf setparm global 'veto files' /secret && touch /clusterfs/secret && test -f /clusterfs/.cotdb.lock")
+    c.sh(1, "net conf setparm global 'veto files' /secret && touch /clusterfs/secret && test -f /clusterfs/.cotdb/lock")
     answer(c, 1, outer + " --yes")
     listing = smbclient(c, smbd.ADDRESSES[0], "ls", "all").stdout
-    assert "projects" in listing and ".cotdb.lock" not in listing and "secret" not in listing
+    assert "projects" in listing and ".cotdb" not in listing and "secret" not in listing
 
     c.sh(1, "mkdir /run/clusterfs/second && net conf delparm all fileid:nolock_paths")
     for k in 1, 2:
@@ -178,6 +179,7 @@ def test_dry_run_can_be_loaded(cluster, tool, load):
          500)
     c.sh(1, "cibadmin --query --scope configuration >/run/cib && cotdb check --cib /run/cib")
     c.wait_active()
+    assert c.sh(1, "stat -c %U:%a /clusterfs/.cotdb") == "root:700\n"
 
 
 @pytest.mark.long

@@ -65,7 +65,7 @@ def test_interrupted_after_each_step(cluster):
         if "netbios name" in change:
             refuses(c, "cotdb setup", "unfinished; continue it with: " + SETUP)
     assert [change.split()[0] for change in changes] == \
-        ["crm_attribute", "ssh", "mkdir", "cibadmin",
+        ["crm_attribute", "ssh", "mkdir", "mkdir", "cibadmin",
          *["net"] * (6 + ("getwd cache" in c.sh(1, "net conf list"))), "cibadmin"]
     assert "setup-unfinished" not in health_problems(c, 1)
     user_add(c)
@@ -136,7 +136,9 @@ def test_an_interrupted_repair_keeps_the_admins_settings(cluster):
         net conf setparm global 'veto files' '"*.key"'""")
     answer(c, 1, "cotdb setup --share all=/clusterfs --yes")
     listing = smbclient(c, smbd.ADDRESSES[0], "ls", "all").stdout
-    assert "projects" in listing and ".cotdb.lock" not in listing and "a.key" not in listing
+    assert "projects" in listing and ".cotdb" not in listing and "a.key" not in listing
+    assert c.sh(1, "stat -c %U:%a /clusterfs/.cotdb") == "root:700\n"
+    assert "lock-exposed" not in c.sh(1, "chmod 777 /clusterfs && cotdb check")
 
 
 @pytest.mark.seconds(600)
@@ -243,8 +245,13 @@ def test_a_filesystem_of_an_earlier_cluster(cluster):
     answer(c, 1, "cotdb setup --undo --yes")
     for k in 1, 2:
         c.sh(k, "rm -rf /var/lib/cotdb/*")
+    c.sh(1, "touch /clusterfs/.cotdb.lock")
+    assert "with the lock /clusterfs/.cotdb/lock" in str(answer(c, 1, SETUP + " --dry-run")["plan"])
+    c.sh(1, "mv /clusterfs/.cotdb/lock /clusterfs/.cotdb.lock && rmdir /clusterfs/.cotdb")      # as release 0.4 has it
     assert "run cotdb accept-loss" in answer(c, 1, SETUP + " --yes", 1)["error"]["text"]
     c.sh(1, "cotdb accept-loss --yes")
-    answer(c, 1, SETUP + " --yes")
+    assert not answer(c, 1, SETUP + " --yes")["kept"]
     user_add(c)
-    expect_verified(c)
+    expect_mended(c, delete("c_cotdb", "p_cotdb"))
+    c.sh(1, "test ! -e /clusterfs/.cotdb && net conf delparm projects fileid:nolock_paths")
+    assert "veto files = /.cotdb.lock/" in str(answer(c, 1, "cotdb setup --share all=/clusterfs --dry-run")["plan"])
