@@ -16,6 +16,7 @@
 #define TDB_HASH_OFFSET	    36U
 #define TDB_RWLOCKS_OFFSET  40U /* not 0: libtdb's newer hash, or mutexes */
 #define TDB_RECOVERY_OFFSET 44U
+#define TDB_SEQNUM_OFFSET   48U
 #define TDB_FLAGS_OFFSET    60U
 #define TDB_MUTEX_OFFSET    64U
 #define TDB_VERSION_NUMBER  (0x26011967U + 6)

@@ -38,6 +38,9 @@ struct core_ops {
 	/* An attach that core_attach() answered with -EINPROGRESS has ended on this node: for every
 	 * client that waits for this id. status 0 or -errno */
 	void (*attached)(void *world, uint32_t db_id, int status);
+	/* The record, or its read-only copy, is about to be taken from this node. True: a client is still reading it,
+	 * and core_key_unlocked() follows as for a busy chain lock. */
+	bool (*hold_record)(void *world, uint32_t db_id, struct slice key);
 
 	/* Store: plain synchronous functions on local TDB files. chain_lock: the chain lock of key; 0,
 	 * or -EAGAIN: another process has it, core_key_unlocked() is called when it can be had (with

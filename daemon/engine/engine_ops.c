@@ -147,6 +147,11 @@ static void op_chain_unlock(void *world, uint32_t db_id, struct slice key)
 	store_unlock(world, db_id, key);
 }
 
+static bool op_hold_record(void *world, uint32_t db_id, struct slice key)
+{
+	return clients_hold_record(world, db_id, key);
+}
+
 static int op_get(void *world, uint32_t db_id, struct slice key, struct record_header *h,
 		  struct slice *body)
 {
@@ -361,6 +366,7 @@ const struct core_ops engine_ops = {
 	.chain_lock = op_chain_lock,
 	.chain_trylock = op_chain_trylock,
 	.chain_unlock = op_chain_unlock,
+	.hold_record = op_hold_record,
 	.get = op_get,
 	.put = op_put,
 	.del = op_del,

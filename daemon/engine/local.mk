@@ -78,6 +78,8 @@ libclients_a_SOURCES = \
 	daemon/engine/clients/client_table.c \
 	daemon/engine/clients/client_takeover.c \
 	daemon/engine/clients/client_waits.c \
+	daemon/engine/clients/reader.c \
+	daemon/engine/clients/reader.h \
 	daemon/engine/clients/retry.c daemon/engine/clients/retry.h \
 	daemon/engine/controls/control.c daemon/engine/controls/control.h \
 	daemon/engine/controls/control_addresses.c \

@@ -194,6 +194,7 @@ const struct core_ops vengine_ops = {
 	.db_thaw = vstore_db_thaw,
 	.wiped = vwipe_ended,
 	.chain_lock = vstore_chain_lock,
+	.hold_record = vstore_hold_record,
 	.chain_trylock = vstore_chain_trylock,
 	.chain_unlock = vstore_chain_unlock,
 	.get = vstore_get,

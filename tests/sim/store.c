@@ -157,6 +157,7 @@ int vstore_put(void *world, uint32_t db_id, struct slice key, const struct recor
 	r->header = *h;
 	r->is_present = true;
 	check_put(e->sim, e, i, (uint32_t)k, &old);
+	vstore_check_reader(e, i, (uint32_t)k, &old);
 	return 0;
 }
 

@@ -34,6 +34,7 @@ struct vdb {
 	uint32_t db_id;
 	struct vrecord record[SIM_KEYS];
 	struct vchain chain[SIM_KEYS];
+	uint64_t read_until_us[SIM_KEYS];
 	uint64_t sweep_cookie;	    /* of the newest sweep */
 	bool is_wiping, is_frozen;  /* it is to be frozen alone, and is */
 	uint64_t wipe_round, wiped; /* wiped: how often */
@@ -70,6 +71,9 @@ struct vchain *vchain_of(struct sim *s, struct vdb *db, uint32_t key);
 /* A free chain goes to one of those that wait */
 void vchain_pass_on(struct sim *s, struct vengine *e, uint32_t db, struct vchain *chain);
 int vstore_chain_lock(void *world, uint32_t db_id, struct slice key);
+bool vstore_hold_record(void *world, uint32_t db_id, struct slice key);
+/* After each put: some records that arrive are read for a while, and must stay that long */
+void vstore_check_reader(struct vengine *e, uint32_t db, uint32_t key, const struct vrecord *old);
 int vstore_chain_trylock(void *world, uint32_t db_id, struct slice key);
 void vstore_chain_unlock(void *world, uint32_t db_id, struct slice key);
 /* False: it waits, vclient_locked() follows */

@@ -201,3 +201,49 @@ void vstore_client_forget(struct sim *s, struct vclient *c)
 		}
 	}
 }
+
+/* ---- clients that read through the engine ---- */
+
+void vstore_check_reader(struct vengine *e, uint32_t db, uint32_t key, const struct vrecord *old)
+{
+	struct sim *s = e->sim;
+	const struct vrecord *r = &e->file.db[db].record[key];
+	uint64_t *until_us = &e->file.db[db].read_until_us[key];
+	const bool was_owner = old->is_present && old->header.dmaster.v == e->node->pnn;
+	const bool is_owner = r->header.dmaster.v == e->node->pnn;
+
+	if (was_owner && !is_owner && r->n > 0 && s->now_us < *until_us)
+		sim_fail(s, "store", "node %u gave db %u key %u away while a client was reading it",
+			 e->node->pnn, db, key);
+	if (s->has_readers && !was_owner && r->header.rsn % 3 == 0)
+		*until_us = s->now_us + 1000;
+}
+
+static void vstore_on_read(struct sim *s, void *object, void *data, uint64_t number)
+{
+	struct vengine *e = object;
+	uint32_t db = (uint32_t)(number >> 8), key = number & 0xFF;
+	struct vchain *chain = vchain_of(s, &e->file.db[db], key);
+
+	(void)data;
+	if (!e->is_running || !check_is_awaited(e, db, key) ||
+	    (chain->holder == VHOLDER_WORKER && chain->worker_key == key))
+		return;
+	chain->is_wanted_by_core[key] = true;
+	vchain_pass_on(s, e, db, chain);
+}
+
+bool vstore_hold_record(void *world, uint32_t db_id, struct slice key)
+{
+	struct vengine *e = world;
+	struct sim *s = e->sim;
+	uint32_t i;
+	const struct vdb *db = vdb_find(e, db_id, &i);
+	int k = vkey_find(s, key);
+
+	if (db == NULL || k < 0 || s->now_us >= db->read_until_us[k])
+		return false;
+	event_after(s, db->read_until_us[k] - s->now_us, vstore_on_read, e, NULL,
+		    ((uint64_t)i << 8) | (uint32_t)k);
+	return true;
+}

@@ -206,7 +206,13 @@ enum erase_verdict erase_candidate(struct core *c, const struct candidate *k)
 	rc = record_trylock(c, k->db_id, key);
 	if (rc != 0)
 		return rc == -EAGAIN ? ERASE_LATER : ERASE_DONE;
-	if (c->ops->get(c->world, k->db_id, key, &h, &body) == 0 && header_is_idle(&h, body)) {
+	rc = c->ops->get(c->world, k->db_id, key, &h, &body);
+	if (rc == 0 && body.len == 0 && node_is_self(c, h.dmaster) &&
+	    (h.flags & RECORD_IS_LENT) != 0 && c->records->doubt == NULL) {
+		/* No client may ever write it again, so its copies have to be revoked here */
+		readonly_revoke(c, keystate_make(c, k->hash, k->db_id, key));
+		verdict = ERASE_LATER;
+	} else if (rc == 0 && header_is_idle(&h, body)) {
 		if (!node_is_self(c, h.dmaster) && k->is_orphan)
 			batch_add(c, &c->records->vacuum->orphans, lmaster, k->db_id, h.rsn, 0,
 				  key);

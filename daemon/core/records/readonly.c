@@ -33,6 +33,7 @@
  */
 #include <stdlib.h>
 #include "doubt.h"
+#include "vacuum.h"
 
 /* ---- which nodes it was lent to ---- */
 
@@ -110,6 +111,8 @@ void readonly_lend(struct core *c, const struct packet *f, struct record_header 
 		if (!record_put_and_send(c, f, to, &p, &h, body))
 			return;
 		packet_send(c, slot_lmaster(c, hash), &location);
+		if (body.len == 0)
+			vacuum_schedule(c, hash, f->db_id, f->key, false, false);
 	}
 	readers_add(c, hash, to_pnn, is_first);
 	c->count.copies_out++;

@@ -421,7 +421,7 @@ static void record_adopt(struct core *c, const struct packet *p)
 }
 
 /* FORWARD, GRANT, ADOPT, WHOHAS, and those of readonly.c; waits its turn where the chain lock is taken */
-void record_packet(struct core *c, struct pnn from, const struct packet *p)
+void record_take_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	uint64_t hash = core_hash(p->db_id, p->key);
 	struct record_header h = { 0 };
@@ -478,4 +478,20 @@ void record_packet(struct core *c, struct pnn from, const struct packet *p)
 	k = keystate_find(c, hash, p->db_id, p->key);
 	if (k != NULL)
 		keystate_drop_if_idle(c, k);
+}
+
+bool record_is_being_read(struct core *c, const struct packet *p)
+{
+	const bool is_taken =
+	    p->type == PACKET_REVOKE || (p->type == PACKET_FORWARD && !orig_is_readonly(p->orig) &&
+					 !node_is_self(c, orig_pnn(p->orig)));
+
+	return is_taken && c->ops->hold_record(c->world, p->db_id, p->key);
+}
+
+void record_packet(struct core *c, struct pnn from, const struct packet *p)
+{
+	if (record_is_being_read(c, p))
+		keystate_make(c, core_hash(p->db_id, p->key), p->db_id, p->key)->is_blocked = true;
+	record_take_packet(c, from, p);
 }

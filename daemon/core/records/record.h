@@ -366,6 +366,9 @@ void request_client_gone(struct core *c, uint64_t client);
 /* record.c */
 void records_init(struct core *c);
 void record_packet(struct core *c, struct pnn from, const struct packet *p);
+/* Its two steps: whether the packet has to wait for a client that reads the record (ops->hold_record), and the rest */
+bool record_is_being_read(struct core *c, const struct packet *p);
+void record_take_packet(struct core *c, struct pnn from, const struct packet *p);
 /* The node that f->orig names, if this record can be sent to it; else NULL, and REFUSED is sent to
  * it, if it is there */
 struct node *record_receiver(struct core *c, const struct packet *f, struct slice body);

@@ -129,7 +129,7 @@ static bool call_is_readonly(const struct core *c, const struct core_call *call)
 	const struct db *db = db_get(c, call->db_id);
 
 	return (call->flags & CALL_WANT_READONLY) != 0 && db != NULL &&
-	       (db->flags & DB_READONLY) != 0;
+	       (call->may_copy || (db->flags & DB_READONLY) != 0);
 }
 
 static void call_wait(struct core *c, uint64_t hash, const struct core_call *call, uint64_t client,
@@ -165,7 +165,8 @@ static void request_prefetch(struct core *c, struct slice key)
 		return;
 	rc = c->ops->get(c->world, db->db_id, key, &h, &body);
 	record_unlock(c, db->db_id, key);
-	if (rc == 0 && (node_is_self(c, h.dmaster) || (db->flags & DB_READONLY) != 0))
+	if (rc == 0 && (node_is_self(c, h.dmaster) || (db->flags & DB_READONLY) != 0 ||
+			(h.flags & RECORD_IS_COPY) != 0))
 		return; /* a copy may do */
 	k = keystate_make(c, hash, db->db_id, key);
 	request_ask(c, k);
@@ -190,7 +191,7 @@ static void call_do(struct core *c, const struct db *db, uint64_t hash,
 	}
 	if ((db != NULL && db_is_replicated(db)) ||
 	    (is_owner && (!is_lent || call_is_read(call))) ||
-	    (is_copy && call_is_readonly(c, call))) {
+	    (is_copy && (call->flags & CALL_WANT_READONLY) != 0)) {
 		call_answer(c, client, reqid, call->callid, &h, body);
 		return;
 	}
@@ -236,6 +237,7 @@ static void blocked_call(struct core *c, struct keystate *k, const struct op *o)
 	struct core_call call = { .db_id = k->db_id,
 				  .flags = o->is_readonly ? CALL_WANT_READONLY : 0,
 				  .callid = o->callid,
+				  .may_copy = o->is_readonly,
 				  .key = keystate_key(k) };
 
 	call_do(c, db_get(c, k->db_id), k->hash, &call, o->client, o->reqid, o->since_ms);
@@ -264,7 +266,12 @@ void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
 			}
 		} else if (packet_decode(slice_of(o->data, o->len), &p) == 0 &&
 			   o->generation == c->active.generation) {
-			record_packet(c, o->from, &p); /* may end k */
+			if (record_is_being_read(c, &p)) {
+				TAILQ_INSERT_HEAD(&k->ops, o, link);
+				k->is_blocked = true;
+				break;
+			}
+			record_take_packet(c, o->from, &p); /* may end k */
 			k = keystate_find(c, core_hash(db_id, key), db_id, key);
 		}
 		free(o);

@@ -18,6 +18,7 @@
 #include "daemon/engine/controls/control.h"
 #include "daemon/common/log.h"
 #include "lib/codec.h"
+#include "lib/jenkins.h"
 #include "retry.h"
 
 static struct packet_header reply_header(const struct clients *s, uint32_t reqid)
@@ -74,6 +75,8 @@ void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struc
 		return;
 	struct writer w = writer_of(p, size);
 	reply_call_encode(&w, &h, &m);
+	if (cl->reader.state == READER_ASKED)
+		reader_answer(cl, reqid, data.len);
 	if (!LIST_EMPTY(&cl->retries))
 		retry_end(cl, reqid);
 	if (cl->timed_us && cl->timed_reqid == reqid) {
@@ -127,6 +130,8 @@ static void call_take(struct client *cl, uint32_t reqid, const struct req_call *
 		cl->timed_reqid = reqid;
 		cl->timed_db = m->db_id;
 	}
+	if (call.db_id == cl->owner->readers.db_id)
+		call.may_copy = reader_ask(cl, reqid, &call);
 	client_call(cl, reqid, &call);
 }
 
@@ -204,6 +209,8 @@ void client_take_packet(struct client *cl, struct slice packet)
 		answer_disconnect(cl, ANSWER_BAD_PACKET, "it does not speak CTDB's protocol");
 		return;
 	}
+	if (cl->reader.state == READER_ANSWERED)
+		reader_end(cl);
 	switch (h.operation) {
 	case CTDB_REQ_CALL:
 		packet_call(cl, &h, &body, packet);
@@ -312,6 +319,7 @@ static void clients_second(void *data)
 	client_socket_restore(s);
 	control_second(s, monotonic_ms());
 	clients_takeovers_check(s, monotonic_ms());
+	readers_second(s);
 	counters_second(s);
 	core_hot_second(e->core);
 	engine_after_event(e);
@@ -328,6 +336,7 @@ int clients_open(struct engine *e, const char *path)
 	if (s == NULL)
 		return rc;
 	s->engine = e;
+	s->readers.db_id = jenkins_db_id("brlock.tdb");
 	TAILQ_INIT(&s->health_waits);
 	s->listener.fd = s->spare_fd = -1;
 	s->leader = CORE_UNKNOWN_PNN;
@@ -381,6 +390,7 @@ void clients_close(struct engine *e)
 		loop_timer_del(e->loop, s->second_timer);
 	clients_flush(e);
 	client_end_all(s);
+	loop_timer_del(e->loop, s->readers.timer);
 	control_close(s);
 	queue_clear(&s->forwarded, &s->pool);
 	queue_clear(&s->answers, &s->pool);

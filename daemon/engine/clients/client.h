@@ -22,6 +22,7 @@ void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struc
 void clients_call_error(struct engine *e, uint64_t client, uint32_t reqid,
 			const struct core_call *again, const char *text);
 void clients_message(struct engine *e, uint64_t client, uint64_t srvid, struct slice data);
+bool clients_hold_record(struct engine *e, uint32_t db_id, struct slice key);
 bool clients_is_full(struct engine *e, uint64_t client);
 void clients_traverse_failed(struct engine *e, uint64_t client, uint32_t db_id, const char *why);
 void clients_committed(struct engine *e, uint64_t client, uint32_t reqid, int status,

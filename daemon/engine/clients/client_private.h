@@ -7,6 +7,7 @@
  *   client_stream.c   bytes in, bytes out, when to stop reading
  *   client.c          packets: what goes where; the core's ops for clients
  *   answer.c          what becomes of a request that has failed
+ *   reader.c          smbd's reads of byte-range locks
  *   retry.c           requests of Samba that are tried again
  *   control*.c        controls
  *
@@ -26,6 +27,7 @@
 #include "client_queue.h"
 #include "daemon/engine/controls/counters.h"
 #include "daemon/engine/controls/tunable.h"
+#include "reader.h"
 
 struct client_tcp;
 struct control_state;
@@ -92,6 +94,7 @@ struct client {
 	uint64_t commit_seq; /* that a commit of Samba sets; 0: it could never be stored */
 	LIST_HEAD(, retry) retries;
 	bool is_retrying;
+	struct reader reader;
 	/* one call being timed: enough for a latency, since few clients have several at once */
 	uint32_t timed_reqid, timed_db;
 	uint64_t timed_us;
@@ -167,6 +170,7 @@ struct clients {
 	loop_timer second_timer;
 	bool has_seqnum_timer; /* control_seqnum.c */
 	loop_timer seqnum_timer;
+	struct reader_table readers;
 };
 
 #define CLIENT_SLOT_BITS 20

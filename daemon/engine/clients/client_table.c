@@ -121,6 +121,8 @@ static void client_end(struct client *cl)
 	s->count--;
 	if (!s->is_closing)
 		core_client_gone(e->core, cl->id);
+	if (cl->reader.state == READER_ANSWERED)
+		reader_end(cl);
 	control_client_gone(s, cl);
 	queue_clear(&cl->in, &s->pool);
 	queue_clear(&cl->out, &s->pool);

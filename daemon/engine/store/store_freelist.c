@@ -34,7 +34,7 @@ void store_freelist_unmap(struct store_freelist *f)
 }
 
 /* The mapping stays, since its page faults cost more than the sort. libtdb never shortens an open file. */
-static bool freelist_map(struct store_freelist *f, int fd)
+bool store_freelist_map(struct store_freelist *f, int fd)
 {
 	struct stat st;
 	void *file;
@@ -97,7 +97,7 @@ void store_freelist_changed(struct store_db *db)
 	int rc;
 
 	if (++f->changes < CHANGES_MIN + f->pieces / PIECES_PER_CHANGE ||
-	    (db->tdb_flags & TDB_MUTEX_LOCKING) == 0 || !freelist_map(f, tdb_fd(db->tdb)))
+	    (db->tdb_flags & TDB_MUTEX_LOCKING) == 0 || !store_freelist_map(f, tdb_fd(db->tdb)))
 		return;
 	skip = tdb_word(f->file, TDB_MUTEX_OFFSET);
 	if (skip <= TDB_CHAIN_MUTEXES || skip % sizeof(uint32_t) != 0 ||

@@ -281,6 +281,7 @@ void store_freeze_db_closed(struct store *s, struct store_db *db);
 
 /* store_freelist.c. changed: a record was added or deleted, and its chain lock is still held */
 void store_freelist_changed(struct store_db *db);
+bool store_freelist_map(struct store_freelist *f, int fd);
 void store_freelist_unmap(struct store_freelist *f);
 
 #endif

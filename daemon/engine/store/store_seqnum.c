@@ -13,6 +13,7 @@
 #include "store_private.h"
 
 #include <errno.h>
+#include "daemon/common/tdb_header.h"
 
 void store_seqnum_enable(struct store_db *db)
 {
@@ -42,6 +43,22 @@ void store_seqnum_changed(struct engine *e, bool (*tell)(void *arg, uint32_t db_
 	}
 }
 
+/* As libtdb's writes do. Its tdb_increment_seqnum_nonblock() reads and then writes, so it can undo clients' increments,
+ * and bring back a number with which an smbd has cached "no lock". */
+static bool seqnum_add_atomically(struct store_db *db)
+{
+	struct store_freelist *f = &db->freelist;
+	size_t at;
+
+	if (f->file == NULL && !store_freelist_map(f, tdb_fd(db->tdb)))
+		return false;
+	at = (size_t)tdb_word(f->file, TDB_MUTEX_OFFSET) + TDB_SEQNUM_OFFSET;
+	if (at % sizeof(uint32_t) != 0 || at + sizeof(uint32_t) > f->file_bytes)
+		return false;
+	__atomic_add_fetch((uint32_t *)(void *)(f->file + at), 1, __ATOMIC_SEQ_CST);
+	return true;
+}
+
 int store_seqnum_raise(struct engine *e, uint32_t db_id)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
@@ -50,7 +67,8 @@ int store_seqnum_raise(struct engine *e, uint32_t db_id)
 		return -ENOENT;
 	if (!seqnum_is_told(db))
 		return 0; /* no client looks at it */
-	tdb_increment_seqnum_nonblock(db->tdb);
+	if (!seqnum_add_atomically(db))
+		tdb_increment_seqnum_nonblock(db->tdb);
 	db->seqnum++;
 	return 0;
 }

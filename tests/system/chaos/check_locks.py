@@ -38,7 +38,6 @@ def holds_of(history, session):
     alive, held, holds = set(signs_of_life(session)), {}, []
     gone = history.next_whole(session[-1].end) + GRACE_S if session[-1].result == "lost" else NEVER
     for r in session:
-        # a write begins with its open, so that its beginning is no later than the truth
         for hold in held.values() if r in alive else ():
             hold.certain_until = min(r.begin, history.counts_until(r.node, hold.take.begin))
         if r.verb == "take" and r.result != "refused":

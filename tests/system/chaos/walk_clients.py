@@ -33,9 +33,9 @@ class Client:
         os.write(self.history, f"{begin:.4f} {time.monotonic():.4f} smb {self.k} {self.session} {verb} {lock} "
                                f"{result}\n".encode())
 
-    def ask(self, verb, lock, request, begin=None):
+    def ask(self, verb, lock, request):
         """Whether it was granted. After an error nobody knows what is held, so the client leaves."""
-        begin = begin or time.monotonic()
+        begin = time.monotonic()
         try:
             status = request()
         except OSError:
@@ -88,13 +88,11 @@ class Client:
                 self.ask("release", lock, lambda: self.smb.lock(handle, offset, smb3.UNLOCK))
 
     def write(self, lock):
-        """smbd keeps a file's locks with the handle until the database's sequence number changes, which other nodes
-        report late (brl_get_locks_readonly()). So a write is only certain to meet the locks that are older than its
-        handle, and is written down as beginning with the open."""
-        begin = time.monotonic()
+        """Twice, because smbd checks the second write against the locks that it has cached for the first."""
         with self.table() as handle:
-            ending.wait(self.dice.uniform(*HOLD_S))
-            self.ask("write", lock, lambda: self.smb.write(handle, int(lock.removeprefix("byte")), b"w"), begin)
+            for _ in range(2):
+                ending.wait(self.dice.uniform(*HOLD_S) / 2)
+                self.ask("write", lock, lambda: self.smb.write(handle, int(lock.removeprefix("byte")), b"w"))
 
     def work(self):
         lock = self.dice.choice(self.locks)

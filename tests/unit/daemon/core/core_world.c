@@ -222,6 +222,12 @@ static void w_wiped(void *v, uint32_t db_id, int status, struct pnn pnn, const c
 	((struct world *)v)->wipes_ended++;
 	((struct world *)v)->wipe_status = status;
 }
+static bool w_hold_record(void *world, uint32_t db_id, struct slice key)
+{
+	(void)world, (void)db_id, (void)key;
+	return false;
+}
+
 static int w_chain_trylock(void *v, uint32_t db_id, struct slice key)
 {
 	struct world *w = v;
@@ -357,6 +363,7 @@ static const struct core_ops ops = {
 	.db_thaw = w_db_thaw,
 	.wiped = w_wiped,
 	.chain_lock = w_chain_lock,
+	.hold_record = w_hold_record,
 	.chain_trylock = w_chain_trylock,
 	.chain_unlock = w_chain_unlock,
 	.get = w_get,

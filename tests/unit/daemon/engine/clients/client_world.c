@@ -175,6 +175,11 @@ int store_trylock(struct engine *e, uint32_t db_id, struct slice key)
 	return 0;
 }
 
+int store_lock(struct engine *e, uint32_t db_id, struct slice key)
+{
+	return store_trylock(e, db_id, key);
+}
+
 void store_unlock(struct engine *e, uint32_t db_id, struct slice key)
 {
 	(void)e, (void)db_id, (void)key;

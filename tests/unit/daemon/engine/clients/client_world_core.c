@@ -354,6 +354,11 @@ int core_forget_loss(struct core *c, uint32_t db_id)
 	return core_accept_loss(c, db_id);
 }
 
+void core_key_unlocked(struct core *c, uint32_t db_id, struct slice key)
+{
+	(void)c, (void)db_id, (void)key;
+}
+
 void core_vacuum_schedule(struct core *c, uint32_t db_id, struct slice key)
 {
 	(void)c, (void)db_id, (void)key;
