@@ -16,6 +16,8 @@ int core_detach(struct core *c, uint32_t db_id);
 /* Empty a volatile database on all nodes. -EINPROGRESS: ops->wiped follows; -EOPNOTSUPP: a member's
  * release cannot do it; the others as core_detach(). */
 int core_wipe(struct core *c, uint32_t db_id);
+/* In every release, the reason of a node that refuses either only for its recovery ends with this */
+#define CORE_VOTE_LATER ": try again"
 void core_db_frozen(struct core *c, uint32_t db_id);
 /* Before the group is joined: a file of this node's from before */
 int core_db_found(struct core *c, const char *name, uint32_t db_flags);

@@ -27,8 +27,7 @@ struct core_restore {
 	struct pnn from_pnn;
 	uint64_t client; /* of this node; 0: the command is another's, and this node only counts */
 	bool is_volatile;
-	uint32_t generation; /* it has begun in */
-	uint32_t reqid;	     /* whose answer waits for core_wipe() */
+	uint32_t reqid; /* whose answer waits for core_wipe() */
 	uint64_t deadline_ms;
 	uint64_t srvid; /* of the messages with records */
 	uint32_t count;
@@ -46,7 +45,6 @@ enum core_restore_verdict {
 	CORE_RESTORE_EXISTS, /* the database has one already */
 	CORE_RESTORE_TOO_MANY,
 	CORE_RESTORE_NOT_FROZEN, /* by this connection */
-	CORE_RESTORE_OLD_GENERATION,
 	CORE_RESTORE_NOT_BEGUN,
 	CORE_RESTORE_ONLY_WIPED, /* a volatile database cannot be restored */
 	CORE_RESTORE_NOT_WIPED,
@@ -59,11 +57,8 @@ enum core_restore_verdict {
 struct core_restore_step {
 	uint32_t db_id;
 	struct pnn from_pnn;
-	uint64_t client, now_ms; /* client: as above */
-	bool has_generation;	 /* it names one: that of the command's node when it began */
-	uint32_t generation;
-	uint32_t active_generation; /* this node's */
-	const struct fsm_log *log;  /* for the moves, borrowed until the end; may be NULL */
+	uint64_t client, now_ms;   /* client: as above */
+	const struct fsm_log *log; /* for the moves, borrowed until the end; may be NULL */
 };
 
 enum core_restore_verdict core_restore_freeze(struct core_restores *all,
@@ -73,7 +68,7 @@ enum core_restore_verdict core_restore_freeze(struct core_restores *all,
 enum core_restore_verdict core_restore_of(struct core_restores *all,
 					  const struct core_restore_step *step,
 					  struct core_restore **x);
-void core_restore_begin(struct core_restore *x, uint32_t active_generation);
+void core_restore_begin(struct core_restore *x);
 enum core_restore_verdict core_restore_wipe(struct core_restore *x);
 /* Records may come from here on, as messages to this srvid, until confirm, which tells x->count */
 enum core_restore_verdict core_restore_push(struct core_restores *all, struct core_restore *x,

@@ -103,6 +103,7 @@ libclients_a_SOURCES = \
 	daemon/engine/controls/control_standby.c \
 	daemon/engine/controls/control_table.c \
 	daemon/engine/controls/control_tcp.c \
+	daemon/engine/controls/control_view.c \
 	daemon/engine/controls/control_traverse.c \
 	daemon/engine/controls/counters.c daemon/engine/controls/counters.h \
 	daemon/engine/controls/refusals.c daemon/engine/controls/refusals.h \

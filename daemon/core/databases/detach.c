@@ -62,7 +62,7 @@ static void detach_end(struct core *c, struct db *db, int status, struct pnn pnn
 static bool detach_is_possible(struct core *c, uint32_t db_id, char *why, size_t size)
 {
 	if (c->is_recovering) {
-		snprintf(why, size, "a recovery is in progress: try again");
+		snprintf(why, size, "a recovery is in progress" CORE_VOTE_LATER);
 		return false;
 	}
 	return c->ops->db_is_free(c->world, db_id, why, size);

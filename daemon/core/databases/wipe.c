@@ -114,7 +114,7 @@ static void wipe_vote(struct core *c, const struct db *db, bool is_frozen, const
 static const char *wipe_obstacle(const struct core *c)
 {
 	if (c->is_recovering)
-		return "a recovery is in progress: try again";
+		return "a recovery is in progress" CORE_VOTE_LATER;
 	if (c->is_frozen)
 		return "it has no quorum";
 	return c->node[c->self.v]->is_leaving ? "it is being stopped" : NULL;

@@ -94,15 +94,6 @@ enum core_restore_verdict core_restore_freeze(struct core_restores *all,
 	return CORE_RESTORE_GRANTED;
 }
 
-/* The command's own node may be done, and that begins a generation, before the others hear */
-static bool restore_is_of_generation(const struct core_restore *x,
-				     const struct core_restore_step *step)
-{
-	return step->generation == step->active_generation ||
-	       (x->client == 0 && x->fsm.state != CORE_RESTORE_FROZEN &&
-		step->generation == x->generation);
-}
-
 enum core_restore_verdict core_restore_of(struct core_restores *all,
 					  const struct core_restore_step *step,
 					  struct core_restore **found)
@@ -111,18 +102,15 @@ enum core_restore_verdict core_restore_of(struct core_restores *all,
 
 	if (x == NULL || !pnn_equal(x->from_pnn, step->from_pnn) || x->client != step->client)
 		return CORE_RESTORE_NOT_FROZEN;
-	if (step->has_generation && !restore_is_of_generation(x, step))
-		return CORE_RESTORE_OLD_GENERATION;
 	x->deadline_ms = step->now_ms + IDLE_MS;
 	*found = x;
 	return CORE_RESTORE_GRANTED;
 }
 
-void core_restore_begin(struct core_restore *x, uint32_t active_generation)
+void core_restore_begin(struct core_restore *x)
 {
 	if (x->fsm.state == CORE_RESTORE_FROZEN)
 		restore_move(x, CORE_RESTORE_BEGUN, "DB_TRANSACTION_START received");
-	x->generation = active_generation;
 }
 
 enum core_restore_verdict core_restore_wipe(struct core_restore *x)

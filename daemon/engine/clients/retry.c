@@ -2,11 +2,15 @@
 /*
  * retry.c: requests of Samba that have failed for a cause that may pass (RETRY in answer.def). Each second they are
  * handled as if they had just come, until they are answered or their client is gone. waits_find.c lists them.
+ *
+ * The controls that wait for a view (control_view.c) are kept here too.
  */
 #include "retry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+
+enum { VIEW_RETRIES_MAX = 16 }; /* of one client */
 
 static struct retry *retry_find(const struct client *cl, uint32_t reqid)
 {
@@ -22,12 +26,15 @@ static struct retry *retry_add(struct client *cl, uint32_t reqid, uint32_t db_id
 {
 	struct retry *x;
 
-	if (retry_find(cl, reqid) != NULL || !client_is_samba(cl))
+	if (retry_find(cl, reqid) != NULL)
 		return NULL;
 	x = malloc(sizeof(*x) + bytes.len);
 	if (x == NULL)
 		return NULL;
-	*x = (struct retry){ .reqid = reqid, .db_id = db_id, .since_ms = monotonic_ms() };
+	*x = (struct retry){ .reqid = reqid,
+			     .db_id = db_id,
+			     .destnode = CTDB_CURRENT_NODE,
+			     .since_ms = monotonic_ms() };
 	if (bytes.len > 0)
 		memcpy(x->bytes, bytes.p, bytes.len);
 	LIST_INSERT_HEAD(&cl->retries, x, link);
@@ -36,7 +43,7 @@ static struct retry *retry_add(struct client *cl, uint32_t reqid, uint32_t db_id
 
 void retry_keep_call(struct client *cl, uint32_t reqid, const struct core_call *call)
 {
-	struct retry *x = retry_add(cl, reqid, call->db_id, call->key);
+	struct retry *x = client_is_samba(cl) ? retry_add(cl, reqid, call->db_id, call->key) : NULL;
 
 	if (x == NULL)
 		return;
@@ -49,7 +56,8 @@ void retry_keep_control(const struct control_request *r, uint32_t db_id, const c
 {
 	struct retry *x;
 
-	if (r->client == NULL || (r->flags & CTDB_CONTROL_NOREPLY) != 0)
+	if (r->client == NULL || (r->flags & CTDB_CONTROL_NOREPLY) != 0 ||
+	    !client_is_samba(r->client))
 		return;
 	x = retry_add(r->client, r->reqid, db_id, r->data);
 	if (x == NULL)
@@ -70,6 +78,36 @@ bool retry_later(struct client *cl, uint32_t reqid, enum answer_cause cause, con
 	x->has_failed = x->is_due = true;
 	x->cause = cause;
 	snprintf(x->text, sizeof(x->text), "%s", text);
+	return true;
+}
+
+void retry_keep_for_view(struct client *cl, const struct packet_header *h,
+			 const struct req_control *m)
+{
+	struct retry *x;
+	size_t n = 0;
+
+	LIST_EACH (other, &cl->retries, link)
+		n++;
+	if (n >= VIEW_RETRIES_MAX || (m->flags & CTDB_CONTROL_NOREPLY) != 0)
+		return;
+	x = retry_add(cl, h->reqid, 0, m->data);
+	if (x == NULL)
+		return;
+	x->is_for_view = true;
+	x->destnode = h->destnode;
+	x->control = *m;
+	x->control.data.p = x->bytes;
+}
+
+bool retry_after_view(struct client *cl, uint32_t reqid)
+{
+	const uint64_t timeout_s = tunable_get(&cl->owner->tunables, TUNABLE_ControlTimeout);
+	struct retry *x = retry_find(cl, reqid);
+
+	if (x == NULL || !x->is_for_view || monotonic_ms() >= x->since_ms + timeout_s * 1000)
+		return false;
+	x->is_due = true;
 	return true;
 }
 
@@ -95,15 +133,15 @@ void retry_end(struct client *cl, uint32_t reqid)
 }
 
 /* An attempt may answer any of them at once, and reads the bytes of its own until it returns */
-static void retries_run(struct client *cl)
+static void retries_run(struct client *cl, bool is_view_only)
 {
 	cl->is_retrying = true;
 	LIST_EACH (x, &cl->retries, link) {
-		struct packet_header h = { .destnode = CTDB_CURRENT_NODE, .reqid = x->reqid };
+		struct packet_header h = { .destnode = x->destnode, .reqid = x->reqid };
 
 		if (cl->is_shut)
 			break;
-		if (!x->is_due || x->is_over)
+		if (!x->is_due || x->is_over || (is_view_only && !x->is_for_view))
 			continue;
 		x->is_due = false;
 		if (x->is_call)
@@ -115,14 +153,24 @@ static void retries_run(struct client *cl)
 	retries_drop_ended(cl);
 }
 
-void retry_second(struct clients *s)
+static void retries_run_all(struct clients *s, bool is_view_only)
 {
 	for (size_t i = 0; i < s->slots; i++) {
 		struct client *cl = client_at(s, i);
 
 		if (cl != NULL && !LIST_EMPTY(&cl->retries))
-			retries_run(cl);
+			retries_run(cl, is_view_only);
 	}
+}
+
+void retry_second(struct clients *s)
+{
+	retries_run_all(s, false);
+}
+
+void retry_view_changed(struct clients *s)
+{
+	retries_run_all(s, true);
 }
 
 void retry_client_gone(struct client *cl)

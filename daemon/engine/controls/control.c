@@ -248,6 +248,8 @@ void control_request(struct client *cl, const struct packet_header *h, const str
 	const struct control_row *row = control_row(m->opcode);
 
 	control_asked(cl, h->reqid, h->destnode, m->opcode);
+	if (control_view_defer(cl, h, m))
+		return;
 	if (h->destnode == CTDB_CURRENT_NODE || h->destnode == cl->owner->engine->pnn ||
 	    control_is_for_all(cl->owner->engine, h->destnode, m->opcode) ||
 	    m->opcode == CTDB_CONTROL_PUSH_RECORD || /* the core carries it */
@@ -300,6 +302,7 @@ void control_status_changed(struct clients *s)
 	if (s->is_serving)
 		control_health_active(s);
 	control_forward_check(s, 0);
+	retry_view_changed(s);
 }
 
 int control_open(struct clients *s)

@@ -27,6 +27,7 @@
  *   control_standby.c  nodes on and off standby
  *   refusals.c         why clients were refused, for the log and the status
  *   control_late.c     answers that have to wait for the next second
+ *   control_view.c     requests that wait while the view changes
  *   counters.c         statistics
  *   tunable.c          CTDB's tunables
  *
@@ -140,6 +141,13 @@ void control_restore_message(struct clients *s, uint64_t srvid, struct slice dat
 void control_restore_client_gone(struct clients *s, uint64_t client);
 void control_restore_second(struct clients *s, uint64_t now_ms);
 void control_restore_close(struct clients *s);
+
+/* control_view.c. True: the request is handled again later, and must not be answered now. */
+bool control_view_defer(struct client *cl, const struct packet_header *h,
+			const struct req_control *m);
+/* The same, for the result of a detach or a wipe. It may be called within an op. */
+bool control_view_repeat(struct clients *s, uint64_t client, uint32_t reqid, int rc,
+			 const char *why);
 
 /* control_seqnum.c */
 void control_seqnum_close(struct clients *s);

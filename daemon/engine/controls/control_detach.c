@@ -48,6 +48,8 @@ int32_t control_db_detach(struct control_request *r, struct control_answer *a)
 		return CONTROL_LATER;
 	LIST_REMOVE(wait, link);
 	free(wait);
+	if (control_view_repeat(s, r->client->id, r->reqid, rc, ""))
+		return CONTROL_LATER;
 	if (rc == -EINVAL)
 		return control_refuse(a, "database %s is not volatile", info.name);
 	return rc == -EAGAIN ? control_refuse_inactive(s, a)
@@ -87,8 +89,9 @@ void clients_detached(struct engine *e, uint32_t db_id, int status, uint32_t pnn
 		return;
 	if (status != 0)
 		detach_text(e, status, pnn, why, text, sizeof(text));
-	control_answer_later(e->clients, wait->client, wait->reqid, status == 0 ? 0 : -1,
-			     slice_of(NULL, 0), text);
+	if (!control_view_repeat(e->clients, wait->client, wait->reqid, status, why))
+		control_answer_later(e->clients, wait->client, wait->reqid, status == 0 ? 0 : -1,
+				     slice_of(NULL, 0), text);
 	free(wait);
 }
 

@@ -38,7 +38,6 @@ static int32_t restore_answer(struct control_answer *a, enum core_restore_verdic
 		[CORE_RESTORE_TOO_MANY] = "too many databases are being wiped or restored",
 		[CORE_RESTORE_NOT_FROZEN] =
 		    "the database is not frozen by this connection (DB_FREEZE)",
-		[CORE_RESTORE_OLD_GENERATION] = "the generation has changed; start again",
 		[CORE_RESTORE_NOT_BEGUN] = "no transaction has begun (DB_TRANSACTION_START)",
 		[CORE_RESTORE_ONLY_WIPED] = "a volatile database can be wiped, but not restored",
 		[CORE_RESTORE_NOT_WIPED] = "records can be sent only once, after WIPE_DATABASE",
@@ -61,28 +60,24 @@ static void restore_log_write(void *world, enum core_log level, const char *text
 
 static const struct fsm_log restore_log = { .write = restore_log_write };
 
-/* The sizes of the data were checked: a database's id, and a generation in some */
-static struct core_restore_step restore_step(const struct control_request *r, bool has_generation)
+/* The sizes of the data were checked: a database's id, and a generation in some. That is ignored: the commit or wipe
+ * at the end reaches all nodes that are active by then. */
+static struct core_restore_step restore_step(const struct control_request *r)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
 	struct core_restore_step step = { .log = &restore_log,
 					  .from_pnn = { r->from_pnn },
 					  .client = r->client ? r->client->id : 0,
-					  .now_ms = monotonic_ms(),
-					  .has_generation = has_generation,
-					  .active_generation = r->clients->generation };
+					  .now_ms = monotonic_ms() };
 
 	(void)cursor_u32(&c, &step.db_id);
-	if (has_generation)
-		(void)cursor_u32(&c, &step.generation);
 	return step;
 }
 
 /* The one that this control belongs to; NULL, with a text */
-static struct core_restore *restore_of(struct control_request *r, struct control_answer *a,
-				       bool has_generation)
+static struct core_restore *restore_of(struct control_request *r, struct control_answer *a)
 {
-	const struct core_restore_step step = restore_step(r, has_generation);
+	const struct core_restore_step step = restore_step(r);
 	struct core_restore *x = NULL;
 
 	(void)restore_answer(a, core_restore_of(&r->clients->restores, &step, &x));
@@ -93,7 +88,7 @@ static struct core_restore *restore_of(struct control_request *r, struct control
 
 int32_t control_db_freeze(struct control_request *r, struct control_answer *a)
 {
-	const struct core_restore_step step = restore_step(r, false);
+	const struct core_restore_step step = restore_step(r);
 	enum core_restore_verdict v;
 	struct core_db_info info;
 	int32_t status = control_db_find(r, a, &info);
@@ -112,7 +107,7 @@ int32_t control_db_freeze(struct control_request *r, struct control_answer *a)
 
 int32_t control_db_thaw(struct control_request *r, struct control_answer *a)
 {
-	struct core_restore *x = restore_of(r, a, false);
+	struct core_restore *x = restore_of(r, a);
 
 	if (x == NULL)
 		return -1;
@@ -124,17 +119,17 @@ int32_t control_db_thaw(struct control_request *r, struct control_answer *a)
 
 int32_t control_db_transaction_start(struct control_request *r, struct control_answer *a)
 {
-	struct core_restore *x = restore_of(r, a, true);
+	struct core_restore *x = restore_of(r, a);
 
 	if (x == NULL)
 		return -1;
-	core_restore_begin(x, r->clients->generation);
+	core_restore_begin(x);
 	return 0;
 }
 
 int32_t control_wipe_database(struct control_request *r, struct control_answer *a)
 {
-	struct core_restore *x = restore_of(r, a, true);
+	struct core_restore *x = restore_of(r, a);
 
 	return x != NULL ? restore_answer(a, core_restore_wipe(x)) : -1;
 }
@@ -142,7 +137,7 @@ int32_t control_wipe_database(struct control_request *r, struct control_answer *
 /* Whether a database is good is told by its files alone */
 int32_t control_db_set_healthy(struct control_request *r, struct control_answer *a)
 {
-	return restore_of(r, a, false) != NULL ? 0 : -1;
+	return restore_of(r, a) != NULL ? 0 : -1;
 }
 
 /* ---- records ---- */
@@ -150,7 +145,7 @@ int32_t control_db_set_healthy(struct control_request *r, struct control_answer 
 int32_t control_db_push_start(struct control_request *r, struct control_answer *a)
 {
 	struct cursor c = cursor_of(r->data.p, r->data.len);
-	struct core_restore *x = restore_of(r, a, false);
+	struct core_restore *x = restore_of(r, a);
 	struct ctdb_pulldb_ext push;
 	int32_t status;
 
@@ -189,7 +184,7 @@ void control_restore_message(struct clients *s, uint64_t srvid, struct slice dat
 
 int32_t control_db_push_confirm(struct control_request *r, struct control_answer *a)
 {
-	struct core_restore *x = restore_of(r, a, false);
+	struct core_restore *x = restore_of(r, a);
 
 	if (x == NULL || restore_answer(a, core_restore_confirm(x)) != 0)
 		return -1;
@@ -207,6 +202,8 @@ static int32_t restore_wipe(struct control_request *r, struct control_answer *a,
 	if (rc == -EINPROGRESS)
 		return CONTROL_LATER;
 	(void)core_restore_wiped(&r->clients->restores, db_id, monotonic_ms());
+	if (control_view_repeat(r->clients, r->client->id, r->reqid, rc, ""))
+		return CONTROL_LATER;
 	if (rc == -EAGAIN)
 		return control_refuse_inactive(r->clients, a);
 	return control_refuse(
@@ -221,7 +218,7 @@ void clients_wiped(struct engine *e, uint32_t db_id, int status, uint32_t pnn, c
 	    e->clients ? core_restore_wiped(&e->clients->restores, db_id, monotonic_ms()) : NULL;
 	char text[CONTROL_TEXT_SIZE] = "";
 
-	if (x == NULL)
+	if (x == NULL || control_view_repeat(e->clients, x->client, x->reqid, status, why))
 		return;
 	if (status == -EBUSY)
 		snprintf(text, sizeof(text), "refused by %.64s: %.170s", engine_node(e, pnn).text,
@@ -253,7 +250,7 @@ static int32_t restore_replace(struct control_request *r, struct control_answer 
 
 int32_t control_db_transaction_commit(struct control_request *r, struct control_answer *a)
 {
-	struct core_restore *x = restore_of(r, a, true);
+	struct core_restore *x = restore_of(r, a);
 	enum core_restore_duty duty;
 
 	if (x == NULL || restore_answer(a, core_restore_commit(x, r->reqid, &duty)) != 0)

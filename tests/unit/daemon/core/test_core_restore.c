@@ -9,7 +9,7 @@
 #include <string.h>
 #include "daemon/core/core_restore.h"
 
-enum { DB = 7, CLIENT = 100, GENERATION = 3, IDLE_MS = 60000 };
+enum { DB = 7, CLIENT = 100, IDLE_MS = 60000 };
 static const uint64_t srvid = 0xCE02;
 
 static struct core_restores all;
@@ -19,12 +19,9 @@ static struct core_restore_step step;
 static void begin(uint64_t client)
 {
 	all = (struct core_restores){ 0 };
-	step = (struct core_restore_step){ .db_id = DB,
-					   .from_pnn = { client == 0 },
-					   .client = client,
-					   .now_ms = 1000,
-					   .generation = GENERATION,
-					   .active_generation = GENERATION };
+	step = (struct core_restore_step){
+		.db_id = DB, .from_pnn = { client == 0 }, .client = client, .now_ms = 1000
+	};
 }
 
 static struct core_restore *of(void)
@@ -46,7 +43,7 @@ static struct core_restore *wiped(uint64_t client, bool is_volatile)
 {
 	struct core_restore *x = frozen(client, is_volatile);
 
-	core_restore_begin(x, GENERATION);
+	core_restore_begin(x);
 	assert_int_equal(core_restore_wipe(x), CORE_RESTORE_GRANTED);
 	return x;
 }
@@ -58,7 +55,7 @@ static void test_order(void **state)
 
 	(void)state;
 	assert_int_equal(core_restore_wipe(x), CORE_RESTORE_NOT_BEGUN);
-	core_restore_begin(x, GENERATION);
+	core_restore_begin(x);
 	assert_int_equal(core_restore_push(&all, x, srvid), CORE_RESTORE_NOT_WIPED);
 	assert_int_equal(core_restore_commit(x, 1, &duty), CORE_RESTORE_NOT_WHOLE);
 	assert_int_equal(core_restore_wipe(x), CORE_RESTORE_GRANTED);
@@ -70,7 +67,7 @@ static void test_order(void **state)
 	assert_int_equal(core_restore_commit(x, 1, &duty), CORE_RESTORE_NOT_WHOLE);
 	assert_int_equal(core_restore_add(x, slice_of("abc", 3), 2, 1000), 0);
 	/* begun and wiped anew, in the middle: what has come is forgotten, and more may come */
-	core_restore_begin(x, GENERATION);
+	core_restore_begin(x);
 	assert_int_equal(core_restore_wipe(x), CORE_RESTORE_GRANTED);
 	assert_int_equal(core_restore_add(x, slice_of("de", 2), 1, 1000), 0);
 	assert_int_equal(core_restore_add(x, slice_of(NULL, 0), 0, 1000), 0);
@@ -137,29 +134,6 @@ static void test_counts(void **state)
 	}
 }
 
-static void test_generation(void **state)
-{
-	(void)state;
-	for (uint64_t client = 0; client <= CLIENT; client += CLIENT) {
-		struct core_restore *x = frozen(client, false), *found = NULL;
-
-		/* a step that names none belongs to any */
-		step.active_generation++;
-		assert_ptr_equal(of(), x);
-		step.has_generation = true;
-		assert_int_equal(core_restore_of(&all, &step, &found), CORE_RESTORE_OLD_GENERATION);
-		step.active_generation--;
-		core_restore_begin(of(), GENERATION);
-		/* the command's own node has committed, and that has begun another one */
-		step.active_generation++;
-		assert_int_equal(core_restore_of(&all, &step, &found),
-				 client == 0 ? CORE_RESTORE_GRANTED : CORE_RESTORE_OLD_GENERATION);
-		step.generation--;
-		assert_int_equal(core_restore_of(&all, &step, &found), CORE_RESTORE_OLD_GENERATION);
-		core_restore_end(x);
-	}
-}
-
 static void test_others(void **state)
 {
 	struct core_restore *x = wiped(CLIENT, false), *y = NULL;
@@ -179,7 +153,7 @@ static void test_others(void **state)
 	assert_int_equal(core_restore_push(&all, x, srvid), CORE_RESTORE_GRANTED);
 	assert_int_equal(core_restore_freeze(&all, &step, false), CORE_RESTORE_GRANTED);
 	y = of();
-	core_restore_begin(y, GENERATION);
+	core_restore_begin(y);
 	assert_int_equal(core_restore_wipe(y), CORE_RESTORE_GRANTED);
 	assert_int_equal(core_restore_push(&all, y, srvid), CORE_RESTORE_OTHER_PUSHES);
 	assert_int_equal(core_restore_push(&all, y, srvid + 1), CORE_RESTORE_GRANTED);
@@ -207,11 +181,10 @@ static void test_idle(void **state)
 	assert_null(core_restore_overdue(&all, 1000 + IDLE_MS - 1));
 	assert_ptr_equal(core_restore_overdue(&all, 1000 + IDLE_MS), x);
 	step.now_ms = 2000;
-	step.has_generation = true;
-	step.generation--;
-	assert_int_equal(core_restore_of(&all, &step, &found), CORE_RESTORE_OLD_GENERATION);
+	step.client--;
+	assert_int_equal(core_restore_of(&all, &step, &found), CORE_RESTORE_NOT_FROZEN);
 	assert_ptr_equal(core_restore_overdue(&all, 1000 + IDLE_MS), x);
-	step.generation++;
+	step.client++;
 	assert_ptr_equal(of(), x);
 	assert_null(core_restore_overdue(&all, 2000 + IDLE_MS - 1));
 	assert_int_equal(core_restore_push(&all, x, srvid), CORE_RESTORE_GRANTED);
@@ -230,8 +203,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_order),  cmocka_unit_test(test_volatile),
-		cmocka_unit_test(test_counts), cmocka_unit_test(test_generation),
-		cmocka_unit_test(test_others), cmocka_unit_test(test_idle),
+		cmocka_unit_test(test_counts), cmocka_unit_test(test_others),
+		cmocka_unit_test(test_idle),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,9 @@ enum world_command {
 	WORLD_NODE_2_CONGESTED,
 	WORLD_NODE_2_NOT_CONGESTED,
 	WORLD_NEW_GENERATION,
-	WORLD_COMMITS_HANG, /* the next one does not end before WORLD_COMMITS_END */
+	WORLD_VIEW_CHANGES,  /* until the next WORLD_NEW_GENERATION */
+	WORLD_PEER_RECOVERS, /* and so refuses the next detach */
+	WORLD_COMMITS_HANG,  /* the next one does not end before WORLD_COMMITS_END */
 	WORLD_COMMITS_END,
 	WORLD_COMMITS_SUCCEED, /* from now on; at first they are refused */
 	WORLD_COMMITS_TIME_OUT,

@@ -16,7 +16,7 @@
 void core_status(const struct core *c, struct core_status *s)
 {
 	*s = (struct core_status){
-		.view = c->is_active ? CORE_VIEW_ACTIVE : CORE_VIEW_GATED,
+		.view = c->is_active && !c->is_view_changing ? CORE_VIEW_ACTIVE : CORE_VIEW_GATED,
 		.is_active = c->is_active,
 		.is_frozen = c->is_frozen,
 		.doubt = c->doubt,
@@ -157,7 +157,14 @@ static void world_command(struct core *c, struct slice data)
 		for (size_t i = 0; i < c->dbs; i++)
 			c->db[i].is_lost = true;
 		break;
+	case WORLD_VIEW_CHANGES:
+		c->is_view_changing = true;
+		break;
+	case WORLD_PEER_RECOVERS:
+		c->is_peer_recovering = true;
+		break;
 	case WORLD_NEW_GENERATION:
+		c->is_view_changing = false;
 		c->generations++;
 		break;
 	case WORLD_NODE_2_CONGESTED:
@@ -434,7 +441,7 @@ int core_detach(struct core *c, uint32_t db_id)
 			continue;
 		if (c->db[i].flags != 0)
 			return -EINVAL;
-		if (!c->is_active)
+		if (!c->is_active || c->is_view_changing)
 			return -EAGAIN;
 		c->detaching = db_id;
 		return -EINPROGRESS;
@@ -445,7 +452,7 @@ int core_detach(struct core *c, uint32_t db_id)
 /* The same */
 int core_wipe(struct core *c, uint32_t db_id)
 {
-	if (!c->is_active)
+	if (!c->is_active || c->is_view_changing)
 		return -EAGAIN;
 	c->wiping = db_id;
 	return -EINPROGRESS;
@@ -466,6 +473,11 @@ void world_detach(struct core *c)
 	size_t i = 0;
 
 	c->detaching = 0;
+	if (c->is_peer_recovering) {
+		c->is_peer_recovering = false;
+		clients_detached(c->engine, db_id, -EBUSY, 1, "the cluster recovers: try again");
+		return;
+	}
 	if (!clients_db_is_free(c->engine, db_id, why, sizeof(why))) {
 		clients_detached(c->engine, db_id, -EBUSY, 0, why);
 		return;

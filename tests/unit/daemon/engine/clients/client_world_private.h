@@ -16,6 +16,7 @@ struct registration {
 };
 
 struct core {
+	bool is_view_changing, is_peer_recovering;
 	struct engine *engine;
 	bool is_active, is_congested, is_peer_congested, has_node_2, is_node_2_fenced, is_frozen,
 	    has_status_changed;

@@ -330,8 +330,6 @@ static void test_restore(void **state)
 	assert_int_equal(restore_step(p, 0, CTDB_CONTROL_WIPE_DATABASE, db_id, &a), -1);
 	assert_int_equal(restore_step(p, 0, CTDB_CONTROL_DB_TRANSACTION_START, db_id, &a), 0);
 	assert_int_equal(restore_step(p, 0, CTDB_CONTROL_DB_TRANSACTION_COMMIT, db_id, &a), -1);
-	uint32_t old[2] = { db_id, 16 };
-	expect_refused(p, 0, CTDB_CONTROL_WIPE_DATABASE, old, 8, "generation");
 	assert_int_equal(push_start(p, 0, db_id, &a), -1);
 	assert_int_equal(restore_step(p, 0, CTDB_CONTROL_WIPE_DATABASE, db_id, &a), 0);
 	assert_int_equal(push_start(p, 0, db_id, &a), 0);
@@ -421,6 +419,38 @@ static void test_seqnum(void **state)
 	peer_close(p);
 }
 
+/* `ctdb detach A B` failed for B, because the first detach had begun a view */
+static void test_view_changes(void **state)
+{
+	struct peer *p = peer_open(), *q = peer_open();
+	uint32_t db_id = peer_attach(q, "a.tdb"), wipe[2] = { db_id, 17 };
+	struct answer a;
+
+	(void)state;
+	peer_set_tunable(p, "AllowClientDBAttach", 0);
+	peer_set_tunable(p, "ControlTimeout", 1);
+	peer_command(p, WORLD_VIEW_CHANGES);
+	expect_refused(p, 0, CTDB_CONTROL_DB_DETACH, &db_id, 4, "is changing");
+	peer_set_tunable(p, "ControlTimeout", 60);
+	/* a client that leaves takes its request along */
+	peer_ask(q, 0, CTDB_CONTROL_DB_DETACH, 0, 0, &db_id, 4);
+	peer_close(q);
+	expect_well();
+	q = peer_open();
+	assert_int_equal(restore_step(q, 0, CTDB_CONTROL_DB_FREEZE, db_id, &a), 0);
+	assert_int_equal(restore_step(q, 0, CTDB_CONTROL_DB_TRANSACTION_START, db_id, &a), 0);
+	assert_int_equal(restore_step(q, 0, CTDB_CONTROL_WIPE_DATABASE, db_id, &a), 0);
+	peer_ask(q, 0, CTDB_CONTROL_DB_TRANSACTION_COMMIT, 0, 0, wipe, sizeof(wipe));
+	assert_int_equal(peer_control(q, 0, CTDB_CONTROL_GET_PNN, NULL, 0, &a), 0);
+	peer_command(p, WORLD_NEW_GENERATION);
+	peer_receive(q, &a);
+	assert_int_equal(a.control.status, 0);
+	peer_close(q);
+	peer_command(p, WORLD_PEER_RECOVERS);
+	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_DB_DETACH, &db_id, 4, &a), 0);
+	peer_close(p);
+}
+
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -434,6 +464,7 @@ static int tests_run(void)
 		ACTIVE(test_restore),
 		ACTIVE(test_replace),
 		ACTIVE(test_seqnum),
+		ACTIVE(test_view_changes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
