@@ -152,10 +152,10 @@ static const char *path_after(const char *path, const char *directory)
 }
 
 /* Replaces the directory `from` at the beginning of a path. False: the path is not in it, or becomes too long. */
-static bool path_move(const char *path, const char *from, const char *to, char moved[PATH_MAX])
+static bool path_move(const char *old, const char *from, const char *to, char moved[PATH_MAX])
 {
-	return path_is_below(path, from) &&
-	       snprintf(moved, PATH_MAX, "%s%s", to[1] != '\0' ? to : "", path_after(path, from)) <
+	return path_is_below(old, from) &&
+	       snprintf(moved, PATH_MAX, "%s%s", to[1] != '\0' ? to : "", path_after(old, from)) <
 		   PATH_MAX;
 }
 
