@@ -15,7 +15,10 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
     health K STATUS PROBLEM...        the verdict of `cotdb health` on node K; silent if there was none
     broken K files|locks              from now on node K may refuse its files, or not see the other nodes' locks
     user K NAME                       smbpasswd has added this user on node K
-    users K NAME...                   pdbedit has listed these on node K
+    password K NAME HASH              pdbedit has given it this password; a user gets only one new password
+    deleting K NAME, deleted K NAME   pdbedit is about to delete it, and has done so
+    users K NAME:HASH...              pdbedit has listed these on node K
+    id K UID                          winbindd has given out this uid on node K
     sid K SID                         the server's SID on node K
     unanswered K users|sid            node K could not say that
     step K KIND, undo K KIND          the admin or a fault (walk_steps.py)

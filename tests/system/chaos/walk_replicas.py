@@ -49,6 +49,7 @@ class ReplicaAdmin(Admin):
 
     def commit(self, k: int) -> None:
         self.wait(f"new user on node{k}", lambda: self.users.add(k))
+        self.users.allocate_id(k)
 
     def awaits_servers(self, k: int) -> bool:
         return (self.c.daemon(k) or {}).get("reason") == "first-start"
@@ -61,6 +62,7 @@ class ReplicaAdmin(Admin):
             self.wait("generation", lambda: self.c.active(*nodes) or all(map(self.awaits_servers, nodes)), GATE_S)
         for k in nodes:
             reads, commits = self.users.read(k), self.users.add(k)
+            self.users.allocate_id(k)
             says = self.c.daemon(k) or {}
             self.log(f"node{k}: state={says.get('state')} reason={says.get('reason')} {reads=} {commits=}")
 

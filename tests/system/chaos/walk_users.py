@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """walk_users.py: changes and reads Samba's persistent databases on any node at any time, for check_users.py."""
+import collections
 import contextlib
 import itertools
 import random
@@ -21,6 +22,8 @@ class Users(threading.Thread):
         self.nodes, self.watch, self.dice = nodes, watch, random.Random(f"users {seed}")
         self.uids, self.ending = itertools.count(FIRST_UID), threading.Event()
         self.accounts = dict.fromkeys(nodes.everybody(), FIRST_UID)     # by node: the first uid that it lacks
+        self.unchanged: collections.deque[int] = collections.deque()    # users whose addition was acknowledged
+        self.repeats: collections.deque[int] = collections.deque()      # users whose new password was not
 
     def make_accounts(self, uid: int) -> None:
         """The same on all nodes, or health warns"""
@@ -40,23 +43,48 @@ class Users(threading.Thread):
         except NotNow:
             return False
         self.watch.note(begin, "user", k, f"user{uid}")
+        self.unchanged.append(uid)
         return True
 
-    def ask(self, k: int, what: str, command: str, field: int) -> bool:
+    def set_password(self, k: int) -> None:
+        """Repeats a change that has failed. If that is visible already, Samba reports success without a commit."""
+        with contextlib.suppress(IndexError):
+            uid, begin = (self.repeats or self.unchanged).pop(), time.monotonic()
+            try:
+                self.nodes.run(k, f"{BOUNDED} pdbedit -u user{uid} --set-nt-hash {uid:032X}")
+                self.watch.note(begin, "password", k, f"user{uid}", f"{uid:032X}")
+            except NotNow:
+                self.repeats.append(uid)
+
+    def delete(self, k: int) -> None:
+        with contextlib.suppress(IndexError, NotNow):
+            name, begin = f"user{self.unchanged.popleft()}", time.monotonic()
+            self.watch.note(begin, "deleting", k, name)
+            self.nodes.run(k, f"{BOUNDED} pdbedit -x -u {name}")
+            self.watch.note(begin, "deleted", k, name)
+
+    def allocate_id(self, k: int) -> None:
+        with contextlib.suppress(NotNow):
+            begin = time.monotonic()
+            self.watch.note(begin, "id", k, self.nodes.run(k, f"{BOUNDED} wbinfo --allocate-uid").split()[-1])
+
+    def ask(self, k: int, what: str, command: str, *fields: int) -> bool:
         begin = time.monotonic()
         try:
             lines = self.nodes.run(k, f"{BOUNDED} {command}").splitlines()
         except NotNow:
             self.watch.note(begin, "unanswered", k, what)
             return False
-        self.watch.note(begin, what, k, *(line.split(":")[field] for line in lines))
+        self.watch.note(begin, what, k, *(":".join(line.split(":")[i] for i in fields) for line in lines))
         return True
 
     def read(self, k: int) -> bool:
         """Whether node k serves both passdb.tdb and secrets.tdb"""
-        return all([self.ask(k, "users", "pdbedit -L", 0), self.ask(k, "sid", "net getlocalsid", -1)])
+        return all([self.ask(k, "users", "pdbedit -Lw", 0, 3), self.ask(k, "sid", "net getlocalsid", -1)])
 
     def run(self) -> None:
+        changes = itertools.cycle([self.set_password, self.allocate_id, self.delete])
         while not self.ending.wait(EVERY_S):
             self.add(self.dice.choice(self.nodes.everybody()))
+            next(changes)(self.dice.choice(self.nodes.everybody()))
             self.read(self.dice.choice(self.nodes.everybody()))
