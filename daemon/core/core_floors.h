@@ -52,6 +52,10 @@ struct core_floor {
 	struct core_held floor;
 	struct core_held given_up; /* an accepted loss that is not reconciled */
 };
+/* Those of the nodes that the cluster has, for messages. A table of floors also names nodes that were removed from the
+ * nodelist, or belong to the site that the witness was copied from. It keeps them, because they may be listed again. */
+struct node_set core_nodes_listed(const struct core *c, const struct node_set *nodes);
+#define CORE_UNLISTED " (not in the nodelist)" /* follows the name of any other node */
 /* Database number i of those that have either; NULL after the last. Lent until the next event. */
 const struct core_floor *core_floor(const struct core *c, size_t i);
 

@@ -55,8 +55,10 @@ static void unreadable_refuse(struct setup *s)
 		if (text_is(field_text(problem, "name", NULL), "database-lost"))
 			setup_lack(
 			    s, "Samba's databases wait for data that no active node has. If an "
-			       "earlier cluster has used this filesystem, and its users and shares "
-			       "are not needed, run cotdb accept-loss; otherwise see cotdb health");
+			       "earlier cluster has used this filesystem, restore its backup with "
+			       "cotdb db restore FILE, or run cotdb accept-loss to begin without "
+			       "its users and shares; then repeat this command. Otherwise see "
+			       "cotdb health");
 	if (s->lacks.n == n_before)
 		setup_lack(s, "Samba cannot read its registry; see cotdb health");
 	json_object_put(health);

@@ -76,6 +76,23 @@ static bool node_is_listed(const struct core *c, struct pnn pnn)
 	return node_set_has(&c->membership->listed, pnn);
 }
 
+/* A new node can be in the ring before this node has reloaded its nodelist */
+static bool node_is_unlisted(const struct core *c, struct pnn pnn)
+{
+	return c->membership->listed.n > 0 && !node_is_listed(c, pnn) &&
+	       !core_node_is_in_ring(c, pnn);
+}
+
+struct node_set core_nodes_listed(const struct core *c, const struct node_set *nodes)
+{
+	struct node_set listed = *nodes;
+
+	for (struct pnn i = { 0 }; pnn_is_valid(i) && listed.n > 0; i.v++)
+		if (node_set_has(nodes, i) && node_is_unlisted(c, i))
+			node_set_remove(&listed, i);
+	return listed;
+}
+
 /* One that was banned a moment ago may still be a member */
 static bool node_is_voter(const struct core *c, struct pnn pnn)
 {
@@ -108,6 +125,8 @@ static const char *node_absence(const struct core *c, struct pnn pnn)
 
 	if (m != NULL)
 		return m->kept_out != REASON_NONE ? " (kept out)" : " (its disk is new)";
+	if (node_is_unlisted(c, pnn))
+		return CORE_UNLISTED;
 	return core_node_is_in_ring(c, pnn) ? " (on, but cotdb does not run there)" : " (off)";
 }
 
@@ -128,13 +147,14 @@ void awaited_departed(const struct core *c, char *text, size_t size)
 
 	text[0] = '\0';
 	for (size_t i = 0; i < c->membership->departed_n; i++) {
+		const struct pnn pnn = c->membership->departed[i].inc.pnn;
 		size_t before = 0;
 
-		while (!pnn_equal(c->membership->departed[before].inc.pnn,
-				  c->membership->departed[i].inc.pnn))
+		while (!pnn_equal(c->membership->departed[before].inc.pnn, pnn))
 			before++;
 		if (before == i)
-			sentence_add_node(&s, c, c->membership->departed[i].inc.pnn, "");
+			sentence_add_node(&s, c, pnn,
+					  node_is_unlisted(c, pnn) ? CORE_UNLISTED : "");
 	}
 	sentence_end(&s);
 }

@@ -91,6 +91,8 @@ static bool floor_plan(struct core *c, const struct db *db, struct core_floor *f
 			     m->is_planned ? is_served : member_covers(m, db, &f->floor.version));
 		if (m->is_planned && member_covers(m, db, &f->given_up.version))
 			f->given_up = (struct core_held){ 0 };
+		else if (m->is_planned)
+			node_set_remove(&f->given_up.holders, m->pnn);
 	}
 	if (!is_served)
 		node_set_add(&f->floor.holders, x.awaited.source);

@@ -376,19 +376,20 @@ void replica_serve(struct core *c, struct db *db)
 
 static void replica_lose(struct core *c, struct db *db, const struct core_held *floor)
 {
+	const struct node_set holders = core_nodes_listed(c, &floor->holders);
 	struct replica *r = db->replica;
 
 	r->is_behind = r->is_lost = true;
 	r->source = PNN_UNKNOWN;
 	r->awaited = (struct core_awaited){ floor->version, node_set_first(&floor->holders) };
-	if (floor->holders.n > 0)
+	if (holders.n > 0)
 		core_log(c, CORE_LOG_ERROR,
 			 "a database is not served: the newest version is on a node that is "
 			 "offline or not active; start cotdb there | db=%s node=%s version=%u.%llu "
 			 "local_version=%u.%llu",
-			 db->name, node_label(c, r->awaited.source).text, floor->version.generation,
-			 (unsigned long long)floor->version.seq, r->content.generation,
-			 (unsigned long long)r->content.seq);
+			 db->name, node_label(c, node_set_first(&holders)).text,
+			 floor->version.generation, (unsigned long long)floor->version.seq,
+			 r->content.generation, (unsigned long long)r->content.seq);
 	else
 		core_log(c, CORE_LOG_ERROR,
 			 "a database is not served: no node has an intact replica of the newest "

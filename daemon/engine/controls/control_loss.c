@@ -22,8 +22,8 @@ int32_t control_begin(struct control_request *r, struct control_answer *a)
 	if (s.is_active)
 		return control_refuse(a, "this node is already active");
 	if (gate_awaits_data(core) && s.reason == REASON_COLD_START)
-		return control_refuse(a, "this cluster is not new: start the missing nodes, or "
-					 "give up their data with cotdb accept-loss");
+		return control_refuse(a, "this cluster is not new: cotdb health names the missing "
+					 "nodes, and cotdb accept-loss gives up their data");
 	if (s.reason != REASON_FIRST_START)
 		return control_refuse(a, "this node is not waiting for a first start: %.150s",
 				      reason_row(s.reason)->text);

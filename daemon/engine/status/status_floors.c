@@ -5,13 +5,15 @@
  *  "floors": { "has_witness": true (null: only the leader knows yet),
  *              "awaited": [ "node1", ... ] (by the data gate),
  *              "skipped": [ "node1", ... ] (a start was forced without them, and they have not joined since),
+ *              "awaited_unlisted": 0, "skipped_unlisted": 0 (how many of these are not in corosync's nodelist),
  *              "missing": [ { "database": "passdb.tdb", "version": "17.4" (null: it has no floor),
- *                             "nodes": [ "node1", ... ] (that had it last), "local_version": "15.2" (null: none),
+ *                             "nodes": [ "node1", ... ] (that had it last, and are in the nodelist),
+ *                             "unlisted": 0 (how many others had it), "local_version": "15.2" (null: none),
  *                             "is_damaged": false (this node's replica), "damage": null (what it is) }, ... ],
  *              "missing_count": 1,
  *                 (databases that are not served; while the data gate is closed, those that are older on this node
  *                  than their floor)
- *              "given_up": [ { "database", "version", "nodes" }, ... ], "given_up_count": 0,
+ *              "given_up": [ { "database", "version", "nodes", "unlisted" }, ... ], "given_up_count": 0,
  *              "waiting_ms": 0 (of the oldest commit that waits for its floor),
  *              "write_error": null (or why this node cannot write the floors) }
  */
@@ -25,17 +27,25 @@
 
 static json *nodes_json(const struct engine *e, const struct node_set *nodes)
 {
+	const struct node_set listed = core_nodes_listed(e->core, nodes);
 	json *list = json_object_new_array();
-	char number[16];
+	char number[16], text[CORE_NAME_SIZE + sizeof(CORE_UNLISTED)];
 
 	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
 		if (!node_set_has(nodes, i) || json_object_array_length(list) == NODES_LISTED)
 			continue;
 		const char *name = core_node_name(e->core, i);
 		snprintf(number, sizeof(number), "pnn %" PRIu32, i.v);
-		json_object_array_add(list, json_object_new_string(name[0] ? name : number));
+		snprintf(text, sizeof(text), "%s%s", name[0] ? name : number,
+			 node_set_has(&listed, i) ? "" : CORE_UNLISTED);
+		json_object_array_add(list, json_object_new_string(text));
 	}
 	return list;
+}
+
+static uint32_t unlisted_count(const struct engine *e, const struct node_set *nodes)
+{
+	return nodes->n - core_nodes_listed(e->core, nodes).n;
 }
 
 static void version_add(json *to, const char *name, const struct core_content *version)
@@ -48,11 +58,13 @@ static void version_add(json *to, const char *name, const struct core_content *v
 
 static json *held_json(const struct engine *e, const char *database, const struct core_held *held)
 {
+	const struct node_set listed = core_nodes_listed(e->core, &held->holders);
 	json *to = json_object_new_object();
 
 	add_text(to, "database", database);
 	version_add(to, "version", &held->version);
-	json_object_object_add(to, "nodes", nodes_json(e, &held->holders));
+	json_object_object_add(to, "nodes", nodes_json(e, &listed));
+	add_number(to, "unlisted", held->holders.n - listed.n);
 	return to;
 }
 
@@ -151,6 +163,8 @@ json *status_floors_json(struct engine *e, const struct core_status *c, uint64_t
 		add_text(to, "has_witness", NULL);
 	json_object_object_add(to, "awaited", nodes_json(e, &s.awaited));
 	json_object_object_add(to, "skipped", nodes_json(e, &s.skipped));
+	add_number(to, "awaited_unlisted", unlisted_count(e, &s.awaited));
+	add_number(to, "skipped_unlisted", unlisted_count(e, &s.skipped));
 	json_object_object_add(to, "missing", missing);
 	add_number(to, "missing_count",
 		   s.awaited.n > 0 ? older_list(e, missing) : lost_list(e, missing));

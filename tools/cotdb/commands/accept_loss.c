@@ -172,7 +172,10 @@ static void databases_print(const struct tool *t, json *loss)
 
 		table_add(&table, field_text(database, "database", "?"));
 		table_add(&table, field_text(database, "version", "unknown"));
-		table_add(&table, nodes[0] != '\0' ? nodes : "no node");
+		table_add(&table, nodes[0] != '\0' ? nodes
+				  : field_number(database, "unlisted", 0) > 0
+				      ? "not in the nodelist"
+				      : "no node");
 		if (!is_forgetting(t))
 			table_add(&table, field_bool(database, "is_damaged", false)
 					      ? "damaged"

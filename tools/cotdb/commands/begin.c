@@ -34,10 +34,9 @@ int command_begin(struct tool *t)
 		return command_accept_loss(t);
 	code = ask_control_or_fail(t, COTDB_CONTROL_BEGIN, 1);
 	if (code == TOOL_EXIT_OK && is_loss)
-		(void)fputs(
-		    "cotdb: warning: this cluster was not new; the databases of the missing "
-		    "nodes were given up; see cotdb health\n",
-		    stderr);
+		(void)fputs("cotdb: warning: this cluster was not new; its earlier databases "
+			    "were given up; see cotdb health\n",
+			    stderr);
 	if (code != TOOL_EXIT_OK || !t->is_json)
 		return code;
 	answer = json_object_new_object();

@@ -54,8 +54,9 @@ struct restore {
 	bool
 	    has_begun; /* a lost database is served again, but only begun_n of its records are back */
 	size_t begun_n;
-	char mark[8192]; /* for CONTENT_PARTIAL */
-	bool is_repeat;	 /* the database has that mark */
+	uint64_t missing_commits; /* see lost_commits() */
+	char mark[8192];	  /* for CONTENT_PARTIAL */
+	bool is_repeat;		  /* the database has that mark */
 };
 
 static bool is_of_all(const struct restore *r)
@@ -327,7 +328,7 @@ static int state_check(struct restore *r, const char *database)
 
 static int restore_lost(struct restore *r)
 {
-	int code = lost_check(r->t, r->h, &r->args, r->source);
+	int code = lost_check(r->t, r->h, &r->args, r->source, &r->missing_commits);
 
 	if (code == 0)
 		code = size_check_new(r);
@@ -354,6 +355,14 @@ static void restore_text(const struct restore *r)
 
 	print_line(stdout, "%s: %zu records added, %zu replaced, %zu deleted, on all nodes",
 		   database, p->added, p->replaced, p->deleted);
+	if (r->missing_commits > 0)
+		print_line(stdout, "%s: the file lacks %" PRIu64 " later commit%s%s", database,
+			   r->missing_commits, r->missing_commits == 1 ? "" : "s",
+			   p->kind == KIND_PASSDB ? "; old passwords and deleted users may work "
+						    "again, and a RID may be given out twice"
+			   : kind_is_idmap(p->kind)
+			       ? "; an id that owns files may be given out again"
+			       : "");
 	for (size_t i = 0; i < p->skipped_n; i++)
 		print_line(stdout, "not restored: %s", p->skipped[i]);
 	if (p->leaves_empty)
@@ -388,6 +397,7 @@ static void restore_json(const struct restore *r, struct json_object *answer)
 	add_number(answer, "added", p->added);
 	add_number(answer, "replaced", p->replaced);
 	add_number(answer, "deleted", p->deleted);
+	add_number(answer, "missing_commits", r->missing_commits);
 	add_number(answer, "counters_kept", p->counters_kept);
 	add_number(answer, "mappings_kept", p->mappings_kept);
 	add_bool(answer, "is_machine_account_kept", p->keeps_account);
@@ -478,6 +488,7 @@ static int restore_run(struct restore *r)
 	if (code == 0 && !is_of_all(r) &&
 	    (s->kind == KIND_GROUPS || kinds_share_ids(s->kind, KIND_GROUPS)))
 		code = related_read(r);
+	r->missing_commits = lost_commits(s->status, &s->content);
 	if (code == 0)
 		code = db_is_lost(s->status, database) ? restore_lost(r) : restore_served(r);
 	if (code == 0 && copy_is_settled(r) && kept_read_name(s->file, &k))

@@ -308,6 +308,8 @@ static json *skipped_add(const struct each *e, json *list, const char *database,
 
 	add_text(one, "database", database);
 	add_text(one, "why", why);
+	add_bool(one, "is_waiting",
+		 field(db_awaited(e->source.status, database), "version") != NULL);
 	json_object_array_add(list, one);
 	if (!e->t->is_json)
 		print_line(stdout, "%s was skipped: %s", database, why);
@@ -395,6 +397,24 @@ static void commands_print(json *skipped)
 	}
 }
 
+/* Only those that no node can bring back: for the others, cotdb health names the node to start */
+static void waiting_print(const struct each *e, json *skipped)
+{
+	size_t n = 0;
+
+	FOR_EACH_IN (one, skipped) {
+		const char *database = field_text(one, "database", "");
+
+		if (!field_bool(one, "is_waiting", false) ||
+		    db_is_awaited(e->source.status, database))
+			continue;
+		if (n++ == 0)
+			puts("\nSkipped databases still wait for their newest version, and keep "
+			     "smbd from starting. To give that version up, run:");
+		print_line(stdout, "  cotdb accept-loss %s", shell_word(database).text);
+	}
+}
+
 static int many_run(struct each *e, json *answer)
 {
 	json *list = json_object_new_array(), *skipped = json_object_new_array();
@@ -418,6 +438,7 @@ static int many_run(struct each *e, json *answer)
 	if (!e->t->is_json) {
 		configs_print(e);
 		commands_print(skipped);
+		waiting_print(e, skipped);
 	}
 	json_object_object_add(answer, "skipped", skipped);
 	if (code == 0)

@@ -5,6 +5,7 @@
  * Such a restore replaces the database without merging, so it must not be a second way to accept a loss. It is refused
  * while an absent node has the newest version, and while an active one has an older replica that may know of more ids
  * than the file. `cotdb accept-loss` ends both: it removes the floor, and the best replica is served, if there is one.
+ * A node that is not in the nodelist does not count, and the status does not name it.
  */
 #include "restore_lost.h"
 
@@ -24,6 +25,17 @@
 #include "tools/cotdb/ask_nodes.h"
 
 /* ---- what would be dropped ---- */
+
+uint64_t lost_commits(json *status, const struct content *c)
+{
+	json *given_up = db_given_up(status, c->database);
+	const char *version = field_text(db_awaited(status, c->database), "version",
+					 field_text(given_up, "version", ""));
+	const char *dot = strchr(version, '.');
+	const uint64_t seqnum = dot != NULL ? strtoull(dot + 1, NULL, 10) : 0;
+
+	return seqnum > c->seqnum ? seqnum - c->seqnum : 0;
+}
 
 /* A replica that is absent or damaged has no ids. One that cannot be read may have any. */
 static int local_check(struct tool *t, const struct db_args *a, const struct db_source *s)
@@ -102,7 +114,8 @@ static bool has_counters(enum db_kind kind)
 }
 
 /* By a fresh status: it lists only some of the missing databases, and others may have been restored since */
-int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const struct db_source *s)
+int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const struct db_source *s,
+	       uint64_t *commits)
 {
 	const char *database = s->content.database;
 	json *status = NULL;
@@ -123,6 +136,7 @@ int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const s
 		    database);
 	else if (!a->is_import && (has_counters(s->kind) || has_counters(kind_expected(database))))
 		code = ids_check(t, h, a, s, status);
+	*commits = lost_commits(status, &s->content);
 	json_object_put(status);
 	return code;
 }

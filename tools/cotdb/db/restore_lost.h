@@ -6,10 +6,15 @@
 #include "restore_plan.h"
 #include "source.h"
 
-/* All return 0, or the exit code of what was reported. */
+/* How far c's sequence number is below that of its database's missing or given-up version; 0 if there is none */
+uint64_t lost_commits(struct json_object *status, const struct content *c);
 
-/* Refuses if a node has changes or ids that the restore of s->content would drop unasked */
-int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const struct db_source *s);
+/* The others return 0, or the exit code of what was reported. */
+
+/* Refuses if a node has changes or ids that the restore of s->content would drop unasked. Sets *commits to
+ * lost_commits(). */
+int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const struct db_source *s,
+	       uint64_t *commits);
 /* Has c->database served with these records, in one commit */
 int lost_replace(struct tool *t, struct cotdb *h, const struct content *c);
 /* The same with only the plan's first steps, and marked as partial */

@@ -263,12 +263,22 @@ bool db_is_lost(struct json_object *status, const char *database)
 	return state != NULL && (strcmp(state, "lost") == 0 || strcmp(state, "damaged") == 0);
 }
 
+static json *version_find(json *versions, const char *database)
+{
+	FOR_EACH_IN (one, versions)
+		if (strcmp(field_text(one, "database", ""), database) == 0)
+			return one;
+	return NULL;
+}
+
 struct json_object *db_awaited(struct json_object *status, const char *database)
 {
-	FOR_EACH_IN (missing, field(status, "floors.missing"))
-		if (strcmp(field_text(missing, "database", ""), database) == 0)
-			return missing;
-	return NULL;
+	return version_find(field(status, "floors.missing"), database);
+}
+
+struct json_object *db_given_up(struct json_object *status, const char *database)
+{
+	return version_find(field(status, "floors.given_up"), database);
 }
 
 /* Without a version there is no floor, and nothing that `cotdb accept-loss` could give up */

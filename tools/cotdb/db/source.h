@@ -86,6 +86,8 @@ const char *db_state(struct json_object *status, const char *database);
 bool db_is_lost(struct json_object *status, const char *database);
 /* Its member of "floors.missing", or NULL */
 struct json_object *db_awaited(struct json_object *status, const char *database);
+/* The same of "floors.given_up" */
+struct json_object *db_given_up(struct json_object *status, const char *database);
 /* Of a lost one: whether a node that is not active has that version */
 bool db_is_awaited(struct json_object *status, const char *database);
 /* Refuses to go on with a database that is not served now; 0, or the exit code of what was reported

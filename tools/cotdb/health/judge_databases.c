@@ -45,11 +45,17 @@ static void lost_judge(struct judge *j, const struct node *n, json *database)
 		one.word = name;
 		what = text_format("the newest version of %s is on %s", name, holders);
 	} else if (field(missing, "version") != NULL) {
-		one.advice =
-		    "continue with an older replica (cotdb accept-loss), or restore a backup";
+		one.advice = "continue with an older replica or an empty database (cotdb "
+			     "accept-loss), or restore a backup";
 		one.command = "cotdb db restore FILE";
-		what = text_format("the newest version of %s is damaged or gone on all nodes (%s)",
-				   name, active);
+		if (field_number(missing, "unlisted", 0) > 0)
+			what = text_format(
+			    "the newest version of %s was on a node that is not in the nodelist",
+			    name);
+		else
+			what = text_format(
+			    "the newest version of %s is damaged or gone on all nodes (%s)", name,
+			    active);
 	} else if (field_is(database, "state", "damaged")) {
 		what = text_format("%s is damaged on all active nodes (%s)", name, active);
 	} else {
@@ -62,10 +68,21 @@ static void lost_judge(struct judge *j, const struct node *n, json *database)
 	free(holders);
 }
 
+static struct instance loss_instance(bool has_holder)
+{
+	if (has_holder)
+		return (struct instance){ 0 };
+	return (struct instance){ .advice =
+				      "no node of this cluster has the data; to end this warning",
+				  .command = "cotdb accept-loss --forget" };
+}
+
 static void floors_judge(struct judge *j, const struct node *n)
 {
 	const char *error = field_text(n->status, "floors.write_error", NULL);
 	uint64_t waiting_ms = field_number(n->status, "floors.waiting_ms", 0);
+	bool may_skipped_join = field_count(n->status, "floors.skipped") >
+				field_number(n->status, "floors.skipped_unlisted", 0);
 
 	if (waiting_ms >= STALLED_MS)
 		problem_add(j, PROBLEM_FLOORS_UNWRITTEN,
@@ -81,14 +98,14 @@ static void floors_judge(struct judge *j, const struct node *n)
 	FOR_EACH_IN (loss, field(n->status, "floors.given_up")) {
 		char *holders = status_text_list(field(loss, "nodes"), ", ");
 
-		problem_addf(j, PROBLEM_LOSS_ACCEPTED, (struct instance){ 0 },
+		problem_addf(j, PROBLEM_LOSS_ACCEPTED, loss_instance(holders[0] != '\0'),
 			     "version %s of %s was given up, and is on %s",
 			     field_text(loss, "version", "?"), field_text(loss, "database", "?"),
 			     holders[0] != '\0' ? holders : "no node");
 		free(holders);
 	}
 	FOR_EACH_IN (node, field(n->status, "floors.skipped"))
-		problem_addf(j, PROBLEM_LOSS_ACCEPTED, (struct instance){ 0 },
+		problem_addf(j, PROBLEM_LOSS_ACCEPTED, loss_instance(may_skipped_join),
 			     "the cluster was started without %s", json_object_get_string(node));
 }
 

@@ -53,6 +53,14 @@ static json *veto_of(const struct judge *j, json *seen)
 	return field(seen, "fencing_veto");
 }
 
+static void confirm_off_advise(json *seen, struct instance *one)
+{
+	one->advice = "Pacemaker does not know the missing node, and cannot fence it; only if you "
+		      "are sure that it is powered off";
+	one->command = "cotdb confirm-off NODE";
+	one->word = field_text(seen, "name", field_text(seen, "pnn", "?"));
+}
+
 /* By the status of one node that waits for a fencing, or rather of one that has seen it fail. False: no node is named. */
 static bool fencing_judge(struct judge *j)
 {
@@ -80,14 +88,20 @@ static bool fencing_judge(struct judge *j)
 			one.detail = field_text(veto, "name", NULL);
 			one.advice = field_text(veto, "text", "bring the node back");
 		} else if (!pacemaker_may_know(j, seen)) {
-			one.advice =
-			    "bring the node back; or, only if you are sure that it is powered off";
-			one.command = "cotdb confirm-off NODE";
+			confirm_off_advise(seen, &one);
 		}
 		problem_add(j, which, one);
 	}
 	free(doubt);
 	return json_object_array_length(j->problems[which]) > 0;
+}
+
+static void unfenced_advise(struct judge *j, json *status, struct instance *one)
+{
+	one->advice = "start the missing nodes, or wait until they are fenced";
+	FOR_EACH_IN (seen, field(status, "nodes"))
+		if (field_bool(seen, "is_fencing_pending", false) && !pacemaker_may_know(j, seen))
+			confirm_off_advise(seen, one);
 }
 
 /* Both the fencing gate and the data gate give the reason cold-start, and each is overruled in its own way */
@@ -98,13 +112,18 @@ static void start_judge(struct judge *j, json *status, struct instance *one)
 	if (field_count(status, "floors.awaited") == 0) {
 		if (field_is(field_find(status, "gates", "name", "fencing"), "reason",
 			     "cold-start"))
-			one->advice = "start the missing nodes, or wait until they are fenced";
+			unfenced_advise(j, status, one);
 		return;
 	}
 	if (field_is(status, "reason", "first-start") &&
 	    field_count(status, "floors.missing") == 0) {
 		awaited.advice = "start cotdb on the missing nodes; or, only if the cluster is new";
 		awaited.command = "cotdb begin";
+	} else if (field_number(status, "floors.awaited_unlisted", 0) >=
+		   field_count(status, "floors.awaited")) {
+		awaited.advice =
+		    "the cluster no longer has these nodes; to continue without their data";
+		awaited.command = "cotdb accept-loss";
 	}
 	char *nodes = status_text_list(field(status, "floors.awaited"), ", ");
 	problem_addf(j, PROBLEM_DATA_AWAITED, awaited, "missing: %s", nodes);

@@ -340,6 +340,12 @@ void core_begin(struct core *c)
 	c->is_active = true;
 }
 
+struct node_set core_nodes_listed(const struct core *c, const struct node_set *nodes)
+{
+	(void)c;
+	return *nodes;
+}
+
 const struct core_floor *core_floor(const struct core *c, size_t i)
 {
 	return i == 0 && c->floor.name[0] != '\0' ? &c->floor : NULL;
