@@ -64,5 +64,7 @@ int client_call_send(struct cotdb_db *db, struct cotdb_key key, uint32_t callid,
  */
 int client_db_find(struct cotdb_db *db, struct cotdb_key key, struct cotdb_record *r);
 void client_db_close(struct cotdb_db *db);
+/* cotdb_transaction_commit() without a wipe. It commits a new sequence number even if no record has changed. */
+int client_transaction_send(struct cotdb_transaction *t, struct cotdb_reply *reply);
 
 #endif

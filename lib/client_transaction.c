@@ -299,7 +299,7 @@ static int whole_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
 	return s.rc != 0 ? s.rc : rc;
 }
 
-int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
+int client_transaction_send(struct cotdb_transaction *t, struct cotdb_reply *reply)
 {
 	struct cotdb *h = t->db->h;
 	int64_t deadline_ms = client_deadline(h->timeout_ms);
@@ -307,17 +307,9 @@ int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *re
 				   .opcode = CTDB_CONTROL_TRANS3_COMMIT,
 				   .srvid = t->db->db_id };
 	uint64_t seq = t->seq + 1, now, rsn;
-	struct cotdb_reply mine;
 	struct slice records;
 	int rc;
 
-	if (reply == NULL)
-		reply = &mine;
-	*reply = (struct cotdb_reply){ .status = 0 };
-	if (t->is_wiped)
-		return whole_commit(t, reply);
-	if (t->count == 0)
-		return 0;
 	rc = records_add(t, (struct cotdb_key){ SEQUENCE, sizeof(SEQUENCE) }, t->seq_rsn + 1, &seq,
 			 sizeof(seq));
 	if (rc != 0)
@@ -347,6 +339,18 @@ int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *re
 	t->seq = seq;
 	t->seq_rsn++;
 	return 0;
+}
+
+int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
+{
+	struct cotdb_reply mine;
+
+	if (reply == NULL)
+		reply = &mine;
+	*reply = (struct cotdb_reply){ .status = 0 };
+	if (t->is_wiped)
+		return whole_commit(t, reply);
+	return t->count > 0 ? client_transaction_send(t, reply) : 0;
 }
 
 void cotdb_transaction_end(struct cotdb_transaction *t)

@@ -123,6 +123,9 @@ def test_removed_node(cluster):
     unlist_node2(c)
     c.wait("node2 no longer counts", lambda: c.active(1) and holders() == ([], 1), 30, 0.5)
     assert "kept.tdb: the file lacks 1 later commit" in c.sh(1, "cotdb db restore /clusterfs/samba.tar")
+    seqnum = c.sh(1, "ctdb getdbseqnum kept.tdb")
+    assert "0 records added, 0 replaced" in c.sh(1, "cotdb db restore /clusterfs/samba.tar")
+    assert c.sh(1, "ctdb getdbseqnum kept.tdb") != seqnum, "a repeated restore has to wait for the floor too"
     c.power_loss(1)         # the old floor must not come back
     c.sandbox("start", "node1")
     c.wait_active(1)

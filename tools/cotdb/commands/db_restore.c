@@ -33,7 +33,7 @@
 #include "tools/cotdb/db/restore_plan.h"
 #include "tools/cotdb/db/each.h"
 #include "lib/status/field.h"
-#include "lib/cotdb.h"
+#include "lib/client.h"
 #include "lib/jenkins.h"
 #include "lib/json_add.h"
 #include "lib/payload.h"
@@ -222,6 +222,21 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 			 r->kept);
 }
 
+/* The records may be those of an earlier restore whose floor has not risen yet, so that a crash would undo it. Any
+ * commit waits for that floor. */
+static int commit_unchanged(struct restore *r, struct cotdb_transaction *t)
+{
+	struct cotdb_reply reply;
+	int rc = client_transaction_send(t, &reply);
+
+	if (rc == 0)
+		return 0;
+	return tool_fail(r->t, TOOL_EXIT_FAILED,
+			 "%s has these records already, but the daemon did not confirm that they "
+			 "are durable (%s); see cotdb health",
+			 r->source->content.database, strerror(-rc));
+}
+
 /* A database that is above the limit already may stay as large as it is */
 static int limit_check(struct restore *r, const char *database, uint64_t bytes, uint64_t bytes_now)
 {
@@ -302,6 +317,8 @@ static int restore_served(struct restore *r)
 			code = copy_keep(r, db);
 		if (code == 0)
 			code = commit(r, db, t);
+	} else if (code == 0 && r->served.seqnum > 0) {
+		code = commit_unchanged(r, t);
 	}
 	cotdb_transaction_end(t);
 	return code;
