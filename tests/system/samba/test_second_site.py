@@ -17,7 +17,7 @@ import page                                                                     
 pytestmark = pytest.mark.long
 SECTION = page.sections("doc/operations.md")["Start at a second site"]
 IN_SANDBOX = {"192.0.2.11-12/24": "10.77.0.201-202/24 --yes", "/var/backups": "/clusterfs",
-              "-U alice": "-U " + smbd.CREDENTIALS}
+              "-U alice": "-A /clusterfs/login"}
 NAMES_A_NODE = re.compile(r"pnn \d|unknown\(|start (cotdb|the node|the missing)")
 
 
@@ -44,6 +44,7 @@ def first_site(cluster, n, copy, has_witness):
     ssh_allow(c)
     answer(c, 1, SETUP + " --yes")
     user_add(c)
+    c.sh(1, "cp /run/login /clusterfs")
     assert smbclient(c, "10.77.0.201", "mkdir from-first-site").returncode == 0
     c.sh(1, "ctdb attach ctdb.tdb persistent && ctdb pstore ctdb.tdb key value")    # a restore skips this one
     c.sh(1, "cotdb db backup /clusterfs/samba.tar")
@@ -69,7 +70,7 @@ def test_procedure(cluster, tmp_path, old_nodes, ids, has_witness):
     assert first.returncode == int(has_witness), first.stdout + first.stderr
     if has_witness:
         assert "cotdb db restore" in first.stderr and c.run(1, "pidof smbd").returncode != 0
-        for command in "cotdb health", "cotdb accept-loss", "grep 'not served' /var/log/cotdb.log":
+        for command in "cotdb health", "cotdb accept-loss":
             said = c.run(1, command).stdout
             assert "secrets.tdb" in said and not NAMES_A_NODE.search(said), said
     restored = c.sh(c.n, restore)
@@ -117,6 +118,7 @@ def test_removed_node(cluster):
     c.online(1)
     c.wait_active(1)
     assert holders() == ([], 1) and health_problems(c, 1)["database-lost"]["command"] == "cotdb db restore FILE"
+    assert not NAMES_A_NODE.search(c.sh(1, "grep 'is not served' /var/log/cotdb.log"))
     c.sh(1, "cp /etc/corosync/both /etc/corosync/corosync.conf && corosync-cfgtool -R")
     c.wait("node2 counts again", lambda: holders() == ([c.name(2)], 0), 10, 0.5)
     assert "start cotdb on " + c.name(2) in c.sh(1, "! cotdb db restore /clusterfs/samba.tar 2>&1")
