@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""smbd's cache of byte-range locks stays valid (doc/design/clients.md). SeqnumInterval is an hour, so it cannot help."""
+"""smbd's cache of byte-range locks stays valid (doc/design/clients.md). SeqnumInterval is an hour here."""
 import time
 
 from harness import cotdb_status
