@@ -215,7 +215,9 @@ void vstore_check_reader(struct vengine *e, uint32_t db, uint32_t key, const str
 	if (was_owner && !is_owner && r->n > 0 && s->now_us < *until_us)
 		sim_fail(s, "store", "node %u gave db %u key %u away while a client was reading it",
 			 e->node->pnn, db, key);
-	if (s->has_readers && !was_owner && r->header.rsn % 3 == 0)
+	/* Always after a wait for the chain lock, since the next request may be queued behind the record */
+	if (!was_owner && (vchain_of(s, &e->file.db[db], key)->is_granted ||
+			   (s->has_readers && r->header.rsn % 3 == 0)))
 		*until_us = s->now_us + 1000;
 }
 
