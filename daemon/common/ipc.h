@@ -38,6 +38,7 @@
 #define FENCE_BASE_SIZE 32
 #define IPC_WITNESS_MAX 60000
 #define FLOORS_FILE	"floors" /* in state_dir */
+#define MEMBERS_FILE	"members"
 
 /* What keeps a node from running resources, in Pacemaker; the last three are the ctdb command's words for it */
 enum standby { STANDBY_OFF, STANDBY_ADMIN, STANDBY_STOPPED, STANDBY_DISABLED, STANDBY_BANNED };
@@ -81,15 +82,16 @@ enum ipc_type {
 	IPC_LOCK_CHECK,
 	IPC_LOCK_RELEASE,
 	/* These two are answered by IPC_WITNESS_RESULT */
-	IPC_WITNESS_READ,
+	IPC_WITNESS_READ, /* u8 is_poll, which may be missing */
 	IPC_WITNESS_WRITE, /* u64 number, bytes: a table of floors, cut off if it is above IPC_WITNESS_MAX */
 	/* reclock helper -> engine */
 	IPC_LOCK_RESULT =
 	    96, /* u32 enum core_reclock_result, u64 dev, u64 ino, u64 size, u64 latency us, text */
 	IPC_WITNESS_RESULT, /* u32 enum core_witness_result, u64 number, bytes table, text error */
 	/* engine -> cotdb-floors, and back */
-	IPC_FLOORS_PART = 112, /* u8 is_last, bytes: the next part of the file FLOORS_FILE */
-	IPC_FLOORS_SAVED,      /* u32 errno */
+	/* u8 is_last, bytes: the next part of FLOORS_FILE; bytes, which may be empty or missing: MEMBERS_FILE */
+	IPC_FLOORS_PART = 112,
+	IPC_FLOORS_SAVED, /* u32 errno */
 	/* engine -> Pacemaker helper */
 	/* A node's name is "" where the engine knows none; Pacemaker's own counts before it */
 	IPC_FENCE_WATCH = 128, /* u32 nodeid, text node name, u64 boot id */

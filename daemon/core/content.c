@@ -22,7 +22,7 @@
 
 /* Nothing was ever stored in it: each commit raises the sequence number, and what came from
  * elsewhere has a fingerprint */
-static bool content_is_none(const struct core_content *a)
+bool content_is_none(const struct core_content *a)
 {
 	return a->seq == 0 && (a->generation != 0 || a->tag == 0);
 }
@@ -32,6 +32,11 @@ static bool content_is_none(const struct core_content *a)
 static bool content_is_unnamed(const struct core_content *a)
 {
 	return a->generation == 0 && a->tag == 0 && a->seq != 0;
+}
+
+bool content_is_unnumbered(const struct core_content *a)
+{
+	return a->seq == 0 && !content_is_none(a);
 }
 
 bool content_is_named(const struct core_content *a)
@@ -55,8 +60,12 @@ bool content_is_higher(const struct core_content *a, const struct core_content *
 bool content_covers(const struct core_content *a, const struct core_history *past,
 		    const struct core_content *b)
 {
-	if (content_is_none(b))
-		return true;
+	return content_is_none(b) || content_descends(a, past, b);
+}
+
+bool content_descends(const struct core_content *a, const struct core_history *past,
+		      const struct core_content *b)
+{
 	if (content_is_unnamed(a) || content_is_unnamed(b))
 		return false;
 	if (a->generation == b->generation && a->tag == b->tag && (a->has_all || a->seq >= b->seq))
@@ -87,7 +96,7 @@ void history_add(struct core_history *past, struct core_epoch e)
 
 void history_next(struct core_history *past, const struct core_content *a)
 {
-	if (!content_is_none(a) && !content_is_unnamed(a))
+	if (content_is_named(a))
 		history_add(past, (struct core_epoch){ a->generation, a->tag,
 						       a->has_all ? CORE_EPOCH_ALL : a->seq });
 }

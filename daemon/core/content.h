@@ -7,6 +7,12 @@
 
 /* False: it has no name that others could be told from */
 bool content_is_named(const struct core_content *a);
+bool content_is_none(const struct core_content *a);
+/* Records from elsewhere, without a sequence number */
+bool content_is_unnumbered(const struct core_content *a);
+/* As content_covers(), but also an empty b has to be in a's history */
+bool content_descends(const struct core_content *a, const struct core_history *past,
+		      const struct core_content *b);
 void history_add(struct core_history *past, struct core_epoch e);
 /* a is to be followed by a content of another generation: past, which was a's, becomes that one's
  */

@@ -9,13 +9,14 @@
 
 /* Before the group is joined: what floors_save() was given last. 0, or -EBADMSG: it is damaged, and ignored. */
 int core_floors_found(struct core *c, struct slice table);
+int core_members_found(struct core *c, struct slice members);
 /* The answer to floors_save(): 0 or -errno */
 void core_floors_saved(struct core *c, int rc);
 
 enum core_witness_result {
 	CORE_WITNESS_DONE,
-	CORE_WITNESS_OUTDATED, /* not written: it has a table of that number, or of a higher one */
-	CORE_WITNESS_FULL,     /* the table does not fit, and the witness has none now */
+	CORE_WITNESS_OUTDATED,	  /* not written: its highest number is not the one before */
+	CORE_WITNESS_FULL,	  /* the table does not fit, and the witness has none now */
 	CORE_WITNESS_UNSUPPORTED, /* the filesystem keeps no extended attributes */
 	CORE_WITNESS_FAILED,
 };
@@ -59,8 +60,12 @@ struct node_set core_nodes_listed(const struct core *c, const struct node_set *n
 /* Database number i of those that have either; NULL after the last. Lent until the next event. */
 const struct core_floor *core_floor(const struct core *c, size_t i);
 
+/* This node leads, and has failed to bring that floor into the witness */
+bool core_floor_is_unwitnessed(const struct core *c, const struct core_floor *f);
+
+enum core_witness_state { CORE_WITNESS_UNKNOWN, CORE_WITNESS_NONE, CORE_WITNESS_CURRENT };
 struct core_floors_status {
-	bool has_witness;	 /* the witness is in use, as far as this node knows */
+	enum core_witness_state witness;
 	struct node_set awaited; /* by the data gate, if that is closed */
 	/* A cold start was forced without these, and they have not joined since */
 	struct node_set skipped;

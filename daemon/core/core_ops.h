@@ -121,11 +121,12 @@ struct core_ops {
 	void (*transfer_keeps)(void *world, uint32_t db_id);
 	/* Of a persistent database's file, while nothing is being written */
 	struct core_checksum (*db_checksum)(void *world, uint32_t db_id);
-	/* Floors; a table is lent until return. floors_save: replace this node's file durably, then core_floors_saved().
-	 * The witness gets one question at a time, which core_witness_answered() answers. witness_write: keep the table
-	 * durably under that number, if it is the highest. */
-	void (*floors_save)(void *world, struct slice table);
-	void (*witness_read)(void *world);
+	/* Floors; a table is lent until return. floors_save: durably replace this node's list of members, unless that
+	 * is empty, and then its table; then core_floors_saved(). The witness gets one question at a time, which
+	 * core_witness_answered() answers. A poll is cheap, and may get a stale answer. witness_write: keep the table
+	 * durably under that number, if it is the next one. */
+	void (*floors_save)(void *world, struct slice table, struct slice members);
+	void (*witness_read)(void *world, bool is_poll);
 	void (*witness_write)(void *world, uint64_t number, struct slice table);
 	/* What core_commit() was asked for has ended: 0, or CTDB's status and why */
 	void (*committed)(void *world, uint64_t client, uint32_t reqid, int status,

@@ -72,6 +72,7 @@ libcore_a_SOURCES = \
 	daemon/core/records/void.c \
 	daemon/core/records/waiting.c \
 	daemon/core/replicas/floor.c daemon/core/replicas/floor.h \
+	daemon/core/replicas/commit_whole.c daemon/core/replicas/floor_absent.c daemon/core/replicas/floor_witness.c \
 	daemon/core/replicas/floor_table.c daemon/core/replicas/floor_write.c \
 	daemon/core/replicas/loss.c daemon/core/replicas/proof.c \
 	daemon/core/replicas/choose.c daemon/core/replicas/choose.h daemon/core/replicas/choose_older.c \

@@ -85,7 +85,7 @@ static const struct part parts[] = {
 	{ .gather = proof_forget, .state_in = proof_forget },
 	/* The choice of a version starts from its floor */
 	{ .promise = floor_promise,
-	  .activate = floor_write,
+	  .activate = witness_activate,
 	  .tick = floor_tick,
 	  .deadline = floor_deadline,
 	  .free = floors_free },
@@ -168,7 +168,12 @@ void parts_pushed(struct core *c)
 
 void parts_lock_helper_ended(struct core *c)
 {
-	floor_write_forget(c);
+	witness_forget(c);
+}
+
+void parts_lock_taken(struct core *c)
+{
+	witness_rewrite(c);
 }
 
 void parts_db_opened(struct core *c, struct db *db)

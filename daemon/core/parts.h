@@ -27,6 +27,7 @@ bool parts_activate(struct core *c); /* the generation has begun; false: this no
 void parts_swept(struct core *c);    /* every member has reported its records */
 void parts_pushed(struct core *c);   /* a push is through */
 void parts_lock_helper_ended(struct core *c);
+void parts_lock_taken(struct core *c);
 void parts_db_opened(struct core *c, struct db *db);
 void parts_db_closed(struct core *c, const struct db *db); /* it is about to be, for ever */
 void parts_client_gone(struct core *c, uint64_t client);

@@ -290,14 +290,14 @@ static struct core_checksum op_db_checksum(void *world, uint32_t db_id)
 	return store_db_checksum(world, db_id);
 }
 
-static void op_floors_save(void *world, struct slice table)
+static void op_floors_save(void *world, struct slice table, struct slice members)
 {
-	helpers_floors_save(world, table);
+	helpers_floors_save(world, table, members);
 }
 
-static void op_witness_read(void *world)
+static void op_witness_read(void *world, bool is_poll)
 {
-	helpers_witness_read(world);
+	helpers_witness_read(world, is_poll);
 }
 
 static void op_witness_write(void *world, uint64_t number, struct slice table)

@@ -3,6 +3,7 @@
  * floors_main.c: libexec/cotdb/cotdb-floors writes this node's table of floors to state_dir. Each generation waits for
  * that, so it is not left to a process that may be waiting for a client or for the cluster filesystem.
  */
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include "daemon/common/helper_begin.h"
@@ -11,15 +12,28 @@
 #include "daemon/common/state_file.h"
 #include "daemon/core/core_floors.h"
 
-static int table_save(const struct options *o, const struct writer *table)
+static int file_save(const struct options *o, const char *name, struct slice bytes)
 {
-	const struct state_text text = { (char *)table->p, table->len, table->size, table->failed };
-	char path[PATH_MAX + sizeof(FLOORS_FILE)];
+	const struct state_text text = { (char *)(uintptr_t)bytes.p, bytes.len, bytes.len, 0 };
+	char path[PATH_MAX + NAME_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", o->text[OPTION_state_dir], name);
+	return state_file_replace(path, &text);
+}
+
+/* The members come first, because the new table may no longer name some of them */
+static int table_save(const struct options *o, const struct writer *table, struct cursor *rest)
+{
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_FLOORS_SAVED);
+	struct slice members;
+	int rc = table->failed ? -EOVERFLOW : 0;
 
-	snprintf(path, sizeof(path), "%s/" FLOORS_FILE, o->text[OPTION_state_dir]);
-	writer_u32(&w, (uint32_t)-state_file_replace(path, &text));
+	if (rc == 0 && !cursor_block(rest, IPC_MAX, &members) && members.len > 0)
+		rc = file_save(o, MEMBERS_FILE, members);
+	if (rc == 0)
+		rc = file_save(o, FLOORS_FILE, slice_of(table->p, table->len));
+	writer_u32(&w, (uint32_t)-rc);
 	return ipc_send(IPC_FD, &w);
 }
 
@@ -40,7 +54,7 @@ int main(int argc, char **argv)
 		writer_bytes(&table, part.p, part.len);
 		if (is_last == 0)
 			continue;
-		if (table_save(&o, &table) != 0)
+		if (table_save(&o, &table, &c) != 0)
 			break;
 		table = writer_of(bytes, sizeof(bytes));
 	}

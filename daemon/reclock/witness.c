@@ -106,7 +106,7 @@ static int table_write(uint64_t number, struct slice table, uint64_t *highest, b
 {
 	int rc = tables_find_highest(highest);
 
-	if (rc != 0 || *highest >= number)
+	if (rc != 0 || *highest + 1 != number)
 		return rc != 0 ? rc : -EEXIST;
 	rc = table_set(number, table, XATTR_CREATE);
 	if (rc == -ENOSPC)
@@ -131,14 +131,15 @@ static int attributes_try(void)
 	return rc == -ENOSPC ? 0 : rc;
 }
 
-static int table_read(uint64_t *highest, struct slice *table)
+/* A poll writes nothing, which would fill GlusterFS's log */
+static int table_read(bool is_poll, uint64_t *highest, struct slice *table)
 {
 	static uint8_t value[XATTR_SIZE_MAX];
-	int rc = tables_find_highest(highest);
+	int rc = is_poll ? tables_list(highest, 0) : tables_find_highest(highest);
 	ssize_t len;
 
 	if (rc != 0 || *highest == 0)
-		return rc != 0 ? rc : attributes_try();
+		return rc != 0 || is_poll ? rc : attributes_try();
 	len = fgetxattr(lock_file_fd(), name_of(*highest).text, value, sizeof(value));
 	if (len < 0)
 		return -errno;
@@ -171,12 +172,12 @@ static enum core_witness_result witness_close(struct reclock *r, int rc)
 		   : CORE_WITNESS_FAILED;
 }
 
-struct core_witness_answer witness_read(struct reclock *r)
+struct core_witness_answer witness_read(struct reclock *r, bool is_poll)
 {
 	struct core_witness_answer a = { CORE_WITNESS_FAILED, 0, slice_of("", 0), r->text };
 
 	if (witness_open(r))
-		a.result = witness_close(r, table_read(&a.number, &a.table));
+		a.result = witness_close(r, table_read(is_poll, &a.number, &a.table));
 	return a;
 }
 

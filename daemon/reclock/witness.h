@@ -6,7 +6,7 @@
 #include "backend.h"
 
 /* The answer's table and error are lent until the next call */
-struct core_witness_answer witness_read(struct reclock *r);
+struct core_witness_answer witness_read(struct reclock *r, bool is_poll);
 /* An empty table clears the witness */
 struct core_witness_answer witness_write(struct reclock *r, uint64_t number, struct slice table);
 

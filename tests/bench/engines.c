@@ -268,12 +268,16 @@ NOTHING(helpers_reclock_try)
 NOTHING(helpers_reclock_probe)
 NOTHING(helpers_reclock_check)
 NOTHING(helpers_reclock_release)
-NOTHING(helpers_witness_read)
 NOTHING(helpers_floors_load)
 
-void helpers_floors_save(struct engine *e, struct slice table)
+void helpers_floors_save(struct engine *e, struct slice table, struct slice members)
 {
-	(void)e, (void)table;
+	(void)e, (void)table, (void)members;
+}
+
+void helpers_witness_read(struct engine *e, bool is_poll)
+{
+	(void)e, (void)is_poll;
 }
 
 void helpers_witness_write(struct engine *e, uint64_t number, struct slice table)

@@ -23,7 +23,7 @@
 #include "lib/payload.h"
 #include "sim.h"
 
-static bool vpfile_has(const struct vpfile *f, uint32_t commit, uint32_t n)
+bool vpfile_has(const struct vpfile *f, uint32_t commit, uint32_t n)
 {
 	return n <= f->n && f->commit[n % SIM_COMMITS] == commit;
 }
@@ -59,10 +59,14 @@ void check_replica(struct sim *s, struct vengine *e)
 {
 	struct core_db_info info;
 
-	if (e->core == NULL || e->is_quitting || !e->is_running ||
-	    core_generation(e->core) == e->replica.checked_generation ||
+	if (e->core == NULL || e->is_quitting || !e->is_running)
+		return;
+	check_commit_waits(s, e);
+	if (core_generation(e->core) == e->replica.checked_generation ||
 	    !core_node_is_active(e->core, pnn_of(e->node->pnn)) || !vreplica_info(e, &info))
 		return;
+	if (info.is_lost)
+		check_database_waits(s, e);
 	if (info.is_behind) {
 		check_kept_up(s, e);
 		return;
@@ -282,6 +286,24 @@ void vcommit_now(struct sim *s, struct vengine *e)
 	vcommitter_begin(s, &e->committer);
 }
 
+/* Only what holds for all members' files, one of which may have been put back a moment ago */
+static void told_add(struct sim *s, const struct vengine *e, struct vtold t)
+{
+	for (uint32_t i = 0; i < s->n; i++)
+		if ((e->nodes & 1U << i) != 0 && t.is_done &&
+		    !vpfile_has(&s->node[i].pfile, t.commit, t.n))
+			return;
+	if (s->told_n < 2 * SIM_COMMITS && !s->has_histories && !s->is_forked)
+		s->told[s->told_n++] = t;
+}
+
+void vcommit_stored(struct sim *s, const struct vengine *e, uint32_t commit, uint32_t n)
+{
+	if (!s->has_older)
+		told_add(s, e,
+			 (struct vtold){ commit, n, e->generation, e->activated_at, true, 0 });
+}
+
 /* What was told concerns every node of the generation in which it was told */
 static void vcommitter_told(struct sim *s, struct vcommitter *c, bool is_done)
 {
@@ -294,8 +316,7 @@ static void vcommitter_told(struct sim *s, struct vcommitter *c, bool is_done)
 		if ((e->nodes & 1U << i) != 0 && !s->has_changed_disks)
 			check_told(s, &s->node[i].pfile, i, &t);
 	}
-	if (s->told_n < SIM_COMMITS && !s->has_histories && !s->is_forked)
-		s->told[s->told_n++] = t;
+	told_add(s, e, t);
 }
 
 /* One of the whole content has the number that it was given, 2 above what was there then */

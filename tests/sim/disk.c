@@ -98,6 +98,30 @@ void check_awaited(struct sim *s, const struct vengine *e)
 /* ---- what becomes of a disk -------------------------------------------------------------------
  */
 
+/* The floor that a cold start would go by */
+static uint32_t durable_floor(const struct sim *s)
+{
+	uint32_t floor = version_of_floor(s, &s->witness);
+
+	for (uint32_t i = 0; i < s->n && s->witness.len == 0; i++)
+		if (version_of_floor(s, &s->node[i].pdisk.floors) > floor)
+			floor = version_of_floor(s, &s->node[i].pdisk.floors);
+	return s->version[floor].name.seq != 0 ? floor : 0;
+}
+
+/* While all nodes are active, commits do not wait for the floor. A file that reaches it all the same goes unnoticed. */
+static void told_forget_unwitnessed(struct sim *s, const struct vpfile *f)
+{
+	size_t kept = 0;
+
+	if (!version_descends(s, f->version, durable_floor(s)))
+		return;
+	for (const struct vtold *t = s->told; t < s->told + s->told_n; t++)
+		if (vpfile_has(f, t->commit, t->n) == t->is_done)
+			s->told[kept++] = *t;
+	s->told_n = kept;
+}
+
 /* What was on this disk alone is gone, and nobody is to blame */
 static void vdisk_forget(struct sim *s, const struct vnode *n)
 {
@@ -107,6 +131,12 @@ static void vdisk_forget(struct sim *s, const struct vnode *n)
 	for (uint32_t i = 0; i < SIM_COMMITS; i++)
 		s->is_stored[i] &= others.has[i];
 	s->has_changed_disks = true;
+	if (durable_floor(s) != 0)
+		return;
+	/* Nothing may be left to show that the database has ever had records */
+	for (size_t i = 0; i < s->told_n; i++)
+		if (s->told[i].is_done && !others.has[s->told[i].commit % SIM_COMMITS])
+			s->told_n = 0;
 }
 
 void vdisk_check_tables(struct sim *s)
@@ -122,18 +152,23 @@ void vdisk_check_tables(struct sim *s)
 	s->has_histories |= s->has_changed_disks && s->was_lock_local;
 }
 
+void vdisk_remove(struct sim *s, struct vnode *n)
+{
+	vdisk_forget(s, n);
+	n->pfile = (struct vpfile){ 0 };
+}
+
 static void vdisk_empty(struct sim *s, struct vnode *n)
 {
 	sim_trace(s, "fault: node %u has a new disk", n->pnn);
-	vdisk_forget(s, n);
-	n->pfile = (struct vpfile){ 0 };
+	vdisk_remove(s, n);
 	vreplica_free(n);
 	n->disk = (struct persist){ 0 };
 	if (s->witness_kind != VWITNESS_GOOD || s->was_lock_local)
 		vdisk_check_tables(s);
 }
 
-static void vdisk_damage(struct sim *s, struct vnode *n)
+void vdisk_damage(struct sim *s, struct vnode *n)
 {
 	sim_trace(s, "fault: the database of node %u is damaged", n->pnn);
 	vdisk_forget(s, n);
@@ -163,11 +198,12 @@ static void vdisk_restore(struct sim *s, struct vnode *n)
 	n->pfile = n->backup.file;
 	n->pdisk.note = n->backup.note;
 	/* Only a witness can expose a table that is put back too */
-	if (s->witness_kind == VWITNESS_GOOD && !s->was_lock_local &&
+	if (s->witness_kind == VWITNESS_GOOD && s->witness.len > 0 && !s->was_lock_local &&
 	    random_next(&s->disks) % 2 == 0)
 		n->pdisk.floors = n->backup.floors;
 	s->has_put_back = true;
 	told_forget_after(s, &n->pfile);
+	told_forget_unwitnessed(s, &n->pfile);
 	for (uint32_t i = 1; i <= n->pfile.n && i < SIM_COMMITS; i++)
 		s->is_stored[n->pfile.commit[i]] |= s->was_told[n->pfile.commit[i]];
 }
@@ -194,6 +230,8 @@ static void vdisk_take_over(struct sim *s, struct vnode *n)
 	for (f->n = 1; f->n < FOREIGN_COMMITS; f->n++)
 		f->commit[f->n] = ++s->next_commit;
 	f->commit[f->n] = ++s->next_commit;
+	version_note(s, f);
+	told_forget_unwitnessed(s, f);
 	for (uint32_t i = 1; i <= f->n; i++)
 		vdisk_told(s, f->commit[i]);
 }

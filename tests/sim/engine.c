@@ -186,10 +186,15 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->past =
 	    (struct core_past){ disk->generation, disk->is_outside, disk->active, disk->n };
 	core = core_new(config, &vengine_ops, e);
-	for (uint32_t i = 0; i < s->n; i++)
+	for (uint32_t i = 0; i < s->n; i++) {
 		core_node_listed(core, pnn_of(i), true);
-	if (config->protocol == 0)
+		core_node_kept_off(core, pnn_of(i), s->node[i].is_kept_off);
+	}
+	if (config->protocol == 0) {
 		(void)core_floors_found(core, slice_of(n->pdisk.floors.bytes, n->pdisk.floors.len));
+		(void)core_members_found(core,
+					 slice_of(n->pdisk.members.bytes, n->pdisk.members.len));
+	}
 	core_accept_losses(core, s->accepts_losses);
 	free(config);
 	return core;

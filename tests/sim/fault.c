@@ -446,6 +446,7 @@ void fault_end(struct sim *s)
 		if (s->node[i].corosync.part != 0)
 			s->parted_us = s->now_us;
 	s->is_healing = true;
+	s->witness_writes_left = UINT32_MAX;
 	/* scenario.c has made it long */
 	if (s->options.focus == SIM_FOCUS_LOSSES || s->options.focus == SIM_FOCUS_SOURCES)
 		s->latency_us /= 10;

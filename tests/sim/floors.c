@@ -3,7 +3,8 @@
  * floors.c: where tables of floors are kept, and an admin who accepts losses.
  *
  * The witness belongs to the lock's file, so a node with a local lock has one of its own. A write whose helper has ended
- * may still arrive much later. In some runs it fails, is full, or loses its table; in others it keeps none.
+ * may still arrive much later. In some runs it fails, is cleared for lack of space, is lost, or is put back; in others it
+ * refuses all writes for long, or keeps no table at all.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -39,6 +40,8 @@ static void vfloors_on_saved(struct sim *s, void *object, void *data, uint64_t i
 		vengine_after(e);
 	} else if (is_on_disk == 0) {
 		e->node->pdisk.floors = e->replica.saving;
+		if (e->replica.saving_members.len > 0)
+			e->node->pdisk.members = e->replica.saving_members;
 		event_after(s, sim_delay(s, s->store_us), vfloors_on_saved, e, NULL, 1);
 	} else {
 		core_floors_saved(e->core, 0);
@@ -46,11 +49,12 @@ static void vfloors_on_saved(struct sim *s, void *object, void *data, uint64_t i
 	}
 }
 
-void vfloors_save(void *world, struct slice table)
+void vfloors_save(void *world, struct slice table, struct slice members)
 {
 	struct vengine *e = world;
 
 	e->replica.saving = vtable_of(0, table);
+	e->replica.saving_members = vtable_of(0, members);
 	event_after(e->sim, sim_delay(e->sim, 2000), vfloors_on_saved, e, NULL, 0);
 }
 
@@ -102,8 +106,9 @@ uint64_t vwitness_floor(const struct sim *s, uint32_t generation)
 	return seq;
 }
 
-void vwitness_read(void *world)
+void vwitness_read(void *world, bool is_poll)
 {
+	(void)is_poll;
 	vlock_ask(world, VLOCK_READ);
 }
 
@@ -122,6 +127,55 @@ static bool vwitness_strikes(struct sim *s)
 	       random_next(&s->floors) % 8 == 0;
 }
 
+static bool vwitness_takes(struct sim *s, const struct vtable *t)
+{
+	if (s->witness_writes_left == 0)
+		return false;
+	s->witness_writes_left--;
+	s->is_witness_old = false;
+	version_floor_written(s, t);
+	return true;
+}
+
+void vwitness_replace(struct sim *s, const struct vtable *t)
+{
+	sim_trace(s, "fault: the witness is replaced: number %llu, %zu bytes",
+		  (unsigned long long)t->number, t->len);
+	s->witness = *t;
+	s->witness_file++;
+	s->is_witness_old = t->len > 0;
+}
+
+static void vwitness_on_fault(struct sim *s, void *object, void *data, uint64_t number)
+{
+	const uint64_t what = random_next(&s->floors) % 6;
+
+	(void)object, (void)data, (void)number;
+	if (s->is_healing)
+		return;
+	event_after(s, random_next(&s->floors) % (6 * s->fault_us), vwitness_on_fault, NULL, NULL,
+		    0);
+	if (s->witness_kind == VWITNESS_GOOD || what < 2) {
+		/* Without a first table it would be like no witness */
+		s->witness_writes_left = what % 2 == 0 ? UINT32_MAX : s->witness.len == 0;
+		sim_trace(s, "fault: the witness takes %u more writes", s->witness_writes_left);
+	} else if (what < 4) {
+		s->witness_backup = s->witness;
+	} else {
+		vwitness_replace(s, what == 4 ? &s->witness_backup : &(struct vtable){ 0 });
+	}
+}
+
+/* doc/limits.md: a cold start believes an old witness that no leader has mended, unless it knows of a later one */
+static bool vwitness_misleads(const struct sim *s, const struct vengine *e)
+{
+	struct floor_table *t = floor_table_decode(slice_of(s->witness.bytes, s->witness.len));
+	const bool is_believed = t->generation >= e->core->floors->table->least_witness;
+
+	free(t);
+	return s->is_witness_old && !e->core->is_active && is_believed;
+}
+
 void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 {
 	struct vnode *n = e->node;
@@ -133,8 +187,11 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 	} else if (n->is_lock_broken || n->lock_server != VLOCK_SERVER_UP || n->is_off_storage ||
 		   n->is_local_lock != e->was_lock_local || vwitness_strikes(s)) {
 		a.result = CORE_WITNESS_FAILED;
-	} else if (what == VLOCK_WRITE && e->replica.witnessing.number <= t->number) {
+	} else if (what == VLOCK_WRITE && e->replica.witnessing.number != t->number + 1) {
 		a.result = CORE_WITNESS_OUTDATED;
+	} else if (what == VLOCK_WRITE && t == &s->witness &&
+		   !vwitness_takes(s, &e->replica.witnessing)) {
+		a.result = CORE_WITNESS_FAILED;
 	} else if (what == VLOCK_WRITE) {
 		*t = e->replica.witnessing;
 		a.result = vwitness_strikes(s) ? CORE_WITNESS_FULL : CORE_WITNESS_DONE;
@@ -145,6 +202,10 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 		t->len = 0;
 	if (n->is_local_lock)
 		vdisk_check_tables(s);
+	if (vwitness_misleads(s, e)) {
+		s->told_n = 0;
+		s->has_histories = true;
+	}
 	a.number = t->number;
 	a.table = slice_of(t->bytes, what == VLOCK_READ ? t->len : 0);
 	sim_trace(s, "node %u: %s the witness: result %d, number %llu, %zu bytes", n->pnn,
@@ -154,14 +215,14 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 	vengine_after(e);
 }
 
-static void vwitness_on_late(struct sim *s, void *object, void *data, uint64_t number)
+static void vwitness_on_late(struct sim *s, void *object, void *data, uint64_t file)
 {
 	const struct vtable *t = data;
 
-	(void)object, (void)number;
+	(void)object;
 	sim_trace(s, "a late write reaches the witness: number %llu",
 		  (unsigned long long)t->number);
-	if (t->number <= s->witness.number)
+	if (file != s->witness_file || t->number != s->witness.number + 1 || !vwitness_takes(s, t))
 		return;
 	s->witness = *t;
 	for (uint32_t i = 0; i < s->n; i++)
@@ -181,7 +242,7 @@ void vwitness_abandon(struct sim *s, const struct vengine *e)
 		abort();
 	*t = e->replica.witnessing;
 	event_after(s, random_next(&s->floors) % (8000ULL * s->timeout_ms), vwitness_on_late, NULL,
-		    t, 0);
+		    t, s->witness_file);
 }
 
 /* ---- the admin ------------------------------------------------------------------------------- */
@@ -192,17 +253,26 @@ void vloss_accepted(struct sim *s, const struct vengine *e, bool is_start)
 		sim_fail(s, "I9 (admin)", "node %u accepts a loss by itself", e->node->pnn);
 	s->told_n = 0;
 	s->has_rolled_back = true;
+	s->losses_accepted++;
+	s->first_counting = 0;
 	/* Without a witness, the nodes that were skipped may start on their own, too */
 	s->has_histories |= is_start && (s->witness_kind != VWITNESS_GOOD || s->was_lock_local);
 }
 
 /* A node that a plan has named, and that has stopped before it saved anything, looks as if its disk were new */
-bool vloss_is_excused(const struct sim *s)
+static bool vloss_lacks_table(const struct sim *s)
 {
 	for (uint32_t i = 0; i < s->n; i++)
 		if (s->node[i].pdisk.floors.len == 0)
 			return true;
-	return s->has_changed_disks || s->has_older || s->has_rolled_back;
+	return s->has_older;
+}
+
+/* Also then, check_database_waits() objects if an active node has every commit */
+bool vloss_is_excused(const struct sim *s)
+{
+	return vloss_lacks_table(s) || s->has_changed_disks || s->has_rolled_back ||
+	       s->has_histories;
 }
 
 /* When the faults are over and all nodes are here, waiting cannot help */
@@ -213,7 +283,7 @@ static void vloss_on_look(struct sim *s, void *object, void *data, uint64_t numb
 	(void)object, (void)data;
 	event_after(s, 2000ULL * s->timeout_ms, vloss_on_look, NULL, NULL, number + 1);
 	if (!s->is_healing || e == NULL || !vengine_serves(e) || e->core->view->n < s->n ||
-	    !vloss_is_excused(s))
+	    !(vfloors_are_awaited(e) ? vloss_lacks_table(s) : vloss_is_excused(s)))
 		return;
 	s->has_overruled = true;
 	if (vfloors_are_awaited(e) && number % 3 == 0)
@@ -257,5 +327,9 @@ void vfloors_begin(struct sim *s)
 	random_seed(&s->floors, s->seed ^ 0xF1002);
 	s->witness_kind = s->has_lock ? kinds[random_next(&s->floors) % 6] : VWITNESS_NONE;
 	s->accepts_losses = random_next(&s->floors) % 10 == 0;
+	s->witness_writes_left = UINT32_MAX;
+	if (s->witness_kind >= VWITNESS_FAULTY && !s->is_rolling &&
+	    random_next(&s->floors) % 2 == 0)
+		event_after(s, 0, vwitness_on_fault, NULL, NULL, 0);
 	event_after(s, 0, vloss_on_look, NULL, NULL, 0);
 }

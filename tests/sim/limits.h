@@ -17,7 +17,8 @@ enum {
 	SIM_CLIENTS = 4,   /* for each engine */
 	SIM_WRITERS = 128, /* incarnations in one run whose writes are told apart */
 	SIM_FACTS = 64,
-	SIM_COMMITS = 1024,	    /* in one run */
+	SIM_COMMITS = 1024, /* in one run */
+	SIM_VERSIONS = 2 * SIM_COMMITS,
 	SIM_SLOW_WRITE_US = 900000, /* at most, on a node that is slow */
 };
 

@@ -7,7 +7,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/corosync.h tests/sim/delta.c tests/sim/detach.c tests/sim/disk.c tests/sim/drain.c tests/sim/engine.c \
 	tests/sim/engine.h tests/sim/engine_attach.c tests/sim/engine_input.c tests/sim/engine_ops.c \
 	tests/sim/event.c tests/sim/event.h tests/sim/fault.c tests/sim/fault.h tests/sim/fencer.c \
-	tests/sim/floors.c tests/sim/scenario_standby.c \
+	tests/sim/floors.c tests/sim/scenario_standby.c tests/sim/scenario_witness.c tests/sim/version.c \
 	tests/sim/limits.h tests/sim/link.c tests/sim/lock.c tests/sim/lost.c tests/sim/main.c tests/sim/node.c \
 	tests/sim/node.h tests/sim/pipe.c tests/sim/push.c tests/sim/random.c tests/sim/replica.c \
 	tests/sim/recover.c tests/sim/replica.h tests/sim/room.c tests/sim/scenario.c tests/sim/scenario.h \

@@ -59,7 +59,8 @@ struct vnode {
 	bool is_failed;	     /* ... although it is there: a stop has failed */
 	bool is_off_storage; /* it was fenced, and runs on */
 	bool lacks_pacemaker;
-	uint16_t vetoes; /* against its fencing */
+	bool is_kept_off; /* the CIB excludes it, as engines learn when they start */
+	uint16_t vetoes;  /* against its fencing */
 	uint64_t boots;
 	uint32_t next_pid;
 	struct corosync corosync;
@@ -92,14 +93,15 @@ void vlock_move(struct sim *s); /* the file system takes the lock from a node it
 
 enum vwitness_kind { VWITNESS_NONE, VWITNESS_UNSUPPORTED, VWITNESS_FAULTY, VWITNESS_GOOD };
 void vfloors_begin(struct sim *s);
-void vfloors_save(void *world, struct slice table);
+void vfloors_save(void *world, struct slice table, struct slice members);
 bool vfloors_are_awaited(const struct vengine *e); /* its data gate waits for nodes */
 /* No witness vouches, and a node that is needed instead is kept out: rightly, nobody is active */
 bool vfloors_await_kept_out(struct sim *s);
 uint64_t vwitness_floor(const struct sim *s, uint32_t generation); /* 0: it is of another one */
-void vwitness_read(void *world);
+void vwitness_read(void *world, bool is_poll);
 void vwitness_write(void *world, uint64_t number, struct slice table);
 void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what);
+void vwitness_replace(struct sim *s, const struct vtable *t);  /* with the lock's file */
 void vwitness_abandon(struct sim *s, const struct vengine *e); /* its helper ends in a write */
 bool vloss_is_excused(const struct sim *s); /* something has happened that needs an admin */
 bool vfloors_have_forked(const struct sim *s, const struct vengine *e, uint32_t nodes);

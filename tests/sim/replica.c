@@ -34,20 +34,19 @@ static uint32_t vpfile_fingerprint(const struct vpfile *f)
 	return sum | 1;
 }
 
+struct core_content vpfile_content(const struct vpfile *f)
+{
+	if (f->is_damaged)
+		return (struct core_content){ .is_damaged = true };
+	if (f->is_foreign)
+		return (struct core_content){ .tag = vpfile_fingerprint(f), .seq = f->n };
+	return (struct core_content){ .generation = f->generation, .tag = f->tag, .seq = f->n };
+}
+
 void vreplica_db_content(void *world, uint32_t db_id, struct core_content *content)
 {
-	const struct vpfile *f = &((struct vengine *)world)->node->pfile;
-
 	(void)db_id;
-	*content = (struct core_content){ .seq = f->n };
-	if (f->is_damaged) {
-		*content = (struct core_content){ .is_damaged = true };
-	} else if (f->is_foreign) {
-		content->tag = vpfile_fingerprint(f);
-	} else {
-		content->generation = f->generation;
-		content->tag = f->tag;
-	}
+	*content = vpfile_content(&((struct vengine *)world)->node->pfile);
 }
 
 struct core_checksum vreplica_checksum(void *world, uint32_t db_id)
@@ -231,6 +230,7 @@ static void vreplica_on_apply(struct sim *s, void *object, void *data, uint64_t 
 		s->has_rolled_back = true;
 		s->told_n = 0;
 		f->n = w->n - 2;
+		f->version = 0;
 	}
 	if (!w->is_stamp) {
 		if (w->n != f->n + 1 + w->is_whole)
@@ -248,6 +248,9 @@ static void vreplica_on_apply(struct sim *s, void *object, void *data, uint64_t 
 	f->is_stamped = w->commit == 0 && (f->is_stamped || f->generation != w->generation);
 	f->generation = w->generation;
 	f->tag = w->tag;
+	version_note(s, f);
+	if (w->commit != 0 && !vreplica_is_lost(e))
+		vcommit_stored(s, e, w->commit, w->n);
 	sim_trace(s, "node %u: commit %u is in the file: %u.%u", e->node->pnn, w->commit,
 		  f->generation, f->n);
 	vwrite_later(s, e, w, sim_delay(s, s->store_us), vreplica_on_written);

@@ -21,6 +21,7 @@ struct vpfile {
 	bool is_altered;
 	bool is_stamped;  /* its generation has settled a commit, and stored nothing since */
 	uint32_t deletes; /* of its commits, so many have removed deleted records */
+	uint32_t version; /* in struct sim */
 	uint32_t generation, tag, n;  /* n: CTDB's sequence number */
 	uint32_t commit[SIM_COMMITS]; /* in the order of the sequence number, from 1 */
 };
@@ -33,7 +34,7 @@ struct vtable {
 /* What else is on a node's disk: the file's past, and copies that were kept aside */
 struct vpdisk {
 	struct history_note note;
-	struct vtable floors, witness; /* the second: of its local lock */
+	struct vtable floors, members, witness; /* the last: of its local lock */
 	struct vpfile *kept;
 	size_t kept_n;
 };
@@ -42,9 +43,10 @@ struct vreplica {
 	uint32_t db_id;
 	bool is_attached;
 	uint32_t checked_generation; /* it was found good in */
+	uint32_t waiting_generation; /* it was found to wait in */
 	bool awaits;		     /* another node was asked for this one, and it has not come */
 	struct vpfile awaited;
-	struct vtable saving, witnessing;
+	struct vtable saving, saving_members, witnessing;
 	uint64_t cookie; /* of what comes */
 	struct pipe_bytes coming;
 	struct {
@@ -52,6 +54,8 @@ struct vreplica {
 	} taken[SIM_NODES]; /* of what goes to that node */
 	bool is_to_be_kept; /* what is there when that is written */
 };
+struct core_content vpfile_content(const struct vpfile *f);
+bool vpfile_has(const struct vpfile *f, uint32_t commit, uint32_t n);
 void vreplica_history(void *world, uint32_t db_id, struct core_history *h);
 void vreplica_note(void *world, uint32_t db_id, uint32_t generation, uint32_t tag,
 		   const struct core_history *h);
@@ -79,6 +83,8 @@ struct vbackup {
 	struct history_note note;
 };
 void vdisk_begin(struct sim *s);
+void vdisk_damage(struct sim *s, struct vnode *n);
+void vdisk_remove(struct sim *s, struct vnode *n); /* only the database */
 /* The witness is out of reach. Then a disk that was put back passes, and without any table the cluster is new. */
 void vdisk_check_tables(struct sim *s);
 /* A client was told of this commit, or finds it */
@@ -89,6 +95,19 @@ void check_awaited(struct sim *s, const struct vengine *e);
 void check_replaced(struct sim *s, const struct vnode *n, const struct vpfile *old);
 /* What clients were told is stored is on some disk */
 void check_stored(struct sim *s);
+
+/* ---- version.c: which version follows from which --------------------------------------------- */
+
+struct vversion {
+	struct core_content name;
+	uint32_t parent;
+};
+void version_note(struct sim *s, struct vpfile *f); /* it has just been changed */
+uint32_t version_of_floor(const struct sim *s, const struct vtable *table);
+bool version_descends(const struct sim *s, uint32_t v, uint32_t ancestor);
+void version_floor_written(struct sim *s, const struct vtable *table); /* to the shared witness */
+void check_database_waits(struct sim *s, struct vengine *e);
+void check_commit_waits(struct sim *s, const struct vengine *e);
 
 /* ---- commit.c: clients that commit ----------------------------------------------------------- */
 
@@ -117,6 +136,8 @@ void vcommit_engine_leaves(struct sim *s, struct vengine *e);
 bool vreplica_is_lost(const struct vengine *e);	    /* the database waits for its newest version */
 void vcommit_now(struct sim *s, struct vengine *e); /* an idle one, at once */
 bool vcommit_has_orphan(const struct vengine *e);   /* of a client that has died */
+/* A node has stored it. Once all have, a client that repeats it finds nothing to do, and reports success. */
+void vcommit_stored(struct sim *s, const struct vengine *e, uint32_t commit, uint32_t n);
 void vcommit_ended(void *world, uint64_t client, uint32_t reqid, int status, const char *text);
 void check_replica(struct sim *s, struct vengine *e); /* after every event */
 void check_replicas_equal(struct sim *s);

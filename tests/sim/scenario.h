@@ -51,5 +51,11 @@ void sim_outlast_server(struct sim *s);
 /* ---- scenario_standby.c ---- */
 
 void sim_take_turns(struct sim *s);
+bool sim_wanted_serve(struct sim *s);
+void sim_turn_of(struct sim *s, uint32_t nodes, bool must_serve); /* all stop, and these start */
+
+/* ---- scenario_witness.c ---- */
+
+void sim_trouble_witness(struct sim *s);
 
 #endif

@@ -6,7 +6,7 @@
  */
 #include "scenario.h"
 
-static bool sim_wanted_serve(struct sim *s)
+bool sim_wanted_serve(struct sim *s)
 {
 	uint32_t out = 0;
 	const char *why;
@@ -23,7 +23,7 @@ static bool sim_wanted_serve(struct sim *s)
 	return check_is_whole_but(s, out, &why);
 }
 
-static void sim_turn_of(struct sim *s, uint32_t nodes, bool must_serve)
+void sim_turn_of(struct sim *s, uint32_t nodes, bool must_serve)
 {
 	uint64_t timeout_us = 1000ULL * s->timeout_ms;
 
@@ -96,6 +96,11 @@ void sim_take_turns(struct sim *s)
 	if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
 		return;
 	sim_commit_on(s, &s->node[first]);
+	if (s->witness_kind == VWITNESS_GOOD && !s->was_lock_local && !s->accepts_losses &&
+	    sim_wanted_serve(s) && random_next(&s->floors) % 2 == 0) {
+		sim_trouble_witness(s);
+		return;
+	}
 	if (random_next(&s->floors) % 4 == 0)
 		sim_commit_again(s, &s->node[first]);
 	if (random_next(&s->floors) % 4 == 0)

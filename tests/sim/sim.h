@@ -12,6 +12,7 @@
  *   scenario_doubt.c    a node that is lost at that time, and cannot be fenced
  *   scenario_server.c   a lock server that is down at that time
  *   scenario_standby.c  nodes that then serve in turn
+ *   scenario_witness.c  a witness that is then replaced, or cannot be written
  * event.h: what a virtual world is made of
  *   event.c             what happens when
  *   random.c            the generator
@@ -48,6 +49,7 @@
  * replica.h: a persistent database
  *   replica.c           the nodes' files
  *   disk.c              what becomes of disks while their nodes are off
+ *   version.c           which version follows from which, and needless waits
  *   commit.c            clients that commit
  * fault.h: what goes wrong
  *   fault.c             faults, and their end
@@ -233,7 +235,13 @@ struct sim {
 
 	/* floors */
 	enum vwitness_kind witness_kind;
-	struct vtable witness;
+	struct vtable witness, witness_backup;
+	uint32_t witness_file;	      /* counts how often the lock's file was replaced */
+	uint32_t witness_writes_left; /* until it is read-only, or too full even to be cleared */
+	bool is_witness_old;	      /* it was put back, and not written since */
+	struct vversion version[SIM_VERSIONS]; /* 0 is the empty database */
+	uint32_t versions_n, first_counting;
+	uint32_t losses_accepted;
 	bool accepts_losses;  /* the option accept_loss */
 	bool has_put_back;    /* some disk, to a snapshot */
 	bool has_mixed;	      /* a generation has had an engine of an older release */
@@ -246,7 +254,7 @@ struct sim {
 	uint32_t next_commit;
 	struct vcommitter *commit_lock;
 	bool is_commit_lock_loose;
-	struct vtold told[SIM_COMMITS];
+	struct vtold told[2 * SIM_COMMITS]; /* a commit is seen, and acknowledged */
 	size_t told_n;
 	bool was_told[SIM_COMMITS];  /* a client was told that this commit is stored */
 	bool is_stored[SIM_COMMITS]; /* ... and it was on a disk ever since */

@@ -33,7 +33,8 @@
  *   FENCER       u64 LATER_MARK, u8: whether the sender reaches Pacemaker's fencer (asker.c)
  *   WIPE         as DETACH: is it to be wiped? (wipe.c)
  *   WIPE_VOTE    as VOTE
- *   FLOORS       u64 round, block table of floors, u32 n, n x (u64 checksum, u8 is_stored), as in STATE; as HISTORY
+ *   FLOORS       u64 round, block table of floors, u32 n, n x (u64 checksum, u8 is_stored), as in STATE,
+ *                block all members (floor_absent.c); as HISTORY
  *   WITNESS      u64 attempt, u8 is supported, block table: what the leader has read (proof.c)
  *   LOSS         u8 kind, u32 db (loss.c). In these two the view's name is XORed with LATER_MARK.
  *

@@ -457,6 +457,7 @@ static void reclock_taken(struct core *c, enum core_reclock_result r, struct cor
 	l->since_ms = 0;
 	l->declined = REASON_NONE;
 	l->id = id;
+	parts_lock_taken(c);
 }
 
 /* Logs what is wrong once, however often it is tried */

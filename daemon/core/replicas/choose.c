@@ -98,28 +98,34 @@ static size_t candidates_find(const struct core *c, const struct db *db, bool wi
 }
 
 /* An empty database has a floor after its first commit was settled as not stored. That commit must not come back. */
-static bool candidate_reaches(const struct candidate *x, const struct core_content *floor)
+static bool candidate_reaches(const struct core *c, const struct candidate *x,
+			      const struct core_content *floor)
 {
 	const struct core_content *own = &x->content;
 
 	/* Release 0.1 reports a file from ctdbd by its sequence number alone, later ones with a fingerprint */
 	if (!content_is_named(floor))
 		return own->seq >= floor->seq;
+	/* Once the floor of an empty database has risen, its first records may have been stored */
+	if (content_is_none(own) && plan_speaks(c, PROTOCOL_UPKEEP))
+		return content_descends(own, x->past, floor);
 	if (floor->seq == 0 && own->seq != 0 && own->generation != 0 &&
 	    own->generation < floor->generation)
 		return false;
 	return content_is_same(own, floor) || content_covers(own, x->past, floor);
 }
 
-bool member_covers(const struct member *m, const struct db *db, const struct core_content *floor)
+bool member_covers(const struct core *c, const struct member *m, const struct db *db,
+		   const struct core_content *floor)
 {
 	const struct candidate x = candidate_of(m, db->db_id, 0);
 
-	return !x.content.is_damaged && candidate_reaches(&x, floor);
+	return !x.content.is_damaged && candidate_reaches(c, &x, floor);
 }
 
 /* Removes those that are below the floor */
-static size_t candidates_prove(struct candidate *list, size_t n, struct core_content floor)
+static size_t candidates_prove(const struct core *c, struct candidate *list, size_t n,
+			       struct core_content floor)
 {
 	bool is_served = false;
 	size_t kept = 0;
@@ -130,7 +136,7 @@ static size_t candidates_prove(struct candidate *list, size_t n, struct core_con
 		is_served |= x->is_served;
 	}
 	for (size_t i = 0; i < n; i++)
-		if (candidate_reaches(&list[i], &floor))
+		if (candidate_reaches(c, &list[i], &floor))
 			list[kept++] = list[i];
 	return kept;
 }
@@ -220,7 +226,7 @@ bool choose(struct core *c, const struct db *db, const struct core_content *floo
 	size_t n = candidates_find(c, db, false, list);
 
 	if (plan_speaks(c, PROTOCOL_FLOOR)) {
-		*choice = choice_of(candidates_best(list, candidates_prove(list, n, *floor)));
+		*choice = choice_of(candidates_best(list, candidates_prove(c, list, n, *floor)));
 		if (pnn_is_known(choice->source))
 			choice_compare(c, db, choice);
 		else
@@ -236,7 +242,7 @@ struct core_content choose_among_all(const struct core *c, const struct db *db,
 				     const struct core_content *floor)
 {
 	struct candidate *list = core_alloc((c->view->n + 1) * sizeof(*list));
-	size_t n = candidates_prove(list, candidates_find(c, db, true, list), *floor);
+	size_t n = candidates_prove(c, list, candidates_find(c, db, true, list), *floor);
 	const struct candidate *best = candidates_best(list, n);
 	const struct core_content version = best != NULL ? best->content : *floor;
 
@@ -255,7 +261,7 @@ static bool content_is_elsewhere(const struct core *c, const struct db *db)
 {
 	for (size_t i = 0; i < c->view->n; i++)
 		if (member_got_lock(&c->view->member[i]) &&
-		    member_covers(&c->view->member[i], db, &db->replica->content))
+		    member_covers(c, &c->view->member[i], db, &db->replica->content))
 			return true;
 	return false;
 }

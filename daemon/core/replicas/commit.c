@@ -8,8 +8,11 @@
  *              holds them and may store them. One DECLINED, or none in time: ABORT, and the client
  *              is refused. Nobody has stored anything.
  *   DECIDED    all have prepared, and were sent DECIDED. Each member stores the records, and
- *              answers APPLIED when they are on its disk. The client is told when the database's
- *              floor is in this generation, too (floor.c).
+ *              answers APPLIED when they are on its disk.
+ *
+ * If the database's floor has to rise first (floor.c), the prepared commit is aborted, and begins
+ * again after an empty one. Preparing it has shown that the members have space, which they do not
+ * check for an empty commit, and keeps a refused commit from raising the floor.
  *
  * The decision counts only where it arrives before a change of the view. Members that have missed it
  * catch up before the next generation begins (replica_promise()). Older releases do not, so while one
@@ -49,7 +52,7 @@
 
 static const char overtaken[] = "another commit came before it";
 
-static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq, uint64_t rsn)
+void commit_sequence_encode(const struct core *c, struct writer *w, uint64_t seq, uint64_t rsn)
 {
 	uint8_t value[RECORD_HEADER_SIZE + sizeof(seq)] = { 0 };
 
@@ -61,7 +64,7 @@ static void sequence_encode(const struct core *c, struct writer *w, uint64_t seq
 					.data = slice_of(value, sizeof(value)) });
 }
 
-static void commit_end(struct core *c, struct commit *m, int status, const char *text)
+void commit_end(struct core *c, struct commit *m, int status, const char *text)
 {
 	ASSERT(I6, status != 0 || m->is_orphan ||
 		       (m->fsm.state == COMMIT_DECIDED && m->answered.n == c->active.n));
@@ -90,25 +93,30 @@ static void commit_tell(struct core *c, const struct commit *m, uint8_t type)
 	commit_send(c, &(struct packet){ .type = type, .db_id = m->db_id, .id = m->id });
 }
 
-static void commit_prepare(struct core *c, const struct commit *m)
+static void commit_prepare(struct core *c, struct commit *m)
 {
+	const size_t len = m->aim.state == COMMIT_OPENS ? 0 : m->len;
 	size_t part = c->config.part_bytes != 0 ? c->config.part_bytes : COMMIT_PART_BYTES, at = 0;
 	struct packet p = { .type = PACKET_PREPARE_PART,
 			    .db_id = m->db_id,
-			    .id = m->id,
-			    .is_whole = m->is_whole && m->len > 0,
-			    .bytes = m->len };
+			    .id = ++c->replicas->commit_id,
+			    .is_whole = m->is_whole && len > 0,
+			    .bytes = len };
 
-	if (m->len <= part || !view_active_speak(c, PROTOCOL_DECIDED)) {
+	m->id = p.id;
+	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
+	node_set_clear(&m->answered);
+	commit_move(c, m, COMMIT_PREPARING, "an attempt begins");
+	if (len <= part || !view_active_speak(c, PROTOCOL_DECIDED)) {
 		p.type = PACKET_PREPARE;
-		part = m->len;
+		part = len;
 	}
 	do {
 		p.is_first = at == 0;
-		p.data = slice_of(m->records + at, m->len - at < part ? m->len - at : part);
+		p.data = slice_of(m->records + at, len - at < part ? len - at : part);
 		commit_send(c, &p);
 		at += p.data.len;
-	} while (at < m->len);
+	} while (at < len);
 }
 
 static const struct replica *commit_replica(const struct core *c, const struct commit *m)
@@ -152,25 +160,36 @@ static void commit_raise(struct core *c, struct commit *m)
 	struct writer w = writer_of(m->records, m->size); /* which held that record among others */
 
 	ctdb_rec_buffer_encode(&w, &b);
-	sequence_encode(c, &w, m->seq + 1, ++m->seq_rsn);
+	commit_sequence_encode(c, &w, m->seq + 1, ++m->seq_rsn);
 	m->len = w.len;
 	commit_aim_at(c, m, COMMIT_RAISES, overtaken);
 }
 
 /* A view outlasts its quorum if no other engine was among the nodes that are gone. Those may go on without this one. */
-static bool commit_may_begin(const struct core *c)
+bool commit_may_begin(const struct core *c)
 {
 	return c->is_active && c->view->fsm.state == CORE_VIEW_ACTIVE && c->view->is_quorate &&
 	       !c->is_frozen;
 }
 
+/* Its sequence number was counted from one that the database no longer has */
+static bool commit_is_outdated(const struct core *c, const struct commit *m)
+{
+	const struct replica *r = commit_replica(c, m);
+
+	if (m->aim.state == COMMIT_RAISES)
+		return r->is_lost || r->content.seq != m->seq;
+	/* A whole content that has waited for the floor */
+	return m->aim.state == COMMIT_STORES && m->is_whole && m->id != 0 &&
+	       (r->is_behind || r->content.seq != m->replaced_seq);
+}
+
 /* Begins it if the view allows; it may wait for that */
-static void commit_begin(struct core *c, struct commit *m)
+void commit_begin(struct core *c, struct commit *m)
 {
 	if (!commit_may_begin(c))
 		return;
-	if (m->aim.state == COMMIT_RAISES &&
-	    (commit_replica(c, m)->is_lost || commit_replica(c, m)->content.seq != m->seq)) {
+	if (commit_is_outdated(c, m)) {
 		commit_end(c, m, COMMIT_REFUSED, overtaken);
 		return;
 	}
@@ -194,10 +213,6 @@ static void commit_begin(struct core *c, struct commit *m)
 	}
 	if (commit_is_overtaken(c, m))
 		commit_raise(c, m);
-	m->id = ++c->replicas->commit_id;
-	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
-	node_set_clear(&m->answered);
-	commit_move(c, m, COMMIT_PREPARING, "an attempt begins");
 	commit_prepare(c, m);
 }
 
@@ -220,18 +235,18 @@ static void commit_abort(struct core *c, struct commit *m, int status, const cha
 		commit_end(c, m, status, m->aim.state == COMMIT_RAISES ? overtaken : text);
 		return;
 	}
+	commit_retry(c, m, text);
 	if (is_overtaken) /* again, if it is raising already: what is there may have a higher rsn */
 		commit_raise(c, m);
-	commit_retry(c, m, text);
 }
 
-static void commit_refuse(struct core *c, uint64_t client, uint32_t reqid, const char *why)
+void commit_refuse(struct core *c, uint64_t client, uint32_t reqid, const char *why)
 {
 	c->ops->committed(c->world, client, reqid, COMMIT_REFUSED, why);
 }
 
 /* Takes nothing. NULL: the client was refused */
-static struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id)
+struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id)
 {
 	const struct db *db = db_get(c, db_id);
 	struct commit *m;
@@ -285,77 +300,6 @@ void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id
 	core_run(c);
 }
 
-/* ---- the whole content ---- */
-
-/* Into m, with the sequence number that this content will have */
-static int whole_take(struct core *c, struct commit *m, struct slice records)
-{
-	/* One above the highest is what a client whose commit is overtaken would take for its own */
-	uint64_t seq, least = choose_highest_seq(c, db_get(c, m->db_id)) + 2;
-	size_t size = records.len + 256;
-	uint8_t head[64];
-	struct ctdb_rec_buffer b = { .db_id = m->db_id };
-	struct writer w, h = writer_of(head, sizeof(head));
-
-	m->records = core_alloc(size);
-	ctdb_rec_buffer_encode(&h, &b); /* for its length */
-	w = writer_of(m->records + h.len, size - h.len);
-	if (commit_whole_read(records, m->db_id, &w, &b.count, &seq) != 0)
-		return -EBADMSG;
-	if (seq < least || seq > UINT64_MAX / 2)
-		seq = least;
-	sequence_encode(c, &w, seq, seq); /* its rsn grows, too */
-	b.count++;
-	h = writer_of(m->records, size);
-	ctdb_rec_buffer_encode(&h, &b);
-	m->len = h.len + w.len;
-	return w.failed ? -EBADMSG : 0;
-}
-
-void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id,
-		  struct slice records)
-{
-	struct commit *m;
-
-	if (c->is_retired)
-		return;
-	if (records.len > CORE_MAX_COMMIT - 256) {
-		commit_refuse(c, client, reqid, "too many records for one commit");
-		return;
-	}
-	m = commit_new(c, client, reqid, db_id);
-	if (m == NULL)
-		return;
-	if (db_get(c, db_id)->replica->is_behind && !db_get(c, db_id)->replica->is_lost) {
-		/* its sequence number would be counted from a content that is not the newest */
-		commit_end(c, m, COMMIT_REFUSED, "this node is still fetching the database");
-		return;
-	}
-	m->is_whole = true;
-	if (whole_take(c, m, records) != 0)
-		commit_end(c, m, COMMIT_REFUSED, "malformed records");
-	else if (!commit_may_begin(c))
-		/* one that waits would have a sequence number of now */
-		commit_end(c, m, COMMIT_REFUSED, "the view of the cluster is changing");
-	else
-		commit_begin(c, m);
-	core_run(c);
-}
-
-/* An admin saw some time ago that it is lost, and a node that has the newest content may have joined since:
- * no copy is kept of what is served. From here on it stays lost until this commit is through, or given up:
- * that is what a change of the view does, and a member holds one commit at a time. */
-int core_replace_lost(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id,
-		      struct slice records)
-{
-	const struct db *db = db_get(c, db_id);
-
-	if (db == NULL || !db->replica->is_lost)
-		return -EEXIST;
-	core_replace(c, client, reqid, db_id, records);
-	return 0;
-}
-
 static void commit_multicast(struct core *c, const struct commit *m)
 {
 	struct writer w = mcast_begin(c, MCAST_COMMIT, 24);
@@ -368,6 +312,8 @@ static void commit_multicast(struct core *c, const struct commit *m)
 
 static void commit_note(const struct core *c, struct commit *m)
 {
+	if (m->aim.state == COMMIT_OPENS)
+		return;
 	m->decided = (struct core_content){ .generation = c->active.generation,
 					    .tag = c->active.tag,
 					    .seq = m->seq };
@@ -390,8 +336,31 @@ static void commit_decide(struct core *c, struct commit *m)
 	}
 }
 
+/* Before and after the empty commit */
+static void commit_rewind(struct core *c, struct commit *m, const char *cause)
+{
+	commit_move(c, m, COMMIT_WAITING, cause);
+	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
+}
+
+static void commit_open(struct core *c, struct commit *m)
+{
+	static const char cause[] = "the floor has to rise first";
+
+	commit_tell(c, m, PACKET_ABORT);
+	commit_rewind(c, m, cause);
+	if (!commit_may_begin(c))
+		return;
+	commit_aim_at(c, m, COMMIT_OPENS, cause);
+	commit_prepare(c, m);
+}
+
 static void commit_prepared(struct core *c, struct commit *m)
 {
+	if (m->aim.state == COMMIT_STORES && floor_must_rise(c, db_get(c, m->db_id))) {
+		commit_open(c, m);
+		return;
+	}
 	commit_move(c, m, COMMIT_PREPARED, "all members hold it");
 	commit_decide(c, m);
 }
@@ -405,6 +374,11 @@ void commit_pushed(struct core *c)
 
 static void commit_answer(struct core *c, struct commit *m)
 {
+	if (m->aim.state == COMMIT_OPENS) {
+		commit_rewind(c, m, "the floor has risen");
+		commit_begin(c, m);
+		return;
+	}
 	if (m->aim.state == COMMIT_RAISES)
 		commit_end(c, m, COMMIT_REFUSED, overtaken);
 	else
@@ -487,7 +461,7 @@ int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *
  * may be out of date. */
 static bool commit_needs_settling(const struct commit *m)
 {
-	return m->aim.state != COMMIT_RAISES && commit_is_sent(m) &&
+	return m->aim.state != COMMIT_RAISES && m->aim.state != COMMIT_OPENS && commit_is_sent(m) &&
 	       (m->fsm.state == COMMIT_DECIDED || m->is_whole);
 }
 
@@ -517,7 +491,8 @@ void commit_client_gone(struct core *c, uint64_t client)
 			continue;
 		m->is_orphan = true;
 		m->orphan_until_ms = core_now(c) + COMMIT_ORPHAN_MS;
-		if (m->aim.state == COMMIT_SETTLES || m->fsm.state == COMMIT_DECIDED)
+		if (m->aim.state == COMMIT_SETTLES ||
+		    (m->fsm.state == COMMIT_DECIDED && m->aim.state != COMMIT_OPENS))
 			continue;
 		if (commit_is_sent(m))
 			commit_tell(c, m, PACKET_ABORT);

@@ -18,9 +18,11 @@ static const struct fsm_state commit_states[] = {
 };
 
 static const struct fsm_state commit_aims[] = {
-	[COMMIT_STORES] = { "storing", FSM_TO(COMMIT_SETTLES) | FSM_TO(COMMIT_RAISES) },
+	[COMMIT_STORES] = { "storing",
+			    FSM_TO(COMMIT_SETTLES) | FSM_TO(COMMIT_RAISES) | FSM_TO(COMMIT_OPENS) },
 	[COMMIT_SETTLES] = { "settling", FSM_TO(COMMIT_SETTLES) | FSM_TO(COMMIT_RAISES) },
 	[COMMIT_RAISES] = { "raising", FSM_TO(COMMIT_RAISES) },
+	[COMMIT_OPENS] = { "opening", FSM_TO(COMMIT_STORES) },
 };
 
 static void commit_invariant(const void *owner, const struct fsm *f)
@@ -43,7 +45,8 @@ static void commit_aim_invariant(const void *owner, const struct fsm *f)
 	(void)owner;
 	/* Members may be storing what a decided commit was for */
 	ASSERT(I6, m->fsm.state != COMMIT_DECIDED);
-	ASSERT(I6, f->state == COMMIT_SETTLES ? m->len == 0 : m->len > 0 && !m->is_whole);
+	ASSERT(I6, (f->state == COMMIT_SETTLES) == (m->len == 0));
+	ASSERT(I6, f->state != COMMIT_RAISES || !m->is_whole);
 }
 
 static const struct fsm_type commit_fsm = { "commit", commit_states, CORE_LOG_DEBUG,
@@ -55,6 +58,9 @@ void commit_move(struct core *c, struct commit *m, enum commit_state to, const c
 {
 	CORE_MOVE(c, &commit_fsm, &m->fsm, to, "%s | db=0x%08x id=%llu", cause, m->db_id,
 		  (unsigned long long)m->id);
+	/* Whatever has ended the empty commit, the next attempt is for the records */
+	if (m->aim.state == COMMIT_OPENS && !commit_is_sent(m))
+		commit_aim_at(c, m, COMMIT_STORES, cause);
 }
 
 void commit_aim_at(struct core *c, struct commit *m, enum commit_aim aim, const char *cause)

@@ -12,9 +12,10 @@
 
 static void db_floors_send(struct core *c)
 {
-	struct writer table = floor_table_encode(c->floors->table);
-	struct writer w = mcast_view(c, MCAST_FLOORS, 16 + table.len + 9 * c->databases->n);
-	bool has_any = table.len > 0;
+	struct writer table = floor_table_encode(c->floors->table), members = absent_encode(c);
+	struct writer w =
+	    mcast_view(c, MCAST_FLOORS, 20 + table.len + members.len + 9 * c->databases->n);
+	bool has_any = c->floors->all_members.n > 0;
 
 	writer_u64(&w, c->view->round);
 	writer_block(&w, table.p, table.len);
@@ -29,17 +30,19 @@ static void db_floors_send(struct core *c)
 		writer_u8(&w, checksum.is_stored);
 		has_any |= checksum.sum != 0;
 	}
+	writer_block(&w, members.p, members.len);
 	if (has_any)
 		mcast_send(c, &w);
+	free(members.p);
 	free(table.p);
 }
 
 int db_floors_in(struct core *c, struct member *m, uint8_t type, struct cursor *s)
 {
-	struct slice table;
+	struct slice table, members;
 	uint32_t n;
 
-	(void)c, (void)type;
+	(void)type;
 	if (m->has_state)
 		return 0; /* the one that follows begins the view anew */
 	if (cursor_u64(s, &m->floors_round) || cursor_block(s, CORE_FLOORS_MAX, &table) ||
@@ -56,7 +59,11 @@ int db_floors_in(struct core *c, struct member *m, uint8_t type, struct cursor *
 			return -EBADMSG;
 		m->checksums[m->checksums_n].is_stored = is_stored != 0;
 	}
-	return m->floors != NULL ? 0 : -EBADMSG;
+	if (m->floors == NULL)
+		return -EBADMSG;
+	absent_learn(c, m->floors);
+	/* The message of release 0.4 ends here */
+	return cursor_block(s, CORE_FLOORS_MAX, &members) ? 0 : core_members_found(c, members);
 }
 
 void db_history_send(struct core *c)

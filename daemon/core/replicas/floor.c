@@ -3,9 +3,10 @@
  * floor.c: a persistent database is served only from a replica that covers its floor (I9).
  *
  * Every member stores every commit before a client hears of it. So a replica that has one commit of a generation has
- * all that were acknowledged in it, and the floor has to rise only once in each: after the first commit is on all
- * members' disks, so that none of them falls below it, and before that commit is acknowledged. The coordinator asks
- * the leader for that (RAISE, RAISED).
+ * all that were acknowledged in it, and the floor has to rise only once in each. It can rise only to a version that is
+ * on all members' disks, or they would fall below it; but clients read whatever is stored. So the coordinator first
+ * makes an empty commit, and asks the leader to raise the floor to that (RAISE, RAISED). If no absent node could take
+ * its replica for current (floor_absent.c), the records are committed at once, and the floor follows.
  *
  * Later commits do not wait. The floor follows them after a moment, which exposes a disk that is put back to a snapshot
  * from the same generation.
@@ -26,6 +27,8 @@ void floors_free(struct core *c)
 {
 	free(c->floors->table);
 	free(c->floors->witness);
+	free(c->floors->last_seen);
+	free(c->floors->last_sent.p);
 	free(c->floors);
 }
 
@@ -33,6 +36,7 @@ static void table_replace(struct core *c, struct floor_table *t)
 {
 	free(c->floors->table);
 	c->floors->table = t;
+	absent_learn(c, t);
 }
 
 int core_floors_found(struct core *c, struct slice table)
@@ -75,7 +79,7 @@ static void held_move(struct core_held *h, const struct core_content *to,
 
 /* The floor rises to the chosen version, which every member of the plan has or fetches. A loss is reconciled when its
  * version is among them: it is either chosen, or becomes a saved file. False: the database has to wait. */
-static bool floor_plan(struct core *c, const struct db *db, struct core_floor *f,
+static bool floor_plan(struct core *c, struct db *db, struct core_floor *f,
 		       const struct floor_table *from, bool counts_kept_out)
 {
 	const struct core_content least =
@@ -83,13 +87,15 @@ static bool floor_plan(struct core *c, const struct db *db, struct core_floor *f
 	struct choice x;
 	bool is_served = choose(c, db, &least, &x);
 
+	absent_plan(c, db, is_served);
 	held_move(&f->floor, is_served ? &x.content : &x.awaited.content, from);
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
 
 		node_set_put(&f->floor.holders, m->pnn,
-			     m->is_planned ? is_served : member_covers(m, db, &f->floor.version));
-		if (m->is_planned && member_covers(m, db, &f->given_up.version))
+			     m->is_planned ? is_served
+					   : member_covers(c, m, db, &f->floor.version));
+		if (m->is_planned && member_covers(c, m, db, &f->given_up.version))
 			f->given_up = (struct core_held){ 0 };
 		else if (m->is_planned)
 			node_set_remove(&f->given_up.holders, m->pnn);
@@ -126,7 +132,7 @@ void floor_promise(struct core *c)
 		node_set_remove(&t->skipped, c->membership->known[i].pnn);
 	}
 	for (size_t i = 0; i < c->databases->n; i++) {
-		const struct db *db = c->databases->db[i];
+		struct db *db = c->databases->db[i];
 		const struct core_floor *old = floor_find(from, db->db_id);
 		struct core_floor *f = &t->db[t->n];
 
@@ -158,25 +164,37 @@ static void floor_ask(struct core *c, const struct db *db)
 	db->replica->everywhere = (struct core_content){ 0 };
 }
 
-/* A commit that was only settled can leave a database empty, and its floor with it. The next one has to wait again. */
+/* For release 0.4, any empty replica covers the floor of an empty database. So its first records raise it again. */
 static bool floor_is_raised(const struct core *c, const struct replica *r)
 {
 	return r->floor_generation == c->active.generation &&
 	       (!r->is_floor_empty || r->coordinated.seq == 0);
 }
 
+static bool db_has_floor(const struct core *c, const struct db *db)
+{
+	return (db->flags & DB_PERSISTENT) != 0 && view_active_speak(c, PROTOCOL_FLOOR);
+}
+
+/* Where an empty commit can make no version, the floor rises after the records are stored */
+bool floor_must_rise(const struct core *c, const struct db *db)
+{
+	const struct replica *r = db->replica;
+
+	return db_has_floor(c, db) && r->floor_generation != c->active.generation && !r->is_lost &&
+	       !content_is_unnumbered(&r->content) && absent_may_be_current(c, db);
+}
+
 bool floor_follow(struct core *c, struct db *db)
 {
 	struct replica *r = db->replica;
 
-	/* A file from ctdbd without a sequence number keeps its version when a commit is only settled */
-	if ((db->flags & DB_PERSISTENT) == 0 || !view_active_speak(c, PROTOCOL_FLOOR) ||
-	    r->coordinated.generation != c->active.generation)
+	if (!db_has_floor(c, db) || r->coordinated.generation != c->active.generation)
 		return true;
 	r->everywhere = r->coordinated;
 	if (!floor_is_raised(c, r)) {
 		floor_ask(c, db);
-		return false;
+		return !absent_may_be_current(c, db);
 	}
 	if (c->floors->follow_ms == 0 && c->config.has_witness)
 		c->floors->follow_ms = core_now(c) + FOLLOW_MS;
@@ -224,13 +242,33 @@ void floor_written(struct core *c, uint64_t change)
 		const struct db *db = c->databases->db[i];
 		struct packet p = { .type = PACKET_RAISED, .db_id = db->db_id };
 
-		if (db->replica->floor_change == 0 || db->replica->floor_change > change)
+		if (db->replica->floor_change == 0 ||
+		    (db->replica->floor_change > change && absent_may_be_current(c, db)))
 			continue;
 		db->replica->floor_change = 0;
 		p.is_new = floor_of(c, db).version.seq == 0;
 		for (size_t k = 0; k < c->active.n; k++)
 			packet_send(c, c->active.inc[k].pnn, &p);
 	}
+}
+
+void floor_lowered(struct core *c, struct db *db)
+{
+	const struct core_content floor = floor_of(c, db).version;
+
+	db->replica->floor_generation = 0;
+	node_set_clear(&db->replica->below_floor);
+	if (view_is_led_here(c) && floor.generation == c->active.generation &&
+	    floor.tag == c->active.tag)
+		db->replica->floor_change = ++c->floors->change;
+}
+
+bool floor_is_awaited(const struct core *c)
+{
+	for (size_t i = 0; i < c->databases->n; i++)
+		if (c->databases->db[i]->replica->floor_change != 0)
+			return true;
+	return false;
 }
 
 void floor_packet(struct core *c, struct pnn from, const struct packet *p)
@@ -242,8 +280,12 @@ void floor_packet(struct core *c, struct pnn from, const struct packet *p)
 	if (p->type == PACKET_RAISED && pnn_equal(from, c->active.leader)) {
 		db->replica->floor_generation = c->active.generation;
 		db->replica->is_floor_empty = p->is_new != 0;
+		if (!db->replica->is_floor_empty)
+			absent_floor_raised(c, db);
 		if (floor_is_raised(c, db->replica))
 			commit_floor_raised(c, db);
+	} else if (p->type == PACKET_LOWERED && pnn_equal(from, c->active.leader)) {
+		floor_lowered(c, db);
 	} else if (p->type == PACKET_RAISE && view_is_led_here(c)) {
 		floor_raise(c, db, p->rsn); /* otherwise the next generation settles the commit */
 	}
@@ -266,6 +308,7 @@ void floor_tick(struct core *c)
 		all->retry_ms = 0;
 		floor_write(c);
 	}
+	witness_tick(c);
 	loss_tick(c);
 }
 
@@ -298,12 +341,12 @@ void core_floors_status(const struct core *c, struct core_floors_status *s)
 {
 	const struct floors *all = c->floors;
 
-	*s = (struct core_floors_status){ .has_witness = all->table->has_witness &&
-							 !all->is_witness_full &&
-							 view_active_speak(c, PROTOCOL_FLOOR),
+	*s = (struct core_floors_status){ .witness = all->witness_state,
 					  .skipped = all->table->skipped,
 					  .losses = all->losses,
 					  .was_by_option = all->was_by_option };
+	if (!c->config.has_witness || !view_active_speak(c, PROTOCOL_FLOOR))
+		s->witness = CORE_WITNESS_NONE;
 	if (!c->membership->gate[CORE_GATE_DATA].is_open)
 		s->awaited = all->awaited;
 	memcpy(s->error, all->error, sizeof(s->error));

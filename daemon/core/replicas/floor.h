@@ -16,7 +16,13 @@ struct floor_table {
 	struct core_floor db[];
 };
 
-enum witness_question { WITNESS_IDLE, WITNESS_READING, WITNESS_CHECKING, WITNESS_WRITING };
+enum witness_question {
+	WITNESS_IDLE,
+	WITNESS_READING,  /* for a cold start */
+	WITNESS_CHECKING, /* what is about to be replaced */
+	WITNESS_WRITING,
+	WITNESS_POLLING, /* whether it still has what was written */
+};
 
 struct floors {
 	struct floor_table *table; /* from this node's disk, then of the last plan */
@@ -30,13 +36,26 @@ struct floors {
 	uint64_t must_save;		/* up to here, a change counts only when it is saved too */
 	bool owes_plan;			/* ACCEPT waits until plan_change is saved */
 	bool has_new_members;		/* that the file does not list yet */
-	enum witness_question asked;
-	bool is_witness_full; /* for status */
-	bool is_outdated;     /* witness_number is: the witness is read before the next write */
-	uint32_t
-	    base_generation; /* the last one that this engine's first plan has taken into account */
-	uint64_t witness_number, retry_ms;
+	uint32_t saved_members_n;	/* the size of all_members on this node's disk */
+	uint64_t retry_ms;
 	char error[256];
+
+	/* floor_witness.c */
+	enum witness_question asked;
+	uint64_t asked_ms;
+	struct writer last_sent;
+	/* What it had when this node last read or wrote it; NULL: unknown */
+	struct floor_table *last_seen;
+	uint64_t witness_number;
+	bool must_read; /* before the next write, because it may have changed since */
+	bool is_witness_full;
+	enum core_witness_state witness_state;
+	/* The last generation that this engine's first plan has taken into account */
+	uint32_t base_generation;
+
+	/* floor_absent.c: the nodes that were ever in a plan */
+	struct node_set all_members;
+
 	/* floor.c: when the floors follow this node's later commits; 0: there are none */
 	uint64_t follow_ms;
 
@@ -68,17 +87,43 @@ void floors_init(struct core *c);
 void floors_free(struct core *c);
 struct core_held floor_of(const struct core *c, const struct db *db);
 void floor_promise(struct core *c);
+/* An empty commit has to raise the floor before this node commits any records */
+bool floor_must_rise(const struct core *c, const struct db *db);
 /* All members have stored a commit of this node. False: its client has to wait for commit_floor_raised(). */
 bool floor_follow(struct core *c, struct db *db);
 void floor_packet(struct core *c, struct pnn from, const struct packet *p);
 void floor_written(struct core *c, uint64_t change); /* the changes up to that one are durable */
+void floor_lowered(struct core *c, struct db *db);   /* in the witness, which was put back */
+bool floor_is_awaited(const struct core *c);	     /* a commit waits for this leader's write */
 void floor_tick(struct core *c);
 uint64_t floor_deadline(const struct core *c);
 
 /* floor_write.c */
-void floor_write_plan(struct core *c);	 /* the table is that of a new plan */
-void floor_write(struct core *c);	 /* whatever is due */
-void floor_write_forget(struct core *c); /* the witness will not answer */
+void floor_write_plan(struct core *c); /* the table is that of a new plan */
+void floor_write(struct core *c);      /* whatever is due */
+/* The change counts when this node's file has it */
+void floor_write_without_witness(struct floors *all, uint64_t change);
+/* For log and status. The second one also has the write repeated in a moment. */
+void floor_write_error(struct core *c, const char *what, const char *error);
+void floor_write_failed(struct core *c, const char *what, const char *error);
+
+/* floor_witness.c */
+void witness_activate(struct core *c);
+bool witness_is_kept_here(const struct core *c);
+void witness_ask(struct core *c, enum witness_question question); /* while it is idle */
+void witness_rewrite(struct core *c); /* the lock's file may be another one now */
+void witness_forget(struct core *c);  /* no answer will come */
+void witness_packet(struct core *c, struct pnn from, const struct packet *p);
+void witness_tick(struct core *c);
+
+/* floor_absent.c */
+void absent_learn(struct core *c, const struct floor_table *t);
+struct writer absent_encode(const struct core *c); /* all_members; the caller frees its p */
+bool absent_may_have_replica(const struct core *c, struct pnn pnn);
+/* A node that is not active may have a replica that covers the durable floor */
+bool absent_may_be_current(const struct core *c, const struct db *db);
+void absent_floor_raised(struct core *c, struct db *db);
+void absent_plan(struct core *c, struct db *db, bool is_served);
 
 /* proof.c */
 /* The floors that the plan starts from; the caller frees them. counts_kept_out: a member that is kept out may have

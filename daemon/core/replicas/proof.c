@@ -90,12 +90,27 @@ static bool member_was_planned(const struct member *m)
 	       node_set_has(&member_floors(m)->members, m->pnn);
 }
 
-static bool member_remembers(const struct member *m)
+static bool member_has_replica(const struct member *m)
 {
 	for (size_t i = 0; i < m->dbs_n; i++)
 		if (content_is_set(&m->dbs[i].content) || m->dbs[i].content.is_damaged)
 			return true;
-	return member_was_planned(m);
+	return false;
+}
+
+static bool member_remembers(const struct member *m)
+{
+	return member_has_replica(m) || member_was_planned(m);
+}
+
+/* Commits may have gone on without the witness, so only a former member knows all databases */
+static bool view_knows_databases(const struct core *c)
+{
+	for (const struct member *m = c->view->member; m < c->view->member + c->view->n; m++)
+		if (m->kept_out == REASON_NONE &&
+		    (member_has_replica(m) || node_set_has(&member_floors(m)->members, m->pnn)))
+			return true;
+	return false;
 }
 
 static bool view_remembers(const struct core *c)
@@ -131,7 +146,7 @@ static void servers_await(const struct core *c, bool must_join, struct node_set 
 	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
 		const struct member *m = view_member(c, i);
 
-		if (m == NULL ? awaited_is_server(c, i)
+		if (m == NULL ? absent_may_have_replica(c, i)
 			      : !m->is_compatible || (must_join && m->kept_out != REASON_NONE))
 			node_set_add(missing, i);
 	}
@@ -171,7 +186,8 @@ static struct node_set proof_missing(const struct core *c, const struct survey *
 
 	if (!s->is_witness_proof)
 		return members_await(c, s);
-	if (c->floors->witness->n > 0 && (!view_remembers(c) || !view_speaks(c, PROTOCOL_FLOOR)))
+	if (!view_knows_databases(c) ||
+	    (c->floors->witness->n > 0 && !view_speaks(c, PROTOCOL_FLOOR)))
 		servers_await(c, false, &missing);
 	return missing;
 }
@@ -213,6 +229,37 @@ static void tables_merge(const struct core *c, const struct survey *s, struct fl
 	}
 }
 
+static bool plan_covers(const struct core *c, const struct core_floor *f)
+{
+	const struct db *db = db_get(c, f->db_id);
+
+	for (size_t i = 0; i < c->view->n && db != NULL; i++)
+		if (c->view->member[i].is_planned &&
+		    member_covers(c, &c->view->member[i], db, &f->floor.version))
+			return true;
+	return false;
+}
+
+/* The witness may lag behind the members' tables. They add the floors that it lacks. If they are known to follow from
+ * it, they also replace a floor that nobody covers: it has been given up since, or is older than any history. */
+static void witness_complete(const struct core *c, struct floor_table *witness,
+			     const struct floor_table *later)
+{
+	const bool follows = later->least_witness == witness->generation;
+
+	for (size_t i = 0; i < later->n && later->generation >= witness->generation; i++) {
+		struct core_floor *f = floor_find(witness, later->db[i].db_id);
+
+		if (f == NULL)
+			witness->db[witness->n++] = later->db[i];
+		else if (!content_is_set(&f->floor.version) ||
+			 (follows && !plan_covers(c, f) &&
+			  (later->generation > witness->generation ||
+			   content_is_higher(&later->db[i].floor.version, &f->floor.version))))
+			*f = later->db[i];
+	}
+}
+
 struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 {
 	const struct survey s = survey_of(c);
@@ -223,11 +270,16 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 	for (size_t i = 0; i < c->view->n; i++)
 		room += member_floors(&c->view->member[i])->n;
 	t = floor_table_new(room);
+	tables_merge(c, &s, t);
 	if (is_witnessed) {
+		struct floor_table *later = t;
+
+		t = floor_table_new(room);
 		table_merge(t, c->floors->witness);
 		t->least_witness = c->floors->witness->generation;
-	} else {
-		tables_merge(c, &s, t);
+		if (plan_speaks(c, PROTOCOL_UPKEEP))
+			witness_complete(c, t, later);
+		free(later);
 	}
 	/* A leader of an older release has not read it, and it still has to be cleared */
 	if (is_cold && c->floors->witness == NULL)
@@ -239,7 +291,9 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 	/* This node's witness is another one, and will not hear of the plan's commits */
 	if (member_got_lock(view_member(c, c->self)))
 		t->least_witness = c->membership->generation;
-	*counts_kept_out = is_cold && !s.is_witness_proof;
+	*counts_kept_out =
+	    is_cold &&
+	    (!s.is_witness_proof || (plan_speaks(c, PROTOCOL_UPKEEP) && !view_knows_databases(c)));
 	c->floors->is_forced = is_cold && c->view->may_begin && proof_missing(c, &s).n > 0 &&
 			       (t->n > 0 || view_remembers(c) || c->view->is_loss_accepted);
 	if (c->floors->is_forced && !s.is_witness_proof) {
@@ -291,9 +345,8 @@ static bool witness_await(struct core *c)
 		all->gate_due_ms = core_now(c) + c->config.lock_timeout_ms;
 	gate_set(c, CORE_GATE_DATA, false, REASON_LOCK_PENDING, "%s", "reading its floors");
 	if (all->asked == WITNESS_IDLE) {
-		all->asked = WITNESS_READING;
 		all->read_attempt = all->attempt;
-		c->ops->witness_read(c->world);
+		witness_ask(c, WITNESS_READING);
 	} else if (core_now(c) >= all->gate_due_ms) {
 		witness_give_up(c, "no answer within lock_timeout");
 	}
@@ -336,6 +389,7 @@ int proof_witness_in(struct core *c, struct member *from, uint8_t type, struct c
 	all->witness = floor_table_decode(table);
 	if (all->witness == NULL)
 		all->witness = floor_table_new(0);
+	absent_learn(c, all->witness);
 	all->witness_attempt = attempt;
 	all->can_witness = can_witness != 0;
 	view_lead(c);

@@ -281,7 +281,7 @@ static void replica_note(struct core *c, struct db *db)
 		history_add(&r->coming_past, before);
 	/* what came from elsewhere without a sequence number keeps its name until somebody commits
 	 */
-	if (r->coming.seq == 0 && r->content.generation == 0 && r->content.tag != 0)
+	if (r->coming.seq == 0 && content_is_unnumbered(&r->content))
 		r->coming = r->content;
 	c->ops->history_note(c->world, db->db_id, r->coming.generation, r->coming.tag,
 			     &r->coming_past);

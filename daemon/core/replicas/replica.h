@@ -39,8 +39,9 @@ struct replica {
 	struct core_awaited awaited;
 	/* floor.c: what this node's last commit has made; the same when all have it, until the leader is told */
 	struct core_content coordinated, everywhere;
-	uint32_t floor_generation; /* the floor is durably in this one */
-	bool is_floor_empty;	   /* ... with the sequence number 0 */
+	uint32_t floor_generation;   /* commits of this one no longer wait for the floor */
+	bool is_floor_empty;	     /* ... but it has the sequence number 0 */
+	struct node_set below_floor; /* absent nodes that cannot cover the durable floor */
 	/* On the leader: RAISED is due when this change of the table is durable */
 	uint64_t floor_change;
 	struct prepared prepared;
@@ -64,6 +65,7 @@ enum commit_aim {
 	COMMIT_STORES,	/* it stores the client's records */
 	COMMIT_SETTLES, /* the view changed after the decision: it only notes the new generation */
 	COMMIT_RAISES,	/* it was overtaken: it only raises the sequence number */
+	COMMIT_OPENS, /* an empty commit, to which the floor rises before the records are stored */
 };
 struct commit {
 	LIST_ENTRY(commit) link;
@@ -72,6 +74,7 @@ struct commit {
 	bool is_orphan;		     /* the client is gone, and the commit was decided */
 	struct core_content decided; /* what it made of the database, once the decision counted */
 	uint64_t seq, seq_rsn;	     /* the sequence number that it sets; not of a whole content */
+	uint64_t replaced_seq;	     /* of a whole content: the database's when it was asked for */
 	uint64_t client, orphan_until_ms;
 	uint32_t reqid, db_id;
 	uint64_t id, until_ms;
@@ -115,7 +118,8 @@ bool choose(struct core *c, const struct db *db, const struct core_content *floo
 /* The version that would count if no member were kept out, or the floor */
 struct core_content choose_among_all(const struct core *c, const struct db *db,
 				     const struct core_content *floor);
-bool member_covers(const struct member *m, const struct db *db, const struct core_content *floor);
+bool member_covers(const struct core *c, const struct member *m, const struct db *db,
+		   const struct core_content *floor);
 /* The generation in which any of the planned members was active last; 0: none was */
 uint32_t plan_newest(const struct core *c);
 /* The highest sequence number that a member has: of a lost database each has its own */
@@ -164,6 +168,12 @@ void commit_move(struct core *c, struct commit *m, enum commit_state to, const c
 void commit_aim_at(struct core *c, struct commit *m, enum commit_aim aim, const char *cause);
 
 /* commit.c */
+struct commit *commit_new(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id);
+void commit_refuse(struct core *c, uint64_t client, uint32_t reqid, const char *why);
+void commit_sequence_encode(const struct core *c, struct writer *w, uint64_t seq, uint64_t rsn);
+bool commit_may_begin(const struct core *c);
+void commit_begin(struct core *c, struct commit *m);
+void commit_end(struct core *c, struct commit *m, int status, const char *text); /* frees m */
 void commit_packet(struct core *c, struct pnn from, const struct packet *p);
 int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 void commit_activate(struct core *c);

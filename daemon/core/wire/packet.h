@@ -10,7 +10,7 @@ struct node;
 
 /* Between nodes. 1 was what came before the first release. */
 #define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 12
+#define CORE_PROTOCOL_MAX 13
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
@@ -21,6 +21,7 @@ struct node;
 #define PROTOCOL_FLOOR	11 /* ... keep floors, and compare checksums */
 #define PROTOCOL_VOID	11 /* ... know VOID */
 #define PROTOCOL_DELTA	12 /* ... know DELTA and NO_DELTA */
+#define PROTOCOL_UPKEEP 13 /* ... know WITNESSED and LOWERED, and that the witness may lag */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 

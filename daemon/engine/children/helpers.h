@@ -53,9 +53,9 @@ void helpers_reclock_try(struct engine *e);
 void helpers_reclock_probe(struct engine *e);
 void helpers_reclock_check(struct engine *e);
 void helpers_reclock_release(struct engine *e);
-void helpers_witness_read(struct engine *e);
+void helpers_witness_read(struct engine *e, bool is_poll);
 void helpers_witness_write(struct engine *e, uint64_t number, struct slice table);
-void helpers_floors_save(struct engine *e, struct slice table);
+void helpers_floors_save(struct engine *e, struct slice table, struct slice members);
 void helpers_floors_load(struct engine *e); /* gives the core what was saved last */
 void helpers_fence_watch(struct engine *e, struct incarnation inc);
 void helpers_fence_request(struct engine *e, struct incarnation inc);

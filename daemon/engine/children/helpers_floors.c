@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* helpers_floors.c: this node's file of floors. The engine reads it when it starts, and cotdb-floors writes it. */
+/* helpers_floors.c: the files floors and members. The engine reads them when it starts, and cotdb-floors writes them. */
 #include "helpers_private.h"
 
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include "daemon/common/log.h"
 #include "daemon/common/state_file.h"
 
-#define PART_BYTES (IPC_MAX - 64U)
+#define PART_BYTES (IPC_MAX - 256U - 2U * CORE_MAX_NODES) /* leaves space for the members */
 #define DEATHS_MAX 7 /* so often the process may be found missing while one table is written */
 
 static void *table_alloc(size_t size)
@@ -23,21 +23,27 @@ static void *table_alloc(size_t size)
 	return p;
 }
 
-void helpers_floors_load(struct engine *e)
+static void file_load(struct engine *e, const char *name,
+		      int (*found)(struct core *c, struct slice table), const char *effect)
 {
-	char path[PATH_MAX + sizeof(FLOORS_FILE)], *table = table_alloc(CORE_FLOORS_MAX);
+	char path[PATH_MAX + NAME_MAX], *table = table_alloc(CORE_FLOORS_MAX);
 	size_t len;
 	int rc;
 
-	snprintf(path, sizeof(path), "%s/" FLOORS_FILE, e->options->text[OPTION_state_dir]);
+	snprintf(path, sizeof(path), "%s/%s", e->options->text[OPTION_state_dir], name);
 	rc = state_file_read(path, table, CORE_FLOORS_MAX, &len);
 	if (rc == 0)
-		rc = core_floors_found(e->core, slice_of(table, len));
+		rc = found(e->core, slice_of(table, len));
 	if (rc != 0 && rc != -ENOENT)
-		log_warning("ignoring this node's file of floors; a cold start may wait for all "
-			    "servers | file=%s error=%s",
+		log_warning("ignoring this node's file of %s; %s | file=%s error=%s", name, effect,
 			    path, rc == -EBADMSG ? "it is damaged" : strerror(-rc));
 	free(table);
+}
+
+void helpers_floors_load(struct engine *e)
+{
+	file_load(e, FLOORS_FILE, core_floors_found, "a cold start may wait for all servers");
+	file_load(e, MEMBERS_FILE, core_members_found, "it is rebuilt from what the nodes know");
 }
 
 /* The queue has room for any table. If the process has ended, the next one is sent all of it. */
@@ -52,17 +58,20 @@ static void floors_send(struct helper *h)
 
 		writer_u8(&w, is_last);
 		writer_block(&w, f->table + at, is_last ? f->len - at : PART_BYTES);
+		writer_block(&w, f->table + f->len, is_last ? f->members_len : 0);
 		if (channel_send(&h->channel, &w) != 0)
 			return;
 	}
 }
 
-void helpers_floors_save(struct engine *e, struct slice table)
+void helpers_floors_save(struct engine *e, struct slice table, struct slice members)
 {
 	struct floors_file *f = &e->helpers->floors;
 
-	f->table = memcpy(table_alloc(table.len), table.p, table.len);
+	f->table = memcpy(table_alloc(table.len + members.len), table.p, table.len);
+	memcpy(f->table + table.len, members.p, members.len);
 	f->len = table.len;
+	f->members_len = members.len;
 	f->deaths = 0;
 	floors_send(&f->helper);
 }

@@ -67,8 +67,8 @@ struct pacemaker {
 
 struct floors_file {
 	struct helper helper;
-	uint8_t *table; /* that is being written; NULL: none */
-	size_t len;
+	uint8_t *table;		 /* that is being written; NULL: none */
+	size_t len, members_len; /* the list of members follows the table */
 	unsigned int deaths;
 };
 

@@ -208,9 +208,13 @@ void helpers_reclock_check(struct engine *e)
 	reclock_ask(e, IPC_LOCK_CHECK);
 }
 
-void helpers_witness_read(struct engine *e)
+void helpers_witness_read(struct engine *e, bool is_poll)
 {
-	reclock_ask(e, IPC_WITNESS_READ);
+	uint8_t buf[IPC_MAX];
+	struct writer w = ipc_begin(buf, IPC_WITNESS_READ);
+
+	writer_u8(&w, is_poll);
+	reclock_send(e, IPC_WITNESS_READ, &w);
 }
 
 void helpers_witness_write(struct engine *e, uint64_t number, struct slice table)

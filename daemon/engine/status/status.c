@@ -259,7 +259,7 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "corosync", status_corosync_json(e));
 	json_object_object_add(to, "warnings", status_warnings_json(e));
 	json_object_object_add(to, "space", status_space_json(e));
-	json_object_object_add(to, "floors", status_floors_json(e, &c, now_ms));
+	json_object_object_add(to, "floors", status_floors_json(e, now_ms));
 	status_kept_add(to, e);
 	json_object_object_add(to, "nodes", status_nodes_json(e));
 	json_object_object_add(to, "addresses", status_addresses_json(e));

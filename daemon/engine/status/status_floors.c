@@ -2,7 +2,8 @@
 /*
  * status_floors.c: which versions of persistent databases are missing, and which nodes have them.
  *
- *  "floors": { "has_witness": true (null: only the leader knows yet),
+ *  "floors": { "has_witness": true (it is current; null: this node does not know),
+ *              "unwitnessed": [ "passdb.tdb", ... ] (on the leader: whose floors it could not write there),
  *              "awaited": [ "node1", ... ] (by the data gate),
  *              "skipped": [ "node1", ... ] (a start was forced without them, and they have not joined since),
  *              "awaited_unlisted": 0, "skipped_unlisted": 0 (how many of these are not in corosync's nodelist),
@@ -148,7 +149,19 @@ static size_t given_up_list(const struct engine *e, json *list)
 	return n;
 }
 
-json *status_floors_json(struct engine *e, const struct core_status *c, uint64_t now_ms)
+static json *unwitnessed_json(const struct engine *e)
+{
+	json *list = json_object_new_array();
+	const struct core_floor *f;
+
+	for (size_t i = 0; (f = core_floor(e->core, i)) != NULL; i++)
+		if (json_object_array_length(list) < DATABASES_LISTED &&
+		    core_floor_is_unwitnessed(e->core, f))
+			json_object_array_add(list, json_object_new_string(f->name));
+	return list;
+}
+
+json *status_floors_json(struct engine *e, uint64_t now_ms)
 {
 	json *to = json_object_new_object(), *missing = json_object_new_array(),
 	     *given_up = json_object_new_array();
@@ -157,10 +170,11 @@ json *status_floors_json(struct engine *e, const struct core_status *c, uint64_t
 
 	core_floors_status(e->core, &s);
 	uint64_t waiting_ms = s.waiting_since_ms != 0 ? ms_since(now_ms, s.waiting_since_ms) : 0;
-	if (s.has_witness || (c->is_active && c->leader.v == e->pnn))
-		add_bool(to, "has_witness", s.has_witness);
+	if (s.witness != CORE_WITNESS_UNKNOWN)
+		add_bool(to, "has_witness", s.witness == CORE_WITNESS_CURRENT);
 	else
 		add_text(to, "has_witness", NULL);
+	json_object_object_add(to, "unwitnessed", unwitnessed_json(e));
 	json_object_object_add(to, "awaited", nodes_json(e, &s.awaited));
 	json_object_object_add(to, "skipped", nodes_json(e, &s.skipped));
 	add_number(to, "awaited_unlisted", unlisted_count(e, &s.awaited));

@@ -17,7 +17,7 @@ class Life(Cluster):
             self.sh(k, f"ctdb attach {DB} persistent && ctdb pstore {DB} {key} 'value of {key}'")
 
     def commit_waiting(self, k, key):
-        """Begins a generation's first commit while the witness is out of reach: the running process."""
+        """Begins a generation's first commit while a node is absent and the witness is out of reach: the process."""
         process = self.start(k, f"exec ctdb pstore {DB} {key} 'value of {key}'")
         self.wait("the commit waits for the witness", lambda: cotdb_status(self, k)["floors"]["waiting_ms"], 20)
         return process

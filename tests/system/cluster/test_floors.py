@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An acknowledged commit is never rolled back, and a node that has missed none takes over without an admin."""
+import contextlib
+import json
 import os
 import shutil
 
@@ -137,8 +139,7 @@ def test_power_loss_and_one_of_two_stays_dead(cluster):
 @pytest.mark.long
 def test_off_in_turn_beside_a_voter(cluster):
     c = cluster(3, "--bare", "--install")
-    c.sh(1, f"cibadmin --create -o constraints -X '<rsc_location id=\"l_votes_only\" rsc-pattern=\"^c_\" "
-            f"node=\"{c.name(3)}\" score=\"-INFINITY\" resource-discovery=\"never\"/>'")
+    ban(c, 3)
     c.sandbox("daemon", "node1", "node2", *QUICK)
     put(c, 1, "old")
     c.sandbox("stop", "node2")
@@ -313,20 +314,74 @@ def test_without_a_witness(cluster):
     expect_served(c, "old", 1, 2)
 
 
-@pytest.mark.long
-def test_commit_waits_for_the_witness(cluster):
-    c = cluster(1)
-    put(c, 1, "old")
+@contextlib.contextmanager
+def witness_read_only(c):
     c.sh(1, f"chattr +i {base.LOCK_FILE}")
     try:
-        commit = c.start(1, "ctdb attach other.tdb persistent && ctdb pstore other.tdb key value")
-        c.wait("health says why", lambda: "floors-unwritten" in c.run(1, "cotdb health --json").stdout, 20, 0.5)
-        c.wait("status shows the wait", lambda: "floor" in c.run(1, "cotdb status").stdout.partition("WAITS")[2], 20)
-        put(c, 1, "new")    # its floor is in this generation already
-        assert commit.poll() is None
+        yield
     finally:
         c.sh(1, f"chattr -i {base.LOCK_FILE}")
+
+
+def unwritten(c, k):
+    problems = json.loads(c.run(k, "cotdb health --json").stdout)["problems"]
+    return "; ".join(one["detail"] for one in problems if one["name"] == "floors-unwritten")
+
+
+def expect_witness(c, is_current, *numbers):
+    c.wait(f"has_witness is {is_current}",
+           lambda: all(cotdb_status(c, k)["floors"]["has_witness"] is is_current for k in numbers), 20, 0.5)
+
+
+def ban(c, k):
+    c.sh(1, f"cibadmin --create -o constraints -X '<rsc_location id=\"l_votes_only{k}\" rsc-pattern=\"^c_\" "
+            f"node=\"{c.name(k)}\" score=\"-INFINITY\" resource-discovery=\"never\"/>'")
+
+
+def test_commit_waits_only_for_an_absent_server(cluster):
+    """node3 has never run cotdb. node2 has, so it counts even when the CIB excludes it."""
+    c = cluster(3, "--bare", "--install")
+    ban(c, 3)
+    c.sandbox("daemon", "node1", "node2")
+    expect_witness(c, True, 1, 2)
+    generation = c.generation(1)
+    with witness_read_only(c):
+        put(c, 1, "old")
+        expect_witness(c, False, 1, 2)
+        c.wait("health names the database", lambda: "roll back " + DB in unwritten(c, 2), 20, 0.5)
+        assert c.generation(1) == generation
+        ban(c, 2)
+        c.wait("node1 is alone", lambda: not c.daemon(2) and c.active(1) and c.generation(1) > generation, 40, 0.2)
+        commit = c.start(1, f"ctdb -t 100 -T 100 pstore {DB} key new")
+        c.wait("status shows the wait", lambda: "floor" in c.run(1, "cotdb status").stdout.partition("WAITS")[2], 20)
+        assert 'old"' in c.sh(1, f"tdbdump /var/lib/cotdb/persistent/{DB}.0")
+        assert commit.poll() is None
     assert commit.wait(30) == 0
+    assert get(c, 1) == "new"
+    expect_witness(c, True, 1)
+    c.wait("health is content", lambda: not unwritten(c, 1), 20, 0.5)
+    assert os.path.exists(f"{disk(1)}/members")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("option", ["--remove-destination", "--attributes-only"])
+def test_lock_file_is_put_back(cluster, option):
+    """As a new file, or into the one that is locked"""
+    c = cluster(2)
+    put(c, 1, "old")
+    standby(c, 2)
+    c.sh(1, f"cp -a {base.LOCK_FILE} /clusterfs/night")
+    old = os.listxattr(c.shared_file("night"))
+    put(c, 1, "new")
+    c.wait_rest("the floor has followed", lambda: os.listxattr(lock_on_host()), 20, rest=3)
+    current = os.listxattr(lock_on_host())
+    c.sh(1, f"cp -a {option} /clusterfs/night {base.LOCK_FILE}")
+    for name in current if option == "--attributes-only" else ():
+        os.removexattr(lock_on_host(), name)
+    c.wait("the leader has written it again", lambda: set(os.listxattr(lock_on_host())) - set(old), 10)
+    standby(c, 1)
+    online(c, 2)
+    expect_database_waits(c, 2, holder=1)
 
 
 @pytest.mark.long

@@ -7,7 +7,7 @@ import abc
 import concurrent.futures
 from typing import Any, Callable, Iterable
 
-from harness import daemon
+from harness import base, daemon
 
 NODES = 1, 2, 3
 NET = "10.77.0"
@@ -23,6 +23,7 @@ class Site(abc.ABC):
     """`nodes` is a harness.Cluster or a vmlab.Lab; `folder` is where the filesystem is mounted."""
 
     clone: str      # cotdb's resource in Pacemaker
+    lock_file: str
 
     def __init__(self, nodes: Any, folder: str) -> None:
         self.nodes, self.folder = nodes, folder
@@ -55,7 +56,7 @@ class Machines(Site):
 
     def __init__(self, lab: Any, backend: str) -> None:
         super().__init__(lab, "/mnt/" + lab.filesystems[0])
-        self.backend = backend
+        self.backend, self.lock_file = backend, self.folder + "/lock"
 
     def name(self, k: int) -> str:
         return f"node{k}"
@@ -65,13 +66,13 @@ class Machines(Site):
             at_once(step, numbers)
 
     def cotdb_add(self) -> None:
-        self.nodes.cotdb_add(f"{self.backend}:{self.folder}/lock")
+        self.nodes.cotdb_add(f"{self.backend}:{self.lock_file}")
 
 
 class Sandbox(Site):
     """GlusterFS or CephFS, which the witness has to cope with even with their defaults. `cluster` is the fixture."""
 
-    clone = daemon.CLONE
+    clone, lock_file = daemon.CLONE, base.LOCK_FILE
 
     def __init__(self, cluster: Callable, kind: str, *options: str) -> None:
         super().__init__(cluster(len(NODES), "--filesystem", kind, *SANDBOX_OPTIONS, *options), "/clusterfs")

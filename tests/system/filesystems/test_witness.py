@@ -32,3 +32,25 @@ def test_brick_that_missed_a_floor(cluster):
     c.sh(1, "systemctl stop pacemaker && systemctl stop corosync")
     witness.online(site, 2)
     witness.expect_node2_waits(site)
+
+
+def test_full_volume(cluster):
+    """A brick at its reserve refuses every attribute. The cluster commits, restarts and takes over all the same."""
+    site = sites.Sandbox(cluster, "glusterfs", "--install")
+    c = site.nodes
+    site.cotdb_add()
+    c.wait_active()
+    witness.expect_served(site, "", 1)
+    c.sh(1, "gluster volume set files storage.reserve 99")
+    c.wait("the volume is full", lambda: c.run(1, "echo x >/clusterfs/probe$$").returncode, 60, 1)
+    c.sh(1, "crm_resource --restart --resource " + site.clone, 200)
+    witness.expect_served(site, "", 1, 2, 3)
+    c.sh(2, f"{witness.ctdb(20)} pstore {witness.DB} key full")
+    c.wait("health says what is unprotected",
+           lambda: "roll back " + witness.DB in c.run(3, "cotdb health --json").stdout, 20, 1)
+    for k in 3, 2, 1:
+        witness.standby(site, k)
+    witness.online(site, 3)
+    witness.expect_served(site, "full", 3)
+    c.sh(1, "gluster volume set files storage.reserve 1")
+    c.wait("the witness is current", lambda: witness.status(site, 3)["floors"]["has_witness"], 60, 1)

@@ -67,9 +67,21 @@ def start(site: Site) -> None:
     expect_served(site, "first", 2)
 
 
+def witness_is_kept_up(site: Site) -> None:
+    """Another node removes the attributes, so the leader has to notice that through its caches."""
+    def names(code: str = "print(name)") -> str:
+        return site.nodes.sh(3, f"python3 -ESc 'import os; file = \"{site.lock_file}\"\n"
+                                f"for name in os.listxattr(file): \"cotdb\" in name and {code}'")
+    for _ in range(2):      # the floor follows the last commit anyway, but only once
+        names("os.removexattr(file, name)")
+        site.nodes.wait("the leader has written the witness again",
+                        lambda: names() and status(site, 1)["floors"]["has_witness"], 20, 1)
+
+
 def stale_node_waits(site: Site) -> None:
     standby(site, 2)
     store(site, 1, "missed")
+    witness_is_kept_up(site)
     site.kill(1)
     site.wait_fenced(1)
     online(site, 2)

@@ -94,7 +94,8 @@ static void storage_trouble(struct core *c)
 	node_set_put(&held.holders, pnn_of(2), true);
 	c->db[1].is_lost = true;
 	c->floor = (struct core_floor){ "passdb.tdb", PASSDB_ID, held, held };
-	c->floors = (struct core_floors_status){ .awaited = held.holders,
+	c->floors = (struct core_floors_status){ .witness = CORE_WITNESS_NONE,
+						 .awaited = held.holders,
 						 .skipped = held.holders,
 						 .error = "the disk is full" };
 	c->space.level = SPACE_SHORT;

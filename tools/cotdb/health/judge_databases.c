@@ -77,9 +77,22 @@ static struct instance loss_instance(bool has_holder)
 				  .command = "cotdb accept-loss --forget" };
 }
 
-static void floors_judge(struct judge *j, const struct node *n)
+static void write_error_judge(struct judge *j, const struct node *n)
 {
 	const char *error = field_text(n->status, "floors.write_error", NULL);
+	char *names = status_text_list(field(n->status, "floors.unwitnessed"), ", ");
+
+	if (error != NULL)
+		problem_addf(
+		    j, PROBLEM_FLOORS_UNWRITTEN, (struct instance){ .node = n->name }, "%s%s%s",
+		    error,
+		    names[0] != '\0' ? "; a disk that is put back could silently roll back " : "",
+		    names);
+	free(names);
+}
+
+static void floors_judge(struct judge *j, const struct node *n)
+{
 	uint64_t waiting_ms = field_number(n->status, "floors.waiting_ms", 0);
 	bool may_skipped_join = field_count(n->status, "floors.skipped") >
 				field_number(n->status, "floors.skipped_unlisted", 0);
@@ -90,9 +103,7 @@ static void floors_judge(struct judge *j, const struct node *n)
 				.node = field_text(n->status, "leader.name", NULL),
 				.for_ms = waiting_ms,
 				.detail = "a commit waits for the leader to write the floors" });
-	if (error != NULL)
-		problem_add(j, PROBLEM_FLOORS_UNWRITTEN,
-			    (struct instance){ .node = n->name, .detail = error });
+	write_error_judge(j, n);
 	if (!node_has_clients(n)) /* its table may be out of date */
 		return;
 	FOR_EACH_IN (loss, field(n->status, "floors.given_up")) {

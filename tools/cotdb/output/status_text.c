@@ -266,9 +266,10 @@ static void print_floors(struct json_object *status, struct table *t)
 		return;
 	table_add(t, "Data witness");
 	table_add(t, field(status, "floors.has_witness") == NULL ? "see cotdb status on the leader"
-		     : field_bool(status, "floors.has_witness", false)
-			 ? "the recovery lock's file"
-			 : "none: a cold start waits for the nodes that were active last");
+		     : field_bool(status, "floors.has_witness", false) ? "the recovery lock's file"
+		     : field_count(status, "floors.unwitnessed") > 0
+			 ? "out of date: see cotdb health"
+			 : "none that is current: a cold start may wait for other nodes");
 }
 
 static void print_summary(struct json_object *status, FILE *out)

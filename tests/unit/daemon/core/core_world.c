@@ -322,8 +322,13 @@ static void table_keep(struct table *t, struct slice bytes)
 	memcpy(t->bytes, bytes.p, t->len);
 	t->writes++;
 }
-static void w_floors_save(void *v, struct slice table)
+static void w_witness_read(void *v, bool is_poll)
 {
+	(void)v, (void)is_poll;
+}
+static void w_floors_save(void *v, struct slice table, struct slice members)
+{
+	(void)members;
 	table_keep(&((struct world *)v)->saved, table);
 }
 static void w_witness_write(void *v, uint64_t number, struct slice table)
@@ -384,7 +389,7 @@ static const struct core_ops ops = {
 	.transfer_keeps = w_keeps,
 	.db_checksum = w_checksum,
 	.floors_save = w_floors_save,
-	.witness_read = w_nothing,
+	.witness_read = w_witness_read,
 	.witness_write = w_witness_write,
 	.committed = w_committed,
 	.pushed = w_pushed,
@@ -490,6 +495,7 @@ struct core *node_alone(struct world *w)
 	core_topology(c, REASON_NONE, "");
 	core_supervisor(c, pnn_of(0), true, true);
 	core_quorum(c, true, ring, (const struct pnn[]){ { 0 }, { 1 } }, 2);
+	core_node_listed(c, pnn_of(0), true);
 	core_membership(c, &self, 1, ring);
 	core_multicast(c, pnn_of(0), 1, slice_of(w->sent, w->sent_len)); /* its own STATE */
 	plan_in(w, 1);

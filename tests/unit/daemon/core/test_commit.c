@@ -337,6 +337,7 @@ static struct core *with_newest_peer(struct world *w)
 
 	peer_seq = 0;
 	c->node[1]->protocol = CORE_PROTOCOL_MAX;
+	core_node_listed(c, c->self, true);
 	return c;
 }
 
@@ -357,8 +358,6 @@ static void test_decided_without_corosync(void **state)
 	core_commit_applied(c, p_id(), w.applying, 0);
 	assert_int_equal(w.committed, 0);
 	assert_int_equal(input(c, PACKET_APPLIED, p.id, NULL, 0, 0), CORE_TAKEN);
-	assert_int_equal(w.committed, 0);
-	core_floors_saved(c, 0);
 	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, 0);
 	core_free(c);

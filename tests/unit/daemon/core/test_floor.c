@@ -107,6 +107,18 @@ static struct core *serving(struct world *w)
 	return c;
 }
 
+/* The workers check the records, and store them, or the empty commit that has to come first */
+static void workers_run(struct world *w)
+{
+	core_commit_checked(w->core, P_ID, w->checking, 0);
+	core_commit_applied(w->core, P_ID, w->applying, 0);
+}
+
+static uint64_t stored_seq(const struct core *c)
+{
+	return db_get(c, P_ID)->replica->content.seq;
+}
+
 static void commit(struct world *w, uint8_t seq)
 {
 	uint8_t buf[256], value[RECORD_HEADER_SIZE + 8] = { [RECORD_HEADER_SIZE + LOW_U64] = seq };
@@ -117,8 +129,7 @@ static void commit(struct world *w, uint8_t seq)
 	    &out, &(struct ctdb_rec_data){ .key = slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY)),
 					   .data = slice_of(value, sizeof(value)) });
 	core_commit(w->core, 1, 1, P_ID, slice_of(buf, out.len));
-	core_commit_checked(w->core, P_ID, w->checking, 0);
-	core_commit_applied(w->core, P_ID, w->applying, 0);
+	workers_run(w);
 }
 
 static uint64_t floor_in(const struct table *table)
@@ -258,12 +269,15 @@ static void test_only_first_commit_waits(void **state)
 	assert_int_equal(w.committed, 0);
 	core_commit_waits(c, 1, &who);
 	assert_true(who.node_n == 1 && who.node[0].v == 0); /* the leader */
+	workers_run(&w);
+	assert_int_equal(stored_seq(c), 5);
 	witness_keeps(&w);
+	workers_run(&w);
 	assert_int_equal(w.committed, 1);
 	commit(&w, 7);
 	commit(&w, 8);
 	assert_int_equal(w.committed, 3);
-	assert_int_equal(floor_in(&w.witnessed), 6);
+	assert_int_equal(floor_in(&w.witnessed), 5);
 	w.now += 2000;
 	core_tick(c);
 	assert_int_equal(floor_in(&w.witnessed), 8);
@@ -297,13 +311,57 @@ static void test_failed_write_is_no_success(void **state)
 	w.now += 1000;
 	core_tick(c);
 	core_floors_saved(c, 0);
-	core_floors_status(c, &status);
+	workers_run(&w);
 	assert_int_equal(w.committed, 1);
+	core_floors_status(c, &status);
+	assert_int_equal(status.witness, CORE_WITNESS_NONE);
+	assert_true(core_floor_is_unwitnessed(c, core_floor(c, 0)));
+	w.now += 2000;
+	core_tick(c);
+	witness_keeps(&w);
+	core_floors_saved(c, 0);
+	core_floors_status(c, &status);
+	assert_int_equal(status.witness, CORE_WITNESS_CURRENT);
 	assert_string_equal(status.error, "");
 	core_free(c);
 }
 
-/* Any empty replica covers the floor that a settled commit leaves in an empty database */
+static void test_client_goes_while_the_floor_rises(void **state)
+{
+	struct world w;
+	struct core *c = serving(&w);
+
+	(void)state;
+	commit(&w, 6);
+	core_client_gone(c, 1);
+	assert_false(core_is_committing(c, 1));
+	witness_keeps(&w);
+	workers_run(&w);
+	assert_int_equal(stored_seq(c), 5);
+	core_free(c);
+}
+
+static void test_hanging_witness_is_reported(void **state)
+{
+	struct core_floors_status status;
+	struct world w;
+	struct core *c = serving(&w);
+
+	(void)state;
+	commit(&w, 6);
+	w.now += c->config.lock_timeout_ms;
+	core_tick(c);
+	core_floors_status(c, &status);
+	assert_int_equal(status.witness, CORE_WITNESS_NONE);
+	assert_non_null(strstr(status.error, "no answer"));
+	core_node_listed(c, pnn_of(1), false); /* now the commit protects nobody by waiting */
+	core_tick(c);
+	workers_run(&w);
+	assert_int_equal(w.committed, 1);
+	core_free(c);
+}
+
+/* For release 0.4, any empty replica covers the floor of an empty database */
 static void test_empty_floor_is_not_enough(void **state)
 {
 	struct world w;
@@ -312,9 +370,11 @@ static void test_empty_floor_is_not_enough(void **state)
 	(void)state;
 	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
 	deliver(&w);
-	floor_packet(c, c->self, &(struct packet){ .type = PACKET_RAISE, .db_id = P_ID });
-	core_floors_saved(c, 0);
+	core_node_listed(c, pnn_of(1), true);
 	commit(&w, 1);
+	core_floors_saved(c, 0);
+	workers_run(&w);
+	assert_int_equal(stored_seq(c), 1);
 	assert_int_equal(w.committed, 0);
 	core_floors_saved(c, 0);
 	assert_int_equal(w.committed, 1);
@@ -594,8 +654,8 @@ static void test_floor_is_never_above_the_replica(void **state)
 
 	(void)state;
 	commit(&w, 6);
-	floor_packet(c, c->self, &(struct packet){ .type = PACKET_RAISE, .db_id = P_ID, .rsn = 7 });
-	assert_int_equal(core_floor(c, 0)->floor.version.seq, 6);
+	floor_packet(c, c->self, &(struct packet){ .type = PACKET_RAISE, .db_id = P_ID, .rsn = 6 });
+	assert_int_equal(core_floor(c, 0)->floor.version.seq, 5);
 	core_free(c);
 }
 
@@ -636,6 +696,8 @@ int main(void)
 		cmocka_unit_test(test_holders_stay),
 		cmocka_unit_test(test_only_first_commit_waits),
 		cmocka_unit_test(test_failed_write_is_no_success),
+		cmocka_unit_test(test_client_goes_while_the_floor_rises),
+		cmocka_unit_test(test_hanging_witness_is_reported),
 		cmocka_unit_test(test_outlived),
 		cmocka_unit_test(test_outlived_before_the_first_write),
 		cmocka_unit_test(test_witness_has_a_rival),

@@ -199,7 +199,7 @@ static void test_bad_arguments(void **state)
 static void test_many_calls_for_a_long_key(void **state)
 {
 	static const uint8_t key[200];
-	const struct core_call call = { A_ID, 0, CALL_NULL, slice_of(key, sizeof(key)) };
+	const struct core_call call = { A_ID, 0, CALL_NULL, false, slice_of(key, sizeof(key)) };
 
 	(void)state;
 	for (uint32_t i = 0; i < 300; i++)
@@ -335,7 +335,7 @@ static void test_long_record_with_its_header(void **state)
 	c->ops = &ops;
 	assert_true(c->scratch_size < sizeof(long_body));
 	long_body[sizeof(long_body) - 1] = 1;
-	core_call(c, 1, 1, &(struct core_call){ A_ID, 0, CALL_FETCH_WITH_HEADER, NAME });
+	core_call(c, 1, 1, &(struct core_call){ A_ID, 0, CALL_FETCH_WITH_HEADER, false, NAME });
 	assert_int_equal(w.replies, 1);
 }
 

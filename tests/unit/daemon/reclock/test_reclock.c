@@ -144,6 +144,7 @@ static void a_late_table_replaces_no_newer_one(void **state)
 	assert_int_equal(witness(&a, 2, "two"), CORE_WITNESS_DONE);
 	for (uint64_t number = 1; number <= 2; number++)
 		assert_int_equal(witness(&b, number, "late"), CORE_WITNESS_OUTDATED);
+	assert_int_equal(witness(&b, 4, "of another file"), CORE_WITNESS_OUTDATED);
 	assert_int_equal(witness(&b, 0, NULL), CORE_WITNESS_DONE);
 	assert_string_equal(text, "two");
 	assert_int_equal(getxattr(path, "user.cotdb.floors.1", NULL, 0), -1);

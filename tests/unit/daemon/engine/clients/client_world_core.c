@@ -351,6 +351,12 @@ const struct core_floor *core_floor(const struct core *c, size_t i)
 	return i == 0 && c->floor.name[0] != '\0' ? &c->floor : NULL;
 }
 
+bool core_floor_is_unwitnessed(const struct core *c, const struct core_floor *f)
+{
+	(void)f;
+	return c->floors.witness == CORE_WITNESS_NONE;
+}
+
 void core_floors_status(const struct core *c, struct core_floors_status *s)
 {
 	*s = c->floors;
