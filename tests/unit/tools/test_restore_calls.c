@@ -397,11 +397,11 @@ static void a_lost_database_is_asked_for_again(void **state)
 	const struct db_args args = { .file = "" };
 
 	(void)state;
-	assert_int_not_equal(lost_check(&tool, NULL, &args, &s), 0);
+	assert_int_not_equal(lost_check(&tool, NULL, &args, &s, &(uint64_t){ 0 }), 0);
 	fresh_status =
 	    "{ 'databases': [ { 'name': 'a.tdb', 'state': 'lost' } ], 'floors': { 'missing': "
 	    "[ { 'database': 'a.tdb', 'version': '3.1', 'nodes': [ 'fs2' ] } ] } }";
-	assert_int_equal(lost_check(&tool, NULL, &args, &s), TOOL_EXIT_FAILED);
+	assert_int_equal(lost_check(&tool, NULL, &args, &s, &(uint64_t){ 0 }), TOOL_EXIT_FAILED);
 	assert_non_null(strstr(failure.text, "start cotdb on fs2"));
 }
 

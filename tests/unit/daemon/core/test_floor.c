@@ -90,9 +90,16 @@ static struct core *started_with(struct world *w, const struct core_content *own
 	return c;
 }
 
+/* Without a replica, it needs a table to show that its disk is not new */
 static struct core *started(struct world *w, const struct core_content *own, struct slice witness)
 {
-	return started_with(w, own, slice_of("", 0), witness);
+	const struct floor_table t = { .generation = own == NULL,
+				       .members = node_set_of(two_nodes, 2) };
+	struct writer table = floor_table_encode(&t);
+	struct core *c = started_with(w, own, slice_of(table.p, table.len), witness);
+
+	free(table.p);
+	return c;
 }
 
 static struct core *serving(struct world *w)

@@ -112,8 +112,10 @@ static void test_many_nodes_are_counted(void **state)
 	char text[128];
 
 	(void)state;
-	for (uint32_t i = 10; i < 16; i++)
+	for (uint32_t i = 10; i < 16; i++) {
 		node_set_add(&nodes, pnn_of(i));
+		core_node_listed(c, pnn_of(i), true);
+	}
 	awaited_nodes(c, &nodes, text, sizeof(text));
 	assert_string_equal(text,
 			    "pnn 10 (off), pnn 11 (off), pnn 12 (off), pnn 13 (off) and 2 more");
