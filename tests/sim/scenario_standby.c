@@ -97,7 +97,7 @@ void sim_take_turns(struct sim *s)
 		return;
 	sim_commit_on(s, &s->node[first]);
 	if (s->witness_kind == VWITNESS_GOOD && !s->was_lock_local && !s->accepts_losses &&
-	    sim_wanted_serve(s) && random_next(&s->floors) % 2 == 0) {
+	    sim_wanted_serve(s) && random_next(&s->floors) % 3 != 0) {
 		sim_trouble_witness(s);
 		return;
 	}

@@ -130,6 +130,19 @@ static void sim_return_and_ban(struct sim *s, struct vnode *x, struct vnode *y)
 	sim_turn_of(s, 1U << x->pnn, true);
 }
 
+/* x counts generations that the witness never sees, and the others commit in one with a lower number */
+static void sim_count_ahead(struct sim *s, struct vnode *x, struct vnode *y)
+{
+	s->witness_writes_left = 0;
+	for (int i = 0; i < 4; i++)
+		sim_turn_of(s, 1U << x->pnn, true);
+	sim_stop_daemons(s, ALL_NODES);
+	s->witness_writes_left = UINT32_MAX;
+	sim_turn_of(s, 1U << y->pnn, true);
+	sim_expect_commit(s, y);
+	sim_turn_of(s, 1U << x->pnn, false);
+}
+
 /* x serves alone, is excluded by the CIB, and the witness is lost */
 static void sim_ban_the_last(struct sim *s, struct vnode *x, struct vnode *y)
 {
@@ -209,7 +222,7 @@ void sim_trouble_witness(struct sim *s)
 	static void (*const troubles[])(struct sim * s, struct vnode * x, struct vnode * y) = {
 		sim_replace_witness,	sim_replace_witness, sim_commit_among_all,
 		sim_return_and_ban,	sim_ban_the_last,    sim_accept_unwitnessed,
-		sim_create_unwitnessed, sim_create_without,
+		sim_create_unwitnessed, sim_create_without,  sim_count_ahead,
 	};
 	const uint64_t x = random_next(&s->floors) % s->n,
 		       trouble = random_next(&s->floors) % (sizeof(troubles) / sizeof(troubles[0]));

@@ -494,7 +494,7 @@ void commit_client_gone(struct core *c, uint64_t client)
 		if (m->aim.state == COMMIT_SETTLES ||
 		    (m->fsm.state == COMMIT_DECIDED && m->aim.state != COMMIT_OPENS))
 			continue;
-		if (commit_is_sent(m))
+		if (commit_is_sent(m) && m->fsm.state != COMMIT_DECIDED)
 			commit_tell(c, m, PACKET_ABORT);
 		commit_end(c, m, 0, "");
 	}

@@ -239,7 +239,7 @@ static void floor_raise(struct core *c, struct db *db, uint64_t seq)
 void floor_written(struct core *c, uint64_t change)
 {
 	for (size_t i = 0; i < c->databases->n; i++) {
-		const struct db *db = c->databases->db[i];
+		struct db *db = c->databases->db[i];
 		struct packet p = { .type = PACKET_RAISED, .db_id = db->db_id };
 
 		if (db->replica->floor_change == 0 ||
@@ -247,6 +247,8 @@ void floor_written(struct core *c, uint64_t change)
 			continue;
 		db->replica->floor_change = 0;
 		p.is_new = floor_of(c, db).version.seq == 0;
+		if (p.is_new == 0)
+			absent_floor_raised(c, db);
 		for (size_t k = 0; k < c->active.n; k++)
 			packet_send(c, c->active.inc[k].pnn, &p);
 	}
@@ -280,8 +282,6 @@ void floor_packet(struct core *c, struct pnn from, const struct packet *p)
 	if (p->type == PACKET_RAISED && pnn_equal(from, c->active.leader)) {
 		db->replica->floor_generation = c->active.generation;
 		db->replica->is_floor_empty = p->is_new != 0;
-		if (!db->replica->is_floor_empty)
-			absent_floor_raised(c, db);
 		if (floor_is_raised(c, db->replica))
 			commit_floor_raised(c, db);
 	} else if (p->type == PACKET_LOWERED && pnn_equal(from, c->active.leader)) {

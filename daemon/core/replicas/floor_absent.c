@@ -66,17 +66,14 @@ bool absent_may_be_current(const struct core *c, const struct db *db)
 
 void absent_floor_raised(struct core *c, struct db *db)
 {
-	/* Otherwise some of them may be in the next plan already */
-	if (c->view->fsm.state != CORE_VIEW_ACTIVE)
-		return;
 	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++)
 		node_set_put(&db->replica->below_floor, i, node_is_absent(c, i));
 }
 
 void absent_plan(struct core *c, struct db *db, bool is_served)
 {
-	/* An accepted loss, or an older release, may lower the floor */
-	if (!is_served || !plan_speaks(c, PROTOCOL_FLOOR))
+	/* An accepted loss, or an older release, may lower the floor. And only the leader sees a witness that is put back. */
+	if (!is_served || !plan_speaks(c, PROTOCOL_FLOOR) || !view_is_leading(c))
 		node_set_clear(&db->replica->below_floor);
 	for (size_t i = 0; i < c->membership->known_n; i++)
 		node_set_remove(&db->replica->below_floor, c->membership->known[i].pnn);

@@ -240,23 +240,42 @@ static bool plan_covers(const struct core *c, const struct core_floor *f)
 	return false;
 }
 
-/* The witness may lag behind the members' tables. They add the floors that it lacks. If they are known to follow from
- * it, they also replace a floor that nobody covers: it has been given up since, or is older than any history. */
+/* The highest floor of that database in those of the newest tables that follow from the witness; NULL: none. Another
+ * table may have a later number and still be older, because its plan never reached the witness. */
+static const struct core_floor *floor_successor(const struct core *c, uint32_t newest,
+						const struct core_floor *f)
+{
+	const uint32_t witness = c->floors->witness->generation;
+	const struct core_floor *best = NULL;
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct floor_table *t = member_floors(&c->view->member[i]);
+		const struct core_floor *own = floor_find(t, f->db_id);
+
+		if (own != NULL && t->generation == newest && t->least_witness == witness &&
+		    (newest > witness ||
+		     own->floor.version.generation > f->floor.version.generation) &&
+		    (best == NULL || content_is_higher(&own->floor.version, &best->floor.version)))
+			best = own;
+	}
+	return best;
+}
+
+/* The witness may lag behind the members' tables. They add the floors that it lacks, and replace one that nobody covers:
+ * it has been given up since, or is older than any history. */
 static void witness_complete(const struct core *c, struct floor_table *witness,
 			     const struct floor_table *later)
 {
-	const bool follows = later->least_witness == witness->generation;
-
 	for (size_t i = 0; i < later->n && later->generation >= witness->generation; i++) {
 		struct core_floor *f = floor_find(witness, later->db[i].db_id);
+		const struct core_floor *next = &later->db[i];
 
 		if (f == NULL)
-			witness->db[witness->n++] = later->db[i];
-		else if (!content_is_set(&f->floor.version) ||
-			 (follows && !plan_covers(c, f) &&
-			  (later->generation > witness->generation ||
-			   content_is_higher(&later->db[i].floor.version, &f->floor.version))))
-			*f = later->db[i];
+			f = &witness->db[witness->n++];
+		else if (content_is_set(&f->floor.version))
+			next = plan_covers(c, f) ? NULL : floor_successor(c, later->generation, f);
+		if (next != NULL)
+			*f = *next;
 	}
 }
 

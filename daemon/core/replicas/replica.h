@@ -41,7 +41,7 @@ struct replica {
 	struct core_content coordinated, everywhere;
 	uint32_t floor_generation;   /* commits of this one no longer wait for the floor */
 	bool is_floor_empty;	     /* ... but it has the sequence number 0 */
-	struct node_set below_floor; /* absent nodes that cannot cover the durable floor */
+	struct node_set below_floor; /* on the leader: absent nodes that cannot cover it */
 	/* On the leader: RAISED is due when this change of the table is durable */
 	uint64_t floor_change;
 	struct prepared prepared;
