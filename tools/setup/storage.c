@@ -104,11 +104,15 @@ static int root_directory_test(const void *path)
 	return 0;
 }
 
-static int existence_test(const void *path)
+/* Prints EPERM unless it is a regular file of root's. The daemon would follow a link that a user has planted. */
+static int root_file_test(const void *path)
 {
 	struct stat st;
 
-	printf("%d", stat(path, &st) == 0 ? 0 : errno);
+	if (lstat(path, &st) != 0)
+		printf("%d", errno);
+	else
+		printf("%d", S_ISREG(st.st_mode) && st.st_uid == 0 ? 0 : EPERM);
 	return 0;
 }
 
@@ -289,9 +293,11 @@ static bool base_has(struct setup *s, int (*test)(const void *path), const char 
 
 	if (error == EPERM)
 		setup_lack(s,
-			   "%s is for the recovery lock, and must be a directory of root's with "
-			   "mode 0700; correct that, or remove it if it is not cotdb's",
-			   path);
+			   "%s is for the recovery lock, and must be %s; correct that, or remove "
+			   "it if it is not cotdb's",
+			   path,
+			   test == root_file_test ? "a regular file of root's"
+						  : "a directory of root's with mode 0700");
 	else if (error != 0 && error != ENOENT)
 		setup_lack(s, "%s: %s", path, strerror(error));
 	free(path);
@@ -319,9 +325,9 @@ static void lock_find(struct setup *s)
 		return;
 	}
 	has_directory = base_has(s, root_directory_test, RECLOCK_DIRECTORY);
-	if (s->lacks.n > lacks || (has_directory && base_has(s, existence_test, SETUP_LOCK)))
+	if (s->lacks.n > lacks || (has_directory && base_has(s, root_file_test, SETUP_LOCK)))
 		return;
-	s->has_old_lock = base_has(s, existence_test, SETUP_OLD_LOCK);
+	s->has_old_lock = base_has(s, root_file_test, SETUP_OLD_LOCK);
 	/* The daemon would create it too, but not that of release 0.4 */
 	s->makes_lock_directory = !has_directory && !s->has_old_lock;
 	if (s->makes_lock_directory)

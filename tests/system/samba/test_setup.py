@@ -63,6 +63,8 @@ def test_what_is_wrong_changes_nothing(cluster):
              "cibadmin --create --scope resources -x /run/device", "there is no fencing device"),
             (f"mount -t tmpfs none {MODULES}", f"umount {MODULES}", "lacks Samba's module fileid; install"),
             (f"install -d -m 700 -o {smbd.USER} /clusterfs/.cotdb", "rmdir /clusterfs/.cotdb", "a directory of root's"),
+            ("ln -s file /clusterfs/.cotdb.lock", "rm /clusterfs/.cotdb.lock", "a regular file of root's"),
+            (f"install -o {smbd.USER} /dev/null /clusterfs/.cotdb.lock", "rm /clusterfs/.cotdb.lock", "file of root's"),
             (f"crm_standby -N {c.name(2)} -v on", f"crm_standby -N {c.name(2)} -D", "on standby"),
             ("crm configure primitive c_smbd ocf:pacemaker:Dummy meta target-role=Stopped",
              "crm -F configure delete c_smbd", "has a c_smbd already"),
