@@ -212,7 +212,7 @@ void vstore_check_reader(struct vengine *e, uint32_t db, uint32_t key, const str
 	const bool was_owner = old->is_present && old->header.dmaster.v == e->node->pnn;
 	const bool is_owner = r->header.dmaster.v == e->node->pnn;
 
-	if (was_owner && !is_owner && r->n > 0 && s->now_us < *until_us)
+	if (was_owner && !is_owner && s->now_us < *until_us)
 		sim_fail(s, "store", "node %u gave db %u key %u away while a client was reading it",
 			 e->node->pnn, db, key);
 	/* Always after a wait for the chain lock, since the next request may be queued behind the record */

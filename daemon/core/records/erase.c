@@ -124,7 +124,7 @@ static enum erase_verdict record_forget(struct core *c, uint32_t db_id, struct s
 {
 	ASSERT(R8,
 	       !c->is_recovering); /* until then a node may have a copy that is not known here */
-	if (record_del(c, db_id, key) != 0)
+	if (c->ops->hold_record(c->world, db_id, key) || record_del(c, db_id, key) != 0)
 		return ERASE_LATER;
 	location_forget(c, db_id, key, rsn);
 	c->count.vacuumed++;
@@ -143,6 +143,8 @@ static enum erase_verdict record_return(struct core *c, const struct candidate *
 		batch_add(c, &c->records->vacuum->offers, to, k->db_id, h.rsn, 0, key);
 		return ERASE_DONE;
 	}
+	if (c->ops->hold_record(c->world, k->db_id, key))
+		return ERASE_LATER;
 	ASSERT(I1, node_is_self(c, h.dmaster) && !node_is_self(c, to));
 	ASSERT(I2, h.rsn < UINT64_MAX);
 	h.rsn++;
