@@ -63,26 +63,30 @@ static void sim_expect_witness(struct sim *s, uint32_t within_ms)
 
 static void sim_replace_witness(struct sim *s, struct vnode *x, struct vnode *y)
 {
-	const uint64_t how = random_next(&s->floors) % 4;
-	struct vtable old = how == 0 ? (struct vtable){ 0 } : s->witness;
+	struct vtable old = s->witness;
 
 	sim_serve_without(s, 1U << x->pnn);
 	sim_expect_commit(s, y);
 	sim_expect_witness(s, 4000);
-	if (how == 1)
-		old.number = s->witness.number;
+	vwitness_replace(s, &(struct vtable){ 0 });
+	sim_expect_witness(s, 5000);
+
+	/* Only its content differs, and it cannot be mended for a while */
+	old.number = s->witness.number;
 	vwitness_replace(s, &old);
-	if (how == 2)
-		vlock_lose(s->lock_owner);
-	if (how == 3) {
-		s->witness_writes_left = 0;
-		sim_expect_witness(s, 5000);
-		if (sim_commits(s, y))
-			sim_fail(s, "I9 (witness)", "node %u commits, though it is known to be old",
-				 y->pnn);
-		s->witness_writes_left = UINT32_MAX;
-	}
-	sim_expect_witness(s, how == 2 && s->n == 2 ? 1500 : 5000);
+	s->witness_writes_left = 0;
+	sim_expect_witness(s, 5000);
+	if (sim_commits(s, y))
+		sim_fail(s, "I9 (witness)", "node %u commits, though it is known to be old",
+			 y->pnn);
+	s->witness_writes_left = UINT32_MAX;
+	sim_run_until(s, sim_after(s, SIM_QUIET_TIMEOUTS), sim_is_quiet);
+	sim_expect_witness(s, 5000);
+
+	/* The leader loses its lock too. If it is alone, it takes it again before its next poll. */
+	vwitness_replace(s, &old);
+	vlock_lose(s->lock_owner);
+	sim_expect_witness(s, s->n == 2 ? 1500 : 5000);
 }
 
 /* A further node has never run cotdb */
