@@ -70,9 +70,10 @@ static void sim_replace_witness(struct sim *s, struct vnode *x, struct vnode *y)
 	sim_expect_witness(s, 4000);
 	vwitness_replace(s, &(struct vtable){ 0 });
 	sim_expect_witness(s, 5000);
+	vwitness_replace(s, &(struct vtable){ .number = s->witness.number });
+	sim_expect_witness(s, 5000);
 
-	/* Only its content differs, and it cannot be mended for a while */
-	old.number = s->witness.number;
+	/* It is put back, and cannot be mended for a while */
 	vwitness_replace(s, &old);
 	s->witness_writes_left = 0;
 	sim_expect_witness(s, 5000);

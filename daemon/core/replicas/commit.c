@@ -375,6 +375,7 @@ void commit_pushed(struct core *c)
 static void commit_answer(struct core *c, struct commit *m)
 {
 	if (m->aim.state == COMMIT_OPENS) {
+		db_get(c, m->db_id)->replica->is_opened = true;
 		commit_rewind(c, m, "the floor has risen");
 		commit_begin(c, m);
 		return;

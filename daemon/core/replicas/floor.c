@@ -8,8 +8,8 @@
  * makes an empty commit, and asks the leader to raise the floor to that (RAISE, RAISED). If no absent node could take
  * its replica for current (floor_absent.c), the records are committed at once, and the floor follows.
  *
- * Later commits do not wait. The floor follows them after a moment, which exposes a disk that is put back to a snapshot
- * from the same generation.
+ * Later commits do not wait. The floor follows the first records at once, and others after a moment. That exposes a
+ * disk that is put back to a snapshot from the same generation, and lets a restore count what a backup lacks.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -196,8 +196,11 @@ bool floor_follow(struct core *c, struct db *db)
 		floor_ask(c, db);
 		return !absent_may_be_current(c, db);
 	}
-	if (c->floors->follow_ms == 0 && c->config.has_witness)
+	if (r->is_opened && c->config.has_witness)
+		floor_ask(c, db);
+	else if (c->floors->follow_ms == 0 && c->config.has_witness)
 		c->floors->follow_ms = core_now(c) + FOLLOW_MS;
+	r->is_opened = false;
 	return true;
 }
 

@@ -47,8 +47,12 @@ bool absent_may_have_replica(const struct core *c, struct pnn pnn)
 
 static bool node_is_absent(const struct core *c, struct pnn pnn)
 {
-	return node_set_has(&c->membership->listed, pnn) &&
-	       !(c->node[pnn.v] != NULL && c->node[pnn.v]->is_active);
+	if (!node_set_has(&c->membership->listed, pnn))
+		return false;
+	for (size_t i = 0; i < c->active.n; i++)
+		if (pnn_equal(c->active.inc[i].pnn, pnn))
+			return false;
+	return true;
 }
 
 bool absent_may_be_current(const struct core *c, const struct db *db)

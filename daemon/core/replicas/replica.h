@@ -41,6 +41,7 @@ struct replica {
 	struct core_content coordinated, everywhere;
 	uint32_t floor_generation;   /* commits of this one no longer wait for the floor */
 	bool is_floor_empty;	     /* ... but it has the sequence number 0 */
+	bool is_opened;		     /* this node's last commit was the empty one that raised it */
 	struct node_set below_floor; /* on the leader: absent nodes that cannot cover it */
 	/* On the leader: RAISED is due when this change of the table is durable */
 	uint64_t floor_change;

@@ -360,7 +360,7 @@ def test_commit_waits_only_for_an_absent_server(cluster):
     assert get(c, 1) == "new"
     expect_witness(c, True, 1)
     c.wait("health is content", lambda: not unwritten(c, 1), 20, 0.5)
-    assert os.path.exists(f"{disk(1)}/members")
+    assert os.path.exists(f"{disk(1)}/state/members")
 
 
 @pytest.mark.long

@@ -281,14 +281,15 @@ static void test_only_first_commit_waits(void **state)
 	witness_keeps(&w);
 	workers_run(&w);
 	assert_int_equal(w.committed, 1);
+	witness_keeps(&w);
 	commit(&w, 7);
 	commit(&w, 8);
 	assert_int_equal(w.committed, 3);
-	assert_int_equal(floor_in(&w.witnessed), 5);
+	assert_int_equal(floor_in(&w.witnessed), 6);
 	w.now += 2000;
 	core_tick(c);
 	assert_int_equal(floor_in(&w.witnessed), 8);
-	assert_int_equal(w.witnessed.writes, 3);
+	assert_int_equal(w.witnessed.writes, 4);
 	core_free(c);
 }
 
@@ -323,8 +324,6 @@ static void test_failed_write_is_no_success(void **state)
 	core_floors_status(c, &status);
 	assert_int_equal(status.witness, CORE_WITNESS_NONE);
 	assert_true(core_floor_is_unwitnessed(c, core_floor(c, 0)));
-	w.now += 2000;
-	core_tick(c);
 	witness_keeps(&w);
 	core_floors_saved(c, 0);
 	core_floors_status(c, &status);
