@@ -436,9 +436,10 @@ def _(r):
     advice(r, "share-unusable", "restore the directory")
     r.c.sh(1, "mv /clusterfs/moved /clusterfs/share")
     r.expect_cured(1, "share-unusable")
-    r.c.sh(2, "mount -o remount,bind,ro /clusterfs")
+    follower = 2 - r.c.daemon(1)["leader"]      # the leader has its lock open for writing
+    r.c.sh(follower, "mount -o remount,bind,ro /clusterfs")
     advice(r, "node-unfit", "mount it for writing")
-    r.c.sh(2, "mount -o remount,bind,rw /clusterfs")
+    r.c.sh(follower, "mount -o remount,bind,rw /clusterfs")
     r.expect_cured(1, "node-unfit")
     configure(r, f"[share]\n{FILEID}fsname", 2)
     advice(r, "files-differ", "the same fileid settings")
