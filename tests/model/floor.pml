@@ -46,6 +46,9 @@
 #ifndef VOTER	/* the CIB excludes the last node at times */
 #define VOTER 0
 #endif
+#ifndef UNSEEN	/* ... also if only its own disk shows that it was planned */
+#define UNSEEN 0
+#endif
 #ifndef LOSSES	/* accept-loss, begin and restores */
 #define LOSSES 0
 #endif
@@ -403,7 +406,11 @@ end:	do
 	}
 
 	/* Nodes and their disks */
-	:: d_step { VOTER && !HAS(actives | plan, NODES - 1) -> voters = voters ^ BIT(NODES - 1) }
+	:: d_step {
+		VOTER && !HAS(actives | plan, NODES - 1) &&
+		(UNSEEN || disk[NODES - 1].generation == 0 || HAS(disk[0].former, NODES - 1)) ->
+		voters = voters ^ BIT(NODES - 1)
+	}
 	:: atomic { wipes < WIPES -> ANY(wipe) }
 	:: atomic { PUTBACKS > 0 && snapshot_of == NODES -> ANY(snap) }
 	:: d_step {

@@ -141,11 +141,20 @@ static void sim_count_ahead(struct sim *s, struct vnode *x, struct vnode *y)
 	s->witness_writes_left = 0;
 	for (int i = 0; i < 4; i++)
 		sim_turn_of(s, 1U << x->pnn, true);
+	(void)sim_commits(s, x);
+	sim_turn_of(s, 1U << x->pnn, true);
 	sim_stop_daemons(s, ALL_NODES);
 	s->witness_writes_left = UINT32_MAX;
 	sim_turn_of(s, 1U << y->pnn, true);
+	sim_expect_witness(s, 4000);
 	sim_expect_commit(s, y);
-	sim_turn_of(s, 1U << x->pnn, false);
+	if (s->seed % 2 == 0) {
+		sim_turn_of(s, 1U << x->pnn, false);
+		return;
+	}
+	sim_run_until(s, sim_after(s, 1), sim_is_never);
+	sim_stop_daemons(s, ALL_NODES);
+	vwitness_replace(s, &(struct vtable){ 0 });
 }
 
 /* x serves alone, is excluded by the CIB, and the witness is lost */

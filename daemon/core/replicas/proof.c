@@ -229,15 +229,55 @@ static void tables_merge(const struct core *c, const struct survey *s, struct fl
 	}
 }
 
-static bool plan_covers(const struct core *c, const struct core_floor *f)
+/* Whether one planned member covers both floors of a database */
+static bool plan_covers_both(const struct core *c, const struct core_floor *a,
+			     const struct core_floor *b)
 {
-	const struct db *db = db_get(c, f->db_id);
+	const struct db *db = db_get(c, a->db_id);
 
-	for (size_t i = 0; i < c->view->n && db != NULL; i++)
-		if (c->view->member[i].is_planned &&
-		    member_covers(c, &c->view->member[i], db, &f->floor.version))
+	for (const struct member *m = c->view->member;
+	     db != NULL && m < c->view->member + c->view->n; m++)
+		if (m->is_planned && member_covers(c, m, db, &a->floor.version) &&
+		    member_covers(c, m, db, &b->floor.version))
 			return true;
 	return false;
+}
+
+static bool plan_covers(const struct core *c, const struct core_floor *f)
+{
+	return plan_covers_both(c, f, f);
+}
+
+/* The latest witness that any table with this floor knows of */
+static uint32_t floor_witness(const struct core *c, const struct core_floor *f)
+{
+	uint32_t latest = 0;
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct floor_table *t = member_floors(&c->view->member[i]);
+		const struct core_floor *own = floor_find(t, f->db_id);
+
+		if (own != NULL && content_is_same(&own->floor.version, &f->floor.version))
+			latest = higher(latest, t->least_witness);
+	}
+	return latest;
+}
+
+/* The witness is lost. Generations that never reached it may have the highest numbers, although others have gone on
+ * without them. So of two floors that have diverged, the one with the later witness counts. */
+static void tables_reconcile(const struct core *c, struct floor_table *to)
+{
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct floor_table *t = member_floors(&c->view->member[i]);
+
+		for (const struct core_floor *own = t->db; own < t->db + t->n; own++) {
+			struct core_floor *f = floor_find(to, own->db_id);
+
+			if (f != NULL && !plan_covers_both(c, f, own) && plan_covers(c, f) &&
+			    plan_covers(c, own) && t->least_witness > floor_witness(c, f))
+				*f = *own;
+		}
+	}
 }
 
 /* The highest floor of that database in those of the newest tables that follow from the witness; NULL: none. Another
@@ -299,6 +339,8 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 		if (plan_speaks(c, PROTOCOL_UPKEEP))
 			witness_complete(c, t, later);
 		free(later);
+	} else if (is_cold && s.has_witness && plan_speaks(c, PROTOCOL_UPKEEP)) {
+		tables_reconcile(c, t);
 	}
 	/* A leader of an older release has not read it, and it still has to be cleared */
 	if (is_cold && c->floors->witness == NULL)
