@@ -144,6 +144,7 @@ static void sim_count_ahead(struct sim *s, struct vnode *x, struct vnode *y)
 	(void)sim_commits(s, x);
 	sim_turn_of(s, 1U << x->pnn, true);
 	sim_stop_daemons(s, ALL_NODES);
+	s->witness_file++; /* nor does a late write of x arrive */
 	s->witness_writes_left = UINT32_MAX;
 	sim_turn_of(s, 1U << y->pnn, true);
 	sim_expect_witness(s, 4000);
