@@ -52,6 +52,9 @@
 #ifndef LOSSES	/* accept-loss, begin and restores */
 #define LOSSES 0
 #endif
+#ifndef REUSED	/* a plan counts on from the generations that its nodes know, so numbers repeat */
+#define REUSED 0
+#endif
 #ifndef COVER
 #define COVER 1
 #endif
@@ -100,6 +103,15 @@
 #ifndef JOIN
 #define JOIN 1
 #endif
+#ifndef LOWER
+#define LOWER 1
+#endif
+#ifndef LATER
+#define LATER 1
+#endif
+#ifndef SAVED
+#define SAVED 1
+#endif
 
 #define ALL		((1 << NODES) - 1)
 #define BIT(n)		(1 << (n))
@@ -109,6 +121,9 @@
 #define ANY(step)	if :: skip -> step(0) :: skip -> step(1) :: NODES > 2 -> step(NODES - 1) fi
 #define LEADER		(HAS(actives, 0) -> 0 : (HAS(actives, 1) -> 1 : NODES - 1))
 
+/* Versions are ordered by the generation of their last commit. Of two plans with one number, the earlier wins. */
+#define RANK(v)		((v) == 0 -> 0 : rank[((v) > 1) + ((v) > 3) + ((v) > 7)] * 16 + (v))
+
 /* least: the lowest generation of a witness that is not out of date. former: all nodes that were ever planned. */
 typedef Disk { byte replica, generation, members, floor, least, former }
 Disk disk[NODES], snapshot;
@@ -116,7 +131,8 @@ byte snapshot_of = NODES;
 
 typedef Witness { byte floor, generation, number }	/* generation 0: it has no table */
 Witness witness, late, backup;
-bool is_put_back;			/* ... and no leader has had the time to notice */
+bool is_put_back;			/* ... and no leader has mended it */
+byte lowered;				/* ... the commits since a leader has noticed, but could not mend it */
 byte voters;
 
 /* Of the generation that was activated last. exposed: the nodes that may cover the witness's floor. */
@@ -129,6 +145,7 @@ bool is_empty, is_restore;
 byte acked;				/* what clients were told is stored, or could read on every member */
 byte seen;				/* what was chosen, or stored on all members */
 bool was_whole;				/* all nodes have served, and no disk has changed since */
+byte generation, rank[COMMITS];
 byte plans, commits, wipes, putbacks, removals, losses;
 byte view;
 bool is_forced;
@@ -144,7 +161,7 @@ inline end_generation() {
 
 inline forget_if_down() {
 	if
-	:: (actives | plan) == 0 -> floor = 0; least = 0; former = 0; exposed = 0; has_own_lock = 0
+	:: (actives | plan) == 0 -> floor = 0; least = 0; former = 0; exposed = 0; has_own_lock = 0; generation = 0
 	:: else
 	fi
 }
@@ -165,7 +182,7 @@ inline find_best(nodes) {
 	for (i : 0 .. NODES - 1) {
 		if
 		:: HAS(nodes, i) && (COVERS(disk[i].replica, plan_floor) || !COVER) ->
-			holders++; best = MAX(disk[i].replica, best)
+			holders++; best = (RANK(disk[i].replica) > RANK(best) -> disk[i].replica : best)
 		:: else
 		fi
 	}
@@ -176,7 +193,7 @@ inline survey() {
 	for (i : 0 .. NODES - 1) {
 		if
 		:: HAS(view, i) && (disk[i].generation > newest ||
-				    disk[i].generation == newest && disk[i].floor > table_floor) ->
+				    disk[i].generation == newest && RANK(disk[i].floor) > RANK(table_floor)) ->
 			newest = disk[i].generation; needed = disk[i].members;
 			table_floor = disk[i].floor; table_least = disk[i].least
 		:: else
@@ -196,13 +213,13 @@ inline await(is_there) {
 
 inline prove_by_witness() {
 	/* doc/limits.md: no member can know that it is old */
-	acked = (is_put_back && witness.generation >= least -> 0 : acked);
+	acked = (is_put_back && witness.generation >= least -> acked & lowered : acked);
 	plan_floor = witness.floor; least = witness.generation;
 	find_best(plan);
 	if
 	:: UNLISTED && plan_floor == 0 && newest >= witness.generation -> plan_floor = table_floor
 	:: SUCCESSOR && holders == 0 && table_least == witness.generation &&
-	   (newest > witness.generation || table_floor > plan_floor) -> plan_floor = table_floor
+	   (newest > witness.generation || RANK(table_floor) > RANK(plan_floor)) -> plan_floor = table_floor
 	:: else
 	fi;
 	await(planned || !NEWCOMERS || COVERS(view, MAY_HOLD));
@@ -220,14 +237,24 @@ inline prove_by_members() {
 	}
 	await(!LAST || newest == 0 || (needed & plan) != 0);
 	await(!(newest == 0 || WITNESS && SERVERS) || COVERS(plan | !JOIN * view, MAY_HOLD));
-	plan_floor = table_floor; least = plans + 1;
+	for (i : 0 .. NODES - 1) {
+		if
+		:: LATER && HAS(plan, i) && disk[i].least > table_least && !COVERS(table_floor, disk[i].floor) &&
+		   COVERS(disk[i].replica, disk[i].floor) ->
+			table_floor = disk[i].floor; table_least = disk[i].least
+		:: else
+		fi
+	}
+	plan_floor = table_floor; least = generation;
 	find_best(view);
 	plan_floor = (holders > 0 -> best : plan_floor)
 }
 
 /* Sets plan to 0 if its nodes cannot know the floor */
 inline prove() {
+	generation = (REUSED -> witness.generation : plans) + 1;
 	for (i : 0 .. NODES - 1) {
+		generation = (HAS(view, i) -> MAX(generation, disk[i].generation + 1) : generation);
 		former = former | (VOTER && HAS(view, i) -> disk[i].former | plan : 0)
 	}
 	if
@@ -272,7 +299,7 @@ inline save(n) {
 		if
 		:: HAS(unsaved, n) ->
 			unsaved = unsaved & ~BIT(n);
-			disk[n].generation = plans; disk[n].members = plan; disk[n].floor = plan_floor;
+			disk[n].generation = generation; disk[n].members = plan; disk[n].floor = plan_floor;
 			disk[n].least = (WITNESS -> least : 0); disk[n].former = former
 		:: else
 		fi
@@ -283,7 +310,10 @@ inline fetch(n) {
 	if :: HAS(actives & ~serving, n) -> disk[n].replica = floor; serving = serving | BIT(n) :: else fi
 }
 
-inline begin_commit(base) { commit = base | BIT(commits); commits++; unstored = actives }
+inline begin_commit(base) {
+	rank[commits] = REUSED * (generation * 8 + PLANS - plans);
+	commit = base | BIT(commits); commits++; unstored = actives
+}
 
 inline store(n) {
 	if :: HAS(unstored, n) -> disk[n].replica = commit; unstored = unstored & ~BIT(n) :: else fi;
@@ -300,13 +330,17 @@ inline save_floor() { disk[LEADER].floor = floor; disk[LEADER].least = (WITNESS 
 inline write(fits) {
 	if
 	:: !WITNESS || has_own_lock -> save_floor()
-	:: WITNESS && !has_own_lock && fits -> put(witness, floor, plans, witness.number + LATE); least = plans
+	:: WITNESS && !has_own_lock && fits -> put(witness, floor, generation, witness.number + LATE); least = generation
 	:: else -> put(witness, 0, 0, witness.number + LATE); save_floor()
 	fi;
-	is_put_back = is_put_back && has_own_lock
+	is_put_back = is_put_back && has_own_lock; lowered = lowered * is_put_back
 }
 
-inline raise(fits) { floor = commit; write(fits); is_raised = 1; exposed = actives }
+inline raise(fits) {
+	floor = commit; write(fits);
+	if :: SAVED -> save_floor() :: else fi;
+	is_raised = 1; exposed = actives
+}
 
 inline copy(to, from) {
 	to.replica = from.replica; to.generation = from.generation; to.members = from.members; to.floor = from.floor;
@@ -326,7 +360,7 @@ inline snap(n) { copy(snapshot, disk[n]); snapshot_of = n }
 
 #define IS_IDLE		(is_running && commit == 0 && commits < COMMITS)
 #define MAY_RAISE	(commit != 0 && (unstored == 0 || !STORED) && floor != commit)
-#define IS_CURRENT	(witness.generation == plans && witness.floor == floor)
+#define IS_CURRENT	(witness.generation == generation && witness.floor == floor)
 
 init {
 end:	do
@@ -369,6 +403,7 @@ end:	do
 	}
 	:: atomic { unstored != 0 -> ANY(store) }
 	:: d_step { MAY_RAISE -> raise(1) }
+	:: d_step { WITNESS && MAY_RAISE -> floor = commit; write(1) }	/* the leader stops before its own save */
 	:: d_step { FULL && MAY_RAISE -> raise(0) }
 	:: d_step {
 		commit != 0 && unstored == 0 && MAY_STORE ->
@@ -383,7 +418,7 @@ end:	do
 	:: d_step {
 		LATE && is_running && late.number == 0 ->
 		best = (commit != 0 && unstored == 0 -> commit : floor);
-		put(late, best, plans, witness.number + 1)
+		put(late, best, generation, witness.number + 1)
 	}
 	:: d_step {
 		late.number != 0 && late.number != 255 ->
@@ -403,6 +438,11 @@ end:	do
 	:: d_step {	/* some seconds pass, in which the witness can be written */
 		is_put_back && is_running ->
 		if :: UPKEEP -> write(1) :: else -> is_put_back = 0 fi
+	}
+	:: d_step {	/* ... or only be read */
+		is_put_back && is_running && commit == 0 && lowered == 0 ->
+		lowered = BIT(COMMITS) - BIT(commits);
+		if :: LOWER -> is_raised = 0; exposed = ALL :: else fi
 	}
 
 	/* Nodes and their disks */

@@ -31,7 +31,7 @@ static void vfloors_on_saved(struct sim *s, void *object, void *data, uint64_t i
 	(void)data;
 	if (!e->is_running || e->is_quitting)
 		return;
-	if (!vengine_can_run(e)) {
+	if (!vengine_can_run(e) || s->now_us < e->replica.save_from_us) {
 		event_after(s, 5000, vfloors_on_saved, e, NULL, is_on_disk);
 	} else if (is_on_disk == 0 && s->has_bad_files && !s->is_healing &&
 		   random_next(&s->floors) % 30 == 0) {

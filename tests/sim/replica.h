@@ -47,7 +47,8 @@ struct vreplica {
 	bool awaits;		     /* another node was asked for this one, and it has not come */
 	struct vpfile awaited;
 	struct vtable saving, saving_members, witnessing;
-	uint64_t cookie; /* of what comes */
+	uint64_t save_from_us; /* until then, a save of the floors hangs */
+	uint64_t cookie;       /* of what comes */
 	struct pipe_bytes coming;
 	struct {
 		uint64_t cookie, bytes;

@@ -138,24 +138,29 @@ static void sim_return_and_ban(struct sim *s, struct vnode *x, struct vnode *y)
 /* x counts generations that the witness never sees, and the others commit in one with a lower number */
 static void sim_count_ahead(struct sim *s, struct vnode *x, struct vnode *y)
 {
+	const uint64_t ways = random_next(&s->floors);
+	const bool is_floor_saved = (ways & 1) != 0, is_write_late = (ways & 2) != 0,
+		   is_witness_lost = (ways & 12) != 0;
+
 	s->witness_writes_left = 0;
 	for (int i = 0; i < 4; i++)
 		sim_turn_of(s, 1U << x->pnn, true);
+	x->engine->replica.save_from_us = is_floor_saved ? 0 : sim_after(s, 20);
 	(void)sim_commits(s, x);
-	sim_turn_of(s, 1U << x->pnn, true);
+	if (is_floor_saved)
+		sim_turn_of(s, 1U << x->pnn, true);
 	sim_stop_daemons(s, ALL_NODES);
 	s->witness_file++; /* nor does a late write of x arrive */
-	s->witness_writes_left = UINT32_MAX;
+	s->witness_writes_left = is_write_late ? 0 : UINT32_MAX;
 	sim_turn_of(s, 1U << y->pnn, true);
-	sim_expect_witness(s, 4000);
+	s->witness_writes_left = UINT32_MAX;
+	y->engine->replica.save_from_us = sim_after(s, 2);
 	sim_expect_commit(s, y);
-	if (s->seed % 2 == 0) {
-		sim_turn_of(s, 1U << x->pnn, false);
-		return;
-	}
-	sim_run_until(s, sim_after(s, 1), sim_is_never);
 	sim_stop_daemons(s, ALL_NODES);
-	vwitness_replace(s, &(struct vtable){ 0 });
+	if (is_witness_lost)
+		vwitness_replace(s, &(struct vtable){ 0 });
+	else
+		sim_turn_of(s, 1U << x->pnn, false);
 }
 
 /* x serves alone, is excluded by the CIB, and the witness is lost */

@@ -71,16 +71,19 @@ bool core_node_is_in_ring(const struct core *c, struct pnn pnn)
 	return pnn_is_valid(pnn) && c->node[pnn.v] != NULL && c->node[pnn.v]->is_in_ring;
 }
 
-static bool node_is_listed(const struct core *c, struct pnn pnn)
+bool node_is_listed(const struct core *c, struct pnn pnn)
 {
 	return node_set_has(&c->membership->listed, pnn);
 }
 
-/* A new node can be in the ring before this node has reloaded its nodelist */
+bool node_may_exist(const struct core *c, struct pnn pnn)
+{
+	return node_is_listed(c, pnn) || core_node_is_in_ring(c, pnn);
+}
+
 static bool node_is_unlisted(const struct core *c, struct pnn pnn)
 {
-	return c->membership->listed.n > 0 && !node_is_listed(c, pnn) &&
-	       !core_node_is_in_ring(c, pnn);
+	return c->membership->listed.n > 0 && !node_may_exist(c, pnn);
 }
 
 struct node_set core_nodes_listed(const struct core *c, const struct node_set *nodes)

@@ -371,6 +371,9 @@ bool asker_text(const struct core *c, struct pnn pnn, char *text, size_t size);
 #define AWAITED_SIZE 192
 /* A server is a node of the nodelist on which the daemon may run, or does */
 bool awaited_is_server(const struct core *c, struct pnn pnn);
+bool node_is_listed(const struct core *c, struct pnn pnn); /* in corosync's nodelist */
+/* A new node can be in the ring before this node has reloaded its nodelist */
+bool node_may_exist(const struct core *c, struct pnn pnn);
 uint32_t awaited_servers(const struct core *c);
 /* It stands for whatever a node may have run, and that node never runs the daemon */
 bool awaited_is_voter(const struct core *c, struct incarnation inc);

@@ -41,13 +41,13 @@ int core_members_found(struct core *c, struct slice members)
 
 bool absent_may_have_replica(const struct core *c, struct pnn pnn)
 {
-	return awaited_is_server(c, pnn) || (node_set_has(&c->membership->listed, pnn) &&
-					     node_set_has(&c->floors->all_members, pnn));
+	return awaited_is_server(c, pnn) ||
+	       (node_may_exist(c, pnn) && node_set_has(&c->floors->all_members, pnn));
 }
 
 static bool node_is_absent(const struct core *c, struct pnn pnn)
 {
-	if (!node_set_has(&c->membership->listed, pnn))
+	if (!node_may_exist(c, pnn))
 		return false;
 	for (size_t i = 0; i < c->active.n; i++)
 		if (pnn_equal(c->active.inc[i].pnn, pnn))
@@ -58,8 +58,7 @@ static bool node_is_absent(const struct core *c, struct pnn pnn)
 bool absent_may_be_current(const struct core *c, const struct db *db)
 {
 	/* Without a nodelist, any node may exist. Release 0.4 does not expect the witness to lag. */
-	if (!node_set_has(&c->membership->listed, c->self) ||
-	    !view_active_speak(c, PROTOCOL_UPKEEP))
+	if (!node_is_listed(c, c->self) || !view_active_speak(c, PROTOCOL_UPKEEP))
 		return true;
 	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++)
 		if (node_is_absent(c, i) && absent_may_have_replica(c, i) &&

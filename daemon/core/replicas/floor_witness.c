@@ -222,6 +222,8 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 		floor_write_without_witness(all, all->witnessing);
 		state_set(c, CORE_WITNESS_NONE);
 	} else {
+		if (t->least_witness != t->generation && floor_is_awaited(c))
+			all->to_save = ++all->change;
 		t->least_witness = t->generation;
 		all->witnessed = all->witnessing;
 		/* The first one after an upgrade: the next plan tells all members */

@@ -2,7 +2,8 @@
 /*
  * floor_write.c: making the table of floors durable. Each member saves the table of a plan on its own disk before it
  * accepts the plan. The leader then writes that table and each change to the witness (floor_witness.c). A floor's first
- * rise in a generation goes to its own disk too, but commits wait for that only where there is no witness.
+ * rise in a generation goes to its own disk too, with the witness's generation, in case the witness is lost. A full disk
+ * holds up commits only where there is no witness.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,6 +88,7 @@ void core_floors_saved(struct core *c, int rc)
 	if (c->is_retired || change == 0)
 		return;
 	all->saving = 0;
+	all->tried = change;
 	if (rc != 0 && !save_may_wait(c, rc)) {
 		c->is_retired = true;
 		c->ops->retire(c->world, store_reason(rc),
@@ -118,6 +120,14 @@ void floor_write_without_witness(struct floors *all, uint64_t change)
 		all->to_save = change;
 }
 
+/* The last change that no commit has to wait for */
+static uint64_t change_written(const struct floors *all)
+{
+	if (all->saved < all->must_save)
+		return all->saved < all->witnessed ? all->saved : all->witnessed;
+	return all->tried < all->to_save ? 0 : all->witnessed;
+}
+
 void floor_write(struct core *c)
 {
 	struct floors *all = c->floors;
@@ -135,7 +145,5 @@ void floor_write(struct core *c)
 	    !(all->is_witness_full && witness_is_kept_here(c)))
 		all->error[0] = '\0';
 	if (view_is_led_here(c))
-		floor_written(c, all->saved >= all->must_save || all->saved > all->witnessed
-				     ? all->witnessed
-				     : all->saved);
+		floor_written(c, change_written(all));
 }

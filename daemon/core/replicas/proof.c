@@ -264,7 +264,7 @@ static uint32_t floor_witness(const struct core *c, const struct core_floor *f)
 }
 
 /* The witness is lost. Generations that never reached it may have the highest numbers, although others have gone on
- * without them. So of two floors that have diverged, the one with the later witness counts. */
+ * without them. So the floor with the later witness counts, unless the other one includes it. */
 static void tables_reconcile(const struct core *c, struct floor_table *to)
 {
 	for (size_t i = 0; i < c->view->n; i++) {
@@ -273,8 +273,14 @@ static void tables_reconcile(const struct core *c, struct floor_table *to)
 		for (const struct core_floor *own = t->db; own < t->db + t->n; own++) {
 			struct core_floor *f = floor_find(to, own->db_id);
 
-			if (f != NULL && !plan_covers_both(c, f, own) && plan_covers(c, f) &&
-			    plan_covers(c, own) && t->least_witness > floor_witness(c, f))
+			if (!plan_covers(c, own))
+				continue;
+			if (f == NULL && t->least_witness > to->least_witness)
+				to->db[to->n++] = *own;
+			else if (f != NULL && t->least_witness > floor_witness(c, f) &&
+				 plan_covers(c, f) &&
+				 (content_is_higher(&own->floor.version, &f->floor.version) ||
+				  !plan_covers_both(c, f, own)))
 				*f = *own;
 		}
 	}
