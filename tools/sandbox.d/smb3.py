@@ -116,12 +116,13 @@ class Connection:
         return self.call(TREE_CONNECT, struct.pack("<HHHH", 9, 0, HEADER.size + 8, len(path)) + path)
 
     def open(self, name: str, sharing: int, access: int = READ_AND_WRITE, options: int = 0,
-             contexts: dict[bytes, bytes] | None = None) -> tuple[int, bytes]:
+             contexts: dict[bytes, bytes] | None = None, oplock: int = 0) -> tuple[int, bytes]:
         """The status, and the handle"""
+        level = WITH_LEASE if b"RqLs" in (contexts or {}) else oplock
         path, start = name.encode("utf-16le"), HEADER.size + 56
         padded, extra = path + bytes(-len(path) % 8 if path else 8), contexts_packed(contexts or {})
         status = self.call(CREATE, struct.pack(
-            "<HBBI16xIIIIIHHII", 57, 0, WITH_LEASE * (b"RqLs" in (contexts or {})), IMPERSONATION, access, 0, sharing,
+            "<HBBI16xIIIIIHHII", 57, 0, level, IMPERSONATION, access, 0, sharing,
             OPEN_IF, options, start, len(path), start + len(padded) if extra else 0, len(extra)) + padded + extra)
         return status, self.body[64:80]
 
