@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """smb_delay.py: a longer round trip between the nodes of a server. Each node holds back all IP packets to the other
-nodes for half of the time (delay-line.c). Packets to clients pass at once."""
+nodes for half of the time (delay-line.c). Packets to clients pass at once; ClientDelay holds theirs."""
 import statistics
 import subprocess
 import sys
@@ -21,28 +21,42 @@ print(statistics.median(times) * 1e6)
 
 
 class Delay:
-    """Its processes end with the nodes."""
+    """Its processes end with their input."""
+
+    DIRECTIONS = 2      # in which packets are held
 
     def __init__(self, server: Server, program: str) -> None:
         self.server, self.is_on = server, False
-        self.lines = [subprocess.Popen([TOOL, "exec", "--net", node, program], env=server.env, stdin=-1, stdout=-1,
-                                       text=True) for node in server.nodes]
+        self.lines = [subprocess.Popen([TOOL, *sender, program], env=server.env, stdin=-1, stdout=-1, text=True)
+                      for sender in self.senders()]
+
+    def senders(self) -> list[list[str]]:
+        """For each, the sandbox's arguments that run a command in its network"""
+        return [["exec", "--net", node] for node in self.server.nodes]
 
     def set(self, round_trip_us: int) -> None:
         """With 0 the packets bypass the delay line."""
         for line in self.lines:
-            print(round_trip_us // 2, file=line.stdin, flush=True)
+            print(round_trip_us // self.DIRECTIONS, file=line.stdin, flush=True)
             if line.stdout.readline() != "ok\n":
                 self.server.fail("the delay line has ended")
         if self.is_on != (round_trip_us > 0):
             self.is_on = not self.is_on
-            self.server.on_all(f"iptables {'-A' if self.is_on else '-D'} OUTPUT -o eth0 "
-                               f"-d {','.join(self.server.addresses)} -j NFQUEUE")
+            for sender in self.senders():
+                self.server.sandbox(*sender, "iptables", "-A" if self.is_on else "-D", "OUTPUT", "!", "-o", "lo",
+                                    "-d", ",".join(self.server.addresses), "-j", "NFQUEUE")
 
     def measure_us(self) -> float:
-        """The median round trip from the first node to the second"""
-        return float(self.server.sandbox("exec", "--net", "node1", sys.executable, "-ESc", ROUND_TRIP,
-                                         self.server.addresses[1]))
+        """The median round trip from the first sender to the last node"""
+        return float(self.server.sandbox(*self.senders()[0], sys.executable, "-ESc", ROUND_TRIP,
+                                         self.server.addresses[-1]))
+
+
+class ClientDelay(Delay):
+    DIRECTIONS = 1
+
+    def senders(self) -> list[list[str]]:
+        return [["client"]]
 
 
 def add_delay(delays: list[Delay], round_trip_us: int) -> None:

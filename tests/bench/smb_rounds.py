@@ -23,6 +23,7 @@ TORTURE = {
 }
 # With so many clients in all. They have servers of their own: the other loads run without the option
 PERSISTENT = {f"persistent-{n}{disk}": Load("--kind persistent --own", n) for disk in ("", "-slow") for n in (1, 12)}
+DURABLE = {"durable": Load("--kind durable --own", clients=4)}
 TODAY = ["cotdb", "cotdb-local", "cotdb-nolock"]
 CYCLE_S = 0.25          # in which each server has one turn
 DESKTOPS_TURN_S = 0.5
@@ -117,7 +118,7 @@ class Clients(Round):
 
 class LoadClients(Clients):
     def command(self, uncs: list[str]) -> list[str]:
-        load = {**LOADS, **PERSISTENT}[self.load]
+        load = {**LOADS, **DURABLE, **PERSISTENT}[self.load]
         self.has_fixed_work = load.laps > 0
         amount = f"--laps={load.laps * self.seconds}" if load.laps else f"--seconds={self.seconds * self.servers}"
         return [SOURCE + "/tests/system/samba/load.py", "--conf", self.server.conf, "--user", smbd.CREDENTIALS,

@@ -8,7 +8,7 @@
   --files N          that many of them in turn
   --oplock           with a batch oplock
   --kind open        open and close a file that exists (default)
-         persistent  the same with a persistent handle, which the server has to grant
+         durable, persistent   the same with such a handle, which the server has to grant
          create      create, close and delete it
          write       open, write 4 KiB, read them again and compare, close
          rename      give a file another name, and back the next time
@@ -36,18 +36,19 @@ def connect(args, host, share):
     return login(args.conf, args.user, host, share, ANSWER_S)
 
 
-def open_persistent(conn, name):
-    asked = [(DURABLE_V2, struct.pack("<II8x16s", 0, PERSISTENT, os.urandom(16)))]
-    fnum, _, contexts = conn.create_ex(name, DesiredAccess=READ_WRITE, ShareAccess=SHARE_ALL, CreateDisposition=OPEN_IF,
-                                       CreateContexts=asked)
-    if not any(tag == DURABLE_V2 and struct.unpack("<II", data)[1] & PERSISTENT for tag, data in contexts):
-        raise SystemExit("the server has granted no persistent handle")
+def open_durable(conn, name, flags):
+    """A handle that is not persistent is durable only with a batch oplock or a lease."""
+    asked = [(DURABLE_V2, struct.pack("<II8x16s", 0, flags, os.urandom(16)))]
+    fnum, _, contexts = conn.create_ex(name, CreateFlags=0 if flags else BATCH_OPLOCK, DesiredAccess=READ_WRITE,
+                                       ShareAccess=SHARE_ALL, CreateDisposition=OPEN_IF, CreateContexts=asked)
+    if not any(tag == DURABLE_V2 and struct.unpack("<II", data)[1] & PERSISTENT == flags for tag, data in contexts):
+        raise SystemExit(f"the server has granted no {'persistent' if flags else 'durable'} handle")
     return fnum
 
 
 def step(conn, args, name, number):
-    if args.kind == "persistent":
-        return conn.close(open_persistent(conn, name))
+    if args.kind in ("durable", "persistent"):
+        return conn.close(open_durable(conn, name, PERSISTENT if args.kind == "persistent" else 0))
     if args.kind == "rename":
         if number == 0:
             conn.savefile(name, b"")
@@ -118,7 +119,8 @@ def main():
     a.add_argument("--file", default="load")
     a.add_argument("--files", type=int, default=1)
     a.add_argument("--own", action="store_true")
-    a.add_argument("--kind", default="open", choices=("open", "persistent", "create", "write", "rename", *users.KINDS))
+    a.add_argument("--kind", default="open",
+                   choices=("open", "durable", "persistent", "create", "write", "rename", *users.KINDS))
     a.add_argument("--oplock", action="store_true")
     a.add_argument("--keep-going", action="store_true")
     a.add_argument("uncs", nargs="+")
