@@ -34,6 +34,7 @@
 #include "daemon/engine/events/events.h"
 #include "engine_ops.h"
 #include "daemon/engine/children/helpers.h"
+#include "realtime.h"
 #include "space.h"
 #include "daemon/engine/store/store.h"
 #include "daemon/engine/cluster/times.h"
@@ -401,6 +402,16 @@ static void engine_join_late(void *data)
 	engine_after_event(e);
 }
 
+static void engine_priority_renew(void *data)
+{
+	struct engine *e = data;
+	loop_timer next;
+
+	realtime_update(e->options->number[OPTION_realtime] != 0, cluster_corosync_pid(e));
+	if (loop_timer_add(e->loop, REALTIME_UPDATE_MS, e, engine_priority_renew, &next) != 0)
+		fatal(REASON_ENGINE_RESTARTING, "out of memory for a timer");
+}
+
 static bool engine_start(struct engine *e)
 {
 	loop_timer late;
@@ -503,8 +514,10 @@ int main(int argc, char **argv)
 		log_notice("cotdb-engine started | node=%s boot_id=%016" PRIx64,
 			   node_text_of(e.node_name, e.pnn).text, e.boot_id);
 		monotonic_skip_pauses();
+		engine_priority_renew(&e);
 		engine_after_event(&e);
 		loop_run(e.loop);
+		realtime_suspend();
 	}
 	e.is_stopping = true;
 	engine_close(&e);

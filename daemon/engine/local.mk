@@ -4,6 +4,7 @@ noinst_LIBRARIES += libengine.a
 libengine_a_SOURCES = \
 	daemon/engine/engine.h \
 	daemon/engine/engine_ops.c daemon/engine/engine_ops.h \
+	daemon/engine/realtime.c daemon/engine/realtime.h \
 	daemon/engine/space.c daemon/engine/space.h \
 	daemon/engine/children/channel.c daemon/engine/children/channel.h \
 	daemon/engine/children/helpers.c daemon/engine/children/helpers.h \

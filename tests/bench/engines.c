@@ -114,6 +114,12 @@ int cluster_local_address(const struct engine *e, char *address, size_t size)
 	return 0;
 }
 
+pid_t cluster_corosync_pid(const struct engine *e)
+{
+	(void)e;
+	return 0;
+}
+
 bool cluster_is_quorate(const struct engine *e)
 {
 	(void)e;

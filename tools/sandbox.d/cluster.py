@@ -133,6 +133,7 @@ def up(args):
     crypto = not option(args, "--no-crypto", False)
     with_samba = bool(option(args, "--samba", False))
     persistent_handles = bool(option(args, "--persistent-handles", False))
+    is_realtime = bool(option(args, "--realtime", False))
     local_opens = bool(option(args, "--local-opens", False))
     names, ids, disk_mb = option(args, "--names"), option(args, "--ids"), int(option(args, "--disk", "0"))
     preload = option(args, "--preload")
@@ -169,7 +170,7 @@ def up(args):
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
                 has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,
                 is_usr_writable=is_usr_writable,
-                local_opens=local_opens, filesystem=kind, has_fs_defaults=has_fs_defaults,
+                local_opens=local_opens, filesystem=kind, has_fs_defaults=has_fs_defaults, is_realtime=is_realtime,
                 cgroup=f"{cgroup_parent()}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
     own_programs_copy()

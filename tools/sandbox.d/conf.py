@@ -27,7 +27,7 @@ quorum {{
     two_node: {two_node}
 }}
 system {{
-    sched_rr: no
+    sched_rr: {sched_rr}
     priority: max
     move_to_root_cgroup: no
     allow_knet_handle_fallback: yes
@@ -83,7 +83,7 @@ def corosync_conf(conf, token):
         ip_version="ipv6" if conf["ipv6"] else "ipv4",
         cipher="aes256" if conf["crypto"] else "none", hash="sha256" if conf["crypto"] else "none",
         token=token, coefficient=100, ping=max(token // 5, 50), ping_timeout=token // 2,
-        two_node=int(conf["n"] == 2 and conf["pacemaker"]),
+        two_node=int(conf["n"] == 2 and conf["pacemaker"]), sched_rr="yes" if conf.get("is_realtime") else "no",
         nodes="".join(f"    node {{\n        ring0_addr: {address(conf, k)}\n        nodeid: {nodeid}\n"
                       + f"        name: {name}\n" * conf["has_names"] + "    }\n"
                       for k, (name, nodeid) in enumerate(zip(conf["names"], conf["ids"]), 1)))

@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/engine/realtime.h"
 #include "lib/compat.h"
 #include "lib/proc.h"
 
@@ -254,7 +255,9 @@ int channel_child(struct channel *c, struct engine *e, const char *program, size
 	rc = fcntl(pair[1], F_SETFL, 0) < 0 ? -errno : 0;
 	if (rc == 0) {
 		e->child_argv[0] = path;
+		realtime_suspend();
 		rc = channel_spawn(&pid, path, e->child_argv, pair[1]);
+		realtime_resume();
 		e->child_argv[0] = NULL;
 	}
 	close(pair[1]);

@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
 #include "daemon/common/fatal.h"
@@ -432,6 +433,15 @@ size_t cluster_nodes(const struct engine *e, const struct cluster_node **nodes)
 const struct cluster_settings *cluster_settings(const struct engine *e)
 {
 	return &e->cluster->settings;
+}
+
+pid_t cluster_corosync_pid(const struct engine *e)
+{
+	struct ucred peer = { 0 };
+	socklen_t len = sizeof(peer);
+
+	(void)getsockopt(e->cluster->cmap_fd, SOL_SOCKET, SO_PEERCRED, &peer, &len);
+	return peer.pid;
 }
 
 bool cluster_is_quorate(const struct engine *e)

@@ -50,6 +50,8 @@ int cluster_local_address(const struct engine *e, char *address, size_t size);
 /* The address that this node is to announce now; "": it stays as it is. Lent until the next event of the loop. */
 const char *cluster_own_address(const struct engine *e);
 bool cluster_is_quorate(const struct engine *e);
+/* 0: unknown, as in another pid namespace */
+pid_t cluster_corosync_pid(const struct engine *e);
 /* Where a node listens on a route (a link, or CLUSTER_NO_LINK); "": nowhere. Lent until the next event of the loop, or
  * as long as peer. */
 const char *cluster_route_address(const struct engine *e, const struct core_peer *peer,

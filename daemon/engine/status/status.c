@@ -32,6 +32,7 @@
  *       (HELPER: "is_alive": true, "pid": 124, "restarts": 0, "waiting_ms": 0, "latency_us": 90,
  *        "text": "")
  *    "allow_unfenced": false, "encrypt": false, (options)
+ *    "realtime": { "state": "on" (or "off", "busy", "corosync", "refused"), "text": "real-time" }, (realtime.h)
  *    "options": { "recovery_lock": "/clusterfs/.cotdb.lock", "port": "4379", ... },
  *       (all of options.def that are in force, as they were given or as their default is written)
  *    "timeouts_ms": { "state_timeout": 15000, ... }, (in force: some follow corosync's token)
@@ -254,6 +255,7 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "pacemaker", status_pacemaker_json(e));
 	add_bool(to, "allow_unfenced", e->options->number[OPTION_allow_unfenced] != 0);
 	add_bool(to, "encrypt", e->options->number[OPTION_encrypt] != 0);
+	json_object_object_add(to, "realtime", status_realtime_json());
 	json_object_object_add(to, "options", status_options_json(e));
 	json_object_object_add(to, "timeouts_ms", status_timeouts_json(e));
 	json_object_object_add(to, "corosync", status_corosync_json(e));

@@ -48,6 +48,7 @@ json *status_warnings_json(struct engine *e);
 json *status_nodes_json(struct engine *e);
 /* status_processes.c */
 bool status_is_replaced(void);
+json *status_realtime_json(void);
 json *status_processes_json(struct clients *s);
 json *status_samba_json(struct clients *s);
 /* status_addresses.c */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "daemon/engine/children/helpers.h"
+#include "daemon/engine/realtime.h"
 #include "daemon/engine/store/store.h"
 #include "lib/proc.h"
 #include "status_json.h"
@@ -72,6 +73,15 @@ bool status_is_replaced(void)
 
 	return readlink("/proc/self/exe", path, sizeof(path) - 1) < 0 ||
 	       strstr(path, " (deleted)") != NULL;
+}
+
+json *status_realtime_json(void)
+{
+	json *to = json_object_new_object();
+
+	add_text(to, "state", realtime_name());
+	add_text(to, "text", realtime_text());
+	return to;
 }
 
 json *status_processes_json(struct clients *s)

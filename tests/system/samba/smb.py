@@ -7,7 +7,7 @@
 
 Clients run outside the nodes, on their network: c.client(...). As a program for the benchmarks, so that two clusters
 can be up at once, each in its SANDBOX_DIR: smb.py plain|ctdbd|cotdb N [OPTION of sandbox up...]: makes one,
-prints "serving", and ends it when its input ends. There ctdbd has its real-time priority."""
+prints "serving", and ends it when its input ends. There both daemons have their real-time priority."""
 import json
 import os
 import shutil
@@ -178,6 +178,7 @@ CLUSTERS = {"plain": Plain, "ctdbd": Ctdbd,
             "cotdb": lambda n, *options: Samba(n, "--no-pacemaker", *options)}
 
 if __name__ == "__main__":
-    with {**CLUSTERS, "ctdbd": RealtimeCtdbd}[sys.argv[1]](int(sys.argv[2]), *sys.argv[3:]):
+    realtime = ["--realtime"] * (sys.argv[1] == "cotdb")
+    with {**CLUSTERS, "ctdbd": RealtimeCtdbd}[sys.argv[1]](int(sys.argv[2]), *realtime, *sys.argv[3:]):
         print("serving", flush=True)
         sys.stdin.read()

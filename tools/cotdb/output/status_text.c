@@ -296,6 +296,10 @@ static void print_summary(struct json_object *status, FILE *out)
 		table_add(&t, "Connections");
 		table_add(&t, encrypted_text(status));
 	}
+	if (field(status, "realtime") != NULL) {
+		table_add(&t, "Priority");
+		table_add(&t, field_text(status, "realtime.text", "?"));
+	}
 	print_lock(status, &t);
 	print_floors(status, &t);
 	print_pacemaker(status, &t);
