@@ -331,7 +331,7 @@ inline write(fits) {
 	if
 	:: !WITNESS || has_own_lock -> save_floor()
 	:: WITNESS && !has_own_lock && fits -> put(witness, floor, generation, witness.number + LATE); least = generation
-	:: else -> put(witness, 0, 0, witness.number + LATE); save_floor()
+	:: else -> put(witness, 0, 0, witness.number + LATE); least = generation; save_floor()
 	fi;
 	is_put_back = is_put_back && has_own_lock; lowered = lowered * is_put_back
 }

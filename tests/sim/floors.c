@@ -194,7 +194,8 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 		a.result = CORE_WITNESS_FAILED;
 	} else if (what == VLOCK_WRITE) {
 		*t = e->replica.witnessing;
-		a.result = vwitness_strikes(s) ? CORE_WITNESS_FULL : CORE_WITNESS_DONE;
+		a.result = s->is_witness_full || vwitness_strikes(s) ? CORE_WITNESS_FULL
+								     : CORE_WITNESS_DONE;
 		if (t->len > 0 && s->witness_kind == VWITNESS_GOOD && !s->was_lock_local)
 			s->has_mixed = false; /* the upgrade is over */
 	}

@@ -151,12 +151,14 @@ static void sim_count_ahead(struct sim *s, struct vnode *x, struct vnode *y)
 		sim_turn_of(s, 1U << x->pnn, true);
 	sim_stop_daemons(s, ALL_NODES);
 	s->witness_file++; /* nor does a late write of x arrive */
+	s->is_witness_full = (ways & 12) == 12;
 	s->witness_writes_left = is_write_late ? 0 : UINT32_MAX;
 	sim_turn_of(s, 1U << y->pnn, true);
 	s->witness_writes_left = UINT32_MAX;
 	y->engine->replica.save_from_us = sim_after(s, 2);
 	sim_expect_commit(s, y);
 	sim_stop_daemons(s, ALL_NODES);
+	s->is_witness_full = false;
 	if (is_witness_lost)
 		vwitness_replace(s, &(struct vtable){ 0 });
 	else

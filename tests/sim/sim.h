@@ -238,6 +238,7 @@ struct sim {
 	struct vtable witness, witness_backup;
 	uint32_t witness_file;	      /* counts how often the lock's file was replaced */
 	uint32_t witness_writes_left; /* until it is read-only, or too full even to be cleared */
+	bool is_witness_full;	      /* a write only clears it */
 	bool is_witness_old;	      /* it was put back, and not written since */
 	struct vversion version[SIM_VERSIONS]; /* 0 is the empty database */
 	uint32_t versions_n, first_counting;

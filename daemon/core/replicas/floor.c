@@ -235,7 +235,7 @@ static void floor_raise(struct core *c, struct db *db, uint64_t seq)
 	f->floor = (struct core_held){ to, c->floors->table->members };
 	c->floors->change++;
 	if (is_first)
-		r->floor_change = c->floors->to_save = c->floors->change;
+		r->floor_change = c->floors->must_try = c->floors->to_save = c->floors->change;
 	floor_write(c);
 }
 

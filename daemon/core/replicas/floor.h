@@ -32,7 +32,7 @@ struct floors {
 	uint64_t plan_change; /* that has made the table anew */
 	/* To this node's disk; saving is 0 if none is on its way */
 	uint64_t to_save, saving, saved;
-	uint64_t tried;			/* it is saved, or the disk was full */
+	uint64_t tried, must_try; /* commits wait for a save, even if it finds the disk full */
 	uint64_t witnessing, witnessed; /* the witness has it, or cannot keep it */
 	uint64_t must_save;		/* up to here, a change counts only when it is saved too */
 	bool owes_plan;			/* ACCEPT waits until plan_change is saved */

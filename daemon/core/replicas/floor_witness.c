@@ -198,6 +198,17 @@ static void witness_failed(struct core *c, const char *what, const char *error)
 		step_down_for(c, REASON_LOCK_ERROR);
 }
 
+/* This generation has written or cleared the witness. A floor that has already been saved lacks that fact. */
+static void witness_reached(struct core *c)
+{
+	struct floors *all = c->floors;
+	struct floor_table *t = all->table;
+
+	if (t->least_witness != t->generation && floor_is_awaited(c))
+		all->must_try = all->to_save = ++all->change;
+	t->least_witness = t->generation;
+}
+
 static void witness_written(struct core *c, const struct core_witness_answer *a)
 {
 	struct floors *all = c->floors;
@@ -207,6 +218,8 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 	if (a->result == CORE_WITNESS_OUTDATED || all->witnessing < all->plan_change)
 		return;
 	all->is_witness_full = a->result == CORE_WITNESS_FULL;
+	if (a->result == CORE_WITNESS_DONE || all->is_witness_full)
+		witness_reached(c);
 	/* Other nodes may be able to read the table that it has */
 	if (a->result == CORE_WITNESS_FAILED ||
 	    (a->result == CORE_WITNESS_UNSUPPORTED && t->has_witness)) {
@@ -222,9 +235,6 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 		floor_write_without_witness(all, all->witnessing);
 		state_set(c, CORE_WITNESS_NONE);
 	} else {
-		if (t->least_witness != t->generation && floor_is_awaited(c))
-			all->to_save = ++all->change;
-		t->least_witness = t->generation;
 		all->witnessed = all->witnessing;
 		/* The first one after an upgrade: the next plan tells all members */
 		if (!t->has_witness) {

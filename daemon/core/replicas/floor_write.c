@@ -123,9 +123,11 @@ void floor_write_without_witness(struct floors *all, uint64_t change)
 /* The last change that no commit has to wait for */
 static uint64_t change_written(const struct floors *all)
 {
-	if (all->saved < all->must_save)
-		return all->saved < all->witnessed ? all->saved : all->witnessed;
-	return all->tried < all->to_save ? 0 : all->witnessed;
+	if (all->tried < all->must_try)
+		return 0;
+	if (all->saved < all->must_save && all->saved < all->witnessed)
+		return all->saved;
+	return all->witnessed;
 }
 
 void floor_write(struct core *c)
