@@ -39,8 +39,8 @@ static size_t way_given(const struct keeper_file *f, const struct listen_list *l
 }
 
 /* It takes no connection where it should */
-static void say_nowhere(const struct keeper_file *f, const struct listen_list *l,
-			struct keeper_answer *a)
+static void not_listening_report(const struct keeper_file *f, const struct listen_list *l,
+				 struct keeper_answer *a)
 {
 	union listen_address way;
 	char where[LISTEN_TEXT] = "";
@@ -71,7 +71,7 @@ int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned
 	n = f->address[0] != '\0' ? way_given(f, &l, ways)
 				  : listen_ways(&l, f->port, ways, MAX_WAYS);
 	if (error == 0 && n == 0)
-		say_nowhere(f, &l, a);
+		not_listening_report(f, &l, a);
 	/* Clients of one address may be turned away (hosts deny), and those of another served */
 	for (size_t i = 0; i < n && a->result != SMB_PROBE_ANSWERS && a->result != SMB_PROBE_SILENT;
 	     i++) {

@@ -17,13 +17,13 @@
 #include "config.h"
 #include "keeper.h"
 
-#define LOOK_MS 1500U /* at the daemon */
-#define LATE_MS 1000U /* who wakes up that much too late was paused */
+#define STATUS_MS 1500U /* at the daemon */
+#define LATE_MS	  1000U /* who wakes up that much too late was paused */
 
 struct health {
 	const char *run_dir;
 	const struct keeper_file *f;
-	unsigned int brief_ms, look_ms;
+	unsigned int brief_ms, status_ms;
 	uint64_t last_ms; /* when the last question has to be over */
 	struct keeper_answer *a;
 	enum keeper_holdup holdup; /* the worst one that was seen */
@@ -35,7 +35,7 @@ static unsigned int rest_ms(const struct health *h)
 {
 	uint64_t now = monotonic_ms();
 
-	return now + h->look_ms < h->last_ms ? (unsigned int)(h->last_ms - now) : h->look_ms;
+	return now + h->status_ms < h->last_ms ? (unsigned int)(h->last_ms - now) : h->status_ms;
 }
 
 /* For a first question, which is shorter when an earlier daemon was slow */
@@ -44,24 +44,25 @@ static unsigned int first_ms(const struct health *h)
 	return (unsigned int)keeper_earlier(h->brief_ms, rest_ms(h));
 }
 
-static void holdup_look(struct health *h)
+static void holdup_check(struct health *h)
 {
 	enum keeper_holdup holdup;
 
 	if (h->holdup == KEEPER_HOLDUP_CLUSTER)
 		return;
 	holdup =
-	    keeper_engine_holdup(h->run_dir, h->look_ms, h->holdup_text, sizeof(h->holdup_text));
+	    keeper_engine_holdup(h->run_dir, h->status_ms, h->holdup_text, sizeof(h->holdup_text));
 	if (holdup > h->holdup)
 		h->holdup = holdup;
 }
 
 /* The second question, which had given_ms, got no answer either: whether that is the failure `hangs` */
-static enum keeper_reason blame(struct health *h, enum keeper_reason hangs, unsigned int given_ms)
+static enum keeper_reason silence_judge(struct health *h, enum keeper_reason hangs,
+					unsigned int given_ms)
 {
 	bool was_paused = given_ms < h->brief_ms || monotonic_ms() > h->last_ms + LATE_MS;
 
-	holdup_look(h);
+	holdup_check(h);
 	if (h->holdup != KEEPER_HOLDUP_CLUSTER)
 		return was_paused ? KEEPER_PAUSED : hangs;
 	(void)snprintf(h->a->text, sizeof(h->a->text), "%s", h->holdup_text);
@@ -75,15 +76,16 @@ static enum keeper_reason other_judge(struct health *h, enum keeper_daemon which
 
 	if (!keeper_is_silent(h->f, which, first_ms(h)))
 		return KEEPER_RUNS;
-	holdup_look(h);
+	holdup_check(h);
 	given_ms = rest_ms(h);
-	return keeper_is_silent(h->f, which, given_ms) ? blame(h, hangs, given_ms) : KEEPER_RUNS;
+	return keeper_is_silent(h->f, which, given_ms) ? silence_judge(h, hangs, given_ms)
+						       : KEEPER_RUNS;
 }
 
 /* smbd serves connections, but does not finish a negotiation */
 static enum keeper_reason slow_judge(struct health *h, unsigned int given_ms)
 {
-	enum keeper_reason reason = blame(h, KEEPER_SILENT, given_ms);
+	enum keeper_reason reason = silence_judge(h, KEEPER_SILENT, given_ms);
 
 	if (reason != KEEPER_SILENT || h->holdup == KEEPER_HOLDUP_HERE)
 		return reason;
@@ -98,11 +100,11 @@ static int smbd_judge(struct health *h)
 	int error = keeper_ask(h->f, SMB_PROBE_FULL, first_ms(h), a);
 
 	if (error == 0 && a->result == SMB_PROBE_SILENT) {
-		holdup_look(h);
+		holdup_check(h);
 		given_ms = rest_ms(h);
 		error = keeper_ask(h->f, SMB_PROBE_SHALLOW, given_ms, a);
 		if (error == 0 && a->result == SMB_PROBE_SILENT)
-			return (int)blame(h, KEEPER_SILENT, given_ms);
+			return (int)silence_judge(h, KEEPER_SILENT, given_ms);
 		given_ms = rest_ms(h);
 		if (error == 0)
 			error = keeper_ask(h->f, SMB_PROBE_FULL, given_ms, a);
@@ -121,10 +123,10 @@ int keeper_health(const char *run_dir, const struct keeper_file *f, unsigned int
 			    .f = f,
 			    .a = a,
 			    .brief_ms = timeout_ms / 6,
-			    .look_ms = (unsigned int)keeper_earlier(LOOK_MS, timeout_ms / 8) };
+			    .status_ms = (unsigned int)keeper_earlier(STATUS_MS, timeout_ms / 8) };
 	enum keeper_reason reason;
 
-	h.last_ms = monotonic_ms() + timeout_ms - h.look_ms;
+	h.last_ms = monotonic_ms() + timeout_ms - h.status_ms;
 	*a = (struct keeper_answer){ .result = SMB_PROBE_SILENT };
 	reason = other_judge(&h, KEEPER_WINBINDD, KEEPER_WINBINDD_SILENT);
 	if (reason == KEEPER_RUNS)

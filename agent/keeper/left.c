@@ -21,7 +21,7 @@
 
 #define PASS_MS 50U /* between two looks at what was killed */
 
-static enum keeper_whose whose(const struct process *p, const struct keeper_id *by)
+static enum keeper_whose owner_of(const struct process *p, const struct keeper_id *by)
 {
 	const pid_t sessions[] = { by->keeper.pid, by->session[KEEPER_SMBD],
 				   by->session[KEEPER_WINBINDD], by->session[KEEPER_DCERPCD] };
@@ -54,17 +54,17 @@ int keeper_holders(const char *lock_dir, bool has_winbindd, const struct keeper_
 		"smbd", "samba-dcerpcd", "rpcd_*", "samba-bgqd", has_winbindd ? "winbindd" : NULL,
 		NULL
 	};
-	char folder[PATH_MAX + 16];
+	char directory[PATH_MAX + 16];
 	size_t n = 0;
 	int error;
 
 	l->n = 0;
 	if (lock_dir == NULL || lock_dir[0] != '/')
 		return 0;
-	(void)snprintf(folder, sizeof(folder), "%s/msg.lock", lock_dir);
-	error = process_lock_holders(folder, programs, l);
+	(void)snprintf(directory, sizeof(directory), "%s/msg.lock", lock_dir);
+	error = process_lock_holders(directory, programs, l);
 	for (size_t i = 0; i < l->n; i++) {
-		if (whose(&l->p[i], started_by) == which)
+		if (owner_of(&l->p[i], started_by) == which)
 			l->p[n++] = l->p[i];
 	}
 	l->n = n;

@@ -19,7 +19,7 @@ tested := $(filter-out %/cib_corosync.o %/cib_fetch.o %/cib_schema.o,$(call obje
 	$(addprefix daemon/engine/,addresses/[ac]* addresses/kernel_message clients/* controls/* status/* waits/* \
 		transport/transport_crypt transport/transport_handshake) \
 	daemon/core/* daemon/core/*/* daemon/cib/* daemon/samba/* daemon/files/store_judge \
-	$(addprefix tools/,check/cib_* check/cure_layout check/findings common/clean common/quote common/tar \
+	$(addprefix tools/,check/cib_* check/fix_layout check/findings common/clean common/quote common/tar \
 		common/text_list cotdb/db/archive cotdb/db/backup_file cotdb/db/backup_write layout/addresses \
 		layout/cluster layout/p* layout/xml)))
 fuzzers := $(basename $(notdir $(call objects,tests/fuzz/fuzz_*)))

@@ -33,11 +33,11 @@ void check_options(const struct check *c, const struct cib_primitive *p, struct 
 void check_resource(const struct check *c, const struct cib_primitive *p);
 /* Names the commands that give one option of an operation this value, and leave the others, for the finding that was
  * added last. op: NULL when it is not configured, or as good as not */
-void check_cure_op(const struct check *c, const struct cib_primitive *p, const struct cib_op *op,
-		   const char *op_name, const char *option, const char *value);
+void check_fix_op(const struct check *c, const struct cib_primitive *p, const struct cib_op *op,
+		  const char *op_name, const char *option, const char *value);
 /* The same by cibadmin, for an operation that often has several findings: one command of pcs would undo the other */
-void check_cure_op_alone(const struct check *c, const struct cib_op *op, const char *option,
-			 const char *value);
+void check_fix_op_alone(const struct check *c, const struct cib_op *op, const char *option,
+			const char *value);
 /* One that runs smbd: is it watched, and is a failed start tried again? */
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p);
 /* Reports the clone that p is in, unless that is interleaved */

@@ -109,7 +109,7 @@ static bool is_of_no_use(const struct status *s, const xmlNode *node, size_t pri
 	       cib_keeps_off(s->c->cib, primitive, name);
 }
 
-static void look_at_history(const struct status *s, const xmlNode *node, const xmlNode *resource)
+static void history_check(const struct status *s, const xmlNode *node, const xmlNode *resource)
 {
 	const char *id = attr_of(resource, "id");
 	size_t primitive = id != NULL ? primitive_of(s, id, strlen(id)) : SIZE_MAX;
@@ -154,7 +154,7 @@ void check_status(const struct check *c, const bool *concerned)
 		if (state != NULL && (strcmp(state, "offline") == 0 || strcmp(state, "0") == 0))
 			continue;
 		FOR_EACH_CHILD (resource, lrm, "lrm_resource")
-			look_at_history(&s, node, resource);
+			history_check(&s, node, resource);
 	}
 	if (s.primitive == NULL)
 		c->f->is_out_of_memory = true;

@@ -105,14 +105,14 @@ static void check_patience(const struct check *c, const struct cib_primitive *p,
 		cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0,
 				 "%s times out after %" PRIu64 " s, but a stall can last %u s",
 				 shown(p->id), has_ms / 1000, STALL_MS / 1000);
-		check_cure_op_alone(c, op, "timeout", PATIENCE);
+		check_fix_op_alone(c, op, "timeout", PATIENCE);
 	}
 	if (check_is_known(c, p->id, "on-fail", on_fail) && on_fail.text != NULL &&
 	    strcasecmp(on_fail.text, "fence") == 0) {
 		cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0,
 				 "%s has on-fail=fence, so a stall can get all nodes fenced",
 				 shown(p->id));
-		check_cure_op_alone(c, op, "on-fail", "restart");
+		check_fix_op_alone(c, op, "on-fail", "restart");
 	}
 }
 

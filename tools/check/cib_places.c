@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "cure_layout.h"
+#include "fix_layout.h"
 #include "daemon/cib/cib_graph.h"
 
 /* ---- clone-max ------------------------------------------------------------------------------------
@@ -88,7 +88,7 @@ static void check_remote_nodes(const struct check *c, const struct cib_primitive
 	if (nodes.n == 0)
 		return;
 	cib_findings_add(c->f, CIB_RULE_REMOTE_ALLOWED, 0, "%s on %s", cotdb->clone_id, nodes.text);
-	cure_add_remote_ban(c->f, cotdb->clone_id);
+	fix_add_remote_ban(c->f, cotdb->clone_id);
 }
 
 /* ---- maintenance ------------------------------------------------------------------------------------

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "cure_layout.h"
+#include "fix_layout.h"
 #include "daemon/cib/cib_passive.h"
 #include "daemon/common/reclock_spec.h"
 #include "tools/layout/layout.h"
@@ -74,7 +74,7 @@ static void check_clone(const struct check *c, const struct cib_primitive *p)
 		const char *whole = p->group_id != NULL ? p->group_id : p->id;
 
 		cib_findings_add(c->f, CIB_RULE_NOT_CLONED, 0, "%s", shown(whole));
-		cure_add_clone(c->f, whole);
+		fix_add_clone(c->f, whole);
 		return;
 	}
 	check_instances(c, p);
@@ -117,7 +117,7 @@ static void check_monitor(const struct check *c, const struct cib_primitive *p,
 		return;
 	cib_findings_add(c->f, CIB_RULE_MONITOR_ON_FAIL, 0, "%s, monitor every %s: on-fail is %s",
 			 shown(p->id), op->interval, v.text != NULL ? v.text : "restart");
-	check_cure_op(c, p, op, "monitor", "on-fail", "fence");
+	check_fix_op(c, p, op, "monitor", "on-fail", "fence");
 }
 
 /* A node may stand still for as long as corosync's token, and Pacemaker counts that time */
@@ -137,7 +137,7 @@ static void check_monitor_timeout(const struct check *c, const struct cib_primit
 			 has_ms / 1000, c->corosync->token_ms);
 	(void)snprintf(needed, sizeof(needed), "%" PRIu32 "s",
 		       c->corosync->token_ms / 1000 + DEFAULT_TIMEOUT_MS / 1000);
-	check_cure_op(c, p, op, "monitor", "timeout", needed);
+	check_fix_op(c, p, op, "monitor", "timeout", needed);
 }
 
 static void check_monitors(const struct check *c, const struct cib_primitive *p)
@@ -196,7 +196,7 @@ static void check_timeout(const struct check *c, const struct cib_primitive *p, 
 			 is_none ? " (Pacemaker does not accept '" : "", is_none ? v.text : "",
 			 is_none ? "' as a timeout)" : "", needed_s);
 	(void)snprintf(needed, sizeof(needed), "%" PRIu64 "s", needed_s);
-	check_cure_op(c, p, op, name, "timeout", needed);
+	check_fix_op(c, p, op, name, "timeout", needed);
 }
 
 void check_start_retry(const struct check *c, const struct cib_primitive *p)
@@ -235,7 +235,7 @@ static void check_operations(const struct check *c, const struct cib_primitive *
 	    strcasecmp(v.text, "fence") != 0) {
 		cib_findings_add(c->f, CIB_RULE_STOP_ON_FAIL, 0, "%s has on-fail=%s on stop",
 				 shown(p->id), v.text);
-		check_cure_op(c, p, stop, "stop", "on-fail", "fence");
+		check_fix_op(c, p, stop, "stop", "on-fail", "fence");
 	}
 	/* Files left from before are retired (twice the time-out when holders are killed), the lock is tried and
 	 * confirmed. For other nodes a start waits a few seconds only, whatever state_timeout and the token are. */

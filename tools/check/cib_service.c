@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "cure_layout.h"
+#include "fix_layout.h"
 #include "daemon/cib/cib_graph.h"
 #include "daemon/common/reclock_spec.h"
 
@@ -52,7 +52,7 @@ static bool is_fencing(const struct cib_primitive *p)
 /* Whether the recovery lock is in the DLM that this resource runs, or below the folder that it mounts */
 static bool has_lock(const struct cib_primitive *p, const char *lock)
 {
-	const char *folder = cib_param(p, "directory").text;
+	const char *directory = cib_param(p, "directory").text;
 	struct reclock_spec spec;
 	size_t len;
 
@@ -60,12 +60,12 @@ static bool has_lock(const struct cib_primitive *p, const char *lock)
 		return false;
 	if (spec.kind == RECLOCK_DLM)
 		return is_agent(p, "pacemaker", "controld");
-	if (!is_agent(p, "heartbeat", "Filesystem") || folder == NULL)
+	if (!is_agent(p, "heartbeat", "Filesystem") || directory == NULL)
 		return false;
-	len = strlen(folder);
-	while (len > 1 && folder[len - 1] == '/')
+	len = strlen(directory);
+	while (len > 1 && directory[len - 1] == '/')
 		len--;
-	return len > 1 && strncmp(spec.target, folder, len) == 0 && spec.target[len] == '/';
+	return len > 1 && strncmp(spec.target, directory, len) == 0 && spec.target[len] == '/';
 }
 
 static enum role role_of(const struct cib_primitive *p, const char *lock)
@@ -84,13 +84,13 @@ static enum role role_of(const struct cib_primitive *p, const char *lock)
 }
 
 /* What constraints are about: the whole that a primitive is in */
-static const char *whole_of(const struct cib_primitive *p)
+static const char *outermost_id(const struct cib_primitive *p)
 {
 	return p->clone_id != NULL ? p->clone_id : p->group_id != NULL ? p->group_id : p->id;
 }
 
 /* Finds out what stands in a relation to those for which from[] is true; whether there was memory */
-static bool reach(struct service *s, enum cib_relation relation)
+static bool relation_find(struct service *s, enum cib_relation relation)
 {
 	if (cib_graph_reach(s->graph[relation], s->from, s->reached[relation]) == 0)
 		return true;
@@ -99,7 +99,7 @@ static bool reach(struct service *s, enum cib_relation relation)
 }
 
 /* The same for all relations and the resources of that role; whether there are any */
-static bool look(struct service *s, enum role role)
+static bool role_relations_find(struct service *s, enum role role)
 {
 	bool has_any = false;
 
@@ -107,7 +107,8 @@ static bool look(struct service *s, enum role role)
 		s->from[i] = s->role[i] == role;
 		has_any |= s->from[i];
 	}
-	return has_any && reach(s, CIB_AFTER) && reach(s, CIB_NEEDS) && reach(s, CIB_WITH);
+	return has_any && relation_find(s, CIB_AFTER) && relation_find(s, CIB_NEEDS) &&
+	       relation_find(s, CIB_WITH);
 }
 
 static const struct cib_primitive *first_of(const struct service *s, enum role role)
@@ -119,25 +120,25 @@ static const struct cib_primitive *first_of(const struct service *s, enum role r
 	return NULL;
 }
 
-static void not_ordered(const struct service *s, const struct cib_primitive *p,
-			const struct cib_primitive *first, const char *kind)
+static void order_report(const struct service *s, const struct cib_primitive *p,
+			 const struct cib_primitive *first, const char *kind)
 {
 	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must start after %s",
-			 shown(whole_of(p)), shown(whole_of(first)));
-	cure_add_order(s->c->f, kind, whole_of(first), whole_of(p));
+			 shown(outermost_id(p)), shown(outermost_id(first)));
+	fix_add_order(s->c->f, kind, outermost_id(first), outermost_id(p));
 }
 
-static void not_placed(const struct service *s, const struct cib_primitive *p,
-		       const struct cib_primitive *where)
+static void colocation_report(const struct service *s, const struct cib_primitive *p,
+			      const struct cib_primitive *where)
 {
-	cib_findings_add(s->c->f, CIB_RULE_NOT_PLACED, 0, "%s must run with %s", shown(whole_of(p)),
-			 shown(whole_of(where)));
-	cure_add_colocation(s->c->f, whole_of(p), whole_of(where));
+	cib_findings_add(s->c->f, CIB_RULE_NOT_PLACED, 0, "%s must run with %s",
+			 shown(outermost_id(p)), shown(outermost_id(where)));
+	fix_add_colocation(s->c->f, outermost_id(p), outermost_id(where));
 }
 
 /* Both in one group, in the wrong order */
-static void not_in_order(const struct service *s, const struct cib_primitive *p,
-			 const struct cib_primitive *first)
+static void group_order_report(const struct service *s, const struct cib_primitive *p,
+			       const struct cib_primitive *first)
 {
 	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must start after %s in their group",
 			 shown(p->id), shown(first->id));
@@ -154,7 +155,7 @@ static void check_pair(struct service *s, enum role first, enum role then)
 {
 	const struct cib_primitive *needed = first_of(s, first);
 
-	if (!look(s, first))
+	if (!role_relations_find(s, first))
 		return;
 	for (size_t i = 0; i < s->n; i++) {
 		const struct cib_primitive *p = &s->c->cib->primitives[i];
@@ -164,13 +165,13 @@ static void check_pair(struct service *s, enum role first, enum role then)
 		if (p->group_id != NULL && needed->group_id != NULL &&
 		    strcmp(p->group_id, needed->group_id) == 0) {
 			if (!s->reached[CIB_NEEDS][i])
-				not_in_order(s, p, needed);
+				group_order_report(s, p, needed);
 			continue;
 		}
 		if (!s->reached[CIB_NEEDS][i])
-			not_ordered(s, p, needed, "Mandatory");
+			order_report(s, p, needed, "Mandatory");
 		if (!s->reached[CIB_WITH][i])
-			not_placed(s, p, needed);
+			colocation_report(s, p, needed);
 	}
 }
 
@@ -187,7 +188,7 @@ static bool is_for_service(struct service *s, size_t i)
 
 	for (size_t k = 0; k < s->n; k++)
 		s->from[k] = is_same_clone(&all[i], &all[k]);
-	if (!reach(s, CIB_NEEDS))
+	if (!relation_find(s, CIB_NEEDS))
 		return false;
 	for (size_t k = 0; k < s->n; k++)
 		is_needed |= (s->from[k] || s->reached[CIB_NEEDS][k]) && s->role[k] != ROLE_OTHER &&
@@ -203,7 +204,7 @@ static void check_clones(struct service *s)
 
 	for (size_t i = 0; i < s->n; i++)
 		s->from[i] = all[i].clone_id != NULL;
-	if (!reach(s, CIB_NEEDS))
+	if (!relation_find(s, CIB_NEEDS))
 		return;
 	memcpy(s->bound, s->reached[CIB_NEEDS], s->n * sizeof(bool));
 	for (size_t i = 0; i < s->n; i++) {
@@ -241,14 +242,14 @@ static void check_link_rule(const struct service *s, const struct cib_primitive 
 	if (!cib_lacks_link_rule(s->c->cib, p))
 		return;
 	cib_findings_add(s->c->f, CIB_RULE_NO_LINK_RULE, 0, "%s", p->id);
-	cure_add_link_rule(s->c->f, p->id);
+	fix_add_link_rule(s->c->f, p->id);
 }
 
 static void check_addresses(struct service *s)
 {
 	bool is_any_served = false, *is_movable = s->from;
 
-	if (!look(s, ROLE_SMBD))
+	if (!role_relations_find(s, ROLE_SMBD))
 		return;
 	if (cib_graph_bound(s->graph[CIB_WITH], s->bound) != 0 ||
 	    cib_movable(s->c->cib, is_movable) != 0) {
@@ -265,11 +266,11 @@ static void check_addresses(struct service *s)
 		if (is_movable[i])
 			check_link_rule(s, p);
 		if (s->reached[CIB_WITH][i] && !s->reached[CIB_AFTER][i])
-			not_ordered(s, p, first_of(s, ROLE_SMBD), "Optional");
+			order_report(s, p, first_of(s, ROLE_SMBD), "Optional");
 		if (!s->reached[CIB_WITH][i] && !s->bound[i]) {
 			size_t before = s->c->f->n;
 
-			not_placed(s, p, first_of(s, ROLE_SMBD));
+			colocation_report(s, p, first_of(s, ROLE_SMBD));
 			if (is_any_served && s->c->f->n > before)
 				s->c->f->list[before].severity = CIB_INFO;
 		}
@@ -282,19 +283,19 @@ static void check_witness(struct service *s)
 {
 	const struct cib_primitive *all = s->c->cib->primitives, *p = first_of(s, ROLE_WITNESS);
 
-	if (p == NULL || !look(s, ROLE_SMBD))
+	if (p == NULL || !role_relations_find(s, ROLE_SMBD))
 		return;
 	if (!s->reached[CIB_WITH][p - all])
-		not_placed(s, p, first_of(s, ROLE_SMBD));
+		colocation_report(s, p, first_of(s, ROLE_SMBD));
 	for (size_t i = 0; i < s->n; i++) {
 		if (s->role[i] != ROLE_ADDRESS || !s->reached[CIB_WITH][i])
 			continue;
 		memset(s->from, 0, s->n * sizeof(bool));
 		s->from[i] = true;
-		if (!reach(s, CIB_AFTER))
+		if (!relation_find(s, CIB_AFTER))
 			return;
 		if (!s->reached[CIB_AFTER][p - all])
-			not_ordered(s, p, &all[i], "Optional");
+			order_report(s, p, &all[i], "Optional");
 	}
 }
 

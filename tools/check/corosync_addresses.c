@@ -94,8 +94,8 @@ static void text_add(char *text, size_t size, const char *what, const char *more
 		       more[0] != '\0' ? " (" : "", more, more[0] != '\0' ? ")" : "");
 }
 
-static void node_look(cmap_handle_t cmap, struct cib_corosync *c, struct families f,
-		      uint32_t nodeid, unsigned int position)
+static void node_addresses_check(cmap_handle_t cmap, struct cib_corosync *c, struct families f,
+				 uint32_t nodeid, unsigned int position)
 {
 	struct sockaddr_storage address;
 	char key[64], shown[INET6_ADDRSTRLEN] = "", number[16];
@@ -140,7 +140,7 @@ void cib_corosync_addresses(struct cib_corosync *c)
 			if (sscanf(key, "nodelist.node.%u.nodeid%n", &position, &end) == 1 &&
 			    end != 0 && key[end] == '\0' &&
 			    cmap_get_uint32(cmap, key, &nodeid) == CS_OK)
-				node_look(cmap, c, f, nodeid, position);
+				node_addresses_check(cmap, c, f, nodeid, position);
 		}
 		(void)cmap_iter_finalize(cmap, iter);
 	}

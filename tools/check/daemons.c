@@ -12,7 +12,7 @@
 
 #define ASK_MS 5000
 
-static void secondaries_look(struct json_object *status, struct cib_findings *f)
+static void secondaries_check(struct json_object *status, struct cib_findings *f)
 {
 	for (size_t i = 0; i < field_count(status, "addresses"); i++) {
 		const char *error =
@@ -58,7 +58,7 @@ struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f)
 	statuses_ask(h, statuses);
 	cotdb_close(h);
 	FOR_EACH_IN (status, statuses)
-		secondaries_look(status, f);
+		secondaries_check(status, f);
 	check_in_force(cib, statuses, f);
 	check_databases_agree(statuses, f);
 	return statuses;

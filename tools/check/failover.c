@@ -27,7 +27,7 @@
 
 /* ---- the cause ---- */
 
-static bool is_cured(struct simulation *s, const struct loss *l)
+static bool is_fixed(struct simulation *s, const struct loss *l)
 {
 	if (monotonic_ms() >= s->deadline_ms || !model_try(s, l))
 		return false;
@@ -46,7 +46,7 @@ static bool obstacles_narrow(struct simulation *s, const struct loss *l, const s
 	if (!is_needed) {
 		for (size_t i = 0; i < n; i++)
 			s->obstacles[lifted[i]].is_lifted = false;
-		if (is_cured(s, l))
+		if (is_fixed(s, l))
 			return true;
 		for (size_t i = 0; i < n; i++)
 			s->obstacles[lifted[i]].is_lifted = true;
@@ -89,7 +89,7 @@ static unsigned int cause_find(struct simulation *s, const struct loss *l)
 				lifted[n++] = i;
 			}
 		}
-		is_found = (tried & 1U << classes) == 0 && is_cured(s, l);
+		is_found = (tried & 1U << classes) == 0 && is_fixed(s, l);
 		tried |= 1U << classes;
 		if (is_found)
 			(void)obstacles_narrow(s, l, lifted, n, true);
@@ -158,7 +158,7 @@ void loss_report(struct simulation *s, const struct loss *l, struct cib_findings
 	else
 		return; /* health says that it is down, and there is nothing to add */
 	if (cause != 0)
-		obstacles_cure(s, f);
+		obstacles_name_fix(s, f);
 	for (size_t i = 0; i < s->n_obstacles; i++)
 		s->obstacles[i].is_lifted = false;
 }

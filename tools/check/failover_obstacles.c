@@ -73,7 +73,7 @@ static bool is_on(const xmlNode *pair, const char *name)
 /* ---- nodes ---- */
 
 /* Standby or maintenance; pcs changes only the permanent attribute */
-static void mode_look(struct simulation *s, xmlNode *pair, const char *node, bool is_transient)
+static void mode_scan(struct simulation *s, xmlNode *pair, const char *node, bool is_transient)
 {
 	bool is_standby = is_on(pair, "standby");
 	const char *mode = is_standby ? "standby" : "maintenance";
@@ -94,7 +94,7 @@ static void mode_look(struct simulation *s, xmlNode *pair, const char *node, boo
 	obstacle_add(s, pair, o);
 }
 
-static void attribute_look(struct simulation *s, xmlNode *pair, const char *node)
+static void attribute_scan(struct simulation *s, xmlNode *pair, const char *node)
 {
 	const char *name = attr_of(pair, "name"), *value = attr_of(pair, "value");
 	struct obstacle o = { .class = OBSTACLE_ATTRIBUTE };
@@ -134,7 +134,7 @@ static void failure_note(struct simulation *s, xmlHashTable *failures, xmlNode *
 	xmlFree(key);
 }
 
-static void state_look(struct simulation *s, xmlNode *state, const char *node)
+static void state_scan(struct simulation *s, xmlNode *state, const char *node)
 {
 	xmlHashTable *failures = xmlHashCreate(16);
 
@@ -148,17 +148,17 @@ static void state_look(struct simulation *s, xmlNode *state, const char *node)
 			continue;
 		if (has_prefix(name, FAIL_COUNT))
 			failure_note(s, failures, n, name + strlen(FAIL_COUNT), node);
-		mode_look(s, n, node, true);
-		attribute_look(s, n, node);
+		mode_scan(s, n, node, true);
+		attribute_scan(s, n, node);
 	}
 	xmlHashFree(failures, NULL);
 }
 
-static void nodes_look(struct simulation *s, const xmlNode *nodes, const xmlNode *status)
+static void nodes_scan(struct simulation *s, const xmlNode *nodes, const xmlNode *status)
 {
 	FOR_EACH_CHILD (node, nodes, "node") {
 		FOR_EACH_BELOW (pair, attr_of(node, "uname") != NULL ? node : NULL)
-			mode_look(s, pair, attr_of(node, "uname"), false);
+			mode_scan(s, pair, attr_of(node, "uname"), false);
 	}
 	FOR_EACH_CHILD (state, status, "node_state") {
 		const char *node = attr_of(state, "uname");
@@ -166,7 +166,7 @@ static void nodes_look(struct simulation *s, const xmlNode *nodes, const xmlNode
 		if (node == NULL || cib_is_true(attr_of(state, "remote_node"), false))
 			continue;
 		if (model_is_up(state))
-			state_look(s, state, node);
+			state_scan(s, state, node);
 		else
 			obstacle_add(s, state,
 				     (struct obstacle){
@@ -178,7 +178,7 @@ static void nodes_look(struct simulation *s, const xmlNode *nodes, const xmlNode
 
 /* ---- resources and constraints ---- */
 
-static void resources_look(struct simulation *s, const xmlNode *resources)
+static void resources_scan(struct simulation *s, const xmlNode *resources)
 {
 	FOR_EACH_BELOW (pair, resources) {
 		bool is_maintenance = is_on(pair, "maintenance");
@@ -208,7 +208,7 @@ bool obstacle_is_temporary(const xmlNode *constraint)
 	       has_prefix(attr_of(constraint, "id"), CIB_BAN_ID);
 }
 
-static void constraint_look(struct simulation *s, xmlNode *constraint)
+static void constraint_scan(struct simulation *s, xmlNode *constraint)
 {
 	const char *id = attr_of(constraint, "id"), *attribute = NULL;
 	bool is_negative = cib_score(attr_of(constraint, "score")) < 0;
@@ -332,10 +332,10 @@ void obstacles_find(struct simulation *s)
 	const xmlNode *configuration = child_of(root, "configuration");
 
 	FOR_EACH_CHILD (constraint, child_of(configuration, "constraints"), NULL)
-		constraint_look(s, constraint);
-	resources_look(s, child_of(configuration, "resources"));
+		constraint_scan(s, constraint);
+	resources_scan(s, child_of(configuration, "resources"));
 	settings_find(s, configuration);
-	nodes_look(s, child_of(configuration, "nodes"), child_of(root, "status"));
+	nodes_scan(s, child_of(configuration, "nodes"), child_of(root, "status"));
 }
 
 /* ---- the cure ---- */
@@ -355,18 +355,18 @@ static size_t length_of(const char *text)
 }
 
 /* No command is cut. What has no room is left for the next check, which finds it again. */
-void obstacles_cure(const struct simulation *s, struct cib_findings *f)
+void obstacles_name_fix(const struct simulation *s, struct cib_findings *f)
 {
 	char advice[CIB_TEXT_SIZE] = "", crm[CIB_TEXT_SIZE] = "", pcs[CIB_TEXT_SIZE] = "";
-	size_t room = CIB_TEXT_SIZE - 64;
+	size_t free_bytes = CIB_TEXT_SIZE - 64;
 	bool has_reason = false; /* somebody or something has put an obstacle there */
 
 	for (const struct obstacle *o = s->obstacles; o < s->obstacles + s->n_obstacles; o++) {
 		size_t len = length_of(o->advice) + length_of(o->crm) + length_of(o->pcs);
 
-		if (!o->is_lifted || len > room)
+		if (!o->is_lifted || len > free_bytes)
 			continue;
-		room -= len;
+		free_bytes -= len;
 		has_reason |= o->class != OBSTACLE_MISSING;
 		if (o->advice != NULL && strstr(advice, o->advice) == NULL)
 			text_append(advice, "; ", o->advice);

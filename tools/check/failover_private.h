@@ -207,6 +207,6 @@ void obstacles_free(struct simulation *s, size_t first);
 /* Whether it is a constraint that `crm resource ban` or `move` has made, or `ctdb ban` */
 bool obstacle_is_temporary(const xmlNode *constraint);
 /* Names the way to remove the lifted ones, for the finding that was added last */
-void obstacles_cure(const struct simulation *s, struct cib_findings *f);
+void obstacles_name_fix(const struct simulation *s, struct cib_findings *f);
 
 #endif

@@ -178,12 +178,12 @@ bool resources_try(struct simulation *s, struct cib_findings *f)
 	bool **rows[] = { &x.is_address,     &x.is_needed,    &x.is_one,       &x.is_reached,
 			  &x.loss.is_failed, &x.loss.is_gone, &x.loss.is_down, &x.loss.is_served };
 	size_t n_rows = sizeof(rows) / sizeof(rows[0]), width = s->cib->n_primitives + 1;
-	bool *room = calloc(n_rows, width * sizeof(bool)), is_answered = false;
+	bool *storage = calloc(n_rows, width * sizeof(bool)), is_answered = false;
 
-	for (size_t i = 0; i < n_rows && room != NULL; i++)
-		*rows[i] = room + i * width;
+	for (size_t i = 0; i < n_rows && storage != NULL; i++)
+		*rows[i] = storage + i * width;
 	if (x.after == NULL || x.with == NULL || x.nodes == NULL || x.loss.is_hit == NULL ||
-	    room == NULL || cib_movable(s->cib, x.is_address) != 0)
+	    storage == NULL || cib_movable(s->cib, x.is_address) != 0)
 		f->is_out_of_memory = true;
 	else
 		is_answered = failures_try(&x);
@@ -191,6 +191,6 @@ bool resources_try(struct simulation *s, struct cib_findings *f)
 	cib_graph_free(x.with);
 	free(x.nodes);
 	free(x.loss.is_hit);
-	free(room);
+	free(storage);
 	return is_answered;
 }

@@ -88,7 +88,7 @@ void handles_obstacles_find(const struct smb_conf *conf, size_t section, handles
 }
 
 /* A share that only announces is named once, without a cure of its own */
-static void cause_add(const char *name, const char *value, const char *cure, void *arg)
+static void cause_add(const char *name, const char *value, const char *fix, void *arg)
 {
 	struct share *s = arg;
 
@@ -99,7 +99,7 @@ static void cause_add(const char *name, const char *value, const char *cure, voi
 			 s->nodeid, "[%.80s]: %s%s%.20s", s->conf->sections[s->section].name, name,
 			 value != NULL ? " = " : "", value != NULL ? value : "");
 	if (s->asks)
-		cib_findings_cure(s->findings, "%s" RESTART, cure);
+		cib_findings_cure(s->findings, "%s" RESTART, fix);
 }
 
 void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,

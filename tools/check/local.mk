@@ -4,16 +4,15 @@ libcheck_a_SOURCES = \
 	tools/check/check.c tools/check/check.h \
 	tools/check/cib_check.h \
 	tools/check/cib_cluster.c \
-	tools/check/cib_cure_op.c \
 	tools/check/cib_failures.c \
 	tools/check/cib_filesystem.c tools/check/cib_filesystem.h \
+	tools/check/cib_fix_op.c \
 	tools/check/cib_old.c \
 	tools/check/cib_places.c \
 	tools/check/cib_resource.c \
 	tools/check/cib_schema.c \
 	tools/check/cib_service.c \
 	tools/check/corosync_addresses.c \
-	tools/check/cure_layout.c tools/check/cure_layout.h \
 	tools/check/daemons.c \
 	tools/check/databases.c \
 	tools/check/failover.c tools/check/failover.h \
@@ -25,6 +24,7 @@ libcheck_a_SOURCES = \
 	tools/check/failover_resources.c \
 	tools/check/failover_status.c \
 	tools/check/findings.c tools/check/findings.h \
+	tools/check/fix_layout.c tools/check/fix_layout.h \
 	tools/check/handles.c \
 	tools/check/lock_exposure.c \
 	tools/check/multichannel.c \

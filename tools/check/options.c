@@ -90,8 +90,8 @@ static void failures_explain(const struct cib_primitive *p, const char *old, str
 	}
 }
 
-static void difference_cure(const struct cib_primitive *p, enum option_id id,
-			    struct cib_findings *f)
+static void difference_name_fix(const struct cib_primitive *p, enum option_id id,
+				struct cib_findings *f)
 {
 	const struct cib_word clone = cib_word(p->clone_id != NULL ? p->clone_id : p->id);
 
@@ -124,7 +124,7 @@ static void option_compare(const struct cib_primitive *p, enum option_id id,
 				 option_table[id].name, VALUE_SHOWN, wanted,
 				 v.text != NULL ? "in the CIB" : "by default", VALUE_SHOWN, is,
 				 names);
-		difference_cure(p, id, f);
+		difference_name_fix(p, id, f);
 	}
 }
 

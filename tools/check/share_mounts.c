@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "cure_layout.h"
+#include "fix_layout.h"
 #include "daemon/cib/cib_graph.h"
 #include "daemon/common/reclock_spec.h"
 #include "daemon/samba/share.h"
@@ -17,19 +17,20 @@
 /* What a clone of ocf:heartbeat:Filesystem mounts */
 struct managed {
 	size_t primitive;
-	char folder[PATH_MAX];
+	char mount_point[PATH_MAX];
 	const char *share; /* the first one on it */
 };
 
 static bool is_filesystem(const struct cib_primitive *p)
 {
-	const char *folder = cib_param(p, "directory").text;
+	const char *mount_point = cib_param(p, "directory").text;
 
-	return p->provider != NULL && p->type != NULL && folder != NULL && folder[0] == '/' &&
-	       strcmp(p->provider, "heartbeat") == 0 && strcmp(p->type, "Filesystem") == 0;
+	return p->provider != NULL && p->type != NULL && mount_point != NULL &&
+	       mount_point[0] == '/' && strcmp(p->provider, "heartbeat") == 0 &&
+	       strcmp(p->type, "Filesystem") == 0;
 }
 
-static bool has_lock(const struct cib *cib, const struct mounts *mounts, const char *folder)
+static bool has_lock(const struct cib *cib, const struct mounts *mounts, const char *mount_point)
 {
 	const struct cib_primitive *cotdb = cib_cotdb(cib);
 	const char *lock = cotdb != NULL ? cib_param(cotdb, "recovery_lock").text : NULL;
@@ -39,7 +40,7 @@ static bool has_lock(const struct cib *cib, const struct mounts *mounts, const c
 	if (lock == NULL || reclock_spec_parse(lock, &spec) != NULL || spec.target[0] != '/')
 		return false;
 	mounts_resolve(mounts, spec.target, path);
-	return path_is_below(path, folder);
+	return path_is_below(path, mount_point);
 }
 
 /* Whether smbd has that relation to the primitive; also if that cannot be told */
@@ -74,13 +75,13 @@ static void ties_check(const struct cib *cib, const struct cib_primitive *smbd,
 		cib_findings_add(f, CIB_RULE_NOT_ORDERED, 0,
 				 "%s must start after %s, which has [%.80s]", b.text, a.text,
 				 m->share);
-		cure_add_order(f, "Mandatory", first, then);
+		fix_add_order(f, "Mandatory", first, then);
 	}
 	if (!is_tied(cib, CIB_WITH, i, m->primitive, f)) {
 		cib_findings_add(f, CIB_RULE_NOT_PLACED, 0,
 				 "%s must run with %s, which has [%.80s]", b.text, a.text,
 				 m->share);
-		cure_add_colocation(f, then, first);
+		fix_add_colocation(f, then, first);
 	}
 }
 
@@ -95,7 +96,7 @@ static void shares_assign(const struct smb_conf *conf, const struct mounts *moun
 			continue;
 		mounts_resolve(mounts, path, resolved);
 		for (struct managed *m = list; m < list + n; m++)
-			if (m->share == NULL && path_is_below(resolved, m->folder))
+			if (m->share == NULL && path_is_below(resolved, m->mount_point))
 				m->share = conf->sections[section].name;
 	}
 }
@@ -140,9 +141,10 @@ void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 			continue;
 		list[n].primitive = i;
 		mounts_resolve(&mounts, cib_param(&cib->primitives[i], "directory").text,
-			       list[n].folder);
-		vanishing_check(&cib->primitives[i], list[n].folder, conf, &mounts, f);
-		n += cib->primitives[i].clone_id != NULL && !has_lock(cib, &mounts, list[n].folder);
+			       list[n].mount_point);
+		vanishing_check(&cib->primitives[i], list[n].mount_point, conf, &mounts, f);
+		n += cib->primitives[i].clone_id != NULL &&
+		     !has_lock(cib, &mounts, list[n].mount_point);
 	}
 	shares_assign(conf, &mounts, list, n);
 	for (size_t i = 0; i < n; i++)

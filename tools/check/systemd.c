@@ -27,28 +27,29 @@ static const struct {
 	/* Not that of a domain controller: with a cluster's smb.conf it starts nothing */
 };
 
-static bool is_masked(const char *folder, const char *name)
+static bool is_masked(const char *directory, const char *name)
 {
 	char path[PATH_MAX], is[PATH_MAX];
 
-	(void)snprintf(path, sizeof(path), "%s/%s.service", folder, name);
+	(void)snprintf(path, sizeof(path), "%s/%s.service", directory, name);
 	return realpath(path, is) != NULL && strcmp(is, "/dev/null") == 0;
 }
 
-static bool is_enabled(const char *folder, const char *name)
+static bool is_enabled(const char *directory, const char *name)
 {
 	char pattern[PATH_MAX];
 	bool is_there = false;
 	glob_t links;
 
-	(void)snprintf(pattern, sizeof(pattern), "%s/*.{wants,requires}/%s.service", folder, name);
+	(void)snprintf(pattern, sizeof(pattern), "%s/*.{wants,requires}/%s.service", directory,
+		       name);
 	if (glob(pattern, GLOB_BRACE, NULL, &links) == 0) {
 		/* A removed package may have left its links */
 		for (size_t i = 0; i < links.gl_pathc; i++)
 			is_there = is_there || access(links.gl_pathv[i], F_OK) == 0;
 		globfree(&links);
 	}
-	return is_there && !is_masked(folder, name);
+	return is_there && !is_masked(directory, name);
 }
 
 static bool has_resource(const struct cib *cib, bool (*is)(const struct cib_primitive *p),
@@ -87,7 +88,7 @@ static const struct cib_primitive *without_winbindd(const struct cib *cib)
 	return found;
 }
 
-void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
+void check_systemd(const struct cib *cib, const char *directory, uint32_t nodeid,
 		   struct cib_findings *f)
 {
 	/* What Pacemaker has systemd run is only disabled, and runs on */
@@ -97,7 +98,8 @@ void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 	for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
 		const char *name = services[i].name;
 
-		if (!has_resource(cib, services[i].is_against, false) || !is_enabled(folder, name))
+		if (!has_resource(cib, services[i].is_against, false) ||
+		    !is_enabled(directory, name))
 			continue;
 		name_add(all, sizeof(all), name);
 		if (has_resource(cib, services[i].is_own, true))

@@ -107,36 +107,35 @@ static void cause_report(const struct votes *v, const char *needed, struct cib_f
 {
 	const struct votequorum_info *own = &v->own;
 	bool are_equal = true;
-	const char *cause, *cure;
+	const char *cause, *fix;
 
 	for (size_t i = 1; i < v->corosync->n_members; i++)
 		are_equal = are_equal && v->of_member[i] == v->of_member[0];
 	if (own->qdevice_votes > 0 && !has_flag(v, VOTEQUORUM_INFO_QDEVICE_CAST_VOTE)) {
 		cause = "the quorum device does not vote";
-		cure =
-		    "start corosync-qdevice on all nodes, and see whether it reaches its server: "
-		    "corosync-qdevice-tool -s";
+		fix = "start corosync-qdevice on all nodes, and see whether it reaches its server: "
+		      "corosync-qdevice-tool -s";
 	} else if (own->highest_expected > (uint64_t)own->total_votes + v->missing) {
 		cause = "corosync expects more votes than there are";
-		cure = "remove expected_votes " RELOAD;
+		fix = "remove expected_votes " RELOAD;
 	} else if (!are_equal) {
 		cause = "the nodes have different votes";
-		cure = "remove quorum_votes " RELOAD;
+		fix = "remove quorum_votes " RELOAD;
 	} else if (v->corosync->n_members == 2 && v->tie_breaker != 0) {
 		cause = "auto_tie_breaker favours that node";
-		cure = "add a third node; or stop the cluster, and replace auto_tie_breaker in "
-		       "corosync.conf by a quorum device or, with a fencing device, by two_node: 1";
+		fix = "add a third node; or stop the cluster, and replace auto_tie_breaker in "
+		      "corosync.conf by a quorum device or, with a fencing device, by two_node: 1";
 	} else if (v->corosync->n_members == 2 && own->qdevice_votes == 0) {
 		cause = "two_node is not set";
-		cure = "add a quorum device; or, with a fencing device, set two_node: 1 in the "
-		       "section "
-		       "quorum " RELOAD;
+		fix = "add a quorum device; or, with a fencing device, set two_node: 1 in the "
+		      "section "
+		      "quorum " RELOAD;
 	} else {
 		cause = "too few votes would remain";
-		cure = "";
+		fix = "";
 	}
 	cib_findings_add(f, CIB_RULE_FAILOVER_QUORUM, 0, "%s; cause: %s", needed, cause);
-	cib_findings_cure(f, "%s", cure);
+	cib_findings_cure(f, "%s", fix);
 }
 
 static void votes_judge(const struct votes *v, struct cib_findings *f)

@@ -43,21 +43,21 @@ static void bar_draw(char *label, uint64_t done, uint64_t total)
 	size_t columns = ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0
 			     ? size.ws_col
 			     : USUAL_COLUMNS;
-	size_t room = columns > FRAME_COLUMNS ? columns - FRAME_COLUMNS : 0;
-	size_t label_room = least(LABEL_COLUMNS, room * 2 / 3);
-	size_t width = least(BAR_COLUMNS, room - label_room);
+	size_t usable = columns > FRAME_COLUMNS ? columns - FRAME_COLUMNS : 0;
+	size_t label_columns = least(LABEL_COLUMNS, usable * 2 / 3);
+	size_t width = least(BAR_COLUMNS, usable - label_columns);
 	double part = done < total ? (double)done / (double)total : 1;
 	char filled[BAR_COLUMNS + 1] = "";
 
-	label[label_room] = '\0';
+	label[label_columns] = '\0';
 	text_end(label);
 	clean(label);
 	memset(filled, '#', (size_t)(part * (double)width));
 	(void)fflush(stdout);
-	if (total == 0 || room == 0)
+	if (total == 0 || usable == 0)
 		fprintf(stderr, "\r%s\033[K", label);
 	else
-		fprintf(stderr, "\r%-*s [%-*s] %3u%%\033[K", (int)label_room, label, (int)width,
+		fprintf(stderr, "\r%-*s [%-*s] %3u%%\033[K", (int)label_columns, label, (int)width,
 			filled, (unsigned int)(part * 100));
 }
 

@@ -14,7 +14,7 @@
 #include "lib/monotonic.h"
 #include "lib/text.h"
 
-#define LOOK_MS	  50U /* between two looks at the size of the output */
+#define POLL_MS	  50U /* between two looks at the size of the output */
 #define DEATH_MS  20U /* no longer: a child that hangs in a file system cannot be killed */
 #define NOT_FOUND 127 /* as a shell has it */
 
@@ -60,7 +60,7 @@ static bool is_too_large(int fd)
 bool run_wait(struct run *r, uint64_t deadline_ms)
 {
 	for (;;) {
-		uint64_t next_ms = monotonic_ms() + LOOK_MS;
+		uint64_t next_ms = monotonic_ms() + POLL_MS;
 
 		if (is_too_large(r->job->out) || is_too_large(r->job->err))
 			r->error = EFBIG;

@@ -34,7 +34,7 @@ static unsigned int header_sum(struct tar_header h)
 	return sum;
 }
 
-struct tar_header tar_header(const char *folder, const char *name, uint64_t len_bytes,
+struct tar_header tar_header(const char *directory, const char *name, uint64_t len_bytes,
 			     uint64_t modified_s)
 {
 	struct tar_header h = { .type = '0',
@@ -43,7 +43,7 @@ struct tar_header tar_header(const char *folder, const char *name, uint64_t len_
 				.user = "root",
 				.group = "root" };
 
-	(void)snprintf(h.prefix, sizeof(h.prefix), "%s", folder);
+	(void)snprintf(h.prefix, sizeof(h.prefix), "%s", directory);
 	(void)snprintf(h.name, sizeof(h.name), "%s", name);
 	octal_put(h.mode, sizeof(h.mode), 0600);
 	octal_put(h.uid, sizeof(h.uid), 0);
@@ -63,10 +63,10 @@ bool tar_header_read(const struct tar_header *h, uint64_t *len_bytes)
 	       octal_read(h->size, sizeof(h->size), len_bytes);
 }
 
-void tar_add(FILE *out, const char *folder, const char *name, const char *text, time_t modified)
+void tar_add(FILE *out, const char *directory, const char *name, const char *text, time_t modified)
 {
 	size_t len = strlen(text);
-	struct tar_header h = tar_header(folder, name, len, (uint64_t)modified);
+	struct tar_header h = tar_header(directory, name, len, (uint64_t)modified);
 
 	fwrite(&h, 1, sizeof(h), out);
 	fwrite(text, 1, len, out);

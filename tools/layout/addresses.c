@@ -25,23 +25,23 @@ static bool is_numbered(const char *id)
 	       id[len + strspn(id + len, "0123456789")] == '\0';
 }
 
-char **layout_address_ids(const struct layout_wish *wish)
+char **layout_address_ids(const struct layout_spec *spec)
 {
-	size_t n = wish->n_addresses, next = 1;
+	size_t n = spec->n_addresses, next = 1;
 	bool *is_taken = calloc(n + 1, sizeof(bool));
 	char **ids = calloc(n + 1, sizeof(char *));
 
 	if (is_taken == NULL || ids == NULL)
 		abort();
 	for (size_t i = 0; i < n; i++) {
-		const char *id = wish->addresses[i].id;
+		const char *id = spec->addresses[i].id;
 		unsigned long number =
 		    id != NULL && is_numbered(id) ? strtoul(id + strlen(PREFIX), NULL, 10) : 0;
 
 		is_taken[number <= n ? number : 0] = true;
 	}
 	for (size_t i = 0; i < n; i++) {
-		const char *id = wish->addresses[i].id;
+		const char *id = spec->addresses[i].id;
 
 		while (id == NULL && is_taken[next])
 			next++;
@@ -51,8 +51,8 @@ char **layout_address_ids(const struct layout_wish *wish)
 	return ids;
 }
 
-static void primitive(struct layout_plan *plan, const struct layout_wish *wish,
-		      const struct layout_address *a, const char *id)
+static void primitive_add(struct layout_plan *plan, const struct layout_spec *spec,
+			  const struct layout_address *a, const char *id)
 {
 	struct layout_object *o = layout_primitive(plan, id, LAYOUT_IP_AGENT);
 	char bits[16];
@@ -65,8 +65,8 @@ static void primitive(struct layout_plan *plan, const struct layout_wish *wish,
 	layout_start_stop(o, 20, 20);
 	(void)layout_monitor(o, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
 	layout_set(&o->meta, "resource-stickiness",
-		   wish->stickiness != NULL ? wish->stickiness : LAYOUT_STICKINESS);
-	layout_mark(o, wish);
+		   spec->stickiness != NULL ? spec->stickiness : LAYOUT_STICKINESS);
+	layout_mark(o, spec);
 }
 
 /* What the ids of an address's own constraints are made of: l_ip1_link for p_ip1 */
@@ -75,7 +75,7 @@ static const char *stem(const char *id)
 	return is_numbered(id) ? id + strlen("p_") : id;
 }
 
-static void own_link_rule(struct layout_plan *plan, const char *address)
+static void own_link_rule_add(struct layout_plan *plan, const char *address)
 {
 	char *id = text_format("l_%s_link", stem(address));
 
@@ -83,17 +83,18 @@ static void own_link_rule(struct layout_plan *plan, const char *address)
 	free(id);
 }
 
-static void own_rules(struct layout_plan *plan, const char *address, const char *smbd_primitive)
+static void own_rules_add(struct layout_plan *plan, const char *address, const char *smbd_primitive)
 {
 	char *id = text_format("l_%s_served", stem(address));
 
 	(void)layout_served_rule(plan, id, address, smbd_primitive);
-	own_link_rule(plan, address);
+	own_link_rule_add(plan, address);
 	free(id);
 }
 
 /* Takes id. Of these addresses, each keeps away from those before it, so a new one finds the emptiest node. */
-static struct layout_object *apart(struct layout_plan *plan, char *id, char *const *ids, size_t n)
+static struct layout_object *apart_add(struct layout_plan *plan, char *id, char *const *ids,
+				       size_t n)
 {
 	struct layout_object *o = layout_add(plan, LAYOUT_APART, id);
 
@@ -156,23 +157,24 @@ static size_t set_before(char *const *ids, const size_t *subnets, size_t i, char
 }
 
 /* The sets are numbered in the order in which they get their second member, so a new address renames none. */
-static void apart_sets(struct layout_plan *plan, const struct layout_wish *wish, char *const *ids)
+static void apart_sets_add(struct layout_plan *plan, const struct layout_spec *spec,
+			   char *const *ids)
 {
-	size_t *subnets = layout_subnets(wish->addresses, wish->n_addresses), n_sets = 0;
-	struct layout_object **last = calloc(wish->n_addresses, sizeof(struct layout_object *));
+	size_t *subnets = layout_subnets(spec->addresses, spec->n_addresses), n_sets = 0;
+	struct layout_object **last = calloc(spec->n_addresses, sizeof(struct layout_object *));
 
 	if (last == NULL)
 		abort();
-	for (size_t i = 0; i < wish->n_addresses; i++) {
+	for (size_t i = 0; i < spec->n_addresses; i++) {
 		char *set[APART_MOST];
 		size_t before = set_before(ids, subnets, i, set);
 
 		if (before == 1)
 			last[subnets[i]] =
-			    apart(plan,
-				  ++n_sets == 1 ? text_copy(LAYOUT_IPS_APART)
-						: text_format(LAYOUT_IPS_APART "%zu", n_sets),
-				  set, 1);
+			    apart_add(plan,
+				      ++n_sets == 1 ? text_copy(LAYOUT_IPS_APART)
+						    : text_format(LAYOUT_IPS_APART "%zu", n_sets),
+				      set, 1);
 		if (before > 0)
 			layout_member(last[subnets[i]], ids[i]);
 	}
@@ -181,71 +183,71 @@ static void apart_sets(struct layout_plan *plan, const struct layout_wish *wish,
 }
 
 /* The order is Optional: otherwise each restart of smbd would remove the addresses */
-static void shared_constraints(struct layout_plan *plan, const struct layout_wish *wish,
-			       char *const *ids)
+static void shared_constraints_add(struct layout_plan *plan, const struct layout_spec *spec,
+				   char *const *ids)
 {
-	const char *smbd = layout_ids(wish).smbd_clone;
+	const char *smbd = layout_ids(spec).smbd_clone;
 	struct layout_object *order, *place;
 
 	order = layout_order(plan, LAYOUT_IPS_ORDER, "Optional", smbd, ids[0]);
 	place = layout_colocation(plan, LAYOUT_IPS_PLACE, ids[0], smbd);
-	for (size_t i = 1; i < wish->n_addresses; i++) {
+	for (size_t i = 1; i < spec->n_addresses; i++) {
 		layout_member(order, ids[i]);
 		layout_member(place, ids[i]);
 	}
-	apart_sets(plan, wish, ids);
+	apart_sets_add(plan, spec, ids);
 }
 
-void layout_addresses(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_addresses(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	char **ids = layout_address_ids(wish);
-	size_t n = wish->n_addresses, first;
+	char **ids = layout_address_ids(spec);
+	size_t n = spec->n_addresses, first;
 	bool has_old = false;
 
 	for (size_t i = 0; i < n; i++) {
-		has_old |= wish->addresses[i].exists;
-		if (!wish->addresses[i].exists)
-			primitive(plan, wish, &wish->addresses[i], ids[i]);
+		has_old |= spec->addresses[i].exists;
+		if (!spec->addresses[i].exists)
+			primitive_add(plan, spec, &spec->addresses[i], ids[i]);
 	}
 	first = plan->n;
-	if (n > 0 && !wish->is_active_passive)
-		shared_constraints(plan, wish, ids);
+	if (n > 0 && !spec->is_active_passive)
+		shared_constraints_add(plan, spec, ids);
 	for (size_t i = 0; i < n; i++) {
-		if (wish->is_active_passive)
-			own_link_rule(plan, ids[i]);
+		if (spec->is_active_passive)
+			own_link_rule_add(plan, ids[i]);
 		else
-			own_rules(plan, ids[i], layout_ids(wish).smbd);
+			own_rules_add(plan, ids[i], layout_ids(spec).smbd);
 	}
 	for (size_t i = first; i < plan->n; i++)
 		plan->object[i]->replaces = has_old;
 	text_list_free(ids, n);
 }
 
-void layout_addresses_long(struct layout_plan *plan, const struct layout_wish *wish,
+void layout_addresses_long(struct layout_plan *plan, const struct layout_spec *spec,
 			   const char *smbd, const char *smbd_primitive)
 {
-	char **ids = layout_address_ids(wish);
-	size_t *subnets = layout_subnets(wish->addresses, wish->n_addresses);
+	char **ids = layout_address_ids(spec);
+	size_t *subnets = layout_subnets(spec->addresses, spec->n_addresses);
 
-	for (size_t i = 0; i < wish->n_addresses; i++) {
+	for (size_t i = 0; i < spec->n_addresses; i++) {
 		char *set[APART_MOST], *order, *place;
 		size_t before;
 
-		if (wish->addresses[i].exists)
+		if (spec->addresses[i].exists)
 			continue;
 		order = text_format("o_smbd_%s", stem(ids[i]));
 		place = text_format("l_%s_smbd", stem(ids[i]));
-		primitive(plan, wish, &wish->addresses[i], ids[i]);
+		primitive_add(plan, spec, &spec->addresses[i], ids[i]);
 		(void)layout_order(plan, order, "Optional", smbd, ids[i]);
 		(void)layout_colocation(plan, place, ids[i], smbd);
-		own_rules(plan, ids[i], smbd_primitive);
+		own_rules_add(plan, ids[i], smbd_primitive);
 		before = set_before(ids, subnets, i, set);
 		if (before > 0)
-			apart(plan, text_format("l_%s_apart", stem(ids[i])), set, before)->base =
-			    text_copy(ids[i]);
+			apart_add(plan, text_format("l_%s_apart", stem(ids[i])), set, before)
+			    ->base = text_copy(ids[i]);
 		free(order);
 		free(place);
 	}
 	free(subnets);
-	text_list_free(ids, wish->n_addresses);
+	text_list_free(ids, spec->n_addresses);
 }

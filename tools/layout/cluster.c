@@ -15,9 +15,9 @@
  * filesystem whenever cotdb is stopped on all nodes. */
 #define ANCHOR_SCORE "500000"
 
-static unsigned int or_else(unsigned int wished, unsigned int dflt)
+static unsigned int or_else(unsigned int value, unsigned int dflt)
 {
-	return wished != 0 ? wished : dflt;
+	return value != 0 ? value : dflt;
 }
 
 struct layout_object *layout_clone(struct layout_plan *plan, const char *id, const char *inner,
@@ -35,8 +35,8 @@ struct layout_object *layout_clone(struct layout_plan *plan, const char *id, con
 }
 
 /* The second runs only after the first, and where that is. The names are for the ids: o_fs_cotdb and l_cotdb_fs. */
-static void needs(struct layout_plan *plan, const char *first, const char *first_name,
-		  const char *then, const char *then_name, bool is_promoted)
+static void order_and_colocate(struct layout_plan *plan, const char *first, const char *first_name,
+			       const char *then, const char *then_name, bool is_promoted)
 {
 	char *order = text_format("o_%s_%s", first_name, then_name),
 	     *place = text_format("l_%s_%s", then_name, first_name);
@@ -77,9 +77,9 @@ static bool is_type(const struct layout_filesystem *fs, const char *one, const c
 	return fs->id == NULL && (strcmp(fs->fstype, one) == 0 || strcmp(fs->fstype, other) == 0);
 }
 
-static bool needs_dlm(const struct layout_wish *wish, const struct layout_filesystem *fs)
+static bool needs_dlm(const struct layout_spec *spec, const struct layout_filesystem *fs)
 {
-	return !wish->is_active_passive && is_type(fs, "gfs2", "ocfs2");
+	return !spec->is_active_passive && is_type(fs, "gfs2", "ocfs2");
 }
 
 static void dlm_primitive(struct layout_plan *plan)
@@ -106,13 +106,13 @@ static void fs_primitive(struct layout_plan *plan, const struct layout_filesyste
 }
 
 /* A DLM that is made is in a group with the first filesystem that needs it; the others need that one's clone */
-void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_filesystems(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	const char *dlm = wish->dlm;
+	const char *dlm = spec->dlm;
 
-	for (size_t i = 0; i < wish->n_filesystems; i++) {
-		const struct layout_filesystem *fs = &wish->filesystems[i];
-		bool makes_dlm = needs_dlm(wish, fs) && dlm == NULL;
+	for (size_t i = 0; i < spec->n_filesystems; i++) {
+		const struct layout_filesystem *fs = &spec->filesystems[i];
+		bool makes_dlm = needs_dlm(spec, fs) && dlm == NULL;
 		struct fs_names names = fs_names(i);
 		struct layout_object *group;
 
@@ -126,105 +126,106 @@ void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish
 			layout_member(group, DLM);
 			layout_member(group, names.primitive);
 			dlm = layout_clone(plan, names.clone, names.group, 0)->id;
-		} else if (!wish->is_active_passive) {
+		} else if (!spec->is_active_passive) {
 			(void)layout_clone(plan, names.clone, names.primitive, 0);
-			if (needs_dlm(wish, fs))
-				needs(plan, dlm, "dlm", names.clone, names.stem, false);
+			if (needs_dlm(spec, fs))
+				order_and_colocate(plan, dlm, "dlm", names.clone, names.stem,
+						   false);
 		}
 	}
 }
 
 /* Those from the wish's filesystem first on */
-static void filesystems_tie(struct layout_plan *plan, const struct layout_wish *wish, size_t first,
+static void filesystems_tie(struct layout_plan *plan, const struct layout_spec *spec, size_t first,
 			    bool is_for_shares, const char *id, const char *name)
 {
-	for (size_t i = first; i < wish->n_filesystems; i++) {
-		const struct layout_filesystem *fs = &wish->filesystems[i];
+	for (size_t i = first; i < spec->n_filesystems; i++) {
+		const struct layout_filesystem *fs = &spec->filesystems[i];
 		struct fs_names names = fs_names(i);
 
 		if (fs->is_for_shares == is_for_shares)
-			needs(plan, fs->id != NULL ? fs->id : names.clone, names.stem, id, name,
-			      false);
+			order_and_colocate(plan, fs->id != NULL ? fs->id : names.clone, names.stem,
+					   id, name, false);
 	}
 }
 
 /* ---- the rest ---- */
 
-static void property(struct layout_plan *plan, const char *name, const char *value)
+static void property_add(struct layout_plan *plan, const char *name, const char *value)
 {
 	layout_add(plan, LAYOUT_PROPERTY, name)->value = text_copy(value);
 }
 
-void layout_properties(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_properties(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	bool has_dlm = wish->dlm != NULL;
+	bool has_dlm = spec->dlm != NULL;
 
-	for (size_t i = 0; i < wish->n_filesystems; i++)
-		has_dlm |= needs_dlm(wish, &wish->filesystems[i]);
-	property(plan, "transition-delay", "300ms");
+	for (size_t i = 0; i < spec->n_filesystems; i++)
+		has_dlm |= needs_dlm(spec, &spec->filesystems[i]);
+	property_add(plan, "transition-delay", "300ms");
 	if (has_dlm)
-		property(plan, "no-quorum-policy", "freeze");
+		property_add(plan, "no-quorum-policy", "freeze");
 }
 
-static void cotdb_add(struct layout_plan *plan, const struct layout_wish *wish)
+static void cotdb_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	struct layout_object *o =
-	    layout_primitive(plan, layout_ids(wish).cotdb, "ocf:cotdb:cotdbd");
+	    layout_primitive(plan, layout_ids(spec).cotdb, "ocf:cotdb:cotdbd");
 
-	if (wish->lock != NULL)
-		layout_set(&o->params, "recovery_lock", wish->lock);
-	params_add(o, wish->cotdb_params, wish->n_cotdb_params);
-	layout_start_stop(o, or_else(wish->start_s, LAYOUT_START_S),
-			  or_else(wish->stop_s, LAYOUT_STOP_S));
+	if (spec->lock != NULL)
+		layout_set(&o->params, "recovery_lock", spec->lock);
+	params_add(o, spec->cotdb_params, spec->n_cotdb_params);
+	layout_start_stop(o, or_else(spec->start_s, LAYOUT_START_S),
+			  or_else(spec->stop_s, LAYOUT_STOP_S));
 	layout_monitor(o, LAYOUT_MONITOR_S,
-		       or_else(wish->monitor_timeout_s, LAYOUT_MONITOR_TIMEOUT_S))
+		       or_else(spec->monitor_timeout_s, LAYOUT_MONITOR_TIMEOUT_S))
 	    ->is_fenced = true;
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
-	layout_mark(o, wish);
-	(void)layout_clone(plan, layout_ids(wish).cotdb_clone, layout_ids(wish).cotdb,
-			   wish->clone_max);
+	layout_mark(o, spec);
+	(void)layout_clone(plan, layout_ids(spec).cotdb_clone, layout_ids(spec).cotdb,
+			   spec->clone_max);
 }
 
-void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_cotdb(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	cotdb_add(plan, wish);
-	if (!wish->is_active_passive)
-		filesystems_tie(plan, wish, 0, false, layout_ids(wish).cotdb_clone, "cotdb");
+	cotdb_add(plan, spec);
+	if (!spec->is_active_passive)
+		filesystems_tie(plan, spec, 0, false, layout_ids(spec).cotdb_clone, "cotdb");
 }
 
-static void smbd_add(struct layout_plan *plan, const struct layout_wish *wish)
+static void smbd_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	struct layout_object *o = layout_primitive(plan, layout_ids(wish).smbd, "ocf:cotdb:smbd");
+	struct layout_object *o = layout_primitive(plan, layout_ids(spec).smbd, "ocf:cotdb:smbd");
 
-	if (wish->has_winbindd)
+	if (spec->has_winbindd)
 		layout_set(&o->params, "winbindd", "true");
-	params_add(o, wish->smbd_params, wish->n_smbd_params);
+	params_add(o, spec->smbd_params, spec->n_smbd_params);
 	layout_start_stop(o, LAYOUT_START_S, LAYOUT_STOP_S);
 	/* It has to outlast the same pauses of corosync as cotdb's */
-	(void)layout_monitor(o, or_else(wish->smbd_monitor_s, LAYOUT_MONITOR_S),
-			     wish->monitor_timeout_s > LAYOUT_SMBD_TIMEOUT_S
-				 ? wish->monitor_timeout_s
+	(void)layout_monitor(o, or_else(spec->smbd_monitor_s, LAYOUT_MONITOR_S),
+			     spec->monitor_timeout_s > LAYOUT_SMBD_TIMEOUT_S
+				 ? spec->monitor_timeout_s
 				 : LAYOUT_SMBD_TIMEOUT_S);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
-	layout_mark(o, wish);
-	if (!wish->is_active_passive)
-		o = layout_clone(plan, layout_ids(wish).smbd_clone, layout_ids(wish).smbd,
-				 wish->clone_max);
-	if (wish->is_smbd_stopped)
+	layout_mark(o, spec);
+	if (!spec->is_active_passive)
+		o = layout_clone(plan, layout_ids(spec).smbd_clone, layout_ids(spec).smbd,
+				 spec->clone_max);
+	if (spec->is_smbd_stopped)
 		layout_set(&o->meta, "target-role", "Stopped");
 }
 
-void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_smbd(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	smbd_add(plan, wish);
-	if (wish->is_active_passive)
+	smbd_add(plan, spec);
+	if (spec->is_active_passive)
 		return;
-	needs(plan, layout_ids(wish).cotdb_clone, "cotdb", layout_ids(wish).smbd_clone, "smbd",
-	      false);
-	filesystems_tie(plan, wish, 0, true, layout_ids(wish).smbd_clone, "smbd");
+	order_and_colocate(plan, layout_ids(spec).cotdb_clone, "cotdb", layout_ids(spec).smbd_clone,
+			   "smbd", false);
+	filesystems_tie(plan, spec, 0, true, layout_ids(spec).smbd_clone, "smbd");
 }
 
-static void stack_tie(struct layout_plan *plan, const struct layout_wish *wish,
+static void stack_tie(struct layout_plan *plan, const struct layout_spec *spec,
 		      enum layout_kind kind, const char *id, const char *score,
 		      const char *filesystem)
 {
@@ -232,30 +233,30 @@ static void stack_tie(struct layout_plan *plan, const struct layout_wish *wish,
 
 	o->score = text_copy(score);
 	layout_member(o, filesystem);
-	layout_member(o, layout_ids(wish).cotdb_clone);
-	layout_member(o, layout_ids(wish).smbd_clone);
+	layout_member(o, layout_ids(spec).cotdb_clone);
+	layout_member(o, layout_ids(spec).smbd_clone);
 }
 
 /* cotdb and smbd on the wish's first filesystem, with one order and one colocation for all three */
-static void stack(struct layout_plan *plan, const struct layout_wish *wish)
+static void stack_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	struct fs_names names = fs_names(0);
-	const char *id = wish->filesystems[0].id != NULL ? wish->filesystems[0].id : names.clone;
+	const char *id = spec->filesystems[0].id != NULL ? spec->filesystems[0].id : names.clone;
 
-	cotdb_add(plan, wish);
-	smbd_add(plan, wish);
-	stack_tie(plan, wish, LAYOUT_ORDER, "o_stack", "Mandatory", id);
-	stack_tie(plan, wish, LAYOUT_COLOCATION, "l_stack", "INFINITY", id);
-	filesystems_tie(plan, wish, 1, false, layout_ids(wish).cotdb_clone, "cotdb");
-	filesystems_tie(plan, wish, 1, true, layout_ids(wish).smbd_clone, "smbd");
+	cotdb_add(plan, spec);
+	smbd_add(plan, spec);
+	stack_tie(plan, spec, LAYOUT_ORDER, "o_stack", "Mandatory", id);
+	stack_tie(plan, spec, LAYOUT_COLOCATION, "l_stack", "INFINITY", id);
+	filesystems_tie(plan, spec, 1, false, layout_ids(spec).cotdb_clone, "cotdb");
+	filesystems_tie(plan, spec, 1, true, layout_ids(spec).smbd_clone, "smbd");
 }
 
-static void anchor_tie(struct layout_plan *plan, const struct layout_wish *wish, size_t i,
+static void anchor_tie(struct layout_plan *plan, const struct layout_spec *spec, size_t i,
 		       struct layout_anchor anchor)
 {
 	char *id = i == 0 ? text_copy("l_storage_cotdb") : text_format("l_storage%zu_cotdb", i + 1);
 	struct layout_object *o =
-	    layout_colocation(plan, id, anchor.id, layout_ids(wish).cotdb_clone);
+	    layout_colocation(plan, id, anchor.id, layout_ids(spec).cotdb_clone);
 
 	free(o->score);
 	o->score = text_copy(ANCHOR_SCORE);
@@ -265,47 +266,49 @@ static void anchor_tie(struct layout_plan *plan, const struct layout_wish *wish,
 
 /* The group follows the storage, so the storage has to prefer a node that runs cotdb. Pacemaker already takes into
  * account where the group's own members cannot run. */
-static void anchors_tie(struct layout_plan *plan, const struct layout_wish *wish)
+static void anchors_tie(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	for (size_t i = 0; i < wish->n_anchors; i++)
-		if (strcmp(wish->anchors[i].id, layout_ids(wish).group) != 0)
-			anchor_tie(plan, wish, i, wish->anchors[i]);
-	for (size_t i = 0; i < wish->n_filesystems && wish->n_anchors == 0; i++) {
-		const struct layout_filesystem *fs = &wish->filesystems[i];
+	for (size_t i = 0; i < spec->n_anchors; i++)
+		if (strcmp(spec->anchors[i].id, layout_ids(spec).group) != 0)
+			anchor_tie(plan, spec, i, spec->anchors[i]);
+	for (size_t i = 0; i < spec->n_filesystems && spec->n_anchors == 0; i++) {
+		const struct layout_filesystem *fs = &spec->filesystems[i];
 
 		if (fs->id != NULL)
-			anchor_tie(plan, wish, i,
+			anchor_tie(plan, spec, i,
 				   (struct layout_anchor){ fs->id,
 							   fs->is_promotable ? "Promoted" : NULL });
 	}
 }
 
 /* What fails over as a whole, with active and passive */
-static void group(struct layout_plan *plan, const struct layout_wish *wish)
+static void group_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	struct layout_object *o = layout_add(plan, LAYOUT_GROUP_OF, layout_ids(wish).group);
-	char **ids = layout_address_ids(wish);
+	struct layout_object *o = layout_add(plan, LAYOUT_GROUP_OF, layout_ids(spec).group);
+	char **ids = layout_address_ids(spec);
 
-	for (size_t i = 0; i < wish->n_filesystems; i++) {
-		const struct layout_filesystem *fs = &wish->filesystems[i];
+	for (size_t i = 0; i < spec->n_filesystems; i++) {
+		const struct layout_filesystem *fs = &spec->filesystems[i];
 		struct fs_names names = fs_names(i);
 
 		if (fs->id == NULL)
 			layout_member(o, names.primitive);
 		else
-			needs(plan, fs->id, names.stem, layout_ids(wish).group, "files",
-			      fs->is_promotable);
+			order_and_colocate(plan, fs->id, names.stem, layout_ids(spec).group,
+					   "files", fs->is_promotable);
 	}
-	layout_member(o, layout_ids(wish).smbd);
-	for (size_t i = 0; i < wish->n_addresses; i++)
+	layout_member(o, layout_ids(spec).smbd);
+	for (size_t i = 0; i < spec->n_addresses; i++)
 		layout_member(o, ids[i]);
-	needs(plan, layout_ids(wish).cotdb_clone, "cotdb", layout_ids(wish).group, "files", false);
-	anchors_tie(plan, wish);
-	text_list_free(ids, wish->n_addresses);
+	order_and_colocate(plan, layout_ids(spec).cotdb_clone, "cotdb", layout_ids(spec).group,
+			   "files", false);
+	anchors_tie(plan, spec);
+	text_list_free(ids, spec->n_addresses);
 }
 
-static struct layout_object *ban(struct layout_plan *plan, const char *id, const char *attribute,
-				 const char *comparison, const char *value)
+static struct layout_object *ban_add(struct layout_plan *plan, const char *id,
+				     const char *attribute, const char *comparison,
+				     const char *value)
 {
 	struct layout_object *o = layout_rule(plan, id, "-INFINITY", attribute, comparison, value);
 
@@ -316,7 +319,7 @@ static struct layout_object *ban(struct layout_plan *plan, const char *id, const
 struct layout_object *layout_remote_ban(struct layout_plan *plan, const char *id,
 					const char *resource)
 {
-	struct layout_object *o = ban(plan, id, "#kind", "ne", "cluster");
+	struct layout_object *o = ban_add(plan, id, "#kind", "ne", "cluster");
 
 	if (resource != NULL)
 		layout_member(o, resource);
@@ -325,79 +328,79 @@ struct layout_object *layout_remote_ban(struct layout_plan *plan, const char *id
 
 /* They are about the clones that the plan has so far, and what serves clients. Such a node may lack the agents, so
  * nothing is probed there. */
-void layout_bans(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_bans(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	char **addresses = layout_address_ids(wish), **ids = NULL, *pattern;
+	char **addresses = layout_address_ids(spec), **ids = NULL, *pattern;
 	size_t n = 0;
 
 	for (size_t i = 0; i < plan->n; i++)
 		if (plan->object[i]->kind == LAYOUT_CLONE)
 			text_list_add(&ids, &n, "%s", plan->object[i]->id);
-	if (wish->is_active_passive)
-		text_list_add(&ids, &n, "%s", layout_ids(wish).group);
-	for (size_t i = 0; i < wish->n_addresses && !wish->is_active_passive; i++)
+	if (spec->is_active_passive)
+		text_list_add(&ids, &n, "%s", layout_ids(spec).group);
+	for (size_t i = 0; i < spec->n_addresses && !spec->is_active_passive; i++)
 		text_list_add(&ids, &n, "%s", addresses[i]);
 	pattern = layout_pattern(ids, n);
-	for (size_t i = 0; i < wish->n_voters; i++) {
+	for (size_t i = 0; i < spec->n_voters; i++) {
 		char id[32];
 
 		(void)snprintf(id, sizeof(id), "l_voter%zu", i + 1);
-		ban(plan, id, "#uname", "eq", wish->voters[i])->pattern = text_copy(pattern);
+		ban_add(plan, id, "#uname", "eq", spec->voters[i])->pattern = text_copy(pattern);
 	}
-	if (wish->has_remote_nodes)
+	if (spec->has_remote_nodes)
 		layout_remote_ban(plan, "l_kind", NULL)->pattern = text_copy(pattern);
-	text_list_free(addresses, wish->n_addresses);
+	text_list_free(addresses, spec->n_addresses);
 	text_list_free(ids, n);
 	free(pattern);
 }
 
-void layout_cluster(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_cluster(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	layout_properties(plan, wish);
-	layout_filesystems(plan, wish);
-	if (wish->is_active_passive || wish->n_filesystems == 0 ||
-	    wish->filesystems[0].is_for_shares) {
-		layout_cotdb(plan, wish);
-		layout_smbd(plan, wish);
+	layout_properties(plan, spec);
+	layout_filesystems(plan, spec);
+	if (spec->is_active_passive || spec->n_filesystems == 0 ||
+	    spec->filesystems[0].is_for_shares) {
+		layout_cotdb(plan, spec);
+		layout_smbd(plan, spec);
 	} else {
-		stack(plan, wish);
+		stack_add(plan, spec);
 	}
-	layout_addresses(plan, wish);
-	if (wish->is_active_passive)
-		group(plan, wish);
-	layout_bans(plan, wish);
+	layout_addresses(plan, spec);
+	if (spec->is_active_passive)
+		group_add(plan, spec);
+	layout_bans(plan, spec);
 }
 
 /* What starts after an address stops before it. Optional: an address that moves alone leaves the clone as it is. */
-void layout_witness(struct layout_plan *plan, const struct layout_wish *wish)
+void layout_witness(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	struct layout_object *o = layout_primitive(plan, "p_witness", "ocf:cotdb:witness");
-	char **ids = layout_address_ids(wish);
+	char **ids = layout_address_ids(spec);
 
 	layout_start_stop(o, 20, 20);
 	(void)layout_monitor(o, 60, 20);
-	(void)layout_clone(plan, "c_witness", "p_witness", wish->clone_max);
-	(void)layout_colocation(plan, "l_witness_smbd", "c_witness", layout_ids(wish).smbd_clone);
-	for (size_t i = 0; i < wish->n_addresses; i++) {
+	(void)layout_clone(plan, "c_witness", "p_witness", spec->clone_max);
+	(void)layout_colocation(plan, "l_witness_smbd", "c_witness", layout_ids(spec).smbd_clone);
+	for (size_t i = 0; i < spec->n_addresses; i++) {
 		char *id = text_format("o_%s_witness", ids[i] + (strncmp(ids[i], "p_", 2) ? 0 : 2));
 
 		(void)layout_order(plan, id, "Optional", ids[i], "c_witness");
 		free(id);
 	}
-	text_list_free(ids, wish->n_addresses);
+	text_list_free(ids, spec->n_addresses);
 }
 
 /* With Pacemaker's own times for services of systemd. nmbd directs clients to its own node, so it runs only where
  * smbd does. */
-void layout_nmbd(struct layout_plan *plan, const struct layout_wish *wish, const char *agent)
+void layout_nmbd(struct layout_plan *plan, const struct layout_spec *spec, const char *agent)
 {
 	struct layout_object *o = layout_primitive(plan, "p_nmbd", agent);
 
 	layout_start_stop(o, 100, 100);
 	(void)layout_monitor(o, 60, 100);
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
-	(void)layout_clone(plan, "c_nmbd", "p_nmbd", wish->clone_max);
-	(void)layout_order(plan, "o_cotdb_nmbd", "Mandatory", layout_ids(wish).cotdb_clone,
+	(void)layout_clone(plan, "c_nmbd", "p_nmbd", spec->clone_max);
+	(void)layout_order(plan, "o_cotdb_nmbd", "Mandatory", layout_ids(spec).cotdb_clone,
 			   "c_nmbd");
-	(void)layout_colocation(plan, "l_nmbd_smbd", "c_nmbd", layout_ids(wish).smbd_clone);
+	(void)layout_colocation(plan, "l_nmbd_smbd", "c_nmbd", layout_ids(spec).smbd_clone);
 }

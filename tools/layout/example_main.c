@@ -119,7 +119,7 @@ int main(int argc, char **argv)
 		{ .ip = "192.0.2.11", .prefix = 24, .nic = "eth0" },
 		{ .ip = "192.0.2.12", .prefix = 24, .nic = "eth0" },
 	};
-	const struct layout_wish wish = {
+	const struct layout_spec spec = {
 		.lock = "/clusterfs/.cotdb/lock",
 		.filesystems = &gfs2,
 		.n_filesystems = 1,
@@ -133,7 +133,7 @@ int main(int argc, char **argv)
 
 		if (strcmp(argv[1], names[i]) != 0)
 			continue;
-		(i < 2 ? layout_cluster : layout_witness)(&plan, &wish);
+		(i < 2 ? layout_cluster : layout_witness)(&plan, &spec);
 		head(i >= 2, tool);
 		plan_print(&plan, tool);
 		layout_free(&plan);

@@ -100,7 +100,7 @@ struct layout_ids {
 	const char *cotdb, *cotdb_clone, *smbd, *smbd_clone, *group;
 };
 
-struct layout_wish {
+struct layout_spec {
 	/* cotdb is cloned, and the filesystems that are made, smbd and the addresses are the group LAYOUT_GROUP */
 	bool is_active_passive;
 	bool is_marked; /* with LAYOUT_MARK */
@@ -197,26 +197,26 @@ void layout_free(struct layout_plan *plan);
 struct layout_object *layout_find(const struct layout_plan *plan, const char *id);
 
 /* Adds the whole cluster */
-void layout_cluster(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_cluster(struct layout_plan *plan, const struct layout_spec *spec);
 
 /* Its parts, in their order. Each brings its own order and colocation, in place of o_stack and l_stack. */
-void layout_properties(struct layout_plan *plan, const struct layout_wish *wish);
-void layout_filesystems(struct layout_plan *plan, const struct layout_wish *wish);
-void layout_cotdb(struct layout_plan *plan, const struct layout_wish *wish);
-void layout_smbd(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_properties(struct layout_plan *plan, const struct layout_spec *spec);
+void layout_filesystems(struct layout_plan *plan, const struct layout_spec *spec);
+void layout_cotdb(struct layout_plan *plan, const struct layout_spec *spec);
+void layout_smbd(struct layout_plan *plan, const struct layout_spec *spec);
 /*
  * Also for one more address, or one less, in a cluster in the short form: the wish lists all addresses that it is to
  * have, those that it has with exists. Their constraints then replace the old ones. With active and passive
  * the new addresses have to be added to the group by the caller.
  */
-void layout_addresses(struct layout_plan *plan, const struct layout_wish *wish);
-void layout_bans(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_addresses(struct layout_plan *plan, const struct layout_spec *spec);
+void layout_bans(struct layout_plan *plan, const struct layout_spec *spec);
 
 /*
  * The addresses of the wish that do not exist, for a cluster in the long form: each with constraints of its own, and
  * nothing is replaced. smbd: the outermost id of smbd's resource; smbd_primitive: that of its primitive.
  */
-void layout_addresses_long(struct layout_plan *plan, const struct layout_wish *wish,
+void layout_addresses_long(struct layout_plan *plan, const struct layout_spec *spec,
 			   const char *smbd, const char *smbd_primitive);
 
 /* Returns the number of each address's subnet, counted from 0; the caller's to free() */
@@ -225,9 +225,9 @@ size_t *layout_subnets(const struct layout_address *addresses, size_t n);
 char *layout_pattern(char *const *ids, size_t n);
 
 /* The clone c_witness, and its constraints with smbd and the wish's addresses */
-void layout_witness(struct layout_plan *plan, const struct layout_wish *wish);
+void layout_witness(struct layout_plan *plan, const struct layout_spec *spec);
 /* The clone c_nmbd, of that agent */
-void layout_nmbd(struct layout_plan *plan, const struct layout_wish *wish, const char *agent);
+void layout_nmbd(struct layout_plan *plan, const struct layout_spec *spec, const char *agent);
 
 /* Single objects; what they return is lent by the plan. kind: "Mandatory" or "Optional" */
 struct layout_object *layout_order(struct layout_plan *plan, const char *id, const char *kind,

@@ -93,9 +93,9 @@ void layout_free(struct layout_plan *plan)
 
 /* ---- resources ---- */
 
-struct layout_ids layout_ids(const struct layout_wish *wish)
+struct layout_ids layout_ids(const struct layout_spec *spec)
 {
-	const struct layout_ids *given = &wish->ids;
+	const struct layout_ids *given = &spec->ids;
 
 	return (struct layout_ids){
 		.cotdb = given->cotdb != NULL ? given->cotdb : LAYOUT_COTDB,
@@ -106,9 +106,9 @@ struct layout_ids layout_ids(const struct layout_wish *wish)
 	};
 }
 
-void layout_mark(struct layout_object *o, const struct layout_wish *wish)
+void layout_mark(struct layout_object *o, const struct layout_spec *spec)
 {
-	if (wish->is_marked)
+	if (spec->is_marked)
 		layout_set(&o->meta, LAYOUT_MARK, "true");
 }
 

@@ -17,12 +17,12 @@ struct layout_object *layout_rule(struct layout_plan *plan, const char *id, cons
 				  const char *attribute, const char *comparison, const char *value);
 
 /* The ids of the main resources, with the defaults filled in */
-struct layout_ids layout_ids(const struct layout_wish *wish);
+struct layout_ids layout_ids(const struct layout_spec *spec);
 /* Sets LAYOUT_MARK on a primitive, if that is wanted */
-void layout_mark(struct layout_object *o, const struct layout_wish *wish);
+void layout_mark(struct layout_object *o, const struct layout_spec *spec);
 
 /* The ids of the wish's addresses, in its order, for text_list_free() (addresses.c) */
-char **layout_address_ids(const struct layout_wish *wish);
+char **layout_address_ids(const struct layout_spec *spec);
 /* The whole plan as <configuration> (xml.c) */
 void layout_print_xml(FILE *out, const struct layout_plan *plan);
 

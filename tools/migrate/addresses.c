@@ -27,7 +27,7 @@ static void addresses_write(struct migrate_writer *w)
 {
 	const struct migrate_config *c = w->c;
 	struct layout_address *list = calloc(c->addresses, sizeof(*list));
-	struct layout_wish wish = { .addresses = list, .n_addresses = c->addresses };
+	struct layout_spec spec = { .addresses = list, .n_addresses = c->addresses };
 	struct layout_plan plan = { .n = 0 };
 
 	if (list == NULL)
@@ -35,14 +35,14 @@ static void addresses_write(struct migrate_writer *w)
 	for (size_t i = 0; i < c->addresses; i++)
 		list[i] =
 		    (struct layout_address){ .ip = c->address[i].ip, .prefix = c->address[i].bits };
-	layout_addresses(&plan, &wish);
+	layout_addresses(&plan, &spec);
 	for (size_t i = 0, k = 0; i < plan.n; i++)
 		if (plan.object[i]->kind == LAYOUT_PRIMITIVE)
 			nic_add(w, &c->address[k++], plan.object[i]);
 	migrate_write_plan(w, &plan);
 	migrate_comment(w, "With this, the addresses of a lost node move up to two seconds "
 			   "earlier: configure.md, \"Addresses\".");
-	layout_properties(&plan, &wish);
+	layout_properties(&plan, &spec);
 	migrate_write_plan(w, &plan);
 	free(list);
 }
@@ -50,7 +50,7 @@ static void addresses_write(struct migrate_writer *w)
 void migrate_addresses(struct migrate_writer *w)
 {
 	const struct migrate_config *c = w->c;
-	bool is_crm = w->wish->output == LAYOUT_CRM;
+	bool is_crm = w->spec->output == LAYOUT_CRM;
 
 	migrate_comment(w, "---- public addresses");
 	migrate_explain(w, MIGRATE_ADDRESS);

@@ -19,10 +19,10 @@ static void comment_put(FILE *out, const char *indent, const char *raw)
 
 	clean(whole);
 	while (*text != '\0') {
-		size_t len = strlen(text), room = WIDTH - strlen(indent);
+		size_t len = strlen(text), columns = WIDTH - strlen(indent);
 
-		if (len > room) {
-			for (len = room; len > 0 && text[len] != ' ';)
+		if (len > columns) {
+			for (len = columns; len > 0 && text[len] != ' ';)
 				len--;
 			if (len == 0)
 				len = strcspn(text, " ");
@@ -117,7 +117,7 @@ void migrate_param(struct migrate_writer *w, struct layout_object *p, const stru
 		    "the value contains a control character or a newline, or is not valid UTF-8";
 	else if (strstr(value, " #") != NULL)
 		wrong = "ctdbd reads the comment as part of the value: put it on a line of its own";
-	else if (w->wish->output == LAYOUT_CRM && !migrate_crm_takes(value))
+	else if (w->spec->output == LAYOUT_CRM && !migrate_crm_takes(value))
 		wrong = "crmsh changes or refuses such a value: use --output=pcs, or another name";
 	if (wrong != NULL) {
 		migrate_problem(w->c, i != NULL ? i->file : name, i != NULL ? i->line : 0, "%s",
@@ -129,12 +129,12 @@ void migrate_param(struct migrate_writer *w, struct layout_object *p, const stru
 
 void migrate_write_plan(struct migrate_writer *w, struct layout_plan *plan)
 {
-	char *problem = layout_problem(plan, w->wish->output);
+	char *problem = layout_problem(plan, w->spec->output);
 
 	if (problem != NULL)
 		migrate_problem(w->c, "Pacemaker's configuration", 0, "%s", problem);
 	else
-		layout_print(w->out, plan, w->wish->output);
+		layout_print(w->out, plan, w->spec->output);
 	for (size_t i = 0; i < plan->n; i++) {
 		const struct layout_object *o = plan->object[i];
 

@@ -46,14 +46,14 @@ static const char *const ordinary[] = {
 	"ctdb-backup-persistent-tdbs.sh",
 };
 
-static void path_join(char path[4096], const char *folder, const char *file)
+static void path_join(char path[4096], const char *directory, const char *file)
 {
-	if (snprintf(path, 4096, "%s/%s", folder, file) >= 4096)
+	if (snprintf(path, 4096, "%s/%s", directory, file) >= 4096)
 		path[0] = '\0'; /* no file has such a path */
 }
 
 /* All of a file, NULL: there is none, or it cannot be used, which is noted. The caller's to free() */
-static char *file_read(struct migrate_config *c, const char *folder, const char *file)
+static char *file_read(struct migrate_config *c, const char *directory, const char *file)
 {
 	char path[4096], to[256] = "", *text;
 	const char *wrong = NULL;
@@ -62,7 +62,7 @@ static char *file_read(struct migrate_config *c, const char *folder, const char 
 	size_t len;
 	int fd;
 
-	path_join(path, folder, file);
+	path_join(path, directory, file);
 	if (stat(path, &st) != 0) {
 		if (errno == ENOENT && readlink(path, to, sizeof(to) - 1) > 0)
 			migrate_problem(c, file, 0,
@@ -100,10 +100,10 @@ static char *file_read(struct migrate_config *c, const char *folder, const char 
 typedef void parse(struct migrate_config *c, const char *file, char *text);
 
 /* Whether the file is there */
-static bool file_parse(struct migrate_config *c, const char *folder, const char *file, parse *p)
+static bool file_parse(struct migrate_config *c, const char *directory, const char *file, parse *p)
 {
 	size_t problems = c->problems;
-	char *text = file_read(c, folder, file);
+	char *text = file_read(c, directory, file);
 
 	if (text != NULL)
 		p(c, file, text);
@@ -126,7 +126,7 @@ static const char *copy_name(const char *path)
  * not what ctdbd read. "nodes list" is mostly on the cluster filesystem, and is read there if this machine has it.
  * A list that a program prints, or whose name a shell makes, can only be there by the usual name.
  */
-static void list_parse(struct migrate_config *c, const char *folder, const char *file,
+static void list_parse(struct migrate_config *c, const char *directory, const char *file,
 		       enum migrate_use use, parse *p)
 {
 	const struct migrate_item *found = migrate_find(c, use);
@@ -134,7 +134,7 @@ static void list_parse(struct migrate_config *c, const char *folder, const char 
 	const char *name;
 
 	if (found == NULL) {
-		(void)file_parse(c, folder, file, p);
+		(void)file_parse(c, directory, file, p);
 		return;
 	}
 	i = *found; /* which moves when items are added */
@@ -144,14 +144,14 @@ static void list_parse(struct migrate_config *c, const char *folder, const char 
 	name = copy_name(i.value);
 	if (*name == '\0' || *i.value == '!' || i.is_open)
 		name = file;
-	if (!file_parse(c, folder, name, p))
+	if (!file_parse(c, directory, name, p))
 		migrate_problem(
 		    c, i.file, i.line, "%s is %s: %s %s/%s, and try again", i.name, i.value,
-		    *i.value == '!' ? "write its output to" : "copy that file to", folder, name);
+		    *i.value == '!' ? "write its output to" : "copy that file to", directory, name);
 }
 
 /* file: its path in the folder; name: the last part of that */
-typedef void visit(struct migrate_config *c, const char *folder, const char *file,
+typedef void visit(struct migrate_config *c, const char *directory, const char *file,
 		   const char *name);
 
 /* ctdbd sets no locale */
@@ -161,23 +161,23 @@ static int entry_order(const struct dirent **a, const struct dirent **b)
 }
 
 /* Calls each() for the entries of a folder that fit the pattern, by name. False: there is no such folder */
-static bool folder_each(struct migrate_config *c, const char *folder, const char *sub,
-			const char *pattern, visit *each)
+static bool directory_each(struct migrate_config *c, const char *directory, const char *sub,
+			   const char *pattern, visit *each)
 {
 	char path[4096];
 	struct dirent **entry;
 	int n;
 
-	path_join(path, folder, sub);
+	path_join(path, directory, sub);
 	n = scandir(path, &entry, NULL, entry_order);
 	if (n < 0 && (*sub == '\0' || (errno != ENOENT && errno != ENOTDIR)))
-		migrate_problem(c, *sub != '\0' ? sub : folder, 0, "%s", strerror(errno));
+		migrate_problem(c, *sub != '\0' ? sub : directory, 0, "%s", strerror(errno));
 	if (n < 0)
 		return false;
 	for (int i = 0; i < n; i++) {
 		path_join(path, sub, entry[i]->d_name);
 		if (fnmatch(pattern, entry[i]->d_name, 0) == 0)
-			each(c, folder, path, entry[i]->d_name);
+			each(c, directory, path, entry[i]->d_name);
 		free(entry[i]);
 	}
 	free(entry);
@@ -185,12 +185,12 @@ static bool folder_each(struct migrate_config *c, const char *folder, const char
 }
 
 /* ctdbd runs what its owner may execute. A link that leads nowhere counts, too: ctdb may not be installed here. */
-static bool is_enabled(const char *folder, const char *file)
+static bool is_enabled(const char *directory, const char *file)
 {
 	char path[4096];
 	struct stat st;
 
-	path_join(path, folder, file);
+	path_join(path, directory, file);
 	return stat(path, &st) != 0 || (st.st_mode & S_IXUSR) != 0;
 }
 
@@ -201,57 +201,57 @@ static bool is_left_over(const char *name)
 }
 
 /* From 4.23 on: after ctdb.tunables (ctdb_tunables_load() in ctdb/server/ctdb_tunables.c) */
-static void tunables_file(struct migrate_config *c, const char *folder, const char *file,
+static void tunables_file(struct migrate_config *c, const char *directory, const char *file,
 			  const char *name)
 {
 	(void)name;
-	(void)file_parse(c, folder, file, migrate_parse_tunables);
+	(void)file_parse(c, directory, file, migrate_parse_tunables);
 }
 
-static void legacy_options(struct migrate_config *c, const char *folder, const char *file,
+static void legacy_options(struct migrate_config *c, const char *directory, const char *file,
 			   const char *name)
 {
 	(void)name;
-	(void)file_parse(c, folder, file, migrate_parse_shell_apart);
+	(void)file_parse(c, directory, file, migrate_parse_shell_apart);
 }
 
 /* ctdbd 4.9 and later (event_script_get_list() in ctdb/common/event_script.c) */
-static void legacy_script(struct migrate_config *c, const char *folder, const char *file,
+static void legacy_script(struct migrate_config *c, const char *directory, const char *file,
 			  const char *name)
 {
 	char script[256];
 
 	(void)snprintf(script, sizeof(script), "%.*s", (int)(strlen(name) - strlen(".script")),
 		       name);
-	if (is_enabled(folder, file))
+	if (is_enabled(directory, file))
 		migrate_add(c, MIGRATE_SCRIPT, file, 0, script, "", false);
 }
 
 /* Before, all of the package's were there, and variables told what they do: only others count */
-static void old_script(struct migrate_config *c, const char *folder, const char *file,
+static void old_script(struct migrate_config *c, const char *directory, const char *file,
 		       const char *name)
 {
 	const struct migrate_row *row = migrate_row(MIGRATE_SCRIPT, name);
 
-	(void)folder;
+	(void)directory;
 	if (row != NULL && strcmp(row->name, "*") == 0 && strcmp(name, "README") != 0 &&
 	    !is_left_over(name))
 		migrate_add(c, MIGRATE_SCRIPT, file, 0, name, "", false);
 }
 
 /* What notify.sh runs */
-static void notification(struct migrate_config *c, const char *folder, const char *file,
+static void notification(struct migrate_config *c, const char *directory, const char *file,
 			 const char *name)
 {
 	(void)name;
-	if (is_enabled(folder, file))
+	if (is_enabled(directory, file))
 		migrate_add(c, MIGRATE_FILE, file, 0, file, "", false);
 }
 
-static void other_file(struct migrate_config *c, const char *folder, const char *file,
+static void other_file(struct migrate_config *c, const char *directory, const char *file,
 		       const char *name)
 {
-	(void)folder, (void)file;
+	(void)directory, (void)file;
 	for (size_t i = 0; i < sizeof(ordinary) / sizeof(ordinary[0]); i++)
 		if (strcmp(name, ordinary[i]) == 0)
 			return;
@@ -316,7 +316,7 @@ static void repeated_judge(struct migrate_config *c)
 	tdestroy(seen, free);
 }
 
-void migrate_load(struct migrate_config *c, const char *folder)
+void migrate_load(struct migrate_config *c, const char *directory)
 {
 	static const char *const old[] = {
 		"../default/ctdb", "../sysconfig/ctdb", "default/ctdb", "sysconfig/ctdb", "ctdb",
@@ -326,36 +326,37 @@ void migrate_load(struct migrate_config *c, const char *folder)
 	bool is_there = false, has_conf, has_scripts;
 	size_t olds, options;
 
-	path_join(inner, folder, "etc/ctdb"); /* all of a machine's /etc was saved */
+	path_join(inner, directory, "etc/ctdb"); /* all of a machine's /etc was saved */
 	if (access(inner, F_OK) == 0)
-		folder = inner;
+		directory = inner;
 	for (size_t i = 0; i < sizeof(old) / sizeof(old[0]); i++)
-		is_there |= file_parse(c, folder, old[i], migrate_parse_shell);
+		is_there |= file_parse(c, directory, old[i], migrate_parse_shell);
 	olds = c->items;
 	tdestroy(c->by_variable, free); /* event scripts do not see these */
 	c->by_variable = NULL;
-	is_there |= file_parse(c, folder, "script.options", migrate_parse_shell);
-	has_scripts = folder_each(c, folder, SCRIPTS, "[!.]*.options", legacy_options);
+	is_there |= file_parse(c, directory, "script.options", migrate_parse_shell);
+	has_scripts = directory_each(c, directory, SCRIPTS, "[!.]*.options", legacy_options);
 	options = c->items;
-	has_conf = file_parse(c, folder, "ctdb.conf", migrate_parse_conf);
+	has_conf = file_parse(c, directory, "ctdb.conf", migrate_parse_conf);
 	for (size_t i = 0; (has_conf || has_scripts) && i < olds; i++) /* both came with 4.9 */
 		if (c->item[i].row != NULL && c->item[i].row->use != MIGRATE_NONE)
 			migrate_void(
 			    &c->item[i],
 			    "ctdbd has not read it since 4.9, so it is not used here either.");
-	(void)file_parse(c, folder, "ctdb.tunables", migrate_parse_tunables);
-	(void)folder_each(c, folder, "tunables.d", "*.tunables", tunables_file);
+	(void)file_parse(c, directory, "ctdb.tunables", migrate_parse_tunables);
+	(void)directory_each(c, directory, "tunables.d", "*.tunables", tunables_file);
 	if (has_scripts)
-		(void)folder_each(c, folder, SCRIPTS, "[0-9][0-9].*.script", legacy_script);
-	(void)folder_each(c, folder, "events.d", "[!.]*", old_script);
-	(void)folder_each(c, folder, "events/notification", "[!.]*.script", notification);
+		(void)directory_each(c, directory, SCRIPTS, "[0-9][0-9].*.script", legacy_script);
+	(void)directory_each(c, directory, "events.d", "[!.]*", old_script);
+	(void)directory_each(c, directory, "events/notification", "[!.]*.script", notification);
 	options_judge(c, olds, options, has_conf && has_scripts);
 	repeated_judge(c);
-	list_parse(c, folder, "nodes", MIGRATE_NODES_FILE, migrate_parse_nodes);
-	list_parse(c, folder, "public_addresses", MIGRATE_ADDRESSES_FILE, migrate_parse_addresses);
-	(void)folder_each(c, folder, "", "[!.]*", other_file);
+	list_parse(c, directory, "nodes", MIGRATE_NODES_FILE, migrate_parse_nodes);
+	list_parse(c, directory, "public_addresses", MIGRATE_ADDRESSES_FILE,
+		   migrate_parse_addresses);
+	(void)directory_each(c, directory, "", "[!.]*", other_file);
 	if (!is_there && !has_conf && c->nodes == 0 && c->addresses == 0 && c->problems == 0)
 		migrate_problem(
-		    c, folder, 0,
+		    c, directory, 0,
 		    "has no ctdbd configuration, such as ctdb.conf, nodes or public_addresses");
 }

@@ -13,10 +13,10 @@
 #include "old.h"
 #include "tools/common/tool.h"
 
-#define FOLDER "/etc/ctdb"
+#define CTDB_CONFIG_DIR "/etc/ctdb"
 
 struct request {
-	struct migrate_wish wish;
+	struct migrate_spec spec;
 	const char *cib_file; /* NULL: the running cluster's */
 	bool has_no_cib, is_smb_conf;
 	struct layout_filesystem *filesystems; /* those of the wish */
@@ -24,10 +24,10 @@ struct request {
 
 static void filesystem_add(struct request *r, const char *id)
 {
-	for (size_t i = 0; i < r->wish.n_filesystems; i++)
+	for (size_t i = 0; i < r->spec.n_filesystems; i++)
 		if (strcmp(r->filesystems[i].id, id) == 0)
 			return;
-	r->filesystems[r->wish.n_filesystems++].id = id;
+	r->filesystems[r->spec.n_filesystems++].id = id;
 }
 
 /* The option may be repeated, and t->option has only its last value. 0, or the exit code */
@@ -36,7 +36,7 @@ static int filesystems_read(struct tool *t, struct request *r)
 	static const char option[] = "--filesystem=";
 	const size_t len = strlen(option);
 
-	r->wish.filesystems = r->filesystems =
+	r->spec.filesystems = r->filesystems =
 	    calloc((size_t)t->arguments.n + 1, sizeof(*r->filesystems));
 	if (r->filesystems == NULL)
 		abort();
@@ -65,15 +65,15 @@ static int request_read(struct tool *t, struct request *r)
 
 	if (code != 0)
 		return code;
-	r->wish.folder = t->option[TOOL_OPTION_config];
+	r->spec.directory = t->option[TOOL_OPTION_config];
 	r->cib_file = t->option[TOOL_OPTION_cib];
 	r->has_no_cib = t->option[TOOL_OPTION_no_cib] != NULL;
 	r->is_smb_conf = t->option[TOOL_OPTION_smb_conf] != NULL;
 	if (output != NULL && strcmp(output, "pcs") == 0)
-		r->wish.output = LAYOUT_PCS;
+		r->spec.output = LAYOUT_PCS;
 	else if (output != NULL && strcmp(output, "crm") != 0)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output must be crm or pcs");
-	if (r->wish.folder != NULL && *r->wish.folder == '\0')
+	if (r->spec.directory != NULL && *r->spec.directory == '\0')
 		return tool_fail(t, TOOL_EXIT_USAGE, "--config needs a value");
 	if (r->cib_file != NULL && *r->cib_file == '\0')
 		return tool_fail(t, TOOL_EXIT_USAGE, "--cib needs a value");
@@ -128,7 +128,7 @@ static int cib_read(struct tool *t, struct request *r, struct cib **cib)
 		return 0;
 	if (r->cib_file != NULL || r->is_smb_conf)
 		return tool_fail(t, TOOL_EXIT_FAILED, "%s", error);
-	r->wish.cib_note = "Pacemaker's configuration could not be read. If Pacemaker has run "
+	r->spec.cib_note = "Pacemaker's configuration could not be read. If Pacemaker has run "
 			   "ctdbd (ocf:heartbeat:CTDB), do not use this script: run cotdb migrate "
 			   "again, as root on a node where Pacemaker is running.";
 	return 0;
@@ -145,7 +145,7 @@ static const char *service_note(const struct cib *cib)
 }
 
 /* old NULL: Pacemaker has no resource of ocf:heartbeat:CTDB */
-static int script_print(struct tool *t, struct migrate_config *c, struct migrate_wish *wish,
+static int script_print(struct tool *t, struct migrate_config *c, struct migrate_spec *spec,
 			struct migrate_old *old)
 {
 	char *text = NULL;
@@ -155,14 +155,15 @@ static int script_print(struct tool *t, struct migrate_config *c, struct migrate
 
 	if (out == NULL)
 		abort();
-	if (wish->folder == NULL)
-		wish->folder =
-		    old != NULL ? migrate_old_param(old, "ctdb_config_dir", FOLDER) : FOLDER;
-	migrate_load(c, wish->folder);
+	if (spec->directory == NULL)
+		spec->directory = old != NULL
+				      ? migrate_old_param(old, "ctdb_config_dir", CTDB_CONFIG_DIR)
+				      : CTDB_CONFIG_DIR;
+	migrate_load(c, spec->directory);
 	if (old != NULL)
-		migrate_switch(old, wish, out);
+		migrate_switch(old, spec, out);
 	else
-		migrate_write(c, wish, out);
+		migrate_write(c, spec, out);
 	if (fclose(out) != 0)
 		abort();
 	code = c->problems > 0 ? problems_print(t, c, old != NULL) : commands_print(t, text);
@@ -178,9 +179,9 @@ static int request_answer(struct tool *t, struct request *r, const struct cib *c
 	int code;
 
 	if (cib != NULL && !has_old)
-		r->wish.cib_note = service_note(cib);
+		r->spec.cib_note = service_note(cib);
 	if (!r->is_smb_conf)
-		code = script_print(t, &c, &r->wish, has_old ? &old : NULL);
+		code = script_print(t, &c, &r->spec, has_old ? &old : NULL);
 	else if (has_old)
 		code = migrate_smb_conf(t, &old, r->cib_file == NULL);
 	else

@@ -150,15 +150,15 @@ void migrate_parse_shell(struct migrate_config *c, const char *file, char *text)
 void migrate_parse_shell_apart(struct migrate_config *c, const char *file, char *text);
 
 /* Reads all that is in the folder. What is wrong are problems of c. */
-void migrate_load(struct migrate_config *c, const char *folder);
+void migrate_load(struct migrate_config *c, const char *directory);
 
 /* ---- commands ---- */
 
 #define MIGRATE_NAMES "the script accepts only names of ASCII letters, digits and . _ -"
 
-struct migrate_wish {
+struct migrate_spec {
 	enum layout_tool output; /* crmsh or pcs */
-	const char *folder;	 /* where it was read from */
+	const char *directory;	 /* where it was read from */
 	/* The clones that mount cluster filesystems, as far as they are known */
 	const struct layout_filesystem *filesystems;
 	size_t n_filesystems;
@@ -166,6 +166,6 @@ struct migrate_wish {
 	    *cib_note; /* a sentence on Pacemaker's configuration; NULL: there is nothing to say */
 };
 /* May add problems: then what was written is not to be used */
-void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FILE *out);
+void migrate_write(struct migrate_config *c, const struct migrate_spec *spec, FILE *out);
 
 #endif

@@ -84,7 +84,7 @@ bool migrate_is_stop(const xmlNode *n);
 /* ---- ties.c ---- */
 
 /* cotdb needs the wish's filesystems, whatever the CIB says */
-void migrate_ties(struct migrate_old *old, const struct migrate_wish *wish);
+void migrate_ties(struct migrate_old *old, const struct migrate_spec *spec);
 /* Writes those of old->constraints that crmsh and pcs say in few words, and takes them out; then the constraints of
  * the addresses */
 void migrate_ties_write(struct migrate_old *old, struct migrate_writer *w);
@@ -107,6 +107,6 @@ int migrate_smb_conf(struct tool *t, const struct migrate_old *old, bool is_live
 /* ---- switch.c ---- */
 
 /* As migrate_write() */
-void migrate_switch(struct migrate_old *old, const struct migrate_wish *wish, FILE *out);
+void migrate_switch(struct migrate_old *old, const struct migrate_spec *spec, FILE *out);
 
 #endif

@@ -40,7 +40,7 @@ static void take(struct shell *s, FILE *to)
 }
 
 /* Where a variable was set last, in this file or in one before; NULL: nowhere */
-static const struct migrate_item *variable(struct shell *s, const char *name, size_t len)
+static const struct migrate_item *variable_find(struct shell *s, const char *name, size_t len)
 {
 	char *text = strndup(name, len);
 	size_t number;
@@ -61,7 +61,7 @@ static void expand(struct shell *s, FILE *to)
 	const char *name = s->p + 1 + has_brace;
 	size_t len = *s->p == '$' ? name_length(name) : 0;
 	const struct migrate_item *i =
-	    len > 0 && (!has_brace || name[len] == '}') ? variable(s, name, len) : NULL;
+	    len > 0 && (!has_brace || name[len] == '}') ? variable_find(s, name, len) : NULL;
 	const char *ends = s->p[0] == '`' ? "`" : has_brace ? "}" : s->p[1] == '(' ? ")" : "";
 	unsigned int depth = 1;
 
@@ -93,7 +93,7 @@ static void expand(struct shell *s, FILE *to)
 }
 
 /* Up to the end of a quote; false: it has none */
-static bool quoted(struct shell *s, FILE *to)
+static bool quoted_read(struct shell *s, FILE *to)
 {
 	char quote = *s->p++;
 
@@ -120,7 +120,7 @@ static bool quoted(struct shell *s, FILE *to)
 }
 
 /* The value behind '='; NULL: a quote has no end. The caller's to free() */
-static char *word(struct shell *s)
+static char *word_read(struct shell *s)
 {
 	char *text = NULL;
 	size_t size;
@@ -132,7 +132,7 @@ static char *word(struct shell *s)
 	s->is_open = false;
 	while (is_whole && *s->p != '\0' && strchr(" \t\n;&|<>()", *s->p) == NULL) {
 		if (*s->p == '"' || *s->p == '\'') {
-			is_whole = quoted(s, to);
+			is_whole = quoted_read(s, to);
 		} else if (*s->p == '$' || *s->p == '`') {
 			expand(s, to);
 		} else if (*s->p == '\\' && s->p[1] == '\n') {
@@ -166,7 +166,7 @@ static void other_line(struct shell *s)
 }
 
 /* NAME=VALUE; false: a problem, behind which nothing is read */
-static bool assignment(struct shell *s, size_t len)
+static bool assignment_parse(struct shell *s, size_t len)
 {
 	unsigned int line = s->line;
 	char *name = strndup(s->p, len), *value;
@@ -175,7 +175,7 @@ static bool assignment(struct shell *s, size_t len)
 	if (name == NULL)
 		abort();
 	s->p += len + 1;
-	value = word(s);
+	value = word_read(s);
 	is_good = value != NULL && s->put <= PUT_MOST;
 	if (is_good) {
 		migrate_add(s->c, MIGRATE_VARIABLE, s->file, line, name, value, s->is_open);
@@ -211,7 +211,7 @@ static void shell_parse(struct migrate_config *c, const char *file, const char *
 			   (s.p[len] == ' ' || s.p[len] == '\t')) {
 			s.p += len;
 		} else if (len > 0 && s.p[len] == '=') {
-			if (!assignment(&s, len))
+			if (!assignment_parse(&s, len))
 				return;
 		} else {
 			other_line(&s);

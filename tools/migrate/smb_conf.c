@@ -48,7 +48,7 @@ extern char **environ;
 
 size_t migrate_smb_conf_lines(const struct migrate_old *old, char ***lines)
 {
-	const char *folder = migrate_old_param(old, "smb_private_dir", NULL),
+	const char *directory = migrate_old_param(old, "smb_private_dir", NULL),
 		   *algorithm = migrate_old_param(old, "smb_fileid_algorithm", NULL);
 	size_t n = 0;
 
@@ -60,8 +60,8 @@ size_t migrate_smb_conf_lines(const struct migrate_old *old, char ***lines)
 		      migrate_old_param(old, "smb_passdb_backend", "tdbsam"));
 	text_list_add(lines, &n, IDMAP " = %s",
 		      migrate_old_param(old, "smb_idmap_backend", "tdb2"));
-	if (folder != NULL)
-		text_list_add(lines, &n, "private dir = %s", folder);
+	if (directory != NULL)
+		text_list_add(lines, &n, "private dir = %s", directory);
 	if (algorithm != NULL) {
 		text_list_add(lines, &n, "fileid:algorithm = %s", algorithm);
 		/* Where [global] has modules of its own, the agent has added this one there for good */

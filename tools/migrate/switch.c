@@ -194,7 +194,7 @@ static void section_add(struct script *s, xmlNode *section)
 
 /* ---- the way there ---- */
 
-static void head(struct script *s)
+static void head_write(struct script *s)
 {
 	struct migrate_writer *w = &s->w;
 
@@ -202,7 +202,7 @@ static void head(struct script *s)
 	migrate_comment(w,
 			"Replaces the resource %s (ocf:heartbeat:CTDB) with cotdb. Written by "
 			"cotdb migrate from Pacemaker's configuration and %s.",
-			s->ctdbd, w->wish->folder);
+			s->ctdbd, w->spec->directory);
 	migrate_comment(w, "%s", "");
 	migrate_comment(w, "Read it, and run it as root on one node where ctdbd is running. Keep "
 			   "it, in case you want to return to ctdbd.");
@@ -248,7 +248,7 @@ static void smb_conf_ask(struct script *s)
 	      s->out);
 }
 
-static void conditions(struct script *s)
+static void conditions_write(struct script *s)
 {
 	fputs("has", s->out);
 	name(s, s->ctdbd);
@@ -268,7 +268,7 @@ static void conditions(struct script *s)
 	fputc('\n', s->out);
 }
 
-static void change(struct script *s)
+static void change_write(struct script *s)
 {
 	struct migrate_old *old = s->old;
 	struct migrate_writer *w = &s->w;
@@ -338,19 +338,19 @@ static void others_stop(struct script *s)
 /* The agent's default is /var/ctdb where only that folder is there */
 static void dbdir_set(struct script *s)
 {
-	const char *folder = migrate_old_param(s->old, "ctdb_dbdir", NULL);
+	const char *directory = migrate_old_param(s->old, "ctdb_dbdir", NULL);
 
-	if (folder == NULL) {
+	if (directory == NULL) {
 		fputs("[ -d /var/lib/ctdb ] && dbdir=/var/lib/ctdb || dbdir=/var/ctdb\n", s->out);
 		return;
 	}
 	fputs("dbdir=$(printf %s", s->out);
-	word(s, folder);
+	word(s, directory);
 	fputs(")\n", s->out);
 }
 
 /* What cotdb has is from before a way back, and older */
-static void databases(struct script *s)
+static void databases_write(struct script *s)
 {
 	migrate_comment(
 	    &s->w, "The databases come from this node, so cotdb need not wait for offline nodes.");
@@ -365,11 +365,11 @@ static void databases(struct script *s)
 	      s->out);
 }
 
-static void there(struct script *s)
+static void forward_write(struct script *s)
 {
 	fputs("replace_ctdbd() {\n", s->out);
-	conditions(s);
-	change(s);
+	conditions_write(s);
+	change_write(s);
 	migrate_comment(&s->w, "---- from here on clients are disconnected");
 	samba_names(s, "stop");
 	others_stop(s);
@@ -386,7 +386,7 @@ static void there(struct script *s)
 	      "*) fail \"this was begun on ${pending#from:}: run the script there\" ;;\n"
 	      "esac\n",
 	      s->out);
-	databases(s);
+	databases_write(s);
 	fprintf(s->out, "echo 'cotdb has the databases. Now start Samba: %s'\n}\n\n",
 		s->is_crm ? "crm resource start c_smbd" : "pcs resource enable c_smbd");
 }
@@ -421,7 +421,7 @@ static xmlNode *group_copy(const struct migrate_old *old, xmlNode *list, const x
 }
 
 /* Groups that have kept members come first: the others may share sets with what was in them */
-static void originals(struct script *s)
+static void originals_write(struct script *s)
 {
 	static const char *const sections[] = { "resources", "tags", "constraints" };
 	const struct migrate_old *old = s->old;
@@ -464,7 +464,7 @@ static void manages_set(struct script *s, bool is_on)
 				is_on ? migrate_old_param(s->old, params[i].name, "yes") : "no");
 }
 
-static void back(struct script *s)
+static void back_write(struct script *s)
 {
 	migrate_comment(&s->w, "==== The way back. $1: a directory for the databases, or nothing");
 	fputs("replace_cotdb() {\n"
@@ -485,7 +485,7 @@ static void back(struct script *s)
 		name(s, s->w.made[i]);
 	}
 	fputc('\n', s->out);
-	originals(s);
+	originals_write(s);
 	fprintf(s->out, "primitives_differ_by %d\n", daemons_count(s->old) - (int)s->w.ids);
 	migrate_comment(&s->w, "Samba waits until ctdbd has the databases, or it would allocate "
 			       "uids that are in use.");
@@ -545,25 +545,25 @@ static void carried_fill(struct script *s, char **nmbd, char **addresses)
 	};
 }
 
-void migrate_switch(struct migrate_old *old, const struct migrate_wish *wish, FILE *out)
+void migrate_switch(struct migrate_old *old, const struct migrate_spec *spec, FILE *out)
 {
 	struct script s = {
 		.old = old,
-		.w = { .c = old->c, .wish = wish, .out = out },
+		.w = { .c = old->c, .spec = spec, .out = out },
 		.out = out,
 		.ctdbd = old->daemon[OLD_CTDBD]->id,
-		.is_crm = wish->output == LAYOUT_CRM,
+		.is_crm = spec->output == LAYOUT_CRM,
 	};
 	char *nmbd, *addresses;
 
 	migrate_old_settings(old);
-	migrate_ties(old, wish);
+	migrate_ties(old, spec);
 	carried_fill(&s, &nmbd, &addresses);
 	migrate_places(old, migrate_has_nmbd(&s.w));
-	head(&s);
+	head_write(&s);
 	migrate_write_settings(&s.w);
-	there(&s);
-	back(&s);
+	forward_write(&s);
+	back_write(&s);
 	migrate_comment(&s.w, "==== What both ways use. The change is made on a copy, $cib, and "
 			      "pushed in one piece.");
 	dbdir_set(&s);

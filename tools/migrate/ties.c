@@ -452,7 +452,7 @@ static void need_add(struct migrate_old *old, const char *needed, const char *de
 	}
 }
 
-void migrate_ties(struct migrate_old *old, const struct migrate_wish *wish)
+void migrate_ties(struct migrate_old *old, const struct migrate_spec *spec)
 {
 	const xmlNode *constraints = child_of(cib_configuration(old->cib), "constraints");
 	size_t problems = old->c->problems;
@@ -480,8 +480,8 @@ void migrate_ties(struct migrate_old *old, const struct migrate_wish *wish)
 		else if (f.is == OLD_UNTOUCHED)
 			(void)served_of(old, whole, &is_pure);
 	}
-	for (size_t i = 0; i < wish->n_filesystems; i++)
-		need_add(old, wish->filesystems[i].id, COTDB);
+	for (size_t i = 0; i < spec->n_filesystems; i++)
+		need_add(old, spec->filesystems[i].id, COTDB);
 }
 
 /* The engine knows the interface of an address that is on one node at a time, and of no other */

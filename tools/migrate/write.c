@@ -15,33 +15,33 @@
 
 /* ---- what surrounds the commands ---- */
 
-static void head(struct migrate_writer *w)
+static void head_write(struct migrate_writer *w)
 {
 	fputs("#!/bin/sh\n", w->out);
 	migrate_comment(w,
 			"Puts cotdb, Samba and the public addresses under Pacemaker, as ctdbd had "
 			"them. Written by cotdb "
 			"migrate from %s.",
-			w->wish->folder);
+			w->spec->directory);
 	migrate_comment(w, "%s", "");
 	migrate_comment(w,
 			"Read it, adjust it as needed, and run it once, as root, on one node. "
 			"corosync and Pacemaker must be running on all nodes. %s",
-			w->wish->output == LAYOUT_CRM
+			w->spec->output == LAYOUT_CRM
 			    ? "Resources of the same names are replaced."
 			    : "Nothing is changed if there are resources of the same names.");
 	migrate_comment(w, "%s", "");
 	migrate_comment(w, "Configure fencing first: cotdb does not start without it, and ctdbd's "
 			   "configuration does not name your fencing devices.");
-	if (w->wish->cib_note != NULL) {
+	if (w->spec->cib_note != NULL) {
 		migrate_comment(w, "%s", "");
-		migrate_comment(w, "%s", w->wish->cib_note);
+		migrate_comment(w, "%s", w->spec->cib_note);
 	}
 	fputs("set -eu\n\n", w->out);
 }
 
 /* ctdbd numbers nodes by their lines; cotdb's number is corosync's nodeid minus 1 */
-static void nodes(struct migrate_writer *w)
+static void nodes_write(struct migrate_writer *w)
 {
 	const struct migrate_config *c = w->c;
 
@@ -80,11 +80,11 @@ static void pcs_addresses_untie(struct migrate_writer *w)
 	fputs(" && pcs constraint delete " LAYOUT_IPS_ORDER " " LAYOUT_IPS_PLACE " &&", w->out);
 }
 
-static void end(struct migrate_writer *w)
+static void end_write(struct migrate_writer *w)
 {
-	bool is_crm = w->wish->output == LAYOUT_CRM;
+	bool is_crm = w->spec->output == LAYOUT_CRM;
 
-	layout_print_end(w->out, w->wish->output);
+	layout_print_end(w->out, w->spec->output);
 	fputc('\n', w->out);
 	migrate_comment(
 	    w,
@@ -159,18 +159,18 @@ static void tunables_param(struct migrate_writer *w, struct layout_object *p)
 		migrate_param(w, p, NULL, "tunables", list);
 }
 
-static void cotdb(struct migrate_writer *w)
+static void cotdb_write(struct migrate_writer *w)
 {
 	const struct migrate_item *socket = migrate_find(w->c, MIGRATE_SOCKET);
-	struct layout_wish wish = {
-		.filesystems = w->wish->filesystems,
-		.n_filesystems = w->carried.has_constraints ? 0 : w->wish->n_filesystems,
+	struct layout_spec spec = {
+		.filesystems = w->spec->filesystems,
+		.n_filesystems = w->carried.has_constraints ? 0 : w->spec->n_filesystems,
 		.clone_max = w->carried.clone_max,
 	};
 	struct layout_plan plan = { .n = 0 };
 	struct layout_object *p;
 
-	layout_cotdb(&plan, &wish);
+	layout_cotdb(&plan, &spec);
 	p = layout_find(&plan, LAYOUT_COTDB);
 	migrate_comment(w, "---- the daemon");
 	migrate_explain(w, MIGRATE_COTDB);
@@ -182,7 +182,7 @@ static void cotdb(struct migrate_writer *w)
 	if (w->carried.service_addresses != NULL)
 		migrate_param(w, p, NULL, "service_addresses", w->carried.service_addresses);
 	migrate_write_plan(w, &plan);
-	if (!w->carried.has_constraints && wish.n_filesystems == 0)
+	if (!w->carried.has_constraints && spec.n_filesystems == 0)
 		migrate_comment(
 		    w, "The clone that mounts the cluster file system must start first: cotdb "
 		       "migrate --filesystem=CLONE adds the order and the colocation.");
@@ -213,16 +213,16 @@ static bool is_managed(const struct migrate_config *c, enum migrate_use use, con
 	return services != NULL && has_word(services->value, name);
 }
 
-static void smbd(struct migrate_writer *w)
+static void smbd_write(struct migrate_writer *w)
 {
 	uint32_t seconds = 0;
-	struct layout_wish wish = { .is_smbd_stopped = true, .clone_max = w->carried.clone_max };
+	struct layout_spec spec = { .is_smbd_stopped = true, .clone_max = w->carried.clone_max };
 	struct layout_plan plan = { .n = 0 };
 	struct layout_object *p;
 
 	if (migrate_tunable(migrate_find(w->c, MIGRATE_INTERVAL), &seconds) && seconds <= 3600)
-		wish.smbd_monitor_s = seconds;
-	layout_smbd(&plan, &wish);
+		spec.smbd_monitor_s = seconds;
+	layout_smbd(&plan, &spec);
 	p = layout_find(&plan, LAYOUT_SMBD);
 	migrate_comment(w, "---- smbd");
 	migrate_explain(w, MIGRATE_SMBD);
@@ -260,7 +260,7 @@ bool migrate_has_nmbd(const struct migrate_writer *w)
 
 /* With clustering nmbd ends at once when it does not reach the daemon (cluster_probe_ok() in Samba's nmbd.c), and whenever
  * it loses it, so systemd cannot start it by itself */
-static void nmbd(struct migrate_writer *w)
+static void nmbd_write(struct migrate_writer *w)
 {
 	static const char plain[] =
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.@-";
@@ -286,14 +286,14 @@ static void nmbd(struct migrate_writer *w)
 	}
 	migrate_comment(w,
 			"nmbd directs clients to its own node, so it runs only where smbd does.");
-	layout_nmbd(&plan, &(struct layout_wish){ .clone_max = w->carried.clone_max },
+	layout_nmbd(&plan, &(struct layout_spec){ .clone_max = w->carried.clone_max },
 		    w->carried.nmbd_agent != NULL ? w->carried.nmbd_agent : agent);
 	migrate_write_plan(w, &plan);
 }
 
 void migrate_write_settings(struct migrate_writer *w)
 {
-	nodes(w);
+	nodes_write(w);
 	migrate_comment(w, "---- settings that have no resource here");
 	migrate_explain(w, MIGRATE_OTHER);
 	fputc('\n', w->out);
@@ -301,22 +301,22 @@ void migrate_write_settings(struct migrate_writer *w)
 
 void migrate_write_resources(struct migrate_writer *w)
 {
-	cotdb(w);
+	cotdb_write(w);
 	fputc('\n', w->out);
-	smbd(w);
-	nmbd(w);
+	smbd_write(w);
+	nmbd_write(w);
 	fputc('\n', w->out);
 	migrate_addresses(w);
 }
 
-void migrate_write(struct migrate_config *c, const struct migrate_wish *wish, FILE *out)
+void migrate_write(struct migrate_config *c, const struct migrate_spec *spec, FILE *out)
 {
-	struct migrate_writer w = { .c = c, .wish = wish, .out = out };
+	struct migrate_writer w = { .c = c, .spec = spec, .out = out };
 
-	head(&w);
+	head_write(&w);
 	migrate_write_settings(&w);
-	layout_print_begin(out, wish->output);
+	layout_print_begin(out, spec->output);
 	migrate_write_resources(&w);
-	end(&w);
+	end_write(&w);
 	migrate_writer_free(&w);
 }

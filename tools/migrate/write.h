@@ -17,7 +17,7 @@ struct migrate_carried {
 
 struct migrate_writer {
 	struct migrate_config *c;
-	const struct migrate_wish *wish;
+	const struct migrate_spec *spec;
 	FILE *out;
 	char **id; /* of the primitives that were written */
 	size_t ids;

@@ -10,13 +10,13 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include "lib/monotonic.h"
-#include "tools/common/public_address.h"
+#include "tools/common/service_address.h"
 
 #define LINKS_MS 10000U /* for the daemons to learn of a new address */
 
 /* ---- the addresses ---- */
 
-static bool has_in_subnet(const struct public_address *a, const struct public_address *b)
+static bool has_in_subnet(const struct service_address *a, const struct service_address *b)
 {
 	for (unsigned int i = 0; i < a->prefix; i++)
 		if (((a->bytes[i / 8] ^ b->bytes[i / 8]) >> (7 - i % 8) & 1) != 0)
@@ -25,20 +25,20 @@ static bool has_in_subnet(const struct public_address *a, const struct public_ad
 }
 
 /* The nodes need not have addresses of their own in the clients' subnet. Returns the interface, or NULL. */
-static const char *neighbour_follow(const struct look *l, struct public_address *a)
+static const char *neighbour_follow(const struct cluster_state *state, struct service_address *a)
 {
-	static struct public_addresses one;
+	static struct service_addresses one;
 
-	FOR_EACH_PRIMITIVE (p, l->cib) {
+	FOR_EACH_PRIMITIVE (p, state->cib) {
 		const char *bits = cib_param(p, "cidr_netmask").text,
 			   *nic = cib_param(p, "nic").text;
-		char error[PUBLIC_ADDRESS_ERROR_SIZE], word[100];
+		char error[SERVICE_ADDRESS_ERROR_SIZE], word[100];
 
-		if (!is_public(l, p) || bits == NULL || nic == NULL)
+		if (!is_service_address(state, p) || bits == NULL || nic == NULL)
 			continue;
 		one.n = 0;
 		(void)snprintf(word, sizeof(word), "%.60s/%.30s", address_of(p), bits);
-		if (!public_addresses_parse(&one, word, error) || !has_in_subnet(one.of, a) ||
+		if (!service_addresses_parse(&one, word, error) || !has_in_subnet(one.of, a) ||
 		    (a->prefix != 0 && a->prefix != one.of->prefix))
 			continue;
 		a->prefix = one.of->prefix;
@@ -48,25 +48,25 @@ static const char *neighbour_follow(const struct look *l, struct public_address 
 }
 
 static const struct cib_primitive *resource_of(const struct cib *cib,
-					       const struct public_address *a)
+					       const struct service_address *a)
 {
 	FOR_EACH_PRIMITIVE (p, cib)
-		if (cib_address_param(p) != NULL && public_address_is(a, address_of(p)))
+		if (cib_address_param(p) != NULL && service_address_is(a, address_of(p)))
 			return p;
 	return NULL;
 }
 
 /* Leaves those that are new in the list */
-static int addresses_check(struct operation *o, struct public_addresses *all)
+static int addresses_check(struct operation *o, struct service_addresses *all)
 {
 	const char *given = o->t->option[TOOL_OPTION_interface];
-	char error[PUBLIC_ADDRESS_ERROR_SIZE];
+	char error[SERVICE_ADDRESS_ERROR_SIZE];
 	size_t kept = 0;
 
-	for (struct public_address *a = all->of; a < all->of + all->n; a++) {
-		const struct cib_primitive *p = resource_of(o->look.cib, a);
+	for (struct service_address *a = all->of; a < all->of + all->n; a++) {
+		const struct cib_primitive *p = resource_of(o->state.cib, a);
 
-		if (p != NULL && !is_public(&o->look, p))
+		if (p != NULL && !is_service_address(&o->state, p))
 			return tool_fail(
 			    o->t, TOOL_EXIT_FAILED,
 			    "%s is in use: it belongs to the resource %s, which is not "
@@ -75,14 +75,14 @@ static int addresses_check(struct operation *o, struct public_addresses *all)
 		if (p != NULL)
 			say(o, "%s is a service address already, with the resource %s.", a->text,
 			    p->id);
-		else if (public_address_place(
-			     a, given != NULL ? given : neighbour_follow(&o->look, a), error))
+		else if (service_address_place(
+			     a, given != NULL ? given : neighbour_follow(&o->state, a), error))
 			all->of[kept++] = *a;
 		else
 			return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", error);
 	}
 	all->n = kept;
-	return public_addresses_are_free(all, error)
+	return service_addresses_are_free(all, error)
 		   ? 0
 		   : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", error);
 }
@@ -104,14 +104,14 @@ static void numbers_collect(const xmlNode *parent, xmlHashTable *taken)
 	}
 }
 
-static void steps_add(struct operation *o, const struct public_addresses *all, json *steps)
+static void steps_add(struct operation *o, const struct service_addresses *all, json *steps)
 {
 	xmlHashTable *taken = xmlHashCreate(0);
 	unsigned long last = 0;
 	char id[32];
 
-	numbers_collect(cib_configuration(o->look.cib), taken);
-	for (const struct public_address *a = all->of; a < all->of + all->n; a++) {
+	numbers_collect(cib_configuration(o->state.cib), taken);
+	for (const struct service_address *a = all->of; a < all->of + all->n; a++) {
 		json *step = json_object_new_object();
 
 		do
@@ -130,7 +130,7 @@ static void steps_add(struct operation *o, const struct public_addresses *all, j
 
 static int effect_judge(struct operation *o, const struct forecast *f, json *steps)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	FOR_EACH_IN (step, steps) {
 		const char *id = field_text(step, "resource", "");
@@ -151,7 +151,7 @@ static int effect_judge(struct operation *o, const struct forecast *f, json *ste
 
 static bool have_started(struct operation *o, struct verdict *v)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	FOR_EACH_IN (step, field(o->report, "addresses")) {
 		const struct cib_primitive *p =
@@ -204,7 +204,7 @@ static bool node_has_links(const struct node *node, json *steps, struct verdict 
 /* Asks the nodes that run cotdb and may run smbd, which includes a passive one. */
 static bool servers_have_links(struct operation *o, struct verdict *v)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 	const struct cib_primitive *cotdb = cib_cotdb(cib), *smbd = smbd_find(cib);
 
 	FOR_EACH_MEMBER_NODE (n, cib) {
@@ -212,7 +212,7 @@ static bool servers_have_links(struct operation *o, struct verdict *v)
 		    !cib_history(n, cotdb).is_started ||
 		    cib_keeps_off(cib, (size_t)(smbd - cib->primitives), n->name))
 			continue;
-		(void)node_has_links(look_node(o, n), field(o->report, "addresses"), v);
+		(void)node_has_links(cluster_state_node(o, n), field(o->report, "addresses"), v);
 	}
 	return v->why[0] == '\0';
 }
@@ -242,7 +242,7 @@ static bool has_failed_for_good(struct operation *o)
 {
 	struct verdict v = { .why = "" }, links = { .why = "" };
 
-	return o->look.next.graph != NULL && is_settled(o, NULL, &v) &&
+	return o->state.next.graph != NULL && is_settled(o, NULL, &v) &&
 	       (!have_started(o, &v) || (!servers_have_links(o, &links) && links.is_final));
 }
 
@@ -271,7 +271,7 @@ static int change_run(struct operation *o, xmlDoc *after, json *steps)
 
 int addresses_add(struct operation *o)
 {
-	static struct public_addresses all;
+	static struct service_addresses all;
 	json *steps = add_list(o->report, "addresses");
 	char why[WHY_SIZE];
 	struct forecast f;
@@ -279,18 +279,18 @@ int addresses_add(struct operation *o)
 	int code;
 
 	for (int i = 1; i < o->t->operands.n; i++)
-		if (!public_addresses_parse(&all, o->t->operands.word[i], why))
+		if (!service_addresses_parse(&all, o->t->operands.word[i], why))
 			return tool_fail(o->t, TOOL_EXIT_USAGE, "%s", why);
-	if ((code = look_begin(o)) != 0)
+	if ((code = cluster_state_await_idle(o)) != 0)
 		return code;
-	if (smbd_find(o->look.cib) == NULL)
+	if (smbd_find(o->state.cib) == NULL)
 		return tool_fail(
 		    o->t, TOOL_EXIT_FAILED,
 		    "smbd is not a resource of Pacemaker, so no address can follow it");
 	if ((code = addresses_check(o, &all)) != 0 || all.n == 0)
 		return code;
 	steps_add(o, &all, steps);
-	after = addresses_insert(&o->look, smbd_find(o->look.cib), steps);
+	after = addresses_insert(&o->state, smbd_find(o->state.cib), steps);
 	code = forecast_make(o, after, &f, why) ? effect_judge(o, &f, steps)
 						: tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	forecast_end(&f);

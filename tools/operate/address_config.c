@@ -10,19 +10,19 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <libxml/parser.h>
-#include "tools/common/public_address.h"
+#include "tools/common/service_address.h"
 
 #define STICKINESS_LEAST 100	/* less would not outweigh the scores that spread the addresses */
 #define OLD_APART_SCORE	 "-100" /* of release 0.4; its sum outweighs the stickiness */
 
 struct insertion {
-	const struct look *look;
+	const struct cluster_state *state;
 	const struct cib_primitive *smbd;
 	xmlDoc *doc;
 	xmlNode *constraints;
 	xmlHashTable *old; /* the service addresses that exist, by id */
 	struct layout_address *list;
-	struct layout_wish spec;
+	struct layout_spec spec;
 	struct layout_plan plan, kept; /* kept borrows the objects that are to be written */
 };
 
@@ -40,16 +40,16 @@ static unsigned int prefix_read(const char *netmask)
 /* Without cidr_netmask, the agent takes the prefix length of the node's own subnet. */
 struct layout_address address_describe(const struct cib_primitive *p)
 {
-	static struct public_addresses one;
+	static struct service_addresses one;
 	struct layout_address a = { .id = p->id, .ip = address_of(p), .exists = true };
 	const char *netmask = cib_param(p, "cidr_netmask").text;
-	char error[PUBLIC_ADDRESS_ERROR_SIZE];
+	char error[SERVICE_ADDRESS_ERROR_SIZE];
 
 	one.n = 0;
 	if (netmask != NULL)
 		a.prefix = prefix_read(netmask);
-	else if (public_addresses_parse(&one, a.ip, error) &&
-		 public_address_place(one.of, NULL, error))
+	else if (service_addresses_parse(&one, a.ip, error) &&
+		 service_address_place(one.of, NULL, error))
 		a.prefix = one.of->prefix;
 	return a;
 }
@@ -322,13 +322,13 @@ static void aparts_renew(struct insertion *in)
 /* set: lists only its members; NULL: all service addresses */
 static void addresses_list(struct insertion *in, const xmlNode *set, json *steps)
 {
-	FOR_EACH_PRIMITIVE (p, in->look->cib) {
+	FOR_EACH_PRIMITIVE (p, in->state->cib) {
 		const char *stickiness;
 
-		if (!is_public(in->look, p) ||
+		if (!is_service_address(in->state, p) ||
 		    (set != NULL && child_named(set, "resource_ref", p->id) == NULL))
 			continue;
-		stickiness = cib_meta(in->look->cib, p, "resource-stickiness").text;
+		stickiness = cib_meta(in->state->cib, p, "resource-stickiness").text;
 		if (cib_score(stickiness) >= STICKINESS_LEAST)
 			in->spec.stickiness = stickiness;
 		in->list[in->spec.n_addresses++] = address_describe(p);
@@ -442,26 +442,28 @@ static xmlDoc *plan_merge(const struct insertion *in, json *steps)
 	return after;
 }
 
-xmlDoc *addresses_insert(const struct look *l, const struct cib_primitive *smbd, json *steps)
+xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_primitive *smbd,
+			 json *steps)
 {
-	struct insertion in = {
-		.look = l, .smbd = smbd, .doc = look_copy(l), .old = xmlHashCreate(0)
-	};
+	struct insertion in = { .state = state,
+				.smbd = smbd,
+				.doc = cluster_state_copy_cib(state),
+				.old = xmlHashCreate(0) };
 	bool is_group = smbd->clone_id == NULL && smbd->group_id != NULL, is_short;
 	xmlNode *order = NULL, *place = NULL;
 	xmlDoc *after;
 
-	in.list = calloc(l->cib->n_primitives + PUBLIC_ADDRESSES_MAX, sizeof(*in.list));
+	in.list = calloc(state->cib->n_primitives + SERVICE_ADDRESSES_MAX, sizeof(*in.list));
 	if (in.list == NULL || in.old == NULL)
 		abort();
 	in.constraints = section_of(in.doc, "constraints");
 	in.spec =
-	    (struct layout_wish){ .is_active_passive = is_group,
+	    (struct layout_spec){ .is_active_passive = is_group,
 				  .is_marked = true,
 				  .addresses = in.list,
 				  .ids = { .smbd = smbd->id, .smbd_clone = outermost(smbd) } };
-	FOR_EACH_PRIMITIVE (p, l->cib)
-		if (is_public(l, p) && p->id != NULL)
+	FOR_EACH_PRIMITIVE (p, state->cib)
+		if (is_service_address(state, p) && p->id != NULL)
 			(void)xmlHashAddEntry(in.old, BAD_CAST p->id, p->xml);
 	is_short = smbd->clone_id != NULL && has_short_form(&in);
 	if (is_short && xmlHashSize(in.old) > 0) {
@@ -473,7 +475,7 @@ xmlDoc *addresses_insert(const struct look *l, const struct cib_primitive *smbd,
 		layout_addresses(&in.plan, &in.spec);
 	else
 		layout_addresses_long(&in.plan, &in.spec, outermost(smbd), smbd->id);
-	witness_order(l->cib, &in.plan, steps);
+	witness_order(state->cib, &in.plan, steps);
 	objects_keep(&in, is_short);
 	constraints_extend(&in, order, place, steps);
 	after = plan_merge(&in, steps);

@@ -15,7 +15,7 @@
 /* A goal: no node that runs smbd is about to serve, or it is too late to wait for one */
 static bool servers_are_known(struct operation *o, const void *end_ms, struct verdict *v)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	FOR_EACH_MEMBER_NODE (n, cib) {
 		struct verdict one = { .why = "" };
@@ -35,7 +35,7 @@ static int servers_await(struct operation *o)
 	uint64_t end_ms = monotonic_ms() + (half_ms < NEWCOMER_MS ? half_ms : NEWCOMER_MS);
 	int code = await(o, servers_are_known, &end_ms, "nothing was changed");
 
-	return code != 0 ? code : look_begin(o);
+	return code != 0 ? code : cluster_state_await_idle(o);
 }
 
 /* Whether the node may give and take addresses. If not, this prints why. */
@@ -43,7 +43,7 @@ static bool server_check(struct operation *o, const struct cib_node *n)
 {
 	struct verdict v = { .why = "it is in maintenance" };
 
-	if (cib_hands_off(o->look.cib, NULL, n) == CIB_MANAGED && node_serves_users(o, n, &v))
+	if (cib_hands_off(o->state.cib, NULL, n) == CIB_MANAGED && node_serves_users(o, n, &v))
 		return true;
 	say(o, "%s is left out: %s.", n->name, v.why);
 	return false;
@@ -57,7 +57,7 @@ static void companions_print(const struct spread *s, const struct cib_primitive 
 	char *names;
 
 	FOR_EACH_PRIMITIVE (p, s->cib)
-		if (is_companion(&s->o->look, p, address) && !p->is_stopped)
+		if (is_companion(&s->o->state, p, address) && !p->is_stopped)
 			json_object_array_add(others, json_object_new_string(p->id));
 	names = list_text(others);
 	if (names[0] != '\0')
@@ -70,7 +70,8 @@ static void plan_print(const struct spread *s, json *moves)
 	json *addresses = json_object_new_array();
 
 	FOR_EACH_PRIMITIVE (p, s->cib) {
-		const struct unit *u = is_public(&s->o->look, p) ? unit_moving(s, p) : NULL;
+		const struct unit *u =
+		    is_service_address(&s->o->state, p) ? unit_moving(s, p) : NULL;
 		uint64_t n = u != NULL ? connections_of(s->o, p) : 0;
 		json *move;
 
@@ -101,7 +102,7 @@ static bool have_moved(struct operation *o, const void *unused, struct verdict *
 	if (!is_settled(o, unused, v))
 		return false;
 	FOR_EACH_IN (move, field(o->report, "moves")) {
-		const struct cib *cib = o->look.cib;
+		const struct cib *cib = o->state.cib;
 		const struct cib_primitive *p =
 		    primitive_named(cib, field_text(move, "resource", ""));
 		const struct cib_node *n = p != NULL ? node_running(cib, p) : NULL;
@@ -155,10 +156,10 @@ int addresses_balance(struct operation *o)
 	bool has_moves;
 	int code;
 
-	if ((code = engine_require(o)) != 0 || (code = look_begin(o)) != 0 ||
+	if ((code = engine_require(o)) != 0 || (code = cluster_state_await_idle(o)) != 0 ||
 	    (code = servers_await(o)) != 0)
 		return code;
-	if (cib_hands_off(o->look.cib, NULL, NULL) != CIB_MANAGED)
+	if (cib_hands_off(o->state.cib, NULL, NULL) != CIB_MANAGED)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,
 				 "Pacemaker moves nothing in maintenance-mode; end that first");
 	spread_read(o, &s, server_check);

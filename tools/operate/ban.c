@@ -36,7 +36,7 @@ static int plan_report(struct operation *o, const struct hold *h)
 {
 	struct forecast f = { NULL, NULL };
 	struct verdict v;
-	bool is_made = hold_is_free(o->look.cib, &v) && hold_forecast(o, h, &f, v.why);
+	bool is_made = hold_is_free(o->state.cib, &v) && hold_forecast(o, h, &f, v.why);
 
 	json_object_object_add(o->report, "stops", json_object_new_object());
 	json_object_object_add(o->report, "starts", json_object_new_object());
@@ -58,7 +58,7 @@ int ban_serve(struct operation *o, const char *mode, const char *resource, const
 
 	hold_init(o, &h, WAITS);
 	hold_add(&h, resource, node, "-INFINITY");
-	if (!look_take(o, why))
+	if (!cluster_state_read(o, why))
 		code = tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	else
 		code = is_same(mode, "hold") ? hold_begin(o, &h) : plan_report(o, &h);

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include "lib/monotonic.h"
 #include "lib/text.h"
-#include "tools/common/public_address.h"
+#include "tools/common/service_address.h"
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/ask_records.h"
 #include "tools/cotdb/top/top.h"
@@ -26,17 +26,17 @@
 
 const char *smb_client_node(const struct operation *o, const struct smb_client *client)
 {
-	const struct cib_node *n = cib_node_of(o->look.cib, client->channel.process.pnn + 1);
+	const struct cib_node *n = cib_node_of(o->state.cib, client->channel.process.pnn + 1);
 
 	return n != NULL ? n->name : NULL;
 }
 
 bool channel_goes_to(const struct samba_channel *channel, const char *address)
 {
-	struct public_address server = { 0 };
+	struct service_address server = { 0 };
 
 	memcpy(server.text, channel->server, sizeof(server.text));
-	return public_address_is(&server, address);
+	return service_address_is(&server, address);
 }
 
 /* NULL: it is not listed, and either may_add is false or there are too many */

@@ -195,10 +195,10 @@ void clients_report_forecast(struct operation *o, const struct forecast *f)
 {
 	json *nodes = json_object_new_array(), *addresses = json_object_new_array();
 
-	FOR_EACH_PRIMITIVE (p, o->look.cib) {
-		if (cib_is_address(p) && will_stop(&o->look, f, p))
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
+		if (cib_is_address(p) && will_stop(&o->state, f, p))
 			list_add_text(addresses, "%s", address_of(p));
-		FOR_EACH_MEMBER_NODE (n, o->look.cib) {
+		FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 			if (cib_is_smbd(p) && forecast_has(f, "stop", p->id, n->name))
 				list_add_text(nodes, "%s", n->name);
 		}

@@ -95,13 +95,13 @@ bool never(struct verdict *v, const char *format, ...)
 bool is_settled(struct operation *o, const void *unused, struct verdict *v)
 {
 	(void)unused;
-	return is_idle(&o->look, NULL, v);
+	return is_idle(&o->state, NULL, v);
 }
 
 /* A look runs the scheduler, which takes longer with many resources. Most of the processor is left to Pacemaker. */
-static uint64_t pause_ms(uint64_t look_ms)
+static uint64_t pause_ms(uint64_t read_ms)
 {
-	uint64_t ms = 4 * look_ms;
+	uint64_t ms = 4 * read_ms;
 
 	return ms < PAUSE_MS ? PAUSE_MS : ms > PAUSE_MOST_MS ? PAUSE_MOST_MS : ms;
 }
@@ -115,10 +115,10 @@ int await(struct operation *o,
 
 	for (;;) {
 		struct verdict v = { .why = "" };
-		uint64_t look_ms = monotonic_ms();
-		bool is_reached = look_take(o, v.why);
+		uint64_t read_ms = monotonic_ms();
+		bool is_reached = cluster_state_read(o, v.why);
 
-		look_ms = monotonic_ms() - look_ms;
+		read_ms = monotonic_ms() - read_ms;
 		is_reached = is_reached && goal(o, arg, &v);
 		if (is_interrupted)
 			return tool_fail(o->t, TOOL_EXIT_FAILED, "interrupted");
@@ -140,6 +140,6 @@ int await(struct operation *o,
 			said_ms = monotonic_ms();
 		}
 		progress_show(o->t, "...", v.why, 0, 0);
-		(void)fd_wait(-1, 0, monotonic_ms() + pause_ms(look_ms));
+		(void)fd_wait(-1, 0, monotonic_ms() + pause_ms(read_ms));
 	}
 }

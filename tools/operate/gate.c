@@ -19,9 +19,9 @@
  * Nodes of release 0.3 or older are not waited for, as the agent of 0.1 does not set it. */
 static bool is_announced(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
-	if (field_bool(look_node(o, n)->serving, "is_refused", false))
+	if (field_bool(cluster_state_node(o, n)->serving, "is_refused", false))
 		return true;
-	FOR_EACH_PRIMITIVE (p, o->look.cib) {
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
 		char *attribute;
 		bool is_set;
 
@@ -41,10 +41,10 @@ static bool is_announced(struct operation *o, const struct cib_node *n, struct v
 
 bool node_has_started(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
-	const struct node *node = look_node(o, n);
+	const struct node *node = cluster_state_node(o, n);
 
 	/* A failure is not final while Pacemaker is recovering from it */
-	if (node->role < ROLE_VOTER && !is_idle(&o->look, n, v))
+	if (node->role < ROLE_VOTER && !is_idle(&o->state, n, v))
 		return false;
 	if (node->readiness == READY || node->readiness == UNREADY_FAULT)
 		return is_announced(o, n, v);
@@ -56,7 +56,7 @@ bool node_has_started(struct operation *o, const struct cib_node *n, struct verd
 
 bool node_serves_users(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
-	const struct node *node = look_node(o, n);
+	const struct node *node = cluster_state_node(o, n);
 
 	return node_has_started(o, n, v) &&
 	       (node->readiness == READY || not_yet(v, "%s", node->why));
@@ -80,13 +80,13 @@ static const struct cib_node *own_node(const struct operation *o)
 	uint32_t id = r.output != NULL ? (uint32_t)strtoul(r.output, NULL, 10) : 0;
 
 	free(r.output);
-	return cib_node_of(o->look.cib, id);
+	return cib_node_of(o->state.cib, id);
 }
 
 static bool is_serving(struct operation *o, const void *name, struct verdict *v)
 {
-	const struct cib_node *n = name != NULL ? cib_node_named(o->look.cib, name) : own_node(o);
-	bool is_joined = !field_bool(look_picture(o)->facts, "pacemaker.is_joining", true);
+	const struct cib_node *n = name != NULL ? cib_node_named(o->state.cib, name) : own_node(o);
+	bool is_joined = !field_bool(cluster_state_picture(o)->facts, "pacemaker.is_joining", true);
 
 	if (is_joined && n == NULL && name != NULL)
 		return never(v, "Pacemaker has no such node; see crm_mon -1");
@@ -97,8 +97,8 @@ static bool is_serving(struct operation *o, const void *name, struct verdict *v)
 	add_text(o->report, "node", n->name);
 	if (!node_serves_users(o, n, v))
 		return false;
-	add_bool(o->report, "is_passive", look_node(o, n)->role == ROLE_PASSIVE);
-	add_text(o->report, "note", look_node(o, n)->why);
+	add_bool(o->report, "is_passive", cluster_state_node(o, n)->role == ROLE_PASSIVE);
+	add_text(o->report, "note", cluster_state_node(o, n)->why);
 	return true;
 }
 

@@ -96,7 +96,7 @@ void hold_drop_last(struct hold *h)
 
 xmlDoc *hold_trial(const struct operation *o, const struct hold *h)
 {
-	xmlDoc *trial = look_copy(&o->look);
+	xmlDoc *trial = cluster_state_copy_cib(&o->state);
 
 	FOR_EACH_CHILD (location, h->constraints, NULL)
 		(void)xmlAddChild(section_of(trial, "constraints"),
@@ -165,7 +165,7 @@ static char *xpath_of(const struct operation *o, const struct hold *h)
 {
 	char *xpath = text_format("//constraints/rsc_location[starts-with(@id, '%s')]", h->id);
 
-	FOR_EACH_CHILD (location, section_of(o->look.cib->doc, "constraints"), "rsc_location") {
+	FOR_EACH_CHILD (location, section_of(o->state.cib->doc, "constraints"), "rsc_location") {
 		char *shorter = xpath;
 
 		if (end_of(location) <= 0)
@@ -200,13 +200,13 @@ static int guard_run(const struct operation *o, const struct hold *h, int releas
  * signals do not end it. */
 int hold_begin(struct operation *o, struct hold *h)
 {
-	long epoch = look_epoch(&o->look);
+	long epoch = cluster_state_epoch(&o->state);
 	char why[WHY_SIZE], unused[WHY_SIZE];
 	int ends[2];
 	struct verdict v;
 	pid_t pid;
 
-	if (!hold_is_free(o->look.cib, &v))
+	if (!hold_is_free(o->state.cib, &v))
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 	(void)fflush(stdout);
 	if (pipe2(ends, O_CLOEXEC) != 0 || (pid = fork()) < 0)
@@ -222,7 +222,7 @@ int hold_begin(struct operation *o, struct hold *h)
 	h->release = ends[1];
 	if (pacemaker_constrain(o, h->constraints, why))
 		return 0;
-	if (look_take(o, unused) && look_epoch(&o->look) != epoch)
+	if (cluster_state_read(o, unused) && cluster_state_epoch(&o->state) != epoch)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,
 				 "someone else has just changed Pacemaker's configuration; run "
 				 "this command again");

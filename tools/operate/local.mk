@@ -8,10 +8,10 @@ cotdb_operate_SOURCES = \
 	tools/operate/ban.c \
 	tools/operate/census.c tools/operate/census.h \
 	tools/operate/clients.c \
+	tools/operate/cluster_state.c \
 	tools/operate/dialogue.c \
 	tools/operate/gate.c \
 	tools/operate/hold.c \
-	tools/operate/look.c \
 	tools/operate/main.c \
 	tools/operate/operate.h \
 	tools/operate/pacemaker.c \

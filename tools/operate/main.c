@@ -60,8 +60,8 @@ static void others_want(struct operation *o, bool is_add, struct domain_dns *d)
 	struct domain_dns all = { .timeout_ms = DOMAIN_DNS_MS, .config = d->config };
 	bool is_known;
 
-	FOR_EACH_PRIMITIVE (p, o->look.cib)
-		if (is_public(&o->look, p) && !p->is_stopped && !is_step_resource(o, p))
+	FOR_EACH_PRIMITIVE (p, o->state.cib)
+		if (is_service_address(&o->state, p) && !p->is_stopped && !is_step_resource(o, p))
 			domain_dns_want(&all, address_of(p));
 	is_known = domain_dns_compare(&all) != DOMAIN_DNS_UNKNOWN;
 	for (size_t i = 0; i < all.wanted.n; i++) {
@@ -81,7 +81,7 @@ static void dns_follow(struct operation *o, bool is_add)
 {
 	struct domain_dns d = { .timeout_ms = DOMAIN_DNS_MS };
 
-	FOR_EACH_PRIMITIVE (p, o->look.cib)
+	FOR_EACH_PRIMITIVE (p, o->state.cib)
 		if (cib_is_smbd(p) && d.config == NULL)
 			d.config = cib_param(p, "config").text;
 	others_want(o, is_add, &d);
@@ -97,8 +97,8 @@ static bool are_deleted(const struct operation *o)
 {
 	json *step = field_at(o->report, "addresses", 0);
 
-	return step != NULL && o->look.cib != NULL &&
-	       primitive_named(o->look.cib, field_text(step, "resource", "")) == NULL;
+	return step != NULL && o->state.cib != NULL &&
+	       primitive_named(o->state.cib, field_text(step, "resource", "")) == NULL;
 }
 
 static int addresses_change(struct operation *o)
@@ -180,7 +180,7 @@ int main(int argc, char **argv)
 		code = is_ban ? ban_serve(&o, argv[2], argv[3], argv[4])
 			      : outcome_print(&o, &failure, command_run(&o));
 	}
-	look_end(&o.look);
+	cluster_state_end(&o.state);
 	json_object_put(o.report);
 	tool_end(&t);
 	return code;

@@ -32,16 +32,16 @@ struct forecast {
 };
 
 /* The cluster at one moment. The next look ends all that this one has lent. */
-struct look {
+struct cluster_state {
 	struct cib *cib;
 	bool *is_address; /* by primitive: it moves with smbd */
 	struct forecast next;
-	struct picture picture; /* by look_picture() */
+	struct picture picture; /* by cluster_state_picture() */
 };
 
 struct operation {
 	struct tool *t;
-	struct look look;
+	struct cluster_state state;
 	json *report;	   /* what --json prints */
 	uint64_t input_ms; /* when the command was typed, or its question answered */
 };
@@ -92,9 +92,10 @@ static inline const char *outermost(const struct cib_primitive *p)
 	return attr_of(p->xml, "id");
 }
 
-static inline bool is_public(const struct look *l, const struct cib_primitive *p)
+static inline bool is_service_address(const struct cluster_state *state,
+				      const struct cib_primitive *p)
 {
-	return l->is_address[p - l->cib->primitives];
+	return state->is_address[p - state->cib->primitives];
 }
 
 static inline const char *address_of(const struct cib_primitive *p)
@@ -151,23 +152,23 @@ bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZ
 /* The caller's to free() */
 char *xml_text(xmlNode *n);
 
-/* ---- look.c ---- */
+/* ---- cluster_state.c ---- */
 
-bool look_take(struct operation *o, char why[WHY_SIZE]);
+bool cluster_state_read(struct operation *o, char why[WHY_SIZE]);
 /* The same for a command that is about to change something: waits until Pacemaker is idle, and refuses to work beside
  * another command */
-int look_begin(struct operation *o);
-void look_end(struct look *l);
+int cluster_state_await_idle(struct operation *o);
+void cluster_state_end(struct cluster_state *state);
 /* Asks the daemons, once for each look */
-const struct picture *look_picture(struct operation *o);
+const struct picture *cluster_state_picture(struct operation *o);
 /* A member node in that picture */
-const struct node *look_node(struct operation *o, const struct cib_node *n);
+const struct node *cluster_state_node(struct operation *o, const struct cib_node *n);
 /* For a command that asks the other nodes' daemons, which it does through this node's */
 int engine_require(const struct operation *o);
 /* The configuration's version */
-long look_epoch(const struct look *l);
+long cluster_state_epoch(const struct cluster_state *state);
 /* A copy of the CIB to try changes on, which the caller frees; and a section of its configuration */
-xmlDoc *look_copy(const struct look *l);
+xmlDoc *cluster_state_copy_cib(const struct cluster_state *state);
 xmlNode *section_of(xmlDoc *doc, const char *name);
 /* NULL: there is none */
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id);
@@ -176,7 +177,7 @@ bool runs_smbd(const struct cib *cib, const struct cib_node *n);
 /* Of clients to that address; UINT64_MAX: not known */
 uint64_t connections_of(struct operation *o, const struct cib_primitive *p);
 /* Whether Pacemaker neither runs nor plans a start or stop of a service or an address on the node (NULL: on any) */
-bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *v);
+bool is_idle(const struct cluster_state *state, const struct cib_node *node, struct verdict *v);
 
 /* Borrows the CIB until return; the caller ends *f with forecast_end(), also after a failure */
 bool forecast_make(const struct operation *o, xmlDoc *cib, struct forecast *f, char why[WHY_SIZE]);
@@ -190,7 +191,8 @@ bool will_run(const struct forecast *f, const struct cib_primitive *p, const str
 /* On that node; NULL: on any */
 bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct cib_node *n);
 /* Whether it stops on some node, where Pacemaker would not stop it anyway */
-bool will_stop(const struct look *l, const struct forecast *f, const struct cib_primitive *p);
+bool will_stop(const struct cluster_state *state, const struct forecast *f,
+	       const struct cib_primitive *p);
 
 /* ---- gate.c ---- */
 
@@ -222,7 +224,7 @@ const char *share_lost(struct operation *o, const struct forecast *f, const stru
 /* ---- restart.c, for update.c ---- */
 
 /* Why the node is left alone, or NULL */
-const char *node_excuse(struct operation *o, const struct cib_node *n);
+const char *node_skip_reason(struct operation *o, const struct cib_node *n);
 /* Whether the command line names this node, or none */
 bool node_is_chosen(const struct tool *t, const struct cib_node *n);
 /* A goal: every node that is in service serves */

@@ -75,8 +75,8 @@ bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *cha
 /* Each change of the configuration raises the epoch */
 bool pacemaker_constrain(const struct operation *o, xmlNode *constraints, char why[WHY_SIZE])
 {
-	char *xpath =
-	    text_format("/cib[@epoch=%ld]/configuration/constraints", look_epoch(&o->look));
+	char *xpath = text_format("/cib[@epoch=%ld]/configuration/constraints",
+				  cluster_state_epoch(&o->state));
 	bool is_done = pacemaker_modify(o, xpath, constraints, why);
 
 	free(xpath);
@@ -97,7 +97,7 @@ bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY
 bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZE])
 {
 	static const char *const apply[] = { "cibadmin", "--patch", "--xml-pipe", NULL };
-	char *old = xml_text(xmlDocGetRootElement(o->look.cib->doc));
+	char *old = xml_text(xmlDocGetRootElement(o->state.cib->doc));
 	char *new = xml_text(xmlDocGetRootElement(after));
 	int old_fd = fd_memory_of(old, strlen(old));
 	char *old_path = text_format("/proc/%d/fd/%d", (int)getpid(), old_fd);

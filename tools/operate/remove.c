@@ -12,7 +12,7 @@
 #include "address_config.h"
 
 #include <stdlib.h>
-#include "tools/common/public_address.h"
+#include "tools/common/service_address.h"
 
 /* ---- the configuration without it ---- */
 
@@ -106,9 +106,9 @@ static void references_delete(xmlDoc *doc, const char *id)
 }
 
 /* The caller frees it */
-static xmlDoc *cib_reduce(const struct look *l, json *steps)
+static xmlDoc *cib_reduce(const struct cluster_state *state, json *steps)
 {
-	xmlDoc *after = look_copy(l);
+	xmlDoc *after = cluster_state_copy_cib(state);
 	xmlNode *resources = section_of(after, "resources");
 
 	FOR_EACH_IN (step, steps) {
@@ -124,7 +124,7 @@ static xmlDoc *cib_reduce(const struct look *l, json *steps)
 
 bool resources_delete(const struct operation *o, json *steps, char why[WHY_SIZE])
 {
-	xmlDoc *after = cib_reduce(&o->look, steps);
+	xmlDoc *after = cib_reduce(&o->state, steps);
 	bool is_done = pacemaker_change(o, after, why);
 
 	xmlFreeDoc(after);
@@ -141,14 +141,15 @@ static bool is_step(json *steps, const char *id)
 	return false;
 }
 
-bool will_disturb(const struct look *l, const struct forecast *f, const struct cib_primitive *p)
+bool will_disturb(const struct cluster_state *state, const struct forecast *f,
+		  const struct cib_primitive *p)
 {
-	FOR_EACH_MEMBER_NODE (n, l->cib) {
+	FOR_EACH_MEMBER_NODE (n, state->cib) {
 		if (forecast_has(f, "demote", p->id, n->name) &&
-		    !forecast_has(&l->next, "demote", p->id, n->name))
+		    !forecast_has(&state->next, "demote", p->id, n->name))
 			return true;
 	}
-	return will_stop(l, f, p);
+	return will_stop(state, f, p);
 }
 
 int others_report(struct operation *o, const struct forecast *f, json *steps)
@@ -156,8 +157,8 @@ int others_report(struct operation *o, const struct forecast *f, json *steps)
 	json *others = add_list(o->report, "also_stops");
 	char *names;
 
-	FOR_EACH_PRIMITIVE (p, o->look.cib) {
-		if (is_step(steps, p->id) || !will_disturb(&o->look, f, p))
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
+		if (is_step(steps, p->id) || !will_disturb(&o->state, f, p))
 			continue;
 		if (is_service(p))
 			return tool_fail(o->t, TOOL_EXIT_FAILED,
@@ -175,8 +176,8 @@ int others_report(struct operation *o, const struct forecast *f, json *steps)
 
 static int step_add(struct operation *o, const struct cib_primitive *p, json *steps)
 {
-	const struct cib_node *n = node_running(o->look.cib, p);
-	enum cib_hands_off why = cib_hands_off(o->look.cib, p, n);
+	const struct cib_node *n = node_running(o->state.cib, p);
+	enum cib_hands_off why = cib_hands_off(o->state.cib, p, n);
 	uint64_t connections = n != NULL ? connections_of(o, p) : 0;
 	json *step;
 
@@ -200,21 +201,21 @@ static int step_add(struct operation *o, const struct cib_primitive *p, json *st
 }
 
 /* A marked address is still cotdb's when it has lost its tie to smbd. */
-static bool is_removable(const struct look *l, const struct cib_primitive *p)
+static bool is_removable(const struct cluster_state *state, const struct cib_primitive *p)
 {
-	return is_public(l, p) ||
-	       (cib_is_address(p) && cib_is_true(cib_meta(l->cib, p, LAYOUT_MARK).text, false));
+	return is_service_address(state, p) ||
+	       (cib_is_address(p) && cib_is_true(cib_meta(state->cib, p, LAYOUT_MARK).text, false));
 }
 
-static int steps_add(struct operation *o, const struct public_addresses *all, json *steps)
+static int steps_add(struct operation *o, const struct service_addresses *all, json *steps)
 {
-	for (const struct public_address *a = all->of; a < all->of + all->n; a++) {
+	for (const struct service_address *a = all->of; a < all->of + all->n; a++) {
 		bool is_found = false;
 		int code = 0;
 
-		FOR_EACH_PRIMITIVE (p, o->look.cib) {
-			if (code != 0 || !is_removable(&o->look, p) ||
-			    !public_address_is(a, address_of(p)))
+		FOR_EACH_PRIMITIVE (p, o->state.cib) {
+			if (code != 0 || !is_removable(&o->state, p) ||
+			    !service_address_is(a, address_of(p)))
 				continue;
 			is_found = true;
 			code = step_add(o, p, steps);
@@ -233,7 +234,7 @@ static int steps_add(struct operation *o, const struct public_addresses *all, js
 /* An address may be tied to smbd only by way of another one */
 static int ties_judge(struct operation *o, xmlDoc *after)
 {
-	bool *is_tied = calloc(o->look.cib->n_primitives + 1, sizeof(bool)), has_any = false;
+	bool *is_tied = calloc(o->state.cib->n_primitives + 1, sizeof(bool)), has_any = false;
 	struct cib *cib = NULL;
 	char why[WHY_SIZE];
 	int code = 0;
@@ -244,10 +245,11 @@ static int ties_judge(struct operation *o, xmlDoc *after)
 		abort();
 	FOR_EACH_PRIMITIVE (p, cib) {
 		const struct cib_primitive *old =
-		    cib_is_address(p) ? primitive_named(o->look.cib, p->id) : NULL;
+		    cib_is_address(p) ? primitive_named(o->state.cib, p->id) : NULL;
 
 		has_any |= is_tied[p - cib->primitives];
-		if (old != NULL && is_public(&o->look, old) && !is_tied[p - cib->primitives])
+		if (old != NULL && is_service_address(&o->state, old) &&
+		    !is_tied[p - cib->primitives])
 			code = tool_fail(o->t, TOOL_EXIT_FAILED,
 					 "nothing was changed: %s would no longer follow smbd; "
 					 "colocate it with smbd first",
@@ -262,30 +264,30 @@ static int ties_judge(struct operation *o, xmlDoc *after)
 
 /* Whether the id is that of a resource, or of a group or clone with one, that is neither an address of smbd nor a
  * service */
-static bool is_foreign(const struct look *l, const char *id)
+static bool is_foreign(const struct cluster_state *state, const char *id)
 {
 	bool is_known = false;
 
-	FOR_EACH_PRIMITIVE (p, l->cib) {
+	FOR_EACH_PRIMITIVE (p, state->cib) {
 		if (!is_same(p->id, id) && !is_same(p->group_id, id) && !is_same(p->clone_id, id))
 			continue;
-		if (is_service(p) || is_removable(l, p))
+		if (is_service(p) || is_removable(state, p))
 			return false;
 		is_known = true;
 	}
 	return is_known;
 }
 
-static bool names_foreign(const struct look *l, const xmlNode *constraint)
+static bool names_foreign(const struct cluster_state *state, const xmlNode *constraint)
 {
 	static const char *const attributes[] = { "rsc", "with-rsc", "first", "then" };
 
 	for (size_t i = 0; i < sizeof(attributes) / sizeof(attributes[0]); i++)
-		if (is_foreign(l, attr_of(constraint, attributes[i])))
+		if (is_foreign(state, attr_of(constraint, attributes[i])))
 			return true;
 	FOR_EACH_CHILD (set, constraint, "resource_set")
 		FOR_EACH_CHILD (member, set, "resource_ref")
-			if (is_foreign(l, attr_of(member, "id")))
+			if (is_foreign(state, attr_of(member, "id")))
 				return true;
 	return false;
 }
@@ -298,10 +300,10 @@ static void constraints_report(struct operation *o, xmlDoc *after)
 	char *names;
 
 	/* Those that are left have kept their order */
-	FOR_EACH_CHILD (n, section_of(o->look.cib->doc, "constraints"), NULL) {
+	FOR_EACH_CHILD (n, section_of(o->state.cib->doc, "constraints"), NULL) {
 		if (left != NULL && is_same(attr_of(left, "id"), attr_of(n, "id")))
 			left = next_of(left->next, NULL);
-		else if (attr_of(n, "id") != NULL && names_foreign(&o->look, n))
+		else if (attr_of(n, "id") != NULL && names_foreign(&o->state, n))
 			json_object_array_add(ids, json_object_new_string(attr_of(n, "id")));
 	}
 	names = list_text(ids);
@@ -312,7 +314,7 @@ static void constraints_report(struct operation *o, xmlDoc *after)
 
 static int deletion_judge(struct operation *o, json *steps)
 {
-	xmlDoc *after = cib_reduce(&o->look, steps);
+	xmlDoc *after = cib_reduce(&o->state, steps);
 	struct forecast f = { NULL, NULL };
 	int code = ties_judge(o, after);
 	char why[WHY_SIZE];
@@ -337,12 +339,12 @@ static bool hold_is_harmless(struct operation *o, const struct hold *h, json *st
 	struct forecast f;
 	bool is_harmless = hold_forecast(o, h, &f, why);
 
-	FOR_EACH_PRIMITIVE (p, o->look.cib) {
-		bool is_told = is_step(steps, p->id);
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
+		bool is_reported = is_step(steps, p->id);
 
 		FOR_EACH_IN (id, field(o->report, "also_stops"))
-			is_told |= is_same(json_object_get_string(id), p->id);
-		is_harmless = is_harmless && (is_told || !will_disturb(&o->look, &f, p));
+			is_reported |= is_same(json_object_get_string(id), p->id);
+		is_harmless = is_harmless && (is_reported || !will_disturb(&o->state, &f, p));
 	}
 	forecast_end(&f);
 	return is_harmless;
@@ -356,7 +358,7 @@ static bool have_stopped(struct operation *o, const void *unused, struct verdict
 	FOR_EACH_IN (step, field(o->report, "addresses")) {
 		const struct cib_primitive p = { .id = field_text(step, "resource", "") };
 
-		FOR_EACH_MEMBER_NODE (n, o->look.cib) {
+		FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 			struct cib_history h = cib_history(n, &p);
 
 			if (h.is_probed && !h.is_stopped && !h.is_absent)
@@ -388,15 +390,15 @@ static int change_run(struct operation *o, json *steps)
 
 int addresses_remove(struct operation *o)
 {
-	static struct public_addresses all;
+	static struct service_addresses all;
 	json *steps = add_list(o->report, "addresses");
 	char why[WHY_SIZE];
 	int code;
 
 	for (int i = 1; i < o->t->operands.n; i++)
-		if (!public_addresses_parse(&all, o->t->operands.word[i], why))
+		if (!service_addresses_parse(&all, o->t->operands.word[i], why))
 			return tool_fail(o->t, TOOL_EXIT_USAGE, "%s", why);
-	if ((code = look_begin(o)) != 0 || (code = steps_add(o, &all, steps)) != 0 ||
+	if ((code = cluster_state_await_idle(o)) != 0 || (code = steps_add(o, &all, steps)) != 0 ||
 	    (code = deletion_judge(o, steps)) != 0 || is_dry_run(o) || (code = confirm(o)) != 0)
 		return code;
 	return change_run(o, steps);

@@ -21,9 +21,9 @@
 
 /* ---- what may be restarted ---- */
 
-const char *node_excuse(struct operation *o, const struct cib_node *n)
+const char *node_skip_reason(struct operation *o, const struct cib_node *n)
 {
-	const struct node *node = look_node(o, n);
+	const struct node *node = cluster_state_node(o, n);
 
 	if (node->role == ROLE_VOTER)
 		return "cotdb never runs there";
@@ -31,8 +31,8 @@ const char *node_excuse(struct operation *o, const struct cib_node *n)
 		return !field_is(node->cib, "state", "online")	   ? "it is offline"
 		       : field_bool(node->cib, "is_banned", false) ? "it is banned"
 								   : "it is on standby";
-	return cib_hands_off(o->look.cib, NULL, n) == CIB_NODE_MAINTENANCE ? "it is in maintenance"
-									   : NULL;
+	return cib_hands_off(o->state.cib, NULL, n) == CIB_NODE_MAINTENANCE ? "it is in maintenance"
+									    : NULL;
 }
 
 static bool are_managed(const struct cib *cib, struct verdict *v)
@@ -49,13 +49,13 @@ static bool are_managed(const struct cib *cib, struct verdict *v)
 
 bool all_serve(struct operation *o, const void *unused, struct verdict *v)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 	struct verdict one = { .why = "" };
 
 	if (!hold_is_free(cib, v) || !are_managed(cib, v))
 		return false;
 	FOR_EACH_MEMBER_NODE (n, cib) {
-		if (node_excuse(o, n) != NULL || node_passes(o, n, &one))
+		if (node_skip_reason(o, n) != NULL || node_passes(o, n, &one))
 			continue;
 		*v = one;
 		return one.is_final && never(v, "%s does not serve users: %s", n->name, one.why);
@@ -78,16 +78,16 @@ static bool will_be_served(const struct cib *cib, const struct forecast *f,
 /* What users would lose besides a connection, as the caller's to free(); NULL: nothing */
 static char *outage_of(struct operation *o, const struct forecast *f, const struct cib_node *node)
 {
-	const char *share = share_lost(o, f, look_node(o, node));
-	const struct look *l = &o->look;
+	const char *share = share_lost(o, f, cluster_state_node(o, node));
+	const struct cluster_state *state = &o->state;
 
-	if (!will_run_smbd(l->cib, f, NULL))
+	if (!will_run_smbd(state->cib, f, NULL))
 		return text_copy("no other node would serve meanwhile");
-	FOR_EACH_PRIMITIVE (p, l->cib) {
-		if (is_public(l, p) && node_running(l->cib, p) != NULL &&
-		    !will_be_served(l->cib, f, p))
+	FOR_EACH_PRIMITIVE (p, state->cib) {
+		if (is_service_address(state, p) && node_running(state->cib, p) != NULL &&
+		    !will_be_served(state->cib, f, p))
 			return text_format("no other node would serve %s meanwhile", address_of(p));
-		FOR_EACH_MEMBER_NODE (n, l->cib) {
+		FOR_EACH_MEMBER_NODE (n, state->cib) {
 			if (is_service(p) && n != node && forecast_has(f, "stop", p->id, n->name))
 				return text_format("Pacemaker would also stop %s on %s", p->id,
 						   n->name);
@@ -101,10 +101,10 @@ static char *outage_of(struct operation *o, const struct forecast *f, const stru
 static int effect_judge(struct operation *o, const struct forecast *f, const struct cib_node *n,
 			json *step)
 {
-	const struct look *l = &o->look;
+	const struct cluster_state *state = &o->state;
 	char *outage;
 
-	FOR_EACH_PRIMITIVE (p, l->cib) {
+	FOR_EACH_PRIMITIVE (p, state->cib) {
 		if ((cib_is_cotdb(p) || cib_is_smbd(p)) && will_run(f, p, n))
 			return tool_fail(o->t, TOOL_EXIT_FAILED,
 					 "cannot restart %s: Pacemaker would not stop %s there; it "
@@ -126,12 +126,13 @@ static int effect_judge(struct operation *o, const struct forecast *f, const str
 /* ---- other services' resources ---- */
 
 /* NULL: the effect is on cotdb, Samba or a service address, or Pacemaker would stop the resource anyway */
-static const struct cib_primitive *other_of(const struct look *l, const struct failover_effect *x)
+static const struct cib_primitive *other_of(const struct cluster_state *state,
+					    const struct failover_effect *x)
 {
-	const struct cib_primitive *p = primitive_named(l->cib, x->resource);
+	const struct cib_primitive *p = primitive_named(state->cib, x->resource);
 
-	return p == NULL || is_service(p) || is_public(l, p) ||
-		       forecast_has(&l->next, "stop", x->resource, x->node)
+	return p == NULL || is_service(p) || is_service_address(state, p) ||
+		       forecast_has(&state->next, "stop", x->resource, x->node)
 		   ? NULL
 		   : p;
 }
@@ -160,7 +161,7 @@ static int others_pin(const struct operation *o, struct hold *h, struct failover
 	int code = hold_effects(o, h, e);
 
 	for (size_t i = 0; i < e->n && code == 0;) {
-		const struct cib_primitive *p = other_of(&o->look, &e->list[i]);
+		const struct cib_primitive *p = other_of(&o->state, &e->list[i]);
 		const char *node = e->list[i].node;
 		bool may_stay =
 		    p != NULL && p->clone_id == NULL && is_same(e->list[i].verb, "move");
@@ -201,7 +202,7 @@ static int others_judge(struct operation *o, struct hold *h, json *step, bool is
 	if (others == NULL)
 		others = add_list(step, "also_stops");
 	for (const struct failover_effect *x = e.list; x < e.list + e.n && code == 0; x++) {
-		if (other_of(&o->look, x) == NULL || list_has(others, x->resource))
+		if (other_of(&o->state, x) == NULL || list_has(others, x->resource))
 			continue;
 		if (is_accepted && !is_in_plan(o, x->resource))
 			code = tool_fail(o->t, TOOL_EXIT_FAILED,
@@ -224,7 +225,7 @@ static int ban_prepare(struct operation *o, const struct cib_node *n, struct hol
 	int code;
 
 	hold_init(o, h, 2); /* what it keeps in place stays until the node serves again */
-	hold_add(h, outermost(cib_cotdb(o->look.cib)), n->name, "-INFINITY");
+	hold_add(h, outermost(cib_cotdb(o->state.cib)), n->name, "-INFINITY");
 	if ((is_accepted && (code = moves_steer(o, n, h)) != 0) ||
 	    (code = others_judge(o, h, step, is_accepted)) != 0)
 		return code;
@@ -257,7 +258,7 @@ static int step_compare(const void *a, const void *b)
 
 static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 {
-	const char *excuse = node_excuse(o, n);
+	const char *excuse = node_skip_reason(o, n);
 	json *step = json_object_new_object(), *addresses;
 	struct hold h;
 
@@ -265,10 +266,10 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	add_text(step, "name", n->name);
 	add_text(step, "result", excuse != NULL ? "skipped" : "planned");
 	add_text(step, "why", excuse);
-	add_bool(step, "is_passive", !runs_smbd(o->look.cib, n));
+	add_bool(step, "is_passive", !runs_smbd(o->state.cib, n));
 	addresses = add_list(step, "addresses");
-	FOR_EACH_PRIMITIVE (p, o->look.cib)
-		if (is_public(&o->look, p) && cib_history(n, p).is_started)
+	FOR_EACH_PRIMITIVE (p, o->state.cib)
+		if (is_service_address(&o->state, p) && cib_history(n, p).is_started)
 			json_object_array_add(addresses, json_object_new_string(address_of(p)));
 	return excuse != NULL ? 0 : hold_end(o, &h, ban_prepare(o, n, &h, step, false));
 }
@@ -301,7 +302,7 @@ static int plan_make(struct operation *o, json *steps)
 	int code = 0;
 
 	for (int i = 0; i < o->t->operands.n; i++) {
-		const struct cib_node *n = cib_node_named(o->look.cib, o->t->operands.word[i]);
+		const struct cib_node *n = cib_node_named(o->state.cib, o->t->operands.word[i]);
 
 		if (n == NULL || cib_node_id(n) == 0)
 			return tool_fail(o->t, TOOL_EXIT_FAILED,
@@ -309,7 +310,7 @@ static int plan_make(struct operation *o, json *steps)
 					 o->t->operands.word[i]);
 	}
 	code = update_plan(o);
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 		if (code == 0 && node_is_chosen(o->t, n) && !update_covers(o, n))
 			code = step_plan(o, n, steps);
 	}
@@ -338,7 +339,7 @@ static int plan_make(struct operation *o, json *steps)
 /* The report's "address_resources" ran at the beginning, and have to go on */
 bool addresses_run(const struct operation *o, struct verdict *v)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	FOR_EACH_IN (id, field(o->report, "address_resources")) {
 		const struct cib_primitive *p = primitive_named(cib, json_object_get_string(id));
@@ -353,9 +354,9 @@ static const struct cib_node *node_of(const struct operation *o, const void *ste
 				      struct verdict *v)
 {
 	const char *name = field_text((json *)(uintptr_t)step, "name", "");
-	const struct cib_node *n = cib_node_named(o->look.cib, name);
+	const struct cib_node *n = cib_node_named(o->state.cib, name);
 
-	if (n != NULL && cib_cotdb(o->look.cib) != NULL)
+	if (n != NULL && cib_cotdb(o->state.cib) != NULL)
 		return n;
 	(void)never(v, "the node or cotdb is no longer in Pacemaker's configuration");
 	return NULL;
@@ -364,7 +365,7 @@ static const struct cib_node *node_of(const struct operation *o, const void *ste
 static bool has_stopped(struct operation *o, const void *step, struct verdict *v)
 {
 	const struct cib_node *n = node_of(o, step, v);
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 	struct cib_history history;
 
 	if (n == NULL || !is_settled(o, NULL, v))
@@ -374,7 +375,7 @@ static bool has_stopped(struct operation *o, const void *step, struct verdict *v
 		return never(v, "Pacemaker has not stopped cotdb there; see crm_mon -1rf");
 	if (field((json *)(uintptr_t)step, "outage") != NULL)
 		return true;
-	if (!will_run_smbd(cib, &o->look.next, NULL))
+	if (!will_run_smbd(cib, &o->state.next, NULL))
 		return never(v, "smbd has not started on another node; see crm_mon -1rf");
 	return addresses_run(o, v);
 }
@@ -423,8 +424,8 @@ static int step_run(struct operation *o, json *step)
 
 	if (code != 0)
 		return code;
-	n = cib_node_named(o->look.cib, name);
-	excuse = n != NULL ? node_excuse(o, n) : "it has been removed";
+	n = cib_node_named(o->state.cib, name);
+	excuse = n != NULL ? node_skip_reason(o, n) : "it has been removed";
 	if (excuse != NULL) {
 		say(o, "%s: skipped, because %s", name, excuse);
 		add_text(step, "result", "skipped");
@@ -433,13 +434,13 @@ static int step_run(struct operation *o, json *step)
 	}
 	if ((code = update_check(o)) != 0 || (code = node_restart(o, n, step)) != 0)
 		return code;
-	n = cib_node_named(o->look.cib, name);
+	n = cib_node_named(o->state.cib, name);
 	add_text(step, "result", "restarted");
-	add_text(step, "version", field_text(look_node(o, n)->status, "version", NULL));
+	add_text(step, "version", field_text(cluster_state_node(o, n)->status, "version", NULL));
 	say(o, "%s: %s after %.0f s, with cotdb %s", name,
-	    look_node(o, n)->readiness != READY	    ? "runs, but still has its fault"
-	    : look_node(o, n)->role == ROLE_PASSIVE ? "is ready to take over"
-						    : "serves users",
+	    cluster_state_node(o, n)->readiness != READY     ? "runs, but still has its fault"
+	    : cluster_state_node(o, n)->role == ROLE_PASSIVE ? "is ready to take over"
+							     : "serves users",
 	    (double)(monotonic_ms() - begin_ms) / 1000, field_text(step, "version", "?"));
 	return 0;
 }
@@ -471,12 +472,12 @@ int rolling_restart(struct operation *o)
 	     *addresses = add_list(o->report, "address_resources");
 	int code;
 
-	if ((code = engine_require(o)) != 0 || (code = look_begin(o)) != 0 ||
+	if ((code = engine_require(o)) != 0 || (code = cluster_state_await_idle(o)) != 0 ||
 	    (code = await(o, all_may_restart, NULL, "nothing was changed")) != 0 ||
 	    (code = plan_make(o, steps)) != 0)
 		return code;
-	FOR_EACH_PRIMITIVE (p, o->look.cib)
-		if (is_public(&o->look, p) && node_running(o->look.cib, p) != NULL)
+	FOR_EACH_PRIMITIVE (p, o->state.cib)
+		if (is_service_address(&o->state, p) && node_running(o->state.cib, p) != NULL)
 			json_object_array_add(addresses, json_object_new_string(p->id));
 	if (is_dry_run(o) || (code = confirm(o)) != 0)
 		return code;

@@ -53,7 +53,7 @@ void faults_accept(struct operation *o)
 	json *faults = json_object_new_object();
 
 	json_object_object_add(o->report, "accepted_faults", faults);
-	FOR_EACH_NODE (n, look_picture(o)) {
+	FOR_EACH_NODE (n, cluster_state_picture(o)) {
 		if (!allows_outage(o) || n->verdict.fault == NULL ||
 		    (n->readiness != READY && n->readiness != UNREADY_FAULT))
 			continue;
@@ -64,7 +64,7 @@ void faults_accept(struct operation *o)
 
 bool node_passes(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
-	const struct node *node = look_node(o, n);
+	const struct node *node = cluster_state_node(o, n);
 	json *faults = field(o->report, "accepted_faults");
 
 	if (!node_has_started(o, n, v))
@@ -97,8 +97,9 @@ static bool may_serve_share(const struct node *n, const char *share)
 
 static bool will_serve_share(struct operation *o, const struct forecast *f, const char *share)
 {
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
-		if (may_serve_share(look_node(o, n), share) && will_run_smbd(o->look.cib, f, n))
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		if (may_serve_share(cluster_state_node(o, n), share) &&
+		    will_run_smbd(o->state.cib, f, n))
 			return true;
 	}
 	return false;

@@ -28,7 +28,7 @@ static json *pending_nodes(const struct operation *o)
 /* Whether a node with a fault can take an address is left to the scheduler. */
 static bool is_managed(struct operation *o, const struct cib_node *n)
 {
-	return cib_hands_off(o->look.cib, NULL, n) == CIB_MANAGED;
+	return cib_hands_off(o->state.cib, NULL, n) == CIB_MANAGED;
 }
 
 /* except: names of nodes, or NULL */
@@ -36,9 +36,9 @@ static size_t servers_count(struct operation *o, json *except)
 {
 	size_t count = 0;
 
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 		count +=
-		    runs_smbd(o->look.cib, n) && is_managed(o, n) && !list_has(except, n->name);
+		    runs_smbd(o->state.cib, n) && is_managed(o, n) && !list_has(except, n->name);
 	}
 	return count;
 }
@@ -111,9 +111,9 @@ void moves_note(struct operation *o)
 		(void)add_list(o->report, "addresses");
 		(void)add_list(o->report, "moves");
 	}
-	FOR_EACH_PRIMITIVE (p, o->look.cib) {
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
 		const struct cib_node *n =
-		    is_public(&o->look, p) ? node_running(o->look.cib, p) : NULL;
+		    is_service_address(&o->state, p) ? node_running(o->state.cib, p) : NULL;
 		json *place, *move;
 
 		if (n == NULL)
@@ -155,8 +155,8 @@ int moves_conclude(struct operation *o)
 	if (code != 0)
 		return code;
 	moves_note(o);
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
-		if (runs_smbd(o->look.cib, n) && field_count(o->report, "moves") > 0)
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		if (runs_smbd(o->state.cib, n) && field_count(o->report, "moves") > 0)
 			places_print(o, n);
 	}
 	spread_read(o, &s, is_managed);

@@ -26,16 +26,16 @@ static long *load_of(const struct spread *s, size_t subnet, size_t node)
 	return &s->load[subnet * s->cib->n_nodes + node];
 }
 
-bool is_companion(const struct look *l, const struct cib_primitive *p,
+bool is_companion(const struct cluster_state *state, const struct cib_primitive *p,
 		  const struct cib_primitive *address)
 {
-	return p->xml == address->xml && !is_public(l, p);
+	return p->xml == address->xml && !is_service_address(state, p);
 }
 
 static bool is_movable(const struct spread *s, const struct cib_primitive *address)
 {
 	FOR_EACH_PRIMITIVE (p, s->cib)
-		if (is_companion(&s->o->look, p, address) && is_service(p))
+		if (is_companion(&s->o->state, p, address) && is_service(p))
 			return false;
 	return cib_hands_off(s->cib, address, NULL) == CIB_MANAGED;
 }
@@ -65,7 +65,7 @@ static void addresses_read(struct spread *s)
 	size_t *primitives = zeroed(cib->n_primitives, sizeof(size_t)), n = 0;
 
 	FOR_EACH_PRIMITIVE (p, cib) {
-		if (!is_public(&s->o->look, p) || node_running(cib, p) == NULL)
+		if (!is_service_address(&s->o->state, p) || node_running(cib, p) == NULL)
 			continue;
 		primitives[n] = (size_t)(p - cib->primitives);
 		running[n++] = address_describe(p);
@@ -90,7 +90,7 @@ static void addresses_read(struct spread *s)
 void spread_read(struct operation *o, struct spread *s,
 		 bool (*is_server)(struct operation *o, const struct cib_node *n))
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	*s = (struct spread){ .o = o, .cib = cib };
 	s->units = zeroed(cib->n_primitives, sizeof(*s->units));
@@ -164,8 +164,8 @@ bool spread_deviates(const struct spread *s, const struct forecast *f,
 	const char *to = u != NULL ? s->cib->nodes[u->to].name : NULL;
 
 	if (u == NULL)
-		return will_disturb(&s->o->look, f, p) &&
-		       (s->unsteered == NULL || !will_disturb(&s->o->look, s->unsteered, p));
+		return will_disturb(&s->o->state, f, p) &&
+		       (s->unsteered == NULL || !will_disturb(&s->o->state, s->unsteered, p));
 	return !p->is_stopped && !forecast_has(f, "start", p->id, to) &&
 	       (!is_after || forecast_has(f, "stop", p->id, to));
 }
@@ -203,7 +203,8 @@ static enum answer forecast_judge(const struct spread *s, const struct forecast 
 /* Asks whether everything would stay where it is after the planned moves */
 static int plan_try(const struct spread *s, enum answer *answer)
 {
-	xmlDoc *trial = s->ban != NULL ? hold_trial(s->o, s->ban) : look_copy(&s->o->look);
+	xmlDoc *trial =
+	    s->ban != NULL ? hold_trial(s->o, s->ban) : cluster_state_copy_cib(&s->o->state);
 	char why[WHY_SIZE];
 	struct forecast f;
 	int code = 0;

@@ -54,7 +54,7 @@ bool spread_deviates(const struct spread *s, const struct forecast *f,
 /* The resource's unit; NULL unless that is planned to move */
 struct unit *unit_moving(const struct spread *s, const struct cib_primitive *p);
 /* Whether p is in the address's group, and is no service address itself */
-bool is_companion(const struct look *l, const struct cib_primitive *p,
+bool is_companion(const struct cluster_state *state, const struct cib_primitive *p,
 		  const struct cib_primitive *address);
 
 #endif

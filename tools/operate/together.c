@@ -51,17 +51,17 @@ static xmlNode *child_add(xmlNode *parent, const char *element, const char *suff
 }
 
 /* Matches while the configuration is the look's; the caller's to free() */
-static char *xpath_of(const struct look *l, const struct cib_primitive *p)
+static char *xpath_of(const struct cluster_state *state, const struct cib_primitive *p)
 {
 	return text_format("/cib[@epoch=%ld]/configuration/resources//primitive[@id='%s']",
-			   look_epoch(l), p->id);
+			   cluster_state_epoch(state), p->id);
 }
 
 /* Sets the stamp or its substitute in a copy of the look's CIB, and returns that <nvpair>; NULL: p is not found */
-static xmlNode *parameter_set(const struct look *l, xmlDoc *copy, const struct cib_primitive *p,
-			      const char *name)
+static xmlNode *parameter_set(const struct cluster_state *state, xmlDoc *copy,
+			      const struct cib_primitive *p, const char *name)
 {
-	char now[24], *xpath = xpath_of(l, p);
+	char now[24], *xpath = xpath_of(state, p);
 	xmlNode *primitive = match_first(xmlDocGetRootElement(copy), xpath), *set, *pair = NULL;
 	const bool is_stamp = is_same(name, STAMP);
 
@@ -84,12 +84,13 @@ static xmlNode *parameter_set(const struct look *l, xmlDoc *copy, const struct c
 
 int together_begin(struct operation *o, json *plan)
 {
-	const struct look *l = &o->look;
-	const struct cib_primitive *p = primitive_named(l->cib, field_text(plan, "resource", ""));
-	xmlDoc *copy = look_copy(l);
-	xmlNode *pair = parameter_set(l, copy, p, field_text(plan, "parameter", "")),
+	const struct cluster_state *state = &o->state;
+	const struct cib_primitive *p =
+	    primitive_named(state->cib, field_text(plan, "resource", ""));
+	xmlDoc *copy = cluster_state_copy_cib(state);
+	xmlNode *pair = parameter_set(state, copy, p, field_text(plan, "parameter", "")),
 		*change = NULL;
-	char why[WHY_SIZE], *xpath = xpath_of(l, p);
+	char why[WHY_SIZE], *xpath = xpath_of(state, p);
 	bool is_done;
 
 	/* Only the pair is sent, inside its set and its primitive */
@@ -184,26 +185,26 @@ static bool instance_judge(const struct cib *cib, const struct forecast *f,
 static bool change_judge(struct operation *o, const struct cib_primitive *changed,
 			 const char *parameter, json *plan, struct verdict *v)
 {
-	const struct look *l = &o->look;
+	const struct cluster_state *state = &o->state;
 	json *also_stops = add_list(plan, "also_stops");
-	xmlDoc *trial = look_copy(l);
+	xmlDoc *trial = cluster_state_copy_cib(state);
 	struct forecast f;
 	bool is_possible;
 
 	add_text(plan, "resource", changed->id);
 	add_text(plan, "parameter", parameter);
-	(void)parameter_set(l, trial, changed, parameter);
+	(void)parameter_set(state, trial, changed, parameter);
 	is_possible = forecast_make(o, trial, &f, v->why);
-	FOR_EACH_PRIMITIVE (p, l->cib) {
+	FOR_EACH_PRIMITIVE (p, state->cib) {
 		bool is_demoted = false;
 
-		FOR_EACH_MEMBER_NODE (n, l->cib) {
+		FOR_EACH_MEMBER_NODE (n, state->cib) {
 			if (is_possible && (p == changed || cib_is_smbd(p)) &&
 			    cib_history(n, p).is_started)
-				is_possible = instance_judge(l->cib, &f, p, n, v);
+				is_possible = instance_judge(state->cib, &f, p, n, v);
 			is_demoted |= forecast_has(&f, "demote", p->id, n->name);
 		}
-		if (!is_service(p) && (is_demoted || will_stop(l, &f, p)))
+		if (!is_service(p) && (is_demoted || will_stop(state, &f, p)))
 			json_object_array_add(also_stops, json_object_new_string(p->id));
 	}
 	forecast_end(&f);
@@ -234,7 +235,7 @@ static const char *parameter_choose(const struct cib *cib, const struct cib_prim
 
 bool together_judge(struct operation *o, bool with_cotdb, json *plan, struct verdict *v)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	FOR_EACH_PRIMITIVE (p, cib)
 		if ((with_cotdb ? cib_is_cotdb(p) : cib_is_smbd(p)) && node_running(cib, p) != NULL)

@@ -36,12 +36,14 @@ bool update_is_together(const struct operation *o)
 
 static bool has_smbd(struct operation *o, const struct cib_node *n)
 {
-	return runs_smbd(o->look.cib, n) || service_of(look_node(o, n), "smbd") > SERVICE_DOWN;
+	return runs_smbd(o->state.cib, n) ||
+	       service_of(cluster_state_node(o, n), "smbd") > SERVICE_DOWN;
 }
 
 static const char *running_of(struct operation *o, const struct cib_node *n)
 {
-	return has_smbd(o, n) ? field_text(look_node(o, n)->status, "samba.version", NULL) : NULL;
+	return has_smbd(o, n) ? field_text(cluster_state_node(o, n)->status, "samba.version", NULL)
+			      : NULL;
 }
 
 /* Release 0.4 reports the installed version with its findings, every 45 s, and reliably only while smbd runs */
@@ -62,12 +64,12 @@ static const char *installed_of(const struct node *n)
 /* Whether the node is in service, and cotdb's agent may start smbd there. No other agent reports a version. */
 static bool may_run_smbd(struct operation *o, const struct cib_node *n)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	FOR_EACH_PRIMITIVE (p, cib)
 		if (cib_is_smbd(p) && is_same(p->provider, "cotdb") && !p->is_stopped &&
 		    !cib_keeps_off(cib, (size_t)(p - cib->primitives), n->name))
-			return node_excuse(o, n) == NULL;
+			return node_skip_reason(o, n) == NULL;
 	return false;
 }
 
@@ -93,7 +95,7 @@ static bool accepts_conf(const struct operation *o, const struct node *own, stru
 /* Whether the node has examined its Samba since the admin's last input, or is of a release that cannot */
 static bool has_reported(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
-	const struct node *node = look_node(o, n);
+	const struct node *node = cluster_state_node(o, n);
 	const uint64_t since_ms = monotonic_ms() - o->input_ms;
 	const uint64_t age_ms = field_number(node->serving, "age_ms", UINT64_MAX);
 	const bool is_old = reports_with_findings(node);
@@ -137,7 +139,7 @@ static enum way difference_of(struct operation *o, const struct node *node)
 	const char *installed = installed_of(node);
 	bool differs = false;
 
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 		const char *running = running_of(o, n);
 
 		if (installed == NULL || running == NULL || is_same(installed, running))
@@ -157,7 +159,7 @@ static enum way way_of(struct operation *o, const struct node *node)
 	enum way way = difference_of(o, node);
 	size_t smbds = 0;
 
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 		smbds += has_smbd(o, n);
 	}
 	return way == WAY_TOGETHER && smbds == 1 ? WAY_NODE_BY_NODE : way;
@@ -167,8 +169,8 @@ bool all_may_restart(struct operation *o, const void *unused, struct verdict *v)
 {
 	bool are_ready = all_serve(o, unused, v);
 
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
-		const struct node *node = look_node(o, n);
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		const struct node *node = cluster_state_node(o, n);
 
 		if (!may_start_smbd(o, n))
 			continue;
@@ -190,8 +192,8 @@ bool all_may_restart(struct operation *o, const void *unused, struct verdict *v)
 static bool node_judge(struct operation *o, const struct cib_node *n, const struct node *updated,
 		       enum way way, struct verdict *v)
 {
-	const struct node *node = look_node(o, n);
-	const char *excuse = node_excuse(o, n), *installed = installed_of(node);
+	const struct node *node = cluster_state_node(o, n);
+	const char *excuse = node_skip_reason(o, n), *installed = installed_of(node);
 
 	if (excuse != NULL)
 		return !(has_smbd(o, n) || (way == WAY_NEW_RELEASE && node->status != NULL)) ||
@@ -220,8 +222,8 @@ static int plan_fill(struct operation *o, json *plan)
 	struct verdict v = { .why = "" };
 	bool is_possible = true;
 
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
-		const struct node *node = look_node(o, n);
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		const struct node *node = cluster_state_node(o, n);
 		json *one;
 
 		if (!may_start_smbd(o, n))
@@ -241,7 +243,7 @@ static int plan_fill(struct operation *o, json *plan)
 	add_text(plan, "result", updated != NULL ? "planned" : NULL);
 	if (updated == NULL)
 		return 0;
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 		is_possible = is_possible && node_judge(o, n, updated, way, &v);
 	}
 	if (is_possible && all_can_start(o, way == WAY_NEW_RELEASE, &v) &&
@@ -294,10 +296,10 @@ static void together_print(struct operation *o)
 	    field_text(o->report, "samba.resource", "?"));
 	if (others[0] != '\0')
 		say(o, "  this also restarts %s", others);
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
-		if (node_excuse(o, n) != NULL && look_node(o, n)->role != ROLE_VOTER)
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		if (node_skip_reason(o, n) != NULL && cluster_state_node(o, n)->role != ROLE_VOTER)
 			say(o, "  not %s: %s; install the same Samba there before it returns",
-			    n->name, node_excuse(o, n));
+			    n->name, node_skip_reason(o, n));
 	}
 	free(others);
 }
@@ -323,17 +325,17 @@ int update_plan(struct operation *o)
 /* An engine that was started again may be newer than its supervisor. Those of release 0.4 and older do not say. */
 bool update_covers(struct operation *o, const struct cib_node *n)
 {
-	json *status = look_node(o, n)->status;
+	json *status = cluster_state_node(o, n)->status;
 	json *engine = field_find(status, "processes", "program", "cotdb-engine");
 	bool is_due =
 	    field_bool(status, "is_replaced", true) || field_bool(engine, "is_restarted", true);
 
 	/* As resources of their own, these need not restart with smbd */
-	FOR_EACH_PRIMITIVE (p, o->look.cib) {
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
 		is_due |= (cib_is_winbindd(p) || cib_is_nmbd(p)) && cib_history(n, p).is_started;
 	}
 	return is_way(o, WAY_NEW_RELEASE) ||
-	       (is_way(o, WAY_TOGETHER) && (!is_due || node_excuse(o, n) != NULL));
+	       (is_way(o, WAY_TOGETHER) && (!is_due || node_skip_reason(o, n) != NULL));
 }
 
 /* ---- carrying it out ---- */
@@ -364,8 +366,8 @@ static int plan_outdated(const struct operation *o)
 
 int update_check(struct operation *o)
 {
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
-		const struct node *node = look_node(o, n);
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		const struct node *node = cluster_state_node(o, n);
 		const char *wanted = wanted_of(o, n), *installed = installed_of(node);
 
 		if (may_start_smbd(o, n) && installed != NULL &&
@@ -381,9 +383,9 @@ static bool all_are_updated(struct operation *o, const void *unused, struct verd
 {
 	if (!is_settled(o, unused, v) || !all_serve(o, unused, v))
 		return false;
-	FOR_EACH_MEMBER_NODE (n, o->look.cib) {
-		if (wanted_of(o, n) != NULL && node_excuse(o, n) != NULL)
-			return never(v, "%s is not back: %s", n->name, node_excuse(o, n));
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		if (wanted_of(o, n) != NULL && node_skip_reason(o, n) != NULL)
+			return never(v, "%s is not back: %s", n->name, node_skip_reason(o, n));
 		if (!update_has_reached(o, n, v))
 			return false;
 	}

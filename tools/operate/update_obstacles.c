@@ -73,7 +73,7 @@ static int config_error_print(const void *cib)
 
 static bool is_configured(const struct operation *o, struct verdict *v)
 {
-	struct run r = run_function(config_error_print, o->look.cib, answer_ms(o));
+	struct run r = run_function(config_error_print, o->state.cib, answer_ms(o));
 	const char *error = r.failure[0] != '\0' || r.output == NULL
 				? "the configuration cannot be checked"
 				: r.output;
@@ -103,7 +103,7 @@ static bool can_prove_data(const struct picture *p, struct verdict *v)
 
 bool all_can_start(struct operation *o, bool with_cotdb, struct verdict *v)
 {
-	const struct picture *p = look_picture(o);
+	const struct picture *p = cluster_state_picture(o);
 	struct verdict obstacle;
 	bool is_so = is_healthy(p, with_cotdb, &obstacle) &&
 		     (!with_cotdb || (is_configured(o, &obstacle) && can_prove_data(p, &obstacle)));

@@ -52,16 +52,16 @@ int cluster_read(struct setup *s)
 	return 0;
 }
 
-static void server_look(struct setup *s, const struct cib_node *node)
+static void server_check(struct setup *s, const struct cib_node *node)
 {
 	if (s->stage == SETUP_NEW && !cluster_node_is_ready(node))
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "%s is offline, on standby or in maintenance; bring it online, or name it "
 		    "with --voter if it should never serve",
 		    node->name);
 	if (cib_has_fencing_device(s->cib) && !cib_may_fence(s->cib, node->name))
-		texts_add(s->stage == SETUP_NEW ? &s->lacks : &s->notes,
+		texts_add(s->stage == SETUP_NEW ? &s->refusals : &s->notes,
 			  "no fencing device covers %s; add it to one (configure.md, \"Fencing\")",
 			  node->name);
 }
@@ -108,14 +108,14 @@ static void voters_resolve(struct setup *s)
 		const struct cib_node *node = cib_node_named(s->cib, given.text[i]);
 
 		if (node == NULL)
-			setup_lack(s, "--voter %s: the cluster has no such node", given.text[i]);
+			setup_refuse(s, "--voter %s: the cluster has no such node", given.text[i]);
 		else
 			texts_add_once(&s->voters, node->name);
 	}
 	texts_free(&given);
 }
 
-static void nodes_look(struct setup *s)
+static void nodes_check(struct setup *s)
 {
 	voters_resolve(s);
 	for (size_t i = 0; i < s->cib->n_nodes; i++) {
@@ -131,11 +131,11 @@ static void nodes_look(struct setup *s)
 				  node->name);
 		} else {
 			texts_add(&s->servers, "%s", node->name);
-			server_look(s, node);
+			server_check(s, node);
 		}
 	}
 	if (!texts_have(&s->servers, s->node))
-		setup_lack(s, "%s will not serve; run setup on a node that will", s->node);
+		setup_refuse(s, "%s will not serve; run setup on a node that will", s->node);
 }
 
 void cluster_properties_check(struct setup *s)
@@ -144,20 +144,21 @@ void cluster_properties_check(struct setup *s)
 	const struct cib_primitive *stopped = cib_fencing_device(s->cib, true);
 
 	if (!cib_is_fencing_enabled(s->cib))
-		setup_lack(s, "fencing is off; set %s-enabled=true (configure.md, \"Fencing\")",
-			   enabled.new_text != NULL && enabled.text == enabled.new_text
-			       ? "fencing"
-			       : "stonith");
+		setup_refuse(s, "fencing is off; set %s-enabled=true (configure.md, \"Fencing\")",
+			     enabled.new_text != NULL && enabled.text == enabled.new_text
+				 ? "fencing"
+				 : "stonith");
 	if (!cib_has_fencing_device(s->cib) && stopped != NULL)
-		setup_lack(s, "the fencing device %s is stopped; start it", stopped->id);
+		setup_refuse(s, "the fencing device %s is stopped; start it", stopped->id);
 	else if (!cib_has_fencing_device(s->cib))
-		setup_lack(s,
-			   "there is no fencing device; add one (install.md, \"A new cluster\")");
+		setup_refuse(s,
+			     "there is no fencing device; add one (install.md, \"A new cluster\")");
 	if (cib_hands_off(s->cib, NULL, NULL) != CIB_MANAGED)
-		setup_lack(s, "Pacemaker would not start anything; end its maintenance-mode");
+		setup_refuse(s, "Pacemaker would not start anything; end its maintenance-mode");
 	if (!cib_is_true(cib_property(s->cib, "symmetric-cluster"), true))
-		setup_lack(s, "with symmetric-cluster=false, configure cotdb by hand (install.md, "
-			      "\"First configuration\")");
+		setup_refuse(s,
+			     "with symmetric-cluster=false, configure cotdb by hand (install.md, "
+			     "\"First configuration\")");
 }
 
 /* The registry can be read only through this node's cotdb */
@@ -168,38 +169,39 @@ static void cotdb_check(struct setup *s)
 	if (s->is_cotdb_active)
 		return;
 	if (cotdb != NULL && cotdb->is_stopped)
-		setup_lack(s, "cotdb is stopped; start it with crm resource start %s",
-			   attr_of(cotdb->xml, "id"));
+		setup_refuse(s, "cotdb is stopped; start it with crm resource start %s",
+			     attr_of(cotdb->xml, "id"));
 	else if (!cluster_node_is_ready(cib_node_named(s->cib, s->node)))
-		setup_lack(s, "%s is on standby or in maintenance; run setup on a node in service",
-			   s->node);
+		setup_refuse(s,
+			     "%s is on standby or in maintenance; run setup on a node in service",
+			     s->node);
 }
 
-void cluster_look(struct setup *s)
+void cluster_check(struct setup *s)
 {
 	const struct cib_primitive *smbd = s->owned.smbd;
 
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		if (!cib_is_ctdbd(&s->cib->primitives[i]))
 			continue;
-		setup_lack(s, "the resource %s runs ctdbd; use cotdb migrate (migration.md)",
-			   s->cib->primitives[i].id);
+		setup_refuse(s, "the resource %s runs ctdbd; use cotdb migrate (migration.md)",
+			     s->cib->primitives[i].id);
 		return;
 	}
 	if (s->is_local)
 		return;
 	if (smbd != NULL && (s->stage == SETUP_NEW || !text_is(smbd->provider, "cotdb")))
-		setup_lack(s, "the resource %s runs Samba already; stop and delete it first",
-			   smbd->id);
+		setup_refuse(s, "the resource %s runs Samba already; stop and delete it first",
+			     smbd->id);
 	else if (s->stage != SETUP_NEW && !s->owned.is_by_setup)
-		setup_lack(s,
-			   "cotdb is configured already, and not by setup; cotdb check says what "
-			   "is missing. If %s is new in a cluster that setup has made, run cotdb "
-			   "setup --local here first",
-			   s->node);
+		setup_refuse(s,
+			     "cotdb is configured already, and not by setup; cotdb check says what "
+			     "is missing. If %s is new in a cluster that setup has made, run cotdb "
+			     "setup --local here first",
+			     s->node);
 	if (s->stage == SETUP_NEW)
 		cluster_properties_check(s);
 	else
 		cotdb_check(s);
-	nodes_look(s);
+	nodes_check(s);
 }

@@ -131,7 +131,7 @@ static bool credentials_read(struct setup *s, const char *file)
 	int fd = authentication_file_open(file, &why);
 
 	if (fd < 0)
-		setup_lack(s, "%s: %s", file, why);
+		setup_refuse(s, "%s: %s", file, why);
 	else
 		s->authentication_copy = text_format("/proc/%d/fd/%d", (int)getpid(), fd);
 	return fd >= 0;
@@ -149,10 +149,10 @@ static bool credentials_get(struct setup *s)
 	if (s->is_dry)
 		return false;
 	if (s->t->is_json || !isatty(STDIN_FILENO)) {
-		setup_lack(s, "without a terminal, --join needs --authentication-file");
+		setup_refuse(s, "without a terminal, --join needs --authentication-file");
 		return false;
 	}
-	if (s->lacks.n > 0)
+	if (s->refusals.n > 0)
 		return false;
 	prompt =
 	    text_format("Password for %s in %s: ", user != NULL ? user : "Administrator", s->realm);
@@ -170,8 +170,8 @@ static void account_find(struct setup *s)
 	    net_ads(s, "/dev/null", true, WORDS("search", filter, "sAMAccountName"), &answer);
 
 	if (failure != NULL)
-		setup_lack(s, "cannot log in to %s; check the user and password: %s", s->realm,
-			   failure);
+		setup_refuse(s, "cannot log in to %s; check the user and password: %s", s->realm,
+			     failure);
 	else if (strstr(answer, "Got 0 replies") == NULL)
 		texts_add(&s->plan,
 			  "WARNING: the account %s$ exists already in %s. Reset its password, "
@@ -185,7 +185,7 @@ static void account_find(struct setup *s)
 static void join_plan(struct setup *s)
 {
 	if (s->name[0] == '\0') {
-		setup_lack(s, "the cluster's name cannot be read now; add --name");
+		setup_refuse(s, "the cluster's name cannot be read now; add --name");
 		return;
 	}
 	s->is_joining = true;
@@ -202,14 +202,14 @@ static void join_plan(struct setup *s)
 static void node_check(struct setup *s, bool is_member)
 {
 	if (!command_exists("winbindd"))
-		setup_lack(s, "%s has no winbindd; install winbind and libnss-winbind there",
-			   s->node);
+		setup_refuse(s, "%s has no winbindd; install winbind and libnss-winbind there",
+			     s->node);
 	else if (!domain_has_winbind())
-		texts_add(is_member && local_is_prepared() ? &s->notes : &s->lacks,
+		texts_add(is_member && local_is_prepared() ? &s->notes : &s->refusals,
 			  "add winbind to passwd and group in " NSSWITCH " of %s", s->node);
 	if (domain_realm(s) != NULL && !workgroup_find(s))
 		texts_add(
-		    is_member && local_is_prepared() ? &s->notes : &s->lacks,
+		    is_member && local_is_prepared() ? &s->notes : &s->refusals,
 		    "%s finds no domain controller of %s; its name server must be one of that "
 		    "domain",
 		    s->node, domain_realm(s));
@@ -222,14 +222,14 @@ static bool realm_check(struct setup *s)
 
 	if (s->realm == NULL || now == NULL || name_equal(now, s->realm))
 		return true;
-	setup_lack(s,
-		   "the registry is from an earlier setup for the domain %s; use that --join, or "
-		   "remove security, realm and workgroup with net conf delparm global",
-		   now);
+	setup_refuse(s,
+		     "the registry is from an earlier setup for the domain %s; use that --join, or "
+		     "remove security, realm and workgroup with net conf delparm global",
+		     now);
 	return false;
 }
 
-void domain_look(struct setup *s)
+void domain_plan(struct setup *s)
 {
 	if (domain_realm(s) == NULL || !realm_check(s))
 		return;
@@ -251,7 +251,7 @@ void domain_live_check(struct setup *s)
 {
 	if (realm_check(s) && s->realm == NULL && domain_realm(s) != NULL && s->holds_smbd &&
 	    !(workgroup_find(s) && is_trusted(s)))
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "the registry is from an earlier setup for the domain %s, which does not "
 		    "accept the cluster; add that --join, or remove security, realm and "

@@ -96,7 +96,7 @@ void failures_find(struct setup *s)
 	size_t n = 0;
 
 	(void)failures_visit(s, s->cib, cleared, &n);
-	if (n > 0 && s->lacks.n == 0)
+	if (n > 0 && s->refusals.n == 0)
 		forecast_disturbances(s, cleared, &(struct texts){ .n = 0 });
 	xmlFreeDoc(cleared);
 }

@@ -14,7 +14,7 @@ void forecast_disturbances(struct setup *s, xmlDoc *after, const struct texts *e
 	struct failover_effects effects = { .n = 0 };
 
 	if (!failover_effects_find(planned, SCHEDULER_MS, &effects))
-		setup_lack(s, "cannot tell what Pacemaker would do: %s", effects.error);
+		setup_refuse(s, "cannot tell what Pacemaker would do: %s", effects.error);
 	for (const struct failover_effect *e = effects.list; e < effects.list + effects.n; e++) {
 		char *step = text_format("Pacemaker: as a result, %s %s, which runs on %s", e->verb,
 					 e->resource, e->node);
@@ -50,7 +50,8 @@ void forecast_failover(struct setup *s, xmlDoc *after)
 		if (findings_have(&now, f))
 			texts_add(&s->notes, "Warning: %s; %s", f->text, cib_finding_cure(f));
 		else
-			setup_lack(s, "with setup's changes, %s; %s", f->text, cib_finding_cure(f));
+			setup_refuse(s, "with setup's changes, %s; %s", f->text,
+				     cib_finding_cure(f));
 	}
 	cib_findings_free(&then);
 	cib_findings_free(&now);

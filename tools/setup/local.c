@@ -96,13 +96,13 @@ static bool has_fileid(void)
 {
 	static const char key[] = "MODULESDIR: ";
 	char *build = command_output(WORDS("smbd", "-b")), *file;
-	const char *folder = build != NULL ? strstr(build, key) : NULL;
+	const char *directory = build != NULL ? strstr(build, key) : NULL;
 	const char *builtin = build != NULL ? strstr(build, "Builtin modules:") : NULL;
 	bool is_there = true;
 
-	if (folder != NULL && (builtin == NULL || strstr(builtin, " vfs_fileid") == NULL)) {
-		folder += strlen(key);
-		file = text_format("%.*s/vfs/fileid.so", (int)strcspn(folder, "\n"), folder);
+	if (directory != NULL && (builtin == NULL || strstr(builtin, " vfs_fileid") == NULL)) {
+		directory += strlen(key);
+		file = text_format("%.*s/vfs/fileid.so", (int)strcspn(directory, "\n"), directory);
 		is_there = access(file, F_OK) == 0;
 		free(file);
 	}
@@ -110,19 +110,19 @@ static bool has_fileid(void)
 	return is_there;
 }
 
-static void packages_look(struct setup *s)
+static void packages_check(struct setup *s)
 {
 	static const char *const programs[] = { "smbd", "testparm", "net", "pdbedit" };
 
 	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
 		if (command_exists(programs[i]))
 			continue;
-		setup_lack(s, "%s has no %s; install Samba there", s->node, programs[i]);
+		setup_refuse(s, "%s has no %s; install Samba there", s->node, programs[i]);
 		return;
 	}
 	if (!has_fileid())
-		setup_lack(s, "%s lacks Samba's module fileid; install samba-vfs-modules there",
-			   s->node);
+		setup_refuse(s, "%s lacks Samba's module fileid; install samba-vfs-modules there",
+			     s->node);
 }
 
 static bool service_is(const char *name, const char *question, const char *wanted)
@@ -150,7 +150,7 @@ static bool service_is_resource(const struct cib *cib, const char *name)
 
 /* On a prepared node, a service that runs but is not enabled was started by the admin. A stop of systemd's winbind would
  * take the domain from an smbd that has none of its own. */
-static void services_look(struct setup *s, bool is_prepared)
+static void services_plan(struct setup *s, bool is_prepared)
 {
 	/* Debian's names, and those of Fedora and SUSE */
 	static const char *const names[] = { "smbd", "nmbd", "smb", "nmb", "winbind", "ctdb" };
@@ -177,30 +177,31 @@ static void services_look(struct setup *s, bool is_prepared)
 	free(all);
 }
 
-static void conf_look(struct setup *s)
+static void conf_plan(struct setup *s)
 {
 	const bool has_conf = access(SMB_CONF_PATH, F_OK) == 0, is_lost = has_lost_conf();
 
 	s->writes_conf = true;
 	if (!is_lost)
-		old_server_look(s);
+		old_server_check(s);
 	if (has_conf && !is_lost && access(BEFORE, F_OK) == 0)
-		setup_lack(s, "%s has a " BEFORE " already; move it away", s->node);
+		setup_refuse(s, "%s has a " BEFORE " already; move it away", s->node);
 	texts_add(&s->plan, "%s: write a " SMB_CONF_PATH " that points to the registry%s", s->node,
 		  has_conf ? ", and keep the old one as " BEFORE : "");
 }
 
-void local_look(struct setup *s)
+void local_plan(struct setup *s)
 {
-	const size_t lacks = s->lacks.n;
+	const size_t refusals = s->refusals.n;
 	const bool is_prepared = local_is_prepared() || (s->owned.has_marks && conf_is_clustered());
 
-	packages_look(s);
-	if (s->lacks.n > lacks || (s->stage != SETUP_NEW && !s->is_local && !s->owned.is_by_setup))
+	packages_check(s);
+	if (s->refusals.n > refusals ||
+	    (s->stage != SETUP_NEW && !s->is_local && !s->owned.is_by_setup))
 		return;
-	services_look(s, is_prepared || has_lost_conf());
+	services_plan(s, is_prepared || has_lost_conf());
 	if (!is_prepared)
-		conf_look(s);
+		conf_plan(s);
 	else if (conf_is_edited())
 		texts_add(&s->kept, "%s: your changes to " SMB_CONF_PATH, s->node);
 }
@@ -215,7 +216,7 @@ static int conf_write(void)
 		error = -errno;
 	if (fd >= 0)
 		(void)close(fd);
-	/* EEXIST: local_look() has seen that it has the same text */
+	/* EEXIST: local_plan() has seen that it has the same text */
 	if (error == 0 && link(SMB_CONF_PATH, BEFORE) != 0 && errno != ENOENT && errno != EEXIST)
 		error = -errno;
 	if (error == 0 && rename(NEW, SMB_CONF_PATH) != 0)

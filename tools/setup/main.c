@@ -20,7 +20,8 @@ static bool takeover_is_of_this_node(struct setup *s)
 	const bool is_same = text_is(old, now);
 
 	if (!is_same)
-		setup_lack(s, "the cluster is set up already, and has not taken over %s", s->node);
+		setup_refuse(s, "the cluster is set up already, and has not taken over %s",
+			     s->node);
 	free(old);
 	free(now);
 	return is_same;
@@ -29,41 +30,41 @@ static bool takeover_is_of_this_node(struct setup *s)
 /* On a finished cluster, --take-over only brings back what is missing, and only from the server that the cluster was */
 static void takeover_again(struct setup *s)
 {
-	const size_t n_lacks = s->lacks.n, n_plan = s->plan.n;
+	const size_t n_refusals = s->refusals.n, n_plan = s->plan.n;
 
 	if (!s->is_cotdb_active || takeover_is_of_this_node(s))
-		takeover_look(s);
-	if (s->lacks.n > n_lacks)
-		setup_lack(s, "to check and repair the cluster as it is, leave out --take-over");
+		takeover_read(s);
+	if (s->refusals.n > n_refusals)
+		setup_refuse(s, "to check and repair the cluster as it is, leave out --take-over");
 	while (s->plan.n > n_plan)
 		free(s->plan.text[--s->plan.n]);
 }
 
-static void setup_look(struct setup *s)
+static void setup_plan(struct setup *s)
 {
 	s->holds_smbd = s->owned.smbd == NULL || pacemaker_holds_smbd(s->cib);
 	s->may_change_ids = !pacemaker_runs_smbd(s->cib);
 	if (s->is_cotdb_active && s->stage == SETUP_DONE)
 		registry_read(s);
 	if (s->is_takeover)
-		(s->stage == SETUP_DONE ? takeover_again : takeover_look)(s);
-	storage_look(s);
-	cluster_look(s);
-	network_look(s);
-	local_look(s);
+		(s->stage == SETUP_DONE ? takeover_again : takeover_read)(s);
+	storage_check(s);
+	cluster_check(s);
+	network_check(s);
+	local_plan(s);
 	if (!s->is_local)
 		unfinished_find(s);
-	domain_look(s);
+	domain_plan(s);
 	/* What follows builds on the above */
-	if (s->lacks.n > 0)
+	if (s->refusals.n > 0)
 		return;
 	if (!s->is_local) {
-		peers_look(s);
+		peers_check(s);
 		if (s->is_takeover && s->stage != SETUP_DONE)
 			takeover_groups_compare(s);
-		pacemaker_look(s);
+		pacemaker_plan(s);
 		continuous_read(s);
-		registry_look(s);
+		registry_plan(s);
 		winbindd_compare(s);
 		restart_plan(s);
 		dns_compare(s);
@@ -82,20 +83,21 @@ static int samba_check(struct setup *s)
 	s->may_change_ids = !pacemaker_runs_smbd(cib);
 	cib_free(cib);
 	registry_read(s);
-	if (s->lacks.n == 0 && s->stage != SETUP_DONE)
-		takeover_users_look(s);
-	else if (s->lacks.n == 0 && s->is_takeover)
+	if (s->refusals.n == 0 && s->stage != SETUP_DONE)
+		takeover_users_check(s);
+	else if (s->refusals.n == 0 && s->is_takeover)
 		(void)takeover_is_of_this_node(s);
-	if (s->lacks.n == 0 && !s->restarts_smbd && restart_is_needed(s))
-		setup_lack(s, "smbd needs a restart, which the plan lacks; run this command again");
-	if (s->lacks.n == 0)
+	if (s->refusals.n == 0 && !s->restarts_smbd && restart_is_needed(s))
+		setup_refuse(s,
+			     "smbd needs a restart, which the plan lacks; run this command again");
+	if (s->refusals.n == 0)
 		domain_live_check(s);
-	if (s->lacks.n == 0)
-		registry_live_look(s);
-	if (s->lacks.n == 0)
+	if (s->refusals.n == 0)
+		registry_live_check(s);
+	if (s->refusals.n == 0)
 		return 0;
 	return tool_fail(s->t, TOOL_EXIT_FAILED, "%s. Samba's databases are unchanged%s",
-			 s->lacks.text[0], s->holds_smbd ? ", and smbd stays stopped" : "");
+			 s->refusals.text[0], s->holds_smbd ? ", and smbd stays stopped" : "");
 }
 
 /* The steps that need cotdb. An old server's share permissions come before its shares, which must never be served
@@ -122,9 +124,9 @@ static int samba_configure(struct setup *s)
 
 static void setup_free(struct setup *s)
 {
-	struct texts *lists[] = { &s->voters,  &s->servers, &s->services,  &s->peers,
-				  &s->by_hand, &s->doomed,  &s->lacks,	   &s->plan,
-				  &s->kept,    &s->notes,   &s->continuous };
+	struct texts *lists[] = { &s->voters,  &s->servers,   &s->services,  &s->peers,
+				  &s->by_hand, &s->to_delete, &s->refusals,  &s->plan,
+				  &s->kept,    &s->notes,     &s->continuous };
 
 	for (size_t i = 0; i < COUNT(lists); i++)
 		texts_free(lists[i]);
@@ -160,22 +162,23 @@ static int result_check(struct setup *s)
 	if ((code = request_read(again)) == 0 && (code = cluster_read(again)) == 0) {
 		again->workgroup = s->workgroup != NULL ? text_copy(s->workgroup) : NULL;
 		registry_read(again);
-		storage_look(again);
-		cluster_look(again);
-		network_look(again);
-		local_look(again);
-		if (again->lacks.n == 0) {
+		storage_check(again);
+		cluster_check(again);
+		network_check(again);
+		local_plan(again);
+		if (again->refusals.n == 0) {
 			pacemaker_compare(again);
 			continuous_read(again);
-			registry_look(again);
+			registry_plan(again);
 			winbindd_compare(again);
 			restart_plan(again);
 		}
 	}
-	if (code == 0 && again->lacks.n + again->plan.n > 0)
+	if (code == 0 && again->refusals.n + again->plan.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED,
 				 "the result is not what was wanted (%s); run this command again",
-				 again->lacks.n > 0 ? again->lacks.text[0] : again->plan.text[0]);
+				 again->refusals.n > 0 ? again->refusals.text[0]
+						       : again->plan.text[0]);
 	setup_free(again);
 	free(again);
 	return code;
@@ -232,9 +235,9 @@ static int setup_run(struct setup *s)
 	if ((code = request_read(s)) != 0 || (code = cluster_read(s)) != 0 ||
 	    (code = request_check(s)) != 0)
 		return code;
-	(s->is_undo ? undo_look : setup_look)(s);
-	if (s->lacks.n > 0 || (s->by_hand.n > 0 && needs_all_nodes(s)))
-		return report_lacks(s);
+	(s->is_undo ? undo_plan : setup_plan)(s);
+	if (s->refusals.n > 0 || (s->by_hand.n > 0 && needs_all_nodes(s)))
+		return report_refusals(s);
 	if (s->is_dry) {
 		continuous_notes_add(s);
 		return report_dry_run(s);

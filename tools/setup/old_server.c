@@ -25,7 +25,7 @@ static bool has_ctdb_databases(void)
 }
 
 /* Distributions install a smb.conf with [homes], [printers] and [print$] */
-static void shares_look(struct setup *s, const struct smb_conf *conf)
+static void shares_check(struct setup *s, const struct smb_conf *conf)
 {
 	for (size_t i = 1; i < conf->n_sections; i++) {
 		const char *name = conf->sections[i].name;
@@ -33,33 +33,34 @@ static void shares_look(struct setup *s, const struct smb_conf *conf)
 		if (!share_has_files(conf, i) || name_equal(name, "homes") ||
 		    name_equal(name, "print$"))
 			continue;
-		setup_lack(s, "%s is a file server already, with the share [%s]" TAKE, s->node,
-			   name);
+		setup_refuse(s, "%s is a file server already, with the share [%s]" TAKE, s->node,
+			     name);
 		return;
 	}
 }
 
-static void users_look(struct setup *s, const struct smb_conf *conf, const char *path)
+static void users_check(struct setup *s, const struct smb_conf *conf, const char *path)
 {
 	char *users;
 
 	if (smb_conf_text(conf, 0, "realm", "")[0] != '\0') {
-		setup_lack(s, "the smb.conf of %s is for a domain already" SEE, s->node);
+		setup_refuse(s, "the smb.conf of %s is for a domain already" SEE, s->node);
 		return;
 	}
 	if (smb_conf_bool(conf, 0, "clustering", false))
 		return;
 	users = command_output(WORDS("pdbedit", "--configfile", path, "--list"));
 	if (users == NULL)
-		setup_lack(s, "cannot tell whether Samba has users on %s; see why pdbedit -L fails",
-			   s->node);
+		setup_refuse(s,
+			     "cannot tell whether Samba has users on %s; see why pdbedit -L fails",
+			     s->node);
 	else if (users[0] != '\0')
-		setup_lack(s, "%s is a file server already, with the user %.*s" TAKE, s->node,
-			   (int)strcspn(users, ":\n"), users);
+		setup_refuse(s, "%s is a file server already, with the user %.*s" TAKE, s->node,
+			     (int)strcspn(users, ":\n"), users);
 	free(users);
 }
 
-void old_server_look(struct setup *s)
+void old_server_check(struct setup *s)
 {
 	const char *path = access(SMB_CONF_PATH, F_OK) == 0 ? SMB_CONF_PATH : "/dev/null";
 	struct smb_conf conf = { .text = NULL };
@@ -67,7 +68,7 @@ void old_server_look(struct setup *s)
 
 	/* Once cotdb is configured, they have been migrated or given up */
 	if (s->stage == SETUP_NEW && has_ctdb_databases()) {
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "%s has databases of ctdbd, in /var/lib/ctdb/persistent; use cotdb migrate "
 		    "(migration.md), or move them away",
@@ -78,12 +79,12 @@ void old_server_look(struct setup *s)
 		return;
 	text = command_output((const char *const[])SMB_TESTPARM(path));
 	if (text == NULL || smb_conf_parse(text, &conf) != 0) {
-		setup_lack(s,
-			   "testparm cannot read the smb.conf of %s; correct it, or move it away",
-			   s->node);
+		setup_refuse(s,
+			     "testparm cannot read the smb.conf of %s; correct it, or move it away",
+			     s->node);
 	} else {
-		shares_look(s, &conf);
-		users_look(s, &conf, path);
+		shares_check(s, &conf);
+		users_check(s, &conf, path);
 	}
 	smb_conf_free(&conf);
 }

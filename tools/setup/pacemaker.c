@@ -112,7 +112,7 @@ static void new_cluster_describe(struct setup *s)
 
 	if (s->base.is_single)
 		texts_add(&s->plan, "Pacemaker: run cotdb on %s, and smbd where %s mounts %s",
-			  servers, mount->id, s->base.folder);
+			  servers, mount->id, s->base.mount_point);
 	else
 		texts_add(&s->plan, "Pacemaker: run cotdb and smbd on %s%s%s, with the lock %s",
 			  servers, mount != NULL ? ", after " : "", mount != NULL ? mount->id : "",
@@ -155,10 +155,11 @@ static void addresses_check(struct setup *s)
 		const struct cib_primitive *p = &cib->primitives[i];
 
 		if (cib_is_address(p) && !owned.is_tied[i] && edit_find(s->cib->doc, p->id) == NULL)
-			setup_lack(s,
-				   "the constraints of the addresses are not setup's any more; add "
-				   "%s with cotdb addresses add",
-				   cib_param(p, "ip").text);
+			setup_refuse(
+			    s,
+			    "the constraints of the addresses are not setup's any more; add "
+			    "%s with cotdb addresses add",
+			    cib_param(p, "ip").text);
 	}
 	owned_free(&owned);
 	cib_free(cib);
@@ -172,7 +173,7 @@ void pacemaker_compare(struct setup *s)
 	s->after = edit_copy(s->cib->doc);
 	request_describe(s);
 	resources_compare(s, &s->wanted);
-	if (s->lacks.n > 0)
+	if (s->refusals.n > 0)
 		return;
 	constraints_compare(s, &s->wanted);
 	addresses_check(s);
@@ -180,11 +181,11 @@ void pacemaker_compare(struct setup *s)
 					     : s->is_pcs			 ? LAYOUT_PCS
 										 : LAYOUT_CRM);
 	if (problem != NULL)
-		setup_lack(s, "%s", problem);
+		setup_refuse(s, "%s", problem);
 	free(problem);
 }
 
-void pacemaker_look(struct setup *s)
+void pacemaker_plan(struct setup *s)
 {
 	const bool is_held = pacemaker_holds_smbd(s->cib);
 	xmlDoc *released;
@@ -195,7 +196,7 @@ void pacemaker_look(struct setup *s)
 			  "Pacemaker: start smbd, which an interrupted setup has left stopped");
 	if (is_held || (s->stage == SETUP_DONE && s->adds_resources))
 		cluster_properties_check(s);
-	if (s->lacks.n > 0 || edit_is_same(s->cib->doc, s->after))
+	if (s->refusals.n > 0 || edit_is_same(s->cib->doc, s->after))
 		return;
 	released = edit_copy(s->after);
 	if (is_held)

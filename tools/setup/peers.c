@@ -22,8 +22,8 @@ char *peers_view(const struct setup *s)
 	struct texts parts = { .n = 0 };
 	char *text;
 
-	if (s->storage.folder != NULL && !s->storage.is_single)
-		texts_add(&parts, "%s on %s", s->storage.source, s->storage.folder);
+	if (s->storage.mount_point != NULL && !s->storage.is_single)
+		texts_add(&parts, "%s on %s", s->storage.source, s->storage.mount_point);
 	for (size_t i = 0; i < s->new_addresses.n; i++)
 		texts_add_once(&parts, s->new_addresses.of[i].nic);
 	text = s->n_shares > 0 && s->new_addresses.n > 0 ? texts_join(&parts, ", ")
@@ -99,7 +99,7 @@ static void view_compare(struct setup *s, const char *node, const char *view)
 
 	if (!s->is_undo && strcmp(view, own) != 0 && strcmp(view, ANY_VIEW) != 0 &&
 	    strcmp(own, ANY_VIEW) != 0)
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "mount and interfaces must be the same on all nodes, but %s has \"%s\" and "
 		    "%s has \"%s\"; correct that, and run this there: %s",
@@ -117,7 +117,7 @@ static void texts_take(struct texts *list, json *answer, const char *name)
 static void answer_take(struct setup *s, const struct cib_node *node, json *answer)
 {
 	/* A node that is out of service must not keep setup from the others */
-	texts_take(s->is_undo || cluster_node_is_ready(node) ? &s->lacks : &s->notes, answer,
+	texts_take(s->is_undo || cluster_node_is_ready(node) ? &s->refusals : &s->notes, answer,
 		   "problems");
 	texts_take(&s->kept, answer, "kept");
 	texts_take(&s->notes, answer, "notes");
@@ -150,7 +150,7 @@ static bool peer_is_prepared(struct setup *s, const struct cib_node *node)
 	return is_prepared;
 }
 
-static void peer_look(struct setup *s, const struct cib_node *node)
+static void peer_check(struct setup *s, const struct cib_node *node)
 {
 	json *answer = peer_ask(s, node->name, "--dry-run");
 
@@ -164,11 +164,11 @@ static void peer_look(struct setup *s, const struct cib_node *node)
 	json_object_put(answer);
 }
 
-void peers_look(struct setup *s)
+void peers_check(struct setup *s)
 {
 	for (size_t i = 0; i < s->servers.n; i++)
 		if (strcmp(s->servers.text[i], s->node) != 0)
-			peer_look(s, cib_node_named(s->cib, s->servers.text[i]));
+			peer_check(s, cib_node_named(s->cib, s->servers.text[i]));
 }
 
 int peers_change(struct setup *s)

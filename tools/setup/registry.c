@@ -49,18 +49,18 @@ static void unreadable_refuse(struct setup *s)
 {
 	struct run r = run_function(run_exec, WORDS("cotdb", "health", "--json"), SETUP_COMMAND_MS);
 	json *health = r.output != NULL ? json_tokener_parse(r.output) : NULL;
-	const size_t n_before = s->lacks.n;
+	const size_t n_before = s->refusals.n;
 
 	FOR_EACH_IN (problem, field(health, "problems"))
 		if (text_is(field_text(problem, "name", NULL), "database-lost"))
-			setup_lack(
+			setup_refuse(
 			    s, "Samba's databases wait for data that no active node has. If an "
 			       "earlier cluster has used this filesystem, restore its backup with "
 			       "cotdb db restore FILE, or run cotdb accept-loss to begin without "
 			       "its users and shares; then repeat this command. Otherwise see "
 			       "cotdb health");
-	if (s->lacks.n == n_before)
-		setup_lack(s, "Samba cannot read its registry; see cotdb health");
+	if (s->refusals.n == n_before)
+		setup_refuse(s, "Samba cannot read its registry; see cotdb health");
 	json_object_put(health);
 	free(r.output);
 }
@@ -180,14 +180,14 @@ static void takeover_try(struct setup *s)
 		free(text);
 	}
 	text = texts_join(&sections, "");
-	if (s->lacks.n == 0)
+	if (s->refusals.n == 0)
 		takeover_prove(s, text);
 	free(text);
 	texts_free(&sections);
 	registry_changes_free(&changes);
 }
 
-void registry_look(struct setup *s)
+void registry_plan(struct setup *s)
 {
 	struct registry_changes changes = { .n = 0 };
 
@@ -206,12 +206,13 @@ void registry_look(struct setup *s)
 				  changes.of[i].effect);
 		free(text);
 	}
-	if (s->old.n_sections > 0 && (changes.n > 0 || s->registry.text == NULL) && s->lacks.n == 0)
+	if (s->old.n_sections > 0 && (changes.n > 0 || s->registry.text == NULL) &&
+	    s->refusals.n == 0)
 		takeover_try(s);
 	registry_changes_free(&changes);
 }
 
-void registry_live_look(struct setup *s)
+void registry_live_check(struct setup *s)
 {
 	struct registry_changes changes = { .n = 0 };
 	const struct smb_conf *conf = &s->registry.effective;

@@ -113,8 +113,8 @@ static void obstacle_refuse(const char *cause, const char *value, const char *fi
 	const struct candidate *c = arg;
 
 	if (strcmp(cause, PERSISTENT) != 0 && (strcmp(cause, POSIX) != 0 || c->sets_posix_locking))
-		setup_lack(c->s, "[%s] cannot be continuously available with \"%s = %s\"; %s",
-			   c->share, cause, value, fix);
+		setup_refuse(c->s, "[%s] cannot be continuously available with \"%s = %s\"; %s",
+			     c->share, cause, value, fix);
 }
 
 static void setting_add(const struct setup *s, const char *share, const char *name,
@@ -144,14 +144,14 @@ static void share_compare(struct setup *s, const struct smb_conf *conf, const ch
 	if (section == 0 && s->stage == SETUP_DONE && s->registry.text == NULL)
 		return;
 	if (section == 0 || !share_has_files(conf, section)) {
-		setup_lack(s, "--continuous %s: there is no such file share; add it with --share",
-			   share);
+		setup_refuse(s, "--continuous %s: there is no such file share; add it with --share",
+			     share);
 		return;
 	}
 	if (in_own == 0 && (change == NULL || !change->is_new)) {
-		setup_lack(s,
-			   "[%s] is in smb.conf, not in the registry; see handles.md, \"smb.conf\"",
-			   share);
+		setup_refuse(
+		    s, "[%s] is in smb.conf, not in the registry; see handles.md, \"smb.conf\"",
+		    share);
 		return;
 	}
 	handles_obstacles_find(conf, section, obstacle_refuse, &candidate);

@@ -23,16 +23,16 @@ static void kept_add(struct setup *s, const char *name, const char *value)
 static void name_check(struct setup *s, const char *now)
 {
 	if (now == NULL && s->name[0] == '\0')
-		setup_lack(s,
-			   "the registry has no netbios name; give the cluster's name with --name");
+		setup_refuse(
+		    s, "the registry has no netbios name; give the cluster's name with --name");
 	else if (now != NULL && !name_equal(now, s->name) && s->stage == SETUP_DONE)
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "the cluster is set up as %s already, and its users' SIDs depend on that "
 		    "name",
 		    now);
 	else if (now != NULL && !name_equal(now, s->name))
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "the registry is from an earlier setup as %s, and its users' SIDs depend on "
 		    "that name; continue with that --name, or give it up with net conf delparm "
@@ -115,7 +115,7 @@ static void server_compare(struct setup *s, struct layout_pairs *pairs)
 		const char *now = registry_setting(s, old.pair[i].name, old.pair[i].value);
 
 		if (!name_equal(now, old.pair[i].value))
-			setup_lack(
+			setup_refuse(
 			    s,
 			    "the registry has \"%s = %s\" from an earlier setup, and the old "
 			    "server needs \"%s\"; remove it with net conf delparm global, or "
@@ -202,7 +202,7 @@ int registry_write_global(struct setup *s, enum global_part part)
 	if (changes.n > 0 && (code = section_set(s, changes.of)) == 0)
 		registry_read(s);
 	registry_changes_free(&changes);
-	return code == 0 && s->lacks.n > 0
-		   ? tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->lacks.text[0])
+	return code == 0 && s->refusals.n > 0
+		   ? tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0])
 		   : code;
 }

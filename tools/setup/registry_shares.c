@@ -60,8 +60,8 @@ static void share_settings(const struct setup *s, const struct setup_share *shar
 }
 
 /* The sections of now are the first of those that then is about */
-static void local_roots_look(struct setup *s, const struct smb_conf *now,
-			     const struct share_roots *then)
+static void local_roots_check(struct setup *s, const struct smb_conf *now,
+			      const struct share_roots *then)
 {
 	struct share_roots *roots = share_roots_new(now, &s->mounts);
 
@@ -74,11 +74,11 @@ static void local_roots_look(struct setup *s, const struct smb_conf *now,
 			continue;
 		verdict = share_root_judge(then, i);
 		if (verdict.risk > share_root_judge(roots, i).risk)
-			setup_lack(s,
-				   "a new share makes " SHARE_ROOT_SETTING
-				   " unsafe for the root of [%s]: %s; "
-				   "remove that setting first, with net conf delparm",
-				   now->sections[i].name, verdict.why);
+			setup_refuse(s,
+				     "a new share makes " SHARE_ROOT_SETTING
+				     " unsafe for the root of [%s]: %s; "
+				     "remove that setting first, with net conf delparm",
+				     now->sections[i].name, verdict.why);
 	}
 	share_roots_free(roots);
 }
@@ -103,7 +103,7 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 		if (strcmp(w->name, "path") == 0 && path[0] == '\0' && in_own != 0) {
 			layout_set(&missing, "path", w->value);
 		} else if (strcmp(w->name, "path") == 0 && strcmp(path, w->value) != 0) {
-			setup_lack(
+			setup_refuse(
 			    s, "the share [%s] has the path %s already; change it with net conf",
 			    share->name, path);
 		} else if (strcmp(w->name, VETO) == 0 && in_own != 0 && lock != NULL &&
@@ -156,7 +156,7 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 	if (smb_conf_parse(texts_join(&all, "\n"), &then) != 0 ||
 	    (roots = share_roots_new(&then, &s->mounts)) == NULL)
 		abort();
-	local_roots_look(s, now, roots);
+	local_roots_check(s, now, roots);
 	for (size_t i = 0; i < n; i++) {
 		struct registry_change *change = registry_change_add(changes, missing[i]->name);
 
@@ -192,7 +192,7 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 			existing_compare(s, share, &now, section, changes);
 	}
 	if (n > 0 && s->stage != SETUP_NEW)
-		storage_dependency_look(s);
+		storage_dependency_check(s);
 	if (n > 0) {
 		missing_add(s, &now, text, missing, n, changes);
 	} else {
@@ -228,8 +228,8 @@ int registry_write_shares(struct setup *s)
 	int code = 0;
 
 	shares_compare(s, &changes);
-	if (s->lacks.n > 0)
-		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->lacks.text[0]);
+	if (s->refusals.n > 0)
+		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
 	for (size_t i = 0; code == 0 && i < changes.n; i++)
 		code = (changes.of[i].is_new ? share_import : section_set)(s, &changes.of[i]);
 	registry_changes_free(&changes);

@@ -17,7 +17,7 @@
 
 #define SETTLE_MS  30000U
 #define UNKNOWN_MS 60000U /* more, while it has no verdict */
-#define LOOK_MS	   500
+#define POLL_MS	   500
 
 static json *array_of(const struct texts *list)
 {
@@ -88,20 +88,21 @@ static void plan_print(const struct setup *s, FILE *out)
 	list_print(out, "  * ", &s->kept);
 }
 
-int report_lacks(struct setup *s)
+int report_refusals(struct setup *s)
 {
-	const char *first = s->lacks.n > 0 ? s->lacks.text[0] : "other nodes are not prepared";
+	const char *first =
+	    s->refusals.n > 0 ? s->refusals.text[0] : "other nodes are not prepared";
 	json *answer;
 
 	if (!s->t->is_json) {
-		list_print(stderr, "* ", &s->lacks);
+		list_print(stderr, "* ", &s->refusals);
 		by_hand_print(s, stderr);
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
 				 "nothing was changed; afterwards, run this command again");
 	}
 	answer = answer_new(s);
 	json_object_object_add(answer, "error", json_outcome(TOOL_EXIT_FAILED, first));
-	json_object_object_add(answer, "problems", array_of(&s->lacks));
+	json_object_object_add(answer, "problems", array_of(&s->refusals));
 	return tool_print_json(s->t, answer, TOOL_EXIT_FAILED);
 }
 
@@ -147,7 +148,7 @@ static json *health_await(const struct setup *s)
 {
 	const uint64_t end_ms = monotonic_ms() + (s->plan.n > 0 ? SETTLE_MS : SETTLE_MS / 6);
 
-	for (;; (void)poll(NULL, 0, LOOK_MS)) {
+	for (;; (void)poll(NULL, 0, POLL_MS)) {
 		struct run r =
 		    run_function(run_exec, WORDS("cotdb", "health", "--json"), SETUP_COMMAND_MS);
 		json *report = r.output != NULL ? json_tokener_parse(r.output) : NULL;

@@ -86,9 +86,9 @@ static const char *share_add(struct setup *s, const char *text)
 
 static const char *address_add(struct setup *s, const char *text)
 {
-	static char error[PUBLIC_ADDRESS_ERROR_SIZE];
+	static char error[SERVICE_ADDRESS_ERROR_SIZE];
 
-	return public_addresses_parse(&s->addresses, text, error) ? NULL : error;
+	return service_addresses_parse(&s->addresses, text, error) ? NULL : error;
 }
 
 static const char *voter_add(struct setup *s, const char *text)
@@ -241,7 +241,7 @@ char *request_for_peer(const struct setup *s, bool has_mount)
 		option_add(&words, "--share", text);
 		free(text);
 	}
-	for (const struct public_address *a = s->new_addresses.of;
+	for (const struct service_address *a = s->new_addresses.of;
 	     a < s->new_addresses.of + s->new_addresses.n; a++) {
 		if (!texts_have(&nics, a->nic))
 			texts_add(&words, "--address %s/%u", a->text, a->prefix);

@@ -78,7 +78,7 @@ static bool resource_exists(struct setup *s, const struct layout_object *o,
 
 	if (!texts_have(existing, o->id)) {
 		if (edit_has_id(s->after, o->id))
-			setup_lack(
+			setup_refuse(
 			    s, "Pacemaker has a %s already, and setup needs that name; rename it",
 			    o->id);
 		return false;
@@ -161,7 +161,7 @@ void resources_compare(struct setup *s, struct layout_plan *wanted)
 			texts_add(&s->plan, "Pacemaker: add %s, which is missing", o->id);
 	}
 	plan_add_list(s, "Pacemaker: set the meta attribute " LAYOUT_MARK " on", &unmarked);
-	if (s->lacks.n == 0) {
+	if (s->refusals.n == 0) {
 		s->after = edit_merge(s->after, &missing);
 		if (group != NULL)
 			group_complete(s, group, &existing);

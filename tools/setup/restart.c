@@ -16,10 +16,10 @@ static void updates_refuse(struct setup *s)
 	picture_make(&picture, picture_gather(&brief, false));
 	FOR_EACH_NODE (n, &picture)
 		if (field_bool(n->serving, "samba.is_replaced", false))
-			setup_lack(s,
-				   "%s has an update of Samba that is not in effect; run cotdb "
-				   "rolling-restart first",
-				   n->name);
+			setup_refuse(s,
+				     "%s has an update of Samba that is not in effect; run cotdb "
+				     "rolling-restart first",
+				     n->name);
 	picture_end(&picture);
 }
 
@@ -36,7 +36,7 @@ void restart_plan(struct setup *s)
 		return;
 	texts_add(&s->plan, "Pacemaker: restart smbd on all nodes, which disconnects all clients");
 	if (cib_hands_off(s->cib, s->owned.smbd, NULL) != CIB_MANAGED)
-		setup_lack(s, "Pacemaker would not restart smbd; end the maintenance first");
+		setup_refuse(s, "Pacemaker would not restart smbd; end the maintenance first");
 	updates_refuse(s);
 }
 

@@ -7,7 +7,7 @@
  *
  *   s->plan    it is missing or outdated, and is mended
  *   s->kept    it is the admin's choice, and stays
- *   s->lacks   it is a reason not to begin
+ *   s->refusals   it is a reason not to begin
  *
  * If there is no such reason, the run takes these steps, of which each does only what is still to be done:
  *
@@ -30,7 +30,7 @@
 #include "lib/status/field.h"
 #include "tools/common/domain_dns.h"
 #include "tools/common/progress.h"
-#include "tools/common/public_address.h"
+#include "tools/common/service_address.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
 #include "tools/layout/layout.h"
@@ -58,7 +58,7 @@ struct setup_share {
 
 /* A filesystem for shares */
 struct setup_storage {
-	const char *folder; /* NULL: not found */
+	const char *mount_point; /* NULL: not found */
 	const char *type, *source;
 	const struct cib_primitive *resource; /* NULL: Pacemaker does not mount it */
 	bool is_single;			      /* one node at a time mounts it: active and passive */
@@ -95,7 +95,7 @@ struct setup {
 	struct setup_share share[SETUP_MOST];
 	size_t n_shares;
 	struct texts continuous; /* names of shares */
-	struct public_addresses addresses;
+	struct service_addresses addresses;
 	struct texts voters; /* and those that are found */
 	bool is_local, is_undo, is_dry, is_pcs, is_takeover;
 
@@ -114,7 +114,7 @@ struct setup {
 	char *old_log;		      /* testparm's, for that; may be NULL */
 	struct setup_storage storage; /* of the shares that are asked for */
 	struct setup_storage base;    /* that cotdb and smbd are placed by */
-	struct public_addresses new_addresses;
+	struct service_addresses new_addresses;
 	struct texts servers;
 	struct texts services; /* that systemd starts on this node, and must not */
 	struct texts peers;    /* to be changed through ssh */
@@ -135,14 +135,14 @@ struct setup {
 	char *authentication_copy; /* the path at which net reads that file */
 	struct domain_dns dns;
 	char *dns_realm;
-	struct texts doomed; /* the ids that --undo deletes */
+	struct texts to_delete; /* the ids that --undo deletes */
 
-	struct texts lacks, plan, kept, notes;
+	struct texts refusals, plan, kept, notes;
 	size_t n_kept_shown;
 };
 
 /* A reason not to begin: a sentence without full stop, with what to do about it */
-#define setup_lack(s, ...) texts_add(&(s)->lacks, __VA_ARGS__)
+#define setup_refuse(s, ...) texts_add(&(s)->refusals, __VA_ARGS__)
 
 /* Functions that return int give 0, or the exit code after tool_fail(). Those that return nothing change nothing in the
  * cluster unless their comment says so: they add to the lists above. */
@@ -167,10 +167,10 @@ bool owned_has_mark(const struct cib *cib, const struct cib_primitive *p);
 void owned_list(const struct cib *cib, const struct setup_owned *owned, struct texts *ids);
 
 /* network.c */
-void network_look(struct setup *s);
+void network_check(struct setup *s);
 
 /* storage.c */
-void storage_look(struct setup *s);
+void storage_check(struct setup *s);
 /* The recovery lock for a new cotdb; NULL: none. The caller's to free() */
 char *storage_lock(const struct setup *s);
 /* The name that a share of that directory has to veto; NULL: it does not contain a lock of setup's */
@@ -180,12 +180,12 @@ bool storage_is_for_shares(const struct setup *s, const char *directory);
 /* Whether this node has all that Pacemaker mounts above or below a resolved directory */
 bool storage_is_all_mounted(const struct setup *s, const char *directory);
 /* For a cluster that is configured already: whether smbd waits for the filesystem */
-void storage_dependency_look(struct setup *s);
+void storage_dependency_check(struct setup *s);
 int storage_make_directories(struct setup *s);
 
 /* cluster.c */
 int cluster_read(struct setup *s);
-void cluster_look(struct setup *s);
+void cluster_check(struct setup *s);
 /* Whether Pacemaker would start and fence what setup adds */
 void cluster_properties_check(struct setup *s);
 bool cluster_has_active_cotdb(void);
@@ -198,14 +198,14 @@ bool local_is_prepared(void);
 const char *local_old_conf(void);
 /* A smb.conf with which Samba's tools reach the cluster, also on a node that is not prepared */
 const char *local_cluster_conf(void);
-void local_look(struct setup *s);
+void local_plan(struct setup *s);
 int local_prepare(struct setup *s);
 int local_restore(struct setup *s);
 /* old_server.c: whether ctdbd or a single server has something here that a new cluster would hide */
-void old_server_look(struct setup *s);
+void old_server_check(struct setup *s);
 
 /* peers.c */
-void peers_look(struct setup *s);
+void peers_check(struct setup *s);
 int peers_change(struct setup *s);
 /* What a shell command prints there, through root's ssh; may be NULL. The caller's to free() */
 char *peers_run(const char *node, const char *command);
@@ -219,7 +219,7 @@ int pacemaker_read(struct setup *s, struct cib **cib);
 /* Makes s->wanted and s->after */
 void pacemaker_compare(struct setup *s);
 /* The same, and asks the scheduler about the result */
-void pacemaker_look(struct setup *s);
+void pacemaker_plan(struct setup *s);
 bool pacemaker_holds_smbd(const struct cib *cib);
 /* ... and it has never served */
 bool pacemaker_holds_new_smbd(const struct cib *cib);
@@ -271,9 +271,9 @@ void registry_read(struct setup *s);
 void registry_free(struct setup_registry *registry);
 /* Of [global]; lent until the next registry_read() */
 const char *registry_setting(const struct setup *s, const char *name, const char *dflt);
-void registry_look(struct setup *s);
+void registry_plan(struct setup *s);
 /* Before it is written: adds nothing to the plan */
-void registry_live_look(struct setup *s);
+void registry_live_check(struct setup *s);
 int registry_write_global(struct setup *s, enum global_part part);
 int registry_write_shares(struct setup *s);
 /* That value of "veto files" with one more name; the caller's to free() */
@@ -298,7 +298,7 @@ const char *domain_realm(const struct setup *s);
 bool domain_is_joined_later(const struct setup *s);
 /* Whether this node has winbindd, and NSS uses it */
 bool domain_has_winbind(void);
-void domain_look(struct setup *s);
+void domain_plan(struct setup *s);
 void domain_live_check(struct setup *s);
 int domain_join(struct setup *s);
 
@@ -308,11 +308,11 @@ void dns_compare(struct setup *s);
 void dns_update(struct setup *s);
 
 /* undo.c */
-void undo_look(struct setup *s);
+void undo_plan(struct setup *s);
 int undo_resources(struct setup *s);
 
 /* report.c */
-int report_lacks(struct setup *s);
+int report_refusals(struct setup *s);
 int report_dry_run(struct setup *s);
 /* Shows the plan, and asks */
 int report_confirm(struct setup *s);

@@ -25,18 +25,18 @@ static bool mount_point_resolve(const struct setup *s, const struct cib_primitiv
 
 /* The resource whose directory is nearest above a resolved path, and that directory; NULL: none */
 static const struct cib_primitive *resource_find(const struct setup *s, const char *path,
-						 char folder[PATH_MAX])
+						 char mount_point[PATH_MAX])
 {
 	const struct cib_primitive *found = NULL;
 	char resolved[PATH_MAX];
 
-	folder[0] = '\0';
+	mount_point[0] = '\0';
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		const struct cib_primitive *p = &s->cib->primitives[i];
 
 		if (mount_point_resolve(s, p, resolved) && path_is_below(path, resolved) &&
-		    strlen(resolved) > strlen(folder)) {
-			strcpy(folder, resolved);
+		    strlen(resolved) > strlen(mount_point)) {
+			strcpy(mount_point, resolved);
 			found = p;
 		}
 	}
@@ -46,33 +46,34 @@ static const struct cib_primitive *resource_find(const struct setup *s, const ch
 /* Its folder is NULL if the path cannot be served */
 static struct setup_storage storage_of(struct setup *s, const char *path)
 {
-	char resolved[PATH_MAX], folder[PATH_MAX];
-	struct setup_storage found = { .folder = NULL };
+	char resolved[PATH_MAX], mount_point[PATH_MAX];
+	struct setup_storage found = { .mount_point = NULL };
 	const struct mount *m;
 
 	mounts_resolve(&s->mounts, path, resolved);
 	m = mounts_find(&s->mounts, resolved);
-	found.resource = resource_find(s, resolved, folder);
-	if (strlen(folder) < strlen(m->folder))
+	found.resource = resource_find(s, resolved, mount_point);
+	if (strlen(mount_point) < strlen(m->folder))
 		found.resource = NULL;
 	found.is_single = found.resource != NULL && found.resource->clone_id == NULL;
-	if (found.resource != NULL && strcmp(folder, m->folder) != 0) {
+	if (found.resource != NULL && strcmp(mount_point, m->folder) != 0) {
 		if (!found.is_single)
-			setup_lack(s,
-				   "%s is not mounted on %s; see why Pacemaker has not started %s",
-				   folder, s->node, found.resource->id);
+			setup_refuse(
+			    s, "%s is not mounted on %s; see why Pacemaker has not started %s",
+			    mount_point, s->node, found.resource->id);
 		else if (!s->is_local)
-			setup_lack(s, "%s is not mounted on %s; run setup on the node that has %s",
-				   folder, s->node, found.resource->id);
+			setup_refuse(s,
+				     "%s is not mounted on %s; run setup on the node that has %s",
+				     mount_point, s->node, found.resource->id);
 	} else if (found.resource == NULL && !mount_is_shared(m) &&
 		   strcmp(m->type, "lustre") != 0) {
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "%s is on a local filesystem of %s (%s on %s); mount a cluster filesystem "
 		    "there, or let a Filesystem resource mount a shared disk",
 		    path, s->node, m->type, m->folder);
 	} else {
-		found.folder = m->folder;
+		found.mount_point = m->folder;
 		found.type = m->type;
 		found.source = m->source;
 	}
@@ -126,7 +127,7 @@ static int path_error(int (*test)(const void *path), const char *path)
 	return error;
 }
 
-static void directories_look(struct setup *s)
+static void directories_plan(struct setup *s)
 {
 	for (size_t i = 0; i < s->n_shares; i++) {
 		const char *path = s->share[i].path;
@@ -138,7 +139,7 @@ static void directories_look(struct setup *s)
 				  "later with chown and chmod",
 				  path);
 		else if (error != 0)
-			setup_lack(s, "%s: %s", path, strerror(error));
+			setup_refuse(s, "%s: %s", path, strerror(error));
 		if (error == ETIMEDOUT)
 			return;
 	}
@@ -148,21 +149,21 @@ static void directories_look(struct setup *s)
  * none for shares. */
 static struct setup_storage storage_used(const struct setup *s, const char *path)
 {
-	char resolved[PATH_MAX], folder[PATH_MAX];
+	char resolved[PATH_MAX], mount_point[PATH_MAX];
 	const struct cib_primitive *resource;
 	const struct mount *m;
 
 	if (path == NULL || path[0] != '/')
-		return (struct setup_storage){ .folder = NULL };
+		return (struct setup_storage){ .mount_point = NULL };
 	mounts_resolve(&s->mounts, path, resolved);
 	m = mounts_find(&s->mounts, resolved);
-	resource = resource_find(s, resolved, folder);
-	if (resource != NULL && strlen(folder) >= strlen(m->folder))
+	resource = resource_find(s, resolved, mount_point);
+	if (resource != NULL && strlen(mount_point) >= strlen(m->folder))
 		return (struct setup_storage){ cib_param(resource, "directory").text, m->type,
 					       m->source, resource, resource->clone_id == NULL };
 	if (mount_is_shared(m) || strcmp(m->type, "lustre") == 0)
 		return (struct setup_storage){ m->folder, m->type, m->source, NULL, false };
-	return (struct setup_storage){ .folder = NULL };
+	return (struct setup_storage){ .mount_point = NULL };
 }
 
 bool storage_is_all_mounted(const struct setup *s, const char *directory)
@@ -179,7 +180,7 @@ bool storage_is_all_mounted(const struct setup *s, const char *directory)
 
 bool storage_is_for_shares(const struct setup *s, const char *directory)
 {
-	return storage_used(s, directory).folder != NULL;
+	return storage_used(s, directory).mount_point != NULL;
 }
 
 static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
@@ -223,12 +224,13 @@ static void base_offer(struct setup *s, struct setup_storage candidate, bool *is
 {
 	const struct cib_primitive *smbd = s->owned.smbd;
 
-	if (*is_certain || candidate.folder == NULL || text_is(candidate.folder, s->base.folder) ||
+	if (*is_certain || candidate.mount_point == NULL ||
+	    text_is(candidate.mount_point, s->base.mount_point) ||
 	    (candidate.is_single ? smbd != NULL && smbd->clone_id != NULL : has_single_group(s)))
 		return;
 	*is_certain =
 	    smbd != NULL && candidate.resource != NULL && smbd_needs(s->cib, candidate.resource);
-	if (*is_certain || s->base.folder == NULL)
+	if (*is_certain || s->base.mount_point == NULL)
 		s->base = candidate;
 }
 
@@ -242,18 +244,19 @@ static void base_find(struct setup *s)
 	if (cotdb != NULL)
 		base_offer(s, storage_used(s, lock_file(cib_param(cotdb, "recovery_lock").text)),
 			   &is_certain);
-	is_certain = s->base.folder != NULL;
+	is_certain = s->base.mount_point != NULL;
 	for (size_t i = 1; !is_certain && i < conf->n_sections; i++)
 		base_offer(s, storage_used(s, smb_conf_text(conf, i, "path", NULL)), &is_certain);
 	if (s->stage == SETUP_NEW)
 		s->base = s->storage;
 	base_offer(s, s->storage, &is_certain);
-	if (s->base.folder != NULL)
+	if (s->base.mount_point != NULL)
 		return;
 	s->base.is_single = smbd != NULL && smbd->clone_id == NULL;
-	if (s->stage != SETUP_NEW && s->lacks.n == 0 && (cotdb == NULL || smbd == NULL))
-		setup_lack(s, "setup cannot tell which filesystem the cluster serves; name one of "
-			      "its shares with --share");
+	if (s->stage != SETUP_NEW && s->refusals.n == 0 && (cotdb == NULL || smbd == NULL))
+		setup_refuse(s,
+			     "setup cannot tell which filesystem the cluster serves; name one of "
+			     "its shares with --share");
 }
 
 /* doc/design/witness.md has what the lock's filesystem must guarantee */
@@ -261,22 +264,22 @@ static void lock_filesystem_check(struct setup *s)
 {
 	const char *type = s->base.type;
 
-	if (s->owned.cotdb != NULL || s->base.folder == NULL || s->base.is_single)
+	if (s->owned.cotdb != NULL || s->base.mount_point == NULL || s->base.is_single)
 		return;
 	/* Linux's SMB client ignores XATTR_CREATE (cifs_xattr_set()), and its NFS server does not sync an attribute
 	 * (nfsd_setxattr()) */
 	if (strcmp(type, "cifs") == 0 || strcmp(type, "smb3") == 0)
-		setup_lack(
+		setup_refuse(
 		    s,
 		    "%s is an SMB mount, on which the recovery lock cannot protect users and "
 		    "shares; use a cluster filesystem (filesystems.md)",
-		    s->base.folder);
+		    s->base.mount_point);
 	else if (strncmp(type, "nfs", 3) == 0)
 		texts_add(
 		    &s->notes,
 		    "%s is an NFS mount: a crash of its server may roll the data witness back "
 		    "(limits.md).",
-		    s->base.folder);
+		    s->base.mount_point);
 }
 
 static bool path_ends_with(const char *path, const char *end)
@@ -288,18 +291,18 @@ static bool path_ends_with(const char *path, const char *end)
 /* Whether the base has that file. Any answer but yes or no is a reason not to begin. */
 static bool base_has(struct setup *s, int (*test)(const void *path), const char *name)
 {
-	char *path = text_format("%s/%s", s->base.folder, name);
+	char *path = text_format("%s/%s", s->base.mount_point, name);
 	const int error = path_error(test, path);
 
 	if (error == EPERM)
-		setup_lack(s,
-			   "%s is for the recovery lock, and must be %s; correct that, or remove "
-			   "it if it is not cotdb's",
-			   path,
-			   test == root_file_test ? "a regular file of root's"
-						  : "a directory of root's with mode 0700");
+		setup_refuse(s,
+			     "%s is for the recovery lock, and must be %s; correct that, or remove "
+			     "it if it is not cotdb's",
+			     path,
+			     test == root_file_test ? "a regular file of root's"
+						    : "a directory of root's with mode 0700");
 	else if (error != 0 && error != ENOENT)
-		setup_lack(s, "%s: %s", path, strerror(error));
+		setup_refuse(s, "%s: %s", path, strerror(error));
 	free(path);
 	return error == 0;
 }
@@ -307,25 +310,25 @@ static bool base_has(struct setup *s, int (*test)(const void *path), const char 
 /* A new cotdb takes the file that an earlier one has left, because that is the data witness */
 static void lock_find(struct setup *s)
 {
-	const size_t lacks = s->lacks.n;
+	const size_t refusals = s->refusals.n;
 	char point[PATH_MAX];
 	bool has_directory;
 
 	if (s->owned.cotdb != NULL)
 		s->has_old_lock = path_ends_with(cib_param(s->owned.cotdb, "recovery_lock").text,
 						 "/" SETUP_OLD_LOCK);
-	if (s->owned.cotdb != NULL || s->base.folder == NULL || s->base.is_single)
+	if (s->owned.cotdb != NULL || s->base.mount_point == NULL || s->base.is_single)
 		return;
-	mounts_resolve(&s->mounts, s->base.folder, point);
+	mounts_resolve(&s->mounts, s->base.mount_point, point);
 	if (strcmp(mounts_find(&s->mounts, point)->folder, point) != 0) {
-		setup_lack(s,
-			   "%s is not mounted on %s, so setup cannot look for the recovery lock; "
-			   "run it on a node that has the mount",
-			   point, s->node);
+		setup_refuse(s,
+			     "%s is not mounted on %s, so setup cannot look for the recovery lock; "
+			     "run it on a node that has the mount",
+			     point, s->node);
 		return;
 	}
 	has_directory = base_has(s, root_directory_test, RECLOCK_DIRECTORY);
-	if (s->lacks.n > lacks || (has_directory && base_has(s, root_file_test, SETUP_LOCK)))
+	if (s->refusals.n > refusals || (has_directory && base_has(s, root_file_test, SETUP_LOCK)))
 		return;
 	s->has_old_lock = base_has(s, root_file_test, SETUP_OLD_LOCK);
 	/* The daemon would create it too, but not that of release 0.4 */
@@ -336,39 +339,40 @@ static void lock_find(struct setup *s)
 			  point);
 }
 
-void storage_look(struct setup *s)
+void storage_check(struct setup *s)
 {
-	const size_t lacks = s->lacks.n;
+	const size_t refusals = s->refusals.n;
 	int error = mounts_read(MOUNTS_PATH, &s->mounts);
 
 	if (error != 0)
-		setup_lack(s, "cannot read " MOUNTS_PATH ": %s", strerror(-error));
+		setup_refuse(s, "cannot read " MOUNTS_PATH ": %s", strerror(-error));
 	for (size_t i = 0; error == 0 && i < s->n_shares; i++) {
 		struct setup_storage found = storage_of(s, s->share[i].path);
 
-		if (s->storage.folder == NULL)
+		if (s->storage.mount_point == NULL)
 			s->storage = found;
-		else if (found.folder != NULL && found.folder != s->storage.folder)
-			setup_lack(s,
-				   "the shares are on two filesystems, %s and %s; set up those of "
-				   "one, and add the others with net conf",
-				   s->storage.folder, found.folder);
+		else if (found.mount_point != NULL && found.mount_point != s->storage.mount_point)
+			setup_refuse(
+			    s,
+			    "the shares are on two filesystems, %s and %s; set up those of "
+			    "one, and add the others with net conf",
+			    s->storage.mount_point, found.mount_point);
 	}
 	if (s->is_local || error != 0)
 		return;
 	base_find(s);
 	lock_filesystem_check(s);
-	if (s->lacks.n == lacks)
+	if (s->refusals.n == refusals)
 		lock_find(s);
-	if (s->lacks.n > lacks || s->n_shares == 0)
+	if (s->refusals.n > refusals || s->n_shares == 0)
 		return;
-	directories_look(s);
+	directories_plan(s);
 	if (s->storage.resource == NULL && s->stage == SETUP_NEW)
 		texts_add(
 		    &s->notes,
 		    "Pacemaker does not mount %s. On each node, let `systemctl edit pacemaker` "
 		    "add RequiresMountsFor=%s to [Unit].",
-		    s->storage.folder, s->storage.folder);
+		    s->storage.mount_point, s->storage.mount_point);
 }
 
 /* With o2cb, the fcntl locks of OCFS2 are local to a node */
@@ -388,9 +392,9 @@ static bool is_on_o2cb(const struct setup_storage *storage)
 
 char *storage_lock(const struct setup *s)
 {
-	if (s->base.is_single || s->base.folder == NULL)
+	if (s->base.is_single || s->base.mount_point == NULL)
 		return NULL;
-	return text_format("%s%s/%s", is_on_o2cb(&s->base) ? "flock:" : "", s->base.folder,
+	return text_format("%s%s/%s", is_on_o2cb(&s->base) ? "flock:" : "", s->base.mount_point,
 			   s->has_old_lock ? SETUP_OLD_LOCK : SETUP_LOCK);
 }
 
@@ -421,21 +425,22 @@ const char *storage_lock_veto(const struct setup *s, const char *path)
 }
 
 /* setup itself makes smbd depend on the filesystem that the cluster was built on */
-void storage_dependency_look(struct setup *s)
+void storage_dependency_check(struct setup *s)
 {
 	const struct cib_primitive *mount = s->storage.resource;
 
 	if (mount != NULL && mount != s->base.resource &&
 	    (s->owned.smbd == NULL || !smbd_needs(s->cib, mount)))
-		setup_lack(s,
-			   "smbd does not depend on %s, which mounts %s; add an order and a "
-			   "colocation first",
-			   mount->id, s->storage.folder);
-	else if (mount == NULL && !text_is(s->storage.folder, s->base.folder))
-		setup_lack(s,
-			   "smbd does not depend on %s; let Pacemaker mount it before smbd, or add "
-			   "the share with net conf",
-			   s->storage.folder);
+		setup_refuse(s,
+			     "smbd does not depend on %s, which mounts %s; add an order and a "
+			     "colocation first",
+			     mount->id, s->storage.mount_point);
+	else if (mount == NULL && !text_is(s->storage.mount_point, s->base.mount_point))
+		setup_refuse(
+		    s,
+		    "smbd does not depend on %s; let Pacemaker mount it before smbd, or add "
+		    "the share with net conf",
+		    s->storage.mount_point);
 }
 
 int storage_make_directories(struct setup *s)
@@ -443,7 +448,7 @@ int storage_make_directories(struct setup *s)
 	int code = 0;
 
 	if (s->makes_lock_directory) {
-		char *path = text_format("%s/" RECLOCK_DIRECTORY, s->base.folder);
+		char *path = text_format("%s/" RECLOCK_DIRECTORY, s->base.mount_point);
 
 		/* Without -p, so that it fails if a user has made one since the plan */
 		code = command_change(s, WORDS("mkdir", "-m", "0700", path), NULL);

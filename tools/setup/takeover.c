@@ -92,20 +92,21 @@ static void share_take(struct setup *s, size_t section, size_t n_given)
 	if (obstacle != NULL) {
 		texts_add(&s->plan, "[%s] is not taken over: %s", name, obstacle);
 		if (smb_conf_text(&s->old, 0, "default service", "")[0] != '\0')
-			setup_lack(s,
-				   "[%s] is not taken over, so its clients would get the \"default "
-				   "service\"; delete one of the two",
-				   name);
+			setup_refuse(
+			    s,
+			    "[%s] is not taken over, so its clients would get the \"default "
+			    "service\"; delete one of the two",
+			    name);
 		return;
 	}
 	for (size_t i = 0; i < n_given; i++)
 		if (name_equal(name, s->share[i].name))
-			setup_lack(s, "the old server has a share [%s] already", name);
+			setup_refuse(s, "the old server has a share [%s] already", name);
 	if (strchr(name, '%') != NULL || share_path(&s->old, section, path) != SHARE_WHOLE)
-		setup_lack(s,
-			   "[%s] has no fixed name and path; take it out of smb.conf, and add it "
-			   "later with net conf",
-			   name);
+		setup_refuse(s,
+			     "[%s] has no fixed name and path; take it out of smb.conf, and add it "
+			     "later with net conf",
+			     name);
 	else
 		s->share[s->n_shares++] =
 		    (struct setup_share){ text_copy(name), text_copy(path), section };
@@ -124,8 +125,8 @@ static void obstacle_refuse(const struct samba_obstacle *o, void *arg)
 {
 	struct setup *s = arg;
 
-	setup_lack(s, "[%s] has \"%s = %.200s\", which %s; %s", o->section, o->name, o->value,
-		   o->why, o->fix);
+	setup_refuse(s, "[%s] has \"%s = %.200s\", which %s; %s", o->section, o->name, o->value,
+		     o->why, o->fix);
 }
 
 static void obstacles_refuse(struct setup *s, const struct samba_config *all)
@@ -171,30 +172,32 @@ static void server_take(struct setup *s, const char *path, const struct samba_co
 	const size_t n_given = s->n_shares;
 
 	if (!is_single_server(s, all->log)) {
-		setup_lack(s, "--take-over needs a standalone server with passdb backend = tdbsam; "
-			      "see \"An existing server\" in install.md");
+		setup_refuse(s,
+			     "--take-over needs a standalone server with passdb backend = tdbsam; "
+			     "see \"An existing server\" in install.md");
 		return;
 	}
 	if (n_given + s->old.n_sections - 1 > SETUP_MOST) {
-		setup_lack(s,
-			   "%s has %zu shares, and setup takes at most %d; take some out, and add "
-			   "them later with net conf",
-			   path, s->old.n_sections - 1, SETUP_MOST);
+		setup_refuse(
+		    s,
+		    "%s has %zu shares, and setup takes at most %d; take some out, and add "
+		    "them later with net conf",
+		    path, s->old.n_sections - 1, SETUP_MOST);
 		return;
 	}
 	obstacles_refuse(s, all);
 	for (size_t i = 1; i < s->old.n_sections; i++)
 		share_take(s, i, n_given);
 	usershares_find(s, &all->conf);
-	if (s->n_shares == 0 && s->lacks.n == 0)
-		setup_lack(s, "%s has no share; add --share", path);
+	if (s->n_shares == 0 && s->refusals.n == 0)
+		setup_refuse(s, "%s has no share; add --share", path);
 	texts_add(&s->plan, "copy the users, groups, share permissions and SID of %s", s->node);
 	texts_add(
 	    &s->notes,
 	    "All nodes need the same Unix users and groups, and the files that settings name.");
 }
 
-void takeover_look(struct setup *s)
+void takeover_read(struct setup *s)
 {
 	const char *path = local_old_conf();
 	struct samba_config old, all = { .log = NULL };
@@ -206,8 +209,9 @@ void takeover_look(struct setup *s)
 		old.conf = (struct smb_conf){ .text = NULL };
 		server_take(s, path, &all);
 	} else {
-		setup_lack(s, "testparm cannot read %s on %s, so there is nothing to take over: %s",
-			   path, s->node, old.failure != NULL ? old.failure : all.failure);
+		setup_refuse(s,
+			     "testparm cannot read %s on %s, so there is nothing to take over: %s",
+			     path, s->node, old.failure != NULL ? old.failure : all.failure);
 	}
 	samba_config_free(&all);
 	samba_config_free(&old);

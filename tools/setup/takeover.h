@@ -10,7 +10,7 @@ struct layout_pairs;
 /* ---- takeover.c ---- */
 
 /* Reads local_old_conf() into s->old, and adds its shares to s->share. Refuses what a cluster cannot reproduce. */
-void takeover_look(struct setup *s);
+void takeover_read(struct setup *s);
 /* Sets all that the registry needs for a section of s->old; 0 is [global], on which the shares rely */
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs);
 /* A value of "vfs objects" that has fileid; the caller's to free() */
@@ -37,7 +37,7 @@ void takeover_groups_compare(struct setup *s);
 
 /* The SID of the server with that smb.conf; NULL: it has none. The caller's to free() */
 char *takeover_sid(const char *conf);
-void takeover_users_look(struct setup *s);
+void takeover_users_check(struct setup *s);
 /* With groups, SID, and the permissions of all shares */
 int takeover_users(struct setup *s);
 /* Those of one share, or of all if it is NULL. `net conf delshare` deletes them, and a share without them grants all. So

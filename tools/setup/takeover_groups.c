@@ -84,7 +84,7 @@ static void node_compare(struct setup *s, const char *node, const char *command,
 				  "whether %s has it; it needs %s",
 				  (int)strcspn(line, ":"), line, node, line);
 		else if (!has_group(lines, line))
-			setup_lack(
+			setup_refuse(
 			    s,
 			    "the group %.*s restricts access, but %s lacks it or some of its "
 			    "members; it needs %s",
@@ -103,7 +103,8 @@ void takeover_groups_compare(struct setup *s)
 		return;
 	own = command_output(WORDS("sh", "-c", command));
 	if (own == NULL)
-		setup_lack(s, "cannot list the groups of %s; see why getent group fails", s->node);
+		setup_refuse(s, "cannot list the groups of %s; see why getent group fails",
+			     s->node);
 	for (char *line = own != NULL ? strtok_r(own, "\n", &rest) : NULL; line != NULL;
 	     line = strtok_r(NULL, "\n", &rest))
 		if (strchr(line, ':') != NULL)

@@ -95,7 +95,7 @@ struct proof {
 	size_t n_refused;
 };
 
-/* takeover_look() has put the other sections into the plan */
+/* takeover_read() has put the other sections into the plan */
 static bool is_taken(const struct setup *s, size_t section)
 {
 	for (size_t i = 0; i < s->n_shares; i++)
@@ -143,19 +143,19 @@ static void difference_judge(const struct samba_difference *d, void *arg)
 	before = samba_value_text(d->before);
 	after = samba_value_text(d->after);
 	if (d->section_before == SAMBA_NO_SECTION)
-		setup_lack(p->s, "the registry %s a share [%s], which the old server has not",
-			   p->is_live ? "has" : "would have", d->section);
+		setup_refuse(p->s, "the registry %s a share [%s], which the old server has not",
+			     p->is_live ? "has" : "would have", d->section);
 	else if (d->section_after == SAMBA_NO_SECTION)
-		setup_lack(p->s, "the registry cannot hold a share named [%s]; rename it",
-			   d->section);
+		setup_refuse(p->s, "the registry cannot hold a share named [%s]; rename it",
+			     d->section);
 	else if (p->is_live)
-		setup_lack(p->s, "\"%s\" of [%s] is %s on the old server, but %s in the registry",
-			   d->name, d->section, before, after);
+		setup_refuse(p->s, "\"%s\" of [%s] is %s on the old server, but %s in the registry",
+			     d->name, d->section, before, after);
 	else
-		setup_lack(p->s,
-			   "\"%s\" of [%s] is %s, but would be %s in the registry; change it in "
-			   "smb.conf",
-			   d->name, d->section, before, after);
+		setup_refuse(p->s,
+			     "\"%s\" of [%s] is %s, but would be %s in the registry; change it in "
+			     "smb.conf",
+			     d->name, d->section, before, after);
 	free(before);
 	free(after);
 }
@@ -167,7 +167,7 @@ static void configs_compare(struct setup *s, const struct smb_conf *old,
 
 	samba_compare(old, cluster, true, difference_judge, &p);
 	if (p.n_refused > MOST_REFUSALS)
-		setup_lack(s, "%zu more settings differ", p.n_refused - MOST_REFUSALS);
+		setup_refuse(s, "%zu more settings differ", p.n_refused - MOST_REFUSALS);
 	for (size_t i = 0; i < N_CHANGES; i++) {
 		char *sections = texts_join(&p.changed[i], ", ");
 
@@ -184,15 +184,16 @@ static void configs_compare(struct setup *s, const struct smb_conf *old,
 /* A node without the file maps nobody, so a user who is mapped to a lesser one would keep all rights */
 static void map_check(struct setup *s, const struct smb_conf *old, const char *name)
 {
-	const char *file = smb_conf_text(old, 0, name, ""), *shared = s->storage.folder;
+	const char *file = smb_conf_text(old, 0, name, ""), *shared = s->storage.mount_point;
 
 	file += strspn(file, "\"");
 	if (file[0] != '\0' && shared != NULL &&
 	    (strncmp(file, shared, strlen(shared)) != 0 || file[strlen(shared)] != '/'))
-		setup_lack(s,
-			   "\"%s\" names a file that only %s has; move it to %s, where no user can "
-			   "change it, and correct smb.conf",
-			   name, s->node, shared);
+		setup_refuse(
+		    s,
+		    "\"%s\" names a file that only %s has; move it to %s, where no user can "
+		    "change it, and correct smb.conf",
+		    name, s->node, shared);
 }
 
 static void files_check(struct setup *s, const struct smb_conf *old)
@@ -202,7 +203,7 @@ static void files_check(struct setup *s, const struct smb_conf *old)
 	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {
 		/* setup would create it, for all users to write */
 		if (share->old != 0 && access(share->path, F_OK) != 0 && errno == ENOENT)
-			setup_lack(
+			setup_refuse(
 			    s,
 			    "the path of [%s], %s, does not exist; create it, or delete the share",
 			    share->name, share->path);
@@ -231,9 +232,9 @@ static void left_out_plan(struct setup *s, const struct smb_conf *old)
 static bool old_load(struct setup *s, struct samba_config *old)
 {
 	if (!samba_load(old, local_old_conf(), SAMBA_ALL, LOAD_MS))
-		setup_lack(s, "cannot load %s: %s", local_old_conf(), old->failure);
+		setup_refuse(s, "cannot load %s: %s", local_old_conf(), old->failure);
 	else if (old->conf.n_sections != s->old.n_sections)
-		setup_lack(s, "%s has changed while setup was running", local_old_conf());
+		setup_refuse(s, "%s has changed while setup was running", local_old_conf());
 	else
 		return true;
 	return false;
@@ -251,8 +252,8 @@ void takeover_prove(struct setup *s, const char *registry)
 		if (samba_load_imported(&cluster, registry, LOAD_MS))
 			configs_compare(s, &old.conf, &cluster.conf, false);
 		else
-			setup_lack(s, "a trial of the new configuration has failed: %s",
-				   cluster.failure);
+			setup_refuse(s, "a trial of the new configuration has failed: %s",
+				     cluster.failure);
 		samba_config_free(&cluster);
 	}
 	samba_config_free(&old);
@@ -267,10 +268,10 @@ static void live_compare(struct setup *s, const struct smb_conf *old)
 
 		configs_compare(s, old, &cluster.conf, true);
 		while (samba_line_next_variable_include(&line))
-			setup_lack(s, "[%s] has \"include = %s\", which the old server has not",
-				   line.section, line.value);
+			setup_refuse(s, "[%s] has \"include = %s\", which the old server has not",
+				     line.section, line.value);
 	} else {
-		setup_lack(s, "cannot load the cluster's configuration: %s", cluster.failure);
+		setup_refuse(s, "cannot load the cluster's configuration: %s", cluster.failure);
 	}
 	samba_config_free(&cluster);
 }
@@ -286,9 +287,9 @@ int takeover_prove_live(struct setup *s)
 	if (old_load(s, &old))
 		live_compare(s, &old.conf);
 	samba_config_free(&old);
-	if (s->lacks.n == 0)
+	if (s->refusals.n == 0)
 		return 0;
-	all = texts_join(&s->lacks, "; ");
+	all = texts_join(&s->refusals, "; ");
 	code = tool_fail(s->t, TOOL_EXIT_FAILED,
 			 "smbd stays stopped until you correct the registry with net conf and run "
 			 "this command again, or continue without --take-over: %s",

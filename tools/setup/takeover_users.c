@@ -10,19 +10,19 @@
 #include "lib/cotdb.h"
 #include "tools/common/name.h"
 
-#define PASSDB		"passdb.tdb"
-#define PASSDB_FOLDER	"private dir"
-#define SHARE_INFO	"share_info.tdb"
-#define STATE_DIRECTORY "state directory"
-#define SHARE_KEY	"SECDESC/" /* then the share's name, and a NUL (lib/sharesec.c) */
+#define PASSDB		 "passdb.tdb"
+#define PASSDB_DIRECTORY "private dir"
+#define SHARE_INFO	 "share_info.tdb"
+#define STATE_DIRECTORY	 "state directory"
+#define SHARE_KEY	 "SECDESC/" /* then the share's name, and a NUL (lib/sharesec.c) */
 
 /* The users come last: a cluster that has them has all the rest */
 static const struct {
-	const char *name, *folder; /* the setting that says where it is */
+	const char *name, *directory; /* the setting that says where it is */
 } databases[] = {
 	{ "group_mapping.tdb", STATE_DIRECTORY },
 	{ "account_policy.tdb", STATE_DIRECTORY },
-	{ PASSDB, PASSDB_FOLDER },
+	{ PASSDB, PASSDB_DIRECTORY },
 };
 
 struct copy {
@@ -121,14 +121,14 @@ static int users_compare(struct setup *s, const char *path)
 /* NULL: testparm has failed. The caller's to free() */
 static char *database_path(const struct setup *s, const char *name, const char *setting)
 {
-	char *folder, *path;
+	char *directory, *path;
 
 	if (strcmp(name, PASSDB) == 0 && takeover_passdb(s) != NULL)
 		return text_copy(takeover_passdb(s));
-	folder = command_output(
+	directory = command_output(
 	    WORDS("testparm", "--suppress-prompt", "--parameter-name", setting, local_old_conf()));
-	path = folder != NULL ? text_format("%s/%s", folder, name) : NULL;
-	free(folder);
+	path = directory != NULL ? text_format("%s/%s", directory, name) : NULL;
+	free(directory);
 	return path;
 }
 
@@ -147,7 +147,7 @@ static int permissions_compare(void *arg, const struct cotdb_record *r)
 	old = tdb_fetch(p->old, key);
 	if (old.dptr != NULL &&
 	    (old.dsize != r->len_bytes || memcmp(old.dptr, r->data, old.dsize) != 0))
-		setup_lack(
+		setup_refuse(
 		    p->s,
 		    "the cluster has other permissions for [%s] than the old server, from an "
 		    "earlier setup; give them up with sharesec --delete, or continue without "
@@ -176,29 +176,30 @@ static void permissions_check(struct setup *s)
 		(void)tdb_close(p.old);
 	}
 	if (error != 0)
-		setup_lack(s,
-			   "cannot compare the old server's " SHARE_INFO " with the cluster's: %s",
-			   strerror(-error));
+		setup_refuse(
+		    s, "cannot compare the old server's " SHARE_INFO " with the cluster's: %s",
+		    strerror(-error));
 	free(path);
 }
 
 /* A user of an earlier cluster could have a newer password, or the same RID as one of the server's */
-void takeover_users_look(struct setup *s)
+void takeover_users_check(struct setup *s)
 {
 	char *path;
 	int error;
 
 	if (!s->is_takeover)
 		return;
-	path = database_path(s, PASSDB, PASSDB_FOLDER);
+	path = database_path(s, PASSDB, PASSDB_DIRECTORY);
 	error = path != NULL ? users_compare(s, path) : -EINVAL;
 	if (error == -EEXIST)
-		setup_lack(s, "the cluster has users from an earlier setup, which differ from the "
-			      "old server's; "
-			      "delete them with pdbedit, or continue without --take-over");
+		setup_refuse(s,
+			     "the cluster has users from an earlier setup, which differ from the "
+			     "old server's; "
+			     "delete them with pdbedit, or continue without --take-over");
 	else if (error != 0)
-		setup_lack(s, "cannot compare the old server's " PASSDB " with the cluster's: %s",
-			   strerror(-error));
+		setup_refuse(s, "cannot compare the old server's " PASSDB " with the cluster's: %s",
+			     strerror(-error));
 	free(path);
 	permissions_check(s);
 }
@@ -280,7 +281,7 @@ int takeover_users(struct setup *s)
 		return code;
 	code = sid_take(s);
 	for (size_t i = 0; code == 0 && i < sizeof(databases) / sizeof(databases[0]); i++)
-		code = database_take(s, databases[i].name, databases[i].folder, NULL);
+		code = database_take(s, databases[i].name, databases[i].directory, NULL);
 	if (code == 0)
 		report_step(s, "the users are copied");
 	return code;

@@ -47,7 +47,7 @@ static bool constraint_goes(struct setup *s, const struct texts *own, const xmlN
 			  attr_of(n, "id"), other);
 		goes = false;
 	} else if (goes && is_needed(own, n)) {
-		setup_lack(
+		setup_refuse(
 		    s, "%s ties another resource to the file server; delete that constraint first",
 		    attr_of(n, "id"));
 	}
@@ -63,17 +63,17 @@ static void objects_find(struct setup *s, const struct texts *own)
 		const char *outer = attr_of(p->xml, "id");
 
 		if (s->owned.is_own[i] && !texts_have(own, outer))
-			setup_lack(
+			setup_refuse(
 			    s,
 			    "%s is in %s with resources that setup has not made; take it out first",
 			    p->id, outer);
 	}
 	FOR_EACH_CHILD (n, edit_section(s->cib->doc, "resources"), NULL)
 		if (texts_have(own, attr_of(n, "id")))
-			texts_add(&s->doomed, "%s", attr_of(n, "id"));
+			texts_add(&s->to_delete, "%s", attr_of(n, "id"));
 	FOR_EACH_CHILD (n, edit_section(s->cib->doc, "constraints"), NULL)
 		if (constraint_goes(s, own, n))
-			texts_add(&s->doomed, "%s", attr_of(n, "id"));
+			texts_add(&s->to_delete, "%s", attr_of(n, "id"));
 }
 
 /* Makes s->after the CIB in which the file server is stopped */
@@ -89,20 +89,20 @@ static void stop_plan(struct setup *s, const struct texts *own)
 	forecast_disturbances(s, s->after, own);
 }
 
-static void resources_look(struct setup *s)
+static void resources_plan(struct setup *s)
 {
 	struct texts own = { .n = 0 };
 	char *all;
 
 	if (!local_is_prepared())
-		setup_lack(s, "cotdb was not configured by setup, or %s does not serve", s->node);
+		setup_refuse(s, "cotdb was not configured by setup, or %s does not serve", s->node);
 	if (cib_hands_off(s->cib, s->owned.cotdb, NULL) != CIB_MANAGED)
-		setup_lack(s, "Pacemaker would not stop cotdb; end the maintenance first");
+		setup_refuse(s, "Pacemaker would not stop cotdb; end the maintenance first");
 	owned_list(s->cib, &s->owned, &own);
 	objects_find(s, &own);
-	all = texts_join(&s->doomed, " ");
+	all = texts_join(&s->to_delete, " ");
 	texts_add(&s->plan, "Pacemaker: stop the file server, which disconnects all clients");
-	if (s->lacks.n == 0)
+	if (s->refusals.n == 0)
 		stop_plan(s, &own);
 	texts_add(&s->plan, "Pacemaker: delete %s", all);
 	texts_add(&s->notes,
@@ -113,21 +113,21 @@ static void resources_look(struct setup *s)
 	texts_free(&own);
 }
 
-void undo_look(struct setup *s)
+void undo_plan(struct setup *s)
 {
 	const bool is_prepared = local_is_prepared();
 
 	/* The dry run is how another node's undo asks, before it has deleted the resources */
 	if (s->is_local && !s->is_dry && is_prepared && s->stage != SETUP_NEW &&
 	    !cib_keeps_cotdb_off(s->cib, s->node))
-		setup_lack(s, "Pacemaker still has cotdb; run cotdb setup --undo first");
+		setup_refuse(s, "Pacemaker still has cotdb; run cotdb setup --undo first");
 	if (!s->is_local && s->stage != SETUP_NEW)
-		resources_look(s);
+		resources_plan(s);
 	if (!s->is_local)
 		unfinished_find(s);
 	if (is_prepared)
 		texts_add(&s->plan, "%s: restore smb.conf", s->node);
-	if (s->is_local || !is_prepared || s->lacks.n > 0)
+	if (s->is_local || !is_prepared || s->refusals.n > 0)
 		return;
 	for (size_t i = 0; i < s->cib->n_nodes; i++) {
 		const struct cib_node *node = &s->cib->nodes[i];
@@ -136,13 +136,13 @@ void undo_look(struct setup *s)
 		    (s->stage == SETUP_NEW || !cib_keeps_cotdb_off(s->cib, node->name)))
 			texts_add(&s->servers, "%s", node->name);
 	}
-	peers_look(s);
+	peers_check(s);
 }
 
 /* In one transaction. An id is a name of XML, so it has no quote. */
 static int objects_delete(struct setup *s)
 {
-	char *any = texts_join(&s->doomed, "' or @id='");
+	char *any = texts_join(&s->to_delete, "' or @id='");
 	char *xpath = text_format(
 	    "/cib/configuration/*[self::resources or self::constraints]/*[@id='%s']", any);
 	int code =

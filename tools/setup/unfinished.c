@@ -44,9 +44,9 @@ void unfinished_find(struct setup *s)
 	char *own = request_command(s);
 
 	if (s->stage == SETUP_HELD && !s->is_undo && !request_is_complete(s))
-		setup_lack(s, "an earlier setup is unfinished; %s%s",
-			   is_known ? "continue it with: " : "repeat it with all its options",
-			   is_known ? noted : "");
+		setup_refuse(s, "an earlier setup is unfinished; %s%s",
+			     is_known ? "continue it with: " : "repeat it with all its options",
+			     is_known ? noted : "");
 	if (text_is(noted, own))
 		texts_add(&s->plan, "finish this command, which was interrupted");
 	else if (noted != NULL)

@@ -11,7 +11,7 @@
 #include "tools/common/progress.h"
 #include "tools/cotdb/health/picture.h"
 
-#define LOOK_MS	  250
+#define POLL_MS	  250
 #define REMIND_MS 15000U
 #define FAILED_MS 3000U /* a failure that was just cleared stays in the CIB for a moment */
 
@@ -156,7 +156,7 @@ static int wait_until(struct setup *s, const char *verb, count *each, const void
 {
 	uint64_t remind_ms = monotonic_ms() + REMIND_MS, unfailed_ms = monotonic_ms();
 
-	for (;; (void)poll(NULL, 0, LOOK_MS)) {
+	for (;; (void)poll(NULL, 0, POLL_MS)) {
 		struct tally y = { .done = 0 };
 		struct cib *cib;
 		int code = pacemaker_read(s, &cib);

@@ -16,7 +16,7 @@ static unsigned int monitor_timeout_s(void)
 	return token_s >= LAYOUT_MONITOR_TIMEOUT_S ? token_s + LAYOUT_MONITOR_TIMEOUT_S : 0;
 }
 
-static void surroundings_describe(const struct cib *cib, struct layout_wish *spec)
+static void surroundings_describe(const struct cib *cib, struct layout_spec *spec)
 {
 	for (size_t i = 0; i < cib->n_nodes; i++)
 		spec->has_remote_nodes |= cib->nodes[i].is_remote;
@@ -65,7 +65,7 @@ static size_t addresses_list(const struct setup *s, struct layout_address *list,
 				.exists = true
 			};
 	}
-	for (const struct public_address *a = s->new_addresses.of;
+	for (const struct service_address *a = s->new_addresses.of;
 	     a < s->new_addresses.of + s->new_addresses.n; a++) {
 		do
 			(void)snprintf(id, sizeof(id), "p_ip%u", ++number);
@@ -78,7 +78,7 @@ static size_t addresses_list(const struct setup *s, struct layout_address *list,
 }
 
 /* An existing address is wanted as it is, with its mark */
-static void addresses_keep(struct layout_plan *plan, const struct layout_wish *spec)
+static void addresses_keep(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	for (size_t i = 0; i < spec->n_addresses; i++)
 		if (spec->addresses[i].exists)
@@ -126,7 +126,7 @@ struct layout_plan wanted_objects(struct setup *s)
 	struct layout_plan plan = { .n = 0 };
 	struct texts ids = { .n = 0 };
 	char *lock = storage_lock(s);
-	struct layout_wish spec = {
+	struct layout_spec spec = {
 		.is_active_passive = s->base.is_single,
 		.is_marked = true,
 		.ids = ids_find(s),

@@ -55,10 +55,10 @@ void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
 	cib_findings_add(f, CIB_RULE_LOW_SPACE, nodeid, "/run/volatile");
 }
 
-void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
+void check_systemd(const struct cib *cib, const char *directory, uint32_t nodeid,
 		   struct cib_findings *f)
 {
-	(void)cib, (void)folder, (void)nodeid, (void)f;
+	(void)cib, (void)directory, (void)nodeid, (void)f;
 }
 
 void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f)

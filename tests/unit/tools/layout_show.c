@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/cib/cib_xml.h"
-#include "tools/common/public_address.h"
+#include "tools/common/service_address.h"
 
-#define SET(wish, name, list)                                                                      \
-	((wish).name = (list), (wish).n_##name = sizeof(list) / sizeof((list)[0]))
+#define SET(spec, name, list)                                                                      \
+	((spec).name = (list), (spec).n_##name = sizeof(list) / sizeof((list)[0]))
 #define ADDRESS(last)                                                                              \
 	{                                                                                          \
 		.ip = "192.0.2." #last, .prefix = 24, .nic = "eth0"                                \
@@ -40,23 +40,23 @@ static const char *const voters[] = { "voter" };
 static char input[1 << 22];
 static size_t input_len;
 
-static void addresses_give(struct layout_wish *wish, char **words)
+static void addresses_give(struct layout_spec *spec, char **words)
 {
-	static struct layout_address list[PUBLIC_ADDRESSES_MAX];
-	char error[PUBLIC_ADDRESS_ERROR_SIZE];
-	static struct public_addresses all;
+	static struct layout_address list[SERVICE_ADDRESSES_MAX];
+	char error[SERVICE_ADDRESS_ERROR_SIZE];
+	static struct service_addresses all;
 
 	for (; *words != NULL; words++)
-		if (!public_addresses_parse(&all, *words, error))
+		if (!service_addresses_parse(&all, *words, error))
 			abort();
 	for (size_t i = 0; i < all.n; i++)
 		list[i] =
 		    (struct layout_address){ .ip = all.of[i].text, .prefix = all.of[i].prefix };
-	wish->addresses = list;
-	wish->n_addresses = all.n;
+	spec->addresses = list;
+	spec->n_addresses = all.n;
 }
 
-static void pair_make(struct layout_plan *plan, struct layout_wish wish)
+static void pair_make(struct layout_plan *plan, struct layout_spec spec)
 {
 	struct layout_anchor anchors[LAYOUT_ANCHORS_MAX];
 	struct layout_filesystem fs = { .id = NULL };
@@ -69,46 +69,46 @@ static void pair_make(struct layout_plan *plan, struct layout_wish wish)
 		if (strcmp(cib->primitives[i].id, "p_fs") != 0)
 			continue;
 		fs.id = attr_of(cib->primitives[i].xml, "id");
-		wish.n_anchors = layout_anchors_find(cib, &cib->primitives[i], anchors);
+		spec.n_anchors = layout_anchors_find(cib, &cib->primitives[i], anchors);
 	}
-	wish.is_active_passive = true;
-	wish.anchors = anchors;
-	wish.filesystems = &fs;
-	wish.n_filesystems = 1;
-	layout_cluster(plan, &wish);
+	spec.is_active_passive = true;
+	spec.anchors = anchors;
+	spec.filesystems = &fs;
+	spec.n_filesystems = 1;
+	layout_cluster(plan, &spec);
 	cib_free(cib);
 }
 
 static bool plan_make(struct layout_plan *plan, const char *name, char **addresses)
 {
-	struct layout_wish wish = { .has_remote_nodes = true };
+	struct layout_spec spec = { .has_remote_nodes = true };
 
-	SET(wish, voters, voters);
-	SET(wish, addresses, two);
+	SET(spec, voters, voters);
+	SET(spec, addresses, two);
 	if (strcmp(name, "active") == 0) {
-		SET(wish, filesystems, mounts);
-		wish.lock = "/it's <a> \"$(name)\" & more/lock";
-		layout_cluster(plan, &wish);
+		SET(spec, filesystems, mounts);
+		spec.lock = "/it's <a> \"$(name)\" & more/lock";
+		layout_cluster(plan, &spec);
 	} else if (strcmp(name, "passive") == 0) {
-		SET(wish, filesystems, replicated);
-		wish.is_active_passive = true;
-		layout_cluster(plan, &wish);
+		SET(spec, filesystems, replicated);
+		spec.is_active_passive = true;
+		layout_cluster(plan, &spec);
 	} else if (strcmp(name, "given") == 0) {
-		addresses_give(&wish, addresses);
-		layout_cluster(plan, &wish);
+		addresses_give(&spec, addresses);
+		layout_cluster(plan, &spec);
 	} else if (strcmp(name, "renamed") == 0) {
-		wish.ids = (struct layout_ids){ "db", "db.all", "samba", "samba.all", NULL };
-		wish.is_marked = true;
-		layout_cluster(plan, &wish);
+		spec.ids = (struct layout_ids){ "db", "db.all", "samba", "samba.all", NULL };
+		spec.is_marked = true;
+		layout_cluster(plan, &spec);
 	} else if (strcmp(name, "pair") == 0) {
-		addresses_give(&wish, addresses);
-		pair_make(plan, wish);
+		addresses_give(&spec, addresses);
+		pair_make(plan, spec);
 	} else if (strcmp(name, "more") == 0) {
-		SET(wish, addresses, more);
-		layout_addresses(plan, &wish);
+		SET(spec, addresses, more);
+		layout_addresses(plan, &spec);
 	} else if (strcmp(name, "more-long") == 0) {
-		SET(wish, addresses, more);
-		layout_addresses_long(plan, &wish, LAYOUT_SMBD_CLONE, LAYOUT_SMBD);
+		SET(spec, addresses, more);
+		layout_addresses_long(plan, &spec, LAYOUT_SMBD_CLONE, LAYOUT_SMBD);
 	}
 	return plan->n > 0;
 }

@@ -257,7 +257,7 @@ static void an_unreadable_smb_conf_differs_from_none(void **state)
 		struct samba_files files;
 
 		samba_files_read(&files, rows[i].path, 60000);
-		assert_int_equal(samba_files_lack_smb_conf(&files), rows[i].is_lacking);
+		assert_int_equal(samba_files_is_conf_unread(&files), rows[i].is_lacking);
 		samba_files_free(&files);
 	}
 }

@@ -9,16 +9,17 @@
 
 #define ACTIVE(pnn, name, more)                                                                    \
 	"{'node':{'pnn':" #pnn ",'name':'" name "'},'is_active':true," more "}"
-#define ROOM	     "'space':[]"
+#define ENOUGH_SPACE "'space':[]"
 #define LOW	     "'space':[{'folder':'/d','option':'state_dir','state':'low'}]"
 #define LOW_FOUND(n) "on " n ": /d (state_dir) has 0 MiB and unlimited inodes free, and needs 0 MiB"
 #define DF	     "free some space, or enlarge the file system; on that node: df -h /d"
 #define LOST                                                                                       \
 	"'databases':[{'name':'x.tdb','state':'lost'}],"                                           \
-	"'floors':{'missing':[{'database':'x.tdb','nodes':['c']}]}," ROOM
+	"'floors':{'missing':[{'database':'x.tdb','nodes':['c']}]}," ENOUGH_SPACE
 #define STREAMS(pnn, device)                                                                       \
-	ROOM ",'serving':{'pnn':" #pnn ",'age_ms':0,'smbd':'started','shares':[{'state':'ok',"     \
-	     "'stream_device':'" device "','names':{'mac':'1'}}]}"
+	ENOUGH_SPACE ",'serving':{'pnn':" #pnn                                                     \
+		     ",'age_ms':0,'smbd':'started','shares':[{'state':'ok',"                       \
+		     "'stream_device':'" device "','names':{'mac':'1'}}]}"
 
 void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
 {
@@ -44,7 +45,7 @@ static void findings(void **state)
 	static const struct {
 		const char *statuses, *found;
 	} rows[] = {
-		{ "[" ACTIVE(0, "a", ROOM) "]", "" },
+		{ "[" ACTIVE(0, "a", ENOUGH_SPACE) "]", "" },
 		/* No daemon, and one of release 0.1 */
 		{ "null", "low-space 1 looked|-\n" },
 		{ "[" ACTIVE(0, "a", "'databases':[]") "]", "low-space 1 looked|-\n" },
@@ -70,8 +71,8 @@ static void findings(void **state)
 		  "run smbd on one node only, or remove streams_xattr and fruit if no client needs "
 		  "streams\n" },
 		/* A node that is not active yet does not know what the cluster serves */
-		{ "[{'node':{'pnn':0,'name':'a'}," LOST "}," ACTIVE(1, "b", ROOM) "]", "" },
-		{ "[" ACTIVE(0, "a", ROOM) "," ACTIVE(
+		{ "[{'node':{'pnn':0,'name':'a'}," LOST "}," ACTIVE(1, "b", ENOUGH_SPACE) "]", "" },
+		{ "[" ACTIVE(0, "a", ENOUGH_SPACE) "," ACTIVE(
 		      1, "b",
 		      "'copies':[{'file':'f "
 		      "g','why':'damaged'},{'file':'h','is_acknowledged':true}]") "]",

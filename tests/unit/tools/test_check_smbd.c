@@ -26,7 +26,7 @@
 	OCF("p_cotdb", "cotdb", "cotdbd", V("socket", "%s/socket"))                                \
 	OCF("p_smbd", "cotdb", "smbd", V("smbd", "%s"))
 
-static char folder[] = "/tmp/test_check_smbd.XXXXXX";
+static char directory[] = "/tmp/test_check_smbd.XXXXXX";
 
 /* What is found, and how much: by another process, since a lock is not seen by who has it */
 static size_t found(const char *constraints, char *text, size_t size)
@@ -46,7 +46,7 @@ static size_t found(const char *constraints, char *text, size_t size)
 					IP("ip2", "192.0.2.2") "</group>"
 							       "</resources><constraints>%s</"
 							       "constraints></configuration></cib>",
-	    folder, constraints);
+	    directory, constraints);
 	assert_int_equal(cib_of_text(xml, strlen(xml), &cib, error, sizeof(error)), 0);
 	assert_int_equal(pipe(fd), 0);
 	pid = fork();
@@ -74,12 +74,12 @@ static void addresses_that_are_placed_with_it(void **state)
 		.interfaces = KEEPER_INTERFACES_FIXED,
 		.started_by = { .keeper = { .pid = getpid() }, .session = { getpid(), 0 } },
 	};
-	char text[1024], path[sizeof(folder) + 32];
+	char text[1024], path[sizeof(directory) + 32];
 	int fd;
 
 	(void)state;
-	assert_non_null(mkdtemp(folder));
-	fd = keeper_file_lock(folder, "p_smbd");
+	assert_non_null(mkdtemp(directory));
+	fd = keeper_file_lock(directory, "p_smbd");
 	assert_true(fd >= 0);
 	assert_int_equal(keeper_file_write(fd, &file), 0);
 #define PLACE(score) "<rsc_colocation id=\"l\" rsc=\"g\" with-rsc=\"c_smbd\" score=\"" score "\"/>"
@@ -90,9 +90,9 @@ static void addresses_that_are_placed_with_it(void **state)
 	assert_int_equal(
 	    found("<rsc_order id=\"o\" first=\"c_smbd\" then=\"g\"/>", text, sizeof(text)), 0);
 	(void)close(fd);
-	(void)snprintf(path, sizeof(path), "%s/smbd-p_smbd.run", folder);
+	(void)snprintf(path, sizeof(path), "%s/smbd-p_smbd.run", directory);
 	assert_int_equal(unlink(path), 0);
-	assert_int_equal(rmdir(folder), 0);
+	assert_int_equal(rmdir(directory), 0);
 }
 
 static void program_write(const char *path)

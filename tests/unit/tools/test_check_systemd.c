@@ -20,16 +20,16 @@
 #define OTHER "<primitive id=\"b\" class=\"systemd\" type=\"smbd\"/>"
 #define NMBD  "<primitive id=\"c\" class=\"systemd\" type=\"nmbd\"/>"
 
-static char folder[] = "/tmp/cotdb-systemd-XXXXXX";
+static char directory[] = "/tmp/cotdb-systemd-XXXXXX";
 
 /* What `systemctl enable` and `mask` make; target: below folder if it is no path */
 static void link_to(const char *target, const char *name)
 {
 	char is[128], path[128];
 
-	(void)snprintf(is, sizeof(is), "%s%s%s", target[0] == '/' ? "" : folder,
+	(void)snprintf(is, sizeof(is), "%s%s%s", target[0] == '/' ? "" : directory,
 		       target[0] == '/' ? "" : "/", target);
-	(void)snprintf(path, sizeof(path), "%s/%s", folder, name);
+	(void)snprintf(path, sizeof(path), "%s/%s", directory, name);
 	assert_int_equal(symlink(is, path), 0);
 }
 
@@ -37,11 +37,11 @@ static void file_remove(const char *name)
 {
 	char path[128];
 
-	(void)snprintf(path, sizeof(path), "%s/%s", folder, name);
+	(void)snprintf(path, sizeof(path), "%s/%s", directory, name);
 	assert_int_equal(remove(path), 0);
 }
 
-static void expect_found(const char *resources, const char *names, const char *cure)
+static void expect_found(const char *resources, const char *names, const char *fix)
 {
 	char text[1024], error[CIB_TEXT_SIZE];
 	struct cib_findings f = { 0 };
@@ -51,11 +51,11 @@ static void expect_found(const char *resources, const char *names, const char *c
 		       "<cib><configuration><resources>%s</resources></configuration></cib>",
 		       resources);
 	assert_int_equal(cib_of_text(text, strlen(text), &cib, error, sizeof(error)), 0);
-	check_systemd(cib, folder, 7, &f);
+	check_systemd(cib, directory, 7, &f);
 	assert_int_equal(f.n, names != NULL);
 	if (names != NULL) {
 		assert_string_equal(strrchr(f.list[0].text, ':') + 2, names);
-		assert_string_equal(cib_finding_cure(&f.list[0]), cure);
+		assert_string_equal(cib_finding_cure(&f.list[0]), fix);
 		assert_int_equal(f.list[0].nodeid, 7);
 	}
 	cib_findings_free(&f);
@@ -97,29 +97,29 @@ static void test_services(void **state)
 	expect_found(COTDB SMBD, NULL, NULL);
 }
 
-static int folder_make(void **state)
+static int scratch_make(void **state)
 {
 	char path[128];
 
 	(void)state;
-	if (mkdtemp(folder) == NULL)
+	if (mkdtemp(directory) == NULL)
 		return -1;
-	(void)snprintf(path, sizeof(path), "%s/multi-user.target.wants", folder);
+	(void)snprintf(path, sizeof(path), "%s/multi-user.target.wants", directory);
 	if (mkdir(path, 0755) != 0)
 		return -1;
-	(void)snprintf(path, sizeof(path), "%s/corosync.service.requires", folder);
+	(void)snprintf(path, sizeof(path), "%s/corosync.service.requires", directory);
 	if (mkdir(path, 0755) != 0)
 		return -1;
-	(void)snprintf(path, sizeof(path), "%s/unit", folder);
+	(void)snprintf(path, sizeof(path), "%s/unit", directory);
 	return mkdir(path, 0755);
 }
 
-static int folder_remove(void **state)
+static int scratch_remove(void **state)
 {
 	char command[128];
 
 	(void)state;
-	(void)snprintf(command, sizeof(command), "rm -r %s", folder);
+	(void)snprintf(command, sizeof(command), "rm -r %s", directory);
 	return system(command);
 }
 
@@ -127,5 +127,5 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(test_services) };
 
-	return cmocka_run_group_tests(tests, folder_make, folder_remove);
+	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
 }

@@ -25,7 +25,7 @@
 static char dir[] = "/tmp/cotdb-test-content-XXXXXX";
 static char path[64], why[256];
 
-static int folder_make(void **state)
+static int scratch_make(void **state)
 {
 	(void)state;
 	if (mkdtemp(dir) == NULL)
@@ -34,7 +34,7 @@ static int folder_make(void **state)
 	return 0;
 }
 
-static int folder_remove(void **state)
+static int scratch_remove(void **state)
 {
 	(void)state;
 	(void)unlink(path);
@@ -333,5 +333,5 @@ int main(void)
 		cmocka_unit_test(test_not_a_file), cmocka_unit_test(test_sample),
 	};
 
-	return cmocka_run_group_tests(tests, folder_make, folder_remove);
+	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
 }

@@ -46,7 +46,7 @@ static void clusters_are_right(void **state)
 			  .is_for_shares = true },
 		};
 		bool is_passive = strcmp(types[i], "xfs") == 0, is_movable[16];
-		const struct layout_wish wish = {
+		const struct layout_spec spec = {
 			.is_active_passive = is_passive,
 			.lock = is_passive ? "/elsewhere/lock" : ODD "/lock",
 			.filesystems = mounts,
@@ -61,14 +61,14 @@ static void clusters_are_right(void **state)
 		size_t movable = 0;
 		struct cib *cib;
 
-		layout_cluster(&plan, &wish);
+		layout_cluster(&plan, &spec);
 		assert_null(layout_problem(&plan, LAYOUT_XML));
 		cib = merged(&plan);
 		cib_check(cib, &no_corosync, NULL, &f);
 		for (size_t k = 0; k < f.n; k++)
 			if (f.list[k].severity != CIB_INFO)
 				fail_msg("%s: %s", types[i], f.list[k].text);
-		assert_string_equal(cib_param(cib_cotdb(cib), "recovery_lock").text, wish.lock);
+		assert_string_equal(cib_param(cib_cotdb(cib), "recovery_lock").text, spec.lock);
 		assert_string_equal(cib_property(cib, "transition-delay"), "300ms");
 		assert_true(cib_keeps_cotdb_off(cib, "voter"));
 		assert_false(cib_keeps_cotdb_off(cib, "a"));
@@ -89,7 +89,7 @@ static void addresses_get_free_ids(void **state)
 	struct layout_plan plan = { .n = 0 };
 
 	(void)state;
-	layout_addresses(&plan, &(struct layout_wish){ .addresses = three, .n_addresses = 3 });
+	layout_addresses(&plan, &(struct layout_spec){ .addresses = three, .n_addresses = 3 });
 	assert_string_equal(layout_find(&plan, "p_ip2")->params.pair[0].value, "192.0.2.1");
 	assert_string_equal(layout_find(&plan, "p_ip1")->params.pair[0].value, "2001:db8::1");
 	layout_free(&plan);
@@ -113,14 +113,14 @@ static void what_a_tool_cannot_take(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		const struct layout_filesystem fs = { .id = rows[i].filesystem };
-		const struct layout_wish wish = { .lock = rows[i].lock,
+		const struct layout_spec spec = { .lock = rows[i].lock,
 						  .filesystems = &fs,
 						  .n_filesystems = 1,
 						  .voters = &rows[i].voter,
 						  .n_voters = 1 };
 		struct layout_plan plan = { .n = 0 };
 
-		layout_cluster(&plan, &wish);
+		layout_cluster(&plan, &spec);
 		for (int tool = LAYOUT_CRM; tool <= LAYOUT_XML; tool++) {
 			char *problem = layout_problem(&plan, (enum layout_tool)tool);
 

@@ -329,7 +329,7 @@ static bool line_is_expected(const char *line)
 /* Files with anything in them: an answer, and nothing of them is a command */
 static void test_any(void **state)
 {
-	struct migrate_wish wish = { .folder = "/etc/ctdb" };
+	struct migrate_spec spec = { .directory = "/etc/ctdb" };
 	static const char *const begin[] = { "[cluster]\ncluster lock = /x",
 					     "CTDB_RECOVERY_LOCK=/x", "MonitorInterval=5",
 					     "192.0.2.1", "192.0.2.1/24 eth0" };
@@ -355,8 +355,8 @@ static void test_any(void **state)
 		}
 		to = open_memstream(&out, &size);
 		assert_non_null(to);
-		wish.output = turn % 2 == 0 ? LAYOUT_CRM : LAYOUT_PCS;
-		migrate_write(&c, &wish, to);
+		spec.output = turn % 2 == 0 ? LAYOUT_CRM : LAYOUT_PCS;
+		migrate_write(&c, &spec, to);
 		assert_int_equal(fclose(to), 0);
 		written += c.problems == 0;
 		rest = out;
@@ -365,7 +365,7 @@ static void test_any(void **state)
 			if (!line_is_expected(line))
 				fail_msg("turn %d: '%s'", turn, line);
 		}
-		assert_int_equal(ends, wish.output == LAYOUT_CRM);
+		assert_int_equal(ends, spec.output == LAYOUT_CRM);
 		free(out);
 		migrate_config_free(&c);
 	}
@@ -388,23 +388,23 @@ static void test_newer(void **state)
 }
 
 /* In a folder of its own, which is the current one meanwhile */
-static char folder[] = "/tmp/cotdb-test-migrate-XXXXXX", *before;
+static char directory[] = "/tmp/cotdb-test-migrate-XXXXXX", *before;
 
-static int folder_enter(void **state)
+static int directory_enter(void **state)
 {
 	(void)state;
-	memcpy(folder + sizeof(folder) - 7, "XXXXXX", 6);
+	memcpy(directory + sizeof(directory) - 7, "XXXXXX", 6);
 	before = getcwd(NULL, 0);
-	return before == NULL || mkdtemp(folder) == NULL ? -1 : chdir(folder);
+	return before == NULL || mkdtemp(directory) == NULL ? -1 : chdir(directory);
 }
 
-static int folder_leave(void **state)
+static int directory_leave(void **state)
 {
 	int rc = chdir(before);
 
 	(void)state;
 	free(before);
-	return rc != 0 ? rc : rmdir(folder);
+	return rc != 0 ? rc : rmdir(directory);
 }
 
 static void file_make(const char *path, const void *p, size_t len)
@@ -497,10 +497,11 @@ int main(void)
 		cmocka_unit_test(test_quote),
 		cmocka_unit_test(test_any),
 		cmocka_unit_test(test_newer),
-		cmocka_unit_test_setup_teardown(test_copy_here, folder_enter, folder_leave),
-		cmocka_unit_test_setup_teardown(test_copy_backup, folder_enter, folder_leave),
-		cmocka_unit_test_setup_teardown(test_copy_link, folder_enter, folder_leave),
-		cmocka_unit_test_setup_teardown(test_copy_volatile, folder_enter, folder_leave),
+		cmocka_unit_test_setup_teardown(test_copy_here, directory_enter, directory_leave),
+		cmocka_unit_test_setup_teardown(test_copy_backup, directory_enter, directory_leave),
+		cmocka_unit_test_setup_teardown(test_copy_link, directory_enter, directory_leave),
+		cmocka_unit_test_setup_teardown(test_copy_volatile, directory_enter,
+						directory_leave),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

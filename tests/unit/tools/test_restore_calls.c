@@ -500,10 +500,10 @@ int main(void)
 		cmocka_unit_test(no_file_of_ctdbd_is_passed_over),
 		cmocka_unit_test(the_newest_of_them_is_ctdbd_s_choice),
 	};
-	char folder[] = "/tmp/cotdb-test-restore-XXXXXX";
+	char directory[] = "/tmp/cotdb-test-restore-XXXXXX";
 	int failed;
 
-	if (mkdtemp(folder) == NULL || chdir(folder) != 0 || setenv("TMPDIR", ".", 1) != 0)
+	if (mkdtemp(directory) == NULL || chdir(directory) != 0 || setenv("TMPDIR", ".", 1) != 0)
 		return 1;
 	for (int i = 0; i < RECORDS; i++) {
 		keys[i] = (uint8_t)i;
@@ -513,5 +513,5 @@ int main(void)
 	}
 	failed = cmocka_run_group_tests(tests, NULL, NULL);
 	files_remove("*");
-	return rmdir(folder) != 0 || failed;
+	return rmdir(directory) != 0 || failed;
 }

@@ -63,13 +63,13 @@ int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *re
 
 /* ---- */
 
-static size_t told;
+static size_t reported;
 
 static void progress(void *arg, size_t done)
 {
 	(void)arg;
-	assert_true(done > told);
-	told = done;
+	assert_true(done > reported);
+	reported = done;
 }
 
 static int restore(size_t n, size_t most, struct restore_commit *c)
@@ -84,7 +84,7 @@ static int restore(size_t n, size_t most, struct restore_commit *c)
 					      .value = slice_of(value, sizeof(value)) };
 	}
 	noted = database;
-	commits = noted_bytes = told = 0;
+	commits = noted_bytes = reported = 0;
 	commits_most = most;
 	*c = (struct restore_commit){ .source = "/backup",
 				      .is_partial = database.is_partial,
@@ -135,7 +135,7 @@ static void test_parts(void **state)
 		memset(&database, 0, sizeof(database));
 		assert_int_equal(restore(RECORDS, most, &c), -ECONNRESET);
 		assert_int_equal(c.done, stored());
-		assert_int_equal(c.done, told);
+		assert_int_equal(c.done, reported);
 		assert_int_equal(database.is_partial, most > 0);
 		assert_int_equal(restore(RECORDS, RECORDS, &c), 0);
 		assert_int_equal(stored(), RECORDS);
@@ -154,7 +154,7 @@ static void test_large_file(void **state)
 	for (size_t gib = 0; gib <= 2; gib += 2) {
 		struct restore_commit c = { .source = "/backup", .progress = progress };
 
-		commits = noted_bytes = told = 0;
+		commits = noted_bytes = reported = 0;
 		commits_most = SIZE_MAX;
 		plan.bytes_now = gib << 30;
 		assert_int_equal(restore_commit(&c, &plan), 0);

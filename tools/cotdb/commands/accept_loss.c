@@ -24,7 +24,7 @@
 #include "tools/cotdb/output/table.h"
 
 #define TIMEOUT_MS 60000U
-#define LOOK_MS	   100U
+#define POLL_MS	   100U
 #define AGAIN_MS   2000U
 #define ALL_DBS	   0U
 
@@ -253,10 +253,10 @@ static int request_step(struct tool *t, struct request *r, json *status, json *l
 	if (is_settled && loss_is_empty(loss))
 		return TOOL_EXIT_OK;
 	/* Between the removal of its floor and the next view, any database looks damaged */
-	r->damaged_ms = is_settled && loss_is_only_damage(loss) ? r->damaged_ms + LOOK_MS : 0;
+	r->damaged_ms = is_settled && loss_is_only_damage(loss) ? r->damaged_ms + POLL_MS : 0;
 	if (r->damaged_ms >= AGAIN_MS)
 		return damage_fail(t, loss);
-	if (tool_left_ms(t) <= 2 * LOOK_MS)
+	if (tool_left_ms(t) <= 2 * POLL_MS)
 		return tool_fail(t, TOOL_EXIT_TIMEOUT,
 				 "the request has not taken effect within %u ms, but still may; "
 				 "see cotdb status",
@@ -274,7 +274,7 @@ static int request_step(struct tool *t, struct request *r, json *status, json *l
 
 static int request_run(struct tool *t, struct request *r)
 {
-	const struct timespec pause = { .tv_nsec = LOOK_MS * 1000000L };
+	const struct timespec pause = { .tv_nsec = POLL_MS * 1000000L };
 
 	for (;;) {
 		json *status = NULL, *loss;

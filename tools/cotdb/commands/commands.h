@@ -18,6 +18,6 @@ int command_operate(struct tool *t);
 
 /* The parts of `cotdb migrate` that move databases: --databases, and --back */
 int migrate_databases(struct tool *t);
-int migrate_back(struct tool *t, const char *folder);
+int migrate_back(struct tool *t, const char *directory);
 
 #endif

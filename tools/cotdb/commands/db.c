@@ -28,7 +28,7 @@ static void add_count(struct json_object *to, const char *name, size_t n)
 
 /* Adds to a copy of the status what only a look into it tells: records, and how they differ from
  * what is served */
-static void copy_look(struct tool *t, struct json_object *status, struct json_object *copy)
+static void copy_inspect(struct tool *t, struct json_object *status, struct json_object *copy)
 {
 	const char *database = field_text(copy, "database", ""),
 		   *state = db_state(status, database);
@@ -107,7 +107,7 @@ int command_db_list(struct tool *t)
 	if (code != TOOL_EXIT_OK)
 		return code;
 	for (size_t i = 0; i < field_count(status, "copies"); i++)
-		copy_look(t, status, field_at(status, "copies", i));
+		copy_inspect(t, status, field_at(status, "copies", i));
 	if (t->is_json) {
 		answer = json_object_new_object();
 		json_object_object_add(answer, "databases",

@@ -52,7 +52,7 @@ struct run {
 
 /* The daemon opens the files NAME.tdb.PNN when it starts (store_find_persistent()). One that was copied there since,
  * or has another name, it does not know until a client attaches it; a history shows that the latter is a database. */
-static void file_look(struct run *r, DIR *dir, const char *file)
+static void file_check(struct run *r, DIR *dir, const char *file)
 {
 	char *suffix = text_format(".%s", field_text(r->status, "node.pnn", "?"));
 	char *history = text_format("%s.history", file), *name = text_copy(file);
@@ -68,7 +68,7 @@ static void file_look(struct run *r, DIR *dir, const char *file)
 	free(suffix);
 }
 
-static int files_look(struct run *r)
+static int files_check(struct run *r)
 {
 	const char *path = field_text(r->status, "persistent_dir", r->t->persistent_dir);
 	DIR *dir = opendir(path);
@@ -76,7 +76,7 @@ static int files_look(struct run *r)
 	int error;
 
 	while (dir != NULL && (errno = 0, d = readdir(dir)) != NULL)
-		file_look(r, dir, d->d_name);
+		file_check(r, dir, d->d_name);
 	error = errno;
 	if (dir != NULL)
 		(void)closedir(dir);
@@ -114,7 +114,7 @@ static int databases_find(struct run *r)
 			    name);
 		text_list_add(&r->name, &r->name_n, "%s", name);
 	}
-	code = files_look(r);
+	code = files_check(r);
 	if (code != 0)
 		return code;
 	if (r->name_n == 0)
@@ -193,16 +193,16 @@ static int space_check(struct run *r, uint64_t len_bytes)
 		return write_fail(r, -errno);
 	for (size_t i = 0; i < field_count(r->status, "space"); i++) {
 		json *space = field_at(r->status, "space", i);
-		const char *folder = field_text(space, "folder", "");
+		const char *directory = field_text(space, "folder", "");
 
-		if (stat(folder, &its) == 0 && its.st_dev == target.st_dev &&
+		if (stat(directory, &its) == 0 && its.st_dev == target.st_dev &&
 		    (uint64_t)fs.f_bavail * fs.f_frsize <
 			len_bytes + 2 * field_number(space, "needed_bytes", 0))
 			return tool_fail(
 			    r->t, TOOL_EXIT_FAILED,
 			    "no backup was written, because it would leave the daemon too "
 			    "little space in %s: free some, or use another file system",
-			    folder);
+			    directory);
 	}
 	return 0;
 }
@@ -357,7 +357,7 @@ static int arguments_read(struct tool *t, size_t *keep)
 /* Backups without smb.conf must not push out those that have it */
 static int old_ones_remove(struct run *r, size_t keep)
 {
-	if (!samba_files_lack_smb_conf(&r->configs))
+	if (!samba_files_is_conf_unread(&r->configs))
 		return backup_target_prune(&r->target, r->t, keep, r->removed);
 	print_line(stderr, "cotdb: no old backup was removed, because %s could not be saved: %s",
 		   r->configs.file[0].path, r->configs.file[0].why);

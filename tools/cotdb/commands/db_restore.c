@@ -193,7 +193,7 @@ static int commit(struct restore *r, struct cotdb_db *db, struct cotdb_transacti
 	if (rc == 0) {
 		progress_show(r->t, "restoring", r->source->content.database, 1, 1);
 		if (!r->plan.wipes) /* the daemon has noted that by itself */
-			events_tell_restored(r->h, r->source->content.database);
+			events_report_restored(r->h, r->source->content.database);
 		return 0;
 	}
 	if (rc == -EREMOTEIO && c.reply.text != NULL)

@@ -17,8 +17,8 @@
 
 #define KEY_TEXT_SIZE	1024
 #define VALUE_TEXT_SIZE 256 /* of a line; JSON has all */
-#define NAMES_TOLD	8
-#define KINDS_TOLD	64
+#define NAMES_SHOWN	8
+#define KINDS_SHOWN	64
 
 static void add_hex(struct json_object *to, const char *name, struct slice bytes)
 {
@@ -161,7 +161,7 @@ struct diff {
 		enum where where;
 		size_t n;
 		char names[512]; /* of the first ones */
-	} kind[KINDS_TOLD];
+	} kind[KINDS_SHOWN];
 	size_t kinds;
 };
 
@@ -173,14 +173,14 @@ static void diff_count(struct diff *d, enum where where, const struct meaning *m
 
 	while (k < d->kind + d->kinds && (k->where != where || strcmp(k->kind, m->kind) != 0))
 		k++;
-	if (k == d->kind + KINDS_TOLD)
+	if (k == d->kind + KINDS_SHOWN)
 		return;
 	if (k == d->kind + d->kinds) {
 		*k = (struct kind){ .kind = m->kind, .where = where };
 		d->kinds++;
 	}
 	len = strlen(k->names);
-	if (k->n++ < NAMES_TOLD && m->name[0] != '\0' &&
+	if (k->n++ < NAMES_SHOWN && m->name[0] != '\0' &&
 	    len + strlen(m->name) + 3 < sizeof(k->names))
 		(void)snprintf(k->names + len, sizeof(k->names) - len, "%s%s", len > 0 ? ", " : "",
 			       m->name);
@@ -256,7 +256,7 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 			if (k->where == where)
 				printf("    %zu x %s%s%s%s\n", k->n, k->kind,
 				       k->names[0] != '\0' ? ": " : "", k->names,
-				       k->n > NAMES_TOLD && k->names[0] != '\0' ? ", ..." : "");
+				       k->n > NAMES_SHOWN && k->names[0] != '\0' ? ", ..." : "");
 	}
 	putchar('\n');
 	table_init(&table, 3);

@@ -105,15 +105,16 @@ static bool news_print(const struct tool *t, struct timeline *all, time_t since,
 }
 
 /* Of the nodes that are not in told */
-static void missing_print(json *missing, json *told)
+static void missing_print(json *missing, json *reported)
 {
 	for (size_t i = 0; i < json_object_array_length(missing); i++) {
 		json *one = json_object_array_get_idx(missing, i);
-		bool is_told = false;
+		bool is_reported = false;
 
-		for (size_t k = 0; told != NULL && k < json_object_array_length(told); k++)
-			is_told |= json_object_equal(one, json_object_array_get_idx(told, k)) != 0;
-		if (!is_told)
+		for (size_t k = 0; reported != NULL && k < json_object_array_length(reported); k++)
+			is_reported |=
+			    json_object_equal(one, json_object_array_get_idx(reported, k)) != 0;
+		if (!is_reported)
 			print_line(stderr, "cotdb: the events of %s are missing: %s",
 				   field_text(one, "node", "?"), field_text(one, "why", ""));
 	}
@@ -159,7 +160,7 @@ static int events_once(struct tool *t, struct event_reader *r, time_t since)
 
 static int events_follow(struct tool *t, struct event_reader *r, time_t since)
 {
-	json *told = NULL;
+	json *reported = NULL;
 	bool was_answered = true;
 	int rc;
 
@@ -168,9 +169,9 @@ static int events_follow(struct tool *t, struct event_reader *r, time_t since)
 		if (rc == -EACCES || rc == -EPERM || rc == -EOPNOTSUPP ||
 		    !news_print(t, &r->timeline, since, NULL))
 			break;
-		missing_print(r->missing, told);
-		json_object_put(told);
-		told = json_object_get(r->missing);
+		missing_print(r->missing, reported);
+		json_object_put(reported);
+		reported = json_object_get(r->missing);
 		if (rc != 0 && was_answered)
 			print_line(stderr, "cotdb: this node's engine does not answer; waiting for "
 					   "it, to get the other nodes' events");
@@ -178,7 +179,7 @@ static int events_follow(struct tool *t, struct event_reader *r, time_t since)
 		(void)poll(NULL, 0, FOLLOW_MS);
 		t->deadline_ms = monotonic_ms() + (t->has_timeout ? t->timeout_ms : FOLLOW_MS);
 	}
-	json_object_put(told);
+	json_object_put(reported);
 	return ferror(stdout) ? TOOL_EXIT_FAILED : ask_failed(t, rc);
 }
 

@@ -112,7 +112,7 @@ static int file_write(struct file *f, const char *path)
 
 struct back {
 	struct tool *t;
-	const char *folder;
+	const char *directory;
 	struct json_object *status, *databases, *failed;
 	int code; /* of the first one that failed */
 };
@@ -127,7 +127,7 @@ static int content_write(struct back *b, const struct content *c)
 	int rc;
 
 	if (strlen(c->database) >= BACKUP_NAME_SIZE ||
-	    (size_t)snprintf(path, sizeof(path), "%s/%s.bak", b->folder, c->database) >=
+	    (size_t)snprintf(path, sizeof(path), "%s/%s.bak", b->directory, c->database) >=
 		sizeof(path))
 		return tool_fail(b->t, TOOL_EXIT_FAILED,
 				 "%s: the name is too long for a ctdb backup", c->database);
@@ -223,16 +223,16 @@ static int back_end(struct back *b)
 		return tool_fail(b->t, (enum tool_exit)b->code, "%s", why);
 	puts("Start ctdbd, keep smbd and winbindd stopped on all nodes, and run this on one node:");
 	print_line(stdout, "    for file in %s/*.bak; do ctdb restoredb \"$file\" || break; done",
-		   shell_path(b->folder).text);
+		   shell_path(b->directory).text);
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
-int migrate_back(struct tool *t, const char *folder)
+int migrate_back(struct tool *t, const char *directory)
 {
-	struct back b = { .t = t, .folder = folder };
+	struct back b = { .t = t, .directory = directory };
 	int code, rc;
 
-	if (*folder == '\0')
+	if (*directory == '\0')
 		return tool_fail(t, TOOL_EXIT_USAGE, "--back needs a directory for the files");
 	tool_default_timeout(t, BACK_MS);
 	code = ask_status_or_fail(t, &b.status);
@@ -240,9 +240,9 @@ int migrate_back(struct tool *t, const char *folder)
 		return code;
 	b.databases = json_object_new_array();
 	b.failed = json_object_new_array();
-	rc = folder_make(b.folder, 0700);
+	rc = folder_make(b.directory, 0700);
 	if (rc != 0)
-		code = tool_fail(t, TOOL_EXIT_FAILED, "%s: %s", b.folder, strerror(-rc));
+		code = tool_fail(t, TOOL_EXIT_FAILED, "%s: %s", b.directory, strerror(-rc));
 	for (size_t i = 0; i < field_count(b.status, "databases") && code == 0; i++) {
 		struct json_object *database = field_at(b.status, "databases", i);
 

@@ -23,9 +23,9 @@
 #include "tools/common/progress.h"
 #include "tools/common/text_list.h"
 
-#define FOLDER	   "/var/lib/ctdb/persistent"
-#define MIGRATE_MS 600000U /* for all of them */
-#define MANY	   10000U  /* records: more take a moment, and are told before */
+#define CTDB_PERSISTENT_DIR "/var/lib/ctdb/persistent"
+#define MIGRATE_MS	    600000U /* for all of them */
+#define MANY		    10000U  /* records: more take a moment, and are told before */
 
 struct run {
 	struct tool *t;
@@ -164,7 +164,8 @@ static bool is_same(const struct served *s)
 /* ---- one database ---- */
 
 /* Scripts can tell the outcome only by these words: "is there already", "it is empty" and "not brought: " must stay */
-static void result(struct run *r, struct report *to, const struct content *c, const char *what)
+static void result_report(struct run *r, struct report *to, const struct content *c,
+			  const char *what)
 {
 	json_object_object_add(to->object, "records", json_object_new_uint64(c->n));
 	json_object_object_add(to->object, "result", json_object_new_string(what));
@@ -183,13 +184,13 @@ failed(struct run *r, struct report *to, const struct content *c, const char *fo
 	va_start(args, format);
 	(void)vsnprintf(text + len, sizeof(text) - len, format, args);
 	va_end(args);
-	result(r, to, c, text);
+	result_report(r, to, c, text);
 	text_list_add(&r->failed, &r->failed_n, "%s",
 		      json_object_get_string(json_object_object_get(to->object, "name")));
 }
 
-static int bring(struct run *r, struct report *to, const struct migrate_copy *copy,
-		 const struct content *c)
+static int database_import(struct run *r, struct report *to, const struct migrate_copy *copy,
+			   const struct content *c)
 {
 	const char *state = db_state(r->status, c->database);
 	struct db_args args = { .file = copy->path, .database = c->database, .is_import = true };
@@ -207,7 +208,7 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 		if (code != 0)
 			return code;
 		if (is_same(&served)) {
-			result(r, to, c, "is there already");
+			result_report(r, to, c, "is there already");
 			return 0;
 		}
 		if (served.is_partial) {
@@ -236,7 +237,7 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 		    "differ; stop smbd and winbindd on all nodes, and try again",
 		    c->database, d->only_a, d->only_b, d->other);
 	(void)snprintf(text, sizeof(text), "%zu records imported on all nodes, and verified", c->n);
-	result(r, to, c, text);
+	result_report(r, to, c, text);
 	if (done.kept[0] != '\0') {
 		json_object_object_add(to->object, "kept", json_object_new_string(done.kept));
 		note(r, to, "the previous records are saved in %s", done.kept);
@@ -244,7 +245,7 @@ static int bring(struct run *r, struct report *to, const struct migrate_copy *co
 	return 0;
 }
 
-static void database(struct run *r, const struct migrate_copy *copy, size_t n)
+static void database_migrate(struct run *r, const struct migrate_copy *copy, size_t n)
 {
 	struct report to = { json_object_new_object(), json_object_new_array() };
 	struct tool_failure failure = { .code = 0 };
@@ -271,13 +272,13 @@ static void database(struct run *r, const struct migrate_copy *copy, size_t n)
 	if (!r->t->is_json)
 		print_line(stdout, "    from %s", copy->path);
 	if ((c.flags & COTDB_DB_PERSISTENT) == 0)
-		result(r, &to, &c,
-		       "not needed: it is volatile or replicated, and Samba recreates it");
+		result_report(r, &to, &c,
+			      "not needed: it is volatile or replicated, and Samba recreates it");
 	else if (c.n == 0)
-		result(r, &to, &c, "it is empty");
+		result_report(r, &to, &c, "it is empty");
 	else {
 		r->t->failure = &failure;
-		if (bring(r, &to, copy, &c) != 0)
+		if (database_import(r, &to, copy, &c) != 0)
 			failed(r, &to, &c, "%s", failure.text);
 		r->t->failure = NULL;
 	}
@@ -303,7 +304,7 @@ static int copies_read(struct run *r, struct migrate_copies *copies)
 	for (int i = 0; i < r->t->operands.n && code == 0; i++)
 		code = path_add(r, r->t->operands.word[i], copies);
 	if (r->t->operands.n == 0)
-		code = path_add(r, FOLDER, copies);
+		code = path_add(r, CTDB_PERSISTENT_DIR, copies);
 	if (code != 0)
 		return code;
 	migrate_copies_sort(copies);
@@ -390,7 +391,7 @@ int migrate_databases(struct tool *t)
 		for (n = 1; i + n < copies.n &&
 			    strcmp(copies.copy[i + n].database, copies.copy[i].database) == 0;)
 			n++;
-		database(&r, &copies.copy[i], n);
+		database_migrate(&r, &copies.copy[i], n);
 	}
 	if (code == 0)
 		code = run_end(&r, &copies);

@@ -358,7 +358,7 @@ static bool archive_has(const struct archive *archive, const char *database)
 }
 
 /* What an admin might take for done, of the backup's databases and of the cluster's */
-static void skipped_tell(const struct each *e, json *list)
+static void skipped_report(const struct each *e, json *list)
 {
 	const struct db_source *s = &e->source;
 	char why[200];
@@ -434,7 +434,7 @@ static int many_run(struct each *e, json *answer)
 		code = code != 0 ? code : its;
 	}
 	json_object_object_add(answer, "databases", list);
-	skipped_tell(e, skipped);
+	skipped_report(e, skipped);
 	if (!e->t->is_json) {
 		configs_print(e);
 		commands_print(skipped);

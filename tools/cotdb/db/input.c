@@ -105,7 +105,7 @@ static int pipe_read(const struct reading *r, void *p, size_t size, size_t *len)
 }
 
 /* A descriptor, or -errno. Not all filesystems have O_TMPFILE. */
-static int temporary_open(const char *dir, uint64_t *room_bytes)
+static int temporary_open(const char *dir, uint64_t *max_bytes)
 {
 	struct statvfs fs;
 	char path[4200];
@@ -113,7 +113,7 @@ static int temporary_open(const char *dir, uint64_t *room_bytes)
 
 	if (statvfs(dir, &fs) != 0)
 		return -errno;
-	*room_bytes = (uint64_t)fs.f_bavail * fs.f_frsize / 2;
+	*max_bytes = (uint64_t)fs.f_bavail * fs.f_frsize / 2;
 	(void)snprintf(path, sizeof(path), "%s/cotdb-XXXXXX", dir);
 	fd = mkostemp(path, O_CLOEXEC);
 	if (fd < 0)
@@ -128,7 +128,7 @@ static int pipe_copy(struct reading *r)
 	const char *chosen = getenv("TMPDIR"),
 		   *dir = chosen != NULL && *chosen != '\0' ? chosen : "/var/tmp";
 	struct tar_header part[128];
-	uint64_t room_bytes = 0;
+	uint64_t max_bytes = 0;
 	size_t len;
 	int code, to, rc;
 
@@ -138,10 +138,10 @@ static int pipe_copy(struct reading *r)
 		return code;
 	if (len > 0 && format_of(part, len)->refusal != NULL)
 		return refuse(r, format_of(part, len)->refusal);
-	rc = to = temporary_open(dir, &room_bytes);
+	rc = to = temporary_open(dir, &max_bytes);
 	while (rc >= 0 && code == 0 && len > 0) {
-		rc = len <= room_bytes ? fd_write(to, part, len) : -ENOSPC;
-		room_bytes -= len;
+		rc = len <= max_bytes ? fd_write(to, part, len) : -ENOSPC;
+		max_bytes -= len;
 		if (rc == 0)
 			code = pipe_read(r, part, sizeof(part), &len);
 	}

@@ -53,7 +53,7 @@ static bool name_of_backup(const char *path, char name[CONTENT_NAME_SIZE])
 
 static int add(struct migrate_copies *c, const char *path, int depth);
 
-static int add_folder(struct migrate_copies *c, const char *path, int depth)
+static int add_directory(struct migrate_copies *c, const char *path, int depth)
 {
 	struct dirent **entry;
 	int n = scandir(path, &entry, NULL, alphasort), rc = 0;
@@ -82,13 +82,13 @@ static int add_folder(struct migrate_copies *c, const char *path, int depth)
 /* ctdbd before 4.9 has its volatile databases in the folder that `persistent` is in */
 static bool is_beside_persistent(const char *path, const char *name)
 {
-	char *folder;
+	char *directory;
 	struct stat st;
 	bool is;
 
-	folder = text_format("%.*spersistent", (int)(name - path), path);
-	is = stat(folder, &st) == 0 && S_ISDIR(st.st_mode);
-	free(folder);
+	directory = text_format("%.*spersistent", (int)(name - path), path);
+	is = stat(directory, &st) == 0 && S_ISDIR(st.st_mode);
+	free(directory);
 	return is;
 }
 
@@ -107,7 +107,7 @@ static int add(struct migrate_copies *c, const char *path, int depth)
 		}; /* a database's shows as one that cannot be read */
 	}
 	if (S_ISDIR(st.st_mode) && depth < DEPTH_MOST)
-		return add_folder(c, path, depth);
+		return add_directory(c, path, depth);
 	/* a backup may be called as somebody likes, also as another database is */
 	is_backup = S_ISREG(st.st_mode) && name_of_backup(path, copy.database);
 	if (!is_backup && (!S_ISREG(st.st_mode) || !name_of_tdb(name, copy.database))) {

@@ -118,12 +118,13 @@ static void names_free(struct names *all)
 /* ---- lists ---- */
 
 /* Leaves in a[] the names that the list lacks, each once and as it was typed; returns their number */
-static size_t list_lacks(const struct merge *m, struct slice key, struct addition *a, size_t n)
+static size_t missing_names_select(const struct merge *m, struct slice key, struct addition *a,
+				   size_t n)
 {
 	struct names live = names_of(content_value(m->into, key));
 	struct names file = names_of(content_value(m->from, key));
 	struct slice previous = slice_of("", 0);
-	size_t lacking = 0;
+	size_t n_missing = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		const struct name *as;
@@ -132,11 +133,11 @@ static size_t list_lacks(const struct merge *m, struct slice key, struct additio
 			continue;
 		previous = a[i].name;
 		as = names_find(&file, previous);
-		a[lacking++].name = as != NULL ? as->typed : previous;
+		a[n_missing++].name = as != NULL ? as->typed : previous;
 	}
 	names_free(&live);
 	names_free(&file);
-	return lacking;
+	return n_missing;
 }
 
 /* All n additions have the same path */
@@ -150,7 +151,7 @@ static void list_write(struct merge *m, struct addition *a, size_t n)
 	memcpy(own, a->path.p, a->path.len);
 	own[a->path.len] = '\0';
 	now = content_value(m->into, slice_of(own, key_len));
-	n = list_lacks(m, slice_of(own, key_len), a, n);
+	n = missing_names_select(m, slice_of(own, key_len), a, n);
 	if (now.len < sizeof(count)) {
 		now = slice_of("\0\0\0", sizeof(count));
 	} else if (n == 0) {

@@ -88,7 +88,7 @@ static bool name_is(const char *at, const char *name)
 	return *name == '\0';
 }
 
-static void line_look(struct walk *w, char *line)
+static void line_parse(struct walk *w, char *line)
 {
 	char *value = strchr(line, '=');
 	size_t len;
@@ -123,7 +123,7 @@ static void includes_find(struct walk *w, char *text)
 		}
 		text += *text != '\0';
 		*to = '\0';
-		line_look(w, line);
+		line_parse(w, line);
 	}
 }
 
@@ -223,7 +223,7 @@ void samba_files_read(struct samba_files *s, const char *smb_conf, unsigned int 
 	}
 }
 
-bool samba_files_lack_smb_conf(const struct samba_files *s)
+bool samba_files_is_conf_unread(const struct samba_files *s)
 {
 	return s->n > 0 && s->file[0].why != NULL && strcmp(s->file[0].why, strerror(ENOENT)) != 0;
 }

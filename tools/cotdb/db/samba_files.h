@@ -25,7 +25,7 @@ struct samba_files {
 /* Takes no longer than timeout_ms, even if a filesystem hangs. The caller ends *s with samba_files_free(). */
 void samba_files_read(struct samba_files *s, const char *smb_conf, unsigned int timeout_ms);
 /* Whether smb.conf was not read although it exists, or may */
-bool samba_files_lack_smb_conf(const struct samba_files *s);
+bool samba_files_is_conf_unread(const struct samba_files *s);
 void samba_files_free(struct samba_files *s);
 
 #endif

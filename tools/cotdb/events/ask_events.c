@@ -133,7 +133,7 @@ void event_reader_free(struct event_reader *r)
 	json_object_put(r->missing);
 }
 
-void events_tell_restored(struct cotdb *h, const char *database)
+void events_report_restored(struct cotdb *h, const char *database)
 {
 	uint8_t data[4];
 	struct writer w = writer_of(data, sizeof(data));

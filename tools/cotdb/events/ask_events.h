@@ -29,6 +29,6 @@ int event_reader_ask(struct event_reader *r, struct tool *t);
 void event_reader_free(struct event_reader *r);
 
 /* Has all nodes record that the database was restored. Nothing depends on that, so it cannot fail. */
-void events_tell_restored(struct cotdb *h, const char *database);
+void events_report_restored(struct cotdb *h, const char *database);
 
 #endif

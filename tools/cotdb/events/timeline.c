@@ -80,7 +80,7 @@ uint64_t timeline_take(struct timeline *t, const struct timeline_answer *a, uint
 	return after_us;
 }
 
-static bool is_same_happening(const struct timeline_event *known, const struct timeline_event *e)
+static bool is_same_event(const struct timeline_event *known, const struct timeline_event *e)
 {
 	if (known->identity != e->identity || llabs(known->time_us - e->time_us) > WINDOW_US)
 		return false;
@@ -92,14 +92,14 @@ static bool is_same_happening(const struct timeline_event *known, const struct t
 }
 
 /* The nearest in time; NULL: it is news */
-static struct timeline_event *happening_find(struct timeline *t, const struct timeline_event *e)
+static struct timeline_event *same_event_find(struct timeline *t, const struct timeline_event *e)
 {
 	struct timeline_event *best = NULL;
 
 	for (size_t i = t->n; i > 0 && t->of[i - 1].time_us >= e->time_us - WINDOW_US; i--) {
 		struct timeline_event *known = &t->of[i - 1];
 
-		if (is_same_happening(known, e) &&
+		if (is_same_event(known, e) &&
 		    (best == NULL ||
 		     llabs(known->time_us - e->time_us) < llabs(best->time_us - e->time_us)))
 			best = known;
@@ -109,7 +109,7 @@ static struct timeline_event *happening_find(struct timeline *t, const struct ti
 
 static void event_merge(struct timeline *t, const struct timeline_event *e)
 {
-	struct timeline_event *known = happening_find(t, e);
+	struct timeline_event *known = same_event_find(t, e);
 	size_t at = t->n;
 
 	if (known != NULL) {

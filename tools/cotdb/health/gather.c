@@ -87,7 +87,7 @@ static void serving_ask(struct tool *t)
 	fact_send("serving", list);
 }
 
-static void supervisor_look(struct tool *t)
+static void supervisor_status_ask(struct tool *t)
 {
 	static char text[SUPERVISOR_ANSWER_SIZE];
 
@@ -134,7 +134,7 @@ static void check_become(struct tool *t, const char *option)
 	fact_send("pacemaker_error", json_object_new_string(failure.text));
 }
 
-static void pacemaker_look(struct tool *t)
+static void pacemaker_state_ask(struct tool *t)
 {
 	check_become(t, "--state");
 }
@@ -203,7 +203,8 @@ static bool publishes_findings(json *facts)
 
 json *picture_gather(const struct tool *t, bool asks_pacemaker)
 {
-	struct run pacemaker = asks_pacemaker ? source_start(t, pacemaker_look) : (struct run){ 0 };
+	struct run pacemaker =
+	    asks_pacemaker ? source_start(t, pacemaker_state_ask) : (struct run){ 0 };
 	struct run engines = source_start(t, engines_ask), serving = source_start(t, serving_ask);
 	json *facts = json_object_new_object();
 
@@ -216,7 +217,7 @@ json *picture_gather(const struct tool *t, bool asks_pacemaker)
 
 json *health_gather(const struct tool *t)
 {
-	struct run supervisor = source_start(t, supervisor_look),
+	struct run supervisor = source_start(t, supervisor_status_ask),
 		   files = source_start(t, files_count);
 	json *facts = picture_gather(t, true);
 

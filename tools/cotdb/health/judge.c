@@ -164,8 +164,8 @@ static const char *finding_affected(json *finding)
 	static const struct {
 		const char *name, *affected;
 	} rules[] = {
-#define CIB_RULE(id, name, severity, reason, sentence, affected, cure) { name, affected },
-#define CHECK_RULE(id, name, severity, sentence, affected, cure)       { name, affected },
+#define CIB_RULE(id, name, severity, reason, sentence, affected, fix) { name, affected },
+#define CHECK_RULE(id, name, severity, sentence, affected, fix)	      { name, affected },
 #include "daemon/cib/cib_rules.def"
 #include "tools/check/rules.def"
 	};

@@ -79,9 +79,9 @@ static void recovery_lock_judge(struct judge *j, const struct node *n)
 static void wait_judge(struct judge *j, const struct node *n, json *wait)
 {
 	struct instance one = { .node = n->name, .for_ms = field_number(wait, "waited_ms", 0) };
-	const char *cure = field_text(wait, "cure", "");
+	const char *fix = field_text(wait, "cure", "");
 	/* A lock of the daemon itself has no cure */
-	bool is_of_client = field(wait, "holder") != NULL && cure[0] != '\0';
+	bool is_of_client = field(wait, "holder") != NULL && fix[0] != '\0';
 
 	if (one.for_ms < LONG_WAIT_MS)
 		return;
@@ -103,7 +103,7 @@ static void wait_judge(struct judge *j, const struct node *n, json *wait)
 			     field_text(wait, "database", "?"),
 			     field_is(wait, "holder.state", "T") ? ", and is suspended" : "");
 	} else if (node_serves(n) && !j->awaits_fencing) { /* else the cause has been reported */
-		one.advice = cure[0] != '\0' ? cure : NULL;
+		one.advice = fix[0] != '\0' ? fix : NULL;
 		one.detail = field_text(wait, "sentence", NULL);
 		problem_add(j, PROBLEM_LONG_WAIT, one);
 	}

@@ -152,17 +152,17 @@ static void copy_judge(struct judge *j, const struct node *n, json *copy)
 
 static void space_judge(struct judge *j, const struct node *n, json *space)
 {
-	const char *folder = field_text(space, "folder", "?");
+	const char *directory = field_text(space, "folder", "?");
 	const char *error = field_text(space, "write_error", NULL);
 
 	if (error != NULL) {
 		problem_addf(j, PROBLEM_DISK_UNWRITABLE, (struct instance){ .node = n->name },
-			     "cannot write to %s: %s", folder, error);
+			     "cannot write to %s: %s", directory, error);
 		return;
 	}
-	problem_addf(j, PROBLEM_LOW_SPACE, (struct instance){ .node = n->name, .word = folder },
+	problem_addf(j, PROBLEM_LOW_SPACE, (struct instance){ .node = n->name, .word = directory },
 		     "%s (%s) has %" PRIu64 " MiB and %s inodes free, and needs %" PRIu64 " MiB",
-		     folder, field_text(space, "option", "?"),
+		     directory, field_text(space, "option", "?"),
 		     field_number(space, "free_bytes", 0) >> 20,
 		     field_text(space, "free_inodes", "unlimited"),
 		     field_number(space, "needed_bytes", 0) >> 20);

@@ -13,13 +13,13 @@
 void names_add(struct names *names, const char *name)
 {
 	char *end = names->text + names->len;
-	size_t room = sizeof(names->text) - names->len;
+	size_t free_bytes = sizeof(names->text) - names->len;
 
 	if (++names->n <= NAMES_SHOWN)
 		names->len +=
-		    (size_t)snprintf(end, room, "%s%.100s", names->n > 1 ? ", " : "", name);
+		    (size_t)snprintf(end, free_bytes, "%s%.100s", names->n > 1 ? ", " : "", name);
 	else
-		(void)snprintf(end, room, " and %zu more", names->n - NAMES_SHOWN);
+		(void)snprintf(end, free_bytes, " and %zu more", names->n - NAMES_SHOWN);
 }
 
 static struct names names_of(json *group)

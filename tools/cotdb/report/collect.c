@@ -201,13 +201,13 @@ static void system_add(struct report *r)
 static void node_part_add(struct report *r, const struct node_answer *node, const char *file,
 			  const char *text, redact_filter *filter)
 {
-	char folder[64], *name;
+	char directory[64], *name;
 
-	(void)snprintf(folder, sizeof(folder), "%u-%.48s", node->pnn, node->name);
-	for (char *c = folder; *c != '\0'; c++)
+	(void)snprintf(directory, sizeof(directory), "%u-%.48s", node->pnn, node->name);
+	for (char *c = directory; *c != '\0'; c++)
 		if (!isalnum((unsigned char)*c) && strchr("._-", *c) == NULL)
 			*c = '_';
-	name = text_format("nodes/%s/%s", folder, file);
+	name = text_format("nodes/%s/%s", directory, file);
 	(void)part_add(r, name, "that node's engine", text != NULL ? text_copy(text) : NULL,
 		       node->error != 0 ? node_answer_why(node) : "", filter);
 	free(name);

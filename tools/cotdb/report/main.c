@@ -23,7 +23,7 @@
 #define GZIP_MS 60000U
 
 /* Adds a file to the archive and a line to its index, or an element to the list of those that are missing */
-static void part_write(const struct report *r, const struct report_part *p, const char *folder,
+static void part_write(const struct report *r, const struct report_part *p, const char *directory,
 		       FILE *tar, FILE *index, json *missing)
 {
 	char *shown = p->text != NULL ? p->filter(r->redactor, p->text) : NULL;
@@ -31,7 +31,7 @@ static void part_write(const struct report *r, const struct report_part *p, cons
 
 	fprintf(index, "%s\n\tfrom: %s\n", p->name, p->source);
 	if (shown != NULL) {
-		tar_add(tar, folder, p->name, shown, time(NULL));
+		tar_add(tar, directory, p->name, shown, time(NULL));
 		if (why[0] != '\0')
 			fprintf(index, "\tresult: %s\n", why);
 	} else {
@@ -45,7 +45,7 @@ static void part_write(const struct report *r, const struct report_part *p, cons
 	free(shown);
 }
 
-static struct run archive_make(const struct report *r, const char *folder, json *missing)
+static struct run archive_make(const struct report *r, const char *directory, json *missing)
 {
 	char *bytes = NULL, *lines = NULL, host[256] = "";
 	size_t len, lines_len;
@@ -60,10 +60,10 @@ static struct run archive_make(const struct report *r, const char *folder, json 
 		"Values that may be secret are replaced by " REDACTED ".\n\n",
 		version_text(), host);
 	for (size_t i = 0; i < r->n; i++)
-		part_write(r, &r->part[i], folder, tar, index, missing);
+		part_write(r, &r->part[i], directory, tar, index, missing);
 	if (fclose(index) != 0)
 		abort();
-	tar_add(tar, folder, "index.txt", lines, time(NULL));
+	tar_add(tar, directory, "index.txt", lines, time(NULL));
 	tar_end(tar);
 	if (fclose(tar) != 0)
 		abort();
@@ -111,7 +111,7 @@ static int result_print(struct tool *t, const char *path, json *missing)
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
-static int report_write(struct tool *t, const char *folder, const char *path)
+static int report_write(struct tool *t, const char *directory, const char *path)
 {
 	struct run gzip = { 0 };
 	struct report r;
@@ -119,7 +119,7 @@ static int report_write(struct tool *t, const char *folder, const char *path)
 	int code = report_collect(&r, t);
 
 	if (code == 0)
-		gzip = archive_make(&r, folder, missing);
+		gzip = archive_make(&r, directory, missing);
 	if (gzip.failure[0] != '\0')
 		code = tool_fail(t, TOOL_EXIT_FAILED, "cannot compress the archive: gzip: %s",
 				 gzip.failure);
@@ -135,19 +135,20 @@ static int report_write(struct tool *t, const char *folder, const char *path)
 
 static int report_run(struct tool *t)
 {
-	char folder[64], *path;
+	char directory[64], *path;
 	time_t now = time(NULL);
 	struct tm tm;
 	int code;
 
-	(void)strftime(folder, sizeof(folder), "cotdb-report-%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
-	path =
-	    t->operands.n > 0 ? text_copy(t->operands.word[0]) : text_format("%s.tar.gz", folder);
+	(void)strftime(directory, sizeof(directory), "cotdb-report-%Y%m%dT%H%M%SZ",
+		       gmtime_r(&now, &tm));
+	path = t->operands.n > 0 ? text_copy(t->operands.word[0])
+				 : text_format("%s.tar.gz", directory);
 	/* Finds out now whether it can be made, and leaves nothing if the admin interrupts the rest */
 	code = file_write(t, path, "", 0);
 	if (code == 0) {
 		(void)unlink(path);
-		code = report_write(t, folder, path);
+		code = report_write(t, directory, path);
 	}
 	free(path);
 	return code;

@@ -95,7 +95,7 @@ static bool path_take(json *records, json *record, const struct node_answers *co
 }
 
 /* Asks only the nodes that the record moves to: another one's copy may be of an earlier file with that inode */
-static bool path_look(struct top *t, json *record, uint64_t deadline_ms)
+static bool path_ask(struct top *t, json *record, uint64_t deadline_ms)
 {
 	json *db = database_find(t->now.status, "name", "locking.tdb");
 	uint8_t key[SAMBA_FILE_ID_BYTES], data[128];
@@ -128,7 +128,7 @@ bool hot_poll(struct top *t)
 		json *record = list_at(t->records, t->next_peek++ % n);
 
 		if (record_is_of_file(record) && field(record, "path") == NULL)
-			return path_look(t, record, monotonic_ms() + PEEK_MS);
+			return path_ask(t, record, monotonic_ms() + PEEK_MS);
 	}
 	return false;
 }
@@ -144,18 +144,18 @@ static json *record_find(json *records, json *like)
 	return NULL;
 }
 
-static json *record_new(const struct top *t, json *records, json *told)
+static json *record_new(const struct top *t, json *records, json *reported)
 {
-	const char *db_id = field_text(told, "db_id", "");
-	json *to = list_add_object(records), *before = record_find(t->records, told);
+	const char *db_id = field_text(reported, "db_id", "");
+	json *to = list_add_object(records), *before = record_find(t->records, reported);
 	uint8_t bytes[KEY_BYTES];
-	struct slice key = hex_decode(field_text(told, "key", ""), bytes, sizeof(bytes));
+	struct slice key = hex_decode(field_text(reported, "key", ""), bytes, sizeof(bytes));
 
 	add_text(to, "database",
 		 field_text(database_find(t->now.status, "db_id", db_id), "name", db_id));
 	add_text(to, "db_id", db_id);
 	key_add(to, key);
-	if (field_number(told, "key_bytes", 0) > key.len)
+	if (field_number(reported, "key_bytes", 0) > key.len)
 		add_bool(to, "is_key_cut", true);
 	if (record_is_of_file(to))
 		add_number(to, "inode", samba_file_inode(key));
@@ -169,20 +169,20 @@ static json *record_new(const struct top *t, json *records, json *told)
 }
 
 static void record_merge(const struct top *t, json *records, const struct node_answer *from,
-			 json *told)
+			 json *reported)
 {
-	uint64_t moves = field_number(told, "moves_per_second", 0);
-	json *to = record_find(records, told), *node;
+	uint64_t moves = field_number(reported, "moves_per_second", 0);
+	json *to = record_find(records, reported), *node;
 
 	if (to == NULL)
-		to = record_new(t, records, told);
+		to = record_new(t, records, reported);
 	add_number(to, "moves_per_second", field_number(to, "moves_per_second", 0) + moves);
 	node = list_add_object(field(to, "nodes"));
 	add_text(node, "name", from->name);
 	add_number(node, "pnn", from->pnn);
 	add_text(node, "state", field_text(from->node, "state", ""));
 	add_number(node, "moves_per_second", moves);
-	FOR_EACH_IN (process, field(told, "processes")) {
+	FOR_EACH_IN (process, field(reported, "processes")) {
 		if (!json_object_is_type(process, json_type_object))
 			continue;
 		add_number(process, "pnn", from->pnn);
@@ -226,7 +226,7 @@ void hot_sample(struct top *t, unsigned int wait_ms)
 	t->is_peek_late = false;
 	deadline_ms = monotonic_ms() + PEEK_MS;
 	FOR_EACH_IN (one, records) /* also those with a path: the file may have been renamed */
-		(void)path_look(t, one, deadline_ms);
+		(void)path_ask(t, one, deadline_ms);
 }
 
 /* ---- the report ---- */

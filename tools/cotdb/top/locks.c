@@ -75,7 +75,7 @@ static json *lock_json(const struct search *s, struct slice key, struct samba_lo
 	return to;
 }
 
-static void record_look(struct search *s, struct slice key, uint32_t flags, struct slice data)
+static void record_check(struct search *s, struct slice key, uint32_t flags, struct slice data)
 {
 	/* One smbd_cleanupd holds it, and those of all other nodes wait for ever (source3/smbd/smbd_cleanupd.c) */
 	static const char cleanupd[] = "cleanupd";
@@ -108,7 +108,7 @@ static int record_take(void *search, struct slice key, uint32_t flags, struct sl
 {
 	struct search *s = search;
 
-	record_look(s, key, flags, data);
+	record_check(s, key, flags, data);
 	return ++s->n_records < RECORDS_MAX ? 0 : -E2BIG;
 }
 

@@ -135,7 +135,7 @@ static void waits_print(FILE *out, json *waits, unsigned int columns)
 	if (list_at(waits, 0) != NULL)
 		fputs("\nWAITS\n", out);
 	FOR_EACH_IN (wait, waits) {
-		const char *cure = field_text(wait, "cure", "");
+		const char *fix = field_text(wait, "cure", "");
 		char text[2048], duration[32];
 
 		if (strcmp(field_text(wait, "kind", ""), "g_lock") == 0) {
@@ -145,8 +145,8 @@ static void waits_print(FILE *out, json *waits, unsigned int columns)
 		status_text_duration(field_number(wait, "waited_ms", 0), duration,
 				     sizeof(duration));
 		snprintf(text, sizeof(text), "%s, for %s: %s%s%s", field_text(wait, "node", "?"),
-			 duration, field_text(wait, "sentence", ""), cure[0] != '\0' ? "; " : "",
-			 cure);
+			 duration, field_text(wait, "sentence", ""), fix[0] != '\0' ? "; " : "",
+			 fix);
 		sentence_print(out, text, columns);
 		if (field(wait, "locked_file") != NULL)
 			print_line(out, "    file: %s", field_text(wait, "locked_file", ""));

@@ -4,7 +4,7 @@
  * can say them, stickiness, and resources that have failed.
  */
 #include "cib_rows.h"
-#include "tools/check/cure_layout.h"
+#include "tools/check/fix_layout.h"
 
 #define LOCKED_BY(lock)                                                                            \
 	CLONE("c_fs", FS)                                                                          \
@@ -504,10 +504,10 @@ static void a_cure_is_a_whole_command(void **state)
 	(void)state;
 	memset(name, 'a', sizeof(name) - 1);
 	cib_findings_add(&f, CIB_RULE_NO_LINK_RULE, 0, "a");
-	cure_add_link_rule(&f, name);
-	cure_add_link_rule(&f, "a\nb");
+	fix_add_link_rule(&f, name);
+	fix_add_link_rule(&f, "a\nb");
 	assert_string_equal(f.list[0].cure, "");
-	cure_add_link_rule(&f, "a");
+	fix_add_link_rule(&f, "a");
 	assert_string_equal(f.list[0].cure,
 			    "crm configure location l_a_link a rule -inf: cotdb-link-a eq down; "
 			    "with pcs: pcs constraint location a rule score=-INFINITY "

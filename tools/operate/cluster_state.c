@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* look.c: what the cluster does now, and what Pacemaker's scheduler would do next */
+/* cluster_state.c: what the cluster does now, and what Pacemaker's scheduler would do next */
 #include "config.h"
 #include "operate.h"
 
@@ -70,11 +70,13 @@ bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct
 	return false;
 }
 
-bool will_stop(const struct look *l, const struct forecast *f, const struct cib_primitive *p)
+bool will_stop(const struct cluster_state *state, const struct forecast *f,
+	       const struct cib_primitive *p)
 {
-	for (const struct cib_node *n = l->cib->nodes; n < l->cib->nodes + l->cib->n_nodes; n++)
+	for (const struct cib_node *n = state->cib->nodes;
+	     n < state->cib->nodes + state->cib->n_nodes; n++)
 		if (forecast_has(f, "stop", p->id, n->name) &&
-		    !forecast_has(&l->next, "stop", p->id, n->name))
+		    !forecast_has(&state->next, "stop", p->id, n->name))
 			return true;
 	return false;
 }
@@ -86,14 +88,14 @@ static long version_of(const struct cib *cib, const char *name)
 	return number_of(xmlDocGetRootElement(cib->doc), name, 0);
 }
 
-long look_epoch(const struct look *l)
+long cluster_state_epoch(const struct cluster_state *state)
 {
-	return version_of(l->cib, "epoch");
+	return version_of(state->cib, "epoch");
 }
 
-xmlDoc *look_copy(const struct look *l)
+xmlDoc *cluster_state_copy_cib(const struct cluster_state *state)
 {
-	xmlDoc *copy = xmlCopyDoc(l->cib->doc, 1);
+	xmlDoc *copy = xmlCopyDoc(state->cib->doc, 1);
 
 	if (copy == NULL)
 		abort();
@@ -148,17 +150,17 @@ static bool is_under_way(const struct cib_node *n, const struct cib_primitive *p
 	return false;
 }
 
-bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *v)
+bool is_idle(const struct cluster_state *state, const struct cib_node *node, struct verdict *v)
 {
-	FOR_EACH_PRIMITIVE (p, l->cib) {
-		if (p->id == NULL || (!is_service(p) && !is_public(l, p)))
+	FOR_EACH_PRIMITIVE (p, state->cib) {
+		if (p->id == NULL || (!is_service(p) && !is_service_address(state, p)))
 			continue;
-		FOR_EACH_MEMBER_NODE (n, l->cib) {
+		FOR_EACH_MEMBER_NODE (n, state->cib) {
 			if (node != NULL && n != node)
 				continue;
-			if (forecast_has(&l->next, "stop", p->id, n->name))
+			if (forecast_has(&state->next, "stop", p->id, n->name))
 				return not_yet(v, "%s is stopping on %s", p->id, n->name);
-			if (forecast_has(&l->next, "start", p->id, n->name))
+			if (forecast_has(&state->next, "start", p->id, n->name))
 				return not_yet(v, "%s is starting on %s", p->id, n->name);
 			if (is_under_way(n, p))
 				return not_yet(v, "%s is in transition on %s", p->id, n->name);
@@ -169,24 +171,24 @@ bool is_idle(const struct look *l, const struct cib_node *node, struct verdict *
 
 /* ---- the daemons ---- */
 
-const struct picture *look_picture(struct operation *o)
+const struct picture *cluster_state_picture(struct operation *o)
 {
-	struct look *l = &o->look;
+	struct cluster_state *state = &o->state;
 	struct tool brief = *o->t;
 	json *facts;
 
-	if (l->picture.facts != NULL)
-		return &l->picture;
+	if (state->picture.facts != NULL)
+		return &state->picture;
 	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
 	facts = picture_gather(&brief, false);
-	json_object_object_add(facts, "pacemaker", survey_pacemaker(l->cib));
-	picture_make(&l->picture, facts);
-	return &l->picture;
+	json_object_object_add(facts, "pacemaker", survey_pacemaker(state->cib));
+	picture_make(&state->picture, facts);
+	return &state->picture;
 }
 
-const struct node *look_node(struct operation *o, const struct cib_node *n)
+const struct node *cluster_state_node(struct operation *o, const struct cib_node *n)
 {
-	return picture_node(look_picture(o), cib_node_id(n) - 1);
+	return picture_node(cluster_state_picture(o), cib_node_id(n) - 1);
 }
 
 int engine_require(const struct operation *o)
@@ -204,7 +206,7 @@ int engine_require(const struct operation *o)
 
 uint64_t connections_of(struct operation *o, const struct cib_primitive *p)
 {
-	FOR_EACH_IN (address, field(look_picture(o)->own, "addresses"))
+	FOR_EACH_IN (address, field(cluster_state_picture(o)->own, "addresses"))
 		if (is_same(field_text(address, "resource", NULL), p->id))
 			return field_number(address, "connections", UINT64_MAX);
 	return UINT64_MAX;
@@ -212,40 +214,40 @@ uint64_t connections_of(struct operation *o, const struct cib_primitive *p)
 
 /* ---- all of it ---- */
 
-void look_end(struct look *l)
+void cluster_state_end(struct cluster_state *state)
 {
-	picture_end(&l->picture);
-	forecast_end(&l->next);
-	free(l->is_address);
-	cib_free(l->cib);
-	*l = (struct look){ .cib = NULL };
+	picture_end(&state->picture);
+	forecast_end(&state->next);
+	free(state->is_address);
+	cib_free(state->cib);
+	*state = (struct cluster_state){ .cib = NULL };
 }
 
 /* While the CIB stays as it is, so does the forecast. A rule that runs out makes Pacemaker act, which changes the CIB. */
-bool look_take(struct operation *o, char why[WHY_SIZE])
+bool cluster_state_read(struct operation *o, char why[WHY_SIZE])
 {
-	struct look *l = &o->look;
+	struct cluster_state *state = &o->state;
 	struct cib *cib = NULL;
 
-	picture_end(&l->picture);
+	picture_end(&state->picture);
 	if (!pacemaker_read(o, &cib, why))
 		return false;
-	if (l->next.graph != NULL && version_of(cib, "epoch") == look_epoch(l) &&
-	    version_of(cib, "num_updates") == version_of(l->cib, "num_updates")) {
+	if (state->next.graph != NULL && version_of(cib, "epoch") == cluster_state_epoch(state) &&
+	    version_of(cib, "num_updates") == version_of(state->cib, "num_updates")) {
 		cib_free(cib);
 		return true;
 	}
-	look_end(l);
-	l->cib = cib;
-	l->is_address = calloc(cib->n_primitives + 1, sizeof(bool));
-	if (l->is_address == NULL || cib_movable(cib, l->is_address) != 0)
+	cluster_state_end(state);
+	state->cib = cib;
+	state->is_address = calloc(cib->n_primitives + 1, sizeof(bool));
+	if (state->is_address == NULL || cib_movable(cib, state->is_address) != 0)
 		abort();
-	return forecast_make(o, cib->doc, &l->next, why);
+	return forecast_make(o, cib->doc, &state->next, why);
 }
 
 static bool is_free(struct operation *o, const void *unused, struct verdict *v)
 {
-	const struct cib *cib = o->look.cib;
+	const struct cib *cib = o->state.cib;
 
 	if (!hold_is_free(cib, v))
 		return false;
@@ -256,11 +258,11 @@ static bool is_free(struct operation *o, const void *unused, struct verdict *v)
 	return is_settled(o, unused, v);
 }
 
-int look_begin(struct operation *o)
+int cluster_state_await_idle(struct operation *o)
 {
 	char why[WHY_SIZE];
 
-	if (!look_take(o, why))
+	if (!cluster_state_read(o, why))
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	return await(o, is_free, NULL, "nothing was changed");
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_cure_op.c: the commands that change one option of a resource's operation, and nothing else.
+ * cib_fix_op.c: the commands that change one option of a resource's operation, and nothing else.
  *
  * crmsh has one for that, `configure set`. pcs has none: `resource update ID op NAME ...` removes the first operation of
  * that name and role, and makes a new one of what it is given (resource_update() in pcs/resource.py, 0.11 and 0.12). So
@@ -71,8 +71,8 @@ static struct words options_of(const struct cib_primitive *p, const struct cib_o
 	return w;
 }
 
-void check_cure_op_alone(const struct check *c, const struct cib_op *op, const char *option,
-			 const char *value)
+void check_fix_op_alone(const struct check *c, const struct cib_op *op, const char *option,
+			const char *value)
 {
 	const struct cib_word id = cib_word(attr_of(op->xml, "id"));
 
@@ -81,8 +81,8 @@ void check_cure_op_alone(const struct check *c, const struct cib_op *op, const c
 				  id.text, option, value);
 }
 
-void check_cure_op(const struct check *c, const struct cib_primitive *p, const struct cib_op *op,
-		   const char *op_name, const char *option, const char *value)
+void check_fix_op(const struct check *c, const struct cib_primitive *p, const struct cib_op *op,
+		  const char *op_name, const char *option, const char *value)
 {
 	struct cib_word id = cib_word(p->id);
 	struct words w;
@@ -101,5 +101,5 @@ void check_cure_op(const struct check *c, const struct cib_primitive *p, const s
 				  "op %s%s",
 				  id.text, op_name, option, value, id.text, op_name, w.text);
 	else
-		check_cure_op_alone(c, op, option, value);
+		check_fix_op_alone(c, op, option, value);
 }

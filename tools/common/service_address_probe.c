@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * public_address_probe.c: whether a machine has an address already (public_address.h). Firewalls drop pings, but a host
+ * service_address_probe.c: whether a machine has an address already (service_address.h). Firewalls drop pings, but a host
  * has to answer ARP and neighbour solicitations. The ARP request has no sender address (RFC 5227, 2.1.1), so it changes
  * nobody's cache. Nothing leaves the link.
  */
 #include "config.h"
-#include "public_address.h"
+#include "service_address.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -27,13 +27,13 @@
 enum { ARP, ND };
 
 struct probe {
-	const struct public_addresses *all;
+	const struct service_addresses *all;
 	struct ifaddrs *own;
 	struct pollfd fd[2];
 	char *error;
 };
 
-static bool is_own(const struct probe *p, const struct public_address *a)
+static bool is_own(const struct probe *p, const struct service_address *a)
 {
 	for (const struct ifaddrs *i = p->own; i != NULL; i = i->ifa_next) {
 		size_t at = a->family == AF_INET ? offsetof(struct sockaddr_in, sin_addr)
@@ -43,7 +43,7 @@ static bool is_own(const struct probe *p, const struct public_address *a)
 		    memcmp((const uint8_t *)i->ifa_addr + at, a->bytes,
 			   a->family == AF_INET ? 4 : 16) != 0)
 			continue;
-		(void)snprintf(p->error, PUBLIC_ADDRESS_ERROR_SIZE,
+		(void)snprintf(p->error, SERVICE_ADDRESS_ERROR_SIZE,
 			       "%s is in use: this node has it on %s; choose a free address, which "
 			       "can move between the nodes",
 			       a->text, i->ifa_name);
@@ -65,7 +65,7 @@ static bool link_find(const struct probe *p, const char *nic, struct sockaddr_ll
 	return false;
 }
 
-static bool arp_ask(struct probe *p, const struct public_address *a)
+static bool arp_ask(struct probe *p, const struct service_address *a)
 {
 	struct ether_arp request = { .ea_hdr = { htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4,
 						 htons(ARPOP_REQUEST) } };
@@ -85,7 +85,7 @@ static bool arp_ask(struct probe *p, const struct public_address *a)
 }
 
 /* To the address's solicited-node group (RFC 4291, 2.7.1). The kernel adds the checksum. */
-static bool nd_ask(struct probe *p, const struct public_address *a)
+static bool nd_ask(struct probe *p, const struct service_address *a)
 {
 	struct sockaddr_in6 to = { .sin6_family = AF_INET6,
 				   .sin6_scope_id = if_nametoindex(a->nic) };
@@ -116,12 +116,12 @@ static bool nd_ask(struct probe *p, const struct public_address *a)
 static bool is_claimed(const struct probe *p, int family, const void *bytes, unsigned int index,
 		       const char *who)
 {
-	for (const struct public_address *a = p->all->of; a < p->all->of + p->all->n; a++) {
+	for (const struct service_address *a = p->all->of; a < p->all->of + p->all->n; a++) {
 		if (a->family != family ||
 		    memcmp(a->bytes, bytes, family == AF_INET ? 4 : 16) != 0 ||
 		    (index != 0 && index != if_nametoindex(a->nic)))
 			continue;
-		(void)snprintf(p->error, PUBLIC_ADDRESS_ERROR_SIZE,
+		(void)snprintf(p->error, SERVICE_ADDRESS_ERROR_SIZE,
 			       "%s is in use: %s answers for it on %s; choose a free address, or "
 			       "remove it from that machine",
 			       a->text, who, a->nic);
@@ -161,12 +161,12 @@ static bool round_is_silent(struct probe *p)
 {
 	uint64_t end_ms = monotonic_ms() + ROUND_MS, left_ms;
 
-	for (const struct public_address *a = p->all->of; a < p->all->of + p->all->n; a++) {
+	for (const struct service_address *a = p->all->of; a < p->all->of + p->all->n; a++) {
 		if (is_own(p, a))
 			return false;
 		if (a->family == AF_INET ? arp_ask(p, a) : nd_ask(p, a))
 			continue;
-		(void)snprintf(p->error, PUBLIC_ADDRESS_ERROR_SIZE,
+		(void)snprintf(p->error, SERVICE_ADDRESS_ERROR_SIZE,
 			       "cannot test whether %s is in use: %s; run this as root, on a node "
 			       "where %s is up",
 			       a->text, strerror(errno), a->nic);
@@ -181,14 +181,14 @@ static bool round_is_silent(struct probe *p)
 	return true;
 }
 
-bool public_addresses_are_free(const struct public_addresses *all,
-			       char error[PUBLIC_ADDRESS_ERROR_SIZE])
+bool service_addresses_are_free(const struct service_addresses *all,
+				char error[SERVICE_ADDRESS_ERROR_SIZE])
 {
 	struct probe p = { all, NULL, { { -1, POLLIN, 0 }, { -1, POLLIN, 0 } }, error };
 	bool is_free = true;
 
 	if (getifaddrs(&p.own) != 0) {
-		(void)snprintf(error, PUBLIC_ADDRESS_ERROR_SIZE,
+		(void)snprintf(error, SERVICE_ADDRESS_ERROR_SIZE,
 			       "cannot list this node's addresses: %s", strerror(errno));
 		return false;
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cure_layout.c: see cure_layout.h */
+/* fix_layout.c: see fix_layout.h */
 #include "config.h"
-#include "cure_layout.h"
+#include "fix_layout.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,66 +15,66 @@ static const char *name_of(const char *id)
 }
 
 /* Takes the plan, which has one object. A command that is cut off might do something else. */
-static void cure_by_plan(struct cib_findings *f, struct layout_plan *plan)
+static void fix_by_plan(struct cib_findings *f, struct layout_plan *plan)
 {
 	char *problem = layout_problem(plan, LAYOUT_PCS),
 	     *crm = layout_command(plan->object[0], LAYOUT_CRM),
 	     *pcs = layout_command(plan->object[0], LAYOUT_PCS),
-	     *cure = text_format("%s; with pcs: %s", crm, pcs);
+	     *fix = text_format("%s; with pcs: %s", crm, pcs);
 
-	if (problem == NULL && strlen(cure) < CIB_TEXT_SIZE)
-		cib_findings_cure(f, "%s", cure);
-	free(cure);
+	if (problem == NULL && strlen(fix) < CIB_TEXT_SIZE)
+		cib_findings_cure(f, "%s", fix);
+	free(fix);
 	free(pcs);
 	free(crm);
 	free(problem);
 	layout_free(plan);
 }
 
-void cure_add_order(struct cib_findings *f, const char *kind, const char *first, const char *then)
+void fix_add_order(struct cib_findings *f, const char *kind, const char *first, const char *then)
 {
 	struct layout_plan plan = { .n = 0 };
 	char *id = text_format("o_%s_%s", name_of(first), name_of(then));
 
 	(void)layout_order(&plan, id, kind, name_of(first), name_of(then));
-	cure_by_plan(f, &plan);
+	fix_by_plan(f, &plan);
 	free(id);
 }
 
-void cure_add_colocation(struct cib_findings *f, const char *resource, const char *with)
+void fix_add_colocation(struct cib_findings *f, const char *resource, const char *with)
 {
 	struct layout_plan plan = { .n = 0 };
 	char *id = text_format("l_%s_%s", name_of(resource), name_of(with));
 
 	(void)layout_colocation(&plan, id, name_of(resource), name_of(with));
-	cure_by_plan(f, &plan);
+	fix_by_plan(f, &plan);
 	free(id);
 }
 
-void cure_add_link_rule(struct cib_findings *f, const char *address)
+void fix_add_link_rule(struct cib_findings *f, const char *address)
 {
 	struct layout_plan plan = { .n = 0 };
 	char *id = text_format("l_%s_link", name_of(address));
 
 	(void)layout_link_rule(&plan, id, name_of(address));
-	cure_by_plan(f, &plan);
+	fix_by_plan(f, &plan);
 	free(id);
 }
 
-void cure_add_remote_ban(struct cib_findings *f, const char *clone)
+void fix_add_remote_ban(struct cib_findings *f, const char *clone)
 {
 	struct layout_plan plan = { .n = 0 };
 	char *id = text_format("l_%s_kind", name_of(clone));
 
 	(void)layout_remote_ban(&plan, id, name_of(clone));
-	cure_by_plan(f, &plan);
+	fix_by_plan(f, &plan);
 	free(id);
 }
 
-void cure_add_clone(struct cib_findings *f, const char *cotdb)
+void fix_add_clone(struct cib_findings *f, const char *cotdb)
 {
 	struct layout_plan plan = { .n = 0 };
 
 	(void)layout_clone(&plan, LAYOUT_COTDB_CLONE, name_of(cotdb), 0);
-	cure_by_plan(f, &plan);
+	fix_by_plan(f, &plan);
 }

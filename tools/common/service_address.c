@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* public_address.c: reads addresses and their ranges, and finds their subnet (public_address.h) */
+/* service_address.c: reads addresses and their ranges, and finds their subnet (service_address.h) */
 #include "config.h"
-#include "public_address.h"
+#include "service_address.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,13 +19,13 @@ __attribute__((format(printf, 2, 3))) static bool refuse(char *error, const char
 	va_list args;
 
 	va_start(args, format);
-	(void)vsnprintf(error, PUBLIC_ADDRESS_ERROR_SIZE, format, args);
+	(void)vsnprintf(error, SERVICE_ADDRESS_ERROR_SIZE, format, args);
 	va_end(args);
 	text_end(error);
 	return false;
 }
 
-static unsigned int bits_of(const struct public_address *a)
+static unsigned int bits_of(const struct service_address *a)
 {
 	return a->family == AF_INET ? 32 : 128;
 }
@@ -37,16 +37,16 @@ static bool bit_at(const uint8_t *bytes, unsigned int i)
 
 /* ---- as typed ---- */
 
-static bool address_read(struct public_address *a, const char *text)
+static bool address_read(struct service_address *a, const char *text)
 {
-	*a = (struct public_address){ .family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET };
+	*a = (struct service_address){ .family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET };
 	return inet_pton(a->family, text, a->bytes) == 1 &&
 	       inet_ntop(a->family, a->bytes, a->text, sizeof(a->text)) != NULL;
 }
 
-bool public_address_is(const struct public_address *a, const char *text)
+bool service_address_is(const struct service_address *a, const char *text)
 {
-	struct public_address b;
+	struct service_address b;
 
 	return text != NULL && address_read(&b, text) && strcmp(a->text, b.text) == 0;
 }
@@ -61,8 +61,8 @@ static bool number_read(const char *text, int base, unsigned int most, unsigned 
 	return *n <= most;
 }
 
-static bool last_read(const struct public_address *first, const char *text,
-		      struct public_address *last)
+static bool last_read(const struct service_address *first, const char *text,
+		      struct service_address *last)
 {
 	bool is_ipv4 = first->family == AF_INET;
 	unsigned int n;
@@ -76,7 +76,7 @@ static bool last_read(const struct public_address *first, const char *text,
 	return true;
 }
 
-static void address_increment(struct public_address *a)
+static void address_increment(struct service_address *a)
 {
 	for (unsigned int i = bits_of(a) / 8; i > 0; i--)
 		if (++a->bytes[i - 1] != 0)
@@ -85,7 +85,7 @@ static void address_increment(struct public_address *a)
 }
 
 /* Not unspecified, loopback, multicast, reserved, or an IPv6 address that needs a scope or stands for an IPv4 one */
-static bool is_for_servers(const struct public_address *a)
+static bool is_for_servers(const struct service_address *a)
 {
 	const uint8_t *b = a->bytes;
 
@@ -94,7 +94,7 @@ static bool is_for_servers(const struct public_address *a)
 	return b[0] != 0 && b[0] != 0xff && !(b[0] == 0xfe && (b[1] & 0xc0) == 0x80);
 }
 
-static bool address_append(struct public_addresses *all, const struct public_address *a,
+static bool address_append(struct service_addresses *all, const struct service_address *a,
 			   char *error)
 {
 	if (!is_for_servers(a))
@@ -105,9 +105,9 @@ static bool address_append(struct public_addresses *all, const struct public_add
 	for (size_t i = 0; i < all->n; i++)
 		if (strcmp(all->of[i].text, a->text) == 0)
 			return refuse(error, "%s is given twice", a->text);
-	if (all->n == PUBLIC_ADDRESSES_MAX)
+	if (all->n == SERVICE_ADDRESSES_MAX)
 		return refuse(error, "too many addresses: the limit is %d at a time",
-			      PUBLIC_ADDRESSES_MAX);
+			      SERVICE_ADDRESSES_MAX);
 	all->of[all->n++] = *a;
 	return true;
 }
@@ -122,10 +122,10 @@ static char *cut_at(char *text, char c)
 	return at;
 }
 
-static bool range_parse(struct public_addresses *all, const char *typed, size_t len, char *error)
+static bool range_parse(struct service_addresses *all, const char *typed, size_t len, char *error)
 {
 	int shown = (int)(len < WORD_SIZE ? len : WORD_SIZE - 1);
-	struct public_address a, last;
+	struct service_address a, last;
 	char word[WORD_SIZE], *prefix, *end;
 
 	memcpy(word, typed, (size_t)shown);
@@ -149,8 +149,8 @@ static bool range_parse(struct public_addresses *all, const char *typed, size_t 
 	return false;
 }
 
-bool public_addresses_parse(struct public_addresses *all, const char *word,
-			    char error[PUBLIC_ADDRESS_ERROR_SIZE])
+bool service_addresses_parse(struct service_addresses *all, const char *word,
+			     char error[SERVICE_ADDRESS_ERROR_SIZE])
 {
 	for (;;) {
 		size_t len = strcspn(word, ",");
@@ -172,12 +172,12 @@ static const uint8_t *bytes_of(const struct sockaddr *s, int family)
 }
 
 /* The subnet of one of this node's addresses; false: it is of no use to clients. "eth0:1" is a label on eth0. */
-static bool subnet_read(const struct ifaddrs *i, int family, struct public_address *net)
+static bool subnet_read(const struct ifaddrs *i, int family, struct service_address *net)
 {
 	if (i->ifa_addr == NULL || i->ifa_netmask == NULL || i->ifa_addr->sa_family != family ||
 	    (i->ifa_flags & IFF_LOOPBACK) != 0)
 		return false;
-	*net = (struct public_address){ .family = family };
+	*net = (struct service_address){ .family = family };
 	while (net->prefix < bits_of(net) && bit_at(bytes_of(i->ifa_netmask, family), net->prefix))
 		net->prefix++;
 	for (unsigned int k = 0; k < bits_of(net) / 8; k++)
@@ -189,7 +189,7 @@ static bool subnet_read(const struct ifaddrs *i, int family, struct public_addre
 	return net->prefix > 0 && is_for_servers(net);
 }
 
-static bool subnet_has(const struct public_address *net, const struct public_address *a)
+static bool subnet_has(const struct service_address *net, const struct service_address *a)
 {
 	for (unsigned int i = 0; i < net->prefix; i++)
 		if (bit_at(net->bytes, i) != bit_at(a->bytes, i))
@@ -198,13 +198,13 @@ static bool subnet_has(const struct public_address *net, const struct public_add
 }
 
 struct subnets {
-	struct public_address best; /* the smallest that has the address; prefix 0: none */
-	char rival[IF_NAMESIZE];    /* another interface with that subnet */
-	char list[160];		    /* of all, as far as they fit */
+	struct service_address best; /* the smallest that has the address; prefix 0: none */
+	char rival[IF_NAMESIZE];     /* another interface with that subnet */
+	char list[160];		     /* of all, as far as they fit */
 };
 
-static void subnet_note(struct subnets *s, const struct public_address *net,
-			const struct public_address *a, const char *nic)
+static void subnet_note(struct subnets *s, const struct service_address *net,
+			const struct service_address *a, const char *nic)
 {
 	size_t len = strlen(s->list);
 	char one[100];
@@ -223,7 +223,7 @@ static void subnet_note(struct subnets *s, const struct public_address *net,
 }
 
 /* A subnet's first address, and in IPv4 its last, are no host's, unless it has only two (RFC 3021, RFC 6164) */
-static bool is_host(const struct public_address *a)
+static bool is_host(const struct service_address *a)
 {
 	unsigned int ones = 0, bits = bits_of(a) - a->prefix;
 
@@ -232,11 +232,11 @@ static bool is_host(const struct public_address *a)
 	return bits < 2 || (ones > 0 && (ones < bits || a->family == AF_INET6));
 }
 
-bool public_address_place(struct public_address *a, const char *nic,
-			  char error[PUBLIC_ADDRESS_ERROR_SIZE])
+bool service_address_place(struct service_address *a, const char *nic,
+			   char error[SERVICE_ADDRESS_ERROR_SIZE])
 {
 	struct subnets s = { .list = "" };
-	struct public_address net;
+	struct service_address net;
 	struct ifaddrs *all;
 
 	if (nic != NULL &&

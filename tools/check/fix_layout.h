@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * fix_layout.h: the cures that add a whole statement, which tools/layout writes. Each is for the finding that was
+ * added last. If a name cannot stand in a command, that finding keeps its rule's cure.
+ */
+#ifndef COTDB_CHECK_FIX_LAYOUT_H
+#define COTDB_CHECK_FIX_LAYOUT_H
+
+#include "findings.h"
+
+/* kind: "Mandatory" or "Optional" */
+void fix_add_order(struct cib_findings *f, const char *kind, const char *first, const char *then);
+void fix_add_colocation(struct cib_findings *f, const char *resource, const char *with);
+void fix_add_link_rule(struct cib_findings *f, const char *address);
+void fix_add_remote_ban(struct cib_findings *f, const char *clone);
+void fix_add_clone(struct cib_findings *f, const char *cotdb);
+
+#endif
