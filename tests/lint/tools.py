@@ -55,11 +55,11 @@ def compiler_flags(scratch):
     warnings = re.search(r'^COTDB_CFLAGS="(-.*)"$', configure, re.M)[1]
     libraries = re.findall(r"^PKG_CHECK_MODULES\(\[\w+\], \[([^]]*)\]", configure, re.M)
     asked = ["pkg-config", "--cflags", *re.sub(r">= *\S+", "", " ".join(libraries)).split()]
-    folders = subprocess.run(asked, stdout=-1, text=True, check=True).stdout.split()
+    directories = subprocess.run(asked, stdout=-1, text=True, check=True).stdout.split()
     with open(scratch + "/config.h", "w", encoding="utf-8"):
         pass
     return [*warnings.split(), "-D_GNU_SOURCE", *DEFINED, "-I.", "-Ilib", "-I" + scratch,
-            *(flag.replace("-I", "-isystem", 1) for flag in folders)]
+            *(flag.replace("-I", "-isystem", 1) for flag in directories)]
 
 
 def is_typed(path):

@@ -165,11 +165,11 @@ def add_layer(release, below, path, argv):
     with DebianRoot(release, layers=below) as root:
         # nobody reads documents there
         root.run(["sh", "-c", f"printf 'path-exclude=/usr/share/%s/*\\n' doc locale >{NO_DOCUMENTS}"], check=True)
-        shutil.copy(INSTALL, root.folder + "/tmp")
+        shutil.copy(INSTALL, root.directory + "/tmp")
         outside(root.argv(argv), place + ".log", f"the installation of packages in a Debian {release}", env=ENV)
         root.end()
-        os.remove(f"{root.folder}/upper{NO_DOCUMENTS}")
-        os.rename(root.folder + "/upper", path)
+        os.remove(f"{root.directory}/upper{NO_DOCUMENTS}")
+        os.rename(root.directory + "/upper", path)
 
 
 def with_packages(release, groups):
@@ -202,10 +202,10 @@ def with_backports(release, groups):
 
 def sweep():
     """Runs whose process was killed have left their folders."""
-    for folder in glob.glob(CACHE + "/run-*/"):
-        with contextlib.suppress(OSError), open(folder + "lock") as f:
+    for directory in glob.glob(CACHE + "/run-*/"):
+        with contextlib.suppress(OSError), open(directory + "lock") as f:
             fcntl.flock(f, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            shutil.rmtree(folder, ignore_errors=True)
+            shutil.rmtree(directory, ignore_errors=True)
 
 
 class DebianRoot:
@@ -235,21 +235,21 @@ class DebianRoot:
                 notes.write(f"file {layers[0]}/var/lib/dpkg/status\nsource tools/install-packages\n")
         with locked("runs"):        # nobody sweeps a folder that is not locked yet
             sweep()
-            self.folder = tempfile.mkdtemp(prefix="run-", dir=CACHE)
-            self.lock = open(self.folder + "/lock", "w")
+            self.directory = tempfile.mkdtemp(prefix="run-", dir=CACHE)
+            self.lock = open(self.directory + "/lock", "w")
             fcntl.flock(self.lock, fcntl.LOCK_EX)
-        os.chmod(self.folder, 0o755)
+        os.chmod(self.directory, 0o755)
         for name in "upper/etc", "upper" + ARCHIVES, "work", "root", "tmp":
-            os.makedirs(f"{self.folder}/{name}")
-        os.chmod(self.folder + "/tmp", 0o1777)
+            os.makedirs(f"{self.directory}/{name}")
+        os.chmod(self.directory + "/tmp", 0o1777)
         for name in "resolv.conf", "hosts":
-            shutil.copy(f"/etc/{name}", f"{self.folder}/upper/etc")
+            shutil.copy(f"/etc/{name}", f"{self.directory}/upper/etc")
         for package in glob.glob(f"{self.packages}/*.deb"):
-            os.link(package, f"{self.folder}/upper{ARCHIVES}/{os.path.basename(package)}")
+            os.link(package, f"{self.directory}/upper{ARCHIVES}/{os.path.basename(package)}")
         pairs = [os.path.abspath(x) for pair in self.binds for x in pair]
         # It ends with its standard input, and so with this process
         self.holder = subprocess.Popen(["unshare", "--mount", "--propagation", "private", "sh", "-ec", MOUNT, "sh",
-                                        self.folder, ":".join(layers), *pairs], stdin=-1, stdout=-1, env=ENV,
+                                        self.directory, ":".join(layers), *pairs], stdin=-1, stdout=-1, env=ENV,
                                        start_new_session=True)      # a Ctrl-C is for the program inside
         if self.holder.stdout.readline() != b"ready\n":
             self.__exit__()
@@ -269,12 +269,12 @@ class DebianRoot:
         self.holder.stdin.close()
         self.holder.wait()
         os.makedirs(self.packages, exist_ok=True)
-        for package in glob.glob(f"{self.folder}/upper{ARCHIVES}/*.deb"):
+        for package in glob.glob(f"{self.directory}/upper{ARCHIVES}/*.deb"):
             os.replace(package, f"{self.packages}/{os.path.basename(package)}")
             with contextlib.suppress(FileNotFoundError):    # rename() leaves both when they are one file
                 os.unlink(package)
 
     def __exit__(self, *_):
         self.end()
-        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
         self.lock.close()

@@ -35,8 +35,8 @@ def cgroup_remove(cgroup: Path) -> None:
     until = time.monotonic() + 60
     while "populated 1" in (cgroup / "cgroup.events").read_text() and time.monotonic() < until:
         time.sleep(0.01)
-    for folder, _, _ in os.walk(cgroup, topdown=False):
-        os.rmdir(folder)
+    for directory, _, _ in os.walk(cgroup, topdown=False):
+        os.rmdir(directory)
 
 
 def sandboxes_remove(env, out, keep: Path | None) -> None:

@@ -28,9 +28,10 @@ def sources():
         names = subprocess.run(git, stdout=-1, check=True).stdout.decode().split("\0")
         return {n for n in names if os.path.isfile(f"{SOURCE}/{n}")}
     found = set()       # a released archive
-    for folder, folders, files in os.walk(SOURCE):
-        folders[:] = [d for d in folders if folder != SOURCE or d == "build-aux" or not d.startswith("build")]
-        found.update(os.path.relpath(f"{folder}/{f}", SOURCE) for f in files)
+    for directory, directories, files in os.walk(SOURCE):
+        directories[:] = [d for d in directories
+                          if directory != SOURCE or d == "build-aux" or not d.startswith("build")]
+        found.update(os.path.relpath(f"{directory}/{f}", SOURCE) for f in files)
     return found
 
 

@@ -10,9 +10,9 @@ from pathlib import Path
 @functools.cache
 def includes(build: str, source: str) -> set[str]:
     """The absolute paths of a C file and its headers, from what the compiler has left for make. Empty if unknown."""
-    folder, found = Path(build, os.path.dirname(source), ".deps"), set()
+    directory, found = Path(build, os.path.dirname(source), ".deps"), set()
     for pattern in f"{Path(source).stem}.P*o", f"*-{Path(source).stem}.P*o":
-        for rules in folder.glob(pattern):
+        for rules in directory.glob(pattern):
             found |= set(re.findall(r"[^\s\\:]+\.(?:c|h|def)\b", rules.read_text()))
     return {os.path.realpath(os.path.join(build, path)) for path in found if not path.startswith("/usr/")}
 

@@ -50,18 +50,19 @@ def file_name() -> str:
 class Account:
     """Who logs in. The client has a configuration of its own, so that it shares no files with this node's Samba."""
 
-    def __init__(self, folder: str, server_name: str, workgroup: str, realm: str, port: int, timeout_ms: int) -> None:
+    def __init__(self, directory: str, server_name: str, workgroup: str, realm: str, port: int,
+                 timeout_ms: int) -> None:
         from samba import credentials
         from samba.samba3 import param
-        self.folder, self.server_name, self.timeout_ms = folder, server_name, timeout_ms
+        self.directory, self.server_name, self.timeout_ms = directory, server_name, timeout_ms
         self.port, self.uses_kerberos, self.pid = port, False, 0
-        with open(folder + "/smb.conf", "w", encoding="utf-8", errors="surrogateescape") as f:
+        with open(directory + "/smb.conf", "w", encoding="utf-8", errors="surrogateescape") as f:
             f.write(f"[global]\nworkgroup = {workgroup}\nrealm = {realm}\nclient min protocol = SMB2_02\n")
             f.write(f"{'client smb transports' if has_transports() else 'smb ports'} = {port}\n")
             for name in "lock directory", "state directory", "cache directory", "private dir":
-                f.write(f"{name} = {folder}\n")
+                f.write(f"{name} = {directory}\n")
         self.settings = param.get_context()
-        self.settings.load(folder + "/smb.conf")
+        self.settings.load(directory + "/smb.conf")
         self.credentials = credentials.Credentials()
         self.credentials.set_conf(self.settings)
 
@@ -72,7 +73,7 @@ class Account:
             return address
         if self.pid != os.getpid():
             self.pid = os.getpid()
-            self.settings.set("lock directory", tempfile.mkdtemp(dir=self.folder))
+            self.settings.set("lock directory", tempfile.mkdtemp(dir=self.directory))
         entry = f"[{address}]:0" if ":" in address else f"{address}:0"
         if not library().gencache_set(encoded(f"NBT/{self.server_name.upper()}#20"), entry.encode(),
                                       int(time.time()) + 86400):
@@ -209,8 +210,8 @@ class Tree:
 
     def list(self) -> None:
         """Reads the first few names."""
-        with self.open("", access=READ, options=DIRECTORY) as folder:
-            request = self.send("query_directory", NAMES_INFORMATION, 0, 0, *folder.id, b"*", 1024)
+        with self.open("", access=READ, options=DIRECTORY) as directory:
+            request = self.send("query_directory", NAMES_INFORMATION, 0, 0, *directory.id, b"*", 1024)
             request.finish(request.memory, byref(c_void_p()), byref(c_uint32()))
 
 

@@ -62,11 +62,11 @@ def password_ask(user: str) -> str:
         raise Error("verify: no password was given", EXIT_USAGE) from None
 
 
-def account_open(job: Job, conf: SmbConf, folder: str) -> tuple[Account, str]:
+def account_open(job: Job, conf: SmbConf, directory: str) -> tuple[Account, str]:
     """With the user's name"""
     from samba.credentials import DONT_USE_KERBEROS, MUST_USE_KERBEROS
     workgroup, realm = conf.globals.get("workgroup", "WORKGROUP"), conf.globals.get("realm", "")
-    account = Account(folder, conf.server_name(), workgroup, realm, conf.port(), job.timeout_ms)
+    account = Account(directory, conf.server_name(), workgroup, realm, conf.port(), job.timeout_ms)
     credentials, account.uses_kerberos = account.credentials, job.uses_kerberos
     credentials.set_kerberos_state(MUST_USE_KERBEROS if job.uses_kerberos else DONT_USE_KERBEROS)
     if job.user is None and job.authentication_file is None:
@@ -142,7 +142,7 @@ def failover_test(job: Job, account: Account, outcomes: dict[Share, Outcome], no
     return None
 
 
-def verify(job: Job, folder: str, findings: Findings, progress: output.Progress) -> dict:
+def verify(job: Job, directory: str, findings: Findings, progress: output.Progress) -> dict:
     """The report"""
     library_check()
     address_choose(job)     # a wrong --address is said at once
@@ -150,7 +150,7 @@ def verify(job: Job, folder: str, findings: Findings, progress: output.Progress)
     conf = SmbConf.load(job)
     progress.clear()
     try:
-        account, user = account_open(job, conf, folder)
+        account, user = account_open(job, conf, directory)
     except UnicodeError:
         raise Error("verify: the user's name or password is not in UTF-8; check the terminal's encoding",
                     EXIT_USAGE) from None
@@ -204,8 +204,8 @@ def main(job_fd: int) -> int:
             signal.signal(number, interrupt)
     try:
         try:
-            with tempfile.TemporaryDirectory(prefix="cotdb-verify-") as folder:
-                report = verify(job, folder, findings, progress)
+            with tempfile.TemporaryDirectory(prefix="cotdb-verify-") as directory:
+                report = verify(job, directory, findings, progress)
         finally:
             with contextlib.suppress(OSError):
                 progress.clear()

@@ -16,7 +16,7 @@ UNAVAILABLE = "switched off by available = no"
 # As in doc/filesystems.md
 GLUSTER_SETTINGS = "user.smb disable", "group samba", "performance.quick-read off"
 GLUSTER_MOUNT = "Add direct-io-mode=enable to the mount's options on all nodes. "
-CEPH_CURE = "Set fuse_disable_pagecache = true under [client] in ceph.conf on all nodes, and mount CephFS again"
+CEPH_FIX = "Set fuse_disable_pagecache = true under [client] in ceph.conf on all nodes, and mount CephFS again"
 
 
 class SmbConf:
@@ -74,20 +74,20 @@ class SmbConf:
             return UNAVAILABLE
         return "a referral to another server" if self.get(share, "msdfs proxy") else None
 
-    def coherence_cure(self, share: str) -> str:
+    def coherence_fix(self, share: str) -> str:
         """For a filesystem that serves old data from a cache"""
         source, kind = mount_of(self.get(share, "path"))
         if re.search(r"\bglusterfs\b", self.get(share, "vfs objects")):
-            return gluster_cure(self.get(share, "glusterfs:volume", share))
+            return gluster_fix(self.get(share, "glusterfs:volume", share))
         if kind == "fuse.glusterfs":
-            return GLUSTER_MOUNT + gluster_cure(source.rpartition(":")[2].strip("/").partition("/")[0])
+            return GLUSTER_MOUNT + gluster_fix(source.rpartition(":")[2].strip("/").partition("/")[0])
         if kind in ("fuse.ceph-fuse", "fuse.ceph"):
-            return CEPH_CURE + "."
-        return (f"Turn off the filesystem's client caches; see doc/filesystems.md. With ceph-fuse: {CEPH_CURE}. "
-                f"With GlusterFS: {GLUSTER_MOUNT}{gluster_cure('VOLUME')}")
+            return CEPH_FIX + "."
+        return (f"Turn off the filesystem's client caches; see doc/filesystems.md. With ceph-fuse: {CEPH_FIX}. "
+                f"With GlusterFS: {GLUSTER_MOUNT}{gluster_fix('VOLUME')}")
 
 
-def gluster_cure(volume: str) -> str:
+def gluster_fix(volume: str) -> str:
     return "Run on a GlusterFS server:" + "".join(f"\ngluster volume set {shlex.quote(volume)} {setting}"
                                                   for setting in GLUSTER_SETTINGS)
 

@@ -251,6 +251,6 @@ class Trial:
             if self.counter_is_right():
                 self.outcome.tests[test] = PASSED
             else:
-                self.fail(test, finding("lost-updates", fix=self.conf.coherence_cure(self.share.name)))
+                self.fail(test, finding("lost-updates", fix=self.conf.coherence_fix(self.share.name)))
         except SmbError as e:
             self.error_note(test, e, step)

@@ -150,7 +150,7 @@ def serve_under_pacemaker(*victims):
         return probe.returncode == 0 and int(probe.stdout) != old
 
     c.wait("smbd under Pacemaker", lambda: serves(0), 30)
-    for what, victim, is_told in victims:
+    for what, victim, is_notified in victims:
         # a start that goes on would fail instead
         c.wait("its start is known",
                lambda: re.search("c_smbd.*?Started: .*" + c.name(1), c.sh(1, "crm_mon -1"), re.S), 10)
@@ -160,7 +160,7 @@ def serve_under_pacemaker(*victims):
         c.sh(1, f"kill -9 {victim}")
         c.wait(f"smbd is back after {what} was killed", lambda: serves(old), 10)
         say(f"after {what} was killed smbd was back in {time.monotonic() - begin:.2f} s")
-        expect_equal("asyncmon" in c.sh(1, "crm_mon -1f"), is_told, "Pacemaker was told" if is_told else
+        expect_equal("asyncmon" in c.sh(1, "crm_mon -1f"), is_notified, "Pacemaker was told" if is_notified else
                      "Pacemaker did not have to be told")
     expect_equal(c.boots(1), 1, "and nobody was fenced")
     begin = time.monotonic()

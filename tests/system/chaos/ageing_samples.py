@@ -7,7 +7,7 @@ import re
 import subprocess
 from pathlib import Path
 
-FOLDERS = "/run/cotdb", "/run/ctdb", "/var/lib/cotdb"       # not the log, which is logrotate's to bound
+DIRECTORIES = "/run/cotdb", "/run/ctdb", "/var/lib/cotdb"   # not the log, which is logrotate's to bound
 
 # KiB of the files that fill for longer than an hour, and then begin anew. Only what is above that counts.
 RINGS = {r".*\.wal": 2 * 4096, "events": 512}       # WAL_BYTES twice (wal.c cuts it there); JOURNAL_EVENTS slots
@@ -52,14 +52,14 @@ def of_processes(pids):
 def of_files(root):
     """The space of each file, and the sums for each folder"""
     values = collections.Counter()
-    for top in FOLDERS:
-        for folder, folders, files in os.walk(root + top):
-            values[f"{top} files"] += len(folders) + len(files)
+    for top in DIRECTORIES:
+        for directory, directories, files in os.walk(root + top):
+            values[f"{top} files"] += len(directories) + len(files)
             for name in files:
                 with contextlib.suppress(FileNotFoundError):
                     ring = sum(kib for pattern, kib in RINGS.items() if re.fullmatch(pattern, name))
-                    kib = max(0, os.lstat(f"{folder}/{name}").st_blocks // 2 - ring)
-                    values[f"{folder.removeprefix(root)}/{name} KiB"] = kib
+                    kib = max(0, os.lstat(f"{directory}/{name}").st_blocks // 2 - ring)
+                    values[f"{directory.removeprefix(root)}/{name} KiB"] = kib
                     values[f"{top} KiB"] += kib
     return values
 

@@ -64,6 +64,6 @@ def judge(samples, needed):
     if growing := [s.name for s in series if s.trend == GROWS]:
         return FAILED, [*lines, "it ages; these still grow: " + "; ".join(growing)]
     level = {s.name for s in series if s.trend == LEVEL}
-    if lacking := sorted(set(needed) - level):
-        return FAILED, [*lines, "there are too few samples of: " + "; ".join(lacking)]
+    if missing := sorted(set(needed) - level):
+        return FAILED, [*lines, "there are too few samples of: " + "; ".join(missing)]
     return PASSED, [*lines, f"all {len(level)} series have levelled off in {seconds:.0f} s"]

@@ -24,7 +24,7 @@ class Hold:
         self.take, self.certain_until, self.possible_until = take, -NEVER, NEVER
 
 
-def told(r):
+def describe(r):
     return r.begin, f"{r.session} on node{r.node}: {r.verb} {r.lock}: {r.result} after {r.end - r.begin:.3f} s"
 
 
@@ -70,7 +70,7 @@ class Spans:
 
 def passed(r, hold):
     return violation("passed", f"{r.session} could {r.verb} {r.lock}, which {hold.take.session} held", r.begin,
-                     told(hold.take), told(r), (hold.certain_until, f"{hold.take.session} still holds it"))
+                     describe(hold.take), describe(r), (hold.certain_until, f"{hold.take.session} still holds it"))
 
 
 def check_lock(history, requests, holds):
@@ -85,15 +85,17 @@ def check_lock(history, requests, holds):
             yield passed(r, hold)
         elif r.result == "refused" and not possible.find(r.end, r.begin):
             last = possible.find(r.end, -NEVER)
-            yield violation("outlived", f"{r.session} could not {r.verb} {r.lock}, which nobody held", r.begin, told(r),
-                            *([told(last.take), (last.possible_until, "that hold is over")] if last else []))
+            yield violation("outlived", f"{r.session} could not {r.verb} {r.lock}, which nobody held", r.begin,
+                            describe(r),
+                            *([describe(last.take), (last.possible_until, "that hold is over")] if last else []))
 
 
 def check_errors(history, session):
     for r in signs_of_life(session)[:-1]:
         if r.result not in ("ok", "refused") and history.counts_until(r.node, r.begin) > r.end and \
                 not history.may_fail(session[0], r):
-            yield violation("error", f"{r.session} got the status {r.result} for {r.verb} {r.lock}", r.begin, told(r))
+            yield violation("error", f"{r.session} got the status {r.result} for {r.verb} {r.lock}", r.begin,
+                            describe(r))
 
 
 def check(history):

@@ -39,10 +39,10 @@ class Cases(list):
             if case.group != group or (wanted and not case.names & set(wanted.split(","))):
                 continue
             say("---- " + " ".join(sorted(case.names)))
-            reader.cured.clear()
+            reader.fixed.clear()
             reader.typed.clear()
             case.function(reader)
-            assert case.names <= reader.cured and case.commands <= reader.typed, (case, reader.cured, reader.typed)
+            assert case.names <= reader.fixed and case.commands <= reader.typed, (case, reader.fixed, reader.typed)
             reader.expect_content()
 
 

@@ -28,7 +28,7 @@ class Reader(Admin):
         super().__init__(cluster, say)
         self.options = options              # for health and metrics
         self.seen: set[str] = set()         # problems and findings that were reported, and are not known to be gone
-        self.cured: set[str] = set()
+        self.fixed: set[str] = set()
         self.typed: set[str] = set()        # as fix_texts.commands() shortens them
 
     def report(self, k: int) -> dict:
@@ -95,14 +95,14 @@ class Reader(Admin):
         for address in *smbd.ADDRESSES, *map(self.address, nodes):
             self.wait(k, f"a client works at {address}", lambda: self.can_work(k, address))
 
-    def expect_cured(self, k: int, name: str, serving: tuple[int, ...] | None = None) -> None:
+    def expect_fixed(self, k: int, name: str, serving: tuple[int, ...] | None = None) -> None:
         self.expect_work(k, *serving or self.everybody())
         self.wait(k, f"{name} is gone", lambda: all(p["name"] != name for p in self.problems(k)))
-        self.note_cured(name)
+        self.note_fixed(name)
 
-    def note_cured(self, name: str) -> None:
+    def note_fixed(self, name: str) -> None:
         self.seen.remove(name)
-        self.cured.add(name)
+        self.fixed.add(name)
 
     def is_content(self, *allowed: str) -> bool:
         """allowed: problems, and rules of `cotdb check` that warn"""
@@ -122,14 +122,14 @@ class Reader(Admin):
         if first:
             first()
         self.type(on or ask, problem)
-        self.expect_cured(ask, name, serving)
+        self.expect_fixed(ask, name, serving)
 
-    def look(self, name: str, shows: str, then: Action, ask: int = 1, on: int | None = None,
-             may_fail: bool = False, **which) -> None:
+    def diagnose(self, name: str, shows: str, then: Action, ask: int = 1, on: int | None = None,
+                 may_fail: bool = False, **which) -> None:
         """A command that shows the cause. then: the repair that the advice describes"""
         self.type(on or ask, self.read(ask, name, **which), shows, may_fail)
         then()
-        self.expect_cured(ask, name)
+        self.expect_fixed(ask, name)
 
 
 class Checker(Reader):
@@ -161,7 +161,7 @@ class Checker(Reader):
         self.expect_work(ask, *serving or self.everybody())
         self.expect_gone(*rules, ask=ask)
         for rule in rules:
-            self.note_cured(rule)
+            self.note_fixed(rule)
 
     def expect_content(self) -> None:
         self.wait(1, "check and health find nothing", lambda: not self.findings() and self.is_content(), 60)

@@ -14,9 +14,9 @@ HISTORY = "handles"
 
 
 class HandleClients:
-    def __init__(self, folder: str, seed: int, nodes: int) -> None:
+    def __init__(self, directory: str, seed: int, nodes: int) -> None:
         """folder: for their history"""
-        self.history = open(f"{folder}/{HISTORY}", "w+")
+        self.history = open(f"{directory}/{HISTORY}", "w+")
         self.served: dict[str, float] = {}      # when each client has begun the last request that was answered
         self.unfinished = ""
         addresses = [base.address(base.load_conf(), k) for k in range(1, nodes + 1)] + smbd.ADDRESSES

@@ -4,7 +4,7 @@ import abc, argparse, collections, itertools, os, random, re, shutil, signal, su
 
 from harness import NAMES, Cluster, base, say
 
-TOLD = 3                # so many violations of a kind are printed in full
+SHOWN = 3               # so many violations of a kind are printed in full
 
 
 class Failure(Exception):
@@ -67,8 +67,8 @@ def tell(violations, story, always=()):
     kinds = collections.Counter()
     for v in sorted(violations, key=lambda v: v.at):
         kinds[v.kind] += 1
-        if kinds[v.kind] <= TOLD or v.kind in always:
-            print(v.tell(story if kinds[v.kind] <= TOLD else []), flush=True)
+        if kinds[v.kind] <= SHOWN or v.kind in always:
+            print(v.tell(story if kinds[v.kind] <= SHOWN else []), flush=True)
     if kinds:
         print("violations: " + ", ".join(f"{n} {kind}" for kind, n in kinds.items()), flush=True)
     return kinds
@@ -85,13 +85,13 @@ def crashes(nodes):
 
 def keep(run, args):
     """Histories and logs, where they outlive the sandbox"""
-    folder = f"{os.environ.get('TESTS_LOGS', '/var/tmp')}/cotdb-{run.name}-{args.seed}-{args.nodes}-{os.getpid()}"
+    directory = f"{os.environ.get('TESTS_LOGS', '/var/tmp')}/cotdb-{run.name}-{args.seed}-{args.nodes}-{os.getpid()}"
     for k in range(1, args.nodes + 1):
-        shutil.copytree(f"{base.SANDBOX}/nodes/node{k}/var/log", f"{folder}/node{k}", ignore_dangling_symlinks=True,
+        shutil.copytree(f"{base.SANDBOX}/nodes/node{k}/var/log", f"{directory}/node{k}", ignore_dangling_symlinks=True,
                         ignore=shutil.ignore_patterns("crew"))
     for path in base.SANDBOX + "/log", *run.files:
-        shutil.copy(path, folder)
-    return folder
+        shutil.copy(path, directory)
+    return directory
 
 
 def play(run, args):

@@ -61,9 +61,9 @@ def test_unknown_is_not_level():
         code, text = verdict("x KiB", value_at, seconds=1790)
         assert code == NOT_JUDGED and text.startswith("too short to judge")
     assert judge([], [])[0] == judge([(5, {"x KiB": 1})], [])[0] == NOT_JUDGED
-    lacking = FAILED, "there are too few samples of: x KiB"
-    assert verdict("x KiB", lambda at: 1, step=200) == lacking
-    assert verdict("x KiB", lambda at: 1 if at < 2000 else None) == lacking
+    missing = FAILED, "there are too few samples of: x KiB"
+    assert verdict("x KiB", lambda at: 1, step=200) == missing
+    assert verdict("x KiB", lambda at: 1 if at < 2000 else None) == missing
 
 
 def test_samples_see_growth(tmp_path):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fixes of `cotdb check` for resources, databases and smb.conf are tried on two nodes with Samba. agent/cures and
-agent/cures-served have those for the options of resources, and test_node_fixes.py those for corosync. A fix is
-typed into both crmsh and pcs only if agent/cures cannot type it on a file."""
+"""The fixes of `cotdb check` for resources, databases and smb.conf are tried on two nodes with Samba. agent/fixes and
+agent/fixes-served have those for the options of resources, and test_node_fixes.py those for corosync. A fix is
+typed into both crmsh and pcs only if agent/fixes cannot type it on a file."""
 import re
 import shutil
 import sys
@@ -25,7 +25,7 @@ SMB_CONF = "/etc/samba/smb.conf"
 
 @case("resources", "resource-blocked", "crm resource cleanup")
 def _(r):
-    """agent/cures-served types the same fix into pcs, for resource-failed"""
+    """agent/fixes-served types the same fix into pcs, for resource-failed"""
     r.c.set_monitor("p_ip1", "on-fail", "block")
     r.c.set_monitor("p_ip1", "interval", "2s", wait=True)
     holder = int(r.c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
@@ -406,7 +406,7 @@ def _(r):
              "crm configure delete")):
         fault()
         r.do(advice(r, name, command), command + "[^;]*")
-        r.expect_cured(1, name)
+        r.expect_fixed(1, name)
     set_votes = "sed -i 's/two_node: ./two_node: {}/' /etc/corosync/corosync.conf"
     for k in r.everybody():
         r.c.sh(k, set_votes.format(0))
@@ -415,17 +415,17 @@ def _(r):
     for k in r.everybody():
         r.c.sh(k, set_votes.format(1))
     r.do(fix, "corosync-cfgtool -R")
-    r.expect_cured(1, "failover-quorum")
+    r.expect_fixed(1, "failover-quorum")
     make(r, "maintenance")
     r.do(advice(r, "maintenance", "when the maintenance is finished"), "crm configure property [^;]*")
-    r.expect_cured(1, "maintenance")
+    r.expect_fixed(1, "maintenance")
 
 
 @OF_HEALTH.add("settings", "resource-failed")
 def _(r):
     r.c.sh(1, f"crm_attribute --lifetime reboot -N {r.c.name(2)} -n 'fail-count-p_ip1#start_0' -v INFINITY")
     r.do(advice(r, "resource-failed", "cleanup"), "crm resource [^;]*")
-    r.expect_cured(1, "resource-failed")
+    r.expect_fixed(1, "resource-failed")
 
 
 @OF_HEALTH.add("settings", "share-unusable node-unfit files-differ")
@@ -435,17 +435,17 @@ def _(r):
     r.all_name("share-unusable", detail="share share: /clusterfs/share does not exist")
     advice(r, "share-unusable", "restore the directory")
     r.c.sh(1, "mv /clusterfs/moved /clusterfs/share")
-    r.expect_cured(1, "share-unusable")
+    r.expect_fixed(1, "share-unusable")
     follower = 2 - r.c.daemon(1)["leader"]      # the leader has its lock open for writing
     r.c.sh(follower, "mount -o remount,bind,ro /clusterfs")
     advice(r, "node-unfit", "mount it for writing")
     r.c.sh(follower, "mount -o remount,bind,rw /clusterfs")
-    r.expect_cured(1, "node-unfit")
+    r.expect_fixed(1, "node-unfit")
     configure(r, f"[share]\n{FILEID}fsname", 2)
     advice(r, "files-differ", "the same fileid settings")
     configure(r, "", 2)
     restart_smbd(r)
-    r.expect_cured(1, "files-differ")
+    r.expect_fixed(1, "files-differ")
 
 
 @OF_HEALTH.add("settings", "storage-full")
@@ -455,8 +455,8 @@ def _(r):
             r.c.sh(k, f"mount --mkdir -t tmpfs -o nr_inodes=2 none /run/{name} && touch /run/{name}/last")
     # The read-only share stays full, which is no problem
     configure(r, "[archive]\npath = /run/archive\n[tiny]\npath = /run/tiny\nread only = no")
-    r.look("storage-full", " 0 /run/tiny", lambda: [r.c.sh(k, "rm /run/tiny/last") for k in r.everybody()],
-           detail="/run/tiny has run out of inodes")
+    r.diagnose("storage-full", " 0 /run/tiny", lambda: [r.c.sh(k, "rm /run/tiny/last") for k in r.everybody()],
+               detail="/run/tiny has run out of inodes")
     configure(r, "")
 
 

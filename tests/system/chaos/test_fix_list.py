@@ -2,13 +2,13 @@
 """Each fix that health, check and verify can print has a test that tries it, or is listed here with the reason. The
 same holds for each command in a fix or in a reason for waiting. No cluster runs: the tests claim what they try, and
 check their claims when they run."""
-# reads only: tests/system/agent/cures.py tools/cotdb/health/* tools/check/* tools/verify/*
+# reads only: tests/system/agent/fixes.py tools/cotdb/health/* tools/check/* tools/verify/*
 import runpy
 
 import fix_texts
 import test_check_fixes, test_fixes, test_node_fixes, test_verify_fixes, test_veto_fixes
 
-CURES = runpy.run_path(str(fix_texts.TOP / "tests/system/agent/cures.py"))
+AGENT_FIXES = runpy.run_path(str(fix_texts.TOP / "tests/system/agent/fixes.py"))
 CASES = [(cases.kind, case) for cases in (test_fixes.CASES, test_check_fixes.CASES, test_check_fixes.OF_HEALTH,
                                           test_node_fixes.CASES, test_veto_fixes.CASES, test_verify_fixes.CASES)
          for case in cases]
@@ -53,7 +53,8 @@ def claims():
     """Names and commands"""
     return {f"{kind}/{name}" for kind, case in CASES for name in case.names} | \
         {command for _, case in CASES for command in case.commands} | \
-        {"check/" + rule for rule in CURES["SERVED_RULES"]} | CURES["FILE_COMMANDS"] | CURES["SERVED_COMMANDS"]
+        {"check/" + rule for rule in AGENT_FIXES["SERVED_RULES"]} | \
+        AGENT_FIXES["FILE_COMMANDS"] | AGENT_FIXES["SERVED_COMMANDS"]
 
 
 def excuses():

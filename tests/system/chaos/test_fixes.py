@@ -76,7 +76,7 @@ def _(r):
     problem = r.read(2, "address-down", detail="p_ip1")
     r.enter(1, r.part(problem["advice"], "pcs resource enable") + " " + problem["command"].split()[-1])
     r.follow("address-disabled", ask=2, detail="p_ip2")
-    r.expect_cured(2, "address-down")
+    r.expect_fixed(2, "address-down")
 
 
 @case("samba", "settings-differ")
@@ -98,7 +98,7 @@ def _(r):
         r.expect_content()
         r.c.sh(2, "sed -i " + change)
         r.all_name(name, 2, detail)
-    r.look("settings-differ", "valid users = nobody", on=2, then=put_back)
+    r.diagnose("settings-differ", "valid users = nobody", on=2, then=put_back)
 
 
 @case("samba", "no-smbd")
@@ -131,7 +131,7 @@ def _(r):
     r.named(1, "maintenance", 2)
     resume = r.stop(*r.processes(2, "cotdb-smbd-keeper"))       # or it ends smbd, and so the problem, at once
     r.kill(*r.processes(2, "winbindd"))
-    r.look("winbindd-down", "p_smbd", then=lambda: (resume(), manage()))
+    r.diagnose("winbindd-down", "p_smbd", then=lambda: (resume(), manage()))
     r.c.clean_up()
 
 
@@ -153,7 +153,7 @@ def _(r):
     address, holder = smbd.ADDRESSES[0], smbd.where(smbd.ADDRESSES[0])
     other = 1 if holder != r.c.name(1) else 2
     r.c.sh(other, f"ip address add {address}/24 dev eth0")
-    r.look("address-duplicate", holder, then=lambda: r.c.sh(other, f"ip address del {address}/24 dev eth0"))
+    r.diagnose("address-duplicate", holder, then=lambda: r.c.sh(other, f"ip address del {address}/24 dev eth0"))
 
 
 @case("samba", "interface-down")
@@ -167,7 +167,7 @@ location l_ip3_link p_ip3 rule -inf: cotdb-link-p_ip3 eq down
 END
 crm_resource --wait""")
     r.c.sh(2, "ip link set cable down")
-    r.look("interface-down", "NO-CARRIER", on=2, then=lambda: r.c.sh(2, "ip link set cable up"))
+    r.diagnose("interface-down", "NO-CARRIER", on=2, then=lambda: r.c.sh(2, "ip link set cable up"))
     r.c.stop_resource("p_ip3", wait=True)
     r.c.sh(1, """cibadmin --delete-all --force --xpath '//constraints/*[@rsc="p_ip3"]|//primitive[@id="p_ip3"]'""")
 
@@ -192,7 +192,7 @@ def _(r):
         problem = r.read(1, "helper-restarted", about=2, detail=program)
         assert f"{program} exited on {r.c.name(2)}" in r.c.sh(1, "cotdb events")
     r.type(2, problem)
-    r.expect_cured(1, "helper-restarted")
+    r.expect_fixed(1, "helper-restarted")
 
 
 @case("processes", "engine-restarted", "tail -n")
@@ -286,8 +286,8 @@ def _(r):
     holder = hold_lock(r, 1)
     standby(r, 2)
     r.c.wait("a minute of recovery", lambda: any(p["name"] == "slow-recovery" for p in r.problems(1)), 60, 5)
-    r.look("slow-recovery", "WAITS on " + r.c.name(1), may_fail=True,
-           then=lambda: (r.c.sh(1, "kill -CONT $(cat /tmp/holder)"), holder.wait(30), online(r, 2)))
+    r.diagnose("slow-recovery", "WAITS on " + r.c.name(1), may_fail=True,
+               then=lambda: (r.c.sh(1, "kill -CONT $(cat /tmp/holder)"), holder.wait(30), online(r, 2)))
 
 
 @case("processes", "daemon-down")
@@ -303,7 +303,7 @@ def _(r):
     r.c.sh(1, f"pdbedit -u {smbd.USER} -f Full")
     r.wait(1, "node1 names the disk", lambda: any(
         p["name"] == "node-inactive" and "free" in (p["detail"] or "") for p in r.problems(1)))
-    r.look("node-inactive", disk.PLACE, on=2, may_fail=True, then=free)
+    r.diagnose("node-inactive", disk.PLACE, on=2, may_fail=True, then=free)
     r.c.set_monitor("p_cotdb", "interval", "10s")
     r.c.clean_up()
 
@@ -311,7 +311,7 @@ def _(r):
 @case("processes", "cluster-down")
 def _(r):
     mend = fail_cotdb(r, 1, 2)
-    r.look("cluster-down", "p_cotdb", then=lambda: (mend(), r.c.clean_up()))
+    r.diagnose("cluster-down", "p_cotdb", then=lambda: (mend(), r.c.clean_up()))
 
 
 @case("processes", "cluster-down", "crm resource start")
@@ -336,16 +336,16 @@ def _(r):
     r.c.sh(1, f"cd {disk.PLACE}/persistent && cp passdb.tdb.0 {copy} && pdbedit -u {smbd.USER} -f Renamed")
     assert r.named(2, "database-copy", 1)["command"] == "cotdb db diff " + copy
     assert r.c.run(1, "cotdb check").stdout.count("[database-copy]") == 1
-    r.look("database-copy", smbd.USER, ask=2, on=1, may_fail=True, then=lambda: r.c.sh(1, "cotdb db keep " + copy))
+    r.diagnose("database-copy", smbd.USER, ask=2, on=1, may_fail=True, then=lambda: r.c.sh(1, "cotdb db keep " + copy))
 
 
 @case("databases", "low-space")
 def _(r):
     r.c.sh(2, f"fallocate -l $(( $(df -B1 --output=avail {disk.PLACE} | tail -1) - (24 << 20) )) {FILLER}")
-    r.look("low-space", disk.PLACE, on=2, then=lambda: r.c.sh(2, "rm " + FILLER))
-    for kind, folder in ("full-disk", disk.PLACE), ("full", "/run"):     # the engine may exit while it is asked
+    r.diagnose("low-space", disk.PLACE, on=2, then=lambda: r.c.sh(2, "rm " + FILLER))
+    for kind, directory in ("full-disk", disk.PLACE), ("full", "/run"):  # the engine may exit while it is asked
         undo = make(r, kind, 2)
-        r.named(2, "low-space", 2, folder)
+        r.named(2, "low-space", 2, directory)
         r.wait(1, "node1 names node2", lambda: any(
             r.c.name(2) in p["nodes"] and p["name"] != "config-warning" for p in r.problems(1)), 10)
         undo()
@@ -398,7 +398,7 @@ def _(r):
     r.type(2, problem)
     r.c.wait_active(2)
     smbd.add_user(r.c.node(2))
-    r.expect_cured(2, "data-awaited", serving=(2,))
+    r.expect_fixed(2, "data-awaited", serving=(2,))
     online(r, 1)
 
 
@@ -418,7 +418,7 @@ def _(r):
 def _(r):
     heal = make(r, "cut-data-in", 3)        # from node1
     r.named(2, "link-stalled", detail=r.c.name(3))
-    r.look("link-stalled", "): no answer", may_fail=True, then=heal)
+    r.diagnose("link-stalled", "): no answer", may_fail=True, then=heal)
 
 
 @case("network", "long-wait")
@@ -432,7 +432,7 @@ def _(r):
     heal = make(r, "cut-data", 3)
     print(put, file=waiter.stdin, flush=True)
     r.named(2, "link-stalled", detail=r.c.name(3))
-    r.look("long-wait", "WAITS", may_fail=True, then=heal)
+    r.diagnose("long-wait", "WAITS", may_fail=True, then=heal)
     said = waiter.communicate(timeout=30)[0]
     assert "putting file" in said and "NT_STATUS" not in said, said
 
@@ -454,13 +454,14 @@ def _(r):
     r.c.run(1, "timeout 3 crm_attribute --name note --update $(head -c 3000 /dev/urandom | base64 -w 0)")
     r.named(2, "corosync-stalled")
     assert "corosync delivers no messages" in r.c.run(2, "cotdb status").stdout
-    r.look("corosync-stalled", "mtu", then=lambda: [heal() for heal in heals])
+    r.diagnose("corosync-stalled", "mtu", then=lambda: [heal() for heal in heals])
 
 
 @case("network", "corosync-link-down")
 def _(r):
     r.reload_corosync(links=[0, 1])
-    r.look("corosync-link-down", "disconnected", may_fail=True, then=r.filter(3, [f"INPUT -d {base.spare_address(3)}"]))
+    r.diagnose("corosync-link-down", "disconnected", may_fail=True,
+               then=r.filter(3, [f"INPUT -d {base.spare_address(3)}"]))
     r.reload_corosync(links=[0])
 
 
@@ -469,7 +470,7 @@ def _(r):
     """A new generation waits for each member's floors"""
     resume = make(r, "hang-floors", 2)
     make(r, "engine", 3)
-    r.look("node-blocked", r.c.name(2), may_fail=True, then=resume)
+    r.diagnose("node-blocked", r.c.name(2), may_fail=True, then=resume)
     r.c.clean_up()
 
 
@@ -501,8 +502,8 @@ def _(r):
 def _(r):
     for k in 3, 2:
         r.c.sh(k, "systemctl stop corosync")
-    r.look("no-quorum", "Activity blocked", may_fail=True,
-           then=lambda: [r.c.sh(k, "systemctl start pacemaker") for k in (2, 3)])
+    r.diagnose("no-quorum", "Activity blocked", may_fail=True,
+               then=lambda: [r.c.sh(k, "systemctl start pacemaker") for k in (2, 3)])
 
 
 @case("nodes", "fencing-failed")
@@ -567,7 +568,7 @@ def _(r):
     setting_up.user_add(r.c)
     r.c.sh(1, f"chown {smbd.USER} /clusterfs/share")
     for name in "setup-unfinished", "smbd-disabled":
-        r.expect_cured(1, name)
+        r.expect_fixed(1, name)
 
 
 @pytest.mark.long

@@ -116,9 +116,9 @@ def _(r):
         r.c.sh(k, "mkdir -p /run/corosync-qdevice && corosync-qdevice")
     r.wait(1, "the device runs", lambda: r.c.run(1, "corosync-qdevice-tool -s").returncode == 0)
     assert "Connected" not in r.do(fix, "corosync-qdevice-tool -s", shows=SERVER)
-    with tempfile.TemporaryDirectory() as folder, subprocess.Popen(
+    with tempfile.TemporaryDirectory() as directory, subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", TOOL, "client", "corosync-qnetd", "-f", "-s", "off", "-l", SERVER,
-             "-S", f"lock_file={folder}/pid,local_socket_file={folder}/socket"]) as server:
+             "-S", f"lock_file={directory}/pid,local_socket_file={directory}/socket"]) as server:
         try:
             r.expect_mended("failover-quorum")
             r.do(fix, "corosync-qdevice-tool -s", shows="Connected")

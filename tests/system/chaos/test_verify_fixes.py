@@ -29,7 +29,7 @@ class Verifier(Checker):
     def expect_passed(self, arguments="share"):
         assert verify(self.c, arguments)["result"] == "ok"
         for name in list(self.seen):
-            self.note_cured(name)
+            self.note_fixed(name)
 
     def expect_content(self):
         """verify has passed, as a client"""

@@ -20,9 +20,9 @@ def follow(r, veto, pattern=COMMAND, fenced=True):
     problem = r.read(1, "fencing-pending", "to continue", "advice")
     assert (problem["detail"], len(r.c.fencings())) == (veto, before)
     r.enter(1, r.part(problem["advice"], pattern).replace("RESOURCE", "c_cotdb"))
-    r.expect_cured(1, "fencing-pending", serving=(1,))
+    r.expect_fixed(1, "fencing-pending", serving=(1,))
     assert (len(r.c.fencings()) > before) == fenced
-    r.cured.add(veto)
+    r.fixed.add(veto)
 
 
 def recover(r, command="true"):
@@ -124,8 +124,8 @@ def _(r):
     r.c.wait("Pacemaker runs", lambda: r.c.run(1, "cibadmin --query").returncode == 0, 30, 1)
     r.c.sh(1, "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1")
     r.enter(1, r.part(r.read(1, "node-inactive", "startup-fencing is false", "detail")["detail"], COMMAND))
-    r.expect_cured(1, "node-inactive", serving=(1,))
-    r.cured.add("startup-fencing")
+    r.expect_fixed(1, "node-inactive", serving=(1,))
+    r.fixed.add("startup-fencing")
     r.c.sandbox("start", "node2")
     recover(r, "crm_attribute --name startup-fencing --delete")
 
@@ -136,7 +136,7 @@ def _(r):
     with r.c.start(1, "timeout 200 pdbedit --list") as waiter:
         r.enter(1, r.part(r.read(1, "long-wait", "ctdb setvar", "advice")["advice"], "ctdb setvar .*"))
         assert smbd.USER in waiter.stdout.read()
-    r.expect_cured(1, "long-wait")
+    r.expect_fixed(1, "long-wait")
 
 
 @pytest.mark.long

@@ -8,7 +8,7 @@ from harness import base, daemon
 from walk_history import event_of
 import smbd        # of the sandbox, which harness.py knows the way to
 
-LOOK_S = 0.25
+POLL_S = 0.25
 REQUEST = re.compile(r"Client ([\w-]+)\S* wants to fence \(\w+\) ([\w.-]+)")
 FAILED = re.compile(r"Result of monitor operation for (p_cotdb|p_smbd) on \S+: (?!ok|ocf_degraded|cancelled)", re.I)
 
@@ -54,7 +54,7 @@ class Watch(threading.Thread):
         line = " ".join(map(str, [f"{begin:.4f} {end or time.monotonic():.4f}", what, node or 0, *words]))
         os.write(self.history, line.encode() + b"\n")
 
-    def look_at_cib(self, since, k):
+    def poll_cib(self, since, k):
         path = base.folder(k) + "/var/lib/pacemaker/cib/cib.xml"
         written, settings = self.cibs.get(k, (None, None))
         try:
@@ -66,7 +66,7 @@ class Watch(threading.Thread):
         if self.cibs[k][1] != settings:
             self.note(since, "cib", k, *self.cibs[k][1])
 
-    def look_at_addresses(self, since):
+    def poll_addresses(self, since):
         """The kernel lists the routes piece by piece, and may skip one while others change. So it is asked twice."""
         routes = {}
         for node in base.request("status"):
@@ -78,10 +78,10 @@ class Watch(threading.Thread):
                 self.holders[address] = holders
                 self.note(since, "address", 0, address, *holders)
 
-    def look(self, since):
-        self.look_at_addresses(since)
+    def poll(self, since):
+        self.poll_addresses(since)
         for k in self.numbers.values():
-            self.look_at_cib(since, k)
+            self.poll_cib(since, k)
             ring, pacemaker = self.rings[k].read(), self.pacemakers[k].read()
             for members in re.findall(r"\[QUORUM\] Members\[\d+\]:(.*)", ring):
                 self.note(since, "ring", k, *members.split())
@@ -102,8 +102,8 @@ class Watch(threading.Thread):
     def run(self):
         since, is_last = time.monotonic(), False
         while not is_last:
-            is_last, begin = self.ending.wait(LOOK_S), time.monotonic()
-            self.look(since)
+            is_last, begin = self.ending.wait(POLL_S), time.monotonic()
+            self.poll(since)
             since = begin
 
     def end(self):

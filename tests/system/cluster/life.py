@@ -64,8 +64,8 @@ class Life(Cluster):
     def new_machine(self, k):
         """Its disks are new, and corosync.conf and authkey were copied to it."""
         for name in "cotdb", "pacemaker/cib", "corosync":
-            folder = f"{base.SANDBOX}/nodes/node{k}/var/lib/{name}"
-            for path in (f"{folder}/{entry}" for entry in os.listdir(folder)):
+            directory = f"{base.SANDBOX}/nodes/node{k}/var/lib/{name}"
+            for path in (f"{directory}/{entry}" for entry in os.listdir(directory)):
                 (shutil.rmtree if os.path.isdir(path) else os.unlink)(path)
 
     def copies(self, k):

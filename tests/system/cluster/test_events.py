@@ -82,11 +82,11 @@ def check_report(c):
     for name, text in files.items():
         assert not re.findall(f".*(?:planted|{b'planted'.hex()}|{key[:8].hex()}|digest=\"[0-9a-f]).*", text, re.I), name
     for k in 1, 2, 3:
-        folder = f"nodes/{k - 1}-{c.name(k)}/"
-        assert json.loads(files[folder + "status.json"])["node"]["name"] == c.name(k)
-        assert "generation is active" in files[folder + "log.txt"]
-        assert named(json.loads(files[folder + "events.json"]), "node-joined")
-        assert json.loads(files[folder + "versions.json"])["kernel"] == os.uname().release
+        directory = f"nodes/{k - 1}-{c.name(k)}/"
+        assert json.loads(files[directory + "status.json"])["node"]["name"] == c.name(k)
+        assert "generation is active" in files[directory + "log.txt"]
+        assert named(json.loads(files[directory + "events.json"]), "node-joined")
+        assert json.loads(files[directory + "versions.json"])["kernel"] == os.uname().release
     for name, words in {"cib.xml": ADDRESS, "crm_mon.txt": "p_ipmi", "corosync.conf": "token: 3000",
                         "smb.conf": "path = /clusterfs", "log.txt": "cotdb-engine started",
                         "check.json": "findings", "versions.txt": "Pacemaker",

@@ -186,15 +186,15 @@ def ask_one(side, only=()):
 
 def ask(*sides):
     """What all of them answer, who are asked at the same time."""
-    with tempfile.TemporaryDirectory(prefix="ctdb-") as folder:
-        procs = [subprocess.Popen([__file__, side, f"{folder}/{side}.json"], start_new_session=True,
-                                  env={**os.environ, "SANDBOX_DIR": f"{folder}/{side}"}) for side in sides]
+    with tempfile.TemporaryDirectory(prefix="ctdb-") as directory:
+        procs = [subprocess.Popen([__file__, side, f"{directory}/{side}.json"], start_new_session=True,
+                                  env={**os.environ, "SANDBOX_DIR": f"{directory}/{side}"}) for side in sides]
         codes = [proc.wait() for proc in procs]
         if any(codes):
             sys.exit(f"{' '.join(sides)}: exit codes {codes}")
         found = {}
         for side in sides:
-            found.update(json.loads(base.read(f"{folder}/{side}.json")))
+            found.update(json.loads(base.read(f"{directory}/{side}.json")))
         return found
 
 

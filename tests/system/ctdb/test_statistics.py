@@ -30,7 +30,7 @@ class Seen:
     def __init__(self, c):
         self.c, self.all, self.set = c, set(), set()
 
-    def look(self, *nodes):
+    def collect(self, *nodes):
         for k in nodes:
             for command in "statistics", "dbstatistics a.tdb":
                 for name, is_set in fields(self.c.sh(k, f"ctdb {command}")).items():
@@ -39,7 +39,7 @@ class Seen:
         return {name for _, name in self.set}
 
     def wait(self, k, *names):
-        self.c.wait(" and ".join(names), lambda: set(names) <= self.look(k), 10)
+        self.c.wait(" and ".join(names), lambda: set(names) <= self.collect(k), 10)
 
 
 def connect(c, k):
@@ -120,7 +120,7 @@ def test_no_field_is_always_zero(cluster):
     refusal(c)
     lock_waits(c, seen)
     hung_node(c, seen)
-    seen.look(1, 2, 3)
+    seen.collect(1, 2, 3)
     metrics = c.sh(1, "cotdb metrics") + c.sh(2, "cotdb metrics")
     for name in METRICS:
         assert re.search(rf"^cotdb_{name}\S* [1-9]", metrics, re.M), name

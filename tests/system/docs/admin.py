@@ -123,10 +123,10 @@ def switch_on(c, host):
     c.switch_on(host)
 
 
-def copy(c, host, files, to, folder):
+def copy(c, host, files, to, directory):
     """No node has an sshd."""
     for file in files.split():
-        shutil.copy2(c.path(host, file), c.path(to, folder))
+        shutil.copy2(c.path(host, file), c.path(to, directory))
 
 
 def same_packages(c, host):
@@ -179,14 +179,14 @@ def change_example(c, host, name):
 def set_up(c, host, arguments):
     """No node has an sshd, so setup prints a command for the others. Its question is answered by --yes."""
     k, command = HOSTS.index(host) + 1, f"cotdb setup {arguments} --yes"
-    told = c.run(k, command, timeout=400).stderr
-    there = re.search(r"Run this there:\n +(.*)", told)
-    expect(there, "it says what to run on the other nodes" + f"\n{told}" * (not there))
+    output = c.run(k, command, timeout=400).stderr
+    there = re.search(r"Run this there:\n +(.*)", output)
+    expect(there, "it says what to run on the other nodes" + f"\n{output}" * (not there))
     for other in {*range(1, c.n + 1)} - {k}:
         c.sh(other, there[1] + " --yes", 120)
-    told = c.sh(k, command, 400)
-    say(told)
-    expect("cotdb health: ok" in told.lower(), "then it ends with a healthy cluster")
+    output = c.sh(k, command, 400)
+    say(output)
+    expect("cotdb health: ok" in output.lower(), "then it ends with a healthy cluster")
 
 
 def prepared_by_hand(c, host):

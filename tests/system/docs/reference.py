@@ -19,8 +19,8 @@ def rows(path, macro):
 
 def table_rows():
     """(table, name, remark, meaning, affected, fix, command)"""
-    for _, name, cure, ocf, text in rows("lib/reason.def", "REASON"):
-        yield "reason", name, f"{KINDS[cure]}; OCF exit code {ocf}" if ocf != "0" else "", text, "", "", ""
+    for _, name, kind, ocf, text in rows("lib/reason.def", "REASON"):
+        yield "reason", name, f"{KINDS[kind]}; OCF exit code {ocf}" if ocf != "0" else "", text, "", "", ""
     for _, name, severity, *texts in rows("tools/cotdb/health/problems.def", "PROBLEM"):
         yield "problem", name, severity.lower(), *texts
     for _, name, severity, _, *texts in rows("daemon/cib/cib_rules.def", "CIB_RULE"):

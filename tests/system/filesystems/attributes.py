@@ -11,7 +11,7 @@ from sites import NET, NODES, Site, at_once
 
 
 def ask(site: Site, k: int, words: str) -> Any:
-    command = f"/usr/bin/python3 -ESB {os.path.realpath(probe.__file__)} {site.folder}/probe {words}"
+    command = f"/usr/bin/python3 -ESB {os.path.realpath(probe.__file__)} {site.directory}/probe {words}"
     return json.loads(site.nodes.sh(k, command, 600))
 
 

@@ -41,7 +41,7 @@ def remove_others(fd: int, number: int | None = None) -> None:
         os.removexattr(fd, f"{PREFIX}{other}")
 
 
-def room(fd: int) -> int:
+def largest_value(fd: int) -> int:
     fits, fails = 0, XATTR_SIZE_MAX + 1
     while fails - fits > 1:
         size = (fits + fails) // 2
@@ -103,7 +103,7 @@ def main(path: str, *words: str) -> object:
         case ["read"]:
             return read(fd)
         case ["room"]:
-            return room(fd)
+            return largest_value(fd)
         case ["duel", *address]:
             return duel(fd, address[0] if address else None)
     sys.exit(__doc__)

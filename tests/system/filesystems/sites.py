@@ -25,8 +25,8 @@ class Site(abc.ABC):
     clone: str      # cotdb's resource in Pacemaker
     lock_file: str
 
-    def __init__(self, nodes: Any, folder: str) -> None:
-        self.nodes, self.folder = nodes, folder
+    def __init__(self, nodes: Any, directory: str) -> None:
+        self.nodes, self.directory = nodes, directory
 
     def kill(self, *numbers: int) -> None:
         at_once(self.nodes.kill, numbers)
@@ -56,7 +56,7 @@ class Machines(Site):
 
     def __init__(self, lab: Any, backend: str) -> None:
         super().__init__(lab, "/mnt/" + lab.filesystems[0])
-        self.backend, self.lock_file = backend, self.folder + "/lock"
+        self.backend, self.lock_file = backend, self.directory + "/lock"
 
     def name(self, k: int) -> str:
         return f"node{k}"

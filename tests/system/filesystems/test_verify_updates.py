@@ -8,8 +8,8 @@ import time
 
 import pytest
 
-sys.path[:0] = [os.path.dirname(os.path.realpath(__file__)) + folder for folder in ("/../samba", "/../agent")]
-from cures import command_of, findings                                          # noqa: E402
+sys.path[:0] = [os.path.dirname(os.path.realpath(__file__)) + directory for directory in ("/../samba", "/../agent")]
+from fixes import command_of, findings                                          # noqa: E402
 from verifying import account_write, expect_proved, files, found, smbd, verify  # noqa: E402
 import manual                                                                   # noqa: E402
 import outages                                                                  # noqa: E402

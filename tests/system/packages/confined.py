@@ -47,9 +47,9 @@ class Machine:
         build.packages("sandbox", "samba", *["vm"] * self.has_cotdb)
         if ctypes.CDLL(None).unshare(NEWNS):
             skip("there is no mount namespace to be had")
-        self.folder = tempfile.mkdtemp(prefix="cotdb-confined-")
-        sh(f"mount --make-rprivate / && mount -t tmpfs files {shlex.quote(self.folder)}")
-        files = self.folder + "/files"
+        self.directory = tempfile.mkdtemp(prefix="cotdb-confined-")
+        sh(f"mount --make-rprivate / && mount -t tmpfs files {shlex.quote(self.directory)}")
+        files = self.directory + "/files"
         try:
             qemu.unpack(self.packages, files)
         except qemu.CannotStart as e:
@@ -62,13 +62,13 @@ class Machine:
         sh("""for d in etc usr var/lib; do
                   mkdir -p files/$d work/$d
                   mount -t overlay -o lowerdir=/$d,upperdir=files/$d,workdir=work/$d files /$d
-              done""", cwd=self.folder)
+              done""", cwd=self.directory)
         base.write("/etc/passwd", base.read("/etc/passwd") + "smbuser:x:5000:5000::/:/bin/false\n")
         return self
 
     def __exit__(self, *_):
-        sh('umount -l "$PWD"', cwd=self.folder)
-        os.rmdir(self.folder)
+        sh('umount -l "$PWD"', cwd=self.directory)
+        os.rmdir(self.directory)
 
     def boot(self, module):
         try:

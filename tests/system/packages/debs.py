@@ -41,9 +41,9 @@ def sources() -> list[str]:
     return [name for name in done.stdout.split("\0") if os.path.isfile(f"{SOURCE}/{name}")]
 
 
-def build(release: str, names: list[str], folder: str) -> None:
+def build(release: str, names: list[str], directory: str) -> None:
     with DebianRoot(release) as root:
-        place = root.folder + "/tmp"
+        place = root.directory + "/tmp"
         os.mkdir(place + "/cotdb")
         subprocess.run(["cp", "--parents", "-t", place + "/cotdb", *names], cwd=SOURCE, check=True)
         sh(root, "apt-get update && cd /tmp/cotdb && apt-get build-dep -y .")
@@ -53,13 +53,13 @@ def build(release: str, names: list[str], folder: str) -> None:
         complaints = sh(root, "lintian --pedantic --allow-root --fail-on none /tmp/*.changes")
         expect_equal(complaints, "", "lintian has no complaint")
         sh(root, "mkdir /tmp/made && mv /tmp/*.deb /tmp/made")
-        os.rename(place + "/made", folder)
+        os.rename(place + "/made", directory)
 
 
 def copy(release: str, to: str) -> None:
     """The packages of the sources as they are, into that folder"""
-    def copy_from(folder: str) -> None:
-        for package in glob.glob(glob.escape(folder) + "/*.deb"):
+    def copy_from(directory: str) -> None:
+        for package in glob.glob(glob.escape(directory) + "/*.deb"):
             shutil.copy(package, to)
 
     if ready := os.environ.get("COTDB_PACKAGES"):
@@ -69,11 +69,11 @@ def copy(release: str, to: str) -> None:
         if not UNUSED.fullmatch(name):
             with open(f"{SOURCE}/{name}", "rb") as file:
                 digest.update(f"{name} {os.access(file.name, os.X_OK)}".encode() + file.read())
-    folder = f"{CACHE}/debs-{release}-{digest.hexdigest()[:16]}"
+    directory = f"{CACHE}/debs-{release}-{digest.hexdigest()[:16]}"
     os.makedirs(CACHE, exist_ok=True)
     with locked(f"debs-{release}"):
-        if not os.path.isdir(folder):
+        if not os.path.isdir(directory):
             for old in glob.glob(f"{glob.escape(CACHE)}/debs-{release}-*"):
                 shutil.rmtree(old)
-            build(release, names, folder)
-        copy_from(folder)
+            build(release, names, directory)
+        copy_from(directory)

@@ -20,9 +20,10 @@ DATABASES = "/var/lib/cotdb"
 
 def copy_sandbox(place):
     """The sandbox and what tests use of it, but no source of cotdb."""
-    for folder in ("tools/sandbox.d", "doc/examples", "debian/tests",
-                   *(f"tests/system/{x}" for x in ("cluster", "samba", "packages"))):
-        shutil.copytree(f"{SOURCE}/{folder}", f"{place}/{folder}", ignore=shutil.ignore_patterns("*.c", "__pycache__"))
+    for directory in ("tools/sandbox.d", "doc/examples", "debian/tests",
+                      *(f"tests/system/{x}" for x in ("cluster", "samba", "packages"))):
+        shutil.copytree(f"{SOURCE}/{directory}", f"{place}/{directory}",
+                        ignore=shutil.ignore_patterns("*.c", "__pycache__"))
     for name in "sandbox", "install-packages":
         shutil.copy(f"{SOURCE}/tools/{name}", f"{place}/tools")
     os.makedirs(place + "/nothing/usr")         # what the sandbox lays over /usr: the package's files stay
@@ -70,8 +71,8 @@ def loads(root):
     expect_equal(offered, "status\n", "bash completes cotdb's commands")
     sh(root, "zsh -fec 'autoload -U compinit; compinit -D; [[ $_comps[cotdb] = _cotdb ]]; autoload +X _cotdb'")
     sh(root, "echo x >/var/log/cotdb.log")
-    told = sh(root, "logrotate --debug --force /etc/logrotate.d/cotdb")
-    expect("rotating log /var/log/cotdb.log" in told and "error" not in told, "logrotate takes the log file")
+    output = sh(root, "logrotate --debug --force /etc/logrotate.d/cotdb")
+    expect("rotating log /var/log/cotdb.log" in output and "error" not in output, "logrotate takes the log file")
 
 
 def install(release, place):

@@ -16,9 +16,9 @@ from harness import expect, expect_equal                                        
 NODES = 1, 2, 3
 
 
-def offered(told):
+def offered(output):
     """The commands that a package says to type"""
-    return re.findall("^cotdb:   (.*)", told, re.M)
+    return re.findall("^cotdb:   (.*)", output, re.M)
 
 
 def follow(c, k, command):

@@ -41,9 +41,9 @@ class Load:
 
     def __init__(self, c, program):
         self.c, self.nodes = c, range(1, c.n + 1)
-        self.folder = base.load_conf()["fs"] + "/" + os.path.basename(STORED)
-        os.mkdir(self.folder)
-        base.write(self.folder + "/go", "")
+        self.directory = base.load_conf()["fs"] + "/" + os.path.basename(STORED)
+        os.mkdir(self.directory)
+        base.write(self.directory + "/go", "")
         self.crews = {k: run.Crew(c, k, CLIENTS, program) for k in self.nodes}
         self.writers = {}
         self.begin()
@@ -74,8 +74,8 @@ class Load:
 
     def stored(self):
         """{key: value} of which the ctdb command was told that it is stored"""
-        names = [n for n in os.listdir(self.folder) if re.fullmatch(r"node\d+\.\d+\.\d+", n)]
-        return {name.encode(): bytes.fromhex(base.read(f"{self.folder}/{name}")) for name in names}
+        names = [n for n in os.listdir(self.directory) if re.fullmatch(r"node\d+\.\d+\.\d+", n)]
+        return {name.encode(): bytes.fromhex(base.read(f"{self.directory}/{name}")) for name in names}
 
     def expect_stored(self, *nodes):
         """On the disks of these nodes (default: all), byte for byte"""
@@ -87,7 +87,7 @@ class Load:
 
     def end(self, may_lose=False):
         """Nothing was lost; may_lose: but what only nodes knew that have lost their power"""
-        os.unlink(self.folder + "/go")
+        os.unlink(self.directory + "/go")
         for writer in self.writers.values():
             writer.communicate(timeout=60)
         for k, crew in self.crews.items():

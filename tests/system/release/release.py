@@ -26,14 +26,14 @@ def git(*words, **options):
     return subprocess.run(["git", "-c", "safe.directory=*", "-C", SOURCE, *words], stdin=-3, **options)
 
 
-def extract(commit, folder):
+def extract(commit, directory):
     """The sources of that commit; ends the test where they are not to be had."""
     if not shutil.which("git") or git("rev-parse", "--git-dir", stdout=-3, stderr=-3).returncode:
         skip(f"release {commit} is built from the repository's history, and this is no git repository")
     if git("cat-file", "-e", commit + "^{commit}", stderr=-3).returncode:
         skip(f"release {commit} is not in this repository's history (a shallow clone: git fetch --unshallow)")
-    git("archive", "--format=tar", f"--output={folder}/tar", commit, check=True)
-    subprocess.run(["tar", "-x", "-f", "tar"], cwd=folder, check=True)
+    git("archive", "--format=tar", f"--output={directory}/tar", commit, check=True)
+    subprocess.run(["tar", "-x", "-f", "tar"], cwd=directory, check=True)
 
 
 def old_release(version="0.1"):
@@ -47,15 +47,15 @@ def old_release(version="0.1"):
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(inst):
             begin = time.monotonic()
-            with tempfile.TemporaryDirectory(prefix="cotdb-release-") as folder, open(inst + ".log", "w") as log:
-                extract(commit, folder)
+            with tempfile.TemporaryDirectory(prefix="cotdb-release-") as directory, open(inst + ".log", "w") as log:
+                extract(commit, directory)
                 say(f"release {commit} is being built")
                 make = ["make", f"-j{os.cpu_count() or 1}", f"DESTDIR={inst}.new", f"noinst_PROGRAMS={crew}"]
                 shutil.rmtree(inst + ".new", ignore_errors=True)
-                build.step("autogen.sh", ["./autogen.sh"], folder, log)
-                build.step("configure", ["./configure", *CONFIGURE], folder, log)
-                build.step("make install", [*make, "install"], folder, log)
-                shutil.copy(f"{folder}/{crew}", inst + ".new/crew")
+                build.step("autogen.sh", ["./autogen.sh"], directory, log)
+                build.step("configure", ["./configure", *CONFIGURE], directory, log)
+                build.step("make install", [*make, "install"], directory, log)
+                shutil.copy(f"{directory}/{crew}", inst + ".new/crew")
             os.rename(inst + ".new", inst)
             say(f"release {commit} is built after {time.monotonic() - begin:.0f} s")
     return inst
@@ -65,11 +65,11 @@ def new_release():
     """Where today's code is installed: by tests/run, or now, for this test alone."""
     if build.READY:
         return build.READY
-    folder = tempfile.mkdtemp(prefix="cotdb-release-")
+    directory = tempfile.mkdtemp(prefix="cotdb-release-")
 
     @atexit.register
-    def folder_remove():
+    def directory_remove():
         if not os.path.exists(base.SANDBOX + "/conf.json"):     # nodes of a test that failed are left, and run it
-            shutil.rmtree(folder)
-    build.build(folder)
-    return folder
+            shutil.rmtree(directory)
+    build.build(directory)
+    return directory

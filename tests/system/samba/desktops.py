@@ -28,8 +28,8 @@ import smb_files as files
 from smb_files import HEADER, Files, must, smb3
 
 AT_ONCE = 12
-FOLDER = "desktops"                 # the files are not in the root, so that no notification is due
-COMMON = FOLDER + "\\common"
+SUBDIRECTORY = "desktops"           # the files are not in the root, so that no notification is due
+COMMON = SUBDIRECTORY + "\\common"
 CHANGE_NOTIFY, NAMES = 15, 3        # of files and folders: [MS-SMB2] 2.2.35
 NOTIFY_CLEANUP = 0x10B
 OPEN_ROOT = smb3.CREATE, files.create("", files.READ, files.OPEN, files.DIRECTORY)[1] + bytes(8)    # no empty buffer
@@ -63,7 +63,7 @@ class Session(Files):
         if (status := self.answer()) != smb3.PENDING:
             raise SystemExit(f"status {status:#x}: the change notification does not wait")
         must(self.ask(OPEN_COMMON), COMMON)
-        self.must_open(f"{FOLDER}\\own{number}", files.READ_WRITE, smb3.OPEN_IF)
+        self.must_open(f"{SUBDIRECTORY}\\own{number}", files.READ_WRITE, smb3.OPEN_IF)
 
     def leave(self) -> None:
         self.send(files.close(self.root))
@@ -124,7 +124,7 @@ class Floor:
         self.sessions: dict[int, Session] = {}
         self.visits = 0
         first = self.connect(hosts[0])
-        first.must_open(FOLDER, files.READ, smb3.OPEN_IF, files.DIRECTORY)
+        first.must_open(SUBDIRECTORY, files.READ, smb3.OPEN_IF, files.DIRECTORY)
         first.must_open(COMMON, files.READ_WRITE, smb3.OPEN_IF)
         first.log_off()
 

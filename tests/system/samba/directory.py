@@ -76,18 +76,18 @@ class Directory(Samba):
         return super().__exit__(*args)
 
     def start_controller(self):
-        self.folder = tempfile.mkdtemp(dir=self.tmp)
-        base.write(self.folder + "/resolv.conf", RESOLV_CONF)
-        base.write(self.folder + "/krb5.conf", KRB5_CONF)
-        with open(self.folder + "/out", "w") as out:
+        self.directory = tempfile.mkdtemp(dir=self.tmp)
+        base.write(self.directory + "/resolv.conf", RESOLV_CONF)
+        base.write(self.directory + "/krb5.conf", KRB5_CONF)
+        with open(self.directory + "/out", "w") as out:
             self.controller = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", TOOL, "client", "unshare", "--mount", "--pid", "--uts", "--fork",
-                 "--kill-child", "--mount-proc", "sh", "-c", CONTROLLER_RUN, self.folder],
+                 "--kill-child", "--mount-proc", "sh", "-c", CONTROLLER_RUN, self.directory],
                 stdin=-3, stdout=out, stderr=out, env={**os.environ, "TMPDIR": "/tmp"})
 
     def has_controller(self):
         if self.controller.poll() is not None:
-            sys.exit("the domain controller has ended: " + base.read(self.folder + "/out"))
+            sys.exit("the domain controller has ended: " + base.read(self.directory + "/out"))
         listening = self.client("ss", "-Htln").stdout
         return all(f"{ADDRESS}:{port} " in listening for port in (53, 88, 389, 445))
 
@@ -98,7 +98,7 @@ class Directory(Samba):
                          *(["-s", self.address(k)] if k else []))
 
     def add_user(self, name, password):
-        self.sandbox("client", "samba-tool", "user", "add", name, password, "-s", self.folder + "/dc/etc/smb.conf")
+        self.sandbox("client", "samba-tool", "user", "add", name, password, "-s", self.directory + "/dc/etc/smb.conf")
 
     def write(self, k, path, text):
         self.sh(k, f"cat >{path} <<'E'\n{text}E")
@@ -125,7 +125,8 @@ class Directory(Samba):
 
     def logs_in_by_kerberos(self, k):
         """With a new ticket for the cluster's name"""
-        return self.client("env", f"KRB5_CONFIG={self.folder}/krb5.conf", "timeout", "30", "smbclient", "-s", self.conf,
+        return self.client("env", f"KRB5_CONFIG={self.directory}/krb5.conf", "timeout", "30", "smbclient",
+                           "-s", self.conf,
                            "--use-kerberos=required", f"--realm={REALM}", "-W", DOMAIN, "-U", ADMINISTRATOR,
                            "-I", self.address(k), f"//cluster.{REALM.lower()}/{smbd.SHARE}",
                            "-c", "pwd").returncode == 0

@@ -31,9 +31,9 @@ def configure(c: Samba, text: str) -> None:
         c.sh(k, f"cat >>/etc/samba/smb.conf <<'END'\n{text}\nEND\nsmbcontrol smbd reload-config; smbcontrol smbd ping")
 
 
-def look(x: Connection, folder: str = "") -> set[str]:
+def browse(x: Connection, directory: str = "") -> set[str]:
     """It stays open"""
-    assert x.open(folder, SHARE_ALL, LIST, DIRECTORY) == OK
+    assert x.open(directory, SHARE_ALL, LIST, DIRECTORY) == OK
     status, entries = x.smb.entries(x.file)
     assert status == OK, hex(status)
     return set(entries) - {".", ".."}
@@ -57,7 +57,7 @@ class Explorers:
             self.wait_rested()
         self.holders = [Connection(c, c.n, share, self.sockets) for share in SHARES if share.startswith("open")]
         for x in self.holders:
-            look(x)
+            browse(x)
         self.wait_rested()
 
     def wait_rested(self) -> None:
@@ -69,8 +69,8 @@ class Explorers:
     def visit(self, k: int, share: str, socket) -> float:
         """When it has ended"""
         x = Connection(self.c, k, share, iter([socket]))
-        assert (look(x), x.close()) == ({"folder", "notes"}, OK)
-        assert (look(x, "folder"), x.close()) == ({"inner"}, OK)
+        assert (browse(x), x.close()) == ({"folder", "notes"}, OK)
+        assert (browse(x, "folder"), x.close()) == ({"inner"}, OK)
         x.disconnect()
         return time.time()
 

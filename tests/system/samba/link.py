@@ -33,7 +33,7 @@ def wait_on(c, what, addresses, *nodes):
     c.wait(what, lambda: all(where(c, a) in [[k] for k in nodes] for a in addresses), 30, 0.2)
 
 
-def barred(c, k, asked=None):
+def kept_off(c, k, asked=None):
     """The resources for which the CIB has node k's attribute"""
     path = f"//node_state[@uname='{c.name(k)}']/transient_attributes"
     state = c.run(asked or k, f'cibadmin --query --xpath "{path}"').stdout

@@ -16,7 +16,7 @@ OPEN, CREATE, OVERWRITE_IF = 1, 2, 5
 DIRECTORY, DELETE_ON_CLOSE = 1, 0x1000
 OF_FILE, OF_FILESYSTEM = 1, 2
 FS_SIZE, BASIC, STANDARD, RENAME, ATTRIBUTE_TAG, ID_BOTH_DIRECTORY = 3, 4, 5, 10, 35, 37    # classes of [MS-FSCC]
-ENTRY, IS_FOLDER = struct.Struct("<I52xII40x"), 0x10
+ENTRY, IS_DIRECTORY = struct.Struct("<I52xII40x"), 0x10
 NO_MORE_FILES = 0x80000006
 RELATED = 4
 OPENED = b"\xff" * 16           # the handle that an earlier request of the compound has opened
@@ -121,7 +121,7 @@ class Files(smb3.Connection):
         must(self.ask(create(name, access, disposition, options, has_lease)), name)
         return self.handle()
 
-    def make_folder(self, name: str) -> None:
+    def make_directory(self, name: str) -> None:
         must(self.close(self.must_open(name, READ, CREATE, DIRECTORY)), name)
 
     def save(self, name: str, data: bytes) -> None:
@@ -139,29 +139,29 @@ class Files(smb3.Connection):
         must(self.close(handle), name)
         return data
 
-    def entries(self, folder: str) -> list[tuple[str, bool]]:
+    def entries(self, directory: str) -> list[tuple[str, bool]]:
         """Each name, and whether it is a folder"""
-        handle, found = self.must_open(folder, READ), []
+        handle, found = self.must_open(directory, READ), []
         while (status := self.ask(find(handle, "*"))) != NO_MORE_FILES:
-            must(status, folder)
+            must(status, directory)
             rest = self.body[8:]
             while rest:
                 following, attributes, length = ENTRY.unpack_from(rest)
-                found.append((rest[ENTRY.size:ENTRY.size + length].decode("utf-16le"), bool(attributes & IS_FOLDER)))
+                found.append((rest[ENTRY.size:ENTRY.size + length].decode("utf-16le"), bool(attributes & IS_DIRECTORY)))
                 rest = rest[following:] if following else b""
-        must(self.close(handle), folder)
+        must(self.close(handle), directory)
         return [entry for entry in found if entry[0] not in (".", "..")]
 
     def remove(self, name: str) -> int:
         return self.ask(create(name, DELETE, OPEN, DELETE_ON_CLOSE), close(OPENED))
 
-    def remove_tree(self, folder: str) -> None:
-        for name, is_folder in self.entries(folder):
-            if is_folder:
-                self.remove_tree(f"{folder}\\{name}")
+    def remove_tree(self, directory: str) -> None:
+        for name, is_directory in self.entries(directory):
+            if is_directory:
+                self.remove_tree(f"{directory}\\{name}")
             else:
-                must(self.remove(f"{folder}\\{name}"), name)
-        must(self.remove(folder), folder)
+                must(self.remove(f"{directory}\\{name}"), name)
+        must(self.remove(directory), directory)
 
     def log_off(self) -> None:
         for command in TREE_DISCONNECT, LOGOFF:

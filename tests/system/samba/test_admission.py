@@ -8,7 +8,7 @@ import pytest
 
 from directory import ADMINISTRATOR, NSSWITCH_CONF, Directory
 from harness import cotdb_status, say
-from link import barred, where
+from link import kept_off, where
 from smb import Samba, smbd
 from test_serving import facts
 
@@ -109,7 +109,7 @@ def test_refusal_and_hang():
             c.sh(k, "mkfifo /run/fifo && mount --bind /run/fifo /usr/lib/*/samba/vfs/cap.so")
             configure(c, k, "vfs objects = cap")
         wait_problem(c, "connect-failed", "does not answer", 1, 2)
-        expect_throughout(30, lambda: barred(c, 1) == barred(c, 2) == [])
+        expect_throughout(30, lambda: kept_off(c, 1) == kept_off(c, 2) == [])
         assert 1 < probes(1) <= 5, "probes go on, but do not pile up"
         assert cotdb_status(c, 1)["samba"]["connections"] == 0
         for k in 1, 2:
@@ -124,7 +124,7 @@ def test_refusal_and_hang():
         assert "Samba's log" in wait_problem(c, "node-unfit", "refuses a tree connect", victim)["advice"]
         assert "absent.so" in c.sh(victim, LOGS)
         configure(c, victim, "")
-        c.wait("it takes addresses again", lambda: barred(c, victim) == [], 60, 2)
+        c.wait("it takes addresses again", lambda: kept_off(c, victim) == [], 60, 2)
 
         c.sh(1, "crm_resource -r c_smbd --meta -p target-role -v Stopped && crm_resource --wait", 120)
         assert probes(1) == 0 and c.failures(1) == [] and c.fencings() == []
@@ -142,7 +142,7 @@ def restart_with(c, idmap):
 @pytest.mark.seconds(1200)
 def test_domain():
     def nothing_moves():
-        return barred(c, 1) == barred(c, 2) == []
+        return kept_off(c, 1) == kept_off(c, 2) == []
 
     def wait_recovery():
         def has_recovered():

@@ -60,7 +60,7 @@ def opens_twice(c, share, name="smbuser\\file"):
 
 def wait_health(c, *shares):
     """Until files-differ names these shares; without any, until it is gone. Returns the problems of that name."""
-    def look():
+    def poll_health():
         report = json.loads(c.run(1, "cotdb health --json").stdout)
         found = [one for one in report["problems"] if one["name"] == "files-differ"]
         print(found, report["unknown"])
@@ -68,7 +68,7 @@ def wait_health(c, *shares):
             all(share in found[0]["detail"].replace(":", "").split() for share in shares)
         return [found] if is_so else None
 
-    return c.wait(f"health reports different ids for {shares or 'no share'}", look, 60, 0.5)[0]
+    return c.wait(f"health reports different ids for {shares or 'no share'}", poll_health, 60, 0.5)[0]
 
 
 def test_nested_share(cluster):

@@ -35,12 +35,12 @@ def lock_holds(c, share, name="file", meanwhile=lambda: None):
 
 def wait_critical(c, *details):
     """Until these are all critical problems, which it returns"""
-    def look():
+    def poll_health():
         report = json.loads(c.run(2, "cotdb health --json", 60).stdout)
         print(found := [one for one in report["problems"] if one["severity"] == "critical"], report["unknown"])
         return not report["unknown"] and [one["detail"] for one in found] == list(details) and [found]
 
-    return c.wait(f"health reports {details}", look, 60, 1)[0]
+    return c.wait(f"health reports {details}", poll_health, 60, 1)[0]
 
 
 def works(c, what, seconds=30):

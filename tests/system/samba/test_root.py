@@ -62,10 +62,10 @@ def check_root_stays(c, share):
 def check_watchers(c, share):
     """Notifications, the ids that clients see, and smbstatus"""
     from answers import begin
-    from explorer import look
+    from explorer import browse
     from smb2 import OK
     one, two = pair(c, share)
-    ids = [x.smb.entries(x.file, again=True)[1]["."] for x in (one, two) if look(x) is not None]
+    ids = [x.smb.entries(x.file, again=True)[1]["."] for x in (one, two) if browse(x) is not None]
     assert ids == [c.shared_file(share).stat().st_ino] * 2
     files = json.loads(c.sh(2, "smbstatus --json"))["open_files"]
     assert len(files[f"/clusterfs/{share}/."]["opens"]) == 2
@@ -73,7 +73,7 @@ def check_watchers(c, share):
     heard = begin(one.smb.call, CHANGE_NOTIFY, struct.pack("<HHI16sI4x", 32, 0, 4096, one.file, NAMES_CHANGE))
     c.wait("node1's client is notified", lambda: two.open("new" + os.urandom(4).hex()) == OK and heard.done(), 10)
     assert heard.result() == OK and "new".encode("utf-16le") in one.smb.body
-    assert (one.close(), any(name.startswith("new") for name in look(one)), one.close()) == (OK, True, OK)
+    assert (one.close(), any(name.startswith("new") for name in browse(one)), one.close()) == (OK, True, OK)
     two.disconnect()
 
 

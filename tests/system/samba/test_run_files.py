@@ -41,10 +41,10 @@ def check_socket(c):
 
 def check_run_dir(c):
     files = "cotdbd.pid cotdbd.lock smbd-*.run samba-version"
-    look = f"cd /run/cotdb && cat {files} && test -s events && cotdb supervisor status >/dev/null"
-    before = c.sh(2, look)
+    read_files = f"cd /run/cotdb && cat {files} && test -s events && cotdb supervisor status >/dev/null"
+    before = c.sh(2, read_files)
     c.sh(2, f"cd /run/cotdb && rm {files} events supervisor.socket")
-    c.wait("the files are as before", lambda: c.run(2, look).stdout == before, 20, 0.3)
+    c.wait("the files are as before", lambda: c.run(2, read_files).stdout == before, 20, 0.3)
     assert "cotdbd.lock" in c.run(2, "cotdbd --foreground 2>&1").stdout, "it is locked again"
 
 

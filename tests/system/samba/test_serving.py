@@ -9,7 +9,7 @@ import time
 import pytest
 
 from harness import cotdb_status
-from link import barred, no_link, where
+from link import kept_off, no_link, where
 from smb import Samba
 from smb2 import OK, Connection
 
@@ -87,7 +87,7 @@ def wait_served_without(c, k):
 
 def wait_taken_again(c, k):
     wait_state(c, "ok", k)
-    c.wait(f"node{k} takes addresses again", lambda: barred(c, k) == [], 60, 0.5)
+    c.wait(f"node{k} takes addresses again", lambda: kept_off(c, k) == [], 60, 0.5)
 
 
 def test_dead_mount(begin):
@@ -114,7 +114,7 @@ def test_stalls_and_empty_mount_point(begin):
     c.wait("the stall outlasts the grace",
            lambda: all(facts(c, k)["storage"][0]["for_ms"] > 20000 for k in (1, 2, 3)), 60, 2)
     assert int(c.sh(victim, "pgrep -c --older 10 cotdb-watch")) <= 4, "probes do not pile up"
-    assert places(c) == before and [barred(c, k) for k in (1, 2, 3)] == [[], [], []]
+    assert places(c) == before and [kept_off(c, k) for k in (1, 2, 3)] == [[], [], []]
 
     signal(c, "CONT", *{1, 2, 3} - {victim})
     wait_served_without(c, victim)
@@ -242,7 +242,7 @@ def test_facts(begin):
     c.wait("the facts grow old", lambda: (facts(c, 2)["age_ms"] or 0) > 3000, 30, 0.5)
     c.wait("they are fresh again", lambda: (facts(c, 2)["age_ms"] or 9999) < 1500, 60, 0.5)
     wait_state(c, "missing", 2, share="typo")
-    assert barred(c, 2) == []
+    assert kept_off(c, 2) == []
 
 
 @pytest.mark.long

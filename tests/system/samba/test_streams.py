@@ -7,13 +7,13 @@ import pytest
 
 NAME = "stream-ids-differ"
 MODULES = {"docs": "fileid streams_xattr", "mac": "fileid fruit streams_xattr", "plain": "fileid"}
-FOLDER, STORE = "/run/data", "/run/clusterfs/data"
-FUSE = f"bindfs -o nonempty,attr_timeout=0,entry_timeout=0 {STORE} {FOLDER} </dev/null >/dev/null 2>&1"
+DIRECTORY, STORE = "/run/data", "/run/clusterfs/data"
+FUSE = f"bindfs -o nonempty,attr_timeout=0,entry_timeout=0 {STORE} {DIRECTORY} </dev/null >/dev/null 2>&1"
 NOT_GRANTED = 0xC0000055
 
 
 def device(c, k):
-    return c.sh(k, f"mountpoint --fs-devno {FOLDER}").strip()
+    return c.sh(k, f"mountpoint --fs-devno {DIRECTORY}").strip()
 
 
 def conflicts(c, share, name, k=2):
@@ -57,14 +57,14 @@ def expect_warning(c):
 def test_streams(cluster):
     # The modules about Samba are imported late: tests are also listed on machines that lack it
     from explorer import configure
-    from link import barred
+    from link import kept_off
     from smb import Samba
     cluster(2, "--samba", "--token", "3000")
     c = Samba(2)
     c.sh(1, "install -d -o smbuser " + " ".join(f"{STORE}/{share}" for share in MODULES))
     for k in 1, 2:
-        c.sh(k, f"mkdir {FOLDER} && {FUSE}")
-    configure(c, "".join(f"[{share}]\npath = {FOLDER}/{share}\nread only = no\nvfs objects = {modules}\n"
+        c.sh(k, f"mkdir {DIRECTORY} && {FUSE}")
+    configure(c, "".join(f"[{share}]\npath = {DIRECTORY}/{share}\nread only = no\nvfs objects = {modules}\n"
                          for share, modules in MODULES.items()))
     assert device(c, 1) != device(c, 2)
     for share in "docs", "mac":
@@ -77,7 +77,7 @@ def test_streams(cluster):
     c.sh(2, FUSE)
     assert device(c, 2) != before
     expect_warning(c)
-    assert barred(c, 1) == barred(c, 2) == []
+    assert kept_off(c, 1) == kept_off(c, 2) == []
 
     # The advice: one node serves
     c.sh(1, f"crm_resource --ban --resource c_smbd --node {c.name(2)} && crm_resource --wait", timeout=120)
@@ -88,7 +88,7 @@ def test_streams(cluster):
 
     # The advice: equal numbers
     for k in 1, 2:
-        c.sh(k, f"mount --bind {STORE} {FOLDER}")
+        c.sh(k, f"mount --bind {STORE} {DIRECTORY}")
     assert device(c, 1) == device(c, 2)
     wait_health(c, 0)
     assert findings(c, 1) == []

@@ -16,16 +16,16 @@ TRACE = "/usr/share/dbench/client.txt"
 
 
 class User:
-    def __init__(self, connect: Callable[[], Files], folder: str) -> None:
-        self.connect, self.smb, self.folder = connect, connect(), folder
-        self.smb.make_folder(folder)
+    def __init__(self, connect: Callable[[], Files], directory: str) -> None:
+        self.connect, self.smb, self.directory = connect, connect(), directory
+        self.smb.make_directory(directory)
         self.prepare()
 
     def prepare(self) -> None:
         raise NotImplementedError
 
     def end(self) -> None:
-        self.smb.remove_tree(self.folder)
+        self.smb.remove_tree(self.directory)
 
 
 class Office(User):
@@ -35,7 +35,7 @@ class Office(User):
     Flushes are left out, since they would measure the disk. The trace has no oplocks, so none are requested."""
 
     # The trace makes its folder, fills it, and then repeats nearly the same work 129 times
-    FOLDER_LINES, FILL_LINES, LAP_LINES = 4, 596, 3547
+    DIRECTORY_LINES, FILL_LINES, LAP_LINES = 4, 596, 3547
     ROOT = "\\clients\\client1"
     STATUS = {"NT_STATUS_OK": 0, "NT_STATUS_NO_SUCH_FILE": 0xC000000F, "NT_STATUS_OBJECT_NAME_NOT_FOUND": 0xC0000034,
               "NT_STATUS_OBJECT_PATH_NOT_FOUND": 0xC000003A}
@@ -44,9 +44,9 @@ class Office(User):
     def prepare(self) -> None:
         if not os.path.exists(TRACE):
             raise SystemExit(f"{TRACE} is missing (tools/install-packages dbench)")
-        self.lines = itertools.islice(open(TRACE), self.FOLDER_LINES, None)
+        self.lines = itertools.islice(open(TRACE), self.DIRECTORY_LINES, None)
         self.handles: dict[str, bytes] = {}
-        self.root = self.smb.must_open(self.folder, files.READ_ATTRIBUTES)
+        self.root = self.smb.must_open(self.directory, files.READ_ATTRIBUTES)
         self.replay(self.FILL_LINES)
 
     def lap(self) -> int:
@@ -60,7 +60,7 @@ class Office(User):
     def replay(self, lines: int) -> int:
         count = 0
         for line in itertools.islice(self.lines, lines):
-            verb, *words, expected = line.replace(self.ROOT, self.folder).replace('"', "").split()
+            verb, *words, expected = line.replace(self.ROOT, self.directory).replace('"', "").split()
             if verb != "Flush":
                 count += 1
                 if (status := self.request(verb, *words)) != self.STATUS[expected]:
@@ -84,8 +84,8 @@ class Office(User):
         if verb == "WriteX":
             return smb.ask(files.write(self.handles[first], int(more[0]), bytes(int(more[1]))))
         if verb == "FIND_FIRST":
-            folder, _, pattern = first.rpartition("\\")
-            return smb.ask_path(folder, files.READ, files.find(files.OPENED, pattern))
+            directory, _, pattern = first.rpartition("\\")
+            return smb.ask_path(directory, files.READ, files.find(files.OPENED, pattern))
         if verb == "Unlink":
             return smb.remove(first)
         if verb == "QUERY_FS_INFORMATION":
@@ -108,29 +108,29 @@ class Tree(User):
     """Copies a source tree into a new folder, then lists it and reads it back. An operation is one file, both ways.
     Both opens of a file request a lease, with the same key. The tree is made up, and always the same."""
 
-    FOLDERS, FILES, MEDIAN_BYTES = 10, 15, 5000
+    DIRECTORIES, FILES, MEDIAN_BYTES = 10, 15, 5000
 
     def prepare(self) -> None:
         dice = random.Random(0)
         self.laps = 0
         self.source = {f"part{d // 5}" + f"\\module{d}" * (d % 5 > 0):
                        {f"file{f}.c": dice.randbytes(int(self.MEDIAN_BYTES * dice.lognormvariate(0, 1.2)))
-                        for f in range(self.FILES)} for d in range(self.FOLDERS)}
+                        for f in range(self.FILES)} for d in range(self.DIRECTORIES)}
 
     def lap(self) -> int:
         self.laps += 1
-        top = f"{self.folder}\\copy{self.laps}"
-        self.smb.make_folder(top)
-        for folder, contents in self.source.items():
-            self.smb.make_folder(f"{top}\\{folder}")
+        top = f"{self.directory}\\copy{self.laps}"
+        self.smb.make_directory(top)
+        for directory, contents in self.source.items():
+            self.smb.make_directory(f"{top}\\{directory}")
             for name, data in contents.items():
-                self.smb.save(f"{top}\\{folder}\\{name}", data)
-        for folder, contents in self.source.items():
-            path = f"{top}\\{folder}"
+                self.smb.save(f"{top}\\{directory}\\{name}", data)
+        for directory, contents in self.source.items():
+            path = f"{top}\\{directory}"
             if contents != {name: self.smb.load(f"{path}\\{name}")
-                            for name, is_folder in self.smb.entries(path) if not is_folder}:
+                            for name, is_directory in self.smb.entries(path) if not is_directory}:
                 raise SystemExit(f"{path} differs from what was written")
-        return self.FOLDERS * self.FILES
+        return self.DIRECTORIES * self.FILES
 
 
 class Logins(User):
@@ -141,12 +141,12 @@ class Logins(User):
 
     def prepare(self) -> None:
         for name, size in self.PROFILE.items():
-            self.smb.save(f"{self.folder}\\{name}", bytes(size))
+            self.smb.save(f"{self.directory}\\{name}", bytes(size))
 
     def lap(self) -> int:
         smb = self.connect()
-        profile = {name: smb.load(f"{self.folder}\\{name}") for name, _ in smb.entries(self.folder)}
-        smb.save(self.folder + "\\ntuser.ini", profile["ntuser.ini"])
+        profile = {name: smb.load(f"{self.directory}\\{name}") for name, _ in smb.entries(self.directory)}
+        smb.save(self.directory + "\\ntuser.ini", profile["ntuser.ini"])
         smb.log_off()
         return 1
 

@@ -102,8 +102,8 @@ class Machines:
     """All are off at first. They share the disks vda and vdb; vdc is each one's own. The console of the k-th is in
     FOLDER/nodeK, which it can mount by the tag "logs". The rest of the arguments are for qemu.boot()."""
 
-    def __init__(self, folder: str, own_disks: dict[int, int], init: str, words: list[str], **options: Any) -> None:
-        self.folder, self.numbers, self.kernel = folder, list(own_disks), qemu.kernel()
+    def __init__(self, directory: str, own_disks: dict[int, int], init: str, words: list[str], **options: Any) -> None:
+        self.directory, self.numbers, self.kernel = directory, list(own_disks), qemu.kernel()
         self.init, self.words, self.options = init, words, options
         self.running: dict[int, subprocess.Popen] = {}
         self.fencings: list[tuple[int, float]] = []     # who was fenced, and at what time.time() it was off
@@ -111,17 +111,17 @@ class Machines:
         shared = [disk_new(), disk_new()]
         self.disks = {k: [*shared, own] for k, own in own_disks.items()}
         for k in self.numbers:
-            os.mkdir(f"{folder}/node{k}")
+            os.mkdir(f"{directory}/node{k}")
         threading.Thread(target=self.switch_serve, args=[socket.create_server(SWITCH)], daemon=True).start()
 
     def state(self, k: int) -> str:
         return "on" if k in self.running and self.running[k].poll() is None else "off"
 
     def turn_on(self, k: int) -> None:
-        logs = f"{self.folder}/node{k}"
+        logs = f"{self.directory}/node{k}"
         with open(logs + "/console", "a") as console:
             self.running[k] = qemu.boot(self.kernel, self.init, console, words=[*self.words, f"NUMBER={k}"],
-                                        folders={"logs": logs}, disks=self.disks[k],
+                                        directories={"logs": logs}, disks=self.disks[k],
                                         taps={f"net{i}-{k}": f"02:00:00:77:0{i}:0{k}" for i in (0, 1)}, **self.options)
 
     def turn_off(self, k: int) -> None:

@@ -84,16 +84,16 @@ def unpacked(packages: Sequence[str], finish: Callable[[str], None] = lambda roo
              apt: Sequence[str] = ()) -> str:
     """A folder with these packages, which is kept. It is made anew for another `recipe` or release of the host."""
     key = zlib.crc32(" ".join([*packages, recipe]).encode())
-    folder = f"{CACHE}/vm-{platform.freedesktop_os_release()['VERSION_CODENAME']}-{key:08x}"
+    directory = f"{CACHE}/vm-{platform.freedesktop_os_release()['VERSION_CODENAME']}-{key:08x}"
     os.makedirs(CACHE, exist_ok=True)
-    with open(folder + ".lock", "w") as lock:
+    with open(directory + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not os.path.isdir(folder):
+        if not os.path.isdir(directory):
             with tempfile.TemporaryDirectory(dir=CACHE) as tmp:
                 unpack(packages, tmp + "/root", apt)
                 finish(tmp + "/root")
-                os.rename(tmp + "/root", folder)
-    return folder
+                os.rename(tmp + "/root", directory)
+    return directory
 
 
 def boot_files_make(root: str) -> None:
@@ -137,7 +137,7 @@ def has_kvm() -> bool:
 
 
 def boot(kernel: str, init: str, console: IO | int, *, root: str = "", layers: Sequence[str] | None = None,
-         words: Sequence[str] = (), folders: Mapping[str, str] = {}, disks: Sequence[int] = (),
+         words: Sequence[str] = (), directories: Mapping[str, str] = {}, disks: Sequence[int] = (),
          taps: Mapping[str, str] = {}, may_reboot: bool = False) -> subprocess.Popen:
     """Start a machine with one processor. What it and QEMU print goes to `console`, a `stdout` of Popen.
 
@@ -158,7 +158,7 @@ def boot(kernel: str, init: str, console: IO | int, *, root: str = "", layers: S
             "-m", str(MEMORY_MB), "-nodefaults", "-no-user-config", "-display", "none", "-serial", "stdio",
             "-kernel", kernel + "/boot/vmlinux", "-initrd", kernel + "/boot/initrd", "-append", " ".join(words),
             *["-no-reboot"] * (not may_reboot)]
-    for tag, path in [*((f"layer{i},readonly=on", path) for i, path in enumerate(lower, 1)), *folders.items()]:
+    for tag, path in [*((f"layer{i},readonly=on", path) for i, path in enumerate(lower, 1)), *directories.items()]:
         argv += ["-virtfs", f"local,path={path.replace(',', ',,')},mount_tag={tag},security_model=none,multidevs=remap"]
     for fd in disks:
         argv += ["-drive", f"file=/proc/self/fd/{fd},format=raw,if=virtio,file.locking=off"]

@@ -67,16 +67,16 @@ mkfs.ext4 -q -d /tmp/root -E lazy_itable_init=0 /tmp/lab/out/disk {SIZE}
 """
 
 
-def image_make(folder: str) -> str:
+def image_make(directory: str) -> str:
     """The file of the disk, in this folder."""
-    os.mkdir(folder + "/debs")
-    debs.copy(RELEASE, folder + "/debs")
-    places = {"guest": HERE + "/guest", "packages": folder + "/debs",
-              "modules": qemu.kernel() + "/usr/lib/modules", "out": folder}
+    os.mkdir(directory + "/debs")
+    debs.copy(RELEASE, directory + "/debs")
+    places = {"guest": HERE + "/guest", "packages": directory + "/debs",
+              "modules": qemu.kernel() + "/usr/lib/modules", "out": directory}
     with DebianRoot(RELEASE, ["node"], [(path, "/tmp/lab/" + name) for name, path in places.items()]) as root:
-        shutil.copy(base.HERE + "/usr/sbin/fence_sandbox", root.folder + "/tmp/lab")
-        outside(root.argv(["sh", "-ec", PREPARE]), folder + "/disk.log", "making the disk", env=ENV)
-    return folder + "/disk"
+        shutil.copy(base.HERE + "/usr/sbin/fence_sandbox", root.directory + "/tmp/lab")
+        outside(root.argv(["sh", "-ec", PREPARE]), directory + "/disk.log", "making the disk", env=ENV)
+    return directory + "/disk"
 
 
 def own_files(k: int) -> dict[str, str]:

@@ -64,12 +64,12 @@ TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Une
 class Client:
     """counter.py, connected to one address"""
 
-    def __init__(self, folder: str, address: str) -> None:
-        self.path = f"{folder}/node1/client-{address}"
+    def __init__(self, directory: str, address: str) -> None:
+        self.path = f"{directory}/node1/client-{address}"
         with open(self.path, "w") as out:
             self.process = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", "/usr/bin/python3", "-EB", machines.HERE + "/counter.py",
-                 smbd.write_client(folder), address, f"{USER}%{PASSWORD}"], stdout=out, stderr=out)
+                 smbd.write_client(directory), address, f"{USER}%{PASSWORD}"], stdout=out, stderr=out)
 
     def numbers(self) -> list[int]:
         if self.process.poll() is not None:
@@ -85,14 +85,14 @@ class Servers(Lab):
     cluster_block: int      # of "A new cluster"
     unused: list[str]       # units
 
-    def __init__(self, folder: str, n: int) -> None:
-        super().__init__(folder, n)
+    def __init__(self, directory: str, n: int) -> None:
+        super().__init__(directory, n)
         self.clients: dict[int, Client] = {}    # by the node whose own address it uses; 0 has the one that moves
 
     def machines_make(self) -> machines.Machines:
-        image = server_disk.image_make(self.folder)
+        image = server_disk.image_make(self.directory)
         disks = {k: machines.disk_with(image, server_disk.own_files(k)) for k in self.numbers}
-        return machines.Machines(self.folder, disks, "/sbin/init",
+        return machines.Machines(self.directory, disks, "/sbin/init",
                                  SYSTEM + [f"systemd.mask={u}.service" for u in self.unused],
                                  root="/dev/vdc", may_reboot=True)
 
@@ -134,9 +134,9 @@ class Servers(Lab):
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def checked(self, k: int) -> None:
-        told = self.sh(k, FILLED_IN["cotdb check"], SLOW)
-        expect(told.endswith("\n0 errors, 0 warnings\n") and re.findall(r"\[(\S+)\]\n", told) == ["fileid-source"],
-               "cotdb check only remarks that the name /dev/vda may change: " + told)
+        output = self.sh(k, FILLED_IN["cotdb check"], SLOW)
+        expect(output.endswith("\n0 errors, 0 warnings\n") and re.findall(r"\[(\S+)\]\n", output) == ["fileid-source"],
+               "cotdb check only remarks that the name /dev/vda may change: " + output)
 
     def health_checked(self, k: int) -> None:
         """A node's own failover check has 30 s (limits.md), too little for an emulated processor. checked() gives it
@@ -162,7 +162,7 @@ class Servers(Lab):
     # ---- under load ------------------------------------------------------------------------------
 
     def client_add(self, k: int) -> None:
-        self.clients[k] = Client(self.folder, f"{CLUSTER_NET}.{k}" if k else ADDRESS)
+        self.clients[k] = Client(self.directory, f"{CLUSTER_NET}.{k}" if k else ADDRESS)
 
     def client_remove(self, k: int) -> None:
         process = self.clients.pop(k).process
@@ -228,9 +228,9 @@ class WithCrmsh(Servers):
         self.type(1, user_add)
         # Without a name it would list the shares. But samba-dcerpcd ends if it has no client after its first 10 s
         # (rpc_host_shutdown(), source3/rpc_server/rpc_host.c), and its workers can take longer to start here.
-        told = self.type(1, f"{verify} {smbd.SHARE}")
-        expect(" has moved from " in told, "verify moves an address")
-        expect_equal(re.findall(r"\b([A-Z]+): ", told), ["OK"], "and passes without a finding")
+        output = self.type(1, f"{verify} {smbd.SHARE}")
+        expect(" has moved from " in output, "verify moves an address")
+        expect_equal(re.findall(r"\b([A-Z]+): ", output), ["OK"], "and passes without a finding")
         for k in 1, 2:      # check would look in it for a take-over, and has only 5 s to load it (limits.md)
             self.sh(k, "rm /etc/samba/smb.conf.before-cotdb")
         at_once(self.checked, (1, 2))

@@ -25,7 +25,7 @@ def serve(lab: Lab, mount_point: str) -> None:
 
 
 def connect(lab: Lab, k: int) -> Conn:
-    return login(smbd.write_client(lab.folder), smbd.CREDENTIALS, f"{CLUSTER_NET}.{k}", smbd.SHARE, ANSWER_S)
+    return login(smbd.write_client(lab.directory), smbd.CREDENTIALS, f"{CLUSTER_NET}.{k}", smbd.SHARE, ANSWER_S)
 
 
 def open_alone(connection: Conn, name: str) -> int | None:
@@ -57,7 +57,7 @@ def expect_serves_through_loss(lab: Lab, mount_point: str) -> None:
     # Samba's module holds Python's lock while it waits, which would stop the power switch; and smbclient gives a
     # login only 20 s
     lab.wait("it is fenced", lab.fenced, 40)
-    subprocess.run(["smbclient", "-s", smbd.write_client(lab.folder), "-U", smbd.CREDENTIALS, "-t", "120",
+    subprocess.run(["smbclient", "-s", smbd.write_client(lab.directory), "-U", smbd.CREDENTIALS, "-t", "120",
                     f"//{CLUSTER_NET}.{left}/{smbd.SHARE}", "-c", "put - meanwhile"],
                    input=data, check=True, timeout=180)
     lab.wait_holder(left)

@@ -121,8 +121,8 @@ class Lab:
     writekey: Callable = Cluster.writekey
     expect_moves: Callable = Cluster.expect_moves
 
-    def __init__(self, folder: str, n: int, filesystems: Iterable[str] = ()) -> None:
-        self.folder, self.numbers, self.filesystems = folder, range(1, n + 1), list(filesystems)
+    def __init__(self, directory: str, n: int, filesystems: Iterable[str] = ()) -> None:
+        self.directory, self.numbers, self.filesystems = directory, range(1, n + 1), list(filesystems)
         self.fencings: list[tuple[int, float]] = []     # see Machines
 
     def run(self, k: int, command: str, timeout: float = 120) -> Any:
@@ -143,16 +143,16 @@ class Lab:
 
     def log(self, k: int, name: str = "cotdb.log") -> str:
         """A file of the node's /var/log; empty if there is none yet."""
-        path = f"{self.folder}/node{k}/{name}"
+        path = f"{self.directory}/node{k}/{name}"
         return base.read(path) if os.path.exists(path) else ""
 
     # ---- nodes -----------------------------------------------------------------------------------
 
     def machines_make(self) -> Machines:
         """FOLDER/files is laid over the host's /, and FOLDER/nodeK is the /var/log of the k-th."""
-        files_write(self.folder + "/files", self.numbers)
-        return Machines(self.folder, {k: machines.disk_formatted() for k in self.numbers},
-                        machines.HERE + "/guest/init", [], layers=[self.folder + "/files", qemu.unpacked(PACKAGES)])
+        files_write(self.directory + "/files", self.numbers)
+        return Machines(self.directory, {k: machines.disk_formatted() for k in self.numbers},
+                        machines.HERE + "/guest/init", [], layers=[self.directory + "/files", qemu.unpacked(PACKAGES)])
 
     def power_on(self, k: int) -> None:
         def answers() -> bool:
@@ -292,7 +292,7 @@ AnyLab = TypeVar("AnyLab", bound=Lab)
 def logs_keep(lab: Lab) -> None:
     kept = tempfile.mkdtemp(prefix=f"vm-{os.path.basename(sys.argv[0])}-", dir=os.environ.get("TESTS_LOGS"))
     for k in lab.numbers:
-        shutil.copytree(f"{lab.folder}/node{k}", f"{kept}/node{k}")
+        shutil.copytree(f"{lab.directory}/node{k}", f"{kept}/node{k}")
         for name in "console", "cotdb.log":
             print(f"--- node{k}/{name}", *lab.log(k, name).splitlines()[-10:], sep="\n")
     print(f"the nodes' logs are in {kept}", flush=True)
@@ -306,15 +306,15 @@ def started(kind: type[AnyLab], n: int, *filesystems: str) -> Iterator[AnyLab]:
             raise CannotStart("this needs root, with the right to make namespaces")
         build.packages("sandbox", "samba", "vm")
         os.umask(0o022)     # Pacemaker's and Samba's users read the files that are made here
-        with tempfile.TemporaryDirectory(prefix="cotdb-lab-") as folder:
-            lab = kind(folder, n)
+        with tempfile.TemporaryDirectory(prefix="cotdb-lab-") as directory:
+            lab = kind(directory, n)
             lab.fencings = lab.machines_make().fencings
             try:
                 begin = time.monotonic()
                 lab.start()
                 for name in filesystems:
                     lab.filesystem_add(name)
-                say(f"the nodes are up after {time.monotonic() - begin:.0f} s; their logs are in {folder}")
+                say(f"the nodes are up after {time.monotonic() - begin:.0f} s; their logs are in {directory}")
                 yield lab
             except CannotStart:
                 raise

@@ -48,10 +48,10 @@ def with_setup(cib, value):
 
 @functools.lru_cache(maxsize=None)
 def facts(state, cib=None):
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as directory:
         own = with_setup(CIB, "true") if state == "troubled" else CIB.replace(DEGRADED, "")
-        pathlib.Path(folder, "cib").write_text(cib or own)
-        return json.loads(subprocess.check_output([os.path.abspath("tests/unit/cli/facts"), state], cwd=folder))
+        pathlib.Path(directory, "cib").write_text(cib or own)
+        return json.loads(subprocess.check_output([os.path.abspath("tests/unit/cli/facts"), state], cwd=directory))
 
 
 def plain(place):

@@ -3,7 +3,7 @@
 import json
 import re
 
-# What long-cures and long-cures-served try. Each checks that when it runs, and chaos/fix-list relies on it. Commands
+# What long-fixes and long-fixes-served try. Each checks that when it runs, and chaos/fix-list relies on it. Commands
 # are shortened as by fix_texts.commands().
 FILE_COMMANDS = {
     "cibadmin --modify", "crm configure clone", "crm configure colocation", "crm configure location",
