@@ -58,7 +58,7 @@ struct pnn core_lmaster(const struct core *c, uint32_t db_id, struct slice key);
 #define CALL_WANT_READONLY     4U
 struct core_call {
 	uint32_t db_id, flags, callid;
-	bool may_copy; /* CALL_WANT_READONLY counts even if the database is not in read-only mode */
+	bool may_copy; /* a read-only copy is enough, regardless of flags and the database's mode */
 	struct slice key;
 };
 /* Ends with call_reply or call_error, perhaps before it returns. 0, or 1: taken, but the peer it

@@ -163,6 +163,7 @@ void check_put(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
 		sim_fail(s, "I2 (rsn)", "node %u lowers the rsn of db %u key %u from %llu to %llu",
 			 own, db, key, (unsigned long long)old->header.rsn,
 			 (unsigned long long)r->header.rsn);
+	check_copy(e, db, key);
 	if (was_owner) {
 		if (r->n != old->n ||
 		    (r->n > 0 && memcmp(r->body, old->body, sizeof(r->body)) != 0))

@@ -51,8 +51,9 @@ static void vclient_on_call(struct sim *s, void *object, void *data, uint64_t nu
 	struct vclient *c = object;
 	struct vengine *e = c->e;
 	struct core_call call = { .callid = c->is_reading ? CALL_FETCH : CALL_NULL,
-				  .flags = c->is_reading ? CALL_WANT_READONLY : 0,
-				  .may_copy = c->turn % 2 == 0 };
+				  .flags =
+				      c->is_reading && c->turn % 4 != 0 ? CALL_WANT_READONLY : 0,
+				  .may_copy = c->is_reading && c->turn % 2 == 0 };
 
 	(void)data;
 	if (c->state != VCLIENT_WAITING || c->turn != number)

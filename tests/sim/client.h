@@ -73,6 +73,8 @@ struct vpushed {
 /* The engine is told of a push, and a commit ends that was begun after it */
 void check_push(struct vengine *e, uint32_t db, uint32_t key, const uint16_t *content);
 void check_pushed(struct sim *s, struct vengine *e, struct vpushed pushed[SIM_FILES][SIM_KEYS]);
+/* The engine has stored a record: no pushed one is, or could have been, a read-only copy */
+void check_copy(struct vengine *e, uint32_t db, uint32_t key);
 /* A client waits for all that was pushed here, unless one does already */
 void vpush_await(struct vengine *e);
 void vpush_answered(void *world, uint64_t client, uint32_t reqid);

@@ -49,6 +49,7 @@ struct db {
 	    is_wipe_untold; /* it is wiped here, and whoever asked this node for it waits for the others */
 	uint32_t wiped_generation; /* records with an rsn of before do not count */
 	bool is_swept;		   /* by this node, in this generation */
+	bool may_copy;		   /* a call of this node has had core_call.may_copy */
 	struct core_db_count count;
 	struct core_db_times times;
 	struct hot_table *hot;	    /* of records/; NULL: no record has arrived yet */

@@ -83,6 +83,19 @@ static bool readers_may_have(struct core *c, uint64_t hash, struct pnn pnn)
 
 /* ---- at the owner ---- */
 
+/* While Samba stores a persistent record, the data begins with the writer's server_id. Readers notice that only in
+ * the owner's record, and the writer ignores RECORD_IS_LENT (db_ctdb_can_use_local_hdr() in dbwrap_ctdb.c, 4.25). */
+bool readonly_decline(struct core *c, const struct packet *f, const struct record_header *h)
+{
+	struct packet p = *f;
+
+	if ((h->flags & (RECORD_IS_PERSISTENT | RECORD_IN_PROGRESS)) == 0)
+		return false;
+	p.orig = orig_of(orig_pnn(f->orig));
+	packet_send(c, c->self, &p); /* it now has to wait for this node's readers */
+	return true;
+}
+
 void readonly_lend(struct core *c, const struct packet *f, struct record_header h,
 		   struct slice body)
 {

@@ -256,6 +256,8 @@ static void record_ask_owner(struct core *c, struct pnn from, const struct packe
 		request_answer(c, k, h, body);
 		return;
 	}
+	if (orig_is_readonly(f->orig) && readonly_decline(c, f, h))
+		return;
 	k = turn_asked(c, k, f, h, body);
 	if (k != NULL && (k->revoke != NULL || k->push != NULL || keystate_is_held(k))) {
 		keystate_park(c, k, f->orig);

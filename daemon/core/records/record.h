@@ -401,6 +401,8 @@ void record_release(struct core *c, struct keystate *k);
 /* Lends a copy of this node's record to f->orig */
 void readonly_lend(struct core *c, const struct packet *f, struct record_header h,
 		   struct slice body);
+/* True if the record must not be lent. The request is then queued again, as one for the record itself. */
+bool readonly_decline(struct core *c, const struct packet *f, const struct record_header *h);
 /* Calls in the copies; what waits at k goes on when none is left */
 void readonly_revoke(struct core *c, struct keystate *k);
 void readonly_packet(struct core *c, struct pnn from, const struct packet *p);

@@ -22,6 +22,7 @@ struct node;
 #define PROTOCOL_VOID	11 /* ... know VOID */
 #define PROTOCOL_DELTA	12 /* ... know DELTA and NO_DELTA */
 #define PROTOCOL_UPKEEP 13 /* ... know WITNESSED and LOWERED, and that the witness may lag */
+#define PROTOCOL_LEND	13 /* ... lend no pushed record, and vacuum lent ones */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 

@@ -155,30 +155,45 @@ void readers_second(struct clients *s)
 
 /* ---- requests ---- */
 
-/* Samba sets CALL_WANT_READONLY if the file has a stale record, but never with persistent handles
- * (db_ctdb_parse_record() in source3/lib/dbwrap/dbwrap_ctdb.c). */
-bool reader_ask(struct client *cl, uint32_t reqid, const struct core_call *call)
+/* Returns whether the bucket counts this key's fetches. A key keeps it until it has its copy or pauses: otherwise two
+ * busy files could reset each other's count for ever. */
+static bool bucket_claim(struct reader_bucket *b, uint32_t hash, bool is_write)
 {
-	const uint32_t hash = jenkins_hash(call->key);
 	const uint64_t now_ms = monotonic_ms();
-	struct reader_bucket *b = &cl->owner->readers.bucket[hash % READER_BUCKETS];
-	struct reader *r = &cl->reader;
 
-	if (!cl->is_samba || call->key.len != sizeof(r->key) || r->state == READER_ANSWERED)
+	if (now_ms > b->fetched_ms + COPY_GAP_MS)
+		b->empty_n = 0;
+	if (b->hash != hash && b->empty_n > 0 && b->empty_n <= COPY_FETCHES)
 		return false;
-	if (b->hash != hash || now_ms > b->fetched_ms + COPY_GAP_MS || call->callid == CALL_NULL)
+	if (b->hash != hash || is_write)
 		b->empty_n = 0;
 	b->hash = hash;
 	b->fetched_ms = now_ms;
+	return true;
+}
+
+/* Samba sets CALL_WANT_READONLY if the file has a stale record, but never with persistent handles. It reads a copy
+ * either way (db_ctdb_parse_record() and db_ctdb_can_use_local_hdr() in source3/lib/dbwrap/dbwrap_ctdb.c). */
+bool reader_ask(struct client *cl, uint32_t reqid, const struct core_call *call)
+{
+	const uint32_t hash = jenkins_hash(call->key);
+	struct reader_bucket *b = &cl->owner->readers.bucket[hash % READER_BUCKETS];
+	struct reader *r = &cl->reader;
+	bool is_counted;
+
+	if (!cl->is_samba || call->key.len != sizeof(r->key) || r->state == READER_ANSWERED)
+		return false;
+	is_counted = bucket_claim(b, hash, call->callid == CALL_NULL);
 	if (call->callid == CALL_NULL)
 		return false;
 	*r = (struct reader){ .state = READER_ASKED,
 			      .bucket = b,
+			      .hash = hash,
 			      .reqid = reqid,
 			      .empty_bytes = call->callid == CALL_FETCH ? 0 : RECORD_HEADER_SIZE,
 			      .is_shared = (call->flags & CALL_WANT_READONLY) != 0 };
 	memcpy(r->key, call->key.p, sizeof(r->key));
-	return b->empty_n >= COPY_FETCHES;
+	return is_counted && b->empty_n >= COPY_FETCHES;
 }
 
 void reader_answer(struct client *cl, uint32_t reqid, size_t len_bytes)
@@ -189,7 +204,8 @@ void reader_answer(struct client *cl, uint32_t reqid, size_t len_bytes)
 		return;
 	r->state = READER_ANSWERED;
 	r->answered_ms = monotonic_ms();
-	r->bucket->empty_n = len_bytes == r->empty_bytes ? r->bucket->empty_n + 1 : 0;
+	if (r->bucket->hash == r->hash)
+		r->bucket->empty_n = len_bytes == r->empty_bytes ? r->bucket->empty_n + 1 : 0;
 	LIST_INSERT_HEAD(&r->bucket->answered, cl, reader.bucket_link);
 	if (r->is_shared) /* a file's first open needs no timer */
 		reader_poll_at(cl, r->answered_ms + 1, r->answered_ms);

@@ -17,7 +17,7 @@ struct reader {
 	LIST_ENTRY(client) bucket_link, polled_link;
 	struct reader_bucket *bucket;
 	uint8_t key[READER_KEY_BYTES];
-	uint32_t reqid;
+	uint32_t hash, reqid;
 	size_t empty_bytes; /* the length of an answer without locks */
 	bool is_shared;	    /* the record has been on this node before */
 	bool is_polled;
@@ -28,7 +28,7 @@ struct reader {
 
 struct reader_bucket {
 	LIST_HEAD(, client) answered;
-	/* The key that was fetched last, when, and how many times in a row it had no locks */
+	/* The key that is being counted, when it was last fetched, and how many times in a row it had no locks */
 	uint32_t hash, empty_n;
 	uint64_t fetched_ms;
 };

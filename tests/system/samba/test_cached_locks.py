@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""smbd's cache of byte-range locks stays valid (doc/design/clients.md). SeqnumInterval is an hour here."""
+"""smbd's cache of byte-range locks stays valid (doc/design/clients.md). SeqnumInterval is an hour here. Persistent
+handles are on if Samba has them."""
 import time
 
 from harness import cotdb_status
 from test_questions import start
 
 HOLD_S = 2
+FILE_ID_BYTES = 24
+RECORD_IS_PERSISTENT, RECORD_IS_COPY = 0x1, 0x2000000
 OPEN = "import sys, tdb; db = tdb.Tdb(sys.argv[1], 0, 0x1CC1)"      # the flags of brlock.tdb
 
 
@@ -33,7 +36,7 @@ def check_without_locks(c, holder, writer):
 
     assert holder.open("log") == writer.open("log") == OK
     c.wait("most writes do not fetch the record", lambda: count_calls() < 50, 20)
-    counts = {k: with_file(c, k, "print(len(list(db.keys())))") for k in (1, 2)}
+    counts = {k: with_file(c, k, f"print(sum(len(key) == {FILE_ID_BYTES} for key in db.keys()))") for k in (1, 2)}
     c.wait("it is deleted", lambda: all(int(c.sh(k, count)) == 0 for k, count in counts.items()), 30, 1)
     write_in_turns(20)
     assert holder.lock(0, 1) == OK
@@ -67,11 +70,33 @@ def check_interrupted_writer(c, holder, writer):
     c.wait("the writer meets the lock", lambda: writer.write(b"w") == LOCK_CONFLICT, 30)
 
 
+def check_persistent_lock(c, writer):
+    """A node that asks for a copy gets the record itself once that is pushed: smbd could misread a copy."""
+    from handle import PERSISTENT, Holder, smb3, smbd
+    from smb2 import LOCK_CONFLICT, OK, socket_outside
+
+    flags = with_file(c, 2, "print(*(int.from_bytes(db[key][16:20], sys.byteorder) for key in db.keys()))")
+    holders = [Holder(lambda: smb3.Connection(c.address(1), socket_outside(c)), smbd.CREDENTIALS, smbd.SHARE)
+               for _ in range(3)]       # after a slow lock, no copy is asked for
+    for i, holder in enumerate(holders):
+        assert holder.open(f"pushed{i}", smb3.SHARE_ALL, PERSISTENT) and writer.open(f"pushed{i}") == OK
+        for _ in range(12):
+            holder.write(0, b"h")
+            assert writer.write(b"w") == OK
+        assert holder.lock(0)
+        assert writer.write(b"w") == LOCK_CONFLICT
+    pushed = [f for f in map(int, c.sh(2, flags).split()) if f & RECORD_IS_PERSISTENT]
+    assert len(pushed) >= len(holders) and not any(f & RECORD_IS_COPY for f in pushed)
+
+
 def test_cached_locks(cluster):
-    from smb import Samba   # not while tests are collected: these need Samba
+    from smb import Samba, smbd     # not while tests are collected: these need Samba
     from smb2 import Connection
 
-    c = start(cluster, 2, 3)
+    is_persistent = smbd.has_persistent_handles()
+    c = start(cluster, 2, 3, *["--persistent-handles"] * is_persistent)
     clients = [Connection(Samba(c.n), k) for k in (1, 2)]
     check_without_locks(c, *clients)
     check_interrupted_writer(c, *clients)
+    if is_persistent:
+        check_persistent_lock(Samba(c.n), clients[1])
