@@ -115,7 +115,7 @@ int cotdb_transaction_begin(struct cotdb_db *db, struct cotdb_transaction **t)
 	return 0;
 }
 
-static int records_room(struct cotdb_transaction *t, size_t len)
+static int records_reserve(struct cotdb_transaction *t, size_t len)
 {
 	size_t size = 2 * (HEAD_SIZE + t->len + len);
 	uint8_t *p;
@@ -150,7 +150,7 @@ static int records_add(struct cotdb_transaction *t, struct cotdb_key key, uint64
 	ctdb_record_header_encode(&w, &header);
 	writer_bytes(&w, data, len);
 	r.data = slice_of(value, w.len);
-	rc = records_room(t, ctdb_rec_data_size(&r));
+	rc = records_reserve(t, ctdb_rec_data_size(&r));
 	if (rc == 0) {
 		w = writer_of(t->records + HEAD_SIZE + t->len, t->size - HEAD_SIZE - t->len);
 		ctdb_rec_data_encode(&w, &r);
@@ -274,7 +274,7 @@ static int whole_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
 					    .opcode = CTDB_CONTROL_DB_THAW,
 					    .data = &t->db->db_id,
 					    .len_bytes = sizeof(t->db->db_id) };
-	struct steps s = { t->db->h, reply, records_room(t, 0) };
+	struct steps s = { t->db->h, reply, records_reserve(t, 0) };
 	uint64_t before = t->seq;
 	int rc;
 

@@ -19,19 +19,19 @@ const char *compat_kernel_lack(void)
 #if !__GLIBC_PREREQ(2, 34)
 int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *actions, int first)
 {
-	DIR *folder = opendir("/proc/self/fd");
+	DIR *directory = opendir("/proc/self/fd");
 	struct dirent *entry;
 	int error = 0;
 
-	if (folder == NULL)
+	if (directory == NULL)
 		return errno;
-	while (error == 0 && (entry = readdir(folder)) != NULL) {
+	while (error == 0 && (entry = readdir(directory)) != NULL) {
 		int fd = (int)strtol(entry->d_name, NULL, 10);
 
-		if (entry->d_name[0] != '.' && fd >= first && fd != dirfd(folder))
+		if (entry->d_name[0] != '.' && fd >= first && fd != dirfd(directory))
 			error = posix_spawn_file_actions_addclose(actions, fd);
 	}
-	(void)closedir(folder);
+	(void)closedir(directory);
 	return error;
 }
 #endif

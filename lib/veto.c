@@ -9,7 +9,7 @@
 #define NODE "NODE"
 
 static const struct veto_row rows[VETO_COUNT] = {
-#define VETO(id, name, covers, cause, cure) { name, VETO_COVERS_##covers, cause, cure },
+#define VETO(id, name, covers, cause, fix) { name, VETO_COVERS_##covers, cause, fix },
 #include "veto.def"
 #undef VETO
 };
@@ -27,12 +27,12 @@ const struct veto_row *veto_find(uint16_t vetoes, bool is_in_ring)
 void veto_text(const struct veto_row *veto, const char *node, bool is_in_ring, char *text,
 	       size_t size)
 {
-	const char *word = strstr(veto->cure, NODE);
-	size_t before = word != NULL ? (size_t)(word - veto->cure) : strlen(veto->cure);
+	const char *word = strstr(veto->fix, NODE);
+	size_t before = word != NULL ? (size_t)(word - veto->fix) : strlen(veto->fix);
 	const struct shell_word quoted = shell_word(node);
 
 	(void)snprintf(text, size, "%s is not fenced: %s; to continue: %.*s%s%s%s", node,
-		       veto->cause, (int)before, veto->cure, word != NULL ? quoted.text : "",
+		       veto->cause, (int)before, veto->fix, word != NULL ? quoted.text : "",
 		       is_in_ring ? "" : ", or if it is off: cotdb confirm-off ",
 		       is_in_ring ? "" : quoted.text);
 }

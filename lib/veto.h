@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 enum veto {
-#define VETO(id, name, covers, cause, cure) VETO_##id,
+#define VETO(id, name, covers, cause, fix) VETO_##id,
 #include "veto.def"
 #undef VETO
 	VETO_COUNT
@@ -21,7 +21,7 @@ enum veto {
 struct veto_row {
 	const char *name; /* "maintenance-mode": stable, for scripts */
 	enum { VETO_COVERS_ANY, VETO_COVERS_FAILURE } covers;
-	const char *cause, *cure;
+	const char *cause, *fix;
 };
 
 /* The one decision about every fencing that cotdb asks for: the veto that forbids it, or NULL if it is allowed.

@@ -47,7 +47,7 @@ static void not_listening_report(const struct keeper_file *f, const struct liste
 	bool is_somewhere = listen_ways(l, f->port, &way, 1) == 1;
 
 	if (is_somewhere)
-		listen_say(&way, where, sizeof(where));
+		listen_address_text(&way, where, sizeof(where));
 	if (f->address[0] != '\0')
 		(void)snprintf(a->text, sizeof(a->text),
 			       "it does not listen at %s port %u (the parameter address)%s%s",
@@ -86,7 +86,7 @@ int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned
 		    (p.result == SMB_PROBE_UNREACHABLE || a->result != SMB_PROBE_UNREACHABLE))
 			continue; /* the first one's reason is kept */
 		a->result = p.result;
-		listen_say(&ways[i], where, sizeof(where));
+		listen_address_text(&ways[i], where, sizeof(where));
 		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_ANSWERS)
 			(void)snprintf(said, sizeof(said), "serves connections");
 		else
@@ -177,7 +177,7 @@ bool keeper_has_rival(const struct keeper_options *o, const struct keeper_file *
 		has_rival = is_rival(o, &l, &l.s[i], smbd != 0);
 		if (!has_rival)
 			continue;
-		listen_say(&l.s[i].at, where, sizeof(where));
+		listen_address_text(&l.s[i].at, where, sizeof(where));
 		listen_holder(l.s[i].inode, who, sizeof(who));
 		(void)snprintf(text, size, "%s at %s", who, where);
 	}

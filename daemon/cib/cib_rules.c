@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 static const struct cib_rule_row rules[CIB_REFUSAL_NONE] = {
-#define CIB_RULE(id, name, severity, reason, sentence, affected, cure)                             \
-	[CIB_REFUSAL_##id] = { name, CIB_##severity, REASON_##reason, sentence, cure },
+#define CIB_RULE(id, name, severity, reason, sentence, affected, fix)                              \
+	[CIB_REFUSAL_##id] = { name, CIB_##severity, REASON_##reason, sentence, fix },
 #include "cib_rules.def"
 #undef CIB_RULE
 };

@@ -17,7 +17,7 @@
 #include <strings.h>
 #include "lib/text.h"
 
-struct look {
+struct inspection {
 	const struct cib *cib;
 	const struct cib_corosync *corosync;
 	void (*found)(void *arg, const struct cib_objection *o);
@@ -31,7 +31,8 @@ static const char *shown(const char *text)
 	return text != NULL ? text : "(none)";
 }
 
-static void member_look(const struct look *l, const struct cib_member *m, const struct cib_node *n)
+static void member_check(const struct inspection *l, const struct cib_member *m,
+			 const struct cib_node *n)
 {
 	struct cib_objection o = { .rule = CIB_REFUSAL_NONE, .nodeid = m->nodeid };
 	bool is_same_name = n->name != NULL && strcasecmp(n->name, m->name) == 0, is_same_id;
@@ -72,7 +73,7 @@ bool cib_is_member(const struct cib_corosync *corosync, const struct cib_node *n
 
 /* ---- fencing ---- */
 
-static void fencing_look(const struct look *l, bool allow_unfenced)
+static void fencing_config_check(const struct inspection *l, bool allow_unfenced)
 {
 	/* Of two halves auto_tie_breaker leaves one quorate, two_node both (votequorum(5)) */
 	bool is_tie = l->corosync->is_known && l->corosync->is_two_node;
@@ -129,7 +130,7 @@ void cib_servers_find(const struct cib *cib, const struct cib_corosync *corosync
 	}
 }
 
-static void clone_max_look(const struct look *l)
+static void clone_max_check(const struct inspection *l)
 {
 	const struct cib_primitive *p = cib_cotdb(l->cib);
 	const struct cib_node *own = cib_node_of(l->cib, l->corosync->own_nodeid);
@@ -154,17 +155,17 @@ static void clone_max_look(const struct look *l)
 void cib_objections(const struct cib *cib, const struct cib_corosync *corosync, bool allow_unfenced,
 		    void (*found)(void *arg, const struct cib_objection *o), void *arg)
 {
-	const struct look l = { cib, corosync, found, arg };
+	const struct inspection l = { cib, corosync, found, arg };
 
 	for (size_t i = 0; corosync->is_known && i < corosync->n_members; i++)
 		for (size_t k = 0; k < cib->n_nodes; k++)
-			member_look(&l, &corosync->members[i], &cib->nodes[k]);
-	fencing_look(&l, allow_unfenced);
-	clone_max_look(&l);
+			member_check(&l, &corosync->members[i], &cib->nodes[k]);
+	fencing_config_check(&l, allow_unfenced);
+	clone_max_check(&l);
 }
 
 /* arg: the objection that counts so far, with this node's id */
-static void first_keep(void *arg, const struct cib_objection *o)
+static void objection_keep_first(void *arg, const struct cib_objection *o)
 {
 	struct cib_objection *first = arg;
 
@@ -180,7 +181,7 @@ enum reason cib_verdict(const struct cib *cib, const struct cib_corosync *corosy
 {
 	struct cib_objection first = { .rule = CIB_REFUSAL_NONE, .nodeid = corosync->own_nodeid };
 
-	cib_objections(cib, corosync, allow_unfenced, first_keep, &first);
+	cib_objections(cib, corosync, allow_unfenced, objection_keep_first, &first);
 	text[0] = '\0';
 	if (first.rule == CIB_REFUSAL_NONE)
 		return REASON_NONE;

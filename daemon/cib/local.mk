@@ -8,7 +8,6 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_fetch.c daemon/cib/cib_fetch.h \
 	daemon/cib/cib_graph.c daemon/cib/cib_graph.h \
 	daemon/cib/cib_link.c \
-	daemon/cib/cib_movable.c \
 	daemon/cib/cib_node.c \
 	daemon/cib/cib_operation.h \
 	daemon/cib/cib_passive.h \
@@ -17,6 +16,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_read.c \
 	daemon/cib/cib_rule.c \
 	daemon/cib/cib_rules.c daemon/cib/cib_rules.def \
+	daemon/cib/cib_service_addresses.c \
 	daemon/cib/cib_settings.c \
 	daemon/cib/cib_standby.c \
 	daemon/cib/cib_status.c \

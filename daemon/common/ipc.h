@@ -148,7 +148,7 @@ enum ipc_type {
 			   store it */
 	IPC_WORK_REPLACE, /* ... BEFORE: all records become these (worker_transfer.h) */
 	/* BEFORE: u32 1: keep a copy first, u32 n, n x past (history_file.h); u32 hash size: if not 0, the file is
-	   damaged, and all is done in a new one beside it (aside.h); u32 enum ipc_write, u64 position: in the log, as the
+	   damaged, and all is done in a new one beside it (save.h); u32 enum ipc_write, u64 position: in the log, as the
 	   last IPC_WORK_DONE had it, or the bytes that were spooled before these. It may end at each semicolon, or be
 	   missing. */
 	IPC_WORK_MEND, /* ... (total is 0): what a rolled back commit has left is filled with 0 */

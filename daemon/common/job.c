@@ -18,9 +18,9 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
-#define LEASH_FD_MIN 10	 /* the lower ones are left to the work, and to shell scripts */
-#define POLL_MS	     10U /* without a pidfd */
-#define STRAYS_MAX   256U
+#define KILL_PIPE_FD_MIN 10  /* the lower ones are left to the work, and to shell scripts */
+#define POLL_MS		 10U /* without a pidfd */
+#define STRAYS_MAX	 256U
 
 static LIST_HEAD(, job) running;
 /* Jobs that were running at STRAYS_MAX may add to them. One that does not fit stays a zombie. */
@@ -37,23 +37,23 @@ static bool group_begin(enum job_kind kind)
 }
 
 /* The end of the pipe is signalled as input (fcntl(2)). Unlike PR_SET_PDEATHSIG, this reaches the job's children. */
-static bool leash_take(int fd)
+static bool kill_pipe_arm(int fd)
 {
 	return fcntl(fd, F_SETOWN, -getpid()) == 0 && fcntl(fd, F_SETSIG, SIGKILL) == 0 &&
 	       fcntl(fd, F_SETFL, O_ASYNC) == 0;
 }
 
 /* The child forgets its parent's other jobs, so that it holds no leash and can have jobs of its own */
-static bool child_prepare(enum job_kind kind, int out, int err, const int leash[2])
+static bool child_prepare(enum job_kind kind, int out, int err, const int kill_pipe[2])
 {
-	int fd = fcntl(leash[0], F_DUPFD, LEASH_FD_MIN);
+	int fd = fcntl(kill_pipe[0], F_DUPFD, KILL_PIPE_FD_MIN);
 
-	if (fd < 0 || !group_begin(kind) || !leash_take(fd))
+	if (fd < 0 || !group_begin(kind) || !kill_pipe_arm(fd))
 		return false;
-	(void)close(leash[0]);
-	(void)close(leash[1]);
+	(void)close(kill_pipe[0]);
+	(void)close(kill_pipe[1]);
 	LIST_EACH (j, &running, link)
-		(void)close(j->leash);
+		(void)close(j->kill_pipe);
 	LIST_INIT(&running);
 	n_strays = 0;
 	if (fd_detach(err) != 0 || dup2(out, STDOUT_FILENO) < 0)
@@ -65,7 +65,7 @@ static bool child_prepare(enum job_kind kind, int out, int err, const int leash[
 
 int job_spawn(struct job *j, enum job_kind kind, int (*work)(void *arg), void *arg, uint64_t now_ms)
 {
-	int out = fd_memory(), err = fd_memory(), leash[2] = { -1, -1 };
+	int out = fd_memory(), err = fd_memory(), kill_pipe[2] = { -1, -1 };
 	pid_t pid;
 
 	if (kind == JOB_COMMAND) {
@@ -73,24 +73,24 @@ int job_spawn(struct job *j, enum job_kind kind, int (*work)(void *arg), void *a
 			     SIG_DFL); /* inherited as ignored, it would discard the exit code */
 		(void)fflush(stdout);
 	}
-	pid = out < 0 || err < 0 || pipe2(leash, O_CLOEXEC) != 0 ? -errno
-	      : n_strays >= STRAYS_MAX				 ? -EAGAIN
-								 : child_fork();
+	pid = out < 0 || err < 0 || pipe2(kill_pipe, O_CLOEXEC) != 0 ? -errno
+	      : n_strays >= STRAYS_MAX				     ? -EAGAIN
+								     : child_fork();
 	if (pid == 0) {
 		int code =
-		    child_prepare(kind, out, err, leash) ? work(arg) : JOB_EXIT_ERRNO + errno;
+		    child_prepare(kind, out, err, kill_pipe) ? work(arg) : JOB_EXIT_ERRNO + errno;
 
 		_exit(fflush(stdout) == 0 ? code : EXIT_FAILURE);
 	}
-	(void)close(leash[0]);
+	(void)close(kill_pipe[0]);
 	if (pid < 0) {
 		(void)close(out);
 		(void)close(err);
-		(void)close(leash[1]);
+		(void)close(kill_pipe[1]);
 		return pid;
 	}
 	*j = (struct job){
-		.pid = pid, .out = out, .err = err, .leash = leash[1], .started_ms = now_ms
+		.pid = pid, .out = out, .err = err, .kill_pipe = kill_pipe[1], .started_ms = now_ms
 	};
 	LIST_INSERT_HEAD(&running, j, link);
 	return 0;
@@ -158,7 +158,7 @@ void job_drop(struct job *j)
 	}
 	(void)close(j->out);
 	(void)close(j->err);
-	(void)close(j->leash);
+	(void)close(j->kill_pipe);
 	*j = (struct job){ .pid = 0 };
 }
 

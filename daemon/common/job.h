@@ -23,7 +23,7 @@ struct job {
 	LIST_ENTRY(job) link;
 	pid_t pid;
 	int out, err;
-	int leash; /* when it is closed, the kernel kills the job's process group */
+	int kill_pipe; /* when it is closed, the kernel kills the job's process group */
 	bool has_ended;
 	int status; /* as of wait() */
 	uint64_t started_ms, cpu_ms;

@@ -5,15 +5,14 @@ libcommon_a_SOURCES = \
 	daemon/common/child.c daemon/common/child.h \
 	daemon/common/corosync_crypto.h \
 	daemon/common/cpg_members.c daemon/common/cpg_members.h \
+	daemon/common/directory.c daemon/common/directory.h \
 	daemon/common/fatal.c daemon/common/fatal.h \
 	daemon/common/filesystem.c daemon/common/filesystem.h \
-	daemon/common/folder.c daemon/common/folder.h \
 	daemon/common/helper_begin.c daemon/common/helper_begin.h \
 	daemon/common/ipc.c daemon/common/ipc.h \
 	daemon/common/job.c daemon/common/job.h \
 	daemon/common/journal.c daemon/common/journal.h daemon/common/journal_json.c lib/event.def \
 	daemon/common/link_attribute.h \
-	daemon/common/kept.c daemon/common/kept.h \
 	daemon/common/list.h \
 	daemon/common/log.c daemon/common/log.h \
 	daemon/common/log_qb.c \
@@ -21,6 +20,7 @@ libcommon_a_SOURCES = \
 	daemon/common/options.c daemon/common/options.def daemon/common/options.h \
 	daemon/common/options_reload.c daemon/common/options_reload.h \
 	daemon/common/reclock_spec.c daemon/common/reclock_spec.h \
+	daemon/common/saved_file.c daemon/common/saved_file.h \
 	daemon/common/serving.c daemon/common/serving.h \
 	daemon/common/serving_judge.c daemon/common/serving_judge.h \
 	daemon/common/socket_path.c daemon/common/socket_path.h \

@@ -44,7 +44,7 @@ struct timer {
 struct signal {
 	int number;
 	void *data;
-	loop_signal came;
+	loop_signal handler;
 };
 
 struct loop {
@@ -259,12 +259,12 @@ static int signals_ready(int fd, int revents, void *data)
 		if (!has_come[s->number])
 			continue;
 		has_come[s->number] = 0;
-		(void)s->came(s->number, s->data);
+		(void)s->handler(s->number, s->data);
 	}
 	return 0;
 }
 
-int loop_signal_add(struct loop *l, int number, void *data, loop_signal came)
+int loop_signal_add(struct loop *l, int number, void *data, loop_signal handler)
 {
 	struct sigaction on = { .sa_handler = on_signal, .sa_flags = SA_RESTART };
 	int rc;
@@ -277,7 +277,7 @@ int loop_signal_add(struct loop *l, int number, void *data, loop_signal came)
 		if (rc != 0)
 			return rc;
 	}
-	l->signal[l->signals++] = (struct signal){ number, data, came };
+	l->signal[l->signals++] = (struct signal){ number, data, handler };
 	return sigaction(number, &on, NULL) < 0 ? -errno : 0;
 }
 

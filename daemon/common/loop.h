@@ -46,6 +46,6 @@ int loop_timer_add(struct loop *l, uint64_t ms, void *data, loop_due due, loop_t
 void loop_timer_del(struct loop *l, loop_timer timer);
 
 /* From now on the signal is told to this loop, and to it only; 0 or -errno */
-int loop_signal_add(struct loop *l, int number, void *data, loop_signal came);
+int loop_signal_add(struct loop *l, int number, void *data, loop_signal handler);
 
 #endif

@@ -28,8 +28,8 @@ static bool is_same(const struct options *a, const struct options *b, size_t i)
 	return strcmp(a->text[i], b->text[i]) == 0;
 }
 
-static int fixed_keep(const struct options *now, struct options *next, char *error,
-		      size_t error_size)
+static int restart_options_keep(const struct options *now, struct options *next, char *error,
+				size_t error_size)
 {
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++) {
 		if (option_table[i].change == OPTION_RELOAD)
@@ -54,7 +54,7 @@ int options_next(const struct options *now, const char *lines, struct options *n
 	if (next->lines == NULL)
 		snprintf(error, error_size, "out of memory");
 	else if (lines_parse(next, error, error_size) == 0 &&
-		 fixed_keep(now, next, error, error_size) == 0)
+		 restart_options_keep(now, next, error, error_size) == 0)
 		return 0;
 	free(next->lines);
 	return -EINVAL;

@@ -147,19 +147,20 @@ const struct serving_test *serving_test_find(const struct serving_tests *t, cons
 	return NULL;
 }
 
-static uint32_t mount_index(const struct serving_mounts *m, const char *folder)
+static uint32_t mount_index(const struct serving_mounts *m, const char *directory)
 {
 	uint32_t i = 0;
 
-	while (i < m->n && strcmp(m->list[i].folder, folder) != 0)
+	while (i < m->n && strcmp(m->list[i].directory, directory) != 0)
 		i++;
 	return i;
 }
 
-const struct serving_mount *serving_mount_find(const struct serving_mounts *m, const char *folder)
+const struct serving_mount *serving_mount_find(const struct serving_mounts *m,
+					       const char *directory)
 {
 	static const struct serving_mount none;
-	uint32_t i = mount_index(m, folder);
+	uint32_t i = mount_index(m, directory);
 
 	return i < m->n ? &m->list[i] : &none;
 }
@@ -175,7 +176,7 @@ void serving_mounts_add(struct serving_mounts *m, const struct serving_tests *t)
 		if ((test->name[0] != '/' && !is_domain) || i == SERVING_TESTS_MAX)
 			continue;
 		if (i == m->n)
-			memcpy(m->list[m->n++].folder, test->name, sizeof(test->name));
+			memcpy(m->list[m->n++].directory, test->name, sizeof(test->name));
 		m->list[i].having += test->is_shared;
 		m->list[i].working +=
 		    (test->is_shared || is_domain) && test->result == SERVING_WORKS;
@@ -188,7 +189,7 @@ void serving_mounts_write(const struct serving_mounts *m, struct writer *w)
 	writer_u32(w, m->nodes);
 	writer_u32(w, m->n);
 	for (const struct serving_mount *one = m->list; one < m->list + m->n; one++) {
-		writer_text(w, one->folder);
+		writer_text(w, one->directory);
 		writer_u32(w, one->having);
 		writer_u32(w, one->working);
 		writer_u32(w, one->failing);
@@ -200,7 +201,7 @@ int serving_mounts_read(struct serving_mounts *m, struct cursor *c)
 	if (cursor_u32(c, &m->nodes) || cursor_u32(c, &m->n) || m->n > SERVING_TESTS_MAX)
 		return -EBADMSG;
 	for (struct serving_mount *one = m->list; one < m->list + m->n; one++)
-		if (cursor_text(c, one->folder, sizeof(one->folder)) ||
+		if (cursor_text(c, one->directory, sizeof(one->directory)) ||
 		    cursor_u32(c, &one->having) || cursor_u32(c, &one->working) ||
 		    cursor_u32(c, &one->failing))
 			return -EBADMSG;

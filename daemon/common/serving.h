@@ -95,7 +95,7 @@ const struct serving_test *serving_test_find(const struct serving_tests *t, cons
 
 /* The test of the domain is counted here too, as a mount that no node has */
 struct serving_mount {
-	char folder[SERVING_NAME_SIZE];
+	char directory[SERVING_NAME_SIZE];
 	uint32_t having;  /* nodes with a shared filesystem there */
 	uint32_t working; /* ... on which it passes its test */
 	uint32_t failing; /* nodes that fail the test of that folder */
@@ -114,6 +114,7 @@ void serving_mounts_write(const struct serving_mounts *m, struct writer *w);
 /* 0 or -EBADMSG */
 int serving_mounts_read(struct serving_mounts *m, struct cursor *c);
 /* One that no node has, if the folder is not in the list */
-const struct serving_mount *serving_mount_find(const struct serving_mounts *m, const char *folder);
+const struct serving_mount *serving_mount_find(const struct serving_mounts *m,
+					       const char *directory);
 
 #endif

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
-#include "folder.h"
+#include "directory.h"
 
 /* 0: nobody listens; -EADDRINUSE; -errno */
 static int path_try(const char *path)
@@ -40,7 +40,7 @@ bool socket_path_is_busy(const char *path)
 int socket_path_prepare(const char *path)
 {
 	struct stat st;
-	int rc = folder_make_above(path);
+	int rc = directory_make_parents(path);
 
 	if (rc == 0 && stat(path, &st) == 0 && !S_ISSOCK(st.st_mode))
 		rc = -EEXIST;
@@ -90,15 +90,15 @@ bool socket_path_is_ours(const struct socket_listener *l, const char *path)
 int socket_path_listen_again(struct socket_listener *l, const char *path, int type, int backlog)
 {
 	int rc = socket_path_listen(l, path, type, backlog);
-	char aside[PATH_MAX];
+	char displaced[PATH_MAX];
 
 	if (rc != -EEXIST)
 		return rc;
-	(void)snprintf(aside, sizeof(aside), "%s" SOCKET_DISPLACED, path);
-	return rename(path, aside) == 0 ? socket_path_listen(l, path, type, backlog) : -errno;
+	(void)snprintf(displaced, sizeof(displaced), "%s" SOCKET_DISPLACED, path);
+	return rename(path, displaced) == 0 ? socket_path_listen(l, path, type, backlog) : -errno;
 }
 
-static bool is_one_file(const char *a, const char *b)
+static bool is_same_file(const char *a, const char *b)
 {
 	struct stat x, y;
 
@@ -106,14 +106,14 @@ static bool is_one_file(const char *a, const char *b)
 }
 
 /* As /var/run/ctdb/NAME and /run/ctdb/NAME, whether the file is there or not. Both paths are absolute. */
-static bool is_one_entry(const char *a, const char *b)
+static bool is_same_entry(const char *a, const char *b)
 {
 	const char *name_a = strrchr(a, '/'), *name_b = strrchr(b, '/');
-	char folder_a[PATH_MAX], folder_b[PATH_MAX];
+	char directory_a[PATH_MAX], directory_b[PATH_MAX];
 
-	(void)snprintf(folder_a, sizeof(folder_a), "%.*s/", (int)(name_a - a), a);
-	(void)snprintf(folder_b, sizeof(folder_b), "%.*s/", (int)(name_b - b), b);
-	return strcmp(name_a, name_b) == 0 && is_one_file(folder_a, folder_b);
+	(void)snprintf(directory_a, sizeof(directory_a), "%.*s/", (int)(name_a - a), a);
+	(void)snprintf(directory_b, sizeof(directory_b), "%.*s/", (int)(name_b - b), b);
+	return strcmp(name_a, name_b) == 0 && is_same_file(directory_a, directory_b);
 }
 
 int socket_path_link(const char *path, const char *target)
@@ -122,8 +122,8 @@ int socket_path_link(const char *path, const char *target)
 
 	if (path[0] != '/' || target[0] != '/')
 		return -EINVAL;
-	rc = folder_make_above(target);
-	if (rc != 0 || is_one_entry(path, target) || is_one_file(path, target))
+	rc = directory_make_parents(target);
+	if (rc != 0 || is_same_entry(path, target) || is_same_file(path, target))
 		return rc;
 	rc = socket_path_prepare(path);
 	if (rc == 0 && symlink(target, path) != 0)

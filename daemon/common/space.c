@@ -25,7 +25,7 @@
 #define LOG_BYTES      (4 * MIB)
 #define INODES	       32U
 #define LOW_TIMES      4U
-#define BACK_TIMES     2U
+#define RESTART_TIMES  2U
 #define RECORD_BYTES   (16ULL << 10) /* of a large record of Samba */
 /* What a small transaction changes besides: lists, headers */
 #define OVERWRITE_BYTES (64ULL << 10)
@@ -78,22 +78,22 @@ struct space_files space_files(const char *dir)
 	return files;
 }
 
-static int folder_path(const struct options *o, enum space_folder folder, struct space *s)
+static int directory_path(const struct options *o, enum space_folder directory, struct space *s)
 {
-	static const enum option_id option[SPACE_FOLDERS] = {
+	static const enum option_id option[SPACE_DIRECTORIES] = {
 		[SPACE_VOLATILE] = OPTION_volatile_dir,
 		[SPACE_PERSISTENT] = OPTION_persistent_dir,
 		[SPACE_STATE] = OPTION_state_dir,
 		[SPACE_LOG] = OPTION_log_file,
 	};
-	const char *text = o->text[option[folder]];
+	const char *text = o->text[option[directory]];
 	char *slash;
 	int n = snprintf(s->path, sizeof(s->path), "%s", text);
 
-	s->name = option_table[option[folder]].name;
+	s->name = option_table[option[directory]].name;
 	if (n < 0 || (size_t)n >= sizeof(s->path))
 		return -ENAMETOOLONG;
-	if (folder != SPACE_LOG)
+	if (directory != SPACE_LOG)
 		return 0;
 	slash = strrchr(s->path, '/');
 	if (slash == NULL)
@@ -102,11 +102,11 @@ static int folder_path(const struct options *o, enum space_folder folder, struct
 	return 0;
 }
 
-static uint64_t folder_needs(enum space_folder folder, const struct space_files *files)
+static uint64_t directory_needed_bytes(enum space_folder directory, const struct space_files *files)
 {
 	uint64_t bytes;
 
-	switch (folder) {
+	switch (directory) {
 	case SPACE_VOLATILE:
 		bytes = growth(files->largest_bytes, RECORD_BYTES);
 		return bytes > VOLATILE_BYTES ? bytes : VOLATILE_BYTES;
@@ -119,15 +119,15 @@ static uint64_t folder_needs(enum space_folder folder, const struct space_files 
 	}
 }
 
-int space_look(const struct options *o, enum space_folder folder, const struct space_files *files,
-	       struct space *s)
+int space_look(const struct options *o, enum space_folder directory,
+	       const struct space_files *files, struct space *s)
 {
 	struct statvfs v;
 	struct statfs fs;
 	int rc;
 
 	memset(s, 0, sizeof(*s));
-	rc = folder_path(o, folder, s);
+	rc = directory_path(o, directory, s);
 	if (rc != 0)
 		return rc;
 	if (statvfs(s->path, &v) != 0 || statfs(s->path, &fs) != 0)
@@ -135,13 +135,13 @@ int space_look(const struct options *o, enum space_folder folder, const struct s
 	s->size_bytes = (uint64_t)v.f_blocks * v.f_frsize;
 	s->free_bytes = (uint64_t)v.f_bavail * v.f_frsize; /* as df tells it */
 	s->free_inodes = v.f_files != 0 ? v.f_ffree : UINT64_MAX;
-	s->need_bytes = folder_needs(folder, files);
+	s->need_bytes = directory_needed_bytes(directory, files);
 	s->need_inodes = INODES;
 	s->write_error = filesystem_write_error(s->path, &fs);
 	if (s->write_error != 0 || s->free_bytes < s->need_bytes || s->free_inodes < s->need_inodes)
-		s->level = folder == SPACE_LOG ? SPACE_LOW : SPACE_SHORT;
-	else if (folder != SPACE_LOG && (s->free_bytes < LOW_TIMES * s->need_bytes ||
-					 s->free_inodes < LOW_TIMES * s->need_inodes))
+		s->level = directory == SPACE_LOG ? SPACE_LOW : SPACE_SHORT;
+	else if (directory != SPACE_LOG && (s->free_bytes < LOW_TIMES * s->need_bytes ||
+					    s->free_inodes < LOW_TIMES * s->need_inodes))
 		s->level = SPACE_LOW;
 	return 0;
 }
@@ -175,7 +175,7 @@ void space_advice(const struct space *s, char *text, size_t size)
 }
 
 /* A filesystem that has shut down after an error need not show that in its flags */
-static int folder_write_error(const char *path)
+static int directory_write_error(const char *path)
 {
 	int fd = open(path, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 
@@ -187,12 +187,12 @@ static int folder_write_error(const char *path)
 
 /* The volatile databases will be made anew, smaller than they were perhaps: what can never be free
  * is not waited for */
-static uint64_t back_bytes(const struct space *s, enum space_folder folder,
-			   const struct space_files *had)
+static uint64_t restart_needed_bytes(const struct space *s, enum space_folder directory,
+				     const struct space_files *had)
 {
-	uint64_t bytes = BACK_TIMES * s->need_bytes, most = s->size_bytes / 4 * 3;
+	uint64_t bytes = RESTART_TIMES * s->need_bytes, most = s->size_bytes / 4 * 3;
 
-	if (folder != SPACE_VOLATILE)
+	if (directory != SPACE_VOLATILE)
 		return bytes;
 	bytes += had->bytes;
 	return bytes > most && s->need_bytes < most ? most : bytes;
@@ -206,10 +206,10 @@ bool space_is_back(const struct options *o, const struct space_files *had, char 
 
 		if (space_look(o, i, i == SPACE_VOLATILE ? had : &now, &s) != 0)
 			continue; /* starting tells what is wrong */
-		s.need_bytes = back_bytes(&s, i, had);
-		s.need_inodes *= BACK_TIMES;
+		s.need_bytes = restart_needed_bytes(&s, i, had);
+		s.need_inodes *= RESTART_TIMES;
 		if (s.write_error == 0)
-			s.write_error = folder_write_error(s.path);
+			s.write_error = directory_write_error(s.path);
 		if (s.write_error == 0 && s.free_bytes >= s.need_bytes &&
 		    s.free_inodes >= s.need_inodes)
 			continue;

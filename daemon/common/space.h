@@ -8,7 +8,7 @@
 
 #include "options.h"
 
-enum space_folder { SPACE_VOLATILE, SPACE_PERSISTENT, SPACE_STATE, SPACE_LOG, SPACE_FOLDERS };
+enum space_folder { SPACE_VOLATILE, SPACE_PERSISTENT, SPACE_STATE, SPACE_LOG, SPACE_DIRECTORIES };
 
 enum space_level {
 	SPACE_ENOUGH,
@@ -35,8 +35,8 @@ struct space {
 struct space_files space_files(const char *dir);
 /* 0; -ENOENT: there is no such folder (the log goes to syslog); -errno. A filesystem's numbers are
  * in the kernel's memory, so this does not wait for a disk. */
-int space_look(const struct options *o, enum space_folder folder, const struct space_files *files,
-	       struct space *s);
+int space_look(const struct options *o, enum space_folder directory,
+	       const struct space_files *files, struct space *s);
 /* "12 MiB are free in /run/cotdb/volatile (volatile_dir), 16 MiB are needed": without a full stop
  */
 void space_text(const struct space *s, char *text, size_t size);

@@ -241,7 +241,7 @@ struct pnn parts_member(const struct core *c, size_t i)
 	return i < c->view->n ? c->view->member[i].pnn : PNN_UNKNOWN;
 }
 
-bool parts_may_step_aside(const struct core *c)
+bool parts_leader_may_yield(const struct core *c)
 {
 	return choose_is_all_elsewhere(c);
 }

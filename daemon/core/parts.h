@@ -37,8 +37,8 @@ void parts_free(struct core *c);
 
 /* Questions to a higher layer */
 struct pnn parts_member(const struct core *c,
-			size_t i);		 /* of the view; CORE_UNKNOWN_PNN after the last */
-bool parts_may_step_aside(const struct core *c); /* as the leader, and lose no commit */
+			size_t i); /* of the view; CORE_UNKNOWN_PNN after the last */
+bool parts_leader_may_yield(const struct core *c);	    /* as the leader, and lose no commit */
 bool parts_data_gate(struct core *c, bool are_others_open); /* the members know the floors */
 /* 0: clients may use it; -EINPROGRESS: its content is being fetched; -EUCLEAN: no member has one */
 int parts_attach_status(const struct db *db);

@@ -114,18 +114,18 @@ libclients_a_SOURCES = \
 	daemon/engine/status/status_clients.c \
 	daemon/engine/status/status_floors.c \
 	daemon/engine/status/status_json.h \
-	daemon/engine/status/status_kept.c \
 	daemon/engine/status/status_nodes.c \
 	daemon/engine/status/status_processes.c \
 	daemon/engine/status/status_records.c \
 	daemon/engine/status/status_recovery.c \
+	daemon/engine/status/status_saved_files.c \
 	daemon/engine/status/status_serving.c \
 	daemon/engine/status/status_space.c \
 	daemon/engine/status/status_world.c \
 	daemon/engine/waits/waits.c daemon/engine/waits/waits.h \
 	daemon/engine/waits/waits_find.c \
 	daemon/engine/waits/waits_samba.c \
-	daemon/engine/waits/waits_told.c
+	daemon/engine/waits/waits_report.c
 
 pkglibexec_PROGRAMS += cotdb-engine
 cotdb_engine_SOURCES = daemon/engine/engine.c

@@ -22,19 +22,19 @@
 #include <unistd.h>
 #include "daemon/common/log.h"
 
-#define LOOK_MS	      250U
-#define DISK_TIMES    4U      /* LOOK_MS */
+#define CHECK_MS      250U
+#define DISK_TIMES    4U      /* CHECK_MS */
 #define FILES_MS      10000U  /* so often are the databases' sizes looked at */
-#define TELL_MS	      600000U /* and so often is it logged again */
+#define LOG_AGAIN_MS  600000U /* and so often is it logged again */
 #define ERROR_MS      10000U /* so long a disk's error counts; a declined commit is retried sooner */
 #define RESERVE_BYTES (16ULL << 20)
 #define RESERVE_SHARE 8U /* of the filesystem at most */
 
 struct space_watch {
 	loop_timer timer;
-	struct space seen[SPACE_FOLDERS];
-	bool is_seen[SPACE_FOLDERS];
-	uint64_t told_ms[SPACE_FOLDERS];
+	struct space seen[SPACE_DIRECTORIES];
+	bool is_seen[SPACE_DIRECTORIES];
+	uint64_t logged_ms[SPACE_DIRECTORIES];
 	struct space_files volatile_files, persistent_files;
 	uint64_t files_ms, rounds;
 	int reserve_fd; /* -1: none */
@@ -67,10 +67,10 @@ static void reserve_give_back(struct space_watch *w)
 }
 
 /* A worse level at once, the same one now and then */
-static void folder_tell(struct space_watch *w, enum space_folder folder, enum space_level before,
-			uint64_t now_ms)
+static void directory_log_level(struct space_watch *w, enum space_folder directory,
+				enum space_level before, uint64_t now_ms)
 {
-	const struct space *s = &w->seen[folder];
+	const struct space *s = &w->seen[directory];
 	char text[4400];
 
 	if (s->level == SPACE_ENOUGH) {
@@ -79,32 +79,33 @@ static void folder_tell(struct space_watch *w, enum space_folder folder, enum sp
 				   (unsigned long long)s->free_bytes);
 		return;
 	}
-	if (s->level <= before && now_ms - w->told_ms[folder] < TELL_MS)
+	if (s->level <= before && now_ms - w->logged_ms[directory] < LOG_AGAIN_MS)
 		return;
-	w->told_ms[folder] = now_ms;
+	w->logged_ms[directory] = now_ms;
 	space_advice(s, text, sizeof(text));
 	log_at(s->level == SPACE_SHORT ? LOG_ERR : LOG_WARNING, "%s", text);
 }
 
-static bool folder_look(struct engine *e, enum space_folder folder, uint64_t now_ms)
+static bool directory_check(struct engine *e, enum space_folder directory, uint64_t now_ms)
 {
 	struct space_watch *w = e->space;
-	enum space_level before = w->seen[folder].level;
-	int error =
-	    folder == SPACE_PERSISTENT && now_ms - e->disk_error_ms < ERROR_MS ? e->disk_error : 0;
+	enum space_level before = w->seen[directory].level;
+	int error = directory == SPACE_PERSISTENT && now_ms - e->disk_error_ms < ERROR_MS
+			? e->disk_error
+			: 0;
 
-	w->is_seen[folder] =
-	    space_look(e->options, folder,
-		       folder == SPACE_VOLATILE ? &w->volatile_files : &w->persistent_files,
-		       &w->seen[folder]) == 0;
-	if (error != 0 && w->seen[folder].write_error == 0) {
-		w->seen[folder].write_error = error;
-		w->seen[folder].level = SPACE_SHORT;
-		w->is_seen[folder] = true;
+	w->is_seen[directory] =
+	    space_look(e->options, directory,
+		       directory == SPACE_VOLATILE ? &w->volatile_files : &w->persistent_files,
+		       &w->seen[directory]) == 0;
+	if (error != 0 && w->seen[directory].write_error == 0) {
+		w->seen[directory].write_error = error;
+		w->seen[directory].level = SPACE_SHORT;
+		w->is_seen[directory] = true;
 	}
-	if (w->is_seen[folder])
-		folder_tell(w, folder, before, now_ms);
-	return w->seen[folder].level != before;
+	if (w->is_seen[directory])
+		directory_log_level(w, directory, before, now_ms);
+	return w->seen[directory].level != before;
 }
 
 /* Short until there is twice as much as is needed, without what was given back */
@@ -134,7 +135,7 @@ static void watch_leave(struct engine *e)
 	engine_leave(e, REASON_NO_SPACE, text);
 }
 
-static void watch_look(struct engine *e)
+static void watch_check(struct engine *e)
 {
 	struct space_watch *w = e->space;
 	uint64_t now_ms = monotonic_ms();
@@ -145,9 +146,9 @@ static void watch_look(struct engine *e)
 		w->persistent_files = space_files(e->options->text[OPTION_persistent_dir]);
 		w->files_ms = now_ms;
 	}
-	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_FOLDERS; i++)
+	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_DIRECTORIES; i++)
 		if (i == SPACE_VOLATILE || are_disks_due)
-			e->has_status_changed |= folder_look(e, i, now_ms);
+			e->has_status_changed |= directory_check(e, i, now_ms);
 	w->is_short = watch_is_short(w);
 	if (w->is_short)
 		reserve_give_back(w);
@@ -162,11 +163,11 @@ static void watch_again(void *data)
 
 	if (e->is_stopping)
 		return;
-	watch_look(e);
+	watch_check(e);
 	core_short(e->core, w->is_short);
 	if (w->is_short && core_can_leave(e->core))
 		watch_leave(e);
-	if (loop_timer_add(e->loop, LOOK_MS, e, watch_again, &w->timer) != 0)
+	if (loop_timer_add(e->loop, CHECK_MS, e, watch_again, &w->timer) != 0)
 		log_error("cannot set a timer: free space in the database directories is no longer "
 			  "monitored; restart cotdb on this node");
 	engine_after_event(e);
@@ -178,10 +179,10 @@ int space_watch_begin(struct engine *e)
 	if (e->space == NULL)
 		return -ENOMEM;
 	e->space->reserve_fd = -1;
-	watch_look(e);
+	watch_check(e);
 	if (!e->space->is_short)
 		reserve_take(e->space, e->options->text[OPTION_volatile_dir]);
-	return loop_timer_add(e->loop, LOOK_MS, e, watch_again, &e->space->timer);
+	return loop_timer_add(e->loop, CHECK_MS, e, watch_again, &e->space->timer);
 }
 
 void space_watch_end(struct engine *e)
@@ -193,9 +194,9 @@ void space_watch_end(struct engine *e)
 	e->space = NULL;
 }
 
-const struct space *space_seen(const struct engine *e, enum space_folder folder)
+const struct space *space_seen(const struct engine *e, enum space_folder directory)
 {
-	return e->space != NULL && e->space->is_seen[folder] ? &e->space->seen[folder] : NULL;
+	return e->space != NULL && e->space->is_seen[directory] ? &e->space->seen[directory] : NULL;
 }
 
 bool space_is_short(const struct engine *e)

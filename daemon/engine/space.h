@@ -10,7 +10,7 @@
 int space_watch_begin(struct engine *e);
 void space_watch_end(struct engine *e);
 /* What it has seen last, NULL: this folder cannot be looked at */
-const struct space *space_seen(const struct engine *e, enum space_folder folder);
+const struct space *space_seen(const struct engine *e, enum space_folder directory);
 /* This node has too little, and would leave if another one could take over */
 bool space_is_short(const struct engine *e);
 

@@ -19,7 +19,7 @@
 
 /* Prime, for persistent databases have libtdb's old hash. Each transaction copies the heads of all chains. */
 static const uint32_t sizes[] = { 1009, 10007, 100003, 1000003 };
-enum { SIZES = sizeof(sizes) / sizeof(sizes[0]), USUAL = 2, RECORDS_A_CHAIN = 8 };
+enum { SIZES = sizeof(sizes) / sizeof(sizes[0]), USUAL = 2, RECORDS_PER_CHAIN = 8 };
 
 uint32_t shape_chains(const char *path, uint64_t records)
 {
@@ -27,7 +27,7 @@ uint32_t shape_chains(const char *path, uint64_t records)
 	size_t i =
 	    strncmp(slash != NULL ? slash + 1 : path, WALKED, strlen(WALKED)) == 0 ? 0 : USUAL;
 
-	while (i < SIZES - 1 && records > (uint64_t)RECORDS_A_CHAIN * sizes[i])
+	while (i < SIZES - 1 && records > (uint64_t)RECORDS_PER_CHAIN * sizes[i])
 		i++;
 	return sizes[i];
 }

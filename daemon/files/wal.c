@@ -21,23 +21,23 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "aside.h"
+#include "save.h"
 #include "checksum.h"
 #include "daemon/common/log.h"
 #include "history_file.h"
-#include "mend.h"
+#include "repair.h"
 #include "store_judge.h"
 #include "sync.h"
 #include "wal_file.h"
 
 /* Where the database's name is a link, all three lie beside its target */
 struct wal_paths {
-	char file[ASIDE_SIZE], log[ASIDE_SIZE], checkpoint[ASIDE_SIZE];
+	char file[SAVE_PATH_SIZE], log[SAVE_PATH_SIZE], checkpoint[SAVE_PATH_SIZE];
 };
 
 static void paths_make(struct wal_paths *p, const char *path)
 {
-	aside_beside(path, "", p->file);
+	path_with_suffix(path, "", p->file);
 	(void)snprintf(p->log, sizeof(p->log), "%.4096s" WAL_SUFFIX, p->file);
 	(void)snprintf(p->checkpoint, sizeof(p->checkpoint), "%.4096s" WAL_CHECKPOINT_SUFFIX,
 		       p->file);
@@ -69,8 +69,8 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 	int rc;
 
 	if (may_be_torn)
-		mend_length(path, from);
-	tdb = mend_open(path);
+		repair_length(path, from);
+	tdb = repair_open(path);
 	if (tdb == NULL) /* libtdb says EIO of a file that is no TDB */
 		return errno == 0 || errno == EIO || errno == EINVAL ? -EBADMSG : -errno;
 	rc = may_be_torn ? mend_file(tdb, from) : 0;
@@ -113,7 +113,7 @@ int wal_begin(struct tdb_context *tdb, uint64_t *at)
 	if (rc == 0)
 		rc = records_name_read(tdb, &now);
 	if (rc == 0)
-		rc = aside_copy(tdb_fd(tdb), p.checkpoint, NULL);
+		rc = file_copy_to(tdb_fd(tdb), p.checkpoint, NULL);
 	if (rc == 0)
 		rc = wal_file_create(p.log, &now);
 	*at = rc == 0 ? WAL_BLOCK : 0;
@@ -211,8 +211,9 @@ static bool name_may_be_torn(const char *path, size_t at, const struct core_cont
 	       (name->generation <= last->generation || name_past(path, name) == NULL);
 }
 
-static int file_look(const char *path, const struct wal_paths *p, const struct core_content *first,
-		     const struct core_content *last, struct core_content *name, enum file_is *is)
+static int file_classify(const char *path, const struct wal_paths *p,
+			 const struct core_content *first, const struct core_content *last,
+			 struct core_content *name, enum file_is *is)
 {
 	uint8_t value[SEQUENCE_BYTES] = { 0 };
 	int fd = open(p->file, O_RDONLY | O_CLOEXEC), rc;
@@ -241,27 +242,28 @@ static int file_look(const char *path, const struct wal_paths *p, const struct c
 static int checkpoint_install(const char *path, const struct wal_paths *p,
 			      const struct core_content *first, const struct core_content *last)
 {
-	char aside[ASIDE_SIZE] = "";
+	char saved_path[SAVE_PATH_SIZE] = "";
 	struct core_content name = { 0 };
 	enum file_is is;
-	int rc = file_look(path, p, first, last, &name, &is);
+	int rc = file_classify(path, p, first, last, &name, &is);
 	const struct core_history *past = name_past(path, &name);
 
 	if (rc != 0 || (is == FILE_LATER && past != NULL && content_covers(&name, past, last)))
 		return rc;
 	if (is == FILE_LATER || is == FILE_REMOVED) {
-		rc = aside_move(p->checkpoint, p->file, ASIDE_REPLACED, aside);
+		rc = save_by_rename(p->checkpoint, p->file, SAVE_REPLACED, saved_path);
 		if (rc == 0)
 			log_warning("saved the contents of a write-ahead log: its database file "
 				    "was changed or removed; see cotdb db list | file=%s saved=%s",
-				    p->file, aside);
+				    p->file, saved_path);
 		return rc;
 	}
-	rc = aside_succeed(p->checkpoint, p->file, is == FILE_OTHER ? ASIDE_REPLACED : NULL, aside);
+	rc = file_take_place(p->checkpoint, p->file, is == FILE_OTHER ? SAVE_REPLACED : NULL,
+			     saved_path);
 	if (rc == 0 && is == FILE_OTHER)
 		log_warning("replaced a database file that does not match its write-ahead log, and "
 			    "saved it; see cotdb db list | file=%s saved=%s",
-			    p->file, aside);
+			    p->file, saved_path);
 	if (rc == 0)
 		log_notice(
 		    "recovered a database from its write-ahead log | file=%s version=%u.%llu",
@@ -347,7 +349,7 @@ static int log_recover(const char *path)
 
 	paths_make(&p, path);
 	if (is_missing(p.log) || is_missing(p.checkpoint)) {
-		mend_length(p.file, 0);
+		repair_length(p.file, 0);
 		rc = is_missing(p.log) && is_missing(p.checkpoint) ? 0 : file_keep(&p);
 		return rc == 0 ? files_remove(&p) : rc;
 	}
@@ -379,13 +381,13 @@ int wal_recover(const char *path)
 /* Its node may be running, where all have one folder. If libtdb cannot open it, the copy may still be mended. */
 static int checkpoint_copy(const struct wal_paths *p, const char *to)
 {
-	struct tdb_context *tdb = mend_open(p->checkpoint);
+	struct tdb_context *tdb = repair_open(p->checkpoint);
 	int fd = tdb != NULL ? tdb_fd(tdb) : open(p->checkpoint, O_RDONLY | O_CLOEXEC), rc;
 
 	if (fd < 0)
 		return -errno;
 	(void)unlink(to);
-	rc = tdb == NULL || tdb_lockall_read(tdb) == 0 ? aside_copy(fd, to, NULL) : -EIO;
+	rc = tdb == NULL || tdb_lockall_read(tdb) == 0 ? file_copy_to(fd, to, NULL) : -EIO;
 	(void)(tdb != NULL ? tdb_close(tdb) : close(fd));
 	return rc;
 }
@@ -410,7 +412,7 @@ int wal_export(const char *path, const char *to)
 	}
 	(void)close(f.fd);
 	if (rc == 0)
-		rc = file_look(path, &p, &f.first, &last, &name, &is);
+		rc = file_classify(path, &p, &f.first, &last, &name, &is);
 	if (rc == 0 && is == FILE_LATER)
 		rc = -ENOENT;
 	if (rc != 0)
@@ -420,14 +422,14 @@ int wal_export(const char *path, const char *to)
 
 int wal_discard(const char *path)
 {
-	char aside[ASIDE_SIZE];
+	char saved_path[SAVE_PATH_SIZE];
 	struct wal_paths p;
 	int rc = 0;
 
 	paths_make(&p, path);
 	if (!is_missing(p.log))
-		rc = aside_move(p.log, p.log, ASIDE_DAMAGED, aside);
+		rc = save_by_rename(p.log, p.log, SAVE_DAMAGED, saved_path);
 	if (rc == 0 && !is_missing(p.checkpoint))
-		rc = aside_move(p.checkpoint, p.checkpoint, ASIDE_DAMAGED, aside);
+		rc = save_by_rename(p.checkpoint, p.checkpoint, SAVE_DAMAGED, saved_path);
 	return rc;
 }

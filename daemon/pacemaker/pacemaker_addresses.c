@@ -43,8 +43,8 @@ static void complain(GString *wrong, const char *id, const char *ip)
 	g_free(shown_ip);
 }
 
-/* Writes the addresses behind their number. What cannot be read goes into wrong, and is_movable[] is cleared for it. */
-static uint32_t write_addresses(struct writer *w, const struct cib *cib, bool *is_movable,
+/* Writes the addresses behind their number. What cannot be read goes into wrong, and is_service[] is cleared for it. */
+static uint32_t write_addresses(struct writer *w, const struct cib *cib, bool *is_service,
 				GString *wrong)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
@@ -53,14 +53,14 @@ static uint32_t write_addresses(struct writer *w, const struct cib *cib, bool *i
 
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
-		const char *ip = is_movable[i] ? cib_param(p, cib_address_param(p)).text : NULL;
+		const char *ip = is_service[i] ? cib_param(p, cib_address_param(p)).text : NULL;
 		const char *id = p->id != NULL ? p->id : "";
 
-		if (!is_movable[i])
+		if (!is_service[i])
 			continue;
 		if (ip == NULL || n == ADDRESSES_MAX || ctdb_address_parse(&address, ip, 0) != 0) {
 			complain(wrong, id, ip);
-			is_movable[i] = false;
+			is_service[i] = false;
 			continue;
 		}
 		ctdb_address_text(&address, text);
@@ -71,14 +71,14 @@ static uint32_t write_addresses(struct writer *w, const struct cib *cib, bool *i
 	return n;
 }
 
-static void write_nics(struct writer *w, const struct topology *t, const bool *is_movable)
+static void write_nics(struct writer *w, const struct topology *t, const bool *is_service)
 {
 	const struct cib_node *own = cib_node_of(t->cib, t->corosync.own_nodeid);
 	char nic[CIB_NIC_SIZE];
 
 	writer_u8(w, 1);
 	for (size_t i = 0; i < t->cib->n_primitives; i++) {
-		if (!is_movable[i])
+		if (!is_service[i])
 			continue;
 		writer_u8(w, (uint8_t)cib_address_nic(t->cib, &t->cib->primitives[i],
 						      own != NULL ? own->name : NULL, nic));
@@ -92,29 +92,29 @@ void addresses_tell(struct pacemaker *p)
 	const struct cib *cib = p->topology.cib;
 	GString *wrong;
 	struct writer w, number;
-	bool *is_movable;
+	bool *is_service;
 
 	if (!a->is_wanted || cib == NULL)
 		return;
-	is_movable = g_new0(bool, cib->n_primitives + 1);
-	if (cib_movable(cib, is_movable) != 0) {
+	is_service = g_new0(bool, cib->n_primitives + 1);
+	if (cib_movable(cib, is_service) != 0) {
 		log_error("out of memory for the list of service addresses; keeping the old list");
-		g_free(is_movable);
+		g_free(is_service);
 		return;
 	}
 	wrong = g_string_new(NULL);
 	w = pacemaker_begin(p, IPC_ADDRESSES);
 	number = w;
 	writer_u32(&w, 0);
-	writer_u32(&number, write_addresses(&w, cib, is_movable, wrong));
-	write_nics(&w, &p->topology, is_movable);
+	writer_u32(&number, write_addresses(&w, cib, is_service, wrong));
+	write_nics(&w, &p->topology, is_service);
 	if (wrong->len > 0 && g_strcmp0(wrong->str, a->wrong) != 0)
 		log_warning("ignoring service addresses in the CIB that are invalid or too many: "
 			    "%s; their clients reconnect late after a move",
 			    wrong->str);
 	g_free(a->wrong);
 	a->wrong = g_string_free(wrong, FALSE);
-	g_free(is_movable);
+	g_free(is_service);
 	if (a->told != NULL && a->told_len == w.len && memcmp(a->told, w.p, w.len) == 0)
 		return;
 	g_free(a->told);

@@ -10,7 +10,7 @@
 #include <string.h>
 #include "daemon/common/log.h"
 
-static void tell_name(struct pacemaker *p, uint32_t nodeid, const char *name)
+static void name_send(struct pacemaker *p, uint32_t nodeid, const char *name)
 {
 	struct writer w = pacemaker_begin(p, IPC_NODE_NAME);
 
@@ -41,14 +41,14 @@ void names_open(struct pacemaker *p)
 			    dir, strerror(-error));
 	for (uint32_t i = 0; i < CIB_MAX_NODES; i++)
 		if (p->names.name[i] != NULL)
-			tell_name(p, i + 1, p->names.name[i]);
+			name_send(p, i + 1, p->names.name[i]);
 }
 
 static bool learn(struct pacemaker *p, uint32_t nodeid, const char *name)
 {
 	if (!node_names_learn(&p->names, nodeid, name))
 		return false;
-	tell_name(p, nodeid, name);
+	name_send(p, nodeid, name);
 	return true;
 }
 

@@ -12,7 +12,7 @@
 #include <crm/common/results.h>
 #include "daemon/common/log.h"
 
-static gboolean take_too_long(gpointer arg)
+static gboolean program_timed_out(gpointer arg)
 {
 	struct program *r = arg;
 
@@ -53,7 +53,7 @@ bool program_run(struct program *r, char **argv, guint limit_ms)
 		return false;
 	}
 	(void)g_child_watch_add(r->pid, program_ended, r);
-	r->limit_timer = g_timeout_add(limit_ms, take_too_long, r);
+	r->limit_timer = g_timeout_add(limit_ms, program_timed_out, r);
 	return true;
 }
 

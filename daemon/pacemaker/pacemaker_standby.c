@@ -26,7 +26,7 @@
 #define REQUEST_LIMIT_MS 8000 /* the ctdb command waits for 10 s */
 #define REQUESTS_MAX	 64U
 #define LEAVING_S	 20 /* longer than a request, also by another node's clock */
-#define LOOK_AGAIN_S	 60 /* at the latest, for a clock may be set */
+#define RECHECK_S	 60 /* at the latest, for a clock may be set */
 
 struct standby_request {
 	uint64_t ticket; /* 0: nobody waits */
@@ -46,7 +46,7 @@ struct standby_request {
 
 static void request_begin(struct pacemaker *p);
 
-static gboolean look_again(gpointer arg)
+static gboolean standby_recheck(gpointer arg)
 {
 	struct pacemaker *p = arg;
 
@@ -71,7 +71,7 @@ static void clean_ban(struct pacemaker *p, uint32_t nodeid)
 	request_begin(p);
 }
 
-static void tell_node(struct pacemaker *p, uint32_t nodeid, enum standby is)
+static void standby_send_change(struct pacemaker *p, uint32_t nodeid, enum standby is)
 {
 	struct writer w;
 
@@ -100,7 +100,7 @@ void standby_tell(struct pacemaker *p)
 		if (n->is_remote || nodeid == 0 || nodeid > CIB_MAX_NODES)
 			continue;
 		cib_standby(cib, (uint32_t)nodeid, now_s, &s);
-		tell_node(p, (uint32_t)nodeid, s.is);
+		standby_send_change(p, (uint32_t)nodeid, s.is);
 		if (s.ban_end_s > now_s && s.ban_end_s < next_s)
 			next_s = s.ban_end_s;
 		if (s.has_ban && s.ban_end_s <= now_s && nodeid == p->topology.corosync.own_nodeid)
@@ -110,8 +110,8 @@ void standby_tell(struct pacemaker *p)
 		(void)g_source_remove(p->standby.timer);
 	p->standby.timer = 0;
 	if (next_s != INT64_MAX)
-		p->standby.timer = g_timeout_add_seconds(
-		    (guint)MIN(next_s - now_s + 1, LOOK_AGAIN_S), look_again, p);
+		p->standby.timer = g_timeout_add_seconds((guint)MIN(next_s - now_s + 1, RECHECK_S),
+							 standby_recheck, p);
 }
 
 /* ---- what is wanted ------------------------------------------------------------------------------
@@ -245,7 +245,7 @@ static bool steps_decide(struct pacemaker *p, struct standby_request *r)
 	return true;
 }
 
-static void tell_done(struct pacemaker *p, uint64_t ticket, int error, const char *text)
+static void request_send_done(struct pacemaker *p, uint64_t ticket, int error, const char *text)
 {
 	struct writer w = pacemaker_begin(p, IPC_STANDBY_DONE);
 
@@ -260,7 +260,7 @@ static void request_end(struct pacemaker *p, int error, const char *text)
 	struct standby_request *r = g_queue_pop_head(p->standby.requests);
 
 	if (r->ticket != 0)
-		tell_done(p, r->ticket, error, text);
+		request_send_done(p, r->ticket, error, text);
 	if (r->steps != NULL)
 		g_ptr_array_free(r->steps, TRUE);
 	if (r->others != NULL)
@@ -358,7 +358,7 @@ void standby_want(struct pacemaker *p, uint64_t ticket, uint32_t nodeid, const c
 	struct standby_request *r;
 
 	if (p->standby.requests->length >= REQUESTS_MAX) {
-		tell_done(p, ticket, EBUSY, "too many ctdb commands at once");
+		request_send_done(p, ticket, EBUSY, "too many ctdb commands at once");
 		return;
 	}
 	r = g_new0(struct standby_request, 1);

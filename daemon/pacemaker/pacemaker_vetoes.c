@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static void vetoes_tell(struct pacemaker *p)
+static void vetoes_send(struct pacemaker *p)
 {
 	struct writer w;
 
@@ -20,7 +20,7 @@ static void vetoes_tell(struct pacemaker *p)
 void vetoes_want(struct pacemaker *p)
 {
 	p->vetoes.is_wanted = true;
-	vetoes_tell(p);
+	vetoes_send(p);
 }
 
 void vetoes_learn_cib(struct pacemaker *p)
@@ -39,7 +39,7 @@ void vetoes_learn_cib(struct pacemaker *p)
 	if (memcmp(of, p->vetoes.of, sizeof(of)) == 0)
 		return;
 	memcpy(p->vetoes.of, of, sizeof(of));
-	vetoes_tell(p);
+	vetoes_send(p);
 }
 
 const struct veto_row *vetoes_find(const struct pacemaker *p, uint32_t nodeid, bool is_in_ring)

@@ -17,7 +17,7 @@
 static int mount_compare(const void *a, const void *b)
 {
 	const struct mount *x = a, *y = b;
-	int order = strcmp(x->folder, y->folder);
+	int order = strcmp(x->directory, y->directory);
 
 	return order != 0 ? order : (x->line > y->line) - (x->line < y->line);
 }
@@ -33,11 +33,11 @@ static int mount_add(struct mounts *m, const struct mntent *e)
 		m->list = to;
 	}
 	to = &m->list[m->n];
-	*to = (struct mount){ .folder = strdup(e->mnt_dir),
+	*to = (struct mount){ .directory = strdup(e->mnt_dir),
 			      .source = strdup(e->mnt_fsname),
 			      .type = strdup(e->mnt_type),
 			      .line = m->n++ };
-	return to->folder != NULL && to->source != NULL && to->type != NULL ? 0 : -ENOMEM;
+	return to->directory != NULL && to->source != NULL && to->type != NULL ? 0 : -ENOMEM;
 }
 
 /* rc: of reading them, which is returned */
@@ -48,8 +48,9 @@ static int mounts_finish(struct mounts *m, int rc)
 	if (m->n > 0)
 		qsort(m->list, m->n, sizeof(*m->list), mount_compare);
 	for (struct mount *at = m->list; m->n > 0 && at < m->list + m->n; at++)
-		at->lowest =
-		    at > m->list && strcmp(at[-1].folder, at->folder) == 0 ? at[-1].lowest : at;
+		at->lowest = at > m->list && strcmp(at[-1].directory, at->directory) == 0
+				 ? at[-1].lowest
+				 : at;
 	return rc;
 }
 
@@ -70,7 +71,7 @@ int mounts_read(const char *path, struct mounts *m)
 void mounts_free(struct mounts *m)
 {
 	for (size_t i = 0; i < m->n; i++) {
-		free(m->list[i].folder);
+		free(m->list[i].directory);
 		free(m->list[i].source);
 		free(m->list[i].type);
 		free(m->list[i].root);
@@ -80,14 +81,14 @@ void mounts_free(struct mounts *m)
 }
 
 /* The number of mounts whose folders sort before this text, or are equal to it */
-static size_t mounts_up_to(const struct mounts *m, const char *folder)
+static size_t mounts_up_to(const struct mounts *m, const char *directory)
 {
 	size_t low = 0, high = m->n;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (strcmp(m->list[middle].folder, folder) <= 0)
+		if (strcmp(m->list[middle].directory, directory) <= 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -96,11 +97,11 @@ static size_t mounts_up_to(const struct mounts *m, const char *folder)
 }
 
 /* The topmost one at exactly this folder, or NULL */
-static const struct mount *mount_at(const struct mounts *m, const char *folder)
+static const struct mount *mount_at(const struct mounts *m, const char *directory)
 {
-	size_t n = mounts_up_to(m, folder);
+	size_t n = mounts_up_to(m, directory);
 
-	return n > 0 && strcmp(m->list[n - 1].folder, folder) == 0 ? &m->list[n - 1] : NULL;
+	return n > 0 && strcmp(m->list[n - 1].directory, directory) == 0 ? &m->list[n - 1] : NULL;
 }
 
 const struct mount *mounts_below(const struct mounts *m, const char *path, size_t *n)
@@ -110,7 +111,7 @@ const struct mount *mounts_below(const struct mounts *m, const char *path, size_
 
 	(void)snprintf(prefix, sizeof(prefix), "%s/", path[1] != '\0' ? path : "");
 	first = mounts_up_to(m, prefix);
-	for (*n = 0; first + *n < m->n && path_is_below(m->list[first + *n].folder, path);)
+	for (*n = 0; first + *n < m->n && path_is_below(m->list[first + *n].directory, path);)
 		++*n;
 	return *n > 0 ? &m->list[first] : NULL;
 }
@@ -182,7 +183,7 @@ static int devices_link(struct mounts *m)
 	if (all == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < m->n; i++)
-		all[i] = (struct shown){ mount_at(m, m->list[i].folder)->dev, &m->list[i] };
+		all[i] = (struct shown){ mount_at(m, m->list[i].directory)->dev, &m->list[i] };
 	qsort(all, m->n, sizeof(*all), shown_compare);
 	for (size_t i = 0; i < m->n; i++) {
 		struct mount *last =
@@ -225,16 +226,16 @@ const struct mount *mounts_find(const struct mounts *m, const char *path)
 {
 	static char nothing[] = "";
 	static const struct mount none = {
-		.folder = nothing, .source = nothing, .type = nothing, .lowest = &none
+		.directory = nothing, .source = nothing, .type = nothing, .lowest = &none
 	};
 	const struct mount *found = NULL;
-	char folder[PATH_MAX];
+	char directory[PATH_MAX];
 
 	if (path[0] != '/')
 		return &none;
-	(void)snprintf(folder, sizeof(folder), "%s", path);
-	while (folder[0] != '\0' && (found = mount_at(m, folder)) == NULL)
-		path_go_up(folder);
+	(void)snprintf(directory, sizeof(directory), "%s", path);
+	while (directory[0] != '\0' && (found = mount_at(m, directory)) == NULL)
+		path_go_up(directory);
 	if (found == NULL)
 		found = mount_at(m, "/");
 	return found != NULL ? found : &none;
@@ -306,10 +307,10 @@ void mounts_resolve(const struct mounts *m, const char *path, char resolved[PATH
 		memcpy(resolved, "/", 2);
 }
 
-bool path_is_below(const char *path, const char *folder)
+bool path_is_below(const char *path, const char *directory)
 {
-	size_t len = strlen(folder);
+	size_t len = strlen(directory);
 
-	return len > 0 && strncmp(path, folder, len) == 0 &&
+	return len > 0 && strncmp(path, directory, len) == 0 &&
 	       (len == 1 || path[len] == '/' || path[len] == '\0');
 }

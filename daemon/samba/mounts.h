@@ -12,7 +12,7 @@
 #define MOUNT_DETAILS_PATH "/proc/self/mountinfo"
 
 struct mount {
-	char *folder, *source, *type;
+	char *directory, *source, *type;
 	const struct mount *lowest; /* at this folder: itself, unless it was mounted over another */
 	size_t line;
 
@@ -46,6 +46,6 @@ bool mount_is_shared(const struct mount *m);
 /* Whether filesystems are mounted there on demand */
 bool mount_is_automatic(const struct mount *m);
 /* Whether a resolved path is that folder, or below it */
-bool path_is_below(const char *path, const char *folder);
+bool path_is_below(const char *path, const char *directory);
 
 #endif

@@ -132,7 +132,7 @@ const char *share_fileid_excluding_list(const struct smb_conf *conf, size_t sect
 {
 	for (size_t i = 0; i < N_LISTS; i++) {
 		const char *list = smb_conf_text(conf, section, lists[i].name, "");
-		const char *word = lists[i].is_of_types ? m->type : m->folder;
+		const char *word = lists[i].is_of_types ? m->type : m->directory;
 
 		if (list[0] != '\0' && word[0] != '\0' &&
 		    smb_list_has_exactly(list, word) != lists[i].allows)

@@ -70,20 +70,20 @@ static int source_order(const void *a, const void *b)
 /* The section of a share above that resolved path, or at it if is_above; 0: none */
 static size_t places_find_outer(const struct places *p, const char *path, bool is_above)
 {
-	char folder[PATH_MAX];
-	const struct place wanted = { .path = folder };
+	char directory[PATH_MAX];
+	const struct place wanted = { .path = directory };
 
-	(void)snprintf(folder, sizeof(folder), "%s", path);
+	(void)snprintf(directory, sizeof(directory), "%s", path);
 	for (;; is_above = true) {
 		const struct place *found =
 		    is_above ? bsearch(&wanted, p->list, p->n, sizeof(wanted), path_order) : NULL;
-		char *slash = strrchr(folder, '/');
+		char *slash = strrchr(directory, '/');
 
 		if (found != NULL)
 			return found->section;
-		if (slash == NULL || strcmp(folder, "/") == 0)
+		if (slash == NULL || strcmp(directory, "/") == 0)
 			return 0;
-		slash[slash == folder] = '\0';
+		slash[slash == directory] = '\0';
 	}
 }
 

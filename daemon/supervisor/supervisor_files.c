@@ -11,7 +11,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include "daemon/common/folder.h"
+#include "daemon/common/directory.h"
 #include "daemon/common/log.h"
 #include "lib/run_file.h"
 

@@ -21,7 +21,7 @@
 #include <unistd.h>
 #include "supervisor.h"
 #include "daemon/common/child.h"
-#include "daemon/common/folder.h"
+#include "daemon/common/directory.h"
 #include "daemon/common/log.h"
 #include "daemon/common/socket_path.h"
 #include "lib/payload.h"

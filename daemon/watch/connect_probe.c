@@ -151,7 +151,7 @@ static void way_find(const struct watch *w, struct connect_report *r)
 }
 
 /* Whether the settings explain it. Hosts are checked by the main smbd's settings, which may be minutes behind. */
-static bool denial_is_lasting(const struct watch *w, const struct connect_report *r)
+static bool denial_is_configured(const struct watch *w, const struct connect_report *r)
 {
 	if (r->denied == SMB_STEP_NEGOTIATE)
 		return smb_conf_text(&w->conf, 0, "hosts deny", "")[0] != '\0' ||
@@ -164,7 +164,7 @@ int connect_probe_run(void *arg)
 	const struct watch *w = arg;
 	struct connect_report r = w->connect.last;
 
-	if (!denial_is_lasting(w, &r))
+	if (!denial_is_configured(w, &r))
 		r.denied = SMB_STEP_NONE;
 	if (r.denied != SMB_STEP_NEGOTIATE) {
 		r.result = (struct admission_result){ .state = ADMISSION_UNTESTED };

@@ -222,8 +222,8 @@ static uint64_t birth_ns_of(const struct mount *m)
 {
 	struct statx st;
 
-	if (m->folder[1] == '\0' ||
-	    statx(AT_FDCWD, m->folder, AT_STATX_DONT_SYNC, STATX_BTIME, &st) != 0 ||
+	if (m->directory[1] == '\0' ||
+	    statx(AT_FDCWD, m->directory, AT_STATX_DONT_SYNC, STATX_BTIME, &st) != 0 ||
 	    (st.stx_mask & STATX_BTIME) == 0)
 		return 0;
 	return (uint64_t)st.stx_btime.tv_sec * 1000000000U + st.stx_btime.tv_nsec;
@@ -251,7 +251,7 @@ static void excluded_list(const struct comparison *c, const struct places *all, 
 		(void)snprintf(birth, sizeof(birth), "%016" PRIx64, birth_ns);
 		setting = share_fileid_excluding_list(c->conf, p->section, p->mount);
 		json_object_array_add(list, to = json_object_new_object());
-		add_text(to, "mount", p->mount->folder);
+		add_text(to, "mount", p->mount->directory);
 		add_text(to, "type", p->mount->type);
 		add_text(to, "share", c->conf->sections[p->section].name);
 		add_text(to, "setting", setting);

@@ -29,7 +29,7 @@ static int text_write(int fd, const char *text)
 static int check_run(void *arg)
 {
 	const struct watch *w = arg;
-	const char *folder = getenv("COTDB_LIBEXECDIR");
+	const char *directory = getenv("COTDB_LIBEXECDIR");
 	bool is_read = w->dump != NULL && w->config.error[0] == '\0';
 	bool is_known = w->log != NULL && (w->smbd == SMBD_STARTED || w->config.outdated_ms == 0);
 	json *build = json_object_object_get(w->findings_json, "smbd_build");
@@ -42,7 +42,7 @@ static int check_run(void *arg)
 		(void)memfd_create("memory", 0);
 	in = memfd_create("input", 0);
 	(void)snprintf(path, sizeof(path), "%s/cotdb-check",
-		       folder != NULL ? folder : PKGLIBEXECDIR);
+		       directory != NULL ? directory : PKGLIBEXECDIR);
 	if (in >= 0 && text_write(in, is_known ? w->config_path : "") == 0 &&
 	    text_write(in, is_read ? w->dump : "") == 0 &&
 	    text_write(in, is_read ? w->log : "") == 0 &&

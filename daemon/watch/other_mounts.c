@@ -29,7 +29,7 @@ static bool is_candidate(const struct watch *w, const struct mount *m)
 	if (!mount_is_shared(m))
 		return false;
 	TAILQ_EACH (s, &w->storages, link)
-		if (strcmp(s->folder, m->folder) == 0)
+		if (strcmp(s->directory, m->directory) == 0)
 			return s->n_shares < w->n_shares;
 	return true;
 }
@@ -47,7 +47,7 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 					share_fileid_reads_mounts(&w->conf, s->section);
 		const bool asks = is_allowed || asks_all(w, s);
 
-		if (s->storage != NULL && strcmp(s->storage->folder, m->folder) == 0) {
+		if (s->storage != NULL && strcmp(s->storage->directory, m->directory) == 0) {
 			/* Its own test says whether the addresses must leave sooner */
 			may_recover = true;
 			continue;
@@ -65,11 +65,11 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 		      : spares_any  ? IMPACT_SOME
 		      : may_recover ? IMPACT_TRANSIENT
 				    : IMPACT_ALL;
-	(void)snprintf(note.mount, sizeof(note.mount), "%s", m->folder);
+	(void)snprintf(note.mount, sizeof(note.mount), "%s", m->directory);
 	if (pwrite(STDOUT_FILENO, &note, sizeof(note), 0) != sizeof(note))
 		return 1;
-	if (stat(m->folder, &st) == 0 && needs_statfs)
-		(void)statfs(m->folder, &fs);
+	if (stat(m->directory, &st) == 0 && needs_statfs)
+		(void)statfs(m->directory, &fs);
 	return 0;
 }
 

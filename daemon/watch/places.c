@@ -33,7 +33,7 @@ struct search {
  * in the source, and not as the mount's root. The caller's to free(). */
 static char *key_of(const struct mount *m, const char *path)
 {
-	const char *source = strrchr(m->source, ':'), *rest = path + strlen(m->folder);
+	const char *source = strrchr(m->source, ':'), *rest = path + strlen(m->directory);
 	bool is_gluster = source != NULL && strcmp(m->type, "fuse.glusterfs") == 0;
 	bool is_nfs = source != NULL && strncmp(m->type, "nfs", 3) == 0;
 	char *key;
@@ -56,7 +56,7 @@ static struct place *place_add(struct search *s, const char *resolved)
 	struct places *to = s->to;
 
 	to->is_partial |= to->n == PLACES_MAX;
-	if (to->is_partial || m->folder[0] == '\0')
+	if (to->is_partial || m->directory[0] == '\0')
 		return NULL;
 	if ((to->n & (to->n - 1)) == 0 &&
 	    (to->list = reallocarray(to->list, 2 * to->n + 1, sizeof(*to->list))) == NULL)
@@ -87,9 +87,10 @@ static void nested_add(struct search *s, const char *directory, const struct pla
 	if (n == 0 || (like->account == NULL && is_repeated(s, directory)))
 		return;
 	for (; n > 0; n--, m++) {
-		struct place *p = mounts_find(s->mounts, m->folder) == m && !mount_is_automatic(m)
-				      ? place_add(s, m->folder)
-				      : NULL;
+		struct place *p =
+		    mounts_find(s->mounts, m->directory) == m && !mount_is_automatic(m)
+			? place_add(s, m->directory)
+			: NULL;
 
 		if (p == NULL)
 			continue;
@@ -123,7 +124,7 @@ static void directory_add(struct search *s, const char *path, struct place like)
 	if (path[0] != '/' || realpath(path, resolved) == NULL || stat(resolved, &st) != 0 ||
 	    !S_ISDIR(st.st_mode) || (p = place_add(s, resolved)) == NULL)
 		return;
-	p->is_subvolume = stat(p->mount->folder, &top) == 0 && top.st_dev != st.st_dev;
+	p->is_subvolume = stat(p->mount->directory, &top) == 0 && top.st_dev != st.st_dev;
 	p->is_of_group = like.is_of_group;
 	p->account = like.account != NULL ? must_copy(like.account) : NULL;
 	nested_add(s, resolved, &like);

@@ -48,7 +48,7 @@ static enum shortage shortage_of(const struct statfs *fs, uint64_t free_bytes)
 	return fs->f_files > 0 && fs->f_ffree == 0 ? SHORTAGE_INODES : SHORTAGE_NONE;
 }
 
-static int filesystem_look(const char *path, struct probe_result *r)
+static int filesystem_stat(const char *path, struct probe_result *r)
 {
 	struct statfs fs;
 	int error;
@@ -63,7 +63,7 @@ static int filesystem_look(const char *path, struct probe_result *r)
 	return r->is_read_only ? 0 : error;
 }
 
-static int directory_look(const char *path, struct probe_result *r)
+static int directory_stat(const char *path, struct probe_result *r)
 {
 	struct statx st;
 
@@ -83,7 +83,7 @@ static int mds_ask(const struct storage *s)
 	const struct probe_result r = { .share = PROBE_MDS };
 	char value[32];
 
-	if (getxattr(s->folder, "ceph.dir.rentries", value, sizeof(value)) < 0 &&
+	if (getxattr(s->directory, "ceph.dir.rentries", value, sizeof(value)) < 0 &&
 	    errno != ENODATA && errno != EOPNOTSUPP)
 		return errno;
 	(void)fd_write(STDOUT_FILENO, &r, sizeof(r));
@@ -95,7 +95,8 @@ static int servers_ask(const struct storage *s)
 	char name[PATH_MAX];
 	struct stat st;
 
-	(void)snprintf(name, sizeof(name), "%s/.cotdb-probe-%" PRIx64, s->folder, monotonic_ns());
+	(void)snprintf(name, sizeof(name), "%s/.cotdb-probe-%" PRIx64, s->directory,
+		       monotonic_ns());
 	return lstat(name, &st) == 0 || errno == ENOENT ? 0 : errno;
 }
 
@@ -103,14 +104,14 @@ static int servers_ask(const struct storage *s)
  * ocf:heartbeat:Filesystem does. O_PATH asks the filesystem nothing. */
 static int storage_test(const struct storage *s, struct probe_result *r)
 {
-	int error = open(s->folder, O_PATH | O_CLOEXEC) < 0 ? errno : 0;
+	int error = open(s->directory, O_PATH | O_CLOEXEC) < 0 ? errno : 0;
 
 	if (error == 0 && is_ceph(s))
 		error = mds_ask(s);
 	if (error == 0)
-		error = filesystem_look(s->folder, r);
+		error = filesystem_stat(s->directory, r);
 	if (error == 0)
-		error = directory_look(s->folder, r);
+		error = directory_stat(s->directory, r);
 	if (error == 0 && s->is_shared)
 		error = servers_ask(s);
 	return probe_is_denied(s, error) ? 0 : error;
@@ -120,14 +121,14 @@ static uint32_t mount_index(const struct watch *w, const char *path)
 {
 	const struct mount *m = mounts_find(&w->mounts, path);
 
-	return m->folder[0] != '\0' ? (uint32_t)(m - w->mounts.list) : UINT32_MAX;
+	return m->directory[0] != '\0' ? (uint32_t)(m - w->mounts.list) : UINT32_MAX;
 }
 
 /* A link on a shared filesystem may lead to another one */
 static int share_test(const struct watch *w, const struct share *s, struct probe_result *r)
 {
 	uint64_t storage_dev = r->dev;
-	int error = directory_look(s->path, r);
+	int error = directory_stat(s->path, r);
 	char path[PATH_MAX];
 
 	if (error != 0 || r->dev == storage_dev)
@@ -135,13 +136,13 @@ static int share_test(const struct watch *w, const struct share *s, struct probe
 	if (realpath(s->path, path) == NULL)
 		return errno;
 	r->mount = mount_index(w, path);
-	return filesystem_look(path, r);
+	return filesystem_stat(path, r);
 }
 
 int probe_run(const struct watch *w, const struct storage *s, size_t count)
 {
 	struct probe_result storage = { .share = PROBE_STORAGE,
-					.mount = mount_index(w, s->folder) };
+					.mount = mount_index(w, s->directory) };
 	const struct share *share = s->turn;
 	int rc;
 

@@ -67,7 +67,7 @@ static json *storage_json(const struct watch *w, const struct storage *s)
 {
 	json *to = json_object_new_object();
 
-	add_text(to, "mount", s->folder);
+	add_text(to, "mount", s->directory);
 	add_text(to, "type", s->is_mounted ? s->type : NULL);
 	add_text(to, "source", s->is_mounted ? s->source : NULL);
 	add_bool(to, "is_shared", s->is_shared);
@@ -244,7 +244,7 @@ static json *id_json(bool is_known, uint64_t id)
 static json *group_of(const struct watch *w, const struct share *s, json *groups, json *by_key,
 		      size_t *bytes)
 {
-	const char *why = share_why(s), *mount = s->storage != NULL ? s->storage->folder : NULL;
+	const char *why = share_why(s), *mount = s->storage != NULL ? s->storage->directory : NULL;
 	enum state state = share_state(s);
 	char modules[512], device[24] = "", key[PATH_MAX + 1024];
 	json *group;

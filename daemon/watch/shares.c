@@ -13,50 +13,54 @@
 #include <string.h>
 
 /* The deepest one above the path that this node lacks; NULL: none */
-static const char *mount_lacking(const struct watch *w, const char *path, const struct mount *m)
+static const char *mount_find_missing(const struct watch *w, const char *path,
+				      const struct mount *m)
 {
-	const char *folder = m->folder;
+	const char *directory = m->directory;
 
 	for (size_t i = 0; i < w->elsewhere.n; i++) {
-		const char *other = w->elsewhere.list[i].folder;
+		const char *other = w->elsewhere.list[i].directory;
 
 		if (w->elsewhere.list[i].having > 0 && path_is_below(path, other) &&
-		    strlen(other) > strlen(folder))
-			folder = other;
+		    strlen(other) > strlen(directory))
+			directory = other;
 	}
-	return folder != m->folder ? folder : NULL;
+	return directory != m->directory ? directory : NULL;
 }
 
 static bool is_current(const struct watch *w, const struct storage *s)
 {
-	const struct mount *m = mounts_find(&w->mounts, s->folder);
+	const struct mount *m = mounts_find(&w->mounts, s->directory);
 
-	if (strcmp(m->folder, s->folder) != 0 && !mount_is_automatic(m))
+	if (strcmp(m->directory, s->directory) != 0 && !mount_is_automatic(m))
 		return !s->is_mounted;
 	return strcmp(m->source, s->source) == 0 && strcmp(m->type, s->type) == 0;
 }
 
-/* by_folder has the storages as the user data of its members */
-static void storage_index(json *by_folder, struct storage *s)
+/* by_directory has the storages as the user data of its members */
+static void storage_index(json *by_directory, struct storage *s)
 {
 	json *entry = json_object_new_object();
 
 	json_object_set_userdata(entry, s, NULL);
-	json_object_object_add(by_folder, s->folder, entry);
+	json_object_object_add(by_directory, s->directory, entry);
 }
 
-static struct storage *storage_of(struct watch *w, json *by_folder, const char *path)
+static struct storage *storage_of(struct watch *w, json *by_directory, const char *path)
 {
 	const struct mount *m = mounts_find(&w->mounts, path);
-	const char *lacking = mount_lacking(w, path, m);
-	const char *folder = lacking != NULL ? lacking : m->folder[0] != '\0' ? m->folder : "/";
-	struct storage *s = json_object_get_userdata(json_object_object_get(by_folder, folder));
+	const char *missing = mount_find_missing(w, path, m);
+	const char *directory = missing != NULL		  ? missing
+				: m->directory[0] != '\0' ? m->directory
+							  : "/";
+	struct storage *s =
+	    json_object_get_userdata(json_object_object_get(by_directory, directory));
 
 	if (s == NULL) {
-		s = storage_new(w, folder, lacking != NULL && !mount_is_automatic(m) ? NULL : m);
+		s = storage_new(w, directory, missing != NULL && !mount_is_automatic(m) ? NULL : m);
 		if (s->is_shared)
-			json_object_object_add(w->had, folder, NULL);
-		storage_index(by_folder, s);
+			json_object_object_add(w->had, directory, NULL);
+		storage_index(by_directory, s);
 	}
 	return s;
 }
@@ -73,22 +77,22 @@ static bool is_listed_optional(const struct watch *w, const char *mount)
 /* What is known of a storage or a share stays, if it is the same one as before */
 static void shares_place(struct watch *w)
 {
-	json *by_folder = json_object_new_object();
+	json *by_directory = json_object_new_object();
 	const char *path = w->resolved;
 
 	if (path == NULL && w->n_shares > 0) {
-		json_object_put(by_folder);
+		json_object_put(by_directory);
 		return;
 	}
 	TAILQ_EACH (s, &w->storages, link) {
 		s->first = s->turn = NULL;
 		s->n_shares = 0;
 		if (is_current(w, s))
-			storage_index(by_folder, s);
+			storage_index(by_directory, s);
 	}
 	for (size_t i = 0; i < w->n_shares; i++, path += strlen(path) + 1) {
 		struct share *share = &w->shares[i];
-		struct storage *s = path[0] != '\0' ? storage_of(w, by_folder, path) : NULL;
+		struct storage *s = path[0] != '\0' ? storage_of(w, by_directory, path) : NULL;
 
 		if (s == NULL)
 			continue;
@@ -106,8 +110,8 @@ static void shares_place(struct watch *w)
 		if (s->n_shares == 0)
 			storage_free(w, s);
 		else
-			s->is_optional = is_listed_optional(w, s->folder);
-	json_object_put(by_folder);
+			s->is_optional = is_listed_optional(w, s->directory);
+	json_object_put(by_directory);
 	watch_shares_changed(w);
 }
 
@@ -202,7 +206,8 @@ void shares_mounts_changed(struct watch *w, const char *mounts_path)
 static bool has_any_more(const struct serving_mounts *a, const struct serving_mounts *b)
 {
 	for (size_t i = 0; i < a->n; i++)
-		if (a->list[i].having > 0 && serving_mount_find(b, a->list[i].folder)->having == 0)
+		if (a->list[i].having > 0 &&
+		    serving_mount_find(b, a->list[i].directory)->having == 0)
 			return true;
 	return false;
 }
@@ -213,11 +218,11 @@ void shares_elsewhere(struct watch *w, struct serving_mounts *mounts)
 	bool are_others;
 
 	for (struct serving_mount *m = mounts->list; m < mounts->list + mounts->n; m++)
-		if (m->working == 0 && serving_mount_find(&w->elsewhere, m->folder)->having == 0)
+		if (m->working == 0 && serving_mount_find(&w->elsewhere, m->directory)->having == 0)
 			m->having = 0;
 	TAILQ_EACH (s, &w->storages, link)
-		if (serving_mount_find(mounts, s->folder)->failing !=
-		    serving_mount_find(&w->elsewhere, s->folder)->failing)
+		if (serving_mount_find(mounts, s->directory)->failing !=
+		    serving_mount_find(&w->elsewhere, s->directory)->failing)
 			storage_doubt(w, s);
 	are_others = has_any_more(mounts, &w->elsewhere) || has_any_more(&w->elsewhere, mounts);
 	w->elsewhere = *mounts;

@@ -27,11 +27,11 @@
 #define ALL_EVERY_MS	  10000U /* at most */
 #define REPLACE_MS	  (2 * PROBE_HANG_MS)
 
-struct storage *storage_new(struct watch *w, const char *folder, const struct mount *mount)
+struct storage *storage_new(struct watch *w, const char *directory, const struct mount *mount)
 {
 	struct storage *s = must_alloc(1, sizeof(*s));
 
-	s->folder = must_copy(folder);
+	s->directory = must_copy(directory);
 	s->source = must_copy(mount != NULL ? mount->source : "");
 	s->type = must_copy(mount != NULL ? mount->type : "");
 	s->is_mounted = mount != NULL;
@@ -46,7 +46,7 @@ void storage_free(struct watch *w, struct storage *s)
 {
 	TAILQ_REMOVE(&w->storages, s, link);
 	job_drop(&s->probe);
-	free(s->folder);
+	free(s->directory);
 	free(s->source);
 	free(s->type);
 	free(s);
@@ -60,17 +60,17 @@ static void state_set(struct watch *w, struct storage *s, enum state state)
 		return;
 	if (state == STATE_HANGS)
 		log_warning("storage does not answer; clients of its shares wait | mount=%s",
-			    s->folder);
+			    s->directory);
 	else if (state == STATE_FAILED)
 		log_warning(
 		    "storage has failed; clients of its shares get errors; mount it again | "
 		    "mount=%s error=%s",
-		    s->folder, strerror(s->seen.error));
+		    s->directory, strerror(s->seen.error));
 	else if (state == STATE_NOT_MOUNTED)
 		log_warning("storage is mounted on other nodes, but not here; mount it | mount=%s",
-			    s->folder);
+			    s->directory);
 	else if (state == STATE_OK && s->state != STATE_UNTESTED)
-		log_notice("storage answers again | mount=%s", s->folder);
+		log_notice("storage answers again | mount=%s", s->directory);
 	s->state = state;
 	s->state_ms = w->now_ms;
 	watch_shares_changed(w);
@@ -310,8 +310,8 @@ void storage_doubt(const struct watch *w, struct storage *s)
 
 void storages_settle(struct watch *w)
 {
-	if (w->now_ms - w->second_ms >= 1000) {
-		w->second_ms = w->now_ms;
+	if (w->now_ms - w->interval_start_ms >= 1000) {
+		w->interval_start_ms = w->now_ms;
 		w->probes = 0;
 	}
 	TAILQ_EACH (s, &w->storages, link) {

@@ -56,8 +56,8 @@ static bool has_any_directory(const struct watch *w)
 /* A cluster may have a mount that only some nodes are meant to have, and those must not get all addresses */
 static bool is_expected(const struct watch *w, const struct storage *s)
 {
-	return json_object_object_get_ex(w->had, s->folder, NULL) ||
-	       2 * serving_mount_find(&w->elsewhere, s->folder)->having > w->elsewhere.nodes + 1;
+	return json_object_object_get_ex(w->had, s->directory, NULL) ||
+	       2 * serving_mount_find(&w->elsewhere, s->directory)->having > w->elsewhere.nodes + 1;
 }
 
 static bool is_slow(const struct watch *w, const struct storage *s)
@@ -136,7 +136,7 @@ static void storage_test_add(const struct watch *w, const struct storage *s, con
 	else if (why != NULL && (!is_absent(s) || is_expected(w, s) || !n->has_directory))
 		result = SERVING_FAILS;
 	if (result == wanted)
-		test_add(t, s->folder, result, why, impact_of(s, n), s->is_shared);
+		test_add(t, s->directory, result, why, impact_of(s, n), s->is_shared);
 }
 
 static void admission_tests_add(const struct watch *w, struct serving_tests *t)

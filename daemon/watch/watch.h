@@ -79,7 +79,7 @@ struct share {
 /* A mount that has shares */
 struct storage {
 	TAILQ_ENTRY(storage) link;
-	char *folder, *source, *type;
+	char *directory, *source, *type;
 	bool is_shared, is_mounted, is_optional;
 	bool is_automount;	    /* that is not mounted now; a probe has it tried */
 	struct share *first, *turn; /* turn: the next one to be tested */
@@ -162,7 +162,7 @@ struct watch {
 	struct other_mounts other_mounts;
 
 	/* storage.c */
-	uint64_t second_ms;
+	uint64_t interval_start_ms;
 	unsigned int probes; /* started since then */
 };
 
@@ -225,7 +225,7 @@ void shares_mounts_changed(struct watch *w, const char *mounts_path);
 void shares_elsewhere(struct watch *w, struct serving_mounts *mounts);
 
 /* Without shares; mount: NULL if nothing is mounted at the folder */
-struct storage *storage_new(struct watch *w, const char *folder, const struct mount *mount);
+struct storage *storage_new(struct watch *w, const char *directory, const struct mount *mount);
 void storage_free(struct watch *w, struct storage *s);
 /* Its test has begun or ceased to fail on another node */
 void storage_doubt(const struct watch *w, struct storage *s);

@@ -23,7 +23,7 @@
 #include "worker_transfer.h"
 #include "worker_write.h"
 #include "daemon/files/checksum.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 #include "daemon/common/log.h"
 
 #define PATH_SIZE 4200

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "daemon/files/records.h"
 #include "daemon/common/log.h"
 #include "daemon/common/space.h"
@@ -61,7 +61,7 @@ struct same {
 	bool is_it;
 };
 
-static int same_look(TDB_DATA key, TDB_DATA value, void *arg)
+static int same_compare(TDB_DATA key, TDB_DATA value, void *arg)
 {
 	struct same *s = arg;
 
@@ -90,16 +90,16 @@ static bool are_same(struct tdb_context *tdb, struct slice records)
 		if (!has_content(key.p, key.len, s.value.len))
 			continue;
 		coming++;
-		if (tdb_parse_record(tdb, records_data(key), same_look, &s) != 0 || !s.is_it)
+		if (tdb_parse_record(tdb, records_data(key), same_compare, &s) != 0 || !s.is_it)
 			return false;
 	}
 	return here == coming;
 }
 
-int worker_keep(struct tdb_context *tdb, struct slice records)
+int worker_save_file(struct tdb_context *tdb, struct slice records)
 {
 	const char *path = tdb_name(tdb), *base = strrchr(path, '/');
-	char aside[ASIDE_SIZE], db[CORE_NAME_SIZE];
+	char saved_path[SAVE_PATH_SIZE], db[CORE_NAME_SIZE];
 	bool is_needed;
 	int rc = 0;
 
@@ -112,7 +112,7 @@ int worker_keep(struct tdb_context *tdb, struct slice records)
 	if (is_needed)
 		rc = space_for_replace(tdb_fd(tdb), records.len);
 	if (is_needed && rc == 0)
-		rc = aside_keep(tdb_fd(tdb), path, ASIDE_REPLACED, aside);
+		rc = save_copy(tdb_fd(tdb), path, SAVE_REPLACED, saved_path);
 	tdb_unlockall_read(tdb);
 	if (rc != 0)
 		log_error(
@@ -123,6 +123,6 @@ int worker_keep(struct tdb_context *tdb, struct slice records)
 		log_warning("replacing a database with another node's version, which lacks changes "
 			    "that this one has. This one is saved; to get it back: cotdb db "
 			    "restore %s | db=%s file=%s",
-			    shell_word(aside).text, db, aside);
+			    shell_word(saved_path).text, db, saved_path);
 	return rc != 0 ? rc : is_needed;
 }

@@ -13,6 +13,6 @@ int worker_note(struct tdb_context *tdb, const char *path, const struct history_
 /* Keeps a copy of the file, unless its records are these (as worker_replace() takes them). Without
  * the records' headers, and without the sequence number: those tell nobody anything. 1: it has
  * kept one; 0; or -errno, also when there is room for the copy, but not for the transaction then */
-int worker_keep(struct tdb_context *tdb, struct slice records);
+int worker_save_file(struct tdb_context *tdb, struct slice records);
 
 #endif

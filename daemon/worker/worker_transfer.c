@@ -10,7 +10,7 @@
 #include "daemon/common/ipc.h"
 #include "daemon/common/log.h"
 #include "daemon/common/tdb_rc.h"
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "daemon/files/checksum.h"
 #include "daemon/files/shape.h"
 #include "daemon/core/core.h"
@@ -76,15 +76,15 @@ int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chai
 
 /* ---- what has come ---- */
 
-static const char *spool_path(const char *path, char spool[ASIDE_SIZE])
+static const char *spool_path(const char *path, char spool[SAVE_PATH_SIZE])
 {
-	aside_beside(path, ASIDE_INCOMING, spool);
+	path_with_suffix(path, INCOMING_SUFFIX, spool);
 	return spool;
 }
 
 int worker_spool(const char *path, uint64_t at, struct slice bytes)
 {
-	char spool[ASIDE_SIZE];
+	char spool[SAVE_PATH_SIZE];
 	int fd = open(spool_path(path, spool),
 		      O_WRONLY | O_CLOEXEC | O_NOFOLLOW | (at == 0 ? O_CREAT | O_TRUNC : 0), 0600);
 	int rc;
@@ -99,7 +99,7 @@ int worker_spool(const char *path, uint64_t at, struct slice bytes)
 
 int worker_spool_map(const char *path, uint64_t len, struct slice *stream)
 {
-	char spool[ASIDE_SIZE];
+	char spool[SAVE_PATH_SIZE];
 	int fd = open(spool_path(path, spool), O_RDONLY | O_CLOEXEC | O_NOFOLLOW), rc = 0;
 	struct stat st;
 	void *p = MAP_FAILED;
@@ -118,7 +118,7 @@ int worker_spool_map(const char *path, uint64_t len, struct slice *stream)
 
 void worker_spool_end(const char *path, struct slice stream, bool is_used_up)
 {
-	char spool[ASIDE_SIZE];
+	char spool[SAVE_PATH_SIZE];
 
 	if (stream.p != NULL)
 		(void)munmap((void *)(uintptr_t)stream.p, stream.len);

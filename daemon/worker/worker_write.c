@@ -7,16 +7,16 @@
 #include <stdio.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/wal.h"
 #include "worker_commit.h"
 #include "worker_past.h"
 #include "worker_transfer.h"
 
-static const char *successor_of(const char *path, char successor[ASIDE_SIZE])
+static const char *successor_of(const char *path, char successor[SAVE_PATH_SIZE])
 {
-	(void)snprintf(successor, ASIDE_SIZE, "%.4096s" ASIDE_UNFINISHED, path);
+	(void)snprintf(successor, SAVE_PATH_SIZE, "%.4096s" ASIDE_UNFINISHED, path);
 	return successor;
 }
 
@@ -27,7 +27,7 @@ static int write_prepare(const struct worker_write *w, struct slice stream)
 
 	if (rc != 0 || !w->keeps || w->tdb == NULL)
 		return rc;
-	rc = worker_keep(w->tdb, stream);
+	rc = worker_save_file(w->tdb, stream);
 	return rc > 0 ? w->kept(w->arg) : rc;
 }
 
@@ -38,18 +38,18 @@ static int write_prepare(const struct worker_write *w, struct slice stream)
  */
 static int successor_install(const struct worker_write *w, int rc)
 {
-	char successor[ASIDE_SIZE], aside[ASIDE_SIZE];
+	char successor[SAVE_PATH_SIZE], saved_path[SAVE_PATH_SIZE];
 
 	if (w->tdb != NULL || !w->installs)
 		return rc;
 	(void)successor_of(w->path, successor);
 	if (rc == 0)
-		rc = aside_replace(successor, w->path, ASIDE_DAMAGED, aside);
+		rc = save_and_replace(successor, w->path, SAVE_DAMAGED, saved_path);
 	if (rc == 0)
 		rc = wal_discard(w->path);
 	if (rc == 0)
 		log_warning("replaced a damaged database file, and saved it | file=%s saved=%s",
-			    w->path, aside);
+			    w->path, saved_path);
 	else
 		(void)unlink(successor);
 	return rc;
@@ -66,7 +66,7 @@ static int check_fill(struct tdb_context *to, void *arg)
 
 int worker_write_check(struct worker_write *w)
 {
-	char successor[ASIDE_SIZE];
+	char successor[SAVE_PATH_SIZE];
 	int rc;
 
 	if (w->tdb != NULL) {
@@ -88,7 +88,7 @@ static int commit_fill(struct tdb_context *to, void *change)
 
 int worker_write_commit(struct worker_write *w)
 {
-	char successor[ASIDE_SIZE];
+	char successor[SAVE_PATH_SIZE];
 	int rc = write_prepare(w, w->change.records);
 
 	if (rc != 0)
@@ -126,7 +126,7 @@ static int content_build(const struct worker_write *w, const char *built, struct
 static int content_write(const struct worker_write *w, struct slice stream)
 {
 	bool is_foreign = w->has_past && w->past.generation == 0;
-	char built[ASIDE_SIZE], to[ASIDE_SIZE];
+	char built[SAVE_PATH_SIZE], to[SAVE_PATH_SIZE];
 	int rc = w->tdb != NULL ? wal_close(w->tdb) : 0;
 
 	if (rc == 0)
@@ -136,11 +136,11 @@ static int content_write(const struct worker_write *w, struct slice stream)
 	if (w->tdb != NULL && !w->may_rename)
 		return worker_replace(w->tdb, stream, is_foreign);
 	/* Where the database's name is a link, that stays: an old copy behind it could come back */
-	aside_beside(w->path, ASIDE_BUILT, built);
-	aside_beside(w->path, "", to);
+	path_with_suffix(w->path, BUILT_SUFFIX, built);
+	path_with_suffix(w->path, "", to);
 	rc = content_build(w, built, stream, is_foreign);
 	if (rc == 0 && w->tdb != NULL)
-		rc = aside_succeed(built, to, NULL, NULL);
+		rc = file_take_place(built, to, NULL, NULL);
 	else if (rc == 0 &&
 		 rename(built, successor_of(w->path, to)) != 0) /* it is on another filesystem */
 		rc = worker_build(to, w->tdb_flags, stream, is_foreign);
@@ -160,10 +160,10 @@ static int stream_map(const struct worker_write *w, struct slice *stream)
 int worker_write_build(struct worker_write *w)
 {
 	struct slice stream = { 0 };
-	char built[ASIDE_SIZE];
+	char built[SAVE_PATH_SIZE];
 	int rc = stream_map(w, &stream);
 
-	aside_beside(w->path, ASIDE_BUILT, built);
+	path_with_suffix(w->path, BUILT_SUFFIX, built);
 	if (rc == 0)
 		rc = worker_build(built, w->tdb_flags, stream, false);
 	worker_spool_end(w->path, stream, false);

@@ -102,7 +102,7 @@ static int read_table(const char *path, struct listen_list *l)
 }
 
 /* Calls with the inode of each socket that a process has, until one is enough; whether one was */
-static bool each_socket(pid_t pid, bool (*look)(uint64_t inode, void *context), void *context)
+static bool each_socket(pid_t pid, bool (*visit)(uint64_t inode, void *context), void *context)
 {
 	char path[64], to[64];
 	struct dirent *entry;
@@ -119,7 +119,7 @@ static bool each_socket(pid_t pid, bool (*look)(uint64_t inode, void *context), 
 
 		to[n > 0 ? n : 0] = '\0';
 		if (sscanf(to, "socket:[%" SCNu64 "]", &inode) == 1)
-			is_enough = look(inode, context);
+			is_enough = visit(inode, context);
 	}
 	(void)closedir(dir);
 	return is_enough;
@@ -127,7 +127,7 @@ static bool each_socket(pid_t pid, bool (*look)(uint64_t inode, void *context), 
 
 /* The same for the process that leads a session. Where that has none of what is looked for, it may be
  * a script around the server: then for the others of the session */
-static bool each_socket_of_server(pid_t server, bool (*look)(uint64_t inode, void *context),
+static bool each_socket_of_server(pid_t server, bool (*visit)(uint64_t inode, void *context),
 				  void *context, const bool *has_found)
 {
 	struct process_list l = { 0 };
@@ -136,7 +136,7 @@ static bool each_socket_of_server(pid_t server, bool (*look)(uint64_t inode, voi
 
 	if (server <= 0)
 		return false;
-	is_enough = each_socket(server, look, context);
+	is_enough = each_socket(server, visit, context);
 	if (is_enough || *has_found || !process_find(server, &leader) ||
 	    process_descendants(&leader, &l) != 0) {
 		process_list_free(&l);
@@ -144,7 +144,7 @@ static bool each_socket_of_server(pid_t server, bool (*look)(uint64_t inode, voi
 	}
 	for (size_t i = 0; i < l.n && !is_enough; i++) {
 		if (l.p[i].session == leader.session)
-			is_enough = each_socket(l.p[i].pid, look, context);
+			is_enough = each_socket(l.p[i].pid, visit, context);
 	}
 	process_list_free(&l);
 	return is_enough;
@@ -274,7 +274,7 @@ bool listen_is_local(const union listen_address *a)
 	return is_loopback(a) || local_find(a, &found, 1) == 1;
 }
 
-void listen_say(const union listen_address *a, char *text, size_t size)
+void listen_address_text(const union listen_address *a, char *text, size_t size)
 {
 	char address[NI_MAXHOST];
 

@@ -48,7 +48,7 @@ bool listen_is_same(const union listen_address *a, const union listen_address *b
 bool listen_is_local(const union listen_address *a);
 /* "192.0.2.1 port 445" */
 #define LISTEN_TEXT 80 /* bytes */
-void listen_say(const union listen_address *a, char *text, size_t size);
+void listen_address_text(const union listen_address *a, char *text, size_t size);
 
 /* Addresses of this node at which the server takes connections, the surest first: loopback, then the
  * others, link-local last. Without any, those of other nodes for which it listens. port: preferred;

@@ -32,7 +32,7 @@ struct asking {
 	uint64_t deadline_ms;
 };
 
-struct look {
+struct fetched_claim {
 	void *record; /* for free() */
 	size_t len_bytes;
 	struct smbd_claim claim;
@@ -48,7 +48,7 @@ static void limit(struct asking *a)
 
 /* The claim as it is now. Asked of the daemon, whose answer takes no longer than it may: in this node's file
  * somebody might have the record locked. */
-static int claim_read(struct asking *a, struct look *l)
+static int claim_read(struct asking *a, struct fetched_claim *l)
 {
 	struct cotdb_reply reply;
 	int rc;
@@ -102,7 +102,7 @@ static bool has_holder(const struct smbd_claim *c, uint64_t unique_id)
 /* How many smbds of another version share the lock on other nodes and live, and did so before (NULL: or not);
  * pnn: the node of one of them. Or -errno */
 static int others_count(struct asking *a, const char *own, const struct smbd_claim *before,
-			struct look *l, uint32_t *pnn)
+			struct fetched_claim *l, uint32_t *pnn)
 {
 	int count = 0, rc = claim_read(a, l);
 	struct smbd_holder h;
@@ -124,8 +124,8 @@ static int others_count(struct asking *a, const char *own, const struct smbd_cla
 	return count;
 }
 
-static void say_versions(struct asking *a, const char *own, const char *other, int count,
-			 uint32_t pnn, char *text, size_t size)
+static void versions_describe(struct asking *a, const char *own, const char *other, int count,
+			      uint32_t pnn, char *text, size_t size)
 {
 	struct json_object *status;
 	char name[256], more[32] = "";
@@ -153,7 +153,7 @@ static void say_versions(struct asking *a, const char *own, const char *other, i
  */
 static int differs(struct asking *a, const char *own, char *text, size_t size)
 {
-	struct look first = { 0 }, second = { 0 };
+	struct fetched_claim first = { 0 }, second = { 0 };
 	uint32_t pnn = 0;
 	int count = others_count(a, own, NULL, &first, &pnn);
 
@@ -162,7 +162,7 @@ static int differs(struct asking *a, const char *own, char *text, size_t size)
 		count = others_count(a, own, &first.claim, &second, &pnn);
 	}
 	if (count > 0)
-		say_versions(a, own, second.claim.version, count, pnn, text, size);
+		versions_describe(a, own, second.claim.version, count, pnn, text, size);
 	free(first.record);
 	free(second.record);
 	return count > 0 ? 1 : count;
@@ -204,7 +204,7 @@ static int holders_check(struct asking *a, struct slice holders)
 }
 
 /* -EAGAIN: the record has changed since it was read, so it may have a new holder */
-static int claim_replace(struct asking *a, const struct look *l, const char *own)
+static int claim_replace(struct asking *a, const struct fetched_claim *l, const char *own)
 {
 	uint8_t data[SMBD_VERSION_TEXT];
 	struct writer w = writer_of(data, sizeof(data));
@@ -226,7 +226,7 @@ static int claim_replace(struct asking *a, const struct look *l, const char *own
 	return rc;
 }
 
-static int claim_prepare(struct asking *a, const char *own, struct look *l)
+static int claim_prepare(struct asking *a, const char *own, struct fetched_claim *l)
 {
 	int rc = claim_read(a, l);
 
@@ -247,7 +247,7 @@ int smbd_version_prepare(const char *socket, const char *own)
 	int rc = asking_begin(&a, socket, own);
 
 	for (bool is_due = rc == 0; is_due;) {
-		struct look l = { 0 };
+		struct fetched_claim l = { 0 };
 
 		rc = claim_prepare(&a, own, &l);
 		free(l.record);

@@ -66,8 +66,8 @@ def sampling(programs):
     if not shutil.which("perf"):
         sys.exit("a budget needs perf: run tools/install-packages bench")
     samples = []
-    with tempfile.TemporaryDirectory(prefix="budget-") as folder:
-        data = os.path.join(folder, "perf.data")
+    with tempfile.TemporaryDirectory(prefix="budget-") as directory:
+        data = os.path.join(directory, "perf.data")
         events = f"cpu-clock/freq={HERTZ}/,context-switches/period={SWITCHES_PER_SAMPLE}/"
         processors = ",".join(map(str, os.sched_getaffinity(0)))
         # perf starts its command when it has begun to sample, and ends with it

@@ -28,7 +28,7 @@ struct message {
 	uint8_t data[];
 };
 static struct world {
-	const char *folder;
+	const char *directory;
 	void (*work)(void);
 	struct engine *engine[ENGINES];
 	size_t started;
@@ -49,7 +49,7 @@ const char *engines_socket(size_t i)
 {
 	static char path[108];
 
-	snprintf(path, sizeof(path), "%s/%zu/socket", world.folder, i);
+	snprintf(path, sizeof(path), "%s/%zu/socket", world.directory, i);
 	return path;
 }
 
@@ -363,11 +363,12 @@ static void engine_run_next(void)
 
 	snprintf(option[2], sizeof(option[2]), "--boot_id=%zx", 0x1000 + i);
 	snprintf(option[3], sizeof(option[3]), "--socket=%s", engines_socket(i));
-	snprintf(option[4], sizeof(option[4]), "--volatile_dir=%s/%zu/volatile", world.folder, i);
-	snprintf(option[5], sizeof(option[5]), "--persistent_dir=%s/%zu/persistent", world.folder,
+	snprintf(option[4], sizeof(option[4]), "--volatile_dir=%s/%zu/volatile", world.directory,
 		 i);
-	snprintf(option[6], sizeof(option[6]), "--state_dir=%s/%zu", world.folder, i);
-	snprintf(option[7], sizeof(option[7]), "--run_dir=%s/%zu", world.folder, i);
+	snprintf(option[5], sizeof(option[5]), "--persistent_dir=%s/%zu/persistent",
+		 world.directory, i);
+	snprintf(option[6], sizeof(option[6]), "--state_dir=%s/%zu", world.directory, i);
+	snprintf(option[7], sizeof(option[7]), "--run_dir=%s/%zu", world.directory, i);
 	snprintf(option[8], sizeof(option[8]), "--port=%u", free_port());
 	for (size_t k = 0; k < 9; k++)
 		argv[k] = option[k];
@@ -445,9 +446,9 @@ bool engines_turn(size_t i)
 	return loop_turn(world.engine[i]->loop, 0) > 0;
 }
 
-int engines_run(const char *folder, void (*work)(void))
+int engines_run(const char *directory, void (*work)(void))
 {
-	world.folder = folder;
+	world.directory = directory;
 	world.work = work;
 	engine_run_next();
 	return world.has_failed || world.started < ENGINES;

@@ -27,9 +27,9 @@ class Nodes:
         done = subprocess.run([f"{build.BUILD}/cotdb-bench", what, "--json", f"--name={name}", "--seconds=1",
                                f"--socket={self.socket(k)}", f"--socket={self.socket(3)}"],
                               stdin=-3, stdout=-1, text=True, check=True)
-        says = json.loads(done.stdout)
-        used = [(processor_us([row]) - then) / says["operations"] for row, then in zip(self.rows, before)]
-        return says["per_second"], used[k - 1], used[2 - k]
+        result = json.loads(done.stdout)
+        used = [(processor_us([row]) - then) / result["operations"] for row, then in zip(self.rows, before)]
+        return result["per_second"], used[k - 1], used[2 - k]
 
     def record(self):
         """The name of one whose lmaster is node3: nobody else has to do with it"""

@@ -64,13 +64,13 @@ class Size:
 
 @contextlib.contextmanager
 def cluster_of(n, args):
-    with tempfile.TemporaryDirectory(prefix="growth-") as folder:
-        os.environ["SANDBOX_DIR"] = base.SANDBOX = folder + "/sandbox"
+    with tempfile.TemporaryDirectory(prefix="growth-") as directory:
+        os.environ["SANDBOX_DIR"] = base.SANDBOX = directory + "/sandbox"
         with Cluster(n, "--no-pacemaker", "--token", "5000") as c:
             try:
                 yield Size(c, args)
             finally:                    # another one was made meanwhile
-                os.environ["SANDBOX_DIR"] = base.SANDBOX = folder + "/sandbox"
+                os.environ["SANDBOX_DIR"] = base.SANDBOX = directory + "/sandbox"
 
 
 def pair(one, other, number):

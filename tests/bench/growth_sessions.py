@@ -23,11 +23,11 @@ LEAVE_KIB = 3 << 20         # of the machine's memory
 class Server:
     """One of them, in a process and a sandbox of its own, and the client that keeps its sessions"""
 
-    def __init__(self, name, folder):
-        self.name, self.folder, self.rates = name, f"{folder}/{name}", []
-        os.mkdir(self.folder)
-        self.env = {**os.environ, "SANDBOX_DIR": self.folder + "/sandbox", "TMPDIR": self.folder}
-        self.options = ["--conf", smbd.write_client(self.folder), "--user", smbd.CREDENTIALS]
+    def __init__(self, name, directory):
+        self.name, self.directory, self.rates = name, f"{directory}/{name}", []
+        os.mkdir(self.directory)
+        self.env = {**os.environ, "SANDBOX_DIR": self.directory + "/sandbox", "TMPDIR": self.directory}
+        self.options = ["--conf", smbd.write_client(self.directory), "--user", smbd.CREDENTIALS]
         self.uncs = [f"//10.77.0.{k}/{smbd.SHARE}" for k in range(1, NODES + 1)]
         self.proc = subprocess.Popen([HERE + "/../system/samba/smb.py", name, str(NODES)], env=self.env, stdin=-1,
                                      stdout=-1, text=True)
@@ -54,7 +54,7 @@ class Server:
 
     def memory(self):
         """KiB of the daemons, beside the pages of files"""
-        with open(self.folder + "/sandbox/conf.json") as f:
+        with open(self.directory + "/sandbox/conf.json") as f:
             cgroup = json.load(f)["cgroup"]
         pids = [pid for k in range(1, NODES + 1) for pid in base.read(f"{cgroup}/node{k}/cgroup.procs").split()]
         return sum(memory_kib(pid) for pid in pids if base.read(f"/proc/{pid}/comm").strip() in DAEMONS)
@@ -79,30 +79,30 @@ def in_turns(servers, rounds, work):
     return {name: statistics.median(row) for name, row in rows.items()}
 
 
-def say(what, values, unit=""):
+def report(what, values, unit=""):
     cotdb, ctdbd = values["cotdb"], values["ctdbd"]
     ratio = f", ratio {cotdb / ctdbd:.2f}" if ctdbd else ""
     print(f"{what}: cotdb {cotdb:.1f}{unit}, ctdbd {ctdbd:.1f}{unit}{ratio}", flush=True)
 
 
 def main(args):
-    with tempfile.TemporaryDirectory(prefix="growth-") as folder:
+    with tempfile.TemporaryDirectory(prefix="growth-") as directory:
         servers = []
         try:
             for name in "ctdbd", "cotdb":
-                servers.append(Server(name, folder))
-            say("opens a second without sessions", in_turns(servers, args.rounds, lambda s: s.opens(args.seconds)))
+                servers.append(Server(name, directory))
+            report("opens a second without sessions", in_turns(servers, args.rounds, lambda s: s.opens(args.seconds)))
             before, free, done = {s.name: s.memory() for s in servers}, free_kib(), 0
             while done < args.sessions and free_kib() > LEAVE_KIB:
                 for s in servers if done // STEP % 2 == 0 else reversed(servers):
                     s.connect(STEP)
                 done += STEP
-            say(f"{done} sessions, made in a second", {s.name: statistics.median(s.rates) for s in servers})
-            say("... the last hundred", {s.name: s.rates[-1] for s in servers})
-            say("memory of the daemons for each",
+            report(f"{done} sessions, made in a second", {s.name: statistics.median(s.rates) for s in servers})
+            report("... the last hundred", {s.name: s.rates[-1] for s in servers})
+            report("memory of the daemons for each",
                 {s.name: (s.memory() - before[s.name]) / done for s in servers}, " KiB")
             print(f"memory of the machine for each: {(free - free_kib()) / done / 2 / 1024:.1f} MiB", flush=True)
-            say("opens a second beside them", in_turns(servers, args.rounds, lambda s: s.opens(args.seconds)))
+            report("opens a second beside them", in_turns(servers, args.rounds, lambda s: s.opens(args.seconds)))
         finally:
             for s in servers:
                 s.end()

@@ -43,16 +43,16 @@ static int client_begin(struct cotdb **h, const char *path)
 	return rc;
 }
 
-static void client(const char *path, int told)
+static void client(const char *path, int ready_fd)
 {
 	struct cotdb *h;
 	int rc;
 
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	rc = client_begin(&h, path);
-	if (write(told, &rc, sizeof(rc)) != sizeof(rc))
+	if (write(ready_fd, &rc, sizeof(rc)) != sizeof(rc))
 		_exit(1);
-	close(told);
+	close(ready_fd);
 	for (;;)
 		pause();
 }
@@ -60,16 +60,16 @@ static void client(const char *path, int told)
 int main(int argc, char **argv)
 {
 	long n = argc == 3 ? strtol(argv[2], NULL, 10) : 0;
-	int told[2], rc;
+	int ready_fd[2], rc;
 
-	if (n <= 0 || pipe(told) != 0)
+	if (n <= 0 || pipe(ready_fd) != 0)
 		return 2;
 	for (long i = 0; i < n; i++) {
 		pid_t pid = fork();
 
 		if (pid == 0)
-			client(argv[1], told[1]);
-		if (pid < 0 || read(told[0], &rc, sizeof(rc)) != sizeof(rc) || rc != 0) {
+			client(argv[1], ready_fd[1]);
+		if (pid < 0 || read(ready_fd[0], &rc, sizeof(rc)) != sizeof(rc) || rc != 0) {
 			(void)fprintf(stderr, "idle: client %ld cannot be there: %s\n", i,
 				      strerror(pid < 0 ? errno : -rc));
 			return 1;

@@ -124,9 +124,9 @@ void loop_timers(struct loop *l)
 }
 
 /* The signals that end a daemon may end this program as they do any other */
-int loop_signal_add(struct loop *l, int number, void *data, loop_signal came)
+int loop_signal_add(struct loop *l, int number, void *data, loop_signal handler)
 {
-	(void)l, (void)number, (void)data, (void)came;
+	(void)l, (void)number, (void)data, (void)handler;
 	return 0;
 }
 

@@ -73,7 +73,7 @@ class Clients(Round):
     def __init__(self, server: Server, load: str, seconds: int, servers: int) -> None:
         super().__init__(server)
         self.load, self.seconds, self.servers = load, seconds, servers
-        self.path = server.folder + "/output"
+        self.path = server.directory + "/output"
         command = self.command([f"//{address}/{smbd.SHARE}" for address in server.addresses])
         with open(self.path, "w") as out:
             self.proc = subprocess.Popen([TOOL, "client", *command], env=server.env, stdin=-1, stdout=out, stderr=out,
@@ -146,12 +146,12 @@ class LoadClients(Clients):
 
 class TortureClients(Clients):
     def command(self, uncs: list[str]) -> list[str]:
-        unclist = self.server.folder + "/unclist"
+        unclist = self.server.directory + "/unclist"
         with open(unclist, "w") as f:
             f.writelines(u + "\n" for u in uncs)
         return ["sh", "-c", 'echo running && read -r _ && exec "$@"', "sh", "smbtorture", "-s", self.server.conf,
                 "-U", smbd.CREDENTIALS, f"--option=torture:timelimit={self.seconds * self.servers}", "--num-progs=2",
-                f"--unclist={unclist}", f"--basedir={self.server.folder}", uncs[0], TORTURE[self.load][0]]
+                f"--unclist={unclist}", f"--basedir={self.server.directory}", uncs[0], TORTURE[self.load][0]]
 
     def numbers(self) -> list[str]:
         return re.findall(TORTURE[self.load][1], self.output(), re.M)

@@ -16,16 +16,16 @@ TOOL = SOURCE + "/tools/sandbox"
 
 
 class Server:
-    def __init__(self, folder: str, kind: str, nodes: int, installed: str, options: list[str]) -> None:
-        """Begins to start it. It is named after its folder. kind and options are those of smb.py."""
-        self.name, self.folder = os.path.basename(folder), folder
+    def __init__(self, directory: str, kind: str, nodes: int, installed: str, options: list[str]) -> None:
+        """Begins to start it. It is named after its directory. kind and options are those of smb.py."""
+        self.name, self.directory = os.path.basename(directory), directory
         self.nodes = [f"node{k}" for k in range(1, nodes + 1)]
         self.addresses = [f"10.77.0.{k}" for k in range(1, nodes + 1)]
         self.kind = kind
         self.desktops: Desktops | None = None
-        os.mkdir(folder)
-        self.env = {**os.environ, "SANDBOX_DIR": folder + "/sandbox", "TMPDIR": folder, "SANDBOX_INST": installed}
-        self.conf = smbd.write_client(folder)
+        os.mkdir(directory)
+        self.env = {**os.environ, "SANDBOX_DIR": directory + "/sandbox", "TMPDIR": directory, "SANDBOX_INST": installed}
+        self.conf = smbd.write_client(directory)
         self.proc = subprocess.Popen([SOURCE + "/tests/system/samba/smb.py", kind, str(nodes), *options], env=self.env,
                                      stdin=-1, stdout=-1, text=True)
 

@@ -78,17 +78,17 @@ static int seed_put(void *arg, const void *p, size_t len)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
-	const char *folder = getenv("FUZZ_SEEDS");
+	const char *directory = getenv("FUZZ_SEEDS");
 	uint8_t database[512];
 	struct writer w = writer_of(database, sizeof(database));
 	int fd;
 
 	(void)argc;
 	(void)argv;
-	if (folder == NULL)
+	if (directory == NULL)
 		return 0;
-	must(chdir(folder) == 0 && backup_write(&(struct backup_write){ "a.tdb", 1, seed_each, NULL,
-									seed_put, &w }) == 0);
+	must(chdir(directory) == 0 && backup_write(&(struct backup_write){
+					  "a.tdb", 1, seed_each, NULL, seed_put, &w }) == 0);
 	must(fd_write(creat("database", 0600), database, w.len) == 0);
 	fd = open("archive", O_RDWR | O_CREAT | O_TRUNC, 0600);
 	archive_around(fd, database, w.len);

@@ -14,7 +14,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void look(struct cib *cib)
+static void rules_apply(struct cib *cib)
 {
 	static struct cib_member members[] = { { 1, "node1", false }, { 2, "node2", true } };
 	static const struct cib_corosync corosync = {
@@ -49,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	free(text);
 	if (size < 3 || memcmp(data, "BZh", 3) != 0) {
 		if (cib_of_text((const char *)data, size, &cib, error, sizeof(error)) == 0)
-			look(cib);
+			rules_apply(cib);
 		else if (error[0] == '\0')
 			abort();
 		return 0;
@@ -58,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	if (fd >= 0 && write(fd, data, size) == (ssize_t)size &&
 	    cib_of_file(path, &cib, error, sizeof(error)) == 0)
-		look(cib);
+		rules_apply(cib);
 	(void)close(fd);
 	return 0;
 }

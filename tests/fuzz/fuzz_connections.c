@@ -22,7 +22,7 @@ static void world_send(void *world, uint32_t pnn, struct slice data)
 	}
 }
 
-static bool world_is_movable(void *world, const struct ctdb_address *ip)
+static bool world_is_service_address(void *world, const struct ctdb_address *ip)
 {
 	(void)world;
 	return ip->ip[0] % 2 == 0;
@@ -50,7 +50,7 @@ static size_t counted(const struct conns *s)
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
-	static const struct conn_ops ops = { world_send, world_is_movable, world_tickle };
+	static const struct conn_ops ops = { world_send, world_is_service_address, world_tickle };
 	struct conns *s = conns_new(SELF, 1, &ops, NULL);
 	size_t half = len / 2;
 
@@ -59,7 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 		abort();
 	(void)conns_received(s, SENDER, slice_of(p, half));
 	if (!LIST_EMPTY(&s->table.places)) /* this node gets one of the addresses */
-		conns_came(s, &LIST_FIRST(&s->table.places)->ip, "eth0");
+		conns_arrived(s, &LIST_FIRST(&s->table.places)->ip, "eth0");
 	conns_flush(s);
 	(void)conns_received(s, SENDER, slice_of(p + half, len - half));
 	conns_node_gone(s, SENDER);

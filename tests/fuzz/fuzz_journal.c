@@ -19,7 +19,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 
-static char folder[256], path[sizeof(folder) + sizeof(JOURNAL_FILE)];
+static char directory[256], path[sizeof(directory) + sizeof(JOURNAL_FILE)];
 
 static void must(bool is_so)
 {
@@ -27,10 +27,10 @@ static void must(bool is_so)
 		abort();
 }
 
-static void folder_remove(void)
+static void directory_remove(void)
 {
 	(void)unlink(path);
-	(void)rmdir(folder);
+	(void)rmdir(directory);
 }
 
 static size_t events_count(void)
@@ -55,11 +55,11 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 		journal_add(&(struct event){ .kind = EVENT_QUORUM_LOST }, "lost");
 		exit(0);
 	}
-	(void)snprintf(folder, sizeof(folder), "%s/fuzz-journal-XXXXXX",
+	(void)snprintf(directory, sizeof(directory), "%s/fuzz-journal-XXXXXX",
 		       tmp != NULL ? tmp : "/tmp");
-	must(mkdtemp(folder) != NULL && atexit(folder_remove) == 0);
-	(void)snprintf(path, sizeof(path), "%s/" JOURNAL_FILE, folder);
-	must(journal_open(folder, true) == 0); /* for journal_boot() */
+	must(mkdtemp(directory) != NULL && atexit(directory_remove) == 0);
+	(void)snprintf(path, sizeof(path), "%s/" JOURNAL_FILE, directory);
+	must(journal_open(directory, true) == 0); /* for journal_boot() */
 	return 0;
 }
 
@@ -77,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 		slot[0] = jenkins_hash(slice_of(slot + 1, SLOT_BYTES - sizeof(slot[0])));
 		must(fd_write(fd, slot, SLOT_BYTES) == 0);
 	}
-	must(fd_write(fd, p, len) == 0 && close(fd) == 0 && journal_open(folder, true) == 0);
+	must(fd_write(fd, p, len) == 0 && close(fd) == 0 && journal_open(directory, true) == 0);
 	n = events_count();
 	answer = journal_json(0);
 	must(json_object_to_json_string(answer) != NULL);
@@ -85,6 +85,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 
 	/* What was accepted is written back, and takes more */
 	journal_add(&(struct event){ .kind = EVENT_QUORUM_REGAINED }, "back");
-	must(journal_open(folder, false) == 0 && events_count() == n + 1);
+	must(journal_open(directory, false) == 0 && events_count() == n + 1);
 	return 0;
 }

@@ -20,7 +20,7 @@ static uint64_t vadmin_below(struct sim *s, uint64_t n)
 
 /* ---- fencing that is forbidden ---- */
 
-static void vadmin_tell(struct sim *s, struct vengine *e)
+static void vadmin_send(struct sim *s, struct vengine *e)
 {
 	if (s->has_vetoes && e != NULL && e->is_running)
 		vengine_ipc(s, e, VIPC_PACEMAKER, (struct incarnation){ 0 },
@@ -36,7 +36,7 @@ static uint16_t vadmin_vetoes(const struct vnode *n)
 	return n->vetoes | VETO_BIT(VETO_DAEMON_STOPPED) | VETO_STOP_IS_PROVEN;
 }
 
-void vadmin_told(struct sim *s, struct vengine *e)
+void vadmin_deliver(struct sim *s, struct vengine *e)
 {
 	uint16_t vetoes[CORE_MAX_NODES] = { 0 };
 
@@ -51,7 +51,7 @@ void vadmin_told(struct sim *s, struct vengine *e)
 void vadmin_tell_all(struct sim *s)
 {
 	for (uint32_t i = 0; i < s->n; i++)
-		vadmin_tell(s, s->node[i].engine);
+		vadmin_send(s, s->node[i].engine);
 }
 
 bool vadmin_forbids(uint16_t vetoes, bool is_in_ring)

@@ -55,7 +55,7 @@ static bool check_generation_known(struct sim *s, uint32_t generation,
 
 /* Generations have the numbers of earlier ones when nobody remembers those, as when all disks are new. Then records have
  * their rsns again, too: what was given with one of them then is not what is given with it now. */
-static void check_generation_anew(struct sim *s)
+static void check_generation_reused(struct sim *s)
 {
 	const struct vgeneration *g = &s->generations[s->generations_n - 1];
 
@@ -97,7 +97,7 @@ void check_activate(struct sim *s, struct vengine *e, uint32_t generation,
 		e->nodes |= 1U << list[i].pnn.v;
 	s->activations++;
 	if (!check_generation_known(s, generation, list, n)) {
-		check_generation_anew(s);
+		check_generation_reused(s);
 		check_replica_generation(s, list, n);
 		if (++s->generations_begun > s->changes + s->restarts)
 			sim_fail(s, "view",

@@ -110,7 +110,7 @@ static uint32_t durable_floor(const struct sim *s)
 }
 
 /* While all nodes are active, commits do not wait for the floor. A file that reaches it all the same goes unnoticed. */
-static void told_forget_unwitnessed(struct sim *s, const struct vpfile *f)
+static void acknowledged_forget_unwitnessed(struct sim *s, const struct vpfile *f)
 {
 	size_t kept = 0;
 
@@ -176,7 +176,7 @@ void vdisk_damage(struct sim *s, struct vnode *n)
 }
 
 /* The floor follows a generation's later commits only after a moment, and not at all without a witness */
-static void told_forget_after(struct sim *s, const struct vpfile *f)
+static void acknowledged_forget_after(struct sim *s, const struct vpfile *f)
 {
 	size_t kept = 0;
 
@@ -202,8 +202,8 @@ static void vdisk_restore(struct sim *s, struct vnode *n)
 	    random_next(&s->disks) % 2 == 0)
 		n->pdisk.floors = n->backup.floors;
 	s->has_put_back = true;
-	told_forget_after(s, &n->pfile);
-	told_forget_unwitnessed(s, &n->pfile);
+	acknowledged_forget_after(s, &n->pfile);
+	acknowledged_forget_unwitnessed(s, &n->pfile);
 	for (uint32_t i = 1; i <= n->pfile.n && i < SIM_COMMITS; i++)
 		s->is_stored[n->pfile.commit[i]] |= s->was_told[n->pfile.commit[i]];
 }
@@ -231,7 +231,7 @@ static void vdisk_take_over(struct sim *s, struct vnode *n)
 		f->commit[f->n] = ++s->next_commit;
 	f->commit[f->n] = ++s->next_commit;
 	version_note(s, f);
-	told_forget_unwitnessed(s, f);
+	acknowledged_forget_unwitnessed(s, f);
 	for (uint32_t i = 1; i <= f->n; i++)
 		vdisk_told(s, f->commit[i]);
 }

@@ -170,7 +170,7 @@ static void vengine_on_ipc(struct sim *s, void *object, void *data, uint64_t num
 		core_fence_failed(e->core, i->inc, "the device did not answer");
 		break;
 	case VIPC_PACEMAKER:
-		vadmin_told(s, e);
+		vadmin_deliver(s, e);
 		break;
 	}
 	free(i);

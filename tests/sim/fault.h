@@ -25,7 +25,7 @@ void vadmin_begin(struct sim *s);
 void vadmin_end(struct sim *s);
 /* The engines are to learn how Pacemaker is configured, and whether it runs; one does so */
 void vadmin_tell_all(struct sim *s);
-void vadmin_told(struct sim *s, struct vengine *e);
+void vadmin_deliver(struct sim *s, struct vengine *e);
 bool vadmin_forbids(uint16_t vetoes, bool is_in_ring);
 /* If a generation is beginning on e: fenced engines that are not in it count no longer */
 void vadmin_take_over(struct sim *s, const struct vengine *e);
@@ -49,7 +49,7 @@ void vdrain_ended(void *world, enum core_drain_end how);
 
 void vrecover_begin(struct sim *s);
 
-/* ---- room.c: nodes that are short of room ---------------------------------------------------- */
+/* ---- space.c: nodes that are short of room ---------------------------------------------------- */
 
 void vroom_begin(struct sim *s);
 

@@ -277,12 +277,12 @@ bool vloss_is_excused(const struct sim *s)
 }
 
 /* When the faults are over and all nodes are here, waiting cannot help */
-static void vloss_on_look(struct sim *s, void *object, void *data, uint64_t number)
+static void vloss_on_poll(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vengine *e = s->node[number % s->n].engine;
 
 	(void)object, (void)data;
-	event_after(s, 2000ULL * s->timeout_ms, vloss_on_look, NULL, NULL, number + 1);
+	event_after(s, 2000ULL * s->timeout_ms, vloss_on_poll, NULL, NULL, number + 1);
 	if (!s->is_healing || e == NULL || !vengine_serves(e) || e->core->view->n < s->n ||
 	    !(vfloors_are_awaited(e) ? vloss_lacks_table(s) : vloss_is_excused(s)))
 		return;
@@ -332,5 +332,5 @@ void vfloors_begin(struct sim *s)
 	if (s->witness_kind >= VWITNESS_FAULTY && !s->is_rolling &&
 	    random_next(&s->floors) % 2 == 0)
 		event_after(s, 0, vwitness_on_fault, NULL, NULL, 0);
-	event_after(s, 0, vloss_on_look, NULL, NULL, 0);
+	event_after(s, 0, vloss_on_poll, NULL, NULL, 0);
 }

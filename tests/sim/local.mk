@@ -10,7 +10,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/floors.c tests/sim/scenario_standby.c tests/sim/scenario_witness.c tests/sim/version.c \
 	tests/sim/limits.h tests/sim/link.c tests/sim/lock.c tests/sim/lost.c tests/sim/main.c tests/sim/node.c \
 	tests/sim/node.h tests/sim/pipe.c tests/sim/push.c tests/sim/random.c tests/sim/replica.c \
-	tests/sim/recover.c tests/sim/replica.h tests/sim/room.c tests/sim/scenario.c tests/sim/scenario.h \
+	tests/sim/recover.c tests/sim/replica.h tests/sim/space.c tests/sim/scenario.c tests/sim/scenario.h \
 	tests/sim/scenario_doubt.c tests/sim/scenario_end.c tests/sim/scenario_lasting.c tests/sim/scenario_server.c \
 	tests/sim/sim.h tests/sim/store.c tests/sim/store.h tests/sim/store_freeze.c \
 	tests/sim/store_lock.c tests/sim/store_retire.c tests/sim/store_sweep.c tests/sim/supervisor.c \

@@ -60,7 +60,7 @@ static void sim_traverse(struct sim *s)
 	}
 }
 
-static void sim_tell_unanswered(struct sim *s)
+static void sim_report_unanswered(struct sim *s)
 {
 	for (uint32_t i = 0; i < s->n; i++) {
 		const struct vengine *e = s->node[i].engine;
@@ -157,7 +157,7 @@ static void sim_vacuum(struct sim *s)
 			vclient_fetch(
 			    s, sim_idle_client(s, (uint32_t)random_next(&s->vacuums) % s->n), d, k);
 			if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
-				sim_tell_unanswered(s);
+				sim_report_unanswered(s);
 		}
 	}
 	s->is_emptying = false;
@@ -183,7 +183,7 @@ static void sim_settle(struct sim *s)
 	const char *why = "";
 
 	if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
-		sim_tell_unanswered(s);
+		sim_report_unanswered(s);
 	if (!s->has_failed && !sim_run_until(s, s->now_us + limit_us, sim_is_owned)) {
 		check_is_owned(s, &why);
 		sim_fail(s, "liveness", "nobody owns %s", why);
@@ -207,7 +207,7 @@ static void sim_fetch_all(struct sim *s)
 			for (uint32_t i = 0; i < s->n && !s->has_failed; i++) {
 				vclient_fetch(s, sim_idle_client(s, (i + k) % s->n), d, k);
 				if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
-					sim_tell_unanswered(s);
+					sim_report_unanswered(s);
 			}
 		}
 	}
@@ -226,7 +226,7 @@ static void sim_commit_all(struct sim *s)
 	for (uint32_t i = 0; i < s->n && !s->has_failed; i++) {
 		vcommit_now(s, s->node[i].engine);
 		if (!sim_run_until(s, s->now_us + limit_us, sim_is_quiet))
-			sim_tell_unanswered(s);
+			sim_report_unanswered(s);
 		else if (!s->node[i].engine->committer.has_done)
 			sim_fail(s, "liveness", "node %u cannot commit", i);
 	}

@@ -46,7 +46,7 @@ static void server_expect_reasons(struct sim *s)
 }
 
 /* A joiner may need a view or two until its Pacemaker has answered and its links are up. That is not the server's doing. */
-static bool server_is_all_that_lacks(struct sim *s)
+static bool only_server_is_missing(struct sim *s)
 {
 	for (uint32_t i = 0; i < s->n; i++) {
 		const struct vengine *e = s->node[i].engine;
@@ -71,7 +71,7 @@ static void server_watch(struct sim *s, uint32_t leaders)
 	uint64_t generations;
 	uint32_t detached = s->detached;
 
-	sim_run_until(s, s->now_us + 4 * timeout_us, server_is_all_that_lacks);
+	sim_run_until(s, s->now_us + 4 * timeout_us, only_server_is_missing);
 	generations = s->generations_begun;
 	sim_run_until(s, s->now_us + WATCH_US + WATCH_TIMEOUTS * timeout_us, sim_is_never);
 	generations = s->generations_begun - generations;

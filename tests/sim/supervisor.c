@@ -17,7 +17,7 @@ static bool vsupervisor_can_run(const struct vnode *n)
 	return n->is_up && n->supervisor.is_running && !n->is_paused;
 }
 
-static void vsupervisor_tell(struct vnode *n, enum vipc_kind kind, struct incarnation inc)
+static void vsupervisor_send(struct vnode *n, enum vipc_kind kind, struct incarnation inc)
 {
 	if (n->engine != NULL && n->engine->is_running)
 		vengine_ipc(n->sim, n->engine, kind, inc, 0);
@@ -67,7 +67,7 @@ static void vsupervisor_on_written(struct sim *s, void *object, void *data, uint
 		return;
 	n->disk = *(struct persist *)data;
 	past_written(&n->supervisor.past, true);
-	vsupervisor_tell(n, VIPC_WRITTEN, (struct incarnation){ .boot_id = n->disk.generation });
+	vsupervisor_send(n, VIPC_WRITTEN, (struct incarnation){ .boot_id = n->disk.generation });
 	vsupervisor_write(s, n);
 }
 
@@ -154,12 +154,12 @@ static void op_roster_started(void *world, struct incarnation inc)
 
 	sim_trace(n->sim, "node %u: supervisor knows of boot %llx of node %u", n->pnn,
 		  (unsigned long long)inc.boot_id, inc.pnn.v);
-	vsupervisor_tell(n, VIPC_STARTED, inc);
+	vsupervisor_send(n, VIPC_STARTED, inc);
 }
 
 static void op_roster_resolved(void *world, struct incarnation inc, bool is_left)
 {
-	vsupervisor_tell(world, is_left ? VIPC_LEFT : VIPC_REVOKED, inc);
+	vsupervisor_send(world, is_left ? VIPC_LEFT : VIPC_REVOKED, inc);
 }
 
 static void op_roster_supervisor(void *world, struct pnn pnn, bool is_present, bool has_told)
@@ -171,7 +171,7 @@ static void op_roster_supervisor(void *world, struct pnn pnn, bool is_present, b
 		  !is_present ? "gone"
 		  : has_told  ? "here and has told"
 			      : "here");
-	vsupervisor_tell(n, VIPC_SUPERVISOR, inc);
+	vsupervisor_send(n, VIPC_SUPERVISOR, inc);
 }
 
 static const struct roster_ops vsupervisor_roster_ops = {
@@ -187,7 +187,7 @@ void vsupervisor_engine_active(struct vengine *e)
 		past_active(&e->node->supervisor.past, core_generation(e->core));
 }
 
-static void vsupervisor_heard(struct sim *s, struct vnode *n, const struct ventry *entry)
+static void vsupervisor_received(struct sim *s, struct vnode *n, const struct ventry *entry)
 {
 	struct vsupervisor *v = &n->supervisor;
 	struct vannounce a;
@@ -231,7 +231,7 @@ static void vsupervisor_on_deliver(struct sim *s, void *object, void *data, uint
 		count = 0;
 	}
 	if (d->kind == VDELIVERY_MESSAGE) {
-		vsupervisor_heard(s, n, d->entry);
+		vsupervisor_received(s, n, d->entry);
 	} else if (d->kind == VDELIVERY_MEMBERS) {
 		for (size_t i = 0; i < d->members.n; i++) {
 			pnn[count++] = d->members.m[i].pnn;

@@ -97,7 +97,7 @@ static bool users_can_remove(const struct search *s, const struct stat *parent, 
 			     const struct stat *st)
 {
 	return share_is_writable(s->conf, s->section) &&
-	       strcmp(mounts_find(&s->mounts, path)->folder, path) != 0 &&
+	       strcmp(mounts_find(&s->mounts, path)->directory, path) != 0 &&
 	       ((parent->st_mode & S_ISVTX) == 0 || users_own(s, parent) || users_own(s, st));
 }
 
@@ -172,7 +172,7 @@ static int share_judge(struct search *s, struct exposure *found)
 	if (is_same_filesystem(s->mount, mounts_find(&s->mounts, s->directory)) &&
 	    realpath(path, s->directory) == NULL)
 		return errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
-	if (!path_move(s->real, s->mount->folder, s->mount->root, in_filesystem))
+	if (!path_move(s->real, s->mount->directory, s->mount->root, in_filesystem))
 		return -ENAMETOOLONG;
 	/* Users might also replace a symbolic link in the configured path */
 	mounts_resolve(&s->mounts, s->lock, path);
@@ -181,7 +181,7 @@ static int share_judge(struct search *s, struct exposure *found)
 		const struct mount *m = &s->mounts.list[i];
 
 		if (is_same_filesystem(s->mount, m) &&
-		    path_move(in_filesystem, m->root, m->folder, path))
+		    path_move(in_filesystem, m->root, m->directory, path))
 			rc = path_judge(s, path, found);
 	}
 	return rc;

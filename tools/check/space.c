@@ -27,7 +27,7 @@ void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
 	struct options o;
 
 	check_paths(cib, &o);
-	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_FOLDERS; i++) {
+	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_DIRECTORIES; i++) {
 		const struct space_files files = space_files(
 		    o.text[i == SPACE_VOLATILE ? OPTION_volatile_dir : OPTION_persistent_dir]);
 		char text[CIB_TEXT_SIZE - 128];

@@ -32,7 +32,7 @@ static void elsewhere_add(struct known_mounts *known, json *list)
 	FOR_EACH_IN (one, list) {
 		const char *point = field_text(one, "mount", "");
 
-		if (strcmp(mounts_find(&known->here, point)->folder, point) != 0)
+		if (strcmp(mounts_find(&known->here, point)->directory, point) != 0)
 			texts_add_once(&known->elsewhere, point);
 	}
 }
@@ -123,7 +123,8 @@ static bool is_listable(const struct mount *m)
 		if (strcmp(other->lowest->source, m->lowest->source) != 0)
 			return false;
 	/* smb.conf cannot express these */
-	return strpbrk(m->folder, "\"\\\t\n\v\f\r") == NULL && strstr(m->folder, "  ") == NULL;
+	return strpbrk(m->directory, "\"\\\t\n\v\f\r") == NULL &&
+	       strstr(m->directory, "  ") == NULL;
 }
 
 /* Adds the mounts that the directory reaches and the share's list lacks. False: a list would not be safe. */
@@ -136,12 +137,12 @@ static bool missing_find(const struct mounts *mounts, const char *directory, con
 
 	for (size_t i = 0; i <= n; i++) {
 		const struct mount *m =
-		    mounts_find(mounts, i == 0 ? directory : below[i - 1].folder);
-		const char *quote = strpbrk(m->folder, " ,;") != NULL ? "\"" : "";
-		char *word = text_format("%s%s%s", quote, m->folder, quote);
+		    mounts_find(mounts, i == 0 ? directory : below[i - 1].directory);
+		const char *quote = strpbrk(m->directory, " ,;") != NULL ? "\"" : "";
+		char *word = text_format("%s%s%s", quote, m->directory, quote);
 
 		is_safe = is_safe && is_listable(m);
-		if (!smb_list_has_exactly(list, m->folder))
+		if (!smb_list_has_exactly(list, m->directory))
 			texts_add_once(missing, word);
 		free(word);
 	}

@@ -53,10 +53,10 @@ static struct setup_storage storage_of(struct setup *s, const char *path)
 	mounts_resolve(&s->mounts, path, resolved);
 	m = mounts_find(&s->mounts, resolved);
 	found.resource = resource_find(s, resolved, mount_point);
-	if (strlen(mount_point) < strlen(m->folder))
+	if (strlen(mount_point) < strlen(m->directory))
 		found.resource = NULL;
 	found.is_single = found.resource != NULL && found.resource->clone_id == NULL;
-	if (found.resource != NULL && strcmp(mount_point, m->folder) != 0) {
+	if (found.resource != NULL && strcmp(mount_point, m->directory) != 0) {
 		if (!found.is_single)
 			setup_refuse(
 			    s, "%s is not mounted on %s; see why Pacemaker has not started %s",
@@ -71,9 +71,9 @@ static struct setup_storage storage_of(struct setup *s, const char *path)
 		    s,
 		    "%s is on a local filesystem of %s (%s on %s); mount a cluster filesystem "
 		    "there, or let a Filesystem resource mount a shared disk",
-		    path, s->node, m->type, m->folder);
+		    path, s->node, m->type, m->directory);
 	} else {
-		found.mount_point = m->folder;
+		found.mount_point = m->directory;
 		found.type = m->type;
 		found.source = m->source;
 	}
@@ -158,11 +158,11 @@ static struct setup_storage storage_used(const struct setup *s, const char *path
 	mounts_resolve(&s->mounts, path, resolved);
 	m = mounts_find(&s->mounts, resolved);
 	resource = resource_find(s, resolved, mount_point);
-	if (resource != NULL && strlen(mount_point) >= strlen(m->folder))
+	if (resource != NULL && strlen(mount_point) >= strlen(m->directory))
 		return (struct setup_storage){ cib_param(resource, "directory").text, m->type,
 					       m->source, resource, resource->clone_id == NULL };
 	if (mount_is_shared(m) || strcmp(m->type, "lustre") == 0)
-		return (struct setup_storage){ m->folder, m->type, m->source, NULL, false };
+		return (struct setup_storage){ m->directory, m->type, m->source, NULL, false };
 	return (struct setup_storage){ .mount_point = NULL };
 }
 
@@ -173,7 +173,7 @@ bool storage_is_all_mounted(const struct setup *s, const char *directory)
 	for (size_t i = 0; i < s->cib->n_primitives; i++)
 		if (mount_point_resolve(s, &s->cib->primitives[i], point) &&
 		    (path_is_below(point, directory) || path_is_below(directory, point)) &&
-		    strcmp(mounts_find(&s->mounts, point)->folder, point) != 0)
+		    strcmp(mounts_find(&s->mounts, point)->directory, point) != 0)
 			return false;
 	return true;
 }
@@ -320,7 +320,7 @@ static void lock_find(struct setup *s)
 	if (s->owned.cotdb != NULL || s->base.mount_point == NULL || s->base.is_single)
 		return;
 	mounts_resolve(&s->mounts, s->base.mount_point, point);
-	if (strcmp(mounts_find(&s->mounts, point)->folder, point) != 0) {
+	if (strcmp(mounts_find(&s->mounts, point)->directory, point) != 0) {
 		setup_refuse(s,
 			     "%s is not mounted on %s, so setup cannot look for the recovery lock; "
 			     "run it on a node that has the mount",

@@ -104,7 +104,7 @@ bool admission_is_early(const struct core *c)
 /* May it lead, with another file than this leader's? Where no node is active yet it may find out.
  * An active leader would stop for it, and needs a proof: with the same file the locks may be local
  * on all nodes. */
-static bool member_is_elsewhere(const struct core *c, const struct member *m)
+static bool member_sees_other_lock(const struct core *c, const struct member *m)
 {
 	return member_got_lock(m) && !m->has_failed_lock &&
 	       (view_member(c, c->self)->is_joiner ||
@@ -112,7 +112,7 @@ static bool member_is_elsewhere(const struct core *c, const struct member *m)
 }
 
 /* Do more nodes that may lead share another file than share this leader's? */
-static bool leader_is_odd(const struct core *c)
+static bool leader_is_outnumbered(const struct core *c)
 {
 	const struct view *v = c->view;
 	size_t here = 0, most = 0;
@@ -121,8 +121,8 @@ static bool leader_is_odd(const struct core *c)
 		size_t sharing = 0;
 
 		here += v->member[i].kept_out == REASON_NONE;
-		for (size_t k = 0; k < v->n && member_is_elsewhere(c, &v->member[i]); k++)
-			sharing += member_is_elsewhere(c, &v->member[k]) &&
+		for (size_t k = 0; k < v->n && member_sees_other_lock(c, &v->member[i]); k++)
+			sharing += member_sees_other_lock(c, &v->member[k]) &&
 				   v->member[k].lock_ino == v->member[i].lock_ino;
 		most = sharing > most ? sharing : most;
 	}
@@ -136,7 +136,7 @@ bool admission_step_aside(struct core *c)
 	    "recovery lock mismatch: most nodes see a different lock than this node, where the "
 	    "file is not on the shared cluster file system or its locks are local";
 
-	if (!leader_is_odd(c))
+	if (!leader_is_outnumbered(c))
 		return false;
 	if (view_member(c, c->self)->is_joiner) {
 		if (!c->view->is_lock_failed_sent)
@@ -144,7 +144,7 @@ bool admission_step_aside(struct core *c)
 		reclock_give_up(c, REASON_LOCK_NOT_SHARED);
 		return true;
 	}
-	if (!parts_may_step_aside(c)) {
+	if (!parts_leader_may_yield(c)) {
 		core_log(c, CORE_LOG_ERROR,
 			 "%s; this node continues, because no other node has its commits", odd);
 		return false;

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include "membership.h"
 
-#define NAMES_TOLD 4 /* a gate's text has no room for all of a large cluster */
+#define NAMES_LISTED 4 /* a gate's text has no room for all of a large cluster */
 
 struct sentence {
 	char *text;
@@ -41,7 +41,7 @@ static void sentence_add_node(struct sentence *s, const struct core *c, struct p
 {
 	char name[CORE_NAME_SIZE];
 
-	if (s->names++ >= NAMES_TOLD)
+	if (s->names++ >= NAMES_LISTED)
 		return;
 	awaited_name(c, pnn, name, sizeof(name));
 	sentence_add(s, "%s%s%s", s->names > 1 ? ", " : "", name, state);
@@ -49,8 +49,8 @@ static void sentence_add_node(struct sentence *s, const struct core *c, struct p
 
 static void sentence_end(struct sentence *s)
 {
-	if (s->names > NAMES_TOLD)
-		sentence_add(s, " and %zu more", s->names - NAMES_TOLD);
+	if (s->names > NAMES_LISTED)
+		sentence_add(s, " and %zu more", s->names - NAMES_LISTED);
 }
 
 void core_node_listed(struct core *c, struct pnn pnn, bool is_listed)

@@ -22,7 +22,7 @@ struct pnn deputy_of(const struct core *c, uint64_t hash)
 	return slot_deputy(c, hash);
 }
 
-void deputy_tell(struct core *c, const struct keystate *k, uint64_t rsn)
+void deputy_notify(struct core *c, const struct keystate *k, uint64_t rsn)
 {
 	struct packet p = {
 		.type = PACKET_CLAIM, .db_id = k->db_id, .rsn = rsn, .key = keystate_key(k)
@@ -42,7 +42,7 @@ bool deputy_claim(struct core *c, const struct packet *adopt)
 		return false;
 	k = keystate_make(c, hash, adopt->db_id, adopt->key);
 	k->claim_rsn = adopt->rsn;
-	deputy_tell(c, k, adopt->rsn);
+	deputy_notify(c, k, adopt->rsn);
 	return true;
 }
 

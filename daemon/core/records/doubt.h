@@ -23,7 +23,7 @@ struct doubt {
 bool deputy_claim(struct core *c, const struct packet *adopt);
 void deputy_claim_end(struct core *c, struct keystate *k); /* if one is open; may end k */
 /* If this node is the key's lmaster: its deputy has a trace before it gets any later packet */
-void deputy_tell(struct core *c, const struct keystate *k, uint64_t rsn);
+void deputy_notify(struct core *c, const struct keystate *k, uint64_t rsn);
 /* The node that has to know of this node's record; CORE_UNKNOWN_PNN: none */
 struct pnn deputy_of(const struct core *c, uint64_t hash);
 void deputy_packet(struct core *c, struct pnn from, const struct packet *p);

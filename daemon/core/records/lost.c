@@ -76,7 +76,7 @@ static void lost_ask_all(struct core *c, struct keystate *k, uint64_t rsn)
 
 	m->rsn = rsn;
 	m->has_asked_all = true;
-	deputy_tell(c, k, 0);
+	deputy_notify(c, k, 0);
 	packet_ask_all(c, &p, &m->awaited);
 }
 
@@ -117,7 +117,7 @@ void lost_has(struct core *c, struct pnn from, const struct packet *p, bool is_o
 }
 
 /* With the chain lock held */
-static void lost_make(struct core *c, struct keystate *k, const struct packet *f, uint64_t rsn)
+static void lost_create(struct core *c, struct keystate *k, const struct packet *f, uint64_t rsn)
 {
 	struct record_header h = { .rsn = rsn,
 				   .dmaster = c->self,
@@ -153,7 +153,7 @@ void lost_end(struct core *c, const struct packet *f, bool is_absent)
 	lost_forget(k);
 	k->asked_generation = 0;
 	if (is_lost && *unstored_entry(c, k->hash) == k->hash)
-		lost_make(c, k, f, rsn);
+		lost_create(c, k, f, rsn);
 	else if (is_lost)
 		record_lose(c, f, "a record has vanished from this node's file", -EUCLEAN);
 	else if (!TAILQ_EMPTY(&k->waiters))

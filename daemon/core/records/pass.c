@@ -16,7 +16,7 @@
 void pass_rewind(struct pass *p)
 {
 	p->db = 0;
-	p->chain = p->kept_end = 0;
+	p->chain = p->locked_end = 0;
 }
 
 bool pass_is_at_begin(const struct pass *p)
@@ -27,7 +27,7 @@ bool pass_is_at_begin(const struct pass *p)
 void pass_skip_db(struct pass *p)
 {
 	p->db++;
-	p->chain = p->kept_end = 0;
+	p->chain = p->locked_end = 0;
 }
 
 bool pass_is_at_end(const struct core *c, struct pass *p)
@@ -45,7 +45,7 @@ uint32_t pass_db_id(const struct core *c, const struct pass *p)
 void pass_read(struct core *c, struct pass *p, const struct pass_reader *reader,
 	       struct core_traverse_read r, uint32_t timeout_ms)
 {
-	if (p->chain >= p->kept_end)
+	if (p->chain >= p->locked_end)
 		p->chains = PASS_CHAINS;
 	p->cookie = ++traverses_get(c)->last_cookie;
 	p->is_reading = true;
@@ -97,7 +97,7 @@ bool pass_cancel(struct core *c, struct pass *p)
 bool pass_avoid(struct pass *p)
 {
 	if (p->chains > 1) {
-		p->kept_end = p->chain + p->chains;
+		p->locked_end = p->chain + p->chains;
 		p->chains /= FEWER_CHAINS;
 		return false;
 	}

@@ -18,11 +18,11 @@ struct pass_reader {
 
 /* All 0: at the beginning */
 struct pass {
-	size_t db;	   /* in c->databases->db */
-	uint32_t chain;	   /* the next one there */
-	uint32_t chains;   /* so many are being read */
-	uint32_t kept_end; /* a client keeps one before this: fewer at a time up to here */
-	uint64_t due_ms;   /* when it goes on, or is given up while it is reading */
+	size_t db;	     /* in c->databases->db */
+	uint32_t chain;	     /* the next one there */
+	uint32_t chains;     /* so many are being read */
+	uint32_t locked_end; /* a client keeps one before this: fewer at a time up to here */
+	uint64_t due_ms;     /* when it goes on, or is given up while it is reading */
 	uint64_t cookie;
 	bool is_reading;
 	/* While it is reading */

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include "record.h"
 
-#define WAITS_A_CLIENT 64U /* Samba has one */
+#define WAITS_PER_CLIENT 64U /* Samba has one */
 
 struct push_wait {
 	TAILQ_ENTRY(push_wait) link;
@@ -24,7 +24,7 @@ int core_push_await(struct core *c, uint64_t client, uint32_t reqid)
 		return 0;
 	TAILQ_EACH (other, &c->records->push_waits, link)
 		n += other->client == client;
-	if (n >= WAITS_A_CLIENT)
+	if (n >= WAITS_PER_CLIENT)
 		return -EBUSY;
 	w = core_alloc(sizeof(*w));
 	*w = (struct push_wait){ .client = client,

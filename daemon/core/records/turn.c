@@ -12,7 +12,7 @@
 #include "record.h"
 
 enum {
-	LOOK_MS = 1,
+	POLL_MS = 1,
 	OVERTIME_MS = 10, /* for which a turn waits for the end of an operation */
 	SHORT_MS = 2,	  /* of a turn while Samba's queue is long */
 	LONG_QUEUE = 8,	  /* processes */
@@ -25,7 +25,7 @@ enum {
 	PAUSE_MAX = 512,
 	BATCH_MIN = 4, /* calls that are answered at once */
 	BATCH_MAX = 1024,
-	PATIENCE_MS =
+	CALL_WAIT_MAX_MS =
 	    3000, /* of a call; after 4 s it would be reported as waiting for its record */
 	COMPARED_BYTES = 1024,
 };
@@ -89,7 +89,7 @@ static void turn_begin(struct core *c, struct keystate *k, enum turn_state state
 	k->turn = (struct turn){
 		.state = state, .began_ms = now, .used_ms = now, .digest = body_digest(body)
 	};
-	keys_due_add(c, KEYS_TURN, k, LOOK_MS);
+	keys_due_add(c, KEYS_TURN, k, POLL_MS);
 }
 
 void turn_arrived(struct core *c, struct keystate *k, struct slice body)
@@ -148,7 +148,7 @@ void turn_leaves(struct core *c, uint64_t hash, struct slice body)
 	if (v->hash != hash || !v->is_watched)
 		return;
 	v->is_watched = false;
-	if (body_digest(body) != v->digest || core_now(c) > v->came_ms + LOOK_MS) {
+	if (body_digest(body) != v->digest || core_now(c) > v->came_ms + POLL_MS) {
 		v->misses = 0;
 	} else if (++v->misses == MISSES) {
 		v->misses = 0;
@@ -192,7 +192,7 @@ static uint32_t turn_batch(struct core *c, struct keystate *k, struct samba_lock
 	const uint32_t last = k->turn.batch;
 	const bool is_jammed = lock_has_long_queue(lock) && keystate_has_waiters(k, 2 * LONG_QUEUE);
 
-	if (core_now(c) >= TAILQ_FIRST(&k->waiters)->since_ms + PATIENCE_MS)
+	if (core_now(c) >= TAILQ_FIRST(&k->waiters)->since_ms + CALL_WAIT_MAX_MS)
 		return BATCH_MAX;
 	if (next.pid == 0 && !samba_waiter_next(&lock.waiters, &next))
 		return last < BATCH_MIN ? BATCH_MIN : last < BATCH_MAX ? 2 * last : BATCH_MAX;
@@ -253,30 +253,31 @@ static uint64_t turn_end_ms(const struct core *c, const struct keystate *k)
 }
 
 /* A client that is answered at the last moment finds the record gone, and loses its place */
-static bool turn_has_room(struct core *c, const struct keystate *k)
+static bool turn_has_time_left(struct core *c, const struct keystate *k)
 {
-	return core_now(c) + LOOK_MS < turn_end_ms(c, k);
+	return core_now(c) + POLL_MS < turn_end_ms(c, k);
 }
 
-enum look { LOOK_GONE, LOOK_FREE, LOOK_IN_OPERATION };
+enum turn_record { TURN_RECORD_GONE, TURN_RECORD_FREE, TURN_RECORD_IN_OPERATION };
 
 /* Notes a use, and answers more calls */
-static enum look turn_look(struct core *c, struct keystate *k)
+static enum turn_record turn_poll(struct core *c, struct keystate *k)
 {
 	struct record_header h = { 0 };
 	struct slice body = { 0 };
-	enum look seen = LOOK_GONE;
+	enum turn_record seen = TURN_RECORD_GONE;
 	int rc = record_trylock(c, k->db_id, keystate_key(k));
 
 	if (rc == -EAGAIN) {
 		k->turn.is_used = true;
 		k->turn.batch = 0; /* those answered so far keep it busy */
-		if (!k->is_blocked && turn_has_room(c, k))
+		if (!k->is_blocked && turn_has_time_left(c, k))
 			request_resume(c, k);
-		return k->db_id == c->config.share_modes_db_id ? LOOK_IN_OPERATION : LOOK_FREE;
+		return k->db_id == c->config.share_modes_db_id ? TURN_RECORD_IN_OPERATION
+							       : TURN_RECORD_FREE;
 	}
 	if (rc != 0)
-		return LOOK_GONE;
+		return TURN_RECORD_GONE;
 	if (c->ops->get(c->world, k->db_id, keystate_key(k), &h, &body) == 0 &&
 	    node_is_self(c, h.dmaster)) {
 		const uint64_t digest = body_digest(body);
@@ -285,8 +286,8 @@ static enum look turn_look(struct core *c, struct keystate *k)
 		k->turn.is_used |= digest != k->turn.digest;
 		k->turn.digest = digest;
 		k->turn.is_queue_long = lock_has_long_queue(lock);
-		seen = lock_is_held_here(c, lock) ? LOOK_IN_OPERATION : LOOK_FREE;
-		if (!TAILQ_EMPTY(&k->waiters) && turn_has_room(c, k))
+		seen = lock_is_held_here(c, lock) ? TURN_RECORD_IN_OPERATION : TURN_RECORD_FREE;
+		if (!TAILQ_EMPTY(&k->waiters) && turn_has_time_left(c, k))
 			request_answer(c, k, &h, body);
 	}
 	record_unlock(c, k->db_id, keystate_key(k));
@@ -295,7 +296,7 @@ static enum look turn_look(struct core *c, struct keystate *k)
 
 static bool turn_goes_on(struct core *c, struct keystate *k)
 {
-	const enum look seen = turn_look(c, k);
+	const enum turn_record seen = turn_poll(c, k);
 	const uint64_t now = core_now(c);
 	struct turn *t = &k->turn;
 
@@ -303,11 +304,11 @@ static bool turn_goes_on(struct core *c, struct keystate *k)
 		t->used_ms = now;
 	t->uses += t->is_used;
 	t->is_used = false;
-	if (seen == LOOK_IN_OPERATION && turn_is_short(k))
+	if (seen == TURN_RECORD_IN_OPERATION && turn_is_short(k))
 		return now < turn_end_ms(c, k);
-	if (seen == LOOK_IN_OPERATION)
+	if (seen == TURN_RECORD_IN_OPERATION)
 		return now < t->used_ms + OVERTIME_MS && now < turn_end_ms(c, k) + OVERTIME_MS;
-	return seen == LOOK_FREE && now <= t->used_ms && now < turn_end_ms(c, k);
+	return seen == TURN_RECORD_FREE && now <= t->used_ms && now < turn_end_ms(c, k);
 }
 
 /* Only the first parked node asks again. The others follow the record in their order, ahead of this node's next request. */
@@ -337,7 +338,7 @@ static void turn_forget(struct core *c, struct keystate *k)
 void turn_unblocked(struct core *c, struct keystate *k)
 {
 	if (k->turn.state == TURN_OVER)
-		keys_due_add(c, KEYS_TURN, k, LOOK_MS);
+		keys_due_add(c, KEYS_TURN, k, POLL_MS);
 }
 
 void turn_tick(struct core *c)
@@ -353,7 +354,7 @@ void turn_tick(struct core *c)
 			turn_end(c, k);
 		/* A client may hold the chain lock for very long: turn_unblocked() goes on then */
 		if (keystate_has_turn(k) || !k->is_blocked)
-			keys_due_add(c, KEYS_TURN, k, LOOK_MS);
+			keys_due_add(c, KEYS_TURN, k, POLL_MS);
 	}
 }
 

@@ -106,7 +106,7 @@ static void emptied_free(struct core *c, struct emptied *e)
 }
 
 /* The list fills while a member does not answer. The others have long dealt with what was sent first. */
-static void void_make_room(struct core *c, size_t keylen)
+static void void_drop_oldest(struct core *c, size_t keylen)
 {
 	struct voids *v = c->records->voids;
 
@@ -131,7 +131,7 @@ void void_schedule(struct core *c, uint32_t db_id, struct slice key, uint64_t rs
 	}
 	e = emptied_find(v, hash, db_id, key);
 	if (e == NULL) {
-		void_make_room(c, key.len);
+		void_drop_oldest(c, key.len);
 		e = core_alloc(sizeof(*e) + key.len);
 		*e = (struct emptied){ .hash = hash, .db_id = db_id, .keylen = key.len };
 		memcpy(e->key, key.p, key.len);

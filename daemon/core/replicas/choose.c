@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-const struct db_told *member_told(const struct member *m, uint32_t db_id)
+const struct db_told *member_reported_db(const struct member *m, uint32_t db_id)
 {
 	for (size_t i = 0; i < m->dbs_n; i++)
 		if (m->dbs[i].db_id == db_id)
@@ -27,7 +27,7 @@ uint64_t choose_highest_seq(const struct core *c, const struct db *db)
 	if (!db->replica->is_lost) /* all have the same content */
 		return seq;
 	for (size_t i = 0; i < c->view->n; i++) {
-		const struct db_told *t = member_told(&c->view->member[i], db->db_id);
+		const struct db_told *t = member_reported_db(&c->view->member[i], db->db_id);
 
 		if (t != NULL && t->content.seq > seq)
 			seq = t->content.seq;
@@ -71,7 +71,7 @@ uint32_t plan_newest(const struct core *c)
 struct candidate candidate_of(const struct member *m, uint32_t db_id, uint32_t newest)
 {
 	static const struct core_history no_past;
-	const struct db_told *t = member_told(m, db_id);
+	const struct db_told *t = member_reported_db(m, db_id);
 	struct candidate x = { .source = m, .past = &no_past };
 
 	if (t != NULL) {
@@ -181,7 +181,7 @@ struct choice choice_of(const struct candidate *x)
 static struct core_checksum member_checksum(const struct member *m, const struct db *db,
 					    const struct choice *x)
 {
-	const struct db_told *t = member_told(m, db->db_id);
+	const struct db_told *t = member_reported_db(m, db->db_id);
 
 	return m->is_planned && t != NULL && content_is_same(&t->content, &x->content)
 		   ? t->checksum
@@ -252,7 +252,7 @@ struct core_content choose_among_all(const struct core *c, const struct db *db,
 
 bool choose_is_told(const struct core *c, const struct db *db)
 {
-	return member_told(view_member(c, c->self), db->db_id) != NULL;
+	return member_reported_db(view_member(c, c->self), db->db_id) != NULL;
 }
 
 /* ---- a leader that is to make way for the joiners that got its lock (admission.c) ---- */

@@ -18,7 +18,7 @@ static inline bool candidate_covers(const struct candidate *a, const struct cand
 	return content_covers(&a->content, a->past, &b->content);
 }
 
-const struct db_told *member_told(const struct member *m, uint32_t db_id); /* or NULL */
+const struct db_told *member_reported_db(const struct member *m, uint32_t db_id); /* or NULL */
 /* newest: plan_newest() */
 struct candidate candidate_of(const struct member *m, uint32_t db_id, uint32_t newest);
 bool candidate_is_better(const struct candidate *a, const struct candidate *b);

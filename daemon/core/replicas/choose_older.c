@@ -53,7 +53,7 @@ static bool kept_out_is_ahead(const struct core *c, uint32_t db_id, const struct
 
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
-		const struct db_told *t = member_told(m, db_id);
+		const struct db_told *t = member_reported_db(m, db_id);
 
 		if (t == NULL || m->is_planned || !member_is_ahead(c, m, db_id, list, n))
 			continue;
@@ -78,7 +78,7 @@ static bool candidates_await(const struct core *c, uint32_t db_id, struct candid
 		return true;
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
-		const struct db_told *t = member_told(m, db_id);
+		const struct db_told *t = member_reported_db(m, db_id);
 
 		if (!m->is_planned || t == NULL || !content_is_named(&t->awaited.content))
 			continue;
@@ -99,7 +99,7 @@ static void choice_recall(const struct core *c, const struct db *db, uint32_t ne
 {
 	for (size_t i = 0; i < c->view->n && newest != 0 && c->membership->past_n > 0; i++) {
 		const struct member *m = &c->view->member[i];
-		const struct db_told *t = member_told(m, db->db_id);
+		const struct db_told *t = member_reported_db(m, db->db_id);
 
 		if (m->active_generation != newest || t == NULL || t->is_behind ||
 		    !content_is_same(&t->content, &x->content) ||

@@ -77,7 +77,7 @@ struct floors {
 };
 
 /* floor_table.c */
-struct floor_table *floor_table_new(size_t room);
+struct floor_table *floor_table_new(size_t capacity);
 struct core_floor *floor_find(const struct floor_table *t, uint32_t db_id); /* or NULL */
 /* The caller frees its p. An empty table has no bytes. */
 struct writer floor_table_encode(const struct floor_table *t);
@@ -110,7 +110,7 @@ void floor_write_failed(struct core *c, const char *what, const char *error);
 
 /* floor_witness.c */
 void witness_activate(struct core *c);
-bool witness_is_kept_here(const struct core *c);
+bool witness_is_written_here(const struct core *c);
 void witness_ask(struct core *c, enum witness_question question); /* while it is idle */
 void witness_rewrite(struct core *c); /* the lock's file may be another one now */
 void witness_forget(struct core *c);  /* no answer will come */

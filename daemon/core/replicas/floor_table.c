@@ -11,9 +11,9 @@
 #define FORMAT_LEN  (sizeof(FORMAT) - 1)
 #define HOLDERS_MAX 64 /* they only name nodes for the admin */
 
-struct floor_table *floor_table_new(size_t room)
+struct floor_table *floor_table_new(size_t capacity)
 {
-	return core_alloc(sizeof(struct floor_table) + room * sizeof(struct core_floor));
+	return core_alloc(sizeof(struct floor_table) + capacity * sizeof(struct core_floor));
 }
 
 struct core_floor *floor_find(const struct floor_table *t, uint32_t db_id)

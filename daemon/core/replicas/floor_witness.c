@@ -72,7 +72,7 @@ bool core_floor_is_unwitnessed(const struct core *c, const struct core_floor *f)
 /* ---- questions ---- */
 
 /* Members of an older release commit without raising a floor. Beside them, every other member clears the witness. */
-bool witness_is_kept_here(const struct core *c)
+bool witness_is_written_here(const struct core *c)
 {
 	if (c->view->fsm.state != CORE_VIEW_ACTIVE)
 		return false;

@@ -133,7 +133,7 @@ static uint64_t change_written(const struct floors *all)
 void floor_write(struct core *c)
 {
 	struct floors *all = c->floors;
-	bool is_behind = all->witnessed < all->change && witness_is_kept_here(c);
+	bool is_behind = all->witnessed < all->change && witness_is_written_here(c);
 
 	if (c->is_retired)
 		return;
@@ -144,7 +144,7 @@ void floor_write(struct core *c)
 	if (all->saved < all->to_save && all->saving == 0 && all->retry_ms == 0)
 		table_save(c);
 	if (!is_behind && all->saved >= all->to_save &&
-	    !(all->is_witness_full && witness_is_kept_here(c)))
+	    !(all->is_witness_full && witness_is_written_here(c)))
 		all->error[0] = '\0';
 	if (view_is_led_here(c))
 		floor_written(c, change_written(all));

@@ -329,17 +329,17 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 {
 	const struct survey s = survey_of(c);
 	const bool is_cold = plan_newest(c) == 0, is_witnessed = is_cold && s.is_witness_good;
-	size_t room = is_witnessed ? c->floors->witness->n : 0;
+	size_t capacity = is_witnessed ? c->floors->witness->n : 0;
 	struct floor_table *t;
 
 	for (size_t i = 0; i < c->view->n; i++)
-		room += member_floors(&c->view->member[i])->n;
-	t = floor_table_new(room);
+		capacity += member_floors(&c->view->member[i])->n;
+	t = floor_table_new(capacity);
 	tables_merge(c, &s, t);
 	if (is_witnessed) {
 		struct floor_table *later = t;
 
-		t = floor_table_new(room);
+		t = floor_table_new(capacity);
 		table_merge(t, c->floors->witness);
 		t->least_witness = c->floors->witness->generation;
 		if (plan_speaks(c, PROTOCOL_UPKEEP))

@@ -89,7 +89,7 @@ void past_active(struct past *p, uint32_t generation)
 /* ---- what is reported to the engine ---------------------------------------------------------- */
 
 /* Marks that were read from disk are older than all that this supervisor has received */
-static void past_tell_marked(struct past *p)
+static void past_report_marked(struct past *p)
 {
 	const struct persist *d = &p->disk;
 
@@ -101,13 +101,13 @@ static void past_tell_marked(struct past *p)
 void past_ring(struct past *p, const struct pnn *pnn, size_t n)
 {
 	roster_ring(&p->roster, pnn, n);
-	past_tell_marked(p);
+	past_report_marked(p);
 }
 
 /* The engines that have ended may be reported last: an engine that does not know it yet waits */
 void past_tell(struct past *p)
 {
-	past_tell_marked(p);
+	past_report_marked(p);
 	roster_tell(&p->roster);
 	for (size_t i = 0; i < p->resolved_n; i++)
 		p->roster.ops->resolved(p->roster.world, p->resolved[i].inc,

@@ -23,7 +23,7 @@ void delta_stage(struct core *c, struct node *n, size_t plain)
 	delta_of(c, s)->plain = plain;
 }
 
-static uint8_t *stage_room(struct delta *d, size_t len)
+static uint8_t *stage_reserve(struct delta *d, size_t len)
 {
 	if (d->size - d->len < len) {
 		d->size = d->len + len;
@@ -120,11 +120,11 @@ static bool delta_encode(struct core *c, struct delta *d, const struct packet *r
 	p.kept = slots_trim(&d->out, p.slot, raw.len, delta_share_bytes(c));
 	slot = &d->out.slot[p.slot];
 	if (slot->buf != NULL)
-		len = delta_pack(c, slot, raw, stage_room(d, raw.len) + HEADER_BYTES,
+		len = delta_pack(c, slot, raw, stage_reserve(d, raw.len) + HEADER_BYTES,
 				 raw.len - HEADER_BYTES);
 	p.is_whole = len == 0;
 
-	w = writer_of(stage_room(d, HEADER_BYTES), HEADER_BYTES);
+	w = writer_of(stage_reserve(d, HEADER_BYTES), HEADER_BYTES);
 	packet_encode_head(c, &w, &p, record->seq, p.is_whole ? raw.len : len);
 	d->len += HEADER_BYTES + len;
 
@@ -170,7 +170,7 @@ size_t delta_output(struct core *c, struct node *n, struct slice run[2])
 			continue;
 		}
 		len = d->plain < len ? d->plain : len;
-		memcpy(stage_room(d, PORTION_BYTES - d->len), s->buf + s->sent, len);
+		memcpy(stage_reserve(d, PORTION_BYTES - d->len), s->buf + s->sent, len);
 		d->len += len;
 		d->plain -= len;
 		s->sent += len;

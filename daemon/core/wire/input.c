@@ -71,7 +71,7 @@ int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 	struct node *n = node_find(c, pnn);
 	struct session *s;
 	struct packet p;
-	bool is_much_untold;
+	bool is_ack_due;
 
 	if (c->is_retired)
 		return CORE_TAKEN;
@@ -103,14 +103,14 @@ int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 		}
 	}
 	n->is_held = false;
-	is_much_untold = session_received(c, s, p.seq, raw.len);
+	is_ack_due = session_received(c, s, p.seq, raw.len);
 	c->count.packets_received++;
 	if (packet_is_of_generation(p.type) &&
 	    (p.generation != c->active.generation || parts_is_past(c, &p) || !c->is_active ||
 	     !n->is_active || n->is_shunned))
 		return CORE_TAKEN;
 	parts_packet(c, pnn, &p);
-	if (is_much_untold)
+	if (is_ack_due)
 		session_tick(c, n);
 	core_run(c);
 	return CORE_TAKEN;

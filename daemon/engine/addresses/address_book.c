@@ -106,7 +106,7 @@ int book_set_list(struct address_book *b, const struct cib_address *list, size_t
 		memcpy(a->resource, list[i].resource, sizeof(a->resource));
 		nic_set(&a->link, &list[i]);
 	}
-	b->bar_version++;
+	b->exclusion_version++;
 	b->has_other_list |= count != b->n;
 	free(b->list);
 	b->list = new;
@@ -411,11 +411,11 @@ static int list_take(struct address_book *b, enum claim_kind kind, uint32_t pnn,
 	struct ctdb_address ip;
 
 	for (size_t i = 0; i < b->claims;) {
-		struct cursor look = l.first;
+		struct cursor scan = l.first;
 		bool is_there = b->claim[i].pnn != pnn || b->claim[i].kind != kind;
 
 		for (uint32_t k = 0; k < l.n && !is_there; k++)
-			is_there = report_next(&look, &ip, interface) == 0 &&
+			is_there = report_next(&scan, &ip, interface) == 0 &&
 				   ctdb_address_same_ip(&b->claim[i].ip, &ip);
 		if (is_there)
 			i++;
@@ -480,7 +480,7 @@ static void settle_here(struct address_book *b, struct book_address *a)
 	if (link != NULL && (!a->is_here || strcmp(a->here, link->name) != 0)) {
 		if (claim_set(b, CLAIM_HAS, b->self, &a->ip, link->name) < 0)
 			return; /* no memory: seen again at the next change */
-		a->change |= ADDRESS_CAME;
+		a->change |= ADDRESS_ARRIVED;
 		memcpy(a->here, link->name, sizeof(a->here));
 	} else if (link == NULL && a->is_here) {
 		a->change |= ADDRESS_LEFT;
@@ -489,7 +489,7 @@ static void settle_here(struct address_book *b, struct book_address *a)
 	if (link == NULL && c != NULL)
 		claim_drop(b, c);
 	a->is_here = link != NULL;
-	b->version += (a->change & (ADDRESS_CAME | ADDRESS_LEFT)) != 0;
+	b->version += (a->change & (ADDRESS_ARRIVED | ADDRESS_LEFT)) != 0;
 }
 
 static void settle_holder(const struct address_book *b, struct book_address *a)

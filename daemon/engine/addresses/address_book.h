@@ -11,9 +11,9 @@
 #define BOOK_REPORT_MAX 1024U /* addresses that one node may report */
 
 enum address_change {
-	ADDRESS_CAME = 1,  /* to this node, or to another interface of it */
-	ADDRESS_LEFT = 2,  /* this node */
-	ADDRESS_MOVED = 4, /* another node has it now, or none */
+	ADDRESS_ARRIVED = 1, /* to this node, or to another interface of it */
+	ADDRESS_LEFT = 2,    /* this node */
+	ADDRESS_MOVED = 4,   /* another node has it now, or none */
 };
 
 /* This node's link for an address (address_link.c) */
@@ -22,10 +22,10 @@ struct address_link {
 	char nic[KERNEL_NAME_SIZE];
 	char interface[KERNEL_NAME_SIZE]; /* that has the address, or would get it; "": not known */
 	bool was_set_up;
-	bool is_down;	 /* now */
-	bool should_bar; /* now, and since since_ms */
-	bool is_barred;	 /* Pacemaker is to keep the address off this node */
-	bool was_barred; /* for addresses.c */
+	bool is_down;	     /* now */
+	bool should_exclude; /* now, and since since_ms */
+	bool is_excluded;    /* Pacemaker is to keep the address off this node */
+	bool was_excluded;   /* for addresses.c */
 	uint64_t since_ms;
 };
 
@@ -53,10 +53,10 @@ struct book_address {
 	char interface[KERNEL_NAME_SIZE]; /* of the node that has it */
 	bool is_here;			  /* also if a rival counts as the one that has it */
 	char here[KERNEL_NAME_SIZE];	  /* the interface of this node */
-	unsigned int change;	    /* bits of enum address_change, by the last book_settle() */
-	uint32_t before_pnn;	    /* who had it before that */
-	uint32_t last_pnn;	    /* for addresses.c: the last node that had it */
-	unsigned int rival_seconds; /* for addresses.c */
+	unsigned int change;		/* bits of enum address_change, by the last book_settle() */
+	uint32_t before_pnn;		/* who had it before that */
+	uint32_t last_pnn;		/* for addresses.c: the last node that had it */
+	unsigned int duplicate_seconds; /* for addresses.c */
 	int promote_error; /* the same: why promote_secondaries is off at `here`; 0: it is not */
 	struct address_link link;
 	struct address_serving serving;
@@ -91,7 +91,7 @@ struct book_node {
 	uint32_t pnn;
 	struct serving_tests tests;
 	bool has_given_up; /* some address */
-	uint64_t heard_ms;
+	uint64_t last_report_ms;
 	/* Of this node, compared with that one; address_serving.c's own */
 	bool is_substitute;
 	enum serving_impact avoidable;
@@ -113,7 +113,7 @@ struct address_book {
 	bool has_other_list; /* since the last book_settle() */
 	uint32_t version;    /* grows when this node has something else to report */
 	uint32_t
-	    bar_version; /* ... and with each list, and each change of is_barred or is_given_up */
+	    exclusion_version; /* ... and with each list, and each change of is_excluded or is_given_up */
 };
 
 void book_init(struct address_book *b, uint32_t self);

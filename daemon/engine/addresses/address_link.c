@@ -93,27 +93,27 @@ static bool has_link_elsewhere(const struct address_book *b, const struct book_a
 	return false;
 }
 
-/* When is_barred is to follow should_bar; UINT64_MAX: it has */
-static uint64_t bar_settle(struct address_book *b, struct book_address *a, bool should_bar,
-			   bool is_needed, uint64_t now_ms)
+/* When is_excluded is to follow should_exclude; UINT64_MAX: it has */
+static uint64_t exclusion_settle(struct address_book *b, struct book_address *a,
+				 bool should_exclude, bool is_needed, uint64_t now_ms)
 {
 	struct address_link *l = &a->link;
 	uint64_t due_ms;
 
-	if (should_bar != l->should_bar)
+	if (should_exclude != l->should_exclude)
 		l->since_ms = now_ms;
-	l->should_bar = should_bar;
-	if (l->is_barred == should_bar)
+	l->should_exclude = should_exclude;
+	if (l->is_excluded == should_exclude)
 		return UINT64_MAX;
 	due_ms = l->since_ms;
-	if (should_bar && a->is_here)
+	if (should_exclude && a->is_here)
 		due_ms += LINK_GRACE_MS;
-	if (!should_bar && !is_needed)
+	if (!should_exclude && !is_needed)
 		due_ms += LINK_HOLD_MS;
 	if (now_ms < due_ms)
 		return due_ms;
-	l->is_barred = should_bar;
-	b->bar_version++;
+	l->is_excluded = should_exclude;
+	b->exclusion_version++;
 	return UINT64_MAX;
 }
 
@@ -134,13 +134,13 @@ uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_
 		l->was_set_up |= link != NULL && link->is_set_up;
 		l->is_down = is_down(a, link);
 		/* Not on an interface that is set down: IPaddr2's monitor may fail there, and its start, too */
-		may_stay = l->is_down && a->is_here && !l->is_barred && link != NULL &&
+		may_stay = l->is_down && a->is_here && !l->is_excluded && link != NULL &&
 			   link->is_set_up && is_alone;
-		due_ms = bar_settle(b, a, l->is_down && !may_stay,
-				    is_alone && a->pnn == CORE_UNKNOWN_PNN, now_ms);
+		due_ms = exclusion_settle(b, a, l->is_down && !may_stay,
+					  is_alone && a->pnn == CORE_UNKNOWN_PNN, now_ms);
 		if (due_ms < next_ms)
 			next_ms = due_ms;
-		if (l->is_down || l->is_barred)
+		if (l->is_down || l->is_excluded)
 			book_claim_no_link(b, &a->ip, l->interface);
 		else
 			book_claim_no_link(b, &a->ip, l->how == NIC_BANNED ? "" : NULL);

@@ -6,7 +6,7 @@
  * A host is another active node that runs smbd, has a link for the address, and has not given up addresses itself.
  * daemon/common/serving_judge.c compares this node with each.
  *
- *   give up     a host has been better for long enough: see patience_ms()
+ *   give up     a host has been better for long enough: see fault_delay_ms()
  *   take back   for SERVING_HOLD_MS this node has had no fault; or at once, if every host is worse, or if there is no
  *               host and the address is nowhere
  *
@@ -51,7 +51,9 @@ static void host_compare(const struct address_book *b, struct book_node *host, u
 {
 	const struct serving_node pair[] = {
 		{ .role = ROLE_SERVER, .tests = b->own.tests },
-		{ .role = ROLE_SERVER, .tests = host->tests, .age_ms = now_ms - host->heard_ms },
+		{ .role = ROLE_SERVER,
+		  .tests = host->tests,
+		  .age_ms = now_ms - host->last_report_ms },
 	};
 	struct serving_verdict v = serving_judge(&(struct serving_picture){ pair, 2 }, pair);
 
@@ -121,8 +123,8 @@ static void move_note(const struct address_book *b, struct book_address *a, uint
 /* For how long a fault is borne. The grace is longer than the nodes differ in noticing a stall, or its end. A move
  * also resets the clients that could go on working, so those are spared a second one for a while; but not
  * for long if nobody gets in. */
-static uint64_t patience_ms(const struct address_book *b, const struct book_address *a,
-			    enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
+static uint64_t fault_delay_ms(const struct address_book *b, const struct book_address *a,
+			       enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
 {
 	if (impact == IMPACT_ALL || delay_ms < SERVING_GRACE_MS)
 		delay_ms = SERVING_GRACE_MS;
@@ -154,10 +156,10 @@ static void address_settle(struct address_book *b, struct book_address *a, bool 
 
 	for (enum serving_impact i = IMPACT_ALL; i < IMPACT_NONE; i++)
 		gives_up |= has_lasted(&s->avoidable_ms[i], has_reason && h.avoidable <= i,
-				       patience_ms(b, a, i, delay_ms, now_ms), now_ms);
+				       fault_delay_ms(b, a, i, delay_ms, now_ms), now_ms);
 	if (s->is_given_up ? takes_back : gives_up) {
 		s->is_given_up = !s->is_given_up;
-		b->bar_version++;
+		b->exclusion_version++;
 	}
 }
 

@@ -30,11 +30,11 @@
 #include "kernel_watch.h"
 
 /* An address that moves may be with two for a moment, by what is known here */
-#define RIVAL_SECONDS 3
+#define DUPLICATE_SECONDS 3
 
 /* What another node was sent last, and whose report is in the book */
 struct address_peer {
-	uint64_t sent_boot_id, told_boot_id; /* 0: nothing, none */
+	uint64_t sent_boot_id, reported_boot_id; /* 0: nothing, none */
 	uint32_t sent_version;
 	uint64_t sent_views;
 };
@@ -46,13 +46,13 @@ struct addresses {
 	size_t options, cibs;
 	struct address_peer peer[CORE_MAX_NODES];
 	loop_timer link_timer;
-	uint32_t told_bar_version;
+	uint32_t sent_exclusion_version;
 	uint64_t tested_ms; /* when cotdb-watch last reported */
 };
 
 /* ---- clients ---- */
 
-static void clients_tell_address(struct engine *e, uint64_t srvid, const struct ctdb_address *ip)
+static void clients_send_address(struct engine *e, uint64_t srvid, const struct ctdb_address *ip)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
@@ -82,18 +82,18 @@ static void address_left(struct engine *e, const struct book_address *a)
 	log_notice("service address removed from this node | address=%s resource=%s", text,
 		   resource_of(a));
 	connections_address_left(e, &a->ip);
-	clients_tell_address(e, CTDB_SRVID_RELEASE_IP, &a->ip);
+	clients_send_address(e, CTDB_SRVID_RELEASE_IP, &a->ip);
 }
 
-static void address_came(struct engine *e, const struct book_address *a)
+static void address_arrived(struct engine *e, const struct book_address *a)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(&a->ip, text);
 	log_notice("service address added to this node | address=%s interface=%s resource=%s", text,
 		   interface_of(&e->addresses->book, CLAIM_HAS, a), resource_of(a));
-	connections_address_came(e, &a->ip, a->here);
-	clients_tell_address(e, CTDB_SRVID_TAKE_IP, &a->ip);
+	connections_address_arrived(e, &a->ip, a->here);
+	clients_send_address(e, CTDB_SRVID_TAKE_IP, &a->ip);
 }
 
 static void address_journal(const struct engine *e, struct book_address *a, const char *text)
@@ -124,7 +124,7 @@ static void address_moved(const struct engine *e, struct book_address *a)
 
 /* ---- other nodes ---- */
 
-static void peer_tell(struct engine *e, const struct core_node_status *n, uint64_t views)
+static void peer_send_report(struct engine *e, const struct core_node_status *n, uint64_t views)
 {
 	struct addresses *s = e->addresses;
 	struct address_peer *p = &s->peer[n->pnn.v];
@@ -149,7 +149,7 @@ static void peer_tell(struct engine *e, const struct core_node_status *n, uint64
 	free(data);
 }
 
-static void peers_tell(struct engine *e)
+static void peers_send_report(struct engine *e)
 {
 	struct core_node_status n;
 	struct core_status status;
@@ -159,11 +159,11 @@ static void peers_tell(struct engine *e)
 	core_status(e->core, &status);
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
 		if (n.pnn.v != e->pnn && pnn_is_valid(n.pnn) && n.state != CORE_NODE_ABSENT)
-			peer_tell(e, &n, status.views);
+			peer_send_report(e, &n, status.views);
 }
 
 /* Whoever has departed, or has begun anew, has nothing */
-static void peers_look(struct engine *e)
+static void peers_forget_departed(struct engine *e)
 {
 	struct addresses *s = e->addresses;
 	struct core_node_status n;
@@ -172,26 +172,26 @@ static void peers_look(struct engine *e)
 		struct address_peer *p = &s->peer[n.pnn.v % CORE_MAX_NODES];
 		uint64_t boot_id = n.state == CORE_NODE_ABSENT ? 0 : n.boot_id;
 
-		if (p->told_boot_id == 0 || p->told_boot_id == boot_id)
+		if (p->reported_boot_id == 0 || p->reported_boot_id == boot_id)
 			continue;
-		p->told_boot_id = 0;
+		p->reported_boot_id = 0;
 		(void)book_take_report(&s->book, n.pnn.v, slice_of(NULL, 0));
 	}
 }
 
 /* ---- this node's interfaces ---- */
 
-static void look_again(void *data);
+static void settle_again(void *data);
 
-static void bar_log(const struct address_book *b, struct book_address *a)
+static void exclusion_log(const struct address_book *b, struct book_address *a)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
-	if (a->link.was_barred == a->link.is_barred)
+	if (a->link.was_excluded == a->link.is_excluded)
 		return;
-	a->link.was_barred = a->link.is_barred;
+	a->link.was_excluded = a->link.is_excluded;
 	ctdb_address_text(&a->ip, text);
-	if (a->link.is_barred)
+	if (a->link.is_excluded)
 		log_warning("link down: this node cannot host a service address | address=%s "
 			    "interface=%s resource=%s",
 			    text, interface_of(b, CLAIM_NO_LINK, a), resource_of(a));
@@ -247,12 +247,12 @@ static void links_settle(struct engine *e)
 	loop_timer_del(e->loop, s->link_timer);
 	s->link_timer = 0;
 	if (due_ms != UINT64_MAX) /* without memory, addresses_second() does it */
-		(void)loop_timer_add(e->loop, due_ms - now_ms, e, look_again, &s->link_timer);
-	if (s->told_bar_version == s->book.bar_version)
+		(void)loop_timer_add(e->loop, due_ms - now_ms, e, settle_again, &s->link_timer);
+	if (s->sent_exclusion_version == s->book.exclusion_version)
 		return;
-	s->told_bar_version = s->book.bar_version;
+	s->sent_exclusion_version = s->book.exclusion_version;
 	for (size_t i = 0; i < s->book.n; i++)
-		bar_log(&s->book, &s->book.list[i]);
+		exclusion_log(&s->book, &s->book.list[i]);
 	helpers_links_changed(e);
 }
 
@@ -301,8 +301,8 @@ static void addresses_settle(struct engine *e)
 			if ((b->list[i].change & ADDRESS_LEFT) != 0)
 				address_left(e, &b->list[i]);
 		for (size_t i = 0; i < b->n; i++) {
-			if ((b->list[i].change & ADDRESS_CAME) != 0)
-				address_came(e, &b->list[i]);
+			if ((b->list[i].change & ADDRESS_ARRIVED) != 0)
+				address_arrived(e, &b->list[i]);
 			if ((b->list[i].change & ADDRESS_MOVED) != 0)
 				address_moved(e, &b->list[i]);
 		}
@@ -310,10 +310,10 @@ static void addresses_settle(struct engine *e)
 		secondaries_keep(b);
 	}
 	links_settle(e);
-	peers_tell(e);
+	peers_send_report(e);
 }
 
-static void look_again(void *data)
+static void settle_again(void *data)
 {
 	struct engine *e = data;
 
@@ -323,7 +323,7 @@ static void look_again(void *data)
 	engine_after_event(e);
 }
 
-int addresses_told(struct engine *e, uint32_t pnn, struct slice data)
+int addresses_take_report(struct engine *e, uint32_t pnn, struct slice data)
 {
 	struct addresses *s = e->addresses;
 	uint64_t boot_id = member_boot_id(e, pnn);
@@ -333,9 +333,9 @@ int addresses_told(struct engine *e, uint32_t pnn, struct slice data)
 		return 0;
 	rc = book_take_report(&s->book, pnn, data);
 	if (rc == 0)
-		s->peer[pnn].told_boot_id = boot_id;
+		s->peer[pnn].reported_boot_id = boot_id;
 	if (rc == 0 && book_node_find(&s->book, pnn) != NULL)
-		book_node_find(&s->book, pnn)->heard_ms = monotonic_ms();
+		book_node_find(&s->book, pnn)->last_report_ms = monotonic_ms();
 	addresses_settle(e);
 	return rc;
 }
@@ -358,18 +358,18 @@ void addresses_status_changed(struct engine *e)
 {
 	if (e->addresses == NULL)
 		return;
-	peers_look(e);
+	peers_forget_departed(e);
 	addresses_settle(e);
 	connections_node_changed(e);
 }
 
-static void rival_second(const struct engine *e, struct book_address *a)
+static void duplicate_tick(const struct engine *e, struct book_address *a)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	if (a->rival == CORE_UNKNOWN_PNN)
-		a->rival_seconds = 0;
-	else if (++a->rival_seconds == RIVAL_SECONDS) {
+		a->duplicate_seconds = 0;
+	else if (++a->duplicate_seconds == DUPLICATE_SECONDS) {
 		ctdb_address_text(&a->ip, text);
 		log_warning("duplicate service address: two nodes have it; assuming the node that "
 			    "got it last; remove it where Pacemaker has not started it | "
@@ -388,7 +388,7 @@ void addresses_second(struct engine *e)
 	addresses_status_changed(e);
 	secondaries_keep(&s->book);
 	for (size_t i = 0; i < s->book.n; i++)
-		rival_second(e, &s->book.list[i]);
+		duplicate_tick(e, &s->book.list[i]);
 }
 
 /* ---- the list ---- */
@@ -467,7 +467,7 @@ int addresses_open(struct engine *e)
 	rc = option_read(s, e->options->text[OPTION_service_addresses]);
 	if (rc != 0)
 		return rc;
-	rc = kernel_watch_open(e->loop, &s->book, look_again, e, &s->watch);
+	rc = kernel_watch_open(e->loop, &s->book, settle_again, e, &s->watch);
 	if (rc != 0)
 		log_error(
 		    "cannot watch this node's addresses: clients are not made to reconnect when a "
@@ -513,14 +513,14 @@ const struct address_book *addresses_book(const struct engine *e)
 	return e->addresses != NULL ? &e->addresses->book : NULL;
 }
 
-static void barred_write(const struct address_book *b, bool is_here, struct writer *w)
+static void excluded_write(const struct address_book *b, bool is_here, struct writer *w)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	for (size_t i = 0; i < b->n; i++) {
 		const struct book_address *a = &b->list[i];
 
-		if (!(a->link.is_barred || a->serving.is_given_up) || a->is_here != is_here ||
+		if (!(a->link.is_excluded || a->serving.is_given_up) || a->is_here != is_here ||
 		    a->resource[0] == '\0')
 			continue;
 		ctdb_address_text(&a->ip, text);
@@ -530,8 +530,8 @@ static void barred_write(const struct address_book *b, bool is_here, struct writ
 
 void addresses_write_barred(const struct engine *e, struct writer *w)
 {
-	barred_write(&e->addresses->book, true, w);
-	barred_write(&e->addresses->book, false, w);
+	excluded_write(&e->addresses->book, true, w);
+	excluded_write(&e->addresses->book, false, w);
 }
 
 void addresses_write_mounts(const struct engine *e, struct writer *w)
@@ -559,11 +559,11 @@ bool addresses_may_release(const struct engine *e, struct slice text)
 	       ctdb_address_parse(&ip, ip_text, 0) == 0 && !book_is_local(&s->book, &ip);
 }
 
-bool addresses_has_told(const struct engine *e, uint32_t pnn)
+bool addresses_has_report(const struct engine *e, uint32_t pnn)
 {
 	const struct addresses *s = e->addresses;
 
 	if (s == NULL || pnn >= CORE_MAX_NODES)
 		return false;
-	return pnn == e->pnn ? s->book.is_known : s->peer[pnn].told_boot_id != 0;
+	return pnn == e->pnn ? s->book.is_known : s->peer[pnn].reported_boot_id != 0;
 }

@@ -44,7 +44,7 @@ void addresses_option_changed(struct engine *e);
 void addresses_status_changed(struct engine *e);
 void addresses_second(struct engine *e);
 /* What another node has said that it has (COTDB_CONTROL_ADDRESSES); 0 or -EBADMSG */
-int addresses_told(struct engine *e, uint32_t pnn, struct slice data);
+int addresses_take_report(struct engine *e, uint32_t pnn, struct slice data);
 /* IPC_WATCH_TESTS; 0 or -errno */
 int addresses_tested(struct engine *e, struct cursor *c);
 /* The mounts of the other nodes, as struct serving_mounts */
@@ -59,7 +59,7 @@ bool addresses_may_release(const struct engine *e, struct slice text);
  * smbd could hear of it, it hears of it now. */
 void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_address *ip);
 /* Whether this node has said what it has; a daemon of release 0.1 does not */
-bool addresses_has_told(const struct engine *e, uint32_t pnn);
+bool addresses_has_report(const struct engine *e, uint32_t pnn);
 /* The data of IPC_LINKS_DOWN */
 void addresses_write_barred(const struct engine *e, struct writer *w);
 /* For answers and the status; NULL: there is none */

@@ -74,8 +74,8 @@ static void news_send(struct conns *s)
 	s->news_len = 0;
 }
 
-static void tell(struct conns *s, enum conn_change change, const struct conn_place *p,
-		 const struct conn *x)
+static void change_queue(struct conns *s, enum conn_change change, const struct conn_place *p,
+			 const struct conn *x)
 {
 	struct writer w;
 
@@ -91,8 +91,8 @@ static void tell(struct conns *s, enum conn_change change, const struct conn_pla
 static enum conn_change change_of(const struct conn *x)
 {
 	if (x->state == CONN_ADDED)
-		return CONN_SAYS_ADDED;
-	return x->state == CONN_OLD || x->place->has_left ? CONN_SAYS_OLD : CONN_SAYS_OPEN;
+		return CONN_CHANGE_ADDED;
+	return x->state == CONN_OLD || x->place->has_left ? CONN_CHANGE_OLD : CONN_CHANGE_OPEN;
 }
 
 /* ---- places ---- */
@@ -103,14 +103,14 @@ static bool is_holder(const struct conns *s, const struct conn_place *p)
 }
 
 /* It may have come on the list: until now the others have not heard of the connections here */
-static void place_look(struct conns *s, struct conn_place *p)
+static void place_share_if_listed(struct conns *s, struct conn_place *p)
 {
-	if (p->is_shared || !s->ops->is_movable(s->world, &p->ip))
+	if (p->is_shared || !s->ops->is_service_address(s->world, &p->ip))
 		return;
 	p->is_shared = true;
 	LIST_EACH (x, &p->conns, link)
 		if (x->from == s->self)
-			tell(s, change_of(x), p, x);
+			change_queue(s, change_of(x), p, x);
 }
 
 static void make_old(struct conns *s, struct conn *x)
@@ -135,10 +135,10 @@ static void make_old_of(struct conns *s, struct conn_place *p, uint32_t pnn)
 static void place_hold(struct conns *s, struct conn_place *p)
 {
 	p->holder = s->self;
-	tell(s, CONN_SAYS_CAME, p, NULL);
+	change_queue(s, CONN_CHANGE_ARRIVED, p, NULL);
 	LIST_EACH (x, &p->conns, link)
 		if (x->state == CONN_OPEN && x->from == s->self && x->owner != 0)
-			tell(s, CONN_SAYS_OPEN, p, x);
+			change_queue(s, CONN_CHANGE_OPEN, p, x);
 		else
 			make_old(s, x);
 	/* also if there are none: those of a node that is late count, and the neighbours are to know */
@@ -159,15 +159,15 @@ static void place_lost(struct conns *s, struct conn_place *p, uint32_t pnn)
 /* ---- connections of this node ---- */
 
 /* The one that a client of the engine names. NULL: it is not known; make: then it is made, NULL: it cannot be kept */
-static struct conn *conn_of(struct conns *s, const struct ctdb_connection *told, bool make)
+static struct conn *conn_of(struct conns *s, const struct ctdb_connection *given, bool make)
 {
-	struct ctdb_connection c = *told;
+	struct ctdb_connection c = *given;
 	struct conn_place *p = conn_normal(&c) ? conn_place_find(&s->table, &c.dst, make) : NULL;
 	struct conn *x;
 
 	if (p == NULL)
 		return NULL;
-	place_look(s, p);
+	place_share_if_listed(s, p);
 	x = conn_find(&s->table, p, &c);
 	return x == NULL && make ? conn_make(&s->table, p, &c) : x;
 }
@@ -184,7 +184,7 @@ void conns_opened(struct conns *s, uint64_t owner, const struct ctdb_connection 
 	x->owner = owner;
 	x->from = s->self;
 	if (!is_known)
-		tell(s, change_of(x), x->place, x);
+		change_queue(s, change_of(x), x->place, x);
 }
 
 static struct conn *find_owned(struct conns *s, uint64_t owner, const struct ctdb_connection *c)
@@ -204,7 +204,7 @@ void conns_ended(struct conns *s, uint64_t owner, const struct ctdb_connection *
 		make_old(s, x);
 		return;
 	}
-	tell(s, CONN_SAYS_ENDED, x->place, x);
+	change_queue(s, CONN_CHANGE_ENDED, x->place, x);
 	conn_free(&s->table, x);
 }
 
@@ -224,7 +224,7 @@ void conns_added(struct conns *s, const struct ctdb_connection *c)
 	if (x == NULL || x->state != CONN_OLD)
 		return;
 	x->state = CONN_ADDED;
-	tell(s, CONN_SAYS_ADDED, x->place, x);
+	change_queue(s, CONN_CHANGE_ADDED, x->place, x);
 }
 
 void conns_removed(struct conns *s, const struct ctdb_connection *c)
@@ -233,13 +233,13 @@ void conns_removed(struct conns *s, const struct ctdb_connection *c)
 
 	if (x == NULL)
 		return;
-	tell(s, CONN_SAYS_REMOVED, x->place, x);
+	change_queue(s, CONN_CHANGE_REMOVED, x->place, x);
 	conn_free(&s->table, x);
 }
 
 /* ---- addresses that move ---- */
 
-void conns_came(struct conns *s, const struct ctdb_address *ip, const char *interface)
+void conns_arrived(struct conns *s, const struct ctdb_address *ip, const char *interface)
 {
 	struct conn_place *p = conn_place_find(&s->table, ip, true);
 
@@ -259,9 +259,9 @@ static void place_leave(struct conns *s, struct conn_place *p)
 	p->needs_tickle = p->is_tickling = false;
 	if (is_holder(s, p))
 		p->holder = CONN_NO_NODE;
-	else if (p->holder != CONN_NO_NODE) /* another node was faster: take_came() */
+	else if (p->holder != CONN_NO_NODE) /* another node was faster: take_arrived() */
 		make_old_of(s, p, s->self);
-	tell(s, CONN_SAYS_LEFT, p, NULL);
+	change_queue(s, CONN_CHANGE_LEFT, p, NULL);
 }
 
 void conns_left(struct conns *s, const struct ctdb_address *ip)
@@ -288,7 +288,7 @@ void conns_tickled(struct conns *s, const struct ctdb_address *ip)
 		return;
 	p->is_tickling = false;
 	forget_old(s, p);
-	tell(s, CONN_SAYS_TICKLED, p, NULL);
+	change_queue(s, CONN_CHANGE_TICKLED, p, NULL);
 }
 
 /* ---- other nodes ---- */
@@ -324,7 +324,7 @@ void conns_node_back(struct conns *s, uint32_t pnn)
 	a.w = writer_of(s->news, sizeof(s->news)); /* it is empty, and nobody adds to it here */
 	LIST_EACH (p, &s->table.places, link) {
 		if (is_holder(s, p))
-			snapshot_add(&a, CONN_SAYS_CAME, p, NULL);
+			snapshot_add(&a, CONN_CHANGE_ARRIVED, p, NULL);
 		LIST_EACH (x, &p->conns, link)
 			if (x->state != CONN_OPEN || (x->from == s->self && p->is_shared))
 				snapshot_add(&a, change_of(x), p, x);
@@ -335,7 +335,7 @@ void conns_node_back(struct conns *s, uint32_t pnn)
 
 /* An address has come to another node. If this one has not heard yet that it has left, the connections of its processes
  * stay theirs until conns_left(). */
-static void take_came(struct conns *s, uint32_t from, struct conn_place *p)
+static void take_arrived(struct conns *s, uint32_t from, struct conn_place *p)
 {
 	p->holder = from;
 	p->needs_tickle = p->is_tickling = false;
@@ -362,11 +362,11 @@ static void take_change(struct conns *s, uint32_t from, enum conn_change change,
 	bool is_new = x == NULL;
 
 	switch (change) {
-	case CONN_SAYS_ENDED:
+	case CONN_CHANGE_ENDED:
 		if (x != NULL && x->state == CONN_OPEN && x->from == from)
 			conn_free(&s->table, x);
 		return;
-	case CONN_SAYS_REMOVED:
+	case CONN_CHANGE_REMOVED:
 		if (x != NULL)
 			conn_free(&s->table, x);
 		return;
@@ -377,11 +377,11 @@ static void take_change(struct conns *s, uint32_t from, enum conn_change change,
 		x = conn_make(&s->table, p, c);
 	if (x == NULL)
 		return;
-	if (change == CONN_SAYS_OPEN)
+	if (change == CONN_CHANGE_OPEN)
 		take_open(s, from, x);
-	else if (change == CONN_SAYS_ADDED && x->state == CONN_OLD)
+	else if (change == CONN_CHANGE_ADDED && x->state == CONN_OLD)
 		x->state = CONN_ADDED;
-	else if (change == CONN_SAYS_OLD && (is_new || x->from == from))
+	else if (change == CONN_CHANGE_OLD && (is_new || x->from == from))
 		make_old(s, x);
 }
 
@@ -407,25 +407,26 @@ int conns_received(struct conns *s, uint32_t from, struct slice message)
 		uint8_t change, version;
 		uint16_t family;
 
-		if (cursor_u8(&c, &change) || cursor_u8(&c, &version) || change < CONN_SAYS_OPEN ||
-		    change > CONN_SAYS_LEFT || (version != 4 && version != 6))
+		if (cursor_u8(&c, &change) || cursor_u8(&c, &version) ||
+		    change < CONN_CHANGE_OPEN || change > CONN_CHANGE_LEFT ||
+		    (version != 4 && version != 6))
 			return -EBADMSG;
 		family = version == 4 ? AF_INET : AF_INET6;
 		if (read_address(&c, family, &t.dst) != 0)
 			return -EBADMSG;
-		if (change < CONN_SAYS_CAME &&
+		if (change < CONN_CHANGE_ARRIVED &&
 		    (read_address(&c, family, &t.src) != 0 || cursor_u16(&c, &t.src.port) ||
 		     cursor_u16(&c, &t.dst.port)))
 			return -EBADMSG;
 		p = conn_place_find(&s->table, &t.dst, true);
 		if (p == NULL)
 			continue;
-		place_look(s, p);
-		if (change == CONN_SAYS_CAME)
-			take_came(s, from, p);
-		else if (change == CONN_SAYS_LEFT)
+		place_share_if_listed(s, p);
+		if (change == CONN_CHANGE_ARRIVED)
+			take_arrived(s, from, p);
+		else if (change == CONN_CHANGE_LEFT)
 			place_lost(s, p, from);
-		else if (change != CONN_SAYS_TICKLED)
+		else if (change != CONN_CHANGE_TICKLED)
 			take_change(s, from, (enum conn_change)change, p, &t);
 		else if (p->holder == from)
 			forget_old(s, p);
@@ -443,11 +444,11 @@ static void place_unshare(struct conns *s, struct conn_place *p)
 	p->is_shared = false;
 }
 
-void conns_look(struct conns *s)
+void conns_tick(struct conns *s)
 {
 	LIST_EACH (p, &s->table.places, link) {
-		place_look(s, p);
-		if (p->is_shared && !s->ops->is_movable(s->world, &p->ip))
+		place_share_if_listed(s, p);
+		if (p->is_shared && !s->ops->is_service_address(s->world, &p->ip))
 			place_unshare(s, p);
 		if (++p->quiet_s == OLD_MAX_S)
 			forget_old(s, p);

@@ -7,7 +7,7 @@
  *   conns_opened    a process of Samba here serves it           OPEN
  *   conns_ended     it ended while the address is here          ENDED: all forget it
  *                   it ended because the address has left       nothing: it stays, and is old
- *   conns_came      the address is here: those of others, and   CAME: theirs are old, too;
+ *   conns_arrived      the address is here: those of others, and   CAME: theirs are old, too;
  *                   those that no process has, are old          OPEN for those that processes here have
  *   conns_left      the address has left                        LEFT: those of this node are old
  *   conns_tickled   all old ones of the address were tickled    TICKLED: all forget them
@@ -27,20 +27,20 @@
 
 /* Numbers on the wire */
 enum conn_change {
-	CONN_SAYS_OPEN = 1,
-	CONN_SAYS_ENDED = 2,
-	CONN_SAYS_OLD = 3,
-	CONN_SAYS_ADDED = 4,
-	CONN_SAYS_REMOVED = 5, /* whosever it is */
-	CONN_SAYS_CAME = 6,
-	CONN_SAYS_TICKLED = 7,
-	CONN_SAYS_LEFT = 8,
+	CONN_CHANGE_OPEN = 1,
+	CONN_CHANGE_ENDED = 2,
+	CONN_CHANGE_OLD = 3,
+	CONN_CHANGE_ADDED = 4,
+	CONN_CHANGE_REMOVED = 5, /* whosever it is */
+	CONN_CHANGE_ARRIVED = 6,
+	CONN_CHANGE_TICKLED = 7,
+	CONN_CHANGE_LEFT = 8,
 };
 
 struct conn_ops {
 	/* To that node, or all others. data is lent until return. */
 	void (*send)(void *world, uint32_t pnn, struct slice data);
-	bool (*is_movable)(void *world, const struct ctdb_address *ip);
+	bool (*is_service_address)(void *world, const struct ctdb_address *ip);
 	/* The address is here, and its old connections are to be tickled, all of them anew; conns_tickled() follows */
 	void (*tickle)(void *world, const struct ctdb_address *ip, const char *interface);
 };
@@ -70,7 +70,7 @@ void conns_passed(struct conns *s, uint64_t owner, const struct ctdb_connection 
 void conns_added(struct conns *s, const struct ctdb_connection *c);
 void conns_removed(struct conns *s, const struct ctdb_connection *c);
 
-void conns_came(struct conns *s, const struct ctdb_address *ip, const char *interface);
+void conns_arrived(struct conns *s, const struct ctdb_address *ip, const char *interface);
 void conns_left(struct conns *s, const struct ctdb_address *ip);
 void conns_tickled(struct conns *s, const struct ctdb_address *ip);
 
@@ -81,7 +81,7 @@ int conns_received(struct conns *s, uint32_t from, struct slice message);
 
 /* Each second: addresses may have become movable, or are no more. Old connections of an address that comes nowhere are forgotten after
  * two hours: by then Linux's keepalive has told the client (net.ipv4.tcp_keepalive_time). */
-void conns_look(struct conns *s);
+void conns_tick(struct conns *s);
 /* Whether conns_flush() has something to do */
 bool conns_has_news(const struct conns *s);
 /* Sends what has changed, and has old connections tickled. To be called soon after any of the above. */

@@ -39,7 +39,7 @@ static void world_send(void *world, uint32_t pnn, struct slice data)
 			control_tell(s->clients, i, &m);
 }
 
-static bool world_is_movable(void *world, const struct ctdb_address *ip)
+static bool world_is_service_address(void *world, const struct ctdb_address *ip)
 {
 	struct connections *s = world;
 
@@ -74,7 +74,7 @@ static void world_tickle(void *world, const struct ctdb_address *ip, const char 
 
 static const struct conn_ops world_ops = {
 	.send = world_send,
-	.is_movable = world_is_movable,
+	.is_service_address = world_is_service_address,
 	.tickle = world_tickle,
 };
 
@@ -134,14 +134,14 @@ void connections_close(struct clients *c)
 
 /* ---- events ---- */
 
-void connections_address_came(struct engine *e, const struct ctdb_address *ip,
-			      const char *interface)
+void connections_address_arrived(struct engine *e, const struct ctdb_address *ip,
+				 const char *interface)
 {
 	struct connections *s = e->connections;
 
 	if (s == NULL)
 		return;
-	conns_came(s->conns, ip, interface);
+	conns_arrived(s->conns, ip, interface);
 	conns_flush(s->conns);
 }
 
@@ -233,7 +233,7 @@ int connections_received(struct engine *e, uint32_t from, struct slice message)
 
 void connections_second(struct engine *e)
 {
-	conns_look(e->connections->conns);
+	conns_tick(e->connections->conns);
 	changed(e->connections);
 }
 

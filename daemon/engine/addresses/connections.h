@@ -16,8 +16,8 @@ int connections_open(struct clients *s);
 void connections_close(struct clients *s);
 
 /* This node has the address now, and it is usable: an IPv6 one is not tentative any more */
-void connections_address_came(struct engine *e, const struct ctdb_address *ip,
-			      const char *interface);
+void connections_address_arrived(struct engine *e, const struct ctdb_address *ip,
+				 const char *interface);
 /* To be called before clients are sent RELEASE_IP: connections that end because of it are kept for the next holder */
 void connections_address_left(struct engine *e, const struct ctdb_address *ip);
 /* The members may have changed */

@@ -47,10 +47,10 @@
 #include "tickle_packet.h"
 
 static const uint16_t round_ms[] = { 0, 100, 300, 520, 620, 820, 1040, 1560, 2080 };
-#define ROUNDS	  (sizeof(round_ms) / sizeof(round_ms[0]))
-#define A_TURN	  256U /* of the loop: less than a millisecond */
-#define FULL_MS	  2U   /* the pause after a socket was full */
-#define SEQ_OTHER 0x80000000U
+#define ROUNDS		 (sizeof(round_ms) / sizeof(round_ms[0]))
+#define TICKLES_PER_TURN 256U /* of the loop: less than a millisecond */
+#define FULL_MS		 2U   /* the pause after a socket was full */
+#define SEQ_OTHER	 0x80000000U
 
 struct job {
 	LIST_ENTRY(job) link;
@@ -71,7 +71,7 @@ struct tickle {
 	void (*done)(void *data, const struct ctdb_address *ip);
 	void *data;
 	LIST_HEAD(, job) jobs;
-	bool has_told; /* that there is no raw socket */
+	bool has_logged; /* that there is no raw socket */
 };
 
 struct tickle *tickle_new(struct engine *e, void (*done)(void *data, const struct ctdb_address *ip),
@@ -91,8 +91,8 @@ static int socket_open(struct tickle *t, int family, int kind, int protocol)
 {
 	int fd = socket(family, kind | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
 
-	if (fd < 0 && !t->has_told) {
-		t->has_told = true;
+	if (fd < 0 && !t->has_logged) {
+		t->has_logged = true;
 		log_error("cannot open a raw socket for tickle ACKs: clients reconnect late after "
 			  "their address has moved | error=%s",
 			  strerror(errno));
@@ -203,7 +203,7 @@ static int job_send_one(const struct job *job)
 /* The clients from job->at on, as many as have their turn; how long to wait before the next ones */
 static uint32_t job_send(struct job *job)
 {
-	size_t end = job->n - job->at > A_TURN ? job->at + A_TURN : job->n;
+	size_t end = job->n - job->at > TICKLES_PER_TURN ? job->at + TICKLES_PER_TURN : job->n;
 	bool was_full = false;
 
 	for (; job->at < end && !was_full; job->at++) {

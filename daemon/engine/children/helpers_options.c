@@ -8,7 +8,7 @@
 #include "daemon/common/options_reload.h"
 
 /* One that does not run gets them with its command line */
-static void helper_tell(struct helper *h, const struct writer *w)
+static void helper_send_options(struct helper *h, const struct writer *w)
 {
 	int rc =
 	    h->is_configured && channel_is_open(&h->channel) ? channel_send(&h->channel, w) : 0;
@@ -29,6 +29,6 @@ void helpers_options_packet(struct engine *e, struct cursor *c)
 	if (options_receive(e->options, c, &next) != 0)
 		return;
 	engine_reload(e, &next);
-	helper_tell(&e->helpers->reclock.helper, &w);
-	helper_tell(&e->helpers->pacemaker.helper, &w);
+	helper_send_options(&e->helpers->reclock.helper, &w);
+	helper_send_options(&e->helpers->pacemaker.helper, &w);
 }

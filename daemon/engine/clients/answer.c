@@ -17,7 +17,7 @@
 
 static const struct answer_row rows[] = {
 #define REQUEST(what, samba)
-#define ANSWER(id, name, action, cause, cure) [ANSWER_##id] = { name, cure, ACTION_##action },
+#define ANSWER(id, name, action, cause, fix) [ANSWER_##id] = { name, fix, ACTION_##action },
 #include "answer.def"
 #undef ANSWER
 #undef REQUEST

@@ -11,7 +11,7 @@ struct client;
 /* Why a request is not served */
 enum answer_cause {
 #define REQUEST(what, samba)
-#define ANSWER(id, name, action, cause, cure) ANSWER_##id,
+#define ANSWER(id, name, action, cause, fix) ANSWER_##id,
 #include "answer.def"
 #undef ANSWER
 #undef REQUEST
@@ -20,7 +20,7 @@ enum answer_cause {
 enum answer_action { ACTION_QUEUE, ACTION_RETRY, ACTION_DISCONNECT, ACTION_YES, ACTION_ERROR };
 
 struct answer_row {
-	const char *name, *cure;
+	const char *name, *fix;
 	enum answer_action action;
 };
 const struct answer_row *answer_row(enum answer_cause cause);

@@ -25,7 +25,7 @@ static bool node_may_have_address(struct engine *e, uint32_t pnn)
 		if (b->list[i].resource[0] == '\0')
 			continue;
 		if (book_claim_find(b, CLAIM_HAS, pnn, &b->list[i].ip) != NULL ||
-		    (member_boot_id(e, pnn) != 0 && !addresses_has_told(e, pnn)))
+		    (member_boot_id(e, pnn) != 0 && !addresses_has_report(e, pnn)))
 			return true;
 	}
 	return false;

@@ -58,7 +58,7 @@ static cs_error_t links_step(struct cluster *c)
 	return cmap_dispatch(c->stats, CS_DISPATCH_ALL);
 }
 
-static void links_tell(struct cluster *c)
+static void links_notify_transport(struct cluster *c)
 {
 	struct engine *e = c->engine;
 
@@ -75,7 +75,7 @@ static int32_t links_dispatch(int32_t fd, int32_t revents, void *data)
 	(void)fd;
 	if (!cluster_dispatch(c, "cmap", revents, links_step))
 		return -1;
-	links_tell(c);
+	links_notify_transport(c);
 	engine_after_event(c->engine);
 	return 0;
 }
@@ -136,7 +136,7 @@ void cluster_links_read(struct cluster *c)
 		if (c->nodes[i].nodeid != c->local_nodeid)
 			node_watch(c, &c->nodes[i]);
 	c->is_link_changed = true; /* any node may have new addresses */
-	links_tell(c);
+	links_notify_transport(c);
 }
 
 uint8_t cluster_links_down(const struct engine *e, uint32_t pnn)

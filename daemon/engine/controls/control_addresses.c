@@ -163,7 +163,7 @@ int32_t control_addresses(struct control_request *r, struct control_answer *a)
 {
 	if (r->client != NULL)
 		return control_refuse(a, "this control is for nodes, not for clients");
-	return addresses_told(r->engine, r->from_pnn, r->data) == 0
+	return addresses_take_report(r->engine, r->from_pnn, r->data) == 0
 		   ? 0
 		   : control_refuse(a, "malformed data");
 }

@@ -143,7 +143,7 @@ int32_t control_check_pid_srvid(struct control_request *r, struct control_answer
 struct process_silence {
 	uint64_t boot_id; /* of the run that was asked; 0: there was none to ask */
 	uint64_t since_ms;
-	bool is_told;
+	bool is_logged;
 };
 
 bool control_is_about_process(uint32_t opcode)
@@ -188,12 +188,12 @@ static bool silence_goes_on(struct clients *s, uint32_t pnn, uint64_t boot_id, u
 		*silence = (struct process_silence){ boot_id, monotonic_ms(), false };
 	if (now_ms < silence->since_ms + wait_ms(s))
 		return true;
-	if (!silence->is_told)
+	if (!silence->is_logged)
 		log_warning(
 		    "no answer from a node that is not known to be down: its processes count as "
 		    "alive, and keep their open files and locks | node=%s waited_ms=%" PRIu64,
 		    engine_node(s->engine, pnn).text, now_ms - silence->since_ms);
-	silence->is_told = true;
+	silence->is_logged = true;
 	return false;
 }
 

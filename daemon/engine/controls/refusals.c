@@ -95,7 +95,7 @@ static struct refusal *refusal_place(struct refusals *all, const struct refusal 
 {
 	struct refusal *oldest = &all->list[0];
 
-	for (size_t i = 0; i < REFUSALS_KEPT; i++) {
+	for (size_t i = 0; i < REFUSALS_MAX; i++) {
 		struct refusal *one = &all->list[i];
 
 		if (one->serial != 0 && refusal_is_same(one, like))
@@ -200,13 +200,13 @@ json *refusals_json(const struct clients *s, uint64_t now_ms)
 	for (;;) {
 		const struct refusal *next = NULL;
 
-		for (size_t i = 0; i < REFUSALS_KEPT; i++) {
+		for (size_t i = 0; i < REFUSALS_MAX; i++) {
 			const struct refusal *one = &all->list[i];
 
 			if (one->serial < before && one->serial > (next ? next->serial : 0))
 				next = one;
 		}
-		if (next == NULL || ms_since(now_ms, next->last_ms) > REFUSAL_KEPT_MS)
+		if (next == NULL || ms_since(now_ms, next->last_ms) > REFUSAL_LISTED_MS)
 			return list;
 		json_object_array_add(list, refusal_json(next, now_ms));
 		before = next->serial;

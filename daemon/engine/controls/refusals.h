@@ -6,10 +6,10 @@
 #include "control.h"
 
 enum {
-	REFUSALS_KEPT = 16,
-	REFUSAL_KEPT_MS = 3600000, /* how long `cotdb status` has one */
-	REFUSAL_AGAIN_MS = 60000,  /* the same is logged so often at most */
-	REFUSAL_LINES = 20,	   /* in that time, of all */
+	REFUSALS_MAX = 16,
+	REFUSAL_LISTED_MS = 3600000, /* how long `cotdb status` has one */
+	REFUSAL_AGAIN_MS = 60000,    /* the same is logged so often at most */
+	REFUSAL_LINES = 20,	     /* in that time, of all */
 	REFUSAL_PROGRAM_SIZE = 32,
 };
 
@@ -26,7 +26,7 @@ struct refusal {
 };
 
 struct refusals {
-	struct refusal list[REFUSALS_KEPT];
+	struct refusal list[REFUSALS_MAX];
 	uint64_t serial;    /* of the last one */
 	uint64_t window_ms; /* when the lines in it began to be counted */
 	unsigned int lines;

@@ -55,7 +55,8 @@ static struct events_node *node_of(const struct engine *e, struct pnn pnn)
 
 /* ---- differences ---- */
 
-static void node_look(struct engine *e, const struct core_node_status *n, uint32_t generation)
+static void node_journal_change(struct engine *e, const struct core_node_status *n,
+				uint32_t generation)
 {
 	struct event event =
 	    event_about(e, EVENT_NODE_JOINED, (struct incarnation){ n->pnn, n->boot_id });
@@ -80,17 +81,17 @@ static void node_look(struct engine *e, const struct core_node_status *n, uint32
 }
 
 /* Between two active views the other nodes' states are those of the old generation */
-static void nodes_look(struct engine *e, const struct core_status *s)
+static void nodes_journal_changes(struct engine *e, const struct core_status *s)
 {
 	struct core_node_status n;
 
 	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
 		if (s->view == CORE_VIEW_ACTIVE || (n.pnn.v == e->pnn && s->generation == 0))
-			node_look(e, &n, s->generation);
+			node_journal_change(e, &n, s->generation);
 	e->events->was_active |= s->view == CORE_VIEW_ACTIVE;
 }
 
-static void quorum_look(struct engine *e)
+static void quorum_journal_change(struct engine *e)
 {
 	struct events *v = e->events;
 	bool is_quorate = cluster_is_quorate(e);
@@ -104,7 +105,7 @@ static void quorum_look(struct engine *e)
 	v->was_quorate = is_quorate;
 }
 
-static void recovery_look(struct engine *e, const struct core_status *s)
+static void recovery_journal(struct engine *e, const struct core_status *s)
 {
 	const struct core_recovery *r = &s->recovery;
 	struct event event = { .kind = EVENT_RECOVERED, .key = r->generation };
@@ -124,7 +125,7 @@ static void recovery_look(struct engine *e, const struct core_status *s)
 		    (double)event.duration_ms / 1e3, fencing, r->generation, event.node);
 }
 
-static void database_look(struct events *v, const struct core_db_info *db)
+static void database_journal_change(struct events *v, const struct core_db_info *db)
 {
 	struct event event = { .kind = EVENT_DATABASE_LOST, .subject = db->name };
 	size_t i = 0;
@@ -142,7 +143,7 @@ static void database_look(struct events *v, const struct core_db_info *db)
 	}
 }
 
-static void losses_look(struct engine *e)
+static void losses_journal(struct engine *e)
 {
 	struct event event = { .kind = EVENT_LOSS_ACCEPTED };
 	struct core_floors_status s;
@@ -165,12 +166,12 @@ void events_look(struct engine *e)
 		return;
 	journal_restore();
 	core_status(e->core, &s);
-	quorum_look(e);
-	nodes_look(e, &s);
-	losses_look(e);
+	quorum_journal_change(e);
+	nodes_journal_changes(e, &s);
+	losses_journal(e);
 	for (size_t i = 0; s.view == CORE_VIEW_ACTIVE && core_db_info(e->core, i, &db) == 0; i++)
-		database_look(e->events, &db);
-	recovery_look(e, &s);
+		database_journal_change(e->events, &db);
+	recovery_journal(e, &s);
 }
 
 /* ---- the end of another node's engine ---- */

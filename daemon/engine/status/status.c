@@ -44,7 +44,7 @@
  *                 "state": "enough" | "low" | "short", "size_bytes": 0, "free_bytes": 0, "needed_bytes": 0,
  *                 "free_inodes": 0 (missing: no limit) }, ... ],
  *    "floors": { ... },                        (status_floors.c)
- *    "persistent_dir": "...", "copies": [ ... ],   (status_kept.c)
+ *    "persistent_dir": "...", "copies": [ ... ],   (status_saved_files.c)
  *    "nodes": [ { "pnn": 0, "nodeid": 1, "name": "node1", "address": "192.0.2.1", "is_self": true,
  *                 "state": "absent" | "member" | "kept-out" | "active", "reason": "none",
  *                 "sentence": "active", "boot_id": "...", "is_connected": true,

@@ -66,7 +66,7 @@ json *status_recovery_json(struct engine *e, const struct core_status *c, uint64
 json *status_space_json(const struct engine *e);
 /* status_floors.c */
 json *status_floors_json(struct engine *e, uint64_t now_ms);
-/* status_kept.c: "persistent_dir" and "copies" */
+/* status_saved_files.c: "persistent_dir" and "copies" */
 void status_kept_add(json *to, struct engine *e);
 
 #endif

@@ -66,7 +66,7 @@ static json *peer_json(struct engine *e, const struct core_node_status *n)
 	add_number(to, "queued_bytes", n->queued_bytes);
 	add_number(to, "silent_ms", ms_since(monotonic_ms(), n->silent_since_ms));
 	json_object_object_add(to, "corosync_links_down", links_down_json(e, n->pnn.v));
-	add_bool(to, "tells_addresses", addresses_has_told(e, n->pnn.v));
+	add_bool(to, "tells_addresses", addresses_has_report(e, n->pnn.v));
 	return to;
 }
 

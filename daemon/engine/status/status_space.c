@@ -14,7 +14,7 @@ json *status_space_json(const struct engine *e)
 	};
 	json *list = json_object_new_array();
 
-	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_FOLDERS; i++) {
+	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_DIRECTORIES; i++) {
 		const struct space *s = space_seen(e, i);
 		json *one;
 

@@ -24,7 +24,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "daemon/common/folder.h"
+#include "daemon/common/directory.h"
 #include "daemon/common/log.h"
 #include "daemon/files/sync.h"
 #include "daemon/files/wal.h"

@@ -18,9 +18,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "daemon/common/log.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 #include "daemon/files/wal.h"
 
 /* Where the number begins in NAME.tdb.NUMBER; 0: it is no such file */
@@ -81,13 +81,13 @@ static int candidate_open(struct adoption *a, struct store_db *db, const char **
 		a->rc = rc;
 	if (rc != 0 && rc != -ENOENT)
 		return rc;
-	db->tdb = mend_open(rc == 0 ? copy : db->path);
+	db->tdb = repair_open(rc == 0 ? copy : db->path);
 	(void)unlink(copy);
 	return store_db_judge(db, why);
 }
 
 /* Opens the file, and keeps it open if it is the best so far */
-static void candidate_look(struct adoption *a, const char *file)
+static void candidate_consider(struct adoption *a, const char *file)
 {
 	struct store_db *db = a->next;
 	struct core_content content;
@@ -133,7 +133,7 @@ static bool best_is_later(struct adoption *a, const char *own)
 	db->flags = DB_PERSISTENT;
 	(void)snprintf(db->path, sizeof(db->path), "%s", own);
 	if (wal_recover(own) == 0)
-		db->tdb = mend_open(own);
+		db->tdb = repair_open(own);
 	if (store_db_judge(db, &why) == 0 && store_history_db_opened(a->store, db, &why) == 0) {
 		store_history_name(a->store, db, &content, &past);
 		is_later = content_covers(&a->content, &a->past, &content) &&
@@ -149,7 +149,7 @@ static int best_copy(struct adoption *a, const char *path, bool replaces)
 {
 	static struct history_note note;
 	struct store_db *db = a->best;
-	char aside[ASIDE_SIZE] = "";
+	char saved_path[SAVE_PATH_SIZE] = "";
 	int rc = 0;
 
 	/* What is left of a file of its own that was removed must not be taken for this one's */
@@ -160,15 +160,15 @@ static int best_copy(struct adoption *a, const char *path, bool replaces)
 	if (rc == 0 && tdb_lockall_read(db->tdb) != 0)
 		rc = -EIO;
 	if (rc == 0) {
-		rc = aside_copy(tdb_fd(db->tdb), path, replaces ? aside : NULL);
+		rc = file_copy_to(tdb_fd(db->tdb), path, replaces ? saved_path : NULL);
 		tdb_unlockall_read(db->tdb);
 	}
 	if (rc == 0 && replaces)
-		(void)chmod(aside, S_IRUSR);
+		(void)chmod(saved_path, S_IRUSR);
 	if (rc == 0)
 		log_notice("copied a database file that is named for another pnn: this node had "
 			   "none, or an older one | db=%s from=%s file=%s older=%s",
-			   db->name, db->path, path, aside);
+			   db->name, db->path, path, saved_path);
 	else
 		log_error("cannot copy a database file that is named for another pnn (the number "
 			  "that ends its name); this node cannot start until that is fixed | db=%s "
@@ -202,7 +202,7 @@ int store_adopt(struct engine *e)
 		a.next = &db[1];
 		for (int k = i; k < end; k++)
 			if (strtoul(file[k]->d_name + len, NULL, 10) != e->pnn)
-				candidate_look(&a, file[k]->d_name);
+				candidate_consider(&a, file[k]->d_name);
 		if (a.rc != 0)
 			rc = a.rc;
 		else if (a.best->tdb != NULL && (!has_own || best_is_later(&a, own)))

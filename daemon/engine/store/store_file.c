@@ -19,7 +19,7 @@
 #include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 #include "daemon/files/checksum.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/files/wal.h"
@@ -155,7 +155,8 @@ int store_db_reopen(struct store *s, struct store_db *db)
 /* One that is there already. -EBADMSG: it is damaged, for *why */
 static int file_take(struct store *s, struct store_db *db, const char **why)
 {
-	int rc = mend_is_area_torn(db->path) ? -EIO : store_db_open_file(s, db, O_RDWR | O_CLOEXEC);
+	int rc =
+	    repair_is_area_torn(db->path) ? -EIO : store_db_open_file(s, db, O_RDWR | O_CLOEXEC);
 
 	if (rc != 0 && rc != -EIO && rc != -EINVAL)
 		return rc;

@@ -48,7 +48,7 @@ static bool has_header(const uint8_t *value, size_t len)
 	       (flags & ~CTDB_RECORD_FLAGS) == 0;
 }
 
-static int record_look(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, void *arg)
+static int record_tally(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, void *arg)
 {
 	struct records *r = arg;
 
@@ -69,7 +69,7 @@ static int records_read(struct store_db *db, struct records *r)
 	*r = (struct records){ 0 };
 	if (tdb_lockall_read(db->tdb) != 0) /* one lock, not one for each chain */
 		return -EIO;
-	if (tdb_traverse_read(db->tdb, record_look, r) < 0)
+	if (tdb_traverse_read(db->tdb, record_tally, r) < 0)
 		rc = -EIO;
 	tdb_unlockall_read(db->tdb);
 	db->fingerprint = (uint32_t)(r->sum ^ r->sum >> 32);

@@ -32,7 +32,7 @@
 #include "lib/jenkins.h"
 #include "lib/proc.h"
 
-enum { HOLDER_HOPS = 4, ABANDONED_LOOKS = 16 };
+enum { HOLDER_HOPS = 4, ABANDONED_CHECKS = 16 };
 
 /* ---- processes ---- */
 
@@ -94,7 +94,7 @@ static pid_t mutex_owner(const struct store_db *db, uint64_t at)
 {
 	pid_t pid = mutex_tid(db, at);
 
-	for (int i = 0; i < ABANDONED_LOOKS; i++)
+	for (int i = 0; i < ABANDONED_CHECKS; i++)
 		if (pid == 0 || !process_has_no_mutex(pid) || mutex_tid(db, at) != pid)
 			return pid;
 	return -pid;

@@ -167,14 +167,14 @@ int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_
 /* A record that is new here gets room for what a client is going to write into it. Without that
  * libtdb has to find it another place at once, and each search is longer for the small ones that
  * were left behind. Cut to its length, which the caller does, it keeps the room. */
-static void store_make_room(struct store_db *db, struct slice key, const TDB_DATA part[2])
+static void store_preallocate(struct store_db *db, struct slice key, const TDB_DATA part[2])
 {
-	static uint8_t room[STORE_BODY_ROOM];
+	static uint8_t padding[STORE_BODY_ROOM];
 	TDB_DATA parts[3] = { part[0], part[1] };
 
-	if (part[1].dsize >= sizeof(room))
+	if (part[1].dsize >= sizeof(padding))
 		return;
-	parts[2] = (TDB_DATA){ .dptr = room, .dsize = sizeof(room) - part[1].dsize };
+	parts[2] = (TDB_DATA){ .dptr = padding, .dsize = sizeof(padding) - part[1].dsize };
 	(void)tdb_storev(db->tdb, records_data(key), parts, 3, TDB_INSERT);
 }
 
@@ -197,7 +197,7 @@ int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct r
 	part[1] = records_data(body);
 	if (tdb_storev(db->tdb, records_data(key), part, 2, TDB_MODIFY) == 0)
 		return 0;
-	store_make_room(db, key, part);
+	store_preallocate(db, key, part);
 	errno = 0;
 	if (tdb_storev(db->tdb, records_data(key), part, 2, 0) != 0)
 		return store_write_failed(e, db);

@@ -21,7 +21,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/fatal.h"
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/wal.h"
 #include "daemon/common/journal.h"

@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "daemon/files/shape.h"
 #include "daemon/common/log.h"
 
@@ -60,15 +60,15 @@ static bool shape_fits(const struct store_db *db, uint32_t is, uint32_t due)
 int store_shape(struct store *s, struct store_db *db)
 {
 	uint32_t is = (uint32_t)tdb_hash_size(db->tdb), due = shape_chains(db->path, db->records_n);
-	char path[ASIDE_SIZE], tmp[ASIDE_SIZE];
+	char path[SAVE_PATH_SIZE], tmp[SAVE_PATH_SIZE];
 	int rc;
 
 	/* No copy on the loop of a file that the next start will find */
 	if (shape_fits(db, is, due) || (s->has_started && fnmatch("*.tdb", db->name, 0) == 0))
 		return 0;
 	/* Where the database's name is a link, that stays: an old copy behind it could come back */
-	aside_beside(db->path, "", path);
-	aside_beside(db->path, ASIDE_UNFINISHED, tmp);
+	path_with_suffix(db->path, "", path);
+	path_with_suffix(db->path, ASIDE_UNFINISHED, tmp);
 	rc = shape_build(tmp, due, db->tdb_flags, copy_fill, db);
 	if (rc != 0) {
 		log_warning("cannot repack a database file; continuing with it as it is | db=%s "
@@ -76,7 +76,7 @@ int store_shape(struct store *s, struct store_db *db)
 			    db->name, db->path, is, db->records_n, strerror(-rc));
 		return 0;
 	}
-	rc = aside_succeed(tmp, path, NULL, NULL);
+	rc = file_take_place(tmp, path, NULL, NULL);
 	if (rc != 0) {
 		(void)unlink(tmp);
 		return rc;

@@ -86,7 +86,7 @@ static void staller_found(struct store *s, struct store_stall *now, pid_t pid,
 }
 
 /* Returns a database in which a worker waits for a lock, or NULL */
-static const struct store_db *stallers_look(struct store *s, struct store_stall *now)
+static const struct store_db *stallers_find(struct store *s, struct store_stall *now)
 {
 	struct file_lock wanted[STORE_COMMITTERS] = { 0 }, l;
 	const struct store_db *db = NULL;
@@ -127,7 +127,7 @@ void store_stall_watch(struct engine *e, bool is_view_changing)
 	}
 	if (now.since_ms == 0)
 		now.since_ms = monotonic_ms();
-	db = stallers_look(s, &now);
+	db = stallers_find(s, &now);
 	now.is_blocked = db != NULL;
 	s->stall = now;
 	if (db == NULL || !was_blocked ||

@@ -17,7 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/fatal.h"
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 
 #define SPOOL_BYTES  (1U << 20) /* are collected for one job */
 #define WINDOW_BYTES (8U << 20)
@@ -225,14 +225,14 @@ void store_transfer_spooled(struct store *s, const struct store_job *x, int rc)
 
 void store_transfer_forget(struct store_db *db)
 {
-	char spool[ASIDE_SIZE];
+	char spool[SAVE_PATH_SIZE];
 
 	LIST_EACH (t, &db->sendings, link)
 		sending_remove(t);
 	free(db->coming.data);
 	db->coming = (struct store_coming){ 0 };
-	aside_beside(db->path, ASIDE_INCOMING, spool);
+	path_with_suffix(db->path, INCOMING_SUFFIX, spool);
 	(void)unlink(spool);
-	aside_beside(db->path, ASIDE_BUILT, spool);
+	path_with_suffix(db->path, BUILT_SUFFIX, spool);
 	(void)unlink(spool);
 }

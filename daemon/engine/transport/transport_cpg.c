@@ -63,7 +63,7 @@ static void group_delivered(cpg_handle_t handle, const struct cpg_name *group, u
 		pair_delivered(p, nodeid, slice_of(message, len));
 }
 
-static void group_look(struct pair *p)
+static void group_find_peer(struct pair *p)
 {
 	const struct cpg_members *m = &p->members;
 
@@ -90,7 +90,7 @@ static void group_changed(cpg_handle_t handle, const struct cpg_name *group,
 		p->hello.version = 0;
 		pair_end(p);
 	}
-	group_look(p);
+	group_find_peer(p);
 }
 
 static void group_ring_changed(cpg_handle_t handle, struct cpg_ring_id ring, uint32_t members_n,
@@ -100,7 +100,7 @@ static void group_ring_changed(cpg_handle_t handle, struct cpg_ring_id ring, uin
 
 	(void)ring;
 	if (p != NULL && cpg_members_ring(&p->members, members, members_n))
-		group_look(p);
+		group_find_peer(p);
 }
 
 static bool group_dispatch(struct pair *p)

@@ -148,7 +148,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 static int link_encrypt(struct link *l, const struct peer *p, size_t proof_len)
 {
 	const uint8_t *own = l->transport->key;
-	uint8_t send[CRYPT_KEY], receive[CRYPT_KEY], *room;
+	uint8_t send[CRYPT_KEY], receive[CRYPT_KEY], *input;
 	size_t begin = l->start + proof_len, size;
 	int rc = l->role == HANDSHAKE_CONNECTOR
 		     ? handshake_keys(own, p->known.key, l->role, &l->own, &l->theirs, l->secret,
@@ -164,15 +164,15 @@ static int link_encrypt(struct link *l, const struct peer *p, size_t proof_len)
 	sodium_memzero(l->secret, sizeof(l->secret));
 	if (l->crypt == NULL)
 		return -EIO;
-	room = crypt_room(l->crypt, &size);
-	memcpy(room, l->buf + begin, l->end - begin);
+	input = crypt_room(l->crypt, &size);
+	memcpy(input, l->buf + begin, l->end - begin);
 	crypt_came(l->crypt, l->end - begin);
 	l->end = begin;
 	return 0;
 }
 
 /* The answer to a PROOF of that length: ours, if it is still owed, and RECEIVED */
-static void link_tell_received(struct link *l, const struct peer *p, size_t proof_len)
+static void link_send_received(struct link *l, const struct peer *p, size_t proof_len)
 {
 	uint64_t received = core_peer_received(l->transport->engine->core, pnn_of(l->pnn));
 	bool is_encrypted = ((l->own.flags | l->theirs.flags) & HANDSHAKE_ENCRYPT) != 0;
@@ -217,7 +217,7 @@ static void link_got_proof(struct link *l, struct slice frame)
 	if (l->fsm.state == LINK_CLOSED)
 		return;
 	if (link_is_known(l, p))
-		link_tell_received(l, p, frame.len);
+		link_send_received(l, p, frame.len);
 	else
 		link_fail(l, "the node's daemon has restarted meanwhile");
 }

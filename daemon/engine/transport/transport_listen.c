@@ -46,7 +46,7 @@ static void transport_pause(struct transport *t)
 
 /* Of too many strangers the oldest goes; one that comes from a peer's address only when all do, or
  * whoever can reach the port could keep the peers from ever getting through */
-static void transport_make_room(struct transport *t)
+static void transport_limit_half_open(struct transport *t)
 {
 	struct link *oldest = NULL;
 
@@ -92,7 +92,7 @@ static int32_t transport_acceptable(int32_t fd, int32_t revents, void *data)
 		return 0;
 	}
 	transport_bury(t);
-	transport_make_room(t);
+	transport_limit_half_open(t);
 	socket_tune(t, s);
 	l = link_new(t, s, HANDSHAKE_ACCEPTOR, CORE_UNKNOWN_PNN);
 	if (l != NULL) {

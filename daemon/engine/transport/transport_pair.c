@@ -93,7 +93,7 @@ static void pair_up(struct pair *p)
 	p->peer_link = p->hello.link;
 	p->hello.version = 0;
 	p->sent_n = p->delivered_n = p->received_n = 0;
-	p->sent = p->peer_taken = p->received = p->taken = p->told = 0;
+	p->sent = p->peer_taken = p->received = p->taken = p->taken_reported = 0;
 	p->start = p->end = 0;
 	p->is_held = p->is_full = false;
 	p->state = PAIR_UP;
@@ -217,7 +217,7 @@ static void pair_keep(struct pair *p, struct slice bytes)
 	p->end += bytes.len;
 }
 
-static void pair_consume_kept(struct pair *p)
+static void pair_consume_buffered(struct pair *p)
 {
 	struct slice bytes = slice_of(p->buf + p->start, p->end - p->start);
 
@@ -242,7 +242,7 @@ static void pair_got_packets(struct pair *p, struct slice bytes)
 	if (p->state == PAIR_UP && bytes.len > 0)
 		pair_keep(p, bytes);
 	if (!is_first && !p->is_held)
-		pair_consume_kept(p);
+		pair_consume_buffered(p);
 	if (!p->is_held)
 		p->taken = p->received;
 }
@@ -271,7 +271,7 @@ static void pair_got_data(struct pair *p, struct slice message, bool is_own)
 	p->received += PAIR_COST + c.left;
 	p->peer_taken = taken;
 	pair_got_packets(p, slice_of(message.p + PAIR_DATA_LEN, c.left));
-	if (p->is_full || p->taken - p->told >= PAIR_WINDOW / 4)
+	if (p->is_full || p->taken - p->taken_reported >= PAIR_WINDOW / 4)
 		pair_wake(p);
 }
 
@@ -294,7 +294,7 @@ void pair_resume(struct pair *p)
 	if (p->state != PAIR_UP || !p->is_held)
 		return;
 	p->is_held = false;
-	pair_consume_kept(p);
+	pair_consume_buffered(p);
 	if (!p->is_held)
 		p->taken = p->received;
 }
@@ -315,7 +315,7 @@ static bool pair_send_data(struct pair *p, struct slice packets)
 		return false;
 	p->sent_n++;
 	p->sent += PAIR_COST + packets.len;
-	p->told = p->taken;
+	p->taken_reported = p->taken;
 	return true;
 }
 
@@ -331,7 +331,7 @@ void pair_output(struct pair *p)
 			core_peer_output(p->engine->core, pnn_of(p->pnn), run);
 		len = run[0].len < PAIR_MESSAGE ? run[0].len : PAIR_MESSAGE;
 		/* The peer has to be sent how far this node is, or both may wait for ever */
-		if (len == 0 && p->taken - p->told < PAIR_WINDOW / 4)
+		if (len == 0 && p->taken - p->taken_reported < PAIR_WINDOW / 4)
 			return;
 		if (!pair_send_data(p, slice_of(run[0].p, len)))
 			return;

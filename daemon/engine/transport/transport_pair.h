@@ -78,7 +78,7 @@ struct pair {
 	bool is_full; /* the core has more */
 	/* in */
 	uint32_t received_n;
-	uint64_t received, taken, told;
+	uint64_t received, taken, taken_reported;
 	uint8_t *buf; /* what is held, or the beginning of a packet */
 	size_t size, start, end;
 	bool is_held;

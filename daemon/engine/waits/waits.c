@@ -261,13 +261,13 @@ static void why_text(const struct clients *s, const struct wait *x, char *text, 
 		text_add(text, size, ": a recovery is in progress");
 }
 
-static void cure_text(const struct clients *s, const struct wait *x, char *text, size_t size)
+static void fix_text(const struct clients *s, const struct wait *x, char *text, size_t size)
 {
 	const char *node = name_of(s->engine, x->pnn);
 
 	text[0] = '\0';
 	if (x->kind == WAIT_RETRY)
-		text_add(text, size, "%s", answer_row(x->cause)->cure);
+		text_add(text, size, "%s", answer_row(x->cause)->fix);
 	if (wait_is_for_floor(s, x))
 		text_add(text, size, "check the cluster file system and state_dir on %s",
 			 name_of(s->engine, s->leader));
@@ -298,14 +298,15 @@ static void sentence_text(const struct clients *s, const struct wait *x, char *t
 static void wait_log(const struct clients *s, struct wait *x, uint64_t now_ms)
 {
 	uint64_t waited_ms = now_ms - x->since_ms;
-	char text[1024], cure[256];
+	char text[1024], fix[256];
 
-	if (waited_ms < WAITS_TOLD_MS || (x->logged_ms != 0 && waited_ms < 2 * x->logged_ms))
+	if (waited_ms < WAITS_REPORT_AFTER_MS ||
+	    (x->logged_ms != 0 && waited_ms < 2 * x->logged_ms))
 		return;
 	x->logged_ms = waited_ms;
 	sentence_text(s, x, text, sizeof(text));
-	cure_text(s, x, cure, sizeof(cure));
-	log_warning("%s%s%s | db=%s waited_ms=%" PRIu64, text, cure[0] != '\0' ? "; " : "", cure,
+	fix_text(s, x, fix, sizeof(fix));
+	log_warning("%s%s%s | db=%s waited_ms=%" PRIu64, text, fix[0] != '\0' ? "; " : "", fix,
 		    name_of_db(s->engine, x), waited_ms);
 }
 
@@ -380,7 +381,7 @@ static json *wait_json(const struct clients *s, const struct wait *x, uint64_t n
 	json_object_object_add(to, "holder", holder_json(s->engine, x));
 	sentence_text(s, x, text, sizeof(text));
 	add_text(to, "sentence", text);
-	cure_text(s, x, text, sizeof(text));
+	fix_text(s, x, text, sizeof(text));
 	add_text(to, "cure", text);
 	return to;
 }
@@ -406,7 +407,7 @@ void waits_close(struct clients *s)
 {
 	if (s->waits == NULL)
 		return;
-	waits_told_free(s->waits);
+	waits_reports_free(s->waits);
 	for (size_t i = 0; i < SAMBA_DATABASES; i++)
 		store_scan_end(&s->waits->scan[i]);
 	free(s->waits);

@@ -6,7 +6,7 @@
  *   waits.c       the list: made anew each second; the log and `cotdb status` show it
  *   waits_find.c  what goes into it
  *   waits_samba.c those of them that wait for one of Samba's own locks
- *   waits_told.c  what the node that keeps others waiting sends them
+ *   waits_report.c  what the node that keeps others waiting sends them
  */
 #ifndef COTDB_WAITS_H
 #define COTDB_WAITS_H
@@ -17,7 +17,7 @@
 #include "lib/samba_record.h"
 
 /* What has waited for less is no news */
-#define WAITS_TOLD_MS 3000U
+#define WAITS_REPORT_AFTER_MS 3000U
 
 enum wait_kind {
 	WAIT_LOCK,     /* a process has a part of a database locked */
@@ -78,13 +78,13 @@ struct samba_suspect {
 	uint64_t epoch, rsn;
 	uint64_t first_ms,
 	    proven_ms; /* it was held from the one to the other; 0: it is only a hint yet */
-	uint64_t looked_ms;
+	uint64_t checked_ms;
 };
 
 struct waits {
 	struct wait list[WAITS_MAX];
 	size_t n, more; /* more: that there was no room for */
-	LIST_HEAD(, waits_told) told;
+	LIST_HEAD(, waits_report) reported;
 	size_t next_client;			     /* slot of the client to look at next */
 	struct client_blocked worker[WAITS_WORKERS]; /* of the daemon's own */
 	size_t worker_n;
@@ -116,7 +116,7 @@ void waits_samba_find(struct clients *s, uint64_t now_ms);
 /* A process of this node that holds a lock. h->pid is 0 if it is not the cause: it has ended, or it waits itself. */
 void waits_samba_holder(struct clients *s, pid_t pid, struct store_holder *h);
 
-/* ---- waits_told.c ---- */
+/* ---- waits_report.c ---- */
 
 /* The holder of a key that others wait for, as it is reported to them */
 struct waits_holder {
@@ -124,17 +124,18 @@ struct waits_holder {
 	struct store_holder process;
 	uint8_t hops; /* how often it was passed on */
 };
-void waits_tell(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
-		const struct waits_holder *h);
+void waits_report_send(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
+		       const struct waits_holder *h);
 /* What was reported to this node about a key lately; NULL: nothing */
-const struct waits_holder *waits_told_of(const struct waits *w, uint32_t db_id, struct slice key);
+const struct waits_holder *waits_reported_holder(const struct waits *w, uint32_t db_id,
+						 struct slice key);
 /* Asks another node for its waits_samba_holder(), and returns its last answer; NULL: there is none */
 const struct waits_holder *waits_ask(struct clients *s, uint32_t pnn, pid_t pid);
 /* Forgets what is old, and calls f for the others */
-void waits_told_each(struct clients *s, uint64_t now_ms,
-		     void (*f)(void *arg, uint32_t db_id, struct slice key,
-			       const struct waits_holder *h),
-		     void *arg);
-void waits_told_free(struct waits *w);
+void waits_reports_each(struct clients *s, uint64_t now_ms,
+			void (*f)(void *arg, uint32_t db_id, struct slice key,
+				  const struct waits_holder *h),
+			void *arg);
+void waits_reports_free(struct waits *w);
 
 #endif

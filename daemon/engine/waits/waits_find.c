@@ -13,20 +13,21 @@
 #include <stdlib.h>
 #include "daemon/engine/clients/retry.h"
 
-enum { LOOKS_IDLE = 64, LOOKS_BUSY = 512, TELLS_MAX = 256 };
+enum { CHECKS_IDLE = 64, CHECKS_BUSY = 512, REPORTS_SENT_MAX = 256 };
 
 struct finding {
 	struct clients *s;
 	struct waits *w;
 	uint64_t now_ms;
-	size_t tells;
+	size_t reports_sent;
 };
 
-static void waits_tell_all(struct finding *f, uint32_t db_id, struct slice key,
-			   const struct core_waiters *who, const struct waits_holder *h)
+static void waits_report_to_all(struct finding *f, uint32_t db_id, struct slice key,
+				const struct core_waiters *who, const struct waits_holder *h)
 {
-	for (size_t i = 0; i < who->node_n && f->tells < TELLS_MAX; i++, f->tells++)
-		waits_tell(f->s, who->node[i].v, db_id, key, h);
+	for (size_t i = 0; i < who->node_n && f->reports_sent < REPORTS_SENT_MAX;
+	     i++, f->reports_sent++)
+		waits_report_send(f->s, who->node[i].v, db_id, key, h);
 }
 
 /* The daemon has it for itself: frozen, unless it works on it, and then not for long */
@@ -59,8 +60,8 @@ static void find_lock(void *arg, uint32_t db_id, struct slice key, uint64_t sinc
 	if (h.process.pid == 0)
 		return; /* given back just now */
 	if (!h.process.is_daemon)
-		waits_tell_all(f, db_id, key, &who, &h);
-	if (since_ms + WAITS_TOLD_MS > f->now_ms)
+		waits_report_to_all(f, db_id, key, &who, &h);
+	if (since_ms + WAITS_REPORT_AFTER_MS > f->now_ms)
 		return;
 	x = wait_of_holder(f, db_id, &h.process, since_ms);
 	if (x == NULL)
@@ -72,15 +73,15 @@ static void find_lock(void *arg, uint32_t db_id, struct slice key, uint64_t sinc
 
 /* ---- records that others have ---- */
 
-static void find_told(void *arg, uint32_t db_id, struct slice key, const struct waits_holder *h)
+static void find_reported(void *arg, uint32_t db_id, struct slice key, const struct waits_holder *h)
 {
 	struct finding *f = arg;
 	struct core_waiters who;
 	struct wait *x;
 
 	core_waiters(f->s->engine->core, db_id, key, &who);
-	waits_tell_all(f, db_id, key, &who, h);
-	if (who.calls == 0 || who.oldest_ms + WAITS_TOLD_MS > f->now_ms)
+	waits_report_to_all(f, db_id, key, &who, h);
+	if (who.calls == 0 || who.oldest_ms + WAITS_REPORT_AFTER_MS > f->now_ms)
 		return;
 	x = waits_get(f->w, WAIT_LOCK, db_id, h->pnn, h->process.pid, who.oldest_ms);
 	if (x == NULL)
@@ -94,7 +95,7 @@ static void find_call(void *arg, uint32_t db_id, struct slice key, const struct 
 	struct finding *f = arg;
 	struct wait *x;
 
-	if (who->is_locked || waits_told_of(f->w, db_id, key) != NULL)
+	if (who->is_locked || waits_reported_holder(f->w, db_id, key) != NULL)
 		return; /* that is found above */
 	x = waits_get(f->w, f->s->is_active ? WAIT_RECORD : WAIT_VIEW, db_id, CORE_UNKNOWN_PNN, 0,
 		      who->oldest_ms);
@@ -105,7 +106,7 @@ static void find_call(void *arg, uint32_t db_id, struct slice key, const struct 
 /* ---- processes that wait by themselves ---- */
 
 /* True: it waits, as it did when it was looked at last, or from now on */
-static bool blocked_look(struct finding *f, struct client_blocked *b, bool is_known)
+static bool blocked_update(struct finding *f, struct client_blocked *b, bool is_known)
 {
 	struct store_blocked now;
 
@@ -118,19 +119,19 @@ static bool blocked_look(struct finding *f, struct client_blocked *b, bool is_kn
 	return true;
 }
 
-static void client_look(struct finding *f, struct client *cl)
+static void client_check_blocked(struct finding *f, struct client *cl)
 {
-	struct client_blocked look = { .pid = cl->pid };
+	struct client_blocked fresh = { .pid = cl->pid };
 
 	if (cl->blocked != NULL) {
-		if (!blocked_look(f, cl->blocked, true)) {
+		if (!blocked_update(f, cl->blocked, true)) {
 			free(cl->blocked);
 			cl->blocked = NULL;
 		}
-	} else if (blocked_look(f, &look, false)) {
+	} else if (blocked_update(f, &fresh, false)) {
 		cl->blocked = malloc(sizeof(*cl->blocked));
 		if (cl->blocked != NULL)
-			*cl->blocked = look;
+			*cl->blocked = fresh;
 	}
 }
 
@@ -145,22 +146,23 @@ static bool wait_has_process(const struct wait *x, pid_t pid)
 static void find_clients(struct finding *f)
 {
 	struct clients *s = f->s;
-	size_t looks = f->w->n > 0 || !s->is_active ? LOOKS_BUSY : LOOKS_IDLE;
+	size_t checks = f->w->n > 0 || !s->is_active ? CHECKS_BUSY : CHECKS_IDLE;
 
-	for (size_t i = 0; i < s->slots && looks > 0; i++) {
+	for (size_t i = 0; i < s->slots && checks > 0; i++) {
 		struct client *cl = client_at(s, f->w->next_client++ % s->slots);
 
 		if (cl == NULL || cl->pid <= 0)
 			continue;
-		client_look(f, cl);
-		looks--;
+		client_check_blocked(f, cl);
+		checks--;
 	}
 	for (size_t i = 0; i < s->slots; i++) {
 		struct client *cl = client_at(s, i);
 		struct client_blocked *b = cl != NULL ? cl->blocked : NULL;
 		struct wait *x;
 
-		if (b == NULL || b->since_ms + WAITS_TOLD_MS > f->now_ms || b->now.holder.pid == 0)
+		if (b == NULL || b->since_ms + WAITS_REPORT_AFTER_MS > f->now_ms ||
+		    b->now.holder.pid == 0)
 			continue;
 		x = wait_of_holder(f, b->now.db_id, &b->now.holder, b->since_ms);
 		if (x == NULL || wait_has_process(x, b->pid))
@@ -175,21 +177,21 @@ static void find_worker(void *arg, enum store_work work, pid_t pid)
 {
 	struct finding *f = arg;
 	struct waits *w = f->w;
-	struct client_blocked look = { .pid = pid, .work = work }, *b = w->worker;
+	struct client_blocked fresh = { .pid = pid, .work = work }, *b = w->worker;
 	struct wait *x;
 
 	while (b < w->worker + w->worker_n && (b->pid != pid || b->work != work))
 		b++;
 	if (b == w->worker + w->worker_n) {
-		look.is_seen = true;
-		if (w->worker_n < WAITS_WORKERS && pid > 0 && blocked_look(f, &look, false))
-			w->worker[w->worker_n++] = look;
+		fresh.is_seen = true;
+		if (w->worker_n < WAITS_WORKERS && pid > 0 && blocked_update(f, &fresh, false))
+			w->worker[w->worker_n++] = fresh;
 		return;
 	}
-	b->is_seen = blocked_look(f, b, true);
+	b->is_seen = blocked_update(f, b, true);
 	if (!b->is_seen)
 		return;
-	if (b->since_ms + WAITS_TOLD_MS > f->now_ms || b->now.holder.pid == 0 ||
+	if (b->since_ms + WAITS_REPORT_AFTER_MS > f->now_ms || b->now.holder.pid == 0 ||
 	    b->now.holder.is_daemon)
 		return;
 	x = wait_of_holder(f, b->now.db_id, &b->now.holder, b->since_ms);
@@ -220,7 +222,7 @@ static void find_attach(void *arg, uint32_t db_id, const char *name, uint64_t si
 	struct core_db_info info;
 	struct wait *x;
 
-	if (since_ms + WAITS_TOLD_MS > f->now_ms)
+	if (since_ms + WAITS_REPORT_AFTER_MS > f->now_ms)
 		return;
 	x = waits_get(f->w, WAIT_ATTACH, db_id, CORE_UNKNOWN_PNN, 0, since_ms);
 	if (x == NULL)
@@ -252,11 +254,12 @@ static void find_commits(struct finding *f)
 		struct core_waiters who;
 
 		if (cl != NULL && cl->commit_ms != 0 &&
-		    cl->commit_ms + WAITS_TOLD_MS <= f->now_ms) {
+		    cl->commit_ms + WAITS_REPORT_AFTER_MS <= f->now_ms) {
 			core_commit_waits(f->s->engine->core, cl->id, &who);
 			find_answers(f, WAIT_COMMIT, cl->commit_db, cl->commit_ms, &who);
 		}
-		if (cl != NULL && cl->push_ms != 0 && cl->push_ms + WAITS_TOLD_MS <= f->now_ms) {
+		if (cl != NULL && cl->push_ms != 0 &&
+		    cl->push_ms + WAITS_REPORT_AFTER_MS <= f->now_ms) {
 			core_push_waits(f->s->engine->core, cl->id, &who);
 			find_answers(f, WAIT_PUSH, cl->push_db, cl->push_ms, &who);
 		}
@@ -274,7 +277,7 @@ static void find_retry(struct finding *f, const struct retry *one)
 {
 	struct wait *x;
 
-	if (!one->has_failed || one->since_ms + WAITS_TOLD_MS > f->now_ms)
+	if (!one->has_failed || one->since_ms + WAITS_REPORT_AFTER_MS > f->now_ms)
 		return;
 	x = waits_get(f->w, WAIT_RETRY, one->db_id, CORE_UNKNOWN_PNN, 0, one->since_ms);
 	if (x == NULL)
@@ -303,14 +306,14 @@ void waits_find(struct clients *s, uint64_t now_ms)
 {
 	struct finding f = { .s = s, .w = s->waits, .now_ms = now_ms };
 
-	store_each_wait(s->engine, WAITS_TOLD_MS / 2, find_lock, &f);
-	waits_told_each(s, now_ms, find_told, &f);
-	core_waiting_each(s->engine->core, now_ms - WAITS_TOLD_MS - 1000, find_call, &f);
+	store_each_wait(s->engine, WAITS_REPORT_AFTER_MS / 2, find_lock, &f);
+	waits_reports_each(s, now_ms, find_reported, &f);
+	core_waiting_each(s->engine->core, now_ms - WAITS_REPORT_AFTER_MS - 1000, find_call, &f);
 	find_clients(&f);
 	find_workers(&f);
 	control_attach_each(s, find_attach, &f);
 	find_commits(&f);
-	core_traverse_waits(s->engine->core, now_ms - WAITS_TOLD_MS, find_traverse, &f);
+	core_traverse_waits(s->engine->core, now_ms - WAITS_REPORT_AFTER_MS, find_traverse, &f);
 	find_retries(&f);
 	waits_samba_find(s, now_ms);
 }

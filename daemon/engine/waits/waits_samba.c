@@ -151,7 +151,7 @@ static void suspect_report(struct clients *s, const struct samba_suspect *one,
 {
 	struct store_holder holder = { .pid = one->holder.pid, .state = '?', .program = "?" };
 	uint64_t held_ms = one->proven_ms - one->first_ms;
-	const struct waits_holder *told;
+	const struct waits_holder *reported;
 	struct samba_process p;
 	struct wait *x;
 
@@ -161,9 +161,9 @@ static void suspect_report(struct clients *s, const struct samba_suspect *one,
 		waits_samba_holder(s, one->holder.pid, &holder);
 	else if (member_boot_id(s->engine, one->holder.pnn) == 0)
 		return;
-	else if ((told = waits_ask(s, one->holder.pnn, one->holder.pid)) != NULL)
-		holder = told->process;
-	if (holder.pid == 0 || held_ms < WAITS_TOLD_MS)
+	else if ((reported = waits_ask(s, one->holder.pnn, one->holder.pid)) != NULL)
+		holder = reported->process;
+	if (holder.pid == 0 || held_ms < WAITS_REPORT_AFTER_MS)
 		return;
 	x = waits_get(s->waits, WAIT_SAMBA, one->db_id, one->holder.pnn, holder.pid,
 		      now_ms - held_ms);
@@ -177,7 +177,7 @@ static void suspect_report(struct clients *s, const struct samba_suspect *one,
 }
 
 /* False: it is cleared */
-static bool suspect_look(struct clients *s, struct samba_suspect *x, uint64_t now_ms)
+static bool suspect_check(struct clients *s, struct samba_suspect *x, uint64_t now_ms)
 {
 	struct engine *e = s->engine;
 	struct record_header h;
@@ -195,13 +195,13 @@ static bool suspect_look(struct clients *s, struct samba_suspect *x, uint64_t no
 	if (h.dmaster.v == e->pnn)
 		x->proven_ms = now_ms;
 	else if (h.rsn != x->rsn) /* it has been here since the last look */
-		x->proven_ms = x->looked_ms;
+		x->proven_ms = x->checked_ms;
 	if (x->proven_ms == 0 || now_ms >= x->proven_ms + UNPROVEN_MS)
 		return false;
 	if (x->first_ms == 0)
 		x->first_ms = now_ms;
 	x->rsn = h.rsn;
-	x->looked_ms = now_ms;
+	x->checked_ms = now_ms;
 	suspect_report(s, x, &lock, now_ms);
 	return true;
 }
@@ -219,7 +219,7 @@ void waits_samba_find(struct clients *s, uint64_t now_ms)
 	for (size_t i = 0; i < SAMBA_DATABASES; i++)
 		store_scan(s->engine, database[i], &w->scan[i], SCAN_US, scanned[i], s);
 	for (size_t i = 0; i < w->suspect_n; i++)
-		if (suspect_look(s, &w->suspect[i], now_ms))
+		if (suspect_check(s, &w->suspect[i], now_ms))
 			w->suspect[n++] = w->suspect[i];
 	w->suspect_n = n;
 }

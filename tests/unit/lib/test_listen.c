@@ -29,7 +29,7 @@ static void test_away(void **state)
 	sockets[OTHERS].is_own = true;
 	l.n++;
 	assert_int_equal(listen_ways(&l, 445, ways, MAX), 1);
-	listen_say(&ways[0], text, sizeof(text));
+	listen_address_text(&ways[0], text, sizeof(text));
 	assert_string_equal(text, "127.0.0.1 port 1445");
 	sockets[OTHERS].is_own = false;
 	assert_int_equal(listen_ways(&l, 445, ways, 1), 1);

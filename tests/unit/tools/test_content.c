@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <tdb.h>
 #include <unistd.h>
-#include "daemon/common/kept.h"
+#include "daemon/common/saved_file.h"
 #include "daemon/common/tdb_header.h"
 #include "lib/cotdb.h"
 #include "lib/payload.h"
@@ -313,15 +313,15 @@ static void test_names(void **state)
 					      "x.replaced-20261218T174000Z",
 					      "passdb.tdb.0.replaced-20261218T174000Z.part",
 					      ".0.replaced-20261218T174000Z" };
-	struct kept k;
+	struct saved_file k;
 
 	(void)state;
-	assert_true(kept_read_name("a.tdb.12.damaged-20261218T174000Z-2", &k));
+	assert_true(saved_file_parse_name("a.tdb.12.damaged-20261218T174000Z-2", &k));
 	assert_string_equal(k.database, "a.tdb");
 	assert_string_equal(k.when, "2026-12-18T17:40:00Z");
 	assert_true(k.is_damaged);
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		assert_false(kept_read_name(others[i], &k));
+		assert_false(saved_file_parse_name(others[i], &k));
 }
 
 int main(void)

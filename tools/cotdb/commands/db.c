@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "tools/cotdb/ask.h"
-#include "daemon/common/kept.h"
+#include "daemon/common/saved_file.h"
 #include "tools/common/clean.h"
 #include "tools/cotdb/db/source.h"
 #include "lib/status/field.h"
@@ -142,13 +142,13 @@ static int decided_print(struct tool *t, const struct db_source *s, const char *
 static int copy_find(struct tool *t, struct db_source *s)
 {
 	struct db_args a;
-	struct kept k;
+	struct saved_file k;
 	int code = db_args_read(t, &a);
 
 	*s = (struct db_source){ .file = "" };
 	if (code == 0)
 		code = db_source_find(t, a.file, s);
-	if (code == 0 && !kept_read_name(s->file, &k))
+	if (code == 0 && !saved_file_parse_name(s->file, &k))
 		code = tool_fail(t, TOOL_EXIT_USAGE,
 				 "%s is not a saved file (NAME.PNN.replaced-TIME or .damaged-TIME)",
 				 s->path);

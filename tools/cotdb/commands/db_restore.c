@@ -19,8 +19,8 @@
 #include <tdb.h>
 #include <unistd.h>
 #include "tools/cotdb/ask.h"
-#include "daemon/files/aside.h"
-#include "daemon/common/kept.h"
+#include "daemon/files/save.h"
+#include "daemon/common/saved_file.h"
 #include "daemon/common/space.h"
 #include "daemon/common/state_file.h"
 #include "daemon/common/tdb_rc.h"
@@ -50,7 +50,7 @@ struct restore {
 	struct content served, related[RELATED_MAX];
 	struct plan plan;
 	struct cotdb *h;
-	char kept[ASIDE_SIZE]; /* the copy of what was there before; "": none */
+	char kept[SAVE_PATH_SIZE]; /* the copy of what was there before; "": none */
 	bool
 	    has_begun; /* a lost database is served again, but only begun_n of its records are back */
 	size_t begun_n;
@@ -107,7 +107,7 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 		rc = -errno;
 	(void)tdb_close(tdb);
 	if (rc == 0)
-		rc = aside_move(part, path, ASIDE_REPLACED, r->kept);
+		rc = save_by_rename(part, path, SAVE_REPLACED, r->kept);
 	if (rc != 0)
 		(void)unlink(part);
 	return rc;
@@ -488,7 +488,7 @@ static int restore_run(struct restore *r)
 	const char *why = restore_why_unasked(&r->args, s);
 	bool is_new = db_state(s->status, database) == NULL;
 	int rc = ask_connect(r->t, &r->h), code;
-	struct kept k;
+	struct saved_file k;
 
 	if (rc != 0)
 		return ask_failed(r->t, rc);
@@ -508,7 +508,7 @@ static int restore_run(struct restore *r)
 	r->missing_commits = lost_commits(s->status, &s->content);
 	if (code == 0)
 		code = db_is_lost(s->status, database) ? restore_lost(r) : restore_served(r);
-	if (code == 0 && copy_is_settled(r) && kept_read_name(s->file, &k))
+	if (code == 0 && copy_is_settled(r) && saved_file_parse_name(s->file, &k))
 		(void)chmod(s->path, S_IRUSR);
 	return code;
 }

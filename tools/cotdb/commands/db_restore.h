@@ -3,12 +3,12 @@
 #ifndef COTDB_DB_RESTORE_H
 #define COTDB_DB_RESTORE_H
 
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "tools/cotdb/db/source.h"
 
 struct db_restored {
 	size_t added, replaced, deleted;
-	char kept[ASIDE_SIZE]; /* the copy of what was there before; "": there was nothing */
+	char kept[SAVE_PATH_SIZE]; /* the copy of what was there before; "": there was nothing */
 };
 
 /* Brings a copy or backup back, on all nodes in one commit; prints nothing but failures. 0, or the exit

@@ -21,7 +21,7 @@
 #include <unistd.h>
 #include "tools/cotdb/ask.h"
 #include "tools/common/clean.h"
-#include "daemon/common/folder.h"
+#include "daemon/common/directory.h"
 #include "tools/cotdb/db/backup_write.h"
 #include "tools/cotdb/db/source.h"
 #include "lib/status/field.h"

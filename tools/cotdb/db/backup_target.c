@@ -20,7 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "archive.h"
-#include "daemon/common/folder.h"
+#include "daemon/common/directory.h"
 
 #define PLAIN	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
 #define TWO_DIGITS  "[0-9][0-9]"

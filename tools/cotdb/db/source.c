@@ -11,7 +11,7 @@
 #include "tools/cotdb/ask.h"
 #include "backup_file.h"
 #include "restore_plan.h"
-#include "daemon/common/kept.h"
+#include "daemon/common/saved_file.h"
 #include "daemon/files/checksum.h"
 #include "lib/client.h"
 #include "lib/status/field.h"
@@ -109,10 +109,10 @@ int db_source_find(struct tool *t, const char *file, struct db_source *s)
 /* passdb.tdb of passdb.tdb.0, or of a copy's name */
 static void name_of_file(const char *file, char name[CONTENT_NAME_SIZE])
 {
-	struct kept k;
+	struct saved_file k;
 	size_t len;
 
-	if (kept_read_name(file, &k))
+	if (saved_file_parse_name(file, &k))
 		file = k.database;
 	len = strlen(file);
 	if (file != k.database) {

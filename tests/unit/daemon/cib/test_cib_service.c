@@ -415,7 +415,7 @@ static void parameters_of_agents(void **state)
 }
 
 /* An operation that the resource has by its template, or by reference, is changed where it stands */
-static void cures_of_operations_elsewhere(void **state)
+static void fixes_of_operations_elsewhere(void **state)
 {
 #define USUAL                                                                                      \
 	"<operations id=\"usual\">" OP_OF("there", "start", "0", " timeout=\"7s\"") "</"           \
@@ -470,7 +470,7 @@ static void long_texts_end_whole(void **state)
 }
 
 /* What a finding says to type has the names in it, as one word each */
-static void cures_can_be_typed(void **state)
+static void fixes_can_be_typed(void **state)
 {
 	static const struct cib_corosync no_corosync = { .is_known = false };
 	struct cib *cib = read_cib(CLONE("it's; here", FS) CLONE("c_cotdb", COTDB), "", NULL, "");
@@ -496,7 +496,7 @@ static void cures_can_be_typed(void **state)
 }
 
 /* Or no command at all: one that is cut off, or has a control character, is not to be typed */
-static void a_cure_is_a_whole_command(void **state)
+static void a_fix_is_a_whole_command(void **state)
 {
 	struct cib_findings f = { 0 };
 	char name[CIB_TEXT_SIZE / 2] = "";
@@ -583,9 +583,9 @@ int main(void)
 		cmocka_unit_test(failures),
 		cmocka_unit_test(not_installed),
 		cmocka_unit_test(smbd_by_itself),
-		cmocka_unit_test(cures_can_be_typed),
-		cmocka_unit_test(a_cure_is_a_whole_command),
-		cmocka_unit_test(cures_of_operations_elsewhere),
+		cmocka_unit_test(fixes_can_be_typed),
+		cmocka_unit_test(a_fix_is_a_whole_command),
+		cmocka_unit_test(fixes_of_operations_elsewhere),
 		cmocka_unit_test(parameters_of_agents),
 		cmocka_unit_test(long_texts_end_whole),
 		cmocka_unit_test(witness),

@@ -14,21 +14,21 @@
 #include <unistd.h>
 #include "daemon/common/journal.h"
 
-static char folder[64], path[80];
+static char directory[64], path[80];
 
 static int begin(void **state)
 {
 	(void)state;
-	snprintf(folder, sizeof(folder), "test_journal.XXXXXX");
-	assert_non_null(mkdtemp(folder));
-	snprintf(path, sizeof(path), "%s/" JOURNAL_FILE, folder);
-	return journal_open(folder, true);
+	snprintf(directory, sizeof(directory), "test_journal.XXXXXX");
+	assert_non_null(mkdtemp(directory));
+	snprintf(path, sizeof(path), "%s/" JOURNAL_FILE, directory);
+	return journal_open(directory, true);
 }
 
 static int end(void **state)
 {
 	(void)state;
-	return unlink(path) | rmdir(folder);
+	return unlink(path) | rmdir(directory);
 }
 
 static void add(uint64_t first, uint64_t last)
@@ -49,9 +49,9 @@ static void test_newest_survive_restarts(void **state)
 	(void)state;
 	add(1, JOURNAL_EVENTS + 10);
 	expect_keys(11, JOURNAL_EVENTS + 10);
-	assert_int_equal(journal_open(folder, true), 0);
+	assert_int_equal(journal_open(directory, true), 0);
 	add(JOURNAL_EVENTS + 11, JOURNAL_EVENTS + 15);
-	assert_int_equal(journal_open(folder, false), 0);
+	assert_int_equal(journal_open(directory, false), 0);
 	expect_keys(16, JOURNAL_EVENTS + 15);
 	assert_int_equal(journal_count(EVENT_NODE_LOST), JOURNAL_EVENTS + 15);
 	assert_int_equal(journal_count(EVENT_NODE_LEFT), 0);
@@ -66,9 +66,9 @@ static void test_damaged_slots_are_skipped(void **state)
 	assert_int_equal(pwrite(fd, "x", 1, 100), 1);
 	assert_int_equal(ftruncate(fd, lseek(fd, 0, SEEK_END) - 1), 0);
 	close(fd);
-	assert_int_equal(journal_open(folder, true), 0);
+	assert_int_equal(journal_open(directory, true), 0);
 	add(4, 5);
-	assert_int_equal(journal_open(folder, false), 0);
+	assert_int_equal(journal_open(directory, false), 0);
 	expect_keys(2, 5);
 }
 
@@ -92,7 +92,7 @@ static void test_longest_texts_fit(void **state)
 		journal_add(
 		    &(struct event){ EVENT_NODE_FENCED, odd, odd, odd, UINT64_MAX, UINT64_MAX },
 		    "%s", odd);
-	assert_int_equal(journal_open(folder, false), 0);
+	assert_int_equal(journal_open(directory, false), 0);
 	assert_non_null(journal_at(JOURNAL_EVENTS - 1));
 	all = journal_json(0);
 	assert_true(strlen(json_object_to_json_string(all)) < 700U << 10);

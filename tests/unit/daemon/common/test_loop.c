@@ -104,7 +104,7 @@ static void run(void)
 	loop_timer_del(w->loop, t);
 }
 
-static void say_all(void)
+static void write_to_all(void)
 {
 	w->total = 0;
 	w->expected = PAIRS;
@@ -146,7 +146,7 @@ static void test_all_are_served(void **state)
 {
 	(void)state;
 	for (int round = 0; round < 3; round++) {
-		say_all();
+		write_to_all();
 		run();
 		for (size_t i = 0; i < PAIRS; i++)
 			assert_int_equal(w->calls[i], 1);
@@ -160,7 +160,7 @@ static void test_taken_off(void **state)
 	for (int round = 0; round < 4; round++) {
 		w->victim = round % 2 == 0 ? 0 : PAIRS - 1;
 		w->is_victim_replaced = round >= 2;
-		say_all();
+		write_to_all();
 		run();
 		assert_int_equal(w->total, w->expected);
 		if (round < 2)
@@ -181,7 +181,7 @@ static void test_mod(void **state)
 {
 	(void)state;
 	assert_int_equal(loop_mod(w->loop, w->pair[0][0], 0), 0);
-	say_all();
+	write_to_all();
 	w->expected = PAIRS - 1;
 	run();
 	assert_int_equal(w->calls[0], 0);
@@ -303,7 +303,7 @@ static void test_at_end(void **state)
 				 0);
 		loop_set_queued(w->loop, w->pair[i][0]);
 	}
-	say_all();
+	write_to_all();
 	run();
 	assert_int_equal(w->turns, (PAIRS + 63) / 64);
 }
@@ -367,7 +367,7 @@ static void again_at_once(void *data)
 static void test_timer_always_due(void **state)
 {
 	(void)state;
-	say_all();
+	write_to_all();
 	again_at_once(NULL);
 	run();
 	assert_int_equal(w->total, PAIRS);

@@ -18,15 +18,15 @@
 #include <unistd.h>
 #include "daemon/common/socket_path.h"
 
-static char folder[32], own[64], other[64];
+static char directory[32], own[64], other[64];
 
 static int set_up(void **state)
 {
 	(void)state;
-	(void)snprintf(folder, sizeof(folder), "/tmp/cotdb-socket-XXXXXX");
-	assert_non_null(mkdtemp(folder));
-	(void)snprintf(own, sizeof(own), "%s/ctdb/socket", folder);
-	(void)snprintf(other, sizeof(other), "%s/samba/socket", folder);
+	(void)snprintf(directory, sizeof(directory), "/tmp/cotdb-socket-XXXXXX");
+	assert_non_null(mkdtemp(directory));
+	(void)snprintf(own, sizeof(own), "%s/ctdb/socket", directory);
+	(void)snprintf(other, sizeof(other), "%s/samba/socket", directory);
 	return 0;
 }
 
@@ -41,7 +41,7 @@ static int entry_remove(const char *path, const struct stat *st, int type, struc
 static int tear_down(void **state)
 {
 	(void)state;
-	return nftw(folder, entry_remove, 4, FTW_DEPTH | FTW_PHYS);
+	return nftw(directory, entry_remove, 4, FTW_DEPTH | FTW_PHYS);
 }
 
 static int listener(const char *path)
@@ -102,7 +102,7 @@ static void another_spelling_gets_no_link_to_itself(void **state)
 	struct stat st;
 
 	(void)state;
-	(void)snprintf(same, sizeof(same), "%s/samba", folder);
+	(void)snprintf(same, sizeof(same), "%s/samba", directory);
 	assert_int_equal(symlink("ctdb", same), 0);
 	assert_int_equal(socket_path_link(other, own), 0);
 	assert_int_equal(lstat(own, &st), -1);
@@ -111,7 +111,7 @@ static void another_spelling_gets_no_link_to_itself(void **state)
 static void a_socket_is_made_again_unless_another_daemon_has_the_path(void **state)
 {
 	struct socket_listener first, second;
-	char aside[80];
+	char displaced[80];
 	int fd;
 
 	(void)state;
@@ -131,22 +131,22 @@ static void a_socket_is_made_again_unless_another_daemon_has_the_path(void **sta
 	assert_int_equal(close(creat(own, 0600)), 0);
 	assert_int_equal(socket_path_listen(&second, own, SOCK_STREAM, 16), -EEXIST);
 	assert_int_equal(socket_path_listen_again(&second, own, SOCK_STREAM, 16), 0);
-	(void)snprintf(aside, sizeof(aside), "%s" SOCKET_DISPLACED, own);
-	assert_int_equal(access(aside, F_OK), 0);
+	(void)snprintf(displaced, sizeof(displaced), "%s" SOCKET_DISPLACED, own);
+	assert_int_equal(access(displaced, F_OK), 0);
 	close(second.fd);
 	close(first.fd);
 }
 
-#define IN_FOLDER(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
+#define IN_DIRECTORY(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		IN_FOLDER(a_link_leads_to_each_engine),
-		IN_FOLDER(another_daemon_keeps_its_socket),
-		IN_FOLDER(a_file_is_not_replaced),
-		IN_FOLDER(another_spelling_gets_no_link_to_itself),
-		IN_FOLDER(a_socket_is_made_again_unless_another_daemon_has_the_path),
+		IN_DIRECTORY(a_link_leads_to_each_engine),
+		IN_DIRECTORY(another_daemon_keeps_its_socket),
+		IN_DIRECTORY(a_file_is_not_replaced),
+		IN_DIRECTORY(another_spelling_gets_no_link_to_itself),
+		IN_DIRECTORY(a_socket_is_made_again_unless_another_daemon_has_the_path),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

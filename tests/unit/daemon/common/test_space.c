@@ -106,7 +106,7 @@ static void back_with_what_it_had(void **state)
 	assert_true(space_is_back(&o, &had, text, sizeof(text)));
 }
 
-static void commit_needs_room(void **state)
+static void commit_needs_space(void **state)
 {
 	char path[128];
 	int fd;
@@ -146,7 +146,7 @@ static void commit_needs_room(void **state)
 }
 
 /* The sentence tells what there is too little of */
-static void text_tells_what(void **state)
+static void text_names_the_shortage(void **state)
 {
 	struct space s = {
 		.name = "volatile_dir", .path = "/x", .need_bytes = 16 * MIB, .need_inodes = 32
@@ -169,8 +169,8 @@ int main(void)
 		cmocka_unit_test(low_before_short),
 		cmocka_unit_test(log_is_never_short),
 		cmocka_unit_test(back_with_what_it_had),
-		cmocka_unit_test(commit_needs_room),
-		cmocka_unit_test(text_tells_what),
+		cmocka_unit_test(commit_needs_space),
+		cmocka_unit_test(text_names_the_shortage),
 	};
 	int rc;
 

@@ -71,7 +71,7 @@ int peer_say(struct core *c, struct packet p)
 	return peer_input(c, &out);
 }
 
-unsigned int peer_heard(struct core *c, uint8_t type)
+unsigned int peer_count_received(struct core *c, uint8_t type)
 {
 	static uint8_t out[65536];
 	size_t len = peer_output(c, out, sizeof(out));

@@ -16,7 +16,7 @@ int peer_input(struct core *c, struct writer *w);
 /* The same for node2's next packet. Its database is a.tdb and its key "key", unless it names others. */
 int peer_say(struct core *c, struct packet p);
 /* How many packets of this type node1 has sent to node2 since the previous call */
-unsigned int peer_heard(struct core *c, uint8_t type);
+unsigned int peer_count_received(struct core *c, uint8_t type);
 
 /* Delivers a multicast as node2's, which the caller has written with node1's mcast_view() or mcast_begin() */
 void peer_multicast(struct core *c, const struct writer *m);

@@ -127,7 +127,7 @@ static void test_history_decides(void **state)
 }
 
 /* What a lost member has beyond what any client was told of does not come back */
-static void test_untold_commit(void **state)
+static void test_unacknowledged_commit(void **state)
 {
 	const struct has survivor[] = {
 		{ .content = { .generation = 4, .tag = 1, .seq = 50, .has_all = true },
@@ -410,7 +410,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_empty_gives_way),
 		cmocka_unit_test(test_history_decides),
-		cmocka_unit_test(test_untold_commit),
+		cmocka_unit_test(test_unacknowledged_commit),
 		cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_awaited),
 		cmocka_unit_test(test_checksums),

@@ -107,7 +107,7 @@ static void test_fencing_of_the_silent(void **state)
 	static const struct pnn three_nodes[] = { { 0 }, { 1 }, { 2 } };
 
 	(void)state;
-	for (uint32_t told = 0; told < 2; told++) {
+	for (uint32_t reported = 0; reported < 2; reported++) {
 		struct world w;
 		struct core *c = node_alone(&w);
 
@@ -115,18 +115,18 @@ static void test_fencing_of_the_silent(void **state)
 		core_quorum(c, true, ring, three_nodes, 3);
 		core_membership(c, three, 3, ring);
 		core_multicast(c, pnn_of(0), 1, slice_of(w.sent, w.sent_len)); /* our STATE */
-		for (uint32_t pnn = 1; told && pnn <= 2; pnn++)
+		for (uint32_t pnn = 1; reported && pnn <= 2; pnn++)
 			core_started(c, (struct incarnation){ { pnn }, 4711 });
 		c->membership->started_n = 0; /* a plan was delivered meanwhile */
 		for (uint32_t i = 0; i < 2; i++) {
 			w.now += 999;
 			core_tick(c);
-			assert_int_equal(w.fence_requests, told * i);
+			assert_int_equal(w.fence_requests, reported * i);
 			w.now += 1;
 			core_tick(c);
-			assert_int_equal(w.fence_requests, told * (i + 1));
-			assert_int_equal(w.fenced.pnn.v, told * (i + 1));
-			assert_int_equal(w.fenced.boot_id, told * 4711);
+			assert_int_equal(w.fence_requests, reported * (i + 1));
+			assert_int_equal(w.fenced.pnn.v, reported * (i + 1));
+			assert_int_equal(w.fenced.boot_id, reported * 4711);
 		}
 		core_free(c);
 	}

@@ -321,7 +321,7 @@ static void test_idle_memory_is_freed(void **state)
 	}
 }
 
-static int delta_say(struct packet p)
+static int delta_inject(struct packet p)
 {
 	struct writer w = writer_of(wire, sizeof(wire));
 
@@ -354,7 +354,7 @@ static void test_hostile(void **state)
 	grant(1, TYPICAL);
 	next = session_next(session_of(sender));
 	good.n = (uint32_t)next.len;
-#define REFUSED(change) assert_int_equal(delta_say((p = good, change, p)), -EBADMSG)
+#define REFUSED(change) assert_int_equal(delta_inject((p = good, change, p)), -EBADMSG)
 	REFUSED(p.data = frame_of(next, false));
 	REFUSED(p.data = frame_of(slice_of(record, sizeof(record)), true)); /* a bomb */
 	REFUSED(p.data = frame_of(slice_of(record, next.len), true));	    /* no packet */
@@ -372,12 +372,12 @@ static void test_hostile(void **state)
 	REFUSED(p.kept = 1);
 	receiver->config.delta.total_bytes = 2 * good.n;
 	assert_int_equal(core_peer_received(receiver, PEER), 1);
-	assert_int_equal(delta_say(good), CORE_TAKEN);
+	assert_int_equal(delta_inject(good), CORE_TAKEN);
 
 	/* A DELTA in a DELTA */
 	p = (struct packet){ .is_whole = true, .n = OVERHEAD + (uint32_t)good.data.len };
 	p.data = slice_of(memcpy(record, wire, p.n), p.n);
-	assert_int_equal(delta_say(p), -EBADMSG);
+	assert_int_equal(delta_inject(p), -EBADMSG);
 }
 
 int main(void)

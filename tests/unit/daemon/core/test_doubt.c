@@ -18,7 +18,7 @@ static struct core *c;
 static struct core_call call;
 
 /* Of a packet about the key of call */
-static void hear(uint32_t from, struct packet p)
+static void receive(uint32_t from, struct packet p)
 {
 	p.generation = c->active.generation;
 	p.db_id = call.db_id;
@@ -27,9 +27,9 @@ static void hear(uint32_t from, struct packet p)
 	core_run(c);
 }
 
-static void hear_doubt(uint32_t from, uint32_t of)
+static void receive_doubt(uint32_t from, uint32_t of)
 {
-	hear(from, (struct packet){ .type = PACKET_DOUBT, .dmaster = { of } });
+	receive(from, (struct packet){ .type = PACKET_DOUBT, .dmaster = { of } });
 }
 
 /* How many of that type were sent there; *last is lent until the next event */
@@ -92,14 +92,14 @@ static int setup_unswept(void **state)
 {
 	setup_sweeping(state);
 	core_sweep_end(c, call.db_id, c->active.generation);
-	hear(PEER, (struct packet){ .type = PACKET_DONE });
+	receive(PEER, (struct packet){ .type = PACKET_DONE });
 	return 0;
 }
 
 static int setup(void **state)
 {
 	setup_unswept(state);
-	hear(LOST, (struct packet){ .type = PACKET_DONE });
+	receive(LOST, (struct packet){ .type = PACKET_DONE });
 	assert_false(c->is_recovering);
 	return 0;
 }
@@ -119,22 +119,22 @@ static void test_claim_needs_its_answer(void **state)
 	key_with(SELF, PEER);
 	core_call(c, 1, 1, &call);
 	assert_int_equal(sent(PEER, PACKET_CLAIM, &claim), 1);
-	hear(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn - 1 });
+	receive(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn - 1 });
 	assert_false(w.has_record);
-	hear(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn });
+	receive(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn });
 	assert_int_equal(w.replies, 1);
 	w.record_len = 3;
-	hear(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn });
+	receive(PEER, (struct packet){ .type = PACKET_CLAIMED, .rsn = claim.rsn });
 	assert_int_equal(w.record_len, 3);
 }
 
 /* No survivor has anything of the record: is it served? */
 static bool is_new(void)
 {
-	hear_doubt(PEER, LOST);
+	receive_doubt(PEER, LOST);
 	core_call(c, 1, 1, &call);
 	assert_int_equal(w.replies, 0);
-	hear(PEER, (struct packet){ .type = PACKET_HAS });
+	receive(PEER, (struct packet){ .type = PACKET_HAS });
 	return w.replies == 1;
 }
 
@@ -156,7 +156,7 @@ static void test_claimed_waits_and_is_counted(void **state)
 	struct packet count = { 0 };
 
 	(void)state;
-	hear(LOST, (struct packet){ .type = PACKET_CLAIM, .rsn = 7 });
+	receive(LOST, (struct packet){ .type = PACKET_CLAIM, .rsn = 7 });
 	assert_false(is_new());
 	doubt_tick(c);
 	doubt_tick(c);
@@ -172,8 +172,8 @@ static void test_arrival_is_reported(void **state)
 
 	(void)state;
 	key_with(LOST, PEER);
-	hear_doubt(PEER, LOST);
-	hear(PEER, (struct packet){ .type = PACKET_GRANT, .rsn = 9 });
+	receive_doubt(PEER, LOST);
+	receive(PEER, (struct packet){ .type = PACKET_GRANT, .rsn = 9 });
 	assert_int_equal(sent(PEER, PACKET_LOCATION, &location), 1);
 	assert_int_equal(location.rsn, 9);
 }
@@ -182,9 +182,9 @@ static void test_arrival_is_reported(void **state)
 static void test_failed_copy_leaves_trace(void **state)
 {
 	(void)state;
-	hear_doubt(PEER, LOST);
+	receive_doubt(PEER, LOST);
 	w.is_full = true;
-	hear(LOST, (struct packet){ .type = PACKET_COPY, .rsn = 9 });
+	receive(LOST, (struct packet){ .type = PACKET_COPY, .rsn = 9 });
 	w.is_full = false;
 	assert_false(w.has_record);
 	assert_false(is_new());
@@ -198,15 +198,16 @@ static void test_no_return_to_a_silent_lmaster(void **state)
 
 	(void)state;
 	core_vacuum_tune(c, 0, 1000);
-	hear(PEER, (struct packet){ .type = PACKET_GRANT, .rsn = 9 });
+	receive(PEER, (struct packet){ .type = PACKET_GRANT, .rsn = 9 });
 	vacuum_tick(c);
 	assert_int_equal(sent(LOST, PACKET_OFFER, &offer), 1);
 	assert_int_equal(w.header.dmaster.v, SELF);
 	assert_in_range(offer.data.len, 1, sizeof(entries));
 	for (size_t i = 0; i < offer.data.len; i++)
 		entries[i] = offer.data.p[i];
-	hear(LOST, (struct packet){
-		       .type = PACKET_WANTED, .n = 1, .data = slice_of(entries, offer.data.len) });
+	receive(LOST, (struct packet){ .type = PACKET_WANTED,
+				       .n = 1,
+				       .data = slice_of(entries, offer.data.len) });
 	assert_int_equal(sent(LOST, PACKET_RETURN, NULL), 1);
 	assert_int_equal(w.header.dmaster.v, LOST);
 }
@@ -216,9 +217,9 @@ static void test_drained_is_not_cached(void **state)
 	struct packet grant = { 0 };
 
 	(void)state;
-	hear(LOST, (struct packet){ .type = PACKET_ADOPT, .rsn = 9, .is_new = true });
-	hear(SELF,
-	     (struct packet){ .type = PACKET_FORWARD, .orig = PEER, .forward = FORWARD_IS_DRAIN });
+	receive(LOST, (struct packet){ .type = PACKET_ADOPT, .rsn = 9, .is_new = true });
+	receive(SELF, (struct packet){
+			  .type = PACKET_FORWARD, .orig = PEER, .forward = FORWARD_IS_DRAIN });
 	assert_int_equal(sent(PEER, PACKET_GRANT, &grant), 1);
 	assert_int_equal(grant.flags, RECORD_MIGRATED_WITH_DATA);
 }
@@ -228,10 +229,10 @@ static void test_request_outlives_an_old_location(void **state)
 {
 	(void)state;
 	key_with(SELF, PEER);
-	hear(PEER, (struct packet){ .type = PACKET_LOCATION, .dmaster = { LOST }, .rsn = 5 });
-	hear_doubt(PEER, LOST);
+	receive(PEER, (struct packet){ .type = PACKET_LOCATION, .dmaster = { LOST }, .rsn = 5 });
+	receive_doubt(PEER, LOST);
 	core_call(c, 1, 1, &call);
-	hear(PEER, (struct packet){ .type = PACKET_LOCATION, .dmaster = { PEER }, .rsn = 7 });
+	receive(PEER, (struct packet){ .type = PACKET_LOCATION, .dmaster = { PEER }, .rsn = 7 });
 	w.now += 1000;
 	parked_tick(c);
 	core_run(c);
@@ -243,8 +244,8 @@ static void test_two_members_in_doubt(void **state)
 {
 	(void)state;
 	member_add();
-	hear_doubt(PEER, LOST);
-	hear_doubt(FOURTH, PEER);
+	receive_doubt(PEER, LOST);
+	receive_doubt(FOURTH, PEER);
 	assert_true(c->node[FOURTH]->is_shunned);
 	assert_false(c->node[PEER]->is_shunned);
 	assert_false(doubt_is_agreed(c));
@@ -255,13 +256,13 @@ static void test_answer_before_doubt_does_not_count(void **state)
 {
 	(void)state;
 	member_add();
-	hear_doubt(FOURTH, LOST);
+	receive_doubt(FOURTH, LOST);
 	core_call(c, 1, 1, &call);
-	hear(FOURTH, (struct packet){ .type = PACKET_HAS });
-	hear(PEER, (struct packet){ .type = PACKET_HAS });
-	hear_doubt(PEER, LOST);
+	receive(FOURTH, (struct packet){ .type = PACKET_HAS });
+	receive(PEER, (struct packet){ .type = PACKET_HAS });
+	receive_doubt(PEER, LOST);
 	assert_int_equal(w.replies, 0);
-	hear(PEER, (struct packet){ .type = PACKET_HAS });
+	receive(PEER, (struct packet){ .type = PACKET_HAS });
 	assert_int_equal(w.replies, 1);
 }
 
@@ -275,7 +276,7 @@ static void test_sweep_leaves_out(void **state)
 	(void)state;
 	core_sweep_batch(c, call.db_id, c->active.generation, &e, 1);
 	key_with(LOST, PEER);
-	hear_doubt(PEER, LOST);
+	receive_doubt(PEER, LOST);
 	e.key = call.key;
 	core_sweep_batch(c, call.db_id, c->active.generation, &e, 1);
 	key_with(PEER, SELF);
@@ -292,11 +293,11 @@ static void test_nothing_is_counted_twice(void **state)
 	const struct core_traverse_entry no_header = { call.key, slice_of("x", 1) };
 
 	(void)state;
-	hear(PEER, theirs); /* before any doubt */
-	hear(LOST, (struct packet){ .type = PACKET_CLAIM, .rsn = 7 });
-	hear_doubt(PEER, LOST);
-	hear(PEER, theirs);
-	hear(PEER, theirs);
+	receive(PEER, theirs); /* before any doubt */
+	receive(LOST, (struct packet){ .type = PACKET_CLAIM, .rsn = 7 });
+	receive_doubt(PEER, LOST);
+	receive(PEER, theirs);
+	receive(PEER, theirs);
 	for (unsigned int reads = 1; reads <= 2; reads++) {
 		if (reads == 2) /* the pass begins again */
 			doubt_count_db_closed(c, db_get(c, call.db_id));
@@ -314,7 +315,7 @@ static void test_nothing_is_counted_twice(void **state)
 static void test_count_skips_a_frozen_database(void **state)
 {
 	(void)state;
-	hear_doubt(PEER, LOST);
+	receive_doubt(PEER, LOST);
 	db_get(c, call.db_id)->wipe.fsm.state = WIPE_FROZEN;
 	doubt_tick(c);
 	doubt_tick(c);
@@ -330,14 +331,14 @@ static void test_all_of_many_copies_are_revoked(void **state)
 		member_add();
 	w.has_record = true;
 	for (uint32_t i = 1; i < c->active.n; i++) {
-		hear(PEER, (struct packet){ .type = PACKET_FORWARD, .orig = i | ORIG_READONLY });
+		receive(PEER, (struct packet){ .type = PACKET_FORWARD, .orig = i | ORIG_READONLY });
 		assert_int_equal(sent(i, PACKET_COPY, NULL), 1);
 	}
 	core_call(c, 1, 1, &call);
 	for (uint32_t i = 1; i < c->active.n; i++) {
 		assert_int_equal(sent(i, PACKET_REVOKE, NULL), 1);
 		assert_int_equal(w.replies, 0);
-		hear(i, (struct packet){ .type = PACKET_REVOKED });
+		receive(i, (struct packet){ .type = PACKET_REVOKED });
 	}
 	assert_int_equal(w.replies, 1);
 }
@@ -345,12 +346,12 @@ static void test_all_of_many_copies_are_revoked(void **state)
 static void test_impossible_doubts(void **state)
 {
 	(void)state;
-	hear_doubt(PEER, SELF);
-	hear_doubt(PEER, PEER);
-	hear_doubt(PEER, 7);
-	hear_doubt(PEER, UINT32_MAX);
+	receive_doubt(PEER, SELF);
+	receive_doubt(PEER, PEER);
+	receive_doubt(PEER, 7);
+	receive_doubt(PEER, UINT32_MAX);
 	c->membership->has_deputies = false;
-	hear_doubt(PEER, LOST);
+	receive_doubt(PEER, LOST);
 	assert_null(c->records->doubt);
 }
 
@@ -377,10 +378,10 @@ static void test_nothing_is_asked_for_a_client_that_is_gone(void **state)
 	(void)state;
 	key_with(LOST, PEER);
 	core_call(c, 1, 1, &call);
-	hear(LOST,
-	     (struct packet){ .type = PACKET_FORWARD, .rsn = 5, .forward = FORWARD_IS_DEFINITIVE });
+	receive(LOST, (struct packet){
+			  .type = PACKET_FORWARD, .rsn = 5, .forward = FORWARD_IS_DEFINITIVE });
 	core_client_gone(c, 1);
-	hear_doubt(PEER, LOST);
+	receive_doubt(PEER, LOST);
 	assert_int_equal(sent(PEER, PACKET_REQUEST, NULL), 0);
 	core_call(c, 2, 1, &call);
 	assert_int_equal(sent(PEER, PACKET_REQUEST, NULL), 1);
@@ -391,7 +392,7 @@ static void test_second_hop_is_counted(void **state)
 {
 	(void)state;
 	w.has_record = true;
-	hear(PEER, (struct packet){ .type = PACKET_FORWARD, .orig = LOST });
+	receive(PEER, (struct packet){ .type = PACKET_FORWARD, .orig = LOST });
 	assert_int_equal(sent(LOST, PACKET_GRANT, NULL), 1);
 	assert_int_equal(c->count.hops_2, 1);
 	assert_int_equal(db_get(c, call.db_id)->count.hops_2, 1);
@@ -418,7 +419,7 @@ static void test_traverse_goes_on_without_the_lost(void **state)
 	assert_int_equal(who.node_n, 0);
 	assert_int_equal(core_traverse(c, 1, &t), 0);
 	core_client_drained(c, 1);
-	hear_doubt(PEER, LOST);
+	receive_doubt(PEER, LOST);
 	w.now += SETTLE_MS;
 	core_traverse_waits(c, w.now, waits_note, &who);
 	assert_true(who.node_n == 2 && who.oldest_ms == began_ms);
@@ -430,9 +431,9 @@ static void test_traverse_goes_on_without_the_lost(void **state)
 	assert_int_equal(w.reads, 1);
 	core_traverse_read_end(c, w.read[0].cookie, CORE_CHAIN_END, 0);
 	assert_int_equal(w.failed, 0);
-	hear(PEER, (struct packet){ .type = PACKET_TRAVERSE_END,
-				    .ticket = ask.ticket,
-				    .round = ask.round }); /* malformed */
+	receive(PEER, (struct packet){ .type = PACKET_TRAVERSE_END,
+				       .ticket = ask.ticket,
+				       .round = ask.round }); /* malformed */
 	assert_int_equal(w.failed, 1);
 	assert_non_null(strstr(w.why, "not fenced yet"));
 }

@@ -72,7 +72,7 @@ static void record_set(uint32_t dmaster, uint32_t flags)
 }
 
 /* The type of the last packet for the peer since the previous call, or 0 */
-static uint8_t heard(struct core *c)
+static uint8_t sent_to_peer(struct core *c)
 {
 	static uint8_t out[65536];
 	size_t len = peer_output(c, out, sizeof(out));
@@ -126,11 +126,11 @@ static void test_no_answer_from_a_failing_file(void **state)
 		struct core *c = watched(node_with_peer(&w));
 
 		record_set(1, RECORD_IS_COPY);
-		(void)heard(c);
+		(void)sent_to_peer(c);
 		*cases[i].fault = true;
 		(void)peer_say(c, (struct packet){ .type = cases[i].type, .rsn = 30 });
 		assert_int_equal(seen.retired, cases[i].why);
-		assert_int_equal(heard(c), 0);
+		assert_int_equal(sent_to_peer(c), 0);
 		assert_int_equal(w.header.rsn, 20);
 		core_free(c);
 	}
@@ -152,13 +152,13 @@ static void test_record_cannot_be_given(void **state)
 	record_set(0, 0);
 	w.record_len = CORE_MAX_RECORD + 1;
 	assert_int_equal(peer_say(c, ask), CORE_TAKEN);
-	assert_int_equal(heard(c), PACKET_REFUSED);
+	assert_int_equal(sent_to_peer(c), PACKET_REFUSED);
 	assert_int_equal(w.header.dmaster.v, 0);
 	assert_int_equal(seen.retired, REASON_NONE);
 	ops.get = get_damaged; /* it would refuse for ever */
 	(void)peer_say(c, ask);
 	assert_int_equal(seen.retired, REASON_ENGINE_RESTARTING);
-	assert_int_equal(heard(c), 0);
+	assert_int_equal(sent_to_peer(c), 0);
 	core_free(c);
 }
 
@@ -179,11 +179,11 @@ static void test_record_cannot_be_vacuumed(void **state)
 	core_sweep_end(c, A_ID, core_generation(c));
 	core_vacuum_tune(c, 100, 1000);
 	core_call(c, 1, 1, &(struct core_call){ .db_id = A_ID, .callid = CALL_NULL, .key = NAME });
-	for (int is_mended = 0; is_mended < 2; is_mended++) {
+	for (int is_repaired = 0; is_repaired < 2; is_repaired++) {
 		w.now += 100;
 		core_tick(c);
-		assert_int_equal(w.has_record, !is_mended);
-		assert_int_equal(location_known(c, A_ID, NAME) == NULL, is_mended);
+		assert_int_equal(w.has_record, !is_repaired);
+		assert_int_equal(location_known(c, A_ID, NAME) == NULL, is_repaired);
 		ops = good;
 	}
 	core_free(c);
@@ -199,7 +199,7 @@ static void call_and_wait(struct core *c, const struct core_call *call)
 	}
 }
 
-static void test_new_record_finds_no_room(void **state)
+static void test_new_record_finds_no_space(void **state)
 {
 	struct core *c = watched(node_alone(&w));
 	const struct core_call call = { .db_id = A_ID, .callid = CALL_NULL, .key = NAME };
@@ -374,7 +374,7 @@ static void test_bad_commits_are_declined(void **state)
 	(void)state;
 	for (size_t i = 0; i < CASES; i++) {
 		assert_int_equal(peer_say(c, cases[i]), CORE_TAKEN);
-		assert_int_equal(heard(c), PACKET_DECLINED);
+		assert_int_equal(sent_to_peer(c), PACKET_DECLINED);
 		assert_int_equal(c->replicas->prepared_bytes, 0);
 	}
 	core_commit(c, 1, 1, P_ID, records_of(4));
@@ -562,7 +562,7 @@ int main(void)
 		cmocka_unit_test(test_too_many_databases),
 		cmocka_unit_test(test_send_queue_full),
 		cmocka_unit_test(test_record_cannot_be_vacuumed),
-		cmocka_unit_test(test_new_record_finds_no_room),
+		cmocka_unit_test(test_new_record_finds_no_space),
 		cmocka_unit_test(test_commit_names_who_does_not_answer),
 		cmocka_unit_test(test_settled_commit_leaves_a_foreign_name),
 	};

@@ -526,7 +526,7 @@ static void test_witness_of_a_node_that_was_kept_out(void **state)
 }
 
 /* Otherwise it would begin empty at its next attach */
-static void test_no_room_for_a_database_with_a_floor(void **state)
+static void test_no_space_for_a_database_with_a_floor(void **state)
 {
 	struct world w;
 	struct core *c = started(&w, NULL, stored);
@@ -694,7 +694,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_format),
-		cmocka_unit_test(test_no_room_for_a_database_with_a_floor),
+		cmocka_unit_test(test_no_space_for_a_database_with_a_floor),
 		cmocka_unit_test(test_below_the_floor),
 		cmocka_unit_test(test_witness_cannot_vouch),
 		cmocka_unit_test(test_witness_is_out_of_date),

@@ -24,7 +24,7 @@ static int setup(void **state)
 {
 	(void)state;
 	c = node_with_peer(&w);
-	(void)peer_heard(c, 0);
+	(void)peer_count_received(c, 0);
 	return 0;
 }
 
@@ -162,7 +162,7 @@ static void test_accept_of_another_plan(void **state)
 }
 
 /* This node would hold back all packets behind the first one for that database */
-static void test_no_room_for_a_database_of_the_peer(void **state)
+static void test_no_space_for_a_database_of_the_peer(void **state)
 {
 	static struct states with, without;
 
@@ -217,7 +217,7 @@ static void test_message_to_the_active(void **state)
 	core_register(c, 1, 7);
 	core_message(c, CORE_BROADCAST_ACTIVE, 7, NAME);
 	assert_int_equal(w.messages, 1);
-	assert_int_equal(peer_heard(c, PACKET_MESSAGE), 1);
+	assert_int_equal(peer_count_received(c, PACKET_MESSAGE), 1);
 }
 
 static void test_truncated_state(void **state)
@@ -375,7 +375,7 @@ int main(void)
 		TEST(test_the_oldest_fact_makes_way),
 		TEST(test_group_without_this_node),
 		TEST(test_accept_of_another_plan),
-		TEST(test_no_room_for_a_database_of_the_peer),
+		TEST(test_no_space_for_a_database_of_the_peer),
 		TEST(test_bad_arguments),
 		TEST(test_many_calls_for_a_long_key),
 		TEST(test_message_to_the_active),

@@ -92,7 +92,7 @@ static struct slice encoded(const struct packet *p)
 
 static void test_golden(void **state)
 {
-	const char *folder = getenv("srcdir");
+	const char *directory = getenv("srcdir");
 	char path[4096], line[512], got[512];
 	uint8_t type = 1;
 	FILE *f;
@@ -101,7 +101,7 @@ static void test_golden(void **state)
 	if (IS_BIG_ENDIAN)
 		not_run("its packets were recorded on a little-endian machine");
 	snprintf(path, sizeof(path), "%s/tests/unit/golden/packets.txt",
-		 folder != NULL ? folder : ".");
+		 directory != NULL ? directory : ".");
 	f = fopen(path, "r");
 	assert_non_null(f);
 	for (; fgets(line, sizeof(line), f) != NULL; type++) {

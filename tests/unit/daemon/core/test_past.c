@@ -13,7 +13,7 @@
 enum { MARK_DELAY_MS = 200 };
 
 static struct past p;
-static char told[1024]; /* to the engine */
+static char reported[1024]; /* to the engine */
 
 static void op_multicast(void *world, const void *msg, size_t len)
 {
@@ -22,9 +22,9 @@ static void op_multicast(void *world, const void *msg, size_t len)
 
 static void told_add(const char *what, uint32_t pnn, uint64_t boot_id)
 {
-	size_t len = strlen(told);
+	size_t len = strlen(reported);
 
-	(void)snprintf(told + len, sizeof(told) - len, "%s %u/%llu; ", what, pnn,
+	(void)snprintf(reported + len, sizeof(reported) - len, "%s %u/%llu; ", what, pnn,
 		       (unsigned long long)boot_id);
 }
 
@@ -81,7 +81,7 @@ static int set_up(void **state)
 	assert_non_null(past_write(&p, 1000, false));
 	past_written(&p, true);
 	assert_true(past_is_written(&p));
-	told[0] = '\0';
+	reported[0] = '\0';
 	return 0;
 }
 
@@ -131,18 +131,18 @@ static void a_mark_does_not_wait_for_long(void **state)
 	assert_non_null(past_write(&p, 3000, true)); /* nor when the supervisor ends */
 }
 
-static void a_new_engine_hears_all(void **state)
+static void a_new_engine_receives_all(void **state)
 {
 	(void)state;
 	(void)past_resolved(&p, (struct resolved){ plan.active[1], false }, 2000);
 	past_tell(&p);
-	assert_string_equal(told, "left 1/101; started 2/102; supervisor 1/2; supervisor 2/2; "
-				  "supervisor 0/2; revoked 1/101; ");
-	told[0] = '\0';
+	assert_string_equal(reported, "left 1/101; started 2/102; supervisor 1/2; supervisor 2/2; "
+				      "supervisor 0/2; revoked 1/101; ");
+	reported[0] = '\0';
 	past_ring(&p, three, 1); /* out of sight, beside somebody who is known only there */
-	assert_string_equal(told, "");
+	assert_string_equal(reported, "");
 	past_ring(&p, three, 3);
-	assert_string_equal(told, "left 1/101; ");
+	assert_string_equal(reported, "left 1/101; ");
 }
 
 /* A node that starts again and again does not displace the others */
@@ -178,7 +178,7 @@ int main(void)
 		cmocka_unit_test_setup(a_plan_is_written_at_once, set_up),
 		cmocka_unit_test_setup(a_mark_waits_for_a_plan, set_up),
 		cmocka_unit_test_setup(a_mark_does_not_wait_for_long, set_up),
-		cmocka_unit_test_setup(a_new_engine_hears_all, set_up),
+		cmocka_unit_test_setup(a_new_engine_receives_all, set_up),
 		cmocka_unit_test_setup(the_last_of_each_node_are_kept, set_up),
 		cmocka_unit_test_setup(stays_for_the_others_after_a_clean_stop, set_up),
 	};

@@ -14,7 +14,7 @@ static struct world w;
 static struct core *c;
 static struct core_call call;
 
-static void say(struct packet p)
+static void inject(struct packet p)
 {
 	p.key = call.key;
 	assert_int_equal(peer_say(c, p), CORE_TAKEN);
@@ -36,7 +36,7 @@ static void begin_recovering(uint32_t lmaster)
 static void recover(void)
 {
 	core_sweep_end(c, call.db_id, core_generation(c));
-	say((struct packet){ .type = PACKET_DONE });
+	inject((struct packet){ .type = PACKET_DONE });
 	assert_false(c->is_recovering);
 }
 
@@ -75,10 +75,10 @@ static void test_record_vanishes_during_a_revoke(void **state)
 	w.has_record = true;
 	w.header = (struct record_header){ .rsn = 20, .flags = RECORD_IS_LENT };
 	core_call(c, 1, 1, &call);
-	assert_int_equal(peer_heard(c, PACKET_REVOKE), 1);
+	assert_int_equal(peer_count_received(c, PACKET_REVOKE), 1);
 	w.has_record = false;
-	say((struct packet){ .type = PACKET_REVOKED });
-	assert_int_equal(peer_heard(c, PACKET_REQUEST), 1);
+	inject((struct packet){ .type = PACKET_REVOKED });
+	assert_int_equal(peer_count_received(c, PACKET_REQUEST), 1);
 	assert_int_equal(w.replies, 0);
 	assert_false(w.has_record);
 	core_free(c);
@@ -93,15 +93,15 @@ static void begin_missing(void)
 {
 	begin(PEER);
 	core_call(c, 1, 1, &call);
-	say(is_here);
-	assert_int_equal(peer_heard(c, PACKET_REQUEST), 1);
+	inject(is_here);
+	assert_int_equal(peer_count_received(c, PACKET_REQUEST), 1);
 }
 
 /* Step 1 of lost.c */
 static void search_begins(void)
 {
 	tick_after(1000);
-	assert_int_equal(peer_heard(c, PACKET_REQUEST), 1);
+	assert_int_equal(peer_count_received(c, PACKET_REQUEST), 1);
 }
 
 /* It has vanished only if no other node owns it (R9) */
@@ -111,10 +111,10 @@ static void test_missing_record_is_elsewhere(void **state)
 	for (int has = 0; has <= HAS_IT; has += HAS_IT) {
 		begin_missing();
 		search_begins();
-		say(is_here);
-		assert_int_equal(peer_heard(c, PACKET_WHOHAS), 1);
-		say((struct packet){ .type = PACKET_HAS, .rsn = 6, .has = (uint8_t)has });
-		assert_int_equal(peer_heard(c, PACKET_REQUEST), has == HAS_IT);
+		inject(is_here);
+		assert_int_equal(peer_count_received(c, PACKET_WHOHAS), 1);
+		inject((struct packet){ .type = PACKET_HAS, .rsn = 6, .has = (uint8_t)has });
+		assert_int_equal(peer_count_received(c, PACKET_REQUEST), has == HAS_IT);
 		assert_int_equal(w.retired, has != HAS_IT);
 		assert_int_equal(w.replies, 0);
 		core_free(c);
@@ -126,11 +126,11 @@ static void verdict_behind(struct packet p)
 {
 	begin_missing();
 	search_begins();
-	say(is_here);
-	assert_int_equal(peer_heard(c, PACKET_WHOHAS), 1);
+	inject(is_here);
+	assert_int_equal(peer_count_received(c, PACKET_WHOHAS), 1);
 	w.is_locked_outside = true;
-	say(p);
-	say((struct packet){ .type = PACKET_HAS });
+	inject(p);
+	inject((struct packet){ .type = PACKET_HAS });
 	w.is_locked_outside = false;
 	core_key_unlocked(c, call.db_id, call.key);
 	assert_int_equal(w.retired, 0);
@@ -151,8 +151,8 @@ static void test_lmaster_speaks_before_the_verdict(void **state)
 {
 	(void)state;
 	verdict_behind(is_here);
-	assert_int_equal(peer_heard(c, PACKET_WHOHAS), 1);
-	say((struct packet){ .type = PACKET_HAS });
+	assert_int_equal(peer_count_received(c, PACKET_WHOHAS), 1);
+	inject((struct packet){ .type = PACKET_HAS });
 	assert_int_equal(w.retired, 1);
 	core_free(c);
 }
@@ -169,7 +169,7 @@ static void test_search_is_answered_by_a_former_owner(void **state)
 	p.db_id = call.db_id;
 	p.key = call.key;
 	parts_packet(c, pnn_of(THIRD), &p);
-	assert_int_equal(peer_heard(c, PACKET_WHOHAS), 0);
+	assert_int_equal(peer_count_received(c, PACKET_WHOHAS), 0);
 	search_begins();
 	core_free(c);
 }
@@ -180,9 +180,9 @@ static void test_no_search_behind_a_lock(void **state)
 	(void)state;
 	begin_missing();
 	w.is_locked_outside = true;
-	say((struct packet){ .type = PACKET_GRANT, .rsn = 5 });
+	inject((struct packet){ .type = PACKET_GRANT, .rsn = 5 });
 	tick_after(1000);
-	assert_int_equal(peer_heard(c, PACKET_REQUEST), 0);
+	assert_int_equal(peer_count_received(c, PACKET_REQUEST), 0);
 	w.is_locked_outside = false;
 	core_key_unlocked(c, call.db_id, call.key);
 	assert_int_equal(w.replies, 1);
@@ -202,12 +202,12 @@ static void test_erase_waits(void **state)
 		core_vacuum_tune(c, DELAY_MS, INTERVAL_MS);
 		w.has_record = true;
 		w.header = (struct record_header){ .rsn = 20, .flags = RECORD_MIGRATED_WITH_DATA };
-		say((struct packet){ .type = PACKET_LOCATION, .dmaster = { SELF }, .rsn = 20 });
+		inject((struct packet){ .type = PACKET_LOCATION, .dmaster = { SELF }, .rsn = 20 });
 		core_vacuum_schedule(c, call.db_id, call.key);
 		for (unsigned int is_gone = 0; is_gone < 2; is_gone++) {
 			*obstacle = !is_gone;
 			vacuum_after(DELAY_MS);
-			assert_int_equal(peer_heard(c, PACKET_ERASE), is_gone);
+			assert_int_equal(peer_count_received(c, PACKET_ERASE), is_gone);
 			assert_int_equal(w.header.rsn, 20 + is_gone);
 		}
 		core_free(c);
@@ -236,7 +236,7 @@ static void test_pass_is_stuck(void **state)
 	core_free(c);
 }
 
-static void test_pass_waits_for_room(void **state)
+static void test_pass_waits_for_space(void **state)
 {
 	(void)state;
 	begin(SELF);
@@ -284,8 +284,8 @@ static void test_who_waits(void **state)
 	w.now += 10;
 	w.is_locked_outside = true;
 	core_call(c, 2, 1, &call);
-	say((struct packet){ .type = PACKET_FORWARD, .orig = PEER });
-	say((struct packet){ .type = PACKET_WHOHAS });
+	inject((struct packet){ .type = PACKET_FORWARD, .orig = PEER });
+	inject((struct packet){ .type = PACKET_WHOHAS });
 	core_waiters(c, call.db_id, call.key, &who);
 	assert_true(who.is_locked && who.calls == 2 && who.oldest_ms == began_ms);
 	assert_true(who.node_n == 1 && who.node[0].v == PEER);
@@ -313,13 +313,13 @@ static void test_which_nodes_wait(void **state)
 
 	(void)state;
 	begin_recovering(SELF);
-	say((struct packet){ .type = PACKET_REQUEST, .orig = PEER });
+	inject((struct packet){ .type = PACKET_REQUEST, .orig = PEER });
 	assert_int_equal(nodes_waiting(), 1);
 	for (parked.orig = SELF; parked.orig <= THIRD; parked.orig++)
-		say(parked);
+		inject(parked);
 	assert_int_equal(nodes_waiting(), 2);
 	w.is_locked_outside = true;
-	say((struct packet){ .type = PACKET_WHOHAS });
+	inject((struct packet){ .type = PACKET_WHOHAS });
 	core_left(c, (struct incarnation){ { PEER }, PEER_BOOT });
 	core_membership(c, both, 1, ring);
 	deliver(&w);
@@ -353,7 +353,7 @@ int main(void)
 		cmocka_unit_test(test_no_search_behind_a_lock),
 		cmocka_unit_test(test_erase_waits),
 		cmocka_unit_test(test_pass_is_stuck),
-		cmocka_unit_test(test_pass_waits_for_room),
+		cmocka_unit_test(test_pass_waits_for_space),
 		cmocka_unit_test(test_new_record_is_above_an_orphan),
 		cmocka_unit_test(test_who_waits),
 		cmocka_unit_test(test_which_nodes_wait),

@@ -56,10 +56,10 @@ static void test_queue_stays_small(void **state)
 	struct packet p;
 
 	(void)state;
-	(void)peer_heard(c, 0);
+	(void)peer_count_received(c, 0);
 	for (uint64_t i = 0; i < 1000; i++) {
 		core_message(c, 1, i, slice_of(buf, 1000));
-		assert_int_equal(peer_heard(c, PACKET_MESSAGE), 1);
+		assert_int_equal(peer_count_received(c, PACKET_MESSAGE), 1);
 		if (i >= BEHIND)
 			peer_say(c, (struct packet){ .ack = s->next_seq - 1 - BEHIND,
 						     .type = PACKET_ACK });
@@ -69,7 +69,7 @@ static void test_queue_stays_small(void **state)
 	assert_int_equal(core_peer_up(c, pnn_of(1), PEER_BOOT, s->next_seq - 2), 0);
 	assert_int_equal(packet_decode(slice_of(buf, peer_output(c, buf, sizeof(buf))), &p), 0);
 	assert_int_equal(p.srvid, 999);
-	(void)peer_heard(c, 0);
+	(void)peer_count_received(c, 0);
 
 	/* A large packet stays until all of it is sent, whatever the peer says. Then its memory is freed. */
 	core_message(c, 1, 7, slice_of(buf, sizeof(buf)));
@@ -78,7 +78,7 @@ static void test_queue_stays_small(void **state)
 	assert_int_equal(s->sent - s->acked, 100);
 	core_peer_sent(c, pnn_of(1), s->end - s->sent);
 	core_message(c, 1, 7, slice_of(buf, 1));
-	(void)peer_heard(c, 0);
+	(void)peer_count_received(c, 0);
 	peer_say(c, (struct packet){ .type = PACKET_ACK, .ack = s->next_seq - 1 });
 	assert_int_equal(s->size, 0);
 	core_free(c);
@@ -95,7 +95,7 @@ static void test_much_is_acknowledged_at_once(void **state)
 	(void)state;
 	for (size_t i = 0; i < (256 << 10) / sizeof(data); i++)
 		assert_int_equal(peer_say(c, p), CORE_TAKEN);
-	assert_int_equal(peer_heard(c, PACKET_ACK), 1);
+	assert_int_equal(peer_count_received(c, PACKET_ACK), 1);
 	core_free(c);
 }
 

@@ -25,7 +25,7 @@ static struct core *begin(struct world *w)
 }
 
 /* The last packet of that type which node1 sends within a moment; n is 0 if there is none */
-static struct packet heard(struct world *w, uint8_t type)
+static struct packet sent_to_peer(struct world *w, uint8_t type)
 {
 	static uint8_t out[65536];
 	struct packet found = { 0 }, p;
@@ -46,7 +46,7 @@ static struct packet heard(struct world *w, uint8_t type)
 	return found;
 }
 
-static void say(struct core *c, uint8_t type, uint64_t ticket, uint32_t n, struct slice data)
+static void inject(struct core *c, uint8_t type, uint64_t ticket, uint32_t n, struct slice data)
 {
 	uint8_t buf[256];
 	struct writer w = peer_packet(buf, sizeof(buf), type, core_generation(c),
@@ -60,7 +60,7 @@ static void say(struct core *c, uint8_t type, uint64_t ticket, uint32_t n, struc
 }
 
 /* VOID or ERASE for the record */
-static void say_entry(struct core *c, uint8_t type)
+static void inject_entry(struct core *c, uint8_t type)
 {
 	uint8_t buf[64];
 	struct writer w = writer_of(buf, sizeof(buf));
@@ -68,13 +68,13 @@ static void say_entry(struct core *c, uint8_t type)
 	writer_u64(&w, RSN);
 	writer_u8(&w, 0);
 	writer_block(&w, KEY.p, KEY.len);
-	say(c, type, 1, 1, slice_of(buf, w.len));
+	inject(c, type, 1, 1, slice_of(buf, w.len));
 }
 
 static void expect_unsent(struct world *w, uint32_t db_id, struct record_header h)
 {
 	core_emptied(w->core, db_id, KEY, &h);
-	assert_int_equal(heard(w, PACKET_VOID).n, 0);
+	assert_int_equal(sent_to_peer(w, PACKET_VOID).n, 0);
 	assert_int_equal(w->core->count.voids_pending, 0);
 }
 
@@ -102,7 +102,7 @@ static void test_push_beside_an_older_peer(void **state)
 	c->node[1]->protocol = PROTOCOL_VOID - 1;
 	assert_int_equal(core_push(c, DB, KEY, &w.header, slice_of("old", 3)), 0);
 	core_emptied(c, DB, KEY, &w.header);
-	assert_int_equal(heard(&w, PACKET_VOID).n, 0);
+	assert_int_equal(sent_to_peer(&w, PACKET_VOID).n, 0);
 	assert_int_equal(c->count.voids_pending, 1);
 	core_free(c);
 }
@@ -117,16 +117,16 @@ static void test_round(void **state)
 	(void)state;
 	for (int i = 0; i < 100; i++)
 		core_emptied(c, DB, KEY, &w.header);
-	p = heard(&w, PACKET_VOID);
+	p = sent_to_peer(&w, PACKET_VOID);
 	assert_int_equal(p.n, 1);
 	w.header.dmaster = pnn_of(1);
-	say(c, PACKET_VOIDED, p.ticket + 1, 1, slice_of("", 1));
-	say(c, PACKET_VOIDED, p.ticket, 1, slice_of("", 0));
-	say_entry(c, PACKET_ERASE);
-	assert_true(slice_equal(heard(&w, PACKET_ERASED).data, slice_of("\1", 1)));
-	say(c, PACKET_VOIDED, p.ticket, 1, slice_of("", 1));
-	say_entry(c, PACKET_ERASE);
-	assert_true(slice_equal(heard(&w, PACKET_ERASED).data, slice_of("", 1)));
+	inject(c, PACKET_VOIDED, p.ticket + 1, 1, slice_of("", 1));
+	inject(c, PACKET_VOIDED, p.ticket, 1, slice_of("", 0));
+	inject_entry(c, PACKET_ERASE);
+	assert_true(slice_equal(sent_to_peer(&w, PACKET_ERASED).data, slice_of("\1", 1)));
+	inject(c, PACKET_VOIDED, p.ticket, 1, slice_of("", 1));
+	inject_entry(c, PACKET_ERASE);
+	assert_true(slice_equal(sent_to_peer(&w, PACKET_ERASED).data, slice_of("", 1)));
 	core_free(c);
 }
 
@@ -139,7 +139,7 @@ static void test_silent_peer(void **state)
 	for (uint32_t i = 1; i <= 70000; i++) {
 		core_emptied(c, DB, slice_of(&i, sizeof(i)), &w.header);
 		if (i % 1000 == 0)
-			assert_int_not_equal(heard(&w, PACKET_VOID).n, 0);
+			assert_int_not_equal(sent_to_peer(&w, PACKET_VOID).n, 0);
 	}
 	assert_int_equal(c->count.voids_pending, 65536);
 	assert_int_equal(c->count.void_overflows, 70000 - 65536);
@@ -152,14 +152,14 @@ static void test_receiver(void **state)
 	struct core *c = begin(&w);
 
 	(void)state;
-	say_entry(c, PACKET_VOID); /* it is the owner */
+	inject_entry(c, PACKET_VOID); /* it is the owner */
 	w.header.dmaster = pnn_of(1);
 	w.header.flags |= RECORD_IS_PERSISTENT | RECORD_IN_PROGRESS;
 	w.header.rsn--;
-	say(c, PACKET_VOID, 1, UINT32_MAX, KEY);
-	say(c, PACKET_VOID, 1, 128, KEY);
+	inject(c, PACKET_VOID, 1, UINT32_MAX, KEY);
+	inject(c, PACKET_VOID, 1, 128, KEY);
 	assert_int_equal(w.record_len, 5);
-	say_entry(c, PACKET_VOID);
+	inject_entry(c, PACKET_VOID);
 	assert_int_equal(w.record_len, 0);
 	assert_int_equal(w.header.rsn, RSN - 1);
 	assert_int_equal(w.header.flags, RECORD_MIGRATED_WITH_DATA);

@@ -55,11 +55,11 @@ void expect_records(struct tdb_context *tdb, unsigned int n)
 
 	for (unsigned int i = 0; i < n; i++) {
 		TDB_DATA value = tdb_fetch(tdb, db_key(i, text));
-		unsigned int says = ~0U;
+		unsigned int stored = ~0U;
 
 		assert_non_null(value.dptr);
-		memcpy(&says, value.dptr, sizeof(says));
-		assert_int_equal(says, i);
+		memcpy(&stored, value.dptr, sizeof(stored));
+		assert_int_equal(stored, i);
 		free(value.dptr);
 	}
 }

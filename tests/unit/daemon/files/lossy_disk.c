@@ -70,20 +70,20 @@ static struct file *file_of(ino_t ino)
 	return NULL;
 }
 
-static struct file *file_new(int folder, const char *text, ino_t ino)
+static struct file *file_new(int directory, const char *text, ino_t ino)
 {
 	struct file *f = calloc(1, sizeof(*f));
 
 	assert(f != NULL && files < FILES);
 	f->ino = ino;
-	f->fd = openat(folder, text, O_RDONLY);
+	f->fd = openat(directory, text, O_RDONLY);
 	f->n = 1; /* empty */
 	file[files] = f;
 	files++;
 	return f;
 }
 
-static bool file_look(struct file *f)
+static bool file_classify(struct file *f)
 {
 	const struct version *last = &f->version[f->n - 1];
 	struct version now = { .len = (size_t)lseek(f->fd, 0, SEEK_END) };
@@ -108,9 +108,9 @@ static void file_keep_last(struct file *f)
 	f->n = 1;
 }
 
-static bool folder_look(void)
+static bool directory_check(void)
 {
-	DIR *d = opendir(disk->folder);
+	DIR *d = opendir(disk->directory);
 	struct listing now = { 0 };
 	bool has_changed = false;
 	struct stat st;
@@ -124,7 +124,7 @@ static bool folder_look(void)
 		f = file_of(st.st_ino);
 		f = f != NULL ? f : file_new(dirfd(d), e->d_name, st.st_ino);
 		now.file[name_number(e->d_name)] = f;
-		has_changed |= file_look(f);
+		has_changed |= file_classify(f);
 	}
 	closedir(d);
 	if (listings > 0 && memcmp(&now, &listing[listings - 1], sizeof(now)) == 0)
@@ -134,12 +134,12 @@ static bool folder_look(void)
 	return true;
 }
 
-void lossy_disk_look(void)
+void lossy_disk_scan(void)
 {
 	if (!is_watching)
 		return;
 	is_watching = false;
-	if (folder_look())
+	if (directory_check())
 		disk->changed();
 	is_watching = true;
 }
@@ -147,7 +147,7 @@ void lossy_disk_look(void)
 void lossy_disk_begin(struct lossy_disk *d)
 {
 	disk = d;
-	(void)folder_look();
+	(void)directory_check();
 	for (size_t i = 0; i < files; i++)
 		file_keep_last(file[i]);
 	is_watching = true;
@@ -174,7 +174,7 @@ static int synced(int fd, bool may_lie)
 
 	if (!is_watching)
 		return 0;
-	lossy_disk_look();
+	lossy_disk_scan();
 	disk->syncs++;
 	if (disk->errors > 0) {
 		disk->errors--;
@@ -203,10 +203,10 @@ static int synced(int fd, bool may_lie)
 	long rc;                                                                                   \
 	int error;                                                                                 \
                                                                                                    \
-	lossy_disk_look();                                                                         \
+	lossy_disk_scan();                                                                         \
 	rc = (call);                                                                               \
 	error = errno;                                                                             \
-	lossy_disk_look();                                                                         \
+	lossy_disk_scan();                                                                         \
 	errno = error
 
 int fsync(int fd)
@@ -232,7 +232,7 @@ int msync(void *p, size_t len, int flags)
 int futimens(int fd, const struct timespec times[2])
 {
 	(void)fd, (void)times;
-	lossy_disk_look();
+	lossy_disk_scan();
 	return 0;
 }
 
@@ -242,9 +242,10 @@ ssize_t write(int fd, const void *p, size_t len)
 	return rc;
 }
 
-int renameat2(int from_folder, const char *from, int to_folder, const char *to, unsigned int flags)
+int renameat2(int from_directory, const char *from, int to_directory, const char *to,
+	      unsigned int flags)
 {
-	WATCHED(syscall(SYS_renameat2, from_folder, from, to_folder, to, flags));
+	WATCHED(syscall(SYS_renameat2, from_directory, from, to_directory, to, flags));
 	return (int)rc;
 }
 

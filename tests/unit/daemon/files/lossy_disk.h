@@ -10,7 +10,7 @@
 #define COTDB_LOSSY_DISK_H
 
 struct lossy_disk {
-	const char *folder;
+	const char *directory;
 	const char
 	    *torn; /* in files whose name ends so, a sector that was being written may be noise */
 	const char *lying;     /* of those whose name ends so, fdatasync() does nothing; or NULL */
@@ -23,7 +23,7 @@ struct lossy_disk {
 void lossy_disk_begin(struct lossy_disk *d);
 void lossy_disk_end(void);
 /* Looks at the files now */
-void lossy_disk_look(void);
+void lossy_disk_scan(void);
 /* Fills another folder, which is emptied first, with what might be left now; random() decides */
 void lossy_disk_fail(const char *to);
 

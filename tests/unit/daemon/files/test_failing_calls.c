@@ -17,10 +17,10 @@
 #include <unistd.h>
 #include "daemon/common/log.h"
 #include "daemon/common/tdb_header.h"
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "daemon/files/checksum.h"
 #include "daemon/files/history_file.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 #include "daemon/files/shape.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/files/wal.h"
@@ -37,7 +37,7 @@ static struct tdb_context *tdb;
 static uint64_t log_at, got_sum;
 static uint8_t first[1 << 20]; /* the file at version 1 */
 static size_t first_len;
-static char aside[ASIDE_SIZE];
+static char saved_path[SAVE_PATH_SIZE];
 
 /* ---- the file ---- */
 
@@ -186,7 +186,7 @@ static void with_damaged_entry(void)
 static void with_copy_of_1(void)
 {
 	at_1();
-	assert_int_equal(aside_copy(tdb_fd(tdb), COPY, NULL) | commit(3, false, NULL), 0);
+	assert_int_equal(file_copy_to(tdb_fd(tdb), COPY, NULL) | commit(3, false, NULL), 0);
 }
 
 /* A record of that name with a value is no checksum */
@@ -277,23 +277,24 @@ static bool is_not_exported(int rc)
 
 static int keep(void)
 {
-	return aside_keep(tdb_fd(tdb), FILE_NAME, ASIDE_DAMAGED, aside);
+	return save_copy(tdb_fd(tdb), FILE_NAME, SAVE_DAMAGED, saved_path);
 }
 
 static bool is_kept(int rc)
 {
 	file_close();
-	return (rc != 0 || has(aside, 3)) && !has(FILE_NAME ".damaged-*", DAMAGED);
+	return (rc != 0 || has(saved_path, 3)) && !has(FILE_NAME ".damaged-*", DAMAGED);
 }
 
 static int copy_over(void)
 {
-	return aside_copy(tdb_fd(tdb), COPY, aside);
+	return file_copy_to(tdb_fd(tdb), COPY, saved_path);
 }
 
 static bool is_copied_over(int rc)
 {
-	return rc == 0 ? has(COPY, 3) && has(aside, 1) : has(COPY "*", 1) && !has(COPY, DAMAGED);
+	return rc == 0 ? has(COPY, 3) && has(saved_path, 1)
+		       : has(COPY "*", 1) && !has(COPY, DAMAGED);
 }
 
 static int fill(struct tdb_context *to, void *arg)
@@ -338,15 +339,15 @@ static bool has_failed(int rc)
 	return rc != 0;
 }
 
-static int mend(void)
+static int repair(void)
 {
 	return mend_file(tdb, first_len);
 }
 
-static bool is_mended(int rc)
+static bool is_repaired(int rc)
 {
 	struct store_verdict v;
-	bool is_clean = (rc == 0 || mend() == 0) && store_judge_file(tdb_fd(tdb), &v, NULL) == 0;
+	bool is_clean = (rc == 0 || repair() == 0) && store_judge_file(tdb_fd(tdb), &v, NULL) == 0;
 
 	file_close();
 	return is_clean && v.odd_bytes + v.traced_bytes == 0 && has(FILE_NAME, 1);
@@ -420,14 +421,14 @@ static const struct job {
 	{ "building a file", with_copy_of_1, build, is_built, 0 },
 	{ "verifying a wrong checksum", with_wrong_checksum, verify, has_failed, -EBADMSG },
 	{ "computing a checksum", without_checksum, sum_get, is_summed, 0 },
-	{ "mending", with_traces, mend, is_mended, 0 },
+	{ "mending", with_traces, repair, is_repaired, 0 },
 	{ "noting a history", at_1, note, is_noted, 0 },
 	{ "noting the next one", with_history, note_next, is_next_noted, 0 },
 };
 
 /* ---- */
 
-static void folder_empty(void)
+static void directory_empty(void)
 {
 	glob_t g = { 0 };
 
@@ -464,7 +465,7 @@ static unsigned int job_try(const struct job *job, bool is_lasting)
 		rc = job->run();
 		call = failing_call_end();
 		holds = rc <= 0 && job->holds(rc);
-		folder_empty();
+		directory_empty();
 		if (!holds) {
 			print_message("%s goes wrong, with result %d, if call %u fails: %s%s\n",
 				      job->name, rc, n, call != NULL ? call : "none",
@@ -502,16 +503,16 @@ static void all_calls_fail_from_one_on(void **state)
 /* Also where only access() can tell that the name is taken */
 static void no_copy_replaces_another(void **state)
 {
-	char name[ASIDE_SIZE] = "";
+	char name[SAVE_PATH_SIZE] = "";
 
 	(void)state;
 	on_plain_filesystem();
-	assert_int_equal(aside_copy(tdb_fd(tdb), COPY, NULL), -EEXIST);
+	assert_int_equal(file_copy_to(tdb_fd(tdb), COPY, NULL), -EEXIST);
 	memset(name, 'x', sizeof(name) - 1);
-	assert_int_equal(aside_copy(tdb_fd(tdb), name, NULL), -ENAMETOOLONG);
-	assert_int_equal(aside_move(COPY, name, ASIDE_REPLACED, aside), -ENAMETOOLONG);
+	assert_int_equal(file_copy_to(tdb_fd(tdb), name, NULL), -ENAMETOOLONG);
+	assert_int_equal(save_by_rename(COPY, name, SAVE_REPLACED, saved_path), -ENAMETOOLONG);
 	assert_true(has(COPY, 1) && !is_there(COPY ASIDE_UNFINISHED));
-	folder_empty();
+	directory_empty();
 }
 
 static void truncated_records_change_nothing(void **state)
@@ -526,7 +527,7 @@ static void truncated_records_change_nothing(void **state)
 	}
 	file_close();
 	assert_true(has(FILE_NAME, 1));
-	folder_empty();
+	directory_empty();
 }
 
 static void first_entry_damage(void)
@@ -545,7 +546,7 @@ static void a_damaged_entry_is_no_end(void **state)
 	first_entry_damage();
 	assert_int_equal(recover(), -EBADMSG);
 	assert_true(is_there(FILE_NAME WAL_SUFFIX));
-	folder_empty();
+	directory_empty();
 }
 
 /* A checkpoint that has missed commits cannot be the base of the log's next lap */
@@ -556,7 +557,7 @@ static void a_damaged_log_is_not_overwritten(void **state)
 	first_entry_damage();
 	assert_int_equal(commit_4(), 0);
 	assert_true(is_committed(0));
-	folder_empty();
+	directory_empty();
 }
 
 int main(void)
@@ -569,13 +570,13 @@ int main(void)
 		cmocka_unit_test(a_damaged_entry_is_no_end),
 		cmocka_unit_test(a_damaged_log_is_not_overwritten),
 	};
-	char folder[] = "/tmp/cotdb-test-calls-XXXXXX";
+	char directory[] = "/tmp/cotdb-test-calls-XXXXXX";
 	int failed;
 
-	if (mkdtemp(folder) == NULL || chdir(folder) != 0)
+	if (mkdtemp(directory) == NULL || chdir(directory) != 0)
 		return 1;
 	log_level_set(LOG_ERR);
 	failed = cmocka_run_group_tests(tests, NULL, NULL);
-	folder_empty();
-	return rmdir(folder) != 0 || failed;
+	directory_empty();
+	return rmdir(directory) != 0 || failed;
 }

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 #include "tests/unit/not_run.h"
 
 enum {
@@ -297,7 +297,7 @@ static void test_damaged_file_keeps_its_length(void **state)
 	(void)state;
 	put(tdb, TDB_RECOVERY_OFFSET, (uint32_t)len);
 	put(tdb, get(tdb, chain_with(tdb, 1)) + PIECE_MAGIC, 0);
-	mend_length(db_path, 0);
+	repair_length(db_path, 0);
 	assert_int_equal(lseek(tdb_fd(tdb), 0, SEEK_END), len);
 	tdb_close(tdb);
 }

@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 
 enum { KILLS = 40 };
 

@@ -19,7 +19,7 @@
 #include <unistd.h>
 #include "daemon/common/log.h"
 #include "daemon/files/checksum.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 #include "daemon/files/store_judge.h"
 #include "daemon/files/wal.h"
 #include "daemon/worker/worker_commit.h"
@@ -32,7 +32,7 @@ struct content {
 	uint32_t version[KEYS]; /* 0: there is no such record */
 };
 
-static char top[64], folder[96], left[96], path[128];
+static char top[64], directory[96], left[96], path[128];
 static const char *why; /* nothing was recovered */
 static struct lossy_disk disk;
 static struct content answered, coming;
@@ -169,7 +169,7 @@ static struct core_change change_make(uint32_t n, bool is_whole)
 static void apply(const struct core_change *change)
 {
 	assert_int_equal(worker_apply(tdb, change, &log_at), 0);
-	lossy_disk_look();
+	lossy_disk_scan();
 	answered = coming;
 	assert_true(file_has(tdb, &answered));
 }
@@ -199,9 +199,9 @@ static void go_on_after_loss(void)
 	lossy_disk_fail(left);
 	lossy_disk_end();
 	(void)tdb_close(tdb);
-	assert_int_equal(renameat2(AT_FDCWD, left, AT_FDCWD, folder, RENAME_EXCHANGE), 0);
+	assert_int_equal(renameat2(AT_FDCWD, left, AT_FDCWD, directory, RENAME_EXCHANGE), 0);
 	lossy_disk_begin(&disk);
-	tdb = recovered(folder);
+	tdb = recovered(directory);
 	assert_non_null(tdb);
 	assert_int_equal(mend_file(tdb, 0), 0);
 	assert_true(file_has(tdb, &answered));
@@ -233,16 +233,16 @@ static void begin(unsigned int seed, const char *lying, void (*changed)(void))
 	srandom(seed);
 	(void)snprintf(top, sizeof(top), "/tmp/cotdb-test-wal-XXXXXX");
 	assert_non_null(mkdtemp(top));
-	(void)snprintf(folder, sizeof(folder), "%s/disk", top);
+	(void)snprintf(directory, sizeof(directory), "%s/disk", top);
 	(void)snprintf(left, sizeof(left), "%s/left", top);
-	(void)snprintf(path, sizeof(path), "%s/p.tdb.0", folder);
-	assert_int_equal(mkdir(folder, 0700) | mkdir(left, 0700), 0);
+	(void)snprintf(path, sizeof(path), "%s/p.tdb.0", directory);
+	assert_int_equal(mkdir(directory, 0700) | mkdir(left, 0700), 0);
 	tdb = tdb_open(path, 31, TDB_DISALLOW_NESTING, O_RDWR | O_CREAT, 0600);
 	assert_non_null(tdb);
 	answered = coming = (struct content){ 0 };
 	log_at = losses = wrong = 0;
 	disk = (struct lossy_disk){
-		.folder = folder, .torn = WAL_SUFFIX, .lying = lying, .changed = changed
+		.directory = directory, .torn = WAL_SUFFIX, .lying = lying, .changed = changed
 	};
 	lossy_disk_begin(&disk);
 	commit(1);

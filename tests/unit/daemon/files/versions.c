@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/files/checksum.h"
-#include "daemon/files/mend.h"
+#include "daemon/files/repair.h"
 
 enum { KEYS = 2, VALUE_BYTES = 3000 };
 
@@ -31,7 +31,7 @@ struct core_change change_to(uint64_t version, bool is_whole)
 
 static int version_of(const char *path)
 {
-	struct tdb_context *t = mend_open(path);
+	struct tdb_context *t = repair_open(path);
 	uint64_t version, sum;
 	bool is_good;
 

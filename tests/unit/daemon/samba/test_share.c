@@ -25,7 +25,7 @@
 #define DEV  7
 #define FSID 9
 
-static char folder[] = "/tmp/cotdb-share-XXXXXX";
+static char directory[] = "/tmp/cotdb-share-XXXXXX";
 static struct mounts mounts;
 
 static void shell(const char *command)
@@ -81,10 +81,10 @@ static void expect_resolved(const char *path, const char *should)
 {
 	char full[PATH_MAX], resolved[PATH_MAX];
 
-	(void)snprintf(full, sizeof(full), "%s%s", folder, path);
+	(void)snprintf(full, sizeof(full), "%s%s", directory, path);
 	mounts_resolve(&mounts, full, resolved);
-	assert_true(path_is_below(resolved, folder));
-	assert_string_equal(resolved + strlen(folder), should);
+	assert_true(path_is_below(resolved, directory));
+	assert_string_equal(resolved + strlen(directory), should);
 }
 
 static void test_links(void **state)
@@ -98,8 +98,8 @@ static void test_links(void **state)
 	expect_resolved("/far/inner", "/shared/inner");
 	expect_resolved("/loop/x", "/loop/x");
 	assert_string_equal(mounts_find(&mounts, "/auto/a")->type, "fuse.glusterfs");
-	assert_string_equal(mounts_find(&mounts, "/g10")->folder, "/");
-	assert_string_equal(mounts_find(&mounts, "g1")->folder, "");
+	assert_string_equal(mounts_find(&mounts, "/g10")->directory, "/");
+	assert_string_equal(mounts_find(&mounts, "g1")->directory, "");
 }
 
 static uint64_t id_of(const char *modules, const char *more, const char *path)
@@ -171,10 +171,11 @@ static void test_failure_of_testparm(void **state)
 
 static int begin(void **state)
 {
-	FILE *f = mkdtemp(folder) != NULL && chdir(folder) == 0 ? fopen("mounts", "we") : NULL;
+	FILE *f =
+	    mkdtemp(directory) != NULL && chdir(directory) == 0 ? fopen("mounts", "we") : NULL;
 
 	(void)state;
-	return f == NULL || fprintf(f, MOUNTS, folder) < 0 || fclose(f) != 0 ||
+	return f == NULL || fprintf(f, MOUNTS, directory) < 0 || fclose(f) != 0 ||
 	       mounts_read("mounts", &mounts) != 0;
 }
 
@@ -184,7 +185,7 @@ static int end(void **state)
 
 	(void)state;
 	mounts_free(&mounts);
-	(void)snprintf(command, sizeof(command), "rm -r %s", folder);
+	(void)snprintf(command, sizeof(command), "rm -r %s", directory);
 	return chdir("/") != 0 || system(command) != 0;
 }
 

@@ -28,7 +28,7 @@
 static struct watch *w;
 static json *facts;
 
-static void look(uint64_t ms)
+static void settle_after(uint64_t ms)
 {
 	static char text[SERVING_FACTS_MAX];
 	struct writer out = writer_of(text, sizeof(text));
@@ -93,7 +93,7 @@ static void test_states(void **state)
 		       SHARE("made", "@/fs/c") "\troot preexec = mkdir %P\n"
 					       "[ceph]\n\tvfs objects = ceph\n[homes]\n"
 					       "[paper]\n\tprintable = Yes\n");
-	look(0);
+	settle_after(0);
 	EXPECT("a", "state", "ok");
 	assert_ptr_equal(group_of("linked"), group_of("a"));
 	EXPECT("a", "names.linked", field_text(group_of("a"), "names.a", "?"));
@@ -110,7 +110,7 @@ static void test_states(void **state)
 	assert_string_equal(first_fault(), "-");
 
 	w->smbd = SMBD_STOPPED;
-	look(0);
+	settle_after(0);
 	EXPECT("a", "state", "untested");
 }
 
@@ -127,7 +127,7 @@ static void test_stream_device(void **state)
 					 WITH("depot", "@/fs/a", "streams_depot")
 					     WITH("ceph", "@/fs/a", "streams_xattr ceph")
 						 WITH("typo", "@/fs/c", "streams_xattr"));
-	look(0);
+	settle_after(0);
 	assert_int_equal(stat(watch_world_text("@/fs/a"), &st), 0);
 	(void)snprintf(device, sizeof(device), "%u:%u", major(st.st_dev), minor(st.st_dev));
 	EXPECT("xattr", "stream_device", device);
@@ -149,26 +149,26 @@ static void test_what_is_a_fault(void **state)
 	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a") SHARE("b", "@/fs/b")
 				     SHARE("local", "@") SHARE("typo", "@/sf/a"));
 	watch_world_shell("rmdir @/fs/a");
-	look(0);
+	settle_after(0);
 	assert_string_equal(first_fault(), "-");
 	watch_world_shell("rmdir @/fs/b");
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_string_equal(first_fault(), "has none of its shares");
 	watch_world_shell("rm -r @/fs");
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	EXPECT("a", "state", "failed");
 	assert_string_equal(first_fault(), "has failed (No such file or directory)");
 	watch_world_shell("mkdir -p @/fs/a");
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_string_equal(first_fault(), "-");
 
 	watch_world_configure(w, GLOBAL SHARE("typo", "@/sf/a"));
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_string_equal(first_fault(), "no share has its directory");
 }
 
 /* A letter for each other node: its mount at that folder works or fails, or it has none */
-static void hear(const char *folder, const char *nodes)
+static void receive_mounts(const char *directory, const char *nodes)
 {
 	static struct serving_mounts sent, received;
 	static uint8_t buf[4096];
@@ -181,7 +181,7 @@ static void hear(const char *folder, const char *nodes)
 					  .is_shared = *nodes != '-' };
 
 		(void)snprintf(t.name, sizeof(t.name), "%s",
-			       t.is_shared ? watch_world_text(folder) : "/");
+			       t.is_shared ? watch_world_text(directory) : "/");
 		serving_mounts_add(&sent, &(struct serving_tests){ &t, 1 });
 	}
 	serving_mounts_write(&sent, &out);
@@ -190,20 +190,20 @@ static void hear(const char *folder, const char *nodes)
 	shares_elsewhere(w, &received);
 }
 
-static void elsewhere(const char *folder, const char *nodes)
+static void elsewhere(const char *directory, const char *nodes)
 {
-	hear(folder, nodes);
-	look(PROBE_EVERY_MS);
+	receive_mounts(directory, nodes);
+	settle_after(PROBE_EVERY_MS);
 }
 
-static enum serving_result result_of(const char *folder)
+static enum serving_result result_of(const char *directory)
 {
 	static struct serving_test list[SERVING_TESTS_MAX];
 	struct serving_tests t = { list, 0 };
 	const struct serving_test *found;
 
 	report_tests(w, &t);
-	found = serving_test_find(&t, watch_world_text(folder));
+	found = serving_test_find(&t, watch_world_text(directory));
 	assert_non_null(found);
 	return found->result;
 }
@@ -237,7 +237,7 @@ static void test_impact(void **state)
 	watch_world_shell("rm -r @/fs");
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		watch_world_configure(w, rows[i][0]);
-		look(PROBE_EVERY_MS);
+		settle_after(PROBE_EVERY_MS);
 		EXPECT("a", "state", "failed");
 		if (strcmp(impact_of("@/fs"), rows[i][1]) != 0)
 			fail_msg("row %zu: %s", i, impact_of("@/fs"));
@@ -254,7 +254,7 @@ static void test_empty_mount_point(void **state)
 	elsewhere("@/fs", "w");
 	(void)snprintf(id, sizeof(id), "%s", field_text(group_of("a"), "names.a", "?"));
 	watch_world_mount(w, "");
-	look(0);
+	settle_after(0);
 	EXPECT("a", "state", "not-mounted");
 	assert_string_equal(first_fault(), "is not mounted");
 	elsewhere("@/fs", "f"); /* it stalls there */
@@ -265,7 +265,7 @@ static void test_empty_mount_point(void **state)
 	elsewhere("@/fs", "f"); /* it has never worked there */
 	EXPECT("a", "state", "ok");
 	watch_world_mount(w, "node2:v @/fs fuse.glusterfs rw 0 0\n");
-	look(0);
+	settle_after(0);
 	EXPECT("a", "names.a", id);
 }
 
@@ -286,14 +286,14 @@ static void test_mount_of_some_nodes(void **state)
 	elsewhere("@/nfs", "w");
 	assert_int_equal(result_of("@/nfs"), SERVING_FAILS);
 	watch_world_shell("rm -r @/fs");
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_int_equal(result_of("@/nfs"), SERVING_UNKNOWN);
 
 	/* It has had the mount */
 	watch_world_mount(w, GLUSTER "nas:/x @/nfs nfs4 rw 0 0\n");
-	look(0);
+	settle_after(0);
 	watch_world_mount(w, GLUSTER);
-	look(0);
+	settle_after(0);
 	assert_int_equal(result_of("@/nfs"), SERVING_FAILS);
 }
 
@@ -303,14 +303,14 @@ static void test_automount(void **state)
 	watch_world_shell("mkdir @/auto");
 	watch_world_mount(w, GLUSTER "auto.map @/auto autofs rw 0 0\n");
 	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a") SHARE("x", "@/auto/data/x"));
-	look(0);
+	settle_after(0);
 	assert_string_equal(first_fault(), "-");
 	elsewhere("@/auto/data", "ww");
 	assert_int_equal(result_of("@/auto/data"), SERVING_FAILS);
 	watch_world_mount(w, GLUSTER "auto.map @/auto autofs rw 0 0\n");
 	assert_int_equal(result_of("@/auto/data"), SERVING_FAILS);
 	watch_world_shell("mkdir -p @/auto/data/x"); /* one that has only expired is no fault */
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_int_equal(result_of("@/auto/data"), SERVING_WORKS);
 }
 
@@ -343,15 +343,15 @@ static void test_many_shares(void **state)
 {
 	(void)state;
 	many_configure(5000, "@/fs/a");
-	look(0);
+	settle_after(0);
 	assert_int_equal(shares_in("ok"), 5000);
 	watch_world_shell("rmdir @/fs/a");
-	look(60000);
+	settle_after(60000);
 	assert_in_range(shares_in("missing"), 1, 200);
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_int_equal(shares_in("missing"), 5000);
 	many_configure(30000, "@/fs/a");
-	look(60000);
+	settle_after(60000);
 	assert_int_equal(shares_in("missing") + field_number(facts, "shares_omitted", 0), 30000);
 	assert_in_range(shares_in("missing"), 15000, 29999);
 }
@@ -363,21 +363,21 @@ static void test_fault_that_another_node_finds_first(void **state)
 	many_configure(5000, "@/fs/b");
 	elsewhere("@/fs", "ww");
 	watch_world_shell("rmdir @/fs/b");
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_int_equal(shares_in("missing"), 0);
-	hear("@/fs", "fw");
+	receive_mounts("@/fs", "fw");
 	assert_int_equal(result_of("@/fs"), SERVING_WORKS);
 	w->now_ms += PROBE_SLOW_MS;
 	assert_int_equal(result_of("@/fs"), SERVING_UNKNOWN);
-	look(0);
+	settle_after(0);
 	assert_int_equal(shares_in("missing"), 1);
 	assert_int_equal(result_of("@/fs"), SERVING_WORKS);
 }
 
-static struct storage *storage_at(const char *folder)
+static struct storage *storage_at(const char *directory)
 {
 	TAILQ_EACH (s, &w->storages, link)
-		if (strcmp(s->folder, watch_world_text(folder)) == 0)
+		if (strcmp(s->directory, watch_world_text(directory)) == 0)
 			return s;
 	abort();
 }
@@ -386,9 +386,9 @@ static struct storage *storage_at(const char *folder)
 static void test_missing_mount_is_tried(void **state)
 {
 	(void)state;
-	hear("@/fs/a", "ww");
+	receive_mounts("@/fs/a", "ww");
 	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a"));
-	look(0);
+	settle_after(0);
 	EXPECT("a", "state", "not-mounted");
 	assert_int_equal(storage_at("@/fs/a")->answered_ms, w->now_ms);
 }
@@ -428,7 +428,7 @@ static void test_many_mounts(void **state)
 
 	/* Another node finds a fault of all. Without this node's test, it would go by that of "/". */
 	watch_world_shell("rmdir @/m0/a");
-	hear("@/m0", "f");
+	receive_mounts("@/m0", "f");
 	for (int second = 0; second < 20; second++) {
 		watch_world_pass(w, 1000);
 		assert_int_equal(result_of("@/m0"), SERVING_FAILS);
@@ -440,14 +440,14 @@ static void test_writable_again(void **state)
 {
 	(void)state;
 	many_configure(5000, "@/fs/a");
-	look(0);
+	settle_after(0);
 	for (size_t i = 0; i < w->n_shares; i++) {
 		w->shares[i].state = STATE_READ_ONLY;
 		w->shares[i].seen.is_read_only = true;
 	}
 	storage_at("@/fs")->seen.is_read_only = true;
 	assert_string_equal(first_fault(), "is read-only");
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_true(shares_in("read-only") > 0);
 	assert_string_equal(first_fault(), "-");
 }
@@ -458,7 +458,7 @@ static void test_denied_share_may_be_there(void **state)
 	(void)state;
 	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a") SHARE("x", "@/fs/x")
 				     SHARE("y", "@/fs/y"));
-	look(0);
+	settle_after(0);
 	w->shares[0].state = STATE_UNCHECKED;
 	w->shares[0].seen.error = EACCES;
 	assert_string_equal(first_fault(), "-");
@@ -470,12 +470,12 @@ static void test_probes_go_on_after_a_new_configuration(void **state)
 	(void)state;
 	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a"));
 	watch_world_shell("mv @/fs @/away");
-	look(0);
+	settle_after(0);
 	assert_int_equal(result_of("@/fs"), SERVING_FAILS);
 	watch_world_shell("mv @/away @/fs");
 	w->resolve.rested_ms = UINT64_MAX;
 	watch_world_configure(w, GLOBAL SHARE("b", "@/fs/b"));
-	look(PROBE_EVERY_MS);
+	settle_after(PROBE_EVERY_MS);
 	assert_int_equal(result_of("@/fs"), SERVING_WORKS);
 }
 
@@ -490,7 +490,7 @@ static struct storage *hanging_storage(void)
 	struct storage *s;
 
 	watch_world_configure(w, GLOBAL SHARE("a", "@/fs/a"));
-	look(0);
+	settle_after(0);
 	s = storage_at("@/fs");
 	assert_int_equal(job_spawn(&s->probe, JOB_PROMPT, hang, NULL, w->now_ms), 0);
 	s->progress_ms = w->now_ms;
@@ -514,7 +514,7 @@ static void test_mount_replaced_early(void **state)
 	storages_pass(2 * PROBE_HANG_MS);
 	assert_int_equal(s->state, STATE_HANGS);
 	assert_int_not_equal(s->probe.pid, pid);
-	look(0);
+	settle_after(0);
 	EXPECT("a", "state", "ok");
 }
 
@@ -531,7 +531,7 @@ static void test_slow_probe_outlives_other_mounts(void **state)
 	storages_pass(1000);
 	assert_int_equal(s->probe.pid, pid);
 	job_drop(&s->probe);
-	look(0);
+	settle_after(0);
 }
 
 /* What it would mean if the mount that is asked last were to hang */
@@ -542,7 +542,7 @@ static enum serving_impact other_mount_impact(const char *conf)
 	siginfo_t info;
 
 	watch_world_configure(w, conf);
-	look(3000);
+	settle_after(3000);
 	o->due_ms = 0;
 	other_mounts_settle(w);
 	assert_int_equal(waitid(P_PID, (id_t)o->probe.pid, &info, WEXITED | WNOWAIT), 0);
@@ -627,7 +627,7 @@ static void test_testparm_only_beside_smbd(void **state)
 	config_settle(w);
 	assert_int_not_equal(w->config.job.pid, 0);
 	job_drop(&w->config.job);
-	look(0);
+	settle_after(0);
 }
 
 /* When the check starts, if the CIB changes each half second for so long */
@@ -641,7 +641,7 @@ static uint64_t check_start_ms(uint64_t changing_ms)
 		findings_settle(w);
 	}
 	job_drop(&w->check.job);
-	look(0);
+	settle_after(0);
 	return ms - 500;
 }
 
@@ -672,7 +672,7 @@ static void test_check_gets_its_memory(void **state)
 	kept = job_text(w->check_memory_fd, NULL);
 	assert_string_equal(kept, "kept\n");
 	free(kept);
-	look(0);
+	settle_after(0);
 }
 
 static void record_store(const char *file, const char *key, size_t key_len, const void *data,
@@ -700,7 +700,7 @@ static void test_settings_and_accounts(void **state)
 	record_store("@/passdb.tdb.0", "USER_deleted", 13, "", 0);
 	watch_world_configure(w,
 			      GLOBAL "\tnetbios name = files\n\tIdmap Config * : range = 1 - 9\n");
-	look(0);
+	settle_after(0);
 	assert_string_equal(field_text(facts, "sid", "-"), "S-1-5-21-256");
 	assert_int_equal(field_number(facts, "users.root", 1), 0);
 	assert_true(json_object_object_get_ex(field(facts, "users"), "no such", NULL));
@@ -719,7 +719,7 @@ static const char *digests_of(const char *global, const char *share)
 	(void)snprintf(text, sizeof(texts[0]), "Version 4.22.4\n" GLOBAL "%s[a]\n%s", global,
 		       share);
 	watch_world_configure(w, text);
-	look(0);
+	settle_after(0);
 	(void)snprintf(text, sizeof(texts[0]), "%s %s",
 		       json_object_to_json_string(field(facts, "digests")),
 		       json_object_to_json_string(field(group_of("a"), "digests")));

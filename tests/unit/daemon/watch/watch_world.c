@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include "lib/monotonic.h"
 
-static char folder[32];
+static char directory[32];
 
 const char *watch_world_text(const char *text)
 {
@@ -20,7 +20,7 @@ const char *watch_world_text(const char *text)
 	free(kept);
 	f = open_memstream(&kept, &len);
 	for (; f != NULL && *text != '\0'; text++)
-		(void)(*text == '@' ? fputs(folder, f) : fputc(*text, f));
+		(void)(*text == '@' ? fputs(directory, f) : fputc(*text, f));
 	if (f == NULL || fclose(f) != 0)
 		abort();
 	return kept;
@@ -36,12 +36,12 @@ struct watch *watch_world_open(void)
 {
 	struct watch *w = must_alloc(1, sizeof(*w));
 
-	(void)snprintf(folder, sizeof(folder), "/tmp/cotdb-watch-XXXXXX");
-	if (mkdtemp(folder) == NULL)
+	(void)snprintf(directory, sizeof(directory), "/tmp/cotdb-watch-XXXXXX");
+	if (mkdtemp(directory) == NULL)
 		abort();
 	(void)fflush(stdout);
 	options_init(&w->options);
-	w->options.text[OPTION_persistent_dir] = w->options.text[OPTION_run_dir] = folder;
+	w->options.text[OPTION_persistent_dir] = w->options.text[OPTION_run_dir] = directory;
 	w->now_ms = 1000000;
 	w->smbd = SMBD_STARTED;
 	config_init(w);
@@ -85,10 +85,10 @@ void watch_world_mount(struct watch *w, const char *mounts)
 
 void watch_world_mount_details(struct watch *w, const char *lines)
 {
-	static char path[sizeof(folder) + 16];
+	static char path[sizeof(directory) + 16];
 	FILE *f;
 
-	(void)snprintf(path, sizeof(path), "%s/mountinfo", folder);
+	(void)snprintf(path, sizeof(path), "%s/mountinfo", directory);
 	f = fopen(path, "we");
 	if (f == NULL ||
 	    fprintf(f, "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n%s", watch_world_text(lines)) < 0 ||

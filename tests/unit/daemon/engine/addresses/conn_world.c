@@ -17,7 +17,7 @@ struct parcel {
 };
 
 struct node node[NODES];
-bool is_fixed_movable;
+bool is_fixed_listed;
 size_t bytes_sent;
 static struct parcel *sent;
 
@@ -60,13 +60,13 @@ static void world_send(void *world, uint32_t pnn, struct slice data)
 	}
 }
 
-static bool world_is_movable(void *world, const struct ctdb_address *ip)
+static bool world_is_service_address(void *world, const struct ctdb_address *ip)
 {
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	(void)world;
 	ctdb_address_text(ip, text);
-	return is_fixed_movable || strcmp(text, FIXED) != 0;
+	return is_fixed_listed || strcmp(text, FIXED) != 0;
 }
 
 static void world_tickle(void *world, const struct ctdb_address *ip, const char *interface)
@@ -78,7 +78,7 @@ static void world_tickle(void *world, const struct ctdb_address *ip, const char 
 	n->tickles++;
 }
 
-const struct conn_ops node_ops = { world_send, world_is_movable, world_tickle };
+const struct conn_ops node_ops = { world_send, world_is_service_address, world_tickle };
 
 static void flush(void)
 {
@@ -132,7 +132,7 @@ void node_off(uint32_t pnn)
 int begin(void **state)
 {
 	(void)state;
-	is_fixed_movable = false;
+	is_fixed_listed = false;
 	bytes_sent = 0;
 	for (uint32_t i = 0; i < NODES; i++)
 		node_on(i);
@@ -196,7 +196,7 @@ void came(uint32_t pnn, const char *ip)
 	struct ctdb_address a = address(ip);
 
 	node[pnn].tickled[0] = '\0';
-	conns_came(node[pnn].conns, &a, "eth0");
+	conns_arrived(node[pnn].conns, &a, "eth0");
 }
 
 void left(uint32_t pnn, const char *ip)

@@ -22,7 +22,7 @@ struct node {
 };
 extern struct node node[NODES];
 extern const struct conn_ops node_ops;
-extern bool is_fixed_movable; /* FIXED */
+extern bool is_fixed_listed; /* FIXED */
 extern size_t bytes_sent;
 
 /* Around each test */

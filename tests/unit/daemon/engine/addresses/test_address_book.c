@@ -142,7 +142,7 @@ static void book_begin(struct address_book *b)
 	assert_false(book_settle(b));
 }
 
-static void told(struct address_book *b, uint32_t pnn, const char *text)
+static void receive_report(struct address_book *b, uint32_t pnn, const char *text)
 {
 	struct address_book from;
 	struct cib_address list[] = { { .ip = ip_of(text != NULL ? text : V4), .resource = "" } };
@@ -233,7 +233,7 @@ static void test_here(void **state)
 	uint32_t version = b.version;
 	take_address(&b, RTM_NEWADDR, 2, V4, 0);
 	take_address(&b, RTM_NEWADDR, 2, "192.0.2.1", 0);
-	expect_change(&b, 0, ADDRESS_CAME | ADDRESS_MOVED, SELF);
+	expect_change(&b, 0, ADDRESS_ARRIVED | ADDRESS_MOVED, SELF);
 	assert_true(b.version != version);
 	assert_string_equal(b.list[0].here, "eth0");
 	assert_int_equal(book_link_references(&b, "eth0"), 1);
@@ -248,7 +248,7 @@ static void test_here(void **state)
 	take_address(&b, RTM_NEWADDR, 3, V4, 0);
 	expect_change(&b, 0, 0, SELF);
 	take_address(&b, RTM_DELADDR, 2, V4, 0);
-	expect_change(&b, 0, ADDRESS_CAME, SELF);
+	expect_change(&b, 0, ADDRESS_ARRIVED, SELF);
 	assert_string_equal(b.list[0].here, "eth1");
 	take_address(&b, RTM_DELADDR, 3, V4, 0);
 	expect_change(&b, 0, ADDRESS_LEFT | ADDRESS_MOVED, CORE_UNKNOWN_PNN);
@@ -269,7 +269,7 @@ static void test_tentative(void **state)
 	take_address(&b, RTM_NEWADDR, 2, V6, IFA_F_TENTATIVE);
 	expect_change(&b, 1, 0, CORE_UNKNOWN_PNN);
 	take_address(&b, RTM_NEWADDR, 2, V6, IFA_F_PERMANENT);
-	expect_change(&b, 1, ADDRESS_CAME | ADDRESS_MOVED, SELF);
+	expect_change(&b, 1, ADDRESS_ARRIVED | ADDRESS_MOVED, SELF);
 	/* looked at again while it is in use */
 	take_address(&b, RTM_NEWADDR, 2, V6, IFA_F_TENTATIVE);
 	expect_change(&b, 1, 0, SELF);
@@ -279,7 +279,7 @@ static void test_tentative(void **state)
 }
 
 /* After a list is read anew, what it has not named is gone */
-static void test_listed_anew(void **state)
+static void test_listed_again(void **state)
 {
 	struct address_book b;
 
@@ -305,23 +305,23 @@ static void test_others(void **state)
 	(void)state;
 	book_begin(&b);
 	uint32_t version = b.version;
-	told(&b, OTHER, V4);
+	receive_report(&b, OTHER, V4);
 	expect_change(&b, 0, ADDRESS_MOVED, OTHER);
 	assert_string_equal(b.list[0].interface, "bond0");
 	assert_int_equal(b.version, version); /* nothing to report: it is not here */
 	/* it moves to a third node, whose news comes first */
-	told(&b, THIRD, V4);
+	receive_report(&b, THIRD, V4);
 	expect_change(&b, 0, ADDRESS_MOVED, THIRD);
 	assert_int_equal(b.list[0].rival, OTHER);
-	told(&b, OTHER, V4); /* the same again is no news */
+	receive_report(&b, OTHER, V4); /* the same again is no news */
 	expect_change(&b, 0, 0, THIRD);
-	told(&b, OTHER, NULL);
+	receive_report(&b, OTHER, NULL);
 	expect_change(&b, 0, 0, THIRD);
 	assert_int_equal(b.list[0].rival, CORE_UNKNOWN_PNN);
 	/* here as well: its connections here go on when the other one is the newer */
 	take_address(&b, RTM_NEWADDR, 2, V4, 0);
-	expect_change(&b, 0, ADDRESS_CAME | ADDRESS_MOVED, SELF);
-	told(&b, OTHER, V4);
+	expect_change(&b, 0, ADDRESS_ARRIVED | ADDRESS_MOVED, SELF);
+	receive_report(&b, OTHER, V4);
 	expect_change(&b, 0, ADDRESS_MOVED, OTHER);
 	assert_true(b.list[0].is_here);
 	/* departed nodes have nothing */
@@ -329,7 +329,7 @@ static void test_others(void **state)
 	assert_int_equal(book_take_report(&b, THIRD, slice_of(NULL, 0)), 0);
 	expect_change(&b, 0, ADDRESS_MOVED, SELF);
 	/* an address that this node does not know to move yet */
-	told(&b, OTHER, "192.0.2.55");
+	receive_report(&b, OTHER, "192.0.2.55");
 	assert_false(book_settle(&b));
 	struct cib_address list[] = { { .ip = ip_of("192.0.2.55"), .resource = "p_new" } };
 	assert_int_equal(book_set_list(&b, list, 1), 0);
@@ -356,7 +356,7 @@ static void test_list(void **state)
 	assert_int_equal(b.list[0].change, 0);
 	assert_true(b.version != version);
 	assert_int_equal(book_set_list(&b, list, 2), 0);
-	expect_change(&b, 1, ADDRESS_CAME | ADDRESS_MOVED, SELF);
+	expect_change(&b, 1, ADDRESS_ARRIVED | ADDRESS_MOVED, SELF);
 	book_free(&b);
 }
 
@@ -382,7 +382,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_messages),  cmocka_unit_test(test_here),
-		cmocka_unit_test(test_tentative), cmocka_unit_test(test_listed_anew),
+		cmocka_unit_test(test_tentative), cmocka_unit_test(test_listed_again),
 		cmocka_unit_test(test_others),	  cmocka_unit_test(test_list),
 		cmocka_unit_test(test_next),
 	};

@@ -80,7 +80,8 @@ static void begin(struct cib_address a, enum state eth0)
 		book_init(&book[k], k);
 		assert_int_equal(book_set_list(&book[k], &a, 1), 0);
 		assert_int_equal(book_links_settle(&book[k], NULL, 0, now_ms), UINT64_MAX);
-		assert_false(book[k].list[0].link.is_barred); /* the kernel has said nothing yet */
+		assert_false(
+		    book[k].list[0].link.is_excluded); /* the kernel has said nothing yet */
 		link_set(&book[k], LO, UP);
 		link_set(&book[k], ETH0, eth0);
 		link_set(&book[k], ETH1, UP);
@@ -96,11 +97,11 @@ static void begin_with_address(void)
 	assert_int_equal(pass(0), UINT64_MAX);
 }
 
-#define EXPECT_BARRED(ms, first, second)                                                           \
+#define EXPECT_EXCLUDED(ms, first, second)                                                         \
 	do {                                                                                       \
 		pass(ms);                                                                          \
-		assert_int_equal(book[0].list[0].link.is_barred, first);                           \
-		assert_int_equal(book[1].list[0].link.is_barred, second);                          \
+		assert_int_equal(book[0].list[0].link.is_excluded, first);                         \
+		assert_int_equal(book[1].list[0].link.is_excluded, second);                        \
 	} while (0)
 
 /* udev gives such names, and IPaddr2 takes them */
@@ -116,7 +117,7 @@ static void test_alternative_name(void **state)
 	(void)state;
 	begin(resource(MOVES, NIC_NAMED, "enp0s18"), UP);
 	assert_int_equal(book_kernel(&book[0], &m), 0);
-	EXPECT_BARRED(0, false, true);
+	EXPECT_EXCLUDED(0, false, true);
 	assert_string_equal(book[0].list[0].link.interface, "eth0");
 }
 
@@ -125,19 +126,19 @@ static void test_lost_and_back(void **state)
 	(void)state;
 	begin_with_address();
 	link_set(&book[0], ETH0, NO_CARRIER);
-	EXPECT_BARRED(0, false, false);
+	EXPECT_EXCLUDED(0, false, false);
 	assert_int_equal(pass(0), now_ms + LINK_GRACE_MS);
-	EXPECT_BARRED(LINK_GRACE_MS - 1, false, false);
+	EXPECT_EXCLUDED(LINK_GRACE_MS - 1, false, false);
 	link_set(&book[0], ETH0, UP);
-	EXPECT_BARRED(1, false, false);
+	EXPECT_EXCLUDED(1, false, false);
 	link_set(&book[0], ETH0, NO_CARRIER);
 	pass(0);
-	EXPECT_BARRED(LINK_GRACE_MS, true, false);
+	EXPECT_EXCLUDED(LINK_GRACE_MS, true, false);
 	address_set(&book[0], ETH0, MOVES, 24, false);
 	for (int i = 0; i < 3; i++) {
 		link_set(&book[0], ETH0, UP);
 		pass(0);
-		EXPECT_BARRED(LINK_HOLD_MS - 1, true, false);
+		EXPECT_EXCLUDED(LINK_HOLD_MS - 1, true, false);
 		link_set(&book[0], ETH0, NO_CARRIER);
 		pass(0);
 	}
@@ -146,7 +147,7 @@ static void test_lost_and_back(void **state)
 	assert_string_equal(
 	    book_claim_find(&book[1], CLAIM_NO_LINK, 0, &book[1].list[0].ip)->interface, "eth0");
 	assert_int_equal(book[1].list[0].pnn, CORE_UNKNOWN_PNN);
-	EXPECT_BARRED(LINK_HOLD_MS, false, false);
+	EXPECT_EXCLUDED(LINK_HOLD_MS, false, false);
 	assert_int_equal(book[1].claims, 0);
 }
 
@@ -158,19 +159,19 @@ static void test_all_nodes(void **state)
 	link_set(&book[0], ETH0, NO_CARRIER);
 	pass(0);
 	link_set(&book[1], ETH0, NO_CARRIER);
-	EXPECT_BARRED(LINK_GRACE_MS - 1, false, true);
-	EXPECT_BARRED(60000, false, true);
+	EXPECT_EXCLUDED(LINK_GRACE_MS - 1, false, true);
+	EXPECT_EXCLUDED(60000, false, true);
 	link_set(&book[1], ETH0, UP);
 	pass(0);
-	EXPECT_BARRED(LINK_HOLD_MS - 1, false, true);
+	EXPECT_EXCLUDED(LINK_HOLD_MS - 1, false, true);
 	link_set(&book[0], ETH0, UP);
 	pass(0);
-	EXPECT_BARRED(LINK_HOLD_MS, false, false);
+	EXPECT_EXCLUDED(LINK_HOLD_MS, false, false);
 	/* it does not stay on an interface that is set down */
 	link_set(&book[1], ETH0, NO_CARRIER);
 	link_set(&book[0], ETH0, SET_DOWN);
 	pass(0);
-	EXPECT_BARRED(LINK_GRACE_MS, true, true);
+	EXPECT_EXCLUDED(LINK_GRACE_MS, true, true);
 }
 
 static void test_banned_elsewhere(void **state)
@@ -182,7 +183,7 @@ static void test_banned_elsewhere(void **state)
 	assert_int_equal(book_set_list(&book[1], &banned, 1), 0);
 	link_set(&book[0], ETH0, NO_CARRIER);
 	pass(0);
-	EXPECT_BARRED(60000, false, false);
+	EXPECT_EXCLUDED(60000, false, false);
 }
 
 /* The address has left before the other node lost its link, too. The first link that is back gets it. */
@@ -190,11 +191,11 @@ static void test_nowhere(void **state)
 {
 	(void)state;
 	begin(resource(MOVES, NIC_NAMED, "eth0"), NO_CARRIER);
-	EXPECT_BARRED(0, true, true);
+	EXPECT_EXCLUDED(0, true, true);
 	link_set(&book[1], ETH0, UP);
-	EXPECT_BARRED(0, true, false);
+	EXPECT_EXCLUDED(0, true, false);
 	link_set(&book[0], ETH0, UP);
-	EXPECT_BARRED(0, true, false);
+	EXPECT_EXCLUDED(0, true, false);
 }
 
 static void test_named(void **state)
@@ -204,18 +205,18 @@ static void test_named(void **state)
 
 	(void)state;
 	begin(two[0], UP);
-	EXPECT_BARRED(0, true, true);
+	EXPECT_EXCLUDED(0, true, true);
 	assert_int_equal(book_set_list(&book[0], two, 2), 0);
 	pass(0);
-	EXPECT_BARRED(0, false, true);
+	EXPECT_EXCLUDED(0, false, true);
 	/* after a boot: IPaddr2 will set it up */
 	begin(two[1], SET_DOWN);
-	EXPECT_BARRED(0, false, false);
+	EXPECT_EXCLUDED(0, false, false);
 	link_set(&book[0], ETH0, UP);
 	pass(0);
 	link_set(&book[0], ETH0, SET_DOWN);
 	link_set(&book[1], ETH0, GONE);
-	EXPECT_BARRED(0, true, true);
+	EXPECT_EXCLUDED(0, true, true);
 }
 
 static void test_by_network(void **state)
@@ -223,7 +224,7 @@ static void test_by_network(void **state)
 	static const struct {
 		const char *moves, *on_eth0, *on_eth1;
 		uint8_t bits0, bits1;
-		bool is_barred; /* eth0 has no link */
+		bool is_excluded; /* eth0 has no link */
 	} rows[] = {
 		{ MOVES, "192.0.2.1", "198.51.100.1", 24, 24, true },
 		{ MOVES, "192.0.2.1", "192.0.0.1", 24, 16, true },
@@ -241,7 +242,7 @@ static void test_by_network(void **state)
 		address_set(&book[0], ETH0, rows[i].on_eth0, rows[i].bits0, true);
 		address_set(&book[0], ETH1, rows[i].on_eth1, rows[i].bits1, true);
 		address_set(&book[0], LO, rows[i].moves, 32, true);
-		EXPECT_BARRED(0, rows[i].is_barred, false);
+		EXPECT_EXCLUDED(0, rows[i].is_excluded, false);
 	}
 	/* the interface goes, and its network with it; then another one has that */
 	begin(resource(MOVES, NIC_BY_NETWORK, ""), UP);
@@ -249,10 +250,10 @@ static void test_by_network(void **state)
 	pass(0);
 	address_set(&book[0], ETH0, "192.0.2.1", 24, false);
 	link_set(&book[0], ETH0, GONE);
-	EXPECT_BARRED(0, true, false);
+	EXPECT_EXCLUDED(0, true, false);
 	address_set(&book[0], ETH1, "192.0.2.1", 24, true);
 	pass(0);
-	EXPECT_BARRED(LINK_HOLD_MS, false, false);
+	EXPECT_EXCLUDED(LINK_HOLD_MS, false, false);
 }
 
 static void test_unknown(void **state)
@@ -262,10 +263,10 @@ static void test_unknown(void **state)
 	address_set(&book[1], ETH0, "192.0.2.1", 24, true);
 	address_set(&book[0], ETH0, MOVES, 24, true);
 	pass(0);
-	EXPECT_BARRED(LINK_GRACE_MS, true, false);
+	EXPECT_EXCLUDED(LINK_GRACE_MS, true, false);
 	address_set(&book[0], ETH0, MOVES, 24, false);
 	pass(0);
-	EXPECT_BARRED(LINK_HOLD_MS, true, false);
+	EXPECT_EXCLUDED(LINK_HOLD_MS, true, false);
 }
 
 static void test_report_cut(void **state)

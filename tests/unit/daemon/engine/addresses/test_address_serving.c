@@ -58,7 +58,7 @@ static void report(uint32_t from)
 			continue;
 		assert_int_equal(book_take_report(&book[k], from, slice_of(p, w.len)), 0);
 		if (book_node_find(&book[k], from) != NULL)
-			book_node_find(&book[k], from)->heard_ms = now_ms;
+			book_node_find(&book[k], from)->last_report_ms = now_ms;
 	}
 }
 

@@ -261,11 +261,11 @@ static void test_fixed(void **state)
 	opened(0, 1, FIXED, 1001);
 	arrive();
 	ended(0, 1, FIXED, 1001);
-	conns_look(node[0].conns);
+	conns_tick(node[0].conns);
 	arrive();
 	assert_int_equal(bytes_sent, 0);
-	is_fixed_movable = true;
-	conns_look(node[0].conns);
+	is_fixed_listed = true;
+	conns_tick(node[0].conns);
 	expect_known(FIXED, "1 0 0");
 	ended(0, 1, FIXED, 1000);
 	expect_known(FIXED, "0 0 0");
@@ -275,12 +275,12 @@ static void test_fixed(void **state)
 static void test_fixed_again(void **state)
 {
 	(void)state;
-	is_fixed_movable = true;
+	is_fixed_listed = true;
 	settle(0, FIXED);
-	is_fixed_movable = false;
-	conns_look(node[0].conns);
+	is_fixed_listed = false;
+	conns_tick(node[0].conns);
 	arrive();
-	is_fixed_movable = true;
+	is_fixed_listed = true;
 	settle(1, FIXED);
 	node[0].tickles = 0;
 	left(1, FIXED);
@@ -299,7 +299,7 @@ static void expect_private(uint32_t pnn)
 	arrive();
 	ended(pnn, 9, FIXED, 2000);
 	for (uint32_t i = 0; i < NODES; i++)
-		conns_look(node[i].conns);
+		conns_tick(node[i].conns);
 	arrive();
 	assert_int_equal(bytes_sent, 0);
 	assert_int_equal(conns_count(node[pnn].conns, &a), before);
@@ -307,9 +307,9 @@ static void expect_private(uint32_t pnn)
 
 static void take_off_list(void)
 {
-	is_fixed_movable = false;
+	is_fixed_listed = false;
 	for (uint32_t i = 0; i < NODES; i++) {
-		conns_look(node[i].conns);
+		conns_tick(node[i].conns);
 		arrive();
 	}
 }
@@ -318,7 +318,7 @@ static void take_off_list(void)
 static void test_off_the_list(void **state)
 {
 	(void)state;
-	is_fixed_movable = true;
+	is_fixed_listed = true;
 	settle(0, FIXED);
 	opened(0, 1, FIXED, 1000);
 	opened(0, 2, FIXED, 1001);
@@ -330,9 +330,9 @@ static void test_off_the_list(void **state)
 	ended(0, 1, FIXED, 1000);
 	assert_string_equal(known(0, FIXED), "1 0 0");
 	for (int i = 0; i < 7200; i++)
-		conns_look(node[1].conns);
+		conns_tick(node[1].conns);
 	assert_int_equal(node[1].conns->table.places_n, 0);
-	is_fixed_movable = true; /* and on the list again */
+	is_fixed_listed = true; /* and on the list again */
 	settle(0, FIXED);
 	expect_known(FIXED, "1 0 0");
 }
@@ -341,7 +341,7 @@ static void test_off_the_list(void **state)
 static void test_off_the_list_elsewhere(void **state)
 {
 	(void)state;
-	is_fixed_movable = true;
+	is_fixed_listed = true;
 	settle(0, FIXED);
 	left(0, FIXED);
 	settle(1, FIXED);
@@ -356,11 +356,11 @@ static void test_list_comes_late(void **state)
 	(void)state;
 	came(0, FIXED);
 	arrive();
-	conns_look(node[1].conns);
+	conns_tick(node[1].conns);
 	opened(0, 1, FIXED, 1000);
 	arrive();
-	is_fixed_movable = true;
-	conns_look(node[1].conns);
+	is_fixed_listed = true;
+	conns_tick(node[1].conns);
 	assert_int_equal(LIST_FIRST(&node[1].conns->table.places)->holder, 0);
 	arrive();
 	ended(0, 1, FIXED, 1000);
@@ -373,8 +373,8 @@ static void test_fixed_here(void **state)
 	(void)state;
 	opened(0, 1, FIXED, 1000);
 	opened(1, 1, FIXED, 1001);
-	is_fixed_movable = true;
-	conns_look(node[0].conns);
+	is_fixed_listed = true;
+	conns_tick(node[0].conns);
 	expect_known(FIXED, "2 0 0");
 }
 
@@ -385,13 +385,13 @@ static void test_comes_nowhere(void **state)
 	opened(0, 1, IP, 1000);
 	arrive();
 	for (int i = 0; i < 7000; i++)
-		conns_look(node[1].conns);
+		conns_tick(node[1].conns);
 	node_off(0);
 	for (int i = 0; i < 7000; i++)
-		conns_look(node[1].conns);
+		conns_tick(node[1].conns);
 	assert_string_equal(known(1, IP), "0 1 0");
 	for (int i = 0; i < 200; i++)
-		conns_look(node[1].conns);
+		conns_tick(node[1].conns);
 	assert_string_equal(known(1, IP), "0 0 0");
 }
 
@@ -458,10 +458,10 @@ static void test_places(void **state)
 {
 	(void)state;
 	opened(0, 1, FIXED, 1000);
-	conns_look(node[0].conns);
+	conns_tick(node[0].conns);
 	assert_int_equal(node[0].conns->table.places_n, 1);
 	ended(0, 1, FIXED, 1000);
-	conns_look(node[0].conns);
+	conns_tick(node[0].conns);
 	assert_int_equal(node[0].conns->table.places_n, 0);
 }
 

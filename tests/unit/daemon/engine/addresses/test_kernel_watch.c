@@ -80,13 +80,13 @@ static void changed(void *data)
 	w.is_whole = w.is_drained;
 }
 
-static void look(void *data)
+static void poll_book(void *data)
 {
 	kernel_watch_second(w.watch);
 	if (w.is_whole || monotonic_ms() >= w.deadline_ms)
 		loop_stop(w.loop);
 	else
-		assert_int_equal(loop_timer_add(w.loop, 1, data, look, &w.timer), 0);
+		assert_int_equal(loop_timer_add(w.loop, 1, data, poll_book, &w.timer), 0);
 }
 
 /* Until all is read, and the book is said to be whole */
@@ -94,7 +94,7 @@ static void settle(void)
 {
 	w.is_whole = false;
 	w.deadline_ms = monotonic_ms() + WAIT_MS;
-	look(NULL);
+	poll_book(NULL);
 	loop_run(w.loop);
 	assert_true(w.is_whole);
 }
@@ -142,7 +142,7 @@ static void overflow(void)
 	assert_int_equal(pclose(ip), 0);
 }
 
-static void assert_overflow_is_mended(void)
+static void assert_overflow_is_repaired(void)
 {
 	assert_int_not_equal(w.overflows, 0);
 	assert_null(book_link_named(&w.book, "brief"));
@@ -159,7 +159,7 @@ static void test_overflow(void **state)
 	settle();
 	overflow();
 	settle();
-	assert_overflow_is_mended();
+	assert_overflow_is_repaired();
 	ip_run("address del 192.0.2.2/32 dev pub\n");
 	settle();
 	assert_false(has("192.0.2.2"));
@@ -183,7 +183,7 @@ static void test_overflow_in_list(void **state)
 		w.disturbed_read = read;
 		watch_open();
 		settle();
-		assert_overflow_is_mended();
+		assert_overflow_is_repaired();
 		world_close();
 	}
 }

@@ -181,7 +181,7 @@ static void test_own_number(void **state)
 {
 	struct world *w = *state;
 	struct history_note note = { .n = 1 };
-	char path[256], kept[320];
+	char path[256], saved[320];
 	struct stat st;
 
 	/* `ltdbtool convert` has made the own one: nobody has committed to it, but it has users */
@@ -204,10 +204,10 @@ static void test_own_number(void **state)
 	assert_int_equal(opened(w).generation, 9);
 	assert_value(w, "after");
 	store_db_close(&w->engine, P);
-	assert_int_equal(files_like(w, ".replaced-*", kept, sizeof(kept)), 1);
-	assert_int_equal(stat(kept, &st), 0);
+	assert_int_equal(files_like(w, ".replaced-*", saved, sizeof(saved)), 1);
+	assert_int_equal(stat(saved, &st), 0);
 	assert_int_equal(st.st_mode & S_IWUSR, 0); /* no admin has to decide about it */
-	shell("mv %s %s && chmod u+w %s", kept, path_of(w), path_of(w));
+	shell("mv %s %s && chmod u+w %s", saved, path_of(w), path_of(w));
 	assert_int_equal(opened(w).generation, 8);
 	assert_value(w, "before");
 	/* Which of the others: one that was never committed to has more than an empty one */

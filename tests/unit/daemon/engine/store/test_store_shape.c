@@ -76,7 +76,7 @@ static void assert_shape(struct world *w, int chains, uint32_t records)
 	store_db_close(&w->engine, P);
 }
 
-static void a_new_one_has_room_to_grow(void **state)
+static void a_new_one_can_grow(void **state)
 {
 	assert_shape(*state, USUAL, 0);
 	assert_int_equal(shape_chains("/a/idmap2.tdb.0", 900000), 1000003);
@@ -214,7 +214,7 @@ static void it_serves_as_it_is_when_it_cannot_be_copied(void **state)
 static int tests(void)
 {
 	const struct CMUnitTest all[] = {
-		WORLD_WITHOUT_WORKERS(a_new_one_has_room_to_grow),
+		WORLD_WITHOUT_WORKERS(a_new_one_can_grow),
 		WORLD_WITHOUT_WORKERS(the_one_that_smbd_walks_has_few),
 		WORLD_WITHOUT_WORKERS(one_with_few_gets_more),
 		WORLD_WITHOUT_WORKERS(one_that_fits_stays_as_it_is),

@@ -42,14 +42,14 @@ static void assert_alone(struct world *w)
 	assert_int_equal(files_like(w, "*", NULL, 0), 2); /* with its history */
 }
 
-static uint64_t kept_seq(struct world *w)
+static uint64_t saved_seq(struct world *w)
 {
-	char kept[320];
+	char saved[320];
 	struct tdb_context *tdb;
 	uint64_t seq;
 
-	assert_int_equal(files_like(w, ".replaced-*", kept, sizeof(kept)), 1);
-	tdb = tdb_open(kept, 0, 0, O_RDONLY, 0);
+	assert_int_equal(files_like(w, ".replaced-*", saved, sizeof(saved)), 1);
+	tdb = tdb_open(saved, 0, 0, O_RDONLY, 0);
 	assert_non_null(tdb);
 	seq = records_name(tdb).seq;
 	(void)tdb_close(tdb);
@@ -115,7 +115,7 @@ static void later_commits_of_an_older_release_count(void **state)
 }
 
 /* The power had failed, and it found only the first commit in the file */
-static void what_an_older_release_has_missed_is_kept(void **state)
+static void what_an_older_release_has_missed_is_saved(void **state)
 {
 	struct world *w = *state;
 	struct history_note note = { .n = 1 };
@@ -126,10 +126,10 @@ static void what_an_older_release_has_missed_is_kept(void **state)
 	note.content[0] = (struct history_of){ 10, 8, { .epoch = { { 9, 7, 1 } }, .n = 1 } };
 	assert_int_equal(history_file_write(path_of(w), &note), 0);
 	assert_int_equal(opened(w).generation, 10);
-	assert_int_equal(kept_seq(w), 5);
+	assert_int_equal(saved_seq(w), 5);
 }
 
-static void a_file_from_elsewhere_is_kept(void **state)
+static void a_file_from_elsewhere_is_saved(void **state)
 {
 	struct world *w = *state;
 	struct made m;
@@ -140,17 +140,17 @@ static void a_file_from_elsewhere_is_kept(void **state)
 	made_add(&m, "user", "games");
 	(void)tdb_close(m.tdb);
 	assert_int_equal(opened(w).seq, 5);
-	assert_int_equal(kept_seq(w), 0);
+	assert_int_equal(saved_seq(w), 0);
 }
 
-static void the_log_of_a_removed_file_is_kept(void **state)
+static void the_log_of_a_removed_file_is_saved(void **state)
 {
 	struct world *w = *state;
 
 	leave_log(w);
 	assert_int_equal(unlink(path_of(w)), 0);
 	assert_int_equal(opened(w).seq, 0);
-	assert_int_equal(kept_seq(w), 5);
+	assert_int_equal(saved_seq(w), 5);
 }
 
 /* The file may look good, and lack what its name promises */
@@ -383,9 +383,9 @@ static int tests_run(void)
 		WORLD(a_stop_leaves_one_whole_file),
 		WORLD(the_file_is_made_from_the_log),
 		WORLD(later_commits_of_an_older_release_count),
-		WORLD(what_an_older_release_has_missed_is_kept),
-		WORLD(a_file_from_elsewhere_is_kept),
-		WORLD(the_log_of_a_removed_file_is_kept),
+		WORLD(what_an_older_release_has_missed_is_saved),
+		WORLD(a_file_from_elsewhere_is_saved),
+		WORLD(the_log_of_a_removed_file_is_saved),
 		WORLD(a_damaged_log_or_checkpoint_is_damage),
 		WORLD(a_torn_recovery_area_leaves_the_file_as_it_is),
 		WORLD(a_damaged_database_can_be_removed),

@@ -80,13 +80,13 @@ static int wire_arrive(struct wire *w, const uint8_t *p, size_t len)
 {
 	while (len > 0) {
 		size_t size, n;
-		uint8_t *room = crypt_room(w->to, &size);
+		uint8_t *input = crypt_room(w->to, &size);
 		int rc;
 
 		assert_true(size > 0);
 		if (size > len)
 			size = len;
-		memcpy(room, p, size);
+		memcpy(input, p, size);
 		crypt_came(w->to, size);
 		p += size;
 		len -= size;

@@ -66,8 +66,8 @@ static struct group_handle *handle_get(cpg_handle_t handle)
 	return &handles[handle - 1];
 }
 
-static void tell_group(const char *group, uint32_t nodeid, int type, const struct iovec *iov,
-		       unsigned int iov_len)
+static void send_to_group(const char *group, uint32_t nodeid, int type, const struct iovec *iov,
+			  unsigned int iov_len)
 {
 	size_t len = 0;
 
@@ -133,7 +133,7 @@ cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 	if (corosync.is_join_refused)
 		return CS_ERR_TRY_AGAIN;
 	snprintf(h->group, sizeof(h->group), "%.*s", (int)group->length, group->value);
-	tell_group(h->group, h->nodeid, EVENT_JOINED, NULL, 0);
+	send_to_group(h->group, h->nodeid, EVENT_JOINED, NULL, 0);
 	return CS_OK;
 }
 
@@ -147,7 +147,7 @@ cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee, cons
 		return CS_ERR_TRY_AGAIN;
 	corosync.multicasts++;
 	if (!corosync.is_losing)
-		tell_group(h->group, h->nodeid, EVENT_MESSAGE, iov, iov_len);
+		send_to_group(h->group, h->nodeid, EVENT_MESSAGE, iov, iov_len);
 	corosync.is_losing = false;
 	return CS_OK;
 }
@@ -201,7 +201,7 @@ cs_error_t cpg_finalize(cpg_handle_t handle)
 	close(h->fd);
 	memset(h, 0, sizeof(*h));
 	if (group[0] != '\0')
-		tell_group(group, nodeid, EVENT_LEFT, NULL, 0);
+		send_to_group(group, nodeid, EVENT_LEFT, NULL, 0);
 	return CS_OK;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * status_kept.c: the copies of persistent databases that are kept on this node (daemon/common/kept.h), about which an
+ * status_saved_files.c: the copies of persistent databases that are kept on this node (daemon/common/saved_file.h), about which an
  * admin has to decide. Members:
  *
  *  "persistent_dir": "/var/lib/cotdb/persistent",
@@ -11,15 +11,15 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/common/kept.h"
+#include "daemon/common/saved_file.h"
 #include "status_json.h"
 
 #define COPIES_LISTED 256U
 
-static void copy_add(json *list, const char *dir, const struct kept *k)
+static void copy_add(json *list, const char *dir, const struct saved_file *k)
 {
 	json *to = json_object_new_object();
-	char path[PATH_MAX + KEPT_FILE_SIZE];
+	char path[PATH_MAX + SAVED_FILE_NAME_SIZE];
 
 	snprintf(path, sizeof(path), "%s/%s", dir, k->file);
 	add_text(to, "file", k->file);
@@ -36,10 +36,10 @@ void status_kept_add(json *to, struct engine *e)
 {
 	const char *dir = e->options->text[OPTION_persistent_dir];
 	json *copies = json_object_new_array();
-	struct kept *list = NULL;
+	struct saved_file *list = NULL;
 	size_t n = 0;
 
-	(void)kept_list(dir, &list, &n); /* without the folder nothing can be in it */
+	(void)saved_files_list(dir, &list, &n); /* without the folder nothing can be in it */
 	for (size_t i = 0; i < n && i < COPIES_LISTED; i++)
 		copy_add(copies, dir, &list[i]);
 	free(list);

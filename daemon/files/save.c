@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* aside.c: see aside.h */
-#include "aside.h"
+/* save.c: see save.h */
+#include "save.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,13 +13,13 @@
 #include "daemon/common/state_file.h"
 #include "lib/fd.h"
 
-enum { ASIDE_TRIES = 1000, COPY_BYTES = 64 << 20 };
+enum { SAVE_TRIES = 1000, COPY_BYTES = 64 << 20 };
 
-void aside_beside(const char *path, const char *ending, char beside[ASIDE_SIZE])
+void path_with_suffix(const char *path, const char *ending, char beside[SAVE_PATH_SIZE])
 {
 	char target[PATH_MAX];
 
-	(void)snprintf(beside, ASIDE_SIZE, "%.4096s%.64s",
+	(void)snprintf(beside, SAVE_PATH_SIZE, "%.4096s%.64s",
 		       realpath(path, target) != NULL ? target : path, ending);
 }
 
@@ -44,8 +44,9 @@ static int link_to_new(const char *from, const char *to)
 }
 
 /* give: names a file, and replaces none */
-static int aside_name(const char *from, const char *path, const char *why, char aside[ASIDE_SIZE],
-		      int (*give)(const char *from, const char *to))
+static int save_under_new_name(const char *from, const char *path, const char *why,
+			       char saved_path[SAVE_PATH_SIZE],
+			       int (*give)(const char *from, const char *to))
 {
 	char when[32], number[16] = "";
 	time_t now = time(NULL);
@@ -53,31 +54,34 @@ static int aside_name(const char *from, const char *path, const char *why, char 
 	int rc = -EEXIST;
 
 	strftime(when, sizeof(when), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
-	for (int i = 2; i < ASIDE_TRIES && rc == -EEXIST; i++) {
-		if (snprintf(aside, ASIDE_SIZE, "%s.%s-%s%s", path, why, when, number) >=
-		    ASIDE_SIZE)
+	for (int i = 2; i < SAVE_TRIES && rc == -EEXIST; i++) {
+		if (snprintf(saved_path, SAVE_PATH_SIZE, "%s.%s-%s%s", path, why, when, number) >=
+		    SAVE_PATH_SIZE)
 			return -ENAMETOOLONG;
-		rc = give(from, aside);
+		rc = give(from, saved_path);
 		snprintf(number, sizeof(number), "-%d", i);
 	}
-	return rc == 0 ? state_folder_sync(aside) : rc;
+	return rc == 0 ? state_folder_sync(saved_path) : rc;
 }
 
-int aside_move(const char *from, const char *path, const char *why, char aside[ASIDE_SIZE])
+int save_by_rename(const char *from, const char *path, const char *why,
+		   char saved_path[SAVE_PATH_SIZE])
 {
-	return aside_name(from, path, why, aside, rename_to_new);
+	return save_under_new_name(from, path, why, saved_path, rename_to_new);
 }
 
-int aside_replace(const char *from, const char *path, const char *why, char aside[ASIDE_SIZE])
+int save_and_replace(const char *from, const char *path, const char *why,
+		     char saved_path[SAVE_PATH_SIZE])
 {
-	int rc = aside_name(path, path, why, aside, link_to_new);
+	int rc = save_under_new_name(path, path, why, saved_path, link_to_new);
 
 	if (rc == 0 && rename(from, path) != 0)
 		rc = -errno;
 	return rc == 0 ? state_folder_sync(path) : rc;
 }
 
-int aside_succeed(const char *from, const char *path, const char *why, char aside[ASIDE_SIZE])
+int file_take_place(const char *from, const char *path, const char *why,
+		    char saved_path[SAVE_PATH_SIZE])
 {
 	struct stat st;
 
@@ -85,7 +89,7 @@ int aside_succeed(const char *from, const char *path, const char *why, char asid
 	    chmod(from, st.st_mode & 07777) != 0)
 		return -errno;
 	if (why != NULL)
-		return aside_replace(from, path, why, aside);
+		return save_and_replace(from, path, why, saved_path);
 	return rename(from, path) == 0 ? state_folder_sync(path) : -errno;
 }
 
@@ -111,11 +115,11 @@ static int copy_bytes(int from, int to)
 }
 
 /* To PATH.tmp */
-static int copy_make(int fd, const char *path, char tmp[ASIDE_SIZE])
+static int copy_make(int fd, const char *path, char tmp[SAVE_PATH_SIZE])
 {
 	int out, rc;
 
-	if ((size_t)snprintf(tmp, ASIDE_SIZE, "%s" ASIDE_UNFINISHED, path) >= ASIDE_SIZE)
+	if ((size_t)snprintf(tmp, SAVE_PATH_SIZE, "%s" ASIDE_UNFINISHED, path) >= SAVE_PATH_SIZE)
 		return -ENAMETOOLONG;
 	out = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (out < 0)
@@ -128,28 +132,28 @@ static int copy_make(int fd, const char *path, char tmp[ASIDE_SIZE])
 	return rc;
 }
 
-int aside_keep(int fd, const char *path, const char *why, char aside[ASIDE_SIZE])
+int save_copy(int fd, const char *path, const char *why, char saved_path[SAVE_PATH_SIZE])
 {
-	char tmp[ASIDE_SIZE];
+	char tmp[SAVE_PATH_SIZE];
 	int rc = copy_make(fd, path, tmp);
 
 	if (rc != 0)
 		return rc;
-	rc = aside_move(tmp, path, why, aside);
+	rc = save_by_rename(tmp, path, why, saved_path);
 	if (rc != 0)
 		unlink(tmp);
 	return rc;
 }
 
-int aside_copy(int fd, const char *path, char *aside)
+int file_copy_to(int fd, const char *path, char *saved_path)
 {
-	char tmp[ASIDE_SIZE];
+	char tmp[SAVE_PATH_SIZE];
 	int rc = copy_make(fd, path, tmp);
 
 	if (rc != 0)
 		return rc;
-	if (aside != NULL)
-		rc = aside_replace(tmp, path, ASIDE_REPLACED, aside);
+	if (saved_path != NULL)
+		rc = save_and_replace(tmp, path, SAVE_REPLACED, saved_path);
 	else if ((rc = rename_to_new(tmp, path)) == 0)
 		rc = state_folder_sync(path);
 	if (rc != 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_movable.c: which addresses move between the nodes with smbd.
+ * cib_service_addresses.c: which addresses move between the nodes with smbd.
  *
  * Mostly an address is placed where smbd is. An admin may as well write it the other way round: crmsh
  * makes "c_smbd with ip2 with ip1" of `colocation l inf: ip1 ip2 c_smbd`, and a group places its later
@@ -34,19 +34,19 @@ bool cib_is_address(const struct cib_primitive *p)
 }
 
 /* Adds the addresses that have the relation to smbd */
-static int movable_add(const struct cib *cib, enum cib_relation relation, const bool *is_smbd,
-		       bool *reached, bool *is_movable)
+static int related_addresses_mark(const struct cib *cib, enum cib_relation relation,
+				  const bool *is_smbd, bool *reached, bool *is_service)
 {
 	struct cib_graph *g = cib_graph_new(cib, relation);
 	int error = g != NULL ? cib_graph_reach(g, is_smbd, reached) : -ENOMEM;
 
 	for (size_t i = 0; i < cib->n_primitives && error == 0; i++)
-		is_movable[i] |= reached[i] && cib_is_address(&cib->primitives[i]);
+		is_service[i] |= reached[i] && cib_is_address(&cib->primitives[i]);
 	cib_graph_free(g);
 	return error;
 }
 
-int cib_movable(const struct cib *cib, bool *is_movable)
+int cib_movable(const struct cib *cib, bool *is_service)
 {
 	bool *is_smbd = calloc(cib->n_primitives + 1, sizeof(bool)),
 	     *reached = calloc(cib->n_primitives + 1, sizeof(bool));
@@ -54,12 +54,12 @@ int cib_movable(const struct cib *cib, bool *is_movable)
 
 	for (size_t i = 0; i < cib->n_primitives && error == 0; i++) {
 		is_smbd[i] = cib_is_smbd(&cib->primitives[i]);
-		is_movable[i] = false;
+		is_service[i] = false;
 	}
 	if (error == 0)
-		error = movable_add(cib, CIB_BESIDE, is_smbd, reached, is_movable);
+		error = related_addresses_mark(cib, CIB_BESIDE, is_smbd, reached, is_service);
 	if (error == 0)
-		error = movable_add(cib, CIB_UNDER, is_smbd, reached, is_movable);
+		error = related_addresses_mark(cib, CIB_UNDER, is_smbd, reached, is_service);
 	free(is_smbd);
 	free(reached);
 	return error;

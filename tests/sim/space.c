@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * room.c: nodes that are short of room, in the seeds of lost.c. Some become so, or all at once, and
+ * space.c: nodes that are short of room, in the seeds of lost.c. Some become so, or all at once, and
  * leave if they can (core_can_leave()); but never all.
  */
 #include "sim.h"
 
-static void vroom_leave(struct sim *s, struct vnode *n)
+static void vspace_leave(struct sim *s, struct vnode *n)
 {
 	bool is_last = true;
 
@@ -24,7 +24,7 @@ static void vroom_leave(struct sim *s, struct vnode *n)
 	vengine_leave(s, n->engine);
 }
 
-static void vroom_on_look(struct sim *s, void *object, void *data, uint64_t number)
+static void vspace_on_poll(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vnode *n = object;
 	struct vengine *e = n->engine;
@@ -35,14 +35,14 @@ static void vroom_on_look(struct sim *s, void *object, void *data, uint64_t numb
 		n->is_out = false;
 		core_short(e->core, n->is_short && !s->is_healing);
 		if (n->is_short && !s->is_healing && n->is_wanted && core_can_leave(e->core))
-			vroom_leave(s, n);
+			vspace_leave(s, n);
 		vengine_after(e);
 	}
 	if (!s->is_healing)
-		event_after(s, 20000 + random_next(&s->losses) % 20000, vroom_on_look, n, NULL, 0);
+		event_after(s, 20000 + random_next(&s->losses) % 20000, vspace_on_poll, n, NULL, 0);
 }
 
-static void vroom_on_change(struct sim *s, void *object, void *data, uint64_t number)
+static void vspace_on_change(struct sim *s, void *object, void *data, uint64_t number)
 {
 	bool is_all = random_next(&s->losses) % 3 == 0, is_short = random_next(&s->losses) % 2 == 0;
 	uint64_t one = random_next(&s->losses) % s->n;
@@ -55,7 +55,7 @@ static void vroom_on_change(struct sim *s, void *object, void *data, uint64_t nu
 			s->node[i].is_short = is_short;
 	if (!s->is_healing)
 		event_after(s, s->fault_us + random_next(&s->losses) % (2 * s->fault_us),
-			    vroom_on_change, NULL, NULL, 0);
+			    vspace_on_change, NULL, NULL, 0);
 }
 
 void vroom_begin(struct sim *s)
@@ -63,7 +63,8 @@ void vroom_begin(struct sim *s)
 	if (!s->has_losses || s->is_rolling)
 		return;
 	for (uint32_t i = 0; i < s->n; i++)
-		event_after(s, random_next(&s->losses) % 20000, vroom_on_look, &s->node[i], NULL,
+		event_after(s, random_next(&s->losses) % 20000, vspace_on_poll, &s->node[i], NULL,
 			    0);
-	event_after(s, random_next(&s->losses) % (4 * s->fault_us), vroom_on_change, NULL, NULL, 0);
+	event_after(s, random_next(&s->losses) % (4 * s->fault_us), vspace_on_change, NULL, NULL,
+		    0);
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* folder.c: see folder.h */
-#include "folder.h"
+/* directory.c: see directory.h */
+#include "directory.h"
 
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 
-int folder_make_above(const char *path)
+int directory_make_parents(const char *path)
 {
 	char part[PATH_MAX];
 	size_t len = strlen(path);
@@ -31,7 +31,7 @@ int folder_make_above(const char *path)
 int folder_make(const char *path, mode_t mode)
 {
 	struct stat st;
-	int rc = folder_make_above(path);
+	int rc = directory_make_parents(path);
 
 	if (rc != 0)
 		return rc;

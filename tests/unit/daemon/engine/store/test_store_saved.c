@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_store_kept.c: what is kept of a persistent database's file that is replaced, and full disks */
+/* test_store_saved.c: what is kept of a persistent database's file that is replaced, and full disks */
 #include "persistent_world.h"
 #include "tests/unit/qemu.h"
 
@@ -14,15 +14,15 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "daemon/common/journal.h"
-#include "daemon/files/aside.h"
+#include "daemon/files/save.h"
 #include "tests/unit/not_run.h"
 
-static void test_kept(void **state)
+static void test_saved(void **state)
 {
 	struct world *w = *state;
 	struct core_history past = past_make(1, 1);
 	struct core_content content;
-	char kept[320];
+	char saved[320];
 	TDB_DATA value;
 	struct tdb_context *tdb;
 	struct slice records;
@@ -55,9 +55,9 @@ static void test_kept(void **state)
 	assert_int_equal(replace(w, records), 0);
 	assert_value(w, "value 1");
 	assert_past(past_of(w), past);
-	assert_int_equal(files_like(w, ".replaced-????????T??????Z", kept, sizeof(kept)), 1);
+	assert_int_equal(files_like(w, ".replaced-????????T??????Z", saved, sizeof(saved)), 1);
 	assert_int_equal(journal_count(EVENT_DATABASE_REPLACED), events + 1);
-	tdb = tdb_open(kept, 0, 0, O_RDONLY, 0);
+	tdb = tdb_open(saved, 0, 0, O_RDONLY, 0);
 	assert_non_null(tdb);
 	value = tdb_fetch(tdb, records_data(KEY));
 	assert_int_equal(value.dsize, RECORD_HEADER_SIZE + 7);
@@ -74,7 +74,7 @@ static void test_kept(void **state)
 }
 
 /* Several of one second */
-static void test_kept_names(void **state)
+static void test_saved_names(void **state)
 {
 	struct world *w = *state;
 
@@ -90,7 +90,7 @@ static void test_kept_names(void **state)
 	}
 }
 
-static bool is_kept(struct world *w)
+static bool is_saved(struct world *w)
 {
 	return files_like(w, ".replaced-*", NULL, 0) > 0;
 }
@@ -100,11 +100,11 @@ static bool is_committer_blocked(struct world *w)
 	struct store_worker *busy = committer_busy(w);
 	struct store_blocked b;
 
-	return is_kept(w) && busy != NULL && store_is_blocked(&w->engine, busy->channel.pid, &b);
+	return is_saved(w) && busy != NULL && store_is_blocked(&w->engine, busy->channel.pid, &b);
 }
 
 /* The worker dies between the copy and the transaction: the next one makes no other copy */
-static void test_kept_once(void **state)
+static void test_saved_once(void **state)
 {
 	struct world *w = *state;
 	struct tdb_context *tdb;
@@ -170,7 +170,7 @@ static int check_lost(struct world *w, struct slice records)
 
 /* A damaged file stays what the node has until all of another one is on the disk, where there may be
  * little room, or none */
-static void test_restored_in_little_room(void **state)
+static void test_restored_in_little_space(void **state)
 {
 	struct core_content becomes = { .generation = 10, .tag = 7 };
 	struct world *w = *state;
@@ -265,38 +265,38 @@ static void a_copy_is_whole_and_replaces_nothing(void **state)
 {
 	enum { BYTES = 300000 };
 	struct world *w = *state;
-	int fd = memfd_create("source", 0), folder = open(w->dir, O_RDONLY);
-	char aside[ASIDE_SIZE], missing[ASIDE_SIZE];
+	int fd = memfd_create("source", 0), directory = open(w->dir, O_RDONLY);
+	char saved_path[SAVE_PATH_SIZE], missing[SAVE_PATH_SIZE];
 
 	(void)snprintf(missing, sizeof(missing), "%s/none", w->dir); /* on the same filesystem */
 	shell("mkdir -p %s/persistent", w->dir);
 	for (int i = 0; i < 2; i++) {
 		lacks_noreplace = i;
 		shell("head -c %d /dev/urandom | tee %s/source >/dev/fd/%d", BYTES, w->dir, fd);
-		assert_int_equal(aside_copy(folder, path_of(w), NULL), -EISDIR);
+		assert_int_equal(file_copy_to(directory, path_of(w), NULL), -EISDIR);
 		assert_int_equal(files_like(w, "*", NULL, 0), 0);
-		assert_int_equal(aside_copy(fd, path_of(w), NULL), 0);
+		assert_int_equal(file_copy_to(fd, path_of(w), NULL), 0);
 		assert_int_equal(ftruncate(fd, 1), 0);
-		assert_int_equal(aside_copy(fd, path_of(w), NULL), -EEXIST);
+		assert_int_equal(file_copy_to(fd, path_of(w), NULL), -EEXIST);
 		assert_int_equal(files_like(w, "*", NULL, 0), 1);
-		assert_int_equal(aside_succeed(missing, path_of(w), NULL, aside), -ENOENT);
-		assert_int_equal(aside_replace(missing, path_of(w), ASIDE_REPLACED, aside),
+		assert_int_equal(file_take_place(missing, path_of(w), NULL, saved_path), -ENOENT);
+		assert_int_equal(save_and_replace(missing, path_of(w), SAVE_REPLACED, saved_path),
 				 -ENOENT);
 		shell("cmp %s/source %s && rm %s*", w->dir, path_of(w), path_of(w));
 	}
 	lacks_noreplace = false;
-	(void)close(folder);
+	(void)close(directory);
 	(void)close(fd);
 }
 
 static int tests_run(void)
 {
 	const struct CMUnitTest tests[] = {
-		WORLD(test_kept),
-		WORLD(test_kept_names),
-		WORLD(test_kept_once),
+		WORLD(test_saved),
+		WORLD(test_saved_names),
+		WORLD(test_saved_once),
 		WORLD(test_restored),
-		WORLD(test_restored_in_little_room),
+		WORLD(test_restored_in_little_space),
 		WORLD(test_full),
 		WORLD(a_copy_is_whole_and_replaces_nothing),
 	};

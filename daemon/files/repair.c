@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* mend.c: see mend.h */
-#include "mend.h"
+/* repair.c: see repair.h */
+#include "repair.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -37,7 +37,7 @@ static uint64_t area_end(int fd)
 
 /* libtdb makes a file longer for its recovery area, and writes where that is, before one sync
  * (tdb_recovery_allocate()). A filesystem may bring the data to disk and lose the length. */
-void mend_length(const char *path, size_t from)
+void repair_length(const char *path, size_t from)
 {
 	const struct store_lost lost = { .from = from };
 	int fd = open(path, O_RDWR | O_CLOEXEC);
@@ -79,7 +79,7 @@ static bool has_overlong_entry(const uint8_t *file, size_t size)
 	return at > end;
 }
 
-bool mend_is_area_torn(const char *path)
+bool repair_is_area_torn(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	void *file = MAP_FAILED;
@@ -98,9 +98,9 @@ bool mend_is_area_torn(const char *path)
 	return is_torn;
 }
 
-struct tdb_context *mend_open(const char *path)
+struct tdb_context *repair_open(const char *path)
 {
-	if (mend_is_area_torn(path)) {
+	if (repair_is_area_torn(path)) {
 		errno = EIO;
 		return NULL;
 	}
@@ -110,24 +110,24 @@ struct tdb_context *mend_open(const char *path)
 
 /* ---- lost space ---- */
 
-struct mend_part {
+struct repair_part {
 	size_t at, len;
 	unsigned int turn;
 };
 
-struct mend {
-	struct mend_part *part;
+struct repair {
+	struct repair_part *part;
 	size_t n, size;
 	bool has_failed; /* no memory */
 };
 
-static void mend_take(void *arg, size_t at, size_t len, unsigned int turn)
+static void repair_add_part(void *arg, size_t at, size_t len, unsigned int turn)
 {
-	struct mend *m = arg;
+	struct repair *m = arg;
 
 	if (m->n == m->size && !m->has_failed) {
 		size_t size = m->size == 0 ? 64 : m->size * 2;
-		struct mend_part *part = realloc(m->part, size * sizeof(*part));
+		struct repair_part *part = realloc(m->part, size * sizeof(*part));
 
 		m->has_failed = part == NULL;
 		if (part != NULL) {
@@ -136,10 +136,10 @@ static void mend_take(void *arg, size_t at, size_t len, unsigned int turn)
 		}
 	}
 	if (!m->has_failed)
-		m->part[m->n++] = (struct mend_part){ at, len, turn };
+		m->part[m->n++] = (struct repair_part){ at, len, turn };
 }
 
-static int mend_zero(int fd, size_t at, size_t len)
+static int repair_zero(int fd, size_t at, size_t len)
 {
 	static const uint8_t zero[65536];
 	int rc = lseek(fd, (off_t)at, SEEK_SET) < 0 ? -errno : 0;
@@ -149,14 +149,14 @@ static int mend_zero(int fd, size_t at, size_t len)
 	return rc;
 }
 
-static int mend_turns(int fd, const struct mend *m)
+static int repair_zero_parts(int fd, const struct repair *m)
 {
 	int rc = m->has_failed ? -ENOMEM : 0;
 
 	for (unsigned int turn = 0; turn < STORE_LOST_TURNS && rc == 0; turn++) {
 		for (size_t i = 0; i < m->n && rc == 0; i++)
 			if (m->part[i].turn == turn)
-				rc = mend_zero(fd, m->part[i].at, m->part[i].len);
+				rc = repair_zero(fd, m->part[i].at, m->part[i].len);
 		if (rc == 0 && m->n > 0)
 			rc = sync_file(fd);
 	}
@@ -165,8 +165,8 @@ static int mend_turns(int fd, const struct mend *m)
 
 int mend_file(struct tdb_context *tdb, size_t from)
 {
-	struct mend m = { 0 };
-	const struct store_lost lost = { .take = mend_take, .arg = &m, .from = from };
+	struct repair m = { 0 };
+	const struct store_lost lost = { .take = repair_add_part, .arg = &m, .from = from };
 	struct store_verdict v;
 	int rc;
 
@@ -174,7 +174,7 @@ int mend_file(struct tdb_context *tdb, size_t from)
 		return tdb_rc(tdb);
 	rc = store_judge_file(tdb_fd(tdb), &v, &lost);
 	if (rc == 0 && store_is_mendable(&v))
-		rc = mend_turns(tdb_fd(tdb), &m);
+		rc = repair_zero_parts(tdb_fd(tdb), &m);
 	tdb_unlockall(tdb);
 	free(m.part);
 	return rc;

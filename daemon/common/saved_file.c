@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* kept.c: copies of persistent databases that are kept beside them (kept.h) */
-#include "kept.h"
+/* saved_file.c: copies of persistent databases that are kept beside them (saved_file.h) */
+#include "saved_file.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -23,7 +23,7 @@ static bool is_number(const char *p, const char *end)
 }
 
 /* TIME or TIME-N, up to the end */
-static bool time_read(const char *p, struct kept *k)
+static bool time_read(const char *p, struct saved_file *k)
 {
 	size_t len = strlen(p);
 
@@ -38,14 +38,14 @@ static bool time_read(const char *p, struct kept *k)
 	return true;
 }
 
-bool kept_read_name(const char *file, struct kept *k)
+bool saved_file_parse_name(const char *file, struct saved_file *k)
 {
 	static const struct {
 		const char *text;
 		bool is_damaged;
 	} why[] = { { ".replaced-", false }, { ".damaged-", true } };
 
-	*k = (struct kept){ .bytes = 0 };
+	*k = (struct saved_file){ .bytes = 0 };
 	if (strlen(file) >= sizeof(k->file))
 		return false;
 	for (size_t i = 0; i < 2; i++) {
@@ -65,12 +65,12 @@ bool kept_read_name(const char *file, struct kept *k)
 	return false;
 }
 
-bool kept_read(const char *dir, const char *file, struct kept *k)
+bool saved_file_read(const char *dir, const char *file, struct saved_file *k)
 {
 	char path[4096];
 	struct stat st;
 
-	if (!kept_read_name(file, k) ||
+	if (!saved_file_parse_name(file, k) ||
 	    snprintf(path, sizeof(path), "%s/%s", dir, file) >= (int)sizeof(path) ||
 	    lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
 		return false;
@@ -79,20 +79,20 @@ bool kept_read(const char *dir, const char *file, struct kept *k)
 	return true;
 }
 
-static int kept_order(const void *a, const void *b)
+static int saved_file_compare(const void *a, const void *b)
 {
-	const struct kept *x = a, *y = b;
+	const struct saved_file *x = a, *y = b;
 	int order = strcmp(x->when, y->when);
 
 	return order != 0 ? order : strcmp(x->file, y->file);
 }
 
-int kept_list(const char *dir, struct kept **list, size_t *n)
+int saved_files_list(const char *dir, struct saved_file **list, size_t *n)
 {
 	DIR *d = opendir(dir);
 	size_t size = 0;
 	struct dirent *e;
-	struct kept k, *more;
+	struct saved_file k, *more;
 	int rc = 0;
 
 	*list = NULL;
@@ -100,7 +100,7 @@ int kept_list(const char *dir, struct kept **list, size_t *n)
 	if (d == NULL)
 		return -errno;
 	while (rc == 0 && (e = readdir(d)) != NULL) {
-		if (!kept_read(dir, e->d_name, &k))
+		if (!saved_file_read(dir, e->d_name, &k))
 			continue;
 		if (*n == size) {
 			size = size != 0 ? 2 * size : 8;
@@ -115,6 +115,6 @@ int kept_list(const char *dir, struct kept **list, size_t *n)
 	}
 	(void)closedir(d);
 	if (*n > 0)
-		qsort(*list, *n, sizeof(k), kept_order);
+		qsort(*list, *n, sizeof(k), saved_file_compare);
 	return rc;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * waits_told.c: a node reports to others which process keeps them waiting, with a control that has
+ * waits_report.c: a node reports to others which process keeps them waiting, with a control that has
  * no answer (COTDB_CONTROL_HELD). A daemon of an earlier release does not know it, and drops it.
  *
  *   u32 db, u32 pnn and u32 pid of the process that has the record locked, u8 its state, u8 hops,
@@ -18,13 +18,13 @@
 #include <stdlib.h>
 #include "daemon/engine/controls/control_handlers.h"
 
-#define TOLD_FOR_MS 3500U /* one may be late */
-#define TOLD_MAX    1024U
-#define HOPS_MAX    4U
-#define DB_PROCESS  0U
+#define REPORT_VALID_MS 3500U /* one may be late */
+#define REPORTS_MAX	1024U
+#define HOPS_MAX	4U
+#define DB_PROCESS	0U
 
-struct waits_told {
-	LIST_ENTRY(waits_told) link;
+struct waits_report {
+	LIST_ENTRY(waits_report) link;
 	struct waits_holder holder;
 	uint64_t until_ms;
 	uint32_t db_id;
@@ -32,17 +32,18 @@ struct waits_told {
 	uint8_t key[];
 };
 
-static struct waits_told *told_find(const struct waits *w, uint32_t db_id, struct slice key)
+static struct waits_report *report_find(const struct waits *w, uint32_t db_id, struct slice key)
 {
-	LIST_EACH (t, &w->told, link)
+	LIST_EACH (t, &w->reported, link)
 		if (t->db_id == db_id && slice_equal(slice_of(t->key, t->len), key))
 			return t;
 	return NULL;
 }
 
-const struct waits_holder *waits_told_of(const struct waits *w, uint32_t db_id, struct slice key)
+const struct waits_holder *waits_reported_holder(const struct waits *w, uint32_t db_id,
+						 struct slice key)
 {
-	const struct waits_told *t = told_find(w, db_id, key);
+	const struct waits_report *t = report_find(w, db_id, key);
 
 	return t != NULL ? &t->holder : NULL;
 }
@@ -71,8 +72,8 @@ static void held_send(struct clients *s, uint32_t pnn, uint32_t db_id, struct sl
 	free(data);
 }
 
-void waits_tell(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
-		const struct waits_holder *h)
+void waits_report_send(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
+		       const struct waits_holder *h)
 {
 	if (h->hops < HOPS_MAX && pnn != h->pnn)
 		held_send(s, pnn, db_id, key, h);
@@ -87,7 +88,7 @@ const struct waits_holder *waits_ask(struct clients *s, uint32_t pnn, pid_t pid)
 	writer_u32(&w, (uint32_t)pid);
 	held_send(s, pnn, DB_PROCESS, slice_of(key, w.len),
 		  &(struct waits_holder){ .pnn = pnn, .process.pid = pid });
-	return waits_told_of(s->waits, DB_PROCESS, slice_of(key, w.len));
+	return waits_reported_holder(s->waits, DB_PROCESS, slice_of(key, w.len));
 }
 
 int32_t control_held(struct control_request *r, struct control_answer *a)
@@ -95,7 +96,7 @@ int32_t control_held(struct control_request *r, struct control_answer *a)
 	struct waits *w = r->clients->waits;
 	struct cursor c = cursor_of(r->data.p, r->data.len);
 	struct waits_holder h = { 0 };
-	struct waits_told *t;
+	struct waits_report *t;
 	struct slice key;
 	uint32_t db_id, pid;
 	uint8_t state;
@@ -110,7 +111,7 @@ int32_t control_held(struct control_request *r, struct control_answer *a)
 		return control_refuse(a, "malformed data");
 	if (db_id == DB_PROCESS && h.pnn == r->engine->pnn) {
 		waits_samba_holder(r->clients, (pid_t)pid, &h.process);
-		waits_tell(r->clients, r->from_pnn, db_id, key, &h);
+		waits_report_send(r->clients, r->from_pnn, db_id, key, &h);
 		return 0;
 	}
 	h.process.pid = (pid_t)pid;
@@ -118,29 +119,29 @@ int32_t control_held(struct control_request *r, struct control_answer *a)
 	for (char *p = h.process.program; *p != '\0'; p++)
 		if ((unsigned char)*p < 0x20U || (unsigned char)*p > 0x7EU)
 			*p = '?';
-	t = told_find(w, db_id, key);
+	t = report_find(w, db_id, key);
 	if (t == NULL) {
-		LIST_EACH (x, &w->told, link)
+		LIST_EACH (x, &w->reported, link)
 			n++;
-		t = n < TOLD_MAX ? malloc(sizeof(*t) + key.len) : NULL;
+		t = n < REPORTS_MAX ? malloc(sizeof(*t) + key.len) : NULL;
 		if (t == NULL)
 			return 0;
 		t->db_id = db_id;
 		t->len = key.len;
 		memcpy(t->key, key.p, key.len);
-		LIST_INSERT_HEAD(&w->told, t, link);
+		LIST_INSERT_HEAD(&w->reported, t, link);
 	}
 	t->holder = h;
-	t->until_ms = monotonic_ms() + TOLD_FOR_MS;
+	t->until_ms = monotonic_ms() + REPORT_VALID_MS;
 	return 0;
 }
 
-void waits_told_each(struct clients *s, uint64_t now_ms,
-		     void (*f)(void *arg, uint32_t db_id, struct slice key,
-			       const struct waits_holder *h),
-		     void *arg)
+void waits_reports_each(struct clients *s, uint64_t now_ms,
+			void (*f)(void *arg, uint32_t db_id, struct slice key,
+				  const struct waits_holder *h),
+			void *arg)
 {
-	LIST_EACH (t, &s->waits->told, link) {
+	LIST_EACH (t, &s->waits->reported, link) {
 		if (t->until_ms > now_ms) {
 			if (t->db_id != DB_PROCESS)
 				f(arg, t->db_id, slice_of(t->key, t->len), &t->holder);
@@ -151,9 +152,9 @@ void waits_told_each(struct clients *s, uint64_t now_ms,
 	}
 }
 
-void waits_told_free(struct waits *w)
+void waits_reports_free(struct waits *w)
 {
-	LIST_EACH (t, &w->told, link) {
+	LIST_EACH (t, &w->reported, link) {
 		LIST_REMOVE(t, link);
 		free(t);
 	}

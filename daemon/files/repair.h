@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * mend.h: what has to be done to a TDB file in which a transaction was cut short. from: the length that the file had
+ * repair.h: what has to be done to a TDB file in which a transaction was cut short. from: the length that the file had
  * before that transaction, or 0 if that is not known.
  */
-#ifndef COTDB_MEND_H
-#define COTDB_MEND_H
+#ifndef COTDB_REPAIR_H
+#define COTDB_REPAIR_H
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -12,12 +12,12 @@
 
 /* Before libtdb opens it, which fails if the recovery area lies behind the file's end. A file that is damaged in any
  * other way stays as it is. */
-void mend_length(const char *path, size_t from);
+void repair_length(const char *path, size_t from);
 /* Whether an entry of its recovery area reaches beyond the area. libtdb must not open such a file: it trusts the
  * lengths, and would copy memory behind its buffer into the file, or crash. */
-bool mend_is_area_torn(const char *path);
+bool repair_is_area_torn(const char *path);
 /* tdb_open() for writing, of a file that a power loss may have left. It refuses a torn area with errno EIO. */
-struct tdb_context *mend_open(const char *path);
+struct tdb_context *repair_open(const char *path);
 /* Before the next transaction: fills the traces of one that was rolled back with 0 (store_judge.c says why). 0, -EBADMSG: the file is damaged, or -errno */
 int mend_file(struct tdb_context *tdb, size_t from);
 
